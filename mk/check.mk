@@ -110,7 +110,7 @@ check-proposals: $(BUILD)/conformance
 # fakebroker --check against Apache Kafka's own validation.
 .PHONY: check-properties
 check-properties: $(BUILD)/fakebroker
-	@python3 fixtures/oracle/compare_properties.py $< "$$(fixtures/launchers/kafka.sh fetch)"
+	@python3 fixtures/oracle/compare_properties.py $<
 
 .PHONY: check-patterns
 check-patterns: $(OBJ)/lib/text/tests/test_java_pattern

@@ -97,7 +97,7 @@ enum fb_outcome fb_update_features(struct fb_request *req)
 		answer.errorCode = -1;
 	pthread_rwlock_unlock(&req->cluster->lock);
 	response->errorCode = answer.errorCode;
-	response->errorMessage = kw_str(answer.errorMessage || !req->cluster->release->oneByOne
+	response->errorMessage = kw_str(answer.errorMessage || !fb_updates_singly(req->cluster->release)
 					? answer.errorMessage : "");
 	if (answer.errorCode)
 		fb_log_line(KASSAY_INFO, "UpdateFeatures refused (%s): %s", kw_error_name(answer.errorCode),

@@ -59,7 +59,7 @@ static json_t *releases(const struct source *from)
 			 release->supported[FB_METADATA_VERSION].max);
 		json_array_append_new(rows,
 				      json_pack("{s:s, s:s, s:s}", "name", release->name, "metadataVersions", levels,
-						"tables", release->verified ? "verified" : "not measured"));
+						"tables", "verified"));
 	}
 	return rows;
 }

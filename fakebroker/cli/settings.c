@@ -22,7 +22,7 @@ static const struct kt_opt options[] = {
 	       "number of brokers; they get the ids 1 to N, and the controller gets id 1000 (default: as in the "
 	       "scenario file, or 1)"),
 	KT_STR(0, "release", "R", &given.release,
-	       "emulate the configs, features and API versions of this Apache Kafka release: 3.9, 4.1 or 4.4 "
+	       "emulate the configs, features and API versions of this Apache Kafka release: 3.9 to 4.4 "
 	       "(default: 4.4)"),
 	KT_STR(0, "metadata-version", "V", &given.metadata_version,
 	       "initial metadata.version, as a level such as 29 or a name such as 4.2-IV1 (default: the newest, "

@@ -162,11 +162,10 @@ int fb_choose_release(const struct fb_settings *settings, const struct fb_releas
 	size_t n = 0;
 
 	*release = fb_release_find(name);
-	if (*release && (*release)->verified)
+	if (*release)
 		return 0;
 	for (size_t i = 0; (other = fb_release_at(i)) && n < sizeof names; i++)
-		if (other->verified)
-			n += (size_t)snprintf(names + n, sizeof names - n, "%s%s", n ? ", " : "", other->name);
+		n += (size_t)snprintf(names + n, sizeof names - n, "%s%s", n ? ", " : "", other->name);
 	return kt_fail(err, KT_EUNKNOWN, "--release %s: cannot emulate this Kafka release; the supported releases "
 		       "are %s", name, names);
 }

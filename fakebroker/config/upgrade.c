@@ -101,7 +101,7 @@ static bool check_metadata_version(struct upgrade *u, int16_t from, int16_t to, 
 		return refuse(u, "Invalid metadata.version %d. Unable to set a metadata.version less than 3.3-IV0", to);
 	if (to >= from || !fb_level_changes_metadata(to, from))
 		return true;
-	if (u->cluster->release->namesBothLevels)
+	if (!fb_release_before(u->cluster->release, "4.2"))
 		return refuse(u, "Unsupported metadata.version downgrade from %d to %d. %s", from, to, why);
 	return refuse(u, "Invalid metadata.version %d. %s", to, why);
 }
@@ -109,7 +109,7 @@ static bool check_metadata_version(struct upgrade *u, int16_t from, int16_t to, 
 static bool check_dependencies(struct upgrade *u, const struct fb_feature_update *update, int feature)
 {
 	if (feature < 0)
-		return u->cluster->release->oneByOne ||
+		return fb_updates_singly(u->cluster->release) ||
 			refuse_update(u, update, "Feature %.*s not found.", FB_STR(update->feature));
 	if (feature == FB_ELR_VERSION && update->maxVersionLevel > 0 && u->asked.v[FB_METADATA_VERSION] < ELR_NEEDS)
 		return refuse_update(u, update, "%s could not be set to %d because it depends on metadata.version "
@@ -269,7 +269,7 @@ static struct fb_twins *update_twins(const struct fb_feature_update *updates, si
 
 static bool is_one_by_one(const struct upgrade *u)
 {
-	return u->cluster->release->oneByOne || fb_mutant(FB_M_FEATURES_ONE_BY_ONE);
+	return fb_updates_singly(u->cluster->release) || fb_mutant(FB_M_FEATURES_ONE_BY_ONE);
 }
 
 /* Since 4.0 the first refusal refuses all (QuorumController.updateFeatures); before, each feature is for itself. */
@@ -348,7 +348,7 @@ int fb_upgrade_check(const struct fb_cluster_view *cluster, const struct fb_feat
 		answer->nresults = 0;
 		return 0;
 	}
-	if (cluster->release->oneByOne)
+	if (fb_updates_singly(cluster->release))
 		qsort(answer->results, answer->nresults, sizeof *answer->results, by_feature);
 	answer->levels = u.asked;
 	if (u.asked.v[FB_ELR_VERSION] == 0 || cluster->levels.v[FB_ELR_VERSION] > 0)

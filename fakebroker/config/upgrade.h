@@ -72,7 +72,13 @@ struct fb_upgrade_answer {
 	size_t nchanges;
 };
 
-/* Checks a request: all of Kafka's own checks first, all or nothing over the features (but see fb_release.oneByOne);
+/* True if UpdateFeatures applies the valid features of a request, and returns a result for each. */
+static inline bool fb_updates_singly(const struct fb_release *release)
+{
+	return fb_release_before(release, "4.0");
+}
+
+/* Checks a request: all of Kafka's own checks first, all or nothing over the features (but see fb_updates_singly);
  * then every configuration of the cluster at the new metadata.version. All of answer lives in arena. 0 or KT_ENOMEM. */
 int fb_upgrade_check(const struct fb_cluster_view *cluster, const struct fb_feature_update *updates, size_t n,
 		     struct kw_arena *arena, struct fb_upgrade_answer *answer);

@@ -47,12 +47,15 @@ const struct fb_api *fb_api_known(int api_key)
 
 struct fb_api_versions fb_api_versions_in(const struct fb_release *release, const struct fb_api *api)
 {
-#define X(release_name, api_name, min, max)                                            \
-	if (api->key == KW_API_##api_name && strcmp(release->name, release_name) == 0) \
-		return (struct fb_api_versions){min, max, min};
-#include "fakebroker/request/apis_earlier.def"
-#undef X
-	return (struct fb_api_versions){api->min, api->max, api->advertised_min};
+	struct fb_range kafka = fb_release_api_versions(release, api->key);
+	struct fb_api_versions versions = {kafka.min, kafka.max, kafka.min};
+
+	/* The last version of BrokerRegistration is the kit's own. */
+	if (api->max < versions.max || api->key == KW_API_BrokerRegistration)
+		versions.max = api->max;
+	if (api->advertised_min < api->min)
+		versions.advertised_min = api->advertised_min;
+	return versions;
 }
 
 struct fb_api_versions fb_api_versions_of(const struct fb_request *req, const struct fb_api *api)

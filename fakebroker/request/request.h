@@ -37,8 +37,8 @@ const struct fb_api *fb_api_find(int api_key);
 const struct fb_api *fb_api_known(int api_key);
 /* index counts from 0; NULL past the end. */
 const struct fb_api *fb_api_at(size_t index);
-/* The versions that a release serves, and the least that it advertises: those of the table, unless apis_earlier.def has
- * others; and those of a request's node, which kit.registration.version may cut. */
+/* The versions that a release serves, and the least that it advertises: Kafka's, as far as the table handles
+ * them; and those of a request's node, which kit.registration.version may cut. */
 struct fb_api_versions {
 	int16_t min, max, advertised_min;
 };

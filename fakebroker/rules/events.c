@@ -248,7 +248,7 @@ void fb_node_changes_read(struct kt_obj *obj, struct fb_node_changes *out)
 	if (!kt_obj_str(obj, "release", &name))
 		return;
 	out->release = fb_release_find(name);
-	if (!out->release || !out->release->verified)
+	if (!out->release)
 		kt_obj_fail(obj, "release", KT_EUNKNOWN,
 			    "Kafka release %s cannot be emulated; see fakebroker --list releases", name);
 }

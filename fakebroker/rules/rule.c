@@ -58,7 +58,8 @@ static void check_version(struct kt_obj *match, const struct fb_rule *rule, cons
 
 	if (rule->version == FB_ANY || !api || api->key == API_VERSIONS)
 		return;
-	versions = fb_api_versions_in(cluster->release, api);
+	versions = cluster->proxy ? (struct fb_api_versions){api->min, api->max, api->min}
+				  : fb_api_versions_in(cluster->release, api);
 	if (rule->version < versions.min || rule->version > versions.max)
 		kt_obj_fail(match, "version", KT_ERANGE,
 			    "the broker supports %s versions %d to %d, not version %d",

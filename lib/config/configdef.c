@@ -8,34 +8,15 @@
 #include "lib/config/features.h"
 #include "lib/text/near.h"
 
-static const struct fb_configdef builtin[] = {
-#define FB_CONFIG(name, type, importance, synonym, def, ...) \
-	DEF(TOPIC, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, false, synonym, def, __VA_ARGS__),
-#define FB_HIDDEN(name, type, importance, synonym, def, ...) \
-	DEF(TOPIC, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, true, synonym, def, __VA_ARGS__),
-#include "lib/config/topic.def"
-#undef FB_CONFIG
-#undef FB_HIDDEN
-#define FB_CONFIG(name, type, importance, update, def, ...) \
-	DEF(BROKER, FB_FROM_KAFKA, name, type, importance, update, false, NULL, def, __VA_ARGS__),
-#define FB_HIDDEN(name, type, importance, update, def, ...) \
-	DEF(BROKER, FB_FROM_KAFKA, name, type, importance, update, true, NULL, def, __VA_ARGS__),
-#include "lib/config/broker.def"
-#undef FB_CONFIG
-#undef FB_HIDDEN
-#define FB_CONFIG(name, type, importance, synonym, def, ...) \
-	DEF(GROUP, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, false, synonym, def, __VA_ARGS__),
-#define FB_HIDDEN(name, type, importance, synonym, def, ...) \
-	DEF(GROUP, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, true, synonym, def, __VA_ARGS__),
-#include "lib/config/group.def"
-#undef FB_CONFIG
-#undef FB_HIDDEN
-#define FB_CONFIG(name, type, importance, synonym, def, ...) \
-	DEF(CLIENT_METRICS, FB_FROM_KAFKA, name, type, importance, CLUSTER_WIDE, false, synonym, def, __VA_ARGS__),
-#include "lib/config/client_metrics.def"
+static const struct {
+	const char *first, *last;   /* releases */
+	struct fb_configdef def;
+} builtin[] = {
+#define FB_CONFIG(first, last, scope, ...) {first, last, DEF(scope, FB_FROM_KAFKA, __VA_ARGS__)},
+#include "lib/config/kafka/configs.def"
 #undef FB_CONFIG
 #define FB_KIT(scope, name, type, importance, update, synonym, def, ...) \
-	DEF(scope, FB_FROM_KIT, name, type, importance, update, false, synonym, def, __VA_ARGS__),
+	{NULL, NULL, DEF(scope, FB_FROM_KIT, name, type, importance, update, false, synonym, def, __VA_ARGS__)},
 #include "lib/config/kit.def"
 #undef FB_KIT
 };
@@ -145,23 +126,23 @@ static void add_texts(struct fb_configdefs *defs)
 
 struct fb_configdefs *fb_configdefs_new(void)
 {
-	return fb_configdefs_new_as_of("4.4");
+	return fb_configdefs_new_as_of(fb_release_newest()->name);
 }
 
 struct fb_configdefs *fb_configdefs_new_as_of(const char *release)
 {
-	struct fb_configdefs *defs = calloc(1, sizeof *defs);
+	const struct fb_release *own = fb_release_find(release);
+	struct fb_configdefs *defs = own ? calloc(1, sizeof *defs) : NULL;
 
 	if (!defs)
 		return NULL;
 	kw_arena_init(&defs->arena, 0);
-	defs->release = release;
+	defs->release = own->name;
 	for (size_t i = 0; i < NBUILTIN; i++) {
-		if (!fb_configdefs_insert(defs, &builtin[i]))
+		if (fb_release_within(own, builtin[i].first, builtin[i].last) &&
+		    !fb_configdefs_insert(defs, &builtin[i].def))
 			goto fail;
 	}
-	if (fb_configdefs_make_earlier(defs, release))
-		goto fail;
 	add_texts(defs);
 	if (!add_rules(defs))
 		return defs;

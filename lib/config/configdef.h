@@ -1,7 +1,6 @@
 /* The definitions of Kafka's configurations, and of the kit's own: what each is called, its type, default and rules.
  *
- * The tables are topic.def, broker.def, group.def, client_metrics.def (Apache Kafka 4.4.0, as its classes LogConfig,
- * AbstractKafkaConfig, GroupConfig and ClientMetricsConfigs define them) and kit.def (the kit's own). A scenario file
+ * The tables are kafka/configs.def (imported from each release's jars) and kit.def (the kit's own). A scenario file
  * can add more at run time. A set of definitions is read-only once it is in use: any number of threads may read it.
  *
  * Names and values are kw_str slices, as they come from a request; a value with n == -1 is null.
@@ -78,7 +77,7 @@ struct fb_validator {
 	enum fb_validator_kind kind;
 	bool has_min, has_max;
 	bool empty_ok, null_ok;           /* LIST, LISTOF */
-	bool loose;                       /* LISTOF before 4.0: each entry is judged, and nothing else of the list */
+	bool loose;                       /* LISTOF before 4.2: each entry is judged, and nothing else of the list */
 	int64_t lmin, lmax, other;
 	double dmin, dmax;
 	const char *const *names;         /* ONEOF, ONEOF_CASE, LISTOF: NULL-terminated, in the order of the message */
@@ -112,7 +111,7 @@ struct fb_configdef {
 };
 
 /* A set of definitions. New: all built-in ones, of the newest release or as of an earlier one. NULL when memory is
- * exhausted. */
+ * exhausted or the release is unknown. */
 struct fb_configdefs;
 struct fb_configdefs *fb_configdefs_new(void);
 struct fb_configdefs *fb_configdefs_new_as_of(const char *release);
@@ -128,7 +127,7 @@ const struct fb_configdef *fb_configdef_find(const struct fb_configdefs *defs, e
 /* All definitions of a scope in the order of their names: prev NULL gives the first; NULL at the end. */
 const struct fb_configdef *fb_configdef_next(const struct fb_configdefs *defs, enum fb_scope scope,
 					     const struct fb_configdef *prev);
-/* The known name of the scope that is nearest to a wrong one, or NULL if none is near. */
+/* What an unknown name was meant to be: its synonym in this scope, or the name that it misspells. NULL if neither. */
 const char *fb_configdef_near(const struct fb_configdefs *defs, enum fb_scope scope, struct kw_str name);
 
 /* Parses a value as ConfigDef.parseType does and runs the plain validator: true if it is good. Otherwise *message is

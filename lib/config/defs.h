@@ -58,10 +58,6 @@ struct fb_configdef *fb_configdefs_insert(struct fb_configdefs *defs, const stru
 /* The same definition, to be changed. */
 struct fb_configdef *fb_configdefs_own(struct fb_configdefs *defs, const struct fb_configdef *def);
 
-/* Adds what only an earlier release has (gone.def), takes away and changes back what it did not have or had otherwise
- * (earlier.def). Of all built-in definitions, before any has rules. 0 or KT_ENOMEM. */
-int fb_configdefs_make_earlier(struct fb_configdefs *defs, const char *release);
-
 /* KEY of "listener.name.NAME.KEY", null for other names. Source: DynamicBrokerConfig.brokerConfigSynonyms. */
 struct kw_str fb_listener_key(struct kw_str name);
 

@@ -40,19 +40,23 @@ struct fb_release {
 	const char *name; /* "4.4" */
 	struct fb_range supported[FB_NFEATURES];
 	int16_t level;	      /* metadata.version of a cluster that it formats */
-	bool namesBothLevels; /* wording of a refused downgrade */
-	bool oneByOne;	      /* UpdateFeatures takes the good features of a request and answers for each */
-	bool verified;	      /* a running broker gave its tables: the fakebroker can pretend to be it */
+	const char *imported; /* "4.4.0": the version whose jars gave the tables */
 };
 
-/* NULL if there is none of that name. */
+/* By name, with or without a patch number; NULL if there is none. */
 const struct fb_release *fb_release_find(const char *name);
+const struct fb_release *fb_release_newest(void);
 /* index counts from 0; NULL past the end. */
 const struct fb_release *fb_release_at(size_t index);
 /* The least metadata.version that a cluster of the release can have. */
 int16_t fb_release_least(const struct fb_release *release);
 /* Is it an earlier release than `name`, a row of releases.def, from which on something is answered in another way? */
 bool fb_release_before(const struct fb_release *release, const char *name);
+/* True if the release is one of `first` to `last`. NULL leaves that end open. */
+bool fb_release_within(const struct fb_release *release, const char *first, const char *last);
+
+/* The stable versions of an API that the release serves, on any listener. max is -1 if it lacks the API. */
+struct fb_range fb_release_api_versions(const struct fb_release *release, int api_key);
 
 /* The levels that a cluster starts with which release formats at a metadata.version level. */
 struct fb_levels fb_levels_at(const struct fb_release *release, int16_t level);

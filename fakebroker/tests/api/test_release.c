@@ -203,7 +203,7 @@ static void several_directories_need_a_level(void **state)
 
 static void only_measured_releases(void **state)
 {
-	static const char *const releases[] = {"3.8", "4.2", "4.5", "x"};
+	static const char *const releases[] = {"3.8", "4.2.x", "4.5", "x"};
 
 	(void)state;
 	for (size_t i = 0; i < sizeof releases / sizeof *releases; i++) {
