@@ -24,7 +24,7 @@ enum { JOBS_MAX = 64, CASES_AT_A_TIME = 4, ANSWER_MS = 2000, PATIENCE_MS = 2000 
 static struct {
 	const char *data, *fakebroker, *scenario;
 	struct kt_list only, cases;
-	bool json, write;
+	bool json, write, listed;
 	int jobs, sample;
 	int64_t seed;
 } given = {.jobs = 2, .seed = -1};
@@ -39,6 +39,7 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "cases", "GLOB", &given.cases,
 		"run only the cases whose id matches; may be repeated. The other cases are assumed to give their "
 		"expected results"),
+	KT_FLAG(0, "listed", &given.listed, "run only the cases that are listed for each mutant, which is much faster"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "number of mutants to test concurrently (default: 2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (default: random, printed at the end)"),
@@ -52,7 +53,8 @@ static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.about = "Checks that the test cases detect broker bugs. Runs the cases against the fakebroker once for each "
 		 "mutant (a deliberate bug; see `fakebroker --list mutants`). Exactly the cases listed for the mutant "
-		 "in mutants/FAMILY.json must fail. FAMILY is the first part of the mutant's name, such as records.",
+		 "in mutants/FAMILY.json must fail, with the kind of failure in mutants/kinds.json. "
+		 "FAMILY is the first part of the mutant's name, such as records.",
 	.options = options,
 	.examples =
 		"  conformance mutants\n"
@@ -61,11 +63,11 @@ static const struct kt_cli cli = {
 		"  conformance mutants --only validators.ignored --write && git diff conformance/mutants",
 	.exits = {
 		[KT_EXIT_OK] = "under every mutant, exactly the expected cases fail",
-		[KT_EXIT_VERDICT] = "the failing cases differ from those listed for a mutant, no case detects a "
-				    "mutant, or a case fails with no mutant enabled",
+		[KT_EXIT_VERDICT] = "the failing cases or their kind are not as listed for a mutant, no case detects "
+				    "a mutant, or a case fails with no mutant enabled",
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no mutant",
 		[KT_EXIT_ENGINE] = "a fakebroker could not be started, or crashed",
-		[KT_EXIT_INCOMPLETE] = "interrupted",
+		[KT_EXIT_INCOMPLETE] = "interrupted, or --cases selects no case that detects a mutant",
 	},
 };
 
@@ -83,6 +85,8 @@ struct trial {
 	const char *mutant;
 	bool *red;                   /* of each instance */
 	bool *selected;                /* of each instance: does it run? Lies in the allocation of red */
+	enum cf_kind *kinds;         /* of each instance that ran and is red */
+	enum cf_kind misjudged_as;   /* see cf_mutant_misjudged_as() */
 	struct cf_mishap mishap;
 	bool done;
 };
@@ -96,7 +100,7 @@ struct matrix {
 	struct trial *trials;
 	size_t n, of;                /* of: before the sample was drawn */
 	pthread_mutex_t lock;        /* guards all below */
-	size_t next, told;
+	size_t next, told, untested; /* untested: none of the cases that detect the mutant ran */
 	int status;
 	bool talks;                  /* to people, as trials end */
 };
@@ -129,12 +133,13 @@ static json_t *differing(const struct matrix *matrix, const struct trial *trial,
 	return out;
 }
 
-static size_t count(const struct matrix *matrix, const struct trial *trial)
+/* The red instances that ran, or those that are only assumed to be red. */
+static size_t count(const struct matrix *matrix, const struct trial *trial, bool ran)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < matrix->setup.suite.ninstances; i++)
-		n += trial->red[i];
+		n += trial->red[i] && trial->selected[i] == ran;
 	return n;
 }
 
@@ -164,8 +169,10 @@ static void tell_mishap(const struct cf_mishap *mishap, const char *mutant)
 	fflush(stdout);
 }
 
-static void tell(struct matrix *matrix, const struct trial *trial)
+static void tell(struct matrix *matrix, struct trial *trial)
 {
+	enum cf_kind expected = cf_mutant_kind(&matrix->book, trial->mutant);
+	size_t detected = count(matrix, trial, true), assumed = count(matrix, trial, false);
 	json_t *green, *extra;
 	bool good;
 
@@ -177,12 +184,18 @@ static void tell(struct matrix *matrix, const struct trial *trial)
 	}
 	green = differing(matrix, trial, false);
 	extra = differing(matrix, trial, true);
-	good = json_array_size(green) + json_array_size(extra) == 0 && count(matrix, trial) > 0;
+	if (assumed == 0)
+		trial->misjudged_as = cf_mutant_misjudged_as(expected, trial->kinds, matrix->setup.suite.ninstances);
+	good = json_array_size(green) + json_array_size(extra) == 0 && detected + assumed > 0 && !trial->misjudged_as;
+	matrix->untested += good && detected == 0;
 	if (!good)
 		worsen(matrix, KT_EXIT_VERDICT);
 	if (matrix->talks) {
-		printf("%s  %s  detected by %zu case(s)\n", good ? "ok     " : "differs", trial->mutant,
-		       count(matrix, trial));
+		printf("%s  %s  detected by %zu case(s)\n", !good ? "differs" : detected ? "ok     " : "not run",
+		       trial->mutant, detected);
+		if (trial->misjudged_as)
+			printf("        reported as %s, but its kind is %s\n", cf_kinds[trial->misjudged_as].code,
+			       cf_kinds[expected].code);
 		print_ids(green, "expected to fail, but passed");
 		print_ids(extra, "failed unexpectedly");
 		fflush(stdout);
@@ -224,7 +237,7 @@ static void *work_off(void *arg)
 		pthread_mutex_unlock(&matrix->lock);
 		if (!trial || interrupted)
 			return NULL;
-		cf_kill(&matrix->killer, trial->mutant, trial->selected, trial->red, &trial->mishap);
+		cf_kill(&matrix->killer, trial->mutant, trial->selected, trial->red, trial->kinds, &trial->mishap);
 		assume_listed(matrix, trial);
 		if (!interrupted)
 			finish(matrix, trial);
@@ -302,9 +315,13 @@ static int check_globs(const struct matrix *matrix, struct kt_err *err)
  * list it, and against others only when --cases names it. */
 static bool is_selected(const struct matrix *matrix, const struct trial *trial, const struct cf_instance *instance)
 {
+	bool listed = cf_mutant_lists(cf_mutant_find(&matrix->book, trial->mutant), instance);
+
+	if (given.listed && !listed)
+		return false;
 	if (given.cases.n > 0)
 		return cf_globs_fit(&given.cases, instance);
-	return !instance->cas->workflow || cf_mutant_lists(cf_mutant_find(&matrix->book, trial->mutant), instance);
+	return !instance->cas->workflow || listed;
 }
 
 static int run_baseline(struct matrix *matrix, struct cf_mishap *mishap)
@@ -347,6 +364,9 @@ static int choose(struct matrix *matrix, struct kt_err *err)
 	matrix->of = matrix->n;
 	if (given.sample > 0 && (size_t)given.sample < matrix->n)
 		draw(matrix);
+	for (i = 0; i < matrix->n; i++)
+		if (!(matrix->trials[i].kinds = calloc(ninstances + 1, sizeof(enum cf_kind))))
+			return kt_fail(err, KT_ENOMEM, "out of memory");
 	return matrix->n ? 0 : kt_fail(err, KT_EUSAGE,
 				       "no mutant (deliberate fakebroker bug) is selected; `fakebroker --list "
 				       "mutants` lists them");
@@ -411,21 +431,6 @@ static const struct trial *trial_of(const struct matrix *matrix, const char *mut
 	return NULL;
 }
 
-static json_t *found_cases(const struct matrix *matrix, const struct trial *trial, const struct cf_mutant_list *list)
-{
-	const struct cf_suite *suite = &matrix->setup.suite;
-	bool *red = calloc(suite->ninstances + 1, sizeof *red);
-	json_t *cases;
-
-	for (size_t i = 0; red && i < suite->ninstances; i++)
-		red[i] = trial->red[i] && !cf_mutant_by_chance(list, &suite->instances[i]);
-	cases = red ? cf_mutant_cases(suite, red) : NULL;
-	if (cases)
-		cf_mutant_keep_chances(cases, list);
-	free(red);
-	return cases;
-}
-
 /* What is to be listed for all mutants of a family: what was found, or what is listed for those that were not run. */
 static json_t *family_lists(const struct matrix *matrix, const char *family)
 {
@@ -440,43 +445,11 @@ static json_t *family_lists(const struct matrix *matrix, const char *family)
 		if (strncmp(mutant, family, n) != 0 || mutant[n] != '.')
 			continue;
 		if (trial)
-			json_object_set_new(out, mutant, found_cases(matrix, trial, list));
+			json_object_set_new(out, mutant, cf_mutant_new_list(&matrix->setup.suite, trial->red, list));
 		else if (list)
 			json_object_set(out, mutant, list->cases);
 	}
 	return out;
-}
-
-/* {"none": [..]} for what no list has. */
-static json_t *none_list(const struct cf_suite *suite, const char *dir, struct kt_err *err)
-{
-	bool *none = calloc(suite->ninstances + 1, sizeof *none);
-	struct cf_mutant_book book = {0};
-	json_t *out = NULL;
-
-	if (none && cf_mutant_book_load(&book, dir, err) == 0) {
-		for (size_t i = 0; i < suite->ninstances; i++)
-			none[i] = cf_mutant_wanted(&suite->instances[i]) &&
-				  !cf_mutant_kills(&book, &suite->instances[i]);
-		out = json_pack("{s:o}", CF_MUTANT_NONE, cf_mutant_cases(suite, none));
-	}
-	cf_mutant_book_fini(&book);
-	free(none);
-	return out;
-}
-
-static void write_none(const struct matrix *matrix, struct kt_err *err)
-{
-	const struct cf_suite *suite = &matrix->setup.suite;
-	char path[PATH_MAX];
-	json_t *none;
-
-	cf_path(path, sizeof path, "%s/mutants", suite->data.dir);
-	none = none_list(suite, path, err);
-	cf_path(path, sizeof path, "%s/mutants/none.json", suite->data.dir);
-	if (!err->code)
-		kt_json_write(path, none, JSON_INDENT(2), err);
-	json_decref(none);
 }
 
 static void write_lists(struct matrix *matrix)
@@ -496,13 +469,26 @@ static void write_lists(struct matrix *matrix)
 		json_decref(lists);
 	}
 	if (!err.code)
-		write_none(matrix, &err);
+		cf_mutant_write_none(&matrix->setup.suite, &err);
 	if (!err.code) {
 		matrix->status = matrix->status == KT_EXIT_VERDICT ? KT_EXIT_OK : matrix->status;
+		for (size_t i = 0; i < matrix->told; i++)
+			if (matrix->trials[i].misjudged_as)
+				worsen(matrix, KT_EXIT_VERDICT);
 		return;
 	}
 	kt_complain(PROGRAM, &err);
 	worsen(matrix, KT_EXIT_ENGINE);
+}
+
+static json_t *kinds_json(const struct cf_suite *suite, const struct trial *trial)
+{
+	json_t *kinds = json_object();
+
+	for (size_t i = 0; i < suite->ninstances; i++)
+		if (trial->kinds[i])
+			json_object_set_new(kinds, suite->instances[i].id, json_string(cf_kinds[trial->kinds[i]].code));
+	return kinds;
 }
 
 static void print_json(const struct matrix *matrix)
@@ -513,12 +499,14 @@ static void print_json(const struct matrix *matrix)
 	for (size_t i = 0; i < matrix->told; i++) {
 		const struct trial *trial = &matrix->trials[i];
 
-		json_array_append_new(out, json_pack("{s:s, s:s, s:s, s:o, s:o, s:o}", "mutant", trial->mutant, "error",
-						     kt_err_line(&trial->mishap.err, line, sizeof line),
+		json_array_append_new(out, json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:s}", "mutant", trial->mutant,
+						     "error", kt_err_line(&trial->mishap.err, line, sizeof line),
 						     "said", trial->mishap.said,
 						     "red", cf_mutant_cases(&matrix->setup.suite, trial->red),
 						     "listedButGreen", differing(matrix, trial, false),
-						     "redButNotListed", differing(matrix, trial, true)));
+						     "redButNotListed", differing(matrix, trial, true),
+						     "kinds", kinds_json(&matrix->setup.suite, trial),
+						     "misjudgedAs", cf_kinds[trial->misjudged_as].code));
 	}
 	json_dumpf(out, stdout, JSON_INDENT(1));
 	putchar('\n');
@@ -531,17 +519,22 @@ static void print_outcome(const struct matrix *matrix)
 	       matrix->status == KT_EXIT_ENGINE ? "the run is incomplete because of the errors above" :
 	       given.write ? "the lists of expected failures were updated" :
 	       matrix->status == KT_EXIT_OK ? "exactly the expected cases fail under each mutant" :
-	       matrix->status == KT_EXIT_INCOMPLETE ? "interrupted" : "the cases that failed differ from the lists "
-								      "of expected failures");
+	       interrupted ? "interrupted" :
+	       matrix->status == KT_EXIT_INCOMPLETE ? "no case that detects a mutant was run" :
+	       "the cases that failed, or their kinds, differ from the lists of expected failures");
+	if (given.listed)
+		puts("only the listed cases were run, so others may fail too");
 	if (given.cases.n)
-		puts("only the cases selected by --cases were run");
+		printf("only the cases selected by --cases were run; %zu mutant(s) were not tested\n",
+		       matrix->untested);
 	if (matrix->n < matrix->of)
-		printf("only a random sample of the mutants was run (--seed %lld)\n", (long long)given.seed);
+		printf("only a random sample of the mutants was run (--seed %lld); %zu were left out\n",
+		       (long long)given.seed, matrix->of - matrix->n);
 }
 
 static void conclude(struct matrix *matrix)
 {
-	if (interrupted)
+	if (interrupted || (matrix->untested == matrix->n && !given.write))
 		worsen(matrix, KT_EXIT_INCOMPLETE);
 	if (given.write)
 		write_lists(matrix);
@@ -555,8 +548,10 @@ static void conclude(struct matrix *matrix)
 
 static void matrix_fini(struct matrix *matrix)
 {
-	for (size_t i = 0; i < matrix->n; i++)
+	for (size_t i = 0; i < matrix->n; i++) {
 		free(matrix->trials[i].red);
+		free(matrix->trials[i].kinds);
+	}
 	free(matrix->trials);
 	json_decref(matrix->mutants);
 	cf_killer_fini(&matrix->killer);

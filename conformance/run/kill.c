@@ -242,7 +242,7 @@ void cf_killer_fini(struct cf_killer *killer)
 	killer->levels = NULL;
 }
 
-int cf_kill(const struct cf_killer *killer, const char *mutant, const bool *selected, bool *red,
+int cf_kill(const struct cf_killer *killer, const char *mutant, const bool *selected, bool *red, enum cf_kind *kinds,
 	    struct cf_mishap *mishap)
 {
 	const struct cf_suite *suite = killer->suite;
@@ -256,6 +256,11 @@ int cf_kill(const struct cf_killer *killer, const char *mutant, const bool *sele
 			continue;
 		rows = run_one(killer, mutant, i, mishap);
 		red[i] = rows && is_red(killer, i, rows);
+		if (red[i]) {
+			enum cf_kind kind = cf_row_kind(row_of(rows, &suite->instances[i]));
+
+			kinds[i] = kind ? kind : CF_KIND_TOLERATED;
+		}
 		json_decref(rows);
 	}
 	return mishap->err.code;

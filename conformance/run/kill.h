@@ -30,14 +30,15 @@ struct cf_killer {
 int cf_killer_init(struct cf_killer *killer, const bool *selected, struct cf_mishap *mishap);
 void cf_killer_fini(struct cf_killer *killer);
 
-/* selected and red have an element for each instance of the suite: is it run, and did it notice the mutant?
+/* selected and red have an element for each instance of the suite: is it run, and did it notice the mutant? So has
+ * kinds, which gets the kind of each red result.
  *
  * A case is red when --strict would not let it pass or, where it only observes, when it observed something else than on
  * the unbroken broker; one that cannot be asked because a capability seems to be missing is not red. It must be so
  * twice: among all others, and alone on a broker of its own, so that what one case leaves behind is not held against
  * another. Errors are those of starting a broker, finding out about it, and ending it: one that ended before is
  * KT_ESYS. */
-int cf_kill(const struct cf_killer *killer, const char *mutant, const bool *selected, bool *red,
+int cf_kill(const struct cf_killer *killer, const char *mutant, const bool *selected, bool *red, enum cf_kind *kinds,
 	    struct cf_mishap *mishap);
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/member.h"
 #include "lib/text/near.h"
 
 #define SANITY "sanity"
@@ -28,6 +29,14 @@ static int read_list(struct cf_mutant_book *book, struct kt_obj *obj, const char
 	return obj->err->code;
 }
 
+static int read_kind(struct cf_mutant_book *book, struct kt_obj *obj, const char *name)
+{
+	if (!cf_kind_find(cf_text(obj->json, name)))
+		return kt_obj_fail(obj, name, KT_EUNKNOWN, "unknown kind of failure \"%s\"", cf_text(obj->json, name));
+	json_object_set(book->kinds, name, json_object_get(obj->json, name));
+	return 0;
+}
+
 static int read_file(struct cf_mutant_book *book, const char *file, struct kt_err *err)
 {
 	struct kt_json *doc = &book->files[book->nfiles++];
@@ -38,7 +47,7 @@ static int read_file(struct cf_mutant_book *book, const char *file, struct kt_er
 		return err->code;
 	kt_obj_root(&obj, doc, err);
 	while (kt_obj_each(&obj, &name))
-		if (read_list(book, &obj, name))
+		if (*cf_text(obj.json, name) ? read_kind(book, &obj, name) : read_list(book, &obj, name))
 			break;
 	return err->code;
 }
@@ -48,6 +57,7 @@ int cf_mutant_book_load(struct cf_mutant_book *book, const char *dir, struct kt_
 	struct cf_files files;
 
 	memset(book, 0, sizeof *book);
+	book->kinds = json_object();
 	if (cf_files_find(&files, dir, err))
 		goto out;
 	book->files = calloc(files.n + 1, sizeof *book->files);
@@ -67,6 +77,7 @@ void cf_mutant_book_fini(struct cf_mutant_book *book)
 		kt_json_fini(&book->files[i]);
 	free(book->files);
 	free(book->v);
+	json_decref(book->kinds);
 	memset(book, 0, sizeof *book);
 }
 
@@ -76,6 +87,29 @@ const struct cf_mutant_list *cf_mutant_find(const struct cf_mutant_book *book, c
 		if (strcmp(book->v[i].mutant, mutant) == 0)
 			return &book->v[i];
 	return NULL;
+}
+
+enum cf_kind cf_mutant_kind(const struct cf_mutant_book *book, const char *mutant)
+{
+	return cf_kind_find(cf_text(book->kinds, mutant));
+}
+
+/* A bug has several symptoms, so one result of the expected kind is enough. But no result may claim wrong data unless
+ * the bug causes that. A tolerated difference stands for any kind that only misleads a client. */
+enum cf_kind cf_mutant_misjudged_as(enum cf_kind expected, const enum cf_kind *found, size_t n)
+{
+	enum cf_effect effect = cf_kinds[expected].effect;
+	enum cf_kind worst = CF_KIND_NONE;
+	bool is_found = false;
+
+	for (size_t i = 0; expected && i < n; i++) {
+		is_found |= found[i] == expected || (found[i] == CF_KIND_TOLERATED && effect == CF_EFFECT_MISLEADS);
+		if (found[i] && (!worst || cf_kinds[found[i]].effect > cf_kinds[worst].effect))
+			worst = found[i];
+	}
+	if (cf_kinds[worst].effect == CF_EFFECT_CORRUPTS && effect != CF_EFFECT_CORRUPTS)
+		return worst;
+	return is_found ? CF_KIND_NONE : worst;
 }
 
 static bool means(const char *id, const struct cf_instance *instance)
@@ -125,6 +159,14 @@ static size_t check_list(const struct cf_mutant_book *book, const struct cf_muta
 	if (json_array_size(list->cases) == 0 && strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
 		snprintf(text, sizeof text,
 			 "%s: no case detects this mutant (a deliberate fakebroker bug)", list->mutant);
+		fn(arg, book->files[list->file].name, text);
+		found++;
+	}
+	/* The data of earlier releases has no kinds at all. */
+	if (json_object_size(book->kinds) && !cf_mutant_kind(book, list->mutant) &&
+	    strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
+		snprintf(text, sizeof text, "%s: add this mutant's kind of failure to mutants/kinds.json",
+			 list->mutant);
 		fn(arg, book->files[list->file].name, text);
 		found++;
 	}
@@ -206,7 +248,7 @@ json_t *cf_mutant_cases(const struct cf_suite *suite, const bool *red)
 	return list;
 }
 
-void cf_mutant_keep_chances(json_t *cases, const struct cf_mutant_list *list)
+static void keep_chances(json_t *cases, const struct cf_mutant_list *list)
 {
 	json_t *id;
 	size_t i;
@@ -214,4 +256,49 @@ void cf_mutant_keep_chances(json_t *cases, const struct cf_mutant_list *list)
 	json_array_foreach(list ? list->cases : NULL, i, id)
 		if (*json_string_value(id) == CF_MUTANT_CHANCE)
 			json_array_append(cases, id);
+}
+
+/* {"none": [..]} for what no list has. */
+static json_t *none_list(const struct cf_suite *suite, const char *dir, struct kt_err *err)
+{
+	bool *none = calloc(suite->ninstances + 1, sizeof *none);
+	struct cf_mutant_book book = {0};
+	json_t *out = NULL;
+
+	if (none && cf_mutant_book_load(&book, dir, err) == 0) {
+		for (size_t i = 0; i < suite->ninstances; i++)
+			none[i] = cf_mutant_wanted(&suite->instances[i]) &&
+				  !cf_mutant_kills(&book, &suite->instances[i]);
+		out = json_pack("{s:o}", CF_MUTANT_NONE, cf_mutant_cases(suite, none));
+	}
+	cf_mutant_book_fini(&book);
+	free(none);
+	return out;
+}
+
+void cf_mutant_write_none(const struct cf_suite *suite, struct kt_err *err)
+{
+	char path[PATH_MAX];
+	json_t *none;
+
+	cf_path(path, sizeof path, "%s/mutants", suite->data.dir);
+	none = none_list(suite, path, err);
+	cf_path(path, sizeof path, "%s/mutants/none.json", suite->data.dir);
+	if (!err->code)
+		kt_json_write(path, none, JSON_INDENT(2), err);
+	json_decref(none);
+}
+
+json_t *cf_mutant_new_list(const struct cf_suite *suite, const bool *found, const struct cf_mutant_list *list)
+{
+	bool *red = calloc(suite->ninstances + 1, sizeof *red);
+	json_t *cases;
+
+	for (size_t i = 0; red && i < suite->ninstances; i++)
+		red[i] = found[i] && !cf_mutant_by_chance(list, &suite->instances[i]);
+	cases = red ? cf_mutant_cases(suite, red) : NULL;
+	if (cases)
+		keep_chances(cases, list);
+	free(red);
+	return cases;
 }

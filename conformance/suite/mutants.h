@@ -5,6 +5,10 @@
  * A case without @v stands for all of its instances. One that begins with ~ turns red by chance, since its
  * requests race: either outcome is good, and it does not count as noticing the mutant. A mutant's name begins with its
  * family. The file none.json has one list, "none": the cases that no mutant turns red yet.
+ *
+ * The file kinds.json gives each mutant the kind of failure that its description implies:
+ *
+ *	{"records.crc-unchecked": "invalid-records-accepted"}
  */
 #ifndef KASSAY_CONFORMANCE_MUTANTS_H
 #define KASSAY_CONFORMANCE_MUTANTS_H
@@ -27,6 +31,7 @@ struct cf_mutant_book {
 	size_t nfiles;
 	struct cf_mutant_list *v;
 	size_t n;
+	json_t *kinds;           /* mutant -> code of its kind */
 };
 
 /* Reads every file of the directory. cf_mutant_book_fini() may be called whatever the outcome. */
@@ -35,6 +40,10 @@ void cf_mutant_book_fini(struct cf_mutant_book *book);
 
 /* NULL if the mutant has no list. */
 const struct cf_mutant_list *cf_mutant_find(const struct cf_mutant_book *book, const char *mutant);
+/* CF_KIND_NONE if the book gives the mutant none. */
+enum cf_kind cf_mutant_kind(const struct cf_mutant_book *book, const char *mutant);
+/* The kind that n results lead a reader to, if it contradicts the expected one; otherwise CF_KIND_NONE. */
+enum cf_kind cf_mutant_misjudged_as(enum cf_kind expected, const enum cf_kind *found, size_t n);
 /* Is the instance among the cases of the list (NULL: no list)? */
 bool cf_mutant_lists(const struct cf_mutant_list *list, const struct cf_instance *instance);
 /* Does the list say that it may be red or not? */
@@ -53,7 +62,9 @@ size_t cf_mutant_book_lint(const struct cf_mutant_book *book, const struct cf_su
 /* The instances for which red is true, as a list of a file: cases where all instances are red, else single instances. A
  * new array; red has an element for each instance of the suite. */
 json_t *cf_mutant_cases(const struct cf_suite *suite, const bool *red);
-/* Appends the cases that turn red by chance, of the list there was. */
-void cf_mutant_keep_chances(json_t *cases, const struct cf_mutant_list *list);
+/* The same as a replacement for `list`, whose cases that turn red by chance are kept. */
+json_t *cf_mutant_new_list(const struct cf_suite *suite, const bool *found, const struct cf_mutant_list *list);
+/* Writes none.json for the lists that are now in the suite's directory. */
+void cf_mutant_write_none(const struct cf_suite *suite, struct kt_err *err);
 
 #endif
