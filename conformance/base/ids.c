@@ -10,7 +10,7 @@
 #include "conformance/base/protocol.h"
 #include "lib/wire/batch.h"
 
-enum { ID_SIZE = 512, KEY_SIZE = ID_SIZE + 32, LEGACY_MAGICS = 2, BATCH_MAGIC = 2 };
+enum { ID_SIZE = 512, KEY_SIZE = ID_SIZE + 32, LEGACY_MAGICS = 2, BATCH_MAGIC = 2, UNKNOWN_SESSION = -2 };
 
 static const struct {
 	const char *name, *field, *advice;
@@ -131,11 +131,37 @@ static bool is_unused(const struct cf_ids *ids, const struct id *id)
 	}
 }
 
+static int64_t unused_producer(int64_t foreign)
+{
+	return CF_UNUSED_PRODUCER_MIN + foreign % (CF_UNUSED_PRODUCER_MAX - CF_UNUSED_PRODUCER_MIN);
+}
+
 static bool is_foreign(const struct cf_ids *ids, const struct id *id)
 {
 	char key[KEY_SIZE];
 
 	return !is_unused(ids, id) && !json_object_get(ids->given, key_of(id->kind, id->text, key));
+}
+
+json_t *cf_id_stand_in(enum cf_id_kind kind, json_t *written, size_t ordinal)
+{
+	struct id id = {.kind = kind, .number = json_integer_value(written)};
+	bool is_number = kind == CF_PRODUCER_ID || kind == CF_SESSION_ID;
+
+	snprintf(id.text, sizeof id.text, "%s", json_is_string(written) ? json_string_value(written) : "");
+	if (kind == CF_NO_ID || (is_number ? !json_is_integer(written) : !*id.text || *id.text == '$') ||
+	    is_unused(&(struct cf_ids){.prefix = "${run}"}, &id))
+		return NULL;
+	switch (kind) {
+	case CF_PRODUCER_ID:
+		return json_integer(unused_producer(id.number));
+	case CF_SESSION_ID:
+		return json_integer(UNKNOWN_SESSION - (json_int_t)ordinal);
+	case CF_TOPIC_UUID:
+		return json_sprintf(CF_UNUSED_TOPIC_PREFIX "%013zuA", ordinal);
+	default:
+		return json_sprintf("${run}-%s", id.text);
+	}
 }
 
 /* ---- the ids of a frame ---- */
@@ -271,17 +297,15 @@ static void write_producer_id(uint8_t *frame, const struct id *id, int64_t value
 /* A recorded id that equals one of the run's is still replaced, because it meant another producer or session. */
 static void replace_id(void *arg, const struct id *id)
 {
-	enum { UNKNOWN_SESSION = -2 };
 	const struct replacing *replacing = arg;
 	const char *translated = cf_ids_translation(replacing->translations, id->kind, id->text);
-	int64_t unused_producer =
-		CF_UNUSED_PRODUCER_MIN + id->number % (CF_UNUSED_PRODUCER_MAX - CF_UNUSED_PRODUCER_MIN);
 	struct kw_uuid uuid;
 
 	if (!translated && is_unused(replacing->ids, id))
 		return;
 	if (id->kind == CF_PRODUCER_ID)
-		write_producer_id(replacing->frame, id, translated ? strtoll(translated, NULL, 10) : unused_producer);
+		write_producer_id(replacing->frame, id,
+				  translated ? strtoll(translated, NULL, 10) : unused_producer(id->number));
 	else if (id->kind == CF_SESSION_ID)
 		kw_wr32(replacing->frame + id->at,
 			(uint32_t)(translated ? strtol(translated, NULL, 10) : UNKNOWN_SESSION));

@@ -43,6 +43,10 @@ const char *cf_ids_topic(const struct cf_ids *ids, const char *id);
 /* Whether a topic, group, transactional id or member id has the run's prefix. */
 bool cf_ids_is_own_name(const struct cf_ids *ids, const char *name);
 
+/* For an id that is written in a case and may belong to another client, returns an unused one as a new value; else
+ * NULL. Different ids get different values if `ordinal` differs. */
+json_t *cf_id_stand_in(enum cf_id_kind kind, json_t *written, size_t ordinal);
+
 /* Checks a request frame without its size field, as far as it can be read. KT_EUSAGE for an id that may belong to
  * another client; the message says what to use instead. */
 int cf_ids_check(const struct cf_ids *ids, const uint8_t *frame, size_t size, struct kt_err *err);

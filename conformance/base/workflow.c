@@ -58,3 +58,34 @@ const struct cf_workflow *cf_workflow_find(const char *name)
 			return workflow;
 	return NULL;
 }
+
+bool cf_workflow_builds_on(const char *name, const char *base)
+{
+	static const struct {
+		const char *name, *base;
+	} needs[] = {
+		{"produce", "routing"},
+		{"consume", "routing"},
+		{"idempotent-produce", "produce"},
+		{"seek", "consume"},
+		{"consumer-group", "consume"},
+		{"consumer-group", "committed-offsets"},
+		{"consumer-group-848", "consume"},
+		{"consumer-group-848", "committed-offsets"},
+		{"committed-offsets", "consume"},
+		{"transactions", "idempotent-produce"},
+		{"transactions", "consume"},
+		{"exactly-once", "transactions"},
+		{"exactly-once", "consumer-group"},
+		{"compaction", "produce"},
+		{"compaction", "consume"},
+		{"share-group", "routing"},
+		{"group-admin", "routing"},
+	};
+
+	for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
+		if (strcmp(needs[i].name, name) == 0 &&
+		    (strcmp(needs[i].base, base) == 0 || cf_workflow_builds_on(needs[i].base, base)))
+			return true;
+	return false;
+}

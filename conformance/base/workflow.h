@@ -2,6 +2,8 @@
 #ifndef KASSAY_CONFORMANCE_WORKFLOW_H
 #define KASSAY_CONFORMANCE_WORKFLOW_H
 
+#include <stdbool.h>
+
 struct cf_workflow {
 	const char *name;
 	const char *ability;	 /* completes "An application can" */
@@ -15,5 +17,7 @@ extern const struct cf_workflow cf_workflows[];
 
 /* Returns NULL for an unknown name. */
 const struct cf_workflow *cf_workflow_find(const char *name);
+/* Whether applications of a workflow need the one named `base` too, directly or not. */
+bool cf_workflow_builds_on(const char *name, const char *base);
 
 #endif

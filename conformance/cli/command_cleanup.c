@@ -110,18 +110,21 @@ static void await_removal(struct cleanup *cleanup, enum cf_leftover kind, json_t
 {
 	int64_t deadline = kc_now_ms() + 2 * (int64_t)cleanup->target->profile->timeout;
 	size_t left, i;
+	bool is_listed;
 
 	do {
-		struct kt_err ignored = {0};
-		json_t *names = cf_leftovers_find(cleanup->target, kind, &ignored), *name;
+		struct kt_err err = {0};
+		json_t *names = cf_leftovers_find(cleanup->target, kind, &err), *name;
 
+		is_listed = err.code == KT_OK;
 		left = 0;
-		json_array_foreach (names, i, name)
+		json_array_foreach (is_listed ? names : deleted, i, name)
 			left += cf_contains(deleted, name);
 		json_decref(names);
 	} while (left > 0 && kc_now_ms() < deadline && poll(NULL, 0, REMOVAL_POLL_MS) == 0);
 	if (left > 0)
-		printf("  failed:    the broker still lists %zu of the deleted %s\n", left,
+		printf("  failed:    the broker %s %zu of the deleted %s\n",
+		       is_listed ? "still lists" : "did not confirm the removal of", left,
 		       kind == CF_LEFT_TOPIC ? "topics" : "groups, or their configs");
 	cleanup->failed += left;
 }
@@ -232,6 +235,15 @@ static bool run_is_active(const struct cf_target *target)
 	return active;
 }
 
+static void print_unlisted(const struct cf_target *target, const char *resources, int creating_api, int listing_api)
+{
+	int min, max;
+
+	if (cf_target_lists(target->apis, creating_api, &min, &max) &&
+	    !cf_target_lists(target->apis, listing_api, &min, &max))
+		printf("; %s were not checked, because the broker lacks %s", resources, kw_api_name(listing_api));
+}
+
 static int clean(const struct cf_target *target)
 {
 	struct cleanup cleanup = {.target = target};
@@ -254,6 +266,8 @@ static int clean(const struct cf_target *target)
 		printf(", %zu could not be cleaned up", cleanup.failed);
 	else if (cleanup.found)
 		printf(", %s", given.dry_run ? "none removed (--dry-run)" : "all removed");
+	print_unlisted(target, "groups", KW_API_OffsetCommit, KW_API_ListGroups);
+	print_unlisted(target, "transactions", KW_API_EndTxn, KW_API_ListTransactions);
 	if (cleanup.acls_unlisted.code)
 		printf("\nACLs were not checked, so those of a run with --grant-acls may remain: %s",
 		       cleanup.acls_unlisted.text);

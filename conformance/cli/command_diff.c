@@ -239,6 +239,16 @@ static void print_gaps(const struct cf_search *search)
 		     search->findings);
 }
 
+static void print_unchecked(const struct cf_search *search)
+{
+	size_t absent = json_array_size(search->absent) + json_object_size(search->generator.rejected_topics);
+	int unfinished = search->broken_off + search->denied;
+
+	if (unfinished || absent)
+		printf("Not checked: %zu APIs or configs, and the rest of %d request sequences that ended early.\n",
+		       absent, unfinished);
+}
+
 static int compare_sequences(struct session *session)
 {
 	const struct cf_diff_family *family = sends_sequences() ? families[given.family] : &cf_family_malformed;
@@ -273,6 +283,7 @@ static int compare_sequences(struct session *session)
 		shown = show_findings(session, search.findings, !search.lost[CF_B] && !cf_interrupted);
 		print_gaps(&search);
 		print_total(&search, shown);
+		print_unchecked(&search);
 		if (search.lost[CF_A] || (search.lost[CF_B] && shown == 0))
 			kt_fail(&session->err, KT_ENET, "the %s stopped responding",
 				search.lost[CF_A] ? "reference broker" : "broker under test");

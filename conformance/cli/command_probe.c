@@ -46,6 +46,7 @@ static void print_table(const struct cf_target *target)
 	bool missed[CF_NCAPABILITIES];
 	struct kt_table table;
 	char address[KT_ADDRESS_MAX], hint[400];
+	int uncertain = 0;
 
 	printf("broker %d (brokers in the cluster: %d) at ", target->broker_id, target->brokers);
 	kt_put_clean(stdout, kt_address(address, sizeof address, target->host, target->port));
@@ -58,12 +59,15 @@ static void print_table(const struct cf_target *target)
 		kt_table_add(&table, "%s", target->can[i].present ? "yes" : target->can[i].uncertain ? "?" : "no");
 		kt_table_add(&table, "%s", target->can[i].evidence);
 		missed[i] = true;
+		uncertain += !target->can[i].present && target->can[i].uncertain;
 	}
 	kt_table_print(&table, stdout, kt_terminal_width(stdout));
 	kt_table_fini(&table);
 	cf_target_hint(target, missed, hint, sizeof hint);
 	if (*hint)
 		printf("\n%s\n", hint);
+	if (uncertain)
+		printf("Not checked: %d of %d capabilities, marked with \"?\".\n", uncertain, CF_NCAPABILITIES);
 }
 
 static int write_profile(const struct cf_target *target, const char *bootstrap)

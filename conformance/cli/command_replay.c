@@ -12,11 +12,12 @@
 #include "conformance/cli/reading.h"
 #include "conformance/replay/replay_data.h"
 #include "conformance/replay/replay_pcap.h"
+#include "conformance/replay/replay_text.h"
 #include "conformance/report/report.h"
+#include "conformance/run/redact.h"
 #include "conformance/run/run.h"
 #include "conformance/run/runner.h"
 #include "conformance/cli/setup.h"
-#include "lib/text/base64.h"
 #include "lib/text/table.h"
 #include "lib/wire/input/incidents.h"
 
@@ -77,7 +78,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",
 		[KT_EXIT_INCOMPLETE] = "the case was inconclusive, unsupported or disabled, or the input is incomplete "
-				       "or could not be sent in full",
+				       "or could not be sent in full, or no response could be checked",
 	},
 };
 
@@ -110,148 +111,6 @@ static int status_of(json_t *row)
 }
 
 /* ---- incidents ---- */
-
-static void print_bytes(const char *hex, int at, int size)
-{
-	size_t n = strlen(hex);
-	uint8_t *p = malloc(n / 2 + 1);
-	long bytes = p ? kt_hex_decode(hex, n, p) : -1;
-
-	for (int i = at; i < at + size && i < bytes; i++)
-		printf("%02x ", p[i]);
-	free(p);
-}
-
-/* Text of a file or of the target. */
-static void put_clean(const char *before, const char *text)
-{
-	fputs(before, stdout);
-	kt_put_clean(stdout, text);
-}
-
-static void print_head(const struct cf_incident *incident)
-{
-	json_t *source;
-	size_t i;
-
-	put_clean("", incident->id);
-	put_clean("  ", incident->title);
-	putchar('\n');
-	json_array_foreach(incident->sources, i, source)
-		put_clean(i ? ", " : "     ", json_is_string(source) ? json_string_value(source) : "?");
-	printf("\n\n");
-	kt_put_clean_lines(stdout, incident->text);
-	printf("\n\n");
-	for (i = 0; i < incident->nnotes; i++) {
-		const struct cf_incident_note *note = &incident->notes[i];
-
-		printf("  byte %4d  ", note->at);
-		print_bytes(incident->frame, note->at, note->size);
-		put_clean(" ", note->text);
-		putchar('\n');
-	}
-	printf("\n");
-}
-
-static void print_none(json_t *got)
-{
-	json_t *offset = json_object_get(got, "baseOffset");
-
-	printf("NONE");
-	if (offset)
-		printf(", offset %lld", (long long)json_integer_value(offset));
-}
-
-/* "INVALID_RECORD (87)", "NONE, offset 0" */
-static void print_answer(json_t *step)
-{
-	json_t *got = json_object_get(step, "got"), *code = json_object_get(got, "errorCode");
-	const char *connection = cf_text(step, "connection");
-
-	if (json_object_get(step, "unreadable"))
-		printf("a response that cannot be decoded");
-	else if ((!got || json_is_null(got)) && !cf_verdict_judged(cf_row_verdict(step)))
-		printf("request not sent");
-	else if (!got || json_is_null(got))
-		printf("no response%s", strcmp(connection, "kept") == 0 ? "; the connection still works" :
-		       strcmp(connection, "closed") == 0 ? "; the broker closed the connection" :
-		       strcmp(connection, "silent") == 0 ? "; the connection is open but unresponsive" :
-		       strcmp(connection, "unasked") == 0 ? "; the broker sent data that matches no request" : "");
-	else if (!json_is_integer(code))
-		printf("a response that has no errorCode field");
-	else if (json_integer_value(code) == 0)
-		print_none(got);
-	else
-		printf("%s (%d)", kw_error_name((int)json_integer_value(code)), (int)json_integer_value(code));
-	if (json_integer_value(code) != 0 && *cf_text(got, "errorMessage")) {
-		put_clean(", \"", cf_text(got, "errorMessage"));
-		printf("\"");
-	}
-}
-
-static void print_step(const char *what, json_t *step)
-{
-	json_int_t offset = json_integer_value(json_object_get(json_object_get(step, "got"), "offset"));
-	const char *alternative = cf_text(step, "alternative");
-	char word[64];
-
-	snprintf(word, sizeof word, "%s", what);
-	kt_clean(word);
-	printf("%-10s ", word);
-	if (strcmp(cf_text(step, "verb"), "endOffset") == 0)
-		printf("%lld %s in the topic", (long long)offset, offset == 1 ? "record" : "records");
-	else
-		print_answer(step);
-	if (cf_row_verdict(step) <= CF_PASS_LENIENT) {
-		put_clean("  -- ", *alternative ? alternative : "the broker responded as expected");
-	} else {
-		put_clean("  -- NOT AS EXPECTED: ", cf_text(step, "reason"));
-	}
-	putchar('\n');
-}
-
-static void print_verdict(json_t *row)
-{
-	printf("\n%s", cf_text(row, "verdict"));
-	if (*cf_text(row, "reason"))
-		put_clean(": ", cf_text(row, "reason"));
-	printf("\n");
-}
-
-/* What was done, in a word: "Produce", "fetch". */
-static const char *word_of(const struct cf_step *step)
-{
-	const char *api = json_string_value(json_object_get(step->args, "api"));
-
-	return api ? api : step->verb->name;
-}
-
-static void print_outcome(const struct cf_incident *incident, json_t *row)
-{
-	json_t *steps = json_object_get(row, "steps"), *step;
-	size_t i, answers = 0;
-
-	json_array_foreach(steps, i, step) {
-		bool end = strcmp(cf_text(step, "verb"), "endOffset") == 0;
-
-		if (!incident->steps && !end && answers++ > 0) {
-			put_clean("\ncorrected: ", incident->mended_title);
-			putchar('\n');
-		}
-		print_step(end ? "stored" : incident->steps ? word_of(&incident->cas->steps.v[i]) : "response", step);
-	}
-	print_verdict(row);
-}
-
-/* The log is served by a fakebroker, or not at all. */
-static void print_log(const struct cf_incident *incident, json_t *row)
-{
-	printf("\nlog check  Fetch must return the incident's %zu bytes of log data unchanged", incident->log.n);
-	if (cf_row_verdict(row) == CF_UNSUPPORTED)
-		printf(" (skipped: only a fakebroker can store raw log data)\n");
-	else
-		print_verdict(row);
-}
 
 /* Only the kit's own cases and incidents imply --cluster-wide: a file from a bug report can send anything. */
 static bool is_shipped(const struct cf_suite *suite, json_t *document)
@@ -295,7 +154,7 @@ static int replay_log(struct cf_setup *setup, const struct cf_incident *incident
 	json_t *row = NULL;
 	int status = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, 1, &row);
 
-	print_log(incident, row);
+	cf_replay_print_log(incident, row);
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)
 		status = KT_EXIT_OK;
 	json_decref(row);
@@ -307,8 +166,8 @@ static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incid
 	json_t *row = NULL;
 	int status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, 0, &row), log = KT_EXIT_OK;
 
-	print_head(incident);
-	print_outcome(incident, row);
+	cf_replay_print_head(incident);
+	cf_replay_print_outcome(incident, row);
 	if (incident->log_case)
 		log = replay_log(setup, incident);
 	json_decref(row);
@@ -339,15 +198,6 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 
 /* ---- failures ---- */
 
-static void print_steps(json_t *row)
-{
-	json_t *step;
-	size_t i;
-
-	json_array_foreach(json_object_get(row, "steps"), i, step)
-		print_step(cf_text(step, "verb"), step);
-}
-
 /* Prints and counts the verdict, and the invariants that the case found violated. */
 static void print_case(const struct cf_setup *setup, json_t *row, int counts[CF_NVERDICTS])
 {
@@ -355,7 +205,9 @@ static void print_case(const struct cf_setup *setup, json_t *row, int counts[CF_
 	json_t *violations = cf_invariant_rows(rows, &setup->profile, &(struct kt_list){0});
 	size_t i;
 
-	print_steps(row);
+	if (json_object_get(row, "idsReplaced"))
+		puts("the case's made-up ids were replaced, because they may belong to another client");
+	cf_replay_print_steps(row);
 	json_array_extend(rows, violations);
 	json_array_foreach(rows, i, row) {
 		cf_text_row(stdout, row, false);
@@ -363,6 +215,31 @@ static void print_case(const struct cf_setup *setup, json_t *row, int counts[CF_
 	}
 	json_decref(violations);
 	json_decref(rows);
+}
+
+/* Prints what was left unchecked, and returns the exit code. */
+static int conclude(const int counts[CF_NVERDICTS])
+{
+	int status = cf_exit_code(counts), unchecked = 0, all = 0;
+
+	for (enum cf_verdict verdict = 0; verdict < CF_NVERDICTS; verdict++) {
+		all += counts[verdict];
+		unchecked += cf_verdict_judged(verdict) ? 0 : counts[verdict];
+	}
+	if (unchecked)
+		printf("Not checked: %d of %d cases.\n", unchecked, all);
+	return status;
+}
+
+/* A pass with other values than those of the failure shows nothing. */
+static int allow_for_masks(const struct cf_case *cas, int status)
+{
+	size_t masked = cf_count_redacted(cas->doc.root);
+
+	if (masked)
+		printf("Not checked: %zu value(s) that were masked when the failure was saved; restore them in "
+		       "case.json, and replay that file.\n", masked);
+	return masked && status == KT_EXIT_OK ? KT_EXIT_INCOMPLETE : status;
 }
 
 static int replay_failure(struct cf_setup *setup, const char *dir)
@@ -390,7 +267,7 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 		int counts[CF_NVERDICTS] = {0};
 
 		print_case(setup, row, counts);
-		status = cf_exit_code(counts);
+		status = allow_for_masks(cas, conclude(counts));
 	}
 out:
 	if (err.code)
@@ -423,7 +300,7 @@ static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
 	}
 	free(instances);
 	counts[CF_INCONCLUSIVE] += cf_interrupted;
-	return cf_exit_code(counts);
+	return conclude(counts);
 }
 
 static int replay_case(struct cf_setup *setup, const char *file)

@@ -126,7 +126,8 @@ static const struct kt_cli cli = {
 				    "not work, or a case in the --baseline file is no longer tested",
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no case",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
-		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, no case could be run, or the run was interrupted",
+		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none of the selected cases could be run, or the run "
+				       "was interrupted",
 	},
 };
 
@@ -474,13 +475,6 @@ static int tell(struct session *session)
 	return session->lost || !json_is_integer(status) ? complain_of_loss() : (int)json_integer_value(status);
 }
 
-static void print_nothing(void)
-{
-	printf("every case of ");
-	kt_put_clean(stdout, given.rerun);
-	printf(" had the expected result, so there is nothing to run again\n");
-}
-
 /* Probes and calibrates the target. Returns 0 or the exit code. */
 static int reach_target(struct session *session)
 {
@@ -540,10 +534,8 @@ static int prepare(struct session *session)
 	if (session->nothing && given.required)
 		kt_fail(&err, KT_EUSAGE, "--require cannot be checked: no case would run, because every case in the "
 					 "--rerun file had the expected result");
-	if (session->nothing && err.code == KT_OK) {
-		print_nothing();
-		return KT_EXIT_OK;
-	}
+	if (session->nothing && err.code == KT_OK)
+		return cf_text_no_rerun(stdout, session->rerun, given.rerun);
 	if (err.code == KT_OK)
 		cf_select(&session->setup.suite, &session->setup.profile, &selection, &session->items, &err);
 	if (err.code == KT_OK && given.out && !given.dry_run)

@@ -364,6 +364,7 @@ static void account(struct cf_search *search, struct play *play, int number)
 	} else if (pair->ending == CF_BROKE_OFF || pair->ending == CF_DENIED) {
 		tally(search->unfinished, pair->reason);
 		search->broken_off += pair->ending == CF_BROKE_OFF;
+		search->denied += pair->ending == CF_DENIED;
 	}
 	for (size_t i = 0; i < json_array_size(play->seq.absent); i++)
 		cf_append_unique(search->absent, json_deep_copy(json_array_get(play->seq.absent, i)));
@@ -536,16 +537,19 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
 {
 	const int *apis = search->generator.family->apis;
+	int unfinished = search->broken_off + search->denied;
+	/* A few malformed requests may all be rejected, and comparing the rejections is the point. */
+	bool needs_success = !counts_requests(search) || search->done >= ENOUGH_TO_SUCCEED;
 
-	if (search->steps == 0 || search->broken_off * 10 > search->done)
+	if (search->steps == 0 || unfinished == search->done || search->broken_off * 10 > search->done)
 		kt_fail(why, KT_EABSENT,
 			"the comparison is inconclusive: %d of %d request sequences could not be compared",
-			search->steps ? search->broken_off : search->done, search->done);
-	for (int i = 0; i < CF_FAMILY_APIS && search->done >= ENOUGH_TO_SUCCEED && !why->code; i++)
+			search->steps ? unfinished : search->done, search->done);
+	for (int i = 0; i < CF_FAMILY_APIS && needs_success && !why->code; i++)
 		if (!json_object_get(search->succeeded, kw_api_name(apis[i])))
 			kt_fail(why, KT_EABSENT,
-				"the comparison is inconclusive: no %s request succeeded on the target",
-				kw_api_name(apis[i]));
+				"the comparison is inconclusive: no %s request succeeded on the target in %d sequences",
+				kw_api_name(apis[i]), search->done);
 	return !why->code;
 }
 

@@ -39,7 +39,7 @@ struct cf_search {
 	json_t *unconfirmed; /* the same for the causes that did not recur */
 	json_t *left_behind; /* and for what could not be deleted */
 	json_t *succeeded;   /* has the APIs that have succeeded on the target */
-	int begun, done, found, broken_off;
+	int begun, done, found, broken_off, denied;
 	struct cf_stream stream; /* of a family that counts requests */
 	int compared;		 /* in the unit of limits.count */
 	size_t steps, plays;

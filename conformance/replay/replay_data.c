@@ -30,6 +30,7 @@ static bool check_connection(struct cf_sender *sender, const char *label)
 
 	cf_link_fate(&sender->link, NULL);
 	kept = sender->link.conn != NULL;
+	sender->unconfirmed += kept;
 	printf("%s: sent with acks=0, so no response is expected; the connection %s\n", label,
 	       kept ? "stayed open" : "was closed");
 	return kept;
@@ -240,6 +241,8 @@ int cf_sender_finish(struct cf_sender *sender)
 	printf("%zu accepted, %zu rejected, %zu not sent", sender->accepted, sender->rejected, sender->not_sent);
 	if (sender->markers)
 		printf("; %zu control or empty batches skipped, because producers cannot send them", sender->markers);
+	if (sender->unconfirmed)
+		printf("; not checked whether the %zu sent with acks=0 were stored", sender->unconfirmed);
 	putchar('\n');
 	return sender->rejected ? KT_EXIT_VERDICT : sender->not_sent ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }

@@ -15,6 +15,7 @@ struct cf_sender {
 	struct cf_link link;
 	char batch_topic[NAME_MAX + 1];
 	size_t accepted, rejected, not_sent, markers;
+	size_t unconfirmed; /* those of the accepted requests that had acks=0 */
 };
 
 /* Sends each request and prints its response. Each batch of a segment or response becomes a Produce request; the

@@ -58,6 +58,7 @@ struct replay {
 	struct live *lives;
 	struct cf_node_pairs nodes;
 	uint64_t counts[NFATES];
+	uint64_t substantial, compared;  /* requests other than those that any client begins with */
 	uint64_t answered, unanswered;   /* requests that the target answered; those whose answer did not come */
 	uint64_t timeouts;       /* of those, nothing came for too long */
 	char first_why[220];     /* what came instead of the first answer that did not come */
@@ -461,6 +462,11 @@ static void on_exchange(void *arg, const struct cf_exchange *x)
 	if (replay->status && fate == NOT_SENT)
 		return;
 	replay->counts[fate]++;
+	if (!x->token && x->api != KW_API_ApiVersions && x->api != KW_API_Metadata &&
+	    x->api != KW_API_SaslHandshake && x->api != KW_API_SaslAuthenticate) {
+		replay->substantial++;
+		replay->compared += fate != NOT_COMPARED && fate != NOT_SENT;
+	}
 	printf("exchange %-5" PRIu64 " connection %-3" PRIu64 " %-22s %2d  %s%s%s\n", x->number, x->conn->number,
 	       name ? name : "unknown", x->version, fate_texts[fate], *text ? ": " : "", text);
 	/* Those who look on see how far it is. */
@@ -486,22 +492,28 @@ static bool print_lacks(const struct cf_pcap_totals *totals)
 /* The exit code. */
 static int print_summary(const struct replay *replay, const struct cf_pcap_totals *totals)
 {
+	uint64_t unchecked = replay->counts[NOT_COMPARED] + replay->counts[NOT_SENT], all = 0;
 	bool first = true, lacks;
 
 	for (int i = 0; i < NFATES; i++) {
 		if (replay->counts[i])
 			printf("%s%" PRIu64 " %s", first ? "" : "; ", replay->counts[i], fate_texts[i]);
+		all += replay->counts[i];
 		first = first && !replay->counts[i];
 	}
 	printf("%s\n", first ? "no requests" : "");
 	lacks = print_lacks(totals);
+	if (unchecked)
+		printf("Not checked: %" PRIu64 " of %" PRIu64 " requests.\n", unchecked, all);
 	if (replay->unanswered && !replay->answered) {
 		kt_fail(replay->err, KT_ENET, "the target sent no response: %s", replay->first_why);
 		return KT_EXIT_ENGINE;
 	}
 	if (replay->counts[DIFFERENT])
 		return KT_EXIT_VERDICT;
-	return replay->counts[NOT_SENT] || first || lacks ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+	if (unchecked == all || (replay->substantial && !replay->compared))
+		return KT_EXIT_INCOMPLETE;
+	return replay->counts[NOT_SENT] || lacks ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
 int cf_replay_pcap(const struct kw_slice *file, const char *bootstrap, const struct kc_login *login, int port,

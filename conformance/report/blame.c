@@ -38,6 +38,16 @@ void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE
 		 kind == CF_KIND_REJECTED ? symptom->error : 0);
 }
 
+/* Each requirement is a check that a broker can lack by itself, but a proposal adds one check to an API. */
+static const char *missing_check(json_t *row)
+{
+	const char *family = cf_text(row, "family");
+
+	if (strcmp(family, "mvconfig") == 0 || strcmp(family, "config") == 0 || strcmp(family, "validators") == 0)
+		return cf_row_api(row);
+	return json_string_value(cf_at(row, "requirements[0]"));
+}
+
 static void describe_symptom(struct cf_failure *failure)
 {
 	json_t *row = failure->row;
@@ -52,7 +62,7 @@ static void describe_symptom(struct cf_failure *failure)
 	else if (kind == CF_KIND_CLIENT_FAILED)
 		symptom.subject = failure->blamed ? failure->blamed->name : cf_text(row, "id");
 	else if (cf_kinds[kind].harm == CF_ACCEPTED_INVALID || kind == CF_KIND_ACCEPTED)
-		symptom.subject = json_string_value(json_array_get(json_object_get(row, "requirements"), 0));
+		symptom.subject = missing_check(row);
 	cf_symptom_key(&symptom, failure->key);
 }
 

@@ -1,5 +1,6 @@
 #include "conformance/report/bug_report.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,10 +86,55 @@ static void choose_case(struct report *report, const struct cf_suite *suite)
 	}
 }
 
+static const char *heading_of(json_t *requirement)
+{
+	const char *origin = cf_text(requirement, "origin");
+
+	if (strcmp(origin, "proposal") == 0)
+		return "What the proposal requires";
+	return strcmp(origin, "kit") == 0 ? "What the test suite requires" : "What Apache Kafka does";
+}
+
+/* A code span would make a paragraph hard to read, so the text of a case or a requirement is escaped instead. */
+static void put_prose(FILE *out, const char *text, const char *after)
+{
+	for (; *text; text++) {
+		if (*text == '<' || *text == '>' || *text == '&')
+			fputs(*text == '<' ? "&lt;" : *text == '>' ? "&gt;" : "&amp;", out);
+		else if (strchr("\\`*[]#~|", *text))
+			fprintf(out, "\\%c", *text);
+		else
+			fputc(iscntrl((unsigned char)*text) ? ' ' : *text, out);
+	}
+	fputs(after, out);
+}
+
+static void put_requirements(FILE *out, const struct report *report)
+{
+	json_t *all = json_object_get(report->result, "requirements"), *id;
+	const char *heading =
+		heading_of(json_object_get(all, json_string_value(cf_at(report->row, "requirements[0]"))));
+	size_t i;
+
+	fprintf(out, "## %s\n\n", heading);
+	put_prose(out, cf_text(report->row, "title"), ".\n\n");
+	json_array_foreach (json_object_get(report->row, "requirements"), i, id) {
+		json_t *requirement = json_object_get(all, json_string_value(id));
+
+		if (!requirement)
+			continue;
+		if (strcmp(heading, heading_of(requirement)) != 0) {
+			heading = heading_of(requirement);
+			fprintf(out, "## %s\n\n", heading);
+		}
+		put_prose(out, cf_text(requirement, "text"), " (Source: ");
+		put_prose(out, cf_text(requirement, "source"), ")\n\n");
+	}
+}
+
 static void put_description(FILE *out, const struct report *report)
 {
-	json_t *phrase = cf_impact_phrase(report->cause), *step = cf_row_decisive_step(report->row), *id;
-	size_t i;
+	json_t *phrase = cf_impact_phrase(report->cause), *step = cf_row_decisive_step(report->row);
 
 	cf_markdown_put(out, CF_BUG_REPORT_TITLE, cf_text(report->cause, "consequence"), "\n\n");
 	cf_markdown_put(out, "On ", cf_text(json_object_get(report->result, "target"), "name"), ", ");
@@ -101,22 +147,14 @@ static void put_description(FILE *out, const struct report *report)
 		fprintf(out, " v%lld", cf_integer(step, "version", 0));
 	}
 	cf_markdown_put(out, ": ", cf_text(*cf_text(step, "reason") ? step : report->row, "reason"), ".\n\n");
-	/* Titles and requirements are the suite's own text. */
-	fprintf(out, "## What Apache Kafka does\n\n%s.\n\n", cf_text(report->row, "title"));
-	json_array_foreach (json_object_get(report->row, "requirements"), i, id) {
-		json_t *requirement =
-			json_object_get(json_object_get(report->result, "requirements"), json_string_value(id));
-
-		if (requirement)
-			fprintf(out, "%s (Source: %s)\n\n", cf_text(requirement, "text"),
-				cf_text(requirement, "source"));
-	}
+	put_requirements(out, report);
 	json_decref(phrase);
 }
 
 static void put_program(FILE *out, json_t *result, const char *program)
 {
 	json_t *cause, *java = json_string("Java");
+	bool is_plaintext = strstr(program, "java.net.Socket") != NULL;
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "causes"), i, cause)
@@ -126,14 +164,16 @@ static void put_program(FILE *out, json_t *result, const char *program)
 			      "fixed, use an older client, or the program fails for that reason.\n\n",
 			      out);
 	json_decref(java);
+	if (is_plaintext)
+		fputs("The program writes one request to a plain socket, so it needs a PLAINTEXT listener.\n\n", out);
 	fprintf(out,
 		"Save this program as `Repro.java`, and run it with Java 17 or later and the `libs` directory\n"
 		"of Apache Kafka 4.4. It prints `ok` on a correct broker. Use a disposable one, because it\n"
 		"leaves topics named `repro-*`, which may hold invalid batches.\n"
 		"It was generated from the case's steps, so run it once before you file this report.\n\n"
-		"```sh\njava -cp 'kafka/libs/*' Repro.java HOST:PORT [client.properties]\n"
+		"```sh\njava -cp 'kafka/libs/*' Repro.java HOST:PORT%s\n"
 		"```\n\n```java\n%s```\n",
-		program);
+		is_plaintext ? "" : " [client.properties]", program);
 }
 
 /* A verb of a history sends many requests, so its arguments describe it better than its last request does. */
@@ -168,8 +208,9 @@ static void put_table(FILE *out, const struct report *report)
 	char text[CELL_SIZE];
 
 	fputs("No program for the Java client could be generated from these steps.\n\n", out);
-	if (cas && cas->topics)
-		cf_markdown_put(out, "Create these topics first: ", cf_brief(cas->topics, text, sizeof text), "\n\n");
+	if (json_object_get(report->row, "topics"))
+		cf_markdown_put(out, "Create these topics first: ",
+				cf_brief(json_object_get(report->row, "topics"), text, sizeof text), "\n\n");
 	if (first > 0)
 		fprintf(out, "The first %zu steps are left out; `result.json` in this folder has them all.\n\n", first);
 	fputs("| Step | Client | Action | Arguments | Variables | Expected | Result |\n|---|---|---|---|---|---|---|\n",

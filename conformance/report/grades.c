@@ -126,6 +126,29 @@ static void apply_gaps(json_t *entry, const struct grading *grading)
 	json_decref(gaps);
 }
 
+/* A cause lowers only the workflow that is to blame, but applications of those that build on it are affected too. */
+static void name_broken_bases(json_t *entry, json_t *entries)
+{
+	enum cf_rating own = cf_rating_find(cf_text(entry, "grade"));
+	json_t *base;
+	size_t i;
+
+	json_array_foreach (own == CF_UNRATED ? NULL : entries, i, base) {
+		const char *name = cf_text(base, "name"), *remark = cf_line_of(entry).remark;
+		const char *joint = json_object_get(entry, "brokenBases") ? ", and on"
+				    : *remark				  ? "; builds on"
+									  : "builds on";
+		enum cf_rating rating = cf_rating_find(cf_text(base, "grade"));
+
+		if (rating > CF_UNSAFE || !cf_workflow_builds_on(cf_text(entry, "name"), name))
+			continue;
+		json_object_set_new(entry, "problem",
+				    json_sprintf("%s%s %s, which %s", remark, joint, name,
+						 rating == CF_FAILS ? "fails" : "is unsafe"));
+		json_array_append_new(cf_array_member(entry, "brokenBases"), json_string(name));
+	}
+}
+
 const char *cf_clients_text(json_t *names, char text[CF_CLIENTS_SIZE])
 {
 	json_t *name;
@@ -195,8 +218,11 @@ void cf_workflows_grade(json_t *result)
 	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
 		grade(entry, &grading);
 		apply_gaps(entry, &grading);
-		apply_lockout(entry, &grading);
 	}
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		name_broken_bases(entry, json_object_get(result, "workflows"));
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		apply_lockout(entry, &grading);
 	json_decref(grading.locked_out);
 	cf_failures_fini(&grading.all);
 }
@@ -234,12 +260,13 @@ struct cf_line cf_line_of(json_t *entry)
 static const struct subject {
 	const char *name, *families[2];
 	enum cf_kind kind; /* counts here in a case of any family */
+	bool rejects;	   /* a pass needs a request that the broker rejected */
 } subjects[] = {
-	{"invalid records", {"records", ""}, CF_KIND_INVALID_RECORDS},
-	{"illegal configs", {"configs", ""}, CF_KIND_INVALID_CONFIG},
-	{"validators (KIP-729)", {"validators", ""}, CF_NKINDS},
-	{"observers (KIP-388)", {"observer", ""}, CF_NKINDS},
-	{"configs by level (KIP-1294)", {"mvconfig", "config"}, CF_NKINDS},
+	{"invalid records", {"records", ""}, CF_KIND_INVALID_RECORDS, true},
+	{"illegal configs", {"configs", ""}, CF_KIND_INVALID_CONFIG, true},
+	{"validators (KIP-729)", {"validators", ""}, CF_NKINDS, true},
+	{"observers (KIP-388)", {"observer", ""}, CF_NKINDS, false},
+	{"configs by level (KIP-1294)", {"mvconfig", "config"}, CF_NKINDS, true},
 };
 
 static const struct subject *subject_of(json_t *row)
@@ -260,6 +287,7 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 {
 	json_t *entry = json_pack("{s:s}", "name", subject->name), *row, *untested = NULL;
 	const struct cf_failure *worst = NULL;
+	bool has_evidence = !subject->rejects;
 	struct tally tally = {0};
 	size_t i;
 
@@ -267,6 +295,8 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 		if (subject_of(row) != subject)
 			continue;
 		count_row(&tally, row, cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL);
+		/* Earlier releases did not count rejections. */
+		has_evidence |= cf_verdict_judged(cf_row_verdict(row)) && cf_integer(row, "rejections", 1) > 0;
 		untested = untested ? untested : row;
 	}
 	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++)
@@ -283,10 +313,12 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 	else if (tally.judged == 0)
 		json_object_set_new(entry, "reason",
 				    json_string(untested ? cf_text(untested, "reason") : "no case was selected"));
+	else if (!has_evidence)
+		json_object_set_new(entry, "reason", json_string("no case that ran required a rejection"));
 	json_object_set_new(entry, "status",
-			    json_string(worst				    ? "fail"
-					: tally.judged > tally.inconclusive ? "pass"
-									    : CF_UNTESTED));
+			    json_string(worst						    ? "fail"
+					: has_evidence && tally.judged > tally.inconclusive ? "pass"
+											    : CF_UNTESTED));
 	json_object_set_new(entry, "selected", json_boolean(untested != NULL));
 	return entry;
 }

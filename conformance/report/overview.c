@@ -83,6 +83,32 @@ json_t *cf_coverage_warning(json_t *result)
 			    untested, json_array_size(workflows));
 }
 
+json_t *cf_unchecked_line(json_t *result)
+{
+	size_t not_run = json_array_size(json_object_get(result, "notRun")), unchecked = not_run, selected = not_run;
+	size_t counts[CF_NVERDICTS + 1] = {0}, i;
+	char text[CF_COUNTS_SIZE] = "";
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		selected += cf_row_is_selected(row);
+		counts[cf_row_verdict(row)] += cf_row_is_selected(row);
+	}
+	if (not_run)
+		snprintf(text, sizeof text, "%zu not run", not_run);
+	for (enum cf_verdict verdict = 0; verdict < CF_NVERDICTS; verdict++) {
+		size_t used = strlen(text);
+
+		if (cf_verdict_judged(verdict) || counts[verdict] == 0)
+			continue;
+		unchecked += counts[verdict];
+		snprintf(text + used, sizeof text - used, "%s%zu %s", used ? ", " : "", counts[verdict],
+			 cf_verdict_word(verdict));
+	}
+	return unchecked ? json_sprintf("Not checked: %zu of %zu selected cases (%s).", unchecked, selected, text)
+			 : NULL;
+}
+
 const struct cf_change cf_changes[] = {
 	{"new", "New failures"}, {"untested", "No longer tested"}, {"fixed", "Fixed"}, {0}};
 
@@ -273,6 +299,7 @@ json_t *cf_remarks(json_t *result)
 							    cf_text(target, "releaseProfile")));
 	add_remark(remarks, result, "knownBug", "knownBug", "KNOWN BUG, not counted as a failure, in case");
 	add_remark(remarks, result, "retriedAfter", "retriedAfter", "because of a retriable error, kassay reran case");
+	add_remark(remarks, result, "idsReplaced", "idsReplaced", "kassay replaced the made-up ids of case");
 	add_remark(remarks, result, "leftBehind", "leftBehind", "could not delete the test resources of case");
 	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");
 	if (cf_flag(target, "keepsTopics"))

@@ -95,6 +95,7 @@ void cf_text_verdict(FILE *out, json_t *result, bool color)
 	print_lines(out, CF_VALIDATION_TITLE, validation, VALIDATION_WIDTH, color);
 	print_lines(out, CF_WORKFLOWS_TITLE, json_object_get(result, "workflows"), WORKFLOW_WIDTH, color);
 	print_line_take(out, "", cf_coverage_warning(result));
+	print_line_take(out, "", cf_unchecked_line(result));
 	json_decref(validation);
 	json_decref(headline);
 }
@@ -240,4 +241,16 @@ void cf_text_summary(FILE *out, json_t *result, bool all, bool color)
 	print_baseline(out, result, color);
 	print_untested(out, result);
 	print_remarks(out, result);
+}
+
+int cf_text_no_rerun(FILE *out, json_t *result, const char *file)
+{
+	bool passed = cf_integer(result, "exit", 0) == KT_EXIT_OK && !cf_result_incomplete(result);
+
+	if (passed)
+		put(out, "every case of ", file, " had the expected result, so there is nothing to run again\n");
+	else
+		put(out, "no case of ", file, " failed, but that run did not pass; repeat it without --rerun\n");
+	print_line_take(out, "", cf_unchecked_line(result));
+	return passed ? KT_EXIT_OK : KT_EXIT_INCOMPLETE;
 }

@@ -110,7 +110,8 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 	const struct cf_obstacles *seen = &run->obstacles;
 
 	if (*seen->blocked)
-		return cf_judgement_of(CF_DISABLED, seen->blocked_as, seen->blocked);
+		return cf_judgement_of(seen->blocked_as == CF_KIND_FOREIGN_ID ? CF_INCONCLUSIVE : CF_DISABLED,
+				       seen->blocked_as, seen->blocked);
 	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
 		return j;
 	if (*seen->denied)
@@ -173,6 +174,15 @@ static bool may_have_idled_out(const struct cf_run *run, const struct cf_outcome
 	return limit_ms > 0 && out->idle_ms >= limit_ms - limit_ms / 10;
 }
 
+/* In these cases, an upgrade or a registration must be rejected only because of a config (KIP-1294). */
+static bool is_about_config_levels(const struct cf_case *cas)
+{
+	for (size_t i = 0; i < cas->nrequirements; i++)
+		if (strncmp(cas->requirements[i]->id, "mvconfig.", strlen("mvconfig.")) == 0)
+			return true;
+	return false;
+}
+
 struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
 				   const struct kt_err *err)
 {
@@ -180,6 +190,10 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 
 	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(step, j.error))
 		j.kind = CF_KIND_UNAUTHORIZED;
+	if (j.kind == CF_KIND_ACCEPTED && run->instance && is_about_config_levels(run->instance->cas)) {
+		j.kind = CF_KIND_INVALID_CONFIG;
+		snprintf(j.when, sizeof j.when, "when a config is illegal at that metadata.version");
+	}
 	if (j.verdict == CF_PASS && run->obstacles.tolerated)
 		return cf_judgement_of(CF_PASS_LENIENT, CF_KIND_TOLERATED, run->obstacles.tolerated);
 	if (j.verdict == CF_FAIL && may_have_idled_out(run, out))

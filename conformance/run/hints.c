@@ -124,22 +124,11 @@ const char *cf_sanity_note(json_t *rows)
 			   "run damaged the target.";
 }
 
-static void hint_foreign_ids(FILE *out, json_t *rows)
-{
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(rows, i, row)
-		if (cf_row_kind(row) == CF_KIND_FOREIGN_ID)
-			fprintf(out, "warning: %s was not tested: %s\n", cf_text(row, "id"), cf_text(row, "reason"));
-}
-
 void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data)
 {
 	size_t failures = count_failures(rows, NULL, 0);
 	size_t timestamps = count_failures(rows, NULL, KW_ERR_INVALID_TIMESTAMP);
 
-	hint_foreign_ids(out, rows);
 	if (timestamps >= CLOCK_FAILURES)
 		fprintf(out, "%zu cases failed with INVALID_TIMESTAMP: check that the clocks of this machine and the "
 			     "broker are in sync\n", timestamps);

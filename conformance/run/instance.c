@@ -3,10 +3,13 @@
 #include <poll.h>
 #include <string.h>
 
+#include "conformance/base/protocol.h"
+#include "conformance/run/acknowledged.h"
 #include "conformance/run/decide.h"
 #include "conformance/run/redact.h"
 #include "conformance/run/result.h"
 #include "conformance/run/retry.h"
+#include "conformance/run/stand_ins.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/run/watch.h"
@@ -31,6 +34,7 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->used = NULL;
 	run->obstacles = (struct cf_obstacles){0};
 	json_object_clear(run->asked);
+	json_object_clear(run->acknowledged);
 	run->step = step;
 	run->skipped = false;
 	run->actor = step->actor;
@@ -177,6 +181,9 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	do {
 		attempt_step(run, step, &out, &j);
 	} while (cf_retry_step(run, step, j.verdict, start));
+	if (step->verb->need_expect)
+		cf_acknowledged_verify(run, &j);
+	run->checked += !run->skipped && j.verdict != CF_UNSUPPORTED;
 	if (j.verdict <= CF_PASS_LENIENT && !run->skipped)
 		capture(run, step, &out, &j);
 	/* A skipped step that was to wait for something, such as transaction markers, leaves time for it. */
@@ -202,6 +209,25 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	json_object_update(row, run->asked);
 	json_array_append_new(rows, row);
 	cf_outcome_fini(&out);
+	return j;
+}
+
+static struct cf_judgement run_with_stand_ins(struct cf_run *run, const struct cf_step *step, json_t *rows)
+{
+	struct cf_judgement j;
+	struct cf_step copy;
+
+	if (!run->stand_ins || !cf_stand_ins_apply(run->stand_ins, step, &copy))
+		return run_step(run, step, rows);
+	j = run_step(run, &copy, rows);
+	cf_stand_ins_release(&copy);
+	if (cf_stand_ins_explain(&j)) {
+		j.verdict = CF_INCONCLUSIVE;
+		j.kind = CF_KIND_FOREIGN_ID;
+		snprintf(j.reason, sizeof j.reason,
+			 "the guard replaced an id that may belong to another client, which may be why the broker "
+			 "returned %s: capture the id from a response", kw_error_name(j.error));
+	}
 	return j;
 }
 
@@ -252,7 +278,7 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 	struct cf_judgement whole = {.verdict = CF_PASS};
 
 	for (size_t i = 0; i < steps->n; i++) {
-		struct cf_judgement j = run_step(run, &steps->v[i], rows);
+		struct cf_judgement j = run_with_stand_ins(run, &steps->v[i], rows);
 
 		j.consequence = steps->v[i].consequence ? steps->v[i].consequence : run->instance->cas->consequence;
 		when = steps->v[i].when ? steps->v[i].when : when;
@@ -284,6 +310,9 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 			memcpy(whole.alternative, j.alternative, sizeof whole.alternative);
 		}
 	}
+	if (run->checked == 0)
+		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY,
+				       "every step was skipped, because none applies to this broker");
 	if (whole.verdict == CF_PASS_LENIENT && !whole.reason[0])
 		snprintf(whole.reason, sizeof whole.reason, "%s", whole.alternative);
 	whole.completed = true;
@@ -298,7 +327,7 @@ static void run_cleanup(struct cf_run *run, json_t *result)
 	char note[500] = "";
 
 	for (size_t i = 0; i < steps->n; i++)
-		run_step(run, &steps->v[i], rows);
+		run_with_stand_ins(run, &steps->v[i], rows);
 	if (steps->n)
 		json_object_set(result, "cleanup", rows);
 	json_decref(rows);
@@ -349,6 +378,9 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	j = cf_topics_create(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
 	if (j.verdict == CF_UNSUPPORTED && *run->obstacles.denied)
 		json_object_set_new(result, "denied", json_true());
+	if (j.verdict != CF_PASS && run->instance->cas->topics)
+		json_object_set_new(result, "topics",
+				    cf_expand(run->instance->cas->topics, run->vars, &(struct kt_err){0}));
 	if (run->resent_after)
 		json_object_set_new(result, "retriedAfter",
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
@@ -359,10 +391,28 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	return cf_decide_case(run, j);
 }
 
+static bool is_error(int code)
+{
+	return code != KW_ERR_NONE;
+}
+
+/* The steps in which the broker returned an error or closed the connection. */
+static int count_rejections(json_t *steps)
+{
+	int count = 0;
+	json_t *step;
+	size_t i;
+
+	json_array_foreach(steps, i, step)
+		count += cf_find_error(json_object_get(step, "got"), is_error) ||
+			 strcmp(cf_text(step, "connection"), cf_fate_words[CF_CLOSED]) == 0;
+	return count;
+}
+
 json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_target *target, const char *run_name,
 			size_t index, uint64_t seed)
 {
-	json_t *result = json_pack("{s:s}", "id", instance->id), *rows = json_array();
+	json_t *result = json_pack("{s:s}", "id", instance->id), *rows = json_array(), *stand_ins = NULL;
 	int64_t start = kc_now_ms();
 	struct cf_judgement j;
 	bool is_intermittent = false;
@@ -377,17 +427,22 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 
 		cf_run_init(&run, target, name, index);
 		run.instance = instance;
+		run.stand_ins = stand_ins;
 		run.random = seed ^ hash(instance->id);
 		j = run_all(&run, result, rows, &transient);
 		cf_run_fini(&run);
 		is_intermittent = transient && attempt > 1 && (is_intermittent || json_array_size(rows) != reached);
 		reached = json_array_size(rows);
-		if (!transient || !cf_retry_case(instance->cas, target, attempt))
+		if (j.kind == CF_KIND_FOREIGN_ID && !stand_ins && (stand_ins = cf_stand_ins_choose(instance->cas)))
+			json_object_set_new(result, "idsReplaced", cf_clean_json(j.reason));
+		else if (transient && cf_retry_case(instance->cas, target, attempt))
+			json_object_set_new(result, "retriedAfter", cf_clean_json(j.reason));
+		else
 			break;
-		json_object_set_new(result, "retriedAfter", cf_clean_json(j.reason));
 		json_array_clear(rows);
 		snprintf(name, sizeof name, "%s-retry%d", run_name, attempt);
 	}
+	json_decref(stand_ins);
 	if (is_intermittent)
 		j = cf_decide_intermittent(j);
 	json_object_set_new(result, "verdict", json_string(cf_verdict_word(j.verdict)));
@@ -395,6 +450,7 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 	json_object_set_new(result, "alternative", cf_clean_json(j.alternative));
 	json_object_set_new(result, "ms", json_integer(kc_now_ms() - start));
 	cf_row_add_failure(result, instance->cas, &j);
+	json_object_set_new(result, "rejections", json_integer(count_rejections(rows)));
 	json_object_set_new(result, "steps", rows);
 	return cf_redact_take(result);
 }

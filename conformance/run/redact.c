@@ -41,11 +41,13 @@ static void find_secrets(json_t *json, json_t *masks)
 	size_t i;
 
 	if (cf_flag(json, "isSensitive") || is_secret_name(cf_text(json, "name")) ||
-	    has_secret_url(json_object_get(json, "value")))
+	    (json_object_get(json, "name") && has_secret_url(json_object_get(json, "value"))))
 		add_secret(masks, json_object_get(json, "value"));
 	json_array_foreach (json, i, child)
 		find_secrets(child, masks);
 	json_object_foreach (json, name, child) {
+		if (strcmp(name, "records") == 0) /* they hold no configs, whatever they look like */
+			continue;
 		if (is_secret_name(name) || (strchr(name, '.') && has_secret_url(child)))
 			add_secret(masks, child);
 		find_secrets(child, masks);
@@ -106,4 +108,18 @@ json_t *cf_redact_take(json_t *json)
 	}
 	json_decref(masks);
 	return redacted;
+}
+
+size_t cf_count_redacted(json_t *json)
+{
+	size_t length = json_string_length(json), i;
+	size_t count = length >= MIN_LENGTH && strspn(json_string_value(json), "*") == length;
+	const char *name;
+	json_t *child;
+
+	json_array_foreach (json, i, child)
+		count += cf_count_redacted(child);
+	json_object_foreach (json, name, child)
+		count += cf_count_redacted(child);
+	return count;
 }

@@ -8,5 +8,7 @@
  * asterisks wherever they occur: in fields, in messages and in hex dumps. Takes json and returns a new reference;
  * values that json shares with others are not modified. */
 json_t *cf_redact_take(json_t *json);
+/* Counts the strings that look like a masked secret. */
+size_t cf_count_redacted(json_t *json);
 
 #endif

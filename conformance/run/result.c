@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/run/crash.h"
+#include "conformance/run/runner.h"
 
 enum { FORMAT = 1 };
 
@@ -173,9 +175,17 @@ void cf_result_count(json_t *result, int counts[CF_NVERDICTS])
 			counts[cf_row_verdict(row)]++;
 }
 
+bool cf_row_is_selected(json_t *row)
+{
+	const char *family = cf_text(row, "family");
+
+	return strcmp(family, "sanity") != 0 && strcmp(family, CF_CLAIMS) != 0 && strcmp(family, CF_SETUP) != 0 &&
+	       !json_object_get(row, "foundIn");
+}
+
 const char *cf_result_incomplete(json_t *result)
 {
-	bool judged = false;
+	size_t judged = 0, selected = 0, tested = 0;
 	json_t *row;
 	size_t i;
 
@@ -184,8 +194,12 @@ const char *cf_result_incomplete(json_t *result)
 	json_array_foreach(json_object_get(result, "cases"), i, row) {
 		if (json_object_get(row, "unrestored"))
 			return "A cluster-wide change could not be reverted.";
-		judged |= cf_verdict_judged(cf_row_verdict(row));
+		judged += cf_verdict_judged(cf_row_verdict(row)) && strcmp(cf_text(row, "family"), CF_CLAIMS) != 0;
+		selected += cf_row_is_selected(row);
+		tested += cf_row_is_selected(row) && cf_verdict_judged(cf_row_verdict(row));
 	}
+	if (judged && selected && !tested)
+		return "None of the selected cases could be tested.";
 	return judged ? NULL : "No case could be tested.";
 }
 

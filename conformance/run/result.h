@@ -53,6 +53,8 @@ bool cf_result_red(json_t *result);
 /* Is there anything that --rerun would run: what is red, or was not run when it was interrupted? */
 bool cf_result_again(json_t *result);
 
+/* False for the rows that any run can have: the sanity cases, set-up, invariants and the claims of the profile. */
+bool cf_row_is_selected(json_t *row);
 /* Why the result cannot count as a pass, whatever its verdicts are, as a sentence; NULL if the run is complete. */
 const char *cf_result_incomplete(json_t *result);
 

@@ -82,6 +82,10 @@ struct cf_run {
 	json_t *topics;                  /* names of topics that were created */
 	json_t *topic_ids;               /* name -> id as text */
 	struct cf_ids ids;               /* that the broker gave to the run */
+	json_t *stand_ins;               /* for the ids that the case makes up (stand_ins.h), or NULL; borrowed */
+	json_t *produced;                /* partition -> its end, as acknowledged; also has a key for each batch */
+	json_t *acknowledged;            /* partition -> the batch of the current step (acknowledged.h) */
+	size_t checked;                  /* the number of steps that were not skipped */
 	json_t *brokers;                 /* ids that were registered */
 	json_t *configs;                 /* broker resource name -> config -> dynamic value before the case, or null */
 	json_t *static_configs;          /* config that a restart overrides -> its original DescribeConfigs entry */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/acknowledged.h"
 #include "conformance/run/broker_configs.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
@@ -306,6 +307,8 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 				    cf_integer(response, "throttleTimeMs", 0) > 0 && !cf_at(response, "responses[0]"));
 	if (link->request.api == KW_API_CreateTopics)
 		note_created_topics(run, link->request.body, response);
+	if (link->request.api == KW_API_Produce)
+		cf_acknowledged_note(run, link->request.body, response);
 	if (proves_permission(link->request.api, response))
 		cf_request_access(link->request.api, link->request.body, note_permission, run);
 	if (denial)

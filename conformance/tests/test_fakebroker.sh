@@ -64,7 +64,7 @@ expect 1 'a pass that is not expected, a claim that is wrong' run --profile "$di
 says '^xpass +validators.first-record'
 says '^fail +profile.validators'
 echo '{"names": {"validator.non-empty": null}}' >"$dir/none.json"
-expect 0 'a name that the target does not have' run --profile "$dir/none.json" --only validators.first-record
+expect 4 'a name that the target does not have' run --profile "$dir/none.json" --only validators.first-record
 says '^unsupported +validators.first-record  the case needs the name of a plugin or config: set "validator.non-empty"'
 echo '{"capabilitis": {}}' >"$dir/bad.json"
 expect 2 'a profile that is not right' run --profile "$dir/bad.json"
@@ -157,7 +157,7 @@ expect 2 'capture of a name that no topic has' capture --topic "$(printf 'x%.0s'
 expect 2 'capture from what is no address' "$build/conformance" capture -b 127.0.0.1:99999 --topic t --offset 0 \
 	--out "$dir/kept"
 
-expect 0 'what is destructive waits to be asked for' run --only '*.walk'
+expect 4 'what is destructive waits to be asked for' run --only '*.walk'
 says '^disabled +features.walk  destructive: runs only with --destructive$'
 expect 0 'and does no harm here' run --only '*.hostile.*' --only '*.unknown-operation' --destructive
 says '^pass +registration.hostile.empty-name$'
@@ -171,7 +171,7 @@ demo --metadata-version 7
 expect 0 'all levels, as Kafka has them' run --only features.walk --destructive --strict
 says '^pass +features.walk$'
 demo --set kit.registration.version=4
-expect 0 'an old controller is not sent what it does not list' run --only 'mvconfig.register.*'
+expect 4 'an old controller is not sent what it does not list' run --only 'mvconfig.register.*'
 says '^unsupported +mvconfig.register.refused  .*the controller lists BrokerRegistration versions 0 to 4 \('
 
 demo --release 4.1
@@ -192,7 +192,7 @@ expect 0 'defaults of a broker are no fault of its compaction' run --only 'compa
 stop "$pid"
 start --port 0 || exit 1
 at=$bootstrap
-expect 0 'a fakebroker without the scenario' run --only 'mvconfig.alter.*'
+expect 4 'a fakebroker without the scenario' run --only 'mvconfig.alter.*'
 says '^To enable .* fakebroker with the bundled scenario demo.json \(for mv-config, mv-topic-config, mv-synonym\)$'
 expect 0 'its probe' "$build/conformance" probe --bootstrap-server "$at"
 hint='^To enable .*demo.json \(for mv-config, mv-topic-config, mv-synonym\), --nodes 3 \(for brokers\), '

@@ -37,26 +37,30 @@ own batch "$(produce '"producerId": 502')"
 own edited "$(produce '"producerId": -1, "edits": [{"edit": "set", "at": "producerId", "value": 503}]')"
 own magic "$(produce '"producerId": 504, "edits": [{"edit": "set", "at": "magic", "value": 3}]')"
 own broken "$(produce '"producerId": 505' \
-	'"edits": [{"edit": "set-length", "at": "topicData[0].partitionData", "value": 2}]')"
+	'"edits": [{"edit": "set-length", "at": "topicData[0].partitionData", "value": 2}]' |
+	jq -c '.expect = {connection: "closed", answer: "none"}')"
 own session "$(send Fetch '{"sessionId": 506, "sessionEpoch": -1}')"
 own member "$(send Heartbeat '{"groupId": "$run", "memberId": "consumer-507"}')"
 own topic "$(send DeleteTopics '{"topics": [{"name": null, "topicId": "AAAAAAAAAAAAAAAAAAAABg"}]}' '"version": 6')"
 own given "$init, $(produce '"producerId": "$pid", "producerEpoch": 0, "baseSequence": 0')"
 echo '{"clusterWide": false, "timeoutMs": 600000}' >"$dir/patient.json"
-expect 0 'blocked requests are not waited for' "$c" run -b "$bootstrap" --profile "$dir/patient.json" --only 'configs.*'
-says '^disabled +configs.end .*blocked EndTxn, because producer id 500 may belong to another client: capture one from'
-for blocked in 'filter .*producer id 501' 'batch .*producer id 502' 'edited .*producer id 503' \
+expect 4 'blocked requests are not waited for' "$c" run -b "$bootstrap" --profile "$dir/patient.json" \
+	--only 'configs.*' --out "$dir/out"
+says '^inconclusive +configs.edited .*blocked Produce, because producer id 503 may belong to another client: capture'
+for blocked in 'end .*producer id 500' 'filter .*producer id 501' 'batch .*producer id 502' \
 	'magic .*producer id 504' 'broken .*producer id 505' 'session .*fetch session id 506' \
 	'member .*member id consumer-507' 'topic .*topic id AAAAAAAAAAAAAAAAAAAABg'; do
-	says "^disabled +configs.$blocked may belong"
+	holds "$dir/out/result.json" "any(.cases[]; [.verdict, .id, .idsReplaced // empty] | join(\" \") |
+		test(\"^pass configs.$blocked may belong\"))"
 done
+holds "$dir/out/result.json" '[.cases[].steps[].request | .. | objects | .producerId | numbers] |
+	all(. < 500 or . > 505)'
 says '^pass +configs.given'
-equal 'the run ends with a warning for each' "$(grep -c '^warning: configs\..* was not tested' "$dir/log")" 9
 
 kcat -b "$bootstrap" -P -t victim <<<record
 own compact '{"compact": {"topic": "victim", "gone": 0}, "expect": {}}'
 own control '{"control": {"method": "POST", "path": "/v1/partitions/${topic}/../victim/0/compact"}, "expect": {}}'
-expect 0 'steps that use the control API are guarded too' "$c" run "${shared[@]}" --only 'configs.co*'
+expect 4 'steps that use the control API are guarded too' "$c" run "${shared[@]}" --only 'configs.co*'
 says '^disabled +configs.compact .*blocked a control request on Topic victim'
 says '^disabled +configs.control .*blocked a control request'
 

@@ -114,7 +114,7 @@ rule EndTxn '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
 expect 1 'a denial of an id that was just accepted' run --only 'transactions.end.*'
 lowered 'transactions fails'
 rule InitProducerId '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
-expect 0 'a real denial' run --only 'transactions.end.*'
+expect 4 'a real denial' run --only 'transactions.end.*'
 holds "$result" '.cases[] | select(.family == "transactions") | .kind == "missing-acl"'
 
 rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'

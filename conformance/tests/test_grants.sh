@@ -38,11 +38,11 @@ says '^ACLs for User:bob would be created'
 expect 2 'no grants for everyone' run --grant-acls --unprivileged-principal 'User:*'
 expect 2 'nor for the run itself' run --grant-acls --unprivileged-principal User:admin
 expect 2 'nor without a principal' "$c" run -b "$bootstrap" --grant-acls
-expect 0 'a principal that may not create ACLs' "$c" run -b "$bootstrap" --command-config "$dir/alice" \
+expect 4 'a principal that may not create ACLs' "$c" run -b "$bootstrap" --command-config "$dir/alice" \
 	--unprivileged-config "$dir/bob" --grant-acls
 says 'missing ACL: Alter on Cluster'
 rules '{"match": {"api": "CreateAcls"}, "action": {"error": "POLICY_VIOLATION"}}'
-expect 0 'a policy against ACLs' run --grant-acls
+expect 4 'a policy against ACLs' run --grant-acls
 says 'denied by a broker policy: CreateAcls returned POLICY_VIOLATION'
 rules '{"match": {"api": "CreateAcls"}, "action": {"throttle": 1}}'
 expect 4 'the principal of another user' run --grant-acls --unprivileged-principal User:alice

@@ -32,7 +32,7 @@ send() { printf '{"send": {"api": "%s", "version": %s, "body": %s%s}, "expect": 
 
 blocked() {
 	write_case "$2"
-	expect 0 "guard: $1" "$c" "${own[@]}" --profile "$dir/shared.json"
+	expect 4 "guard: $1" "$c" "${own[@]}" --profile "$dir/shared.json"
 	says "^disabled +configs.own .*blocked $1"
 }
 orders='on Topic kassay-orders'
@@ -169,6 +169,6 @@ says '^fail +invariants.watermarks  Fetch: logStartOffset -1, .* \(in 2 cases, f
 expect 0 'can be skipped' run --only 'sanity.*' --skip invariants.watermarks
 
 start --port 0 --mutant configs.validate-only-applies || exit 1
-expect 0 'a broker that ignores validateOnly' run --profile "$dir/shared.json" --only configs.broker.validate-only
+expect 4 'a broker that ignores validateOnly' run --profile "$dir/shared.json" --only configs.broker.validate-only
 says 'blocked IncrementalAlterConfigs on Cluster'
 finish

@@ -50,9 +50,9 @@ for program in false "$dir/missing"; do
 	expect 4 "the command $program" with "{\"restart\": [\"$program\"]}" validators.restart-empty --cluster-wide
 done
 logging='"restart": ["sh", "-c", "echo $* >>'$dir'/calls", "sh", "{broker}"]'
-expect 0 'no consent' with "{$logging}" validators.restart-empty
+expect 4 'no consent' with "{$logging}" validators.restart-empty
 says 'runs only with --cluster-wide'
-expect 0 'another broker' with "{$logging, \"bootstrap\": \"127.0.0.1:1\"}" validators.restart-empty --cluster-wide
+expect 4 'another broker' with "{$logging, \"bootstrap\": \"127.0.0.1:1\"}" validators.restart-empty --cluster-wide
 says 'file names the broker 127.0.0.1:1, but a different address is being tested'
 expect 4 'a command that restarts something else' with "{$logging}" validators.restart-empty --cluster-wide
 expect 4 'cleanup reports it' "$build/conformance" cleanup -b "$bootstrap"
@@ -75,7 +75,7 @@ layout '{}' "01001202$name${value}0000"
 says '^pass +mvconfig.register.refused'
 layout '{"tag": 3, "fields": ["value", "name"]}' "01031102$value${name}00"
 layout '{"tag": null}' "02$name${value}000000"
-expect 0 'an unrelated version 5' with '{"staticConfigs": false}' mvconfig.register.refused
+expect 4 'an unrelated version 5' with '{"staticConfigs": false}' mvconfig.register.refused
 says '^unsupported +mvconfig.register.refused'
 for member in '"restart": []' '"restart": "x"' '"staticConfigs": {"fields": ["name"]}' '"staticConfigs": true'; do
 	expect 2 "$member" with "{$member}" 'sanity.*'

@@ -40,6 +40,6 @@ start "$dir/open.json" --port 0 || exit 1
 expect 1 'a broker that lets everybody in' run --command-config "$dir/alice" --only 'authentication.*'
 holds "$dir/out/result.json" '[.cases[] | select(.family == "authentication" and .verdict != "fail").id] ==
 	["authentication.handshake.mechanisms"]'
-expect 0 'without a login' run --only 'authentication.*'
+expect 4 'without a login' run --only 'authentication.*'
 says '^  authentication +untested +sasl: no SASL login is configured'
 finish

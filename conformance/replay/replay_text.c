@@ -1,0 +1,161 @@
+#include "conformance/replay/replay_text.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/base/protocol.h"
+#include "conformance/run/result.h"
+#include "lib/text/base64.h"
+
+/* Text of a file or of the target. */
+static void put_clean(const char *before, const char *text)
+{
+	fputs(before, stdout);
+	kt_put_clean(stdout, text);
+}
+
+static void print_bytes(const char *hex, int at, int size)
+{
+	size_t n = strlen(hex);
+	uint8_t *p = malloc(n / 2 + 1);
+	long bytes = p ? kt_hex_decode(hex, n, p) : -1;
+
+	for (int i = at; i < at + size && i < bytes; i++)
+		printf("%02x ", p[i]);
+	free(p);
+}
+
+void cf_replay_print_head(const struct cf_incident *incident)
+{
+	json_t *source;
+	size_t i;
+
+	put_clean("", incident->id);
+	put_clean("  ", incident->title);
+	putchar('\n');
+	json_array_foreach (incident->sources, i, source)
+		put_clean(i ? ", " : "     ", json_is_string(source) ? json_string_value(source) : "?");
+	printf("\n\n");
+	kt_put_clean_lines(stdout, incident->text);
+	printf("\n\n");
+	for (i = 0; i < incident->nnotes; i++) {
+		const struct cf_incident_note *note = &incident->notes[i];
+
+		printf("  byte %4d  ", note->at);
+		print_bytes(incident->frame, note->at, note->size);
+		put_clean(" ", note->text);
+		putchar('\n');
+	}
+	printf("\n");
+}
+
+static void print_none(json_t *got)
+{
+	json_t *offset = json_object_get(got, "baseOffset");
+
+	printf("NONE");
+	if (offset)
+		printf(", offset %lld", (long long)json_integer_value(offset));
+}
+
+/* "INVALID_RECORD (87)", "NONE, offset 0" */
+static void print_answer(json_t *step)
+{
+	json_t *got = json_object_get(step, "got"), *code = json_object_get(got, "errorCode");
+	const char *connection = cf_text(step, "connection");
+
+	if (json_object_get(step, "unreadable"))
+		printf("a response that cannot be decoded");
+	else if ((!got || json_is_null(got)) && !cf_verdict_judged(cf_row_verdict(step)))
+		printf("request not sent");
+	else if (!got || json_is_null(got))
+		printf("no response%s",
+		       strcmp(connection, "kept") == 0	    ? "; the connection still works"
+		       : strcmp(connection, "closed") == 0  ? "; the broker closed the connection"
+		       : strcmp(connection, "silent") == 0  ? "; the connection is open but unresponsive"
+		       : strcmp(connection, "unasked") == 0 ? "; the broker sent data that matches no request"
+							    : "");
+	else if (!json_is_integer(code))
+		printf("a response that has no errorCode field");
+	else if (json_integer_value(code) == 0)
+		print_none(got);
+	else
+		printf("%s (%d)", kw_error_name((int)json_integer_value(code)), (int)json_integer_value(code));
+	if (json_integer_value(code) != 0 && *cf_text(got, "errorMessage")) {
+		put_clean(", \"", cf_text(got, "errorMessage"));
+		printf("\"");
+	}
+}
+
+static void print_step(const char *what, json_t *step)
+{
+	json_int_t offset = cf_integer(json_object_get(step, "got"), "offset", -1);
+	const char *alternative = cf_text(step, "alternative");
+	char word[64];
+
+	snprintf(word, sizeof word, "%s", what);
+	kt_clean(word);
+	printf("%-10s ", word);
+	if (strcmp(cf_text(step, "verb"), "endOffset") == 0 && offset >= 0)
+		printf("%lld %s in the topic", (long long)offset, offset == 1 ? "record" : "records");
+	else
+		print_answer(step);
+	if (cf_row_verdict(step) <= CF_PASS_LENIENT) {
+		put_clean("  -- ", *alternative ? alternative : "the broker responded as expected");
+	} else {
+		put_clean("  -- NOT AS EXPECTED: ", cf_text(step, "reason"));
+	}
+	putchar('\n');
+}
+
+static void print_verdict(json_t *row)
+{
+	printf("\n%s", cf_text(row, "verdict"));
+	if (*cf_text(row, "reason"))
+		put_clean(": ", cf_text(row, "reason"));
+	printf("\n");
+}
+
+/* What was done, in a word: "Produce", "fetch". */
+static const char *word_of(const struct cf_step *step)
+{
+	const char *api = json_string_value(json_object_get(step->args, "api"));
+
+	return api ? api : step->verb->name;
+}
+
+void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row)
+{
+	json_t *steps = json_object_get(row, "steps"), *step;
+	size_t i, answers = 0;
+
+	json_array_foreach (steps, i, step) {
+		bool end = strcmp(cf_text(step, "verb"), "endOffset") == 0;
+
+		if (!incident->steps && !end && answers++ > 0) {
+			put_clean("\ncorrected: ", incident->mended_title);
+			putchar('\n');
+		}
+		print_step(end ? "stored" : incident->steps ? word_of(&incident->cas->steps.v[i]) : "response", step);
+	}
+	print_verdict(row);
+}
+
+/* The log is served by a fakebroker, or not at all. */
+void cf_replay_print_log(const struct cf_incident *incident, json_t *row)
+{
+	printf("\nlog check  Fetch must return the incident's %zu bytes of log data unchanged", incident->log.n);
+	if (cf_row_verdict(row) == CF_UNSUPPORTED)
+		printf(" (skipped: only a fakebroker can store raw log data)\n");
+	else
+		print_verdict(row);
+}
+
+void cf_replay_print_steps(json_t *row)
+{
+	json_t *step;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "steps"), i, step)
+		print_step(cf_text(step, "verb"), step);
+}

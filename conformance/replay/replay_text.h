@@ -1,0 +1,12 @@
+/* Prints a replayed incident or case. `row` is its result. */
+#ifndef KASSAY_CONFORMANCE_REPLAY_TEXT_H
+#define KASSAY_CONFORMANCE_REPLAY_TEXT_H
+
+#include "conformance/suite/incident.h"
+
+void cf_replay_print_head(const struct cf_incident *incident);
+void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row);
+void cf_replay_print_log(const struct cf_incident *incident, json_t *row);
+void cf_replay_print_steps(json_t *row);
+
+#endif
