@@ -7,6 +7,7 @@
 static const struct kt_command commands[] = {
 	{.name = "Commands that test a broker"},
 	{"run", "run the suite against a broker", cf_command_run},
+	{"preflight", "report what an upgrade to Kafka 4 will do to a running cluster", cf_command_preflight},
 	{"probe", "detect a broker's capabilities", cf_command_probe},
 	{"diff", "compare two brokers' responses to random requests", cf_command_diff},
 	{"report", "compare the results of several runs on one HTML page", cf_command_report},
@@ -37,6 +38,7 @@ static const struct kt_cli cli = {
 	.examples =
 		"  conformance run --bootstrap-server localhost:9092\n"
 		"  conformance run --bootstrap-server localhost:9092 --only 'records.*' --out out/records\n"
+		"  conformance preflight --bootstrap-server localhost:9092 --to 4.4\n"
 		"  conformance show records.crc.mismatch\n"
 		"  conformance probe --bootstrap-server localhost:9092\n"
 		"  conformance report out/kafka/result.json out/mine/result.json --out out/matrix",

@@ -3,7 +3,7 @@
 GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
-	check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
+	check-preflight check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
 	check-grades check-java-plugins check-deserializers check-acls check-faults check-share soak cov \
 	'check-damage DRAWS=20' 'check-address THOROUGH=1'
 
@@ -112,6 +112,13 @@ check-proposals: $(BUILD)/conformance
 check-properties: $(BUILD)/fakebroker
 	@python3 fixtures/oracle/compare_properties.py $<
 
+# conformance preflight against real upgrades. CASES is a regular expression for the table's cases.
+.PHONY: check-preflight
+check-preflight: all
+	@fixtures/packages/install.sh --ask python3-kafka
+	@/usr/bin/python3 -B fixtures/oracle/upgrades/check_upgrades.py $(BUILD) out/check-preflight \
+		--seed $(SEED) --draws $(or $(DRAWS),30) --cases '$(or $(CASES),.*)'
+
 .PHONY: check-patterns
 check-patterns: $(OBJ)/lib/text/tests/test_java_pattern
 	@java fixtures/oracle/JavaPatterns.java 200000 | $< /dev/stdin
@@ -190,8 +197,9 @@ check-java-plugins: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-java-plugins.sh
 	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/java-plugins.md
 
-check-upgrade: $(BUILD)/loadgen $(BUILD)/conformance
+check-upgrade: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh
+	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-upgrade-a-cluster.md
 
 MPIRUN ?= mpirun --allow-run-as-root --oversubscribe --mca oob_tcp_if_include lo
 check-mpi: $(BUILD)/loadgen $(BUILD)/fakebroker

@@ -11,6 +11,7 @@ int cf_command_list(int argc, char **argv);
 int cf_command_show(int argc, char **argv);
 int cf_command_requirements(int argc, char **argv);
 int cf_command_probe(int argc, char **argv);
+int cf_command_preflight(int argc, char **argv);
 int cf_command_replay(int argc, char **argv);
 int cf_command_inspect(int argc, char **argv);
 int cf_command_scan(int argc, char **argv);

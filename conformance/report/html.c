@@ -308,6 +308,14 @@ static void put_data(FILE *out, const struct matrix *m)
 	fputs("]}</script>\n", out);
 }
 
+void cf_html_begin(FILE *out, const char *title, const char *style)
+{
+	fprintf(out, "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
+		"<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">"
+		"<link rel=\"icon\" href=\"data:,\"><title>%s</title>\n<style>%s%s</style></head>\n<body>",
+		title, cf_page_css, style);
+}
+
 bool cf_write_html_matrix(FILE *out, json_t *results)
 {
 	struct matrix m = {.given = results, .n = json_array_size(results), .results = json_array(),
@@ -315,11 +323,8 @@ bool cf_write_html_matrix(FILE *out, json_t *results)
 			   .indexes = json_array()};
 
 	collect(&m);
-	fputs("<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
-	      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">"
-	      "<link rel=\"icon\" href=\"data:,\"><title>kassay conformance</title>\n<style>", out);
-	fputs(cf_page_css, out);
-	fputs("</style></head>\n<body><header><h1>Kafka broker conformance</h1>", out);
+	cf_html_begin(out, "kassay conformance", "");
+	fputs("<header><h1>Kafka broker conformance</h1>", out);
 	cf_html_summary(out, m.results, m.indexes);
 	put_legend(out);
 	put_filters(out, &m);

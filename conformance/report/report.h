@@ -22,6 +22,8 @@ typedef bool cf_write_fn(FILE *out, json_t *result);
 CF_FORMATS(CF_X)
 #undef CF_X
 
+/* Writes a page up to <body>, with the reports' style sheet and then `style`. */
+void cf_html_begin(FILE *out, const char *title, const char *style);
 /* A page with a column for each result of an array. */
 cf_write_fn cf_write_html_matrix;
 /* Returns a result for that array whose evidence is serialized, which takes a tenth of the memory. NULL without

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/config/plugins.h"
 #include "lib/config/startup_rules.h"
 #include "fakebroker/hooks/options.h"
 
@@ -53,16 +54,13 @@ static bool is_kafka_provider(struct kw_str name)
 bool fb_names_class(const struct fb_configdefs *defs, enum fb_scope scope, struct kw_str name, struct kw_str value,
 		    bool hooks)
 {
-	static const char *const parts[] = {".class", ".assignors", ".reporters"};
 	const struct fb_configdef *def = fb_configdef_find(defs, scope, name);
 
 	if (fb_is_provider_setting(name))
 		return !is_kafka_provider(value);
 	if (!def || kw_str_eq(value, kw_str(def->def)))
 		return false;
-	for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-		if ((def->origin == FB_FROM_KAFKA || (hooks && def->origin == FB_FROM_KIT)) &&
-		    strstr(def->name, parts[i]))
-			return true;
+	if (def->origin == FB_FROM_KAFKA || (hooks && def->origin == FB_FROM_KIT))
+		return fb_configdef_names_class(def);
 	return def->type == FB_CLASS;
 }

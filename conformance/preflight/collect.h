@@ -1,0 +1,33 @@
+/* Fills a snapshot from a running cluster and from its nodes' files. Sends only requests that describe. */
+#ifndef KASSAY_CONFORMANCE_PREFLIGHT_COLLECT_H
+#define KASSAY_CONFORMANCE_PREFLIGHT_COLLECT_H
+
+#include "conformance/preflight/snapshot.h"
+#include "lib/client/route.h"
+
+#define CF_PREFLIGHT_CLIENT_ID "kassay-preflight"
+
+struct cf_collector {
+	struct cf_snapshot *snapshot;
+	struct kc_cluster *cluster;
+	const struct kc_login *login;
+	const struct fb_configdefs *oldest, *newest; /* Kafka's definitions, to recognize its config names */
+	struct kw_arena responses;
+};
+
+/* Sends a request with a client's patience. Returns the response, which lasts until `responses` is reset, or NULL. */
+const void *cf_collect_call(struct cf_collector *collector, struct kc_request request, struct kt_err *err);
+/* Whether some release of Kafka defines this broker config. */
+bool cf_collect_knows(const struct cf_collector *collector, struct kw_str name);
+
+/* The steps, in their order. A node or topic that cannot be read is recorded in the snapshot, and is no error. */
+
+/* KT_EABSENT if the brokers are not Apache Kafka. */
+int cf_collect_brokers(struct cf_collector *collector, struct kt_err *err);
+/* Fails only if the cluster does not list its topics. */
+int cf_collect_topics(struct cf_collector *collector, struct kt_err *err);
+void cf_collect_controllers(struct cf_collector *collector);
+/* Adds the argument of --properties, "[ID:]FILE". Its values replace those of the running node. */
+int cf_collect_properties(struct cf_collector *collector, const char *argument, struct kt_err *err);
+
+#endif

@@ -1,0 +1,249 @@
+/* Conditions that follow from the config definitions of the two releases, and so need no edit for a new release. */
+#include <inttypes.h>
+
+#include "conformance/preflight/conditions.h"
+#include "lib/config/parse.h"
+#include "lib/config/startup_rules.h"
+
+static bool is_valid(struct cf_snapshot *snapshot, const struct fb_configdef *def, struct kw_str value)
+{
+	const char *message;
+
+	return fb_config_parse_check(def, value, &snapshot->arena, &message);
+}
+
+static const char *valid_entries(struct cf_snapshot *snapshot, const struct fb_configdef *def, const char *list)
+{
+	size_t n = 0, kept = 0;
+	struct kw_str *entries = fb_split_list(kw_str(list), &snapshot->arena, &n);
+
+	for (size_t i = 0; entries && i < n; i++)
+		if (entries[i].n > 0 && is_valid(snapshot, def, entries[i]))
+			entries[kept++] = entries[i];
+	return kept ? kw_str_dup(&snapshot->arena, fb_join(entries, kept, ",", &snapshot->arena)).s : NULL;
+}
+
+const char *cf_valid_value(struct cf_snapshot *snapshot, const struct fb_configdef *def, const char *value)
+{
+	const struct fb_validator *range = &def->validator;
+	int64_t number = cf_value_number(value, 0);
+
+	if (is_valid(snapshot, def, kw_str(value)))
+		return value;
+	if (def->type == FB_LIST)
+		return valid_entries(snapshot, def, value);
+	/* Zero and negative numbers mean "automatic" or "off", so the nearest bound would not be close in meaning. */
+	if (range->kind != FB_V_RANGE || number <= 0)
+		return def->def;
+	if (range->has_min && number < range->lmin)
+		return cf_snapshot_text(snapshot, "%" PRId64, range->lmin);
+	return range->has_max ? cf_snapshot_text(snapshot, "%" PRId64, range->lmax) : def->def;
+}
+
+/* ---- invalid values ---- */
+
+/* Checks a setting against a definition, which may be that of another config. */
+static void check_value(struct cf_upgrade *upgrade, const struct cf_layer *layer, const struct cf_setting *setting,
+			const struct fb_configdef *def)
+{
+	const char *message;
+
+	/* Whether a class exists depends on the jars of the node. */
+	if (!setting->value || def->sensitive || def->type == FB_CLASS ||
+	    fb_config_parse_check(def, kw_str(setting->value), &upgrade->snapshot->arena, &message))
+		return;
+	cf_found(upgrade, setting->name, layer->resource, message);
+	const char *valid = cf_valid_value(upgrade->snapshot, def, setting->value);
+
+	/* Deleting a list that has entries could change where the node listens or stores its data. */
+	if (valid || !*setting->value)
+		cf_remedy_set(upgrade, layer, setting->name, valid);
+}
+
+static const struct fb_configdef *find(const struct fb_configdefs *defs, const struct cf_layer *layer, const char *name)
+{
+	const struct fb_configdef *def = fb_configdef_find(defs, cf_layer_scope(layer), kw_str(name));
+
+	return def && def->origin == FB_FROM_KAFKA ? def : NULL;
+}
+
+static void check_layers(struct cf_upgrade *upgrade, enum cf_precedence place)
+{
+	CF_EACH (layer, &upgrade->snapshot->cluster) {
+		if (layer->place != place)
+			continue;
+		CF_EACH (setting, layer->settings) {
+			const struct fb_configdef *def = find(upgrade->target, layer, setting->name);
+
+			if (def && cf_layer_is_used(upgrade->snapshot, layer, setting->name) &&
+			    !(place == CF_IN_PROPERTIES && fb_startup_ignores(kw_str(setting->name))))
+				check_value(upgrade, layer, setting, def);
+		}
+	}
+}
+
+void cf_if_invalid_static(struct cf_upgrade *upgrade)
+{
+	check_layers(upgrade, CF_IN_PROPERTIES);
+}
+
+void cf_if_invalid_dynamic(struct cf_upgrade *upgrade)
+{
+	check_layers(upgrade, CF_IN_CLUSTER);
+	check_layers(upgrade, CF_IN_BROKER);
+}
+
+void cf_if_invalid_topic_config(struct cf_upgrade *upgrade)
+{
+	check_layers(upgrade, CF_IN_TOPIC);
+}
+
+/* Once the topic exists, it has its own segment.bytes, and the broker config has no further effect. */
+void cf_if_invalid_segment_size(struct cf_upgrade *upgrade)
+{
+	const struct fb_configdef *def = fb_configdef_find(upgrade->target, FB_TOPIC, kw_str("segment.bytes"));
+
+	if (cf_snapshot_find_topic(upgrade->snapshot, upgrade->hazard->argument))
+		return;
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		const struct cf_setting *setting = cf_layer_find(&node->properties, upgrade->hazard->config);
+
+		if (node->is_broker && setting)
+			check_value(upgrade, &node->properties, setting, def);
+	}
+}
+
+/* ---- rules across several configs ---- */
+
+struct startup {
+	struct cf_upgrade *upgrade;
+	const struct cf_server *node;
+	const struct fb_configdef *reset; /* a config that is tried with the running release's default, or NULL */
+	int broken;			  /* rules that fail */
+};
+
+static bool look_up(void *arg, const char *name, struct kw_str *value)
+{
+	const struct startup *startup = arg;
+	const struct cf_setting *setting = cf_layer_find(&startup->node->properties, name);
+	const struct fb_configdef *def = find(startup->upgrade->target, &startup->node->properties, name);
+
+	if (!setting)
+		return false;
+	*value = kw_str(setting->value);
+	if (startup->reset && strcmp(startup->reset->name, name) == 0)
+		*value = kw_str(startup->reset->def);
+	/* An invalid value has its own finding. */
+	if (def && !is_valid(startup->upgrade->snapshot, def, *value))
+		*value = KW_NULL_STR;
+	return true;
+}
+
+static void check_startup(struct startup *startup, int (*reject)(void *arg, const char *name, const char *message))
+{
+	struct cf_snapshot *snapshot = startup->upgrade->snapshot;
+	/* A ZooKeeper broker has no roles, and the rules for a whole KRaft node do not apply to it yet. */
+	const char *roles = cf_node_resolve(snapshot, startup->node, "process.roles").value;
+
+	fb_startup_check(&(struct fb_startup_config){
+		.defs = startup->upgrade->target,
+		.scope = FB_BROKER,
+		.arena = &snapshot->arena,
+		.fragment = !startup->node->is_known || !roles || !*roles,
+		.lookup = look_up,
+		.reject = reject,
+		.arg = startup,
+	});
+}
+
+static int count_rule(void *arg, const char *name, const char *message)
+{
+	(void)name;
+	(void)message;
+	((struct startup *)arg)->broken++;
+	return 0;
+}
+
+/* A number gets a command if its default satisfies the rule. Addresses, names and the configs that can also be
+ * dynamic, such as retention, are left to the operator. */
+static int report_rule(void *arg, const char *name, const char *message)
+{
+	const struct startup *startup = arg;
+	const struct cf_layer *layer = &startup->node->properties;
+	struct startup trial = {startup->upgrade, startup->node, find(startup->upgrade->source, layer, name), 0};
+
+	if (startup->upgrade->snapshot->uses_zookeeper && cf_is_explained(startup->upgrade, name))
+		return 0;
+	cf_found(startup->upgrade, name, layer->resource, message);
+	if (!trial.reset || cf_value_number(trial.reset->def, 0) <= 0 || trial.reset->dynamic != FB_READ_ONLY)
+		return 0;
+	check_startup(&trial, count_rule);
+	if (trial.broken < startup->broken)
+		cf_remedy_set(startup->upgrade, layer, name, trial.reset->def);
+	return 0;
+}
+
+void cf_if_startup_rule_fails(struct cf_upgrade *upgrade)
+{
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct startup startup = {.upgrade = upgrade, .node = node};
+
+		check_startup(&startup, count_rule);
+		check_startup(&startup, report_rule);
+	}
+}
+
+/* ---- removed configs and changed defaults ---- */
+
+static void find_removed_topic_configs(struct cf_upgrade *upgrade, bool skip_explained)
+{
+	CF_EACH (topic, upgrade->snapshot->topics)
+		CF_EACH (setting, topic->configs.settings) {
+			if (fb_configdef_find(upgrade->target, FB_TOPIC, kw_str(setting->name)) ||
+			    (skip_explained && cf_is_explained(upgrade, setting->name)))
+				continue;
+			cf_found_setting(upgrade, &topic->configs, setting->name);
+			if (cf_lacks_successors(upgrade, setting->name))
+				cf_remedy_set_later(upgrade, &topic->configs, setting->name, NULL);
+			else
+				cf_remedy_set(upgrade, &topic->configs, setting->name, NULL);
+		}
+}
+
+void cf_if_removed_topic_config(struct cf_upgrade *upgrade)
+{
+	find_removed_topic_configs(upgrade, false);
+}
+
+void cf_if_dropped_topic_config(struct cf_upgrade *upgrade)
+{
+	find_removed_topic_configs(upgrade, true);
+}
+
+void cf_if_removed_broker_config(struct cf_upgrade *upgrade)
+{
+	CF_EACH (layer, &upgrade->snapshot->cluster)
+		CF_EACH (setting, layer->settings)
+			if (layer->place != CF_IN_TOPIC && find(upgrade->source, layer, setting->name) &&
+			    !find(upgrade->target, layer, setting->name) && !cf_is_explained(upgrade, setting->name))
+				cf_found(upgrade, setting->name, layer->resource, NULL);
+}
+
+void cf_if_default_changes(struct cf_upgrade *upgrade)
+{
+	struct cf_snapshot *snapshot = upgrade->snapshot;
+	const struct fb_configdef *def = NULL;
+
+	while ((def = fb_configdef_next(upgrade->target, FB_BROKER, def))) {
+		const struct fb_configdef *old = fb_configdef_find(upgrade->source, FB_BROKER, kw_str(def->name));
+		bool is_log_config = strncmp(def->name, "log.", strlen("log.")) == 0;
+
+		if (!old || !old->def || !def->def || strcmp(old->def, def->def) == 0 || def->internal ||
+		    cf_is_explained(upgrade, is_log_config ? def->name + strlen("log.") : def->name))
+			continue;
+		CF_EACH (node, snapshot->nodes)
+			if (node->is_known && !cf_node_resolve(snapshot, node, def->name).layer)
+				cf_found(upgrade, def->name, node->properties.resource,
+					 cf_snapshot_text(snapshot, "\"%s\" becomes \"%s\"", old->def, def->def));
+	}
+}

@@ -1,0 +1,122 @@
+/* Conditions on one or two configs of a node. */
+#include "conformance/preflight/conditions.h"
+
+#define JMX_REPORTER "org.apache.kafka.common.metrics.JmxReporter"
+
+static struct cf_resolved subject(const struct cf_upgrade *upgrade, const struct cf_server *node)
+{
+	return cf_node_resolve(upgrade->snapshot, node, upgrade->hazard->config);
+}
+
+static bool has(const struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *value)
+{
+	return cf_value_lists(cf_node_resolve(upgrade->snapshot, node, name).value, kw_str(value));
+}
+
+static bool is_unset_on_broker(const struct cf_upgrade *upgrade, const struct cf_server *node)
+{
+	return node->is_broker && node->is_known && !subject(upgrade, node).layer;
+}
+
+void cf_if_value(struct cf_upgrade *upgrade)
+{
+	CF_EACH (node, upgrade->snapshot->nodes)
+		if (has(upgrade, node, upgrade->hazard->config, upgrade->hazard->argument))
+			cf_found_setting(upgrade, subject(upgrade, node).layer, upgrade->hazard->config);
+}
+
+void cf_if_unset(struct cf_upgrade *upgrade)
+{
+	CF_EACH (node, upgrade->snapshot->nodes)
+		if (is_unset_on_broker(upgrade, node))
+			cf_found(upgrade, upgrade->hazard->config, node->properties.resource, NULL);
+}
+
+void cf_if_renamed(struct cf_upgrade *upgrade)
+{
+	const struct cf_hazard *hazard = upgrade->hazard;
+
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct cf_resolved old = subject(upgrade, node);
+
+		if (!old.layer || (old.value && !*old.value) ||
+		    cf_node_resolve(upgrade->snapshot, node, hazard->argument).layer)
+			continue;
+		cf_found(upgrade, hazard->config, old.layer->resource,
+			 cf_snapshot_text(upgrade->snapshot, "%s is not set", hazard->argument));
+		if (old.layer == &node->properties)
+			cf_remedy_rename(upgrade, node, hazard->config, hazard->argument);
+	}
+}
+
+void cf_if_jmx_reporter_missing(struct cf_upgrade *upgrade)
+{
+	const char *name = upgrade->hazard->config;
+
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct cf_resolved list = subject(upgrade, node);
+
+		if (!list.value || has(upgrade, node, name, JMX_REPORTER) ||
+		    has(upgrade, node, "auto.include.jmx.reporter", "false"))
+			continue;
+		cf_found_setting(upgrade, list.layer, name);
+		cf_remedy_set(
+			upgrade, list.layer, name,
+			cf_snapshot_text(upgrade->snapshot, JMX_REPORTER "%s%s", *list.value ? "," : "", list.value));
+	}
+}
+
+void cf_if_commit_acks_changed(struct cf_upgrade *upgrade)
+{
+	enum { ACKS_ALL = -1 };
+
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct cf_resolved acks = subject(upgrade, node);
+
+		if (!node->is_broker || cf_value_number(acks.value, ACKS_ALL) == ACKS_ALL)
+			continue;
+		cf_found_setting(upgrade, acks.layer, upgrade->hazard->config);
+		cf_remedy_set(upgrade, acks.layer, upgrade->hazard->config, NULL);
+	}
+}
+
+static int64_t new_default(const struct cf_upgrade *upgrade)
+{
+	return cf_value_number(fb_configdef_find(upgrade->target, FB_BROKER, kw_str(upgrade->hazard->config))->def, 0);
+}
+
+void cf_if_pool_size_inherited(struct cf_upgrade *upgrade)
+{
+	enum { INHERITED = -1 };
+
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		const char *size =
+			cf_node_resolve(upgrade->snapshot, node, "remote.log.manager.thread.pool.size").value;
+
+		if (!node->is_broker || !has(upgrade, node, "remote.log.storage.system.enable", "true") || !size ||
+		    cf_value_number(size, 0) == new_default(upgrade) ||
+		    cf_value_number(subject(upgrade, node).value, INHERITED) != INHERITED)
+			continue;
+		cf_found(upgrade, upgrade->hazard->config, node->properties.resource, NULL);
+		cf_remedy_set(upgrade, &node->properties, upgrade->hazard->config, size);
+	}
+}
+
+void cf_if_controller_default_differs(struct cf_upgrade *upgrade)
+{
+	struct cf_snapshot *snapshot = upgrade->snapshot;
+	const char *name = upgrade->hazard->config, *next = NULL;
+	int now = (int)new_default(upgrade);
+
+	CF_EACH (node, snapshot->nodes)
+		if (node->is_controller && cf_value_number(subject(upgrade, node).value, now) != now)
+			next = subject(upgrade, node).value;
+	CF_EACH (node, snapshot->nodes) {
+		if (!next || !is_unset_on_broker(upgrade, node) ||
+		    has(upgrade, node, "auto.create.topics.enable", "false"))
+			continue;
+		cf_found(upgrade, name, node->properties.resource,
+			 cf_snapshot_text(snapshot, "%d becomes %s", now, next));
+		cf_remedy_set(upgrade, &node->properties, name, cf_snapshot_text(snapshot, "%d", now));
+	}
+}

@@ -1,0 +1,110 @@
+/* What preflight cannot see, with the way to find out. */
+#include "conformance/preflight/conditions.h"
+#include "lib/config/parse.h"
+#include "lib/config/plugins.h"
+
+enum { NAMES_SHOWN = 3 };
+
+/* Lists a set of names as one item, and releases the set. */
+static void skip_names(struct cf_snapshot *snapshot, const char *what, json_t *names, const char *how)
+{
+	size_t shown = 0, n = json_object_size(names);
+	const char *name;
+	json_t *unused;
+
+	json_object_foreach (names, name, unused)
+		if (shown++ < NAMES_SHOWN)
+			what = cf_snapshot_text(snapshot, "%s%s%s", what, shown > 1 ? ", " : " ", name);
+	if (n > NAMES_SHOWN)
+		what = cf_snapshot_text(snapshot, "%s and %zu more", what, n - NAMES_SHOWN);
+	if (n > 0)
+		cf_snapshot_skip(snapshot, what, how);
+	json_decref(names);
+}
+
+static void list_nodes(struct cf_snapshot *snapshot)
+{
+	CF_EACH (node, snapshot->nodes) {
+		if (node->is_broker && node->failure)
+			cf_snapshot_miss(
+				snapshot, node->properties.resource,
+				cf_snapshot_text(
+					snapshot,
+					"%s. preflight needs every broker online, and DescribeConfigs on the cluster",
+					node->failure));
+		else if (!node->is_known)
+			cf_snapshot_skip(
+				snapshot, node->properties.resource,
+				cf_snapshot_text(snapshot, "give its whole file with --properties %d:FILE (%s)",
+						 node->id, node->failure ? node->failure : "its address is unknown"));
+	}
+}
+
+static bool is_kafka_class(struct kw_str name)
+{
+	static const char *const prefixes[] = {"org.apache.kafka.", "kafka."};
+
+	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+		if ((size_t)name.n > strlen(prefixes[i]) && memcmp(name.s, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	/* Built-in assignors have names such as "range". */
+	return name.n == 0 || (name.s[0] >= 'a' && !memchr(name.s, '.', (size_t)name.n));
+}
+
+static bool names_plugin(struct cf_snapshot *snapshot, const struct fb_configdef *def, const char *value)
+{
+	size_t n = 0;
+	const struct kw_str *classes =
+		fb_configdef_names_class(def) ? fb_split_list(kw_str(value), &snapshot->arena, &n) : NULL;
+
+	for (size_t i = 0; classes && i < n; i++)
+		if (!is_kafka_class(classes[i]))
+			return true;
+	return false;
+}
+
+static void list_settings(struct cf_upgrade *upgrade)
+{
+	struct cf_snapshot *snapshot = upgrade->snapshot;
+	json_t *hidden = json_object(), *plugins = json_object();
+
+	CF_EACH (layer, &snapshot->cluster)
+		CF_EACH (setting, layer->settings) {
+			const struct fb_configdef *def =
+				fb_configdef_find(upgrade->target, cf_layer_scope(layer), kw_str(setting->name));
+
+			if (!def || def->sensitive || def->origin != FB_FROM_KAFKA)
+				continue;
+			if (!setting->value)
+				json_object_set_new(hidden, setting->name, json_true());
+			else if (names_plugin(snapshot, def, setting->value))
+				json_object_set_new(plugins, setting->name, json_true());
+		}
+	skip_names(snapshot, "the hidden values of", hidden, "the new release will read them; add --properties");
+	skip_names(snapshot, "the plugins in", plugins, "start a test node of the new release with their jars");
+}
+
+void cf_list_unchecked(struct cf_upgrade *upgrade)
+{
+	struct cf_snapshot *snapshot = upgrade->snapshot;
+
+	list_nodes(snapshot);
+	list_settings(upgrade);
+	if (!snapshot->version)
+		cf_snapshot_miss(snapshot, "the running release",
+				 "no broker reported it, so this may not be Apache Kafka");
+	if (snapshot->version >= CF_KAFKA(4, 0, 0)) {
+		cf_snapshot_skip(snapshot, "the configs of groups",
+				 "list them with kafka-configs.sh --describe --entity-type groups");
+		cf_snapshot_skip(snapshot, "scripts and dashboards",
+				 "Kafka's upgrade notes list changed options, loggers and metrics");
+		return;
+	}
+	cf_snapshot_skip(snapshot, upgrade->traffic.requests ? "clients that are not in the captures" : "clients",
+			 "add --capture, or watch the brokers' metric DeprecatedRequestsPerSec (3.7 and later)");
+	cf_snapshot_skip(snapshot, "the hosts",
+			 "Kafka 4 needs Java 17 and Log4j 2; its upgrade notes list removed tools and metrics");
+	if (!snapshot->uses_zookeeper)
+		cf_snapshot_skip(snapshot, "the metadata log",
+				 "if metadata.version was recently below 3.3-IV3, run `conformance inspect LOG_DIR`");
+}

@@ -1,0 +1,70 @@
+/* An upgrade of a cluster to a release, and the findings about it. */
+#ifndef KASSAY_CONFORMANCE_PREFLIGHT_UPGRADE_H
+#define KASSAY_CONFORMANCE_PREFLIGHT_UPGRADE_H
+
+#include "conformance/preflight/traffic.h"
+
+enum cf_severity { CF_BLOCKER, CF_REVIEW, CF_NOTE, CF_SEVERITIES };
+
+struct cf_upgrade;
+
+/* A row of the table in hazards.c. */
+struct cf_hazard {
+	const char *id;
+	void (*condition)(struct cf_upgrade *upgrade); /* calls cf_found() for each affected resource */
+	const char *config;			       /* NULL if the condition finds the names */
+	const char *argument;			       /* its meaning depends on the condition */
+	int since; /* applies to upgrades from an earlier version to this one or a later one; 0 for all upgrades */
+	int fixed; /* the first version without the hazard; 0 if there is none */
+	enum cf_severity severity;
+	bool at_finalize; /* the effect begins when features are finalized, not when a node restarts */
+	const char *effect, *remedy;
+};
+
+/* One cause: a hazard of one config, on any number of resources. */
+struct cf_upgrade_finding {
+	const struct cf_hazard *hazard;
+	const char *config;
+	const char *detail;	      /* about the first resource; may be NULL */
+	json_t *resources, *commands; /* ordered sets: the keys of an object */
+	struct cf_upgrade_finding *next;
+};
+
+struct cf_upgrade {
+	struct cf_snapshot *snapshot;
+	struct cf_traffic traffic;
+	const char *to; /* as the user wrote it */
+	int version;	/* CF_KAFKA() of that */
+	const struct fb_release *release;
+	struct fb_configdefs *source; /* of the running release, or of the oldest one that the kit has */
+	struct fb_configdefs *target;
+	struct fb_configdefs *rules;		/* the target's definitions with those of --rules, or NULL */
+	const char *bootstrap, *command_config; /* for remedies; the second may be NULL */
+	struct cf_upgrade_finding *findings;
+	const struct cf_hazard *hazard;	    /* the row that is being evaluated */
+	struct cf_upgrade_finding *finding; /* the one that cf_found() last added to */
+};
+
+/* Evaluates the table of hazards, and records in the snapshot what could not be checked. */
+void cf_upgrade_check(struct cf_upgrade *upgrade);
+void cf_upgrade_fini(struct cf_upgrade *upgrade);
+
+/* Adds a resource to the current hazard's finding for a config. */
+void cf_found(struct cf_upgrade *upgrade, const char *config, const char *resource, const char *detail);
+/* The same, with the setting as the detail. */
+void cf_found_setting(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name);
+/* Whether an earlier hazard has a finding for this config. */
+bool cf_is_explained(const struct cf_upgrade *upgrade, const char *config);
+
+/* These add a command to the last finding. */
+
+/* Sets a config in a layer, or with NULL deletes it. */
+void cf_remedy_set(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name, const char *value);
+/* The same as a comment, for a config that the running release does not accept yet. */
+void cf_remedy_set_later(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name, const char *value);
+/* Renames a config in a node's file, without the need to know its value. */
+void cf_remedy_rename(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *new_name);
+/* Runs one of Kafka's tools on the cluster. */
+void cf_remedy_tool(struct cf_upgrade *upgrade, const char *tool, const char *arguments);
+
+#endif

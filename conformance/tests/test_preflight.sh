@@ -1,0 +1,88 @@
+#!/bin/bash
+# preflight on a fakebroker: what it reads, what it admits that it could not read, and its outputs.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+
+# preflight CODE WHAT OPTION...
+preflight() { expect "$1" "$2" "$build/conformance" preflight -b "$bootstrap" --to 4.4 --out "$dir/out" "${@:3}"; }
+
+start --port 0 --release 3.9 --nodes 2 --set ssl.key.password=hunter22 --set message.max.bytes=5000 \
+	--set sasl.oauthbearer.token.endpoint.url=https://app:hunter22@localhost/ \
+	<(echo '{"topics": [{"name": "orders", "partitions": 3, "replicationFactor": 2,
+		"config": {"retention.ms": "5000"}}]}') || exit 1
+preflight 0 'a healthy cluster'
+holds "$result" '.headline == "No blocker found for 4.4; 1 change to review" and .from == "3.9" and .to == "4.4"'
+holds "$result" '.checked == {brokers: 2, controllers: 1, topics: 1, requests: 0}'
+holds "$result" 'any(.notChecked[]; .what == "clients")'
+check 'it only describes' control_holds requests \
+	'[.[].api] | unique == ["ApiVersions", "DescribeCluster", "DescribeConfigs", "DescribeQuorum", "Metadata"]'
+holds "$dir/out/scenario.json" '.nodes[1] == {id: 2, config: {"message.max.bytes": "5000"}} and
+	.topics == [{name: "orders", partitions: 3, replicationFactor: 2, config: {"retention.ms": "5000"}}]'
+check 'the page has the headline' grep -q 'No blocker found for 4.4' "$dir/out/report.html"
+expect 1 'no output has a secret' grep -r hunter22 "$dir/out"
+preflight 1 '--strict fails on a change to review' --strict
+
+for to in 3.9 4 4.99 4.4.x 4.4-IV0 4.4.0.1; do preflight 2 "--to $to" --to $to; done
+check 'a usage error leaves no earlier result' test ! -e "$result"
+echo KAFKA_NODE_ID=1 >"$dir/container.env"
+echo node.id=7 >"$dir/7.properties"
+preflight 2 'a file in another format' --properties "$dir/container.env"
+preflight 2 'a file for an unknown node' --properties "$dir/7.properties"
+preflight 2 'a file for another node' --properties "1:$dir/7.properties"
+preflight 2 'a file that is no capture' --capture "$dir/container.env"
+preflight 2 'a scenario without rules' --rules <(echo '{"topics": []}')
+
+# What cannot be read is never a pass.
+rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.resourceType": 2}},
+	"action": {"error": "UNKNOWN_TOPIC_OR_PARTITION"}}'
+preflight 4 'a topic that is listed, but not described'
+holds "$result" '.notChecked[0].what == "topic orders" and (.headline | startswith("Inconclusive"))'
+rules '{"match": {"api": "DescribeConfigs", "node": 2, "fields": {"resources.resourceType": 4}},
+	"action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
+preflight 4 'a broker that denies access'
+says 'broker 2: .*CLUSTER_AUTHORIZATION_FAILED'
+rules '{"match": {"api": "DescribeConfigs", "node": 1000}, "action": {"close": true}}'
+preflight 0 'an unreachable controller' --properties <(echo min.insync.replicas=2)
+holds "$result" '(.headline | endswith("1 controller not read")) and any(.findings[]; .id == "min-isr-may-change")'
+printf '%s\n' process.roles=controller node.id=1000 listeners=C://a:1 controller.listener.names=C \
+	controller.quorum.voters=1000@a:1 >"$dir/controller.properties"
+preflight 1 'its file shows the blocker' --properties <(echo min.insync.replicas=2) \
+	--properties "$dir/controller.properties"
+holds "$result" '.headline == "1 blocker for 4.4; 1 change to review" and .findings[0].when == "finalize"'
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.synonyms.name": "vendor.config"}}}'
+preflight 2 "another vendor's broker"
+says 'not Apache Kafka'
+rules
+curl -fsS -X POST "$control/v1/nodes/2/stop" >/dev/null
+preflight 4 'a broker that is down'
+stop "$pid"
+preflight 3 'a cluster that is down'
+
+# with_rights TOPIC: a cluster on which the principal may only describe the cluster and that topic.
+with_rights() {
+	jq -n --arg topic "$1" '{
+		config: {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+		topics: [{name: "good"}, {name: "bad", config: {"segment.bytes": "65536"}}],
+		acls: [["Cluster", "kafka-cluster"], ["Topic", $topic] | {resourceType: .[0], resourceName: .[1],
+			principal: "User:ANONYMOUS", operations: ["Describe", "DescribeConfigs"]}]}' >"$dir/acls.json"
+	start --port 0 --release 3.9 "$dir/acls.json" || exit 1
+}
+with_rights good
+preflight 4 'a topic that ACLs hide'
+says 'topic bad: .*TOPIC_AUTHORIZATION_FAILED'
+with_rights '*'
+preflight 1 'the rights to describe suffice'
+holds "$result" '.headline == "1 blocker for 4.4; 1 change to review"'
+
+jq -n '{topics: [range(1200) | {name: "t\(.)", config: {"segment.bytes": "65536"}}]}' >"$dir/many.json"
+start --port 0 --release 3.9 "$dir/many.json" || exit 1
+preflight 1 'many topics with one cause'
+check 'they fit a screen' test "$(wc -l <"$dir/log")" -le 24
+holds "$result" '.findings[0] | (.resources | length) == 1200 and (.remedy | split("\n") | length) == 1201'
+check 'they are described in batches' control_holds 'requests?api=DescribeConfigs' 'length <= 5'
+start --port 0 "$dir/out/scenario.json" || exit 1
+preflight 0 'the scenario starts on the new release'
+holds "$result" '.from == "4.4" and .checked.topics == 1200 and .findings == []'
+preflight 2 'a downgrade' --to 4.3
+finish
