@@ -99,13 +99,13 @@ static int find_leader(struct kc_cluster *cluster, struct kc_route *route, struc
 static int ask(struct kc_cluster *cluster, struct kc_route leader, const struct cf_query_api *api,
 	       struct cf_query *query, struct kt_err *err)
 {
-	struct cf_share share = {given.topic, false, &query, 1, FETCH_BYTES};
+	struct cf_query_set set = {given.topic, false, &query, 1, FETCH_BYTES};
 	struct kt_err why = {0};
 
-	cf_share_send(&share, api, cluster, leader, &why);
+	cf_query_set_send(&set, api, cluster, leader, &why);
 	/* The connection first waits out the throttle time. */
 	if (query->code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
-		cf_share_send(&share, api, cluster, leader, &why);
+		cf_query_set_send(&set, api, cluster, leader, &why);
 	if (query->code)
 		kt_fail(&why, KT_EPEER, "%s failed with %s", kw_api_name(api->key), kw_error_name(query->code));
 	if (api == &cf_fetch_query && !query->data)

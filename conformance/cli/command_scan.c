@@ -18,7 +18,7 @@ static const char *const isolation_levels[] = {"read_uncommitted", "read_committ
 static struct {
 	const char *bootstrap, *topic, *from, *group, *incident;
 	int partition, isolation;
-	bool json, no_mask, follow_origin;
+	bool json, no_mask, follow_origin, allow_empty;
 	struct cf_schema_options schemas;
 } given = {.partition = -1, .isolation = READ_COMMITTED};
 
@@ -32,12 +32,13 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
 	       "where to start: an offset, a time such as 2026-01-31T09:30:00Z, or a duration before now such as "
 	       "90s, 15m, 2h or 7d"),
+	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record follows --from"),
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets, and print a kafka-consumer-groups.sh command that moves "
 	       "the group past the first invalid records"),
 	KT_FLAG(0, "follow-origin", &given.follow_origin,
-		"the topic has dead letters of Kafka Connect, Kafka Streams or Spring; check the original records "
-		"that their headers point to"),
+		"the topic has dead letters of Kafka Connect, Kafka Streams, a share group or Spring; check the "
+		"original records that their headers point to"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
 		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
 	KT_GROUP("Checks (by default, each record must have the topic's most common serialization format)"),
@@ -214,6 +215,7 @@ int cf_command_scan(int argc, char **argv)
 	scan.topic.name = given.topic;
 	scan.read_committed = given.isolation == READ_COMMITTED;
 	scan.partition = given.partition;
+	scan.allows_empty = given.allow_empty;
 	scan.group = given.group;
 	scan.excerpt = given.incident ? &excerpt : NULL;
 	if (read_options(&scan, &err) || cf_login_load(&login, given.schemas.command_config, &err) ||

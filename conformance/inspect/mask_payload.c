@@ -99,9 +99,24 @@ static void add_part(struct cf_payload_mask *mask, const struct original *origin
 
 static bool names_schema(struct kw_str header)
 {
-	return kw_str_is(header, KP_KEY_HEADER) || kw_str_is(header, KP_VALUE_HEADER) ||
-	       (header.n > (int32_t)strlen(KP_APICURIO_HEADERS) &&
-		memcmp(header.s, KP_APICURIO_HEADERS, strlen(KP_APICURIO_HEADERS)) == 0);
+	static const char *const names[] = {
+		KP_KEY_HEADER,
+		KP_VALUE_HEADER,
+		"apicurio.key.globalId",
+		"apicurio.value.globalId",
+		"apicurio.key.contentId",
+		"apicurio.value.contentId",
+		"apicurio.key.encoding",
+		"apicurio.value.encoding",
+		"apicurio.key.msgType",
+		"apicurio.value.msgType",
+		"apicurio.protobuf.type",
+	};
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		if (kw_str_is(header, names[i]))
+			return true;
+	return false;
 }
 
 void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_fields *fields, size_t size)

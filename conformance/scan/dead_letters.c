@@ -13,6 +13,8 @@ static const struct convention {
 } conventions[] = {
 	{"__connect.errors.topic", "__connect.errors.partition", "__connect.errors.offset", false},
 	{"__streams.errors.topic", "__streams.errors.partition", "__streams.errors.offset", false},
+	/* Share groups */
+	{"__dlq.errors.topic", "__dlq.errors.partition", "__dlq.errors.offset", false},
 	/* Spring for Apache Kafka, its retry topics, and Spring Cloud Stream */
 	{"kafka_dlt-original-topic", "kafka_dlt-original-partition", "kafka_dlt-original-offset", true},
 	{"kafka_original-topic", "kafka_original-partition", "kafka_original-offset", true},
@@ -36,12 +38,12 @@ struct walk {
 	int64_t from, to;
 };
 
-/* A record that has passed through retry topics has a header for each, and the first names the original. */
-static struct kw_str first_header(const struct kw_item *item, const char *name)
+/* The value of the last such header before the index *at, which becomes its index, or negative if there is none. */
+static struct kw_str previous_header(const struct kw_item *item, const char *name, int32_t *at)
 {
-	for (int32_t i = 0; item->headers && i < item->nheaders; i++)
-		if (kw_str_is(item->headers[i].key, name))
-			return (struct kw_str){(const char *)item->headers[i].value.p, item->headers[i].value.n};
+	while (--*at >= 0)
+		if (item->headers && kw_str_is(item->headers[*at].key, name))
+			return (struct kw_str){(const char *)item->headers[*at].value.p, item->headers[*at].value.n};
 	return (struct kw_str){NULL, -1};
 }
 
@@ -83,7 +85,7 @@ static bool add_origin(struct cf_dead_letters *letters, struct kw_str topic, int
 static void keep_failure(struct cf_dead_letters *letters, const struct kw_item *item)
 {
 	for (size_t i = 0; i < sizeof failure_headers / sizeof *failure_headers; i++) {
-		struct kw_str value = first_header(item, failure_headers[i]);
+		struct kw_str value = previous_header(item, failure_headers[i], &(int32_t){item->nheaders});
 		const char *colon = value.n > 0 ? memchr(value.s, ':', (size_t)value.n) : NULL;
 		size_t at = strlen(letters->failure);
 
@@ -94,27 +96,42 @@ static void keep_failure(struct cf_dead_letters *letters, const struct kw_item *
 	kt_clean(letters->failure);
 }
 
+/* Writers copy a record's headers and append their own, so a record that has failed before, or was derived from one
+ * that has, carries several sets. Any of them may name the poison record. Returns the number of sets. */
+static int add_origins(struct cf_dead_letters *letters, const struct kw_item *item, const struct convention *names,
+		       bool *is_malformed)
+{
+	int32_t topic_at = item->nheaders, partition_at = item->nheaders, offset_at = item->nheaders;
+
+	for (int sets = 0;; sets++) {
+		struct kw_str topic = previous_header(item, names->topic, &topic_at);
+		int64_t partition =
+			read_number(previous_header(item, names->partition, &partition_at), names->is_binary);
+		int64_t offset = read_number(previous_header(item, names->offset, &offset_at), names->is_binary);
+
+		if (topic_at < 0)
+			return sets;
+		if (is_topic_name(topic) && partition >= 0 && partition <= INT32_MAX && offset >= 0)
+			letters->over_limit += !add_origin(letters, topic, (int32_t)partition, offset);
+		else
+			*is_malformed = true;
+	}
+}
+
 static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 {
 	const struct walk *walk = arg;
+	bool is_malformed = false;
+	int sets = 0;
 
 	(void)index;
 	if (item->offset < walk->from || item->offset >= walk->to)
 		return 0;
 	if (walk->letters->records++ == 0)
 		keep_failure(walk->letters, item);
-	for (size_t i = 0; i < sizeof conventions / sizeof *conventions; i++) {
-		const struct convention *names = &conventions[i];
-		struct kw_str topic = first_header(item, names->topic);
-		int64_t partition = read_number(first_header(item, names->partition), names->is_binary);
-		int64_t offset = read_number(first_header(item, names->offset), names->is_binary);
-
-		if (is_topic_name(topic) && partition >= 0 && partition <= INT32_MAX && offset >= 0) {
-			walk->letters->over_limit += !add_origin(walk->letters, topic, (int32_t)partition, offset);
-			return 0;
-		}
-	}
-	walk->letters->without_origin++;
+	for (size_t i = 0; i < sizeof conventions / sizeof *conventions; i++)
+		sets += add_origins(walk->letters, item, &conventions[i], &is_malformed);
+	walk->letters->without_origin += sets == 0 || is_malformed;
 	return 0;
 }
 

@@ -1,4 +1,4 @@
-/* The headers with which Kafka Connect, Kafka Streams and Spring say where a dead letter came from. */
+/* The headers with which Kafka Connect, Kafka Streams, share groups and Spring say where a dead letter came from. */
 #ifndef KASSAY_CONFORMANCE_SCAN_DEAD_LETTERS_H
 #define KASSAY_CONFORMANCE_SCAN_DEAD_LETTERS_H
 

@@ -71,6 +71,11 @@ static void note_letters(struct cf_scan *scan)
 	struct cf_scan_totals *totals = &scan->totals;
 	int64_t valid = totals->records - totals->invalid - totals->unchecked;
 
+	if (scan->time_ms >= 0)
+		cf_scan_report_note(scan->report,
+				    "Kafka Connect and Kafka Streams give a dead letter its original's timestamp, so "
+				    "--from with a time can omit recent failures on older records; to include them, "
+				    "give an offset or an earlier time");
 	if (*letters->failure)
 		cf_scan_report_note(scan->report, "the first dead letter names this failure: %s", letters->failure);
 	/* A consumer has failed on them, so it means little that they resemble their neighbours. */
@@ -88,7 +93,7 @@ static void note_letters(struct cf_scan *scan)
 	if (letters->without_origin)
 		cf_scan_report_note(scan->report,
 				    "%" PRId64 " of %" PRId64
-				    " dead letters had no valid origin headers; Kafka Connect "
+				    " dead letters had missing or invalid origin headers; Kafka Connect "
 				    "writes them only with errors.deadletterqueue.context.headers.enable=true",
 				    letters->without_origin, letters->records);
 	if (letters->over_limit)

@@ -19,14 +19,14 @@ enum { BACKOFF_MS = 200, ANNOUNCE_MS = 2000, JOIN_SLICE_NS = 50000000, NS_PER_S 
 /* A broker that has just started may not know the topic yet. */
 enum { ABSENT_ROUNDS = 3 };
 /* A retry asks for little, in case the network was too slow. */
-enum { SHARE_BYTES_MIN = 256 << 10 };
+enum { LEADER_BYTES_MIN = 256 << 10 };
 enum { NO_RESPONSE = INT32_MIN };
 
 struct operation {
 	struct cf_leaders *leaders;
 	struct cf_topic *topic;
 	const struct cf_query_api *api;
-	const struct cf_share *all;
+	const struct cf_query_set *all;
 	int64_t began;
 	int rounds, absent_rounds;
 	bool announced, refresh_failed;
@@ -43,7 +43,7 @@ struct cf_leader {
 	bool is_given_up;
 	/* Of the current round. */
 	const struct operation *operation;
-	struct cf_share share;
+	struct cf_query_set set;
 	pthread_t thread;
 	bool is_running;
 	struct kt_err err;
@@ -67,23 +67,23 @@ static int compare_partition(const void *key, const void *element)
 	return (a > b) - (a < b);
 }
 
-struct cf_query *cf_share_find(const struct cf_share *share, int32_t partition)
+struct cf_query *cf_query_set_find(const struct cf_query_set *set, int32_t partition)
 {
 	struct cf_query **found =
-		bsearch(&partition, share->queries, (size_t)share->n, sizeof(struct cf_query *), compare_partition);
+		bsearch(&partition, set->queries, (size_t)set->n, sizeof(struct cf_query *), compare_partition);
 
 	return found && (*found)->code == NO_RESPONSE ? *found : NULL;
 }
 
-int cf_share_send(const struct cf_share *share, const struct cf_query_api *api, struct kc_cluster *cluster,
-		  struct kc_route route, struct kt_err *err)
+int cf_query_set_send(const struct cf_query_set *set, const struct cf_query_api *api, struct kc_cluster *cluster,
+		      struct kc_route route, struct kt_err *err)
 {
 	struct kw_arena arena = {0};
 	struct kc_request request = {.route = route,
 				     .api = api->key,
-				     .min_version = share->read_committed ? api->isolation_version : api->min_version,
+				     .min_version = set->read_committed ? api->isolation_version : api->min_version,
 				     .max_version = api->max_version,
-				     .body = api->build(share, &arena),
+				     .body = api->build(set, &arena),
 				     .is_patient = true};
 	const void *response = NULL;
 	int others;
@@ -92,12 +92,12 @@ int cf_share_send(const struct cf_share *share, const struct cf_query_api *api, 
 		response = kc_cluster_call(cluster, &request, kc_now_ms() + CF_ATTEMPT_MS, &arena, err);
 	else
 		kt_fail(err, KT_ENOMEM, "out of memory");
-	for (int32_t i = 0; i < share->n; i++)
-		share->queries[i]->code = NO_RESPONSE;
-	others = response ? api->read(share, response) : KW_ERR_NONE;
-	for (int32_t i = 0; i < share->n; i++)
-		if (share->queries[i]->code == NO_RESPONSE)
-			share->queries[i]->code = others;
+	for (int32_t i = 0; i < set->n; i++)
+		set->queries[i]->code = NO_RESPONSE;
+	others = response ? api->read(set, response) : KW_ERR_NONE;
+	for (int32_t i = 0; i < set->n; i++)
+		if (set->queries[i]->code == NO_RESPONSE)
+			set->queries[i]->code = others;
 	kw_arena_fini(&arena);
 	return err->code;
 }
@@ -124,13 +124,13 @@ static bool is_cancelled(const void *leaders)
 	return ((const struct cf_leaders *)leaders)->cancelled;
 }
 
-static void *send_share(void *arg)
+static void *send_set(void *arg)
 {
 	struct cf_leader *leader = arg;
 
 	kc_cancel_waits_if(is_cancelled, leader->operation->leaders);
-	cf_share_send(&leader->share, leader->operation->api, leader->client, (struct kc_route){.role = KC_ANY_BROKER},
-		      &leader->err);
+	cf_query_set_send(&leader->set, leader->operation->api, leader->client,
+			  (struct kc_route){.role = KC_ANY_BROKER}, &leader->err);
 	return NULL;
 }
 
@@ -162,7 +162,7 @@ static void start(const struct operation *operation, struct cf_leader *leader)
 		return;
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, &before);
-	rc = pthread_create(&leader->thread, NULL, send_share, leader);
+	rc = pthread_create(&leader->thread, NULL, send_set, leader);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	leader->is_running = rc == 0;
 	if (rc)
@@ -191,7 +191,7 @@ static void join(struct operation *operation, struct cf_leader *leader)
 		leader->is_running = pthread_timedjoin_np(leader->thread, NULL, &until) != 0;
 		operation->leaders->cancelled = *operation->leaders->interrupted;
 		if (leader->is_running)
-			announce(operation, leader->share.queries[0], cause);
+			announce(operation, leader->set.queries[0], cause);
 	}
 }
 
@@ -211,8 +211,8 @@ static void collect(struct operation *operation, struct cf_leader *leader)
 	if (rc)
 		leader->failure = or_no_memory(
 			kw_sprintf(&operation->leaders->arena, "broker %d: %s", (int)leader->id, leader->err.text));
-	for (int32_t i = 0; i < leader->share.n; i++) {
-		struct cf_query *query = leader->share.queries[i];
+	for (int32_t i = 0; i < leader->set.n; i++) {
+		struct cf_query *query = leader->set.queries[i];
 
 		if (rc) {
 			query->failure = leader->failure;
@@ -240,20 +240,20 @@ static void assign(struct operation *operation, struct cf_query *query, struct k
 		return;
 	}
 	leader = leader_of(operation->leaders, partition->leader);
-	if (leader && !leader->share.queries)
-		leader->share.queries = kw_alloc(arena, (size_t)operation->all->n * sizeof(struct cf_query *));
-	if (!leader || !leader->share.queries) {
+	if (leader && !leader->set.queries)
+		leader->set.queries = kw_alloc(arena, (size_t)operation->all->n * sizeof(struct cf_query *));
+	if (!leader || !leader->set.queries) {
 		settle(query, "out of memory");
 	} else if (leader->is_given_up) {
 		settle(query, leader->failure);
 	} else {
-		leader->share.queries[leader->share.n++] = query;
+		leader->set.queries[leader->set.n++] = query;
 	}
 }
 
 static void run_round(struct operation *operation)
 {
-	const struct cf_share *all = operation->all;
+	const struct cf_query_set *all = operation->all;
 	struct kw_arena arena = {0};
 	struct cf_leader *leader;
 	int32_t asked = 0;
@@ -262,21 +262,21 @@ static void run_round(struct operation *operation)
 		if (!all->queries[i]->is_settled)
 			assign(operation, all->queries[i], &arena);
 	for (leader = operation->leaders->first; leader; leader = leader->next)
-		asked += leader->share.n > 0;
+		asked += leader->set.n > 0;
 	for (leader = operation->leaders->first; leader && asked > 0; leader = leader->next) {
-		leader->share.topic = all->topic;
-		leader->share.read_committed = all->read_committed;
-		leader->share.max_bytes =
-			MAX(operation->rounds ? 0 : all->max_bytes / asked, MIN(all->max_bytes, SHARE_BYTES_MIN));
-		if (leader->share.n > 0)
+		leader->set.topic = all->topic;
+		leader->set.read_committed = all->read_committed;
+		leader->set.max_bytes =
+			MAX(operation->rounds ? 0 : all->max_bytes / asked, MIN(all->max_bytes, LEADER_BYTES_MIN));
+		if (leader->set.n > 0)
 			start(operation, leader);
 	}
 	for (leader = operation->leaders->first; leader; leader = leader->next) {
-		if (leader->share.n > 0) {
+		if (leader->set.n > 0) {
 			join(operation, leader);
 			collect(operation, leader);
 		}
-		leader->share = (struct cf_share){0};
+		leader->set = (struct cf_query_set){0};
 	}
 	kw_arena_fini(&arena);
 	operation->rounds++;
@@ -296,7 +296,7 @@ static void refresh(struct operation *operation)
 /* A successor that was elected during the last round still gets a request. */
 static void give_up(struct operation *operation)
 {
-	const struct cf_share *all = operation->all;
+	const struct cf_query_set *all = operation->all;
 	struct cf_topic *topic = operation->topic;
 
 	for (struct cf_leader *leader = operation->leaders->first; leader; leader = leader->next)
@@ -315,7 +315,7 @@ static void give_up(struct operation *operation)
 	topic->refresh_at = kc_now_ms() + CF_ATTEMPT_MS;
 }
 
-static const struct cf_query *first_unsettled(const struct cf_share *all)
+static const struct cf_query *first_unsettled(const struct cf_query_set *all)
 {
 	for (int32_t i = 0; i < all->n; i++)
 		if (!all->queries[i]->is_settled)
@@ -329,7 +329,7 @@ static bool is_over(const struct operation *operation)
 }
 
 void cf_leaders_ask(struct cf_leaders *leaders, struct cf_topic *topic, const struct cf_query_api *api,
-		    const struct cf_share *all)
+		    const struct cf_query_set *all)
 {
 	struct operation operation = {.leaders = leaders, .topic = topic, .api = api, .all = all, .began = kc_now_ms()};
 	const struct cf_query *waiting;

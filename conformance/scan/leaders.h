@@ -30,7 +30,7 @@ struct cf_query {
 };
 
 /* The queries for one leader, in the order of their partitions. */
-struct cf_share {
+struct cf_query_set {
 	const char *topic;
 	bool read_committed;
 	struct cf_query **queries;
@@ -42,21 +42,21 @@ struct cf_query_api {
 	int key, min_version, max_version;
 	int isolation_version; /* the first with read_committed */
 	/* Returns the request's body, or NULL without memory. */
-	const void *(*build)(const struct cf_share *share, struct kw_arena *arena);
+	const void *(*build)(const struct cf_query_set *set, struct kw_arena *arena);
 	/* Sets the code and the result of the queries that the response names. Returns the code of any others. */
-	int (*read)(const struct cf_share *share, const void *response);
+	int (*read)(const struct cf_query_set *set, const void *response);
 };
 
 /* The query of a partition if it has no response yet; otherwise NULL. */
-struct cf_query *cf_share_find(const struct cf_share *share, int32_t partition);
+struct cf_query *cf_query_set_find(const struct cf_query_set *set, int32_t partition);
 
 /* Sends one request, and sets the queries' codes and results. Fails only if there is no response. */
-int cf_share_send(const struct cf_share *share, const struct cf_query_api *api, struct kc_cluster *cluster,
-		  struct kc_route route, struct kt_err *err);
+int cf_query_set_send(const struct cf_query_set *set, const struct cf_query_api *api, struct kc_cluster *cluster,
+		      struct kc_route route, struct kt_err *err);
 
 /* Settles all queries of `all`, whose bytes the leaders share. Follows leaders and retries for CF_RETRY_MS. */
 void cf_leaders_ask(struct cf_leaders *leaders, struct cf_topic *topic, const struct cf_query_api *api,
-		    const struct cf_share *all);
+		    const struct cf_query_set *all);
 void cf_leaders_fini(struct cf_leaders *leaders);
 
 #endif

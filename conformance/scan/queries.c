@@ -10,28 +10,28 @@ enum { LIST_OFFSETS_MIN = 2, LIST_OFFSETS_MAX = 7, FETCH_MIN = 0, FETCH_ISOLATIO
 enum { WAIT_MS = 500, SHARED_PARTITION_BYTES = 1 << 20 };
 enum { MALFORMED = KW_ERR_UNKNOWN_SERVER_ERROR };
 
-static const void *build_list_offsets(const struct cf_share *share, struct kw_arena *arena)
+static const void *build_list_offsets(const struct cf_query_set *set, struct kw_arena *arena)
 {
 	struct kw_ListOffsetsRequest *request = kw_alloc(arena, sizeof *request);
 	struct kw_ListOffsetsRequest_ListOffsetsTopic *topic = kw_alloc(arena, sizeof *topic);
-	struct kw_ListOffsetsRequest_ListOffsetsPartition *wanted = kw_alloc(arena, (size_t)share->n * sizeof *wanted);
+	struct kw_ListOffsetsRequest_ListOffsetsPartition *wanted = kw_alloc(arena, (size_t)set->n * sizeof *wanted);
 
 	if (!request || !topic || !wanted)
 		return NULL;
 	*request = (struct kw_ListOffsetsRequest){
-		.replicaId = -1, .isolationLevel = share->read_committed, .topics = {topic, 1}};
-	*topic = (struct kw_ListOffsetsRequest_ListOffsetsTopic){.name = kw_str(share->topic),
-								 .partitions = {wanted, share->n}};
-	for (int32_t i = 0; i < share->n; i++) {
-		wanted[i].partitionIndex = share->queries[i]->partition;
-		wanted[i].timestamp = share->queries[i]->at;
+		.replicaId = -1, .isolationLevel = set->read_committed, .topics = {topic, 1}};
+	*topic = (struct kw_ListOffsetsRequest_ListOffsetsTopic){.name = kw_str(set->topic),
+								 .partitions = {wanted, set->n}};
+	for (int32_t i = 0; i < set->n; i++) {
+		wanted[i].partitionIndex = set->queries[i]->partition;
+		wanted[i].timestamp = set->queries[i]->at;
 		wanted[i].currentLeaderEpoch = -1;
 		wanted[i].maxNumOffsets = 1;
 	}
 	return request;
 }
 
-static int read_list_offsets(const struct cf_share *share, const void *body)
+static int read_list_offsets(const struct cf_query_set *set, const void *body)
 {
 	const struct kw_ListOffsetsResponse *response = body;
 
@@ -39,7 +39,7 @@ static int read_list_offsets(const struct cf_share *share, const void *body)
 		for (int32_t i = 0; i < response->topics.v[t].partitions.n; i++) {
 			const struct kw_ListOffsetsResponse_ListOffsetsPartitionResponse *found =
 				&response->topics.v[t].partitions.v[i];
-			struct cf_query *query = cf_share_find(share, found->partitionIndex);
+			struct cf_query *query = cf_query_set_find(set, found->partitionIndex);
 
 			if (query) {
 				query->code = found->errorCode;
@@ -50,26 +50,26 @@ static int read_list_offsets(const struct cf_share *share, const void *body)
 	return MALFORMED;
 }
 
-static const void *build_fetch(const struct cf_share *share, struct kw_arena *arena)
+static const void *build_fetch(const struct cf_query_set *set, struct kw_arena *arena)
 {
 	struct kw_FetchRequest *request = kw_new(&kw_msg_FetchRequest, arena);
 	struct kw_FetchRequest_FetchTopic *topic = kw_alloc(arena, sizeof *topic);
 	struct kw_FetchRequest_FetchPartition *wanted =
-		kw_new_array(&kw_FetchRequest_FetchPartition_struct, share->n, arena);
+		kw_new_array(&kw_FetchRequest_FetchPartition_struct, set->n, arena);
 
 	if (!request || !topic || !wanted)
 		return NULL;
 	request->maxWaitMs = WAIT_MS;
 	request->minBytes = 1;
-	request->maxBytes = share->max_bytes;
-	request->isolationLevel = share->read_committed;
+	request->maxBytes = set->max_bytes;
+	request->isolationLevel = set->read_committed;
 	request->topics.v = topic;
 	request->topics.n = 1;
-	*topic = (struct kw_FetchRequest_FetchTopic){.topic = kw_str(share->topic), .partitions = {wanted, share->n}};
-	for (int32_t i = 0; i < share->n; i++) {
-		wanted[i].partition = share->queries[i]->partition;
-		wanted[i].fetchOffset = share->queries[i]->at;
-		wanted[i].partitionMaxBytes = share->n > 1 ? SHARED_PARTITION_BYTES : share->max_bytes;
+	*topic = (struct kw_FetchRequest_FetchTopic){.topic = kw_str(set->topic), .partitions = {wanted, set->n}};
+	for (int32_t i = 0; i < set->n; i++) {
+		wanted[i].partition = set->queries[i]->partition;
+		wanted[i].fetchOffset = set->queries[i]->at;
+		wanted[i].partitionMaxBytes = set->n > 1 ? SHARED_PARTITION_BYTES : set->max_bytes;
 	}
 	return request;
 }
@@ -95,7 +95,7 @@ static struct kw_FetchResponse_PartitionData *copy_data(const struct kw_FetchRes
 	return copy;
 }
 
-static int read_fetch(const struct cf_share *share, const void *body)
+static int read_fetch(const struct cf_query_set *set, const void *body)
 {
 	const struct kw_FetchResponse *response = body;
 
@@ -104,7 +104,7 @@ static int read_fetch(const struct cf_share *share, const void *body)
 	for (int32_t t = 0; t < response->responses.n; t++) {
 		for (int32_t i = 0; i < response->responses.v[t].partitions.n; i++) {
 			const struct kw_FetchResponse_PartitionData *found = &response->responses.v[t].partitions.v[i];
-			struct cf_query *query = cf_share_find(share, found->partitionIndex);
+			struct cf_query *query = cf_query_set_find(set, found->partitionIndex);
 
 			if (query) {
 				query->code = found->errorCode;

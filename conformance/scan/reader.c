@@ -78,8 +78,8 @@ static bool deliver(struct cf_reader *reader, const struct kw_FetchResponse_Part
 static void ask(const struct cf_read_plan *plan, const struct cf_query_api *api, struct cf_query **queries, int32_t n)
 {
 	cf_leaders_ask(plan->leaders, plan->topic, api,
-		       &(struct cf_share){plan->topic->name, plan->read_committed, queries, n,
-					  plan->is_sparse && n == 1 ? SPARSE_FETCH_BYTES : FETCH_BYTES});
+		       &(struct cf_query_set){plan->topic->name, plan->read_committed, queries, n,
+					      plan->is_sparse && n == 1 ? SPARSE_FETCH_BYTES : FETCH_BYTES});
 }
 
 /* Retention has overtaken the reader. */

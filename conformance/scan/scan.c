@@ -3,7 +3,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
+
+#include "conformance/base/member.h"
 
 enum {
 	LOOKBACK = 1000,
@@ -16,8 +19,23 @@ enum {
 	LOG_PROGRESS_MS = 5000
 };
 
-/* The first three read a little, and report nothing. */
-enum purpose { SAMPLE, LEARN, TRY_CHECKS, COLLECT, COUNT, CHECK, COUNT_AND_CHECK };
+enum purpose { SAMPLE, LEARN, TRY_RECENT, TRY_CONSUMED, COLLECT, COUNT, CHECK, COUNT_AND_CHECK };
+
+static const struct {
+	bool reads_all; /* the whole span, with progress and totals */
+	bool counts;	/* the formats of the records */
+	bool reports;	/* its findings */
+	bool tries;	/* the checks on records that the group has consumed */
+} purposes[] = {
+	[SAMPLE] = {0},
+	[LEARN] = {0},
+	[TRY_RECENT] = {.tries = true},
+	[TRY_CONSUMED] = {.tries = true},
+	[COLLECT] = {.reads_all = true},
+	[COUNT] = {.reads_all = true, .counts = true},
+	[CHECK] = {.reads_all = true, .reports = true},
+	[COUNT_AND_CHECK] = {.reads_all = true, .counts = true, .reports = true},
+};
 
 struct pass {
 	struct cf_reader reader;
@@ -29,7 +47,7 @@ struct pass {
 	struct cf_original *origin, *origins_end; /* the records that are still wanted; NULL if all are */
 };
 
-struct aborted_reporter {
+struct scan_reporter {
 	struct cf_reporter reporter;
 	struct cf_scan *scan;
 };
@@ -91,7 +109,7 @@ static void show_progress(const struct pass *pass)
 
 static void note_aborted(struct cf_reporter *reporter, const struct cf_finding *finding)
 {
-	struct cf_scan *scan = ((struct aborted_reporter *)reporter)->scan;
+	struct cf_scan *scan = ((struct scan_reporter *)reporter)->scan;
 
 	if (!finding->unchecked && !*scan->first_aborted)
 		snprintf(scan->first_aborted, sizeof scan->first_aborted, "partition %d, offset %" PRId64,
@@ -157,13 +175,13 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 		cf_payloads_sample(scan->payloads, entry, &pass->source.origin, pass->live.from, pass->live.to);
 	else if (pass->purpose != COLLECT)
 		cf_payloads_pass(scan->payloads, entry, aborted ? &pass->aborted : &pass->live);
-	if (pass->purpose >= CHECK && scan->excerpt && !aborted)
+	if (purposes[pass->purpose].reports && scan->excerpt && !aborted)
 		cf_excerpt_visitor(scan->excerpt)
 			.entry(scan->excerpt, &pass->source, (struct kw_slice){entry->p, entry->size},
 			       pass->live.invalid > invalid);
 	if (pass->origin && pass->purpose != LEARN)
 		skip_to_next_origin(pass, entry);
-	if (pass->purpose >= COLLECT)
+	if (purposes[pass->purpose].reads_all)
 		show_progress(pass);
 	/* Compaction leaves gaps, so a sample ends after a number of bytes and not of offsets. */
 	if (pass->purpose == SAMPLE && (pass->sampled += (int64_t)entry->size) > SAMPLED_BYTES)
@@ -199,10 +217,18 @@ static void add_totals(const struct pass *pass, const struct kt_err *err)
 				    reader->deleted, (int)reader->partition);
 }
 
-static void ignore_finding(struct cf_reporter *reporter, const struct cf_finding *finding)
+static void note_consumed(struct cf_reporter *reporter, const struct cf_finding *finding)
 {
-	(void)reporter;
-	(void)finding;
+	struct cf_scan *scan = ((struct scan_reporter *)reporter)->scan;
+
+	scan->consumed_unreadable |= !finding->unchecked && !cf_skips_doubt_of(&scan->report->skips, finding);
+}
+
+static struct cf_scan_tally *tally_of(struct cf_scan_span *span, enum purpose purpose)
+{
+	if (purpose == TRY_RECENT)
+		return &span->recent;
+	return purpose == TRY_CONSUMED ? &span->consumed : &span->scanned;
 }
 
 static void read_partition(struct cf_scan *scan, struct cf_planned_read *read, enum purpose purpose)
@@ -215,34 +241,33 @@ static void read_partition(struct cf_scan *scan, struct cf_planned_read *read, e
 		.purpose = purpose,
 		.source = {.role = KW_STORED, .partition = (uint32_t)partition, .origin.partition = partition},
 	};
-	struct aborted_reporter aborted = {{.found = note_aborted}, scan};
-	struct cf_scan_tally *tally = purpose == TRY_CHECKS ? &scan->consumed : &scan->scanned;
-	struct cf_reporter silent = {.found = ignore_finding};
+	struct scan_reporter aborted = {{.found = note_aborted}, scan};
+	struct scan_reporter consumed = {{.found = note_consumed}, scan};
 	struct kt_err err = {0};
 
 	snprintf(pass.source.origin.topic, sizeof pass.source.origin.topic, "%s", scan->topic.name);
 	pass.live = pass.aborted = (struct cf_pass){.origin = &pass.source.origin, .from = from, .to = to};
-	pass.live.census = purpose == LEARN			       ? scan->baseline
-			   : purpose == CHECK || purpose == TRY_CHECKS ? NULL
-								       : scan->payloads->census;
-	if (purpose == TRY_CHECKS)
-		pass.live.reporter = &silent;
-	if (purpose >= CHECK) {
+	if (purpose == LEARN)
+		pass.live.census = scan->baseline;
+	if (purposes[purpose].counts)
+		pass.live.census = scan->payloads->census;
+	if (purposes[purpose].tries)
+		pass.live.reporter = &consumed.reporter;
+	if (purposes[purpose].reports) {
 		pass.live.reporter = &scan->report->reporter;
 		pass.aborted.reporter = &aborted.reporter;
 	}
-	if ((purpose >= COUNT || purpose == LEARN) && scan->origins) {
+	if ((purposes[purpose].reads_all || purpose == LEARN) && scan->origins) {
 		pass.origin = scan->spans[partition].origins;
 		pass.origins_end = scan->spans[partition].origins_end;
 		pass.live.selects = purpose == LEARN ? is_not_origin : is_origin;
 		pass.live.arg = &pass;
 	}
 	cf_reader_run(&pass.reader, read, &err);
-	if (pass.live.reporter) {
-		tally->fitting += pass.live.fitting;
-		tally->invalid += pass.live.invalid;
-	}
-	if (purpose < COLLECT)
+	if (pass.live.reporter)
+		*tally_of(&scan->spans[partition], purpose) =
+			(struct cf_scan_tally){pass.live.fitting, pass.live.invalid, !err.code && !*scan->interrupted};
+	if (!purposes[purpose].reads_all)
 		return;
 	add_totals(&pass, &err);
 	scan->offsets_done += to - from;
@@ -257,7 +282,7 @@ static void plan_read(struct cf_scan *scan, int32_t partition, int64_t from, int
 
 static void read_planned(struct cf_scan *scan, enum purpose purpose)
 {
-	scan->plan.is_sparse = scan->origins && purpose >= COUNT;
+	scan->plan.is_sparse = scan->origins && purposes[purpose].reads_all;
 	for (int32_t i = 0; i < scan->plan.n && !*scan->interrupted; i++)
 		read_partition(scan, &scan->plan.reads[i], purpose);
 	cf_read_plan_clear(&scan->plan);
@@ -271,13 +296,16 @@ static void read_all(struct cf_scan *scan, enum purpose purpose)
 	read_planned(scan, purpose);
 }
 
-/* Reads `back` offsets before the start, or with 0 the first records after it, of a few partitions. */
+/* Reads `back` offsets before the start, or with 0 the first records after it, of a few partitions and of
+ * all that are known to have invalid records. */
 static void look_around(struct cf_scan *scan, enum purpose purpose, int64_t back)
 {
-	for (int32_t i = 0; i < scan->topic.npartitions && scan->plan.n < SAMPLED_PARTITIONS; i++) {
+	for (int32_t i = 0; i < scan->topic.npartitions; i++) {
 		const struct cf_scan_span *span = &scan->spans[i];
 		int64_t start = MIN(span->start, span->end);
 
+		if (scan->plan.n >= SAMPLED_PARTITIONS && span->scanned.invalid == 0)
+			continue;
 		if (!span->committed && !span->origins && purpose != SAMPLE)
 			continue;
 		if (back)
@@ -363,48 +391,58 @@ static void compare_formats(struct cf_scan *scan)
 						  "record.validator.classes=JsonSyntax shows why they are not");
 }
 
-/* After a migration, older records fail although the checks are those of the present consumer. */
-static bool recent_records_pass(struct cf_scan *scan)
-{
-	struct cf_scan_tally recent;
-
-	look_around(scan, TRY_CHECKS, RECENT);
-	recent = scan->consumed;
-	scan->consumed = (struct cf_scan_tally){0};
-	return recent.invalid == 0 && recent.fitting >= RECENT;
-}
-
 /* The wrong schema, registry or framing makes good records look like poison, and then usually many of them. The records
  * that the group has just consumed show that best, although a few of them may be poison that it was moved past. Without
  * any, the scanned ones have to do. */
+static const char *doubt_of_partition(const void *arg, int32_t partition)
+{
+	const struct cf_scan_span *span = &((const struct cf_scan *)arg)->spans[partition];
+	const struct cf_scan_tally *consumed = &span->consumed;
+	bool many_fail =
+		consumed->invalid > consumed->fitting ||
+		(consumed->invalid > SKIPPED_BEFORE && consumed->invalid * FITTING_PER_SKIPPED > consumed->fitting);
+	/* After a migration, older records fail although the checks are those of the present consumer. */
+	bool fits_now = span->recent.invalid == 0 && span->recent.fitting >= RECENT;
+
+	if (span->committed && span->start > span->first && !consumed->is_complete)
+		return "the records that the group has just consumed could not be read, so it is unknown whether "
+		       "they fail the same checks";
+	if (many_fail && !fits_now)
+		return "many records that the group has just consumed fail the same checks, so "
+		       "the consumer probably uses another schema, registry or framing";
+	if (consumed->fitting == 0 && span->scanned.invalid > span->scanned.fitting)
+		return "most records fail the checks, so the schema, the registry's "
+		       "URL or the framing is probably not the consumer's";
+	return NULL;
+}
+
+/* Only a partition's own records can justify its command. Those of other partitions can only comment it out. */
 static void verify_skips(struct cf_scan *scan)
 {
 	struct cf_skips *skips = &scan->report->skips;
-	const struct cf_scan_tally *consumed = &scan->consumed, *scanned = &scan->scanned;
-	bool fits_now, many_fail;
+	int64_t passed_over = 0;
+	json_t *command;
+	size_t at;
 
 	if (json_array_size(skips->commands) + json_array_size(skips->withheld) == 0)
 		return;
-	fits_now = recent_records_pass(scan);
-	look_around(scan, TRY_CHECKS, LOOKBACK);
-	many_fail = consumed->invalid > consumed->fitting ||
-		    (consumed->invalid > SKIPPED_BEFORE && consumed->invalid * FITTING_PER_SKIPPED > consumed->fitting);
-	skips->is_doubtful = consumed->invalid > 0;
+	look_around(scan, TRY_RECENT, RECENT);
+	look_around(scan, TRY_CONSUMED, LOOKBACK);
 	if (scan->group_ahead)
 		cf_skips_withhold(skips, "the group has committed an offset beyond the end of the log, so a command "
 					 "would move it back; check the cluster and the group's name");
-	else if (many_fail && !fits_now)
-		cf_skips_withhold(skips, "many records that the group has just consumed fail the same checks, so "
-					 "the consumer probably uses another schema, registry or framing");
-	else if (consumed->fitting == 0 && scanned->invalid > scanned->fitting)
-		cf_skips_withhold(skips, "most records fail the checks, so the schema, the registry's "
-					 "URL or the framing is probably not the consumer's");
-	if (skips->is_doubtful)
+	cf_skips_withhold_if(skips, doubt_of_partition, scan);
+	skips->is_doubtful = scan->consumed_unreadable;
+	json_array_foreach (skips->commands, at, command)
+		skips->is_doubtful |= scan->spans[cf_integer(command, "partition", 0)].consumed.invalid > 0;
+	for (int32_t i = 0; i < scan->topic.npartitions; i++)
+		passed_over += scan->spans[i].consumed.invalid;
+	if (passed_over > 0)
 		cf_scan_report_note(scan->report,
 				    "the group is already past %" PRId64 " of the records that fail the checks. Unless "
 				    "someone skipped those or changed the consumer since, it can read such records, so "
 				    "do not skip more",
-				    consumed->invalid);
+				    passed_over);
 }
 
 /* Records are fetched by the topic's name, so they may have come from its successor. */
@@ -422,11 +460,21 @@ static void check_topic_id(struct cf_scan *scan)
 	cf_skips_withhold(&scan->report->skips, "the topic may have been replaced during the scan");
 }
 
+/* A start in the future, or beyond the end of every partition, is a mistake and no sign of a quiet topic. */
+static bool has_reached_start(const struct cf_scan *scan)
+{
+	for (int32_t i = 0; i < scan->topic.npartitions; i++)
+		if (scan->offset <= scan->spans[i].high_watermark)
+			return scan->time_ms / 1000 <= time(NULL);
+	return false;
+}
+
 /* A scan that has checked nothing must not pass for a clean topic. */
-static void note_nothing_checked(struct cf_scan *scan)
+static void note_nothing_checked(struct cf_scan *scan, int64_t records)
 {
 	const struct cf_checks *checks = &scan->payloads->checks;
 	bool has_start = scan->offset > 0 || scan->time_ms >= 0, applies = checks->n == 0;
+	bool is_empty = records + scan->totals.invalid + scan->totals.unchecked == 0;
 
 	for (size_t i = 0; i < checks->n; i++)
 		applies |= cf_check_concerns(&checks->v[i], scan->topic.name);
@@ -434,13 +482,19 @@ static void note_nothing_checked(struct cf_scan *scan)
 		cf_scan_report_note(
 			scan->report,
 			"no record was checked, because the validators' option 'topics' excludes this topic");
-	else if (scan->offsets == 0 && !scan->origins && !scan->totals.incomplete && !*scan->interrupted)
+	else if (is_empty && !scan->origins && !scan->totals.incomplete && !*scan->interrupted)
 		cf_scan_report_note(scan->report, "no record was checked, because %s",
 				    has_start		? "none is at or after the start given with --from (a number "
 							  "is an offset, and a time without a zone is UTC)"
 				    : scan->group_known ? "the group has none left to consume"
 							: "there are none");
-	scan->totals.incomplete |= !applies || (scan->offsets == 0 && has_start);
+	if (is_empty && has_start && !has_reached_start(scan))
+		scan->totals.incomplete = true;
+	if (is_empty && has_start && !scan->allows_empty && !scan->totals.incomplete) {
+		cf_scan_report_note(scan->report, "if the topic may be quiet, --allow-empty accepts that");
+		scan->totals.incomplete = true;
+	}
+	scan->totals.incomplete |= !applies;
 }
 
 static void note_caveats(struct cf_scan *scan)
@@ -475,8 +529,8 @@ void cf_scan_collect_origins(struct cf_scan *scan)
 {
 	cf_scan_find_spans(scan);
 	read_all(scan, COLLECT);
-	if (scan->offsets == 0)
-		note_nothing_checked(scan);
+	if (scan->letters.records == 0)
+		note_nothing_checked(scan, 0);
 	finish(scan);
 }
 
@@ -505,7 +559,7 @@ void cf_scan_run(struct cf_scan *scan)
 		compare_formats(scan);
 	verify_skips(scan);
 	check_topic_id(scan);
-	note_nothing_checked(scan);
+	note_nothing_checked(scan, totals->records);
 	if (totals->aborted)
 		cf_scan_report_note(scan->report, "%" PRId64 " record%s of aborted transactions %s skipped",
 				    totals->aborted, totals->aborted == 1 ? "" : "s",

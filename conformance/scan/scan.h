@@ -14,23 +14,27 @@
 #include "conformance/scan/reader.h"
 #include "conformance/scan/report.h"
 
+/* How well the checks fit some records. */
+struct cf_scan_tally {
+	int64_t fitting, invalid;
+	bool is_complete; /* all of them could be read */
+};
+
 struct cf_scan_span {
 	int64_t first;	    /* of the log */
 	int64_t start, end; /* what is scanned */
 	int64_t high_watermark;
 	struct cf_original *origins, *origins_end; /* if not NULL, only these offsets are checked */
 	bool committed;				   /* the group has consumed the records before start */
-};
-
-/* How well the checks fit some records. */
-struct cf_scan_tally {
-	int64_t fitting, invalid;
+	struct cf_scan_tally consumed, recent;	   /* the group's last records, and the last few of those */
+	struct cf_scan_tally scanned;
 };
 
 struct cf_scan {
 	struct cf_topic topic;
 	struct cf_leaders *leaders;
 	bool read_committed;
+	bool allows_empty;	 /* no record needs to follow the start */
 	int32_t partition;	 /* -1 for all */
 	int64_t offset, time_ms; /* where to start; -1 if not given */
 	const char *group;	 /* or NULL */
@@ -49,8 +53,8 @@ struct cf_scan {
 	bool consumed_plain; /* its last values have no schema id */
 	struct kp_census baseline[2];
 	struct cf_scan_totals totals;
-	struct cf_scan_tally consumed, scanned; /* the group's last records, and those after them */
-	char first_aborted[64];			/* where the first invalid record of an aborted transaction is */
+	bool consumed_unreadable; /* the group is past a record that would get a skip command */
+	char first_aborted[64];	  /* where the first invalid record of an aborted transaction is */
 	int64_t offsets, offsets_done, progress_ms;
 };
 

@@ -47,22 +47,41 @@ static json_t *command_for(const struct cf_skips *skips, const struct cf_skip_ru
 
 /* ---- the run of a partition ---- */
 
-static bool fails_only_conversion(const struct cf_skips *skips, const struct cf_finding *finding)
+/* Deserializers must decode a payload, but many apply no further checks to it. */
+static const char *doubt_of_payload(struct kp_type type, const uint8_t *p, size_t n)
+{
+	type.logical = false;
+	type.tolerant = true;
+	if (type.schema->json && kp_json_check(p, n, NULL))
+		return "the first invalid record is well-formed JSON that only breaks its schema, which many "
+		       "deserializers do not check";
+	if (type.schema->avro && kp_type_check(&type, p, n, NULL, &(struct kp_fault){0}))
+		return "the first invalid record only breaks a logical type, which many consumers do not convert";
+	return NULL;
+}
+
+static const char *doubt_of_part(const struct cf_skips *skips, const struct cf_finding *finding)
 {
 	struct kp_result result;
 	struct kp_part part =
 		cf_payloads_resolve(skips->payloads, finding->record, strcmp(finding->part, "key") == 0, &result);
+	struct kw_buf inflated = {0};
+	const char *doubt = NULL;
+	struct kp_tag tag;
 
-	if (part.data.n <= 0 || !result.type.schema || !result.type.schema->avro || result.compressed)
-		return false;
-	result.type.logical = false;
-	result.type.tolerant = true;
-	return kp_type_check(&result.type, part.data.p + result.payload_at, (size_t)part.data.n - result.payload_at,
-			     NULL, &(struct kp_fault){0});
+	if (part.data.n <= 0 || !result.type.schema)
+		return NULL;
+	if (!result.compressed)
+		return doubt_of_payload(result.type, part.data.p + result.payload_at,
+					(size_t)part.data.n - result.payload_at);
+	if (kp_tag_read(&part, &tag, NULL, 0) && kp_tag_inflate(&tag, &inflated, &(struct kp_fault){0}) &&
+	    inflated.n > 0)
+		doubt = doubt_of_payload(result.type, inflated.p, inflated.n);
+	kw_buf_fini(&inflated);
+	return doubt;
 }
 
-/* Why a finding is no reason to skip its record, or NULL. */
-static const char *doubt_of(const struct cf_skips *skips, const struct cf_finding *finding)
+const char *cf_skips_doubt_of(const struct cf_skips *skips, const struct cf_finding *finding)
 {
 	if (!finding->record)
 		return "a batch cannot be read, so it is unknown how many records a command would skip";
@@ -79,9 +98,8 @@ static const char *doubt_of(const struct cf_skips *skips, const struct cf_findin
 	if (finding->cause == KP_FOREIGN_FRAMING)
 		return "the first invalid record has another registry's framing or another schema format, which "
 		       "the consumer may support";
-	if (skips->group.name && finding->cause == KP_UNREADABLE && !finding->unchecked &&
-	    fails_only_conversion(skips, finding))
-		return "the first invalid record only breaks a logical type, which many consumers do not convert";
+	if (skips->group.name && finding->cause == KP_UNREADABLE && !finding->unchecked)
+		return doubt_of_part(skips, finding);
 	return NULL;
 }
 
@@ -125,7 +143,7 @@ static void end_record(struct cf_skips *skips)
 
 void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 {
-	const char *doubt = doubt_of(skips, finding);
+	const char *doubt = cf_skips_doubt_of(skips, finding);
 
 	if (finding->offset != skips->record.offset)
 		end_record(skips);
@@ -210,14 +228,31 @@ void cf_skips_end_partition(struct cf_skips *skips)
 
 /* ---- all partitions ---- */
 
+void cf_skips_withhold_if(struct cf_skips *skips, const char *(*doubt)(const void *arg, int32_t partition),
+			  const void *arg)
+{
+	for (size_t i = 0; i < json_array_size(skips->commands);) {
+		json_int_t partition = cf_integer(json_array_get(skips->commands, i), "partition", 0);
+		const char *reason = doubt(arg, (int32_t)partition);
+
+		if (reason) {
+			withhold(skips, partition, reason);
+			json_array_remove(skips->commands, i);
+		} else {
+			i++;
+		}
+	}
+}
+
+static const char *always(const void *reason, int32_t partition)
+{
+	(void)partition;
+	return reason;
+}
+
 void cf_skips_withhold(struct cf_skips *skips, const char *reason)
 {
-	json_t *entry;
-	size_t i;
-
-	json_array_foreach (skips->commands, i, entry)
-		withhold(skips, cf_integer(entry, "partition", 0), reason);
-	json_array_clear(skips->commands);
+	cf_skips_withhold_if(skips, always, reason);
 }
 
 /* The explanation is a shell comment, so that it can be pasted along with the command. */

@@ -42,10 +42,15 @@ struct cf_skips {
 	json_t *commands, *withheld;
 };
 
+/* Why a finding is no reason to skip its record, or NULL. */
+const char *cf_skips_doubt_of(const struct cf_skips *skips, const struct cf_finding *finding);
 /* Each record of a partition, in order, either has findings or has passed. */
 void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding);
 void cf_skips_passed(struct cf_skips *skips);
 void cf_skips_end_partition(struct cf_skips *skips);
+/* Withdraws the command of each partition for which `doubt` returns a reason. */
+void cf_skips_withhold_if(struct cf_skips *skips, const char *(*doubt)(const void *arg, int32_t partition),
+			  const void *arg);
 /* Withdraws all commands. */
 void cf_skips_withhold(struct cf_skips *skips, const char *reason);
 void cf_skips_print(const struct cf_skips *skips);

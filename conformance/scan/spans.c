@@ -26,7 +26,7 @@ static void set_bound(struct cf_scan_span *span, enum bound bound, int64_t offse
 
 static void list_offsets(struct cf_scan *scan, struct selection *selection, enum bound bound, int64_t timestamp)
 {
-	struct cf_share all = {scan->topic.name, bound == STABLE_END, selection->queries, selection->n, 0};
+	struct cf_query_set all = {scan->topic.name, bound == STABLE_END, selection->queries, selection->n, 0};
 
 	for (int32_t i = 0; i < all.n; i++)
 		*all.queries[i] = (struct cf_query){.partition = all.queries[i]->partition, .at = timestamp};

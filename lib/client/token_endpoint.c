@@ -101,6 +101,7 @@ static int fail(const struct kc_token_endpoint *endpoint, const struct kc_http_r
 		struct kt_err *err)
 {
 	const char *shown = KT_MASKED_URL(endpoint->url);
+	const char *error = kt_mask_echo(text_of(json, "error"), endpoint->client_secret);
 	const char *description = kt_mask_echo(text_of(json, "error_description"), endpoint->client_secret);
 
 	if (response->code == CURLE_WRITE_ERROR)
@@ -119,8 +120,7 @@ static int fail(const struct kc_token_endpoint *endpoint, const struct kc_http_r
 		return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %s: the response has no access_token",
 			       shown);
 	return kt_fail(err, KT_EPEER, "cannot get an OAuth token from %s: HTTP %ld%s%.50s%s%.200s", shown,
-		       response->status, *text_of(json, "error") ? ", " : "", text_of(json, "error"),
-		       *description ? ": " : "", description);
+		       response->status, *error ? ", " : "", error, *description ? ": " : "", description);
 }
 
 int kc_token_request(const struct kc_token_endpoint *endpoint, char **token, int64_t *lifetime_ms, struct kt_err *err)

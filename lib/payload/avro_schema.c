@@ -365,6 +365,8 @@ static const struct kp_avro *compile_object(struct compiler *compiler, const str
 	const struct kp_token *kind = kp_json_member(json, "type");
 	struct kp_avro *type;
 
+	if (!kind && compiler->depth == 1 && kp_json_is(kp_json_member(json, "schema"), KP_JSON_STRING))
+		return fail(compiler, KP_IS_REGISTRY_RESPONSE);
 	if (!kind)
 		return fail(compiler, "a type definition in %.80s has no 'type' attribute", scope.owner);
 	if (kp_json_text_is(kind, "record") || kp_json_text_is(kind, "error"))

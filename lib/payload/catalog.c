@@ -113,6 +113,17 @@ static enum kp_verdict reject_id(const struct kp_part *part, const struct kp_tag
 			tag->in_header ? "in the record header" : "at byte 1");
 }
 
+/* With the id in a header, only some releases write the name, so an unknown one may be the start of the message. */
+static const struct kp_proto_message *find_apicurio_message(const struct kp_proto_message *file,
+							    const struct kp_tag *tag, struct kw_slice *rest)
+{
+	const struct kp_proto_message *named = kp_apicurio_message_read(file, rest);
+
+	if (named || (!tag->in_header && kp_has_apicurio_name(*rest)))
+		return named;
+	return file->nnested == 1 ? file->nested[0] : NULL;
+}
+
 /* Sets the Protobuf messages that the part may be, and moves *rest past the bytes that select them. */
 static void find_messages(const struct kp_proto_message *file, struct found *found, struct kw_slice *rest,
 			  struct kp_result *result)
@@ -129,10 +140,8 @@ static void find_messages(const struct kp_proto_message *file, struct found *fou
 	}
 	if (tag->framing == KP_GLUE)
 		found->messages[0] = tag->compressed ? NULL : kp_glue_message_read(file, rest);
-	else if (tag->in_header || !kp_has_apicurio_name(*rest))
-		found->messages[0] = file->nnested == 1 ? file->nested[0] : NULL;
 	else
-		found->messages[0] = kp_apicurio_message_read(file, rest);
+		found->messages[0] = find_apicurio_message(file, tag, rest);
 	found->nmessages = found->messages[0] != NULL;
 }
 
@@ -143,7 +152,7 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 	enum kp_verdict verdict = KP_INVALID;
 	char why[400], id[KP_ID_TEXT_SIZE];
 	struct kw_slice rest;
-	bool local;
+	bool local, rest_is_data;
 
 	if (!(result->tagged = kp_tag_read(part, &found->tag, result->reason, sizeof result->reason)))
 		return KP_INVALID;
@@ -151,7 +160,10 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 	result->framing = found->tag.framing;
 	result->compressed = found->tag.compressed;
 	rest = found->tag.rest;
-	result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
+	rest_is_data = !found->tag.in_header || result->framing == KP_APICURIO;
+	if (found->tag.in_header && rest_is_data)
+		rest = (struct kw_slice){part->data.p, (size_t)part->data.n};
+	result->payload_at = rest_is_data ? (size_t)part->data.n - rest.n : 0;
 	local = (schema = kp_folder_find(&catalog->folder, &result->id));
 	if (!local && catalog->registry && result->framing == KP_CONFLUENT)
 		verdict = kp_registry_schema(catalog->registry, &result->id, topic, part->is_key, &schema, why,
@@ -171,7 +183,7 @@ static enum kp_verdict find_schema(const struct kp_catalog *catalog, const char 
 		find_messages(schema->proto, found, &rest, result);
 	if (found->nmessages) {
 		result->type.message = found->messages[0];
-		result->payload_at = found->tag.in_header ? 0 : (size_t)part->data.n - rest.n;
+		result->payload_at = rest_is_data ? (size_t)part->data.n - rest.n : 0;
 	}
 	/* The subject may be the name of a message that is not known. */
 	if (local || (schema->proto && !found->nmessages))

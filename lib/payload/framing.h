@@ -15,7 +15,6 @@
 #include "lib/wire/buf.h"
 #include "lib/wire/types.h"
 
-#define KP_APICURIO_HEADERS "apicurio."
 #define KP_KEY_HEADER "__key_schema_id"
 #define KP_VALUE_HEADER "__value_schema_id"
 

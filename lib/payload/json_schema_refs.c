@@ -407,12 +407,11 @@ int kp_json_schema_check_intent(const struct kp_json_schema *schema, bool shared
 	if (!(schema->caveats & KP_JSON_ASSERTS_NOTHING) || json->type != KP_JSON_OBJECT || kp_json_size(json) == 0)
 		return 0;
 	if (kp_json_is(kp_json_member(json, "schema"), KP_JSON_STRING))
-		return kt_fail(err, KT_ESYNTAX,
-			       "the file is a schema registry's response; extract the schema with: jq -r .schema");
-	if (shared &&
-	    (kp_json_member(json, "$schema") || kp_json_member(json, "definitions") || kp_json_member(json, "$defs")))
+		return kt_fail(err, KT_ESYNTAX, KP_IS_REGISTRY_RESPONSE);
+	if (kp_json_member(json, "$schema") ||
+	    (shared && (kp_json_member(json, "definitions") || kp_json_member(json, "$defs"))))
 		return 0;
 	return kt_fail(err, KT_ESYNTAX,
 		       "the file has no keyword that restricts a value, so it "
-		       "would accept any JSON; if that is intended, use {}");
+		       "would accept any JSON; if that is intended, add \"$schema\" or use {}");
 }

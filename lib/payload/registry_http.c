@@ -15,7 +15,8 @@
 #define BEARER "Authorization: Bearer "
 
 enum { URLS_MAX = 8, RESPONSE_MAX = 16 << 20 };
-enum { OK = 200, UNAUTHORIZED = 401, FORBIDDEN = 403, NOT_FOUND = 404, TOO_MANY = 429, SERVER_ERROR = 500 };
+enum { OK = 200, UNAUTHORIZED = 401, FORBIDDEN = 403, NOT_FOUND = 404 };
+enum { REQUEST_TIMEOUT = 408, TOO_MANY = 429, SERVER_ERROR = 500 };
 enum { NO_SUBJECT = 40401 };
 enum { TRIES = 3, FIRST_PAUSE_MS = 100 };
 
@@ -28,6 +29,7 @@ struct kp_http {
 	struct kw_arena arena;
 	struct server servers[URLS_MAX];
 	size_t n, current;
+	bool gave_up; /* the last lookup failed despite its retries */
 	struct kp_credentials credentials;
 	struct curl_slist bearer; /* the header with the current token, which leads the others; its data may be NULL */
 	struct curl_slist *headers;
@@ -191,6 +193,11 @@ static int prepare(struct kp_http *http, struct kt_err *err)
 	return 0;
 }
 
+static bool is_outage(long status)
+{
+	return status == REQUEST_TIMEOUT || status == TOO_MANY || status > SERVER_ERROR;
+}
+
 /* Returns the code, with a text that names the server. */
 static int interpret(const struct kp_http *http, const struct server *server, const char *path, long status,
 		     const json_t *json, struct kt_err *err)
@@ -214,9 +221,9 @@ static int interpret(const struct kp_http *http, const struct server *server, co
 			       "%s returned HTTP 404 and does not look like a schema registry; check the URL's path",
 			       server->shown);
 	return kt_fail(err,
-		       status == NOT_FOUND			     ? KT_EABSENT
-		       : status > SERVER_ERROR || status == TOO_MANY ? KT_ENET
-								     : KT_EPEER,
+		       status == NOT_FOUND ? KT_EABSENT
+		       : is_outage(status) ? KT_ENET
+					   : KT_EPEER,
 		       "%s responds with HTTP %ld%s%.100s", server->shown, status, message ? ": " : "",
 		       message ? message : "");
 }
@@ -234,7 +241,8 @@ static int get_from(struct kp_http *http, const struct server *server, const cha
 		free(url);
 	}
 	code = response.code;
-	http->overloaded = response.status == TOO_MANY || response.status > SERVER_ERROR;
+	/* HTTP 500 may be permanent for many ids, which must not each take the whole time limit. */
+	http->overloaded = is_outage(response.status) || (response.status == SERVER_ERROR && !http->gave_up);
 	http->retry_after_ms = response.retry_after_ms;
 	*json = response.body.n ? json_loadb((const char *)response.body.p, response.body.n, JSON_ALLOW_NUL, NULL)
 				: NULL;
@@ -323,6 +331,7 @@ int kp_http_get(struct kp_http *http, const char *format, const char *first, con
 	put_path(&path, format, (const char *[]){first, second});
 	rc = path.failed ? kt_fail(&why, KT_ENOMEM, "out of memory")
 			 : (http->patient ? get_patiently : get_from_any)(http, (char *)path.p, json, &why);
+	http->gave_up = may_pass(rc);
 	kw_buf_fini(&path);
 	return rc ? kt_fail(err, rc, "%s", why.text) : 0;
 }

@@ -5,6 +5,8 @@
 #include "lib/text/err.h"
 #include "lib/wire/arena.h"
 
+#define KP_IS_REGISTRY_RESPONSE "the file is a schema registry's response; extract the schema with: jq -r .schema"
+
 enum { KP_SOURCE_MAX = 4 << 20 /* bytes */, KP_REFERENCES_MAX = 500, KP_COMPILED_MAX = 128 << 20 /* bytes */ };
 
 struct kp_source {
