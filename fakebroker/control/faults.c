@@ -47,7 +47,7 @@ void fb_delete_rules(const struct fb_ask *ask, const char *rest, struct fb_answe
 	char unmet[UNMET_SIZE];
 
 	(void)rest;
-	fb_rules_unmet_hits(ask->cluster->rules, unmet, sizeof unmet);
+	fb_rules_newly_unmet(ask->cluster->rules, unmet, sizeof unmet);
 	fb_rules_clear(ask->cluster->rules);
 	answer->json = json_pack("{s:s*}", "unmet", *unmet ? unmet : NULL);
 }

@@ -78,9 +78,10 @@ static void check_node(struct kt_obj *match, const struct fb_rule *rule, const s
 static void add_selector(struct kt_obj *match, const char *name, enum fb_role role, struct fb_rule *rule)
 {
 	bool in_response = rule->api == KW_API_Metadata && role == FB_ROLE_PARTITION;
+	unsigned fields = role == FB_ROLE_TOPIC ? FB_ROLE_TOPIC | FB_ROLE_TOPIC_ID : role;
 
 	rule->selectors |= role;
-	if (rule->api != FB_ANY && !in_response && !(fb_api_roles(rule->api) & role))
+	if (rule->api != FB_ANY && !in_response && !(fb_api_roles(rule->api) & fields))
 		kt_obj_fail(match, name, KT_EUSAGE, "this condition cannot be used with %s requests, because they "
 						    "have no such field",
 			    kw_api_name(rule->api));
@@ -193,6 +194,7 @@ static void read_rule(struct kt_obj *json, struct fb_rule *rule, struct fb_clust
 	rule->name = copy(json, "name");
 	if (rule->name && !*rule->name)
 		kt_obj_fail(json, "name", KT_ERANGE, "the rule name must not be empty");
+	kt_obj_bool(json, "first", &rule->is_first);
 	kt_obj_object(json, "match", &match);
 	kt_obj_object(json, "action", &action);
 	kt_obj_object(json, "expect", &expect);

@@ -21,6 +21,7 @@ struct fb_rule {
 	UT_hash_handle hh;         /* by name */
 	char *name;
 	json_t *json;              /* as it was given */
+	bool is_first;             /* it goes before the existing rules */
 	/* match */
 	int api, version, node;    /* FB_ANY */
 	const char *client_id, *principal, *topic;   /* globs and a name, NULL = any */

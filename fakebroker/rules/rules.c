@@ -10,6 +10,7 @@ struct fb_rules {
 	atomic_bool used;          /* a rule was put; until then requests need no lock */
 	uint64_t random;
 	unsigned serial;           /* for rules without a name */
+	atomic_size_t reported;    /* failed events that fb_rules_newly_unmet() has returned */
 };
 
 struct fb_rules *fb_rules_new(struct fb_cluster *cluster, uint64_t seed)
@@ -50,14 +51,17 @@ static void take_out(struct fb_rules *rules, struct fb_rule *rule)
 	DL_DELETE(rules->first, rule);
 }
 
-/* Puts the rule at the end, or in the place of *old, which has the same name. False without memory. */
+/* Puts the rule first or last, or in the place of *old, which has the same name. False without memory. */
 static bool insert(struct fb_rules *rules, struct fb_rule *rule, struct fb_rule **old)
 {
+	struct fb_rule *next;
+
 	*old = find(rules, rule->name);
+	next = rule->is_first ? rules->first : *old;
 	HASH_ADD_KEYPTR(hh, rules->by_name, rule->name, (unsigned)strlen(rule->name), rule);
 	if (!FB_HASH_ADDED(rule))
 		return false;
-	DL_PREPEND_ELEM(rules->first, *old, rule);
+	DL_PREPEND_ELEM(rules->first, next, rule);
 	if (*old)
 		take_out(rules, *old);
 	return true;
@@ -281,7 +285,7 @@ void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hi
 	pthread_mutex_unlock(&rules->lock);
 }
 
-size_t fb_rules_unmet_hits(struct fb_rules *rules, char *text, size_t size)
+static size_t unmet_hits(struct fb_rules *rules, char *text, size_t size)
 {
 	size_t n = 0, at = 0;
 
@@ -304,13 +308,24 @@ size_t fb_rules_unmet_hits(struct fb_rules *rules, char *text, size_t size)
 	return n;
 }
 
-size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
+static size_t unmet(struct fb_rules *rules, bool only_new, char *text, size_t size)
 {
 	const struct fb_scheduler_status events = fb_scheduler_status(rules->cluster->scheduler);
-	size_t n = fb_rules_unmet_hits(rules, text, size), at = strlen(text);
+	size_t n = unmet_hits(rules, text, size), at = strlen(text);
+	bool failed = events.failed > (only_new ? atomic_exchange(&rules->reported, events.failed) : 0);
 
-	if (events.failed)
+	if (failed)
 		snprintf(text + at, size - at, "%sa scripted event failed: %s", at ? "; " : "", events.last_error);
 	kt_clean(text);
-	return n + (events.failed > 0);
+	return n + failed;
+}
+
+size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size)
+{
+	return unmet(rules, false, text, size);
+}
+
+size_t fb_rules_newly_unmet(struct fb_rules *rules, char *text, size_t size)
+{
+	return unmet(rules, true, text, size);
 }

@@ -36,7 +36,7 @@ bool fb_rules_release(struct fb_rules *rules, const char *name, int64_t count);
 void fb_rules_clear(struct fb_rules *rules);
 /* Rules whose "expect" was not met, and a failed event: number, and their names and counts in text. */
 size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size);
-/* The same without events, whose failure outlasts the rules. */
-size_t fb_rules_unmet_hits(struct fb_rules *rules, char *text, size_t size);
+/* The same, but a failed event, which outlasts the rules, is returned only once. */
+size_t fb_rules_newly_unmet(struct fb_rules *rules, char *text, size_t size);
 
 #endif

@@ -29,4 +29,12 @@ start --port 0 --properties "$dir/server.properties" --set "$standard" || exit 1
 check 'and with --set' is_denied
 equal 'an authorizer without ACLs' "$(grep -c 'WARN .*denies everyone except super.users' "$err")" 1
 equal 'mapping rules' "$(grep -c 'WARN .*ssl.principal.mapping.rules is ignored' "$err")" 1
+expect 2 'empty ACLs need an authorizer too' "$build/fakebroker" "$dir/acls.json" --check
+expect 2 'a super user without a type' "$build/fakebroker" "$dir/acls.json" --check --set "$standard" \
+	--set 'super.users=User:a; admin'
+says 'write User:admin'
+echo '{"acls": [{"principal": "User:*", "resourceType": "TOPIC", "resourceName": "ord", "patternType": "PREFIXED",
+	"permissionType": "DENY", "operations": ["DESCRIBE", "ALTER_CONFIGS"]}]}' >"$dir/enums.json"
+start "$dir/enums.json" --port 0 --set "$standard" --set allow.everyone.if.no.acl.found=true || exit 1
+check "the spelling of Kafka's enums" is_denied
 finish

@@ -1,6 +1,6 @@
 #include "lib/wire/acl.h"
 
-#include <string.h>
+#include <ctype.h>
 
 #include "lib/text/json.h"
 
@@ -28,11 +28,35 @@ const char *const kw_acl_operations[] = {
 	NULL,
 };
 
+/* Kafka's tools write TransactionalId, and its enums TRANSACTIONAL_ID. */
+static bool is_spelling_of(const char *name, const char *given)
+{
+	for (; *name; name++, given++) {
+		given += *given == '_' && isupper((unsigned char)*name);
+		if (tolower((unsigned char)*given) != tolower((unsigned char)*name))
+			return false;
+	}
+	return !*given;
+}
+
+/* The index of the name, or of the final NULL. */
+static int find_name(const char *const *names, int first, const char *given)
+{
+	while (names[first] && !is_spelling_of(names[first], given))
+		first++;
+	return first;
+}
+
 /* The names before `first` are for filters. */
 static void read_enum(struct kt_obj *obj, const char *member, const char *const *names, int first, int *value)
 {
-	if (kt_obj_enum(obj, member, names + first, value))
-		*value += first;
+	const char *given;
+
+	if (!kt_obj_str(obj, member, &given))
+		return;
+	*value = find_name(names, first, given);
+	if (!names[*value])
+		kt_obj_enum(obj, member, names + first, value); /* fails with the list of names */
 }
 
 static unsigned read_operations(struct kt_obj *obj)
@@ -44,10 +68,8 @@ static unsigned read_operations(struct kt_obj *obj)
 	if (kt_obj_array(obj, "operations", &names) && names.n == 0)
 		kt_obj_fail(obj, "operations", KT_ERANGE, "must name at least one operation");
 	while (kt_arr_str(&names, &name)) {
-		int operation = KW_ACL_ALL;
+		int operation = find_name(kw_acl_operations, KW_ACL_ALL, name);
 
-		while (kw_acl_operations[operation] && strcmp(kw_acl_operations[operation], name) != 0)
-			operation++;
 		if (!kw_acl_operations[operation])
 			kt_arr_fail(&names, KT_ERANGE,
 				    "unknown ACL operation \"%s\"; expected a name such as All, Read, Write or "
