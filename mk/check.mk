@@ -149,7 +149,8 @@ SEED ?= 1
 check-helpers soak: export FAKEBROKER = $(abspath $(BUILD)/fakebroker)
 
 check-helpers: $(BUILD)/fakebroker
-	cd fixtures/helpers/go && test -z "$$(gofmt -l .)" && $(GO) vet && $(GO) test -count=1
+	cd fixtures/helpers/go && test -z "$$(gofmt -l .)" && $(GO) vet
+	cd fixtures/helpers/go/clienttest && $(GO) vet && $(GO) test -count=1
 	mvn -q -B -f fixtures/helpers/java test
 	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-test-an-application.md
 
