@@ -45,7 +45,7 @@ static const struct kt_cli cli = {
 	.exits = {"every expectation was met, and every record is accounted for (if verification is on)",
 		  "an expectation or the verification failed",
 		  "invalid usage, scenario or output directory", "the cluster cannot be reached",
-		  "interrupted, or the verification is incomplete"},
+		  "interrupted, the verification is incomplete, or a fault or another part of the test had no effect"},
 };
 
 static int make_plan(const char *file, struct kt_err *err)

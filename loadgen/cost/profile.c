@@ -18,6 +18,9 @@ enum { SECONDS_MAX = 60 };
 enum { OVERLOAD = 3 };
 /* So much time inside the plugin gives about 1,000 samples. */
 #define ENOUGH_TIME LG_SECOND
+#define RETRY_HINT                                                                                          \
+	"The profiler interrupts the plugin every millisecond, so a call such as poll() that restarts its " \
+	"whole timeout after EINTR never returns; retry with the remaining time instead"
 
 double lg_profile_seconds(const struct lg_cost_spec *spec)
 {
@@ -108,14 +111,18 @@ void lg_profile_run(struct lg_ruler *ruler, struct lg_cost *cost)
 {
 	struct kt_err err = {0};
 	json_t *timed, *sampled;
-	bool full_speed;
+	bool full_speed, is_sampled;
 
 	if (ruler->short_of_memory)
 		kt_fail(&err, KT_ELIMIT, "the broker is running low on memory");
 	timed = record(ruler, false, ruler->rate, &err);
 	full_speed = needs_full_speed(ruler, cost, timed);
+	is_sampled = !err.code;
 	sampled = record(ruler, true, full_speed ? 0 : ruler->rate, &err);
-	if (err.code)
+	if (err.code == KT_ETIMEOUT && is_sampled && ruler->target->control && !lg_stopped())
+		json_array_append_new(cost->notes,
+				      json_sprintf("cannot profile the plugin: %s. %s", err.text, RETRY_HINT));
+	else if (err.code)
 		json_array_append_new(cost->notes, json_sprintf("cannot profile the plugin: %s", err.text));
 	else
 		cost->profile = lg_profile_summarize(timed, sampled, full_speed);

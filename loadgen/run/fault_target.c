@@ -127,11 +127,11 @@ static int find(struct lookup *lookup, struct kt_err *err)
 	return rc;
 }
 
-int lg_fault_target(const struct lg_run_phase *phase, const struct lg_fault *fault, struct kc_node *node,
-		    struct kt_err *err)
+static int find_until(const struct lg_run_phase *phase, const struct lg_fault *fault, int64_t deadline,
+		      struct kc_node *node, struct kt_err *err)
 {
 	const struct lg_plan *plan = phase->load.plan;
-	struct lookup lookup = {.phase = phase, .fault = fault, .deadline = kc_now_ms() + LOOKUP_MS};
+	struct lookup lookup = {.phase = phase, .fault = fault, .deadline = deadline};
 	struct kt_err why = {0};
 
 	if (kc_cluster_open(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, lookup.deadline, &lookup.cluster, err))
@@ -145,6 +145,19 @@ int lg_fault_target(const struct lg_run_phase *phase, const struct lg_fault *fau
 	kw_arena_fini(&lookup.arena);
 	kc_cluster_free(lookup.cluster);
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
+}
+
+int lg_fault_target(const struct lg_run_phase *phase, const struct lg_fault *fault, struct kc_node *node,
+		    struct kt_err *err)
+{
+	return find_until(phase, fault, kc_now_ms() + LOOKUP_MS, node, err);
+}
+
+int32_t lg_fault_role_holder(const struct lg_run_phase *phase, const struct lg_fault *fault, int64_t deadline)
+{
+	struct kc_node node = {0};
+
+	return find_until(phase, fault, deadline, &node, &(struct kt_err){0}) ? -1 : node.id;
 }
 
 static bool lists(const int32_t *nodes, int32_t n, int32_t node)

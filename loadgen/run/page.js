@@ -214,8 +214,10 @@ function renderRun(result) {
 		doubt ? ['inconclusive', 'Inconclusive'] : ['pass', result.finalRead ? 'OK' : 'OK (records were not verified)'];
 	heading(result.name || 'loadgen run', `${result.target}, ${new Date(result.beganMs).toISOString()}` +
 		(result.workers ? `, ${result.workers} workers` : ''), kind, verdict, [...result.findings.slice(0, 20), doubt]);
-	document.body.append(table(['phase', 'acked', 'acked/s', ...findings, 'unavailable', 'p99'],
+	const outcomes = phases.some(p => p.total.fates?.aborted) ? ['aborted'] : [];
+	document.body.append(table(['phase', 'acked', 'acked/s', ...outcomes, ...findings, 'unavailable', 'p99'],
 		phases.map(p => [`${p.name} (${p.engine})`, count(p.records.acked), number(p.perSecond.acked),
+			...outcomes.map(name => count(p.total.fates[name])),
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			duration(p.latencyNs.response.p99)])),
 		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)));

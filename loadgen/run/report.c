@@ -19,6 +19,10 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 		snprintf(buf, size,
 			 "no rate was set, so records were sent as fast as possible; without a schedule, "
 			 "the schedule lag is 0 and response time equals service time");
+	else if (lag > LG_LAG_LIMIT && load->counters.held > 0 && load->outages.n > 0 && load->plan->nsteps > 0)
+		snprintf(buf, size, "%" PRId64 " sends were late (p99: %.1f ms late), and writes were unavailable for "
+			 "%.1f s, which the scenario's steps may have caused",
+			 (int64_t)load->counters.held, (double)lag / 1e6, (double)load->outages.total / 1e9);
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
 		snprintf(buf, size, "the requested rate was not sustained: %" PRId64 " sends were late because "
 			 "loadgen's queue or connection was full (p99: %.1f ms late). Either the broker is too slow, "

@@ -11,6 +11,7 @@
 #include "loadgen/client/fallback.h"
 #include "loadgen/engine/random_readers.h"
 #include "loadgen/measure/ticker.h"
+#include "loadgen/run/evidence.h"
 #include "loadgen/run/groups.h"
 #include "loadgen/run/print.h"
 
@@ -282,17 +283,7 @@ static int run_phases(struct lg_run *run, const struct lg_run_opts *opts, struct
 	run->stopped = lg_stopped();
 	if (run->stopped)
 		lg_run_doubt(run, "the run was stopped");
-	for (int i = 0; run->steps && i < run->plan->nsteps; i++) {
-		const struct lg_step_result *result = lg_steps_result(run->steps, i);
-
-		if (result->outlasted_load)
-			lg_run_doubt(run, "the load ended before it could show a recovery from the fault of step %d; "
-				     "give the last phase a longer \"duration\"", i + 1);
-		else if (result->inapplicable)
-			lg_run_doubt(run, "step %d did not run: %s", i + 1, result->why);
-		else if (result->omitted && (i == 0 || run->plan->steps[i - 1].fault.latest == 0))
-			lg_run_doubt(run, "no random fault was injected before the load ended");
-	}
+	lg_evidence_check_steps(run);
 	return 0;
 }
 
@@ -322,6 +313,8 @@ int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *o
 		rc = run_phases(run, opts, err);
 	if (rc == 0 && run->reader)
 		verify(run);
+	if (rc == 0)
+		lg_evidence_check_phases(run);
 	run->seconds = (double)(lg_now() - begin) / 1e9;
 	return rc;
 }

@@ -2,10 +2,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +17,41 @@
 enum { OUTPUT_SHOWN = 2048 };
 
 #define KILL_AFTER (5 * LG_SECOND)
+#define DEFAULT_PATH "/bin:/usr/bin" /* as in posix_spawnp() */
+
+static bool is_executable(const char *path)
+{
+	struct stat status;
+
+	return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
+}
+
+static bool is_on_path(const char *program)
+{
+	const char *rest = getenv("PATH");
+	char path[PATH_MAX];
+
+	rest = rest ? rest : DEFAULT_PATH;
+	do {
+		int n = (int)strcspn(rest, ":");
+
+		snprintf(path, sizeof path, "%.*s%s%s", n, rest, n > 0 ? "/" : "", program);
+		if (is_executable(path))
+			return true;
+		rest += n;
+	} while (*rest++);
+	return false;
+}
+
+int lg_program_check(const char *program, struct kt_err *err)
+{
+	bool is_path = strchr(program, '/');
+
+	if (is_path ? is_executable(program) : is_on_path(program))
+		return 0;
+	return kt_fail(err, KT_EUSAGE, "cannot run the scenario's command \"%s\": there is no such executable file%s",
+		       program, is_path ? "" : " on the PATH");
+}
 
 /* Returns 0 or an errno value. */
 static int spawn(const char **argv, int output, pid_t *pid)
@@ -94,6 +132,7 @@ void lg_step_exec(const struct lg_step *step, struct lg_step_result *result)
 		return;
 	}
 	rc = spawn(step->argv, fileno(output), &pid);
+	result->inapplicable = rc != 0;
 	if (rc)
 		snprintf(result->why, sizeof result->why, "cannot run %s: %s", step->argv[0], strerror(rc));
 	else

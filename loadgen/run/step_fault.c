@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "lib/client/http.h"
-#include "loadgen/run/fault_target.h"
+#include "loadgen/run/fault_effect.h"
 #include "loadgen/run/print.h"
 #include "loadgen/run/step_exec.h"
 #include "loadgen/run/step_load.h"
@@ -76,6 +76,15 @@ static const char **fill_in_all(const char **argv, const struct kc_node *node, s
 	return filled;
 }
 
+int lg_fault_commands_check(const struct lg_fault_commands *commands, struct kt_err *err)
+{
+	if (commands->start && !strchr(commands->start[0], '{'))
+		lg_program_check(commands->start[0], err);
+	if (commands->end && !strchr(commands->end[0], '{'))
+		lg_program_check(commands->end[0], err);
+	return err->code;
+}
+
 static void run_command(const char **argv, struct kt_err *err)
 {
 	struct lg_step step = {.argv = argv, .timeout = COMMAND_SECONDS, .outlasts_signals = true};
@@ -100,8 +109,8 @@ static void call_control(const struct injection *injection, bool start, struct k
 		snprintf(url, sizeof url, "%s/v1/nodes/%d/%s", injection->control, node, start ? "stop" : "start");
 	} else {
 		snprintf(url, sizeof url, "%s/v1/rules/loadgen-fault-%d", injection->control, node);
-		snprintf(rule, sizeof rule, "{\"match\": {\"node\": %d}, \"action\": {\"%s\": true}}", node,
-			 kind == LG_FAULT_PAUSE ? "hold" : "blackHole");
+		snprintf(rule, sizeof rule, "{\"first\": true, \"match\": {\"node\": %d}, \"action\": {\"%s\": true}}",
+			 node, kind == LG_FAULT_PAUSE ? "hold" : "blackHole");
 		method = start ? "PUT" : "DELETE";
 		body = start ? rule : NULL;
 	}
@@ -119,6 +128,7 @@ static void call_control(const struct injection *injection, bool start, struct k
 
 /* ---- the step ---- */
 
+/* Fails with KT_EUSAGE, because a failed command is no evidence against the cluster. */
 static void switch_fault(const struct injection *injection, bool start, struct kt_err *err)
 {
 	const char *kind = lg_fault_kind_names[injection->fault->kind];
@@ -132,8 +142,21 @@ static void switch_fault(const struct injection *injection, bool start, struct k
 		lg_printf(stderr, "loadgen: warning: the fault \"%s\" may still be in effect on node %d\n", kind,
 			  (int)injection->node.id);
 	if (why.code)
-		kt_fail(err, why.code, "cannot %s the fault \"%s\" on node %d: %s", start ? "start" : "end", kind,
+		kt_fail(err, KT_EUSAGE, "cannot %s the fault \"%s\" on node %d: %s", start ? "start" : "end", kind,
 			(int)injection->node.id, why.text);
+}
+
+/* Waits out the fault, and returns whether it had an effect. A fakebroker's control API has confirmed its own. */
+static bool hold_fault(const struct injection *injection, const struct lg_run_phase *phase, struct kc_conn *probe)
+{
+	const struct lg_fault *fault = injection->fault;
+	int64_t until = lg_now() + (int64_t)(fault->seconds * 1e9);
+	bool had_effect = fault->seconds > 0 || fault->kind == LG_FAULT_KILL;
+
+	if (injection->commands.start)
+		had_effect = lg_fault_has_effect(phase, fault, injection->node.id, probe, until);
+	lg_sleep_until(until);
+	return had_effect;
 }
 
 /* The node must be in sync too, or the next fault could hit the last complete replica. */
@@ -180,6 +203,8 @@ void lg_step_fault(const struct lg_run *run, const struct lg_fault *fault, const
 	struct injection injection = {.run = run, .fault = fault, .control = control};
 	const struct lg_run_phase *phase = lg_running_phase(run);
 	struct kw_arena arena;
+	struct kc_conn *probe = NULL;
+	bool had_effect;
 	int64_t began;
 
 	result->outlasted_load = !phase;
@@ -190,23 +215,28 @@ void lg_step_fault(const struct lg_run *run, const struct lg_fault *fault, const
 	kw_arena_init(&arena, 16 << 20);
 	injection.commands.start = fill_in_all(commands->start, &injection.node, &arena, err);
 	injection.commands.end = fill_in_all(commands->end, &injection.node, &arena, err);
+	if (!err->code && commands->start && lg_fault_commands_check(&injection.commands, err) == 0)
+		probe = lg_fault_probe_open(run->plan, &injection.node);
 	if (!err->code && !lg_stopped()) {
 		began = lg_now();
 		result->has_node = true;
 		result->node = injection.node.id;
 		lg_let_second_signal_kill(false);
 		switch_fault(&injection, true, err);
-		if (!err->code)
-			lg_sleep_until(lg_now() + (int64_t)(fault->seconds * 1e9));
+		had_effect = !err->code && hold_fault(&injection, phase, probe);
 		if (lg_stopped())
 			lg_printf(stderr, "loadgen: ending the fault on node %d before it stops\n", result->node);
 		switch_fault(&injection, false, err);
 		lg_let_second_signal_kill(true);
 		if (!err->code)
 			await_recovery(&injection, began, result, err);
+		/* A replica that is cut off from its peers blocks writes long before it loses its role. */
+		had_effect |= fault->kind == LG_FAULT_ISOLATE && result->recovery > 0;
 		result->done = !err->code;
+		result->had_no_effect = result->done && !had_effect;
 	} else {
 		kt_fail(err, KT_EUSAGE, "the run was stopped before the fault began");
 	}
+	kc_free(probe);
 	kw_arena_fini(&arena);
 }

@@ -8,5 +8,7 @@
  * is always ended, also after a signal. */
 void lg_step_fault(const struct lg_run *run, const struct lg_fault *fault, const char *control,
 		   struct lg_step_result *result, struct kt_err *err);
+/* KT_EUSAGE if a program does not exist. One whose name depends on the node is checked just before its fault. */
+int lg_fault_commands_check(const struct lg_fault_commands *commands, struct kt_err *err);
 
 #endif

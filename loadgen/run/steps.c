@@ -128,7 +128,9 @@ void lg_step_judge(const struct lg_step *step, struct lg_step_result *result)
 
 static void tell_recovery(const struct lg_step_result *result, FILE *out)
 {
-	if (!result->recovered)
+	if (result->had_no_effect)
+		lg_printf(out, "node %d; %s\n", result->node, result->why);
+	else if (!result->recovered)
 		lg_printf(out, "node %d; the load ended before a recovery was seen\n", result->node);
 	else if (result->recovery > 0)
 		lg_printf(out, "node %d; writes resumed %.1f s after the fault began\n", result->node,
@@ -267,8 +269,10 @@ static void execute(const struct lg_steps *steps, const struct lg_step *step, st
 	else if (!err.code)
 		lg_step_node(step, steps->control, STEP_MS, result, &err);
 	result->took = (double)(lg_now() - begin) / 1e9;
-	result->inapplicable = err.code == KT_EUSAGE && (step->action == LG_STEP_FAULT ||
-							 step->action == LG_STEP_MOVE || step->action == LG_STEP_ELECT);
+	if (result->had_no_effect)
+		kt_fail(&err, KT_EUSAGE, "the fault had no visible effect");
+	if (step->action == LG_STEP_FAULT || step->action == LG_STEP_MOVE || step->action == LG_STEP_ELECT)
+		result->inapplicable = err.code == KT_EUSAGE;
 	if (err.code)
 		kt_err_line(&err, result->why, sizeof result->why);
 	else if (step->action != LG_STEP_EXEC)
@@ -317,7 +321,7 @@ static void *follow(void *arg)
 		execute(steps, step, result);
 		if (steps->out)
 			tell(steps, i);
-		cancelled = !result->ok;
+		cancelled = !result->ok && !result->had_no_effect;
 	}
 	*steps->end = lg_now() + LG_STEP_MARGIN * LG_SECOND;
 	return NULL;
@@ -342,6 +346,21 @@ static int find_control(struct lg_steps *steps, const struct lg_step *step, stru
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 }
 
+/* A command may install the program of a later "exec" step, which then names it by its path. */
+static int check_programs(const struct lg_plan *plan, struct kt_err *err)
+{
+	bool follows_exec = false;
+
+	for (const struct lg_step *step = plan->steps; step < plan->steps + plan->nsteps; step++) {
+		if (step->action == LG_STEP_FAULT)
+			lg_fault_commands_check(&plan->fault_commands[step->fault.kind], err);
+		if (step->action == LG_STEP_EXEC && !(follows_exec && strchr(step->argv[0], '/')))
+			lg_program_check(step->argv[0], err);
+		follows_exec |= step->action == LG_STEP_EXEC;
+	}
+	return err->code;
+}
+
 int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps, struct kt_err *err)
 {
 	struct lg_steps *made = calloc(1, sizeof *made);
@@ -364,7 +383,7 @@ int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps,
 				       "step %d would kill the controller, which a fakebroker cannot do",
 				       (int)(step - plan->steps) + 1);
 	}
-	return 0;
+	return check_programs(plan, err);
 }
 
 int lg_steps_start(struct lg_steps *steps, const struct lg_run *run, int64_t start, _Atomic int64_t *end,

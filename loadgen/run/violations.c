@@ -120,7 +120,7 @@ static void add_step(json_t *lines, const struct lg_run *run, int i)
 	const struct lg_step_result *result = lg_steps_result(run->steps, i);
 	char outcome[100];
 
-	if (result->ok)
+	if (result->ok || result->had_no_effect)
 		return;
 	if (result->done)
 		add_line(lines, "step %d: %s, got %s%s%.200s", i + 1, result->why,

@@ -18,7 +18,8 @@ launch() {
 	scenario "$@"
 	start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
 	rules "${@:4}"
-	"$build/loadgen" run "$dir/$1.json" -b "$bootstrap" --allow-exec -o "$dir/$1" >"$dir/$1.txt" 2>&1 &
+	env --default-signal=QUIT CONTROL="$control" \
+		"$build/loadgen" run "$dir/$1.json" -b "$bootstrap" --allow-exec -o "$dir/$1" >"$dir/$1.txt" 2>&1 &
 	runs[$1]=$!
 	pids+=($!)
 }
@@ -34,7 +35,14 @@ commands='faultCommands: {kill: {start: note("start {node}@{host} {x}"), end: no
 launch roles 'group: {members: 1, churn: 0}, copy: {members: 1, churn: 0, to: "u"}' \
 	'topics: [("t", "u") | {name: ., partitions: 2, replicationFactor: 3}], steps: [
 	fault("pause"; "leader", "follower", "controller"), (fault("pause"; "leader") | .fault.seconds = 3),
-	fault("kill", "isolate"; "leader"), fault("kill"; "group-coordinator", "transaction-coordinator")]'
+	fault("kill", "isolate"; "leader"), fault("kill"; "group-coordinator", "transaction-coordinator")]' \
+	'{"match": {"api": "Produce"}, "action": {"delay": 1}}'
+launch idle '' "$commands"', steps: [fault("kill"; "follower", "controller") | .fault.seconds = 2]'
+# shellcheck disable=SC2016 # expanded by the commands
+launch effective '' 'faultCommands: ({kill: {start: "nodes/{node}/stop -XPOST", end: "nodes/{node}/start -XPOST"},
+	pause: {start: @sh "rules/p -XPUT -d \({action: {hold: true}} | tojson)", end: "rules/p -XDELETE"}} |
+	.[][] |= ["sh", "-c", "curl -f --noproxy 127.0.0.1 $CONTROL/v1/" + .]),
+	steps: [fault("kill", "pause"; "follower"), fault("pause"; "controller")]'
 launch random 'duration: 1000' "$commands"', randomFaults: {every: 0.2, kinds: ["kill"], targets: ["leader"]}'
 launch moves '' 'steps: [({moveReplicas: {replicas: [3, 1]}}, {electLeader: {}}, {electLeader: {}},
 	{moveReplicas: {replicas: [2, 3]}}, {electLeader: {}} | .[].topic = "t"),
@@ -56,10 +64,10 @@ launch foreign '' 'steps: [{after: 0, moveReplicas: {topic: "orders", replicas: 
 await 'a second fault was drawn' grep -q '^step 2 ' "$dir/random.txt"
 kill "${runs[random]}"
 ends random 4
-holds "$dir/random/result.json" '.steps | length < 1000 and all(.[:2][]; .ok and .fault.seconds == 0.1)'
+holds "$dir/random/result.json" '.steps | length < 1000 and all(.[:2][]; .done and .fault.seconds == 0.1)'
 equal 'every fault was ended' "$(grep -c ^end "$dir/random.calls")" "$(grep -c ^start "$dir/random.calls")"
 await 'the fault has begun' test -s "$dir/signal.calls"
-kill "${runs[signal]}"
+kill -QUIT "${runs[signal]}"
 ends signal 4
 node=$(jq '.steps[0].fault.node' "$dir/signal/result.json")
 equal 'a signal ends the fault' "$(<"$dir/signal.calls")" "start $node@127.0.0.1 {x}"$'\n'"end $node"
@@ -73,7 +81,7 @@ ends absent 4
 says 'step 1 did not run: .*has no partition 9'
 ends foreign 4
 says "topic orders is not one of the scenario's topics"
-ends failing 1
+ends failing 4
 says 'cannot start the fault "kill" on node [1-3]: false exited with code 1'
 equal 'a fault whose start failed is ended' "$(<"$dir/failing.calls")" end
 ends late 4
@@ -82,6 +90,9 @@ equal 'a fault that outlasts the load is ended' "$(grep -cs ^end "$dir/late.call
 	"$(grep -cs ^start "$dir/late.calls")"
 ends stuck 1
 says 'writes to topic t had not resumed on all partitions 0.2 s after'
+ends idle 4
+says 'inconclusive: . of 2 faults had no visible effect'
+ends effective 0
 ends moves 0
 holds "$dir/moves/result.json" '[.steps[-2:][].fault.node] == [2, 3]'
 ends roles 0
@@ -100,10 +111,10 @@ says 'no random fault was injected'
 pids+=($!)
 await 'another worker says why it waits' grep -q 'final read (worker 0 may still run steps)' "$dir/worker.txt"
 
-# rejects SCENARIO MESSAGE
+# rejects SCENARIO MESSAGE [OPTION]
 rejects() {
 	scenario bad '' "$1"
-	expect 2 "$1" "$build/loadgen" run "$dir/bad.json" -b "$bootstrap"
+	expect 2 "$1" "$build/loadgen" run "$dir/bad.json" -b "$bootstrap" "${@:3}"
 	says "$2"
 }
 rejects "$commands" 'give --allow-exec'
@@ -111,4 +122,10 @@ rejects 'steps: [fault("kill"; "group-coordinator")]' 'needs a phase with "group
 rejects 'steps: [fault("kill"; "controller")]' 'a fakebroker cannot'
 rejects 'randomFaults: {every: 9, kinds: ["kil"], targets: ["leader"]}' 'one of kill, pause, isolate, not "kil"'
 rejects 'randomFaults: {every: 2000, kinds: ["kill"], targets: ["leader"]}' 'must fit 2 to'
+rejects 'faultCommands: {kill: {start: note("start"), end: ["misspelt"]}}, steps: [fault("kill"; "leader")]' \
+	'"misspelt": there is no such executable' --allow-exec
+rejects 'steps: [{after: 0, exec: {argv: (note("stop"), ["misspelt"])}}]' 'no such executable' --allow-exec
+check 'no command ran' test ! -e "$dir/bad.calls"
+rejects 'phases: [{name: "a"}, {name: "b", group: {members: 1}} | . + {topic: "t", duration: 3}],
+	randomFaults: {every: 1, kinds: ["pause"], targets: ["group-coordinator"]}' 'or "copy" in phase a'
 finish

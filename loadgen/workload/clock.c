@@ -76,13 +76,15 @@ void lg_let_second_signal_kill(bool kills)
 
 void lg_stop_on_signals(void)
 {
-	struct sigaction action = {.sa_handler = on_signal}, hangup;
+	struct sigaction action = {.sa_handler = on_signal}, hangup, quit;
 
 	lg_let_second_signal_kill(true);
 	/* A closed terminal may send SIGHUP twice. nohup ignores it. */
 	sigemptyset(&action.sa_mask);
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		sigaction(SIGHUP, &action, NULL);
+	if (sigaction(SIGQUIT, NULL, &quit) == 0 && quit.sa_handler != SIG_IGN)
+		sigaction(SIGQUIT, &action, NULL);
 	signal(SIGPIPE, SIG_IGN);
 }
 

@@ -36,25 +36,43 @@ const char **lg_argv_read(struct lg_plan *plan, struct kt_obj *obj, const char *
 	return argv;
 }
 
-static bool has_role(const struct lg_plan *plan, int target)
+static bool has_role(const struct lg_phase *phase, int target)
 {
-	bool groups = false, transactions = false;
+	bool copies = phase->groups[LG_COPY].members > 0;
 
-	for (const struct lg_phase *phase = plan->phases; phase < plan->phases + plan->nphases; phase++) {
-		groups |= phase->groups[LG_CONSUME].members + phase->groups[LG_COPY].members > 0;
-		transactions |= phase->transaction > 0 || phase->groups[LG_COPY].members > 0;
-	}
 	if (target == LG_TARGET_GROUP_COORDINATOR)
-		return groups;
-	return target != LG_TARGET_TRANSACTION_COORDINATOR || transactions;
+		return copies || phase->groups[LG_CONSUME].members > 0;
+	return target != LG_TARGET_TRANSACTION_COORDINATOR || copies || phase->transaction > 0;
+}
+
+static const char *member_for(int target)
+{
+	return target == LG_TARGET_GROUP_COORDINATOR ? "group" : "transactions";
 }
 
 static void check_target(const struct lg_plan *plan, struct kt_obj *obj, const char *member, int target)
 {
-	if (!has_role(plan, target))
-		kt_obj_fail(obj, member, KT_EUSAGE, "the target \"%s\" needs a phase with \"%s\" or \"copy\"",
-			    lg_fault_target_names[target],
-			    target == LG_TARGET_GROUP_COORDINATOR ? "group" : "transactions");
+	for (int i = 0; i < plan->nphases; i++)
+		if (has_role(&plan->phases[i], target))
+			return;
+	kt_obj_fail(obj, member, KT_EUSAGE, "the target \"%s\" needs a phase with \"%s\" or \"copy\"",
+		    lg_fault_target_names[target], member_for(target));
+}
+
+/* Checks every target that could be drawn at this second, so that the seed does not decide whether a scenario loads. */
+static void check_targets_at(const struct lg_plan *plan, struct kt_obj *obj, const struct choices *targets, double at)
+{
+	const struct lg_phase *phase = plan->phases, *last = &plan->phases[plan->nphases - 1];
+	double end = phase->rate.seconds;
+
+	while (end < at && phase < last)
+		end += (++phase)->rate.seconds;
+	for (int i = 0; i < targets->n; i++)
+		if (!has_role(phase, targets->v[i]))
+			kt_obj_fail(
+				obj, "targets", KT_EUSAGE,
+				"the target \"%s\" needs \"%s\" or \"copy\" in phase %s, which gets a fault at %g s",
+				lg_fault_target_names[targets->v[i]], member_for(targets->v[i]), phase->name, at);
 }
 
 static void read_times(struct kt_obj *obj, struct lg_fault *fault)
@@ -142,6 +160,7 @@ static void draw_steps(struct lg_plan *plan, struct kt_obj *obj, double every, s
 	plan->steps = memcpy(steps, plan->steps, (size_t)plan->nsteps * sizeof *steps);
 	fault.latest = duration - every * (1 - DRAWN_SHARE / 2);
 	for (int i = 1; i <= (int)count; i++) {
+		check_targets_at(plan, obj, targets, from + i * every);
 		fault.kind = kinds->v[lg_random(&random) % (uint64_t)kinds->n];
 		fault.target = targets->v[lg_random(&random) % (uint64_t)targets->n];
 		fault.partition = (int)(lg_random(&random) % INT32_MAX);

@@ -1,0 +1,78 @@
+#include "loadgen/run/evidence.h"
+
+static void check_effects(struct lg_run *run)
+{
+	int faults = 0, ineffective = 0, first = 0;
+
+	for (int i = 0; i < run->plan->nsteps; i++) {
+		const struct lg_step_result *result = lg_steps_result(run->steps, i);
+
+		faults += result->has_node;
+		if (result->had_no_effect && ineffective++ == 0)
+			first = i;
+	}
+	if (ineffective > 0)
+		lg_run_doubt(run,
+			     "%d of %d faults had no visible effect, the first in step %d on node %d; check the "
+			     "fault's \"seconds\" and the \"faultCommands\"",
+			     ineffective, faults, first + 1, lg_steps_result(run->steps, first)->node);
+}
+
+void lg_evidence_check_steps(struct lg_run *run)
+{
+	if (!run->steps)
+		return;
+	for (int i = 0; i < run->plan->nsteps; i++) {
+		const struct lg_step_result *result = lg_steps_result(run->steps, i);
+
+		if (result->outlasted_load)
+			lg_run_doubt(run,
+				     "the load ended before it could show a recovery from the fault of step %d; "
+				     "give the last phase a longer \"duration\"",
+				     i + 1);
+		else if (result->inapplicable && !result->had_no_effect)
+			lg_run_doubt(run, "step %d did not %s: %s", i + 1, result->has_node ? "complete" : "run",
+				     result->why);
+		else if (result->omitted && (i == 0 || run->plan->steps[i - 1].fault.latest == 0))
+			lg_run_doubt(run, "no random fault was injected before the load ended");
+	}
+	check_effects(run);
+}
+
+static void check_load(struct lg_run *run, const struct lg_load *load)
+{
+	const struct lg_phase *phase = load->phase;
+	const struct lg_counters *counters = &load->counters;
+
+	if (counters->sent == 0)
+		lg_run_doubt(run, "phase %s sent 0 records; raise its rate or its duration", phase->name);
+	if (phase->max_unavailable >= 0 && phase->acks == 0)
+		lg_run_doubt(run,
+			     "the limit on the unavailability of phase %s was not checked, because writes with "
+			     "acks=0 get no response",
+			     phase->name);
+	if (phase->random_readers > 0 && counters->random_reads == 0)
+		lg_run_doubt(run,
+			     "the random readers of phase %s completed 0 fetches; give the phase a longer duration",
+			     phase->name);
+}
+
+void lg_evidence_check_phases(struct lg_run *run)
+{
+	int64_t read = 0, removed = 0;
+
+	/* A violation is evidence enough, and often the reason for a count of zero. */
+	if (lg_run_violations(run) > 0)
+		return;
+	for (int i = 0; i < run->plan->nphases; i++) {
+		struct lg_tally tally;
+
+		check_load(run, &run->phases[i].load);
+		lg_run_tally(run, i, -1, &tally);
+		read += tally.seen;
+		removed += tally.expired + tally.compacted;
+	}
+	if (read == 0 && removed > 0)
+		lg_run_doubt(run, "retention or compaction removed all %lld records before the final read",
+			     (long long)removed);
+}
