@@ -249,6 +249,8 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 		lg_explain_plugin_error(ruler, err);
 		return;
 	}
+	if (lg_check_validators_ran(ruler, err))
+		return;
 	if (spec->ndoses == 0 && lg_ruler_has_late_threads(ruler))
 		lg_cost_doubt(cost, "the broker started threads after the first measurement window, and their CPU "
 				    "time may be missing from the result: raise --window");

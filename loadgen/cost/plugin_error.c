@@ -71,3 +71,38 @@ void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err)
 	if (cause.code)
 		*err = cause;
 }
+
+static void add_calls(json_t *calls, const json_t *validators)
+{
+	json_t *validator;
+	size_t i;
+
+	json_array_foreach (validators, i, validator) {
+		const char *name = lg_string(validator, "name");
+
+		json_object_set_new(calls, name, json_integer(lg_integer(calls, name) + lg_integer(validator, "seen")));
+	}
+}
+
+int lg_check_validators_ran(const struct lg_ruler *ruler, struct kt_err *err)
+{
+	const char *prefix = ruler->spec->requests.topic, *classes = ruler->spec->b.classes, *name;
+	json_t *topics, *calls, *entry;
+
+	if (ruler->target->what != LG_SWITCH_VALIDATOR || !ruler->target->control || !classes)
+		return 0;
+	topics = lg_control_call(ruler->target->control, "GET", "/v1/validators", NULL, &(struct kt_err){0});
+	calls = json_object();
+	json_object_foreach (topics, name, entry)
+		if (strncmp(name, prefix, strlen(prefix)) == 0)
+			add_calls(calls, json_object_get(entry, "validators"));
+	json_object_foreach (calls, name, entry)
+		if (json_integer_value(entry) == 0 && strstr(classes, name))
+			kt_fail(err, KT_EPLUGIN,
+				"no verdict: validator \"%s\" checked 0 records; the workload must produce, and the "
+				"validator's option \"topics\" must not exclude its topics",
+				name);
+	json_decref(calls);
+	json_decref(topics);
+	return err->code;
+}

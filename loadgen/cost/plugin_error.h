@@ -6,5 +6,7 @@
 
 /* Rewrites the text of err if the plugin caused it. The plugin must still be installed. */
 void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err);
+/* Fails if a fakebroker never called one of B's validators, which would pass for a cheap one. */
+int lg_check_validators_ran(const struct lg_ruler *ruler, struct kt_err *err);
 
 #endif

@@ -48,6 +48,8 @@ echo '{' >"$dir/bad"
 expect 0 'payloads, keys, headers and options' cost --validator JsonSyntax,RequiredHeader -H h=v -k 5 "${short[@]}" \
 	--option RequiredHeader.name=h --payload-file "$dir/good" --invalid-payload-file "$dir/bad"
 says 'B rejected every invalid payload'
+expect 4 'a validator that is never called' cost --validator JsonSyntax --option JsonSyntax.topics=other "${short[@]}"
+says 'checked 0 records'
 expect 4 'a validator that accepts an invalid payload' cost --validator AllowAll "${short[@]}" \
 	--invalid-payload-file "$dir/bad"
 
