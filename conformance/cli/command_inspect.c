@@ -13,6 +13,7 @@
 #include "conformance/inspect/file.h"
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/poison.h"
+#include "conformance/inspect/summary.h"
 #include "conformance/inspect/verdict.h"
 
 #define PROGRAM "conformance inspect"
@@ -34,6 +35,12 @@ static struct {
 
 static struct cf_payloads payloads;
 
+/* The evidence in all arguments together. */
+static struct {
+	size_t inputs, directories, batches, records;
+	char first_fault[sizeof ((struct cf_inspector *)0)->first];
+} checked;
+
 static const struct kt_opt options[] = {
 	KT_GROUP("Input type (by default, detected from the file's name and content)"),
 	CF_READING_OPTIONS(&given.reading),
@@ -41,11 +48,12 @@ static const struct kt_opt options[] = {
 						 "__consumer_offsets, __transaction_state and __share_group_state are "
 						 "decoded. When schemas are checked, the topic determines the schema "
 						 "registry subjects"),
-	KT_GROUP("Predicting Kafka's response to a producer"),
+	KT_GROUP("Predicting Kafka's behaviour"),
 	KT_STR(0, "release", "R", &given.release,
 	       "Kafka release, 3.9 to 4.4 (default: 4.4). With --release or --topic-config, the full Produce response "
 	       "is predicted for every batch. Without them, only the error code is predicted, and batches from a "
-	       "broker's log get no prediction"),
+	       "broker's log get no prediction. With --release, a request version that the release has removed is "
+	       "an error. A log directory's stored configs and feature levels are checked for this release"),
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
@@ -98,10 +106,11 @@ static const struct kt_cli cli = {
 		    "  xxd -p response.bin | conformance inspect - --response Fetch:12",
 	.exits = {
 		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
-		[KT_EXIT_VERDICT] = "a file or directory contains invalid data",
+		[KT_EXIT_VERDICT] = "a file or directory contains invalid data, or a capture shows that the broker "
+				    "rejected a batch for its content",
 		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, or a file whose type cannot be detected",
-		[KT_EXIT_INCOMPLETE] = "no invalid data was found, but the input is incomplete or some records could "
-				       "not be checked",
+		[KT_EXIT_INCOMPLETE] = "no invalid data was found, but the input is empty or incomplete, some records "
+				       "could not be checked, or a capture shows another rejection",
 	},
 };
 
@@ -135,33 +144,6 @@ static int check_options(const struct cf_input *input, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE,
 			       "is a network capture, so --request, --response, --stored and --produced do not apply");
 	return 0;
-}
-
-static void show_summary(const struct cf_inspector *inspector, const char *file)
-{
-	if (given.json || given.incident)
-		return;
-	kt_put_clean(stdout, file);
-	printf(": ");
-	if (inspector->batches)
-		printf("%zu %s, %zu %s, ", inspector->batches, inspector->batches == 1 ? "batch" : "batches",
-		       inspector->nrecords, inspector->nrecords == 1 ? "record" : "records");
-	if (inspector->unchecked)
-		printf("%zu unchecked, ", inspector->unchecked);
-	if (inspector->faults == 0 && inspector->unchecked) {
-		printf("nothing wrong in the checked data");
-	} else if (inspector->faults == 0) {
-		printf(inspector->incomplete ? "nothing wrong in the available data, but the check is incomplete"
-					     : "nothing wrong");
-	} else {
-		printf("%zu error%s; first at ", inspector->faults, inspector->faults == 1 ? "" : "s");
-		kt_put_clean(stdout, inspector->first);
-	}
-	if (inspector->note[0]) {
-		printf("; ");
-		kt_put_clean(stdout, inspector->note);
-	}
-	putchar('\n');
 }
 
 static struct cf_inspector new_inspector(const char *file)
@@ -233,6 +215,20 @@ static bool has_vanished(const struct cf_verdict *verdict, const char *path)
 	return verdict && verdict->broker.shutdown == KW_SHUTDOWN_RUNNING && access(path, F_OK) != 0 && errno == ENOENT;
 }
 
+/* Returns false if the input had nothing to check. */
+static bool count_evidence(const struct cf_inspector *inspector, const struct cf_input *input)
+{
+	bool has_data = inspector->batches || inspector->frames || inspector->incomplete ||
+			(input->kind == CF_IN_BESIDE && input->stream.window.n);
+
+	checked.inputs += has_data || cf_is_broker_file(input->path); /* Kafka leaves empty segments and indexes */
+	checked.batches += inspector->batches;
+	checked.records += inspector->nrecords;
+	if (inspector->faults && !*checked.first_fault)
+		memcpy(checked.first_fault, inspector->first, sizeof checked.first_fault);
+	return has_data;
+}
+
 /* `verdict` is that of the file's directory, or NULL for a file that was named. --quiet omits an intact file only in
  * a directory. */
 static int inspect_file(const char *file, int64_t *log_end, const struct cf_verdict *verdict)
@@ -243,6 +239,7 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 	struct kt_err err = {0};
 	struct cf_input input;
 	size_t progress = 0;
+	bool is_empty;
 
 	inspector.progress_arg = &progress;
 	inspector.log_end = log_end;
@@ -257,6 +254,8 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 		show_error(file, &err);
 	else
 		inspect_input(&inspector, &input, &err);
+	is_empty = !count_evidence(&inspector, &input);
+	inspector.incomplete |= input.kind == CF_IN_PCAP && inspector.rejections;
 	cf_input_fini(&input);
 	is_listed |= err.code || inspector.faults || inspector.incomplete || inspector.unchecked || *inspector.note;
 	cf_deferred_close(&deferred, is_listed);
@@ -266,8 +265,8 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 		fputs("\r\033[K", stderr);
 	if (err.code)
 		return complain(file, &err);
-	if (is_listed)
-		show_summary(&inspector, file);
+	if (is_listed && !given.json && !given.incident)
+		cf_print_summary(&inspector, file, is_empty);
 	inspector.incomplete |= inspector.unchecked > 0;
 	return inspector.faults ? KT_EXIT_VERDICT : inspector.incomplete ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
@@ -371,6 +370,8 @@ static void show_verdict(struct totals *totals, const char *dir, bool whole)
 	kt_clean(name);
 	totals->damaged += damaged;
 	worsen(totals, damaged ? KT_EXIT_VERDICT : KT_EXIT_OK);
+	worsen(totals, json_is_true(json_object_get(json, "complete")) ? KT_EXIT_OK : KT_EXIT_INCOMPLETE);
+	checked.directories++;
 	if (!given.json)
 		cf_verdict_print(stdout, json);
 	json = json_pack("{s:s, s:s, s:[], s:o}", "name", name, "text", "log directory", "fields", "verdict", json);
@@ -400,7 +401,9 @@ static int inspect_subdirectory(void *arg, const char *path)
 static struct cf_verdict new_verdict(void)
 {
 	return (struct cf_verdict){.broker = {.now = given.asked.now, .overrides = &given.configs,
-					      .log_dirs = given.log_dirs, .checks_access = true},
+					      .log_dirs = given.log_dirs, .checks_access = true,
+					      .release = given.asked.release->name},
+				   .needs_metadata = given.release != NULL,
 				   .file_faults = json_object()};
 }
 
@@ -483,7 +486,9 @@ static int write_incident(int status)
 					"records could be checked");
 	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
 		kt_fail(&err, KT_ETYPE,
-			"the invalid data is not inside a batch or frame, so it cannot be saved as an incident file");
+			"the invalid data is not inside a batch or frame, so it cannot be saved as an incident file; "
+			"if a topic config causes the error, give it with --topic-config%s%s",
+			*checked.first_fault ? ". The first error: " : "", checked.first_fault);
 	else
 		incident = cf_excerpt_to_incident(&given.excerpt, &given.asked, &given.configs, !given.no_mask, &err);
 	if (incident && strcmp(given.incident, "-") == 0) {
@@ -497,6 +502,24 @@ static int write_incident(int status)
 		status = KT_EXIT_ENGINE; /* it could not be written */
 	json_decref(incident);
 	return status;
+}
+
+/* The exit code of a run that found nothing. */
+static int require_evidence(void)
+{
+	const char *missing = NULL;
+
+	if (checked.inputs == 0 && checked.directories == 0)
+		missing = "the input has no data to check";
+	else if (payloads.checks.n > 0 && checked.records == 0)
+		missing = "the input has 0 records, so no key or value was checked";
+	else if (given.configs.n > 0 && checked.batches == 0 && checked.directories == 0)
+		missing = "the input has 0 batches, so --topic-config was not applied";
+	if (!missing)
+		return KT_EXIT_OK;
+	fflush(stdout);
+	fprintf(stderr, PROGRAM ": inconclusive: %s\n", missing);
+	return KT_EXIT_INCOMPLETE;
 }
 
 static int resolve_options(struct kt_err *err)
@@ -544,6 +567,8 @@ int cf_command_inspect(int argc, char **argv)
 	}
 	if (payloads.checks.n > 0 && !given.json && !given.incident)
 		cf_formats_print(stdout, payloads.census);
+	if (totals.worst == KT_EXIT_OK && !given.incident)
+		totals.worst = require_evidence();
 	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
 	cf_excerpt_fini(&given.excerpt);
 	cf_payloads_fini(&payloads);

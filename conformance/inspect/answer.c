@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "conformance/inspect/inspect.h"
+#include "conformance/inspect/rejections.h"
+#include "kw_messages.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 #include "lib/wire/verdict.h"
@@ -150,8 +152,7 @@ static int show_closed(struct answer *answer, char *why, size_t size)
 	snprintf(name, sizeof name, "Kafka %s answers", release->name);
 	cf_tree_leaf(&answer->inspector->tree, &nowhere, name, json_null(), "no response: Kafka closes the connection",
 		     false);
-	snprintf(why, size, "Kafka %s supports Produce v%d to v%d, not v%d", release->name, release->minVersion,
-		 release->maxVersion, answer->version);
+	cf_unserved_text(answer->inspector, KW_API_Produce, answer->version, why, size);
 	return KW_ERR_UNSUPPORTED_VERSION;
 }
 

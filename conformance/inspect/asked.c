@@ -3,7 +3,23 @@
 #include <time.h>
 
 #include "conformance/inspect/inspect.h"
+#include "lib/config/suggest.h"
 #include "lib/wire/input/log_dir.h"
+
+static int refuse_name(const struct cf_asked *asked, const char *name, struct kt_err *err)
+{
+	struct fb_configdefs *defs = fb_configdefs_new_as_of(asked->release->name);
+	char hint[FB_HINT_SIZE];
+
+	if (!defs)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	kt_fail(err, KT_EUNKNOWN, "--topic-config %s: %s%s", name,
+		fb_configdef_find(defs, FB_TOPIC, kw_str(name)) ? "inspect does not use this topic configuration"
+								: "unknown topic configuration",
+		fb_config_hint(defs, FB_TOPIC, kw_str(name), hint));
+	fb_configdefs_free(defs);
+	return err->code;
+}
 
 static int set_config(struct cf_asked *asked, const char *setting, struct kt_err *err)
 {
@@ -24,6 +40,8 @@ static int set_config(struct cf_asked *asked, const char *setting, struct kt_err
 		return !strcasecmp(equals + 1, "true") || !strcasecmp(equals + 1, "false")
 			       ? 0
 			       : kt_fail(err, KT_EUSAGE, "--topic-config %s: must be true or false", name);
+	if (!kw_topic_conf_has(name))
+		return refuse_name(asked, name, err);
 	if (kw_topic_conf_set(&asked->conf, name, equals + 1, &fault))
 		return kt_fail(err, fault.code, "--topic-config %s: %.300s", name, fault.text);
 	asked->configured = true;

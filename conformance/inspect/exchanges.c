@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "conformance/inspect/rejections.h"
 #include "conformance/pcap/answer.h"
 #include "kw_messages.h"
 #include "lib/text/array.h"
@@ -19,6 +20,7 @@ struct show {
 	uint64_t fault_packet;           /* where the first fault begins */
 	size_t request_faults;           /* in the current exchange */
 	uint64_t shown;
+	uint64_t undecoded;              /* responses */
 	struct cf_talked *talked;        /* by end */
 	size_t ntalked, captalked;
 	bool failed;                     /* out of memory */
@@ -220,14 +222,23 @@ static bool was_accepted(const struct cf_exchange *exchange)
 	return exchange->response && !*errors;
 }
 
+/* This is how Kafka rejects a request that it cannot parse or does not serve. */
+static bool was_disconnected(const struct cf_exchange *exchange)
+{
+	return !exchange->response && exchange->conn->ended_by == !exchange->client;
+}
+
 static void show_frames(struct show *show, const struct cf_exchange *exchange)
 {
 	const struct cf_frame *frames[2] = {exchange->request, exchange->response};
+	char *rejection = show->inspector->rejection;
+	size_t rejections = show->inspector->rejections;
 
 	show->inspector->was_accepted = was_accepted(exchange);
 	for (int i = 0; i < 2; i++) {
 		size_t faults = show->inspector->faults;
 
+		show->inspector->request_seemed_valid = i == 1 && faults == 0;
 		if (frames[i])
 			show_frame(show, exchange, frames[i]);
 		if (faults == 0 && show->inspector->faults > 0)
@@ -235,6 +246,11 @@ static void show_frames(struct show *show, const struct cf_exchange *exchange)
 		if (i == 0)
 			show->request_faults = show->inspector->faults;
 	}
+	if (was_disconnected(exchange))
+		cf_inspect_rejection(show->inspector, exchange->api, "no response before the broker disconnected");
+	if (rejections == 0 && show->inspector->rejections > 0)
+		snprintf(rejection + strlen(rejection), sizeof show->inspector->rejection - strlen(rejection),
+			 " in exchange %" PRIu64, exchange->number);
 }
 
 /* What the line says, for programs. */
@@ -272,6 +288,9 @@ static bool is_wrong(struct show *show, const struct cf_exchange *exchange)
 		inspector->batches = counting.batches;
 		inspector->nrecords = counting.nrecords;
 		inspector->incomplete = counting.incomplete;
+		inspector->frames = counting.frames;
+		inspector->rejections = counting.rejections;
+		memcpy(inspector->rejection, counting.rejection, sizeof counting.rejection);
 		return false;
 	}
 	return true;
@@ -315,6 +334,7 @@ static void on_exchange(void *arg, const struct cf_exchange *exchange)
 	if (!is_chosen(show->filter, exchange))
 		return;
 	show->shown++;
+	show->undecoded += exchange->response && !exchange->token && !can_read_response(exchange);
 	if ((exchange->request && !is_whole(exchange->request)) ||
 	    (exchange->response && !is_whole(exchange->response)))
 		inspector->incomplete = true;
@@ -440,6 +460,16 @@ static void show_totals(struct show *show, const struct cf_pcap_totals *totals)
 		show->inspector->incomplete = true;
 }
 
+static void note_unchecked(struct cf_inspector *inspector, uint64_t count, const char *what)
+{
+	size_t n = strlen(inspector->note);
+
+	if (count == 0)
+		return;
+	inspector->incomplete = true;
+	snprintf(inspector->note + n, sizeof inspector->note - n, "%s%" PRIu64 " %s", n ? "; " : "", count, what);
+}
+
 static int judge_choice(const struct show *show, const struct cf_pcap_totals *totals, struct kt_err *err)
 {
 	const struct cf_pcap_filter *filter = show->filter;
@@ -491,6 +521,9 @@ int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, co
 	cf_pcap_read(file, &ops, &totals, err);
 	show_connections(&show);
 	show_totals(&show, &totals);
+	note_unchecked(inspector, show.undecoded, "response(s) could not be decoded");
+	if (filter->connection == 0 && filter->exchange == 0)
+		note_unchecked(inspector, totals.tls, "TLS connection(s) not checked; --port selects one listener");
 	if (show.failed)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (err->code == 0)

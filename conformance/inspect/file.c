@@ -349,6 +349,8 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 		cf_inspect_alone(inspector, input->path, &bytes, input->name.base_offset);
 		break;
 	}
+	if (inspector->rejections && !inspector->faults && inspector->tree.json)
+		cf_tree_note(&inspector->tree, "rejected", "%s", inspector->rejection);
 	if (err->code)
 		cf_tree_leaf(&inspector->tree, &(struct cf_place){.none = true}, "error", json_string(err->text),
 			     err->text, true);

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "conformance/inspect/inspect.h"
+#include "conformance/inspect/rejections.h"
 #include "kw_messages.h"
 #include "lib/text/secret.h"
 #include "lib/wire/map.h"
@@ -182,6 +183,8 @@ static void show_value(struct frame *frame, const struct kw_span *span, const ch
 	word = json_is_integer(value) ? name_of(frame, name, span, json_integer_value(value)) : NULL;
 	snprintf(text, sizeof text, "%" JSON_INTEGER_FORMAT "  %s", json_integer_value(value), word ? word : "");
 	cf_tree_leaf(tree, &place, name, value, word ? text : NULL, wrong);
+	if (!frame->request && span->type == KW_INT16 && strcasestr(name, "errorCode"))
+		cf_inspect_error_code(frame->inspector, &place, frame->api, (int16_t)kw_rd16(p));
 }
 
 /* "3 elements", "null" */
@@ -238,6 +241,8 @@ static void note_context(struct frame *frame, const struct kw_span *span, const 
 		frame->topic = content;
 	else if ((!strcmp(name, "partitionIndex") || !strcmp(name, "index")) && content.n == sizeof(int32_t))
 		frame->partition = kw_rd32(content.p);
+	else if (!strcmp(span->path, "header.clientId"))
+		frame->inspector->client_id = content;
 	else if (!strcmp(name, "protocolType") && content.n > 0)
 		frame->other_protocol = !kw_str_is((struct kw_str){(char *)content.p, (int32_t)content.n}, "consumer");
 }
@@ -468,6 +473,10 @@ void cf_inspect_object(struct cf_inspector *inspector, const struct kw_object *o
 		show_size(&frame);
 	malformed = inspector->faults > faults;
 	show_fields(&frame);
+	if (frame.request && as->msg && code != KT_EVERSION && inspector->faults == faults)
+		cf_inspect_request_version(inspector, frame.api, frame.version);
+	inspector->client_id = (struct kw_slice){0};
+	inspector->frames++;
 	faults = inspector->faults;
 	if (object->fit == KW_FIT_TRUNCATED)
 		show_cut(&frame, &err);

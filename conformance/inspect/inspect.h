@@ -65,6 +65,11 @@ struct cf_inspector {
 	int64_t *log_end;        /* if not NULL: the end offset of the earlier segments, which is advanced */
 	json_t *file_faults;     /* if not NULL: gets the first fault of each file of a log directory, by its name */
 	size_t batches, nrecords, faults;   /* seen so far */
+	size_t frames;
+	struct kw_slice client_id;      /* of the request that is being shown */
+	bool request_seemed_valid;      /* the response that is being shown belongs to such a request */
+	size_t rejections;       /* recorded errors that are neither routine nor counted as faults */
+	char rejection[120];     /* the first of them */
 	char first[400];         /* the first fault in one sentence, "" = none */
 	char note[800];          /* what else the last line says, without control characters; "" = nothing */
 	/* Called now and then with the bytes that are done, NULL = not. */

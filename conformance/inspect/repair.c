@@ -512,6 +512,12 @@ static json_t *access_repair(const struct kw_broker *broker, const struct kw_par
 			 true, "withheld", is_printable ? NULL : CF_UNPRINTABLE_PATH);
 }
 
+static bool changes_no_file(enum kw_remedy remedy)
+{
+	return remedy == KW_REMEDY_NEWER_RELEASE || remedy == KW_REMEDY_RAISE_LEVEL || remedy == KW_REMEDY_SNAPSHOT ||
+	       remedy == KW_REMEDY_ALTER_CONFIG;
+}
+
 json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition *partition)
 {
 	const struct kw_report *report = partition ? &partition->report : &broker->report;
@@ -523,6 +529,8 @@ json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition
 		return NULL;
 	if (report->findings->remedy == KW_REMEDY_CHOWN)
 		return access_repair(broker, partition);
+	if (changes_no_file(report->findings->remedy))
+		return json_pack("{s:s, s:[]}", "text", cf_advice[report->findings->remedy], "commands");
 	script.saves = json_object();
 	script.checks = json_array();
 	script.builds = json_array();

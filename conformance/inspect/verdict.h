@@ -11,6 +11,7 @@ struct cf_verdict {
 	json_t *file_faults; /* by file name: the first fault of each file that was inspected since the last partition
 			      */
 	bool is_incomplete;  /* a file or directory could not be read */
+	bool needs_metadata; /* the user asked about a release, which the stored metadata decides */
 	struct kt_err err;
 };
 

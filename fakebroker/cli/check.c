@@ -5,16 +5,17 @@
 
 #include "fakebroker/cli/check_gather.h"
 #include "fakebroker/cli/check_providers.h"
+#include "fakebroker/cli/configure.h"
+#include "fakebroker/cli/describe_output.h"
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/load.h"
 #include "fakebroker/cluster/acls.h"
+#include "fakebroker/cluster/secrets.h"
 #include "fakebroker/config/effective.h"
 #include "fakebroker/config/inherited.h"
-#include "lib/config/startup_rules.h"
 #include "lib/config/parse.h"
-#include "fakebroker/cli/configure.h"
-#include "fakebroker/cli/describe_output.h"
-#include "fakebroker/cluster/secrets.h"
+#include "lib/config/startup_rules.h"
+#include "lib/config/suggest.h"
 #include "lib/text/secret.h"
 #include "lib/text/textfile.h"
 
@@ -153,6 +154,34 @@ static int note_classes(struct gather *g, const struct place *place)
 	return add_unchecked(g, place, "its value names a Java class, which fakebroker cannot load");
 }
 
+/* Plugins read broker configs that Kafka does not define, so of those only an outdated or misspelt name is listed. */
+static int note_unknown(struct gather *g, const struct place *place)
+{
+	const struct fb_configdefs *defs = g->cluster->defs;
+
+	if (fb_configdef_find(defs, place->scope, place->name)) {
+		g->check->nchecked += !place->hidden;
+		return 0;
+	}
+	if (place->scope == FB_BROKER && !fb_is_kafka_config(place->name) &&
+	    (place->value.n <= 0 || !fb_configdef_near(defs, FB_BROKER, place->name)))
+		return 0;
+	return add_unchecked(g, place, "the emulated Kafka release (see --release) has no such config");
+}
+
+static int require_configs(struct gather *g, const struct fb_properties *file)
+{
+	for (size_t i = 0; i < file->props.n; i++) {
+		struct kw_str name = kw_str(file->props.v[i].name);
+
+		if (fb_configdef_find(g->cluster->defs, FB_BROKER, name) || fb_is_kafka_config(name) ||
+		    kw_str_is(name, FB_SUPER_USERS) || kw_str_is(name, FB_ALLOW_WITHOUT_ACL))
+			return 0;
+	}
+	return kt_fail(g->err, KT_EUSAGE, "--properties %s: the file sets no Kafka config, so nothing can be checked; "
+		       "for a container, pass the server.properties that the image generates", file->file);
+}
+
 static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 {
 	struct gather *g = arg;
@@ -167,7 +196,10 @@ static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 	if (!given->file)
 		place.option = kw_strndup(g->arena, given->option, strlen(given->option));
 	added = add_place(g, &place);
-	if (added && note_classes(g, added) < 0)
+	if (added && (note_classes(g, added) < 0 || note_unknown(g, added) < 0))
+		return KT_ENOMEM;
+	if (added && kw_str_is(added->name, "process.roles") && value.n == 0 &&
+	    add_unchecked(g, added, "it is empty; a KRaft node without a role serves nothing") < 0)
 		return KT_ENOMEM;
 	return added ? set_static(g, given->node, added, value) : no_memory(g);
 }
@@ -194,6 +226,8 @@ static int check_startup(struct gather *g, const struct fb_properties *file)
 
 	if (fb_check_startup_values(g, node, fragment) < 0)
 		return KT_ENOMEM;
+	g->check->needs_dynamic_quorum |= file->controller && !fb_check_is_set(g, node, "controller.quorum.voters") &&
+					  fb_check_is_set(g, node, "controller.quorum.bootstrap.servers");
 	return fragment ? add_unjudged(g, FB_BROKER, node, true, kw_str(FB_UNSET_CONFIGS)) : 0;
 }
 
@@ -213,6 +247,7 @@ static int output_heading(void *arg, enum fb_scope scope, struct kw_str resource
 	struct gather *g = arg;
 
 	(void)err;   /* it is g's */
+	g->has_defaults |= all;
 	if (scope == FB_TOPIC)
 		return add_topic(g, resource);
 	if (scope != FB_BROKER || resource.n == 0)
@@ -234,14 +269,14 @@ static int output_value(void *arg, const struct fb_output_value *value, struct k
 	(void)err;
 	if (!added)
 		return no_memory(g);
+	g->check->nchecked += value->inherited && !place.hidden;
 	if (value->inherited)
 		return 0;
+	if (note_unknown(g, added) < 0)
+		return KT_ENOMEM;
 	if (value->isStatic)
 		return set_static(g, id_of(value->resource), added, value->value);
 	if (value->scope == FB_TOPIC && note_classes(g, added) < 0)
-		return KT_ENOMEM;
-	if (value->scope != FB_BROKER && !fb_configdef_find(g->cluster->defs, value->scope, value->name) &&
-	    add_unchecked(g, added, "the emulated Kafka release (see --release) has no such config") < 0)
 		return KT_ENOMEM;
 	return !place.hidden && fb_configs_apply(g->cluster->configs, &change, 1) < 0 ? no_memory(g) : 0;
 }
@@ -290,6 +325,8 @@ static int gather(struct gather *g, const struct fb_settings *settings)
 	if (!code)
 		code = fb_given_each(files, settings, take, g, g->err);
 	g->files = NULL;
+	for (size_t i = 0; !code && i < files->n; i++)
+		code = require_configs(g, &files->v[i]);
 	for (size_t i = 0; !code && i + 1 < g->cluster->nnodes; i++)
 		if (!by_files || g->nbrokers == 0)
 			code = add_broker(g, g->cluster->nodes[i].id, true);
@@ -507,6 +544,7 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 	check->level = g.cluster->levels.v[FB_METADATA_VERSION];
 	if (gather(&g, settings) < 0)
 		return err->code;
+	check->is_inconclusive = g.by_files && check->nchecked == 0 && !g.has_defaults;
 	if (!g.by_files && (fb_read_listeners(g.cluster, err) < 0 || fb_cluster_format(g.cluster, err) < 0))
 		return err->code;
 	/* A running cluster has classes and listeners that are not here. */

@@ -33,6 +33,9 @@ struct fb_check {
 	size_t noffenders;
 	struct fb_unjudged *unjudged;
 	size_t nunjudged;
+	size_t nchecked;             /* values of files and options that were validated */
+	bool is_inconclusive;        /* files were given, but nothing in them could be validated */
+	bool needs_dynamic_quorum;   /* a controller has no static voters */
 	struct kw_arena arena;       /* of all that is in here */
 };
 

@@ -32,6 +32,7 @@ struct gather {
 	struct place *inherited;	/* likewise */
 	bool by_files;			/* hook classes are not loaded */
 	bool has_statics, has_dynamics; /* of brokers; they replace inherited values */
+	bool has_defaults;		/* a description with --all shows which defaults apply */
 	struct broker *brokers;		/* each once */
 	size_t nbrokers;
 	const struct fb_properties_files *files; /* that say which nodes there are; NULL: the cluster's */
@@ -47,6 +48,8 @@ struct gather {
 void *fb_check_grow(struct gather *g, void *v, size_t n, size_t size);
 /* Names a layer in reports, as in "broker 1 static". NULL when out of memory. */
 const char *fb_check_where(struct gather *g, enum fb_scope scope, struct kw_str resource, bool isStatic);
+/* True if files or options give the node a value that is not empty. */
+bool fb_check_is_set(struct gather *g, struct kw_str node, const char *name);
 
 /* The rest return 0 or KT_ENOMEM. */
 

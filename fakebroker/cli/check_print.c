@@ -33,6 +33,39 @@ static json_t *place_json(const struct fb_offender *offender)
 	return json_pack("{s:s, s:i, s:s*}", "file", offender->file, "line", offender->line, "path", offender->path);
 }
 
+static int exit_code(const struct fb_check *check)
+{
+	return check->noffenders ? KT_EXIT_VERDICT : check->is_inconclusive ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+}
+
+/* The limits of a pass. A scenario alone describes no real cluster. */
+static json_t *notes_json(const struct fb_check *check)
+{
+	const struct fb_settings *settings = &check->process.settings;
+	json_t *notes = json_array();
+
+	if (check->needs_dynamic_quorum)
+		json_array_append_new(notes, json_string(
+			"a controller without controller.quorum.voters needs kraft.version 1; a quorum that was "
+			"formatted with static voters must keep controller.quorum.voters"));
+	if (!check->noffenders &&
+	    (settings->properties.n || settings->described.n || settings->release || settings->metadata_version))
+		json_array_append_new(notes, json_sprintf(
+			"this check of values for Kafka %s is not a verdict on an upgrade; for that, run conformance "
+			"preflight on the running cluster", check->process.cluster->release->name));
+	return notes;
+}
+
+static void print_notes(const struct fb_check *check)
+{
+	json_t *notes = notes_json(check), *note;
+	size_t i;
+
+	json_array_foreach(notes, i, note)
+		fprintf(stderr, "fakebroker: %s\n", json_string_value(note));
+	json_decref(notes);
+}
+
 static json_t *check_json(const struct fb_check *check)
 {
 	json_t *offenders = json_array(), *unjudged = json_array();
@@ -49,8 +82,9 @@ static json_t *check_json(const struct fb_check *check)
 	for (size_t i = 0; i < check->nunjudged; i++)
 		json_array_append_new(unjudged, json_pack("{s:s, s:o}", "where", check->unjudged[i].where, "name",
 							  text(check->unjudged[i].name)));
-	return json_pack("{s:i, s:s*, s:b, s:o, s:o}", "metadataVersion", check->level, "metadataVersionName", name,
-			 "legal", check->noffenders == 0, "offenders", offenders, "notJudged", unjudged);
+	return json_pack("{s:i, s:s*, s:b, s:o, s:o, s:I, s:o}", "metadataVersion", check->level,
+			 "metadataVersionName", name, "legal", exit_code(check) == KT_EXIT_OK, "offenders", offenders,
+			 "notJudged", unjudged, "checked", (json_int_t)check->nchecked, "notes", notes_json(check));
 }
 
 static void print_offender(const struct fb_offender *offender)
@@ -92,11 +126,14 @@ static void print_text(const struct fb_check *check)
 {
 	for (size_t i = 0; i < check->noffenders; i++)
 		print_offender(&check->offenders[i]);
-	if (!check->noffenders && check->nunjudged)
+	if (exit_code(check) == KT_EXIT_INCOMPLETE)
+		printf("inconclusive: the files have no value that can be checked\n");
+	else if (!check->noffenders && check->nunjudged)
 		printf("incomplete: no invalid value found; %zu item(s) not checked\n", check->nunjudged);
 	else if (!check->noffenders)
 		printf("ok\n");
 	fflush(stdout);   /* what is said of it on stderr comes behind it, in one pipe, too */
+	print_notes(check);
 	for (size_t i = 0; i < check->nunjudged; i++)
 		print_unjudged(&check->unjudged[i]);
 	if (check->noffenders)
@@ -116,5 +153,5 @@ int fb_check_print(const struct fb_check *check, bool json)
 	} else {
 		print_text(check);
 	}
-	return check->noffenders ? KT_EXIT_VERDICT : KT_EXIT_OK;
+	return exit_code(check);
 }

@@ -34,6 +34,13 @@ static bool lookup(void *arg, const char *name, struct kw_str *value)
 	return place != NULL;
 }
 
+bool fb_check_is_set(struct gather *g, struct kw_str node, const char *name)
+{
+	const struct place *place = find(&(struct layer){g, FB_BROKER, node, true, g->places}, kw_str(name));
+
+	return place && place->value.n > 0;
+}
+
 static int reject(void *arg, const char *name, const char *message)
 {
 	const struct layer *layer = arg;

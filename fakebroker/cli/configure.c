@@ -64,6 +64,8 @@ static int read_id(struct fb_properties *file, int32_t *id, struct kt_err *err)
 		prop = kt_props_find(&file->props, "broker.id");
 	if (!prop || strstr(prop->value, "${"))   /* left to a config provider */
 		return 0;
+	if (strcmp(prop->value, "-1") == 0 && kt_props_find(&file->props, "zookeeper.connect"))   /* generated */
+		return 0;
 	if (!fb_parse_long(fb_trim(kw_str(prop->value)), 0, INT32_MAX, &number)) {
 		kt_fail(err, KT_ERANGE, "%s=%s is not a valid node id", prop->name, prop->value);
 		err->line = prop->line;

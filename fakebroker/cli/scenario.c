@@ -6,9 +6,10 @@
 #include "fakebroker/cluster/create_topics.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/transactions.h"
-#include "lib/config/user.h"
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/rules/scheduler.h"
+#include "lib/config/suggest.h"
+#include "lib/config/user.h"
 
 /* Every member is asked for in each of the passes, so that each of them finds the unknown ones. */
 struct top {
@@ -346,12 +347,11 @@ static void read_topic_configs(struct kt_obj *config, struct topic *topic, struc
 static void refuse_config(struct kt_obj *config, const struct fb_cluster *cluster, const char *name,
 			  const char *message)
 {
-	const char *near = NULL;
+	char hint[FB_HINT_SIZE] = "";
 
 	if (name && !fb_configdef_find(cluster->defs, FB_TOPIC, kw_str(name)))
-		near = fb_configdef_near(cluster->defs, FB_TOPIC, kw_str(name));
-	kt_obj_fail(config, name, KT_ERANGE, "%s%s%s%s", message ? message : "invalid value",
-		    near ? "; did you mean \"" : "", near ? near : "", near ? "\"?" : "");
+		fb_config_hint(cluster->defs, FB_TOPIC, kw_str(name), hint);
+	kt_obj_fail(config, name, KT_ERANGE, "%s%s", message ? message : "invalid value", hint);
 }
 
 /* All together, and when that fails each by itself, so that the error is put where it belongs. */

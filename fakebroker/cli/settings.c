@@ -25,8 +25,8 @@ static const struct kt_opt options[] = {
 	       "emulate the configs, features and API versions of this Apache Kafka release: 3.9 to 4.4 "
 	       "(default: 4.4)"),
 	KT_STR(0, "metadata-version", "V", &given.metadata_version,
-	       "initial metadata.version, as a level such as 29 or a name such as 4.2-IV1 (default: the newest, "
-	       "which is level 33 or 4.4-IV2)"),
+	       "initial metadata.version, as a level such as 29 or a name such as 4.2-IV1 (default: the newest "
+	       "that --release supports). It does not select a release"),
 	KT_LIST(0, "properties", "[ID:]FILE", &given.properties,
 		"read static configs from this server.properties file; may be repeated. A single file applies to all "
 		"nodes. With several files, each applies to the node that its node.id names. Use the ID: prefix to "
@@ -110,8 +110,9 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Checking"),
 	KT_FLAG(0, "check", &given.check,
 		"validate the configuration without starting the cluster. The exit code is 1 if a config is invalid "
-		"at --metadata-version, and 2 if an input file has an error. The list of nodes comes from --nodes or "
-		"the scenario file, or else from the --properties and --describe-output files"),
+		"for --release or at --metadata-version, and 2 if an input file has an error. The list of nodes comes "
+		"from --nodes or the scenario file, or else from the --properties and --describe-output files. \"ok\" "
+		"is not a verdict on an upgrade; use `conformance preflight` for that"),
 	KT_LIST(0, "describe-output", "FILE", &given.described,
 		"with --check: validate a running cluster's configs, read from this saved output of kafka-configs.sh "
 		"--describe"),
@@ -139,7 +140,7 @@ static const struct kt_cli cli = {
 		    "--set observer.class.name=TrafficObserver\n"
 		    "  fakebroker --upstream localhost:9092 --port 19092\n"
 		    "  fakebroker scenario.json --check\n"
-		    "  fakebroker --check --metadata-version 4.3 --properties node1/server.properties "
+		    "  fakebroker --check --release 4.3 --properties node1/server.properties "
 		    "--properties node2/server.properties\n"
 		    "  fakebroker --record session.pcap\n",
 	.exits = {
@@ -153,6 +154,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; fakebroker ran out of memory or "
 				   "threads; the output cannot be written; or shutdown was blocked by a record "
 				   "validator, a request observer or a write to the --record pipe",
+		[KT_EXIT_INCOMPLETE] = "the files given to --check have no value that can be checked",
 	},
 };
 

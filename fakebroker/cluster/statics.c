@@ -3,6 +3,8 @@
 
 #include "fakebroker/cluster/acls.h"
 #include "fakebroker/cluster/log_line.h"
+#include "lib/config/suggest.h"
+#include "lib/text/near.h"
 #include "lib/text/secret.h"
 
 /* Is it an option that its validator or observer does not have? */
@@ -48,10 +50,23 @@ static int set_other_id(struct fb_cluster *cluster, int32_t node, struct kw_str 
 	return fb_configs_set_static(cluster->configs, node, other, value, err);
 }
 
+static bool resembles_secret(const struct fb_configdefs *defs, struct kw_str name)
+{
+	struct kt_near near;
+	char word[256];
+
+	snprintf(word, sizeof word, "%.*s", name.n, name.s);
+	kt_near_init(&near, word);
+	for (const struct fb_configdef *def = NULL; (def = fb_configdef_next(defs, FB_BROKER, def));)
+		kt_near_offer(&near, def->name);
+	return near.best && kt_is_secret_name(near.best, strlen(near.best));
+}
+
 int fb_cluster_set_static(struct fb_cluster *cluster, int32_t node, struct kw_str name, struct kw_str value,
 			  const char *where, struct kt_err *err)
 {
 	int code = check_option(cluster, name, err);
+	char hint[FB_HINT_SIZE];
 	const char *near;
 
 	if (!code)
@@ -63,10 +78,11 @@ int fb_cluster_set_static(struct fb_cluster *cluster, int32_t node, struct kw_st
 		return code;
 	near = fb_configdef_near(cluster->defs, FB_BROKER, name);
 	/* A line without its "=" has the value in its name. */
-	if (value.n <= 0 && near && kt_is_secret_name(near, strlen(near)))
+	if (value.n <= 0 && resembles_secret(cluster->defs, name))
 		name = kw_str(KT_HIDDEN);
 	fb_log_line(KASSAY_WARN, "%s%sthere is no broker configuration %.*s%s%s", where ? where : "", where ? ": " : "",
-		    name.n, name.s, near ? "; did you mean " : "", near ? near : "");
+		    name.n, name.s, near ? "; did you mean " : "",
+		    near ? near : fb_config_hint(cluster->defs, FB_BROKER, name, hint));
 	return 0;
 }
 

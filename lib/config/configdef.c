@@ -6,7 +6,6 @@
 #include "lib/config/defs.h"
 #include "lib/config/parse.h"
 #include "lib/config/features.h"
-#include "lib/text/near.h"
 
 static const struct {
 	const char *first, *last;   /* releases */
@@ -252,21 +251,6 @@ const struct fb_configdef *fb_configdef_next(const struct fb_configdefs *defs, e
 	size_t at = prev ? lower_bound(defs, scope, kw_str(prev->name)) + 1 : lower_bound(defs, scope, kw_str(""));
 
 	return at < defs->n && defs->sorted[at]->scope == scope ? defs->sorted[at] : NULL;
-}
-
-const char *fb_configdef_near(const struct fb_configdefs *defs, enum fb_scope scope, struct kw_str name)
-{
-	struct kt_near near;
-	char word[256];
-
-	if (name.n <= 0 || name.n >= (int32_t)sizeof word)
-		return NULL;
-	memcpy(word, name.s, (size_t)name.n);
-	word[name.n] = '\0';
-	kt_near_init(&near, word);
-	for (const struct fb_configdef *def = NULL; (def = fb_configdef_next(defs, scope, def));)
-		kt_near_offer(&near, def->name);
-	return near.best;
 }
 
 const char *fb_config_type_name(enum fb_config_type type)

@@ -140,7 +140,7 @@ static void check_inter_broker(struct node *node)
 	if (name.n < 0)
 		return;
 	bool is_broker = contains(&node->roles, kw_str("broker"));
-	bool named = is_set(node, INTER_BROKER_NAME) && !fb_configdefs_before(node->config->defs, "4.1");
+	bool named = is_set(node, INTER_BROKER_NAME) && !fb_configdefs_before(node->config->defs, "4.0");
 	struct kw_str protocol = name;
 
 	if (is_broker && lacks_name(&node->advertised, name))
@@ -187,12 +187,16 @@ static void check_required(struct node *node)
 	if (get_number(node, "node.id", &node_id) && is_set(node, "broker.id") &&
 	    get_number(node, "broker.id", &broker_id) && node_id != broker_id)
 		reject(node, "broker.id", "node.id and broker.id must be set to the same value");
-	if (!is_set(node, ROLES) && is_set(node, "zookeeper.connect")) {
+	if ((!is_set(node, ROLES) || get_text(node, ROLES).n == 0) && is_set(node, "zookeeper.connect")) {
 		if (!fb_configdefs_before(node->config->defs, "4.0"))
 			reject(node, "zookeeper.connect", "Kafka 4.0 removed ZooKeeper mode; " ROLES " is required");
 		return;
 	}
 	if (node->config->fragment)
+		return;
+	/* Kafka 4.0 and 4.1 accept an empty list of roles. From 4.2 on, the plain validator rejects it. */
+	if (is_set(node, ROLES) && get_text(node, ROLES).n == 0 && !fb_configdefs_before(node->config->defs, "4.0") &&
+	    (is_set(node, "node.id") || is_set(node, "broker.id")))
 		return;
 	if (get_text(node, ROLES).n == 0)
 		reject(node, ROLES, "Missing required configuration");
@@ -220,6 +224,48 @@ static void check_voters(struct node *node, bool is_controller)
 				: "has the controller role, so it must be listed as a voter");
 }
 
+/* KafkaRaftServer checks this after the configuration is parsed. */
+static void check_voter_hosts(struct node *node)
+{
+	struct list voters = get_list(node, VOTERS);
+
+	for (size_t i = 0; i < voters.n; i++)
+		if (kw_str_is(before_last(after_last(voters.v[i], '@'), ':'), "0.0.0.0"))
+			reject(node, VOTERS, "Host string (0.0.0.0) is not routeable");
+}
+
+/* Before 4.2, these lists had no validator that trims entries, drops duplicates or rejects an empty value. */
+static void check_old_lists(struct node *node)
+{
+	struct kw_str names = get_text(node, CONTROLLER_NAMES);
+
+	for (size_t i = 0; i < node->roles.n; i++)
+		if (find_name(&node->roles, node->roles.v[i]) != &node->roles.v[i])
+			reject(node, ROLES, "Duplicate role names found");
+	if (names.n > 0 && memchr(names.s, ' ', (size_t)names.n) &&
+	    (is_set(node, PROTOCOL_MAP) || contains(&node->roles, kw_str("controller"))))
+		reject(node, CONTROLLER_NAMES, "Before Kafka 4.2, a space counts as part of a listener's name");
+	if (is_set(node, ADVERTISED) && get_text(node, ADVERTISED).n == 0 && contains(&node->roles, kw_str("broker")))
+		reject(node, ADVERTISED, "There must be at least one broker advertised listener");
+}
+
+/* Kafka 3.9 still knows the configs of ZooKeeper mode. */
+static void check_zookeeper_leftovers(struct node *node)
+{
+	struct kw_str protocol = get_text(node, "inter.broker.protocol.version");
+	int64_t number;
+
+	if (is_set(node, "control.plane.listener.name"))
+		reject(node, "control.plane.listener.name", "Not supported in KRaft mode");
+	if (is_true(node, "zookeeper.metadata.migration.enable") && !is_set(node, "zookeeper.connect") &&
+	    !node->config->fragment)
+		reject(node, "zookeeper.metadata.migration.enable", "zookeeper.connect must also be set");
+	if (protocol.n > 0 && (fb_parse_long(before(protocol, '.'), 0, 2, &number) || kw_str_is(protocol, "3.0-IV0")))
+		reject(node, "inter.broker.protocol.version", "The minimum version in KRaft mode is 3.0-IV1");
+	if (is_set(node, "node.id") && get_number(node, "node.id", &number) && number < 0)
+		reject(node, "node.id", "Value must be at least 0");
+}
+
 static bool has_lower_case(struct kw_str text)
 {
 	for (int32_t i = 0; i < text.n; i++)
@@ -235,6 +281,10 @@ static void check_roles(struct node *node)
 	if (node->roles.n == 0)
 		return;
 	check_voters(node, is_controller);
+	if (fb_configdefs_before(node->config->defs, "4.2"))
+		check_old_lists(node);
+	if (fb_configdefs_before(node->config->defs, "4.0"))
+		check_zookeeper_leftovers(node);
 	if (!is_controller && is_true(node, AUTO_JOIN))
 		reject(node, AUTO_JOIN, "Only a node with the controller role may auto-join the controller quorum");
 	for (size_t i = 0; i < node->controllers.n; i++) {
@@ -276,6 +326,7 @@ void fb_startup_check_listeners(struct node *node)
 		node->advertised = node->listeners;
 	check_advertised(node);
 	check_roles(node);
+	check_voter_hosts(node);
 	check_inter_broker(node);
 	check_early_start(node);
 }

@@ -7,6 +7,7 @@
 #include "lib/config/startup_node.h"
 
 enum { WHOLE_FILE_MIN_CONFIGS = 3, CLEANER_BYTES_PER_THREAD = 1 << 20, LAST_CODEC_ID = 4, LOCAL_LIKE_TOTAL = -2 };
+enum { MAX_UPDATES_PER_SNAPSHOT = 500 };
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
 static void require_order(struct node *node, const char *lower, const char *upper, bool strict)
@@ -57,8 +58,22 @@ static void check_group_protocols(struct node *node)
 {
 	struct list protocols = get_list(node, "group.coordinator.rebalance.protocols");
 
-	if (protocols.n > 0 && !contains(&protocols, kw_str("classic")))
+	if (protocols.known && !contains(&protocols, kw_str("classic")))
 		reject(node, protocols.config, "Disabling the 'classic' protocol is not supported.");
+}
+
+static void check_coordinators(struct node *node)
+{
+	const char *acks = "offsets.commit.required.acks",
+		   *updates = "share.coordinator.snapshot.update.records.per.snapshot";
+	int64_t value;
+
+	require_order(node, acks, "offsets.topic.replication.factor", false);
+	if (get_number(node, acks, &value) && value < -1)
+		reject(node, acks, "Value must be at least -1");
+	if (get_number(node, updates, &value) && value > MAX_UPDATES_PER_SNAPSHOT &&
+	    fb_configdefs_before(node->config->defs, "4.3"))
+		reject(node, updates, "Value must be no more than %d", MAX_UPDATES_PER_SNAPSHOT);
 }
 
 static void check_network_bounds(struct node *node)
@@ -106,6 +121,8 @@ static void check_log(struct node *node)
 	    value / threads <= CLEANER_BYTES_PER_THREAD)
 		reject(node, "log.cleaner.dedupe.buffer.size",
 		       "Value must exceed 1 MiB per cleaner thread (log.cleaner.threads)");
+	if (dirs.known && dirs.n == 0)
+		reject(node, dirs.config, "At least one log directory must be defined");
 	if (!dirs.known || lacks_name(&node->roles, kw_str("broker")) ||
 	    (cordoned.n == 1 && kw_str_is(cordoned.v[0], "*")))
 		return;
@@ -198,6 +215,7 @@ int fb_startup_check(const struct fb_startup_config *config)
 	fb_startup_check_listeners(&node);
 	check_group_bounds(&node);
 	check_group_protocols(&node);
+	check_coordinators(&node);
 	check_network_bounds(&node);
 	check_log(&node);
 	check_log_defaults(&node);

@@ -128,16 +128,19 @@ static int check_directory(void *arg, const char *path)
 
 int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err)
 {
-	*broker = (struct kw_broker){
-		.now = broker->now,
-		.overrides = broker->overrides,
-		.log_dirs = broker->log_dirs,
-		.checks_access = broker->checks_access,
-		.was_used = has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT]),
-		.shutdown = kw_shutdown_of(dir),
-		.image = {.topics = json_object(), .broker_defaults = json_object(), .registrations = json_object()},
-		.sole_voter = -1,
-		.report.err = err};
+	*broker = (struct kw_broker){.now = broker->now,
+				     .overrides = broker->overrides,
+				     .log_dirs = broker->log_dirs,
+				     .release = broker->release,
+				     .checks_access = broker->checks_access,
+				     .was_used = has_file(dir, kw_checkpoint_files[KW_RECOVERY_POINT]),
+				     .shutdown = kw_shutdown_of(dir),
+				     .image = {.topics = json_object(),
+					       .broker_defaults = json_object(),
+					       .registrations = json_object(),
+					       .features = json_object()},
+				     .sole_voter = -1,
+				     .report.err = err};
 	snprintf(broker->dir, sizeof broker->dir, "%s", dir);
 	kw_access_find_user(broker);
 	if (broker->shutdown != KW_SHUTDOWN_UNKNOWN && kw_dir_each(dir, kw_require_readable, err, err)) {
@@ -165,6 +168,7 @@ int kw_broker_open(struct kw_broker *broker, const char *dir, struct kt_err *err
 	/* Kafka does not list a directory that is only its metadata.log.dir. */
 	if (!kw_node_is_only_for_metadata(broker))
 		kw_dir_each(dir, check_directory, broker, err);
+	kw_check_release(broker);
 	return err->code;
 }
 
@@ -184,6 +188,7 @@ void kw_broker_fini(struct kw_broker *broker)
 	free(broker->metadata);
 	json_decref(broker->image.topics);
 	json_decref(broker->image.broker_defaults);
+	json_decref(broker->image.features);
 	json_decref(broker->image.registrations);
 	kw_identity_fini(&broker->identity);
 	kw_peers_fini(&broker->peers);

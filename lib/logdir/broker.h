@@ -43,14 +43,21 @@ struct kw_image {
 	int64_t served_epoch;	 /* the last broker epoch in which this node was unfenced; 0 if unknown */
 	int64_t time;		 /* of the last batch, in ms since the epoch */
 	int version;		 /* the feature level of metadata.version; 0 if unknown */
+	json_t *features;	 /* by name: the levels of the replayed records, in order */
 };
+
+static inline bool kw_image_is_reliable(const struct kw_image *image)
+{
+	return image->state == KW_IMAGE_COMPLETE || image->state == KW_IMAGE_INTACT;
+}
 
 struct kw_broker {
 	/* Set by the caller. */
 	int64_t now;			 /* ms since the epoch */
 	const struct kt_list *overrides; /* NAME=VALUE for every topic; may be NULL */
-	json_t *log_dirs;   /* from kw_find_log_dirs(): where to look for the node's other directories; may be NULL */
-	bool checks_access; /* the files' owners and modes count */
+	json_t *log_dirs;    /* from kw_find_log_dirs(): where to look for the node's other directories; may be NULL */
+	const char *release; /* the Kafka that is to load the metadata, such as "4.4"; NULL: any */
+	bool checks_access;  /* the files' owners and modes count */
 
 	char dir[PATH_MAX];
 	uid_t user; /* who runs the broker; 0 if that is root or unknown */

@@ -43,6 +43,18 @@ static void apply_config(struct kw_broker *broker, const struct kw_ConfigRecord 
 				     json_stringn(record->value.s, (size_t)record->value.n));
 }
 
+static void apply_feature(struct kw_image *image, const struct kw_FeatureLevelRecord *record)
+{
+	struct kw_str name = record->name;
+
+	if (kw_str_is(name, "metadata.version"))
+		image->version = record->featureLevel;
+	if (!json_object_getn(image->features, name.s, (size_t)name.n))
+		json_object_setn_new(image->features, name.s, (size_t)name.n, json_array());
+	json_array_append_new(json_object_getn(image->features, name.s, (size_t)name.n),
+			      json_integer(record->featureLevel));
+}
+
 static const char *name_of(const struct kw_replay *replay, struct kw_uuid id)
 {
 	char text[23];
@@ -136,7 +148,6 @@ static const char *apply(struct kw_replay *replay, const struct kw_msg *msg, con
 	const struct kw_RegisterBrokerRecord *registration = record;
 	const struct kw_BrokerRegistrationChangeRecord *change = record;
 	const struct kw_TopicRecord *topic = record;
-	const struct kw_FeatureLevelRecord *feature = record;
 	json_t *registrations = replay->broker->image.registrations;
 	const char *name = "";
 	json_int_t epoch;
@@ -145,8 +156,7 @@ static const char *apply(struct kw_replay *replay, const struct kw_msg *msg, con
 	if (msg == &kw_msg_ConfigRecord) {
 		apply_config(replay->broker, record);
 	} else if (msg == &kw_msg_FeatureLevelRecord) {
-		if (kw_str_is(feature->name, "metadata.version"))
-			replay->broker->image.version = feature->featureLevel;
+		apply_feature(&replay->broker->image, record);
 	} else if (msg == &kw_msg_RegisterBrokerRecord) {
 		snprintf(key, sizeof key, "%d", registration->brokerId);
 		json_object_set_new(registrations, key,

@@ -60,6 +60,10 @@ enum kw_remedy {
 	KW_REMEDY_IDENTITY,	   /* one of two conflicting meta.properties files is wrong */
 	KW_REMEDY_DUPLICATE,	   /* a partition is in two log directories */
 	KW_REMEDY_REMOVE,	   /* Kafka recreates the file or does not need it */
+	KW_REMEDY_NEWER_RELEASE,   /* a feature level is too high for the release */
+	KW_REMEDY_RAISE_LEVEL,	   /* metadata.version is too low for it */
+	KW_REMEDY_SNAPSHOT,	   /* an earlier level is, and no snapshot covers its record */
+	KW_REMEDY_ALTER_CONFIG,	   /* the release rejects a stored value */
 	KW_REMEDY_REBUILD_INDEXES, /* of the segment that the file belongs to */
 	KW_REMEDY_REPLAY,	   /* the producer state, from the oldest open transaction on */
 	KW_REMEDY_ABORT,	   /* a hanging transaction */

@@ -41,6 +41,8 @@ void kw_access_find_user(struct kw_broker *broker);
 void kw_check_topic_id(struct kw_partition *partition);
 /* Reports each partition of the same topic whose files fit this partition's wrong log start offset. */
 void kw_check_swapped_start(struct kw_partition *partition, int64_t start);
+/* Whether broker->release accepts the stored feature levels and topic configs. */
+void kw_check_release(struct kw_broker *broker);
 void kw_check_missing_partitions(struct kw_broker *broker);
 /* Whether the directory is older than the node's others or its metadata. */
 void kw_check_age(struct kw_broker *broker);

@@ -9,6 +9,7 @@
 enum {
 	LONGEST = 128,        /* bytes of a word or name that is looked at */
 	SHORTEST_PREFIX = 3,  /* a beginning of fewer letters says too little */
+	CONFIG_SLIP = 2,      /* letters */
 };
 
 static size_t min_of(size_t a, size_t b)
@@ -75,6 +76,34 @@ void kt_near_offer(struct kt_near *near, const char *name)
 	}
 	if (!near->best && nword >= SHORTEST_PREFIX && strncasecmp(near->word, name, nword) == 0)
 		near->best = name;
+}
+
+static bool has_word(const char *name, const char *word)
+{
+	size_t n = strlen(word);
+
+	for (const char *at = name; (at = strcasestr(at, word)); at++)
+		if ((at == name || !isalpha((unsigned char)at[-1])) && !isalpha((unsigned char)at[n]))
+			return true;
+	return false;
+}
+
+void kt_near_offer_config(struct kt_near *near, const char *name)
+{
+	static const char *const meaningful[] = {
+		"ns", "us", "ms", "s", "m", "min", "mins", "h", "hr", "hrs", "d", "b", "kb", "mb", "gb", "tb", "mib",
+		"bits", "kbytes", "mbytes", "gbytes", "max", "ssl", "sasl", "clean",
+	};
+	struct kt_near offer;
+
+	kt_near_init(&offer, near->word);
+	kt_near_offer(&offer, name);
+	if (offer.distance > CONFIG_SLIP || offer.distance >= near->distance)
+		return;
+	for (size_t i = 0; i < sizeof meaningful / sizeof *meaningful; i++)
+		if (has_word(near->word, meaningful[i]) && !has_word(name, meaningful[i]))
+			return;
+	*near = offer;
 }
 
 const char *kt_nearest(const char *word, const char *const *words, size_t n)

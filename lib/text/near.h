@@ -16,6 +16,9 @@ struct kt_near {
 void kt_near_init(struct kt_near *near, const char *word);
 /* Considers one more name, which must outlive near. Of equally near names the first one stays. */
 void kt_near_offer(struct kt_near *near, const char *name);
+/* The same for the name of a config, where a similar name often has another meaning: near is only a slip of one or two
+ * letters that changes neither a unit nor a word such as "min". */
+void kt_near_offer_config(struct kt_near *near, const char *name);
 
 /* The nearest of n words, or NULL if none is near.
  *

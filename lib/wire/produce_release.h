@@ -24,5 +24,7 @@ struct kw_topic_conf kw_release_conf(const struct kw_release *release);
 /* Sets a topic configuration by Kafka's name. KT_EUNKNOWN (err names the nearest of those that matter here), KT_ERANGE,
  * KT_ETYPE. */
 int kw_topic_conf_set(struct kw_topic_conf *conf, const char *name, const char *value, struct kt_err *err);
+/* True if kw_topic_conf_set() knows the name. */
+bool kw_topic_conf_has(const char *name);
 
 #endif

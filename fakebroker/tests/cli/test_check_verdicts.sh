@@ -80,4 +80,50 @@ expect 0 'properties replace inherited values' run --describe-output "$dir/descr
 	--properties "$dir/server.properties"
 described 1 'must be at most' 'Dynamic configs for topic t' min.compaction.lag.ms=2 '' max.compaction.lag.ms=1 ''
 described 1 'cluster default config log.roll.ms' 'Default configs for brokers in the cluster' log.roll.ms=-5 ''
+
+# The verdict follows --release. Each row has a setting and the exit codes for 3.9 to 4.4.
+properties 0 'not a verdict on an upgrade.*conformance preflight'
+while IFS='|' read -r setting codes; do
+	equal "$setting by release" "$(for release in 3.9 4.0 4.1.1 4.2 4.3 4.4; do
+		"$build/fakebroker" --check --release $release --properties "$dir/server.properties" \
+			--set "$setting" >/dev/null 2>&1
+		printf %s $?
+	done)" "$codes"
+done <<-'ROWS'
+	metadata.log.segment.bytes=1048576|001111
+	remote.log.manager.copier.thread.pool.size=-1|011111
+	process.roles=broker,broker|111000
+	control.plane.listener.name=SSL|100000
+	share.coordinator.snapshot.update.records.per.snapshot=501|011111
+	controller.quorum.voters=1@0.0.0.0:9093|111111
+	log.dirs=|111111
+ROWS
+properties 0 'needs kraft.version 1' process.roles=controller listeners=CONTROLLER://:9093
+
+# No pass for what was not understood.
+for text in KAFKA_NODE_ID=1 'FROM apache/kafka' '# empty'; do
+	echo "$text" >"$dir/other"
+	expect 2 "a file with '$text'" run --json --properties "$dir/other"
+	says 'server.properties that the image generates'
+done
+properties 0 '^incomplete' log.message.format.version=3.0
+properties 0 '^incomplete' log.retension.ms=1
+described 4 '^inconclusive' 'Dynamic configs for topic t' message.format.version=3.0 ''
+described 0 'difference.max.ms was not checked' 'Default configs for brokers in the cluster' \
+	log.message.timestamp.difference.max.ms=5 '' log.roll.ms=5 ''
+
+# A suggestion keeps the meaning.
+while read -r name hint; do
+	expect 2 "the topic config $name" with_topic "{\"$name\": \"1\"}"
+	says "name: $name$hint\$"
+done <<-'ROWS'
+	log.retention.minutes ; did you mean "retention.ms"\? Convert the value to milliseconds
+	log.retention.ms ; did you mean "retention.ms"\?
+	message.max.bytes ; did you mean "max.message.bytes"\?
+	retension.ms ; did you mean "retention.ms"\?
+	message.timestamp.difference.max.ms ; set both .*before.* and .*after.*
+	retention.mb
+	retention.hours
+	max.insync.replicas
+ROWS
 finish

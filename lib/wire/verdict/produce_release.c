@@ -149,6 +149,14 @@ static const struct {
 	{"segment.bytes", set_segmentBytes},
 };
 
+bool kw_topic_conf_has(const char *name)
+{
+	for (size_t i = 0; i < sizeof configs / sizeof *configs; i++)
+		if (strcmp(configs[i].name, name) == 0)
+			return true;
+	return false;
+}
+
 int kw_topic_conf_set(struct kw_topic_conf *conf, const char *name, const char *value, struct kt_err *err)
 {
 	struct kt_near near;
@@ -157,7 +165,7 @@ int kw_topic_conf_set(struct kw_topic_conf *conf, const char *name, const char *
 	for (size_t i = 0; i < sizeof configs / sizeof *configs; i++) {
 		if (strcmp(configs[i].name, name) == 0)
 			return configs[i].set(conf, value, err);
-		kt_near_offer(&near, configs[i].name);
+		kt_near_offer_config(&near, configs[i].name);
 	}
 	if (near.best)
 		return kt_fail(err, KT_EUNKNOWN, "unknown topic configuration \"%s\"; did you mean \"%s\"?", name,

@@ -1,0 +1,18 @@
+/* Well-formed requests that a broker rejected, or that a release would reject. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_REJECTIONS_H
+#define KASSAY_CONFORMANCE_INSPECT_REJECTIONS_H
+
+#include "conformance/inspect/inspect.h"
+
+/* Counts an error code of a response: as a fault if it blames the content of a batch that seemed valid, not at all if
+ * it is routine, and otherwise as a rejection. */
+void cf_inspect_error_code(struct cf_inspector *inspector, const struct cf_place *place, int api, int code);
+/* Counts a request that got this outcome, such as an error's name. */
+void cf_inspect_rejection(struct cf_inspector *inspector, int api, const char *outcome);
+
+/* Adds a fault if the user chose a release that has removed the request's version. */
+void cf_inspect_request_version(struct cf_inspector *inspector, int api, int version);
+/* Says which versions the release serves instead, and which client sent the request. */
+void cf_unserved_text(const struct cf_inspector *inspector, int api, int version, char *text, size_t size);
+
+#endif

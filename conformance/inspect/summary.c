@@ -1,0 +1,31 @@
+#include "conformance/inspect/summary.h"
+
+void cf_print_summary(const struct cf_inspector *inspector, const char *file, bool is_empty)
+{
+	kt_put_clean(stdout, file);
+	printf(": ");
+	if (inspector->batches)
+		printf("%zu %s, %zu %s, ", inspector->batches, inspector->batches == 1 ? "batch" : "batches",
+		       inspector->nrecords, inspector->nrecords == 1 ? "record" : "records");
+	if (inspector->unchecked)
+		printf("%zu unchecked, ", inspector->unchecked);
+	if (inspector->faults == 0 && inspector->rejections) {
+		printf("no malformed data, but %zu rejection%s by the broker; first: %s", inspector->rejections,
+		       inspector->rejections == 1 ? "" : "s", inspector->rejection);
+	} else if (inspector->faults == 0 && is_empty) {
+		printf("no data to check");
+	} else if (inspector->faults == 0 && inspector->unchecked) {
+		printf("nothing wrong in the checked data");
+	} else if (inspector->faults == 0) {
+		printf(inspector->incomplete ? "nothing wrong in the available data, but the check is incomplete"
+					     : "nothing wrong");
+	} else {
+		printf("%zu error%s; first at ", inspector->faults, inspector->faults == 1 ? "" : "s");
+		kt_put_clean(stdout, inspector->first);
+	}
+	if (inspector->note[0]) {
+		printf("; ");
+		kt_put_clean(stdout, inspector->note);
+	}
+	putchar('\n');
+}

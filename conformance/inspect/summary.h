@@ -1,0 +1,10 @@
+/* The last line of a file's inspection. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_SUMMARY_H
+#define KASSAY_CONFORMANCE_INSPECT_SUMMARY_H
+
+#include "conformance/inspect/inspect.h"
+
+/* Prints to stdout. It says "nothing wrong" only of a file that has data and records no rejection. */
+void cf_print_summary(const struct cf_inspector *inspector, const char *file, bool is_empty);
+
+#endif
