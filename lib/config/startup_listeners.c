@@ -121,7 +121,7 @@ static void check_advertised(struct node *node)
 		bool for_broker = lacks_name(&node->controllers, endpoint.name);
 		bool listening = !lacks_name(&node->listeners, endpoint.name);
 
-		if (kw_str_is(endpoint.host, "0.0.0.0") && (for_broker || is_set(node, ADVERTISED)))
+		if (kw_str_is(endpoint.host, "0.0.0.0") && (for_broker || get_text(node, ADVERTISED).n > 0))
 			reject(node, list->config, ADVERTISED " cannot use the nonroutable meta-address 0.0.0.0");
 		if (for_broker && !listening && !lacks_name(&node->roles, kw_str("broker")))
 			reject(node, list->config, "Listener %.*s is not defined in '" LISTENERS "'",
@@ -187,9 +187,14 @@ static void check_required(struct node *node)
 	if (get_number(node, "node.id", &node_id) && is_set(node, "broker.id") &&
 	    get_number(node, "broker.id", &broker_id) && node_id != broker_id)
 		reject(node, "broker.id", "node.id and broker.id must be set to the same value");
-	if ((!is_set(node, ROLES) || get_text(node, ROLES).n == 0) && is_set(node, "zookeeper.connect")) {
+	bool is_kraft = is_set(node, ROLES) && (get_text(node, ROLES).n != 0 || node->controllers.n > 0);
+
+	if (!is_kraft && is_set(node, "zookeeper.connect")) {
 		if (!fb_configdefs_before(node->config->defs, "4.0"))
 			reject(node, "zookeeper.connect", "Kafka 4.0 removed ZooKeeper mode; " ROLES " is required");
+		else if (node->controllers.n > 0 && !is_true(node, "zookeeper.metadata.migration.enable") &&
+			 !node->config->fragment)
+			reject(node, CONTROLLER_NAMES, "Value must be empty when not running in KRaft mode");
 		return;
 	}
 	if (node->config->fragment)
@@ -238,13 +243,15 @@ static void check_voter_hosts(struct node *node)
 static void check_old_lists(struct node *node)
 {
 	struct kw_str names = get_text(node, CONTROLLER_NAMES);
+	bool trims = !fb_configdefs_before(node->config->defs, "4.1"), has_map = is_set(node, PROTOCOL_MAP);
 
-	for (size_t i = 0; i < node->roles.n; i++)
-		if (find_name(&node->roles, node->roles.v[i]) != &node->roles.v[i])
-			reject(node, ROLES, "Duplicate role names found");
-	if (names.n > 0 && memchr(names.s, ' ', (size_t)names.n) &&
-	    (is_set(node, PROTOCOL_MAP) || contains(&node->roles, kw_str("controller"))))
-		reject(node, CONTROLLER_NAMES, "Before Kafka 4.2, a space counts as part of a listener's name");
+	if (has_duplicates(&node->roles))
+		reject(node, ROLES, "Duplicate role names found");
+	if (!trims && names.n > 0 && memchr(names.s, ' ', (size_t)names.n) &&
+	    (has_map || contains(&node->roles, kw_str("controller"))))
+		reject(node, CONTROLLER_NAMES, "Before Kafka 4.1, a space counts as part of a listener's name");
+	if (has_duplicates(&node->controllers) && ((trims && !has_map) || !contains(&node->roles, kw_str("broker"))))
+		reject(node, CONTROLLER_NAMES, "Each listener must be named only once");
 	if (is_set(node, ADVERTISED) && get_text(node, ADVERTISED).n == 0 && contains(&node->roles, kw_str("broker")))
 		reject(node, ADVERTISED, "There must be at least one broker advertised listener");
 }

@@ -142,6 +142,14 @@ static inline bool contains(const struct list *list, struct kw_str entry)
 	return false;
 }
 
+static inline bool has_duplicates(const struct list *list)
+{
+	for (size_t i = 1; i < list->n; i++)
+		if (contains(&(struct list){.v = list->v, .n = i}, list->v[i]))
+			return true;
+	return false;
+}
+
 static inline bool is_host(struct kw_str host)
 {
 	for (int32_t i = 0; i < host.n; i++)

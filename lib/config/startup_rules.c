@@ -5,6 +5,9 @@
 #include <stdio.h>
 
 #include "lib/config/startup_node.h"
+#include "lib/text/near.h"
+
+#define PROVIDERS "org.apache.kafka.common.config.provider."
 
 enum { WHOLE_FILE_MIN_CONFIGS = 3, CLEANER_BYTES_PER_THREAD = 1 << 20, LAST_CODEC_ID = 4, LOCAL_LIKE_TOTAL = -2 };
 enum { MAX_UPDATES_PER_SNAPSHOT = 500 };
@@ -44,6 +47,8 @@ static void check_group_bounds(struct node *node)
 		require_order(node, ranges[i].min, ranges[i].value, false);
 		require_order(node, ranges[i].value, ranges[i].max, false);
 	}
+	if (fb_configdefs_before(node->config->defs, "4.0"))
+		return;
 	require_order(node, "group.consumer.heartbeat.interval.ms", "group.consumer.session.timeout.ms", true);
 	require_order(node, "group.share.heartbeat.interval.ms", "group.share.session.timeout.ms", true);
 	require_order(node, "group.streams.heartbeat.interval.ms", "group.streams.session.timeout.ms", true);
@@ -57,7 +62,10 @@ static void check_group_bounds(struct node *node)
 static void check_group_protocols(struct node *node)
 {
 	struct list protocols = get_list(node, "group.coordinator.rebalance.protocols");
+	struct list tags = get_list(node, "group.streams.rack.aware.assignment.tags");
 
+	if (has_duplicates(&tags))
+		reject(node, tags.config, "Value must not contain duplicate tag keys");
 	if (protocols.known && !contains(&protocols, kw_str("classic")))
 		reject(node, protocols.config, "Disabling the 'classic' protocol is not supported.");
 }
@@ -187,6 +195,41 @@ static void check_codec(struct node *node, const char *name)
 		       "Unknown compression type id; use 0 (none), 1 (gzip), 2 (snappy), 3 (lz4) or 4 (zstd)");
 }
 
+/* Classes cannot be loaded here, so only two mistakes show: text that is no class name (Kafka does not trim it), and a
+ * slip in the name of one of Kafka's own providers. */
+static bool may_be_provider(const char *class)
+{
+	static const char *const own[] = {PROVIDERS "FileConfigProvider", PROVIDERS "DirectoryConfigProvider",
+					  PROVIDERS "EnvVarConfigProvider"};
+	struct kt_near near;
+
+	kt_near_init(&near, class);
+	for (size_t i = 0; i < sizeof own / sizeof *own; i++)
+		kt_near_offer_config(&near, own[i]);
+	return *class && !strpbrk(class, ", \t") && (!near.best || strcmp(near.best, class) == 0);
+}
+
+static void check_providers(struct node *node)
+{
+	const struct fb_startup_config *config = node->config;
+	struct kw_str text, *providers = NULL;
+	size_t n = 0;
+
+	if (config->lookup(config->arg, "config.providers", &text) && text.n > 0)
+		providers = fb_split_list(text, config->arena, &n);
+	for (size_t i = 0; providers && i < n; i++) {
+		const char *name = kw_sprintf(config->arena, "config.providers.%.*s.class", FB_STR(providers[i]));
+
+		if (!name || !config->lookup(config->arg, name, &text) || text.n < 0)
+			continue;
+		const char *class = kw_sprintf(config->arena, "%.*s", FB_STR(text));
+
+		if (class && !may_be_provider(class))
+			reject(node, name, "Could not load config provider class '%s'", class);
+	}
+	node->out_of_memory |= config->arena->failed;
+}
+
 bool fb_startup_ignores(struct kw_str name)
 {
 	return kw_str_is(name, "leader.replication.throttled.rate") ||
@@ -217,6 +260,7 @@ int fb_startup_check(const struct fb_startup_config *config)
 	check_group_protocols(&node);
 	check_coordinators(&node);
 	check_network_bounds(&node);
+	check_providers(&node);
 	check_log(&node);
 	check_log_defaults(&node);
 	check_codec(&node, "offsets.topic.compression.codec");

@@ -67,7 +67,8 @@ echo ssl.keystore.passwordhunter2 >"$dir/glued.properties"
 run --properties "$dir/glued.properties" >"$dir/log" 2>&1
 equal 'a password without its separator is not printed' "$(grep -c hunter2 "$dir/log")" 0
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
-properties 0 '^incomplete' "${provider[0]}" "${provider[1]} "
+properties 1 'Could not load' "${provider[0]}" "${provider[1]} "
+properties 0 '^incomplete' "${provider[0]}" config.providers.f.class=com.example.Vault
 properties 0 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
 properties 0 '^incomplete.* 2 item' record.validator.classes=NoSuch observer.class.name=NoSuch
 properties 0 '^ok' "${provider[@]}"
