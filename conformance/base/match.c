@@ -305,13 +305,45 @@ static bool holds(json_t *text, json_t *got, struct cf_mismatch *why)
 	return expected(why, what, got);
 }
 
+/* The first member of an element's pattern usually says which element is meant. If that element has another error code
+ * or config value, this is the field that differs, rather than the array. */
+static void blame_element(json_t *patterns, json_t *got, struct cf_mismatch *why)
+{
+	json_t *pattern, *element;
+	size_t i, k;
+
+	json_array_foreach(patterns, i, pattern) {
+		const char *key = json_object_iter_key(json_object_iter(pattern));
+		struct cf_mismatch inner = {0};
+		json_t *meant = NULL;
+		size_t count = 0;
+
+		json_array_foreach(key && *key != '$' ? got : NULL, k, element)
+			if (cf_match_member(json_object_get(pattern, key), element, key, NULL) && count++ == 0)
+				meant = element;
+		if (count != 1 || cf_match(pattern, meant, &inner) || !inner.field ||
+		    (!inner.is_error && strcmp(inner.field, "value") != 0))
+			continue;
+		why->field = inner.field;
+		why->is_error = inner.is_error;
+		why->wants_success = inner.wants_success;
+		why->error = inner.error;
+		return;
+	}
+}
+
 static bool match_contains(json_t *operand, json_t *got, struct cf_mismatch *why)
 {
 	json_t *text;
 	size_t i;
 
-	if (json_is_array(got) && json_is_array(operand))
-		return match_elements(operand, got, why);
+	if (json_is_array(got) && json_is_array(operand)) {
+		bool fits = match_elements(operand, got, why);
+
+		if (!fits && why && !why->field)
+			blame_element(operand, got, why);
+		return fits;
+	}
 	if (!json_is_string(got))
 		return expected(why, json_is_array(operand) ? "an array or a text" : "a text", got);
 	if (json_is_string(operand))

@@ -251,7 +251,7 @@ static bool is_side_field(const struct cf_judgement *j)
 	for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
 		if (strcmp(j->field, fields[i]) == 0)
 			return cf_kinds[j->consequence].effect == CF_EFFECT_CORRUPTS;
-	return false;
+	return j->consequence == CF_KIND_ZOMBIE_WRITE && strcmp(j->field, "baseOffset") == 0;
 }
 
 /* A case knows better than a pattern what a wrong value, or a request that got through, means for an application. */

@@ -187,6 +187,16 @@ static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, 
 	if (strcmp(verb, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0 &&
 	    strcmp(field, "timestamp") != 0)
 		return CF_KIND_CHANGED;
+	if (strcmp(field, "crcIsRight") == 0)
+		return CF_KIND_WRONG_CRC;
+	if (strcmp(verb, "fetch") == 0 && strcmp(field, "abortedTransactions") == 0 &&
+	    cf_at(expanded, "body.abortedTransactions[0]") && !cf_at(out->subject, "abortedTransactions[0]"))
+		return CF_KIND_UNCOMMITTED;
+	if (is_offset && cf_integer(cf_at(out->evidence, "request.topics[0].partitions[0]"), "timestamp", -1) >= 0)
+		return CF_KIND_TIME_LOOKUP;
+	/* The step has waited for a change to show. */
+	if (strcmp(verb, "describe") == 0 && step->within && strcmp(field, "value") == 0)
+		return CF_KIND_WRONG_STATE;
 	if (strcmp(verb, "committed") == 0 && (is_offset || strcmp(field, "offsets") == 0))
 		return CF_KIND_COMMITTED_OFFSET;
 	return CF_KIND_WRONG_VALUE;
