@@ -499,7 +499,8 @@ static void print_json(const struct matrix *matrix)
 	for (size_t i = 0; i < matrix->told; i++) {
 		const struct trial *trial = &matrix->trials[i];
 
-		json_array_append_new(out, json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:s}", "mutant", trial->mutant,
+		json_array_append_new(out, json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:o, s:s}",
+						     "mutant", trial->mutant,
 						     "error", kt_err_line(&trial->mishap.err, line, sizeof line),
 						     "said", trial->mishap.said,
 						     "red", cf_mutant_cases(&matrix->setup.suite, trial->red),

@@ -5,7 +5,8 @@ cd "$(dirname "$0")/../.." || exit 2
 c=$build/conformance
 result=$dir/out/result.json
 
-only_cases sanity 'mvconfig/upgrade.*' validators/first-record.json records/{size.above-the-limit,crc.flipped-byte}.json \
+only_cases sanity 'mvconfig/upgrade.*' validators/first-record.json \
+	records/{size.above-the-limit,crc.flipped-byte}.json \
 	produce/{partial-failure,idempotent.split}.json transactions/atomic.fetch.json
 run() { "$c" run -b "$bootstrap" --out "$dir/out" "$@"; }
 ends_with() { check "the last line has $1" grep -Eq "$1" <(tail -1 "$dir/log"); }
@@ -16,8 +17,8 @@ own() {
 }
 # produce VALUE ERROR [BATCH_MEMBERS]
 produce() {
-	printf '{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "%s"}]%s}]}, "expect": {"error": "%s"}}' \
-		"$1" "${3:+, $3}" "$2"
+	printf '{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "%s"}]%s}]},
+		"expect": {"error": "%s"}}' "$1" "${3:+, $3}" "$2"
 }
 producer='"producerId": 42, "producerEpoch": 0, "baseSequence": 0'
 own valid "$(produce v NONE)"
@@ -46,7 +47,8 @@ says 'invalid records +untested .*no case that ran required a rejection'
 
 # ---- ids that a case makes up
 expect 1 'a case with a made-up id still fails' run --profile "$dir/guard.json" --only records.own.crc
-expect 1 'and so does its folder' "$c" replay -b "$bootstrap" --profile "$dir/guard.json" "$dir/out/failures/records.own.crc"
+expect 1 'and so does its folder' \
+	"$c" replay -b "$bootstrap" --profile "$dir/guard.json" "$dir/out/failures/records.own.crc"
 expect 4 'ids that cannot be replaced' run --profile "$dir/guard.json" --only=records.own.{described,path,member}
 holds "$result" '[.cases[] | select(.family == "records") | .kind // .verdict] == ["pass", "foreign-id", "foreign-id"]'
 
@@ -68,7 +70,8 @@ check 'its program refuses a login' grep -q 'NOT TESTED.*PLAINTEXT' "$dir"/out/f
 expect 1 'a broken base' run --only transactions.atomic.fetch@v18 --only records.own.built
 says 'exactly-once +works .*builds on transactions, which is unsafe'
 reference=$bootstrap
-start fixtures/scenarios/demo.json --port 0 --mutant mvconfig.upgrade-unchecked --mutant produce.size-error-hidden || exit 1
+start fixtures/scenarios/demo.json --port 0 --mutant mvconfig.upgrade-unchecked --mutant produce.size-error-hidden ||
+	exit 1
 expect 1 'an unchecked upgrade' run --only 'mvconfig.upgrade.*'
 holds "$result" '[.causes[].kind] == ["invalid-config-accepted"] and (.headline | test("accepts illegal configs"))'
 echo '{"timeoutMs": 2000}' >"$dir/quick.json"
