@@ -63,12 +63,15 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
 			     "that it needs",
 	[KW_REMEDY_NEWER_RELEASE] = "the files are intact; run a newer Kafka release",
-	[KW_REMEDY_RAISE_LEVEL] =
-		"on the old release, raise the level with kafka-features.sh --bootstrap-server HOST:PORT upgrade --metadata VERSION, wait for the next metadata snapshot, and run inspect again",
-	[KW_REMEDY_SNAPSHOT] =
-		"run the old release until this node has written a metadata snapshot, and run inspect again. That takes an hour, unless you lower metadata.log.max.snapshot.interval.ms",
+	[KW_REMEDY_RAISE_LEVEL] = "on the old release, raise the level with kafka-features.sh --bootstrap-server "
+				  "HOST:PORT upgrade --metadata VERSION, wait for the next metadata snapshot, and run "
+				  "inspect again",
+	[KW_REMEDY_SNAPSHOT] = "run the old release until this node has written a metadata snapshot, and run inspect"
+			       " again. That takes an hour, unless you lower metadata.log.max.snapshot.interval.ms",
 	[KW_REMEDY_ALTER_CONFIG] =
-		"alter the config on the old release first: kafka-configs.sh --bootstrap-server HOST:PORT --alter --topic TOPIC --add-config NAME=VALUE. If the broker stays on its release, pass that with --release",
+		"alter the config on the old release first: kafka-configs.sh --bootstrap-server "
+		"HOST:PORT --alter --topic TOPIC --add-config NAME=VALUE. If the broker stays on its "
+		"release, pass that with --release",
 	[KW_REMEDY_REBUILD_INDEXES] = "remove the segment's indexes; Kafka rebuilds them and no record is lost",
 	[KW_REMEDY_REPLAY] =
 		"remove the indexes of the segment in which the transaction begins; Kafka then rebuilds the "

@@ -63,14 +63,16 @@ static const char *content_cause(int code)
 {
 	switch (code) {
 	case KW_ERR_INVALID_TIMESTAMP:
-		return "message.timestamp.before.max.ms or message.timestamp.after.max.ms (up to Kafka 3.9 also message.timestamp.difference.max.ms)";
+		return "message.timestamp.before.max.ms or message.timestamp.after.max.ms (up to Kafka 3.9 "
+		       "also message.timestamp.difference.max.ms)";
 	case KW_ERR_MESSAGE_TOO_LARGE:
 		return "max.message.bytes";
 	case KW_ERR_RECORD_LIST_TOO_LARGE:
 		return "segment.bytes";
 	case KW_ERR_INVALID_RECORD:
 	case KW_ERR_CORRUPT_MESSAGE:
-		return "cleanup.policy=compact (for a record without a key), max.decompressed.message.bytes or a record validator";
+		return "cleanup.policy=compact (for a record without a key), max.decompressed.message.bytes "
+		       "or a record validator";
 	case KW_ERR_UNSUPPORTED_COMPRESSION_TYPE:
 		return "compression.type";
 	case KW_ERR_UNSUPPORTED_FOR_MESSAGE_FORMAT:

@@ -223,12 +223,13 @@ json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole)
 	if (whole && verdict->needs_metadata && broker->shutdown != KW_SHUTDOWN_UNKNOWN &&
 	    !kw_image_is_reliable(&broker->image)) {
 		verdict->is_incomplete = true;
-		kw_report_note(
-			&broker->report,
-			"the stored configs and feature levels were not checked for Kafka %s, because no intact metadata log was found; %s",
-			broker->release,
-			broker->identity.uses_zookeeper ? "a ZooKeeper cluster must migrate to KRaft before Kafka 4.0"
-							: "pass all of the node's directories");
+		kw_report_note(&broker->report,
+			       "the stored configs and feature levels were not checked for Kafka %s, because no "
+			       "intact metadata log was found; %s",
+			       broker->release,
+			       broker->identity.uses_zookeeper
+				       ? "a ZooKeeper cluster must migrate to KRaft before Kafka 4.0"
+				       : "pass all of the node's directories");
 	}
 	own = whole || kw_report_has(&broker->report, KW_EFFECT_NO_START) || broker->serves_nothing
 		      ? report_json(broker->dir, &broker->report, cf_repair_json(broker, NULL))

@@ -173,7 +173,8 @@ static bool check_sessions(struct fb_alter *alter, const struct fb_kvs *merged)
 
 		if (!session || !heartbeat)
 			return fb_refuse_memory(alter);
-		if (fb_alter_number(alter, merged, session) <= fb_alter_number(alter, merged, heartbeat))
+		if (fb_configdef_find(alter->configs->defs, FB_GROUP, kw_str(session)) &&
+		    fb_alter_number(alter, merged, session) <= fb_alter_number(alter, merged, heartbeat))
 			return fb_refuse(alter, KW_ERR_INVALID_CONFIG,
 					 "%s must be greater than %s", session, heartbeat);
 	}

@@ -64,7 +64,7 @@ static int synonyms_of(struct describe *d, const struct fb_configdef *def, struc
 		more = broker_synonyms(d, kw_str(def->synonym), sensitive, out + n, MAX_SYNONYMS - n);
 		return more < 0 ? more : (int)n + more;
 	}
-	if (d->type == FB_GROUP && def->def && (own.n < 0 || !fb_configdefs_before(d->configs->defs, "4.2")))
+	if (d->type == FB_GROUP && def->def && (own.n < 0 || !fb_configdefs_before(d->configs->defs, "4.3")))
 		out[n++] = (struct fb_synonym){def->name, sensitive ? KW_NULL_STR : kw_str(def->def), FB_SRC_DEFAULT};
 	return (int)n;
 }
@@ -197,7 +197,7 @@ static void add_cluster_default(struct describe *d, const struct kw_str *keys, i
 	}
 }
 
-/* Client metrics before 4.0: what is set, and no word about it. */
+/* Client metrics before 4.1: what is set, and no word about it. */
 static void add_bare(struct describe *d, const struct kw_str *keys, int32_t nkeys)
 {
 	const struct fb_kvs *kvs = kvs_of(d->configs, d->type, d->resourceName);
@@ -229,7 +229,7 @@ int fb_configs_describe(const struct fb_configs *configs, enum fb_scope type, st
 	/* An empty list of keys asks for all of them, like a null one. */
 	if (nkeys == 0)
 		nkeys = -1;
-	if (type == FB_CLIENT_METRICS && fb_configdefs_before(configs->defs, "4.0"))
+	if (type == FB_CLIENT_METRICS && fb_configdefs_before(configs->defs, "4.1"))
 		add_bare(&d, keys, nkeys);
 	else if (type == FB_BROKER_LOGGER)
 		add_loggers(&d, keys, nkeys);

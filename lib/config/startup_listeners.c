@@ -229,13 +229,23 @@ static void check_voters(struct node *node, bool is_controller)
 				: "has the controller role, so it must be listed as a voter");
 }
 
+/* Like inet_aton(), Java reads short forms such as "0". */
+static bool is_wildcard(struct kw_str host)
+{
+	char text[INET6_ADDRSTRLEN];
+	struct in_addr address;
+
+	snprintf(text, sizeof text, "%.*s", (int)host.n, host.s);
+	return inet_aton(text, &address) && address.s_addr == INADDR_ANY;
+}
+
 /* KafkaRaftServer checks this after the configuration is parsed. */
 static void check_voter_hosts(struct node *node)
 {
 	struct list voters = get_list(node, VOTERS);
 
 	for (size_t i = 0; i < voters.n; i++)
-		if (kw_str_is(before_last(after_last(voters.v[i], '@'), ':'), "0.0.0.0"))
+		if (is_wildcard(before_last(after_last(voters.v[i], '@'), ':')))
 			reject(node, VOTERS, "Host string (0.0.0.0) is not routeable");
 }
 

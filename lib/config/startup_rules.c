@@ -215,7 +215,9 @@ static void check_providers(struct node *node)
 	struct kw_str text, *providers = NULL;
 	size_t n = 0;
 
-	if (config->lookup(config->arg, "config.providers", &text) && text.n > 0)
+	/* A space becomes part of a provider's name, whose class Kafka then does not look for. */
+	if (config->lookup(config->arg, "config.providers", &text) && text.n > 0 &&
+	    !memchr(text.s, ' ', (size_t)text.n))
 		providers = fb_split_list(text, config->arena, &n);
 	for (size_t i = 0; providers && i < n; i++) {
 		const char *name = kw_sprintf(config->arena, "config.providers.%.*s.class", FB_STR(providers[i]));

@@ -65,10 +65,10 @@ static void check_bootstrap(struct kw_broker *broker)
 	if (level == 0 || level >= fb_release_find(broker->release)->supported[FB_METADATA_VERSION].min)
 		return;
 	kw_report_no_start(&broker->report, "release 4.0.0 does not support the metadata.version in " BOOTSTRAP);
-	kw_report_finding(
-		&broker->report, KW_REMEDY_NEWER_RELEASE, BOOTSTRAP,
-		"the directory was formatted with metadata.version %d, on which Kafka 4.0.0 fails even after the level was raised; Kafka 4.1.1 does not",
-		level);
+	kw_report_finding(&broker->report, KW_REMEDY_NEWER_RELEASE, BOOTSTRAP,
+			  "the directory was formatted with metadata.version %d, on which Kafka 4.0.0 fails "
+			  "even after the level was raised; Kafka 4.1.1 does not",
+			  level);
 }
 
 /* Names that the release does not know are ignored. */

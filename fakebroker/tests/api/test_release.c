@@ -163,7 +163,7 @@ static void check_rows(json_t *table, const char *release)
 
 static void batches_are_judged_as_by_the_release(void **state)
 {
-	static const char *const releases[] = {"3.9", "4.1", "4.4"};
+	static const char *const releases[] = {"3.9", "4.0", "4.1", "4.2", "4.3", "4.4"};
 	json_t *table = json_load_file("lib/wire/tests/data/produce_releases.json", 0, NULL), *configs;
 	struct kc_conn *conn;
 	const char *name;

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.ConfigKey;
 import org.apache.kafka.common.config.ConfigException;
@@ -55,7 +56,7 @@ public class Definitions {
     }
 
     private static void row(String table, Object... cells) {
-        System.out.println(table + " " + List.of(cells).stream().map(String::valueOf).collect(Collectors.joining(", ")));
+        System.out.println(table + " " + Stream.of(cells).map(String::valueOf).collect(Collectors.joining(", ")));
     }
 
     private static String names(Object validator) throws Exception {
@@ -169,7 +170,7 @@ public class Definitions {
     private static void features() throws Exception {
         MetadataVersion oldest = field(MetadataVersion.class, "MINIMUM_VERSION", "MINIMUM_KRAFT_VERSION");
         short latest = MetadataVersion.LATEST_PRODUCTION.featureLevel();
-        StringBuilder ranges = new StringBuilder("FB_SUPPORTS(METADATA, " + oldest.featureLevel() + ", " + latest + ")");
+        var ranges = new StringBuilder("FB_SUPPORTS(METADATA, " + oldest.featureLevel() + ", " + latest + ")");
         List<?> features = field(find(SERVER + "common.Feature", SERVER + "common.Features"), "PRODUCTION_FEATURES");
         for (Object feature : features) {
             String name = feature.toString().replace("_VERSION", "").replace("ELIGIBLE_LEADER_REPLICAS", "ELR");
