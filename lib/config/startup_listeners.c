@@ -80,6 +80,9 @@ static void check_protocol_map(struct node *node)
 			reject(node, PROTOCOL_MAP,
 			       "Invalid security protocol in '%.*s'; use PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
 			       FB_STR(entry));
+		/* The name ends at the last colon, so after a lost comma the entry maps no listener. */
+		if (before(entry, ':').n != before_last(entry, ':').n)
+			node->protocols.v[i] = kw_str(":");
 	}
 }
 
@@ -184,7 +187,7 @@ static void check_required(struct node *node)
 {
 	int64_t node_id, broker_id;
 
-	if (get_number(node, "node.id", &node_id) && is_set(node, "broker.id") &&
+	if (is_set(node, "node.id") && get_number(node, "node.id", &node_id) && is_set(node, "broker.id") &&
 	    get_number(node, "broker.id", &broker_id) && node_id != broker_id)
 		reject(node, "broker.id", "node.id and broker.id must be set to the same value");
 	bool is_kraft = is_set(node, ROLES) && (get_text(node, ROLES).n != 0 || node->controllers.n > 0);

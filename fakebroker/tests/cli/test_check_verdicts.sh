@@ -97,8 +97,11 @@ done <<-'ROWS'
 	control.plane.listener.name=SSL|100000
 	share.coordinator.snapshot.update.records.per.snapshot=501|011111
 	controller.quorum.voters=1@0.0.0.0:9093|111111
+	listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSLSSL:SSL|111111
 	log.dirs=|111111
 ROWS
+expect 0 'broker.id alone on 3.9' "$build/fakebroker" --check --release 3.9 \
+	--properties <(sed s/^node.id/broker.id/ "$dir/server.properties")
 properties 0 'needs kraft.version 1' process.roles=controller listeners=CONTROLLER://:9093
 
 # No pass for what was not understood.
