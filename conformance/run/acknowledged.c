@@ -1,6 +1,7 @@
 #include "conformance/run/acknowledged.h"
 
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -8,17 +9,14 @@
 #include "lib/text/base64.h"
 #include "lib/wire/batch.h"
 
-enum { KEY_SIZE = 400, BATCH_MAGIC = 2, HEADER_BASE64 = (KW_B_RECORDS + 2) / 3 * 4, FETCH_BYTES = 1 << 20 };
-enum { POLL_MS = 100 };
+enum { KEY_SIZE = 400, BATCH_MAGIC = 2, FETCH_BYTES = 1 << 20, POLL_MS = 100 };
 
-/* The number of offsets that the first batch adds to the partition `key`: 0 if it is unreadable, empty or a retry. */
-static json_int_t new_offsets(struct cf_run *run, const char *key, const char *base64)
+/* The number of offsets that a batch adds to the partition `key`: 0 if it is of an old format, empty or a retry. */
+static json_int_t new_offsets(struct cf_run *run, const char *key, const uint8_t *header)
 {
-	uint8_t header[HEADER_BASE64];
 	char batch[2 * KEY_SIZE];
 
-	if (kt_base64_decode(base64, strnlen(base64, HEADER_BASE64), header) <= KW_B_RECORDS ||
-	    header[KW_B_MAGIC] != BATCH_MAGIC || (int32_t)kw_rd32(header + KW_B_COUNT) <= 0)
+	if (header[KW_B_MAGIC] != BATCH_MAGIC || (int32_t)kw_rd32(header + KW_B_COUNT) <= 0)
 		return 0;
 	long long producer = (int64_t)kw_rd64(header + KW_B_PRODUCER_ID);
 
@@ -28,6 +26,30 @@ static json_int_t new_offsets(struct cf_run *run, const char *key, const char *b
 		return 0;
 	json_object_set_new(run->produced, batch, json_true());
 	return MAX((json_int_t)(int32_t)kw_rd32(header + KW_B_LAST_OFFSET_DELTA) + 1, 0);
+}
+
+/* The same for all whole batches of a request. *before_last gets the share of all but the last one. */
+static json_int_t all_new_offsets(struct cf_run *run, const char *key, const char *base64, json_int_t *before_last)
+{
+	size_t length = strlen(base64);
+	uint8_t *bytes = malloc(length / 4 * 3 + 3);
+	int64_t n = bytes ? kt_base64_decode(base64, length, bytes) : 0, size;
+	json_int_t total = 0;
+
+	for (int64_t at = 0; n - at > KW_B_RECORDS; at += size) {
+		size = KW_B_LOG_OVERHEAD + (int64_t)kw_rd32(bytes + at + KW_B_LENGTH);
+		/* Kafka, too, ignores a part of a batch that follows a whole one. */
+		if (at > 0 && (size <= KW_B_RECORDS || size > n - at))
+			break;
+		json_int_t count = new_offsets(run, key, bytes + at);
+
+		if (count == 0)
+			break;
+		*before_last = total;
+		total += count;
+	}
+	free(bytes);
+	return total;
 }
 
 static const char *name_of(const struct cf_run *run, json_t *topic)
@@ -51,7 +73,7 @@ static json_t *find_result(const struct cf_run *run, json_t *response, const cha
 
 static void note_partition(struct cf_run *run, const char *topic, json_t *data, json_t *response)
 {
-	json_int_t index = cf_integer(data, "index", 0), base, count;
+	json_int_t index = cf_integer(data, "index", 0), base, count, before_last = 0;
 	json_t *result = find_result(run, response, topic, index);
 	char key[KEY_SIZE];
 
@@ -59,12 +81,13 @@ static void note_partition(struct cf_run *run, const char *topic, json_t *data, 
 	if (!result || cf_error_code(result) || json_object_get(run->acknowledged, key))
 		return;
 	base = cf_integer(run->produced, key, 0);
-	count = new_offsets(run, key, cf_text(data, "records"));
+	count = all_new_offsets(run, key, cf_text(data, "records"), &before_last);
 	if (count == 0)
 		return;
 	json_object_set_new(run->produced, key, json_integer(base + count));
 	json_object_set_new(run->acknowledged, key,
-			    json_pack("{s:s, s:I, s:I}", "topic", topic, "partition", index, "offset", base));
+			    json_pack("{s:s, s:I, s:I, s:I}", "topic", topic, "partition", index, "first", base, "last",
+				      base + before_last));
 }
 
 void cf_acknowledged_note(struct cf_run *run, json_t *request, json_t *response)
@@ -78,13 +101,12 @@ void cf_acknowledged_note(struct cf_run *run, json_t *request, json_t *response)
 			note_partition(run, name_of(run, topic), data, response);
 }
 
-/* False if the log cannot be read. */
-static bool is_missing(struct cf_run *run, json_t *batch)
+/* Whether the log ends at `offset`. False if it cannot be read. */
+static bool ends_at(struct cf_run *run, json_t *batch, json_int_t offset)
 {
 	struct cf_destination leader = {.role = CF_TO_LEADER,
 					.name = cf_text(batch, "topic"),
 					.partition = (int)cf_integer(batch, "partition", 0)};
-	json_int_t offset = cf_integer(batch, "offset", 0);
 	struct kt_err err = {0};
 	struct cf_link *link = cf_run_route(run, "log reader", leader, &err);
 	struct cf_outcome out = {0};
@@ -105,11 +127,11 @@ static bool is_missing(struct cf_run *run, json_t *batch)
 }
 
 /* Waits for a batch that is still being replicated or flushed. */
-static bool is_dropped(struct cf_run *run, json_t *batch)
+static bool is_dropped(struct cf_run *run, json_t *batch, json_int_t offset)
 {
 	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
 
-	while (is_missing(run, batch)) {
+	while (ends_at(run, batch, offset)) {
 		if (kc_now_ms() >= deadline)
 			return true;
 		poll(NULL, 0, POLL_MS);
@@ -130,13 +152,16 @@ void cf_acknowledged_verify(struct cf_run *run, struct cf_judgement *j)
 	json_t *violations = json_copy(run->violations);
 
 	json_object_foreach (run->acknowledged, key, batch) {
-		if (!is_dropped(run, batch))
+		json_int_t first = cf_integer(batch, "first", 0), last = cf_integer(batch, "last", 0);
+		json_int_t end = first == last || ends_at(run, batch, first) ? first : last;
+
+		if (!is_dropped(run, batch, end))
 			continue;
 		j->verdict = CF_FAIL;
 		j->kind = CF_KIND_LOST;
 		snprintf(j->reason + used, sizeof j->reason - used,
 			 "%sthe batch was acknowledged, but the log of partition %lld still ends at offset %lld",
-			 used ? "; " : "", cf_integer(batch, "partition", 0), cf_integer(batch, "offset", 0));
+			 used ? "; " : "", cf_integer(batch, "partition", 0), end);
 		break;
 	}
 	run->obstacles = obstacles;
