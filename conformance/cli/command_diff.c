@@ -243,7 +243,10 @@ static void print_unchecked(const struct cf_search *search)
 {
 	size_t absent = json_array_size(search->absent) + json_object_size(search->generator.rejected_topics);
 	int unfinished = search->broken_off + search->denied;
+	const char *untested = cf_search_untested_api(search);
 
+	if (untested && search->found == 0)
+		printf("Not checked: what a valid %s request does, because 0 of them succeeded.\n", untested);
 	if (unfinished || absent)
 		printf("Not checked: %zu APIs or configs, and the rest of %d request sequences that ended early.\n",
 		       absent, unfinished);

@@ -534,22 +534,30 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	return err->code;
 }
 
-bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
+const char *cf_search_untested_api(const struct cf_search *search)
 {
 	const int *apis = search->generator.family->apis;
+
+	for (int i = 0; i < CF_FAMILY_APIS; i++)
+		if (!json_object_get(search->succeeded, kw_api_name(apis[i])))
+			return kw_api_name(apis[i]);
+	return NULL;
+}
+
+bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
+{
 	int unfinished = search->broken_off + search->denied;
-	/* A few malformed requests may all be rejected, and comparing the rejections is the point. */
-	bool needs_success = !counts_requests(search) || search->done >= ENOUGH_TO_SUCCEED;
+	const char *untested = cf_search_untested_api(search);
 
 	if (search->steps == 0 || unfinished == search->done || search->broken_off * 10 > search->done)
 		kt_fail(why, KT_EABSENT,
 			"the comparison is inconclusive: %d of %d request sequences could not be compared",
 			search->steps ? unfinished : search->done, search->done);
-	for (int i = 0; i < CF_FAMILY_APIS && needs_success && !why->code; i++)
-		if (!json_object_get(search->succeeded, kw_api_name(apis[i])))
-			kt_fail(why, KT_EABSENT,
-				"the comparison is inconclusive: no %s request succeeded on the target in %d sequences",
-				kw_api_name(apis[i]), search->done);
+	/* A few sequences may lack a valid request of that API by chance. */
+	else if (untested && search->done >= ENOUGH_TO_SUCCEED)
+		kt_fail(why, KT_EABSENT,
+			"the comparison is inconclusive: no %s request succeeded on the target in %d sequences",
+			untested, search->done);
 	return !why->code;
 }
 

@@ -52,6 +52,8 @@ struct cf_search {
 int cf_search_run(struct cf_search *search, struct kt_err *err);
 /* Whether enough was compared for the absence of findings to mean something. */
 bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why);
+/* The name of a central API of the family that has never succeeded on the target, or NULL. */
+const char *cf_search_untested_api(const struct cf_search *search);
 void cf_search_fini(struct cf_search *search);
 
 #endif

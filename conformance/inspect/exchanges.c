@@ -466,7 +466,6 @@ static void note_unchecked(struct cf_inspector *inspector, uint64_t count, const
 
 	if (count == 0)
 		return;
-	inspector->incomplete = true;
 	snprintf(inspector->note + n, sizeof inspector->note - n, "%s%" PRIu64 " %s", n ? "; " : "", count, what);
 }
 
@@ -521,9 +520,11 @@ int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, co
 	cf_pcap_read(file, &ops, &totals, err);
 	show_connections(&show);
 	show_totals(&show, &totals);
+	inspector->incomplete |= show.undecoded > 0;
 	note_unchecked(inspector, show.undecoded, "response(s) could not be decoded");
+	/* These need not be Kafka's, so they do not make the check incomplete. */
 	if (filter->connection == 0 && filter->exchange == 0)
-		note_unchecked(inspector, totals.tls, "TLS connection(s) not checked; --port selects one listener");
+		note_unchecked(inspector, totals.tls, "TLS connection(s) not checked");
 	if (show.failed)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (err->code == 0)

@@ -6,7 +6,7 @@ c=$build/conformance
 result=$dir/out/result.json
 
 only_cases sanity 'mvconfig/upgrade.*' validators/first-record.json \
-	records/{size.above-the-limit,crc.flipped-byte}.json \
+	records/{size.above-the-limit,crc.flipped-byte,field.two-batches}.json \
 	produce/{partial-failure,idempotent.split}.json transactions/atomic.fetch.json
 run() { "$c" run -b "$bootstrap" --out "$dir/out" "$@"; }
 ends_with() { check "the last line has $1" grep -Eq "$1" <(tail -1 "$dir/log"); }
@@ -78,6 +78,9 @@ echo '{"timeoutMs": 2000}' >"$dir/quick.json"
 expect 1 'dropped batches' run --only 'produce.*' --only 'records.size.*' --profile "$dir/quick.json"
 holds "$result" '[.cases[] | select(.case) | .kind | strings] == ["records-lost", "records-lost", "records-lost"]'
 says '^  produce +unsafe'
+start --port 0 --mutant records.rest-dropped || exit 1
+expect 1 'a dropped second batch' run --only records.field.two-batches --profile "$dir/quick.json"
+holds "$result" '[.causes[].kind] == ["records-lost"]'
 
 # ---- mutants
 rm -rf "${KASSAY_DATA:?}/mutants"
@@ -102,6 +105,7 @@ for _ in a b; do
 	start --port 0 || exit 1
 	rules '{"match": {"api": "JoinGroup"}, "action": {"error": "INVALID_GROUP_ID"}}'
 done
-expect 4 'a short comparison in which no member could join' \
+expect 0 'a short comparison in which no member could join' \
 	"$c" diff --a "$reference" --b "$bootstrap" --family groups --count 2 --seed 1
+says '^Not checked: what a valid JoinGroup'
 finish

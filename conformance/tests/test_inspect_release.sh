@@ -53,7 +53,7 @@ expect 0 'a moved leader is routine' edited rejected.pcap 0020ffffffffffffffff 0
 cp "$dir/edited.pcap" "$dir/routine.pcap"
 expect 4 'a denied write' edited rejected.pcap 0020ffffffffffffffff 001dffffffffffffffff
 says '1 rejection by the broker; first: Produce got TOPIC_AUTHORIZATION_FAILED in exchange 3'
-expect 4 'TLS beside plaintext' edited routine.pcap 0000008500000003 1603010084010000
+expect 0 'TLS beside plaintext' edited routine.pcap 0000008500000003 1603010084010000
 says '1 TLS connection'
 
 head -c 24 "$dir/rejected.pcap" >"$dir/empty.pcap"

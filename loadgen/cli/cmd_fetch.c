@@ -23,7 +23,6 @@ static struct {
 	int engine, in_flight;
 	double rate, duration;
 	int64_t count;
-	bool allow_empty;
 	struct kt_list properties;
 } given = {.from = "earliest", .engine = -1, .in_flight = LG_PHASE_IN_FLIGHT};
 
@@ -34,7 +33,6 @@ static const struct kt_opt options[] = {
 	KT_STR('t', "topic", "NAME", &given.topic, "topic to read"),
 	KT_STR(0, "from", "WHERE", &given.from,
 	       "start position: earliest (default), latest, or an offset that applies to every partition"),
-	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record was read"),
 	KT_GROUP("Load"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
 		  "rdkafka (default): read with librdkafka's consumer; wire: send individual Fetch requests that do "
@@ -77,8 +75,7 @@ static const struct kt_cli cli = {
 	.exits = {"no record is corrupt", "a record is corrupt, or the broker returned an error",
 		  "invalid usage, or the output directory cannot be used",
 		  "the cluster cannot be reached",
-		  "the run was interrupted, no record was read, "
-		  "a partition was not read to its end, or a request was not sent"},
+		  "the run was interrupted, a partition was not read to its end, or a request was not sent"},
 };
 
 /* ---- where to begin and to end ---- */
@@ -195,12 +192,11 @@ static int write_result(json_t *result, struct kt_err *err)
 	return rc;
 }
 
-static int status_of_clean_read(int64_t records)
+/* A quiet topic is no fault, and fetching from one is a load of its own. */
+static void note_if_empty(int64_t records)
 {
-	if (records > 0 || given.allow_empty)
-		return KT_EXIT_OK;
-	puts("inconclusive: 0 records were read; if the topic may be quiet, --allow-empty accepts that");
-	return KT_EXIT_INCOMPLETE;
+	if (records == 0)
+		puts("  note: 0 records were read, so none was checked");
 }
 
 static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_t n, struct kt_err *err)
@@ -218,12 +214,13 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	lg_reader_stop(reader);
 	totals = sum_up(reader);
 	report(reader, &totals, seconds);
+	note_if_empty(totals.records);
 	complete = complete && !totals.trouble;
 	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete), err))
 		return KT_EXIT_USAGE;
 	if (totals.corrupt + totals.bad_batches > 0 || totals.out_of_range)
 		return KT_EXIT_VERDICT;
-	return complete ? status_of_clean_read(totals.records) : KT_EXIT_INCOMPLETE;
+	return complete ? KT_EXIT_OK : KT_EXIT_INCOMPLETE;
 }
 
 static int run_reader(const struct lg_range *ranges, int32_t n, struct kt_err *err)
@@ -298,14 +295,13 @@ static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err
 		status = lg_exit_of(err);
 	} else {
 		report_wire(&stats);
+		note_if_empty(stats.records);
 		if (write_result(lg_wire_fetch_json(&stats, plan.bootstrap), err))
 			status = KT_EXIT_USAGE;
 		else if (stats.corrupt + stats.outcomes.unexpected > 0)
 			status = KT_EXIT_VERDICT;
 		else if (lg_stopped() || stats.not_sent > 0 || stats.unanswered > 0)
 			status = KT_EXIT_INCOMPLETE;
-		else
-			status = status_of_clean_read(stats.records);
 	}
 	lg_fetch_stats_fini(&stats);
 	free(begins);

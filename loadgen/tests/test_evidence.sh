@@ -12,12 +12,25 @@ inconclusive() {
 }
 inconclusive 'rate: {from: 0, to: 0.001}, duration: 0.01, arrival: "poisson"' 'sent 0 records'
 for engine in wire rdkafka; do
-	fetch=("$build/loadgen" fetch -b "$bootstrap" -t t -n 1 -e "$engine")
-	expect 4 "an empty topic, $engine" "${fetch[@]}"
+	expect 0 "a quiet topic, $engine" "$build/loadgen" fetch -b "$bootstrap" -t t -n 1 -e "$engine"
 	says '0 records were read'
-	expect 0 "a quiet topic, $engine" "${fetch[@]}" --allow-empty
 done
 inconclusive 'records: 10, acks: 0, maxUnavailable: 60' 'acks=0'
 # Without acknowledged offsets, the readers have nowhere to seek to.
 inconclusive 'records: 10, illegal: [{name: "crc", share: 1}], randomReaders: 1' '0 fetches'
+
+if thorough && command -v chromium >/dev/null; then
+	jq -n '{topics: [{name: "a"}], phases: [{name: "p", topic: "a", engine: "wire", records: 37,
+		transactions: {records: 1, abortShare: 0.5}}]}' >"$dir/s.json"
+	expect 0 'aborted transactions' "$build/loadgen" run "$dir/s.json" -b "$bootstrap" -o "$dir/out"
+	aborted=$(jq '.phases[0].total.fates.aborted' "$dir/out/result.json")
+	SHOWS="<th>aborted</th>.*<td>37</td><td>[^<]*</td><td>$aborted</td>" \
+		expect 0 'the page accounts for them' fixtures/scripts/check/check-html.sh "$dir/out/report.html"
+fi
+
+rules '{"match": {"api": "ListOffsets", "fields": {"topics.partitions.timestamp": -2}},
+	"action": {"set": {"topics.partitions.offset": 10}}}'
+expect 4 'every record has expired' "$build/loadgen" produce -b "$bootstrap" -t gone -e wire -n 10 \
+	--partitions 1 --config retention.ms=0
+says '^inconclusive: .*removed all 10 records'
 finish
