@@ -32,7 +32,7 @@ cf_condition cf_if_sasl_mechanism;   /* a listener has a mechanism of the list A
 /* if_nodes.c */
 cf_condition cf_if_value;   /* CONFIG is ARGUMENT or lists it */
 cf_condition cf_if_renamed; /* CONFIG is set, but not its successor ARGUMENT */
-cf_condition cf_if_unset;
+cf_condition cf_if_unset, cf_if_empty;
 cf_condition cf_if_jmx_reporter_missing, cf_if_commit_acks_changed, cf_if_pool_size_inherited,
 	cf_if_controller_default_differs;
 

@@ -18,7 +18,8 @@ static const struct cf_hazard hazards[] = {
 	{"old-metadata-version", cf_if_old_metadata_version, "metadata.version", .severity = CF_BLOCKER,
 	 .effect = "No node will start, because the new release cannot read this metadata.version.",
 	 .remedy = "Raise it, and wait until every node has written a metadata snapshot (hourly from 3.4 on). "
-		   "`conformance inspect LOG_DIR` confirms that."},
+		   "Confirm with `conformance inspect --release RELEASE LOG_DIR`. Avoid 4.0.0, which also "
+		   "rejects the level that the node was formatted with."},
 	{"invalid-static", cf_if_invalid_static, .severity = CF_BLOCKER,
 	 .effect = "The node will not start, because the new release rejects this value.",
 	 .remedy = "Change the value in the node's properties file."},
@@ -30,8 +31,7 @@ static const struct cf_hazard hazards[] = {
 		   "lists no voters.",
 	 .remedy = "Keep controller.quorum.voters until kraft.version is 1."},
 	{"invalid-topic-config", cf_if_invalid_topic_config, .severity = CF_BLOCKER,
-	 .effect = "A broker with a replica of such a topic will not start, because the new release rejects "
-		   "this value.",
+	 .effect = "No broker will start, because the new release rejects this value of a topic.",
 	 .remedy = "Alter the topics before the first restart."},
 	{"removed-oauth-class", cf_if_removed_oauth_class, SINCE(4, 0), .severity = CF_BLOCKER,
 	 .effect = "The node will not start, because this class was removed.",
@@ -74,6 +74,10 @@ static const struct cf_hazard hazards[] = {
 	 "__transaction_state", .severity = CF_BLOCKER,
 	 .effect = "Transactions will not work, because __transaction_state cannot be created with this segment size.",
 	 .remedy = "Raise the value. Run preflight again if a transaction is used before the restart."},
+	{"no-assignor", cf_if_empty, "group.consumer.assignors", SINCE(4, 0), .fixed = CF_KAFKA(4, 2, 0),
+	 .severity = CF_BLOCKER,
+	 .effect = "No consumer group will work, because the new group coordinator needs an assignor.",
+	 .remedy = "Delete the empty list."},
 	{"token-key", cf_if_renamed, "delegation.token.master.key", "delegation.token.secret.key", SINCE(4, 0),
 	 .severity = CF_BLOCKER, .effect = "Delegation tokens will be disabled, because this config was removed.",
 	 .remedy = "Rename it."},

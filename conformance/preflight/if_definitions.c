@@ -56,7 +56,7 @@ static void check_value(struct cf_upgrade *upgrade, const struct cf_layer *layer
 	const char *valid = cf_valid_value(upgrade->snapshot, def, setting->value);
 
 	/* Deleting a list that has entries could change where the node listens or stores its data. */
-	if (valid || !*setting->value)
+	if (valid || !setting->value[strspn(setting->value, ", ")])
 		cf_remedy_set(upgrade, layer, setting->name, valid);
 }
 
@@ -67,6 +67,36 @@ static const struct fb_configdef *find(const struct fb_configdefs *defs, const s
 	return def && def->origin == FB_FROM_KAFKA ? def : NULL;
 }
 
+/* Ignoring an invalid dynamic value is harmless if every broker overrides it, or falls back to the same list. */
+static bool is_redundant(struct cf_snapshot *snapshot, const struct cf_layer *layer, const struct cf_setting *setting,
+			 const struct fb_configdef *def)
+{
+	const char *valid = setting->value ? cf_valid_value(snapshot, def, setting->value) : NULL;
+
+	CF_EACH (node, snapshot->nodes) {
+		const struct cf_setting *weaker = layer->node ? cf_layer_find(&snapshot->cluster, setting->name) : NULL;
+
+		if (!node->is_broker || cf_node_resolve(snapshot, node, setting->name).layer != layer)
+			continue;
+		if (!weaker)
+			weaker = cf_layer_find(&node->properties, setting->name);
+		if (def->type != FB_LIST ||
+		    !kw_str_eq(kw_str(weaker ? weaker->value : def->def), kw_str(valid ? valid : "")))
+			return false;
+	}
+	return true;
+}
+
+static bool has_effect(struct cf_snapshot *snapshot, const struct cf_layer *layer, const struct cf_setting *setting,
+		       const struct fb_configdef *def)
+{
+	if (!cf_layer_is_used(snapshot, layer, setting->name))
+		return false;
+	if (layer->place == CF_IN_PROPERTIES)
+		return !fb_startup_ignores(kw_str(setting->name));
+	return layer->place == CF_IN_TOPIC || !is_redundant(snapshot, layer, setting, def);
+}
+
 static void check_layers(struct cf_upgrade *upgrade, enum cf_precedence place)
 {
 	CF_EACH (layer, &upgrade->snapshot->cluster) {
@@ -75,8 +105,7 @@ static void check_layers(struct cf_upgrade *upgrade, enum cf_precedence place)
 		CF_EACH (setting, layer->settings) {
 			const struct fb_configdef *def = find(upgrade->target, layer, setting->name);
 
-			if (def && cf_layer_is_used(upgrade->snapshot, layer, setting->name) &&
-			    !(place == CF_IN_PROPERTIES && fb_startup_ignores(kw_str(setting->name))))
+			if (def && has_effect(upgrade->snapshot, layer, setting, def))
 				check_value(upgrade, layer, setting, def);
 		}
 	}

@@ -32,6 +32,18 @@ void cf_if_unset(struct cf_upgrade *upgrade)
 			cf_found(upgrade, upgrade->hazard->config, node->properties.resource, NULL);
 }
 
+void cf_if_empty(struct cf_upgrade *upgrade)
+{
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct cf_resolved list = subject(upgrade, node);
+
+		if (!node->is_broker || !list.value || *list.value)
+			continue;
+		cf_found_setting(upgrade, list.layer, upgrade->hazard->config);
+		cf_remedy_set(upgrade, list.layer, upgrade->hazard->config, NULL);
+	}
+}
+
 void cf_if_renamed(struct cf_upgrade *upgrade)
 {
 	const struct cf_hazard *hazard = upgrade->hazard;

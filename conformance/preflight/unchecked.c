@@ -106,5 +106,8 @@ void cf_list_unchecked(struct cf_upgrade *upgrade)
 			 "Kafka 4 needs Java 17 and Log4j 2; its upgrade notes list removed tools and metrics");
 	if (!snapshot->uses_zookeeper)
 		cf_snapshot_skip(snapshot, "the metadata log",
-				 "if metadata.version was recently below 3.3-IV3, run `conformance inspect LOG_DIR`");
+				 cf_snapshot_text(snapshot,
+						  "if metadata.version was ever below 3.3-IV3, run "
+						  "`conformance inspect --release %s LOG_DIR`",
+						  upgrade->release->name));
 }

@@ -36,6 +36,9 @@ advises "log.dirs=/a'"
 finds '' 'log.segment.bytes=${env:SIZE}' create.topic.policy.class.name=com.example.Policy
 holds "$result" '[.notChecked[:2][].what] ==
 	["the hidden values of log.segment.bytes", "the plugins in create.topic.policy.class.name"]'
+finds invalid-static sasl.oauthbearer.expected.audience=,
+advises 'audience *[=:]/d'
+to=4.1 finds no-assignor group.consumer.assignors=
 finds token-key delegation.token.master.key=k
 finds '' delegation.token.master.key=k delegation.token.secret.key=k
 finds jmx-reporter metric.reporters=com.example.Reporter
@@ -105,7 +108,8 @@ finds 'zookeeper invalid-static'
 
 cluster ''
 curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"log.segment.bytes": 900000}}}' >/dev/null
-curl -fsS "$control/v1/events" -d '{"seedConfigs": {"node": 1, "config": {"min.insync.replicas": 2}}}' >/dev/null
+curl -fsS "$control/v1/events" -d '{"seedConfigs": {"node": 1, "config": {"min.insync.replicas": 2,
+	"ssl.cipher.suites": ","}}}' >/dev/null
 finds 'invalid-dynamic min-isr-falls'
 advises '--broker-defaults --add-config log.segment.bytes=1048576'
 
