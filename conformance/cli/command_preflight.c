@@ -1,5 +1,6 @@
 /* preflight: what will a release of Apache Kafka do to a running cluster? */
 #include <limits.h>
+#include <unistd.h>
 
 #include "conformance/base/member.h"
 #include "conformance/cli/setup.h"
@@ -40,7 +41,8 @@ static const struct kt_opt options[] = {
 
 static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 {
-	static const struct kt_output outputs[] = {KT_OUTPUT_RESULTS, KT_OUTPUT_PAGES, {0}};
+	static const struct kt_output outputs[] = {
+		KT_OUTPUT_RESULTS, KT_OUTPUT_PAGES, {SCENARIO, CF_SCENARIO_MARK}, {0}};
 
 	return given.out ? kt_outdir_clear(given.out, outputs, inputs, err) : 0;
 }
@@ -112,8 +114,8 @@ static int prepare_output(struct kt_err *err)
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof path, "%s/" SCENARIO, given.out);
-	if (given.rules && kt_same_file(path, given.rules))
-		return kt_fail(err, KT_EUSAGE, "--out would overwrite %s, the file of --rules", path);
+	if (access(path, F_OK) == 0)
+		return kt_fail(err, KT_EUSAGE, "--out would overwrite your file %s; choose another directory", path);
 	return kt_file_make_dir(given.out, err);
 }
 

@@ -4,6 +4,8 @@
 
 #include "conformance/preflight/upgrade.h"
 
+#define CF_AFTER_3_9 "after an upgrade to 3.9"
+
 typedef void cf_condition(struct cf_upgrade *upgrade);
 
 /* if_definitions.c: what follows from the two releases' definitions. */
@@ -17,7 +19,8 @@ const char *cf_valid_value(struct cf_snapshot *snapshot, const struct fb_configd
 cf_condition cf_if_user_rule_fails;
 
 /* if_timestamps.c */
-cf_condition cf_if_timestamp_limit_lost, cf_if_timestamp_limit_added, cf_if_client_stamps_ahead;
+cf_condition cf_if_timestamp_limit_lost, cf_if_timestamp_limit_added, cf_if_timestamp_exemption,
+	cf_if_client_stamps_ahead;
 /* Whether a removed topic config must stay for now, because the running release lacks the configs that replace it. */
 bool cf_lacks_successors(const struct cf_upgrade *upgrade, const char *name);
 
@@ -32,9 +35,11 @@ cf_condition cf_if_sasl_mechanism;   /* a listener has a mechanism of the list A
 /* if_nodes.c */
 cf_condition cf_if_value;   /* CONFIG is ARGUMENT or lists it */
 cf_condition cf_if_renamed; /* CONFIG is set, but not its successor ARGUMENT */
-cf_condition cf_if_unset, cf_if_empty;
+cf_condition cf_if_unset, cf_if_empty_or_repeating;
 cf_condition cf_if_jmx_reporter_missing, cf_if_commit_acks_changed, cf_if_pool_size_inherited,
 	cf_if_controller_default_differs;
+/* The size that a thread pool of tiered storage inherits on 3.9. NULL for other configs, or if none is set. */
+const char *cf_inherited_pool_size(const struct cf_upgrade *upgrade, const struct cf_server *node, const char *name);
 
 /* if_cluster.c */
 cf_condition cf_if_zookeeper, cf_if_old_metadata_version, cf_if_voters_missing, cf_if_early_jbod, cf_if_no_downgrade;

@@ -35,10 +35,11 @@ void cf_found_setting(struct cf_upgrade *upgrade, const struct cf_layer *layer, 
 		 value ? cf_snapshot_text(upgrade->snapshot, "%s=%s", name, KT_MASKED_CONFIG(name, value)) : NULL);
 }
 
-bool cf_is_explained(const struct cf_upgrade *upgrade, const char *config)
+bool cf_is_explained(const struct cf_upgrade *upgrade, const char *config, const char *resource)
 {
 	CF_EACH (finding, upgrade->findings)
-		if (finding->hazard != upgrade->hazard && strcmp(finding->config, config) == 0)
+		if (finding->hazard != upgrade->hazard && strcmp(finding->config, config) == 0 &&
+		    (!resource || json_object_get(finding->resources, resource)))
 			return true;
 	return false;
 }
@@ -129,10 +130,11 @@ void cf_remedy_set(struct cf_upgrade *upgrade, const struct cf_layer *layer, con
 					     : alter_command(upgrade, layer, name, value));
 }
 
-void cf_remedy_set_later(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name, const char *value)
+void cf_remedy_set_later(struct cf_upgrade *upgrade, const char *when, const struct cf_layer *layer, const char *name,
+			 const char *value)
 {
-	add_command(upgrade, cf_snapshot_text(upgrade->snapshot, "# after an upgrade to 3.9: %s",
-					      alter_command(upgrade, layer, name, value)));
+	add_command(upgrade,
+		    cf_snapshot_text(upgrade->snapshot, "# %s: %s", when, alter_command(upgrade, layer, name, value)));
 }
 
 void cf_remedy_rename(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *new_name)

@@ -54,7 +54,7 @@ static const struct cf_hazard hazards[] = {
 	 .remedy = "Set a value that the new release accepts."},
 	{"min-isr-falls", cf_if_min_isr_falls, "min.insync.replicas", .severity = CF_BLOCKER, .at_finalize = true,
 	 .effect = "Topics that inherit this value will get a lower one. Finalizing enables eligible leader replicas, "
-		   "which replaces the brokers' values by one for the cluster.",
+		   "which replaces the brokers' values with a single cluster-wide value.",
 	 .remedy = "Set the cluster's value yourself."},
 	{"user-rule", cf_if_user_rule_fails, .severity = CF_BLOCKER, .at_finalize = true,
 	 .effect = "This value breaks a rule of --rules at the new metadata.version. Kafka does not enforce the rule.",
@@ -74,10 +74,10 @@ static const struct cf_hazard hazards[] = {
 	 "__transaction_state", .severity = CF_BLOCKER,
 	 .effect = "Transactions will not work, because __transaction_state cannot be created with this segment size.",
 	 .remedy = "Raise the value. Run preflight again if a transaction is used before the restart."},
-	{"no-assignor", cf_if_empty, "group.consumer.assignors", SINCE(4, 0), .fixed = CF_KAFKA(4, 2, 0),
+	{"no-assignor", cf_if_empty_or_repeating, "group.consumer.assignors", SINCE(4, 0), .fixed = CF_KAFKA(4, 2, 0),
 	 .severity = CF_BLOCKER,
-	 .effect = "No consumer group will work, because the new group coordinator needs an assignor.",
-	 .remedy = "Delete the empty list."},
+	 .effect = "No consumer group will work, because this list is empty or repeats an assignor.",
+	 .remedy = "List each assignor once, or use the default."},
 	{"token-key", cf_if_renamed, "delegation.token.master.key", "delegation.token.secret.key", SINCE(4, 0),
 	 .severity = CF_BLOCKER, .effect = "Delegation tokens will be disabled, because this config was removed.",
 	 .remedy = "Rename it."},
@@ -97,6 +97,10 @@ static const struct cf_hazard hazards[] = {
 	 .severity = CF_REVIEW,
 	 .effect = "Records stamped more than one hour ahead will get INVALID_TIMESTAMP, because the default changes.",
 	 .remedy = "If a producer sends such records, keep today's limit:"},
+	{"timestamp-exemption", cf_if_timestamp_exemption, SINCE(3, 6), .severity = CF_REVIEW,
+	 .effect = "This topic's wider limit will no longer override the broker's, so records may get "
+		   "INVALID_TIMESTAMP.",
+	 .remedy = "Set the topic's two new limits as soon as the cluster accepts them."},
 	{"min-isr-may-change", cf_if_min_isr_may_change, "min.insync.replicas", .severity = CF_REVIEW,
 	 .at_finalize = true,
 	 .effect = "Finalizing enables eligible leader replicas, which replaces the brokers' values by the cluster's "

@@ -1,6 +1,6 @@
 /* Conditions on the requests in --capture. */
 #include "conformance/preflight/conditions.h"
-#include "lib/wire/message.h"
+#include "kw_messages.h"
 
 void cf_if_removed_api_version(struct cf_upgrade *upgrade)
 {
@@ -8,6 +8,10 @@ void cf_if_removed_api_version(struct cf_upgrade *upgrade)
 		const struct cf_use *use = &upgrade->traffic.uses[i];
 		struct fb_range served = fb_release_api_versions(upgrade->release, use->api);
 
+		/* The tables are those of 4.0.0. Its first patch restored these versions (KAFKA-19444). */
+		if (use->api == KW_API_JoinGroup && upgrade->version >= CF_KAFKA(4, 0, 1) &&
+		    upgrade->version < CF_KAFKA(4, 1, 0))
+			continue;
 		/* The only APIs that were removed whole are those of ZooKeeper's controller, which is no client. */
 		if (use->kind == CF_USES_API && served.max >= 0 && use->version < served.min)
 			cf_found(upgrade, kw_api_name(use->api), use->client,

@@ -65,7 +65,7 @@ void cf_if_early_jbod(struct cf_upgrade *upgrade)
 		const char *message;
 
 		if (node->is_broker && dirs.value && current_level(upgrade) > 0 &&
-		    !cf_is_explained(upgrade, def->name) &&
+		    !cf_is_explained(upgrade, def->name, NULL) &&
 		    !fb_mv_check(def, current_level(upgrade), kw_str(dirs.value), &upgrade->snapshot->arena, &message))
 			cf_found_setting(upgrade, dirs.layer, def->name);
 	}

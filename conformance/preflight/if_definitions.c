@@ -42,29 +42,39 @@ const char *cf_valid_value(struct cf_snapshot *snapshot, const struct fb_configd
 
 /* ---- invalid values ---- */
 
-/* Checks a setting against a definition, which may be that of another config. */
-static void check_value(struct cf_upgrade *upgrade, const struct cf_layer *layer, const struct cf_setting *setting,
-			const struct fb_configdef *def)
-{
-	const char *message;
-
-	/* Whether a class exists depends on the jars of the node. */
-	if (!setting->value || def->sensitive || def->type == FB_CLASS ||
-	    fb_config_parse_check(def, kw_str(setting->value), &upgrade->snapshot->arena, &message))
-		return;
-	cf_found(upgrade, setting->name, layer->resource, message);
-	const char *valid = cf_valid_value(upgrade->snapshot, def, setting->value);
-
-	/* Deleting a list that has entries could change where the node listens or stores its data. */
-	if (valid || !setting->value[strspn(setting->value, ", ")])
-		cf_remedy_set(upgrade, layer, setting->name, valid);
-}
-
 static const struct fb_configdef *find(const struct fb_configdefs *defs, const struct cf_layer *layer, const char *name)
 {
 	const struct fb_configdef *def = fb_configdef_find(defs, cf_layer_scope(layer), kw_str(name));
 
 	return def && def->origin == FB_FROM_KAFKA ? def : NULL;
+}
+
+/* Checks a setting against a definition, which may be that of another config. */
+static void check_value(struct cf_upgrade *upgrade, const struct cf_layer *layer, const struct cf_setting *setting,
+			const struct fb_configdef *def)
+{
+	struct cf_snapshot *snapshot = upgrade->snapshot;
+	const struct fb_configdef *old = find(upgrade->source, layer, setting->name);
+	const char *message, *valid;
+
+	/* Whether a class exists depends on the jars of the node. */
+	if (!setting->value || def->sensitive || def->type == FB_CLASS ||
+	    fb_config_parse_check(def, kw_str(setting->value), &snapshot->arena, &message))
+		return;
+	/* A typing error in a file: a guess could shorten retention, and the text may have swallowed a secret's line.
+	 */
+	if (old ? !is_valid(snapshot, old, kw_str(setting->value)) : strchr(setting->value, '=') != NULL) {
+		cf_found(upgrade, setting->name, layer->resource,
+			 "the value is malformed; `fakebroker --check --properties FILE` says why");
+		return;
+	}
+	cf_found(upgrade, setting->name, layer->resource, message);
+	valid = layer->node ? cf_inherited_pool_size(upgrade, layer->node, setting->name) : NULL;
+	if (!valid)
+		valid = cf_valid_value(snapshot, def, setting->value);
+	/* Deleting a list that has entries could change where the node listens or stores its data. */
+	if (valid || !setting->value[strspn(setting->value, ", ")])
+		cf_remedy_set(upgrade, layer, setting->name, valid);
 }
 
 /* Ignoring an invalid dynamic value is harmless if every broker overrides it, or falls back to the same list. */
@@ -151,12 +161,24 @@ struct startup {
 	int broken;			  /* rules that fail */
 };
 
+/* A broker in ZooKeeper mode gets these configs with its migration, so they are unknown instead of missing. */
+static bool comes_with_kraft(const struct cf_server *node, const char *name)
+{
+	const struct cf_setting *roles = cf_layer_find(&node->properties, "process.roles");
+
+	return (!roles || (roles->value && !*roles->value)) &&
+	       cf_value_lists("process.roles,node.id,controller.listener.names,controller.quorum.voters", kw_str(name));
+}
+
 static bool look_up(void *arg, const char *name, struct kw_str *value)
 {
 	const struct startup *startup = arg;
 	const struct cf_setting *setting = cf_layer_find(&startup->node->properties, name);
 	const struct fb_configdef *def = find(startup->upgrade->target, &startup->node->properties, name);
 
+	*value = KW_NULL_STR;
+	if (comes_with_kraft(startup->node, name))
+		return true;
 	if (!setting)
 		return false;
 	*value = kw_str(setting->value);
@@ -171,14 +193,12 @@ static bool look_up(void *arg, const char *name, struct kw_str *value)
 static void check_startup(struct startup *startup, int (*reject)(void *arg, const char *name, const char *message))
 {
 	struct cf_snapshot *snapshot = startup->upgrade->snapshot;
-	/* A ZooKeeper broker has no roles, and the rules for a whole KRaft node do not apply to it yet. */
-	const char *roles = cf_node_resolve(snapshot, startup->node, "process.roles").value;
 
 	fb_startup_check(&(struct fb_startup_config){
 		.defs = startup->upgrade->target,
 		.scope = FB_BROKER,
 		.arena = &snapshot->arena,
-		.fragment = !startup->node->is_known || !roles || !*roles,
+		.fragment = !startup->node->is_known,
 		.lookup = look_up,
 		.reject = reject,
 		.arg = startup,
@@ -201,8 +221,6 @@ static int report_rule(void *arg, const char *name, const char *message)
 	const struct cf_layer *layer = &startup->node->properties;
 	struct startup trial = {startup->upgrade, startup->node, find(startup->upgrade->source, layer, name), 0};
 
-	if (startup->upgrade->snapshot->uses_zookeeper && cf_is_explained(startup->upgrade, name))
-		return 0;
 	cf_found(startup->upgrade, name, layer->resource, message);
 	if (!trial.reset || cf_value_number(trial.reset->def, 0) <= 0 || trial.reset->dynamic != FB_READ_ONLY)
 		return 0;
@@ -229,11 +247,11 @@ static void find_removed_topic_configs(struct cf_upgrade *upgrade, bool skip_exp
 	CF_EACH (topic, upgrade->snapshot->topics)
 		CF_EACH (setting, topic->configs.settings) {
 			if (fb_configdef_find(upgrade->target, FB_TOPIC, kw_str(setting->name)) ||
-			    (skip_explained && cf_is_explained(upgrade, setting->name)))
+			    (skip_explained && cf_is_explained(upgrade, setting->name, topic->configs.resource)))
 				continue;
 			cf_found_setting(upgrade, &topic->configs, setting->name);
 			if (cf_lacks_successors(upgrade, setting->name))
-				cf_remedy_set_later(upgrade, &topic->configs, setting->name, NULL);
+				cf_remedy_set_later(upgrade, CF_AFTER_3_9, &topic->configs, setting->name, NULL);
 			else
 				cf_remedy_set(upgrade, &topic->configs, setting->name, NULL);
 		}
@@ -254,7 +272,8 @@ void cf_if_removed_broker_config(struct cf_upgrade *upgrade)
 	CF_EACH (layer, &upgrade->snapshot->cluster)
 		CF_EACH (setting, layer->settings)
 			if (layer->place != CF_IN_TOPIC && find(upgrade->source, layer, setting->name) &&
-			    !find(upgrade->target, layer, setting->name) && !cf_is_explained(upgrade, setting->name))
+			    !find(upgrade->target, layer, setting->name) &&
+			    !cf_is_explained(upgrade, setting->name, layer->resource))
 				cf_found(upgrade, setting->name, layer->resource, NULL);
 }
 
@@ -268,7 +287,7 @@ void cf_if_default_changes(struct cf_upgrade *upgrade)
 		bool is_log_config = strncmp(def->name, "log.", strlen("log.")) == 0;
 
 		if (!old || !old->def || !def->def || strcmp(old->def, def->def) == 0 || def->internal ||
-		    cf_is_explained(upgrade, is_log_config ? def->name + strlen("log.") : def->name))
+		    cf_is_explained(upgrade, is_log_config ? def->name + strlen("log.") : def->name, NULL))
 			continue;
 		CF_EACH (node, snapshot->nodes)
 			if (node->is_known && !cf_node_resolve(snapshot, node, def->name).layer)

@@ -57,6 +57,19 @@ static int64_t current_value(const struct cf_snapshot *snapshot, const struct cf
 	return cf_value_number(cf_node_resolve(snapshot, node, MIN_ISR).value, DEFAULT_MIN_ISR);
 }
 
+/* Whether a cluster value would raise a broker's, and leave a topic that inherits it without a replica to spare. */
+static bool endangers_writes(const struct cf_snapshot *snapshot, int64_t value)
+{
+	bool raises = false;
+
+	CF_EACH (node, snapshot->nodes)
+		raises |= node->is_broker && current_value(snapshot, node) < value;
+	CF_EACH (topic, snapshot->topics)
+		if (raises && topic->replicas <= value && !cf_layer_find(&topic->configs, MIN_ISR))
+			return true;
+	return false;
+}
+
 /* `next` is 0 if it is unknown. The remedy takes the highest of the brokers' values, so that no guarantee is lost. */
 static void report(struct cf_upgrade *upgrade, const struct cf_server *broker, int64_t next)
 {
@@ -69,7 +82,15 @@ static void report(struct cf_upgrade *upgrade, const struct cf_server *broker, i
 					 now));
 	CF_EACH (node, snapshot->nodes)
 		highest = MAX(highest, current_value(snapshot, node));
-	cf_remedy_set(upgrade, &snapshot->cluster, MIN_ISR, cf_snapshot_text(snapshot, "%" PRId64, highest));
+	const char *value = cf_snapshot_text(snapshot, "%" PRId64, highest);
+
+	if (endangers_writes(snapshot, highest))
+		cf_remedy_set_later(upgrade,
+				    "the brokers differ, and their highest value would stop writes to "
+				    "some topics during a restart; choose one",
+				    &snapshot->cluster, MIN_ISR, value);
+	else
+		cf_remedy_set(upgrade, &snapshot->cluster, MIN_ISR, value);
 }
 
 void cf_if_min_isr_falls(struct cf_upgrade *upgrade)

@@ -1,5 +1,6 @@
 /* Conditions on one or two configs of a node. */
 #include "conformance/preflight/conditions.h"
+#include "lib/config/parse.h"
 
 #define JMX_REPORTER "org.apache.kafka.common.metrics.JmxReporter"
 
@@ -32,15 +33,29 @@ void cf_if_unset(struct cf_upgrade *upgrade)
 			cf_found(upgrade, upgrade->hazard->config, node->properties.resource, NULL);
 }
 
-void cf_if_empty(struct cf_upgrade *upgrade)
+/* Returns the list without its repeated entries, or NULL if it has none. */
+static const char *without_repeats(struct cf_snapshot *snapshot, const char *list)
+{
+	size_t n = 0, kept = 0;
+	const struct kw_str *entries = fb_split_list(kw_str(list), &snapshot->arena, &n);
+	const char *unique = "";
+
+	for (size_t i = 0; entries && i < n; i++)
+		if (!cf_value_lists(unique, entries[i]))
+			unique = cf_snapshot_text(snapshot, "%s%s%.*s", unique, kept++ ? "," : "", FB_STR(entries[i]));
+	return kept < n ? unique : NULL;
+}
+
+void cf_if_empty_or_repeating(struct cf_upgrade *upgrade)
 {
 	CF_EACH (node, upgrade->snapshot->nodes) {
 		struct cf_resolved list = subject(upgrade, node);
+		const char *unique = list.value ? without_repeats(upgrade->snapshot, list.value) : NULL;
 
-		if (!node->is_broker || !list.value || *list.value)
+		if (!node->is_broker || !list.value || (*list.value && !unique))
 			continue;
 		cf_found_setting(upgrade, list.layer, upgrade->hazard->config);
-		cf_remedy_set(upgrade, list.layer, upgrade->hazard->config, NULL);
+		cf_remedy_set(upgrade, list.layer, upgrade->hazard->config, unique);
 	}
 }
 
@@ -97,17 +112,25 @@ static int64_t new_default(const struct cf_upgrade *upgrade)
 	return cf_value_number(fb_configdef_find(upgrade->target, FB_BROKER, kw_str(upgrade->hazard->config))->def, 0);
 }
 
-void cf_if_pool_size_inherited(struct cf_upgrade *upgrade)
+const char *cf_inherited_pool_size(const struct cf_upgrade *upgrade, const struct cf_server *node, const char *name)
 {
 	enum { INHERITED = -1 };
 
-	CF_EACH (node, upgrade->snapshot->nodes) {
-		const char *size =
-			cf_node_resolve(upgrade->snapshot, node, "remote.log.manager.thread.pool.size").value;
+	if (!cf_value_lists("remote.log.manager.copier.thread.pool.size,remote.log.manager.expiration.thread.pool.size",
+			    kw_str(name)) ||
+	    cf_value_number(cf_node_resolve(upgrade->snapshot, node, name).value, INHERITED) != INHERITED)
+		return NULL;
+	return cf_node_resolve(upgrade->snapshot, node, "remote.log.manager.thread.pool.size").value;
+}
 
-		if (!node->is_broker || !has(upgrade, node, "remote.log.storage.system.enable", "true") || !size ||
-		    cf_value_number(size, 0) == new_default(upgrade) ||
-		    cf_value_number(subject(upgrade, node).value, INHERITED) != INHERITED)
+void cf_if_pool_size_inherited(struct cf_upgrade *upgrade)
+{
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		const char *size = cf_inherited_pool_size(upgrade, node, upgrade->hazard->config);
+
+		if (!is_unset_on_broker(upgrade, node) ||
+		    !has(upgrade, node, "remote.log.storage.system.enable", "true") || !size ||
+		    cf_value_number(size, 0) == new_default(upgrade))
 			continue;
 		cf_found(upgrade, upgrade->hazard->config, node->properties.resource, NULL);
 		cf_remedy_set(upgrade, &node->properties, upgrade->hazard->config, size);

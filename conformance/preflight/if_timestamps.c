@@ -95,7 +95,7 @@ static void keep_limit(const struct logs *logs, const struct change *change)
 	else if (change->fix->place != CF_IN_TOPIC)
 		cf_remedy_set(upgrade, &logs->node->properties, name, value);
 	else
-		cf_remedy_set_later(upgrade, change->fix, name, value);
+		cf_remedy_set_later(upgrade, CF_AFTER_3_9, change->fix, name, value);
 }
 
 bool cf_lacks_successors(const struct cf_upgrade *upgrade, const char *name)
@@ -162,6 +162,24 @@ static void check_added(const struct logs *logs)
 void cf_if_timestamp_limit_added(struct cf_upgrade *upgrade)
 {
 	check_all(upgrade, check_added);
+}
+
+/* From 3.6 on, a broker's limit overrides a topic's older config. */
+static void check_exemption(const struct logs *logs)
+{
+	struct cf_resolved own = resolve(logs, &difference);
+	struct cf_resolved broker = cf_node_resolve(logs->upgrade->snapshot, logs->node, difference.broker);
+
+	if (cf_value_number(own.value, 0) <= cf_value_number(broker.value, UNLIMITED))
+		return;
+	cf_found_setting(logs->upgrade, own.layer, difference.topic);
+	cf_remedy_set_later(logs->upgrade, CF_AFTER_3_9, own.layer, before.topic, own.value);
+	cf_remedy_set_later(logs->upgrade, CF_AFTER_3_9, own.layer, after.topic, own.value);
+}
+
+void cf_if_timestamp_exemption(struct cf_upgrade *upgrade)
+{
+	check_all(upgrade, check_exemption);
 }
 
 static void check_producer(struct cf_upgrade *upgrade, const struct cf_use *use)

@@ -9,6 +9,9 @@
 json_t *cf_preflight_result(const struct cf_upgrade *upgrade, bool is_strict);
 cf_write_fn cf_preflight_write_text, cf_preflight_write_html;
 
+/* Tells a generated scenario from one that the user wrote. */
+#define CF_SCENARIO_MARK "kassay:preflight"
+
 /* A fakebroker scenario with the cluster's topics and configs, as the new release will see them. NULL without memory.
  */
 json_t *cf_preflight_scenario(const struct cf_upgrade *upgrade);

@@ -17,8 +17,17 @@ static bool is_topic_default(const struct cf_upgrade *upgrade, const char *name)
 /* Free text may hold a secret, a path or an address, so a broker config must be a number, a flag or a topic default. */
 static bool is_portable(const struct cf_upgrade *upgrade, const struct fb_configdef *def)
 {
-	static const char *const local[] = {"node.id", "broker.id", "controller.",   "remote.",
-					    "sasl.",   "ssl.",	    "max.connection"};
+	static const char *const local[] = {
+		"node.id",
+		"broker.id",
+		"controller.",
+		"remote.",
+		"sasl.",
+		"ssl.",
+		"max.connection",
+		"offsets.topic.segment.",
+		"transaction.state.log.segment.",
+	};
 
 	for (size_t i = 0; i < sizeof local / sizeof *local; i++)
 		if (strncmp(def->name, local[i], strlen(local[i])) == 0)
@@ -77,5 +86,9 @@ json_t *cf_preflight_scenario(const struct cf_upgrade *upgrade)
 	CF_EACH (topic, upgrade->snapshot->topics)
 		if (topic->is_read && !topic->is_internal && topic->replicas > 0)
 			json_array_append_new(topics, topic_json(upgrade, topic, brokers));
-	return json_pack("{so so}", "nodes", nodes, "topics", topics);
+	/* From 4.1 on, the controller's min.insync.replicas overrides the brokers'. */
+	json_t *min_isr = json_object_get(json_object_get(json_array_get(nodes, 0), "config"), "min.insync.replicas");
+
+	return json_pack("{ss s{sO*} so so}", "$schema", CF_SCENARIO_MARK, "config", "min.insync.replicas", min_isr,
+			 "nodes", nodes, "topics", topics);
 }

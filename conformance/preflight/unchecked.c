@@ -73,6 +73,8 @@ static void list_settings(struct cf_upgrade *upgrade)
 			const struct fb_configdef *def =
 				fb_configdef_find(upgrade->target, cf_layer_scope(layer), kw_str(setting->name));
 
+			if (!def && !setting->value)
+				def = fb_configdef_find(upgrade->source, cf_layer_scope(layer), kw_str(setting->name));
 			if (!def || def->sensitive || def->origin != FB_FROM_KAFKA)
 				continue;
 			if (!setting->value)
@@ -80,7 +82,7 @@ static void list_settings(struct cf_upgrade *upgrade)
 			else if (names_plugin(snapshot, def, setting->value))
 				json_object_set_new(plugins, setting->name, json_true());
 		}
-	skip_names(snapshot, "the hidden values of", hidden, "the new release will read them; add --properties");
+	skip_names(snapshot, "the hidden values of", hidden, "give their literal values with --properties");
 	skip_names(snapshot, "the plugins in", plugins, "start a test node of the new release with their jars");
 }
 
@@ -93,6 +95,8 @@ void cf_list_unchecked(struct cf_upgrade *upgrade)
 	if (!snapshot->version)
 		cf_snapshot_miss(snapshot, "the running release",
 				 "no broker reported it, so this may not be Apache Kafka");
+	cf_snapshot_skip(snapshot, upgrade->traffic.requests ? "clients that are not in the captures" : "clients",
+			 "add --capture; on 3.7 to 3.9, the metric DeprecatedRequestsPerSec also shows old clients");
 	if (snapshot->version >= CF_KAFKA(4, 0, 0)) {
 		cf_snapshot_skip(snapshot, "the configs of groups",
 				 "list them with kafka-configs.sh --describe --entity-type groups");
@@ -100,8 +104,6 @@ void cf_list_unchecked(struct cf_upgrade *upgrade)
 				 "Kafka's upgrade notes list changed options, loggers and metrics");
 		return;
 	}
-	cf_snapshot_skip(snapshot, upgrade->traffic.requests ? "clients that are not in the captures" : "clients",
-			 "add --capture, or watch the brokers' metric DeprecatedRequestsPerSec (3.7 and later)");
 	cf_snapshot_skip(snapshot, "the hosts",
 			 "Kafka 4 needs Java 17 and Log4j 2; its upgrade notes list removed tools and metrics");
 	if (!snapshot->uses_zookeeper)

@@ -53,15 +53,16 @@ void cf_upgrade_fini(struct cf_upgrade *upgrade);
 void cf_found(struct cf_upgrade *upgrade, const char *config, const char *resource, const char *detail);
 /* The same, with the setting as the detail. */
 void cf_found_setting(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name);
-/* Whether an earlier hazard has a finding for this config. */
-bool cf_is_explained(const struct cf_upgrade *upgrade, const char *config);
+/* Whether an earlier hazard has a finding for this config on this resource or, with NULL, on any. */
+bool cf_is_explained(const struct cf_upgrade *upgrade, const char *config, const char *resource);
 
 /* These add a command to the last finding. */
 
 /* Sets a config in a layer, or with NULL deletes it. */
 void cf_remedy_set(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name, const char *value);
-/* The same as a comment, for a config that the running release does not accept yet. */
-void cf_remedy_set_later(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name, const char *value);
+/* The same as a comment, for a command that would fail or do harm now. */
+void cf_remedy_set_later(struct cf_upgrade *upgrade, const char *when, const struct cf_layer *layer, const char *name,
+			 const char *value);
 /* Renames a config in a node's file, without the need to know its value. */
 void cf_remedy_rename(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *new_name);
 /* Runs one of Kafka's tools on the cluster. */

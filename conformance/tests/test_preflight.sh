@@ -33,6 +33,9 @@ preflight 2 'a file for another node' --properties "1:$dir/7.properties"
 preflight 2 'a file that is no capture' --capture "$dir/container.env"
 preflight 2 'a scenario without rules' --rules <(echo '{"topics": []}')
 
+echo '{}' >"$dir/scenario.json"
+preflight 2 "the user's scenario is not overwritten" --out "$dir"
+
 # What cannot be read is never a pass.
 rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.resourceType": 2}},
 	"action": {"error": "UNKNOWN_TOPIC_OR_PARTITION"}}'
@@ -75,7 +78,8 @@ with_rights '*'
 preflight 1 'the rights to describe suffice'
 holds "$result" '.headline == "1 blocker for 4.4; 1 change to review"'
 
-jq -n '{topics: [range(1200) | {name: "t\(.)", config: {"segment.bytes": "65536"}}]}' >"$dir/many.json"
+jq -n '{config: {"min.insync.replicas": 2},
+	topics: [range(1200) | {name: "t\(.)", config: {"segment.bytes": "65536"}}]}' >"$dir/many.json"
 start --port 0 --release 3.9 "$dir/many.json" || exit 1
 preflight 1 'many topics with one cause'
 check 'they fit a screen' test "$(wc -l <"$dir/log")" -le 24
@@ -84,5 +88,6 @@ check 'they are described in batches' control_holds 'requests?api=DescribeConfig
 start --port 0 "$dir/out/scenario.json" || exit 1
 preflight 0 'the scenario starts on the new release'
 holds "$result" '.from == "4.4" and .checked.topics == 1200 and .findings == []'
+holds "$dir/out/scenario.json" '.config["min.insync.replicas"] == "2"'
 preflight 2 'a downgrade' --to 4.3
 finish

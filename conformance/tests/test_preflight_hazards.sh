@@ -39,6 +39,14 @@ holds "$result" '[.notChecked[:2][].what] ==
 finds invalid-static sasl.oauthbearer.expected.audience=,
 advises 'audience *[=:]/d'
 to=4.1 finds no-assignor group.consumer.assignors=
+to=4.0 finds no-assignor group.consumer.assignors=range,uniform,range
+advises "=range,uniform'"
+finds invalid-static 'log.retention.hours=720 # hunter22'
+holds "$result" '.findings[0] | tostring | test("sed|hunter22") | not'
+finds invalid-static remote.log.manager.copier.thread.pool.size=-1 remote.log.manager.thread.pool.size=40
+advises pool.size=40
+finds '' 'log.message.timestamp.difference.max.ms=${env:LIMIT}'
+holds "$result" '.notChecked[0].what | endswith("difference.max.ms")'
 finds token-key delegation.token.master.key=k
 finds '' delegation.token.master.key=k delegation.token.secret.key=k
 finds jmx-reporter metric.reporters=com.example.Reporter
@@ -105,6 +113,10 @@ cluster '' --metadata-version 3.3-IV2
 finds old-metadata-version
 cluster '' --set zookeeper.connect=localhost:2181 --set log.segment.bytes=1000
 finds 'zookeeper invalid-static'
+finds 'zookeeper invalid-static startup-rule' group.share.partition.max.record.locks=5000
+cluster '' --nodes 2 --node-set 1:min.insync.replicas=3
+finds min-isr-falls
+advises '# the brokers differ'
 
 cluster ''
 curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"log.segment.bytes": 900000}}}' >/dev/null
