@@ -513,6 +513,8 @@ static int require_evidence(void)
 		missing = "the input has no data to check";
 	else if (payloads.checks.n > 0 && checked.records == 0)
 		missing = "the input has 0 records, so no key or value was checked";
+	else if (payloads.checks.n > 0 && !payloads.has_validated)
+		missing = "the validators applied to 0 records; check their option 'topics'";
 	else if (given.configs.n > 0 && checked.batches == 0 && checked.directories == 0)
 		missing = "the input has 0 batches, so --topic-config was not applied";
 	if (!missing)

@@ -288,6 +288,8 @@ static bool is_wrong(struct show *show, const struct cf_exchange *exchange)
 		inspector->batches = counting.batches;
 		inspector->nrecords = counting.nrecords;
 		inspector->incomplete = counting.incomplete;
+		inspector->has_written = counting.has_written;
+		inspector->write_error = counting.write_error;
 		inspector->frames = counting.frames;
 		inspector->rejections = counting.rejections;
 		memcpy(inspector->rejection, counting.rejection, sizeof counting.rejection);

@@ -2,6 +2,8 @@
 
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/recovery.h"
+#include "conformance/inspect/rejections.h"
+#include "kw_messages.h"
 #include "lib/logdir/partition.h"
 #include "lib/logdir/snapshot.h"
 
@@ -349,6 +351,9 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 		cf_inspect_alone(inspector, input->path, &bytes, input->name.base_offset);
 		break;
 	}
+	/* A write's error is routine only if some write succeeds. */
+	if (inspector->write_error && !inspector->has_written && !inspector->rejections)
+		cf_inspect_rejection(inspector, KW_API_Produce, kw_error_name(inspector->write_error));
 	if (inspector->rejections && !inspector->faults && inspector->tree.json)
 		cf_tree_note(&inspector->tree, "rejected", "%s", inspector->rejection);
 	if (err->code)

@@ -70,6 +70,8 @@ struct cf_inspector {
 	bool request_seemed_valid;      /* the response that is being shown belongs to such a request */
 	size_t rejections;       /* recorded errors that are neither routine nor counted as faults */
 	char rejection[120];     /* the first of them */
+	bool has_written;        /* a Produce response reports a success */
+	int write_error;         /* the last error code in one, or 0 */
 	char first[400];         /* the first fault in one sentence, "" = none */
 	char note[800];          /* what else the last line says, without control characters; "" = nothing */
 	/* Called now and then with the bytes that are done, NULL = not. */

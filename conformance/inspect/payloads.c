@@ -289,6 +289,7 @@ static int check_record(struct cf_payloads *payloads, const struct cf_record *re
 		if ((check->for_tagged_keys && !cf_payloads_checks_keys(payloads, record->origin->topic)) ||
 		    !cf_check_concerns(check, topic_of(record->origin)))
 			continue;
+		payloads->has_validated = true;
 		*text = '\0';
 		rc = check->class->validate(check->instance, &record->view, &verdict.verdict);
 		while (rc != KASSAY_OK && i < nblamed && strcmp(blamed[i], verdict.part) != 0)

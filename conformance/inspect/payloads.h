@@ -65,6 +65,7 @@ struct cf_payloads {
 	struct cf_oddities oddities[2];	    /* of the subject, and of the data */
 	const struct kp_schema *first_avro; /* of the values */
 	bool has_several_avro;
+	bool has_validated; /* a check has applied to a record */
 	struct cf_message_types messages;
 	bool has_format[KP_FORMATS];
 	char hazard[160]; /* about the first value that only some deserializers read, or empty */

@@ -96,6 +96,10 @@ void cf_inspect_error_code(struct cf_inspector *inspector, const struct cf_place
 	const char *cause = api == KW_API_Produce && inspector->request_seemed_valid ? content_cause(code) : NULL;
 	char text[300];
 
+	if (api == KW_API_Produce && (code == KW_ERR_NONE || code == KW_ERR_DUPLICATE_SEQUENCE_NUMBER))
+		inspector->has_written = true;
+	else if (api == KW_API_Produce)
+		inspector->write_error = code;
 	if (!inspector->asked || is_routine(api, code))
 		return;
 	if (!cause) {

@@ -54,10 +54,12 @@ static bool exchange(struct cf_sender *sender, const struct kw_buf *frame, const
 	if (why.code || kc_read_frame(sender->link.conn, deadline, &bytes.p, &bytes.n, &why)) {
 		printf("%s: no response: %s\n", label, why.text);
 		cf_link_close(&sender->link);
+		sender->uncertain++;
 		return false;
 	}
 	response = kw_object_of(bytes, as);
 	code = first_error(&response);
+	sender->uncertain += code == KW_ERR_REQUEST_TIMED_OUT || code == KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
 	if (code || verbose) {
 		printf("%s: %s (%d)\n", label, kw_error_name(code), code);
 		cf_inspect_object(&(struct cf_inspector){.tree.out = stdout, .records = true}, &response);
@@ -241,6 +243,8 @@ int cf_sender_finish(struct cf_sender *sender)
 	printf("%zu accepted, %zu rejected, %zu not sent", sender->accepted, sender->rejected, sender->not_sent);
 	if (sender->markers)
 		printf("; %zu control or empty batches skipped, because producers cannot send them", sender->markers);
+	if (sender->uncertain)
+		printf("; %zu of the rejected may still have taken effect", sender->uncertain);
 	if (sender->unconfirmed)
 		printf("; not checked whether the %zu sent with acks=0 were stored", sender->unconfirmed);
 	putchar('\n');

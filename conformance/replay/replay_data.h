@@ -15,6 +15,7 @@ struct cf_sender {
 	struct cf_link link;
 	char batch_topic[NAME_MAX + 1];
 	size_t accepted, rejected, not_sent, markers;
+	size_t uncertain;   /* of the rejected: no response, or an error that can follow the append */
 	size_t unconfirmed; /* those of the accepted requests that had acks=0 */
 };
 

@@ -1,5 +1,6 @@
 #include "conformance/scan/skip.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -114,12 +115,18 @@ static bool has_new_id(const struct cf_finding *finding)
 	return kp_tag_guess(&part, &tag);
 }
 
-static bool is_intact_json(const struct cf_finding *finding)
+/* A JSON object, or what looks like XML. */
+static bool is_intact_document(const struct cf_finding *finding)
 {
 	struct kw_bytes value = finding->record ? finding->record->item->value : (struct kw_bytes){0};
 
-	return strcmp(finding->part, "value") == 0 && value.n > 0 && *value.p == '{' &&
-	       kp_json_check(value.p, (size_t)value.n, NULL);
+	while (value.n > 0 && isspace(value.p[value.n - 1]))
+		value.n--;
+	if (strcmp(finding->part, "value") != 0 || value.n <= 0)
+		return false;
+	if (*value.p == '<')
+		return value.p[value.n - 1] == '>';
+	return *value.p == '{' && kp_json_check(value.p, (size_t)value.n, NULL);
 }
 
 static void end_record(struct cf_skips *skips)
@@ -155,7 +162,8 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 	if (finding->unchecked && finding->record)
 		return;
 	skips->run.has_new_id |= !skips->run.ended && has_new_id(finding);
-	skips->run.intact_json += !skips->run.ended && is_intact_json(finding);
+	skips->run.documents += !skips->run.ended && is_intact_document(finding);
+	skips->run.outliers += !skips->run.ended && finding->cause == KP_OUTLIER;
 	skips->run.later_findings += skips->run.ended;
 	skips->record.unreadable |= !doubt;
 	skips->record.doubt = doubt;
@@ -193,12 +201,14 @@ static const char *doubt_of_run(const struct cf_skip_run *run)
 	if (run->has_new_id && (run->invalid > FEW_FAILURES || (failures > 1 && run->later_valid == 0)))
 		return "several records in a row have a new schema id, so they probably come from a new "
 		       "producer or another cluster's registry; make their schemas available to the consumer instead";
-	if (run->intact_json > 1 && run->later_valid == 0)
-		return "the newest records are all intact JSON, so the producer has probably changed its format, and "
-		       "the group would stop again; correct the producer or the consumer first";
+	if (run->documents > 1 && run->later_valid == 0)
+		return "the newest records are all intact JSON or XML, so the producer has probably changed its "
+		       "format, and the group would stop again; correct the producer or the consumer first";
 	if (failures > FEW_FAILURES && goes_on)
 		return "many records fail and few later ones pass, so the producer has probably changed its "
 		       "schema, registry or format; update the consumer instead";
+	if (run->documents > FEW_FAILURES || run->outliers > FEW_FAILURES)
+		return "many records in a row may be good data in another format; update the consumer instead";
 	return NULL;
 }
 

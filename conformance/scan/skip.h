@@ -20,7 +20,8 @@ struct cf_skip_run {
 	int64_t invalid, first, last;
 	bool ended;
 	bool has_new_id;		     /* a schema id that the registry lacks, or in a topic without any */
-	int64_t intact_json;		     /* of its values */
+	int64_t documents;		     /* its values that are intact JSON or XML */
+	int64_t outliers;		     /* its findings that rest only on the topic's usual format */
 	int64_t later_valid, later_findings; /* after the run */
 	const char *doubt;		     /* why there is no command, or NULL */
 };

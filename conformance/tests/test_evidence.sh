@@ -100,6 +100,10 @@ check 'the record has arrived' has_hits 1 1
 stop "$pid"
 expect 4 'no write of a capture has a response' "$c" replay -b "$reference" "$dir/silent.pcap"
 ends_with '^Not checked: 1 of'
+start --port 0 || exit 1
+rules '{"match": {"api": "Produce"}, "action": {"errorAfterApply": "REQUEST_TIMED_OUT"}}'
+expect 1 'a write that times out' "$c" replay -b "$bootstrap" fixtures/compat/b1cb07c5/captured.batches
+ends_with 'may still have taken effect'
 for _ in a b; do
 	reference=$bootstrap
 	start --port 0 || exit 1

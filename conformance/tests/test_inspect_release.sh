@@ -49,11 +49,18 @@ sys.stdout.buffer.write(sys.stdin.buffer.read().replace(*map(bytes.fromhex, sys.
 		<"$dir/$1" >"$dir/edited.pcap"
 	inspect "$dir/edited.pcap"
 }
-expect 0 'a moved leader is routine' edited rejected.pcap 0020ffffffffffffffff 0006ffffffffffffffff
-cp "$dir/edited.pcap" "$dir/routine.pcap"
+expect 4 'no write succeeded' edited rejected.pcap 0020ffffffffffffffff 0006ffffffffffffffff
+says 'Produce got NOT_LEADER_OR_FOLLOWER'
+start --port 0 --record "$dir/retried.pcap" || exit 1
+rules '{"match": {"api": "Produce", "nth": 1}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+kcat -b "$bootstrap" -P -t t <<<record
+stop "$pid"
+expect 0 'a moved leader is routine' inspect "$dir/retried.pcap"
+expect 4 'a validator for another topic' inspect "$dir/retried.pcap" --set record.validator.classes=RejectAll \
+	--set record.validator.RejectAll.topics=other
 expect 4 'a denied write' edited rejected.pcap 0020ffffffffffffffff 001dffffffffffffffff
 says '1 rejection by the broker; first: Produce got TOPIC_AUTHORIZATION_FAILED in exchange 3'
-expect 0 'TLS beside plaintext' edited routine.pcap 0000008500000003 1603010084010000
+expect 0 'TLS beside plaintext' edited rejected.pcap 0000008500000003 1603010084010000
 says '1 TLS connection'
 
 head -c 24 "$dir/rejected.pcap" >"$dir/empty.pcap"

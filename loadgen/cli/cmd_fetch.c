@@ -215,6 +215,9 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	totals = sum_up(reader);
 	report(reader, &totals, seconds);
 	note_if_empty(totals.records);
+	if (totals.foreign > 0)
+		printf("  note: the contents of %" PRId64 " records of other producers were not checked\n",
+		       totals.foreign);
 	complete = complete && !totals.trouble;
 	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete), err))
 		return KT_EXIT_USAGE;

@@ -124,7 +124,7 @@ static const struct kt_opt options[] = {
 	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "the producer's acks setting (default: all)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
 		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to the "
-		"connections that loadgen opens without librdkafka"),
+		"connections that loadgen opens without librdkafka; the wire engine's producer ignores the others"),
 	KT_GROUP("Invalid records"),
 	KT_CALL('i', "illegal", "NAME=SHARE", read_illegal, NULL,
 		"inject the defect NAME (see --list-illegal) into the fraction SHARE (0 to 1) of the records (rdkafka "

@@ -1,5 +1,6 @@
 #include "loadgen/client/cluster.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -140,6 +141,9 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 		return kt_fail(err, KT_ECORRUPT, "CreateTopics returned %d topics instead of one",
 			       (int)response->topics.n);
 	code = response->topics.v->errorCode;
+	if (code == KW_ERR_TOPIC_ALREADY_EXISTS)
+		fprintf(stderr, "loadgen: topic %s exists, so it keeps its own partitions, replicas and configs\n",
+			topic->name);
 	/* After a timeout the creation goes on. */
 	if (code == KW_ERR_NONE || code == KW_ERR_TOPIC_ALREADY_EXISTS || code == KW_ERR_REQUEST_TIMED_OUT)
 		return 0;
