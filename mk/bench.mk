@@ -60,6 +60,11 @@ bench-growth: $(BUILD)/fakebroker $(BUILD)/conformance
 bench-inspect: $(BUILD)/conformance
 	@python3 -B fixtures/scripts/bench/bench-inspect.py $(BUILD)
 
+.PHONY: bench-preflight
+bench-preflight: $(BUILD)/conformance
+	@fixtures/packages/install.sh --ask python3-kafka time
+	@BUILD=$(BUILD) fixtures/scripts/bench/bench-preflight.sh
+
 bench-proxy: all
 	@fixtures/packages/install.sh --ask haproxy
 	@BUILD=$(BUILD) fixtures/scripts/bench/bench-proxy.sh

@@ -2,10 +2,14 @@
 #include "lib/text/secret.h"
 #include "lib/text/shell.h"
 
+/* Text that lasts until the next add_to_set(). */
+#define scratch_text(upgrade, ...) cf_arena_text(&(upgrade)->scratch, __VA_ARGS__)
+
 static void add_to_set(struct cf_upgrade *upgrade, json_t *set, const char *text)
 {
-	if (json_object_set_new(set, text, json_true()))
+	if (json_object_set_new(set, text, json_true()) || upgrade->scratch.failed)
 		upgrade->snapshot->arena.failed = true;
+	kw_arena_reset(&upgrade->scratch);
 }
 
 void cf_found(struct cf_upgrade *upgrade, const char *config, const char *resource, const char *detail)
@@ -32,7 +36,7 @@ void cf_found_setting(struct cf_upgrade *upgrade, const struct cf_layer *layer, 
 	const char *value = cf_layer_find(layer, name)->value;
 
 	cf_found(upgrade, name, layer->resource,
-		 value ? cf_snapshot_text(upgrade->snapshot, "%s=%s", name, KT_MASKED_CONFIG(name, value)) : NULL);
+		 value ? scratch_text(upgrade, "%s=%s", name, KT_MASKED_CONFIG(name, value)) : NULL);
 }
 
 bool cf_is_explained(const struct cf_upgrade *upgrade, const char *config, const char *resource)
@@ -50,6 +54,7 @@ void cf_upgrade_fini(struct cf_upgrade *upgrade)
 		json_decref(finding->resources);
 		json_decref(finding->commands);
 	}
+	kw_arena_fini(&upgrade->scratch);
 	cf_traffic_fini(&upgrade->traffic);
 	fb_configdefs_free(upgrade->source);
 	fb_configdefs_free(upgrade->target);
@@ -58,53 +63,50 @@ void cf_upgrade_fini(struct cf_upgrade *upgrade)
 
 /* ---- remedies ---- */
 
-static const char *quoted(struct cf_snapshot *snapshot, const char *word)
+static const char *quoted(struct cf_upgrade *upgrade, const char *word)
 {
 	size_t size = strlen(word) * strlen("'\\''") + sizeof "'' ";
-	char *buffer = kw_alloc(&snapshot->arena, size);
+	char *buffer = kw_alloc(&upgrade->scratch, size);
 
 	return buffer ? kt_shell_word(word, buffer, size) : "";
 }
 
 static const char *tool_command(struct cf_upgrade *upgrade, const char *tool, const char *arguments)
 {
-	struct cf_snapshot *snapshot = upgrade->snapshot;
 	const char *config = upgrade->command_config;
 
-	return cf_snapshot_text(snapshot, "%s --bootstrap-server %s%s%s %s", tool, quoted(snapshot, upgrade->bootstrap),
-				config ? " --command-config " : "", config ? quoted(snapshot, config) : "", arguments);
+	return scratch_text(upgrade, "%s --bootstrap-server %s%s%s %s", tool, quoted(upgrade, upgrade->bootstrap),
+			    config ? " --command-config " : "", config ? quoted(upgrade, config) : "", arguments);
 }
 
 static const char *alter_command(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name,
 				 const char *value)
 {
-	struct cf_snapshot *snapshot = upgrade->snapshot;
 	const char *entity = "--broker-defaults", *change = name;
 
 	if (layer->place != CF_IN_CLUSTER)
-		entity = cf_snapshot_text(snapshot, "--%s=%s", layer->node ? "broker" : "topic",
-					  quoted(snapshot, layer->entity));
+		entity = scratch_text(upgrade, "--%s=%s", layer->node ? "broker" : "topic",
+				      quoted(upgrade, layer->entity));
 	if (value)
-		change = cf_snapshot_text(snapshot, strchr(value, ',') ? "%s=[%s]" : "%s=%s", name, value);
+		change = scratch_text(upgrade, strchr(value, ',') ? "%s=[%s]" : "%s=%s", name, value);
 	return tool_command(upgrade, "kafka-configs.sh",
-			    cf_snapshot_text(snapshot, "--alter %s --%s-config %s", entity, value ? "add" : "delete",
-					     quoted(snapshot, change)));
+			    scratch_text(upgrade, "--alter %s --%s-config %s", entity, value ? "add" : "delete",
+					 quoted(upgrade, change)));
 }
 
-static const char *sed_command(struct cf_snapshot *snapshot, const struct cf_server *node, const char *script)
+static const char *sed_command(struct cf_upgrade *upgrade, const struct cf_server *node, const char *script)
 {
-	return cf_snapshot_text(snapshot, "sed -i %s %s  # on %s", quoted(snapshot, script),
-				quoted(snapshot, node->file ? node->file : "server.properties"),
-				node->properties.resource);
+	return scratch_text(upgrade, "sed -i %s %s  # on %s", quoted(upgrade, script),
+			    quoted(upgrade, node->file ? node->file : "server.properties"), node->properties.resource);
 }
 
 /* The last line of a name wins in a properties file. Appending one is safe whatever the earlier line looks like. */
-static const char *edit_command(struct cf_snapshot *snapshot, const struct cf_server *node, const char *name,
+static const char *edit_command(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name,
 				const char *value)
 {
-	return sed_command(snapshot, node,
-			   value ? cf_snapshot_text(snapshot, "$a %s=%s", name, value)
-				 : cf_snapshot_text(snapshot, "/^ *%s *[=:]/d", name));
+	return sed_command(upgrade, node,
+			   value ? scratch_text(upgrade, "$a %s=%s", name, value)
+				 : scratch_text(upgrade, "/^\\s*%s\\s*[=:]/d", name));
 }
 
 /* Names and values come from the cluster. One that sed or kafka-configs.sh would interpret gets no command. */
@@ -125,22 +127,19 @@ static void add_command(struct cf_upgrade *upgrade, const char *command)
 void cf_remedy_set(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name, const char *value)
 {
 	if (is_plain(name, value))
-		add_command(upgrade, layer->place == CF_IN_PROPERTIES
-					     ? edit_command(upgrade->snapshot, layer->node, name, value)
-					     : alter_command(upgrade, layer, name, value));
+		add_command(upgrade, layer->place == CF_IN_PROPERTIES ? edit_command(upgrade, layer->node, name, value)
+								      : alter_command(upgrade, layer, name, value));
 }
 
 void cf_remedy_set_later(struct cf_upgrade *upgrade, const char *when, const struct cf_layer *layer, const char *name,
 			 const char *value)
 {
-	add_command(upgrade,
-		    cf_snapshot_text(upgrade->snapshot, "# %s: %s", when, alter_command(upgrade, layer, name, value)));
+	add_command(upgrade, scratch_text(upgrade, "# %s: %s", when, alter_command(upgrade, layer, name, value)));
 }
 
 void cf_remedy_rename(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *new_name)
 {
-	add_command(upgrade, sed_command(upgrade->snapshot, node,
-					 cf_snapshot_text(upgrade->snapshot, "s/^ *%s/%s/", name, new_name)));
+	add_command(upgrade, sed_command(upgrade, node, scratch_text(upgrade, "s/^\\s*%s/%s/", name, new_name)));
 }
 
 void cf_remedy_tool(struct cf_upgrade *upgrade, const char *tool, const char *arguments)

@@ -157,8 +157,8 @@ void cf_if_invalid_segment_size(struct cf_upgrade *upgrade)
 struct startup {
 	struct cf_upgrade *upgrade;
 	const struct cf_server *node;
-	const struct fb_configdef *reset; /* a config that is tried with the running release's default, or NULL */
-	int broken;			  /* rules that fail */
+	struct cf_setting trial; /* replaces the setting of that name, unless the name is NULL */
+	int broken;		 /* rules that fail */
 };
 
 /* A broker in ZooKeeper mode gets these configs with its migration, so they are unknown instead of missing. */
@@ -182,8 +182,8 @@ static bool look_up(void *arg, const char *name, struct kw_str *value)
 	if (!setting)
 		return false;
 	*value = kw_str(setting->value);
-	if (startup->reset && strcmp(startup->reset->name, name) == 0)
-		*value = kw_str(startup->reset->def);
+	if (startup->trial.name && strcmp(startup->trial.name, name) == 0)
+		*value = kw_str(startup->trial.value);
 	/* An invalid value has its own finding. */
 	if (def && !is_valid(startup->upgrade->snapshot, def, *value))
 		*value = KW_NULL_STR;
@@ -213,20 +213,39 @@ static int count_rule(void *arg, const char *name, const char *message)
 	return 0;
 }
 
-/* A number gets a command if its default satisfies the rule. Addresses, names and the configs that can also be
- * dynamic, such as retention, are left to the operator. */
+static bool breaks_fewer_rules(const struct startup *startup, const char *name, int64_t value)
+{
+	struct startup changed = {.upgrade = startup->upgrade, .node = startup->node, .trial.name = name};
+
+	changed.trial.value = cf_snapshot_text(startup->upgrade->snapshot, "%" PRId64, value);
+	check_startup(&changed, count_rule);
+	return changed.broken < startup->broken;
+}
+
+/* If a number's default satisfies the rule, bisection finds the closest value that does. Addresses, names and the
+ * configs that can also be dynamic, such as retention, are left to the operator. */
 static int report_rule(void *arg, const char *name, const char *message)
 {
 	const struct startup *startup = arg;
+	struct cf_upgrade *upgrade = startup->upgrade;
 	const struct cf_layer *layer = &startup->node->properties;
-	struct startup trial = {startup->upgrade, startup->node, find(startup->upgrade->source, layer, name), 0};
+	const struct fb_configdef *def = find(upgrade->source, layer, name);
+	const struct cf_setting *setting = cf_layer_find(layer, name);
 
-	cf_found(startup->upgrade, name, layer->resource, message);
-	if (!trial.reset || cf_value_number(trial.reset->def, 0) <= 0 || trial.reset->dynamic != FB_READ_ONLY)
+	cf_found(upgrade, name, layer->resource, message);
+	if (!def || !setting || def->dynamic != FB_READ_ONLY)
 		return 0;
-	check_startup(&trial, count_rule);
-	if (trial.broken < startup->broken)
-		cf_remedy_set(startup->upgrade, layer, name, trial.reset->def);
+	int64_t good = cf_value_number(def->def, 0), bad = cf_value_number(setting->value, 0);
+
+	if (good <= 0 || bad <= 0 || !breaks_fewer_rules(startup, name, good))
+		return 0;
+	for (int64_t middle; (middle = good + (bad - good) / 2) != good;) {
+		if (breaks_fewer_rules(startup, name, middle))
+			good = middle;
+		else
+			bad = middle;
+	}
+	cf_remedy_set(upgrade, layer, name, cf_snapshot_text(upgrade->snapshot, "%" PRId64, good));
 	return 0;
 }
 

@@ -63,7 +63,7 @@ static void check_inherited(struct cf_upgrade *upgrade, const struct fb_configde
 		return;
 	}
 	if (def->def)
-		check_value(upgrade, def, &node->properties, def->name, def->def);
+		check_value(upgrade, def, &node->properties, def->synonym ? def->synonym : def->name, def->def);
 }
 
 static void check_defaults(struct cf_upgrade *upgrade, const struct fb_configdef *def)

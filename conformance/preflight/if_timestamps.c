@@ -88,8 +88,9 @@ static void keep_limit(const struct logs *logs, const struct change *change)
 {
 	struct cf_upgrade *upgrade = logs->upgrade;
 	const char *name = name_in(change->fix, change->limit);
-	const char *value = cf_snapshot_text(upgrade->snapshot, "%" PRId64, change->old_ms);
+	char value[sizeof "-9223372036854775808"];
 
+	snprintf(value, sizeof value, "%" PRId64, change->old_ms);
 	if (upgrade->snapshot->version >= SPLIT_VERSION)
 		cf_remedy_set(upgrade, change->fix, name, value);
 	else if (change->fix->place != CF_IN_TOPIC)
@@ -109,24 +110,38 @@ static bool validates_timestamps(const struct logs *logs)
 	       !cf_value_lists(resolve(logs, &type).value, kw_str("LogAppendTime"));
 }
 
-static void check_topic(struct cf_upgrade *upgrade, const struct cf_known_topic *topic,
-			void (*check)(const struct logs *logs))
+static bool has_timestamp_config(const struct cf_layer *layer)
 {
-	CF_EACH (node, upgrade->snapshot->nodes) {
-		struct logs logs = {upgrade, topic, node};
+	return cf_layer_find(layer, name_in(layer, &before)) || cf_layer_find(layer, name_in(layer, &after)) ||
+	       cf_layer_find(layer, name_in(layer, &difference)) || cf_layer_find(layer, name_in(layer, &type));
+}
 
-		if (validates_timestamps(&logs))
+static void check_broker(struct logs logs, void (*check)(const struct logs *logs))
+{
+	if (validates_timestamps(&logs))
+		check(&logs);
+	CF_EACH (topic, logs.upgrade->snapshot->topics) {
+		logs.topic = topic;
+		if (has_timestamp_config(&topic->configs) && validates_timestamps(&logs))
 			check(&logs);
 	}
 }
 
+/* If remedies go to the cluster, one broker stands for all that have no timestamp config of their own. */
 static void check_all(struct cf_upgrade *upgrade, void (*check)(const struct logs *logs))
 {
-	check_topic(upgrade, NULL, check);
-	CF_EACH (topic, upgrade->snapshot->topics)
-		if (cf_layer_find(&topic->configs, before.topic) || cf_layer_find(&topic->configs, after.topic) ||
-		    cf_layer_find(&topic->configs, difference.topic) || cf_layer_find(&topic->configs, type.topic))
-			check_topic(upgrade, topic, check);
+	bool has_checked_plain = false;
+
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct logs logs = {.upgrade = upgrade, .node = node};
+		bool is_plain = node->is_broker && node->is_known && !has_timestamp_config(&node->properties) &&
+				!has_timestamp_config(&node->dynamic) &&
+				default_layer(&logs, &after)->place == CF_IN_CLUSTER;
+
+		if (!is_plain || !has_checked_plain)
+			check_broker(logs, check);
+		has_checked_plain |= is_plain;
+	}
 }
 
 static void check_lost(const struct logs *logs)

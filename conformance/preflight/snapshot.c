@@ -24,12 +24,12 @@ void cf_snapshot_fini(struct cf_snapshot *snapshot)
 	kw_arena_fini(&snapshot->arena);
 }
 
-const char *cf_snapshot_text(struct cf_snapshot *snapshot, const char *format, ...)
+const char *cf_arena_text(struct kw_arena *arena, const char *format, ...)
 {
 	va_list args;
 
 	va_start(args, format);
-	char *text = fb_vmessage(&snapshot->arena, format, args);
+	char *text = fb_vmessage(arena, format, args);
 	va_end(args);
 	if (!text)
 		return "";

@@ -74,8 +74,8 @@ void cf_snapshot_init(struct cf_snapshot *snapshot);
 void cf_snapshot_fini(struct cf_snapshot *snapshot);
 
 /* Formats printable text into the arena. Returns "" without memory. */
-const char *cf_snapshot_text(struct cf_snapshot *snapshot, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
+const char *cf_arena_text(struct kw_arena *arena, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define cf_snapshot_text(snapshot, ...) cf_arena_text(&(snapshot)->arena, __VA_ARGS__)
 /* Records something that preflight cannot see, and the way to find out. */
 void cf_snapshot_skip(struct cf_snapshot *snapshot, const char *what, const char *how);
 /* The same for something that it should have seen, which makes the result inconclusive. */

@@ -33,10 +33,12 @@ static void list_nodes(struct cf_snapshot *snapshot)
 					"%s. preflight needs every broker online, and DescribeConfigs on the cluster",
 					node->failure));
 		else if (!node->is_known)
-			cf_snapshot_skip(
-				snapshot, node->properties.resource,
-				cf_snapshot_text(snapshot, "give its whole file with --properties %d:FILE (%s)",
-						 node->id, node->failure ? node->failure : "its address is unknown"));
+			cf_snapshot_skip(snapshot, node->properties.resource,
+					 cf_snapshot_text(snapshot,
+							  "give its whole file with --properties %d:FILE, or its "
+							  "login as controller.* in --command-config (%s)",
+							  node->id,
+							  node->failure ? node->failure : "its address is unknown"));
 	}
 }
 

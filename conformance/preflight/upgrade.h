@@ -41,6 +41,7 @@ struct cf_upgrade {
 	struct fb_configdefs *rules;		/* the target's definitions with those of --rules, or NULL */
 	const char *bootstrap, *command_config; /* for remedies; the second may be NULL */
 	struct cf_upgrade_finding *findings;
+	struct kw_arena scratch;	    /* for the parts of one command; starts zeroed */
 	const struct cf_hazard *hazard;	    /* the row that is being evaluated */
 	struct cf_upgrade_finding *finding; /* the one that cf_found() last added to */
 };

@@ -37,7 +37,7 @@ finds '' 'log.segment.bytes=${env:SIZE}' create.topic.policy.class.name=com.exam
 holds "$result" '[.notChecked[:2][].what] ==
 	["the hidden values of log.segment.bytes", "the plugins in create.topic.policy.class.name"]'
 finds invalid-static sasl.oauthbearer.expected.audience=,
-advises 'audience *[=:]/d'
+advises '[=:]/d'
 to=4.1 finds no-assignor group.consumer.assignors=
 to=4.0 finds no-assignor group.consumer.assignors=range,uniform,range
 advises "=range,uniform'"
@@ -67,7 +67,7 @@ options=()
 whole=('process.roles=broker' controller.listener.names=C controller.quorum.voters=1000@a:1)
 to=4.2 finds '' "${whole[@]}" group.share.partition.max.record.locks=5000
 finds startup-rule "${whole[@]}" group.share.partition.max.record.locks=5000
-advises record.locks=200
+advises record.locks=4000
 
 sasl=('listeners=PLAINTEXT://a:1,EXT://a:2' 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,EXT:SASL_SSL')
 oauth=("${sasl[@]}" sasl.enabled.mechanisms=OAUTHBEARER listener.name.ext.sasl.oauthbearer.jwks.endpoint.url=file:/k)
