@@ -350,15 +350,16 @@ static int find_control(struct lg_steps *steps, const struct lg_step *step, stru
 static int check_programs(const struct lg_plan *plan, struct kt_err *err)
 {
 	bool follows_exec = false;
+	int rc = 0;
 
-	for (const struct lg_step *step = plan->steps; step < plan->steps + plan->nsteps; step++) {
+	for (const struct lg_step *step = plan->steps; rc == 0 && step < plan->steps + plan->nsteps; step++) {
 		if (step->action == LG_STEP_FAULT)
-			lg_fault_commands_check(&plan->fault_commands[step->fault.kind], err);
+			rc = lg_fault_commands_check(&plan->fault_commands[step->fault.kind], err);
 		if (step->action == LG_STEP_EXEC && !(follows_exec && strchr(step->argv[0], '/')))
-			lg_program_check(step->argv[0], err);
+			rc = lg_program_check(step->argv[0], err);
 		follows_exec |= step->action == LG_STEP_EXEC;
 	}
-	return err->code;
+	return rc;
 }
 
 int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps, struct kt_err *err)
