@@ -37,7 +37,7 @@ launch roles 'group: {members: 1, churn: 0}, copy: {members: 1, churn: 0, to: "u
 	fault("pause"; "leader", "follower", "controller"), (fault("pause"; "leader") | .fault.seconds = 3),
 	fault("kill", "isolate"; "leader"), fault("kill"; "group-coordinator", "transaction-coordinator")]' \
 	'{"match": {"api": "Produce"}, "action": {"delay": 1}}'
-launch idle '' "$commands"', steps: [fault("kill"; "follower", "controller") | .fault.seconds = 2]'
+launch ineffective '' "$commands"', steps: [fault("kill"; "follower", "controller") | .fault.seconds = 2]'
 # shellcheck disable=SC2016 # expanded by the commands
 launch effective '' 'faultCommands: ({kill: {start: "nodes/{node}/stop -XPOST", end: "nodes/{node}/start -XPOST"},
 	pause: {start: @sh "rules/p -XPUT -d \({action: {hold: true}} | tojson)", end: "rules/p -XDELETE"}} |
@@ -90,7 +90,7 @@ equal 'a fault that outlasts the load is ended' "$(grep -cs ^end "$dir/late.call
 	"$(grep -cs ^start "$dir/late.calls")"
 ends stuck 1
 says 'writes to topic t had not resumed on all partitions 0.2 s after'
-ends idle 4
+ends ineffective 4
 says 'inconclusive: . of 2 faults had no visible effect'
 ends effective 0
 ends moves 0
