@@ -39,7 +39,7 @@ kt_opt_fn lg_option_worker, lg_option_start_at, lg_option_control_token;
 	KT_STR(0, "payload-file", "PATH", &(given).files.values, \
 	       "values to send in turn: a file with one per line, or a directory with one per file"), \
 	KT_STR(0, "invalid-payload-file", "PATH", &(given).files.invalid, "values that the broker must reject"), \
-	KT_CHOICE(0, "payload-format", "NAME", &(given).files.format, lg_sample_formats, \
+	KT_CHOICE(0, "payload-format", "NAME", &(given).files.format, kp_sample_formats, \
 		  "lines (default): one value per line; binary: one per file")
 
 #define LG_OPT_WORKERS(plan) \

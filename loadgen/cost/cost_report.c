@@ -137,7 +137,7 @@ static void describe_requests(const struct lg_cost_spec *spec, char *text, size_
 	}
 	if (requests->shape.values.n > 0)
 		snprintf(values, sizeof values, "from the payload file (%s)",
-			 lg_samples_text(&requests->shape.values, samples, sizeof samples));
+			 kp_samples_text(&requests->shape.values, samples, sizeof samples));
 	else
 		snprintf(values, sizeof values, "of %d bytes", requests->size);
 	snprintf(text, size, "%s, %d partition%s, %d record%s %s, compression %s",

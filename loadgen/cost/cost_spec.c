@@ -18,7 +18,7 @@ void lg_cost_spec_init(struct lg_cost_spec *spec)
 		.connections = 4, .rounds = 16, .window = 1, .slice = 0.02, .warm_up_seconds = -1,
 	};
 	spec->requests.shape.size_min = spec->requests.shape.size_max = LG_STAMP_SIZE;
-	kw_arena_init(&spec->arena, 4 * (size_t)LG_SAMPLES_MAX);
+	kw_arena_init(&spec->arena, 4 * (size_t)KP_SAMPLES_MAX);
 }
 
 void lg_cost_spec_fini(struct lg_cost_spec *spec)

@@ -77,7 +77,7 @@ static bool is_payload(const struct lg_illegal *illegal)
 
 void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struct lg_draft *draft)
 {
-	const struct lg_samples *invalid = &load->phase->shape.invalid;
+	const struct kp_samples *invalid = &load->phase->shape.invalid;
 
 	if (is_payload(illegal))
 		draft->invalid = invalid->v[load->invalid_sent++ % invalid->n];

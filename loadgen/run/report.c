@@ -60,10 +60,10 @@ static void report_plan(const struct lg_load *load, FILE *out)
 		fprintf(out, ", %" PRId64 " records", rate->count);
 	fprintf(out, "%s\n", rate->poisson ? ", Poisson arrivals" : "");
 	if (phase->shape.values.n > 0)
-		fprintf(out, "  payloads     %s\n", lg_samples_text(&phase->shape.values, text, sizeof text));
+		fprintf(out, "  payloads     %s\n", kp_samples_text(&phase->shape.values, text, sizeof text));
 	if (phase->shape.invalid.n > 0)
 		fprintf(out, "  payloads     %s (for the invalid records)\n",
-			lg_samples_text(&phase->shape.invalid, text, sizeof text));
+			kp_samples_text(&phase->shape.invalid, text, sizeof text));
 }
 
 static void report_counts(const struct lg_load *load, FILE *out)

@@ -13,7 +13,7 @@ void lg_plan_init(struct lg_plan *plan)
 	plan->verify = true;
 	plan->seed = 1;
 	plan->verify_timeout = 30;
-	kw_arena_init(&plan->arena, 4 * (size_t)LG_SAMPLES_MAX);
+	kw_arena_init(&plan->arena, 4 * (size_t)KP_SAMPLES_MAX);
 }
 
 void lg_plan_fini(struct lg_plan *plan)

@@ -97,7 +97,7 @@ void lg_draft_seal(struct lg_draft *draft)
 void lg_draft_make(struct lg_draft *draft, const struct lg_shape *shape, const struct lg_stamp *stamp,
 		   int32_t npartitions, uint8_t *value)
 {
-	const struct lg_samples *own = &shape->values;
+	const struct kp_samples *own = &shape->values;
 
 	draft->stamp = *stamp;
 	draft->timestamp = stamp->intended / 1000000;

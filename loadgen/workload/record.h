@@ -4,7 +4,7 @@
 
 #include "lib/wire/batch.h"
 #include "loadgen/workload/payload.h"
-#include "loadgen/workload/samples.h"
+#include "lib/payload/samples.h"
 
 enum lg_key_mode {
 	LG_KEY_NONE,        /* null */
@@ -25,9 +25,9 @@ struct lg_shape {
 	int64_t keys;                         /* LG_KEY_COUNT: how many, at least 1 */
 	int32_t nheaders;
 	struct lg_header_spec headers[LG_HEADERS_MAX];
-	struct lg_samples values;             /* if any: sent in turn instead of generated values */
-	struct lg_samples invalid;            /* values of the illegal kind "invalid-payload" */
-	struct lg_samples own_keys;           /* if any: the keys of LG_KEY_COUNT */
+	struct kp_samples values;             /* if any: sent in turn instead of generated values */
+	struct kp_samples invalid;            /* values of the illegal kind "invalid-payload" */
+	struct kp_samples own_keys;           /* if any: the keys of LG_KEY_COUNT */
 };
 
 struct lg_draft {

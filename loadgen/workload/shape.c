@@ -5,15 +5,15 @@
 int lg_shape_load(struct lg_shape *shape, const struct lg_shape_files *files, struct kw_arena *arena,
 		  struct kt_err *err)
 {
-	enum lg_sample_format format = (enum lg_sample_format)files->format;
+	enum kp_sample_format format = (enum kp_sample_format)files->format;
 
-	if (files->values && lg_samples_load(&shape->values, files->values, format, arena, err))
+	if (files->values && kp_samples_load(&shape->values, files->values, format, arena, err))
 		return err->code;
-	if (files->invalid && lg_samples_load(&shape->invalid, files->invalid, format, arena, err))
+	if (files->invalid && kp_samples_load(&shape->invalid, files->invalid, format, arena, err))
 		return err->code;
 	if (!files->keys)
 		return 0;
-	if (lg_samples_load(&shape->own_keys, files->keys, LG_SAMPLE_LINES, arena, err))
+	if (kp_samples_load(&shape->own_keys, files->keys, KP_SAMPLE_LINES, arena, err))
 		return err->code;
 	shape->key_mode = LG_KEY_COUNT;
 	shape->keys = (int64_t)shape->own_keys.n;
@@ -80,7 +80,7 @@ void lg_shape_read(struct lg_shape *shape, struct kt_obj *obj, struct kw_arena *
 	files.values = read_path(obj, "payloadFile", arena);
 	files.invalid = read_path(obj, "invalidPayloadFile", arena);
 	files.keys = read_path(obj, "keyFile", arena);
-	kt_obj_enum(obj, "payloadFormat", lg_sample_formats, &files.format);
+	kt_obj_enum(obj, "payloadFormat", kp_sample_formats, &files.format);
 	if (files.values && json_object_get(obj->json, "size"))
 		kt_obj_fail(obj, "size", KT_EUSAGE, "cannot be combined with \"payloadFile\"");
 	if (files.keys && json_object_get(obj->json, "key"))

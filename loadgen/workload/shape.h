@@ -8,7 +8,7 @@
 /* Paths of sample files; NULL where there is none. */
 struct lg_shape_files {
 	const char *values, *invalid, *keys;
-	int format; /* enum lg_sample_format, of values and invalid */
+	int format; /* enum kp_sample_format, of values and invalid */
 };
 
 int lg_shape_load(struct lg_shape *shape, const struct lg_shape_files *files, struct kw_arena *arena,

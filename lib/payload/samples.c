@@ -1,4 +1,4 @@
-#include "loadgen/workload/samples.h"
+#include "lib/payload/samples.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -11,7 +11,7 @@
 #include "lib/text/file.h"
 #include "lib/text/textfile.h"
 
-const char *const lg_sample_formats[] = {"lines", "binary", NULL};
+const char *const kp_sample_formats[] = {"lines", "binary", NULL};
 
 static int too_large(const char *path, struct kt_err *err)
 {
@@ -24,7 +24,7 @@ static int load_binary(struct kw_bytes *sample, const char *path, struct kw_aren
 	char *bytes;
 	size_t n;
 
-	if (kt_file_read(path, LG_SAMPLES_MAX, &bytes, &n, err))
+	if (kt_file_read(path, KP_SAMPLES_MAX, &bytes, &n, err))
 		return err->code;
 	copy = kw_alloc(arena, n + 1);
 	if (copy)
@@ -36,7 +36,7 @@ static int load_binary(struct kw_bytes *sample, const char *path, struct kw_aren
 
 static void warn(const char *path, const char *text)
 {
-	fputs("loadgen: warning: ", stderr);
+	fprintf(stderr, "%s: warning: ", program_invocation_short_name);
 	kt_put_clean(stderr, path);
 	fprintf(stderr, " %s\n", text);
 }
@@ -54,7 +54,7 @@ static int is_sample(const struct dirent *entry)
 	return entry->d_name[0] != '.';
 }
 
-static int load_directory(struct lg_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
+static int load_directory(struct kp_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
 {
 	struct dirent **entries;
 	int n = scandir(path, &entries, is_sample, alphasort), rc = 0;
@@ -62,9 +62,14 @@ static int load_directory(struct lg_samples *samples, const char *path, struct k
 	if (n < 0)
 		return kt_fail(err, KT_EFILE, "%s: %s", path, strerror(errno));
 	samples->v = kw_alloc(arena, (size_t)n * sizeof *samples->v);
+	samples->files = kw_alloc(arena, (size_t)n * sizeof *samples->files);
 	for (int i = 0; i < n; i++) {
 		const char *file = kw_sprintf(arena, "%s/%s", path, entries[i]->d_name);
 
+		if (samples->files)
+			samples->files[i] = file;
+		else
+			rc = too_large(path, err);
 		if (rc == 0)
 			rc = file && samples->v ? load_binary(&samples->v[samples->n++], file, arena, err)
 						: too_large(path, err);
@@ -116,7 +121,7 @@ static bool is_indented(const struct kw_bytes *line)
 	return line->p[0] == ' ' || line->p[0] == '\t';
 }
 
-static void warn_of_document(const char *path, const char *text, size_t n, const struct lg_samples *lines)
+static void warn_of_document(const char *path, const char *text, size_t n, const struct kp_samples *lines)
 {
 #define BY_LINE ", but each line is sent as a record; use --payload-format binary to send the file as one value"
 	bool indented = false;
@@ -132,12 +137,12 @@ static void warn_of_document(const char *path, const char *text, size_t n, const
 #undef BY_LINE
 }
 
-static int load_lines(struct lg_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
+static int load_lines(struct kp_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
 {
 	char *text, *copy;
 	size_t n;
 
-	if (kt_text_read(path, LG_SAMPLES_MAX, &text, &n, err))
+	if (kt_text_read(path, KP_SAMPLES_MAX, &text, &n, err))
 		return err->code;
 	copy = kw_strndup(arena, text, n);
 	free(text);
@@ -149,23 +154,24 @@ static int load_lines(struct lg_samples *samples, const char *path, struct kw_ar
 	samples->v = copy ? kw_alloc(arena, split_lines(copy, NULL) * sizeof *samples->v) : NULL;
 	if (!samples->v)
 		return too_large(path, err);
+	samples->text = copy;
 	samples->n = split_lines(copy, samples->v);
 	if (samples->n > 1)
 		warn_of_document(path, copy, n, samples);
 	return 0;
 }
 
-int lg_samples_load(struct lg_samples *samples, const char *path, enum lg_sample_format format, struct kw_arena *arena,
+int kp_samples_load(struct kp_samples *samples, const char *path, enum kp_sample_format format, struct kw_arena *arena,
 		    struct kt_err *err)
 {
 	struct stat status;
 	int rc;
 
-	*samples = (struct lg_samples){0};
+	*samples = (struct kp_samples){0};
 	if (stat(path, &status) == 0 && S_ISDIR(status.st_mode)) {
 		rc = load_directory(samples, path, arena, err);
-	} else if (format == LG_SAMPLE_BINARY) {
-		*samples = (struct lg_samples){1, kw_alloc(arena, sizeof *samples->v)};
+	} else if (format == KP_SAMPLE_BINARY) {
+		*samples = (struct kp_samples){.n = 1, .v = kw_alloc(arena, sizeof *samples->v)};
 		rc = samples->v ? load_binary(samples->v, path, arena, err) : too_large(path, err);
 	} else {
 		rc = load_lines(samples, path, arena, err);
@@ -173,7 +179,7 @@ int lg_samples_load(struct lg_samples *samples, const char *path, enum lg_sample
 	return rc == 0 && samples->n == 0 ? kt_fail(err, KT_EUSAGE, "%s is empty", path) : rc;
 }
 
-const char *lg_samples_text(const struct lg_samples *samples, char *text, size_t size)
+const char *kp_samples_text(const struct kp_samples *samples, char *text, size_t size)
 {
 	int32_t least = INT32_MAX, most = 0;
 
