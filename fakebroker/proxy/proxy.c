@@ -178,6 +178,7 @@ void fb_proxy_amend_status(struct fb_proxy *proxy, json_t *status)
 	pthread_mutex_lock(&proxy->lock);
 	for (size_t i = 0; i < proxy->nupstreams; i++)
 		json_array_append_new(nodes, node_json(&proxy->upstreams[i]));
+	json_object_set_new(status, "rejections", fb_rejections_json(&proxy->rejections));
 	pthread_mutex_unlock(&proxy->lock);
 	json_object_set_new(status, "nodes", nodes);
 	json_object_set_new(status, "upstream", json_string(proxy->opts.bootstrap));

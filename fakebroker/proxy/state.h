@@ -3,6 +3,7 @@
 #define KASSAY_FAKEBROKER_PROXY_STATE_H
 
 #include "fakebroker/proxy/proxy.h"
+#include "fakebroker/proxy/rejections.h"
 #include "lib/client/login.h"
 #include "lib/text/address.h"
 
@@ -32,6 +33,7 @@ struct fb_proxy {
 	struct fb_upstream upstreams[FB_MAX_NODES]; /* parallel to cluster->nodes */
 	size_t nupstreams;
 	bool started;
+	struct fb_rejections rejections;
 	struct fb_dial *dials; /* whose threads are not joined yet */
 };
 

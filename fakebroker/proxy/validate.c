@@ -75,6 +75,9 @@ static void check_batch(struct fb_request *req, const char *topic, struct fb_cha
 	if (verdict->rule != KW_R_RECORDS && verdict->rule != KW_R_TIMESTAMPS && verdict->errorCode != FB_ERR_UNCHECKED)
 		keep_malformed(&append, verdict);
 	fb_produce_add_meters(req->cluster, &meters);
+	pthread_mutex_lock(&req->cluster->proxy->lock);
+	fb_rejections_add(&req->cluster->proxy->rejections, topic, append.clientId, verdict);
+	pthread_mutex_unlock(&req->cluster->proxy->lock);
 	fb_log_line(KASSAY_INFO, "%s-%d: %s a batch from %s at %s: %s", topic, data->index,
 		    audit ? "would reject" : "rejected", req->session->principal.data, fb_conn_address(req->conn),
 		    verdict->reason ? verdict->reason : kw_error_name(verdict->errorCode));

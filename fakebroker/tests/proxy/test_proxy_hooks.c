@@ -76,6 +76,11 @@ static void audit_names_the_producer_and_forwards(void **state)
 	produce(&proxy, client, "t", "{'batches': [{'crc': 1, 'records': [{'value': 'v'}]}]}");
 	refused = control(&proxy, "GET", "/v1/validators/refused?after=1", NULL);
 	assert_int_equal(num_at(refused, "records.0.errorCode"), KW_ERR_CORRUPT_MESSAGE);
+	refused = control(&proxy, "GET", "/v1/status", NULL);
+	assert_string_equal(str_at(refused, "rejections.0.clientId"), "test");
+	assert_int_equal(num_at(refused, "rejections.0.batches"), 2);
+	assert_int_equal(num_at(refused, "rejections.0.invalidRecords"), 1);
+	assert_int_equal(num_at(refused, "rejections.0.validRecords"), 1);
 }
 
 static void rules_act_before_or_after_the_broker(void **state)
