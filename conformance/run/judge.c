@@ -301,7 +301,10 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 		if (frame && !connection)
 			snprintf(why.text, sizeof why.text, "connection: expected %s, got %s",
 				 cf_connection_words[alt->connection], cf_fate_words[out->fate]);
-		if (i > 0 && !frame)
+		/* If a later alternative tolerates the message, the cause is the difference from that one. */
+		if (i > 0 && !frame &&
+		    !(strcmp(j.field, "errorMessage") == 0 && !alt->message &&
+		      json_equal(alt->error, alternatives->error)))
 			continue;
 		j = (struct cf_judgement){.verdict = CF_FAIL, .kind = CF_KIND_WRONG_CONNECTION};
 		set_reason(&j, why.path, why.text);

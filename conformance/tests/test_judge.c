@@ -137,6 +137,10 @@ static void patterns_see_variables(void **state)
 	assert_int_equal(j.verdict, CF_PASS);
 	j = judge("{\"message\": \"no\"}", "{\"errorMessage\": null}", CF_KEPT);
 	assert_string_equal(j.reason, "errorMessage: expected \"no\", got null");
+	j = judge("[{\"name\": \"a\", \"error\": \"NONE\", \"message\": \"no\"},"
+		  " {\"name\": \"b\", \"grade\": \"lenient\", \"error\": \"NONE\", \"body\": {\"index\": 1}}]",
+		  "{\"errorCode\": 0, \"errorMessage\": null, \"index\": 2}", CF_KEPT);
+	assert_string_equal(j.reason, "index: expected 1, got 2");
 	j = judge("{\"error\": [\"NONE\", \"NOT_CONTROLLER\"]}", "{\"errorCode\": 41}", CF_KEPT);
 	assert_int_equal(j.verdict, CF_PASS);
 }
