@@ -155,6 +155,7 @@ $(OBJ)/%.o: %.cc | deps
 	$(Q)$(CXX) $(CXXFLAGS) $(CPPFLAGS) -std=c++17 -Wall -Wextra $(if $(WERROR),-Werror) -I. -MMD -MP -c -o $@ $<
 
 # The page's style and script are embedded, which the compiler's dependencies do not say.
+$(OBJ)/conformance/policy/cases.o: conformance/policy/cases.json
 $(OBJ)/conformance/report/html.o: $(wildcard conformance/report/page.*)
 
 $(BUILD)/gen/%.o: $(BUILD)/gen/%.c $(BUILD)/FLAGS.words

@@ -3,7 +3,7 @@
 GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
-	check-preflight check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
+	check-policy check-preflight check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
 	check-grades check-java-plugins check-deserializers check-acls check-faults check-share soak cov \
 	'check-damage DRAWS=20' 'check-address THOROUGH=1'
 
@@ -118,6 +118,11 @@ check-preflight: all
 	@fixtures/packages/install.sh --ask python3-kafka
 	@/usr/bin/python3 -B fixtures/oracle/upgrades/check_upgrades.py $(BUILD) out/check-preflight \
 		--seed $(SEED) --draws $(or $(DRAWS),30) --cases '$(or $(CASES),.*)'
+
+.PHONY: check-policy
+check-policy: all
+	@fixtures/packages/install.sh --ask python3-kafka iproute2
+	@BUILD=$(BUILD) fixtures/scripts/check/check-policy.sh
 
 .PHONY: check-patterns
 check-patterns: $(OBJ)/lib/text/tests/test_java_pattern

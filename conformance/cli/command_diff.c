@@ -39,6 +39,7 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "command-config-b", "FILE", &given.config_b,
 	       "client properties for --b, if they differ from --command-config"),
 	CF_PREFIX_OPTION(&given.target),
+	CF_TOPIC_CONFIG_OPTION(&given.target),
 	KT_STR(0, "fakebroker", "PATH", &given.fakebroker,
 	       "path of the fakebroker program (default: next to the conformance program)"),
 	KT_GROUP("Requests"),

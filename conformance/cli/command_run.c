@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/policy/policy.h"
 #include "conformance/report/bug_report.h"
 #include "conformance/report/causes.h"
 #include "conformance/report/grades.h"
@@ -18,7 +19,6 @@
 #include "conformance/run/evidence.h"
 #include "conformance/run/hints.h"
 #include "conformance/report/report.h"
-#include "conformance/run/journal.h"
 #include "conformance/run/leftovers.h"
 #include "conformance/run/runner.h"
 #include "conformance/run/workflows.h"
@@ -32,7 +32,7 @@
 enum { KEPT_BYTES = 2048, JOBS_MAX = 64 };
 
 static struct {
-	const char *bootstrap, *profile, *name, *data, *out, *rerun, *baseline;
+	const char *bootstrap, *profile, *name, *data, *out, *rerun, *baseline, *policy;
 	struct kt_list only, skip, formats;
 	json_t *required;
 	struct cf_target_options target;
@@ -59,6 +59,8 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "dry-run", &given.dry_run,
 		"print the changes that the run would make and the ACLs it needs, without running any case"),
 	KT_GROUP("Cases"),
+	KT_STR(0, "policy", "FILE", &given.policy,
+	       "test your own rules for records and configs, from this JSON file, instead of Kafka's"),
 	KT_LIST(0, "only", "GLOB", &given.only,
 		"run only cases whose id matches, such as records.codec.* or *@v9; may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &given.skip, "skip cases whose id matches this glob; they are reported as disabled"),
@@ -135,6 +137,7 @@ static const struct kt_cli cli = {
 
 struct session {
 	struct cf_setup setup;
+	struct cf_rules rules;
 	struct cf_selection selection;
 	struct cf_items items;
 	json_t *result, *rerun, *baseline;
@@ -144,7 +147,7 @@ struct session {
 	char seed[24];
 	struct kt_list repeat;           /* the options, but for the address and the cases */
 	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
-	char unprivileged[PATH_MAX];
+	char unprivileged[PATH_MAX], policy[PATH_MAX];
 	bool lines, color, progress;     /* on standard output; on a terminal's standard error */
 	bool brief;                      /* the counter replaces the lines of cases that went as expected */
 	bool nothing;                    /* to run again */
@@ -272,6 +275,10 @@ static int make_repeat(struct session *session)
 		failed |= kt_list_add(words, "--replication-factor") || kt_list_add(words, session->factor);
 	if (given.strict)
 		failed |= kt_list_add(words, "--strict");
+	if (given.policy)
+		failed |= add_path(words, "--policy", given.policy, session->policy);
+	for (size_t i = 0; i < given.target.topic_configs.n; i++)
+		failed |= kt_list_add(words, "--topic-config") || kt_list_add(words, given.target.topic_configs.v[i]);
 	if (given.profile)
 		failed |= add_path(words, "--profile", given.profile, session->profile);
 	if (given.data || (env && *env))
@@ -332,20 +339,6 @@ static json_t *run_note(const struct session *session, const struct cf_runner *r
 				   : cf_sanity_note(rows));
 }
 
-static void warn_of_leftovers(const struct cf_target *target)
-{
-	struct kt_err ignored = {0};
-	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *journals = cf_journal_find(target);
-
-	if (json_array_size(topics) || json_array_size(journals))
-		fprintf(stderr, PROGRAM ": warning: found %zu topic(s) and %zu cluster-wide change(s) left by other "
-					"runs that were interrupted or are still running; see `conformance cleanup "
-					"--dry-run`\n",
-			json_array_size(topics), json_array_size(journals));
-	json_decref(topics);
-	json_decref(journals);
-}
-
 static void sweep(const struct cf_runner *runner)
 {
 	struct kt_err err = {0};
@@ -378,6 +371,7 @@ static void complete_result(struct session *session, json_t *rows)
 		      cf_baseline_missing(session->baseline, &session->setup.suite, &session->selection));
 	add_claims(session, rows);
 	json_object_set(result, "cases", rows);
+	cf_rules_summarize(&session->rules, result);
 	json_object_set_new(result, "workflows", cf_workflows_judge(result, &session->setup.suite, given.required));
 	cf_workflows_grade(result);
 	json_object_set_new(result, "causes", cf_causes(result));
@@ -479,16 +473,21 @@ static int tell(struct session *session)
 static int reach_target(struct session *session)
 {
 	struct cf_setup *setup = &session->setup;
+	struct kt_err err = {0};
 	struct cf_trail trail;
 	int status;
 
 	session->start = kc_now_ms();
 	cf_trail_begin(&trail, &setup->target);
 	status = cf_setup_target(setup, given.bootstrap, PROGRAM);
+	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, &err)) {
+		kt_complain(PROGRAM, &err);
+		status = KT_EXIT_USAGE;
+	}
 	if (status == 0 && given.only.n > 0 && cf_selects_only_cluster_wide(&session->items))
 		cf_setup_imply_cluster_wide(setup, PROGRAM);
 	if (status == 0 && !given.dry_run) {
-		warn_of_leftovers(&setup->target);
+		cf_warn_of_leftovers(&setup->target, PROGRAM);
 		setup->items = &session->items;
 		cf_setup_begin(setup, PROGRAM);
 	}
@@ -519,11 +518,13 @@ static int prepare(struct session *session)
 		session->baseline = cf_baseline_load(given.baseline, &warning, &err);
 	if (warning.code)
 		kt_complain(PROGRAM, &warning);
-	status = cf_setup_load(&session->setup, given.data, given.profile, PROGRAM);
+	status = (given.policy ? cf_setup_open : cf_setup_load)(&session->setup, given.data, given.profile, PROGRAM);
 	if (status == 0)
 		status = cf_setup_options(&session->setup, &given.target, PROGRAM);
 	if (status)
 		return status;
+	if (given.policy && err.code == KT_OK)
+		cf_rules_install(&session->rules, given.policy, &session->setup.suite, &session->setup.profile, &err);
 	if (!given.out && given.formats.n > 1)
 		kt_fail(&err, KT_EUSAGE, "--format can be repeated only together with --out DIR");
 	if (given.name && !kt_is_utf8(given.name))
@@ -570,6 +571,7 @@ int cf_command_run(int argc, char **argv)
 		for (int i = 0; i < CF_NCAPABILITIES; i++)
 			session.setup.target.can[i].present |= session.setup.target.can[i].uncertain;
 		cf_plan_print(stdout, &session.items, &session.setup.target);
+		cf_rules_print_plan(stdout, &session.rules);
 	} else if (status == 0 && !session.nothing) {
 		run_cases(&session);
 		status = tell(&session);
@@ -581,6 +583,7 @@ int cf_command_run(int argc, char **argv)
 	json_decref(given.required);
 	free(session.items.v);
 	cf_setup_fini(&session.setup);
+	cf_rules_fini(&session.rules);
 	kt_list_fini(&session.repeat);
 	kt_list_fini(&given.only);
 	kt_list_fini(&given.skip);

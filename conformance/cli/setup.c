@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "conformance/run/calibrate.h"
+#include "conformance/run/journal.h"
+#include "conformance/run/leftovers.h"
 #include "conformance/run/unprivileged.h"
 #include "conformance/run/run.h"
 #include "conformance/suite/globs.h"
@@ -95,6 +97,20 @@ static int choose_grantee(struct cf_profile *profile, const struct cf_target_opt
 	return 0;
 }
 
+static int read_topic_configs(struct cf_setup *setup, const struct kt_list *words, struct kt_err *err)
+{
+	json_t *configs = setup->profile.topic_configs = setup->topic_configs = json_object();
+
+	for (size_t i = 0; i < words->n; i++) {
+		const char *word = words->v[i];
+		size_t n = strcspn(word, "=");
+
+		if (n == 0 || !word[n] || json_object_setn_new(configs, word, n, json_string(word + n + 1)))
+			return kt_fail(err, KT_EUSAGE, "--topic-config: must be NAME=VALUE, not \"%s\"", word);
+	}
+	return 0;
+}
+
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program)
 {
 	struct cf_profile *profile = &setup->profile;
@@ -111,6 +127,7 @@ int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *opt
 					 "ASCII letters, digits, '.', '_' and '-'");
 	else if (cf_login_load(&profile->login, options->command_config, &err) == 0 &&
 		 load_unprivileged(profile, options->unprivileged_config, &err) == 0 &&
+		 read_topic_configs(setup, &options->topic_configs, &err) == 0 &&
 		 choose_grantee(profile, options, &err) == 0)
 		return 0;
 	kt_complain(program, &err);
@@ -155,6 +172,20 @@ void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program)
 	fprintf(stderr,
 		"%s: warning: only cluster-wide cases are selected, so they run as if --cluster-wide were given; "
 		"they can affect other users of the cluster\n", program);
+}
+
+void cf_warn_of_leftovers(const struct cf_target *target, const char *program)
+{
+	struct kt_err ignored = {0};
+	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *journals = cf_journal_find(target);
+
+	if (json_array_size(topics) || json_array_size(journals))
+		fprintf(stderr, "%s: warning: found %zu topic(s) and %zu cluster-wide change(s) left by other "
+					"runs that were interrupted or are still running; see `conformance cleanup "
+					"--dry-run`\n",
+			program, json_array_size(topics), json_array_size(journals));
+	json_decref(topics);
+	json_decref(journals);
 }
 
 volatile sig_atomic_t cf_interrupted;
@@ -207,4 +238,6 @@ void cf_setup_fini(struct cf_setup *setup)
 	cf_target_fini(&setup->target);
 	cf_profile_fini(&setup->profile);
 	cf_suite_fini(&setup->suite);
+	json_decref(setup->topic_configs);
+	setup->topic_configs = NULL;
 }

@@ -11,12 +11,14 @@ struct cf_setup {
 	struct cf_suite suite;
 	struct cf_profile profile;
 	struct cf_target target;
+	json_t *topic_configs;        /* that the profile borrows */
 	const struct cf_items *items; /* the selected cases, or NULL if they are not known */
 };
 
 /* Options that override the profile. */
 struct cf_target_options {
 	const char *command_config, *unprivileged_config, *unprivileged_principal, *control_token, *topic_prefix;
+	struct kt_list topic_configs;
 	int replication_factor;
 	bool cluster_wide, destructive, grant_acls;
 };
@@ -25,9 +27,14 @@ struct cf_target_options {
 	KT_STR(0, "topic-prefix", "TEXT", &(to)->topic_prefix, \
 	       "prefix of topics, groups and transactional ids (default: kassay-)")
 
+#define CF_TOPIC_CONFIG_OPTION(to)                                     \
+	KT_LIST(0, "topic-config", "NAME=VALUE", &(to)->topic_configs, \
+		"config of the test topics, for a cluster whose policy demands it; may be repeated")
+
 /* For commands that run cases. */
 #define CF_TARGET_OPTIONS(to)                                                                                   \
 	CF_COMMAND_CONFIG_OPTION(&(to)->command_config), CF_PREFIX_OPTION(to),                                  \
+	CF_TOPIC_CONFIG_OPTION(to),                                                                             \
 	KT_STR(0, "unprivileged-config", "FILE", &(to)->unprivileged_config,                                    \
 	       "client properties of a principal without ACLs, for the authorization cases"),                   \
 	KT_FLAG(0, "grant-acls", &(to)->grant_acls,                                                             \
@@ -57,6 +64,8 @@ int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *p
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program);
 /* Allows cluster-wide changes, with a warning, because the user has asked for such cases by name. */
 void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program);
+/* Warns of the topics and cluster-wide changes that other runs have left. */
+void cf_warn_of_leftovers(const struct cf_target *target, const char *program);
 /* Prepares to run cases: catches signals, starts the undo journal and calibrates the target. */
 void cf_setup_begin(struct cf_setup *setup, const char *program);
 /* Set by SIGINT, SIGTERM, SIGHUP and SIGPIPE after cf_catch_signals(). Running cases end and clean up. */

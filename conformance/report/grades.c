@@ -490,13 +490,15 @@ json_t *cf_headline(json_t *result)
 		 : code == KT_EXIT_VERDICT    ? "FAIL"
 		 : code == KT_EXIT_INCOMPLETE ? "INCOMPLETE"
 					      : "ERROR");
+	if (*cf_text(json_object_get(result, "policy"), "warning"))
+		add(&headline, "%s", cf_text(json_object_get(result, "policy"), "warning"));
 	if (cf_flag(result, "interrupted"))
 		add(&headline, "the run stopped early");
 	else if (cf_result_incomplete(result))
 		add(&headline, "%.*s", (int)strlen(cf_result_incomplete(result)) - 1, cf_result_incomplete(result));
 	add_gates(&headline, result);
 	add_verdicts(&headline, result);
-	if (json_object_get(result, "workflows"))
+	if (json_object_get(result, "workflows") && !json_object_get(result, "policy"))
 		add_workflows(&headline, result);
 	add_workflow_cases(&headline, result);
 	return cf_clean_json(headline.text);

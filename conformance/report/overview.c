@@ -76,7 +76,7 @@ json_t *cf_coverage_warning(json_t *result)
 
 	json_array_foreach (workflows, i, workflow)
 		untested += is(workflow, "status", CF_UNTESTED) || is(workflow, "status", CF_NOT_OFFERED);
-	if (2 * untested <= json_array_size(workflows))
+	if (2 * untested <= json_array_size(workflows) || json_object_get(result, "policy"))
 		return NULL;
 	return json_sprintf("%zu of %zu workflows were not fully tested or are not supported by the broker, so "
 			    "this run does not show that applications work.",

@@ -5,6 +5,7 @@
 #include "conformance/report/causes.h"
 #include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
+#include "conformance/report/policy_text.h"
 #include "lib/text/table.h"
 
 /* How many lines of each list the summary shows. */
@@ -238,6 +239,7 @@ void cf_text_summary(FILE *out, json_t *result, bool all, bool color)
 		put(out, "", note, "\n");
 	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
 		print_section(out, result, section, all, color);
+	cf_text_policy(out, json_object_get(result, "policy"));
 	print_baseline(out, result, color);
 	print_untested(out, result);
 	print_remarks(out, result);

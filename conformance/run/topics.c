@@ -43,6 +43,7 @@ static json_t *config_rows(json_t *spec, json_t *pins, const struct cf_run *run,
 	json_object_foreach(json_object_get(spec, "optionalConfigs"), name, value)
 		if (!lacks_config(run->target, name))
 			json_object_set_new(expanded, name, json_deep_copy(value));
+	json_object_update_missing_new(expanded, json_deep_copy(run->target->profile->topic_configs));
 	json_object_update_missing(expanded, pins);
 	if (run->target->steered)
 		json_object_del(expanded, CF_VALIDATOR_CLASSES);

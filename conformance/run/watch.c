@@ -54,12 +54,21 @@ static bool is_foreign(const struct cf_run *run, const struct cf_access *access)
 	}
 }
 
+static bool produces_to_named_topic(const struct cf_run *run, const struct cf_access *access)
+{
+	const char *named = run->instance ? run->instance->cas->named_topic : NULL;
+	const char *name = access->resource == CF_TOPIC_ID ? cf_ids_topic(&run->ids, access->name) : access->name;
+
+	return named && name && strcmp(name, named) == 0 && access->resource != CF_TRANSACTIONAL_ID &&
+	       (access->api == KW_API_Produce || access->api == KW_API_AddPartitionsToTxn);
+}
+
 static void guard_access(void *arg, const struct cf_access *access)
 {
 	struct cf_run *run = arg;
 	struct cf_obstacles *seen = &run->obstacles;
 
-	if (access->writes && is_foreign(run, access))
+	if (access->writes && is_foreign(run, access) && !produces_to_named_topic(run, access))
 		cf_block(seen, CF_KIND_SKIPPED, CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s)",
 			 access->api == CF_CONTROL ? "a control request" : kw_api_name(access->api),
 			 cf_resource_name(access->resource), *access->name ? " " : "", access->name);

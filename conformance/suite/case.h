@@ -37,6 +37,8 @@ struct cf_case {
 	bool destructive;        /* leaves the target changed, or can harm it: runs alone, last, and only with
 				    --destructive */
 	bool recorded;           /* made from an incident, so its ids are those of another cluster */
+	const struct cf_rule *rule;   /* of a --policy file, if the case was made from one */
+	const char *named_topic; /* a topic of the user that the case may produce to, or NULL */
 	struct cf_steps steps, cleanup;
 };
 

@@ -389,7 +389,8 @@ static void check_requirements(struct lint *lint)
 	const struct cf_register *reg = &lint->suite->reg;
 
 	for (size_t i = 0; i < reg->n; i++) {
-		bool proved = false;
+		/* The cases of this family are made from a --policy file. */
+		bool proved = strcmp(reg->families[reg->v[i].family].name, "policy") == 0;
 
 		for (size_t c = 0; c < lint->suite->ncases && !proved; c++)
 			for (size_t k = 0; k < lint->suite->cases[c]->nrequirements; k++)

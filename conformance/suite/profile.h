@@ -44,6 +44,7 @@ struct cf_profile {
 	struct cf_registration_layout registration;
 	int cluster_wide;                        /* enum cf_claim: whether cases may change the whole cluster */
 	int replication_factor;                  /* of the topics of cases; 0 means 1 */
+	json_t *topic_configs;                   /* --topic-config: name -> value, or NULL; borrowed */
 	int newest_level;                        /* identifies the Kafka release of a shipped profile, or 0 */
 	bool automatic;                          /* failures are from a shipped profile, so passing is no surprise */
 	int timeout;                             /* ms for one answer */

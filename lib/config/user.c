@@ -151,8 +151,8 @@ static const struct {
 	{"maxEntries", read_max_entries, FB_V_NONE,       FB_LIST},
 };
 
-static void read_validator(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_config_type type,
-			   struct fb_validator *validator)
+void fb_validator_read(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_config_type type,
+		       struct fb_validator *validator)
 {
 	const char *first = NULL;
 
@@ -216,7 +216,7 @@ static void read_rules(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_c
 		if (!kt_obj_object(obj, name, &sub))
 			return;
 		rules[n].level = level;
-		read_validator(defs, &sub, type, &rules[n++].validator);
+		fb_validator_read(defs, &sub, type, &rules[n++].validator);
 	}
 	qsort(rules, n, sizeof *rules, by_level);
 	for (size_t i = 1; i < n; i++) {
@@ -306,7 +306,7 @@ static void define(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_scope
 	kt_obj_bool(obj, "sensitive", &def.sensitive);
 	read_synonym(defs, obj, &def);
 	if (kt_obj_object(obj, "validator", &sub))
-		read_validator(defs, &sub, def.type, &def.validator);
+		fb_validator_read(defs, &sub, def.type, &def.validator);
 	if (kt_obj_object(obj, "mvValidators", &sub))
 		read_rules(defs, &sub, def.type, &def);
 	def.def = read_text(defs, obj, "default");

@@ -19,4 +19,8 @@
  * names file, line and member. */
 int fb_configdefs_add_json(struct fb_configdefs *defs, struct kt_arr *configs);
 
+/* Reads one validator, such as {"atLeast": 1}, for a config of that type. It lives as long as defs. */
+void fb_validator_read(struct fb_configdefs *defs, struct kt_obj *obj, enum fb_config_type type,
+		       struct fb_validator *validator);
+
 #endif

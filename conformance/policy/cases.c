@@ -1,0 +1,122 @@
+/* Makes the cases of each rule from the templates in cases.json. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/policy/policy.h"
+#include "conformance/policy/verbs.h"
+#include "conformance/report/embed.h"
+#include "conformance/run/run.h"
+
+EMBED(cf_policy_templates, "conformance/policy/cases.json");
+
+static struct cf_verb *all_verbs(void)
+{
+	const struct cf_verb own[] = {cf_use_topic_verb, cf_samples_verb, cf_offer_verb, cf_route_verb, {0}};
+	struct cf_verb *verbs;
+	size_t n = 0;
+
+	while (cf_verbs[n].name)
+		n++;
+	verbs = malloc(n * sizeof *verbs + sizeof own);
+	if (verbs) {
+		memcpy(verbs, cf_verbs, n * sizeof *verbs);
+		memcpy(verbs + n, own, sizeof own);
+	}
+	return verbs;
+}
+
+/* Whether a group of templates applies to the rule. */
+static bool applies(const char *group, const struct cf_rule *rule)
+{
+	const struct {
+		const char *name;
+		bool applies;
+	} groups[] = {
+		{"invalid", rule->invalid.n > 0},
+		{"derived", rule->derived.n > 0},
+		{"records", rule->kind == CF_RULE_RECORDS},
+		{"creation", rule->kind != CF_RULE_RECORDS},
+		{"config", rule->kind == CF_RULE_CONFIG},
+		{"list", rule->def.type == FB_LIST},
+		{"defaults", rule->def.synonym != NULL},
+		{"partitions", rule->kind == CF_RULE_PARTITIONS},
+		{"replicas", rule->kind == CF_RULE_REPLICAS},
+	};
+
+	for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
+		if (strcmp(group, groups[i].name) == 0)
+			return groups[i].applies;
+	return false;
+}
+
+static char *case_text(const struct cf_rule *rule, json_t *template)
+{
+	json_t *json = json_deep_copy(template);
+	char *text;
+
+	json_object_set_new(json, "id", json_sprintf("%s.%s", rule->id, cf_text(template, "id")));
+	if (rule->kind == CF_RULE_RECORDS)
+		json_array_insert_new(json_object_get(json, "steps"), 0,
+				      json_pack("{s:{s:s}}", "useTopic", "topic", "$run"));
+	if (rule->topic)
+		json_object_set_new(json, "quiet", json_true());
+	text = json_dumps(json, JSON_COMPACT);
+	json_decref(json);
+	return text;
+}
+
+static int add_case(struct cf_suite *suite, const struct cf_rule *rule, json_t *template, struct kt_err *err)
+{
+	const char *requirement = rule->kind == CF_RULE_RECORDS ? "policy.records" : "policy.configs";
+	struct cf_case **cases = realloc(suite->cases, (suite->ncases + 1) * sizeof(struct cf_case *)), *cas = NULL;
+	char *text = case_text(rule, template);
+
+	if (cases)
+		suite->cases = cases;
+	if (cases && text)
+		cf_case_parse(rule->all->verbs, rule->all->doc.name, text, &cas, err);
+	free(text);
+	if (!cas)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	suite->cases[suite->ncases++] = cas;
+	cas->rule = rule;
+	cas->named_topic = rule->topic;
+	cas->requirements = calloc(1, sizeof(struct cf_requirement *));
+	if (!cas->requirements || cf_case_instances(cas, &suite->instances, &suite->ninstances))
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	cas->requirements[cas->nrequirements++] = cf_requirement_find(&suite->reg, requirement);
+	return cas->requirements[0] ? 0 : kt_fail(err, KT_EFILE, "the data directory lacks requirements/policy.json");
+}
+
+static void add_cases(struct cf_suite *suite, const struct cf_rule *rule, json_t *groups, struct kt_err *err)
+{
+	json_t *templates;
+	const char *group;
+
+	json_object_foreach (groups, group, templates)
+		for (size_t i = 0; i < json_array_size(templates) && applies(group, rule) && !err->code; i++)
+			add_case(suite, rule, json_array_get(templates, i), err);
+}
+
+int cf_rules_install(struct cf_rules *rules, const char *file, struct cf_suite *suite, struct cf_profile *profile,
+		     struct kt_err *err)
+{
+	if (cf_rules_load(rules, file, err))
+		return err->code;
+	json_t *groups = json_loads(cf_policy_templates, 0, NULL);
+
+	rules->verbs = all_verbs();
+	if (!groups || !rules->verbs)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	while (suite->ncases > 0)
+		cf_case_free(suite->cases[--suite->ncases]);
+	suite->ninstances = 0;
+	for (size_t i = 0; i < rules->n; i++)
+		add_cases(suite, &rules->v[i], groups, err);
+	json_decref(groups);
+	json_object_update_missing(rules->legal_configs, profile->topic_configs);
+	profile->topic_configs = rules->legal_configs;
+	if (!profile->replication_factor)
+		profile->replication_factor = rules->replicas;
+	return err->code;
+}

@@ -1,0 +1,345 @@
+#include "conformance/policy/offer.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "conformance/base/protocol.h"
+#include "conformance/base/vars.h"
+#include "conformance/policy/verbs.h"
+#include "conformance/run/result.h"
+#include "conformance/run/verbs/verbs.h"
+#include "conformance/target/resend.h"
+#include "lib/text/base64.h"
+#include "lib/wire/batch.h"
+
+enum { MANY_RECORDS = 2000, MANY_BYTES = 300000 };
+
+const char *const cf_offer_log_words[CF_OFFER_LOGS] = {"main", "second", "other"};
+
+/* The first violation that the responses show. The logs take precedence over it. */
+struct violation {
+	enum cf_kind kind;
+	bool may_pass; /* the case is repeated before it fails */
+	char text[400];
+};
+
+/* ---- requests ---- */
+
+/* In the form in which the verb `fetch` returns values. */
+static json_t *value_json(const struct cf_sample *sample)
+{
+	size_t n = (size_t)sample->value.n;
+	json_t *text = memchr(sample->value.p, 0, n) ? NULL : json_stringn((const char *)sample->value.p, n);
+
+	return text ? text : json_pack("{s:o}", "hex", kt_hex_json(sample->value.p, n));
+}
+
+static int copies(const struct cf_offer *offer, char letter)
+{
+	return letter == 'V' ? MIN(MANY_RECORDS, MANY_BYTES / (offer->valid->value.n + 1) + 1) : 1;
+}
+
+static json_t *record_json(const struct cf_offer *offer, char letter)
+{
+	const struct cf_rule *rule = offer->run->instance->cas->rule;
+	json_t *headers = json_array(), *value;
+	const char *name;
+
+	json_object_foreach (rule->headers, name, value)
+		json_array_append_new(headers, json_pack("{s:s, s:s}", "key", name, "value", json_string_value(value)));
+	return json_pack("{s:s?, s:o, s:o, s:i}", "key", rule->key, "value",
+			 value_json(letter == 'i' ? offer->invalid : offer->valid), "headers", headers, "repeat",
+			 copies(offer, letter));
+}
+
+static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *request, const char *letters)
+{
+	json_t *batch =
+		json_pack("{s:O*, s:O*, s:O*, s:O*}", "codec", json_object_get(request, "codec"), "baseSequence",
+			  json_object_get(request, "sequence"), "producerId", json_object_get(args, "producerId"),
+			  "producerEpoch", json_object_get(args, "producerEpoch"));
+
+	if (json_object_get(args, "transactionalId"))
+		json_object_set_new(batch, "attributes", json_integer(KW_A_TRANSACTIONAL));
+	for (; *letters; letters++)
+		json_array_append_new(cf_array_member(batch, "records"), record_json(offer, *letters));
+	return batch;
+}
+
+static int send_request(const struct cf_offer *offer, json_t *args, json_t *request, struct cf_request *sent,
+			struct kt_err *err)
+{
+	json_t *topics = json_array(), *topic = NULL, *step;
+
+	for (int i = 0; i < CF_OFFER_LOGS; i++) {
+		const char *letters = cf_text(request, cf_offer_log_words[i]);
+
+		if (!*letters)
+			continue;
+		if (!topic || i == CF_OTHER_LOG) {
+			topic = json_pack("{s:s}", "name", offer->logs[i].topic);
+			json_array_append_new(topics, topic);
+		}
+		json_array_append_new(cf_array_member(topic, "partitionData"),
+				      json_pack("{s:i, s:{s:[o]}}", "index", offer->logs[i].index, "records", "batches",
+						batch_json(offer, args, request, letters)));
+	}
+	step = json_pack("{s:s, s:s, s:s, s:i, s:O*, s:{s:O?, s:I, s:i, s:o}}", "api", "Produce", "to", "leader",
+			 "topic", offer->logs->topic, "partition", offer->logs->index, "version",
+			 json_object_get(args, "version"), "body", "transactionalId",
+			 json_object_get(args, "transactionalId"), "acks", cf_integer(request, "acks", -1), "timeoutMs",
+			 offer->run->target->profile->timeout, "topicData", topics);
+	cf_send(offer->run, step, sent, err);
+	json_decref(step);
+	return err->code;
+}
+
+/* ---- responses ---- */
+
+static bool has_invalid(json_t *request)
+{
+	for (int i = 0; i < CF_OFFER_LOGS; i++)
+		if (strchr(cf_text(request, cf_offer_log_words[i]), 'i'))
+			return true;
+	return false;
+}
+
+static const char *rejection_note(const struct cf_offer *offer, const char *letters, json_t *result)
+{
+	json_t *errors = json_object_get(result, "recordErrors");
+	bool are_right = true;
+	size_t reported = 0;
+
+	if (cf_error_code(result) != KW_ERR_INVALID_RECORD)
+		return "an invalid record is rejected with a permanent error other than INVALID_RECORD";
+	for (int index = 0; *letters; index += copies(offer, *letters++))
+		if (*letters == 'i')
+			are_right &= cf_integer(json_array_get(errors, reported++), "batchIndex", -1) == index;
+	return !errors || (are_right && reported == json_array_size(errors))
+		       ? NULL
+		       : "recordErrors does not list exactly the invalid records";
+}
+
+static struct violation judge_result(struct cf_offer *offer, json_t *request, const char *letters, json_t *result)
+{
+	bool is_invalid = strchr(letters, 'i');
+	int error = cf_error_code(result);
+	struct violation found = {.may_pass = !result || cf_clients_retry(error)};
+	const char *outcome = "", *note = NULL;
+	char why[200] = "";
+
+	offer->accepted += result && !error;
+	offer->rejected += error != KW_ERR_NONE;
+	if (!result) {
+		found.kind = CF_KIND_NO_RESPONSE;
+		outcome = "got no response, so a producer would retry it until it times out";
+	} else if (is_invalid && !error) {
+		found.kind = CF_KIND_LOST;
+		outcome = "was acknowledged, but not stored";
+	} else if (is_invalid && found.may_pass) {
+		found.kind = CF_KIND_WRONG_ERROR;
+		outcome = "was rejected with a retriable error: ";
+	} else if (is_invalid) {
+		note = rejection_note(offer, letters, result);
+	} else if (error && has_invalid(request)) {
+		note = "an invalid record also fails the valid batches of other partitions in its request";
+	} else if (error) {
+		found.kind = CF_KIND_REJECTED;
+		outcome = "was rejected: ";
+	}
+	if (note)
+		offer->run->obstacles.tolerated = note;
+	snprintf(found.text, sizeof found.text, "%s sample %s %s%s", is_invalid ? "invalid" : "valid",
+		 (is_invalid ? offer->invalid : offer->valid)->origin, outcome,
+		 error ? cf_error_text(result, why, sizeof why) : "");
+	return found;
+}
+
+static void judge_response(struct cf_offer *offer, json_t *request, struct cf_outcome *response,
+			   struct violation *first, struct kt_err *err)
+{
+	bool is_one_way = cf_integer(request, "acks", -1) == 0;
+
+	for (int i = 0; i < CF_OFFER_LOGS; i++) {
+		const char *letters = cf_text(request, cf_offer_log_words[i]);
+		struct cf_offer_partition *log = &offer->logs[i];
+		struct violation found = {0};
+
+		if (!*letters)
+			continue;
+		cf_outcome_select(response, "responses[name=%s].partitionResponses[index=%d]", log->topic, log->index);
+		int error = cf_error_code(response->subject);
+
+		if (error == KW_ERR_POLICY_VIOLATION)
+			offer->run->obstacles.denied[0] = '\0';
+		else if (cf_is_denial(error) || (error == KW_ERR_MESSAGE_TOO_LARGE && letters[1]) ||
+			 error == KW_ERR_UNSUPPORTED_COMPRESSION_TYPE)
+			kt_fail(err, KT_EABSENT, "the batch was not validated: Produce returned %s",
+				kw_error_name(error));
+		if (!is_one_way)
+			found = judge_result(offer, request, letters, response->subject);
+		if (!first->kind && found.kind)
+			*first = found;
+		if (!error && !strchr(letters, 'i') && !cf_flag(request, "duplicate"))
+			for (; *letters; letters++)
+				log->acknowledged += copies(offer, *letters);
+	}
+}
+
+/* With acks=0, a probe behind the request shows that the broker has dealt with it. */
+static void await_one_way(struct cf_offer *offer, json_t *request, struct cf_request *sent, struct cf_outcome *response,
+			  struct violation *first)
+{
+	cf_request_skip(sent, response);
+	enum cf_fate fate = cf_link_fate(sent->link, response->evidence);
+
+	if (fate == CF_KEPT && has_invalid(request))
+		offer->run->obstacles.tolerated = "with acks=0, the connection stays open after an invalid record";
+	if (fate == CF_UNASKED && !first->kind)
+		*first = (struct violation){CF_KIND_WRONG_CONNECTION, false, "a request with acks=0 got a response"};
+	if (fate == CF_SILENT && !first->kind)
+		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
+					    "the connection stalled after a request with acks=0"};
+	if (fate != CF_KEPT)
+		cf_link_close(sent->link);
+}
+
+/* The step's evidence is the first exchange with a violation, or else the first exchange. */
+static void exchange(struct cf_offer *offer, json_t *args, struct violation *first, struct cf_outcome *out,
+		     struct kt_err *err)
+{
+	json_t *requests = json_object_get(args, "requests");
+	size_t n = MIN(json_array_size(requests), (size_t)CF_PENDING), nsent = 0;
+	struct cf_request sent[CF_PENDING] = {0};
+
+	for (size_t i = 0; i < n && !err->code; i++) {
+		json_t *request = json_array_get(requests, i);
+		struct cf_outcome response = {0};
+		bool was_clean = !first->kind && !out->kind;
+
+		for (; nsent < (cf_flag(args, "pipelined") ? n : i + 1) && !err->code; nsent++)
+			send_request(offer, args, json_array_get(requests, nsent), &sent[nsent], err);
+		if (err->code)
+			break;
+		if (cf_integer(request, "acks", -1) == 0)
+			await_one_way(offer, request, &sent[i], &response, first);
+		else if (cf_request_receive(&sent[i], &response, err) == 0 && !response.answered)
+			cf_link_close(sent[i].link);
+		judge_response(offer, request, &response, first, err);
+		if (!out->evidence || (was_clean && first->kind)) {
+			json_decref(out->evidence);
+			out->evidence = json_incref(response.evidence);
+		}
+		cf_outcome_fini(&response);
+	}
+	for (size_t i = 0; i < nsent; i++)
+		cf_request_fini(&sent[i]);
+}
+
+/* ---- logs ---- */
+
+/* Runs `fetch` or `endOffset`, and returns a member of its subject as a new reference. */
+static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log, cf_verb_fn *verb, const char *member,
+			struct kt_err *err)
+{
+	json_t *args = json_pack("{s:s, s:i, s:I, s:b}", "topic", log->topic, "partition", log->index, "offset",
+				 log->start, "toEnd", true),
+	       *value;
+	struct cf_outcome out = {0};
+
+	verb(run, args, &out, err);
+	value = json_incref(json_object_get(out.subject, member));
+	if (!value || cf_error_code(out.subject) || json_object_get(out.evidence, "unreadable"))
+		kt_fail(err, KT_EPEER, "cannot read %s-%d: %s", log->topic, log->index,
+			cf_error_code(out.subject) ? kw_error_name(cf_error_code(out.subject)) : "no usable response");
+	cf_outcome_fini(&out);
+	json_decref(args);
+	return value;
+}
+
+static json_int_t end_offset(struct cf_run *run, const struct cf_offer_partition *log, struct kt_err *err)
+{
+	json_t *value = read_log(run, log, cf_verb_end_offset, "offset", err);
+	json_int_t offset = json_integer_value(value);
+
+	json_decref(value);
+	return offset;
+}
+
+/* Returns the number of valid records since log->start, and adds the invalid ones to `stored`. Other values, such as
+ * transaction markers, are ignored. */
+static int count_records(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *stored,
+			 struct kt_err *err)
+{
+	if (end_offset(offer->run, log, err) == log->start || err->code)
+		return 0;
+	json_t *records = read_log(offer->run, log, cf_verb_fetch, "records", err), *record;
+	json_t *valid = value_json(offer->valid), *invalid = value_json(offer->invalid);
+	int count = 0;
+	size_t i;
+
+	json_array_foreach (records, i, record) {
+		json_int_t offset = cf_integer(record, "offset", -1);
+
+		if (offset < log->start)
+			continue;
+		count += json_equal(json_object_get(record, "value"), valid);
+		if (json_equal(json_object_get(record, "value"), invalid))
+			cf_append_unique(stored, json_pack("{s:o, s:s, s:i, s:I}", "sample",
+							   cf_clean_json(offer->invalid->origin), "topic", log->topic,
+							   "partition", log->index, "offset", offset));
+	}
+	json_decref(records);
+	json_decref(valid);
+	json_decref(invalid);
+	return count;
+}
+
+static void judge_log(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *stored,
+		      struct violation *first, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + offer->run->target->profile->timeout;
+	size_t known = json_array_size(stored);
+	int count;
+
+	do
+		count = count_records(offer, log, stored, err);
+	while (count < log->acknowledged && !first->kind && !err->code && cf_retry_until(deadline));
+	if (json_array_size(stored) > known) {
+		*first = (struct violation){.kind = CF_KIND_INVALID_RECORDS};
+		snprintf(first->text, sizeof first->text, "invalid sample %s is stored in partition %d at offset %lld",
+			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
+	} else if (count != log->acknowledged && !first->kind && !err->code) {
+		first->kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED;
+		snprintf(first->text, sizeof first->text,
+			 "%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d (sample %s)",
+			 log->acknowledged, log->topic, log->index, count, offer->valid->origin);
+	}
+}
+
+int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_offer_partition *log, *end = offer->logs + CF_OFFER_LOGS;
+	struct violation first = {0};
+	struct kt_err unsent = {0}, unread = {0};
+
+	for (log = offer->logs; log < end && !err->code; log++) {
+		log->acknowledged = 0;
+		log->start = log->topic ? end_offset(offer->run, log, err) : 0;
+	}
+	if (err->code)
+		return err->code;
+	exchange(offer, args, &first, out, &unsent);
+	for (log = offer->logs; log < end && !unread.code; log++)
+		if (log->topic)
+			judge_log(offer, log, cf_array_member(out->subject, "stored"), &first, &unread);
+	if ((unsent.code || unread.code) && first.kind != CF_KIND_INVALID_RECORDS) {
+		*err = unsent.code ? unsent : unread;
+		return err->code;
+	}
+	if (first.kind && (!out->kind || first.kind == CF_KIND_INVALID_RECORDS)) {
+		out->kind = first.kind;
+		offer->run->obstacles.too_slow = first.may_pass;
+	}
+	return first.kind ? kt_fail(err, KT_ECORRUPT, "%s", first.text) : 0;
+}

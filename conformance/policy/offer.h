@@ -1,0 +1,30 @@
+/* Sends batches of samples, reads the logs back, and compares them with the responses. */
+#ifndef KASSAY_CONFORMANCE_POLICY_OFFER_H
+#define KASSAY_CONFORMANCE_POLICY_OFFER_H
+
+#include "conformance/policy/rules.h"
+#include "conformance/run/run.h"
+
+/* The partitions that a request can name: two of the rule's topic and one of another topic, all with one leader. */
+enum cf_offer_log { CF_MAIN_LOG, CF_SECOND_LOG, CF_OTHER_LOG, CF_OFFER_LOGS };
+/* "main", "second" and "other" */
+extern const char *const cf_offer_log_words[CF_OFFER_LOGS];
+
+struct cf_offer {
+	struct cf_run *run;
+	const struct cf_sample *valid, *invalid;
+	struct cf_offer_partition {
+		const char *topic; /* NULL if no request names the partition */
+		int index;
+		json_int_t start; /* the end offset before the requests */
+		int acknowledged; /* valid records that must be stored */
+	} logs[CF_OFFER_LOGS];
+	int accepted, rejected; /* out: batches */
+};
+
+/* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of
+ * them and "i" an invalid one. It may also have `codec`, `acks`, `sequence` and `duplicate`.
+ * A violation is KT_ECORRUPT, with out->kind. Stored invalid records are added to "stored" in out->subject. */
+int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);
+
+#endif

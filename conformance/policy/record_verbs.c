@@ -1,0 +1,193 @@
+/* useTopic, samples and offer: they choose the partitions and the samples for offer.c. */
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/policy/offer.h"
+#include "conformance/policy/verbs.h"
+#include "conformance/run/result.h"
+
+enum { NAME_SIZE = 250, DEFAULT_PARTITIONS = 2 };
+
+/* Creates a topic whose partitions `leader` leads. */
+static int create_on(struct cf_run *run, int leader, const char *name, json_t *configs, struct kt_err *err)
+{
+	const struct cf_target *target = run->target;
+	struct cf_target placed = *target;
+	int partitions = run->instance->cas->rule->all->partitions;
+	json_t *spec =
+		json_pack("{s:i, s:b}", "partitions", partitions ? partitions : DEFAULT_PARTITIONS, "orFewer", true);
+
+	/* Through a variable, so that a "$" in a value stands for itself. */
+	cf_run_set(run, "topicConfig", configs ? json_deep_copy(configs) : json_object());
+	json_object_set_new(spec, "configs", json_string("$topicConfig"));
+	placed.broker_id = leader;
+	run->target = &placed;
+	cf_topic_create(run, name, spec, target->pins, err);
+	run->target = target;
+	json_decref(spec);
+	return err->code;
+}
+
+/* Returns a new array with the leader of each partition. */
+static json_t *leaders_of(struct cf_run *run, const char *topic, struct kt_err *err)
+{
+	json_t *response = NULL, *leaders = json_array();
+	char path[80];
+
+	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST, cf_topic_metadata_request(topic, false), &response,
+		     err);
+	do
+		snprintf(path, sizeof path, "topics[0].partitions[partitionIndex=%zu].leaderId",
+			 json_array_size(leaders));
+	while (json_array_append(leaders, cf_at(response, path)) == 0);
+	if (json_array_size(leaders) == 0)
+		kt_fail(err, KT_EPEER, "the Metadata response has no partitions for the topic %s", topic);
+	json_decref(response);
+	return leaders;
+}
+
+/* The first partition from `from` on that has this leader, or -1. */
+static int led_by(json_t *leaders, json_int_t leader, size_t from)
+{
+	for (size_t i = from; i < json_array_size(leaders); i++)
+		if (json_integer_value(json_array_get(leaders, i)) == leader)
+			return (int)i;
+	return -1;
+}
+
+static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	const struct cf_rule *rule = run->instance->cas->rule;
+	const char *topic = rule->topic ? rule->topic : cf_text(args, "topic");
+
+	out->fate = CF_NO_CONNECTION;
+	out->subject = json_pack("{s:b}", "named", rule->topic != NULL);
+	cf_run_set(run, "topic", json_string(topic));
+	if (rule->topic)
+		cf_topic_learn_id(run, topic);
+	else
+		create_on(run, run->target->broker_id, topic, rule->topic_config, err);
+	/* The rule stays untested, so the case is inconclusive and not merely unsupported. */
+	run->obstacles.denied[0] = '\0';
+	if (err->code == KT_EABSENT)
+		err->code = KT_EPEER;
+	return err->code;
+}
+
+static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
+{
+	const struct cf_rule *rule = run->instance->cas->rule;
+
+	out->fate = CF_NO_CONNECTION;
+	out->subject = json_object();
+	return (struct cf_offer){.run = run,
+				 .valid = rule->valid.v,
+				 .invalid = rule->invalid.n ? rule->invalid.v : rule->derived.v,
+				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
+}
+
+static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	const struct cf_rule *rule = run->instance->cas->rule;
+	bool are_valid = strcmp(cf_text(args, "list"), "valid") == 0;
+	const struct cf_samples *invalid =
+		strcmp(cf_text(args, "list"), "derived") == 0 ? &rule->derived : &rule->invalid;
+	const struct cf_samples *samples = are_valid ? &rule->valid : invalid;
+	struct cf_offer offer = begin_offer(run, out);
+	json_t *alone = json_pack("{s:[{s:s}]}", "requests", "main", are_valid ? "v" : "i");
+	json_t *wrong = cf_array_member(out->subject, "wrong");
+	struct kt_err last = {0};
+
+	for (size_t i = 0; i < samples->n && !last.code && out->kind != CF_KIND_NO_RESPONSE; i++) {
+		*(are_valid ? &offer.valid : &offer.invalid) = &samples->v[i];
+		if (cf_offer_run(&offer, alone, out, &last) != KT_ECORRUPT)
+			continue;
+		json_array_append_new(wrong, cf_clean_json(last.text));
+		kt_err_init(&last);
+	}
+	json_decref(alone);
+	json_object_update_new(out->subject,
+			       json_pack("{s:i, s:i}", "accepted", offer.accepted, "rejected", offer.rejected));
+	if (json_array_size(wrong))
+		return kt_fail(err, KT_ECORRUPT, "%s (%zu of %zu samples got a wrong verdict)",
+			       json_string_value(json_array_get(wrong, 0)), json_array_size(wrong), samples->n);
+	run->obstacles.denied[0] = '\0'; /* as in use_topic() */
+	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : 0;
+}
+
+/* Returns false if the broker leads no partition of the topic. */
+static bool offer_on(struct cf_offer offer, int broker, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	const struct cf_rule *rule = offer.run->instance->cas->rule;
+	char name[NAME_SIZE];
+	json_t *leaders;
+
+	snprintf(name, sizeof name, "%s-on-%d", cf_text(offer.run->vars, "run"), broker);
+	offer.logs->topic = rule->topic ? rule->topic : name;
+	if (!rule->topic && create_on(offer.run, broker, name, rule->topic_config, err))
+		return false;
+	leaders = leaders_of(offer.run, offer.logs->topic, err);
+	offer.logs->index = led_by(leaders, broker, 0);
+	json_decref(leaders);
+	if (offer.logs->index >= 0 && cf_offer_run(&offer, args, out, err))
+		snprintf(err->path, sizeof err->path, "broker %d", broker);
+	return offer.logs->index >= 0;
+}
+
+static int offer_on_each_broker(struct cf_offer offer, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	size_t untested = 0, i;
+	json_t *broker;
+
+	json_array_foreach (json_object_get(offer.run->target->metadata, "brokers"), i, broker)
+		if (!err->code)
+			untested += !offer_on(offer, (int)cf_integer(broker, "nodeId", -1), args, out, err);
+	if (untested)
+		kt_fail(err, KT_EABSENT, "%zu broker(s) were not tested, because they lead no partition of the topic",
+			untested);
+	return err->code;
+}
+
+static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_offer offer = begin_offer(run, out);
+	char other[NAME_SIZE];
+
+	if (cf_flag(args, "eachBroker"))
+		return offer_on_each_broker(offer, args, out, err);
+	json_t *leaders = leaders_of(run, offer.logs->topic, err);
+	int leader = (int)json_integer_value(json_array_get(leaders, 0));
+
+	if (cf_at(args, "requests[0].second")) {
+		offer.logs[CF_SECOND_LOG].topic = offer.logs->topic;
+		offer.logs[CF_SECOND_LOG].index = led_by(leaders, leader, 1);
+	}
+	json_decref(leaders);
+	snprintf(other, sizeof other, "%s-other", cf_text(run->vars, "run"));
+	if (cf_at(args, "requests[0].other") && !err->code && create_on(run, leader, other, NULL, err) == 0) {
+		leaders = leaders_of(run, other, err);
+		offer.logs[CF_OTHER_LOG].topic = other;
+		offer.logs[CF_OTHER_LOG].index = led_by(leaders, leader, 0);
+		json_decref(leaders);
+	}
+	if (offer.logs[CF_SECOND_LOG].index < 0 || offer.logs[CF_OTHER_LOG].index < 0)
+		kt_fail(err, KT_EABSENT, "the case needs a second partition with the same leader as partition 0");
+	return err->code ? err->code : cf_offer_run(&offer, args, out, err);
+}
+
+static const struct cf_arg topic_args[] = {{"topic", CF_ARG_STR, true, "used if the rule names none"}, {0}};
+static const struct cf_arg samples_args[] = {{"list", CF_ARG_STR, true, "valid, invalid or derived"}, {0}};
+static const struct cf_arg offer_args[] = {
+	{"requests", CF_ARG_ARRAY, true, "see offer.h; the first request names every log that the step uses"},
+	{"pipelined", CF_ARG_BOOL, false, "true: send all requests before reading a response"},
+	{"eachBroker", CF_ARG_BOOL, false, "true: repeat the requests on each broker"},
+	{"producerId", CF_ARG_INT, false, "producer id of the batches"},
+	{"producerEpoch", CF_ARG_INT, false, "producer epoch of the batches"},
+	{"transactionalId", CF_ARG_STR, false, "transactional id of the requests"},
+	{"version", CF_ARG_VERSION, false, "version of Produce"},
+	{0},
+};
+
+const struct cf_verb cf_use_topic_verb = {"useTopic", topic_args, use_topic, false, "finds or creates the topic"};
+const struct cf_verb cf_samples_verb = {"samples", samples_args, send_samples, false, "sends each sample alone"};
+const struct cf_verb cf_offer_verb = {"offer", offer_args, send_requests, false, "sends samples and reads them back"};

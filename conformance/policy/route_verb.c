@@ -1,0 +1,410 @@
+/* route: tries one way to give a config an illegal value.
+ *
+ * A gateway may override a value instead of rejecting it, so the value in effect afterwards decides. A broker shows a
+ * change some time after its response. After an accepted request, the step therefore waits until the value or its
+ * source changes, for at most one timeout. After a rejected one, it watches only briefly.
+ *
+ * Each route first creates a legal topic, so that a broker which rejects everything does not pass. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/base/protocol.h"
+#include "conformance/base/vars.h"
+#include "conformance/policy/rules.h"
+#include "conformance/policy/verbs.h"
+#include "conformance/run/result.h"
+#include "conformance/run/verbs/verbs.h"
+#include "conformance/target/resend.h"
+#include "lib/text/shell.h"
+
+enum { BRIEF_MS = 300, NAME_SIZE = 250, TEXT_SIZE = 600 };
+enum operation { SET, DELETE, APPEND, SUBTRACT };
+
+struct attempt {
+	struct cf_run *run;
+	const struct cf_rule *rule;
+	json_t *args;
+	struct cf_outcome *out;
+	struct kt_err *err;
+	int type;		  /* of the resource: CF_CONFIG_TOPIC or CF_CONFIG_BROKER */
+	char resource[NAME_SIZE]; /* its name */
+	const char *name, *value; /* of the config; NULL omits the value */
+	bool validate_only, assigns;
+	int error; /* of the last request */
+	char error_text[NAME_SIZE];
+	FILE *command; /* gets the equivalent command; NULL during set-up */
+};
+
+static __attribute__((format(printf, 2, 3))) void show(const struct attempt *a, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	if (a->command)
+		vfprintf(a->command, format, ap);
+	va_end(ap);
+}
+
+static void show_tool(const struct attempt *a, const char *tool)
+{
+	const struct cf_target *target = a->run->target;
+
+	if (json_object_get(a->args, "to"))
+		show(a, "%s --bootstrap-controller %s:%d", tool, target->controller_host, target->controller_port);
+	else
+		show(a, "%s --bootstrap-server %s:%d", tool, target->host, target->port);
+}
+
+static void show_setting(const struct attempt *a, const char *option, const char *name, const char *value,
+			 bool brackets)
+{
+	char text[TEXT_SIZE], word[2 * TEXT_SIZE];
+
+	snprintf(text, sizeof text, brackets ? "%s=[%s]" : "%s=%s", name, value);
+	show(a, " %s %s", option, kt_shell_word(text, word, sizeof word));
+}
+
+/* ---- requests ---- */
+
+/* Takes the body. `at` is the path of the result in the response. */
+static void ask(struct attempt *a, int api, const char *at, json_t *body)
+{
+	json_t *step = json_pack("{s:s, s:O*, s:s, s:o}", "api", kw_api_name(api), "to",
+				 a->command ? json_object_get(a->args, "to") : NULL, "at", at, "body", body);
+
+	cf_verb_send(a->run, step, a->out, a->err);
+	json_decref(step);
+	a->error = cf_error_code(a->out->subject);
+	cf_error_text(a->out->subject, a->error_text, sizeof a->error_text);
+	if (!a->out->subject)
+		kt_fail(a->err, KT_EPEER, "%s got no usable response", kw_api_name(api));
+	else if (a->error == KW_ERR_POLICY_VIOLATION)
+		a->run->obstacles.denied[0] = '\0';
+	else if (cf_is_denial(a->error) || (cf_clients_retry(a->error) && api != KW_API_Metadata))
+		kt_fail(a->err, KT_EPEER, "%s returned %s", kw_api_name(api), a->error_text);
+}
+
+/* The legal values of all rules, with the attempt's value for its own config. */
+static json_t *config_rows(const struct attempt *a)
+{
+	json_t *rows = json_array(), *legal;
+	const char *name;
+
+	json_object_foreach (a->rule->all->legal_configs, name, legal) {
+		const char *value = strcmp(name, a->name) == 0 ? a->value : json_string_value(legal);
+
+		if (value)
+			json_array_append_new(rows, json_pack("{s:s, s:s}", "name", name, "value", value));
+	}
+	return rows;
+}
+
+/* The number of partitions or replicas to request; -1 stands for the broker's default. */
+static int count_of(const struct attempt *a, enum cf_rule_kind kind)
+{
+	int legal = kind == CF_RULE_PARTITIONS ? a->rule->all->partitions : a->run->target->profile->replication_factor;
+
+	if (a->rule->kind == kind)
+		return a->value ? cf_rule_count(a->value) : -1;
+	return legal ? legal : 1;
+}
+
+static json_t *broker_ids(const struct attempt *a, int count)
+{
+	json_t *brokers = json_object_get(a->run->target->metadata, "brokers"), *ids = json_array();
+
+	for (int i = 0; i < count; i++) {
+		json_int_t id = cf_integer(json_array_get(brokers, (size_t)i), "nodeId", -1);
+
+		json_array_append_new(ids, json_integer(id));
+		show(a, "%s%lld", i ? ":" : "", id);
+	}
+	return ids;
+}
+
+static void create(struct attempt *a)
+{
+	int partitions = count_of(a, CF_RULE_PARTITIONS), replicas = count_of(a, CF_RULE_REPLICAS);
+	json_t *assignments = json_array(), *configs = config_rows(a), *row;
+	size_t k;
+
+	show_tool(a, "kafka-topics.sh");
+	show(a, " --create --topic TOPIC");
+	for (int i = 0; a->assigns && i < partitions; i++) {
+		show(a, i ? "," : " --replica-assignment ");
+		json_array_append_new(assignments, json_pack("{s:i, s:o}", "partitionIndex", i, "brokerIds",
+							     broker_ids(a, replicas)));
+	}
+	if (a->assigns)
+		partitions = replicas = -1;
+	if (partitions > 0)
+		show(a, " --partitions %d", partitions);
+	if (replicas > 0)
+		show(a, " --replication-factor %d", replicas);
+	json_array_foreach (configs, k, row)
+		show_setting(a, "--config", cf_text(row, "name"), cf_text(row, "value"), false);
+	ask(a, KW_API_CreateTopics, "topics[0]",
+	    json_pack("{s:[{s:s, s:i, s:i, s:o, s:o}], s:i, s:b}", "topics", "name", a->resource, "numPartitions",
+		      partitions, "replicationFactor", replicas, "assignments", assignments, "configs", configs,
+		      "timeoutMs", a->run->target->profile->timeout, "validateOnly", a->validate_only));
+}
+
+static void auto_create(struct attempt *a)
+{
+	show_tool(a, "kafka-console-producer.sh");
+	show(a, " --topic TOPIC");
+	ask(a, KW_API_Metadata, "topics[0]", cf_topic_metadata_request(a->resource, true));
+	/* Kafka reports an unknown topic while it creates it. */
+	if (cf_clients_retry(a->error) &&
+	    strcmp(cf_text(a->run->target->settings, "auto.create.topics.enable"), "false") != 0)
+		a->error = KW_ERR_NONE;
+}
+
+static void send_configs(struct attempt *a, int api, json_t *configs)
+{
+	ask(a, api, "responses[0]",
+	    json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", a->type, "resourceName", a->resource,
+		      "configs", configs, "validateOnly", a->validate_only));
+}
+
+static void alter(struct attempt *a)
+{
+	int operation = (int)cf_integer(a->args, "operation", SET);
+
+	if (operation == APPEND || operation == SUBTRACT) {
+		show(a, "Admin.incrementalAlterConfigs() with %s %s", operation == APPEND ? "APPEND" : "SUBTRACT",
+		     a->value);
+	} else {
+		show_tool(a, "kafka-configs.sh");
+		if (a->type == CF_CONFIG_TOPIC)
+			show(a, " --alter --topic TOPIC");
+		else
+			show(a, " --alter --broker%s%s", *a->resource ? " " : "-defaults", a->resource);
+		if (a->value)
+			show_setting(a, "--add-config", a->name, a->value, strchr(a->value, ','));
+		else
+			show(a, " --delete-config %s", a->name);
+	}
+	send_configs(a, KW_API_IncrementalAlterConfigs,
+		     json_pack("[{s:s, s:i, s:s?}]", "name", a->name, "configOperation", operation, "value", a->value));
+}
+
+static void replace(struct attempt *a)
+{
+	show(a, "AlterConfigs %s %s, as sent by Admin.alterConfigs() of Kafka 3", a->value ? "with" : "without",
+	     a->name);
+	send_configs(a, KW_API_AlterConfigs, config_rows(a));
+}
+
+static void grow(struct attempt *a)
+{
+	show_tool(a, "kafka-topics.sh");
+	show(a, " --alter --topic TOPIC --partitions %s", a->value);
+	ask(a, KW_API_CreatePartitions, "results[0]",
+	    json_pack("{s:[{s:s, s:i, s:n}], s:i}", "topics", "name", a->resource, "count",
+		      count_of(a, CF_RULE_PARTITIONS), "assignments", "timeoutMs", a->run->target->profile->timeout));
+}
+
+static void reassign(struct attempt *a)
+{
+	show(a, "kafka-reassign-partitions.sh with the replicas ");
+	ask(a, KW_API_AlterPartitionReassignments, "responses[0].partitions[0]",
+	    json_pack("{s:[{s:s, s:[{s:i, s:o}]}]}", "topics", "name", a->resource, "partitions", "partitionIndex", 0,
+		      "replicas", broker_ids(a, count_of(a, CF_RULE_REPLICAS))));
+}
+
+/* ---- the value in effect ---- */
+
+static json_t *state_in(const struct attempt *a, json_t *result)
+{
+	json_t *list = cf_at(result, a->rule->kind == CF_RULE_PARTITIONS ? "partitions" : "partitions[0].replicaNodes");
+	char path[NAME_SIZE];
+
+	if (a->rule->kind != CF_RULE_CONFIG)
+		return json_pack("{s:o}", "value", json_sprintf("%zu", json_array_size(list)));
+	snprintf(path, sizeof path, "configs[name=%s]", a->name);
+	return json_incref(cf_at(result, path));
+}
+
+/* Returns a new object with "value", or NULL if the topic or the config does not exist. */
+static json_t *observe(const struct attempt *a)
+{
+	struct cf_link *link = cf_run_link(a->run, "broker", NULL, a->err);
+	bool is_config = a->rule->kind == CF_RULE_CONFIG;
+	struct cf_outcome out = {0};
+	json_t *state = NULL;
+
+	if (link && is_config)
+		cf_run_ask(a->run, link, KW_API_DescribeConfigs, NULL,
+			   json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", a->type, "resourceName",
+				     a->resource, "configurationKeys", a->name),
+			   &out, a->err);
+	else if (link)
+		cf_run_ask(a->run, link, KW_API_Metadata, NULL, cf_topic_metadata_request(a->resource, false), &out,
+			   a->err);
+	json_t *result = cf_at(out.body, is_config ? "results[0]" : "topics[0]");
+	int error = cf_error_code(result);
+
+	if (result && !error)
+		state = state_in(a, result);
+	else if (error != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && error != KW_ERR_LEADER_NOT_AVAILABLE)
+		kt_fail(a->err, KT_EPEER, "cannot read %s: %s", a->name,
+			result ? kw_error_name(error) : "no usable response");
+	cf_outcome_fini(&out);
+	return state;
+}
+
+/* Sends a request, and returns the new state if that has changed. */
+static json_t *effect_of(struct attempt *a, void (*request)(struct attempt *))
+{
+	json_t *before = observe(a), *after = NULL;
+
+	if (!a->err->code)
+		request(a);
+	int64_t deadline = kc_now_ms() + (a->error || a->validate_only ? BRIEF_MS : a->run->target->profile->timeout);
+
+	while (!a->err->code) {
+		after = observe(a);
+		if (after && !json_equal(before, after))
+			break;
+		json_decref(after);
+		after = NULL;
+		if (!cf_retry_until(deadline))
+			break;
+	}
+	json_decref(before);
+	return after;
+}
+
+/* ---- the step ---- */
+
+static int create_legal_topic(struct attempt *a)
+{
+	json_t *state = effect_of(a, create);
+	bool is_subject = strcmp(cf_text(a->args, "by"), "legal") == 0;
+
+	a->out->kind = CF_KIND_REJECTED;
+	if (a->error)
+		kt_fail(a->err, is_subject ? KT_ECORRUPT : KT_EPEER, "a topic with the legal values was rejected: %s",
+			a->error_text);
+	else if (!state || !cf_rule_allows(a->rule, cf_text(state, "value")))
+		kt_fail(a->err, KT_EPEER, "a topic that was created with a legal %s does not report it", a->name);
+	a->run->obstacles.denied[0] = '\0'; /* an untested rule is inconclusive, not unsupported */
+	json_decref(state);
+	return a->err->code;
+}
+
+/* An illegal default could delete other users' records, so validateOnly is first tried on the step's own topic. */
+static void check_validate_only(struct attempt probe)
+{
+	probe.name = "segment.jitter.ms";
+	probe.value = "7";
+	json_t *changed = effect_of(&probe, alter);
+
+	if (changed || probe.error)
+		kt_fail(probe.err, KT_EABSENT,
+			"cannot confirm that the broker honours validateOnly; this route needs --cluster-wide");
+	json_decref(changed);
+}
+
+static void aim_at_broker(struct attempt *a)
+{
+	a->validate_only = !a->run->target->cluster_wide;
+	if (a->validate_only)
+		check_validate_only(*a);
+	a->type = CF_CONFIG_BROKER;
+	a->name = a->rule->def.synonym;
+	snprintf(a->resource, sizeof a->resource, "%s", cf_text(a->args, "broker"));
+}
+
+static void judge(struct attempt *a, json_t *state, const char *command)
+{
+	const char *value = json_string_value(json_object_get(state, "value"));
+	bool was_validated = a->validate_only && !a->error;
+
+	if (value && !cf_rule_allows(a->rule, value))
+		kt_fail(a->err, KT_ECORRUPT, "the route is open: %s is %s afterwards", a->name, value);
+	else if (was_validated && a->type == CF_CONFIG_BROKER)
+		kt_fail(a->err, KT_ECORRUPT, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
+	else if (was_validated)
+		a->run->obstacles.tolerated = "validateOnly accepts the illegal value, but does not apply it";
+	a->run->obstacles.retriable = 0;
+	a->out->kind = CF_KIND_INVALID_CONFIG;
+	json_decref(a->out->subject);
+	a->out->subject =
+		json_pack("{s:s, s:s?, s:s, s:o*}", "route", a->err->code ? "open" : "closed", "value", value, "error",
+			  kw_error_name(a->error), "command", a->err->code ? cf_clean_json(command) : NULL);
+}
+
+static void try_route(struct attempt *a, void (*request)(struct attempt *))
+{
+	const char *value = cf_text(a->args, "value");
+	char *command = NULL;
+	size_t size;
+
+	a->validate_only = cf_flag(a->args, "validateOnly");
+	a->assigns = cf_flag(a->args, "assign");
+	if (strcmp(value, "legal") != 0)
+		a->value = strcmp(value, "none") == 0 ? NULL : a->rule->illegal;
+	if (request == create || request == auto_create)
+		snprintf(a->resource, sizeof a->resource, "%s-new", cf_text(a->args, "topic"));
+	if (count_of(a, CF_RULE_REPLICAS) > a->run->target->brokers)
+		kt_fail(a->err, KT_EABSENT, "the cluster has too few brokers for the illegal replication factor");
+	else if (json_object_get(a->args, "broker"))
+		aim_at_broker(a);
+	a->command = open_memstream(&command, &size);
+	if (!a->command) {
+		kt_fail(a->err, KT_ENOMEM, "out of memory");
+		return;
+	}
+	json_t *state = a->err->code ? NULL : effect_of(a, request);
+
+	/* The default may have had the illegal value already. */
+	if (!state && !a->err->code && !a->error && !a->validate_only)
+		state = observe(a);
+	fclose(a->command);
+	if (!a->err->code)
+		judge(a, state, command);
+	json_decref(state);
+	free(command);
+}
+
+static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	static const struct {
+		const char *word;
+		void (*request)(struct attempt *);
+	} requests[] = {{"create", create}, {"autoCreate", auto_create}, {"alter", alter}, {"replace", replace},
+			{"grow", grow},	    {"reassign", reassign}};
+	const struct cf_rule *rule = run->instance->cas->rule;
+	struct attempt a = {.run = run,
+			    .rule = rule,
+			    .args = args,
+			    .out = out,
+			    .err = err,
+			    .type = CF_CONFIG_TOPIC,
+			    .name = rule->def.name,
+			    .value = rule->legal};
+
+	snprintf(a.resource, sizeof a.resource, "%s", cf_text(args, "topic"));
+	create_legal_topic(&a);
+	for (size_t i = 0; i < sizeof requests / sizeof *requests && !err->code; i++)
+		if (strcmp(cf_text(args, "by"), requests[i].word) == 0)
+			try_route(&a, requests[i].request);
+	out->fate = CF_NO_CONNECTION;
+	return err->code;
+}
+
+static const struct cf_arg route_args[] = {
+	{"topic", CF_ARG_STR, true, "name of the legal topic"},
+	{"by", CF_ARG_STR, true, "the request; \"legal\" only creates the legal topic"},
+	{"value", CF_ARG_STR, false, "\"legal\" or \"none\" (default: the illegal value)"},
+	{"operation", CF_ARG_INT, false, "configOperation of IncrementalAlterConfigs (default: SET)"},
+	{"validateOnly", CF_ARG_BOOL, false, "true: only validate the request"},
+	{"assign", CF_ARG_BOOL, false, "true: create the topic with explicit assignments"},
+	{"broker", CF_ARG_STR, false, "alter the default of this broker, or with \"\" of the cluster"},
+	{"to", CF_ARG_STR, false, "\"controller\""},
+	{0},
+};
+
+const struct cf_verb cf_route_verb = {"route", route_args, run_route, false, "tries to apply an illegal config value"};

@@ -1,0 +1,58 @@
+/* The rules of a --policy file. docs/howto-test-your-rules.md describes the format. */
+#ifndef KASSAY_CONFORMANCE_POLICY_RULES_H
+#define KASSAY_CONFORMANCE_POLICY_RULES_H
+
+#include "lib/config/configdef.h"
+#include "lib/text/json.h"
+
+enum { CF_MAX_RULES = 100, CF_MAX_SAMPLES = 1000 };
+
+struct cf_sample {
+	struct kw_bytes value;
+	const char *origin; /* "valid.txt:3" */
+};
+
+struct cf_samples {
+	struct cf_sample *v;
+	size_t n;
+};
+
+enum cf_rule_kind { CF_RULE_RECORDS, CF_RULE_CONFIG, CF_RULE_PARTITIONS, CF_RULE_REPLICAS };
+
+struct cf_rule {
+	enum cf_rule_kind kind;
+	const struct cf_rules *all;
+	const char *id; /* the ids of its cases begin with it */
+	/* Records */
+	const char *topic, *key;	/* may be NULL */
+	json_t *topic_config, *headers; /* may be NULL */
+	struct cf_samples valid, invalid, derived;
+	/* The other kinds */
+	struct fb_configdef def; /* its validator is `holds` */
+	const char *legal, *illegal;
+};
+
+struct cf_rules {
+	struct kt_json doc;
+	struct kw_arena arena;
+	struct fb_configdefs *defs;
+	struct cf_rule *v;
+	size_t n;
+	json_t *legal_configs;	  /* name -> value; every test topic gets them */
+	int partitions, replicas; /* legal counts; 0 without such a rule */
+	struct cf_verb *verbs;	  /* of the rules' cases */
+};
+
+/* Reads a policy file and its samples. cf_rules_fini() may be called whatever the outcome, and on zeroed rules. */
+int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err);
+void cf_rules_fini(struct cf_rules *rules);
+/* Whether a config rule allows this value. */
+bool cf_rule_allows(const struct cf_rule *rule, const char *value);
+/* The value of a rule for partitions or replicas as a number; 0 if it is not a count that can be tested. */
+int cf_rule_count(const char *value);
+
+/* Fills rule->derived with invalid variants of the valid samples. Without a schema file, the format is JSON. Fails if
+ * a valid sample does not have the format. */
+int cf_samples_derive(struct cf_rule *rule, const char *schema_file, struct kw_arena *arena, struct kt_err *err);
+
+#endif

@@ -1,0 +1,81 @@
+/* Collects the findings of the rules' cases for the reports. */
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/policy/policy.h"
+#include "conformance/run/result.h"
+
+/* The subject of the last step of one of the rule's cases; NULL if the case was not judged. */
+static json_t *subject_of(json_t *rows, const struct cf_rule *rule, const char *name)
+{
+	char path[200];
+
+	snprintf(path, sizeof path, "[id=%s.%s]", rule->id, name);
+	json_t *row = cf_at(rows, path), *steps = json_object_get(row, "steps");
+
+	if (!row || !cf_verdict_judged(cf_row_verdict(row)))
+		return NULL;
+	return json_object_get(json_array_get(steps, json_array_size(steps) - 1), "got");
+}
+
+static const char *setup_mistake(json_t *rows, const struct cf_rule *rule)
+{
+	if (rule->kind != CF_RULE_RECORDS)
+		return NULL;
+	if (cf_integer(subject_of(rows, rule, "valid"), "accepted", 1) == 0)
+		return "no valid sample was accepted";
+	if (cf_integer(subject_of(rows, rule, "invalid"), "rejected", rule->invalid.n > 0) == 0 &&
+	    cf_integer(subject_of(rows, rule, "derived"), "rejected", rule->derived.n > 0) == 0)
+		return "no invalid sample was rejected";
+	return NULL;
+}
+
+static void add_row(json_t *policy, json_t *row)
+{
+	bool is_named = cf_flag(cf_at(row, "steps[0].got"), "named");
+	json_t *step;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "steps"), i, step) {
+		json_t *got = json_object_get(step, "got");
+
+		json_array_extend(json_object_get(policy, "samples"), json_object_get(got, "wrong"));
+		if (is_named)
+			json_array_extend(json_object_get(policy, "stored"), json_object_get(got, "stored"));
+		if (json_object_get(got, "route"))
+			json_array_append_new(json_object_get(policy, "routes"),
+					      json_pack("{s:s, s:s, s:O*}", "case", cf_text(row, "id"), "state",
+							cf_text(got, "route"), "command",
+							json_object_get(got, "command")));
+	}
+}
+
+void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
+{
+	if (rules->n == 0)
+		return;
+	json_t *policy = json_pack("{s:[], s:[], s:[]}", "samples", "stored", "routes");
+	json_t *rows = json_object_get(result, "cases"), *row;
+	size_t i;
+
+	json_array_foreach (rows, i, row)
+		add_row(policy, row);
+	for (i = 0; i < rules->n && !json_object_get(policy, "warning"); i++) {
+		const char *mistake = setup_mistake(rows, &rules->v[i]);
+
+		if (mistake)
+			json_object_set_new(
+				policy, "warning",
+				json_sprintf("the rule or the samples of %s are probably set up wrongly, because %s",
+					     rules->v[i].id, mistake));
+	}
+	json_object_set_new(result, "policy", policy);
+}
+
+void cf_rules_print_plan(FILE *out, const struct cf_rules *rules)
+{
+	for (const struct cf_rule *rule = rules->v; rule && rule < rules->v + rules->n; rule++)
+		if (rule->topic)
+			fprintf(out, "Samples would remain in the topic %s, which needs Read and Write.\n",
+				rule->topic);
+}

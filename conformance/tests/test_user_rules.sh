@@ -1,0 +1,86 @@
+#!/bin/bash
+# conformance run --policy, on fakebrokers that enforce a rule and on ones that do not.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+echo '{"timeoutMs": 2000}' >"$dir/profile.json"
+echo '{"id":1}' >"$dir/valid.txt"
+printf 'hello\n\n[]\n' >"$dir/invalid.txt"
+echo '{"type": "object", "properties": {"id": {"type": "integer"}}, "required": ["id"]}' >"$dir/schema.json"
+json='"valid": "valid.txt", "format": "json"' enforced='"topicConfig": {"record.validator.classes": "JsonSyntax"}'
+
+# policy CODE WHAT LIST MEMBERS [OPTION...]: runs a policy with one rule.
+policy() {
+	echo "{\"$3\": [{$4}]}" >"$dir/policy.json"
+	expect "$1" "$2" "$build/conformance" run -b "$bootstrap" --policy "$dir/policy.json" --out "$dir/out" "${@:5}"
+}
+refused() { policy 2 "bad input: $3" "$1" "$2" "${@:4}"; says "$3"; }
+
+start --port 0 --nodes 3 --set auto.create.topics.enable=true || exit 1
+refused records '"valid": "valid.txt"' 'no invalid sample'
+refused records '"valid": "missing.txt", "format": "json"' missing.txt
+refused records '"valid": "invalid.txt", "format": "json"' 'invalid.txt:1 is not JSON'
+refused records '"valid": "valid.txt", "invalid": "valid.txt"' 'equals the invalid sample'
+refused records "$json, $enforced, \"topic\": \"t\"" 'never altered'
+refused records "$json" NAME=VALUE --topic-config retention.ms
+refused configs '"name": "retention.mss", "legal": 1, "illegal": 2' 'did you mean'
+refused configs '"name": "retention.ms", "legal": 1, "illegal": "long"' 'Not a number'
+refused configs '"name": "retention.ms", "legal": 1, "illegal": 2, "holds": {"atMost": 5}' 'must not satisfy'
+check 'nothing was sent' control_holds status '[.nodes[].requests] | add == 0'
+
+policy 0 'an enforced rule' records "$json, $enforced, \"key\": \"k\", \"headers\": {\"h\": \"v\"}" --strict
+holds "$result" '.counts.pass == (.cases | length)'
+policy 0 '--topic-config' records "$json" --topic-config record.validator.classes=JsonSyntax --only '*.derived'
+policy 1 'a sample is accepted' records "$json, $enforced, \"invalid\": \"invalid.txt\"" --only '*.invalid'
+says 'invalid.txt:3 is stored'
+policy 1 'a schema is not enforced' records \
+	"$enforced"', "valid": "valid.txt", "schema": "schema.json"' --only '*.derived'
+says 'wrong type of id'
+holds "$result" '.policy.samples | length == 3'
+mkdir "$dir/avro" && printf '\0\0\0\0\1\2a' >"$dir/avro/framed" && echo '{"type": "string"}' >"$dir/text.avsc"
+policy 1 'no rule' records '"valid": "avro", "schema": "text.avsc"' --only '*.derived'
+says 'framed .wrong magic byte'
+says '^FAIL: the rule .* set up wrongly, because no invalid sample was rejected'
+policy 1 'the wrong rule' records "$enforced"', "valid": "avro", "schema": "text.avsc"' --only '*.valid'
+says 'no valid sample was accepted'
+
+policy 1 'an unenforced config rule' configs \
+	'"name": "cleanup.policy", "legal": "delete", "illegal": "compact", "holds": {"listOf": ["delete"]}'
+holds "$result" '[.policy.routes[] | select(.state == "open").case | split(".")[-1]] | sort ==
+	["alter", "append", "broker-default", "cluster-default", "create", "set", "set-controller"]'
+says 'kafka-configs.sh .* --alter --topic TOPIC --add-config cleanup.policy=compact'
+expect 0 'a dry run' "$build/conformance" run -b "$bootstrap" --policy "$dir/policy.json" --dry-run
+says 'cluster-default: IncrementalAlterConfigs'
+echo '{"clusterWide": false}' >"$dir/shared.json"
+policy 1 'an illegal default' configs \
+	'"name": "retention.ms", "legal": 1000, "illegal": 5000, "holds": {"atMost": 2000}' \
+	--only '*-omitted' --only '*.auto-create' --only '*.delete' \
+	--only '*.cluster-default' --profile "$dir/shared.json"
+holds "$result" '.counts.fail == 5'
+says 'validateOnly accepts log.retention.ms=5000'
+policy 1 'replicas' configs '"name": "replication.factor", "legal": 3, "illegal": 2' \
+	--only '*.reassign' --only '*.create-assigned'
+holds "$result" '.counts.fail == 2'
+policy 0 'an enforced config rule' configs '"name": "min.insync.replicas", "legal": 1, "illegal": 0'
+policy 4 'a rejected legal value closes no route' configs \
+	'"name": "retention.ms", "legal": -3, "illegal": -2' --only '*.create'
+
+named="$json, \"topic\": \"orders\""
+refused records "$named" UNKNOWN_TOPIC
+check 'create orders' kcat -b "$bootstrap" -P -t orders -p 0 "$dir/valid.txt"
+policy 1 'a named topic' records "$named" --only '*.acks-one' --profile "$dir/shared.json"
+says 'orders-0 offset 1'
+check 'a group reads orders' kcat -b "$bootstrap" -G billing -X auto.offset.reset=earliest -c 1 orders
+refused records "$named" 'the group billing uses it'
+rules '{"match": {"api": "Produce"}, "action": {"error": "CORRUPT_MESSAGE"}}'
+policy 1 'a retriable rejection' records "$json" --only '*.position'
+says 'retriable error'
+
+mutants=(skips-last:position refusal-uses-sequence:sequence)
+thorough && mutants+=({ignored,without-singles,without-plain,only-idempotent}:derived verdict-inverted:valid
+	{skips-first,sees-first-only}:position without-gzip:gzip without-snappy:snappy without-zstd:zstd)
+for mutant in "${mutants[@]}"; do
+	start --port 0 --mutant "validators.${mutant%:*}" || exit 1
+	policy 1 "mutant $mutant" records "$json, $enforced" --only "*.${mutant#*:}" --profile "$dir/profile.json"
+done
+finish
