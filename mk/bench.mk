@@ -65,6 +65,10 @@ bench-preflight: $(BUILD)/conformance
 	@fixtures/packages/install.sh --ask python3-kafka time
 	@BUILD=$(BUILD) fixtures/scripts/bench/bench-preflight.sh
 
+.PHONY: bench-remote
+bench-remote: all
+	@BUILD=$(BUILD) fixtures/scripts/bench/bench-remote.sh
+
 bench-proxy: all
 	@fixtures/packages/install.sh --ask haproxy
 	@BUILD=$(BUILD) fixtures/scripts/bench/bench-proxy.sh
