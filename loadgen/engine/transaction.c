@@ -3,7 +3,9 @@
 #include "lib/client/wait.h"
 #include "loadgen/workload/clock.h"
 
-enum { ATTEMPT_MS = 500 };
+/* A call is made in attempts, so that a signal can end it. They are long, because librdkafka 2.0 can abort the process
+ * if a result arrives just as a call that timed out is resumed. Its own retries come at multiples of 500 ms. */
+enum { ATTEMPT_MS = 2750 };
 
 #define PATIENCE (60 * LG_SECOND)
 
