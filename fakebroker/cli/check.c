@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cli/authorizer.h"
 #include "fakebroker/cli/check_gather.h"
 #include "fakebroker/cli/check_providers.h"
 #include "fakebroker/cli/configure.h"
@@ -550,7 +551,9 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 	/* A running cluster has classes and listeners that are not here. */
 	if (!g.by_files && fb_check_classes(&check->process, err) < 0)
 		return err->code;
-	if (json_object_get(check->process.scenario.doc.root, "acls") && fb_authorizer_attach(g.cluster, err) < 0)
+	const json_t *acls = json_object_get(check->process.scenario.doc.root, "acls");
+
+	if (acls && fb_attach_checked_authorizer(g.cluster, acls, false, err) < 0)
 		return err->code;
 	if (settings->scenario && fb_scenario_populate(&check->process.scenario, g.cluster, FB_NO_LEVEL, err) < 0)
 		return err->code;

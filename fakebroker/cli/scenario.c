@@ -462,7 +462,7 @@ static void read_acls(struct top *top, struct fb_cluster *cluster)
 	struct kw_acl_spec spec;
 	struct kt_obj obj;
 
-	if (json_object_get(top->obj.json, "acls") && !cluster->authorizer)
+	if (top->acls.n > 0 && !cluster->authorizer)
 		kt_obj_fail(&top->obj, "acls", KT_ERANGE, "ACLs need an authorizer; set \"" FB_AUTHORIZER_CLASS
 			    "\" to \"" FB_STANDARD_AUTHORIZER "\" in \"config\"");
 	while (kt_arr_object(&top->acls, &obj)) {

@@ -34,21 +34,6 @@ static void warn_unless_default(const struct fb_cluster *cluster, const char *na
 			    name);
 }
 
-static int check_super_users(const char *users, struct kt_err *err)
-{
-	for (const char *rest = users; *rest; rest += strspn(rest, ";")) {
-		size_t length = strcspn(rest, ";");
-		struct kw_str user = fb_trim((struct kw_str){rest, (int32_t)length});
-
-		if (user.n > 0 && !memchr(user.s, ':', (size_t)user.n))
-			return kt_fail(err, KT_EUSAGE,
-				       FB_SUPER_USERS ": the principal \"%.*s\" has no type; write User:%.*s",
-				       FB_STR(user), FB_STR(user));
-		rest += length;
-	}
-	return 0;
-}
-
 int fb_authorizer_attach(struct fb_cluster *cluster, struct kt_err *err)
 {
 	struct kw_str class = setting(cluster, FB_AUTHORIZER_CLASS), users = setting(cluster, FB_SUPER_USERS);
@@ -72,7 +57,7 @@ int fb_authorizer_attach(struct fb_cluster *cluster, struct kt_err *err)
 	memcpy(cluster->authorizer->super_users, users.s, (size_t)users.n);
 	cluster->authorizer->allows_without_acl =
 		(size_t)allows.n == strlen("true") && strncasecmp(allows.s, "true", (size_t)allows.n) == 0;
-	return check_super_users(cluster->authorizer->super_users, err);
+	return 0;
 }
 
 void fb_authorizer_free(struct fb_authorizer *authorizer)

@@ -33,6 +33,10 @@ expect 2 'empty ACLs need an authorizer too' "$build/fakebroker" "$dir/acls.json
 expect 2 'a super user without a type' "$build/fakebroker" "$dir/acls.json" --check --set "$standard" \
 	--set 'super.users=User:a; admin'
 says 'write User:admin'
+start "$dir/acls.json" --port 0 || exit 1
+check 'a broker starts on empty ACLs, with a warning' grep 'WARN .*needs an authorizer' "$err"
+start "$dir/acls.json" --port 0 --set "$standard" --set super.users=admin || exit 1
+check 'and on such a super user' grep 'WARN .*write User:admin' "$err"
 echo '{"acls": [{"principal": "User:*", "resourceType": "TOPIC", "resourceName": "ord", "patternType": "PREFIXED",
 	"permissionType": "DENY", "operations": ["DESCRIBE", "ALTER_CONFIGS"]}]}' >"$dir/enums.json"
 start "$dir/enums.json" --port 0 --set "$standard" --set allow.everyone.if.no.acl.found=true || exit 1
