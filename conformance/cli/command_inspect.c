@@ -110,7 +110,7 @@ static const struct kt_cli cli = {
 				    "rejected a batch for its content",
 		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, or a file whose type cannot be detected",
 		[KT_EXIT_INCOMPLETE] = "no invalid data was found, but the input is empty or incomplete, some records "
-				       "could not be checked, or a capture shows another rejection",
+				       "could not be checked, or a response shows another rejection",
 	},
 };
 
@@ -255,7 +255,7 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 	else
 		inspect_input(&inspector, &input, &err);
 	is_empty = !count_evidence(&inspector, &input);
-	inspector.incomplete |= input.kind == CF_IN_PCAP && inspector.rejections;
+	inspector.incomplete |= input.kind != CF_IN_DOCUMENT && inspector.rejections;
 	cf_input_fini(&input);
 	is_listed |= err.code || inspector.faults || inspector.incomplete || inspector.unchecked || *inspector.note;
 	cf_deferred_close(&deferred, is_listed);

@@ -553,7 +553,7 @@ bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
 		kt_fail(why, KT_EABSENT,
 			"the comparison is inconclusive: %d of %d request sequences could not be compared",
 			search->steps ? unfinished : search->done, search->done);
-	/* A few sequences may lack a valid request of that API by chance. */
+	/* A few random sequences may lack a valid request of that API. */
 	else if (untested && search->done >= ENOUGH_TO_SUCCEED)
 		kt_fail(why, KT_EABSENT,
 			"the comparison is inconclusive: no %s request succeeded on the target in %d sequences",

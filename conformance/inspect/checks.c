@@ -105,6 +105,8 @@ static int create(struct cf_checks *checks, const struct cf_schema_options *opti
 				   .part = part,
 				   .for_tagged_keys = for_tagged_keys};
 	check->topics = host_option(&check->host.host, "topics");
+	part = host_option(&check->host.host, "part");
+	check->reads_only_keys = part && strcmp(part, "key") == 0;
 	if (class->create(&check->host.host, &check->instance, &(struct kassay_text){text, sizeof text}))
 		return kt_fail(err, KT_EUSAGE, "%s: %s", class->name, text);
 	checks->n++;

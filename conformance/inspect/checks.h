@@ -38,7 +38,8 @@ struct cf_check {
 	const struct kassay_validator_class *class;
 	const char *topics; /* globs; NULL for all */
 	void *instance;
-	const char *part;     /* replaces the option of that name; or NULL */
+	const char *part; /* replaces the option of that name; or NULL */
+	bool reads_only_keys;
 	bool for_tagged_keys; /* a second PayloadSchema, which applies if the topic's keys have schemas */
 };
 

@@ -349,6 +349,7 @@ static void note_format_change(struct cf_scan *scan)
 {
 	const struct kp_group *first, *later = kp_census_change(&scan->payloads->census[CF_VALUES], &first);
 
+	scan->totals.incomplete |= later != NULL;
 	if (later)
 		cf_scan_report_note(scan->report,
 				    "the earliest values %s%s, but most values are %s (first seen at partition %d, "
@@ -475,10 +476,18 @@ static void note_nothing_checked(struct cf_scan *scan, int64_t records)
 	const struct cf_checks *checks = &scan->payloads->checks;
 	bool has_start = scan->offset > 0 || scan->time_ms >= 0, applies = checks->n == 0;
 	bool is_empty = records + scan->totals.invalid + scan->totals.unchecked == 0;
+	bool lacks_keys = checks->n > 0 && records > 0 && scan->totals.invalid == 0 &&
+			  kp_census_total(&scan->payloads->census[CF_KEYS]) == 0;
 
-	for (size_t i = 0; i < checks->n; i++)
+	for (size_t i = 0; i < checks->n; i++) {
 		applies |= cf_check_concerns(&checks->v[i], scan->topic.name);
-	if (!applies)
+		lacks_keys &= checks->v[i].reads_only_keys;
+	}
+	if (lacks_keys)
+		cf_scan_report_note(
+			scan->report,
+			"no record was checked, because the validators read only keys, and no record has one");
+	else if (!applies)
 		cf_scan_report_note(
 			scan->report,
 			"no record was checked, because the validators' option 'topics' excludes this topic");
@@ -494,7 +503,7 @@ static void note_nothing_checked(struct cf_scan *scan, int64_t records)
 		cf_scan_report_note(scan->report, "if the topic may be quiet, --allow-empty accepts that");
 		scan->totals.incomplete = true;
 	}
-	scan->totals.incomplete |= !applies;
+	scan->totals.incomplete |= !applies || lacks_keys;
 }
 
 static void note_caveats(struct cf_scan *scan)

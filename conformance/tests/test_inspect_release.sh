@@ -60,6 +60,8 @@ expect 4 'a validator for another topic' inspect "$dir/retried.pcap" --set recor
 	--set record.validator.RejectAll.topics=other
 expect 4 'a denied write' edited rejected.pcap 0020ffffffffffffffff 001dffffffffffffffff
 says '1 rejection by the broker; first: Produce got TOPIC_AUTHORIZATION_FAILED in exchange 3'
+echo "00000031000000030000000100016500000001000000000057$(printf 'ff%.0s' {1..24})00000000" >"$dir/response.hex"
+expect 4 'a pasted rejection' inspect --response Produce:7 "$dir/response.hex"
 expect 0 'TLS beside plaintext' edited rejected.pcap 0000008500000003 1603010084010000
 says '1 TLS connection'
 

@@ -57,6 +57,18 @@ static void check_load(struct lg_run *run, const struct lg_load *load)
 			     phase->name);
 }
 
+/* A group changes its members by default, so only another interval shows that the user asked for rebalances. */
+static void check_churn(struct lg_run *run, const struct lg_consumer_group *group, const char *phase)
+{
+	if (!group || group->spec->churn == 0 || group->spec->churn == lg_group_spec_default.churn)
+		return;
+	for (int change = 0; change < LG_NO_CHANGE; change++)
+		if (group->history.pauses[change].changes > 0)
+			return;
+	lg_run_doubt(run, "the group of phase %s had 0 changes of members; lower its churn or lengthen the phase",
+		     phase);
+}
+
 void lg_evidence_check_phases(struct lg_run *run)
 {
 	int64_t read = 0, removed = 0;
@@ -65,10 +77,18 @@ void lg_evidence_check_phases(struct lg_run *run)
 	if (lg_run_violations(run) > 0)
 		return;
 	for (int i = 0; i < run->plan->nphases; i++) {
+		const struct lg_phase *phase = &run->plan->phases[i];
 		struct lg_tally tally;
 
 		check_load(run, &run->phases[i].load);
 		lg_run_tally(run, i, -1, &tally);
+		if (phase->abort_share > 0 && tally.fates[LG_ABORTED] == 0)
+			lg_run_doubt(run,
+				     "0 records were aborted in phase %s, so their isolation was not checked; "
+				     "raise the share of aborts or lengthen the phase",
+				     phase->name);
+		for (int role = 0; role < LG_GROUP_ROLES; role++)
+			check_churn(run, run->phases[i].groups[role], phase->name);
 		read += tally.seen;
 		removed += tally.expired + tally.compacted;
 	}

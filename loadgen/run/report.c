@@ -186,8 +186,6 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 	if (load->phase->random_readers > 0)
 		fprintf(out, "               fetches at random offsets: %" PRId64 "\n",
 			(int64_t)load->counters.random_reads);
-	if (run->phases[i].load.phase->abort_share > 0 && tally.fates[LG_ABORTED] == 0)
-		fprintf(out, "%15s0 records were aborted, so their isolation was not checked\n", "");
 	if (tally.expired + tally.compacted > 0)
 		fprintf(out, "               removed by retention: %" PRId64 ", by compaction: %" PRId64 "\n",
 			tally.expired,

@@ -19,9 +19,8 @@ inconclusive 'records: 10, acks: 0, maxUnavailable: 60' 'acks=0'
 # Without acknowledged offsets, the readers have nowhere to seek to.
 inconclusive 'records: 10, illegal: [{name: "crc", share: 1}], randomReaders: 1' '0 fetches'
 says 'topic t exists, so it keeps'
-expect 0 'no abort is drawn' "$build/loadgen" produce -b "$bootstrap" -t t -e wire -n 2 --transaction 2 \
-	--abort-share 1e-9
-says '0 records were aborted'
+inconclusive 'records: 2, transactions: {records: 2, abortShare: 1e-9}' '0 records were aborted'
+inconclusive 'records: 2, group: {members: 1, churn: 3600}' '0 changes of members'
 kcat -b "$bootstrap" -P -t t <<<record
 expect 0 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
 says 'other producers were not checked'
