@@ -1,6 +1,7 @@
 #include "conformance/policy/rules.h"
 
 #include <ctype.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +36,7 @@ static const char *read_path(struct cf_rules *rules, struct kt_obj *obj, const c
 static int load_samples(struct cf_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
 {
 	struct kp_samples loaded;
-	int line = 1;
+	char text[PATH_MAX];
 
 	if (!path || kp_samples_load(&loaded, path, KP_SAMPLE_LINES, arena, err))
 		return err->code;
@@ -43,9 +44,7 @@ static int load_samples(struct cf_samples *samples, const char *path, struct kw_
 		return kt_fail(err, KT_ELIMIT, "%s has %zu samples; the limit is %d", path, loaded.n, CF_MAX_SAMPLES);
 	samples->v = kw_alloc(arena, loaded.n * sizeof *samples->v);
 	for (size_t i = 0; i < loaded.n; i++) {
-		while (loaded.text && loaded.text < (const char *)loaded.v[i].p)
-			line += *loaded.text++ == '\n';
-		const char *origin = loaded.files ? loaded.files[i] : kw_sprintf(arena, "%s:%d", path, line);
+		const char *origin = kw_sprintf(arena, "%s", kp_sample_origin(&loaded, i, text, sizeof text));
 
 		if (!origin || !samples->v)
 			return kt_fail(err, KT_ENOMEM, "out of memory");

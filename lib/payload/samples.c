@@ -66,13 +66,10 @@ static int load_directory(struct kp_samples *samples, const char *path, struct k
 	for (int i = 0; i < n; i++) {
 		const char *file = kw_sprintf(arena, "%s/%s", path, entries[i]->d_name);
 
-		if (samples->files)
-			samples->files[i] = file;
-		else
+		if (!file || !samples->v || !samples->files)
 			rc = too_large(path, err);
-		if (rc == 0)
-			rc = file && samples->v ? load_binary(&samples->v[samples->n++], file, arena, err)
-						: too_large(path, err);
+		else if (rc == 0)
+			rc = load_binary(&samples->v[samples->n++], samples->files[i] = file, arena, err);
 		if (rc == 0 && samples->v[samples->n - 1].n == 0)
 			warn(file, "is empty, and is sent as an empty value");
 		free(entries[i]);
@@ -99,6 +96,26 @@ static size_t split_lines(const char *text, struct kw_bytes *lines)
 	return count;
 }
 
+/* Such a line is usually an accident, but among invalid values it may be meant. */
+static void warn_of_blanks(const char *path, const char *text)
+{
+	char warning[200];
+
+	for (size_t line = 1; *text; line++) {
+		size_t length = strcspn(text, "\n");
+
+		if (length > 0 && strspn(text, " \t") == length) {
+			snprintf(warning, sizeof warning,
+				 "has only white space in line %zu. Such lines are skipped; to send one, give a "
+				 "directory with one file per value",
+				 line);
+			warn(path, warning);
+			return;
+		}
+		text += length + (text[length] != '\0');
+	}
+}
+
 static bool begins_with_json(const char *text, size_t n)
 {
 	json_t *json = json_loadb(text, n, JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
@@ -123,13 +140,15 @@ static bool is_indented(const struct kw_bytes *line)
 
 static void warn_of_document(const char *path, const char *text, size_t n, const struct kp_samples *lines)
 {
-#define BY_LINE ", but each line is sent as a record; use --payload-format binary to send the file as one value"
+#define BY_LINE                                                                                                \
+	", but each line is sent as a record; to send the file as one value, give a directory that holds it, " \
+	"or use loadgen's --payload-format binary"
 	bool indented = false;
 
 	for (size_t i = 1; i < lines->n; i++)
 		indented |= is_indented(&lines->v[i]) && !is_indented(lines->v);
 	if (!begins_with_json((const char *)lines->v->p, (size_t)lines->v->n) && begins_with_json(text, n))
-		warn(path, "holds formatted JSON" BY_LINE ", or `jq -c` to put each value on one line");
+		warn(path, "holds formatted JSON" BY_LINE ". `jq -c` puts each value on one line");
 	else if (is_formatted_xml(text, lines->v))
 		warn(path, "holds formatted XML" BY_LINE);
 	else if (indented)
@@ -148,14 +167,15 @@ static int load_lines(struct kp_samples *samples, const char *path, struct kw_ar
 	free(text);
 	if (copy && strlen(copy) != n)
 		return kt_fail(err, KT_ESYNTAX,
-			       "%s is not text; use the payload format \"binary\", or give a directory with one file "
-			       "per value",
+			       "%s is not text; give a directory with one file per value, or use loadgen's "
+			       "payload format \"binary\"",
 			       path);
 	samples->v = copy ? kw_alloc(arena, split_lines(copy, NULL) * sizeof *samples->v) : NULL;
 	if (!samples->v)
 		return too_large(path, err);
 	samples->text = copy;
 	samples->n = split_lines(copy, samples->v);
+	warn_of_blanks(path, copy);
 	if (samples->n > 1)
 		warn_of_document(path, copy, n, samples);
 	return 0;
@@ -176,7 +196,25 @@ int kp_samples_load(struct kp_samples *samples, const char *path, enum kp_sample
 	} else {
 		rc = load_lines(samples, path, arena, err);
 	}
+	samples->path = kw_sprintf(arena, "%s", path);
+	if (!samples->path)
+		return too_large(path, err);
 	return rc == 0 && samples->n == 0 ? kt_fail(err, KT_EUSAGE, "%s is empty", path) : rc;
+}
+
+const char *kp_sample_origin(const struct kp_samples *samples, size_t i, char *text, size_t size)
+{
+	const char *at = samples->text, *sample = (const char *)samples->v[i].p;
+	size_t line = 1;
+
+	if (!at) {
+		snprintf(text, size, "%s", samples->files ? samples->files[i] : samples->path);
+		return text;
+	}
+	for (; (at = memchr(at, '\n', (size_t)(sample - at))); at++)
+		line++;
+	snprintf(text, size, "%s:%zu", samples->path, line);
+	return text;
 }
 
 const char *kp_samples_text(const struct kp_samples *samples, char *text, size_t size)

@@ -15,6 +15,7 @@ extern const char *const kp_sample_formats[];
 struct kp_samples {
 	size_t n;
 	struct kw_bytes *v;
+	const char *path;
 	const char *text;   /* that the samples point into, if they are lines; else NULL */
 	const char **files; /* of each sample, if they come from a directory; else NULL */
 };
@@ -24,6 +25,8 @@ struct kp_samples {
  * mistakes get a warning on stderr. */
 int kp_samples_load(struct kp_samples *samples, const char *path, enum kp_sample_format format, struct kw_arena *arena,
 		    struct kt_err *err);
+/* Writes where sample i comes from, as "FILE" or "FILE:LINE", and returns text. */
+const char *kp_sample_origin(const struct kp_samples *samples, size_t i, char *text, size_t size);
 /* Writes "3 values of 1 to 20 bytes" and returns text. */
 const char *kp_samples_text(const struct kp_samples *samples, char *text, size_t size);
 

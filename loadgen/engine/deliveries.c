@@ -96,6 +96,8 @@ static void settle(struct lg_deliveries *deliveries, const rd_kafka_message_t *m
 	if ((message->err || delivery->illegal) && !purged)
 		lg_load_outcome(load, delivery->illegal, message->err, expected,
 				message->err ? rd_kafka_err2str(message->err) : "accepted");
+	for (int32_t i = 0; delivery->illegal && fate == LG_ACKED && i < n; i++)
+		lg_load_note_accepted(load, delivery->illegal, delivery->invalid_turn + *index + (size_t)i);
 	if (fate != LG_ACKED)
 		lg_load_settle(load, &span, fate);
 	else if (lg_load_ack(load, &span, has_offset ? message->offset : LG_NO_OFFSET, now))

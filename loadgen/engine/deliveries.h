@@ -13,7 +13,8 @@ enum { LG_DELIVERY_MAX = 128 };
 struct lg_delivery {
 	struct lg_span span;
 	const struct lg_illegal *illegal;
-	bool may_mix; /* its batch may have both legal and illegal records */
+	size_t invalid_turn; /* the load's invalid_sent before its first record */
+	bool may_mix;	     /* its batch may have both legal and illegal records */
 	atomic_int unsettled;
 	uint8_t index[];
 };

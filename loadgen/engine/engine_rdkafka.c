@@ -224,6 +224,7 @@ static int send_span(struct producer *producer, struct lg_span span, const struc
 	delivery = span.first < 0 ? NULL : lg_delivery_new(&span, illegal, producer->mixing);
 	if (!delivery)
 		return kt_fail(err, KT_ENOMEM, "out of memory while producing a record");
+	delivery->invalid_turn = load->invalid_sent;
 	sent = hand_over_all(producer, delivery, &span);
 	bytes = (int64_t)sent * load->phase->shape.size_max;
 	for (; sent < span.n; sent++) {

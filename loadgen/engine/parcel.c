@@ -45,6 +45,7 @@ static void put_records(struct lg_packer *packer, struct lg_parcel *parcel, stru
 	int next_bad = 0;
 
 	kw_buf_clear(&packer->area);
+	parcel->invalid_turn = packer->load->invalid_sent;
 	packer->reusable = lg_shape_uniform(shape) && parcel->nbad == 0 ? parcel->n : 0;
 	for (int32_t i = 0; i < parcel->n; i++) {
 		struct lg_draft draft;
@@ -256,6 +257,8 @@ int lg_parcel_settle(const struct lg_parcel *parcel, struct lg_load *load, const
 
 	if (answer->code || parcel->illegal)
 		lg_load_outcome(load, parcel->illegal, answer->code, answer->expected, answer->text);
+	for (int i = 0; answer->code == 0 && i < parcel->nbad; i++)
+		lg_load_note_accepted(load, parcel->illegal, parcel->invalid_turn + (size_t)i);
 	if (answer->code == 0)
 		return lg_load_ack(load, &span, answer->offset, now);
 	span.n = 1;

@@ -15,6 +15,7 @@ struct lg_parcel {
 	const struct lg_illegal *illegal;     /* NULL: all legal */
 	int nbad;                             /* illegal records, 0 if the batch itself is spoilt */
 	int32_t bad[LG_BAD_MAX];              /* their indices, ascending */
+	size_t invalid_turn;                  /* the load's invalid_sent before the first of them */
 	int64_t value_bytes;
 	int64_t intended, sent;               /* ns of lg_now() */
 	int32_t correlation;

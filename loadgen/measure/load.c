@@ -85,6 +85,21 @@ void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struc
 	lg_draft_seal(draft);
 }
 
+void lg_load_note_accepted(struct lg_load *load, const struct lg_illegal *illegal, size_t turn)
+{
+	size_t payload, i = 0;
+
+	if (!is_payload(illegal) || lg_allowed_has(&load->phase->allowed, 0))
+		return;
+	payload = turn % load->phase->shape.invalid.n;
+	pthread_mutex_lock(&load->lock);
+	while (i < load->naccepted && load->accepted[i] != payload)
+		i++;
+	if (i == load->naccepted && i < LG_NAMED_PAYLOADS)
+		load->accepted[load->naccepted++] = payload;
+	pthread_mutex_unlock(&load->lock);
+}
+
 const struct lg_illegal *lg_load_untried(struct lg_load *load)
 {
 	for (int i = 0; i < load->phase->illegal.n; i++) {

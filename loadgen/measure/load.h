@@ -36,6 +36,8 @@ struct lg_counters {
 #undef LG_X
 };
 
+enum { LG_NAMED_PAYLOADS = 20 };
+
 struct lg_load {
 	const struct lg_plan *plan;
 	const struct lg_phase *phase;
@@ -48,6 +50,7 @@ struct lg_load {
 	json_t *timeline;            /* one entry per second, by the ticker */
 	struct lg_outages outages;
 	size_t invalid_sent;         /* invalid payloads are sent in turn */
+	size_t accepted[LG_NAMED_PAYLOADS], naccepted; /* indices of the first ones that the broker accepted */
 	int64_t wall_offset;         /* lg_wall() - lg_now() */
 	int32_t npartitions;
 	struct lg_ledger *ledger;
@@ -64,13 +67,15 @@ struct lg_load {
 	int64_t drained, drained_at; /* its count of settled work, and when that last grew */
 	double records_per_request;  /* 0: unknown */
 	bool complete;               /* the whole schedule was sent and every operation settled */
-	pthread_mutex_t lock;        /* of event and outages */
+	pthread_mutex_t lock;        /* of event, outages and accepted */
 	char event[256];             /* the last thing the client complained about, "" if nothing */
 };
 
 int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t number, uint64_t run,
 		 int32_t npartitions, struct kt_err *err);
 void lg_load_fini(struct lg_load *load);
+/* Notes that the broker accepted a record of this kind, which was made when invalid_sent was `turn`. */
+void lg_load_note_accepted(struct lg_load *load, const struct lg_illegal *illegal, size_t turn);
 
 /* Consecutive records of one partition that share their times and their fate. */
 struct lg_span {

@@ -110,6 +110,12 @@ static void add_responses(json_t *lines, const struct lg_load *load)
 					   "tolerate it"
 					 : "");
 	}
+	for (size_t i = 0; i < load->naccepted; i++) {
+		char origin[300];
+
+		add_line(lines, "%s: the broker accepted the invalid payload %s", phase->name,
+			 kp_sample_origin(&phase->shape.invalid, load->accepted[i], origin, sizeof origin));
+	}
 	if (lg_load_too_unavailable(load))
 		add_line(lines, "%s: writes were unavailable for %.1f s, more than the allowed %g s", phase->name,
 			 (double)load->outages.total / 1e9, phase->max_unavailable);

@@ -58,7 +58,12 @@ for line in $(seq 5); do
 done
 expect 1 'a valid value among the invalid ones' produce "${json[@]}" --invalid-payload-file "$dir/mixed"
 says 'invalid \(invalid-payload\) records?: NONE'
+printf '{\n \n[]\n' >"$dir/mixed"
 for engine in wire rdkafka; do
+	expect 1 "the accepted value is named, $engine" produce "${json[@]}" -e $engine -n 8 --batch 1 \
+		-X batch.num.messages=1 --invalid-payload-file "$dir/mixed" -i invalid-payload=1
+	equal 'and no other' "$(sed -n 's/.*accepted the invalid payload //p' "$dir/log" | sort -u)" "$dir/mixed:3"
+	says 'mixed has only white space in line 2'
 	expect 4 "no invalid value was sent, $engine" produce "${json[@]}" -t lax -e $engine -n 10
 	says 'did not test the invalid record kind "invalid-payload";'
 done
