@@ -95,6 +95,10 @@ static const struct {
 	{"cases, first ", "cases, first "},
 	{"crc says ", "the stored crc is "},
 	{"records.length", "records.bytes"},
+	/* A tolerated error message used to hide a difference in these fields. */
+	{"errorMessage", "recordErrors"},
+	{"errorMessage", "activeProducers"},
+	{"errorMessage: expected a text like \"rejected", "baseOffset"},
 	{"the answer to ", "the response to "},
 	{"on: no answer", "on: no response"},
 	{"the answer does not tell", "the Fetch response omits"},
