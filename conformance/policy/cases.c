@@ -11,7 +11,8 @@ EMBED(cf_policy_templates, "conformance/policy/cases.json");
 
 static struct cf_verb *all_verbs(void)
 {
-	const struct cf_verb own[] = {cf_use_topic_verb, cf_samples_verb, cf_offer_verb, cf_route_verb, {0}};
+	const struct cf_verb own[] = {cf_use_topic_verb, cf_enable_verb, cf_samples_verb,
+				      cf_offer_verb,	 cf_route_verb,	 {0}};
 	struct cf_verb *verbs;
 	size_t n = 0;
 
@@ -35,6 +36,8 @@ static bool applies(const char *group, const struct cf_rule *rule)
 		{"invalid", rule->invalid.n > 0},
 		{"derived", rule->derived.n > 0},
 		{"records", rule->kind == CF_RULE_RECORDS},
+		{"ownTopic", rule->kind == CF_RULE_RECORDS && !rule->topic},
+		{"topicConfig", json_object_size(rule->topic_config) > 0},
 		{"creation", rule->kind != CF_RULE_RECORDS},
 		{"config", rule->kind == CF_RULE_CONFIG},
 		{"list", rule->def.type == FB_LIST},

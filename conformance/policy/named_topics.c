@@ -61,26 +61,38 @@ static bool any_take(json_t *texts, bool (*names)(const char *, const char *), c
 	return found;
 }
 
-static bool uses(struct cf_link *link, json_t *group, const char *topic, struct kt_err *err)
+static bool has_offsets(struct cf_link *link, json_t *group, const char *topic, struct kt_err *err)
+{
+	const char *id = cf_text(group, "groupId");
+	json_t *topics;
+
+	if (strcasecmp(cf_text(group, "groupType"), "share") == 0)
+		topics = query(link, KW_API_DescribeShareGroupOffsets,
+			       json_pack("{s:[{s:s, s:n}]}", "groups", "groupId", id, "topics"),
+			       "groups.topics.topicName", err);
+	else
+		topics = query(link, KW_API_OffsetFetch, json_pack("{s:s, s:n}", "groupId", id, "topics"),
+			       "topics.name", err);
+	return any_take(topics, is_same, topic);
+}
+
+/* A subscription precedes the assignment, but only the assignment shows the topics of a regular expression. */
+static bool has_member(struct cf_link *link, json_t *group, const char *topic, struct kt_err *err)
 {
 	const char *id = cf_text(group, "groupId"), *type = cf_text(group, "groupType");
-	json_t *offsets;
+	bool is_share = strcasecmp(type, "share") == 0, found;
+	json_t *members;
 
-	if (strcasecmp(type, "share") == 0)
-		return any_take(query(link, KW_API_DescribeShareGroupOffsets,
-				      json_pack("{s:[{s:s, s:n}]}", "groups", "groupId", id, "topics"),
-				      "groups.topics.topicName", err),
-				is_same, topic);
-	offsets = query(link, KW_API_OffsetFetch, json_pack("{s:s, s:n}", "groupId", id, "topics"), "topics.name", err);
-	if (any_take(offsets, is_same, topic))
-		return true;
-	if (strcasecmp(type, "consumer") == 0)
-		return any_take(query(link, KW_API_ConsumerGroupDescribe, json_pack("{s:[s]}", "groupIds", id),
-				      "groups.members.targetAssignment.topicPartitions.topicName", err),
-				is_same, topic);
-	return any_take(query(link, KW_API_DescribeGroups, json_pack("{s:[s]}", "groups", id),
-			      "groups.members.memberMetadata", err),
-			subscribes, topic);
+	if (!is_share && strcasecmp(type, "consumer") != 0)
+		return any_take(query(link, KW_API_DescribeGroups, json_pack("{s:[s]}", "groups", id),
+				      "groups.members.memberMetadata", err),
+				subscribes, topic);
+	members = query(link, is_share ? KW_API_ShareGroupDescribe : KW_API_ConsumerGroupDescribe,
+			json_pack("{s:[s]}", "groupIds", id), "groups.members", err);
+	found = any_take(cf_collect(members, "subscribedTopicNames"), is_same, topic) ||
+		any_take(cf_collect(members, "targetAssignment.topicPartitions.topicName"), is_same, topic);
+	json_decref(members);
+	return found;
 }
 
 static void check_groups(struct cf_link *link, const char *topic, struct kt_err *err)
@@ -89,7 +101,7 @@ static void check_groups(struct cf_link *link, const char *topic, struct kt_err 
 	size_t i;
 
 	json_array_foreach (groups, i, group)
-		if (!err->code && uses(link, group, topic, err))
+		if (!err->code && (has_member(link, group, topic, err) || has_offsets(link, group, topic, err)))
 			kt_fail(err, KT_EUSAGE, "the group %s uses it, and could read an invalid sample",
 				cf_text(group, "groupId"));
 	json_decref(groups);

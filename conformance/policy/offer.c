@@ -39,7 +39,7 @@ static int copies(const struct cf_offer *offer, char letter)
 	return letter == 'V' ? MIN(MANY_RECORDS, MANY_BYTES / (offer->valid->value.n + 1) + 1) : 1;
 }
 
-static json_t *record_json(const struct cf_offer *offer, char letter)
+json_t *cf_offer_record(const struct cf_offer *offer, char letter)
 {
 	const struct cf_rule *rule = offer->run->instance->cas->rule;
 	json_t *headers = json_array(), *value;
@@ -48,8 +48,8 @@ static json_t *record_json(const struct cf_offer *offer, char letter)
 	json_object_foreach (rule->headers, name, value)
 		json_array_append_new(headers, json_pack("{s:s, s:s}", "key", name, "value", json_string_value(value)));
 	return json_pack("{s:s?, s:o, s:o, s:i}", "key", rule->key, "value",
-			 value_json(letter == 'i' ? offer->invalid : offer->valid), "headers", headers, "repeat",
-			 copies(offer, letter));
+			 letter == 't' ? json_null() : value_json(letter == 'i' ? offer->invalid : offer->valid),
+			 "headers", headers, "repeat", copies(offer, letter));
 }
 
 static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *request, const char *letters)
@@ -62,7 +62,7 @@ static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *re
 	if (json_object_get(args, "transactionalId"))
 		json_object_set_new(batch, "attributes", json_integer(KW_A_TRANSACTIONAL));
 	for (; *letters; letters++)
-		json_array_append_new(cf_array_member(batch, "records"), record_json(offer, *letters));
+		json_array_append_new(cf_array_member(batch, "records"), cf_offer_record(offer, *letters));
 	return batch;
 }
 
@@ -78,7 +78,8 @@ static int send_request(const struct cf_offer *offer, json_t *args, json_t *requ
 			continue;
 		if (!topic || i == CF_OTHER_LOG) {
 			topic = json_pack("{s:s}", "name", offer->logs[i].topic);
-			json_array_append_new(topics, topic);
+			json_array_insert_new(topics, cf_flag(request, "otherFirst") ? 0 : json_array_size(topics),
+					      topic);
 		}
 		json_array_append_new(cf_array_member(topic, "partitionData"),
 				      json_pack("{s:i, s:{s:[o]}}", "index", offer->logs[i].index, "records", "batches",
@@ -107,7 +108,7 @@ static bool has_invalid(json_t *request)
 static const char *rejection_note(const struct cf_offer *offer, const char *letters, json_t *result)
 {
 	json_t *errors = json_object_get(result, "recordErrors");
-	bool are_right = true;
+	bool are_right = true, has_tombstone = strchr(letters, 't'); /* which the rule may reject too */
 	size_t reported = 0;
 
 	if (cf_error_code(result) != KW_ERR_INVALID_RECORD)
@@ -115,7 +116,7 @@ static const char *rejection_note(const struct cf_offer *offer, const char *lett
 	for (int index = 0; *letters; index += copies(offer, *letters++))
 		if (*letters == 'i')
 			are_right &= cf_integer(json_array_get(errors, reported++), "batchIndex", -1) == index;
-	return !errors || (are_right && reported == json_array_size(errors))
+	return !errors || has_tombstone || (are_right && reported == json_array_size(errors))
 		       ? NULL
 		       : "recordErrors does not list exactly the invalid records";
 }
@@ -311,9 +312,12 @@ static void judge_log(const struct cf_offer *offer, const struct cf_offer_partit
 			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
 	} else if (count != log->acknowledged && !first->kind && !err->code) {
 		first->kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED;
-		snprintf(first->text, sizeof first->text,
-			 "%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d (sample %s)",
-			 log->acknowledged, log->topic, log->index, count, offer->valid->origin);
+		snprintf(
+			first->text, sizeof first->text,
+			"%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d%s (sample %s)",
+			log->acknowledged, log->topic, log->index, count,
+			count > log->acknowledged ? ", so rejected or duplicate records were stored" : "",
+			offer->valid->origin);
 	}
 }
 

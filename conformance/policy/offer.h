@@ -23,8 +23,11 @@ struct cf_offer {
 };
 
 /* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of
- * them and "i" an invalid one. It may also have `codec`, `acks`, `sequence` and `duplicate`.
+ * them, "i" an invalid one and "t" a tombstone. It may also have `codec`, `acks`, `sequence`, `duplicate` and
+ * `otherFirst`.
  * A violation is KT_ECORRUPT, with out->kind. Stored invalid records are added to "stored" in out->subject. */
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);
+/* Returns a new record for one of those letters, in the form that the verb `produce` takes. */
+json_t *cf_offer_record(const struct cf_offer *offer, char letter);
 
 #endif

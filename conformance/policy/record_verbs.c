@@ -1,10 +1,11 @@
-/* useTopic, samples and offer: they choose the partitions and the samples for offer.c. */
+/* useTopic, enable, samples and offer: they choose the partitions and the samples for offer.c. */
 #include <string.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/policy/offer.h"
 #include "conformance/policy/verbs.h"
 #include "conformance/run/result.h"
+#include "conformance/run/verbs/verbs.h"
 
 enum { NAME_SIZE = 250, DEFAULT_PARTITIONS = 2 };
 
@@ -55,14 +56,41 @@ static int led_by(json_t *leaders, json_int_t leader, size_t from)
 	return -1;
 }
 
+static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
+{
+	const struct cf_rule *rule = run->instance->cas->rule;
+
+	out->fate = CF_NO_CONNECTION;
+	out->subject = json_object();
+	return (struct cf_offer){.run = run,
+				 .valid = rule->valid.v,
+				 .invalid = rule->invalid.n ? rule->invalid.v : rule->derived.v,
+				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
+}
+
+/* For the suite's own verbs: $valid and $tombstone are records; $brokenConfig is topicConfig with useless values. */
+static void set_variables(const struct cf_offer *offer)
+{
+	json_t *broken = json_object(), *value;
+	const char *name;
+
+	json_object_foreach (offer->run->instance->cas->rule->topic_config, name, value)
+		json_object_set_new(broken, name, json_string("kassay.NoSuchValue"));
+	cf_run_set(offer->run, "brokenConfig", broken);
+	cf_run_set(offer->run, "valid", cf_offer_record(offer, 'v'));
+	cf_run_set(offer->run, "tombstone", cf_offer_record(offer, 't'));
+}
+
 static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_rule *rule = run->instance->cas->rule;
 	const char *topic = rule->topic ? rule->topic : cf_text(args, "topic");
 
-	out->fate = CF_NO_CONNECTION;
-	out->subject = json_pack("{s:b}", "named", rule->topic != NULL);
 	cf_run_set(run, "topic", json_string(topic));
+	struct cf_offer offer = begin_offer(run, out);
+
+	set_variables(&offer);
+	json_object_set_new(out->subject, "named", json_boolean(rule->topic));
 	if (rule->topic)
 		cf_topic_learn_id(run, topic);
 	else
@@ -74,16 +102,20 @@ static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	return err->code;
 }
 
-static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
+/* A product may accept its configs only at creation, so a rejection makes the case unsupported. */
+static int enable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	const struct cf_rule *rule = run->instance->cas->rule;
+	const char *topic = cf_text(args, "topic");
+	json_t *change = json_pack("{s:s+, s:o}", "resource", "topic:", topic, "set",
+				   json_deep_copy(run->instance->cas->rule->topic_config));
 
-	out->fate = CF_NO_CONNECTION;
-	out->subject = json_object();
-	return (struct cf_offer){.run = run,
-				 .valid = rule->valid.v,
-				 .invalid = rule->invalid.n ? rule->invalid.v : rule->derived.v,
-				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
+	cf_run_set(run, "topic", json_string(topic));
+	if (create_on(run, run->target->broker_id, topic, NULL, err) == 0 &&
+	    cf_verb_alter(run, change, out, err) == 0 && cf_error_code(out->subject))
+		kt_fail(err, KT_EABSENT, "topicConfig cannot be set on an existing topic: %s",
+			kw_error_name(cf_error_code(out->subject)));
+	json_decref(change);
+	return err->code;
 }
 
 static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -143,7 +175,9 @@ static int offer_on_each_broker(struct cf_offer offer, json_t *args, struct cf_o
 		if (!err->code)
 			untested += !offer_on(offer, (int)cf_integer(broker, "nodeId", -1), args, out, err);
 	if (untested)
-		kt_fail(err, KT_EABSENT, "%zu broker(s) were not tested, because they lead no partition of the topic",
+		kt_fail(err, KT_EPEER,
+			"%zu broker(s) were not tested, because they lead no partition of the topic; "
+			"add partitions, or use --skip '*.each-broker'",
 			untested);
 	return err->code;
 }
@@ -189,5 +223,7 @@ static const struct cf_arg offer_args[] = {
 };
 
 const struct cf_verb cf_use_topic_verb = {"useTopic", topic_args, use_topic, false, "finds or creates the topic"};
+const struct cf_verb cf_enable_verb = {"enable", topic_args, enable_rule, false,
+				       "creates a topic, then sets topicConfig"};
 const struct cf_verb cf_samples_verb = {"samples", samples_args, send_samples, false, "sends each sample alone"};
 const struct cf_verb cf_offer_verb = {"offer", offer_args, send_requests, false, "sends samples and reads them back"};

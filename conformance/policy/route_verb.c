@@ -29,7 +29,7 @@ struct attempt {
 	int type;		  /* of the resource: CF_CONFIG_TOPIC or CF_CONFIG_BROKER */
 	char resource[NAME_SIZE]; /* its name */
 	const char *name, *value; /* of the config; NULL omits the value */
-	bool validate_only, assigns;
+	bool validate_only, assigns, target_overrides;
 	int error; /* of the last request */
 	char error_text[NAME_SIZE];
 	FILE *command; /* gets the equivalent command; NULL during set-up */
@@ -254,7 +254,15 @@ static json_t *observe(const struct attempt *a)
 	return state;
 }
 
-/* Sends a request, and returns the new state if that has changed. */
+static bool breaks_rule(const struct attempt *a, json_t *state)
+{
+	const char *value = json_string_value(json_object_get(state, "value"));
+
+	return value && !cf_rule_allows(a->rule, value);
+}
+
+/* Sends a request, and returns the new state if that has changed. During a reassignment, a partition has both its old
+ * and its new replicas, so an allowed count is not yet the outcome. */
 static json_t *effect_of(struct attempt *a, void (*request)(struct attempt *))
 {
 	json_t *before = observe(a), *after = NULL;
@@ -265,7 +273,7 @@ static json_t *effect_of(struct attempt *a, void (*request)(struct attempt *))
 
 	while (!a->err->code) {
 		after = observe(a);
-		if (after && !json_equal(before, after))
+		if (after && !json_equal(before, after) && (request != reassign || breaks_rule(a, after)))
 			break;
 		json_decref(after);
 		after = NULL;
@@ -294,7 +302,8 @@ static int create_legal_topic(struct attempt *a)
 	return a->err->code;
 }
 
-/* An illegal default could delete other users' records, so validateOnly is first tried on the step's own topic. */
+/* An illegal default could delete other users' records, so validateOnly is first tried on the step's own topic.
+ * Calibration does not prove it, because a policy may have rejected its request. */
 static void check_validate_only(struct attempt probe)
 {
 	probe.name = "segment.jitter.ms";
@@ -302,19 +311,45 @@ static void check_validate_only(struct attempt probe)
 	json_t *changed = effect_of(&probe, alter);
 
 	if (changed || probe.error)
-		kt_fail(probe.err, KT_EABSENT,
+		kt_fail(probe.err, KT_EPEER,
 			"cannot confirm that the broker honours validateOnly; this route needs --cluster-wide");
 	json_decref(changed);
 }
 
+/* Whether the target accepts the illegal value for a topic, but applies another one. */
+static bool overrides(struct attempt probe)
+{
+	json_t *state = effect_of(&probe, alter);
+	bool is_overridden = !probe.error && !breaks_rule(&probe, state);
+
+	json_decref(state);
+	return is_overridden;
+}
+
+/* Only the user can allow an illegal default. The permission that a fakebroker implies is not enough. */
 static void aim_at_broker(struct attempt *a)
 {
-	a->validate_only = !a->run->target->cluster_wide;
-	if (a->validate_only)
+	if (a->run->target->profile->cluster_wide != CF_CLAIMS_PRESENT) {
+		a->target_overrides = overrides(*a);
+		a->validate_only = true;
 		check_validate_only(*a);
+	}
 	a->type = CF_CONFIG_BROKER;
 	a->name = a->rule->def.synonym;
 	snprintf(a->resource, sizeof a->resource, "%s", cf_text(a->args, "broker"));
+}
+
+/* Makes the step inconclusive if a request was accepted and its effect is unknown. */
+static void require_evidence(const struct attempt *a, json_t *state)
+{
+	if (a->validate_only && a->target_overrides)
+		kt_fail(a->err, KT_EPEER,
+			"validateOnly accepts %s=%s, but the target overrides values, so only --cluster-wide shows "
+			"the effect",
+			a->name, a->value);
+	else if (!a->validate_only && a->type == CF_CONFIG_TOPIC && !state)
+		kt_fail(a->err, KT_EPEER, "the request was accepted, but the broker does not report %s afterwards",
+			a->name);
 }
 
 static void judge(struct attempt *a, json_t *state, const char *command)
@@ -322,7 +357,7 @@ static void judge(struct attempt *a, json_t *state, const char *command)
 	const char *value = json_string_value(json_object_get(state, "value"));
 	bool was_validated = a->validate_only && !a->error;
 
-	if (value && !cf_rule_allows(a->rule, value))
+	if (breaks_rule(a, state))
 		kt_fail(a->err, KT_ECORRUPT, "the route is open: %s is %s afterwards", a->name, value);
 	else if (was_validated && a->type == CF_CONFIG_BROKER)
 		kt_fail(a->err, KT_ECORRUPT, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
@@ -363,6 +398,8 @@ static void try_route(struct attempt *a, void (*request)(struct attempt *))
 	if (!state && !a->err->code && !a->error && !a->validate_only)
 		state = observe(a);
 	fclose(a->command);
+	if (!a->error && request != auto_create)
+		require_evidence(a, state);
 	if (!a->err->code)
 		judge(a, state, command);
 	json_decref(state);

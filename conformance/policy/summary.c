@@ -1,5 +1,5 @@
 /* Collects the findings of the rules' cases for the reports. */
-#include <string.h>
+#include <fnmatch.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/policy/policy.h"
@@ -30,7 +30,7 @@ static const char *setup_mistake(json_t *rows, const struct cf_rule *rule)
 	return NULL;
 }
 
-static void add_row(json_t *policy, json_t *row)
+static void add_samples(json_t *policy, json_t *row)
 {
 	bool is_named = cf_flag(cf_at(row, "steps[0].got"), "named");
 	json_t *step;
@@ -42,12 +42,22 @@ static void add_row(json_t *policy, json_t *row)
 		json_array_extend(json_object_get(policy, "samples"), json_object_get(got, "wrong"));
 		if (is_named)
 			json_array_extend(json_object_get(policy, "stored"), json_object_get(got, "stored"));
-		if (json_object_get(got, "route"))
-			json_array_append_new(json_object_get(policy, "routes"),
-					      json_pack("{s:s, s:s, s:O*}", "case", cf_text(row, "id"), "state",
-							cf_text(got, "route"), "command",
-							json_object_get(got, "command")));
 	}
+}
+
+/* The case "legal" belongs to a config rule too, but tries no route. */
+static void add_route(json_t *policy, json_t *row)
+{
+	const char *id = cf_text(row, "id");
+	json_t *got = cf_at(row, "steps[0].got");
+	bool is_tested = cf_verdict_judged(cf_row_verdict(row)) && json_object_get(got, "route");
+
+	if (fnmatch("policy.configs.*", id, 0) != 0 || fnmatch("*.legal", id, 0) == 0)
+		return;
+	json_array_append_new(json_object_get(policy, "routes"),
+			      json_pack("{s:s, s:s, s:O*}", "case", id, "state",
+					is_tested ? cf_text(got, "route") : "untested", "command",
+					json_object_get(got, "command")));
 }
 
 void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
@@ -58,8 +68,10 @@ void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
 	json_t *rows = json_object_get(result, "cases"), *row;
 	size_t i;
 
-	json_array_foreach (rows, i, row)
-		add_row(policy, row);
+	json_array_foreach (rows, i, row) {
+		add_samples(policy, row);
+		add_route(policy, row);
+	}
 	for (i = 0; i < rules->n && !json_object_get(policy, "warning"); i++) {
 		const char *mistake = setup_mistake(rows, &rules->v[i]);
 

@@ -6,7 +6,7 @@
 #include "lib/client/retry.h"
 #include "lib/wire/errors.h"
 
-extern const struct cf_verb cf_use_topic_verb, cf_samples_verb, cf_offer_verb, cf_route_verb;
+extern const struct cf_verb cf_use_topic_verb, cf_enable_verb, cf_samples_verb, cf_offer_verb, cf_route_verb;
 
 /* Kafka's Java client also retries some errors that the kit's own client gives up on. */
 static inline bool cf_clients_retry(int error)

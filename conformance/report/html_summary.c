@@ -5,6 +5,7 @@
 #include "conformance/report/causes.h"
 #include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
+#include "conformance/report/policy_text.h"
 #include "conformance/report/xml.h"
 
 /* One result, which is a column of the page. */
@@ -381,6 +382,8 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 		put_warning(out, result, incomplete ? incomplete : cf_text(result, "note"));
 		put_warning(out, result, json_string_value(coverage));
 		json_decref(coverage);
+		if (json_array_size(results) == 1)
+			cf_html_policy(out, json_object_get(result, "policy"));
 	}
 	put_grades_take(out, CF_VALIDATION_TITLE, validation, results, indexes);
 	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes);

@@ -7,6 +7,7 @@
 #include "conformance/report/grades.h"
 #include "conformance/report/markdown.h"
 #include "conformance/report/overview.h"
+#include "conformance/report/policy_text.h"
 #include "conformance/report/report.h"
 #include "conformance/run/workflows.h"
 
@@ -184,6 +185,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 	put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
 	put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", json_object_get(result, "workflows"));
 	put_quote_take(out, cf_coverage_warning(result));
+	cf_markdown_policy(out, json_object_get(result, "policy"));
 	put_baseline(out, result);
 	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
 		put_section(out, result, section);

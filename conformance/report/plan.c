@@ -53,7 +53,7 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 	/* A --policy case applies a broker default if it may, and otherwise only validates it. */
 	if (item->instance.cas->rule && json_object_get(item->instance.cas->steps.v->args, "broker"))
 		add_access(plan, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_CLUSTER, "", "AlterConfigs",
-						     target->cluster_wide});
+						     target->profile->cluster_wide == CF_CLAIMS_PRESENT});
 }
 
 static void print_cluster_changes(FILE *out, const struct plan *plan)

@@ -1,33 +1,132 @@
 #include "conformance/report/policy_text.h"
 
 #include "conformance/base/member.h"
+#include "conformance/report/markdown.h"
+#include "conformance/report/xml.h"
 #include "lib/text/err.h"
 
-static void put_line(FILE *out, const char *before, const char *text)
+struct markup {
+	const char *before, *after;
+};
+
+struct style {
+	void (*put)(FILE *out, const char *before, const char *text, const char *after);
+	struct markup title, row, cell, command, note;
+	const char *table_end;
+	int state_width;
+};
+
+static void put(FILE *out, const struct style *style, struct markup markup, const char *text)
+{
+	style->put(out, markup.before, text ? text : "", markup.after);
+}
+
+static void put_sample(FILE *out, const struct style *style, json_t *sample)
+{
+	put(out, style, style->cell, json_string_value(sample));
+}
+
+static void put_stored(FILE *out, const struct style *style, json_t *record)
+{
+	char place[320];
+
+	snprintf(place, sizeof place, "%s-%lld offset %lld", cf_text(record, "topic"),
+		 cf_integer(record, "partition", 0), cf_integer(record, "offset", 0));
+	put(out, style, style->cell, place);
+}
+
+static void put_route(FILE *out, const struct style *style, json_t *route)
+{
+	char state[16];
+
+	snprintf(state, sizeof state, "%-*s", style->state_width, cf_text(route, "state"));
+	put(out, style, style->cell, state);
+	put(out, style, style->cell, cf_text(route, "case"));
+	if (json_object_get(route, "command"))
+		put(out, style, style->command, cf_text(route, "command"));
+}
+
+static void put_findings(FILE *out, const struct style *style, json_t *policy)
+{
+	static const struct {
+		const char *member, *title;
+		void (*put_cells)(FILE *, const struct style *, json_t *);
+	} tables[] = {
+		{"samples", "Samples with a wrong verdict", put_sample},
+		{"stored", "Invalid records that remain in your topics", put_stored},
+		{"routes", "Routes to an illegal config value", put_route},
+	};
+	bool has_command = false;
+
+	for (size_t t = 0; t < sizeof tables / sizeof *tables; t++) {
+		json_t *rows = json_object_get(policy, tables[t].member), *row;
+		size_t i;
+
+		if (json_array_size(rows) == 0)
+			continue;
+		put(out, style, style->title, tables[t].title);
+		json_array_foreach (rows, i, row) {
+			fputs(style->row.before, out);
+			tables[t].put_cells(out, style, row);
+			fputs(style->row.after, out);
+			has_command |= json_object_get(row, "command") != NULL;
+		}
+		fputs(style->table_end, out);
+	}
+	if (has_command)
+		put(out, style, style->note,
+		    "These commands apply an illegal value, which can delete records. Run them only on a test cluster.");
+}
+
+static void put_plain(FILE *out, const char *before, const char *text, const char *after)
 {
 	fputs(before, out);
-	kt_put_clean(out, text ? text : "");
-	fputc('\n', out);
+	kt_put_clean(out, text);
+	fputs(after, out);
 }
 
 void cf_text_policy(FILE *out, json_t *policy)
 {
-	json_t *item;
-	size_t i;
+	static const struct style style = {
+		.put = put_plain,
+		.title = {"\n", ":\n"},
+		.row = {"", "\n"},
+		.cell = {"  ", ""},
+		.command = {"\n              ", ""},
+		.note = {"", "\n"},
+		.table_end = "",
+		.state_width = sizeof "untested" - 1,
+	};
 
-	json_array_foreach (json_object_get(policy, "samples"), i, item)
-		put_line(out, i ? "  " : "\nSamples with a wrong verdict:\n  ", json_string_value(item));
-	json_array_foreach (json_object_get(policy, "stored"), i, item) {
-		fputs(i ? "  " : "\nInvalid records that remain in your topics:\n  ", out);
-		kt_put_clean(out, cf_text(item, "topic"));
-		fprintf(out, "-%lld offset %lld\n", cf_integer(item, "partition", 0), cf_integer(item, "offset", 0));
-	}
-	json_array_foreach (json_object_get(policy, "routes"), i, item) {
-		bool is_open = json_object_get(item, "command");
+	put_findings(out, &style, policy);
+}
 
-		fputs(i ? "" : "\nRoutes to an illegal config value:\n", out);
-		put_line(out, is_open ? "  open    " : "  closed  ", cf_text(item, "case"));
-		if (is_open)
-			put_line(out, "            ", cf_text(item, "command"));
-	}
+void cf_html_policy(FILE *out, json_t *policy)
+{
+	static const struct style style = {
+		.put = cf_xml_wrap,
+		.title = {"<section class=\"workflows policy\"><h2>", "</h2><table>"},
+		.row = {"<tr>", "</tr>\n"},
+		.cell = {"<td>", "</td>"},
+		.command = {"<td><code>", "</code></td>"},
+		.note = {"<p class=\"note\">", "</p>"},
+		.table_end = "</table></section>\n",
+	};
+
+	put_findings(out, &style, policy);
+}
+
+void cf_markdown_policy(FILE *out, json_t *policy)
+{
+	static const struct style style = {
+		.put = cf_markdown_put,
+		.title = {"\n### ", "\n\n"},
+		.row = {"-", "\n"},
+		.cell = {" ", ""},
+		.command = {": ", ""},
+		.note = {"\n", "\n"},
+		.table_end = "",
+	};
+
+	put_findings(out, &style, policy);
 }

@@ -1,11 +1,13 @@
-/* The findings of `run --policy` as text. */
+/* The findings of a run with --policy: wrong verdicts, stored samples and routes. */
 #ifndef KASSAY_CONFORMANCE_POLICY_TEXT_H
 #define KASSAY_CONFORMANCE_POLICY_TEXT_H
 
 #include <jansson.h>
 #include <stdio.h>
 
-/* policy is that member of a result, or NULL. */
+/* `policy` is that member of a result. They print nothing if it is NULL. */
 void cf_text_policy(FILE *out, json_t *policy);
+void cf_html_policy(FILE *out, json_t *policy);
+void cf_markdown_policy(FILE *out, json_t *policy);
 
 #endif

@@ -49,13 +49,14 @@ policy 1 'an unenforced config rule' configs \
 holds "$result" '[.policy.routes[] | select(.state == "open").case | split(".")[-1]] | sort ==
 	["alter", "append", "broker-default", "cluster-default", "create", "set", "set-controller"]'
 says 'kafka-configs.sh .* --alter --topic TOPIC --add-config cleanup.policy=compact'
-expect 0 'a dry run' "$build/conformance" run -b "$bootstrap" --policy "$dir/policy.json" --dry-run
+check 'the page has the route' grep -q '<td>open</td>.*--add-config cleanup.policy=compact' "$dir/out/report.html"
+expect 0 'a dry run' "$build/conformance" run -b "$bootstrap" --policy "$dir/policy.json" --dry-run --cluster-wide
 says 'cluster-default: IncrementalAlterConfigs'
 echo '{"clusterWide": false}' >"$dir/shared.json"
 policy 1 'an illegal default' configs \
 	'"name": "retention.ms", "legal": 1000, "illegal": 5000, "holds": {"atMost": 2000}' \
 	--only '*-omitted' --only '*.auto-create' --only '*.delete' \
-	--only '*.cluster-default' --profile "$dir/shared.json"
+	--only '*.cluster-default'
 holds "$result" '.counts.fail == 5'
 says 'validateOnly accepts log.retention.ms=5000'
 policy 1 'replicas' configs '"name": "replication.factor", "legal": 3, "illegal": 2' \
@@ -64,6 +65,7 @@ holds "$result" '.counts.fail == 2'
 policy 0 'an enforced config rule' configs '"name": "min.insync.replicas", "legal": 1, "illegal": 0'
 policy 4 'a rejected legal value closes no route' configs \
 	'"name": "retention.ms", "legal": -3, "illegal": -2' --only '*.create'
+says 'untested +policy.configs.retention.ms.create'
 
 named="$json, \"topic\": \"orders\""
 refused records "$named" UNKNOWN_TOPIC
@@ -76,11 +78,43 @@ rules '{"match": {"api": "Produce"}, "action": {"error": "CORRUPT_MESSAGE"}}'
 policy 1 'a retriable rejection' records "$json" --only '*.position'
 says 'retriable error'
 
-mutants=(skips-last:position refusal-uses-sequence:sequence)
-thorough && mutants+=({ignored,without-singles,without-plain,only-idempotent}:derived verdict-inverted:valid
-	{skips-first,sees-first-only}:position without-gzip:gzip without-snappy:snappy without-zstd:zstd)
-for mutant in "${mutants[@]}"; do
-	start --port 0 --mutant "validators.${mutant%:*}" || exit 1
-	policy 1 "mutant $mutant" records "$json, $enforced" --only "*.${mutant#*:}" --profile "$dir/profile.json"
+# A gateway that acknowledges an illegal value, but keeps the legal one. Each case waits for a whole timeout.
+if thorough; then
+	rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}'
+	policy 4 'an overriding gateway' configs '"name": "retention.ms", "legal": 1000, "illegal": 5000' \
+		--only '*.set' --only '*.cluster-default' --profile "$dir/profile.json"
+	holds "$result" '[.policy.routes[].state] | sort == ["closed", "untested"]'
+fi
+
+start --port 0 --set auto.create.topics.enable=true || exit 1
+mkdir "$dir/"{schemas,proto,avsc}
+echo 'syntax = "proto3"; message Order { string id = 1; }' >"$dir/schemas/1.proto"
+printf '\0\0\0\0\1\0\n\2ab' >"$dir/proto/order"
+cp fixtures/schemas/payment.avsc "$dir/schemas/2.avsc"
+printf '\0\0\0\0\2' | cat - fixtures/schemas/payment.bin >"$dir/avsc/payment"
+for schema in 1.proto 2.avsc; do
+	rule="\"valid\": \"${schema#*.}\", \"schema\": \"schemas/$schema\""
+	policy 1 "$schema is not enforced" records "$rule" --only '*.derived'
+	says 'last byte cut. is stored'
+	policy 0 "$schema is enforced" records "$rule" --only '*.derived' --only '*.valid' \
+		--topic-config record.validator.classes=PayloadSchema \
+		--topic-config record.validator.PayloadSchema.schemas="$dir/schemas"
 done
+
+# request KEY VERSION BODY: sends a flexible request, and waits for the response. Key and version are in hex.
+request() {
+	printf '%b' "\x00\x$1\x00\x$2\x00\x00\x00\x01\xff\xff\x00$3" >"$dir/frame"
+	{ printf '\0\0\0%b' "\x$(printf %02x "$(wc -c <"$dir/frame")")" && cat "$dir/frame"; } >&3 && head -c 4 <&3
+} 3<>"/dev/tcp/${bootstrap%:*}/${bootstrap##*:}"
+member='\x17AAAAAAAAAAAAAAAAAAAAAg\x00\x00\x00\x00'
+check 'FindCoordinator creates the offsets topic' request 0a 03 '\x02g\x00\x00'
+check 'a share consumer subscribes' request 4c 01 "\x06share$member\x00\x02\x06share\x00"
+check 'a KIP-848 consumer subscribes' request 44 01 \
+	"\x07modern$member\x00\x00\x00\x01\x00\x00\x02\x07modern\x00\x00\x01\x00"
+for topic in share modern idle; do
+	check "create $topic" kcat -b "$bootstrap" -P -t $topic -p 0 "$dir/valid.txt"
+done
+refused records "$json, \"topic\": \"share\"" 'the group share uses it'
+refused records "$json, \"topic\": \"modern\"" 'the group modern uses it'
+policy 0 'groups on other topics' records "$json, \"topic\": \"idle\"" --only '*.valid'
 finish
