@@ -2,7 +2,8 @@
  *
  * A gateway may override a value instead of rejecting it, so the value in effect afterwards decides. A broker shows a
  * change some time after its response. After an accepted request, the step therefore waits until the value or its
- * source changes, for at most one timeout. After a rejected one, it watches only briefly.
+ * source changes. It concludes that nothing changed only after a timeout, and once the broker has caught up. After a
+ * rejected request, it watches only briefly.
  *
  * Each route first creates a legal topic, so that a broker which rejects everything does not pass. */
 #include <stdlib.h>
@@ -261,11 +262,25 @@ static bool breaks_rule(const struct attempt *a, json_t *state)
 	return value && !cf_rule_allows(a->rule, value);
 }
 
+/* A broker applies changes in order. Once it serves a topic that was created later, it is not merely lagging. */
+static int await_marker(const struct attempt *a)
+{
+	int partitions = a->rule->all->partitions;
+	json_t *spec = json_pack("{s:i}", "partitions", partitions ? partitions : 1);
+	char name[NAME_SIZE];
+
+	snprintf(name, sizeof name, "%s-marker-%zu", cf_text(a->args, "topic"), json_array_size(a->run->topics));
+	cf_topic_create(a->run, name, spec, NULL, a->err);
+	json_decref(spec);
+	return a->err->code;
+}
+
 /* Sends a request, and returns the new state if that has changed. During a reassignment, a partition has both its old
  * and its new replicas, so an allowed count is not yet the outcome. */
 static json_t *effect_of(struct attempt *a, void (*request)(struct attempt *))
 {
 	json_t *before = observe(a), *after = NULL;
+	bool has_caught_up = false;
 
 	if (!a->err->code)
 		request(a);
@@ -277,8 +292,11 @@ static json_t *effect_of(struct attempt *a, void (*request)(struct attempt *))
 			break;
 		json_decref(after);
 		after = NULL;
-		if (!cf_retry_until(deadline))
+		if (cf_retry_until(deadline))
+			continue;
+		if (a->error || a->err->code || has_caught_up)
 			break;
+		has_caught_up = await_marker(a) == 0;
 	}
 	json_decref(before);
 	return after;

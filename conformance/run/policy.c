@@ -98,7 +98,6 @@ static const struct {
 	/* A tolerated error message used to hide a difference in these fields. */
 	{"errorMessage", "recordErrors"},
 	{"errorMessage", "activeProducers"},
-	{"errorMessage: expected a text like \"rejected", "baseOffset"},
 	{"the answer to ", "the response to "},
 	{"on: no answer", "on: no response"},
 	{"the answer does not tell", "the Fetch response omits"},
@@ -138,8 +137,18 @@ static bool begins_with(const char *reason, const struct cf_expected_failure *fa
 	return has_prefix(reason, message);
 }
 
+/* Earlier releases required the word "rejected" in a validator's error message. A case that a stored profile expects
+ * to fail for lack of it may now pass, or reach a wrong value in a later step. */
+static bool expects_other_wording(const struct cf_expected_failure *failure)
+{
+	return strstr(failure->message, "errorMessage: expected a text like \"rejected\"") ||
+	       strstr(failure->message, "is reported, but without an error message");
+}
+
 bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure)
 {
+	if (expects_other_wording(failure) && has_prefix(failure->message, "step "))
+		return cf_row_kind(row) == CF_KIND_WRONG_VALUE;
 	return (!failure->kind || failure->kind == cf_row_kind(row)) && begins_with(cf_text(row, "reason"), failure);
 }
 
@@ -199,6 +208,8 @@ void cf_policy(json_t *row, const struct cf_profile *profile, bool strict)
 	const struct cf_expected_failure *failure = cf_policy_failure(row, profile);
 
 	if (failure && (profile->automatic || failure->known_bug) && cf_row_verdict(row) != CF_FAIL)
+		failure = NULL;
+	if (failure && expects_other_wording(failure) && cf_row_verdict(row) == CF_PASS)
 		failure = NULL;
 	if (!failure || !expect_failure(row, failure, strict))
 		weigh(row, strict);

@@ -13,6 +13,7 @@ static struct cf_expected_failure expected[] = {
 	{.glob = "old.length", .message = "step 4 send: records.length: expected 2000, got 4", .why = "old"},
 	{.glob = "old.lenient", .message = "only allowed, and --strict asks for the right answer: x", .why = "old"},
 	{.glob = "old.message", .message = "step 1 produce: errorMessage: expected a text", .why = "old"},
+	{.glob = "old.word", .message = "step 1 produce: errorMessage: expected a text like \"rejected\"", .why = ""},
 	{.glob = "old.silent", .message = "step 1 send: expected an answer, got", .why = "old"},
 };
 
@@ -61,6 +62,7 @@ static void former_wordings_match(void **state)
 	      "step 4 send: records.bytes: expected 1500, got 1 (old)");
 	check("fail", "must", "old.message", "step 1 produce: recordErrors: expected 2", false, "xfail",
 	      "step 1 produce: recordErrors: expected 2 (old)");
+	check("pass", "must", "old.word", "", false, "pass", "");
 	check("pass-lenient", "must", "old.lenient", "other way", true, "xfail",
 	      "--strict rejects a response that is only tolerated: other way (old)");
 	check("fail", "must", "old.silent", "step 1 send: expected a response, but none came", false, "xfail",

@@ -84,6 +84,11 @@ if thorough; then
 	policy 4 'an overriding gateway' configs '"name": "retention.ms", "legal": 1000, "illegal": 5000' \
 		--only '*.set' --only '*.cluster-default' --profile "$dir/profile.json"
 	holds "$result" '[.policy.routes[].state] | sort == ["closed", "untested"]'
+	# A broker that lags behind shows neither the change nor a later topic.
+	rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}' \
+		'{"match": {"api": "CreateTopics", "topicPattern": "*-marker-*"}, "action": {"ackWithoutApply": true}}'
+	policy 4 'a lagging broker closes no route' configs '"name": "retention.ms", "legal": 1000, "illegal": 5000' \
+		--only '*.set' --profile "$dir/profile.json"
 fi
 
 start --port 0 --set auto.create.topics.enable=true || exit 1
