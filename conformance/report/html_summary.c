@@ -369,7 +369,7 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 	size_t r;
 
 	json_array_foreach (results, r, result) {
-		json_t *entries = json_object_get(result, "workflows");
+		json_t *entries = json_object_get(result, "policy") ? NULL : json_object_get(result, "workflows");
 
 		put_headline(out, result, json_array_size(results) > 1);
 		json_array_append_new(validation, entries ? cf_validation_rows(result) : json_array());

@@ -182,8 +182,10 @@ bool cf_write_markdown(FILE *out, json_t *result)
 						: "Passed",
 		cf_integer(result, "exit", 0), cf_counts_text(result, counts));
 	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
-	put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
-	put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", json_object_get(result, "workflows"));
+	if (!json_object_get(result, "policy")) {
+		put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
+		put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", json_object_get(result, "workflows"));
+	}
 	put_quote_take(out, cf_coverage_warning(result));
 	cf_markdown_policy(out, json_object_get(result, "policy"));
 	put_baseline(out, result);
