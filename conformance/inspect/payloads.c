@@ -6,6 +6,8 @@
 #include "lib/payload/json_schema.h"
 #include "lib/wire/errors.h"
 
+/* The first FORMATS_SAMPLED records with a known schema decide the usual format; see usual_format(). Garbage can look
+ * like any number of ids, so after IDS_SAMPLED unknown ones the sample looks up only ids below all of those. */
 enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 1000 };
 
 static void append(char *text, size_t size, const char *more)

@@ -8,6 +8,11 @@
 
 #include "conformance/base/member.h"
 
+/* scan cannot see the consumer's deserializer, so it infers the format from the records before the start: LOOKBACK
+ * offsets in each of SAMPLED_PARTITIONS partitions, and in every partition that has a finding. The last RECENT offsets
+ * outrank the others, because the topic may have changed its format. If many consumed records fail the checks, the
+ * checks are probably stricter than the consumer, and no skip is advised. A consumer that drops many bad records
+ * looks the same. */
 enum {
 	LOOKBACK = 1000,
 	RECENT = 20,		  /* offsets before the start, which show the format that the consumer reads now */

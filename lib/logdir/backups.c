@@ -1,4 +1,7 @@
-/* Finds a log directory or a metadata log that is older than the rest of its node, as after a partial restore. */
+/* Finds a log directory or a metadata log that is older than the rest of its node, as after a partial restore.
+ *
+ * An old copy is consistent in itself, so only its peers reveal it: its clean shutdown has an earlier broker epoch than
+ * the rest of the node, or just one of the node's directories was shut down cleanly. */
 #include <stdlib.h>
 #include <sys/stat.h>
 

@@ -20,6 +20,8 @@ static void report(struct kw_partition *partition, const struct kw_wrong_epoch *
 		offsets);
 }
 
+/* Damage rarely hits the same field of many batches in a row, so a run of more than KW_SUSPECTS_MAX is blamed on the
+ * checkpoint. */
 static void judge_suspects(struct kw_partition *partition, int64_t highest)
 {
 	struct kw_epoch_check *check = &partition->epoch_check;

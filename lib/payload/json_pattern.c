@@ -8,6 +8,8 @@
 #include "lib/text/regex.h"
 #include "lib/wire/buf.h"
 
+/* A pattern can backtrack for exponential time, so matching uses up the schema check's steps: one for each pattern
+ * item that it tries, and one for each BYTES_PER_STEP bytes that it scans. */
 enum { SHORT_TEXT = 256, MATCH_LIMIT = 100000, BYTES_PER_STEP = 16 };
 enum { STACK_START = 32 << 10, STACK_MAX = 32 << 20 };
 

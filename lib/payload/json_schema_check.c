@@ -542,7 +542,8 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 
 bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p, size_t n, struct kp_fault *fault)
 {
-	/* A batch can have many small records, so these do not each get the full allowance. */
+	/* Nested alternatives can take exponential time, so a check has a budget of steps that grows with the payload.
+	 * A batch can have many small records, so those below about 1 KB do not get the whole fixed part. */
 	int64_t base = LEAST_STEPS + (int64_t)schema->size + (int64_t)n * BASE_STEPS_PER_BYTE;
 	struct run run = {.steps = (base < KP_JSON_SCHEMA_STEPS ? base : KP_JSON_SCHEMA_STEPS) +
 				   (int64_t)n * KP_JSON_SCHEMA_STEPS_PER_BYTE};
