@@ -4,7 +4,7 @@ GO ?= go
 
 LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
 	check-policy check-preflight check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	check-grades check-java-plugins check-deserializers check-acls check-faults check-share soak cov \
+	check-grades check-limits check-java-plugins check-deserializers check-acls check-faults check-share soak cov \
 	'check-damage DRAWS=20' 'check-address THOROUGH=1'
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
@@ -118,6 +118,10 @@ check-preflight: all
 	@fixtures/packages/install.sh --ask python3-kafka
 	@/usr/bin/python3 -B fixtures/oracle/upgrades/check_upgrades.py $(BUILD) out/check-preflight \
 		--seed $(SEED) --draws $(or $(DRAWS),30) --cases '$(or $(CASES),.*)'
+
+.PHONY: check-limits
+check-limits: all
+	@BUILD=$(BUILD) fixtures/scripts/check/check-limits.sh
 
 .PHONY: check-policy
 check-policy: all

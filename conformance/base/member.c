@@ -1,5 +1,7 @@
 #include "conformance/base/member.h"
 
+#include <string.h>
+
 #include "lib/text/json_path.h"
 
 const char *cf_text(json_t *object, const char *name)
@@ -53,4 +55,19 @@ void cf_append_unique(json_t *array, json_t *value)
 	if (!cf_contains(array, value))
 		json_array_append(array, value);
 	json_decref(value);
+}
+
+bool cf_mentions(json_t *json, const char *word)
+{
+	const char *name;
+	json_t *child;
+	size_t i;
+
+	json_array_foreach (json, i, child)
+		if (cf_mentions(child, word))
+			return true;
+	json_object_foreach (json, name, child)
+		if (strcmp(name, word) == 0 || cf_mentions(child, word))
+			return true;
+	return json_is_string(json) && strcmp(json_string_value(json), word) == 0;
 }

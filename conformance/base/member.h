@@ -19,6 +19,8 @@ json_t *cf_array_member(json_t *object, const char *name);
 json_t *cf_object_member(json_t *object, const char *name);
 /* Whether array has an element equal to value. */
 bool cf_contains(json_t *array, json_t *value);
+/* Whether a key or a string anywhere in `json` equals `word`. */
+bool cf_mentions(json_t *json, const char *word);
 /* Appends value to array unless an equal element exists. Takes the reference. */
 void cf_append_unique(json_t *array, json_t *value);
 

@@ -325,6 +325,9 @@ static json_t *run_note(const struct session *session, const struct cf_runner *r
 	json_array_foreach(rows, i, row)
 		if (cf_flag(row, "crashed"))
 			crashed = row;
+	if (runner->stopped[0] && cf_flag(crashed, "suspected"))
+		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --jobs 1.",
+				    runner->stopped);
 	if (runner->stopped[0] && crashed)
 		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --skip %s.",
 				    runner->stopped, kt_shell_word(cf_text(crashed, "case"), word, sizeof word));
@@ -339,11 +342,17 @@ static json_t *run_note(const struct session *session, const struct cf_runner *r
 				   : cf_sanity_note(rows));
 }
 
-static void sweep(const struct cf_runner *runner)
+static void sweep(const struct cf_runner *runner, json_t *rows)
 {
 	struct kt_err err = {0};
+	bool is_clean = cf_leftovers_sweep(runner->target, runner->name, &err);
+	json_t *row;
+	size_t i;
 
-	if (cf_leftovers_sweep(runner->target, runner->name, &err))
+	json_array_foreach(rows, i, row)
+		if (json_object_del(row, CF_LEFT_ONLY_TOPICS) == 0 && is_clean)
+			json_object_del(row, "leftBehind");
+	if (err.code)
 		fprintf(stderr, PROGRAM ": warning: %s\n", err.text);
 }
 
@@ -402,7 +411,7 @@ static void run_cases(struct session *session)
 	done = json_array_size(rows);
 	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
-	sweep(&runner);
+	sweep(&runner, rows);
 	json_object_set_new(session->result, "note", run_note(session, &runner, rows));
 	json_object_set_new(session->result, "interrupted", json_boolean(interrupted || session->lost));
 	json_object_set_new(session->result, "notRun", not_run_json(session, done));
@@ -478,6 +487,7 @@ static int reach_target(struct session *session)
 	int status;
 
 	session->start = kc_now_ms();
+	setup->profile.avoids_unreadable = true;
 	cf_trail_begin(&trail, &setup->target);
 	status = cf_setup_target(setup, given.bootstrap, PROGRAM);
 	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, &err)) {

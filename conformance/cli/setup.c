@@ -213,13 +213,17 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 {
 	struct kt_err err = {0};
 	const char *obstacle = NULL;
+	int given_factor = setup->profile.replication_factor;
 
 	cf_catch_signals();
 	setup->target.journaled = true;
-	if (cf_calibrate(&setup->target, &err))
+	if (cf_calibrate(&setup->target, &setup->profile, &err))
 		fprintf(stderr, "%s: warning: cannot read the broker's default topic configs (%s); cases may fail if "
 				"they differ from Kafka's defaults\n",
 			program, err.text);
+	if (setup->profile.replication_factor > 1 && setup->profile.replication_factor != given_factor)
+		fprintf(stderr, "%s: the cluster demands replicated topics, so the replication factor is %d\n", program,
+			setup->profile.replication_factor);
 	if (*setup->target.create_failure)
 		fprintf(stderr, "%s: warning: %s; topics are auto-created instead\n", program,
 			setup->target.create_failure);

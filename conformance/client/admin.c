@@ -1,4 +1,5 @@
 /* Applications that use the admin API. */
+#include <jansson.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -83,7 +84,11 @@ void cf_app_topic_admin(struct cf_app *app)
 	rd_kafka_NewTopic_t *topic = rd_kafka_NewTopic_new(app->topic, 2, app->replicas, ignored, sizeof ignored);
 	rd_kafka_NewPartitions_t *growth = rd_kafka_NewPartitions_new(app->topic, 3, ignored, sizeof ignored);
 	rd_kafka_DeleteTopic_t *deletion = rd_kafka_DeleteTopic_new(app->topic);
+	const char *name;
+	json_t *value;
 
+	json_object_foreach (app->topic_configs, name, value)
+		rd_kafka_NewTopic_set_config(topic, name, json_string_value(value));
 	start_admin();
 	cf_app_stage("create a topic");
 	rd_kafka_CreateTopics(admin, &topic, 1, NULL, results);

@@ -271,6 +271,7 @@ int cf_child_main(void)
 		.id = cf_text(job, "id"),
 		.partitions = (int)cf_integer(job, "partitions", 1),
 		.replicas = (int)cf_integer(job, "replicas", 1),
+		.topic_configs = json_object_get(job, "topicConfigs"),
 		.keeps_topics = cf_flag(job, "keepsTopics"),
 	};
 

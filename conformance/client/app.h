@@ -15,8 +15,9 @@ enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 10
 struct cf_app {
 	const char *topic, *id;
 	int partitions, replicas;
-	bool keeps_topics; /* the broker does not allow topic deletion */
-	int verified;	   /* records that were read and found right */
+	struct json_t *topic_configs; /* of a topic that the application creates: name -> value */
+	bool keeps_topics;	      /* the broker does not allow topic deletion */
+	int verified;		      /* records that were read and found right */
 };
 
 /* The records that were written to a topic. */

@@ -527,7 +527,8 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	for (int side = 0; side < CF_SIDES; side++) {
 		struct kt_err unswept = {0};
 
-		if (!search->lost[side] && cf_leftovers_sweep(search->targets[side], search->name, &unswept))
+		if (!search->lost[side] && !cf_leftovers_sweep(search->targets[side], search->name, &unswept) &&
+		    unswept.code)
 			tally(search->left_behind, unswept.text);
 	}
 	pthread_mutex_destroy(&search->lock);

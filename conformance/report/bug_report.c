@@ -147,6 +147,12 @@ static void put_description(FILE *out, const struct report *report)
 		fprintf(out, " v%lld", cf_integer(step, "version", 0));
 	}
 	cf_markdown_put(out, ": ", cf_text(*cf_text(step, "reason") ? step : report->row, "reason"), ".\n\n");
+	if (cf_flag(report->row, "suspected"))
+		fputs("Other cases were running too, so another request may have caused the crash.\n\n", out);
+	if (cf_rows_show_degradation(json_object_get(report->result, "cases")))
+		fputs("The broker degraded during the run: at its end, a topic could no longer be created, written and\n"
+		      "read. Repeat this case alone on a fresh broker before you file this report.\n\n",
+		      out);
 	put_requirements(out, report);
 	json_decref(phrase);
 }
@@ -251,7 +257,8 @@ int cf_bug_reports_write(const char *out, json_t *result, const struct cf_suite 
 		struct report report = {.result = result, .cause = cause};
 		char dir[PATH_MAX];
 
-		if (err->code || cf_rating_find(cf_text(cause, "grade")) > CF_UNSAFE)
+		if (err->code ||
+		    (cf_rating_find(cf_text(cause, "grade")) > CF_UNSAFE && cf_row_kind(cause) != CF_KIND_CRASHED))
 			continue;
 		choose_case(&report, suite);
 		cf_path(dir, sizeof dir, "%s/failures/%s", out, cf_text(report.row, "id"));

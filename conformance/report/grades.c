@@ -10,7 +10,7 @@
 #include "conformance/run/workflows.h"
 
 struct tally {
-	int passed, judged, inconclusive;
+	int passed, judged, inconclusive, denied;
 	const struct cf_failure *worst;
 };
 
@@ -20,6 +20,7 @@ static void count_row(struct tally *tally, json_t *row, bool failed)
 
 	tally->judged += cf_verdict_judged(verdict);
 	tally->passed += cf_verdict_judged(verdict) && !failed;
+	tally->denied += cf_flag(row, "denied");
 	tally->inconclusive += verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
 }
 
@@ -27,6 +28,8 @@ static void store(json_t *entry, const struct tally *tally)
 {
 	json_object_update_new(entry, json_pack("{s:i, s:i, s:i}", "passed", tally->passed, "judged", tally->judged,
 						"inconclusive", tally->inconclusive));
+	if (tally->denied)
+		json_object_set_new(entry, "denied", json_integer(tally->denied));
 	if (!tally->worst)
 		return;
 	json_object_set_new(entry, "problem", cf_impact_phrase(tally->worst->impact));
@@ -250,6 +253,10 @@ struct cf_line cf_line_of(json_t *entry)
 			 cf_integer(entry, "judged", 0));
 	snprintf(line.counts, sizeof line.counts, inconclusive ? "%s, %lld inconclusive" : "%s", line.passed,
 		 inconclusive);
+	line.denied = cf_integer(entry, "denied", 0);
+	if (line.denied)
+		snprintf(line.counts + strlen(line.counts), sizeof line.counts - strlen(line.counts), "%s%lld denied",
+			 *line.counts ? ", " : "", line.denied);
 	line.is_bad = cf_rating_find(line.word) <= CF_UNSAFE || strcmp(line.word, CF_BROKEN) == 0 ||
 		      strcmp(line.word, "fail") == 0 || cf_workflow_unmet(entry);
 	return line;
@@ -316,9 +323,10 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 	else if (!has_evidence)
 		json_object_set_new(entry, "reason", json_string("no case that ran required a rejection"));
 	json_object_set_new(entry, "status",
-			    json_string(worst						    ? "fail"
-					: has_evidence && tally.judged > tally.inconclusive ? "pass"
-											    : CF_UNTESTED));
+			    json_string(worst ? "fail"
+					: has_evidence && tally.judged > tally.inconclusive + tally.denied
+						? "pass"
+						: CF_UNTESTED));
 	json_object_set_new(entry, "selected", json_boolean(untested != NULL));
 	return entry;
 }
@@ -480,6 +488,17 @@ static void add_workflow_cases(struct headline *headline, json_t *result)
 		add(headline, "%d of %d workflow cases pass", tally.passed, tally.judged);
 }
 
+static void add_denials(struct headline *headline, json_t *result)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += cf_flag(row, "denied");
+	add_count(headline, count, "case could not run under the cluster's limits",
+		  "cases could not run under the cluster's limits");
+}
+
 json_t *cf_headline(json_t *result)
 {
 	json_int_t code = cf_integer(result, "exit", 0);
@@ -496,8 +515,11 @@ json_t *cf_headline(json_t *result)
 		add(&headline, "the run stopped early");
 	else if (cf_result_incomplete(result))
 		add(&headline, "%.*s", (int)strlen(cf_result_incomplete(result)) - 1, cf_result_incomplete(result));
+	if (cf_rows_show_degradation(json_object_get(result, "cases")))
+		add(&headline, "the broker degraded during the run");
 	add_gates(&headline, result);
 	add_verdicts(&headline, result);
+	add_denials(&headline, result);
 	if (json_object_get(result, "workflows") && !json_object_get(result, "policy"))
 		add_workflows(&headline, result);
 	add_workflow_cases(&headline, result);

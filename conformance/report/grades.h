@@ -25,7 +25,7 @@ struct cf_line {
 	const char *remark;
 	char counts[100]; /* "22/23", and how many were inconclusive */
 	char passed[50];  /* only the first part */
-	json_int_t inconclusive;
+	json_int_t inconclusive, denied;
 	bool is_bad;
 };
 

@@ -80,6 +80,8 @@ static void put_cell(FILE *out, const struct column *column, json_t *entry)
 		line.remark = cf_text(others, "problem");
 	}
 	cf_xml_wrap(out, "<span class=\"count\">", line.passed, "");
+	if (line.denied)
+		fprintf(out, " <i>%lld denied</i>", line.denied);
 	if (line.inconclusive)
 		fprintf(out, " <i title=\"inconclusive\">+%lld?</i>", line.inconclusive);
 	cf_xml_wrap(out, "</span> <small title=\"", line.remark, "\">");

@@ -52,7 +52,7 @@ static void print_line(FILE *out, json_t *entry, int width, bool color)
 {
 	struct cf_line line = cf_line_of(entry);
 	bool is_good = strcmp(line.word, CF_WORKS) == 0 || strcmp(line.word, "pass") == 0;
-	bool has_remark = *line.remark || line.inconclusive;
+	bool has_remark = *line.remark || line.inconclusive || line.denied;
 	char text[200];
 
 	if (color)
@@ -64,6 +64,8 @@ static void print_line(FILE *out, json_t *entry, int width, bool color)
 	put(out, cf_workflow_unmet(entry) ? "REQUIRED: " : "", line.remark, "");
 	if (line.inconclusive)
 		fprintf(out, "%s%lld inconclusive", *line.remark ? "; " : "", line.inconclusive);
+	if (line.denied)
+		fprintf(out, "%s%lld denied", *line.remark || line.inconclusive ? "; " : "", line.denied);
 	fputc('\n', out);
 }
 

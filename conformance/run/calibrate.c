@@ -1,14 +1,18 @@
 #include "conformance/run/calibrate.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/crash.h"
+#include "conformance/run/creation.h"
 #include "conformance/run/leftovers.h"
+#include "conformance/run/redact.h"
 #include "conformance/run/result.h"
 #include "conformance/run/run.h"
 #include "conformance/run/runner.h"
+#include "conformance/target/new_topic.h"
 
 /* Not a usual value of num.partitions. */
 enum { SCRATCH_PARTITIONS = 2 };
@@ -36,19 +40,12 @@ static const struct {
 };
 
 /* A policy may forbid a value. Pinning it anyway would keep every case from running. */
-static bool accepts(struct cf_link *link, const char *topic, const char *name, const char *value)
+static bool accepts(const struct cf_target *target, struct cf_link *link, const char *topic, const char *name,
+		    const char *value)
 {
-	struct kt_err err = {0};
-	json_t *response;
-	bool accepted;
+	json_t *response = cf_new_topic_try_config(target, link, topic, name, value, &(struct kt_err){0});
+	bool accepted = response && !cf_error_code(cf_at(response, "topics[0]"));
 
-	cf_link_call(link, KW_API_CreateTopics, CF_LATEST,
-		     json_pack("{s:[{s:s+, s:i, s:i, s:[{s:s, s:s}]}], s:b}", "topics", "name", topic, "-pin",
-			       "numPartitions", 1, "replicationFactor", -1, "configs", "name", name, "value", value,
-			       "validateOnly", 1),
-		     &response, &err);
-	accepted = response && !cf_find_error(response, cf_is_denial) &&
-		   cf_error_code(cf_at(response, "topics[0]")) != KW_ERR_INVALID_CONFIG;
 	json_decref(response);
 	return accepted;
 }
@@ -62,13 +59,20 @@ static bool is_equivalent(const char *actual, const char *wanted)
 /* If the defaults cannot be read, every value that the broker accepts is pinned. */
 static void choose_pins(struct cf_target *target, struct cf_link *link, const char *topic, bool hidden)
 {
+	json_decref(target->pins);
+	json_decref(target->unpinned);
 	target->pins = json_object();
+	target->unpinned = json_object();
 	for (size_t i = 0; !*target->create_failure && i < sizeof assumed / sizeof *assumed; i++) {
 		const char *name = assumed[i].name, *value = assumed[i].value;
 		const char *actual = json_string_value(json_object_get(target->settings, name));
 
-		if ((hidden || (actual && !is_equivalent(actual, value))) && accepts(link, topic, name, value))
+		if (!hidden && (!actual || is_equivalent(actual, value)))
+			continue;
+		if (!json_object_get(target->profile->topic_configs, name) && accepts(target, link, topic, name, value))
 			json_object_set_new(target->pins, name, json_string(value));
+		else if (actual)
+			json_object_set_new(target->unpinned, name, json_string(actual));
 	}
 }
 
@@ -106,7 +110,7 @@ static bool ignores_validate_only(struct cf_link *link, const char *topic)
 
 static void read_defaults(struct cf_target *target, const char *topic, struct kt_err *err)
 {
-	struct cf_link link = cf_target_broker(target);
+	struct cf_link link = cf_target_patient_broker(target);
 	json_t *response = describe(&link, topic, err);
 
 	if (response) {
@@ -156,11 +160,17 @@ static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_e
 	topic = cf_text(run.vars, "run");
 	if (!*target->create_failure)
 		cf_target_try_topic_configs(target, topic);
-	if (cf_topic_create(&run, topic, spec, NULL, err) == 0)
+	bool is_single = cf_topic_create(&run, topic, spec, NULL, err) && cf_is_topic_limit(run.setup_error);
+
+	if (is_single) {
+		kt_err_init(err);
+		cf_topic_create(&run, topic, NULL, NULL, err);
+	}
+	if (err->code == KT_OK)
 		read_defaults(target, topic, err);
 	else if (err->code == KT_ETIMEOUT)
 		cf_append_unique(run.topics, json_string(topic));
-	if (json_array_size(run.topics) > 0 && has_other_partitions(&run, topic)) {
+	if (!is_single && json_array_size(run.topics) > 0 && has_other_partitions(&run, topic)) {
 		target->ignores_assignments = true;
 		fputs("conformance: a test topic did not get the requested partitions, so set-up assigns no replicas\n",
 		      stderr);
@@ -177,11 +187,13 @@ static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_e
 }
 
 /* If the same request fails twice while the broker is up, the run does without that API, as some clients do. */
-int cf_calibrate(struct cf_target *target, struct kt_err *err)
+static int calibrate_with_fallback(struct cf_target *target, struct kt_err *err)
 {
-	int first, second;
+	int changes = target->limits->ceiling_changes, first, second;
 
 	if (calibrate_once(target, &first, err) != KT_ETIMEOUT && err->code != KT_ECLOSED)
+		return err->code;
+	if (changes != target->limits->ceiling_changes)
 		return err->code;
 	kt_err_init(err);
 	if (calibrate_once(target, &second, err) == 0 || !first || first != second || !cf_target_is_alive(target))
@@ -194,19 +206,67 @@ int cf_calibrate(struct cf_target *target, struct kt_err *err)
 	return calibrate_once(target, &first, err);
 }
 
+/* Before Kafka 4, and on other brokers, a topic with fewer replicas than its minimum ISR rejects acks=all. */
+static void fit_min_isr(const struct cf_target *target, struct cf_profile *profile)
+{
+	long needed = strtol(cf_text(target->unpinned, "min.insync.replicas"), NULL, 10);
+
+	if (!profile->replication_factor && needed > 1 && needed <= target->brokers)
+		profile->replication_factor = (int)needed;
+}
+
+int cf_calibrate(struct cf_target *target, struct cf_profile *profile, struct kt_err *err)
+{
+	int changes;
+
+	do {
+		changes = target->limits->ceiling_changes;
+		kt_err_init(err);
+		cf_creation_learn(target, profile);
+		calibrate_with_fallback(target, err);
+	} while (changes != target->limits->ceiling_changes);
+	fit_min_isr(target, profile);
+	return err->code;
+}
+
+/* `id` and `step` are taken. */
+static json_t *failed_row(const struct cf_target *target, json_t *id, const char *title, enum cf_kind kind,
+			  const char *reason, json_t *step)
+{
+	json_t *row = json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:i, s:[O]}", "id", id, "family", CF_SETUP,
+				"title", title, "level", "must", "workflow",
+				cf_set_up_workflow(kw_api_key(cf_text(step, "api"))), "verdict", "fail", "reason",
+				cf_clean_json(reason), "alternative", "", "ms", 0, "steps", step);
+
+	json_object_update_missing_new(step, json_pack("{s:s, s:s, s:o}", "verb", "topics", "verdict", "fail", "reason",
+						       cf_clean_json(reason)));
+	json_decref(step);
+	cf_row_set_kind(row, kind);
+	cf_policy(row, target->profile, false);
+	return cf_redact_take(row);
+}
+
 json_t *cf_calibration_rows(const struct cf_target *target)
 {
-	json_t *row;
+	json_t *rows = json_array(), *known;
+	const char *api;
 
-	if (!*target->create_failure)
-		return json_array();
-	row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:i, s:[{s:s, s:s, s:s, s:o}]}", "id",
-			CF_SETUP ".create-topics", "family", CF_SETUP, "title",
-			"The broker responds to CreateTopics, which it lists in ApiVersions", "level", "must",
-			"workflow", "topic-admin", "verdict", "fail", "reason", cf_clean_json(target->create_failure),
-			"alternative", "", "ms", 0, "steps", "verb", "topics", "api", "CreateTopics", "verdict", "fail",
-			"reason", cf_clean_json(target->create_failure));
-	cf_row_set_kind(row, CF_KIND_NO_RESPONSE);
-	cf_policy(row, target->profile, false);
-	return json_pack("[o]", row);
+	if (*target->create_failure)
+		json_array_append_new(rows,
+				      failed_row(target, json_string(CF_SETUP ".create-topics"),
+						 "The broker responds to CreateTopics, which it lists in ApiVersions",
+						 CF_KIND_NO_RESPONSE, target->create_failure,
+						 json_pack("{s:s}", "api", "CreateTopics")));
+	json_object_foreach (target->limits->unreadable, api, known) {
+		json_t *step = json_deep_copy(json_object_get(known, "step"));
+
+		/* A response that cannot be decoded cannot be redacted. */
+		if (kw_api_key(api) == KW_API_DescribeConfigs)
+			json_object_del(step, "responseHex");
+		json_array_append_new(rows,
+				      failed_row(target, json_sprintf(CF_SETUP ".readable.%s", api),
+						 "Responses can be decoded in the newest version that the broker lists",
+						 CF_KIND_UNREADABLE, cf_text(step, "unreadable"), step));
+	}
+	return rows;
 }

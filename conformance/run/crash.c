@@ -40,9 +40,10 @@ void cf_acquit(json_t *row)
 		    "the broker crashed or stopped responding while this case and others were running");
 	cf_row_set_kind(row, CF_KIND_NOT_REACHED);
 	json_object_del(row, "crashed");
+	json_object_del(row, "suspected");
 }
 
-/* Fails the row and makes its last request a step. `after` gets ", after ListOffsets 3", or "". */
+/* Fails the row and makes the request of its trail a step. `after` gets ", after ListOffsets 3", or "". */
 static void convict(json_t *row, const char *when, char *after, size_t size)
 {
 	json_t *step = json_object_get(row, CF_LAST_REQUEST);
@@ -59,8 +60,21 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 	cf_row_set_kind(row, CF_KIND_CRASHED);
 	json_object_set_new(row, "crashed", json_true());
 	set_verdict(step, CF_FAIL, "the broker stopped responding after this request");
+	json_object_del(step, "sentAt");
+	json_object_del(step, "isCleanup");
 	json_object_set_new(step, "verb", json_string("crash"));
 	json_array_append(json_object_get(row, "steps"), step);
+}
+
+/* Whether a's request was the first without a response. Every case sends the requests of a clean-up, so they come last.
+ */
+static bool was_sent_before(json_t *a, json_t *b)
+{
+	json_t *x = json_object_get(a, CF_LAST_REQUEST), *y = json_object_get(b, CF_LAST_REQUEST);
+
+	if (cf_flag(x, "isCleanup") != cf_flag(y, "isCleanup"))
+		return x && cf_flag(y, "isCleanup");
+	return cf_integer(x, "sentAt", INT64_MAX) < cf_integer(y, "sentAt", INT64_MAX);
 }
 
 /* Of staggered cases the last is the culprit: the target had survived the earlier ones when it started. */
@@ -72,19 +86,21 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 	bool certain;
 
 	json_array_foreach (suspects, i, row) {
-		if (lost_connection(row)) {
+		bool is_earlier = was_sent_before(row, json_array_get(suspects, culprit));
+
+		if (lost_connection(row) ? candidates == 0 || staggered || is_earlier : candidates == 0 && is_earlier)
 			culprit = i;
-			candidates++;
-		}
+		candidates += lost_connection(row);
 		if (cf_row_verdict(row) != CF_PASS)
 			cf_acquit(row);
 	}
-	certain = json_array_size(suspects) == 1 || candidates == 1 || (staggered && candidates > 0);
+	certain = json_array_size(suspects) == 1 || (staggered && candidates > 0);
 	row = json_array_get(suspects, culprit);
 	convict(row, certain ? "this case" : "this case or a concurrent one", after, sizeof after);
 	if (certain) {
 		snprintf(note, size, "The broker stopped responding during %s%s.", cf_text(row, "id"), after);
 	} else {
+		json_object_set_new(row, "suspected", json_true());
 		snprintf(note, size,
 			 "The broker stopped responding during one of these cases (--jobs 1 shows "
 			 "which): ");

@@ -12,8 +12,8 @@
 #define CF_LAST_REQUEST "lastRequest"
 
 /* suspects are the rows of those cases, in the order of their start. The likeliest one fails with "crashed": true and
- * gets its last request as a further step; the others become inconclusive unless they passed. note gets the
- * explanation. Returns the index of the culprit. */
+ * gets its unanswered request as a further step, and "suspected": true if that is a guess. The others become
+ * inconclusive unless they passed. note gets the explanation. Returns the index of the culprit. */
 size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size);
 
 /* Makes the row of a case that was running, but is not the culprit, inconclusive. */

@@ -104,6 +104,65 @@ static struct cf_judgement not_sent(const struct kt_err *err)
 	return j;
 }
 
+/* The topic configs that cases assume to have Kafka's default, with the error that depends on each. */
+static const struct {
+	const char *config, *effect;
+} config_effects[] = {
+	{"max.message.bytes", "MESSAGE_TOO_LARGE"},
+	{"message.timestamp.after.max.ms", "INVALID_TIMESTAMP"},
+	{"message.timestamp.before.max.ms", "INVALID_TIMESTAMP"},
+	{"message.timestamp.difference.max.ms", "INVALID_TIMESTAMP"},
+	{"min.insync.replicas", "NOT_ENOUGH_REPLICAS"},
+	{"segment.bytes", "RECORD_LIST_TOO_LARGE"},
+};
+
+/* Returns a config that the cluster or --topic-config imposes on the case's topics and that explains a failure. */
+static const char *imposed_config(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
+				  const struct cf_judgement *j)
+{
+	json_t *own = run->instance->cas->topics, *expected = step->nalternatives ? step->alternatives->json : NULL;
+	bool describes = kw_api_key(cf_text(out->evidence, "api")) == KW_API_DescribeConfigs && !j->error;
+	bool checks_all_sources = cf_mentions(expected, "configSource") && !json_object_get(step->args, "keys");
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (run->target->profile->topic_configs, name, value)
+		if (describes && cf_mentions(out->body, json_string_value(value)) && !cf_mentions(own, name) &&
+		    (checks_all_sources || cf_mentions(expected, name) || cf_mentions(step->args, name)))
+			return name;
+	for (size_t i = 0; i < sizeof config_effects / sizeof *config_effects; i++) {
+		const char *effect = config_effects[i].effect;
+
+		name = config_effects[i].config;
+		if (json_object_get(run->target->unpinned, name) && !cf_mentions(run->instance->cas->doc.root, name) &&
+		    (strcmp(kw_error_name(j->error), effect) == 0 || cf_mentions(expected, effect)))
+			return name;
+	}
+	return NULL;
+}
+
+static struct cf_judgement allow_for_limits(const struct cf_run *run, const struct cf_step *step,
+					    const struct cf_outcome *out, struct cf_judgement j)
+{
+	struct cf_judgement denied = {.verdict = CF_UNSUPPORTED, .kind = CF_KIND_MISSING_ACL};
+
+	if ((j.verdict != CF_FAIL && !(j.verdict == CF_PASS_LENIENT && run->missed_leader)) || !run->instance)
+		return j;
+	const char *config = imposed_config(run, step, out, &j);
+
+	if (run->missed_leader)
+		snprintf(
+			denied.reason, sizeof denied.reason,
+			"the case needs the tested broker to lead its partitions, but the cluster does not allow manual "
+			"replica assignments");
+	else if (config)
+		snprintf(denied.reason, sizeof denied.reason,
+			 "the case needs the default value of the topic config %s, but the cluster or --topic-config "
+			 "demands another",
+			 config);
+	return *denied.reason ? denied : j;
+}
+
 /* A blocked, denied or throttled request says nothing about the broker's conformance. */
 static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct cf_judgement j)
 {
@@ -118,7 +177,7 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, seen->denied);
 	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
 		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, seen->limit);
-	if (j.verdict == CF_FAIL && seen->throttled)
+	if ((j.verdict == CF_FAIL && seen->throttled) || (j.verdict == CF_PASS_LENIENT && seen->over_quota))
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
 				       "a broker quota throttled the request and may have caused the "
 				       "failure, so the case is inconclusive");
@@ -203,12 +262,17 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 	j.is_side_check = j.verdict == CF_FAIL && out->is_side_check;
 	if (j.verdict == CF_FAIL && out->when)
 		snprintf(j.when, sizeof j.when, "%s", out->when);
-	return allow_for_obstacles(run, j);
+	return allow_for_limits(run, step, out, allow_for_obstacles(run, j));
 }
 
 struct cf_judgement cf_decide_set_up(const struct cf_run *run, const struct kt_err *err)
 {
-	return allow_for_obstacles(run, not_sent(err));
+	/* This says nothing about the case's needs, so the run must not pass without it. */
+	if (*run->obstacles.denied && run->setup_is_plain && cf_is_topic_limit(run->setup_error))
+		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, run->obstacles.denied);
+	return err->code == KT_EABSENT && run->setup_error == KW_ERR_INVALID_CONFIG
+		       ? not_sent(err)
+		       : allow_for_obstacles(run, not_sent(err));
 }
 
 /* ---- a case ---- */

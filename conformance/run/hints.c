@@ -106,22 +106,12 @@ static bool is_unwell(json_t *row)
 
 const char *cf_sanity_note(json_t *rows)
 {
-	bool first = true, last = true;
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(rows, i, row) {
-		if (!is_unwell(row))
-			continue;
-		if (strstr(cf_text(row, "id"), CF_AT_END))
-			last = false;
-		else
-			first = false;
-	}
-	if (!first)
+	if (is_unwell(json_array_get(rows, 0)))
 		return "The basic check (create a topic, produce, fetch) failed, so the other results are unreliable.";
-	return last ? "" : "Creating, writing and reading a topic worked before the run but failed afterwards: the "
-			   "run damaged the target.";
+	if (cf_rows_show_degradation(rows))
+		return "Creating, writing and reading a topic worked before the run but failed afterwards: the "
+		       "run damaged the target.";
+	return "";
 }
 
 void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data)

@@ -13,6 +13,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/run/watch.h"
+#include "conformance/target/trail.h"
 
 enum { SKIPPED_WAIT_MS = 1000 };
 
@@ -136,6 +137,13 @@ static void attempt_step(struct cf_run *run, const struct cf_step *step, struct 
 	struct cf_outcome next = {0};
 	struct cf_judgement judged = ask_and_judge(run, step, &next);
 
+	/* A step is first sent as written, because it may expect the denial. */
+	if (judged.verdict == CF_UNSUPPORTED && run->obstacles.topics_denied && !run->adapts_creation &&
+	    step->verb->need_expect) {
+		run->adapts_creation = true;
+		cf_outcome_fini(&next);
+		judged = ask_and_judge(run, step, &next);
+	}
 	if (step->every_version)
 		try_older_versions(run, step, &next, &judged);
 	if (was_served && judged.verdict == CF_PASS_LENIENT) {
@@ -176,6 +184,7 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 	struct cf_outcome out = {0};
 	struct cf_judgement j = {.verdict = CF_PASS};
 
+	run->adapts_creation = false;
 	if (*step->actor)
 		json_object_set_new(row, "as", json_string(step->actor));
 	do {
@@ -270,6 +279,14 @@ static void set_variables(struct cf_run *run)
 	json_decref(names);
 }
 
+/* If retention cannot be turned off, its periodic check may delete the records of a case that sets old timestamps. */
+static bool may_have_expired(const struct cf_run *run, const struct cf_judgement *j)
+{
+	return j->verdict == CF_FAIL && cf_kinds[j->kind].harm != CF_ACCEPTED_INVALID &&
+	       json_object_get(run->target->unpinned, "retention.ms") &&
+	       cf_mentions(run->instance->cas->doc.root, "baseTimestamp");
+}
+
 /* *transient: the step that decided the verdict met a retriable error or a quota. */
 static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *transient)
 {
@@ -292,7 +309,7 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
 			return j;
 		if (j.verdict > whole.verdict)
-			*transient = cf_obstacles_may_pass(&run->obstacles) ||
+			*transient = cf_obstacles_may_pass(&run->obstacles) || may_have_expired(run, &j) ||
 				     (j.kind == CF_KIND_DUPLICATED && run->may_have_duplicates);
 		if (j.verdict > CF_PASS_LENIENT) {
 			struct cf_judgement failed = j;
@@ -336,6 +353,8 @@ static void run_cleanup(struct cf_run *run, json_t *result)
 	if (run->unrestored || (note[0] && !(denied && cf_is_denial(run->undo_error) &&
 					     run->undo_error != KW_ERR_TOPIC_DELETION_DISABLED)))
 		json_object_set_new(result, "leftBehind", cf_clean_json(note));
+	if (run->left_only_topics)
+		json_object_set_new(result, CF_LEFT_ONLY_TOPICS, json_true());
 	if (run->unrestored)
 		json_object_set_new(result, "unrestored", json_true());
 }
@@ -374,16 +393,22 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	if (!cf_instance_can_run(run->instance, run->target, &j))
 		return j;
 	run->watcher = &watcher;
+	cf_trail_note_cleanup(false);
 	set_variables(run);
 	j = cf_topics_create(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
-	if (j.verdict == CF_UNSUPPORTED && *run->obstacles.denied)
+	json_object_del(result, "denied");
+	if (j.verdict == CF_UNSUPPORTED && j.kind == CF_KIND_MISSING_ACL) {
 		json_object_set_new(result, "denied", json_true());
+		/* The cluster may place the next attempt's topic on the tested broker. */
+		*transient = run->missed_leader && json_array_size(run->leaders) == 1;
+	}
 	if (j.verdict != CF_PASS && run->instance->cas->topics)
 		json_object_set_new(result, "topics",
 				    cf_expand(run->instance->cas->topics, run->vars, &(struct kt_err){0}));
 	if (run->resent_after)
 		json_object_set_new(result, "retriedAfter",
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
+	cf_trail_note_cleanup(true);
 	run_cleanup(run, result);
 	run->watcher = NULL;
 	if (json_object_size(run->violations))

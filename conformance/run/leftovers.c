@@ -124,7 +124,7 @@ int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struc
 	return failure.code;
 }
 
-int cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err)
+bool cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err)
 {
 	struct kt_err unlisted = {0};
 	json_t *names = target->keeps_topics ? NULL : cf_leftovers_find(target, CF_LEFT_TOPIC, &unlisted), *name;
@@ -136,5 +136,5 @@ int cf_leftovers_sweep(const struct cf_target *target, const char *run_name, str
 		if (!*cf_leftover_text(name, text, sizeof text) || strstr(text, run_name))
 			cf_leftover_delete_topic(target, name, err);
 	json_decref(names);
-	return err->code;
+	return !target->keeps_topics && !unlisted.code && !err->code;
 }

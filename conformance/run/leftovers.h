@@ -16,7 +16,7 @@ const char *cf_leftover_text(json_t *name, char *buf, size_t size);
 int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struct kt_err *err);
 
 /* Deletes the remaining ACLs and topics of one run. A broker may create topics that no case asked for: it can ignore
- * validateOnly or allowAutoTopicCreation, or accept an invalid name. */
-int cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err);
+ * validateOnly or allowAutoTopicCreation, or accept an invalid name. Returns whether no topic of the run remains. */
+bool cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err);
 
 #endif

@@ -75,6 +75,7 @@ int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_ve
 	json_t *ported;
 
 	port->topic_ids = run->topic_ids;
+	versions.preferred = MIN(versions.preferred, cf_limits_ceiling(request->link->limits, port->api));
 	if (request->verbatim) {
 		port->version = cf_link_version(request->link, port->api, versions.min, -1, err);
 		ported = err->code ? NULL : json_incref(body);

@@ -183,6 +183,22 @@ bool cf_row_is_selected(json_t *row)
 	       !json_object_get(row, "foundIn");
 }
 
+bool cf_rows_show_degradation(json_t *rows)
+{
+	bool was_well = false;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row) {
+		if (strcmp(cf_text(row, "family"), "sanity") != 0)
+			continue;
+		if (strstr(cf_text(row, "id"), CF_AT_END))
+			return was_well && cf_row_verdict(row) > CF_PASS_LENIENT && cf_row_verdict(row) != CF_DISABLED;
+		was_well = cf_row_verdict(row) <= CF_PASS_LENIENT;
+	}
+	return false;
+}
+
 const char *cf_result_incomplete(json_t *result)
 {
 	size_t judged = 0, selected = 0, tested = 0;

@@ -26,6 +26,9 @@
 #define CF_NOT_OFFERED "not-offered"
 #define CF_UNTESTED "untested"
 
+/* Marks a row whose "leftBehind" no longer holds once the final sweep has succeeded. */
+#define CF_LEFT_ONLY_TOPICS "leftOnlyTopics"
+
 /* Adds to a row what the case says of itself. */
 void cf_row_describe(json_t *row, const struct cf_instance *instance);
 /* Cuts hex of more than max bytes, and says so in the row. */
@@ -55,6 +58,8 @@ bool cf_result_again(json_t *result);
 
 /* False for the rows that any run can have: the sanity cases, set-up, invariants and the claims of the profile. */
 bool cf_row_is_selected(json_t *row);
+/* Whether the sanity case passed before the other rows, but not after them. */
+bool cf_rows_show_degradation(json_t *rows);
 /* Why the result cannot count as a pass, whatever its verdicts are, as a sentence; NULL if the run is complete. */
 const char *cf_result_incomplete(json_t *result);
 

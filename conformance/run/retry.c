@@ -6,7 +6,7 @@
 
 #include "lib/client/retry.h"
 
-enum { REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300 };
+enum { REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300, QUOTA_PAUSE_MS = 2000 };
 
 bool cf_is_redirect(int error, enum cf_role role)
 {
@@ -28,9 +28,9 @@ bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 static int patience_ms(const struct cf_profile *profile, const struct cf_step *step)
 {
 	bool reads = strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
+	bool replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 
-	return cf_profile_wait(profile, reads && !step->within && profile->replication_factor > 1 ? REPLICATION_MS
-												  : step->within);
+	return cf_profile_wait(profile, reads && !step->within && replicated ? REPLICATION_MS : step->within);
 }
 
 /* A node that cannot be reached may come back. What the target lacks, and what is wrong with the case, stays so. */
@@ -41,6 +41,8 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, enum cf
 	/* A denial with another error may still come from the previous ACLs. */
 	bool may_be_stale = verdict == CF_PASS_LENIENT && step->within && step->consequence == CF_KIND_UNAUTHORIZED;
 
+	if (run->obstacles.over_quota && strcmp(step->verb->name, "send") == 0)
+		limit_ms = MAX(limit_ms, profile->timeout);
 	if (step->retriable && run->obstacles.retriable)
 		limit_ms = MAX(limit_ms, profile->timeout);
 	return (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || may_be_stale) &&
@@ -51,6 +53,7 @@ bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, in
 {
 	if (target->profile->patience || cas->destructive || attempt == CASE_ATTEMPTS)
 		return false;
-	poll(NULL, 0, CASE_PAUSE_MS * attempt);
+	/* A request with several topics needs a quota that has been saved up. */
+	poll(NULL, 0, (target->limits && target->limits->has_quota ? QUOTA_PAUSE_MS : CASE_PAUSE_MS) * attempt);
 	return true;
 }

@@ -36,7 +36,9 @@ struct cf_pending {
 struct cf_obstacles {
 	char blocked[400];               /* why the send guard stopped a request, or "" */
 	enum cf_kind blocked_as;         /* the kind of the case's result in that event */
-	char denied[300];                /* the ACL or policy that denied a request, or "" */
+	char denied[500];                /* the ACL or policy that denied a request, or "" */
+	bool topics_denied;              /* that request was a CreateTopics, and none of its topics was created */
+	bool over_quota;                 /* a mutation quota rejected all of the last request */
 	char limit[300];                 /* a broker limit that the request ran into */
 	const char *limited_field;       /* the response field that shows it; NULL if there was no limit */
 	int retriable;                   /* a retriable error code in the last response, or 0 */
@@ -98,8 +100,14 @@ struct cf_run {
 	const struct cf_watcher *watcher;   /* of all links, or NULL */
 	struct cf_obstacles obstacles;
 	bool unrestored;                 /* undo could not revert a cluster-wide change */
+	bool left_only_topics;           /* all that undo could not do was to delete a topic */
 	int undo_error;                  /* the first error code that undo got, or 0 */
 	int setup_api;                   /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
+	int setup_error;                 /* with which the broker rejected the last topic of the set-up, or 0 */
+	bool setup_is_plain;             /* that topic asked for no more than that of the sanity case */
+	bool adapts_creation;            /* this step's CreateTopics was denied as written (creation.h) */
+	json_t *leaders;                 /* ids of the brokers that lead the topics of the set-up */
+	bool missed_leader;              /* the case relies on an assignment that the cluster does not allow */
 	bool skips_side_checks;          /* because one has failed */
 	int resent_after;                /* the last error that made a producer resend requests in flight, or 0 */
 	bool may_have_duplicates;        /* such a producer had no idempotence */

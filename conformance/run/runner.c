@@ -6,23 +6,37 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/run/crash.h"
+#include "conformance/run/doubt.h"
 #include "conformance/run/redact.h"
 #include "conformance/suite/access.h"
 
-enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25 };
+enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25, REPEAT_JOBS_DIVISOR = 4 };
+
+struct attempts {
+	int count;
+	enum cf_doubt doubt;         /* about the last one; the row is held back meanwhile */
+	bool was_slow;               /* the last one needed a client's patience */
+	int topic_error;             /* of its trail */
+	bool queued;                 /* for a repeat beside others */
+	bool reported;
+};
 
 struct work {
 	const struct cf_runner *runner;
 	pthread_mutex_t lock;        /* guards all below */
 	size_t next;                 /* item that the next free thread takes */
 	size_t told;                 /* rows that on_row has seen */
+	bool repeating;              /* the threads take the queued items, not new ones */
 	size_t end;                  /* of the items that now run side by side */
 	int64_t last_start;          /* kc_now_ms() when item next - 1 began */
 	bool lost;                   /* the target is gone; rows are held back until the culprit is known */
 	bool down;                   /* it has refused a connection, so it crashed even if it is back */
-	bool investigating;          /* the suspects of a crash run again; rows are held back */
+	bool investigating;          /* rows may still be replaced, so they are held back */
 	bool *suspect;               /* of each item: it was running when the target was lost */
+	struct attempts *attempts;   /* of each item */
+	json_t *confirmed;           /* rows whose timeout has recurred */
 	json_t **rows;
 };
 
@@ -54,9 +68,11 @@ static void report_rows(struct work *work)
 {
 	const struct cf_runner *runner = work->runner;
 
-	while (work->told < runner->items.n && work->rows[work->told]) {
-		runner->on_row(runner->arg, work->rows[work->told], work->told + 1, runner->items.n);
-		work->told++;
+	for (size_t i = 0; work->rows[i] && !work->lost && !work->investigating; i++) {
+		if (work->attempts[i].reported || work->attempts[i].doubt)
+			continue;
+		work->attempts[i].reported = true;
+		runner->on_row(runner->arg, work->rows[i], ++work->told, runner->items.n);
 	}
 }
 
@@ -73,14 +89,17 @@ static bool target_is_lost(const struct cf_runner *runner, size_t i, json_t *row
 }
 
 /* Runs an item and stores its row. If the target was lost meanwhile, the item becomes a suspect. */
-static void run_item(struct work *work, size_t i, const char *run_name)
+static void run_item(struct work *work, size_t i)
 {
 	const struct cf_runner *runner = work->runner;
 	const struct cf_item *item = &runner->items.v[i];
+	struct attempts *attempts = &work->attempts[i];
+	char run_name[CF_RUN_NAME_SIZE + 20];
 	struct cf_trail trail;
 	bool down, lost;
 	json_t *row;
 
+	snprintf(run_name, sizeof run_name, attempts->count ? "%s-again%d" : "%s", runner->name, attempts->count);
 	cf_trail_begin(&trail, runner->target);
 	row = cf_item_run(item, runner->target, run_name, i, runner->seed, runner->strict);
 	lost = target_is_lost(runner, i, row);
@@ -93,12 +112,18 @@ static void run_item(struct work *work, size_t i, const char *run_name)
 	cf_trail_end(&trail);
 
 	pthread_mutex_lock(&work->lock);
+	if (attempts->doubt)
+		cf_doubt_carry_over(row, work->rows[i]);
+	json_decref(work->rows[i]);
 	work->rows[i] = row;
+	*attempts = (struct attempts){.count = attempts->count + 1, .was_slow = trail.was_slow,
+				      .topic_error = trail.topic_error};
+	if (runner->supervised && !item->instance.cas->destructive)
+		attempts->doubt = cf_doubt_of(row, &trail);
 	work->suspect[i] = lost || down;
 	work->lost |= lost || down;
 	work->down |= down;
-	if (!work->lost && !work->investigating)
-		report_rows(work);
+	report_rows(work);
 	pthread_mutex_unlock(&work->lock);
 }
 
@@ -107,6 +132,19 @@ static bool must_wait(const struct work *work)
 	return work->runner->supervised && work->next > 0 && work->next < work->end &&
 	       work->runner->items.v[work->next].staggered && !work->rows[work->next - 1] &&
 	       kc_now_ms() - work->last_start < STALLED_MS;
+}
+
+static bool take_queued(struct work *work, size_t *i)
+{
+	bool taken;
+
+	pthread_mutex_lock(&work->lock);
+	for (*i = 0; *i < work->next && !work->attempts[*i].queued;)
+		++*i;
+	taken = *i < work->next && !work->lost && !*work->runner->stop;
+	work->attempts[*i].queued = false;
+	pthread_mutex_unlock(&work->lock);
+	return taken;
 }
 
 static bool take_item(struct work *work, size_t *i)
@@ -133,14 +171,14 @@ static void *work_off(void *arg)
 	struct work *work = arg;
 	size_t i;
 
-	while (take_item(work, &i))
-		run_item(work, i, work->runner->name);
+	while (work->repeating ? take_queued(work, &i) : take_item(work, &i))
+		run_item(work, i);
 	return NULL;
 }
 
-static void run_shared(struct work *work)
+static void run_shared(struct work *work, int jobs)
 {
-	int jobs = work->end - work->next > 1 ? work->runner->jobs : 1, started = 0;
+	int started = 0;
 	pthread_t *threads = jobs > 1 ? calloc((size_t)jobs, sizeof *threads) : NULL;
 
 	while (threads && started < jobs && pthread_create(&threads[started], NULL, work_off, work) == 0)
@@ -193,13 +231,11 @@ static bool recover(struct cf_runner *runner)
 /* Runs a suspect again, alone. Returns true if the target is lost again, which convicts it. */
 static bool crashes_alone(struct cf_runner *runner, struct work *work, size_t i)
 {
-	char name[CF_RUN_NAME_SIZE + 10];
 	json_t *alone;
 
-	snprintf(name, sizeof name, "%s-alone", runner->name);
-	json_decref(work->rows[i]);
+	work->attempts[i].doubt = CF_NO_DOUBT;
 	work->lost = false;
-	run_item(work, i, name);
+	run_item(work, i);
 	if (!work->lost)
 		return false;
 	alone = json_pack("[O]", work->rows[i]);
@@ -217,12 +253,12 @@ static void investigate(struct cf_runner *runner, struct work *work)
 	size_t guessed = 0;
 	bool convicted = false;
 
-	for (size_t i = work->told; i < work->next; i++)
+	for (size_t i = 0; i < work->next; i++)
 		if (work->suspect[i])
 			json_array_append(suspects, work->rows[i]);
 	guess = json_array_get(suspects, blame(runner, work, suspects));
 	work->investigating = recover(runner) && json_array_size(suspects) > 1;
-	for (size_t i = work->told; work->investigating && i < work->next; i++) {
+	for (size_t i = 0; work->investigating && i < work->next; i++) {
 		if (work->rows[i] == guess)
 			guessed = i;
 		if (work->suspect[i] && !runner->stopped[0] && !*runner->stop)
@@ -242,52 +278,190 @@ static void handle_loss(struct cf_runner *runner, struct work *work)
 	/* With the cases' connections closed, a broker that was only at its connection limit responds again. */
 	if (work->down || !cf_target_is_alive(runner->target))
 		investigate(runner, work);
-	for (size_t i = work->told; i < work->next; i++) {
+	for (size_t i = 0; i < work->next; i++) {
 		json_object_del(work->rows[i], CF_LAST_REQUEST);
 		work->suspect[i] = false;
+		if (cf_flag(work->rows[i], "crashed"))
+			work->attempts[i].doubt = CF_NO_DOUBT;
 	}
 	work->lost = work->down = work->investigating = false;
 	report_rows(work);
 }
 
-static void supervise(struct cf_runner *runner, struct work *work)
-{
-	json_t *first = work->rows[0];
-	bool sanity = strcmp(cf_text(first, "family"), "sanity") == 0;
+/* ---- results in doubt (doubt.h) ---- */
 
-	if (work->lost) {
+static bool can_go_on(const struct cf_runner *runner)
+{
+	return !*runner->stop && !runner->stopped[0];
+}
+
+static bool is_confirmed(const struct work *work, size_t i)
+{
+	for (size_t k = 0; work->attempts[i].doubt == CF_DOUBT_TIME && k < json_array_size(work->confirmed); k++)
+		if (cf_doubt_is_same(work->rows[i], json_array_get(work->confirmed, k)))
+			return true;
+	return false;
+}
+
+/* A repeat on a user's own topic could store more invalid samples there than the report lists. */
+static bool can_repeat(const struct cf_runner *runner, size_t i)
+{
+	return can_go_on(runner) && !runner->items.v[i].instance.cas->named_topic;
+}
+
+/* An example did not recur, so most cases like it will pass too. They get one quicker attempt, a few at a time. */
+static void repeat_similar(struct work *work, enum cf_doubt doubt, json_t *example)
+{
+	const struct cf_runner *runner = work->runner;
+
+	for (size_t i = 0; i < work->next; i++)
+		work->attempts[i].queued = work->attempts[i].doubt == doubt && work->attempts[i].count == 1 &&
+					   can_repeat(runner, i) && !runner->items.v[i].staggered &&
+					   (doubt == CF_DOUBT_ROOM || cf_doubt_is_same(example, work->rows[i]));
+	work->repeating = true;
+	run_shared(work, runner->jobs / REPEAT_JOBS_DIVISOR);
+	work->repeating = false;
+}
+
+/* If patience was all that the case needed, the rest of the run keeps it. */
+static void repeat_alone(struct cf_runner *runner, struct work *work, size_t i)
+{
+	struct cf_limits *limits = runner->target->limits;
+	const struct attempts *attempts = &work->attempts[i];
+	json_t *example = json_incref(work->rows[i]);
+	enum cf_doubt doubt = attempts->doubt;
+	bool was_patient = limits->patient;
+
+	limits->patient = true;
+	run_item(work, i);
+	if (attempts->doubt == CF_DOUBT_TIME)
+		json_array_append(work->confirmed, work->rows[i]);
+	else if (!attempts->doubt)
+		repeat_similar(work, doubt, example);
+	limits->patient = was_patient || (attempts->was_slow && !attempts->doubt);
+	json_decref(example);
+	if (work->lost)
 		handle_loss(runner, work);
-	} else if (sanity && cf_row_kind(first) == CF_KIND_MISSING_ACL) {
+}
+
+static void settle_doubts(struct cf_runner *runner, struct work *work)
+{
+	for (size_t i = 0; i < work->next; i++) {
+		if (!work->attempts[i].doubt)
+			continue;
+		if (!is_confirmed(work, i) && can_repeat(runner, i))
+			repeat_alone(runner, work, i);
+		else if (!is_confirmed(work, i))
+			cf_doubt_leave_open(work->rows[i]);
+		work->attempts[i].doubt = CF_NO_DOUBT;
+		report_rows(work);
+	}
+}
+
+/* ---- the opening sanity case ---- */
+
+/* It is the first to produce and fetch, so it completes the search for readable versions. */
+static void run_sanity(struct work *work)
+{
+	struct cf_limits *limits = work->runner->target->limits;
+	int changes;
+
+	work->next = work->end = 1;
+	work->investigating = true;
+	do {
+		changes = limits->ceiling_changes;
+		run_item(work, 0);
+		json_t *step = cf_row_decisive_step(work->rows[0]);
+
+		if (changes == limits->ceiling_changes && json_object_get(step, "unreadable"))
+			cf_limits_avoid(limits, step);
+	} while (changes != limits->ceiling_changes && !work->lost);
+	work->investigating = false;
+}
+
+/* Returns the error of a Produce step whose valid record a broker's own rule has rejected, or NULL. */
+static json_t *rule_rejection(json_t *step)
+{
+	json_t *got = json_object_get(step, "got");
+
+	if (kw_api_key(cf_text(step, "api")) != KW_API_Produce)
+		return NULL;
+	return cf_error_code(got) == KW_ERR_INVALID_RECORD || cf_error_code(got) == KW_ERR_POLICY_VIOLATION ? got : NULL;
+}
+
+static void stop_unless_sane(struct cf_runner *runner, json_t *first, int topic_error)
+{
+	json_t *rejection = rule_rejection(cf_row_decisive_step(first));
+	char error[400];
+
+	if (rejection) {
+		const char *detail = cf_text(cf_at(rejection, "recordErrors[0]"), "batchIndexErrorMessage");
+
+		cf_doubt_leave_open(first);
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "Nothing can be tested: the broker rejects a plain text record with %s%s%.300s. If a record "
+			 "validator does that, exempt the topics %s* from it, or test the validator with --policy.",
+			 cf_error_text(rejection, error, sizeof error), *detail ? "; " : "", detail,
+			 runner->target->profile->topicPrefix);
+	} else if (cf_is_topic_limit(topic_error) && cf_row_verdict(first) == CF_INCONCLUSIVE) {
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "Nothing can be tested, because no topic can be created (%s). Meet the cluster's rule with "
+			 "--topic-config, --topic-prefix or --replication-factor.", cf_text(first, "reason"));
+	} else if (cf_row_kind(first) == CF_KIND_MISSING_ACL) {
 		snprintf(runner->stopped, sizeof runner->stopped,
 			 "Nothing can be tested: %s. Set --topic-prefix to a prefix that your ACLs allow, or grant "
 			 "the ACLs that --dry-run lists.",
 			 cf_text(first, "reason"));
-	} else if (sanity && cf_row_verdict(first) == CF_INCONCLUSIVE) {
+	} else if (cf_row_verdict(first) == CF_INCONCLUSIVE) {
 		snprintf(runner->stopped, sizeof runner->stopped,
 			 "The initial sanity check (create, write and read a topic) could not run, so the run stopped; "
 			 "use --skip 'sanity.*' to run the other cases.");
 	}
+	kt_clean(runner->stopped);
+}
+
+static void begin_supervised(struct cf_runner *runner, struct work *work)
+{
+	if (runner->items.n > 0 && strcmp(runner->items.v[0].instance.cas->family, "sanity") == 0) {
+		run_sanity(work);
+		if (work->lost)
+			handle_loss(runner, work);
+		work->investigating = true;
+		settle_doubts(runner, work);
+		work->investigating = false;
+		if (can_go_on(runner))
+			stop_unless_sane(runner, work->rows[0], work->attempts[0].topic_error);
+		report_rows(work);
+	}
+	runner->target->limits->learns_versions = false;
 }
 
 json_t *cf_runner_run(struct cf_runner *runner)
 {
 	size_t n = runner->items.n;
 	struct work work = {.runner = runner, .rows = calloc(n + 1, sizeof(json_t *)),
-			    .suspect = calloc(n + 1, sizeof(bool))};
+			    .suspect = calloc(n + 1, sizeof(bool)), .confirmed = json_array(),
+			    .attempts = calloc(n + 1, sizeof(struct attempts))};
+	bool allocated = work.rows && work.suspect && work.attempts;
 	json_t *rows = json_array();
 
 	cf_run_name_new(runner->name);
 	pthread_mutex_init(&work.lock, NULL);
-	while (work.rows && work.suspect && work.next < n && !*runner->stop && !runner->stopped[0]) {
+	if (allocated && runner->supervised && can_go_on(runner))
+		begin_supervised(runner, &work);
+	while (allocated && work.next < n && can_go_on(runner)) {
 		work.end = end_of_batch(&runner->items, work.next);
-		run_shared(&work);
-		if (runner->supervised)
-			supervise(runner, &work);
+		run_shared(&work, work.end - work.next > 1 ? runner->jobs : 1);
+		if (work.lost)
+			handle_loss(runner, &work);
+		settle_doubts(runner, &work);
 	}
-	for (size_t i = 0; i < work.told; i++)
+	for (size_t i = 0; i < work.next; i++)
 		json_array_append_new(rows, work.rows[i]);
 	free(work.rows);
 	free(work.suspect);
+	free(work.attempts);
+	json_decref(work.confirmed);
 	pthread_mutex_destroy(&work.lock);
 	return rows;
 }

@@ -51,7 +51,8 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 /* Whether the items have cases that change the cluster, and none that does not announce it. */
 bool cf_selects_only_cluster_wide(const struct cf_items *items);
 
-/* Is told of every row in order, as soon as it and those before it are there. Called from one thread at a time. */
+/* Is told of every row in order, as soon as it and those before it are there. A row in doubt (doubt.h) comes later.
+ * Called from one thread at a time. */
 typedef void cf_row_fn(void *arg, json_t *row, size_t done, size_t of);
 
 struct cf_runner {

@@ -5,6 +5,7 @@
 #include "conformance/run/run.h"
 #include "conformance/base/vars.h"
 #include "conformance/suite/access.h"
+#include "conformance/target/new_topic.h"
 #include "conformance/target/resend.h"
 
 enum { READY_WAIT = 15000, CREATION_WAIT = 1000 };
@@ -21,21 +22,21 @@ static bool lacks_config(const struct cf_target *target, const char *name)
 }
 
 /* The first config that the target lacks, or NULL. */
-static const char *unknown_config(const struct cf_target *target, json_t *rows)
+static const char *unknown_config(const struct cf_target *target, json_t *configs)
 {
-	json_t *row;
-	size_t i;
+	const char *name;
+	json_t *value;
 
-	json_array_foreach(rows, i, row)
-		if (lacks_config(target, cf_text(row, "name")))
-			return cf_text(row, "name");
+	json_object_foreach(configs, name, value)
+		if (lacks_config(target, name))
+			return name;
 	return NULL;
 }
 
-static json_t *config_rows(json_t *spec, json_t *pins, const struct cf_run *run, struct kt_err *err)
+static json_t *configs_of(json_t *spec, json_t *pins, const struct cf_run *run, struct kt_err *err)
 {
 	json_t *configs = json_object_get(spec, "configs");
-	json_t *expanded = configs ? cf_expand(configs, run->vars, err) : json_object(), *rows, *value;
+	json_t *expanded = configs ? cf_expand(configs, run->vars, err) : json_object(), *value;
 	const char *name;
 
 	if (!expanded)
@@ -47,43 +48,14 @@ static json_t *config_rows(json_t *spec, json_t *pins, const struct cf_run *run,
 	json_object_update_missing(expanded, pins);
 	if (run->target->steered)
 		json_object_del(expanded, CF_VALIDATOR_CLASSES);
-	rows = json_array();
-	json_object_foreach(expanded, name, value)
-		json_array_append_new(rows, json_pack("{s:s, s:O}", "name", name, "value", value));
-	json_decref(expanded);
-	return rows;
-}
-
-static json_t *replicas(const struct cf_target *target)
-{
-	json_t *ids = json_pack("[i]", target->broker_id), *broker;
-	size_t i;
-
-	json_array_foreach(json_object_get(target->metadata, "brokers"), i, broker)
-		if ((int)json_array_size(ids) < target->profile->replication_factor)
-			cf_append_unique(ids, json_integer(cf_integer(broker, "nodeId", -1)));
-	return ids;
-}
-
-/* The broker under test leads all partitions, so that one request can name several topics. A target that takes no
- * manual assignment may place them as it likes. */
-static json_t *request(struct cf_run *run, const char *name, json_t *configs, int partitions, bool assign)
-{
-	json_t *assignments = json_array();
-	int factor = run->target->profile->replication_factor;
-
-	for (int i = 0; assign && i < partitions; i++)
-		json_array_append_new(assignments, json_pack("{s:i, s:o}", "partitionIndex", i, "brokerIds",
-							     replicas(run->target)));
-	return json_pack("{s:[{s:s, s:i, s:i, s:o, s:O}], s:i, s:b}", "topics", "name", name, "numPartitions",
-			 assign ? -1 : partitions, "replicationFactor", assign || !factor ? -1 : factor, "assignments",
-			 assignments, "configs", configs, "timeoutMs", 10000, "validateOnly", 0);
+	return expanded;
 }
 
 static int create_once(struct cf_run *run, const char *name, json_t *configs, int partitions, bool assign,
 		       struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
+	struct cf_new_topic topic = {.name = name, .partitions = partitions, .assigned = assign, .configs = configs};
 	json_t *answer = NULL, *row;
 	struct kt_err failure = {0};
 	char why[400];
@@ -92,7 +64,7 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 		return err->code;
 	if (*run->target->create_failure)
 		return kt_fail(err, KT_EABSENT, "%s", run->target->create_failure);
-	if (cf_link_call(link, KW_API_CreateTopics, CF_LATEST, request(run, name, configs, partitions, assign), &answer,
+	if (cf_link_call(link, KW_API_CreateTopics, CF_LATEST, cf_new_topic_request(run->target, &topic), &answer,
 			 &failure)) {
 		if (failure.code != KT_ETIMEOUT && failure.code != KT_ECLOSED)
 			return kt_fail(err, failure.code, "%s", failure.text);
@@ -101,6 +73,7 @@ static int create_once(struct cf_run *run, const char *name, json_t *configs, in
 			       failure.code == KT_ECLOSED ? "closed the connection" : "did not respond in time");
 	}
 	row = cf_at(answer, "topics[0]");
+	run->setup_error = cf_error_code(row);
 	/* The name is unique, so an existing topic comes from an attempt that timed out. */
 	if (cf_error_code(row) == 0 || cf_error_code(row) == KW_ERR_TOPIC_ALREADY_EXISTS)
 		cf_append_unique(run->topics, json_string(name));
@@ -134,7 +107,7 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 {
 	json_t *response;
 
-	if (json_array_size(configs) > 0)
+	if (json_object_size(configs) > 0)
 		return kt_fail(err, KT_EABSENT,
 			       "the case needs a topic with configs, but the broker does not support CreateTopics");
 	response = request_creation(run, name, err);
@@ -149,16 +122,20 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 /* *led: how many of its partitions, from the first one on, are known to have one leader. */
 static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, int *led, struct kt_err *err)
 {
-	json_t *configs = config_rows(spec, pins, run, err);
+	json_t *configs = configs_of(spec, pins, run, err);
 	json_t *given = json_object_get(spec, "partitions");
 	int partitions = given ? (int)json_integer_value(given) : 1;
-	bool assign = !run->target->ignores_assignments;
+	bool assign = cf_target_assigns(run->target);
 	struct kt_err first = {0};
 
+	run->setup_is_plain = partitions == 1 && json_array_size(run->topics) == 0 &&
+			      !json_object_get(spec, "configs") && !json_object_get(spec, "optionalConfigs");
 	*led = assign ? partitions : 1;
 	if (configs && create_once(run, name, configs, partitions, assign, &first)) {
 		if (first.code == KT_EABSENT && (*run->target->create_failure || !unknown_config(run->target, configs)))
 			auto_create(run, name, configs, cf_flag(spec, "orFewer") ? 1 : partitions, err);
+		else if (run->target->pins && run->setup_error)
+			*err = first; /* calibration has shown that the assignment is not the cause */
 		else
 			create_once(run, name, configs, partitions, false, err);
 		*led = 1;
@@ -172,7 +149,9 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 static bool serves(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
 {
 	struct cf_link *link = cf_run_link(run, "leader", name, err);
-	int version = link && !run->target->lookup_fails ? kc_version(link->conn, KW_API_ListOffsets, CF_LATEST) : -1;
+	bool looks_up = link && !run->target->lookup_fails &&
+			kc_version(link->conn, KW_API_ListOffsets, CF_LATEST) >= 0;
+	int version = looks_up ? cf_link_version(link, KW_API_ListOffsets, CF_LATEST, -1, err) : -1;
 	json_t *asked = json_array(), *answer = NULL, *row;
 	size_t i;
 
@@ -201,13 +180,16 @@ static bool learn_id(struct cf_run *run, const char *name)
 {
 	bool is_unknown;
 	struct kt_err err = {0};
-	json_t *answer = NULL, *topic;
+	json_t *answer = NULL, *topic, *partition;
 	size_t i;
 
 	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST, metadata_request(name), &answer, &err);
 	json_array_foreach(json_object_get(answer, "topics"), i, topic)
 		if (strcmp(cf_text(topic, "name"), name) == 0 && json_object_get(topic, "topicId"))
 			cf_topic_note_id(run, name, json_object_get(topic, "topicId"));
+	if (!run->step)
+		json_array_foreach(cf_at(answer, "topics[0].partitions"), i, partition)
+			cf_append_unique(run->leaders, json_integer(cf_integer(partition, "leaderId", -1)));
 	is_unknown = cf_error_code(cf_at(answer, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	json_decref(answer);
 	return !is_unknown;
@@ -293,6 +275,20 @@ static void find_append(void *found, const struct cf_access *access)
 			  access->api == KW_API_DeleteRecords;
 }
 
+/* A case that configures or observes the tested broker assumes that it leads the topics. */
+static bool misses_tested_broker(const struct cf_run *run)
+{
+	const struct cf_case *cas = run->instance->cas;
+
+	if (cf_target_assigns(run->target) ||
+	    (!cf_case_changes_cluster(cas) && !cf_mentions(cas->doc.root, "observed")))
+		return false;
+	for (size_t i = 0; i < json_array_size(run->leaders); i++)
+		if (json_integer_value(json_array_get(run->leaders, i)) != run->target->broker_id)
+			return true;
+	return false;
+}
+
 /* Only cases that write to a log get the pins; cases about configs must see the broker's own defaults. */
 int cf_topics_create(struct cf_run *run, struct kt_err *err)
 {
@@ -315,5 +311,6 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err)
 		snprintf(id_variable, sizeof id_variable, "%s.id", variable);
 		cf_run_set(run, id_variable, json_string(*id ? id : KW_ZERO_UUID));
 	}
+	run->missed_leader = misses_tested_broker(run);
 	return err->code;
 }

@@ -210,11 +210,14 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	}
 	release_each(run, run->transactions, cf_transaction_abort, own, sizeof own);
 	release_each(run, run->groups, cf_group_delete, own, sizeof own);
+	bool released = !*own;
+
 	json_array_foreach(run->topics, i, item)
 		if (!run->target->keeps_topics)
 			delete_topic(run, json_string_value(item), own, sizeof own);
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */
 	run->unrestored = note[0];
+	run->left_only_topics = released && *own && !run->unrestored;
 	cf_journal_close(run, !run->unrestored);
 	note_first(note, size, "%s", own);
 }

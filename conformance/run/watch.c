@@ -6,8 +6,10 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/acknowledged.h"
 #include "conformance/run/broker_configs.h"
+#include "conformance/run/creation.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
+#include "conformance/target/new_topic.h"
 #include "lib/client/retry.h"
 
 enum { PERMISSION_SIZE = 400 };
@@ -210,17 +212,36 @@ static void find_operation(void *arg, const struct cf_access *access)
 	denied->outside_prefix |= !by_id && !is_own(denied->run, access->name);
 }
 
-static void describe_denial(struct cf_run *run, const struct cf_sent_request *request, int code)
+/* The results of an admin request for each of its topics or resources. */
+static json_t *results_of(json_t *response)
+{
+	json_t *results = json_object_get(response, "responses");
+
+	results = results ? results : json_object_get(response, "results");
+	return results ? results : json_object_get(response, "topics");
+}
+
+/* The broker's own message says what the policy demands. */
+static void describe_policy(struct cf_run *run, int api, json_t *response, int code)
+{
+	const char *message = cf_text(response, "errorMessage");
+	json_t *result;
+	size_t i;
+
+	json_array_foreach (results_of(response), i, result)
+		if (cf_error_code(result) == code)
+			message = cf_text(result, "errorMessage");
+	snprintf(run->obstacles.denied, sizeof run->obstacles.denied, "denied by a broker policy: %s returned %s%s%s",
+		 kw_api_name(api), kw_error_name(code), *message ? ": " : "", message);
+	kt_clean(run->obstacles.denied);
+}
+
+static void describe_missing_acl(struct cf_run *run, const struct cf_sent_request *request, int code)
 {
 	struct denial denied = {.run = run, .resource = CF_CLUSTER, .operation = "Describe"};
 	struct cf_obstacles *seen = &run->obstacles;
 	char pattern[80] = "";
 
-	if (code == KW_ERR_POLICY_VIOLATION || code == KW_ERR_TOPIC_DELETION_DISABLED) {
-		snprintf(seen->denied, sizeof seen->denied, "denied by a broker policy: %s returned %s",
-			 kw_api_name(request->api), kw_error_name(code));
-		return;
-	}
 	if (code == KW_ERR_TOPIC_AUTHORIZATION_FAILED)
 		denied.resource = CF_TOPIC;
 	else if (code == KW_ERR_GROUP_AUTHORIZATION_FAILED)
@@ -300,7 +321,46 @@ static int find_denial(const struct cf_run *run, const struct cf_sent_request *r
 	if (run->target->keeps_topics && request->api == KW_API_DeleteTopics && request->version < 3 &&
 	    cf_error_code(cf_at(response, "responses[0]")) == KW_ERR_INVALID_REQUEST)
 		return KW_ERR_TOPIC_DELETION_DISABLED;
-	return cf_find_error(response, cf_is_denial);
+	int code = cf_find_error(response, cf_is_denial);
+
+	/* The requests of the set-up are valid. A run without pins has not shown that any topic can be created. */
+	if (!code && !run->step && request->api == KW_API_CreateTopics && run->target->pins)
+		code = cf_find_error(response, cf_is_topic_limit);
+	return code ? code : cf_creation_denial(run, request, response);
+}
+
+static bool had_no_effect(json_t *response)
+{
+	json_t *result;
+	size_t i;
+
+	json_array_foreach (results_of(response), i, result)
+		if (!cf_error_code(result))
+			return false;
+	return true;
+}
+
+static bool is_not_leader(int code)
+{
+	return code == KW_ERR_NOT_LEADER_OR_FOLLOWER;
+}
+
+/* Actors send each partition to its leader. Other steps rely on the manual assignment of the set-up. */
+static void check_leaders(struct cf_run *run, const struct cf_link *link, json_t *response)
+{
+	const struct cf_target *target = run->target;
+	char id[32];
+
+	if (cf_target_assigns(target) || !run->step || !run->step->verb->need_expect ||
+	    cf_flag(run->step->args, "other") || !cf_find_error(response, is_not_leader))
+		return;
+	for (size_t i = 0; i < json_array_size(run->leaders); i++) {
+		snprintf(id, sizeof id, "%lld", json_integer_value(json_array_get(run->leaders, i)));
+		struct cf_link leader = cf_target_node(target, id);
+
+		if (leader.port != link->port || strcmp(leader.host, link->host) != 0)
+			run->missed_leader = true;
+	}
 }
 
 static void on_response(void *arg, const struct cf_link *link, json_t *response)
@@ -320,8 +380,15 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 		cf_acknowledged_note(run, link->request.body, response);
 	if (proves_permission(link->request.api, response))
 		cf_request_access(link->request.api, link->request.body, note_permission, run);
-	if (denial)
-		describe_denial(run, &link->request, denial);
+	check_leaders(run, link, response);
+	run->obstacles.over_quota =
+		run->obstacles.throttled && cf_changes_topics(link->request.api) && had_no_effect(response);
+	run->obstacles.topics_denied = denial && link->request.api == KW_API_CreateTopics && had_no_effect(response);
+	if (denial &&
+	    (!cf_is_denial(denial) || denial == KW_ERR_POLICY_VIOLATION || denial == KW_ERR_TOPIC_DELETION_DISABLED))
+		describe_policy(run, link->request.api, response, denial);
+	else if (denial)
+		describe_missing_acl(run, &link->request, denial);
 	else if (link->request.body)
 		check_invariants(run, &link->request, response);
 }

@@ -43,7 +43,8 @@ struct cf_profile {
 	bool steered_validators;                 /* the broker's static chain is SteeredFirst, SteeredSecond */
 	struct cf_registration_layout registration;
 	int cluster_wide;                        /* enum cf_claim: whether cases may change the whole cluster */
-	int replication_factor;                  /* of the topics of cases; 0 means 1 */
+	int replication_factor;                  /* of the topics of cases; 0 means 1, -1 the broker's default */
+	bool avoids_unreadable;                  /* set-up falls back to older API versions */
 	json_t *topic_configs;                   /* --topic-config: name -> value, or NULL; borrowed */
 	int newest_level;                        /* identifies the Kafka release of a shipped profile, or 0 */
 	bool automatic;                          /* failures are from a shipped profile, so passing is no surprise */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/target/negotiate.h"
 #include "conformance/target/trail.h"
@@ -15,7 +16,7 @@
 #define CLIENT_ID "kassay-conformance"
 
 enum { API_VERSIONS = 18, PIECE_GAP_MS = 5, CORRELATION_AT = 8 /* in a frame with its size */ };
-enum { THROTTLE_MAX_MS = 30000, CLOSE_WAIT_MS = 200, IDLE_MS = 2000 };
+enum { THROTTLE_MAX_MS = 30000, CLOSE_WAIT_MS = 200, IDLE_MS = 2000, QUOTA_PATIENCE = 4 };
 
 /* ---- whose fault ---- */
 
@@ -70,6 +71,7 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 		link->was_refused = errno == ECONNREFUSED;
 		if (link->was_refused)
 			cf_trail_note_refusal(link->host, link->port);
+		cf_trail_note_wait(link, err->code);
 		return err->code;
 	}
 	link->sent_at = kc_now_ms();
@@ -78,6 +80,7 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 		blame(API_VERSIONS, -1, err);
 		cf_link_close(link);
 	}
+	cf_trail_note_wait(link, err->code);
 	return err->code;
 }
 
@@ -117,7 +120,9 @@ int cf_link_version(struct cf_link *link, int api, int version, int max, struct 
 	int low, high;
 
 	if (version == CF_LATEST) {
-		version = kc_version(link->conn, api, max);
+		version = kc_version(link->conn, api, max < 0 ? cf_limits_ceiling(link->limits, api) : max);
+		if (version < 0)
+			version = kc_version(link->conn, api, max);
 		if (version < 0)
 			kt_fail(err, KT_EABSENT,
 				"the target supports no version of %s that kassay implements", kw_api_name(api));
@@ -291,7 +296,9 @@ static int read_frame(struct cf_link *link, json_t *evidence, struct kw_slice *f
 	int64_t held = link->request.api == KW_API_JoinGroup ? cf_integer(link->request.body, "rebalanceTimeoutMs", 0)
 							     : 0;
 
-	if (kc_read_frame(link->conn, kc_now_ms() + link->timeout + (held > 0 ? held : 0), &frame->p, &frame->n, err))
+	kc_read_frame(link->conn, kc_now_ms() + link->timeout + (held > 0 ? held : 0), &frame->p, &frame->n, err);
+	cf_trail_note_wait(link, err->code);
+	if (err->code)
 		return err->code;
 	note_bytes(evidence, "responseHex", frame->p, frame->n);
 	if (frame->n < sizeof *got) {
@@ -329,11 +336,18 @@ static int check_correlation(struct cf_link *link, int32_t got, struct kt_err *e
 	return 0;
 }
 
+static bool is_obstacle(int code)
+{
+	return code != KW_ERR_NONE && code != KW_ERR_TOPIC_ALREADY_EXISTS;
+}
+
 static void note_response(struct cf_link *link, int api, int version, json_t *response)
 {
 	json_int_t throttle = cf_integer(response, "throttleTimeMs", 0);
 
 	link->throttled_until = kc_now_ms() + (throttle < THROTTLE_MAX_MS ? throttle : THROTTLE_MAX_MS);
+	if (cf_changes_topics(api))
+		cf_trail_note_error(api, cf_find_error(response, is_obstacle));
 	if (link->watcher && link->watcher->on_any_response)
 		link->watcher->on_any_response(link->watcher->arg, api, response);
 	if (link->watcher && link->watcher->on_response && link->due.n == 0 && link->request.api == api &&
@@ -375,11 +389,12 @@ int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence
 static void keep_evidence(const struct cf_link *link, json_t *evidence, const char *api, int version, json_t *body,
 			  const struct kt_err *err)
 {
-	if (!link->evidence || err->code != KT_ECORRUPT)
+	if (err->code != KT_ECORRUPT)
 		return;
+	json_object_update_new(evidence, json_pack("{s:s, s:i, s:O, s:s}", "api", api, "version", version, "request",
+						   body, "unreadable", err->text));
+	cf_limits_avoid(link->limits, evidence);
 	json_object_clear(link->evidence);
-	json_object_update_new(link->evidence, json_pack("{s:s, s:i, s:O, s:s}", "api", api, "version", version,
-							 "request", body, "unreadable", err->text));
 	json_object_update(link->evidence, evidence);
 }
 
@@ -408,16 +423,54 @@ out:
 	return err->code;
 }
 
+static bool is_over_quota(int code)
+{
+	return code == KW_ERR_THROTTLING_QUOTA_EXCEEDED;
+}
+
+/* Requests that wait for a mutation quota side by side all wake up together, and the same one can lose every time. */
+static void ask_in_turn(struct cf_link *link, const struct cf_port *port, json_t *body, json_t **response,
+			struct kt_err *err)
+{
+	struct cf_limits *limits = link->limits;
+	int64_t deadline;
+
+	pthread_mutex_lock(&limits->quota_queue);
+	deadline = cf_resend_deadline(limits->quota_stuck ? 0 : QUOTA_PATIENCE * link->timeout);
+	while (cf_link_ask(link, kw_api_name(port->api), port->version, json_incref(body), response, err) == 0 &&
+	       cf_find_error(*response, is_over_quota) && cf_retry_until(deadline))
+		json_decref(*response);
+	limits->quota_stuck = cf_find_error(*response, is_over_quota) != 0;
+	pthread_mutex_unlock(&limits->quota_queue);
+}
+
+static int ask_within_quota(struct cf_link *link, const struct cf_port *port, json_t *body, json_t **response,
+			    struct kt_err *err)
+{
+	struct cf_limits *limits = cf_changes_topics(port->api) ? link->limits : NULL;
+
+	if (!limits || !limits->has_quota) {
+		cf_link_ask(link, kw_api_name(port->api), port->version, json_incref(body), response, err);
+		if (!limits || !cf_find_error(*response, is_over_quota))
+			return err->code;
+		limits->has_quota = true;
+		json_decref(*response);
+	}
+	ask_in_turn(link, port, body, response, err);
+	return err->code;
+}
+
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
 {
 	int64_t deadline = cf_resend_deadline(link->timeout);
-	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? INT16_MAX : max};
+	int ceiling = cf_limits_ceiling(link->limits, api);
+	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? ceiling : MIN(max, ceiling)};
 	struct cf_port port = {.api = api, .lossy = true};
 	bool is_open = !cf_link_reopen_idle(link, err) && !cf_link_open(link, err);
 	json_t *ported = is_open ? cf_negotiate(link->conn, &port, versions, body, err) : NULL;
 
 	*response = NULL;
-	while (ported && cf_link_ask(link, kw_api_name(api), port.version, json_incref(ported), response, err) == 0 &&
+	while (ported && ask_within_quota(link, &port, ported, response, err) == 0 &&
 	       cf_retry_call(*response, deadline))
 		json_decref(*response);
 	if (*response)
@@ -507,6 +560,7 @@ enum cf_fate cf_link_fate(struct cf_link *link, json_t *evidence)
 {
 	enum cf_fate fate = find_fate(link, evidence);
 
+	cf_trail_note_wait(link, fate == CF_SILENT ? KT_ETIMEOUT : fate == CF_CLOSED ? KT_ECLOSED : KT_OK);
 	if (fate == CF_KEPT)
 		cf_due_fini(&link->due);
 	else

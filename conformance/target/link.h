@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_LINK_H
 
 #include "conformance/target/due.h"
+#include "conformance/target/limits.h"
 #include "conformance/base/protocol.h"
 #include "conformance/base/registration_layout.h"
 #include "conformance/suite/verb.h"
@@ -29,6 +30,7 @@ struct cf_link {
 	char host[256];
 	int port;
 	int timeout;             /* ms that one answer may take */
+	struct cf_limits *limits;   /* or NULL */
 	const struct kc_login *login;   /* or NULL */
 	const struct cf_registration_layout *layout;   /* NULL: that of the kit's schema */
 	json_t *evidence;        /* object of somebody else, or NULL: gets the last exchange of cf_link_ask() of
@@ -84,7 +86,7 @@ int cf_link_receive_any(struct cf_link *link, json_t *evidence, int32_t *correla
 int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body, json_t **answer, struct kt_err *err);
 /* Like cf_link_ask(), but behaves as a client does: sends a portable body (portable.h) in the newest common version,
  * if possible up to max (or CF_LATEST), drops the fields that this version lacks, and retries retriable errors for up
- * to three timeouts. */
+ * to three timeouts. Under a mutation quota, topics are created and deleted one at a time, with more patience. */
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err);
 /* errorCode of an answer or a part of it; 0 if it has none. */
 int cf_error_code(json_t *answer);

@@ -8,6 +8,7 @@
 #include "conformance/base/member.h"
 #include "conformance/target/target.h"
 #include "conformance/base/vars.h"
+#include "conformance/target/new_topic.h"
 #include "conformance/target/probe_features.h"
 #include "lib/client/http.h"
 #include "lib/client/retry.h"
@@ -104,6 +105,20 @@ static int ask_versions(struct cf_link *link, json_t **apis, struct kt_err *err)
 				      KASSAY_VERSION), apis, err);
 }
 
+/* Repeats a request, which is taken, in older versions while its response is unreadable. */
+static int read_any_version(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err)
+{
+	int changes;
+
+	do {
+		changes = link->limits->ceiling_changes;
+		kt_err_init(err);
+		cf_link_call(link, api, CF_LATEST, json_incref(body), response, err);
+	} while (changes != link->limits->ceiling_changes);
+	json_decref(body);
+	return err->code;
+}
+
 static int probe_broker(struct cf_target *target, const char *bootstrap, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
@@ -112,9 +127,10 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 		return err->code;
 	memcpy(target->host, link.host, sizeof target->host);
 	target->port = link.port;
+	link.timeout = cf_target_patient_broker(target).timeout;
 	if (ask_versions(&link, &target->apis, err) || refuse_controller(target, err) ||
-	    cf_link_call(&link, KW_API_Metadata, CF_LATEST,
-			 json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0), &target->metadata, err) ||
+	    read_any_version(&link, KW_API_Metadata, json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0),
+			     &target->metadata, err) ||
 	    choose_broker(target, err))
 		goto out;
 	target->cluster_id = cf_text(target->metadata, "clusterId");
@@ -314,7 +330,7 @@ static json_t *describe_broker(struct cf_target *target, struct cf_link *link, s
 	char broker[16], why[400];
 
 	snprintf(broker, sizeof broker, "%d", target->broker_id);
-	if (cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
+	if (read_any_version(link, KW_API_DescribeConfigs,
 			json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", BROKER, "resourceName", broker,
 				  "configurationKeys"), &described, err) == 0 &&
 	    cf_error_code(cf_at(described, "results[0]")))
@@ -440,18 +456,15 @@ static void probe_validators(struct cf_target *target)
 }
 
 /* Asks whether a topic with this config could be created. Only a clear rejection means that the config is unknown. */
-static struct cf_ability topic_takes(struct cf_link *link, const char *stem, const char *name, const char *value)
+static struct cf_ability topic_takes(const struct cf_target *target, struct cf_link *link, const char *stem,
+				     const char *name, const char *value)
 {
 	struct cf_ability ability = {0};
-	json_t *created = NULL;
 	struct kt_err err = {0};
+	json_t *created = cf_new_topic_try_config(target, link, stem, name, value, &err);
 	char text[300];
 
-	if (cf_link_call(link, KW_API_CreateTopics, CF_LATEST,
-			 json_pack("{s:[{s:s++, s:i, s:i, s:[{s:s, s:s}]}], s:i, s:b}", "topics", "name",
-				   stem, "-", name, "numPartitions", 1, "replicationFactor", 1,
-				   "configs", "name", name, "value", value, "timeoutMs", 5000, "validateOnly", 1),
-			 &created, &err)) {
+	if (!created) {
 		ability.uncertain = err.code != KT_EABSENT;
 		snprintf(ability.evidence, sizeof ability.evidence, "CreateTopics: %.300s", err.text);
 	} else {
@@ -473,15 +486,16 @@ void cf_target_try_topic_configs(struct cf_target *target, const char *stem)
 {
 	struct cf_link link = cf_target_broker(target);
 
-	if (topic_takes(&link, stem, "kassay.no.such.config", "1").present) {
+	if (topic_takes(target, &link, stem, "kassay.no.such.config", "1").present) {
 		found(target, CF_CAN_TOPIC_VALIDATORS, false, "cannot detect support for the topic config "
 		      CF_VALIDATOR_CLASSES ", because CreateTopics accepts even unknown configs");
 		found(target, CF_CAN_MV_TOPIC_CONFIG, false, "cannot detect support for a topic config with metadata "
 		      "version rules (KIP-1294), because CreateTopics accepts even unknown configs");
 	} else {
-		target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(&link, stem, CF_VALIDATOR_CLASSES, "");
+		target->can[CF_CAN_TOPIC_VALIDATORS] = topic_takes(target, &link, stem, CF_VALIDATOR_CLASSES, "");
 		if (mv_topic_config(target))
-			target->can[CF_CAN_MV_TOPIC_CONFIG] = topic_takes(&link, stem, mv_topic_config(target), "4096");
+			target->can[CF_CAN_MV_TOPIC_CONFIG] =
+				topic_takes(target, &link, stem, mv_topic_config(target), "4096");
 	}
 	cf_link_close(&link);
 	probe_validators(target);
@@ -565,9 +579,13 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	target->broker_id = target->controller_id = target->level = target->min_level = target->max_level = -1;
 	target->settings = json_object();
 	target->compaction = calloc(1, sizeof *target->compaction);
+	target->limits = cf_limits_new();
+	if (!target->limits)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	target->limits->learns_versions = profile->avoids_unreadable;
 	if (probe_broker(target, bootstrap, err))
 		return err->code;
-	link = cf_target_broker(target);
+	link = cf_target_patient_broker(target);
 	if (cf_link_open(&link, err))
 		return err->code;
 	found(target, CF_CAN_BROKERS, target->brokers > 1, "Metadata lists %d broker%s", target->brokers,

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/base/match.h"
 #include "conformance/base/member.h"
@@ -26,18 +27,32 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 	return 0;
 }
 
+static int response_timeout(const struct cf_target *target)
+{
+	return target->profile->timeout * (target->limits && target->limits->patient ? CF_CLIENT_PATIENCE : 1);
+}
+
 struct cf_link cf_target_broker(const struct cf_target *target)
 {
-	struct cf_link link = {.port = target->port, .timeout = target->profile->timeout,
+	struct cf_link link = {.port = target->port, .timeout = response_timeout(target), .limits = target->limits,
 			       .login = &target->profile->login};
 
 	memcpy(link.host, target->host, sizeof link.host);
 	return link;
 }
 
+struct cf_link cf_target_patient_broker(const struct cf_target *target)
+{
+	struct cf_link link = cf_target_broker(target);
+
+	link.timeout = cf_profile_wait(target->profile, CF_CLIENT_PATIENCE * target->profile->timeout);
+	link.timeout = MAX(link.timeout, target->profile->timeout);
+	return link;
+}
+
 struct cf_link cf_target_controller(const struct cf_target *target)
 {
-	struct cf_link link = {.port = target->controller_port, .timeout = target->profile->timeout,
+	struct cf_link link = {.port = target->controller_port, .timeout = response_timeout(target),
 			       .login = kc_login_for_controller(&target->profile->login)};
 
 	if (target->profile->registration.nfields)
@@ -79,6 +94,7 @@ bool cf_target_is_alive(const struct cf_target *target)
 		struct cf_link link = cf_target_broker(target);
 		struct kt_err err = {0};
 
+		link.timeout = target->profile->timeout;
 		cf_link_open(&link, &err);
 		cf_link_close(&link);
 		if (err.code != KT_ENET && err.code != KT_ECLOSED && err.code != KT_ETIMEOUT)
@@ -337,8 +353,11 @@ void cf_target_fini(struct cf_target *target)
 	json_decref(target->controller_apis);
 	json_decref(target->settings);
 	json_decref(target->pins);
+	json_decref(target->unpinned);
+	cf_limits_free(target->limits);
+	target->limits = NULL;
 	free(target->compaction);
 	target->compaction = NULL;
-	target->settings = target->pins = NULL;
+	target->settings = target->pins = target->unpinned = NULL;
 	target->metadata = target->apis = target->controller_apis = NULL;
 }

@@ -45,6 +45,8 @@ struct cf_target {
 	bool settings_denied;            /* an ACL hides the broker's configs */
 	json_t *settings;                /* name -> text: broker configs, topic defaults, feature levels; owned */
 	json_t *pins;                    /* topic configs that restore the defaults which cases assume; owned */
+	json_t *unpinned;                /* the configs that could not be pinned, with their values; owned */
+	struct cf_limits *limits;        /* owned; NULL only if the target was not probed */
 	atomic_int *compaction;          /* enum cf_compaction, shared by running cases; owned, may be NULL */
 };
 
@@ -64,6 +66,8 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 /* Links to the broker and the controller of the target, not yet open. */
 struct cf_link cf_target_broker(const struct cf_target *target);
 struct cf_link cf_target_controller(const struct cf_target *target);
+/* A link to the broker that waits as long as a client does, for requests on which the whole run depends. */
+struct cf_link cf_target_patient_broker(const struct cf_target *target);
 
 /* Gives a link that is not yet open the login of a reserved actor; other actors keep theirs. KT_EABSENT if the run has
  * no such login. */

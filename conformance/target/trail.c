@@ -1,5 +1,6 @@
 #include "conformance/target/trail.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "lib/text/base64.h"
@@ -21,8 +22,10 @@ void cf_trail_end(struct cf_trail *trail)
 
 void cf_trail_note_request(const void *frame, size_t size)
 {
-	if (!current || current->refused)
+	if (!current || current->refused || current->silent_port)
 		return;
+	current->sent_at = kc_now_ms();
+	current->is_cleanup = current->cleaning_up;
 	current->request.n = 0;
 	kw_put(&current->request, frame, size);
 }
@@ -33,6 +36,36 @@ void cf_trail_note_refusal(const char *host, int port)
 		current->refused = true;
 }
 
+void cf_trail_note_wait(const struct cf_link *link, int code)
+{
+	if (!current)
+		return;
+	if (code != KT_OK && !current->silent_port) {
+		snprintf(current->silent_host, sizeof current->silent_host, "%s", link->host);
+		current->silent_port = link->port;
+	} else if (code == KT_OK && link->port == current->silent_port && !current->cleaning_up &&
+		   strcmp(link->host, current->silent_host) == 0) {
+		current->silent_port = 0;
+	}
+	if (current->cleaning_up)
+		return;
+	current->timed_out |= code == KT_ETIMEOUT;
+	current->was_slow |= code == KT_OK && kc_now_ms() - link->sent_at > current->target->profile->timeout;
+}
+
+void cf_trail_note_error(int api, int error)
+{
+	if (current && !current->cleaning_up && error &&
+	    (api == KW_API_CreateTopics || api == KW_API_CreatePartitions || error == KW_ERR_THROTTLING_QUOTA_EXCEEDED))
+		current->topic_error = error;
+}
+
+void cf_trail_note_cleanup(bool cleaning_up)
+{
+	if (current)
+		current->cleaning_up = cleaning_up;
+}
+
 json_t *cf_trail_request(const struct cf_trail *trail)
 {
 	const struct kw_buf *frame = &trail->request;
@@ -41,7 +74,8 @@ json_t *cf_trail_request(const struct cf_trail *trail)
 
 	if (frame->n == 0)
 		return NULL;
-	json_t *step = json_pack("{s:[o]}", "requestHex", kt_hex_json(frame->p, frame->n));
+	json_t *step = json_pack("{s:[o], s:I, s:b}", "requestHex", kt_hex_json(frame->p, frame->n), "sentAt",
+				 (json_int_t)trail->sent_at, "isCleanup", trail->is_cleanup);
 
 	if (frame->n > prefix)
 		sent = cf_request_decode(frame->p + prefix, frame->n - prefix);

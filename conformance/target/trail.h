@@ -1,5 +1,6 @@
-/* Remembers the last request that a thread sent before the target went down, to name it after a crash. Links report to
- * the trail of their thread, so the kit's own set-up requests are covered like those of steps. */
+/* Records what happened to the requests of one thread: to name the request that crashed the target, and to tell
+ * whether a result rests on a timeout or a denial. Links report to the trail of their thread, so the kit's own set-up
+ * requests are covered like those of steps. */
 #ifndef KASSAY_CONFORMANCE_TRAIL_H
 #define KASSAY_CONFORMANCE_TRAIL_H
 
@@ -7,19 +8,31 @@
 
 struct cf_trail {
 	const struct cf_target *target;
-	struct kw_buf request; /* with its size field; empty if nothing was sent */
-	bool refused;	       /* the target's broker refused a connection; later requests are not recorded */
+	struct kw_buf request; /* the first without a response, or else the last; with its size field; may be empty */
+	int64_t sent_at;       /* kc_now_ms() of that request */
+	bool is_cleanup;       /* that request was part of the clean-up */
+	char silent_host[KT_HOST_MAX];
+	int silent_port;  /* of the node that has not responded since that request; otherwise 0 */
+	bool refused;	  /* the target's broker refused a connection; later requests are not recorded */
+	bool cleaning_up; /* the case has its verdict, so the members below no longer change */
+	bool timed_out;	  /* the kit gave up waiting for a response */
+	bool was_slow;	  /* a response took longer than the profile's timeout */
+	int topic_error;  /* the last error of CreateTopics, CreatePartitions or a mutation quota, or 0 */
 };
 
 /* Records the requests of the calling thread until cf_trail_end(). */
 void cf_trail_begin(struct cf_trail *trail, const struct cf_target *target);
 void cf_trail_end(struct cf_trail *trail);
-/* Returns the last request as a new object with the members of a step: "requestHex" and, as far as it can be decoded,
- * "api", "version" and "request". NULL if nothing was sent. */
+/* Returns the recorded request as a new object with "sentAt", "isCleanup" and the members of a step: "requestHex" and,
+ * as far as it can be decoded, "api", "version" and "request". NULL if nothing was sent. */
 json_t *cf_trail_request(const struct cf_trail *trail);
 
-/* For links. They do nothing in a thread without a trail. */
+/* These do nothing in a thread without a trail. */
 void cf_trail_note_request(const void *frame, size_t size);
 void cf_trail_note_refusal(const char *host, int port);
+/* `code` is the result of waiting for a response: KT_OK, KT_ETIMEOUT, or another error of the connection. */
+void cf_trail_note_wait(const struct cf_link *link, int code);
+void cf_trail_note_error(int api, int error);
+void cf_trail_note_cleanup(bool cleaning_up);
 
 #endif

@@ -4,6 +4,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/actors/call.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/new_topic.h"
 
 enum { DELETION_MS = 25000 };
 
@@ -69,27 +70,22 @@ static int await_partitions(struct cf_call *call)
 
 int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	int replicas = run->target->profile->replication_factor;
-	json_t *configs, *value;
+	struct cf_new_topic topic = {.name = cf_text(args, "topic"), .configs = run->target->pins};
 	struct cf_call call;
-	const char *name;
 	int64_t deadline;
 
 	if (!cf_call_begin(&call, run, args, out, err))
 		return err->code;
-	configs = json_array();
-	json_object_foreach (run->target->pins, name, value)
-		json_array_append_new(configs, json_pack("{s:s, s:o}", "name", name, "value", json_deep_copy(value)));
+	json_t *request = cf_new_topic_request(run->target, &topic), *wanted = cf_at(request, "topics[0]");
+
+	json_object_set_new(wanted, "numPartitions", json_integer(cf_integer(args, "count", 1)));
 	/* With ZooKeeper, the name of a deleted topic stays taken for a while. */
 	deadline = cf_call_deadline(&call) + cf_profile_wait(run->target->profile, DELETION_MS);
 	do {
 		call.error = 0;
-		administer(&call, KW_API_CreateTopics, "topics",
-			   json_pack("{s:s, s:I, s:i, s:O}", "name", cf_text(args, "topic"), "numPartitions",
-				     cf_integer(args, "count", 1), "replicationFactor", replicas > 0 ? replicas : 1,
-				     "configs", configs));
+		administer(&call, KW_API_CreateTopics, "topics", json_incref(wanted));
 	} while (call.error == KW_ERR_TOPIC_ALREADY_EXISTS && cf_retry_until(deadline));
-	json_decref(configs);
+	json_decref(request);
 	return await_partitions(&call);
 }
 

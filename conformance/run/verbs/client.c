@@ -8,6 +8,7 @@
 #include "conformance/client/child.h"
 #include "conformance/client/versions.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/trail.h"
 #include "lib/text/address.h"
 
 /* A stage may take this many timeouts of the profile. Brokers of metadata.version 3.8-IV0 and later check the SCRAM
@@ -67,6 +68,7 @@ static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 				kt_address(address, sizeof address, target->host, target->port));
 
 	json_object_set_new(job, "keepsTopics", json_boolean(target->keeps_topics));
+	json_object_set_new(job, "topicConfigs", json_deep_copy(target->profile->topic_configs));
 	json_object_update(job, args);
 	return job;
 }
@@ -93,6 +95,8 @@ static int judge(struct cf_run *run, json_t *report, const char *mismatch, struc
 	if (cf_is_denial(code))
 		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
 			 "missing ACL, or denied by a broker policy: librdkafka received %s", kw_error_name(code));
+	if (cf_is_topic_limit(code) || code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
+		cf_trail_note_error(KW_API_CreateTopics, code);
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		run->obstacles.throttled = true;
 	if (json_object_get(report, "failure") && *mismatch)

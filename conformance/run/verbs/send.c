@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "conformance/run/consumed.h"
+#include "conformance/run/creation.h"
 #include "conformance/run/stored.h"
 #include "conformance/run/verbs/verbs.h"
 
@@ -42,7 +43,8 @@ int cf_send(struct cf_run *run, json_t *args, struct cf_request *request, struct
 					 .verbatim = json_is_integer(version) && !cf_flag(args, "adapt")};
 	if (!request->link)
 		return err->code;
-	return cf_request_send(run, request, cf_step_versions(run, api, version), json_incref(body), args, err);
+	body = api == KW_API_CreateTopics && run->adapts_creation ? cf_creation_adapt(run, body) : json_incref(body);
+	return cf_request_send(run, request, cf_step_versions(run, api, version), body, args, err);
 }
 
 static int leave_pending(struct cf_run *run, struct cf_request *request, struct cf_outcome *out, struct kt_err *err)

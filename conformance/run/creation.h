@@ -1,0 +1,21 @@
+/* How the cluster lets topics be created.
+ *
+ * Clusters demand a replication factor or configs, or forbid manual assignments, and each product has its own error
+ * code for that. The run therefore tries these once, and remembers what is accepted and with which code the rest is
+ * denied. A broker bug that rejects such a topic looks the same, so the headline counts the cases that it costs. */
+#ifndef KASSAY_CONFORMANCE_CREATION_H
+#define KASSAY_CONFORMANCE_CREATION_H
+
+#include "conformance/run/run.h"
+
+/* Creates and deletes trial topics. Sets target->limits, and the replication factor of `profile`, which is the
+ * target's, unless the user has chosen one. */
+void cf_creation_learn(struct cf_target *target, struct cf_profile *profile);
+
+/* Returns the error with which a known limit has denied a topic of a CreateTopics or CreatePartitions request, or 0. */
+int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response);
+/* Returns a new copy of a case's CreateTopics request, with the accepted replication factor instead of 1 and with
+ * --topic-config. A value that the case's expectations mention is left alone. */
+json_t *cf_creation_adapt(const struct cf_run *run, json_t *body);
+
+#endif

@@ -1,0 +1,75 @@
+#include "conformance/run/doubt.h"
+
+#include <string.h>
+
+#include "conformance/run/result.h"
+
+static bool rests_on_time(json_t *row, const struct cf_trail *trail)
+{
+	switch (cf_row_kind(row)) {
+	case CF_KIND_WRONG_TIMING:
+	case CF_KIND_GROUP_STALLS:
+		return true;
+	case CF_KIND_NO_RESPONSE:
+	case CF_KIND_WRONG_CONNECTION:
+	case CF_KIND_CANNOT_CONNECT:
+		return trail->timed_out;
+	case CF_KIND_NOT_REACHED:
+		return trail->timed_out || trail->topic_error == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
+		       (trail->request.n > 0 && !cf_row_decisive_step(row) && !trail->topic_error);
+	default:
+		return cf_integer(row, "errorCode", 0) == KW_ERR_REQUEST_TIMED_OUT;
+	}
+}
+
+static bool rests_on_room(json_t *row, int error)
+{
+	if (!error || error == KW_ERR_TOPIC_AUTHORIZATION_FAILED)
+		return false;
+	if (cf_row_verdict(row) != CF_FAIL)
+		return cf_flag(row, "denied") || cf_row_kind(row) == CF_KIND_NOT_REACHED;
+	if (!cf_is_topic_limit(error) && error != KW_ERR_UNKNOWN_SERVER_ERROR)
+		return false;
+	return cf_integer(row, "errorCode", 0) == error || cf_row_kind(row) == CF_KIND_CLIENT_FAILED ||
+	       (cf_row_kind(row) == CF_KIND_WRONG_VALUE &&
+		kw_api_key(cf_text(cf_row_decisive_step(row), "api")) == KW_API_CreateTopics);
+}
+
+enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail)
+{
+	enum cf_verdict verdict = cf_row_verdict(row);
+
+	if ((verdict != CF_FAIL && verdict != CF_INCONCLUSIVE && verdict != CF_UNSUPPORTED) ||
+	    cf_flag(row, "unrestored"))
+		return CF_NO_DOUBT;
+	if (rests_on_time(row, trail))
+		return CF_DOUBT_TIME;
+	return rests_on_room(row, trail->topic_error) ? CF_DOUBT_ROOM : CF_NO_DOUBT;
+}
+
+bool cf_doubt_is_same(json_t *a, json_t *b)
+{
+	json_t *x = cf_row_decisive_step(a), *y = cf_row_decisive_step(b);
+
+	return cf_row_kind(a) == cf_row_kind(b) && strcmp(cf_text(x, "api"), cf_text(y, "api")) == 0;
+}
+
+void cf_doubt_carry_over(json_t *row, json_t *earlier)
+{
+	if (json_object_get(earlier, "violations"))
+		json_object_update_missing(cf_object_member(row, "violations"), json_object_get(earlier, "violations"));
+	if (!json_object_get(row, "leftBehind")) {
+		json_object_set(row, "leftBehind", json_object_get(earlier, "leftBehind"));
+		json_object_set(row, CF_LEFT_ONLY_TOPICS, json_object_get(earlier, CF_LEFT_ONLY_TOPICS));
+	}
+	if (cf_row_verdict(row) != cf_row_verdict(earlier))
+		json_object_set(row, "unconfirmed", json_object_get(earlier, "reason"));
+}
+
+void cf_doubt_leave_open(json_t *row)
+{
+	if (cf_row_verdict(row) != CF_FAIL)
+		return;
+	json_object_set_new(row, "verdict", json_string(cf_verdict_word(CF_INCONCLUSIVE)));
+	cf_row_set_kind(row, CF_KIND_NOT_REACHED);
+}

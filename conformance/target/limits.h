@@ -1,0 +1,44 @@
+/* The limits of a target that a run discovers and adapts to. All links to the target's brokers share them. Only the
+ * members for the quota may change while cases run concurrently. Every function accepts NULL for no limits. */
+#ifndef KASSAY_CONFORMANCE_LIMITS_H
+#define KASSAY_CONFORMANCE_LIMITS_H
+
+#include <jansson.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+
+/* The default timeout times this is the request.timeout.ms of Java and librdkafka. */
+enum { CF_CLIENT_PATIENCE = 6 };
+
+struct cf_limits {
+	bool patient;		     /* new links wait CF_CLIENT_PATIENCE timeouts for a response */
+	int factor_error;	     /* of CreateTopics with one replica, or 0 */
+	int assignment_error;	     /* with a manual assignment */
+	int config_error;	     /* without --topic-config */
+	json_t *unreadable;	     /* API name -> {"step": the first unreadable exchange, "ceiling": a version} */
+	bool learns_versions;	     /* an unreadable response lowers the ceiling of its API */
+	int ceiling_changes;	     /* set-up is repeated until this stops growing */
+	pthread_mutex_t quota_queue; /* held while a topic is created or deleted, if has_quota */
+	atomic_bool has_quota;	     /* a mutation quota has rejected a request */
+	atomic_bool quota_stuck;     /* waiting for it did not help, and no request has passed it since */
+};
+
+/* Returns NULL if there is no memory. */
+struct cf_limits *cf_limits_new(void);
+void cf_limits_free(struct cf_limits *limits);
+
+/* Whether a mutation quota applies to this API. */
+bool cf_changes_topics(int api);
+/* Whether brokers use this error to deny a valid topic: for a policy, a lack of room or a feature they omit. */
+bool cf_is_topic_limit(int error);
+
+/* The workflow that depends on an API which set-up uses; NULL for other APIs. */
+const char *cf_set_up_workflow(int api);
+/* The newest version to send if a request leaves the choice. */
+int cf_limits_ceiling(const struct cf_limits *limits, int api);
+/* Lowers the ceiling below the version of `step`, whose response is unreadable. If there was no older version to
+ * choose, the ceiling is lifted again. */
+void cf_limits_avoid(struct cf_limits *limits, json_t *step);
+
+#endif

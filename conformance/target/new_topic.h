@@ -1,0 +1,29 @@
+/* The CreateTopics request for a topic of the kit's own, with the replicas and configs that the cluster demands. */
+#ifndef KASSAY_CONFORMANCE_NEW_TOPIC_H
+#define KASSAY_CONFORMANCE_NEW_TOPIC_H
+
+#include "conformance/target/target.h"
+
+enum { CF_DEFAULT_FACTOR = -1 };
+
+struct cf_new_topic {
+	const char *name;
+	int partitions;	 /* 0 means 1 */
+	int factor;	 /* 0 means cf_target_factor() */
+	bool assigned;	 /* the tested broker leads all partitions, so that one request can name several */
+	json_t *configs; /* name -> value, or NULL; they take precedence over --topic-config */
+	bool bare;	 /* without --topic-config */
+	bool dry;	 /* validateOnly */
+};
+
+/* The replication factor to request; it may be CF_DEFAULT_FACTOR. */
+int cf_target_factor(const struct cf_target *target);
+/* Whether the cluster accepts and applies manual assignments. */
+bool cf_target_assigns(const struct cf_target *target);
+/* Returns a new body. */
+json_t *cf_new_topic_request(const struct cf_target *target, const struct cf_new_topic *topic);
+/* Asks whether a topic with one more config could be created. Returns a new response, or NULL with err. */
+json_t *cf_new_topic_try_config(const struct cf_target *target, struct cf_link *link, const char *stem,
+				const char *name, const char *value, struct kt_err *err);
+
+#endif
