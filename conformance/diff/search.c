@@ -14,6 +14,7 @@
 #include "conformance/run/leftovers.h"
 
 enum { KEY_SIZE = 400, CONFIRMATIONS = 3, SCRATCH_PARTITIONS = 3, ENOUGH_TO_SUCCEED = 30 };
+enum { ENOUGH_MALFORMED = 100 }; /* requests; their sequences are long, and have only Produce */
 enum {
 	SHRINK_PLAYS = 250,
 	SHRINK_MS = 60000,
@@ -555,7 +556,8 @@ bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
 			"the comparison is inconclusive: %d of %d request sequences could not be compared",
 			search->steps ? unfinished : search->done, search->done);
 	/* A few random sequences may lack a valid request of that API. */
-	else if (untested && search->done >= ENOUGH_TO_SUCCEED)
+	else if (untested && (search->done >= ENOUGH_TO_SUCCEED ||
+			      (search->generator.family == &cf_family_malformed && search->steps >= ENOUGH_MALFORMED)))
 		kt_fail(why, KT_EABSENT,
 			"the comparison is inconclusive: no %s request succeeded on the target in %d sequences",
 			untested, search->done);

@@ -115,6 +115,16 @@ static bool has_new_id(const struct cf_finding *finding)
 	return kp_tag_guess(&part, &tag);
 }
 
+/* Without the writer's schema, poison cannot be told from the good record of a newer or another producer. */
+static bool may_be_intact(const struct cf_skips *skips, const struct cf_finding *finding)
+{
+	const struct kp_catalog *catalog = skips->payloads->checks.catalog;
+
+	if (catalog && catalog->untagged.schema)
+		return !catalog->untagged.schema->json;
+	return finding->cause == KP_OUTLIER && has_new_id(finding);
+}
+
 /* A JSON object, or what looks like XML. */
 static bool is_intact_document(const struct cf_finding *finding)
 {
@@ -162,6 +172,7 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 	if (finding->unchecked && finding->record)
 		return;
 	skips->run.has_new_id |= !skips->run.ended && has_new_id(finding);
+	skips->run.may_be_intact |= !skips->run.ended && may_be_intact(skips, finding);
 	skips->run.documents += !skips->run.ended && is_intact_document(finding);
 	skips->run.outliers += !skips->run.ended && finding->cause == KP_OUTLIER;
 	skips->run.later_findings += skips->run.ended;
@@ -226,12 +237,13 @@ void cf_skips_end_partition(struct cf_skips *skips)
 		withhold(skips, run->partition, run->doubt);
 	else if (group->name && run->invalid > 0)
 		add(&skips->commands,
-		    json_pack("{s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}", "partition", run->partition,
+		    json_pack("{s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:o}", "partition", run->partition,
 			      "firstInvalidOffset", (json_int_t)run->first, "toOffset", (json_int_t)run->last + 1,
 			      "invalidRecords", (json_int_t)run->invalid, "otherRecords",
 			      (json_int_t)run->valid + run->unchecked, "validRecords", (json_int_t)run->valid,
 			      "uncheckedRecords", (json_int_t)run->unchecked, "laterFindings",
-			      (json_int_t)run->later_findings, "command", command_for(skips, run)));
+			      (json_int_t)run->later_findings, "mayBeIntact", run->may_be_intact, "command",
+			      command_for(skips, run)));
 	*run = (struct cf_skip_run){0};
 	skips->record.open = false;
 }
@@ -269,6 +281,7 @@ void cf_skips_withhold(struct cf_skips *skips, const char *reason)
 static void print_command(json_t *entry, bool is_doubtful)
 {
 	json_int_t invalid = cf_integer(entry, "invalidRecords", 0), others = cf_integer(entry, "otherRecords", 0);
+	bool lacks_schema = json_is_true(json_object_get(entry, "mayBeIntact"));
 
 	printf("  # Partition %lld: skips %lld record%s", cf_integer(entry, "partition", 0), invalid + others,
 	       invalid + others == 1 ? "" : "s");
@@ -285,7 +298,10 @@ static void print_command(json_t *entry, bool is_doubtful)
 		puts("  # The group will then stop again at a later invalid record, so find its producer first.");
 	if (is_doubtful)
 		puts("  # The group has got past such records before. Remove the # below only if it is really stuck.");
-	printf("  %s%s\n", others || is_doubtful ? "# " : "", cf_text(entry, "command"));
+	if (lacks_schema)
+		puts("  # The writer's schema is unknown, so this may be good data with a newer schema.\n"
+		     "  # Remove the # below only if updating the consumer is not the remedy.");
+	printf("  %s%s\n", others || is_doubtful || lacks_schema ? "# " : "", cf_text(entry, "command"));
 }
 
 void cf_skips_print(const struct cf_skips *skips)

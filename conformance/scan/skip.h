@@ -20,6 +20,7 @@ struct cf_skip_run {
 	int64_t invalid, first, last;
 	bool ended;
 	bool has_new_id;		     /* a schema id that the registry lacks, or in a topic without any */
+	bool may_be_intact;		     /* the writer's schema is unknown */
 	int64_t documents;		     /* its values that are intact JSON or XML */
 	int64_t outliers;		     /* its findings that rest only on the topic's usual format */
 	int64_t later_valid, later_findings; /* after the run */

@@ -61,11 +61,28 @@ void kt_near_init(struct kt_near *near, const char *word)
 	*near = (struct kt_near){.word = word, .distance = limit_of(word) + 1};
 }
 
+/* The longer word of a pair comes first, because it may contain the other. */
+static bool has_antonym(const char *word, const char *name)
+{
+	static const char *const pairs[][2] = {
+		{"invalid", "valid"}, {"illegal", "legal"}, {"before", "after"}, {"response", "request"},
+		{"disable", "enable"}, {"downgrade", "upgrade"}, {"exclude", "include"}, {"max", "min"},
+	};
+
+	for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
+		bool in_word = strcasestr(word, pairs[i][0]), in_name = strcasestr(name, pairs[i][0]);
+
+		if (in_word != in_name && strcasestr(in_word ? name : word, pairs[i][1]))
+			return true;
+	}
+	return false;
+}
+
 void kt_near_offer(struct kt_near *near, const char *name)
 {
 	size_t nword = strlen(near->word), nname = strlen(name), limit = limit_of(near->word), d;
 
-	if (nword > LONGEST || nname > LONGEST)
+	if (nword > LONGEST || nname > LONGEST || has_antonym(near->word, name))
 		return;
 	if (nname <= nword + limit && nword <= nname + limit) {
 		d = distance(near->word, nword, name, nname);

@@ -75,7 +75,8 @@ static const struct kt_cli cli = {
 	.exits = {"no record is corrupt", "a record is corrupt, or the broker returned an error",
 		  "invalid usage, or the output directory cannot be used",
 		  "the cluster cannot be reached",
-		  "the run was interrupted, a partition was not read to its end, or a request was not sent"},
+		  "the run was interrupted, a partition was not read to its end, a request was not sent, or no record "
+		  "arrived from a topic that is not empty"},
 };
 
 /* ---- where to begin and to end ---- */
@@ -192,11 +193,21 @@ static int write_result(json_t *result, struct kt_err *err)
 	return rc;
 }
 
-/* A quiet topic is no fault, and fetching from one is a load of its own. */
-static void note_if_empty(int64_t records)
+/* A quiet topic is no fault, and fetching from one is a load of its own. Returns false if the topic is not quiet, but
+ * nothing was read. */
+static bool has_evidence(int64_t records, const struct lg_range *ranges, int32_t n)
 {
-	if (records == 0)
+	int64_t offsets = 0;
+
+	if (records > 0)
+		return true;
+	for (int32_t p = 0; p < n; p++)
+		offsets += ranges[p].end > ranges[p].begin ? ranges[p].end - ranges[p].begin : 0;
+	if (offsets > 0)
+		printf("inconclusive: 0 records were read, although %" PRId64 " offsets follow the start\n", offsets);
+	else
 		puts("  note: 0 records were read, so none was checked");
+	return offsets == 0;
 }
 
 static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_t n, struct kt_err *err)
@@ -214,7 +225,7 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	lg_reader_stop(reader);
 	totals = sum_up(reader);
 	report(reader, &totals, seconds);
-	note_if_empty(totals.records);
+	complete &= has_evidence(totals.records, ranges, n);
 	if (totals.foreign > 0)
 		printf("  note: the contents of %" PRId64 " records of other producers were not checked\n",
 		       totals.foreign);
@@ -298,7 +309,8 @@ static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err
 		status = lg_exit_of(err);
 	} else {
 		report_wire(&stats);
-		note_if_empty(stats.records);
+		if (!has_evidence(stats.records, ranges, n))
+			status = KT_EXIT_INCOMPLETE;
 		if (write_result(lg_wire_fetch_json(&stats, plan.bootstrap), err))
 			status = KT_EXIT_USAGE;
 		else if (stats.corrupt + stats.outcomes.unexpected > 0)

@@ -24,6 +24,14 @@ inconclusive 'records: 2, group: {members: 1, churn: 3600}' '0 changes of member
 kcat -b "$bootstrap" -P -t t <<<record
 expect 0 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
 says 'other producers were not checked'
+rules '{"match": {"api": "Fetch"}, "action": {"set": {"responses.partitions.records": null}}}'
+for engine in wire rdkafka; do
+	expect 4 "no record is served, $engine" "$build/loadgen" fetch -b "$bootstrap" -t t -r 50 -d 0.1 -e "$engine"
+	says 'offsets follow the start'
+done
+rules
+expect 2 'an opposite option' "$build/loadgen" produce --valid-payload-file x
+equal 'is not suggested' "$(grep -c -e --invalid-payload-file "$dir/log")" 0
 
 if thorough && command -v chromium >/dev/null; then
 	jq -n '{topics: [{name: "a"}], phases: [{name: "p", topic: "a", engine: "wire", records: 37,
