@@ -96,8 +96,10 @@ FUZZ_LINK  := $(if $(FUZZ),-fsanitize=fuzzer)
 .PHONY: all
 all: $(BINS) $(PLUGINS)
 
-.PHONY: help
+.PHONY: help help-all
 help:
+	@cat mk/help-short.txt
+help-all:
 	@cat mk/help.txt
 
 # ---- Debian packages -------------------------------------------------------------------------------------------------

@@ -2,14 +2,15 @@
 
 GO ?= go
 
-LONG_CHECKS := check-mutants fuzz-smoke check-thread check-kafka check-diff check-cluster check-settings check-proposals \
-	check-policy check-preflight check-properties check-proxy check-upgrade check-helpers check-payloads check-poison check-credentials check-workflow \
-	check-grades check-limits check-java-plugins check-deserializers check-acls check-faults check-share soak cov \
-	'check-damage DRAWS=20' 'check-address THOROUGH=1'
+# Every check of this file, except those that CI runs whole and those that take an argument here.
+CHECKS = $(filter check-%,$(shell grep '^.PHONY:' mk/check.mk))
+LONG_CHECKS = $(filter-out check-long check-clients check-schema check-damage check-json-schema,$(CHECKS)) \
+	'check-damage DRAWS=20' $(if $(SUITE),check-json-schema) 'check-address THOROUGH=1' check-thread fuzz-smoke soak cov
 
 # One at a time, so that they do not disturb each other. A failure does not stop the others.
 .PHONY: check-long
 check-long:
+	$(if $(SUITE),,@echo 'check-long: check-json-schema is left out, because SUITE is not set')
 	@failed=; for target in $(LONG_CHECKS); do \
 		began=$$(date +%s); $(MAKE) $$target || failed="$$failed $$target"; \
 		echo "check-long: $$target took $$(($$(date +%s) - began)) s"; \
@@ -22,7 +23,8 @@ check-long:
 MUTANTS ?= 120
 .PHONY: check-mutants
 check-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
-	$(BUILD)/conformance mutants --jobs $$((6 * $$(nproc))) --sample $(MUTANTS) $(if $(MUTANTS_SEED),--seed $(MUTANTS_SEED))
+	$(BUILD)/conformance mutants --jobs $$((6 * $$(nproc))) --sample $(MUTANTS) \
+		$(if $(MUTANTS_SEED),--seed $(MUTANTS_SEED)) $(if $(LISTED),--listed)
 
 .PHONY: cov
 cov:
@@ -78,6 +80,7 @@ check-kafka: all $(COMPARE_CONFIGS)
 	@BUILD=$(BUILD) fixtures/scripts/check/check-kafka.sh
 	@BUILD=$(BUILD) fixtures/scripts/check/check-metadata-log.sh
 	@BUILD=$(BUILD) fixtures/scripts/check/check-configs.sh
+	@BUILD=$(BUILD) fixtures/scripts/check/check-java-interfaces.sh
 
 # Asks a running Kafka what it answers to a table of Produce requests; the program says how.
 MEASURE := $(OBJ)/lib/client/tests/measure_produce
