@@ -10,7 +10,7 @@ expect 0 'undamaged' inspect "$logs"
 equal '--quiet lists no intact file' "$(grep -cE '\.(log|index|snapshot)' "$dir/log")" 0
 echo '{"multipleOf": 0.01}' >"$dir/caveat.json"
 expect 1 'a schema with a caveat' inspect --schema "$dir/caveat.json" "$logs"
-equal 'files without records get no caveat' "$(grep -c 'partition.metadata' "$dir/log")" 0
+omits 'files without records get no caveat' 'partition.metadata'
 crashed
 expect 0 'undamaged after a crash' inspect "$logs"
 
@@ -122,7 +122,7 @@ says 'cause: .* the batches before and after byte 851 '
 crashed
 rm "$(file "$plain" 0 log)" && put "$(file "$plain" 0 index)" 24 '\x7f'
 expect 1 'a wrong entry in the index of a lost first segment' inspect "$logs"
-equal 'a lost first segment does not raise the log end offset' "$(grep -c 'will lose' "$dir/log")" 0
+omits 'a lost first segment does not raise the log end offset' 'will lose'
 fresh
 put "$(file "$plain" 0 index)" 6 '\x0b\x58' && printf '0\n1\nplain 4 14\n' >"$logs/log-start-offset-checkpoint"
 sed -i '3s/ 0$/ 14/' "$plain/leader-epoch-checkpoint"
@@ -193,7 +193,7 @@ repaired
 fresh
 cp "$(file "$plain" 37 log)" "$(file "$plain" 500 log)"
 expect 1 'a copy under a wrong name' inspect "$logs"
-equal 'is taken for one' "$(grep -c 'both contain' "$dir/log")" 0
+omits 'is taken for one' 'both contain'
 cp "$(file "$ledger" 39 log)" "$(file "$plain" 500 log)"
 expect 1 'a segment of another partition' inspect "$logs"
 says '500.log: this segment and 0+37.log both contain offset'
@@ -316,7 +316,7 @@ verdict 'an aborted transaction that begins after its marker' 'will receive abor
 says 'can miss committed records of producer [0-9]+ within offsets 20 to 38'
 put "$(file "$ledger" 0 txnindex)" 9 '\x63'
 expect 1 'an aborted transaction of an unknown producer' inspect "$logs"
-equal 'an unknown producer has no committed records to hide' "$(grep -c 'can miss' "$dir/log")" 0
+omits 'an unknown producer has no committed records to hide' 'can miss'
 fresh
 swap "$(file "$ledger" 0 txnindex)" "$(file "$ledger" 39 txnindex)"
 start --port 0 --load "t:0=$ledger"

@@ -55,7 +55,7 @@ reopen
 : >"$(file "$ledger" 107 log)"
 inspect "$logs" >"$dir/log"
 says 'ledger-2: note: read_committed consumers wait at offset 104 '
-equal 'an empty active segment without indexes also forces a replay' "$(grep -c uncommitted "$dir/log")" 0
+omits 'an empty active segment without indexes also forces a replay' uncommitted
 
 for name in "$metadata/quorum-state" "$plain/partition.metadata"; do
 	fresh
@@ -109,7 +109,7 @@ expect 1 'swapped partitions whose log start offset begins a later segment' insp
 says 'swapped with plain-5'
 rm "$(file "$logs/plain-5" 0 '')"*
 expect 1 'a partition that begins at the same offset after retention' inspect "$logs"
-equal 'is not taken for a swapped one' "$(grep -c swapped "$dir/log")" 0
+omits 'is not taken for a swapped one' swapped
 for end in '\r' '\r\n'; do
 	fresh
 	printf "%s$end" 0 2 'other 0 7' 'plain 4 50' >"$logs/log-start-offset-checkpoint"

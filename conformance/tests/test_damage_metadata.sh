@@ -66,7 +66,7 @@ equal 'a cut leaves no empty segment inside the gap' "$(find "$metadata" -name '
 fresh
 rm "$old" "$new" && put "$(file "$metadata" 0 log)" 4354 '\x1d'
 expect 1 'a lowered base offset in the metadata log' inspect "$logs"
-equal 'is not a repetition' "$(grep -c twice "$dir/log")" 0
+omits 'is not a repetition' twice
 repaired
 fresh
 swap "$old" "$new"

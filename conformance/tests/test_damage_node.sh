@@ -63,7 +63,7 @@ cp -r "$table" "$second"
 together 'a partition in both' 'table-1: this partition is also in'
 rm "$second/table-1/partition.metadata"
 together 'one of them without a topic id' 'each copy of table-1 that has no topic id will be renamed'
-equal 'which no repair writes' "$(grep -c 'partition.metadata.repaired' "$dir/log")" 0
+omits 'which no repair writes' 'partition.metadata.repaired'
 split
 cp "$logs/meta.properties" "$second"
 together 'a copied meta.properties' 'have the same directory.id'
@@ -98,7 +98,7 @@ cp -r "$second" "$dir/controller"
 segments=("$dir"/controller/__cluster_metadata-0/*.log)
 truncate -s -1 "${segments[-1]}"
 expect 1 'and a torn metadata log in it' inspect "$dir/controller"
-equal 'does not make lost+found a finding' "$(grep -c 'lost.found' "$dir/log")" 0
+omits 'does not make lost+found a finding' 'lost.found'
 rm -r "$dir/controller"
 cp "$logs/meta.properties" "$second"
 expect 1 'lost+found in a log directory without partitions' inspect "$second"

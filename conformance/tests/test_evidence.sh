@@ -112,4 +112,9 @@ done
 expect 0 'a short comparison in which no member could join' \
 	"$c" diff --a "$reference" --b "$bootstrap" --family groups --count 2 --seed 1
 says '^Not checked: what a valid JoinGroup'
+rules '{"match": {"api": "Produce"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+reference=$bootstrap
+start --port 0 || exit 1
+rules '{"match": {"api": "Produce"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 4 'no write succeeds on either broker' "$c" diff --a "$reference" --b "$bootstrap" --count 100 --seed 1
 finish

@@ -181,7 +181,7 @@ says '^pass +mvconfig.alter.no-rule$'
 demo --metadata-version 13
 expect 0 'a level that is too low for a case' run --only 'registration.*'
 says '^unsupported, [0-9]+ cases?: metadata.version is at level 13, but the case needs'
-equal 'hints about the scenario, which is all there' "$(grep -c 'start the fakebroker with' "$dir/log")" 0
+omits 'hints about the scenario, which is all there' 'start the fakebroker with'
 expect 4 'a feature that is off' "$build/conformance" replay S24 --bootstrap-server "$at"
 says '^unsupported: elr: ApiVersions lists no finalized eligible.leader.replicas.version$'
 stop "$pid"
@@ -210,7 +210,7 @@ expect 1 'unless a profile expects otherwise' run --only registration.heartbeat.
 says '^1 of the 1 failures is listed in .*; .* as expected, run with --profile .*/profiles/kafka-3.9.json$'
 expect 0 'with its profile' run --only registration.heartbeat.session --profile conformance/profiles/kafka-3.9.json \
 	--data conformance
-equal 'no hint' "$(grep -c 'with --profile' "$dir/log")" 0
+omits 'no hint' 'with --profile'
 
 echo '{' >"$dir/few/cases/broken.json"
 expect 0 'an incident needs no case' "$build/conformance" replay S03 -b "$at" --data "$dir/few"

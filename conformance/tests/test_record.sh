@@ -130,6 +130,6 @@ says 'ERROR --record .*full.pcap: File too large: recording has stopped'
 equal 'lines about it' "$(grep -c 'recording has stopped' "$dir/log")" 1
 timeout 60 "$build/conformance" inspect --brief "$dir/full.pcap" >"$dir/log" 2>&1
 says 'Metadata'
-equal 'packets that are cut off' "$(grep -c 'cut off' "$dir/log")" 0
+omits 'packets that are cut off' 'cut off'
 
 finish

@@ -31,7 +31,7 @@ for engine in wire rdkafka; do
 done
 rules
 expect 2 'an opposite option' "$build/loadgen" produce --valid-payload-file x
-equal 'is not suggested' "$(grep -c -e --invalid-payload-file "$dir/log")" 0
+omits 'is not suggested' --invalid-payload-file
 
 if thorough && command -v chromium >/dev/null; then
 	jq -n '{topics: [{name: "a"}], phases: [{name: "p", topic: "a", engine: "wire", records: 37,

@@ -36,7 +36,7 @@ for text in '<a>\n  <b/>\n</a>' '<?xml version="1.0"?>\n<a></a>' '<a><b>\n1\n</b
 done
 printf '<a/>\n<?xml version="1.0"?><a></a>\n' >"$dir/pretty"
 expect 0 'one XML document per line' produce -t pretty -n 2 --payload-file "$dir/pretty"
-equal 'gets no warning' "$(grep -c warning "$dir/log")" 0
+omits 'gets no warning' warning
 mkdir "$dir/values" && (cd "$dir/values" && echo 1 | tee 1.json 1.json~ Thumbs.db >/dev/null && : >empty)
 expect 0 'a directory with leftovers' produce -t pretty -n 3 --payload-file "$dir/values"
 says 'warning: 1.json~ is not sent'
@@ -46,7 +46,7 @@ expect 0 'a line break in a name' run '{name: "a\nok\nb", phases: [{name: "p", t
 says '^a\?ok\?b: run '
 expect 2 'a property without "="' produce -t pretty -X acks=1 -X sasl.password:planted=
 says 'argument number 2 does not$'
-equal 'it is not echoed' "$(grep -c planted "$dir/log")" 0
+omits 'it is not echoed' planted
 expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
 json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")
 printf '{\n[]\n' >"$dir/mixed"

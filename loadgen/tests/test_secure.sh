@@ -42,12 +42,12 @@ says 'written with a backslash'
 expect 3 'typographic quotes' login 'sasl.jaas.config=M required username=“alice” password=“x”;'
 says 'non-ASCII characters'
 expect 2 'a quote in a password' login 'sasl.jaas.config=M required username="a" password="x"planted";'
-equal 'the rest of the password is not echoed' "$(grep -c planted "$dir/log")" 0
+omits 'the rest of the password is not echoed' planted
 expect 3 'a provider that is not declared' login sasl.username=alice 'sasl.password=${env:PASSWORD}'
 says 'line 5: .* is taken literally'
 expect 2 'a password without "="' login sasl.passwordplanted
 says 'line 4: ignoring'
-equal 'the password is not echoed' "$(grep -c planted "$dir/log")" 0
+omits 'the password is not echoed' planted
 
 # librdkafka trusts only a root CA, and the wire engine any certificate of the truststore, as Java does.
 trust() { login sasl.username=alice sasl.password=planted-password "ssl.ca.location=$dir/broker.crt"; }

@@ -65,7 +65,7 @@ expect 1 'future topics inherit from --set too' run --set log.segment.bytes=2097
 says 'all topics'
 echo ssl.keystore.passwordhunter2 >"$dir/glued.properties"
 run --properties "$dir/glued.properties" >"$dir/log" 2>&1
-equal 'a password without its separator is not printed' "$(grep -c hunter2 "$dir/log")" 0
+omits 'a password without its separator is not printed' hunter2
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
 properties 1 'Could not load' "${provider[0]}" "${provider[1]} "
 properties 0 '^incomplete' "${provider[0]}" config.providers.f.class=com.example.Vault

@@ -41,7 +41,7 @@ for file in shared allowed/link allowed/../shared allowed-not/shared allowed/pip
 	says 'SchemaId.ids.file: .*--allow-path'
 done
 schema_ids 400 allowed/text
-equal "the error quotes nothing" "$(grep -c confidential "$dir/log")" 0
+omits "the error quotes nothing" confidential
 ln -s pipe "$dir/allowed/1.avsc"
 http 400 "a pipe in a schema directory" /v1/validators -X PUT -d "$(jq -n --arg dir "$dir/allowed" \
 	'{configs: {"record.validator.classes": "PayloadSchema", "record.validator.PayloadSchema.schemas": $dir}}')"

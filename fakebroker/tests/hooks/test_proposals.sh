@@ -39,7 +39,7 @@ for mode in inline queued; do
 	says 'User:alice from 127.0.0.1 deleted topic "kassay-.*-topic"'
 	says 'User:alice .* altered resource type 2 "kassay-.*"name":"retention.ms".*"777777"'
 	says '"name":"pin".*"value":"\[hidden\]"'
-	equal 'a rejected change is not audited' "$(grep -c 'altered.*banana' "$dir/log")" 0
+	omits 'a rejected change is not audited' 'altered.*banana'
 	equal 'no secret is shown' "$(grep -c swordfish "$err")" 0
 	grep '^{' "$err" | jq -s 'INDEX(.name)' >"$dir/messages.json"
 	holds "$dir/messages.json" '.SaslAuthenticateRequest.body.authBytes | @base64d == "[hidden]"'

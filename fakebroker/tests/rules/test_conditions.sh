@@ -26,7 +26,7 @@ rules '{"api": "Fetch", "topic": "a.b_c-1"}' '{"topicPattern": "orders-[!a-c]?\\
 	'{"group": "[a-z-0][z-]"}' \
 	'{"api": "Produce", "fields": {"topicData.name": "a*", "acks": {"max": -1}, "transactionalId": null}}'
 expect 0 'ordinary rules' "$build/fakebroker" "$dir/rules.json" --check
-equal 'ordinary rules get no warning' "$(grep -c WARN "$dir/log")" 0
+omits 'ordinary rules get no warning' WARN
 
 rules '{"record": {"value": "{\"tags\":[\"a\"]}"}}' '{"record": {"value": "Zo?"}}'
 start "$dir/rules.json" --port 0 || exit 1
