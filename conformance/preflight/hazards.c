@@ -191,7 +191,7 @@ static const struct cf_hazard hazards[] = {
 	{"removed-broker-config", cf_if_removed_broker_config, .severity = CF_NOTE,
 	 .effect = "The new release ignores this removed config.", .remedy = "Delete it after the upgrade."},
 	{"changed-default", cf_if_default_changes, .severity = CF_NOTE, .effect = "The default changes.",
-	 .remedy = "To keep today's value, set it explicitly."},
+	 .remedy = "None is needed. The new release may reject the old default, so run preflight again if you set it."},
 };
 
 static bool applies(const struct cf_hazard *hazard, int from, int to)

@@ -239,6 +239,9 @@ static int report_rule(void *arg, const char *name, const char *message)
 
 	if (good <= 0 || bad <= 0 || !breaks_fewer_rules(startup, name, good))
 		return 0;
+	/* The closest legal heartbeat interval would leave no time before the session expires. */
+	if (strstr(name, "heartbeat.interval"))
+		bad = good;
 	for (int64_t middle; (middle = good + (bad - good) / 2) != good;) {
 		if (breaks_fewer_rules(startup, name, middle))
 			good = middle;

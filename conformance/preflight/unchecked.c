@@ -3,20 +3,15 @@
 #include "lib/config/parse.h"
 #include "lib/config/plugins.h"
 
-enum { NAMES_SHOWN = 3 };
-
 /* Lists a set of names as one item, and releases the set. */
 static void skip_names(struct cf_snapshot *snapshot, const char *what, json_t *names, const char *how)
 {
-	size_t shown = 0, n = json_object_size(names);
+	size_t n = 0;
 	const char *name;
 	json_t *unused;
 
 	json_object_foreach (names, name, unused)
-		if (shown++ < NAMES_SHOWN)
-			what = cf_snapshot_text(snapshot, "%s%s%s", what, shown > 1 ? ", " : " ", name);
-	if (n > NAMES_SHOWN)
-		what = cf_snapshot_text(snapshot, "%s and %zu more", what, n - NAMES_SHOWN);
+		what = cf_snapshot_text(snapshot, "%s%s%s", what, n++ ? ", " : " ", name);
 	if (n > 0)
 		cf_snapshot_skip(snapshot, what, how);
 	json_decref(names);
@@ -99,6 +94,9 @@ void cf_list_unchecked(struct cf_upgrade *upgrade)
 				 "no broker reported it, so this may not be Apache Kafka");
 	cf_snapshot_skip(snapshot, upgrade->traffic.requests ? "clients that are not in the captures" : "clients",
 			 "add --capture; on 3.7 to 3.9, the metric DeprecatedRequestsPerSec also shows old clients");
+	if (snapshot->version >= CF_KAFKA(3, 7, 0) && !snapshot->uses_zookeeper)
+		cf_snapshot_skip(snapshot, "client metrics subscriptions",
+				 "list them with kafka-client-metrics.sh --describe, and remove empty list entries");
 	if (snapshot->version >= CF_KAFKA(4, 0, 0)) {
 		cf_snapshot_skip(snapshot, "the configs of groups",
 				 "list them with kafka-configs.sh --describe --entity-type groups");

@@ -31,6 +31,8 @@ advises pool.size=10
 to=4.0 finds '' metadata.log.segment.bytes=1048576 offsets.topic.segment.bytes=1000
 to=4.1 finds 'invalid-static offsets-segment-size' metadata.log.segment.bytes=1048576 offsets.topic.segment.bytes=1000
 finds transactions-segment-size transaction.state.log.segment.bytes=1000
+finds startup-rule group.consumer.{,max.}heartbeat.interval.ms=50000
+advises "group.consumer.heartbeat.interval.ms=5000'"
 finds invalid-static log.dirs=/a,
 advises "log.dirs=/a'"
 finds '' 'log.segment.bytes=${env:SIZE}' create.topic.policy.class.name=com.example.Policy
