@@ -44,7 +44,7 @@ struct cf_target_options {
 	KT_STR(0, "control-token", "TOKEN", &(to)->control_token,                                               \
 	       "token of a fakebroker's control API (default: $KASSAY_CONTROL_TOKEN)"),                         \
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \
-	       "replication factor of the test topics (default: 1)"),                                           \
+	       "replication factor of the test topics (default: 1, or what is accepted)"),                      \
 	KT_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                         \
 		"let cases register brokers and change broker configs and feature levels; this can damage the " \
 		"topics of other users. Implied by --destructive, on a fakebroker, and if every selected case " \

@@ -61,19 +61,18 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 	json_object_set_new(row, "crashed", json_true());
 	set_verdict(step, CF_FAIL, "the broker stopped responding after this request");
 	json_object_del(step, "sentAt");
-	json_object_del(step, "isCleanup");
+	json_object_del(step, "unlikely");
 	json_object_set_new(step, "verb", json_string("crash"));
 	json_array_append(json_object_get(row, "steps"), step);
 }
 
-/* Whether a's request was the first without a response. Every case sends the requests of a clean-up, so they come last.
- */
+/* Whether a's request comes before b's among those without a response. */
 static bool was_sent_before(json_t *a, json_t *b)
 {
 	json_t *x = json_object_get(a, CF_LAST_REQUEST), *y = json_object_get(b, CF_LAST_REQUEST);
 
-	if (cf_flag(x, "isCleanup") != cf_flag(y, "isCleanup"))
-		return x && cf_flag(y, "isCleanup");
+	if (cf_flag(x, "unlikely") != cf_flag(y, "unlikely"))
+		return x && cf_flag(y, "unlikely");
 	return cf_integer(x, "sentAt", INT64_MAX) < cf_integer(y, "sentAt", INT64_MAX);
 }
 
@@ -88,7 +87,7 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 	json_array_foreach (suspects, i, row) {
 		bool is_earlier = was_sent_before(row, json_array_get(suspects, culprit));
 
-		if (lost_connection(row) ? candidates == 0 || staggered || is_earlier : candidates == 0 && is_earlier)
+		if (staggered ? lost_connection(row) : is_earlier)
 			culprit = i;
 		candidates += lost_connection(row);
 		if (cf_row_verdict(row) != CF_PASS)

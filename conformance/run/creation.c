@@ -106,7 +106,8 @@ void cf_creation_learn(struct cf_target *target, struct cf_profile *profile)
 /* Whether an otherwise acceptable topic with this many partitions gets that error too. */
 static bool is_too_large(const struct cf_run *run, json_int_t partitions, int error)
 {
-	if (partitions <= 1 || partitions > INT16_MAX || !cf_is_topic_limit(error))
+	if (partitions < 1 || partitions > INT16_MAX || !cf_is_topic_limit(error) ||
+	    (partitions == 1 && error == KW_ERR_INVALID_CONFIG))
 		return false;
 	json_t *name = json_sprintf("%s-size", json_string_value(run->prefix)), *response;
 	struct cf_new_topic topic = {.name = json_string_value(name), .partitions = (int)partitions, .dry = true};
@@ -140,6 +141,8 @@ static bool breaks_limit(const struct cf_run *run, json_t *topic, int error)
 	json_int_t factor =
 		assigned ? (json_int_t)json_array_size(assigned) : cf_integer(topic, "replicationFactor", 0);
 
+	if (error == KW_ERR_INVALID_PARTITIONS && cf_integer(topic, "numPartitions", 0) > 0)
+		return true;
 	if (assigned && error == limits->assignment_error)
 		return true;
 	if (factor && factor != cf_target_factor(run->target) && limits->factor_error &&

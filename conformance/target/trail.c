@@ -25,7 +25,7 @@ void cf_trail_note_request(const void *frame, size_t size)
 	if (!current || current->refused || current->silent_port)
 		return;
 	current->sent_at = kc_now_ms();
-	current->is_cleanup = current->cleaning_up;
+	current->is_unlikely = current->cleaning_up;
 	current->request.n = 0;
 	kw_put(&current->request, frame, size);
 }
@@ -47,6 +47,7 @@ void cf_trail_note_wait(const struct cf_link *link, int code)
 		   strcmp(link->host, current->silent_host) == 0) {
 		current->silent_port = 0;
 	}
+	current->is_unlikely |= code == KT_OK && !current->silent_port;
 	if (current->cleaning_up)
 		return;
 	current->timed_out |= code == KT_ETIMEOUT;
@@ -75,7 +76,7 @@ json_t *cf_trail_request(const struct cf_trail *trail)
 	if (frame->n == 0)
 		return NULL;
 	json_t *step = json_pack("{s:[o], s:I, s:b}", "requestHex", kt_hex_json(frame->p, frame->n), "sentAt",
-				 (json_int_t)trail->sent_at, "isCleanup", trail->is_cleanup);
+				 (json_int_t)trail->sent_at, "unlikely", trail->is_unlikely);
 
 	if (frame->n > prefix)
 		sent = cf_request_decode(frame->p + prefix, frame->n - prefix);

@@ -10,7 +10,7 @@ struct cf_trail {
 	const struct cf_target *target;
 	struct kw_buf request; /* the first without a response, or else the last; with its size field; may be empty */
 	int64_t sent_at;       /* kc_now_ms() of that request */
-	bool is_cleanup;       /* that request was part of the clean-up */
+	bool is_unlikely;      /* to have caused a crash: it got a response, or was part of the clean-up */
 	char silent_host[KT_HOST_MAX];
 	int silent_port;  /* of the node that has not responded since that request; otherwise 0 */
 	bool refused;	  /* the target's broker refused a connection; later requests are not recorded */
@@ -23,7 +23,7 @@ struct cf_trail {
 /* Records the requests of the calling thread until cf_trail_end(). */
 void cf_trail_begin(struct cf_trail *trail, const struct cf_target *target);
 void cf_trail_end(struct cf_trail *trail);
-/* Returns the recorded request as a new object with "sentAt", "isCleanup" and the members of a step: "requestHex" and,
+/* Returns the recorded request as a new object with "sentAt", "unlikely" and the members of a step: "requestHex" and,
  * as far as it can be decoded, "api", "version" and "request". NULL if nothing was sent. */
 json_t *cf_trail_request(const struct cf_trail *trail);
 
