@@ -8,7 +8,7 @@
 #include "conformance/target/new_topic.h"
 #include "conformance/target/resend.h"
 
-enum { READY_WAIT = 15000, CREATION_WAIT = 1000 };
+enum { READY_WAIT = 15000, CREATION_WAIT = 1000, PLACEMENT_TRIES = 8 };
 
 static json_t *metadata_request(const char *name)
 {
@@ -289,6 +289,35 @@ static bool misses_tested_broker(const struct cf_run *run)
 	return false;
 }
 
+/* Creates the topic of a variable. If the case needs another leader, it tries further names. The misplaced topics stay
+ * until then, because a cluster that balances its load would otherwise choose the same broker again. */
+static int place(struct cf_run *run, const char *variable, json_t *spec, json_t *pins, struct kt_err *err)
+{
+	bool may_retry = cf_integer(spec, "partitions", 1) == 1 && !misses_tested_broker(run) &&
+			 !run->target->keeps_topics;
+	json_t *misplaced = json_array(), *response = NULL;
+	char name[200];
+
+	for (int attempt = 1;; attempt++) {
+		snprintf(name, sizeof name, attempt > 1 ? "%s-%s-%d" : "%s-%s", cf_text(run->vars, "run"), variable,
+			 attempt);
+		if (run->target->steered && append_roles(run, spec, name, sizeof name, err))
+			break;
+		cf_run_set(run, variable, json_string(name));
+		if (cf_topic_create(run, name, spec, pins, err) || !may_retry || !misses_tested_broker(run) ||
+		    attempt == PLACEMENT_TRIES)
+			break;
+		json_array_append_new(misplaced, json_string(name));
+		json_array_clear(run->leaders);
+	}
+	if (json_array_size(misplaced) > 0 && !err->code)
+		cf_link_call(cf_run_lookup(run), KW_API_DeleteTopics, CF_LATEST,
+			     json_pack("{s:O, s:i}", "topicNames", misplaced, "timeoutMs", READY_WAIT), &response, err);
+	json_decref(response);
+	json_decref(misplaced);
+	return err->code;
+}
+
 /* Only cases that write to a log get the pins; cases about configs must see the broker's own defaults. */
 int cf_topics_create(struct cf_run *run, struct kt_err *err)
 {
@@ -298,16 +327,12 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err)
 
 	cf_case_access(run->instance->cas, find_append, &appends);
 	json_object_foreach(run->instance->cas->topics, variable, spec) {
-		char name[200], id_variable[200];
+		char id_variable[200];
 		const char *id;
 
-		snprintf(name, sizeof name, "%s-%s", cf_text(run->vars, "run"), variable);
-		if (run->target->steered && append_roles(run, spec, name, sizeof name, err))
+		if (place(run, variable, spec, appends ? run->target->pins : NULL, err))
 			break;
-		cf_run_set(run, variable, json_string(name));
-		if (cf_topic_create(run, name, spec, appends ? run->target->pins : NULL, err))
-			break;
-		id = cf_text(run->topic_ids, name);
+		id = cf_text(run->topic_ids, cf_text(run->vars, variable));
 		snprintf(id_variable, sizeof id_variable, "%s.id", variable);
 		cf_run_set(run, id_variable, json_string(*id ? id : KW_ZERO_UUID));
 	}
