@@ -75,7 +75,7 @@ static void put_findings(FILE *out, const struct style *style, json_t *policy)
 	}
 	if (has_command)
 		put(out, style, style->note,
-		    "These commands apply an illegal value, which can delete records. Run them only on a test cluster.");
+		    "These commands apply an illegal value, which can delete records. Use a test cluster.");
 }
 
 static void put_plain(FILE *out, const char *before, const char *text, const char *after)
