@@ -19,9 +19,11 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 	[CF_KIND_WRONG_VALUE] = {"wrong-value", CF_DIFFERENT, CF_EFFECT_MISLEADS,
 				 .consequence = "{api} returns a wrong value for {field}"},
 	[CF_KIND_FATAL_VALUE] = {"fatal-value", CF_DIFFERENT, CF_EFFECT_STOPS,
-				 .consequence = "the client fails on {field} in the {api} response"},
+				 .consequence =
+					 "the client fails because of the value of {field} in the response to {api}"},
 	[CF_KIND_WRONG_STATE] = {"wrong-state", CF_DIFFERENT, CF_EFFECT_STOPS,
-				 .consequence = "{api} does not show a change that the broker has accepted"},
+				 .consequence =
+					 "the response to {api} does not show a change that the broker has accepted"},
 	[CF_KIND_CANNOT_CONNECT] = {"cannot-connect", CF_REJECTED_VALID, CF_EFFECT_STOPS,
 				    .consequence = "the client cannot connect", .workflow = "routing"},
 	[CF_KIND_WRONG_CONNECTION] = {"wrong-connection", CF_DIFFERENT, CF_EFFECT_MISLEADS,
@@ -32,7 +34,7 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 				     .consequence = "invalid records are accepted",
 				     .when = "when a producer sends them", .workflow = ""},
 	[CF_KIND_INVALID_CONFIG] = {"invalid-config-accepted", CF_ACCEPTED_INVALID, CF_EFFECT_STOPS,
-				    .consequence = "{api} accepts an illegal value",
+				    .consequence = "the broker accepts an illegal value in {api}",
 				    .when = "when an administrator sets it", .workflow = ""},
 	[CF_KIND_UNAUTHORIZED] = {"unauthorized-access", CF_DIFFERENT, CF_EFFECT_CORRUPTS,
 				  .consequence = "the broker serves a request that it must deny",

@@ -14,7 +14,7 @@ const struct cf_workflow cf_workflows[] = {
 	{"seek", "look up offsets (earliest, latest or by timestamp) and recover from an out-of-range offset",
 	 APIS("ListOffsets"), APIS("ListOffsets")},
 	{"consumer-group", "rebalance a consumer group's partitions while members, subscriptions and topics change",
-	 APIS("FindCoordinator", "JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup"),
+	 APIS("FindCoordinator", "JoinGroup", "SyncGroup", "Heartbeat"),
 	 APIS("JoinGroup", "SyncGroup", "Heartbeat", "LeaveGroup")},
 	{"consumer-group-848", "rebalance a group's partitions with the consumer protocol of KIP-848",
 	 APIS("FindCoordinator", "ConsumerGroupHeartbeat"), APIS("ConsumerGroupHeartbeat")},

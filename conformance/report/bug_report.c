@@ -86,6 +86,12 @@ static void choose_case(struct report *report, const struct cf_suite *suite)
 	}
 }
 
+static json_t *first_requirement(json_t *result, json_t *row)
+{
+	return json_object_get(json_object_get(result, "requirements"),
+			       json_string_value(cf_at(row, "requirements[0]")));
+}
+
 static const char *heading_of(json_t *requirement)
 {
 	const char *origin = cf_text(requirement, "origin");
@@ -109,14 +115,44 @@ static void put_prose(FILE *out, const char *text, const char *after)
 	fputs(after, out);
 }
 
+/* A case's title and requirements describe its subject, which says nothing about a bug that stopped it on the way
+ * there. For such a bug, this returns what Kafka does at the failing step; otherwise NULL. */
+static const char *incidental_behaviour(const struct report *report)
+{
+	json_t *blamed = json_object_get(report->cause, "workflows");
+
+	if (!report->cas || !report->cas->workflow ||
+	    strcmp(cf_text(first_requirement(report->result, report->row), "origin"), "kafka") != 0)
+		return NULL;
+	switch (cf_row_kind(report->row)) {
+	case CF_KIND_CRASHED:
+		return "Kafka handles this request and keeps running.";
+	case CF_KIND_NO_RESPONSE:
+		return "Kafka responds to this request.";
+	case CF_KIND_UNREADABLE:
+		return "Kafka sends a complete response, in the layout of the request's version.";
+	case CF_KIND_REJECTED:
+		return "Kafka serves this request without an error.";
+	default:
+		return json_array_size(blamed) > 0 && !cf_contains(blamed, json_object_get(report->row, "workflow"))
+			       ? "Kafka returns the expected result at this step."
+			       : NULL;
+	}
+}
+
 static void put_requirements(FILE *out, const struct report *report)
 {
 	json_t *all = json_object_get(report->result, "requirements"), *id;
-	const char *heading =
-		heading_of(json_object_get(all, json_string_value(cf_at(report->row, "requirements[0]"))));
+	const char *heading = heading_of(first_requirement(report->result, report->row));
+	const char *behaviour = incidental_behaviour(report);
 	size_t i;
 
 	fprintf(out, "## %s\n\n", heading);
+	if (behaviour) {
+		fprintf(out, "%s The case was testing this: ", behaviour);
+		put_prose(out, cf_text(report->row, "title"), ".\n\n");
+		return;
+	}
 	put_prose(out, cf_text(report->row, "title"), ".\n\n");
 	json_array_foreach (json_object_get(report->row, "requirements"), i, id) {
 		json_t *requirement = json_object_get(all, json_string_value(id));
@@ -229,6 +265,44 @@ static void put_table(FILE *out, const struct report *report)
 		fputs("\nThe `.request` and `.response` files in this folder have the exact bytes.\n", out);
 }
 
+static void put_command(FILE *out, const struct report *report)
+{
+	fprintf(out,
+		"This case runs an application on librdkafka. To repeat it with kassay:\n\n"
+		"```sh\nconformance run -b HOST:PORT --only %s\n```\n",
+		report->cas->id);
+}
+
+/* Each missing check of records is a cause, but those of one family make one report. */
+static bool shares_report(const struct report *report, json_t *cause)
+{
+	return cause != report->cause && cf_row_kind(cause) == CF_KIND_INVALID_RECORDS &&
+	       cf_row_kind(report->cause) == CF_KIND_INVALID_RECORDS &&
+	       cf_rating_find(cf_text(cause, "grade")) <= CF_UNSAFE && !json_object_get(cause, "report") &&
+	       !json_object_get(report->result, "policy") &&
+	       strcmp(cf_text(find_row(report->result, cf_at(cause, "cases[0]")), "family"),
+		      cf_text(report->row, "family")) == 0;
+}
+
+/* Lists the causes that share the report, and points them to it. */
+static void merge_causes(FILE *out, const struct report *report)
+{
+	const char *heading = "\n## Other missing checks\n\nThe broker also accepts the records of these cases. "
+			      "Each has a folder beside this one, with the exact bytes.\n\n";
+	json_t *cause;
+	size_t i;
+
+	json_array_foreach (json_object_get(report->result, "causes"), i, cause) {
+		if (!shares_report(report, cause))
+			continue;
+		fputs(heading, out);
+		heading = "";
+		cf_markdown_put(out, "- ", json_string_value(cf_at(cause, "cases[0]")), ", which expects: ");
+		put_prose(out, cf_text(cause, "title"), ".\n");
+		json_object_set(cause, "report", json_object_get(report->cause, "report"));
+	}
+}
+
 static void write_report(const char *dir, const struct report *report, struct kt_err *err)
 {
 	char path[PATH_MAX];
@@ -241,8 +315,11 @@ static void write_report(const char *dir, const struct report *report, struct kt
 		fputs("## How to reproduce it\n\n", out);
 		if (report->program)
 			put_program(out, report->result, report->program);
+		else if (report->cas && cf_row_is_client(report->row))
+			put_command(out, report);
 		else
 			put_table(out, report);
+		merge_causes(out, report);
 	}
 	if (!out || fclose(out))
 		kt_fail(err, KT_EFILE, "%s cannot be written: %s", path, strerror(errno));
@@ -257,15 +334,15 @@ int cf_bug_reports_write(const char *out, json_t *result, const struct cf_suite 
 		struct report report = {.result = result, .cause = cause};
 		char dir[PATH_MAX];
 
-		if (err->code ||
+		if (err->code || json_object_get(cause, "report") ||
 		    (cf_rating_find(cf_text(cause, "grade")) > CF_UNSAFE && cf_row_kind(cause) != CF_KIND_CRASHED))
 			continue;
 		choose_case(&report, suite);
 		cf_path(dir, sizeof dir, "%s/failures/%s", out, cf_text(report.row, "id"));
-		if (kt_file_make_dir(dir, err) == 0)
-			write_report(dir, &report, err);
 		json_object_set_new(cause, "report",
 				    json_sprintf("failures/%s/" CF_BUG_REPORT_FILE, cf_text(report.row, "id")));
+		if (kt_file_make_dir(dir, err) == 0)
+			write_report(dir, &report, err);
 		free(report.program);
 	}
 	return err->code;

@@ -13,6 +13,8 @@ static const struct extra {
 } extras[] = {
 	{"produce", "InitProducerId", CF_FAILS, "Java", "a producer needs enable.idempotence=false"},
 	{"consume", "FindCoordinator", CF_FAILS, "librdkafka", "a consumer with a group.id gets an error"},
+	{"consumer-group", "LeaveGroup", CF_LIMITED, NULL,
+	 "a closed consumer keeps its partitions until its session expires"},
 	{"topic-admin", "CreatePartitions", CF_LIMITED, NULL, "partitions cannot be added"},
 	{"topic-admin", "DeleteRecords", CF_LIMITED, NULL, "records cannot be deleted"},
 	{"group-admin", "DeleteGroups", CF_LIMITED, NULL, "groups cannot be deleted"},

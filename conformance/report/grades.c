@@ -161,8 +161,7 @@ const char *cf_clients_text(json_t *names, char text[CF_CLIENTS_SIZE])
 	json_array_foreach (names, i, name) {
 		const char *joint = i + 1 < json_array_size(names) ? ", " : " and ";
 
-		snprintf(text + used, CF_CLIENTS_SIZE - used, "%s%s", i ? joint : "",
-			 json_is_string(name) ? json_string_value(name) : "");
+		snprintf(text + used, CF_CLIENTS_SIZE - used, "%s%s", i ? joint : "", cf_locked_out_name(name));
 		used = strlen(text);
 	}
 	return text;
@@ -273,7 +272,7 @@ static const struct subject {
 	{"illegal configs", {"configs", ""}, CF_KIND_INVALID_CONFIG, true},
 	{"validators (KIP-729)", {"validators", ""}, CF_NKINDS, true},
 	{"observers (KIP-388)", {"observer", ""}, CF_NKINDS, false},
-	{"configs by level (KIP-1294)", {"mvconfig", "config"}, CF_NKINDS, true},
+	{"upgrade checks (KIP-1294)", {"mvconfig", "config"}, CF_NKINDS, true},
 };
 
 static const struct subject *subject_of(json_t *row)
@@ -319,7 +318,7 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 							"example", json_object_get(worst->row, "id")));
 	else if (tally.judged == 0)
 		json_object_set_new(entry, "reason",
-				    json_string(untested ? cf_text(untested, "reason") : "no case was selected"));
+				    json_string(untested ? cf_row_why_untested(untested) : "no case was selected"));
 	else if (!has_evidence)
 		json_object_set_new(entry, "reason", json_string("no case that ran required a rejection"));
 	json_object_set_new(entry, "status",

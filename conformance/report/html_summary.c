@@ -83,7 +83,7 @@ static void put_cell(FILE *out, const struct column *column, json_t *entry)
 	if (line.denied)
 		fprintf(out, " <i>%lld denied</i>", line.denied);
 	if (line.inconclusive)
-		fprintf(out, " <i title=\"inconclusive\">+%lld?</i>", line.inconclusive);
+		fprintf(out, ", <i>%lld inconclusive</i>", line.inconclusive);
 	cf_xml_wrap(out, "</span> <small title=\"", line.remark, "\">");
 	if (*line.remark && !put_link(out, column, example, line.remark))
 		cf_xml_put(out, line.remark);
@@ -391,7 +391,9 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes);
 	fputs("<p class=\"grades\"><b>fails</b>: ordinary use fails at once. <b>unsafe</b>: data is lost, "
 	      "duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
-	      "client, option or event. Counts: passed/judged, +inconclusive?</p><div class=\"targets\">",
+	      "client, option or event. <b>24/25</b>: 24 of 25 cases pass. <b>inconclusive</b>: further cases "
+	      "that got no verdict, for example because another bug stopped them. "
+	      "Parentheses name the affected clients.</p><div class=\"targets\">",
 	      out);
 	json_array_foreach (results, r, result)
 		put_target(out, &(struct column){result, json_array_get(indexes, r), r});

@@ -99,6 +99,16 @@ json_t *cf_clients_before(const char *api, json_int_t oldest)
 	return names;
 }
 
+/* These two open a connection with a newer ApiVersions than their earlier releases. */
+const char *cf_locked_out_name(json_t *name)
+{
+	const char *text = json_is_string(name) ? json_string_value(name) : "";
+
+	if (strcmp(text, "Java") == 0)
+		return "Java 4.4";
+	return strcmp(text, "franz-go") == 0 ? "franz-go 1.22" : text;
+}
+
 bool cf_row_is_client(json_t *row)
 {
 	return strcmp(cf_text(cf_row_decisive_step(row), "verb"), "client") == 0;
@@ -120,6 +130,8 @@ static json_t *consequence_of(json_t *row)
 	};
 	char text[TEXT_SIZE] = "";
 
+	if (*cf_text(row, "symptom"))
+		return cf_clean_json(cf_text(row, "symptom"));
 	for (const char *at = cf_kinds[cf_row_kind(row)].consequence; *at;) {
 		size_t length = strcspn(at + 1, "{") + 1, used = strlen(text);
 		const char *value = NULL;
@@ -174,20 +186,32 @@ json_t *cf_row_impact(json_t *row, json_t *apis)
 			 unused ? json_array() : clients_of(row, apis), "unusedVersion", unused ? json_true() : NULL);
 }
 
+/* A condition such as "with DeleteRecords" adds nothing to a consequence that names this API. */
+static const char *condition_of(json_t *impact)
+{
+	static const char with[] = "with ";
+	const char *when = cf_text(impact, "when");
+
+	if (strncmp(when, with, strlen(with)) == 0 && strstr(cf_text(impact, "consequence"), when + strlen(with)))
+		return "";
+	return when;
+}
+
 json_t *cf_impact_phrase(json_t *impact)
 {
 	json_t *names = json_object_get(impact, "clients"), *name;
 	const char *joint = cf_flag(impact, "whenVaries") ? ", for example " : ", ";
+	const char *when = condition_of(impact);
+	bool locks_out = cf_row_kind(impact) == CF_KIND_CANNOT_CONNECT;
 	char text[2 * TEXT_SIZE];
 	size_t i;
 
-	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *cf_text(impact, "when") ? joint : "",
-		 cf_text(impact, "when"));
+	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *when ? joint : "", when);
 	json_array_foreach (names, i, name) {
 		size_t used = strlen(text);
 
 		snprintf(text + used, sizeof text - used, "%s%s%s", i ? ", " : " (",
-			 json_is_string(name) ? json_string_value(name) : "",
+			 locks_out || !json_is_string(name) ? cf_locked_out_name(name) : json_string_value(name),
 			 i + 1 == json_array_size(names) ? ")" : "");
 	}
 	return cf_clean_json(text);

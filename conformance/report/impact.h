@@ -10,6 +10,8 @@
 json_t *cf_row_impact(json_t *row, json_t *apis);
 /* Returns a new array with the clients whose newest version of an API is older than `oldest`. */
 json_t *cf_clients_before(const char *api, json_int_t oldest);
+/* The name of a client that cannot connect, with its release if older ones may connect. */
+const char *cf_locked_out_name(json_t *name);
 /* Whether the failing step ran a real client. */
 bool cf_row_is_client(json_t *row);
 /* The API of the failing step, or else its verb. */

@@ -341,6 +341,8 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "completed", json_true());
 	if (*j->when)
 		json_object_set_new(result, "when", cf_clean_json(j->when));
+	if (cas->symptom && (j->kind == CF_KIND_WRONG_VALUE || j->kind == CF_KIND_WRONG_ERROR))
+		json_object_set_new(result, "symptom", json_string(cas->symptom));
 	if ((is_replaceable || !cas->consequence) && cas->clients)
 		json_object_set_new(result, "clients", json_deep_copy(cas->clients));
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "conformance/base/capability.h"
 #include "conformance/base/workflow.h"
 
 bool cf_row_breaks_workflow(json_t *row)
@@ -12,6 +13,29 @@ bool cf_row_breaks_workflow(json_t *row)
 		return false;
 	return cf_flag(row, "crashed") || (strcmp(cf_text(row, "level"), "must") == 0 &&
 					   cf_row_verdict(cf_row_decisive_step(row)) != CF_PASS_LENIENT);
+}
+
+const char *cf_row_why_untested(json_t *row)
+{
+	const char *reason = cf_text(row, "reason"), *lacks = cf_text(row, "lacks");
+	size_t label = strcspn(lacks, ":");
+
+	switch (cf_capability_find(lacks)) {
+	case CF_CAN_VALIDATORS:
+	case CF_CAN_TOPIC_VALIDATORS:
+		return "no support for record validator plugins (a proposed feature) was detected";
+	case CF_CAN_OBSERVER:
+		return "no support for request observer plugins (a proposed feature) was detected";
+	case CF_CAN_MV_CONFIG:
+	case CF_CAN_MV_TOPIC_CONFIG:
+		return "no config that is validated by metadata version (a proposed feature) was detected";
+	case CF_CAN_UNPRIVILEGED:
+		return "no user without ACLs is configured; give one with --unprivileged-config";
+	default: /* A reason begins with the name of the need, which means something only to authors of cases. */
+		return label && strncmp(reason, lacks, label) == 0 && strncmp(reason + label, ": ", 2) == 0
+			       ? reason + label + 2
+			       : reason;
+	}
 }
 
 /* The following functions return the reason for a status as a new string, or NULL if the status does not apply. */
@@ -65,7 +89,7 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 			return json_sprintf("case %s has the verdict '%s': %s", id, cf_verdict_word(verdict),
 					    cf_text(row, "reason"));
 	}
-	return judged ? NULL : json_sprintf("case %s is unsupported: %s", cas->id, cf_text(unsupported, "reason"));
+	return judged ? NULL : json_sprintf("case %s is unsupported: %s", cas->id, cf_row_why_untested(unsupported));
 }
 
 static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_suite *suite, json_t *rows,
@@ -90,16 +114,16 @@ static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_
 /* If every case is unsupported for the same reason, that reason is clearer without a case's id. */
 static json_t *why_nothing_ran(json_t *rows)
 {
-	json_t *reason = NULL, *row;
+	json_t *last = NULL, *row;
 	const char *id;
 
 	json_object_foreach (rows, id, row) {
 		if (cf_row_verdict(row) != CF_UNSUPPORTED ||
-		    (reason && !json_equal(reason, json_object_get(row, "reason"))))
+		    (last && !json_equal(json_object_get(last, "reason"), json_object_get(row, "reason"))))
 			return NULL;
-		reason = json_object_get(row, "reason");
+		last = row;
 	}
-	return json_incref(reason);
+	return last ? json_string(cf_row_why_untested(last)) : NULL;
 }
 
 static bool settle(json_t *entry, const char *status, json_t *reason)

@@ -200,6 +200,7 @@ static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
 	if (kt_obj_bool(obj, "core", &cas->core) && !cas->workflow)
 		return kt_obj_fail(obj, "core", KT_EUSAGE, "needs \"workflow\"");
 	kt_obj_str(obj, "when", &cas->when);
+	kt_obj_str(obj, "symptom", &cas->symptom);
 	if (cf_consequence_read(obj, &cas->consequence))
 		return obj->err->code;
 	if (kt_obj_array(obj, "clients", &clients))

@@ -21,6 +21,7 @@ struct cf_case {
 	bool unregistered;       /* it names others, too, or none */
 	const struct cf_workflow *workflow;   /* NULL unless applications depend on what it checks */
 	bool core;               /* the workflow is untested unless this case ran */
+	const char *symptom;     /* replaces the generated phrase for a wrong value or error code; or NULL */
 	const char *when;        /* the event or option that the case needs; NULL for ordinary use */
 	json_t *clients;         /* names of the clients that are affected; NULL for all */
 	enum cf_kind consequence;   /* of a wrong value or an accepted request; may be CF_KIND_NONE */

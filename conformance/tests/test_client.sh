@@ -19,7 +19,7 @@ rules "$(rule Fetch '{"set": {"responses.partitions.abortedTransactions": []}}')
 	"$(rule CreatePartitions '{"error": "INVALID_REQUEST"}')" "$(rule AlterConfigs '{"error": "INVALID_CONFIG"}')" \
 	"$(rule ListGroups '{"set": {"groups": []}}')"
 expect 1 'a broker with a bug in each workflow' run --jobs 8 --skip client.produce --skip client.idempotence \
-	--skip client.consume
+	--skip client.consume --out "$dir/out"
 says '^fail +client.transactions .*read_committed: the aborted record [0-9]+ was delivered'
 says '^fail +client.group .*was delivered again'
 says '^fail +client.exactly-once .*resume after the last committed transaction: record 0 was delivered again'
@@ -30,6 +30,8 @@ says '^fail +client.config-admin '
 says '^fail +client.group-admin .*omits a group that has a member'
 says '^  transactions +unsafe '
 says '^  committed-offsets +fails .*consumers resume at a wrong offset'
+check 'the bug report has a command' grep -qx 'conformance run -b HOST:PORT --only client.offsets' \
+	"$dir/out/failures/client.offsets/report.md"
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
 expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume

@@ -126,8 +126,8 @@ says '^pass-lenient +groups.join.static-at-once'
 rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
 lowered 'produce fails,routing fails'
-says '^FAIL: Java and franz-go cannot connect; with other clients 1 of 1 workflows work'
-says '^  produce +fails +1/1  Java and franz-go cannot connect; for others: works$'
+says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect; with other clients 1 of 1 workflows work'
+says '^  produce +fails +1/1  Java 4.4 and franz-go 1.22 cannot connect; for others: works$'
 holds "$result" '[.causes[].workflows] == [["routing", "produce"]]'
 check 'the page has both grades' grep -q 'for others:</small> <span class="v" data-status="works"' \
 	"$dir/out/report.html"

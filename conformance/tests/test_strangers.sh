@@ -22,7 +22,7 @@ start --port 0 --set listeners=SASL_PLAINTEXT://:0 --set sasl.enabled.mechanisms
 	--set "listener.name.sasl_plaintext.plain.sasl.jaas.config=$plain" \
 	--add-scram 'SCRAM-SHA-256=[name=carol,password=singer]' || exit 1
 expect 0 'SCRAM keeps strangers out' run --command-config "$dir/carol" --strict --require authentication
-says '^  authorization +untested +unprivileged: --unprivileged-config is not given'
+says '^  authorization +untested +no user without ACLs is configured; give one with --unprivileged-config'
 expect 1 'a broker without an authorizer' run --command-config "$dir/alice" --unprivileged-config "$dir/bob" --strict
 equal 'passes the authentication cases with PLAIN' "$(verdicts authentication)" pass
 equal 'and lets librdkafka log in' "$(verdicts client)" pass
@@ -41,5 +41,5 @@ expect 1 'a broker that lets everybody in' run --command-config "$dir/alice" --o
 holds "$dir/out/result.json" '[.cases[] | select(.family == "authentication" and .verdict != "fail").id] ==
 	["authentication.handshake.mechanisms"]'
 expect 4 'without a login' run --only 'authentication.*'
-says '^  authentication +untested +sasl: no SASL login is configured'
+says '^  authentication +untested +no SASL login is configured'
 finish
