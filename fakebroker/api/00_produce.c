@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/api/hash_order.h"
+#include "fakebroker/api/leader_hint.h"
 #include "fakebroker/api/produce.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cluster/memory.h"
@@ -388,7 +389,7 @@ static void judge(struct fb_produce_items *all)
 
 /* ---- the answer ---- */
 
-static void fill(const struct fb_request *req, const struct fb_produce_item *item)
+static void fill(struct fb_request *req, const struct fb_produce_item *item)
 {
 	struct kw_ProduceResponse_PartitionProduceResponse *answer = item->answer;
 	const struct kw_verdict *v = &item->verdict;
@@ -402,8 +403,13 @@ static void fill(const struct fb_request *req, const struct fb_produce_item *ite
 	answer->recordErrors.v = v->recordErrors;
 	answer->recordErrors.n = v->nrecordErrors;
 	if (v->errorCode == 6 && item->partition && req->version >= 10) {
+		struct kw_ProduceResponse *response = req->response;
+
 		answer->currentLeader.leaderId = item->leader;
 		answer->currentLeader.leaderEpoch = item->leaderEpoch;
+		pthread_rwlock_rdlock(&req->cluster->lock);
+		FB_ADD_ENDPOINT(req, response->nodeEndpoints, item->leader);
+		pthread_rwlock_unlock(&req->cluster->lock);
 	}
 }
 

@@ -1,13 +1,14 @@
 /* Fetch (1): batches by offset; waits for minBytes as long as maxWaitMs. */
 #include "fakebroker/access/access.h"
 #include "fakebroker/api/fetch_old.h"
+#include "fakebroker/api/leader_hint.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/log/mutant_reads.h"
 #include "fakebroker/request/request.h"
 #include "lib/wire/errors.h"
 
 enum { READ_UNCOMMITTED = 0, READ_COMMITTED = 1, NS_PER_MS = 1000000 };
-enum { FIRST_BY_ID = 13, FIRST_WITH_REPLICA_STATE = 15, FIRST_WITH_LEADER = 12, FIRST_WITH_RACK = 11 };
+enum { FIRST_BY_ID = 13, FIRST_WITH_REPLICA_STATE = 15, FIRST_WITH_LEADER = 16, FIRST_WITH_RACK = 11 };
 
 struct fetch {
 	struct fb_request *req;
@@ -298,8 +299,11 @@ static bool answer_partition(struct fetch *f, const struct fb_fetch_want *want,
 		out->abortedTransactions.n = -1;
 	if (!out->errorCode)
 		out->errorCode = judge_epoch(partition, want->data.currentLeaderEpoch);
-	if (out->errorCode == KW_ERR_NOT_LEADER_OR_FOLLOWER && partition && partition->leader != f->req->node->id &&
-	    f->req->version >= FIRST_WITH_LEADER) {
+	if ((out->errorCode == KW_ERR_NOT_LEADER_OR_FOLLOWER || out->errorCode == KW_ERR_FENCED_LEADER_EPOCH) &&
+	    partition && f->req->version >= FIRST_WITH_LEADER) {
+		struct kw_FetchResponse *response = f->req->response;
+
+		FB_ADD_ENDPOINT(f->req, response->nodeEndpoints, partition->leader);
 		out->currentLeader.leaderId = partition->leader;
 		out->currentLeader.leaderEpoch = partition->leaderEpoch;
 	}

@@ -1,6 +1,7 @@
 /* ShareFetch (78): applies acknowledgements, waits for minBytes as long as maxWaitMs, and acquires records. */
 #include <sys/param.h>
 
+#include "fakebroker/api/leader_hint.h"
 #include "fakebroker/api/share.h"
 #include "fakebroker/group/share_sessions.h"
 #include "fakebroker/request/results.h"
@@ -320,22 +321,10 @@ static void name_leader(struct fb_request *req, const struct source *source)
 	struct kw_ShareFetchResponse *response = req->response;
 	const struct fb_partition *partition =
 		fb_topic_partition(fb_topic_find_id(req->cluster, source->topic), source->out->partitionIndex);
-	const struct fb_node *node = fb_cluster_node(req->cluster, partition->leader);
-	struct kw_ShareFetchResponse_NodeEndpoint *endpoint;
 
 	source->out->currentLeader.leaderId = partition->leader;
 	source->out->currentLeader.leaderEpoch = partition->leaderEpoch;
-	for (int32_t i = 0; i < response->nodeEndpoints.n; i++)
-		if (response->nodeEndpoints.v[i].nodeId == partition->leader)
-			return;
-	if (response->nodeEndpoints.n == 0)
-		response->nodeEndpoints.v = kw_alloc(&req->arena, req->cluster->nnodes * sizeof *endpoint);
-	if (!node || !response->nodeEndpoints.v)
-		return;
-	endpoint = &response->nodeEndpoints.v[response->nodeEndpoints.n++];
-	endpoint->nodeId = node->id;
-	endpoint->rack = kw_str_dup(&req->arena, kw_str(node->rack));
-	fb_request_node_address(req, node, &endpoint->host, &endpoint->port);
+	FB_ADD_ENDPOINT(req, response->nodeEndpoints, partition->leader);
 }
 
 /* Lowers the demand by what it acquires. False without memory. */

@@ -95,6 +95,10 @@ enum fb_outcome fb_mutant_handle(struct fb_request *req, fb_handler *handler)
 	if (req->api->key == KW_API_UnregisterBroker && fb_mutant(FB_M_UNREGISTER_LIVE_REFUSED) &&
 	    is_live(req->cluster, req->body))
 		return fb_request_fail(req, KW_ERR_INVALID_REQUEST, NULL);
+	if (req->api->key == KW_API_OffsetCommit && fb_mutant(FB_M_CONCURRENT_COMMIT_LOST))
+		return fb_mutant_lose_commit(req, handler);
+	if ((req->api->key == KW_API_Produce || req->api->key == KW_API_ListOffsets) && fb_mutant(FB_M_LATEST_AHEAD))
+		return fb_mutant_latest_ahead(req, handler);
 	if (req->api->key == KW_API_Produce)
 		return fb_mutant_produce(req, handler);
 	mutate_request(req);

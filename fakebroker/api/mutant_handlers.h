@@ -8,5 +8,8 @@
 enum fb_outcome fb_mutant_handle(struct fb_request *req, fb_handler *handler);
 /* The same for Produce (mutant_produce.c). */
 enum fb_outcome fb_mutant_produce(struct fb_request *req, fb_handler *handler);
+/* The same for OffsetCommit, and for Produce and ListOffsets, with one mutant each (mutant_races.c). */
+enum fb_outcome fb_mutant_lose_commit(struct fb_request *req, fb_handler *handler);
+enum fb_outcome fb_mutant_latest_ahead(struct fb_request *req, fb_handler *handler);
 
 #endif

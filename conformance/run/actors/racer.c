@@ -6,7 +6,10 @@
  * the way are checked at that point too, when the history knows them. The case's own reads check the final state.
  *
  * The reads take turns, because a fast broker responds during the first one. With a group, its offset gets every other
- * turn. A short window may still be missed. */
+ * turn. A short window may still be missed.
+ *
+ * With `latest`, the racing reads are instead pairs of ListOffsets and Fetch. They are pipelined on one connection, so
+ * the broker handles them in order and close together, however far away it is. */
 #include <poll.h>
 #include <stdlib.h>
 
@@ -18,11 +21,13 @@
 #define ACTOR "#watcher"
 
 enum { EARLIEST, LATEST, STABLE, BY_TIME, FETCHED, FETCHED_STABLE, COMMITTED, NREADS };
-enum { ROUNDS_PER_REQUEST = 8, ROUND_PAUSE_MS = 2, MAX_FETCHES = 64, FETCH_BYTES = 1 << 20 };
+enum { ROUNDS_PER_REQUEST = 8, ROUND_PAUSE_MS = 2, MAX_FETCHES = 64, FETCH_BYTES = 1 << 20, MAX_PAIRS = 8 };
 
 const struct cf_arg cf_args_readAlong[] = {
 	{"topic", CF_ARG_STR, true, "the topic whose partition 0 is read"},
 	{"group", CF_ARG_STR, false, "also read this group's committed offset, which must only grow"},
+	{"latest", CF_ARG_BOOL, false,
+	 "true: race only to check that the latest offset is not above the high watermark"},
 	{0},
 };
 
@@ -156,6 +161,44 @@ static void read_during(struct cf_call *call, const struct cf_request *request)
 	}
 }
 
+/* Returns the offset, or -1 after an error code, which is left to the reads at the end of the step. */
+static json_int_t receive_offset(struct cf_call *call, struct cf_request *request, const struct read *read)
+{
+	json_t *response = cf_call_receive(call, request), *value = cf_at(response, read->path);
+
+	cf_request_fini(request);
+	return value && !cf_first_error(response) ? json_integer_value(value) : -1;
+}
+
+/* The pauses between the pairs grow, because a write may take a millisecond or hundreds. */
+static void compare_ends_during(struct cf_call *call, const struct cf_request *request)
+{
+	struct cf_request lookups[MAX_PAIRS], fetches[MAX_PAIRS];
+	struct racer *racer = racer_of(call);
+	int n = 0;
+
+	if (cf_api_is_read_only(request->port.api) || !racer->leader || !racer->leader->conn)
+		return;
+	do {
+		lookups[n] = (struct cf_request){.link = racer->leader, .port.api = KW_API_ListOffsets};
+		fetches[n] = (struct cf_request){.link = racer->leader, .port.api = KW_API_Fetch};
+		cf_call_send(call, &lookups[n], CF_ANY_VERSION, request_body(racer, &reads[LATEST]));
+		cf_call_send(call, &fetches[n], CF_ANY_VERSION, request_body(racer, &reads[FETCHED]));
+		poll(NULL, 0, (1 << n) / 2);
+	} while (++n < MAX_PAIRS && !cf_request_is_ready(request));
+	for (int i = 0; i < n; i++) {
+		json_int_t latest = receive_offset(call, &lookups[i], &reads[LATEST]);
+		json_int_t watermark = receive_offset(call, &fetches[i], &reads[FETCHED]);
+
+		if (watermark >= 0 && watermark < latest)
+			cf_call_violation(
+				call, CF_KIND_OFFSET_LOOKUP,
+				"during a write, ListOffsets returned %lld as the latest offset of partition %s, "
+				"but a later Fetch returned the high watermark %lld",
+				(long long)latest, racer->partition->label, (long long)watermark);
+	}
+}
+
 static void forget_fetches(struct racer *racer)
 {
 	while (racer->nfetches > 0)
@@ -197,7 +240,8 @@ int cf_verb_read_along(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	racer = calloc(1, sizeof *racer);
 	if (!racer)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	racer->hooks = (struct cf_racer){read_during, end_step, racer_free};
+	racer->hooks =
+		(struct cf_racer){cf_flag(args, "latest") ? compare_ends_during : read_during, end_step, racer_free};
 	cf_call_partitions(&call, json_object_get(args, "topic"), NULL); /* learns the topic id */
 	racer->partition = cf_partition_of(run, cf_text(args, "topic"), NULL, 0);
 	racer->group = json_incref(json_object_get(args, "group"));
