@@ -20,6 +20,7 @@
 #include "conformance/run/hints.h"
 #include "conformance/report/report.h"
 #include "conformance/run/leftovers.h"
+#include "conformance/run/pace.h"
 #include "conformance/run/runner.h"
 #include "conformance/run/workflows.h"
 #include "conformance/base/seed.h"
@@ -29,7 +30,7 @@
 
 #define PROGRAM "conformance run"
 
-enum { KEPT_BYTES = 2048, JOBS_MAX = 64 };
+enum { KEPT_BYTES = 2048 };
 
 static struct {
 	const char *bootstrap, *profile, *name, *data, *out, *rerun, *baseline, *policy;
@@ -39,7 +40,7 @@ static struct {
 	bool strict, dry_run;
 	int jobs, origin;
 	int64_t seed;
-} given = {.jobs = 16, .origin = -1, .seed = -1};
+} given = {.origin = -1, .seed = -1};
 
 static int add_format(void *arg, const char *value, struct kt_err *err)
 {
@@ -74,8 +75,9 @@ static const struct kt_opt options[] = {
 		"also run the cases that can permanently change or crash the broker"),
 	KT_FLAG(0, "strict", &given.strict,
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
-	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX,
-	       "number of cases to run concurrently (default: 16); cases that change the cluster run alone"),
+	KT_INT('j', "jobs", "N", &given.jobs, 1, CF_MAX_JOBS,
+	       "number of cases to run concurrently (default: 16, and up to 64 for a distant cluster); "
+	       "cases that change the cluster run alone"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
 		 "seed for generated values such as UUIDs (default: random)"),
 	CF_DATA_OPTION(&given.data),
@@ -148,7 +150,8 @@ struct session {
 	struct kt_list repeat;           /* the options, but for the address and the cases */
 	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
 	char unprivileged[PATH_MAX], policy[PATH_MAX];
-	bool lines, color, progress;     /* on standard output; on a terminal's standard error */
+	bool lines, color;               /* on standard output */
+	struct cf_progress progress;
 	bool brief;                      /* the counter replaces the lines of cases that went as expected */
 	bool nothing;                    /* to run again */
 	bool lost;                       /* no memory for a row or the result */
@@ -181,15 +184,14 @@ static void on_row(void *arg, json_t *row, size_t done, size_t of)
 {
 	struct session *session = arg;
 
-	if (session->progress)
-		fputs("\r\033[K", stderr);
+	(void)of;
+	cf_progress_hide(&session->progress);
 	show_row(session, row);
 	if (given.out && worth_a_folder(cf_row_verdict(row)))
 		cf_evidence_write(given.out, row, case_of(session, row), &session->repeat,
 				  cf_text(json_object_get(session->result, "target"), "bootstrap"), &session->err);
 	cf_row_trim(row, KEPT_BYTES);
-	if (session->progress && done < of)
-		cf_progress_print(stderr, &session->items, done, kc_now_ms() - session->start);
+	cf_progress_show(&session->progress, done);
 }
 
 static json_t *claim_row(const struct session *session, enum cf_capability capability, bool claimed)
@@ -396,8 +398,10 @@ static void run_cases(struct session *session)
 {
 	struct cf_runner runner = {
 		.suite = &session->setup.suite, .target = &session->setup.target, .items = session->items,
-		.jobs = given.jobs, .seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
+		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target),
+		.seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
 		.on_row = on_row, .arg = session, .supervised = true,
+		.unordered = session->brief || session->setup.target.distance_ms > 0,
 	};
 	json_t *rows;
 	size_t done;
@@ -406,8 +410,14 @@ static void run_cases(struct session *session)
 	session->lost = !describe_run(session);
 	if (session->lost)
 		return;
+	cf_pace_order(&session->items, runner.target);
+	session->progress = (struct cf_progress){.items = &session->items, .on_terminal = isatty(STDERR_FILENO),
+						 .is_distant = runner.target->distance_ms > 0,
+						 .started_at = session->start};
+	cf_progress_start(&session->progress);
 	check_setup(session, &runner);
 	rows = cf_runner_run(&runner);
+	cf_progress_stop(&session->progress);
 	done = json_array_size(rows);
 	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
@@ -573,8 +583,7 @@ int cf_command_run(int argc, char **argv)
 	snprintf(session.seed, sizeof session.seed, "%lld", (long long)given.seed);
 	session.lines = given.out || given.formats.n == 0;
 	session.color = isatty(STDOUT_FILENO) && !getenv("NO_COLOR");
-	session.progress = isatty(STDERR_FILENO) != 0;
-	session.brief = session.progress && isatty(STDOUT_FILENO);
+	session.brief = isatty(STDERR_FILENO) && isatty(STDOUT_FILENO);
 	status = prepare(&session);
 	if (status == 0 && !session.nothing && given.dry_run) {
 		/* The plan is an upper bound. */

@@ -1,12 +1,30 @@
-/* The counter that a terminal shows during a run. */
+/* The counter on standard error during a run: "120 of 1406 cases in 12 s, about 50 s left". */
 #ifndef KASSAY_CONFORMANCE_PROGRESS_H
 #define KASSAY_CONFORMANCE_PROGRESS_H
 
-#include <stdio.h>
+#include <pthread.h>
 
 #include "conformance/run/runner.h"
 
-/* Prints "120 of 1406 cases, about 50 s left", without a line end. */
-void cf_progress_print(FILE *out, const struct cf_items *items, size_t done, int64_t elapsed_ms);
+/* A thread keeps it moving while no case ends. A terminal always has it; a log gets a line now and then if the target
+ * is distant. */
+struct cf_progress {
+	const struct cf_items *items;
+	bool on_terminal, is_distant;
+	int64_t started_at;
+	/* private */
+	pthread_mutex_t lock;
+	pthread_cond_t stopped;
+	pthread_t thread;
+	bool ticks;
+	size_t done;
+	int64_t shown_at;
+};
+
+void cf_progress_start(struct cf_progress *progress);
+/* Other output goes between these two. */
+void cf_progress_hide(struct cf_progress *progress);
+void cf_progress_show(struct cf_progress *progress, size_t done);
+void cf_progress_stop(struct cf_progress *progress);
 
 #endif

@@ -8,6 +8,7 @@
 #include "lib/client/retry.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
+enum { ROUTE_KEY_SIZE = 400 };
 
 static struct cf_link *keep_link(struct cf_run *run, const char *actor, const struct cf_link *wanted,
 				 struct kt_err *err)
@@ -128,7 +129,7 @@ static int find_other(const struct cf_target *target, struct cf_link *link, stru
 	return kt_fail(err, KT_EABSENT, "the case needs a second broker, but the cluster has only one");
 }
 
-struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
+static struct cf_link *look_up(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
 {
 	const struct cf_target *target = run->target;
 	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_target_broker(target);
@@ -151,6 +152,41 @@ struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_de
 		run->wrong_role = to.role;
 	}
 	return kept;
+}
+
+bool cf_may_have_moved(int error)
+{
+	return kc_error_action(error) == KC_ACTION_REFRESH || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ||
+	       error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
+/* A lookup before each request would double the round trips. The actors of a history therefore stay with a broker, as
+ * clients do, until it disconnects, or an error or Metadata shows a change. A step that is judged by one response
+ * cannot retry, so it always looks. `race` has just looked, and must not pause between its requests. */
+static bool reuses_routes(const struct cf_run *run, struct cf_destination to)
+{
+	return run->instance && run->step && to.role >= CF_TO_LEADER && to.name && !to.other && !run->misroute &&
+	       (!run->step->verb->need_expect || strcmp(run->step->verb->name, "race") == 0);
+}
+
+struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
+{
+	char key[ROUTE_KEY_SIZE];
+	struct cf_link *link;
+	json_int_t known;
+
+	if (err->code || !reuses_routes(run, to) ||
+	    snprintf(key, sizeof key, "%s %d %d %s", actor, to.role, to.partition, to.name) >= (int)sizeof key)
+		return look_up(run, actor, to, err);
+	known = cf_integer(run->routes, key, -1);
+	link = known < 0 ? NULL : &run->links[known].link;
+	if (link && link->conn && kc_fate(link->conn) == KC_OPEN)
+		return keep_link(run, actor, link, err);
+	link = look_up(run, actor, to, err);
+	for (size_t i = 0; i < run->nlinks; i++)
+		if (link == &run->links[i].link)
+			json_object_set_new(run->routes, key, json_integer((json_int_t)i));
+	return link;
 }
 
 static struct cf_link *route_by_word(struct cf_run *run, const char *word, struct cf_destination to, struct kt_err *err)

@@ -25,6 +25,8 @@ struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, 
 struct cf_link *cf_run_step_link(struct cf_run *run, json_t *args, const char *to, struct kt_err *err);
 /* The link for the kit's own questions, which leaves those of the steps undisturbed. It opens on first use. */
 struct cf_link *cf_run_lookup(struct cf_run *run);
+/* Whether an error makes a client look up leaders and coordinators again. */
+bool cf_may_have_moved(int error);
 /* Closes the connections of an actor. */
 void cf_run_disconnect(struct cf_run *run, const char *actor);
 

@@ -78,6 +78,7 @@ struct cf_run {
 	size_t npending;
 	struct cf_history *history;      /* actors/history.h; NULL until a step needs it */
 	struct cf_link lookup;           /* finds leaders and coordinators without disturbing those links */
+	json_t *routes;                  /* actor and destination -> index in links; cleared when one may be stale */
 	struct cf_link *used;            /* by the step that runs; its fate is judged. NULL = none */
 	json_t *asked;                   /* object: what cf_link_ask() leaves behind where the answer cannot be read */
 	uint64_t random;

@@ -9,6 +9,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/crash.h"
 #include "conformance/run/doubt.h"
+#include "conformance/run/pace.h"
 #include "conformance/run/redact.h"
 #include "conformance/suite/access.h"
 
@@ -28,6 +29,7 @@ struct work {
 	pthread_mutex_t lock;        /* guards all below */
 	size_t next;                 /* item that the next free thread takes */
 	size_t told;                 /* rows that on_row has seen */
+	int jobs;                    /* the runner's, less those that have retired */
 	bool repeating;              /* the threads take the queued items, not new ones */
 	size_t end;                  /* of the items that now run side by side */
 	int64_t last_start;          /* kc_now_ms() when item next - 1 began */
@@ -68,8 +70,10 @@ static void report_rows(struct work *work)
 {
 	const struct cf_runner *runner = work->runner;
 
-	for (size_t i = 0; work->rows[i] && !work->lost && !work->investigating; i++) {
-		if (work->attempts[i].reported || work->attempts[i].doubt)
+	for (size_t i = 0; i < work->next && !work->lost && !work->investigating; i++) {
+		if (!work->rows[i] && !runner->unordered)
+			break;
+		if (!work->rows[i] || work->attempts[i].reported || work->attempts[i].doubt)
 			continue;
 		work->attempts[i].reported = true;
 		runner->on_row(runner->arg, work->rows[i], ++work->told, runner->items.n);
@@ -166,13 +170,29 @@ static bool take_item(struct work *work, size_t *i)
 	return taken;
 }
 
+/* The extra jobs for a distant cluster end one by one while it has no room for their topics. */
+static bool retires(struct work *work, size_t i)
+{
+	bool is_surplus;
+
+	pthread_mutex_lock(&work->lock);
+	is_surplus = !work->repeating && work->jobs > CF_NEAR_JOBS && work->attempts[i].doubt == CF_DOUBT_ROOM &&
+		     cf_row_verdict(work->rows[i]) == CF_INCONCLUSIVE;
+	work->jobs -= is_surplus;
+	pthread_mutex_unlock(&work->lock);
+	return is_surplus;
+}
+
 static void *work_off(void *arg)
 {
 	struct work *work = arg;
 	size_t i;
 
-	while (work->repeating ? take_queued(work, &i) : take_item(work, &i))
+	while (work->repeating ? take_queued(work, &i) : take_item(work, &i)) {
 		run_item(work, i);
+		if (retires(work, i))
+			break;
+	}
 	return NULL;
 }
 
@@ -319,7 +339,7 @@ static void repeat_similar(struct work *work, enum cf_doubt doubt, json_t *examp
 					   can_repeat(runner, i) && !runner->items.v[i].staggered &&
 					   (doubt == CF_DOUBT_ROOM || cf_doubt_is_same(example, work->rows[i]));
 	work->repeating = true;
-	run_shared(work, runner->jobs / REPEAT_JOBS_DIVISOR);
+	run_shared(work, work->jobs / REPEAT_JOBS_DIVISOR);
 	work->repeating = false;
 }
 
@@ -439,7 +459,7 @@ static void begin_supervised(struct cf_runner *runner, struct work *work)
 json_t *cf_runner_run(struct cf_runner *runner)
 {
 	size_t n = runner->items.n;
-	struct work work = {.runner = runner, .rows = calloc(n + 1, sizeof(json_t *)),
+	struct work work = {.runner = runner, .jobs = runner->jobs, .rows = calloc(n + 1, sizeof(json_t *)),
 			    .suspect = calloc(n + 1, sizeof(bool)), .confirmed = json_array(),
 			    .attempts = calloc(n + 1, sizeof(struct attempts))};
 	bool allocated = work.rows && work.suspect && work.attempts;
@@ -451,7 +471,7 @@ json_t *cf_runner_run(struct cf_runner *runner)
 		begin_supervised(runner, &work);
 	while (allocated && work.next < n && can_go_on(runner)) {
 		work.end = end_of_batch(&runner->items, work.next);
-		run_shared(&work, work.end - work.next > 1 ? runner->jobs : 1);
+		run_shared(&work, work.end - work.next > 1 ? work.jobs : 1);
 		if (work.lost)
 			handle_loss(runner, &work);
 		settle_doubts(runner, &work);

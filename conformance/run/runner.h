@@ -65,6 +65,7 @@ struct cf_runner {
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;
 	void *arg;
+	bool unordered;                      /* on_row does not wait for earlier rows */
 	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */
 	char name[CF_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
 	int crashes;                         /* out: how often the target was lost */

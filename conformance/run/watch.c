@@ -398,6 +398,8 @@ static void on_any_response(void *arg, int api, json_t *response)
 	struct cf_run *run = arg;
 
 	cf_ids_learn(&run->ids, api, response);
+	if (cf_find_error(response, cf_may_have_moved))
+		json_object_clear(run->routes);
 	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
 }
 

@@ -97,5 +97,7 @@ const char *cf_error_text(json_t *answer, char *buf, size_t size);
  * answers and those that nobody asked for, are noted in evidence, which may be NULL. Closes the link unless it is
  * kept. */
 enum cf_fate cf_link_fate(struct cf_link *link, json_t *evidence);
+/* The round trip in ms, or 0 if the peer is near. Call it right after a response. */
+int cf_link_distance(struct cf_link *link);
 
 #endif

@@ -133,6 +133,7 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 			     &target->metadata, err) ||
 	    choose_broker(target, err))
 		goto out;
+	target->distance_ms = cf_link_distance(&link);
 	target->cluster_id = cf_text(target->metadata, "clusterId");
 	cf_feature(target->apis, "metadata.version", &target->min_level, &target->max_level, &target->level);
 out:

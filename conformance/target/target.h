@@ -21,6 +21,7 @@ struct cf_target {
 	char host[KT_HOST_MAX];          /* of the broker that is asked; advertised by the target, or bootstrap */
 	int port;
 	int broker_id, brokers;          /* its node id; brokers in the cluster */
+	int distance_ms;                 /* the round trip to a distant target; 0 for a near one */
 	json_t *metadata;                /* the answer, owned */
 	const char *cluster_id;          /* in metadata, or "" */
 	char note[800];                  /* what whoever gave the address should know, or "" */

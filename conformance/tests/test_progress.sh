@@ -10,9 +10,10 @@ lacks() { ! grep -aqE "$1" "$dir/log"; }
 
 expect 1 'a run on a terminal' script -qec "$(printf '%q ' "${run[@]}")" /dev/null </dev/null
 total=$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | head -n 1)
-equal 'the counter counts up to the last case but one' \
-	"$(grep -aoP "\d+(?= of $total cases)" "$dir/log" | paste -sd ' ')" "$(seq -s ' ' $((total - 1)))"
-check 'each counter is erased' test "$(grep -acP 'of \d+ cases(, about \d+ s left)?+(?!\r\x1b\[K)' "$dir/log")" = 0
+equal 'the counter counts up to the last case' \
+	"$(grep -aoP "[1-9]\d*(?= of $total cases)" "$dir/log" | uniq | paste -sd ' ')" "$(seq -s ' ' "$total")"
+check 'each counter is erased' \
+	test "$(grep -acP 'of \d+ cases in \d+ s(, about \d+ s left)?+(?!\r\x1b\[K)' "$dir/log")" = 0
 says 'fail.* +records\.crc\.flipped-byte'
 check 'passing cases have no line' lacks 'pass.* +produce\.topics'
 

@@ -18,6 +18,7 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 {
 	struct cf_outcome *out = call->out;
 
+	cf_prefetch_discard(call);
 	if (call->run->history->racer)
 		call->run->history->racer->end_step(call);
 	if (call->run->history->out_of_memory) {
@@ -116,6 +117,10 @@ struct cf_versions cf_call_versions(const struct cf_call *call, int api)
 
 bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body)
 {
+	if (cf_prefetch_claim(call, request, versions, body)) {
+		json_decref(body);
+		return true;
+	}
 	if (cf_call_ok(call))
 		cf_link_reopen_idle(request->link, call->err);
 	if (cf_call_ok(call) && cf_request_send(call->run, request, versions, json_incref(body), NULL, call->err))
@@ -154,6 +159,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	}
 	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
 		return NULL;
+	cf_prefetch_watch(call);
 	call->run->obstacles.too_slow |= !out->answered && session_may_have_expired(link);
 	call->is_misled = false;
 	if (link == call->run->wrong_link)
@@ -211,6 +217,8 @@ static void add_partitions(struct cf_call *call, json_t *brokers, json_t *topic,
 		if (!cf_contains(brokers, json_object_get(described, "leaderId")))
 			cf_call_violation(call, CF_KIND_UNREADABLE,
 					  "the Metadata response has no leader for partition %s", partition->label);
+		if (partition->leader != cf_integer(described, "leaderId", -1))
+			json_object_clear(call->run->routes);
 		partition->leader = (int)cf_integer(described, "leaderId", -1);
 		partition->leader_epoch = (int)cf_integer(described, "leaderEpoch", -1);
 		if (!only || cf_contains(only, json_object_get(described, "partitionIndex")))

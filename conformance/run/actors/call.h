@@ -6,6 +6,7 @@
 #define KASSAY_CONFORMANCE_CALL_H
 
 #include "conformance/run/actors/history.h"
+#include "conformance/run/actors/prefetch.h"
 #include "conformance/run/retry.h"
 
 /* Timestamps with a special meaning in ListOffsets. */
@@ -17,6 +18,7 @@ struct cf_call {
 	json_t *args;
 	struct cf_outcome *out; /* has the last exchange */
 	struct kt_err *err;
+	struct cf_prefetch prefetch;
 	int64_t started_at;
 	int error; /* the Kafka error that ended the step, or 0 */
 	char message[200];

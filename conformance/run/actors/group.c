@@ -17,6 +17,8 @@ enum { SHORT_SESSION_MS = 2000, TICK_MS = 5 };
 enum { LOSSY_RESPONSES = 3 };
 /* A cooperative rebalance takes two rounds of joins, and a member that comes late causes a third. */
 enum { JOINS_PER_STEP = 3 };
+/* Members take turns to connect, log in and send heartbeats, which is not the broker's time. */
+enum { ROUND_TRIPS_PER_MEMBER = 10 };
 
 static const char *const endings[] = {
 	[CF_LEAVES] = "leave", [CF_DIES] = "kill", [CF_SHUTS_DOWN] = "close", [CF_RESTARTS] = "restart", NULL};
@@ -201,7 +203,8 @@ static int apply_changes(struct cf_group *group)
 			extra = MAX(extra, notice);
 		}
 	json_object_foreach (json_object_get(args, "join"), name, value)
-		join(group, name, value);
+		if (cf_call_ok(group->call))
+			join(group, name, value);
 	return extra;
 }
 
@@ -449,6 +452,7 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	extra += apply_changes(&group) +
 		 2 * (int64_t)setting(&group, "group.initial.rebalance.delay.ms", INITIAL_DELAY_MS);
 	gather_members(&group);
+	extra += (int64_t)group.n * ROUND_TRIPS_PER_MEMBER * run->target->distance_ms;
 	if (json_object_get(args, "interruptMs"))
 		run_until(&group, kc_now_ms() + cf_integer(args, "interruptMs", 0));
 	else

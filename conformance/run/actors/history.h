@@ -23,6 +23,7 @@ struct cf_entry {
 	json_int_t offset;
 	json_t *record;				  /* the pattern for what a consumer must receive */
 	const struct cf_transaction *transaction; /* or NULL */
+	json_int_t batch_end;			  /* the offset after its batch */
 };
 
 /* An acknowledged offset commit. */

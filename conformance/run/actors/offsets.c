@@ -293,11 +293,22 @@ static json_t *read_history(struct reading *reading, int version)
 	}
 }
 
+static void prefetch_versions(const struct reading *reading, int oldest, int newest, struct cf_partitions partitions)
+{
+	for (int version = newest; version >= oldest; version--)
+		cf_prefetch_add(reading->call, KW_API_OffsetFetch, (struct cf_versions){version, version, version},
+				fetch_body(reading->call, version, partitions, reading->stable));
+}
+
 /* Reads the same offsets in every version, and for all topics. */
 static void cross_check(const struct reading *reading, json_t *offsets, int oldest, int newest)
 {
 	struct cf_call *call = reading->call;
 
+	if (cf_prefetch_begin(call, coordinator(call))) {
+		prefetch_versions(reading, oldest, newest - 1, reading->partitions);
+		prefetch_versions(reading, MAX(oldest, WITH_ALL_TOPICS), newest, CF_NO_PARTITIONS);
+	}
 	for (int version = newest - 1; version >= oldest && cf_call_ok(call); version--)
 		compare(reading, offsets, version, false);
 	for (int version = newest; version >= MAX(oldest, WITH_ALL_TOPICS) && cf_call_ok(call); version--) {

@@ -35,7 +35,8 @@ struct reader {
 	struct cf_partitions partitions;
 	struct cf_session *session;
 	json_int_t records, fetches;
-	int error; /* transient, of the last response */
+	json_int_t guesses; /* `fetches`, counting prefetched requests instead of checked ones */
+	int error;	    /* transient, of the last response */
 };
 
 static struct cf_cursor *cursor_of(const struct reader *r, const struct cf_partition *partition)
@@ -240,6 +241,41 @@ static void report_stall(struct reader *r, const struct cf_partition *partition)
 		partition->label, position, goal, bound, end);
 }
 
+/* An offset without a record has a transaction marker, which is a batch by itself. */
+static json_int_t batch_end(const struct cf_log *log, json_int_t offset)
+{
+	size_t i = cf_log_search(log, offset);
+
+	return cf_log_offset(log, i) == offset && i < log->n ? log->entries[i].batch_end : offset + 1;
+}
+
+/* With a limit of one byte, Kafka returns one batch of the first partition that has any, so the following requests are
+ * known. Those of a session cannot be guessed, because they change it. If a broker does otherwise, the fetches fall
+ * behind the guesses, which then pause. */
+static void prefetch_batches(struct reader *r)
+{
+	struct cf_call *call = r->call;
+	json_int_t limit = r->guesses + CF_MAX_GUESSES;
+	const struct cf_partition *partition;
+	size_t i;
+
+	if ((cf_integer(call->args, "maxBytes", 0) != 1 && cf_integer(call->args, "partitionMaxBytes", 0) != 1) ||
+	    cf_flag(call->args, "session") || r->error || r->fetches <= r->guesses ||
+	    !cf_prefetch_begin(call, cf_leader_of(r->partitions.v[0])))
+		return;
+	cf_partitions_foreach (r->partitions, i, partition) {
+		struct cf_cursor *cursor = cursor_of(r, partition);
+
+		cursor->fetched_from = cursor->position;
+		for (; cursor->position < known_end(cursor) && r->guesses < limit; r->guesses++) {
+			cf_prefetch_add(call, KW_API_Fetch, cf_call_versions(call, KW_API_Fetch), fetch_body(r));
+			cursor->position = batch_end(cf_log_of(call->run->history, partition), cursor->position);
+		}
+	}
+	cf_partitions_foreach (r->partitions, i, partition)
+		cursor_of(r, partition)->position = cursor_of(r, partition)->fetched_from;
+}
+
 static void read_from_leader(struct reader *r)
 {
 	struct cf_call *call = r->call;
@@ -247,6 +283,7 @@ static void read_from_leader(struct reader *r)
 	int64_t deadline = cf_call_deadline(call) + extra;
 	struct cf_link *link = NULL;
 
+	r->guesses = r->fetches;
 	while (cf_call_ok(call)) {
 		struct cf_request request = {.port.api = KW_API_Fetch};
 		const struct cf_partition *behind;
@@ -256,6 +293,7 @@ static void read_from_leader(struct reader *r)
 		if (!link || r->error)
 			link = cf_run_route(call->run, call->actor->name, cf_leader_of(r->partitions.v[0]), call->err);
 		request.link = link;
+		prefetch_batches(r);
 		cf_call_send(call, &request, cf_call_versions(call, KW_API_Fetch), fetch_body(r));
 		response = cf_call_receive(call, &request);
 		if (!response)

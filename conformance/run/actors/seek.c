@@ -72,9 +72,9 @@ static void check_time(struct cf_call *call, const struct cf_partition *partitio
 			(long long)cf_integer(result, "timestamp", -1), (long long)time_of(log, i));
 }
 
-static void look_up(struct cf_call *call, struct cf_partitions partitions, json_int_t time)
+static json_t *request_body(const struct cf_call *call, struct cf_partitions partitions, json_int_t time)
 {
-	json_t *topics = json_array(), *response;
+	json_t *topics = json_array();
 	const struct cf_partition *partition;
 	size_t i;
 
@@ -82,16 +82,22 @@ static void look_up(struct cf_call *call, struct cf_partitions partitions, json_
 		cf_partition_add(topics, "name", "partitions", partition,
 				 json_pack("{s:i, s:i, s:I}", "partitionIndex", partition->index, "currentLeaderEpoch",
 					   partition->leader_epoch, "timestamp", time));
-	response = cf_call_ask(call, cf_leader_of(partitions.v[0]), KW_API_ListOffsets,
-			       cf_call_versions(call, KW_API_ListOffsets),
-			       json_pack("{s:i, s:I, s:i, s:o}", "replicaId", -1, "isolationLevel",
-					 cf_integer(call->args, "isolationLevel", 0), "timeoutMs",
-					 call->run->target->profile->timeout, "topics", topics));
-	for (i = 0; response && i < partitions.n; i++) {
+	return json_pack("{s:i, s:I, s:i, s:o}", "replicaId", -1, "isolationLevel",
+			 cf_integer(call->args, "isolationLevel", 0), "timeoutMs", call->run->target->profile->timeout,
+			 "topics", topics);
+}
+
+static void look_up(struct cf_call *call, struct cf_partitions partitions, json_int_t time)
+{
+	json_t *response =
+		cf_call_ask(call, cf_leader_of(partitions.v[0]), KW_API_ListOffsets,
+			    cf_call_versions(call, KW_API_ListOffsets), request_body(call, partitions, time));
+
+	for (size_t i = 0; response && i < partitions.n; i++) {
+		const struct cf_partition *partition = partitions.v[i];
 		const struct cf_log *log;
 		json_t *result;
 
-		partition = partitions.v[i];
 		result = cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition);
 		log = cf_log_of(call->run->history, partition);
 		if (!result)
@@ -115,17 +121,23 @@ static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions
 {
 	const struct cf_log *log = cf_log_of(call->run->history, partitions.v[0]);
 	size_t n = has_transactions(log) ? 0 : log->n;
+	json_int_t times[3 + 2 * SAMPLES] = {CF_EARLIEST_OFFSET, CF_LATEST_OFFSET};
+	size_t ntimes = 2;
 
-	look_up(call, partitions, CF_EARLIEST_OFFSET);
-	look_up(call, partitions, CF_LATEST_OFFSET);
 	if (n > 0)
-		look_up(call, partitions, 0);
-	for (size_t i = 0; i < n && i < SAMPLES && cf_call_ok(call); i++) {
+		times[ntimes++] = 0;
+	for (size_t i = 0; i < n && i < SAMPLES; i++) {
 		json_int_t time = time_of(log, n <= SAMPLES ? i : i * (n - 1) / (SAMPLES - 1));
 
-		look_up(call, partitions, time);
-		look_up(call, partitions, time + 1);
+		times[ntimes++] = time;
+		times[ntimes++] = time + 1;
 	}
+	if (cf_prefetch_begin(call, cf_leader_of(partitions.v[0])))
+		for (size_t i = 0; i < ntimes; i++)
+			cf_prefetch_add(call, KW_API_ListOffsets, cf_call_versions(call, KW_API_ListOffsets),
+					request_body(call, partitions, times[i]));
+	for (size_t i = 0; i < ntimes && cf_call_ok(call); i++)
+		look_up(call, partitions, times[i]);
 }
 
 /* Many cases of other workflows look up offsets on the side. */

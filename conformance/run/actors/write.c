@@ -213,7 +213,8 @@ static void acknowledge(struct cf_call *call, struct cf_batch *batch, json_int_t
 	json_array_foreach (records, i, record) {
 		json_object_set_new(record, "offset", json_integer(offset + (json_int_t)i));
 		cf_log_insert(call->run->history, log, at + i,
-			      (struct cf_entry){offset + (json_int_t)i, record, call->actor->producer.transaction});
+			      (struct cf_entry){offset + (json_int_t)i, record, call->actor->producer.transaction,
+						offset + (json_int_t)json_array_size(records)});
 	}
 }
 

@@ -1,0 +1,14 @@
+/* How a run makes up for the distance to its target. */
+#ifndef KASSAY_CONFORMANCE_PACE_H
+#define KASSAY_CONFORMANCE_PACE_H
+
+#include "conformance/run/runner.h"
+
+enum { CF_NEAR_JOBS = 16, CF_MAX_JOBS = 64 };
+
+/* The default number of concurrent cases. */
+int cf_pace_jobs(const struct cf_target *target);
+/* For a distant target, moves the slow ones among the concurrent cases forward, to just after the record cases. */
+void cf_pace_order(struct cf_items *items, const struct cf_target *target);
+
+#endif

@@ -1,0 +1,41 @@
+#!/bin/bash
+# A distant broker gets pipelined reads. They must pass a good broker, and find the same bugs as on a near one.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+
+only_cases sanity fetch/seek.pending-write.json offsets/member.concurrent-commits.json
+echo '{"id": "fetch.distant", "title": "T", "requirements": ["fetch.seek"], "workflow": "seek",
+	"topics": {"topic": {"partitions": 2}}, "steps": [
+	{"as": "p", "write": {"topic": "$topic", "batches": 5, "inFlight": 5}},
+	{"as": "c", "read": {"topic": "$topic", "maxBytes": 1}}, {"as": "c", "seek": {"topic": "$topic"}},
+	{"as": "c", "commit": {"offsets": [{"topic": "$topic", "partition": 0, "offset": 3}]}},
+	{"as": "c", "committed": {"topic": "$topic"}}]}' >"$KASSAY_DATA/cases/fetch/distant.json"
+
+start_distant() {
+	start --port 0 --set group.initial.rebalance.delay.ms=0 "$@" || return
+	read -r far < <(exec fixtures/launchers/delay_relay.py 22 "${bootstrap#*:}") || return
+	pids+=($!)
+	curl -fsS -o /dev/null -X PUT "$control/v1/advertised-listeners" \
+		-d "{\"value\": \"PLAINTEXT://127.0.0.1:$far\"}"
+}
+run() { "$build/conformance" run -b "127.0.0.1:$far" --skip 'sanity.*' --out "$dir/out" "$@"; }
+# on API MATCH_MEMBERS ACTION
+on() { echo "{\"match\": {\"api\": \"$1\", $2}, \"action\": $3}"; }
+
+start_distant || exit 1
+rules "$(on Fetch '"nth": 4' '{"error": "NOT_LEADER_OR_FOLLOWER"}')" \
+	"$(on ListOffsets '"nth": 20' '{"error": "NOT_LEADER_OR_FOLLOWER"}')" \
+	"$(on OffsetFetch '"nth": 3' '{"error": "NOT_COORDINATOR"}')"
+expect 0 'retriable errors in the middle of each pipeline' run --only fetch.distant
+holds "$result" '.cases[] | select(.id == "fetch.distant") | .retriedAfter == null and .steps[1].got.records == 30'
+rules "$(on OffsetFetch '"version": 4' '{"set": {"topics.partitions.committedOffset": 2}}')"
+expect 1 'a wrong value in the middle of a pipeline' run --only fetch.distant
+says 'OffsetFetch v4 .* returned offsets that the newest'
+
+start_distant --mutant fetch.latest-ahead --mutant offsets.concurrent-commit-lost --mutant fetch.time-as-earliest ||
+	exit 1
+expect 1 'races, and a wrong lookup' run
+holds "$result" '[.causes[].cases[]] | sort ==
+	["fetch.distant", "fetch.seek.pending-write", "offsets.member.concurrent-commits"]'
+finish
