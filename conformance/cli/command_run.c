@@ -19,7 +19,6 @@
 #include "conformance/run/evidence.h"
 #include "conformance/run/hints.h"
 #include "conformance/report/report.h"
-#include "conformance/run/leftovers.h"
 #include "conformance/run/pace.h"
 #include "conformance/run/runner.h"
 #include "conformance/run/workflows.h"
@@ -344,20 +343,6 @@ static json_t *run_note(const struct session *session, const struct cf_runner *r
 				   : cf_sanity_note(rows));
 }
 
-static void sweep(const struct cf_runner *runner, json_t *rows)
-{
-	struct kt_err err = {0};
-	bool is_clean = cf_leftovers_sweep(runner->target, runner->name, &err);
-	json_t *row;
-	size_t i;
-
-	json_array_foreach(rows, i, row)
-		if (json_object_del(row, CF_LEFT_ONLY_TOPICS) == 0 && is_clean)
-			json_object_del(row, "leftBehind");
-	if (err.code)
-		fprintf(stderr, PROGRAM ": warning: %s\n", err.text);
-}
-
 /* A target that was lost during set-up gets a row of its own. The run stops unless it comes back. */
 static void check_setup(struct session *session, struct cf_runner *runner)
 {
@@ -421,7 +406,7 @@ static void run_cases(struct session *session)
 	done = json_array_size(rows);
 	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
-	sweep(&runner, rows);
+	cf_runner_sweep(&runner, rows);
 	json_object_set_new(session->result, "note", run_note(session, &runner, rows));
 	json_object_set_new(session->result, "interrupted", json_boolean(interrupted || session->lost));
 	json_object_set_new(session->result, "notRun", not_run_json(session, done));

@@ -186,8 +186,8 @@ static void put_description(FILE *out, const struct report *report)
 	if (cf_flag(report->row, "suspected"))
 		fputs("Other cases were running too, so another request may have caused the crash.\n\n", out);
 	if (cf_rows_show_degradation(json_object_get(report->result, "cases")))
-		fputs("The broker degraded during the run: at its end, a topic could no longer be created, written and\n"
-		      "read. Repeat this case alone on a fresh broker before you file this report.\n\n",
+		fputs("The broker degraded during the run: the closing sanity case did not pass.\n"
+		      "Repeat this case alone on a fresh broker before you file this report.\n\n",
 		      out);
 	put_requirements(out, report);
 	json_decref(phrase);

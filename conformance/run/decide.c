@@ -153,7 +153,7 @@ static struct cf_judgement allow_for_limits(const struct cf_run *run, const stru
 	if (run->missed_leader)
 		snprintf(
 			denied.reason, sizeof denied.reason,
-			"the case needs the tested broker to lead its partitions, but the cluster does not allow manual "
+			"the case needs the tested broker to lead its partitions, but the cluster does not allow "
 			"replica assignments");
 	else if (config)
 		snprintf(denied.reason, sizeof denied.reason,

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/run/run.h"
+#include "conformance/run/topics.h"
 #include "lib/wire/fields.h"
 
 struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec)

@@ -3,17 +3,8 @@
 #ifndef KASSAY_CONFORMANCE_REQUEST_H
 #define KASSAY_CONFORMANCE_REQUEST_H
 
-#include "conformance/target/link.h"
+#include "conformance/run/state.h"
 #include "conformance/target/negotiate.h"
-
-struct cf_run;
-
-struct cf_request {
-	struct cf_link *link;
-	struct cf_port port;
-	bool verbatim;	  /* the body is not ported */
-	json_t *evidence; /* owned from cf_request_send() until cf_request_receive() */
-};
 
 /* The versions that a step allows. spec is its `version`: a number, "latest", {"min", "max"} or NULL. Without a number,
  * the instance's version counts too. */

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/run/run.h"
 #include "lib/client/retry.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };

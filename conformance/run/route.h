@@ -2,11 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_ROUTE_H
 #define KASSAY_CONFORMANCE_ROUTE_H
 
-#include "conformance/target/link.h"
-
-struct cf_run;
-
-enum cf_role { CF_TO_BROKER, CF_TO_CONTROLLER, CF_TO_LEADER, CF_TO_GROUP, CF_TO_TRANSACTION };
+#include "conformance/run/state.h"
 
 struct cf_destination {
 	enum cf_role role;

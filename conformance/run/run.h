@@ -1,151 +1,22 @@
-/* One instance of a case while it runs: its connections, variables, and what has to be taken back at the end. */
+/* Begins, runs and ends one instance of a case. */
 #ifndef KASSAY_CONFORMANCE_RUN_H
 #define KASSAY_CONFORMANCE_RUN_H
 
-#include <stdarg.h>
-#include <stdio.h>
-
-#include "conformance/base/ids.h"
-#include "conformance/suite/case.h"
 #include "conformance/run/judge.h"
 #include "conformance/run/request.h"
 #include "conformance/run/route.h"
-#include "conformance/target/target.h"
-#include "lib/text/random.h"
+#include "conformance/run/topics.h"
 
 /* The verbs for the step parser. Ends with a NULL name. */
 extern const struct cf_verb cf_verbs[];
-
-enum { CF_LINKS = 64, CF_PENDING = 16 };
-
-struct cf_actor_link {
-	char actor[CF_ACTOR_SIZE];
-	struct cf_link link;
-};
-
-/* A request whose response a later step reads. */
-struct cf_pending {
-	char actor[CF_ACTOR_SIZE];
-	struct cf_request request;
-};
-
-/* Prefix of the reason of a case that needs --cluster-wide. */
-#define CF_NOT_CLUSTER_WIDE "cluster-wide: runs only with --cluster-wide"
-
-/* Circumstances of the current step that can override its verdict; set by watch.c. */
-struct cf_obstacles {
-	char blocked[400];               /* why the send guard stopped a request, or "" */
-	enum cf_kind blocked_as;         /* the kind of the case's result in that event */
-	char denied[500];                /* the ACL or policy that denied a request, or "" */
-	bool topics_denied;              /* that request was a CreateTopics, and none of its topics was created */
-	bool over_quota;                 /* a mutation quota rejected all of the last request */
-	char limit[300];                 /* a broker limit that the request ran into */
-	const char *limited_field;       /* the response field that shows it; NULL if there was no limit */
-	int retriable;                   /* a retriable error code in the last response, or 0 */
-	bool throttled;                  /* a quota rejected the last request or emptied its response */
-	bool too_slow;                   /* the kit missed a deadline of the protocol */
-	bool reordered;                  /* a real client has reordered its own records */
-	const char *tolerated;           /* what the step has put up with, as clients do; or NULL */
-};
-
-/* Keeps the current request from being sent. */
-__attribute__((format(printf, 3, 4))) static inline void cf_block(struct cf_obstacles *seen, enum cf_kind kind,
-								  const char *format, ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(seen->blocked, sizeof seen->blocked, format, ap);
-	va_end(ap);
-	seen->blocked_as = kind;
-}
-
-struct cf_run {
-	const struct cf_target *target;
-	const struct cf_instance *instance;
-	json_t *prefix;                  /* of the run's names; unlike $run, a case cannot change it */
-	json_t *vars;                    /* variable -> value */
-	const char *actor;               /* of the step that runs; "" outside steps, and for steps without `as` */
-	const struct cf_step *step;      /* that runs, or NULL */
-	int below_version;               /* that step prefers an API version below this one; 0 = the newest */
-	bool skipped;                    /* that step was drawn, and the state of the history does not allow it */
-	bool misroute;                   /* of the step that runs, until that has happened */
-	const struct cf_link *wrong_link;   /* where that request went, until its response has been read */
-	enum cf_role wrong_role;         /* that the broker there does not have */
-	struct cf_actor_link links[CF_LINKS];
-	size_t nlinks;
-	struct cf_pending pending[CF_PENDING];   /* oldest first */
-	size_t npending;
-	struct cf_history *history;      /* actors/history.h; NULL until a step needs it */
-	struct cf_link lookup;           /* finds leaders and coordinators without disturbing those links */
-	json_t *routes;                  /* actor and destination -> index in links; cleared when one may be stale */
-	struct cf_link *used;            /* by the step that runs; its fate is judged. NULL = none */
-	json_t *asked;                   /* object: what cf_link_ask() leaves behind where the answer cannot be read */
-	uint64_t random;
-	json_t *topics;                  /* names of topics that were created */
-	json_t *topic_ids;               /* name -> id as text */
-	struct cf_ids ids;               /* that the broker gave to the run */
-	json_t *stand_ins;               /* for the ids that the case makes up (stand_ins.h), or NULL; borrowed */
-	json_t *produced;                /* partition -> its end, as acknowledged; also has a key for each batch */
-	json_t *acknowledged;            /* partition -> the batch of the current step (acknowledged.h) */
-	size_t checked;                  /* the number of steps that were not skipped */
-	json_t *brokers;                 /* ids that were registered */
-	json_t *configs;                 /* broker resource name -> config -> dynamic value before the case, or null */
-	json_t *static_configs;          /* config that a restart overrides -> its original DescribeConfigs entry */
-	bool must_restart;               /* the broker is not running with its original configuration */
-	json_t *transactions, *groups;   /* ids that were used */
-	json_t *acls;                    /* that the case may have created (acls.h) */
-	bool acls_in_doubt;              /* a creation may still take effect */
-	json_t *permissions;             /* the accesses that the broker has permitted, as keys */
-	json_t *violations;              /* invariant id -> the first exchange that broke it */
-	const struct cf_watcher *watcher;   /* of all links, or NULL */
-	struct cf_obstacles obstacles;
-	bool unrestored;                 /* undo could not revert a cluster-wide change */
-	bool left_only_topics;           /* all that undo could not do was to delete a topic */
-	int undo_error;                  /* the first error code that undo got, or 0 */
-	int setup_api;                   /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
-	int setup_error;                 /* with which the broker rejected the last topic of the set-up, or 0 */
-	bool setup_is_plain;             /* that topic asked for no more than that of the sanity case */
-	bool adapts_creation;            /* this step's CreateTopics was denied as written (creation.h) */
-	json_t *leaders;                 /* ids of the brokers that lead the topics of the set-up */
-	bool missed_leader;              /* the case relies on an assignment that the cluster does not allow */
-	bool skips_side_checks;          /* because one has failed */
-	int resent_after;                /* the last error that made a producer resend requests in flight, or 0 */
-	bool may_have_duplicates;        /* such a producer had no idempotence */
-	FILE *journal;                   /* see journal.h; NULL until the case changes the cluster */
-	int64_t observed_from;           /* where in the observation channel the case begins, -1 = it does not look */
-	int level;                       /* of metadata.version before the case, -1 = it did not move it */
-};
 
 /* Prepares the state of a run; its names begin with the topic prefix, run_name and index. */
 void cf_run_init(struct cf_run *run, const struct cf_target *target, const char *run_name, size_t index);
 void cf_run_fini(struct cf_run *run);
 
-/* A number in 0..2^64-1; the sequence depends on the seed of the run and the instance alone. */
-static inline uint64_t cf_random(struct cf_run *run)
-{
-	return kt_random(&run->random);
-}
-
 /* Runs the verb of a step once, without judging the outcome. Errors are those of cf_verb_fn. */
 int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err);
 
-/* Sets a variable; value is taken. */
-static inline void cf_run_set(struct cf_run *run, const char *name, json_t *value)
-{
-	json_object_set_new(run->vars, name, value);
-}
-
-/* Creates the topics of the case and waits until their leaders serve them. */
-int cf_topics_create(struct cf_run *run, struct kt_err *err);
-/* Asks Metadata for the id of a topic, and stores it in run->topic_ids if there is one. */
-void cf_topic_learn_id(struct cf_run *run, const char *name);
-/* Stores the id of a topic, or forgets it if id is NULL or zero. */
-void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id);
-/* Waits until the topics of the case are served again. */
-int cf_topics_await(struct cf_run *run, struct kt_err *err);
-/* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */
-int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err);
 /* Ends the run's transactions, deletes its ACLs, groups and topics, and restores registrations, configs and the level.
  * note gets the first failure. */
 void cf_run_undo(struct cf_run *run, char *note, size_t size);

@@ -9,6 +9,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/crash.h"
 #include "conformance/run/doubt.h"
+#include "conformance/run/leftovers.h"
 #include "conformance/run/pace.h"
 #include "conformance/run/redact.h"
 #include "conformance/suite/access.h"
@@ -403,10 +404,11 @@ static void run_sanity(struct work *work)
 static json_t *rule_rejection(json_t *step)
 {
 	json_t *got = json_object_get(step, "got");
+	int error = cf_error_code(got);
 
 	if (kw_api_key(cf_text(step, "api")) != KW_API_Produce)
 		return NULL;
-	return cf_error_code(got) == KW_ERR_INVALID_RECORD || cf_error_code(got) == KW_ERR_POLICY_VIOLATION ? got : NULL;
+	return error == KW_ERR_INVALID_RECORD || error == KW_ERR_POLICY_VIOLATION ? got : NULL;
 }
 
 static void stop_unless_sane(struct cf_runner *runner, json_t *first, int topic_error)
@@ -484,4 +486,18 @@ json_t *cf_runner_run(struct cf_runner *runner)
 	json_decref(work.confirmed);
 	pthread_mutex_destroy(&work.lock);
 	return rows;
+}
+
+void cf_runner_sweep(const struct cf_runner *runner, json_t *rows)
+{
+	struct kt_err err = {0};
+	bool is_clean = cf_leftovers_sweep(runner->target, runner->name, &err);
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+		if (json_object_del(row, CF_LEFT_ONLY_TOPICS) == 0 && is_clean)
+			json_object_del(row, "leftBehind");
+	if (err.code)
+		fprintf(stderr, "conformance run: warning: %s\n", err.text);
 }

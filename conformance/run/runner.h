@@ -74,6 +74,8 @@ struct cf_runner {
 
 /* The rows of result.json, without those that were not begun when it had to stop; a new array. */
 json_t *cf_runner_run(struct cf_runner *runner);
+/* Deletes what the cases have left, and withdraws the warnings in `rows` that this makes untrue. */
+void cf_runner_sweep(const struct cf_runner *runner, json_t *rows);
 
 /* The row of one item, run on a target unless it is disabled, with the verdict that profile and options make of what
  * was found. run_name, index and seed as for cf_instance_run(). */

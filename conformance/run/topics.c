@@ -2,7 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "conformance/run/run.h"
+#include "conformance/run/topics.h"
+#include "conformance/run/route.h"
 #include "conformance/base/vars.h"
 #include "conformance/suite/access.h"
 #include "conformance/target/new_topic.h"

@@ -480,6 +480,19 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 	return err->code;
 }
 
+int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err)
+{
+	int changes;
+
+	do {
+		changes = link->limits->ceiling_changes;
+		kt_err_init(err);
+		cf_link_call(link, api, CF_LATEST, json_incref(body), response, err);
+	} while (changes != link->limits->ceiling_changes);
+	json_decref(body);
+	return err->code;
+}
+
 int cf_error_code(json_t *answer)
 {
 	return (int)json_integer_value(json_object_get(answer, "errorCode"));

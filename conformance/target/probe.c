@@ -105,20 +105,6 @@ static int ask_versions(struct cf_link *link, json_t **apis, struct kt_err *err)
 				      KASSAY_VERSION), apis, err);
 }
 
-/* Repeats a request, which is taken, in older versions while its response is unreadable. */
-static int read_any_version(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err)
-{
-	int changes;
-
-	do {
-		changes = link->limits->ceiling_changes;
-		kt_err_init(err);
-		cf_link_call(link, api, CF_LATEST, json_incref(body), response, err);
-	} while (changes != link->limits->ceiling_changes);
-	json_decref(body);
-	return err->code;
-}
-
 static int probe_broker(struct cf_target *target, const char *bootstrap, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
@@ -129,7 +115,7 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 	target->port = link.port;
 	link.timeout = cf_target_patient_broker(target).timeout;
 	if (ask_versions(&link, &target->apis, err) || refuse_controller(target, err) ||
-	    read_any_version(&link, KW_API_Metadata, json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0),
+	    cf_link_read_any(&link, KW_API_Metadata, json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0),
 			     &target->metadata, err) ||
 	    choose_broker(target, err))
 		goto out;
@@ -331,7 +317,7 @@ static json_t *describe_broker(struct cf_target *target, struct cf_link *link, s
 	char broker[16], why[400];
 
 	snprintf(broker, sizeof broker, "%d", target->broker_id);
-	if (read_any_version(link, KW_API_DescribeConfigs,
+	if (cf_link_read_any(link, KW_API_DescribeConfigs,
 			json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", BROKER, "resourceName", broker,
 				  "configurationKeys"), &described, err) == 0 &&
 	    cf_error_code(cf_at(described, "results[0]")))

@@ -6,6 +6,7 @@
 #define KASSAY_CONFORMANCE_CALL_H
 
 #include "conformance/run/actors/history.h"
+#include "conformance/run/run.h"
 #include "conformance/run/actors/prefetch.h"
 #include "conformance/run/retry.h"
 
