@@ -151,10 +151,9 @@ static struct cf_judgement allow_for_limits(const struct cf_run *run, const stru
 	const char *config = imposed_config(run, step, out, &j);
 
 	if (run->missed_leader)
-		snprintf(
-			denied.reason, sizeof denied.reason,
-			"the case needs the tested broker to lead its partitions, but the cluster does not allow "
-			"replica assignments");
+		snprintf(denied.reason, sizeof denied.reason,
+			 "the case needs the tested broker to lead its partitions, but the cluster does not allow "
+			 "replica assignments");
 	else if (config)
 		snprintf(denied.reason, sizeof denied.reason,
 			 "the case needs the default value of the topic config %s, but the cluster or --topic-config "

@@ -18,7 +18,7 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 {
 	struct cf_outcome *out = call->out;
 
-	cf_prefetch_discard(call);
+	cf_prefetch_discard(&call->prefetch);
 	if (call->run->history->racer)
 		call->run->history->racer->end_step(call);
 	if (call->run->history->out_of_memory) {
@@ -117,7 +117,7 @@ struct cf_versions cf_call_versions(const struct cf_call *call, int api)
 
 bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body)
 {
-	if (cf_prefetch_claim(call, request, versions, body)) {
+	if (cf_call_ok(call) && cf_prefetch_claim(&call->prefetch, request, versions, body, call->err)) {
 		json_decref(body);
 		return true;
 	}
@@ -159,7 +159,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	}
 	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
 		return NULL;
-	cf_prefetch_watch(call);
+	cf_prefetch_watch(&call->prefetch, json_object_get(out->evidence, "response"));
 	call->run->obstacles.too_slow |= !out->answered && session_may_have_expired(link);
 	call->is_misled = false;
 	if (link == call->run->wrong_link)
@@ -179,6 +179,11 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 		return out->body;
 	cf_link_close(link);
 	return NULL;
+}
+
+bool cf_call_prefetches(struct cf_call *call, struct cf_destination to)
+{
+	return cf_call_ok(call) && cf_prefetch_begin(&call->prefetch, call->run, call->actor->name, to, call->err);
 }
 
 json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, struct cf_versions versions, json_t *body)

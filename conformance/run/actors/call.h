@@ -77,5 +77,7 @@ json_t *cf_lookup_body(const struct cf_partition *partition, json_int_t timestam
 /* The element for a partition in a response: response.topics[name=...].list[index=...]. */
 json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,
 			    const struct cf_partition *partition);
+/* Starts a series of guesses in call->prefetch; see cf_prefetch_begin(). */
+bool cf_call_prefetches(struct cf_call *call, struct cf_destination to);
 
 #endif

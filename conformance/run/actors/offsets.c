@@ -296,7 +296,8 @@ static json_t *read_history(struct reading *reading, int version)
 static void prefetch_versions(const struct reading *reading, int oldest, int newest, struct cf_partitions partitions)
 {
 	for (int version = newest; version >= oldest; version--)
-		cf_prefetch_add(reading->call, KW_API_OffsetFetch, (struct cf_versions){version, version, version},
+		cf_prefetch_add(&reading->call->prefetch, KW_API_OffsetFetch,
+				(struct cf_versions){version, version, version},
 				fetch_body(reading->call, version, partitions, reading->stable));
 }
 
@@ -305,7 +306,7 @@ static void cross_check(const struct reading *reading, json_t *offsets, int olde
 {
 	struct cf_call *call = reading->call;
 
-	if (cf_prefetch_begin(call, coordinator(call))) {
+	if (cf_call_prefetches(call, coordinator(call))) {
 		prefetch_versions(reading, oldest, newest - 1, reading->partitions);
 		prefetch_versions(reading, MAX(oldest, WITH_ALL_TOPICS), newest, CF_NO_PARTITIONS);
 	}

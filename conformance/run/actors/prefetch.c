@@ -2,33 +2,29 @@
 
 #include <string.h>
 
-#include "conformance/run/actors/call.h"
-
 static bool has_guesses(const struct cf_prefetch *prefetch)
 {
 	return prefetch->next < prefetch->n;
 }
 
-bool cf_prefetch_begin(struct cf_call *call, struct cf_destination to)
+bool cf_prefetch_begin(struct cf_prefetch *prefetch, struct cf_run *run, const char *actor, struct cf_destination to,
+		       struct kt_err *err)
 {
-	struct cf_prefetch *prefetch = &call->prefetch;
-	struct cf_run *run = call->run;
-
-	if (!run->target->distance_ms || has_guesses(prefetch) || !cf_call_ok(call) || run->misroute)
+	if (!run->target->distance_ms || has_guesses(prefetch) || run->misroute)
 		return false;
 	prefetch->next = prefetch->n = 0;
-	prefetch->link = cf_run_route(run, call->actor->name, to, call->err);
-	return prefetch->link && cf_link_reopen_idle(prefetch->link, call->err) == 0 && prefetch->link->due.n == 0;
+	prefetch->run = run;
+	prefetch->link = cf_run_route(run, actor, to, err);
+	return prefetch->link && cf_link_reopen_idle(prefetch->link, err) == 0 && prefetch->link->due.n == 0;
 }
 
-void cf_prefetch_add(struct cf_call *call, int api, struct cf_versions versions, json_t *body)
+void cf_prefetch_add(struct cf_prefetch *prefetch, int api, struct cf_versions versions, json_t *body)
 {
-	struct cf_prefetch *prefetch = &call->prefetch;
 	struct cf_request request = {.link = prefetch->link, .port.api = api};
 
 	/* An error recurs when the step sends the request itself. */
 	if (prefetch->n == CF_MAX_GUESSES ||
-	    cf_request_send(call->run, &request, versions, json_incref(body), NULL, &(struct kt_err){0})) {
+	    cf_request_send(prefetch->run, &request, versions, json_incref(body), NULL, &(struct kt_err){0})) {
 		cf_request_fini(&request);
 		json_decref(body);
 		return;
@@ -47,12 +43,12 @@ static struct cf_request take_guess(struct cf_prefetch *prefetch)
 	return guess->request;
 }
 
-bool cf_prefetch_claim(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body)
+bool cf_prefetch_claim(struct cf_prefetch *prefetch, struct cf_request *request, struct cf_versions versions,
+		       json_t *body, struct kt_err *err)
 {
-	struct cf_prefetch *prefetch = &call->prefetch;
 	const struct cf_guess *guess = prefetch->guesses + prefetch->next;
 
-	if (!has_guesses(prefetch) || !cf_call_ok(call))
+	if (!has_guesses(prefetch))
 		return false;
 	if (request->link == prefetch->link && prefetch->link->due.n == prefetch->n - prefetch->next &&
 	    request->port.api == guess->request.port.api && memcmp(&versions, &guess->versions, sizeof versions) == 0 &&
@@ -60,24 +56,21 @@ bool cf_prefetch_claim(struct cf_call *call, struct cf_request *request, struct 
 		*request = take_guess(prefetch);
 		return true;
 	}
-	cf_prefetch_discard(call);
-	cf_link_open(request->link, call->err);
+	cf_prefetch_discard(prefetch);
+	cf_link_open(request->link, err);
 	return false;
 }
 
-void cf_prefetch_watch(const struct cf_call *call)
+void cf_prefetch_watch(const struct cf_prefetch *prefetch, json_t *response)
 {
-	const struct cf_link *link = call->prefetch.link;
-	json_t *response = json_object_get(call->out->evidence, "response");
+	const struct cf_link *link = prefetch->link;
 
-	if (has_guesses(&call->prefetch) && response && link->watcher && link->watcher->on_response)
+	if (has_guesses(prefetch) && response && link->watcher && link->watcher->on_response)
 		link->watcher->on_response(link->watcher->arg, link, response);
 }
 
-void cf_prefetch_discard(struct cf_call *call)
+void cf_prefetch_discard(struct cf_prefetch *prefetch)
 {
-	struct cf_prefetch *prefetch = &call->prefetch;
-
 	while (has_guesses(prefetch)) {
 		struct cf_request request = take_guess(prefetch);
 		int32_t correlation;

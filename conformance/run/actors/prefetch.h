@@ -12,9 +12,8 @@
 
 enum { CF_MAX_GUESSES = 64 };
 
-struct cf_call;
-
 struct cf_prefetch {
+	struct cf_run *run;
 	struct cf_link *link;
 	struct cf_guess {
 		json_t *body;
@@ -26,14 +25,16 @@ struct cf_prefetch {
 };
 
 /* Starts a series of guesses. Returns false if the broker is near, or an earlier series is still in use. */
-bool cf_prefetch_begin(struct cf_call *call, struct cf_destination to);
+bool cf_prefetch_begin(struct cf_prefetch *prefetch, struct cf_run *run, const char *actor, struct cf_destination to,
+		       struct kt_err *err);
 /* Sends a guess, unless the series is full. Takes body. */
-void cf_prefetch_add(struct cf_call *call, int api, struct cf_versions versions, json_t *body);
+void cf_prefetch_add(struct cf_prefetch *prefetch, int api, struct cf_versions versions, json_t *body);
 
 /* For call.c. If the next guess is this request, it becomes *request. If not, all guesses are discarded. */
-bool cf_prefetch_claim(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body);
+bool cf_prefetch_claim(struct cf_prefetch *prefetch, struct cf_request *request, struct cf_versions versions,
+		       json_t *body, struct kt_err *err);
 /* Shows the last response to the link's watcher, which by itself checks only the end of a pipeline. */
-void cf_prefetch_watch(const struct cf_call *call);
-void cf_prefetch_discard(struct cf_call *call);
+void cf_prefetch_watch(const struct cf_prefetch *prefetch, json_t *response);
+void cf_prefetch_discard(struct cf_prefetch *prefetch);
 
 #endif

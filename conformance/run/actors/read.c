@@ -261,14 +261,15 @@ static void prefetch_batches(struct reader *r)
 
 	if ((cf_integer(call->args, "maxBytes", 0) != 1 && cf_integer(call->args, "partitionMaxBytes", 0) != 1) ||
 	    cf_flag(call->args, "session") || r->error || r->fetches <= r->guesses ||
-	    !cf_prefetch_begin(call, cf_leader_of(r->partitions.v[0])))
+	    !cf_call_prefetches(call, cf_leader_of(r->partitions.v[0])))
 		return;
 	cf_partitions_foreach (r->partitions, i, partition) {
 		struct cf_cursor *cursor = cursor_of(r, partition);
 
 		cursor->fetched_from = cursor->position;
 		for (; cursor->position < known_end(cursor) && r->guesses < limit; r->guesses++) {
-			cf_prefetch_add(call, KW_API_Fetch, cf_call_versions(call, KW_API_Fetch), fetch_body(r));
+			cf_prefetch_add(&call->prefetch, KW_API_Fetch, cf_call_versions(call, KW_API_Fetch),
+					fetch_body(r));
 			cursor->position = batch_end(cf_log_of(call->run->history, partition), cursor->position);
 		}
 	}

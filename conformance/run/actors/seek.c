@@ -132,9 +132,9 @@ static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions
 		times[ntimes++] = time;
 		times[ntimes++] = time + 1;
 	}
-	if (cf_prefetch_begin(call, cf_leader_of(partitions.v[0])))
+	if (cf_call_prefetches(call, cf_leader_of(partitions.v[0])))
 		for (size_t i = 0; i < ntimes; i++)
-			cf_prefetch_add(call, KW_API_ListOffsets, cf_call_versions(call, KW_API_ListOffsets),
+			cf_prefetch_add(&call->prefetch, KW_API_ListOffsets, cf_call_versions(call, KW_API_ListOffsets),
 					request_body(call, partitions, times[i]));
 	for (size_t i = 0; i < ntimes && cf_call_ok(call); i++)
 		look_up(call, partitions, times[i]);
