@@ -6,6 +6,7 @@
 #include "conformance/base/protocol.h"
 #include "conformance/run/acknowledged.h"
 #include "conformance/run/decide.h"
+#include "conformance/run/pace.h"
 #include "conformance/run/redact.h"
 #include "conformance/run/result.h"
 #include "conformance/run/retry.h"
@@ -395,7 +396,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	run->watcher = &watcher;
 	cf_trail_note_cleanup(false);
 	set_variables(run);
-	j = cf_topics_create(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
+	j = cf_pace_create_topics(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
 	json_object_del(result, "denied");
 	if (j.verdict == CF_UNSUPPORTED && j.kind == CF_KIND_MISSING_ACL)
 		json_object_set_new(result, "denied", json_true());

@@ -1,5 +1,6 @@
 #include "conformance/run/pace.h"
 
+#include <pthread.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -10,6 +11,32 @@ enum { MANY_STEPS = 25 };
 int cf_pace_jobs(const struct cf_target *target)
 {
 	return MIN(MAX(target->distance_ms, CF_NEAR_JOBS), CF_MAX_JOBS);
+}
+
+/* A broker creates logs one after another, and applies no other change of metadata meanwhile. More jobs must not make
+ * that queue longer, or cases time out in it. */
+int cf_pace_create_topics(struct cf_run *run, struct kt_err *err)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	static pthread_cond_t finished = PTHREAD_COND_INITIALIZER;
+	static int creating;
+	int code;
+
+	if (!run->target->distance_ms)
+		return cf_topics_create(run, err);
+	pthread_mutex_lock(&lock);
+	while (creating == CF_NEAR_JOBS)
+		pthread_cond_wait(&finished, &lock);
+	creating++;
+	pthread_mutex_unlock(&lock);
+
+	code = cf_topics_create(run, err);
+
+	pthread_mutex_lock(&lock);
+	creating--;
+	pthread_cond_signal(&finished);
+	pthread_mutex_unlock(&lock);
+	return code;
 }
 
 /* A slow case that starts late runs on while the other jobs idle. Cases are slow if they have many steps, or if they

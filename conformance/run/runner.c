@@ -171,14 +171,13 @@ static bool take_item(struct work *work, size_t *i)
 	return taken;
 }
 
-/* The extra jobs for a distant cluster end one by one while it has no room for their topics. */
+/* The extra jobs for a distant cluster end one by one while it has no room for their topics, or cannot keep up. */
 static bool retires(struct work *work, size_t i)
 {
 	bool is_surplus;
 
 	pthread_mutex_lock(&work->lock);
-	is_surplus = !work->repeating && work->jobs > CF_NEAR_JOBS && work->attempts[i].doubt == CF_DOUBT_ROOM &&
-		     cf_row_verdict(work->rows[i]) == CF_INCONCLUSIVE;
+	is_surplus = !work->repeating && work->jobs > CF_NEAR_JOBS && cf_row_verdict(work->rows[i]) == CF_INCONCLUSIVE;
 	work->jobs -= is_surplus;
 	pthread_mutex_unlock(&work->lock);
 	return is_surplus;
