@@ -13,13 +13,14 @@ int cf_pace_jobs(const struct cf_target *target)
 	return MIN(MAX(target->distance_ms, CF_NEAR_JOBS), CF_MAX_JOBS);
 }
 
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t finished = PTHREAD_COND_INITIALIZER;
+static int creating;
+
 /* A broker creates logs one after another, and applies no other change of metadata meanwhile. More jobs must not make
  * that queue longer, or cases time out in it. */
 int cf_pace_create_topics(struct cf_run *run, struct kt_err *err)
 {
-	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-	static pthread_cond_t finished = PTHREAD_COND_INITIALIZER;
-	static int creating;
 	int code;
 
 	if (!run->target->distance_ms)
