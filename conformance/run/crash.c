@@ -26,12 +26,14 @@ static void set_verdict(json_t *row, enum cf_verdict verdict, const char *reason
 
 static void list_ids(json_t *rows, char *note, size_t size)
 {
-	json_t *row;
-	size_t i;
+	enum { MAX_LISTED = 16 };
+	size_t count = json_array_size(rows);
 
-	json_array_foreach (rows, i, row)
-		snprintf(note + strlen(note), size - strlen(note), "%s%s", cf_text(row, "id"),
-			 i + 1 < json_array_size(rows) ? ", " : ".");
+	for (size_t i = 0; i < count && i < MAX_LISTED; i++)
+		snprintf(note + strlen(note), size - strlen(note), "%s%s", cf_text(json_array_get(rows, i), "id"),
+			 i + 1 < count ? ", " : ".");
+	if (count > MAX_LISTED)
+		snprintf(note + strlen(note), size - strlen(note), "and %zu more.", count - MAX_LISTED);
 }
 
 void cf_acquit(json_t *row)

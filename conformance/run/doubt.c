@@ -3,22 +3,32 @@
 #include <string.h>
 
 #include "conformance/run/result.h"
+#include "conformance/target/resend.h"
+#include "lib/client/retry.h"
 
 static bool rests_on_time(json_t *row, const struct cf_trail *trail)
 {
+	int error = (int)cf_integer(row, "errorCode", 0);
+
 	switch (cf_row_kind(row)) {
 	case CF_KIND_WRONG_TIMING:
 	case CF_KIND_GROUP_STALLS:
 		return true;
+	case CF_KIND_CONSUMER_STALLS: /* a share consumer can only wait for its records */
+		return strcmp(cf_text(cf_row_decisive_step(row), "verb"), "shareFetch") == 0;
 	case CF_KIND_NO_RESPONSE:
 	case CF_KIND_WRONG_CONNECTION:
 	case CF_KIND_CANNOT_CONNECT:
 		return trail->timed_out;
+	case CF_KIND_UNREADABLE: /* also the kind of a failed request on the way to a step's own */
+		return trail->timed_out && !json_object_get(cf_row_decisive_step(row), "unreadable");
 	case CF_KIND_NOT_REACHED:
 		return trail->timed_out || trail->topic_error == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
-		       (trail->request.n > 0 && !cf_row_decisive_step(row) && !trail->topic_error);
+		       (trail->sent_at && !cf_row_decisive_step(row) && !trail->topic_error);
+	case CF_KIND_REJECTED: /* the kit has given up retrying */
+		return kc_is_retriable(error) || cf_is_transient(error);
 	default:
-		return cf_integer(row, "errorCode", 0) == KW_ERR_REQUEST_TIMED_OUT;
+		return error == KW_ERR_REQUEST_TIMED_OUT;
 	}
 }
 

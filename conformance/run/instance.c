@@ -190,7 +190,7 @@ static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *st
 		json_object_set_new(row, "as", json_string(step->actor));
 	do {
 		attempt_step(run, step, &out, &j);
-	} while (cf_retry_step(run, step, j.verdict, start));
+	} while (cf_retry_step(run, step, &j, start));
 	if (step->verb->need_expect)
 		cf_acknowledged_verify(run, &j);
 	run->checked += !run->skipped && j.verdict != CF_UNSUPPORTED;

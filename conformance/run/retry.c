@@ -24,20 +24,25 @@ bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 	return seen->retriable || seen->throttled || seen->too_slow || seen->reordered;
 }
 
-/* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. */
-static int patience_ms(const struct cf_profile *profile, const struct cf_step *step)
+/* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. Records
+ * count as missing only after a client's patience. */
+static int patience_ms(const struct cf_profile *profile, const struct cf_step *step, enum cf_kind kind)
 {
 	bool reads = strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
 	bool replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 
+	if (reads && replicated && (kind == CF_KIND_LOST || kind == CF_KIND_CHANGED))
+		return cf_profile_wait(profile, MAX(step->within, CF_CLIENT_PATIENCE * profile->timeout));
 	return cf_profile_wait(profile, reads && !step->within && replicated ? REPLICATION_MS : step->within);
 }
 
 /* A node that cannot be reached may come back. What the target lacks, and what is wrong with the case, stays so. */
-bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, enum cf_verdict verdict, int64_t started_at)
+bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j,
+		   int64_t started_at)
 {
+	enum cf_verdict verdict = j->verdict;
 	const struct cf_profile *profile = run->target->profile;
-	int limit_ms = patience_ms(profile, step);
+	int limit_ms = patience_ms(profile, step, j->kind);
 	/* A denial with another error may still come from the previous ACLs. */
 	bool may_be_stale = verdict == CF_PASS_LENIENT && step->within && step->consequence == CF_KIND_UNAUTHORIZED;
 

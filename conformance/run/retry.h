@@ -17,7 +17,8 @@ bool cf_is_redirect(int error, enum cf_role role);
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen);
 
 /* `started_at` is a time of kc_now_ms(). */
-bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, enum cf_verdict verdict, int64_t started_at);
+bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j,
+		   int64_t started_at);
 /* `attempt` counts from 1. */
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt);
 

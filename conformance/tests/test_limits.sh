@@ -56,6 +56,9 @@ done
 # ---- timeouts and crashes
 rules '{"match": {"api": "Produce", "nth": 2}, "action": {"delayResponse": 2000}}'
 expect 0 'one late response' run --only produce.topics --profile "$dir/quick.json"
+rules '{"match": {"api": "CreateTopics", "topicPattern": "*-1-topic", "times": 2}, "action": {"close": true}}'
+expect 0 'a set-up that fails once' run --only 'records.*'
+says 'did not recur'
 if thorough; then
 	rules '{"match": {"api": "OffsetFetch"}, "action": {"delayResponse": 600000}}'
 	expect 1 'a response that never comes' run --only offsets.store.none --profile "$dir/quick.json"
