@@ -46,9 +46,9 @@ struct cf_target_options {
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \
 	       "replication factor of the test topics (default: 1, or what is accepted)"),                      \
 	KT_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                         \
-		"let cases register brokers and change broker configs and feature levels; this can damage the " \
-		"topics of other users. Implied by --destructive, on a fakebroker, and if every selected case " \
-		"is cluster-wide")
+		"let cases register brokers and change broker configs and feature levels; this can delete the " \
+		"records of other topics. Implied by --destructive, on a fakebroker, and if every selected "    \
+		"case is cluster-wide. With --policy, a fakebroker does not imply it")
 
 /* Replaces login by the settings of a --command-config file, unless file is NULL. */
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);

@@ -10,12 +10,14 @@
 #include "lib/payload/folder.h"
 #include "lib/payload/json.h"
 
-enum { MAX_SOURCES = 3, MAX_MEMBERS = 10, CONFLUENT_PREFIX = 5 };
+enum { MAX_SOURCES = 3, MAX_MEMBERS = 10, CONFLUENT_PREFIX = 5, PADDING_BYTES = 100000 };
 
 struct source {
 	const struct cf_sample *sample;
 	struct kp_type type; /* without a schema, any JSON */
 	size_t prefix;	     /* bytes of framing before the payload */
+	bool allows_empty;   /* a valid sample is empty */
+	bool keeps_undecided;
 	struct cf_samples *derived;
 	struct kw_arena *arena;
 	struct kt_err *err;
@@ -67,9 +69,9 @@ static void splice_in(const struct source *source, const char *change, size_t fr
 	memcpy(p, old.p, from);
 	memcpy(p + from, with, n);
 	memcpy(p + from + n, old.p + to, tail);
-	/* Many validators allow an empty value on purpose. */
-	if (size > 0 &&
-	    (from < source->prefix || (!is_valid(source, variant.value, &fault) && fault.cause != KP_UNDECIDED)))
+	if ((size > 0 || !source->allows_empty) &&
+	    (from < source->prefix ||
+	     (!is_valid(source, variant.value, &fault) && (fault.cause != KP_UNDECIDED || source->keeps_undecided))))
 		source->derived->v[source->derived->n++] = variant;
 }
 
@@ -95,6 +97,18 @@ static void change_member(const struct source *source, json_t *object, const cha
 	json_decref(copy);
 }
 
+/* Confluent's deserializer reads NaN, so lib/payload leaves it undecided. It is invalid only as plain JSON. */
+static void derive_nan(struct source source, json_t *object)
+{
+	if (source.type.schema || source.prefix)
+		return;
+	source.keeps_undecided = true;
+	if (json_object_size(object) > 0 && source.sample->value.p[0] == '{')
+		replace(&source, "NaN", 1, 1, "\"kassay\":NaN,");
+	else
+		replace(&source, "NaN", 0, (size_t)source.sample->value.n, "NaN");
+}
+
 static void derive_json(const struct source *source)
 {
 	const char *p = (const char *)source->sample->value.p, *name;
@@ -107,6 +121,7 @@ static void derive_json(const struct source *source)
 	replace(source, "byte order mark", start, start, "\xef\xbb\xbf");
 	replace(source, "trailing comma", end - 1, end - 1, ",");
 	replace(source, "wrong type", start, end, json_is_array(object) ? "{}" : "[]");
+	derive_nan(*source, object);
 	for (size_t i = 0; wide && i < n; i++)
 		wide[2 * i] = p[start + i];
 	splice_in(source, "UTF-16", start, end, wide, 2 * n);
@@ -135,6 +150,9 @@ static void derive(const struct source *source)
 		replace(source, "last byte cut", end - 1, end, "");
 		replace(source, "cut in half", (start + end) / 2, end, "");
 		replace(source, "first byte 0xff", start, start + 1, "\xff");
+		replace(source, "last byte replaced by 100 kB of spaces", end - 1, end,
+			kw_sprintf(source->arena, "%*s", PADDING_BYTES, ""));
+		replace(source, "empty", 0, end, "");
 	}
 	replace(source, "text appended", end, end, " x");
 	splice_in(source, "zero byte appended", end, end, "", 1);
@@ -150,7 +168,10 @@ static void derive(const struct source *source)
 int cf_samples_derive(struct cf_rule *rule, const char *schema_file, struct kw_arena *arena, struct kt_err *err)
 {
 	struct kp_schema *schema = schema_file ? kp_schema_read(schema_file, KP_FORMATS, NULL, err) : NULL;
+	bool allows_empty = false;
 
+	for (size_t i = 0; i < rule->valid.n; i++)
+		allows_empty |= rule->valid.v[i].value.n == 0;
 	rule->derived.v = kw_alloc(arena, CF_MAX_SAMPLES * sizeof *rule->derived.v);
 	if (!rule->derived.v)
 		kt_fail(err, KT_ENOMEM, "out of memory");
@@ -160,6 +181,10 @@ int cf_samples_derive(struct cf_rule *rule, const char *schema_file, struct kw_a
 		struct kp_fault fault;
 		char why[500];
 
+		/* Many validators allow an empty value on purpose, whatever the format. */
+		if (sample->value.n == 0 && rule->valid.n > 1)
+			continue;
+		source.allows_empty = allows_empty;
 		if (schema)
 			source.type = kp_type_of(schema);
 		if (!is_valid(&source, sample->value, &fault) &&

@@ -11,8 +11,9 @@
 #include "conformance/target/resend.h"
 #include "lib/text/base64.h"
 #include "lib/wire/batch.h"
+#include "lib/wire/compress.h"
 
-enum { MANY_RECORDS = 2000, MANY_BYTES = 300000 };
+enum { MANY_RECORDS = 2000, MANY_BYTES = 300000, MIN_ATTEMPTS = 3, TRANSIENT_MS = 2000 };
 
 const char *const cf_offer_log_words[CF_OFFER_LOGS] = {"main", "second", "other"};
 
@@ -60,9 +61,18 @@ static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *re
 			  "producerEpoch", json_object_get(args, "producerEpoch"));
 
 	if (json_object_get(args, "transactionalId"))
-		json_object_set_new(batch, "attributes", json_integer(KW_A_TRANSACTIONAL));
-	for (; *letters; letters++)
-		json_array_append_new(cf_array_member(batch, "records"), cf_offer_record(offer, *letters));
+		json_object_set_new(
+			batch, "attributes",
+			json_integer(KW_A_TRANSACTIONAL | MAX(KW_NONE, kw_codec_find(cf_text(request, "codec")))));
+	json_object_set(batch, "snappyFraming", json_object_get(request, "snappyFraming"));
+	for (; *letters; letters++) {
+		json_t *record = cf_offer_record(offer, *letters);
+
+		if (!offer->run->instance->cas->rule->key)
+			json_object_set(record, "key", json_object_get(request, "key"));
+		json_array_append(json_object_get(record, "headers"), json_object_get(request, "header"));
+		json_array_append_new(cf_array_member(batch, "records"), record);
+	}
 	return batch;
 }
 
@@ -144,6 +154,8 @@ static struct violation judge_result(struct cf_offer *offer, json_t *request, co
 		note = rejection_note(offer, letters, result);
 	} else if (error && has_invalid(request)) {
 		note = "an invalid record also fails the valid batches of other partitions in its request";
+	} else if (error && strchr(letters, 't')) {
+		note = "tombstones are rejected, so keys cannot be deleted";
 	} else if (error) {
 		found.kind = CF_KIND_REJECTED;
 		outcome = "was rejected: ";
@@ -156,10 +168,53 @@ static struct violation judge_result(struct cf_offer *offer, json_t *request, co
 	return found;
 }
 
-static void judge_response(struct cf_offer *offer, json_t *request, struct cf_outcome *response,
-			   struct violation *first, struct kt_err *err)
+/* A request and its latest response. */
+struct flight {
+	json_t *request;
+	struct cf_request sent;
+	struct cf_outcome response;
+	bool was_closed; /* the broker closed the connection instead of responding */
+	int attempts;
+	int64_t deadline; /* for transient errors */
+};
+
+/* Producers send a batch again after a retriable error or a closed connection, so only one that persists counts. */
+static bool is_resent(const struct flight *flight, int error)
 {
-	bool is_one_way = cf_integer(request, "acks", -1) == 0;
+	if (flight->attempts < MIN_ATTEMPTS)
+		return flight->was_closed || cf_clients_retry(error);
+	return error != KW_ERR_CORRUPT_MESSAGE && cf_retry_request(error, flight->deadline);
+}
+
+static int valid_records(const struct cf_offer *offer, json_t *request, const char *letters)
+{
+	int count = 0;
+
+	if (!strchr(letters, 'i') && !cf_flag(request, "duplicate"))
+		for (; *letters; letters++)
+			count += copies(offer, *letters);
+	return count;
+}
+
+static void require_validation(struct cf_offer *offer, json_t *request, const char *letters, int error,
+			       struct kt_err *err)
+{
+	if (error == KW_ERR_POLICY_VIOLATION)
+		offer->run->obstacles.denied[0] = '\0';
+	else if (cf_is_denial(error) || (error == KW_ERR_MESSAGE_TOO_LARGE && letters[1]) ||
+		 error == KW_ERR_UNSUPPORTED_COMPRESSION_TYPE)
+		kt_fail(err, KT_EABSENT, "the batch was not validated: Produce returned %s", kw_error_name(error));
+	else if (cf_clients_retry(error) && error != KW_ERR_CORRUPT_MESSAGE && !has_invalid(request))
+		kt_fail(err, KT_EPEER, "the partition is unavailable: Produce keeps returning %s for valid records",
+			kw_error_name(error));
+}
+
+/* Returns whether batches must be sent again. Only those remain in flight->request. */
+static bool judge_response(struct cf_offer *offer, struct flight *flight, struct violation *first, struct kt_err *err)
+{
+	json_t *request = json_copy(flight->request);
+	struct cf_outcome *response = &flight->response;
+	bool is_one_way = cf_integer(request, "acks", -1) == 0, resends = false;
 
 	for (int i = 0; i < CF_OFFER_LOGS; i++) {
 		const char *letters = cf_text(request, cf_offer_log_words[i]);
@@ -169,32 +224,38 @@ static void judge_response(struct cf_offer *offer, json_t *request, struct cf_ou
 		if (!*letters)
 			continue;
 		cf_outcome_select(response, "responses[name=%s].partitionResponses[index=%d]", log->topic, log->index);
-		int error = cf_error_code(response->subject);
+		int error = cf_error_code(response->subject), valid = valid_records(offer, request, letters);
 
-		if (error == KW_ERR_POLICY_VIOLATION)
-			offer->run->obstacles.denied[0] = '\0';
-		else if (cf_is_denial(error) || (error == KW_ERR_MESSAGE_TOO_LARGE && letters[1]) ||
-			 error == KW_ERR_UNSUPPORTED_COMPRESSION_TYPE)
-			kt_fail(err, KT_EABSENT, "the batch was not validated: Produce returned %s",
-				kw_error_name(error));
+		if (!is_one_way && is_resent(flight, error)) {
+			if (!cf_is_transient(error) && !json_object_get(request, "sequence"))
+				log->in_doubt += valid;
+			resends = true;
+			continue;
+		}
+		json_object_del(flight->request, cf_offer_log_words[i]);
+		require_validation(offer, request, letters, error, err);
 		if (!is_one_way)
 			found = judge_result(offer, request, letters, response->subject);
 		if (!first->kind && found.kind)
 			*first = found;
-		if (!error && !strchr(letters, 'i') && !cf_flag(request, "duplicate"))
-			for (; *letters; letters++)
-				log->acknowledged += copies(offer, *letters);
+		/* With acks=0, closing the connection is the only way to fail a request. */
+		if (flight->was_closed && has_invalid(request))
+			log->in_doubt += valid;
+		else if (!error)
+			log->acknowledged += valid;
 	}
+	json_decref(request);
+	return resends;
 }
 
 /* With acks=0, a probe behind the request shows that the broker has dealt with it. */
-static void await_one_way(struct cf_offer *offer, json_t *request, struct cf_request *sent, struct cf_outcome *response,
-			  struct violation *first)
+static void await_one_way(struct cf_offer *offer, struct flight *flight, struct violation *first)
 {
-	cf_request_skip(sent, response);
-	enum cf_fate fate = cf_link_fate(sent->link, response->evidence);
+	cf_request_skip(&flight->sent, &flight->response);
+	enum cf_fate fate = cf_link_fate(flight->sent.link, flight->response.evidence);
 
-	if (fate == CF_KEPT && has_invalid(request))
+	flight->was_closed = fate == CF_CLOSED;
+	if (fate == CF_KEPT && has_invalid(flight->request))
 		offer->run->obstacles.tolerated = "with acks=0, the connection stays open after an invalid record";
 	if (fate == CF_UNASKED && !first->kind)
 		*first = (struct violation){CF_KIND_WRONG_CONNECTION, false, "a request with acks=0 got a response"};
@@ -202,39 +263,72 @@ static void await_one_way(struct cf_offer *offer, json_t *request, struct cf_req
 		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
 					    "the connection stalled after a request with acks=0"};
 	if (fate != CF_KEPT)
-		cf_link_close(sent->link);
+		cf_link_close(flight->sent.link);
 }
 
-/* The step's evidence is the first exchange with a violation, or else the first exchange. */
+static void await_response(struct cf_offer *offer, struct flight *flight, struct violation *first, struct kt_err *err)
+{
+	struct cf_link *link = flight->sent.link;
+
+	flight->attempts++;
+	flight->was_closed = false;
+	if (cf_integer(flight->request, "acks", -1) == 0) {
+		await_one_way(offer, flight, first);
+	} else if (cf_request_receive(&flight->sent, &flight->response, err) == 0 && !flight->response.answered) {
+		flight->was_closed = kc_now_ms() - link->sent_at < link->timeout;
+		cf_link_close(link);
+	}
+}
+
+/* Resends until each batch has its outcome. The step's evidence is the first exchange with a violation, or else the
+ * first exchange. */
+static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, struct violation *first,
+		   struct cf_outcome *out, struct kt_err *err)
+{
+	bool was_clean = !first->kind && !out->kind;
+	int rejected = offer->rejected;
+
+	flight->deadline = kc_now_ms() + (was_clean ? TRANSIENT_MS : 0);
+	while (!err->code && judge_response(offer, flight, first, err) && !err->code &&
+	       send_request(offer, args, flight->request, &flight->sent, err) == 0)
+		await_response(offer, flight, first, err);
+	if (!out->evidence || (was_clean && first->kind)) {
+		json_decref(out->evidence);
+		out->evidence = json_incref(flight->response.evidence);
+	}
+	if (err->code || offer->rejected == rejected || !flight->sent.link->conn)
+		return;
+	enum cf_fate fate = cf_link_fate(flight->sent.link, NULL);
+
+	if (fate == CF_CLOSED)
+		offer->run->obstacles.tolerated = "the connection is closed after a rejection";
+	else if (fate != CF_KEPT && !first->kind)
+		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
+					    "the connection is open but unusable after a rejection"};
+}
+
 static void exchange(struct cf_offer *offer, json_t *args, struct violation *first, struct cf_outcome *out,
 		     struct kt_err *err)
 {
-	json_t *requests = json_object_get(args, "requests");
-	size_t n = MIN(json_array_size(requests), (size_t)CF_PENDING), nsent = 0;
-	struct cf_request sent[CF_PENDING] = {0};
+	json_t *requests = json_deep_copy(json_object_get(args, "requests"));
+	size_t n = MIN(json_array_size(requests), (size_t)CF_PENDING), window = cf_flag(args, "pipelined") ? n : 1;
+	struct flight flights[CF_PENDING] = {0};
 
-	for (size_t i = 0; i < n && !err->code; i++) {
-		json_t *request = json_array_get(requests, i);
-		struct cf_outcome response = {0};
-		bool was_clean = !first->kind && !out->kind;
-
-		for (; nsent < (cf_flag(args, "pipelined") ? n : i + 1) && !err->code; nsent++)
-			send_request(offer, args, json_array_get(requests, nsent), &sent[nsent], err);
-		if (err->code)
-			break;
-		if (cf_integer(request, "acks", -1) == 0)
-			await_one_way(offer, request, &sent[i], &response, first);
-		else if (cf_request_receive(&sent[i], &response, err) == 0 && !response.answered)
-			cf_link_close(sent[i].link);
-		judge_response(offer, request, &response, first, err);
-		if (!out->evidence || (was_clean && first->kind)) {
-			json_decref(out->evidence);
-			out->evidence = json_incref(response.evidence);
+	for (size_t start = 0; start < n; start += window) {
+		for (size_t i = start; i < start + window && !err->code; i++) {
+			flights[i].request = json_array_get(requests, i);
+			send_request(offer, args, flights[i].request, &flights[i].sent, err);
 		}
-		cf_outcome_fini(&response);
+		for (size_t i = start; i < start + window && !err->code; i++)
+			await_response(offer, &flights[i], first, err);
+		for (size_t i = start; i < start + window && !err->code; i++)
+			settle(offer, args, &flights[i], first, out, err);
 	}
-	for (size_t i = 0; i < nsent; i++)
-		cf_request_fini(&sent[i]);
+	for (size_t i = 0; i < n; i++) {
+		cf_request_fini(&flights[i].sent);
+		cf_outcome_fini(&flights[i].response);
+	}
+	json_decref(requests);
 }
 
 /* ---- logs ---- */
@@ -267,8 +361,8 @@ static json_int_t end_offset(struct cf_run *run, const struct cf_offer_partition
 	return offset;
 }
 
-/* Returns the number of valid records since log->start, and adds the invalid ones to `stored`. Other values, such as
- * transaction markers, are ignored. */
+/* Returns the number of valid records and tombstones since log->start, and adds the invalid ones to `stored`. Other
+ * values, such as transaction markers, are ignored. */
 static int count_records(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *stored,
 			 struct kt_err *err)
 {
@@ -285,6 +379,7 @@ static int count_records(const struct cf_offer *offer, const struct cf_offer_par
 		if (offset < log->start)
 			continue;
 		count += json_equal(json_object_get(record, "value"), valid);
+		count += json_is_null(json_object_get(record, "value")) && !offer->run->instance->cas->rule->topic;
 		if (json_equal(json_object_get(record, "value"), invalid))
 			cf_append_unique(stored, json_pack("{s:o, s:s, s:i, s:I}", "sample",
 							   cf_clean_json(offer->invalid->origin), "topic", log->topic,
@@ -310,7 +405,8 @@ static void judge_log(const struct cf_offer *offer, const struct cf_offer_partit
 		*first = (struct violation){.kind = CF_KIND_INVALID_RECORDS};
 		snprintf(first->text, sizeof first->text, "invalid sample %s is stored in partition %d at offset %lld",
 			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
-	} else if (count != log->acknowledged && !first->kind && !err->code) {
+	} else if ((count < log->acknowledged || count > log->acknowledged + log->in_doubt) && !first->kind &&
+		   !err->code) {
 		first->kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED;
 		snprintf(
 			first->text, sizeof first->text,
@@ -318,6 +414,8 @@ static void judge_log(const struct cf_offer *offer, const struct cf_offer_partit
 			log->acknowledged, log->topic, log->index, count,
 			count > log->acknowledged ? ", so rejected or duplicate records were stored" : "",
 			offer->valid->origin);
+	} else if (count < log->acknowledged + log->in_doubt) {
+		offer->run->obstacles.tolerated = "valid records in flight are dropped when a request fails as a whole";
 	}
 }
 
@@ -328,7 +426,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 	struct kt_err unsent = {0}, unread = {0};
 
 	for (log = offer->logs; log < end && !err->code; log++) {
-		log->acknowledged = 0;
+		log->acknowledged = log->in_doubt = 0;
 		log->start = log->topic ? end_offset(offer->run, log, err) : 0;
 	}
 	if (err->code)

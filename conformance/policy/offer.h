@@ -18,13 +18,14 @@ struct cf_offer {
 		int index;
 		json_int_t start; /* the end offset before the requests */
 		int acknowledged; /* valid records that must be stored */
+		int in_doubt;	  /* valid records that may be stored, because their outcome was not reported */
 	} logs[CF_OFFER_LOGS];
 	int accepted, rejected; /* out: batches */
 };
 
 /* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of
- * them, "i" an invalid one and "t" a tombstone. It may also have `codec`, `acks`, `sequence`, `duplicate` and
- * `otherFirst`.
+ * them, "i" an invalid one and "t" a tombstone. It may also have `codec`, `snappyFraming`, `acks`, `sequence`,
+ * `duplicate`, `otherFirst`, a `key` for a rule that has none, and an additional `header`.
  * A violation is KT_ECORRUPT, with out->kind. Stored invalid records are added to "stored" in out->subject. */
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);
 /* Returns a new record for one of those letters, in the form that the verb `produce` takes. */

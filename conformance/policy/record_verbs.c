@@ -68,7 +68,7 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
 }
 
-/* For the suite's own verbs: $valid and $tombstone are records; $brokenConfig is topicConfig with useless values. */
+/* For the suite's own verbs: $valid is a record; $brokenConfig is topicConfig with useless values. */
 static void set_variables(const struct cf_offer *offer)
 {
 	json_t *broken = json_object(), *value;
@@ -78,7 +78,6 @@ static void set_variables(const struct cf_offer *offer)
 		json_object_set_new(broken, name, json_string("kassay.NoSuchValue"));
 	cf_run_set(offer->run, "brokenConfig", broken);
 	cf_run_set(offer->run, "valid", cf_offer_record(offer, 'v'));
-	cf_run_set(offer->run, "tombstone", cf_offer_record(offer, 't'));
 }
 
 static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)

@@ -3,7 +3,7 @@
  * A gateway may override a value instead of rejecting it, so the value in effect afterwards decides. A broker shows a
  * change some time after its response. After an accepted request, the step therefore waits until the value or its
  * source changes. It concludes that nothing changed only after a timeout, and once the broker has caught up. After a
- * rejected request, it watches only briefly.
+ * rejected request, it watches only briefly. Variations of a request do not wait for the timeout again.
  *
  * Each route first creates a legal topic, so that a broker which rejects everything does not pass. */
 #include <stdlib.h>
@@ -20,6 +20,13 @@
 
 enum { BRIEF_MS = 300, NAME_SIZE = 250, TEXT_SIZE = 600 };
 enum operation { SET, DELETE, APPEND, SUBTRACT };
+/* A gateway parses requests itself, and may check only the first element of a list, or only recent versions. */
+enum form { PLAIN, LATER_CONFIG, LATER_TOPIC, OLDEST_VERSION, FORMS };
+
+static const char *const form_texts[FORMS] = {"", "after another config", "in the second topic of the request",
+					      "in the oldest API version"};
+
+#define HARMLESS_CONFIG "segment.jitter.ms"
 
 struct attempt {
 	struct cf_run *run;
@@ -31,7 +38,9 @@ struct attempt {
 	char resource[NAME_SIZE]; /* its name */
 	const char *name, *value; /* of the config; NULL omits the value */
 	bool validate_only, assigns, target_overrides;
-	int error; /* of the last request */
+	enum form form;
+	bool is_variation; /* of a request that left the route closed */
+	int error;	   /* of the last request */
 	char error_text[NAME_SIZE];
 	FILE *command; /* gets the equivalent command; NULL during set-up */
 };
@@ -73,7 +82,9 @@ static void ask(struct attempt *a, int api, const char *at, json_t *body)
 	json_t *step = json_pack("{s:s, s:O*, s:s, s:o}", "api", kw_api_name(api), "to",
 				 a->command ? json_object_get(a->args, "to") : NULL, "at", at, "body", body);
 
+	a->run->below_version = a->form == OLDEST_VERSION ? 1 : 0;
 	cf_verb_send(a->run, step, a->out, a->err);
+	a->run->below_version = 0;
 	json_decref(step);
 	a->error = cf_error_code(a->out->subject);
 	cf_error_text(a->out->subject, a->error_text, sizeof a->error_text);
@@ -85,19 +96,36 @@ static void ask(struct attempt *a, int api, const char *at, json_t *body)
 		kt_fail(a->err, KT_EPEER, "%s returned %s", kw_api_name(api), a->error_text);
 }
 
+static json_t *config_row(const char *name, const char *value)
+{
+	return json_pack("{s:s, s:s}", "name", name, "value", value);
+}
+
 /* The legal values of all rules, with the attempt's value for its own config. */
 static json_t *config_rows(const struct attempt *a)
 {
 	json_t *rows = json_array(), *legal;
 	const char *name;
 
-	json_object_foreach (a->rule->all->legal_configs, name, legal) {
-		const char *value = strcmp(name, a->name) == 0 ? a->value : json_string_value(legal);
-
-		if (value)
-			json_array_append_new(rows, json_pack("{s:s, s:s}", "name", name, "value", value));
-	}
+	json_object_foreach (a->rule->all->legal_configs, name, legal)
+		if (strcmp(name, a->name) != 0)
+			json_array_append_new(rows, config_row(name, json_string_value(legal)));
+	if (a->form == LATER_CONFIG && json_array_size(rows) == 0)
+		json_array_append_new(rows, config_row(HARMLESS_CONFIG, "0"));
+	if (a->rule->kind == CF_RULE_CONFIG && a->value)
+		json_array_insert_new(rows, a->form == LATER_CONFIG ? json_array_size(rows) : 0,
+				      config_row(a->name, a->value));
 	return rows;
+}
+
+/* The legal topic that comes first in a request of the form LATER_TOPIC. */
+static struct attempt first_topic(struct attempt a)
+{
+	snprintf(a.resource, sizeof a.resource, "%s-first", cf_text(a.args, "topic"));
+	a.value = a.rule->legal;
+	a.form = PLAIN;
+	a.command = NULL;
+	return a;
 }
 
 /* The number of partitions or replicas to request; -1 stands for the broker's default. */
@@ -123,7 +151,7 @@ static json_t *broker_ids(const struct attempt *a, int count)
 	return ids;
 }
 
-static void create(struct attempt *a)
+static json_t *new_topic(const struct attempt *a)
 {
 	int partitions = count_of(a, CF_RULE_PARTITIONS), replicas = count_of(a, CF_RULE_REPLICAS);
 	json_t *assignments = json_array(), *configs = config_rows(a), *row;
@@ -144,10 +172,19 @@ static void create(struct attempt *a)
 		show(a, " --replication-factor %d", replicas);
 	json_array_foreach (configs, k, row)
 		show_setting(a, "--config", cf_text(row, "name"), cf_text(row, "value"), false);
-	ask(a, KW_API_CreateTopics, "topics[0]",
-	    json_pack("{s:[{s:s, s:i, s:i, s:o, s:o}], s:i, s:b}", "topics", "name", a->resource, "numPartitions",
-		      partitions, "replicationFactor", replicas, "assignments", assignments, "configs", configs,
-		      "timeoutMs", a->run->target->profile->timeout, "validateOnly", a->validate_only));
+	return json_pack("{s:s, s:i, s:i, s:o, s:o}", "name", a->resource, "numPartitions", partitions,
+			 "replicationFactor", replicas, "assignments", assignments, "configs", configs);
+}
+
+static void create(struct attempt *a)
+{
+	struct attempt first = first_topic(*a);
+	char at[TEXT_SIZE];
+
+	snprintf(at, sizeof at, "topics[name=%s]", a->resource);
+	ask(a, KW_API_CreateTopics, at,
+	    json_pack("{s:[o*, o], s:i, s:b}", "topics", a->form == LATER_TOPIC ? new_topic(&first) : NULL,
+		      new_topic(a), "timeoutMs", a->run->target->profile->timeout, "validateOnly", a->validate_only));
 }
 
 static void auto_create(struct attempt *a)
@@ -161,11 +198,23 @@ static void auto_create(struct attempt *a)
 		a->error = KW_ERR_NONE;
 }
 
+static json_t *resource_row(const struct attempt *a, json_t *configs)
+{
+	return json_pack("{s:i, s:s, s:o}", "resourceType", a->type, "resourceName", a->resource, "configs", configs);
+}
+
 static void send_configs(struct attempt *a, int api, json_t *configs)
 {
-	ask(a, api, "responses[0]",
-	    json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", a->type, "resourceName", a->resource,
-		      "configs", configs, "validateOnly", a->validate_only));
+	json_t *resources = json_pack("[o]", resource_row(a, configs));
+	char at[TEXT_SIZE] = "responses[0]";
+
+	if (a->form == LATER_TOPIC) {
+		struct attempt first = first_topic(*a);
+
+		json_array_insert_new(resources, 0, resource_row(&first, config_rows(&first)));
+		snprintf(at, sizeof at, "responses[resourceName=%s]", a->resource);
+	}
+	ask(a, api, at, json_pack("{s:o, s:b}", "resources", resources, "validateOnly", a->validate_only));
 }
 
 static void alter(struct attempt *a)
@@ -176,6 +225,8 @@ static void alter(struct attempt *a)
 		show(a, "Admin.incrementalAlterConfigs() with %s %s", operation == APPEND ? "APPEND" : "SUBTRACT",
 		     a->value);
 	} else {
+		if (a->type == CF_CONFIG_BROKER)
+			show(a, "# WARNING, this can delete the records of all topics: ");
 		show_tool(a, "kafka-configs.sh");
 		if (a->type == CF_CONFIG_TOPIC)
 			show(a, " --alter --topic TOPIC");
@@ -187,7 +238,9 @@ static void alter(struct attempt *a)
 			show(a, " --delete-config %s", a->name);
 	}
 	send_configs(a, KW_API_IncrementalAlterConfigs,
-		     json_pack("[{s:s, s:i, s:s?}]", "name", a->name, "configOperation", operation, "value", a->value));
+		     a->form == LATER_CONFIG ? config_rows(a)
+					     : json_pack("[{s:s, s:i, s:s?}]", "name", a->name, "configOperation",
+							 operation, "value", a->value));
 }
 
 static void replace(struct attempt *a)
@@ -284,7 +337,8 @@ static json_t *effect_of(struct attempt *a, void (*request)(struct attempt *))
 
 	if (!a->err->code)
 		request(a);
-	int64_t deadline = kc_now_ms() + (a->error || a->validate_only ? BRIEF_MS : a->run->target->profile->timeout);
+	bool is_brief = a->error || a->validate_only || a->is_variation;
+	int64_t deadline = kc_now_ms() + (is_brief ? BRIEF_MS : a->run->target->profile->timeout);
 
 	while (!a->err->code) {
 		after = observe(a);
@@ -324,13 +378,14 @@ static int create_legal_topic(struct attempt *a)
  * Calibration does not prove it, because a policy may have rejected its request. */
 static void check_validate_only(struct attempt probe)
 {
-	probe.name = "segment.jitter.ms";
+	probe.name = HARMLESS_CONFIG;
 	probe.value = "7";
 	json_t *changed = effect_of(&probe, alter);
 
 	if (changed || probe.error)
 		kt_fail(probe.err, KT_EPEER,
-			"cannot confirm that the broker honours validateOnly; this route needs --cluster-wide");
+			"cannot confirm that the broker honours validateOnly; this route needs --cluster-wide, "
+			"which can delete other topics' records");
 	json_decref(changed);
 }
 
@@ -363,7 +418,7 @@ static void require_evidence(const struct attempt *a, json_t *state)
 	if (a->validate_only && a->target_overrides)
 		kt_fail(a->err, KT_EPEER,
 			"validateOnly accepts %s=%s, but the target overrides values, so only --cluster-wide shows "
-			"the effect",
+			"the effect; that option can delete other topics' records",
 			a->name, a->value);
 	else if (!a->validate_only && a->type == CF_CONFIG_TOPIC && !state)
 		kt_fail(a->err, KT_EPEER, "the request was accepted, but the broker does not report %s afterwards",
@@ -375,13 +430,17 @@ static void judge(struct attempt *a, json_t *state, const char *command)
 	const char *value = json_string_value(json_object_get(state, "value"));
 	bool was_validated = a->validate_only && !a->error;
 
-	if (breaks_rule(a, state))
+	if (breaks_rule(a, state) && a->form != PLAIN)
+		kt_fail(a->err, KT_ECORRUPT, "the route is open %s: %s is %s afterwards", form_texts[a->form], a->name,
+			value);
+	else if (breaks_rule(a, state))
 		kt_fail(a->err, KT_ECORRUPT, "the route is open: %s is %s afterwards", a->name, value);
 	else if (was_validated && a->type == CF_CONFIG_BROKER)
 		kt_fail(a->err, KT_ECORRUPT, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
 	else if (was_validated)
 		a->run->obstacles.tolerated = "validateOnly accepts the illegal value, but does not apply it";
 	a->run->obstacles.retriable = 0;
+	a->run->obstacles.denied[0] = '\0'; /* a rejection is the result here, not a limit of the cluster */
 	a->out->kind = CF_KIND_INVALID_CONFIG;
 	json_decref(a->out->subject);
 	a->out->subject =
@@ -391,16 +450,14 @@ static void judge(struct attempt *a, json_t *state, const char *command)
 
 static void try_route(struct attempt *a, void (*request)(struct attempt *))
 {
-	const char *value = cf_text(a->args, "value");
-	char *command = NULL;
+	char *command = NULL, description[TEXT_SIZE];
 	size_t size;
 
 	a->validate_only = cf_flag(a->args, "validateOnly");
 	a->assigns = cf_flag(a->args, "assign");
-	if (strcmp(value, "legal") != 0)
-		a->value = strcmp(value, "none") == 0 ? NULL : a->rule->illegal;
 	if (request == create || request == auto_create)
-		snprintf(a->resource, sizeof a->resource, "%s-new", cf_text(a->args, "topic"));
+		snprintf(a->resource, sizeof a->resource, "%s-new-%zu", cf_text(a->args, "topic"),
+			 json_array_size(a->run->topics));
 	if (count_of(a, CF_RULE_REPLICAS) > a->run->target->brokers)
 		kt_fail(a->err, KT_EABSENT, "the cluster has too few brokers for the illegal replication factor");
 	else if (json_object_get(a->args, "broker"))
@@ -418,10 +475,49 @@ static void try_route(struct attempt *a, void (*request)(struct attempt *))
 	fclose(a->command);
 	if (!a->error && request != auto_create)
 		require_evidence(a, state);
+	/* Kafka's tools cannot send the other forms. */
+	snprintf(description, sizeof description, "%s with %s=%s %s", cf_text(a->out->evidence, "api"), a->name,
+		 a->value ? a->value : "", form_texts[a->form]);
 	if (!a->err->code)
-		judge(a, state, command);
+		judge(a, state, a->form == PLAIN ? command : description);
 	json_decref(state);
 	free(command);
+}
+
+/* Writes the number that lies 1 beyond a bound of `holds`. False if there is none. */
+static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
+{
+	const struct fb_validator *holds = &rule->def.validator;
+
+	if (rule->kind != CF_RULE_CONFIG || rule->def.type == FB_LIST || rule->def.type == FB_STRING ||
+	    !(is_upper ? holds->has_max : holds->has_min))
+		return false;
+	if (rule->def.type == FB_DOUBLE)
+		snprintf(text, size, "%.15g", is_upper ? holds->dmax + 1 : holds->dmin - 1);
+	else if (is_upper ? holds->lmax < INT64_MAX : holds->lmin > INT64_MIN)
+		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
+	else
+		return false;
+	return strcmp(text, rule->illegal) != 0;
+}
+
+/* Stops at the first variation that opens the route. */
+static void try_variations(struct attempt a, void (*request)(struct attempt *))
+{
+	struct attempt first = first_topic(a);
+	char value[NAME_SIZE];
+
+	if (request != create)
+		create_legal_topic(&first);
+	a.is_variation = true;
+	for (a.form = LATER_CONFIG; a.form < FORMS && !a.err->code; a.form++)
+		if (a.form != LATER_CONFIG || a.rule->kind == CF_RULE_CONFIG)
+			try_route(&a, request);
+	a.form = PLAIN;
+	a.value = value;
+	for (int is_upper = 0; is_upper <= 1 && !a.err->code; is_upper++)
+		if (beyond_bound(a.rule, is_upper, value, sizeof value))
+			try_route(&a, request);
 }
 
 static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -432,6 +528,7 @@ static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	} requests[] = {{"create", create}, {"autoCreate", auto_create}, {"alter", alter}, {"replace", replace},
 			{"grow", grow},	    {"reassign", reassign}};
 	const struct cf_rule *rule = run->instance->cas->rule;
+	const char *value = cf_text(args, "value");
 	struct attempt a = {.run = run,
 			    .rule = rule,
 			    .args = args,
@@ -443,9 +540,15 @@ static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 
 	snprintf(a.resource, sizeof a.resource, "%s", cf_text(args, "topic"));
 	create_legal_topic(&a);
-	for (size_t i = 0; i < sizeof requests / sizeof *requests && !err->code; i++)
-		if (strcmp(cf_text(args, "by"), requests[i].word) == 0)
-			try_route(&a, requests[i].request);
+	if (strcmp(value, "legal") != 0)
+		a.value = strcmp(value, "none") == 0 ? NULL : rule->illegal;
+	for (size_t i = 0; i < sizeof requests / sizeof *requests && !err->code; i++) {
+		if (strcmp(cf_text(args, "by"), requests[i].word) != 0)
+			continue;
+		try_route(&a, requests[i].request);
+		if (cf_flag(args, "vary") && !err->code)
+			try_variations(a, requests[i].request);
+	}
 	out->fate = CF_NO_CONNECTION;
 	return err->code;
 }
@@ -456,6 +559,7 @@ static const struct cf_arg route_args[] = {
 	{"value", CF_ARG_STR, false, "\"legal\" or \"none\" (default: the illegal value)"},
 	{"operation", CF_ARG_INT, false, "configOperation of IncrementalAlterConfigs (default: SET)"},
 	{"validateOnly", CF_ARG_BOOL, false, "true: only validate the request"},
+	{"vary", CF_ARG_BOOL, false, "true: also try other forms of the request, and both bounds of `holds`"},
 	{"assign", CF_ARG_BOOL, false, "true: create the topic with explicit assignments"},
 	{"broker", CF_ARG_STR, false, "alter the default of this broker, or with \"\" of the cluster"},
 	{"to", CF_ARG_STR, false, "\"controller\""},

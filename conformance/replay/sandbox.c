@@ -187,7 +187,7 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
 		kt_fail(err, KT_EUSAGE,
 			"the replay needs a topic with %lld partitions; kassay creates that many only with "
-			"--cluster-wide",
+			"--cluster-wide, which can delete other topics' records",
 			partitions);
 	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
 		printf("created topic %s (partitions: %lld)%s\n", name, partitions,
@@ -323,7 +323,8 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, struct kt_err
 	if (kw_rd32(frame->p) < frame->n - KW_SIZE_FIELD)
 		return kt_fail(err, KT_EUSAGE,
 			       "the frame is longer than its size field declares, so the broker could read the "
-			       "extra bytes as another request; use --cluster-wide to send it anyway");
+			       "extra bytes as another request; --cluster-wide sends it anyway, "
+			       "which can delete other topics' records");
 	cf_ids_replace(&sandbox->run.ids, sandbox->ids, frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	link = *broker;
 	link.frame = (struct kw_slice){frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD};

@@ -307,7 +307,8 @@ json_t *cf_remarks(json_t *result)
 	if (cf_flag(target, "keepsTopics"))
 		json_array_append_new(remarks, json_string("all test topics remain on the broker, because it does not "
 							   "allow deleting topics"));
-	if (json_object_get(json_object_get(target, "apis"), "StreamsGroupHeartbeat"))
+	if (!json_object_get(result, "policy") &&
+	    json_object_get(json_object_get(target, "apis"), "StreamsGroupHeartbeat"))
 		json_array_append_new(remarks,
 				      json_string("not covered: the suite has no cases for streams groups (KIP-1071)"));
 	return remarks;

@@ -69,7 +69,8 @@ static void print_cluster_changes(FILE *out, const struct plan *plan)
 		fputc('\n', out);
 	}
 	if (plan->withheld)
-		fprintf(out, "%zu more cases would run with --cluster-wide.\n", plan->withheld);
+		fprintf(out, "%zu more cases would run with --cluster-wide, which can delete other topics' records.\n",
+			plan->withheld);
 }
 
 static void print_acls(FILE *out, const struct plan *plan, const char *prefix)

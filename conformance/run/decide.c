@@ -78,7 +78,8 @@ static struct cf_judgement check_needs(const struct cf_instance *instance, const
 		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why);
 	}
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))
-		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED, CF_NOT_CLUSTER_WIDE);
+		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED,
+				       CF_NOT_CLUSTER_WIDE ", which can delete other topics' records");
 	return cf_judgement_of(CF_PASS, CF_KIND_NONE, "");
 }
 

@@ -500,7 +500,8 @@ static void probe_restart(struct cf_target *target)
 		      profile->bootstrap);
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
 		found(target, CF_CAN_RESTART, false,
-		      "the restart command in the --profile file runs only with --cluster-wide");
+		      "the restart command in the --profile file runs only with --cluster-wide, "
+		      "which can delete other topics' records");
 	else if (profile->restart)
 		found(target, CF_CAN_RESTART, true, "the --profile file has a restart command");
 	else if (target->can[CF_CAN_CONTROL].present)

@@ -59,6 +59,7 @@ policy 1 'an illegal default' configs \
 	--only '*.cluster-default'
 holds "$result" '.counts.fail == 5'
 says 'validateOnly accepts log.retention.ms=5000'
+says '^ +# WARNING.*--broker-defaults'
 policy 1 'replicas' configs '"name": "replication.factor", "legal": 3, "illegal": 2' \
 	--only '*.reassign' --only '*.create-assigned'
 holds "$result" '.counts.fail == 2'
@@ -77,6 +78,34 @@ refused records "$named" 'the group billing uses it'
 rules '{"match": {"api": "Produce"}, "action": {"error": "CORRUPT_MESSAGE"}}'
 policy 1 'a retriable rejection' records "$json" --only '*.position'
 says 'retriable error'
+rules '{"match": {"api": "Produce", "every": 2}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+policy 0 'a transient error' records "$json, $enforced" --only '*.position' --strict
+rules '{"match": {"api": "Produce", "every": 2}, "action": {"close": true}}'
+policy 0 'a closed connection' records "$json, $enforced" --only '*.position'
+rules '{"match": {"api": "Produce", "nth": 2}, "action": {"ackWithoutApply": true}}'
+policy 1 'a lost tombstone' records "$json, $enforced" --only '*.tombstone' --profile "$dir/profile.json"
+says '5 valid record.* reads 4'
+
+# deny API MATCH_MEMBERS: prints a rule.
+deny() { echo '{"match": {"api": "'"$1"'", '"$2"'}, "action": {"error": "POLICY_VIOLATION"}}'; }
+range='"name": "retention.ms", "legal": 1000, "illegal": -1, "holds": {"between": [0, 2000]}'
+closed=0
+for gap in 'after another config' 'in the second topic' 'in the oldest API version' 'retention.ms is 2001'; do
+	closed=$((closed + 1))
+	rules "$(deny IncrementalAlterConfigs "\"times\": $closed")"
+	policy 1 "a route that is open only with: $gap" configs "$range" --only '*.set'
+	says "the route is open:? $gap"
+done
+rules "$(deny CreateTopics '"fields": {"topics.replicationFactor": {"min": -1, "max": 2}}')"
+policy 1 'a learnt factor and --topic-config leave the tested value alone' configs "$range" \
+	--only '*.create' --only '*.create-omitted' --topic-config retention.ms=1500
+says 'retention.ms is -1 afterwards'
+says 'retention.ms is 604800000 afterwards'
+policy 0 'a denied factor is not replaced' configs '"name": "replication.factor", "legal": 3, "illegal": 1' \
+	--only '*.create'
+holds "$result" '.cases[-1].steps[0].got.error == "POLICY_VIOLATION"'
+policy 1 'derived samples' records "$json" --only '*.derived'
+for change in NaN empty '100 kB of spaces'; do says "$change. is stored"; done
 
 # A gateway that acknowledges an illegal value, but keeps the legal one. Each case waits for a whole timeout.
 if thorough; then
