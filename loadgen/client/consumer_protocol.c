@@ -16,3 +16,28 @@ struct kw_bytes lg_consumer_protocol_encode(const struct kw_msg *type, const voi
 	kw_buf_fini(&buf);
 	return bytes;
 }
+
+struct kw_JoinGroupRequest *lg_join_request(const char *group, struct kw_str member, struct kw_str *topics,
+					    int32_t ntopics, int32_t session_ms, int32_t rebalance_ms,
+					    struct kw_arena *arena)
+{
+	struct kw_ConsumerProtocolSubscription *subscription = kw_new(&kw_msg_ConsumerProtocolSubscription, arena);
+	struct kw_JoinGroupRequest_JoinGroupRequestProtocol *protocol = kw_alloc(arena, sizeof *protocol);
+	struct kw_JoinGroupRequest *request = kw_new(kw_request(KW_API_JoinGroup), arena);
+
+	if (!subscription || !protocol || !request)
+		return NULL;
+	subscription->topics.v = topics;
+	subscription->topics.n = ntopics;
+	protocol->name = kw_str(LG_ASSIGNOR);
+	protocol->metadata =
+		lg_consumer_protocol_encode(&kw_msg_ConsumerProtocolSubscription, subscription, arena, NULL);
+	request->groupId = kw_str(group);
+	request->sessionTimeoutMs = session_ms;
+	request->rebalanceTimeoutMs = rebalance_ms;
+	request->memberId = member;
+	request->protocolType = kw_str(LG_PROTOCOL_TYPE);
+	request->protocols.v = protocol;
+	request->protocols.n = 1;
+	return protocol->metadata.p ? request : NULL;
+}

@@ -82,29 +82,13 @@ static int name_group(struct lg_traffic *traffic, struct lg_group *group, int *s
 struct kw_JoinGroupRequest *lg_traffic_join_request(struct lg_traffic *traffic, const struct lg_client *client)
 {
 	struct kw_arena *arena = &traffic->scratch;
-	struct kw_ConsumerProtocolSubscription *subscription = kw_new(&kw_msg_ConsumerProtocolSubscription, arena);
 	struct kw_str *topics = kw_alloc(arena, (size_t)client->ntopics * sizeof *topics);
-	struct kw_JoinGroupRequest_JoinGroupRequestProtocol *protocol = kw_alloc(arena, sizeof *protocol);
-	struct kw_JoinGroupRequest *request = kw_new(kw_request(KW_API_JoinGroup), arena);
-	struct kt_err err = {0};
 
-	if (!subscription || !topics || !protocol || !request)
+	if (!topics)
 		return NULL;
 	for (int32_t t = 0; t < client->ntopics; t++)
 		topics[t] = traffic->topics[lg_client_topic(traffic, client, t)];
-	subscription->topics.v = topics;
-	subscription->topics.n = client->ntopics;
-	protocol->name = kw_str(LG_ASSIGNOR);
-	protocol->metadata =
-		lg_consumer_protocol_encode(&kw_msg_ConsumerProtocolSubscription, subscription, arena, &err);
-	request->groupId = kw_str(client->group);
-	request->sessionTimeoutMs = SESSION_MS;
-	request->rebalanceTimeoutMs = LG_ADMIN_MS;
-	request->memberId = client->member;
-	request->protocolType = kw_str(LG_PROTOCOL_TYPE);
-	request->protocols.v = protocol;
-	request->protocols.n = 1;
-	return err.code ? NULL : request;
+	return lg_join_request(client->group, client->member, topics, client->ntopics, SESSION_MS, LG_ADMIN_MS, arena);
 }
 
 struct kw_SyncGroupRequest *lg_traffic_sync_request(struct lg_traffic *traffic, const struct lg_client *client)

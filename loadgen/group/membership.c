@@ -30,26 +30,12 @@ static void add_partitions(const struct lg_member *member, bool *assigned, const
 
 static const struct kw_JoinGroupResponse *send_join(struct lg_member *member)
 {
-	struct kw_ConsumerProtocolSubscription *subscription =
-		kw_new(&kw_msg_ConsumerProtocolSubscription, &member->arena);
-	struct kw_JoinGroupRequest_JoinGroupRequestProtocol protocol = {.name = kw_str(LG_ASSIGNOR)};
-	struct kw_JoinGroupRequest request = {.groupId = kw_str(member->group->id),
-					      .sessionTimeoutMs = (int32_t)(member->group->spec->session * 1e3),
-					      .rebalanceTimeoutMs = REBALANCE_MS,
-					      .memberId = kw_str(member->id),
-					      .groupInstanceId = KW_NULL_STR,
-					      .protocolType = kw_str(LG_PROTOCOL_TYPE),
-					      .protocols = {&protocol, 1},
-					      .reason = KW_NULL_STR};
 	struct kw_str topic = kw_str(member->group->history.topic);
+	const struct kw_JoinGroupRequest *request =
+		lg_join_request(member->group->id, kw_str(member->id), &topic, 1,
+				(int32_t)(member->group->spec->session * 1e3), REBALANCE_MS, &member->arena);
 
-	if (!subscription)
-		return NULL;
-	subscription->topics.v = &topic;
-	subscription->topics.n = 1;
-	protocol.metadata =
-		lg_consumer_protocol_encode(&kw_msg_ConsumerProtocolSubscription, subscription, &member->arena, NULL);
-	return lg_member_call(member, &member->coordinator, KW_API_JoinGroup, &request);
+	return request ? lg_member_call(member, &member->coordinator, KW_API_JoinGroup, request) : NULL;
 }
 
 /* The partitions rotate with the generation, so that every rebalance moves them. */
