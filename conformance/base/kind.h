@@ -88,6 +88,8 @@ struct cf_kind_info {
 	const char *clients;  /* separated by ", "; NULL for all */
 	const char *workflow; /* that is to blame in any case; "" for none; NULL if that depends on the case */
 	const char *field;    /* of the response that is wrong, if it is always the same */
+	bool about_request;   /* it describes a request, and not only what an application sees */
+	bool spans_apis;      /* its failures have one cause, whichever APIs show them */
 };
 
 extern const struct cf_kind_info cf_kinds[CF_NKINDS];

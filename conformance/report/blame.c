@@ -20,7 +20,7 @@ static bool is_ordinary(const struct cf_failure *failure)
 /* A kind that describes what an application sees, such as lost records, says little about the request behind it. */
 static bool is_vague(enum cf_kind kind)
 {
-	return kind >= CF_KIND_LOST && !cf_kinds[kind].workflow;
+	return !cf_kinds[kind].about_request && !cf_kinds[kind].workflow;
 }
 
 void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE])
@@ -31,7 +31,7 @@ void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE
 	if (kind == CF_KIND_WRONG_VALUE || kind == CF_KIND_FATAL_VALUE || cf_kinds[kind].field) {
 		code = "value";
 		detail = cf_kinds[kind].field ? cf_kinds[kind].field : symptom->field;
-	} else if (kind >= CF_KIND_INVALID_RECORDS && kind < CF_KIND_CLIENT_FAILED) {
+	} else if (cf_kinds[kind].spans_apis) {
 		api = "";
 	}
 	snprintf(key, CF_CAUSE_KEY_SIZE, "%s %.60s %.200s %d", code, api, detail ? detail : "",
