@@ -213,8 +213,7 @@ static const char **read_aliases(struct compiler *compiler, const struct kp_toke
 	aliases = kw_alloc(compiler->arena, (kp_json_size(list) + 1) * sizeof *aliases);
 	if (!aliases || !space)
 		return fail(compiler, "out of memory");
-	KP_EACH_ITEM(item, list)
-	{
+	KP_EACH_ITEM (item, list) {
 		const char *alias = kp_json_text(item, compiler->arena);
 
 		if (alias)
@@ -273,8 +272,7 @@ static const struct kp_avro *compile_record(struct compiler *compiler, struct kp
 
 	if (!member || !scope.space)
 		return fail(compiler, "out of memory");
-	KP_EACH_ITEM(field, fields)
-	{
+	KP_EACH_ITEM (field, fields) {
 		const struct kp_token *field_type = kp_json_member(field, "type");
 
 		if (!(member->name = read_name(compiler, field, "field", scope)))
@@ -298,9 +296,9 @@ static const struct kp_avro *compile_enum(struct compiler *compiler, struct kp_a
 	if (!member)
 		return NULL;
 	type->has_default = kp_json_is(kp_json_member(json, "default"), KP_JSON_STRING);
-	KP_EACH_ITEM(symbol, symbols)
-	if (!(member++->name = kp_json_text(symbol, compiler->arena)))
-		return fail(compiler, "a symbol of the enum '%.80s' is not a string", type->name);
+	KP_EACH_ITEM (symbol, symbols)
+		if (!(member++->name = kp_json_text(symbol, compiler->arena)))
+			return fail(compiler, "a symbol of the enum '%.80s' is not a string", type->name);
 	return type;
 }
 
@@ -342,9 +340,9 @@ static const struct kp_avro *compile_union(struct compiler *compiler, const stru
 		return fail(compiler, "out of memory");
 	type->kind = KP_AVRO_UNION;
 	type->name = "union";
-	KP_EACH_ITEM(branch, json)
-	if (!(member++->type = compile_type(compiler, branch, scope)))
-		return NULL;
+	KP_EACH_ITEM (branch, json)
+		if (!(member++->type = compile_type(compiler, branch, scope)))
+			return NULL;
 	return type;
 }
 

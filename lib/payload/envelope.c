@@ -63,8 +63,7 @@ static bool check_schema(struct walk *walk, const struct kp_token *schema)
 	fields = kp_json_member(schema, "fields");
 	if (!kp_json_is(fields, KP_JSON_ARRAY))
 		return fail(walk, schema, "a struct needs the array 'fields'");
-	KP_EACH_ITEM(field, fields)
-	{
+	KP_EACH_ITEM (field, fields) {
 		if (!kp_json_is(kp_json_member(field, "field"), KP_JSON_STRING))
 			return fail(walk, field, "a field needs its name in 'field'");
 		if (!check_schema(walk, field))
@@ -94,8 +93,7 @@ static bool check_field(struct walk *walk, const struct kp_token *field, const s
 	const struct kp_token *name = kp_json_member(field, "field"), *value = NULL;
 	char text[sizeof walk->fault->text];
 
-	KP_EACH_MEMBER(member, object)
-	{
+	KP_EACH_MEMBER (member, object) {
 		if (kp_json_equal(member, name, &walk->steps))
 			value = member + 1;
 	}
@@ -128,14 +126,12 @@ static bool check_value(struct walk *walk, const struct kp_token *schema, const 
 
 		if (value->type != KP_JSON_OBJECT)
 			return fail(walk, value, "expected an object");
-		KP_EACH_ITEM(field, fields)
-		{
+		KP_EACH_ITEM (field, fields) {
 			if (!check_field(walk, field, value))
 				return false;
 		}
 	} else if (has_type(schema, "array") && value->type == KP_JSON_ARRAY) {
-		KP_EACH_ITEM(item, value)
-		{
+		KP_EACH_ITEM (item, value) {
 			if (!check_value(walk, kp_json_member(schema, "items"), item))
 				return false;
 		}

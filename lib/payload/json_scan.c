@@ -304,8 +304,7 @@ static bool report(struct scanner *scanner, struct kp_tape *tape, const uint8_t 
 		return false;
 	while (scanner->open != NO_PARENT)
 		close_container(scanner, tape, scanner->at);
-	KP_EACH_ITEM(child, inner)
-	{
+	KP_EACH_ITEM (child, inner) {
 		last = child;
 		children++;
 	}

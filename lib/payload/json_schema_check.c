@@ -121,8 +121,7 @@ static bool apply_items(struct run *run, const struct kp_rule *rule, const struc
 {
 	size_t i = 0;
 
-	KP_EACH_ITEM(item, array)
-	{
+	KP_EACH_ITEM (item, array) {
 		const struct kp_node *node = i < rule->n ? rule->nodes[i] : rule->node;
 
 		if (!node)
@@ -141,8 +140,7 @@ static bool apply_contains(struct run *run, const struct kp_rule *rule, const st
 	uint64_t count = 0;
 	size_t i = 0;
 
-	KP_EACH_ITEM(item, array)
-	{
+	KP_EACH_ITEM (item, array) {
 		bool ok = apply(run, rule->node, item, NULL);
 
 		if (run->limit)
@@ -168,17 +166,16 @@ static bool apply_unique(struct run *run, const struct kp_rule *rule, const stru
 
 static bool has_member(struct run *run, const struct kp_token *object, const struct kp_token *wanted)
 {
-	KP_EACH_MEMBER(name, object)
-	if (kp_json_equal(name, wanted, &run->steps))
-		return true;
+	KP_EACH_MEMBER (name, object)
+		if (kp_json_equal(name, wanted, &run->steps))
+			return true;
 	return false;
 }
 
 static bool has_all(struct run *run, const struct kp_rule *rule, const struct kp_token *object,
 		    const struct kp_token *names)
 {
-	KP_EACH_ITEM(name, names)
-	{
+	KP_EACH_ITEM (name, names) {
 		if (!has_member(run, object, name)) {
 			run->failure = (struct failure){.token = object, .rule = rule, .name = name};
 			return false;
@@ -193,8 +190,7 @@ static bool apply_members(struct run *run, const struct kp_rule *rule, const str
 	uint64_t present = 0;
 	size_t index = 0;
 
-	KP_EACH_MEMBER(name, object)
-	{
+	KP_EACH_MEMBER (name, object) {
 		const struct kp_property *property =
 			name->plain ? kp_property_slot(members, name->p, name->n) : find_escaped(run, members, name);
 		bool known = property->node;
@@ -222,9 +218,9 @@ static bool apply_members(struct run *run, const struct kp_rule *rule, const str
 
 static bool apply_property_names(struct run *run, const struct kp_rule *rule, const struct kp_token *object)
 {
-	KP_EACH_MEMBER(name, object)
-	if (!apply(run, rule->node, name, NULL))
-		return fail(run, rule, name, 0);
+	KP_EACH_MEMBER (name, object)
+		if (!apply(run, rule->node, name, NULL))
+			return fail(run, rule, name, 0);
 	return true;
 }
 
@@ -333,9 +329,9 @@ static bool is_listed(struct run *run, const struct kp_rule *rule, const struct 
 {
 	if (rule->members && token->type == KP_JSON_STRING && token->plain)
 		return kp_property_slot(rule->members, token->p, token->n)->name;
-	KP_EACH_ITEM(value, rule->value)
-	if (kp_json_equal(value, token, &run->steps))
-		return true;
+	KP_EACH_ITEM (value, rule->value)
+		if (kp_json_equal(value, token, &run->steps))
+			return true;
 	return false;
 }
 

@@ -74,9 +74,9 @@ static bool subschemas(struct context *context, const struct kp_token *array, st
 	if (!expect(context, array, KP_JSON_ARRAY) ||
 	    !(rule->nodes = allocate(context, kp_json_size(array) * sizeof *rule->nodes)))
 		return false;
-	KP_EACH_ITEM(item, array)
-	if (!subschema(context, item, &rule->nodes[rule->n++]))
-		return false;
+	KP_EACH_ITEM (item, array)
+		if (!subschema(context, item, &rule->nodes[rule->n++]))
+			return false;
 	return true;
 }
 
@@ -152,9 +152,9 @@ static bool compile_type(struct context *context, struct kp_rule *rule)
 	context->node->types = 0;
 	if (rule->value->type != KP_JSON_ARRAY)
 		return add_type(context, rule->value);
-	KP_EACH_ITEM(name, rule->value)
-	if (!add_type(context, name))
-		return false;
+	KP_EACH_ITEM (name, rule->value)
+		if (!add_type(context, name))
+			return false;
 	return true;
 }
 
@@ -171,9 +171,9 @@ static bool compile_enum(struct context *context, struct kp_rule *rule)
 		return keep(context, rule);
 	if (!(rule->members = new_members(context, kp_json_size(rule->value))))
 		return false;
-	KP_EACH_ITEM(value, rule->value)
-	if (value->type == KP_JSON_STRING && !property_of(context, rule->members, value))
-		return false;
+	KP_EACH_ITEM (value, rule->value)
+		if (value->type == KP_JSON_STRING && !property_of(context, rule->members, value))
+			return false;
 	return keep(context, rule);
 }
 
@@ -185,9 +185,9 @@ static bool compile_reference(struct context *context, struct kp_rule *rule)
 static bool compile_definitions(struct context *context, struct kp_rule *rule)
 {
 	if (rule->value->type == KP_JSON_OBJECT)
-		KP_EACH_MEMBER(name, rule->value)
-	if (name[1].type == KP_JSON_OBJECT && !subschema(context, name + 1, &rule->node))
-		return false;
+		KP_EACH_MEMBER (name, rule->value)
+			if (name[1].type == KP_JSON_OBJECT && !subschema(context, name + 1, &rule->node))
+				return false;
 	return true;
 }
 
@@ -323,9 +323,9 @@ static bool compile_properties(struct context *context, struct kp_rule *rule)
 
 	if (!members || !expect(context, rule->value, KP_JSON_OBJECT))
 		return false;
-	KP_EACH_MEMBER(name, rule->value)
-	if (!(property = property_of(context, members, name)) || !subschema(context, name + 1, &property->node))
-		return false;
+	KP_EACH_MEMBER (name, rule->value)
+		if (!(property = property_of(context, members, name)) || !subschema(context, name + 1, &property->node))
+			return false;
 	return true;
 }
 
@@ -337,8 +337,7 @@ static bool compile_required(struct context *context, struct kp_rule *rule)
 	if (!members || !expect(context, rule->value, KP_JSON_ARRAY))
 		return false;
 	members->required = rule->value;
-	KP_EACH_ITEM(name, rule->value)
-	{
+	KP_EACH_ITEM (name, rule->value) {
 		if (!(property = property_of(context, members, name)))
 			return false;
 		if (!property->required_bit)
@@ -354,8 +353,7 @@ static bool compile_pattern_properties(struct context *context, struct kp_rule *
 	if (!members || !expect(context, rule->value, KP_JSON_OBJECT) ||
 	    !(members->patterns = allocate(context, kp_json_size(rule->value) * sizeof *members->patterns)))
 		return false;
-	KP_EACH_MEMBER(name, rule->value)
-	{
+	KP_EACH_MEMBER (name, rule->value) {
 		struct kp_pattern_property *property = &members->patterns[members->npatterns++];
 
 		if (!(property->pattern = pattern_of(context, name)) || !subschema(context, name + 1, &property->node))
@@ -373,8 +371,7 @@ static bool compile_dependencies(struct context *context, struct kp_rule *rule)
 {
 	if (!expect(context, context->value, KP_JSON_OBJECT))
 		return false;
-	KP_EACH_MEMBER(name, context->value)
-	{
+	KP_EACH_MEMBER (name, context->value) {
 		rule->value = name;
 		rule->node = NULL;
 		if ((name[1].type != KP_JSON_ARRAY && !subschema(context, name + 1, &rule->node)) ||

@@ -248,9 +248,9 @@ static const struct kp_token *follow_step(const struct kp_token *json, char *ste
 	if (json->type != KP_JSON_ARRAY)
 		return kp_json_member(json, step);
 	index = strtoul(step, &end, 10);
-	KP_EACH_ITEM(item, json)
-	if (index-- == 0 && end > step && !*end)
-		return item;
+	KP_EACH_ITEM (item, json)
+		if (index-- == 0 && end > step && !*end)
+			return item;
 	return NULL;
 }
 

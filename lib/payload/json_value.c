@@ -156,8 +156,8 @@ size_t kp_json_size(const struct kp_token *token)
 	if (token->type == KP_JSON_STRING)
 		for (int c; (c = read_byte(&reader)) >= 0;)
 			n += (c & 0xc0) != 0x80;
-	KP_EACH_ITEM(child, token)
-	n++;
+	KP_EACH_ITEM (child, token)
+		n++;
 	return token->type == KP_JSON_OBJECT ? n / 2 : n;
 }
 
@@ -166,9 +166,9 @@ const struct kp_token *kp_json_member(const struct kp_token *object, const char 
 	const struct kp_token *value = NULL;
 
 	if (kp_json_is(object, KP_JSON_OBJECT))
-		KP_EACH_MEMBER(member, object)
-	if (kp_json_text_is(member, name))
-		value = member + 1;
+		KP_EACH_MEMBER (member, object)
+			if (kp_json_text_is(member, name))
+				value = member + 1;
 	return value;
 }
 
@@ -212,13 +212,12 @@ void kp_json_path(const struct kp_token *root, const struct kp_token *token, cha
 
 static bool has_members_of(const struct kp_token *object, const struct kp_token *other, int64_t *steps)
 {
-	KP_EACH_MEMBER(wanted, other)
-	{
+	KP_EACH_MEMBER (wanted, other) {
 		const struct kp_token *value = NULL;
 
-		KP_EACH_MEMBER(name, object)
-		if (kp_json_equal(name, wanted, steps))
-			value = name + 1;
+		KP_EACH_MEMBER (name, object)
+			if (kp_json_equal(name, wanted, steps))
+				value = name + 1;
 		if (!value || !kp_json_equal(value, wanted + 1, steps))
 			return false;
 	}
@@ -228,8 +227,7 @@ static bool has_members_of(const struct kp_token *object, const struct kp_token 
 /* Equal sizes do not imply this if a name is repeated. */
 static bool has_names_of(const struct kp_token *object, const struct kp_token *other, int64_t *steps)
 {
-	KP_EACH_MEMBER(wanted, other)
-	{
+	KP_EACH_MEMBER (wanted, other) {
 		const struct kp_token *name = object + 1;
 
 		while (name < kp_json_end(object) && !kp_json_equal(name, wanted, steps))
@@ -256,8 +254,7 @@ bool kp_json_equal(const struct kp_token *a, const struct kp_token *b, int64_t *
 		y = kp_number_of(b);
 		return kp_number_compare(&x, &y) == 0;
 	case KP_JSON_ARRAY:
-		KP_EACH_ITEM(item, a)
-		{
+		KP_EACH_ITEM (item, a) {
 			if (!kp_json_equal(item, other, steps))
 				return false;
 			other += other->span;
@@ -295,11 +292,11 @@ static uint64_t hash_of(const struct kp_token *token)
 			hash = mix(hash, *p++);
 		}
 	} else if (token->type == KP_JSON_ARRAY) {
-		KP_EACH_ITEM(item, token)
-		hash = mix(hash, hash_of(item));
+		KP_EACH_ITEM (item, token)
+			hash = mix(hash, hash_of(item));
 	} else if (token->type == KP_JSON_OBJECT) {
-		KP_EACH_MEMBER(name, token)
-		hash += mix(hash_of(name) * 3, hash_of(name + 1));
+		KP_EACH_MEMBER (name, token)
+			hash += mix(hash_of(name) * 3, hash_of(name + 1));
 	} else {
 		hash = mix(hash, *token->p);
 	}

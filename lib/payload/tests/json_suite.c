@@ -52,8 +52,7 @@ static void run_group(char *dir, const char *draft, const char *file, const stru
 		totals->unloaded += (int)kp_json_size(tests);
 		return;
 	}
-	KP_EACH_ITEM(test, tests)
-	{
+	KP_EACH_ITEM (test, tests) {
 		const struct kp_token *data = kp_json_member(test, "data"), *name = kp_json_member(test, "description");
 		bool valid = *kp_json_member(test, "valid")->p == 't', quoted = data->type == KP_JSON_STRING;
 		struct kp_type type = kp_type_of(schema);
@@ -87,8 +86,8 @@ static bool run_draft(char *dir, const char *folder, const char *draft)
 
 		if (!groups)
 			exit(2);
-		KP_EACH_ITEM(group, groups)
-		run_group(dir, draft, strrchr(files.gl_pathv[i], '/') + 1, group, &totals);
+		KP_EACH_ITEM (group, groups)
+			run_group(dir, draft, strrchr(files.gl_pathv[i], '/') + 1, group, &totals);
 		kw_arena_fini(&arena);
 		free(text);
 	}
