@@ -1,6 +1,7 @@
 #include "fakebroker/access/check.h"
 
 #include "fakebroker/access/access.h"
+#include "fakebroker/auth/mutant_acls.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
 #include "lib/config/parse.h"
@@ -30,9 +31,14 @@ static bool mutant_skips(enum kw_acl_resource resource)
 bool fb_client_may(const struct fb_request *req, enum kw_acl_operation operation, enum kw_acl_resource resource,
 		   struct kw_str name)
 {
-	return !req->access || mutant_skips(resource) ||
-	       fb_authorize(req->cluster->authorizer, &req->access->client, operation, resource,
-			    resource == KW_ACL_CLUSTER ? kw_str(KW_ACL_CLUSTER_NAME) : name);
+	if (!req->access)
+		return true;
+	if (resource == KW_ACL_CLUSTER)
+		name = kw_str(KW_ACL_CLUSTER_NAME);
+	if (fb_mutated())
+		return mutant_skips(resource) ||
+		       fb_mutant_authorize(req->cluster->authorizer, &req->access->client, operation, resource, name);
+	return fb_authorize(req->cluster->authorizer, &req->access->client, operation, resource, name);
 }
 
 static struct kw_str name_of(const struct fb_request *req, enum kw_acl_resource resource,
@@ -57,8 +63,8 @@ bool fb_need_met(const struct fb_request *req, const struct fb_need *need, const
 	struct kw_str name = name_of(req, need->resource, target);
 
 	if (need->kind == FB_NEED_SOME)
-		return fb_authorize_some(req->cluster->authorizer, &req->access->client, need->operation,
-					 need->resource);
+		return (fb_mutated() ? fb_mutant_authorize_some : fb_authorize_some)(
+			req->cluster->authorizer, &req->access->client, need->operation, need->resource);
 	if (fb_mutant(FB_M_ACL_EXISTENCE_REVEALED) && need->resource == KW_ACL_TOPIC &&
 	    need->operation == KW_ACL_DESCRIBE && name.n >= 0 && !fb_topic_find(req->cluster, name))
 		return true;

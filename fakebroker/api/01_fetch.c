@@ -79,8 +79,6 @@ static bool exists(const struct fetch *f, const struct fb_fetch_want *want)
 /* Any negative epoch is none here. */
 static int16_t judge_epoch(const struct fb_partition *partition, int32_t epoch)
 {
-	if (fb_mutant(FB_M_FETCH_EPOCH_REFUSED) && epoch >= 0)
-		return KW_ERR_FENCED_LEADER_EPOCH;
 	return epoch < 0 ? 0 : fb_partition_judge_epoch(partition, epoch);
 }
 

@@ -1,6 +1,5 @@
 /* ListTransactions (66): the transactional ids that this node coordinates (KIP-664). */
 #include "fakebroker/api/txn.h"
-#include "fakebroker/base/mutants.h"
 #include "lib/text/regex.h"
 #include "lib/wire/errors.h"
 
@@ -24,7 +23,7 @@ static bool state_fits(const struct kw_ListTransactionsRequest *body, enum fb_tx
 	for (int32_t i = 0; i < body->stateFilters.n; i++)
 		if (kw_str_is(body->stateFilters.v[i], fb_txn_state_name(state)))
 			return true;
-	return body->stateFilters.n == 0 || fb_mutant(FB_M_LIST_STATES_IGNORED);
+	return body->stateFilters.n == 0;
 }
 
 static bool producer_fits(const struct kw_ListTransactionsRequest *body, int64_t producerId)

@@ -1,6 +1,7 @@
 #include "fakebroker/api/mutant_handlers.h"
 
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/group/share_partition.h"
 #include "lib/wire/errors.h"
 
 /* ---- requests ---- */
@@ -29,6 +30,31 @@ static void correct_broker_epoch(struct fb_cluster *cluster, struct kw_BrokerHea
 	pthread_rwlock_unlock(&cluster->lock);
 }
 
+static void misread_ack_types(int8_t *types, int32_t n)
+{
+	for (int32_t i = 0; i < n; i++) {
+		if (types[i] < FB_ACK_GAP || types[i] > FB_ACK_RENEW)
+			return;
+		if (fb_mutant(FB_M_SHARE_FIRST_TYPE_FOR_ALL))
+			types[i] = types[0];
+		if (fb_mutant(FB_M_SHARE_RELEASE_LOST) && types[i] == FB_ACK_RELEASE)
+			types[i] = FB_ACK_REJECT;
+		else if ((fb_mutant(FB_M_SHARE_ACCEPT_REDELIVERED) && types[i] == FB_ACK_ACCEPT) ||
+			 (fb_mutant(FB_M_SHARE_REJECT_REDELIVERED) &&
+			  (types[i] == FB_ACK_REJECT || types[i] == FB_ACK_GAP)))
+			types[i] = FB_ACK_RELEASE;
+	}
+}
+
+/* ShareFetch and ShareAcknowledge have the same fields in different types. */
+#define MISREAD_ACKS(body)                                                                                           \
+	for (int32_t t = 0; t < (body)->topics.n; t++)                                                               \
+		for (int32_t p = 0; p < (body)->topics.v[t].partitions.n; p++) {                                     \
+			__auto_type batches = (body)->topics.v[t].partitions.v[p].acknowledgementBatches;            \
+			for (int32_t b = 0; b < batches.n; b++)                                                      \
+				misread_ack_types(batches.v[b].acknowledgeTypes.v, batches.v[b].acknowledgeTypes.n); \
+		}
+
 static void mutate_request(struct fb_request *req)
 {
 	void *body = (void *)req->body;
@@ -40,6 +66,10 @@ static void mutate_request(struct fb_request *req)
 		misread_static_configs(body);
 	if (api == KW_API_BrokerHeartbeat && fb_mutant(FB_M_HEARTBEAT_EPOCH_UNCHECKED))
 		correct_broker_epoch(req->cluster, body);
+	if (api == KW_API_ShareFetch)
+		MISREAD_ACKS((struct kw_ShareFetchRequest *)body);
+	if (api == KW_API_ShareAcknowledge)
+		MISREAD_ACKS((struct kw_ShareAcknowledgeRequest *)body);
 }
 
 static bool is_live(struct fb_cluster *cluster, const struct kw_UnregisterBrokerRequest *body)

@@ -75,8 +75,7 @@ static bool range_contains(const struct fb_network *range, const struct fb_netwo
 
 bool fb_acl_covers(const struct fb_acl *acl, struct kw_str resource_name)
 {
-	if ((acl->pattern == KW_ACL_PREFIXED && !fb_mutant(FB_M_ACL_PREFIX_AS_LITERAL)) ||
-	    fb_mutant(FB_M_ACL_LITERAL_AS_PREFIX))
+	if (acl->pattern == KW_ACL_PREFIXED && !fb_mutant(FB_M_ACL_PREFIX_AS_LITERAL))
 		return resource_name.n >= acl->name.n &&
 		       kw_str_eq((struct kw_str){resource_name.s, acl->name.n}, acl->name);
 	return kw_str_eq(acl->name, resource_name) || kw_str_is(acl->name, KW_ACL_WILDCARD);
@@ -84,12 +83,10 @@ bool fb_acl_covers(const struct fb_acl *acl, struct kw_str resource_name)
 
 bool fb_acl_is_for(const struct fb_acl *acl, const struct fb_client *client)
 {
-	bool for_everyone = kw_str_is(acl->principal, KW_ACL_ANY_USER) && !fb_mutant(FB_M_ACL_ANY_USER_IGNORED);
-
-	if (!for_everyone && !kw_str_eq(acl->principal, client->principal) && !fb_mutant(FB_M_ACL_PRINCIPAL_IGNORED))
+	if (!kw_str_is(acl->principal, KW_ACL_ANY_USER) && !kw_str_eq(acl->principal, client->principal))
 		return false;
 	return kw_str_is(acl->host, KW_ACL_WILDCARD) || kw_str_is(acl->host, client->host) ||
-	       range_contains(&acl->range, &client->network) || fb_mutant(FB_M_ACL_HOST_IGNORED);
+	       range_contains(&acl->range, &client->network);
 }
 
 static bool number_matches(int8_t value, int8_t filter)

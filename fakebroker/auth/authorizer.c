@@ -1,6 +1,5 @@
 #include "fakebroker/auth/authorizer.h"
 
-#include "fakebroker/base/mutants.h"
 #include "lib/config/parse.h"
 
 /* Kafka decides for a resource of this name before it searches the ACLs for an allowed one. */
@@ -18,10 +17,8 @@ static bool is_super_user(const struct fb_authorizer *authorizer, struct kw_str 
 	return false;
 }
 
-static bool implies(int8_t allowed, enum kw_acl_operation wanted)
+bool fb_operation_implies(int8_t allowed, enum kw_acl_operation wanted)
 {
-	if (fb_mutant(FB_M_ACL_ANY_OPERATION) || fb_mutant(FB_M_ACL_NOTHING_IMPLIED))
-		return fb_mutant(FB_M_ACL_ANY_OPERATION);
 	if (wanted == KW_ACL_DESCRIBE)
 		return allowed == KW_ACL_READ || allowed == KW_ACL_WRITE || allowed == KW_ACL_DELETE ||
 		       allowed == KW_ACL_ALTER;
@@ -32,10 +29,9 @@ static bool applies(const struct fb_acl *acl, const struct fb_client *client, en
 {
 	if (!fb_acl_is_for(acl, client))
 		return false;
-	if (acl->operation == (int8_t)operation || (acl->operation == KW_ACL_ALL && !fb_mutant(FB_M_ACL_ALL_IGNORED)))
+	if (acl->operation == (int8_t)operation || acl->operation == KW_ACL_ALL)
 		return true;
-	return (acl->permission == KW_ACL_ALLOW || fb_mutant(FB_M_ACL_DENY_IMPLIES)) &&
-	       implies(acl->operation, operation);
+	return acl->permission == KW_ACL_ALLOW && fb_operation_implies(acl->operation, operation);
 }
 
 bool fb_authorize(const struct fb_authorizer *authorizer, const struct fb_client *client,
@@ -53,10 +49,9 @@ bool fb_authorize(const struct fb_authorizer *authorizer, const struct fb_client
 		has_acl = true;
 		if (!applies(acl, client, operation))
 			continue;
-		if (acl->permission == KW_ACL_ALLOW)
-			allowed = true;
-		else if (!fb_mutant(FB_M_ACL_DENY_IGNORED))
+		if (acl->permission != KW_ACL_ALLOW)
 			return false;
+		allowed = true;
 	}
 	return has_acl ? allowed : authorizer->allows_without_acl;
 }

@@ -12,6 +12,8 @@ struct fb_authorizer {
 	char super_users[]; /* separated by semicolons */
 };
 
+/* Whether an Allow of one operation also allows the other. */
+bool fb_operation_implies(int8_t allowed, enum kw_acl_operation wanted);
 bool fb_authorize(const struct fb_authorizer *authorizer, const struct fb_client *client,
 		  enum kw_acl_operation operation, enum kw_acl_resource resource, struct kw_str name);
 /* Whether the operation is allowed on some resource of this type, which need not exist. */

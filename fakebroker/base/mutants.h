@@ -2,7 +2,8 @@
  * conformance suite must find fault with exactly the cases that conformance/mutants/ lists for it: that is how the
  * suite is tested.
  *
- * A mutant is a row of mutants.def and one decision in the code, which reads it where it breaks something:
+ * A mutant is a row of mutants.def and a change of a correct function's input or result, in a mutant_* file.
+ * Where that cannot work, it is one decision in the code:
  *
  *	if (crc != batch->crc && !fb_mutant(FB_M_CRC_UNCHECKED))
  */

@@ -340,7 +340,9 @@ static bool merge(const struct session *session, const struct kw_FetchRequest *b
 		if (twins[i].first != i || twins[i].last >= listed)
 			continue;
 		out->wants[out->n] = lists.wants[i];
-		out->wants[out->n++].data = lists.wants[fb_mutant(FB_M_SESSION_KEEPS_OFFSET) ? i : twins[i].last].data;
+		if (!fb_mutant(FB_M_SESSION_KEEPS_OFFSET))
+			out->wants[out->n].data = lists.wants[twins[i].last].data;
+		out->n++;
 	}
 	return true;
 }
@@ -404,7 +406,7 @@ static int16_t begin_full(struct fb_fetch_sessions *sessions, const struct kw_Fe
 {
 	struct session *given_up = body->sessionId ? find(sessions, body->sessionId) : NULL;
 
-	if (given_up && !fb_mutant(FB_M_SESSION_NEVER_ENDED))
+	if (given_up)
 		drop(sessions, given_up);
 	out->lasting = body->sessionEpoch == INITIAL_EPOCH || fb_mutant(FB_M_SESSION_ALWAYS);
 	return merge(NULL, body, arena, out) ? 0 : KW_ERR_UNKNOWN_SERVER_ERROR;

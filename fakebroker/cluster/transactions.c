@@ -175,11 +175,13 @@ static int16_t complete(struct fb_cluster *cluster, struct fb_txn *txn, bool com
 {
 	struct fb_marker marker = {
 		.producerId = txn->producerId, .producerEpoch = txn->producerEpoch,
-		.coordinatorEpoch = COORDINATOR_EPOCH, .commit = commit != fb_mutant(FB_M_END_INVERTED),
+		.coordinatorEpoch = COORDINATOR_EPOCH, .commit = commit,
 		.bumped = bumped, .timestamp = fb_cluster_now(cluster),
 	};
 	int16_t error = 0;
 
+	if (fb_mutant(FB_M_END_INVERTED))
+		marker.commit = !commit;
 	for (size_t i = 0; i < txn->n; i++) {
 		int16_t code = mark(cluster, &txn->partitions[i], marker);
 
@@ -300,13 +302,19 @@ int16_t fb_txn_init_producer(struct fb_cluster *cluster, int32_t node, struct fb
 
 static int16_t judge(const struct fb_txn *txn, const struct fb_txn_producer *producer)
 {
-	if (txn && fb_mutant(FB_M_TXN_PRODUCER_UNCHECKED))
-		return 0;
+	int16_t error = 0;
+
 	if (!txn || txn->producerId != producer->producerId)
-		return fb_mutant(FB_M_TXN_UNKNOWN_CODE) ? KW_ERR_TRANSACTIONAL_ID_NOT_FOUND
-							: KW_ERR_INVALID_PRODUCER_ID_MAPPING;
-	return txn->producerEpoch == producer->producerEpoch || fb_mutant(FB_M_TXN_EPOCH_UNCHECKED)
-	       ? 0 : KW_ERR_PRODUCER_FENCED;
+		error = KW_ERR_INVALID_PRODUCER_ID_MAPPING;
+	else if (txn->producerEpoch != producer->producerEpoch)
+		error = KW_ERR_PRODUCER_FENCED;
+	if (fb_mutant(FB_M_TXN_PRODUCER_UNCHECKED) && txn)
+		return 0;
+	if (fb_mutant(FB_M_TXN_EPOCH_UNCHECKED) && error == KW_ERR_PRODUCER_FENCED)
+		return 0;
+	if (fb_mutant(FB_M_TXN_UNKNOWN_CODE) && error == KW_ERR_INVALID_PRODUCER_ID_MAPPING)
+		return KW_ERR_TRANSACTIONAL_ID_NOT_FOUND;
+	return error;
 }
 
 static int compare(const void *a, const void *b)

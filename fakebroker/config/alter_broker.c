@@ -5,6 +5,7 @@
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/config/alter.h"
 #include "fakebroker/config/effective.h"
+#include "fakebroker/config/mutant_configs.h"
 #include "fakebroker/config/mutant_values.h"
 #include "lib/config/parse.h"
 #include "lib/config/twins.h"
@@ -30,11 +31,9 @@ static bool check_is_self(struct fb_alter *alter, const char *expected)
 
 static bool read_only(const struct fb_configdef *def, struct kw_str name)
 {
-	if (fb_mutant(FB_M_ALL_READ_ONLY) && def && def->origin == FB_FROM_KAFKA)
-		return true;
-	if (fb_mutant(FB_M_NUMBERS_READ_ONLY) && def && (def->type == FB_INT || def->type == FB_LONG))
-		return true;
-	return def && def->dynamic == FB_READ_ONLY && fb_listener_key(name).n < 0 && !fb_mutant(FB_M_READ_ONLY_TAKEN);
+	bool is_read_only = def && def->dynamic == FB_READ_ONLY && fb_listener_key(name).n < 0;
+
+	return def && fb_mutated() ? fb_mutant_read_only(def, is_read_only) : is_read_only;
 }
 
 static bool without_listener(const struct fb_configdef *def, struct kw_str name)

@@ -69,7 +69,7 @@ bool fb_alter_check_topic(struct fb_alter *alter, const struct fb_kvs *merged)
 	const char *wrong;
 	int64_t min, max;
 
-	if (name.n <= 0 && !fb_mutant(FB_M_TOPIC_DEFAULT_CODE))
+	if (name.n <= 0)
 		return fb_refuse(alter, KW_ERR_INVALID_REQUEST, "Default topic resources are not allowed.");
 	wrong = fb_topic_name_fault(name, alter->arena);
 	if (wrong)

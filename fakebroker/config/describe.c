@@ -105,7 +105,7 @@ static void add_key(struct describe *d, const struct fb_configdef *def, struct k
 		return;
 	}
 	entry.nsynonyms = (size_t)n;
-	entry.source = n && !fb_mutant(FB_M_SOURCE_ALWAYS_DEFAULT) ? synonyms[0].source : FB_SRC_DEFAULT;
+	entry.source = n ? synonyms[0].source : FB_SRC_DEFAULT;
 	if (d->type == FB_BROKER)
 		entry.readOnly = !def || def->dynamic == FB_READ_ONLY || !kw_str_is(name, def->name);
 	if (!entry.isSensitive) {

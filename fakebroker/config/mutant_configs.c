@@ -55,3 +55,34 @@ bool fb_mutant_rejects_statics(const struct fb_cluster_view *cluster, const stru
 	}
 	return fb_mutant(FB_M_MV_NO_STATICS_REFUSED) && request->nstatics == 0;
 }
+
+int fb_mutant_violations(const struct fb_cluster_view *cluster, int16_t *level, struct kw_arena *arena,
+			 struct fb_violation **found)
+{
+	int16_t now = cluster->levels.v[FB_METADATA_VERSION];
+	int n;
+
+	if (fb_mutant(*level > now ? FB_M_MV_UPGRADE_UNCHECKED : FB_M_MV_DOWNGRADE_UNCHECKED))
+		return 0;
+	if (fb_mutant(FB_M_MV_PRESENT_LEVEL))
+		*level = now;
+	if (fb_mutant(FB_M_MV_NEWEST_LEVEL))
+		*level = cluster->release->supported[FB_METADATA_VERSION].max;
+	n = fb_violations(cluster, *level, arena, found);
+	return fb_mutant(FB_M_MV_FIRST_OFFENCE) && n > 1 ? 1 : n;
+}
+
+int fb_mutant_static_violations(const struct fb_cluster_view *cluster, const struct fb_broker_view *broker,
+				int16_t *level, struct kw_arena *arena, struct fb_violation **found)
+{
+	if (fb_mutant(FB_M_MV_REGISTER_NEWEST))
+		*level = cluster->release->supported[FB_METADATA_VERSION].max;
+	return fb_mutant(FB_M_MV_REGISTER_UNCHECKED) ? 0 : fb_static_violations(cluster, broker, *level, arena, found);
+}
+
+bool fb_mutant_read_only(const struct fb_configdef *def, bool right)
+{
+	return (right && !fb_mutant(FB_M_READ_ONLY_TAKEN)) ||
+	       (fb_mutant(FB_M_ALL_READ_ONLY) && def->origin == FB_FROM_KAFKA) ||
+	       (fb_mutant(FB_M_NUMBERS_READ_ONLY) && (def->type == FB_INT || def->type == FB_LONG));
+}

@@ -16,5 +16,15 @@ bool fb_mutant_accepts_level(const struct fb_feature_update *update, bool known)
 /* kept: the controller keeps the static configs of this request. */
 bool fb_mutant_rejects_statics(const struct fb_cluster_view *cluster, const struct fb_register_view *request,
 			       bool kept);
+/* The request that the checks see instead (mutant_register.c). */
+const struct fb_register_view *fb_mutant_registration(const struct fb_cluster_view *cluster,
+						      const struct fb_register_view *request, struct kw_arena *arena);
+/* Like fb_violations() and fb_static_violations(). *level becomes the one that was checked. */
+int fb_mutant_violations(const struct fb_cluster_view *cluster, int16_t *level, struct kw_arena *arena,
+			 struct fb_violation **found);
+int fb_mutant_static_violations(const struct fb_cluster_view *cluster, const struct fb_broker_view *broker,
+				int16_t *level, struct kw_arena *arena, struct fb_violation **found);
+/* Returns `right` without a mutant. */
+bool fb_mutant_read_only(const struct fb_configdef *def, bool right);
 
 #endif

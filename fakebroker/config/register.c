@@ -50,9 +50,6 @@ static const struct fb_broker_view *registered(const struct registration *r)
 
 static bool check_cluster(struct registration *r)
 {
-	if (fb_mutant(FB_M_CLUSTER_ID_UNCHECKED) ||
-	    (fb_mutant(FB_M_CLUSTER_ID_EMPTY_TAKEN) && r->request->clusterId.n <= 0))
-		return true;
 	return kw_str_eq(r->request->clusterId, r->cluster->clusterId) ||
 	       refuse(r, KW_ERR_INCONSISTENT_CLUSTER_ID, "Expected cluster ID %.*s, but got cluster ID %.*s",
 			FB_STR(r->cluster->clusterId), FB_STR(r->request->clusterId));
@@ -62,8 +59,7 @@ static bool check_duplicate(struct registration *r)
 {
 	const struct fb_broker_view *broker = registered(r);
 
-	r->answer->amends = broker && !fb_mutant(FB_M_EPOCH_ALWAYS_NEW) &&
-			    kw_uuid_eq(broker->incarnationId, r->request->incarnationId);
+	r->answer->amends = broker && kw_uuid_eq(broker->incarnationId, r->request->incarnationId);
 	if (broker && broker->live && !r->answer->amends && !fb_mutant(FB_M_LIVE_BROKER_REPLACED))
 		return refuse(r, KW_ERR_DUPLICATE_BROKER_REGISTRATION, "Another broker is registered with that broker "
 			"id. If the broker was recently restarted this should self-resolve once the heartbeat "
@@ -140,10 +136,10 @@ static bool check_directories(struct registration *r)
 
 	if (r->cluster->levels.v[FB_METADATA_VERSION] < FB_LEVEL_DIRECTORIES)
 		return true;
-	if (request->nlogDirs == 0 && !fb_mutant(FB_M_NO_DIRS_TAKEN))
+	if (request->nlogDirs == 0)
 		return refuse(r, KW_ERR_INVALID_REGISTRATION, "No directories specified in request");
 	for (size_t i = 0; i < request->nlogDirs; i++) {
-		if (reserved(request->logDirs[i]) && !fb_mutant(FB_M_RESERVED_DIR_TAKEN))
+		if (reserved(request->logDirs[i]))
 			return refuse(r, KW_ERR_INVALID_REGISTRATION, "Reserved directory ID in request");
 	}
 	names = directories(r, &nowned);
@@ -151,7 +147,7 @@ static bool check_directories(struct registration *r)
 	if (!twins)
 		return no_memory(r);
 	for (size_t i = nowned; i < nowned + request->nlogDirs; i++) {
-		if (twins[i].last != i && !fb_mutant(FB_M_DIR_TWICE_TAKEN))
+		if (twins[i].last != i)
 			return refuse(r, KW_ERR_INVALID_REGISTRATION, "Duplicate directory ID in request");
 	}
 	for (size_t i = 0; i < request->nlogDirs; i++) {
@@ -213,8 +209,7 @@ static bool check_listeners(struct registration *r)
 		const struct fb_listener_view *listener = &r->request->listeners[i];
 		enum fb_fault fault = listener_fault(listener);
 
-		if (!fault || !fb_fault_since(fault, r->cluster->release->name) || twins[i].last != i ||
-		    fb_mutant(FB_M_LISTENER_UNCHECKED))
+		if (!fault || !fb_fault_since(fault, r->cluster->release->name) || twins[i].last != i)
 			continue;
 		if (!r->cluster->imitates)
 			return refuse(r, KW_ERR_INVALID_REGISTRATION, "%s", listener_reason(r, listener));
@@ -236,10 +231,7 @@ static bool check_range(struct registration *r, struct kw_str name, int16_t min,
 	int feature = fb_feature_find(name);
 	int16_t level = feature < 0 ? 0 : r->cluster->levels.v[feature];
 
-	if ((level >= min || fb_mutant(FB_M_RANGE_MIN_UNCHECKED)) &&
-	    (level <= max || fb_mutant(FB_M_RANGE_MAX_UNCHECKED)))
-		return true;
-	if (feature < 0 && fb_mutant(FB_M_UNKNOWN_FEATURE_TAKEN))
+	if (level >= min && level <= max)
 		return true;
 	return refuse(r, KW_ERR_UNSUPPORTED_VERSION, "Unable to register because the broker does not support finalized "
 		"version %d of %.*s. The broker wants a version between %d and %d, inclusive.", level, FB_STR(name),
@@ -281,7 +273,7 @@ static bool check_features(struct registration *r)
 	if (fb_release_before(r->cluster->release, "4.0"))   /* who says nothing can do 3.0-IV1 */
 		return mentions(r->request, FB_METADATA_VERSION) ||
 		       check_range(r, kw_str(fb_feature_name(FB_METADATA_VERSION)), FIRST_LEVEL, FIRST_LEVEL);
-	if (!mentions(r->request, FB_METADATA_VERSION) && !fb_mutant(FB_M_METADATA_VERSION_OPTIONAL))
+	if (!mentions(r->request, FB_METADATA_VERSION))
 		return refuse(r, KW_ERR_INVALID_REGISTRATION, "Request features do not contain 'metadata.version'");
 	return check_unmentioned(r);
 }
@@ -303,11 +295,10 @@ static bool check_statics(struct registration *r)
 		return refuse(r, KW_ERR_INVALID_REGISTRATION,
 			      "the controller rejected the broker's static configs because a deliberate fakebroker "
 			      "bug is enabled (--mutant)");
-	if (!r->answer->keepsStatics || fb_mutant(FB_M_MV_REGISTER_UNCHECKED))
+	if (!r->answer->keepsStatics)
 		return true;
-	if (fb_mutant(FB_M_MV_REGISTER_NEWEST))
-		level = cluster->release->supported[FB_METADATA_VERSION].max;
-	n = fb_static_violations(cluster, &broker, level, r->arena, &found);
+	n = fb_mutated() ? fb_mutant_static_violations(cluster, &broker, &level, r->arena, &found)
+			 : fb_static_violations(cluster, &broker, level, r->arena, &found);
 	if (n == 0)
 		return true;
 	for (int i = 0; i < n; i++)
@@ -328,9 +319,15 @@ int fb_register_check(const struct fb_cluster_view *cluster, const struct fb_reg
 		check_statics, apply_listeners};
 	struct registration r = {.cluster = cluster, .request = request, .arena = arena, .answer = answer};
 
+	if (fb_mutated())
+		r.request = fb_mutant_registration(cluster, request, arena);
 	*answer = (struct fb_register_answer){0};
 	for (size_t i = 0; i < sizeof checks / sizeof *checks; i++) {
-		if (checks[fb_mutant(FB_M_CHECKS_BACKWARD) ? sizeof checks / sizeof *checks - 1 - i : i](&r))
+		size_t next = i;
+
+		if (fb_mutant(FB_M_CHECKS_BACKWARD))
+			next = sizeof checks / sizeof *checks - 1 - i;
+		if (checks[next](&r))
 			continue;
 		answer->amends = answer->keepsStatics = false;
 		if (answer->errorCode == KW_ERR_UNKNOWN_SERVER_ERROR)

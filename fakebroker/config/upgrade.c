@@ -242,17 +242,12 @@ static int check_configs(struct upgrade *u, const char **message)
 	int n;
 
 	*message = NULL;
-	if (level == now || fb_mutant(level > now ? FB_M_MV_UPGRADE_UNCHECKED : FB_M_MV_DOWNGRADE_UNCHECKED))
+	if (level == now)
 		return 0;
-	if (fb_mutant(FB_M_MV_PRESENT_LEVEL))
-		level = now;
-	if (fb_mutant(FB_M_MV_NEWEST_LEVEL))
-		level = u->cluster->release->supported[FB_METADATA_VERSION].max;
-	n = fb_violations(u->cluster, level, u->arena, &found);
+	n = fb_mutated() ? fb_mutant_violations(u->cluster, &level, u->arena, &found)
+			 : fb_violations(u->cluster, level, u->arena, &found);
 	if (n <= 0)
 		return n;
-	if (fb_mutant(FB_M_MV_FIRST_OFFENCE))
-		n = 1;
 	*message = fb_message_cap(list_violations(u, level, found, (size_t)n), u->arena);
 	return *message ? 0 : KT_ENOMEM;
 }

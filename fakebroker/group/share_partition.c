@@ -106,8 +106,10 @@ static void lock_expired(void *arg)
 
 static void start_timer(struct fb_share_run *run)
 {
-	int32_t ms = run->share->settings.lock_ms / (fb_mutant(FB_M_SHARE_LOCK_EXPIRES_EARLY) ? 100 : 1);
+	int32_t ms = run->share->settings.lock_ms;
 
+	if (fb_mutant(FB_M_SHARE_LOCK_EXPIRES_EARLY))
+		ms /= 100;
 	if (!fb_mutant(FB_M_SHARE_LOCK_NEVER_EXPIRES))
 		fb_groups_after(groups_of(run->share), &run->lock, ms, lock_expired, run);
 }
@@ -144,9 +146,7 @@ void fb_share_release(struct fb_share_partition *share, struct kw_str member)
 
 static enum fb_ack_type type_at(const struct fb_share_ack *ack, int64_t offset)
 {
-	bool uniform = ack->ntypes == 1 || fb_mutant(FB_M_SHARE_FIRST_TYPE_FOR_ALL);
-
-	return (enum fb_ack_type)ack->types[uniform ? 0 : offset - ack->first];
+	return (enum fb_ack_type)ack->types[ack->ntypes == 1 ? 0 : offset - ack->first];
 }
 
 /* The last offset up to which the run's records have the type of its first. */
@@ -218,13 +218,6 @@ static int16_t prepare(struct fb_group_call *call, struct fb_share_partition *sh
 	return error;
 }
 
-static bool releases(enum fb_ack_type type)
-{
-	if (type == FB_ACK_RELEASE)
-		return !fb_mutant(FB_M_SHARE_RELEASE_LOST);
-	return fb_mutant(type == FB_ACK_ACCEPT ? FB_M_SHARE_ACCEPT_REDELIVERED : FB_M_SHARE_REJECT_REDELIVERED);
-}
-
 /* True if the delivery has ended. */
 static bool apply(struct fb_share_run *run, enum fb_ack_type type)
 {
@@ -233,7 +226,7 @@ static bool apply(struct fb_share_run *run, enum fb_ack_type type)
 			start_timer(run);
 		return false;
 	}
-	if (releases(type))
+	if (type == FB_ACK_RELEASE)
 		release_run(run);
 	else
 		fb_share_finish(run);

@@ -1,6 +1,7 @@
 #include "fakebroker/group/subscription.h"
 
 #include "fakebroker/auth/authorizer.h"
+#include "fakebroker/auth/mutant_acls.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/text/regex.h"
 
@@ -128,6 +129,8 @@ static bool may_describe(const struct fb_member *member, struct kw_str topic)
 		return false;
 	/* The host is a slash and the address. */
 	client = fb_client_of(member->principal, (struct kw_str){member->host.s + 1, member->host.n - 1});
+	if (fb_mutated())
+		return fb_mutant_authorize(authorizer, &client, KW_ACL_DESCRIBE, KW_ACL_TOPIC, topic);
 	return fb_authorize(authorizer, &client, KW_ACL_DESCRIBE, KW_ACL_TOPIC, topic);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "fakebroker/hooks/callers.h"
+#include "fakebroker/hooks/mutant_validators.h"
 #include "fakebroker/hooks/options.h"
 #include "fakebroker/hooks/plugin.h"
 #include "fakebroker/hooks/profile/profile.h"
@@ -268,8 +269,7 @@ static struct kassay_header shown_header(const struct kassay_record *view, int32
 	const struct kw_record *record = ((const struct shown *)(const void *)view)->record;
 	const struct kw_header *header;
 
-	if (i < 0 || i >= view->header_count || fb_mutant(FB_M_HEADERS_HIDDEN) ||
-	    (fb_mutant(FB_M_HEADERS_HIDDEN_COMPRESSED) && view->codec != KW_NONE))
+	if (i < 0 || i >= view->header_count)
 		return (struct kassay_header){{NULL, -1}, {NULL, -1}};
 	header = &record->headers[i];
 	return (struct kassay_header){{header->key.s, header->key.n}, {header->value.p, header->value.n}};
@@ -284,8 +284,7 @@ static void show(struct shown *shown, const struct fb_batch_place *place, int32_
 			.partition = place->partition,
 			.index = index,
 			.key = {record->key.p, record->key.n},
-			.value = {record->value.p,
-				  record->value.n < 0 && fb_mutant(FB_M_NULL_VALUE_EMPTY) ? 0 : record->value.n},
+			.value = {record->value.p, record->value.n},
 			.timestamp = fb_record_timestamp(place, record),
 			.offsetDelta = record->offsetDelta,
 			.header_count = record->headers ? record->nheaders : 0,
@@ -295,6 +294,8 @@ static void show(struct shown *shown, const struct fb_batch_place *place, int32_
 		},
 		.record = record,
 	};
+	if (fb_mutated())
+		fb_mutant_validator_input(&shown->view);
 }
 
 static bool concerns(const struct link *link, const char *topic)
@@ -323,10 +324,9 @@ static int run(struct link *link, const struct kassay_record *view, struct fb_re
 	if (atomic_load_explicit(&link->retired, memory_order_relaxed) < FB_MOST_RETIRED)
 		rc = fb_call_validator(class_of(link), link->instance, view, &verdict);
 	fb_hook_call_end();
-	if (rc == KASSAY_OK && !fb_mutant(FB_M_VERDICT_INVERTED))
-		return KASSAY_OK;
-	if ((rc != KASSAY_OK && fb_mutant(FB_M_VERDICT_INVERTED)) ||
-	    (rc == KASSAY_FAILED && fb_mutant(FB_M_FAILURE_ACCEPTS)))
+	if (fb_mutated())
+		rc = fb_mutant_validator_result(rc);
+	if (rc == KASSAY_OK)
 		return KASSAY_OK;
 	out->text[sizeof out->text - 1] = '\0';
 	fb_utf8_mend(out->text);

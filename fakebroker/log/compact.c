@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fakebroker/log/cleaned_txns.h"
+#include "fakebroker/log/mutant_thin.h"
 #include "fakebroker/log/thin.h"
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/control.h"
@@ -204,18 +205,17 @@ static int clean_entry(struct round *round, const struct fb_entry *entry)
 	struct fb_thinned thinned = {0};
 	struct kw_batch batch;
 	int code = pass(round, &round->txns, entry, &batch);
-	bool control, gone, due;
+	bool control, gone, expired;
 
 	if (code < 0)
 		return code;
 	control = batch.attributes & KW_A_CONTROL;
-	gone = code > 0 || (control && fb_mutant(FB_M_MARKERS_UNASKED));
-	due = (!control && !fb_mutant(FB_M_ABORTED_STAY)) ||
-	      (batch.attributes & KW_A_DELETE_HORIZON && batch.baseTimestamp <= round->how.now);
-	if (control && fb_mutated())
-		due = fb_mutant(FB_M_MARKERS_AT_ONCE) || (due && !fb_mutant(FB_M_MARKERS_FOR_EVER));
-	round->how.discard = gone && due;
+	gone = code > 0;
+	expired = batch.attributes & KW_A_DELETE_HORIZON && batch.baseTimestamp <= round->how.now;
+	round->how.discard = gone && (!control || expired);
 	round->how.marker_of_nothing = gone && control;
+	if (fb_mutated())
+		fb_mutant_discard(&round->how, control, expired);
 	round->how.stays_empty = is_last_of_producer(round, entry, &batch) || is_last_of_log(round, entry);
 	code = fb_thin(&round->how, entry, &thinned, round->err);
 	if (code)

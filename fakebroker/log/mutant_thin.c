@@ -65,3 +65,17 @@ void fb_mutant_header(struct kw_batch_spec *spec, const struct kw_batch *batch, 
 	if (fb_mutant(FB_M_SEQUENCE_LOST))
 		spec->baseSequence = -1;
 }
+
+void fb_mutant_discard(struct fb_thinning *how, bool control, bool expired)
+{
+	if (fb_mutant(FB_M_ABORTED_STAY) && !control && !expired)
+		how->discard = false;
+	if (fb_mutant(FB_M_MARKERS_UNASKED) && control) {
+		how->marker_of_nothing = true;
+		how->discard = expired;
+	}
+	if (fb_mutant(FB_M_MARKERS_FOR_EVER) && control)
+		how->discard = false;
+	if (fb_mutant(FB_M_MARKERS_AT_ONCE) && how->marker_of_nothing)
+		how->discard = true;
+}

@@ -14,5 +14,7 @@ enum fb_mutant_choice fb_mutant_keeps(const struct fb_thinning *how, const struc
 void fb_mutant_record(struct kw_record *record, struct kw_batch_spec *spec, int64_t offset, int32_t written);
 /* Of a batch whose records are written; last is the offset of the last one, -1 if there is none. */
 void fb_mutant_header(struct kw_batch_spec *spec, const struct kw_batch *batch, int64_t last, int32_t *lastOffsetDelta);
+/* Changes whether a batch is discarded. expired: its delete horizon has passed. */
+void fb_mutant_discard(struct fb_thinning *how, bool control, bool expired);
 
 #endif

@@ -328,7 +328,9 @@ static bool is_too_large(const struct fb_conn *conn)
 {
 	if (fb_mutant(FB_M_FRAME_LIMIT_UNCHECKED))
 		return false;
-	return conn->want > conn->max_frame + fb_mutant(FB_M_FRAME_LIMIT_INCLUSIVE);
+	if (fb_mutant(FB_M_FRAME_LIMIT_INCLUSIVE))
+		return conn->want > conn->max_frame + 1;
+	return conn->want > conn->max_frame;
 }
 
 /* The announced size is trusted if the connection's previous frame was at least half as large. */
