@@ -3,7 +3,7 @@
 # Limits are for plain gcc or clang with CFLAGS as they are above.
 .PHONY: bench
 bench: $(BENCHES)
-	@fixtures/scripts/bench/bench.sh $(BENCHES)
+	@BUILD=$(BUILD) fixtures/scripts/bench/bench.sh $(BENCHES) fixtures/scripts/bench/bench-codec.sh
 
 IDLE  := $(OBJ)/fakebroker/bench/bench_idle
 LOAD  := $(OBJ)/fakebroker/bench/bench_load

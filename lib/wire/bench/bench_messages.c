@@ -1,28 +1,21 @@
-/* bench_messages [WORD]: decode and encode by table against straight-line C, of those messages that have WORD in their
- * name below. */
+/* bench_messages [WORD]: the time to decode and encode those messages that have WORD in their name below.
+ * bench_messages WORD --count: decodes and encodes each of them COUNTED times, for bench-codec.sh. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "lib/text/bench/pairs.h"
 #include "lib/wire/bench/samples.h"
-#include "lib/wire/bench/straight.h"
 
-enum { PAIRS = 31, BLOCK_US = 1500 };
-
-static const double DECODE_LIMIT = 1.6, ENCODE_LIMIT = 2.0;
+enum { PAIRS = 31, BLOCK_US = 1500, COUNTED = 1000 };
 
 static const struct subject {
 	const char *name;
 	const struct kw_msg *msg;
 	int version;
-	straight_decode_fn *decode;
-	straight_encode_fn *encode;
 	sample_fn *sample;
 	struct sample_shape shape;
 } subjects[] = {
-#define SUBJECT(name, msg, version, sample, ...)                                                                 \
-	{name, &kw_msg_##msg, version, straight_decode_##msg##_##version, straight_encode_##msg##_##version, sample, \
-	 {__VA_ARGS__}}
+#define SUBJECT(name, msg, version, sample, ...) {name, &kw_msg_##msg, version, sample, {__VA_ARGS__}}
 #define PLAIN(name, msg, version, ...) SUBJECT(name, msg, version, sample_##msg, __VA_ARGS__)
 	/* name, message, version, topics, partitions of each, bytes of records in each */
 	PLAIN("Produce v9 request, 1 partition", ProduceRequest, 9, 1, 1, 1024),
@@ -65,19 +58,6 @@ static void decode_by_table(void *arg, unsigned times)
 	}
 }
 
-static void decode_straight(void *arg, unsigned times)
-{
-	struct run *run = arg;
-	size_t used;
-	void *out;
-
-	while (times--) {
-		kw_arena_reset(&run->arena);
-		if (run->subject->decode(run->frame.p, run->frame.n, &run->arena, &out, &used, NULL))
-			abort();
-	}
-}
-
 static void encode_by_table(void *arg, unsigned times)
 {
 	struct run *run = arg;
@@ -89,56 +69,6 @@ static void encode_by_table(void *arg, unsigned times)
 	}
 }
 
-static void encode_straight(void *arg, unsigned times)
-{
-	struct run *run = arg;
-
-	while (times--) {
-		kw_buf_clear(&run->out);
-		if (run->subject->encode(run->in, &run->out))
-			abort();
-	}
-}
-
-static void disagree(const struct run *run, const char *what)
-{
-	fprintf(stderr, "%s: table and straight-line code disagree: %s\n", run->subject->name, what);
-	exit(3);
-}
-
-static bool same_bytes(const struct kw_buf *a, const struct kw_buf *b)
-{
-	return a->n == b->n && memcmp(a->p, b->p, a->n) == 0;
-}
-
-/* That both do the same work: the bytes of a sample, what is read from them, and where each prefix of them breaks. */
-static void compare(struct run *run)
-{
-	const struct subject *subject = run->subject;
-	struct kw_buf straight = {0}, again = {0};
-	size_t used;
-	void *out;
-
-	if (subject->encode(run->in, &straight) || !same_bytes(&straight, &run->frame))
-		disagree(run, "bytes");
-	if (subject->decode(run->frame.p, run->frame.n, &run->arena, &out, &used, NULL) || used != run->frame.n ||
-	    kw_encode(subject->msg, subject->version, out, &again, NULL) || !same_bytes(&again, &run->frame))
-		disagree(run, "what is read");
-	for (size_t n = 0; n < run->frame.n; n += n < 512 ? 1 : 97) {
-		struct kt_err err = {0}, straight_err = {0};
-		int code;
-
-		kw_arena_reset(&run->arena);
-		code = kw_decode(subject->msg, subject->version, run->frame.p, n, &run->arena, &out, NULL, &err);
-		if (code != subject->decode(run->frame.p, n, &run->arena, &out, &used, &straight_err) || code == 0 ||
-		    err.offset != straight_err.offset || strcmp(err.path, straight_err.path) ||
-		    strcmp(err.text, straight_err.text))
-			disagree(run, "where and why a prefix breaks");
-	}
-	kw_buf_fini(&straight);
-	kw_buf_fini(&again);
-}
-
 static void start(struct run *run, const struct subject *subject, struct kw_arena *samples)
 {
 	struct kt_err err = {0};
@@ -148,31 +78,27 @@ static void start(struct run *run, const struct subject *subject, struct kw_aren
 		fprintf(stderr, "%s: %s: %s\n", subject->name, err.path, err.text);
 		exit(3);
 	}
-	compare(run);
-}
-
-static void measure(struct run *runs, size_t n, const char *what, pairs_fn *table, pairs_fn *straight, double limit,
-		    struct pairs_tally *tally)
-{
-	pairs_head(what, "table", "straight", "ns");
-	for (size_t i = 0; i < n; i++) {
-		struct pairs_result result = pairs_measure(table, straight, &runs[i], PAIRS, BLOCK_US);
-
-		pairs_line(tally, runs[i].subject->name, &result, limit);
-	}
 }
 
 int main(int argc, char **argv)
 {
 	static struct run runs[sizeof subjects / sizeof *subjects];
 	struct kw_arena samples = {0};
-	struct pairs_tally tally = {0};
-	size_t n = 0;
 
-	for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++)
-		if (argc < 2 || strstr(subjects[i].name, argv[1]))
-			start(&runs[n++], &subjects[i], &samples);
-	measure(runs, n, "decode", decode_by_table, decode_straight, DECODE_LIMIT, &tally);
-	measure(runs, n, "encode", encode_by_table, encode_straight, ENCODE_LIMIT, &tally);
-	return pairs_end(&tally);
+	printf("\n%-48s %10s %10s\n", "message", "decode ns", "encode ns");
+	for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++) {
+		struct pairs_result result;
+
+		if (argc > 1 && !strstr(subjects[i].name, argv[1]))
+			continue;
+		start(&runs[i], &subjects[i], &samples);
+		if (argc > 2) {
+			decode_by_table(&runs[i], COUNTED);
+			encode_by_table(&runs[i], COUNTED);
+			continue;
+		}
+		result = pairs_measure(decode_by_table, encode_by_table, &runs[i], PAIRS, BLOCK_US);
+		printf("%-48s %10.1f %10.1f\n", subjects[i].name, result.a, result.b);
+	}
+	return pairs_end(&(struct pairs_tally){0});
 }
