@@ -190,6 +190,9 @@ static const struct cf_hazard hazards[] = {
 	 .effect = "This config is deprecated, but still works.", .remedy = "Enable the cleaner before Kafka 5.0."},
 	{"removed-broker-config", cf_if_removed_broker_config, .severity = CF_NOTE,
 	 .effect = "The new release ignores this removed config.", .remedy = "Delete it after the upgrade."},
+	{"changed-default", cf_if_unset, "metadata.max.retention.bytes", SINCE(3, 4), .severity = CF_NOTE,
+	 .effect = "Old metadata snapshots and segments will be deleted above 100 MiB, because the default changes.",
+	 .remedy = "None is needed."},
 	{"changed-default", cf_if_default_changes, .severity = CF_NOTE, .effect = "The default changes.",
 	 .remedy = "None is needed. The new release may reject the old default, so run preflight again if you set it."},
 };
