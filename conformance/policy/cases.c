@@ -1,6 +1,7 @@
 /* Makes the cases of each rule from the templates in cases.json. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/policy/policy.h"
 #include "conformance/policy/verbs.h"
@@ -8,6 +9,8 @@
 #include "conformance/run/run.h"
 
 EMBED(cf_policy_templates, "conformance/policy/cases.json");
+
+enum { MAX_HARMLESS_PARTITIONS = 100 };
 
 static struct cf_verb *all_verbs(void)
 {
@@ -101,10 +104,26 @@ static void add_cases(struct cf_suite *suite, const struct cf_rule *rule, json_t
 			add_case(suite, rule, json_array_get(templates, i), err);
 }
 
+/* Each open route really creates the illegal number of partitions, and each test topic has the legal number. */
+static int check_partitions(const struct cf_rules *rules, const struct cf_profile *profile, struct kt_err *err)
+{
+	int count = 0;
+
+	for (size_t i = 0; i < rules->n; i++)
+		if (rules->v[i].kind == CF_RULE_PARTITIONS)
+			count = MAX(rules->partitions, cf_rule_count(rules->v[i].illegal));
+	if (count <= MAX_HARMLESS_PARTITIONS || profile->cluster_wide == CF_CLAIMS_PRESENT)
+		return 0;
+	return kt_fail(err, KT_EUSAGE,
+		       "--policy: the run may create several topics with %d partitions each; more than %d need "
+		       "--cluster-wide, which is only safe on a test cluster",
+		       count, MAX_HARMLESS_PARTITIONS);
+}
+
 int cf_rules_install(struct cf_rules *rules, const char *file, struct cf_suite *suite, struct cf_profile *profile,
 		     struct kt_err *err)
 {
-	if (cf_rules_load(rules, file, err))
+	if (cf_rules_load(rules, file, err) || check_partitions(rules, profile, err))
 		return err->code;
 	json_t *groups = json_loads(cf_policy_templates, 0, NULL);
 

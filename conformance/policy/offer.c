@@ -8,6 +8,7 @@
 #include "conformance/policy/verbs.h"
 #include "conformance/run/result.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/limits.h"
 #include "conformance/target/resend.h"
 #include "lib/text/base64.h"
 #include "lib/wire/batch.h"
@@ -23,6 +24,16 @@ struct violation {
 	bool may_pass; /* the case is repeated before it fails */
 	char text[400];
 };
+
+static bool is_certain(const struct violation *violation)
+{
+	return violation->kind && !violation->may_pass;
+}
+
+static int patience_ms(const struct cf_run *run)
+{
+	return cf_profile_wait(run->target->profile, CF_CLIENT_PATIENCE * run->target->profile->timeout);
+}
 
 /* ---- requests ---- */
 
@@ -236,10 +247,10 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 		require_validation(offer, request, letters, error, err);
 		if (!is_one_way)
 			found = judge_result(offer, request, letters, response->subject);
-		if (!first->kind && found.kind)
+		if (first->kind ? first->may_pass && is_certain(&found) : found.kind != CF_KIND_NONE)
 			*first = found;
 		/* With acks=0, closing the connection is the only way to fail a request. */
-		if (flight->was_closed && has_invalid(request))
+		if (is_one_way ? flight->was_closed && has_invalid(request) : !response->subject)
 			log->in_doubt += valid;
 		else if (!error)
 			log->acknowledged += valid;
@@ -270,6 +281,9 @@ static void await_response(struct cf_offer *offer, struct flight *flight, struct
 {
 	struct cf_link *link = flight->sent.link;
 
+	/* A case on a named topic is not repeated after a timeout. */
+	if (offer->run->instance->cas->named_topic)
+		link->timeout = patience_ms(offer->run);
 	flight->attempts++;
 	flight->was_closed = false;
 	if (cf_integer(flight->request, "acks", -1) == 0) {
@@ -340,9 +354,26 @@ static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log
 	json_t *args = json_pack("{s:s, s:i, s:I, s:b}", "topic", log->topic, "partition", log->index, "offset",
 				 log->start, "toEnd", true),
 	       *value;
+	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
 	struct cf_outcome out = {0};
+	struct kt_err last = {0};
 
-	verb(run, args, &out, err);
+	for (int attempt = 1;; attempt++) {
+		verb(run, args, &out, &last);
+		bool may_pass = out.subject ? cf_clients_retry(cf_error_code(out.subject)) : last.code != KT_ECORRUPT;
+
+		if (!may_pass || (!cf_retry_until(deadline) && attempt >= MIN_ATTEMPTS))
+			break;
+		struct cf_link *link = out.subject ? NULL : cf_run_step_link(run, args, "leader", &(struct kt_err){0});
+
+		if (link)
+			cf_link_close(link);
+		cf_outcome_fini(&out);
+		out = (struct cf_outcome){0};
+		kt_err_init(&last);
+	}
+	if (last.code)
+		*err = last;
 	value = json_incref(json_object_get(out.subject, member));
 	if (!value || cf_error_code(out.subject) || json_object_get(out.evidence, "unreadable"))
 		kt_fail(err, KT_EPEER, "cannot read %s-%d: %s", log->topic, log->index,
@@ -359,6 +390,29 @@ static json_int_t end_offset(struct cf_run *run, const struct cf_offer_partition
 
 	json_decref(value);
 	return offset;
+}
+
+static json_t *stored_row(const struct cf_offer *offer, const struct cf_offer_partition *log, json_int_t offset)
+{
+	return json_pack("{s:o, s:s, s:i, s:I}", "sample", cf_clean_json(offer->invalid->origin), "topic", log->topic,
+			 "partition", log->index, "offset", offset);
+}
+
+/* If an invalid sample was sent to a log that cannot be read, notes the offset from which it may be stored. */
+static void note_unread(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *args,
+			json_t *stored)
+{
+	json_t *request;
+	size_t i;
+
+	json_array_foreach (json_object_get(args, "requests"), i, request) {
+		if (!strchr(cf_text(request, cf_offer_log_words[log - offer->logs]), 'i'))
+			continue;
+		json_t *row = stored_row(offer, log, log->start);
+
+		json_object_set_new(row, "unread", json_true());
+		cf_append_unique(stored, row);
+	}
 }
 
 /* Returns the number of valid records and tombstones since log->start, and adds the invalid ones to `stored`. Other
@@ -381,9 +435,7 @@ static int count_records(const struct cf_offer *offer, const struct cf_offer_par
 		count += json_equal(json_object_get(record, "value"), valid);
 		count += json_is_null(json_object_get(record, "value")) && !offer->run->instance->cas->rule->topic;
 		if (json_equal(json_object_get(record, "value"), invalid))
-			cf_append_unique(stored, json_pack("{s:o, s:s, s:i, s:I}", "sample",
-							   cf_clean_json(offer->invalid->origin), "topic", log->topic,
-							   "partition", log->index, "offset", offset));
+			cf_append_unique(stored, stored_row(offer, log, offset));
 	}
 	json_decref(records);
 	json_decref(valid);
@@ -394,20 +446,21 @@ static int count_records(const struct cf_offer *offer, const struct cf_offer_par
 static void judge_log(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *stored,
 		      struct violation *first, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + offer->run->target->profile->timeout;
+	int64_t deadline = kc_now_ms() + patience_ms(offer->run);
 	size_t known = json_array_size(stored);
 	int count;
 
 	do
 		count = count_records(offer, log, stored, err);
-	while (count < log->acknowledged && !first->kind && !err->code && cf_retry_until(deadline));
+	while (count < log->acknowledged && !is_certain(first) && json_array_size(stored) == known && !err->code &&
+	       cf_retry_until(deadline));
 	if (json_array_size(stored) > known) {
 		*first = (struct violation){.kind = CF_KIND_INVALID_RECORDS};
 		snprintf(first->text, sizeof first->text, "invalid sample %s is stored in partition %d at offset %lld",
 			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
-	} else if ((count < log->acknowledged || count > log->acknowledged + log->in_doubt) && !first->kind &&
-		   !err->code) {
-		first->kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED;
+	} else if (!err->code && ((count < log->acknowledged && !is_certain(first)) ||
+				  (count > log->acknowledged + log->in_doubt && !first->kind))) {
+		*first = (struct violation){.kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED};
 		snprintf(
 			first->text, sizeof first->text,
 			"%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d%s (sample %s)",
@@ -432,14 +485,23 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 	if (err->code)
 		return err->code;
 	exchange(offer, args, &first, out, &unsent);
-	for (log = offer->logs; log < end && !unread.code; log++)
-		if (log->topic)
-			judge_log(offer, log, cf_array_member(out->subject, "stored"), &first, &unread);
-	if ((unsent.code || unread.code) && first.kind != CF_KIND_INVALID_RECORDS) {
+	for (log = offer->logs; log < end; log++) {
+		json_t *stored = cf_array_member(out->subject, "stored");
+
+		if (log->topic && !unread.code)
+			judge_log(offer, log, stored, &first, &unread);
+		if (log->topic && unread.code)
+			note_unread(offer, log, args, stored);
+	}
+	if (first.kind == CF_KIND_INVALID_RECORDS || (first.kind == CF_KIND_LOST && !unread.code)) {
+		/* No obstacle excuses what a log shows. */
+		offer->run->obstacles.retriable = 0;
+		offer->run->obstacles.denied[0] = '\0';
+	} else if (unsent.code || unread.code) {
 		*err = unsent.code ? unsent : unread;
 		return err->code;
 	}
-	if (first.kind && (!out->kind || first.kind == CF_KIND_INVALID_RECORDS)) {
+	if (first.kind && (!out->kind || offer->run->obstacles.too_slow || first.kind == CF_KIND_INVALID_RECORDS)) {
 		out->kind = first.kind;
 		offer->run->obstacles.too_slow = first.may_pass;
 	}

@@ -135,6 +135,8 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 			continue;
 		json_array_append_new(wrong, cf_clean_json(last.text));
 		kt_err_init(&last);
+		if (are_valid && out->kind == CF_KIND_LOST)
+			break; /* each further loss would take a client's patience to confirm */
 	}
 	json_decref(alone);
 	json_object_update_new(out->subject,

@@ -38,7 +38,9 @@ struct attempt {
 	char resource[NAME_SIZE]; /* its name */
 	const char *name, *value; /* of the config; NULL omits the value */
 	bool validate_only, assigns, target_overrides;
+	enum operation operation;
 	enum form form;
+	int replicas;	   /* of a legal topic; -1 stands for the broker's default */
 	bool is_variation; /* of a request that left the route closed */
 	int error;	   /* of the last request */
 	char error_text[NAME_SIZE];
@@ -131,7 +133,7 @@ static struct attempt first_topic(struct attempt a)
 /* The number of partitions or replicas to request; -1 stands for the broker's default. */
 static int count_of(const struct attempt *a, enum cf_rule_kind kind)
 {
-	int legal = kind == CF_RULE_PARTITIONS ? a->rule->all->partitions : a->run->target->profile->replication_factor;
+	int legal = kind == CF_RULE_PARTITIONS ? a->rule->all->partitions : a->replicas;
 
 	if (a->rule->kind == kind)
 		return a->value ? cf_rule_count(a->value) : -1;
@@ -219,7 +221,7 @@ static void send_configs(struct attempt *a, int api, json_t *configs)
 
 static void alter(struct attempt *a)
 {
-	int operation = (int)cf_integer(a->args, "operation", SET);
+	enum operation operation = a->operation;
 
 	if (operation == APPEND || operation == SUBTRACT) {
 		show(a, "Admin.incrementalAlterConfigs() with %s %s", operation == APPEND ? "APPEND" : "SUBTRACT",
@@ -369,7 +371,6 @@ static int create_legal_topic(struct attempt *a)
 			a->error_text);
 	else if (!state || !cf_rule_allows(a->rule, cf_text(state, "value")))
 		kt_fail(a->err, KT_EPEER, "a topic that was created with a legal %s does not report it", a->name);
-	a->run->obstacles.denied[0] = '\0'; /* an untested rule is inconclusive, not unsupported */
 	json_decref(state);
 	return a->err->code;
 }
@@ -425,6 +426,39 @@ static void require_evidence(const struct attempt *a, json_t *state)
 			a->name);
 }
 
+/* An error other than POLICY_VIOLATION may have nothing to do with the value, so the legal value must succeed. */
+static void require_control(struct attempt control, void (*request)(struct attempt *))
+{
+	struct cf_outcome out = {0};
+
+	control.out = &out;
+	control.value = control.rule->legal;
+	control.operation = SET;
+	control.validate_only |= control.type == CF_CONFIG_BROKER;
+	if (request == create)
+		snprintf(control.resource, sizeof control.resource, "%s-control-%zu", cf_text(control.args, "topic"),
+			 json_array_size(control.run->topics));
+	request(&control);
+	/* The topic has the legal number of partitions already, which a working CreatePartitions reports. */
+	if (control.error && !(request == grow && control.error == KW_ERR_INVALID_PARTITIONS))
+		kt_fail(control.err, KT_EPEER, "the route is untested, because it rejects the legal %s=%s too: %s",
+			control.name, control.value, control.error_text);
+	cf_outcome_fini(&out);
+}
+
+/* An assignment cannot ask for the default replication factor, so that is read from the legal topic. */
+static int default_replicas(struct attempt probe)
+{
+	probe.rule = &(struct cf_rule){.kind = CF_RULE_REPLICAS};
+	json_t *state = observe(&probe);
+	int count = cf_rule_count(cf_text(state, "value"));
+
+	if (!count)
+		kt_fail(probe.err, KT_EPEER, "Metadata lists no replicas for the topic %s", probe.resource);
+	json_decref(state);
+	return count;
+}
+
 static void judge(struct attempt *a, json_t *state, const char *command)
 {
 	const char *value = json_string_value(json_object_get(state, "value"));
@@ -440,7 +474,6 @@ static void judge(struct attempt *a, json_t *state, const char *command)
 	else if (was_validated)
 		a->run->obstacles.tolerated = "validateOnly accepts the illegal value, but does not apply it";
 	a->run->obstacles.retriable = 0;
-	a->run->obstacles.denied[0] = '\0'; /* a rejection is the result here, not a limit of the cluster */
 	a->out->kind = CF_KIND_INVALID_CONFIG;
 	json_decref(a->out->subject);
 	a->out->subject =
@@ -455,6 +488,8 @@ static void try_route(struct attempt *a, void (*request)(struct attempt *))
 
 	a->validate_only = cf_flag(a->args, "validateOnly");
 	a->assigns = cf_flag(a->args, "assign");
+	if (a->assigns && a->replicas < 0)
+		a->replicas = default_replicas(*a);
 	if (request == create || request == auto_create)
 		snprintf(a->resource, sizeof a->resource, "%s-new-%zu", cf_text(a->args, "topic"),
 			 json_array_size(a->run->topics));
@@ -472,6 +507,9 @@ static void try_route(struct attempt *a, void (*request)(struct attempt *))
 	/* The default may have had the illegal value already. */
 	if (!state && !a->err->code && !a->error && !a->validate_only)
 		state = observe(a);
+	if (a->error && a->error != KW_ERR_POLICY_VIOLATION && request != auto_create && !a->err->code &&
+	    !breaks_rule(a, state))
+		require_control(*a, request);
 	fclose(a->command);
 	if (!a->error && request != auto_create)
 		require_evidence(a, state);
@@ -484,7 +522,7 @@ static void try_route(struct attempt *a, void (*request)(struct attempt *))
 	free(command);
 }
 
-/* Writes the number that lies 1 beyond a bound of `holds`. False if there is none. */
+/* Writes the number that lies 1 beyond a bound of `holds`. False if there is none that would test the rule. */
 static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
 {
 	const struct fb_validator *holds = &rule->def.validator;
@@ -498,7 +536,7 @@ static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, 
 		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
 	else
 		return false;
-	return strcmp(text, rule->illegal) != 0;
+	return strcmp(text, rule->illegal) != 0 && !cf_kafka_rejects(rule, text);
 }
 
 /* Stops at the first variation that opens the route. */
@@ -535,6 +573,8 @@ static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 			    .out = out,
 			    .err = err,
 			    .type = CF_CONFIG_TOPIC,
+			    .operation = (enum operation)cf_integer(args, "operation", SET),
+			    .replicas = run->target->profile->replication_factor,
 			    .name = rule->def.name,
 			    .value = rule->legal};
 
@@ -549,6 +589,7 @@ static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 		if (cf_flag(args, "vary") && !err->code)
 			try_variations(a, requests[i].request);
 	}
+	run->obstacles.denied[0] = '\0'; /* a route that an ACL hides is inconclusive, not unsupported */
 	out->fate = CF_NO_CONNECTION;
 	return err->code;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/config/features.h"
 #include "lib/config/parse.h"
 #include "lib/config/user.h"
 #include "lib/payload/samples.h"
@@ -138,6 +139,28 @@ bool cf_rule_allows(const struct cf_rule *rule, const char *value)
 	return allows;
 }
 
+bool cf_kafka_rejects(const struct cf_rule *rule, const char *value)
+{
+	bool is_defined = false, is_accepted = false;
+	struct kw_arena arena;
+	const char *message;
+
+	kw_arena_init(&arena, KP_SAMPLES_MAX);
+	for (size_t i = 0; fb_release_at(i) && !is_accepted; i++) {
+		struct fb_configdefs *defs = fb_configdefs_new_as_of(fb_release_at(i)->name);
+		const struct fb_configdef *def =
+			defs ? fb_configdef_find(defs, FB_TOPIC, kw_str(rule->def.name)) : NULL;
+
+		if (def && def->origin == FB_FROM_KAFKA) {
+			is_defined = true;
+			is_accepted = fb_config_parse_check(def, kw_str(value), &arena, &message);
+		}
+		fb_configdefs_free(defs);
+	}
+	kw_arena_fini(&arena);
+	return is_defined && !is_accepted;
+}
+
 /* A config that Kafka does not define has the type that its validator applies to. */
 static enum fb_config_type implied_type(json_t *holds)
 {
@@ -203,6 +226,11 @@ static int read_config(struct cf_rules *rules, struct cf_rule *rule, struct kt_o
 	if (!fb_config_parse_check(&rule->def, kw_str(rule->illegal), &rules->arena, &message) ||
 	    !fb_config_parse_check(&rule->def, kw_str(rule->legal), &rules->arena, &message))
 		return kt_obj_fail(obj, NULL, KT_ETYPE, "%s", message ? message : "out of memory");
+	if (cf_kafka_rejects(rule, rule->illegal))
+		return kt_obj_fail(
+			obj, "illegal", KT_EUSAGE,
+			"Kafka rejects %s=%s even without a policy; choose a value that only your rule forbids",
+			rule->def.name, rule->illegal);
 	if (has_holds)
 		fb_validator_read(rules->defs, &holds, rule->def.type, &rule->def.validator);
 	if (obj->err->code)

@@ -48,6 +48,8 @@ int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err);
 void cf_rules_fini(struct cf_rules *rules);
 /* Whether a config rule allows this value. */
 bool cf_rule_allows(const struct cf_rule *rule, const char *value);
+/* Whether Kafka defines the rule's config, and every release rejects this value even without a policy. */
+bool cf_kafka_rejects(const struct cf_rule *rule, const char *value);
 /* The value of a rule for partitions or replicas as a number; 0 if it is not a count that can be tested. */
 int cf_rule_count(const char *value);
 

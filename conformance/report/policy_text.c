@@ -28,10 +28,11 @@ static void put_sample(FILE *out, const struct style *style, json_t *sample)
 
 static void put_stored(FILE *out, const struct style *style, json_t *record)
 {
-	char place[320];
+	char place[400];
 
-	snprintf(place, sizeof place, "%s-%lld offset %lld", cf_text(record, "topic"),
-		 cf_integer(record, "partition", 0), cf_integer(record, "offset", 0));
+	snprintf(place, sizeof place, "%s-%lld offset %lld%s", cf_text(record, "topic"),
+		 cf_integer(record, "partition", 0), cf_integer(record, "offset", 0),
+		 cf_flag(record, "unread") ? " or later (unconfirmed, because the log could not be read)" : "");
 	put(out, style, style->cell, place);
 }
 

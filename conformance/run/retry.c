@@ -56,7 +56,8 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt)
 {
-	if (target->profile->patience || cas->destructive || attempt == CASE_ATTEMPTS)
+	/* A repeat discards the steps, which list the samples that remain in a named topic. */
+	if (target->profile->patience || cas->destructive || cas->named_topic || attempt == CASE_ATTEMPTS)
 		return false;
 	/* A request with several topics needs a quota that has been saved up. */
 	poll(NULL, 0, (target->limits && target->limits->has_quota ? QUOTA_PAUSE_MS : CASE_PAUSE_MS) * attempt);

@@ -26,6 +26,8 @@ refused records "$json" NAME=VALUE --topic-config retention.ms
 refused configs '"name": "retention.mss", "legal": 1, "illegal": 2' 'did you mean'
 refused configs '"name": "retention.ms", "legal": 1, "illegal": "long"' 'Not a number'
 refused configs '"name": "retention.ms", "legal": 1, "illegal": 2, "holds": {"atMost": 5}' 'must not satisfy'
+refused configs '"name": "cleanup.policy", "legal": "delete", "illegal": "compacted"' 'even without a policy'
+refused configs '"name": "partitions", "legal": 1, "illegal": 101' 'need --cluster-wide'
 check 'nothing was sent' control_holds status '[.nodes[].requests] | add == 0'
 
 policy 0 'an enforced rule' records "$json, $enforced, \"key\": \"k\", \"headers\": {\"h\": \"v\"}" --strict
@@ -63,9 +65,10 @@ says '^ +# WARNING.*--broker-defaults'
 policy 1 'replicas' configs '"name": "replication.factor", "legal": 3, "illegal": 2' \
 	--only '*.reassign' --only '*.create-assigned'
 holds "$result" '.counts.fail == 2'
-policy 0 'an enforced config rule' configs '"name": "min.insync.replicas", "legal": 1, "illegal": 0'
+policy 0 'a rule that newer releases enforce' configs '"name": "segment.bytes", "legal": 2000000, "illegal": 1000'
+policy 1 'many partitions' configs '"name": "partitions", "legal": 1, "illegal": 101' --only '*.create' --cluster-wide
 policy 4 'a rejected legal value closes no route' configs \
-	'"name": "retention.ms", "legal": -3, "illegal": -2' --only '*.create'
+	'"name": "retention.ms", "legal": -3, "illegal": -1' --only '*.create'
 says 'untested +policy.configs.retention.ms.create'
 
 named="$json, \"topic\": \"orders\""
@@ -73,6 +76,16 @@ refused records "$named" UNKNOWN_TOPIC
 check 'create orders' kcat -b "$bootstrap" -P -t orders -p 0 "$dir/valid.txt"
 policy 1 'a named topic' records "$named" --only '*.acks-one' --profile "$dir/shared.json"
 says 'orders-0 offset 1'
+for action in '"error": "NOT_LEADER_OR_FOLLOWER"' '"close": true'; do
+	rules '{"match": {"api": "Fetch", "topic": "orders", "times": 1}, "action": {'"$action"'}}'
+	policy 1 "a read fails once with $action" records "$named" --only '*.acks-one'
+	check 'the read failed' has_hits 1 1
+	holds "$result" '(.policy.stored | map(.unread)) == [null] and .cases[-1].retriedAfter == null'
+done
+rules '{"match": {"api": "Fetch", "topic": "orders"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+policy 4 'an unreadable log' records "$named" --only '*.acks-one'
+says 'orders-0 offset 10 or later'
+rules
 check 'a group reads orders' kcat -b "$bootstrap" -G billing -X auto.offset.reset=earliest -c 1 orders
 refused records "$named" 'the group billing uses it'
 rules '{"match": {"api": "Produce"}, "action": {"error": "CORRUPT_MESSAGE"}}'
@@ -82,9 +95,8 @@ rules '{"match": {"api": "Produce", "every": 2}, "action": {"error": "NOT_LEADER
 policy 0 'a transient error' records "$json, $enforced" --only '*.position' --strict
 rules '{"match": {"api": "Produce", "every": 2}, "action": {"close": true}}'
 policy 0 'a closed connection' records "$json, $enforced" --only '*.position'
-rules '{"match": {"api": "Produce", "nth": 2}, "action": {"ackWithoutApply": true}}'
-policy 1 'a lost tombstone' records "$json, $enforced" --only '*.tombstone' --profile "$dir/profile.json"
-says '5 valid record.* reads 4'
+rules '{"match": {"api": "Produce"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
+policy 4 'a denied Write does not pass for a CRC check' records "$json" --only '*.crc'
 
 # deny API MATCH_MEMBERS: prints a rule.
 deny() { echo '{"match": {"api": "'"$1"'", '"$2"'}, "action": {"error": "POLICY_VIOLATION"}}'; }
@@ -104,11 +116,36 @@ says 'retention.ms is 604800000 afterwards'
 policy 0 'a denied factor is not replaced' configs '"name": "replication.factor", "legal": 3, "illegal": 1' \
 	--only '*.create'
 holds "$result" '.cases[-1].steps[0].got.error == "POLICY_VIOLATION"'
+rules "$(deny CreateTopics '"fields": {"topics.replicationFactor": {"min": 1}}')"
+policy 1 'assignments with the default factor' configs '"name": "partitions", "legal": 1, "illegal": 2' \
+	--only '*.create-assigned'
+says 'partitions is 2 afterwards'
+for error in UNKNOWN_SERVER_ERROR INVALID_REQUEST TOPIC_AUTHORIZATION_FAILED; do
+	rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"error": "'$error'"}}'
+	policy 4 "$error closes no route" configs "$range" --only '*.legal' --only '*.set' --only '*.delete'
+	holds "$result" '.counts.inconclusive == 2 and [.policy.routes[].state] == ["untested", "untested"]'
+done
+rules "$(deny IncrementalAlterConfigs '"fields": {"resources.configs.value": "2001"}')"
+policy 0 'a bound that Kafka enforces is not probed' configs \
+	'"name": "retention.ms", "legal": 1000, "illegal": 2001, "holds": {"between": [-1, 2000]}' --only '*.set'
+holds "$result" '.cases[-1].steps[0].got.error == "POLICY_VIOLATION"'
+rules
 policy 1 'derived samples' records "$json" --only '*.derived'
 for change in NaN empty '100 kB of spaces'; do says "$change. is stored"; done
 
-# A gateway that acknowledges an illegal value, but keeps the legal one. Each case waits for a whole timeout.
+# Each of these cases waits for at least a whole timeout.
 if thorough; then
+	rules '{"match": {"api": "Produce", "nth": 4}, "action": {"ackWithoutApply": true}}' \
+		'{"match": {"api": "Produce", "record": {"value": "hello"}}, "action": {"error": "CORRUPT_MESSAGE"}}'
+	policy 1 'a lost tombstone after a retriable rejection' records "$json, \"invalid\": \"invalid.txt\"" \
+		--only '*.tombstone' --profile "$dir/profile.json"
+	says '5 valid record.* reads 4'
+	holds "$result" '.cases[-1] | .retriedAfter == null and .ms >= 6 * 2000'
+	check 'create slow' kcat -b "$bootstrap" -P -t slow -p 0 "$dir/valid.txt"
+	rules '{"match": {"api": "Produce", "topic": "slow"}, "action": {"delay": 2500}}'
+	policy 0 'a late response on a named topic' records "$json, \"topic\": \"slow\"" \
+		--only '*.valid' --profile "$dir/profile.json"
+	# A gateway that acknowledges an illegal value, but keeps the legal one.
 	rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}'
 	policy 4 'an overriding gateway' configs '"name": "retention.ms", "legal": 1000, "illegal": 5000' \
 		--only '*.set' --only '*.cluster-default' --profile "$dir/profile.json"
@@ -140,15 +177,16 @@ request() {
 	printf '%b' "\x00\x$1\x00\x$2\x00\x00\x00\x01\xff\xff\x00$3" >"$dir/frame"
 	{ printf '\0\0\0%b' "\x$(printf %02x "$(wc -c <"$dir/frame")")" && cat "$dir/frame"; } >&3 && head -c 4 <&3
 } 3<>"/dev/tcp/${bootstrap%:*}/${bootstrap##*:}"
-member='\x17AAAAAAAAAAAAAAAAAAAAAg\x00\x00\x00\x00'
-check 'FindCoordinator creates the offsets topic' request 0a 03 '\x02g\x00\x00'
-check 'a share consumer subscribes' request 4c 01 "\x06share$member\x00\x02\x06share\x00"
-check 'a KIP-848 consumer subscribes' request 44 01 \
-	"\x07modern$member\x00\x00\x00\x01\x00\x00\x02\x07modern\x00\x00\x01\x00"
 for topic in share modern idle; do
 	check "create $topic" kcat -b "$bootstrap" -P -t $topic -p 0 "$dir/valid.txt"
 done
+# The members send no further heartbeat, so each is checked right after it joins.
+member='\x17AAAAAAAAAAAAAAAAAAAAAg\x00\x00\x00\x00'
+check 'FindCoordinator creates the offsets topic' request 0a 03 '\x02g\x00\x00'
+check 'a share consumer subscribes' request 4c 01 "\x06share$member\x00\x02\x06share\x00"
 refused records "$json, \"topic\": \"share\"" 'the group share uses it'
+check 'a KIP-848 consumer subscribes' request 44 01 \
+	"\x07modern$member\x00\x00\x00\x01\x00\x00\x02\x07modern\x00\x00\x01\x00"
 refused records "$json, \"topic\": \"modern\"" 'the group modern uses it'
 policy 0 'groups on other topics' records "$json, \"topic\": \"idle\"" --only '*.valid'
 finish
