@@ -522,23 +522,6 @@ static void try_route(struct attempt *a, void (*request)(struct attempt *))
 	free(command);
 }
 
-/* Writes the number that lies 1 beyond a bound of `holds`. False if there is none that would test the rule. */
-static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
-{
-	const struct fb_validator *holds = &rule->def.validator;
-
-	if (rule->kind != CF_RULE_CONFIG || rule->def.type == FB_LIST || rule->def.type == FB_STRING ||
-	    !(is_upper ? holds->has_max : holds->has_min))
-		return false;
-	if (rule->def.type == FB_DOUBLE)
-		snprintf(text, size, "%.15g", is_upper ? holds->dmax + 1 : holds->dmin - 1);
-	else if (is_upper ? holds->lmax < INT64_MAX : holds->lmin > INT64_MIN)
-		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
-	else
-		return false;
-	return strcmp(text, rule->illegal) != 0 && !cf_kafka_rejects(rule, text);
-}
-
 /* Stops at the first variation that opens the route. */
 static void try_variations(struct attempt a, void (*request)(struct attempt *))
 {
@@ -554,7 +537,7 @@ static void try_variations(struct attempt a, void (*request)(struct attempt *))
 	a.form = PLAIN;
 	a.value = value;
 	for (int is_upper = 0; is_upper <= 1 && !a.err->code; is_upper++)
-		if (beyond_bound(a.rule, is_upper, value, sizeof value))
+		if (cf_rule_beyond_bound(a.rule, is_upper, value, sizeof value))
 			try_route(&a, request);
 }
 

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -139,7 +140,8 @@ bool cf_rule_allows(const struct cf_rule *rule, const char *value)
 	return allows;
 }
 
-bool cf_kafka_rejects(const struct cf_rule *rule, const char *value)
+/* Whether Kafka defines the rule's config, and every release rejects this value even without a policy. */
+static bool kafka_rejects(const struct cf_rule *rule, const char *value)
 {
 	bool is_defined = false, is_accepted = false;
 	struct kw_arena arena;
@@ -159,6 +161,22 @@ bool cf_kafka_rejects(const struct cf_rule *rule, const char *value)
 	}
 	kw_arena_fini(&arena);
 	return is_defined && !is_accepted;
+}
+
+bool cf_rule_beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
+{
+	const struct fb_validator *holds = &rule->def.validator;
+
+	if (rule->kind != CF_RULE_CONFIG || rule->def.type == FB_LIST || rule->def.type == FB_STRING ||
+	    !(is_upper ? holds->has_max : holds->has_min))
+		return false;
+	if (rule->def.type == FB_DOUBLE)
+		snprintf(text, size, "%.15g", is_upper ? holds->dmax + 1 : holds->dmin - 1);
+	else if (is_upper ? holds->lmax < INT64_MAX : holds->lmin > INT64_MIN)
+		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
+	else
+		return false;
+	return strcmp(text, rule->illegal) != 0 && !kafka_rejects(rule, text);
 }
 
 /* A config that Kafka does not define has the type that its validator applies to. */
@@ -226,7 +244,7 @@ static int read_config(struct cf_rules *rules, struct cf_rule *rule, struct kt_o
 	if (!fb_config_parse_check(&rule->def, kw_str(rule->illegal), &rules->arena, &message) ||
 	    !fb_config_parse_check(&rule->def, kw_str(rule->legal), &rules->arena, &message))
 		return kt_obj_fail(obj, NULL, KT_ETYPE, "%s", message ? message : "out of memory");
-	if (cf_kafka_rejects(rule, rule->illegal))
+	if (kafka_rejects(rule, rule->illegal))
 		return kt_obj_fail(
 			obj, "illegal", KT_EUSAGE,
 			"Kafka rejects %s=%s even without a policy; choose a value that only your rule forbids",

@@ -48,8 +48,8 @@ int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err);
 void cf_rules_fini(struct cf_rules *rules);
 /* Whether a config rule allows this value. */
 bool cf_rule_allows(const struct cf_rule *rule, const char *value);
-/* Whether Kafka defines the rule's config, and every release rejects this value even without a policy. */
-bool cf_kafka_rejects(const struct cf_rule *rule, const char *value);
+/* Writes the number that lies 1 beyond a bound of `holds`. False if there is none that would test the rule. */
+bool cf_rule_beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size);
 /* The value of a rule for partitions or replicas as a number; 0 if it is not a count that can be tested. */
 int cf_rule_count(const char *value);
 
