@@ -383,7 +383,7 @@ static void run_cases(struct session *session)
 {
 	struct cf_runner runner = {
 		.suite = &session->setup.suite, .target = &session->setup.target, .items = session->items,
-		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target),
+		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target), .paced = !given.jobs,
 		.seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
 		.on_row = on_row, .arg = session, .supervised = true,
 		.unordered = session->brief || session->setup.target.distance_ms > 0,

@@ -1,7 +1,9 @@
 #include "conformance/run/creation.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/protocol.h"
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/leftovers.h"
@@ -9,6 +11,11 @@
 #include "lib/client/retry.h"
 
 enum { NO_RESPONSE = INT32_MIN };
+
+bool cf_is_vague_denial(int error)
+{
+	return error && !cf_is_denial(error) && (error == KW_ERR_INVALID_REQUEST || !cf_is_topic_limit(error));
+}
 
 /* ---- learning ---- */
 
@@ -24,6 +31,7 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 {
 	const struct cf_target *target = trials->target;
 	json_t *name = json_sprintf("%s%s-0-trial%d", target->profile->topicPrefix, trials->run_name, trials->count++);
+	struct kt_err undeleted = {0};
 	json_t *response;
 
 	topic.name = json_string_value(name);
@@ -37,7 +45,9 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 	if (error == KW_ERR_TOPIC_ALREADY_EXISTS)
 		error = 0;
 	if (!error || error == NO_RESPONSE || error == KW_ERR_REQUEST_TIMED_OUT)
-		cf_leftover_delete_topic(target, name, &(struct kt_err){0});
+		cf_leftover_delete_topic(target, name, &undeleted);
+	if (undeleted.code)
+		fprintf(stderr, "conformance: warning: %s\n", undeleted.text);
 	json_decref(response);
 	json_decref(name);
 	return error;
@@ -141,8 +151,6 @@ static bool breaks_limit(const struct cf_run *run, json_t *topic, int error)
 	json_int_t factor =
 		assigned ? (json_int_t)json_array_size(assigned) : cf_integer(topic, "replicationFactor", 0);
 
-	if (error == KW_ERR_INVALID_PARTITIONS && cf_integer(topic, "numPartitions", 0) > 0)
-		return true;
 	if (assigned && error == limits->assignment_error)
 		return true;
 	if (factor && factor != cf_target_factor(run->target) && limits->factor_error &&

@@ -8,6 +8,10 @@
 
 #include "conformance/run/run.h"
 
+/* Whether this error names no limit, as with INVALID_REQUEST and UNKNOWN_SERVER_ERROR. The run adapts to it too, but a
+ * case that it stops is inconclusive. */
+bool cf_is_vague_denial(int error);
+
 /* Creates and deletes trial topics. Sets target->limits, and the replication factor of `profile`, which is the
  * target's, unless the user has chosen one. */
 void cf_creation_learn(struct cf_target *target, struct cf_profile *profile);

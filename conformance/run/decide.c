@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/creation.h"
 #include "conformance/run/result.h"
 #include "conformance/suite/access.h"
 #include "conformance/target/resend.h"
@@ -132,35 +133,47 @@ static const char *imposed_config(const struct cf_run *run, const struct cf_step
 		    (checks_all_sources || cf_mentions(expected, name) || cf_mentions(step->args, name)))
 			return name;
 	for (size_t i = 0; i < sizeof config_effects / sizeof *config_effects; i++) {
-		const char *effect = config_effects[i].effect;
-
 		name = config_effects[i].config;
 		if (json_object_get(run->target->unpinned, name) && !cf_mentions(run->instance->cas->doc.root, name) &&
-		    (strcmp(kw_error_name(j->error), effect) == 0 || cf_mentions(expected, effect)))
+		    strcmp(kw_error_name(j->error), config_effects[i].effect) == 0)
 			return name;
 	}
 	return NULL;
 }
 
+static struct cf_judgement denied_with(int error, const char *reason)
+{
+	return cf_is_vague_denial(error) ? cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, reason)
+					 : cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, reason);
+}
+
 static struct cf_judgement allow_for_limits(const struct cf_run *run, const struct cf_step *step,
 					    const struct cf_outcome *out, struct cf_judgement j)
 {
-	struct cf_judgement denied = {.verdict = CF_UNSUPPORTED, .kind = CF_KIND_MISSING_ACL};
+	static const char needs_leader[] = "the case needs the tested broker to lead its partitions, but the cluster "
+					   "does not allow replica assignments";
+	const struct cf_limits *limits = run->target->limits;
+	enum cf_harm harm = j.verdict == CF_FAIL ? cf_kinds[j.kind].harm : CF_HARM_NONE;
+	char why[300];
 
-	if ((j.verdict != CF_FAIL && !(j.verdict == CF_PASS_LENIENT && run->missed_leader)) || !run->instance)
+	if ((j.verdict != CF_FAIL && j.verdict != CF_PASS_LENIENT) || !run->instance)
 		return j;
-	const char *config = imposed_config(run, step, out, &j);
+	/* The leader may not have the broker config that makes these records invalid. */
+	if (run->misplaced && j.verdict == CF_FAIL && j.kind == CF_KIND_INVALID_RECORDS)
+		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, needs_leader);
+	if (harm == CF_LOST_DATA || harm == CF_ACCEPTED_INVALID)
+		return j;
+	if (run->misplaced || run->obstacles.missed_leader)
+		return denied_with(limits ? limits->assignment_error : 0, needs_leader);
+	const char *config = j.verdict == CF_FAIL ? imposed_config(run, step, out, &j) : NULL;
 
-	if (run->missed_leader)
-		snprintf(denied.reason, sizeof denied.reason,
-			 "the case needs the tested broker to lead its partitions, but the cluster does not allow "
-			 "replica assignments");
-	else if (config)
-		snprintf(denied.reason, sizeof denied.reason,
-			 "the case needs the default value of the topic config %s, but the cluster or --topic-config "
-			 "demands another",
-			 config);
-	return *denied.reason ? denied : j;
+	if (!config)
+		return j;
+	snprintf(why, sizeof why,
+		 "the case needs the default value of the topic config %s, but the cluster or --topic-config "
+		 "demands another",
+		 config);
+	return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
 }
 
 /* A blocked, denied or throttled request says nothing about the broker's conformance. */
@@ -174,7 +187,7 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
 		return j;
 	if (*seen->denied)
-		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, seen->denied);
+		return denied_with(seen->denial, seen->denied);
 	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
 		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, seen->limit);
 	if ((j.verdict == CF_FAIL && seen->throttled) || (j.verdict == CF_PASS_LENIENT && seen->over_quota))

@@ -61,7 +61,9 @@ bool cf_doubt_is_same(json_t *a, json_t *b)
 {
 	json_t *x = cf_row_decisive_step(a), *y = cf_row_decisive_step(b);
 
-	return cf_row_kind(a) == cf_row_kind(b) && strcmp(cf_text(x, "api"), cf_text(y, "api")) == 0;
+	return cf_row_kind(a) == cf_row_kind(b) && strcmp(cf_text(x, "api"), cf_text(y, "api")) == 0 &&
+	       cf_integer(a, "errorCode", 0) == cf_integer(b, "errorCode", 0) &&
+	       strcmp(cf_text(a, "family"), cf_text(b, "family")) == 0;
 }
 
 void cf_doubt_carry_over(json_t *row, json_t *earlier)

@@ -16,7 +16,7 @@
 #include "conformance/run/watch.h"
 #include "conformance/target/trail.h"
 
-enum { SKIPPED_WAIT_MS = 1000 };
+enum { SKIPPED_WAIT_MS = 1000, EARLIEST_TIMESTAMP = -2 };
 
 static int bind_variables(struct cf_run *run, const struct cf_step *step, struct kt_err *err)
 {
@@ -139,8 +139,8 @@ static void attempt_step(struct cf_run *run, const struct cf_step *step, struct 
 	struct cf_judgement judged = ask_and_judge(run, step, &next);
 
 	/* A step is first sent as written, because it may expect the denial. */
-	if (judged.verdict == CF_UNSUPPORTED && run->obstacles.topics_denied && !run->adapts_creation &&
-	    step->verb->need_expect) {
+	if ((judged.verdict == CF_UNSUPPORTED || judged.verdict == CF_INCONCLUSIVE) && run->obstacles.topics_denied &&
+	    !run->adapts_creation && step->verb->need_expect) {
 		run->adapts_creation = true;
 		cf_outcome_fini(&next);
 		judged = ask_and_judge(run, step, &next);
@@ -280,12 +280,43 @@ static void set_variables(struct cf_run *run)
 	json_decref(names);
 }
 
-/* If retention cannot be turned off, its periodic check may delete the records of a case that sets old timestamps. */
-static bool may_have_expired(const struct cf_run *run, const struct cf_judgement *j)
+/* Of partition 0; -1 if it cannot be read. */
+static json_int_t log_start_offset(struct cf_run *run, const char *topic)
 {
-	return j->verdict == CF_FAIL && cf_kinds[j->kind].harm != CF_ACCEPTED_INVALID &&
-	       json_object_get(run->target->unpinned, "retention.ms") &&
-	       cf_mentions(run->instance->cas->doc.root, "baseTimestamp");
+	const struct cf_obstacles obstacles = run->obstacles;
+	struct kt_err err = {0};
+	struct cf_link *link = cf_run_link(run, "leader", topic, &err);
+	json_t *response = NULL;
+	json_int_t offset;
+
+	if (link)
+		cf_link_call(link, KW_API_ListOffsets, CF_LATEST,
+			     json_pack("{s:i, s:[{s:s, s:[{s:i, s:i}]}]}", "replicaId", -1, "topics", "name", topic,
+				       "partitions", "partitionIndex", 0, "timestamp", EARLIEST_TIMESTAMP),
+			     &response, &err);
+	offset = cf_integer(cf_at(response, "topics[0].partitions[0]"), "offset", -1);
+	json_decref(response);
+	run->obstacles = obstacles;
+	return offset;
+}
+
+/* If retention cannot be turned off, its periodic check may delete the records of a case that sets old timestamps. */
+static bool may_have_expired(struct cf_run *run, const struct cf_judgement *j)
+{
+	json_t *root = run->instance->cas->doc.root, *topic;
+	size_t i;
+
+	if (j->verdict != CF_FAIL || cf_kinds[j->kind].harm == CF_ACCEPTED_INVALID ||
+	    !json_object_get(run->target->unpinned, "retention.ms") || !cf_mentions(root, "baseTimestamp"))
+		return false;
+	if (j->error == KW_ERR_OFFSET_OUT_OF_RANGE)
+		return true;
+	if (cf_mentions(root, "DeleteRecords") || cf_mentions(root, "trim"))
+		return false;
+	json_array_foreach(run->topics, i, topic)
+		if (log_start_offset(run, json_string_value(topic)) > 0)
+			return true;
+	return false;
 }
 
 /* *transient: the step that decided the verdict met a retriable error or a quota. */

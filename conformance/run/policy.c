@@ -2,6 +2,7 @@
 #include <fnmatch.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/run/runner.h"
@@ -145,10 +146,17 @@ static bool expects_other_wording(const struct cf_expected_failure *failure)
 	       strstr(failure->message, "is reported, but without an error message");
 }
 
+/* The number of the step that a reason names, or 0. */
+static long step_of(const char *reason)
+{
+	return has_prefix(reason, "step ") ? strtol(reason + strlen("step "), NULL, 10) : 0;
+}
+
 bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure)
 {
-	if (expects_other_wording(failure) && has_prefix(failure->message, "step "))
-		return cf_row_kind(row) == CF_KIND_WRONG_VALUE;
+	if (expects_other_wording(failure) && step_of(failure->message))
+		return cf_row_kind(row) == CF_KIND_WRONG_VALUE &&
+		       step_of(cf_text(row, "reason")) >= step_of(failure->message);
 	return (!failure->kind || failure->kind == cf_row_kind(row)) && begins_with(cf_text(row, "reason"), failure);
 }
 

@@ -36,22 +36,27 @@ static int patience_ms(const struct cf_profile *profile, const struct cf_step *s
 	return cf_profile_wait(profile, reads && !step->within && replicated ? REPLICATION_MS : step->within);
 }
 
+int64_t cf_retry_deadline(const struct cf_target *target, int64_t started_at, int64_t deadline)
+{
+	int64_t timeout_at = started_at + cf_target_broker(target).timeout;
+
+	return MAX(deadline, timeout_at);
+}
+
 /* A node that cannot be reached may come back. What the target lacks, and what is wrong with the case, stays so. */
 bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j,
 		   int64_t started_at)
 {
 	enum cf_verdict verdict = j->verdict;
 	const struct cf_profile *profile = run->target->profile;
-	int limit_ms = patience_ms(profile, step, j->kind);
+	int64_t deadline = started_at + patience_ms(profile, step, j->kind);
 	/* A denial with another error may still come from the previous ACLs. */
 	bool may_be_stale = verdict == CF_PASS_LENIENT && step->within && step->consequence == CF_KIND_UNAUTHORIZED;
 
-	if (run->obstacles.over_quota && strcmp(step->verb->name, "send") == 0)
-		limit_ms = MAX(limit_ms, profile->timeout);
-	if (step->retriable && run->obstacles.retriable)
-		limit_ms = MAX(limit_ms, profile->timeout);
-	return (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || may_be_stale) &&
-	       cf_retry_until(started_at + limit_ms);
+	if ((run->obstacles.over_quota && strcmp(step->verb->name, "send") == 0) ||
+	    (step->retriable && run->obstacles.retriable))
+		deadline = cf_retry_deadline(run->target, started_at, deadline);
+	return (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || may_be_stale) && cf_retry_until(deadline);
 }
 
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt)

@@ -16,6 +16,10 @@ bool cf_is_redirect(int error, enum cf_role role);
 /* Whether a step met a retriable error or a quota, or the kit's own client has spoilt it. */
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen);
 
+/* Extends `deadline` so that a retriable error may last as long as a response may take, which is longer in a patient
+ * run (target/limits.h). */
+int64_t cf_retry_deadline(const struct cf_target *target, int64_t started_at, int64_t deadline);
+
 /* `started_at` is a time of kc_now_ms(). */
 bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j,
 		   int64_t started_at);

@@ -177,7 +177,8 @@ static bool retires(struct work *work, size_t i)
 	bool is_surplus;
 
 	pthread_mutex_lock(&work->lock);
-	is_surplus = !work->repeating && work->jobs > CF_NEAR_JOBS && cf_row_verdict(work->rows[i]) == CF_INCONCLUSIVE;
+	is_surplus = work->runner->paced && !work->repeating && work->jobs > CF_NEAR_JOBS &&
+		     cf_row_verdict(work->rows[i]) == CF_INCONCLUSIVE;
 	work->jobs -= is_surplus;
 	pthread_mutex_unlock(&work->lock);
 	return is_surplus;

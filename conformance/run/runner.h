@@ -60,6 +60,7 @@ struct cf_runner {
 	const struct cf_target *target;
 	struct cf_items items;
 	int jobs;
+	bool paced;                          /* cf_pace_jobs() chose `jobs`, so the run may lower it */
 	uint64_t seed;
 	bool strict;
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */

@@ -41,12 +41,14 @@ struct cf_obstacles {
 	char blocked[400];	   /* why the send guard stopped a request, or "" */
 	enum cf_kind blocked_as;   /* the kind of the case's result in that event */
 	char denied[500];	   /* the ACL or policy that denied a request, or "" */
+	int denial;		   /* the error code of that policy, or 0 */
 	bool topics_denied;	   /* that request was a CreateTopics, and none of its topics was created */
 	bool over_quota;	   /* a mutation quota rejected all of the last request */
 	char limit[300];	   /* a broker limit that the request ran into */
 	const char *limited_field; /* the response field that shows it; NULL if there was no limit */
 	int retriable;		   /* a retriable error code in the last response, or 0 */
 	bool throttled;		   /* a quota rejected the last request or emptied its response */
+	bool missed_leader;	   /* the request relied on an assignment that the cluster does not allow */
 	bool too_slow;		   /* the kit missed a deadline of the protocol */
 	bool reordered;		   /* a real client has reordered its own records */
 	const char *tolerated;	   /* what the step has put up with, as clients do; or NULL */
@@ -112,7 +114,7 @@ struct cf_run {
 	bool setup_is_plain;	  /* that topic asked for no more than that of the sanity case */
 	bool adapts_creation;	  /* this step's CreateTopics was denied as written (creation.h) */
 	json_t *leaders;	  /* ids of the brokers that lead the topics of the set-up */
-	bool missed_leader;	  /* the case relies on an assignment that the cluster does not allow */
+	bool misplaced;		  /* the case configures or observes a broker that does not lead its topics */
 	bool skips_side_checks;	  /* because one has failed */
 	int resent_after;	  /* the last error that made a producer resend requests in flight, or 0 */
 	bool may_have_duplicates; /* such a producer had no idempotence */

@@ -337,6 +337,6 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err)
 		snprintf(id_variable, sizeof id_variable, "%s.id", variable);
 		cf_run_set(run, id_variable, json_string(*id ? id : KW_ZERO_UUID));
 	}
-	run->missed_leader = misses_tested_broker(run);
+	run->misplaced = misses_tested_broker(run);
 	return err->code;
 }

@@ -232,7 +232,10 @@ static void describe_policy(struct cf_run *run, int api, json_t *response, int c
 	json_array_foreach (results_of(response), i, result)
 		if (cf_error_code(result) == code)
 			message = cf_text(result, "errorMessage");
-	snprintf(run->obstacles.denied, sizeof run->obstacles.denied, "denied by a broker policy: %s returned %s%s%s",
+	run->obstacles.denial = code;
+	snprintf(run->obstacles.denied, sizeof run->obstacles.denied, "%s: %s returned %s%s%s",
+		 cf_is_vague_denial(code) ? "rejected by a broker policy or because of a bug"
+					  : "denied by a broker policy",
 		 kw_api_name(api), kw_error_name(code), *message ? ": " : "", message);
 	kt_clean(run->obstacles.denied);
 }
@@ -360,7 +363,7 @@ static void check_leaders(struct cf_run *run, const struct cf_link *link, json_t
 		struct cf_link leader = cf_target_node(target, id);
 
 		if (leader.port != link->port || strcmp(leader.host, link->host) != 0)
-			run->missed_leader = true;
+			run->obstacles.missed_leader = true;
 	}
 }
 

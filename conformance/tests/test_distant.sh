@@ -19,7 +19,11 @@ start_distant() {
 	curl -fsS -o /dev/null -X PUT "$control/v1/advertised-listeners" \
 		-d "{\"value\": \"PLAINTEXT://127.0.0.1:$far\"}"
 }
-run() { "$build/conformance" run -b "127.0.0.1:$far" --skip 'sanity.*' --out "$dir/out" "$@"; }
+echo '{"timeoutMs": 30000}' >"$dir/patient.json"
+run() {
+	"$build/conformance" run -b "127.0.0.1:$far" --skip 'sanity.*' --profile "$dir/patient.json" \
+		--out "$dir/out" "$@"
+}
 # on API MATCH_MEMBERS ACTION
 on() { echo "{\"match\": {\"api\": \"$1\", $2}, \"action\": $3}"; }
 
@@ -33,9 +37,15 @@ rules "$(on OffsetFetch '"version": 4' '{"set": {"topics.partitions.committedOff
 expect 1 'a wrong value in the middle of a pipeline' run --only fetch.distant
 says 'OffsetFetch v4 .* returned offsets that the newest'
 
-start_distant --mutant fetch.latest-ahead --mutant offsets.concurrent-commit-lost --mutant fetch.time-as-earliest ||
-	exit 1
-expect 1 'races, and a wrong lookup' run
-holds "$result" '[.causes[].cases[]] | sort ==
-	["fetch.distant", "fetch.seek.pending-write", "offsets.member.concurrent-commits"]'
+start_distant --mutant fetch.time-as-earliest || exit 1
+expect 1 'a wrong lookup' run --only fetch.distant
+holds "$result" '[.causes[].cases[]] == ["fetch.distant"]'
+
+# These bugs show for only 30 ms, which a busy machine can miss. `make check-distant` runs them.
+if [ "${1:-}" = --races ]; then
+	start_distant --mutant fetch.latest-ahead --mutant offsets.concurrent-commit-lost || exit 1
+	expect 1 'races' run --skip fetch.distant
+	holds "$result" '[.causes[].cases[]] | sort ==
+		["fetch.seek.pending-write", "offsets.member.concurrent-commits"]'
+fi
 finish

@@ -85,7 +85,7 @@ expect 1 'and no other' run --only 'offsets.*' --profile "$dir/kind.json"
 
 rules '{"match": {"api": "Produce"}, "action": {"set": {"responses.partitionResponses.baseOffset": 0}}}' \
 	'{"match": {"api": "CreateTopics", "fields": {"topics.name": "*-one"}},
-	"action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+	"action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a mild failure among inconclusive cases' run --only 'produce.*'
 holds "$result" '.workflows[] | select(.name == "produce") |
 	[.grade, .passed, .judged, .inconclusive] == ["limited", 0, 1, 2]'

@@ -13,11 +13,11 @@ deny() {
 		"action": {"error": "'"$1"'", "set": {"topics.errorMessage": "house rule"}}}'
 }
 denied() { equal 'denied cases' "$(jq -r '[.cases[] | select(.denied).case] | unique | join(" ")' "$result")" "$*"; }
-echo '{"timeoutMs": 1500, "recoveryMs": 0}' >"$dir/quick.json"
+echo '{"recoveryMs": 0}' >"$dir/no-recovery.json"
 start --port 0 --nodes 3 || exit 1
 
 # ---- how topics can be created
-for error in POLICY_VIOLATION INVALID_REPLICATION_FACTOR UNKNOWN_SERVER_ERROR; do
+for error in POLICY_VIOLATION INVALID_REPLICATION_FACTOR; do
 	rules "$(deny $error '"fields": {"topics.replicationFactor": {"min": -1, "max": 2}}')"
 	expect 0 "three replicas and no assignments, or $error" run
 	denied api.topics.create produce.partial-failure topics.assignments
@@ -25,6 +25,16 @@ for error in POLICY_VIOLATION INVALID_REPLICATION_FACTOR UNKNOWN_SERVER_ERROR; d
 	says "^PASS: .* cases could not run under the cluster's limits"
 	says '^  topic-admin .* 1 denied'
 done
+for error in INVALID_REQUEST UNKNOWN_SERVER_ERROR; do
+	rules "$(deny $error '"fields": {"topics.replicationFactor": {"min": -1, "max": 2}}')"
+	expect 4 "$error may be a bug" run --only 'topics.*' --only produce.partial-failure
+	holds "$result" '[.cases[] | select(.verdict != "pass") | [.case, .verdict]] | unique ==
+		[["produce.partial-failure", "inconclusive"], ["topics.assignments", "inconclusive"]]'
+	rules "$(deny $error '"fields": {"topics.configs.name": "max.message.bytes"}')"
+	expect 4 'in the set-up too' run --only 'produce.*'
+done
+rules "$(deny INVALID_PARTITIONS '"version": 4')"
+expect 1 'an error in one version is no cap' run --only api.topics.create
 rules "$(deny INVALID_PARTITIONS '"fields": {"topics.numPartitions": {"min": 3, "max": 99}}')"
 expect 0 'at most two partitions' run --only 'topics.*'
 denied topics.several
@@ -44,6 +54,9 @@ rules "$(deny THROTTLING_QUOTA_EXCEEDED '"every": 2')" \
 	"action": {"error": "INVALID_REQUEST"}}'
 expect 0 'a mutation quota' run --only 'topics.*'
 holds "$result" '[.cases[].leftBehind | values] == []'
+rules '{"match": {"api": "DeleteTopics", "topicPattern": "*-trial0"}, "action": {"error": "INVALID_REQUEST"}}'
+expect 0 'a trial topic that stays' run --only produce.topics
+says 'warning: topic .*-trial0 cannot be deleted'
 
 # ---- unreadable versions
 for newest in CreateTopics:7 Metadata:13 Produce:13; do
@@ -54,14 +67,15 @@ for newest in CreateTopics:7 Metadata:13 Produce:13; do
 done
 
 # ---- timeouts and crashes
-rules '{"match": {"api": "Produce", "nth": 2}, "action": {"delayResponse": 2000}}'
-expect 0 'one late response' run --only produce.topics --profile "$dir/quick.json"
+rules '{"match": {"api": "OffsetFetch", "times": 1}, "action": {"delayResponse": 600000}}'
+expect 0 'one late response' run --only offsets.store.none
+holds "$result" 'any(.cases[]; .case == "offsets.store.none" and .unconfirmed)'
 rules '{"match": {"api": "CreateTopics", "topicPattern": "*-1-topic", "times": 2}, "action": {"close": true}}'
 expect 0 'a set-up that fails once' run --only 'records.*'
 says 'did not recur'
 if thorough; then
 	rules '{"match": {"api": "OffsetFetch"}, "action": {"delayResponse": 600000}}'
-	expect 1 'a response that never comes' run --only offsets.store.none --profile "$dir/quick.json"
+	expect 1 'a response that never comes' run --only offsets.store.none
 	holds "$result" '[.causes[].kind] == ["no-response"]'
 fi
 rules '{"match": {"api": "Produce", "times": 1}, "action": {"delay": 1}}' \
@@ -76,7 +90,34 @@ expect 1 'a full cluster does not hide a bug' run --only 'records.*'
 rules "$(deny POLICY_VIOLATION '"topicPattern": "*-1-topic"')"
 expect 4 'nor pass if it stays full' run --only 'records.*' --only produce.topics
 rules '{"match": {"api": "OffsetFetch"}, "action": {"events": [{"stopNode": {"node": 1}}], "close": true}}'
-expect 1 'a crash' run --only offsets.store.none --profile "$dir/quick.json"
+expect 1 'a crash' run --only offsets.store.none --profile "$dir/no-recovery.json"
 says '^fail +offsets.store.none .*after OffsetFetch'
 check 'has a bug report' test -s "$dir/out/failures/offsets.store.none/report.md"
+
+# ---- a limit excuses only what it explains
+only_cases sanity records/{accept.create-time,compacted.timestamp-wins}.json
+start --port 0 --nodes 3 --mutant records.time-never-wins || exit 1
+expect 1 'a wrong error under an imposed config' run --strict --only 'records.compacted.*' \
+	--topic-config message.timestamp.before.max.ms=31536000000
+with_retention() { run --only 'records.accept.*' --skip 'sanity.*' --topic-config retention.ms=604800000; }
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"set": {"responses.partitionResponses.baseOffset": 77}}}'
+expect 1 'one wrong offset under retention' with_retention
+rules '{"match": {"api": "Fetch", "times": 1}, "action": {"set": {"responses.partitions.records": ""}}}' \
+	'{"match": {"api": "ListOffsets"}, "action": {"set": {"topics.partitions.offset": 2}}}'
+expect 0 'records that have expired' with_retention
+holds "$result" 'any(.cases[]; .retriedAfter)'
+
+# shellcheck disable=SC2016 # variables of the case
+echo '{"id": "records.spread", "title": "T", "requirements": ["records.accept"],
+	"topics": {"topic": {"partitions": 3}}, "steps": [
+	{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "a"}]}]},
+	 "expect": {"error": "NOT_LEADER_OR_FOLLOWER"}},
+	{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "a"}]}]}, "expect": {"error": "NONE"}},
+	{"endOffset": {"topic": "$topic"}, "expect": {"body": {"offset": 1}}}]}' \
+	>"$KASSAY_DATA/cases/records/spread.json"
+rules "$(deny POLICY_VIOLATION '"fields": {"topics.numPartitions": -1}')" \
+	'{"match": {"api": "Produce", "times": 1}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}' \
+	'{"match": {"api": "ListOffsets"}, "action": {"set": {"topics.partitions.offset": 0}}}'
+expect 1 'a lost record after a request to another leader' run --only records.spread --skip 'sanity.*'
+holds "$result" '[.causes[].kind] == ["records-lost"]'
 finish

@@ -30,6 +30,21 @@ static void check(const char *verdict, const char *level, const char *id, const 
 	json_decref(row);
 }
 
+static void other_wording_excuses_no_earlier_step(void **state)
+{
+	const struct cf_expected_failure failure = {
+		.message = "step 2 produce: errorMessage: expected a text like \"rejected\""};
+
+	(void)state;
+	for (int step = 1; step <= 3; step++) {
+		json_t *row = json_pack("{s:s, s:o}", "kind", "wrong-value", "reason",
+					json_sprintf("step %d produce: baseOffset: expected 0, got 7", step));
+
+		assert_int_equal(cf_policy_is_failure(row, &failure), step >= 2);
+		json_decref(row);
+	}
+}
+
 static void levels_weigh(void **state)
 {
 	(void)state;
@@ -115,6 +130,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(levels_weigh),
+		cmocka_unit_test(other_wording_excuses_no_earlier_step),
 		cmocka_unit_test(a_better_answer_is_not_worse),
 		cmocka_unit_test(expected_failures),
 		cmocka_unit_test(former_wordings_match),

@@ -97,7 +97,9 @@ void cf_call_wrong_value(struct cf_call *call, const char *field, const char *fo
 
 int64_t cf_call_deadline(const struct cf_call *call)
 {
-	return cf_resend_deadline(call->run->target->profile->timeout);
+	const struct cf_target *target = call->run->target;
+
+	return cf_retry_deadline(target, kc_now_ms(), cf_resend_deadline(target->profile->timeout));
 }
 
 static bool is_any(int error)
