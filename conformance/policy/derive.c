@@ -1,8 +1,8 @@
 /* Derives invalid samples from valid ones.
  *
  * Users write invalid samples that are plainly wrong, but validators fail on values that are nearly right: a parser
- * stops after the first document, or guesses the encoding. Each variant here is such a value. A variant can be valid
- * by chance, as a doubled Protobuf message is, so it is kept only if lib/payload rejects it. */
+ * stops after the first document, or guesses the encoding. Each variant here is such a value. A variant may still be
+ * valid, as a doubled Protobuf message is, so it is kept only if lib/payload rejects it. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,6 +155,7 @@ static void derive(const struct source *source)
 		replace(source, "empty", 0, end, "");
 	}
 	replace(source, "text appended", end, end, " x");
+	replace(source, "second line appended", end, end, "\nx");
 	splice_in(source, "zero byte appended", end, end, "", 1);
 	splice_in(source, "doubled", end, end, source->sample->value.p + start, end - start);
 	if (source->prefix) {

@@ -536,8 +536,8 @@ static void try_variations(struct attempt a, void (*request)(struct attempt *))
 			try_route(&a, request);
 	a.form = PLAIN;
 	a.value = value;
-	for (int is_upper = 0; is_upper <= 1 && !a.err->code; is_upper++)
-		if (cf_rule_beyond_bound(a.rule, is_upper, value, sizeof value))
+	for (enum cf_derived_value which = 0; which < CF_DERIVED_VALUES && !a.err->code; which++)
+		if (cf_rule_derive(a.rule, which, value, sizeof value))
 			try_route(&a, request);
 }
 

@@ -163,12 +163,11 @@ static bool kafka_rejects(const struct cf_rule *rule, const char *value)
 	return is_defined && !is_accepted;
 }
 
-bool cf_rule_beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
+static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
 {
 	const struct fb_validator *holds = &rule->def.validator;
 
-	if (rule->kind != CF_RULE_CONFIG || rule->def.type == FB_LIST || rule->def.type == FB_STRING ||
-	    !(is_upper ? holds->has_max : holds->has_min))
+	if (rule->def.type == FB_LIST || rule->def.type == FB_STRING || !(is_upper ? holds->has_max : holds->has_min))
 		return false;
 	if (rule->def.type == FB_DOUBLE)
 		snprintf(text, size, "%.15g", is_upper ? holds->dmax + 1 : holds->dmin - 1);
@@ -176,7 +175,20 @@ bool cf_rule_beyond_bound(const struct cf_rule *rule, bool is_upper, char *text,
 		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
 	else
 		return false;
-	return strcmp(text, rule->illegal) != 0 && !kafka_rejects(rule, text);
+	return true;
+}
+
+bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size)
+{
+	snprintf(text, size, "%s", rule->legal);
+	if (rule->kind != CF_RULE_CONFIG || ((which == CF_BELOW_MIN || which == CF_ABOVE_MAX) &&
+					     !beyond_bound(rule, which == CF_ABOVE_MAX, text, size)))
+		return false;
+	if (which == CF_OVER_32_BITS && rule->def.type == FB_LONG)
+		snprintf(text, size, "%lld", UINT32_MAX + 1LL);
+	if (which == CF_MIXED_LIST && rule->def.type == FB_LIST)
+		snprintf(text, size, "%s,%s", rule->legal, rule->illegal);
+	return strcmp(text, rule->illegal) != 0 && !cf_rule_allows(rule, text) && !kafka_rejects(rule, text);
 }
 
 /* A config that Kafka does not define has the type that its validator applies to. */

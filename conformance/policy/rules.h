@@ -48,8 +48,9 @@ int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err);
 void cf_rules_fini(struct cf_rules *rules);
 /* Whether a config rule allows this value. */
 bool cf_rule_allows(const struct cf_rule *rule, const char *value);
-/* Writes the number that lies 1 beyond a bound of `holds`. False if there is none that would test the rule. */
-bool cf_rule_beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size);
+/* Writes another value that breaks `holds`. False if the rule has no such value. */
+enum cf_derived_value { CF_BELOW_MIN, CF_ABOVE_MAX, CF_OVER_32_BITS, CF_MIXED_LIST, CF_DERIVED_VALUES };
+bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size);
 /* The value of a rule for partitions or replicas as a number; 0 if it is not a count that can be tested. */
 int cf_rule_count(const char *value);
 

@@ -102,7 +102,8 @@ policy 4 'a denied Write does not pass for a CRC check' records "$json" --only '
 deny() { echo '{"match": {"api": "'"$1"'", '"$2"'}, "action": {"error": "POLICY_VIOLATION"}}'; }
 range='"name": "retention.ms", "legal": 1000, "illegal": -1, "holds": {"between": [0, 2000]}'
 closed=0
-for gap in 'after another config' 'in the second topic' 'in the oldest API version' 'retention.ms is 2001'; do
+for gap in 'after another config' 'in the second topic' 'in the oldest API version' \
+	'retention.ms is '{2001,4294967296}; do
 	closed=$((closed + 1))
 	rules "$(deny IncrementalAlterConfigs "\"times\": $closed")"
 	policy 1 "a route that is open only with: $gap" configs "$range" --only '*.set'
@@ -125,13 +126,19 @@ for error in UNKNOWN_SERVER_ERROR INVALID_REQUEST TOPIC_AUTHORIZATION_FAILED; do
 	policy 4 "$error closes no route" configs "$range" --only '*.legal' --only '*.set' --only '*.delete'
 	holds "$result" '.counts.inconclusive == 2 and [.policy.routes[].state] == ["untested", "untested"]'
 done
-rules "$(deny IncrementalAlterConfigs '"fields": {"resources.configs.value": "2001"}')"
+deny_value() { deny IncrementalAlterConfigs '"fields": {"resources.configs.value": "'"$1"'"}'; }
+rules "$(deny_value compact)"
+policy 1 'a list that contains the illegal value' configs \
+	'"name": "cleanup.policy", "legal": "delete", "illegal": "compact", "holds": {"listOf": ["delete"]}' \
+	--only '*.set'
+says 'is delete,compact afterwards'
+rules "$(deny_value 2001)" "$(deny_value 4294967296)"
 policy 0 'a bound that Kafka enforces is not probed' configs \
 	'"name": "retention.ms", "legal": 1000, "illegal": 2001, "holds": {"between": [-1, 2000]}' --only '*.set'
 holds "$result" '.cases[-1].steps[0].got.error == "POLICY_VIOLATION"'
 rules
 policy 1 'derived samples' records "$json" --only '*.derived'
-for change in NaN empty '100 kB of spaces'; do says "$change. is stored"; done
+for change in NaN empty 'second line appended' '100 kB of spaces'; do says "$change. is stored"; done
 
 # Each of these cases waits for at least a whole timeout.
 if thorough; then
