@@ -66,7 +66,7 @@ fault lose-head 'exit: 4, expired: $first' --config retention.bytes=1000000000 -
 fault drop 'compacted: $n' --config cleanup.policy=compact
 fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --partitions 1 -k sequence
 fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --config min.compaction.lag.ms=3600000
-engines=rdkafka fault none '' --transaction 5 --abort-share 0.5 -X retries=9
+engines=rdkafka fault none '' --transaction 2 --abort-share 0.5 -X retries=9
 engines=rdkafka fault show-aborted 'exit: 1, abortedButVisible: 40' --transaction 10 --abort-share 1 -X retries=9
 wait "${running[@]}"
 
