@@ -351,8 +351,8 @@ static void exchange(struct cf_offer *offer, json_t *args, struct violation *fir
 static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log, cf_verb_fn *verb, const char *member,
 			struct kt_err *err)
 {
-	json_t *args = json_pack("{s:s, s:i, s:I, s:b}", "topic", log->topic, "partition", log->index, "offset",
-				 log->start, "toEnd", true),
+	json_t *args = json_pack("{s:s, s:i, s:I, s:b, s:i}", "topic", log->topic, "partition", log->index, "offset",
+				 log->start, "toEnd", true, "minBytes", 0),
 	       *value;
 	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
 	struct cf_outcome out = {0};
@@ -390,6 +390,21 @@ static json_int_t end_offset(struct cf_run *run, const struct cf_offer_partition
 
 	json_decref(value);
 	return offset;
+}
+
+/* If ListOffsets reports too low an end, earlier records would pass for the offer's, so this reads past them. A failed
+ * read is left to the one after the requests. */
+static void find_start(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err)
+{
+	log->start = log->topic ? end_offset(run, log, err) : 0;
+	if (log->start == 0 || err->code)
+		return;
+	json_t *records = read_log(run, log, cf_verb_fetch, "records", &(struct kt_err){0});
+	json_int_t last = cf_integer(json_array_get(records, json_array_size(records) - 1), "offset", -1);
+
+	if (last >= log->start)
+		log->start = last + 1;
+	json_decref(records);
 }
 
 static json_t *stored_row(const struct cf_offer *offer, const struct cf_offer_partition *log, json_int_t offset)
@@ -480,7 +495,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 
 	for (log = offer->logs; log < end && !err->code; log++) {
 		log->acknowledged = log->in_doubt = 0;
-		log->start = log->topic ? end_offset(offer->run, log, err) : 0;
+		find_start(offer->run, log, err);
 	}
 	if (err->code)
 		return err->code;

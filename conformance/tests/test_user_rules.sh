@@ -77,7 +77,7 @@ check 'create orders' kcat -b "$bootstrap" -P -t orders -p 0 "$dir/valid.txt"
 policy 1 'a named topic' records "$named" --only '*.acks-one' --profile "$dir/shared.json"
 says 'orders-0 offset 1'
 for action in '"error": "NOT_LEADER_OR_FOLLOWER"' '"close": true'; do
-	rules '{"match": {"api": "Fetch", "topic": "orders", "times": 1}, "action": {'"$action"'}}'
+	rules '{"match": {"api": "Fetch", "topic": "orders", "nth": 2}, "action": {'"$action"'}}'
 	policy 1 "a read fails once with $action" records "$named" --only '*.acks-one'
 	check 'the read failed' has_hits 1 1
 	holds "$result" '(.policy.stored | map(.unread)) == [null] and .cases[-1].retriedAfter == null'
@@ -85,6 +85,8 @@ done
 rules '{"match": {"api": "Fetch", "topic": "orders"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
 policy 4 'an unreadable log' records "$named" --only '*.acks-one'
 says 'orders-0 offset 10 or later'
+rules '{"match": {"api": "ListOffsets", "nth": 1}, "action": {"set": {"topics.partitions.offset": 1}}}'
+policy 0 'earlier records are no duplicates' records "$named" --only '*.valid'
 rules
 check 'a group reads orders' kcat -b "$bootstrap" -G billing -X auto.offset.reset=earliest -c 1 orders
 refused records "$named" 'the group billing uses it'

@@ -22,6 +22,7 @@ const struct cf_arg cf_args_fetch[] = {
 	{"other", CF_ARG_BOOL, false, "true: fetch from a broker that is not the leader"},
 	{"toEnd", CF_ARG_BOOL, false,
 	 "true: repeat the Fetch until the end of the log, and collect all records"},
+	{"minBytes", CF_ARG_INT, false, "0: do not wait for records (default: 1)"},
 	CF_VERSION_ARG,
 	{0},
 };
@@ -137,7 +138,8 @@ static json_t *fetch_from(struct cf_run *run, struct cf_link *link, json_t *args
 			  struct cf_outcome *out, struct kt_err *err)
 {
 	cf_run_ask(run, link, KW_API_Fetch, args,
-		   json_pack("{s:i, s:i, s:i, s:i, s:[{s:s, s:[{s:I, s:I, s:i}]}]}", "maxWaitMs", 500, "minBytes", 1,
+		   json_pack("{s:i, s:i, s:i, s:i, s:[{s:s, s:[{s:I, s:I, s:i}]}]}", "maxWaitMs", 500,
+			     "minBytes", (int)cf_integer(args, "minBytes", 1),
 			     "maxBytes", 52428800, "isolationLevel", isolation_arg(args), "topics", "topic",
 			     cf_text(args, "topic"), "partitions", "partition", partition_arg(args), "fetchOffset",
 			     offset, "partitionMaxBytes", 52428800),
