@@ -41,3 +41,25 @@ struct kw_JoinGroupRequest *lg_join_request(const char *group, struct kw_str mem
 	request->protocols.n = 1;
 	return protocol->metadata.p ? request : NULL;
 }
+
+struct kw_FetchRequest lg_fetch_request(struct kw_FetchRequest_FetchTopic *topics, int32_t ntopics, int32_t max_bytes)
+{
+	struct kw_FetchRequest request;
+
+	kw_set_defaults(&kw_FetchRequest_struct, &request);
+	request.maxBytes = max_bytes;
+	request.topics.v = topics;
+	request.topics.n = ntopics;
+	return request;
+}
+
+struct kw_FetchRequest_FetchPartition lg_fetch_partition(int32_t index, int64_t offset, int32_t max_bytes)
+{
+	struct kw_FetchRequest_FetchPartition partition;
+
+	kw_set_defaults(&kw_FetchRequest_FetchPartition_struct, &partition);
+	partition.partition = index;
+	partition.fetchOffset = offset;
+	partition.partitionMaxBytes = max_bytes;
+	return partition;
+}

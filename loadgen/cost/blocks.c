@@ -10,6 +10,7 @@
 #include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/admin.h"
+#include "loadgen/client/consumer_protocol.h"
 
 enum { PRODUCE_MAX = 12, FETCH_MAX = 12 };   /* from version 13 on topics are named by id */
 enum { CORRELATION_AT = 8 };                 /* in a frame: behind size, key and version */
@@ -112,24 +113,16 @@ static int put_produce(struct lg_blocks *blocks, const struct kw_buf *batch, str
 static int put_fetch(struct lg_blocks *blocks, int version, const struct kw_buf *batch, struct kt_err *err)
 {
 	int32_t n = blocks->requests->partitions;
-	struct kw_FetchRequest *request = kw_new(kw_request(LG_BLOCK_FETCH), &blocks->arena);
-	struct kw_FetchRequest_FetchTopic topic = {.topic = kw_str(blocks->topic)};
-	struct kw_FetchRequest_FetchPartition *data;
+	struct kw_FetchRequest_FetchPartition *data = kw_alloc(&blocks->arena, (size_t)n * sizeof *data);
+	struct kw_FetchRequest_FetchTopic topic = {.topic = kw_str(blocks->topic), .partitions = {data, n}};
+	struct kw_FetchRequest request = lg_fetch_request(&topic, 1, 1 << 28);
 
-	data = kw_new_array(&kw_FetchRequest_FetchPartition_struct, n, &blocks->arena);
-	if (!request || !data)
+	if (!data)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	for (int32_t i = 0; i < n; i++) {
-		data[i].partition = i;
-		data[i].fetchOffset = blocks->partitions[i].next - blocks->requests->records;
-		data[i].partitionMaxBytes = (int32_t)batch->n;
-	}
-	topic.partitions.v = data;
-	topic.partitions.n = n;
-	request->maxBytes = 1 << 28;
-	request->topics.v = &topic;
-	request->topics.n = 1;
-	return kc_encode(blocks->conn, LG_BLOCK_FETCH, version, request, &blocks->frames, NULL, err);
+	for (int32_t i = 0; i < n; i++)
+		data[i] = lg_fetch_partition(i, blocks->partitions[i].next - blocks->requests->records,
+					     (int32_t)batch->n);
+	return kc_encode(blocks->conn, LG_BLOCK_FETCH, version, &request, &blocks->frames, NULL, err);
 }
 
 void lg_blocks_put(struct lg_blocks *blocks, int32_t correlation)

@@ -7,6 +7,7 @@
 #include "lib/client/retry.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
+#include "loadgen/client/consumer_protocol.h"
 
 enum { PARTITION_MAX_BYTES = 1 << 20, FETCH_MAX_BYTES = 50 << 20, BATCH_LENGTH_AT = 8 };
 
@@ -74,14 +75,10 @@ static void *build_fetch(struct lg_traffic *traffic, struct lg_source *source, s
 			topics[n++].partitions.v = &partitions[i];
 		}
 		topics[n - 1].partitions.n++;
-		partitions[i].partition = assigned->partition;
-		partitions[i].fetchOffset = assigned->position;
-		partitions[i].partitionMaxBytes = PARTITION_MAX_BYTES;
+		partitions[i] = lg_fetch_partition(assigned->partition, assigned->position, PARTITION_MAX_BYTES);
 		assigned->position = *lg_traffic_end(traffic, assigned->topic, assigned->partition);
 	}
-	request->maxBytes = FETCH_MAX_BYTES;
-	request->topics.v = topics;
-	request->topics.n = n;
+	*request = lg_fetch_request(topics, n, FETCH_MAX_BYTES);
 	return request;
 }
 

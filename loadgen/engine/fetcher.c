@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "loadgen/client/admin.h"
+#include "loadgen/client/consumer_protocol.h"
 #include "loadgen/measure/ledger.h"
 #include "loadgen/workload/clock.h"
 
@@ -70,36 +71,30 @@ static int send_request(struct lg_fetcher *fetcher, int index, struct kt_err *er
 	struct lg_routes *routes = &fetcher->routes;
 	struct lg_lane *lane = &routes->lanes[index];
 	struct kw_FetchRequest_FetchTopic topic = {.topic = kw_str(routes->topic)};
-	struct kw_FetchRequest *request;
+	struct kw_FetchRequest request = lg_fetch_request(&topic, 1, RESPONSE_BYTES);
 
 	kw_arena_reset(&fetcher->arena);
-	request = kw_new(kw_request(KW_API_Fetch), &fetcher->arena);
 	topic.partitions.v = kw_new_array(&kw_FetchRequest_FetchPartition_struct, routes->npartitions, &fetcher->arena);
-	if (!request || !topic.partitions.v)
+	if (!topic.partitions.v)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	fetcher->first = (fetcher->first + 1) % routes->npartitions;
 	for (int32_t i = 0; i < routes->npartitions; i++) {
-		struct kw_FetchRequest_FetchPartition *wanted = &topic.partitions.v[topic.partitions.n];
 		int32_t p = (fetcher->first + i) % routes->npartitions;
 		struct lg_fetched *partition = &fetcher->partitions[p];
 
 		if (routes->leaders[p] != index || !is_due(partition))
 			continue;
 		partition->lane = index;
-		wanted->partition = p;
-		wanted->fetchOffset = partition->asked = partition->cursor.position;
-		wanted->partitionMaxBytes = partition->max_bytes ? partition->max_bytes : PARTITION_BYTES;
-		topic.partitions.n++;
+		partition->asked = partition->cursor.position;
+		topic.partitions.v[topic.partitions.n++] = lg_fetch_partition(
+			p, partition->asked, partition->max_bytes ? partition->max_bytes : PARTITION_BYTES);
 	}
-	request->maxWaitMs = WAIT_MS;
-	request->minBytes = 1;
-	request->maxBytes = RESPONSE_BYTES;
-	request->isolationLevel = 1;
-	request->topics.v = &topic;
-	request->topics.n = 1;
+	request.maxWaitMs = WAIT_MS;
+	request.minBytes = 1;
+	request.isolationLevel = 1;
 	fetcher->slots[index].sent = lg_now();
 	kw_buf_clear(&fetcher->out);
-	if (kc_encode(lane->conn, KW_API_Fetch, lane->version, request, &fetcher->out,
+	if (kc_encode(lane->conn, KW_API_Fetch, lane->version, &request, &fetcher->out,
 		      &fetcher->slots[index].correlation, err))
 		return err->code;
 	return kc_write(lane->conn, fetcher->out.p, fetcher->out.n, kc_now_ms() + LG_ADMIN_MS, err);

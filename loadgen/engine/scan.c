@@ -7,6 +7,7 @@
 #include "lib/client/wait.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
+#include "loadgen/client/consumer_protocol.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/measure/ledger.h"
 #include "loadgen/workload/clock.h"
@@ -103,22 +104,15 @@ static int locate(struct scanner *scanner, struct kt_err *err)
 static int fetch(struct scanner *scanner, struct kt_err *err)
 {
 	struct lg_scan *scan = scanner->scan;
-	struct kw_FetchRequest_FetchPartition partition;
+	struct kw_FetchRequest_FetchPartition partition =
+		lg_fetch_partition(scan->partition, scan->cursor.position, FETCH_BYTES);
 	struct kw_FetchRequest_FetchTopic topic = {.topic = kw_str(scan->topic), .partitions = {&partition, 1}};
-	struct kw_FetchRequest *request = kw_new(kw_request(KW_API_Fetch), &scanner->arena);
+	struct kw_FetchRequest request = lg_fetch_request(&topic, 1, FETCH_BYTES);
 	const struct kw_FetchResponse_PartitionData *data;
 	const struct kw_FetchResponse *response;
 
-	if (!request)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	kw_set_defaults(&kw_FetchRequest_FetchPartition_struct, &partition);
-	partition.partition = scan->partition;
-	partition.fetchOffset = scan->cursor.position;
-	partition.partitionMaxBytes = request->maxBytes = FETCH_BYTES;
-	request->isolationLevel = scan->committed ? 1 : 0;
-	request->topics.v = &topic;
-	request->topics.n = 1;
-	response = ask_leader(scanner, KW_API_Fetch, FETCH_VERSION, request, err);
+	request.isolationLevel = scan->committed ? 1 : 0;
+	response = ask_leader(scanner, KW_API_Fetch, FETCH_VERSION, &request, err);
 	if (!response)
 		return err->code;
 	if (response->errorCode)

@@ -6,6 +6,7 @@
 #include "kw_messages.h"
 #include "lib/client/wait.h"
 #include "lib/wire/record_time.h"
+#include "loadgen/client/consumer_protocol.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/workload/record.h"
 #include "loadgen/workload/ring.h"
@@ -84,25 +85,15 @@ static void give_up(struct fetcher *fetcher, struct lg_lane *lane, const struct 
 
 static int encode(struct fetcher *fetcher, struct lg_lane *lane, struct flight *flight, struct kt_err *err)
 {
-	struct kw_FetchRequest_FetchPartition partition = {
-		.partition = flight->partition, .currentLeaderEpoch = -1, .fetchOffset = flight->offset,
-		.lastFetchedEpoch = -1, .logStartOffset = -1, .partitionMaxBytes = fetcher->opts->max_bytes,
-		.highWatermark = INT64_MAX,
-	};
+	struct kw_FetchRequest_FetchPartition partition =
+		lg_fetch_partition(flight->partition, flight->offset, fetcher->opts->max_bytes);
 	struct kw_FetchRequest_FetchTopic topic = {
 		.topic = kw_str(fetcher->opts->topic), .partitions = {&partition, 1},
 	};
-	struct kw_FetchRequest *request;
+	struct kw_FetchRequest request = lg_fetch_request(&topic, 1, fetcher->opts->max_bytes);
 
-	kw_arena_reset(&fetcher->arena);
-	request = kw_new(kw_request(API_FETCH), &fetcher->arena);
-	if (!request)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	request->maxBytes = fetcher->opts->max_bytes;
-	request->topics.v = &topic;
-	request->topics.n = 1;
 	kw_buf_clear(&fetcher->frame);
-	return kc_encode(lane->conn, API_FETCH, lane->version, request, &fetcher->frame, &flight->correlation, err);
+	return kc_encode(lane->conn, API_FETCH, lane->version, &request, &fetcher->frame, &flight->correlation, err);
 }
 
 static struct flight *new_flight(const struct fetcher *fetcher, struct flights *flights, struct kt_err *err)
