@@ -8,8 +8,8 @@
 #include "loadgen/client/dial.h"
 #include "loadgen/workload/clock.h"
 
-enum { LOOKUPS_MS = 1000, LOOKUP_PAUSE_MS = 100, RETRIES_MS = 30000, ARENA_BYTES = 16 << 20 };
-enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, PRODUCE_MIN = 3 };
+enum { LOOKUPS_MS = 1000, LOOKUP_PAUSE_MS = 100, ARENA_BYTES = 16 << 20 };
+enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, ADD_OFFSETS_MAX = 3, PRODUCE_MIN = 3 };
 enum { KIP890_LEVEL = 2, KIP890_PRODUCE = 12, KIP890_END = 5 };
 
 bool lg_txn_has_kip890(const struct kc_conn *conn)
@@ -25,18 +25,19 @@ bool lg_txn_has_kip890(const struct kc_conn *conn)
 	return false;
 }
 
-int lg_txn_open(struct lg_txn_producer *producer, struct lg_load *load, struct kt_err *err)
+int lg_txn_open(struct lg_txn_producer *producer, struct lg_txn_options options, struct kt_err *err)
 {
-	*producer = (struct lg_txn_producer){.load = load};
+	*producer = (struct lg_txn_producer){.options = options};
 	kw_arena_init(&producer->arena, ARENA_BYTES);
-	producer->partitions = calloc((size_t)load->npartitions, sizeof *producer->partitions);
+	producer->partitions = calloc((size_t)options.npartitions, sizeof *producer->partitions);
 	if (!producer->partitions)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	for (int32_t p = 0; p < load->npartitions; p++)
+	for (int32_t p = 0; p < options.npartitions; p++)
 		producer->partitions[p].leader = -1;
-	if (kc_cluster_new(lg_plan_brokers(load->plan), LG_CLIENT_ID, &load->plan->login, &producer->lookups, err))
+	if (kc_cluster_new(lg_plan_brokers(options.plan), LG_CLIENT_ID, &options.plan->login, &producer->lookups, err))
 		return err->code;
-	return kc_cluster_new(lg_plan_brokers(load->plan), LG_CLIENT_ID, &load->plan->login, &producer->cluster, err);
+	return kc_cluster_new(lg_plan_brokers(options.plan), LG_CLIENT_ID, &options.plan->login, &producer->cluster,
+			      err);
 }
 
 void lg_txn_close(struct lg_txn_producer *producer)
@@ -50,14 +51,11 @@ void lg_txn_close(struct lg_txn_producer *producer)
 static void count_retry(void *arg, int api, int code, const struct kt_err *err)
 {
 	struct lg_txn_producer *producer = arg;
-	struct kt_err cause = *err;
 
 	if (code == KW_ERR_CONCURRENT_TRANSACTIONS)
 		return;
-	if (code)
-		lg_rejected(kw_api_name(api), code, KW_NULL_STR, &cause);
 	producer->retries++;
-	lg_load_event(producer->load, cause.text);
+	producer->options.on_retry(producer->options.arg, api, code, err);
 }
 
 /* The lookup is repeated, because that node itself may respond to it. */
@@ -82,13 +80,15 @@ static const void *call(struct lg_txn_producer *producer, struct kc_request requ
 	const void *response;
 	int *code = request.code;
 
+	producer->api = request.api;
 	sticky.node = node;
 	request.sticky = &sticky;
-	request.retry_until = kc_now_ms() + RETRIES_MS;
+	request.retry_until = kc_now_ms() + producer->options.retry_ms;
 	request.also_retries = KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	kw_arena_reset(&producer->arena);
 	kt_err_init(&producer->err);
-	response = kc_cluster_call(producer->cluster, &request, request.retry_until, &producer->arena, &producer->err);
+	response = kc_cluster_call(producer->cluster, &request, kc_now_ms() + producer->options.timeout_ms,
+				   &producer->arena, &producer->err);
 	if (response && *code == KW_ERR_NONE)
 		return response;
 	producer->failed_route = request.route;
@@ -112,7 +112,7 @@ static void begin_epoch(struct lg_txn_producer *producer, int64_t producer_id, i
 {
 	producer->producer_id = producer_id;
 	producer->epoch = epoch;
-	for (int32_t p = 0; p < producer->load->npartitions; p++) {
+	for (int32_t p = 0; p < producer->options.npartitions; p++) {
 		producer->partitions[p].sequence = 0;
 		producer->partitions[p].is_added = false;
 	}
@@ -139,10 +139,10 @@ int lg_txn_init(struct lg_txn_producer *producer)
 	return code;
 }
 
-static int add_partition(struct lg_txn_producer *producer, int32_t partition)
+int lg_txn_add_partitions(struct lg_txn_producer *producer, int32_t *partitions, int32_t n)
 {
-	struct kw_AddPartitionsToTxnRequest_AddPartitionsToTxnTopic topic = {
-		.name = kw_str(producer->load->phase->topic), .partitions = {&partition, 1}};
+	struct kw_AddPartitionsToTxnRequest_AddPartitionsToTxnTopic topic = {.name = kw_str(producer->options.topic),
+									     .partitions = {partitions, n}};
 	struct kw_AddPartitionsToTxnRequest body = {.v3AndBelowTransactionalId = kw_str(producer->id),
 						    .v3AndBelowProducerId = producer->producer_id,
 						    .v3AndBelowProducerEpoch = producer->epoch,
@@ -151,8 +151,25 @@ static int add_partition(struct lg_txn_producer *producer, int32_t partition)
 	struct kc_request request = {
 		.api = KW_API_AddPartitionsToTxn, .max_version = ADD_PARTITIONS_MAX, .body = &body, .code = &code};
 
-	if (!producer->uses_kip890 && !producer->partitions[partition].is_added)
-		producer->partitions[partition].is_added = call_coordinator(producer, request) != NULL;
+	producer->retries = 0;
+	if (call_coordinator(producer, request))
+		for (int32_t i = 0; i < n; i++)
+			producer->partitions[partitions[i]].is_added = true;
+	return code;
+}
+
+int lg_txn_add_group(struct lg_txn_producer *producer, const char *group)
+{
+	struct kw_AddOffsetsToTxnRequest body = {.transactionalId = kw_str(producer->id),
+						 .producerId = producer->producer_id,
+						 .producerEpoch = producer->epoch,
+						 .groupId = kw_str(group)};
+	int code = KW_ERR_NONE;
+	struct kc_request request = {
+		.api = KW_API_AddOffsetsToTxn, .max_version = ADD_OFFSETS_MAX, .body = &body, .code = &code};
+
+	producer->retries = 0;
+	call_coordinator(producer, request);
 	return code;
 }
 
@@ -171,12 +188,14 @@ static void make_transactional(struct lg_txn_producer *producer, struct lg_parce
 
 static int produce(struct lg_txn_producer *producer, const struct lg_parcel *parcel, int64_t *offset)
 {
-	const char *name = producer->load->phase->topic;
+	const char *name = producer->options.topic;
 	struct kw_ProduceRequest_PartitionProduceData data = {
 		.index = parcel->partition, .records = {.p = parcel->batch.p, .n = (int32_t)parcel->batch.n}};
 	struct kw_ProduceRequest_TopicProduceData topic = {.name = kw_str(name), .partitionData = {&data, 1}};
-	struct kw_ProduceRequest body = {
-		.transactionalId = kw_str(producer->id), .acks = -1, .timeoutMs = RETRIES_MS, .topicData = {&topic, 1}};
+	struct kw_ProduceRequest body = {.transactionalId = kw_str(producer->id),
+					 .acks = -1,
+					 .timeoutMs = producer->options.timeout_ms,
+					 .topicData = {&topic, 1}};
 	int code = KW_ERR_NONE;
 	struct kc_request request = {.route = {KC_LEADER, name, parcel->partition},
 				     .api = KW_API_Produce,
@@ -202,10 +221,11 @@ static int produce(struct lg_txn_producer *producer, const struct lg_parcel *par
 
 int lg_txn_write(struct lg_txn_producer *producer, struct lg_parcel *parcel, int64_t *offset)
 {
-	int code;
+	int code = KW_ERR_NONE;
 
 	producer->retries = 0;
-	code = add_partition(producer, parcel->partition);
+	if (!producer->uses_kip890 && !producer->partitions[parcel->partition].is_added)
+		code = lg_txn_add_partitions(producer, &parcel->partition, 1);
 	if (code)
 		return code;
 	make_transactional(producer, parcel);
@@ -238,7 +258,7 @@ int lg_txn_end(struct lg_txn_producer *producer, bool commit)
 
 	producer->retries = 0;
 	response = call_coordinator(producer, request);
-	for (int32_t p = 0; p < producer->load->npartitions; p++)
+	for (int32_t p = 0; p < producer->options.npartitions; p++)
 		producer->partitions[p].is_added = false;
 	if (response && producer->uses_kip890 && response->producerId >= 0)
 		begin_epoch(producer, response->producerId, response->producerEpoch);

@@ -13,6 +13,8 @@
 #include "loadgen/engine/txn_producer.h"
 #include "loadgen/workload/clock.h"
 
+enum { RETRIES_MS = 30000 };
+
 /* Of the crashes, those after which the producer takes a new transactional id, and so a new producer id. */
 #define NEW_ID_SHARE 0.5
 
@@ -323,9 +325,25 @@ static void abort_after_giving_up(struct engine *engine)
 	engine->load->complete = false;
 }
 
+static void note_retry(void *load, int api, int code, const struct kt_err *err)
+{
+	struct kt_err cause = *err;
+
+	if (code)
+		lg_rejected(kw_api_name(api), code, KW_NULL_STR, &cause);
+	lg_load_event(load, cause.text);
+}
+
 static int open_producers(struct engine *engine)
 {
 	struct lg_load *load = engine->load;
+	struct lg_txn_options options = {.plan = load->plan,
+					 .topic = load->phase->topic,
+					 .npartitions = load->npartitions,
+					 .retry_ms = RETRIES_MS,
+					 .timeout_ms = RETRIES_MS,
+					 .on_retry = note_retry,
+					 .arg = load};
 	int protocol = load->phase->transaction_protocol;
 	struct kc_conn *conn;
 	bool has_kip890;
@@ -340,7 +358,7 @@ static int open_producers(struct engine *engine)
 	for (int i = 0; i < load->phase->producers && !engine->err->code; i++) {
 		struct lg_txn_producer *producer = &engine->sessions[i].producer;
 
-		if (lg_txn_open(producer, load, engine->err))
+		if (lg_txn_open(producer, options, engine->err))
 			break;
 		producer->uses_kip890 =
 			protocol == LG_BOTH_PROTOCOLS ? has_kip890 && i % 2 == 0 : protocol == LG_TRANSACTIONS_V2;

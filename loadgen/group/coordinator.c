@@ -6,7 +6,7 @@
 #include "loadgen/group/member.h"
 #include "loadgen/workload/clock.h"
 
-enum { CALL_MS = 10000, JOIN_MS = 70000 };
+enum { JOIN_MS = 70000 };
 enum { CLASSIC = 1, CONSUMER = 2, COPY = 4, ALWAYS = CLASSIC | CONSUMER };
 
 #define QUIT_GRACE (3 * LG_SECOND)
@@ -15,21 +15,14 @@ enum { CLASSIC = 1, CONSUMER = 2, COPY = 4, ALWAYS = CLASSIC | CONSUMER };
 static const struct {
 	int api, min, max, needed_by;
 } versions[] = {
-	{KW_API_FindCoordinator, 1, 3, ALWAYS},
-	{KW_API_JoinGroup, 1, 7, CLASSIC},
-	{KW_API_SyncGroup, 0, 4, CLASSIC},
-	{KW_API_Heartbeat, 0, 4, CLASSIC},
-	{KW_API_LeaveGroup, 0, 2, CLASSIC},
-	{KW_API_ConsumerGroupHeartbeat, 0, 1, CONSUMER},
-	{KW_API_OffsetCommit, 2, 9, ALWAYS},
-	{KW_API_OffsetFetch, 2, 7, ALWAYS},
-	{KW_API_OffsetFetch, 7, 7, COPY},
-	{KW_API_InitProducerId, 0, 4, COPY},
-	{KW_API_AddPartitionsToTxn, 0, 3, COPY},
-	{KW_API_AddOffsetsToTxn, 0, 3, COPY},
-	{KW_API_TxnOffsetCommit, 3, 3, COPY},
-	{KW_API_EndTxn, 0, 3, COPY},
-	{KW_API_Produce, 3, 9, COPY},
+	{KW_API_FindCoordinator, 1, 3, ALWAYS},	 {KW_API_JoinGroup, 1, 7, CLASSIC},
+	{KW_API_SyncGroup, 0, 4, CLASSIC},	 {KW_API_Heartbeat, 0, 4, CLASSIC},
+	{KW_API_LeaveGroup, 0, 2, CLASSIC},	 {KW_API_ConsumerGroupHeartbeat, 0, 1, CONSUMER},
+	{KW_API_OffsetCommit, 2, 9, ALWAYS},	 {KW_API_OffsetFetch, 2, 7, ALWAYS},
+	{KW_API_OffsetFetch, 7, 7, COPY},	 {KW_API_InitProducerId, 0, 4, COPY},
+	{KW_API_AddPartitionsToTxn, 0, 3, COPY}, {KW_API_AddOffsetsToTxn, 0, 3, COPY},
+	{KW_API_TxnOffsetCommit, 3, 3, COPY},	 {KW_API_EndTxn, 0, 4, COPY},
+	{KW_API_Produce, 3, 11, COPY},
 };
 
 int lg_group_check_versions(const struct lg_consumer_group *group, const struct kc_conn *conn, struct kt_err *err)
@@ -74,28 +67,18 @@ void *lg_member_alloc(struct lg_member *member, size_t n, size_t size)
 	return p ? memset(p, 0, n * size) : NULL;
 }
 
-const void *lg_member_exchange(struct lg_member *member, struct kc_conn *conn, int api, const void *request)
+void lg_member_note_no_response(struct lg_member *member, int api, int rc)
 {
-	bool waits = api == KW_API_JoinGroup || api == KW_API_SyncGroup;
-	int version = version_of(conn, api), rc = KT_EVERSION;
-	void *response = NULL;
-
-	if (version >= 0)
-		rc = kc_call(conn, api, version, request, kc_now_ms() + (waits ? JOIN_MS : CALL_MS), &member->arena,
-			     &response, &(struct kt_err){0});
-	if (rc == 0)
-		return response;
 	lg_history_error(&member->group->history, kw_api_name(api),
 			 rc == KT_ETIMEOUT		     ? "no response in time"
 			 : rc == KT_ENET || rc == KT_ECLOSED ? "connection lost"
 							     : "invalid response");
-	return NULL;
 }
 
-static void disconnect(struct lg_member *member, struct lg_coordinator *coordinator)
+static void disconnect(struct lg_member *member)
 {
-	kc_free(coordinator->conn);
-	coordinator->conn = NULL;
+	kc_free(member->coordinator);
+	member->coordinator = NULL;
 	member->audit_at = 0; /* the next coordinator must have the offsets too */
 }
 
@@ -106,56 +89,58 @@ static void note_coordinator(struct lg_member *member, int32_t node)
 	member->coordinator_node = node;
 }
 
-static void find_coordinator(struct lg_member *member, struct lg_coordinator *coordinator)
+static void find_coordinator(struct lg_member *member)
 {
 	const struct lg_plan *plan = member->group->load->plan;
-	struct kc_route route = {.role = coordinator->type ? KC_TRANSACTION_COORDINATOR : KC_GROUP_COORDINATOR,
-				 .name = coordinator->key};
+	struct kc_route route = {.role = KC_GROUP_COORDINATOR, .name = member->group->id};
 	struct lg_dialed_route dialed;
 
-	lg_dial_route(lg_plan_brokers(plan), &plan->login, route, kc_now_ms() + CALL_MS, &dialed, &(struct kt_err){0});
-	coordinator->conn = dialed.conn;
+	lg_dial_route(lg_plan_brokers(plan), &plan->login, route, kc_now_ms() + LG_MEMBER_CALL_MS, &dialed,
+		      &(struct kt_err){0});
+	member->coordinator = dialed.conn;
 	if (dialed.code) {
-		lg_member_handle(member, NULL, KW_API_FindCoordinator, dialed.code);
+		lg_member_note_error(member, KW_API_FindCoordinator, dialed.code);
 	} else if (!dialed.conn) {
 		lg_history_error(&member->group->history, "coordinator", "cannot connect");
-		if (coordinator == &member->coordinator)
-			member->coordinator_node = LG_NODE_UNREACHABLE; /* it may be restarting */
-	} else if (coordinator == &member->coordinator) {
+		member->coordinator_node = LG_NODE_UNREACHABLE; /* it may be restarting */
+	} else {
 		note_coordinator(member, dialed.node);
 	}
-	if (!coordinator->conn)
+	if (!member->coordinator)
 		lg_pause(100 * LG_MS);
 }
 
-static bool connect_coordinator(struct lg_member *member, struct lg_coordinator *coordinator)
+static bool connect_coordinator(struct lg_member *member)
 {
-	if (!coordinator->conn && !lg_member_must_end(member))
-		find_coordinator(member, coordinator);
-	return coordinator->conn;
+	if (!member->coordinator && !lg_member_must_end(member))
+		find_coordinator(member);
+	return member->coordinator;
 }
 
-const void *lg_member_call(struct lg_member *member, struct lg_coordinator *coordinator, int api, const void *request)
+const void *lg_member_call(struct lg_member *member, int api, const void *request)
 {
-	const void *response;
+	int timeout_ms = api == KW_API_JoinGroup || api == KW_API_SyncGroup ? JOIN_MS : LG_MEMBER_CALL_MS;
+	int version, rc = KT_EVERSION;
+	void *response = NULL;
 
-	if (!connect_coordinator(member, coordinator))
+	if (!connect_coordinator(member))
 		return NULL;
-	response = lg_member_exchange(member, coordinator->conn, api, request);
-	if (!response)
-		disconnect(member, coordinator);
-	return response;
+	version = version_of(member->coordinator, api);
+	if (version >= 0)
+		rc = kc_call(member->coordinator, api, version, request, kc_now_ms() + timeout_ms, &member->arena,
+			     &response, &(struct kt_err){0});
+	if (rc == 0)
+		return response;
+	lg_member_note_no_response(member, api, rc);
+	disconnect(member);
+	return NULL;
 }
 
-int lg_member_handle(struct lg_member *member, struct lg_coordinator *coordinator, int api, int code)
+void lg_member_note_error(struct lg_member *member, int api, int code)
 {
 	struct kt_err why = {0};
 
-	if (code == KW_ERR_NONE)
-		return code;
 	lg_history_error(&member->group->history, kw_api_name(api), kw_error_name(code));
-	if (coordinator && kc_error_action(code) == KC_ACTION_REFRESH)
-		disconnect(member, coordinator);
 	switch (code) {
 	case KW_ERR_UNKNOWN_MEMBER_ID:
 		*member->id = '\0';
@@ -187,6 +172,14 @@ int lg_member_handle(struct lg_member *member, struct lg_coordinator *coordinato
 	default:
 		break;
 	}
+}
+
+int lg_member_handle(struct lg_member *member, int api, int code)
+{
+	if (code)
+		lg_member_note_error(member, api, code);
+	if (kc_error_action(code) == KC_ACTION_REFRESH)
+		disconnect(member);
 	return code;
 }
 
@@ -236,12 +229,12 @@ bool lg_member_read_offsets(struct lg_member *member, enum lg_offset_read which)
 		return indexes;
 	topic.partitionIndexes.v = indexes;
 	topic.partitionIndexes.n = n;
-	if (!connect_coordinator(member, &member->coordinator))
+	if (!connect_coordinator(member))
 		return false;
 	/* As Kafka's consumer does: otherwise a new coordinator may return an old offset while replicas catch up. */
-	request.requireStable = version_of(member->coordinator.conn, KW_API_OffsetFetch) >= 7;
-	response = lg_member_call(member, &member->coordinator, KW_API_OffsetFetch, &request);
-	if (!response || lg_member_handle(member, &member->coordinator, KW_API_OffsetFetch, response->errorCode))
+	request.requireStable = version_of(member->coordinator, KW_API_OffsetFetch) >= 7;
+	response = lg_member_call(member, KW_API_OffsetFetch, &request);
+	if (!response || lg_member_handle(member, KW_API_OffsetFetch, response->errorCode))
 		return false;
 	for (int32_t i = 0; response->topics.n == 1 && i < response->topics.v->partitions.n; i++) {
 		const struct kw_OffsetFetchResponse_OffsetFetchResponsePartition *one =
@@ -249,7 +242,7 @@ bool lg_member_read_offsets(struct lg_member *member, enum lg_offset_read which)
 
 		if (one->partitionIndex < 0 || one->partitionIndex >= history->npartitions ||
 		    !is_wanted(member, one->partitionIndex, which) ||
-		    lg_member_handle(member, &member->coordinator, KW_API_OffsetFetch, one->errorCode))
+		    lg_member_handle(member, KW_API_OffsetFetch, one->errorCode))
 			continue;
 		take_offset(member, one->partitionIndex, one->committedOffset, which);
 		n--;
@@ -276,7 +269,7 @@ static void take_commits(struct lg_member *member, const struct kw_OffsetCommitR
 		lg_history_commit(history, p, offsets[p], LG_COMMIT_ACKED);
 		lg_history_count(history, LG_G_UNFENCED, stale[p], p, "at offset %" PRId64, offsets[p]);
 	}
-	if (!lg_member_handle(member, &member->coordinator, KW_API_OffsetCommit, code))
+	if (!lg_member_handle(member, KW_API_OffsetCommit, code))
 		lg_history_add(history, LG_G_COMMITS);
 }
 
@@ -309,7 +302,7 @@ void lg_member_commit(struct lg_member *member)
 	}
 	if (topic.partitions.n == 0)
 		return;
-	response = lg_member_call(member, &member->coordinator, KW_API_OffsetCommit, &request);
+	response = lg_member_call(member, KW_API_OffsetCommit, &request);
 	if (response)
 		take_commits(member, response, offsets, stale);
 	for (int32_t i = 0; !response && i < topic.partitions.n; i++)

@@ -4,57 +4,67 @@
 #include <stdlib.h>
 
 #include "lib/client/retry.h"
+#include "loadgen/engine/txn_producer.h"
 #include "loadgen/workload/clock.h"
 
-enum { TRANSACTION_MS = 60000, PRODUCE_MS = 8000, BATCH_BYTES = 512 << 10, PRODUCE_MIN = 3, PRODUCE_MAX = 9 };
-enum { TRANSACTION_COORDINATOR = 1 };
-
-/* How long a request is repeated before the transaction is given up. */
-#define PATIENCE (3 * LG_SECOND)
+enum { BATCH_BYTES = 512 << 10 };
+/* How long a request is repeated before the transaction is given up. The member sends no heartbeat meanwhile. */
+enum { RETRY_MS = 3000, BACKOFF_MS = 10 };
 
 /* A partition of the target. */
 struct output {
 	struct kw_buf records;
-	int32_t count, sequence;
+	int32_t count;
 };
 
 struct lg_copier {
-	char id[300];
-	struct lg_coordinator coordinator;
-	int64_t producer; /* -1: InitProducerId is due */
-	int16_t epoch;
-	struct lg_routes routes;
-	struct kw_buf batch;
+	struct lg_txn_producer producer;
+	bool has_stray_request; /* one without a response, which could still reach a later transaction of this epoch */
+	struct lg_parcel parcel;
+	int32_t noutputs;
 	struct output outputs[];
 };
 
-struct lg_copier *lg_copier_new(const struct lg_member *member)
+static void note_failure(void *arg, int api, int code, const struct kt_err *err)
+{
+	struct lg_member *member = arg;
+
+	member->copier->has_stray_request |= !code;
+	if (code)
+		lg_member_note_error(member, api, code);
+	else
+		lg_member_note_no_response(member, api, err->code);
+}
+
+struct lg_copier *lg_copier_new(struct lg_member *member)
 {
 	const struct lg_consumer_group *group = member->group;
-	const struct lg_plan *plan = group->load->plan;
+	struct lg_txn_options options = {.plan = group->load->plan,
+					 .topic = group->spec->to,
+					 .npartitions = group->ntarget,
+					 .retry_ms = RETRY_MS,
+					 .timeout_ms = LG_MEMBER_CALL_MS,
+					 .on_retry = note_failure,
+					 .arg = member};
 	struct lg_copier *copier = calloc(1, sizeof *copier + (size_t)group->ntarget * sizeof *copier->outputs);
 
-	if (!copier)
+	if (!copier || lg_txn_open(&copier->producer, options, &(struct kt_err){0})) {
+		lg_copier_free(copier);
 		return NULL;
-	snprintf(copier->id, sizeof copier->id, "%s-%d", group->id, member->slot);
-	copier->coordinator = (struct lg_coordinator){.type = TRANSACTION_COORDINATOR, .key = copier->id};
-	copier->producer = -1;
-	if (lg_routes_init(&copier->routes, lg_plan_brokers(plan), &plan->login, group->spec->to, group->ntarget,
-			   KW_API_Produce, PRODUCE_MIN, PRODUCE_MAX, NULL) == 0)
-		return copier;
-	lg_copier_free(copier);
-	return NULL;
+	}
+	snprintf(copier->producer.id, sizeof copier->producer.id, "%s-%d", group->id, member->slot);
+	copier->noutputs = group->ntarget;
+	return copier;
 }
 
 void lg_copier_free(struct lg_copier *copier)
 {
 	if (!copier)
 		return;
-	for (int32_t p = 0; p < copier->routes.npartitions; p++)
+	for (int32_t p = 0; p < copier->noutputs; p++)
 		kw_buf_fini(&copier->outputs[p].records);
-	lg_routes_fini(&copier->routes);
-	kc_free(copier->coordinator.conn);
-	kw_buf_fini(&copier->batch);
+	lg_txn_close(&copier->producer);
+	kw_buf_fini(&copier->parcel.batch);
 	free(copier);
 }
 
@@ -81,160 +91,87 @@ bool lg_copier_add(struct lg_member *member, int32_t partition, int64_t offset, 
 
 /* ---- requests ---- */
 
-/* The first error code. Partitions that were not attempted only follow another's error. */
-static int code_of(int api, const void *response)
+/* `code` is the result of the producer's last call. */
+static bool succeeded(struct lg_member *member, int code)
 {
-	const struct kw_AddPartitionsToTxnResponse *added = response;
-	const struct kw_TxnOffsetCommitResponse *committed = response;
-	int code = KW_ERR_NONE;
+	const struct lg_txn_producer *producer = &member->copier->producer;
 
-	if (api == KW_API_AddOffsetsToTxn)
-		return ((const struct kw_AddOffsetsToTxnResponse *)response)->errorCode;
-	if (api == KW_API_EndTxn)
-		return ((const struct kw_EndTxnResponse *)response)->errorCode;
-	if (api == KW_API_TxnOffsetCommit) {
-		for (int32_t i = 0; committed->topics.n > 0 && i < committed->topics.v->partitions.n && !code; i++)
-			code = committed->topics.v->partitions.v[i].errorCode;
-		return code;
-	}
-	for (int32_t i = 0;
-	     added->resultsByTopicV3AndBelow.n > 0 && i < added->resultsByTopicV3AndBelow.v->resultsByPartition.n; i++)
-		if (code == KW_ERR_NONE || code == KW_ERR_OPERATION_NOT_ATTEMPTED)
-			code = added->resultsByTopicV3AndBelow.v->resultsByPartition.v[i].partitionErrorCode;
-	return code;
-}
-
-static bool should_retry(const struct lg_member *member, int code, int64_t began)
-{
-	if (!kc_is_retriable(code) || lg_now() - began > PATIENCE || lg_member_must_end(member))
-		return false;
-	lg_pause(10 * LG_MS);
-	return true;
-}
-
-/* A request without a response is not repeated, because its first copy could reach a later transaction. */
-static bool call(struct lg_member *member, struct lg_coordinator *coordinator, int api, const void *request)
-{
-	for (int64_t began = lg_now();;) {
-		const void *response = lg_member_call(member, coordinator, api, request);
-		int code;
-
-		if (!response)
-			return false;
-		code = lg_member_handle(member, coordinator, api, code_of(api, response));
-		if (!should_retry(member, code, began))
-			return code == KW_ERR_NONE;
-	}
+	if (code)
+		note_failure(member, producer->api, producer->err.code == KT_EPEER ? code : KW_ERR_NONE,
+			     &producer->err);
+	return code == KW_ERR_NONE;
 }
 
 bool lg_copier_prepare(struct lg_member *member)
 {
 	struct lg_copier *copier = member->copier;
-	struct kw_InitProducerIdRequest request = {.transactionalId = kw_str(copier->id),
-						   .transactionTimeoutMs = TRANSACTION_MS,
-						   .producerId = -1,
-						   .producerEpoch = -1};
-	const struct kw_InitProducerIdResponse *response;
 
-	if (copier->producer >= 0)
+	if (copier->producer.is_ready && !copier->has_stray_request)
 		return true;
-	response = lg_member_call(member, &copier->coordinator, KW_API_InitProducerId, &request);
-	if (!response || lg_member_handle(member, &copier->coordinator, KW_API_InitProducerId, response->errorCode))
+	if (!succeeded(member, lg_txn_init(&copier->producer)))
 		return false;
-	copier->producer = response->producerId;
-	copier->epoch = response->producerEpoch;
-	for (int32_t p = 0; p < copier->routes.npartitions; p++)
-		copier->outputs[p].sequence = 0;
-	return copier->producer >= 0;
+	copier->has_stray_request = false;
+	return true;
 }
 
-static int send_batch(struct lg_member *member, int32_t partition)
-{
-	struct lg_copier *copier = member->copier;
-	struct kw_ProduceRequest_PartitionProduceData data = {
-		.index = partition, .records = {.p = copier->batch.p, .n = (int32_t)copier->batch.n}};
-	struct kw_ProduceRequest_TopicProduceData topic = {.name = kw_str(copier->routes.topic),
-							   .partitionData = {&data, 1}};
-	struct kw_ProduceRequest request = {
-		.transactionalId = kw_str(copier->id), .acks = -1, .timeoutMs = PRODUCE_MS, .topicData = {&topic, 1}};
-	struct lg_lane *lane = lg_routes_lane(&copier->routes, partition, &(struct kt_err){0});
-	const struct kw_ProduceResponse *response;
-	int code;
-
-	if (!lane) {
-		lg_history_error(&member->group->history, "Produce", "no connection to the leader");
-		return LG_NO_RESPONSE;
-	}
-	response = lg_member_exchange(member, lane->conn, KW_API_Produce, &request);
-	if (!response || response->responses.n != 1 || response->responses.v->partitionResponses.n != 1) {
-		lg_lane_close(&copier->routes, lane);
-		return LG_NO_RESPONSE;
-	}
-	code = response->responses.v->partitionResponses.v->errorCode;
-	lg_routes_heed(&copier->routes, code);
-	return lg_member_handle(member, NULL, KW_API_Produce, code);
-}
-
-/* The broker recognizes a repeated batch by its sequence number. */
 static bool produce(struct lg_member *member, int32_t partition)
 {
-	struct lg_copier *copier = member->copier;
-	struct output *output = &copier->outputs[partition];
+	const struct output *output = &member->copier->outputs[partition];
+	struct lg_parcel *parcel = &member->copier->parcel;
 	struct kw_batch_spec spec = kw_batch_spec_default;
-	int64_t began = lg_now();
-	int code;
 
-	spec.attributes = (int16_t)(KW_A_TRANSACTIONAL | member->group->load->phase->codec);
+	spec.attributes = (int16_t)member->group->load->phase->codec;
 	spec.baseTimestamp = spec.maxTimestamp = lg_wall() / LG_MS;
-	spec.producerId = copier->producer;
-	spec.producerEpoch = copier->epoch;
-	spec.baseSequence = output->sequence;
-	output->sequence = (int32_t)(((int64_t)output->sequence + output->count) & INT32_MAX);
-	kw_buf_clear(&copier->batch);
-	if (kw_batch_wrap(&spec, output->records.p, output->records.n, output->count, output->count - 1, &copier->batch,
-			  NULL))
+	parcel->partition = partition;
+	parcel->n = output->count;
+	kw_buf_clear(&parcel->batch);
+	if (kw_batch_wrap(&spec, output->records.p, output->records.n, parcel->n, parcel->n - 1, &parcel->batch, NULL))
 		return false;
-	do
-		code = send_batch(member, partition);
-	while (should_retry(member, code, began));
-	return code == KW_ERR_NONE;
+	return succeeded(member, lg_txn_write(&member->copier->producer, parcel, &(int64_t){0}));
 }
 
 static bool send_records(struct lg_member *member)
 {
 	struct lg_copier *copier = member->copier;
-	struct kw_AddPartitionsToTxnRequest_AddPartitionsToTxnTopic topic = {.name = kw_str(copier->routes.topic)};
-	struct kw_AddPartitionsToTxnRequest request = {.v3AndBelowTransactionalId = kw_str(copier->id),
-						       .v3AndBelowProducerId = copier->producer,
-						       .v3AndBelowProducerEpoch = copier->epoch,
-						       .v3AndBelowTopics = {&topic, 1}};
+	int32_t *partitions = lg_member_alloc(member, (size_t)copier->noutputs, sizeof *partitions), n = 0;
 	bool sent;
 
-	topic.partitions.v = lg_member_alloc(member, (size_t)copier->routes.npartitions, sizeof *topic.partitions.v);
-	if (!topic.partitions.v)
+	if (!partitions)
 		return false;
-	for (int32_t p = 0; p < copier->routes.npartitions; p++)
+	for (int32_t p = 0; p < copier->noutputs; p++)
 		if (copier->outputs[p].count > 0)
-			topic.partitions.v[topic.partitions.n++] = p;
-	sent = topic.partitions.n == 0 || call(member, &copier->coordinator, KW_API_AddPartitionsToTxn, &request);
-	for (int32_t i = 0; sent && i < topic.partitions.n; i++)
-		sent = produce(member, topic.partitions.v[i]);
+			partitions[n++] = p;
+	sent = n == 0 || succeeded(member, lg_txn_add_partitions(&copier->producer, partitions, n));
+	for (int32_t i = 0; sent && i < n; i++)
+		sent = produce(member, partitions[i]);
 	return sent;
+}
+
+/* This request is the member's own, because it goes to the group's coordinator and can end the membership. */
+static bool commit_offsets(struct lg_member *member, const struct kw_TxnOffsetCommitRequest *request)
+{
+	for (int64_t deadline = kc_now_ms() + RETRY_MS;; lg_pause(BACKOFF_MS * LG_MS)) {
+		const void *response = lg_member_call(member, KW_API_TxnOffsetCommit, request);
+		int code;
+
+		if (!response)
+			return false;
+		code = lg_member_handle(member, KW_API_TxnOffsetCommit,
+					kc_first_error(KW_API_TxnOffsetCommit, response));
+		if (!kc_is_retriable(code) || kc_now_ms() > deadline || lg_member_must_end(member))
+			return code == KW_ERR_NONE;
+	}
 }
 
 static bool send_offsets(struct lg_member *member)
 {
 	struct lg_history *history = &member->group->history;
-	struct lg_copier *copier = member->copier;
-	struct kw_AddOffsetsToTxnRequest add = {.transactionalId = kw_str(copier->id),
-						.producerId = copier->producer,
-						.producerEpoch = copier->epoch,
-						.groupId = kw_str(member->group->id)};
+	struct lg_txn_producer *producer = &member->copier->producer;
 	struct kw_TxnOffsetCommitRequest_TxnOffsetCommitRequestTopic topic = {.name = kw_str(history->topic)};
-	struct kw_TxnOffsetCommitRequest commit = {.transactionalId = add.transactionalId,
-						   .groupId = add.groupId,
-						   .producerId = copier->producer,
-						   .producerEpoch = copier->epoch,
+	struct kw_TxnOffsetCommitRequest commit = {.transactionalId = kw_str(producer->id),
+						   .groupId = kw_str(member->group->id),
+						   .producerId = producer->producer_id,
+						   .producerEpoch = producer->epoch,
 						   .generationIdOrMemberEpoch = member->generation,
 						   .memberId = kw_str(member->id),
 						   .groupInstanceId = KW_NULL_STR,
@@ -252,8 +189,8 @@ static bool send_offsets(struct lg_member *member)
 				.committedLeaderEpoch = -1};
 		stale = lg_history_is_stale(history, p, &member->owned[p].claim) ? p : stale;
 	}
-	if (topic.partitions.n == 0 || !call(member, &copier->coordinator, KW_API_AddOffsetsToTxn, &add) ||
-	    !call(member, &member->coordinator, KW_API_TxnOffsetCommit, &commit))
+	if (topic.partitions.n == 0 || !succeeded(member, lg_txn_add_group(producer, member->group->id)) ||
+	    !commit_offsets(member, &commit))
 		return false;
 	lg_history_count(history, LG_G_UNFENCED, stale >= 0, stale, "in a transaction");
 	return true;
@@ -274,15 +211,9 @@ static void report_commits(struct lg_member *member, enum lg_commit_state state)
 
 static bool end_transaction(struct lg_member *member, bool commit)
 {
-	struct lg_copier *copier = member->copier;
-	struct kw_EndTxnRequest request = {.transactionalId = kw_str(copier->id),
-					   .producerId = copier->producer,
-					   .producerEpoch = copier->epoch,
-					   .committed = commit};
-
 	if (commit)
 		report_commits(member, LG_COMMIT_SENT);
-	if (!call(member, &copier->coordinator, KW_API_EndTxn, &request))
+	if (!succeeded(member, lg_txn_end(&member->copier->producer, commit)))
 		return false;
 	if (commit)
 		report_commits(member, LG_COMMIT_ACKED);
@@ -298,8 +229,8 @@ void lg_copier_flush(struct lg_member *member)
 
 	if (!send_records(member) || (early && !lg_member_survives(member)) || !send_offsets(member) ||
 	    (!early && !lg_member_survives(member)) || !end_transaction(member, commit))
-		copier->producer = -1;
-	for (int32_t p = 0; p < copier->routes.npartitions; p++) {
+		copier->producer.is_ready = false;
+	for (int32_t p = 0; p < copier->noutputs; p++) {
 		kw_buf_clear(&copier->outputs[p].records);
 		copier->outputs[p].count = 0;
 	}

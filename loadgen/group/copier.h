@@ -1,4 +1,4 @@
-/* The transactional producer of a member that copies. Each round's records and offsets form one transaction.
+/* The transactions of a member that copies. Each round's records and offsets form one transaction.
  *
  * After any failure it calls InitProducerId, which ends the open transaction and fences delayed requests, and then
  * resumes at the committed offsets. A copy has the key, value and headers of its source, and LG_COPY_HEADER. */
@@ -11,7 +11,7 @@
 enum { LG_COPY_TAG = 0, LG_COPY_PARTITION = 8, LG_COPY_OFFSET = 12, LG_COPY_SIZE = 20 };
 
 /* NULL when out of memory. */
-struct lg_copier *lg_copier_new(const struct lg_member *member);
+struct lg_copier *lg_copier_new(struct lg_member *member);
 void lg_copier_free(struct lg_copier *copier);
 /* Gets a producer id unless it has one. Returns true once records can be added. */
 bool lg_copier_prepare(struct lg_member *member);

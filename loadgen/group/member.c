@@ -56,7 +56,7 @@ static void on_fetched(void *arg, int32_t partition, const struct kw_FetchRespon
 
 	member->owned[partition].out_of_range = data->errorCode == KW_ERR_OFFSET_OUT_OF_RANGE;
 	if (data->errorCode)
-		lg_member_handle(member, NULL, KW_API_Fetch, data->errorCode);
+		lg_member_note_error(member, KW_API_Fetch, data->errorCode);
 	else if (position >= end && !lg_member_is_ahead(member, partition))
 		lg_history_idle(&member->group->history, partition, position, member->number);
 }
@@ -97,7 +97,6 @@ struct lg_member *lg_member_new(struct lg_consumer_group *group, int number, int
 	member->slot = slot;
 	member->random = lg_mix(load->seed, group->role, (uint64_t)number);
 	member->order = LG_NO_CHANGE;
-	member->coordinator.key = group->id;
 	member->coordinator_node = LG_NODE_UNKNOWN;
 	kw_arena_init(&member->arena, 256 << 20);
 	member->owned = calloc((size_t)load->npartitions, sizeof *member->owned);
@@ -121,7 +120,7 @@ void lg_member_free(struct lg_member *member)
 		return;
 	lg_copier_free(member->copier);
 	lg_fetcher_free(member->fetcher);
-	kc_free(member->coordinator.conn);
+	kc_free(member->coordinator);
 	kw_arena_fini(&member->arena);
 	free(member->owned);
 	free(member);

@@ -17,12 +17,7 @@ struct lg_owned {
 	bool out_of_range;
 };
 
-struct lg_coordinator {
-	int8_t type; /* of FindCoordinator */
-	const char *key;
-	struct kc_conn *conn; /* NULL: find it again */
-};
-
+enum { LG_MEMBER_CALL_MS = 10000 };
 enum { LG_NODE_UNKNOWN = -1, LG_NODE_UNREACHABLE = -2 };
 
 struct lg_member {
@@ -39,7 +34,7 @@ struct lg_member {
 	bool joined, killed;
 	struct kw_uuid topic_id;
 	int64_t heartbeat_at, audit_at;
-	struct lg_coordinator coordinator;
+	struct kc_conn *coordinator; /* NULL: find it again */
 	int32_t coordinator_node;
 	struct lg_owned *owned;	    /* by partition */
 	struct lg_fetcher *fetcher; /* a partition is active once it is assigned and has its position */
@@ -48,9 +43,6 @@ struct lg_member {
 	struct lg_copier *copier;   /* LG_COPY */
 	struct kw_arena arena;	    /* of one round */
 };
-
-/* The code of a request without a response. */
-enum { LG_NO_RESPONSE = KW_ERR_NETWORK_EXCEPTION };
 
 /* ---- member.c ---- */
 
@@ -89,14 +81,14 @@ void lg_member_await_expiry(const struct lg_member *member);
 bool lg_member_must_end(const struct lg_member *member);
 /* Zeroed memory for this round; NULL fails the group. */
 void *lg_member_alloc(struct lg_member *member, size_t n, size_t size);
-/* Sends a request at the highest version that members use. Returns the response, or NULL if the connection is of no
- * more use. */
-const void *lg_member_exchange(struct lg_member *member, struct kc_conn *conn, int api, const void *request);
-/* The same with a coordinator, which is found as needed. */
-const void *lg_member_call(struct lg_member *member, struct lg_coordinator *coordinator, int api, const void *request);
-/* Records a response's error code and draws the consequences for coordinator (may be NULL) and membership. Returns
- * the code. */
-int lg_member_handle(struct lg_member *member, struct lg_coordinator *coordinator, int api, int code);
+/* Sends a request to the group's coordinator, which is found as needed. Returns the response or NULL. */
+const void *lg_member_call(struct lg_member *member, int api, const void *request);
+/* Records that a request failed with this KT_E* code. */
+void lg_member_note_no_response(struct lg_member *member, int api, int rc);
+/* Records a Kafka error, which may end the membership or fail the group. */
+void lg_member_note_error(struct lg_member *member, int api, int code);
+/* The same for any code from the coordinator, which may also have moved. Returns the code. */
+int lg_member_handle(struct lg_member *member, int api, int code);
 /* KT_EVERSION unless the broker has the APIs that such a group needs. */
 int lg_group_check_versions(const struct lg_consumer_group *group, const struct kc_conn *conn, struct kt_err *err);
 

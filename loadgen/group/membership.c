@@ -35,7 +35,7 @@ static const struct kw_JoinGroupResponse *send_join(struct lg_member *member)
 		lg_join_request(member->group->id, kw_str(member->id), &topic, 1,
 				(int32_t)(member->group->spec->session * 1e3), REBALANCE_MS, &member->arena);
 
-	return request ? lg_member_call(member, &member->coordinator, KW_API_JoinGroup, request) : NULL;
+	return request ? lg_member_call(member, KW_API_JoinGroup, request) : NULL;
 }
 
 /* The partitions rotate with the generation, so that every rebalance moves them. */
@@ -98,15 +98,15 @@ static void join_classic(struct lg_member *member)
 		take_id(member, join->memberId);
 		join = send_join(member);
 	}
-	if (!join || lg_member_handle(member, &member->coordinator, KW_API_JoinGroup, join->errorCode))
+	if (!join || lg_member_handle(member, KW_API_JoinGroup, join->errorCode))
 		return;
 	take_id(member, join->memberId);
 	request.memberId = kw_str(member->id);
 	request.generationId = member->generation = join->generationId;
 	if (kw_str_is(join->leader, member->id))
 		assign_all(member, join, &request);
-	sync = lg_member_call(member, &member->coordinator, KW_API_SyncGroup, &request);
-	if (sync && !lg_member_handle(member, &member->coordinator, KW_API_SyncGroup, sync->errorCode))
+	sync = lg_member_call(member, KW_API_SyncGroup, &request);
+	if (sync && !lg_member_handle(member, KW_API_SyncGroup, sync->errorCode))
 		take_assignment(member, sync->assignment, asked);
 }
 
@@ -117,10 +117,9 @@ static void heartbeat_classic(struct lg_member *member)
 					      .generationId = member->generation,
 					      .memberId = kw_str(member->id),
 					      .groupInstanceId = KW_NULL_STR};
-	const struct kw_HeartbeatResponse *response =
-		lg_member_call(member, &member->coordinator, KW_API_Heartbeat, &request);
+	const struct kw_HeartbeatResponse *response = lg_member_call(member, KW_API_Heartbeat, &request);
 
-	if (!response || lg_member_handle(member, &member->coordinator, KW_API_Heartbeat, response->errorCode))
+	if (!response || lg_member_handle(member, KW_API_Heartbeat, response->errorCode))
 		return;
 	member->steady_at = asked;
 	member->heartbeat_at = asked + (int64_t)(member->group->spec->session * 1e9) / HEARTBEATS_PER_SESSION;
@@ -156,7 +155,7 @@ static const struct kw_ConsumerGroupHeartbeatResponse *send_heartbeat(struct lg_
 			owned.partitions.v[owned.partitions.n++] = p;
 	request.topicPartitions.v = &owned;
 	request.topicPartitions.n = owned.partitions.n > 0;
-	return lg_member_call(member, &member->coordinator, KW_API_ConsumerGroupHeartbeat, &request);
+	return lg_member_call(member, KW_API_ConsumerGroupHeartbeat, &request);
 }
 
 static void heartbeat_consumer(struct lg_member *member)
@@ -166,8 +165,7 @@ static void heartbeat_consumer(struct lg_member *member)
 		send_heartbeat(member, member->joined ? member->generation : 0);
 	bool *assigned = new_assignment(member);
 
-	if (!response || !assigned ||
-	    lg_member_handle(member, &member->coordinator, KW_API_ConsumerGroupHeartbeat, response->errorCode))
+	if (!response || !assigned || lg_member_handle(member, KW_API_ConsumerGroupHeartbeat, response->errorCode))
 		return;
 	take_id(member, response->memberId);
 	member->joined = true;
@@ -216,18 +214,16 @@ void lg_member_await_expiry(const struct lg_member *member)
 static bool leave_classic(struct lg_member *member)
 {
 	struct kw_LeaveGroupRequest request = {.groupId = kw_str(member->group->id), .memberId = kw_str(member->id)};
-	const struct kw_LeaveGroupResponse *response =
-		lg_member_call(member, &member->coordinator, KW_API_LeaveGroup, &request);
+	const struct kw_LeaveGroupResponse *response = lg_member_call(member, KW_API_LeaveGroup, &request);
 
-	return response && !lg_member_handle(member, &member->coordinator, KW_API_LeaveGroup, response->errorCode);
+	return response && !lg_member_handle(member, KW_API_LeaveGroup, response->errorCode);
 }
 
 static bool leave_consumer(struct lg_member *member)
 {
 	const struct kw_ConsumerGroupHeartbeatResponse *response = send_heartbeat(member, LEAVE_EPOCH);
 
-	return response &&
-	       !lg_member_handle(member, &member->coordinator, KW_API_ConsumerGroupHeartbeat, response->errorCode);
+	return response && !lg_member_handle(member, KW_API_ConsumerGroupHeartbeat, response->errorCode);
 }
 
 /* Sends one leave request. Unless it succeeds, the member stays in the group until its session expires. The wait for
