@@ -22,7 +22,8 @@ static struct {
 	int64_t seed;
 	bool no_verify, view, poisson, list, size;
 	struct kt_list properties, configs;
-} given = {.engine = -1, .seed = 1};
+	double churn;
+} given = {.churn = -1, .engine = -1, .seed = 1};
 
 static const char *const codecs[] = {"none", "gzip", "snappy", "lz4", "zstd", NULL};
 static const char *const acks_names[] = {"all", "-1", "0", "1", NULL};
@@ -140,7 +141,7 @@ static const struct kt_opt options[] = {
 	       "sets the number of members (default 2). --partitions creates this topic too"),
 	KT_CHOICE(0, "group-protocol", "NAME", &group.protocol, lg_group_protocol_names,
 		  "consumer group protocol: classic (default) or consumer (KIP-848)"),
-	KT_REAL(0, "churn", "S", &group.churn, 0, 1e6,
+	KT_REAL(0, "churn", "S", &given.churn, 0, 1e6,
 		"trigger a rebalance S seconds after the previous rebalance ends, by adding, removing, killing or "
 		"pausing a group member (default 5; 0 disables this)"),
 	KT_REAL(0, "max-stall", "S", &group.max_stall, 0.1, 1e6,
@@ -207,6 +208,8 @@ static int add_groups(struct kt_err *err)
 {
 	const struct lg_group_spec *usual = &lg_group_spec_default;
 
+	group.churn = given.churn < 0 ? usual->churn : given.churn;
+	group.requires_churn = given.churn > 0;
 	if (group.members == 0 && !given.copy_to &&
 	    (group.protocol != usual->protocol || group.churn != usual->churn || group.max_stall != usual->max_stall))
 		return kt_fail(err, KT_EUSAGE, "--group-protocol, --churn and --max-stall need --group or --copy-to");

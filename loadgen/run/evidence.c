@@ -57,10 +57,14 @@ static void check_load(struct lg_run *run, const struct lg_load *load)
 			     phase->name);
 }
 
-/* A group changes its members by default, so only another interval shows that the user asked for rebalances. */
-static void check_churn(struct lg_run *run, const struct lg_consumer_group *group, const char *phase)
+static void check_group(struct lg_run *run, const struct lg_consumer_group *group, const char *phase)
 {
-	if (!group || group->spec->churn == 0 || group->spec->churn == lg_group_spec_default.churn)
+	bool copies = group->role == LG_COPY;
+
+	if (group->checked && group->history.counts[copies ? LG_G_COPIED : LG_G_PROCESSED] == 0)
+		lg_run_doubt(run, "the group of phase %s %s 0 records; the phase must write valid, committed records",
+			     phase, copies ? "copied" : "processed");
+	if (!group->spec->requires_churn)
 		return;
 	for (int change = 0; change < LG_NO_CHANGE; change++)
 		if (group->history.pauses[change].changes > 0)
@@ -88,7 +92,8 @@ void lg_evidence_check_phases(struct lg_run *run)
 				     "raise the share of aborts or lengthen the phase",
 				     phase->name);
 		for (int role = 0; role < LG_GROUP_ROLES; role++)
-			check_churn(run, run->phases[i].groups[role], phase->name);
+			if (run->phases[i].groups[role])
+				check_group(run, run->phases[i].groups[role], phase->name);
 		read += tally.seen;
 		removed += tally.expired + tally.compacted;
 	}

@@ -6,7 +6,8 @@ start --port 0 || exit 1
 
 # inconclusive PHASE MESSAGE
 inconclusive() {
-	jq -n "{topics: [{name: \"t\"}], phases: [{name: \"p\", topic: \"t\", engine: \"wire\", $1}]}" >"$dir/s.json"
+	jq -n "{topics: [{name: \"t\"}, {name: \"u\"}],
+		phases: [{name: \"p\", topic: \"t\", engine: \"wire\", $1}]}" >"$dir/s.json"
 	expect 4 "$1" "$build/loadgen" run "$dir/s.json" -b "$bootstrap"
 	says "^inconclusive: .*$2"
 }
@@ -21,6 +22,12 @@ inconclusive 'records: 10, illegal: [{name: "crc", share: 1}], randomReaders: 1'
 says 'topic t exists, so it keeps'
 inconclusive 'records: 2, transactions: {records: 2, abortShare: 1e-9}' '0 records were aborted'
 inconclusive 'records: 2, group: {members: 1, churn: 3600}' '0 changes of members'
+# The default interval counts too if it is given. A very slow machine may reach the first change.
+"$build/loadgen" produce -b "$bootstrap" -t t -n 2 --group 1 --churn 5 -o "$dir/churn" >"$dir/log" 2>&1
+holds "$dir/churn/result.json" '(.exit == 4) == ([.phases[0].group.changes[]] | add == 0)'
+rejected='records: 10, illegal: [{name: "crc", share: 1}]'
+inconclusive "$rejected, group: {members: 1}" 'processed 0 records'
+inconclusive "$rejected, copy: {members: 1, to: \"u\"}" 'copied 0 records'
 kcat -b "$bootstrap" -P -t t <<<record
 expect 0 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
 says 'other producers were not checked'

@@ -17,7 +17,7 @@ void lg_group_spec_read(struct lg_group_spec *spec, struct kt_obj *phase, enum l
 	kt_obj_enum(&obj, "protocol", lg_group_protocol_names, &spec->protocol);
 	kt_obj_int(&obj, "records", 1, INT32_MAX, &spec->records);
 	kt_obj_str(&obj, "idPrefix", &spec->id);
-	kt_obj_real(&obj, "churn", 0, 1e6, &spec->churn);
+	spec->requires_churn = kt_obj_real(&obj, "churn", 0, 1e6, &spec->churn) && spec->churn > 0;
 	if (kt_obj_real(&obj, "sessionTimeout", 0.1, 1800, &spec->session) && spec->protocol != LG_CLASSIC)
 		kt_obj_fail(&obj, "sessionTimeout", KT_EUSAGE,
 			    "cannot be set with the group protocol \"consumer\" (KIP-848), which uses the broker "

@@ -14,6 +14,7 @@ struct lg_group_spec {
 	int records;		   /* per commit or transaction, at most */
 	const char *id;		   /* prefix of the group id and of transactional ids */
 	double churn;		   /* seconds between a recovery and the next change of members; 0: no changes */
+	bool requires_churn;	   /* the user has set it, so a run without a change is inconclusive */
 	double session, max_stall; /* seconds */
 	/* LG_COPY */
 	const char *to;
