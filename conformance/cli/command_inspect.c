@@ -508,6 +508,7 @@ static int write_incident(int status)
 static int require_evidence(void)
 {
 	const char *missing = NULL;
+	char text[400];
 
 	if (checked.inputs == 0 && checked.directories == 0)
 		missing = "the input has no data to check";
@@ -515,6 +516,8 @@ static int require_evidence(void)
 		missing = "the input has 0 records, so no key or value was checked";
 	else if (payloads.checks.n > 0 && !payloads.has_validated)
 		missing = "the validators applied to 0 records; check their option 'topics'";
+	else if (cf_checks_lack_headers(&payloads.checks, NULL, text, sizeof text))
+		missing = text;
 	else if (given.configs.n > 0 && checked.batches == 0 && checked.directories == 0)
 		missing = "the input has 0 batches, so --topic-config was not applied";
 	if (!missing)

@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 
 #include "lib/text/near.h"
+#include "lib/validators/builtin.h"
 #include "lib/validators/options.h"
 
 #define PREFIX "record.validator."
@@ -92,6 +93,21 @@ static int check_option(const struct kassay_validator_class *class, const char *
 
 /* ---- the list ---- */
 
+/* NULL unless the validator reads only headers and may accept a record without them. */
+static const char *optional_headers(const struct cf_check *check, const char *part)
+{
+	const struct kassay_host *host = &check->host.host;
+	const char *header = host_option(host, "header"), *headers = host_option(host, "headers");
+
+	if (strcmp(check->class->name, "HeaderPattern") == 0)
+		return host_option(host, "name");
+	if (strcmp(check->class->name, "TopicTag") == 0)
+		return header ? header : "topic";
+	if (part && strcmp(part, "headers") == 0)
+		return headers && *headers ? headers : "*";
+	return NULL;
+}
+
 static int create(struct cf_checks *checks, const struct cf_schema_options *options,
 		  const struct kassay_validator_class *class, const char *part, bool for_tagged_keys,
 		  struct kt_err *err)
@@ -107,6 +123,7 @@ static int create(struct cf_checks *checks, const struct cf_schema_options *opti
 	check->topics = host_option(&check->host.host, "topics");
 	part = host_option(&check->host.host, "part");
 	check->reads_only_keys = part && strcmp(part, "key") == 0;
+	check->unseen_headers = optional_headers(check, part);
 	if (class->create(&check->host.host, &check->instance, &(struct kassay_text){text, sizeof text}))
 		return kt_fail(err, KT_EUSAGE, "%s: %s", class->name, text);
 	checks->n++;
@@ -203,5 +220,24 @@ bool cf_check_concerns(const struct cf_check *check, const char *topic)
 	while (kv_list_next(&list, glob, sizeof glob) > 0)
 		if (fnmatch(glob, topic, 0) == 0)
 			return true;
+	return false;
+}
+
+void cf_check_note_record(struct cf_check *check, const struct kassay_record *record)
+{
+	for (int32_t i = 0; check->unseen_headers && i < record->header_count; i++)
+		if (kv_header_is_listed(check->unseen_headers, record->header(record, i).key))
+			check->unseen_headers = NULL;
+}
+
+bool cf_checks_lack_headers(const struct cf_checks *checks, const char *topic, char *text, size_t size)
+{
+	for (const struct cf_check *check = checks->v; check < checks->v + checks->n; check++) {
+		if (!check->unseen_headers || !cf_check_concerns(check, topic))
+			continue;
+		snprintf(text, size, "%s checked 0 headers, because no record has one that matches '%s'",
+			 check->class->name, check->unseen_headers);
+		return true;
+	}
 	return false;
 }

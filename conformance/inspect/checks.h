@@ -40,7 +40,8 @@ struct cf_check {
 	void *instance;
 	const char *part; /* replaces the option of that name; or NULL */
 	bool reads_only_keys;
-	bool for_tagged_keys; /* a second PayloadSchema, which applies if the topic's keys have schemas */
+	const char *unseen_headers; /* globs of the headers that are all it reads; NULL once a record has had one */
+	bool for_tagged_keys;	    /* a second PayloadSchema, which applies if the topic's keys have schemas */
 };
 
 enum { CF_CHECKS_MAX = 40 };
@@ -57,5 +58,9 @@ int cf_checks_open(struct cf_checks *checks, const struct cf_schema_options *opt
 void cf_checks_fini(struct cf_checks *checks);
 /* Whether the option `topics` lets the check see a topic; NULL is an unknown topic, which all checks see. */
 bool cf_check_concerns(const struct cf_check *check, const char *topic);
+/* Notes that the check has been applied to a record. */
+void cf_check_note_record(struct cf_check *check, const struct kassay_record *record);
+/* If a check reads only headers that no record has had so far, says so in `text` and returns true. */
+bool cf_checks_lack_headers(const struct cf_checks *checks, const char *topic, char *text, size_t size);
 
 #endif

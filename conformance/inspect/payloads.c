@@ -280,8 +280,7 @@ static int check_record(struct cf_payloads *payloads, const struct cf_record *re
 	size_t nblamed = 0;
 	char text[1024];
 
-	for (const struct cf_check *check = payloads->checks.v; check < payloads->checks.v + payloads->checks.n;
-	     check++) {
+	for (struct cf_check *check = payloads->checks.v; check < payloads->checks.v + payloads->checks.n; check++) {
 		struct kv_verdict verdict = {
 			{sizeof verdict, {text, sizeof text}, KW_ERR_INVALID_RECORD}, "record", KP_POLICY};
 		bool unchecked;
@@ -292,6 +291,7 @@ static int check_record(struct cf_payloads *payloads, const struct cf_record *re
 		    !cf_check_concerns(check, topic_of(record->origin)))
 			continue;
 		payloads->has_validated = true;
+		cf_check_note_record(check, &record->view);
 		*text = '\0';
 		rc = check->class->validate(check->instance, &record->view, &verdict.verdict);
 		while (rc != KASSAY_OK && i < nblamed && strcmp(blamed[i], verdict.part) != 0)

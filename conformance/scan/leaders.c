@@ -1,6 +1,9 @@
 /* The work is done in rounds. In each, every leader with unsettled queries gets one request on a thread of its own,
  * and the topic is described again before the next. When the time is up, a broker that has not responded is given up
- * for the rest of the scan, and so are the partitions without a leader. An outage therefore costs one wait. */
+ * for the rest of the scan, and so are the partitions without a leader. An outage therefore costs one wait.
+ *
+ * kc_cluster_call() cannot do these retries: it repeats one request on one route, but after a failover the partitions
+ * of a request belong to several leaders. */
 #include "conformance/scan/leaders.h"
 
 #include <pthread.h>

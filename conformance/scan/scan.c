@@ -521,6 +521,11 @@ static void note_caveats(struct cf_scan *scan)
 				    "unless its deserializer has changed too, it cannot read them");
 		scan->totals.incomplete = true;
 	}
+	if (scan->totals.records > 0 && scan->totals.invalid == 0 &&
+	    cf_checks_lack_headers(&scan->payloads->checks, scan->topic.name, text, sizeof text)) {
+		cf_scan_report_note(scan->report, "%s", text);
+		scan->totals.incomplete = true;
+	}
 	for (enum cf_caveat caveat = 0; caveat < CF_CAVEATS; caveat++) {
 		if (cf_payloads_caveat(scan->payloads, scan->topic.name, caveat, text, sizeof text)) {
 			cf_scan_report_note(scan->report, "%s", text);
