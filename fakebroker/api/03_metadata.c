@@ -249,8 +249,6 @@ enum fb_outcome fb_metadata(struct fb_request *req)
 	bool all = body->topics.n < 0 || (empty_is_all && body->topics.n == 0), create, ok;
 	int16_t error = all ? 0 : judge_entries(req, body, any_id(body));
 
-	if (fb_mutant(FB_M_METADATA_NULL_NONE) && body->topics.n < 0)
-		all = false;
 	if (error)
 		return refuse(req, body, error, response) ? FB_REPLY : FB_CLOSE;
 	pthread_rwlock_rdlock(&req->cluster->lock);
