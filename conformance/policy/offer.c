@@ -8,7 +8,6 @@
 #include "conformance/policy/verbs.h"
 #include "conformance/run/result.h"
 #include "conformance/run/verbs/verbs.h"
-#include "conformance/target/limits.h"
 #include "conformance/target/resend.h"
 #include "lib/text/base64.h"
 #include "lib/wire/batch.h"
@@ -28,11 +27,6 @@ struct violation {
 static bool is_certain(const struct violation *violation)
 {
 	return violation->kind && !violation->may_pass;
-}
-
-static int patience_ms(const struct cf_run *run)
-{
-	return cf_profile_wait(run->target->profile, CF_CLIENT_PATIENCE * run->target->profile->timeout);
 }
 
 /* ---- requests ---- */
@@ -220,6 +214,22 @@ static void require_validation(struct cf_offer *offer, json_t *request, const ch
 			kw_error_name(error));
 }
 
+/* Nothing tells when a batch with acks=0 is appended, but a broker appends the batches of one connection in order. So
+ * once a consumer reads a later batch of that connection and partition, a missing one is lost, however slow the broker
+ * is. A closed connection or a repeated request voids this evidence. */
+static void note_order(struct cf_offer_partition *log, const struct flight *flight, bool is_one_way)
+{
+	json_t *result = flight->response.subject;
+
+	log->later_offset = 0;
+	if (!flight->sent.link->conn || flight->attempts > 1)
+		log->one_way = CF_ONE_WAY_UNORDERED;
+	else if (is_one_way && log->one_way == CF_NO_ONE_WAY)
+		log->one_way = CF_ONE_WAY_IN_ORDER;
+	else if (!is_one_way && log->one_way == CF_ONE_WAY_IN_ORDER && !cf_error_code(result))
+		log->later_offset = cf_integer(result, "baseOffset", 0);
+}
+
 /* Returns whether batches must be sent again. Only those remain in flight->request. */
 static bool judge_response(struct cf_offer *offer, struct flight *flight, struct violation *first, struct kt_err *err)
 {
@@ -238,12 +248,15 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 		int error = cf_error_code(response->subject), valid = valid_records(offer, request, letters);
 
 		if (!is_one_way && is_resent(flight, error)) {
-			if (!cf_is_transient(error) && !json_object_get(request, "sequence"))
-				log->in_doubt += valid;
+			/* Even NOT_LEADER_OR_FOLLOWER can follow the append, if the leader changes before the response.
+			 */
+			if (!json_object_get(request, "sequence"))
+				log->resent += valid;
 			resends = true;
 			continue;
 		}
 		json_object_del(flight->request, cf_offer_log_words[i]);
+		note_order(log, flight, is_one_way);
 		require_validation(offer, request, letters, error, err);
 		if (!is_one_way)
 			found = judge_result(offer, request, letters, response->subject);
@@ -283,7 +296,7 @@ static void await_response(struct cf_offer *offer, struct flight *flight, struct
 
 	/* A case on a named topic is not repeated after a timeout. */
 	if (offer->run->instance->cas->named_topic)
-		link->timeout = patience_ms(offer->run);
+		link->timeout = cf_client_patience_ms(offer->run->target->profile);
 	flight->attempts++;
 	flight->was_closed = false;
 	if (cf_integer(flight->request, "acks", -1) == 0) {
@@ -432,7 +445,7 @@ static void note_unread(const struct cf_offer *offer, const struct cf_offer_part
 
 /* Returns the number of valid records and tombstones since log->start, and adds the invalid ones to `stored`. Other
  * values, such as transaction markers, are ignored. */
-static int count_records(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *stored,
+static int count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
 			 struct kt_err *err)
 {
 	if (end_offset(offer->run, log, err) == log->start || err->code)
@@ -447,6 +460,7 @@ static int count_records(const struct cf_offer *offer, const struct cf_offer_par
 
 		if (offset < log->start)
 			continue;
+		log->shows_later |= offset > log->start && offset == log->later_offset;
 		count += json_equal(json_object_get(record, "value"), valid);
 		count += json_is_null(json_object_get(record, "value")) && !offer->run->instance->cas->rule->topic;
 		if (json_equal(json_object_get(record, "value"), invalid))
@@ -458,29 +472,37 @@ static int count_records(const struct cf_offer *offer, const struct cf_offer_par
 	return count;
 }
 
-static void judge_log(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *stored,
+/* Even an overtaken batch gets one timeout, so that a broker which only reorders it is not accused of losing it. */
+static int loss_wait_ms(const struct cf_profile *profile, const struct cf_offer_partition *log)
+{
+	return log->shows_later ? cf_profile_wait(profile, profile->timeout) : cf_client_patience_ms(profile);
+}
+
+static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
 		      struct violation *first, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + patience_ms(offer->run);
+	int64_t began = kc_now_ms();
 	size_t known = json_array_size(stored);
 	int count;
 
 	do
 		count = count_records(offer, log, stored, err);
 	while (count < log->acknowledged && !is_certain(first) && json_array_size(stored) == known && !err->code &&
-	       cf_retry_until(deadline));
+	       cf_retry_until(began + loss_wait_ms(offer->run->target->profile, log)));
 	if (json_array_size(stored) > known) {
 		*first = (struct violation){.kind = CF_KIND_INVALID_RECORDS};
 		snprintf(first->text, sizeof first->text, "invalid sample %s is stored in partition %d at offset %lld",
 			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
 	} else if (!err->code && ((count < log->acknowledged && !is_certain(first)) ||
-				  (count > log->acknowledged + log->in_doubt && !first->kind))) {
+				  (count > log->acknowledged + log->in_doubt + log->resent && !first->kind))) {
 		*first = (struct violation){.kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED};
 		snprintf(
 			first->text, sizeof first->text,
 			"%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d%s (sample %s)",
 			log->acknowledged, log->topic, log->index, count,
-			count > log->acknowledged ? ", so rejected or duplicate records were stored" : "",
+			count > log->acknowledged ? ", so rejected or duplicate records were stored"
+			: log->shows_later	  ? ", including the last one"
+						  : "",
 			offer->valid->origin);
 	} else if (count < log->acknowledged + log->in_doubt) {
 		offer->run->obstacles.tolerated = "valid records in flight are dropped when a request fails as a whole";
@@ -494,7 +516,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 	struct kt_err unsent = {0}, unread = {0};
 
 	for (log = offer->logs; log < end && !err->code; log++) {
-		log->acknowledged = log->in_doubt = 0;
+		*log = (struct cf_offer_partition){.topic = log->topic, .index = log->index};
 		find_start(offer->run, log, err);
 	}
 	if (err->code)

@@ -19,6 +19,11 @@ struct cf_offer {
 		json_int_t start; /* the end offset before the requests */
 		int acknowledged; /* valid records that must be stored */
 		int in_doubt;	  /* valid records that may be stored, because their outcome was not reported */
+		int resent; /* valid records that may be stored twice, because they were sent again without a sequence
+			     */
+		enum { CF_NO_ONE_WAY, CF_ONE_WAY_IN_ORDER, CF_ONE_WAY_UNORDERED } one_way; /* see note_order() */
+		json_int_t later_offset; /* of the last batch, if it was acknowledged behind those with acks=0; or 0 */
+		bool shows_later;	 /* a consumer has read that offset */
 	} logs[CF_OFFER_LOGS];
 	int accepted, rejected; /* out: batches */
 };

@@ -32,7 +32,7 @@ static int patience_ms(const struct cf_profile *profile, const struct cf_step *s
 	bool replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 
 	if (reads && replicated && (kind == CF_KIND_LOST || kind == CF_KIND_CHANGED))
-		return cf_profile_wait(profile, MAX(step->within, CF_CLIENT_PATIENCE * profile->timeout));
+		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));
 	return cf_profile_wait(profile, reads && !step->within && replicated ? REPLICATION_MS : step->within);
 }
 

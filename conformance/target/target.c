@@ -41,12 +41,16 @@ struct cf_link cf_target_broker(const struct cf_target *target)
 	return link;
 }
 
+int cf_client_patience_ms(const struct cf_profile *profile)
+{
+	return cf_profile_wait(profile, CF_CLIENT_PATIENCE * profile->timeout);
+}
+
 struct cf_link cf_target_patient_broker(const struct cf_target *target)
 {
 	struct cf_link link = cf_target_broker(target);
 
-	link.timeout = cf_profile_wait(target->profile, CF_CLIENT_PATIENCE * target->profile->timeout);
-	link.timeout = MAX(link.timeout, target->profile->timeout);
+	link.timeout = MAX(cf_client_patience_ms(target->profile), target->profile->timeout);
 	return link;
 }
 

@@ -69,6 +69,8 @@ struct cf_link cf_target_broker(const struct cf_target *target);
 struct cf_link cf_target_controller(const struct cf_target *target);
 /* A link to the broker that waits as long as a client does, for requests on which the whole run depends. */
 struct cf_link cf_target_patient_broker(const struct cf_target *target);
+/* How long a real client waits for a response. */
+int cf_client_patience_ms(const struct cf_profile *profile);
 
 /* Gives a link that is not yet open the login of a reserved actor; other actors keep theirs. KT_EABSENT if the run has
  * no such login. */

@@ -95,6 +95,10 @@ policy 1 'a retriable rejection' records "$json" --only '*.position'
 says 'retriable error'
 rules '{"match": {"api": "Produce", "every": 2}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
 policy 0 'a transient error' records "$json, $enforced" --only '*.position' --strict
+rules '{"match": {"api": "Produce", "topic": "moved", "nth": 2},
+	"action": {"set": {"responses.partitionResponses.errorCode": 6}}}'
+check 'create moved' kcat -b "$bootstrap" -P -t moved -p 0 "$dir/valid.txt"
+policy 0 'a leader change after the append' records "$json, \"topic\": \"moved\"" --only '*.valid' --strict
 rules '{"match": {"api": "Produce", "every": 2}, "action": {"close": true}}'
 policy 0 'a closed connection' records "$json, $enforced" --only '*.position'
 rules '{"match": {"api": "Produce"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
@@ -150,6 +154,14 @@ if thorough; then
 		--only '*.tombstone' --profile "$dir/profile.json"
 	says '5 valid record.* reads 4'
 	holds "$result" '.cases[-1] | .retriedAfter == null and .ms >= 6 * 2000'
+	rules '{"match": {"api": "Produce", "fields": {"acks": 0}}, "action": {"ackWithoutApply": true}}'
+	policy 1 'a later record proves a loss with acks=0' records "$json, $enforced" \
+		--only '*.topics-acks-zero' --profile "$dir/profile.json"
+	says 'reads 2, including the last one'
+	rules '{"match": {"api": "Produce", "fields": {"acks": 0}}, "action": {"close": true}}'
+	policy 1 'a record of another connection does not' records "$json, $enforced" \
+		--only '*.acks-zero' --profile "$dir/profile.json"
+	omits 'the run waits in full' 'including the last one'
 	check 'create slow' kcat -b "$bootstrap" -P -t slow -p 0 "$dir/valid.txt"
 	rules '{"match": {"api": "Produce", "topic": "slow"}, "action": {"delay": 2500}}'
 	policy 0 'a late response on a named topic' records "$json, \"topic\": \"slow\"" \
