@@ -6,7 +6,7 @@
 #include "lib/payload/json.h"
 #include "lib/wire/varint.h"
 
-/* Binary data can pass for text or Protobuf by chance, so these need SURE_PERCENT of the records, where JSON needs
+/* Binary data may also be valid text or Protobuf, so these need SURE_PERCENT of the records, where JSON needs
  * half. If the topic may be Avro, outliers are invalid only up to RARE_PER_MILLE; see is_weak_guess(). */
 enum { PLAUSIBLE_ID = 1 << 24, PLAUSIBLE_INDEXES = 4, SURE_PERCENT = 75, RARE_PER_MILLE = 1 };
 enum { LOW_ID = 1 << 17, SECOND_BRANCH = 2, ODD_FIRST_PERCENT = 10 };

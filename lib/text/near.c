@@ -61,9 +61,11 @@ void kt_near_init(struct kt_near *near, const char *word)
 	*near = (struct kt_near){.word = word, .distance = limit_of(word) + 1};
 }
 
-/* The longer word of a pair comes first, because it may contain the other. */
-static bool has_antonym(const char *word, const char *name)
+/* Opposites are often spelt alike, as no-cluster-wide and cluster-wide are. */
+static bool may_be_opposite(const char *word, const char *name)
 {
+	static const char *const negations[] = {"no", "un", "dont", "skip"};
+	/* The longer word of a pair comes first, because it may contain the other. */
 	static const char *const pairs[][2] = {
 		{"invalid", "valid"}, {"illegal", "legal"}, {"before", "after"}, {"response", "request"},
 		{"disable", "enable"}, {"downgrade", "upgrade"}, {"exclude", "include"}, {"max", "min"},
@@ -75,6 +77,14 @@ static bool has_antonym(const char *word, const char *name)
 		if (in_word != in_name && strcasestr(in_word ? name : word, pairs[i][1]))
 			return true;
 	}
+	for (size_t i = 0; i < sizeof negations / sizeof *negations; i++) {
+		size_t n = strlen(negations[i]);
+		bool in_word = strncasecmp(word, negations[i], n) == 0;
+		bool in_name = strncasecmp(name, negations[i], n) == 0;
+
+		if (in_word != in_name && (in_word || name[n] == '-'))
+			return true;
+	}
 	return false;
 }
 
@@ -82,7 +92,7 @@ void kt_near_offer(struct kt_near *near, const char *name)
 {
 	size_t nword = strlen(near->word), nname = strlen(name), limit = limit_of(near->word), d;
 
-	if (nword > LONGEST || nname > LONGEST || has_antonym(near->word, name))
+	if (nword > LONGEST || nname > LONGEST || may_be_opposite(near->word, name))
 		return;
 	if (nname <= nword + limit && nword <= nname + limit) {
 		d = distance(near->word, nword, name, nname);

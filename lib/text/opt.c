@@ -75,21 +75,6 @@ static bool is_sound(const struct kt_opt *opt)
 	return true;
 }
 
-/* Such as --no-cluster-wide and --cluster-wide, which are spelt alike. */
-static bool may_be_opposite(const char *word, const char *name)
-{
-	static const char *const negations[] = {"no", "un", "dont", "skip"};
-
-	for (size_t i = 0; i < sizeof negations / sizeof *negations; i++) {
-		size_t n = strlen(negations[i]);
-		bool in_word = strncmp(word, negations[i], n) == 0, in_name = strncmp(name, negations[i], n) == 0;
-
-		if (in_word != in_name && (in_word || name[n] == '-'))
-			return true;
-	}
-	return false;
-}
-
 static int unknown(const struct kt_opt *table, const char *name, struct kt_err *err)
 {
 	const struct kt_opt *own = kt_opt_own;
@@ -97,7 +82,7 @@ static int unknown(const struct kt_opt *table, const char *name, struct kt_err *
 
 	kt_near_init(&near, name);
 	for (; table->type != KT_OPT_END; table++) {
-		if (table->type != KT_OPT_GROUP && !may_be_opposite(name, table->name))
+		if (table->type != KT_OPT_GROUP)
 			kt_near_offer(&near, table->name);
 	}
 	for (; own->type != KT_OPT_END; own++)
