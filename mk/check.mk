@@ -203,12 +203,16 @@ check-inspect: $(BUILD)/conformance $(BUILD)/fakebroker
 
 # ---- loadgen ---------------------------------------------------------------------------------------------------------
 
-.PHONY: check-doses check-doses-kafka check-java-plugins check-upgrade check-mpi
+.PHONY: check-doses check-doses-kafka check-doses-change check-java-plugins check-upgrade check-mpi
 check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh
 
 check-doses-kafka: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh kafka
+
+check-doses-change: all
+	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh change
+	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-measure-overhead.md
 
 check-java-plugins: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-java-plugins.sh

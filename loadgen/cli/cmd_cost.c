@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "lib/client/http.h"
 #include "lib/text/file.h"
@@ -9,6 +10,7 @@
 #include "loadgen/cli/commands.h"
 #include "loadgen/cost/cost.h"
 #include "loadgen/cost/profile_report.h"
+#include "loadgen/cost/starts.h"
 #include "loadgen/cli/options.h"
 #include "loadgen/cli/output.h"
 #include "loadgen/client/control.h"
@@ -17,17 +19,21 @@
 #include "loadgen/workload/clock.h"
 
 enum { DEFAULT_RATE = 2000 };
+/* With the check of the slices, these last over a minute, which is a common period of metrics reporters. */
+enum { ROUNDS_OF_A_START = 24 };
 
 static struct {
 	const char *scenario, *bootstrap, *control, *a, *b, *out, *observer, *validator, *topic, *command_config;
 	const char *workload;
-	int what, mode, quads, pid, pid_a, pid_b, connections, rounds, batch, size;
+	int what, mode, quads, pid, pid_a, pid_b, connections, rounds, batch, size, starts;
 	int64_t seed;
 	int nrates;
 	double rates[LG_RATES_MAX], max_growth;
 	double margin, window, slice, warm_up;
 	bool json, profile;
-	struct kt_list options;
+	struct kt_list options, changes;
+	char **launcher;
+	int nwords;   /* of the launcher */
 	struct lg_record_options records;
 } given = {.what = -1, .mode = -1, .seed = -1, .margin = -1, .warm_up = -1, .max_growth = -1};
 
@@ -76,6 +82,11 @@ static int read_rates(void *arg, const char *value, struct kt_err *err)
 
 static const struct kt_opt options[] = {
 	KT_GROUP("Subject of the measurement"),
+	KT_LIST(0, "change", "NAME=VALUE", &given.changes,
+		"measure a broker config that needs a restart, such as an Authorizer; may be repeated. loadgen starts "
+		"the brokers with LAUNCHER, such as `kafka.sh run`, and appends --set NAME=VALUE for the changed one"),
+	KT_INT(0, "starts", "N", &given.starts, LG_STARTS_MIN, LG_STARTS_MAX,
+	       "how many times --change starts a new pair of brokers (default 5, or as many as fit in 15 minutes)"),
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
 	       "address of a fakebroker, or of a Kafka broker that runs kassay's Java agent"),
 	KT_STR(0, "observer", "CLASSES", &given.observer,
@@ -109,13 +120,13 @@ static const struct kt_opt options[] = {
 	       "sets)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX,
 	       "number of measurement rounds, each with three time windows: baseline (A), change (B) and baseline "
-	       "again (default 16)"),
+	       "again (default 16). With --change, each start has N rounds of A and B (default 24)"),
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a measurement window in seconds (default 1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
 		"interleave the three windows of a round in slices of S seconds (default 0.02); a slice has at least "
 		"32 requests"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, 24 on "
-							    "other brokers)"),
+							    "other brokers; two JVMs get up to 80, until they settle)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
 		 "random seed for the order of the measurement windows (default 1)"),
 	KT_GROUP("Records"),
@@ -142,7 +153,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX,
 	       "the broker's process id on this machine, to measure its CPU time; needed if the broker runs in a "
 	       "container"),
-	KT_GROUP("Comparing two brokers that differ in one setting"),
+	KT_GROUP("Comparing two running brokers; for a verdict on Kafka, use --change"),
 	KT_STR(0, "a", "HOST:PORT", &given.a, "address of the baseline broker, A"),
 	KT_ALIAS(0, "baseline-server"),
 	KT_STR(0, "b", "HOST:PORT", &given.b, "address of the broker with the changed setting, B"),
@@ -165,26 +176,29 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 static const struct kt_cli cli = {
 	.program = "loadgen cost",
+	.args = "[-- LAUNCHER [ARG]...]",
+	.max_args = -1,
 	.about = "Measures the overhead of a request observer plugin, a record validator plugin or a broker setting: "
 		 "the broker's CPU per request, latency, memory and maximum throughput. The baseline (A) and the "
 		 "change (B) are measured in turns, in random order. A is measured twice, to estimate the noise. "
 		 "Afterwards the configuration is restored and the records are deleted.",
 	.options = options,
 	.clear_output = clear_output,
-	.examples = "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --workload mixed --margin 10%\n"
+	.examples = "loadgen cost --change authorizer.class.name=MyAudit --margin 10% -- kafka.sh run --jar audit.jar\n"
+		    "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --workload mixed --margin 10%\n"
 		    "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --rate 1000,5000,20000\n"
 		    "loadgen cost -b 127.0.0.1:9092 --validator JsonSyntax --payload-file a.jsonl --out out/cost\n"
 		    "loadgen cost --scenario my-cost.json --control http://127.0.0.1:8080 "
 		    "-b 127.0.0.1:9092 --switch observer --margin 2%\n"
 		    "loadgen cost --scenario my-cost.json --a 127.0.0.1:9092 --b "
-		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --margin 5%",
+		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --rate 2000",
 	.exits = {"the overhead is within --margin with 95 % confidence, or no margin was given",
 		  "the overhead exceeds --margin, or the memory growth exceeds --max-growth",
-		  "invalid usage or scenario, or the topic is not empty",
-		  "a broker cannot be reached, does not respond, rejects requests, or fails to install the observer or "
-		  "validator",
+		  "invalid usage or scenario, the topic is not empty, or --change did not take effect",
+		  "a broker cannot be started or reached, does not respond, rejects requests, or fails to install the "
+		  "observer or validator",
 		  "inconclusive: the measurement was too noisy or was interrupted, the broker's memory use was still "
-		  "growing, or the observer or validator failed"},
+		  "growing, the observer or validator failed, or --a and --b are JVMs"},
 };
 
 static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
@@ -218,7 +232,7 @@ static void use_default_rate(struct lg_cost_spec *spec)
 static void take_load(struct lg_cost_spec *spec)
 {
 	bool windows = given.connections || given.rounds || given.window > 0 || given.slice > 0 || given.warm_up >= 0 ||
-		       given.workload || given.max_growth >= 0 || given.profile;
+		       given.workload || given.max_growth >= 0 || given.profile || given.changes.n > 0;
 
 	spec->nrates = given.nrates;
 	memcpy(spec->rates, given.rates, sizeof spec->rates);
@@ -239,6 +253,7 @@ static void take_load(struct lg_cost_spec *spec)
 	spec->requests.records = given.batch ? given.batch : spec->requests.records;
 	spec->requests.size = given.size ? given.size : spec->requests.size;
 	spec->profile = given.profile;
+	spec->starts = given.starts;
 	spec->progress = !given.json;
 }
 
@@ -285,8 +300,8 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 
 	if (given.what < 0)
 		return kt_fail(err, KT_EUSAGE,
-			       "nothing to measure: give --observer, --validator, --scenario with --switch, or --a and "
-			       "--b");
+			       "nothing to measure: give --observer, --validator, --change, --scenario with --switch, "
+			       "or --a and --b");
 	if (given.control && kc_http_server(given.control, control, sizeof control, err)) {
 		snprintf(err->path, sizeof err->path, "--control");
 		return err->code;
@@ -313,8 +328,41 @@ static int check_one(const struct lg_cost_spec *spec, struct kt_err *err)
 	return 0;
 }
 
+static int check_change(const struct lg_cost_spec *spec, struct kt_err *err)
+{
+	const struct {
+		bool is_given;
+		const char *name;
+	} conflicts[] = {
+		{given.observer, "--observer"}, {given.validator, "--validator"}, {given.what >= 0, "--switch"},
+		{given.bootstrap, "--bootstrap-server"}, {given.control, "--control"},
+		{given.a || given.b, "--a and --b"}, {given.pid || given.pid_a || given.pid_b, "a process id"},
+		{given.mode >= 0, "--mode"}, {given.options.n > 0, "--option"}, {given.profile, "--profile"},
+		{given.max_growth >= 0, "--max-growth"}, {given.nrates > 1, "several rates"}, {given.quads, "--quads"},
+		{spec->a.classes || spec->b.classes || spec->ndoses > 0, "a scenario that names plugins"},
+	};
+
+	for (size_t i = 0; i < sizeof conflicts / sizeof *conflicts; i++)
+		if (conflicts[i].is_given)
+			return kt_fail(err, KT_EUSAGE, "--change cannot be combined with %s", conflicts[i].name);
+	if (given.nwords == 0)
+		return kt_fail(err, KT_EUSAGE,
+			       "--change needs a command that starts a broker: end the line with `-- kafka.sh run`");
+	if (strchr(*given.launcher, '=') && access(*given.launcher, X_OK))
+		return kt_fail(err, KT_EUSAGE, "unexpected argument \"%s\": each config needs its own --change",
+			       *given.launcher);
+	return 0;
+}
+
 static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 {
+	if (given.changes.n > 0 && check_change(spec, err))
+		return err->code;
+	if (given.changes.n == 0 && given.nwords > 0)
+		return kt_fail(err, KT_EUSAGE, "unexpected argument \"%s\"; a launcher needs --change",
+			       *given.launcher);
+	if (given.changes.n == 0 && given.starts)
+		return kt_fail(err, KT_EUSAGE, "--starts needs --change");
 	if (spec->margin < 0 && spec->ndoses == 0 && spec->rate == 0)
 		return kt_fail(err, KT_EUSAGE,
 			       "no margin was given; set the maximum acceptable overhead with --margin, or with "
@@ -338,6 +386,8 @@ static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 	if (spec->requests.shape.invalid.n > 0 && spec->requests.api == LG_BLOCK_FETCH)
 		return kt_fail(err, KT_EUSAGE, "invalid payloads can be sent only in Produce requests, but the "
 			       "scenario has \"api\": \"fetch\"");
+	if (given.changes.n > 0)
+		return 0;
 	return given.a || given.b ? check_two(spec, err) : check_one(spec, err);
 }
 
@@ -392,18 +442,29 @@ static void report(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	json_decref(json);
 }
 
+static int measure(struct lg_cost_spec *spec, struct lg_cost_target *target, struct lg_cost *cost, struct kt_err *err)
+{
+	if (given.changes.n == 0)
+		return find_target(spec, target, err) ? err->code : lg_cost_run(spec, target, cost, err);
+	if (lg_cost_set_change(spec, &given.changes, given.launcher, (size_t)given.nwords, err))
+		return err->code;
+	return lg_cost_run_starts(spec, cost, err);
+}
+
 static int run(struct lg_cost_spec *spec, struct kc_login *login, struct kt_err *err)
 {
-	struct lg_cost_target target;
+	struct lg_cost_target target = {0};
 	struct lg_cost cost = {0};
 	int status;
 
 	spec->requests.login = login;
+	if (given.changes.n > 0)
+		spec->rounds = ROUNDS_OF_A_START;
 	if ((given.scenario && lg_cost_spec_load(spec, given.scenario, err)) || take_options(spec, err) ||
 	    check(spec, err) || (given.command_config && kc_login_load(login, given.command_config, err)) ||
 	    kc_login_check(login, err) || (given.out && kt_file_make_dir(given.out, err)))
 		return KT_EXIT_USAGE;
-	if (find_target(spec, &target, err) == 0 && lg_cost_run(spec, &target, &cost, err) == 0)
+	if (measure(spec, &target, &cost, err) == 0)
 		report(spec, &target, &cost, err);
 	status = lg_cost_exit(&cost, err);
 	lg_cost_fini(&cost);
@@ -419,11 +480,15 @@ int lg_cmd_cost(int argc, char **argv)
 
 	lg_keep_waiting_after_signals();
 	lg_cost_spec_init(&spec);
-	if (kt_cli_begin(&cli, &argc, argv, &status))
+	if (kt_cli_begin(&cli, &argc, argv, &status)) {
+		given.launcher = argv + 1;
+		given.nwords = argc - 1;
 		status = run(&spec, &login, &err);
+	}
 	if (err.code)
 		kt_complain(cli.program, &err);
 	kt_list_fini(&given.options);
+	kt_list_fini(&given.changes);
 	kt_list_fini(&given.records.headers);
 	kc_login_fini(&login);
 	lg_cost_spec_fini(&spec);

@@ -7,7 +7,7 @@
 #include "lib/wire/errors.h"
 
 enum { OP_SET = 0, OP_DELETE = 1 };
-enum { SOURCE_TOPIC = 1, SOURCE_BROKER = 2 };
+enum { SOURCE_TOPIC = 1, SOURCE_BROKER = 2, SOURCE_STATIC = 4 };
 
 int lg_rejected(const char *operation, int code, struct kw_str message, struct kt_err *err)
 {
@@ -34,13 +34,14 @@ static int copy_configs(const struct kw_DescribeConfigsResponse_DescribeConfigsR
 			struct kt_err *err)
 {
 	int own = result->resourceType == LG_RESOURCE_TOPIC ? SOURCE_TOPIC : SOURCE_BROKER;
+	int source = scope == LG_CONFIG_STATIC ? SOURCE_STATIC : own;
 
 	configs->v = kw_alloc(arena, (size_t)result->configs.n * sizeof *configs->v);
 	for (int32_t i = 0; i < result->configs.n; i++) {
 		const struct kw_DescribeConfigsResponse_DescribeConfigsResourceResult *config = &result->configs.v[i];
 		struct lg_property copy;
 
-		if (config->value.n < 0 || (scope == LG_CONFIG_OWN && config->configSource != own))
+		if (config->value.n < 0 || (scope != LG_CONFIG_EFFECTIVE && config->configSource != source))
 			continue;
 		copy.name = kw_strndup(arena, config->name.s, (size_t)config->name.n);
 		copy.value = kw_strndup(arena, config->value.s, (size_t)config->value.n);

@@ -16,7 +16,8 @@ struct lg_resource {
 
 enum lg_config_scope {
 	LG_CONFIG_EFFECTIVE,
-	LG_CONFIG_OWN, /* only the dynamic configs of the resource itself */
+	LG_CONFIG_OWN,	  /* only the dynamic configs of the resource itself */
+	LG_CONFIG_STATIC, /* only those from a broker's properties */
 };
 
 /* Fails with "OPERATION: ERROR (CODE): message". */

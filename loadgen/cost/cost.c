@@ -5,6 +5,7 @@
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/run/run.h"
+#include "loadgen/cost/idle.h"
 #include "loadgen/cost/plugin_error.h"
 #include "loadgen/cost/profile.h"
 #include "loadgen/cost/verdict.h"
@@ -146,7 +147,7 @@ static int compare_blocks(struct pair *pair, struct lg_comparison *comparison, s
 	if (!all)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (measure_all(pair, &quads, n, err) == 0) {
-		lg_ruler_find_deferred(pair->ruler);
+		lg_measure_idle(pair->ruler);
 		add_deferred(pair->ruler, &quads, n);
 		judge(&quads, n, (uint64_t)pair->ruler->spec->seed, comparison, err);
 	}
@@ -158,7 +159,7 @@ static int compare(struct pair *pair, struct lg_comparison *comparison, struct k
 {
 	if (pair->ruler->spec->rate > 0)
 		lg_progress_say(&pair->ruler->progress, "setting up the clients and both variants");
-	if (lg_ruler_meet(pair->ruler, pair->variants, err))
+	if (lg_ruler_meet(pair->ruler, pair->variants, err) || lg_check_changed_observers(pair->ruler, err))
 		return lg_stopped() ? give_up(pair->cost, err) : err->code;
 	if (pair->ruler->spec->rate > 0)
 		return lg_compare_under_load(pair->ruler, pair->cost, err);
@@ -211,6 +212,16 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	const struct lg_workload *workload = &ruler->spec->workload;
 	const double noticeable = 0.01;
 
+	if (ruler->sides[LG_B].has_late_burst)
+		json_array_append_new(cost->notes, json_string("B's CPU per request includes a single burst of work "
+			"long after its last request; if a slow timer caused it, the figure is too high: "
+			"raise --rounds"));
+	if (cost->single_jvm_pair && cost->unsettled)
+		json_array_append_new(cost->notes,
+				      json_string("a JVM had not settled after the warm-up: raise --warm-up"));
+	if (cost->single_jvm_pair)
+		json_array_append_new(cost->notes, json_string("the intervals leave out that two JVMs differ even with "
+			"equal settings; `loadgen cost --change NAME=VALUE -- kafka.sh run` compares several pairs"));
 	if (!workload->name)
 		json_array_append_new(cost->notes,
 				      json_sprintf("only one kind of request was measured; use --workload mixed to "
@@ -221,13 +232,14 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 		json_array_append_new(cost->notes, json_string("this workload has no transactions, rebalances, new "
 			"connections or new client ids; --workload churn has them"));
 	if (ruler->spec->rate > 0 && !cost->memory.readings)
-		json_array_append_new(cost->notes, json_string(
+		json_array_append_new(cost->notes, json_string(ruler->spec->changes.n > 0 ?
+			"--change does not measure memory, so it finds no leaks" :
 			"memory was not measured: the broker does not report its heap size"));
 	if (ruler->sides[LG_B].threads.n > 0)
 		json_array_append_new(cost->notes, json_sprintf(
 			"B's CPU time includes the %d background thread(s) that its observer or validator started",
 			ruler->sides[LG_B].threads.n));
-	for (int i = LG_A; i <= LG_B && ruler->target->b; i++)
+	for (int i = LG_A; i <= LG_B && ruler->target->b && ruler->spec->changes.n == 0; i++)
 		if (ruler->sides[i].deferred > noticeable * cost->v[0].cpu.a)
 			json_array_append_new(cost->notes,
 					      json_sprintf("broker %c kept using CPU between its measurement windows; "
@@ -236,6 +248,13 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (ruler->spec->requests.shape.invalid.n > 0)
 		json_array_append_new(cost->notes, json_sprintf("B rejected every invalid payload (%zu tried)",
 								ruler->spec->requests.shape.invalid.n));
+}
+
+static void take_timer_work(const struct lg_ruler *ruler, struct lg_effect *timer)
+{
+	double a = ruler->sides[LG_A].timer_share, b = ruler->sides[LG_B].timer_share;
+
+	*timer = (struct lg_effect){.a = a, .b = b, .ns.at = b - a, .n = 1};
 }
 
 static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
@@ -249,12 +268,15 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 		lg_explain_plugin_error(ruler, err);
 		return;
 	}
-	if (lg_check_validators_ran(ruler, err))
+	if (lg_check_validators_ran(ruler, err) || lg_check_changed_observers(ruler, err))
 		return;
 	if (spec->ndoses == 0 && lg_ruler_has_late_threads(ruler))
 		lg_cost_doubt(cost, "the broker started threads after the first measurement window, and their CPU "
 				    "time may be missing from the result: raise --window");
 	cost->throttled = ruler->blocks[0].throttled || ruler->blocks[1].throttled;
+	cost->single_jvm_pair = lg_ruler_has_two_jvms(ruler) && spec->changes.n == 0;
+	if (ruler->has_cpu && spec->ndoses == 0)
+		take_timer_work(ruler, &cost->timer);
 	add_notes(ruler, cost);
 	lg_cost_judge(spec, cost);
 	if (spec->profile)
@@ -284,6 +306,8 @@ static void check_unverified_pid(const struct lg_ruler *ruler, struct lg_cost *c
 		kt_fail(err, KT_EUSAGE, "process %d used no CPU time during the measurement, so it is not the broker",
 			(int)(side == LG_B && ruler->target->b ? ruler->target->pid_b : ruler->target->pid_a));
 	}
+	if (ruler->spec->changes.n > 0)   /* the launcher named the pid */
+		return;
 	json_array_append_new(cost->notes, json_string("the broker does not report its process id, so the given pid "
 						       "cannot be verified; make sure that it is the broker's, not a "
 						       "port forwarder's"));

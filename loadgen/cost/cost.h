@@ -8,12 +8,14 @@
 #include "lib/text/json.h"
 #include "loadgen/cost/blocks.h"
 #include "loadgen/cost/gauges.h"
+#include "loadgen/cost/progress.h"
 #include "loadgen/cost/quads.h"
 #include "loadgen/cost/sender.h"
 
 enum lg_switch { LG_SWITCH_NONE, LG_SWITCH_OBSERVER, LG_SWITCH_VALIDATOR };
 
 enum { LG_DOSES_MAX = 16, LG_RATES_MAX = 16, LG_ROUNDS_MIN = 4, LG_ROUNDS_MAX = 300, LG_PERCENTILES = 3 };
+enum { LG_STARTS_MIN = 2, LG_STARTS_MAX = 50 };
 
 /* X(symbol, name, exit code) */
 #define LG_COST_VERDICTS(X)                                \
@@ -62,6 +64,9 @@ struct lg_cost_spec {
 	double window, warm_up_seconds;   /* the latter negative: as fits the broker */
 	double slice;                /* seconds for which one window of a round runs before the next has its turn */
 	bool progress, profile;
+	struct lg_properties changes;      /* of --change; without any, loadgen starts no brokers */
+	const char *const *launchers[2];   /* the commands that start A and B */
+	int starts;                  /* 0: as many as fit the default time */
 	json_t *own_options;         /* those of b, if the scenario has none */
 	struct kw_arena arena;
 	struct kt_json json;
@@ -77,6 +82,7 @@ struct lg_cost_target {
 	const char *control;         /* URL of a fakebroker's control API, or NULL */
 	const char *a, *b;           /* HOST:PORT of two brokers, or NULL */
 	pid_t pid_a, pid_b;          /* 0: unknown, or not of this machine, so that there is no CPU time */
+	struct lg_start start;       /* all zero unless loadgen started the two brokers */
 };
 
 struct lg_comparison {
@@ -119,8 +125,13 @@ struct lg_stalls {
 	int64_t longest[LG_STALLS];
 };
 
+void lg_stalls_add(struct lg_stalls *stalls, int64_t ns);
+
 struct lg_cost {
 	bool has_cpu;
+	bool unsettled;              /* two JVMs were still warming up, in most of the starts */
+	bool single_jvm_pair;        /* A and B may differ only because they are two JVMs */
+	struct lg_effect timer;      /* cores used without requests; n is 0 if unknown, and 1 without an interval */
 	int n;                       /* comparisons: 1, or one per dose */
 	struct lg_comparison v[LG_DOSES_MAX];
 	struct lg_api_latency apis[LG_APIS];   /* with a workload */
@@ -165,6 +176,7 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 struct lg_in_force {
 	char classes[4096];
 	bool queued;
+	bool replaced;               /* one could not be created, and NoOpObserver stands in for it */
 	int64_t seen;                /* exchanges that each of them was shown */
 	int64_t failed, waiting, dropped;
 };

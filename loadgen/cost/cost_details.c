@@ -6,9 +6,12 @@
 #include "loadgen/cost/memory.h"
 #include "loadgen/cost/profile_report.h"
 #include "loadgen/run/members.h"
+#include "loadgen/workload/clock.h"
 
 /* An API with a smaller share of the requests gets a row only if it stands out. */
 #define MINOR_SHARE 0.01
+/* Less timer work than this share of a core is not reported. */
+#define TIMER_MIN 0.001
 
 /* The two intervals are widened separately, so with few rounds one can cross zero while the other does not. The verdict
  * rests on the ratio, so such a bound of the difference follows from the ratio's. */
@@ -68,7 +71,7 @@ static void add_bytes(struct kt_table *table, const char *name, double a, double
 	kt_table_add(table, "  %s", name);
 	kt_table_add(table, "%s", lg_figure(a, LG_BYTES).text);
 	kt_table_add(table, "%s", lg_figure(b, LG_BYTES).text);
-	kt_table_add(table, "%s", difference ? lg_interval_figure(difference, LG_BYTES).text : "");
+	kt_table_add(table, "%s", lg_interval_figure(difference, LG_BYTES).text);
 }
 
 static void print_gauges(const struct lg_memory *memory, FILE *out)
@@ -91,7 +94,6 @@ static void print_memory(const struct lg_cost *cost, FILE *out)
 {
 	const struct lg_memory *memory = &cost->memory;
 	const struct lg_growth *heap = &memory->gauges[LG_HEAP], *resident = &memory->gauges[LG_RESIDENT];
-	const struct lg_effect *allocated = &memory->allocated;
 	struct kt_table table;
 
 	kt_table_init(&table, "  memory", "A", "B", "B - A [95 % CI]", NULL);
@@ -99,11 +101,6 @@ static void print_memory(const struct lg_cost *cost, FILE *out)
 	if (resident->level > 0)
 		add_bytes(&table, "RSS growth per request", resident->retained.a, resident->retained.b,
 			  &resident->retained.ns);
-	if (memory->is_jvm) {
-		add_bytes(&table, "allocation per request", allocated->a, allocated->b, &allocated->ns);
-		add_bytes(&table, "allocation per second", allocated->a * cost->achieved[LG_A],
-			  allocated->b * cost->achieved[LG_B], NULL);
-	}
 	lg_print_table(&table, out);
 	lg_print_paragraph(out,
 			   "  B's heap growth over A's was %s the leak threshold in the last %lld of %lld requests; "
@@ -146,17 +143,52 @@ static void print_sweep(const json_t *sweep, FILE *out)
 	}
 }
 
+static void print_starts(const json_t *starts, FILE *out)
+{
+	char text[LG_STARTS_MAX * 16] = "";
+	json_t *start;
+	size_t i;
+
+	json_array_foreach (starts, i, start)
+		snprintf(text + strlen(text), sizeof text - strlen(text), "%s%+.1f", i > 0 ? ", " : "",
+			 100 * (lg_number(start, "bNs") / lg_number(start, "aNs") - 1));
+	if (starts)
+		lg_print_paragraph(out, "  change in CPU per request in each of %zu starts: %s %%", i, text);
+}
+
+static bool has_timer_work(const struct lg_cost *cost)
+{
+	return fmax(cost->timer.a, cost->timer.b) >= TIMER_MIN;
+}
+
+static void print_timer_work(const struct lg_cost *cost, FILE *out)
+{
+	const struct lg_effect *timer = &cost->timer;
+	struct lg_figure added =
+		timer->n > 1 ? lg_interval_figure(&timer->ns, LG_SHARE) : lg_figure(timer->ns.at, LG_SHARE);
+
+	fprintf(out, "  timer work, which goes on without requests: B adds %s of a core to A's %s\n", added.text,
+		lg_figure(timer->a, LG_SHARE).text);
+	if (cost->rate > 0)
+		fprintf(out, "    at this rate, that is %s of the change in CPU per request\n",
+			lg_figure(timer->ns.at / cost->rate * LG_SECOND, LG_NANOSECONDS).text);
+}
+
 void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost *cost, FILE *out)
 {
 	const json_t *sweep = json_object_get(cost->details, "sweep");
 
 	if (spec->rate > 0)
 		fprintf(out,
-			"  noise: how far two measurements of A may differ; latency counts "
+			"  noise: how far %s may differ; latency counts "
 			"from when a request was due\n"
 			"  longest response, counted from when its request was sent: A %s, B %s\n",
+			spec->changes.n > 0 ? "identical brokers" : "two measurements of A",
 			lg_figure((double)cost->stalls[LG_A].longest[0], LG_NANOSECONDS).text,
 			lg_figure((double)cost->stalls[LG_B].longest[0], LG_NANOSECONDS).text);
+	print_starts(json_object_get(cost->details, "starts"), out);
+	if (has_timer_work(cost))
+		print_timer_work(cost, out);
 	if (spec->workload.name)
 		print_apis(cost, out);
 	if (cost->memory.readings)
@@ -234,6 +266,12 @@ static json_t *memory_json(const struct lg_cost_spec *spec, const struct lg_memo
 			 spec->has_max_growth ? json_real(spec->max_growth) : NULL, "readings", memory->readings);
 }
 
+static json_t *timer_json(const struct lg_effect *timer)
+{
+	return json_pack("{s:f, s:f, s:o}", "aCores", timer->a, "bCores", timer->b, "differenceCores",
+			 timer->n > 1 ? lg_interval_json(&timer->ns) : json_pack("{s:f}", "at", timer->ns.at));
+}
+
 void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *cost, json_t *json)
 {
 	const struct lg_workload *workload = &spec->workload;
@@ -252,6 +290,8 @@ void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *
 	if (spec->rate > 0)
 		json_object_set_new(json, "achievedRate",
 				    json_pack("{s:f, s:f}", "a", cost->achieved[LG_A], "b", cost->achieved[LG_B]));
+	if (has_timer_work(cost))
+		json_object_set_new(json, "timer", timer_json(&cost->timer));
 	if (cost->memory.readings)
 		json_object_set_new(json, "memory", memory_json(spec, &cost->memory));
 	if (cost->profile)

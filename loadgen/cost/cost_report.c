@@ -173,6 +173,20 @@ static void print_variant(FILE *out, char name, const struct lg_variant *variant
 	json_decref(options);
 }
 
+/* The name of one of two brokers, as a new reference; NULL if there is only one broker. */
+static json_t *broker_name(const struct lg_cost_spec *spec, const struct lg_cost_target *target, int side)
+{
+	char text[KT_SHOWN_MAX] = "";
+
+	if (spec->changes.n == 0)
+		return json_string(side == LG_A ? target->a : target->b);
+	for (const struct lg_property *change = spec->changes.v; change < spec->changes.v + spec->changes.n; change++)
+		snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s=%s", *text ? " " : "", change->name,
+			 KT_MASKED_CONFIG(change->name, change->value));
+	kt_clean(text);
+	return json_string(side == LG_A ? "the unchanged broker" : text);
+}
+
 static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *cost, FILE *out)
 {
 	fprintf(out, "  SlowObserver, %s\n", spec->dose_mode);
@@ -239,11 +253,14 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	if (*cost->warning)
 		lg_print_paragraph(out, "warning: %s", cost->warning);
 	print_requests(spec, cost->rate, out);
-	if (target->b) {
-		fprintf(out, "  A: %s\n  B: %s\n", target->a, target->b);
-	} else if (spec->ndoses == 0) {
-		print_variant(out, 'A', &spec->a);
-		print_variant(out, 'B', &spec->b);
+	for (int side = LG_A; side <= LG_B && spec->ndoses == 0; side++) {
+		json_t *name = broker_name(spec, target, side);
+
+		if (name)
+			lg_print_paragraph(out, "  %c: %s", "AB"[side], json_string_value(name));
+		else
+			print_variant(out, "AB"[side], side == LG_A ? &spec->a : &spec->b);
+		json_decref(name);
 	}
 	if (spec->ndoses > 0) {
 		print_doses(spec, cost, out);
@@ -338,6 +355,7 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 {
 	const struct lg_requests *requests = &spec->requests;
 	char text[HEADLINE_SIZE];
+	json_t *a = broker_name(spec, target, LG_A), *b = broker_name(spec, target, LG_B);
 	json_t *json = json_pack("{s:s, s:s?, s:s, s:s, s:f, s:f}", "program", "loadgen " KASSAY_VERSION, "name",
 				 spec->name, "verdict", verdicts[cost->verdict], "why",
 				 reason(target, cost, text, sizeof text), "margin", spec->margin, "seconds",
@@ -361,8 +379,8 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 	lg_cost_put_details(spec, cost, json);
 	json_object_set(json, "notes", cost->notes);
 	json_object_set_new(json, "seed", json_integer(spec->seed));
-	json_object_set_new(json, "a", target->b ? json_string(target->a) : variant_json(&spec->a));
-	json_object_set_new(json, "b", target->b ? json_string(target->b) : variant_json(&spec->b));
+	json_object_set_new(json, "a", a ? a : variant_json(&spec->a));
+	json_object_set_new(json, "b", b ? b : variant_json(&spec->b));
 	json_object_set_new(json, "comparisons", comparisons_json(spec, cost));
 	if (spec->ndoses > 0) {
 		json_object_set_new(json, "doseMode", json_string(spec->dose_mode));

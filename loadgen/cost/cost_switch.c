@@ -72,6 +72,7 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 		int64_t seen = sum(brokers, at, "seen");
 
 		state->seen = seen < state->seen ? seen : state->seen;
+		state->replaced |= *lg_string(observer_at(first, at), "fallback") != '\0';
 		state->failed += sum(brokers, at, "failed");
 		state->waiting += sum(brokers, at, "queued");
 		state->dropped += sum(brokers, at, "dropped");
@@ -153,8 +154,8 @@ json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
 	if (!status)
 		kt_fail(err, KT_EABSENT,
 			"broker %s is neither a fakebroker nor Kafka with kassay's Java agent (kafka.sh start "
-			"--agent), so loadgen cannot switch its observer; start two brokers and compare them "
-			"with --a and --b",
+			"--agent), so it has no observers; to measure an Authorizer, a MetricsReporter or the "
+			"request log, use --change",
 			switcher->broker);
 	return status;
 }

@@ -151,3 +151,10 @@ double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge)
 	limit = sum_fields(proc_path(path, pid, "limits"), (const char *const[]){"Max open files", NULL});
 	return limit > 0 ? limit - lg_gauge_read(pid, gauge) : NAN;
 }
+
+pid_t lg_parent_of(pid_t pid)
+{
+	char path[PATH];
+
+	return (pid_t)sum_fields(proc_path(path, pid, "status"), (const char *const[]){"PPid:", NULL});
+}

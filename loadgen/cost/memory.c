@@ -299,6 +299,8 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 	double seconds = spec->window * spec->rounds / (double)stage.n / 2;
 	struct kt_err why = {0};
 
+	if (spec->changes.n > 0)
+		return 0;
 	for (int side = LG_A; side <= (ruler->target->b ? LG_B : LG_A); side++)
 		if (take_reading(ruler, side, &stage.last[side], &why))
 			return why.code == KT_EABSENT ? 0 : kt_fail(err, why.code, "%s", why.text);

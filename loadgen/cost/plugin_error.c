@@ -1,5 +1,6 @@
 #include "loadgen/cost/plugin_error.h"
 
+#include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
 #include "loadgen/run/members.h"
 
@@ -104,5 +105,31 @@ int lg_check_validators_ran(const struct lg_ruler *ruler, struct kt_err *err)
 				name);
 	json_decref(calls);
 	json_decref(topics);
+	return err->code;
+}
+
+static int64_t count_agent_errors(struct lg_switcher *switcher)
+{
+	json_t *status = lg_agent_status(switcher, &(struct kt_err){0});
+	int64_t count = lg_integer(json_object_get(status, "pluginErrors"), "count");
+
+	json_decref(status);
+	return count;
+}
+
+int lg_check_changed_observers(const struct lg_ruler *ruler, struct kt_err *err)
+{
+	const struct lg_side *b = &ruler->sides[LG_B];
+	const struct lg_cost_target target = {.control = b->control};
+	struct lg_switcher switcher = {.target = &target, .blocks = b->blocks};
+	struct lg_in_force now;
+
+	if (!lg_config_value(&ruler->spec->changes, "observer.class.name"))
+		return 0;
+	snprintf(switcher.broker, sizeof switcher.broker, "%d", (int)b->blocks->leader.id);
+	if (lg_read_observer(&switcher, &now, err) == 0 &&
+	    (now.replaced || now.failed > 0 || count_agent_errors(&switcher) > 0))
+		kt_fail(err, KT_EPLUGIN, "no verdict: observer \"%s\" %s", now.classes,
+			now.failed > 0 ? "failed" : "could not be created");
 	return err->code;
 }

@@ -9,4 +9,7 @@ void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err);
 /* Fails if a fakebroker never called one of B's validators, which would pass for a cheap one. */
 int lg_check_validators_ran(const struct lg_ruler *ruler, struct kt_err *err);
 
+/* Fails if --change names observers, and broker B runs without them, or their calls fail. */
+int lg_check_changed_observers(const struct lg_ruler *ruler, struct kt_err *err);
+
 #endif

@@ -212,8 +212,9 @@ json_t *lg_profile_summarize(const json_t *timed, const json_t *sampled, bool fu
 		if (blocked_on(kind))
 			add_site(&blocked, frame, kind, weight);
 	}
-	return json_pack("{s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o}", "frames", take_functions(&time), "apis",
+	return json_pack("{s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o, s:f}", "frames", take_functions(&time), "apis",
 			 apis_json(timed), "blocked", take_sites(&blocked, time.total), "allocations",
 			 take_sites(&allocated, allocated.total), "samples", (json_int_t)llround(samples), "fullSpeed",
-			 full_speed, "notes", notes_json(timed, sampled, samples, time.total), "stacks", folded);
+			 full_speed, "notes", notes_json(timed, sampled, samples, time.total), "stacks", folded,
+			 "coverage", fmin(time.total / fmax(lg_recording_total(sampled, "nanoseconds"), 1), 1));
 }

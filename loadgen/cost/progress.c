@@ -20,10 +20,21 @@ void lg_progress_clear(void)
 void lg_progress_say(const struct lg_cost_progress *progress, const char *text)
 {
 	bool terminal = isatty(STDERR_FILENO);
+	char start[48] = "";
 
 	lg_progress_clear();
+	if (progress->start.number > 0)
+		snprintf(start, sizeof start, "start %d of %d, ", progress->start.number, progress->start.of);
 	if (terminal || !progress->quiet)
-		fprintf(stderr, "loadgen cost: %s%s", text, terminal ? "" : "\n");
+		fprintf(stderr, "loadgen cost: %s%s%s", start, text, terminal ? "" : "\n");
+}
+
+void lg_progress_pause(const struct lg_cost_progress *progress, double seconds)
+{
+	char text[80];
+
+	snprintf(text, sizeof text, "looking for timer work, for up to %.0f s", seconds);
+	lg_progress_say(progress, text);
 }
 
 /* The rest is expected to overrun its plan as the part so far did. The first rounds say little about that, so the
@@ -57,6 +68,8 @@ void lg_progress_round(struct lg_cost_progress *progress, enum lg_stage stage, s
 		}
 	}
 	left = seconds_left(total, done, (double)(lg_now() - progress->began) / LG_SECOND);
+	left += (progress->start.of - progress->start.number) *
+		(progress->start.seconds > 0 ? progress->start.seconds : total);
 	in_minutes = left >= 2 * MINUTE;
 	snprintf(text, sizeof text, "stage %d of %d (%s), about %.0f %s left", number, stages, stage_names[stage],
 		 in_minutes ? left / MINUTE : ceil(left), in_minutes ? "min" : "s");

@@ -16,16 +16,25 @@ enum lg_stage {
 	LG_STAGES
 };
 
+/* One of the starts of `--change`. */
+struct lg_start {
+	int number, of; /* from 1 */
+	double seconds; /* that an earlier one took on average, or 0 */
+};
+
 struct lg_cost_progress {
+	struct lg_start start;
 	bool quiet;		   /* print only to a terminal */
 	double planned[LG_STAGES]; /* seconds; 0 for a stage that does not run */
 	int64_t began;		   /* the time of the first round */
 };
 
-/* These two redraw one line on a terminal. Elsewhere, a stage prints four lines. */
+/* These redraw one line on a terminal. Elsewhere, a stage prints four lines. */
 void lg_progress_say(const struct lg_cost_progress *progress, const char *text);
 /* Round i of n begins. */
 void lg_progress_round(struct lg_cost_progress *progress, enum lg_stage stage, size_t i, size_t n);
+/* The load pauses for at most so long. */
+void lg_progress_pause(const struct lg_cost_progress *progress, double seconds);
 /* Erases the line on a terminal. */
 void lg_progress_clear(void);
 

@@ -24,11 +24,18 @@ static int by_size(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
+static double t_to_normal(size_t n)
+{
+	double x = 1 / (double)(n - 1);
+
+	return 1 + x * (1.21 + x * (1.44 + x * 1.30));
+}
+
 /* The plain percentile interval of few rounds is too narrow. The factor is sqrt(n / (n - 1)) times the ratio of the
  * 97.5 % quantiles of Student's t and the normal distribution, the latter by its series in 1 / (n - 1). */
 static struct lg_interval interval_of(double at, double *resampled, size_t n)
 {
-	double x = 1 / (double)(n - 1), factor = sqrt(1 + x) * (1 + x * (1.21 + x * (1.44 + x * 1.30)));
+	double factor = sqrt(1 + 1 / (double)(n - 1)) * t_to_normal(n);
 
 	qsort(resampled, RESAMPLES, sizeof *resampled, by_size);
 	return (struct lg_interval){at, at - factor * fmax(at - resampled[RESAMPLES / 40 - 1], 0),
@@ -75,6 +82,37 @@ static void mean_blocks(const void *data, const size_t *picks, size_t n, double 
 int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct lg_effect *effect)
 {
 	return lg_bootstrap(mean_blocks, quads, n, seed, effect);
+}
+
+/* `squares` is the sum of the squared residuals. */
+static struct lg_interval t_interval(double at, double squares, size_t n)
+{
+	/* The 97.5 % quantiles of Student's t where the series is too low, by n. */
+	static const double exact[] = {[2] = 12.706, 4.303, 3.182};
+	const double normal = 1.96;
+	double t = n < sizeof exact / sizeof *exact ? exact[n] : normal * t_to_normal(n);
+	double error = t * sqrt(squares / (double)(n * (n - 1)));
+
+	return (struct lg_interval){at, at - error, at + error};
+}
+
+struct lg_effect lg_paired_t(const struct lg_effect *each, size_t n)
+{
+	struct lg_effect mean = {.n = n};
+	double difference_squares = 0, ratio_squares = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		mean.a += each[i].a / (double)n;
+		mean.b += each[i].b / (double)n;
+	}
+	for (size_t i = 0; i < n; i++) {
+		difference_squares += pow(each[i].b - each[i].a - (mean.b - mean.a), 2);
+		ratio_squares += pow((each[i].b - each[i].a * mean.b / mean.a) / mean.a, 2);
+	}
+	mean.ns = t_interval(mean.b - mean.a, difference_squares, n);
+	mean.share = t_interval(mean.b / mean.a - 1, ratio_squares, n);
+	mean.share.low = fmax(mean.share.low, -1);
+	return mean;
 }
 
 struct lg_line lg_line_fit(const double *x, const double *y, size_t n)

@@ -38,6 +38,9 @@ int lg_bootstrap(lg_estimate_fn *estimate, const void *data, size_t n, uint64_t 
 /* n at least 2, and all ns above 0. KT_ENOMEM. */
 int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct lg_effect *effect);
 
+/* The means of n >= 2 independent results, with the intervals of a paired t-test. Too few for a bootstrap will do. */
+struct lg_effect lg_paired_t(const struct lg_effect *each, size_t n);
+
 /* The line through the origin that fits y best, and how far the worst point is from it, as a share of the greatest
  * y. */
 struct lg_line {

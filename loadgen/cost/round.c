@@ -53,7 +53,8 @@ static int run_windows(struct lg_ruler *ruler, struct lg_window *windows, int sl
 		const int *order = orders[lg_random(random) % (sizeof orders / sizeof *orders)];
 
 		for (int i = 0; i < LG_ROLES && !err->code && !lg_stopped(); i++)
-			run_slice(ruler, order[i], &windows[order[i]], (double)slice / slices, err);
+			if (order[i] < ruler->roles)
+				run_slice(ruler, order[i], &windows[order[i]], (double)slice / slices, err);
 	}
 	if (lg_stopped())
 		kt_fail(err, KT_ETIMEOUT, "stopped");
@@ -73,7 +74,7 @@ int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, int slice
 	}
 	if (run_windows(ruler, round->paced, slices, random, err))
 		return err->code;
-	for (int role = 0; role < LG_ROLES; role++)
+	for (int role = 0; role < ruler->roles; role++)
 		round->mean_latency[role] = kh_mean(&round->latency[role]);
 	return 0;
 }

@@ -60,8 +60,7 @@ static void add_when_quiet(struct lg_ruler *ruler, int side, struct lg_usage fro
 	used->threads_cpu += now.threads_cpu - from.threads_cpu;
 }
 
-/* The CPU time that belongs to a side whenever it is used: that of its threads or, of two brokers, of its process. */
-static int64_t own_cpu(struct lg_ruler *ruler, int side)
+int64_t lg_ruler_own_cpu(struct lg_ruler *ruler, int side)
 {
 	return ruler->target->b ? read_clocks(ruler, side).cpu : lg_threads_cpu(&ruler->sides[side].threads);
 }
@@ -72,65 +71,19 @@ int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err)
 	for (int side = LG_A; side <= LG_B; side++) {
 		ruler->sides[side].used = (struct lg_usage){0};
 		ruler->sides[side].stalls = (struct lg_stalls){0};
-		ruler->sides[side].own_cpu_before = own_cpu(ruler, side);
+		ruler->sides[side].own_cpu_before = lg_ruler_own_cpu(ruler, side);
 	}
 	return lg_blocks_try_invalid(ruler->sides[LG_B].blocks, err);
 }
 
-static double used_outside(struct lg_ruler *ruler, int which)
+/* Without a pid, any broker but a fakebroker may be a JVM. */
+bool lg_ruler_has_two_jvms(const struct lg_ruler *ruler)
 {
-	const struct lg_side *side = &ruler->sides[which];
+	const struct lg_side *a = &ruler->sides[LG_A], *b = &ruler->sides[LG_B];
 
-	return (double)(own_cpu(ruler, which) - side->own_cpu_before -
-			(ruler->target->b ? side->used.cpu : side->used.threads_cpu));
-}
-
-static bool may_defer(struct lg_ruler *ruler, int which)
-{
-	const struct lg_side *side = &ruler->sides[which];
-	const double negligible = 0.01;
-
-	return ruler->target->b || (side->threads.n > 0 && !ruler->queued) ||
-	       used_outside(ruler, which) > negligible * (double)side->used.cpu;
-}
-
-/* The share of a processor that each side uses without requests, in the quietest of three periods: a last flush may
- * fall into one of them. While B is clearly busier than A, more periods follow, because on a busy machine its thread
- * may still be working off a backlog. */
-static void measure_idle(struct lg_ruler *ruler, double shares[2])
-{
-	enum { PERIODS_MIN = 3, PERIODS_MAX = 12 };
-	const double busier = 0.005;
-
-	shares[LG_A] = shares[LG_B] = HUGE_VAL;
-	for (int i = 0; i < PERIODS_MIN || (i < PERIODS_MAX && shares[LG_B] > 2 * shares[LG_A] + busier); i++) {
-		int64_t began = lg_now(), cpu[2] = {own_cpu(ruler, LG_A), own_cpu(ruler, LG_B)};
-
-		lg_sleep_until(began + 700 * LG_MS);
-		for (int side = LG_A; side <= LG_B; side++)
-			shares[side] = fmin(shares[side],
-					    (double)(own_cpu(ruler, side) - cpu[side]) / (double)(lg_now() - began));
-	}
-}
-
-/* A thread that runs regardless of requests is already counted in its side's windows, so its idle share is taken off.
- * A remainder within the error of that share is dropped. */
-void lg_ruler_find_deferred(struct lg_ruler *ruler)
-{
-	const double idle_error = 0.15;
-	double shares[2] = {0};
-
-	if (!ruler->has_cpu)
-		return;
-	if (may_defer(ruler, LG_A) || may_defer(ruler, LG_B))
-		measure_idle(ruler, shares);
-	for (int which = LG_A; which <= LG_B; which++) {
-		struct lg_side *side = &ruler->sides[which];
-		double idle = shares[which] * (double)(lg_now() - ruler->reset_at - side->used.wall);
-		double rest = used_outside(ruler, which) - idle;
-
-		side->deferred = rest > idle_error * idle ? rest / (double)side->used.requests : 0;
-	}
+	if (!ruler->target->b)
+		return false;
+	return ruler->has_cpu ? a->compilers.n > 0 && b->compilers.n > 0 : !a->control && !b->control;
 }
 
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler)
@@ -239,7 +192,7 @@ static int send_block(const struct lg_cost_spec *spec, struct lg_blocks *blocks,
 	return err->code;
 }
 
-static void add_stall(struct lg_stalls *stalls, int64_t ns)
+void lg_stalls_add(struct lg_stalls *stalls, int64_t ns)
 {
 	for (int i = 0; i < LG_STALLS; i++) {
 		int64_t shorter = MIN(ns, stalls->longest[i]);
@@ -276,7 +229,7 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	if (select_side(ruler, which, checked, err))
 		return err->code;
 	if (checked && side->compilers.n > 0 && window->seconds > 0)   /* they come and go */
-		lg_threads_list_compilers(&side->compilers, side->compilers.pid);
+		lg_threads_add_compilers(&side->compilers, side->compilers.pid);
 	from = read_clocks(ruler, which);
 	if (window->seconds > 0)
 		lg_sender_run(ruler->senders[ruler->target->b ? which : 0], side->blocks, window, err);
@@ -291,7 +244,7 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	if (checked && catch_up(ruler, which, window, err))
 		return err->code;
 	side->used.requests += window->requests;
-	add_stall(&side->stalls, window->longest);
+	lg_stalls_add(&side->stalls, window->longest);
 	window->cpu = (double)(ruler->has_cpu ? side->used.cpu - before.cpu : window->requests);
 	window->threads_cpu = (double)(side->used.threads_cpu - before.threads_cpu);
 	return 0;
@@ -372,7 +325,7 @@ static int find_clocks(struct lg_ruler *ruler, pid_t a, pid_t b, struct kt_err *
 			return kt_fail(err, KT_EUSAGE, "cannot read the CPU time of process %d: %s",
 				       pid, strerror(code));
 		ruler->sides[i].pid = pid;
-		lg_threads_list_compilers(&ruler->sides[i].compilers, pid);
+		lg_threads_add_compilers(&ruler->sides[i].compilers, pid);
 	}
 	return 0;
 }
@@ -466,7 +419,8 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 		  struct kt_err *err)
 {
 	*ruler = (struct lg_ruler){.spec = spec, .target = target, .claim = -1, .rate = spec->rate,
-				   .progress.quiet = !spec->progress};
+				   .progress = {.quiet = !spec->progress, .start = target->start},
+				   .roles = target->start.number > 0 ? LG_CONTROL : LG_ROLES};
 	kw_arena_init(&ruler->arena, 0);
 	ruler->sides[LG_A].control = ruler->sides[LG_B].control = target->control;
 	ruler->sides[LG_A].blocks = ruler->sides[LG_B].blocks = ruler->blocks;
@@ -521,6 +475,7 @@ static void close_traffic(struct lg_traffic *traffic, int64_t deadline, struct k
 void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + RESTART_MS;
+	bool is_disposable = ruler->target->start.number > 0;   /* the brokers are about to be stopped */
 	struct kt_err why = {0};
 	char text[sizeof why.text];
 
@@ -530,6 +485,10 @@ void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 		struct lg_blocks *blocks = &ruler->blocks[i];
 
 		lg_sender_free(ruler->senders[i]);
+		if (is_disposable) {
+			lg_traffic_free(blocks->traffic);
+			continue;
+		}
 		close_traffic(blocks->traffic, deadline, err);
 		kt_err_init(&why);
 		if (lg_blocks_clear(blocks, deadline, &why) == 0)

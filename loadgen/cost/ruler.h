@@ -26,7 +26,9 @@ struct lg_side {
 		int64_t requests, wall, cpu, threads_cpu;
 	} used;
 	int64_t own_cpu_before;
-	double deferred;               /* CPU time per request that it used outside its windows, in ns */
+	double deferred;               /* ns of CPU per request that its windows lack; negative for a surplus */
+	bool has_late_burst;           /* of CPU, long after its last request, and only once */
+	double timer_share;            /* of a core, without requests */
 };
 
 struct lg_ruler {
@@ -37,6 +39,7 @@ struct lg_ruler {
 	struct lg_sender *senders[2];  /* only under load; one for each broker */
 	pid_t pid;                     /* of the one broker; 0: unknown */
 	bool has_cpu;
+	int roles;                     /* in a round; several starts show the noise without a control */
 	bool unverified_pid;           /* the user gave it, and the broker does not report its identity */
 	int claim;                     /* of lg_cost_claim(), or -1 */
 	struct lg_switcher switcher;
@@ -65,8 +68,9 @@ int lg_ruler_meet(struct lg_ruler *ruler, const struct lg_variant *const variant
 int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err);
 /* Ends the warm-up, and checks that B rejects the invalid payloads. */
 int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);
-/* After the last window: sets `deferred` of both sides. May take two seconds. */
-void lg_ruler_find_deferred(struct lg_ruler *ruler);
+/* The CPU time that belongs to a side whenever it is used: that of its threads or, of two brokers, of its process. */
+int64_t lg_ruler_own_cpu(struct lg_ruler *ruler, int side);
+bool lg_ruler_has_two_jvms(const struct lg_ruler *ruler);
 /* Once, in the end: did threads that belong to neither side start later, and use more than 1 % of the CPU? */
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler);
 /* Deletes what was written so far. */

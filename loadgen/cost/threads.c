@@ -103,16 +103,19 @@ int lg_threads_count(pid_t pid)
 	return n;
 }
 
-void lg_threads_list_compilers(struct lg_threads *threads, pid_t pid)
+void lg_threads_add_compilers(struct lg_threads *threads, pid_t pid)
 {
+	struct lg_threads all;
 	char name[LINE];
-	int kept = 0;
 
-	lg_threads_list(threads, pid);
+	lg_threads_list(&all, pid);
+	threads->pid = pid;
 	for (int i = 0; i < threads->n; i++)
-		if (read_line(pid, threads->v[i].tid, "comm", name) && strstr(name, " CompilerThre"))
-			threads->v[kept++] = threads->v[i];
-	threads->n = kept;
+		threads->v[i].has_ended = !contains(&all, threads->v[i].tid);
+	for (int i = 0; i < all.n && threads->n < LG_THREADS_MAX; i++)
+		if (!contains(threads, all.v[i].tid) && read_line(pid, all.v[i].tid, "comm", name) &&
+		    strstr(name, " CompilerThre"))
+			threads->v[threads->n++] = all.v[i];
 }
 
 /* Returns the increase. */
@@ -121,7 +124,7 @@ static int64_t update_cpu(pid_t pid, struct lg_thread *thread)
 	int64_t before = thread->cpu;
 	char line[LINE];
 
-	if (read_line(pid, thread->tid, "schedstat", line))
+	if (!thread->has_ended && read_line(pid, thread->tid, "schedstat", line))
 		thread->cpu = strtoll(line, NULL, 10);
 	return thread->cpu - before;
 }

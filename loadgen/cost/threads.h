@@ -5,6 +5,7 @@
 #ifndef KASSAY_LOADGEN_THREADS_H
 #define KASSAY_LOADGEN_THREADS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -16,6 +17,7 @@ struct lg_threads {
 	int n;
 	struct lg_thread {
 		pid_t tid;
+		bool has_ended;
 		int64_t cpu;	  /* the last reading, which stays when the thread ends */
 		int64_t baseline; /* see lg_threads_lower_baseline() */
 	} v[LG_THREADS_MAX];
@@ -27,8 +29,8 @@ void lg_threads_list(struct lg_threads *threads, pid_t pid);
 void lg_threads_keep_new(struct lg_threads *threads);
 /* The number of threads, except for those that the JVM and Kafka start on demand. */
 int lg_threads_count(pid_t pid);
-/* Lists the JIT compiler threads of a JVM. */
-void lg_threads_list_compilers(struct lg_threads *threads, pid_t pid);
+/* Adds the JIT compiler threads of a JVM. Those that have ended stay, because their CPU time stays in the process's. */
+void lg_threads_add_compilers(struct lg_threads *threads, pid_t pid);
 /* Their CPU time so far, in ns. */
 int64_t lg_threads_cpu(struct lg_threads *threads);
 /* Takes the CPU time of each thread since lg_threads_cpu() as its baseline, unless it has a lower one. */

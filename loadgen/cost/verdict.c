@@ -53,7 +53,8 @@ enum lg_cost_verdict lg_judge_effect(const struct lg_effect *effect, const struc
 		*why = "the noise between two measurements of the baseline (A) exceeds the margin: measure longer, or "
 		       "on a quieter machine";
 	else if (effect->share.low > margin)
-		return LG_COST_FAIL;
+		*why = "the overhead exceeds the margin, but by less than the noise: measure longer, "
+		       "or on a quieter machine";
 	else if (effect->share.high <= margin)
 		return LG_COST_PASS;
 	else
@@ -80,6 +81,12 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	if (!cost->has_cpu)
 		return;
 	cost->verdict = lg_judge_effect(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
+	if (cost->verdict == LG_COST_INCONCLUSIVE && spec->changes.n > 0)
+		cost->why =
+			cost->unsettled
+				? "the JVMs were still warming up: raise --warm-up, or use a quieter machine"
+				: "the pairs of brokers vary too much for a verdict at this margin: raise --starts, "
+				  "or use a quieter machine";
 	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
 		object(cost, LG_COST_FAIL, "time per request at full speed changed by %+.2f %% (margin %.2f %%)",
 		       one->wall.share.at * 100, spec->margin * 100);
@@ -107,7 +114,7 @@ static void judge_api(struct lg_api_latency *api, const char *name, double margi
 		       "the median latency of %s is %.0f %% higher with the change (B) "
 		       "(margin %.2f %%)%s",
 		       name, api->p50.share.at * 100, margin * 100,
-		       verdict == LG_COST_FAIL ? "" : ", but the result is too noisy for a verdict: raise --rounds");
+		       verdict == LG_COST_FAIL ? "" : ", but the result is too noisy for a verdict: measure longer");
 	}
 	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + lg_noise(&api->p99_same)) {
 		api->has_objection = true;
@@ -185,9 +192,14 @@ static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
 static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	judge_average(spec, cost);
+	/* Identical JVMs can differ severalfold, so only a leak still counts. */
+	if (cost->single_jvm_pair && spec->margin >= 0) {
+		cost->verdict = LG_COST_INCONCLUSIVE;
+		cost->why = "a single pair of JVMs gets no pass or fail: use `loadgen cost --change`";
+	}
 	if (spec->margin >= 0 || spec->has_max_growth)
 		judge_memory(spec, cost);
-	if (spec->margin < 0)
+	if (spec->margin < 0 || cost->single_jvm_pair)
 		return;
 	judge_stalls(spec->margin, cost);
 	for (int api = 0; api < LG_APIS; api++)

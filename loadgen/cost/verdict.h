@@ -8,8 +8,8 @@
 void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost);
 
 /* The rule for one measure; `same` is A against A, and a margin of 0.02 is 2 %. It fails if the effect's whole
- * interval is above the margin, and passes if none of it is. If `same` shows too much noise, it fails only beyond that
- * noise and never passes. *why explains an inconclusive result. */
+ * interval is above the margin by more than the noise. It passes if none of it is above the margin, unless `same` shows
+ * too much noise. *why explains an inconclusive result. */
 enum lg_cost_verdict lg_judge_effect(const struct lg_effect *effect, const struct lg_effect *same, double margin,
 				     const char **why);
 /* The largest relative difference that A against A is consistent with. */

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "loadgen/cost/idle.h"
 #include "loadgen/cost/memory.h"
+#include "loadgen/cost/warm_up.h"
 #include "loadgen/cost/profile.h"
 #include "loadgen/cost/rate.h"
 #include "loadgen/cost/round.h"
@@ -15,8 +17,6 @@
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/workload/clock.h"
 
-/* Default seconds of warm-up. A JVM has to compile its request path first. */
-enum { WARM_UP_NATIVE = 2, WARM_UP_JVM = 24 };
 /* Two readings of the baseline's CPU time per request that differ by this factor cast doubt on the result. */
 #define BASELINE_DRIFT 1.5
 
@@ -35,13 +35,6 @@ struct experiment {
 
 /* ---- measuring ---- */
 
-static double warm_up_seconds(const struct lg_ruler *ruler)
-{
-	if (ruler->spec->warm_up_seconds >= 0)
-		return ruler->spec->warm_up_seconds;
-	return ruler->target->control ? WARM_UP_NATIVE : WARM_UP_JVM;
-}
-
 /* The first third of the rounds also runs in whole windows, to check the slices. */
 static size_t pilot_rounds(const struct experiment *experiment)
 {
@@ -53,52 +46,49 @@ static void plan_stages(const struct experiment *experiment)
 	const struct lg_cost_spec *spec = experiment->ruler->spec;
 	double *planned = experiment->ruler->progress.planned;
 
-	planned[LG_STAGE_WARM_UP] = warm_up_seconds(experiment->ruler);
-	planned[LG_STAGE_PACED] = (double)(experiment->n + pilot_rounds(experiment)) * LG_ROLES * spec->window;
-	planned[LG_STAGE_MEMORY] = spec->rounds * spec->window; /* one pass at the rate */
-	planned[LG_STAGE_SATURATED] = spec->rounds * spec->window;
+	planned[LG_STAGE_WARM_UP] = lg_warm_up_seconds(experiment->ruler);
+	planned[LG_STAGE_PACED] =
+		(double)(experiment->n + pilot_rounds(experiment)) * experiment->ruler->roles * spec->window;
+	planned[LG_STAGE_MEMORY] = spec->changes.n > 0 ? 0 : spec->rounds * spec->window; /* one pass at the rate */
+	planned[LG_STAGE_SATURATED] = spec->rounds * spec->window * experiment->ruler->roles / LG_ROLES;
 	planned[LG_STAGE_SWEEP] = spec->nrates > 1 ? spec->nrates * LG_SWEEP_WINDOWS * spec->window : 0;
 	planned[LG_STAGE_PROFILE] = spec->profile ? lg_profile_seconds(spec) : 0;
 }
 
-/* Which threads of a second broker belong to a hook is unknown. Only a JVM is worth the risk. */
-static bool may_keep_backlog(const struct lg_ruler *ruler, int side)
-{
-	return ruler->sides[side].threads.n > 0 ||
-	       (ruler->target->b && ruler->has_cpu && ruler->sides[side].compilers.n == 0);
-}
-
-/* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. For the same reason, A
- * is last. */
 static int warm_up(struct experiment *experiment, struct kt_err *err)
 {
 	struct lg_ruler *ruler = experiment->ruler;
-	double seconds = warm_up_seconds(ruler);
-	size_t n = (size_t)ceil(seconds / 2);
 
-	for (size_t i = 0; i < n && !lg_stopped(); i++) {
-		lg_progress_round(&experiment->ruler->progress, LG_STAGE_WARM_UP, i, n);
-		for (int side = LG_B; side >= LG_A; side--) {
-			bool paced = i + 1 == n || may_keep_backlog(ruler, side);
-			struct lg_window window = {.rate = paced ? ruler->rate : 0, .seconds = seconds / 2 / (double)n};
-
-			if (lg_ruler_measure(ruler, side, &window, err) || lg_ruler_trim(ruler, err))
-				return err->code;
-		}
-	}
-	if (lg_choose_rate(ruler, experiment->cost, &experiment->trial_cpu, err))
+	if (lg_warm_up(ruler, experiment->cost, err) ||
+	    lg_choose_rate(ruler, experiment->cost, &experiment->trial_cpu, err))
 		return err->code;
 	experiment->cost->rate = ruler->rate;
 	experiment->slices = lg_round_slices(ruler);
 	return lg_ruler_reset(ruler, err);
 }
 
+/* How much more CPU per request a side used in all of its windows than in those of the result. Of two brokers, a
+ * timer's bursts are not known by their thread, and `deferred` assumes that those in the spare rounds count too. */
+static double spare_surplus(const struct experiment *experiment, int side)
+{
+	const struct lg_usage *used = &experiment->ruler->sides[side].used;
+	double cpu = 0, requests = 0;
+
+	if (!experiment->ruler->target->b || !experiment->ruler->has_cpu)
+		return 0;
+	for (size_t i = 0; i < experiment->n; i++) {
+		cpu += experiment->rounds[i].paced[side].cpu;
+		requests += (double)experiment->rounds[i].paced[side].requests;
+	}
+	return (double)used->cpu / (double)used->requests - cpu / requests;
+}
+
 /* Spreads the CPU time of each side's threads evenly over its requests. */
 static void charge_threads(struct experiment *experiment, int side)
 {
 	const struct lg_usage *used = &experiment->ruler->sides[side].used;
-	double per_request =
-		(double)used->threads_cpu / (double)used->requests + experiment->ruler->sides[side].deferred;
+	double per_request = (double)used->threads_cpu / (double)used->requests +
+			     experiment->ruler->sides[side].deferred + spare_surplus(experiment, side);
 
 	for (size_t i = 0; i < experiment->n; i++) {
 		for (int role = 0; role < LG_ROLES; role++) {
@@ -138,7 +128,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 		if (i + 1 == pilot && lg_slices_distort(experiment->rounds, experiment->spare, pilot))
 			use_whole_windows(experiment);
 	}
-	lg_ruler_find_deferred(ruler);
+	lg_measure_idle(ruler);
 	charge_threads(experiment, LG_A);
 	charge_threads(experiment, LG_B);
 	return 0;
@@ -264,7 +254,7 @@ static void compare(const struct experiment *experiment, struct measure measure,
 		    struct lg_effect *same, struct kt_err *err)
 {
 	measure.rounds = experiment->rounds;
-	for (measure.role = LG_B; measure.role <= LG_CONTROL; measure.role++)
+	for (measure.role = LG_B; measure.role < experiment->ruler->roles; measure.role++)
 		if (lg_bootstrap(estimate, &measure, experiment->n, experiment->random,
 				 measure.role == LG_B ? effect : same))
 			kt_fail(err, KT_ENOMEM, "out of memory");
@@ -302,7 +292,8 @@ static void compare_all(const struct experiment *experiment, struct lg_compariso
 static void compare_api(const struct experiment *experiment, enum lg_api api, struct lg_api_latency *out,
 			struct kt_err *err)
 {
-	struct experiment usable = {.rounds = calloc(experiment->n, sizeof *usable.rounds),
+	struct experiment usable = {.ruler = experiment->ruler,
+				    .rounds = calloc(experiment->n, sizeof *usable.rounds),
 				    .random = experiment->random};
 	struct measure measure = {.of = api_latency, .api = api, .percentile = 50};
 	double requests = 0, all = 0;
@@ -319,9 +310,9 @@ static void compare_api(const struct experiment *experiment, enum lg_api api, st
 			all += (double)round->paced[role].requests;
 			roles += round->by_api[role][api].total > 0;
 		}
-		for (int role = 0; role < LG_ROLES && roles == LG_ROLES; role++)
+		for (int role = 0; role < LG_ROLES && roles == experiment->ruler->roles; role++)
 			kh_cumulate(&round->by_api[role][api]);
-		if (roles == LG_ROLES)
+		if (roles == experiment->ruler->roles)
 			usable.rounds[usable.n++] = *round;
 	}
 	if (usable.n >= LG_ROUNDS_MIN) {
@@ -401,7 +392,7 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 	json_t *windows = json_array();
 
 	for (size_t i = 0; i < experiment->n; i++) {
-		for (int role = 0; role < LG_ROLES; role++) {
+		for (int role = 0; role < experiment->ruler->roles; role++) {
 			json_array_append_new(windows,
 					      window_json(experiment, role, &experiment->rounds[i].paced[role]));
 			json_array_append_new(windows,
@@ -440,8 +431,8 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 			cost->stalls[side] = ruler->sides[side].stalls;
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
-		if ((cost->rate < ruler->spec->rate ? experiment.trial_cpu : cost->v[0].cpu.a) >
-		    BASELINE_DRIFT * ruler->baseline)
+		if (!ruler->target->b && (cost->rate < ruler->spec->rate ? experiment.trial_cpu : cost->v[0].cpu.a) >
+						 BASELINE_DRIFT * ruler->baseline)
 			lg_cost_doubt(
 				cost,
 				"the overhead may be understated: the baseline (A) used more CPU after the change "

@@ -241,10 +241,10 @@ function renderComparison(comparison, margin) {
 		margin: ['cpu', 'service'].includes(key) && margin >= 0 ? margin : undefined,
 		unit: key === 'throughput' ? 'PerSecond' : 'Ns', format: key === 'throughput' ? number : duration}));
 	section('doseUs' in comparison ? `Added delay of ${comparison.doseUs} µs` : 'B against the baseline A, with 95 % confidence intervals',
-		table(['', 'A', 'B', 'B - A', 'B / A - 1'], measures.map(({name, effect, unit, format}) => [name,
+		table(['', 'A', 'B', 'B - A', 'B / A - 1', 'noise'], measures.map(({name, effect, same, unit, format}) => [name,
 			format(effect['a' + unit]), format(effect['b' + unit]), range(effect['difference' + unit], format),
-			range(effect.share, percent)])),
-		html('br', {}), legend([{name: 'B against A', color: COLORS[1]}, {name: 'A against A (noise)', color: GREY},
+			range(effect.share, percent), percent(Math.max(-same.share.low, same.share.high))])),
+		html('br', {}), legend([{name: 'B against A', color: COLORS[1]}, {name: 'noise: what no change could show', color: GREY},
 			...margin >= 0 ? [{name: 'margin, ' + percent(margin), color: COLORS[2]}] : []]), ...measures.map(intervalPlot));
 }
 
@@ -257,10 +257,9 @@ function renderApis(apis) {
 const GAUGES = {resident: 'resident memory', threads: 'threads', fileDescriptors: 'file descriptors', mappings: 'memory mappings',
 	timers: 'POSIX timers'};
 
-function renderMemory({retained, allocated, readings, growing, heapBytes, process = {}}) {
+function renderMemory({retained, readings, growing, heapBytes, process = {}}) {
 	const row = (name, effect) => [name, bytes(effect.aBytes), bytes(effect.bBytes), range(effect.differenceBytes, bytes)];
-	section('Memory', table(['per request', 'A', 'B', 'B - A'],
-		[row('retained', retained), ...allocated ? [row('allocated', allocated)] : []]),
+	section('Memory', table(['per request', 'A', 'B', 'B - A'], [row('retained', retained)]),
 		table(['process', 'at the end', 'B - A per million requests', ''], Object.entries(process).map(([key, gauge]) => {
 			const format = key === 'resident' ? bytes : number;
 			return [GAUGES[key], format(gauge.level), range(gauge.perRequest, n => format(n * 1e6)), gauge.growing ? 'growing' : 'stable'];
@@ -298,6 +297,18 @@ function renderProfile({frames, apis, blocked, allocations, samples, fullSpeed, 
 		apis.map(api => [api.api, count(api.calls), duration(api.nsPerCall), percent(api.share)])));
 }
 
+function describeTimer({timer: {aCores, differenceCores: added}, rate}) {
+	return `Timer work, which goes on without requests: B adds ${'low' in added ? range(added, percent) : percent(added.at)} ` +
+		`of a core to A's ${percent(aCores)}.` +
+		(rate ? ` At this rate, that is ${signed(added.at * 1e9 / rate, duration)} of the change in CPU per request.` : '');
+}
+
+// Results of earlier releases have no coverage.
+function describeHottest({name, share}, {coverage}) {
+	return `Hottest function: ${name}, with ${percent(share)} of the sampled time.` +
+		(coverage === undefined ? '' : ` The samples cover ${percent(coverage)} of the time inside the plugin.`);
+}
+
 function renderCost(result) {
 	document.body.className = 'cost';
 	const hottest = result.profile?.frames[0];
@@ -307,9 +318,12 @@ function renderCost(result) {
 		(result.rate ? `${count(result.rate)} requests/s on ${result.connections} connections. ` : '') +
 		`${result.machine.processors} × ${result.machine.processor}, load average ${number(result.machine.load)}.`,
 		result.verdict, result.headline ?? result.verdict, [result.headline ? result.warning : result.why,
-			hottest && `Hottest function: ${hottest.name}, with ${percent(hottest.share)} of the plugin's time.`]);
+			result.timer && describeTimer(result), hottest && describeHottest(hottest, result.profile)]);
 	document.body.append(...result.notes.map(text => note('Note: ' + text)));
 	result.comparisons.forEach(comparison => renderComparison(comparison, result.margin));
+	if (result.starts)
+		section('CPU per request in each start', table(['start', 'A', 'B', 'B / A - 1'], result.starts.map(({aNs, bNs}, i) =>
+			[i + 1, duration(aNs), duration(bNs), signed(bNs / aNs - 1, percent)])));
 	if (!result.windows)
 		return;
 	for (const [part, render] of [[result.profile, renderProfile], [result.apis, renderApis], [result.memory, renderMemory],

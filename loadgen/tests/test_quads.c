@@ -153,7 +153,8 @@ static void test_verdicts(void **state)
 		{0.000, 0.010, -0.002, 0.002, LG_COST_PASS, ""},
 		{-0.05, -0.01, -0.002, 0.002, LG_COST_PASS, ""},
 		{0.010, 0.020, -0.002, 0.002, LG_COST_PASS, ""},
-		{0.021, 0.030, -0.002, 0.002, LG_COST_FAIL, ""},
+		{0.023, 0.030, -0.002, 0.002, LG_COST_FAIL, ""},
+		{0.021, 0.030, -0.002, 0.002, LG_COST_INCONCLUSIVE, "the overhead exceeds the margin, but"},
 		{0.010, 0.021, -0.002, 0.002, LG_COST_INCONCLUSIVE, "the overhead may be above or below"},
 		{0.020, 0.030, -0.002, 0.002, LG_COST_INCONCLUSIVE, "the overhead may be above or below"},
 		/* A against A is off by less than a third of the margin, or by more */
@@ -193,12 +194,39 @@ static void test_line(void **state)
 	assert_near(lg_line_fit(x, (const double[]){0, 0, 0, 0, 0}, 5).slope, 0, 0);
 }
 
+/* The machine's speed varies between starts, and each JVM has a speed of its own. */
+static void test_coverage_of_starts(void **state)
+{
+	enum { RUNS = 2000, STARTS_MAX = 8 };
+	uint64_t random = 5;
+
+	(void)state;
+	for (size_t n = 2; n <= STARTS_MAX; n++) {
+		int held = 0;
+
+		for (int run = 0; run < RUNS; run++) {
+			struct lg_effect each[STARTS_MAX], mean;
+
+			for (size_t i = 0; i < n; i++) {
+				double machine = 1 + lg_random_unit(&random);
+
+				each[i].a = machine * (2 + lg_random_unit(&random));
+				each[i].b = machine * (2 + lg_random_unit(&random)) * 1.5;
+			}
+			mean = lg_paired_t(each, n);
+			held += mean.share.low <= 0.5 && 0.5 <= mean.share.high;
+		}
+		assert_near((double)held / RUNS, 0.95, 0.025);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_rare_flushes_count),
 		cmocka_unit_test(test_coverage),
+		cmocka_unit_test(test_coverage_of_starts),
 		cmocka_unit_test(test_no_effect),
 		cmocka_unit_test(test_effect_under_drift),
 		cmocka_unit_test(test_share),

@@ -130,6 +130,18 @@ static void doubts_and_quotas(void **state)
 	expect(LG_COST_INCONCLUSIVE, "quota");
 }
 
+static void a_single_pair_of_jvms_fails_only_for_a_leak(void **state)
+{
+	(void)state;
+	cost.single_jvm_pair = true;
+	expect(LG_COST_INCONCLUSIVE, "--change");
+	cost.v[0].cpu = cost.v[0].wall = cost.apis[LG_HEARTBEAT].p50 = effect(2e5, 2, 0.1);
+	expect(LG_COST_INCONCLUSIVE, "--change");
+	spec.has_max_growth = true;
+	cost.memory.gauges[LG_HEAP] = (struct lg_growth){.retained.ns = {700, 650, 750}, .growing = true};
+	expect(LG_COST_FAIL, "retains 700 bytes");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -139,6 +151,7 @@ int main(void)
 		cmocka_unit_test_setup(stalls, free_observer),
 		cmocka_unit_test_setup(doubts_and_quotas, free_observer),
 		cmocka_unit_test(growth),
+		cmocka_unit_test_setup(a_single_pair_of_jvms_fails_only_for_a_leak, free_observer),
 		cmocka_unit_test_setup(a_reserved_buffer_is_no_leak, free_observer),
 	};
 

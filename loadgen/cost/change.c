@@ -1,0 +1,138 @@
+#include "loadgen/cost/change.h"
+
+#include <limits.h>
+#include <math.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "lib/text/near.h"
+#include "loadgen/client/admin.h"
+
+/* kafka.sh takes these names for log levels. */
+#define LOGGER_PREFIX "log4j.logger."
+/* A logger that writes for each request soon outgrows the messages of the startup. */
+#define LOG_GROWTH_MIN 2
+
+struct configs {
+	struct lg_properties effective, from_file;
+};
+
+static bool is_logger(const char *name)
+{
+	return strncmp(name, LOGGER_PREFIX, strlen(LOGGER_PREFIX)) == 0;
+}
+
+static bool is_same(const struct lg_properties *a, const struct lg_properties *b, const char *name)
+{
+	const char *of_a = lg_config_value(a, name), *of_b = lg_config_value(b, name);
+
+	return of_a && of_b && strcmp(of_a, of_b) == 0;
+}
+
+static int describe(struct kc_cluster *cluster, struct kw_arena *arena, struct configs *configs, struct kt_err *err)
+{
+	const struct kc_node *nodes;
+	struct kc_conn *conn;
+	char id[16];
+	struct lg_resource broker = {LG_RESOURCE_BROKER, id};
+
+	if (kc_cluster_nodes(cluster, &nodes) == 0)
+		return kt_fail(err, KT_EPEER, "Metadata lists no broker");
+	snprintf(id, sizeof id, "%d", (int)nodes->id);
+	if (kc_cluster_node(cluster, nodes->id, kc_now_ms() + LG_ADMIN_MS, &conn, err) ||
+	    lg_configs_describe(conn, broker, NULL, LG_CONFIG_EFFECTIVE, arena, &configs->effective, err))
+		return err->code;
+	return lg_configs_describe(conn, broker, NULL, LG_CONFIG_STATIC, arena, &configs->from_file, err);
+}
+
+/* A plugin's own options and secrets have no value in DescribeConfigs. */
+static void check_unreported(const char *name, const struct configs *b, struct lg_cost *cost, struct kt_err *err)
+{
+	struct kt_near near;
+
+	kt_near_init(&near, name);
+	for (int i = 0; i < b->effective.n; i++)
+		kt_near_offer_config(&near, b->effective.v[i].name);
+	if (lg_config_value(&b->effective, name))
+		kt_fail(err, KT_EUSAGE, "--change %s did not take effect: the launcher must apply --set NAME=VALUE",
+			name);
+	else if (near.best)
+		kt_fail(err, KT_EUSAGE, "--change: the broker has no config %s; did you mean %s?", name, near.best);
+	else
+		json_array_append_new(cost->notes,
+				      json_sprintf("the broker does not report a value for %s, so that change is not "
+						   "confirmed; this is normal for a plugin's own option",
+						   name));
+}
+
+static void compare(const struct lg_properties *changes, const struct configs *a, const struct configs *b,
+		    struct lg_cost *cost, struct kt_err *err)
+{
+	int unreported = 0;
+
+	for (int i = 0; i < changes->n; i++) {
+		const char *name = changes->v[i].name;
+
+		if (is_logger(name))
+			continue;
+		if (!lg_config_value(&b->from_file, name)) {
+			unreported++;
+			check_unreported(name, b, cost, err);
+		} else if (is_same(&a->from_file, &b->from_file, name)) {
+			kt_fail(err, KT_EUSAGE,
+				"--change %s changes nothing: the launcher gives both brokers the same value", name);
+		} else if (is_same(&a->effective, &b->effective, name)) {
+			json_array_append_new(cost->notes,
+					      json_sprintf("--change sets %s to its default, which A has too", name));
+		}
+	}
+	if (unreported == changes->n)
+		lg_cost_doubt(cost, "nothing shows that --change took effect: the broker reports none of its configs");
+}
+
+int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_launched brokers[2], struct lg_cost *cost,
+			     struct kt_err *err)
+{
+	struct configs configs[2] = {0};
+	struct kw_arena arena;
+
+	kw_arena_init(&arena, 0);
+	for (int side = LG_A; side <= LG_B && !err->code; side++) {
+		struct kc_cluster *cluster = NULL;
+		struct kt_err why = {0};
+
+		if (kc_cluster_open(brokers[side].bootstrap, LG_BLOCKS_CLIENT_ID, spec->requests.login,
+				    kc_now_ms() + LG_ADMIN_MS, &cluster, &why) ||
+		    describe(cluster, &arena, &configs[side], &why))
+			kt_fail(err, why.code, "cannot read the configs of broker %c: %s", "AB"[side], why.text);
+		kc_cluster_free(cluster);
+	}
+	if (!err->code)
+		compare(&spec->changes, &configs[LG_A], &configs[LG_B], cost, err);
+	kw_arena_fini(&arena);
+	return err->code;
+}
+
+static double log_size(const struct lg_launched *broker)
+{
+	char path[PATH_MAX];
+	struct stat info;
+
+	snprintf(path, sizeof path, "%s/kafka.log", broker->dir);
+	return *broker->dir && stat(path, &info) == 0 ? (double)info.st_size : 0;
+}
+
+void lg_check_changed_loggers(const struct lg_cost_spec *spec, const struct lg_launched brokers[2],
+			      struct lg_cost *cost)
+{
+	double a = log_size(&brokers[LG_A]), b = log_size(&brokers[LG_B]);
+
+	for (int i = 0; i < spec->changes.n && fmax(a, b) <= LOG_GROWTH_MIN * fmin(a, b); i++) {
+		if (is_logger(spec->changes.v[i].name)) {
+			lg_cost_doubt(cost,
+				      "nothing shows that the log level took effect: kafka.log is missing, or has "
+				      "a similar size on both brokers");
+			return;
+		}
+	}
+}

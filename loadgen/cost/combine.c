@@ -1,0 +1,162 @@
+#include "loadgen/cost/combine.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "loadgen/measure/hist_json.h"
+#include "loadgen/run/members.h"
+
+/* A starts first, so while the JVMs are warming up it leads in every pair, which their spread does not show. Noise then
+ * counts as at least this share. */
+#define UNSETTLED_NOISE 1.0
+
+struct combination {
+	const struct lg_cost *pairs;
+	size_t n;
+	struct lg_cost *cost;
+};
+
+static struct lg_interval around_zero(struct lg_interval interval, double at_least)
+{
+	double error = fmax(interval.high - interval.at, at_least);
+
+	return (struct lg_interval){0, -error, error};
+}
+
+/* `effect` is a member of all->cost, and is computed from the same member of each pair. `noise`, unless NULL, gets the
+ * interval that equal brokers would have, given the spread between the pairs. */
+static void combine(const struct combination *all, struct lg_effect *effect, struct lg_effect *noise)
+{
+	size_t offset = (size_t)((char *)effect - (char *)all->cost);
+	double noise_min = all->cost->unsettled ? UNSETTLED_NOISE : 0;
+	struct lg_effect each[LG_STARTS_MAX] = {0};
+
+	for (size_t i = 0; i < all->n; i++)
+		memcpy(&each[i], (const char *)&all->pairs[i] + offset, sizeof *each);
+	*effect = lg_paired_t(each, all->n);
+	if (noise)
+		*noise = (struct lg_effect){.a = effect->a,
+					    .b = effect->a,
+					    .ns = around_zero(effect->ns, noise_min * effect->a),
+					    .share = around_zero(effect->share, noise_min),
+					    .n = all->n};
+}
+
+/* A pair that lacks an API of the workload has a doubt for that. */
+static void combine_api(const struct combination *all, int api)
+{
+	struct lg_api_latency *latency = &all->cost->apis[api];
+
+	for (size_t i = 0; i < all->n; i++)
+		if (all->pairs[i].apis[api].share == 0)
+			return;
+	latency->share = all->pairs->apis[api].share;
+	combine(all, &latency->p50, &latency->p50_same);
+	combine(all, &latency->p99, &latency->p99_same);
+}
+
+static void add_new_notes(json_t *notes, const json_t *more)
+{
+	json_t *note;
+	size_t i;
+
+	json_array_foreach (more, i, note) {
+		size_t at = 0;
+
+		while (at < json_array_size(notes) && !json_equal(json_array_get(notes, at), note))
+			at++;
+		if (at == json_array_size(notes))
+			json_array_append(notes, note);
+	}
+}
+
+/* A pair adds only its longest stall, so that one bad JVM does not look like a stall that recurs. */
+static void add_pair(const struct combination *all, const struct lg_cost *pair)
+{
+	struct lg_cost *cost = all->cost;
+
+	for (int side = LG_A; side <= LG_B; side++) {
+		lg_stalls_add(&cost->stalls[side], pair->stalls[side].longest[0]);
+		cost->achieved[side] += pair->achieved[side] / (double)all->n;
+	}
+	cost->throttled |= pair->throttled;
+	cost->doubt = cost->doubt ? cost->doubt : pair->doubt;
+	if (*pair->warning)
+		memcpy(cost->warning, pair->warning, sizeof cost->warning);
+	add_new_notes(cost->notes, pair->notes);
+}
+
+static json_t *latency_json(const struct combination *all, const char *side, struct kt_err *err)
+{
+	struct kh_hist sum;
+	json_t *json;
+
+	if (kh_init_latency(&sum, err))
+		return NULL;
+	for (size_t i = 0; i < all->n; i++)
+		lg_hist_add_json(&sum, json_object_get(json_object_get(all->pairs[i].details, "latencyNs"), side), err);
+	json = lg_hist_json(&sum);
+	kh_fini(&sum);
+	return json;
+}
+
+/* The windows of the pairs follow each other on one time axis. */
+static json_t *details_json(const struct combination *all, struct kt_err *err)
+{
+	json_t *details = json_copy(all->pairs->details), *windows = json_array(), *starts = json_array(), *window;
+	double began = 0;
+	size_t i;
+
+	for (const struct lg_cost *pair = all->pairs; pair < all->pairs + all->n; pair++) {
+		json_array_foreach (json_object_get(pair->details, "windows"), i, window) {
+			json_t *moved = json_copy(window);
+
+			json_object_set_new(moved, "at", json_real(began + lg_number(window, "at")));
+			json_array_append_new(windows, moved);
+		}
+		json_array_append_new(starts, json_pack("{s:f, s:f}", "aNs", pair->v->cpu.a, "bNs", pair->v->cpu.b));
+		began += pair->seconds;
+	}
+	json_object_update_new(details,
+			       json_pack("{s:o, s:o, s:{s:o, s:o}}", "windows", windows, "starts", starts, "latencyNs",
+					 "a", latency_json(all, "a", err), "b", latency_json(all, "b", err)));
+	return details;
+}
+
+/* A few unsettled pairs only widen the spread. */
+static void check_warm_ups(const struct combination *all)
+{
+	size_t unsettled = 0;
+
+	for (size_t i = 0; i < all->n; i++)
+		unsettled += all->pairs[i].unsettled;
+	all->cost->unsettled = 2 * unsettled > all->n;
+	if (unsettled > 0)
+		json_array_append_new(
+			all->cost->notes,
+			json_sprintf("in %zu of %zu starts, a JVM had not settled after the warm-up: raise --warm-up",
+				     unsettled, all->n));
+}
+
+int lg_combine_pairs(const struct lg_cost *pairs, size_t n, struct lg_cost *cost, struct kt_err *err)
+{
+	const struct combination all = {pairs, n, cost};
+	struct lg_comparison *one = &cost->v[0];
+
+	cost->n = 1;
+	cost->has_cpu = pairs->has_cpu;
+	cost->rate = pairs->rate;
+	check_warm_ups(&all);
+	combine(&all, &one->cpu, &one->cpu_same);
+	combine(&all, &one->wall, &one->wall_same);
+	combine(&all, &one->throughput, &one->throughput_same);
+	combine(&all, &cost->timer, NULL);
+	for (int i = 0; i < LG_PERCENTILES; i++)
+		combine(&all, &one->latency[i], &one->latency_same[i]);
+	for (int api = 0; api < LG_APIS; api++)
+		combine_api(&all, api);
+	for (size_t i = 0; i < n; i++)
+		add_pair(&all, &pairs[i]);
+	cost->details = details_json(&all, err);
+	return err->code;
+}

@@ -1,0 +1,152 @@
+#include "loadgen/cost/launcher.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "lib/text/secret.h"
+#include "loadgen/cost/process.h"
+#include "loadgen/cost/progress.h"
+#include "loadgen/workload/clock.h"
+
+#define READY "ready bootstrap="
+/* The first start may have to download Kafka. */
+enum { READY_SECONDS = 300 };
+enum { POLL_MS = 20, LINE_SIZE = 4096, TAIL_SIZE = 4096 };
+/* The time that a launcher gets to report the death of its broker. */
+#define LAST_WORDS LG_SECOND
+
+static const char *const names[] = {"the baseline broker (A)", "the changed broker (B)"};
+
+static void print_output(const struct lg_launched *broker)
+{
+	off_t size = lseek(fileno(broker->output), 0, SEEK_END), from = MAX(size - TAIL_SIZE, 0);
+	char tail[TAIL_SIZE + 1] = "", *rest = tail, *line;
+
+	if (pread(fileno(broker->output), tail, TAIL_SIZE, from) <= 0)
+		return;
+	lg_progress_clear();
+	fputs("loadgen cost: the launcher's output ends with:\n", stderr);
+	if (from > 0)
+		strsep(&rest, "\n");
+	while (rest && (line = strtok_r(rest, "\n", &rest))) {
+		char masked[TAIL_SIZE + sizeof "  \n"];
+
+		snprintf(masked, sizeof masked, "  %s\n", line);
+		kt_mask_message(masked, sizeof masked);
+		kt_put_clean_lines(stderr, masked);
+	}
+}
+
+/* Searches the whole lines from *offset on. pread() leaves the position at which the launcher writes. */
+static bool find_ready_line(const struct lg_launched *broker, off_t *offset, char line[LINE_SIZE])
+{
+	ssize_t n;
+
+	while ((n = pread(fileno(broker->output), line, LINE_SIZE, *offset)) > 0) {
+		char *end = memchr(line, '\n', (size_t)n);
+
+		if (!end && n < LINE_SIZE)
+			break;
+		end = end ? end : line + LINE_SIZE - 1;
+		*end = '\0';
+		*offset += end - line + 1;
+		if (strncmp(line, READY, strlen(READY)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static int await_ready_line(struct lg_launched *broker, int which, char line[LINE_SIZE], struct kt_err *err)
+{
+	int64_t deadline = lg_now() + READY_SECONDS * LG_SECOND;
+
+	for (off_t offset = 0;; lg_pause(POLL_MS * LG_MS)) {
+		bool has_ended = lg_supervisor_has_ended(&broker->supervisor);
+
+		if (find_ready_line(broker, &offset, line))
+			return 0;
+		if (lg_stopped())
+			return kt_fail(err, KT_ETIMEOUT, "stopped");
+		if (has_ended)
+			return kt_fail(err, broker->supervisor.exit_code == LG_COMMAND_NOT_RUN ? KT_EUSAGE : KT_EPEER,
+				       "cannot start %s: the launcher exited with code %d before it was ready%s",
+				       names[which], broker->supervisor.exit_code,
+				       which == LG_B ? "; check --change, and that the launcher has no fixed port or "
+						       "directory"
+						     : "");
+		if (lg_now() > deadline)
+			return kt_fail(err, KT_EPEER,
+				       "cannot start %s: the launcher did not print \"%s...\" within %d s",
+				       names[which], READY, READY_SECONDS);
+	}
+}
+
+/* `key` is such as " pid=". The value is "" if the line lacks it. */
+static const char *field(const char *line, const char *key, char value[LG_READY_FIELD])
+{
+	const char *found = strstr(line, key), *text = found ? found + strlen(key) : "";
+
+	snprintf(value, LG_READY_FIELD, "%.*s", (int)strcspn(text, " \r"), text);
+	return value;
+}
+
+/* A pid from inside a container would be some other process's here. */
+static int read_ready_line(struct lg_launched *broker, const char *line, struct kt_err *err)
+{
+	char value[LG_READY_FIELD];
+	struct lg_process process = {.pid = (pid_t)strtol(field(line, " pid=", value), NULL, 10)};
+
+	field(line, " bootstrap=", broker->bootstrap);
+	field(line, " dir=", broker->dir);
+	if (!process.pid && *field(line, " control=", value) && lg_cost_process(value, &process, err))
+		return err->code;
+	broker->pid = process.pid;
+	if (!lg_supervisor_owns(&broker->supervisor, broker->pid))
+		return kt_fail(err, KT_EUSAGE,
+			       "cannot measure the broker's CPU time: the launcher's ready line must have pid=N, "
+			       "where N is a running process that the launcher started");
+	return 0;
+}
+
+int lg_launch(struct lg_launched *broker, const struct lg_cost_spec *spec, int which, struct kt_err *err)
+{
+	char line[LINE_SIZE];
+
+	broker->output = tmpfile();
+	if (!broker->output)
+		return kt_fail(err, KT_ESYS, "cannot create a file for the launcher's output: %s", strerror(errno));
+	if (lg_supervisor_start(&broker->supervisor, spec->launchers[which], fileno(broker->output), err))
+		return err->code;
+	if ((await_ready_line(broker, which, line, err) || read_ready_line(broker, line, err)) && !lg_stopped())
+		print_output(broker);
+	return err->code;
+}
+
+void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *err)
+{
+	if (err->code == KT_EPLUGIN) {
+		if (which == LG_B)
+			print_output(broker);
+		return;
+	}
+	for (int64_t deadline = lg_now() + LAST_WORDS; !lg_supervisor_has_ended(&broker->supervisor);) {
+		if (lg_now() > deadline)
+			return;
+		lg_pause(POLL_MS * LG_MS);
+	}
+	print_output(broker);
+	kt_err_init(err);
+	kt_fail(err, KT_EPEER, "%s exited during the measurement; its launcher's exit code is %d", names[which],
+		broker->supervisor.exit_code);
+}
+
+void lg_launched_stop(struct lg_launched *broker)
+{
+	lg_supervisor_stop(&broker->supervisor);
+	if (broker->output)
+		fclose(broker->output);
+	broker->output = NULL;
+}

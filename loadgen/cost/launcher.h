@@ -1,0 +1,26 @@
+/* A broker that loadgen starts with the user's launcher: a command that prints the kit's ready line. */
+#ifndef KASSAY_LOADGEN_COST_LAUNCHER_H
+#define KASSAY_LOADGEN_COST_LAUNCHER_H
+
+#include "loadgen/cost/cost.h"
+#include "loadgen/cost/supervisor.h"
+
+enum { LG_READY_FIELD = 1024 };
+
+/* Starts as all zero. */
+struct lg_launched {
+	struct lg_supervisor supervisor;
+	FILE *output;
+	char bootstrap[LG_READY_FIELD], dir[LG_READY_FIELD]; /* from the ready line; `dir` may be "" */
+	pid_t pid;					     /* of the broker itself */
+};
+
+/* Starts broker LG_A, or LG_B with the changes, and waits until it is ready. A failure also prints the end of the
+ * launcher's output. lg_launched_stop() is to be called whatever the outcome. */
+int lg_launch(struct lg_launched *broker, const struct lg_cost_spec *spec, int which, struct kt_err *err);
+/* After an error: prints the end of the launcher's output if this broker's plugin failed, or if it has exited. An exit
+ * becomes the error. */
+void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *err);
+void lg_launched_stop(struct lg_launched *broker);
+
+#endif

@@ -1,0 +1,162 @@
+#include "loadgen/cost/supervisor.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "loadgen/cost/gauges.h"
+#include "loadgen/workload/clock.h"
+
+enum { POLL_MS = 100, STOP_POLL_MS = 20, SIGNAL_EXIT_BASE = 128 };
+/* Longer than kafka.sh waits for its JVM, so that the script can still delete its files. */
+#define GRACE (25 * LG_SECOND)
+
+/* ---- inside the supervisor ---- */
+
+struct command {
+	pid_t pid; /* also its process group */
+	bool has_ended;
+	int exit_code;
+};
+
+static int exit_code_of(int status)
+{
+	return WIFEXITED(status) ? WEXITSTATUS(status) : SIGNAL_EXIT_BASE + WTERMSIG(status);
+}
+
+/* Returns whether a child is left. */
+static bool reap(struct command *command)
+{
+	int status;
+	pid_t pid;
+
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
+		if (pid == command->pid)
+			*command = (struct command){pid, true, exit_code_of(status)};
+	return pid == 0;
+}
+
+static void signal_children(int signal_number, pid_t except_group)
+{
+	DIR *processes = opendir("/proc");
+	const struct dirent *entry;
+
+	if (!processes)
+		return;
+	while ((entry = readdir(processes))) {
+		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if (pid > 0 && lg_parent_of(pid) == getpid() && getpgid(pid) != except_group)
+			kill(pid, signal_number);
+	}
+	closedir(processes);
+}
+
+static _Noreturn void execute(const char *const *argv)
+{
+	setpgid(0, 0);
+	prctl(PR_SET_PDEATHSIG, SIGTERM);
+	signal(SIGPIPE, SIG_DFL);
+	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+	execvp(argv[0], (char *const *)argv);
+	dprintf(STDERR_FILENO, "%s: %s\n", argv[0], strerror(errno));
+	_exit(LG_COMMAND_NOT_RUN);
+}
+
+/* The process group gets one SIGTERM, because a second could cut its clean-up short. */
+static void end_all(struct command *command)
+{
+	int64_t deadline = lg_now() + GRACE;
+
+	if (command->has_ended)
+		signal_children(SIGTERM, 0);
+	else
+		kill(-command->pid, SIGTERM);
+	for (; reap(command); lg_pause(STOP_POLL_MS * LG_MS)) {
+		if (lg_now() > deadline)
+			signal_children(SIGKILL, 0);
+		else
+			signal_children(SIGTERM, command->pid);
+	}
+}
+
+static _Noreturn void supervise(const char *const *argv, int lifeline, int output)
+{
+	struct pollfd closed = {.fd = STDIN_FILENO, .events = POLLIN};
+	struct command command = {0};
+
+	setsid();
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	prctl(PR_SET_NAME, "kassay-launcher"); /* `pkill loadgen` must not end it */
+	dup2(output, STDOUT_FILENO);
+	dup2(output, STDERR_FILENO);
+	dup2(lifeline, STDIN_FILENO);
+	closefrom(STDERR_FILENO + 1);
+	command.pid = fork();
+	if (command.pid < 0)
+		_exit(LG_COMMAND_NOT_RUN);
+	if (command.pid == 0)
+		execute(argv);
+	setpgid(command.pid, command.pid);
+	while (reap(&command) && command.exit_code == 0 && poll(&closed, 1, POLL_MS) <= 0)
+		continue;
+	end_all(&command);
+	_exit(command.exit_code);
+}
+
+/* ---- inside loadgen ---- */
+
+int lg_supervisor_start(struct lg_supervisor *supervisor, const char *const *argv, int output, struct kt_err *err)
+{
+	int ends[2];
+	pid_t pid;
+
+	if (pipe2(ends, O_CLOEXEC))
+		return kt_fail(err, KT_ESYS, "cannot start %s: %s", argv[0], strerror(errno));
+	pid = fork();
+	if (pid == 0)
+		supervise(argv, ends[0], output);
+	if (pid > 0) {
+		*supervisor = (struct lg_supervisor){.pid = pid, .lifeline = ends[1]};
+	} else {
+		kt_fail(err, KT_ESYS, "cannot start %s: %s", argv[0], strerror(errno));
+		close(ends[1]);
+	}
+	close(ends[0]);
+	return err->code;
+}
+
+bool lg_supervisor_has_ended(struct lg_supervisor *supervisor)
+{
+	int status = 0;
+
+	if (supervisor->pid && waitpid(supervisor->pid, &status, WNOHANG) != 0) {
+		close(supervisor->lifeline);
+		*supervisor = (struct lg_supervisor){.exit_code = exit_code_of(status)};
+	}
+	return !supervisor->pid;
+}
+
+void lg_supervisor_stop(struct lg_supervisor *supervisor)
+{
+	if (!supervisor->pid)
+		return;
+	close(supervisor->lifeline);
+	while (waitpid(supervisor->pid, NULL, 0) < 0 && errno == EINTR)
+		continue;
+	supervisor->pid = 0;
+}
+
+bool lg_supervisor_owns(const struct lg_supervisor *supervisor, pid_t pid)
+{
+	while (pid > 0 && pid != supervisor->pid)
+		pid = lg_parent_of(pid);
+	return pid > 0;
+}
