@@ -126,7 +126,7 @@ static const struct kt_opt options[] = {
 		"interleave the three windows of a round in slices of S seconds (default 0.02); a slice has at least "
 		"32 requests"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, 24 on "
-							    "other brokers; two JVMs get up to 80, until they settle)"),
+							    "other brokers; two JVMs get 20 to 80, until they settle)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
 		 "random seed for the order of the measurement windows (default 1)"),
 	KT_GROUP("Records"),
@@ -180,7 +180,8 @@ static const struct kt_cli cli = {
 	.max_args = -1,
 	.about = "Measures the overhead of a request observer plugin, a record validator plugin or a broker setting: "
 		 "the broker's CPU per request, latency, memory and maximum throughput. The baseline (A) and the "
-		 "change (B) are measured in turns, in random order. A is measured twice, to estimate the noise. "
+		 "change (B) are measured in turns, in random order. The noise is estimated by measuring A twice or, "
+		 "with --change, from several pairs of brokers. "
 		 "Afterwards the configuration is restored and the records are deleted.",
 	.options = options,
 	.clear_output = clear_output,

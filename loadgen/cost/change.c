@@ -22,6 +22,12 @@ static bool is_logger(const char *name)
 	return strncmp(name, LOGGER_PREFIX, strlen(LOGGER_PREFIX)) == 0;
 }
 
+/* Kafka's configs that load a plugin are named like authorizer.class.name, or metric.reporters. */
+static bool loads_plugin(const char *name)
+{
+	return strstr(name, ".class") || strstr(name, ".reporters");
+}
+
 static bool is_same(const struct lg_properties *a, const struct lg_properties *b, const char *name)
 {
 	const char *of_a = lg_config_value(a, name), *of_b = lg_config_value(b, name);
@@ -68,15 +74,16 @@ static void check_unreported(const char *name, const struct configs *b, struct l
 static void compare(const struct lg_properties *changes, const struct configs *a, const struct configs *b,
 		    struct lg_cost *cost, struct kt_err *err)
 {
-	int unreported = 0;
+	bool has_unreported = false, has_plugin = false;
 
 	for (int i = 0; i < changes->n; i++) {
 		const char *name = changes->v[i].name;
 
 		if (is_logger(name))
 			continue;
+		has_plugin |= loads_plugin(name) && lg_config_value(&b->from_file, name);
 		if (!lg_config_value(&b->from_file, name)) {
-			unreported++;
+			has_unreported = true;
 			check_unreported(name, b, cost, err);
 		} else if (is_same(&a->from_file, &b->from_file, name)) {
 			kt_fail(err, KT_EUSAGE,
@@ -86,8 +93,9 @@ static void compare(const struct lg_properties *changes, const struct configs *a
 					      json_sprintf("--change sets %s to its default, which A has too", name));
 		}
 	}
-	if (unreported == changes->n)
-		lg_cost_doubt(cost, "nothing shows that --change took effect: the broker reports none of its configs");
+	if (has_unreported && !has_plugin)
+		lg_cost_doubt(cost, "nothing shows that --change took effect: the broker does not report one of "
+				    "the changed configs");
 }
 
 int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_launched brokers[2], struct lg_cost *cost,

@@ -70,13 +70,14 @@ static void add_new_notes(json_t *notes, const json_t *more)
 	}
 }
 
-/* A pair adds only its longest stall, so that one bad JVM does not look like a stall that recurs. */
+/* A pair adds only its share of the stalls, so that one bad JVM does not look like a stall that recurs. */
 static void add_pair(const struct combination *all, const struct lg_cost *pair)
 {
 	struct lg_cost *cost = all->cost;
 
 	for (int side = LG_A; side <= LG_B; side++) {
-		lg_stalls_add(&cost->stalls[side], pair->stalls[side].longest[0]);
+		for (size_t i = 0; i * all->n < LG_STALLS; i++)
+			lg_stalls_add(&cost->stalls[side], pair->stalls[side].longest[i]);
 		cost->achieved[side] += pair->achieved[side] / (double)all->n;
 	}
 	cost->throttled |= pair->throttled;

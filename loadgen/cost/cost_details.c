@@ -19,6 +19,8 @@ struct lg_interval lg_difference(const struct lg_effect *effect)
 {
 	struct lg_interval difference = effect->ns;
 
+	if (effect->by_t_test)
+		return difference;
 	if ((difference.low > 0) != (effect->share.low > 0))
 		difference.low = effect->share.low * effect->a;
 	if ((difference.high < 0) != (effect->share.high < 0))

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
+#include <unistd.h>
 
 #include "loadgen/cost/threads.h"
 
@@ -150,6 +151,23 @@ double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge)
 	}
 	limit = sum_fields(proc_path(path, pid, "limits"), (const char *const[]){"Max open files", NULL});
 	return limit > 0 ? limit - lg_gauge_read(pid, gauge) : NAN;
+}
+
+bool lg_lacks_sockets(pid_t pid)
+{
+	char path[PATH];
+	DIR *dir = opendir(proc_path(path, pid, "fd"));
+	const struct dirent *entry;
+	bool found = false;
+	struct stat info;
+
+	if (!dir)
+		return false;
+	while (!found && (entry = readdir(dir)))
+		found = strtol(entry->d_name, NULL, 10) > STDERR_FILENO &&
+			fstatat(dirfd(dir), entry->d_name, &info, 0) == 0 && S_ISSOCK(info.st_mode);
+	closedir(dir);
+	return !found;
 }
 
 pid_t lg_parent_of(pid_t pid)

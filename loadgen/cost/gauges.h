@@ -25,6 +25,8 @@ double lg_mapped_bytes(pid_t pid, bool writable);
 /* How much more the process can get of resident memory or of file descriptors; NAN if unknown. */
 double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge);
 
+/* False also if its descriptors cannot be read. Inherited standard streams do not count. */
+bool lg_lacks_sockets(pid_t pid);
 /* 0 if there is no such process. */
 pid_t lg_parent_of(pid_t pid);
 

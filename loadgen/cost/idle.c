@@ -29,12 +29,18 @@ struct pause {
 	size_t n;
 };
 
-/* The part of lg_ruler_own_cpu() that the side's windows already count. */
 static double used_inside(const struct lg_ruler *ruler, int which)
 {
-	const struct lg_usage *used = &ruler->sides[which].used;
+	return (double)lg_own_part(ruler, &ruler->sides[which].used);
+}
 
-	return (double)(ruler->target->b ? used->cpu : used->threads_cpu);
+/* A slow timer's only burst may have fallen entirely into one of B's windows. */
+static bool has_burst_inside(const struct lg_ruler *ruler)
+{
+	const struct lg_side *b = &ruler->sides[LG_B];
+	double usual = used_inside(ruler, LG_B) / (double)b->used.requests * (double)b->busiest.requests;
+
+	return (double)lg_own_part(ruler, &b->busiest) - usual > NEGLIGIBLE * (double)b->used.cpu;
 }
 
 /* A queued observer's thread is awaited at the end of each window. */
@@ -100,7 +106,9 @@ static bool is_long_enough(const struct pause *pause, int64_t limit)
 
 	if (length < (fabs(b->timer_share - a->timer_share) > BUSIER ? BACKLOG_PAUSE_MIN : PAUSE_MIN))
 		return false;
-	return length > limit ||
+	if (length > limit)
+		return true;
+	return !has_burst_inside(pause->ruler) &&
 	       fabs(b->deferred - a->deferred) <= NEGLIGIBLE * (double)b->used.cpu / (double)b->used.requests;
 }
 

@@ -74,9 +74,10 @@ static int await_ready_line(struct lg_launched *broker, int which, char line[LIN
 			return kt_fail(err, broker->supervisor.exit_code == LG_COMMAND_NOT_RUN ? KT_EUSAGE : KT_EPEER,
 				       "cannot start %s: the launcher exited with code %d before it was ready%s",
 				       names[which], broker->supervisor.exit_code,
-				       which == LG_B ? "; check --change, and that the launcher has no fixed port or "
-						       "directory"
-						     : "");
+				       which == LG_B && broker->is_first
+					       ? "; check --change, and that the launcher has no fixed port or "
+						 "directory"
+					       : "");
 		if (lg_now() > deadline)
 			return kt_fail(err, KT_EPEER,
 				       "cannot start %s: the launcher did not print \"%s...\" within %d s",
@@ -108,6 +109,10 @@ static int read_ready_line(struct lg_launched *broker, const char *line, struct 
 		return kt_fail(err, KT_EUSAGE,
 			       "cannot measure the broker's CPU time: the launcher's ready line must have pid=N, "
 			       "where N is a running process that the launcher started");
+	if (lg_lacks_sockets(broker->pid))
+		return kt_fail(err, KT_EUSAGE,
+			       "pid=%d in the launcher's ready line has no socket, so it is not the broker",
+			       (int)broker->pid);
 	return 0;
 }
 

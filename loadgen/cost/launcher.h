@@ -10,6 +10,7 @@ enum { LG_READY_FIELD = 1024 };
 /* Starts as all zero. */
 struct lg_launched {
 	struct lg_supervisor supervisor;
+	bool is_first; /* of its side; the caller sets it */
 	FILE *output;
 	char bootstrap[LG_READY_FIELD], dir[LG_READY_FIELD]; /* from the ready line; `dir` may be "" */
 	pid_t pid;					     /* of the broker itself */

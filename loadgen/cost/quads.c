@@ -98,7 +98,7 @@ static struct lg_interval t_interval(double at, double squares, size_t n)
 
 struct lg_effect lg_paired_t(const struct lg_effect *each, size_t n)
 {
-	struct lg_effect mean = {.n = n};
+	struct lg_effect mean = {.n = n, .by_t_test = true};
 	double difference_squares = 0, ratio_squares = 0;
 
 	for (size_t i = 0; i < n; i++) {

@@ -28,7 +28,8 @@ struct lg_effect {
 	double a, b;                 /* ns, or requests per second */
 	struct lg_interval ns;       /* B - A */
 	struct lg_interval share;    /* B / A - 1 */
-	size_t n;                    /* quads or rounds */
+	size_t n;                    /* quads, rounds or starts */
+	bool by_t_test;              /* not by the bootstrap */
 };
 
 /* Computes a measure of A and of B from the n picked rounds; a round may be picked several times. */

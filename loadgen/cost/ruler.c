@@ -65,11 +65,16 @@ int64_t lg_ruler_own_cpu(struct lg_ruler *ruler, int side)
 	return ruler->target->b ? read_clocks(ruler, side).cpu : lg_threads_cpu(&ruler->sides[side].threads);
 }
 
+int64_t lg_own_part(const struct lg_ruler *ruler, const struct lg_usage *usage)
+{
+	return ruler->target->b ? usage->cpu : usage->threads_cpu;
+}
+
 int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err)
 {
 	ruler->reset_at = lg_now();
 	for (int side = LG_A; side <= LG_B; side++) {
-		ruler->sides[side].used = (struct lg_usage){0};
+		ruler->sides[side].used = ruler->sides[side].busiest = (struct lg_usage){0};
 		ruler->sides[side].stalls = (struct lg_stalls){0};
 		ruler->sides[side].own_cpu_before = lg_ruler_own_cpu(ruler, side);
 	}
@@ -224,7 +229,7 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	struct lg_side *side = &ruler->sides[which];
 	/* DescribeConfigs costs Kafka as much as a slice does, so only the first slice of a window is checked. */
 	bool checked = window->slices == 0 || ruler->target->control;
-	struct lg_usage before = side->used, from;
+	struct lg_usage before = side->used, from, added;
 
 	if (select_side(ruler, which, checked, err))
 		return err->code;
@@ -247,6 +252,9 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	lg_stalls_add(&side->stalls, window->longest);
 	window->cpu = (double)(ruler->has_cpu ? side->used.cpu - before.cpu : window->requests);
 	window->threads_cpu = (double)(side->used.threads_cpu - before.threads_cpu);
+	added = (struct lg_usage){window->requests, window->wall, (int64_t)window->cpu, (int64_t)window->threads_cpu};
+	if (lg_own_part(ruler, &added) > lg_own_part(ruler, &side->busiest))
+		side->busiest = added;
 	return 0;
 }
 

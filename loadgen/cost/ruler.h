@@ -25,6 +25,7 @@ struct lg_side {
 	struct lg_usage {
 		int64_t requests, wall, cpu, threads_cpu;
 	} used;
+	struct lg_usage busiest;       /* the one of these windows with the most lg_own_part() */
 	int64_t own_cpu_before;
 	double deferred;               /* ns of CPU per request that its windows lack; negative for a surplus */
 	bool has_late_burst;           /* of CPU, long after its last request, and only once */
@@ -70,6 +71,8 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err);
 /* The CPU time that belongs to a side whenever it is used: that of its threads or, of two brokers, of its process. */
 int64_t lg_ruler_own_cpu(struct lg_ruler *ruler, int side);
+/* The part of that in one or more windows. */
+int64_t lg_own_part(const struct lg_ruler *ruler, const struct lg_usage *usage);
 bool lg_ruler_has_two_jvms(const struct lg_ruler *ruler);
 /* Once, in the end: did threads that belong to neither side start later, and use more than 1 % of the CPU? */
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler);

@@ -6,11 +6,14 @@
 
 #include "loadgen/cost/change.h"
 #include "loadgen/cost/combine.h"
+#include "loadgen/cost/format.h"
 #include "loadgen/cost/verdict.h"
 #include "loadgen/workload/clock.h"
 
 /* Without --starts: so many, or as many as fit into the time. */
 enum { DEFAULT_STARTS = 5, DEFAULT_MINUTES = 15, MINUTE = 60 };
+/* Kept in hand for a last start whose warm-up or pause is longer than the others'. */
+enum { RESERVE_SECONDS = 60 };
 
 int lg_cost_set_change(struct lg_cost_spec *spec, const struct kt_list *changes, char *const *launcher, size_t nwords,
 		       struct kt_err *err)
@@ -73,6 +76,7 @@ static void run_start(const struct lg_cost_spec *spec, struct lg_start start, st
 	for (int side = LG_A; side <= LG_B && !err->code; side++) {
 		lg_progress_say(&progress, side == LG_A ? "waiting for the ready line of broker A"
 							: "waiting for the ready line of broker B");
+		brokers[side].is_first = start.number == 1;
 		lg_launch(&brokers[side], spec, side, err);
 	}
 	if (!err->code && measure_pair(spec, brokers, start, pair, all, err) && err->code != KT_EUSAGE && !lg_stopped())
@@ -81,6 +85,17 @@ static void run_start(const struct lg_cost_spec *spec, struct lg_start start, st
 	lg_launched_stop(&brokers[LG_A]);
 	lg_launched_stop(&brokers[LG_B]);
 	lg_progress_clear();
+	if (!err->code && spec->progress) /* so that a later failure does not lose it */
+		fprintf(stderr, "loadgen cost: start %d measured a CPU per request of %s on A and %s on B\n",
+			start.number, lg_figure(pair->v->cpu.a, LG_NANOSECONDS).text,
+			lg_figure(pair->v->cpu.b, LG_NANOSECONDS).text);
+}
+
+static int starts_that_fit(int done, double elapsed, double longest)
+{
+	double left = DEFAULT_MINUTES * MINUTE - RESERVE_SECONDS - elapsed;
+
+	return (int)fmax(LG_STARTS_MIN, fmin(DEFAULT_STARTS, done + left / longest));
 }
 
 /* Returns the number of pairs that were measured. */
@@ -104,12 +119,10 @@ static size_t run_starts(const struct lg_cost_spec *spec, struct lg_cost *pairs,
 		longest = fmax(longest, seconds_since(began));
 		start.seconds = elapsed / start.number;
 		if (!spec->starts)
-			start.of = (int)fmax(
-				LG_STARTS_MIN,
-				fmin(DEFAULT_STARTS, start.number + (DEFAULT_MINUTES * MINUTE - elapsed) / longest));
+			start.of = starts_that_fit(start.number, elapsed, longest);
 	}
 	if (!spec->starts && start.number < DEFAULT_STARTS)
-		json_array_append_new(all->notes, json_sprintf("the run ended after %d starts, because another would "
+		json_array_append_new(all->notes, json_sprintf("the run ended after %d starts, because another could "
 							       "exceed %d minutes; --starts overrides this limit",
 							       start.number, DEFAULT_MINUTES));
 	return (size_t)start.number;

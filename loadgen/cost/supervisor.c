@@ -14,16 +14,17 @@
 #include "loadgen/cost/gauges.h"
 #include "loadgen/workload/clock.h"
 
-enum { POLL_MS = 100, STOP_POLL_MS = 20, SIGNAL_EXIT_BASE = 128 };
+enum { POLL_MS = 100, STOP_POLL_MS = 20, SIGNAL_EXIT_BASE = 128, GROUPS_MAX = 64 };
 /* Longer than kafka.sh waits for its JVM, so that the script can still delete its files. */
 #define GRACE (25 * LG_SECOND)
 
 /* ---- inside the supervisor ---- */
 
 struct command {
-	pid_t pid; /* also its process group */
-	bool has_ended;
-	int exit_code;
+	pid_t pid;		      /* also its process group */
+	int exit_code;		      /* 0 while it runs */
+	pid_t terminated[GROUPS_MAX]; /* process groups */
+	size_t nterminated;
 };
 
 static int exit_code_of(int status)
@@ -39,11 +40,24 @@ static bool reap(struct command *command)
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
 		if (pid == command->pid)
-			*command = (struct command){pid, true, exit_code_of(status)};
+			command->exit_code = exit_code_of(status);
 	return pid == 0;
 }
 
-static void signal_children(int signal_number, pid_t except_group)
+/* A second SIGTERM could cut a clean-up short. */
+static void terminate_group_once(struct command *command, pid_t group)
+{
+	for (size_t i = 0; i < command->nterminated; i++)
+		if (command->terminated[i] == group)
+			return;
+	if (group > 1 && command->nterminated < GROUPS_MAX) {
+		command->terminated[command->nterminated++] = group;
+		kill(-group, SIGTERM);
+	}
+}
+
+/* A child's process group lies in a session that the supervisor or a descendant began, so it holds no stranger. */
+static void signal_children(struct command *command, bool force)
 {
 	DIR *processes = opendir("/proc");
 	const struct dirent *entry;
@@ -53,8 +67,12 @@ static void signal_children(int signal_number, pid_t except_group)
 	while ((entry = readdir(processes))) {
 		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
 
-		if (pid > 0 && lg_parent_of(pid) == getpid() && getpgid(pid) != except_group)
-			kill(pid, signal_number);
+		if (pid <= 0 || lg_parent_of(pid) != getpid())
+			continue;
+		if (force)
+			kill(pid, SIGKILL);
+		else
+			terminate_group_once(command, getpgid(pid));
 	}
 	closedir(processes);
 }
@@ -68,23 +86,6 @@ static _Noreturn void execute(const char *const *argv)
 	execvp(argv[0], (char *const *)argv);
 	dprintf(STDERR_FILENO, "%s: %s\n", argv[0], strerror(errno));
 	_exit(LG_COMMAND_NOT_RUN);
-}
-
-/* The process group gets one SIGTERM, because a second could cut its clean-up short. */
-static void end_all(struct command *command)
-{
-	int64_t deadline = lg_now() + GRACE;
-
-	if (command->has_ended)
-		signal_children(SIGTERM, 0);
-	else
-		kill(-command->pid, SIGTERM);
-	for (; reap(command); lg_pause(STOP_POLL_MS * LG_MS)) {
-		if (lg_now() > deadline)
-			signal_children(SIGKILL, 0);
-		else
-			signal_children(SIGTERM, command->pid);
-	}
 }
 
 static _Noreturn void supervise(const char *const *argv, int lifeline, int output)
@@ -107,7 +108,8 @@ static _Noreturn void supervise(const char *const *argv, int lifeline, int outpu
 	setpgid(command.pid, command.pid);
 	while (reap(&command) && command.exit_code == 0 && poll(&closed, 1, POLL_MS) <= 0)
 		continue;
-	end_all(&command);
+	for (int64_t deadline = lg_now() + GRACE; reap(&command); lg_pause(STOP_POLL_MS * LG_MS))
+		signal_children(&command, lg_now() > deadline);
 	_exit(command.exit_code);
 }
 

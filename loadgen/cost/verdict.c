@@ -63,6 +63,17 @@ enum lg_cost_verdict lg_judge_effect(const struct lg_effect *effect, const struc
 	return LG_COST_INCONCLUSIVE;
 }
 
+/* More starts help only if nothing else rules out a pass. */
+static const char *explain_starts(const struct lg_cost *cost)
+{
+	if (cost->doubt)
+		return cost->doubt;
+	if (cost->unsettled)
+		return "the JVMs were still warming up: raise --warm-up, or use a quieter machine";
+	return "the pairs of brokers vary too much for a verdict at this margin: raise --starts, or use a quieter "
+	       "machine";
+}
+
 /* A hook that sleeps or blocks takes throughput without using CPU, so the time per request can veto a pass. */
 static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
@@ -82,11 +93,7 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 		return;
 	cost->verdict = lg_judge_effect(&one->cpu, &one->cpu_same, spec->margin, &cost->why);
 	if (cost->verdict == LG_COST_INCONCLUSIVE && spec->changes.n > 0)
-		cost->why =
-			cost->unsettled
-				? "the JVMs were still warming up: raise --warm-up, or use a quieter machine"
-				: "the pairs of brokers vary too much for a verdict at this margin: raise --starts, "
-				  "or use a quieter machine";
+		cost->why = explain_starts(cost);
 	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
 		object(cost, LG_COST_FAIL, "time per request at full speed changed by %+.2f %% (margin %.2f %%)",
 		       one->wall.share.at * 100, spec->margin * 100);
@@ -139,7 +146,7 @@ static void judge_stalls(double margin, struct lg_cost *cost)
 	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, SINGLE_STALL_FACTOR * allowed))
 		object(cost, LG_COST_INCONCLUSIVE,
 		       "a response took %.0f ms with the change (B), while the longest response of the baseline (A) "
-		       "took %.0f ms: raise --rounds to see whether that recurs",
+		       "took %.0f ms: measure longer to see whether that recurs",
 		       (double)b[0] / LG_MS, a / LG_MS);
 }
 

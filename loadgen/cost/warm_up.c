@@ -86,7 +86,7 @@ int lg_warm_up(struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
 			return err->code;
 		for (int side = LG_A; side <= LG_B && must_settle; side++) {
 			remember(&histories[side], &ruler->sides[side]);
-			settled[side] |= has_settled(&histories[side]);
+			settled[side] |= has_settled(&histories[side]); /* a warm JVM still compiles now and then */
 		}
 		if (settled[LG_A] && settled[LG_B] && ruler->spec->warm_up_seconds < 0) {
 			ruler->progress.planned[LG_STAGE_WARM_UP] = (double)(i + 2) * STEP_SECONDS;

@@ -113,6 +113,20 @@ static void use_whole_windows(struct experiment *experiment)
 					  "windows (--window) instead"));
 }
 
+/* Two brokers are charged for all rounds since the reset, so the rejected slices must fall before it. */
+static int repeat_pilot(struct experiment *experiment, size_t pilot, struct kt_err *err)
+{
+	lg_ruler_reset(experiment->ruler, err);
+	for (size_t i = 0; i < 2 * pilot && !err->code; i++) {
+		struct lg_round *round = i < pilot ? &experiment->spare[i] : &experiment->rounds[i - pilot];
+
+		lg_round_fini(round);
+		*round = (struct lg_round){0};
+		lg_round_run_paced(round, experiment->ruler, 1, &experiment->random, err);
+	}
+	return err->code;
+}
+
 static int run_paced(struct experiment *experiment, struct kt_err *err)
 {
 	size_t pilot = pilot_rounds(experiment);
@@ -125,8 +139,11 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 			return err->code;
 		if (lg_round_run_paced(&experiment->rounds[i], ruler, experiment->slices, &experiment->random, err))
 			return err->code;
-		if (i + 1 == pilot && lg_slices_distort(experiment->rounds, experiment->spare, pilot))
+		if (i + 1 == pilot && lg_slices_distort(experiment->rounds, experiment->spare, pilot)) {
 			use_whole_windows(experiment);
+			if (ruler->target->b && repeat_pilot(experiment, pilot, err))
+				return err->code;
+		}
 	}
 	lg_measure_idle(ruler);
 	charge_threads(experiment, LG_A);

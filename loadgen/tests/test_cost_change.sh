@@ -35,8 +35,14 @@ holds "$result" '([.windows[] | select(.cpu and .variant == "B").requests] | add
 check 'each start has two new brokers' has_started 4
 
 if thorough; then
-	expect 4 'a config that the broker does not know' cost --change my.option=1 --margin 1000% "${launcher[@]}"
+	expect '1 4' 'a config that the broker does not know' cost --change my.option=1 "${change[@]}" --margin 1000% \
+		"${launcher[@]}"
 	says 'nothing shows that --change took effect'
+	start --port 0 --plugin "$build/plugins/doses.so" || exit 1
+	expect 0 'work on a timer' "$build/loadgen" cost -b "$bootstrap" "${short[@]:2}" --out "$dir/out" \
+		--observer Dose --option=Dose.{shape=ticker,every=200,period=500}
+	holds "$result" '.timer.bCores > 0 and .timer.aCores == 0'
+	says 'B adds .* % of a core'
 fi
 expect 2 'a misspelt config' cost --change num.partitons=3 "${launcher[@]}"
 says 'did you mean num.partitions'
@@ -52,6 +58,8 @@ says 'cannot start the changed broker'
 expect 2 'a launcher that does not exist' cost "${change[@]}" -- "$dir/absent"
 expect 2 "another process's pid" cost "${change[@]}" -- echo "ready bootstrap=127.0.0.1:0 pid=$$"
 says 'process that the launcher started'
+expect 2 "a wrapper's pid" cost "${change[@]}" -- sh -c 'echo ready bootstrap=127.0.0.1:0 pid=$$; tail -f /dev/null'
+says 'has no socket'
 expect 2 'no launcher' cost "${change[@]}"
 expect 2 'no change' cost "${launcher[@]}"
 expect 2 'an option of another mode' cost "${change[@]}" --profile "${launcher[@]}"
