@@ -41,10 +41,11 @@ static int copy_configs(const struct kw_DescribeConfigsResponse_DescribeConfigsR
 		const struct kw_DescribeConfigsResponse_DescribeConfigsResourceResult *config = &result->configs.v[i];
 		struct lg_property copy;
 
-		if (config->value.n < 0 || (scope != LG_CONFIG_EFFECTIVE && config->configSource != source))
+		if (scope != LG_CONFIG_KNOWN &&
+		    (config->value.n < 0 || (scope != LG_CONFIG_EFFECTIVE && config->configSource != source)))
 			continue;
 		copy.name = kw_strndup(arena, config->name.s, (size_t)config->name.n);
-		copy.value = kw_strndup(arena, config->value.s, (size_t)config->value.n);
+		copy.value = config->value.n < 0 ? "" : kw_strndup(arena, config->value.s, (size_t)config->value.n);
 		if (!configs->v || !copy.name || !copy.value)
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 		configs->v[configs->n++] = copy;

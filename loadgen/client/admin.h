@@ -16,6 +16,7 @@ struct lg_resource {
 
 enum lg_config_scope {
 	LG_CONFIG_EFFECTIVE,
+	LG_CONFIG_KNOWN,  /* also those without a value, which get "" */
 	LG_CONFIG_OWN,	  /* only the dynamic configs of the resource itself */
 	LG_CONFIG_STATIC, /* only those from a broker's properties */
 };
@@ -27,7 +28,7 @@ int lg_rejected(const char *operation, int code, struct kw_str message, struct k
 const void *lg_call(struct kc_conn *conn, int api, int max_version, const void *request, struct kw_arena *arena,
 		    struct kt_err *err);
 
-/* Describes one config or, if key is NULL, all. Configs without a value are left out. */
+/* Describes one config or, if key is NULL, all. Configs without a value are left out, unless the scope has them. */
 int lg_configs_describe(struct kc_conn *conn, struct lg_resource resource, const char *key, enum lg_config_scope scope,
 			struct kw_arena *arena, struct lg_properties *configs, struct kt_err *err);
 /* NULL if the config is not among them. */

@@ -14,7 +14,7 @@
 #define LOG_GROWTH_MIN 2
 
 struct configs {
-	struct lg_properties effective, from_file;
+	struct lg_properties known, from_file;
 };
 
 static bool is_logger(const char *name)
@@ -46,20 +46,21 @@ static int describe(struct kc_cluster *cluster, struct kw_arena *arena, struct c
 		return kt_fail(err, KT_EPEER, "Metadata lists no broker");
 	snprintf(id, sizeof id, "%d", (int)nodes->id);
 	if (kc_cluster_node(cluster, nodes->id, kc_now_ms() + LG_ADMIN_MS, &conn, err) ||
-	    lg_configs_describe(conn, broker, NULL, LG_CONFIG_EFFECTIVE, arena, &configs->effective, err))
+	    lg_configs_describe(conn, broker, NULL, LG_CONFIG_KNOWN, arena, &configs->known, err))
 		return err->code;
 	return lg_configs_describe(conn, broker, NULL, LG_CONFIG_STATIC, arena, &configs->from_file, err);
 }
 
-/* A plugin's own options and secrets have no value in DescribeConfigs. */
-static void check_unreported(const char *name, const struct configs *b, struct lg_cost *cost, struct kt_err *err)
+/* A plugin's own options are unknown to A, and secrets have no value. */
+static void check_unreported(const char *name, const struct configs *a, struct lg_cost *cost, struct kt_err *err)
 {
+	const char *value = lg_config_value(&a->known, name);
 	struct kt_near near;
 
 	kt_near_init(&near, name);
-	for (int i = 0; i < b->effective.n; i++)
-		kt_near_offer_config(&near, b->effective.v[i].name);
-	if (lg_config_value(&b->effective, name))
+	for (int i = 0; i < a->known.n && !value; i++)
+		kt_near_offer_config(&near, a->known.v[i].name);
+	if (value && (*value || loads_plugin(name)))
 		kt_fail(err, KT_EUSAGE, "--change %s did not take effect: the launcher must apply --set NAME=VALUE",
 			name);
 	else if (near.best)
@@ -78,17 +79,18 @@ static void compare(const struct lg_properties *changes, const struct configs *a
 
 	for (int i = 0; i < changes->n; i++) {
 		const char *name = changes->v[i].name;
+		bool is_reported = lg_config_value(&a->known, name) && lg_config_value(&b->from_file, name);
 
 		if (is_logger(name))
 			continue;
-		has_plugin |= loads_plugin(name) && lg_config_value(&b->from_file, name);
-		if (!lg_config_value(&b->from_file, name)) {
+		has_plugin |= is_reported && loads_plugin(name);
+		if (!is_reported) {
 			has_unreported = true;
-			check_unreported(name, b, cost, err);
+			check_unreported(name, a, cost, err);
 		} else if (is_same(&a->from_file, &b->from_file, name)) {
 			kt_fail(err, KT_EUSAGE,
 				"--change %s changes nothing: the launcher gives both brokers the same value", name);
-		} else if (is_same(&a->effective, &b->effective, name)) {
+		} else if (is_same(&a->known, &b->known, name)) {
 			json_array_append_new(cost->notes,
 					      json_sprintf("--change sets %s to its default, which A has too", name));
 		}

@@ -16,30 +16,35 @@ struct combination {
 	struct lg_cost *cost;
 };
 
-static struct lg_interval around_zero(struct lg_interval interval, double at_least)
+/* The share by which equal brokers could differ. It is the spread between the pairs, without the part that grows with
+ * B's overhead. A few pairs can agree by accident, so it is at least the error that their own rounds show. */
+static double noise_of(const struct combination *all, const struct lg_effect *mean, const struct lg_effect *each)
 {
-	double error = fmax(interval.high - interval.at, at_least);
+	double between = mean->share.high - mean->share.at, within = 0;
 
-	return (struct lg_interval){0, -error, error};
+	for (size_t i = 0; i < all->n; i++)
+		within = hypot(within, (each[i].share.high - each[i].share.low) / 2 / (double)all->n);
+	return fmax(fmax(between, within) / fmax(1 + mean->share.at, 1), all->cost->unsettled ? UNSETTLED_NOISE : 0);
 }
 
-/* `effect` is a member of all->cost, and is computed from the same member of each pair. `noise`, unless NULL, gets the
- * interval that equal brokers would have, given the spread between the pairs. */
-static void combine(const struct combination *all, struct lg_effect *effect, struct lg_effect *noise)
+/* `effect` is a member of all->cost, and is computed from the same member of each pair. `same` may be NULL. */
+static void combine(const struct combination *all, struct lg_effect *effect, struct lg_effect *same)
 {
 	size_t offset = (size_t)((char *)effect - (char *)all->cost);
-	double noise_min = all->cost->unsettled ? UNSETTLED_NOISE : 0;
 	struct lg_effect each[LG_STARTS_MAX] = {0};
+	double noise;
 
 	for (size_t i = 0; i < all->n; i++)
 		memcpy(&each[i], (const char *)&all->pairs[i] + offset, sizeof *each);
 	*effect = lg_paired_t(each, all->n);
-	if (noise)
-		*noise = (struct lg_effect){.a = effect->a,
-					    .b = effect->a,
-					    .ns = around_zero(effect->ns, noise_min * effect->a),
-					    .share = around_zero(effect->share, noise_min),
-					    .n = all->n};
+	if (!same)
+		return;
+	noise = noise_of(all, effect, each);
+	*same = (struct lg_effect){.a = effect->a,
+				   .b = effect->a,
+				   .ns = {0, -noise * effect->a, noise * effect->a},
+				   .share = {0, -noise, noise},
+				   .n = all->n};
 }
 
 /* A pair that lacks an API of the workload has a doubt for that. */

@@ -171,7 +171,7 @@ static void print_timer_work(const struct lg_cost *cost, FILE *out)
 
 	fprintf(out, "  timer work, which goes on without requests: B adds %s of a core to A's %s\n", added.text,
 		lg_figure(timer->a, LG_SHARE).text);
-	if (cost->rate > 0)
+	if (cost->rate > 0 && fabs(timer->ns.at) >= TIMER_MIN)
 		fprintf(out, "    at this rate, that is %s of the change in CPU per request\n",
 			lg_figure(timer->ns.at / cost->rate * LG_SECOND, LG_NANOSECONDS).text);
 }

@@ -69,7 +69,7 @@ void lg_progress_round(struct lg_cost_progress *progress, enum lg_stage stage, s
 	}
 	left = seconds_left(total, done, (double)(lg_now() - progress->began) / LG_SECOND);
 	left += (progress->start.of - progress->start.number) *
-		(progress->start.seconds > 0 ? progress->start.seconds : total);
+		(progress->start.seconds > 0 ? progress->start.seconds : progress->start.launch_seconds + total);
 	in_minutes = left >= 2 * MINUTE;
 	snprintf(text, sizeof text, "stage %d of %d (%s), about %.0f %s left", number, stages, stage_names[stage],
 		 in_minutes ? left / MINUTE : ceil(left), in_minutes ? "min" : "s");

@@ -18,8 +18,9 @@ enum lg_stage {
 
 /* One of the starts of `--change`. */
 struct lg_start {
-	int number, of; /* from 1 */
-	double seconds; /* that an earlier one took on average, or 0 */
+	int number, of;	       /* from 1 */
+	double seconds;	       /* that an earlier one took on average, or 0 */
+	double launch_seconds; /* until its brokers were ready */
 };
 
 struct lg_cost_progress {

@@ -72,6 +72,7 @@ static void run_start(const struct lg_cost_spec *spec, struct lg_start start, st
 {
 	const struct lg_cost_progress progress = {.quiet = !spec->progress, .start = start};
 	struct lg_launched brokers[2] = {0};
+	int64_t began = lg_now();
 
 	for (int side = LG_A; side <= LG_B && !err->code; side++) {
 		lg_progress_say(&progress, side == LG_A ? "waiting for the ready line of broker A"
@@ -79,6 +80,7 @@ static void run_start(const struct lg_cost_spec *spec, struct lg_start start, st
 		brokers[side].is_first = start.number == 1;
 		lg_launch(&brokers[side], spec, side, err);
 	}
+	start.launch_seconds = seconds_since(began);
 	if (!err->code && measure_pair(spec, brokers, start, pair, all, err) && err->code != KT_EUSAGE && !lg_stopped())
 		for (int side = LG_A; side <= LG_B; side++)
 			lg_launched_explain(&brokers[side], side, err);

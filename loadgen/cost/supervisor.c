@@ -1,6 +1,5 @@
 #include "loadgen/cost/supervisor.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -59,22 +58,15 @@ static void terminate_group_once(struct command *command, pid_t group)
 /* A child's process group lies in a session that the supervisor or a descendant began, so it holds no stranger. */
 static void signal_children(struct command *command, bool force)
 {
-	DIR *processes = opendir("/proc");
-	const struct dirent *entry;
+	pid_t children[GROUPS_MAX];
+	size_t n = lg_list_children(getpid(), children, GROUPS_MAX);
 
-	if (!processes)
-		return;
-	while ((entry = readdir(processes))) {
-		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		if (pid <= 0 || lg_parent_of(pid) != getpid())
-			continue;
+	for (size_t i = 0; i < n; i++) {
 		if (force)
-			kill(pid, SIGKILL);
+			kill(children[i], SIGKILL);
 		else
-			terminate_group_once(command, getpgid(pid));
+			terminate_group_once(command, getpgid(children[i]));
 	}
-	closedir(processes);
 }
 
 static _Noreturn void execute(const char *const *argv)

@@ -100,7 +100,7 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = "the CPU overhead is within --margin, but the increase in time per request at maximum "
-			    "throughput may exceed that limit";
+			    "throughput may exceed that limit: measure longer";
 	}
 }
 

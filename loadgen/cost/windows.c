@@ -8,6 +8,7 @@
 
 #include "loadgen/cost/idle.h"
 #include "loadgen/cost/memory.h"
+#include "loadgen/cost/unseen.h"
 #include "loadgen/cost/warm_up.h"
 #include "loadgen/cost/profile.h"
 #include "loadgen/cost/rate.h"
@@ -131,6 +132,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 {
 	size_t pilot = pilot_rounds(experiment);
 	struct lg_ruler *ruler = experiment->ruler;
+	int64_t ended_cpu = lg_ended_threads_cpu(ruler);
 
 	for (size_t i = 0; i < experiment->n; i++) {
 		lg_progress_round(&experiment->ruler->progress, LG_STAGE_PACED, i + MIN(i, pilot),
@@ -145,6 +147,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 				return err->code;
 		}
 	}
+	lg_check_unseen_cpu(ruler, ended_cpu, experiment->cost);
 	lg_measure_idle(ruler);
 	charge_threads(experiment, LG_A);
 	charge_threads(experiment, LG_B);

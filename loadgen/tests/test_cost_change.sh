@@ -46,6 +46,7 @@ if thorough; then
 fi
 expect 2 'a misspelt config' cost --change num.partitons=3 "${launcher[@]}"
 says 'did you mean num.partitions'
+expect 2 'one that the broker takes for an option' cost --change observer.class.nam=Dose "${launcher[@]}"
 expect 2 'a config that A has too' cost "${change[@]}" "${launcher[@]}" --set num.partitions=3
 says 'changes nothing'
 expect 2 'a launcher that drops its arguments' cost "${change[@]}" -- bash -c "'$dir/launcher' env"
