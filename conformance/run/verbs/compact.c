@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "conformance/base/vars.h"
@@ -82,11 +83,16 @@ static bool is_gone(json_t *subject, json_int_t offset)
 	return true;
 }
 
+/* kc_now_ms() when a case last saw its partition compacted. A cleaner takes one partition after another, so a case's
+ * wait starts again whenever the queue has moved. */
+static _Atomic int64_t last_compacted_at;
+
 /* Fetches from that record on until it is not there, or the time is up; the outcome is the last fetch's, and `gone`. */
-static int await(struct cf_run *run, json_t *args, int64_t deadline, struct cf_outcome *out, struct kt_err *err)
+static int await(struct cf_run *run, json_t *args, int64_t ms, struct cf_outcome *out, struct kt_err *err)
 {
 	json_int_t offset = json_integer_value(json_object_get(args, "gone"));
 	json_t *fetch = json_pack("{s:O, s:I}", "topic", json_object_get(args, "topic"), "offset", offset);
+	int64_t started_at = kc_now_ms();
 	bool gone;
 
 	if (json_object_get(args, "partition"))
@@ -97,7 +103,9 @@ static int await(struct cf_run *run, json_t *args, int64_t deadline, struct cf_o
 		gone = is_gone(out->subject, offset);
 		if (out->subject)
 			json_object_set_new(out->subject, "gone", json_boolean(gone));
-		if (gone || kc_now_ms() >= deadline)
+		if (gone && ms)
+			last_compacted_at = kc_now_ms();
+		if (gone || kc_now_ms() >= MAX(started_at, last_compacted_at) + ms)
 			break;
 		cf_outcome_fini(out);
 		nanosleep(&ts, NULL);
@@ -143,7 +151,7 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 		return kt_fail(err, KT_ETIMEOUT,
 			       "did not wait for compaction, because an earlier case of this run already timed "
 			       "out waiting for the broker's log cleaner");
-	if (set_ratio(run, topic, "0", err) || await(run, args, kc_now_ms() + ms, out, err))
+	if (set_ratio(run, topic, "0", err) || await(run, args, ms, out, err))
 		return err->code;
 	if (cf_flag(out->subject, "gone") && state)
 		*state = CF_COMPACTION_SEEN;
