@@ -41,6 +41,7 @@ void cf_pair_init(struct cf_pair *pair, const struct cf_pair_setup *setup, const
 		cf_run_init(run, setup->targets[side], run_name, index);
 		pair->watchers[side] = cf_watch(run);
 		run->watcher = &pair->watchers[side];
+		run->adapts_creation = true;
 		cf_run_set(run, "brokerId", json_integer(run->target->broker_id));
 		cf_run_set(run, "broker", json_sprintf("%d", run->target->broker_id));
 	}

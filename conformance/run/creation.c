@@ -194,11 +194,21 @@ static bool expects_replicas(const struct cf_case *cas)
 	return false;
 }
 
+void cf_creation_add_configs(const struct cf_target *target, const struct cf_step *step, json_t *topic)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (target->profile->topic_configs, name, value)
+		if (!cf_mentions(topic, name) && !(step && expects(step, name)))
+			json_array_append_new(cf_array_member(topic, "configs"),
+					      json_pack("{s:s, s:s}", "name", name, "value", json_string_value(value)));
+}
+
 json_t *cf_creation_adapt(const struct cf_run *run, json_t *body)
 {
-	bool counts_replicas = expects_replicas(run->instance->cas);
-	json_t *copy = json_deep_copy(body), *topic, *value;
-	const char *name;
+	bool counts_replicas = run->instance && expects_replicas(run->instance->cas);
+	json_t *copy = json_deep_copy(body), *topic;
 	size_t i;
 
 	json_array_foreach (json_object_get(copy, "topics"), i, topic) {
@@ -206,11 +216,7 @@ json_t *cf_creation_adapt(const struct cf_run *run, json_t *body)
 
 		if (!counts_replicas && !cf_at(topic, "assignments[0]") && (factor == 1 || factor == CF_DEFAULT_FACTOR))
 			json_object_set_new(topic, "replicationFactor", json_integer(cf_target_factor(run->target)));
-		json_object_foreach (run->target->profile->topic_configs, name, value)
-			if (!cf_mentions(topic, name) && !expects(run->step, name))
-				json_array_append_new(
-					cf_array_member(topic, "configs"),
-					json_pack("{s:s, s:s}", "name", name, "value", json_string_value(value)));
+		cf_creation_add_configs(run->target, run->step, topic);
 	}
 	return copy;
 }

@@ -18,6 +18,9 @@ void cf_creation_learn(struct cf_target *target, struct cf_profile *profile);
 
 /* Returns the error with which a known limit has denied a topic of a CreateTopics or CreatePartitions request, or 0. */
 int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response);
+/* Adds --topic-config to a topic of a CreateTopics request, except the configs that it has or that the expectations of
+ * `step`, which may be NULL, mention. */
+void cf_creation_add_configs(const struct cf_target *target, const struct cf_step *step, json_t *topic);
 /* Returns a new copy of a case's CreateTopics request, with the accepted replication factor instead of 1 and with
  * --topic-config. A value that the case's expectations mention is left alone. */
 json_t *cf_creation_adapt(const struct cf_run *run, json_t *body);

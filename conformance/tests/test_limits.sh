@@ -7,6 +7,7 @@ result=$dir/out/result.json
 only_cases sanity records/crc.flipped-byte.json produce/{topics,partial-failure}.json offsets/store.none.json \
 	topics/{several,assignments}.json configs/create.{unknown,apart}.json api/{topics.create,configs.inherited}.json
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" "$@"; }
+compare() { "$build/conformance" diff -b "$bootstrap" --family configs --valid-only --seed 1 --count 8 "$@"; }
 # deny ERROR MATCH_MEMBERS: prints a rule for CreateTopics.
 deny() {
 	echo '{"match": {"api": "CreateTopics", '"$2"'},
@@ -24,6 +25,8 @@ for error in POLICY_VIOLATION INVALID_REPLICATION_FACTOR; do
 	says "^unsupported +topics.assignments .*$error: house rule"
 	says "^PASS: .* cases could not run under the cluster's limits"
 	says '^  topic-admin .* 1 denied'
+	expect 0 'diff uses that factor too' compare
+	says 'not compared.*manual assignments'
 done
 for error in INVALID_REQUEST UNKNOWN_SERVER_ERROR; do
 	rules "$(deny $error '"fields": {"topics.replicationFactor": {"min": -1, "max": 2}}')"
@@ -45,6 +48,7 @@ says 'Nothing can be tested.*house rule.*--topic-config'
 expect 0 'and is given' run --topic-config retention.ms=3600000
 says '^pass +topics.several'
 says '^pass +configs.create.unknown'
+expect 0 'to diff too' compare --topic-config retention.ms=3600000
 rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_RECORD",
 	"set": {"responses.partitionResponses.errorMessage": "not JSON"}}}'
 expect 4 'a validator rejects the sanity record' run

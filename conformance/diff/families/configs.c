@@ -5,6 +5,8 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/diff/sequence.h"
+#include "conformance/run/creation.h"
+#include "conformance/target/new_topic.h"
 
 enum { TOPICS = 3, VALUE_SIZE = 64, SAFE_INDEX_BYTES = 1024, SET = 0, DELETE, APPEND, SUBTRACT };
 
@@ -150,6 +152,22 @@ static json_t *draw_configs(struct cf_sequence *seq, int least, bool incremental
 
 /* ---- topics ---- */
 
+/* Whether both clusters let a partition be assigned to the tested broker alone. */
+static bool may_assign(const struct cf_sequence *seq)
+{
+	for (int side = 0; side < CF_SIDES; side++) {
+		const struct cf_target *target = seq->pair.setup.targets[side];
+		int error = target->limits ? target->limits->assignment_error : 0;
+
+		if (cf_target_factor(target) != 1 || (error && !cf_is_vague_denial(error))) {
+			cf_append_unique(seq->absent, json_string("manual assignments"));
+			return false;
+		}
+	}
+	return true;
+}
+
+/* When the request is sent, each cluster's own replication factor replaces 1. */
 static json_t *draw_new_topic(struct cf_sequence *seq, int index)
 {
 	static const char *const wrong_names[] = {"${run} space", "${run}/slash", ""};
@@ -162,7 +180,7 @@ static json_t *draw_new_topic(struct cf_sequence *seq, int index)
 	topic = cf_json("{'name': '%s', 'numPartitions': %d, 'replicationFactor': 1}", name, 1 + cf_unusual(seq, 4));
 	if (cf_invalid(seq, 12))
 		cf_add(topic, "", cf_json("{%s}", size));
-	else if (cf_unusual(seq, 5))
+	else if (cf_unusual(seq, 5) && may_assign(seq))
 		cf_add(topic, "",
 		       cf_json("{'numPartitions': -1, 'replicationFactor': -1, 'assignments': [{'partitionIndex': %d, "
 			       "'brokerIds': ['$brokerId']}]}",
@@ -170,6 +188,7 @@ static json_t *draw_new_topic(struct cf_sequence *seq, int index)
 	else if (cf_unusual(seq, 8))
 		cf_add(topic, "", cf_json("{'numPartitions': -1}"));
 	json_object_set_new(topic, "configs", draw_configs(seq, 0, false));
+	cf_creation_add_configs(seq->pair.setup.targets[CF_B], NULL, topic);
 	return topic;
 }
 
@@ -244,7 +263,7 @@ static void grow(struct cf_sequence *seq)
 	struct cf_ask ask = to_broker(seq, KW_API_CreatePartitions, 0);
 	int topic = draw_topic(seq), fewer = cf_draw(seq, 2);
 	const struct state *s = seq->state;
-	bool placed = cf_unusual(seq, 2);
+	bool placed = cf_unusual(seq, 2) && may_assign(seq);
 	int count = s->partitions[topic] + (cf_invalid(seq, 3) ? -fewer : 1);
 
 	cf_ask(seq, ask,
