@@ -117,14 +117,20 @@ static int find_coordinator(struct cf_run *run, struct cf_destination to, struct
 	return err->code;
 }
 
-static int find_other(const struct cf_target *target, struct cf_link *link, struct kt_err *err)
+/* Prefers a broker that led a partition at set-up, so that a request after a `move` reaches the former leader. */
+static int find_other(const struct cf_run *run, enum cf_role role, struct cf_link *link, struct kt_err *err)
 {
-	json_t *broker;
+	json_t *broker, *other = NULL;
 	size_t i;
 
-	json_array_foreach (json_object_get(target->metadata, "brokers"), i, broker)
-		if (cf_integer(broker, "port", 0) != link->port || strcmp(cf_text(broker, "host"), link->host) != 0)
-			return cf_node_address(broker, link->host, &link->port, err);
+	json_array_foreach (json_object_get(run->target->metadata, "brokers"), i, broker) {
+		if (cf_integer(broker, "port", 0) == link->port && strcmp(cf_text(broker, "host"), link->host) == 0)
+			continue;
+		if (!other || (role == CF_TO_LEADER && cf_contains(run->leaders, json_object_get(broker, "nodeId"))))
+			other = broker;
+	}
+	if (other)
+		return cf_node_address(other, link->host, &link->port, err);
 	return kt_fail(err, KT_EABSENT, "the case needs a second broker, but the cluster has only one");
 }
 
@@ -142,7 +148,8 @@ static struct cf_link *look_up(struct cf_run *run, const char *actor, struct cf_
 	else if (to.role == CF_TO_GROUP || to.role == CF_TO_TRANSACTION)
 		find_coordinator(run, to, &link, err);
 	to.other |= misroutes;
-	if (err->code || (to.other && find_other(target, &link, err)) || cf_target_act_as(target, actor, &link, err))
+	if (err->code || (to.other && find_other(run, to.role, &link, err)) ||
+	    cf_target_act_as(target, actor, &link, err))
 		return NULL;
 	kept = keep_link(run, actor, &link, err);
 	if (misroutes) {
