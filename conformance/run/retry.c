@@ -24,14 +24,26 @@ bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 	return seen->retriable || seen->throttled || seen->too_slow || seen->reordered;
 }
 
+/* Brokers apply changes of topics and configs one after another, so the many jobs of a distant run delay each other. */
+static bool awaits_metadata(const struct cf_step *step)
+{
+	int api = kw_api_key(cf_text(step->args, "api"));
+
+	return step->within && (strcmp(step->verb->name, "describe") == 0 || api == KW_API_DescribeConfigs ||
+				api == KW_API_Metadata || api == KW_API_DescribeTopicPartitions);
+}
+
 /* Followers delay the high watermark, so reads of a replicated topic may have to be repeated. Records
  * count as missing only after a client's patience. */
-static int patience_ms(const struct cf_profile *profile, const struct cf_step *step, enum cf_kind kind)
+static int patience_ms(const struct cf_target *target, const struct cf_step *step, enum cf_kind kind)
 {
+	const struct cf_profile *profile = target->profile;
+	bool is_slow = target->distance_ms || (target->limits && target->limits->patient);
 	bool reads = strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
 	bool replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 
-	if (reads && replicated && (kind == CF_KIND_LOST || kind == CF_KIND_CHANGED))
+	if ((reads && replicated && (kind == CF_KIND_LOST || kind == CF_KIND_CHANGED)) ||
+	    (is_slow && awaits_metadata(step)))
 		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));
 	return cf_profile_wait(profile, reads && !step->within && replicated ? REPLICATION_MS : step->within);
 }
@@ -48,8 +60,7 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 		   int64_t started_at)
 {
 	enum cf_verdict verdict = j->verdict;
-	const struct cf_profile *profile = run->target->profile;
-	int64_t deadline = started_at + patience_ms(profile, step, j->kind);
+	int64_t deadline = started_at + patience_ms(run->target, step, j->kind);
 	/* A denial with another error may still come from the previous ACLs. */
 	bool may_be_stale = verdict == CF_PASS_LENIENT && step->within && step->consequence == CF_KIND_UNAUTHORIZED;
 

@@ -37,6 +37,12 @@ rules "$(on OffsetFetch '"version": 4' '{"set": {"topics.partitions.committedOff
 expect 1 'a wrong value in the middle of a pipeline' run --only fetch.distant
 says 'OffsetFetch v4 .* returned offsets that the newest'
 
+echo '{"id": "fetch.stale", "title": "T", "requirements": ["fetch.seek"], "steps": [
+	{"send": {"api": "Metadata", "version": 4, "body": {"topics": []}},
+	 "expect": {"body": {"clusterId": {"$not": "stale"}}}, "within": 1}]}' >"$KASSAY_DATA/cases/fetch/stale.json"
+rules "$(on Metadata '"version": 4, "times": 5' '{"set": {"clusterId": "stale"}}')"
+expect 0 "stale metadata gets a client's patience" run --only fetch.stale
+
 start_distant --mutant fetch.time-as-earliest || exit 1
 expect 1 'a wrong lookup' run --only fetch.distant
 holds "$result" '[.causes[].cases[]] == ["fetch.distant"]'
