@@ -175,7 +175,9 @@ json_t *cf_row_impact(json_t *row, json_t *apis)
 	else if (!*when && !*cf_text(row, "workflow"))
 		when = "with the requests of this case";
 	rating = rate(row, !*when);
-	if (unused) {
+	if (cf_flag(row, "suspected")) {
+		when = "but the request that causes it is a guess, because several cases were running";
+	} else if (unused) {
 		snprintf(text, sizeof text, "%s%swith %s v%lld, which no current client chooses", when,
 			 *when ? " and " : "", cf_text(unused, "api"), cf_integer(unused, "version", 0));
 		when = text;

@@ -1,10 +1,12 @@
 #include "conformance/run/crash.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "conformance/run/redact.h"
 #include "conformance/run/restart.h"
 #include "conformance/run/result.h"
+#include "conformance/target/resend.h"
 
 /* Whether a request of the case went out on a connection that then ended or fell silent. */
 static bool lost_connection(json_t *row)
@@ -146,7 +148,70 @@ static bool may_restart(const struct cf_target *target)
 	return profile->cluster_wide == CF_CLAIMS_PRESENT || refuses_connections(target);
 }
 
-int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+/* Sends nothing. A refusal goes into the thread's trail. */
+static bool listens(const struct cf_target *target, const char *host, int port)
+{
+	struct kc_conn *conn;
+
+	if (kc_connect(host, port, "", kc_now_ms() + target->profile->timeout, &conn, &(struct kt_err){0}) == 0) {
+		kc_free(conn);
+		return true;
+	}
+	if (errno == ECONNREFUSED)
+		cf_trail_note_refusal(host, port);
+	return false;
+}
+
+static bool peer_listens(const struct cf_target *target, json_t *peer)
+{
+	char host[KT_HOST_MAX];
+	int port = 0;
+
+	return cf_node_address(peer, host, &port, &(struct kt_err){0}) == 0 && listens(target, host, port);
+}
+
+void cf_watch_peers(const struct cf_target *target)
+{
+	json_t *peers = json_array(), *broker;
+	size_t i;
+
+	json_array_foreach (json_object_get(target->metadata, "brokers"), i, broker)
+		if (cf_integer(broker, "nodeId", -1) != target->broker_id && peer_listens(target, broker))
+			json_array_append(peers, broker);
+	json_decref(target->limits->peers);
+	target->limits->peers = peers;
+}
+
+bool cf_lost_peer(json_t *row, const struct cf_trail *trail)
+{
+	if (cf_row_verdict(row) != CF_FAIL && cf_row_verdict(row) != CF_INCONCLUSIVE)
+		return false;
+	if (trail->silent_port && json_array_size(trail->target->limits->peers) > 0)
+		listens(trail->target, trail->silent_host, trail->silent_port);
+	return trail->peer_down;
+}
+
+static int await_peers(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + target->profile->recovery_ms;
+	json_t *peer;
+	size_t i;
+
+	json_array_foreach (target->limits->peers, i, peer) {
+		json_int_t id = cf_integer(peer, "nodeId", -1);
+
+		if (peer_listens(target, peer))
+			continue;
+		fprintf(stderr, "conformance run: broker %lld is down; waiting up to %d s for it to come back\n", id,
+			target->profile->recovery_ms / 1000);
+		while (!peer_listens(target, peer))
+			if (*stop || !cf_retry_until(deadline))
+				return kt_fail(err, KT_ETIMEOUT, "broker %lld did not come back", id);
+	}
+	return 0;
+}
+
+static int recover_tested(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
 {
 	if (cf_target_is_alive(target))
 		return 0;
@@ -167,4 +232,9 @@ int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop
 			break;
 	}
 	return kt_fail(err, KT_ETIMEOUT, "the broker did not come back");
+}
+
+int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+{
+	return recover_tested(target, stop, err) ? err->code : await_peers(target, stop, err);
 }

@@ -26,4 +26,9 @@ json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size);
  * profile's recoveryMs, or once *stop is set. */
 int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err);
 
+/* Notes the cluster's other brokers that are up. cf_recover() then waits for them too. */
+void cf_watch_peers(const struct cf_target *target);
+/* Whether a case went wrong and one of those that it used refuses connections. `trail` is the calling thread's. */
+bool cf_lost_peer(json_t *row, const struct cf_trail *trail);
+
 #endif

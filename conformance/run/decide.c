@@ -1,5 +1,6 @@
 #include "conformance/run/decide.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,6 +36,15 @@ static int find_missing(void *arg, const char *name)
 	return 1;
 }
 
+/* A setting that switches a whole protocol on is a feature, which a broker need not offer. */
+static bool is_limiting_setting(const char *need)
+{
+	struct cf_setting_need setting;
+
+	return cf_need_setting(need, &setting) && fnmatch("*.version", setting.name, 0) != 0 &&
+	       strcmp(setting.name, "group.coordinator.rebalance.protocols") != 0;
+}
+
 /* A capability whose probe failed may well be present. */
 static struct cf_judgement without(const struct cf_target *target, const char *need, const char *why)
 {
@@ -48,6 +58,7 @@ static struct cf_judgement without(const struct cf_target *target, const char *n
 		j.kind = CF_KIND_MISSING_VERSION;
 		need = kw_api_name(api);
 	}
+	j.is_limited = is_limiting_setting(need);
 	snprintf(j.field, sizeof j.field, "%s", need);
 	return j;
 }
@@ -147,6 +158,14 @@ static struct cf_judgement denied_with(int error, const char *reason)
 					 : cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, reason);
 }
 
+/* CreateTopics leaves these fields out for a principal that may not describe the topic's configs. */
+static bool is_withheld(const struct cf_outcome *out, const char *field)
+{
+	return cf_integer(out->subject, "topicConfigErrorCode", 0) == KW_ERR_TOPIC_AUTHORIZATION_FAILED &&
+	       (strcmp(field, "numPartitions") == 0 || strcmp(field, "replicationFactor") == 0 ||
+		strcmp(field, "configs") == 0);
+}
+
 static struct cf_judgement allow_for_limits(const struct cf_run *run, const struct cf_step *step,
 					    const struct cf_outcome *out, struct cf_judgement j)
 {
@@ -163,6 +182,11 @@ static struct cf_judgement allow_for_limits(const struct cf_run *run, const stru
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, needs_leader);
 	if (harm == CF_LOST_DATA || harm == CF_ACCEPTED_INVALID)
 		return j;
+	if (is_withheld(out, j.field)) {
+		snprintf(why, sizeof why, "missing ACL: DescribeConfigs on Topic %s*",
+			 run->target->profile->topicPrefix);
+		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
+	}
 	if (run->misplaced || run->obstacles.missed_leader)
 		return denied_with(limits ? limits->assignment_error : 0, needs_leader);
 	const char *config = j.verdict == CF_FAIL ? imposed_config(run, step, out, &j) : NULL;
@@ -188,8 +212,12 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 		return j;
 	if (*seen->denied)
 		return denied_with(seen->denial, seen->denied);
-	if (seen->limited_field && strcmp(j.field, seen->limited_field) == 0)
-		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, seen->limit);
+	if (seen->limited_field && strcmp(j.error ? "errorCode" : j.field, seen->limited_field) == 0) {
+		struct cf_judgement limited = cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, seen->limit);
+
+		limited.is_limited = j.error != 0;
+		return limited;
+	}
 	if ((j.verdict == CF_FAIL && seen->throttled) || (j.verdict == CF_PASS_LENIENT && seen->over_quota))
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
 				       "a broker quota throttled the request and may have caused the "
@@ -346,6 +374,8 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		cf_row_set_kind(result, is_replaceable && j->consequence ? j->consequence : j->kind);
 	else if (j->verdict > CF_FAIL && cf_kinds[j->kind].harm == CF_HARM_NONE)
 		cf_row_set_kind(result, j->kind);
+	if (j->verdict == CF_UNSUPPORTED && (j->kind == CF_KIND_MISSING_ACL || j->is_limited))
+		json_object_set_new(result, "denied", json_true());
 	if (*j->field)
 		json_object_set_new(result, j->verdict == CF_UNSUPPORTED ? "lacks" : "field", cf_clean_json(j->field));
 	if (j->error)

@@ -114,6 +114,21 @@ const char *cf_sanity_note(json_t *rows)
 	return "";
 }
 
+static void hint_validator(FILE *out, json_t *rows, const struct cf_target *target)
+{
+	size_t i, n = 0;
+	json_t *row;
+
+	json_array_foreach(rows, i, row)
+		n += cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_REJECTED &&
+		     cf_integer(row, "errorCode", 0) == KW_ERR_INVALID_RECORD &&
+		     strcmp(cf_text(row, "family"), "policy") != 0;
+	if (n)
+		fprintf(out, "Valid records were rejected with INVALID_RECORD in %zu case%s. If a record validator "
+			     "does that, exempt the topics %s* from it, and test it with --policy.\n",
+			n, n == 1 ? "" : "s", target->profile->topicPrefix);
+}
+
 void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data)
 {
 	size_t failures = count_failures(rows, NULL, 0);
@@ -122,6 +137,7 @@ void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, con
 	if (timestamps >= CLOCK_FAILURES)
 		fprintf(out, "%zu cases failed with INVALID_TIMESTAMP: check that the clocks of this machine and the "
 			     "broker are in sync\n", timestamps);
+	hint_validator(out, rows, target);
 	if (failures)
 		hint_profile(out, rows, data, failures);
 	hint_capabilities(out, rows, target);

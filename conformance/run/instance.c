@@ -428,9 +428,6 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	cf_trail_note_cleanup(false);
 	set_variables(run);
 	j = cf_pace_create_topics(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
-	json_object_del(result, "denied");
-	if (j.verdict == CF_UNSUPPORTED && j.kind == CF_KIND_MISSING_ACL)
-		json_object_set_new(result, "denied", json_true());
 	if (j.verdict != CF_PASS && run->instance->cas->topics)
 		json_object_set_new(result, "topics",
 				    cf_expand(run->instance->cas->topics, run->vars, &(struct kt_err){0}));

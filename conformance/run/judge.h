@@ -14,6 +14,7 @@ struct cf_judgement {
 	enum cf_kind consequence; /* that the step or its case names for a wrong value or an accepted request */
 	char field[100];          /* name of the response field that differs, without its path, or "" */
 	int error;                /* the unexpected error code, or 0 */
+	bool is_limited;          /* unsupported because of a setting of the cluster */
 	bool is_side_check;       /* of a step that failed: the case can go on */
 	bool completed;           /* of a case: it ran to its end */
 	char when[160];           /* the event or option that it took to get this far, or "" */

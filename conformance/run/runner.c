@@ -109,7 +109,8 @@ static void run_item(struct work *work, size_t i)
 	row = cf_item_run(item, runner->target, run_name, i, runner->seed, runner->strict);
 	lost = target_is_lost(runner, i, row);
 	/* A case that changes the cluster may stop the broker on purpose. */
-	down = runner->supervised && trail.refused && !cf_case_changes_cluster(item->instance.cas);
+	down = runner->supervised && !cf_case_changes_cluster(item->instance.cas) &&
+	       (cf_lost_peer(row, &trail) || trail.refused);
 	if (lost || down) {
 		json_object_set_new(row, CF_LAST_REQUEST, cf_trail_request(&trail));
 		row = cf_redact_take(row);
@@ -444,6 +445,7 @@ static void stop_unless_sane(struct cf_runner *runner, json_t *first, int topic_
 
 static void begin_supervised(struct cf_runner *runner, struct work *work)
 {
+	cf_watch_peers(runner->target);
 	if (runner->items.n > 0 && strcmp(runner->items.v[0].instance.cas->family, "sanity") == 0) {
 		run_sanity(work);
 		if (work->lost)

@@ -195,7 +195,7 @@ static bool is_error(int code)
 static bool proves_permission(int api, json_t *response)
 {
 	return (api == KW_API_InitProducerId || api == KW_API_JoinGroup || api == KW_API_OffsetCommit ||
-		api == KW_API_Produce) &&
+		api == KW_API_OffsetFetch || api == KW_API_Produce) &&
 	       !cf_find_error(response, is_error);
 }
 
@@ -283,7 +283,12 @@ static void check_limits(struct cf_run *run, json_t *request, json_t *response)
 			continue;
 		snprintf(need, sizeof need, "setting:%s%lld", limits[i].condition,
 			 cf_integer(request, limits[i].field, 0));
-		if (!cf_target_has(run->target, need, seen->limit, sizeof seen->limit))
+		if (run->target->settings_denied)
+			snprintf(seen->limit, sizeof seen->limit,
+				 "missing ACL: DescribeConfigs on Cluster; the broker returned %s, and its limit "
+				 "cannot be read",
+				 kw_error_name(limits[i].error));
+		if (run->target->settings_denied || !cf_target_has(run->target, need, seen->limit, sizeof seen->limit))
 			seen->limited_field = "errorCode";
 	}
 	/* KIP-227 allows this, and Kafka does it when its session cache is full. */

@@ -20,6 +20,7 @@ void cf_limits_free(struct cf_limits *limits)
 	if (!limits)
 		return;
 	json_decref(limits->unreadable);
+	json_decref(limits->peers);
 	pthread_mutex_destroy(&limits->quota_queue);
 	free(limits);
 }

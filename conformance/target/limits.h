@@ -17,6 +17,7 @@ struct cf_limits {
 	int assignment_error;	     /* with a manual assignment */
 	int config_error;	     /* without --topic-config */
 	json_t *unreadable;	     /* API name -> {"step": the first unreadable exchange, "ceiling": a version} */
+	json_t *peers;		     /* Metadata's other brokers that were up when the run began, or NULL */
 	bool learns_versions;	     /* an unreadable response lowers the ceiling of its API */
 	int ceiling_changes;	     /* set-up is repeated until this stops growing */
 	pthread_mutex_t quota_queue; /* held while a topic is created or deleted, if has_quota */

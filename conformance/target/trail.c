@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/member.h"
 #include "lib/text/base64.h"
 
 static _Thread_local struct cf_trail *current;
@@ -22,7 +23,7 @@ void cf_trail_end(struct cf_trail *trail)
 
 void cf_trail_note_request(const void *frame, size_t size)
 {
-	if (!current || current->refused || current->silent_port)
+	if (!current || current->refused || current->peer_down || current->silent_port)
 		return;
 	current->sent_at = kc_now_ms();
 	current->is_unlikely = current->cleaning_up;
@@ -30,10 +31,23 @@ void cf_trail_note_request(const void *frame, size_t size)
 	kw_put(&current->request, frame, size);
 }
 
+static bool is_peer(const struct cf_target *target, const char *host, int port)
+{
+	json_t *peers = target->limits ? target->limits->peers : NULL, *peer;
+	size_t i;
+
+	json_array_foreach (peers, i, peer)
+		if (port == cf_integer(peer, "port", 0) && strcmp(host, cf_text(peer, "host")) == 0)
+			return true;
+	return false;
+}
+
 void cf_trail_note_refusal(const char *host, int port)
 {
 	if (current && port == current->target->port && strcmp(host, current->target->host) == 0)
 		current->refused = true;
+	else if (current && is_peer(current->target, host, port))
+		current->peer_down = true;
 }
 
 void cf_trail_note_wait(const struct cf_link *link, int code)

@@ -14,6 +14,7 @@ struct cf_trail {
 	char silent_host[KT_HOST_MAX];
 	int silent_port;  /* of the node that has not responded since that request; otherwise 0 */
 	bool refused;	  /* the target's broker refused a connection; later requests are not recorded */
+	bool peer_down;	  /* the same for one of limits->peers */
 	bool cleaning_up; /* the case has its verdict, so the members below no longer change */
 	bool timed_out;	  /* the kit gave up waiting for a response */
 	bool was_slow;	  /* a response took longer than the profile's timeout */

@@ -98,6 +98,27 @@ expect 1 'a crash' run --only offsets.store.none --profile "$dir/no-recovery.jso
 says '^fail +offsets.store.none .*after OffsetFetch'
 check 'has a bug report' test -s "$dir/out/failures/offsets.store.none/report.md"
 
+start --port 0 --nodes 2 || exit 1
+only_cases sanity routing/hint.produce.json
+rules '{"match": {"api": "Produce", "node": 2}, "action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
+expect 1 'a crash of another broker' run --profile "$dir/no-recovery.json"
+says '^fail +routing.hint.produce .*crashed .*after Produce'
+says 'broker 2 did not come back'
+
+# ---- settings, also where an ACL hides them
+only_cases sanity transactions/atomic.interleaved.json produce/{topics,auto-create}.json api/topics.defaults.json
+start --port 0 --set transaction.max.timeout.ms=30000 --set auto.create.topics.enable=false || exit 1
+expect 0 'a cap on the transaction timeout' run
+denied produce.auto-create transactions.atomic.interleaved
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}' \
+	'{"match": {"api": "CreateTopics"},
+	"action": {"set": {"topics.topicConfigErrorCode": 29, "topics.numPartitions": -1}}}'
+expect 0 'without DescribeConfigs' run
+denied api.topics.defaults produce.auto-create transactions.atomic.interleaved
+rules '{"match": {"api": "Produce", "topicPattern": "*-1-*"}, "action": {"error": "INVALID_RECORD"}}'
+expect 1 'a validator that accepts the sanity record' run --only produce.topics
+says 'If a record validator does that'
+
 # ---- a limit excuses only what it explains
 only_cases sanity records/{accept.create-time,compacted.timestamp-wins}.json
 start --port 0 --nodes 3 --mutant records.time-never-wins || exit 1
