@@ -119,6 +119,19 @@ rules '{"match": {"api": "Produce", "topicPattern": "*-1-*"}, "action": {"error"
 expect 1 'a validator that accepts the sanity record' run --only produce.topics
 says 'If a record validator does that'
 
+# fenced TIMEOUT_MS: runs a transaction whose commit is rejected.
+fenced() {
+	# shellcheck disable=SC2016 # variables of the case
+	echo '{"id": "transactions.slow", "title": "T", "requirements": ["transactions.atomic"], "steps": [
+		{"as": "p", "init": {"transactionalId": "$run", "timeoutMs": '"$1"'}},
+		{"as": "p", "end": {"outcome": "commit"}}]}' >"$KASSAY_DATA/cases/transactions/slow.json"
+	run --only transactions.slow --skip 'sanity.*'
+}
+rules '{"match": {"api": "EndTxn"}, "action": {"error": "PRODUCER_FENCED", "delayResponse": 5}}'
+expect 4 'a transaction that outlives its timeout' fenced 1
+says 'beyond its timeout'
+expect 1 'and one that does not' fenced 30000
+
 # ---- a limit excuses only what it explains
 only_cases sanity records/{accept.create-time,compacted.timestamp-wins}.json
 start --port 0 --nodes 3 --mutant records.time-never-wins || exit 1

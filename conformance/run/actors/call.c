@@ -14,6 +14,21 @@ bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struc
 	return call->actor != NULL;
 }
 
+/* On a slow cluster, a long history can keep a transaction open until the broker rightly aborts it. */
+static void allow_for_expiry(struct cf_call *call)
+{
+	const struct cf_transaction *own = call->actor ? call->actor->producer.transaction : NULL;
+	bool is_fenced = call->error == KW_ERR_PRODUCER_FENCED || call->error == KW_ERR_INVALID_PRODUCER_EPOCH ||
+			 call->error == KW_ERR_INVALID_TXN_STATE;
+
+	if (!is_fenced || !own || own->state != CF_TXN_OPEN || kc_now_ms() < own->expires_at ||
+	    (call->run->step && call->run->step->nalternatives > 0))
+		return;
+	kt_fail(call->err, KT_ETIMEOUT, "%s, after the case had kept the transaction open beyond its timeout",
+		call->message);
+	call->run->obstacles.too_slow = true;
+}
+
 int cf_call_end(struct cf_call *call, json_t *subject)
 {
 	struct cf_outcome *out = call->out;
@@ -25,6 +40,7 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 		*call->err = (struct kt_err){0};
 		kt_fail(call->err, KT_ENOMEM, "out of memory");
 	}
+	allow_for_expiry(call);
 	/* Of a step that went well, the last of its many exchanges shows nothing. */
 	if (cf_call_ok(call))
 		cf_outcome_fini(out);

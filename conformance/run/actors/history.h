@@ -14,6 +14,7 @@ enum cf_txn_state { CF_TXN_OPEN, CF_TXN_COMMITTED, CF_TXN_ABORTED };
 struct cf_transaction {
 	enum cf_txn_state state;
 	json_int_t ended_at; /* on the history's clock */
+	int64_t expires_at;  /* kc_now_ms() from which the broker may abort it */
 	struct cf_partitions added;
 	struct cf_transaction *next;
 };
@@ -87,6 +88,7 @@ struct cf_producer {
 	struct cf_transaction *transaction;	      /* the open one, or NULL */
 	struct cf_batches recent[CF_PRODUCER_WINDOW]; /* the last Produce requests, oldest first */
 	size_t nrecent;
+	int timeout_ms; /* of its transactions */
 };
 
 enum cf_protocol { CF_EAGER, CF_COOPERATIVE, CF_CONSUMER };

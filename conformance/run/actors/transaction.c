@@ -79,8 +79,9 @@ static struct cf_transaction *begin(struct cf_call *call)
 		kt_fail(call->err, KT_ENOMEM, "out of memory");
 		return NULL;
 	}
-	*producer->transaction =
-		(struct cf_transaction){.state = CF_TXN_OPEN, .next = call->run->history->transactions};
+	*producer->transaction = (struct cf_transaction){.state = CF_TXN_OPEN,
+							 .expires_at = kc_now_ms() + producer->timeout_ms,
+							 .next = call->run->history->transactions};
 	call->run->history->transactions = producer->transaction;
 	return producer->transaction;
 }
@@ -206,12 +207,13 @@ int cf_verb_init(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 		adopt(&call, producer->id, producer->epoch + 1);
 		return end_step(&call);
 	}
-	response = cf_call_ask(
-		&call, coordinator(producer), KW_API_InitProducerId, cf_call_versions(&call, KW_API_InitProducerId),
-		json_pack("{s:s?, s:I, s:I, s:i}", "transactionalId",
-			  *producer->transactional_id ? producer->transactional_id : NULL, "transactionTimeoutMs",
-			  cf_integer(args, "timeoutMs", TIMEOUT_MS), "producerId", bump ? producer->id : -1,
-			  "producerEpoch", bump ? producer->epoch : -1));
+	producer->timeout_ms = (int)cf_integer(args, "timeoutMs", TIMEOUT_MS);
+	response = cf_call_ask(&call, coordinator(producer), KW_API_InitProducerId,
+			       cf_call_versions(&call, KW_API_InitProducerId),
+			       json_pack("{s:s?, s:i, s:I, s:i}", "transactionalId",
+					 *producer->transactional_id ? producer->transactional_id : NULL,
+					 "transactionTimeoutMs", producer->timeout_ms, "producerId",
+					 bump ? producer->id : -1, "producerEpoch", bump ? producer->epoch : -1));
 	if (response)
 		succeed(&call, cf_integer(response, "producerId", -1), cf_integer(response, "producerEpoch", -1));
 	return end_step(&call);
