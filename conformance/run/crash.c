@@ -191,7 +191,7 @@ bool cf_lost_peer(json_t *row, const struct cf_trail *trail)
 	return trail->peer_down;
 }
 
-static int await_peers(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+int cf_await_peers(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + target->profile->recovery_ms;
 	json_t *peer;
@@ -236,5 +236,5 @@ static int recover_tested(const struct cf_target *target, const volatile sig_ato
 
 int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
 {
-	return recover_tested(target, stop, err) ? err->code : await_peers(target, stop, err);
+	return recover_tested(target, stop, err) ? err->code : cf_await_peers(target, stop, err);
 }

@@ -28,6 +28,8 @@ int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop
 
 /* Notes the cluster's other brokers that are up. cf_recover() then waits for them too. */
 void cf_watch_peers(const struct cf_target *target);
+/* Waits for those that are down, as long as cf_recover() does. KT_ETIMEOUT. */
+int cf_await_peers(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err);
 /* Whether a case went wrong and one of those that it used refuses connections. `trail` is the calling thread's. */
 bool cf_lost_peer(json_t *row, const struct cf_trail *trail);
 

@@ -318,7 +318,7 @@ struct cf_judgement cf_decide_set_up(const struct cf_run *run, const struct kt_e
 
 /* ---- a case ---- */
 
-/* A failure is not established if the case depends on a setting that an ACL hides. */
+/* A failure is not established if the case depends on a setting that an ACL hides. Lost data still rules out a pass. */
 struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement j)
 {
 	const struct cf_case *cas = run->instance->cas;
@@ -328,6 +328,12 @@ struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement
 	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
 		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
 			continue;
+		if (cf_kinds[j.kind].harm == CF_LOST_DATA) {
+			snprintf(why, sizeof why,
+				 "%.160s; the broker config %.60s may explain that, but an ACL hides it", j.reason,
+				 need.name);
+			return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, why);
+		}
 		snprintf(why, sizeof why,
 			 "missing ACL: DescribeConfigs on Cluster; the case's failure is not counted, because the "
 			 "case depends on the broker config %s, which cannot be read",

@@ -460,6 +460,16 @@ static void begin_supervised(struct cf_runner *runner, struct work *work)
 	runner->target->limits->learns_versions = false;
 }
 
+/* A request can bring down a broker that no later case needs. */
+static void check_peers(struct cf_runner *runner)
+{
+	struct kt_err err = {0};
+
+	if (cf_await_peers(runner->target, runner->stop, &err))
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "Another broker went down during the run, and no case shows why: %.60s.", err.text);
+}
+
 json_t *cf_runner_run(struct cf_runner *runner)
 {
 	size_t n = runner->items.n;
@@ -480,6 +490,8 @@ json_t *cf_runner_run(struct cf_runner *runner)
 			handle_loss(runner, &work);
 		settle_doubts(runner, &work);
 	}
+	if (allocated && runner->supervised && can_go_on(runner))
+		check_peers(runner);
 	for (size_t i = 0; i < work.next; i++)
 		json_array_append_new(rows, work.rows[i]);
 	free(work.rows);

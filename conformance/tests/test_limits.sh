@@ -105,7 +105,21 @@ expect 1 'a crash of another broker' run --profile "$dir/no-recovery.json"
 says '^fail +routing.hint.produce .*crashed .*after Produce'
 says 'broker 2 did not come back'
 
+start --port 0 --nodes 2 || exit 1
+only_cases sanity records/accept.create-time.json
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"events": [{"stopNode": {"node": 2}}]}}'
+expect 4 'a crash that no case notices' run --profile "$dir/no-recovery.json" --skip 'sanity.*'
+says 'Another broker went down'
+
 # ---- settings, also where an ACL hides them
+only_cases sanity produce/large.json records/size.default-limit.json offsets/store.long-metadata.json
+start --port 0 --set socket.request.max.bytes=1000000 || exit 1
+expect 0 'a cap on the request size' run
+denied produce.large records.size.default-limit
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}' \
+	'{"match": {"api": "OffsetCommit"}, "action": {"ackWithoutApply": true}}'
+expect 4 'a hidden setting does not excuse a lost commit' run --only 'offsets.*'
+says '^inconclusive +offsets.store.long-metadata'
 only_cases sanity transactions/atomic.interleaved.json produce/{topics,auto-create}.json api/topics.defaults.json
 start --port 0 --set transaction.max.timeout.ms=30000 --set auto.create.topics.enable=false || exit 1
 expect 0 'a cap on the transaction timeout' run

@@ -20,7 +20,7 @@ enum { POLL_MS = 20, LINE_SIZE = 4096, TAIL_SIZE = 4096 };
 
 static const char *const names[] = {"the baseline broker (A)", "the changed broker (B)"};
 
-static void print_output(const struct lg_launched *broker)
+static void print_output(const struct lg_launched *broker, int which)
 {
 	off_t size = lseek(fileno(broker->output), 0, SEEK_END), from = MAX(size - TAIL_SIZE, 0);
 	char tail[TAIL_SIZE + 1] = "", *rest = tail, *line;
@@ -28,7 +28,7 @@ static void print_output(const struct lg_launched *broker)
 	if (pread(fileno(broker->output), tail, TAIL_SIZE, from) <= 0)
 		return;
 	lg_progress_clear();
-	fputs("loadgen cost: the launcher's output ends with:\n", stderr);
+	fprintf(stderr, "loadgen cost: the output of %s ends with:\n", names[which]);
 	if (from > 0)
 		strsep(&rest, "\n");
 	while (rest && (line = strtok_r(rest, "\n", &rest))) {
@@ -126,7 +126,7 @@ int lg_launch(struct lg_launched *broker, const struct lg_cost_spec *spec, int w
 	if (lg_supervisor_start(&broker->supervisor, spec->launchers[which], fileno(broker->output), err))
 		return err->code;
 	if ((await_ready_line(broker, which, line, err) || read_ready_line(broker, line, err)) && !lg_stopped())
-		print_output(broker);
+		print_output(broker, which);
 	return err->code;
 }
 
@@ -134,7 +134,7 @@ void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *e
 {
 	if (err->code == KT_EPLUGIN) {
 		if (which == LG_B)
-			print_output(broker);
+			print_output(broker, which);
 		return;
 	}
 	for (int64_t deadline = lg_now() + LAST_WORDS; !lg_supervisor_has_ended(&broker->supervisor);) {
@@ -142,7 +142,7 @@ void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *e
 			return;
 		lg_pause(POLL_MS * LG_MS);
 	}
-	print_output(broker);
+	print_output(broker, which);
 	kt_err_init(err);
 	kt_fail(err, KT_EPEER, "%s exited during the measurement; its launcher's exit code is %d", names[which],
 		broker->supervisor.exit_code);

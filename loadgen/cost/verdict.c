@@ -196,6 +196,17 @@ static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
 			judge_growth(spec, (enum lg_gauge)gauge, cost);
 }
 
+/* With two brokers, a slow timer's burst at the very beginning of the load can be subtracted although it was not
+ * counted. */
+static void judge_timer(double margin, struct lg_cost *cost)
+{
+	if (cost->verdict == LG_COST_PASS && cost->rate > 0 &&
+	    cost->timer.ns.at * LG_SECOND / cost->rate > margin * cost->v[0].cpu.a)
+		object(cost, LG_COST_INCONCLUSIVE,
+		       "CPU per request is within the margin, but B's timer work alone exceeds it at this "
+		       "rate: raise --rounds");
+}
+
 static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	judge_average(spec, cost);
@@ -208,6 +219,7 @@ static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *co
 		judge_memory(spec, cost);
 	if (spec->margin < 0 || cost->single_jvm_pair)
 		return;
+	judge_timer(spec->margin, cost);
 	judge_stalls(spec->margin, cost);
 	for (int api = 0; api < LG_APIS; api++)
 		if (cost->apis[api].share > 0)

@@ -122,6 +122,11 @@ static void a_reserved_buffer_is_no_leak(void **state)
 static void doubts_and_quotas(void **state)
 {
 	(void)state;
+	cost.rate = 1000;
+	cost.timer.ns.at = 0.1;
+	expect(LG_COST_INCONCLUSIVE, "timer work alone");
+	cost.timer.ns.at = 0.05;
+	expect(LG_COST_PASS, "");
 	cost.doubt = "still warming up";
 	expect(LG_COST_INCONCLUSIVE, "still warming up");
 	cost.v[0].wall = effect(2e5, 3, 0.1);
