@@ -87,7 +87,7 @@ says '^ACL +Allow User:bob Read on Topic kassay-'
 equal 'keeps the ACLs of others' "$(acls)" "$others"
 
 # The first CreateAcls and DeleteAcls of a run are for its trial ACLs.
-held() { run --grant-acls --only authorization.own.held; }
+held() { run --grant-acls --only authorization.own.held "$@"; }
 rules '{"match": {"api": "CreateAcls"}, "action": {"loseResponse": true}}'
 held >"$dir/log"
 equal 'a lost response leaves no ACL' "$(acls)" "$others"
@@ -135,6 +135,9 @@ says 'still lists 1 of the deleted groups'
 
 start_secured --nodes 3 || exit 1
 rules '{"match": {"api": "DeleteAcls", "nth": 2}, "action": {"events": [{"stopNode": {"node": 3}}]}}'
-expect 0 'a broker stops during the run' held
+echo '{"recoveryMs": 0}' >"$dir/no-recovery.json"
+expect 4 'a broker stops during the run' held --profile "$dir/no-recovery.json"
+says 'Another broker went down'
+holds "$result" '.cases[] | .verdict == "pass" and .leftBehind == null'
 equal 'which leaves no ACL' "$(acls)" ''
 finish
