@@ -60,8 +60,11 @@ static int first_error(const struct kw_struct *st, const char *data)
 
 		if (field->type != KW_STRUCT || !kw_field_is_array(field))
 			continue;
-		for (int32_t i = 0; !code && i < array->n; i++)
-			code = first_error(field->sub, (const char *)array->v + (size_t)i * field->sub->size);
+		for (int32_t i = 0; (!code || code == KW_ERR_OPERATION_NOT_ATTEMPTED) && i < array->n; i++) {
+			int inner = first_error(field->sub, (const char *)array->v + (size_t)i * field->sub->size);
+
+			code = inner ? inner : code;
+		}
 	}
 	return code;
 }

@@ -19,7 +19,8 @@ enum kc_action kc_error_action(int error_code);
 bool kc_is_retriable(int error_code);
 /* Whether a KT_E* code means that a connection could not be opened or was lost. */
 bool kc_is_connection_error(int code);
-/* The first errorCode other than NONE at any depth of a decoded response, or NONE. */
+/* The first errorCode other than NONE at any depth of a decoded response, or NONE. OPERATION_NOT_ATTEMPTED gives way
+ * to a later error, which is its cause. */
 int kc_first_error(int api_key, const void *response);
 
 /* The throttleTimeMs of a decoded response (KIP-219); 0 if it has none. */

@@ -9,6 +9,8 @@
 #include "loadgen/workload/clock.h"
 
 enum { LOOKUPS_MS = 1000, LOOKUP_PAUSE_MS = 100, ARENA_BYTES = 16 << 20 };
+/* The broker's timeout ends this much earlier than the client's, so that REQUEST_TIMED_OUT can arrive. */
+enum { RESPONSE_MS = 2000 };
 enum { INIT_MAX = 4, ADD_PARTITIONS_MAX = 3, ADD_OFFSETS_MAX = 3, PRODUCE_MIN = 3 };
 enum { KIP890_LEVEL = 2, KIP890_PRODUCE = 12, KIP890_END = 5 };
 
@@ -194,7 +196,7 @@ static int produce(struct lg_txn_producer *producer, const struct lg_parcel *par
 	struct kw_ProduceRequest_TopicProduceData topic = {.name = kw_str(name), .partitionData = {&data, 1}};
 	struct kw_ProduceRequest body = {.transactionalId = kw_str(producer->id),
 					 .acks = -1,
-					 .timeoutMs = producer->options.timeout_ms,
+					 .timeoutMs = producer->options.timeout_ms - RESPONSE_MS,
 					 .topicData = {&topic, 1}};
 	int code = KW_ERR_NONE;
 	struct kc_request request = {.route = {KC_LEADER, name, parcel->partition},

@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "lib/client/client.h"
+#include "lib/client/retry.h"
 #include "lib/client/tests/peer.h"
 #include "lib/wire/arena.h"
 #include "lib/wire/buf.h"
+#include "lib/wire/errors.h"
 #include "kw_messages.h"
 
 enum {
@@ -318,6 +320,20 @@ static void bad_bodies_say_where(void **state)
 	peer_fini(&peer);
 }
 
+static void the_first_error_is_the_cause(void **state)
+{
+	struct kw_AddPartitionsToTxnResponse_AddPartitionsToTxnPartitionResult results[] = {
+		{.partitionErrorCode = KW_ERR_OPERATION_NOT_ATTEMPTED},
+		{.partitionErrorCode = KW_ERR_UNKNOWN_TOPIC_OR_PARTITION}};
+	struct kw_AddPartitionsToTxnResponse_AddPartitionsToTxnTopicResult topic = {.resultsByPartition = {results, 2}};
+	struct kw_AddPartitionsToTxnResponse response = {.resultsByTopicV3AndBelow = {&topic, 1}};
+
+	(void)state;
+	assert_int_equal(kc_first_error(KW_API_AddPartitionsToTxn, &response), KW_ERR_UNKNOWN_TOPIC_OR_PARTITION);
+	results[1].partitionErrorCode = KW_ERR_NONE;
+	assert_int_equal(kc_first_error(KW_API_AddPartitionsToTxn, &response), KW_ERR_OPERATION_NOT_ATTEMPTED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -332,6 +348,7 @@ int main(void)
 		cmocka_unit_test(pipelines),
 		cmocka_unit_test(a_foreign_correlation_id_is_refused),
 		cmocka_unit_test(bad_bodies_say_where),
+		cmocka_unit_test(the_first_error_is_the_cause),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
