@@ -195,11 +195,12 @@ static const struct kt_cli cli = {
 		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --rate 2000",
 	.exits = {"the overhead is within --margin with 95 % confidence, or no margin was given",
 		  "the overhead exceeds --margin, or the memory growth exceeds --max-growth",
-		  "invalid usage, launcher or scenario, the topic is not empty, or --change did not take effect",
+		  "invalid usage or scenario, a launcher that cannot be run, the topic is not empty, or --change did "
+		  "not take effect",
 		  "a broker cannot be started or reached, does not respond, rejects requests, or fails to install the "
 		  "observer or validator",
 		  "inconclusive: the measurement was too noisy or was interrupted, the broker's memory use was still "
-		  "growing, the observer or validator failed, or --a and --b are JVMs"},
+		  "growing, the observer or validator failed, --change is not confirmed, or --a and --b may be JVMs"},
 };
 
 static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)

@@ -28,6 +28,12 @@ static bool loads_plugin(const char *name)
 	return strstr(name, ".class") || strstr(name, ".reporters");
 }
 
+static void doubt_change(struct lg_cost *cost, const char *why)
+{
+	lg_cost_doubt(cost, why);
+	cost->unconfirmed = why;
+}
+
 static bool is_same(const struct lg_properties *a, const struct lg_properties *b, const char *name)
 {
 	const char *of_a = lg_config_value(a, name), *of_b = lg_config_value(b, name);
@@ -90,14 +96,19 @@ static void compare(const struct lg_properties *changes, const struct configs *a
 		} else if (is_same(&a->from_file, &b->from_file, name)) {
 			kt_fail(err, KT_EUSAGE,
 				"--change %s changes nothing: the launcher gives both brokers the same value", name);
+		} else if (is_same(&a->known, &b->known, name) && loads_plugin(name)) {
+			kt_fail(err, KT_EUSAGE,
+				"--change %s changes nothing: A loads that plugin by default; to measure it, add "
+				"--set %s= to the launcher",
+				name, name);
 		} else if (is_same(&a->known, &b->known, name)) {
 			json_array_append_new(cost->notes,
 					      json_sprintf("--change sets %s to its default, which A has too", name));
 		}
 	}
 	if (has_unreported && !has_plugin)
-		lg_cost_doubt(cost, "nothing shows that --change took effect: the broker does not report one of "
-				    "the changed configs");
+		doubt_change(cost, "nothing shows that --change took effect: the broker does not report one of "
+				   "the changed configs");
 }
 
 int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_launched brokers[2], struct lg_cost *cost,
@@ -136,13 +147,22 @@ void lg_check_changed_loggers(const struct lg_cost_spec *spec, const struct lg_l
 			      struct lg_cost *cost)
 {
 	double a = log_size(&brokers[LG_A]), b = log_size(&brokers[LG_B]);
+	bool differs = fmin(a, b) > 0 && fmax(a, b) > LOG_GROWTH_MIN * fmin(a, b);
 
-	for (int i = 0; i < spec->changes.n && fmax(a, b) <= LOG_GROWTH_MIN * fmin(a, b); i++) {
-		if (is_logger(spec->changes.v[i].name)) {
-			lg_cost_doubt(cost,
-				      "nothing shows that the log level took effect: kafka.log is missing, or has "
-				      "a similar size on both brokers");
+	for (int i = 0; i < spec->changes.n; i++) {
+		const char *name = spec->changes.v[i].name;
+
+		if (!is_logger(name))
+			continue;
+		if (!differs) {
+			doubt_change(cost, "nothing shows that the log level took effect: kafka.log is missing, or has "
+					   "a similar size on both brokers");
 			return;
 		}
+		if (spec->changes.n > 1)
+			json_array_append_new(cost->notes,
+					      json_sprintf("%s is not confirmed, because another change may explain "
+							   "the size of kafka.log",
+							   name));
 	}
 }

@@ -148,6 +148,7 @@ struct lg_cost {
 	struct lg_line line;         /* of doses */
 	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */
 	const char *doubt;           /* the last reason why there can be no pass, or NULL */
+	const char *unconfirmed;     /* the doubt that --change took effect, or NULL */
 	json_t *notes;               /* array of strings */
 	json_t *details;             /* under load: further members of the result */
 	json_t *profile;             /* the result's member of that name, or NULL */

@@ -120,6 +120,8 @@ int lg_launch(struct lg_launched *broker, const struct lg_cost_spec *spec, int w
 {
 	char line[LINE_SIZE];
 
+	if (lg_stopped())
+		return kt_fail(err, KT_ETIMEOUT, "stopped");
 	broker->output = tmpfile();
 	if (!broker->output)
 		return kt_fail(err, KT_ESYS, "cannot create a file for the launcher's output: %s", strerror(errno));

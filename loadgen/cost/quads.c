@@ -111,6 +111,11 @@ struct lg_effect lg_paired_t(const struct lg_effect *each, size_t n)
 	}
 	mean.ns = t_interval(mean.b - mean.a, difference_squares, n);
 	mean.share = t_interval(mean.b / mean.a - 1, ratio_squares, n);
+	/* One large value of A makes the ratio look certain even if the difference is not. */
+	if (mean.share.low > 0 && mean.ns.low < 0)
+		mean.share.low = mean.ns.low / mean.a;
+	if (mean.share.high < 0 && mean.ns.high > 0)
+		mean.share.high = mean.ns.high / mean.a;
 	mean.share.low = fmax(mean.share.low, -1);
 	return mean;
 }

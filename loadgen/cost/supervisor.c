@@ -69,11 +69,22 @@ static void signal_children(struct command *command, bool force)
 	}
 }
 
+static void mask_sigterm(int how)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGTERM);
+	sigprocmask(how, &set, NULL);
+}
+
 static _Noreturn void execute(const char *const *argv)
 {
 	setpgid(0, 0);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
 	signal(SIGPIPE, SIG_DFL);
+	signal(SIGTERM, SIG_DFL);
+	mask_sigterm(SIG_UNBLOCK);
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 	execvp(argv[0], (char *const *)argv);
 	dprintf(STDERR_FILENO, "%s: %s\n", argv[0], strerror(errno));
@@ -92,6 +103,7 @@ static _Noreturn void supervise(const char *const *argv, int lifeline, int outpu
 	dup2(output, STDERR_FILENO);
 	dup2(lifeline, STDIN_FILENO);
 	closefrom(STDERR_FILENO + 1);
+	mask_sigterm(SIG_BLOCK); /* or loadgen's handler could consume the command's only SIGTERM */
 	command.pid = fork();
 	if (command.pid < 0)
 		_exit(LG_COMMAND_NOT_RUN);
@@ -114,6 +126,7 @@ int lg_supervisor_start(struct lg_supervisor *supervisor, const char *const *arg
 
 	if (pipe2(ends, O_CLOEXEC))
 		return kt_fail(err, KT_ESYS, "cannot start %s: %s", argv[0], strerror(errno));
+	lg_default_timers(); /* the broker inherits them */
 	pid = fork();
 	if (pid == 0)
 		supervise(argv, ends[0], output);

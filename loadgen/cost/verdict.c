@@ -213,7 +213,10 @@ static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *co
 	/* Identical JVMs can differ severalfold, so only a leak still counts. */
 	if (cost->single_jvm_pair && spec->margin >= 0) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "a single pair of JVMs gets no pass or fail: use `loadgen cost --change`";
+		cost->why = cost->has_cpu
+				    ? "a single pair of JVMs gets no pass or fail: use `loadgen cost --change`"
+				    : "these brokers may be JVMs, of which a single pair gets no pass or fail: give "
+				      "--pid-a and --pid-b if they are not, or use `loadgen cost --change`";
 	}
 	if (spec->margin >= 0 || spec->has_max_growth)
 		judge_memory(spec, cost);
@@ -235,6 +238,18 @@ static void judge_doses(struct lg_cost *cost)
 	cost->why = "the measured overhead differs from the known delay that the test plugin SlowObserver added";
 }
 
+/* Without a margin, the figures are the result. A difference beyond the noise shows that the change took effect. */
+static void judge_unconfirmed(struct lg_cost *cost)
+{
+	const struct lg_interval *change = &cost->v[0].cpu.share;
+	double noise = lg_noise(&cost->v[0].cpu_same);
+
+	if (change->low > noise || change->high < -noise)
+		return;
+	cost->verdict = LG_COST_INCONCLUSIVE;
+	cost->why = cost->unconfirmed;
+}
+
 void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	cost->why = "";
@@ -253,4 +268,6 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = cost->doubt;
 	}
+	if (cost->verdict == LG_COST_MEASURED && cost->unconfirmed)
+		judge_unconfirmed(cost);
 }

@@ -49,6 +49,8 @@ says 'did you mean num.partitions'
 expect 2 'one that the broker takes for an option' cost --change observer.class.nam=Dose "${launcher[@]}"
 expect 2 'a config that A has too' cost "${change[@]}" "${launcher[@]}" --set num.partitions=3
 says 'changes nothing'
+expect 2 'a plugin that A loads by default' cost --change observer.class.name=NoOpObserver "${launcher[@]}"
+says 'loads that plugin by default'
 expect 2 'a launcher that drops its arguments' cost "${change[@]}" -- bash -c "'$dir/launcher' env"
 says 'did not take effect'
 expect 4 'an observer that is replaced' cost --change observer.class.name=Absent "${launcher[@]}"

@@ -220,6 +220,15 @@ static void test_coverage_of_starts(void **state)
 	}
 }
 
+static void test_one_outlier_is_no_effect(void **state)
+{
+	const struct lg_effect each[] = {{.a = 28, .b = 3}, {.a = 3, .b = 3}, {.a = 4, .b = 3}, {.a = 3, .b = 4}};
+	struct lg_effect mean = lg_paired_t(each, sizeof each / sizeof *each);
+
+	(void)state;
+	assert_true(mean.share.low < 0 && mean.share.high > 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -227,6 +236,7 @@ int main(void)
 		cmocka_unit_test(test_rare_flushes_count),
 		cmocka_unit_test(test_coverage),
 		cmocka_unit_test(test_coverage_of_starts),
+		cmocka_unit_test(test_one_outlier_is_no_effect),
 		cmocka_unit_test(test_no_effect),
 		cmocka_unit_test(test_effect_under_drift),
 		cmocka_unit_test(test_share),

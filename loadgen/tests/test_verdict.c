@@ -7,7 +7,9 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "loadgen/cost/combine.h"
 #include "loadgen/cost/verdict.h"
+#include "loadgen/measure/hist_json.h"
 #include "loadgen/workload/clock.h"
 
 static struct lg_cost_spec spec;
@@ -147,6 +149,63 @@ static void a_single_pair_of_jvms_fails_only_for_a_leak(void **state)
 	expect(LG_COST_FAIL, "retains 700 bytes");
 }
 
+static void an_unconfirmed_change_needs_an_effect(void **state)
+{
+	(void)state;
+	cost.doubt = cost.unconfirmed = "nothing shows";
+	expect(LG_COST_INCONCLUSIVE, "nothing shows");
+	spec.margin = -1;
+	expect(LG_COST_INCONCLUSIVE, "nothing shows");
+	cost.v[0].cpu = effect(2e5, 0.5, 0.1);
+	expect(LG_COST_MEASURED, "");
+}
+
+enum { PAIRS = 5 };
+
+/* B's overhead in each pair, which its own rounds know to within `error`. The first `unsettled` pairs are so. */
+static void combine(const double shares[PAIRS], double error, int unsettled)
+{
+	static struct lg_cost pairs[PAIRS];
+	struct kt_err err = {0};
+	struct kh_hist empty;
+
+	assert_int_equal(kh_init_latency(&empty, &err), 0);
+	for (int i = 0; i < PAIRS; i++) {
+		pairs[i] = (struct lg_cost){.has_cpu = true, .unsettled = i < unsettled};
+		pairs[i].v->cpu = pairs[i].v->wall = effect(2e5, shares[i], error);
+		pairs[i].details =
+			json_pack("{s:{s:o, s:o}}", "latencyNs", "a", lg_hist_json(&empty), "b", lg_hist_json(&empty));
+	}
+	spec = (struct lg_cost_spec){.margin = 0.1, .changes.n = 1};
+	cost = (struct lg_cost){.notes = json_array()};
+	assert_int_equal(lg_combine_pairs(pairs, PAIRS, &cost, &err), 0);
+	json_decref(cost.notes);
+	json_decref(cost.details);
+	for (int i = 0; i < PAIRS; i++)
+		json_decref(pairs[i].details);
+	kh_fini(&empty);
+}
+
+static void each_pair_of_brokers_is_one_observation(void **state)
+{
+	const double equal[] = {0.02, -0.03, 0.01, 0, 0.03}, slower[] = {0.3, 0.33, 0.28, 0.35, 0.31};
+	const double scattered[] = {0.29, 0.77, -0.1, 1.97, 0.25};
+
+	(void)state;
+	combine(equal, 0.01, 0);
+	expect(LG_COST_PASS, "");
+	combine(slower, 0.01, 2);
+	expect(LG_COST_FAIL, "exceeds the margin");
+	combine(scattered, 0.01, 0);
+	expect(LG_COST_INCONCLUSIVE, "raise --starts");
+	combine(slower, 1, 0); /* they agree by accident */
+	expect(LG_COST_INCONCLUSIVE, "raise --starts");
+	combine(slower, 0.01, 3);
+	expect(LG_COST_INCONCLUSIVE, "still warming up");
+	combine(equal, 0.01, 3);
+	expect(LG_COST_INCONCLUSIVE, "still warming up");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -156,6 +215,8 @@ int main(void)
 		cmocka_unit_test_setup(stalls, free_observer),
 		cmocka_unit_test_setup(doubts_and_quotas, free_observer),
 		cmocka_unit_test(growth),
+		cmocka_unit_test_setup(an_unconfirmed_change_needs_an_effect, free_observer),
+		cmocka_unit_test(each_pair_of_brokers_is_one_observation),
 		cmocka_unit_test_setup(a_single_pair_of_jvms_fails_only_for_a_leak, free_observer),
 		cmocka_unit_test_setup(a_reserved_buffer_is_no_leak, free_observer),
 	};

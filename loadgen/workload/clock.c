@@ -33,6 +33,11 @@ void lg_precise_timers(void)
 	prctl(PR_SET_TIMERSLACK, 1UL, 0UL, 0UL, 0UL);
 }
 
+void lg_default_timers(void)
+{
+	prctl(PR_SET_TIMERSLACK, 0UL, 0UL, 0UL, 0UL);
+}
+
 void lg_sleep_until(int64_t until)
 {
 	const int64_t slice = 50 * LG_MS;

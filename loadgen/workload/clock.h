@@ -15,6 +15,7 @@ int64_t lg_wall(void);
 
 /* Asks the kernel for timers of this thread that are not rounded to 50 us. */
 void lg_precise_timers(void);
+void lg_default_timers(void);
 
 /* Sleeps until the monotonic time `until`; wakes before, within 50 ms, when the user asks to stop. */
 void lg_sleep_until(int64_t until);
