@@ -267,6 +267,8 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 			log->in_doubt += valid;
 		else if (!error)
 			log->acknowledged += valid;
+		if (is_one_way && flight->was_closed && !has_invalid(request))
+			log->disconnected += valid;
 	}
 	json_decref(request);
 	return resends;
@@ -496,6 +498,7 @@ static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *l
 	} else if (!err->code && ((count < log->acknowledged && !is_certain(first)) ||
 				  (count > log->acknowledged + log->in_doubt + log->resent && !first->kind))) {
 		*first = (struct violation){.kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED};
+		first->may_pass = first->kind == CF_KIND_LOST && count + log->disconnected >= log->acknowledged;
 		snprintf(
 			first->text, sizeof first->text,
 			"%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d%s (sample %s)",

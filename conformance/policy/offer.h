@@ -18,6 +18,7 @@ struct cf_offer {
 		int index;
 		json_int_t start; /* the end offset before the requests */
 		int acknowledged; /* valid records that must be stored */
+		int disconnected; /* those of them with acks=0 whose connection was closed, which may happen once */
 		int in_doubt;	  /* valid records that may be stored, because their outcome was not reported */
 		int resent; /* valid records that may be stored twice, because they were sent again without a sequence
 			     */

@@ -56,6 +56,15 @@ static int led_by(json_t *leaders, json_int_t leader, size_t from)
 	return -1;
 }
 
+/* An empty value may be valid, but it would leave the other ways in without a real payload. */
+static const struct cf_sample *typical_valid(const struct cf_rule *rule)
+{
+	for (size_t i = 0; i < rule->valid.n; i++)
+		if (rule->valid.v[i].value.n > 0)
+			return &rule->valid.v[i];
+	return rule->valid.v;
+}
+
 static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 {
 	const struct cf_rule *rule = run->instance->cas->rule;
@@ -63,7 +72,7 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 	out->fate = CF_NO_CONNECTION;
 	out->subject = json_object();
 	return (struct cf_offer){.run = run,
-				 .valid = rule->valid.v,
+				 .valid = typical_valid(rule),
 				 .invalid = rule->invalid.n ? rule->invalid.v : rule->derived.v,
 				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
 }

@@ -162,6 +162,10 @@ if thorough; then
 	policy 1 'a record of another connection does not' records "$json, $enforced" \
 		--only '*.acks-zero' --profile "$dir/profile.json"
 	omits 'the run waits in full' 'including the last one'
+	rules '{"match": {"api": "Produce", "fields": {"acks": 0}, "nth": 2}, "action": {"close": true}}'
+	policy 0 'one closed connection is no loss' records "$json, $enforced" \
+		--only '*.acks-zero' --profile "$dir/profile.json"
+	holds "$result" '.cases[-1].retriedAfter'
 	check 'create slow' kcat -b "$bootstrap" -P -t slow -p 0 "$dir/valid.txt"
 	rules '{"match": {"api": "Produce", "topic": "slow"}, "action": {"delay": 2500}}'
 	policy 0 'a late response on a named topic' records "$json, \"topic\": \"slow\"" \
