@@ -41,7 +41,8 @@ static void list_ids(json_t *rows, char *note, size_t size)
 void cf_acquit(json_t *row)
 {
 	set_verdict(row, CF_INCONCLUSIVE,
-		    "the broker crashed or stopped responding while this case and others were running");
+		    "a broker went down or stopped responding while this case was running, but nothing shows that the "
+		    "case caused it");
 	cf_row_set_kind(row, CF_KIND_NOT_REACHED);
 	json_object_del(row, "crashed");
 	json_object_del(row, "suspected");

@@ -152,6 +152,27 @@ static const char *imposed_config(const struct cf_run *run, const struct cf_step
 	return NULL;
 }
 
+/* Whether the step expects the default size limit to reject a batch, but the cluster demands a higher one. */
+static bool has_higher_size_limit(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j)
+{
+	enum { DEFAULT_MAX_MESSAGE_BYTES = 1048588 };
+
+	return strtol(cf_text(run->target->unpinned, "max.message.bytes"), NULL, 10) > DEFAULT_MAX_MESSAGE_BYTES &&
+	       !j->error && step->nalternatives && cf_mentions(step->alternatives->json, "MESSAGE_TOO_LARGE") &&
+	       !cf_mentions(run->instance->cas->doc.root, "max.message.bytes");
+}
+
+static struct cf_judgement needs_default(const char *config)
+{
+	char why[300];
+
+	snprintf(why, sizeof why,
+		 "the case needs the default value of the topic config %s, but the cluster or --topic-config "
+		 "demands another",
+		 config);
+	return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
+}
+
 static struct cf_judgement denied_with(int error, const char *reason)
 {
 	return cf_is_vague_denial(error) ? cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, reason)
@@ -180,6 +201,8 @@ static struct cf_judgement allow_for_limits(const struct cf_run *run, const stru
 	/* The leader may not have the broker config that makes these records invalid. */
 	if (run->misplaced && j.verdict == CF_FAIL && j.kind == CF_KIND_INVALID_RECORDS)
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, needs_leader);
+	if (harm == CF_ACCEPTED_INVALID && has_higher_size_limit(run, step, &j))
+		return needs_default("max.message.bytes");
 	if (harm == CF_LOST_DATA || harm == CF_ACCEPTED_INVALID)
 		return j;
 	if (is_withheld(out, j.field)) {
@@ -191,13 +214,7 @@ static struct cf_judgement allow_for_limits(const struct cf_run *run, const stru
 		return denied_with(limits ? limits->assignment_error : 0, needs_leader);
 	const char *config = j.verdict == CF_FAIL ? imposed_config(run, step, out, &j) : NULL;
 
-	if (!config)
-		return j;
-	snprintf(why, sizeof why,
-		 "the case needs the default value of the topic config %s, but the cluster or --topic-config "
-		 "demands another",
-		 config);
-	return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_ACL, why);
+	return config ? needs_default(config) : j;
 }
 
 /* A blocked, denied or throttled request says nothing about the broker's conformance. */
@@ -210,6 +227,8 @@ static struct cf_judgement allow_for_obstacles(const struct cf_run *run, struct 
 				       seen->blocked_as, seen->blocked);
 	if (j.verdict == CF_PASS || j.verdict == CF_ERROR)
 		return j;
+	if (seen->unmet_need)
+		return without(run->target, seen->unmet_need, j.reason);
 	if (*seen->denied)
 		return denied_with(seen->denial, seen->denied);
 	if (seen->limited_field && strcmp(j.error ? "errorCode" : j.field, seen->limited_field) == 0) {
@@ -318,7 +337,55 @@ struct cf_judgement cf_decide_set_up(const struct cf_run *run, const struct kt_e
 
 /* ---- a case ---- */
 
-/* A failure is not established if the case depends on a setting that an ACL hides. Lost data still rules out a pass. */
+/* These fields accompany an offset. A wrong one does not show that the offset or its records are wrong. */
+static bool is_side_field(const struct cf_judgement *j)
+{
+	static const char *const fields[] = {"metadata", "leaderEpoch", "committedLeaderEpoch", "partitionLeaderEpoch"};
+
+	for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+		if (strcmp(j->field, fields[i]) == 0)
+			return cf_kinds[j->consequence].effect == CF_EFFECT_CORRUPTS;
+	return j->consequence == CF_KIND_ZOMBIE_WRITE && strcmp(j->field, "baseOffset") == 0;
+}
+
+/* A case knows better than a pattern what a wrong value, or a request that got through, means for an application. */
+static bool is_replaceable(const struct cf_judgement *j)
+{
+	bool is_vague = (j->kind == CF_KIND_WRONG_VALUE && !is_side_field(j)) || j->kind == CF_KIND_ACCEPTED ||
+			j->kind == CF_KIND_INVALID_RECORDS || j->kind == CF_KIND_INVALID_CONFIG ||
+			j->kind == CF_KIND_CHANGED;
+
+	/* However the first request of a connection fails, the client cannot connect. */
+	return is_vague || j->consequence == CF_KIND_CANNOT_CONNECT;
+}
+
+static enum cf_kind failure_kind(const struct cf_judgement *j)
+{
+	return is_replaceable(j) && j->consequence ? j->consequence : j->kind;
+}
+
+/* Settings that can only make the broker reject a request, with the error that shows it. */
+static const struct {
+	const char *name;
+	int error;
+} rejecting_settings[] = {
+	{"group.min.session.timeout.ms", KW_ERR_INVALID_SESSION_TIMEOUT},
+	{"group.max.session.timeout.ms", KW_ERR_INVALID_SESSION_TIMEOUT},
+	{"group.coordinator.rebalance.protocols", KW_ERR_UNSUPPORTED_VERSION},
+};
+
+static bool may_explain(const struct cf_setting_need *need, const struct cf_judgement *j)
+{
+	if (j->kind == CF_KIND_CLIENT_FAILED) /* the client's responses are unknown */
+		return true;
+	for (size_t i = 0; i < sizeof rejecting_settings / sizeof *rejecting_settings; i++)
+		if (strcmp(need->name, rejecting_settings[i].name) == 0)
+			return j->error == rejecting_settings[i].error;
+	/* The case needs a higher limit, and a low one accepts nothing more. */
+	return need->relation != '>' || cf_kinds[j->kind].harm != CF_ACCEPTED_INVALID;
+}
+
+/* A failure is not established if a setting that an ACL hides may explain it. Lost data still rules out a pass. */
 struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement j)
 {
 	const struct cf_case *cas = run->instance->cas;
@@ -326,9 +393,10 @@ struct cf_judgement cf_decide_case(const struct cf_run *run, struct cf_judgement
 	char why[300];
 
 	for (size_t i = 0; j.verdict == CF_FAIL && run->target->settings_denied && i < cas->nneeds; i++) {
-		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name))
+		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name) ||
+		    !may_explain(&need, &j))
 			continue;
-		if (cf_kinds[j.kind].harm == CF_LOST_DATA) {
+		if (cf_kinds[failure_kind(&j)].harm == CF_LOST_DATA) {
 			snprintf(why, sizeof why,
 				 "%.160s; the broker config %.60s may explain that, but an ACL hides it", j.reason,
 				 need.name);
@@ -354,30 +422,12 @@ struct cf_judgement cf_decide_intermittent(struct cf_judgement j)
 	return open;
 }
 
-/* These fields accompany an offset. A wrong one does not show that the offset or its records are wrong. */
-static bool is_side_field(const struct cf_judgement *j)
-{
-	static const char *const fields[] = {"metadata", "leaderEpoch", "committedLeaderEpoch", "partitionLeaderEpoch"};
-
-	for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-		if (strcmp(j->field, fields[i]) == 0)
-			return cf_kinds[j->consequence].effect == CF_EFFECT_CORRUPTS;
-	return j->consequence == CF_KIND_ZOMBIE_WRITE && strcmp(j->field, "baseOffset") == 0;
-}
-
-/* A case knows better than a pattern what a wrong value, or a request that got through, means for an application. */
 void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct cf_judgement *j)
 {
-	bool is_vague = (j->kind == CF_KIND_WRONG_VALUE && !is_side_field(j)) || j->kind == CF_KIND_ACCEPTED ||
-			j->kind == CF_KIND_INVALID_RECORDS || j->kind == CF_KIND_INVALID_CONFIG ||
-			j->kind == CF_KIND_CHANGED;
-	/* However the first request of a connection fails, the client cannot connect. */
-	bool is_replaceable = is_vague || j->consequence == CF_KIND_CANNOT_CONNECT;
-
 	if (j->verdict == CF_PASS)
 		return;
 	if (j->verdict == CF_FAIL)
-		cf_row_set_kind(result, is_replaceable && j->consequence ? j->consequence : j->kind);
+		cf_row_set_kind(result, failure_kind(j));
 	else if (j->verdict > CF_FAIL && cf_kinds[j->kind].harm == CF_HARM_NONE)
 		cf_row_set_kind(result, j->kind);
 	if (j->verdict == CF_UNSUPPORTED && (j->kind == CF_KIND_MISSING_ACL || j->is_limited))
@@ -392,6 +442,6 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "when", cf_clean_json(j->when));
 	if (cas->symptom && (j->kind == CF_KIND_WRONG_VALUE || j->kind == CF_KIND_WRONG_ERROR))
 		json_object_set_new(result, "symptom", json_string(cas->symptom));
-	if ((is_replaceable || !cas->consequence) && cas->clients)
+	if ((is_replaceable(j) || !cas->consequence) && cas->clients)
 		json_object_set_new(result, "clients", json_deep_copy(cas->clients));
 }

@@ -36,6 +36,7 @@ struct work {
 	int64_t last_start;          /* kc_now_ms() when item next - 1 began */
 	bool lost;                   /* the target is gone; rows are held back until the culprit is known */
 	bool down;                   /* it has refused a connection, so it crashed even if it is back */
+	bool tested_lost;            /* the tested broker was lost, and not only another one of its cluster */
 	bool investigating;          /* rows may still be replaced, so they are held back */
 	bool *suspect;               /* of each item: it was running when the target was lost */
 	struct attempts *attempts;   /* of each item */
@@ -129,6 +130,7 @@ static void run_item(struct work *work, size_t i)
 	work->suspect[i] = lost || down;
 	work->lost |= lost || down;
 	work->down |= down;
+	work->tested_lost |= lost || (down && trail.refused);
 	report_rows(work);
 	pthread_mutex_unlock(&work->lock);
 }
@@ -268,18 +270,19 @@ static bool crashes_alone(struct cf_runner *runner, struct work *work, size_t i)
 }
 
 /* After a recovery, several suspects run again one at a time: the innocent ones get their verdicts, and the culprit is
- * established. If none of them crashes the target alone, the first guess stands. */
+ * established. If none of them crashes the target alone, the first guess stands. Another broker may have been
+ * restarted on purpose, so its crash must recur. */
 static void investigate(struct cf_runner *runner, struct work *work)
 {
 	json_t *suspects = json_array(), *guess;
 	size_t guessed = 0;
-	bool convicted = false;
+	bool convicted = false, must_recur = !work->tested_lost;
 
 	for (size_t i = 0; i < work->next; i++)
 		if (work->suspect[i])
 			json_array_append(suspects, work->rows[i]);
 	guess = json_array_get(suspects, blame(runner, work, suspects));
-	work->investigating = recover(runner) && json_array_size(suspects) > 1;
+	work->investigating = recover(runner) && (json_array_size(suspects) > 1 || must_recur);
 	for (size_t i = 0; work->investigating && i < work->next; i++) {
 		if (work->rows[i] == guess)
 			guessed = i;
@@ -289,9 +292,9 @@ static void investigate(struct cf_runner *runner, struct work *work)
 	if (work->investigating && !convicted) {
 		json_decref(work->rows[guessed]);
 		work->rows[guessed] = json_incref(guess);
-	} else if (convicted && work->rows[guessed] == guess) {
-		cf_acquit(guess);
 	}
+	if (work->investigating && (convicted || must_recur) && work->rows[guessed] == guess)
+		cf_acquit(guess);
 	json_decref(suspects);
 }
 
@@ -306,7 +309,7 @@ static void handle_loss(struct cf_runner *runner, struct work *work)
 		if (cf_flag(work->rows[i], "crashed"))
 			work->attempts[i].doubt = CF_NO_DOUBT;
 	}
-	work->lost = work->down = work->investigating = false;
+	work->lost = work->down = work->tested_lost = work->investigating = false;
 	report_rows(work);
 }
 

@@ -46,6 +46,7 @@ struct cf_obstacles {
 	bool over_quota;	   /* a mutation quota rejected all of the last request */
 	char limit[300];	   /* a broker limit that the request ran into */
 	const char *limited_field; /* the response field that shows it; NULL if there was no limit */
+	const char *unmet_need;	   /* a setting that the step's verb needs and the target lacks, or NULL */
 	int retriable;		   /* a retriable error code in the last response, or 0 */
 	bool throttled;		   /* a quota rejected the last request or emptied its response */
 	bool missed_leader;	   /* the request relied on an assignment that the cluster does not allow */

@@ -28,7 +28,7 @@ const char *cf_row_why_untested(json_t *row)
 		return "no support for request observer plugins (a proposed feature) was detected";
 	case CF_CAN_MV_CONFIG:
 	case CF_CAN_MV_TOPIC_CONFIG:
-		return "no config that is validated by metadata version (a proposed feature) was detected";
+		return "no support for checking configs before an upgrade (a proposed feature) was detected";
 	case CF_CAN_UNPRIVILEGED:
 		return "no user without ACLs is configured; give one with --unprivileged-config";
 	default: /* A reason begins with the name of the need, which means something only to authors of cases. */

@@ -223,8 +223,8 @@ static bool has_setting(const struct cf_target *target, const struct cf_setting_
 			 need->relation == '~' ? "a value that contains " : "", need->value);
 		return need->relation == '=' ? !strcasecmp(actual, need->value) : !!strcasestr(actual, need->value);
 	}
-	snprintf(why, size, "setting: %s is %s, but the case needs %c= %lld",
-		 need->name, actual, need->relation, bound);
+	snprintf(why, size, "setting: %s is %s, but the case needs at %s %lld",
+		 need->name, actual, need->relation == '<' ? "most" : "least", bound);
 	return need->relation == '<' ? strtoll(actual, NULL, 10) <= bound : strtoll(actual, NULL, 10) >= bound;
 }
 

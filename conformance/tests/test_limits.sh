@@ -106,6 +106,17 @@ says '^fail +routing.hint.produce .*crashed .*after Produce'
 says 'broker 2 did not come back'
 
 start --port 0 --nodes 2 || exit 1
+rules '{"match": {"api": "Produce", "node": 2, "times": 1},
+	"action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
+run >"$dir/restart.log" 2>&1 &
+runner=$!
+await 'the run waits for broker 2' grep -q 'broker 2 is down' "$dir/restart.log"
+check 'which is restarted' curl -fsS -o /dev/null -X POST "$control/v1/nodes/2/start"
+wait $runner
+equal 'one restart of another broker is no failure' $? 4
+holds "$result" '.counts.fail == 0 and .counts.inconclusive == 1'
+
+start --port 0 --nodes 2 || exit 1
 only_cases sanity records/accept.create-time.json
 rules '{"match": {"api": "Produce", "times": 1}, "action": {"events": [{"stopNode": {"node": 2}}]}}'
 expect 4 'a crash that no case notices' run --profile "$dir/no-recovery.json" --skip 'sanity.*'
@@ -120,6 +131,21 @@ rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHOR
 	'{"match": {"api": "OffsetCommit"}, "action": {"ackWithoutApply": true}}'
 expect 4 'a hidden setting does not excuse a lost commit' run --only 'offsets.*'
 says '^inconclusive +offsets.store.long-metadata'
+hidden='{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
+only_cases sanity records/size.default-limit.json offsets/commit.generation.json groups/kip848.membership.json \
+	compaction/latest.json
+start --port 0 --mutant records.size-unchecked --mutant offsets.commit-error-hidden || exit 1
+rules "$hidden"
+expect 1 'nor a failure that it cannot cause' run --only 'records.*' --only 'offsets.*'
+says '^fail +records.size.default-limit'
+says '^fail +offsets.commit.generation'
+start --port 0 --set group.coordinator.rebalance.protocols=classic --set group.min.session.timeout.ms=50000 || exit 1
+rules "$hidden"
+expect 0 'but one that it does cause' run --skip 'compaction.*'
+start --port 0 --set log.cleaner.backoff.ms=60000 || exit 1
+start --port 0 --upstream "$bootstrap" || exit 1 # hides the control API, which compacts at once
+expect 0 'a higher size limit and a slow cleaner' run --skip 'groups.*' --topic-config max.message.bytes=2097152
+denied compaction.latest records.size.default-limit
 only_cases sanity transactions/atomic.interleaved.json produce/{topics,auto-create}.json api/topics.defaults.json
 start --port 0 --set transaction.max.timeout.ms=30000 --set auto.create.topics.enable=false || exit 1
 expect 0 'a cap on the transaction timeout' run

@@ -144,9 +144,12 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 	int unknown = CF_COMPACTION_UNKNOWN;
 	char why[300];
 
-	for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
-		if (!cf_target_has(run->target, needs[i], why, sizeof why))
-			return kt_fail(err, KT_EABSENT, "%s", why);
+	for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
+		if (cf_target_has(run->target, needs[i], why, sizeof why))
+			continue;
+		run->obstacles.unmet_need = needs[i];
+		return kt_fail(err, KT_EABSENT, "%s", why);
+	}
 	if (state && *state == CF_COMPACTION_ABSENT)
 		return kt_fail(err, KT_ETIMEOUT,
 			       "did not wait for compaction, because an earlier case of this run already timed "
