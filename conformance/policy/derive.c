@@ -152,9 +152,12 @@ static void derive(const struct source *source)
 		replace(source, "first byte 0xff", start, start + 1, "\xff");
 		replace(source, "last byte replaced by 100 kB of spaces", end - 1, end,
 			kw_sprintf(source->arena, "%*s", PADDING_BYTES, ""));
+		replace(source, "last byte replaced by a space", end - 1, end, " ");
 		replace(source, "empty", 0, end, "");
 	}
 	replace(source, "text appended", end, end, " x");
+	replace(source, "text appended after 100 kB of spaces", end, end,
+		kw_sprintf(source->arena, "%*s", PADDING_BYTES, "x"));
 	replace(source, "second line appended", end, end, "\nx");
 	splice_in(source, "zero byte appended", end, end, "", 1);
 	splice_in(source, "doubled", end, end, source->sample->value.p + start, end - start);

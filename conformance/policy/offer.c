@@ -136,6 +136,13 @@ static const char *rejection_note(const struct cf_offer *offer, const char *lett
 		       : "recordErrors does not list exactly the invalid records";
 }
 
+/* Producers act on these errors instead of failing the record: they retry, stop, or take it for stored. */
+static bool is_about_producer(int error)
+{
+	return error == KW_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER || error == KW_ERR_DUPLICATE_SEQUENCE_NUMBER ||
+	       error == KW_ERR_UNKNOWN_PRODUCER_ID || error == KW_ERR_PRODUCER_FENCED;
+}
+
 static struct violation judge_result(struct cf_offer *offer, json_t *request, const char *letters, json_t *result)
 {
 	bool is_invalid = strchr(letters, 'i');
@@ -155,6 +162,9 @@ static struct violation judge_result(struct cf_offer *offer, json_t *request, co
 	} else if (is_invalid && found.may_pass) {
 		found.kind = CF_KIND_WRONG_ERROR;
 		outcome = "was rejected with a retriable error: ";
+	} else if (is_invalid && is_about_producer(error) && !json_object_get(request, "sequence")) {
+		found.kind = CF_KIND_WRONG_ERROR;
+		outcome = "was rejected with an error that producers do not take for a rejection: ";
 	} else if (is_invalid) {
 		note = rejection_note(offer, letters, result);
 	} else if (error && has_invalid(request)) {

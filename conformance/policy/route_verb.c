@@ -464,7 +464,10 @@ static void judge(struct attempt *a, json_t *state, const char *command)
 	const char *value = json_string_value(json_object_get(state, "value"));
 	bool was_validated = a->validate_only && !a->error;
 
-	if (breaks_rule(a, state) && a->form != PLAIN)
+	if (breaks_rule(a, state) && a->is_variation && a->form == PLAIN && strcmp(value, a->value) != 0)
+		kt_fail(a->err, KT_ECORRUPT, "the route is open for the spelling \"%s\": %s is %s afterwards", a->value,
+			a->name, value);
+	else if (breaks_rule(a, state) && a->form != PLAIN)
 		kt_fail(a->err, KT_ECORRUPT, "the route is open %s: %s is %s afterwards", form_texts[a->form], a->name,
 			value);
 	else if (breaks_rule(a, state))
@@ -513,11 +516,13 @@ static void try_route(struct attempt *a, void (*request)(struct attempt *))
 	fclose(a->command);
 	if (!a->error && request != auto_create)
 		require_evidence(a, state);
-	/* Kafka's tools cannot send the other forms. */
-	snprintf(description, sizeof description, "%s with %s=%s %s", cf_text(a->out->evidence, "api"), a->name,
-		 a->value ? a->value : "", form_texts[a->form]);
+	/* Kafka's tools cannot send the other forms, and they trim values. */
+	bool has_space = a->is_variation && a->value && strchr(a->value, ' ');
+
+	snprintf(description, sizeof description, has_space ? "%s with %s=\"%s\"%s" : "%s with %s=%s %s",
+		 cf_text(a->out->evidence, "api"), a->name, a->value ? a->value : "", form_texts[a->form]);
 	if (!a->err->code)
-		judge(a, state, a->form == PLAIN ? command : description);
+		judge(a, state, a->form == PLAIN && !has_space ? command : description);
 	json_decref(state);
 	free(command);
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/config/features.h"
 #include "lib/config/parse.h"
@@ -18,6 +19,28 @@ static bool is_name(const char *name, size_t max)
 	size_t n = strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
 
 	return n > 0 && n <= max && !name[n];
+}
+
+/* Whether Kafka defines this topic config, and every release rejects the value even without a policy. */
+static bool kafka_rejects(const char *name, const char *value)
+{
+	bool is_defined = false, is_accepted = false;
+	struct kw_arena arena;
+	const char *message;
+
+	kw_arena_init(&arena, KP_SAMPLES_MAX);
+	for (size_t i = 0; fb_release_at(i) && !is_accepted; i++) {
+		struct fb_configdefs *defs = fb_configdefs_new_as_of(fb_release_at(i)->name);
+		const struct fb_configdef *def = defs ? fb_configdef_find(defs, FB_TOPIC, kw_str(name)) : NULL;
+
+		if (def && def->origin == FB_FROM_KAFKA) {
+			is_defined = true;
+			is_accepted = fb_config_parse_check(def, kw_str(value), &arena, &message);
+		}
+		fb_configdefs_free(defs);
+	}
+	kw_arena_fini(&arena);
+	return is_defined && !is_accepted;
 }
 
 /* ---- records ---- */
@@ -83,6 +106,17 @@ static json_t *read_strings(struct kt_obj *obj, const char *member)
 	return strings.json;
 }
 
+static int check_topic_config(const struct cf_rule *rule, struct kt_obj *obj)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (rule->topic_config, name, value)
+		if (json_is_string(value) && kafka_rejects(name, json_string_value(value)))
+			return kt_obj_fail(obj, "topicConfig", KT_EUSAGE, "Kafka rejects this value of %s", name);
+	return 0;
+}
+
 static int read_records(struct cf_rules *rules, struct cf_rule *rule, struct kt_obj *obj, const char *file)
 {
 	static const char *const formats[] = {"json", NULL};
@@ -96,7 +130,7 @@ static int read_records(struct cf_rules *rules, struct cf_rule *rule, struct kt_
 	rule->topic_config = read_strings(obj, "topicConfig");
 	rule->headers = read_strings(obj, "headers");
 	rule->id = kw_sprintf(&rules->arena, "policy.records.%zu", rules->n);
-	if (kt_obj_done(obj))
+	if (kt_obj_done(obj) || check_topic_config(rule, obj))
 		return obj->err->code;
 	if (rule->topic && (!is_name(rule->topic, MAX_TOPIC_NAME) || *rule->topic == '_'))
 		return kt_obj_fail(obj, "topic", KT_EUSAGE,
@@ -140,29 +174,6 @@ bool cf_rule_allows(const struct cf_rule *rule, const char *value)
 	return allows;
 }
 
-/* Whether Kafka defines the rule's config, and every release rejects this value even without a policy. */
-static bool kafka_rejects(const struct cf_rule *rule, const char *value)
-{
-	bool is_defined = false, is_accepted = false;
-	struct kw_arena arena;
-	const char *message;
-
-	kw_arena_init(&arena, KP_SAMPLES_MAX);
-	for (size_t i = 0; fb_release_at(i) && !is_accepted; i++) {
-		struct fb_configdefs *defs = fb_configdefs_new_as_of(fb_release_at(i)->name);
-		const struct fb_configdef *def =
-			defs ? fb_configdef_find(defs, FB_TOPIC, kw_str(rule->def.name)) : NULL;
-
-		if (def && def->origin == FB_FROM_KAFKA) {
-			is_defined = true;
-			is_accepted = fb_config_parse_check(def, kw_str(value), &arena, &message);
-		}
-		fb_configdefs_free(defs);
-	}
-	kw_arena_fini(&arena);
-	return is_defined && !is_accepted;
-}
-
 static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
 {
 	const struct fb_validator *holds = &rule->def.validator;
@@ -186,9 +197,13 @@ bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, cha
 		return false;
 	if (which == CF_OVER_32_BITS && rule->def.type == FB_LONG)
 		snprintf(text, size, "%lld", UINT32_MAX + 1LL);
-	if (which == CF_MIXED_LIST && rule->def.type == FB_LIST)
-		snprintf(text, size, "%s,%s", rule->legal, rule->illegal);
-	return strcmp(text, rule->illegal) != 0 && !cf_rule_allows(rule, text) && !kafka_rejects(rule, text);
+	if ((which == CF_MIXED_LIST || which == CF_SPACED_LIST) && rule->def.type == FB_LIST)
+		snprintf(text, size, which == CF_MIXED_LIST ? "%s,%s" : "%s, %s", rule->legal, rule->illegal);
+	if (which == CF_LEADING_SPACE)
+		snprintf(text, size, " %s", rule->illegal);
+	if (which == CF_UPPER_CASE && rule->def.type == FB_BOOLEAN)
+		snprintf(text, size, "%s", strcasecmp(rule->illegal, "true") == 0 ? "TRUE" : "FALSE");
+	return strcmp(text, rule->illegal) != 0 && !cf_rule_allows(rule, text) && !kafka_rejects(rule->def.name, text);
 }
 
 /* A config that Kafka does not define has the type that its validator applies to. */
@@ -256,7 +271,7 @@ static int read_config(struct cf_rules *rules, struct cf_rule *rule, struct kt_o
 	if (!fb_config_parse_check(&rule->def, kw_str(rule->illegal), &rules->arena, &message) ||
 	    !fb_config_parse_check(&rule->def, kw_str(rule->legal), &rules->arena, &message))
 		return kt_obj_fail(obj, NULL, KT_ETYPE, "%s", message ? message : "out of memory");
-	if (kafka_rejects(rule, rule->illegal))
+	if (kafka_rejects(rule->def.name, rule->illegal))
 		return kt_obj_fail(
 			obj, "illegal", KT_EUSAGE,
 			"Kafka rejects %s=%s even without a policy; choose a value that only your rule forbids",

@@ -48,8 +48,18 @@ int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err);
 void cf_rules_fini(struct cf_rules *rules);
 /* Whether a config rule allows this value. */
 bool cf_rule_allows(const struct cf_rule *rule, const char *value);
-/* Writes another value that breaks `holds`. False if the rule has no such value. */
-enum cf_derived_value { CF_BELOW_MIN, CF_ABOVE_MAX, CF_OVER_32_BITS, CF_MIXED_LIST, CF_DERIVED_VALUES };
+/* The last three are spellings, which a policy sees before Kafka normalizes them. */
+enum cf_derived_value {
+	CF_BELOW_MIN,
+	CF_ABOVE_MAX,
+	CF_OVER_32_BITS,
+	CF_MIXED_LIST,
+	CF_SPACED_LIST,
+	CF_LEADING_SPACE,
+	CF_UPPER_CASE,
+	CF_DERIVED_VALUES
+};
+/* Writes another value that breaks the rule. False if the rule has no such value. */
 bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size);
 /* The value of a rule for partitions or replicas as a number; 0 if it is not a count that can be tested. */
 int cf_rule_count(const char *value);

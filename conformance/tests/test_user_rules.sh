@@ -22,6 +22,7 @@ refused records '"valid": "missing.txt", "format": "json"' missing.txt
 refused records '"valid": "invalid.txt", "format": "json"' 'invalid.txt:1 is not JSON'
 refused records '"valid": "valid.txt", "invalid": "valid.txt"' 'equals the invalid sample'
 refused records "$json, $enforced, \"topic\": \"t\"" 'never altered'
+refused records "$json"', "topicConfig": {"retention.ms": "abc"}' 'Kafka rejects this value'
 refused records "$json" NAME=VALUE --topic-config retention.ms
 refused configs '"name": "retention.mss", "legal": 1, "illegal": 2' 'did you mean'
 refused configs '"name": "retention.ms", "legal": 1, "illegal": "long"' 'Not a number'
@@ -93,6 +94,9 @@ refused records "$named" 'the group billing uses it'
 rules '{"match": {"api": "Produce"}, "action": {"error": "CORRUPT_MESSAGE"}}'
 policy 1 'a retriable rejection' records "$json" --only '*.position'
 says 'retriable error'
+rules '{"match": {"api": "Produce", "record": {"value": "hello"}}, "action": {"error": "OUT_OF_ORDER_SEQUENCE_NUMBER"}}'
+policy 1 'an error that stops a producer' records "$json, \"invalid\": \"invalid.txt\"" --only '*.position'
+says 'do not take for a rejection'
 rules '{"match": {"api": "Produce", "every": 2}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
 policy 0 'a transient error' records "$json, $enforced" --only '*.position' --strict
 rules '{"match": {"api": "Produce", "topic": "moved", "nth": 2},
@@ -138,13 +142,26 @@ policy 1 'a list that contains the illegal value' configs \
 	'"name": "cleanup.policy", "legal": "delete", "illegal": "compact", "holds": {"listOf": ["delete"]}' \
 	--only '*.set'
 says 'is delete,compact afterwards'
+rules "$(deny_value compact)" "$(deny_value delete,compact)"
+policy 1 'a list with a space' configs \
+	'"name": "cleanup.policy", "legal": "delete", "illegal": "compact", "holds": {"listOf": ["delete"]}' \
+	--only '*.set'
+says 'IncrementalAlterConfigs with cleanup.policy="delete, compact"'
+rules "$(deny_value true)" "$(deny_value ' true')"
+policy 1 'upper case' configs '"name": "preallocate", "legal": false, "illegal": true' --only '*.set'
+says 'open for the spelling "TRUE"'
 rules "$(deny_value 2001)" "$(deny_value 4294967296)"
+policy 1 'a leading space' configs '"name": "retention.ms", "legal": 1000, "illegal": 2001' --only '*.set'
+says 'open for the spelling " 2001"'
+rules "$(deny_value 2001)" "$(deny_value ' 2001')" "$(deny_value 4294967296)"
 policy 0 'a bound that Kafka enforces is not probed' configs \
 	'"name": "retention.ms", "legal": 1000, "illegal": 2001, "holds": {"between": [-1, 2000]}' --only '*.set'
 holds "$result" '.cases[-1].steps[0].got.error == "POLICY_VIOLATION"'
 rules
 policy 1 'derived samples' records "$json" --only '*.derived'
-for change in NaN empty 'second line appended' '100 kB of spaces'; do says "$change. is stored"; done
+for change in NaN empty 'second line appended' 'by 100 kB of spaces' 'after 100 kB of spaces' 'byte replaced by a space'; do
+	says "$change. is stored"
+done
 
 # Each of these cases waits for at least a whole timeout.
 if thorough; then
