@@ -12,6 +12,13 @@ static bool is_valid(struct cf_snapshot *snapshot, const struct fb_configdef *de
 	return fb_config_parse_check(def, value, &snapshot->arena, &message);
 }
 
+static const char *without_repeats(struct cf_snapshot *snapshot, const struct fb_configdef *def, const char *list)
+{
+	if (!list || !fb_has_repeats(def, kw_str(list), &snapshot->arena))
+		return list;
+	return kw_str_dup(&snapshot->arena, fb_canonical(def, kw_str(list), &snapshot->arena)).s;
+}
+
 static const char *valid_entries(struct cf_snapshot *snapshot, const struct fb_configdef *def, const char *list)
 {
 	size_t n = 0, kept = 0;
@@ -29,9 +36,9 @@ const char *cf_valid_value(struct cf_snapshot *snapshot, const struct fb_configd
 	int64_t number = cf_value_number(value, 0);
 
 	if (is_valid(snapshot, def, kw_str(value)))
-		return value;
+		return without_repeats(snapshot, def, value);
 	if (def->type == FB_LIST)
-		return valid_entries(snapshot, def, value);
+		return without_repeats(snapshot, def, valid_entries(snapshot, def, value));
 	/* Zero and negative numbers mean "automatic" or "off", so the nearest bound would not be close in meaning. */
 	if (range->kind != FB_V_RANGE || number <= 0)
 		return def->def;
@@ -55,11 +62,15 @@ static void check_value(struct cf_upgrade *upgrade, const struct cf_layer *layer
 {
 	struct cf_snapshot *snapshot = upgrade->snapshot;
 	const struct fb_configdef *old = find(upgrade->source, layer, setting->name);
+	bool is_dynamic = layer->place == CF_IN_CLUSTER || layer->place == CF_IN_BROKER;
 	const char *message, *valid;
 
 	/* Whether a class exists depends on the jars of the node. */
-	if (!setting->value || def->sensitive || def->type == FB_CLASS ||
-	    fb_config_parse_check(def, kw_str(setting->value), &snapshot->arena, &message))
+	if (!setting->value || def->sensitive || def->type == FB_CLASS)
+		return;
+	if (is_dynamic && fb_rejects_dynamic_repeats(upgrade->target, def, kw_str(setting->value), &snapshot->arena))
+		message = "a dynamic list must not repeat an entry";
+	else if (fb_config_parse_check(def, kw_str(setting->value), &snapshot->arena, &message))
 		return;
 	/* A typing error in a file: a guess could shorten retention, and the text may have swallowed a secret's line.
 	 */

@@ -70,7 +70,9 @@ void cf_if_renamed(struct cf_upgrade *upgrade)
 		    cf_node_resolve(upgrade->snapshot, node, hazard->argument).layer)
 			continue;
 		cf_found(upgrade, hazard->config, old.layer->resource,
-			 cf_snapshot_text(upgrade->snapshot, "%s is not set", hazard->argument));
+			 cf_snapshot_text(upgrade->snapshot, "%s is not set%s", hazard->argument,
+					  old.value ? ""
+						    : "; if the hidden value is empty, show that with --properties"));
 		if (old.layer == &node->properties)
 			cf_remedy_rename(upgrade, node, hazard->config, hazard->argument);
 	}

@@ -127,6 +127,14 @@ curl -fsS "$control/v1/events" -d '{"seedConfigs": {"node": 1, "config": {"min.i
 finds 'invalid-dynamic min-isr-falls'
 advises '--broker-defaults --add-config log.segment.bytes=1048576'
 
+cluster ''
+curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"log.cleanup.policy": "delete,delete"}}}' >/dev/null
+finds ''
+curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"log.cleanup.policy": "compact,compact"}}}' >/dev/null
+to=4.3 finds ''
+finds invalid-dynamic
+holds "$result" '.findings[0].remedy | endswith("--broker-defaults --add-config log.cleanup.policy=compact")'
+
 start --port 0 --release 3.9 --record "$dir/clients.pcap" || exit 1
 echo v | kcat -P -b "$bootstrap" -t t -X client.id=new
 options=(--capture "$dir/clients.pcap")

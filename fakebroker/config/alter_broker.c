@@ -91,6 +91,20 @@ static bool check_listener_values(struct fb_alter *alter, const struct fb_kvs *m
 	return true;
 }
 
+static bool check_repeats(struct fb_alter *alter, const struct fb_kvs *merged)
+{
+	const struct fb_configdefs *defs = alter->configs->defs;
+
+	for (size_t i = 0; i < merged->n; i++) {
+		const struct fb_configdef *def = fb_configdef_find(defs, FB_BROKER, merged->v[i].name);
+
+		if (def && fb_rejects_dynamic_repeats(defs, def, merged->v[i].value, alter->arena))
+			return fb_refuse(alter, KW_ERR_INVALID_REQUEST,
+					 "Configuration '%s' values must not be duplicated.", def->name);
+	}
+	return true;
+}
+
 /* The stored values that Kafka would still use; the others it forgets before it looks at the request. */
 static bool usable_values(struct fb_alter *alter, bool perBroker, struct fb_kvs *usable)
 {
@@ -123,7 +137,7 @@ bool fb_alter_check_broker(struct fb_alter *alter)
 	       refuse_names(alter, &merged, "These security configs can be dynamically updated only per-listener using "
 			    "the listener prefix", without_listener) &&
 	       fb_alter_check_values(alter, &merged, FB_BROKER, KW_ERR_INVALID_REQUEST) &&
-	       check_listener_values(alter, &merged) &&
+	       check_listener_values(alter, &merged) && check_repeats(alter, &merged) &&
 	       (perBroker || refuse_names(alter, &merged, "Cannot update these configs at default cluster level, "
 					  "broker id must be specified", per_broker)) &&
 	       fb_alter_check_reconfiguration(alter, &merged);

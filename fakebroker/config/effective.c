@@ -18,7 +18,7 @@ bool fb_dynamic_usable(const struct fb_configdefs *defs, struct kw_str name, str
 		return false;
 	if (!perBroker && (listener || def->dynamic == FB_PER_BROKER))
 		return false;
-	return fb_value_check(def, value, arena, &message);
+	return fb_value_check(def, value, arena, &message) && !fb_rejects_dynamic_repeats(defs, def, value, arena);
 }
 
 struct kw_str fb_layer(const struct fb_configs *configs, int32_t node, enum fb_source layer, struct kw_str name,

@@ -35,6 +35,12 @@ struct kw_str fb_canonical(const struct fb_configdef *def, struct kw_str text, s
 bool fb_validate(const struct fb_configdef *def, const struct fb_validator *validator, struct fb_value *value,
 		 struct kw_arena *arena, const char **message);
 
+/* Whether a valid list has such duplicates. */
+bool fb_has_repeats(const struct fb_configdef *def, struct kw_str text, struct kw_arena *arena);
+/* Whether that makes it invalid as a dynamic broker config, as it does since Kafka 4.4. */
+bool fb_rejects_dynamic_repeats(const struct fb_configdefs *defs, const struct fb_configdef *def, struct kw_str text,
+				struct kw_arena *arena);
+
 /* Kafka's "Invalid value V for configuration N: WHY"; why NULL leaves that part out. */
 const char *fb_invalid(const struct fb_configdef *def, struct kw_str value, const char *why, struct kw_arena *arena);
 

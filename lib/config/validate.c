@@ -498,6 +498,24 @@ struct kw_str fb_canonical(const struct fb_configdef *def, struct kw_str text, s
 	return fb_value_text(def, &value, arena);
 }
 
+bool fb_has_repeats(const struct fb_configdef *def, struct kw_str text, struct kw_arena *arena)
+{
+	struct fb_value value;
+	const char *message;
+	size_t entries;
+
+	if (def->type != FB_LIST || !fb_parse(def, text, arena, &value, &message))
+		return false;
+	entries = value.nitems;
+	return fb_validate(def, &def->validator, &value, arena, &message) && value.nitems < entries;
+}
+
+bool fb_rejects_dynamic_repeats(const struct fb_configdefs *defs, const struct fb_configdef *def, struct kw_str text,
+				struct kw_arena *arena)
+{
+	return def->origin == FB_FROM_KAFKA && !fb_configdefs_before(defs, "4.4") && fb_has_repeats(def, text, arena);
+}
+
 bool fb_config_parse_check(const struct fb_configdef *def, struct kw_str text, struct kw_arena *arena,
 			   const char **message)
 {
