@@ -87,6 +87,7 @@ says '^ACL +Allow User:bob Read on Topic kassay-'
 equal 'keeps the ACLs of others' "$(acls)" "$others"
 
 # The first CreateAcls and DeleteAcls of a run are for its trial ACLs.
+# shellcheck disable=SC2120 # `expect` passes the options
 held() { run --grant-acls --only authorization.own.held "$@"; }
 rules '{"match": {"api": "CreateAcls"}, "action": {"loseResponse": true}}'
 held >"$dir/log"
