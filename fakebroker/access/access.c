@@ -1,6 +1,7 @@
 #include "fakebroker/access/access.h"
 
 #include "fakebroker/access/check.h"
+#include "fakebroker/access/mutant_access.h"
 #include "fakebroker/access/response.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/request/results.h"
@@ -57,7 +58,7 @@ static bool applies(struct fb_request *req, const struct fb_need *need)
 }
 
 /* Sets req->access. False without memory. */
-static bool decide(struct fb_request *req)
+static bool decide(struct fb_request *req, const struct fb_need *needs)
 {
 	struct fb_access *access = kw_alloc(&req->arena, sizeof *access);
 	const void *whole = req->body;
@@ -67,31 +68,32 @@ static bool decide(struct fb_request *req)
 	access->client = fb_client_of(kw_str(req->session->principal.data), kw_str(fb_conn_address(req->conn)));
 	req->access = access;
 	pthread_rwlock_rdlock(&req->cluster->lock);
-	for (const struct fb_need *need = fb_needs_of(req->api->key); need->kind != FB_NEED_END && req->body; need++) {
+	for (const struct fb_need *need = needs; need->kind != FB_NEED_END && req->body; need++) {
 		if (!applies(req, need))
 			continue;
 		access->needs[access->nneeds] = need;
 		access->denied[access->nneeds++] = split(req, need);
-		if (fb_mutant(FB_M_ACL_FIRST_CHECK_ONLY))
-			break;
 	}
 	pthread_rwlock_unlock(&req->cluster->lock);
-	access->allowed = fb_mutant(FB_M_ACL_DENIAL_APPLIED) ? whole : req->body;
+	access->allowed = req->body;
 	req->body = whole;
 	return !req->arena.failed;
 }
 
 enum fb_outcome fb_access_call(struct fb_request *req, fb_handler *handler)
 {
-	enum fb_need_kind first = fb_needs_of(req->api->key)->kind;
+	const struct fb_need *needs = fb_needs_of(req->api->key);
 	const void *whole = req->body;
 	enum fb_outcome outcome;
 	int16_t error;
 
-	if (first == FB_NEED_NOTHING)
+	if (needs->kind == FB_NEED_NOTHING)
 		return handler(req);
-	/* An API without a row is served to nobody. A request that has waited keeps its decision. */
-	if (first == FB_NEED_END || (!req->access && !decide(req)))
+	/* An API without a row is served to nobody. */
+	if (needs->kind == FB_NEED_END)
+		return FB_CLOSE;
+	/* A request that has waited keeps its decision. */
+	if (!req->access && !(fb_mutated() ? fb_mutant_decide(req, needs, decide) : decide(req, needs)))
 		return FB_CLOSE;
 	req->body = req->access->allowed;
 	outcome = req->body ? handler(req) : FB_REPLY;

@@ -1,6 +1,7 @@
 #include "fakebroker/access/check.h"
 
 #include "fakebroker/access/access.h"
+#include "fakebroker/access/mutant_access.h"
 #include "fakebroker/auth/mutant_acls.h"
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/log_line.h"
@@ -16,18 +17,6 @@ enum {
 			     CONFIG_OPERATIONS,
 };
 
-static bool mutant_skips(enum kw_acl_resource resource)
-{
-	static const enum fb_mutant mutants[] = {
-		[KW_ACL_TOPIC] = FB_M_ACL_TOPICS_UNCHECKED,
-		[KW_ACL_GROUP] = FB_M_ACL_GROUPS_UNCHECKED,
-		[KW_ACL_CLUSTER] = FB_M_ACL_CLUSTER_UNCHECKED,
-		[KW_ACL_TRANSACTIONAL_ID] = FB_M_ACL_TRANSACTIONS_UNCHECKED,
-	};
-
-	return fb_mutant(mutants[resource]);
-}
-
 bool fb_client_may(const struct fb_request *req, enum kw_acl_operation operation, enum kw_acl_resource resource,
 		   struct kw_str name)
 {
@@ -36,8 +25,7 @@ bool fb_client_may(const struct fb_request *req, enum kw_acl_operation operation
 	if (resource == KW_ACL_CLUSTER)
 		name = kw_str(KW_ACL_CLUSTER_NAME);
 	if (fb_mutated())
-		return mutant_skips(resource) ||
-		       fb_mutant_authorize(req->cluster->authorizer, &req->access->client, operation, resource, name);
+		return fb_mutant_client_may(req, operation, resource, name);
 	return fb_authorize(req->cluster->authorizer, &req->access->client, operation, resource, name);
 }
 
@@ -65,9 +53,6 @@ bool fb_need_met(const struct fb_request *req, const struct fb_need *need, const
 	if (need->kind == FB_NEED_SOME)
 		return (fb_mutated() ? fb_mutant_authorize_some : fb_authorize_some)(
 			req->cluster->authorizer, &req->access->client, need->operation, need->resource);
-	if (fb_mutant(FB_M_ACL_EXISTENCE_REVEALED) && need->resource == KW_ACL_TOPIC &&
-	    need->operation == KW_ACL_DESCRIBE && name.n >= 0 && !fb_topic_find(req->cluster, name))
-		return true;
 	return name.n < 0 || (need->only && !need->only(target)) ||
 	       fb_client_may(req, need->operation, need->resource, name);
 }

@@ -1,7 +1,6 @@
 #include "fakebroker/access/response.h"
 
 #include "fakebroker/access/check.h"
-#include "fakebroker/base/mutants.h"
 #include "fakebroker/request/results.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/fields.h"
@@ -158,7 +157,7 @@ int16_t fb_access_complete(struct fb_request *req)
 	for (size_t i = 0; i < access->nneeds; i++) {
 		const struct fb_need *need = access->needs[i];
 
-		if (need->kind == FB_NEED_LISTED && !fb_mutant(FB_M_ACL_LISTS_UNFILTERED))
+		if (need->kind == FB_NEED_LISTED)
 			prune(req, need, kw_response(req->api->key)->root, req->response);
 		else if (need->kind == FB_NEED_ASSIGNED)
 			hide_groups(req, need);

@@ -88,8 +88,7 @@ static bool diverges(const struct fb_partition *partition, const struct fb_fetch
 {
 	const struct fb_log *log = &partition->log;
 
-	if (want->data.lastFetchedEpoch < 0 || want->data.fetchOffset < log->logStartOffset ||
-	    fb_mutant(FB_M_FETCH_NEVER_DIVERGES))
+	if (want->data.lastFetchedEpoch < 0 || want->data.fetchOffset < log->logStartOffset)
 		return false;
 	*end = fb_epochs_end(&partition->epochs, want->data.lastFetchedEpoch, log->logStartOffset, log->logEndOffset);
 	return end->epoch >= 0 && (end->epoch < want->data.lastFetchedEpoch || end->start < want->data.fetchOffset);

@@ -31,7 +31,7 @@ static enum kind kind_of(struct kw_str name, struct kw_uuid id)
 
 	if (name.n < 0)
 		return has_id ? BY_ID : NEITHER;
-	return has_id && !fb_mutant(FB_M_DELETED_BY_BOTH) ? BOTH : BY_NAME;
+	return has_id ? BOTH : BY_NAME;
 }
 
 /* The entries of any version. NULL without memory. */

@@ -25,8 +25,6 @@ static void trim(struct fb_partition *partition, int64_t offset,
 	pthread_mutex_lock(&partition->lock);
 	if (offset == HIGH_WATERMARK)
 		offset = log->logEndOffset;
-	if (fb_mutant(FB_M_TRIM_RANGE_UNCHECKED) && offset > log->logEndOffset)
-		offset = log->logEndOffset;
 	if (offset < 0 || offset > log->logEndOffset) {
 		out->errorCode = KW_ERR_OFFSET_OUT_OF_RANGE;
 	} else {

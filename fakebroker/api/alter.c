@@ -1,6 +1,7 @@
 #include "fakebroker/api/alter.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/config/mutant_configs.h"
 #include "lib/wire/errors.h"
 
 static void refuse(struct fb_request *req, struct fb_alter_result *result, const struct kt_err *err)
@@ -103,17 +104,6 @@ static void exchange(struct fb_request *req, struct fb_alter_answer *answer, con
 	}
 }
 
-/* What mutants make of the verdicts. */
-static void mutate(struct fb_alter_answer *answer)
-{
-	int16_t worst = 0;
-
-	for (size_t i = 0; i < answer->nresults; i++)
-		worst = answer->results[i].errorCode ? answer->results[i].errorCode : worst;
-	for (size_t i = 0; fb_mutant(FB_M_RESOURCE_SPREADS) && i < answer->nresults; i++)
-		answer->results[i].errorCode = worst;
-}
-
 /* The controller writes what it changes as one batch, or changes nothing. */
 static void judge_batch(struct fb_request *req, struct fb_alter_answer *answer, bool validateOnly)
 {
@@ -139,10 +129,10 @@ int fb_alter(struct fb_request *req, const struct fb_alter_request *alter, bool 
 
 	pthread_rwlock_wrlock(&req->cluster->lock);
 	facts = fb_cluster_facts(req->cluster, req->node);
-	code = fb_alter_check(req->cluster->configs, &facts, alter, &req->arena, answer);
+	code = (fb_mutated() ? fb_mutant_alter_check : fb_alter_check)(req->cluster->configs, &facts, alter,
+								       &req->arena, answer);
 	for (size_t i = 0; !code && i < answer->nresults; i++)
 		check_paths(req, &answer->results[i]);
-	mutate(answer);
 	if (!code) {
 		judge_batch(req, answer, validateOnly);
 		back = opposites(req, answer);

@@ -2,6 +2,7 @@
 
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/group/share_partition.h"
+#include "lib/wire/acl.h"
 #include "lib/wire/errors.h"
 
 /* ---- requests ---- */
@@ -28,6 +29,62 @@ static void correct_broker_epoch(struct fb_cluster *cluster, struct kw_BrokerHea
 	if (broker)
 		body->brokerEpoch = broker->epoch;
 	pthread_rwlock_unlock(&cluster->lock);
+}
+
+/* An epoch that is newer than the partition's stays, and is still out of range. */
+static void forget_fetched_epochs(struct fb_cluster *cluster, struct kw_FetchRequest_FetchTopic *wanted)
+{
+	struct fb_topic *topic;
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	topic = wanted->topic.n > 0 ? fb_topic_find(cluster, wanted->topic)
+				    : fb_topic_find_id(cluster, wanted->topicId);
+	for (int32_t i = 0; topic && i < wanted->partitions.n; i++) {
+		const struct fb_partition *partition = fb_topic_partition(topic, wanted->partitions.v[i].partition);
+
+		if (partition && wanted->partitions.v[i].lastFetchedEpoch <= partition->leaderEpoch)
+			wanted->partitions.v[i].lastFetchedEpoch = -1;
+	}
+	pthread_rwlock_unlock(&cluster->lock);
+}
+
+static void clamp_to_log_end(struct fb_cluster *cluster, struct kw_DeleteRecordsRequest_DeleteRecordsTopic *wanted)
+{
+	struct fb_topic *topic;
+
+	pthread_rwlock_rdlock(&cluster->lock);
+	topic = fb_topic_find(cluster, wanted->name);
+	for (int32_t i = 0; topic && i < wanted->partitions.n; i++) {
+		struct fb_partition *partition = fb_topic_partition(topic, wanted->partitions.v[i].partitionIndex);
+
+		if (!partition)
+			continue;
+		pthread_mutex_lock(&partition->lock);
+		if (wanted->partitions.v[i].offset > partition->log.logEndOffset)
+			wanted->partitions.v[i].offset = partition->log.logEndOffset;
+		pthread_mutex_unlock(&partition->lock);
+	}
+	pthread_rwlock_unlock(&cluster->lock);
+}
+
+static void drop_ids_beside_names(struct kw_DeleteTopicsRequest *body)
+{
+	for (int32_t i = 0; i < body->topics.n; i++)
+		if (body->topics.v[i].name.n >= 0)
+			body->topics.v[i].topicId = (struct kw_uuid){0};
+}
+
+static void drop_null_configs(struct kw_CreateTopicsRequest *body)
+{
+	for (int32_t t = 0; t < body->topics.n; t++) {
+		struct kw_CreateTopicsRequest_CreatableTopic *topic = &body->topics.v[t];
+		int32_t n = 0;
+
+		for (int32_t i = 0; i < topic->configs.n; i++)
+			if (topic->configs.v[i].value.n >= 0)
+				topic->configs.v[n++] = topic->configs.v[i];
+		topic->configs.n = n;
+	}
 }
 
 static void misread_ack_types(int8_t *types, int32_t n)
@@ -58,6 +115,8 @@ static void misread_ack_types(int8_t *types, int32_t n)
 static void mutate_request(struct fb_request *req)
 {
 	void *body = (void *)req->body;
+	struct kw_FetchRequest *fetch = body;
+	struct kw_DeleteRecordsRequest *deletion = body;
 	int api = req->api->key;
 
 	if (api == KW_API_WriteTxnMarkers && fb_mutant(FB_M_MARKER_INVERTED))
@@ -66,6 +125,16 @@ static void mutate_request(struct fb_request *req)
 		misread_static_configs(body);
 	if (api == KW_API_BrokerHeartbeat && fb_mutant(FB_M_HEARTBEAT_EPOCH_UNCHECKED))
 		correct_broker_epoch(req->cluster, body);
+	if (api == KW_API_Fetch && fb_mutant(FB_M_FETCH_NEVER_DIVERGES))
+		for (int32_t i = 0; i < fetch->topics.n; i++)
+			forget_fetched_epochs(req->cluster, &fetch->topics.v[i]);
+	if (api == KW_API_DeleteRecords && fb_mutant(FB_M_TRIM_RANGE_UNCHECKED))
+		for (int32_t i = 0; i < deletion->topics.n; i++)
+			clamp_to_log_end(req->cluster, &deletion->topics.v[i]);
+	if (api == KW_API_DeleteTopics && fb_mutant(FB_M_DELETED_BY_BOTH))
+		drop_ids_beside_names(body);
+	if (api == KW_API_CreateTopics && fb_mutant(FB_M_CREATE_NULL_TAKEN))
+		drop_null_configs(body);
 	if (api == KW_API_ShareFetch)
 		MISREAD_ACKS((struct kw_ShareFetchRequest *)body);
 	if (api == KW_API_ShareAcknowledge)
@@ -97,6 +166,18 @@ static void drop_unnamed_topics(struct kw_MetadataResponse *response)
 	response->topics.n = n;
 }
 
+/* Only a MATCH filter finds a prefixed ACL by a longer name. */
+static void drop_matched_prefixes(const struct kw_DescribeAclsRequest *body, struct kw_DescribeAclsResponse *response)
+{
+	int32_t n = 0;
+
+	for (int32_t i = 0; i < response->resources.n; i++)
+		if (response->resources.v[i].patternType != KW_ACL_PREFIXED || body->resourceNameFilter.n < 0 ||
+		    kw_str_eq(response->resources.v[i].resourceName, body->resourceNameFilter))
+			response->resources.v[n++] = response->resources.v[i];
+	response->resources.n = n;
+}
+
 static bool names_no_transaction(const struct fb_request *req)
 {
 	enum { FIRST_BATCHED_VERSION = 4 };
@@ -115,6 +196,8 @@ static enum fb_outcome mutate_response(struct fb_request *req, enum fb_outcome o
 		req->twice = req->expired;
 	if (api == KW_API_Metadata && fb_mutant(FB_M_METADATA_EMPTY_NAME_DROPPED))
 		drop_unnamed_topics(req->response);
+	if (api == KW_API_DescribeAcls && fb_mutant(FB_M_ACL_PREFIX_AS_LITERAL))
+		drop_matched_prefixes(req->body, req->response);
 	if (api == KW_API_AddPartitionsToTxn && fb_mutant(FB_M_NO_TRANSACTIONS_SILENT) && names_no_transaction(req))
 		return FB_SILENT;
 	return FB_REPLY;

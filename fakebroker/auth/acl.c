@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "fakebroker/base/mutants.h"
 #include "lib/config/parse.h"
 
 enum { IPV4_BITS = 32, IPV6_BITS = 128, MAPPED_IPV4_OFFSET = 12 };
@@ -75,7 +74,7 @@ static bool range_contains(const struct fb_network *range, const struct fb_netwo
 
 bool fb_acl_covers(const struct fb_acl *acl, struct kw_str resource_name)
 {
-	if (acl->pattern == KW_ACL_PREFIXED && !fb_mutant(FB_M_ACL_PREFIX_AS_LITERAL))
+	if (acl->pattern == KW_ACL_PREFIXED)
 		return resource_name.n >= acl->name.n &&
 		       kw_str_eq((struct kw_str){resource_name.s, acl->name.n}, acl->name);
 	return kw_str_eq(acl->name, resource_name) || kw_str_is(acl->name, KW_ACL_WILDCARD);

@@ -20,6 +20,8 @@ static struct fb_acl misread(struct fb_acl acl, enum kw_acl_operation wanted)
 		acl.operation = NO_OPERATION;
 	if (fb_mutant(FB_M_ACL_LITERAL_AS_PREFIX))
 		acl.pattern = KW_ACL_PREFIXED;
+	if (fb_mutant(FB_M_ACL_PREFIX_AS_LITERAL))
+		acl.pattern = KW_ACL_LITERAL;
 	if (fb_mutant(FB_M_ACL_PRINCIPAL_IGNORED))
 		acl.principal = kw_str(KW_ACL_ANY_USER);
 	if (fb_mutant(FB_M_ACL_HOST_IGNORED))

@@ -252,24 +252,6 @@ static bool make_changes(struct fb_alter *alter)
 	return true;
 }
 
-/* For a mutant: those keys of a refused request whose values could be had. */
-static void make_good_changes(struct fb_alter *alter)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < alter->ntouched; i++) {
-		struct fb_change *change = &alter->touched[i];
-		const struct fb_configdef *def = fb_configdef_find(alter->configs->defs,
-								   (enum fb_scope)change->resourceType, change->name);
-		const char *message;
-
-		if (def && change->value.n >= 0 && fb_value_check(def, change->value, alter->arena, &message))
-			alter->touched[n++] = *change;
-	}
-	alter->ntouched = n;
-	make_changes(alter);
-}
-
 static void at_controller(struct fb_alter *alter)
 {
 	struct fb_kvs merged;
@@ -278,15 +260,13 @@ static void at_controller(struct fb_alter *alter)
 	if (fb_alter_compute(alter, FB_AT_CONTROLLER) && check_changes(alter) && fb_alter_merge(alter, &merged) &&
 	    check_values(alter, &merged) && check_exists(alter) && check_mv_rules(alter))
 		make_changes(alter);
-	else if (fb_mutant(FB_M_GOOD_KEYS_APPLIED))
-		make_good_changes(alter);
 }
 
 /* ---- the broker ---- */
 
 static bool check_duplicates(struct fb_alter *alter)
 {
-	size_t n = fb_mutant(FB_M_KEY_TWICE_TAKEN) ? 0 : (size_t)alter->resource->nconfigs;
+	size_t n = (size_t)alter->resource->nconfigs;
 	struct fb_named *names = kw_alloc(alter->arena, n * sizeof *names);
 	struct fb_twins *twins;
 
@@ -317,7 +297,7 @@ static bool check_nulls(struct fb_alter *alter)
 		if (config->value.n < 0 && (alter->legacy || config->configOperation != FB_DELETE))
 			names[nnull++] = config->name;
 	}
-	if (!nnull || fb_mutant(FB_M_NULL_TAKEN))
+	if (!nnull)
 		return true;
 	all = fb_join(names, nnull, ", ", alter->arena);
 	return fb_refuse(alter, KW_ERR_INVALID_REQUEST, "Null value not supported for : %.*s", FB_STR(all));
@@ -343,8 +323,6 @@ static bool known_type(const struct fb_alter *alter)
 static void at_broker(struct fb_alter *alter)
 {
 	if (!check_duplicates(alter) || !check_nulls(alter))
-		return;
-	if (!known_type(alter) && fb_mutant(FB_M_UNKNOWN_TYPE_TAKEN))
 		return;
 	if (!known_type(alter))
 		fb_refuse(alter, KW_ERR_INVALID_REQUEST, "Unknown resource type %d", alter->resource->resourceType);
@@ -495,7 +473,7 @@ static bool check_create_nulls(struct fb_alter *alter)
 		if (alter->resource->configs[i].value.n < 0)
 			names[nnull++] = alter->resource->configs[i].name;
 	}
-	if (!nnull || fb_mutant(FB_M_CREATE_NULL_TAKEN))
+	if (!nnull)
 		return true;
 	all = fb_join(names, nnull, ",", alter->arena);
 	return fb_refuse(alter, KW_ERR_INVALID_CONFIG, "Null value not supported for topic configs: %.*s", FB_STR(all));

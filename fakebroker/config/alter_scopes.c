@@ -19,7 +19,7 @@ struct kw_str fb_alter_unknown(struct fb_alter *alter, const struct fb_kvs *merg
 	for (size_t i = 0; names && i < alter->ntouched; i++) {
 		const struct fb_change *change = &alter->touched[i];
 
-		if ((change->value.n >= 0 || fb_mutant(FB_M_DELETE_UNKNOWN_REFUSED)) &&
+		if (change->value.n >= 0 &&
 		    !fb_configdef_find(alter->configs->defs, scope, change->name) &&
 		    !fb_mutant_accepts_key(alter, change->name))
 			names[n++].name = change->name;

@@ -169,8 +169,6 @@ static bool trip(struct fb_alter *alter, enum fb_fault fault)
 /* Brokers have refused it before. */
 static bool refuse_null_operand(struct fb_alter *alter, struct kw_str name)
 {
-	if (fb_mutant(FB_M_NULL_OPERAND_TAKEN))
-		return true;
 	if (alter->facts->controllerImitates)
 		return trip(alter, FB_F_NULL_OPERAND);
 	return fb_refuse(alter, KW_ERR_INVALID_REQUEST, "Null value not supported for : %.*s", FB_STR(name));
@@ -191,10 +189,6 @@ static bool compute_list(struct fb_alter *alter, const struct fb_alter_config *c
 	/* A broker trips over a key that has no default, not even null. */
 	if (stage == FB_AT_BROKER && now.n < 0 && !def->def && !def->validator.null_ok)
 		return fb_refuse(alter, KW_ERR_UNKNOWN_SERVER_ERROR, NULL);
-	if (fb_mutant(FB_M_APPEND_REPLACES) && append)
-		return true;
-	if (fb_mutant(FB_M_SUBTRACT_IGNORED) && !append)
-		return *value = now, true;
 	*value = change_list(def, now, config->value, append, alter->arena);
 	return value->n >= 0 || fb_refuse_memory(alter);
 }
@@ -209,7 +203,7 @@ static bool compute(struct fb_alter *alter, const struct fb_alter_config *config
 	case FB_SET:
 		return true;
 	case FB_DELETE:
-		*value = fb_mutant(FB_M_DELETE_IGNORED) ? fb_kvs_get(alter->existing, config->name) : KW_NULL_STR;
+		*value = KW_NULL_STR;
 		return true;
 	case FB_APPEND: case FB_SUBTRACT:
 		return compute_list(alter, config, stage, value);
@@ -245,8 +239,7 @@ static size_t live_entries(struct fb_alter *alter, enum fb_stage stage, struct f
 
 bool fb_alter_compute(struct fb_alter *alter, enum fb_stage stage)
 {
-	bool replaces = alter->legacy && !fb_mutant(FB_M_LEGACY_MERGES);
-	size_t n = (size_t)alter->resource->nconfigs, nexisting = replaces ? alter->existing->n : 0, nlive;
+	size_t n = (size_t)alter->resource->nconfigs, nexisting = alter->legacy ? alter->existing->n : 0, nlive;
 	struct fb_named *names = kw_alloc(alter->arena, (nexisting + n) * sizeof *names);
 	struct fb_named *live = kw_alloc(alter->arena, n * sizeof *live);
 	struct fb_twins *twins;

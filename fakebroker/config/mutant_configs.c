@@ -34,6 +34,27 @@ bool fb_mutant_accepts_key(const struct fb_alter *alter, struct kw_str name)
 	       (fb_mutant(FB_M_BROKER_KEY_TAKEN) && fb_configdef_find(alter->configs->defs, FB_BROKER, name));
 }
 
+const struct fb_feature_update *fb_mutant_updates(const struct fb_cluster_view *cluster,
+						  const struct fb_feature_update *updates, size_t n,
+						  struct kw_arena *arena)
+{
+	enum { INVALID_UPGRADE_TYPE = 0 };
+	struct fb_feature_update *copy = kw_alloc(arena, n * sizeof *copy);
+
+	for (size_t i = 0; copy && i < n; i++) {
+		int feature = fb_feature_find(updates[i].feature);
+		int now = feature < 0 ? 0 : cluster->levels.v[feature];
+
+		copy[i] = updates[i];
+		if (fb_mutant(FB_M_SAME_LEVEL_REFUSED) && copy[i].maxVersionLevel == now)
+			copy[i].upgradeType = INVALID_UPGRADE_TYPE;
+		if (fb_mutant(FB_M_DOWNGRADE_BY_UPGRADE) && copy[i].maxVersionLevel < now &&
+		    copy[i].upgradeType == FB_UPGRADE)
+			copy[i].upgradeType = FB_SAFE_DOWNGRADE;
+	}
+	return copy ? copy : updates;
+}
+
 bool fb_mutant_accepts_level(const struct fb_feature_update *update, bool known)
 {
 	return (fb_mutant(FB_M_FEATURE_ANY) && !known) ||
@@ -69,6 +90,8 @@ int fb_mutant_violations(const struct fb_cluster_view *cluster, int16_t *level, 
 	if (fb_mutant(FB_M_MV_NEWEST_LEVEL))
 		*level = cluster->release->supported[FB_METADATA_VERSION].max;
 	n = fb_violations(cluster, *level, arena, found);
+	for (int i = 0; fb_mutant(FB_M_MV_WHERE_UNTOLD) && i < n; i++)
+		(*found)[i].where = "";
 	return fb_mutant(FB_M_MV_FIRST_OFFENCE) && n > 1 ? 1 : n;
 }
 

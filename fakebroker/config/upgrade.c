@@ -130,9 +130,7 @@ static bool check_update(struct upgrade *u, const struct fb_feature_update *upda
 		return refuse_update(u, update, "A feature version cannot be less than 0.");
 	if (!check_supported(u, update, feature))
 		return false;
-	if (level == now && fb_mutant(FB_M_SAME_LEVEL_REFUSED))
-		return refuse_update(u, update, "The feature is already at that version.");
-	if (level < now && type == FB_UPGRADE && !fb_mutant(FB_M_DOWNGRADE_BY_UPGRADE))
+	if (level < now && type == FB_UPGRADE)
 		return refuse_update(u, update, "Can't downgrade the version of this feature without setting the "
 			"upgrade type to either safe or unsafe downgrade.");
 	if (level > now && type != FB_UPGRADE)
@@ -196,8 +194,6 @@ static const char *clause(struct upgrade *u, const struct fb_violation *violatio
 {
 	enum { MOST = 1000 };
 
-	if (fb_mutant(FB_M_MV_WHERE_UNTOLD))
-		return violation->message;
 	return fb_message_cut(kw_sprintf(u->arena, "%s %.*s=%.*s: %s", violation->where, FB_STR(violation->name),
 					 FB_STR(violation->value), violation->message), MOST, u->arena);
 }
@@ -321,6 +317,8 @@ int fb_upgrade_check(const struct fb_cluster_view *cluster, const struct fb_feat
 					     .results = kw_alloc(arena, n * sizeof *answer->results)};
 	if (!twins || !answer->results)
 		return KT_ENOMEM;
+	if (fb_mutated())
+		updates = fb_mutant_updates(cluster, updates, n, arena);
 	for (size_t i = 0; i < n; i++) {
 		int feature = fb_feature_find(updates[i].feature);
 
