@@ -14,7 +14,7 @@ done
 first=$(tail -1 "$dir/log")
 expect 0 'another number of jobs' diff_broker --family transactions --count 6 --jobs 2
 equal 'sends the same sequences' "$(tail -1 "$dir/log")" "$first"
-equal 'no topic is left' "$(curl -s "$control/v1/status" | jq -r '.topics[].name' | grep -c ^kassay)" 0
+check 'no topic is left' control_holds status '.topics | all(.name | startswith("kassay") | not)'
 equal 'no group is left' "$(count_groups kassay-)" 0
 
 start "${quick[@]}" || exit 1

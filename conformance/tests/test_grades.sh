@@ -212,5 +212,5 @@ rule CreateTopics '"topic": "orders"' '{"error": "INVALID_REQUEST"}'
 own_case foreign-name '{"createTopic": {"topic": "orders", "count": 1}}'
 own_case secret '{"alter": {"resource": "topic:${topic}", "set": {"ssl.key.password": "swordfish1"}},
 	"expect": {"error": "NONE"}}'
-equal 'and no file has the secret' "$(grep -rl swordfish1 "$dir/out")" ''
+expect 1 'and no file has the secret' grep -rl swordfish1 "$dir/out"
 finish

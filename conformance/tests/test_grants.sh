@@ -140,5 +140,5 @@ echo '{"recoveryMs": 0}' >"$dir/no-recovery.json"
 expect 4 'a broker stops during the run' held --profile "$dir/no-recovery.json"
 says 'Another broker went down'
 holds "$result" '.cases[] | .verdict == "pass" and .leftBehind == null'
-equal 'which leaves no ACL' "$(acls)" ''
+equal 'which leaves no ACL' "$(acls && echo end)" $'\nend'
 finish

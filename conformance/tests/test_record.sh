@@ -53,7 +53,7 @@ if command -v tshark >/dev/null; then
 	for address in ${bootstrap//,/ }; do ports+=(-d "tcp.port==${address##*:},kafka"); done
 	tshark -r "$dir/session.pcap" "${ports[@]}" -o tcp.check_checksum:TRUE -o ip.check_checksum:TRUE \
 		-Y 'tcp.checksum.status == 0 or ip.checksum.status == 0 or tcp.analysis.lost_segment' \
-		>"$dir/log" 2>/dev/null
+		>"$dir/log" 2>/dev/null || bad 'tshark cannot read the capture'
 	equal 'packets that tshark finds wrong' "$(wc -l <"$dir/log")" 0
 fi
 

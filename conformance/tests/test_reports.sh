@@ -8,7 +8,6 @@ replay() { "$build/conformance" replay -b "$bootstrap" "$@"; }
 unhex() { tr -d ' \n' | tr a-f A-F | basenc --base16 -d; }
 offsets() { timeout 60 kcat -b "$bootstrap" -C -e -q -X fetch.wait.max.ms=10 -f '%o ' -t "$@"; }
 put() { printf '%b' "$3" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
-never_says() { if grep -aqE "$1" "$dir/log"; then bad "it says $1"; else ok "it does not say $1"; fi; }
 
 # ---- notations; test_paste.c has those of programming languages ----
 
@@ -160,7 +159,7 @@ for form in '' ', codec: "gzip"' ', codec: "zstd", attributes: 0' ', codec: "lz4
 	expect 0 "masking$form" inspect "$dir/in.json" --to-incident "$dir/out.json"
 	expect $status 'keeps the diagnosis' inspect --full "$dir/out.json"
 	cat "$dir/out.json" >>"$dir/log"
-	never_says 'riva|72697661'
+	omits 'and hides the payload' 'riva|72697661'
 done
 echo '0003 0001 00000007 0007 70726976617465 00000002 0007 70726976617465 fffe' >"$dir/text"
 expect 0 'a malformed request' inspect "$dir/text" --to-incident "$dir/frame.json"
@@ -171,10 +170,10 @@ expect 1 'keeps its fault' inspect "$dir/response.json"
 says '48 bytes are needed, 7 are left'
 secret=$(printf 'private%.0s' 1 2 3 4 5 6 | basenc --base16 -w0)
 expect 0 'payload over a header' inspect --stored --to-incident - <(echo "${batch:0:42}$secret${batch:126}")
-never_says 72697661
+omits 'is masked' 72697661
 expect 0 'payload that reads as numbers' inspect --response ApiVersions:0 --starts-at body --to-incident - \
 	<(echo "0000 00000006 $secret")
-never_says 72697661
+omits 'is masked' 72697661
 
 # ---- serving ----
 
@@ -188,7 +187,7 @@ start --port 0 --nodes 2 --incident "$dir/abc" --load "orders:1=$orders" --load 
 equal 'a log without keepOffsets is numbered' "$(offsets abc)" '0 1 '
 equal 'committed records' "$(offsets txn)" '2 '
 equal 'all records' "$(offsets txn -X isolation.level=read_uncommitted)" '0 2 '
-equal 'an open transaction' "$(offsets open)" ''
+equal 'an open transaction' "$(offsets open && echo end)" end
 equal 'a shipped incident' "$(offsets transactions)" '0 1 5 '
 equal 'an incident keeps its offsets' "$(offsets incident -c 1)" '20495 '
 expect 1 'and its fault' offsets incident -X check.crcs=true

@@ -98,7 +98,8 @@ write_case '{"alter": {"resource": "topic:${topic}", "set": {"ssl.key.password":
 	"expect": {"error": "NONE"}}'
 expect 1 'a failure that involves a password' "$c" "${own[@]}" --out "$dir/secret"
 expect 1 'leaves it in no file' grep -rlE 'hunter22|68756e7465723232' "$dir/secret"
-equal 'show prints no escape' "$("$c" show configs.own --data "$dir/own" | grep -c $'\e')" 0
+expect 0 'show' "$c" show configs.own --data "$dir/own"
+omits 'prints no escape' $'\e'
 
 # ---- undo, signals and cleanup ----
 

@@ -3,8 +3,11 @@
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 
-# hides WHAT PATH...
-hides() { if grep -rq S3C "${@:2}"; then bad "$1 shows the secret"; else ok "$1 hides the secret"; fi; }
+# hides WHAT PATH...: all paths exist, the first is not empty, and none has the secret.
+hides() {
+	grep -rq S3C "${@:2}"
+	if [ $? = 1 ] && [ -s "$2" ]; then ok "$1 hides the secret"; else bad "$1 is missing or shows the secret"; fi
+}
 # rejected WHAT PATTERN PROPERTY...
 rejected() {
 	printf '%s\n' "${@:3}" >"$dir/properties"
