@@ -16,7 +16,7 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 		-e 's|@LIBS@|$(LIB_LIBS)|' fixtures/packages/$$pc.pc.in > $(DESTDIR)$(PREFIX)/lib/pkgconfig/$$pc.pc || exit; done
 	cp -r conformance/cases conformance/requirements conformance/profiles conformance/mutants fixtures/scenarios fixtures/incidents \
 		fixtures/launchers fixtures/java fixtures/schemas fixtures/api fixtures/helpers fixtures/plugins \
-		$(DESTDIR)$(PREFIX)/share/kassay/
+		fixtures/demo $(DESTDIR)$(PREFIX)/share/kassay/
 	sed -i 's|"fixtures/|"$(PREFIX)/share/kassay/|' $(DESTDIR)$(PREFIX)/share/kassay/scenarios/*.json
 	install -D -t $(DESTDIR)$(PREFIX)/share/kassay/scripts fixtures/scripts/certificates.sh
 	install -D -m 644 conformance/diff/produce.json $(DESTDIR)$(PREFIX)/share/kassay/diff/produce.json
