@@ -2,6 +2,7 @@
 # preflight on a fakebroker: what it reads, what it admits that it could not read, and its outputs.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
+. fixtures/tests/secured.sh
 result=$dir/out/result.json
 
 # preflight CODE WHAT OPTION...
@@ -77,6 +78,21 @@ says 'topic bad: .*TOPIC_AUTHORIZATION_FAILED'
 with_rights '*'
 preflight 1 'the rights to describe suffice'
 holds "$result" '.headline == "1 blocker for 4.4; 1 change to review"'
+
+start_secured --release 3.9 fixtures/demo/cluster.json || exit 1
+preflight 1 'a cluster that requires a login' --command-config "$dir/admin"
+says '^BLOCKER at restart: segment.bytes \(topic orders\)'
+says "kafka-configs.sh --bootstrap-server $bootstrap --command-config $dir/admin --alter"
+omits 'the terminal shows no password' -secret
+holds "$result" '.checked.brokers == 1 and .checked.topics == 2'
+holds "$result" ".findings[0].remedy | contains(\"--command-config $dir/admin \")"
+for file in result.json report.html scenario.json; do
+	check "$file names the topic" grep -q orders "$dir/out/$file"
+	expect 1 'but no password' grep -e -secret "$dir/out/$file"
+done
+sed s/admin-secret/wrong-secret/ "$dir/admin" >"$dir/wrong"
+preflight 3 'a wrong password' --command-config "$dir/wrong"
+omits 'is not shown' -secret
 
 jq -n '{config: {"min.insync.replicas": 2},
 	topics: [range(1200) | {name: "t\(.)", config: {"segment.bytes": "65536"}}]}' >"$dir/many.json"
