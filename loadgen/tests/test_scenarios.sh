@@ -139,7 +139,7 @@ expect '0 1' 'secrets and escapes' run "{name: \"\\u001b[2J</script>\", $phase, 
 	set: {\"ssl.key.password\": \"planted-secret\"}}}]}"
 says 'upgrade metadata.version to 33: NONE'
 says 'ssl.key.password=\[hidden\]'
-equal 'neither reaches any output' "$(grep -rla -e planted-secret -e $'\e' "$dir/log" "$dir/out")" ''
+equal 'neither reaches any output' "$(grep -rla -e planted-secret -e $'\e' "$dir/log" "$dir/out" 2>&1)" ''
 equal 'nor ends a script element' "$(grep -o '</script>' "$dir/out/report.html" | wc -l)" 2
 
 # ---- client settings and quotas ----

@@ -26,7 +26,7 @@ done
 cost=(cost --observer TrafficObserver --rounds 4 --window 0.01 --warm-up 0)
 expect 2 'cost without the token' loadgen "${cost[@]}"
 expect 0 'cost with it' loadgen "${cost[@]}" --control-token planted-token
-equal 'no secret in any output' "$(grep -rl planted "$dir/out" "$dir/log")" ''
+equal 'no secret in any output' "$(grep -rl planted "$dir/out" "$dir/log" 2>&1)" ''
 
 # login LINE...: a client with these properties beside the protocol's.
 login() {
