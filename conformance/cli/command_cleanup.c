@@ -25,8 +25,8 @@ static const struct kt_opt options[] = {
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run,
 		"list the leftover ACLs, topics, groups and transactions without removing them"),
-	KT_FLAG(0, "force", &given.force,
-		"clean up even if a run seems active, and revert cluster changes recorded more than an hour ago"),
+	KT_RISKY_FLAG(0, "force", &given.force,
+		      "clean up even if a run seems active, and revert cluster changes recorded more than an hour ago"),
 	CF_DATA_OPTION(&given.data),
 	KT_END,
 };

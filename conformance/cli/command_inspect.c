@@ -72,7 +72,7 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "quiet", &given.quiet, "print only invalid batches, invalid requests and responses, and "
 					  "the summary"),
 	KT_FLAG(0, "full", &given.full, "do not truncate long keys and values"),
-	KT_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs"),
+	KT_RISKY_FLAG(0, "show-secrets", &given.show_secrets, "do not mask SASL tokens and sensitive configs"),
 	KT_FLAG(0, "json", &given.json,
 		"print JSON: one document for each file, and one for a log directory"),
 	KT_GROUP("Sharing"),
@@ -81,7 +81,7 @@ static const struct kt_opt options[] = {
 	       "output"),
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
 		 "with --to-incident, write the batch at this offset instead of the first invalid batch"),
-	KT_FLAG(0, "no-mask", &given.no_mask,
+	KT_RISKY_FLAG(0, "no-mask", &given.no_mask,
 		"write the original bytes to the incident file, instead of masking user data such as keys and values"),
 	KT_END
 };

@@ -43,7 +43,8 @@ static const struct kt_opt options[] = {
 	KT_INT('j', "jobs", "N", &given.jobs, 1, JOBS_MAX, "number of mutants to test concurrently (default: 2)"),
 	KT_INT(0, "sample", "N", &given.sample, 0, INT_MAX, "run a random sample of N mutants (0: all)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed of --sample (default: random, printed at the end)"),
-	KT_FLAG(0, "write", &given.write, "rewrite mutants/FAMILY.json with the cases that fail under each mutant"),
+	KT_RISKY_FLAG(0, "write", &given.write,
+		      "rewrite mutants/FAMILY.json with the cases that fail under each mutant"),
 	KT_FLAG(0, "json", &given.json, "print JSON instead of text"),
 	CF_DATA_OPTION(&given.data),
 	KT_END

@@ -41,7 +41,7 @@ static const struct kt_opt options[] = {
 	       "the broker's port in a capture (default: detected from the requests)"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
 	       "response timeout in ms when replaying CAPTURE or DATA (default: 30000)"),
-	KT_FLAG(0, "destructive", &given.target.destructive,
+	KT_RISKY_FLAG(0, "destructive", &given.target.destructive,
 		"allow a case that can crash the target or change it permanently"),
 	KT_FLAG(0, "strict", &given.strict,
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),

@@ -70,7 +70,7 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "rerun", "result.json", &given.rerun,
 	       "read this earlier result.json and run only the cases that had an unexpected result or were not "
 	       "reached"),
-	KT_FLAG(0, "destructive", &given.target.destructive,
+	KT_RISKY_FLAG(0, "destructive", &given.target.destructive,
 		"also run the cases that can permanently change or crash the broker"),
 	KT_FLAG(0, "strict", &given.strict,
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),

@@ -48,7 +48,7 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "also save the first invalid record, adjacent records and their schemas as an incident file for "
 	       "'conformance replay'"),
-	KT_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
+	KT_RISKY_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
 
 static const struct kt_cli cli = {

@@ -37,7 +37,7 @@ struct cf_target_options {
 	CF_TOPIC_CONFIG_OPTION(to),                                                                             \
 	KT_STR(0, "unprivileged-config", "FILE", &(to)->unprivileged_config,                                    \
 	       "client properties of a principal without ACLs, for the authorization cases"),                   \
-	KT_FLAG(0, "grant-acls", &(to)->grant_acls,                                                             \
+	KT_RISKY_FLAG(0, "grant-acls", &(to)->grant_acls,                                                       \
 	       "let cases create and delete ACLs for that principal, on the run's own names"),                  \
 	KT_STR(0, "unprivileged-principal", "User:NAME", &(to)->unprivileged_principal,                         \
 	       "that principal's name in ACLs (default: from its PLAIN or SCRAM user name)"),                   \
@@ -45,7 +45,7 @@ struct cf_target_options {
 	       "token of a fakebroker's control API (default: $KASSAY_CONTROL_TOKEN)"),                         \
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \
 	       "replication factor of the test topics (default: 1, or what is accepted)"),                      \
-	KT_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                         \
+	KT_RISKY_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                   \
 		"let cases register brokers and change broker configs and feature levels; this can delete the " \
 		"records of other topics. Implied by --destructive, on a fakebroker, and if every selected "    \
 		"case is cluster-wide. With --policy, a fakebroker does not imply it")

@@ -63,15 +63,15 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Security"),
 	KT_LIST(0, "add-scram", "SPEC", &given.scram,
 		"create a SCRAM user, as kafka-storage does: SCRAM-SHA-256=[name=alice,password=secret]"),
-	KT_LIST(0, "allow-path", "DIR", &given.allowed_paths,
+	KT_RISKY_LIST(0, "allow-path", "DIR", &given.allowed_paths,
 		"allow clients to use plugin, schema and output files under DIR when they configure record validators "
 		"or request observers at run time"),
 	KT_STR(0, "control-host", "ADDR", &given.control_host,
 	       "listen address of the control API (default: the --host address)"),
 	KT_STR(0, "control-token", "T", &given.control_token,
 	       "bearer token that the control API requires (default: $KASSAY_CONTROL_TOKEN, or none)"),
-	KT_FLAG(0, "show-secrets", &given.show_secrets, "show passwords and sensitive config values instead of "
-							"masking them"),
+	KT_RISKY_FLAG(0, "show-secrets", &given.show_secrets,
+		      "show passwords and sensitive config values instead of masking them"),
 	KT_GROUP("Proxy"),
 	KT_STR(0, "upstream", "HOST:PORT", &given.upstream,
 	       "run as a proxy for the Kafka cluster at these bootstrap servers, applying fault injection rules, "
@@ -83,9 +83,9 @@ static const struct kt_opt options[] = {
 	       "timeout for connecting to an upstream broker; a broker that does not respond for this long is logged "
 	       "as slow (default: 10000)"),
 	KT_ALIAS(0, "upstream-timeout-ms"),
-	KT_FLAG(0, "audit", &given.audit, "with --upstream: forward records even if a record validator rejects them; "
-					  "the rejected records are still counted, and listed by GET "
-					  "/v1/validators/refused"),
+	KT_RISKY_FLAG(0, "audit", &given.audit,
+		      "with --upstream: forward records even if a record validator rejects them; the rejected records "
+		      "are still counted, and listed by GET /v1/validators/refused"),
 	KT_GROUP("Running"),
 	KT_INT(0, "threads", "N", &given.threads, 1, 64,
 	       "number of event loop threads; with 1, requests are handled in a deterministic order (default: 1)"),

@@ -77,17 +77,18 @@ static bool is_sound(const struct kt_opt *opt)
 
 static int unknown(const struct kt_opt *table, const char *name, struct kt_err *err)
 {
-	const struct kt_opt *own = kt_opt_own;
+	const struct kt_opt *own = kt_opt_own, *opt;
 	struct kt_near near;
 
 	kt_near_init(&near, name);
-	for (; table->type != KT_OPT_END; table++) {
-		if (table->type != KT_OPT_GROUP)
-			kt_near_offer(&near, table->name);
+	for (opt = table; opt->type != KT_OPT_END; opt++) {
+		if (opt->type != KT_OPT_GROUP)
+			kt_near_offer(&near, opt->name);
 	}
 	for (; own->type != KT_OPT_END; own++)
 		kt_near_offer(&near, own->name);
-	if (near.best)
+	opt = near.best ? by_name(table, near.best, strlen(near.best)) : NULL;
+	if (near.best && !(opt && opt->is_risky))
 		return kt_fail(err, KT_EUSAGE, "unknown option --%s; did you mean --%s?", name, near.best);
 	return kt_fail(err, KT_EUSAGE, "unknown option --%s", name);
 }

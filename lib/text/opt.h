@@ -77,6 +77,7 @@ struct kt_opt {
 	const char *const *names; /* of KT_OPT_CHOICE, ends with NULL; *num becomes the index */
 	kt_opt_fn *call;          /* of KT_OPT_CALL, with to.any */
 	const char *help;         /* wrapped as needed; \n breaks a line */
+	bool is_risky;            /* it permits damage or reveals secrets, so it is not suggested for an unknown one */
 };
 
 #define KT_GROUP(title_) {.type = KT_OPT_GROUP, .name = (title_)}
@@ -98,6 +99,10 @@ struct kt_opt {
 	{KT_OPT_ROW(KT_OPT_LIST, letter_, name_, arg_, help_), .to.list = (to_)}
 #define KT_CALL(letter_, name_, arg_, call_, to_, help_) \
 	{KT_OPT_ROW(KT_OPT_CALL, letter_, name_, arg_, help_), .call = (call_), .to.any = (to_)}
+#define KT_RISKY_FLAG(letter_, name_, to_, help_) \
+	{KT_OPT_ROW(KT_OPT_FLAG, letter_, name_, NULL, help_), .to.flag = (to_), .is_risky = true}
+#define KT_RISKY_LIST(letter_, name_, arg_, to_, help_) \
+	{KT_OPT_ROW(KT_OPT_LIST, letter_, name_, arg_, help_), .to.list = (to_), .is_risky = true}
 /* Another name for the option in the row above. */
 #define KT_ALIAS(letter_, name_) {KT_OPT_ROW(KT_OPT_ALIAS, letter_, name_, NULL, NULL)}
 #define KT_END {.type = KT_OPT_END}
