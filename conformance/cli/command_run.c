@@ -85,11 +85,11 @@ static const struct kt_opt options[] = {
 	       "compare with this earlier result.json, or its short form from `conformance report --format baseline`, "
 	       "and list the fixed cases. The run fails only for new failures, and for previously tested cases that "
 	       "are now skipped, unsupported, inconclusive or missing"),
-	KT_CALL(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
+	KT_CALL_EACH(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
 		"fail the run unless these application workflows are shown to work, such as "
 		"produce,consume,consumer-group"),
 	KT_GROUP("Output"),
-	KT_CALL(0, "format", "NAME", add_format, &given.formats,
+	KT_CALL_EACH(0, "format", "NAME", add_format, &given.formats,
 		"print the report as tap, junit, json, markdown or html instead of text. With --out, the report is "
 		"written to a file in DIR, and --format may be repeated"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "

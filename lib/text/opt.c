@@ -10,6 +10,8 @@
 #include "lib/text/number.h"
 #include "lib/text/opt_help.h"
 
+enum { ROWS_MAX = 128 };
+
 int kt_list_add(struct kt_list *list, const char *s)
 {
 	const char **v = realloc(list->v, (list->n + 1) * sizeof *v);
@@ -59,12 +61,14 @@ static const struct kt_opt *by_letter(const struct kt_opt *table, char letter)
 	return NULL;
 }
 
-/* No two rows may share a name or letter. */
+/* A table has at most ROWS_MAX rows, and no two share a name or letter. */
 static bool is_sound(const struct kt_opt *opt)
 {
-	for (; opt->type != KT_OPT_END; opt++) {
+	for (int row = 0; opt->type != KT_OPT_END; opt++, row++) {
 		size_t n = strlen(opt->name);
 
+		if (row == ROWS_MAX)
+			return false;
 		if (opt->type == KT_OPT_GROUP)
 			continue;
 		if (by_name(opt + 1, opt->name, n) || by_name(kt_opt_own, opt->name, n))
@@ -150,7 +154,24 @@ struct walk {
 	int rc;            /* the first error */
 	struct kt_list inputs;
 	struct kt_err *err;
+	struct given {
+		const char *value;
+		bool warned;
+	} given[ROWS_MAX]; /* by row of options */
 };
+
+/* The values are not printed, because they may be secrets. */
+static void warn_if_overridden(struct walk *walk, const struct kt_opt *opt, const char *value)
+{
+	struct given *given = &walk->given[opt - walk->options];
+
+	if (given->value && !given->warned && strcmp(given->value, value) != 0) {
+		fprintf(stderr, "%s: warning: --%s is given more than once; only its last value is used\n",
+			walk->cli->program, opt->name);
+		given->warned = true;
+	}
+	given->value = value;
+}
 
 static int note_input(struct walk *walk, const char *word)
 {
@@ -183,6 +204,8 @@ static int apply(struct walk *walk, const struct kt_opt *opt, const char *name, 
 		value = next;
 		walk->at++;
 	}
+	if (value && !opt->collects)
+		warn_if_overridden(walk, opt, value);
 	if (takes_input(opt) && note_input(walk, value) < 0)
 		return KT_ENOMEM;
 	if (store(opt, value, &err) == 0)

@@ -22,8 +22,8 @@
  *
  * Taken are --name value, --name=value, -p value, -pvalue and joined flags (-jv). `--` ends the options; options and
  * arguments mix. A value that itself begins with -- must be joined by =, so that a forgotten value is noticed. Of an
- * option given twice the last one counts. Every table also has -h, --help and --version, and for the shells'
- * completion scripts --complete-after=WORD.
+ * option given twice the last one counts, with a warning on stderr if the values differ. Every table also has -h,
+ * --help and --version, and for the shells' completion scripts --complete-after=WORD.
  */
 #ifndef KASSAY_TEXT_OPT_H
 #define KASSAY_TEXT_OPT_H
@@ -77,6 +77,7 @@ struct kt_opt {
 	const char *const *names; /* of KT_OPT_CHOICE, ends with NULL; *num becomes the index */
 	kt_opt_fn *call;          /* of KT_OPT_CALL, with to.any */
 	const char *help;         /* wrapped as needed; \n breaks a line */
+	bool collects;            /* it takes any number of values */
 	bool is_risky;            /* it permits damage or reveals secrets, so it is not suggested for an unknown one */
 };
 
@@ -96,13 +97,15 @@ struct kt_opt {
 #define KT_CHOICE(letter_, name_, arg_, to_, names_, help_) \
 	{KT_OPT_ROW(KT_OPT_CHOICE, letter_, name_, arg_, help_), .to.num = (to_), .names = (names_)}
 #define KT_LIST(letter_, name_, arg_, to_, help_) \
-	{KT_OPT_ROW(KT_OPT_LIST, letter_, name_, arg_, help_), .to.list = (to_)}
+	{KT_OPT_ROW(KT_OPT_LIST, letter_, name_, arg_, help_), .to.list = (to_), .collects = true}
 #define KT_CALL(letter_, name_, arg_, call_, to_, help_) \
 	{KT_OPT_ROW(KT_OPT_CALL, letter_, name_, arg_, help_), .call = (call_), .to.any = (to_)}
+#define KT_CALL_EACH(letter_, name_, arg_, call_, to_, help_) \
+	{KT_OPT_ROW(KT_OPT_CALL, letter_, name_, arg_, help_), .call = (call_), .to.any = (to_), .collects = true}
 #define KT_RISKY_FLAG(letter_, name_, to_, help_) \
 	{KT_OPT_ROW(KT_OPT_FLAG, letter_, name_, NULL, help_), .to.flag = (to_), .is_risky = true}
 #define KT_RISKY_LIST(letter_, name_, arg_, to_, help_) \
-	{KT_OPT_ROW(KT_OPT_LIST, letter_, name_, arg_, help_), .to.list = (to_), .is_risky = true}
+	{KT_OPT_ROW(KT_OPT_LIST, letter_, name_, arg_, help_), .to.list = (to_), .collects = true, .is_risky = true}
 /* Another name for the option in the row above. */
 #define KT_ALIAS(letter_, name_) {KT_OPT_ROW(KT_OPT_ALIAS, letter_, name_, NULL, NULL)}
 #define KT_END {.type = KT_OPT_END}

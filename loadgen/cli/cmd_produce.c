@@ -127,7 +127,7 @@ static const struct kt_opt options[] = {
 		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to the "
 		"connections that loadgen opens without librdkafka; the wire engine's producer ignores the others"),
 	KT_GROUP("Invalid records"),
-	KT_CALL('i', "illegal", "NAME=SHARE", read_illegal, NULL,
+	KT_CALL_EACH('i', "illegal", "NAME=SHARE", read_illegal, NULL,
 		"inject the defect NAME (see --list-illegal) into the fraction SHARE (0 to 1) of the records (rdkafka "
 		"engine) or batches (wire engine); may be repeated"),
 	KT_FLAG(0, "list-illegal", &given.list, "print the kinds of invalid records and exit"),

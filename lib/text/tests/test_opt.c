@@ -45,7 +45,7 @@ static const struct kt_opt options[] = {
 	KT_STR(   0,     "host",    "ADDR",       &given.host,                      "address to listen on"),
 	KT_INT(   'p',   "port",    "P",          &given.port,     0, 65535,        "first port;\n0 takes any"),
 	KT_LIST(  'X',   "plugin",  "FILE.so",    &given.plugins,                   "load a plugin"),
-	KT_CALL(  0,     "set",     "NAME=VALUE", take_set, &given.nsets,           "set a config"),
+	KT_CALL_EACH(0,  "set",     "NAME=VALUE", take_set, &given.nsets,           "set a config"),
 	KT_CALL(  0,     "file",    "FILE",       take_file, NULL,                  "never good"),
 	KT_GROUP("Load"),
 	KT_INT64( 0,     "seed",    "N",          &given.seed,     0, INT64_MAX,    "seed of every random choice"),
