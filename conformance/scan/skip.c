@@ -3,12 +3,17 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "conformance/base/member.h"
 #include "lib/payload/json.h"
 #include "lib/text/shell.h"
+#include "lib/text/textfile.h"
 
 enum { WITHHELD_PRINTED = 10, FEW_FAILURES = 10, VALID_PER_FAILURE = 2 };
+
+#define OTHER_ENCODING \
+	"the first invalid record is JSON with a byte order mark, or in UTF-16 or UTF-32, which many deserializers read"
 
 /* ---- the command ---- */
 
@@ -48,6 +53,30 @@ static json_t *command_for(const struct cf_skips *skips, const struct cf_skip_ru
 
 /* ---- the run of a partition ---- */
 
+/* JSON with a byte order mark, or in UTF-16 or UTF-32. Jackson and Python's json detect the encoding and read it. */
+static bool is_json_in_other_encoding(const uint8_t *p, size_t n)
+{
+	enum { WIDTH = 4, LOWEST_MARK_BYTE = 0xef };
+	/* kt_text_normalize() recognizes UTF-32 only by its mark. */
+	size_t mark = n >= WIDTH && !p[1] && !p[2] && !p[0] != !p[3] ? WIDTH : 0, size = mark + n;
+	struct kp_fault fault = {0};
+	char *text;
+	bool is_json;
+	int rc;
+
+	if (n == 0 || (*p < LOWEST_MARK_BYTE && !memchr(p, 0, MIN(n, WIDTH))))
+		return false;
+	text = calloc(size + 1, 1);
+	if (!text)
+		return true;
+	memcpy(text, *p ? "\xff\xfe\0\0" : "\0\0\xfe\xff", mark);
+	memcpy(text + mark, p, n);
+	rc = kt_text_normalize(&text, &size, &(struct kt_err){0});
+	is_json = rc == 0 && (kp_json_check((const uint8_t *)text, size, &fault) || fault.cause != KP_UNREADABLE);
+	free(text);
+	return is_json || rc == KT_ENOMEM;
+}
+
 /* Deserializers must decode a payload, but many apply no further checks to it. */
 static const char *doubt_of_payload(struct kp_type type, const uint8_t *p, size_t n)
 {
@@ -56,6 +85,8 @@ static const char *doubt_of_payload(struct kp_type type, const uint8_t *p, size_
 	if (type.schema->json && kp_json_check(p, n, NULL))
 		return "the first invalid record is well-formed JSON that only breaks its schema, which many "
 		       "deserializers do not check";
+	if (type.schema->json && is_json_in_other_encoding(p, n))
+		return OTHER_ENCODING;
 	if (type.schema->avro && kp_type_check(&type, p, n, NULL, &(struct kp_fault){0}))
 		return "the first invalid record only breaks a logical type, which many consumers do not convert";
 	return NULL;
@@ -69,12 +100,20 @@ static const char *doubt_of_part(const struct cf_skips *skips, const struct cf_f
 	struct kw_buf inflated = {0};
 	const char *doubt = NULL;
 	struct kp_tag tag;
+	size_t size;
 
-	if (part.data.n <= 0 || !result.type.schema)
+	if (part.data.n <= 0)
 		return NULL;
+	size = (size_t)part.data.n;
+	if (!result.type.schema) {
+		/* Big-endian text starts with a zero, as a schema id does, so both readings are tried. */
+		bool is_json = is_json_in_other_encoding(part.data.p, size) ||
+			       is_json_in_other_encoding(part.data.p + result.payload_at, size - result.payload_at);
+
+		return is_json ? OTHER_ENCODING : NULL;
+	}
 	if (!result.compressed)
-		return doubt_of_payload(result.type, part.data.p + result.payload_at,
-					(size_t)part.data.n - result.payload_at);
+		return doubt_of_payload(result.type, part.data.p + result.payload_at, size - result.payload_at);
 	if (kp_tag_read(&part, &tag, NULL, 0) && kp_tag_inflate(&tag, &inflated, &(struct kp_fault){0}) &&
 	    inflated.n > 0)
 		doubt = doubt_of_payload(result.type, inflated.p, inflated.n);
@@ -99,7 +138,8 @@ const char *cf_skips_doubt_of(const struct cf_skips *skips, const struct cf_find
 	if (finding->cause == KP_FOREIGN_FRAMING)
 		return "the first invalid record has another registry's framing or another schema format, which "
 		       "the consumer may support";
-	if (skips->group.name && finding->cause == KP_UNREADABLE && !finding->unchecked)
+	if (skips->group.name && (finding->cause == KP_UNREADABLE || finding->cause == KP_OUTLIER) &&
+	    !finding->unchecked)
 		return doubt_of_part(skips, finding);
 	return NULL;
 }
