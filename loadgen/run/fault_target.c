@@ -37,7 +37,7 @@ static int find_replica(struct lookup *lookup, struct kt_err *err)
 	const struct kw_MetadataResponse *metadata;
 
 	if (lookup->fault->latest > 0)
-		index %= load->npartitions;
+		index %= lg_spread(&load->phase->shape, load->npartitions);
 	if (index >= load->npartitions)
 		return kt_fail(err, KT_EUSAGE, "topic %s has no partition %d", topic, (int)index);
 	if (lookup->fault->target == LG_TARGET_LEADER)
@@ -147,10 +147,50 @@ static int find_until(const struct lg_run_phase *phase, const struct lg_fault *f
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 }
 
+static bool lists(const int32_t *nodes, int32_t n, int32_t node)
+{
+	while (n-- > 0)
+		if (nodes[n] == node)
+			return true;
+	return false;
+}
+
+/* With fewer keys than partitions, only the first partitions get writes. */
+static int check_writes(const struct lg_load *load, const struct lg_fault *fault, int32_t node, struct kt_err *err)
+{
+	int32_t written = lg_spread(&load->phase->shape, load->npartitions);
+	bool of_leader = fault->target == LG_TARGET_LEADER, is_involved = false;
+	const char *topic = load->phase->topic;
+	const struct kw_MetadataResponse *metadata;
+	struct kw_arena arena;
+
+	if ((!of_leader && fault->target != LG_TARGET_FOLLOWER) || fault->latest > 0 || fault->partition < written)
+		return 0;
+	kw_arena_init(&arena, 64 << 20);
+	metadata = lg_look_up(lg_plan_brokers(load->plan), &load->plan->login, topic, kc_now_ms() + LOOKUP_MS, &arena,
+			      err);
+	for (int32_t p = 0; metadata && metadata->topics.n == 1 && p < metadata->topics.v->partitions.n; p++) {
+		const struct kw_MetadataResponse_MetadataResponsePartition *partition =
+			&metadata->topics.v->partitions.v[p];
+
+		if (partition->partitionIndex < written && (partition->leaderId == node) == of_leader)
+			is_involved |= lists(partition->replicaNodes.v, partition->replicaNodes.n, node);
+	}
+	kw_arena_fini(&arena);
+	if (is_involved)
+		return 0;
+	return kt_fail(
+		err, KT_EUSAGE,
+		"node %d is the %s of no partition that gets writes; choose a partition of %s below %d, or more keys",
+		(int)node, lg_fault_target_names[fault->target], topic, (int)written);
+}
+
 int lg_fault_target(const struct lg_run_phase *phase, const struct lg_fault *fault, struct kc_node *node,
 		    struct kt_err *err)
 {
-	return find_until(phase, fault, kc_now_ms() + LOOKUP_MS, node, err);
+	int rc = find_until(phase, fault, kc_now_ms() + LOOKUP_MS, node, err);
+
+	return rc ? rc : check_writes(&phase->load, fault, node->id, err);
 }
 
 int32_t lg_fault_role_holder(const struct lg_run_phase *phase, const struct lg_fault *fault, int64_t deadline)
@@ -158,14 +198,6 @@ int32_t lg_fault_role_holder(const struct lg_run_phase *phase, const struct lg_f
 	struct kc_node node = {0};
 
 	return find_until(phase, fault, deadline, &node, &(struct kt_err){0}) ? -1 : node.id;
-}
-
-static bool lists(const int32_t *nodes, int32_t n, int32_t node)
-{
-	while (n-- > 0)
-		if (nodes[n] == node)
-			return true;
-	return false;
 }
 
 bool lg_node_is_in_sync(const struct lg_plan *plan, const char *topic, int32_t node)

@@ -59,6 +59,7 @@ mkfifo "$dir/release"
 launch twice '' "faultCommands: {kill: {start: note(\"start\"), end: [\"cat\", \"$dir/release\"]}},
 	steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
 launch absent '' 'steps: [(fault("pause"; "leader") | .fault.partition = 9), fault("pause"; "leader")]'
+launch idle 'key: 1' 'steps: [fault("pause"; "leader") | .fault.partition = 1]'
 launch foreign '' 'steps: [{after: 0, moveReplicas: {topic: "orders", replicas: [1]}}]'
 
 await 'a second fault was drawn' grep -q '^step 2 ' "$dir/random.txt"
@@ -77,6 +78,8 @@ await 'the fault is being ended' grep -q 'ending the fault' "$dir/twice.txt"
 kill "${runs[twice]}"
 echo >"$dir/release"
 ends twice 4
+ends idle 4
+says '^inconclusive: .*leader of no partition that gets writes'
 ends absent 4
 says 'step 1 did not run: .*has no partition 9'
 ends foreign 4
