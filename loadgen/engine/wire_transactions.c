@@ -170,6 +170,7 @@ static void end_randomly(struct engine *engine, struct session *session)
 		return;
 	}
 	end_transaction(engine, session, LG_OP_ABANDON);
+	engine->load->counters.crashes++;
 	if (lg_random_unit(&engine->random) < NEW_ID_SHARE && session != engine->sessions &&
 	    make_ready(engine, session))
 		take_new_id(engine, &session->producer);

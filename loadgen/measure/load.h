@@ -25,6 +25,7 @@
 	X(held, "heldBack")                                              \
 	X(committed, "transactionsCommitted")                            \
 	X(aborted, "transactionsAborted")                                \
+	X(crashes, "producerCrashes")                                    \
 	X(random_reads, "randomReads")                                   \
 	X(throttled, "throttledResponses")                               \
 	X(throttle_ms, "throttleMs")                                     \

@@ -51,6 +51,9 @@ static void check_load(struct lg_run *run, const struct lg_load *load)
 			     "the limit on the unavailability of phase %s was not checked, because writes with "
 			     "acks=0 get no response",
 			     phase->name);
+	if (phase->crash_share > 0 && counters->crashes == 0)
+		lg_run_doubt(run, "0 producers crashed in phase %s; raise its \"crashShare\" or lengthen the phase",
+			     phase->name);
 	if (phase->random_readers > 0 && counters->random_reads == 0)
 		lg_run_doubt(run,
 			     "the random readers of phase %s completed 0 fetches; give the phase a longer duration",
@@ -64,6 +67,11 @@ static void check_group(struct lg_run *run, const struct lg_consumer_group *grou
 	if (group->checked && group->history.counts[copies ? LG_G_COPIED : LG_G_PROCESSED] == 0)
 		lg_run_doubt(run, "the group of phase %s %s 0 records; the phase must write valid, committed records",
 			     phase, copies ? "copied" : "processed");
+	if (group->spec->requires_abort && group->history.counts[LG_G_ABORTS] == 0)
+		lg_run_doubt(
+			run,
+			"the copy of phase %s aborted 0 transactions; raise its \"abortShare\" or lengthen the phase",
+			phase);
 	if (!group->spec->requires_churn)
 		return;
 	for (int change = 0; change < LG_NO_CHANGE; change++)

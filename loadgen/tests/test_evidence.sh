@@ -21,6 +21,8 @@ inconclusive 'records: 10, acks: 0, maxUnavailable: 60' 'acks=0'
 inconclusive 'records: 10, illegal: [{name: "crc", share: 1}], randomReaders: 1' '0 fetches'
 says 'topic t exists, so it keeps'
 inconclusive 'records: 2, transactions: {records: 2, abortShare: 1e-9}' '0 records were aborted'
+inconclusive 'records: 2, transactions: {records: 2, crashShare: 1e-9}' '0 producers crashed'
+inconclusive 'records: 2, copy: {members: 1, to: "u", abortShare: 1e-9}' 'aborted 0 transactions'
 inconclusive 'records: 2, group: {members: 1, churn: 3600}' '0 changes of members'
 # The default interval counts too if it is given. A very slow machine may reach the first change.
 "$build/loadgen" produce -b "$bootstrap" -t t -n 2 --group 1 --churn 5 -o "$dir/churn" >"$dir/log" 2>&1

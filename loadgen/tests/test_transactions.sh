@@ -67,7 +67,7 @@ holds "$result" '.histories[0] | .finding == "lost" and [.events[1:][].text | rt
 	"the write was acknowledged", "the producer sent the commit", "the commit was acknowledged",
 	"the final read did not receive the record"]'
 rules
-replicas=3 expect 0 'faults on a correct broker' run faults 'crashShare: 0.1' "$until_steps" \
+replicas=3 expect 0 'faults on a correct broker' run faults 'crashShare: 0.4' "$until_steps" \
 	'("leader", "transaction-coordinator") | {after: 0.2, fault: {kind: "kill", target: ., seconds: 0.1}}'
 
 # Only random readers fetch with this limit, or from the middle of a batch.

@@ -26,7 +26,8 @@ void lg_group_spec_read(struct lg_group_spec *spec, struct kt_obj *phase, enum l
 	if (role == LG_COPY) {
 		kt_obj_need(&obj, "to", NULL);
 		kt_obj_str(&obj, "to", &spec->to);
-		kt_obj_real(&obj, "abortShare", 0, 0.9, &spec->abort_share);
+		spec->requires_abort =
+			kt_obj_real(&obj, "abortShare", 0, 0.9, &spec->abort_share) && spec->abort_share > 0;
 	}
 	kt_obj_done(&obj);
 }

@@ -19,6 +19,7 @@ struct lg_group_spec {
 	/* LG_COPY */
 	const char *to;
 	double abort_share;
+	bool requires_abort; /* the user has set the share, so a run without an abort is inconclusive */
 };
 
 extern const struct lg_group_spec lg_group_spec_default;
