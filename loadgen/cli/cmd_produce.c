@@ -245,6 +245,12 @@ static int make_plan(struct kt_err *err)
 	topic.name = phase.topic;
 	plan.topics = topics;
 	plan.ntopics = topic.partitions > 0 ? 1 : 0;
+	topic.has_partitions = topic.partitions > 0;
+	topic.has_replication_factor = topic.replication_factor > 0;
+	if (!topic.has_replication_factor)
+		topic.replication_factor = 1;
+	else if (!topic.has_partitions)
+		fputs("loadgen: note: --replication-factor is not applied without --partitions\n", stderr);
 	if (plan.ntopics == 0 && given.configs.n > 0)
 		return kt_fail(err, KT_EUSAGE,
 			       "--config needs --partitions, because topic configs are set only when loadgen creates "
@@ -278,7 +284,6 @@ int lg_cmd_produce(int argc, char **argv)
 	lg_plan_init(&plan);
 	lg_phase_init(&phase);
 	group = lg_group_spec_default;
-	topic.replication_factor = 1;
 	if (kt_cli_begin(&cli, &argc, argv, &status)) {
 		if (given.list) {
 			status = list_illegal();

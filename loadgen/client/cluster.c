@@ -112,7 +112,7 @@ const void *lg_call_controller(struct kc_cluster *cluster, struct kc_request req
 	return code == KW_ERR_NOT_CONTROLLER ? kc_cluster_call(cluster, &request, deadline, arena, err) : response;
 }
 
-static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic, struct kw_arena *arena,
+static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic, bool *existed, struct kw_arena *arena,
 			struct kt_err *err)
 {
 	struct kw_CreateTopicsRequest_CreatableTopicConfig *configs =
@@ -141,9 +141,7 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 		return kt_fail(err, KT_ECORRUPT, "CreateTopics returned %d topics instead of one",
 			       (int)response->topics.n);
 	code = response->topics.v->errorCode;
-	if (code == KW_ERR_TOPIC_ALREADY_EXISTS)
-		fprintf(stderr, "loadgen: topic %s exists, so it keeps its own partitions, replicas and configs\n",
-			topic->name);
+	*existed = code == KW_ERR_TOPIC_ALREADY_EXISTS;
 	/* After a timeout the creation goes on. */
 	if (code == KW_ERR_NONE || code == KW_ERR_TOPIC_ALREADY_EXISTS || code == KW_ERR_REQUEST_TIMED_OUT)
 		return 0;
@@ -152,15 +150,52 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 	return kt_fail(err, KT_EPEER, "cannot create topic %s: %s", topic->name, why);
 }
 
+static void note_number(const char *topic, const char *what, int actual, int wanted)
+{
+	if (actual != wanted)
+		fprintf(stderr, "loadgen: note: topic %s exists, so its %s stays %d instead of %d\n", topic, what,
+			actual, wanted);
+}
+
+/* Names the settings that an existing topic lacks. Config values are not printed, because they may be secrets. */
+static void note_differences(const struct lg_plan *plan, struct kc_cluster *cluster, const struct lg_topic *topic,
+			     struct kw_arena *arena)
+{
+	const struct kw_MetadataResponse_MetadataResponseTopic *actual =
+		describe(cluster, topic->name, arena, &(struct kt_err){0});
+	struct lg_properties configs = {0};
+	struct kc_conn *conn = NULL;
+	struct kt_err why = {0};
+
+	if (actual && topic->has_partitions)
+		note_number(topic->name, "number of partitions", actual->partitions.n, topic->partitions);
+	if (actual && topic->has_replication_factor)
+		note_number(topic->name, "replication factor", actual->partitions.v->replicaNodes.n,
+			    topic->replication_factor);
+	if (topic->configs.n > 0 && lg_dial(lg_plan_brokers(plan), &plan->login, soon(), &conn, &why) == 0)
+		lg_configs_describe(conn, (struct lg_resource){LG_RESOURCE_TOPIC, topic->name}, NULL,
+				    LG_CONFIG_EFFECTIVE, arena, &configs, &why);
+	kc_free(conn);
+	for (int i = 0; i < topic->configs.n; i++) {
+		const char *value = lg_config_value(&configs, topic->configs.v[i].name);
+
+		if (!value || strcmp(value, topic->configs.v[i].value) != 0)
+			fprintf(stderr, "loadgen: note: topic %s exists, so the config %s was not applied%s\n",
+				topic->name, topic->configs.v[i].name, value ? "; the topic has another value" : "");
+	}
+}
+
 int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, struct kt_err *err)
 {
 	struct kc_cluster *cluster;
 	struct kw_arena arena;
+	bool existed = false;
 
 	kw_arena_init(&arena, 64 << 20);
 	if (kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &cluster, err) == 0 &&
-	    create_topic(cluster, topic, &arena, err) == 0)
-		await_topic(plan, cluster, topic->name, &arena, err);
+	    create_topic(cluster, topic, &existed, &arena, err) == 0 &&
+	    await_topic(plan, cluster, topic->name, &arena, err) == 0 && existed)
+		note_differences(plan, cluster, topic, &arena);
 	kc_cluster_free(cluster);
 	kw_arena_fini(&arena);
 	return err->code;

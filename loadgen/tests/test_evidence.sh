@@ -19,7 +19,7 @@ done
 inconclusive 'records: 10, acks: 0, maxUnavailable: 60' 'acks=0'
 # Without acknowledged offsets, the readers have nowhere to seek to.
 inconclusive 'records: 10, illegal: [{name: "crc", share: 1}], randomReaders: 1' '0 fetches'
-says 'topic t exists, so it keeps'
+omits 'a topic without settings needs no note' 'topic t exists'
 inconclusive 'records: 2, transactions: {records: 2, abortShare: 1e-9}' '0 records were aborted'
 inconclusive 'records: 2, transactions: {records: 2, crashShare: 1e-9}' '0 producers crashed'
 inconclusive 'records: 2, copy: {members: 1, to: "u", abortShare: 1e-9}' 'aborted 0 transactions'
@@ -30,6 +30,13 @@ holds "$dir/churn/result.json" '(.exit == 4) == ([.phases[0].group.changes[]] | 
 rejected='records: 10, illegal: [{name: "crc", share: 1}]'
 inconclusive "$rejected, group: {members: 1}" 'processed 0 records'
 inconclusive "$rejected, copy: {members: 1, to: \"u\"}" 'copied 0 records'
+expect 0 'settings for an existing topic' "$build/loadgen" produce -b "$bootstrap" -t u -e wire -n 1 --partitions 6 \
+	--replication-factor 2 --config cleanup.policy=delete --config retention.ms=1 --config no.such=1
+says 'topic u exists, so its number of partitions stays 1 instead of 6'
+says 'replication factor stays 1 instead of 2'
+says 'config retention.ms was not applied; the topic has another value'
+says 'config no.such was not applied$'
+omits 'an equal config needs no note' cleanup.policy
 kcat -b "$bootstrap" -P -t t <<<record
 expect 0 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
 says 'other producers were not checked'

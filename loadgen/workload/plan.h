@@ -26,6 +26,7 @@ struct lg_topic {
 	const char *name;
 	int partitions;
 	int replication_factor;
+	bool has_partitions, has_replication_factor; /* the user has set them */
 	struct lg_properties configs;
 };
 

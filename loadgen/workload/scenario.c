@@ -124,8 +124,8 @@ static int read_topic(struct lg_plan *plan, struct kt_obj *obj, struct lg_topic 
 	topic->replication_factor = 1;
 	kt_obj_need(obj, "name", NULL);
 	kt_obj_str(obj, "name", &topic->name);
-	kt_obj_int(obj, "partitions", 1, 100000, &topic->partitions);
-	kt_obj_int(obj, "replicationFactor", 1, INT16_MAX, &topic->replication_factor);
+	topic->has_partitions = kt_obj_int(obj, "partitions", 1, 100000, &topic->partitions);
+	topic->has_replication_factor = kt_obj_int(obj, "replicationFactor", 1, INT16_MAX, &topic->replication_factor);
 	read_properties(plan, obj, "config", &topic->configs);
 	return kt_obj_done(obj);
 }
