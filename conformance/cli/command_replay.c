@@ -385,6 +385,8 @@ static int replay_recorded(struct cf_setup *setup, const char *path, struct cf_i
 	cf_catch_signals();
 	cf_sandbox_init(&sandbox, &setup->target, &cf_interrupted);
 	status = is_capture ? replay_capture(setup, input, &sandbox, &err) : replay_data(path, input, &sandbox, &err);
+	if (sandbox.has_conflict)
+		status = KT_EXIT_USAGE;
 	if (!cf_sandbox_fini(&sandbox) && status == KT_EXIT_OK)
 		status = KT_EXIT_INCOMPLETE;
 	return complain(path, &err, status);

@@ -199,6 +199,42 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 	return topic;
 }
 
+/* Returns whether the topic was met before. */
+static bool meet_topic(struct cf_sandbox *sandbox, const char *recorded)
+{
+	bool was_met = json_object_get(sandbox->met, recorded);
+
+	json_object_set_new(sandbox->met, recorded, json_true());
+	return was_met;
+}
+
+/* The replay does not alter an existing topic, so that must have the values of --topic-config already. */
+static void check_configs(struct cf_sandbox *sandbox, const char *topic, struct kt_err *err)
+{
+	struct cf_link *link = cf_run_link(&sandbox->run, "broker", NULL, err);
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (sandbox->run.target->profile->topic_configs, name, value) {
+		json_t *response = NULL;
+
+		if (!link || err->code)
+			return;
+		if (cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
+				 json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", CF_CONFIG_TOPIC,
+					   "resourceName", topic, "configurationKeys", name),
+				 &response, err) == 0 &&
+		    !json_equal(cf_at(response, "results[0].configs[0].value"), value)) {
+			sandbox->has_conflict = true;
+			kt_fail(err, KT_EPEER,
+				"--topic-config %s cannot be applied: topic %s exists, and does not report that value; "
+				"alter the topic, or replay to a new one",
+				name, topic);
+		}
+		json_decref(response);
+	}
+}
+
 /* Borrowed; NULL if the target does not have the topic. */
 static json_t *find_topic(struct cf_sandbox *sandbox, const char *recorded, bool create, struct kt_err *err)
 {
@@ -209,6 +245,8 @@ static json_t *find_topic(struct cf_sandbox *sandbox, const char *recorded, bool
 	if (topic || !kt_is_utf8(recorded))
 		return topic;
 	topic = describe_topic(sandbox, name, err);
+	if (!meet_topic(sandbox, recorded) && topic && !cf_error_code(topic) && !is_internal(name))
+		check_configs(sandbox, name, err);
 	if (create && cf_error_code(topic) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && !is_internal(name)) {
 		json_decref(topic);
 		topic = create_topic(sandbox, name, cf_integer(sandbox->partitions, recorded, 1), err);
@@ -295,6 +333,8 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 	while (!err->code && fields_next(&fields)) {
 		if ((fields.role == TOPIC || fields.role == TOPIC_ID) && api != KW_API_CreateTopics)
 			topic = find_topic(sandbox, recorded_topic(sandbox, &fields), create, err);
+		else if (fields.role == TOPIC)
+			meet_topic(sandbox, fields.text);
 		route(sandbox, api, &fields, topic, out);
 		kw_put(&out->frame, frame.p + copied, fields.span->start - copied);
 		put_field(sandbox, &fields, topic, &out->frame);
@@ -362,6 +402,7 @@ void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
 				       .names = json_object(),
 				       .partitions = json_object(),
 				       .topics = json_object(),
+				       .met = json_object(),
 				       .ids = json_object()};
 	cf_run_name_new(name);
 	cf_run_init(&sandbox->run, target, name, 0);
@@ -380,6 +421,7 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	json_decref(sandbox->names);
 	json_decref(sandbox->partitions);
 	json_decref(sandbox->topics);
+	json_decref(sandbox->met);
 	json_decref(sandbox->ids);
 	return !*failure;
 }

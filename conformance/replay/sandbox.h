@@ -18,6 +18,8 @@ struct cf_sandbox {
 	json_t *names;	    /* recorded topic id -> recorded name */
 	json_t *partitions; /* recorded name or id -> number that the requests need */
 	json_t *topics;	    /* recorded name -> the target's Metadata for it */
+	json_t *met;	    /* recorded names that a request has had -> true */
+	bool has_conflict;  /* an existing topic lacks a value of --topic-config */
 	json_t *ids;	    /* translations of producer, session and member ids (base/ids.h) */
 };
 

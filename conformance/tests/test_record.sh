@@ -91,6 +91,20 @@ start --port 0 --set auto.create.topics.enable=false
 expect 1 'a new error before a recorded one' conformance replay "$dir/unknown.pcap" -b "$bootstrap"
 says 'topics\[0\]\.errorCode is UNKNOWN_TOPIC_OR_PARTITION \(3\), but had no error'
 
+# ---- --topic-config and an existing topic ----
+
+echo '{"topics": [{"name": "a", "config": {"retention.ms": "86400000"}}]}' >"$dir/a.json"
+start --port 0 "$dir/a.json"
+echo record | client -P -t a
+conformance capture -b "$bootstrap" --topic a --offset 0 --out "$dir/a.batches" >/dev/null
+expect 2 'a config that the topic lacks' conformance replay "$dir/a.batches" -b "$bootstrap" --topic a \
+	--topic-config cleanup.policy=compact
+says 'topic-config cleanup.policy cannot be applied: topic a exists'
+expect 2 'the same for a capture' conformance replay "$dir/unknown.pcap" -b "$bootstrap" --topic-config retention.ms=1
+expect 0 'a config that it has' conformance replay "$dir/a.batches" -b "$bootstrap" --topic a \
+	--topic-config retention.ms=86400000
+equal 'only that replay has written' "$(client -C -t a -e -q | wc -l)" 2
+
 # ---- a client that breaks off, and one that resets; a broker that is asked to end ----
 
 start --port 0 --record "$dir/ends.pcap"
