@@ -19,7 +19,7 @@ struct show {
 	const struct cf_pcap_filter *filter;
 	uint64_t fault_packet;           /* where the first fault begins */
 	size_t request_faults;           /* in the current exchange */
-	uint64_t shown;
+	uint64_t shown, unselected;
 	uint64_t undecoded;              /* responses */
 	struct cf_talked *talked;        /* by end */
 	size_t ntalked, captalked;
@@ -333,8 +333,10 @@ static void on_exchange(void *arg, const struct cf_exchange *exchange)
 	struct cf_inspector *inspector = show->inspector;
 	char name[40], text[400];
 
-	if (!is_chosen(show->filter, exchange))
+	if (!is_chosen(show->filter, exchange)) {
+		show->unselected++;
 		return;
+	}
 	show->shown++;
 	show->undecoded += exchange->response && !exchange->token && !can_read_response(exchange);
 	if ((exchange->request && !is_whole(exchange->request)) ||
@@ -527,6 +529,7 @@ int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, co
 	/* These need not be Kafka's, so they do not make the check incomplete. */
 	if (filter->connection == 0 && filter->exchange == 0)
 		note_unchecked(inspector, totals.tls, "TLS connection(s) not checked");
+	note_unchecked(inspector, show.unselected, "other request(s) not checked, only the selected ones");
 	if (show.failed)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (err->code == 0)

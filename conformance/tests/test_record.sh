@@ -44,7 +44,7 @@ equal 'brokers in it' "$(grep -oE 'broker 127[^,]*' "$dir/log" | sort -u | wc -l
 equal 'connections without a beginning, holes or other than Kafka' \
 	"$(grep -cE 'not captured|missing|begin as Kafka' "$dir/log")" 0
 expect 0 'requests of one API' conformance inspect --brief --api Produce "$dir/session.pcap"
-says '20[0-9] records, nothing wrong'
+says '20[0-9] records, nothing wrong; [0-9]+ other request\(s\) not checked, only the selected ones$'
 produce=$(grep -oE 'exchange [0-9]+' "$dir/log" | head -1)
 expect 0 'one of them' conformance inspect --exchange "${produce#* }" "$dir/session.pcap"
 says 'value +"1"'
