@@ -550,6 +550,10 @@ static int prepare(struct session *session)
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
 	}
+	for (size_t i = 0; i < selection.only->n; i++)
+		if (cf_origin_leaves_out(&session->setup.suite, &selection, selection.only->v[i]))
+			fprintf(stderr, PROGRAM ": warning: --only \"%s\" selects no case of --origin %s\n",
+				selection.only->v[i], selection.origin);
 	if (session->baseline && !cf_baseline_covers(session->baseline, &session->items))
 		fputs(PROGRAM ": warning: the baseline has none of the selected cases, so nothing is compared\n",
 		      stderr);

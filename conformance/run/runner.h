@@ -48,6 +48,9 @@ const char *cf_left_out_by(const struct cf_selection *selection, const struct cf
 int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, const struct cf_selection *selection,
 	      struct cf_items *items, struct kt_err *err);
 
+/* Whether a glob of --only fits cases, but --origin leaves out all of them. */
+bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selection *selection, const char *glob);
+
 /* Whether the items have cases that change the cluster, and none that does not announce it. */
 bool cf_selects_only_cluster_wide(const struct cf_items *items);
 

@@ -44,15 +44,32 @@ static bool suits_mutants(const struct cf_case *cas)
 	return strcmp(cas->family, "client") != 0 && strcmp(cas->family, "authentication") != 0;
 }
 
+static bool fits_origin(const struct cf_selection *selection, const struct cf_case *cas)
+{
+	return !selection->origin || strcmp(selection->origin, cf_origin_words[cf_case_heaviest(cas)->origin]) == 0;
+}
+
+bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selection *selection, const char *glob)
+{
+	bool fits = false;
+
+	for (size_t i = 0; i < suite->ninstances; i++) {
+		if (!cf_glob_fits(glob, &suite->instances[i]))
+			continue;
+		if (fits_origin(selection, suite->instances[i].cas) || cf_is_sanity(&suite->instances[i]))
+			return false;
+		fits = true;
+	}
+	return fits;
+}
+
 static bool selected(const struct cf_selection *selection, const struct cf_instance *instance)
 {
-	const char *origin = cf_origin_words[cf_case_heaviest(instance->cas)->origin];
-
 	if (selection->for_mutants && !suits_mutants(instance->cas))
 		return false;
 	if (selection->rerun && !is_wanted_again(selection->rerun, instance))
 		return false;
-	if (selection->origin && strcmp(selection->origin, origin) != 0)
+	if (!fits_origin(selection, instance->cas))
 		return false;
 	return selection->only->n == 0 || cf_globs_fit(selection->only, instance);
 }

@@ -27,6 +27,9 @@ expect 0 'a valid static value' run --strict --only mvconfig.default --only mvco
 	--only mvconfig.alter.validate-only
 expect 2 '--origin selects' run --origin proposal --only validators.failing
 says 'no selected case matches --origin proposal'
+expect 0 '--origin empties one glob' run --origin proposal --only validators.failing --only validators.order
+equal 'a warning names it' "$(grep 'warning: --only' "$dir/log")" \
+	'conformance run: warning: --only "validators.failing" selects no case of --origin proposal'
 
 cat >"$dir/restart" <<-'SCRIPT'
 	#!/bin/bash
