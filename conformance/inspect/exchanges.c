@@ -21,6 +21,7 @@ struct show {
 	size_t request_faults;           /* in the current exchange */
 	uint64_t shown, unselected;
 	uint64_t undecoded;              /* responses */
+	uint64_t waiting;                /* requests, at the end of the capture */
 	struct cf_talked *talked;        /* by end */
 	size_t ntalked, captalked;
 	bool failed;                     /* out of memory */
@@ -225,7 +226,7 @@ static bool was_accepted(const struct cf_exchange *exchange)
 /* This is how Kafka rejects a request that it cannot parse or does not serve. */
 static bool was_disconnected(const struct cf_exchange *exchange)
 {
-	return !exchange->response && exchange->conn->ended_by == !exchange->client;
+	return !exchange->response && !exchange->was_waiting && exchange->conn->ended_by == !exchange->client;
 }
 
 static void show_frames(struct show *show, const struct cf_exchange *exchange)
@@ -338,6 +339,7 @@ static void on_exchange(void *arg, const struct cf_exchange *exchange)
 		return;
 	}
 	show->shown++;
+	show->waiting += exchange->was_waiting;
 	show->undecoded += exchange->response && !exchange->token && !can_read_response(exchange);
 	if ((exchange->request && !is_whole(exchange->request)) ||
 	    (exchange->response && !is_whole(exchange->response)))
@@ -526,6 +528,7 @@ int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, co
 	show_totals(&show, &totals);
 	inspector->incomplete |= show.undecoded > 0;
 	note_unchecked(inspector, show.undecoded, "response(s) could not be decoded");
+	note_unchecked(inspector, show.waiting, "request(s) still pending at the end of the capture");
 	/* These need not be Kafka's, so they do not make the check incomplete. */
 	if (filter->connection == 0 && filter->exchange == 0)
 		note_unchecked(inspector, totals.tls, "TLS connection(s) not checked");

@@ -4,13 +4,13 @@
 
 #include "conformance/pcap/answer.h"
 #include "conformance/pcap/preamble.h"
+#include "conformance/pcap/request.h"
 #include "lib/wire/message.h"
 
 enum {
 	PRODUCE = 0, CONTROLLED_SHUTDOWN = 7, SASL_HANDSHAKE = 17, API_VERSIONS = 18, SIZE_FIELD = 4,
 	HEAD = 14,               /* size, API, version, correlation id, length of the client id */
 	EARLY_MAX = 64 << 10,    /* bytes of one side that are kept until the other begins */
-	MAP_MAX = 256 << 20,
 	WAITING_MAX = 1000,      /* requests of a connection that wait for their answers; clients have some five */
 	HELD_MAX = 64 << 20,     /* bytes of responses that wait for the response to an older request */
 	WAITING_BYTES = 32 << 20, /* of more than IN_FLIGHT requests that wait; socket buffers hold less */
@@ -63,22 +63,6 @@ static bool has_request_head(const uint8_t *p, size_t n)
 	return size >= HEAD - SIZE_FIELD && length >= -1 && length <= (int)size - (HEAD - SIZE_FIELD);
 }
 
-/* Is a whole request there, which decodes to its very end? The head was checked. */
-static bool decodes_as_request(const uint8_t *p, size_t n)
-{
-	size_t size = kw_rd32(p), used = 0;
-	struct kw_arena arena;
-	struct kw_map map = {.arena = &arena, .base = p};
-	bool decodes;
-
-	if (size > n - SIZE_FIELD)
-		return false;
-	kw_arena_init(&arena, MAP_MAX);
-	decodes = kw_map_request(&map, p + SIZE_FIELD, size, &used, NULL) == 0 && used == size;
-	kw_arena_fini(&arena);
-	return decodes;
-}
-
 /* Control characters in the client id suggest other data, unless the whole request decodes. */
 static bool is_request(const uint8_t *p, size_t n)
 {
@@ -88,7 +72,7 @@ static bool is_request(const uint8_t *p, size_t n)
 		return true;
 	for (size_t i = 0; i < n - HEAD && (int)i < (int16_t)kw_rd16(p + HEAD - 2); i++)
 		if (p[HEAD + i] < 0x20 || p[HEAD + i] == 0x7f)
-			return decodes_as_request(p, n);
+			return cf_decodes_as_request(p, n);
 	return true;
 }
 
@@ -100,7 +84,7 @@ static bool is_surely_request(const uint8_t *p, size_t n)
 		return false;
 	if (kw_rd32(p) > n - SIZE_FIELD)
 		return n > HEAD && (int16_t)kw_rd16(p + HEAD - 2) > 0;
-	return decodes_as_request(p, n);
+	return cf_decodes_as_request(p, n);
 }
 
 /* acks of a Produce request, as far as it can be read; -1 if it cannot. */
@@ -112,7 +96,7 @@ static int acks_of(const struct cf_frame *frame)
 	const struct kw_span *span;
 	int acks = -1;
 
-	kw_arena_init(&arena, MAP_MAX);
+	kw_arena_init(&arena, CF_REQUEST_MAP_MAX);
 	kw_map_request(&map, p, frame->bytes.n - SIZE_FIELD, NULL, NULL);
 	span = kw_map_find(&map, "acks");
 	if (span && span->end - span->start == 2)
@@ -130,6 +114,7 @@ static void tell(struct cf_dialog *dialog, const struct cf_request *request, con
 		.number = ++dialog->all->exchanges, .conn = dialog->conn, .client = dialog->client,
 		.response = response, .api = -1, .version = -1, .response_version = response_version, .fault = fault,
 		.remark = remark, .begin_us = dialog->all->begin_us,
+		.was_waiting = dialog->was_waiting && !response,
 	};
 
 	if (request) {
@@ -583,12 +568,19 @@ static const char *no_answer(const struct kw_tcp_conn *conn)
 	}
 }
 
+bool cf_dialog_was_cut_short(const struct cf_dialog *dialog)
+{
+	return dialog->first && dialog->conn->ended_by == !dialog->client &&
+	       dialog->all->newest_begin < dialog->conn->last.packet && cf_frame_may_wait(&dialog->first->frame);
+}
+
 void cf_dialog_ended(struct cf_dialog *dialog)
 {
 	struct cf_talked talked = {.conn = *dialog->conn, .talk = dialog->talk, .client = dialog->client};
 
 	for (int i = 0; i < 2; i++)
 		cf_dialog_finished(dialog, i == 0 ? dialog->client : !dialog->client);
+	dialog->was_waiting = cf_dialog_was_cut_short(dialog);
 	while (dialog->first) {
 		settle(dialog->first, NULL, no_answer(dialog->conn));
 		tell_settled(dialog);

@@ -13,6 +13,7 @@ struct cf_dialogs {
 	struct kw_endpoint *brokers;     /* that were found by content */
 	size_t nbrokers;
 	int64_t begin_us;                /* of the first packet */
+	uint64_t newest_begin;           /* the first packet of the newest connection */
 	bool failed;                     /* out of memory */
 };
 
@@ -37,7 +38,9 @@ struct cf_dialog {
 	size_t proxy_header;             /* bytes of it that are still to be skipped */
 	bool gave_up;                    /* on one of them, since there were too many */
 	bool tokens;                     /* SaslHandshake v0 was answered: what has no header is a token */
+	bool was_waiting;                /* as in cf_exchange */
 	uint64_t exchanges;
+	struct cf_dialog *next_deferred; /* of read.c */
 };
 
 /* NULL without memory. */
@@ -47,6 +50,9 @@ void cf_dialog_free(struct cf_dialog *dialog);
 void cf_dialog_data(struct cf_dialog *dialog, int side, const uint8_t *p, size_t n, const struct kw_tcp_at *at);
 void cf_dialog_gap(struct cf_dialog *dialog, int side, uint64_t n, const struct kw_tcp_at *at);
 void cf_dialog_finished(struct cf_dialog *dialog, int side);
+/* Whether the broker closed the connection during a well-formed request that may wait, such as a Fetch, and no
+ * connection has begun since. A rejected client reconnects, so the broker has more likely been stopped. */
+bool cf_dialog_was_cut_short(const struct cf_dialog *dialog);
 /* Tells what is left of it. */
 void cf_dialog_ended(struct cf_dialog *dialog);
 

@@ -21,6 +21,7 @@ struct cf_exchange {
 	int response_version;            /* in which the answer is written: 0 when ApiVersions was not known
 					    to the broker */
 	int64_t begin_us;                /* the time of the capture's first packet */
+	bool was_waiting;                /* the capture ended while the broker held it, or a request before it */
 	const char *fault;               /* what is wrong with how they go together, or NULL */
 	const char *remark;              /* what is only worth saying, or NULL */
 };

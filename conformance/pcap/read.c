@@ -13,6 +13,7 @@ struct reader {
 	struct kw_tcp *tcp;
 	struct cf_pcap_totals *totals;
 	size_t size;             /* of the file */
+	struct cf_dialog *deferred, **deferred_end;   /* ended, but cf_dialog_was_cut_short() may still change */
 	size_t shown;            /* bytes of the last progress */
 };
 
@@ -33,8 +34,36 @@ bool cf_is_pcap(const struct kw_slice *file)
 
 /* ---- connections ---- */
 
+static void end_dialog(struct reader *reader, struct cf_dialog *dialog)
+{
+	const struct kw_tcp_conn *conn = dialog->conn;
+
+	cf_dialog_ended(dialog);
+	reader->totals->connections++;
+	reader->totals->tls += dialog->talk == CF_TALK_TLS;
+	if (dialog->talk == CF_TALK_KAFKA) {
+		reader->totals->kafka++;
+		reader->totals->missing += conn->missing[0] + conn->missing[1];
+	}
+	cf_dialog_free(dialog);
+}
+
+static void end_deferred(struct reader *reader)
+{
+	while (reader->deferred) {
+		struct cf_dialog *dialog = reader->deferred;
+
+		reader->deferred = dialog->next_deferred;
+		end_dialog(reader, dialog);
+	}
+}
+
 static struct cf_dialog *dialog_of(struct reader *reader, struct kw_tcp_conn *conn)
 {
+	if (conn->first.packet > reader->dialogs.newest_begin) {
+		reader->dialogs.newest_begin = conn->first.packet;
+		end_deferred(reader);
+	}
 	if (!conn->user)
 		conn->user = cf_dialog_new(&reader->dialogs, conn);
 	if (!conn->user)
@@ -74,15 +103,13 @@ static void on_ended(void *arg, struct kw_tcp_conn *conn)
 
 	if (!dialog)
 		return;
-	cf_dialog_ended(dialog);
-	reader->totals->connections++;
-	reader->totals->tls += dialog->talk == CF_TALK_TLS;
-	if (dialog->talk == CF_TALK_KAFKA) {
-		reader->totals->kafka++;
-		reader->totals->missing += conn->missing[0] + conn->missing[1];
-	}
-	cf_dialog_free(dialog);
 	conn->user = NULL;
+	if (!cf_dialog_was_cut_short(dialog)) {
+		end_dialog(reader, dialog);
+		return;
+	}
+	*(reader->deferred ? reader->deferred_end : &reader->deferred) = dialog;
+	reader->deferred_end = &dialog->next_deferred;
 }
 
 static void forget(struct reader *reader)
@@ -244,6 +271,7 @@ int cf_pcap_read(struct cf_pcap_file file, const struct cf_pcap_ops *ops, struct
 	/* What was in front of a fault is told too. */
 	if (local.code != KT_ENOMEM)
 		kw_tcp_finish(reader.tcp);
+	end_deferred(&reader);
 	if (reader.dialogs.failed)
 		kt_fail(&local, KT_ENOMEM, "out of memory");
 	forget(&reader);

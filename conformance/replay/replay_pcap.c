@@ -336,7 +336,8 @@ static enum fate receive(struct replay *replay, struct live *live, const struct 
 
 static bool broker_ended(const struct cf_exchange *x)
 {
-	return (x->conn->end == KW_TCP_CLOSED || x->conn->end == KW_TCP_RESET) && x->conn->ended_by == !x->client;
+	return (x->conn->end == KW_TCP_CLOSED || x->conn->end == KW_TCP_RESET) && x->conn->ended_by == !x->client &&
+	       !x->was_waiting;
 }
 
 /* Nothing was answered: the broker closed the connection, or nobody waited for an answer. */

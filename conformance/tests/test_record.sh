@@ -126,6 +126,27 @@ says 'connection 1 .* 1 exchange, 14 request bytes, [0-9]+ response bytes, reset
 says 'wrong: the connection ended before the frame was complete'
 says 'connection 3 .* 1 exchange, 14 request bytes, [0-9]+ response bytes, closed'
 
+# ---- a Fetch that waits when the broker is stopped, and one that the broker rejects ----
+
+fetch='0000001f 0001 0004 00000001 ffff ffffffff 0000ea60 00000001 00100000 00 00000000'
+start --port 0 --record "$dir/waiting.pcap"
+echo record | client -P -t a
+rules '{"match": {"api": "Fetch"}, "action": {"hold": true}}'
+send "$bootstrap" "$fetch 0000000a 0012 0000 00000002 ffff" &
+check 'the Fetch has arrived' has_hits 1 1
+stop "$pid"
+expect 0 'a pending Fetch is no rejection' conformance inspect --quiet "$dir/waiting.pcap"
+says 'nothing wrong; [12] request\(s\) still pending'
+start --port 0
+expect 0 'and no difference' conformance replay "$dir/waiting.pcap" -b "$bootstrap"
+says 'Fetch +4  sent, but not compared'
+start --port 0 --record "$dir/rejected.pcap"
+rules '{"match": {"api": "Fetch"}, "action": {"close": true}}'
+for _ in 1 2; do send "$bootstrap" "$fetch"; done
+stop "$pid"
+expect 4 'a client that has to reconnect' conformance inspect --quiet "$dir/rejected.pcap"
+says 'Fetch got no response before the broker disconnected'
+
 # ---- a file that cannot be written, and one that cannot be written any more ----
 
 "$build/fakebroker" --port 0 --record "$dir/no/such/file" >"$dir/log" 2>&1
