@@ -79,4 +79,13 @@ says '^fail +client.produce .*client process crashed \(Killed\)'
 limit_stages produce 8000
 expect 1 'a client that hangs' signalled STOP
 says '^fail +client.produce .*client process hung'
+
+echo '{"config": {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+	"acls": [{"principal": "User:ANONYMOUS", "resourceType": "Topic", "operations": ["All"],
+		"resourceName": "kassay-", "patternType": "Prefixed"}]}' >"$dir/topics-only.json"
+only_cases sanity client
+start "$dir/topics-only.json" --port 0 || exit 1
+expect 0 'a principal without group ACLs' run --only client.offsets --only client.transactions --only client.produce
+says '^unsupported +client.offsets .*missing ACL: Describe on Group'
+says '^unsupported +client.transactions .*missing ACL: Describe on TransactionalId'
 finish

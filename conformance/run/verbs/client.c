@@ -82,6 +82,26 @@ static void plan_undo(struct cf_run *run, json_t *args, json_t *id)
 		cf_append_unique(run->transactions, json_incref(id));
 }
 
+/* librdkafka may retry a denied FindCoordinator until it times out, so the kit asks first. The client is left to meet
+ * any other error. */
+static bool is_denied(struct cf_run *run, enum cf_role role, const char *id)
+{
+	cf_run_route(run, run->actor, (struct cf_destination){.role = role, .name = id}, &(struct kt_err){0});
+	run->used = NULL;
+	if (!*run->obstacles.denied)
+		run->obstacles = (struct cf_obstacles){0};
+	return *run->obstacles.denied;
+}
+
+static int check_access(struct cf_run *run, const struct application *application, const char *id, struct kt_err *err)
+{
+	if ((application->transactions && is_denied(run, CF_TO_TRANSACTION, id)) ||
+	    (application->group && is_denied(run, CF_TO_GROUP, id)))
+		return kt_fail(err, KT_EABSENT, "%s", run->obstacles.denied);
+	json_object_clear(run->asked);
+	return 0;
+}
+
 /* `mismatch` is "", or the versions that explain a failure. */
 static int judge(struct cf_run *run, json_t *report, const char *mismatch, struct kt_err *err)
 {
@@ -128,7 +148,13 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 		return err->code;
 	if (cf_client_fit(run->target, run->instance->cas, mismatch, sizeof mismatch) == CF_CLIENT_TOO_OLD)
 		return kt_fail(err, KT_EABSENT, "%s", mismatch);
-	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run")), *job = make_job(run, args, id);
+	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run"));
+
+	if (check_access(run, find_application(args), json_string_value(id), err)) {
+		json_decref(id);
+		return err->code;
+	}
+	json_t *job = make_job(run, args, id);
 
 	out->subject = cf_child_run(job, &run->target->profile->login, err);
 	if (!json_object_get(out->subject, "obstacle"))
