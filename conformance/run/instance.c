@@ -15,6 +15,7 @@
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/run/watch.h"
 #include "conformance/target/trail.h"
+#include "lib/client/retry.h"
 
 enum { SKIPPED_WAIT_MS = 1000, EARLIEST_TIMESTAMP = -2 };
 
@@ -100,9 +101,14 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out)
 {
 	struct kt_err err = {0};
+	struct cf_judgement j;
 
 	cf_step_ask(run, step, out, &err);
-	return cf_decide_step(run, step, out, &err);
+	j = cf_decide_step(run, step, out, &err);
+	/* Of a race's responses, the decisive one counts, not the last. */
+	if (j.verdict == CF_FAIL && strcmp(step->verb->name, "race") == 0)
+		run->obstacles.retriable = kc_is_retriable(j.error) ? j.error : 0;
+	return j;
 }
 
 /* Repeats a step that has passed in ever older versions, until one fails. The worst outcome replaces *out and *j. */

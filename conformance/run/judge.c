@@ -8,6 +8,7 @@
 #include "conformance/base/spelling.h"
 #include "conformance/base/vars.h"
 #include "conformance/target/link.h"
+#include "lib/client/retry.h"
 
 const char *const cf_fate_words[] = {"kept", "closed", "silent", "unasked", ""};
 
@@ -264,6 +265,58 @@ static bool hides_difference(const struct cf_alternative *alt, const struct cf_a
 	       error_fits(first->error, out->subject, &why);
 }
 
+static bool is_undecided(json_t *answer)
+{
+	return json_is_null(answer) || cf_find_error(answer, kc_is_retriable);
+}
+
+/* Compares the responses of a `race` that arrived without a retriable error. */
+static bool decided_answers_fit(json_t *expanded, json_t *subject, struct cf_mismatch *why)
+{
+	json_t *pattern = json_copy(json_object_get(expanded, "body")), *answer;
+	size_t i;
+
+	json_object_set_new(pattern, "answers", json_copy(json_object_get(pattern, "answers")));
+	json_array_foreach (json_object_get(subject, "answers"), i, answer)
+		if (is_undecided(answer))
+			json_array_set_new(json_object_get(pattern, "answers"), i, json_pack("{s:b}", "$any", 1));
+	bool fits = !pattern || cf_match(pattern, subject, why);
+
+	json_decref(pattern);
+	return fits;
+}
+
+/* A `race` fails for a missing response or a retriable error only if its other responses fit an alternative. */
+static void classify_race(struct cf_judgement *j, const struct cf_step *step, json_t *expected,
+			  const struct cf_outcome *out)
+{
+	json_t *answers = json_object_get(out->subject, "answers");
+	size_t first = 0, i = json_array_size(expected);
+	struct cf_mismatch why = {0};
+
+	while (first < json_array_size(answers) && !is_undecided(json_array_get(answers, first)))
+		first++;
+	if (first == json_array_size(answers) || i == 0 || json_object_get(out->evidence, "unreadable"))
+		return;
+	while (i > 0 && !decided_answers_fit(json_array_get(expected, i - 1), out->subject, &why))
+		i--;
+	*j = (struct cf_judgement){.verdict = CF_FAIL};
+	if (i == 0) {
+		set_reason(j, why.path, why.text);
+		name_field(j, out, &why);
+		classify(j, step, step->alternatives, json_array_get(expected, 0), out, &why);
+		return;
+	}
+	j->error = cf_find_error(json_array_get(answers, first), kc_is_retriable);
+	j->kind = j->error ? CF_KIND_REJECTED : CF_KIND_NO_RESPONSE;
+	if (j->error)
+		snprintf(j->reason, sizeof j->reason, "answers[%zu]: the broker returned %s (%d)", first,
+			 kw_error_name(j->error), j->error);
+	else
+		snprintf(j->reason, sizeof j->reason, "answers[%zu]: expected a response, but %s", first,
+			 why_unanswered(out));
+}
+
 struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome *out, json_t *vars)
 {
 	static const enum cf_verdict by_grade[] = {CF_PASS, CF_PASS_LENIENT, CF_PASS};
@@ -313,6 +366,8 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 			classify(&j, step, alt, json_array_get(expected, i), out, &why);
 		}
 	}
+	if (j.verdict == CF_FAIL && step->verb && strcmp(step->verb->name, "race") == 0)
+		classify_race(&j, step, expected, out);
 	json_decref(expected);
 	return j;
 }

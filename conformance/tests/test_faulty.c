@@ -234,7 +234,8 @@ static void a_race_with_one_answer(void **state)
 
 	(void)state;
 	snprintf(text, sizeof text, requests, "", "{'brokers': []}");
-	expect_failure(METADATA, FAULTY_CLOSE, text, "step 1 race: answers[0]: expected an object, got null");
+	expect_failure(METADATA, FAULTY_CLOSE, text,
+		       "step 1 race: answers[0]: expected a response, but the broker closed the connection");
 	assert_int_equal(json_array_size(step("requestHex")), 2);
 	assert_int_equal(json_array_size(step("responseHex")), 1);
 	finish();
@@ -243,7 +244,8 @@ static void a_race_with_one_answer(void **state)
 	expect_verdict(CF_PASS, "");
 	finish();
 	expect_failure(METADATA, FAULTY_CLOSE, "{'race': {'requests': [{'api': 'Metadata', 'body': {'topics': []}}]}, "
-		       "'expect': {}}", "step 1 race: expected a response, but the broker closed the connection");
+		       "'expect': {}}",
+		       "step 1 race: answers[0]: expected a response, but the broker closed the connection");
 	finish();
 }
 

@@ -1,0 +1,28 @@
+#!/bin/bash
+# Late responses, retriable errors and closed connections fail a case only if they persist.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+
+only_cases offsets/{member.concurrent-commits,store.random}.json produce/{pipelined,idempotent.window}.json \
+	topics/{random,grow}.json
+run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --seed 1 --only "$@"; }
+# rule API MATCH_MEMBERS ACTION
+rule() { echo '{"match": {"api": "'"$1"'", '"$2"'}, "action": '"$3"'}'; }
+timed_out='{"errorAfterApply": "REQUEST_TIMED_OUT"}'
+echo '{"timeoutMs": 1000}' >"$dir/quick.json"
+start --port 0 --nodes 3 || exit 1
+
+# ---- concurrent requests
+race=offsets.member.concurrent-commits
+rules "$(rule OffsetCommit '"nth": 3' '{"delayResponse": 600000}')"
+expect 0 'a late response in a race' run $race --profile "$dir/quick.json"
+holds "$result" '.cases[0].unconfirmed'
+rules "$(rule OffsetCommit '"partition": 0, "times": 1' "$timed_out")"
+expect 0 'a retriable error in its first response' run $race
+holds "$result" '.cases[0].retriedAfter'
+rules "$(rule OffsetCommit '"partition": 0, "times": 1' "$timed_out")" \
+	"$(rule OffsetCommit '"partition": 2, "times": 1' '{"error": "ILLEGAL_GENERATION"}')"
+expect 1 'does not excuse a wrong one beside it' run $race
+says 'answers\[2\]'
+finish
