@@ -10,6 +10,7 @@
 #include "conformance/run/result.h"
 #include "conformance/suite/access.h"
 #include "conformance/target/resend.h"
+#include "lib/client/retry.h"
 
 struct cf_judgement cf_judgement_of(enum cf_verdict verdict, enum cf_kind kind, const char *reason)
 {
@@ -415,7 +416,7 @@ struct cf_judgement cf_decide_intermittent(struct cf_judgement j)
 {
 	struct cf_judgement open = {.verdict = CF_INCONCLUSIVE, .kind = CF_KIND_NOT_REACHED};
 
-	if (j.verdict != CF_FAIL || !cf_is_transient(j.error))
+	if (j.verdict != CF_FAIL || !(cf_is_transient(j.error) || kc_is_retriable(j.error)))
 		return j;
 	snprintf(open.reason, sizeof open.reason, "the broker returns retriable errors too often for this case: %.900s",
 		 j.reason);

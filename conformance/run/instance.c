@@ -441,6 +441,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 		json_object_set_new(result, "retriedAfter",
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
 	cf_trail_note_cleanup(true);
+	run->error_has_passed = *transient && cf_retry_struck_request(run, &j);
 	run_cleanup(run, result);
 	run->watcher = NULL;
 	if (json_object_size(run->violations))
@@ -484,11 +485,13 @@ json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_targ
 
 		cf_run_init(&run, target, name, index);
 		run.instance = instance;
+		run.attempt = attempt;
 		run.stand_ins = stand_ins;
 		run.random = seed ^ hash(instance->id);
 		j = run_all(&run, result, rows, &transient);
 		cf_run_fini(&run);
-		is_intermittent = transient && attempt > 1 && (is_intermittent || json_array_size(rows) != reached);
+		is_intermittent = transient && attempt > 1 &&
+				  (is_intermittent || json_array_size(rows) != reached || run.error_has_passed);
 		reached = json_array_size(rows);
 		if (j.kind == CF_KIND_FOREIGN_ID && !stand_ins && (stand_ins = cf_stand_ins_choose(instance->cas)))
 			json_object_set_new(result, "idsReplaced", cf_clean_json(j.reason));

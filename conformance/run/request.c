@@ -7,6 +7,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/topics.h"
+#include "lib/client/retry.h"
 #include "lib/wire/fields.h"
 
 struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec)
@@ -74,6 +75,7 @@ int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_ve
 	struct cf_port *port = &request->port;
 	json_t *ported;
 
+	request->run = json_object_get(extras, "edits") || json_object_get(extras, "tags") ? NULL : run;
 	port->topic_ids = run->topic_ids;
 	versions.preferred = MIN(versions.preferred, cf_limits_ceiling(request->link->limits, port->api));
 	if (request->verbatim) {
@@ -145,6 +147,20 @@ int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_out
 	return 0;
 }
 
+/* For cf_retry_struck_request(). */
+static void note_exchange(const struct cf_request *request, const struct cf_outcome *out)
+{
+	struct cf_run *run = request->run;
+
+	if (run && cf_find_error(out->body, kc_is_retriable)) {
+		json_decref(run->struck_exchange);
+		run->struck_exchange = json_copy(out->evidence);
+		run->obstacles.struck = request->link;
+	} else if (run) {
+		json_object_set_new(run->served, kw_api_name(request->port.api), json_true());
+	}
+}
+
 int cf_request_receive(struct cf_request *request, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *portable;
@@ -153,9 +169,11 @@ int cf_request_receive(struct cf_request *request, struct cf_outcome *out, struc
 	out->evidence = request->evidence;
 	request->evidence = NULL;
 	if (err->code || !request->link->conn ||
-	    cf_run_take_answer(request->link, request->port.api, request->port.version, out, err) || !out->body ||
-	    request->verbatim)
+	    cf_run_take_answer(request->link, request->port.api, request->port.version, out, err) || !out->body)
 		return err->code;
+	note_exchange(request, out);
+	if (request->verbatim)
+		return 0;
 	portable = json_deep_copy(out->body);
 	cf_port_response(&request->port, portable);
 	json_decref(out->body);

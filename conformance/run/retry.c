@@ -6,7 +6,7 @@
 
 #include "lib/client/retry.h"
 
-enum { REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300, QUOTA_PAUSE_MS = 2000 };
+enum { REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300, QUOTA_PAUSE_MS = 2000, RESENDS = 3 };
 
 bool cf_is_redirect(int error, enum cf_role role)
 {
@@ -78,4 +78,30 @@ bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, in
 	/* A request with several topics needs a quota that has been saved up. */
 	poll(NULL, 0, (target->limits && target->limits->has_quota ? QUOTA_PAUSE_MS : CASE_PAUSE_MS) * attempt);
 	return true;
+}
+
+/* An error that strikes every Nth request ends each attempt of a long case at the same step, as a bug would. Only the
+ * request itself tells them apart. It may have taken effect, so the case cannot go on after this, and any other result
+ * counts. An API that has never been served gets no such benefit. */
+bool cf_retry_struck_request(struct cf_run *run, const struct cf_judgement *j)
+{
+	const struct cf_obstacles seen = run->obstacles;
+	json_t *exchange = run->struck_exchange, *response;
+	const char *api = cf_text(exchange, "api");
+	bool has_passed = false;
+
+	if (run->attempt != CASE_ATTEMPTS || j->verdict != CF_FAIL || !seen.struck ||
+	    !json_object_get(run->served, api) ||
+	    cf_find_error(json_object_get(exchange, "response"), kc_is_retriable) != j->error)
+		return false;
+	cf_link_close(seen.struck);
+	for (int i = 0; i < RESENDS && !has_passed; i++) {
+		if (cf_link_ask(seen.struck, api, (int)cf_integer(exchange, "version", 0),
+				json_incref(json_object_get(exchange, "request")), &response, &(struct kt_err){0}))
+			break;
+		has_passed = !cf_find_error(response, kc_is_retriable);
+		json_decref(response);
+	}
+	run->obstacles = seen;
+	return has_passed;
 }

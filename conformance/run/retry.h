@@ -4,7 +4,7 @@
  *	a step		if it has `within` or `retriable`, and its result may still change
  *	the case	under new names, if a passing condition of the broker has spoilt a step that cannot be repeated
  *
- * Each cf_retry function pauses before it returns true. */
+ * cf_retry_step() and cf_retry_case() pause before they return true. */
 #ifndef KASSAY_CONFORMANCE_RETRY_H
 #define KASSAY_CONFORMANCE_RETRY_H
 
@@ -25,5 +25,8 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 		   int64_t started_at);
 /* `attempt` counts from 1. */
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt);
+/* After the last attempt of a case has failed with a retriable error, sends that request again. Returns whether the
+ * error has passed. */
+bool cf_retry_struck_request(struct cf_run *run, const struct cf_judgement *j);
 
 #endif

@@ -14,6 +14,7 @@
 enum cf_role { CF_TO_BROKER, CF_TO_CONTROLLER, CF_TO_LEADER, CF_TO_GROUP, CF_TO_TRANSACTION };
 
 struct cf_request {
+	struct cf_run *run; /* that sent it; NULL if the frame has more than its body shows */
 	struct cf_link *link;
 	struct cf_port port;
 	bool verbatim;	  /* the body is not ported */
@@ -48,6 +49,7 @@ struct cf_obstacles {
 	const char *limited_field; /* the response field that shows it; NULL if there was no limit */
 	const char *unmet_need;	   /* a setting that the step's verb needs and the target lacks, or NULL */
 	int retriable;		   /* a retriable error code in the last response, or 0 */
+	struct cf_link *struck;	   /* on which run->struck_exchange took place, or NULL */
 	bool throttled;		   /* a quota rejected the last request or emptied its response */
 	bool missed_leader;	   /* the request relied on an assignment that the cluster does not allow */
 	bool too_slow;		   /* the kit missed a deadline of the protocol */
@@ -107,6 +109,10 @@ struct cf_run {
 	json_t *violations;		  /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher; /* of all links, or NULL */
 	struct cf_obstacles obstacles;
+	json_t *struck_exchange;  /* evidence of the last request that got a retriable error, or NULL */
+	json_t *served;		  /* the APIs that have responded without one, as keys */
+	int attempt;		  /* of the case, from 1 */
+	bool error_has_passed;	  /* the request that failed the case did not get its retriable error again */
 	bool unrestored;	  /* undo could not revert a cluster-wide change */
 	bool left_only_topics;	  /* all that undo could not do was to delete a topic */
 	int undo_error;		  /* the first error code that undo got, or 0 */

@@ -25,4 +25,15 @@ rules "$(rule OffsetCommit '"partition": 0, "times": 1' "$timed_out")" \
 	"$(rule OffsetCommit '"partition": 2, "times": 1' '{"error": "ILLEGAL_GENERATION"}')"
 expect 1 'does not excuse a wrong one beside it' run $race
 says 'answers\[2\]'
+
+# ---- long cases
+rules "$(rule CreatePartitions '"every": 3' "$timed_out")"
+expect 4 'every third CreatePartitions times out' run topics.random
+says 'retriable errors too often'
+rules "$(rule OffsetCommit '"every": 12' "$timed_out")"
+expect 4 'every twelfth commit, at the same step of each attempt' run $race
+rules "$(rule Produce '"every": 41' '{"errorAfterApply": "NOT_ENOUGH_REPLICAS_AFTER_APPEND"}')"
+expect 4 'one of many requests in a step' run produce.idempotent.window@v13
+rules "$(rule OffsetCommit '"fields": {"topics.partitions.committedOffset": 2}' "$timed_out")"
+expect 1 'a request that keeps getting the error' run $race
 finish
