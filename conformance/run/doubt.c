@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/run/result.h"
+#include "conformance/run/retry.h"
 #include "conformance/target/resend.h"
 #include "lib/client/retry.h"
 
@@ -16,8 +17,9 @@ static bool rests_on_time(json_t *row, const struct cf_trail *trail)
 		return true;
 	case CF_KIND_CONSUMER_STALLS: /* a share consumer can only wait for its records */
 		return strcmp(cf_text(cf_row_decisive_step(row), "verb"), "shareFetch") == 0;
-	case CF_KIND_NO_RESPONSE:
 	case CF_KIND_WRONG_CONNECTION:
+		return trail->timed_out || cf_is_closed_after_acks_zero(cf_row_decisive_step(row));
+	case CF_KIND_NO_RESPONSE:
 	case CF_KIND_CANNOT_CONNECT:
 		return trail->timed_out;
 	case CF_KIND_UNREADABLE: /* also the kind of a failed request on the way to a step's own */

@@ -348,7 +348,9 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 			return j;
 		if (j.verdict > whole.verdict)
 			*transient = cf_obstacles_may_pass(&run->obstacles) || may_have_expired(run, &j) ||
-				     (j.kind == CF_KIND_DUPLICATED && run->may_have_duplicates);
+				     (j.kind == CF_KIND_DUPLICATED && run->may_have_duplicates) ||
+				     (j.verdict == CF_FAIL && j.kind == CF_KIND_WRONG_CONNECTION &&
+				      cf_is_closed_after_acks_zero(json_array_get(rows, json_array_size(rows) - 1)));
 		if (j.verdict > CF_PASS_LENIENT) {
 			struct cf_judgement failed = j;
 

@@ -24,6 +24,12 @@ bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 	return seen->retriable || seen->throttled || seen->too_slow || seen->reordered;
 }
 
+bool cf_is_closed_after_acks_zero(json_t *step)
+{
+	return cf_integer(json_object_get(step, "request"), "acks", -1) == 0 &&
+	       strcmp(cf_text(step, "connection"), cf_fate_words[CF_CLOSED]) == 0;
+}
+
 /* Brokers apply changes of topics and configs one after another, so the many jobs of a distant run delay each other. */
 static bool awaits_metadata(const struct cf_step *step)
 {

@@ -15,6 +15,8 @@
 bool cf_is_redirect(int error, enum cf_role role);
 /* Whether a step met a retriable error or a quota, or the kit's own client has spoilt it. */
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen);
+/* Whether the row of a step shows the only way in which a broker can report a retriable error to such a producer. */
+bool cf_is_closed_after_acks_zero(json_t *step);
 
 /* Extends `deadline` so that a retriable error may last as long as a response may take, which is longer in a patient
  * run (target/limits.h). */

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/../.." || exit 2
 result=$dir/out/result.json
 
 only_cases offsets/{member.concurrent-commits,store.random}.json produce/{pipelined,idempotent.window}.json \
-	topics/{random,grow}.json
+	topics/{random,grow}.json records/acks-zero.accepted.json
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --seed 1 --only "$@"; }
 # rule API MATCH_MEMBERS ACTION
 rule() { echo '{"match": {"api": "'"$1"'", '"$2"'}, "action": '"$3"'}'; }
@@ -36,4 +36,14 @@ rules "$(rule Produce '"every": 41' '{"errorAfterApply": "NOT_ENOUGH_REPLICAS_AF
 expect 4 'one of many requests in a step' run produce.idempotent.window@v13
 rules "$(rule OffsetCommit '"fields": {"topics.partitions.committedOffset": 2}' "$timed_out")"
 expect 1 'a request that keeps getting the error' run $race
+
+# ---- acks=0
+rules "$(rule Produce '"fields": {"acks": 0}, "nth": 1' '{"error": "NOT_LEADER_OR_FOLLOWER"}')"
+expect 0 'one closed connection' run produce.pipelined
+holds "$result" '.cases[0].retriedAfter'
+rules "$(rule Produce '"fields": {"acks": 0}, "nth": 1' '{"error": "NOT_LEADER_OR_FOLLOWER"}')"
+expect 0 'also in a produce step' run records.acks-zero.accepted --strict
+holds "$result" 'any(.cases[]; .retriedAfter)'
+rules "$(rule Produce '"fields": {"acks": 0}' '{"close": true}')"
+expect 1 'a connection that is always closed' run produce.pipelined
 finish

@@ -245,6 +245,8 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
 	if (fate == CF_CLOSED && call->run->step->misroute)
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
+	if (fate == CF_CLOSED)
+		json_object_set_new(call->out->evidence, "connection", json_string(cf_fate_words[fate]));
 	if (fate == CF_UNASKED)
 		cf_call_violation(call, CF_KIND_WRONG_CONNECTION, "the broker responded to a Produce with acks=0");
 	else if (fate != CF_KEPT)
