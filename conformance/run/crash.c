@@ -38,6 +38,34 @@ static void list_ids(json_t *rows, char *note, size_t size)
 		snprintf(note + strlen(note), size - strlen(note), "and %zu more.", count - MAX_LISTED);
 }
 
+/* Names each API and version once, with one of the cases that sent it. */
+static void list_unanswered(json_t *rows, char *note, size_t size)
+{
+	enum { MAX_LISTED = 12 };
+	json_t *cases = json_object(), *row, *id;
+	const char *name;
+	char request[80];
+	size_t i, count = 0;
+
+	json_array_foreach (rows, i, row) {
+		json_t *step = json_object_get(row, CF_LAST_REQUEST);
+
+		snprintf(request, sizeof request, "%s %lld", cf_text(step, "api"), cf_integer(step, "version", 0));
+		if (*cf_text(step, "api") && !cf_flag(step, "unlikely"))
+			json_object_set(cases, request, json_object_get(row, "id"));
+	}
+	json_object_foreach (cases, name, id)
+		if (count++ < MAX_LISTED)
+			snprintf(note + strlen(note), size - strlen(note), "%s %s (%s)",
+				 count == 1 ? " Any of these requests without a response may be the cause:" : ",", name,
+				 json_string_value(id));
+	if (count > MAX_LISTED)
+		snprintf(note + strlen(note), size - strlen(note), ", and %zu more", count - MAX_LISTED);
+	if (count > 0)
+		snprintf(note + strlen(note), size - strlen(note), ".");
+	json_decref(cases);
+}
+
 void cf_acquit(json_t *row)
 {
 	set_verdict(row, CF_INCONCLUSIVE,
@@ -49,7 +77,7 @@ void cf_acquit(json_t *row)
 }
 
 /* Fails the row and makes the request of its trail a step. `after` gets ", after ListOffsets 3", or "". */
-static void convict(json_t *row, const char *when, char *after, size_t size)
+static void convict(json_t *row, const char *when, bool is_guess, char *after, size_t size)
 {
 	json_t *step = json_object_get(row, CF_LAST_REQUEST);
 	char reason[300];
@@ -60,7 +88,8 @@ static void convict(json_t *row, const char *when, char *after, size_t size)
 			 cf_integer(step, "version", 0));
 	else if (step)
 		snprintf(after, size, ", after receiving bytes that are not a recognized request");
-	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s", when, after);
+	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s%s", when, after,
+		 is_guess ? "; that request is a guess" : "");
 	set_verdict(row, CF_FAIL, reason);
 	cf_row_set_kind(row, CF_KIND_CRASHED);
 	json_object_set_new(row, "crashed", json_true());
@@ -99,17 +128,15 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 			cf_acquit(row);
 	}
 	certain = json_array_size(suspects) == 1 || (staggered && candidates > 0);
+	snprintf(note, size, "The broker stopped responding during one of these cases (--jobs 1 shows which): ");
+	list_ids(suspects, note, size);
+	list_unanswered(suspects, note, size);
 	row = json_array_get(suspects, culprit);
-	convict(row, certain ? "this case" : "this case or a concurrent one", after, sizeof after);
-	if (certain) {
+	convict(row, certain ? "this case" : "this case or a concurrent one", !certain, after, sizeof after);
+	if (certain)
 		snprintf(note, size, "The broker stopped responding during %s%s.", cf_text(row, "id"), after);
-	} else {
+	else
 		json_object_set_new(row, "suspected", json_true());
-		snprintf(note, size,
-			 "The broker stopped responding during one of these cases (--jobs 1 shows "
-			 "which): ");
-		list_ids(suspects, note, size);
-	}
 	return culprit;
 }
 
@@ -123,7 +150,7 @@ json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size)
 				CF_SETUP, "title", "The broker stays up during the set-up requests of a run", "level",
 				"must", "alternative", "", "ms", 0, "steps", CF_LAST_REQUEST, cf_trail_request(trail));
 
-	convict(row, "set-up", after, sizeof after);
+	convict(row, "set-up", false, after, sizeof after);
 	json_object_del(row, CF_LAST_REQUEST);
 	snprintf(note, size, "The broker stopped responding during set-up%s.", after);
 	return cf_redact_take(row);

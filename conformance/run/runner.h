@@ -73,7 +73,7 @@ struct cf_runner {
 	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */
 	char name[CF_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
 	int crashes;                         /* out: how often the target was lost */
-	char stopped[1200];                  /* out: why a supervised run stopped, or "" */
+	char stopped[2400];                  /* out: why a supervised run stopped, or "" */
 };
 
 /* The rows of result.json, without those that were not begun when it had to stop; a new array. */

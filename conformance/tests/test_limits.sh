@@ -98,6 +98,22 @@ expect 1 'a crash' run --only offsets.store.none --profile "$dir/no-recovery.jso
 says '^fail +offsets.store.none .*after OffsetFetch'
 check 'has a bug report' test -s "$dir/out/failures/offsets.store.none/report.md"
 
+start --port 0 || exit 1
+only_cases sanity offsets/store.none.json topics/grow.json
+echo '{"recoveryMs": 0, "timeoutMs": 600000}' >"$dir/waiting.json"
+rules '{"match": {"api": "CreatePartitions"}, "action": {"delayResponse": 600000}}' \
+	'{"match": {"api": "OffsetFetch", "fields": {"groups.groupId": "kassay-*"}},
+	"action": {"delayResponse": 600000}}'
+run --only 'topics.grow@v3' --only offsets.store.none --profile "$dir/waiting.json" >"$dir/log" 2>&1 &
+runner=$!
+await 'one case waits for a response' has_hits 1 1
+await 'and another' has_hits 2 1
+stop "$pid"
+wait $runner
+says '^fail .*that request is a guess'
+says 'may be the cause:.* CreatePartitions 3 \(topics.grow@v3\)'
+says 'may be the cause:.* OffsetFetch [0-9]+ \(offsets.store.none\)'
+
 start --port 0 --nodes 2 || exit 1
 only_cases sanity routing/hint.produce.json
 rules '{"match": {"api": "Produce", "node": 2}, "action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
