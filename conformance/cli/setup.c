@@ -216,6 +216,7 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 	int given_factor = setup->profile.replication_factor;
 
 	cf_catch_signals();
+	setup->target.limits->stop = &cf_interrupted;
 	setup->target.journaled = true;
 	if (cf_calibrate(&setup->target, &setup->profile, &err))
 		fprintf(stderr, "%s: warning: cannot read the broker's default topic configs (%s); cases may fail if "

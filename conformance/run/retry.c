@@ -21,7 +21,7 @@ bool cf_is_redirect(int error, enum cf_role role)
 
 bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 {
-	return seen->retriable || seen->throttled || seen->too_slow || seen->reordered;
+	return !seen->quota_awaited && (seen->retriable || seen->throttled || seen->too_slow || seen->reordered);
 }
 
 bool cf_is_closed_after_acks_zero(json_t *step)
@@ -61,19 +61,31 @@ int64_t cf_retry_deadline(const struct cf_target *target, int64_t started_at, in
 	return MAX(deadline, timeout_at);
 }
 
+bool cf_retry_over_quota(struct cf_run *run, int api, int64_t started_at)
+{
+	const struct cf_target *target = run->target;
+	int64_t wait_ms =
+		MAX((int64_t)CF_CLIENT_PATIENCE / 2 * target->profile->timeout, cf_target_broker(target).timeout);
+
+	run->obstacles.quota_awaited = !cf_quota_retry(target->limits, api, started_at, wait_ms);
+	return !run->obstacles.quota_awaited;
+}
+
 /* A node that cannot be reached may come back. What the target lacks, and what is wrong with the case, stays so. */
-bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j,
-		   int64_t started_at)
+bool cf_retry_step(struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j, int64_t started_at)
 {
 	enum cf_verdict verdict = j->verdict;
 	int64_t deadline = started_at + patience_ms(run->target, step, j->kind);
 	/* A denial with another error may still come from the previous ACLs. */
 	bool may_be_stale = verdict == CF_PASS_LENIENT && step->within && step->consequence == CF_KIND_UNAUTHORIZED;
 
-	if ((run->obstacles.over_quota && strcmp(step->verb->name, "send") == 0) ||
-	    (step->retriable && run->obstacles.retriable))
+	if (verdict != CF_FAIL && verdict != CF_INCONCLUSIVE && !may_be_stale)
+		return false;
+	if (run->obstacles.over_quota && strcmp(step->verb->name, "send") == 0)
+		return cf_retry_over_quota(run, kw_api_key(cf_text(step->args, "api")), started_at);
+	if (step->retriable && run->obstacles.retriable)
 		deadline = cf_retry_deadline(run->target, started_at, deadline);
-	return (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || may_be_stale) && cf_retry_until(deadline);
+	return cf_retry_until(deadline);
 }
 
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt)

@@ -22,9 +22,10 @@ bool cf_is_closed_after_acks_zero(json_t *step);
  * run (target/limits.h). */
 int64_t cf_retry_deadline(const struct cf_target *target, int64_t started_at, int64_t deadline);
 
-/* `started_at` is a time of kc_now_ms(). */
-bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j,
-		   int64_t started_at);
+/* For a request that a mutation quota has rejected. It waits half a client's patience, and all of it in a patient run.
+ * `started_at` is a time of kc_now_ms(), here and below. */
+bool cf_retry_over_quota(struct cf_run *run, int api, int64_t started_at);
+bool cf_retry_step(struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j, int64_t started_at);
 /* `attempt` counts from 1. */
 bool cf_retry_case(const struct cf_case *cas, const struct cf_target *target, int attempt);
 /* After the last attempt of a case has failed with a retriable error, sends that request again. Returns whether the

@@ -45,6 +45,7 @@ struct cf_obstacles {
 	int denial;		   /* the error code of that policy, or 0 */
 	bool topics_denied;	   /* that request was a CreateTopics, and none of its topics was created */
 	bool over_quota;	   /* a mutation quota rejected all of the last request */
+	bool quota_awaited;	   /* the step has given up waiting for that quota */
 	char limit[300];	   /* a broker limit that the request ran into */
 	const char *limited_field; /* the response field that shows it; NULL if there was no limit */
 	const char *unmet_need;	   /* a setting that the step's verb needs and the target lacks, or NULL */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/target/resend.h"
 
 struct cf_limits *cf_limits_new(void)
 {
@@ -28,6 +29,39 @@ void cf_limits_free(struct cf_limits *limits)
 bool cf_changes_topics(int api)
 {
 	return api == KW_API_CreateTopics || api == KW_API_CreatePartitions || api == KW_API_DeleteTopics;
+}
+
+static atomic_llong *futile_wait(struct cf_limits *limits, int api)
+{
+	return &limits->futile_ms[api == KW_API_CreateTopics ? 0 : api == KW_API_CreatePartitions ? 1 : 2];
+}
+
+bool cf_quota_retry(struct cf_limits *limits, int api, int64_t started_at, int64_t wait_ms)
+{
+	if (!limits)
+		return cf_retry_until(started_at + wait_ms);
+	if (*futile_wait(limits, api) >= wait_ms || (limits->stop && *limits->stop && api != KW_API_DeleteTopics))
+		return false;
+	if (cf_retry_until(started_at + wait_ms))
+		return true;
+	*futile_wait(limits, api) = wait_ms;
+	return false;
+}
+
+static bool is_over_quota(int code)
+{
+	return code == KW_ERR_THROTTLING_QUOTA_EXCEEDED;
+}
+
+bool cf_is_over_quota(json_t *response)
+{
+	return cf_find_error(response, is_over_quota) != 0;
+}
+
+void cf_quota_passed(struct cf_limits *limits, int api)
+{
+	if (limits)
+		*futile_wait(limits, api) = 0;
 }
 
 bool cf_is_topic_limit(int error)

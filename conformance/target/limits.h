@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 /* The default timeout times this is the request.timeout.ms of Java and librdkafka. */
 enum { CF_CLIENT_PATIENCE = 6 };
@@ -22,7 +23,9 @@ struct cf_limits {
 	int ceiling_changes;	     /* set-up is repeated until this stops growing */
 	pthread_mutex_t quota_queue; /* held while a topic is created or deleted, if has_quota */
 	atomic_bool has_quota;	     /* a mutation quota has rejected a request */
-	atomic_bool quota_stuck;     /* waiting for it did not help, and no request has passed it since */
+	atomic_llong futile_ms[3]; /* of each API with a quota: the longest wait in vain since a request last passed */
+	int64_t quota_wait_ms;	   /* for which set-up and undo wait in that queue; twice as long if patient */
+	const volatile int *stop;  /* set by a signal handler; may be NULL */
 };
 
 /* Returns NULL if there is no memory. */
@@ -31,6 +34,13 @@ void cf_limits_free(struct cf_limits *limits);
 
 /* Whether a mutation quota applies to this API. */
 bool cf_changes_topics(int api);
+bool cf_is_over_quota(json_t *response);
+/* Whether to send a request of such an API again, which the quota has been rejecting since `started_at`. It is not if
+ * a wait of `wait_ms` has been in vain before, and after a signal only if it deletes a topic. Pauses before it returns
+ * true. */
+bool cf_quota_retry(struct cf_limits *limits, int api, int64_t started_at, int64_t wait_ms);
+/* Notes that the quota has let a request of such an API pass. */
+void cf_quota_passed(struct cf_limits *limits, int api);
 /* Whether brokers use this error to deny a valid topic: for a policy, a lack of room or a feature they omit. */
 bool cf_is_topic_limit(int error);
 

@@ -16,7 +16,7 @@
 #define CLIENT_ID "kassay-conformance"
 
 enum { API_VERSIONS = 18, PIECE_GAP_MS = 5, CORRELATION_AT = 8 /* in a frame with its size */ };
-enum { THROTTLE_MAX_MS = 30000, CLOSE_WAIT_MS = 200, IDLE_MS = 2000, QUOTA_PATIENCE = 4 };
+enum { THROTTLE_MAX_MS = 30000, CLOSE_WAIT_MS = 200, IDLE_MS = 2000 };
 
 /* ---- whose fault ---- */
 
@@ -346,8 +346,10 @@ static void note_response(struct cf_link *link, int api, int version, json_t *re
 	json_int_t throttle = cf_integer(response, "throttleTimeMs", 0);
 
 	link->throttled_until = kc_now_ms() + (throttle < THROTTLE_MAX_MS ? throttle : THROTTLE_MAX_MS);
-	if (cf_changes_topics(api))
+	if (cf_changes_topics(api) && cf_find_error(response, is_obstacle))
 		cf_trail_note_error(api, cf_find_error(response, is_obstacle));
+	else if (cf_changes_topics(api))
+		cf_quota_passed(link->limits, api);
 	if (link->watcher && link->watcher->on_any_response)
 		link->watcher->on_any_response(link->watcher->arg, api, response);
 	if (link->watcher && link->watcher->on_response && link->due.n == 0 && link->request.api == api &&
@@ -423,24 +425,18 @@ out:
 	return err->code;
 }
 
-static bool is_over_quota(int code)
-{
-	return code == KW_ERR_THROTTLING_QUOTA_EXCEEDED;
-}
-
 /* Requests that wait for a mutation quota side by side all wake up together, and the same one can lose every time. */
 static void ask_in_turn(struct cf_link *link, const struct cf_port *port, json_t *body, json_t **response,
 			struct kt_err *err)
 {
 	struct cf_limits *limits = link->limits;
-	int64_t deadline;
+	int64_t wait_ms = limits->quota_wait_ms * (limits->patient ? 2 : 1), start;
 
 	pthread_mutex_lock(&limits->quota_queue);
-	deadline = cf_resend_deadline(limits->quota_stuck ? 0 : QUOTA_PATIENCE * link->timeout);
+	start = kc_now_ms();
 	while (cf_link_ask(link, kw_api_name(port->api), port->version, json_incref(body), response, err) == 0 &&
-	       cf_find_error(*response, is_over_quota) && cf_retry_until(deadline))
+	       cf_is_over_quota(*response) && cf_quota_retry(limits, port->api, start, wait_ms))
 		json_decref(*response);
-	limits->quota_stuck = cf_find_error(*response, is_over_quota) != 0;
 	pthread_mutex_unlock(&limits->quota_queue);
 }
 
@@ -451,7 +447,7 @@ static int ask_within_quota(struct cf_link *link, const struct cf_port *port, js
 
 	if (!limits || !limits->has_quota) {
 		cf_link_ask(link, kw_api_name(port->api), port->version, json_incref(body), response, err);
-		if (!limits || !cf_find_error(*response, is_over_quota))
+		if (!limits || !cf_is_over_quota(*response))
 			return err->code;
 		limits->has_quota = true;
 		json_decref(*response);
@@ -471,6 +467,7 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 
 	*response = NULL;
 	while (ported && ask_within_quota(link, &port, ported, response, err) == 0 &&
+	       !(link->limits && cf_changes_topics(api) && cf_is_over_quota(*response)) &&
 	       cf_retry_call(*response, deadline))
 		json_decref(*response);
 	if (*response)

@@ -571,6 +571,7 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	if (!target->limits)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	target->limits->learns_versions = profile->avoids_unreadable;
+	target->limits->quota_wait_ms = (int64_t)2 * CF_CLIENT_PATIENCE * profile->timeout;
 	if (probe_broker(target, bootstrap, err))
 		return err->code;
 	link = cf_target_patient_broker(target);

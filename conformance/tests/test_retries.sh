@@ -46,4 +46,22 @@ expect 0 'also in a produce step' run records.acks-zero.accepted --strict
 holds "$result" 'any(.cases[]; .retriedAfter)'
 rules "$(rule Produce '"fields": {"acks": 0}' '{"close": true}')"
 expect 1 'a connection that is always closed' run produce.pipelined
+
+# ---- a mutation quota that lets nothing pass
+rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
+expect 4 'is awaited once beside other cases, and once alone' run 'topics.grow@v[0-3]' --jobs 1 \
+	--profile "$dir/quick.json"
+holds "$result" '[.cases[] | select(.verdict == "inconclusive" and .retriedAfter == null)] | length == 4'
+check 'not for each case' control_holds rules/1 '.hits < 500' # 9 s, with pauses of 20 ms
+rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
+echo '{"timeoutMs": 600000}' >"$dir/endless.json"
+"$build/conformance" run -b "$bootstrap" --only topics.grow@v3 --profile "$dir/endless.json" >"$dir/log" 2>&1 &
+runner=$!
+pids+=("$runner")
+await 'the run waits for the quota' has_hits 1 2
+kill $runner
+await 'a signal ends the wait' grep -q '^inconclusive' "$dir/log"
+wait $runner
+equal 'and the run' $? 4
+omits 'which has cleaned up' 'could not delete'
 finish

@@ -206,7 +206,7 @@ bool cf_call_prefetches(struct cf_call *call, struct cf_destination to)
 
 json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, struct cf_versions versions, json_t *body)
 {
-	int64_t deadline = cf_call_deadline(call);
+	int64_t start = kc_now_ms(), deadline = cf_call_deadline(call);
 	json_t *response = NULL;
 
 	while (cf_call_ok(call)) {
@@ -215,7 +215,10 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 
 		cf_call_send(call, &request, versions, json_incref(body));
 		response = cf_call_receive(call, &request);
-		if (!cf_retry_request(cf_find_error(response, cf_is_transient), deadline))
+		int error = cf_find_error(response, cf_is_transient);
+		bool is_over_quota = error == KW_ERR_THROTTLING_QUOTA_EXCEEDED && cf_changes_topics(api);
+
+		if (is_over_quota ? !cf_retry_over_quota(call->run, api, start) : !cf_retry_request(error, deadline))
 			break;
 	}
 	json_decref(body);
