@@ -6,7 +6,7 @@
 
 #define ERASE_LINE "\r\033[K"
 
-enum { LOG_SILENCE_MS = 5000 };
+enum { DISTANT_SILENCE_MS = 5000, NEAR_SILENCE_MS = 20000 };
 
 /* The time left is the time so far, scaled by the work that is left. Cases differ widely: on the fakebroker a history
  * takes about six times as long as a single exchange, and one about groups, which waits for session timeouts, fifty
@@ -41,6 +41,7 @@ static void print(const struct cf_progress *progress)
 static void *tick(void *arg)
 {
 	struct cf_progress *progress = arg;
+	int silence_ms = progress->is_distant ? DISTANT_SILENCE_MS : NEAR_SILENCE_MS;
 	struct timespec next;
 
 	pthread_mutex_lock(&progress->lock);
@@ -52,7 +53,7 @@ static void *tick(void *arg)
 		if (progress->on_terminal) {
 			fputs(ERASE_LINE, stderr);
 			print(progress);
-		} else if (kc_now_ms() - progress->shown_at >= LOG_SILENCE_MS) {
+		} else if (kc_now_ms() - progress->shown_at >= silence_ms) {
 			print(progress);
 			fputc('\n', stderr);
 			progress->shown_at = kc_now_ms();
@@ -67,8 +68,8 @@ void cf_progress_start(struct cf_progress *progress)
 	pthread_mutex_init(&progress->lock, NULL);
 	pthread_cond_init(&progress->stopped, NULL);
 	progress->shown_at = kc_now_ms();
-	progress->ticks = progress->on_terminal || progress->is_distant;
-	if (progress->ticks && pthread_create(&progress->thread, NULL, tick, progress) != 0)
+	progress->ticks = true;
+	if (pthread_create(&progress->thread, NULL, tick, progress) != 0)
 		progress->ticks = false;
 }
 

@@ -6,8 +6,8 @@
 
 #include "conformance/run/runner.h"
 
-/* A thread keeps it moving while no case ends. A terminal always has it; a log gets a line now and then if the target
- * is distant. */
+/* A thread keeps it moving while no case ends. A terminal always has it; a log gets a line after a while without
+ * output, which is shorter if the target is distant. */
 struct cf_progress {
 	const struct cf_items *items;
 	bool on_terminal, is_distant;
