@@ -126,6 +126,8 @@ static void tell(struct cf_dialog *dialog, const struct cf_request *request, con
 	} else if (response && response->bytes.n >= SIZE_FIELD + 4) {
 		exchange.correlation = (int32_t)kw_rd32(response->bytes.p + SIZE_FIELD);
 	}
+	if (request && response && request->api >= 0 && request->api < CF_SERVED_APIS)
+		dialog->all->served[request->api] = request->version + 1;
 	dialog->exchanges++;
 	dialog->all->ops->exchange(dialog->all->ops->arg, &exchange);
 }
@@ -570,8 +572,12 @@ static const char *no_answer(const struct kw_tcp_conn *conn)
 
 bool cf_dialog_was_cut_short(const struct cf_dialog *dialog)
 {
-	return dialog->first && dialog->conn->ended_by == !dialog->client &&
-	       dialog->all->newest_begin < dialog->conn->last.packet && cf_frame_may_wait(&dialog->first->frame);
+	const struct cf_request *first = dialog->first;
+
+	return first && dialog->conn->ended_by == !dialog->client &&
+	       dialog->all->newest_begin < dialog->conn->last.packet && first->api >= 0 &&
+	       first->api < CF_SERVED_APIS && dialog->all->served[first->api] == first->version + 1 &&
+	       cf_frame_may_wait(&first->frame);
 }
 
 void cf_dialog_ended(struct cf_dialog *dialog)

@@ -6,6 +6,8 @@
 
 struct cf_request;
 
+enum { CF_SERVED_APIS = 128 };
+
 /* What all connections of a capture share. */
 struct cf_dialogs {
 	const struct cf_pcap_ops *ops;
@@ -14,6 +16,7 @@ struct cf_dialogs {
 	size_t nbrokers;
 	int64_t begin_us;                /* of the first packet */
 	uint64_t newest_begin;           /* the first packet of the newest connection */
+	int served[CF_SERVED_APIS];      /* by API: 1 + the version that last got a response, or 0 */
 	bool failed;                     /* out of memory */
 };
 
@@ -50,8 +53,9 @@ void cf_dialog_free(struct cf_dialog *dialog);
 void cf_dialog_data(struct cf_dialog *dialog, int side, const uint8_t *p, size_t n, const struct kw_tcp_at *at);
 void cf_dialog_gap(struct cf_dialog *dialog, int side, uint64_t n, const struct kw_tcp_at *at);
 void cf_dialog_finished(struct cf_dialog *dialog, int side);
-/* Whether the broker closed the connection during a well-formed request that may wait, such as a Fetch, and no
- * connection has begun since. A rejected client reconnects, so the broker has more likely been stopped. */
+/* Whether the broker closed the connection during a well-formed request that may wait, such as a Fetch, although
+ * it has served that version before, and no connection has begun since. A rejected client reconnects, so the broker has
+ * more likely been stopped. */
 bool cf_dialog_was_cut_short(const struct cf_dialog *dialog);
 /* Tells what is left of it. */
 void cf_dialog_ended(struct cf_dialog *dialog);

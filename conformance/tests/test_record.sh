@@ -131,8 +131,8 @@ says 'connection 3 .* 1 exchange, 14 request bytes, [0-9]+ response bytes, close
 fetch='0000001f 0001 0004 00000001 ffff ffffffff 0000ea60 00000001 00100000 00 00000000'
 start --port 0 --record "$dir/waiting.pcap"
 echo record | client -P -t a
-rules '{"match": {"api": "Fetch"}, "action": {"hold": true}}'
-send "$bootstrap" "$fetch 0000000a 0012 0000 00000002 ffff" &
+rules '{"match": {"api": "Fetch", "nth": 2}, "action": {"hold": true}}'
+send "$bootstrap" "$fetch $fetch 0000000a 0012 0000 00000002 ffff" &
 check 'the Fetch has arrived' has_hits 1 1
 stop "$pid"
 expect 0 'a pending Fetch is no rejection' conformance inspect --quiet "$dir/waiting.pcap"
@@ -142,7 +142,13 @@ expect 0 'and no difference' conformance replay "$dir/waiting.pcap" -b "$bootstr
 says 'Fetch +4  sent, but not compared'
 start --port 0 --record "$dir/rejected.pcap"
 rules '{"match": {"api": "Fetch"}, "action": {"close": true}}'
-for _ in 1 2; do send "$bootstrap" "$fetch"; done
+send "$bootstrap" "$fetch"
+stop "$pid"
+expect 4 'a Fetch that was never served' conformance inspect --quiet "$dir/rejected.pcap"
+start --port 0 --record "$dir/rejected.pcap"
+rules '{"match": {"api": "Fetch", "nth": 2}, "action": {"close": true}}'
+send "$bootstrap" "$fetch $fetch"
+echo record | client -P -t a
 stop "$pid"
 expect 4 'a client that has to reconnect' conformance inspect --quiet "$dir/rejected.pcap"
 says 'Fetch got no response before the broker disconnected'
