@@ -12,6 +12,7 @@
 #define LOGGER_PREFIX "log4j.logger."
 /* A logger that writes for each request soon outgrows the messages of the startup. */
 #define LOG_GROWTH_MIN 2
+#define STANDARD_AUTHORIZER "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
 struct configs {
 	struct lg_properties known, from_file;
@@ -111,6 +112,23 @@ static void compare(const struct lg_properties *changes, const struct configs *a
 				   "the changed configs");
 }
 
+/* A fakebroker reports every config of Kafka, but it has only these kinds of plugin. */
+static int check_fakebroker_plugins(const struct lg_properties *changes, struct kt_err *err)
+{
+	for (int i = 0; i < changes->n; i++) {
+		const char *name = changes->v[i].name;
+
+		if (loads_plugin(name) && strncmp(name, "observer.", strlen("observer.")) != 0 &&
+		    strncmp(name, "record.validator.", strlen("record.validator.")) != 0 &&
+		    strcmp(changes->v[i].value, STANDARD_AUTHORIZER) != 0)
+			return kt_fail(err, KT_EUSAGE,
+				       "--change %s has no effect, because a fakebroker loads no Java classes: use "
+				       "`kafka.sh run` as the launcher",
+				       name);
+	}
+	return 0;
+}
+
 int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_launched brokers[2], struct lg_cost *cost,
 			     struct kt_err *err)
 {
@@ -130,6 +148,8 @@ int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_la
 	}
 	if (!err->code)
 		compare(&spec->changes, &configs[LG_A], &configs[LG_B], cost, err);
+	if (!err->code && brokers[LG_B].is_fakebroker)
+		check_fakebroker_plugins(&spec->changes, err);
 	kw_arena_fini(&arena);
 	return err->code;
 }

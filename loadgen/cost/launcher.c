@@ -102,7 +102,8 @@ static int read_ready_line(struct lg_launched *broker, const char *line, struct 
 
 	field(line, " bootstrap=", broker->bootstrap);
 	field(line, " dir=", broker->dir);
-	if (!process.pid && *field(line, " control=", value) && lg_cost_process(value, &process, err))
+	broker->is_fakebroker = *field(line, " control=", value);
+	if (!process.pid && broker->is_fakebroker && lg_cost_process(value, &process, err))
 		return err->code;
 	broker->pid = process.pid;
 	if (!lg_supervisor_owns(&broker->supervisor, broker->pid))

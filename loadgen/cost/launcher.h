@@ -11,6 +11,7 @@ enum { LG_READY_FIELD = 1024 };
 struct lg_launched {
 	struct lg_supervisor supervisor;
 	bool is_first; /* of its side; the caller sets it */
+	bool is_fakebroker;
 	FILE *output;
 	char bootstrap[LG_READY_FIELD], dir[LG_READY_FIELD]; /* from the ready line; `dir` may be "" */
 	pid_t pid;					     /* of the broker itself */
