@@ -270,20 +270,19 @@ static bool is_undecided(json_t *answer)
 	return json_is_null(answer) || cf_find_error(answer, kc_is_retriable);
 }
 
-/* Compares the responses of a `race` that arrived without a retriable error. */
-static bool decided_answers_fit(json_t *expanded, json_t *subject, struct cf_mismatch *why)
+/* Compares the responses of a `race` that arrived without a retriable error. `why` borrows from `patterns`. */
+static bool decided_answers_fit(json_t *expanded, json_t *subject, json_t *patterns, struct cf_mismatch *why)
 {
 	json_t *pattern = json_copy(json_object_get(expanded, "body")), *answer;
 	size_t i;
 
+	if (json_array_append_new(patterns, pattern))
+		return true;
 	json_object_set_new(pattern, "answers", json_copy(json_object_get(pattern, "answers")));
 	json_array_foreach (json_object_get(subject, "answers"), i, answer)
 		if (is_undecided(answer))
 			json_array_set_new(json_object_get(pattern, "answers"), i, json_pack("{s:b}", "$any", 1));
-	bool fits = !pattern || cf_match(pattern, subject, why);
-
-	json_decref(pattern);
-	return fits;
+	return cf_match(pattern, subject, why);
 }
 
 /* A `race` fails for a missing response or a retriable error only if its other responses fit an alternative. */
@@ -298,15 +297,19 @@ static void classify_race(struct cf_judgement *j, const struct cf_step *step, js
 		first++;
 	if (first == json_array_size(answers) || i == 0 || json_object_get(out->evidence, "unreadable"))
 		return;
-	while (i > 0 && !decided_answers_fit(json_array_get(expected, i - 1), out->subject, &why))
+	json_t *patterns = json_array();
+
+	while (i > 0 && !decided_answers_fit(json_array_get(expected, i - 1), out->subject, patterns, &why))
 		i--;
 	*j = (struct cf_judgement){.verdict = CF_FAIL};
 	if (i == 0) {
 		set_reason(j, why.path, why.text);
 		name_field(j, out, &why);
 		classify(j, step, step->alternatives, json_array_get(expected, 0), out, &why);
-		return;
 	}
+	json_decref(patterns);
+	if (i == 0)
+		return;
 	j->error = cf_find_error(json_array_get(answers, first), kc_is_retriable);
 	j->kind = j->error ? CF_KIND_REJECTED : CF_KIND_NO_RESPONSE;
 	if (j->error)

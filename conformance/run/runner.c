@@ -289,7 +289,8 @@ static void investigate(struct cf_runner *runner, struct work *work)
 		if (work->suspect[i] && !runner->stopped[0] && !*runner->stop)
 			convicted |= crashes_alone(runner, work, i);
 	}
-	if (work->investigating && !convicted) {
+	/* A failure on the recovered cluster is the better evidence. */
+	if (work->investigating && !convicted && !(must_recur && cf_row_verdict(work->rows[guessed]) == CF_FAIL)) {
 		json_decref(work->rows[guessed]);
 		work->rows[guessed] = json_incref(guess);
 	}

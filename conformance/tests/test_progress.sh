@@ -9,7 +9,16 @@ run=("$build/conformance" run -b "$bootstrap")
 
 expect 1 'a run in a pipe' "${run[@]}"
 says '^pass +produce\.topics'
-omits 'a pipe gets no counter' '[0-9]+ of [0-9]+ cases'
+omits 'a pipe gets no counter that overwrites itself' $'\r'
+
+if thorough; then
+	rules '{"match": {"api": "Produce", "topicPattern": "*-1-*"}, "action": {"hold": true}}'
+	"${run[@]}" --only produce.topics >"$dir/silent.log" 2>&1 &
+	runner=$!
+	await 'but gets one after a long silence' grep -qE '[0-9]+ of [0-9]+ cases' "$dir/silent.log"
+	rules
+	stop $runner
+fi
 
 if [ -z "${CI:-}" ] && ! script -qec true /dev/null </dev/null; then
 	echo 'skipped the run on a terminal, because no pseudo-terminal can be opened'
