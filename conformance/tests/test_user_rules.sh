@@ -159,7 +159,7 @@ policy 0 'a bound that Kafka enforces is not probed' configs \
 holds "$result" '.cases[-1].steps[0].got.error == "POLICY_VIOLATION"'
 rules
 policy 1 'derived samples' records "$json" --only '*.derived'
-for change in NaN empty 'second line appended' 'by 100 kB of spaces' 'after 100 kB of spaces' 'byte replaced by a space'; do
+for change in NaN empty 'second line appended' {by,after}' 100 kB of spaces' 'byte replaced by a space'; do
 	says "$change. is stored"
 done
 

@@ -87,12 +87,16 @@ static void add_calls(json_t *calls, const json_t *validators)
 
 int lg_check_validators_ran(const struct lg_ruler *ruler, struct kt_err *err)
 {
-	const char *prefix = ruler->spec->requests.topic, *classes = ruler->spec->b.classes, *name;
+	const char *prefix = ruler->spec->requests.topic, *name;
+	bool is_switched = ruler->target->what == LG_SWITCH_VALIDATOR;
+	const char *control = is_switched ? ruler->target->control : ruler->sides[LG_B].control;
+	const char *classes = is_switched ? ruler->spec->b.classes
+					  : lg_config_value(&ruler->spec->changes, "record.validator.classes");
 	json_t *topics, *calls, *entry;
 
-	if (ruler->target->what != LG_SWITCH_VALIDATOR || !ruler->target->control || !classes)
+	if (!control || !classes)
 		return 0;
-	topics = lg_control_call(ruler->target->control, "GET", "/v1/validators", NULL, &(struct kt_err){0});
+	topics = lg_control_call(control, "GET", "/v1/validators", NULL, &(struct kt_err){0});
 	calls = json_object();
 	json_object_foreach (topics, name, entry)
 		if (strncmp(name, prefix, strlen(prefix)) == 0)

@@ -57,6 +57,9 @@ expect 2 'a launcher that drops its arguments' cost "${change[@]}" -- bash -c "'
 says 'did not take effect'
 expect 4 'an observer that is replaced' cost --change observer.class.name=Absent "${launcher[@]}"
 says "no observer 'Absent'"
+expect 4 'a validator that is never called' cost --change record.validator.classes=Slow \
+	--change=record.validator.Slow.{ms=1,topics=orders} "${launcher[@]}"
+says 'checked 0 records'
 expect 3 'a value that the broker rejects' cost --change num.partitions=many "${launcher[@]}"
 says '^  .*num.partitions'
 says 'cannot start the changed broker'

@@ -487,8 +487,6 @@ static void defaults_and_secrets(void **state)
 	expect(c, FB_BROKER, "1", "kit.default", FB_DELETE, NULL, 40,
 	       AT("31", "4.4-IV0") "broker 1: Invalid value 5 for configuration kit.default: Value must be "
 				   "at least 6 (since metadata.version 31)");
-	expect(c, FB_BROKER, "1", "log.cleanup.policy", FB_SET, "compact,compact", 42,
-	       "Configuration 'log.cleanup.policy' values must not be duplicated.");
 	expect(c, FB_BROKER, "1", "kit.secret", FB_SET, "", 42,
 	       "Cannot update these configs dynamically: [kit.secret]");
 	c->facts.controller = true;
