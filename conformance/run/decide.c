@@ -416,7 +416,8 @@ struct cf_judgement cf_decide_intermittent(struct cf_judgement j)
 {
 	struct cf_judgement open = {.verdict = CF_INCONCLUSIVE, .kind = CF_KIND_NOT_REACHED};
 
-	if (j.verdict != CF_FAIL ||
+	/* An intruder's retriable error shows that it got past the authorizer. */
+	if (j.verdict != CF_FAIL || j.kind == CF_KIND_UNAUTHORIZED ||
 	    !(cf_is_transient(j.error) || kc_is_retriable(j.error) || j.kind == CF_KIND_WRONG_CONNECTION))
 		return j;
 	snprintf(open.reason, sizeof open.reason, "the broker returns retriable errors too often for this case: %.900s",
