@@ -81,7 +81,7 @@ static void put_cell(FILE *out, const struct column *column, json_t *entry)
 	}
 	cf_xml_wrap(out, "<span class=\"count\">", line.passed, "");
 	if (line.denied)
-		fprintf(out, " <i>%lld denied</i>", line.denied);
+		fprintf(out, "%s<i>%lld denied</i>", *line.passed ? ", " : "", line.denied);
 	if (line.inconclusive)
 		fprintf(out, ", <i>%lld inconclusive</i>", line.inconclusive);
 	cf_xml_wrap(out, "</span> <small title=\"", line.remark, "\">");
@@ -393,6 +393,7 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 	      "duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
 	      "client, option or event. <b>24/25</b>: 24 of 25 cases pass. <b>inconclusive</b>: further cases "
 	      "that got no verdict, for example because another bug stopped them. "
+	      "<b>denied</b>: further cases that the broker's settings or permissions rule out. "
 	      "Parentheses name the affected clients.</p><div class=\"targets\">",
 	      out);
 	json_array_foreach (results, r, result)
