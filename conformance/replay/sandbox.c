@@ -7,6 +7,7 @@
 #include "conformance/inspect/nested.h"
 #include "conformance/pcap/answer.h"
 #include "conformance/run/watch.h"
+#include "lib/config/parse.h"
 #include "lib/wire/batch.h"
 
 enum { TOPIC_NAME_MAX = 249, NAME_SIZE = 512, PARTITIONS_MAX = 2000, SHARED_PARTITIONS_MAX = 200, HASH_SIZE = 9 };
@@ -211,28 +212,31 @@ static bool meet_topic(struct cf_sandbox *sandbox, const char *recorded)
 /* The replay does not alter an existing topic, so that must have the values of --topic-config already. */
 static void check_configs(struct cf_sandbox *sandbox, const char *topic, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(&sandbox->run, "broker", NULL, err);
+	json_t *wanted = sandbox->run.target->profile->topic_configs, *response = NULL, *value;
+	struct cf_link *link = json_object_size(wanted) ? cf_run_link(&sandbox->run, "broker", NULL, err) : NULL;
 	const char *name;
-	json_t *value;
 
-	json_object_foreach (sandbox->run.target->profile->topic_configs, name, value) {
-		json_t *response = NULL;
+	if (!link)
+		return;
+	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
+		     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC, "resourceName",
+			       topic, "configurationKeys"),
+		     &response, err);
+	json_object_foreach (wanted, name, value) {
+		char path[NAME_SIZE];
+		const char *actual;
 
-		if (!link || err->code)
-			return;
-		if (cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
-				 json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", CF_CONFIG_TOPIC,
-					   "resourceName", topic, "configurationKeys", name),
-				 &response, err) == 0 &&
-		    !json_equal(cf_at(response, "results[0].configs[0].value"), value)) {
-			sandbox->has_conflict = true;
-			kt_fail(err, KT_EPEER,
-				"--topic-config %s cannot be applied: topic %s exists, and does not report that value; "
-				"alter the topic, or replay to a new one",
-				name, topic);
-		}
-		json_decref(response);
+		snprintf(path, sizeof path, "results[0].configs[name=%s].value", name);
+		actual = json_string_value(cf_at(response, path));
+		if (err->code || (actual && fb_same_topic_value(name, actual, json_string_value(value))))
+			continue;
+		sandbox->has_conflict = true;
+		kt_fail(err, KT_EPEER,
+			"--topic-config %s cannot be applied: topic %s exists, and does not report that value; "
+			"alter the topic, or replay to a new one",
+			name, topic);
 	}
+	json_decref(response);
 }
 
 /* Borrowed; NULL if the target does not have the topic. */

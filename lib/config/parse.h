@@ -30,6 +30,9 @@ bool fb_parse(const struct fb_configdef *def, struct kw_str text, struct kw_aren
 struct kw_str fb_value_text(const struct fb_configdef *def, const struct fb_value *value, struct kw_arena *arena);
 /* Parses and prints; text that does not parse comes back as it is. */
 struct kw_str fb_canonical(const struct fb_configdef *def, struct kw_str text, struct kw_arena *arena);
+/* Whether two texts are the same value of a topic config, such as "TRUE" and "true". Texts of a config that the newest
+ * release does not define must be equal. */
+bool fb_same_topic_value(const char *name, const char *a, const char *b);
 
 /* Runs one validator on a parsed value of def. A list loses its duplicates where Kafka's validator drops them. */
 bool fb_validate(const struct fb_configdef *def, const struct fb_validator *validator, struct fb_value *value,

@@ -498,6 +498,24 @@ struct kw_str fb_canonical(const struct fb_configdef *def, struct kw_str text, s
 	return fb_value_text(def, &value, arena);
 }
 
+bool fb_same_topic_value(const char *name, const char *a, const char *b)
+{
+	struct fb_configdefs *defs;
+	const struct fb_configdef *def;
+	struct kw_arena arena;
+	bool same;
+
+	if (strcmp(a, b) == 0)
+		return true;
+	defs = fb_configdefs_new();
+	def = defs ? fb_configdef_find(defs, FB_TOPIC, kw_str(name)) : NULL;
+	kw_arena_init(&arena, 0);
+	same = def && kw_str_eq(fb_canonical(def, kw_str(a), &arena), fb_canonical(def, kw_str(b), &arena));
+	kw_arena_fini(&arena);
+	fb_configdefs_free(defs);
+	return same;
+}
+
 bool fb_has_repeats(const struct fb_configdef *def, struct kw_str text, struct kw_arena *arena)
 {
 	struct fb_value value;

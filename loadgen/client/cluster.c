@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/client/login.h"
+#include "lib/config/parse.h"
 #include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/dial.h"
@@ -179,7 +180,7 @@ static void note_differences(const struct lg_plan *plan, struct kc_cluster *clus
 	for (int i = 0; i < topic->configs.n; i++) {
 		const char *value = lg_config_value(&configs, topic->configs.v[i].name);
 
-		if (!value || strcmp(value, topic->configs.v[i].value) != 0)
+		if (!value || !fb_same_topic_value(topic->configs.v[i].name, value, topic->configs.v[i].value))
 			fprintf(stderr, "loadgen: note: topic %s exists, so the config %s was not applied%s\n",
 				topic->name, topic->configs.v[i].name, value ? "; the topic has another value" : "");
 	}

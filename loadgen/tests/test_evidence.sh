@@ -31,12 +31,14 @@ rejected='records: 10, illegal: [{name: "crc", share: 1}]'
 inconclusive "$rejected, group: {members: 1}" 'processed 0 records'
 inconclusive "$rejected, copy: {members: 1, to: \"u\"}" 'copied 0 records'
 expect 0 'settings for an existing topic' "$build/loadgen" produce -b "$bootstrap" -t u -e wire -n 1 --partitions 6 \
-	--replication-factor 2 --config cleanup.policy=delete --config retention.ms=1 --config no.such=1
+	--replication-factor 2 --config cleanup.policy=delete --config retention.ms=1 --config no.such=1 \
+	--config preallocate=FALSE
 says 'topic u exists, so its number of partitions stays 1 instead of 6'
 says 'replication factor stays 1 instead of 2'
 says 'config retention.ms was not applied; the topic has another value'
 says 'config no.such was not applied$'
 omits 'an equal config needs no note' cleanup.policy
+omits 'nor does another spelling of its value' preallocate
 kcat -b "$bootstrap" -P -t t <<<record
 expect 0 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
 says 'other producers were not checked'
