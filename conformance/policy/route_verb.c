@@ -386,7 +386,7 @@ static void check_validate_only(struct attempt probe)
 	if (changed || probe.error)
 		kt_fail(probe.err, KT_EPEER,
 			"cannot confirm that the broker honours validateOnly; this route needs --cluster-wide, "
-			"which can delete other topics' records");
+			"which " CF_CLUSTER_WIDE_RISK);
 	json_decref(changed);
 }
 
@@ -419,7 +419,7 @@ static void require_evidence(const struct attempt *a, json_t *state)
 	if (a->validate_only && a->target_overrides)
 		kt_fail(a->err, KT_EPEER,
 			"validateOnly accepts %s=%s, but the target overrides values, so only --cluster-wide shows "
-			"the effect; that option can delete other topics' records",
+			"the effect; that option " CF_CLUSTER_WIDE_RISK,
 			a->name, a->value);
 	else if (!a->validate_only && a->type == CF_CONFIG_TOPIC && !state)
 		kt_fail(a->err, KT_EPEER, "the request was accepted, but the broker does not report %s afterwards",

@@ -188,7 +188,7 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
 		kt_fail(err, KT_EUSAGE,
 			"the replay needs a topic with %lld partitions; kassay creates that many only with "
-			"--cluster-wide, which can delete other topics' records",
+			"--cluster-wide, which " CF_CLUSTER_WIDE_RISK,
 			partitions);
 	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
 		printf("created topic %s (partitions: %lld)%s\n", name, partitions,
@@ -368,7 +368,7 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, struct kt_err
 		return kt_fail(err, KT_EUSAGE,
 			       "the frame is longer than its size field declares, so the broker could read the "
 			       "extra bytes as another request; --cluster-wide sends it anyway, "
-			       "which can delete other topics' records");
+			       "which " CF_CLUSTER_WIDE_RISK);
 	cf_ids_replace(&sandbox->run.ids, sandbox->ids, frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	link = *broker;
 	link.frame = (struct kw_slice){frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD};

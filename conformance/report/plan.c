@@ -69,7 +69,7 @@ static void print_cluster_changes(FILE *out, const struct plan *plan)
 		fputc('\n', out);
 	}
 	if (plan->withheld)
-		fprintf(out, "%zu more cases would run with --cluster-wide, which can delete other topics' records.\n",
+		fprintf(out, "%zu more cases would run with --cluster-wide, which " CF_CLUSTER_WIDE_RISK ".\n",
 			plan->withheld);
 }
 

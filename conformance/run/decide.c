@@ -92,7 +92,7 @@ static struct cf_judgement check_needs(const struct cf_instance *instance, const
 	}
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))
 		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED,
-				       CF_NOT_CLUSTER_WIDE ", which can delete other topics' records");
+				       CF_NOT_CLUSTER_WIDE ", which " CF_CLUSTER_WIDE_RISK);
 	return cf_judgement_of(CF_PASS, CF_KIND_NONE, "");
 }
 

@@ -72,7 +72,7 @@ static void guard_access(void *arg, const struct cf_access *access)
 
 	if (access->writes && is_foreign(run, access) && !produces_to_named_topic(run, access))
 		cf_block(seen, CF_KIND_SKIPPED,
-			 CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s), which can delete other topics' records",
+			 CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s), which " CF_CLUSTER_WIDE_RISK,
 			 access->api == CF_CONTROL ? "a control request" : kw_api_name(access->api),
 			 cf_resource_name(access->resource), *access->name ? " " : "", access->name);
 }
@@ -100,7 +100,7 @@ static void guard(struct cf_run *run, const struct cf_link *link)
 	else if (!may_send_malformed(link) && !other_layout)
 		cf_block(&run->obstacles, CF_KIND_SKIPPED,
 			 CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d, because it might "
-					     "change the cluster), which can delete other topics' records",
+					     "change the cluster), which " CF_CLUSTER_WIDE_RISK,
 			 link->request.api);
 }
 

@@ -19,6 +19,9 @@
 #include "lib/text/address.h"
 #include "lib/text/json.h"
 
+/* Every message that suggests --cluster-wide says this of it. */
+#define CF_CLUSTER_WIDE_RISK "can delete other topics' records"
+
 enum cf_claim { CF_CLAIMS_NOTHING, CF_CLAIMS_PRESENT, CF_CLAIMS_ABSENT };
 
 struct cf_expected_failure {

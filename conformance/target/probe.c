@@ -501,7 +501,7 @@ static void probe_restart(struct cf_target *target)
 	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
 		found(target, CF_CAN_RESTART, false,
 		      "the restart command in the --profile file runs only with --cluster-wide, "
-		      "which can delete other topics' records");
+		      "which " CF_CLUSTER_WIDE_RISK);
 	else if (profile->restart)
 		found(target, CF_CAN_RESTART, true, "the --profile file has a restart command");
 	else if (target->can[CF_CAN_CONTROL].present)
