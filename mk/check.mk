@@ -224,6 +224,7 @@ check-upgrade: all
 
 MPIRUN ?= mpirun --allow-run-as-root --oversubscribe --mca oob_tcp_if_include lo
 check-mpi: $(BUILD)/loadgen $(BUILD)/fakebroker
+	@command -v $(firstword $(MPIRUN)) >/dev/null || fixtures/packages/install.sh --ask openmpi-bin
 	@BUILD=$(BUILD) MPIRUN='$(MPIRUN)' loadgen/tests/test_workers.sh
 
 # ---- payloads, against other implementations -------------------------------------------------------------------------
@@ -275,6 +276,7 @@ check-credentials: $(BUILD)/conformance $(BUILD)/loadgen
 
 .PHONY: check-bundle check-image check-workflow
 check-bundle: bundle $(PLUGINS)
+	@$(if $(DEBIAN_TAR),:,fixtures/packages/install.sh --ask mmdebstrap)
 	@BUILD=$(BUILD) fixtures/scripts/check/check-bundle.sh out/$(BUNDLE_NAME).tar.gz
 check-image: image
 	@BUILD=$(BUILD) ENGINE='$(ENGINE)' fixtures/scripts/check/check-image.sh $(IMAGE)
