@@ -320,6 +320,8 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
 				       "the broker closed a connection that had been quiet for its "
 				       "connections.max.idle.ms; raise that setting");
+	if (j.verdict == CF_FAIL && out->session_ended)
+		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, CF_SESSION_ENDED);
 	j.is_side_check = j.verdict == CF_FAIL && out->is_side_check;
 	if (j.verdict == CF_FAIL && out->when)
 		snprintf(j.when, sizeof j.when, "%s", out->when);

@@ -104,6 +104,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct cf_judgement j;
 
 	cf_step_ask(run, step, out, &err);
+	run->obstacles.too_slow |= out->session_ended;
 	j = cf_decide_step(run, step, out, &err);
 	/* Of a race's responses, the decisive one counts, not the last. */
 	if (j.verdict == CF_FAIL && strcmp(step->verb->name, "race") == 0)

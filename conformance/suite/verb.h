@@ -43,7 +43,12 @@ struct cf_outcome {
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
 	int64_t idle_ms;      /* if the connection ended instead of a response: how long it had been quiet */
+	bool session_ended;   /* its SASL session was due for renewal then, and so may have expired */
 };
+
+#define CF_SESSION_ENDED                                                                                  \
+	"the broker closed the connection, probably because the SASL session expired before it read the " \
+	"request; see connections.max.reauth.ms"
 
 /* Frees what it has, and leaves it empty. */
 static inline void cf_outcome_fini(struct cf_outcome *out)

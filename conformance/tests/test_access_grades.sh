@@ -63,10 +63,14 @@ expect 0 'a broker without the new group protocols' run '*' --grant-acls
 
 # The rules emulate a session that must be renewed at once.
 start --port 0 || exit 1
-rules '{"match": {"api": "SaslHandshake"}, "action": {"set": {"errorCode": 0}}}' \
-	'{"match": {"api": "SaslAuthenticate"}, "action": {"set": {"errorCode": 0, "sessionLifetimeMs": 1}}}' \
-	'{"match": {"api": "Produce", "nth": 20}, "action": {"close": true}}'
+short_session=('{"match": {"api": "SaslHandshake"}, "action": {"set": {"errorCode": 0}}}'
+	'{"match": {"api": "SaslAuthenticate"}, "action": {"set": {"errorCode": 0, "sessionLifetimeMs": 1}}}')
+rules "${short_session[@]}" '{"match": {"api": "Produce", "nth": 20}, "action": {"close": true}}'
 expect 0 'a session that expires during a write' "$build/conformance" run -b "$bootstrap" \
 	--command-config "$dir/admin" --only produce.pipelined
 says 'reran case produce.pipelined.*SASL session expired'
+rules "${short_session[@]}" '{"match": {"api": "Fetch", "nth": 1}, "action": {"close": true}}'
+expect 0 'one that expires before a single request' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only sanity.target
+says 'reran case sanity.target: step . fetch.*SASL session expired'
 finish

@@ -157,12 +157,6 @@ static void follow_redirect(struct cf_call *call, int error)
 	run->wrong_link = NULL;
 }
 
-/* A broker closes the connection if the SASL session ends while pipelined requests still wait their turn. */
-static bool session_may_have_expired(const struct cf_link *link)
-{
-	return link->conn && kc_fate(link->conn) != KC_OPEN && kc_reauth_due(link->conn);
-}
-
 json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 {
 	struct cf_link *link = request->link;
@@ -178,16 +172,14 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
 		return NULL;
 	cf_prefetch_watch(&call->prefetch, json_object_get(out->evidence, "response"));
-	call->run->obstacles.too_slow |= !out->answered && session_may_have_expired(link);
+	call->run->obstacles.too_slow |= out->session_ended;
 	call->is_misled = false;
 	if (link == call->run->wrong_link)
 		follow_redirect(call, cf_first_error(out->body));
 	if (*cf_text(out->evidence, "unreadable"))
 		cf_call_violation(call, CF_KIND_UNREADABLE, "%s", cf_text(out->evidence, "unreadable"));
-	else if (!out->answered && session_may_have_expired(link))
-		kt_fail(call->err, KT_ECLOSED,
-			"the broker closed the connection, probably because the SASL session expired "
-			"before it read the request; see connections.max.reauth.ms");
+	else if (out->session_ended)
+		kt_fail(call->err, KT_ECLOSED, CF_SESSION_ENDED);
 	else if (!out->answered)
 		cf_call_violation(call, CF_KIND_NO_RESPONSE, "expected a response to %s v%d, but the broker %s",
 				  kw_api_name(request->port.api), request->port.version,
