@@ -274,8 +274,11 @@ static void post_append(const struct fb_ask *ask, const char *rest, struct fb_an
 static void get_observer(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
 	struct fb_cluster *cluster = ask->cluster;
+	int64_t with_metrics = 1;
 
 	(void)rest;
+	if (!number(ask, "metrics", 0, 1, &with_metrics, answer))
+		return;
 	answer->json = json_array();
 	for (size_t i = 0; i + 1 < cluster->nnodes; i++) {
 		struct fb_observer *observer = fb_node_observer(cluster, &cluster->nodes[i]);
@@ -283,7 +286,7 @@ static void get_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 
 		if (!observer)   /* the broker is still starting */
 			continue;
-		one = fb_observer_json(observer);
+		one = with_metrics ? fb_observer_json(observer) : fb_observer_counters_json(observer);
 		json_object_set_new(one, "node", json_integer(cluster->nodes[i].id));
 		json_array_append_new(answer->json, one);
 		fb_observer_unref(observer);
@@ -319,7 +322,8 @@ static void put_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 	int mode = -1;
 	int64_t keep = 0;
 
-	if (!fb_open_body(ask, &obj, &err, answer))
+	/* A wrong parameter must be rejected before the change. */
+	if (!number(ask, "metrics", 0, 1, &(int64_t){0}, answer) || !fb_open_body(ask, &obj, &err, answer))
 		return;
 	kt_obj_need(&obj, "classes", NULL);
 	kt_obj_str(&obj, "classes", &classes);
@@ -445,8 +449,8 @@ static const struct endpoint {
 	{"POST",   "/v1/partitions/*/append", post_append, {NULL}, false, NULL},
 	{"POST",   "/v1/partitions/*/compact", fb_post_compact, {NULL}, true, NULL},
 	{"GET",    "/v1/partitions/", get_partition,  {NULL}, false, is_partition},
-	{"GET",    "/v1/observer",    get_observer,   {NULL}, false, NULL},
-	{"PUT",    "/v1/observer",    put_observer,   {NULL}, true, NULL},
+	{"GET",    "/v1/observer",    get_observer,   {"metrics"}, false, NULL},
+	{"PUT",    "/v1/observer",    put_observer,   {"metrics"}, true, NULL},
 	{"GET",    "/v1/validators",  get_validators, {NULL}, false, NULL},
 	{"PUT",    "/v1/validators",  put_validators, {NULL}, true, NULL},
 	{"GET",    "/v1/validators/refused", get_refused, {"topic", "after", "limit"}, false, NULL},

@@ -496,12 +496,12 @@ static void collect(struct watcher *watcher, json_t *metrics)
 		watcher->host.host.log(&watcher->host.host, KASSAY_ERROR, wrong);
 }
 
-static json_t *watcher_json(struct watcher *watcher)
+static json_t *watcher_json(struct watcher *watcher, bool with_metrics)
 {
 	json_t *metrics = json_object();
 	struct fb_queue *queue = watcher->queue;
 
-	if (class_of(watcher)->collect)
+	if (with_metrics && class_of(watcher)->collect)
 		collect(watcher, metrics);
 	return json_pack("{s:s, s:s?, s:s, s:I, s:I, s:I, s:s*, s:I, s:I, s:I, s:o}", "name", watcher->host.name,
 			 "fallback", watcher->fallback, "mode", queue ? "queued" : "inline",
@@ -514,14 +514,24 @@ static json_t *watcher_json(struct watcher *watcher)
 			 "dropped", (json_int_t)(queue ? fb_queue_dropped(queue) : 0), "metrics", metrics);
 }
 
-json_t *fb_observer_json(struct fb_observer *observer)
+static json_t *observer_json(struct fb_observer *observer, bool with_metrics)
 {
 	json_t *list = json_array();
 	size_t i;
 
 	for (i = 0; i < observer->n; i++)
-		json_array_append_new(list, watcher_json(&observer->watchers[i]));
+		json_array_append_new(list, watcher_json(&observer->watchers[i], with_metrics));
 	return json_pack("{s:s, s:o}", "classes", observer->classes, "observers", list);
+}
+
+json_t *fb_observer_json(struct fb_observer *observer)
+{
+	return observer_json(observer, true);
+}
+
+json_t *fb_observer_counters_json(struct fb_observer *observer)
+{
+	return observer_json(observer, false);
 }
 
 int fb_observer_check_option(const char *const *plugins, const char *config, struct kt_err *err)

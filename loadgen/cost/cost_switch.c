@@ -80,9 +80,10 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 	return 0;
 }
 
+/* Collecting an observer's metrics after every slice would take the broker longer than the slice does. */
 static int call_observer(const char *control, const json_t *body, struct lg_in_force *now, struct kt_err *err)
 {
-	json_t *brokers = lg_control_call(control, body ? "PUT" : "GET", "/v1/observer", body, err);
+	json_t *brokers = lg_control_call(control, body ? "PUT" : "GET", "/v1/observer?metrics=0", body, err);
 
 	if (brokers)
 		take_observers(brokers, now, err);

@@ -287,6 +287,11 @@ static void observers_are_exchanged(void **state)
 	assert_int_equal(num_at(json, "0.observers.1.seen"), 0);
 	assert_int_equal(num_at(json, "1.observers.1.seen"), 2);   /* ApiVersions, DescribeCluster */
 	assert_null(str_at(json, "1.observers.1.fallback"));
+	assert_true(json_object_size(at(json, "1.observers.1.metrics")) > 0);
+	json_decref(json);
+	json = http_json(&run, 200, "GET", "/v1/observer?metrics=0", NULL);
+	assert_int_equal(num_at(json, "1.observers.1.seen"), 2);
+	assert_int_equal(json_object_size(at(json, "1.observers.1.metrics")), 0);
 	json_decref(json);
 	/* what cannot be had leaves what there is */
 	json_decref(http_json(&run, 400, "PUT", "/v1/observer", "{\"classes\": \"AllowAll\"}"));
