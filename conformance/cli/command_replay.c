@@ -149,29 +149,20 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, json_t *doc
 	return status_of(*row);
 }
 
-static int replay_log(struct cf_setup *setup, const struct cf_incident *incident)
-{
-	json_t *row = NULL;
-	int status = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, 1, &row);
-
-	cf_replay_print_log(incident, row);
-	if (cf_row_verdict(row) == CF_UNSUPPORTED)
-		status = KT_EXIT_OK;
-	json_decref(row);
-	return status;
-}
-
 static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incident)
 {
-	json_t *row = NULL;
+	json_t *row = NULL, *log_row = NULL;
 	int status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, 0, &row), log = KT_EXIT_OK;
 
 	cf_replay_print_head(incident);
-	cf_replay_print_outcome(incident, row);
 	if (incident->log_case)
-		log = replay_log(setup, incident);
+		log = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, 1, &log_row);
+	bool log_decides = !status && log && cf_row_verdict(log_row) != CF_UNSUPPORTED;
+
+	cf_replay_print_outcome(incident, row, log_row, log_decides ? log_row : row);
 	json_decref(row);
-	return status ? status : log;
+	json_decref(log_row);
+	return log_decides ? log : status;
 }
 
 static int replay_incident(struct cf_setup *setup, const char *file)

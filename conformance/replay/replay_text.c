@@ -124,7 +124,20 @@ static const char *word_of(const struct cf_step *step)
 	return api ? api : step->verb->name;
 }
 
-void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row)
+/* The log is served by a fakebroker, or not at all. */
+static void print_log(const struct cf_incident *incident, json_t *row)
+{
+	printf("\nlog check  Fetch must return the incident's %zu bytes of log data unchanged", incident->log.n);
+	if (cf_row_verdict(row) == CF_UNSUPPORTED)
+		printf(" (skipped: only a fakebroker can store raw log data)");
+	else if (cf_row_verdict(row) <= CF_PASS_LENIENT)
+		printf("  -- as expected");
+	else
+		put_clean("  -- NOT AS EXPECTED: ", cf_text(row, "reason"));
+	putchar('\n');
+}
+
+void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, json_t *log_row, json_t *decisive)
 {
 	json_t *steps = json_object_get(row, "steps"), *step;
 	size_t i, answers = 0;
@@ -138,17 +151,9 @@ void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row)
 		}
 		print_step(end ? "stored" : incident->steps ? word_of(&incident->cas->steps.v[i]) : "response", step);
 	}
-	print_verdict(row);
-}
-
-/* The log is served by a fakebroker, or not at all. */
-void cf_replay_print_log(const struct cf_incident *incident, json_t *row)
-{
-	printf("\nlog check  Fetch must return the incident's %zu bytes of log data unchanged", incident->log.n);
-	if (cf_row_verdict(row) == CF_UNSUPPORTED)
-		printf(" (skipped: only a fakebroker can store raw log data)\n");
-	else
-		print_verdict(row);
+	if (log_row)
+		print_log(incident, log_row);
+	print_verdict(decisive);
 }
 
 void cf_replay_print_steps(json_t *row)

@@ -5,8 +5,8 @@
 #include "conformance/suite/incident.h"
 
 void cf_replay_print_head(const struct cf_incident *incident);
-void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row);
-void cf_replay_print_log(const struct cf_incident *incident, json_t *row);
+/* Ends with the verdict of `decisive`, which is one of the two rows. log_row is NULL if the incident has no log. */
+void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, json_t *log_row, json_t *decisive);
 void cf_replay_print_steps(json_t *row);
 
 #endif

@@ -81,6 +81,11 @@ for file in fixtures/incidents/*.json; do
 	expect 0 "incident $id" "$build/conformance" replay "$id" --bootstrap-server "$at"
 	says '^pass$'
 done
+rules '{"match": {"api": "Produce"}, "action": {"ackWithoutApply": true}}'
+expect 1 'an incident that fails, but whose log is served' "$build/conformance" replay S15 --bootstrap-server "$at"
+says '^log check .* -- as expected$'
+equal 'ends with the failure' "$(tail -n 1 "$dir/log" | cut -d: -f1)" fail
+rules
 expect 2 'an incident that there is not' "$build/conformance" replay S99 --bootstrap-server "$at"
 expect 0 'probe' "$build/conformance" probe --bootstrap-server "$at" --write "$dir/probed.json"
 ln -s linked.json "$dir/link.json"
