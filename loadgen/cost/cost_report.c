@@ -1,4 +1,5 @@
 /* What a measurement of costs says, for people and as JSON. */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
@@ -220,13 +221,28 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	return text;
 }
 
+/* Without a margin, nothing else says that the change in CPU is noise, or that a hook which blocks costs far more. */
+static const char *qualify(const struct lg_cost *cost, char *text, size_t size)
+{
+	const struct lg_comparison *one = &cost->v[0];
+	const struct lg_interval *wall = &one->wall.share, *shown = cost->has_cpu ? &one->cpu.share : wall;
+
+	if (cost->has_cpu && wall->low > fmax(shown->high, 0) + lg_noise(&one->wall_same)) {
+		snprintf(text, size, ", and time per request at full speed by %+.2f %%", wall->at * 100);
+		return text;
+	}
+	if (fabs(shown->at) < lg_noise(cost->has_cpu ? &one->cpu_same : &one->wall_same))
+		return ", which is within the noise";
+	return "";
+}
+
 /* The verdict with its measure, figure and limit. A reason in why_text has these already. */
 static const char *headline(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 			    const struct lg_cost *cost, char text[HEADLINE_SIZE])
 {
 	const char *verdict = verdicts[cost->verdict], *measure = cost->has_cpu ? "CPU" : "service time";
 	double change = (cost->has_cpu ? cost->v[0].cpu : cost->v[0].wall).share.at * 100;
-	char buffer[160];
+	char buffer[160], qualifier[160];
 	const char *why = reason(target, cost, buffer, sizeof buffer);
 
 	if (spec->ndoses > 0)
@@ -235,8 +251,8 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 	else if (why == cost->why_text)
 		snprintf(text, HEADLINE_SIZE, "%s: %s", verdict, why);
 	else if (spec->margin < 0)
-		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%; %s", verdict, measure, change,
-			 *why ? why : "give --margin for a verdict");
+		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%%s; %s", verdict, measure, change,
+			 qualify(cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
 	else
 		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %% (margin %.2f %%)%s%s", verdict,
 			 measure, change, spec->margin * 100, *why ? "; " : "", why);

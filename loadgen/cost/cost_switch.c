@@ -83,8 +83,14 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 /* Collecting an observer's metrics after every slice would take the broker longer than the slice does. */
 static int call_observer(const char *control, const json_t *body, struct lg_in_force *now, struct kt_err *err)
 {
-	json_t *brokers = lg_control_call(control, body ? "PUT" : "GET", "/v1/observer?metrics=0", body, err);
+	const char *method = body ? "PUT" : "GET";
+	struct kt_err why = {0};
+	json_t *brokers = lg_control_call(control, method, "/v1/observer?metrics=0", body, &why);
 
+	if (why.code == KT_EPEER) /* a fakebroker before 0.4.0 rejects the parameter */
+		brokers = lg_control_call(control, method, "/v1/observer", body, err);
+	else if (why.code)
+		kt_fail(err, why.code, "%s", why.text);
 	if (brokers)
 		take_observers(brokers, now, err);
 	json_decref(brokers);

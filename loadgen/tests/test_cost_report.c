@@ -78,6 +78,20 @@ static void two_brokers_of_which_one_is_cheaper(void **state)
 	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %)\n", true);
 }
 
+static void the_headline_without_a_margin(void **state)
+{
+	(void)state;
+	spec.margin = -1;
+	cost.verdict = LG_COST_MEASURED;
+	cost.has_cpu = true;
+	cost.v[0].cpu.share = cost.v[0].wall.share = (struct lg_interval){.at = 0.04, .low = 0.03, .high = 0.05};
+	says("\nmeasured: CPU per request changed by +4.00 %; give", true);
+	cost.v[0].cpu_same.share.high = 0.06;
+	says("by +4.00 %, which is within the noise;", true);
+	cost.v[0].wall.share = (struct lg_interval){.at = 9, .low = 8, .high = 10};
+	says("by +4.00 %, and time per request at full speed by +900.00 %;", true);
+}
+
 /* An overloaded broker, with intervals from few rounds. */
 static void large_figures(void **state)
 {
@@ -114,6 +128,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(one_quad_and_several, make),
+		cmocka_unit_test_setup(the_headline_without_a_margin, make),
 		cmocka_unit_test_setup(large_figures, make),
 		cmocka_unit_test_setup(two_brokers_of_which_one_is_cheaper, make),
 	};
