@@ -132,7 +132,7 @@ int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_out
 	case KT_ENET:
 	case KT_ETIMEOUT:
 		out->idle_ms = code == KT_ETIMEOUT ? 0 : MAX(link->quiet_ms, kc_now_ms() - link->sent_at);
-		out->session_ended = code != KT_ETIMEOUT && link->conn && kc_reauth_due(link->conn);
+		out->session_ended = cf_link_session_ended(link);
 		return 0;
 	case KT_ENOMEM:
 		*err = why;

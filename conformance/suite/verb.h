@@ -43,7 +43,7 @@ struct cf_outcome {
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
 	int64_t idle_ms;      /* if the connection ended instead of a response: how long it had been quiet */
-	bool session_ended;   /* its SASL session was due for renewal then, and so may have expired */
+	bool session_ended;   /* see cf_link_session_ended() */
 };
 
 #define CF_SESSION_ENDED                                                                                  \

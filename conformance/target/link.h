@@ -55,6 +55,9 @@ struct cf_link {
 
 /* Connects and asks ApiVersions unless the link is open. */
 int cf_link_open(struct cf_link *link, struct kt_err *err);
+/* Whether the connection has ended while its SASL session was due for renewal. A broker closes it if the session
+ * expires before it reads a request. */
+bool cf_link_session_ended(const struct cf_link *link);
 /* Connects again if the broker has closed the connection after at least two idle seconds, as it does after
  * connections.max.idle.ms. */
 int cf_link_reopen_idle(struct cf_link *link, struct kt_err *err);

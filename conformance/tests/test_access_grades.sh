@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/secured.sh
 result=$dir/out/result.json
 only_cases sanity authorization/{{topic.produce,acl.revoke,transaction.{init,end}}.json,'group.[js]*'} \
-	'authorization/grant.consumer-*' produce/pipelined.json
+	'authorization/grant.consumer-*' produce/pipelined.json offsets/member.concurrent-commits.json
 # run CASE [OPTION...]
 run() {
 	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --unprivileged-config "$dir/bob" \
@@ -73,4 +73,8 @@ rules "${short_session[@]}" '{"match": {"api": "Fetch", "nth": 1}, "action": {"c
 expect 0 'one that expires before a single request' "$build/conformance" run -b "$bootstrap" \
 	--command-config "$dir/admin" --only sanity.target
 says 'reran case sanity.target: step . fetch.*SASL session expired'
+rules "${short_session[@]}" '{"match": {"api": "OffsetCommit"}, "action": {"close": true}}'
+expect 4 'and in every attempt of a race' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only offsets.member.concurrent-commits
+says '^inconclusive .*SASL session expired'
 finish

@@ -24,6 +24,7 @@ static json_t *answer_of(struct cf_request *request, struct cf_outcome *out, str
 		json_array_extend(json_object_get(out->evidence, ways[i]), json_object_get(one.evidence, ways[i]));
 	json_object_set(out->evidence, "unreadable", json_object_get(one.evidence, "unreadable"));
 	out->answered = out->answered || one.answered;
+	out->session_ended = out->session_ended || one.session_ended;
 	if (out->fate == CF_KEPT)
 		out->fate = fate;
 	answer = one.body ? json_incref(one.body) : json_null();

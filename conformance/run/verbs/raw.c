@@ -56,8 +56,10 @@ static void read_several(struct cf_link *link, int n, struct cf_outcome *out)
 	for (int i = 0; i < n; i++) {
 		struct kt_err why = {0};
 
-		if (cf_link_receive_any(link, out->evidence, &correlation, &why))
+		if (cf_link_receive_any(link, out->evidence, &correlation, &why)) {
+			out->session_ended = cf_link_session_ended(link);
 			break;
+		}
 		json_array_append_new(ids, json_integer(correlation));
 		out->answered = true;
 	}
