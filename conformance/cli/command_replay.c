@@ -159,7 +159,7 @@ static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incid
 		log = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, 1, &log_row);
 	bool log_decides = !status && log && cf_row_verdict(log_row) != CF_UNSUPPORTED;
 
-	cf_replay_print_outcome(incident, row, log_row, log_decides ? log_row : row);
+	cf_replay_print_outcome(incident, row, log_row, log_decides);
 	json_decref(row);
 	json_decref(log_row);
 	return log_decides ? log : status;

@@ -116,7 +116,7 @@ static int check_partitions(const struct cf_rules *rules, const struct cf_profil
 		return 0;
 	return kt_fail(err, KT_EUSAGE,
 		       "--policy: the run may create several topics with %d partitions each; more than %d need "
-		       "--cluster-wide, which is only safe on a test cluster",
+		       "--cluster-wide, which " CF_CLUSTER_WIDE_RISK,
 		       count, MAX_HARMLESS_PARTITIONS);
 }
 

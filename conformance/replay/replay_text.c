@@ -133,11 +133,12 @@ static void print_log(const struct cf_incident *incident, json_t *row)
 	else if (cf_row_verdict(row) <= CF_PASS_LENIENT)
 		printf("  -- as expected");
 	else
-		put_clean("  -- NOT AS EXPECTED: ", cf_text(row, "reason"));
+		put_clean(cf_row_verdict(row) == CF_FAIL ? "  -- NOT AS EXPECTED: " : "  -- no result: ",
+			  cf_text(row, "reason"));
 	putchar('\n');
 }
 
-void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, json_t *log_row, json_t *decisive)
+void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, json_t *log_row, bool log_decides)
 {
 	json_t *steps = json_object_get(row, "steps"), *step;
 	size_t i, answers = 0;
@@ -153,7 +154,10 @@ void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, js
 	}
 	if (log_row)
 		print_log(incident, log_row);
-	print_verdict(decisive);
+	if (log_decides)
+		printf("\n%s: see the log check above\n", cf_text(log_row, "verdict"));
+	else
+		print_verdict(row);
 }
 
 void cf_replay_print_steps(json_t *row)

@@ -5,8 +5,8 @@
 #include "conformance/suite/incident.h"
 
 void cf_replay_print_head(const struct cf_incident *incident);
-/* Ends with the verdict of `decisive`, which is one of the two rows. log_row is NULL if the incident has no log. */
-void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, json_t *log_row, json_t *decisive);
+/* Ends with the verdict of the whole incident. log_row is NULL if the incident has no log. */
+void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, json_t *log_row, bool log_decides);
 void cf_replay_print_steps(json_t *row);
 
 #endif

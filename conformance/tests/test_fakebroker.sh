@@ -85,6 +85,9 @@ rules '{"match": {"api": "Produce"}, "action": {"ackWithoutApply": true}}'
 expect 1 'an incident that fails, but whose log is served' "$build/conformance" replay S15 --bootstrap-server "$at"
 says '^log check .* -- as expected$'
 equal 'ends with the failure' "$(tail -n 1 "$dir/log" | cut -d: -f1)" fail
+rules '{"match": {"api": "Fetch"}, "action": {"close": true}}'
+expect 1 'an incident whose log is not served' "$build/conformance" replay S15 --bootstrap-server "$at"
+equal 'ends with that failure' "$(tail -n 1 "$dir/log")" 'fail: see the log check above'
 rules
 expect 2 'an incident that there is not' "$build/conformance" replay S99 --bootstrap-server "$at"
 expect 0 'probe' "$build/conformance" probe --bootstrap-server "$at" --write "$dir/probed.json"
