@@ -222,17 +222,20 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 }
 
 /* Without a margin, nothing else says that the change in CPU is noise, or that a hook which blocks costs far more. */
-static const char *qualify(const struct lg_cost *cost, char *text, size_t size)
+static const char *qualify(const struct lg_cost_spec *spec, const struct lg_cost *cost, char *text, size_t size)
 {
 	const struct lg_comparison *one = &cost->v[0];
 	const struct lg_interval *wall = &one->wall.share, *shown = cost->has_cpu ? &one->cpu.share : wall;
 
 	if (cost->has_cpu && wall->low > fmax(shown->high, 0) + lg_noise(&one->wall_same)) {
-		snprintf(text, size, ", and time per request at full speed by %+.2f %%", wall->at * 100);
+		if (spec->rate > 0)
+			snprintf(text, size, ", max requests/s by %+.0f %%", one->throughput.share.at * 100);
+		else
+			snprintf(text, size, ", service time by %+.0f %%", wall->at * 100);
 		return text;
 	}
 	if (fabs(shown->at) < lg_noise(cost->has_cpu ? &one->cpu_same : &one->wall_same))
-		return ", which is within the noise";
+		return " (within the noise)";
 	return "";
 }
 
@@ -252,7 +255,7 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 		snprintf(text, HEADLINE_SIZE, "%s: %s", verdict, why);
 	else if (spec->margin < 0)
 		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%%s; %s", verdict, measure, change,
-			 qualify(cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
+			 qualify(spec, cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
 	else
 		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %% (margin %.2f %%)%s%s", verdict,
 			 measure, change, spec->margin * 100, *why ? "; " : "", why);

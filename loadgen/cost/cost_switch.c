@@ -80,17 +80,24 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 	return 0;
 }
 
-/* Collecting an observer's metrics after every slice would take the broker longer than the slice does. */
-static int call_observer(const char *control, const json_t *body, struct lg_in_force *now, struct kt_err *err)
+/* Collecting an observer's metrics after every slice would take the broker longer than the slice does. A fakebroker
+ * before 0.4.0 rejects the parameter that prevents it. */
+static const char *choose_observer_path(const char *control)
 {
-	const char *method = body ? "PUT" : "GET";
-	struct kt_err why = {0};
-	json_t *brokers = lg_control_call(control, method, "/v1/observer?metrics=0", body, &why);
+	static const char without_metrics[] = "/v1/observer?metrics=0";
+	json_t *brokers = lg_control_call(control, "GET", without_metrics, NULL, &(struct kt_err){0});
+	const char *path = brokers ? without_metrics : "/v1/observer";
 
-	if (why.code == KT_EPEER) /* a fakebroker before 0.4.0 rejects the parameter */
-		brokers = lg_control_call(control, method, "/v1/observer", body, err);
-	else if (why.code)
-		kt_fail(err, why.code, "%s", why.text);
+	json_decref(brokers);
+	return path;
+}
+
+static int call_observer(const struct lg_switcher *switcher, const json_t *body, struct lg_in_force *now,
+			 struct kt_err *err)
+{
+	json_t *brokers =
+		lg_control_call(switcher->target->control, body ? "PUT" : "GET", switcher->observer_path, body, err);
+
 	if (brokers)
 		take_observers(brokers, now, err);
 	json_decref(brokers);
@@ -110,8 +117,8 @@ static void hide_options(json_t *options, struct kt_err *err)
 
 /* Options are always given, none as {}: else observers of the same class would stay, with the options and the counts
  * that they have. */
-static int put_observer(const char *control, const struct lg_variant *variant, int64_t id, struct lg_in_force *now,
-			struct kt_err *err)
+static int put_observer(const struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
+			struct lg_in_force *now, struct kt_err *err)
 {
 	json_t *body = json_pack("{s:s, s:s*, s:o, s:o*}", "classes", variant->classes, "mode", variant->mode,
 				 "options", variant->options ? json_incref(variant->options) : json_object(),
@@ -119,7 +126,7 @@ static int put_observer(const char *control, const struct lg_variant *variant, i
 
 	if (!body)
 		return kt_fail(err, KT_EUSAGE, "cannot install the observer: its class name is not valid UTF-8");
-	if (call_observer(control, body, now, err))
+	if (call_observer(switcher, body, now, err))
 		hide_options(variant->options, err);
 	json_decref(body);
 	return err->code;
@@ -220,9 +227,7 @@ static int await_agent(struct lg_switcher *switcher, struct kt_err *err)
 
 int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err)
 {
-	const char *control = switcher->target->control;
-
-	return control ? call_observer(control, NULL, now, err) : read_agent(switcher, now, err);
+	return switcher->target->control ? call_observer(switcher, NULL, now, err) : read_agent(switcher, now, err);
 }
 
 void lg_agent_select(struct lg_switcher *switcher, int64_t id)
@@ -237,7 +242,7 @@ int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *va
 
 	switcher->changed = true;      /* or not, if the answer is lost */
 	if (switcher->target->control)
-		return put_observer(switcher->target->control, variant, id, now, err);
+		return put_observer(switcher, variant, id, now, err);
 	lg_agent_select(switcher, id);
 	if (alter(switcher->blocks, broker_of(switcher), (struct lg_properties){2, changes}, err) ||
 	    await_agent(switcher, err))
@@ -324,6 +329,8 @@ int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *
 	*switcher = (struct lg_switcher){.target = target, .blocks = blocks};
 	snprintf(switcher->broker, sizeof switcher->broker, "%d", (int)blocks->leader.id);
 	kw_arena_init(&switcher->arena, 16 << 20);
+	if (target->control)
+		switcher->observer_path = choose_observer_path(target->control);
 	if (target->what == LG_SWITCH_VALIDATOR)
 		validator_configs(b, &switcher->arena, &switcher->saved, err);
 	else if (lg_read_observer(switcher, &switcher->before, err) == 0 && !target->control)
@@ -365,7 +372,7 @@ static int restore(struct lg_switcher *switcher, int64_t deadline, struct kt_err
 	struct lg_in_force now;
 
 	if (switcher->saved.n == 0)
-		return put_observer(switcher->target->control, &before, 0, &now, err);
+		return put_observer(switcher, &before, 0, &now, err);
 	if (lg_blocks_redial(blocks, resource.type == LG_RESOURCE_BROKER ? blocks->leader.id : -1, deadline, err))
 		return err->code;
 	return alter(blocks, resource, switcher->saved, err);

@@ -92,4 +92,13 @@ expect 0 'a background thread of a second broker' "$build/loadgen" cost --a "$a"
 	--pid-b "$pid" -t two "${short[@]}" --out "$dir/out"
 holds "$result" '.comparisons[0].cpu.bNs > 400000'
 
+# This observer logs each time that its metrics are collected.
+sed 's/sink->metric(sink, .*/self->host->log(self->host, KASSAY_WARN, "collected");/' fixtures/plugins/slow_requests.c |
+	cc -shared -fPIC -Ifakebroker/hooks -o "$dir/collected.so" -x c - || exit 1
+start --port 0 --plugin "$dir/collected.so" || exit 1
+expect 0 'an observer with metrics' cost --observer SlowRequests "${short[@]}"
+curl -s -X PUT "$control/v1/observer" -d '{"classes": "SlowRequests"}' >/dev/null
+stop "$pid"
+equal 'only the request after the run has collected them' "$(grep -c collected "$err")" 1
+
 finish

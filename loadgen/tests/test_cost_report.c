@@ -87,9 +87,12 @@ static void the_headline_without_a_margin(void **state)
 	cost.v[0].cpu.share = cost.v[0].wall.share = (struct lg_interval){.at = 0.04, .low = 0.03, .high = 0.05};
 	says("\nmeasured: CPU per request changed by +4.00 %; give", true);
 	cost.v[0].cpu_same.share.high = 0.06;
-	says("by +4.00 %, which is within the noise;", true);
+	says("by +4.00 % (within the noise);", true);
 	cost.v[0].wall.share = (struct lg_interval){.at = 9, .low = 8, .high = 10};
-	says("by +4.00 %, and time per request at full speed by +900.00 %;", true);
+	says("by +4.00 %, service time by +900 %;", true);
+	spec.rate = 1000;
+	cost.v[0].throughput.share.at = -0.9;
+	says("by +4.00 %, max requests/s by -90 %;", true);
 }
 
 /* An overloaded broker, with intervals from few rounds. */

@@ -125,6 +125,7 @@ static const struct {
 	{404, "GET", "/v1/rules/nope", NULL, "there is no fault injection rule \"nope\""},
 	{404, "DELETE", "/v1/rules/nope", NULL, "there is no fault injection rule \"nope\""},
 	{400, "PUT", "/v1/observer", NULL, "PUT /v1/observer needs a body: a JSON object"},
+	{400, "PUT", "/v1/observer?metrics=2", "{}", "metrics: must be 0 to 1, not 2"},
 	{400, "PUT", "/v1/observer", "{}", "body:1: $: missing member \"classes\""},
 	{400, "PUT", "/v1/observer", "{\"classes\": \"TrafficObservr\"}",
 	 "no observer 'TrafficObservr', did you mean 'TrafficObserver'"},
