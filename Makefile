@@ -106,8 +106,8 @@ help-all:
 
 .PHONY: deps
 deps:
-	@$(if $(NO_DEPS),:,$(if $(filter check,$(MAKECMDGOALS)),fixtures/packages/install.sh $(PACKAGES) mold || :,:))
-	@$(if $(NO_DEPS),:,fixtures/packages/install.sh $(if $(filter deps demo check,$(MAKECMDGOALS)),,--ask) $(PACKAGES))
+	@$(if $(filter check,$(MAKECMDGOALS)),fixtures/packages/install.sh $(PACKAGES) mold || :,:)
+	@fixtures/packages/install.sh $(if $(filter deps demo check,$(MAKECMDGOALS)),,--ask) $(PACKAGES)
 
 # ---- what was built with what ----------------------------------------------------------------------------------------
 

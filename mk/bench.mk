@@ -95,7 +95,7 @@ bench-payloads: $(COMPARE_PAYLOADS)
 	@$<
 $(COMPARE_PAYLOADS).o: lib/payload/bench/compare.cc
 	@mkdir -p $(@D)
-	@$(if $(NO_DEPS),:,fixtures/packages/install.sh --ask libsimdjson-dev libvalijson-dev rapidjson-dev)
+	@fixtures/packages/install.sh --ask libsimdjson-dev libvalijson-dev rapidjson-dev
 	$(CXX) -O2 -DNDEBUG -std=c++17 $(CPPFLAGS) -I. -c -o $@ $<
 $(COMPARE_PAYLOADS): %: %.o $(LIB_A)
 	$(call link,-lsimdjson)
