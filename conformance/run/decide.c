@@ -130,6 +130,18 @@ static const struct {
 	{"segment.bytes", "RECORD_LIST_TOO_LARGE"},
 };
 
+/* The set-up's topics go by variables. One with a name of its own is created by a step, and so has no pins. */
+static bool names_unpinned_topic(json_t *topics)
+{
+	json_t *topic;
+	size_t i;
+
+	json_array_foreach (topics, i, topic)
+		if (names_unpinned_topic(topic))
+			return true;
+	return json_is_string(topics) && strstr(json_string_value(topics), "${run}");
+}
+
 /* Returns a config that the cluster or --topic-config imposes on the case's topics and that explains a failure. */
 static const char *imposed_config(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
 				  const struct cf_judgement *j)
@@ -146,7 +158,11 @@ static const char *imposed_config(const struct cf_run *run, const struct cf_step
 			return name;
 	for (size_t i = 0; i < sizeof config_effects / sizeof *config_effects; i++) {
 		name = config_effects[i].config;
-		if (json_object_get(run->target->unpinned, name) && !cf_mentions(run->instance->cas->doc.root, name) &&
+		bool differs = json_object_get(run->target->unpinned, name) ||
+			       (json_object_get(run->target->pins, name) &&
+				names_unpinned_topic(json_object_get(step->args, "topic")));
+
+		if (differs && !cf_mentions(run->instance->cas->doc.root, name) &&
 		    strcmp(kw_error_name(j->error), config_effects[i].effect) == 0)
 			return name;
 	}

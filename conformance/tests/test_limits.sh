@@ -214,4 +214,10 @@ rules "$(deny POLICY_VIOLATION '"fields": {"topics.numPartitions": -1}')" \
 	'{"match": {"api": "ListOffsets"}, "action": {"set": {"topics.partitions.offset": 0}}}'
 expect 1 'a lost record after a request to another leader' run --only records.spread --skip 'sanity.*'
 holds "$result" '[.causes[].kind] == ["records-lost"]'
+
+only_cases sanity produce/topics.json topics/assignments.json
+start --port 0 --set log.message.timestamp.before.max.ms=60000 || exit 1
+expect 0 'a default that only the set-up overrides' run --only topics.assignments --only produce.topics
+says '^pass +produce.topics'
+says '^unsupported +topics.assignments .*topic config message.timestamp.before.max.ms'
 finish

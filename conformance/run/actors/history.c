@@ -7,7 +7,7 @@
 
 #include "lib/text/array.h"
 
-/* Timestamps lie in the past, and within any broker's limits. */
+/* Timestamps lie in the past, and within the limits that most brokers set. */
 enum { START_AGO_S = 120, WHOLE = 100 };
 
 struct cf_actor *cf_actor_find(struct cf_run *run, const char *name, struct kt_err *err)
