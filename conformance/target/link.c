@@ -60,11 +60,6 @@ static int renew_session(struct cf_link *link, struct kt_err *err)
 	return kc_log_in(link->conn, kc_now_ms() + link->timeout, err);
 }
 
-bool cf_link_session_ended(const struct cf_link *link)
-{
-	return link->conn && kc_fate(link->conn) != KC_OPEN && kc_reauth_due(link->conn);
-}
-
 int cf_link_open(struct cf_link *link, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + link->timeout;

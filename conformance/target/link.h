@@ -8,6 +8,7 @@
 #include "conformance/base/registration_layout.h"
 #include "conformance/suite/verb.h"
 #include "lib/client/client.h"
+#include "lib/client/login.h"
 
 enum { CF_LATEST = -1 };
 
@@ -57,7 +58,11 @@ struct cf_link {
 int cf_link_open(struct cf_link *link, struct kt_err *err);
 /* Whether the connection has ended while its SASL session was due for renewal. A broker closes it if the session
  * expires before it reads a request. */
-bool cf_link_session_ended(const struct cf_link *link);
+static inline bool cf_link_session_ended(const struct cf_link *link)
+{
+	return link->conn && kc_fate(link->conn) != KC_OPEN && kc_reauth_due(link->conn);
+}
+
 /* Connects again if the broker has closed the connection after at least two idle seconds, as it does after
  * connections.max.idle.ms. */
 int cf_link_reopen_idle(struct cf_link *link, struct kt_err *err);

@@ -102,7 +102,8 @@ expect 2 'a config that the topic lacks' conformance replay "$dir/a.batches" -b 
 says 'topic-config cleanup.policy cannot be applied: topic a exists'
 expect 2 'the same for a capture' conformance replay "$dir/unknown.pcap" -b "$bootstrap" --topic-config retention.ms=1
 expect 0 'configs that it has, in any spelling' conformance replay "$dir/a.batches" -b "$bootstrap" --topic a \
-	--topic-config retention.ms=+86400000 --topic-config preallocate=FALSE --topic-config min.cleanable.dirty.ratio=.50
+	--topic-config retention.ms=+86400000 --topic-config preallocate=FALSE \
+	--topic-config min.cleanable.dirty.ratio=.50
 equal 'only that replay has written' "$(client -C -t a -e -q | wc -l)" 2
 
 # ---- a client that breaks off, and one that resets; a broker that is asked to end ----
