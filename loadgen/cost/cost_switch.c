@@ -13,6 +13,7 @@
 #define OBSERVERS "observer.class.name"
 #define KEEP "observer.keep"
 #define AGENT_STATUS "kit.agent.status"
+#define WITHOUT_METRICS "/v1/observer?metrics=0"
 
 /* ---- observers ---- */
 
@@ -82,21 +83,20 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 
 /* Collecting an observer's metrics after every slice would take the broker longer than the slice does. A fakebroker
  * before 0.4.0 rejects the parameter that prevents it. */
-static const char *choose_observer_path(const char *control)
+static bool can_skip_metrics(const char *control)
 {
-	static const char without_metrics[] = "/v1/observer?metrics=0";
-	json_t *brokers = lg_control_call(control, "GET", without_metrics, NULL, &(struct kt_err){0});
-	const char *path = brokers ? without_metrics : "/v1/observer";
+	json_t *brokers = lg_control_call(control, "GET", WITHOUT_METRICS, NULL, &(struct kt_err){0});
+	bool is_accepted = brokers != NULL;
 
 	json_decref(brokers);
-	return path;
+	return is_accepted;
 }
 
 static int call_observer(const struct lg_switcher *switcher, const json_t *body, struct lg_in_force *now,
 			 struct kt_err *err)
 {
-	json_t *brokers =
-		lg_control_call(switcher->target->control, body ? "PUT" : "GET", switcher->observer_path, body, err);
+	const char *path = switcher->skips_metrics ? WITHOUT_METRICS : "/v1/observer";
+	json_t *brokers = lg_control_call(switcher->target->control, body ? "PUT" : "GET", path, body, err);
 
 	if (brokers)
 		take_observers(brokers, now, err);
@@ -329,8 +329,7 @@ int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *
 	*switcher = (struct lg_switcher){.target = target, .blocks = blocks};
 	snprintf(switcher->broker, sizeof switcher->broker, "%d", (int)blocks->leader.id);
 	kw_arena_init(&switcher->arena, 16 << 20);
-	if (target->control)
-		switcher->observer_path = choose_observer_path(target->control);
+	switcher->skips_metrics = target->control && can_skip_metrics(target->control);
 	if (target->what == LG_SWITCH_VALIDATOR)
 		validator_configs(b, &switcher->arena, &switcher->saved, err);
 	else if (lg_read_observer(switcher, &switcher->before, err) == 0 && !target->control)
