@@ -81,17 +81,6 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 	return 0;
 }
 
-/* Collecting an observer's metrics after every slice would take the broker longer than the slice does. A fakebroker
- * before 0.4.0 rejects the parameter that prevents it. */
-static bool can_skip_metrics(const char *control)
-{
-	json_t *brokers = lg_control_call(control, "GET", WITHOUT_METRICS, NULL, &(struct kt_err){0});
-	bool is_accepted = brokers != NULL;
-
-	json_decref(brokers);
-	return is_accepted;
-}
-
 static int call_observer(const struct lg_switcher *switcher, const json_t *body, struct lg_in_force *now,
 			 struct kt_err *err)
 {
@@ -320,6 +309,17 @@ static struct lg_resource altered_resource(const struct lg_switcher *switcher)
 	return switcher->target->what == LG_SWITCH_VALIDATOR ? topic_of(switcher->blocks) : broker_of(switcher);
 }
 
+/* Collecting an observer's metrics after every slice would take the broker longer than the slice does. A fakebroker
+ * before 0.4.0 rejects the parameter that prevents it. */
+static int save_fakebroker_observer(struct lg_switcher *switcher, struct kt_err *err)
+{
+	switcher->skips_metrics = true;
+	if (call_observer(switcher, NULL, &switcher->before, &(struct kt_err){0}) == 0)
+		return 0;
+	switcher->skips_metrics = false;
+	return call_observer(switcher, NULL, &switcher->before, err);
+}
+
 int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *target, struct lg_blocks *blocks,
 		     const struct lg_variant *b, struct kt_err *err)
 {
@@ -329,10 +329,11 @@ int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *
 	*switcher = (struct lg_switcher){.target = target, .blocks = blocks};
 	snprintf(switcher->broker, sizeof switcher->broker, "%d", (int)blocks->leader.id);
 	kw_arena_init(&switcher->arena, 16 << 20);
-	switcher->skips_metrics = target->control && can_skip_metrics(target->control);
 	if (target->what == LG_SWITCH_VALIDATOR)
 		validator_configs(b, &switcher->arena, &switcher->saved, err);
-	else if (lg_read_observer(switcher, &switcher->before, err) == 0 && !target->control)
+	else if (target->control)
+		save_fakebroker_observer(switcher, err);
+	else if (read_agent(switcher, &switcher->before, err) == 0)
 		lg_properties_cut(&switcher->arena, of_agent, 2, &switcher->saved, err);
 	if (err->code || switcher->saved.n == 0)
 		return err->code;

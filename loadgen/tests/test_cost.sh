@@ -157,7 +157,7 @@ expect 2 'a misspelt member' cost --scenario "$dir/wrong.json" "${one[@]}" --swi
 says 'quads'
 echo '{"b": {"classes": "NoSuchObserver"}}' >"$dir/none.json"
 expect 3 'an observer that is not there' cost --scenario "$dir/none.json" "${one[@]}" --switch observer --margin 2%
-says 'the control API returned HTTP status 400 for PUT /v1/observer.*: .*NoSuchObserver'
+says 'the control API returned HTTP status 400 for PUT /v1/observer\?metrics=0: .*NoSuchObserver'
 echo '{"b": {"classes": "SlowObserver", "options": {"SlowObserver.usec": "5"}}}' >"$dir/option.json"
 expect 3 'a misspelt option' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
 says "'SlowObserver.usec' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"
