@@ -1,4 +1,6 @@
 /* report: the matrix of several results, or one result in another format. */
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -52,13 +54,16 @@ static void write_page(json_t *results, struct kt_err *err)
 	puts("/report.html");
 }
 
-static bool write_format(json_t *result)
+static bool write_format(json_t *result, const char *file)
 {
+	char path[PATH_MAX];
+
 	if (format == BASELINE)
 		return cf_write_baseline(stdout, result);
 	if (format != TEXT)
 		return cf_format_find(format_names[format])->write(stdout, result);
-	cf_text_summary(stdout, result, true, false);
+	snprintf(path, sizeof path, "%s", file);
+	cf_text_summary(stdout, result, dirname(path), true, false);
 	cf_text_verdict(stdout, result, false);
 	return ferror(stdout) == 0;
 }
@@ -72,7 +77,7 @@ static int print_result(int count, const char *file)
 		kt_fail(&err, KT_EUSAGE, "--format prints one result: give exactly one result.json, and no --out");
 	else
 		result = cf_result_load(file, &err);
-	if (result && (!write_format(result) || fflush(stdout)))
+	if (result && (!write_format(result, file) || fflush(stdout)))
 		kt_fail(&err, KT_EFILE, "cannot write the report to standard output");
 	json_decref(result);
 	if (err.code)

@@ -131,7 +131,7 @@ static void print_table_take(FILE *out, const char *title, json_t *families)
 	json_decref(families);
 }
 
-static void print_cause(FILE *out, json_t *cause)
+static void print_cause(FILE *out, json_t *cause, const char *dir)
 {
 	json_t *cases = json_object_get(cause, "cases");
 
@@ -143,11 +143,13 @@ static void print_cause(FILE *out, json_t *cause)
 	fputs(json_array_size(cases) > 1 ? "       such as " : "       in ", out);
 	kt_put_clean(out, json_string_value(json_array_get(cases, 0)));
 	put(out, " (", cf_text(cause, "title"), ")\n");
-	if (*cf_text(cause, "report"))
-		put(out, "       bug report: ", cf_text(cause, "report"), "\n");
+	if (*cf_text(cause, "report")) {
+		put(out, "       bug report: ", dir ? dir : ".", "/");
+		put(out, "", cf_text(cause, "report"), "\n");
+	}
 }
 
-static void print_section(FILE *out, json_t *result, enum cf_section section, bool all, bool color)
+static void print_section(FILE *out, json_t *result, const char *dir, enum cf_section section, bool all, bool color)
 {
 	json_t *causes = cf_causes_in(result, section);
 	size_t count = json_array_size(causes), most = all ? count : max_causes[section];
@@ -155,7 +157,7 @@ static void print_section(FILE *out, json_t *result, enum cf_section section, bo
 	if (count)
 		fprintf(out, "\n%s:\n", cf_section_title(section));
 	for (size_t i = 0; i < count && i < most; i++)
-		print_cause(out, json_array_get(causes, i));
+		print_cause(out, json_array_get(causes, i), dir);
 	if (count > most)
 		fprintf(out, "       further causes: %zu (see `conformance report RESULT --format text`)\n",
 			count - most);
@@ -220,7 +222,7 @@ static void print_remarks(FILE *out, json_t *result)
 	json_decref(remarks);
 }
 
-void cf_text_summary(FILE *out, json_t *result, bool all, bool color)
+void cf_text_summary(FILE *out, json_t *result, const char *dir, bool all, bool color)
 {
 	json_t *rows = json_object_get(result, "cases"), *target = json_object_get(result, "target");
 	const char *note = cf_text(result, "note");
@@ -240,7 +242,7 @@ void cf_text_summary(FILE *out, json_t *result, bool all, bool color)
 	if (*note)
 		put(out, "", note, "\n");
 	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
-		print_section(out, result, section, all, color);
+		print_section(out, result, dir, section, all, color);
 	cf_text_policy(out, json_object_get(result, "policy"));
 	print_baseline(out, result, color);
 	print_untested(out, result);

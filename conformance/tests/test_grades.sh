@@ -58,7 +58,9 @@ rule Fetch '"fields": {"isolationLevel": 1}' '{"set": {"responses.partitions.abo
 expect 1 'aborted records are delivered' run --only transactions.recovery.restart@v5
 lowered 'transactions unsafe'
 holds "$result" '.causes[0] | .harm == "lost or changed data" and .when == "after a producer restarts"'
-says '^ +bug report: failures/transactions.recovery.restart@v5/report.md$'
+says "^ +bug report: $dir/out/failures/transactions.recovery.restart@v5/report.md$"
+expect 0 'the same result as text' "$build/conformance" report "$result" --format text
+says "^ +bug report: $dir/out/failures/transactions.recovery.restart@v5/report.md$"
 equal 'the program has the changes and the failing read' "$(calls)" \
 	'setUp var write endTransaction write var write endTransaction read'
 equal 'and only the helpers that it uses' "$(grep -c 'void read(\|void joinGroup(' "$(report)")" 1
