@@ -212,16 +212,13 @@ static bool meet_topic(struct cf_sandbox *sandbox, const char *recorded)
 /* The replay does not alter an existing topic, so that must have the values of --topic-config already. */
 static void check_configs(struct cf_sandbox *sandbox, const char *topic, struct kt_err *err)
 {
-	json_t *wanted = sandbox->run.target->profile->topic_configs, *response = NULL, *value;
+	json_t *wanted = sandbox->run.target->profile->topic_configs, *response, *value;
 	struct cf_link *link = json_object_size(wanted) ? cf_run_link(&sandbox->run, "broker", NULL, err) : NULL;
 	const char *name;
 
 	if (!link)
 		return;
-	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
-		     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC, "resourceName",
-			       topic, "configurationKeys"),
-		     &response, err);
+	response = cf_topic_describe_configs(link, topic, err);
 	json_object_foreach (wanted, name, value) {
 		char path[NAME_SIZE];
 		const char *actual;

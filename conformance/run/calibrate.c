@@ -12,6 +12,7 @@
 #include "conformance/run/result.h"
 #include "conformance/run/run.h"
 #include "conformance/run/runner.h"
+#include "conformance/run/topics.h"
 #include "conformance/target/new_topic.h"
 
 /* Not a usual value of num.partitions. */
@@ -76,17 +77,6 @@ static void choose_pins(struct cf_target *target, struct cf_link *link, const ch
 	}
 }
 
-static json_t *describe(struct cf_link *link, const char *topic, struct kt_err *err)
-{
-	json_t *response;
-
-	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
-		     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC, "resourceName",
-			       topic, "configurationKeys"),
-		     &response, err);
-	return response;
-}
-
 /* Tries the flag on the scratch topic before it is trusted with broker configs and features. */
 static bool ignores_validate_only(struct cf_link *link, const char *topic)
 {
@@ -102,7 +92,7 @@ static bool ignores_validate_only(struct cf_link *link, const char *topic)
 			 &response, &err))
 		return false;
 	json_decref(response);
-	response = describe(link, topic, &err);
+	response = cf_topic_describe_configs(link, topic, &err);
 	applied = strcmp(cf_text(cf_at(response, "results[0].configs[name=retention.ms]"), "value"), marker) == 0;
 	json_decref(response);
 	return applied;
@@ -111,7 +101,7 @@ static bool ignores_validate_only(struct cf_link *link, const char *topic)
 static void read_defaults(struct cf_target *target, const char *topic, struct kt_err *err)
 {
 	struct cf_link link = cf_target_patient_broker(target);
-	json_t *response = describe(&link, topic, err);
+	json_t *response = cf_topic_describe_configs(&link, topic, err);
 
 	if (response) {
 		cf_target_add_settings(target, response);

@@ -130,16 +130,18 @@ static const struct {
 	{"segment.bytes", "RECORD_LIST_TOO_LARGE"},
 };
 
-/* The set-up's topics go by variables. One with a name of its own is created by a step, and so has no pins. */
-static bool names_unpinned_topic(json_t *topics)
+/* A topic has no pins if a case creates it with a request of its own. */
+static bool uses_unpinned_topic(const struct cf_run *run, const struct cf_step *step)
 {
-	json_t *topic;
+	json_t *given = json_object_get(step->args, "topic"), *topic;
+	json_t *topics = given ? cf_expand(given, run->vars, &(struct kt_err){0}) : NULL;
+	bool found = json_is_string(topics) && !cf_contains(run->pinned_topics, topics);
 	size_t i;
 
 	json_array_foreach (topics, i, topic)
-		if (names_unpinned_topic(topic))
-			return true;
-	return json_is_string(topics) && strstr(json_string_value(topics), "${run}");
+		found |= !cf_contains(run->pinned_topics, topic);
+	json_decref(topics);
+	return found;
 }
 
 /* Returns a config that the cluster or --topic-config imposes on the case's topics and that explains a failure. */
@@ -159,8 +161,7 @@ static const char *imposed_config(const struct cf_run *run, const struct cf_step
 	for (size_t i = 0; i < sizeof config_effects / sizeof *config_effects; i++) {
 		name = config_effects[i].config;
 		bool differs = json_object_get(run->target->unpinned, name) ||
-			       (json_object_get(run->target->pins, name) &&
-				names_unpinned_topic(json_object_get(step->args, "topic")));
+			       (json_object_get(run->target->pins, name) && uses_unpinned_topic(run, step));
 
 		if (differs && !cf_mentions(run->instance->cas->doc.root, name) &&
 		    strcmp(kw_error_name(j->error), config_effects[i].effect) == 0)
@@ -324,6 +325,9 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 {
 	struct cf_judgement j = judge_outcome(run, step, out, err);
 
+	/* Even where the step expects a closed connection, the broker may never have read the request. */
+	if (out->session_ended && cf_verdict_judged(j.verdict))
+		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, CF_SESSION_ENDED);
 	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(step, j.error))
 		j.kind = CF_KIND_UNAUTHORIZED;
 	if (j.kind == CF_KIND_ACCEPTED && run->instance && is_about_config_levels(run->instance->cas)) {
@@ -336,8 +340,6 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
 				       "the broker closed a connection that had been quiet for its "
 				       "connections.max.idle.ms; raise that setting");
-	if (j.verdict == CF_FAIL && out->session_ended)
-		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, CF_SESSION_ENDED);
 	j.is_side_check = j.verdict == CF_FAIL && out->is_side_check;
 	if (j.verdict == CF_FAIL && out->when)
 		snprintf(j.when, sizeof j.when, "%s", out->when);

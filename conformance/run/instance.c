@@ -44,6 +44,7 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->misroute = step->misroute;
 	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
 		step->verb->run(run, args, out, err);
+	run->obstacles.too_slow |= out->session_ended;
 	run->step = NULL;
 	run->actor = "";
 	run->misroute = false;
@@ -104,7 +105,6 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 	struct cf_judgement j;
 
 	cf_step_ask(run, step, out, &err);
-	run->obstacles.too_slow |= out->session_ended;
 	j = cf_decide_step(run, step, out, &err);
 	/* Of a race's responses, the decisive one counts, not the last. */
 	if (j.verdict == CF_FAIL && strcmp(step->verb->name, "race") == 0)

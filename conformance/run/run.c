@@ -20,6 +20,7 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 		.static_configs = json_object(), .permissions = json_object(), .observed_from = -1, .level = -1,
 		.acls = json_array(), .produced = json_object(), .acknowledged = json_object(),
 		.leaders = json_array(), .routes = json_object(), .served = json_object(),
+		.pinned_topics = json_array(),
 	};
 	run->prefix = json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index);
 	run->ids = (struct cf_ids){.given = json_object(), .prefix = json_string_value(run->prefix)};
@@ -32,7 +33,7 @@ void cf_run_fini(struct cf_run *run)
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
 			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix,
 			   run->ids.given, run->permissions, run->acls, run->produced, run->acknowledged, run->leaders,
-			   run->routes, run->served, run->struck_exchange};
+			   run->routes, run->served, run->struck_exchange, run->pinned_topics};
 
 	cf_history_free(run->history);
 	cf_link_close(&run->lookup);

@@ -93,6 +93,7 @@ struct cf_run {
 	json_t *asked;		    /* object: what cf_link_ask() leaves behind where the answer cannot be read */
 	uint64_t random;
 	json_t *topics;			  /* names of topics that were created */
+	json_t *pinned_topics;		  /* those of them that got the target's pins */
 	json_t *topic_ids;		  /* name -> id as text */
 	struct cf_ids ids;		  /* that the broker gave to the run */
 	json_t *stand_ins;		  /* for the ids that the case makes up (stand_ins.h), or NULL; borrowed */

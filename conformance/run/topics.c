@@ -237,7 +237,20 @@ int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *
 {
 	int partitions;
 
+	if (pins)
+		cf_append_unique(run->pinned_topics, json_string(name));
 	return create(run, name, spec, pins, &partitions, err) ? err->code : await(run, name, partitions, err);
+}
+
+json_t *cf_topic_describe_configs(struct cf_link *link, const char *topic, struct kt_err *err)
+{
+	json_t *response;
+
+	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
+		     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC, "resourceName",
+			       topic, "configurationKeys"),
+		     &response, err);
+	return response;
 }
 
 int cf_topics_await(struct cf_run *run, struct kt_err *err)

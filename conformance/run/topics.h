@@ -14,5 +14,7 @@ void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id);
 int cf_topics_await(struct cf_run *run, struct kt_err *err);
 /* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */
 int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err);
+/* Returns a new DescribeConfigs response with all configs of a topic, or NULL with err. */
+json_t *cf_topic_describe_configs(struct cf_link *link, const char *topic, struct kt_err *err);
 
 #endif

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/secured.sh
 result=$dir/out/result.json
 only_cases sanity authorization/{{topic.produce,acl.revoke,transaction.{init,end}}.json,'group.[js]*'} \
-	'authorization/grant.consumer-*' produce/pipelined.json offsets/member.concurrent-commits.json
+	'authorization/grant.consumer-*' produce/pipelined.json offsets/member.concurrent-commits.json frames/body.empty.json
 # run CASE [OPTION...]
 run() {
 	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --unprivileged-config "$dir/bob" \
@@ -77,4 +77,8 @@ rules "${short_session[@]}" '{"match": {"api": "OffsetCommit"}, "action": {"clos
 expect 4 'and in every attempt of a race' "$build/conformance" run -b "$bootstrap" \
 	--command-config "$dir/admin" --only offsets.member.concurrent-commits
 says '^inconclusive .*SASL session expired'
+rules "${short_session[@]}"
+expect 4 'a closed connection proves nothing then' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only frames.body.empty
+says '^inconclusive +frames.body.empty.*SASL session expired'
 finish

@@ -220,4 +220,9 @@ start --port 0 --set log.message.timestamp.before.max.ms=60000 || exit 1
 expect 0 'a default that only the set-up overrides' run --only topics.assignments --only produce.topics
 says '^pass +produce.topics'
 says '^unsupported +topics.assignments .*topic config message.timestamp.before.max.ms'
+cp conformance/cases/routing/spread.json "$KASSAY_DATA/cases/topics/"
+start --port 0 --nodes 3 --set log.message.timestamp.before.max.ms=60000 || exit 1
+rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_TIMESTAMP"}}'
+expect 1 'the same error on a topic that an actor creates with the override' run --only routing.spread --skip 'sanity.*'
+says '^fail +routing.spread.*INVALID_TIMESTAMP'
 finish

@@ -172,7 +172,6 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
 		return NULL;
 	cf_prefetch_watch(&call->prefetch, json_object_get(out->evidence, "response"));
-	call->run->obstacles.too_slow |= out->session_ended;
 	call->is_misled = false;
 	if (link == call->run->wrong_link)
 		follow_redirect(call, cf_first_error(out->body));

@@ -86,6 +86,7 @@ int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		administer(&call, KW_API_CreateTopics, "topics", json_incref(wanted));
 	} while (call.error == KW_ERR_TOPIC_ALREADY_EXISTS && cf_retry_until(deadline));
 	json_decref(request);
+	cf_append_unique(run->pinned_topics, json_string(topic.name));
 	return await_partitions(&call);
 }
 
