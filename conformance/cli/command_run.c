@@ -455,7 +455,7 @@ static int tell(struct session *session)
 	if (!session->result)
 		return complain_of_loss();
 	if (session->lines)
-		cf_text_summary(stdout, session->result, given.out, false, session->color);
+		cf_text_summary(stdout, session->result, given.out ? given.out : "", false, session->color);
 	else
 		cf_format_find(given.formats.v[0])->write(stdout, session->result);
 	if (session->lines)

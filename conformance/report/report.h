@@ -44,7 +44,7 @@ const struct cf_format *cf_format_find(const char *name);
 /* One line: verdict, id, and why it is not a pass. */
 void cf_text_row(FILE *out, json_t *row, bool color);
 /* Counts, failures by cause (the worst ones, or all), changes since the baseline, and untested cases.
- * dir holds the result and its bug reports; NULL means the current directory. */
+ * dir holds the result and its bug reports; it may be "". */
 void cf_text_summary(FILE *out, json_t *result, const char *dir, bool all, bool color);
 /* The last lines: the headline, and the rows of grades.h. */
 void cf_text_verdict(FILE *out, json_t *result, bool color);

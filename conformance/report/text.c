@@ -144,7 +144,7 @@ static void print_cause(FILE *out, json_t *cause, const char *dir)
 	kt_put_clean(out, json_string_value(json_array_get(cases, 0)));
 	put(out, " (", cf_text(cause, "title"), ")\n");
 	if (*cf_text(cause, "report")) {
-		put(out, "       bug report: ", dir ? dir : ".", "/");
+		put(out, "       bug report: ", dir, *dir && dir[strlen(dir) - 1] != '/' ? "/" : "");
 		put(out, "", cf_text(cause, "report"), "\n");
 	}
 }

@@ -57,13 +57,23 @@ static bool is_equivalent(const char *actual, const char *wanted)
 	return strcmp(actual, wanted) == 0 || (strcmp(wanted, "-1") == 0 && strcmp(actual, LONG_MAX_TEXT) == 0);
 }
 
+/* All numeric limits are maximums, except for the minimum ISR. */
+static bool is_stricter(const char *name, const char *actual, const char *wanted)
+{
+	long long limit = strtoll(actual, NULL, 10), assumed_limit = strtoll(wanted, NULL, 10);
+
+	return strcmp(name, "min.insync.replicas") == 0 ? limit > assumed_limit : limit < assumed_limit;
+}
+
 /* If the defaults cannot be read, every value that the broker accepts is pinned. */
 static void choose_pins(struct cf_target *target, struct cf_link *link, const char *topic, bool hidden)
 {
 	json_decref(target->pins);
 	json_decref(target->unpinned);
+	json_decref(target->stricter);
 	target->pins = json_object();
 	target->unpinned = json_object();
+	target->stricter = json_object();
 	for (size_t i = 0; !*target->create_failure && i < sizeof assumed / sizeof *assumed; i++) {
 		const char *name = assumed[i].name, *value = assumed[i].value;
 		const char *actual = json_string_value(json_object_get(target->settings, name));
@@ -74,6 +84,10 @@ static void choose_pins(struct cf_target *target, struct cf_link *link, const ch
 			json_object_set_new(target->pins, name, json_string(value));
 		else if (actual)
 			json_object_set_new(target->unpinned, name, json_string(actual));
+		else
+			continue;
+		if (!actual || is_stricter(name, actual, value))
+			json_object_set_new(target->stricter, name, json_true());
 	}
 }
 

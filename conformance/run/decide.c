@@ -160,10 +160,10 @@ static const char *imposed_config(const struct cf_run *run, const struct cf_step
 			return name;
 	for (size_t i = 0; i < sizeof config_effects / sizeof *config_effects; i++) {
 		name = config_effects[i].config;
-		bool differs = json_object_get(run->target->unpinned, name) ||
-			       (json_object_get(run->target->pins, name) && uses_unpinned_topic(run, step));
+		bool applies = json_object_get(run->target->stricter, name) &&
+			       (json_object_get(run->target->unpinned, name) || uses_unpinned_topic(run, step));
 
-		if (differs && !cf_mentions(run->instance->cas->doc.root, name) &&
+		if (applies && !cf_mentions(run->instance->cas->doc.root, name) &&
 		    strcmp(kw_error_name(j->error), config_effects[i].effect) == 0)
 			return name;
 	}
@@ -326,7 +326,7 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 	struct cf_judgement j = judge_outcome(run, step, out, err);
 
 	/* Even where the step expects a closed connection, the broker may never have read the request. */
-	if (out->session_ended && cf_verdict_judged(j.verdict))
+	if (out->session_ended && cf_verdict_judged(j.verdict) && j.kind != CF_KIND_UNREADABLE)
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, CF_SESSION_ENDED);
 	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(step, j.error))
 		j.kind = CF_KIND_UNAUTHORIZED;

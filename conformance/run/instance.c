@@ -44,13 +44,15 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->misroute = step->misroute;
 	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
 		step->verb->run(run, args, out, err);
-	run->obstacles.too_slow |= out->session_ended;
 	run->step = NULL;
 	run->actor = "";
 	run->misroute = false;
 	run->wrong_link = NULL;
-	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION)
+	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION) {
 		out->fate = cf_link_fate(run->used, out->evidence);
+		out->session_ended |= run->used->ended_when_due;
+	}
+	run->obstacles.too_slow |= out->session_ended;
 	json_decref(args);
 	return err->code;
 }

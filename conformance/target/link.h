@@ -41,6 +41,7 @@ struct cf_link {
 	bool stranger;           /* its requests are meant to be denied */
 	bool before_login;       /* the broker awaits a SASL exchange, so no request can test the connection */
 	bool was_refused;        /* the last failure to connect was because nothing listens there */
+	bool ended_when_due;     /* cf_link_fate() last found it closed while its SASL session was due for renewal */
 	bool unasked;            /* a frame came on it that answers nothing that was sent */
 	const struct cf_watcher *watcher;   /* or NULL */
 	struct cf_sent_request request;          /* the last one, if there is a watcher */

@@ -358,10 +358,11 @@ void cf_target_fini(struct cf_target *target)
 	json_decref(target->settings);
 	json_decref(target->pins);
 	json_decref(target->unpinned);
+	json_decref(target->stricter);
 	cf_limits_free(target->limits);
 	target->limits = NULL;
 	free(target->compaction);
 	target->compaction = NULL;
-	target->settings = target->pins = target->unpinned = NULL;
+	target->settings = target->pins = target->unpinned = target->stricter = NULL;
 	target->metadata = target->apis = target->controller_apis = NULL;
 }

@@ -47,6 +47,7 @@ struct cf_target {
 	json_t *settings;                /* name -> text: broker configs, topic defaults, feature levels; owned */
 	json_t *pins;                    /* topic configs that restore the defaults which cases assume; owned */
 	json_t *unpinned;                /* the configs that could not be pinned, with their values; owned */
+	json_t *stricter;                /* of both, those whose default may reject more than cases assume; owned */
 	struct cf_limits *limits;        /* owned; NULL only if the target was not probed */
 	atomic_int *compaction;          /* enum cf_compaction, shared by running cases; owned, may be NULL */
 };

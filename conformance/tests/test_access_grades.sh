@@ -6,7 +6,8 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/secured.sh
 result=$dir/out/result.json
 only_cases sanity authorization/{{topic.produce,acl.revoke,transaction.{init,end}}.json,'group.[js]*'} \
-	'authorization/grant.consumer-*' produce/pipelined.json offsets/member.concurrent-commits.json frames/body.empty.json
+	'authorization/grant.consumer-*' produce/pipelined.json offsets/member.concurrent-commits.json \
+	frames/body.empty.json records/acks-zero.crc.json
 # run CASE [OPTION...]
 run() {
 	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --unprivileged-config "$dir/bob" \
@@ -79,6 +80,7 @@ expect 4 'and in every attempt of a race' "$build/conformance" run -b "$bootstra
 says '^inconclusive .*SASL session expired'
 rules "${short_session[@]}"
 expect 4 'a closed connection proves nothing then' "$build/conformance" run -b "$bootstrap" \
-	--command-config "$dir/admin" --only frames.body.empty
+	--command-config "$dir/admin" --only frames.body.empty --only records.acks-zero.crc
+says '^inconclusive +records.acks-zero.crc.*SASL session expired'
 says '^inconclusive +frames.body.empty.*SASL session expired'
 finish

@@ -225,4 +225,8 @@ start --port 0 --nodes 3 --set log.message.timestamp.before.max.ms=60000 || exit
 rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_TIMESTAMP"}}'
 expect 1 'the same error on a topic that an actor creates with the override' run --only routing.spread --skip 'sanity.*'
 says '^fail +routing.spread.*INVALID_TIMESTAMP'
+start --port 0 --release 3.9 || exit 1
+rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_TIMESTAMP"}}'
+expect 1 'a looser default excuses no rejection' run --only topics.assignments --skip 'sanity.*'
+holds "$result" '.target.pins | has("message.timestamp.after.max.ms")'
 finish

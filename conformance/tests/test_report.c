@@ -186,7 +186,7 @@ static void text_for_people(void **state)
 
 	(void)state;
 	cf_text_row(f, json_array_get(json_object_get(result, "cases"), 1), false);
-	cf_text_summary(f, result, NULL, false, false);
+	cf_text_summary(f, result, "", false, false);
 	fclose(f);
 	assert_string_equal(text,
 		"fail          records.b  errorCode: got #2\n"
@@ -356,7 +356,7 @@ static void strangers_are_not_trusted(void **state)
 	cf_text_row(f, json_array_get(json_object_get(result, "cases"), 0), false);
 	assert_int_equal(fflush(f), 0);
 	assert_int_equal(count_of(text, "\n"), 1);
-	cf_text_summary(f, result, NULL, false, false);
+	cf_text_summary(f, result, "", false, false);
 	cf_text_verdict(f, result, false);
 	fclose(f);
 	check_clean(text);

@@ -314,8 +314,9 @@ static struct lg_resource altered_resource(const struct lg_switcher *switcher)
 static int save_fakebroker_observer(struct lg_switcher *switcher, struct kt_err *err)
 {
 	switcher->skips_metrics = true;
-	if (call_observer(switcher, NULL, &switcher->before, &(struct kt_err){0}) == 0)
-		return 0;
+	if (call_observer(switcher, NULL, &switcher->before, err) != KT_EPEER)
+		return err->code;
+	kt_err_init(err);
 	switcher->skips_metrics = false;
 	return call_observer(switcher, NULL, &switcher->before, err);
 }
