@@ -263,7 +263,9 @@ stopped TERM 0
 unused_ports 6
 for port in "${ports[@]}"; do
 	for who in a b; do
-		timeout 20 "$fb" --port "$port" --port-file "$dir/both.$who" >"$dir/out" 2>"$dir/both.$who.err" &
+		# Without --foreground, timeout sends SIGCONT after SIGTERM, which can make LeakSanitizer hang at exit.
+		timeout --foreground 20 "$fb" --port "$port" --port-file "$dir/both.$who" \
+			>"$dir/out" 2>"$dir/both.$who.err" &
 		[ $who = a ] && one=$! || other=$!
 	done
 	wait -n -p lost "$one" "$other"
