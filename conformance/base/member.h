@@ -23,5 +23,7 @@ bool cf_contains(json_t *array, json_t *value);
 bool cf_mentions(json_t *json, const char *word);
 /* Appends value to array unless an equal element exists. Takes the reference. */
 void cf_append_unique(json_t *array, json_t *value);
+/* Removes each element of array that is this string. */
+void cf_remove_text(json_t *array, const char *text);
 
 #endif

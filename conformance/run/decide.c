@@ -131,15 +131,20 @@ static const struct {
 };
 
 /* A topic has no pins if a case creates it with a request of its own. */
+static bool is_unpinned(const struct cf_run *run, json_t *topic)
+{
+	return cf_contains(run->topics, topic) && !cf_contains(run->pinned_topics, topic);
+}
+
 static bool uses_unpinned_topic(const struct cf_run *run, const struct cf_step *step)
 {
 	json_t *given = json_object_get(step->args, "topic"), *topic;
 	json_t *topics = given ? cf_expand(given, run->vars, &(struct kt_err){0}) : NULL;
-	bool found = json_is_string(topics) && !cf_contains(run->pinned_topics, topics);
+	bool found = is_unpinned(run, topics);
 	size_t i;
 
 	json_array_foreach (topics, i, topic)
-		found |= !cf_contains(run->pinned_topics, topic);
+		found |= is_unpinned(run, topic);
 	json_decref(topics);
 	return found;
 }

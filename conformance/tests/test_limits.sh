@@ -225,6 +225,9 @@ start --port 0 --nodes 3 --set log.message.timestamp.before.max.ms=60000 || exit
 rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_TIMESTAMP"}}'
 expect 1 'the same error on a topic that an actor creates with the override' run --only routing.spread --skip 'sanity.*'
 says '^fail +routing.spread.*INVALID_TIMESTAMP'
+cp conformance/cases/records/partition.unknown-topic.json "$KASSAY_DATA/cases/topics/"
+expect 1 'and on a topic that does not exist' run --only records.partition.unknown-topic --skip 'sanity.*'
+says '^fail +records.partition.unknown-topic.*INVALID_TIMESTAMP'
 start --port 0 --release 3.9 || exit 1
 rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_TIMESTAMP"}}'
 expect 1 'a looser default excuses no rejection' run --only topics.assignments --skip 'sanity.*'

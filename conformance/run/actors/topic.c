@@ -136,9 +136,8 @@ static void forget(struct cf_call *call, struct cf_partitions partitions, const 
 	cf_partitions_foreach (partitions, i, partition)
 		cf_history_forget(call->run->history, partition);
 	cf_topic_note_id(call->run, topic, NULL);
-	for (i = json_array_size(call->run->topics); i-- > 0;)
-		if (strcmp(json_string_value(json_array_get(call->run->topics, i)), topic) == 0)
-			json_array_remove(call->run->topics, i);
+	cf_remove_text(call->run->topics, topic);
+	cf_remove_text(call->run->pinned_topics, topic);
 }
 
 int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
