@@ -48,10 +48,11 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->actor = "";
 	run->misroute = false;
 	run->wrong_link = NULL;
-	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION) {
+	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION)
 		out->fate = cf_link_fate(run->used, out->evidence);
-		out->session_ended |= run->used->ended_when_due;
-	}
+	/* An expired session cannot explain an invalid record in a log. */
+	out->session_ended = (out->session_ended || run->obstacles.session_ended) &&
+			     out->kind != CF_KIND_INVALID_RECORDS;
 	run->obstacles.too_slow |= out->session_ended;
 	json_decref(args);
 	return err->code;

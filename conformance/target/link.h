@@ -24,6 +24,8 @@ struct cf_watcher {
 	void (*on_any_response)(void *arg, int api, json_t *response);
 	/* May change an edited frame, without its size field, before it is sent. */
 	void (*adapt)(void *arg, uint8_t *frame, size_t size);
+	/* Learns that cf_link_fate() found the connection closed while its SASL session was due for renewal. */
+	void (*on_session_end)(void *arg);
 	void *arg;
 };
 
@@ -41,7 +43,6 @@ struct cf_link {
 	bool stranger;           /* its requests are meant to be denied */
 	bool before_login;       /* the broker awaits a SASL exchange, so no request can test the connection */
 	bool was_refused;        /* the last failure to connect was because nothing listens there */
-	bool ended_when_due;     /* cf_link_fate() last found it closed while its SASL session was due for renewal */
 	bool unasked;            /* a frame came on it that answers nothing that was sent */
 	const struct cf_watcher *watcher;   /* or NULL */
 	struct cf_sent_request request;          /* the last one, if there is a watcher */

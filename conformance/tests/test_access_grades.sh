@@ -83,4 +83,20 @@ expect 4 'a closed connection proves nothing then' "$build/conformance" run -b "
 	--command-config "$dir/admin" --only frames.body.empty --only records.acks-zero.crc
 says '^inconclusive +records.acks-zero.crc.*SASL session expired'
 says '^inconclusive +frames.body.empty.*SASL session expired'
+
+echo good >"$dir/valid.txt"
+echo bad >"$dir/invalid.txt"
+echo '{"records": [{"valid": "valid.txt", "invalid": "invalid.txt"}]}' >"$dir/policy.json"
+# policy_closing_on VALUE: the broker closes the connection instead of storing a record with this value.
+policy_closing_on() {
+	rules "${short_session[@]}" \
+		'{"match": {"api": "Produce", "fields": {"acks": 0}, "record": {"value": "'"$1"'"}},
+		"action": {"close": true}}'
+	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --policy "$dir/policy.json" \
+		--only '*.acks-zero'
+}
+expect 4 'nor does it prove that a rule is enforced' policy_closing_on bad
+says 'acks-zero.*SASL session expired'
+expect 1 'but a stored invalid record still fails' policy_closing_on good
+says 'acks-zero.*is stored'
 finish
