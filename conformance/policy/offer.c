@@ -337,8 +337,11 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 	}
 	if (err->code || offer->rejected == rejected || !flight->sent.link->conn)
 		return;
+	bool session_ended = offer->run->obstacles.session_ended;
 	enum cf_fate fate = cf_link_fate(flight->sent.link, NULL);
 
+	/* The rejection shows that the broker read the request. */
+	offer->run->obstacles.session_ended = session_ended;
 	if (fate == CF_CLOSED)
 		offer->run->obstacles.tolerated = "the connection is closed after a rejection";
 	else if (fate != CF_KEPT && !first->kind)

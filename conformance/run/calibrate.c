@@ -57,7 +57,7 @@ static bool is_equivalent(const char *actual, const char *wanted)
 	return strcmp(actual, wanted) == 0 || (strcmp(wanted, "-1") == 0 && strcmp(actual, LONG_MAX_TEXT) == 0);
 }
 
-/* All numeric limits are maximums, except for the minimum ISR. */
+/* For the limits that can make a broker reject a batch. They are maximums, except for the minimum ISR. */
 static bool is_stricter(const char *name, const char *actual, const char *wanted)
 {
 	long long limit = strtoll(actual, NULL, 10), assumed_limit = strtoll(wanted, NULL, 10);

@@ -50,10 +50,6 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->wrong_link = NULL;
 	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION)
 		out->fate = cf_link_fate(run->used, out->evidence);
-	/* An expired session cannot explain an invalid record in a log. */
-	out->session_ended = (out->session_ended || run->obstacles.session_ended) &&
-			     out->kind != CF_KIND_INVALID_RECORDS;
-	run->obstacles.too_slow |= out->session_ended;
 	json_decref(args);
 	return err->code;
 }
@@ -109,6 +105,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 
 	cf_step_ask(run, step, out, &err);
 	j = cf_decide_step(run, step, out, &err);
+	run->obstacles.too_slow |= j.verdict == CF_INCONCLUSIVE && (out->session_ended || run->obstacles.session_ended);
 	/* Of a race's responses, the decisive one counts, not the last. */
 	if (j.verdict == CF_FAIL && strcmp(step->verb->name, "race") == 0)
 		run->obstacles.retriable = kc_is_retriable(j.error) ? j.error : 0;

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.." || exit 2
 result=$dir/out/result.json
 only_cases sanity authorization/{{topic.produce,acl.revoke,transaction.{init,end}}.json,'group.[js]*'} \
 	'authorization/grant.consumer-*' produce/pipelined.json offsets/member.concurrent-commits.json \
-	frames/body.empty.json records/acks-zero.crc.json
+	frames/body.empty.json records/{acks-zero.crc,partition.unknown-topic}.json
 # run CASE [OPTION...]
 run() {
 	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --unprivileged-config "$dir/bob" \
@@ -83,6 +83,12 @@ expect 4 'a closed connection proves nothing then' "$build/conformance" run -b "
 	--command-config "$dir/admin" --only frames.body.empty --only records.acks-zero.crc
 says '^inconclusive +records.acks-zero.crc.*SASL session expired'
 says '^inconclusive +frames.body.empty.*SASL session expired'
+# The probe after a step is an ApiVersions v0.
+rules "${short_session[@]}" '{"match": {"api": "ApiVersions", "version": 0}, "action": {"close": true}}' \
+	'{"match": {"api": "Produce", "times": 1}, "action": {"error": "INVALID_TIMESTAMP"}}'
+expect 1 'it excuses no wrong response' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only records.partition.unknown-topic --skip 'sanity.*'
+says '^fail .*INVALID_TIMESTAMP'
 
 echo good >"$dir/valid.txt"
 echo bad >"$dir/invalid.txt"

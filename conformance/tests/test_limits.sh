@@ -231,5 +231,6 @@ says '^fail +records.partition.unknown-topic.*INVALID_TIMESTAMP'
 start --port 0 --release 3.9 || exit 1
 rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_TIMESTAMP"}}'
 expect 1 'a looser default excuses no rejection' run --only topics.assignments --skip 'sanity.*'
+says '^fail +topics.assignments.*INVALID_TIMESTAMP'
 holds "$result" '.target.pins | has("message.timestamp.after.max.ms")'
 finish
