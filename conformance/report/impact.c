@@ -178,7 +178,7 @@ json_t *cf_row_impact(json_t *row, json_t *apis)
 	if (cf_flag(row, "suspected")) {
 		when = "but the request that causes it is a guess, because several cases were running";
 	} else if (unused) {
-		snprintf(text, sizeof text, "%s%swith %s v%lld, which no current client chooses", when,
+		snprintf(text, sizeof text, "%s%swith %s v%lld, which the newest clients do not choose", when,
 			 *when ? " and " : "", cf_text(unused, "api"), cf_integer(unused, "version", 0));
 		when = text;
 		rating = rating < CF_LIMITED ? CF_LIMITED : rating;
