@@ -319,6 +319,22 @@ static void await_response(struct cf_offer *offer, struct flight *flight, struct
 	}
 }
 
+/* A session that ends only now is no fault of the broker, and leaves no doubt about the rejection. */
+static void probe_after_rejection(struct cf_obstacles *seen, struct cf_link *link, struct violation *first)
+{
+	bool ended_before = seen->session_ended;
+	enum cf_fate fate;
+
+	seen->session_ended = false;
+	fate = cf_link_fate(link, NULL);
+	if (fate == CF_CLOSED && !seen->session_ended)
+		seen->tolerated = "the connection is closed after a rejection";
+	else if (fate != CF_CLOSED && fate != CF_KEPT && !first->kind)
+		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
+					    "the connection is open but unusable after a rejection"};
+	seen->session_ended = ended_before;
+}
+
 /* Resends until each batch has its outcome. The step's evidence is the first exchange with a violation, or else the
  * first exchange. */
 static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, struct violation *first,
@@ -335,18 +351,8 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 		json_decref(out->evidence);
 		out->evidence = json_incref(flight->response.evidence);
 	}
-	if (err->code || offer->rejected == rejected || !flight->sent.link->conn)
-		return;
-	bool session_ended = offer->run->obstacles.session_ended;
-	enum cf_fate fate = cf_link_fate(flight->sent.link, NULL);
-
-	/* The rejection shows that the broker read the request. */
-	offer->run->obstacles.session_ended = session_ended;
-	if (fate == CF_CLOSED)
-		offer->run->obstacles.tolerated = "the connection is closed after a rejection";
-	else if (fate != CF_KEPT && !first->kind)
-		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
-					    "the connection is open but unusable after a rejection"};
+	if (!err->code && offer->rejected != rejected && flight->sent.link->conn)
+		probe_after_rejection(&offer->run->obstacles, flight->sent.link, first);
 }
 
 static void exchange(struct cf_offer *offer, json_t *args, struct violation *first, struct cf_outcome *out,

@@ -5,8 +5,8 @@
 
 #include "conformance/run/result.h"
 
-/* Returns a new object for a row that failed: {"grade", "consequence", "when", "clients"}, and "unusedVersion" if no
- * current client would meet the failure. `apis` are the target's. */
+/* Returns a new object for a row that failed: {"grade", "consequence", "when", "clients"}, and "unusedVersion" if none
+ * of the newest clients would meet the failure. `apis` are the target's. */
 json_t *cf_row_impact(json_t *row, json_t *apis);
 /* Returns a new array with the clients whose newest version of an API is older than `oldest`. */
 json_t *cf_clients_before(const char *api, json_int_t oldest);

@@ -90,6 +90,17 @@ expect 1 'it excuses no wrong response' "$build/conformance" run -b "$bootstrap"
 	--command-config "$dir/admin" --only records.partition.unknown-topic --skip 'sanity.*'
 says '^fail .*INVALID_TIMESTAMP'
 
+# shellcheck disable=SC2016 # variables of the case
+echo '{"id": "records.long", "title": "T", "requirements": ["records.accept"], "topics": {"topic": {}}, "steps": [
+	{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "a"}]}]}, "expect": {"error": "NONE"}},
+	{"fetch": {"topic": "$topic", "offset": 0, "toEnd": true}, "expect": {"error": "NONE"}}]}' \
+	>"$KASSAY_DATA/cases/records/long.json"
+rules "${short_session[@]}" '{"match": {"api": "Fetch", "nth": 2}, "action": {"close": true}}' \
+	'{"match": {"api": "Fetch", "times": 1}, "action": {"set": {"responses.partitions.highWatermark": 2}}}'
+expect 0 'a session that expires before a further Fetch' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only records.long --skip 'sanity.*'
+says 'reran case records.long: step 2 fetch.*SASL session expired'
+
 echo good >"$dir/valid.txt"
 echo bad >"$dir/invalid.txt"
 echo '{"records": [{"valid": "valid.txt", "invalid": "invalid.txt"}]}' >"$dir/policy.json"
@@ -105,4 +116,9 @@ expect 4 'nor does it prove that a rule is enforced' policy_closing_on bad
 says 'acks-zero.*SASL session expired'
 expect 1 'but a stored invalid record still fails' policy_closing_on good
 says 'acks-zero.*is stored'
+rules "${short_session[@]}" \
+	'{"match": {"api": "Produce", "record": {"value": "bad"}}, "action": {"error": "INVALID_RECORD"}}' \
+	'{"match": {"api": "ApiVersions", "version": 0, "times": 1}, "action": {"close": true}}'
+expect 0 'a session that expires after a rejection' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --policy "$dir/policy.json" --only '*.acks-one' --strict
 finish

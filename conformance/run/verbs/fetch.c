@@ -229,6 +229,9 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 		}
 		rest->asked++;
 		partition = fetch_from(rest->run, rest->link, rest->args, next, &more, err);
+		rest->out->session_ended = more.session_ended;
+		if (more.session_ended)
+			kt_fail(err, KT_ECLOSED, CF_SESSION_ENDED);
 		if (err->code == KT_OK)
 			next = take_more(rest, from, &more, partition);
 		cf_outcome_fini(&more);
