@@ -57,14 +57,11 @@ void cf_append_unique(json_t *array, json_t *value)
 	json_decref(value);
 }
 
-void cf_remove_text(json_t *array, const char *text)
+void cf_remove_equal(json_t *array, json_t *value)
 {
-	for (size_t i = json_array_size(array); i-- > 0;) {
-		const char *element = json_string_value(json_array_get(array, i));
-
-		if (element && strcmp(element, text) == 0)
+	for (size_t i = json_array_size(array); i-- > 0;)
+		if (json_equal(json_array_get(array, i), value))
 			json_array_remove(array, i);
-	}
 }
 
 bool cf_mentions(json_t *json, const char *word)

@@ -23,7 +23,7 @@ bool cf_contains(json_t *array, json_t *value);
 bool cf_mentions(json_t *json, const char *word);
 /* Appends value to array unless an equal element exists. Takes the reference. */
 void cf_append_unique(json_t *array, json_t *value);
-/* Removes each element of array that is this string. */
-void cf_remove_text(json_t *array, const char *text);
+/* Removes each element of array that is equal to value. The array must not hold the only reference to value. */
+void cf_remove_equal(json_t *array, json_t *value);
 
 #endif

@@ -36,10 +36,8 @@ bool cf_abort_filter_skips(struct cf_abort_filter *filter, json_t *batch, json_t
 			json_array_remove(filter->listed, i);
 		}
 	}
-	for (size_t i = json_array_size(filter->aborting); i-- > 0;)
-		if ((attributes & KW_A_CONTROL) && is_abort_marker(first_record) &&
-		    json_equal(json_array_get(filter->aborting, i), producer))
-			json_array_remove(filter->aborting, i);
+	if ((attributes & KW_A_CONTROL) && is_abort_marker(first_record))
+		cf_remove_equal(filter->aborting, producer);
 	return (attributes & KW_A_TRANSACTIONAL) && cf_contains(filter->aborting, producer);
 }
 

@@ -228,6 +228,16 @@ says '^fail +routing.spread.*INVALID_TIMESTAMP'
 cp conformance/cases/records/partition.unknown-topic.json "$KASSAY_DATA/cases/topics/"
 expect 1 'and on a topic that does not exist' run --only records.partition.unknown-topic --skip 'sanity.*'
 says '^fail +records.partition.unknown-topic.*INVALID_TIMESTAMP'
+# shellcheck disable=SC2016 # variables of the case
+echo '{"id": "topics.again", "title": "T", "requirements": ["records.accept"], "topics": {"topic": {}}, "steps": [
+	{"as": "admin", "deleteTopic": {"topic": "$topic"}},
+	{"send": {"api": "CreateTopics", "at": "topics[0]", "body": {"timeoutMs": 5000,
+		"topics": [{"name": "$topic", "numPartitions": 1, "replicationFactor": 1}]}},
+		"expect": {"error": "NONE"}},
+	{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "a"}]}]}, "expect": {"error": "NONE"}}]}' \
+	>"$KASSAY_DATA/cases/topics/again.json"
+expect 4 'a topic that is created again without the override' run --only topics.again --skip 'sanity.*'
+says '^unsupported +topics.again .*topic config message.timestamp.before.max.ms'
 start --port 0 --release 3.9 || exit 1
 rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_TIMESTAMP"}}'
 expect 1 'a looser default excuses no rejection' run --only topics.assignments --skip 'sanity.*'

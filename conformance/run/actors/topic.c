@@ -128,16 +128,16 @@ static bool is_listed(struct cf_call *call, const char *topic)
 	return false;
 }
 
-static void forget(struct cf_call *call, struct cf_partitions partitions, const char *topic)
+static void forget(struct cf_call *call, struct cf_partitions partitions, json_t *topic)
 {
 	const struct cf_partition *partition;
 	size_t i;
 
 	cf_partitions_foreach (partitions, i, partition)
 		cf_history_forget(call->run->history, partition);
-	cf_topic_note_id(call->run, topic, NULL);
-	cf_remove_text(call->run->topics, topic);
-	cf_remove_text(call->run->pinned_topics, topic);
+	cf_topic_note_id(call->run, json_string_value(topic), NULL);
+	cf_remove_equal(call->run->topics, topic);
+	cf_remove_equal(call->run->pinned_topics, topic);
 }
 
 int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -164,6 +164,6 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 			cf_call_violation(&call, CF_KIND_WRONG_STATE,
 					  "Metadata still lists the topic after DeleteTopics succeeded");
 	if (cf_call_ok(&call))
-		forget(&call, partitions, topic);
+		forget(&call, partitions, json_object_get(args, "topic"));
 	return cf_call_end(&call, json_object());
 }
