@@ -290,7 +290,8 @@ static void await_one_way(struct cf_offer *offer, struct flight *flight, struct 
 	cf_request_skip(&flight->sent, &flight->response);
 	enum cf_fate fate = cf_link_fate(flight->sent.link, flight->response.evidence);
 
-	flight->was_closed = fate == CF_CLOSED;
+	flight->was_closed = fate == CF_CLOSED || fate == CF_EXPIRED;
+	offer->has_expired |= fate == CF_EXPIRED;
 	if (fate == CF_KEPT && has_invalid(flight->request))
 		offer->run->obstacles.tolerated = "with acks=0, the connection stays open after an invalid record";
 	if (fate == CF_UNASKED && !first->kind)
@@ -319,20 +320,17 @@ static void await_response(struct cf_offer *offer, struct flight *flight, struct
 	}
 }
 
-/* A session that ends only now is no fault of the broker, and leaves no doubt about the rejection. */
-static void probe_after_rejection(struct cf_obstacles *seen, struct cf_link *link, struct violation *first)
+static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, struct violation *first)
 {
-	bool ended_before = seen->session_ended;
-	enum cf_fate fate;
+	enum cf_fate fate = cf_link_fate(link, NULL);
 
-	seen->session_ended = false;
-	fate = cf_link_fate(link, NULL);
-	if (fate == CF_CLOSED && !seen->session_ended)
-		seen->tolerated = "the connection is closed after a rejection";
-	else if (fate != CF_CLOSED && fate != CF_KEPT && !first->kind)
+	if (fate == CF_EXPIRED)
+		offer->has_expired = true;
+	else if (fate == CF_CLOSED)
+		offer->run->obstacles.tolerated = "the connection is closed after a rejection";
+	else if (fate != CF_KEPT && !first->kind)
 		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
 					    "the connection is open but unusable after a rejection"};
-	seen->session_ended = ended_before;
 }
 
 /* Resends until each batch has its outcome. The step's evidence is the first exchange with a violation, or else the
@@ -352,7 +350,7 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 		out->evidence = json_incref(flight->response.evidence);
 	}
 	if (!err->code && offer->rejected != rejected && flight->sent.link->conn)
-		probe_after_rejection(&offer->run->obstacles, flight->sent.link, first);
+		probe_after_rejection(offer, flight->sent.link, first);
 }
 
 static void exchange(struct cf_offer *offer, json_t *args, struct violation *first, struct cf_outcome *out,
@@ -396,7 +394,7 @@ static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log
 		verb(run, args, &out, &last);
 		bool may_pass = out.subject ? cf_clients_retry(cf_error_code(out.subject)) : last.code != KT_ECORRUPT;
 
-		if (!may_pass || (!cf_retry_until(deadline) && attempt >= MIN_ATTEMPTS))
+		if ((!may_pass && !out.session_ended) || (!cf_retry_until(deadline) && attempt >= MIN_ATTEMPTS))
 			break;
 		struct cf_link *link = out.subject ? NULL : cf_run_step_link(run, args, "leader", &(struct kt_err){0});
 
@@ -552,6 +550,8 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 		if (log->topic && unread.code)
 			note_unread(offer, log, args, stored);
 	}
+	if (offer->has_expired && !is_certain(&first) && !out->kind)
+		return cf_outcome_expire(out, err);
 	if (first.kind == CF_KIND_INVALID_RECORDS || (first.kind == CF_KIND_LOST && !unread.code)) {
 		/* No obstacle excuses what a log shows. */
 		offer->run->obstacles.retriable = 0;

@@ -27,6 +27,7 @@ struct cf_offer {
 		bool shows_later;	 /* a consumer has read that offset */
 	} logs[CF_OFFER_LOGS];
 	int accepted, rejected; /* out: batches */
+	bool has_expired;	/* a probe has returned CF_EXPIRED */
 };
 
 /* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of

@@ -327,15 +327,14 @@ static bool is_about_config_levels(const struct cf_case *cas)
 
 /* After a SASL session has expired, the broker closes the connection without reading the next request. That can cause
  * a pass too, where the step expects a closed connection. It cannot explain what a response or a log shows. */
-static bool may_be_due_to_session_end(const struct cf_run *run, const struct cf_outcome *out,
-				      const struct cf_judgement *j)
+static bool may_be_due_to_session_end(const struct cf_outcome *out, const struct cf_judgement *j)
 {
 	bool response_is_wrong = j->verdict == CF_FAIL && out->answered && j->kind != CF_KIND_WRONG_CONNECTION &&
 				 j->kind != CF_KIND_NO_RESPONSE;
 
 	if (!cf_verdict_judged(j->verdict) || j->kind == CF_KIND_UNREADABLE || j->kind == CF_KIND_INVALID_RECORDS)
 		return false;
-	return out->session_ended || (run->obstacles.session_ended && !response_is_wrong);
+	return out->session_ended || (out->fate == CF_EXPIRED && !response_is_wrong);
 }
 
 struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
@@ -343,7 +342,7 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 {
 	struct cf_judgement j = judge_outcome(run, step, out, err);
 
-	if (may_be_due_to_session_end(run, out, &j))
+	if (may_be_due_to_session_end(out, &j))
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, CF_SESSION_ENDED);
 	if (j.verdict == CF_FAIL && step->consequence == CF_KIND_UNAUTHORIZED && shows_access(step, j.error))
 		j.kind = CF_KIND_UNAUTHORIZED;

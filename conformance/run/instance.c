@@ -105,7 +105,7 @@ static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_ste
 
 	cf_step_ask(run, step, out, &err);
 	j = cf_decide_step(run, step, out, &err);
-	run->obstacles.too_slow |= j.verdict == CF_INCONCLUSIVE && (out->session_ended || run->obstacles.session_ended);
+	run->obstacles.too_slow |= j.verdict == CF_INCONCLUSIVE && (out->session_ended || out->fate == CF_EXPIRED);
 	/* Of a race's responses, the decisive one counts, not the last. */
 	if (j.verdict == CF_FAIL && strcmp(step->verb->name, "race") == 0)
 		run->obstacles.retriable = kc_is_retriable(j.error) ? j.error : 0;

@@ -10,20 +10,21 @@
 #include "conformance/target/link.h"
 #include "lib/client/retry.h"
 
-const char *const cf_fate_words[] = {"kept", "closed", "silent", "unasked", ""};
+const char *const cf_fate_words[] = {"kept", "closed", "silent", "unasked", "", [CF_EXPIRED] = "closed"};
 
 /* ---- one alternative ---- */
 
 static bool connection_fits(int wanted, enum cf_fate fate)
 {
 	return wanted == CF_WANT_ANY || fate == CF_NO_CONNECTION || (wanted == CF_WANT_KEPT && fate == CF_KEPT) ||
-	       (wanted == CF_WANT_CLOSED && fate == CF_CLOSED);
+	       (wanted == CF_WANT_CLOSED && (fate == CF_CLOSED || fate == CF_EXPIRED));
 }
 
 static const char *why_unanswered(const struct cf_outcome *out)
 {
 	switch (out->fate) {
 	case CF_CLOSED:
+	case CF_EXPIRED:
 		return "the broker closed the connection";
 	case CF_SILENT:
 		return "the connection stayed open and silent";

@@ -54,7 +54,6 @@ struct cf_obstacles {
 	bool throttled;		   /* a quota rejected the last request or emptied its response */
 	bool missed_leader;	   /* the request relied on an assignment that the cluster does not allow */
 	bool too_slow;		   /* the kit missed a deadline of the protocol */
-	bool session_ended;	   /* a probe found a connection closed whose SASL session was due for renewal */
 	bool reordered;		   /* a real client has reordered its own records */
 	const char *tolerated;	   /* what the step has put up with, as clients do; or NULL */
 };

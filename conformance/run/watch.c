@@ -412,14 +412,7 @@ static void on_any_response(void *arg, int api, json_t *response)
 	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
 }
 
-static void on_session_end(void *arg)
-{
-	struct cf_run *run = arg;
-
-	run->obstacles.session_ended = true;
-}
-
 struct cf_watcher cf_watch(struct cf_run *run)
 {
-	return (struct cf_watcher){before_send, on_response, on_any_response, adapt, on_session_end, run};
+	return (struct cf_watcher){before_send, on_response, on_any_response, adapt, run};
 }

@@ -27,6 +27,7 @@ enum cf_fate {
 	CF_SILENT,            /* still open, but it answers nothing any more */
 	CF_UNASKED,           /* a frame came on it that answers no request */
 	CF_NO_CONNECTION,     /* the step judges none */
+	CF_EXPIRED,           /* closed while its SASL session was due for renewal, which may be the cause */
 };
 
 /* What a verb found out. All JSON is owned. */
@@ -43,12 +44,19 @@ struct cf_outcome {
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
 	int64_t idle_ms;      /* if the connection ended instead of a response: how long it had been quiet */
-	bool session_ended;   /* see cf_link_session_ended() */
+	bool session_ended;   /* the step lacks a response or a probe; see cf_link_session_ended() */
 };
 
 #define CF_SESSION_ENDED                                                                                  \
 	"the broker closed the connection, probably because the SASL session expired before it read the " \
 	"request; see connections.max.reauth.ms"
+
+/* Ends a step that an expired SASL session has interrupted. Its case is repeated, or else inconclusive. */
+static inline int cf_outcome_expire(struct cf_outcome *out, struct kt_err *err)
+{
+	out->session_ended = true;
+	return kt_fail(err, KT_ECLOSED, CF_SESSION_ENDED);
+}
 
 /* Frees what it has, and leaves it empty. */
 static inline void cf_outcome_fini(struct cf_outcome *out)

@@ -571,10 +571,9 @@ enum cf_fate cf_link_fate(struct cf_link *link, json_t *evidence)
 	bool was_due = link->conn && kc_reauth_due(link->conn); /* the probe's attempt to renew resets this */
 	enum cf_fate fate = find_fate(link, evidence);
 
-	if (fate == CF_CLOSED && (was_due || cf_link_session_ended(link)) && link->watcher &&
-	    link->watcher->on_session_end)
-		link->watcher->on_session_end(link->watcher->arg);
 	cf_trail_note_wait(link, fate == CF_SILENT ? KT_ETIMEOUT : fate == CF_CLOSED ? KT_ECLOSED : KT_OK);
+	if (fate == CF_CLOSED && (was_due || cf_link_session_ended(link)))
+		fate = CF_EXPIRED;
 	if (fate == CF_KEPT)
 		cf_due_fini(&link->due);
 	else

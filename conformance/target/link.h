@@ -24,8 +24,6 @@ struct cf_watcher {
 	void (*on_any_response)(void *arg, int api, json_t *response);
 	/* May change an edited frame, without its size field, before it is sent. */
 	void (*adapt)(void *arg, uint8_t *frame, size_t size);
-	/* Learns that cf_link_fate() found the connection closed while its SASL session was due for renewal. */
-	void (*on_session_end)(void *arg);
 	void *arg;
 };
 

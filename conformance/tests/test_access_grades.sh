@@ -83,8 +83,13 @@ expect 4 'a closed connection proves nothing then' "$build/conformance" run -b "
 	--command-config "$dir/admin" --only frames.body.empty --only records.acks-zero.crc
 says '^inconclusive +records.acks-zero.crc.*SASL session expired'
 says '^inconclusive +frames.body.empty.*SASL session expired'
+rules "${short_session[@]}" '{"match": {"api": "Produce", "fields": {"acks": 0}}, "action": {"close": true}}'
+expect 4 'nor after an actor has written with acks=0' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only produce.pipelined --skip 'sanity.*'
+says '^inconclusive +produce.pipelined.*SASL session expired'
 # The probe after a step is an ApiVersions v0.
-rules "${short_session[@]}" '{"match": {"api": "ApiVersions", "version": 0}, "action": {"close": true}}' \
+close_probes='{"match": {"api": "ApiVersions", "version": 0}, "action": {"close": true}}'
+rules "${short_session[@]}" "$close_probes" \
 	'{"match": {"api": "Produce", "times": 1}, "action": {"error": "INVALID_TIMESTAMP"}}'
 expect 1 'it excuses no wrong response' "$build/conformance" run -b "$bootstrap" \
 	--command-config "$dir/admin" --only records.partition.unknown-topic --skip 'sanity.*'
@@ -95,8 +100,9 @@ echo '{"id": "records.long", "title": "T", "requirements": ["records.accept"], "
 	{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "a"}]}]}, "expect": {"error": "NONE"}},
 	{"fetch": {"topic": "$topic", "offset": 0, "toEnd": true}, "expect": {"error": "NONE"}}]}' \
 	>"$KASSAY_DATA/cases/records/long.json"
-rules "${short_session[@]}" '{"match": {"api": "Fetch", "nth": 2}, "action": {"close": true}}' \
-	'{"match": {"api": "Fetch", "times": 1}, "action": {"set": {"responses.partitions.highWatermark": 2}}}'
+expiry_in_log=('{"match": {"api": "Fetch", "nth": 2}, "action": {"close": true}}'
+	'{"match": {"api": "Fetch", "times": 1}, "action": {"set": {"responses.partitions.highWatermark": 99}}}')
+rules "${short_session[@]}" "${expiry_in_log[@]}"
 expect 0 'a session that expires before a further Fetch' "$build/conformance" run -b "$bootstrap" \
 	--command-config "$dir/admin" --only records.long --skip 'sanity.*'
 says 'reran case records.long: step 2 fetch.*SASL session expired'
@@ -104,21 +110,31 @@ says 'reran case records.long: step 2 fetch.*SASL session expired'
 echo good >"$dir/valid.txt"
 echo bad >"$dir/invalid.txt"
 echo '{"records": [{"valid": "valid.txt", "invalid": "invalid.txt"}]}' >"$dir/policy.json"
-# policy_closing_on VALUE: the broker closes the connection instead of storing a record with this value.
-policy_closing_on() {
-	rules "${short_session[@]}" \
-		'{"match": {"api": "Produce", "fields": {"acks": 0}, "record": {"value": "'"$1"'"}},
-		"action": {"close": true}}'
+# policy CASE [OPTION...]
+policy() {
 	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --policy "$dir/policy.json" \
-		--only '*.acks-zero'
+		--only "*.$1" "${@:2}"
 }
-expect 4 'nor does it prove that a rule is enforced' policy_closing_on bad
+# on_record VALUE ACKS ACTION: prints a rule for Produce.
+on_record() {
+	jq -nc "{match: {api: \"Produce\", fields: {acks: $2}, record: {value: \"$1\"}}, action: {$3}}"
+}
+rules "${short_session[@]}" "$(on_record bad 0 'close: true')"
+expect 4 'nor does it prove that a rule is enforced' policy acks-zero
 says 'acks-zero.*SASL session expired'
-expect 1 'but a stored invalid record still fails' policy_closing_on good
+rules "${short_session[@]}" "$(on_record good 0 'close: true')"
+expect 1 'but a stored invalid record still fails' policy acks-zero
 says 'acks-zero.*is stored'
-rules "${short_session[@]}" \
-	'{"match": {"api": "Produce", "record": {"value": "bad"}}, "action": {"error": "INVALID_RECORD"}}' \
-	'{"match": {"api": "ApiVersions", "version": 0, "times": 1}, "action": {"close": true}}'
-expect 0 'a session that expires after a rejection' "$build/conformance" run -b "$bootstrap" \
-	--command-config "$dir/admin" --policy "$dir/policy.json" --only '*.acks-one' --strict
+
+reject='error: "INVALID_RECORD"'
+rules "${short_session[@]}" "$(on_record bad 1 "$reject")" "$close_probes"
+expect 4 'a close after each rejection is no strict pass while sessions expire' policy acks-one --strict
+says 'reran case .*acks-one.*SASL session expired'
+says '^inconclusive .*acks-one.*SASL session expired'
+rules "${short_session[@]}" "$(on_record bad 1 "$reject")" "$(on_record good 1 "$reject")" "$close_probes"
+expect 1 'an expiry excuses no rejected valid sample' policy acks-one
+says 'acks-one.*valid sample .* was rejected'
+rules "${short_session[@]}" "$(on_record bad 1 "$reject")" "${expiry_in_log[@]}"
+expect 0 'a log is read again after an expiry' policy acks-one --strict
+check 'the rule before the last has closed that Fetch' has_hits 2 1
 finish

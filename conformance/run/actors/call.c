@@ -178,7 +178,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	if (*cf_text(out->evidence, "unreadable"))
 		cf_call_violation(call, CF_KIND_UNREADABLE, "%s", cf_text(out->evidence, "unreadable"));
 	else if (out->session_ended)
-		kt_fail(call->err, KT_ECLOSED, CF_SESSION_ENDED);
+		cf_outcome_expire(out, call->err);
 	else if (!out->answered)
 		cf_call_violation(call, CF_KIND_NO_RESPONSE, "expected a response to %s v%d, but the broker %s",
 				  kw_api_name(request->port.api), request->port.version,

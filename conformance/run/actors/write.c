@@ -243,6 +243,10 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 
 	cf_request_skip(&flight->request, call->out);
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
+	if (fate == CF_EXPIRED) {
+		cf_outcome_expire(call->out, call->err);
+		return 0;
+	}
 	if (fate == CF_CLOSED && call->run->step->misroute)
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	if (fate == CF_CLOSED)

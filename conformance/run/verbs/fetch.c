@@ -195,7 +195,6 @@ static json_int_t take_more(struct rest *rest, json_int_t from, struct cf_outcom
 	const char *unreadable = json_string_value(json_object_get(more->evidence, "unreadable"));
 	char why[400];
 
-	keep_bytes(rest, more->evidence);
 	if (!more->answered)
 		return broken_off(rest, from, "no response to Fetch");
 	if (unreadable)
@@ -229,9 +228,9 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 		}
 		rest->asked++;
 		partition = fetch_from(rest->run, rest->link, rest->args, next, &more, err);
-		rest->out->session_ended = more.session_ended;
+		keep_bytes(rest, more.evidence);
 		if (more.session_ended)
-			kt_fail(err, KT_ECLOSED, CF_SESSION_ENDED);
+			cf_outcome_expire(rest->out, err);
 		if (err->code == KT_OK)
 			next = take_more(rest, from, &more, partition);
 		cf_outcome_fini(&more);
