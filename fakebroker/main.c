@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <malloc.h>
 #include <poll.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,6 +67,7 @@ static int announce(json_t *addresses, const char *port_file, struct kt_err *err
 	return 0;
 }
 
+static sem_t asked_to_end;
 static volatile sig_atomic_t asked_by;
 
 /* A thread of ours is inside a validator or observer that does not return, or a write to a pipe that nobody reads, and
@@ -99,6 +101,7 @@ static void on_signal(int sig)
 		return;
 	asked_by = sig;
 	alarm(1);
+	sem_post(&asked_to_end);
 }
 
 /* Until catch_signals() the two that end a broker do so at once, whatever hangs: a hook, or a pipe of which the other
@@ -116,28 +119,18 @@ static void prepare_signals(void)
 	pthread_sigmask(SIG_UNBLOCK, &set, NULL);
 }
 
-/* From now on they start a clean shutdown, and interrupt the wait for a reader of the port file. */
+/* From now on they wake the main thread, or interrupt it where it waits for who reads the port file. */
 static void catch_signals(void)
 {
 	struct sigaction action = {.sa_handler = on_signal};
 
+	/* ThreadSanitizer allocates a thread's signal state in its first blocking call, and loses a handled signal that
+	 * arrives meanwhile. So that call must come before the handlers. */
+	poll(NULL, 0, 0);
+	sem_init(&asked_to_end, 0, 0);
 	sigemptyset(&action.sa_mask);
 	sigaction(SIGTERM, &action, NULL);
 	sigaction(SIGINT, &action, NULL);
-}
-
-/* Uses sigwait(), because ThreadSanitizer can lose a handled signal that arrives in a thread's first blocking call. */
-static void wait_for_signal(void)
-{
-	sigset_t set;
-	int sig;
-
-	sigemptyset(&set);
-	sigaddset(&set, SIGTERM);
-	sigaddset(&set, SIGINT);
-	pthread_sigmask(SIG_BLOCK, &set, NULL);
-	if (!asked_by && sigwait(&set, &sig) == 0)
-		on_signal(sig);
 }
 
 static void *terminate_on_eof(void *arg)
@@ -197,7 +190,8 @@ static int run(const struct fb_settings *settings)
 		status = KT_EXIT_ENGINE;
 		goto out;
 	}
-	wait_for_signal();
+	while (sem_wait(&asked_to_end) < 0)
+		;
 	fb_log_line(KASSAY_INFO, "received signal %d, shutting down", (int)asked_by);
 	fb_stop_serving(&process);
 	alarm(0);
