@@ -29,6 +29,11 @@ static bool is_certain(const struct violation *violation)
 	return violation->kind && !violation->may_pass;
 }
 
+static bool may_be_due_to_close(const struct violation *violation)
+{
+	return violation->may_pass && (violation->kind == CF_KIND_NO_RESPONSE || violation->kind == CF_KIND_LOST);
+}
+
 /* ---- requests ---- */
 
 /* In the form in which the verb `fetch` returns values. */
@@ -265,6 +270,7 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 			resends = true;
 			continue;
 		}
+		offer->expiries += response->session_ended;
 		json_object_del(flight->request, cf_offer_log_words[i]);
 		note_order(log, flight, is_one_way);
 		require_validation(offer, request, letters, error, err);
@@ -291,7 +297,7 @@ static void await_one_way(struct cf_offer *offer, struct flight *flight, struct 
 	enum cf_fate fate = cf_link_fate(flight->sent.link, flight->response.evidence);
 
 	flight->was_closed = fate == CF_CLOSED || fate == CF_EXPIRED;
-	offer->has_expired |= fate == CF_EXPIRED;
+	offer->expiries += fate == CF_EXPIRED;
 	if (fate == CF_KEPT && has_invalid(flight->request))
 		offer->run->obstacles.tolerated = "with acks=0, the connection stays open after an invalid record";
 	if (fate == CF_UNASKED && !first->kind)
@@ -325,7 +331,7 @@ static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, 
 	enum cf_fate fate = cf_link_fate(link, NULL);
 
 	if (fate == CF_EXPIRED)
-		offer->has_expired = true;
+		offer->expiries++;
 	else if (fate == CF_CLOSED)
 		offer->run->obstacles.tolerated = "the connection is closed after a rejection";
 	else if (fate != CF_KEPT && !first->kind)
@@ -534,6 +540,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 	struct cf_offer_partition *log, *end = offer->logs + CF_OFFER_LOGS;
 	struct violation first = {0};
 	struct kt_err unsent = {0}, unread = {0};
+	int expiries = offer->expiries;
 
 	for (log = offer->logs; log < end && !err->code; log++) {
 		*log = (struct cf_offer_partition){.topic = log->topic, .index = log->index};
@@ -550,8 +557,8 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 		if (log->topic && unread.code)
 			note_unread(offer, log, args, stored);
 	}
-	if (offer->has_expired && !is_certain(&first) && !out->kind)
-		return cf_outcome_expire(out, err);
+	if (offer->expiries > expiries && may_be_due_to_close(&first))
+		first = (struct violation){0};
 	if (first.kind == CF_KIND_INVALID_RECORDS || (first.kind == CF_KIND_LOST && !unread.code)) {
 		/* No obstacle excuses what a log shows. */
 		offer->run->obstacles.retriable = 0;

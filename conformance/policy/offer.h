@@ -27,13 +27,14 @@ struct cf_offer {
 		bool shows_later;	 /* a consumer has read that offset */
 	} logs[CF_OFFER_LOGS];
 	int accepted, rejected; /* out: batches */
-	bool has_expired;	/* a probe has returned CF_EXPIRED */
+	int expiries;		/* out: connections that an expired SASL session may have closed */
 };
 
 /* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of
  * them, "i" an invalid one and "t" a tombstone. It may also have `codec`, `snappyFraming`, `acks`, `sequence`,
  * `duplicate`, `otherFirst`, a `key` for a rule that has none, and an additional `header`.
- * A violation is KT_ECORRUPT, with out->kind. Stored invalid records are added to "stored" in out->subject. */
+ * A violation is KT_ECORRUPT, with out->kind. Stored invalid records are added to "stored" in out->subject.
+ * What an expiry can explain is no violation, so the step must not pass unless offer->expiries is 0. */
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);
 /* Returns a new record for one of those letters, in the form that the verb `produce` takes. */
 json_t *cf_offer_record(const struct cf_offer *offer, char letter);

@@ -77,6 +77,12 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
 }
 
+/* An expiry counts only now, so that it keeps no sample or broker from being tested. */
+static int end_offer(const struct cf_offer *offer, struct cf_outcome *out, struct kt_err *err)
+{
+	return !err->code && offer->expiries ? cf_outcome_expire(out, err) : err->code;
+}
+
 /* For the suite's own verbs: $valid is a record; $brokenConfig is topicConfig with useless values. */
 static void set_variables(const struct cf_offer *offer)
 {
@@ -154,42 +160,46 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 		return kt_fail(err, KT_ECORRUPT, "%s (%zu of %zu samples got a wrong verdict)",
 			       json_string_value(json_array_get(wrong, 0)), json_array_size(wrong), samples->n);
 	run->obstacles.denied[0] = '\0'; /* as in use_topic() */
-	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : 0;
+	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : end_offer(&offer, out, err);
 }
 
 /* Returns false if the broker leads no partition of the topic. */
-static bool offer_on(struct cf_offer offer, int broker, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static bool offer_on(struct cf_offer *offer, int broker, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	const struct cf_rule *rule = offer.run->instance->cas->rule;
-	char name[NAME_SIZE];
+	const struct cf_rule *rule = offer->run->instance->cas->rule;
 	json_t *leaders;
 
-	snprintf(name, sizeof name, "%s-on-%d", cf_text(offer.run->vars, "run"), broker);
-	offer.logs->topic = rule->topic ? rule->topic : name;
-	if (!rule->topic && create_on(offer.run, broker, name, rule->topic_config, err))
+	if (!rule->topic && create_on(offer->run, broker, offer->logs->topic, rule->topic_config, err))
 		return false;
-	leaders = leaders_of(offer.run, offer.logs->topic, err);
-	offer.logs->index = led_by(leaders, broker, 0);
+	leaders = leaders_of(offer->run, offer->logs->topic, err);
+	offer->logs->index = led_by(leaders, broker, 0);
 	json_decref(leaders);
-	if (offer.logs->index >= 0 && cf_offer_run(&offer, args, out, err))
+	if (offer->logs->index >= 0 && cf_offer_run(offer, args, out, err))
 		snprintf(err->path, sizeof err->path, "broker %d", broker);
-	return offer.logs->index >= 0;
+	return offer->logs->index >= 0;
 }
 
 static int offer_on_each_broker(struct cf_offer offer, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
+	const char *named_topic = offer.run->instance->cas->rule->topic;
+	char name[NAME_SIZE];
 	size_t untested = 0, i;
 	json_t *broker;
 
-	json_array_foreach (json_object_get(offer.run->target->metadata, "brokers"), i, broker)
+	json_array_foreach (json_object_get(offer.run->target->metadata, "brokers"), i, broker) {
+		int id = (int)cf_integer(broker, "nodeId", -1);
+
+		snprintf(name, sizeof name, "%s-on-%d", cf_text(offer.run->vars, "run"), id);
+		offer.logs->topic = named_topic ? named_topic : name;
 		if (!err->code)
-			untested += !offer_on(offer, (int)cf_integer(broker, "nodeId", -1), args, out, err);
+			untested += !offer_on(&offer, id, args, out, err);
+	}
 	if (untested)
 		kt_fail(err, KT_EPEER,
 			"%zu broker(s) were not tested, because they lead no partition of the topic; "
 			"add partitions, or use --skip '*.each-broker'",
 			untested);
-	return err->code;
+	return end_offer(&offer, out, err);
 }
 
 static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -216,7 +226,9 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	}
 	if (offer.logs[CF_SECOND_LOG].index < 0 || offer.logs[CF_OTHER_LOG].index < 0)
 		kt_fail(err, KT_EABSENT, "the case needs a second partition with the same leader as partition 0");
-	return err->code ? err->code : cf_offer_run(&offer, args, out, err);
+	if (!err->code)
+		cf_offer_run(&offer, args, out, err);
+	return end_offer(&offer, out, err);
 }
 
 static const struct cf_arg topic_args[] = {{"topic", CF_ARG_STR, true, "used if the rule names none"}, {0}};

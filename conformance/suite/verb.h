@@ -44,7 +44,7 @@ struct cf_outcome {
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
 	int64_t idle_ms;      /* if the connection ended instead of a response: how long it had been quiet */
-	bool session_ended;   /* the step lacks a response or a probe; see cf_link_session_ended() */
+	bool session_ended;   /* an expired SASL session may have cost the step a response or a probe */
 };
 
 #define CF_SESSION_ENDED                                                                                  \

@@ -85,8 +85,19 @@ says '^inconclusive +records.acks-zero.crc.*SASL session expired'
 says '^inconclusive +frames.body.empty.*SASL session expired'
 rules "${short_session[@]}" '{"match": {"api": "Produce", "fields": {"acks": 0}}, "action": {"close": true}}'
 expect 4 'nor after an actor has written with acks=0' "$build/conformance" run -b "$bootstrap" \
-	--command-config "$dir/admin" --only produce.pipelined --skip 'sanity.*'
+	--command-config "$dir/admin" --only produce.pipelined --skip 'sanity.*' --out "$dir/out"
 says '^inconclusive +produce.pipelined.*SASL session expired'
+holds "$result" '.cases[] | select(.verdict == "inconclusive") | .steps[-1].connection == "closed"'
+# rejecting_handshake N
+rejecting_handshake() {
+	rules '{"match": {"api": "SaslHandshake", "nth": '"$1"'}, "action": {"error": "ILLEGAL_SASL_STATE"}}' \
+		"${short_session[@]}"
+	"$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --only sanity.target
+}
+expect 3 'a rejected login' rejecting_handshake 1
+says 'ILLEGAL_SASL_STATE.*this listener does not use SASL'
+expect 3 'a rejected renewal' rejecting_handshake 2
+says 'ILLEGAL_SASL_STATE.*one session renewal per second'
 # The probe after a step is an ApiVersions v0.
 close_probes='{"match": {"api": "ApiVersions", "version": 0}, "action": {"close": true}}'
 rules "${short_session[@]}" "$close_probes" \
@@ -136,5 +147,21 @@ expect 1 'an expiry excuses no rejected valid sample' policy acks-one
 says 'acks-one.*valid sample .* was rejected'
 rules "${short_session[@]}" "$(on_record bad 1 "$reject")" "${expiry_in_log[@]}"
 expect 0 'a log is read again after an expiry' policy acks-one --strict
-check 'the rule before the last has closed that Fetch' has_hits 2 1
+check 'the second Fetch was closed' has_hits 2 1
+omits 'the case is not repeated' 'reran case'
+rules "${short_session[@]}" "$(on_record bad 1 "$reject")" \
+	'{"match": {"api": "Produce", "fields": {"acks": 0}, "times": 1}, "action": {"close": true}}' \
+	"$(on_record bad 0 'ackWithoutApply: true')"
+expect 0 'a single expiry' policy acks-zero
+says 'reran case .*acks-zero.*SASL session expired'
+rules "${short_session[@]}" "$(on_record bad 1 'error: "CORRUPT_MESSAGE"')" "$close_probes"
+expect 1 'an expiry excuses no retriable rejection' policy acks-one
+says 'acks-one.*rejected with a retriable error'
+rules "${short_session[@]}" "$(on_record bad 1 "$reject")" "$(on_record good 1 'close: true')"
+expect 4 'an expiry in every resend' policy acks-one
+says '^inconclusive .*acks-one.*SASL session expired'
+echo worse >>"$dir/invalid.txt"
+rules "${short_session[@]}" "$(on_record bad -1 "$reject")" "$close_probes"
+expect 1 'the samples after an expiry are still sent' policy invalid
+says 'invalid.txt:2 is stored'
 finish

@@ -23,6 +23,7 @@ static int handshake(struct exchange *x)
 {
 	const struct kw_SaslHandshakeRequest request = {.mechanism = kw_str(kc_mechanism_name(x->login->mechanism))};
 	const struct kw_SaslHandshakeResponse *response;
+	bool is_renewal = x->conn->logged_in && x->login == x->conn->login;
 	const char *hint = "";
 	void *decoded;
 	int rc = kc_call(x->conn, KW_API_SaslHandshake, x->version < 0 ? 0 : 1, &request, x->deadline, &x->arena,
@@ -37,7 +38,8 @@ static int handshake(struct exchange *x)
 		hint = kw_sprintf(&x->arena, "%s%s %.*s", hint, i ? "," : ": set sasl.mechanism to one of",
 				  response->mechanisms.v[i].n, response->mechanisms.v[i].s);
 	if (response->errorCode == KW_ERR_ILLEGAL_SASL_STATE)
-		hint = ": this listener does not use SASL (see security.protocol)";
+		hint = is_renewal ? ": Kafka allows one session renewal per second (see connections.max.reauth.ms)"
+				  : ": this listener does not use SASL (see security.protocol)";
 	return kt_fail(x->err, KT_EPEER, "%s responded to SaslHandshake with %s (%d)%s", x->conn->peer,
 		       kw_error_name(response->errorCode), response->errorCode, hint ? hint : "");
 }

@@ -243,15 +243,13 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 
 	cf_request_skip(&flight->request, call->out);
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
-	if (fate == CF_EXPIRED) {
-		cf_outcome_expire(call->out, call->err);
-		return 0;
-	}
 	if (fate == CF_CLOSED && call->run->step->misroute)
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
-	if (fate == CF_CLOSED)
+	if (fate == CF_CLOSED || fate == CF_EXPIRED)
 		json_object_set_new(call->out->evidence, "connection", json_string(cf_fate_words[fate]));
-	if (fate == CF_UNASKED)
+	if (fate == CF_EXPIRED)
+		cf_outcome_expire(call->out, call->err);
+	else if (fate == CF_UNASKED)
 		cf_call_violation(call, CF_KIND_WRONG_CONNECTION, "the broker responded to a Produce with acks=0");
 	else if (fate != CF_KEPT)
 		cf_call_violation(call, CF_KIND_WRONG_CONNECTION,
