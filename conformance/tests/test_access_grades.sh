@@ -88,6 +88,11 @@ expect 4 'nor after an actor has written with acks=0' "$build/conformance" run -
 	--command-config "$dir/admin" --only produce.pipelined --skip 'sanity.*' --out "$dir/out"
 says '^inconclusive +produce.pipelined.*SASL session expired'
 holds "$result" '.cases[] | select(.verdict == "inconclusive") | .steps[-1].connection == "closed"'
+rules "${short_session[0]}" '{"match": {"api": "SaslAuthenticate"},
+	"action": {"set": {"errorCode": 0, "sessionLifetimeMs": 40}, "delayResponse": 40}}'
+expect 4 'a session starts before its slow login response arrives' "$build/conformance" run -b "$bootstrap" \
+	--command-config "$dir/admin" --only frames.body.empty --skip 'sanity.*'
+says '^inconclusive +frames.body.empty.*SASL session expired'
 # rejecting_handshake N
 rejecting_handshake() {
 	rules '{"match": {"api": "SaslHandshake", "nth": '"$1"'}, "action": {"error": "ILLEGAL_SASL_STATE"}}' \

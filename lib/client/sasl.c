@@ -15,6 +15,7 @@ struct exchange {
 	int64_t deadline;
 	struct kw_str reply; /* the server's last token, NUL-terminated */
 	int64_t lifetime_ms; /* of the session; 0 if unlimited */
+	int64_t sent_at;     /* of the last token: the earliest time at which the broker can have started the session */
 	struct kw_arena arena;
 	struct kt_err *err;
 };
@@ -96,6 +97,7 @@ static int send_token(struct exchange *x, struct kw_str token)
 		return kt_fail(x->err, KT_ENOMEM, "out of memory");
 	if (x->version < 0)
 		return send_bare_token(x, token);
+	x->sent_at = kc_now_ms();
 	rc = kc_call(x->conn, KW_API_SaslAuthenticate, x->version, &request, x->deadline, &x->arena, &decoded, x->err);
 	if (rc)
 		return rc;
@@ -194,7 +196,7 @@ static int authenticate(struct kc_conn *conn, const struct kc_login *login, int6
 	/* The last quarter of the lifetime is left for requests in flight. */
 	if (x.lifetime_ms > 0 && login == conn->login) {
 		conn->session_ms = x.lifetime_ms;
-		conn->reauth_at = kc_now_ms() + x.lifetime_ms / 4 * 3;
+		conn->reauth_at = x.sent_at + x.lifetime_ms / 4 * 3;
 	}
 	return 0;
 }
