@@ -29,11 +29,6 @@ static bool is_certain(const struct violation *violation)
 	return violation->kind && !violation->may_pass;
 }
 
-static bool may_be_due_to_close(const struct violation *violation)
-{
-	return violation->may_pass && (violation->kind == CF_KIND_NO_RESPONSE || violation->kind == CF_KIND_LOST);
-}
-
 /* ---- requests ---- */
 
 /* In the form in which the verb `fetch` returns values. */
@@ -270,9 +265,13 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 			resends = true;
 			continue;
 		}
-		offer->expiries += response->session_ended;
 		json_object_del(flight->request, cf_offer_log_words[i]);
 		note_order(log, flight, is_one_way);
+		if (response->session_ended) {
+			offer->has_expired = true;
+			log->in_doubt += valid;
+			continue;
+		}
 		require_validation(offer, request, letters, error, err);
 		if (!is_one_way)
 			found = judge_result(offer, request, letters, response->subject);
@@ -296,8 +295,8 @@ static void await_one_way(struct cf_offer *offer, struct flight *flight, struct 
 	cf_request_skip(&flight->sent, &flight->response);
 	enum cf_fate fate = cf_link_fate(flight->sent.link, flight->response.evidence);
 
-	flight->was_closed = fate == CF_CLOSED || fate == CF_EXPIRED;
-	offer->expiries += fate == CF_EXPIRED;
+	flight->was_closed = fate == CF_CLOSED;
+	flight->response.session_ended = fate == CF_EXPIRED;
 	if (fate == CF_KEPT && has_invalid(flight->request))
 		offer->run->obstacles.tolerated = "with acks=0, the connection stays open after an invalid record";
 	if (fate == CF_UNASKED && !first->kind)
@@ -331,7 +330,7 @@ static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, 
 	enum cf_fate fate = cf_link_fate(link, NULL);
 
 	if (fate == CF_EXPIRED)
-		offer->expiries++;
+		offer->has_expired = true;
 	else if (fate == CF_CLOSED)
 		offer->run->obstacles.tolerated = "the connection is closed after a rejection";
 	else if (fate != CF_KEPT && !first->kind)
@@ -540,7 +539,6 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 	struct cf_offer_partition *log, *end = offer->logs + CF_OFFER_LOGS;
 	struct violation first = {0};
 	struct kt_err unsent = {0}, unread = {0};
-	int expiries = offer->expiries;
 
 	for (log = offer->logs; log < end && !err->code; log++) {
 		*log = (struct cf_offer_partition){.topic = log->topic, .index = log->index};
@@ -557,8 +555,6 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 		if (log->topic && unread.code)
 			note_unread(offer, log, args, stored);
 	}
-	if (offer->expiries > expiries && may_be_due_to_close(&first))
-		first = (struct violation){0};
 	if (first.kind == CF_KIND_INVALID_RECORDS || (first.kind == CF_KIND_LOST && !unread.code)) {
 		/* No obstacle excuses what a log shows. */
 		offer->run->obstacles.retriable = 0;

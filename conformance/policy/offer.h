@@ -27,14 +27,14 @@ struct cf_offer {
 		bool shows_later;	 /* a consumer has read that offset */
 	} logs[CF_OFFER_LOGS];
 	int accepted, rejected; /* out: batches */
-	int expiries;		/* out: connections that an expired SASL session may have closed */
+	bool has_expired;	/* out: an expired SASL session may have hidden the outcome of a request */
 };
 
 /* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of
  * them, "i" an invalid one and "t" a tombstone. It may also have `codec`, `snappyFraming`, `acks`, `sequence`,
  * `duplicate`, `otherFirst`, a `key` for a rule that has none, and an additional `header`.
  * A violation is KT_ECORRUPT, with out->kind. Stored invalid records are added to "stored" in out->subject.
- * What an expiry can explain is no violation, so the step must not pass unless offer->expiries is 0. */
+ * An expiry is not a violation, so the caller must not pass the step if offer->has_expired is set. */
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);
 /* Returns a new record for one of those letters, in the form that the verb `produce` takes. */
 json_t *cf_offer_record(const struct cf_offer *offer, char letter);

@@ -77,10 +77,10 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
 }
 
-/* An expiry counts only now, so that it keeps no sample or broker from being tested. */
+/* An expiry is reported only at the end, so that the remaining samples and brokers are still tested. */
 static int end_offer(const struct cf_offer *offer, struct cf_outcome *out, struct kt_err *err)
 {
-	return !err->code && offer->expiries ? cf_outcome_expire(out, err) : err->code;
+	return !err->code && offer->has_expired ? cf_outcome_expire(out, err) : err->code;
 }
 
 /* For the suite's own verbs: $valid is a record; $brokenConfig is topicConfig with useless values. */

@@ -39,7 +39,8 @@ static int handshake(struct exchange *x)
 		hint = kw_sprintf(&x->arena, "%s%s %.*s", hint, i ? "," : ": set sasl.mechanism to one of",
 				  response->mechanisms.v[i].n, response->mechanisms.v[i].s);
 	if (response->errorCode == KW_ERR_ILLEGAL_SASL_STATE)
-		hint = is_renewal ? ": Kafka allows one session renewal per second (see connections.max.reauth.ms)"
+		hint = is_renewal ? " while renewing a session; Kafka allows one renewal per second "
+				    "(see connections.max.reauth.ms)"
 				  : ": this listener does not use SASL (see security.protocol)";
 	return kt_fail(x->err, KT_EPEER, "%s responded to SaslHandshake with %s (%d)%s", x->conn->peer,
 		       kw_error_name(response->errorCode), response->errorCode, hint ? hint : "");
