@@ -172,8 +172,8 @@ static int capture_to_file(struct kt_err *err)
 
 	if (cf_login_load(&login, given.command_config, err))
 		status = KT_EXIT_USAGE;
-	else if (kc_cluster_open(given.bootstrap, "kassay-conformance", &login, kc_now_ms() + TIMEOUT_MS, &cluster,
-				 err) == 0)
+	else if (kc_cluster_open(given.bootstrap, "kassay-conformance", &login, kc_now_ms() + KC_BOOTSTRAP_MS,
+				 &cluster, err) == 0)
 		status = capture(cluster, &f, err);
 	else if (err->code == KT_ESYNTAX)
 		status = KT_EXIT_USAGE;

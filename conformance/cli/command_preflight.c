@@ -15,8 +15,6 @@
 #define PROGRAM "conformance preflight"
 #define SCENARIO "scenario.json"
 
-enum { CONNECT_MS = 10000 };
-
 static struct {
 	const char *bootstrap, *to, *command_config, *rules, *out;
 	struct kt_list properties, captures;
@@ -137,7 +135,7 @@ static int read_inputs(struct cf_upgrade *upgrade, struct kt_err *err)
 /* Returns an exit code. */
 static int collect(struct cf_collector *collector, struct kt_err *err)
 {
-	if (kc_cluster_open(given.bootstrap, CF_PREFLIGHT_CLIENT_ID, collector->login, kc_now_ms() + CONNECT_MS,
+	if (kc_cluster_open(given.bootstrap, CF_PREFLIGHT_CLIENT_ID, collector->login, kc_now_ms() + KC_BOOTSTRAP_MS,
 			    &collector->cluster, err) ||
 	    cf_collect_brokers(collector, err) || cf_collect_topics(collector, err))
 		return err->code == KT_EABSENT || err->code == KT_ESYNTAX ? KT_EXIT_USAGE : KT_EXIT_ENGINE;

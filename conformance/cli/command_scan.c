@@ -11,7 +11,7 @@
 
 #define PROGRAM "conformance scan"
 
-enum { CONNECT_MS = 10000, MS = 1000, READ_COMMITTED = 1 };
+enum { MS = 1000, READ_COMMITTED = 1 };
 
 static const char *const isolation_levels[] = {"read_uncommitted", "read_committed", NULL};
 
@@ -221,7 +221,7 @@ int cf_command_scan(int argc, char **argv)
 	if (read_options(&scan, &err) || cf_login_load(&login, given.schemas.command_config, &err) ||
 	    cf_checks_open(&payloads.checks, &given.schemas, &err))
 		status = KT_EXIT_USAGE;
-	else if (kc_cluster_open(given.bootstrap, CF_SCAN_CLIENT_ID, &login, kc_now_ms() + CONNECT_MS,
+	else if (kc_cluster_open(given.bootstrap, CF_SCAN_CLIENT_ID, &login, kc_now_ms() + KC_BOOTSTRAP_MS,
 				 &scan.topic.cluster, &err) ||
 		 cf_scan_open(&scan, &err))
 		status = err.code == KT_EABSENT || err.code == KT_ESYNTAX ? KT_EXIT_USAGE : KT_EXIT_ENGINE;

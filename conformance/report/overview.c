@@ -298,7 +298,8 @@ json_t *cf_remarks(json_t *result)
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
 	add_remark(remarks, result, "knownBug", "knownBug", "KNOWN BUG, not counted as a failure, in case");
-	add_remark(remarks, result, "retriedAfter", "retriedAfter", "because of a retriable error, kassay reran case");
+	add_remark(remarks, result, "retriedAfter", "retriedAfter",
+		   "because of a transient problem, kassay reran case");
 	add_remark(remarks, result, "unconfirmed", "unconfirmed",
 		   "a timeout or denial did not recur when kassay repeated case");
 	add_remark(remarks, result, "idsReplaced", "idsReplaced", "kassay replaced the made-up ids of case");

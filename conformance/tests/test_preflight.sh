@@ -106,4 +106,9 @@ preflight 0 'the scenario starts on the new release'
 holds "$result" '.from == "4.4" and .checked.topics == 1200 and .findings == []'
 holds "$dir/out/scenario.json" '.config["min.insync.replicas"] == "2"'
 preflight 2 'a downgrade' --to 4.3
+
+start --port 0 --release 3.9 --nodes 3 || exit 1
+rules '{"match": {"api": "ApiVersions"}, "action": {"delay": 900}}'
+preflight 0 'three brokers that are slow to connect'
+holds "$result" '.checked.brokers == 3'
 finish

@@ -9,6 +9,9 @@
 
 #include "lib/client/client.h"
 
+/* For a command's first contact. The bootstrap addresses take turns, so a slow login needs several times its length. */
+enum { KC_BOOTSTRAP_MS = 30000 };
+
 struct kc_cluster;
 
 struct kc_node {
