@@ -338,8 +338,8 @@ static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, 
 					    "the connection is open but unusable after a rejection"};
 }
 
-/* Resends until each batch has its outcome. The step's evidence is the first exchange with a violation, or else the
- * first exchange. */
+/* Resends until each batch has its outcome. The step's evidence is the first exchange with a violation, or else one
+ * that expired, or else the first exchange. */
 static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, struct violation *first,
 		   struct cf_outcome *out, struct kt_err *err)
 {
@@ -350,7 +350,7 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 	while (!err->code && judge_response(offer, flight, first, err) && !err->code &&
 	       send_request(offer, args, flight->request, &flight->sent, err) == 0)
 		await_response(offer, flight, first, err);
-	if (!out->evidence || (was_clean && first->kind)) {
+	if (!out->evidence || (was_clean && (first->kind || flight->response.session_ended))) {
 		json_decref(out->evidence);
 		out->evidence = json_incref(flight->response.evidence);
 	}
@@ -358,22 +358,35 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 		probe_after_rejection(offer, flight->sent.link, first);
 }
 
+/* Sends one request, or up to n if they are pipelined, and returns their number. A pipeline ends with its connection,
+ * because the next request would open another one, on which the earlier responses cannot arrive. */
+static size_t send_window(const struct cf_offer *offer, json_t *args, struct flight *flights, size_t n,
+			  struct kt_err *err)
+{
+	for (size_t i = 0; i < n; i++)
+		if (send_request(offer, args, flights[i].request, &flights[i].sent, err) ||
+		    !cf_flag(args, "pipelined") || kc_fate(flights[i].sent.link->conn) != KC_OPEN)
+			return i + 1;
+	return n;
+}
+
 static void exchange(struct cf_offer *offer, json_t *args, struct violation *first, struct cf_outcome *out,
 		     struct kt_err *err)
 {
 	json_t *requests = json_deep_copy(json_object_get(args, "requests"));
-	size_t n = MIN(json_array_size(requests), (size_t)CF_PENDING), window = cf_flag(args, "pipelined") ? n : 1;
+	size_t n = MIN(json_array_size(requests), (size_t)CF_PENDING);
 	struct flight flights[CF_PENDING] = {0};
 
-	for (size_t start = 0; start < n; start += window) {
-		for (size_t i = start; i < start + window && !err->code; i++) {
-			flights[i].request = json_array_get(requests, i);
-			send_request(offer, args, flights[i].request, &flights[i].sent, err);
-		}
-		for (size_t i = start; i < start + window && !err->code; i++)
+	for (size_t i = 0; i < n; i++)
+		flights[i].request = json_array_get(requests, i);
+	for (size_t start = 0, end; start < n && !err->code; start = end) {
+		end = start + send_window(offer, args, flights + start, n - start, err);
+		for (size_t i = start; i < end && !err->code; i++)
 			await_response(offer, &flights[i], first, err);
-		for (size_t i = start; i < start + window && !err->code; i++)
+		for (size_t i = start; i < end && !err->code; i++)
 			settle(offer, args, &flights[i], first, out, err);
+		if (flights[start].response.session_ended && json_object_get(flights[start].request, "sequence"))
+			break; /* the broker may reject the later sequences */
 	}
 	for (size_t i = 0; i < n; i++) {
 		cf_request_fini(&flights[i].sent);

@@ -91,15 +91,25 @@ expect 0 'a log is read again after an expiry' policy acks-one --strict
 check 'the second Fetch was closed' has_hits 2 1
 omits 'the case is not repeated' 'reran case'
 rules "${short_session[@]}" "$(on_record good 0 'close: true' | jq -c '.match.times = 1')" \
-	"$(on_record bad 0 'ackWithoutApply: true')"
+	"$(on_record bad 0 'ackWithoutApply: true')" '{"match": {"api": "ListOffsets"}, "action": {"delay": 0}}'
 expect 0 'a valid record that a single expiry loses' policy acks-zero
 says 'reran case .*acks-zero.*SASL session expired'
+check 'the log is not polled for it' control_holds rules/1 '.hits > 0 and .hits < 20'
 rules "${short_session[@]}" "$(on_record bad 1 'error: "CORRUPT_MESSAGE"')" "$close_probes"
 expect 1 'an expiry excuses no retriable rejection' policy acks-one
 says 'acks-one.*rejected with a retriable error'
 rules "${short_session[@]}" "$(on_record bad 1 "$reject")" "$(on_record good 1 'close: true')"
 expect 4 'an expiry in every resend' policy acks-one
 says '^inconclusive .*acks-one.*SASL session expired'
+holds "$result" '.cases[] | select(.verdict == "inconclusive") | .steps[-1].response == null'
+rules "${short_session[@]}" "$(on_record bad -1 'close: true')"
+expect 4 'an expiry in a pipeline' policy pipelined
+says '^inconclusive .*pipelined.*SASL session expired'
+rules "${short_session[@]}" "$(on_record good -1 'close: true' | jq -c '.match.times = 3')" \
+	"$(on_record bad -1 "$reject")"
+expect 0 'a sequence whose first batch is lost' policy sequence
+says 'reran case .*sequence.*SASL session expired'
+check 'only the second attempt sends the later batches' control_holds rules/1 '.hits == 1'
 rules "${short_session[@]}" "$(on_record bad 1 "$reject")" "$close_probes" \
 	'{"match": {"api": "Produce", "fields": {"acks": -1}},
 	"action": {"set": {"responses.partitionResponses.index": 77}}}'
