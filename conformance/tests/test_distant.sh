@@ -4,7 +4,7 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 
-only_cases sanity fetch/seek.pending-write.json offsets/member.concurrent-commits.json
+only_cases sanity fetch/{seek.pending-write,consume.wait-ends}.json offsets/member.concurrent-commits.json
 echo '{"id": "fetch.distant", "title": "T", "requirements": ["fetch.seek"], "workflow": "seek",
 	"topics": {"topic": {"partitions": 2}}, "steps": [
 	{"as": "p", "write": {"topic": "$topic", "batches": 5, "inFlight": 5}},
@@ -50,8 +50,14 @@ holds "$result" '[.causes[].cases[]] == ["fetch.distant"]'
 # These bugs show for only 30 ms, which a busy machine can miss. `make check-distant` runs them.
 if [ "${1:-}" = --races ]; then
 	start_distant --mutant fetch.latest-ahead --mutant offsets.concurrent-commit-lost || exit 1
-	expect 1 'races' run --skip fetch.distant
+	expect 1 'races' run --skip fetch.distant --skip fetch.consume.wait-ends
 	holds "$result" '[.causes[].cases[]] | sort ==
 		["fetch.seek.pending-write", "offsets.member.concurrent-commits"]'
 fi
+
+start --port 0 || exit 1
+expect 0 'writes during a short wait' "$build/conformance" run -b "$bootstrap" --only fetch.consume.wait-ends \
+	--skip 'sanity.*'
+check 'they need no new connection' control_holds requests \
+	'first(.[] | select(.api == "Produce").connection) < first(.[] | select(.api == "Fetch").connection)'
 finish
