@@ -358,29 +358,21 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 		probe_after_rejection(offer, flight->sent.link, first);
 }
 
-/* Sends one request, or up to n if they are pipelined, and returns their number. A pipeline ends with its connection,
- * because the next request would open another one, on which the earlier responses cannot arrive. */
-static size_t send_window(const struct cf_offer *offer, json_t *args, struct flight *flights, size_t n,
-			  struct kt_err *err)
-{
-	for (size_t i = 0; i < n; i++)
-		if (send_request(offer, args, flights[i].request, &flights[i].sent, err) ||
-		    !cf_flag(args, "pipelined") || kc_fate(flights[i].sent.link->conn) != KC_OPEN)
-			return i + 1;
-	return n;
-}
-
 static void exchange(struct cf_offer *offer, json_t *args, struct violation *first, struct cf_outcome *out,
 		     struct kt_err *err)
 {
 	json_t *requests = json_deep_copy(json_object_get(args, "requests"));
 	size_t n = MIN(json_array_size(requests), (size_t)CF_PENDING);
+	size_t window = cf_flag(args, "pipelined") ? n : 1;
 	struct flight flights[CF_PENDING] = {0};
 
 	for (size_t i = 0; i < n; i++)
 		flights[i].request = json_array_get(requests, i);
-	for (size_t start = 0, end; start < n && !err->code; start = end) {
-		end = start + send_window(offer, args, flights + start, n - start, err);
+	for (size_t start = 0; start < n && !err->code; start += window) {
+		size_t end = start + window;
+
+		for (size_t i = start; i < end && !err->code; i++)
+			send_request(offer, args, flights[i].request, &flights[i].sent, err);
 		for (size_t i = start; i < end && !err->code; i++)
 			await_response(offer, &flights[i], first, err);
 		for (size_t i = start; i < end && !err->code; i++)

@@ -29,6 +29,9 @@ static struct cf_link *keep_link(struct cf_run *run, const char *actor, const st
 	kept->link.evidence = run->asked;
 	kept->link.watcher = run->watcher;
 	run->used = &kept->link;
+	/* Even if the broker has closed it: the responses that are due cannot arrive on a new connection. */
+	if (kept->link.due.n > 0)
+		return &kept->link;
 	return cf_link_open(&kept->link, err) ? NULL : &kept->link;
 }
 
