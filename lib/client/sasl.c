@@ -20,11 +20,15 @@ struct exchange {
 	struct kt_err *err;
 };
 
+static bool is_renewal(const struct exchange *x)
+{
+	return x->conn->logged_in && x->login == x->conn->login;
+}
+
 static int handshake(struct exchange *x)
 {
 	const struct kw_SaslHandshakeRequest request = {.mechanism = kw_str(kc_mechanism_name(x->login->mechanism))};
 	const struct kw_SaslHandshakeResponse *response;
-	bool is_renewal = x->conn->logged_in && x->login == x->conn->login;
 	const char *hint = "";
 	void *decoded;
 	int rc = kc_call(x->conn, KW_API_SaslHandshake, x->version < 0 ? 0 : 1, &request, x->deadline, &x->arena,
@@ -39,9 +43,9 @@ static int handshake(struct exchange *x)
 		hint = kw_sprintf(&x->arena, "%s%s %.*s", hint, i ? "," : ": set sasl.mechanism to one of",
 				  response->mechanisms.v[i].n, response->mechanisms.v[i].s);
 	if (response->errorCode == KW_ERR_ILLEGAL_SASL_STATE)
-		hint = is_renewal ? " while renewing a session; Kafka allows one renewal per second "
-				    "(see connections.max.reauth.ms)"
-				  : ": this listener does not use SASL (see security.protocol)";
+		hint = is_renewal(x) ? " while renewing a session; Kafka allows one renewal per second "
+				       "(see connections.max.reauth.ms)"
+				     : ": this listener does not use SASL (see security.protocol)";
 	return kt_fail(x->err, KT_EPEER, "%s responded to SaslHandshake with %s (%d)%s", x->conn->peer,
 		       kw_error_name(response->errorCode), response->errorCode, hint ? hint : "");
 }
@@ -187,7 +191,7 @@ static int authenticate(struct kc_conn *conn, const struct kc_login *login, int6
 	if (rc == 0)
 		rc = run[login->mechanism](&x);
 	kw_arena_fini(&x.arena);
-	if (rc && conn->logged_in && login == conn->login) { /* a half-renewed session is unusable */
+	if (rc && is_renewal(&x)) { /* a half-renewed session is unusable */
 		kc_shutdown_write(conn);
 		conn->fate = KC_CLOSED;
 	}
