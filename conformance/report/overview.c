@@ -301,7 +301,7 @@ json_t *cf_remarks(json_t *result)
 	add_remark(remarks, result, "retriedAfter", "retriedAfter",
 		   "because of a transient problem, kassay reran case");
 	add_remark(remarks, result, "unconfirmed", "unconfirmed",
-		   "a timeout or denial did not recur when kassay repeated case");
+		   "a timeout, closed connection or denial did not recur when kassay repeated case");
 	add_remark(remarks, result, "idsReplaced", "idsReplaced", "kassay replaced the made-up ids of case");
 	add_remark(remarks, result, "leftBehind", "leftBehind", "could not delete the test resources of case");
 	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");

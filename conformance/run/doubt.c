@@ -47,6 +47,21 @@ static bool rests_on_room(json_t *row, int error)
 		kw_api_key(cf_text(cf_row_decisive_step(row), "api")) == KW_API_CreateTopics);
 }
 
+static bool rests_on_close(json_t *row, const struct cf_trail *trail)
+{
+	switch (cf_row_kind(row)) {
+	case CF_KIND_NO_RESPONSE:
+	case CF_KIND_WRONG_CONNECTION:
+	case CF_KIND_CANNOT_CONNECT:
+	case CF_KIND_NOT_REACHED:
+		return trail->was_closed;
+	case CF_KIND_UNREADABLE:
+		return trail->was_closed && !json_object_get(cf_row_decisive_step(row), "unreadable");
+	default:
+		return false;
+	}
+}
+
 enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);
@@ -56,7 +71,9 @@ enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail)
 		return CF_NO_DOUBT;
 	if (rests_on_time(row, trail))
 		return CF_DOUBT_TIME;
-	return rests_on_room(row, trail->topic_error) ? CF_DOUBT_ROOM : CF_NO_DOUBT;
+	if (rests_on_room(row, trail->topic_error))
+		return CF_DOUBT_ROOM;
+	return rests_on_close(row, trail) ? CF_DOUBT_CLOSE : CF_NO_DOUBT;
 }
 
 bool cf_doubt_is_same(json_t *a, json_t *b)

@@ -19,6 +19,7 @@ enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25, REPEAT_JOBS_DIVISOR = 4 
 struct attempts {
 	int count;
 	enum cf_doubt doubt;         /* about the last one; the row is held back meanwhile */
+	enum cf_doubt confirmed;     /* which has recurred when the case ran alone */
 	bool was_slow;               /* the last one needed a client's patience */
 	int topic_error;             /* of its trail */
 	bool queued;                 /* for a repeat beside others */
@@ -40,7 +41,6 @@ struct work {
 	bool investigating;          /* rows may still be replaced, so they are held back */
 	bool *suspect;               /* of each item: it was running when the target was lost */
 	struct attempts *attempts;   /* of each item */
-	json_t *confirmed;           /* rows whose timeout has recurred */
 	json_t **rows;
 };
 
@@ -323,8 +323,10 @@ static bool can_go_on(const struct cf_runner *runner)
 
 static bool is_confirmed(const struct work *work, size_t i)
 {
-	for (size_t k = 0; work->attempts[i].doubt == CF_DOUBT_TIME && k < json_array_size(work->confirmed); k++)
-		if (cf_doubt_is_same(work->rows[i], json_array_get(work->confirmed, k)))
+	enum cf_doubt doubt = work->attempts[i].doubt;
+
+	for (size_t k = 0; doubt != CF_DOUBT_ROOM && k < work->next; k++)
+		if (work->attempts[k].confirmed == doubt && cf_doubt_is_same(work->rows[i], work->rows[k]))
 			return true;
 	return false;
 }
@@ -353,16 +355,15 @@ static void repeat_similar(struct work *work, enum cf_doubt doubt, json_t *examp
 static void repeat_alone(struct cf_runner *runner, struct work *work, size_t i)
 {
 	struct cf_limits *limits = runner->target->limits;
-	const struct attempts *attempts = &work->attempts[i];
+	struct attempts *attempts = &work->attempts[i];
 	json_t *example = json_incref(work->rows[i]);
 	enum cf_doubt doubt = attempts->doubt;
 	bool was_patient = limits->patient;
 
 	limits->patient = true;
 	run_item(work, i);
-	if (attempts->doubt == CF_DOUBT_TIME)
-		json_array_append(work->confirmed, work->rows[i]);
-	else if (!attempts->doubt)
+	attempts->confirmed = attempts->doubt;
+	if (!attempts->doubt)
 		repeat_similar(work, doubt, example);
 	limits->patient = was_patient || (attempts->was_slow && !attempts->doubt);
 	json_decref(example);
@@ -377,7 +378,7 @@ static void settle_doubts(struct cf_runner *runner, struct work *work)
 			continue;
 		if (!is_confirmed(work, i) && can_repeat(runner, i))
 			repeat_alone(runner, work, i);
-		else if (!is_confirmed(work, i))
+		else if (!is_confirmed(work, i) && work->attempts[i].doubt != CF_DOUBT_CLOSE)
 			cf_doubt_leave_open(work->rows[i]);
 		work->attempts[i].doubt = CF_NO_DOUBT;
 		report_rows(work);
@@ -478,7 +479,7 @@ json_t *cf_runner_run(struct cf_runner *runner)
 {
 	size_t n = runner->items.n;
 	struct work work = {.runner = runner, .jobs = runner->jobs, .rows = calloc(n + 1, sizeof(json_t *)),
-			    .suspect = calloc(n + 1, sizeof(bool)), .confirmed = json_array(),
+			    .suspect = calloc(n + 1, sizeof(bool)),
 			    .attempts = calloc(n + 1, sizeof(struct attempts))};
 	bool allocated = work.rows && work.suspect && work.attempts;
 	json_t *rows = json_array();
@@ -501,7 +502,6 @@ json_t *cf_runner_run(struct cf_runner *runner)
 	free(work.rows);
 	free(work.suspect);
 	free(work.attempts);
-	json_decref(work.confirmed);
 	pthread_mutex_destroy(&work.lock);
 	return rows;
 }

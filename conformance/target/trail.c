@@ -65,6 +65,7 @@ void cf_trail_note_wait(const struct cf_link *link, int code)
 	if (current->cleaning_up)
 		return;
 	current->timed_out |= code == KT_ETIMEOUT;
+	current->was_closed |= code == KT_ECLOSED || code == KT_ENET;
 	current->was_slow |= code == KT_OK && kc_now_ms() - link->sent_at > current->target->profile->timeout;
 }
 

@@ -17,6 +17,7 @@ struct cf_trail {
 	bool peer_down;	  /* the same for one of limits->peers */
 	bool cleaning_up; /* the case has its verdict, so the members below no longer change */
 	bool timed_out;	  /* the kit gave up waiting for a response */
+	bool was_closed;  /* a connection ended while the kit was waiting for a response */
 	bool was_slow;	  /* a response took longer than the profile's timeout */
 	int topic_error;  /* the last error of CreateTopics, CreatePartitions or a mutation quota, or 0 */
 };

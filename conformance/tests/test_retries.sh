@@ -47,6 +47,33 @@ holds "$result" 'any(.cases[]; .retriedAfter)'
 rules "$(rule Produce '"fields": {"acks": 0}' '{"close": true}')"
 expect 1 'a connection that is always closed' run produce.pipelined
 
+# ---- closed connections
+close='{"close": true}'
+rules "$(rule Produce '"nth": 10' "$close")"
+expect 0 'one close in a pipeline' run produce.pipelined
+says 'did not recur.*produce.pipelined.*closed the connection'
+rules "$(rule CreatePartitions '"times": 4' "$close")"
+expect 0 'one close in each of several cases' run 'topics.grow@v[0-3]'
+holds "$result" '[.cases[] | select(.unconfirmed)] | length == 4'
+rules "$(rule CreatePartitions '"clientId": "*"' "$close")"
+expect 1 'a close that recurs' run 'topics.grow@v[0-3]'
+holds "$result" '[.cases[] | select(.verdict == "fail")] | length == 4'
+check 'is confirmed by one case' control_holds rules/1 '.hits == 5'
+
+# The pauses let the kit notice the close before it sends the last request.
+jq -n 'def send($api): {as: "c", send: {api: $api, body: {}, await: false}}, {pause: {ms: 20}};
+	{id: "records.pending", title: "T", requirements: ["records.accept"], steps: [send("ListGroups"),
+	(range(3) | send("ApiVersions")), {as: "c", receive: {}, expect: {error: "NONE"}}]}' \
+	>"$KASSAY_DATA/cases/records/pending.json"
+rules "$(rule ListGroups '"clientId": "*"' "$close")"
+expect 1 'a response is not read from a later connection' run records.pending
+holds "$result" '.cases[] | select(.id == "records.pending") | .kind == "no-response"'
+
+# ---- waiting fetches
+# A repeat waits 30 s by default, and would take the expiry of a shorter wait for a wake-up.
+jq -s '[.[] | [.. | select(.await? == false) | .body.maxWaitMs] | min]' conformance/cases/*/*.wake*.json >"$dir/waits"
+holds "$dir/waits" 'length > 0 and min >= 300000'
+
 # ---- a mutation quota that lets nothing pass
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
 expect 4 'is awaited once beside other cases, and once alone' run 'topics.grow@v[0-3]' --jobs 1 \
