@@ -47,22 +47,25 @@ static bool rests_on_room(json_t *row, int error)
 		kw_api_key(cf_text(cf_row_decisive_step(row), "api")) == KW_API_CreateTopics);
 }
 
+/* Behind a proxy, a crash refuses no connection. It shows only in that the next connections are closed too. */
 static bool rests_on_close(json_t *row, const struct cf_trail *trail)
 {
+	if (!trail->was_closed || trail->closed_late)
+		return false;
 	switch (cf_row_kind(row)) {
 	case CF_KIND_NO_RESPONSE:
 	case CF_KIND_WRONG_CONNECTION:
 	case CF_KIND_CANNOT_CONNECT:
 	case CF_KIND_NOT_REACHED:
-		return trail->was_closed;
+		return true;
 	case CF_KIND_UNREADABLE:
-		return trail->was_closed && !json_object_get(cf_row_decisive_step(row), "unreadable");
+		return !json_object_get(cf_row_decisive_step(row), "unreadable");
 	default:
 		return false;
 	}
 }
 
-enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail)
+enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail, bool strict)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);
 
@@ -73,6 +76,8 @@ enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail)
 		return CF_DOUBT_TIME;
 	if (rests_on_room(row, trail->topic_error))
 		return CF_DOUBT_ROOM;
+	if (strict && verdict == CF_FAIL) /* a lenient pass would fail too */
+		return CF_NO_DOUBT;
 	return rests_on_close(row, trail) ? CF_DOUBT_CLOSE : CF_NO_DOUBT;
 }
 
@@ -85,7 +90,7 @@ bool cf_doubt_is_same(json_t *a, json_t *b)
 	       strcmp(cf_text(a, "family"), cf_text(b, "family")) == 0;
 }
 
-void cf_doubt_carry_over(json_t *row, json_t *earlier)
+void cf_doubt_carry_over(json_t *row, json_t *earlier, enum cf_doubt doubt)
 {
 	if (json_object_get(earlier, "violations"))
 		json_object_update_missing(cf_object_member(row, "violations"), json_object_get(earlier, "violations"));
@@ -95,6 +100,11 @@ void cf_doubt_carry_over(json_t *row, json_t *earlier)
 	}
 	if (cf_row_verdict(row) != cf_row_verdict(earlier))
 		json_object_set(row, "unconfirmed", json_object_get(earlier, "reason"));
+	if (doubt == CF_DOUBT_CLOSE && cf_row_verdict(earlier) == CF_FAIL && cf_row_verdict(row) == CF_PASS) {
+		json_object_set_new(row, "verdict", json_string(cf_verdict_word(CF_PASS_LENIENT)));
+		json_object_set_new(row, "reason", json_string("the broker closed a connection in the first attempt"));
+		cf_row_settle_kind(row);
+	}
 }
 
 void cf_doubt_leave_open(json_t *row)

@@ -1,9 +1,9 @@
 /* Results that must be confirmed before they count.
  *
  * The kit waits less long than clients do, and its concurrent cases use up a cluster's room for partitions, its quotas
- * and its connections. Unlike clients, a case does not go on after a closed connection. A result that may come from
- * that is in doubt until the case has had it again, alone and with a client's patience. Wrong data is never in doubt,
- * because a race that corrupts it need not recur. */
+ * and its connections. Unlike clients, a case does not go on after a closed connection. A result that may have one of
+ * these causes is in doubt until the case has had it again, alone and with a client's patience. Wrong data is never in
+ * doubt, because a race that corrupts it need not recur. */
 #ifndef KASSAY_CONFORMANCE_DOUBT_H
 #define KASSAY_CONFORMANCE_DOUBT_H
 
@@ -17,11 +17,12 @@ enum cf_doubt {
 	CF_DOUBT_ROOM,	/* a topic was denied; each case is confirmed by itself */
 };
 
-enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail);
+enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail, bool strict);
 /* Whether two rows with the same doubt have the same cause. */
 bool cf_doubt_is_same(json_t *a, json_t *b);
-/* Gives the row of a repeat the evidence of the earlier attempt that still counts. */
-void cf_doubt_carry_over(json_t *row, json_t *earlier);
+/* Gives the row of a repeat the evidence of the earlier attempt that still counts. After a failure for a closed
+ * connection, a pass is lenient. */
+void cf_doubt_carry_over(json_t *row, json_t *earlier, enum cf_doubt doubt);
 /* Makes a failure that cannot be confirmed inconclusive. */
 void cf_doubt_leave_open(json_t *row);
 

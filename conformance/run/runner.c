@@ -19,7 +19,7 @@ enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25, REPEAT_JOBS_DIVISOR = 4 
 struct attempts {
 	int count;
 	enum cf_doubt doubt;         /* about the last one; the row is held back meanwhile */
-	enum cf_doubt confirmed;     /* which has recurred when the case ran alone */
+	enum cf_doubt confirmed;     /* the doubt that remained when the case ran alone */
 	bool was_slow;               /* the last one needed a client's patience */
 	int topic_error;             /* of its trail */
 	bool queued;                 /* for a repeat beside others */
@@ -120,13 +120,13 @@ static void run_item(struct work *work, size_t i)
 
 	pthread_mutex_lock(&work->lock);
 	if (attempts->doubt)
-		cf_doubt_carry_over(row, work->rows[i]);
+		cf_doubt_carry_over(row, work->rows[i], attempts->doubt);
 	json_decref(work->rows[i]);
 	work->rows[i] = row;
 	*attempts = (struct attempts){.count = attempts->count + 1, .was_slow = trail.was_slow,
 				      .topic_error = trail.topic_error};
 	if (runner->supervised && !item->instance.cas->destructive)
-		attempts->doubt = cf_doubt_of(row, &trail);
+		attempts->doubt = cf_doubt_of(row, &trail, runner->strict);
 	work->suspect[i] = lost || down;
 	work->lost |= lost || down;
 	work->down |= down;

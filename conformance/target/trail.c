@@ -52,6 +52,8 @@ void cf_trail_note_refusal(const char *host, int port)
 
 void cf_trail_note_wait(const struct cf_link *link, int code)
 {
+	bool is_closed = code == KT_ECLOSED || code == KT_ENET;
+
 	if (!current)
 		return;
 	if (code != KT_OK && !current->silent_port) {
@@ -62,10 +64,11 @@ void cf_trail_note_wait(const struct cf_link *link, int code)
 		current->silent_port = 0;
 	}
 	current->is_unlikely |= code == KT_OK && !current->silent_port;
+	current->closed_late |= is_closed && current->cleaning_up;
 	if (current->cleaning_up)
 		return;
 	current->timed_out |= code == KT_ETIMEOUT;
-	current->was_closed |= code == KT_ECLOSED || code == KT_ENET;
+	current->was_closed |= is_closed;
 	current->was_slow |= code == KT_OK && kc_now_ms() - link->sent_at > current->target->profile->timeout;
 }
 

@@ -15,9 +15,10 @@ struct cf_trail {
 	int silent_port;  /* of the node that has not responded since that request; otherwise 0 */
 	bool refused;	  /* the target's broker refused a connection; later requests are not recorded */
 	bool peer_down;	  /* the same for one of limits->peers */
+	bool closed_late; /* like was_closed, but after the case had its verdict */
 	bool cleaning_up; /* the case has its verdict, so the members below no longer change */
 	bool timed_out;	  /* the kit gave up waiting for a response */
-	bool was_closed;  /* a connection ended while the kit was waiting for a response */
+	bool was_closed;  /* the peer closed a connection, or one could not be opened */
 	bool was_slow;	  /* a response took longer than the profile's timeout */
 	int topic_error;  /* the last error of CreateTopics, CreatePartitions or a mutation quota, or 0 */
 };

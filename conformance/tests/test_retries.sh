@@ -5,7 +5,7 @@ cd "$(dirname "$0")/../.." || exit 2
 result=$dir/out/result.json
 
 only_cases offsets/{member.concurrent-commits,store.random}.json produce/{pipelined,idempotent.window}.json \
-	topics/{random,grow}.json records/acks-zero.accepted.json
+	topics/{random,grow}.json records/acks-zero.accepted.json 'fetch/consume.wake*.json'
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --seed 1 --only "$@"; }
 # rule API MATCH_MEMBERS ACTION
 rule() { echo '{"match": {"api": "'"$1"'", '"$2"'}, "action": '"$3"'}'; }
@@ -52,6 +52,11 @@ close='{"close": true}'
 rules "$(rule Produce '"nth": 10' "$close")"
 expect 0 'one close in a pipeline' run produce.pipelined
 says 'did not recur.*produce.pipelined.*closed the connection'
+says '^pass-lenient +produce.pipelined.*closed a connection'
+rules "$(rule Produce '"nth": 10' "$close")"
+expect 1 'is not tolerated with --strict' run produce.pipelined --strict
+rules "$(rule Produce '"nth": 10' "$close")" "$(rule DeleteTopics '"topicPattern": "*-topic", "times": 1' "$close")"
+expect 1 'nor if the broker is also away during the clean-up' run produce.pipelined
 rules "$(rule CreatePartitions '"times": 4' "$close")"
 expect 0 'one close in each of several cases' run 'topics.grow@v[0-3]'
 holds "$result" '[.cases[] | select(.unconfirmed)] | length == 4'
@@ -73,6 +78,9 @@ holds "$result" '.cases[] | select(.id == "records.pending") | .kind == "no-resp
 # A repeat waits 30 s by default, and would take the expiry of a shorter wait for a wake-up.
 jq -s '[.[] | [.. | select(.await? == false) | .body.maxWaitMs] | min]' conformance/cases/*/*.wake*.json >"$dir/waits"
 holds "$dir/waits" 'length > 0 and min >= 300000'
+rules "$(rule Fetch '"fields": {"maxWaitMs": 300000}' '{"error": "UNKNOWN_SERVER_ERROR"}')"
+expect 1 'an error is no early return' run 'fetch.consume.wake*'
+holds "$result" '.counts.fail == 5'
 
 # ---- a mutation quota that lets nothing pass
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
