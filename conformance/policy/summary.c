@@ -18,14 +18,19 @@ static json_t *subject_of(json_t *rows, const struct cf_rule *rule, const char *
 	return json_object_get(json_array_get(steps, json_array_size(steps) - 1), "got");
 }
 
+/* Samples without a response say nothing about the set-up. */
 static const char *setup_mistake(json_t *rows, const struct cf_rule *rule)
 {
 	if (rule->kind != CF_RULE_RECORDS)
 		return NULL;
-	if (cf_integer(subject_of(rows, rule, "valid"), "accepted", 1) == 0)
+	json_t *valid = subject_of(rows, rule, "valid"), *invalid = subject_of(rows, rule, "invalid");
+	json_t *derived = subject_of(rows, rule, "derived");
+
+	if (cf_integer(valid, "accepted", 1) == 0 && cf_integer(valid, "rejected", 0) > 0)
 		return "no valid sample was accepted";
-	if (cf_integer(subject_of(rows, rule, "invalid"), "rejected", rule->invalid.n > 0) == 0 &&
-	    cf_integer(subject_of(rows, rule, "derived"), "rejected", rule->derived.n > 0) == 0)
+	if (cf_integer(invalid, "rejected", rule->invalid.n > 0) == 0 &&
+	    cf_integer(derived, "rejected", rule->derived.n > 0) == 0 &&
+	    cf_integer(invalid, "accepted", 0) + cf_integer(derived, "accepted", 0) > 0)
 		return "no invalid sample was rejected";
 	return NULL;
 }

@@ -46,6 +46,10 @@ says 'framed .wrong magic byte'
 says '^FAIL: the rule .* set up wrongly, because no invalid sample was rejected'
 policy 1 'the wrong rule' records "$enforced"', "valid": "avro", "schema": "text.avsc"' --only '*.valid'
 says 'no valid sample was accepted'
+rules '{"match": {"api": "Produce"}, "action": {"close": true}}'
+policy 1 'no sample gets a response' records "$json, $enforced" --only '*.valid' --only '*.derived'
+says '^FAIL: 2 cases fail'
+rules
 
 policy 1 'an unenforced config rule' configs \
 	'"name": "cleanup.policy", "legal": "delete", "illegal": "compact", "holds": {"listOf": ["delete"]}'
