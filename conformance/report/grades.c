@@ -498,6 +498,17 @@ static void add_denials(struct headline *headline, json_t *result)
 		  "cases could not run under the cluster's limits");
 }
 
+/* The broker may have a fault that strikes too rarely to recur in a repeat. */
+static void add_repeats(struct headline *headline, json_t *result)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += json_object_get(row, "unconfirmed") && cf_row_verdict(row) <= CF_PASS_LENIENT;
+	add_count(headline, count, "case passed only when repeated", "cases passed only when repeated");
+}
+
 json_t *cf_headline(json_t *result)
 {
 	json_int_t code = cf_integer(result, "exit", 0);
@@ -518,6 +529,7 @@ json_t *cf_headline(json_t *result)
 		add(&headline, "the broker degraded during the run");
 	add_gates(&headline, result);
 	add_verdicts(&headline, result);
+	add_repeats(&headline, result);
 	add_denials(&headline, result);
 	if (json_object_get(result, "workflows") && !json_object_get(result, "policy"))
 		add_workflows(&headline, result);
