@@ -299,6 +299,9 @@ static void await_one_way(struct cf_offer *offer, struct flight *flight, struct 
 	flight->response.session_ended = fate == CF_EXPIRED;
 	if (fate == CF_KEPT && has_invalid(flight->request))
 		offer->run->obstacles.tolerated = "with acks=0, the connection stays open after an invalid record";
+	if (fate == CF_CLOSED && !has_invalid(flight->request))
+		offer->run->obstacles.tolerated = "with acks=0, the connection is closed after a valid record, so a "
+						  "producer can lose the records that follow";
 	if (fate == CF_UNASKED && !first->kind)
 		*first = (struct violation){CF_KIND_WRONG_CONNECTION, false, "a request with acks=0 got a response"};
 	if (fate == CF_SILENT && !first->kind)
