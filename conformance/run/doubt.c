@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "conformance/base/vars.h"
+#include "conformance/run/judge.h"
 #include "conformance/run/result.h"
 #include "conformance/run/retry.h"
 #include "conformance/target/resend.h"
@@ -47,22 +49,40 @@ static bool rests_on_room(json_t *row, int error)
 		kw_api_key(cf_text(cf_row_decisive_step(row), "api")) == KW_API_CreateTopics);
 }
 
-/* Behind a proxy, a crash refuses no connection. It shows only in that the next connections are closed too. */
+static bool is_closed(json_t *step_or_expectation)
+{
+	return strcmp(cf_text(step_or_expectation, "connection"), cf_fate_words[CF_CLOSED]) == 0;
+}
+
 static bool rests_on_close(json_t *row, const struct cf_trail *trail)
 {
+	json_t *step = cf_row_decisive_step(row);
+
+	/* Behind a proxy, a crash refuses no connection, but those of the clean-up are closed too. */
 	if (!trail->was_closed || trail->closed_late)
 		return false;
 	switch (cf_row_kind(row)) {
 	case CF_KIND_NO_RESPONSE:
-	case CF_KIND_WRONG_CONNECTION:
-	case CF_KIND_CANNOT_CONNECT:
 	case CF_KIND_NOT_REACHED:
 		return true;
-	case CF_KIND_UNREADABLE:
-		return !json_object_get(cf_row_decisive_step(row), "unreadable");
+	case CF_KIND_WRONG_CONNECTION:
+	case CF_KIND_CANNOT_CONNECT:
+		return is_closed(step) && !is_closed(cf_at(step, "expected[0]"));
 	default:
 		return false;
 	}
+}
+
+/* A case goes on after a failed side check, and takes the kind of its last failure. */
+static bool has_earlier_wrong_response(json_t *row)
+{
+	json_t *last = cf_row_decisive_step(row), *step;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "steps"), i, step)
+		if (step != last && cf_row_verdict(step) == CF_FAIL && json_object_get(step, "response"))
+			return true;
+	return false;
 }
 
 enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail, bool strict)
@@ -70,7 +90,7 @@ enum cf_doubt cf_doubt_of(json_t *row, const struct cf_trail *trail, bool strict
 	enum cf_verdict verdict = cf_row_verdict(row);
 
 	if ((verdict != CF_FAIL && verdict != CF_INCONCLUSIVE && verdict != CF_UNSUPPORTED) ||
-	    cf_flag(row, "unrestored"))
+	    cf_flag(row, "unrestored") || has_earlier_wrong_response(row))
 		return CF_NO_DOUBT;
 	if (rests_on_time(row, trail))
 		return CF_DOUBT_TIME;
@@ -102,7 +122,8 @@ void cf_doubt_carry_over(json_t *row, json_t *earlier, enum cf_doubt doubt)
 		json_object_set(row, "unconfirmed", json_object_get(earlier, "reason"));
 	if (doubt == CF_DOUBT_CLOSE && cf_row_verdict(earlier) == CF_FAIL && cf_row_verdict(row) == CF_PASS) {
 		json_object_set_new(row, "verdict", json_string(cf_verdict_word(CF_PASS_LENIENT)));
-		json_object_set_new(row, "reason", json_string("the broker closed a connection in the first attempt"));
+		json_object_set_new(row, "reason",
+				    json_sprintf("in the first attempt, %s", cf_text(earlier, "reason")));
 		cf_row_settle_kind(row);
 	}
 }

@@ -4,7 +4,7 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 
-only_cases offsets/{member.concurrent-commits,store.random}.json produce/{pipelined,idempotent.window}.json \
+only_cases offsets/{member.concurrent-commits,store.{random,groups}}.json produce/{pipelined,idempotent.window}.json \
 	topics/{random,grow}.json records/acks-zero.accepted.json 'fetch/consume.wake*.json'
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --seed 1 --only "$@"; }
 # rule API MATCH_MEMBERS ACTION
@@ -52,7 +52,7 @@ close='{"close": true}'
 rules "$(rule Produce '"nth": 10' "$close")"
 expect 0 'one close in a pipeline' run produce.pipelined
 says 'did not recur.*produce.pipelined.*closed the connection'
-says '^pass-lenient +produce.pipelined.*closed a connection'
+says '^pass-lenient +produce.pipelined +in the first attempt, .*closed the connection'
 rules "$(rule Produce '"nth": 10' "$close")"
 expect 1 'is not tolerated with --strict' run produce.pipelined --strict
 rules "$(rule Produce '"nth": 10' "$close")" "$(rule DeleteTopics '"topicPattern": "*-topic", "times": 1' "$close")"
@@ -65,6 +65,16 @@ rules "$(rule CreatePartitions '"clientId": "*"' "$close")"
 expect 1 'a close that recurs' run 'topics.grow@v[0-3]'
 holds "$result" '[.cases[] | select(.verdict == "fail")] | length == 4'
 check 'is confirmed by one case' control_holds rules/1 '.hits == 5'
+rules "$(rule OffsetFetch '"version": 3, "times": 1' '{"error": "UNKNOWN_SERVER_ERROR"}')" \
+	"$(rule OffsetCommit '"nth": 2' "$close")"
+expect 1 'a close excuses no wrong response in an earlier step' run offsets.store.groups
+says '^fail .*closed the connection'
+jq -n '{id: "records.closing", title: "T", requirements: ["records.accept"], steps: [
+	("ListGroups", "ListTransactions") | {send: {api: ., body: {}}, expect: {connection: "closed", answer: "none"}}
+	]}' >"$KASSAY_DATA/cases/records/closing.json"
+rules "$(rule ListGroups '"clientId": "*"' "$close")" "$(rule ListTransactions '"nth": 2' "$close")"
+expect 1 'an expected close excuses no missing one' run records.closing
+says '^fail .*step 2 send: expected no response'
 
 # The pauses let the kit notice the close before it sends the last request.
 jq -n 'def send($api): {as: "c", send: {api: $api, body: {}, await: false}}, {pause: {ms: 20}};
@@ -82,6 +92,9 @@ holds "$dir/waits" 'length > 0 and min >= 300000'
 rules "$(rule Fetch '"fields": {"maxWaitMs": 300000}' '{"error": "UNKNOWN_SERVER_ERROR"}')"
 expect 1 'an error is no early return' run 'fetch.consume.wake*'
 holds "$result" '.counts.fail == 5'
+rules "$(rule Fetch '"fields": {"sessionEpoch": 0}' '{"set": {"sessionId": 0}}')"
+expect 4 'a broker need not create a fetch session' run fetch.consume.wake-session
+says '^unsupported .*declined to create a fetch session'
 
 # ---- a mutation quota that lets nothing pass
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
