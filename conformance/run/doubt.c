@@ -80,7 +80,8 @@ static bool has_earlier_wrong_response(json_t *row)
 	size_t i;
 
 	json_array_foreach (json_object_get(row, "steps"), i, step)
-		if (step != last && cf_row_verdict(step) == CF_FAIL && json_object_get(step, "response"))
+		if (step != last && cf_row_verdict(step) == CF_FAIL &&
+		    (json_object_get(step, "response") || json_object_get(step, "unreadable")))
 			return true;
 	return false;
 }

@@ -65,10 +65,11 @@ rules "$(rule CreatePartitions '"clientId": "*"' "$close")"
 expect 1 'a close that recurs' run 'topics.grow@v[0-3]'
 holds "$result" '[.cases[] | select(.verdict == "fail")] | length == 4'
 check 'is confirmed by one case' control_holds rules/1 '.hits == 5'
-rules "$(rule OffsetFetch '"version": 3, "times": 1' '{"error": "UNKNOWN_SERVER_ERROR"}')" \
-	"$(rule OffsetCommit '"nth": 2' "$close")"
-expect 1 'a close excuses no wrong response in an earlier step' run offsets.store.groups
-says '^fail .*closed the connection'
+for fault in '{"error": "UNKNOWN_SERVER_ERROR"}' '{"edits": [{"edit": "truncate", "at": -1}]}'; do
+	rules "$(rule OffsetFetch '"version": 3, "times": 1' "$fault")" "$(rule OffsetCommit '"nth": 2' "$close")"
+	expect 1 "a close does not excuse $fault in an earlier step" run offsets.store.groups
+	says '^fail .*closed the connection'
+done
 jq -n '{id: "records.closing", title: "T", requirements: ["records.accept"], steps: [
 	("ListGroups", "ListTransactions") | {send: {api: ., body: {}}, expect: {connection: "closed", answer: "none"}}
 	]}' >"$KASSAY_DATA/cases/records/closing.json"
@@ -95,6 +96,9 @@ holds "$result" '.counts.fail == 5'
 rules "$(rule Fetch '"fields": {"sessionEpoch": 0}' '{"set": {"sessionId": 0}}')"
 expect 4 'a broker need not create a fetch session' run fetch.consume.wake-session
 says '^unsupported .*declined to create a fetch session'
+rules "$(rule Fetch '"fields": {"sessionEpoch": 1}' '{"set": {"errorCode": 70, "responses": []}}')"
+expect 0 'and may evict one' run fetch.consume.wake-session
+says '^pass-lenient .*evicted the session'
 
 # ---- a mutation quota that lets nothing pass
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
