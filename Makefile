@@ -215,8 +215,7 @@ LONGEST   := $(foreach name,python suite fakebroker manual cost cost_workload gr
 ALL_TESTS := $(filter $(LONGEST),$(SH_TESTS)) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
 # SKIP_TESTS has names and patterns, such as test_gates.sh or lib/%.
 SKIPPED   := $(filter $(SKIP_TESTS) $(addprefix $(OBJ)/,$(SKIP_TESTS)) $(addprefix %/,$(SKIP_TESTS)),$(ALL_TESTS))
-run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' TSAN_OPTIONS=suppressions=$(CURDIR)/fixtures/tests/tsan.supp \
-	fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
+run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
 	$(if $(TEST_JOBS),--jobs $(TEST_JOBS)) $(if $(TEST_STALL),--stall $(TEST_STALL))
 
 .PHONY: check check-failed

@@ -1,6 +1,7 @@
 #include "fakebroker/control/control.h"
 
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/thread.h>
@@ -317,6 +318,14 @@ static void *run(void *arg)
 	return NULL;
 }
 
+/* By default, evhttp closes a socket before it removes it from the epoll set, when another thread may have reused its
+ * number. A bufferevent that owns the socket closes it afterwards. */
+static struct bufferevent *new_bufferevent(struct event_base *base, void *arg)
+{
+	(void)arg;
+	return bufferevent_socket_new(base, -1, BEV_OPT_CLOSE_ON_FREE);
+}
+
 static void numeric_host(int fd, char *host, socklen_t size)
 {
 	struct sockaddr_storage ss;
@@ -356,6 +365,7 @@ int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int
 	evhttp_set_max_body_size(control->http, MAX_READ);
 	evhttp_set_max_headers_size(control->http, 64 * 1024);
 	evhttp_set_timeout(control->http, TIMEOUT_S);
+	evhttp_set_bevcb(control->http, new_bufferevent, NULL);
 	evhttp_set_gencb(control->http, on_request, control);
 	if (fb_bind(guard->host, port, " for the control API", &sockets, err))
 		return KT_ENET;
