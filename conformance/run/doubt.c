@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/run/judge.h"
 #include "conformance/run/result.h"
 #include "conformance/run/retry.h"
 #include "conformance/target/resend.h"
@@ -49,11 +48,6 @@ static bool rests_on_room(json_t *row, int error)
 		kw_api_key(cf_text(cf_row_decisive_step(row), "api")) == KW_API_CreateTopics);
 }
 
-static bool is_closed(json_t *step_or_expectation)
-{
-	return strcmp(cf_text(step_or_expectation, "connection"), cf_fate_words[CF_CLOSED]) == 0;
-}
-
 static bool rests_on_close(json_t *row, const struct cf_trail *trail)
 {
 	json_t *step = cf_row_decisive_step(row);
@@ -67,7 +61,7 @@ static bool rests_on_close(json_t *row, const struct cf_trail *trail)
 		return true;
 	case CF_KIND_WRONG_CONNECTION:
 	case CF_KIND_CANNOT_CONNECT:
-		return is_closed(step) && !is_closed(cf_at(step, "expected[0]"));
+		return cf_step_is_closed(step) && !cf_step_is_closed(cf_at(step, "expected[0]"));
 	default:
 		return false;
 	}

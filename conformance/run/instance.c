@@ -465,8 +465,7 @@ static int count_rejections(json_t *steps)
 	size_t i;
 
 	json_array_foreach(steps, i, step)
-		count += cf_find_error(json_object_get(step, "got"), is_error) ||
-			 strcmp(cf_text(step, "connection"), cf_fate_words[CF_CLOSED]) == 0;
+		count += cf_find_error(json_object_get(step, "got"), is_error) || cf_step_is_closed(step);
 	return count;
 }
 

@@ -6,6 +6,7 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/run/crash.h"
+#include "conformance/run/judge.h"
 #include "conformance/run/runner.h"
 
 enum { FORMAT = 1 };
@@ -87,6 +88,11 @@ json_t *cf_row_decisive_step(json_t *row)
 			failed = step;
 	}
 	return failed ? failed : lenient ? lenient : json_array_get(steps, json_array_size(steps) - 1);
+}
+
+bool cf_step_is_closed(json_t *step)
+{
+	return strcmp(cf_text(step, "connection"), cf_fate_words[CF_CLOSED]) == 0;
 }
 
 bool cf_result_red(json_t *result)

@@ -48,6 +48,8 @@ void cf_row_settle_kind(json_t *row);
 enum cf_verdict cf_row_outcome(json_t *row);
 /* The step that gave the row its verdict; NULL if it has no steps. Borrowed. */
 json_t *cf_row_decisive_step(json_t *row);
+/* Whether a step's row, or one of its expectations, has "connection": "closed". */
+bool cf_step_is_closed(json_t *step);
 /* Whether --require names this entry of "workflows" and it does not work. */
 bool cf_workflow_unmet(json_t *workflow);
 /* Is it what nobody wants to see: fail, xpass, inconclusive, error? Of a row, and of any row of a result. */

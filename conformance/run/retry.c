@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/run/result.h"
 #include "lib/client/retry.h"
 
 enum { REPLICATION_MS = 5000, CASE_ATTEMPTS = 3, CASE_PAUSE_MS = 300, QUOTA_PAUSE_MS = 2000, RESENDS = 3 };
@@ -26,8 +27,7 @@ bool cf_obstacles_may_pass(const struct cf_obstacles *seen)
 
 bool cf_is_closed_after_acks_zero(json_t *step)
 {
-	return cf_integer(json_object_get(step, "request"), "acks", -1) == 0 &&
-	       strcmp(cf_text(step, "connection"), cf_fate_words[CF_CLOSED]) == 0;
+	return cf_integer(json_object_get(step, "request"), "acks", -1) == 0 && cf_step_is_closed(step);
 }
 
 /* Brokers apply changes of topics and configs one after another, so the many jobs of a distant run delay each other. */
