@@ -14,7 +14,7 @@
 #include "lib/client/http.h"
 #include "lib/wire/errors.h"
 
-enum { RESOURCE_TOPIC = 2, WAIT = 60000, POLL = 100, OK = 200 };
+enum { RESOURCE_TOPIC = 2, WAIT = 60000, POLL = 100, OK = 200, CONFLICT = 409 };
 
 const struct cf_arg cf_args_compact[] = {
 	{"topic", CF_ARG_STR, true, "the topic, which must have min.cleanable.dirty.ratio=1"},
@@ -24,13 +24,14 @@ const struct cf_arg cf_args_compact[] = {
 	{0},
 };
 
-/* The control API's {"error": text}, or what else it said. */
+/* The control API's {"error": text}, or what else it said. A conflict is the broker's state, such as a cleanup policy
+ * that it did not apply, and need not be the case's fault. */
 static void refuse(int status, const char *answer, struct kt_err *err)
 {
 	json_t *json = json_loads(answer, 0, NULL);
 	const char *why = json_string_value(json_object_get(json, "error"));
 
-	kt_fail(err, KT_EUSAGE,
+	kt_fail(err, status == CONFLICT ? KT_EPEER : KT_EUSAGE,
 		"the fakebroker's control API returned HTTP status %d: %.300s", status, why ? why : answer);
 	json_decref(json);
 }
