@@ -70,21 +70,18 @@ for fault in '{"error": "UNKNOWN_SERVER_ERROR"}' '{"edits": [{"edit": "truncate"
 	expect 1 "a close does not excuse $fault in an earlier step" run offsets.store.groups
 	says '^fail .*closed the connection'
 done
+jq -n '{id: "records.destructive", title: "T", requirements: ["records.accept"], destructive: true,
+	steps: [{send: {api: "ListGroups", body: {}}, expect: {error: "NONE"}}]}' \
+	>"$KASSAY_DATA/cases/records/destructive.json"
+rules "$(rule ListGroups '"times": 1' "$close")"
+expect 1 'a destructive case is not repeated' run records.destructive --destructive
+says '^fail +records.destructive .*closed the connection'
 jq -n '{id: "records.closing", title: "T", requirements: ["records.accept"], steps: [
 	("ListGroups", "ListTransactions") | {send: {api: ., body: {}}, expect: {connection: "closed", answer: "none"}}
 	]}' >"$KASSAY_DATA/cases/records/closing.json"
 rules "$(rule ListGroups '"clientId": "*"' "$close")" "$(rule ListTransactions '"nth": 2' "$close")"
 expect 1 'an expected close excuses no missing one' run records.closing
 says '^fail .*step 2 send: expected no response'
-
-# The pauses let the kit notice the close before it sends the last request.
-jq -n 'def send($api): {as: "c", send: {api: $api, body: {}, await: false}}, {pause: {ms: 20}};
-	{id: "records.pending", title: "T", requirements: ["records.accept"], steps: [send("ListGroups"),
-	(range(3) | send("ApiVersions")), {as: "c", receive: {}, expect: {error: "NONE"}}]}' \
-	>"$KASSAY_DATA/cases/records/pending.json"
-rules "$(rule ListGroups '"clientId": "*"' "$close")"
-expect 1 'a response is not read from a later connection' run records.pending
-holds "$result" '.cases[] | select(.id == "records.pending") | .kind == "no-response"'
 
 # ---- waiting fetches
 # A repeat waits 30 s by default, and would take the expiry of a shorter wait for a wake-up.
@@ -117,4 +114,17 @@ await 'a signal ends the wait' grep -q '^inconclusive' "$dir/log"
 wait $runner
 equal 'and the run' $? 4
 omits 'which has cleaned up' 'could not delete'
+
+# ---- a close between two pipelined requests
+# With one thread, the broker has handled a request once it has served two later ones on another connection. So the
+# close precedes the second request, the third cannot be written, and the fourth could open a new connection.
+start --port 0 --nodes 1 --threads 1 || exit 1
+jq -n 'def send($api): {as: "c", send: {api: $api, body: {}, await: false}},
+		(range(2) | {as: "d", send: {api: "ListTransactions", body: {}}, expect: {error: "NONE"}});
+	{id: "records.pending", title: "T", requirements: ["records.accept"], steps: [send("ListGroups"),
+	(range(3) | send("ListTransactions")), {as: "c", receive: {}, expect: {error: "NONE"}}]}' \
+	>"$KASSAY_DATA/cases/records/pending.json"
+rules "$(rule ListGroups '"clientId": "*"' "$close")"
+expect 1 'a response is not read from a later connection' run records.pending
+holds "$result" '.cases[] | select(.id == "records.pending") | .kind == "no-response"'
 finish
