@@ -2,7 +2,8 @@
 # The suite on a broker whose hooks are fixed at startup: steered validators, restart commands, registration layouts.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity validators mvconfig/{default,alter.delete,alter.validate-only,register.refused}.json
+only_cases sanity validators observer/restart-lifecycle.json \
+	mvconfig/{default,alter.delete,alter.validate-only,register.refused}.json
 
 broker() {
 	start fixtures/scenarios/demo.json --port 0 --set "observer.JournalObserver.file=$dir/observed.jsonl" \
@@ -30,6 +31,18 @@ says 'no selected case matches --origin proposal'
 expect 0 '--origin empties one glob' run --origin proposal --only validators.failing --only validators.order
 equal 'a warning names it' "$(grep 'warning: --only' "$dir/log")" \
 	'conformance run: warning: --only "validators.failing" selects no case of --origin proposal'
+
+# Only the restarted broker gets the observer.
+three_replicas='{"match": {"api": "CreateTopics", "fields": {"topics.replicationFactor": {"min": -1, "max": 2}}},
+	"action": {"error": "POLICY_VIOLATION"}}'
+broker
+rules "$three_replicas"
+expect 0 'a restarted broker leads its replicated topic again' run --only observer.restart-lifecycle
+says 'the replication factor is 3'
+rules "$three_replicas" '{"match": {"api": "ElectLeaders"}, "action": {"error": "PREFERRED_LEADER_NOT_AVAILABLE"}}'
+expect 4 'no other broker is tested in its place' with '{"timeoutMs": 500}' validators.restart-empty
+says '^inconclusive .*did not become the leader'
+broker
 
 cat >"$dir/restart" <<-'SCRIPT'
 	#!/bin/bash

@@ -20,7 +20,10 @@ int cf_verb_restart(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	if (cf_restart(run, json_object_get(args, "set"), &why) && why.code != KT_EPEER)
 		return kt_fail(err, why.code, "%s", why.text);
 	/* A failure to start counts against the broker only if the original configuration does start. */
-	if ((why.code && cf_restart(run, NULL, err)) || cf_topics_await(run, err))
+	if (why.code && cf_restart(run, NULL, err))
+		return err->code;
+	/* Only the restarted broker has the changed configs. */
+	if ((run->must_restart && cf_topics_restore_leaders(run, err)) || cf_topics_await(run, err))
 		return err->code;
 	kt_clean(why.text);
 	out->answered = true;
