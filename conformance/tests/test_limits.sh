@@ -188,6 +188,18 @@ expect 4 'a transaction that outlives its timeout' fenced 1
 says 'beyond its timeout'
 expect 1 'and one that does not' fenced 30000
 
+# ---- slow responses and free placement hide no mutant
+only_cases sanity frames/size.half-close.json observer/slow.json share/members.subscription.json \
+	fetch/offset.end.json
+for pair in frames.cut-delivered=frames.size.half-close observer.slow-closes=observer.slow \
+	share.forgotten-ignored=share.members.subscription fetch.wait-answered-twice=fetch.offset.end; do
+	start fixtures/scenarios/demo.json --port 0 --mutant "${pair%=*}" || exit 1
+	rules "$(deny POLICY_VIOLATION '"fields": {"topics.replicationFactor": -1}')" \
+		'{"match": {}, "action": {"delayResponse": 1}}'
+	expect 1 "${pair%=*}" run --strict --only "${pair#*=}" --profile "$dir/no-recovery.json"
+	says "^fail +${pair#*=}"
+done
+
 # ---- a limit excuses only what it explains
 only_cases sanity records/{accept.create-time,compacted.timestamp-wins}.json
 start --port 0 --nodes 3 --mutant records.time-never-wins || exit 1

@@ -456,9 +456,11 @@ static bool read_some(struct fb_conn *conn)
 	conn->peer_reset |= n < 0 && errno == ECONNRESET;
 	if (n < 0)
 		return errno == EINTR || (errno != EAGAIN && errno != EWOULDBLOCK && (broken(conn), false));
+	if (n == 0 && conn->frame && fb_mutant(FB_M_CUT_FRAME_DELIVERED)) {
+		deliver(conn);
+		return true; /* the next read finds the end again, after the response */
+	}
 	if (n == 0) {
-		if (conn->frame && fb_mutant(FB_M_CUT_FRAME_DELIVERED))
-			deliver(conn);
 		if (capture)
 			fb_capture_client_closed(capture, &conn->captured, false);
 		conn->closing = true;

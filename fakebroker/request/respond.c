@@ -52,20 +52,23 @@ static void send_duplicate(struct fb_request *req)
 	kw_buf_fini(&frame);
 }
 
-enum fb_outcome fb_respond(struct fb_request *req)
+bool fb_response_report(struct fb_request *req, const struct kw_buf *frame)
 {
 	int64_t started = fb_mutant(FB_M_SLOW_CLOSES) ? fb_now_ns() : 0;
-	struct kw_buf frame;
-	bool encoded;
 
-	if (req->twice)
+	if (req->twice && !req->reported)
 		send_duplicate(req);
+	fb_request_report(req, frame, "replied");
+	return !started || fb_now_ns() - started <= SLOW_NS;
+}
+
+enum fb_outcome fb_respond(struct fb_request *req)
+{
+	struct kw_buf frame;
+
 	kw_buf_init(&frame, 0);
 	frame.by_ref = true;
-	encoded = fb_response_encode(req, &frame);
-	if (encoded)
-		fb_request_report(req, &frame, "replied");
-	if (!encoded || (started && fb_now_ns() - started > SLOW_NS)) {
+	if (!fb_response_encode(req, &frame) || !fb_response_report(req, &frame)) {
 		kw_buf_fini(&frame);
 		return FB_CLOSE;
 	}

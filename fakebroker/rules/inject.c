@@ -241,7 +241,10 @@ static enum progress run_send(struct fb_injection *in, const struct fb_action *a
 	(void)action;
 	if (in->outcome != FB_REPLY)
 		return NEXT;
-	fb_request_report(in->req, in->frame.n ? &in->frame : NULL, in->frame.n ? "replied" : "closed");
+	if (in->frame.n == 0)
+		fb_request_report(in->req, NULL, "closed");
+	else if (!fb_response_report(in->req, &in->frame))
+		return CLOSE;
 	if (end > in->sent) {
 		kw_put(&piece, in->frame.p + in->sent, end - in->sent);
 		if (piece.failed)
