@@ -176,15 +176,22 @@ static bool serves(struct cf_run *run, const char *name, int partitions, struct 
 	return err->code == KT_OK;
 }
 
+json_t *cf_topic_metadata(struct cf_run *run, const char *name, struct kt_err *err)
+{
+	json_t *response = NULL;
+
+	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST, metadata_request(name), &response, err);
+	return response;
+}
+
 /* Returns false if Metadata reports the topic as unknown. */
 static bool learn_id(struct cf_run *run, const char *name)
 {
 	bool is_unknown;
 	struct kt_err err = {0};
-	json_t *answer = NULL, *topic, *partition;
+	json_t *answer = cf_topic_metadata(run, name, &err), *topic, *partition;
 	size_t i;
 
-	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST, metadata_request(name), &answer, &err);
 	json_array_foreach(json_object_get(answer, "topics"), i, topic)
 		if (strcmp(cf_text(topic, "name"), name) == 0 && json_object_get(topic, "topicId"))
 			cf_topic_note_id(run, name, json_object_get(topic, "topicId"));
@@ -251,48 +258,6 @@ json_t *cf_topic_describe_configs(struct cf_link *link, const char *topic, struc
 			       topic, "configurationKeys"),
 		     &response, err);
 	return response;
-}
-
-/* Returns true if the tested broker leads the partitions that prefer it. Otherwise, it requests their election. */
-static bool elect_tested_broker(struct cf_run *run, const char *name)
-{
-	struct cf_link *link = cf_run_lookup(run);
-	json_t *moved = json_array(), *metadata = NULL, *election = NULL, *partition;
-	int id = run->target->broker_id;
-	size_t i;
-
-	cf_link_call(link, KW_API_Metadata, CF_LATEST, metadata_request(name), &metadata, &(struct kt_err){0});
-	json_array_foreach(cf_at(metadata, "topics[0].partitions"), i, partition)
-		if (json_integer_value(cf_at(partition, "replicaNodes[0]")) == id &&
-		    cf_integer(partition, "leaderId", -1) != id)
-			json_array_append(moved, json_object_get(partition, "partitionIndex"));
-	bool leads = cf_at(metadata, "topics[0].partitions[0]") && json_array_size(moved) == 0;
-
-	if (json_array_size(moved) > 0)
-		cf_link_call(link, KW_API_ElectLeaders, CF_LATEST,
-			     json_pack("{s:[{s:s, s:O}], s:i}", "topicPartitions", "topic", name, "partitions", moved,
-				       "timeoutMs", run->target->profile->timeout),
-			     &election, &(struct kt_err){0});
-	json_decref(election);
-	json_decref(metadata);
-	json_decref(moved);
-	return leads;
-}
-
-int cf_topics_restore_leaders(struct cf_run *run, struct kt_err *err)
-{
-	int64_t deadline = kc_now_ms() + cf_client_patience_ms(run->target->profile);
-	const char *variable;
-	json_t *spec;
-
-	json_object_foreach(run->instance->cas->topics, variable, spec)
-		while (!elect_tested_broker(run, cf_text(run->vars, variable)))
-			if (!cf_retry_until(deadline))
-				return kt_fail(err, KT_ETIMEOUT, "the restarted broker did not become the leader of "
-					       "topic %s again, so its new configs cannot be tested",
-					       cf_text(run->vars, variable));
-	json_object_clear(run->routes);
-	return 0;
 }
 
 int cf_topics_await(struct cf_run *run, struct kt_err *err)

@@ -10,8 +10,8 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err);
 void cf_topic_learn_id(struct cf_run *run, const char *name);
 /* Stores the id of a topic, or forgets it if id is NULL or zero. */
 void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id);
-/* After a restart: makes the tested broker the leader of the case's replicated partitions again. */
-int cf_topics_restore_leaders(struct cf_run *run, struct kt_err *err);
+/* Returns a new Metadata response for a topic, or NULL with err. */
+json_t *cf_topic_metadata(struct cf_run *run, const char *name, struct kt_err *err);
 /* Waits until the topics of the case are served again. */
 int cf_topics_await(struct cf_run *run, struct kt_err *err);
 /* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */

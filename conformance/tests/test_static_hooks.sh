@@ -41,7 +41,19 @@ expect 0 'a restarted broker leads its replicated topic again' run --only observ
 says 'the replication factor is 3'
 rules "$three_replicas" '{"match": {"api": "ElectLeaders"}, "action": {"error": "PREFERRED_LEADER_NOT_AVAILABLE"}}'
 expect 4 'no other broker is tested in its place' with '{"timeoutMs": 500}' validators.restart-empty
-says '^inconclusive .*did not become the leader'
+says '^inconclusive .*does not lead topic .*ElectLeaders returned PREFERRED_LEADER_NOT_AVAILABLE'
+rules "$three_replicas" '{"match": {"api": "ElectLeaders"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
+expect 4 'a denied election' run --only validators.restart-empty
+says '^unsupported .*missing ACL: Alter on Cluster'
+check 'is not repeated' control_holds rules/1 '.hits == 1'
+broker
+rules "$three_replicas" \
+	'{"match": {"api": "Metadata"}, "action": {"set": {"topics.partitions.replicaNodes": [2, 1, 3]}}}'
+expect 4 'a topic that is assigned to other brokers' run --only validators.restart-empty
+says '^unsupported .*assigned the topic to other brokers'
+broker --set observer.class.name=JournalObserver
+rules "$three_replicas"
+expect 0 'a restart with the value that the broker has already' run --only observer.restart-lifecycle
 broker
 
 cat >"$dir/restart" <<-'SCRIPT'

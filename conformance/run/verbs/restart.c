@@ -1,4 +1,5 @@
 /* restart: restarts the tested broker with other static configs, until the case ends. */
+#include "conformance/run/election.h"
 #include "conformance/run/restart.h"
 #include "conformance/run/verbs/verbs.h"
 
@@ -20,10 +21,11 @@ int cf_verb_restart(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	if (cf_restart(run, json_object_get(args, "set"), &why) && why.code != KT_EPEER)
 		return kt_fail(err, why.code, "%s", why.text);
 	/* A failure to start counts against the broker only if the original configuration does start. */
-	if (why.code && cf_restart(run, NULL, err))
+	if ((why.code && cf_restart(run, NULL, err)) || cf_topics_await(run, err))
 		return err->code;
-	/* Only the restarted broker has the changed configs. */
-	if ((run->must_restart && cf_topics_restore_leaders(run, err)) || cf_topics_await(run, err))
+	/* Only the restarted broker is known to have the case's configs. */
+	if (!why.code && json_object_size(json_object_get(args, "set")) > 0 &&
+	    (cf_elect_tested_broker(run, err) || cf_topics_await(run, err)))
 		return err->code;
 	kt_clean(why.text);
 	out->answered = true;
