@@ -384,35 +384,23 @@ static enum fate send_request(struct replay *replay, const struct cf_exchange *x
 	return x->response ? receive(replay, live, x, text, size) : expect_end(replay, live, x, text, size);
 }
 
-static bool has_recorded_error(const struct cf_exchange *x, bool (*matches)(int error))
-{
-	struct kw_arena arena = {0};
-	struct kw_map map = {.arena = &arena};
-	bool found = false;
-
-	if (x->response && x->response->bytes.n > SIZE_FIELD)
-		cf_answer_map(&map, x->api, x->response_version, &x->response->bytes);
-	for (size_t i = 0; i < map.n; i++)
-		found |= matches(cf_answer_error(&map, &map.v[i]));
-	kw_arena_fini(&arena);
-	return found;
-}
-
-static bool is_missing_topic(int error)
-{
-	return error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID ||
-	       error == KW_ERR_LEADER_NOT_AVAILABLE;
-}
-
-static bool is_not_leader(int error)
-{
-	return error == KW_ERR_NOT_LEADER_OR_FOLLOWER;
-}
-
 /* False if the recorded response says that a topic was missing, which the replay should see too. */
 static bool had_topics(const struct cf_exchange *x)
 {
-	return !has_recorded_error(x, is_missing_topic);
+	struct kw_arena arena = {0};
+	struct kw_map map = {.arena = &arena};
+	bool missing = false;
+
+	if (x->response && x->response->bytes.n > SIZE_FIELD)
+		cf_answer_map(&map, x->api, x->response_version, &x->response->bytes);
+	for (size_t i = 0; i < map.n; i++) {
+		int code = cf_answer_error(&map, &map.v[i]);
+
+		missing |= code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_UNKNOWN_TOPIC_ID ||
+			   code == KW_ERR_LEADER_NOT_AVAILABLE;
+	}
+	kw_arena_fini(&arena);
+	return !missing;
 }
 
 static enum fate replay_request(struct replay *replay, const struct cf_exchange *x, char *text, size_t size)
@@ -434,9 +422,7 @@ static enum fate replay_request(struct replay *replay, const struct cf_exchange 
 		*replay->err = why;
 		replay->status = KT_EXIT_ENGINE;
 	} else {
-		/* The target chose a new topic's leader. A request that missed the leader keeps its recorded node. */
-		bool follows = prepared.own_topic || (prepared.new_topic && !has_recorded_error(x, is_not_leader));
-		bool moved = prepared.broker.port && (follows || replay->sandbox->isolated);
+		bool moved = prepared.broker.port && (prepared.own_topic || replay->sandbox->isolated);
 
 		fate = send_request(replay, x, (struct kw_slice){prepared.frame.p, prepared.frame.n},
 				    moved ? &prepared.broker : NULL, text, size);

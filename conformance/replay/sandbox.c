@@ -201,12 +201,11 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_i
 }
 
 /* Returns whether the topic was met before. */
-static bool meet_topic(struct cf_sandbox *sandbox, const char *recorded, bool is_new)
+static bool meet_topic(struct cf_sandbox *sandbox, const char *recorded)
 {
 	bool was_met = json_object_get(sandbox->met, recorded);
 
-	if (!was_met)
-		json_object_set_new(sandbox->met, recorded, json_boolean(is_new));
+	json_object_set_new(sandbox->met, recorded, json_true());
 	return was_met;
 }
 
@@ -247,18 +246,14 @@ static json_t *find_topic(struct cf_sandbox *sandbox, const char *recorded, bool
 	if (topic || !kt_is_utf8(recorded))
 		return topic;
 	topic = describe_topic(sandbox, name, err);
-	bool is_missing = cf_error_code(topic) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
-
-	if (!meet_topic(sandbox, recorded, is_missing) && topic && !cf_error_code(topic) && !is_internal(name))
+	if (!meet_topic(sandbox, recorded) && topic && !cf_error_code(topic) && !is_internal(name))
 		check_configs(sandbox, name, err);
-	if (create && is_missing && !is_internal(name)) {
+	if (create && cf_error_code(topic) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && !is_internal(name)) {
 		json_decref(topic);
 		topic = create_topic(sandbox, name, cf_integer(sandbox->partitions, recorded, 1), err);
 	}
-	if (topic && !cf_error_code(topic)) {
-		json_object_set(topic, "new", json_object_get(sandbox->met, recorded));
+	if (topic && !cf_error_code(topic))
 		json_object_set(sandbox->topics, recorded, topic);
-	}
 	json_decref(topic);
 	return json_object_get(sandbox->topics, recorded);
 }
@@ -284,7 +279,6 @@ static void route(struct cf_sandbox *sandbox, int api, const struct fields *fiel
 		snprintf(text, sizeof text, "%lld", cf_integer(cf_at(topic, text), "leaderId", -1));
 		out->broker = cf_target_node(sandbox->run.target, text);
 		out->own_topic = cf_flag(topic, "created");
-		out->new_topic = cf_flag(topic, "new");
 	} else if (sandbox->isolated && !goes_to_leader(api) &&
 		   (fields->role == GROUP || (fields->role == TRANSACTION && api != KW_API_TxnOffsetCommit))) {
 		const struct cf_link *link = cf_run_link(&sandbox->run, fields->role == GROUP ? "group" : "coordinator",
@@ -341,7 +335,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 		if ((fields.role == TOPIC || fields.role == TOPIC_ID) && api != KW_API_CreateTopics)
 			topic = find_topic(sandbox, recorded_topic(sandbox, &fields), create, err);
 		else if (fields.role == TOPIC)
-			meet_topic(sandbox, fields.text, true);
+			meet_topic(sandbox, fields.text);
 		route(sandbox, api, &fields, topic, out);
 		kw_put(&out->frame, frame.p + copied, fields.span->start - copied);
 		put_field(sandbox, &fields, topic, &out->frame);

@@ -18,7 +18,7 @@ struct cf_sandbox {
 	json_t *names;	    /* recorded topic id -> recorded name */
 	json_t *partitions; /* recorded name or id -> number that the requests need */
 	json_t *topics;	    /* recorded name -> the target's Metadata for it */
-	json_t *met;	    /* recorded names that a request has had -> whether the topic is new on the target */
+	json_t *met;	    /* recorded names that a request has had -> true */
 	bool has_conflict;  /* an existing topic lacks a value of --topic-config */
 	json_t *ids;	    /* translations of producer, session and member ids (base/ids.h) */
 };
@@ -27,7 +27,6 @@ struct cf_prepared {
 	struct kw_buf frame;
 	struct cf_link broker; /* not open; port 0 if any broker will do */
 	bool own_topic;	       /* the replay has created the first topic */
-	bool new_topic;	       /* it did not exist before the replay; a replayed request may have created it */
 };
 
 void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,

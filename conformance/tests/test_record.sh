@@ -154,15 +154,6 @@ stop "$pid"
 expect 4 'a client that has to reconnect' conformance inspect --quiet "$dir/rejected.pcap"
 says 'Fetch got no response before the broker disconnected'
 
-# ---- topics that the capture creates have other leaders on three brokers ----
-
-start --port 0 --record "$dir/one-node.pcap"
-for topic in one two three; do echo record | client -P -t $topic 2>/dev/null; done
-stop "$pid"
-start --port 0 --nodes 3
-expect 0 'their requests go to the leaders' conformance replay "$dir/one-node.pcap" -b "${bootstrap%%,*}"
-equal 'and are stored' "$(for topic in one two three; do client -C -t $topic -e -q; done | wc -l)" 3
-
 # ---- a file that cannot be written, and one that cannot be written any more ----
 
 "$build/fakebroker" --port 0 --record "$dir/no/such/file" >"$dir/log" 2>&1
