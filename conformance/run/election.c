@@ -24,7 +24,7 @@ static int find_moved(struct cf_run *run, const char *topic, json_t *moved, stru
 	if (!cf_at(metadata, "topics[0].partitions[0]"))
 		kt_fail(err, KT_EPEER, "the Metadata response has no partitions for the topic");
 	else if (!can_lead)
-		kt_fail(err, KT_EABSENT, "the cluster has assigned the topic to other brokers");
+		kt_fail(err, KT_EABSENT, "it is not the preferred leader");
 	json_decref(metadata);
 	return err->code;
 }
@@ -44,7 +44,7 @@ static bool elect(struct cf_run *run, const char *topic, struct kt_err *why)
 		if (!error)
 			error = cf_error_code(cf_at(response, "replicaElectionResults[0].partitionResult[0]"));
 		kt_fail(why, error == KW_ERR_CLUSTER_AUTHORIZATION_FAILED ? KT_EABSENT : KT_EPEER,
-			"ElectLeaders returned %s", kw_error_name(error));
+			"Metadata names another leader, and ElectLeaders returned %s", kw_error_name(error));
 	}
 	json_decref(response);
 	json_decref(moved);

@@ -5,7 +5,7 @@
 #include "conformance/run/state.h"
 
 /* Waits until the tested broker leads the case's partitions whose preferred leader it is. Fails with KT_EABSENT if it
- * cannot lead a topic or ElectLeaders is not available, and with KT_ETIMEOUT if the elections keep failing. */
+ * can lead no partition of a topic, or if ElectLeaders is missing or denied; with KT_ETIMEOUT if the elections fail. */
 int cf_elect_tested_broker(struct cf_run *run, struct kt_err *err);
 
 #endif

@@ -49,8 +49,8 @@ check 'is not repeated' control_holds rules/1 '.hits == 1'
 broker
 rules "$three_replicas" \
 	'{"match": {"api": "Metadata"}, "action": {"set": {"topics.partitions.replicaNodes": [2, 1, 3]}}}'
-expect 4 'a topic that is assigned to other brokers' run --only validators.restart-empty
-says '^unsupported .*assigned the topic to other brokers'
+expect 4 'a topic that prefers another leader' run --only validators.restart-empty
+says '^unsupported .*is not the preferred leader'
 broker --set observer.class.name=JournalObserver
 rules "$three_replicas"
 expect 0 'a restart with the value that the broker has already' run --only observer.restart-lifecycle
