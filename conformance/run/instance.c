@@ -262,6 +262,18 @@ static void name_roles(json_t *names)
 			json_string_set(value, name + strlen(prefix));
 }
 
+/* Returns a new value: the id of the first broker that is not the tested one, or null. */
+static json_t *other_broker(const struct cf_target *target)
+{
+	json_t *broker;
+	size_t i;
+
+	json_array_foreach(json_object_get(target->metadata, "brokers"), i, broker)
+		if (cf_integer(broker, "nodeId", -1) != target->broker_id)
+			return json_integer(cf_integer(broker, "nodeId", -1));
+	return json_null();
+}
+
 static void set_variables(struct cf_run *run)
 {
 	const struct cf_target *target = run->target;
@@ -269,6 +281,7 @@ static void set_variables(struct cf_run *run)
 
 	cf_run_set(run, "broker", json_sprintf("%d", target->broker_id));
 	cf_run_set(run, "brokerId", json_integer(target->broker_id));
+	cf_run_set(run, "otherBroker", other_broker(target));
 	cf_run_set(run, "newBroker", json_integer(1000000 + (json_int_t)(cf_random(run) % 1000000000)));
 	cf_run_set(run, "clusterId", json_string(target->cluster_id));
 	cf_run_set(run, "controllerId", json_integer(target->controller_id));

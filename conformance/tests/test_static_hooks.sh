@@ -2,7 +2,7 @@
 # The suite on a broker whose hooks are fixed at startup: steered validators, restart commands, registration layouts.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity validators observer/restart-lifecycle.json \
+only_cases sanity validators observer/restart-lifecycle.json config/{restart-refused,rolling-restart}.json \
 	mvconfig/{default,alter.delete,alter.validate-only,register.refused}.json
 
 broker() {
@@ -31,6 +31,11 @@ says 'no selected case matches --origin proposal'
 expect 0 '--origin empties one glob' run --origin proposal --only validators.failing --only validators.order
 equal 'a warning names it' "$(grep 'warning: --only' "$dir/log")" \
 	'conformance run: warning: --only "validators.failing" selects no case of --origin proposal'
+
+start fixtures/scenarios/demo.json --port 0 || exit 1
+bootstrap=${bootstrap#*,}
+expect 0 'cases restart a broker other than the tested one' run --only 'config.*restart*'
+holds "$dir/out/result.json" '.target.brokerId == 2 and .counts.pass == 4'
 
 # Only the restarted broker gets the observer.
 three_replicas='{"match": {"api": "CreateTopics", "fields": {"topics.replicationFactor": {"min": -1, "max": 2}}},
