@@ -197,8 +197,8 @@ static int offer_on_each_broker(struct cf_offer offer, json_t *args, struct cf_o
 	if (untested)
 		kt_fail(err, KT_EPEER,
 			"%zu broker(s) were not tested, because they lead no partition of the topic; "
-			"add partitions, or use --skip '*.each-broker'",
-			untested);
+			"%s, or use --skip '*.each-broker'",
+			untested, named_topic ? "add partitions" : "allow replica assignments");
 	return end_offer(&offer, out, err);
 }
 
