@@ -66,8 +66,9 @@ static const struct kt_cli cli = {
 		 "CAPTURE is a pcap or pcapng file. The broker's responses are compared with the recorded ones.\n"
 		 "DATA is a request, record batches, a log segment or a partition directory, in any format that "
 		 "`conformance inspect` reads.\n\n"
-		 "For CAPTURE and DATA, the topics are created first. Without --cluster-wide, the topics get "
-		 "temporary names, and requests that would change the rest of the cluster are not sent.",
+		 "For CAPTURE and DATA, the topics are created first, unless the capture creates them. Without "
+		 "--cluster-wide, the topics get temporary names, and requests that would change the rest of the "
+		 "cluster are not sent.",
 	.examples = "  conformance replay S03 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/failures/records.crc.mismatch@v9 --bootstrap-server localhost:9092\n"
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
