@@ -24,7 +24,7 @@ static int find_moved(struct cf_run *run, const char *topic, json_t *moved, stru
 	if (!cf_at(metadata, "topics[0].partitions[0]"))
 		kt_fail(err, KT_EPEER, "the Metadata response has no partitions for the topic");
 	else if (!can_lead)
-		kt_fail(err, KT_EABSENT, "it is not the preferred leader");
+		kt_fail(err, KT_EABSENT, "the topic has another preferred leader");
 	json_decref(metadata);
 	return err->code;
 }
@@ -62,8 +62,8 @@ int cf_elect_tested_broker(struct cf_run *run, struct kt_err *err)
 		while (!elect(run, cf_text(run->vars, variable), &why)) {
 			if (why.code == KT_EABSENT || !cf_retry_until(deadline))
 				return kt_fail(err, why.code == KT_EABSENT ? KT_EABSENT : KT_ETIMEOUT,
-					       "the restarted broker does not lead topic %s, so its configs cannot be "
-					       "tested: %s",
+					       "the restarted broker does not lead topic %s, so the new configs cannot "
+					       "be tested: %s",
 					       cf_text(run->vars, variable), why.text);
 			kt_err_init(&why);
 		}

@@ -3,7 +3,7 @@
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity validators observer/restart-lifecycle.json config/{restart-refused,rolling-restart}.json \
-	mvconfig/{default,alter.delete,alter.validate-only,register.refused}.json
+	fetch/offsets.epoch.json mvconfig/{default,alter.delete,alter.validate-only,register.refused}.json
 
 broker() {
 	start fixtures/scenarios/demo.json --port 0 --set "observer.JournalObserver.file=$dir/observed.jsonl" \
@@ -36,6 +36,9 @@ start fixtures/scenarios/demo.json --port 0 || exit 1
 bootstrap=${bootstrap#*,}
 expect 0 'cases restart a broker other than the tested one' run --only 'config.*restart*'
 holds "$dir/out/result.json" '.target.brokerId == 2 and .counts.pass == 4'
+start --port 0 --nodes 3 || exit 1
+curl -sf -o /dev/null -X POST "$control/v1/nodes/2/stop"
+expect 0 'and one that is running' run --only fetch.offsets.epoch
 
 # Only the restarted broker gets the observer.
 three_replicas='{"match": {"api": "CreateTopics", "fields": {"topics.replicationFactor": {"min": -1, "max": 2}}},
@@ -55,7 +58,7 @@ broker
 rules "$three_replicas" \
 	'{"match": {"api": "Metadata"}, "action": {"set": {"topics.partitions.replicaNodes": [2, 1, 3]}}}'
 expect 4 'a topic that prefers another leader' run --only validators.restart-empty
-says '^unsupported .*is not the preferred leader'
+says '^unsupported .*has another preferred leader'
 broker --set observer.class.name=JournalObserver
 rules "$three_replicas"
 expect 0 'a restart with the value that the broker has already' run --only observer.restart-lifecycle
