@@ -1,6 +1,11 @@
 # Installation, and release archives in out/.
 
-.PHONY: install
+# The folders that are copied to share/kassay, and the files that are copied to share/doc/kassay.
+DATA_DIRS := $(addprefix conformance/,cases requirements profiles mutants) \
+	$(addprefix fixtures/,scenarios incidents launchers java schemas api helpers plugins demo)
+TOP_PAGES := README.md CHANGELOG.md CONTRIBUTING.md
+
+.PHONY: install uninstall
 # Man pages come from running the programs; MANPAGES= skips them when cross-compiling.
 MANPAGES ?= $(BINS:=.1)
 ZSH_FUNCTIONS ?= site-functions
@@ -14,9 +19,7 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 	install -m 644 $(LIB_A) $(DESTDIR)$(PREFIX)/lib/
 	for pc in kassay kassay-wire; do sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' \
 		-e 's|@LIBS@|$(LIB_LIBS)|' fixtures/packages/$$pc.pc.in > $(DESTDIR)$(PREFIX)/lib/pkgconfig/$$pc.pc || exit; done
-	cp -r conformance/cases conformance/requirements conformance/profiles conformance/mutants fixtures/scenarios fixtures/incidents \
-		fixtures/launchers fixtures/java fixtures/schemas fixtures/api fixtures/helpers fixtures/plugins \
-		fixtures/demo $(DESTDIR)$(PREFIX)/share/kassay/
+	cp -r $(DATA_DIRS) $(DESTDIR)$(PREFIX)/share/kassay/
 	sed -i 's|"fixtures/|"$(PREFIX)/share/kassay/|' $(DESTDIR)$(PREFIX)/share/kassay/scenarios/*.json
 	install -D -t $(DESTDIR)$(PREFIX)/share/kassay/scripts fixtures/scripts/certificates.sh
 	install -D -m 644 conformance/diff/produce.json $(DESTDIR)$(PREFIX)/share/kassay/diff/produce.json
@@ -25,9 +28,35 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 	for program in $(PROGRAMS); do install -D -m 644 fixtures/packages/completion/bash.sh \
 		$(DESTDIR)$(PREFIX)/share/bash-completion/completions/$$program || exit; done
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/zsh/$(ZSH_FUNCTIONS) fixtures/packages/completion/_kassay
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay README.md CHANGELOG.md CONTRIBUTING.md
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay $(TOP_PAGES)
 	cp -r docs $(DESTDIR)$(PREFIX)/share/doc/kassay/
 	ln -sfn ../../kassay $(DESTDIR)$(PREFIX)/share/doc/kassay/fixtures
+
+# What `install` writes, relative to PREFIX.
+installed = $(addprefix bin/,$(PROGRAMS) kassay-kafka) \
+	$(addprefix include/kassay/,$(notdir $(HOOKS)) $(LIB_HEADERS) kw_messages.h) \
+	$(addprefix lib/,$(notdir $(LIB_A)) pkgconfig/kassay-wire.pc pkgconfig/kassay.pc) \
+	$(PROGRAMS:%=share/man/man1/%.1) $(PROGRAMS:%=share/bash-completion/completions/%) \
+	share/zsh/$(ZSH_FUNCTIONS)/_kassay share/kassay/scripts/certificates.sh share/kassay/diff/produce.json \
+	$(addprefix share/doc/kassay/,$(TOP_PAGES) fixtures)
+OWN_DIRS := include/kassay share/kassay share/doc/kassay
+# $(call remove_copy,FOLDER,DESTINATION): removes the files that `cp -r FOLDER DESTINATION` writes.
+remove_copy = (cd $(dir $(1)) && find $(notdir $(1)) ! -type d -printf '$(2)/%p\0') | \
+	(cd $(DESTDIR)$(PREFIX)/ && xargs -0 rm -f)
+
+# Removes files by name, so that a user's own cases and profiles stay. The programs have common names, so nothing is
+# removed from a prefix without kassay.pc.
+uninstall:
+	$(if $(word 2,$(DESTDIR)$(PREFIX)/),$(error DESTDIR and PREFIX must not contain spaces))
+	@test -e $(DESTDIR)$(PREFIX)/lib/pkgconfig/kassay.pc || \
+		{ echo 'kassay is not installed in $(DESTDIR)$(PREFIX); pass the PREFIX of `make install`' >&2; exit 1; }
+	$(Q)$(foreach folder,$(DATA_DIRS),$(call remove_copy,$(folder),share/kassay) && ) \
+		$(call remove_copy,docs,share/doc/kassay)
+	$(Q)cd $(DESTDIR)$(PREFIX)/ && rm -f $(installed)
+	$(Q)cd $(DESTDIR)$(PREFIX)/ && for folder in $(OWN_DIRS); do \
+		[ ! -d $$folder ] || find $$folder -type d -empty -delete || exit; \
+		[ ! -d $$folder ] || echo "kept $$PWD/$$folder, which has files that this source tree does not install"; \
+	done
 
 .PHONY: dist deb
 dist:
