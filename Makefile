@@ -100,7 +100,7 @@ all: $(BINS) $(PLUGINS)
 help:
 	@cat mk/help-short.txt
 help-all:
-	@cat mk/help.txt
+	@awk -f mk/help.awk mk/help.txt
 
 # ---- Debian packages -------------------------------------------------------------------------------------------------
 

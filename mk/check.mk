@@ -1,21 +1,25 @@
-# The checks beyond `make check`. mk/help.txt says what each needs.
+# The checks beyond `make check`. Each has a row in docs/checks.md, from which `make help-all` is generated.
 
 GO ?= go
 
+RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-proposals 'check-policy SEED=1' \
+	check-upgrade check-bundle
+
 # Every check of this file, except those that CI runs whole and those that take an argument here.
-CHECKS = $(filter check-%,$(shell grep '^.PHONY:' mk/check.mk))
-LONG_CHECKS = $(filter-out check-long check-clients check-schema check-damage check-json-schema,$(CHECKS)) \
+CHECKS = $(filter-out check-long check-release,$(filter check-%,$(shell grep '^.PHONY:' mk/check.mk)))
+LONG_CHECKS = $(filter-out check-clients check-schema check-damage check-json-schema,$(CHECKS)) \
 	'check-damage DRAWS=20' $(if $(SUITE),check-json-schema) 'check-address THOROUGH=1' check-thread fuzz-smoke soak cov
 
-# One at a time, so that they do not disturb each other. A failure does not stop the others.
-.PHONY: check-long
+# The variables of make's command line, except the lists of checks.
+given_names = $(foreach name,$(filter-out %_CHECKS,$(.VARIABLES)),$(if $(findstring command,$(origin $(name))),$(name)))
+given = $(subst ','\'',$(foreach name,$(sort $(given_names)),$(name)=$($(name))))
+
+.PHONY: check-release check-long
+check-release:
+	@MAKE='$(MAKE)' VARIABLES='$(given)' fixtures/scripts/run-checks.sh --release $(RELEASE_CHECKS)
 check-long:
 	$(if $(SUITE),,@echo 'check-long: check-json-schema is left out, because SUITE is not set')
-	@failed=; for target in $(LONG_CHECKS); do \
-		began=$$(date +%s); $(MAKE) $$target || failed="$$failed $$target"; \
-		echo "check-long: $$target took $$(($$(date +%s) - began)) s"; \
-	done; \
-	[ -z "$$failed" ] || { echo "check-long failed:$$failed"; exit 1; }
+	@MAKE='$(MAKE)' VARIABLES='$(given)' fixtures/scripts/run-checks.sh $(LONG_CHECKS)
 
 # The suite against mutants of the fakebroker: each must turn exactly its listed cases red. Most of the time goes into waiting
 # for what must not come, so that there are six times as many at a time as processors. All of them take long, so that by
