@@ -17,7 +17,7 @@
 
 static struct {
 	const char *bootstrap, *to, *command_config, *rules, *out;
-	struct kt_list properties, captures;
+	struct kt_list properties, captures, request_logs;
 	bool strict, json;
 } given;
 
@@ -29,6 +29,8 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "properties", "[ID:]FILE", &given.properties,
 		"a node's server.properties, such as that of an unreachable controller; may be repeated"),
 	KT_LIST(0, "capture", "FILE", &given.captures, "clients' traffic, as pcap or pcapng; may be repeated"),
+	KT_LIST(0, "request-log", "FILE", &given.request_logs,
+		"a broker's kafka-request.log, which names old clients also behind TLS; may be gzipped and repeated"),
 	KT_STR(0, "rules", "FILE", &given.rules, "a fakebroker scenario whose mvValidators the configs must satisfy"),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "strict", &given.strict, "also exit with 1 if there is a change to review"),
@@ -53,7 +55,7 @@ static const struct kt_cli cli = {
 		 "features that will stop working and configured guarantees that will be lost, each with a remedy. "
 		 "It changes nothing, and needs only Describe and DescribeConfigs on the cluster and its topics.",
 	.examples = "  conformance preflight -b localhost:9092 --to 4.4\n"
-		    "  conformance preflight -b localhost:9092 --to 4.4 --capture clients.pcap \\\n"
+		    "  conformance preflight -b localhost:9092 --to 4.4 --request-log kafka-request.log \\\n"
 		    "    --properties controller.properties --out out/preflight",
 	.exits =
 		{
@@ -61,7 +63,7 @@ static const struct kt_cli cli = {
 			[KT_EXIT_VERDICT] = "there is a blocker or, with --strict, a change to review",
 			[KT_EXIT_USAGE] = "invalid usage, an invalid file, or the cluster is not Apache Kafka",
 			[KT_EXIT_ENGINE] = "the cluster cannot be reached",
-			[KT_EXIT_INCOMPLETE] = "no blocker was found, but a broker or topic could not be read",
+			[KT_EXIT_INCOMPLETE] = "no blocker was found, but a broker, topic or log could not be read",
 		},
 };
 
@@ -127,8 +129,12 @@ static int read_inputs(struct cf_upgrade *upgrade, struct kt_err *err)
 	if (choose_target(upgrade, err) || load_definitions(fb_release_at(0)->name, &upgrade->source, err) ||
 	    (given.rules && load_rules(upgrade, err)) || (given.out && prepare_output(err)))
 		return err->code;
+	upgrade->traffic.release = upgrade->release;
+	upgrade->traffic.release_version = upgrade->version;
 	for (size_t i = 0; !err->code && i < given.captures.n; i++)
-		cf_traffic_read(&upgrade->traffic, upgrade->snapshot, given.captures.v[i], err);
+		cf_capture_read(&upgrade->traffic, upgrade->snapshot, given.captures.v[i], err);
+	for (size_t i = 0; !err->code && i < given.request_logs.n; i++)
+		cf_request_log_read(&upgrade->traffic, upgrade->snapshot, given.request_logs.v[i], err);
 	return err->code;
 }
 
@@ -139,6 +145,7 @@ static int collect(struct cf_collector *collector, struct kt_err *err)
 			    &collector->cluster, err) ||
 	    cf_collect_brokers(collector, err) || cf_collect_topics(collector, err))
 		return err->code == KT_EABSENT || err->code == KT_ESYNTAX ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+	cf_collect_retired_brokers(collector);
 	cf_collect_controllers(collector);
 	for (size_t i = 0; i < given.properties.n; i++)
 		if (cf_collect_properties(collector, given.properties.v[i], err))
@@ -226,5 +233,6 @@ int cf_command_preflight(int argc, char **argv)
 	kc_login_fini(&login);
 	kt_list_fini(&given.properties);
 	kt_list_fini(&given.captures);
+	kt_list_fini(&given.request_logs);
 	return status;
 }

@@ -26,6 +26,7 @@ bool cf_collect_knows(const struct cf_collector *collector, struct kw_str name);
 int cf_collect_brokers(struct cf_collector *collector, struct kt_err *err);
 /* Fails only if the cluster does not list its topics. */
 int cf_collect_topics(struct cf_collector *collector, struct kt_err *err);
+void cf_collect_retired_brokers(struct cf_collector *collector);
 void cf_collect_controllers(struct cf_collector *collector);
 /* Adds the argument of --properties, "[ID:]FILE". Its values replace those of the running node. */
 int cf_collect_properties(struct cf_collector *collector, const char *argument, struct kt_err *err);

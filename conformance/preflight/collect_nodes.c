@@ -12,8 +12,10 @@ enum {
 	REQUEST_MS = 30000,
 	RETRY_MS = 1000,
 	CONTROLLER_CONNECT_MS = 3000, /* a controller's listener is often behind a firewall */
-	CONTROLLER_ENDPOINTS = 2,     /* an endpointType of DescribeCluster */
-	WITH_SYNONYMS = 1,	      /* the first such version of DescribeConfigs */
+	BROKER_ENDPOINTS = 1,	      /* an endpointType of DescribeCluster */
+	CONTROLLER_ENDPOINTS = 2,
+	WITH_FENCED_BROKERS = 2, /* the first such version of DescribeCluster */
+	WITH_SYNONYMS = 1,	 /* the first such version of DescribeConfigs */
 };
 
 const void *cf_collect_call(struct cf_collector *collector, struct kc_request request, struct kt_err *err)
@@ -185,12 +187,40 @@ int cf_collect_brokers(struct cf_collector *collector, struct kt_err *err)
 
 	if (n == 0)
 		return kt_fail(err, KT_EPEER, "the cluster lists no broker");
+	if (kc_cluster_id(collector->cluster))
+		collector->snapshot->cluster_id =
+			cf_snapshot_text(collector->snapshot, "%s", kc_cluster_id(collector->cluster));
 	for (size_t i = 0; i < n; i++)
 		cf_snapshot_add_node(collector->snapshot, brokers[i].id, true);
 	CF_EACH (node, collector->snapshot->nodes)
 		if (read_broker(collector, node, err))
 			return err->code;
 	return 0;
+}
+
+/* Every broker that is online or has a replica is a node of the snapshot by now. */
+void cf_collect_retired_brokers(struct cf_collector *collector)
+{
+	struct cf_snapshot *snapshot = collector->snapshot;
+	struct cf_retired_broker **end = &snapshot->retired;
+	struct kw_DescribeClusterRequest all = {.endpointType = BROKER_ENDPOINTS, .includeFencedBrokers = true};
+	struct kc_request request = {.api = KW_API_DescribeCluster, .min_version = WITH_FENCED_BROKERS, .body = &all};
+
+	if (snapshot->newest_version < CF_KAFKA(4, 0, 0))
+		return;
+	const struct kw_DescribeClusterResponse *response = cf_collect_call(collector, request, &(struct kt_err){0});
+
+	snapshot->lists_fenced_brokers = response && !response->errorCode;
+	for (int32_t i = 0; snapshot->lists_fenced_brokers && i < response->brokers.n; i++) {
+		const struct kw_DescribeClusterResponse_DescribeClusterBroker *broker = &response->brokers.v[i];
+		const struct cf_server *node = cf_snapshot_find_node(snapshot, broker->brokerId);
+
+		if (!broker->isFenced || (node && node->is_broker) ||
+		    !(*end = kw_alloc(&snapshot->arena, sizeof **end)))
+			continue;
+		(*end)->id = broker->brokerId;
+		end = &(*end)->next;
+	}
 }
 
 /* ---- controllers ---- */

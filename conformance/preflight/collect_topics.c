@@ -1,5 +1,6 @@
 #include "conformance/base/protocol.h"
 #include "conformance/preflight/collect.h"
+#include "lib/client/retry.h"
 
 enum { TOPICS_PER_REQUEST = 500, SOURCE_TOPIC = 1 };
 
@@ -81,7 +82,7 @@ static bool list_stored_topics(struct reader *reader, int32_t broker)
 	for (int32_t i = 0; response && i < response->results.n; i++)
 		for (int32_t k = 0; k < response->results.v[i].topics.n; k++)
 			add_topic(reader, response->results.v[i].topics.v[k].name);
-	return response && response->results.n > 0;
+	return response && response->results.n > 0 && !kc_first_error(KW_API_DescribeLogDirs, response);
 }
 
 /* Metadata silently omits the topics that the principal may not describe, and one topic can stop a broker. The log
@@ -95,7 +96,8 @@ static void list_hidden_topics(struct reader *reader)
 
 		if (authorizer && *authorizer && !list_stored_topics(reader, node->id)) {
 			cf_snapshot_miss(snapshot, "topics that ACLs may hide",
-					 "DescribeLogDirs failed; it needs Describe on the cluster");
+					 "DescribeLogDirs failed; it needs Describe on the cluster, "
+					 "and every log directory online");
 			return;
 		}
 	}

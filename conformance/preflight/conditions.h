@@ -25,25 +25,36 @@ cf_condition cf_if_timestamp_limit_lost, cf_if_timestamp_limit_added, cf_if_time
 bool cf_lacks_successors(const struct cf_upgrade *upgrade, const char *name);
 
 /* if_min_isr.c */
-cf_condition cf_if_min_isr_falls, cf_if_min_isr_may_change, cf_if_min_isr_above_one, cf_if_elr_is_enabled;
+cf_condition cf_if_min_isr_falls, cf_if_min_isr_may_fall, cf_if_min_isr_rises, cf_if_min_isr_above_one,
+	cf_if_elr_is_enabled;
 
 /* if_security.c */
-cf_condition cf_if_removed_oauth_class, cf_if_oauth_url;
+cf_condition cf_if_removed_oauth_class, cf_if_oauth_url, cf_if_scram_login_fails, cf_if_scram_login_may_fail;
 cf_condition cf_if_unverified_claim; /* CONFIG is unset, and so is the waiver ARGUMENT */
 cf_condition cf_if_sasl_mechanism;   /* a listener has a mechanism of the list ARGUMENT */
 
 /* if_nodes.c */
 cf_condition cf_if_value;   /* CONFIG is ARGUMENT or lists it */
 cf_condition cf_if_renamed; /* CONFIG is set, but not its successor ARGUMENT */
-cf_condition cf_if_unset, cf_if_empty_or_repeating;
+cf_condition cf_if_unset, cf_if_empty_or_repeating, cf_if_byte_order_mark;
 cf_condition cf_if_jmx_reporter_missing, cf_if_commit_acks_changed, cf_if_pool_size_inherited,
 	cf_if_controller_default_differs;
 /* The size that a thread pool of tiered storage inherits on 3.9. NULL for other configs, or if none is set. */
 const char *cf_inherited_pool_size(const struct cf_upgrade *upgrade, const struct cf_server *node, const char *name);
 
 /* if_cluster.c */
-cf_condition cf_if_zookeeper, cf_if_old_metadata_version, cf_if_voters_missing, cf_if_early_jbod, cf_if_no_downgrade;
+cf_condition cf_if_zookeeper, cf_if_old_metadata_version, cf_if_voters_missing, cf_if_early_jbod;
 cf_condition cf_if_transactions_span_brokers;
+
+/* if_finalizing.c */
+cf_condition cf_if_quorum_becomes_dynamic, cf_if_broker_is_retired, cf_if_no_downgrade;
+/* The level to which finalizing raises a feature, or 0 if it stays. kraft.version always stays. */
+int16_t cf_raised_level(const struct cf_upgrade *upgrade, enum fb_feature feature);
+bool cf_awaits_finalizing(const struct cf_upgrade *upgrade);
+/* The command that raises all those features, or NULL if there is none. */
+const char *cf_finalize_command(struct cf_upgrade *upgrade);
+/* CF_KAFKA() of the oldest release that supports the finalized features; 0 without a metadata.version. */
+int cf_oldest_usable_release(const struct cf_snapshot *snapshot);
 
 /* if_clients.c */
 cf_condition cf_if_removed_api_version, cf_if_client_sets_invalid_config;

@@ -84,6 +84,10 @@ static const struct cf_hazard hazards[] = {
 	{"removed-api-version", cf_if_removed_api_version, .severity = CF_BLOCKER,
 	 .effect = "The brokers will close these clients' connections, because this API version was removed.",
 	 .remedy = "Upgrade the clients, or remove the setting that pins their protocol version."},
+	{"scram-login", cf_if_scram_login_fails, "SCRAM", SINCE(4, 0), .severity = CF_BLOCKER,
+	 .effect = "These clients will fail to log in, because Kafka 4 rejects the SCRAM "
+		   "nonce of librdkafka before 2.6.1.",
+	 .remedy = "Upgrade the clients' librdkafka."},
 	{"client-sets-config", cf_if_client_sets_invalid_config, .severity = CF_BLOCKER,
 	 .effect = "These clients will get INVALID_CONFIG when they create or alter a topic.",
 	 .remedy = "Remove or correct the config in the clients."},
@@ -92,7 +96,32 @@ static const struct cf_hazard hazards[] = {
 	 .effect = "A producer will get INVALID_TIMESTAMP, because its records are stamped more than one hour ahead.",
 	 .remedy = "Correct the producer's timestamps, or keep today's limit:"},
 
-	/* The harm depends on clients, monitoring or the JVM. */
+	/* The harm is likely, but preflight cannot confirm it. */
+	{"byte-order-mark", cf_if_byte_order_mark, .severity = CF_REVIEW, .is_likely = true,
+	 .effect = "Kafka ignores this config, because the file starts with a byte order mark, which becomes part of "
+		   "its name. If the config is required, the node will not start.",
+	 .remedy = "Remove the mark."},
+	{"oauth-url", cf_if_oauth_url, SINCE(4, 0), .severity = CF_REVIEW, .is_likely = true,
+	 .effect = "The node will not start unless a Java system property allows this URL.",
+	 .remedy = "List the URL in org.apache.kafka.sasl.oauthbearer.allowed.urls in KAFKA_OPTS, "
+		   "with commas between several."},
+	{"scram-login-likely", cf_if_scram_login_may_fail, "SCRAM", SINCE(4, 0), .severity = CF_REVIEW,
+	 .is_likely = true,
+	 .effect = "These clients will fail to log in if they use SCRAM, which their listener offers, because Kafka 4 "
+		   "rejects the nonce of librdkafka before 2.6.1.",
+	 .remedy = "Check the clients' sasl.mechanism, or upgrade their librdkafka."},
+	{"retired-broker", cf_if_broker_is_retired, "metadata.version", .severity = CF_REVIEW, .at_finalize = true,
+	 .is_likely = true,
+	 .effect = "Finalizing will fail if this broker last ran an older release. It is offline and has no replicas, "
+		   "but is still registered.",
+	 .remedy = "Start it on the new release, or unregister it."},
+	{"min-isr-may-change", cf_if_min_isr_may_fall, "min.insync.replicas", .severity = CF_REVIEW,
+	 .at_finalize = true, .is_likely = true,
+	 .effect = "Finalizing enables eligible leader replicas, which replaces the brokers' values by the active "
+		   "controller's, and a controller could not be read.",
+	 .remedy = "Set the cluster's value yourself."},
+
+	/* The harm depends on clients, operations, monitoring or the JVM. */
 	{"timestamp-limit-added", cf_if_timestamp_limit_added, "message.timestamp.after.max.ms", SINCE(4, 0),
 	 .severity = CF_REVIEW,
 	 .effect = "Records stamped more than one hour ahead will get INVALID_TIMESTAMP, because the default changes.",
@@ -101,11 +130,15 @@ static const struct cf_hazard hazards[] = {
 	 .effect = "This topic's wider limit will no longer override the broker's, so records may get "
 		   "INVALID_TIMESTAMP.",
 	 .remedy = "Set the topic's two new limits as soon as the cluster accepts them."},
-	{"min-isr-may-change", cf_if_min_isr_may_change, "min.insync.replicas", .severity = CF_REVIEW,
-	 .at_finalize = true,
+	{"min-isr-may-change", cf_if_min_isr_rises, "min.insync.replicas", .severity = CF_REVIEW, .at_finalize = true,
 	 .effect = "Finalizing enables eligible leader replicas, which replaces the brokers' values by the cluster's "
 		   "or, without one, by the active controller's.",
 	 .remedy = "Set the cluster's value yourself."},
+	{"static-quorum", cf_if_quorum_becomes_dynamic, "kraft.version", .severity = CF_REVIEW, .at_finalize = true,
+	 .effect = "`upgrade --release-version` would also raise kraft.version to 1, which makes the static "
+		   "quorum dynamic "
+		   "for good. A controller whose disk is replaced then no longer votes until you remove and add it.",
+	 .remedy = "To keep the quorum static, name the other features instead."},
 	{"dropped-topic-config", cf_if_dropped_topic_config, .severity = CF_REVIEW,
 	 .effect = "Existing topics will lose this removed config. A tool that sets it will get INVALID_CONFIG.",
 	 .remedy = "Delete the config, also from the tools that create topics."},
@@ -117,9 +150,6 @@ static const struct cf_hazard hazards[] = {
 	 .severity = CF_REVIEW,
 	 .effect = "Metadata will no longer be copied to ZooKeeper, so the migration cannot be rolled back.",
 	 .remedy = "Finish the migration on 3.9, and remove this config."},
-	{"oauth-url", cf_if_oauth_url, SINCE(4, 0), .severity = CF_REVIEW,
-	 .effect = "The node will not start unless a Java system property allows this URL.",
-	 .remedy = "Add -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=URL,... to KAFKA_OPTS."},
 	{"scram-nonce", cf_if_sasl_mechanism, "sasl.enabled.mechanisms", "SCRAM-SHA-256,SCRAM-SHA-512", SINCE(4, 0),
 	 .severity = CF_REVIEW, .effect = "Clients built on librdkafka before 2.6.1 will fail to log in with SCRAM.",
 	 .remedy = "Upgrade those clients."},
@@ -205,10 +235,12 @@ static bool applies(const struct cf_hazard *hazard, int from, int to)
 
 void cf_upgrade_check(struct cf_upgrade *upgrade)
 {
-	for (size_t i = 0; i < sizeof hazards / sizeof *hazards; i++) {
+	upgrade->changes = kw_alloc(&upgrade->snapshot->arena, upgrade->snapshot->layers * sizeof(struct cf_change *));
+	for (size_t i = 0; upgrade->changes && i < sizeof hazards / sizeof *hazards; i++) {
 		upgrade->hazard = &hazards[i];
 		if (applies(&hazards[i], upgrade->snapshot->version, upgrade->version))
 			hazards[i].condition(upgrade);
 	}
+	cf_remedies_finish(upgrade);
 	cf_list_unchecked(upgrade);
 }

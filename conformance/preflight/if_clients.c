@@ -1,4 +1,4 @@
-/* Conditions on the requests in --capture. */
+/* Conditions on the requests in --capture and --request-log. */
 #include "conformance/preflight/conditions.h"
 #include "kw_messages.h"
 
@@ -6,18 +6,12 @@ void cf_if_removed_api_version(struct cf_upgrade *upgrade)
 {
 	for (size_t i = 0; i < upgrade->traffic.n; i++) {
 		const struct cf_use *use = &upgrade->traffic.uses[i];
-		struct fb_range served = fb_release_api_versions(upgrade->release, use->api);
 
-		/* The tables are those of 4.0.0. Its first patch restored these versions (KAFKA-19444). */
-		if (use->api == KW_API_JoinGroup && upgrade->version >= CF_KAFKA(4, 0, 1) &&
-		    upgrade->version < CF_KAFKA(4, 1, 0))
-			continue;
-		/* The only APIs that were removed whole are those of ZooKeeper's controller, which is no client. */
-		if (use->kind == CF_USES_API && served.max >= 0 && use->version < served.min)
-			cf_found(upgrade, kw_api_name(use->api), use->client,
-				 cf_snapshot_text(upgrade->snapshot,
-						  "it sends version %d, and the oldest one served is %d", use->version,
-						  served.min));
+		if (use->kind == CF_USES_API)
+			cf_found_client(upgrade, kw_api_name(use->api), use,
+					cf_scratch_text(upgrade, "it sends version %d, and the oldest one served is %d",
+							use->version,
+							fb_release_api_versions(upgrade->release, use->api).min));
 	}
 }
 
@@ -38,6 +32,6 @@ void cf_if_client_sets_invalid_config(struct cf_upgrade *upgrade)
 
 		if (use->kind == CF_SETS_TOPIC_CONFIG && accepts(upgrade, upgrade->source, use, &message) &&
 		    !accepts(upgrade, upgrade->target, use, &message))
-			cf_found(upgrade, use->name, use->client, message);
+			cf_found_client(upgrade, use->name, use, message);
 	}
 }

@@ -33,14 +33,9 @@ void cf_if_old_metadata_version(struct cf_upgrade *upgrade)
 	found_in_cluster(upgrade,
 			 cf_snapshot_text(snapshot, "it is %s, and must be at least %s",
 					  level > 0 ? fb_level_name(level) : "not finalized", fb_level_name(oldest)));
-	cf_remedy_tool(upgrade, "kafka-features.sh",
-		       cf_snapshot_text(snapshot, "upgrade --metadata %s", fb_level_name(oldest)));
-}
-
-void cf_if_no_downgrade(struct cf_upgrade *upgrade)
-{
-	if (current_level(upgrade) > 0 && fb_level_changes_metadata(current_level(upgrade), upgrade->release->level))
-		found_in_cluster(upgrade, NULL);
+	cf_remedy_command(upgrade, NULL,
+			  cf_tool_command(upgrade, "kafka-features.sh", NULL,
+					  cf_scratch_text(upgrade, "upgrade --metadata %s", fb_level_name(oldest))));
 }
 
 void cf_if_voters_missing(struct cf_upgrade *upgrade)

@@ -102,19 +102,28 @@ void cf_if_min_isr_falls(struct cf_upgrade *upgrade)
 			report(upgrade, node, outcome.lowest);
 }
 
-void cf_if_min_isr_may_change(struct cf_upgrade *upgrade)
+void cf_if_min_isr_may_fall(struct cf_upgrade *upgrade)
 {
 	struct outcome outcome = outcome_of(upgrade->snapshot);
 
 	CF_EACH (node, upgrade->snapshot->nodes) {
 		int64_t now = current_value(upgrade->snapshot, node);
 
-		if (!enables_elr(upgrade) || !now || now > outcome.lowest)
-			continue;
-		if (now < outcome.highest)
-			report(upgrade, node, outcome.highest);
-		else if (!outcome.is_certain && now > DEFAULT_MIN_ISR)
+		if (enables_elr(upgrade) && !outcome.is_certain && now > DEFAULT_MIN_ISR && now <= outcome.lowest)
 			report(upgrade, node, 0);
+	}
+}
+
+void cf_if_min_isr_rises(struct cf_upgrade *upgrade)
+{
+	struct outcome outcome = outcome_of(upgrade->snapshot);
+
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		int64_t now = current_value(upgrade->snapshot, node);
+
+		if (enables_elr(upgrade) && now && now <= outcome.lowest && now < outcome.highest &&
+		    !cf_is_explained(upgrade, MIN_ISR, node->properties.resource))
+			report(upgrade, node, outcome.highest);
 	}
 }
 

@@ -157,3 +157,13 @@ void cf_if_controller_default_differs(struct cf_upgrade *upgrade)
 		cf_remedy_set(upgrade, &node->properties, name, cf_snapshot_text(snapshot, "%d", now));
 	}
 }
+
+void cf_if_byte_order_mark(struct cf_upgrade *upgrade)
+{
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		if (!node->marked_name)
+			continue;
+		cf_found(upgrade, node->marked_name, node->properties.resource, NULL);
+		cf_remedy_edit(upgrade, node, "1s/^\\xef\\xbb\\xbf//");
+	}
+}

@@ -4,6 +4,7 @@
 
 #include "conformance/preflight/conditions.h"
 #include "lib/config/parse.h"
+#include "lib/text/secret.h"
 
 #define OAUTH_PACKAGE "org.apache.kafka.common.security.oauthbearer."
 #define REMOVED_PACKAGE OAUTH_PACKAGE "secured."
@@ -61,6 +62,15 @@ static bool has_mechanism(const struct listener *listener, struct kw_str mechani
 	return is_sasl && cf_value_lists(enabled ? enabled : "GSSAPI", mechanism);
 }
 
+static const char *lower_case(struct cf_snapshot *snapshot, const char *text, size_t n)
+{
+	char *copy = kw_strndup(&snapshot->arena, text, n);
+
+	for (char *c = copy; c && *c; c++)
+		*c = (char)tolower((unsigned char)*c);
+	return copy ? copy : "";
+}
+
 static void check_listeners(struct cf_upgrade *upgrade, void (*check)(const struct listener *listener))
 {
 	struct cf_snapshot *snapshot = upgrade->snapshot;
@@ -68,13 +78,7 @@ static void check_listeners(struct cf_upgrade *upgrade, void (*check)(const stru
 	CF_EACH (node, snapshot->nodes)
 		for (const char *at = cf_node_resolve(snapshot, node, "listeners").value; at; at = strchr(at, ',')) {
 			at += strspn(at, ", \t");
-			char *name = kw_strndup(&snapshot->arena, at, strcspn(at, ":,"));
-
-			if (!name)
-				return;
-			for (char *c = name; *c; c++)
-				*c = (char)tolower((unsigned char)*c);
-			check(&(struct listener){upgrade, node, name});
+			check(&(struct listener){upgrade, node, lower_case(snapshot, at, strcspn(at, ":,"))});
 		}
 }
 
@@ -104,10 +108,67 @@ void cf_if_sasl_mechanism(struct cf_upgrade *upgrade)
 	check_listeners(upgrade, check_mechanisms);
 }
 
+/* ---- clients whose SCRAM login will fail ---- */
+
+enum scram_use { NO_SCRAM, MAYBE_SCRAM, ONLY_SCRAM };
+
+/* A request log names only the client's listener, which may offer several mechanisms. */
+static enum scram_use scram_use_of(struct cf_upgrade *upgrade, const struct cf_use *use)
+{
+	bool has_scram = false, has_other = false;
+
+	if (use->kind != CF_USES_SASL_LISTENER)
+		return use->kind == CF_LOGS_IN && begins_with(use->name, "SCRAM-") ? ONLY_SCRAM : NO_SCRAM;
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct listener listener = {upgrade, node, lower_case(upgrade->snapshot, use->name, strlen(use->name))};
+
+		for (const char *at = resolve(&listener, "", "sasl.enabled.mechanisms").value; node->is_broker && at;
+		     at = strchr(at, ',')) {
+			at += strspn(at, ", \t");
+			has_scram |= begins_with(at, "SCRAM-");
+			has_other |= *at && !begins_with(at, "SCRAM-");
+		}
+	}
+	if (!has_scram)
+		return NO_SCRAM;
+	return has_other ? MAYBE_SCRAM : ONLY_SCRAM;
+}
+
+static void find_old_librdkafka(struct cf_upgrade *upgrade, enum scram_use wanted)
+{
+	for (size_t i = 0; i < upgrade->traffic.n; i++) {
+		const struct cf_use *use = &upgrade->traffic.uses[i];
+
+		if (scram_use_of(upgrade, use) == wanted)
+			cf_found_client(upgrade, upgrade->hazard->config, use,
+					cf_scratch_text(upgrade, "it uses librdkafka %s", use->value));
+	}
+}
+
+void cf_if_scram_login_fails(struct cf_upgrade *upgrade)
+{
+	find_old_librdkafka(upgrade, ONLY_SCRAM);
+}
+
+void cf_if_scram_login_may_fail(struct cf_upgrade *upgrade)
+{
+	find_old_librdkafka(upgrade, MAYBE_SCRAM);
+}
+
+/* ---- OAuth ---- */
+
 static void check_url(const struct listener *listener, const char *handler, const char *url)
 {
-	if (uses_kafka_handler(listener, handler) && is_set(resolve_oauth(listener, url)))
-		cf_found(listener->upgrade, url, listener->node->properties.resource, NULL);
+	struct cf_upgrade *upgrade = listener->upgrade;
+	struct cf_resolved set = resolve_oauth(listener, url);
+
+	if (!uses_kafka_handler(listener, handler) || !is_set(set))
+		return;
+	cf_found(upgrade, url, listener->node->properties.resource, NULL);
+	if (set.value && upgrade->finding)
+		cf_add_to_set(upgrade, upgrade->finding->cautions,
+			      cf_scratch_text(upgrade, "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=%s",
+					      KT_MASKED_URL(set.value)));
 }
 
 static void check_urls(const struct listener *listener)

@@ -208,9 +208,9 @@ static void check_producer(struct cf_upgrade *upgrade, const struct cf_use *use)
 
 		if (!validates_timestamps(&logs) || use->ahead_ms <= future.new_ms || use->ahead_ms > future.old_ms)
 			continue;
-		cf_found(upgrade, after.topic, use->client,
-			 cf_snapshot_text(upgrade->snapshot, "a record for %s was %" PRId64 " minutes ahead", use->name,
-					  use->ahead_ms / MINUTE_MS));
+		cf_found_client(upgrade, after.topic, use,
+				cf_snapshot_text(upgrade->snapshot, "a record for %s was %" PRId64 " minutes ahead",
+						 use->name, use->ahead_ms / MINUTE_MS));
 		keep_limit(&logs, &future);
 	}
 }

@@ -6,7 +6,7 @@
 #include "conformance/report/report.h"
 
 /* The document of --json, which docs/preflight.md describes. NULL without memory. */
-json_t *cf_preflight_result(const struct cf_upgrade *upgrade, bool is_strict);
+json_t *cf_preflight_result(struct cf_upgrade *upgrade, bool is_strict);
 cf_write_fn cf_preflight_write_text, cf_preflight_write_html;
 
 /* Tells a generated scenario from one that the user wrote. */

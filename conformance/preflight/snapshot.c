@@ -13,7 +13,9 @@ void cf_snapshot_init(struct cf_snapshot *snapshot)
 		.cluster = {.place = CF_IN_CLUSTER, .resource = "cluster"},
 		.layers_end = &snapshot->cluster.next,
 		.topics_end = &snapshot->topics,
+		.layers = 1,
 		.not_checked = json_array(),
+		.gaps = json_object(),
 	};
 	kw_arena_init(&snapshot->arena, 0);
 }
@@ -21,6 +23,7 @@ void cf_snapshot_init(struct cf_snapshot *snapshot)
 void cf_snapshot_fini(struct cf_snapshot *snapshot)
 {
 	json_decref(snapshot->not_checked);
+	json_decref(snapshot->gaps);
 	kw_arena_fini(&snapshot->arena);
 }
 
@@ -43,16 +46,23 @@ void cf_snapshot_skip(struct cf_snapshot *snapshot, const char *what, const char
 		snapshot->arena.failed = true;
 }
 
+void cf_snapshot_miss_as(struct cf_snapshot *snapshot, const char *gap, const char *what, const char *how)
+{
+	if (json_object_set_new(snapshot->gaps, gap, json_true()))
+		snapshot->arena.failed = true;
+	cf_snapshot_skip(snapshot, what, how);
+}
+
 void cf_snapshot_miss(struct cf_snapshot *snapshot, const char *what, const char *how)
 {
-	snapshot->is_incomplete = true;
-	cf_snapshot_skip(snapshot, what, how);
+	cf_snapshot_miss_as(snapshot, "part of the cluster could not be read", what, how);
 }
 
 /* ---- nodes and topics ---- */
 
 static void append_layer(struct cf_snapshot *snapshot, struct cf_layer *layer)
 {
+	layer->index = snapshot->layers++;
 	*snapshot->layers_end = layer;
 	snapshot->layers_end = &layer->next;
 }

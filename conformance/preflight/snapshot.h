@@ -23,6 +23,7 @@ enum cf_precedence { CF_IN_DEFAULTS, CF_IN_PROPERTIES, CF_IN_CLUSTER, CF_IN_BROK
 
 struct cf_layer {
 	enum cf_precedence place;
+	size_t index;		/* its position in the list of layers */
 	const char *resource;	/* "topic orders", "broker 1", "controller 3" or "cluster" */
 	const char *entity;	/* the topic's name or the node's id */
 	struct cf_server *node; /* NULL for a topic and for the cluster */
@@ -33,12 +34,19 @@ struct cf_layer {
 struct cf_server {
 	int32_t id;
 	bool is_broker, is_controller;
-	bool is_known;		/* all its static configs were read, from the node or from a whole file */
-	const char *failure;	/* why the node could not be read, or NULL */
-	const char *file;	/* from --properties, or NULL */
-	bool file_lacks_voters; /* that file is whole, and has no controller.quorum.voters */
+	bool is_known;		 /* all its static configs were read, from the node or from a whole file */
+	const char *failure;	 /* why the node could not be read, or NULL */
+	const char *file;	 /* from --properties, or NULL */
+	const char *marked_name; /* the config that follows a byte order mark in that file, or NULL */
+	bool file_lacks_voters;	 /* that file is whole, and has no controller.quorum.voters */
 	struct cf_layer defaults, properties, dynamic;
 	struct cf_server *next;
+};
+
+/* A broker that is registered, but offline and without replicas. */
+struct cf_retired_broker {
+	int32_t id;
+	struct cf_retired_broker *next;
 };
 
 struct cf_known_topic {
@@ -53,15 +61,18 @@ struct cf_snapshot {
 	int version;	       /* CF_KAFKA() of the oldest node, without its patch number; 0 if unknown */
 	int newest_version;
 	struct fb_levels features; /* as finalized */
-	bool uses_zookeeper, has_static_quorum;
+	const char *cluster_id;	   /* may be NULL */
+	bool uses_zookeeper, has_static_quorum, lists_fenced_brokers;
+	struct cf_retired_broker *retired;
 	const char *voters;	 /* controller.quorum.voters of a running broker, or NULL */
 	struct cf_server *nodes; /* by id */
 	struct cf_known_topic *topics, **topics_end;
 	struct cf_layer
 		cluster; /* the dynamic defaults, and the first in the list of all layers but the built-in ones */
 	struct cf_layer **layers_end;
+	size_t layers;
 	json_t *not_checked; /* [{"what", "how"}] */
-	bool is_incomplete;  /* something that the user asked for could not be read */
+	json_t *gaps;	     /* why the result is inconclusive, as the keys of an object */
 };
 
 /* A config's value, and the layer that sets it. Both are NULL if none does. */
@@ -80,6 +91,8 @@ const char *cf_arena_text(struct kw_arena *arena, const char *format, ...) __att
 void cf_snapshot_skip(struct cf_snapshot *snapshot, const char *what, const char *how);
 /* The same for something that it should have seen, which makes the result inconclusive. */
 void cf_snapshot_miss(struct cf_snapshot *snapshot, const char *what, const char *how);
+/* The same, with a clause for the headline. */
+void cf_snapshot_miss_as(struct cf_snapshot *snapshot, const char *gap, const char *what, const char *how);
 
 struct cf_server *cf_snapshot_find_node(const struct cf_snapshot *snapshot, int32_t id);
 /* Gives a node the broker or the controller role, and adds the node if it is new. NULL without memory. */

@@ -1,181 +1,130 @@
 #include "conformance/preflight/traffic.h"
 
-#include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "conformance/base/protocol.h"
-#include "conformance/pcap/pcap.h"
+#include "kw_messages.h"
 #include "lib/config/parse.h"
 #include "lib/text/array.h"
-#include "lib/wire/batch.h"
 
-enum { SIZE_FIELD = 4, US_PER_MS = 1000, DECODE_LIMIT = 64 << 20 };
+/* Room for the descriptions of about 50,000 uses. */
+enum { INDEX_BYTES_MAX = 4 << 20 };
 
-struct reader {
-	struct cf_traffic *traffic;
-	struct cf_snapshot *snapshot;
-	uint64_t requests, undecoded;
-	/* Of the current request: */
-	const struct cf_exchange *exchange;
-	struct kw_str client;
-	struct kw_arena arena;
-};
-
-static void add_use(struct reader *reader, enum cf_use_kind kind, struct kw_str name, struct kw_str value,
-		    int64_t ahead_ms)
+static bool is_removed(const struct cf_traffic *traffic, int api, int version)
 {
-	struct cf_traffic *traffic = reader->traffic;
-	struct cf_snapshot *snapshot = reader->snapshot;
-	int api = reader->exchange->api, version = reader->exchange->version;
-	const char *key = kw_sprintf(&reader->arena, "%d %d %d %.*s\n%.*s\n%.*s", kind, api, version,
-				     FB_STR(reader->client), FB_STR(name), FB_STR(value));
-	json_t *position = json_object_get(traffic->index, key);
+	struct fb_range served = fb_release_api_versions(traffic->release, api);
 
-	if (position) {
-		struct cf_use *use = &traffic->uses[json_integer_value(position)];
+	/* The tables are those of 4.0.0. Its first patch restored these versions (KAFKA-19444). */
+	if (api == KW_API_JoinGroup && traffic->release_version >= CF_KAFKA(4, 0, 1) &&
+	    traffic->release_version < CF_KAFKA(4, 1, 0))
+		return false;
+	/* The only APIs that were removed whole are those of ZooKeeper's controller, which is no client. */
+	return served.max >= 0 && version < served.min;
+}
 
-		use->ahead_ms = MAX(use->ahead_ms, ahead_ms);
+/* Before 2.6.1, librdkafka repeats its nonce in SCRAM's final message, which Kafka 4 rejects. */
+static bool repeats_nonce(struct kw_str librdkafka)
+{
+	char text[sizeof "99.99.99-"];
+
+	snprintf(text, sizeof text, "%.*s", FB_STR(librdkafka));
+	return cf_kafka_version(text) && cf_kafka_version(text) < CF_KAFKA(2, 6, 1);
+}
+
+static bool may_be_affected(const struct cf_traffic *traffic, const struct cf_sighting *seen)
+{
+	if (seen->kind == CF_USES_API)
+		return is_removed(traffic, seen->api, seen->version);
+	return (seen->kind != CF_LOGS_IN && seen->kind != CF_USES_SASL_LISTENER) || repeats_nonce(seen->value);
+}
+
+static const char *copy(struct cf_snapshot *snapshot, struct kw_str text)
+{
+	return text.n > 0 ? cf_snapshot_text(snapshot, "%.*s", FB_STR(text)) : "";
+}
+
+static void add_use(struct cf_traffic *traffic, struct cf_snapshot *snapshot, const struct cf_sighting *seen,
+		    const char *key)
+{
+	if (traffic->index_bytes > INDEX_BYTES_MAX) {
+		if (!traffic->is_full)
+			cf_snapshot_miss_as(snapshot, "there are too many clients to list",
+					    cf_snapshot_text(snapshot, "clients after the first %zu", traffic->n),
+					    "give fewer or shorter files at a time");
+		traffic->is_full = true;
 		return;
 	}
+	if (!traffic->index)
+		traffic->index = json_object();
 	if (!KT_RESERVE(traffic->uses, traffic->capacity, traffic->n + 1) ||
 	    json_object_set_new_nocheck(traffic->index, key, json_integer((json_int_t)traffic->n))) {
 		snapshot->arena.failed = true;
 		return;
 	}
+	traffic->index_bytes += strlen(key);
 	traffic->uses[traffic->n++] = (struct cf_use){
-		.kind = kind,
-		.client = cf_snapshot_text(snapshot, "client %.*s", FB_STR(reader->client)),
-		.api = api,
-		.version = version,
-		.name = cf_snapshot_text(snapshot, "%.*s", FB_STR(name)),
-		.value = cf_snapshot_text(snapshot, "%.*s", FB_STR(value)),
-		.ahead_ms = ahead_ms,
+		.kind = seen->kind,
+		.id = copy(snapshot, seen->id),
+		.address = copy(snapshot, seen->address),
+		.principal = copy(snapshot, seen->principal),
+		.api = seen->api,
+		.version = seen->version,
+		.name = copy(snapshot, seen->name),
+		.value = copy(snapshot, seen->value),
+		.ahead_ms = seen->ahead_ms,
 	};
 }
 
-static void read_produce(struct reader *reader, const struct kw_ProduceRequest *request)
+void cf_traffic_add(struct cf_traffic *traffic, struct cf_snapshot *snapshot, const struct cf_sighting *seen)
 {
-	int64_t now_ms = MAX(reader->exchange->request->end.time_us / US_PER_MS, 0);
+	char *key;
 
-	for (int32_t i = 0; i < request->topicData.n; i++)
-		for (int32_t k = 0; k < request->topicData.v[i].partitionData.n; k++) {
-			struct kw_records records = request->topicData.v[i].partitionData.v[k].records;
-			struct kw_batch batch;
-
-			if (records.n > 0 &&
-			    kw_batch_parse(records.p, (size_t)records.n, &batch, &(struct kt_err){0}) == 0 &&
-			    batch.magic == 2 && batch.maxTimestamp > now_ms)
-				add_use(reader, CF_STAMPS_AHEAD, request->topicData.v[i].name, KW_NULL_STR,
-					batch.maxTimestamp - now_ms);
-		}
-}
-
-/* CreateTopics, AlterConfigs and IncrementalAlterConfigs have the same shape in JSON. */
-static void read_topic_configs(struct reader *reader, const void *body)
-{
-	bool creates = reader->exchange->api == KW_API_CreateTopics;
-	json_t *request =
-		kw_to_json(kw_request(reader->exchange->api), reader->exchange->version, body, &(struct kt_err){0});
-	json_t *resource, *config;
-	size_t i, k;
-
-	json_array_foreach (json_object_get(request, creates ? "topics" : "resources"), i, resource) {
-		if (!creates && json_integer_value(json_object_get(resource, "resourceType")) != CF_CONFIG_TOPIC)
-			continue;
-		json_array_foreach (json_object_get(resource, "configs"), k, config)
-			if (json_integer_value(json_object_get(config, "configOperation")) == CF_CONFIG_SET)
-				add_use(reader, CF_SETS_TOPIC_CONFIG,
-					kw_str(json_string_value(json_object_get(config, "name"))),
-					kw_str(json_string_value(json_object_get(config, "value"))), 0);
+	if (!may_be_affected(traffic, seen))
+		return;
+	if (asprintf(&key, "%d %d %d %.*s\n%.*s\n%.*s\n%.*s\n%.*s", seen->kind, seen->api, seen->version,
+		     FB_STR(seen->id), FB_STR(seen->address), FB_STR(seen->principal), FB_STR(seen->name),
+		     FB_STR(seen->value)) < 0) {
+		snapshot->arena.failed = true;
+		return;
 	}
-	json_decref(request);
+	json_t *position = json_object_get(traffic->index, key);
+
+	if (position) {
+		struct cf_use *use = &traffic->uses[json_integer_value(position)];
+
+		use->ahead_ms = MAX(use->ahead_ms, seen->ahead_ms);
+	} else {
+		add_use(traffic, snapshot, seen, key);
+	}
+	free(key);
 }
 
-static void read_body(struct reader *reader, const uint8_t *bytes, size_t size)
+/* A binding reports either its own version, followed by "-rdkafka-" or "-librdkafka-" and the library's, or only the
+ * library's. */
+struct kw_str cf_librdkafka_version(struct kw_str software, struct kw_str version)
 {
-	int api = reader->exchange->api;
-	void *body;
+	static const char separator[] = "rdkafka-";
+	const char *at = version.n > 0 ? memmem(version.s, (size_t)version.n, separator, strlen(separator)) : NULL;
 
-	if (api != KW_API_Produce && api != KW_API_CreateTopics && api != KW_API_AlterConfigs &&
-	    api != KW_API_IncrementalAlterConfigs)
-		return;
-	if (kw_decode(kw_request(api), reader->exchange->version, bytes, size, &reader->arena, &body, NULL,
-		      &(struct kt_err){0}))
-		reader->undecoded++;
-	else if (api == KW_API_Produce)
-		read_produce(reader, body);
-	else
-		read_topic_configs(reader, body);
+	if (at) {
+		at += strlen(separator);
+		return (struct kw_str){at, (int32_t)(version.s + version.n - at)};
+	}
+	if (kw_str_is(software, "librdkafka") || kw_str_is(software, "confluent-kafka-go") ||
+	    kw_str_is(software, "confluent-kafka-dotnet"))
+		return version;
+	return KW_NULL_STR;
 }
 
-static void read_exchange(void *arg, const struct cf_exchange *exchange)
+struct kw_str cf_without_port(struct kw_str address)
 {
-	struct reader *reader = arg;
-	void *header;
-	size_t used;
+	const char *colon = memrchr(address.s, ':', (size_t)address.n);
 
-	if (!exchange->request || exchange->token || !kw_request(exchange->api) ||
-	    exchange->request->bytes.n < SIZE_FIELD)
-		return;
-	const uint8_t *frame = exchange->request->bytes.p + SIZE_FIELD;
-	size_t size = exchange->request->bytes.n - SIZE_FIELD;
-
-	kw_arena_reset(&reader->arena);
-	bool has_header = kw_decode(&kw_msg_RequestHeader, kw_request_header_version(exchange->api, exchange->version),
-				    frame, size, &reader->arena, &header, &used, &(struct kt_err){0}) == 0;
-
-	reader->requests++;
-	reader->exchange = exchange;
-	reader->client = has_header ? ((const struct kw_RequestHeader *)header)->clientId : KW_NULL_STR;
-	if (reader->client.n <= 0)
-		reader->client = kw_str("without an id");
-	add_use(reader, CF_USES_API, KW_NULL_STR, KW_NULL_STR, 0);
-	if (has_header)
-		read_body(reader, frame + used, size - used);
-	else
-		reader->undecoded++;
-}
-
-static void ignore_end(void *arg, const struct cf_talked *talked)
-{
-	(void)arg;
-	(void)talked;
-}
-
-int cf_traffic_read(struct cf_traffic *traffic, struct cf_snapshot *snapshot, const char *file, struct kt_err *err)
-{
-	struct reader reader = {.traffic = traffic, .snapshot = snapshot};
-	struct cf_pcap_ops ops = {.exchange = read_exchange, .ended = ignore_end, .arg = &reader};
-	struct cf_pcap_totals totals = {0};
-	struct kt_err failure = {0};
-	FILE *stream = fopen(file, "re");
-
-	if (!stream)
-		return kt_fail(err, KT_EFILE, "--capture: cannot open %s: %s", file, strerror(errno));
-	if (!traffic->index)
-		traffic->index = json_object();
-	kw_arena_init(&reader.arena, DECODE_LIMIT);
-	cf_pcap_read((struct cf_pcap_file){.stream = stream}, &ops, &totals, &failure);
-	kw_arena_fini(&reader.arena);
-	if (failure.code)
-		return kt_fail(err, failure.code, "--capture: cannot read %s: %s", file, failure.text);
-	if (reader.requests == 0)
-		return kt_fail(err, KT_EUSAGE, "--capture: %s has no %sKafka request", file,
-			       totals.tls ? "unencrypted " : "");
-	traffic->requests += reader.requests;
-	if (totals.tls)
-		cf_snapshot_skip(snapshot,
-				 cf_snapshot_text(snapshot, "TLS connections in %s (%" PRIu64 ")", file, totals.tls),
-				 "preflight cannot decrypt them");
-	if (reader.undecoded)
-		cf_snapshot_skip(snapshot,
-				 cf_snapshot_text(snapshot,
-						  "the contents of truncated or malformed requests in %s (%" PRIu64 ")",
-						  file, reader.undecoded),
-				 "capture whole packets, with tcpdump -s 0");
-	return 0;
+	if (colon)
+		address.n = (int32_t)(colon - address.s);
+	if (address.n >= 2 && address.s[0] == '[')
+		return (struct kw_str){address.s + 1, address.n - 2};
+	return address;
 }
 
 void cf_traffic_fini(struct cf_traffic *traffic)

@@ -83,6 +83,19 @@ static void list_settings(struct cf_upgrade *upgrade)
 	skip_names(snapshot, "the plugins in", plugins, "start a test node of the new release with their jars");
 }
 
+static void list_clients(struct cf_snapshot *snapshot, const struct cf_traffic *traffic)
+{
+	if (traffic->captured_requests)
+		cf_snapshot_skip(snapshot, "clients that are not in the captures",
+				 "add every broker's --request-log for a period in which all clients run");
+	else if (traffic->logged_requests)
+		cf_snapshot_skip(snapshot,
+				 "clients that are not in the logs, and the timestamps and configs that clients send",
+				 "give every broker's log for a period in which all clients run, and add --capture");
+	else
+		cf_snapshot_skip(snapshot, "clients", "add --request-log or --capture");
+}
+
 void cf_list_unchecked(struct cf_upgrade *upgrade)
 {
 	struct cf_snapshot *snapshot = upgrade->snapshot;
@@ -92,8 +105,10 @@ void cf_list_unchecked(struct cf_upgrade *upgrade)
 	if (!snapshot->version)
 		cf_snapshot_miss(snapshot, "the running release",
 				 "no broker reported it, so this may not be Apache Kafka");
-	cf_snapshot_skip(snapshot, upgrade->traffic.requests ? "clients that are not in the captures" : "clients",
-			 "add --capture; on 3.7 to 3.9, the metric DeprecatedRequestsPerSec also shows old clients");
+	list_clients(snapshot, &upgrade->traffic);
+	if (!snapshot->lists_fenced_brokers && cf_awaits_finalizing(upgrade))
+		cf_snapshot_skip(snapshot, "retired brokers, which can prevent finalizing",
+				 "only Kafka 4 lists them, so run preflight again before you finalize");
 	if (snapshot->version >= CF_KAFKA(3, 7, 0) && !snapshot->uses_zookeeper)
 		cf_snapshot_skip(snapshot, "client metrics subscriptions",
 				 "list them with kafka-client-metrics.sh --describe, and remove empty list entries");

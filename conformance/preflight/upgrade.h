@@ -18,15 +18,27 @@ struct cf_hazard {
 	int fixed; /* the first version without the hazard; 0 if there is none */
 	enum cf_severity severity;
 	bool at_finalize; /* the effect begins when features are finalized, not when a node restarts */
+	bool is_likely;	  /* a change to review that does harm unless something that preflight cannot see prevents it */
 	const char *effect, *remedy;
+};
+
+/* A config that a remedy sets or deletes. */
+struct cf_change {
+	const struct cf_upgrade_finding *finding;
+	const struct cf_upgrade_finding *command_in; /* for a dynamic config: the finding that prints its command */
+	const struct cf_layer *layer;
+	const char *name, *value;		/* a NULL value deletes */
+	struct cf_change *next, *next_of_layer; /* `next` is of the same finding */
 };
 
 /* One cause: a hazard of one config, on any number of resources. */
 struct cf_upgrade_finding {
 	const struct cf_hazard *hazard;
 	const char *config;
-	const char *detail;	      /* about the first resource; may be NULL */
-	json_t *resources, *commands; /* ordered sets: the keys of an object */
+	const char *detail;			 /* about the first resource; may be NULL */
+	json_t *resources, *cautions, *commands; /* ordered sets: the keys of an object */
+	json_t *clients;			 /* the values of an object, as the result lists them */
+	struct cf_change *changes, **changes_end;
 	struct cf_upgrade_finding *next;
 };
 
@@ -41,6 +53,7 @@ struct cf_upgrade {
 	struct fb_configdefs *rules;		/* the target's definitions with those of --rules, or NULL */
 	const char *bootstrap, *command_config; /* for remedies; the second may be NULL */
 	struct cf_upgrade_finding *findings;
+	struct cf_change **changes;	    /* the first of each layer, by the layer's index */
 	struct kw_arena scratch;	    /* for the parts of one command; starts zeroed */
 	const struct cf_hazard *hazard;	    /* the row that is being evaluated */
 	struct cf_upgrade_finding *finding; /* the one that cf_found() last added to */
@@ -54,10 +67,16 @@ void cf_upgrade_fini(struct cf_upgrade *upgrade);
 void cf_found(struct cf_upgrade *upgrade, const char *config, const char *resource, const char *detail);
 /* The same, with the setting as the detail. */
 void cf_found_setting(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name);
+/* The same for a client. */
+void cf_found_client(struct cf_upgrade *upgrade, const char *config, const struct cf_use *use, const char *detail);
 /* Whether an earlier hazard has a finding for this config on this resource or, with NULL, on any. */
 bool cf_is_explained(const struct cf_upgrade *upgrade, const char *config, const char *resource);
 
-/* These add a command to the last finding. */
+/* Text that lasts until the next cf_add_to_set(), which every function that adds to a finding calls. */
+#define cf_scratch_text(upgrade, ...) cf_arena_text(&(upgrade)->scratch, __VA_ARGS__)
+void cf_add_to_set(struct cf_upgrade *upgrade, json_t *set, const char *text);
+
+/* remedies.c: these add to the remedy of the last finding. */
 
 /* Sets a config in a layer, or with NULL deletes it. */
 void cf_remedy_set(struct cf_upgrade *upgrade, const struct cf_layer *layer, const char *name, const char *value);
@@ -66,7 +85,14 @@ void cf_remedy_set_later(struct cf_upgrade *upgrade, const char *when, const str
 			 const char *value);
 /* Renames a config in a node's file, without the need to know its value. */
 void cf_remedy_rename(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *new_name);
-/* Runs one of Kafka's tools on the cluster. */
-void cf_remedy_tool(struct cf_upgrade *upgrade, const char *tool, const char *arguments);
+/* Runs a sed script on a node's file. */
+void cf_remedy_edit(struct cf_upgrade *upgrade, const struct cf_server *node, const char *script);
+/* Adds any command. Unless `when` is NULL, the command is a comment that begins with that condition. */
+void cf_remedy_command(struct cf_upgrade *upgrade, const char *when, const char *command);
+/* A command that runs one of Kafka's tools on the cluster, as scratch text. `subcommand` may be NULL. */
+const char *cf_tool_command(struct cf_upgrade *upgrade, const char *tool, const char *subcommand,
+			    const char *arguments);
+/* Adds the commands for dynamic configs, which depend on all findings. */
+void cf_remedies_finish(struct cf_upgrade *upgrade);
 
 #endif

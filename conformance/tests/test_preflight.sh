@@ -13,8 +13,15 @@ start --port 0 --release 3.9 --nodes 2 --set ssl.key.password=hunter22 --set mes
 	<(echo '{"topics": [{"name": "orders", "partitions": 3, "replicationFactor": 2,
 		"config": {"retention.ms": "5000"}}]}') || exit 1
 preflight 0 'a healthy cluster'
-holds "$result" '.headline == "No blocker found for 4.4; 1 change to review" and .from == "3.9" and .to == "4.4"'
-holds "$result" '.checked == {brokers: 2, controllers: 1, topics: 1, requests: 0}'
+holds "$result" '.headline == "No blocker found for 4.4; 2 changes to review; rollback is still possible"'
+holds "$result" '.from == "3.9" and .to == "4.4" and .rollback == {possible: true, oldestRelease: "3.9"}'
+says '^Until you finalize, the cluster can return to Kafka 3.9 or later. Finalizing raises metadata.version to 33, '
+holds "$result" '[.finalize.features[] | "--feature \(.name)=\(.to)"] as $raised | ($raised | length) == 6 and
+	(.finalize.command | endswith("upgrade " + ($raised | join(" "))) and (contains("kraft") | not))'
+holds "$result" '.findings[] | select(.id == "static-quorum").remedy | test("(?m)^[^#]") | not'
+check 'the page has the cluster and the date' \
+	grep -q "Cluster $(jq -r .clusterId "$result"), read at 2" "$dir/out/report.html"
+holds "$result" '.checked == {brokers: 2, controllers: 1, topics: 1, requests: 0, loggedRequests: 0}'
 holds "$result" 'any(.notChecked[]; .what == "clients")'
 check 'it only describes' control_holds requests \
 	'[.[].api] | unique == ["ApiVersions", "DescribeCluster", "DescribeConfigs", "DescribeQuorum", "Metadata"]'
@@ -31,6 +38,20 @@ echo node.id=7 >"$dir/7.properties"
 preflight 2 'a file in another format' --properties "$dir/container.env"
 preflight 2 'a file for an unknown node' --properties "$dir/7.properties"
 preflight 2 'a file for another node' --properties "1:$dir/7.properties"
+printf '%s\n' 'process.roles=${env:ROLES}' offsets.topic.segment.bytes=5000 >"$dir/-any.properties"
+preflight 2 'a file without a literal role or id' --properties "$dir/-any.properties"
+says 'name its node'
+expect 1 'the same for a named node' env -C "$dir" "$build/conformance" preflight -b "$bootstrap" --to 4.4 \
+	--properties=1:-any.properties
+says ' 1 controller,'
+says "^    sed -i .* ./-any.properties "
+printf '\357\273\277%s\n' node.id=2 >"$dir/marked.properties"
+preflight 0 'a byte order mark before a config' --properties "$dir/marked.properties"
+says '^LIKELY HARM at restart: node.id \(broker 2\)'
+bash -c "$(jq -r '.findings[0].remedy' "$result")"
+equal 'the remedy removes it' "$(<"$dir/marked.properties")" node.id=2
+preflight 0 'the mark before a comment' --properties <(printf '\357\273\277# Kafka\nnode.id=2\n')
+omits 'is harmless' LIKELY
 preflight 2 'a file that is no capture' --capture "$dir/container.env"
 preflight 2 'a scenario without rules' --rules <(echo '{"topics": []}')
 
@@ -48,12 +69,13 @@ preflight 4 'a broker that denies access'
 says 'broker 2: .*CLUSTER_AUTHORIZATION_FAILED'
 rules '{"match": {"api": "DescribeConfigs", "node": 1000}, "action": {"close": true}}'
 preflight 0 'an unreachable controller' --properties <(echo min.insync.replicas=2)
-holds "$result" '(.headline | endswith("1 controller not read")) and any(.findings[]; .id == "min-isr-may-change")'
+holds "$result" '.headline | test("1 likely harm to rule out .min.insync.replicas.;.*1 controller not read")'
+holds "$result" '.findings[0] | .id == "min-isr-may-change" and .likely'
 printf '%s\n' process.roles=controller node.id=1000 listeners=C://a:1 controller.listener.names=C \
 	controller.quorum.voters=1000@a:1 >"$dir/controller.properties"
 preflight 1 'its file shows the blocker' --properties <(echo min.insync.replicas=2) \
 	--properties "$dir/controller.properties"
-holds "$result" '.headline == "1 blocker for 4.4; 1 change to review" and .findings[0].when == "finalize"'
+holds "$result" '(.headline | startswith("1 blocker for 4.4; 2 changes to review")) and .findings[0].when == "finalize"'
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.synonyms.name": "vendor.config"}}}'
 preflight 2 "another vendor's broker"
 says 'not Apache Kafka'
@@ -76,8 +98,11 @@ with_rights good
 preflight 4 'a topic that ACLs hide'
 says 'topic bad: .*TOPIC_AUTHORIZATION_FAILED'
 with_rights '*'
+rules '{"match": {"api": "DescribeLogDirs"}, "action": {"set": {"results.errorCode": 56}}}'
+preflight 4 'a log directory that is offline' --to 4.0
+rules
 preflight 1 'the rights to describe suffice'
-holds "$result" '.headline == "1 blocker for 4.4; 1 change to review"'
+holds "$result" '.headline | startswith("1 blocker for 4.4; 2 changes to review")'
 
 start_secured --release 3.9 fixtures/demo/cluster.json || exit 1
 preflight 1 'a cluster that requires a login' --command-config "$dir/admin"
@@ -98,14 +123,24 @@ jq -n '{config: {"min.insync.replicas": 2},
 	topics: [range(1200) | {name: "t\(.)", config: {"segment.bytes": "65536"}}]}' >"$dir/many.json"
 start --port 0 --release 3.9 "$dir/many.json" || exit 1
 preflight 1 'many topics with one cause'
-check 'they fit a screen' test "$(wc -l <"$dir/log")" -le 24
+check 'they fit a screen' test "$(wc -l <"$dir/log")" -le 33
 holds "$result" '.findings[0] | (.resources | length) == 1200 and (.remedy | split("\n") | length) == 1201'
 check 'they are described in batches' control_holds 'requests?api=DescribeConfigs' 'length <= 5'
 start --port 0 "$dir/out/scenario.json" || exit 1
 preflight 0 'the scenario starts on the new release'
 holds "$result" '.from == "4.4" and .checked.topics == 1200 and .findings == []'
 holds "$dir/out/scenario.json" '.config["min.insync.replicas"] == "2"'
+holds "$result" '.finalize == null and (.headline | endswith("finalized, so no rollback"))'
 preflight 2 'a downgrade' --to 4.3
+
+start --port 0 --nodes 3 --metadata-version 3.9 <(echo '{"topics": [{"name": "t", "replicationFactor": 1}]}') || exit 1
+owner=$(kcat -L -J -b "$bootstrap" | jq '.topics[] | select(.topic == "t").partitions[0].leader')
+retired=$((owner % 3 + 1))
+for id in "$owner" $retired; do curl -fsS -X POST "$control/v1/nodes/$id/stop" >/dev/null; done
+preflight 4 'two brokers are offline, and one has no replica'
+says "^Inconclusive.*broker $retired is registered but offline"
+holds "$result" ".findings[0] | .id == \"retired-broker\" and .resources == [\"broker $retired\"]"
+says "^    # only if it will never return: kafka-cluster.sh unregister --bootstrap-server .* --id $retired$"
 
 start --port 0 --release 3.9 --nodes 3 || exit 1
 rules '{"match": {"api": "ApiVersions"}, "action": {"delay": 900}}'

@@ -5,12 +5,14 @@ cd "$(dirname "$0")/../.." || exit 2
 result=$dir/result.json to=4.4 options=()
 
 # finds IDS [NAME=VALUE...]: with these static configs on the brokers, exactly these hazards are more than a note.
+# Every cluster here also has a static quorum.
 finds() {
 	printf '%s\n' num.io.threads=8 "${@:2}" >"$dir/server.properties"
 	"$build/conformance" preflight -b "$bootstrap" --to "$to" --json --properties "$dir/server.properties" \
 		"${options[@]}" >"$result"
 	equal "$to with ${*:2}" \
-		"$(jq -r '[.findings[] | select(.severity != "note").id] | "[\(join(" "))]"' "$result")" "[$1]"
+		"$(jq -r '[.findings[] | select(.severity != "note").id] - ["static-quorum"] |
+			"[\(join(" "))]"' "$result")" "[$1]"
 }
 advises() { holds "$result" "any(.findings[].remedy; contains(\"$1\"))"; }
 # cluster TOPIC_CONFIGS [OPTION...]: Kafka 3.9 with one topic, and with the future's limit of Kafka 4.
@@ -24,6 +26,7 @@ finds '' inter.broker.protocol.version=3.5 log.message.format.version=3.0 log.cl
 	ssl.cipher.suites= log.segment.bytes=1048576 offsets.commit.required.acks=-1
 finds invalid-static log.segment.bytes=1048575
 advises log.segment.bytes=1048576
+holds "$result" '.findings[0].changes == [{resource: "broker 1", name: "log.segment.bytes", value: "1048576"}]'
 bash -c "$(jq -r '.findings[0].remedy' "$result")"
 finds '' "$(<"$dir/server.properties")"
 finds invalid-static remote.log.manager.copier.thread.pool.size=-1
@@ -59,11 +62,13 @@ finds 'copier-threads expiration-threads' remote.log.manager.thread.pool.size=40
 
 finds min-isr-falls min.insync.replicas=2
 advises '--broker-defaults --add-config min.insync.replicas=2'
+advises "set min.insync.replicas=2 in every node's file instead"
 to=4.0 finds '' min.insync.replicas=2
 printf '%s\n' min.insync.replicas=2 num.partitions=6 >"$dir/controller.properties"
 options=(--properties "1000:$dir/controller.properties")
 finds '' min.insync.replicas=2 num.partitions=3
 finds 'min-isr-may-change auto-created-partitions'
+holds "$result" '.findings[0].likely == false'
 options=()
 
 whole=('process.roles=broker' controller.listener.names=C controller.quorum.voters=1000@a:1)
@@ -85,6 +90,8 @@ to=4.3 finds 'removed-oauth-class oauth-url' "${oauth[@]}" \
 	"$handler=$package.secured.OAuthBearerValidatorCallbackHandler"
 finds 'unverified-issuer oauth-url' "${oauth[@]}" "$handler=$package.OAuthBearerValidatorCallbackHandler" \
 	sasl.oauthbearer.expected.audience=kafka
+advises allowed.urls=file:/k
+holds "$result" '.headline | contains("1 likely harm to rule out (sasl.oauthbearer.jwks.endpoint.url)")'
 
 finds timestamp-limit-lost log.message.timestamp.difference.max.ms=60000
 advises log.message.timestamp.before.max.ms=60000
@@ -108,6 +115,14 @@ to=4.0 finds removed-topic-config
 to=4.2.0 finds 'invalid-topic-config removed-topic-config'
 to=4.2.1 finds 'invalid-topic-config dropped-topic-config'
 advises '--topic=t --add-config segment.bytes=1048576'
+# A controller that cannot be read may run Kafka 4.0 already, which rejects each of these changes alone.
+cluster '"segment.bytes": "65536", "message.format.version": "3.0", "message.downconversion.enable": "false"'
+rules '{"match": {"api": "DescribeConfigs", "node": 1000}, "action": {"close": true}}'
+finds 'invalid-topic-config dropped-topic-config dropped-topic-config'
+holds "$result" '[.findings[].remedy | match("(?m)^kafka-configs.*"; "g").string] | length == 1 and
+	(.[0] | test("--add-config segment.bytes=1048576 --delete-config message[.a-z]+,message[.a-z]+$"))'
+holds "$result" 'first(.findings[] | select(.id == "dropped-topic-config")).changes[0] |
+	.resource == "topic t" and .value == null'
 cluster '"message.timestamp.difference.max.ms": "60000"'
 finds timestamp-limit-lost
 finds dropped-topic-config log.message.timestamp.before.max.ms=90000
@@ -126,6 +141,10 @@ curl -fsS "$control/v1/events" -d '{"seedConfigs": {"node": 1, "config": {"min.i
 	"ssl.cipher.suites": ","}}}' >/dev/null
 finds 'invalid-dynamic min-isr-falls'
 advises '--broker-defaults --add-config log.segment.bytes=1048576'
+holds "$result" '.findings[0].remedy | test("instead|of Kafka 4") | not'
+curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"plugin.option": "x"}}}' >/dev/null
+finds 'invalid-dynamic min-isr-falls'
+advises 'Use kafka-configs.sh of Kafka 4'
 
 cluster ''
 curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"log.cleanup.policy": "delete,delete"}}}' >/dev/null

@@ -1,0 +1,193 @@
+/* Kafka's request log (kafka.request.logger), which names clients also behind TLS.
+ *
+ * A line is any prefix, MARKER and a JSON object. The object begins with the request's header and ends with the
+ * members about the connection. Between them are the request and the response, which can take megabytes. So only both
+ * ends of a line are kept and parsed. Searching them for a member's name is safe, because quotes in strings are
+ * escaped. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <zlib.h>
+
+#include "conformance/base/member.h"
+#include "conformance/preflight/traffic.h"
+#include "kw_messages.h"
+
+#define MARKER "Completed request:"
+#define HEADER "\"requestHeader\":"
+#define CONNECTION ",\"connection\":\""
+
+/* A client id has at most 32 KiB. */
+enum { KEPT = 128 << 10 };
+
+struct log {
+	struct cf_traffic *traffic;
+	struct cf_snapshot *snapshot;
+	uint64_t requests, malformed;
+	size_t n;
+	char line[3 * KEPT + 1];
+};
+
+/* Stores the next line, without its middle if it is long. Returns false at the end of the file, and on an error. */
+static bool read_line(struct log *log, gzFile file)
+{
+	int c;
+
+	for (log->n = 0; (c = gzgetc(file)) >= 0 && c != '\n';) {
+		if (log->n == sizeof log->line - 1) {
+			log->n -= KEPT;
+			memcpy(log->line + KEPT, log->line + log->n, KEPT);
+		}
+		/* A log that was truncated while it was open begins with NUL bytes. */
+		if (c)
+			log->line[log->n++] = (char)c;
+	}
+	log->line[log->n] = '\0';
+	return c >= 0 || log->n > 0;
+}
+
+static bool is_escape(const char *text)
+{
+	return text[0] == '\\' && (text[1] == '"' || text[1] == '\\');
+}
+
+/* A JSON layout or a container runtime wraps the message in a string, once each. */
+static void unwrap(char *message)
+{
+	while (message[0] == '{' && is_escape(message + 1)) {
+		char *to = message;
+
+		for (const char *from = message; *from; from++) {
+			from += is_escape(from);
+			*to++ = *from;
+		}
+		*to = '\0';
+	}
+}
+
+static json_t *parse_object(const char *text)
+{
+	return json_loads(text, JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL, NULL);
+}
+
+/* NULL if the line was cut off. */
+static json_t *parse_connection(char *message)
+{
+	char *last = NULL;
+
+	for (char *at = message; (at = strstr(at, CONNECTION)); at++)
+		last = at;
+	if (!last)
+		return NULL;
+	*last = '{';
+	return parse_object(last);
+}
+
+/* The id of a connection is BROKER:PORT-CLIENT:PORT-NUMBER. */
+static struct kw_str client_host(const char *connection)
+{
+	const char *client = strchr(connection, '-');
+
+	return client ? cf_without_port((struct kw_str){client + 1, (int32_t)strcspn(client + 1, "-")}) : KW_NULL_STR;
+}
+
+static void add_request(struct log *log, json_t *header, json_t *connection)
+{
+	json_t *software = json_object_get(connection, "clientInformation");
+	struct cf_sighting seen = {
+		.kind = CF_USES_API,
+		.id = kw_str(cf_text(header, "clientId")),
+		.address = client_host(cf_text(connection, "connection")),
+		.principal = kw_str(cf_text(connection, "principal")),
+		.api = (int)cf_integer(header, "requestApiKey", -1),
+		.version = (int)cf_integer(header, "requestApiVersion", -1),
+	};
+
+	log->requests++;
+	cf_traffic_add(log->traffic, log->snapshot, &seen);
+	/* The log omits the requests of a login, and so its mechanism. */
+	if (strncmp(cf_text(connection, "securityProtocol"), "SASL_", strlen("SASL_")) != 0)
+		return;
+	seen.kind = CF_USES_SASL_LISTENER;
+	seen.api = seen.version = 0;
+	seen.name = kw_str(cf_text(connection, "listener"));
+	seen.value = cf_librdkafka_version(kw_str(cf_text(software, "softwareName")),
+					   kw_str(cf_text(software, "softwareVersion")));
+	if (seen.value.n > 0)
+		cf_traffic_add(log->traffic, log->snapshot, &seen);
+}
+
+static bool is_int16(json_t *header, const char *name)
+{
+	return cf_integer(header, name, -1) >= 0 && cf_integer(header, name, -1) <= INT16_MAX;
+}
+
+static void read_message(struct log *log, char *message)
+{
+	static const char forwarded[] = "{\"isForwarded\":true";
+
+	message += strspn(message, " ");
+	unwrap(message);
+	/* A controller logs the forwarding broker's address. That broker's own log has the client's. */
+	if (strncmp(message, forwarded, strlen(forwarded)) == 0)
+		return;
+	const char *member = strstr(message, HEADER);
+	json_t *header = member ? parse_object(member + strlen(HEADER)) : NULL;
+	json_t *connection = parse_connection(message);
+
+	if (is_int16(header, "requestApiKey") && is_int16(header, "requestApiVersion"))
+		add_request(log, header, connection);
+	else
+		log->malformed++;
+	json_decref(header);
+	json_decref(connection);
+}
+
+static void report_gaps(const struct log *log, const char *file)
+{
+	struct cf_snapshot *snapshot = log->snapshot;
+
+	if (log->requests == 0)
+		cf_snapshot_miss_as(snapshot, "a request log has no request",
+				    cf_snapshot_text(snapshot, "the clients in %s", file),
+				    "it has no readable line of kafka.request.logger. At INFO, Kafka 3.9 logs only "
+				    "deprecated requests; set DEBUG for a moment to show that the logger works");
+	else if (log->malformed)
+		cf_snapshot_skip(snapshot,
+				 cf_snapshot_text(snapshot, "truncated or malformed request lines in %s (%" PRIu64 ")",
+						  file, log->malformed),
+				 "give the broker's own file");
+}
+
+int cf_request_log_read(struct cf_traffic *traffic, struct cf_snapshot *snapshot, const char *file, struct kt_err *err)
+{
+	gzFile stream = gzopen(file, "rbe");
+	int status;
+
+	if (!stream)
+		return kt_fail(err, KT_EFILE, "--request-log: cannot open %s: %s", file, strerror(errno));
+	struct log *log = malloc(sizeof *log);
+
+	if (!log) {
+		gzclose(stream);
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	}
+	log->traffic = traffic;
+	log->snapshot = snapshot;
+	log->requests = log->malformed = 0;
+	while (read_line(log, stream)) {
+		char *marker = strstr(log->line, MARKER);
+
+		if (marker)
+			read_message(log, marker + strlen(MARKER));
+	}
+	const char *failure = gzerror(stream, &status);
+
+	if (status != Z_OK)
+		kt_fail(err, KT_EFILE, "--request-log: cannot read %s", failure);
+	traffic->logged_requests += log->requests;
+	report_gaps(log, file);
+	gzclose(stream);
+	free(log);
+	return err->code;
+}
