@@ -94,6 +94,12 @@ struct cf_kind_info {
 
 extern const struct cf_kind_info cf_kinds[CF_NKINDS];
 
+/* Whether records or committed offsets are changed, lost or duplicated, or invalid or unauthorized ones are stored. */
+static inline bool cf_kind_is_wrong_data(enum cf_kind kind)
+{
+	return cf_kinds[kind].effect == CF_EFFECT_CORRUPTS || cf_kinds[kind].harm == CF_LOST_DATA;
+}
+
 /* Returns CF_KIND_NONE for an unknown code. */
 enum cf_kind cf_kind_find(const char *code);
 

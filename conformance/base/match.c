@@ -503,6 +503,8 @@ bool cf_match(json_t *pattern, json_t *got, struct cf_mismatch *why)
 	const struct operator *op = find_operator(pattern, &operand);
 	char text[240];
 
+	if (json_object_get(got, CF_UNDECIDED))
+		return true;
 	if (op)
 		return op->match(operand, got, why);
 	if (!got)

@@ -35,6 +35,9 @@ struct cf_mismatch {
 	int error;            /* and this is its value; 0 if it is missing */
 };
 
+/* In what is matched, an object with this member fits any pattern. No response has it. */
+#define CF_UNDECIDED "$undecided"
+
 /* got == NULL: not there. Fills why when it returns false; why may be NULL. */
 bool cf_match(json_t *pattern, json_t *got, struct cf_mismatch *why);
 

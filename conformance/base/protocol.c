@@ -43,19 +43,25 @@ static bool has_field(const struct kw_struct *schema, int version, const char *n
 	return false;
 }
 
-void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *pattern)
+static bool is_restored_name(json_t *response, const char *field)
+{
+	return (strcmp(field, "name") == 0 || strcmp(field, "topic") == 0) && cf_mentions(response, field);
+}
+
+void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *response, json_t *pattern)
 {
 	const char *name;
 	json_t *child;
 	void *next;
 
 	for (size_t i = 0; i < json_array_size(pattern); i++)
-		cf_adapt_pattern(schema, version, json_array_get(pattern, i));
+		cf_adapt_pattern(schema, version, response, json_array_get(pattern, i));
 	json_object_foreach_safe (pattern, next, name, child) {
-		if (!has_field(schema, version, name) && has_field(schema, ANY_VERSION, name))
+		if (!has_field(schema, version, name) && has_field(schema, ANY_VERSION, name) &&
+		    !is_restored_name(response, name))
 			json_object_del(pattern, name);
 		else if (strcmp(name, "$not") != 0) /* Removing a field there would make the pattern stricter. */
-			cf_adapt_pattern(schema, version, child);
+			cf_adapt_pattern(schema, version, response, child);
 	}
 }
 

@@ -20,8 +20,8 @@ int cf_find_error(json_t *response, bool (*wanted)(int code));
 bool cf_is_denial(int code);
 
 /* Removes the fields that `version` lacks from a pattern. A pattern can describe any part of the message, so fields are
- * identified by name. */
-void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *pattern);
+ * identified by name. A topic's name stays if the portable `response`, which may be NULL, has it in place of the id. */
+void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *response, json_t *pattern);
 
 struct cf_sent_request {
 	int api, version; /* -1 if the frame is too short to have them */

@@ -131,33 +131,31 @@ static bool is_shipped(const struct cf_suite *suite, json_t *document)
 	return same;
 }
 
-/* As `run` would. document is the file that the case comes from. index keeps the topics of two cases apart. */
+/* As `run` would. document is the file that the case comes from. */
 static int replay(struct cf_setup *setup, const struct cf_case *cas, json_t *document, const char *id, int version,
-		  size_t index, json_t **row)
+		  json_t **row)
 {
 	static const struct kt_list all;
 	struct cf_selection selection = {.only = &all, .skip = &all, .destructive = given.target.destructive};
 	struct cf_item item = {.instance = {.cas = cas, .version = version}};
-	char name[CF_RUN_NAME_SIZE];
 
 	snprintf(item.instance.id, sizeof item.instance.id, "%.119s", id);
 	item.disabled_by = cf_left_out_by(&selection, &setup->profile, &item.instance);
 	item.disabled = item.disabled_by != NULL;
 	if (!item.disabled && cf_case_declares_cluster_wide(cas) && is_shipped(&setup->suite, document))
 		cf_setup_imply_cluster_wide(setup, PROGRAM);
-	cf_run_name_new(name);
-	*row = cf_item_run(&item, &setup->target, name, index, (uint64_t)given.seed, given.strict);
+	*row = cf_item_run(&item, &setup->target, (uint64_t)given.seed, given.strict);
 	return status_of(*row);
 }
 
 static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incident)
 {
 	json_t *row = NULL, *log_row = NULL;
-	int status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, 0, &row), log = KT_EXIT_OK;
+	int status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, &row), log = KT_EXIT_OK;
 
 	cf_replay_print_head(incident);
 	if (incident->log_case)
-		log = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, 1, &log_row);
+		log = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, &log_row);
 	bool log_decides = !status && log && cf_row_verdict(log_row) != CF_UNSUPPORTED;
 
 	cf_replay_print_outcome(incident, row, log_row, log_decides);
@@ -254,7 +252,7 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 	at = strstr(id, "@v");
 	status = reach_target(setup);
 	if (status == 0)
-		status = replay(setup, cas, cas->doc.root, id, at ? (int)strtol(at + 2, NULL, 10) : -1, 0, &row);
+		status = replay(setup, cas, cas->doc.root, id, at ? (int)strtol(at + 2, NULL, 10) : -1, &row);
 	if (row) {
 		int counts[CF_NVERDICTS] = {0};
 
@@ -286,7 +284,7 @@ static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
 	for (size_t i = 0; i < n && !cf_interrupted; i++) {
 		json_t *row = NULL;
 
-		replay(setup, cas, cas->doc.root, instances[i].id, instances[i].version, i, &row);
+		replay(setup, cas, cas->doc.root, instances[i].id, instances[i].version, &row);
 		print_case(setup, row, counts);
 		json_decref(row);
 	}

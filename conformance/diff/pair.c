@@ -11,6 +11,7 @@
 #include "conformance/run/result.h"
 #include "conformance/run/watch.h"
 #include "conformance/suite/access.h"
+#include "conformance/run/obstacles.h"
 #include "lib/client/retry.h"
 
 enum { POLL_MS = 2, RETRY_MS = 15, KAFKA_INITIAL_DELAY_MS = 3000 };
@@ -132,11 +133,11 @@ static void check(struct exchange *x, int side, const struct kt_err *err)
 {
 	const struct cf_run *run = &x->pair->runs[side];
 
-	if (*run->obstacles.denied && x->traits.needs_cluster) {
+	if (cf_is_denied(run) && x->traits.needs_cluster) {
 		*x->pair->setup.cluster_denied = true;
-		end(x->pair, CF_DENIED, side, run->obstacles.denied);
-	} else if (*run->obstacles.denied && !only_looks_denied(x, side)) {
-		end(x->pair, CF_BROKE_OFF, side, run->obstacles.denied);
+		end(x->pair, CF_DENIED, side, run->met.reason);
+	} else if (cf_is_denied(run) && !only_looks_denied(x, side)) {
+		end(x->pair, CF_BROKE_OFF, side, run->met.reason);
 	} else if (err->code) {
 		end(x->pair, CF_BROKE_OFF, side, err->text);
 	}
@@ -319,12 +320,12 @@ static bool chose_differently(const struct exchange *x)
 static void allow_for_limits(const struct exchange *x)
 {
 	for (int side = 0; side < CF_SIDES && json_array_size(x->differences) > 0; side++) {
-		const struct cf_obstacles *seen = &x->pair->runs[side].obstacles;
+		const struct cf_sighting *met = &x->pair->runs[side].met;
 
-		if (seen->throttled)
+		if (cf_is_throttled(x->out[side].evidence))
 			end(x->pair, CF_BROKE_OFF, side, "a request was throttled by a broker quota");
-		else if (side == CF_B && seen->limited_field && cf_error_code(x->out[side].subject))
-			end(x->pair, CF_BROKE_OFF, side, seen->limit);
+		else if (side == CF_B && met->obstacle == CF_OBSTACLE_LIMIT && cf_error_code(x->out[side].subject))
+			end(x->pair, CF_BROKE_OFF, side, met->reason);
 	}
 }
 

@@ -23,16 +23,14 @@ int cf_finding_save(json_t *finding, const char *dir, const char *family, const 
 static json_t *replay(json_t *finding, const struct cf_suite *suite, const struct cf_target *target, struct kt_err *err)
 {
 	struct cf_item item = {.instance.version = -1};
-	char run_name[CF_RUN_NAME_SIZE];
 	struct cf_case *cas;
 	json_t *row;
 
 	if (cf_case_load_foreign(cf_text(finding, "file"), suite, &cas, err))
 		return NULL;
-	cf_run_name_new(run_name);
 	item.instance.cas = cas;
 	snprintf(item.instance.id, sizeof item.instance.id, "%s", cas->id);
-	row = cf_item_run(&item, target, run_name, 0, 0, false);
+	row = cf_item_run(&item, target, 0, false);
 	json_object_set_new(row, "harm",
 			    json_string(cf_harm_title((enum cf_harm)cf_integer(finding, "harm", CF_DIFFERENT))));
 	cf_case_free(cas);

@@ -1,44 +1,42 @@
 #include "conformance/policy/offer.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
-#include "conformance/policy/verbs.h"
+#include "conformance/policy/offer_log.h"
 #include "conformance/run/result.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/resend.h"
-#include "lib/text/base64.h"
 #include "lib/wire/batch.h"
 #include "lib/wire/compress.h"
 
-enum { MANY_RECORDS = 2000, MANY_BYTES = 300000, MIN_ATTEMPTS = 3, TRANSIENT_MS = 2000 };
+enum { MANY_RECORDS = 2000, MANY_BYTES = 300000, TRANSIENT_MS = 2000 };
+enum { DEFAULT_MAX_MESSAGE_BYTES = 1048588, RECORD_OVERHEAD = 64 };
 
 const char *const cf_offer_log_words[CF_OFFER_LOGS] = {"main", "second", "other"};
 
 /* The first violation that the responses show. The logs take precedence over it. */
 struct violation {
 	enum cf_kind kind;
-	bool may_pass; /* the case is repeated before it fails */
+	enum cf_obstacle obstacle; /* that may explain it */
 	char text[400];
 };
 
 static bool is_certain(const struct violation *violation)
 {
-	return violation->kind && !violation->may_pass;
+	return violation->kind && !violation->obstacle;
+}
+
+/* Kafka's Java producer also retries a batch that is reported as corrupt. */
+static bool producers_retry(int error)
+{
+	return cf_is_retriable(error) || error == KW_ERR_CORRUPT_MESSAGE;
 }
 
 /* ---- requests ---- */
-
-/* In the form in which the verb `fetch` returns values. */
-static json_t *value_json(const struct cf_sample *sample)
-{
-	size_t n = (size_t)sample->value.n;
-	json_t *text = memchr(sample->value.p, 0, n) ? NULL : json_stringn((const char *)sample->value.p, n);
-
-	return text ? text : json_pack("{s:o}", "hex", kt_hex_json(sample->value.p, n));
-}
 
 static int copies(const struct cf_offer *offer, char letter)
 {
@@ -54,7 +52,7 @@ json_t *cf_offer_record(const struct cf_offer *offer, char letter)
 	json_object_foreach (rule->headers, name, value)
 		json_array_append_new(headers, json_pack("{s:s, s:s}", "key", name, "value", json_string_value(value)));
 	return json_pack("{s:s?, s:o, s:o, s:i}", "key", rule->key, "value",
-			 letter == 't' ? json_null() : value_json(letter == 'i' ? offer->invalid : offer->valid),
+			 letter == 't' ? json_null() : cf_sample_json(letter == 'i' ? offer->invalid : offer->valid),
 			 "headers", headers, "repeat", copies(offer, letter));
 }
 
@@ -143,11 +141,23 @@ static bool is_about_producer(int error)
 	       error == KW_ERR_UNKNOWN_PRODUCER_ID || error == KW_ERR_PRODUCER_FENCED;
 }
 
-static struct violation judge_result(struct cf_offer *offer, json_t *request, const char *letters, json_t *result)
+/* A request and its latest response. */
+struct flight {
+	json_t *request;
+	struct cf_request sent;
+	struct cf_outcome response;
+	bool was_closed; /* the broker closed the connection instead of responding */
+	int attempts;
+	int64_t deadline; /* for transient errors */
+};
+
+static struct violation judge_result(struct cf_offer *offer, const struct flight *flight, json_t *request,
+				     const char *letters)
 {
+	json_t *result = flight->response.subject;
 	bool is_invalid = strchr(letters, 'i');
 	int error = cf_error_code(result);
-	struct violation found = {.may_pass = !result || cf_clients_retry(error)};
+	struct violation found = {.obstacle = producers_retry(error) ? CF_OBSTACLE_RETRIABLE : CF_NO_OBSTACLE};
 	const char *outcome = "", *note = NULL;
 	char why[200] = "";
 
@@ -155,11 +165,13 @@ static struct violation judge_result(struct cf_offer *offer, json_t *request, co
 	offer->rejected += error != KW_ERR_NONE;
 	if (!result) {
 		found.kind = CF_KIND_NO_RESPONSE;
+		if (!flight->response.answered)
+			found.obstacle = flight->was_closed ? CF_OBSTACLE_CLOSE : CF_OBSTACLE_TIMEOUT;
 		outcome = "got no response, so a producer would retry it until it times out";
 	} else if (is_invalid && !error) {
 		found.kind = CF_KIND_LOST;
 		outcome = "was acknowledged, but not stored";
-	} else if (is_invalid && found.may_pass) {
+	} else if (is_invalid && producers_retry(error)) {
 		found.kind = CF_KIND_WRONG_ERROR;
 		outcome = "was rejected with a retriable error: ";
 	} else if (is_invalid && is_about_producer(error) && !json_object_get(request, "sequence")) {
@@ -176,28 +188,18 @@ static struct violation judge_result(struct cf_offer *offer, json_t *request, co
 		outcome = "was rejected: ";
 	}
 	if (note)
-		offer->run->obstacles.tolerated = note;
+		offer->run->tolerated = note;
 	snprintf(found.text, sizeof found.text, "%s sample %s %s%s", is_invalid ? "invalid" : "valid",
 		 (is_invalid ? offer->invalid : offer->valid)->origin, outcome,
 		 error ? cf_error_text(result, why, sizeof why) : "");
 	return found;
 }
 
-/* A request and its latest response. */
-struct flight {
-	json_t *request;
-	struct cf_request sent;
-	struct cf_outcome response;
-	bool was_closed; /* the broker closed the connection instead of responding */
-	int attempts;
-	int64_t deadline; /* for transient errors */
-};
-
 /* Producers send a batch again after a retriable error or a closed connection, so only one that persists counts. */
 static bool is_resent(const struct flight *flight, int error)
 {
-	if (flight->attempts < MIN_ATTEMPTS)
-		return flight->was_closed || cf_clients_retry(error);
+	if (flight->attempts < CF_OFFER_TRIES)
+		return flight->was_closed || producers_retry(error);
 	return error != KW_ERR_CORRUPT_MESSAGE && cf_retry_request(error, flight->deadline);
 }
 
@@ -211,15 +213,46 @@ static int valid_records(const struct cf_offer *offer, json_t *request, const ch
 	return count;
 }
 
+/* Before compression. */
+static long batch_bytes(const struct cf_offer *offer, const char *letters)
+{
+	long bytes = 0;
+
+	for (; *letters; letters++)
+		bytes += (long)copies(offer, *letters) *
+			 ((*letters == 'i' ? offer->invalid : offer->valid)->value.n + RECORD_OVERHEAD);
+	return bytes;
+}
+
+/* The max.message.bytes of the rule's topics, as far as it is known. */
+static long size_limit(const struct cf_run *run)
+{
+	json_t *layers[] = {run->instance->cas->rule->topic_config, run->target->pins, run->target->settings};
+
+	for (size_t i = 0; i < sizeof layers / sizeof *layers; i++)
+		if (*cf_text(layers[i], "max.message.bytes"))
+			return strtol(cf_text(layers[i], "max.message.bytes"), NULL, 10);
+	return DEFAULT_MAX_MESSAGE_BYTES;
+}
+
+/* Ends the step if the error shows that the rule has not seen the batch. An error that does not fit the batch's size or
+ * codec is a rejection like any other. */
 static void require_validation(struct cf_offer *offer, json_t *request, const char *letters, int error,
 			       struct kt_err *err)
 {
-	if (error == KW_ERR_POLICY_VIOLATION)
-		offer->run->obstacles.denied[0] = '\0';
-	else if (cf_is_denial(error) || (error == KW_ERR_MESSAGE_TOO_LARGE && letters[1]) ||
-		 error == KW_ERR_UNSUPPORTED_COMPRESSION_TYPE)
+	long bytes = error == KW_ERR_MESSAGE_TOO_LARGE && letters[1] ? batch_bytes(offer, letters) : 0;
+
+	if (bytes > size_limit(offer->run) ||
+	    (error == KW_ERR_UNSUPPORTED_COMPRESSION_TYPE && json_object_get(request, "codec")))
 		kt_fail(err, KT_EABSENT, "the batch was not validated: Produce returned %s", kw_error_name(error));
-	else if (cf_clients_retry(error) && error != KW_ERR_CORRUPT_MESSAGE && !has_invalid(request))
+	else if (bytes > CF_ORDINARY_BATCH_BYTES)
+		kt_fail(err, KT_EPEER,
+			"the batch was not validated: Produce returned %s for about %ld bytes, although "
+			"max.message.bytes is %ld",
+			kw_error_name(error), bytes, size_limit(offer->run));
+	else if (cf_is_denial(error) && error != KW_ERR_POLICY_VIOLATION)
+		kt_fail(err, KT_EPEER, "the batch was not validated: Produce returned %s", kw_error_name(error));
+	else if (cf_is_retriable(error) && !has_invalid(request))
 		kt_fail(err, KT_EPEER, "the partition is unavailable: Produce keeps returning %s for valid records",
 			kw_error_name(error));
 }
@@ -273,12 +306,13 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 			continue;
 		}
 		require_validation(offer, request, letters, error, err);
-		if (!is_one_way)
-			found = judge_result(offer, request, letters, response->subject);
-		if (first->kind ? first->may_pass && is_certain(&found) : found.kind != CF_KIND_NONE)
+		if (!is_one_way && !err->code)
+			found = judge_result(offer, flight, request, letters);
+		if (first->kind ? first->obstacle && is_certain(&found) : found.kind != CF_KIND_NONE)
 			*first = found;
 		/* With acks=0, closing the connection is the only way to fail a request. */
-		if (is_one_way ? flight->was_closed && has_invalid(request) : !response->subject)
+		if (is_one_way ? flight->was_closed && has_invalid(request)
+			       : !response->subject || cf_is_retriable(error))
 			log->in_doubt += valid;
 		else if (!error)
 			log->acknowledged += valid;
@@ -298,14 +332,15 @@ static void await_one_way(struct cf_offer *offer, struct flight *flight, struct 
 	flight->was_closed = fate == CF_CLOSED;
 	flight->response.session_ended = fate == CF_EXPIRED;
 	if (fate == CF_KEPT && has_invalid(flight->request))
-		offer->run->obstacles.tolerated = "with acks=0, the connection stays open after an invalid record";
+		offer->run->tolerated = "with acks=0, the connection stays open after an invalid record";
 	if (fate == CF_CLOSED && !has_invalid(flight->request))
-		offer->run->obstacles.tolerated = "with acks=0, the connection is closed after a valid record, so a "
-						  "producer can lose the records that follow";
+		offer->run->tolerated = "with acks=0, the connection is closed after a valid record, so a "
+					"producer can lose the records that follow";
 	if (fate == CF_UNASKED && !first->kind)
-		*first = (struct violation){CF_KIND_WRONG_CONNECTION, false, "a request with acks=0 got a response"};
+		*first = (struct violation){CF_KIND_WRONG_CONNECTION, CF_NO_OBSTACLE,
+					    "a request with acks=0 got a response"};
 	if (fate == CF_SILENT && !first->kind)
-		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
+		*first = (struct violation){CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT,
 					    "the connection stalled after a request with acks=0"};
 	if (fate != CF_KEPT)
 		cf_link_close(flight->sent.link);
@@ -335,9 +370,9 @@ static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, 
 	if (fate == CF_EXPIRED)
 		offer->has_expired = true;
 	else if (fate == CF_CLOSED)
-		offer->run->obstacles.tolerated = "the connection is closed after a rejection";
+		offer->run->tolerated = "the connection is closed after a rejection";
 	else if (fate != CF_KEPT && !first->kind)
-		*first = (struct violation){CF_KIND_NO_RESPONSE, true,
+		*first = (struct violation){CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT,
 					    "the connection is open but unusable after a rejection"};
 }
 
@@ -392,125 +427,31 @@ static void exchange(struct cf_offer *offer, json_t *args, struct violation *fir
 
 /* ---- logs ---- */
 
-/* Runs `fetch` or `endOffset`, and returns a member of its subject as a new reference. */
-static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log, cf_verb_fn *verb, const char *member,
-			struct kt_err *err)
-{
-	json_t *args = json_pack("{s:s, s:i, s:I, s:b, s:i}", "topic", log->topic, "partition", log->index, "offset",
-				 log->start, "toEnd", true, "minBytes", 0),
-	       *value;
-	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
-	struct cf_outcome out = {0};
-	struct kt_err last = {0};
-
-	for (int attempt = 1;; attempt++) {
-		verb(run, args, &out, &last);
-		bool may_pass = out.subject ? cf_clients_retry(cf_error_code(out.subject)) : last.code != KT_ECORRUPT;
-
-		if ((!may_pass && !out.session_ended) || (!cf_retry_until(deadline) && attempt >= MIN_ATTEMPTS))
-			break;
-		struct cf_link *link = out.subject ? NULL : cf_run_step_link(run, args, "leader", &(struct kt_err){0});
-
-		if (link)
-			cf_link_close(link);
-		cf_outcome_fini(&out);
-		out = (struct cf_outcome){0};
-		kt_err_init(&last);
-	}
-	if (last.code)
-		*err = last;
-	value = json_incref(json_object_get(out.subject, member));
-	if (!value || cf_error_code(out.subject) || json_object_get(out.evidence, "unreadable"))
-		kt_fail(err, KT_EPEER, "cannot read %s-%d: %s", log->topic, log->index,
-			cf_error_code(out.subject) ? kw_error_name(cf_error_code(out.subject)) : "no usable response");
-	cf_outcome_fini(&out);
-	json_decref(args);
-	return value;
-}
-
-static json_int_t end_offset(struct cf_run *run, const struct cf_offer_partition *log, struct kt_err *err)
-{
-	json_t *value = read_log(run, log, cf_verb_end_offset, "offset", err);
-	json_int_t offset = json_integer_value(value);
-
-	json_decref(value);
-	return offset;
-}
-
-/* If ListOffsets reports too low an end, earlier records would pass for the offer's, so this reads past them. A failed
- * read is left to the one after the requests. */
-static void find_start(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err)
-{
-	log->start = log->topic ? end_offset(run, log, err) : 0;
-	if (log->start == 0 || err->code)
-		return;
-	json_t *records = read_log(run, log, cf_verb_fetch, "records", &(struct kt_err){0});
-	json_int_t last = cf_integer(json_array_get(records, json_array_size(records) - 1), "offset", -1);
-
-	if (last >= log->start)
-		log->start = last + 1;
-	json_decref(records);
-}
-
-static json_t *stored_row(const struct cf_offer *offer, const struct cf_offer_partition *log, json_int_t offset)
-{
-	return json_pack("{s:o, s:s, s:i, s:I}", "sample", cf_clean_json(offer->invalid->origin), "topic", log->topic,
-			 "partition", log->index, "offset", offset);
-}
-
-/* If an invalid sample was sent to a log that cannot be read, notes the offset from which it may be stored. */
-static void note_unread(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *args,
-			json_t *stored)
-{
-	json_t *request;
-	size_t i;
-
-	json_array_foreach (json_object_get(args, "requests"), i, request) {
-		if (!strchr(cf_text(request, cf_offer_log_words[log - offer->logs]), 'i'))
-			continue;
-		json_t *row = stored_row(offer, log, log->start);
-
-		json_object_set_new(row, "unread", json_true());
-		cf_append_unique(stored, row);
-	}
-}
-
-/* Returns the number of valid records and tombstones since log->start, and adds the invalid ones to `stored`. Other
- * values, such as transaction markers, are ignored. */
-static int count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
-			 struct kt_err *err)
-{
-	if (end_offset(offer->run, log, err) == log->start || err->code)
-		return 0;
-	json_t *records = read_log(offer->run, log, cf_verb_fetch, "records", err), *record;
-	json_t *valid = value_json(offer->valid), *invalid = value_json(offer->invalid);
-	int count = 0;
-	size_t i;
-
-	json_array_foreach (records, i, record) {
-		json_int_t offset = cf_integer(record, "offset", -1);
-
-		if (offset < log->start)
-			continue;
-		log->shows_later |= offset > log->start && offset == log->later_offset;
-		count += json_equal(json_object_get(record, "value"), valid);
-		count += json_is_null(json_object_get(record, "value")) && !offer->run->instance->cas->rule->topic;
-		if (json_equal(json_object_get(record, "value"), invalid))
-			cf_append_unique(stored, stored_row(offer, log, offset));
-	}
-	json_decref(records);
-	json_decref(valid);
-	json_decref(invalid);
-	return count;
-}
-
 /* Even an overtaken batch gets one timeout, so that a broker which only reorders it is not accused of losing it. */
 static int loss_wait_ms(const struct cf_profile *profile, const struct cf_offer_partition *log)
 {
 	return log->shows_later ? cf_profile_wait(profile, profile->timeout) : cf_client_patience_ms(profile);
 }
 
-static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
+static struct violation wrong_count(const struct cf_offer *offer, const struct cf_offer_partition *log, int count)
+{
+	bool is_lost = count < log->acknowledged;
+	struct violation found = {.kind = is_lost ? CF_KIND_LOST : CF_KIND_DUPLICATED};
+
+	if (is_lost && !log->has_gap && count + log->disconnected >= log->acknowledged)
+		found.obstacle = CF_OBSTACLE_ONE_WAY_CLOSE;
+	snprintf(found.text, sizeof found.text,
+		 "%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d%s (sample %s)",
+		 log->acknowledged, log->topic, log->index, count,
+		 !is_lost	    ? ", so rejected or duplicate records were stored"
+		 : log->shows_later ? ", including the last one"
+				    : "",
+		 offer->valid->origin);
+	return found;
+}
+
+/* Waits only while the log is a correct prefix. `is_complete` says that every request that was sent has its outcome. */
+static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *log, bool is_complete, json_t *stored,
 		      struct violation *first, struct kt_err *err)
 {
 	int64_t began = kc_now_ms();
@@ -518,28 +459,41 @@ static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *l
 	int count;
 
 	do
-		count = count_records(offer, log, stored, err);
+		count = cf_offer_count_records(offer, log, stored, err);
 	while (count < log->acknowledged && !is_certain(first) && json_array_size(stored) == known && !err->code &&
+	       !log->has_gap && !log->has_changed &&
 	       cf_retry_until(began + loss_wait_ms(offer->run->target->profile, log)));
 	if (json_array_size(stored) > known) {
 		*first = (struct violation){.kind = CF_KIND_INVALID_RECORDS};
 		snprintf(first->text, sizeof first->text, "invalid sample %s is stored in partition %d at offset %lld",
 			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
-	} else if (!err->code && ((count < log->acknowledged && !is_certain(first)) ||
-				  (count > log->acknowledged + log->in_doubt + log->resent && !first->kind))) {
-		*first = (struct violation){.kind = count < log->acknowledged ? CF_KIND_LOST : CF_KIND_DUPLICATED};
-		first->may_pass = first->kind == CF_KIND_LOST && count + log->disconnected >= log->acknowledged;
-		snprintf(
-			first->text, sizeof first->text,
-			"%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d%s (sample %s)",
-			log->acknowledged, log->topic, log->index, count,
-			count > log->acknowledged ? ", so rejected or duplicate records were stored"
-			: log->shows_later	  ? ", including the last one"
-						  : "",
-			offer->valid->origin);
+	} else if (err->code || is_certain(first)) {
+		return;
+	} else if (log->has_changed) {
+		*first = (struct violation){.kind = CF_KIND_CHANGED};
+		snprintf(first->text, sizeof first->text,
+			 "a consumer reads a value from %s-%d that differs from the sample %s", log->topic, log->index,
+			 offer->valid->origin);
+	} else if (count < log->acknowledged ||
+		   (is_complete && count > log->acknowledged + log->in_doubt + log->resent)) {
+		*first = wrong_count(offer, log, count);
 	} else if (count < log->acknowledged + log->in_doubt) {
-		offer->run->obstacles.tolerated = "valid records in flight are dropped when a request fails as a whole";
+		offer->run->tolerated = "valid records in flight are dropped when a request fails as a whole";
 	}
+}
+
+/* A step may make several offers, and takes the violation that says most about the broker. */
+static int report(const struct violation *found, struct cf_outcome *out, struct kt_err *err)
+{
+	bool outweighs = !out->kind || found->kind == CF_KIND_INVALID_RECORDS ||
+			 (is_certain(found) &&
+			  (out->obstacle || (cf_kind_is_wrong_data(found->kind) && !cf_kind_is_wrong_data(out->kind))));
+
+	if (outweighs) {
+		out->kind = found->kind;
+		out->obstacle = found->obstacle;
+	}
+	return kt_fail(err, KT_ECORRUPT, "%s", found->text);
 }
 
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -550,7 +504,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 
 	for (log = offer->logs; log < end && !err->code; log++) {
 		*log = (struct cf_offer_partition){.topic = log->topic, .index = log->index};
-		find_start(offer->run, log, err);
+		cf_offer_find_start(offer->run, log, err);
 	}
 	if (err->code)
 		return err->code;
@@ -559,21 +513,16 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 		json_t *stored = cf_array_member(out->subject, "stored");
 
 		if (log->topic && !unread.code)
-			judge_log(offer, log, stored, &first, &unread);
+			judge_log(offer, log, !unsent.code, stored, &first, &unread);
 		if (log->topic && unread.code)
-			note_unread(offer, log, args, stored);
+			cf_offer_note_unread(offer, log, args, stored);
 	}
-	if (first.kind == CF_KIND_INVALID_RECORDS || (first.kind == CF_KIND_LOST && !unread.code)) {
-		/* No obstacle excuses what a log shows. */
-		offer->run->obstacles.retriable = 0;
-		offer->run->obstacles.denied[0] = '\0';
-	} else if (unsent.code || unread.code) {
+	/* Only the log shows what became of an invalid sample that was acknowledged. */
+	if (first.kind == CF_KIND_LOST && is_certain(&first) && unread.code)
+		out->obstacle = out->kind ? out->obstacle : CF_OBSTACLE_UNCLEAR;
+	else if (is_certain(&first) || (first.kind && !unsent.code && !unread.code))
+		return report(&first, out, err);
+	if (unsent.code || unread.code)
 		*err = unsent.code ? unsent : unread;
-		return err->code;
-	}
-	if (first.kind && (!out->kind || offer->run->obstacles.too_slow || first.kind == CF_KIND_INVALID_RECORDS)) {
-		out->kind = first.kind;
-		offer->run->obstacles.too_slow = first.may_pass;
-	}
-	return first.kind ? kt_fail(err, KT_ECORRUPT, "%s", first.text) : 0;
+	return err->code;
 }

@@ -5,6 +5,9 @@
 #include "conformance/policy/rules.h"
 #include "conformance/run/run.h"
 
+/* The batch.size of the Java client. A broker whose size limit is lower is of no use to applications. */
+enum { CF_ORDINARY_BATCH_BYTES = 16384 };
+
 /* The partitions that a request can name: two of the rule's topic and one of another topic, all with one leader. */
 enum cf_offer_log { CF_MAIN_LOG, CF_SECOND_LOG, CF_OTHER_LOG, CF_OFFER_LOGS };
 /* "main", "second" and "other" */
@@ -25,6 +28,8 @@ struct cf_offer {
 		enum { CF_NO_ONE_WAY, CF_ONE_WAY_IN_ORDER, CF_ONE_WAY_UNORDERED } one_way; /* see note_order() */
 		json_int_t later_offset; /* of the last batch, if it was acknowledged behind those with acks=0; or 0 */
 		bool shows_later;	 /* a consumer has read that offset */
+		bool has_gap;		 /* a consumer has read past a missing offset */
+		bool has_changed;	 /* it has read a value that nobody sent */
 	} logs[CF_OFFER_LOGS];
 	int accepted, rejected; /* out: batches */
 	bool has_expired;	/* out: an expired SASL session may have hidden the outcome of a request */
@@ -33,7 +38,8 @@ struct cf_offer {
 /* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of
  * them, "i" an invalid one and "t" a tombstone. It may also have `codec`, `snappyFraming`, `acks`, `sequence`,
  * `duplicate`, `otherFirst`, a `key` for a rule that has none, and an additional `header`.
- * A violation is KT_ECORRUPT, with out->kind. Stored invalid records are added to "stored" in out->subject.
+ * A violation is KT_ECORRUPT, with out->kind and out->obstacle. Stored invalid records are added to "stored" in
+ * out->subject.
  * An expiry is not a violation, so the caller must not pass the step if offer->has_expired is set. */
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);
 /* Returns a new record for one of those letters, in the form that the verb `produce` takes. */

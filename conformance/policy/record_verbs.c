@@ -29,14 +29,21 @@ static int create_on(struct cf_run *run, int leader, const char *name, json_t *c
 	return err->code;
 }
 
+/* The rule can be tested without a further topic, so a denial of that one is an obstacle. */
+static int create_another(struct cf_run *run, int leader, const char *name, json_t *configs, struct cf_outcome *out,
+			  struct kt_err *err)
+{
+	if (create_on(run, leader, name, configs, err) && cf_is_denied(run))
+		out->obstacle = run->met.obstacle;
+	return err->code;
+}
+
 /* Returns a new array with the leader of each partition. */
 static json_t *leaders_of(struct cf_run *run, const char *topic, struct kt_err *err)
 {
-	json_t *response = NULL, *leaders = json_array();
+	json_t *response = cf_topic_metadata(run, topic, err), *leaders = json_array();
 	char path[80];
 
-	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST, cf_topic_metadata_request(topic, false), &response,
-		     err);
 	do
 		snprintf(path, sizeof path, "topics[0].partitions[partitionIndex=%zu].leaderId",
 			 json_array_size(leaders));
@@ -56,13 +63,21 @@ static int led_by(json_t *leaders, json_int_t leader, size_t from)
 	return -1;
 }
 
-/* An empty value may be valid, but it would leave the other ways in without a real payload. */
-static const struct cf_sample *typical_valid(const struct cf_rule *rule)
+/* The sample that batches are built from: the first of an ordinary size, or else the smallest. An empty value would
+ * leave the other ways in without a real payload. */
+static const struct cf_sample *typical(const struct cf_samples *samples)
 {
-	for (size_t i = 0; i < rule->valid.n; i++)
-		if (rule->valid.v[i].value.n > 0)
-			return &rule->valid.v[i];
-	return rule->valid.v;
+	enum { RECORDS_PER_BATCH = 4 };
+	const struct cf_sample *best = samples->v;
+
+	for (size_t i = 1; i < samples->n; i++) {
+		int32_t size = samples->v[i].value.n;
+		bool is_large = best->value.n > CF_ORDINARY_BATCH_BYTES / RECORDS_PER_BATCH;
+
+		if (size > 0 && (best->value.n == 0 || (is_large && size < best->value.n)))
+			best = &samples->v[i];
+	}
+	return best;
 }
 
 static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
@@ -72,8 +87,8 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 	out->fate = CF_NO_CONNECTION;
 	out->subject = json_object();
 	return (struct cf_offer){.run = run,
-				 .valid = typical_valid(rule),
-				 .invalid = rule->invalid.n ? rule->invalid.v : rule->derived.v,
+				 .valid = typical(&rule->valid),
+				 .invalid = typical(rule->invalid.n ? &rule->invalid : &rule->derived),
 				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
 }
 
@@ -110,7 +125,6 @@ static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	else
 		create_on(run, run->target->broker_id, topic, rule->topic_config, err);
 	/* The rule stays untested, so the case is inconclusive and not merely unsupported. */
-	run->obstacles.denied[0] = '\0';
 	if (err->code == KT_EABSENT)
 		err->code = KT_EPEER;
 	return err->code;
@@ -159,7 +173,6 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 	if (json_array_size(wrong))
 		return kt_fail(err, KT_ECORRUPT, "%s (%zu of %zu samples got a wrong verdict)",
 			       json_string_value(json_array_get(wrong, 0)), json_array_size(wrong), samples->n);
-	run->obstacles.denied[0] = '\0'; /* as in use_topic() */
 	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : end_offer(&offer, out, err);
 }
 
@@ -169,7 +182,7 @@ static bool offer_on(struct cf_offer *offer, int broker, json_t *args, struct cf
 	const struct cf_rule *rule = offer->run->instance->cas->rule;
 	json_t *leaders;
 
-	if (!rule->topic && create_on(offer->run, broker, offer->logs->topic, rule->topic_config, err))
+	if (!rule->topic && create_another(offer->run, broker, offer->logs->topic, rule->topic_config, out, err))
 		return false;
 	leaders = leaders_of(offer->run, offer->logs->topic, err);
 	offer->logs->index = led_by(leaders, broker, 0);
@@ -218,7 +231,7 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	}
 	json_decref(leaders);
 	snprintf(other, sizeof other, "%s-other", cf_text(run->vars, "run"));
-	if (cf_at(args, "requests[0].other") && !err->code && create_on(run, leader, other, NULL, err) == 0) {
+	if (cf_at(args, "requests[0].other") && !err->code && create_another(run, leader, other, NULL, out, err) == 0) {
 		leaders = leaders_of(run, other, err);
 		offer.logs[CF_OTHER_LOG].topic = other;
 		offer.logs[CF_OTHER_LOG].index = led_by(leaders, leader, 0);
@@ -244,8 +257,9 @@ static const struct cf_arg offer_args[] = {
 	{0},
 };
 
-const struct cf_verb cf_use_topic_verb = {"useTopic", topic_args, use_topic, false, "finds or creates the topic"};
-const struct cf_verb cf_enable_verb = {"enable", topic_args, enable_rule, false,
-				       "creates a topic, then sets topicConfig"};
-const struct cf_verb cf_samples_verb = {"samples", samples_args, send_samples, false, "sends each sample alone"};
-const struct cf_verb cf_offer_verb = {"offer", offer_args, send_requests, false, "sends samples and reads them back"};
+const struct cf_verb cf_use_topic_verb = {"useTopic", topic_args, use_topic, false, "finds or creates the topic", true};
+const struct cf_verb cf_enable_verb = {
+	"enable", topic_args, enable_rule, false, "creates a topic, then sets topicConfig", false};
+const struct cf_verb cf_samples_verb = {"samples", samples_args, send_samples, false, "sends each sample alone", true};
+const struct cf_verb cf_offer_verb = {"offer", offer_args, send_requests, false, "sends samples and reads them back",
+				      true};

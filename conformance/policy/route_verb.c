@@ -92,9 +92,8 @@ static void ask(struct attempt *a, int api, const char *at, json_t *body)
 	cf_error_text(a->out->subject, a->error_text, sizeof a->error_text);
 	if (!a->out->subject)
 		kt_fail(a->err, KT_EPEER, "%s got no usable response", kw_api_name(api));
-	else if (a->error == KW_ERR_POLICY_VIOLATION)
-		a->run->obstacles.denied[0] = '\0';
-	else if (cf_is_denial(a->error) || (cf_clients_retry(a->error) && api != KW_API_Metadata))
+	else if ((cf_is_denial(a->error) && a->error != KW_ERR_POLICY_VIOLATION) ||
+		 (cf_is_retriable(a->error) && api != KW_API_Metadata))
 		kt_fail(a->err, KT_EPEER, "%s returned %s", kw_api_name(api), a->error_text);
 }
 
@@ -195,7 +194,7 @@ static void auto_create(struct attempt *a)
 	show(a, " --topic TOPIC");
 	ask(a, KW_API_Metadata, "topics[0]", cf_topic_metadata_request(a->resource, true));
 	/* Kafka reports an unknown topic while it creates it. */
-	if (cf_clients_retry(a->error) &&
+	if (cf_is_retriable(a->error) &&
 	    strcmp(cf_text(a->run->target->settings, "auto.create.topics.enable"), "false") != 0)
 		a->error = KW_ERR_NONE;
 }
@@ -475,8 +474,7 @@ static void judge(struct attempt *a, json_t *state, const char *command)
 	else if (was_validated && a->type == CF_CONFIG_BROKER)
 		kt_fail(a->err, KT_ECORRUPT, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
 	else if (was_validated)
-		a->run->obstacles.tolerated = "validateOnly accepts the illegal value, but does not apply it";
-	a->run->obstacles.retriable = 0;
+		a->run->tolerated = "validateOnly accepts the illegal value, but does not apply it";
 	a->out->kind = CF_KIND_INVALID_CONFIG;
 	json_decref(a->out->subject);
 	a->out->subject =
@@ -577,7 +575,6 @@ static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 		if (cf_flag(args, "vary") && !err->code)
 			try_variations(a, requests[i].request);
 	}
-	run->obstacles.denied[0] = '\0'; /* a route that an ACL hides is inconclusive, not unsupported */
 	out->fate = CF_NO_CONNECTION;
 	return err->code;
 }
@@ -595,4 +592,5 @@ static const struct cf_arg route_args[] = {
 	{0},
 };
 
-const struct cf_verb cf_route_verb = {"route", route_args, run_route, false, "tries to apply an illegal config value"};
+const struct cf_verb cf_route_verb = {"route", route_args, run_route, false, "tries to apply an illegal config value",
+				      true};

@@ -372,9 +372,9 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, struct kt_err
 	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	/* The target has not shown that it honours this flag. */
 	json_object_del(link.request.body, "validateOnly");
-	sandbox->run.obstacles.blocked[0] = '\0';
+	sandbox->run.met = (struct cf_sighting){0};
 	watcher.before_send(watcher.arg, &link, err);
-	sandbox->run.obstacles.blocked[0] = '\0';
+	sandbox->run.met = (struct cf_sighting){0};
 	json_decref(link.request.body);
 	return err->code;
 }

@@ -498,6 +498,19 @@ static void add_denials(struct headline *headline, json_t *result)
 		  "cases could not run under the cluster's limits");
 }
 
+/* Results of earlier releases list no attempts. */
+static bool passed_when_repeated(json_t *row)
+{
+	bool has_met_obstacle = json_object_get(row, "unconfirmed") != NULL;
+	json_t *attempt;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "attempts"), i, attempt)
+		has_met_obstacle |=
+			json_object_get(row, "retriedAfter") && cf_row_verdict(attempt) != cf_row_verdict(row);
+	return has_met_obstacle && cf_row_verdict(row) <= CF_PASS_LENIENT;
+}
+
 /* The broker may have a fault that strikes too rarely to recur in a repeat. */
 static void add_repeats(struct headline *headline, json_t *result)
 {
@@ -505,7 +518,7 @@ static void add_repeats(struct headline *headline, json_t *result)
 	json_t *row;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
-		count += json_object_get(row, "unconfirmed") && cf_row_verdict(row) <= CF_PASS_LENIENT;
+		count += passed_when_repeated(row);
 	add_count(headline, count, "case passed only when repeated", "cases passed only when repeated");
 }
 

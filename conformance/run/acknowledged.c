@@ -141,7 +141,7 @@ static bool is_dropped(struct cf_run *run, json_t *batch, json_int_t offset)
 
 void cf_acknowledged_verify(struct cf_run *run, struct cf_judgement *j)
 {
-	const struct cf_obstacles obstacles = run->obstacles;
+	const struct cf_sighting met = run->met;
 	size_t used = strlen(j->reason);
 	const char *key;
 	json_t *batch;
@@ -158,13 +158,14 @@ void cf_acknowledged_verify(struct cf_run *run, struct cf_judgement *j)
 		if (!is_dropped(run, batch, end))
 			continue;
 		j->verdict = CF_FAIL;
-		j->kind = CF_KIND_LOST;
+		j->kind = j->found_as = CF_KIND_LOST;
+		j->obstacle = CF_NO_OBSTACLE;
 		snprintf(j->reason + used, sizeof j->reason - used,
 			 "%sthe batch was acknowledged, but the log of partition %lld still ends at offset %lld",
 			 used ? "; " : "", cf_integer(batch, "partition", 0), end);
 		break;
 	}
-	run->obstacles = obstacles;
+	run->met = met;
 	json_decref(run->violations);
 	run->violations = violations;
 }

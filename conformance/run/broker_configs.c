@@ -77,9 +77,9 @@ void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *re
 		if (!err.code && cf_integer(resource, "resourceType", 0) == CF_CONFIG_BROKER)
 			save_resource(run, resource, replaces_all, &err);
 	if (err.code)
-		cf_block(&run->obstacles, CF_KIND_SKIPPED,
-			 "kassay did not change the broker config, because it cannot back up the current value: %.280s",
-			 err.text);
+		cf_meet(run, CF_OBSTACLE_GUARD,
+			"kassay did not change the broker config, because it cannot back up the current value: %.280s",
+			err.text);
 }
 
 static bool has_value(struct cf_link *link, const char *resource, const char *name, json_t *value)

@@ -17,6 +17,25 @@ bool cf_is_vague_denial(int error)
 	return error && !cf_is_denial(error) && (error == KW_ERR_INVALID_REQUEST || !cf_is_topic_limit(error));
 }
 
+json_t *cf_results_of(json_t *response)
+{
+	json_t *results = json_object_get(response, "responses");
+
+	results = results ? results : json_object_get(response, "results");
+	return results ? results : json_object_get(response, "topics");
+}
+
+bool cf_has_effect(json_t *response)
+{
+	json_t *result;
+	size_t i;
+
+	json_array_foreach (cf_results_of(response), i, result)
+		if (!cf_error_code(result))
+			return true;
+	return false;
+}
+
 /* ---- learning ---- */
 
 struct trials {
@@ -163,8 +182,7 @@ static bool breaks_limit(const struct cf_run *run, json_t *topic, int error)
 
 int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response)
 {
-	json_t *results = json_object_get(response, request->api == KW_API_CreateTopics ? "topics" : "results");
-	json_t *topic, *result;
+	json_t *results = cf_results_of(response), *topic, *result;
 	size_t i, k;
 
 	if (!run->target->limits || !run->instance ||
@@ -178,36 +196,20 @@ int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *r
 	return 0;
 }
 
-static bool expects(const struct cf_step *step, const char *word)
-{
-	for (size_t i = 0; i < step->nalternatives; i++)
-		if (cf_mentions(step->alternatives[i].json, word))
-			return true;
-	return false;
-}
-
-static bool expects_replicas(const struct cf_case *cas)
-{
-	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++)
-		if (expects(step, "replicationFactor") || expects(step, "replicaNodes") || expects(step, "isrNodes"))
-			return true;
-	return false;
-}
-
 void cf_creation_add_configs(const struct cf_target *target, const struct cf_step *step, json_t *topic)
 {
 	const char *name;
 	json_t *value;
 
 	json_object_foreach (target->profile->topic_configs, name, value)
-		if (!cf_mentions(topic, name) && !(step && expects(step, name)))
+		if (!cf_mentions(topic, name) && !(step && cf_step_expects(step, name)))
 			json_array_append_new(cf_array_member(topic, "configs"),
 					      json_pack("{s:s, s:s}", "name", name, "value", json_string_value(value)));
 }
 
 json_t *cf_creation_adapt(const struct cf_run *run, json_t *body)
 {
-	bool counts_replicas = run->instance && expects_replicas(run->instance->cas);
+	bool counts_replicas = run->instance && run->instance->cas->traits.checks_replicas;
 	json_t *copy = json_deep_copy(body), *topic;
 	size_t i;
 

@@ -11,6 +11,9 @@
 /* Whether this error names no limit, as with INVALID_REQUEST and UNKNOWN_SERVER_ERROR. The run adapts to it too, but a
  * case that it stops is inconclusive. */
 bool cf_is_vague_denial(int error);
+/* The results of an admin request for each of its topics or resources, and whether any of them has no error. */
+json_t *cf_results_of(json_t *response);
+bool cf_has_effect(json_t *response);
 
 /* Creates and deletes trial topics. Sets target->limits, and the replication factor of `profile`, which is the
  * target's, unless the user has chosen one. */

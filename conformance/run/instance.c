@@ -5,7 +5,9 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/run/acknowledged.h"
+#include "conformance/run/creation.h"
 #include "conformance/run/decide.h"
+#include "conformance/run/obstacles.h"
 #include "conformance/run/pace.h"
 #include "conformance/run/redact.h"
 #include "conformance/run/result.h"
@@ -14,10 +16,10 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/run/watch.h"
-#include "conformance/target/trail.h"
-#include "lib/client/retry.h"
+#include "conformance/suite/access.h"
+#include "lib/client/wait.h"
 
-enum { SKIPPED_WAIT_MS = 1000, EARLIEST_TIMESTAMP = -2 };
+enum { SKIPPED_WAIT_MS = 1000 };
 
 static int bind_variables(struct cf_run *run, const struct cf_step *step, struct kt_err *err)
 {
@@ -35,7 +37,9 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 		return err->code;
 	kt_obj_open(&obj, NULL, args, step->path, err);
 	run->used = NULL;
-	run->obstacles = (struct cf_obstacles){0};
+	run->met = (struct cf_sighting){0};
+	run->tolerated = NULL;
+	run->struck = NULL;
 	json_object_clear(run->asked);
 	json_object_clear(run->acknowledged);
 	run->step = step;
@@ -93,6 +97,7 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 			snprintf(j->field, sizeof j->field, "%s", json_string_value(path));
 			snprintf(j->reason, sizeof j->reason,
 				 "%s: expected a value, got nothing", json_string_value(path));
+			cf_name_failure(run, step, j);
 		}
 	}
 	json_decref(paths);
@@ -101,15 +106,9 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out)
 {
 	struct kt_err err = {0};
-	struct cf_judgement j;
 
 	cf_step_ask(run, step, out, &err);
-	j = cf_decide_step(run, step, out, &err);
-	run->obstacles.too_slow |= j.verdict == CF_INCONCLUSIVE && (out->session_ended || out->fate == CF_EXPIRED);
-	/* Of a race's responses, the decisive one counts, not the last. */
-	if (j.verdict == CF_FAIL && strcmp(step->verb->name, "race") == 0)
-		run->obstacles.retriable = kc_is_retriable(j.error) ? j.error : 0;
-	return j;
+	return cf_decide_step(run, step, out, &err);
 }
 
 /* Repeats a step that has passed in ever older versions, until one fails. The worst outcome replaces *out and *j. */
@@ -117,13 +116,13 @@ static void try_older_versions(struct cf_run *run, const struct cf_step *step, s
 			       struct cf_judgement *j)
 {
 	run->below_version = (int)cf_integer(out->evidence, "version", 0);
-	while (run->below_version > 0 && j->verdict <= CF_PASS_LENIENT) {
+	while (run->below_version > 0 && cf_settle(*j).verdict <= CF_PASS_LENIENT) {
 		struct cf_outcome older = {0};
 		struct cf_judgement judged = ask_and_judge(run, step, &older);
 		int version = (int)cf_integer(older.evidence, "version", 0);
 
 		run->below_version = version < run->below_version ? version : 0;
-		if (judged.verdict <= j->verdict) {
+		if (cf_settle(judged).verdict <= j->verdict) {
 			cf_outcome_fini(&older);
 			continue;
 		}
@@ -146,8 +145,8 @@ static void attempt_step(struct cf_run *run, const struct cf_step *step, struct 
 	struct cf_judgement judged = ask_and_judge(run, step, &next);
 
 	/* A step is first sent as written, because it may expect the denial. */
-	if ((judged.verdict == CF_UNSUPPORTED || judged.verdict == CF_INCONCLUSIVE) && run->obstacles.topics_denied &&
-	    !run->adapts_creation && step->verb->need_expect) {
+	if ((judged.obstacle == CF_OBSTACLE_TOPIC_DENIAL || judged.obstacle == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL) &&
+	    !cf_has_effect(next.body) && !run->adapts_creation && step->verb->need_expect) {
 		run->adapts_creation = true;
 		cf_outcome_fini(&next);
 		judged = ask_and_judge(run, step, &next);
@@ -184,30 +183,47 @@ static json_t *drawn_values(const struct cf_step *step)
 	return drawn.used;
 }
 
-/* Runs a step until it is as expected, cannot become so, or its time is up, and adds its row. */
+/* A minor step that fails is only lenient, and one that the target does not support is skipped. */
+static void allow_for_minor(const struct cf_run *run, const struct cf_step *step, struct cf_judgement *j)
+{
+	if (j->verdict == CF_FAIL)
+		j->verdict = CF_PASS_LENIENT;
+	if (j->verdict != CF_UNSUPPORTED)
+		return;
+	/* A skipped step that was to wait for something, such as transaction markers, leaves time for it. */
+	if (step->within)
+		poll(NULL, 0, cf_profile_wait(run->target->profile, SKIPPED_WAIT_MS));
+	j->verdict = CF_PASS;
+	j->obstacle = CF_NO_OBSTACLE;
+}
+
+/* Runs a step until it is as expected, cannot become so, or its time is up, and adds its row. A step that fits an
+ * alternative leaves a state that the later steps allow for, so it is a side check even if an obstacle voids it. */
 static struct cf_judgement run_step(struct cf_run *run, const struct cf_step *step, json_t *rows)
 {
 	int64_t start = kc_now_ms();
 	json_t *row = json_pack("{s:s, s:s}", "verb", step->verb->name, "path", step->path);
 	struct cf_outcome out = {0};
-	struct cf_judgement j = {.verdict = CF_PASS};
+	struct cf_judgement found = {.verdict = CF_PASS}, j;
 
 	run->adapts_creation = false;
 	if (*step->actor)
 		json_object_set_new(row, "as", json_string(step->actor));
 	do {
-		attempt_step(run, step, &out, &j);
+		attempt_step(run, step, &out, &found);
+		j = cf_settle(found);
 	} while (cf_retry_step(run, step, &j, start));
 	if (step->verb->need_expect)
-		cf_acknowledged_verify(run, &j);
+		cf_acknowledged_verify(run, &found);
+	if (cf_settle(found).verdict <= CF_PASS_LENIENT && !run->skipped)
+		capture(run, step, &out, &found);
+	if (!step->minor)
+		cf_explain_failure(run, &found);
+	j = cf_settle(found);
+	j.is_side_check |= found.verdict == CF_PASS_LENIENT && cf_is_denied(run) && !step->capture;
 	run->checked += !run->skipped && j.verdict != CF_UNSUPPORTED;
-	if (j.verdict <= CF_PASS_LENIENT && !run->skipped)
-		capture(run, step, &out, &j);
-	/* A skipped step that was to wait for something, such as transaction markers, leaves time for it. */
-	if (step->minor && step->within && j.verdict == CF_UNSUPPORTED)
-		poll(NULL, 0, cf_profile_wait(run->target->profile, SKIPPED_WAIT_MS));
-	if (step->minor && (j.verdict == CF_FAIL || j.verdict == CF_UNSUPPORTED))
-		j.verdict = j.verdict == CF_FAIL ? CF_PASS_LENIENT : CF_PASS;
+	if (step->minor)
+		allow_for_minor(run, step, &j);
 	if (step->drawn)
 		json_object_set_new(row, "drawn", drawn_values(step));
 	if (run->skipped)
@@ -238,13 +254,6 @@ static struct cf_judgement run_with_stand_ins(struct cf_run *run, const struct c
 		return run_step(run, step, rows);
 	j = run_step(run, &copy, rows);
 	cf_stand_ins_release(&copy);
-	if (cf_stand_ins_explain(&j)) {
-		j.verdict = CF_INCONCLUSIVE;
-		j.kind = CF_KIND_FOREIGN_ID;
-		snprintf(j.reason, sizeof j.reason,
-			 "the guard replaced an id that may belong to another client, which may be why the broker "
-			 "returned %s: capture the id from a response", kw_error_name(j.error));
-	}
 	return j;
 }
 
@@ -300,47 +309,47 @@ static void set_variables(struct cf_run *run)
 	json_decref(names);
 }
 
-/* Of partition 0; -1 if it cannot be read. */
-static json_int_t log_start_offset(struct cf_run *run, const char *topic)
-{
-	const struct cf_obstacles obstacles = run->obstacles;
-	struct kt_err err = {0};
-	struct cf_link *link = cf_run_link(run, "leader", topic, &err);
-	json_t *response = NULL;
-	json_int_t offset;
+/* How much a step's result says about the broker. The case takes the weightiest, and of two failures the later one. */
+enum weight { PASSED, LENIENT, LENIENT_BY_OBSTACLE, NOT_JUDGED, EXPLAINED_FAILURE, FAILURE, WRONG_DATA, KIT_ERROR };
 
-	if (link)
-		cf_link_call(link, KW_API_ListOffsets, CF_LATEST,
-			     json_pack("{s:i, s:[{s:s, s:[{s:i, s:i}]}]}", "replicaId", -1, "topics", "name", topic,
-				       "partitions", "partitionIndex", 0, "timestamp", EARLIEST_TIMESTAMP),
-			     &response, &err);
-	offset = cf_integer(cf_at(response, "topics[0].partitions[0]"), "offset", -1);
-	json_decref(response);
-	run->obstacles = obstacles;
-	return offset;
+static enum weight weight_of(const struct cf_judgement *j)
+{
+	switch (j->verdict) {
+	case CF_PASS:
+		return PASSED;
+	case CF_PASS_LENIENT:
+		return j->obstacle ? LENIENT_BY_OBSTACLE : LENIENT;
+	case CF_FAIL:
+		return j->obstacle ? EXPLAINED_FAILURE : cf_kind_is_wrong_data(j->kind) ? WRONG_DATA : FAILURE;
+	case CF_ERROR:
+		return KIT_ERROR;
+	default:
+		return NOT_JUDGED;
+	}
 }
 
-/* If retention cannot be turned off, its periodic check may delete the records of a case that sets old timestamps. */
-static bool may_have_expired(struct cf_run *run, const struct cf_judgement *j)
+/* Makes the result of the step at `index` that of the case, unless an earlier one outweighs it. */
+static bool take_result(struct cf_judgement *whole, struct cf_judgement j, const struct cf_step *step, size_t index)
 {
-	json_t *root = run->instance->cas->doc.root, *topic;
-	size_t i;
-
-	if (j->verdict != CF_FAIL || cf_kinds[j->kind].harm == CF_ACCEPTED_INVALID ||
-	    !json_object_get(run->target->unpinned, "retention.ms") || !cf_mentions(root, "baseTimestamp"))
+	/* The case fails anyway, so a later failure is reported without a repeat. */
+	if (weight_of(whole) == FAILURE && j.verdict == CF_FAIL)
+		j.obstacle = CF_NO_OBSTACLE;
+	if (weight_of(&j) < weight_of(whole) || (weight_of(&j) == weight_of(whole) && j.verdict != CF_FAIL)) {
+		if (whole->alternative[0] == '\0')
+			memcpy(whole->alternative, j.alternative, sizeof j.alternative);
 		return false;
-	if (j->error == KW_ERR_OFFSET_OUT_OF_RANGE)
-		return true;
-	if (cf_mentions(root, "DeleteRecords") || cf_mentions(root, "trim"))
-		return false;
-	json_array_foreach(run->topics, i, topic)
-		if (log_start_offset(run, json_string_value(topic)) > 0)
-			return true;
-	return false;
+	}
+	if (j.verdict > CF_PASS_LENIENT)
+		memcpy(j.alternative, whole->alternative, sizeof j.alternative);
+	*whole = j;
+	if (j.verdict > CF_PASS_LENIENT && j.verdict != CF_UNSUPPORTED && j.verdict != CF_DISABLED)
+		snprintf(whole->reason, sizeof whole->reason, "step %zu %s: %.900s", index + 1, step->verb->name,
+			 j.reason);
+	return true;
 }
 
-/* *transient: the step that decided the verdict met a retriable error or a quota. */
-static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *transient)
+/* *decisive gets the number of the step that decided. */
+static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, size_t *decisive)
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
 	const char *when = run->instance->cas->when;
@@ -349,39 +358,21 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 	for (size_t i = 0; i < steps->n; i++) {
 		struct cf_judgement j = run_with_stand_ins(run, &steps->v[i], rows);
 
-		j.consequence = steps->v[i].consequence ? steps->v[i].consequence : run->instance->cas->consequence;
 		when = steps->v[i].when ? steps->v[i].when : when;
 		if (when && !*j.when)
 			snprintf(j.when, sizeof j.when, "%s", when);
-		if (whole.verdict == CF_FAIL && j.verdict > CF_FAIL && j.verdict != CF_ERROR) {
-			/* The side failure stands, so its step must remain the decisive one. */
+		if (take_result(&whole, j, &steps->v[i], i))
+			*decisive = i + 1;
+		if (j.verdict <= CF_PASS_LENIENT)
+			continue;
+		/* The last step that did not pass must be the decisive one (result.h). */
+		if (*decisive != i + 1)
 			json_array_remove(rows, json_array_size(rows) - 1);
+		if (!j.is_side_check)
 			return whole;
-		}
-		if (j.verdict == CF_UNSUPPORTED || j.verdict == CF_DISABLED)
-			return j;
-		if (j.verdict > whole.verdict)
-			*transient = cf_obstacles_may_pass(&run->obstacles) || may_have_expired(run, &j) ||
-				     (j.kind == CF_KIND_DUPLICATED && run->may_have_duplicates) ||
-				     (j.verdict == CF_FAIL && j.kind == CF_KIND_WRONG_CONNECTION &&
-				      cf_is_closed_after_acks_zero(json_array_get(rows, json_array_size(rows) - 1)));
-		if (j.verdict > CF_PASS_LENIENT) {
-			struct cf_judgement failed = j;
-
-			snprintf(failed.reason, sizeof failed.reason, "step %zu %s: %.900s", i + 1,
-				 steps->v[i].verb->name, j.reason);
-			memcpy(failed.alternative, whole.alternative, sizeof failed.alternative);
-			if (!j.is_side_check)
-				return failed;
-			run->skips_side_checks = true;
-			whole = failed;
-		} else if (j.verdict > whole.verdict) {
-			whole = j;
-		} else if (whole.alternative[0] == '\0') {
-			memcpy(whole.alternative, j.alternative, sizeof whole.alternative);
-		}
+		run->skips_side_checks |= j.verdict == CF_FAIL;
 	}
-	if (run->checked == 0)
+	if (run->checked == 0 && whole.verdict <= CF_PASS_LENIENT)
 		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY,
 				       "every step was skipped, because none applies to this broker");
 	if (whole.verdict == CF_PASS_LENIENT && !whole.reason[0])
@@ -390,11 +381,10 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, bool *tra
 	return whole;
 }
 
-static void run_cleanup(struct cf_run *run, json_t *result)
+static void run_cleanup(struct cf_run *run, json_t *result, bool denied)
 {
 	const struct cf_steps *steps = &run->instance->cas->cleanup;
 	json_t *rows = json_array();
-	bool denied = *run->obstacles.denied;
 	char note[500] = "";
 
 	for (size_t i = 0; i < steps->n; i++)
@@ -425,7 +415,7 @@ static uint64_t hash(const char *s)
 /* What came of making the topics is told when an answer to that cannot be read. */
 static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *err, json_t *rows)
 {
-	struct cf_judgement j = cf_decide_set_up(run, err);
+	struct cf_judgement j = cf_settle(cf_decide_set_up(run, err));
 	json_t *row;
 
 	if (json_object_size(run->asked) == 0)
@@ -438,7 +428,7 @@ static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *e
 	return j;
 }
 
-static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *rows, bool *transient)
+static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *rows, struct cf_attempt *attempt)
 {
 	const struct cf_watcher watcher = cf_watch(run);
 	struct kt_err err = {0};
@@ -447,22 +437,29 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	if (!cf_instance_can_run(run->instance, run->target, &j))
 		return j;
 	run->watcher = &watcher;
-	cf_trail_note_cleanup(false);
+	cf_trail_note_attempt();
 	set_variables(run);
-	j = cf_pace_create_topics(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, transient);
+	/* A change of the cluster can be undone only once it has taken effect. */
+	if (!cf_case_changes_cluster(run->instance->cas))
+		cf_limits_heed_signals(run->target->limits);
+	j = cf_pace_create_topics(run, &err) ? not_set_up(run, &err, rows) : run_steps(run, rows, &attempt->step);
+	kc_cancel_waits_if(NULL, NULL);
 	if (j.verdict != CF_PASS && run->instance->cas->topics)
 		json_object_set_new(result, "topics",
 				    cf_expand(run->instance->cas->topics, run->vars, &(struct kt_err){0}));
 	if (run->resent_after)
 		json_object_set_new(result, "retriedAfter",
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
-	cf_trail_note_cleanup(true);
-	run->error_has_passed = *transient && cf_retry_struck_request(run, &j);
-	run_cleanup(run, result);
+	cf_trail_note_cleanup();
+	attempt->has_cleared = run->is_repeat && cf_retry_struck_request(run, &j);
+	run_cleanup(run, result, cf_is_denied(run) || j.kind == CF_KIND_MISSING_ACL);
 	run->watcher = NULL;
 	if (json_object_size(run->violations))
 		json_object_set(result, "violations", run->violations);
-	return cf_decide_case(run, j);
+	/* Behind a proxy, a crash refuses no connection, but those of the clean-up are closed too. */
+	if (j.obstacle == CF_OBSTACLE_CLOSE && run->trail->closed_late)
+		j.obstacle = CF_NO_OBSTACLE;
+	return j;
 }
 
 static bool is_error(int code)
@@ -482,44 +479,18 @@ static int count_rejections(json_t *steps)
 	return count;
 }
 
-json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_target *target, const char *run_name,
-			size_t index, uint64_t seed)
+json_t *cf_instance_run(struct cf_run *run, uint64_t seed, struct cf_attempt *attempt)
 {
-	json_t *result = json_pack("{s:s}", "id", instance->id), *rows = json_array(), *stand_ins = NULL;
+	const struct cf_instance *instance = run->instance;
+	json_t *result = json_pack("{s:s}", "id", instance->id), *rows = json_array();
 	int64_t start = kc_now_ms();
 	struct cf_judgement j;
-	bool is_intermittent = false;
-	size_t reached = 0;
-	char name[64];
 
-	/* Steps are not idempotent, so a retriable error repeats the whole case under new names. */
-	snprintf(name, sizeof name, "%s", run_name);
-	for (int attempt = 1;; attempt++) {
-		bool transient = false;
-		struct cf_run run;
-
-		cf_run_init(&run, target, name, index);
-		run.instance = instance;
-		run.attempt = attempt;
-		run.stand_ins = stand_ins;
-		run.random = seed ^ hash(instance->id);
-		j = run_all(&run, result, rows, &transient);
-		cf_run_fini(&run);
-		is_intermittent = transient && attempt > 1 &&
-				  (is_intermittent || json_array_size(rows) != reached || run.error_has_passed);
-		reached = json_array_size(rows);
-		if (j.kind == CF_KIND_FOREIGN_ID && !stand_ins && (stand_ins = cf_stand_ins_choose(instance->cas)))
-			json_object_set_new(result, "idsReplaced", cf_clean_json(j.reason));
-		else if (transient && cf_retry_case(instance->cas, target, attempt))
-			json_object_set_new(result, "retriedAfter", cf_clean_json(j.reason));
-		else
-			break;
-		json_array_clear(rows);
-		snprintf(name, sizeof name, "%s-retry%d", run_name, attempt);
-	}
-	json_decref(stand_ins);
-	if (is_intermittent)
-		j = cf_decide_intermittent(j);
+	run->random = seed ^ hash(instance->id);
+	j = run_all(run, result, rows, attempt);
+	attempt->verdict = j.verdict;
+	attempt->kind = j.kind;
+	attempt->obstacle = j.obstacle;
 	json_object_set_new(result, "verdict", json_string(cf_verdict_word(j.verdict)));
 	json_object_set_new(result, "reason", cf_clean_json(j.reason));
 	json_object_set_new(result, "alternative", cf_clean_json(j.alternative));

@@ -7,8 +7,8 @@
 #include "conformance/base/protocol.h"
 #include "conformance/base/spelling.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/excused.h"
 #include "conformance/target/link.h"
-#include "lib/client/retry.h"
 
 const char *const cf_fate_words[] = {"kept", "closed", "silent", "unasked", "", [CF_EXPIRED] = "closed"};
 
@@ -81,7 +81,7 @@ static void adapt(json_t *expanded, const struct cf_outcome *out)
 	json_object_set_new(expanded, "body", json_deep_copy(json_object_get(expanded, "body")));
 	fields = json_pack("{s:O*, s:O*}", "errorMessage", json_object_get(expanded, "message"), "body",
 			   json_object_get(expanded, "body"));
-	cf_adapt_pattern(response->root, version, fields);
+	cf_adapt_pattern(response->root, version, out->body, fields);
 	if (!json_object_get(fields, "errorMessage"))
 		json_object_del(expanded, "message");
 	json_decref(fields);
@@ -266,62 +266,8 @@ static bool hides_difference(const struct cf_alternative *alt, const struct cf_a
 	       error_fits(first->error, out->subject, &why);
 }
 
-static bool is_undecided(json_t *answer)
-{
-	return json_is_null(answer) || cf_find_error(answer, kc_is_retriable);
-}
-
-/* Compares the responses of a `race` that arrived without a retriable error. `why` borrows from `patterns`. */
-static bool decided_answers_fit(json_t *expanded, json_t *subject, json_t *patterns, struct cf_mismatch *why)
-{
-	json_t *pattern = json_copy(json_object_get(expanded, "body")), *answer;
-	size_t i;
-
-	if (json_array_append_new(patterns, pattern))
-		return true;
-	json_object_set_new(pattern, "answers", json_copy(json_object_get(pattern, "answers")));
-	json_array_foreach (json_object_get(subject, "answers"), i, answer)
-		if (is_undecided(answer))
-			json_array_set_new(json_object_get(pattern, "answers"), i, json_pack("{s:b}", "$any", 1));
-	return cf_match(pattern, subject, why);
-}
-
-/* A `race` fails for a missing response or a retriable error only if its other responses fit an alternative. */
-static void classify_race(struct cf_judgement *j, const struct cf_step *step, json_t *expected,
-			  const struct cf_outcome *out)
-{
-	json_t *answers = json_object_get(out->subject, "answers");
-	size_t first = 0, i = json_array_size(expected);
-	struct cf_mismatch why = {0};
-
-	while (first < json_array_size(answers) && !is_undecided(json_array_get(answers, first)))
-		first++;
-	if (first == json_array_size(answers) || i == 0 || json_object_get(out->evidence, "unreadable"))
-		return;
-	json_t *patterns = json_array();
-
-	while (i > 0 && !decided_answers_fit(json_array_get(expected, i - 1), out->subject, patterns, &why))
-		i--;
-	*j = (struct cf_judgement){.verdict = CF_FAIL};
-	if (i == 0) {
-		set_reason(j, why.path, why.text);
-		name_field(j, out, &why);
-		classify(j, step, step->alternatives, json_array_get(expected, 0), out, &why);
-	}
-	json_decref(patterns);
-	if (i == 0)
-		return;
-	j->error = cf_find_error(json_array_get(answers, first), kc_is_retriable);
-	j->kind = j->error ? CF_KIND_REJECTED : CF_KIND_NO_RESPONSE;
-	if (j->error)
-		snprintf(j->reason, sizeof j->reason, "answers[%zu]: the broker returned %s (%d)", first,
-			 kw_error_name(j->error), j->error);
-	else
-		snprintf(j->reason, sizeof j->reason, "answers[%zu]: expected a response, but %s", first,
-			 why_unanswered(out));
-}
-
-struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome *out, json_t *vars)
+/* `expected` has the expanded alternatives. */
+static struct cf_judgement compare(const struct cf_step *step, json_t *expected, const struct cf_outcome *out)
 {
 	static const enum cf_verdict by_grade[] = {CF_PASS, CF_PASS_LENIENT, CF_PASS};
 	/* What a step without expectation asks is answered, and costs no connection. */
@@ -329,16 +275,7 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 	const struct cf_alternative *alternatives = step->nalternatives ? step->alternatives : &harmless;
 	size_t n = step->nalternatives ? step->nalternatives : 1;
 	struct cf_judgement j = {.verdict = CF_FAIL};
-	struct kt_err err = {0};
-	json_t *expected = expand(step, out, vars, &err);
 
-	if (!expected) {
-		j.verdict = CF_ERROR;
-		set_reason(&j, err.path, err.text);
-		return j;
-	}
-	for (size_t i = 0; i < step->nalternatives; i++)
-		adapt(json_array_get(expected, i), out);
 	for (size_t i = 0; i < n; i++) {
 		const struct cf_alternative *alt = &alternatives[i];
 		struct cf_mismatch why = {0};
@@ -370,8 +307,112 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 			classify(&j, step, alt, json_array_get(expected, i), out, &why);
 		}
 	}
-	if (j.verdict == CF_FAIL && step->verb && strcmp(step->verb->name, "race") == 0)
-		classify_race(&j, step, expected, out);
+	return j;
+}
+
+/* ---- a second look at a failure ----
+ *
+ * A comparison stops at the first difference. If that one is harmless, it must not hide another, so the response is
+ * compared again without the harmless part (excused.h). */
+
+static void take_other_difference(struct cf_judgement *j, const struct cf_judgement *other)
+{
+	if (other->kind != j->kind || other->error != j->error || strcmp(other->field, j->field) != 0)
+		*j = *other;
+}
+
+/* The responses of a race have no order, so the first one that is missing or has an error is named. */
+static void blame_racer(struct cf_judgement *j, const struct cf_outcome *out)
+{
+	json_t *answer;
+	size_t i;
+
+	json_array_foreach(json_object_get(out->subject, "answers"), i, answer) {
+		int error = cf_find_error(answer, cf_is_obstacle_error);
+
+		if (!error && !json_is_null(answer))
+			continue;
+		*j = (struct cf_judgement){.verdict = CF_FAIL, .kind = error ? CF_KIND_REJECTED : CF_KIND_NO_RESPONSE,
+					   .error = error, .resource_error = error};
+		if (error)
+			snprintf(j->reason, sizeof j->reason, "answers[%zu]: the broker returned %s (%d)", i,
+				 kw_error_name(error), error);
+		else
+			snprintf(j->reason, sizeof j->reason, "answers[%zu]: expected a response, but %s", i,
+				 why_unanswered(out));
+		return;
+	}
+}
+
+static void look_past_errors(struct cf_judgement *j, const struct cf_step *step, json_t *expected,
+			     const struct cf_outcome *out)
+{
+	bool is_race = strcmp(step->verb->name, "race") == 0;
+	struct cf_outcome rest = *out;
+	struct cf_judgement other;
+
+	if (cf_is_obstacle_error(cf_error_code(out->subject)))
+		return;
+	rest.subject = cf_mark_undecided(out->subject, is_race);
+	if (!rest.subject)
+		return;
+	if (is_race && j->kind != CF_KIND_WRONG_CONNECTION) { /* of a missing response, too */
+		rest.answered = true;
+		rest.fate = CF_NO_CONNECTION;
+	}
+	other = compare(step, expected, &rest);
+	json_decref(rest.subject);
+	if (other.verdict == CF_FAIL) {
+		take_other_difference(j, &other);
+		j->resource_error = 0;
+		j->is_unrelated = true;
+	} else if (is_race) {
+		blame_racer(j, out);
+	}
+}
+
+static void look_past_lag(struct cf_judgement *j, const struct cf_step *step, json_t *expected,
+			  const struct cf_outcome *out)
+{
+	json_t *prefixes = cf_expect_prefixes(expected, out->subject);
+	struct cf_judgement other;
+
+	if (!prefixes)
+		return;
+	other = compare(step, prefixes, out);
+	json_decref(prefixes);
+	if (other.verdict == CF_FAIL)
+		take_other_difference(j, &other);
+	j->is_behind = other.verdict != CF_FAIL;
+}
+
+/* A subject without error codes is a part of a resource, or is missing because of an error of the whole response. */
+static int resource_error(const struct cf_outcome *out)
+{
+	return cf_find_error(cf_mentions(out->subject, "errorCode") ? out->subject : out->body, cf_is_obstacle_error);
+}
+
+struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome *out, json_t *vars)
+{
+	struct cf_judgement j = {.verdict = CF_ERROR};
+	struct kt_err err = {0};
+	json_t *expected = expand(step, out, vars, &err);
+
+	if (!expected) {
+		set_reason(&j, err.path, err.text);
+		return j;
+	}
+	for (size_t i = 0; i < step->nalternatives; i++)
+		adapt(json_array_get(expected, i), out);
+	j = compare(step, expected, out);
+	if (j.verdict != CF_PASS)
+		j.resource_error = resource_error(out);
+	if (j.verdict == CF_FAIL && step->verb && !json_object_get(out->evidence, "unreadable")) {
+		if (cf_step_reads_log(step) && !j.error && !j.resource_error)
+			look_past_lag(&j, step, expected, out);
+		else
+			look_past_errors(&j, step, expected, out);
+	}
 	json_decref(expected);
 	return j;
 }

@@ -3,7 +3,7 @@
 #define KASSAY_CONFORMANCE_JUDGE_H
 
 #include "conformance/suite/step.h"
-#include "conformance/base/verdict.h"
+#include "conformance/base/attempts.h"
 
 extern const char *const cf_fate_words[];   /* by enum cf_fate */
 
@@ -11,9 +11,14 @@ struct cf_judgement {
 	enum cf_verdict verdict;
 	char reason[1000];        /* why it is not a pass, else "" */
 	enum cf_kind kind;
-	enum cf_kind consequence; /* that the step or its case names for a wrong value or an accepted request */
+	enum cf_kind found_as;    /* the kind before the consequence that the case names has replaced it */
 	char field[100];          /* name of the response field that differs, without its path, or "" */
 	int error;                /* the unexpected error code, or 0 */
+	int resource_error;       /* a retriable error or a denial of the resource that differs, or 0 */
+	bool is_unrelated;        /* only other resources of the response have such an error */
+	bool is_behind;           /* a read shows a correct prefix of the expected log */
+	enum cf_obstacle obstacle;   /* that explains the result (obstacles.h) */
+	char excuse[500];         /* the reason if that obstacle decides; "" if it is the same */
 	bool is_limited;          /* unsupported because of a setting of the cluster */
 	bool is_side_check;       /* of a step that failed: the case can go on */
 	bool completed;           /* of a case: it ran to its end */

@@ -4,14 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void no_row(void *arg, json_t *row, size_t done, size_t of)
-{
-	(void)arg;
-	(void)row;
-	(void)done;
-	(void)of;
-}
-
 /* The broker ended badly, which explains whatever else failed; says when it was gone. */
 static void died(struct cf_mishap *mishap, const struct kt_err *end, json_t *rows)
 {
@@ -64,7 +56,7 @@ static json_t *run(const struct cf_killer *killer, const char *mutant, int level
 	struct cf_target target = {0};
 	struct cf_runner runner = {
 		.suite = killer->suite, .target = &target, .items = items, .jobs = killer->jobs, .seed = killer->seed,
-		.strict = true, .stop = killer->stop, .on_row = no_row,
+		.strict = true, .stop = killer->stop,
 	};
 	struct kt_err end = {0};
 	json_t *rows = NULL;

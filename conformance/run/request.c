@@ -156,7 +156,7 @@ static void note_exchange(const struct cf_request *request, const struct cf_outc
 	if (run && cf_find_error(out->body, kc_is_retriable)) {
 		json_decref(run->struck_exchange);
 		run->struck_exchange = json_copy(out->evidence);
-		run->obstacles.struck = request->link;
+		run->struck = request->link;
 	} else if (run) {
 		json_object_set_new(run->served, kw_api_name(request->port.api), json_true());
 	}

@@ -8,6 +8,7 @@
  *	 "requirements": {"records.crc": {"level", "origin", "source", "text"}},
  *	 "cases": [{"id", "case", "family", "title", "file", "requirements": [..], "level", "verdict", "reason",
  *	            "kind", "field", "errorCode", "lacks", "when", "clients", "api", "version" (where they apply),
+ *	            "attempts": [{"verdict", "reason", "obstacle", "alone"}] (those that did not decide),
  *	            "alternative", "ms", "steps": [{"verb", "path", "verdict", "reason", "alternative", "grade",
  *	            "connection", "ms", "expected", "got", "api", "version", "request", "response", "requestHex",
  *	            "responseHex", "unreadable"}]}]}
@@ -44,6 +45,8 @@ enum cf_kind cf_row_kind(json_t *row);
 void cf_row_set_kind(json_t *row, enum cf_kind kind);
 /* Gives a row without a kind the one that its verdict implies, and removes the kind of a pass. */
 void cf_row_settle_kind(json_t *row);
+/* Makes a failure that cannot be confirmed inconclusive. */
+void cf_row_leave_open(json_t *row);
 /* How a row counts for the exit code, JUnit and TAP: its verdict, unless a baseline changes that (baseline.h). */
 enum cf_verdict cf_row_outcome(json_t *row);
 /* The step that gave the row its verdict; NULL if it has no steps. Borrowed. */

@@ -111,6 +111,8 @@ static int find_coordinator(struct cf_run *run, struct cf_destination to, struct
 		     &response, err);
 	if (cf_error_code(response) && !run->watcher && !run->undo_error) /* undo runs without a watcher */
 		run->undo_error = cf_error_code(response);
+	if (kc_is_retriable(cf_error_code(response)))
+		cf_meet(run, CF_OBSTACLE_TIMEOUT, "the coordinator is not available");
 	if (cf_error_code(response))
 		kt_fail(err, may_pass(cf_error_code(response)) ? KT_ENET : KT_ECORRUPT,
 			"FindCoordinator for \"%s\" returned %s", to.name, cf_error_text(response, why, sizeof why));

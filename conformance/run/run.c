@@ -28,6 +28,19 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 	add_member_ids(run);
 }
 
+void cf_meet(struct cf_run *run, enum cf_obstacle obstacle, const char *format, ...)
+{
+	va_list ap;
+
+	if (cf_is_blocked(run))
+		return;
+	run->met.obstacle = obstacle;
+	va_start(ap, format);
+	vsnprintf(run->met.reason, sizeof run->met.reason, format, ap);
+	va_end(ap);
+	kt_clean(run->met.reason);
+}
+
 void cf_run_fini(struct cf_run *run)
 {
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,

@@ -33,9 +33,8 @@ int cf_level_at(struct cf_link *link);
 /* Whether the target has and allows everything that the instance needs. If not, *j gets the verdict. */
 bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j);
 
-/* Runs an instance on a target and gives its row of result.json: id, verdict, reason, steps. evidence of the steps has
- * all bytes. index makes names unique in a run. */
-json_t *cf_instance_run(const struct cf_instance *instance, const struct cf_target *target, const char *run_name,
-			size_t index, uint64_t seed);
+/* Makes one attempt of run->instance, and gives its row of result.json: id, verdict, reason, steps. evidence of the
+ * steps has all bytes. run->trail must be the calling thread's. */
+json_t *cf_instance_run(struct cf_run *run, uint64_t seed, struct cf_attempt *attempt);
 
 #endif

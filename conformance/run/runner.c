@@ -8,21 +8,22 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/crash.h"
-#include "conformance/run/doubt.h"
 #include "conformance/run/leftovers.h"
 #include "conformance/run/pace.h"
 #include "conformance/run/redact.h"
+#include "conformance/run/trial.h"
 #include "conformance/suite/access.h"
 
 enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25, REPEAT_JOBS_DIVISOR = 4 };
 
-struct attempts {
-	int count;
-	enum cf_doubt doubt;         /* about the last one; the row is held back meanwhile */
-	enum cf_doubt confirmed;     /* the doubt that remained when the case ran alone */
-	bool was_slow;               /* the last one needed a client's patience */
+struct progress {
+	struct cf_trial trial;
+	bool awaits_repeat;          /* the row is held back meanwhile */
+	bool is_example;             /* its obstacle persisted when it ran alone */
+	bool was_slow;               /* the last attempt needed a client's patience */
 	int topic_error;             /* of its trail */
 	bool queued;                 /* for a repeat beside others */
+	bool was_queued;
 	bool reported;
 };
 
@@ -40,33 +41,9 @@ struct work {
 	bool tested_lost;            /* the tested broker was lost, and not only another one of its cluster */
 	bool investigating;          /* rows may still be replaced, so they are held back */
 	bool *suspect;               /* of each item: it was running when the target was lost */
-	struct attempts *attempts;   /* of each item */
+	struct progress *progress;   /* of each item */
 	json_t **rows;
 };
-
-static json_t *disabled_row(const struct cf_item *item)
-{
-	char reason[200];
-
-	if (strcmp(item->disabled_by, CF_NOT_DESTRUCTIVE) == 0)
-		snprintf(reason, sizeof reason, "%s", item->disabled_by);
-	else
-		snprintf(reason, sizeof reason, "skipped by the pattern \"%.140s\" in --skip or in the profile",
-			 item->disabled_by);
-	return json_pack("{s:s, s:s, s:o, s:s, s:i, s:[]}", "id", item->instance.id, "verdict", "disabled", "reason",
-			 cf_clean_json(reason), "alternative", "", "ms", 0, "steps");
-}
-
-json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, const char *run_name, size_t index,
-		    uint64_t seed, bool strict)
-{
-	json_t *row = item->disabled ? disabled_row(item)
-				     : cf_instance_run(&item->instance, target, run_name, index, seed);
-
-	cf_row_describe(row, &item->instance);
-	cf_policy(row, target->profile, strict);
-	return row;
-}
 
 static void report_rows(struct work *work)
 {
@@ -75,10 +52,11 @@ static void report_rows(struct work *work)
 	for (size_t i = 0; i < work->next && !work->lost && !work->investigating; i++) {
 		if (!work->rows[i] && !runner->unordered)
 			break;
-		if (!work->rows[i] || work->attempts[i].reported || work->attempts[i].doubt)
+		if (!work->rows[i] || work->progress[i].reported || work->progress[i].awaits_repeat)
 			continue;
-		work->attempts[i].reported = true;
-		runner->on_row(runner->arg, work->rows[i], ++work->told, runner->items.n);
+		work->progress[i].reported = true;
+		if (runner->on_row)
+			runner->on_row(runner->arg, work->rows[i], ++work->told, runner->items.n);
 	}
 }
 
@@ -95,19 +73,18 @@ static bool target_is_lost(const struct cf_runner *runner, size_t i, json_t *row
 }
 
 /* Runs an item and stores its row. If the target was lost meanwhile, the item becomes a suspect. */
-static void run_item(struct work *work, size_t i)
+static void run_item(struct work *work, size_t i, bool is_alone)
 {
 	const struct cf_runner *runner = work->runner;
 	const struct cf_item *item = &runner->items.v[i];
-	struct attempts *attempts = &work->attempts[i];
-	char run_name[CF_RUN_NAME_SIZE + 20];
+	struct progress *progress = &work->progress[i];
 	struct cf_trail trail;
 	bool down, lost;
 	json_t *row;
 
-	snprintf(run_name, sizeof run_name, attempts->count ? "%s-again%d" : "%s", runner->name, attempts->count);
 	cf_trail_begin(&trail, runner->target);
-	row = cf_item_run(item, runner->target, run_name, i, runner->seed, runner->strict);
+	cf_trial_run(&progress->trial, is_alone, &trail);
+	row = cf_trial_row(&progress->trial);
 	lost = target_is_lost(runner, i, row);
 	/* A case that changes the cluster may stop the broker on purpose. */
 	down = runner->supervised && !cf_case_changes_cluster(item->instance.cas) &&
@@ -119,14 +96,11 @@ static void run_item(struct work *work, size_t i)
 	cf_trail_end(&trail);
 
 	pthread_mutex_lock(&work->lock);
-	if (attempts->doubt)
-		cf_doubt_carry_over(row, work->rows[i], attempts->doubt);
 	json_decref(work->rows[i]);
 	work->rows[i] = row;
-	*attempts = (struct attempts){.count = attempts->count + 1, .was_slow = trail.was_slow,
-				      .topic_error = trail.topic_error};
-	if (runner->supervised && !item->instance.cas->destructive)
-		attempts->doubt = cf_doubt_of(row, &trail, runner->strict);
+	progress->awaits_repeat = cf_trial_decision(&progress->trial).action != CF_DONE;
+	progress->was_slow = trail.was_slow;
+	progress->topic_error = trail.topic_error;
 	work->suspect[i] = lost || down;
 	work->lost |= lost || down;
 	work->down |= down;
@@ -147,10 +121,11 @@ static bool take_queued(struct work *work, size_t *i)
 	bool taken;
 
 	pthread_mutex_lock(&work->lock);
-	for (*i = 0; *i < work->next && !work->attempts[*i].queued;)
+	for (*i = 0; *i < work->next && !work->progress[*i].queued;)
 		++*i;
 	taken = *i < work->next && !work->lost && !*work->runner->stop;
-	work->attempts[*i].queued = false;
+	work->progress[*i].was_queued |= taken;
+	work->progress[*i].queued = false;
 	pthread_mutex_unlock(&work->lock);
 	return taken;
 }
@@ -193,7 +168,7 @@ static void *work_off(void *arg)
 	size_t i;
 
 	while (work->repeating ? take_queued(work, &i) : take_item(work, &i)) {
-		run_item(work, i);
+		run_item(work, i, false);
 		if (retires(work, i))
 			break;
 	}
@@ -257,9 +232,8 @@ static bool crashes_alone(struct cf_runner *runner, struct work *work, size_t i)
 {
 	json_t *alone;
 
-	work->attempts[i].doubt = CF_NO_DOUBT;
 	work->lost = false;
-	run_item(work, i);
+	run_item(work, i, false);
 	if (!work->lost)
 		return false;
 	alone = json_pack("[O]", work->rows[i]);
@@ -308,79 +282,84 @@ static void handle_loss(struct cf_runner *runner, struct work *work)
 		json_object_del(work->rows[i], CF_LAST_REQUEST);
 		work->suspect[i] = false;
 		if (cf_flag(work->rows[i], "crashed"))
-			work->attempts[i].doubt = CF_NO_DOUBT;
+			work->progress[i].awaits_repeat = false;
 	}
 	work->lost = work->down = work->tested_lost = work->investigating = false;
 	report_rows(work);
 }
 
-/* ---- results in doubt (doubt.h) ---- */
+/* ---- repeats of one case at a time (base/attempts.h) ---- */
 
 static bool can_go_on(const struct cf_runner *runner)
 {
 	return !*runner->stop && !runner->stopped[0];
 }
 
-static bool is_confirmed(const struct work *work, size_t i)
+static enum cf_alone alone_rule(const struct progress *progress)
 {
-	enum cf_doubt doubt = work->attempts[i].doubt;
+	return cf_obstacles[cf_trial_last(&progress->trial)->obstacle].alone;
+}
 
-	for (size_t k = 0; doubt != CF_DOUBT_ROOM && k < work->next; k++)
-		if (work->attempts[k].confirmed == doubt && cf_doubt_is_same(work->rows[i], work->rows[k]))
+static bool has_example(const struct work *work, const struct progress *progress)
+{
+	for (size_t k = 0; alone_rule(progress) == CF_ALONE_EXAMPLE && k < work->next; k++)
+		if (work->progress[k].is_example && cf_trials_are_alike(&progress->trial, &work->progress[k].trial))
 			return true;
 	return false;
 }
 
-/* A repeat on a user's own topic could store more invalid samples there than the report lists. */
-static bool can_repeat(const struct cf_runner *runner, size_t i)
+/* If an obstacle does not recur, most cases like this one will pass too. They get one attempt, a few at a time. */
+static void queue_similar(struct work *work, const struct progress *first)
 {
-	return can_go_on(runner) && !runner->items.v[i].instance.cas->named_topic;
-}
+	for (size_t i = 0; i < work->next; i++) {
+		struct progress *other = &work->progress[i];
 
-/* An example did not recur, so most cases like it will pass too. They get one quicker attempt, a few at a time. */
-static void repeat_similar(struct work *work, enum cf_doubt doubt, json_t *example)
-{
-	const struct cf_runner *runner = work->runner;
-
-	for (size_t i = 0; i < work->next; i++)
-		work->attempts[i].queued = work->attempts[i].doubt == doubt && work->attempts[i].count == 1 &&
-					   can_repeat(runner, i) && !runner->items.v[i].staggered &&
-					   (doubt == CF_DOUBT_ROOM || cf_doubt_is_same(example, work->rows[i]));
-	work->repeating = true;
-	run_shared(work, work->jobs / REPEAT_JOBS_DIVISOR);
-	work->repeating = false;
+		other->queued = other != first && other->awaits_repeat && !other->was_queued &&
+				!work->runner->items.v[i].staggered && alone_rule(other) == alone_rule(first) &&
+				(alone_rule(first) == CF_ALONE_EACH ||
+				 cf_trials_are_alike(&first->trial, &other->trial));
+	}
 }
 
 /* If patience was all that the case needed, the rest of the run keeps it. */
 static void repeat_alone(struct cf_runner *runner, struct work *work, size_t i)
 {
 	struct cf_limits *limits = runner->target->limits;
-	struct attempts *attempts = &work->attempts[i];
-	json_t *example = json_incref(work->rows[i]);
-	enum cf_doubt doubt = attempts->doubt;
-	bool was_patient = limits->patient;
+	struct progress *progress = &work->progress[i];
+	bool was_patient = limits->patient, has_passed;
 
+	queue_similar(work, progress);
 	limits->patient = true;
-	run_item(work, i);
-	attempts->confirmed = attempts->doubt;
-	if (!attempts->doubt)
-		repeat_similar(work, doubt, example);
-	limits->patient = was_patient || (attempts->was_slow && !attempts->doubt);
-	json_decref(example);
+	run_item(work, i, true);
+	has_passed = alone_rule(progress) == CF_ALONE_NONE;
+	progress->is_example = !has_passed && !progress->awaits_repeat && !cf_trial_decision(&progress->trial).doubt;
+	if (has_passed) {
+		work->repeating = true;
+		run_shared(work, work->jobs / REPEAT_JOBS_DIVISOR);
+		work->repeating = false;
+	}
+	limits->patient = was_patient || (progress->was_slow && has_passed);
 	if (work->lost)
 		handle_loss(runner, work);
 }
 
-static void settle_doubts(struct cf_runner *runner, struct work *work)
+static void finish_repeats(struct cf_runner *runner, struct work *work)
 {
 	for (size_t i = 0; i < work->next; i++) {
-		if (!work->attempts[i].doubt)
-			continue;
-		if (!is_confirmed(work, i) && can_repeat(runner, i))
+		struct progress *progress = &work->progress[i];
+
+		while (progress->awaits_repeat && can_go_on(runner) && !has_example(work, progress))
 			repeat_alone(runner, work, i);
-		else if (!is_confirmed(work, i) && work->attempts[i].doubt != CF_DOUBT_CLOSE)
-			cf_doubt_leave_open(work->rows[i]);
-		work->attempts[i].doubt = CF_NO_DOUBT;
+		if (!progress->awaits_repeat)
+			continue;
+		if (has_example(work, progress)) {
+			cf_trial_confirm(&progress->trial);
+			json_decref(work->rows[i]);
+			work->rows[i] = cf_trial_row(&progress->trial);
+		} else {
+			cf_row_leave_open(work->rows[i]);
+		}
+		progress->awaits_repeat = false;
 		report_rows(work);
 	}
 }
@@ -397,7 +376,8 @@ static void run_sanity(struct work *work)
 	work->investigating = true;
 	do {
 		changes = limits->ceiling_changes;
-		run_item(work, 0);
+		cf_trial_forget(&work->progress[0].trial);
+		run_item(work, 0, false);
 		json_t *step = cf_row_decisive_step(work->rows[0]);
 
 		if (changes == limits->ceiling_changes && json_object_get(step, "unreadable"))
@@ -425,7 +405,7 @@ static void stop_unless_sane(struct cf_runner *runner, json_t *first, int topic_
 	if (rejection) {
 		const char *detail = cf_text(cf_at(rejection, "recordErrors[0]"), "batchIndexErrorMessage");
 
-		cf_doubt_leave_open(first);
+		cf_row_leave_open(first);
 		snprintf(runner->stopped, sizeof runner->stopped,
 			 "Nothing can be tested: the broker rejects a plain text record with %s%s%.300s. If a record "
 			 "validator does that, exempt the topics %s* from it, or test the validator with --policy.",
@@ -456,10 +436,10 @@ static void begin_supervised(struct cf_runner *runner, struct work *work)
 		if (work->lost)
 			handle_loss(runner, work);
 		work->investigating = true;
-		settle_doubts(runner, work);
+		finish_repeats(runner, work);
 		work->investigating = false;
 		if (can_go_on(runner))
-			stop_unless_sane(runner, work->rows[0], work->attempts[0].topic_error);
+			stop_unless_sane(runner, work->rows[0], work->progress[0].topic_error);
 		report_rows(work);
 	}
 	runner->target->limits->learns_versions = false;
@@ -480,12 +460,14 @@ json_t *cf_runner_run(struct cf_runner *runner)
 	size_t n = runner->items.n;
 	struct work work = {.runner = runner, .jobs = runner->jobs, .rows = calloc(n + 1, sizeof(json_t *)),
 			    .suspect = calloc(n + 1, sizeof(bool)),
-			    .attempts = calloc(n + 1, sizeof(struct attempts))};
-	bool allocated = work.rows && work.suspect && work.attempts;
+			    .progress = calloc(n + 1, sizeof(struct progress))};
+	bool allocated = work.rows && work.suspect && work.progress;
 	json_t *rows = json_array();
 
 	cf_run_name_new(runner->name);
 	pthread_mutex_init(&work.lock, NULL);
+	for (size_t i = 0; allocated && i < n; i++)
+		work.progress[i].trial = (struct cf_trial){.runner = runner, .index = i};
 	if (allocated && runner->supervised && can_go_on(runner))
 		begin_supervised(runner, &work);
 	while (allocated && work.next < n && can_go_on(runner)) {
@@ -493,17 +475,31 @@ json_t *cf_runner_run(struct cf_runner *runner)
 		run_shared(&work, work.end - work.next > 1 ? work.jobs : 1);
 		if (work.lost)
 			handle_loss(runner, &work);
-		settle_doubts(runner, &work);
+		finish_repeats(runner, &work);
 	}
 	if (allocated && runner->supervised && can_go_on(runner))
 		check_peers(runner);
-	for (size_t i = 0; i < work.next; i++)
+	for (size_t i = 0; i < work.next; i++) {
 		json_array_append_new(rows, work.rows[i]);
+		cf_trial_forget(&work.progress[i].trial);
+	}
 	free(work.rows);
 	free(work.suspect);
-	free(work.attempts);
+	free(work.progress);
 	pthread_mutex_destroy(&work.lock);
 	return rows;
+}
+
+json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, uint64_t seed, bool strict)
+{
+	static const volatile sig_atomic_t never;
+	struct cf_item copy = *item;
+	struct cf_runner runner = {.target = target, .items = {&copy, 1}, .jobs = 1, .seed = seed, .strict = strict,
+				   .stop = target->limits->stop ? target->limits->stop : &never};
+	json_t *rows = cf_runner_run(&runner), *row = json_incref(json_array_get(rows, 0));
+
+	json_decref(rows);
+	return row;
 }
 
 void cf_runner_sweep(const struct cf_runner *runner, json_t *rows)

@@ -54,8 +54,8 @@ bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selectio
 /* Whether the items have cases that change the cluster, and none that does not announce it. */
 bool cf_selects_only_cluster_wide(const struct cf_items *items);
 
-/* Is told of every row in order, as soon as it and those before it are there. A row in doubt (doubt.h) comes later.
- * Called from one thread at a time. */
+/* Is told of every row in order, as soon as it and those before it are there. A row that awaits a repeat comes
+ * later. Called from one thread at a time. */
 typedef void cf_row_fn(void *arg, json_t *row, size_t done, size_t of);
 
 struct cf_runner {
@@ -67,7 +67,7 @@ struct cf_runner {
 	uint64_t seed;
 	bool strict;
 	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
-	cf_row_fn *on_row;
+	cf_row_fn *on_row;                   /* may be NULL */
 	void *arg;
 	bool unordered;                      /* on_row does not wait for earlier rows */
 	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */
@@ -81,10 +81,8 @@ json_t *cf_runner_run(struct cf_runner *runner);
 /* Deletes what the cases have left, and withdraws the warnings in `rows` that this makes untrue. */
 void cf_runner_sweep(const struct cf_runner *runner, json_t *rows);
 
-/* The row of one item, run on a target unless it is disabled, with the verdict that profile and options make of what
- * was found. run_name, index and seed as for cf_instance_run(). */
-json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, const char *run_name, size_t index,
-		    uint64_t seed, bool strict);
+/* The row of one item, as a run of only that item gives it. */
+json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, uint64_t seed, bool strict);
 
 /* Returns a new array with one row for each invariant that the cases of `rows` violated, unless it is skipped. */
 json_t *cf_invariant_rows(json_t *rows, const struct cf_profile *profile, const struct kt_list *skip);

@@ -8,7 +8,7 @@
 #include "conformance/base/ids.h"
 #include "conformance/base/portable.h"
 #include "conformance/suite/case.h"
-#include "conformance/target/target.h"
+#include "conformance/target/trail.h"
 #include "lib/text/random.h"
 
 enum cf_role { CF_TO_BROKER, CF_TO_CONTROLLER, CF_TO_LEADER, CF_TO_GROUP, CF_TO_TRANSACTION };
@@ -37,38 +37,12 @@ struct cf_pending {
 /* Prefix of the reason of a case that needs --cluster-wide. */
 #define CF_NOT_CLUSTER_WIDE "cluster-wide: runs only with --cluster-wide"
 
-/* Circumstances of the current step that can override its verdict; set by watch.c. */
-struct cf_obstacles {
-	char blocked[400];	   /* why the send guard stopped a request, or "" */
-	enum cf_kind blocked_as;   /* the kind of the case's result in that event */
-	char denied[500];	   /* the ACL or policy that denied a request, or "" */
-	int denial;		   /* the error code of that policy, or 0 */
-	bool topics_denied;	   /* that request was a CreateTopics, and none of its topics was created */
-	bool over_quota;	   /* a mutation quota rejected all of the last request */
-	bool quota_awaited;	   /* the step has given up waiting for that quota */
-	char limit[300];	   /* a broker limit that the request ran into */
-	const char *limited_field; /* the response field that shows it; NULL if there was no limit */
-	const char *unmet_need;	   /* a setting that the step's verb needs and the target lacks, or NULL */
-	int retriable;		   /* a retriable error code in the last response, or 0 */
-	struct cf_link *struck;	   /* on which run->struck_exchange took place, or NULL */
-	bool throttled;		   /* a quota rejected the last request or emptied its response */
-	bool missed_leader;	   /* the request relied on an assignment that the cluster does not allow */
-	bool too_slow;		   /* the kit missed a deadline of the protocol */
-	bool reordered;		   /* a real client has reordered its own records */
-	const char *tolerated;	   /* what the step has put up with, as clients do; or NULL */
+/* The obstacle that the requests of the current step have met last. obstacles.c decides whether it explains anything.
+ */
+struct cf_sighting {
+	enum cf_obstacle obstacle;
+	char reason[500];
 };
-
-/* Keeps the current request from being sent. */
-__attribute__((format(printf, 3, 4))) static inline void cf_block(struct cf_obstacles *seen, enum cf_kind kind,
-								  const char *format, ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	vsnprintf(seen->blocked, sizeof seen->blocked, format, ap);
-	va_end(ap);
-	seen->blocked_as = kind;
-}
 
 struct cf_run {
 	const struct cf_target *target;
@@ -110,27 +84,48 @@ struct cf_run {
 	json_t *permissions;		  /* the accesses that the broker has permitted, as keys */
 	json_t *violations;		  /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher; /* of all links, or NULL */
-	struct cf_obstacles obstacles;
-	json_t *struck_exchange;  /* evidence of the last request that got a retriable error, or NULL */
-	json_t *served;		  /* the APIs that have responded without one, as keys */
-	int attempt;		  /* of the case, from 1 */
-	bool error_has_passed;	  /* the request that failed the case did not get its retriable error again */
-	bool unrestored;	  /* undo could not revert a cluster-wide change */
-	bool left_only_topics;	  /* all that undo could not do was to delete a topic */
-	int undo_error;		  /* the first error code that undo got, or 0 */
-	int setup_api;		  /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
-	int setup_error;	  /* with which the broker rejected the last topic of the set-up, or 0 */
-	bool setup_is_plain;	  /* that topic asked for no more than that of the sanity case */
-	bool adapts_creation;	  /* this step's CreateTopics was denied as written (creation.h) */
-	json_t *leaders;	  /* ids of the brokers that lead the topics of the set-up */
-	bool misplaced;		  /* the case configures or observes a broker that does not lead its topics */
-	bool skips_side_checks;	  /* because one has failed */
-	int resent_after;	  /* the last error that made a producer resend requests in flight, or 0 */
-	bool may_have_duplicates; /* such a producer had no idempotence */
-	FILE *journal;		  /* see journal.h; NULL until the case changes the cluster */
-	int64_t observed_from;	  /* where in the observation channel the case begins, -1 = it does not look */
-	int level;		  /* of metadata.version before the case, -1 = it did not move it */
+	const struct cf_trail *trail;	  /* of the thread, if the run is an instance's */
+	struct cf_sighting met;		  /* see cf_meet() */
+	const char *tolerated;		  /* what the step has put up with, as clients do; or NULL */
+	struct cf_link *struck;		  /* on which a request of the step got a retriable error, or NULL */
+	json_t *struck_exchange;	  /* the evidence of that request */
+	json_t *served;			  /* the APIs that have responded without one, as keys */
+	bool is_repeat;			  /* the case has had an earlier attempt */
+	bool unrestored;		  /* undo could not revert a cluster-wide change */
+	bool left_only_topics;		  /* all that undo could not do was to delete a topic */
+	int undo_error;			  /* the first error code that undo got, or 0 */
+	int setup_api;			  /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
+	int setup_error;		  /* with which the broker rejected the last topic of the set-up, or 0 */
+	bool setup_is_plain;		  /* that topic asked for no more than that of the sanity case */
+	bool adapts_creation;		  /* this step's CreateTopics was denied as written (creation.h) */
+	json_t *leaders;		  /* ids of the brokers that lead the topics of the set-up */
+	bool misplaced;			  /* the case configures or observes a broker that does not lead its topics */
+	bool skips_side_checks;		  /* because one has failed */
+	int resent_after;		  /* the last error that made a producer resend requests in flight, or 0 */
+	bool may_have_duplicates;	  /* such a producer had no idempotence */
+	FILE *journal;			  /* see journal.h; NULL until the case changes the cluster */
+	int64_t observed_from;		  /* where in the observation channel the case begins, -1 = it does not look */
+	int level;			  /* of metadata.version before the case, -1 = it did not move it */
 };
+
+/* Whether the send guard has stopped a request of the current step. */
+static inline bool cf_is_blocked(const struct cf_run *run)
+{
+	return run->met.obstacle == CF_OBSTACLE_GUARD || run->met.obstacle == CF_OBSTACLE_FOREIGN_ID;
+}
+
+/* Whether an ACL or a policy has denied one. */
+static inline bool cf_is_denied(const struct cf_run *run)
+{
+	enum cf_obstacle met = run->met.obstacle;
+
+	return met == CF_OBSTACLE_DENIAL || met == CF_OBSTACLE_UNCLEAR_DENIAL || met == CF_OBSTACLE_TOPIC_DENIAL ||
+	       met == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL;
+}
+
+/* Notes an obstacle. One of the guard keeps the step's requests from being sent, and stays. */
+__attribute__((format(printf, 3, 4))) void cf_meet(struct cf_run *run, enum cf_obstacle obstacle, const char *format,
+						   ...);
 
 /* A number in 0..2^64-1; the sequence depends on the seed of the run and the instance alone. */
 static inline uint64_t cf_random(struct cf_run *run)

@@ -223,9 +223,9 @@ static int await(struct cf_run *run, const char *name, int partitions, struct kt
 	int64_t deadline = kc_now_ms() + cf_profile_wait(run->target->profile, READY_WAIT);
 	struct kt_err why = {0};
 
-	run->obstacles.denied[0] = '\0';
+	run->met = (struct cf_sighting){0};
 	while (!serves(run, name, partitions, &why)) {
-		if (why.code == KT_EABSENT || run->obstacles.denied[0])
+		if (why.code == KT_EABSENT || cf_is_denied(run))
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
 		if (!cf_retry_until(deadline) || why.code == KT_ECORRUPT ||
 		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
@@ -302,7 +302,7 @@ static bool misses_tested_broker(const struct cf_run *run)
 	const struct cf_case *cas = run->instance->cas;
 
 	if (cf_target_assigns(run->target) ||
-	    (!cf_case_changes_cluster(cas) && !cf_mentions(cas->doc.root, "observed")))
+	    (!cf_case_changes_cluster(cas) && !cas->traits.observes_broker))
 		return false;
 	for (size_t i = 0; i < json_array_size(run->leaders); i++)
 		if (json_integer_value(json_array_get(run->leaders, i)) != run->target->broker_id)

@@ -10,7 +10,6 @@
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
 #include "conformance/target/new_topic.h"
-#include "lib/client/retry.h"
 
 enum { PERMISSION_SIZE = 400 };
 
@@ -68,13 +67,12 @@ static bool produces_to_named_topic(const struct cf_run *run, const struct cf_ac
 static void guard_access(void *arg, const struct cf_access *access)
 {
 	struct cf_run *run = arg;
-	struct cf_obstacles *seen = &run->obstacles;
 
 	if (access->writes && is_foreign(run, access) && !produces_to_named_topic(run, access))
-		cf_block(seen, CF_KIND_SKIPPED,
-			 CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s), which " CF_CLUSTER_WIDE_RISK,
-			 access->api == CF_CONTROL ? "a control request" : kw_api_name(access->api),
-			 cf_resource_name(access->resource), *access->name ? " " : "", access->name);
+		cf_meet(run, CF_OBSTACLE_GUARD,
+			CF_NOT_CLUSTER_WIDE " (blocked %s on %s%s%.200s), which " CF_CLUSTER_WIDE_RISK,
+			access->api == CF_CONTROL ? "a control request" : kw_api_name(access->api),
+			cf_resource_name(access->resource), *access->name ? " " : "", access->name);
 }
 
 /* The effect of a frame that cannot be decoded is unknown. It may be sent if the listener does not serve it, if it is
@@ -94,14 +92,14 @@ static void guard(struct cf_run *run, const struct cf_link *link)
 	struct kt_err why = {0};
 
 	if (cf_ids_check(&run->ids, link->frame.p, link->frame.n, &why))
-		cf_block(&run->obstacles, CF_KIND_FOREIGN_ID, "%s", why.text);
+		cf_meet(run, CF_OBSTACLE_FOREIGN_ID, "%s", why.text);
 	else if (link->request.body)
 		cf_request_access(link->request.api, link->request.body, guard_access, run);
 	else if (!may_send_malformed(link) && !other_layout)
-		cf_block(&run->obstacles, CF_KIND_SKIPPED,
-			 CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d, because it might "
-					     "change the cluster), which " CF_CLUSTER_WIDE_RISK,
-			 link->request.api);
+		cf_meet(run, CF_OBSTACLE_GUARD,
+			CF_NOT_CLUSTER_WIDE " (blocked an undecodable request with API key %d, because it might "
+					    "change the cluster), which " CF_CLUSTER_WIDE_RISK,
+			link->request.api);
 }
 
 /* Topics are recorded even for validateOnly, in case the broker ignores the flag. */
@@ -129,7 +127,7 @@ int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err)
 {
 	if (is_guarded(run))
 		cf_control_access(run->step->verb->name, args, guard_access, run);
-	return *run->obstacles.blocked ? kt_fail(err, KT_EUSAGE, "%s", run->obstacles.blocked) : 0;
+	return cf_is_blocked(run) ? kt_fail(err, KT_EUSAGE, "%s", run->met.reason) : 0;
 }
 
 /* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. The findings
@@ -154,10 +152,10 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 		json_object_del(link->request.body, "validateOnly");
 	if (is_guarded(run))
 		guard(run, link);
-	if (!*run->obstacles.blocked)
+	if (!cf_is_blocked(run))
 		cf_broker_configs_save(run, &link->request);
-	if (*run->obstacles.blocked)
-		return kt_fail(err, KT_EUSAGE, "%s", run->obstacles.blocked);
+	if (cf_is_blocked(run))
+		return kt_fail(err, KT_EUSAGE, "%s", run->met.reason);
 	cf_request_access(link->request.api, link->request.body, record_access, run);
 	return 0;
 }
@@ -213,37 +211,56 @@ static void find_operation(void *arg, const struct cf_access *access)
 	denied->outside_prefix |= !by_id && !is_own(denied->run, access->name);
 }
 
-/* The results of an admin request for each of its topics or resources. */
-static json_t *results_of(json_t *response)
+/* Kafka has no policies for what consumers and coordinators do, so a denial of these may well be a bug. */
+static bool is_beyond_policies(int api)
 {
-	json_t *results = json_object_get(response, "responses");
-
-	results = results ? results : json_object_get(response, "results");
-	return results ? results : json_object_get(response, "topics");
+	switch (api) {
+	case KW_API_Fetch:
+	case KW_API_ListOffsets:
+	case KW_API_FindCoordinator:
+	case KW_API_OffsetCommit:
+	case KW_API_OffsetFetch:
+	case KW_API_JoinGroup:
+	case KW_API_SyncGroup:
+	case KW_API_Heartbeat:
+	case KW_API_LeaveGroup:
+	case KW_API_ConsumerGroupHeartbeat:
+	case KW_API_ShareGroupHeartbeat:
+	case KW_API_ShareFetch:
+	case KW_API_ShareAcknowledge:
+	case KW_API_InitProducerId:
+	case KW_API_AddPartitionsToTxn:
+	case KW_API_AddOffsetsToTxn:
+	case KW_API_TxnOffsetCommit:
+	case KW_API_EndTxn:
+		return true;
+	default:
+		return false;
+	}
 }
 
 /* The broker's own message says what the policy demands. */
 static void describe_policy(struct cf_run *run, int api, json_t *response, int code)
 {
+	bool is_vague = cf_is_vague_denial(code) || is_beyond_policies(api);
+	enum cf_obstacle obstacle = is_vague ? CF_OBSTACLE_UNCLEAR_DENIAL : CF_OBSTACLE_DENIAL;
 	const char *message = cf_text(response, "errorMessage");
 	json_t *result;
 	size_t i;
 
-	json_array_foreach (results_of(response), i, result)
+	json_array_foreach (cf_results_of(response), i, result)
 		if (cf_error_code(result) == code)
 			message = cf_text(result, "errorMessage");
-	run->obstacles.denial = code;
-	snprintf(run->obstacles.denied, sizeof run->obstacles.denied, "%s: %s returned %s%s%s",
-		 cf_is_vague_denial(code) ? "rejected by a broker policy or because of a bug"
-					  : "denied by a broker policy",
-		 kw_api_name(api), kw_error_name(code), *message ? ": " : "", message);
-	kt_clean(run->obstacles.denied);
+	if (api == KW_API_CreateTopics || api == KW_API_CreatePartitions)
+		obstacle = is_vague ? CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL : CF_OBSTACLE_TOPIC_DENIAL;
+	cf_meet(run, obstacle, "%s: %s returned %s%s%s",
+		is_vague ? "rejected by a broker policy or because of a bug" : "denied by a broker policy",
+		kw_api_name(api), kw_error_name(code), *message ? ": " : "", message);
 }
 
 static void describe_missing_acl(struct cf_run *run, const struct cf_sent_request *request, int code)
 {
 	struct denial denied = {.run = run, .resource = CF_CLUSTER, .operation = "Describe"};
-	struct cf_obstacles *seen = &run->obstacles;
 	char pattern[80] = "";
 
 	if (code == KW_ERR_TOPIC_AUTHORIZATION_FAILED)
@@ -259,8 +276,8 @@ static void describe_missing_acl(struct cf_run *run, const struct cf_sent_reques
 	if (denied.resource != CF_CLUSTER)
 		snprintf(pattern, sizeof pattern, " %s*",
 			 denied.outside_prefix ? "" : run->target->profile->topicPrefix);
-	snprintf(seen->denied, sizeof seen->denied, "missing ACL: %s on %s%s", denied.operation,
-		 cf_resource_name(denied.resource), pattern);
+	cf_meet(run, CF_OBSTACLE_DENIAL, "missing ACL: %s on %s%s", denied.operation, cf_resource_name(denied.resource),
+		pattern);
 }
 
 /* Limits that an operator may set below the ordinary values which cases use. */
@@ -275,26 +292,20 @@ static const struct {
 
 static void check_limits(struct cf_run *run, json_t *request, json_t *response)
 {
-	struct cf_obstacles *seen = &run->obstacles;
-	char need[100];
+	char need[100], why[300];
 
-	for (size_t i = 0; i < sizeof limits / sizeof *limits && !seen->limited_field; i++) {
+	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
 		if (limits[i].error != cf_error_code(response))
 			continue;
 		snprintf(need, sizeof need, "setting:%s%lld", limits[i].condition,
 			 cf_integer(request, limits[i].field, 0));
 		if (run->target->settings_denied)
-			snprintf(seen->limit, sizeof seen->limit,
-				 "missing ACL: DescribeConfigs on Cluster; the broker returned %s, and its limit "
-				 "cannot be read",
-				 kw_error_name(limits[i].error));
-		if (run->target->settings_denied || !cf_target_has(run->target, need, seen->limit, sizeof seen->limit))
-			seen->limited_field = "errorCode";
-	}
-	/* KIP-227 allows this, and Kafka does it when its session cache is full. */
-	if (cf_integer(request, "sessionEpoch", -1) == 0 && cf_integer(response, "sessionId", -1) == 0) {
-		snprintf(seen->limit, sizeof seen->limit, "the broker declined to create a fetch session");
-		seen->limited_field = "sessionId";
+			cf_meet(run, CF_OBSTACLE_LIMIT,
+				"missing ACL: DescribeConfigs on Cluster; the broker returned %s, and its limit cannot "
+				"be read",
+				kw_error_name(limits[i].error));
+		else if (!cf_target_has(run->target, need, why, sizeof why))
+			cf_meet(run, CF_OBSTACLE_LIMIT, "%s", why);
 	}
 }
 
@@ -338,17 +349,6 @@ static int find_denial(const struct cf_run *run, const struct cf_sent_request *r
 	return code ? code : cf_creation_denial(run, request, response);
 }
 
-static bool had_no_effect(json_t *response)
-{
-	json_t *result;
-	size_t i;
-
-	json_array_foreach (results_of(response), i, result)
-		if (!cf_error_code(result))
-			return false;
-	return true;
-}
-
 static bool is_not_leader(int code)
 {
 	return code == KW_ERR_NOT_LEADER_OR_FOLLOWER;
@@ -368,7 +368,7 @@ static void check_leaders(struct cf_run *run, const struct cf_link *link, json_t
 		struct cf_link leader = cf_target_node(target, id);
 
 		if (leader.port != link->port || strcmp(leader.host, link->host) != 0)
-			run->obstacles.missed_leader = true;
+			cf_meet(run, CF_OBSTACLE_WRONG_LEADER, "another broker leads the partition");
 	}
 }
 
@@ -380,9 +380,6 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	check_limits(run, link->request.body, response);
 	if (link->stranger)
 		return;
-	run->obstacles.throttled = run->obstacles.retriable == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
-				   (link->request.api == KW_API_Fetch &&
-				    cf_integer(response, "throttleTimeMs", 0) > 0 && !cf_at(response, "responses[0]"));
 	if (link->request.api == KW_API_CreateTopics)
 		note_created_topics(run, link->request.body, response);
 	if (link->request.api == KW_API_Produce)
@@ -390,9 +387,6 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	if (proves_permission(link->request.api, response))
 		cf_request_access(link->request.api, link->request.body, note_permission, run);
 	check_leaders(run, link, response);
-	run->obstacles.over_quota =
-		run->obstacles.throttled && cf_changes_topics(link->request.api) && had_no_effect(response);
-	run->obstacles.topics_denied = denial && link->request.api == KW_API_CreateTopics && had_no_effect(response);
 	if (denial &&
 	    (!cf_is_denial(denial) || denial == KW_ERR_POLICY_VIOLATION || denial == KW_ERR_TOPIC_DELETION_DISABLED))
 		describe_policy(run, link->request.api, response, denial);
@@ -409,7 +403,6 @@ static void on_any_response(void *arg, int api, json_t *response)
 	cf_ids_learn(&run->ids, api, response);
 	if (cf_find_error(response, cf_may_have_moved))
 		json_object_clear(run->routes);
-	run->obstacles.retriable = cf_find_error(response, kc_is_retriable);
 }
 
 struct cf_watcher cf_watch(struct cf_run *run)

@@ -230,6 +230,7 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 		return obj->err->code;
 	if (steps.n == 0)
 		return kt_obj_fail(obj, "steps", KT_EUSAGE, "a case needs at least one step");
+	cas->traits = cf_traits_of(cas->topics, &cas->steps);
 	return kt_obj_done(obj);
 }
 
@@ -292,6 +293,7 @@ void cf_case_free(struct cf_case *cas)
 		return;
 	cf_steps_fini(&cas->steps);
 	cf_steps_fini(&cas->cleanup);
+	json_decref(cas->traits.configs);
 	kt_json_fini(&cas->doc);
 	free(cas->requirements);
 	free(cas->needs);

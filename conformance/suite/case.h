@@ -9,7 +9,7 @@
 #include "conformance/base/data.h"
 #include "conformance/base/workflow.h"
 #include "conformance/suite/requirement.h"
-#include "conformance/suite/step.h"
+#include "conformance/suite/traits.h"
 
 struct cf_case {
 	struct kt_json doc;
@@ -41,6 +41,7 @@ struct cf_case {
 	const struct cf_rule *rule;   /* of a --policy file, if the case was made from one */
 	const char *named_topic; /* a topic of the user that the case may produce to, or NULL */
 	struct cf_steps steps, cleanup;
+	struct cf_traits traits;
 };
 
 struct cf_instance {

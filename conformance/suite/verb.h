@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_VERB_H
 
 #include "conformance/base/kind.h"
+#include "conformance/base/obstacle.h"
 #include "lib/text/json.h"
 
 struct cf_run;
@@ -40,6 +41,7 @@ struct cf_outcome {
 	json_t *at;           /* string: the path of subject in body, if it was selected by one */
 	json_t *evidence;     /* object: request, response, what was found out on the way */
 	enum cf_kind kind;    /* of the failure that the verb reports with KT_ECORRUPT, if it knows more than that */
+	enum cf_obstacle obstacle;   /* that explains the verb's error, if only the verb can tell */
 	char field[100];      /* that is wrong in that case, or "" */
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
@@ -79,6 +81,7 @@ struct cf_verb {
 	cf_verb_fn *run;
 	bool need_expect;              /* a step without expectation asks nothing */
 	const char *help;
+	bool judges_denials;           /* a denial is among its results, and no obstacle */
 };
 
 /* Are all members known, those that are needed there, and of the right type? A string that is a variable passes for any

@@ -4,6 +4,8 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/target/resend.h"
+#include "lib/client/client.h"
+#include "lib/client/wait.h"
 
 struct cf_limits *cf_limits_new(void)
 {
@@ -24,6 +26,24 @@ void cf_limits_free(struct cf_limits *limits)
 	json_decref(limits->peers);
 	pthread_mutex_destroy(&limits->quota_queue);
 	free(limits);
+}
+
+/* The grace period lets a request in flight take effect before the clean-up begins. */
+static bool is_stopped(const void *arg)
+{
+	struct cf_limits *limits = (struct cf_limits *)arg;
+	long long never = 0;
+
+	if (!*limits->stop)
+		return false;
+	atomic_compare_exchange_strong(&limits->stopped_at, &never, kc_now_ms());
+	return kc_now_ms() - limits->stopped_at >= KC_HURRY_GRACE_MS;
+}
+
+void cf_limits_heed_signals(struct cf_limits *limits)
+{
+	if (limits && limits->stop)
+		kc_cancel_waits_if(is_stopped, limits);
 }
 
 bool cf_changes_topics(int api)

@@ -26,11 +26,15 @@ struct cf_limits {
 	atomic_llong futile_ms[3]; /* of each API with a quota: the longest wait in vain since a request last passed */
 	int64_t quota_wait_ms;	   /* for which set-up and undo wait in that queue; twice as long if patient */
 	const volatile int *stop;  /* set by a signal handler; may be NULL */
+	atomic_llong stopped_at;   /* kc_now_ms() when a wait first noticed that, or 0 */
 };
 
 /* Returns NULL if there is no memory. */
 struct cf_limits *cf_limits_new(void);
 void cf_limits_free(struct cf_limits *limits);
+
+/* Makes the calling thread's waits end shortly after a signal, until kc_cancel_waits_if(NULL, NULL). */
+void cf_limits_heed_signals(struct cf_limits *limits);
 
 /* Whether a mutation quota applies to this API. */
 bool cf_changes_topics(int api);

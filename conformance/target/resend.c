@@ -6,18 +6,22 @@
 #include "conformance/base/protocol.h"
 #include "lib/client/client.h"
 #include "lib/client/retry.h"
+#include "lib/client/wait.h"
 #include "lib/wire/errors.h"
 
 enum { PAUSE_MS = 20, PATIENCE_TIMEOUTS = 3 };
 
-/* A broker learns of a new topic some time after the controller. After the first three errors the same request is not
- * sent again, because it may have taken effect or has a stale epoch; the whole case is repeated instead. */
+/* A broker learns of a new topic some time after the controller. */
+bool cf_is_retriable(int error)
+{
+	return kc_is_retriable(error) || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
+/* After these errors the request may have taken effect, or has a stale epoch; the whole case is repeated instead. */
 bool cf_is_transient(int error)
 {
-	if (error == KW_ERR_REQUEST_TIMED_OUT || error == KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND ||
-	    error == KW_ERR_FENCED_LEADER_EPOCH)
-		return false;
-	return kc_is_retriable(error) || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+	return cf_is_retriable(error) && error != KW_ERR_REQUEST_TIMED_OUT &&
+	       error != KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND && error != KW_ERR_FENCED_LEADER_EPOCH;
 }
 
 int64_t cf_resend_deadline(int timeout_ms)
@@ -27,7 +31,7 @@ int64_t cf_resend_deadline(int timeout_ms)
 
 bool cf_retry_until(int64_t deadline)
 {
-	if (kc_now_ms() >= deadline)
+	if (kc_now_ms() >= deadline || kc_thread_is_cancelled())
 		return false;
 	poll(NULL, 0, PAUSE_MS);
 	return true;

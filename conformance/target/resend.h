@@ -1,6 +1,7 @@
-/* Decides whether a request is sent again, for actors, set-up and undo alike. run/retry.h repeats steps and cases.
+/* Decides whether a request is sent again, for actors, set-up and undo alike. run/retry.h has the waits of steps.
  *
- * Deadlines are times of kc_now_ms(). Each cf_retry function pauses before it returns true. */
+ * Deadlines are times of kc_now_ms(). Each cf_retry function pauses before it returns true, and returns false once
+ * the thread's waits are cancelled (lib/client/wait.h). */
 #ifndef KASSAY_CONFORMANCE_RESEND_H
 #define KASSAY_CONFORMANCE_RESEND_H
 
@@ -9,6 +10,8 @@
 #include <stdint.h>
 
 /* Whether a client retries after this error. */
+bool cf_is_retriable(int error);
+/* Whether the kit, too, may send the same request again. */
 bool cf_is_transient(int error);
 /* The time until which a request with this timeout is repeated. */
 int64_t cf_resend_deadline(int timeout_ms);

@@ -29,7 +29,9 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 
 static int response_timeout(const struct cf_target *target)
 {
-	return target->profile->timeout * (target->limits && target->limits->patient ? CF_CLIENT_PATIENCE : 1);
+	const struct cf_profile *profile = target->profile;
+
+	return MAX(profile->timeout, target->limits && target->limits->patient ? cf_client_patience_ms(profile) : 0);
 }
 
 struct cf_link cf_target_broker(const struct cf_target *target)

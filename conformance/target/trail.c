@@ -79,10 +79,18 @@ void cf_trail_note_error(int api, int error)
 		current->topic_error = error;
 }
 
-void cf_trail_note_cleanup(bool cleaning_up)
+void cf_trail_note_attempt(void)
+{
+	if (!current)
+		return;
+	current->cleaning_up = current->closed_late = current->timed_out = current->was_closed = false;
+	current->topic_error = 0;
+}
+
+void cf_trail_note_cleanup(void)
 {
 	if (current)
-		current->cleaning_up = cleaning_up;
+		current->cleaning_up = true;
 }
 
 json_t *cf_trail_request(const struct cf_trail *trail)

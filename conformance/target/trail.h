@@ -36,6 +36,8 @@ void cf_trail_note_refusal(const char *host, int port);
 /* `code` is the result of waiting for a response: KT_OK, KT_ETIMEOUT, or another error of the connection. */
 void cf_trail_note_wait(const struct cf_link *link, int code);
 void cf_trail_note_error(int api, int error);
-void cf_trail_note_cleanup(bool cleaning_up);
+/* An attempt of a case begins, or has its verdict. */
+void cf_trail_note_attempt(void);
+void cf_trail_note_cleanup(void);
 
 #endif

@@ -263,8 +263,8 @@ jq '.id = "fetch.beyond" | del(.steps[0])' "$dir/few/cases/fetch/refused.json" >
 expect 3 'a record beyond the end proves nothing' run --data "$dir/few" --only fetch.beyond
 says '^error +fetch.beyond  step 1 compact: "gone": there is no record at offset 0; the log ends at 0$'
 jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/few/cases/fetch/refused.json" >"$dir/few/cases/fetch/kept.json"
-expect 4 'a topic that is not compacted' run --data "$dir/few" --only fetch.kept
-says '^inconclusive +fetch.kept  step 2 compact: the fakebroker.s control API returned HTTP status 409: [^{}?]+$'
+expect 3 'a topic that is not compacted' run --data "$dir/few" --only fetch.kept
+says '^error +fetch.kept  step 2 compact: the fakebroker.s control API returned HTTP status 409: [^{}?]+$'
 refuse Fetch NOT_LEADER_OR_FOLLOWER
 expect 0 'a refusal is no proof' run --data "$dir/few" --only fetch.refused --skip 'sanity.*'
 says '^pass +fetch.refused$'

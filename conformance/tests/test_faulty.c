@@ -19,7 +19,9 @@ static void run_case(int api, enum faulty_fault fault, int timeout, const char *
 				   .cluster_wide = true};
 	struct cf_instance instance = {.version = -1, .id = "a.b"};
 	struct kt_err err = {0};
+	struct cf_trail trail;
 	struct cf_case *cas;
+	struct cf_run run;
 	char text[2000];
 
 	snprintf(text, sizeof text, "{'id': 'a.b', 'title': 't', %s'steps': [%s]}", head, steps);
@@ -33,7 +35,13 @@ static void run_case(int api, enum faulty_fault fault, int timeout, const char *
 	faulty_start(&faulty);
 	target.port = faulty.port;
 	instance.cas = cas;
-	row = cf_instance_run(&instance, &target, "run", 0, 1);
+	cf_trail_begin(&trail, &target);
+	cf_run_init(&run, &target, "run", 0);
+	run.instance = &instance;
+	run.trail = &trail;
+	row = cf_instance_run(&run, 1, &(struct cf_attempt){0});
+	cf_run_fini(&run);
+	cf_trail_end(&trail);
 	faulty_stop(&faulty);
 	cf_case_free(cas);
 }

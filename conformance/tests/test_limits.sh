@@ -145,8 +145,8 @@ expect 0 'a cap on the request size' run
 denied produce.large records.size.default-limit
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}' \
 	'{"match": {"api": "OffsetCommit"}, "action": {"ackWithoutApply": true}}'
-expect 4 'a hidden setting does not excuse a lost commit' run --only 'offsets.*'
-says '^inconclusive +offsets.store.long-metadata'
+expect 1 'a hidden limit does not excuse a lost commit' run --only 'offsets.*'
+says '^fail +offsets.store.long-metadata'
 hidden='{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
 only_cases sanity records/size.default-limit.json offsets/commit.generation.json groups/kip848.membership.json \
 	compaction/latest.json

@@ -128,9 +128,9 @@ static void patterns_lose_only_fields_of_other_versions(void **state)
 	json_t *pattern = parse("{'baseOffset': 1, 'recordErrors': [], 'misspelt': 1}");
 
 	(void)state;
-	cf_adapt_pattern(kw_response(KW_API_Produce)->root, 8, pattern);
+	cf_adapt_pattern(kw_response(KW_API_Produce)->root, 8, NULL, pattern);
 	assert_int_equal(json_object_size(pattern), 3);
-	cf_adapt_pattern(kw_response(KW_API_Produce)->root, 7, pattern);
+	cf_adapt_pattern(kw_response(KW_API_Produce)->root, 7, NULL, pattern);
 	assert_json_take(pattern, "{'baseOffset': 1, 'misspelt': 1}");
 }
 

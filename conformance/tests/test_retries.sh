@@ -20,6 +20,7 @@ expect 0 'a late response in a race' run $race --profile "$dir/quick.json"
 holds "$result" '.cases[0].unconfirmed'
 rules "$(rule OffsetCommit '"partition": 0, "times": 1' "$timed_out")"
 expect 0 'a retriable error in its first response' run $race
+says '1 case passed only when repeated'
 holds "$result" '.cases[0].retriedAfter'
 rules "$(rule OffsetCommit '"partition": 0, "times": 1' "$timed_out")" \
 	"$(rule OffsetCommit '"partition": 2, "times": 1' '{"error": "ILLEGAL_GENERATION"}')"
@@ -52,11 +53,12 @@ close='{"close": true}'
 rules "$(rule Produce '"nth": 10' "$close")"
 expect 0 'one close in a pipeline' run produce.pipelined
 says 'did not recur.*produce.pipelined.*closed the connection'
-says '^pass-lenient +produce.pipelined +in the first attempt, .*closed the connection'
+holds "$result" '.cases[0] | .verdict == "pass" and [.attempts[].obstacle] == ["closed-connection"]'
 rules "$(rule Produce '"nth": 10' "$close")"
-expect 1 'is not tolerated with --strict' run produce.pipelined --strict
+expect 0 'also with --strict' run produce.pipelined --strict
+says '1 case passed only when repeated'
 rules "$(rule Produce '"nth": 10' "$close")" "$(rule DeleteTopics '"topicPattern": "*-topic", "times": 1' "$close")"
-expect 1 'nor if the broker is also away during the clean-up' run produce.pipelined
+expect 1 'but not if the broker is also away during the clean-up' run produce.pipelined
 rules "$(rule CreatePartitions '"times": 4' "$close")"
 expect 0 'one close in each of several cases' run 'topics.grow@v[0-3]'
 holds "$result" '[.cases[] | select(.unconfirmed)] | length == 4'

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "lib/client/retry.h"
 
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
@@ -26,7 +25,7 @@ static void allow_for_expiry(struct cf_call *call)
 		return;
 	kt_fail(call->err, KT_ETIMEOUT, "%s, after the case had kept the transaction open beyond its timeout",
 		call->message);
-	call->run->obstacles.too_slow = true;
+	call->obstacle = CF_OBSTACLE_LATE_CLIENT;
 }
 
 int cf_call_end(struct cf_call *call, json_t *subject)
@@ -46,14 +45,13 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 		cf_outcome_fini(out);
 	if (!out->evidence)
 		out->evidence = json_object();
-	if (!call->error)
-		call->run->obstacles.retriable = 0;
-	else
+	if (call->error)
 		json_object_set_new(subject, "errorMessage", json_string(call->message));
 	json_object_set_new(subject, "errorCode", json_integer(call->error));
 	json_decref(out->subject);
 	out->subject = subject;
 	out->kind = call->kind;
+	out->obstacle = call->obstacle;
 	snprintf(out->field, sizeof out->field, "%s", call->field);
 	out->answered = true;
 	out->elapsed_ms = kc_now_ms() - call->started_at;
@@ -74,7 +72,6 @@ void cf_call_reject(struct cf_call *call, int error)
 	if (!cf_call_ok(call) || !error)
 		return;
 	call->error = error;
-	call->run->obstacles.retriable = kc_is_retriable(error) ? error : 0;
 	snprintf(call->message, sizeof call->message, "%s v%d returned %s (%d)%s", cf_text(evidence, "api"),
 		 (int)cf_integer(evidence, "version", -1), kw_error_name(error), error,
 		 call->is_misled ? " from the wrong broker, which does not make a client look for the right one" : "");
@@ -209,15 +206,16 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 		int error = cf_find_error(response, cf_is_transient);
 		bool is_over_quota = error == KW_ERR_THROTTLING_QUOTA_EXCEEDED && cf_changes_topics(api);
 
-		if (is_over_quota ? !cf_retry_over_quota(call->run, api, start) : !cf_retry_request(error, deadline))
-			break;
+		if (is_over_quota ? cf_retry_over_quota(call->run->target, api, start)
+				  : cf_retry_request(error, deadline))
+			continue;
+		if (is_over_quota)
+			call->obstacle = CF_OBSTACLE_QUOTA_WAIT;
+		break;
 	}
 	json_decref(body);
 	if (cf_call_ok(call))
 		cf_call_reject(call, cf_first_error(response));
-	/* Once the retries are used up, only a leader change is a reason to repeat the case. */
-	if (cf_is_transient(call->error) && call->error != KW_ERR_NOT_LEADER_OR_FOLLOWER)
-		call->run->obstacles.retriable = 0;
 	return cf_call_ok(call) ? response : NULL;
 }
 

@@ -23,8 +23,9 @@ struct cf_call {
 	int64_t started_at;
 	int error; /* the Kafka error that ended the step, or 0 */
 	char message[200];
-	bool is_misled;	   /* the last response came from the wrong broker, with an error that is no redirect */
-	enum cf_kind kind; /* of the violation that ended the step */
+	bool is_misled;		   /* the last response came from the wrong broker, with an error that is no redirect */
+	enum cf_kind kind;	   /* of the violation that ended the step */
+	enum cf_obstacle obstacle; /* that explains why the step has ended, if only the actor can tell */
 	char field[sizeof((struct cf_outcome *)0)->field]; /* a copy, because the name may belong to a response */
 };
 

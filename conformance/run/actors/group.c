@@ -394,7 +394,7 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 		poll(NULL, 0, TICK_MS);
 	}
 	if (is_extended)
-		group->call->run->obstacles.tolerated = "the broker holds JoinGroup much longer than Kafka does";
+		group->call->run->tolerated = "the broker holds JoinGroup much longer than Kafka does";
 	history->has_settled = true;
 }
 

@@ -98,7 +98,7 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 			"the session of group member %s may have expired because the test client itself sent its "
 			"heartbeats too late",
 			actor->name);
-		group->call->run->obstacles.too_slow = true;
+		group->call->obstacle = CF_OBSTACLE_LATE_CLIENT;
 	} else if (expelled) {
 		cf_call_violation(group->call, CF_KIND_EXPELLED,
 				  "the coordinator removed member %s from the group before its session "

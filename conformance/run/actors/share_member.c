@@ -46,7 +46,7 @@ struct cf_share_member *cf_share_member_of(struct cf_call *call)
 void cf_share_too_slow(struct cf_call *call, const char *reason)
 {
 	kt_fail(call->err, KT_ETIMEOUT, "%s; the test client itself may have been too late", reason);
-	call->run->obstacles.too_slow = true;
+	call->obstacle = CF_OBSTACLE_LATE_CLIENT;
 }
 
 /* ---- configs ---- */
@@ -87,18 +87,18 @@ static struct cf_destination coordinator_of(const struct cf_share_member *member
 struct optional {
 	struct cf_call call;
 	struct kt_err err;
-	struct cf_obstacles before;
+	struct cf_sighting before;
 };
 
 static void begin_optional(struct optional *optional, const struct cf_call *call)
 {
-	*optional = (struct optional){*call, *call->err, call->run->obstacles};
+	*optional = (struct optional){*call, *call->err, call->run->met};
 	optional->call.err = &optional->err;
 }
 
 static void end_optional(const struct optional *optional)
 {
-	optional->call.run->obstacles = optional->before;
+	optional->call.run->met = optional->before;
 }
 
 static void await_config(const struct cf_call *call, struct cf_destination to, const char *name, json_t *value)

@@ -332,6 +332,8 @@ static struct cf_link *deliver(struct cf_call *call, struct flight *flight, stru
 		link = cf_run_route(call->run, call->actor->name, cf_leader_of(first_unstored(flight)), call->err);
 		send_batches(call, flight, link, versions);
 		error = receive_offsets(call, flight);
+		call->run->may_have_duplicates |=
+			cf_is_transient(error) && call->actor->producer.id < 0 && !call->run->step->misroute;
 	} while (cf_retry_request(error, deadline));
 	cf_call_reject(call, error);
 	return link;

@@ -88,37 +88,37 @@ static bool is_denied(struct cf_run *run, enum cf_role role, const char *id)
 {
 	cf_run_route(run, run->actor, (struct cf_destination){.role = role, .name = id}, &(struct kt_err){0});
 	run->used = NULL;
-	if (!*run->obstacles.denied)
-		run->obstacles = (struct cf_obstacles){0};
-	return *run->obstacles.denied;
+	return cf_is_denied(run);
 }
 
 static int check_access(struct cf_run *run, const struct application *application, const char *id, struct kt_err *err)
 {
 	if ((application->transactions && is_denied(run, CF_TO_TRANSACTION, id)) ||
 	    (application->group && is_denied(run, CF_TO_GROUP, id)))
-		return kt_fail(err, KT_EABSENT, "%s", run->obstacles.denied);
+		return kt_fail(err, KT_EABSENT, "%s", run->met.reason);
 	json_object_clear(run->asked);
 	return 0;
 }
 
 /* `mismatch` is "", or the versions that explain a failure. */
-static int judge(struct cf_run *run, json_t *report, const char *mismatch, struct kt_err *err)
+static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatch, struct kt_err *err)
 {
+	json_t *report = out->subject;
 	int code = (int)cf_integer(report, "code", 0);
 
 	if (json_object_get(report, "obstacle"))
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
-	run->obstacles.reordered = cf_flag(report, "abandoned");
-	if (run->obstacles.reordered)
+	if (cf_flag(report, "abandoned")) {
+		out->obstacle = CF_OBSTACLE_LATE_CLIENT;
 		return kt_fail(err, KT_EPEER, "%s", cf_text(report, "failure"));
+	}
 	if (cf_is_denial(code))
-		snprintf(run->obstacles.denied, sizeof run->obstacles.denied,
-			 "missing ACL, or denied by a broker policy: librdkafka received %s", kw_error_name(code));
+		cf_meet(run, cf_is_topic_limit(code) ? CF_OBSTACLE_TOPIC_DENIAL : CF_OBSTACLE_DENIAL,
+			"missing ACL, or denied by a broker policy: librdkafka received %s", kw_error_name(code));
 	if (cf_is_topic_limit(code) || code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		cf_trail_note_error(KW_API_CreateTopics, code);
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
-		run->obstacles.throttled = true;
+		out->obstacle = CF_OBSTACLE_QUOTA;
 	if (json_object_get(report, "failure") && *mismatch)
 		return kt_fail(err, KT_ECORRUPT, "librdkafka cannot negotiate API versions with the broker: %s",
 			       mismatch);
@@ -165,5 +165,5 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	out->fate = CF_NO_CONNECTION;
 	json_decref(job);
 	json_decref(id);
-	return out->subject ? judge(run, out->subject, mismatch, err) : err->code;
+	return out->subject ? judge(run, out, mismatch, err) : err->code;
 }

@@ -24,14 +24,15 @@ const struct cf_arg cf_args_compact[] = {
 	{0},
 };
 
-/* The control API's {"error": text}, or what else it said. A conflict is the broker's state, such as a cleanup policy
- * that it did not apply, and need not be the case's fault. */
-static void refuse(int status, const char *answer, struct kt_err *err)
+/* The control API's {"error": text}, or what else it said. A conflict is the case's fault, unless the case has set a
+ * cleanup policy, which the broker may not have applied. */
+static void refuse(const struct cf_run *run, int status, const char *answer, struct kt_err *err)
 {
 	json_t *json = json_loads(answer, 0, NULL);
 	const char *why = json_string_value(json_object_get(json, "error"));
+	bool sets_policy = cf_traits_set_config(&run->instance->cas->traits, "cleanup.policy");
 
-	kt_fail(err, status == CONFLICT ? KT_EPEER : KT_EUSAGE,
+	kt_fail(err, status == CONFLICT && sets_policy ? KT_EPEER : KT_EUSAGE,
 		"the fakebroker's control API returned HTTP status %d: %.300s", status, why ? why : answer);
 	json_decref(json);
 }
@@ -44,7 +45,7 @@ static int ask_control(struct cf_run *run, const char *topic, json_int_t partiti
 	snprintf(url, sizeof url,
 		 "%s/v1/partitions/%s/%lld/compact", run->target->control_url, topic, (long long)partition);
 	if (kc_http("POST", url, NULL, run->target->profile->timeout, &status, &answer, err) == 0 && status != OK)
-		refuse(status, answer, err);
+		refuse(run, status, answer, err);
 	free(answer);
 	return err->code;
 }
@@ -148,7 +149,8 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 	for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
 		if (cf_target_has(run->target, needs[i], why, sizeof why))
 			continue;
-		run->obstacles.unmet_need = needs[i];
+		out->obstacle = CF_OBSTACLE_LIMIT;
+		snprintf(out->field, sizeof out->field, "%s", needs[i]);
 		return kt_fail(err, KT_EABSENT, "%s", why);
 	}
 	if (state && *state == CF_COMPACTION_ABSENT)

@@ -6,6 +6,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/resend.h"
 #include "lib/text/base64.h"
 #include "lib/wire/record_time.h"
 
@@ -195,6 +196,11 @@ static json_int_t take_more(struct rest *rest, json_int_t from, struct cf_outcom
 	const char *unreadable = json_string_value(json_object_get(more->evidence, "unreadable"));
 	char why[400];
 
+	if (!more->answered)
+		rest->out->obstacle = rest->link->conn && kc_fate(rest->link->conn) == KC_OPEN ? CF_OBSTACLE_TIMEOUT
+											       : CF_OBSTACLE_CLOSE;
+	else if (cf_find_error(more->body, cf_is_retriable))
+		rest->out->obstacle = CF_OBSTACLE_RETRIABLE;
 	if (!more->answered)
 		return broken_off(rest, from, "no response to Fetch");
 	if (unreadable)

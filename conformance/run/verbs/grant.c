@@ -69,7 +69,6 @@ static int read_acls(const struct cf_run *run, json_t *args, json_t *acls, struc
 /* An error code of the broker is the step's subject, which a case may expect. */
 static void replace(struct cf_run *run, json_t *acls, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_obstacles *seen = &run->obstacles;
 	bool is_stranger = strcmp(run->actor, CF_UNPRIVILEGED) == 0;
 	struct kt_err why = {0};
 	int rejection;
@@ -81,9 +80,9 @@ static void replace(struct cf_run *run, json_t *acls, struct cf_outcome *out, st
 	if (rejection == KW_ERR_SECURITY_DISABLED)
 		kt_fail(err, KT_EABSENT, "cannot create ACLs, because the broker has no authorizer");
 	else if (rejection == KW_ERR_CLUSTER_AUTHORIZATION_FAILED && !is_stranger)
-		snprintf(seen->denied, sizeof seen->denied, "missing ACL: Alter on Cluster");
+		cf_meet(run, CF_OBSTACLE_DENIAL, "missing ACL: Alter on Cluster");
 	else if (cf_is_denial(rejection) && !is_stranger)
-		snprintf(seen->denied, sizeof seen->denied, "denied by a broker policy: %.250s", why.text);
+		cf_meet(run, CF_OBSTACLE_DENIAL, "denied by a broker policy: %.250s", why.text);
 	out->answered = true;
 	out->subject = json_pack("{s:i, s:s}", "errorCode", rejection, "errorMessage", why.text);
 }

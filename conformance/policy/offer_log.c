@@ -1,0 +1,146 @@
+#include "conformance/policy/offer_log.h"
+
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/result.h"
+#include "conformance/run/verbs/verbs.h"
+#include "conformance/target/resend.h"
+#include "lib/text/base64.h"
+#include "lib/wire/batch.h"
+
+json_t *cf_sample_json(const struct cf_sample *sample)
+{
+	size_t n = (size_t)sample->value.n;
+	json_t *text = memchr(sample->value.p, 0, n) ? NULL : json_stringn((const char *)sample->value.p, n);
+
+	return text ? text : json_pack("{s:o}", "hex", kt_hex_json(sample->value.p, n));
+}
+
+/* Runs `fetch` or `endOffset` as a consumer would, and returns its subject as a new reference. NULL with err. */
+static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log, cf_verb_fn *verb, const char *member,
+			struct kt_err *err)
+{
+	json_t *args = json_pack("{s:s, s:i, s:I, s:b, s:i}", "topic", log->topic, "partition", log->index, "offset",
+				 log->start, "toEnd", true, "minBytes", 0);
+	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
+	struct cf_outcome out = {0};
+	struct kt_err last = {0};
+
+	for (int attempt = 1;; attempt++) {
+		verb(run, args, &out, &last);
+		bool may_pass = out.subject ? cf_is_retriable(cf_error_code(out.subject)) || out.obstacle
+					    : last.code != KT_ECORRUPT;
+
+		if ((!may_pass && !out.session_ended) || (!cf_retry_until(deadline) && attempt >= CF_OFFER_TRIES))
+			break;
+		struct cf_link *link = out.subject ? NULL : cf_run_step_link(run, args, "leader", &(struct kt_err){0});
+
+		if (link)
+			cf_link_close(link);
+		cf_outcome_fini(&out);
+		out = (struct cf_outcome){0};
+		kt_err_init(&last);
+	}
+	if (last.code)
+		*err = last;
+	if (!json_object_get(out.subject, member) || cf_error_code(out.subject) ||
+	    json_object_get(out.evidence, "unreadable"))
+		kt_fail(err, KT_EPEER, "cannot read %s-%d: %s", log->topic, log->index,
+			cf_error_code(out.subject) ? kw_error_name(cf_error_code(out.subject)) : "no usable response");
+	json_t *subject = err->code ? NULL : json_incref(out.subject);
+
+	cf_outcome_fini(&out);
+	json_decref(args);
+	return subject;
+}
+
+static json_int_t end_offset(struct cf_run *run, const struct cf_offer_partition *log, struct kt_err *err)
+{
+	json_t *subject = read_log(run, log, cf_verb_end_offset, "offset", err);
+	json_int_t offset = cf_integer(subject, "offset", 0);
+
+	json_decref(subject);
+	return offset;
+}
+
+void cf_offer_find_start(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err)
+{
+	log->start = log->topic ? end_offset(run, log, err) : 0;
+	if (log->start == 0 || err->code)
+		return;
+	json_t *subject = read_log(run, log, cf_verb_fetch, "records", &(struct kt_err){0});
+	json_t *records = json_object_get(subject, "records");
+	json_int_t last = cf_integer(json_array_get(records, json_array_size(records) - 1), "offset", -1);
+
+	if (last >= log->start)
+		log->start = last + 1;
+	json_decref(subject);
+}
+
+static json_t *stored_row(const struct cf_offer *offer, const struct cf_offer_partition *log, json_int_t offset)
+{
+	return json_pack("{s:o, s:s, s:i, s:I}", "sample", cf_clean_json(offer->invalid->origin), "topic", log->topic,
+			 "partition", log->index, "offset", offset);
+}
+
+void cf_offer_note_unread(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *args,
+			  json_t *stored)
+{
+	json_t *request;
+	size_t i;
+
+	json_array_foreach (json_object_get(args, "requests"), i, request) {
+		if (!strchr(cf_text(request, cf_offer_log_words[log - offer->logs]), 'i'))
+			continue;
+		json_t *row = stored_row(offer, log, log->start);
+
+		json_object_set_new(row, "unread", json_true());
+		cf_append_unique(stored, row);
+	}
+}
+
+static bool is_marker(json_t *batches, json_int_t offset)
+{
+	json_t *batch;
+	size_t i;
+
+	json_array_foreach (batches, i, batch)
+		if (cf_integer(batch, "baseOffset", -1) == offset)
+			return cf_integer(batch, "attributes", 0) & KW_A_CONTROL;
+	return false;
+}
+
+int cf_offer_count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
+			   struct kt_err *err)
+{
+	if (end_offset(offer->run, log, err) == log->start || err->code)
+		return 0;
+	json_t *subject = read_log(offer->run, log, cf_verb_fetch, "records", err), *record;
+	json_t *valid = cf_sample_json(offer->valid), *invalid = cf_sample_json(offer->invalid);
+	bool is_own = !offer->run->instance->cas->rule->topic;
+	json_int_t next = log->start;
+	int count = 0;
+	size_t i;
+
+	json_array_foreach (json_object_get(subject, "records"), i, record) {
+		json_int_t offset = cf_integer(record, "offset", -1);
+		json_t *value = json_object_get(record, "value");
+
+		if (offset < log->start)
+			continue;
+		log->shows_later |= offset > log->start && offset == log->later_offset;
+		log->has_gap |= is_own && offset > next;
+		next = offset + 1;
+		if (json_equal(value, valid) || (is_own && json_is_null(value)))
+			count++;
+		else if (json_equal(value, invalid))
+			cf_append_unique(stored, stored_row(offer, log, offset));
+		else
+			log->has_changed |= is_own && !is_marker(json_object_get(subject, "batches"), offset);
+	}
+	json_decref(subject);
+	json_decref(valid);
+	json_decref(invalid);
+	return count;
+}

@@ -1,0 +1,82 @@
+#include "conformance/suite/traits.h"
+
+#include <string.h>
+
+#include "conformance/base/protocol.h"
+
+static bool is_one_of(const char *word, const char *const *words)
+{
+	while (*words && strcmp(word, *words) != 0)
+		words++;
+	return *words != NULL;
+}
+
+/* Configs are given as an object, as an array of names, or as an array of {"name"}. */
+static void add_names(json_t *names, json_t *configs)
+{
+	const char *name;
+	json_t *entry;
+	size_t i;
+
+	json_object_foreach (configs, name, entry)
+		json_object_set_new(names, name, json_true());
+	json_array_foreach (configs, i, entry)
+		json_object_set_new(names, json_is_string(entry) ? json_string_value(entry) : cf_text(entry, "name"),
+				    json_true());
+}
+
+static void add_configs(json_t *names, json_t *json)
+{
+	static const char *const lists[] = {"configs", "optionalConfigs", "set", "delete", "append", "subtract", NULL};
+	const char *member;
+	json_t *child;
+	size_t i;
+
+	json_array_foreach (json, i, child)
+		add_configs(names, child);
+	json_object_foreach (json, member, child) {
+		if (is_one_of(member, lists))
+			add_names(names, child);
+		else
+			add_configs(names, child);
+	}
+}
+
+static bool removes_records(const struct cf_step *step)
+{
+	static const char *const verbs[] = {"trim", "compact", "deleteTopic", "control", "restart", NULL};
+	int api = kw_api_key(cf_text(step->args, "api"));
+
+	return is_one_of(step->verb->name, verbs) || api == KW_API_DeleteRecords || api == KW_API_DeleteTopics;
+}
+
+bool cf_step_expects(const struct cf_step *step, const char *word)
+{
+	for (size_t i = 0; i < step->nalternatives; i++)
+		if (cf_mentions(step->alternatives[i].json, word))
+			return true;
+	return false;
+}
+
+struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
+{
+	struct cf_traits traits = {.configs = json_object()};
+
+	add_configs(traits.configs, topics);
+	for (size_t i = 0; i < steps->n; i++) {
+		const struct cf_step *step = &steps->v[i];
+
+		if (i > 0 && step->args == step[-1].args) /* of a repeated block */
+			continue;
+		add_configs(traits.configs, step->args);
+		traits.sets_timestamps |= cf_mentions(step->args, "baseTimestamp");
+		traits.removes_records |= removes_records(step);
+		traits.observes_broker |= strcmp(step->verb->name, "observed") == 0;
+		traits.checks_replicas |= cf_step_expects(step, "replicationFactor") ||
+					  cf_step_expects(step, "replicaNodes") || cf_step_expects(step, "isrNodes");
+	}
+	traits.removes_records |= cf_traits_set_config(&traits, "cleanup.policy") ||
+				  cf_traits_set_config(&traits, "retention.ms") ||
+				  cf_traits_set_config(&traits, "retention.bytes");
+	return traits;
+}

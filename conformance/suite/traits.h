@@ -1,0 +1,27 @@
+/* What a case does and checks, as far as that decides which settings of a cluster matter to it. It is derived once,
+ * when the case is loaded. */
+#ifndef KASSAY_CONFORMANCE_TRAITS_H
+#define KASSAY_CONFORMANCE_TRAITS_H
+
+#include "conformance/suite/step.h"
+
+struct cf_traits {
+	bool sets_timestamps; /* of records, which a cluster's retention may then delete */
+	bool removes_records; /* so that a log can shrink while a step waits */
+	bool observes_broker; /* it reads the observation channel of the tested broker */
+	bool checks_replicas; /* so that its replication factors cannot be adapted */
+	json_t *configs;      /* owned; the names of the configs that it sets or deletes, as keys */
+};
+
+/* `topics` is the case's member of that name, or NULL. */
+struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps);
+
+static inline bool cf_traits_set_config(const struct cf_traits *traits, const char *name)
+{
+	return json_object_get(traits->configs, name) != NULL;
+}
+
+/* Whether an alternative of the step names this field, config or error. */
+bool cf_step_expects(const struct cf_step *step, const char *word);
+
+#endif
