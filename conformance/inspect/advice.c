@@ -62,6 +62,13 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 				"--json gives each copy's logStartOffset and logEndOffset",
 	[KW_REMEDY_REMOVE] = "move the affected file or directory out of the log directory; Kafka recreates any files "
 			     "that it needs",
+	[KW_REMEDY_MIGRATE] = "migrate the cluster from ZooKeeper to KRaft on Kafka 3.9 before the upgrade; do not "
+			      "format this directory or start Kafka 4 on it until then",
+	[KW_REMEDY_OLD_METADATA] =
+		"stop the broker and back up the -stray directories, which hold the records. Return to the cluster's "
+		"earlier metadata (ZooKeeper with the old release and meta.properties, or a backup of the metadata "
+		"log), and rename each directory back to TOPIC-PARTITION. A ZooKeeper cluster must then migrate to "
+		"KRaft on Kafka 3.9",
 	[KW_REMEDY_NEWER_RELEASE] = "the files are intact; run a newer Kafka release",
 	[KW_REMEDY_RAISE_LEVEL] = "on the old release, raise the level with kafka-features.sh --bootstrap-server "
 				  "HOST:PORT upgrade --metadata VERSION, wait for the next metadata snapshot, and run "

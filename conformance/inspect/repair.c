@@ -515,7 +515,7 @@ static json_t *access_repair(const struct kw_broker *broker, const struct kw_par
 static bool changes_no_file(enum kw_remedy remedy)
 {
 	return remedy == KW_REMEDY_NEWER_RELEASE || remedy == KW_REMEDY_RAISE_LEVEL || remedy == KW_REMEDY_SNAPSHOT ||
-	       remedy == KW_REMEDY_ALTER_CONFIG;
+	       remedy == KW_REMEDY_ALTER_CONFIG || remedy == KW_REMEDY_MIGRATE || remedy == KW_REMEDY_OLD_METADATA;
 }
 
 json_t *cf_repair_json(const struct kw_broker *broker, const struct kw_partition *partition)

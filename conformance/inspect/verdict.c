@@ -211,6 +211,22 @@ static void count_unserved(struct cf_verdict *verdict)
 		kw_report_consequence(&verdict->broker.report, KW_EFFECT_OFFLINE, -1, -1, "%s", text);
 }
 
+#define NO_MIGRATION "without a migration from ZooKeeper to KRaft, Kafka 4 will rename every partition as stray"
+
+/* Without --release, the broker may be meant to stay on Kafka 3. */
+static void check_migration(struct cf_verdict *verdict)
+{
+	struct kw_broker *broker = &verdict->broker;
+
+	if (!verdict->needs_metadata || broker->release[0] == '3') {
+		kw_report_note(&broker->report, NO_MIGRATION);
+		return;
+	}
+	kw_report_consequence(&broker->report, KW_EFFECT_STRAY, -1, -1, NO_MIGRATION);
+	kw_report_finding(&broker->report, KW_REMEDY_MIGRATE, KW_META_PROPERTIES,
+			  "the directory belongs to a broker that uses ZooKeeper, and has no KRaft metadata log");
+}
+
 json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole)
 {
 	struct kw_broker *broker = &verdict->broker;
@@ -220,6 +236,8 @@ json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole)
 
 	fold_file_faults(&broker->report, verdict->file_faults);
 	count_unserved(verdict);
+	if (whole && broker->identity.uses_zookeeper && broker->image.state == KW_IMAGE_ABSENT)
+		check_migration(verdict);
 	if (whole && verdict->needs_metadata && broker->shutdown != KW_SHUTDOWN_UNKNOWN &&
 	    !kw_image_is_reliable(&broker->image)) {
 		verdict->is_incomplete = true;
@@ -228,7 +246,7 @@ json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole)
 			       "intact metadata log was found; %s",
 			       broker->release,
 			       broker->identity.uses_zookeeper
-				       ? "a ZooKeeper cluster must migrate to KRaft before Kafka 4.0"
+				       ? "a ZooKeeper broker has none, so use conformance preflight"
 				       : "pass all of the node's directories");
 	}
 	own = whole || kw_report_has(&broker->report, KW_EFFECT_NO_START) || broker->serves_nothing
@@ -316,7 +334,7 @@ void cf_verdict_print(FILE *out, json_t *json)
 	if (cf_verdict_count_damaged(json))
 		fputc('\n', out);
 	if (json_is_false(json_object_get(json, "complete")))
-		fprintf(out, "%s: the verdict is incomplete, because some files could not be read\n",
+		fprintf(out, "%s: the verdict is incomplete, because some files are missing or could not be read\n",
 			text_of(own, "name"));
 	if (*text_of(own, "note"))
 		fprintf(out, "%s: note: %s\n", text_of(own, "name"), text_of(own, "note"));

@@ -228,5 +228,7 @@ rm -r "$metadata" "$plain/partition.metadata"
 printf 'version=0\nbroker.id=1\n' >"$logs/meta.properties"
 : >"$logs/.kafka_cleanshutdown"
 expect 0 'a broker that uses ZooKeeper' inspect "$logs"
-says 'note: this broker uses ZooKeeper'
+says 'note: this broker uses ZooKeeper.* Kafka 4 will rename every partition as stray'
+expect 1 'and a release without ZooKeeper' inspect "$logs" --release 4.4
+says 'repair: +migrate the cluster from ZooKeeper'
 finish

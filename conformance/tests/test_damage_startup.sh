@@ -9,6 +9,10 @@ stray=$logs/gone-0.0123456789abcdef0123456789abcdef-stray
 cp -r "$plain" "$stray"
 expect 0 'an intact stray directory' inspect "$logs"
 says 'does not serve the records in -stray directories'
+mkdir "$dir/only"
+cp -r "$logs/meta.properties" "$metadata" "$stray" "$dir/only"
+expect 1 'nothing but partitions that the metadata lacks' inspect "$dir/only"
+says 'Kafka has renamed all partitions as stray'
 mv "$plain" "$plain.${stray##*.}"
 verdict 'a partition that exists only as a stray' 'will recreate plain-4'
 says 'cause: +plain-4.*-stray: this directory may hold the records'

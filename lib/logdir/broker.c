@@ -81,6 +81,43 @@ static bool has_original(const struct kw_broker *broker, const char *copy)
 	return false;
 }
 
+/* Kafka also sets aside the replica of a topic that was deleted while the broker was down, and its metadata may have
+ * forgotten that topic since. That leaves other topics in place, whereas a start with the wrong metadata leaves at most
+ * the internal topics that Kafka has created since. */
+static bool has_lost_all_topics(const struct kw_broker *broker, const char *stray_topic)
+{
+	const char *name;
+	json_t *topic;
+
+	if (!kw_image_is_reliable(&broker->image) || json_object_get(broker->image.topics, stray_topic))
+		return false;
+	json_object_foreach (broker->identity.partitions, name, topic)
+		if (strncmp(name, "__", 2) != 0 && !kw_is_discarded(name))
+			return false;
+	return true;
+}
+
+static void report_stray(struct kw_broker *broker, const char *path)
+{
+	char topic[NAME_MAX + 1];
+	int32_t index;
+
+	if (kw_log_partition_parse(path, topic, &index) && has_lost_all_topics(broker, topic)) {
+		if (!kw_report_has_remedy(&broker->report, KW_REMEDY_OLD_METADATA))
+			kw_report_consequence(&broker->report, KW_EFFECT_STRAY, -1, -1,
+					      "Kafka has renamed all partitions as stray, and does not serve them");
+		kw_report_finding(&broker->report, KW_REMEDY_OLD_METADATA, path,
+				  "the cluster metadata has no topic %s, as after a start on a ZooKeeper broker's "
+				  "directory without a migration, or with a newly formatted metadata log",
+				  topic);
+	} else if (!broker->has_strays) {
+		broker->has_strays = true;
+		kw_report_note(&broker->report,
+			       "Kafka does not serve the records in -stray directories, such as %.200s",
+			       basename(path));
+	}
+}
+
 /* Kafka loads a -stray or -delete directory like a partition before it looks at the suffix. Only a failure to load it
  * matters, and its data is not needed. */
 static void check_discarded(struct kw_broker *broker, const char *path)
@@ -97,11 +134,8 @@ static void check_discarded(struct kw_broker *broker, const char *path)
 		kw_report_finding(&broker->report, KW_REMEDY_REMOVE, path,
 				  "Kafka loads this directory although it does not use the data; %s: %s",
 				  report->findings->file, report->findings->text);
-	} else if (partition.written_end > 0 && fnmatch("*-stray", path, 0) == 0 && !broker->has_strays) {
-		broker->has_strays = true;
-		kw_report_note(&broker->report,
-			       "Kafka does not serve the records in -stray directories, such as %.200s",
-			       basename(path));
+	} else if (partition.written_end > 0 && fnmatch("*-stray", path, 0) == 0) {
+		report_stray(broker, path);
 	}
 	kw_partition_fini(&partition);
 }

@@ -60,6 +60,8 @@ enum kw_remedy {
 	KW_REMEDY_IDENTITY,	   /* one of two conflicting meta.properties files is wrong */
 	KW_REMEDY_DUPLICATE,	   /* a partition is in two log directories */
 	KW_REMEDY_REMOVE,	   /* Kafka recreates the file or does not need it */
+	KW_REMEDY_MIGRATE,	   /* a ZooKeeper broker's directory, and a release without ZooKeeper */
+	KW_REMEDY_OLD_METADATA,	   /* Kafka has started with another cluster's metadata, or none */
 	KW_REMEDY_NEWER_RELEASE,   /* a feature level is too high for the release */
 	KW_REMEDY_RAISE_LEVEL,	   /* metadata.version is too low for it */
 	KW_REMEDY_SNAPSHOT,	   /* an earlier level is, and no snapshot covers its record */
