@@ -38,8 +38,14 @@ static void mask_records(const uint8_t *p, size_t n, bool control, struct cf_pay
 		/* In a damaged record, what reads as the lengths of many headers is really payload. */
 		if (!record.whole && record.nheaders > HEADERS_PLAUSIBLE)
 			record.nheaders = 0;
-		for (int64_t i = 0; i / 2 < record.nheaders && !record.headers.failed; i++)
-			wipe_field(cf_cursor_field(&record.headers));
+		for (int64_t i = 0; i / 2 < record.nheaders && !record.headers.failed; i++) {
+			struct cf_record_field field = cf_cursor_field(&record.headers);
+
+			if (record.whole && field.bytes.n > 0)
+				kp_mask_bytes((uint8_t *)field.bytes.p, (size_t)field.bytes.n);
+			else
+				wipe_field(field);
+		}
 	} while (record.whole);
 	wipe(record.headers.p, cursor.end);
 }

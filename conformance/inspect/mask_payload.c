@@ -137,7 +137,7 @@ void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_field
 		if (names_schema(header->key))
 			continue;
 		if (header->value.n > 0)
-			kp_mask_add(&mask->masker, NULL, (uint8_t *)header->value.p, (size_t)header->value.n);
+			kp_mask_add_header(&mask->masker, (uint8_t *)header->value.p, (size_t)header->value.n);
 	}
 	cf_record_init(&record, &item, mask->origin);
 	original.text = json_payload(mask, &record);

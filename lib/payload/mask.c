@@ -7,9 +7,9 @@
 #include "lib/text/array.h"
 
 /* A fault is decided by its first bytes. */
-enum { FAULT_BYTES = 12, WORK_MAX = 1 << 30, CHECK_COST = 256 };
+enum { FAULT_BYTES = 12, WORK_MAX = 1 << 30, CHECK_COST = 256, CONTROL_STANDIN = 1 };
 
-enum kind { TEXT, JSON_TEXT, DIGITS, ZEROS, VARINT, OPAQUE };
+enum kind { TEXT, JSON_TEXT, DIGITS, ZEROS, VARINT, OPAQUE, HEADER };
 
 struct kp_masked {
 	enum kind kind;
@@ -133,6 +133,14 @@ void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *
 		add_opaque(masker, p, p + n);
 }
 
+void kp_mask_add_header(struct kp_masker *masker, uint8_t *p, size_t n)
+{
+	if (kt_utf8_valid(p, n) == n)
+		kp_mask_add(masker, NULL, p, n);
+	else
+		add(masker, HEADER, p, n);
+}
+
 /* ---- masking one value ---- */
 
 /* Consumers parse UUIDs and dates even where no schema demands it. In a form, h is any hexadecimal digit. */
@@ -158,7 +166,7 @@ static size_t mask_known_form(uint8_t *p, size_t n)
 	return 0;
 }
 
-/* Keeps the length in bytes and in characters. */
+/* Keeps the length in bytes and in characters. A control character stays one, because it may be the defect. */
 static size_t mask_character(enum kind kind, uint8_t *p, size_t n)
 {
 	static const char *const standins[] = {"x", "\xc3\x97", "\xe2\x9c\x95", "\xf0\x9d\x91\xa5"};
@@ -172,9 +180,24 @@ static size_t mask_character(enum kind kind, uint8_t *p, size_t n)
 	}
 	if (kind == JSON_TEXT && *p == '\\' && n >= 2)
 		return 2;
+	if (iscntrl(*p)) {
+		*p = *p && !isspace(*p) ? CONTROL_STANDIN : *p;
+		return 1;
+	}
 	size = size <= n && kt_utf8_valid(p, size) == size ? size : 1;
 	memcpy(p, standins[size - 1], size);
 	return size;
+}
+
+void kp_mask_bytes(uint8_t *p, size_t n)
+{
+	bool is_text = kt_utf8_valid(p, n) == n;
+
+	for (size_t at = 0; at < n;)
+		if (is_text || isascii(p[at]))
+			at += mask_character(TEXT, p + at, n - at);
+		else
+			p[at++] = UINT8_MAX;
 }
 
 /* Masks the character or byte at offset `at`, and returns its size. */
@@ -184,7 +207,9 @@ static size_t mask_unit(const struct kp_masked *value, size_t at)
 
 	if (value->kind == TEXT || value->kind == JSON_TEXT)
 		return mask_character(value->kind, p, value->n - at);
-	if (value->kind == DIGITS)
+	if (value->kind == HEADER)
+		kp_mask_bytes(p, 1);
+	else if (value->kind == DIGITS)
 		*p = isdigit(*p) ? '1' : *p;
 	else
 		*p = value->kind == OPAQUE ? 'x' : value->kind == VARINT ? *p & 0x80 : 0;
@@ -217,7 +242,8 @@ static bool mask_units(struct attempt *attempt, const struct kp_masked *value, c
 	bool kept = false;
 
 	for (size_t at = 0, size; at < value->n && attempt->checks > 0; at += size) {
-		const char *other = value->kind == DIGITS ? "095" : "aXA01\xff";
+		bool is_text = (value->kind == TEXT || value->kind == JSON_TEXT) && isascii(original[at]);
+		const char *other = value->kind == DIGITS ? "095" : is_text ? "aXA01" : "aXA01\xff";
 
 		size = mask_unit(value, at);
 		while (!unchanged(attempt)) {

@@ -26,5 +26,10 @@ struct kp_masker {
 void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n);
 /* Masks what was added, and forgets it. False without memory, or if it would take too many checks of `size` bytes. */
 bool kp_mask_apply(struct kp_masker *masker, size_t size);
+/* The same for the value of a header. Binary data stays binary. */
+void kp_mask_add_header(struct kp_masker *masker, uint8_t *p, size_t n);
+
+/* Masks bytes at once. Control characters stay control characters, and UTF-8 stays valid or invalid. */
+void kp_mask_bytes(uint8_t *p, size_t n);
 
 #endif
