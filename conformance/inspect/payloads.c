@@ -420,16 +420,39 @@ static void find_hazard(struct cf_payloads *payloads, const struct cf_record *re
 			 (int)record->origin->partition, (long long)record->item->offset, hazard);
 }
 
+static void report_unreadable(const struct walk *walk, int64_t offset, const char *part, const struct kt_err *err)
+{
+	struct cf_pass *pass = walk->pass;
+	char reason[600];
+
+	++*(err->code == KT_ECORRUPT ? &pass->invalid : &pass->unchecked);
+	snprintf(reason, sizeof reason, "the %s cannot be read: %s", part, err->text);
+	if (pass->reporter)
+		pass->reporter->found(pass->reporter,
+				      &(struct cf_finding){NULL, pass->origin->partition, offset, KW_NO_TIMESTAMP,
+							   walk->producer_id, part, reason, err->code != KT_ECORRUPT,
+							   KP_UNREADABLE});
+}
+
 static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 {
 	const struct walk *walk = arg;
 	struct cf_pass *pass = walk->pass;
 	struct cf_record record;
+	struct kt_err err;
 	int result = KASSAY_OK;
 
 	if (item->offset < pass->from || item->offset >= pass->to ||
 	    (pass->selects && !pass->selects(pass->arg, item->offset)))
 		return 0;
+	kt_err_init(&err);
+	if (item->message && walk->codec != KW_NONE && kw_item_check(item, &err)) {
+		pass->records++;
+		report_unreadable(walk, item->offset, "record", &err);
+		return 0;
+	}
+	if (pass->contents)
+		cf_contents_add_record(pass->contents, item);
 	cf_record_init(&record, item, pass->origin);
 	record.producer_id = walk->producer_id;
 	record.view.index = index;
@@ -470,18 +493,12 @@ void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry
 {
 	struct walk walk = {.payloads = payloads, .pass = pass};
 	struct kt_err err;
-	char reason[600];
 
 	kt_err_init(&err);
-	if (walk_entry(&walk, entry, visit_record, &err) == 0)
-		return;
-	++*(err.code == KT_ECORRUPT ? &pass->invalid : &pass->unchecked);
-	snprintf(reason, sizeof reason, "the batch cannot be read: %s", err.text);
-	if (pass->reporter)
-		pass->reporter->found(pass->reporter,
-				      &(struct cf_finding){NULL, pass->origin->partition, entry->offset,
-							   KW_NO_TIMESTAMP, walk.producer_id, "batch", reason,
-							   err.code != KT_ECORRUPT, KP_UNREADABLE});
+	if (pass->contents)
+		cf_contents_add_entry(pass->contents, entry);
+	if (walk_entry(&walk, entry, visit_record, &err))
+		report_unreadable(&walk, entry->offset, "batch", &err);
 }
 
 /* ---- samples ---- */

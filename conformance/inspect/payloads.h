@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_INSPECT_PAYLOADS_H
 
 #include "conformance/inspect/checks.h"
+#include "conformance/inspect/contents.h"
 #include "conformance/inspect/key_format.h"
 #include "lib/payload/shape.h"
 #include "lib/wire/buf.h"
@@ -86,6 +87,7 @@ struct cf_pass {
 	const struct cf_partition_name *origin;
 	int64_t from, to;
 	struct kp_census *census;		    /* two that count the records, or NULL */
+	struct cf_contents *contents;		    /* counts codecs, markers and binary headers; or NULL */
 	struct cf_reporter *reporter;		    /* NULL: nothing is checked */
 	bool (*selects)(void *arg, int64_t offset); /* if not NULL, other records are left out */
 	void *arg;

@@ -184,6 +184,7 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 		list_or_empty(report->skips.commands), "skipWithheld", list_or_empty(report->skips.withheld), "notes",
 		report->notes, "incident", incident ? json_string(incident) : NULL);
 
+	json_object_set_new(rest, "contents", cf_contents_json(&report->contents));
 	fputs(report->listed ? "\n], " : "], ", stdout);
 	json_dumpf(rest, stdout, JSON_EMBED | JSON_REAL_PRECISION(15));
 	puts("}");
@@ -201,6 +202,7 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 	if (report->shown)
 		putchar('\n');
 	cf_formats_print(stdout, report->ranges.payloads->census);
+	cf_contents_print(stdout, &report->contents);
 	json_array_foreach (report->notes, i, note)
 		printf("Note: %s\n", json_string_value(note));
 	cf_skips_print(&report->skips);
@@ -218,6 +220,7 @@ void cf_scan_report_end(struct cf_scan_report *report, const struct cf_scan_tota
 	(report->json ? end_json : end_text)(report, totals, incident);
 	json_decref(report->range_list);
 	json_decref(report->unchecked_list);
+	cf_contents_fini(&report->contents);
 	cf_skips_fini(&report->skips);
 	json_decref(report->notes);
 	json_decref(report->unread);

@@ -18,6 +18,7 @@ struct cf_scan_report {
 	bool follows_origins;
 	const char *origin_topic; /* that is being read, or NULL */
 	struct cf_skips skips;
+	struct cf_contents contents;
 	bool json;
 	int64_t listed, shown, hidden;
 	json_t *range_list, *unchecked_list, *notes;

@@ -256,6 +256,7 @@ static void read_partition(struct cf_scan *scan, struct cf_planned_read *read, e
 		pass.live.census = scan->baseline;
 	if (purposes[purpose].counts)
 		pass.live.census = scan->payloads->census;
+	pass.live.contents = pass.aborted.contents = purposes[purpose].counts ? &scan->report->contents : NULL;
 	if (purposes[purpose].tries)
 		pass.live.reporter = &consumed.reporter;
 	if (purposes[purpose].reports) {

@@ -49,7 +49,12 @@ struct kw_item {
 	const struct kw_header *headers;
 	size_t at, size;             /* bytes it takes in the inflated records area or inner set; in an uncompressed
 				        batch, in the records area; as a message of its own, 0 and all of it */
+	const uint8_t *message;      /* of magic 0 and 1: its `size` bytes; NULL in a batch */
 };
+
+/* The CRC that a message of magic 0 or 1 has of its own. Inside a wrapper, Java consumers check it and a broker that
+ * serves the log does not. 0, also for a record of a batch, or KT_ECORRUPT. */
+int kw_item_check(const struct kw_item *item, struct kt_err *err);
 
 /* Lifetime of what item points to as for kw_record_fn. A non-zero return stops the walk and is returned. */
 typedef int kw_item_fn(void *arg, int32_t index, const struct kw_item *item);

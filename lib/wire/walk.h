@@ -91,7 +91,7 @@ struct kw_walk_opts {
 				     let messages of magic 0 and 1 stand in each other's wrappers, and its leader
 				     refuses such a one as a record when its turn comes */
 	bool inner_crc;           /* judge the CRC of inner messages of the wrapper's magic, as a Kafka leader does; its
-				     other readers and its clients look at that of the wrapper only */
+				     other readers look at that of the wrapper only */
 	enum kw_fields fields;    /* of messages, but not of wrappers: what must lie in them */
 	int32_t record_max;       /* most bytes that the length of a record in a compressed batch or message may state:
 				     the topic's max.decompressed.message.bytes (Kafka 4.4); 0 = that config's default,

@@ -67,9 +67,22 @@ static int visit_message(void *arg, int32_t index, const struct kw_legacy *messa
 		.offset = message->offset, .timestamp = message->timestamp, .timestampType = message->timestampType,
 		.magic = message->magic, .attributes = message->attributes, .key = message->key,
 		.value = message->value, .cut = message->cut, .at = message->at, .size = message->size,
+		.message = message->p,
 	};
 
 	return visit->fn(visit->arg, index, &item);
+}
+
+int kw_item_check(const struct kw_item *item, struct kt_err *err)
+{
+	uint32_t stored = item->message ? kw_rd32(item->message + KW_L_CRC) : 0;
+	uint32_t computed = item->message ? kw_legacy_crc(item->message, item->size) : 0;
+
+	if (stored == computed)
+		return 0;
+	return kw_fail_at(err, KT_ECORRUPT, item->at + KW_L_CRC,
+			  "the compressed message at offset %lld has the stored crc %08x, but the computed crc is %08x",
+			  (long long)item->offset, stored, computed);
 }
 
 static int visit_record(void *arg, int32_t index, const struct kw_record *record)

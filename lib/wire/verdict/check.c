@@ -222,6 +222,21 @@ static void check_batch(struct check *check)
 	check_max_timestamp(check);
 }
 
+static int see_inner_message(void *arg, int32_t index, const struct kw_item *item)
+{
+	struct check *check = arg;
+	struct kw_fault fault = {.rule = KW_RULES, .size = 4, .inflated = true, .code = KW_ERR_CORRUPT_MESSAGE};
+	struct kt_err err = {0};
+
+	(void)index;
+	if (check->stopped || kw_item_check(item, &err) == 0)
+		return 0;
+	fault.at = err.offset;
+	snprintf(fault.text, sizeof fault.text, "%.230s", err.text);
+	check->stopped = check->fn(check->arg, &fault) != 0;
+	return 0;
+}
+
 static void check_message(struct check *check)
 {
 	const struct kw_entry *entry = check->entry;
@@ -244,7 +259,8 @@ static void check_message(struct check *check)
 		find(check, KW_RULES, KW_ERR_UNKNOWN_SERVER_ERROR, err.offset, 4, "%s", err.text);
 		return;
 	}
-	if (kw_legacy_walk(&message, NULL, NULL, NULL, &why, &err)) {
+	if (kw_entry_walk(entry, NULL, kw_entry_codec(entry) ? see_inner_message : NULL, check, &why, &err) &&
+	    !check->stopped) {
 		struct kw_fault fault = {.rule = KW_RULES, .at = err.offset, .size = 1, .code = kw_walk_code(why)};
 
 		fault.inflated = why != KW_WALK_BEYOND &&
