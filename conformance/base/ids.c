@@ -272,16 +272,8 @@ int cf_ids_check(const struct cf_ids *ids, const uint8_t *frame, size_t size, st
 
 struct replacing {
 	const struct cf_ids *ids;
-	json_t *translations;
 	uint8_t *frame;
 };
-
-const char *cf_ids_translation(json_t *translations, enum cf_id_kind kind, const char *recorded)
-{
-	char key[KEY_SIZE];
-
-	return json_string_value(json_object_get(translations, key_of(kind, recorded, key)));
-}
 
 static void write_producer_id(uint8_t *frame, const struct id *id, int64_t value)
 {
@@ -294,47 +286,23 @@ static void write_producer_id(uint8_t *frame, const struct id *id, int64_t value
 		kw_wr32(batch + KW_B_CRC, kw_batch_crc(batch, id->batch_size) ^ damage);
 }
 
-/* A recorded id that equals one of the run's is still replaced, because it meant another producer or session. */
+/* The run's own ids stay, because an incident's steps can ask for a producer id and then use it. */
 static void replace_id(void *arg, const struct id *id)
 {
 	const struct replacing *replacing = arg;
-	const char *translated = cf_ids_translation(replacing->translations, id->kind, id->text);
 	struct kw_uuid uuid;
 
-	if (!translated && is_unused(replacing->ids, id))
+	if (!is_foreign(replacing->ids, id))
 		return;
 	if (id->kind == CF_PRODUCER_ID)
-		write_producer_id(replacing->frame, id,
-				  translated ? strtoll(translated, NULL, 10) : unused_producer(id->number));
+		write_producer_id(replacing->frame, id, unused_producer(id->number));
 	else if (id->kind == CF_SESSION_ID)
-		kw_wr32(replacing->frame + id->at,
-			(uint32_t)(translated ? strtol(translated, NULL, 10) : UNKNOWN_SESSION));
-	else if (id->kind == CF_TOPIC_UUID && is_foreign(replacing->ids, id) &&
-		 kw_uuid_parse(CF_UNUSED_TOPIC_ID, strlen(CF_UNUSED_TOPIC_ID), &uuid) == 0)
+		kw_wr32(replacing->frame + id->at, (uint32_t)UNKNOWN_SESSION);
+	else if (id->kind == CF_TOPIC_UUID && kw_uuid_parse(CF_UNUSED_TOPIC_ID, strlen(CF_UNUSED_TOPIC_ID), &uuid) == 0)
 		memcpy(replacing->frame + id->at, uuid.b, sizeof uuid.b);
 }
 
-void cf_ids_replace(const struct cf_ids *ids, json_t *translations, uint8_t *frame, size_t size)
+void cf_ids_replace(const struct cf_ids *ids, uint8_t *frame, size_t size)
 {
-	each_id(frame, size, replace_id, &(struct replacing){ids, translations, frame});
-}
-
-/* Only the top level of a response gives out ids. */
-void cf_ids_pair(struct cf_ids *ids, json_t *translations, const struct kw_map *recorded, const struct kw_map *now)
-{
-	for (enum cf_id_kind kind = 0; kind < CF_NO_ID; kind++) {
-		const struct kw_span *was = kw_map_find(recorded, kinds[kind].field);
-		const struct kw_span *is = kw_map_find(now, kinds[kind].field);
-		struct id from, to;
-		char key[KEY_SIZE];
-
-		if (kind == CF_TOPIC_UUID || !was || !is || cf_id_kind_of(was) != kind || cf_id_kind_of(is) != kind)
-			continue;
-		from = read_id(kind, recorded->base, was->len_end, was->end - was->len_end);
-		to = read_id(kind, now->base, is->len_end, is->end - is->len_end);
-		if (is_unused(ids, &from) || to.number < 0 || (kind == CF_SESSION_ID && to.number == 0))
-			continue;
-		json_object_set_new_nocheck(translations, key_of(kind, from.text, key), json_string(to.text));
-		cf_ids_add(ids, kind, to.text, NULL);
-	}
+	each_id(frame, size, replace_id, &(struct replacing){ids, frame});
 }

@@ -52,14 +52,8 @@ json_t *cf_id_stand_in(enum cf_id_kind kind, json_t *written, size_t ordinal);
 int cf_ids_check(const struct cf_ids *ids, const uint8_t *frame, size_t size, struct kt_err *err);
 
 /* Replaces, in a recorded request frame without its size field, each producer, session and topic id that may belong to
- * another client: with its entry in `translations` (or NULL), or else with an unused id. A batch's CRC stays valid or
- * invalid. */
-void cf_ids_replace(const struct cf_ids *ids, json_t *translations, uint8_t *frame, size_t size);
-/* Compares a recorded response with the new one. Adds the ids that they give out to `translations`, as "KIND RECORDED"
- * -> new id, and to the run's ids. */
-void cf_ids_pair(struct cf_ids *ids, json_t *translations, const struct kw_map *recorded, const struct kw_map *now);
-/* The new id for a recorded one, or NULL. */
-const char *cf_ids_translation(json_t *translations, enum cf_id_kind kind, const char *recorded);
+ * another client with an unused one. A batch's CRC stays valid or invalid. */
+void cf_ids_replace(const struct cf_ids *ids, uint8_t *frame, size_t size);
 
 enum { CF_UUID_SIZE = 23 };
 /* Makes up a member id that the run may send, and returns text. A share group's member ids have at most 36 characters,

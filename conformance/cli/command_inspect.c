@@ -10,6 +10,7 @@
 #include "conformance/cli/reading.h"
 #include "conformance/inspect/deferred.h"
 #include "conformance/inspect/excerpt.h"
+#include "conformance/inspect/export_rejection.h"
 #include "conformance/inspect/file.h"
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/poison.h"
@@ -22,18 +23,21 @@ enum { OUTPUT_BUFFER = 64 << 10, PROGRESS_STEP = 16 << 20, DEPTH_MAX = 4 };
 
 static struct {
 	bool json, full, brief, quiet, show_secrets, no_mask;
-	const char *release, *api, *topic, *incident;
+	const char *release, *topic, *incident;
 	struct kt_list configs;
 	json_t *log_dirs; /* in or below the arguments */
 	int64_t now;
 	struct cf_reading_options reading;
 	struct cf_asked asked;
-	struct cf_pcap_filter pcap;
+	struct cf_filter_options pcap;
+	char **captures; /* the arguments that are read as one capture */
+	size_t ncaptures;
 	struct cf_excerpt excerpt;
 	struct cf_schema_options schemas;
 } given = {.now = -1, .excerpt.offset = -1};
 
 static struct cf_payloads payloads;
+static struct cf_recorded recorded = {.keeps_first = true}; /* for --to-incident */
 
 /* The evidence in all arguments together. */
 static struct {
@@ -57,16 +61,12 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
-		 "broker time for timestamp validation, in ms since 1970 (default: the current time)"),
+		 "broker time for timestamp validation, in ms since 1970 (default: a capture's own, or now)"),
 	KT_GROUP("Checking keys, values and headers"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_STR(0, "command-config", "FILE", &given.schemas.command_config, "client properties for the schema registry"),
 	KT_GROUP("Network captures"),
-	KT_INT(0, "port", "N", &given.pcap.port, 1, 65535, "the broker's port (default: detected from the requests)"),
-	KT_INT(0, "connection", "N", &given.pcap.connection, 1, INT32_MAX, "show only the connection with this number"),
-	KT_INT(0, "exchange", "N", &given.pcap.exchange, 1, INT32_MAX,
-	       "show only the request/response pair with this number"),
-	KT_STR(0, "api", "API", &given.api, "show only requests of this API, such as Produce"),
+	CF_FILTER_OPTIONS(&given.pcap),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "brief", &given.brief, "print only one line for each valid batch or request/response pair"),
 	KT_FLAG(0, "quiet", &given.quiet, "print only invalid batches, invalid requests and responses, and "
@@ -77,8 +77,8 @@ static const struct kt_opt options[] = {
 		"print JSON: one document for each file, and one for a log directory"),
 	KT_GROUP("Sharing"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "save the first invalid batch or frame as an incident file for `conformance replay`; - is standard "
-	       "output"),
+	       "save the first invalid batch or frame, or else a capture's first rejection, as an incident file for "
+	       "`conformance replay`; - is standard output"),
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
 		 "with --to-incident, write the batch at this offset instead of the first invalid batch"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask,
@@ -89,7 +89,8 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "FILE...", .min_args = 1, .max_args = -1, .options = options,
 	.about = "Decodes Kafka data, shows each field with its byte position, and finds the first invalid byte. "
-		 "FILE can be a broker's log directory or any file in it; a pcap or pcapng capture; batches, "
+		 "FILE can be a broker's log directory or any file in it; a pcap or pcapng capture, of which "
+		 "several are read as one; a log or an exception with a known error message; batches, "
 		 "requests or responses, in binary or as text such as a hex dump; kafka-dump-log output; an incident "
 		 "or test case file; or a failure folder from `conformance run --out`. Use - for standard input. "
 		 "Byte positions marked ~ refer to decompressed data. For a damaged log directory, the summary "
@@ -110,7 +111,8 @@ static const struct kt_cli cli = {
 				    "rejected a batch for its content",
 		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, or a file whose type cannot be detected",
 		[KT_EXIT_INCOMPLETE] = "no invalid data was found, but the input is empty or incomplete, some records "
-				       "could not be checked, or a response shows another rejection",
+				       "could not be checked, a response shows another rejection, or the input has "
+				       "only error messages",
 	},
 };
 
@@ -129,18 +131,11 @@ static void show_progress(void *arg, size_t done, size_t all)
 
 /* ---- one file ---- */
 
-/* Options that only a capture gives a meaning. */
-static bool asks_for_exchanges(void)
-{
-	return given.pcap.port || given.pcap.connection || given.pcap.exchange || given.api;
-}
-
 static int check_options(const struct cf_input *input, struct kt_err *err)
 {
-	if (asks_for_exchanges() && input->kind != CF_IN_PCAP)
-		return kt_fail(err, KT_EUSAGE,
-			       "is not a network capture, so --port, --connection, --exchange and --api do not apply");
-	if (given.reading.hint.kind && input->kind == CF_IN_PCAP)
+	if (input->kind != CF_IN_PCAP)
+		return cf_filter_refuse(&given.pcap, err);
+	if (given.reading.hint.kind)
 		return kt_fail(err, KT_EUSAGE,
 			       "is a network capture, so --request, --response, --stored and --produced do not apply");
 	return 0;
@@ -165,6 +160,7 @@ static struct cf_inspector new_inspector(const char *file)
 		snprintf(inspector.origin.topic, sizeof inspector.origin.topic, "%s", given.topic);
 	inspector.payloads = &payloads;
 	inspector.progress = isatty(STDERR_FILENO) ? show_progress : NULL;
+	inspector.recorded = given.incident && !cf_is_broker_file(file) ? &recorded : NULL;
 	if (given.incident)
 		inspector.visitor = cf_excerpt_visitor(&given.excerpt);
 	return inspector;
@@ -202,7 +198,11 @@ static int inspect_input(struct cf_inspector *inspector, struct cf_input *input,
 	if (!given.incident && payloads.checks.n == 0)
 		memset(payloads.census, 0, sizeof payloads.census);
 	payloads.census[CF_VALUES].has_schemas = payloads.checks.catalog && !payloads.checks.catalog->untagged.schema;
-	cf_inspect_input(inspector, input, &given.pcap, err);
+	if (given.ncaptures && input->path == given.captures[0]) {
+		input->others = given.captures + 1;
+		input->nothers = given.ncaptures - 1;
+	}
+	cf_inspect_input(inspector, input, &given.pcap.filter, err);
 	cf_poison_note_outliers(inspector);
 	if (carries)
 		cf_checks_fini(&payloads.checks);
@@ -221,6 +221,7 @@ static bool count_evidence(const struct cf_inspector *inspector, const struct cf
 	bool has_data = inspector->batches || inspector->frames || inspector->incomplete ||
 			(input->kind == CF_IN_BESIDE && input->stream.window.n);
 
+	has_data &= input->kind != CF_IN_ERRORS;
 	checked.inputs += has_data || cf_is_broker_file(input->path); /* Kafka leaves empty segments and indexes */
 	checked.batches += inspector->batches;
 	checked.records += inspector->nrecords;
@@ -255,6 +256,9 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 	else
 		inspect_input(&inspector, &input, &err);
 	is_empty = !count_evidence(&inspector, &input);
+	if (input.kind == CF_IN_ERRORS)
+		snprintf(inspector.note, sizeof inspector.note, "%llu known error message(s), explained above",
+			 (unsigned long long)input.errors.messages);
 	inspector.incomplete |= input.kind != CF_IN_DOCUMENT && inspector.rejections;
 	cf_input_fini(&input);
 	is_listed |= err.code || inspector.faults || inspector.incomplete || inspector.unchecked || *inspector.note;
@@ -481,7 +485,9 @@ static int write_incident(int status)
 	struct kt_err err = {0};
 	json_t *incident = NULL;
 
-	if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
+	if (recorded.first.code && !given.excerpt.found && given.excerpt.offset < 0)
+		incident = cf_rejection_to_incident(&recorded, given.release, &given.configs, !given.no_mask, &err);
+	else if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
 		kt_fail(&err, KT_ETYPE, "no incident file was written: no invalid record was found, but not all "
 					"records could be checked");
 	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
@@ -529,10 +535,9 @@ static int require_evidence(void)
 
 static int resolve_options(struct kt_err *err)
 {
-	given.pcap.brief = given.brief && !given.incident;
-	given.pcap.api = given.api ? kw_api_key(given.api) : -1;
-	if (given.api && given.pcap.api < 0)
-		return kt_fail(err, KT_EUSAGE, "--api: unknown API \"%s\"", given.api);
+	given.pcap.filter.brief = given.brief && !given.incident;
+	if (cf_filter_resolve(&given.pcap, err))
+		return err->code;
 	if (given.topic && !cf_record_format_of(kw_str(given.topic)) && !cf_schema_options_given(&given.schemas))
 		return kt_fail(err, KT_EUSAGE,
 			       "--topic \"%s\" needs a schema option such as --schema-registry; only Kafka's internal "
@@ -565,7 +570,18 @@ int cf_command_inspect(int argc, char **argv)
 	given.log_dirs = json_object();
 	for (int i = 1; i < argc; i++)
 		kw_find_log_dirs(argv[i], DEPTH_MAX - 1, given.log_dirs);
-	for (int i = 1; i < argc; i++) {
+	given.captures = argv + argc;
+	for (int i = argc - 1; i > 0; i--) {
+		char *path = argv[i];
+
+		/* The captures move to the end, in their order. */
+		if (!cf_is_pcap_file(path))
+			continue;
+		memmove(argv + i, argv + i + 1, (size_t)(--given.captures - (argv + i)) * sizeof *argv);
+		*given.captures = path;
+		given.ncaptures++;
+	}
+	for (int i = 1; i < argc && argv + i <= given.captures; i++) {
 		bool is_log_dir = kw_is_dir(argv[i]) && !cf_is_failure_folder(argv[i]);
 
 		count(&totals, is_log_dir ? inspect_directory(argv[i]) : inspect_file(argv[i], NULL, NULL));
@@ -576,6 +592,7 @@ int cf_command_inspect(int argc, char **argv)
 		totals.worst = require_evidence();
 	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
 	cf_excerpt_fini(&given.excerpt);
+	cf_recorded_fini(&recorded);
 	cf_payloads_fini(&payloads);
 	cf_verdict_fini(&enclosing);
 	json_decref(given.log_dirs);

@@ -1,9 +1,11 @@
 /* replay: an incident, the folder of a failure, a case or a capture, once more. */
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "conformance/cli/command.h"
 #include "conformance/base/run_name.h"
@@ -18,6 +20,7 @@
 #include "conformance/run/run.h"
 #include "conformance/run/runner.h"
 #include "conformance/cli/setup.h"
+#include "lib/logdir/partition.h"
 #include "lib/text/table.h"
 #include "lib/wire/input/incidents.h"
 
@@ -26,10 +29,13 @@
 static struct {
 	const char *bootstrap, *profile, *data, *topic;
 	int64_t seed;
-	int port, timeout_ms;
+	int timeout_ms;
+	struct cf_filter_options filter;
+	char *const *others; /* further files of a capture */
+	size_t nothers;
 	struct cf_target_options target;
 	struct cf_reading_options reading;
-	bool strict, list;
+	bool strict, list, verbose;
 } given = {.seed = 1, .timeout_ms = 30000};
 
 static const struct kt_opt options[] = {
@@ -37,8 +43,6 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "profile", "FILE", &given.profile, "JSON file of the target's capabilities and expected failures"),
 	CF_TARGET_OPTIONS(&given.target),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for generated values (default: 1)"),
-	KT_INT(0, "port", "N", &given.port, 1, 65535,
-	       "the broker's port in a capture (default: detected from the requests)"),
 	KT_INT(0, "timeout-ms", "N", &given.timeout_ms, 1, 3600000,
 	       "response timeout in ms when replaying CAPTURE or DATA (default: 30000)"),
 	KT_RISKY_FLAG(0, "destructive", &given.target.destructive,
@@ -48,6 +52,9 @@ static const struct kt_opt options[] = {
 	CF_DATA_OPTION(&given.data),
 	KT_FLAG(0, "list", &given.list, "list the bundled incidents (requests and batches from bug reports)"),
 	KT_ALIAS(0, "list-incidents"),
+	KT_GROUP("Options for CAPTURE"),
+	CF_FILTER_OPTIONS(&given.filter),
+	KT_FLAG(0, "verbose", &given.verbose, "print every assumption, and a line for each request"),
 	KT_GROUP("Options for DATA"),
 	CF_READING_OPTIONS(&given.reading),
 	KT_STR('t', "topic", "NAME", &given.topic,
@@ -56,14 +63,17 @@ static const struct kt_opt options[] = {
 };
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE | DATA", .max_args = 1,
+	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE... | DATA", .max_args = -1,
 	.options = options,
 	.about = "Sends recorded requests to a broker and checks the responses.\n\n"
 		 "INCIDENT is an incident file, or an id or name from --list. Its request is sent to a new topic, "
 		 "followed by a corrected request if it has one.\n"
 		 "FAILURE is the folder that `conformance run --out` wrote for a failed case.\n"
 		 "CASE is a test case file. If it names an unknown requirement, it is run as a \"must\" case.\n"
-		 "CAPTURE is a pcap or pcapng file. The broker's responses are compared with the recorded ones.\n"
+		 "CAPTURE is a pcap or pcapng file; several are read as one. The state that predates it is inferred "
+		 "and set up, and the broker's responses are compared with the recorded ones. Logins, discovery, "
+		 "replication and requests with transient errors are left out. --topic-config overrides an assumed "
+		 "topic config.\n"
 		 "DATA is a request, record batches, a log segment or a partition directory, in any format that "
 		 "`conformance inspect` reads.\n\n"
 		 "For CAPTURE and DATA, the topics are created first, unless the capture creates them. Without "
@@ -74,7 +84,7 @@ static const struct kt_cli cli = {
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
 		    "  conformance replay session.pcap --bootstrap-server localhost:9092",
 	.exits = {
-		[KT_EXIT_OK] = "the broker responded as expected",
+		[KT_EXIT_OK] = "the broker responded as expected; for CAPTURE, also with the recorded rejections",
 		[KT_EXIT_VERDICT] = "the broker did not respond as expected, or rejected DATA",
 		[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",
@@ -320,16 +330,50 @@ static int complain(const char *file, struct kt_err *err, int status)
 	return status;
 }
 
+/* A capture is read twice, so a pipe is copied first. Returns a descriptor, or -1. */
+static int open_capture(struct cf_input *input, struct kt_err *err)
+{
+	FILE *copy, *pipe;
+	char buffer[BUFSIZ];
+	size_t n;
+	int fd;
+
+	if (kw_is_regular_file(input->path))
+		return dup(fileno(input->stream.file));
+	copy = tmpfile();
+	pipe = kw_stream_as_file(&input->stream);
+	while (copy && pipe && (n = fread(buffer, 1, sizeof buffer, pipe)) > 0)
+		fwrite(buffer, 1, n, copy);
+	fd = copy && pipe && fflush(copy) == 0 && !ferror(copy) && !ferror(pipe) ? dup(fileno(copy)) : -1;
+	if (fd < 0)
+		kt_fail(err, KT_EFILE, "cannot be copied to a temporary file: %s", strerror(errno));
+	if (copy)
+		fclose(copy);
+	if (pipe)
+		fclose(pipe);
+	return fd;
+}
+
 static int replay_capture(const struct cf_setup *setup, struct cf_input *input, struct cf_sandbox *sandbox,
 			  struct kt_err *err)
 {
-	struct kw_slice bytes;
+	struct cf_replay_options how = {.filter = given.filter.filter, .login = &setup->profile.login,
+					.bootstrap = given.bootstrap ? given.bootstrap : setup->profile.bootstrap,
+					.timeout_ms = given.timeout_ms, .verbose = given.verbose};
+	int fd = open_capture(input, err);
+	struct stat st;
 
-	if (kw_stream_read_all(&input->stream, err))
+	if (fd < 0 || fstat(fd, &st) != 0) {
+		kt_fail(err, KT_EFILE, "cannot be read: %s", strerror(errno));
 		return KT_EXIT_USAGE;
-	bytes = kw_stream_window(&input->stream);
-	return cf_replay_pcap(&bytes, given.bootstrap ? given.bootstrap : setup->profile.bootstrap,
-			      &setup->profile.login, given.port, given.timeout_ms, sandbox, err);
+	}
+	for (int i = 0; i < 2; i++)
+		how.passes[i] = (struct cf_pcap_file){fdopen(i ? fd : dup(fd), "r"), (size_t)st.st_size, given.others,
+						      given.nothers};
+	if (how.passes[0].stream && how.passes[1].stream)
+		return cf_replay_pcap(&how, sandbox, err);
+	kt_fail(err, KT_EFILE, "cannot be read: %s", strerror(errno));
+	return KT_EXIT_USAGE;
 }
 
 static int send_segment(void *arg, const char *path)
@@ -389,8 +433,11 @@ static int replay_file(struct cf_setup *setup, const char *file)
 	struct cf_input input;
 	int status;
 
-	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && given.port && input.kind != CF_IN_PCAP)
-		kt_fail(&err, KT_EUSAGE, "is not a network capture, so --port does not apply");
+	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && input.kind != CF_IN_PCAP)
+		cf_filter_refuse(&given.filter, &err);
+	if (input.kind == CF_IN_ERRORS)
+		kt_fail(&err, KT_ETYPE,
+			"has error messages, but nothing to replay; `conformance inspect` explains them");
 	if (given.topic && (input.kind == CF_IN_PCAP || json_object_get(input.document.root, "title")))
 		kt_fail(&err, KT_EUSAGE, "--topic does not apply to a network capture, test case or incident");
 	if (json_object_get(input.document.root, "title") && input.stream.file == stdin)
@@ -437,7 +484,10 @@ static int replay_named(struct cf_setup *setup, const char *name)
 
 	if (!name)
 		kt_fail(&err, KT_EUSAGE, "nothing to replay; give a file, a folder or an incident id (see --list)");
-	if (!name || cf_reading_resolve(&given.reading, &err))
+	for (size_t i = 0; i < given.nothers; i++)
+		if (!cf_is_pcap_file(given.others[i]) || !cf_is_pcap_file(name))
+			kt_fail(&err, KT_EUSAGE, "give one argument, or several files that are all network captures");
+	if (err.code || cf_reading_resolve(&given.reading, &err) || cf_filter_resolve(&given.filter, &err))
 		return complain("", &err, KT_EXIT_USAGE);
 	if (cf_is_failure_folder(name))
 		return cf_load_cases_or_complain(&setup->suite, PROGRAM) ? KT_EXIT_USAGE : replay_failure(setup, name);
@@ -459,6 +509,8 @@ int cf_command_replay(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
+	given.others = argv + 2;
+	given.nothers = argc > 2 ? (size_t)argc - 2 : 0;
 	status = cf_setup_open(&setup, given.data, given.profile, PROGRAM);
 	if (status == 0)
 		status = cf_setup_options(&setup, &given.target, PROGRAM);

@@ -55,3 +55,20 @@ struct cf_inspector cf_reading_inspector(const struct cf_reading_options *option
 	return (struct cf_inspector){.role = options->stored ? KW_STORED : KW_PRODUCED,
 				     .role_given = options->stored || options->produced};
 }
+
+int cf_filter_resolve(struct cf_filter_options *options, struct kt_err *err)
+{
+	options->filter.api = options->api ? kw_api_key(options->api) : -1;
+	if (options->api && options->filter.api < 0)
+		return kt_fail(err, KT_EUSAGE, "--api: unknown API \"%s\"", options->api);
+	return 0;
+}
+
+int cf_filter_refuse(const struct cf_filter_options *options, struct kt_err *err)
+{
+	if (!options->filter.port && cf_filter_selects_all(&options->filter))
+		return 0;
+	return kt_fail(
+		err, KT_EUSAGE,
+		"is not a network capture, so --port, --connection, --exchange, --api and --client do not apply");
+}

@@ -48,7 +48,7 @@ struct cf_target_options {
 	KT_RISKY_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                   \
 		"let cases register brokers and change broker configs and feature levels; this can delete the " \
 		"records of other topics. Implied by --destructive, on a fakebroker, and if every selected "    \
-		"case is cluster-wide. With --policy, a fakebroker does not imply it")
+		"case is cluster-wide. A fakebroker does not imply it in a policy test")
 
 /* Replaces login by the settings of a --command-config file, unless file is NULL. */
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);

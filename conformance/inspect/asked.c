@@ -65,7 +65,7 @@ int cf_asked_init(struct cf_asked *asked, const char *release, const struct kt_l
 		  struct kt_err *err)
 {
 	*asked = (struct cf_asked){.now = now >= 0 ? now : (int64_t)time(NULL) * 1000,
-				   .any_release = !release, .detailed = release || configs->n};
+				   .now_given = now >= 0, .any_release = !release, .detailed = release || configs->n};
 	if (find_release(asked, release, err))
 		return err->code;
 	asked->conf = kw_release_conf(asked->release);

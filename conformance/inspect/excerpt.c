@@ -51,6 +51,7 @@ static void restart(struct cf_excerpt *excerpt, const struct cf_inspector *inspe
 
 	excerpt->n = 0;
 	excerpt->role = inspector->role;
+	excerpt->now = inspector->asked ? inspector->asked->now : 0;
 	excerpt->version = inspector->in_produce ? inspector->version : -1;
 	excerpt->partition = inspector->partition;
 	excerpt->origin = inspector->origin;

@@ -16,6 +16,7 @@ struct cf_excerpt {
 	bool found;
 	enum kw_role role;
 	int version; /* of the Produce request, or -1 */
+	int64_t now; /* the broker's time for the batch, in ms since 1970; 0 if unknown */
 	uint32_t partition;
 	struct cf_partition_name origin;
 	struct kw_buf previous, frame_bytes;

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "conformance/inspect/recorded.h"
 #include "conformance/inspect/rejections.h"
 #include "conformance/pcap/answer.h"
-#include "kw_messages.h"
+#include "conformance/pcap/traffic.h"
 #include "lib/text/array.h"
 #include "lib/text/secret.h"
 
@@ -17,6 +18,7 @@ static const struct cf_place nowhere = {.none = true};
 struct show {
 	struct cf_inspector *inspector;
 	const struct cf_pcap_filter *filter;
+	struct cf_asked asked;           /* with the capture's clock */
 	uint64_t fault_packet;           /* where the first fault begins */
 	size_t request_faults;           /* in the current exchange */
 	uint64_t shown, unselected;
@@ -242,6 +244,8 @@ static void show_frames(struct show *show, const struct cf_exchange *exchange)
 		show->inspector->request_seemed_valid = i == 1 && faults == 0;
 		if (frames[i])
 			show_frame(show, exchange, frames[i]);
+		if (i == 0)
+			cf_inspect_request_configs(show->inspector, exchange->api, cf_frame_content(frames[i]));
 		if (faults == 0 && show->inspector->faults > 0)
 			say_where(show->inspector, exchange, i == 1);
 		if (i == 0)
@@ -249,6 +253,10 @@ static void show_frames(struct show *show, const struct cf_exchange *exchange)
 	}
 	if (was_disconnected(exchange))
 		cf_inspect_rejection(show->inspector, exchange->api, "no response before the broker disconnected");
+	/* A broker passes such an error on to the client, whose request is the one to name. */
+	if (exchange->response && exchange->api == KW_API_AddPartitionsToTxn &&
+	    cf_traffic_of(exchange->api, exchange->version, NULL) == CF_TRAFFIC_REPLICATION)
+		show->inspector->rejections = rejections;
 	if (rejections == 0 && show->inspector->rejections > 0)
 		snprintf(rejection + strlen(rejection), sizeof show->inspector->rejection - strlen(rejection),
 			 " in exchange %" PRIu64, exchange->number);
@@ -292,6 +300,7 @@ static bool is_wrong(struct show *show, const struct cf_exchange *exchange)
 		inspector->has_written = counting.has_written;
 		inspector->write_error = counting.write_error;
 		inspector->frames = counting.frames;
+		inspector->spared = counting.spared;
 		inspector->rejections = counting.rejections;
 		memcpy(inspector->rejection, counting.rejection, sizeof counting.rejection);
 		return false;
@@ -321,20 +330,16 @@ static void show_content(struct show *show, const struct cf_exchange *exchange)
 	inspector->faults += faults;
 }
 
-static bool is_chosen(const struct cf_pcap_filter *filter, const struct cf_exchange *exchange)
-{
-	return (filter->connection == 0 || exchange->conn->number == (uint64_t)filter->connection) &&
-	       (filter->exchange == 0 || exchange->number == (uint64_t)filter->exchange) &&
-	       (filter->api < 0 || exchange->api == filter->api);
-}
-
 static void on_exchange(void *arg, const struct cf_exchange *exchange)
 {
 	struct show *show = arg;
 	struct cf_inspector *inspector = show->inspector;
 	char name[40], text[400];
 
-	if (!is_chosen(show->filter, exchange)) {
+	cf_recorded_add(inspector->recorded, exchange, cf_filter_selects(show->filter, exchange));
+	if (!show->asked.now_given && exchange->request && exchange->response)
+		show->asked.now = exchange->request->end.time_us / (SECOND / 1000);
+	if (!cf_filter_selects(show->filter, exchange)) {
 		show->unselected++;
 		return;
 	}
@@ -411,12 +416,6 @@ static void connection_text(const struct cf_talked *talked, char *out, size_t si
 					    "response)", skipped);
 }
 
-/* Of chosen exchanges, only their own holes count. */
-static bool counts_as_whole(const struct cf_pcap_filter *filter)
-{
-	return filter->connection == 0 && filter->exchange == 0 && filter->api < 0;
-}
-
 static void show_connections(struct show *show)
 {
 	struct cf_tree *tree = &show->inspector->tree;
@@ -427,7 +426,7 @@ static void show_connections(struct show *show)
 	for (size_t i = 0; i < show->ntalked; i++) {
 		const struct cf_talked *talked = &show->talked[i];
 
-		if (counts_as_whole(show->filter) && talked->talk == CF_TALK_KAFKA &&
+		if (cf_filter_selects_all(show->filter) && talked->talk == CF_TALK_KAFKA &&
 		    (!talked->conn.opened || ((talked->skipped[0] || talked->skipped[1]) &&
 					      (talked->conn.missing[0] || talked->conn.missing[1])))) {
 			show->inspector->incomplete = true;
@@ -462,7 +461,7 @@ static void show_totals(struct show *show, const struct cf_pcap_totals *totals)
 	}
 	if (totals->truncated)
 		cf_tree_leaf(tree, &nowhere, "end", json_string(totals->truncated_text), totals->truncated_text, false);
-	if (counts_as_whole(show->filter) && (totals->unread || totals->truncated || totals->missing))
+	if (cf_filter_selects_all(show->filter) && (totals->unread || totals->truncated || totals->missing))
 		show->inspector->incomplete = true;
 }
 
@@ -481,29 +480,22 @@ static int judge_choice(const struct show *show, const struct cf_pcap_totals *to
 	struct cf_inspector *inspector = show->inspector;
 
 	/* What is not there is no fault of it. */
-	if (totals->packets == 0 && counts_as_whole(filter)) {
+	if (totals->packets == 0 && cf_filter_selects_all(filter)) {
 		snprintf(inspector->note, sizeof inspector->note, "no packets");
 		return 0;
 	}
-	if (totals->segments == 0 && totals->unread && counts_as_whole(filter)) {
+	if (totals->segments == 0 && totals->unread && cf_filter_selects_all(filter)) {
 		snprintf(inspector->note, sizeof inspector->note, "no packet could be read; the first error is in %s",
 			 totals->unread_text);
 		return 0;
 	}
-	if (totals->kafka == 0 && totals->tls)
-		return kt_fail(err, KT_EUNKNOWN,
-			       "the capture has no plaintext Kafka connection; %" PRIu64 " of its %" PRIu64 " "
-			       "connections use TLS, which is not decrypted",
-			       totals->tls, totals->connections);
 	if (totals->kafka == 0)
-		return kt_fail(err, KT_EUNKNOWN,
-			       "none of the capture's %" PRIu64 " connections uses the Kafka protocol%s",
-			       totals->connections, filter->port ? "" : "; specify the broker's port with --port");
+		return cf_pcap_fail_without_kafka(totals, filter->port, err);
 	if (filter->connection && show->ntalked == 0)
 		return kt_fail(err, KT_EUNKNOWN, "the capture has no connection %d", filter->connection);
-	if (show->shown == 0 && filter->exchange && !filter->connection && filter->api < 0)
+	if (show->shown == 0 && filter->exchange && !filter->connection && filter->api < 0 && !filter->client)
 		return kt_fail(err, KT_EUNKNOWN, "the capture has no exchange %d", filter->exchange);
-	if (show->shown == 0 && (filter->connection || filter->exchange || filter->api >= 0))
+	if (show->shown == 0 && !cf_filter_selects_all(filter))
 		return kt_fail(err, KT_EUNKNOWN, "no request in the capture matches the given filters");
 	return 0;
 }
@@ -522,12 +514,26 @@ int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, co
 	struct show show = {.inspector = inspector, .filter = filter};
 	struct cf_pcap_ops ops = {on_exchange, on_ended, on_progress, &show, filter->port};
 	struct cf_pcap_totals totals;
+	const struct cf_asked *asked = inspector->asked;
+	struct cf_recorded own = {0}, *given = inspector->recorded;
 
+	if (asked) {
+		show.asked = *asked;
+		inspector->asked = &show.asked;
+	}
+	inspector->recorded = given ? given : &own;
 	cf_pcap_read(file, &ops, &totals, err);
 	show_connections(&show);
 	show_totals(&show, &totals);
+	cf_recorded_show(inspector);
+	cf_recorded_fini(&own);
+	inspector->recorded = given;
+	inspector->asked = asked;
 	inspector->incomplete |= show.undecoded > 0;
 	note_unchecked(inspector, show.undecoded, "response(s) could not be decoded");
+	if (cf_filter_selects_all(filter))
+		note_unchecked(inspector, totals.skipped,
+			       "byte(s) not decoded, because their frames begin outside the capture");
 	note_unchecked(inspector, show.waiting, "request(s) still pending at the end of the capture");
 	/* These need not be Kafka's, so they do not make the check incomplete. */
 	if (filter->connection == 0 && filter->exchange == 0)

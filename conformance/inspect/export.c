@@ -115,13 +115,33 @@ static int put_request(struct writer *writer, bool mask, struct kw_buf *out)
 	return cf_inspect_answer(&inspector, &(struct kw_slice){out->p, out->n}, 2, why, sizeof why);
 }
 
+static json_t *relative_time(int64_t timestamp, int64_t now)
+{
+	return timestamp < 0 ? json_integer(timestamp) : json_sprintf("now%+lld", (long long)(timestamp - now));
+}
+
+/* A timestamp that is rejected for its age must have that age whenever the incident is replayed. */
+static json_t *produced_batch(const struct writer *writer, const struct kw_buf *records, int code)
+{
+	struct kw_batch batch;
+
+	if (code != KW_ERR_INVALID_TIMESTAMP || kw_batch_parse(records->p, records->n, &batch, NULL) ||
+	    batch.magic != 2 || batch.size != records->n || batch.baseTimestamp / 2 > writer->asked.now)
+		return json_pack("{s:{s:o}}", "raw", "hex", kt_hex_json(records->p, records->n));
+	return json_pack("{s:i, s:i, s:i, s:o, s:o, s:{s:o}}", "attributes", batch.attributes, "count", batch.count,
+			 "lastOffsetDelta", batch.lastOffsetDelta, "baseTimestamp",
+			 relative_time(batch.baseTimestamp, writer->asked.now), "maxTimestamp",
+			 relative_time(batch.maxTimestamp, writer->asked.now), "payload", "hex",
+			 kt_hex_json(batch.p + KW_B_RECORDS, batch.size - KW_B_RECORDS));
+}
+
 static json_t *produce_step(struct writer *writer)
 {
 	struct kw_buf original = {0}, records = {0};
 	int code = put_request(writer, writer->mask, &records);
-	json_t *step = json_pack("{s:{s:s, s:i, s:[{s:{s:o}}]}, s:{s:s}}", "produce", "topic", "$topic", "version",
-				 writer->result.version, "batches", "raw", "hex", kt_hex_json(records.p, records.n),
-				 "expect", "error", kw_error_name(code));
+	json_t *step = json_pack("{s:{s:s, s:i, s:[o]}, s:{s:s}}", "produce", "topic", "$topic", "version",
+				 writer->result.version, "batches", produced_batch(writer, &records, code), "expect",
+				 "error", kw_error_name(code));
 
 	if (code != put_request(writer, false, &original) && writer->excerpt->role == KW_PRODUCED)
 		refuse_masking(writer);
@@ -303,6 +323,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 			"frame");
 	if (err->code)
 		return NULL;
+	if (excerpt->now)
+		writer.asked.now = excerpt->now;
 	/* Kafka's messages name the topic. A consumer of schemas needs its real name, from which subjects derive. */
 	snprintf(writer.asked.topic, sizeof writer.asked.topic, "%s",
 		 has_payloads && is_topic_name(excerpt->origin.topic) ? excerpt->origin.topic : TOPIC);

@@ -307,8 +307,8 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 
 static void open_root(struct cf_inspector *inspector, const struct cf_input *input)
 {
-	static const char *const inputs[] = {"log segment", "network capture", "requests, responses or batches",
-					     "kassay document", "log directory file"};
+	static const char *const inputs[] = {"log segment",	"network capture",    "requests, responses or batches",
+					     "kassay document", "log directory file", "error messages"};
 	static const char *const kinds[] = {"", "record batches", "request", "response"};
 	const struct kw_objects *objects = &input->objects;
 	size_t size = input->stream.at_end ? input->stream.window.n : input->stream.size;
@@ -332,10 +332,7 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 		show_segment(inspector, input, err);
 		break;
 	case CF_IN_PCAP:
-		cf_inspect_pcap(inspector,
-				(struct cf_pcap_file){kw_stream_as_file(&input->stream),
-						      input->stream.at_end ? bytes.n : input->stream.size},
-				filter, err);
+		cf_inspect_pcap(inspector, cf_input_capture(input), filter, err);
 		break;
 	case CF_IN_OBJECTS:
 		if (!cf_inspect_objects(inspector, &input->objects))
@@ -349,6 +346,10 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 		break;
 	case CF_IN_BESIDE:
 		cf_inspect_alone(inspector, input->path, &bytes, input->name.base_offset);
+		break;
+	case CF_IN_ERRORS:
+		cf_error_log_show(&input->errors, &inspector->tree);
+		inspector->incomplete = true;
 		break;
 	}
 	/* A write's error is routine only if some write succeeds. */

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "conformance/inspect/inspect.h"
+#include "conformance/inspect/recorded.h"
 #include "conformance/inspect/rejections.h"
 #include "kw_messages.h"
 #include "lib/text/secret.h"
@@ -263,7 +264,7 @@ static void show_records_field(struct frame *frame, const struct kw_span *span, 
 	struct cf_place place = {span->start, span->len_end + n - span->start, false, false};
 	enum cf_record_format format = inspector->format;
 	enum kw_role role = inspector->role;
-	bool cut = inspector->cut_is_fine, excerpt = inspector->excerpt;
+	bool cut = inspector->cut_is_fine, excerpt = inspector->excerpt, was_accepted = inspector->was_accepted;
 	char text[60];
 
 	snprintf(text, sizeof text, "%zu bytes", n);
@@ -278,7 +279,11 @@ static void show_records_field(struct frame *frame, const struct kw_span *span, 
 		 frame->topic_is_id ? 0 : (int)frame->topic.n, frame->topic.n ? (const char *)frame->topic.p : "");
 	inspector->in_produce = frame->request && frame->api == PRODUCE;
 	inspector->version = frame->version;
+	if (inspector->in_produce)
+		inspector->was_accepted |= cf_recorded_accepts(inspector->recorded, frame->topic, frame->topic_is_id,
+							       inspector->origin.partition);
 	cf_inspect_set(inspector, frame->bytes, span->len_end, n, -1);
+	inspector->was_accepted = was_accepted;
 	inspector->format = format;
 	inspector->excerpt = excerpt;
 	inspector->role = role;

@@ -3,7 +3,8 @@
 #include <unistd.h>
 
 #include "conformance/base/data.h"
-#include "conformance/pcap/pcap.h"
+
+enum { LONG_LOG = 16 << 20 };
 
 bool cf_is_failure_folder(const char *path)
 {
@@ -79,6 +80,42 @@ static bool is_segment(const struct cf_input *input, const struct kw_reading *hi
 	return !input->stream.at_end && code == 0 && object.as.kind == KW_OBJECT_BATCHES;
 }
 
+/* Text without Kafka data may still have error messages. If it has none, the first error stands. */
+static int read_errors(struct cf_input *input, struct kt_err *err)
+{
+	FILE *text = kw_stream_as_file(&input->stream);
+
+	if (text) {
+		cf_error_log_read(&input->errors, text);
+		fclose(text);
+	}
+	if (input->errors.messages == 0)
+		return err->code;
+	kt_err_init(err);
+	kw_objects_fini(&input->objects);
+	input->kind = CF_IN_ERRORS;
+	return 0;
+}
+
+/* A long text is read as a log, line by line, unless it begins with Kafka data or an option says that it has some. */
+static bool is_long_log(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
+{
+	struct kw_slice head = kw_stream_window(&input->stream);
+	const uint8_t *end = head.n ? memrchr(head.p, '\n', head.n) : NULL;
+	const char *suffix = strrchr(input->path, '.');
+	struct kw_objects objects = {0};
+	struct kt_err why = {0};
+
+	if (input->stream.at_end || hint->kind || !end || (input->stream.size && input->stream.size <= LONG_LOG) ||
+	    (suffix && strcmp(suffix, ".json") == 0) || !kw_is_text(head))
+		return false;
+	kw_objects_read(&objects, (struct kw_slice){head.p, (size_t)(end - head.p)}, hint, &why);
+	kw_objects_fini(&objects);
+	if (why.code)
+		*err = why;
+	return why.code != 0;
+}
+
 static int identify(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
 {
 	struct kw_stream *stream = &input->stream;
@@ -89,6 +126,8 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 		return kw_stream_read_all(stream, err);
 	}
 	input->kind = cf_is_pcap(&head) ? CF_IN_PCAP : is_segment(input, hint) ? CF_IN_SEGMENT : CF_IN_OBJECTS;
+	if (input->kind == CF_IN_OBJECTS && is_long_log(input, hint, err))
+		return read_errors(input, err);
 	if (input->kind != CF_IN_OBJECTS || kw_stream_read_all(stream, err))
 		return err->code;
 	if (stream->window.n == 0 && !hint->kind)
@@ -101,7 +140,7 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 		kw_objects_fini(&input->objects);
 		input->kind = CF_IN_SEGMENT;
 	}
-	return err->code;
+	return err->code && !hint->kind ? read_errors(input, err) : err->code;
 }
 
 int cf_input_open(struct cf_input *input, const char *path, const struct kw_reading *hint, struct kt_err *err)
@@ -116,8 +155,17 @@ int cf_input_open(struct cf_input *input, const char *path, const struct kw_read
 	return kw_stream_open(&input->stream, path, err) ? err->code : identify(input, hint, err);
 }
 
+struct cf_pcap_file cf_input_capture(struct cf_input *input)
+{
+	struct kw_stream *stream = &input->stream;
+
+	return (struct cf_pcap_file){kw_stream_as_file(stream), stream->at_end ? stream->window.n : stream->size,
+				     input->others, input->nothers};
+}
+
 void cf_input_fini(struct cf_input *input)
 {
+	cf_error_log_fini(&input->errors);
 	kt_json_fini(&input->document);
 	kw_objects_fini(&input->objects);
 	kw_stream_close(&input->stream);

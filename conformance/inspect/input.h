@@ -2,6 +2,8 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_INPUT_H
 #define KASSAY_CONFORMANCE_INSPECT_INPUT_H
 
+#include "conformance/inspect/error_log.h"
+#include "conformance/pcap/pcap.h"
 #include "lib/text/json.h"
 #include "lib/wire/input/log_dir.h"
 #include "lib/wire/input/objects.h"
@@ -13,6 +15,7 @@ enum cf_input_kind {
 	CF_IN_OBJECTS,
 	CF_IN_DOCUMENT,
 	CF_IN_BESIDE,   /* another file of a log directory, whole in the stream's window */
+	CF_IN_ERRORS,   /* a log or an exception with known error messages, already read */
 };
 
 struct cf_input {
@@ -22,12 +25,18 @@ struct cf_input {
 	struct kw_stream stream;
 	struct kw_objects objects;
 	struct kt_json document;
+	struct cf_error_log errors;
+	char *const *others; /* further files of a capture; set by the caller */
+	size_t nothers;
 };
 
 /* Opens a file, or "-" for standard input; of a failure folder its result.json. Errors as for kw_stream_open() and
  * kw_objects_read(). cf_input_fini() may be called whatever the outcome. */
 int cf_input_open(struct cf_input *input, const char *path, const struct kw_reading *hint, struct kt_err *err);
 void cf_input_fini(struct cf_input *input);
+
+/* An input of the kind CF_IN_PCAP, for cf_pcap_read(). */
+struct cf_pcap_file cf_input_capture(struct cf_input *input);
 
 bool cf_is_failure_folder(const char *path);
 /* Whether the file has a name that Kafka gives to something in a log directory. */

@@ -19,6 +19,7 @@ struct cf_asked {
 	char topic[256];
 	int32_t partition;
 	int64_t now;             /* ms since the epoch, by its clock */
+	bool now_given;          /* else a capture's own clock counts */
 	bool detailed;           /* all of the answer, and of stored batches too; else the code, and of
 				    produced ones only */
 };
@@ -30,6 +31,7 @@ int cf_asked_init(struct cf_asked *asked, const char *release, const struct kt_l
 void cf_asked_of_file(struct cf_asked *asked, const char *file);
 
 struct cf_inspector;
+struct cf_recorded;
 
 /* Receives what the inspector has judged. Any function may be NULL. */
 struct cf_visitor {
@@ -70,6 +72,8 @@ struct cf_inspector {
 	bool request_seemed_valid;      /* the response that is being shown belongs to such a request */
 	size_t rejections;       /* recorded errors that are neither routine nor counted as faults */
 	char rejection[120];     /* the first of them */
+	struct cf_recorded *recorded;   /* of a capture; may be NULL */
+	size_t spared;           /* accepted batches that --topic-config would reject */
 	bool has_written;        /* a Produce response reports a success */
 	int write_error;         /* the last error code in one, or 0 */
 	char first[400];         /* the first fault in one sentence, "" = none */

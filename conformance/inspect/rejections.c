@@ -1,61 +1,12 @@
 #include "conformance/inspect/rejections.h"
 
+#include "conformance/inspect/recorded.h"
 #include "kw_messages.h"
+#include "lib/config/configdef.h"
 #include "lib/config/features.h"
 #include "lib/wire/errors.h"
 
 enum { CLIENT_ID_SHOWN = 100 };
-
-/* Clients meet these in a healthy cluster, and retry or expect them. */
-static bool is_routine(int api, int code)
-{
-	switch (code) {
-	case KW_ERR_NONE:
-	case KW_ERR_OFFSET_OUT_OF_RANGE:
-	case KW_ERR_UNKNOWN_TOPIC_OR_PARTITION:
-	case KW_ERR_UNKNOWN_TOPIC_ID:
-	case KW_ERR_INCONSISTENT_TOPIC_ID:
-	case KW_ERR_LEADER_NOT_AVAILABLE:
-	case KW_ERR_NOT_LEADER_OR_FOLLOWER:
-	case KW_ERR_REPLICA_NOT_AVAILABLE:
-	case KW_ERR_BROKER_NOT_AVAILABLE:
-	case KW_ERR_REQUEST_TIMED_OUT:
-	case KW_ERR_NETWORK_EXCEPTION:
-	case KW_ERR_FENCED_LEADER_EPOCH:
-	case KW_ERR_UNKNOWN_LEADER_EPOCH:
-	case KW_ERR_OFFSET_NOT_AVAILABLE:
-	case KW_ERR_OFFSET_MOVED_TO_TIERED_STORAGE:
-	case KW_ERR_NOT_CONTROLLER:
-	case KW_ERR_REBOOTSTRAP_REQUIRED:
-	case KW_ERR_THROTTLING_QUOTA_EXCEEDED:
-	case KW_ERR_COORDINATOR_LOAD_IN_PROGRESS:
-	case KW_ERR_COORDINATOR_NOT_AVAILABLE:
-	case KW_ERR_NOT_COORDINATOR:
-	case KW_ERR_MEMBER_ID_REQUIRED:
-	case KW_ERR_REBALANCE_IN_PROGRESS:
-	case KW_ERR_ILLEGAL_GENERATION:
-	case KW_ERR_UNKNOWN_MEMBER_ID:
-	case KW_ERR_FENCED_MEMBER_EPOCH:
-	case KW_ERR_STALE_MEMBER_EPOCH:
-	case KW_ERR_GROUP_ID_NOT_FOUND:
-	case KW_ERR_UNSTABLE_OFFSET_COMMIT:
-	case KW_ERR_CONCURRENT_TRANSACTIONS:
-	case KW_ERR_DUPLICATE_SEQUENCE_NUMBER:
-	case KW_ERR_OPERATION_NOT_ATTEMPTED:
-	case KW_ERR_FETCH_SESSION_ID_NOT_FOUND:
-	case KW_ERR_INVALID_FETCH_SESSION_EPOCH:
-	case KW_ERR_SHARE_SESSION_NOT_FOUND:
-	case KW_ERR_INVALID_SHARE_SESSION_EPOCH:
-	case KW_ERR_UNKNOWN_SUBSCRIPTION_ID:
-	case KW_ERR_TOPIC_ALREADY_EXISTS:
-	case KW_ERR_ELECTION_NOT_NEEDED:
-		return true;
-	case KW_ERR_UNSUPPORTED_VERSION:
-		return api == KW_API_ApiVersions;
-	default:
-		return false;
-	}
-}
 
 /* The topic configs with which Kafka returns this error for a well-formed batch; NULL if it is not about the content.
  */
@@ -100,14 +51,20 @@ void cf_inspect_error_code(struct cf_inspector *inspector, const struct cf_place
 		inspector->has_written = true;
 	else if (api == KW_API_Produce)
 		inspector->write_error = code;
-	if (!inspector->asked || is_routine(api, code))
+	if (!inspector->asked || cf_is_routine(api, code))
 		return;
 	if (!cause) {
 		cf_inspect_rejection(inspector, api, kw_error_name(code));
 		return;
 	}
-	snprintf(text, sizeof text, "the broker rejected a batch with %s (%d), which the topic config %s can cause",
-		 kw_error_name(code), code, cause);
+	if (*cf_recorded_message(inspector->recorded, code))
+		snprintf(text, sizeof text, "the broker rejected a batch with %s (%d): %.220s", kw_error_name(code),
+			 code, cf_recorded_message(inspector->recorded, code));
+	else
+		snprintf(text, sizeof text,
+			 "the broker rejected a batch with %s (%d), which the topic config %s can cause",
+			 kw_error_name(code), code, cause);
+	kt_clean(text);
 	cf_inspect_fault(inspector, place, NULL, "", text, code);
 }
 
@@ -148,4 +105,40 @@ void cf_inspect_request_version(struct cf_inspector *inspector, int api, int ver
 		return;
 	cf_unserved_text(inspector, api, version, text, sizeof text);
 	cf_inspect_fault(inspector, &(struct cf_place){.none = true}, NULL, "", text, KW_ERR_UNSUPPORTED_VERSION);
+}
+
+static void check_topic_config(struct cf_inspector *inspector, const struct fb_configdefs *defs, const char *topic,
+			       json_t *config)
+{
+	const char *name = cf_text(config, "name");
+	char text[300];
+
+	if (cf_integer(config, "configOperation", CF_CONFIG_SET) != CF_CONFIG_SET ||
+	    fb_configdef_find(defs, FB_TOPIC, kw_str(name)))
+		return;
+	snprintf(text, sizeof text, "Kafka %s has no topic config %.100s, which the request sets on topic %.100s",
+		 inspector->asked->release->name, name, topic);
+	kt_clean(text);
+	cf_inspect_fault(inspector, &(struct cf_place){.none = true}, NULL, "", text, KW_ERR_INVALID_CONFIG);
+}
+
+void cf_inspect_request_configs(struct cf_inspector *inspector, int api, struct kw_slice frame)
+{
+	bool creates = api == KW_API_CreateTopics;
+	struct fb_configdefs *defs;
+	json_t *request, *resource, *config;
+	size_t i, k;
+
+	if (!inspector->asked || inspector->asked->any_release ||
+	    (!creates && api != KW_API_AlterConfigs && api != KW_API_IncrementalAlterConfigs))
+		return;
+	request = cf_request_decode(frame.p, frame.n).body;
+	defs = fb_configdefs_new_as_of(inspector->asked->release->name);
+	json_array_foreach (defs ? json_object_get(request, creates ? "topics" : "resources") : NULL, i, resource)
+		if (creates || cf_integer(resource, "resourceType", 0) == CF_CONFIG_TOPIC)
+			json_array_foreach (json_object_get(resource, "configs"), k, config)
+				check_topic_config(inspector, defs,
+						   cf_text(resource, creates ? "name" : "resourceName"), config);
+	fb_configdefs_free(defs);
+	json_decref(request);
 }

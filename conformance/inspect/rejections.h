@@ -14,5 +14,7 @@ void cf_inspect_rejection(struct cf_inspector *inspector, int api, const char *o
 void cf_inspect_request_version(struct cf_inspector *inspector, int api, int version);
 /* Says which versions the release serves instead, and which client sent the request. */
 void cf_unserved_text(const struct cf_inspector *inspector, int api, int version, char *text, size_t size);
+/* With --release, a topic config that the release lacks is a fault of the request, which has no size field. */
+void cf_inspect_request_configs(struct cf_inspector *inspector, int api, struct kw_slice frame);
 
 #endif

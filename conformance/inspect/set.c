@@ -157,6 +157,11 @@ static void show_verdict(struct entry *entry)
 	/* Many topics allow more than the defaults do. */
 	if (!inspector->asked->detailed && (inspector->was_accepted || code == KW_ERR_MESSAGE_TOO_LARGE))
 		return;
+	/* --topic-config applies to all topics of a capture, but may describe only one. */
+	if (inspector->in_produce && inspector->was_accepted && inspector->asked->configured) {
+		inspector->spared++;
+		return;
+	}
 	/* The bytes are right, but not for this topic now. */
 	snprintf(where, sizeof where, "batch %zu", entry->number);
 	cf_inspect_fault(inspector, &place, NULL, where, why, code);

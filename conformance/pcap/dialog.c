@@ -8,7 +8,7 @@
 #include "lib/wire/message.h"
 
 enum {
-	PRODUCE = 0, CONTROLLED_SHUTDOWN = 7, SASL_HANDSHAKE = 17, API_VERSIONS = 18, SIZE_FIELD = 4,
+	PRODUCE = 0, SASL_HANDSHAKE = 17, SIZE_FIELD = 4,
 	HEAD = 14,               /* size, API, version, correlation id, length of the client id */
 	EARLY_MAX = 64 << 10,    /* bytes of one side that are kept until the other begins */
 	WAITING_MAX = 1000,      /* requests of a connection that wait for their answers; clients have some five */
@@ -35,57 +35,6 @@ struct cf_request {
 };
 
 /* ---- heads ---- */
-
-static bool is_known(int api, int version)
-{
-	const struct kw_msg *msg = kw_request(api);
-
-	if (api == API_VERSIONS)
-		return version >= 0 && version < 100;   /* a client may know more than we do, and the broker says so */
-	return msg && version >= msg->versions.min && version <= msg->versions.max;
-}
-
-/* Does a request with its size in front begin here, whatever its client id holds? HEAD bytes decide. */
-static bool has_request_head(const uint8_t *p, size_t n)
-{
-	uint32_t size;
-	int api, length;
-
-	if (n < HEAD)
-		return false;
-	size = kw_rd32(p);
-	api = (int16_t)kw_rd16(p + SIZE_FIELD);
-	length = (int16_t)kw_rd16(p + HEAD - 2);
-	if (size > CF_FRAME_MAX || !is_known(api, (int16_t)kw_rd16(p + SIZE_FIELD + 2)))
-		return false;
-	if (api == CONTROLLED_SHUTDOWN && kw_rd16(p + SIZE_FIELD + 2) == 0)
-		return size == 12;
-	return size >= HEAD - SIZE_FIELD && length >= -1 && length <= (int)size - (HEAD - SIZE_FIELD);
-}
-
-/* Control characters in the client id suggest other data, unless the whole request decodes. */
-static bool is_request(const uint8_t *p, size_t n)
-{
-	if (!has_request_head(p, n))
-		return false;
-	if (kw_rd16(p + SIZE_FIELD) == CONTROLLED_SHUTDOWN && kw_rd16(p + SIZE_FIELD + 2) == 0)
-		return true;
-	for (size_t i = 0; i < n - HEAD && (int)i < (int16_t)kw_rd16(p + HEAD - 2); i++)
-		if (p[HEAD + i] < 0x20 || p[HEAD + i] == 0x7f)
-			return cf_decodes_as_request(p, n);
-	return true;
-}
-
-/* The same where nothing is known of the connection: an answer with a small correlation id begins as a request does. So
- * a request that is there as a whole must be one to its end, and another must have a client id. */
-static bool is_surely_request(const uint8_t *p, size_t n)
-{
-	if (!is_request(p, n))
-		return false;
-	if (kw_rd32(p) > n - SIZE_FIELD)
-		return n > HEAD && (int16_t)kw_rd16(p + HEAD - 2) > 0;
-	return cf_decodes_as_request(p, n);
-}
 
 /* acks of a Produce request, as far as it can be read; -1 if it cannot. */
 static int acks_of(const struct cf_frame *frame)
@@ -230,7 +179,7 @@ static struct cf_request *request_new(struct cf_dialog *dialog, const struct cf_
 	request->bytes = *buf;
 	*buf = (struct kw_buf){0};
 	request->frame = *frame;
-	request->token = dialog->tokens && !is_request(frame->bytes.p, frame->bytes.n);
+	request->token = dialog->tokens && !cf_is_request(frame->bytes.p, frame->bytes.n);
 	if (request->token)
 		request->api = request->version = -1;
 	else
@@ -296,6 +245,25 @@ static bool is_response(const struct cf_dialog *dialog, const uint8_t *p, size_t
 	return false;
 }
 
+/* Inside a packet, a correlation id is too little evidence, so the response must be there whole and decode. */
+static size_t find_response(const struct cf_dialog *dialog, const uint8_t *p, size_t n)
+{
+	if (is_response(dialog, p, n))
+		return 0;
+	for (size_t at = 1; at + SIZE_FIELD + 4 <= n; at++) {
+		const struct cf_request *request = dialog->first;
+		size_t size = (size_t)kw_rd32(p + at) + SIZE_FIELD;
+
+		for (int i = 0; request && i < IN_FLIGHT && size > SIZE_FIELD && size <= n - at; i++) {
+			if (can_answer(request, p + at) &&
+			    cf_decodes_as_response(request->api, request->version, &(struct kw_slice){p + at, size}))
+				return at;
+			request = request->next;
+		}
+	}
+	return n;
+}
+
 static bool has_holes(const struct cf_dialog *dialog, int side)
 {
 	return dialog->conn->missing[side] > 0 || dialog->frames[side].skipped > 0;
@@ -353,11 +321,11 @@ static void on_frame(void *arg, const struct cf_frame *frame)
 		on_response(from->dialog, frame);
 }
 
-static bool begins(void *arg, const uint8_t *p, size_t n)
+static size_t find_frame(void *arg, const uint8_t *p, size_t n)
 {
 	const struct cf_dialog_side *from = arg;
 
-	return from->side == from->dialog->client ? is_request(p, n) : is_response(from->dialog, p, n);
+	return from->side == from->dialog->client ? cf_find_request(p, n, true) : find_response(from->dialog, p, n);
 }
 
 static bool is_broker(const struct cf_dialogs *all, const struct kw_endpoint *end)
@@ -397,7 +365,7 @@ static void begin_kafka(struct cf_dialog *dialog, int client, const struct kw_tc
 	dialog->client = client;
 	for (int i = 0; i < 2; i++) {
 		int side = i == 0 ? client : !client;
-		struct cf_frames_ops ops = {on_frame, begins, &dialog->sides[side]};
+		struct cf_frames_ops ops = {on_frame, find_frame, &dialog->sides[side]};
 		size_t early = dialog->early[side].n;
 		bool lost = !dialog->conn->opened || dialog->passed[side] != early;
 
@@ -417,7 +385,7 @@ static void decide(struct cf_dialog *dialog, int side, const struct kw_tcp_at *a
 
 	if (early->n >= 3 && early->p[0] == TLS_HANDSHAKE && early->p[1] == TLS_MAJOR) {
 		dialog->talk = CF_TALK_TLS;
-	} else if (sure ? is_request(early->p, early->n) : is_surely_request(early->p, early->n)) {
+	} else if (sure ? cf_is_request(early->p, early->n) : cf_find_request(early->p, early->n, false) < early->n) {
 		remember_broker(dialog->all, &dialog->conn->ends[!side]);
 		begin_kafka(dialog, side, at);
 	} else if (sure && is_broker(dialog->all, &dialog->conn->ends[1])) {
@@ -431,8 +399,7 @@ static void decide(struct cf_dialog *dialog, int side, const struct kw_tcp_at *a
 	}
 }
 
-/* Bytes of a connection of which it is not known what it is. Without its beginning only the beginning of a packet
- * tells. */
+/* Bytes of a connection of which it is not known what it is. Without its beginning each packet is searched. */
 static void take_early(struct cf_dialog *dialog, int side, const uint8_t *p, size_t n, const struct kw_tcp_at *at)
 {
 	struct kw_buf *early = &dialog->early[side];
@@ -539,11 +506,14 @@ static bool begins_as_request(const struct cf_dialog *dialog, int side)
 
 	return dialog->talk == CF_TALK_UNKNOWN && dialog->conn->opened && side == 0 && dialog->passed[0] == early->n &&
 	       early->n >= SIZE_FIELD + 4 && kw_rd32(early->p) <= CF_FRAME_MAX &&
-	       is_known((int16_t)kw_rd16(early->p + SIZE_FIELD), (int16_t)kw_rd16(early->p + SIZE_FIELD + 2));
+	       cf_is_known_request((int16_t)kw_rd16(early->p + SIZE_FIELD),
+				   (int16_t)kw_rd16(early->p + SIZE_FIELD + 2));
 }
 
 void cf_dialog_gap(struct cf_dialog *dialog, int side, uint64_t n, const struct kw_tcp_at *at)
 {
+	if (!dialog->conn->opened && dialog->exchanges == 0)
+		dialog->missing_at_start += n;
 	if (begins_as_request(dialog, side))
 		begin_kafka(dialog, side, at);
 	if (dialog->talk == CF_TALK_KAFKA)

@@ -43,6 +43,7 @@ struct cf_dialog {
 	bool tokens;                     /* SaslHandshake v0 was answered: what has no header is a token */
 	bool was_waiting;                /* as in cf_exchange */
 	uint64_t exchanges;
+	uint64_t missing_at_start;       /* bytes; tcpdump drops some while it starts, which only delays its start */
 	struct cf_dialog *next_deferred; /* of read.c */
 };
 

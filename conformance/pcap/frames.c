@@ -69,8 +69,14 @@ static void skip(struct cf_frames *frames, uint64_t n)
 
 void cf_frames_data(struct cf_frames *frames, const uint8_t *p, size_t n, const struct kw_tcp_at *at)
 {
-	if (frames->lost && frames->ops.begins(frames->ops.arg, p, n))
-		frames->lost = false;
+	if (frames->lost) {
+		size_t before = frames->ops.find(frames->ops.arg, p, n);
+
+		skip(frames, before);
+		frames->lost = before == n;
+		p += before;
+		n -= before;
+	}
 	while (n > 0 && !frames->buf.failed) {
 		size_t k = n;
 

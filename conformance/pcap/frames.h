@@ -20,8 +20,8 @@ struct cf_frame {
 struct cf_frames_ops {
 	/* A frame; its bytes are in frames->buf, which the callee may take. */
 	void (*frame)(void *arg, const struct cf_frame *frame);
-	/* Asked where it is not known how the bytes go on, at the beginning of a packet: does a frame begin here? */
-	bool (*begins)(void *arg, const uint8_t *p, size_t n);
+	/* Asked of a packet where it is not known how the bytes go on: where does its first frame begin? n if none. */
+	size_t (*find)(void *arg, const uint8_t *p, size_t n);
 	void *arg;
 };
 

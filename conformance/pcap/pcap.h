@@ -58,8 +58,9 @@ struct cf_pcap_totals {
 	uint64_t connections, kafka;     /* of TCP; those of them that speak Kafka */
 	uint64_t tls;                    /* connections that are encrypted */
 	uint64_t missing;                /* bytes that the capture does not have, of those */
+	uint64_t skipped;                /* bytes of those in which no frame was found */
 	bool truncated;                  /* the file ends inside of a packet */
-	char truncated_text[160];        /* where */
+	char truncated_text[360];        /* where */
 };
 
 struct cf_pcap_ops {
@@ -76,18 +77,25 @@ struct cf_pcap_ops {
 struct cf_pcap_file {
 	FILE *stream;                    /* NULL without memory */
 	size_t size;                     /* 0 = unknown */
+	/* The paths of further files of the same capture, in any order. Their packets are merged by time. */
+	char *const *others;
+	size_t nothers;
 };
 
 static inline struct cf_pcap_file cf_pcap_in_memory(const struct kw_slice *bytes)
 {
-	return (struct cf_pcap_file){fmemopen((void *)bytes->p, bytes->n, "r"), bytes->n};
+	return (struct cf_pcap_file){.stream = fmemopen((void *)bytes->p, bytes->n, "r"), .size = bytes->n};
 }
 
 /* Do the bytes begin as a capture does? */
 bool cf_is_pcap(const struct kw_slice *file);
+/* The same for a regular file. */
+bool cf_is_pcap_file(const char *path);
 /* Reads all of a file. Where it cannot be read on the error names packet and byte; a file that only ends inside of a
  * packet is no error, see totals. KT_ESYNTAX, KT_ETYPE (packets of an unknown link), KT_ENOMEM. */
 int cf_pcap_read(struct cf_pcap_file file, const struct cf_pcap_ops *ops, struct cf_pcap_totals *totals,
 		 struct kt_err *err);
+/* Explains why a capture has no Kafka connection, and what to do. port is that of cf_pcap_ops. Returns KT_EUNKNOWN. */
+int cf_pcap_fail_without_kafka(const struct cf_pcap_totals *totals, int port, struct kt_err *err);
 
 #endif

@@ -1,18 +1,18 @@
-/* From a file to connections: libpcap reads the packets of a pcap file, pcapng.c those of a pcapng file. */
-#include <pcap/pcap.h>
+/* From the packets of one or several files to connections. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "conformance/pcap/dialog.h"
-#include "conformance/pcap/pcapng.h"
+#include "conformance/pcap/source.h"
+#include "lib/logdir/partition.h"
 
-enum { PROGRESS_STEP = 16 << 20, SECOND_US = 1000000 };
+enum { PROGRESS_STEP = 16 << 20 };
 
 struct reader {
 	struct cf_dialogs dialogs;
 	struct kw_tcp *tcp;
 	struct cf_pcap_totals *totals;
-	size_t size;             /* of the file */
+	size_t size, done;       /* bytes of all files; those that were read */
 	struct cf_dialog *deferred, **deferred_end;   /* ended, but cf_dialog_was_cut_short() may still change */
 	size_t shown;            /* bytes of the last progress */
 };
@@ -32,6 +32,17 @@ bool cf_is_pcap(const struct kw_slice *file)
 	return false;
 }
 
+bool cf_is_pcap_file(const char *path)
+{
+	FILE *file = kw_is_regular_file(path) ? fopen(path, "re") : NULL;
+	uint8_t magic[4];
+	bool is_pcap = file && cf_is_pcap(&(struct kw_slice){magic, fread(magic, 1, sizeof magic, file)});
+
+	if (file)
+		fclose(file);
+	return is_pcap;
+}
+
 /* ---- connections ---- */
 
 static void end_dialog(struct reader *reader, struct cf_dialog *dialog)
@@ -43,7 +54,8 @@ static void end_dialog(struct reader *reader, struct cf_dialog *dialog)
 	reader->totals->tls += dialog->talk == CF_TALK_TLS;
 	if (dialog->talk == CF_TALK_KAFKA) {
 		reader->totals->kafka++;
-		reader->totals->missing += conn->missing[0] + conn->missing[1];
+		reader->totals->missing += conn->missing[0] + conn->missing[1] - dialog->missing_at_start;
+		reader->totals->skipped += dialog->frames[0].skipped + dialog->frames[1].skipped;
 	}
 	cf_dialog_free(dialog);
 }
@@ -124,22 +136,12 @@ static void forget(struct reader *reader)
 
 /* ---- packets ---- */
 
-/* Since 1970. A file may say any time; differences of two must not overflow. */
-static int64_t time_us(const struct cf_packet *packet)
+static int add_packet(struct reader *reader, const struct cf_source *source, struct kt_err *err)
 {
-	const int64_t most = INT64_MAX / 4;
-	int64_t seconds = packet->seconds;
-
-	if (seconds > most / SECOND_US || seconds < -most / SECOND_US)
-		return seconds < 0 ? -most : most;
-	return seconds * SECOND_US + packet->microseconds;
-}
-
-static int add_packet(struct reader *reader, const struct cf_packet *packet, size_t offset, struct kt_err *err)
-{
+	const struct cf_packet *packet = &source->packet;
 	struct cf_pcap_totals *totals = reader->totals;
 	const struct cf_pcap_ops *ops = reader->dialogs.ops;
-	struct kw_tcp_at at = {++totals->packets, time_us(packet)};
+	struct kw_tcp_at at = {++totals->packets, source->time_us};
 	struct kw_segment segment;
 	struct kt_err why;
 	int got;
@@ -153,10 +155,10 @@ static int add_packet(struct reader *reader, const struct cf_packet *packet, siz
 						 "%d is not supported", packet->link);
 	if (got < 0 && totals->unread++ == 0)
 		snprintf(totals->unread_text, sizeof totals->unread_text, "packet %llu, which ends at byte %zu: %.150s",
-			 (unsigned long long)at.packet, offset, why.text);
-	if (ops->progress && offset - reader->shown > PROGRESS_STEP) {
-		reader->shown = offset;
-		ops->progress(ops->arg, offset, reader->size);
+			 (unsigned long long)at.packet, source->offset, why.text);
+	if (ops->progress && reader->done - reader->shown > PROGRESS_STEP) {
+		reader->shown = reader->done;
+		ops->progress(ops->arg, reader->done, reader->size);
 	}
 	totals->segments += got > 0;
 	if ((got > 0 && kw_tcp_add(reader->tcp, &segment, &at)) || reader->dialogs.failed)
@@ -164,96 +166,63 @@ static int add_packet(struct reader *reader, const struct cf_packet *packet, siz
 	return 0;
 }
 
-/* libpcap found the end of the file. The numbers that it says then count what it did not have yet. */
-static bool is_cut(const char *why)
-{
-	return strncmp(why, "truncated dump file", 19) == 0;
-}
-
 /* A file that ends inside a packet is no error. */
-static int judge_failure(struct reader *reader, bool cut, const char *why, size_t offset, struct kt_err *err)
+static void advance(struct reader *reader, struct cf_source *source, struct kt_err *err)
 {
-	struct cf_pcap_totals *totals = reader->totals;
-	unsigned long long next = totals->packets + 1;
+	size_t before = source->offset;
+	struct kt_err why = {0};
 
-	if (!cut)
-		return kt_fail(err, KT_ESYNTAX, "packet %llu, at byte %zu: %s", next, offset, why);
-	totals->truncated = true;
-	snprintf(totals->truncated_text, sizeof totals->truncated_text,
-		 "packet %llu, at byte %zu, is cut off by the end of the file", next, offset);
-	return 0;
-}
-
-static int read_packets(struct reader *reader, pcap_t *pcap, struct kt_err *err)
-{
-	int link = pcap_datalink(pcap), got, code = 0;
-	struct pcap_pkthdr *head;
-	const u_char *p;
-	size_t offset = (size_t)ftell(pcap_file(pcap));
-
-	if (!kw_link_name(link)) {
-		const char *name = pcap_datalink_val_to_name(link);
-
-		return kt_fail(err, KT_ETYPE, "the capture's link type %d (%s) is not supported", link,
-			       name ? name : "unknown");
+	cf_source_next(source, &why);
+	reader->done += source->offset - before;
+	if (why.code == KT_ETRUNC) {
+		reader->totals->truncated = true;
+		snprintf(reader->totals->truncated_text, sizeof reader->totals->truncated_text, "%.350s", why.text);
+	} else if (why.code) {
+		kt_fail(err, why.code, "%s", why.text);
 	}
-	while (!code && (got = pcap_next_ex(pcap, &head, &p)) == 1) {
-		struct cf_packet packet = {link, head->ts.tv_sec, head->ts.tv_usec, {p, head->caplen}, head->len};
+}
 
-		offset = (size_t)ftell(pcap_file(pcap));
-		code = add_packet(reader, &packet, offset, err);
+/* Rotated files follow each other, and those of several hosts overlap. */
+static void merge(struct reader *reader, struct cf_source *sources, size_t n, struct kt_err *err)
+{
+	for (size_t i = 0; i < n && !err->code; i++) {
+		reader->size += sources[i].size;
+		advance(reader, &sources[i], err);
 	}
-	return !code && got == -1 ? judge_failure(reader, is_cut(pcap_geterr(pcap)), pcap_geterr(pcap), offset, err)
-				  : code;
+	while (!err->code) {
+		struct cf_source *earliest = NULL;
+
+		for (size_t i = 0; i < n; i++)
+			if (sources[i].has_packet && (!earliest || sources[i].time_us < earliest->time_us))
+				earliest = &sources[i];
+		if (!earliest || add_packet(reader, earliest, err))
+			return;
+		advance(reader, earliest, err);
+	}
 }
 
-static int fail_header(const struct reader *reader, bool cut, const char *why, struct kt_err *err)
+static void read_files(struct reader *reader, struct cf_pcap_file file, struct kt_err *err)
 {
-	if (cut)
-		return kt_fail(err, KT_ESYNTAX, "the capture's header is truncated: the file has only %zu bytes",
-			       reader->size);
-	return kt_fail(err, KT_ESYNTAX, "the header of the capture cannot be read: %s", why);
-}
+	struct cf_source *sources = calloc(file.nothers + 1, sizeof *sources);
 
-static void read_pcap(struct reader *reader, FILE *file, struct kt_err *err)
-{
-	char why[PCAP_ERRBUF_SIZE] = "";
-	pcap_t *pcap = pcap_fopen_offline_with_tstamp_precision(file, PCAP_TSTAMP_PRECISION_MICRO, why);
-
-	if (!pcap) {
-		fail_header(reader, is_cut(why), why, err);
-		fclose(file);
+	if (!sources) {
+		fclose(file.stream);
+		kt_fail(err, KT_ENOMEM, "out of memory");
 		return;
 	}
-	read_packets(reader, pcap, err);
-	pcap_close(pcap);
-}
-
-static void read_pcapng(struct reader *reader, FILE *file, struct kt_err *err)
-{
-	struct cf_pcapng pcapng = {.file = file};
-	struct cf_packet packet;
-	struct kt_err why = {0};
-	size_t offset = 0;
-	int got;
-
-	while ((got = cf_pcapng_next(&pcapng, &packet, &why)) > 0) {
-		offset = (size_t)ftell(file);
-		if (add_packet(reader, &packet, offset, err))
-			break;
-	}
-	if (got < 0 && offset == 0 && pcapng.ninterfaces == 0)
-		fail_header(reader, got == KT_ETRUNC, why.text, err);
-	else if (got < 0)
-		judge_failure(reader, got == KT_ETRUNC, why.text, offset, err);
-	cf_pcapng_fini(&pcapng);
-	fclose(file);
+	cf_source_open(&sources[0], file.stream, file.size, err);
+	for (size_t i = 0; i < file.nothers && !err->code; i++)
+		cf_source_open_path(&sources[i + 1], file.others[i], err);
+	merge(reader, sources, file.nothers + 1, err);
+	for (size_t i = 0; i <= file.nothers; i++)
+		cf_source_close(&sources[i]);
+	free(sources);
 }
 
 int cf_pcap_read(struct cf_pcap_file file, const struct cf_pcap_ops *ops, struct cf_pcap_totals *totals,
 		 struct kt_err *err)
 {
-	struct reader reader = {.dialogs.ops = ops, .totals = totals, .size = file.size};
+	struct reader reader = {.dialogs.ops = ops, .totals = totals};
 	struct kw_tcp_ops tcp_ops = {on_data, on_gap, on_finished, on_ended, &reader};
 	struct kt_err local = {0};
 
@@ -264,10 +233,7 @@ int cf_pcap_read(struct cf_pcap_file file, const struct cf_pcap_ops *ops, struct
 			fclose(file.stream);
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	}
-	if (ungetc(getc(file.stream), file.stream) == CF_PCAPNG_MAGIC >> 24)
-		read_pcapng(&reader, file.stream, &local);
-	else
-		read_pcap(&reader, file.stream, &local);
+	read_files(&reader, file, &local);
 	/* What was in front of a fault is told too. */
 	if (local.code != KT_ENOMEM)
 		kw_tcp_finish(reader.tcp);
@@ -276,4 +242,18 @@ int cf_pcap_read(struct cf_pcap_file file, const struct cf_pcap_ops *ops, struct
 		kt_fail(&local, KT_ENOMEM, "out of memory");
 	forget(&reader);
 	return local.code ? kt_fail(err, local.code, "%s", local.text) : 0;
+}
+
+int cf_pcap_fail_without_kafka(const struct cf_pcap_totals *totals, int port, struct kt_err *err)
+{
+	unsigned long long connections = totals->connections;
+
+	if (totals->tls)
+		return kt_fail(err, KT_EUNKNOWN,
+			       "the capture has no plaintext Kafka connection; %llu of its %llu connections use TLS, "
+			       "which is not decrypted. Point the client at `fakebroker --upstream BROKER --record "
+			       "FILE`, or give the broker's server.log to `conformance inspect`",
+			       (unsigned long long)totals->tls, connections);
+	return kt_fail(err, KT_EUNKNOWN, "none of the capture's %llu connections uses the Kafka protocol%s",
+		       connections, port ? "" : "; specify the broker's port with --port");
 }

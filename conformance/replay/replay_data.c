@@ -85,8 +85,8 @@ static void send_frame(struct cf_sender *sender, const struct kw_buf *frame, con
 
 	if (sender->err->code)
 		return;
-	if (cf_sandbox_prepare(sender->sandbox, (struct kw_slice){frame->p, frame->n}, true, &prepared, &why) ==
-	    KT_EUSAGE) {
+	if (cf_sandbox_prepare(sender->sandbox, (struct kw_slice){frame->p, frame->n}, &(struct cf_preparing){0},
+			       &prepared, &why) == KT_EUSAGE) {
 		printf("%s: not sent: %s\n", label, why.text);
 		sender->not_sent++;
 	} else if (why.code) {

@@ -5,7 +5,7 @@
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/inspect/nested.h"
-#include "conformance/pcap/answer.h"
+#include "conformance/pcap/message.h"
 #include "conformance/run/watch.h"
 #include "lib/config/parse.h"
 #include "lib/wire/batch.h"
@@ -111,6 +111,8 @@ static const char *recorded_topic(const struct cf_sandbox *sandbox, const struct
 {
 	const char *name = fields->role == TOPIC_ID ? cf_text(sandbox->names, fields->text) : "";
 
+	if (fields->role == TOPIC_ID && !*name)
+		name = cf_text(sandbox->originals, fields->text);
 	return *name ? name : fields->text;
 }
 
@@ -128,25 +130,22 @@ void cf_sandbox_learn(struct cf_sandbox *sandbox, const struct kw_object *frame)
 		} else if (fields.role == TOPIC || fields.role == TOPIC_ID) {
 			snprintf(topic, sizeof topic, "%s", recorded_topic(sandbox, &fields));
 			name = fields.role == TOPIC ? fields.span : NULL;
-		} else if (fields.role == PARTITION && frame->as.kind == KW_OBJECT_REQUEST) {
+		} else if (fields.role == PARTITION &&
+			   (frame->as.kind == KW_OBJECT_REQUEST || frame->as.msg == &kw_msg_FetchResponse)) {
 			need_partitions(sandbox, topic, (json_int_t)fields.number + 1);
 		}
 	}
 	kw_arena_fini(&fields.arena);
 }
 
-void cf_sandbox_pair(struct cf_sandbox *sandbox, int api, int version, const struct kw_slice *recorded,
-		     const struct kw_slice *now)
+void cf_sandbox_name_topics(struct cf_sandbox *sandbox, json_t *names)
 {
-	struct kw_arena arena = {.limit = KW_INFLATE_MAX};
-	struct kw_map was = {.arena = &arena}, is = {.arena = &arena};
+	const char *id;
+	json_t *name;
 
-	if (sandbox->isolated && cf_answer_known(api, version)) {
-		cf_answer_map(&was, api, version, recorded);
-		cf_answer_map(&is, api, version, now);
-		cf_ids_pair(&sandbox->run.ids, sandbox->ids, &was, &is);
-	}
-	kw_arena_fini(&arena);
+	json_object_update(sandbox->names, names);
+	json_object_foreach (names, id, name)
+		need_partitions(sandbox, json_string_value(name), cf_integer(sandbox->partitions, id, 1));
 }
 
 /* ---- the target's topics ---- */
@@ -181,23 +180,39 @@ static json_t *describe_topic(struct cf_sandbox *sandbox, const char *name, stru
 	return topic;
 }
 
-static json_t *create_topic(struct cf_sandbox *sandbox, const char *name, json_int_t partitions, struct kt_err *err)
+static json_t *create_topic(struct cf_sandbox *sandbox, const char *recorded, const char *name, struct kt_err *err)
 {
-	json_t *spec = json_pack("{s:I}", "partitions", partitions), *topic = NULL;
+	json_int_t partitions = cf_integer(sandbox->partitions, recorded, 1);
+	json_t *spec, *topic = NULL;
 
 	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
 		kt_fail(err, KT_EUSAGE,
 			"the replay needs a topic with %lld partitions; kassay creates that many only with "
 			"--cluster-wide, which " CF_CLUSTER_WIDE_RISK,
 			partitions);
-	} else if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
-		printf("created topic %s (partitions: %lld)%s\n", name, partitions,
-		       sandbox->isolated ? "; it will be deleted when the replay ends" : "");
+		return NULL;
+	}
+	spec = json_pack("{s:I, s:o*}", "partitions", partitions, "configs",
+			 sandbox->configs_of ? sandbox->configs_of(sandbox->arg, recorded) : NULL);
+	if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
+		if (!sandbox->configs_of)
+			printf("created topic %s (partitions: %lld)%s\n", name, partitions,
+			       sandbox->isolated ? "; it will be deleted when the replay ends" : "");
 		topic = describe_topic(sandbox, name, err);
-		json_object_set_new(topic, "created", json_true());
+		cf_sandbox_adopt(sandbox, recorded);
 	}
 	json_decref(spec);
 	return topic;
+}
+
+void cf_sandbox_adopt(struct cf_sandbox *sandbox, const char *topic)
+{
+	json_object_set_new(sandbox->created, topic, json_true());
+}
+
+bool cf_sandbox_owns(const struct cf_sandbox *sandbox, const char *topic)
+{
+	return cf_flag(sandbox->created, topic);
 }
 
 /* Returns whether the topic was met before. */
@@ -250,15 +265,65 @@ static json_t *find_topic(struct cf_sandbox *sandbox, const char *recorded, bool
 		check_configs(sandbox, name, err);
 	if (create && cf_error_code(topic) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && !is_internal(name)) {
 		json_decref(topic);
-		topic = create_topic(sandbox, name, cf_integer(sandbox->partitions, recorded, 1), err);
+		topic = create_topic(sandbox, recorded, name, err);
 	}
-	if (topic && !cf_error_code(topic))
+	if (topic && !cf_error_code(topic)) {
 		json_object_set(sandbox->topics, recorded, topic);
+		json_object_set_new(sandbox->originals, name, json_string(recorded));
+		if (*cf_text(topic, "topicId"))
+			json_object_set_new(sandbox->originals, cf_text(topic, "topicId"), json_string(recorded));
+	}
 	json_decref(topic);
 	return json_object_get(sandbox->topics, recorded);
 }
 
+int cf_sandbox_open_topic(struct cf_sandbox *sandbox, const char *topic, struct kt_err *err)
+{
+	if (!is_invalid_topic((const uint8_t *)topic, strlen(topic)))
+		find_topic(sandbox, topic, true, err);
+	return err->code;
+}
+
+static bool was_missing(json_t *results, const char *topic)
+{
+	const char *key;
+	json_t *result;
+	bool missing = false;
+
+	json_object_foreach (results, key, result) {
+		int code = cf_result_code(result);
+
+		if (strcmp(cf_text(result, "topic"), topic) != 0 && strcmp(key, topic) != 0)
+			continue;
+		if (code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && code != KW_ERR_UNKNOWN_TOPIC_ID &&
+		    code != KW_ERR_LEADER_NOT_AVAILABLE && code != KW_ERR_INVALID_TOPIC_EXCEPTION)
+			return false;
+		missing = true;
+	}
+	return missing;
+}
+
 /* ---- routing ---- */
+
+static json_int_t leader_in(json_t *topic, int32_t partition)
+{
+	char path[NAME_SIZE];
+
+	snprintf(path, sizeof path, "partitions[partitionIndex=%d]", (int)partition);
+	return cf_integer(cf_at(topic, path), "leaderId", -1);
+}
+
+int cf_sandbox_leader(struct cf_sandbox *sandbox, const char *topic, int32_t partition)
+{
+	json_int_t leader = leader_in(find_topic(sandbox, topic, true, &(struct kt_err){0}), partition);
+
+	return leader < 0 ? 0 : (int)leader;
+}
+
+void cf_sandbox_forget_leaders(struct cf_sandbox *sandbox)
+{
+	json_object_clear(sandbox->topics);
+}
 
 static bool goes_to_leader(int api)
 {
@@ -275,11 +340,9 @@ static void route(struct cf_sandbox *sandbox, int api, const struct fields *fiel
 	if (out->broker.port)
 		return;
 	if (goes_to_leader(api) && fields->role == PARTITION && sandbox->run.target->brokers > 1) {
-		snprintf(text, sizeof text, "partitions[partitionIndex=%d]", fields->number);
-		snprintf(text, sizeof text, "%lld", cf_integer(cf_at(topic, text), "leaderId", -1));
+		snprintf(text, sizeof text, "%lld", leader_in(topic, fields->number));
 		out->broker = cf_target_node(sandbox->run.target, text);
-		out->own_topic = cf_flag(topic, "created");
-	} else if (sandbox->isolated && !goes_to_leader(api) &&
+	} else if (!goes_to_leader(api) &&
 		   (fields->role == GROUP || (fields->role == TRANSACTION && api != KW_API_TxnOffsetCommit))) {
 		const struct cf_link *link = cf_run_link(&sandbox->run, fields->role == GROUP ? "group" : "coordinator",
 							 name_on_target(sandbox, fields->text, text), &ignored);
@@ -294,7 +357,7 @@ static void route(struct cf_sandbox *sandbox, int api, const struct fields *fiel
 
 /* ---- rewriting ---- */
 
-static void put_field(const struct cf_sandbox *sandbox, const struct fields *fields, json_t *topic, struct kw_buf *out)
+static void put_field(struct cf_sandbox *sandbox, const struct fields *fields, json_t *topic, struct kw_buf *out)
 {
 	const struct kw_span *span = fields->span;
 	const char *id = cf_text(topic, "topicId");
@@ -302,11 +365,10 @@ static void put_field(const struct cf_sandbox *sandbox, const struct fields *fie
 	struct kw_uuid uuid;
 
 	if (span->type == KW_STRING && sandbox->isolated && !is_internal(fields->text)) {
-		const char *member =
-			fields->role == MEMBER ? cf_ids_translation(sandbox->ids, CF_MEMBER_ID, fields->text) : NULL;
-		const char *text = member ? member : name_on_target(sandbox, fields->text, name);
+		const char *text = name_on_target(sandbox, fields->text, name);
 		size_t n = strlen(text);
 
+		json_object_set_new(sandbox->originals, text, json_string(fields->text));
 		if (span->coding == KW_COMPACT)
 			kw_put_uvarint(out, (uint32_t)n + 1);
 		else
@@ -314,15 +376,16 @@ static void put_field(const struct cf_sandbox *sandbox, const struct fields *fie
 		kw_put(out, text, n);
 	} else if (fields->role == TOPIC_ID && kw_uuid_parse(id, strlen(id), &uuid) == 0) {
 		kw_put(out, uuid.b, sizeof uuid.b);
-	} else if (fields->role == LEADER_EPOCH && fields->number > 0 && cf_flag(topic, "created")) {
+	} else if (fields->role == LEADER_EPOCH && fields->number > 0 &&
+		   cf_sandbox_owns(sandbox, cf_text(sandbox->originals, cf_text(topic, "name")))) {
 		kw_put_u32(out, 0);
 	} else {
 		kw_put(out, fields->map.base + span->start, span->end - span->start);
 	}
 }
 
-static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, bool create, struct cf_prepared *out,
-		   struct kt_err *err)
+static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, const struct cf_preparing *how,
+		   struct cf_prepared *out, struct kt_err *err)
 {
 	int api = request->as.msg ? request->as.msg->key : -1;
 	struct kw_slice frame = request->bytes;
@@ -332,8 +395,12 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 
 	fields_init(&fields, request);
 	while (!err->code && fields_next(&fields)) {
+		const char *name = recorded_topic(sandbox, &fields);
+
+		if (fields.role == MEMBER && how->has_target_ids)
+			continue;
 		if ((fields.role == TOPIC || fields.role == TOPIC_ID) && api != KW_API_CreateTopics)
-			topic = find_topic(sandbox, recorded_topic(sandbox, &fields), create, err);
+			topic = find_topic(sandbox, name, !was_missing(how->results, name), err);
 		else if (fields.role == TOPIC)
 			meet_topic(sandbox, fields.text);
 		route(sandbox, api, &fields, topic, out);
@@ -343,7 +410,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 	}
 	kw_arena_fini(&fields.arena);
 	if (api == KW_API_DeleteTopics || api == KW_API_CreatePartitions)
-		json_object_clear(sandbox->topics);
+		cf_sandbox_forget_leaders(sandbox);
 	kw_put(&out->frame, frame.p + copied, frame.n - copied);
 	if (out->frame.failed)
 		return kw_buf_fail(&out->frame, err, "the request is too large to send");
@@ -353,7 +420,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 	return err->code;
 }
 
-static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, struct kt_err *err)
+static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, const struct cf_preparing *how, struct kt_err *err)
 {
 	struct cf_link *broker = cf_run_link(&sandbox->run, "broker", NULL, err), link;
 	struct cf_watcher watcher = cf_watch(&sandbox->run);
@@ -366,7 +433,8 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, struct kt_err
 			       "the frame is longer than its size field declares, so the broker could read the "
 			       "extra bytes as another request; --cluster-wide sends it anyway, "
 			       "which " CF_CLUSTER_WIDE_RISK);
-	cf_ids_replace(&sandbox->run.ids, sandbox->ids, frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
+	if (!how->has_target_ids)
+		cf_ids_replace(&sandbox->run.ids, frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	link = *broker;
 	link.frame = (struct kw_slice){frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD};
 	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
@@ -379,8 +447,8 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, struct kt_err
 	return err->code;
 }
 
-int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, bool create, struct cf_prepared *out,
-		       struct kt_err *err)
+int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const struct cf_preparing *how,
+		       struct cf_prepared *out, struct kt_err *err)
 {
 	struct kw_object request =
 		kw_object_of(frame, (struct kw_reading){.kind = KW_OBJECT_REQUEST, .start = KW_START_SIZE});
@@ -388,9 +456,9 @@ int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, bool c
 	*out = (struct cf_prepared){0};
 	if (*sandbox->interrupted)
 		return kt_fail(err, KT_ESYS, "interrupted");
-	if (rewrite(sandbox, &request, create, out, err))
+	if (rewrite(sandbox, &request, how, out, err))
 		return err->code;
-	return sandbox->isolated ? guard(sandbox, &out->frame, err) : 0;
+	return sandbox->isolated ? guard(sandbox, &out->frame, how, err) : 0;
 }
 
 void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
@@ -404,7 +472,8 @@ void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
 				       .partitions = json_object(),
 				       .topics = json_object(),
 				       .met = json_object(),
-				       .ids = json_object()};
+				       .originals = json_object(),
+				       .created = json_object()};
 	cf_run_name_new(name);
 	cf_run_init(&sandbox->run, target, name, 0);
 }
@@ -423,6 +492,7 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	json_decref(sandbox->partitions);
 	json_decref(sandbox->topics);
 	json_decref(sandbox->met);
-	json_decref(sandbox->ids);
+	json_decref(sandbox->originals);
+	json_decref(sandbox->created);
 	return !*failure;
 }

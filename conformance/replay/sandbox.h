@@ -1,7 +1,7 @@
 /* Fits recorded requests to a target: creates their topics, translates topic ids and finds the right broker.
  *
- * Unless cluster-wide changes are allowed, topics, groups and transactional ids also get this run's prefix, producer,
- * member and session ids are translated, every request has to pass the send guard, and everything is removed at the
+ * Unless cluster-wide changes are allowed, topics, groups and transactional ids also get this run's prefix, ids that
+ * may belong to other clients are replaced, every request has to pass the send guard, and everything is removed at the
  * end. */
 #ifndef KASSAY_CONFORMANCE_REPLAY_SANDBOX_H
 #define KASSAY_CONFORMANCE_REPLAY_SANDBOX_H
@@ -20,13 +20,22 @@ struct cf_sandbox {
 	json_t *topics;	    /* recorded name -> the target's Metadata for it */
 	json_t *met;	    /* recorded names that a request has had -> true */
 	bool has_conflict;  /* an existing topic lacks a value of --topic-config */
-	json_t *ids;	    /* translations of producer, session and member ids (base/ids.h) */
+	json_t *originals;  /* a name or topic id on the target -> the recorded name */
+	json_t *created;    /* recorded name of a topic that the replay has created -> true */
+	/* Returns a new object with the configs for a topic that is about to be created. May be NULL. With it, the
+	 * creation is not announced. */
+	json_t *(*configs_of)(void *arg, const char *topic);
+	void *arg;
+};
+
+struct cf_preparing {
+	bool has_target_ids; /* the producer, member and session ids are the target's already */
+	json_t *results; /* of the recorded response (pcap/message.h), or NULL; a topic that it lacked is not created */
 };
 
 struct cf_prepared {
 	struct kw_buf frame;
 	struct cf_link broker; /* not open; port 0 if any broker will do */
-	bool own_topic;	       /* the replay has created the first topic */
 };
 
 void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
@@ -37,12 +46,23 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox);
 /* Notes the partitions of a request, or the topic ids of a response. Call it for all frames before the first is sent.
  */
 void cf_sandbox_learn(struct cf_sandbox *sandbox, const struct kw_object *frame);
-/* Notes the ids that the target gave out in place of the recorded ones. Both responses begin with their size. */
-void cf_sandbox_pair(struct cf_sandbox *sandbox, int api, int version, const struct kw_slice *recorded,
-		     const struct kw_slice *now);
-/* frame begins with its size. Missing topics are created if `create` is set. KT_EUSAGE if the guard blocks the request.
- * The caller frees out->frame in any case. */
-int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, bool create, struct cf_prepared *out,
-		       struct kt_err *err);
+/* Adds recorded names by topic id. Call it after cf_sandbox_learn(). */
+void cf_sandbox_name_topics(struct cf_sandbox *sandbox, json_t *names);
+/* frame begins with its size. Missing topics are created. KT_EUSAGE if the guard blocks the request. The caller frees
+ * out->frame in any case. */
+int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const struct cf_preparing *how,
+		       struct cf_prepared *out, struct kt_err *err);
+
+/* The following take a topic's recorded name. */
+
+/* Creates the topic if it is missing. Errors as above. */
+int cf_sandbox_open_topic(struct cf_sandbox *sandbox, const char *topic, struct kt_err *err);
+/* Notes that a recorded request has created the topic. */
+void cf_sandbox_adopt(struct cf_sandbox *sandbox, const char *topic);
+/* Whether the topic holds only what the replay has written. */
+bool cf_sandbox_owns(const struct cf_sandbox *sandbox, const char *topic);
+/* The node id of a partition's leader; 0 if it is unknown. */
+int cf_sandbox_leader(struct cf_sandbox *sandbox, const char *topic, int32_t partition);
+void cf_sandbox_forget_leaders(struct cf_sandbox *sandbox);
 
 #endif

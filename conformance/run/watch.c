@@ -141,7 +141,7 @@ static void adapt(void *arg, uint8_t *frame, size_t size)
 		return;
 	run->ids.made_up_members = strcmp(cas->family, "diff") == 0;
 	if (cas->recorded || fnmatch("records.diff-*", cas->id, 0) == 0)
-		cf_ids_replace(&run->ids, NULL, frame, size);
+		cf_ids_replace(&run->ids, frame, size);
 }
 
 static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)

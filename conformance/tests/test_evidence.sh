@@ -99,7 +99,7 @@ kcat -b "$bootstrap" -P -t t -X acks=0 <<<record
 check 'the record has arrived' has_hits 1 1
 stop "$pid"
 expect 4 'no write of a capture has a response' "$c" replay -b "$reference" "$dir/silent.pcap"
-ends_with '^Not checked: 1 of'
+ends_with '^INCONCLUSIVE: 0 requests compared; 1 not checked'
 start --port 0 || exit 1
 rules '{"match": {"api": "Produce"}, "action": {"errorAfterApply": "REQUEST_TIMED_OUT"}}'
 expect 1 'a write that times out' "$c" replay -b "$bootstrap" fixtures/compat/b1cb07c5/captured.batches

@@ -35,7 +35,8 @@ expect 0 'old versions without --release' inspect "$dir/old-admin.pcap"
 
 expect 1 'a rejected batch' inspect "$dir/rejected.pcap"
 says 'pcap: .*exchange 3.*INVALID_TIMESTAMP.*message.timestamp.before.max.ms'
-expect 2 'it is not saved as valid' inspect "$dir/rejected.pcap" --to-incident -
+expect 0 'it is saved with its cause' inspect "$dir/rejected.pcap" --to-incident -
+holds "$dir/log" '.steps[0].expect.error == "INVALID_TIMESTAMP" and .topic.configs["message.timestamp.before.max.ms"]'
 expect 2 'a config with two successors' inspect "$dir/rejected.pcap" --release 3.9 \
 	--topic-config message.timestamp.difference.max.ms=1
 says 'both message.timestamp.before.max.ms and message.timestamp.after.max.ms'

@@ -60,11 +60,11 @@ fi
 # ---- once more ----
 
 start --port 0 --nodes 3
-expect 0 'replay' conformance replay "$dir/session.pcap" --bootstrap-server "${bootstrap%%,*}"
-says 'Produce +[0-9]+  same bytes'
-says 'Fetch +[0-9]+  same bytes'
-says 'Metadata +[0-9]+  same error codes, other fields differ: brokers\[0\]\.port'
-says '^[0-9]+ same bytes; [0-9]+ same error codes, other fields differ; 2 no response, as recorded; [0-9]+ sent'
+expect 0 'replay' conformance replay --verbose "$dir/session.pcap" --bootstrap-server "${bootstrap%%,*}"
+says 'Produce +[0-9]+  same$'
+says 'Fetch +[0-9]+  same$'
+says 'unknown +1  same$'
+says '^SAME: [0-9]+ requests compared; [0-9]+ not checked; [0-9]+ left out \(discovery'
 equal 'records after it' "$(client -C -t numbers -e -q 2>/dev/null | wc -l)" 201
 # Cut inside the large record's value, which is never a packet boundary.
 read -r at < <(grep -aobm1 'x\{100\}' "$dir/session.pcap")
@@ -75,7 +75,7 @@ says '^the capture is incomplete: packet [0-9]+, at byte [0-9]+, is cut off by t
 start --port 0 --nodes 3 --set message.max.bytes=100000
 expect 1 'replay where large records are refused' conformance replay "$dir/session.pcap" \
 	--bootstrap-server "${bootstrap%%,*}"
-says 'DIFFERENT: responses\[0\]\.partitionResponses\[0\]\.errorCode is MESSAGE_TOO_LARGE \(10\), but had no error'
+says '^different: Produce: expected NONE, got MESSAGE_TOO_LARGE for large-0 '
 kill -9 "$pid"
 wait "$pid" 2>/dev/null
 expect 3 'replay to nobody' conformance replay "$dir/session.pcap" --bootstrap-server "${bootstrap%%,*}"
@@ -83,13 +83,13 @@ says 'Connection refused'
 expect 2 'replay to nowhere' conformance replay "$dir/session.pcap"
 says 'use --bootstrap-server'
 
-# A Metadata request for the topics a and b: b is unknown in both runs, and a only in the replay.
+# A Metadata request for the topics a and b, of which only a exists. Discovery is compared if there is nothing else.
 echo '{"topics": [{"name": "a"}]}' >"$dir/a.json"
 start --port 0 --set auto.create.topics.enable=false --record "$dir/unknown.pcap" "$dir/a.json"
 send "$bootstrap" '00000014 0003 0001 00000001 ffff 00000002 0001 61 0001 62  ffffff00'
 start --port 0 --set auto.create.topics.enable=false
-expect 1 'a new error before a recorded one' conformance replay "$dir/unknown.pcap" -b "$bootstrap"
-says 'topics\[0\]\.errorCode is UNKNOWN_TOPIC_OR_PARTITION \(3\), but had no error'
+expect 0 'only the topic that existed is created' conformance replay "$dir/unknown.pcap" -b "$bootstrap"
+equal 'the topics' "$(client -L -J | jq -c '[.topics[].topic]')" '["a"]'
 
 # ---- --topic-config and an existing topic ----
 
@@ -139,8 +139,8 @@ stop "$pid"
 expect 0 'a pending Fetch is no rejection' conformance inspect --quiet "$dir/waiting.pcap"
 says 'nothing wrong; [12] request\(s\) still pending'
 start --port 0
-expect 0 'and no difference' conformance replay "$dir/waiting.pcap" -b "$bootstrap"
-says 'Fetch +4  sent, but not compared'
+expect 0 'and no difference' conformance replay --verbose "$dir/waiting.pcap" -b "$bootstrap"
+says 'Fetch +4  not checked: the capture has no response'
 start --port 0 --record "$dir/rejected.pcap"
 rules '{"match": {"api": "Fetch"}, "action": {"close": true}}'
 send "$bootstrap" "$fetch"

@@ -33,9 +33,18 @@ static void capture_request(bool acks)
 
 static struct kt_err err;
 
-static int replay_to(const struct peer_step *const *scripts, int timeout_ms)
+static int replay_capture(const char *target, int timeout_ms)
 {
 	struct kw_slice file = {capture.file.p, capture.file.n};
+	struct cf_replay_options options = {.passes = {cf_pcap_in_memory(&file), cf_pcap_in_memory(&file)},
+					    .filter.api = -1, .bootstrap = target, .timeout_ms = timeout_ms};
+
+	err = (struct kt_err){0};
+	return cf_replay_pcap(&options, NULL, &err);
+}
+
+static int replay_to(const struct peer_step *const *scripts, int timeout_ms)
+{
 	struct peer peer;
 	char target[40];
 	int status;
@@ -44,8 +53,7 @@ static int replay_to(const struct peer_step *const *scripts, int timeout_ms)
 	peer_listen(&peer);
 	peer_start(&peer, scripts);
 	snprintf(target, sizeof target, "127.0.0.1:%d", peer.port);
-	err = (struct kt_err){0};
-	status = cf_replay_pcap(&file, target, NULL, 0, timeout_ms, NULL, &err);
+	status = replay_capture(target, timeout_ms);
 	peer_join(&peer);
 	peer_fini(&peer);
 	return status;
@@ -185,20 +193,17 @@ static void an_answer_that_nobody_asked_for(void **state)
 	capture_begin(&capture);
 	capture_connect(&capture, 40000, true);
 	capture_say(&capture, true, "00000016 0000 0003 00000001 ffff ffff 0000 00001000 00000000");
-	capture_exchange();
+	capture_say(&capture, true, "0000000c 0010 0000 00000002 00026d65");
+	capture_say(&capture, false, "0000000a 00000002 0000 00000000");
 	assert_int_equal(replay_to(scripts, 30000), KT_EXIT_VERDICT);
 	assert_int_equal(err.code, 0);
 }
 
 static void no_packets(void **state)
 {
-	struct kw_slice file;
-
 	(void)state;
 	capture_begin(&capture);
-	file = (struct kw_slice){capture.file.p, capture.file.n};
-	err = (struct kt_err){0};
-	assert_int_equal(cf_replay_pcap(&file, "127.0.0.1:1", NULL, 0, 60, NULL, &err), KT_EXIT_USAGE);
+	assert_int_equal(replay_capture("127.0.0.1:1", 60), KT_EXIT_USAGE);
 	assert_string_equal(err.text, "contains no packets");
 }
 

@@ -235,8 +235,8 @@ start --port 0 --record "$dir/session.pcap"
 for request in request delete alter; do expect 0 "recording $request" replay "$dir/$request"; done
 stop "$pid"
 start --port 0 --nodes 3 --load "parcels:2=$data/dump-log.txt"
-expect 4 'a capture on a shared cluster' replay --profile "$dir/shared.json" "$dir/session.pcap"
-says 'Produce +7  same error codes'
+expect 4 'a capture on a shared cluster' replay --verbose --profile "$dir/shared.json" "$dir/session.pcap"
+says 'Produce +7  same$'
 says 'not sent: .*blocked IncrementalAlterConfigs on Cluster'
 expect 0 'a request there' replay --profile "$dir/shared.json" "$dir/request"
 expect 4 'nor may an incident register a broker' replay --profile "$dir/shared.json" several-log-dirs

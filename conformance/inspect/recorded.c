@@ -1,0 +1,159 @@
+#include "conformance/inspect/recorded.h"
+
+#include <inttypes.h>
+
+#include "conformance/pcap/request.h"
+#include "conformance/pcap/traffic.h"
+
+enum { MS_US = 1000, REJECTIONS_SHOWN = 20 };
+
+/* NULL if the set has no batch with a producer id. */
+static struct cf_last_batch *last_batch_of(struct cf_recorded *recorded, const struct cf_record_set *set,
+					   struct kw_batch *batch)
+{
+	if (kw_batch_parse(set->bytes.p, set->bytes.n, batch, NULL) || batch->magic != 2 || batch->producerId < 0)
+		return NULL;
+	return CF_TABLE_GET(&recorded->last_batches, struct cf_last_batch, "%" PRId64 " %s %d", batch->producerId,
+			    set->topic, (int)set->partition);
+}
+
+static void note_batches(struct cf_recorded *recorded, const struct cf_message *request, json_t *rejected)
+{
+	struct cf_first_rejection *first = &recorded->first;
+
+	for (const struct cf_record_set *set = request->sets; set < request->sets + request->nsets; set++) {
+		json_t *result = cf_result_of(recorded->results, set->topic, set->partition);
+		struct kw_batch batch;
+		struct cf_last_batch *last = last_batch_of(recorded, set, &batch);
+
+		if (result && result == rejected && first->records.n == 0) {
+			snprintf(first->topic, sizeof first->topic, "%s", set->topic);
+			kw_put(&first->records, set->bytes.p, set->bytes.n);
+			first->before = last ? *last : (struct cf_last_batch){0};
+		} else if (result && last && !cf_result_code(result)) {
+			*last = (struct cf_last_batch){true, batch.producerEpoch,
+						       (int64_t)batch.baseSequence + batch.count};
+		}
+	}
+}
+
+/* Returns the first result that is a rejection, or NULL. */
+static json_t *count_rejections(struct cf_recorded *recorded, const struct cf_exchange *x)
+{
+	json_t *result, *first = NULL;
+	const char *key;
+
+	json_object_foreach (recorded->results, key, result) {
+		if (cf_is_routine(x->api, cf_result_code(result)))
+			continue;
+		cf_rejected_add(&recorded->rejections, x->number, x->api, cf_client_id_of(x->request->bytes), result);
+		first = first ? first : result;
+	}
+	return first;
+}
+
+static bool is_error(int code)
+{
+	return code != KW_ERR_NONE;
+}
+
+void cf_recorded_add(struct cf_recorded *recorded, const struct cf_exchange *exchange, bool is_selected)
+{
+	struct cf_message request = {0}, response;
+	json_t *rejected = NULL;
+	int64_t time_ms;
+
+	json_decref(recorded->results);
+	recorded->results = NULL;
+	if (!exchange->request || exchange->token)
+		return;
+	time_ms = exchange->request->end.time_us / MS_US;
+	cf_message_response(&response, exchange->api, exchange->response_version, cf_frame_content(exchange->response),
+			    NULL);
+	recorded->results = json_incref(response.results);
+	if (exchange->api == KW_API_Produce && (recorded->keeps_first || cf_find_error(response.body, is_error)))
+		cf_message_request(&request, cf_frame_content(exchange->request), NULL);
+	cf_seen_topics_add(&recorded->topics, &request, &response, time_ms);
+	if (is_selected && cf_traffic_of(exchange->api, exchange->version, NULL) != CF_TRAFFIC_REPLICATION)
+		rejected = count_rejections(recorded, exchange);
+	if (recorded->keeps_first && !recorded->first.code) {
+		recorded->first = (struct cf_first_rejection){.code = cf_result_code(rejected),
+							      .api = exchange->api,
+							      .version = exchange->version,
+							      .exchange = exchange->number,
+							      .time_ms = time_ms};
+		note_batches(recorded, &request, rejected);
+	}
+	cf_message_fini(&request);
+	cf_message_fini(&response);
+}
+
+bool cf_recorded_accepts(const struct cf_recorded *recorded, struct kw_slice topic, bool is_id, int32_t partition)
+{
+	char name[CF_RESULT_KEY_SIZE];
+	struct kw_uuid id;
+	json_t *result;
+
+	if (!recorded || topic.n == 0)
+		return false;
+	snprintf(name, sizeof name, "%.*s", (int)topic.n, (const char *)topic.p);
+	if (is_id && topic.n == sizeof id.b) {
+		memcpy(id.b, topic.p, sizeof id.b);
+		kw_uuid_text(id, name);
+	}
+	result = cf_result_of(recorded->results, name, partition);
+	return result && !cf_result_code(result);
+}
+
+const char *cf_recorded_message(const struct cf_recorded *recorded, int code)
+{
+	const char *key;
+	json_t *result;
+
+	json_object_foreach (recorded ? recorded->results : NULL, key, result)
+		if (cf_result_code(result) == code)
+			return cf_result_message(result);
+	return "";
+}
+
+static void show_rejection(struct cf_tree *tree, const struct cf_rejection *it, json_t *names)
+{
+	const char *topic = *cf_text(names, it->topic) ? cf_text(names, it->topic) : it->topic;
+	char name[CF_REJECTION_TEXT_SIZE], text[2 * CF_REJECTION_TEXT_SIZE];
+
+	snprintf(text, sizeof text, "%s (%" PRIu64 " request%s exchange %" PRIu64 ")%s%.300s",
+		 cf_rejection_text(it, names, name), it->requests, it->requests == 1 ? ", in" : "s, first in",
+		 it->first, *it->message ? ": " : "", it->message);
+	kt_clean(text);
+	cf_tree_leaf(tree, &(struct cf_place){.none = true}, "rejection",
+		     json_pack("{s:s, s:s, s:o?, s:s, s:I, s:I}", "error", kw_error_name(it->code), "api",
+			       kw_api_name(it->api), "client", json_string(it->client), "topic", topic, "requests",
+			       (json_int_t)it->requests, "exchange", (json_int_t)it->first),
+		     text, false);
+}
+
+void cf_recorded_show(struct cf_inspector *inspector)
+{
+	const struct cf_recorded *recorded = inspector->recorded;
+	size_t n = recorded->rejections.n;
+
+	for (size_t i = 0; i < n && (i < REJECTIONS_SHOWN || inspector->tree.json); i++)
+		show_rejection(&inspector->tree, recorded->rejections.v[i].value, recorded->topics.names);
+	if (n > REJECTIONS_SHOWN && !inspector->tree.json)
+		cf_tree_note(&inspector->tree, "rejection", "%zu more; --json lists them", n - REJECTIONS_SHOWN);
+	/* Without a rejection to explain, the question is what the configs would do to this traffic. */
+	if (inspector->spared && !inspector->faults) {
+		inspector->faults = inspector->spared;
+		snprintf(inspector->first, sizeof inspector->first,
+			 "a batch that the recorded broker accepted, but that the given --topic-config would reject");
+	}
+}
+
+void cf_recorded_fini(struct cf_recorded *recorded)
+{
+	kw_buf_fini(&recorded->first.records);
+	cf_seen_topics_fini(&recorded->topics);
+	cf_table_fini(&recorded->rejections);
+	cf_table_fini(&recorded->last_batches);
+	json_decref(recorded->results);
+}

@@ -1,0 +1,46 @@
+/* What the recorded broker made of a capture's requests: its rejections, and what an incident needs of the first. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_RECORDED_H
+#define KASSAY_CONFORMANCE_INSPECT_RECORDED_H
+
+#include "conformance/inspect/inspect.h"
+#include "conformance/pcap/rejected.h"
+#include "conformance/pcap/topics.h"
+
+/* A producer's last accepted batch in a partition. */
+struct cf_last_batch {
+	bool is_known;
+	int epoch;
+	int64_t next_sequence;
+};
+
+struct cf_first_rejection {
+	int code; /* 0 if there is none */
+	int api, version;
+	uint64_t exchange;
+	int64_t time_ms;
+	/* Of Produce. */
+	char topic[256]; /* a name or an id */
+	struct kw_buf records;
+	struct cf_last_batch before;
+};
+
+/* Zeroed at first, except for keeps_first. */
+struct cf_recorded {
+	bool keeps_first;
+	struct cf_first_rejection first;
+	struct cf_seen_topics topics;
+	struct cf_table rejections, last_batches;
+	json_t *results; /* of the current exchange, or NULL */
+};
+
+/* For each exchange, before it is shown. */
+void cf_recorded_add(struct cf_recorded *recorded, const struct cf_exchange *exchange, bool is_selected);
+/* Whether the current response accepts a partition. `topic` is a name or the bytes of an id. recorded may be NULL. */
+bool cf_recorded_accepts(const struct cf_recorded *recorded, struct kw_slice topic, bool is_id, int32_t partition);
+/* The broker's message for an error code of the current response, or "". recorded may be NULL. */
+const char *cf_recorded_message(const struct cf_recorded *recorded, int code);
+/* At the end of the capture: a line for each error, client and topic. */
+void cf_recorded_show(struct cf_inspector *inspector);
+void cf_recorded_fini(struct cf_recorded *recorded);
+
+#endif

@@ -1,0 +1,26 @@
+/* What a capture shows about its topics: their names, and the configs that explain what the broker accepted and
+ * rejected. */
+#ifndef KASSAY_CONFORMANCE_PCAP_TOPICS_H
+#define KASSAY_CONFORMANCE_PCAP_TOPICS_H
+
+#include "conformance/pcap/message.h"
+#include "conformance/pcap/table.h"
+
+/* Zeroed at first. */
+struct cf_seen_topics {
+	json_t *names;		  /* by topic id; may be NULL */
+	struct cf_table evidence; /* by name or id */
+};
+
+/* Notes an exchange of any API, whose request was sent at a time in ms since 1970. Either message may be empty. */
+void cf_seen_topics_add(struct cf_seen_topics *topics, const struct cf_message *request,
+			const struct cf_message *response, int64_t time_ms);
+/* Returns a new object {TOPIC: {CONFIG: {"value", "error", "claim"}}}. "error" is the error code that the config
+ * explains, or 0. "claim" states the assumption and its reason, and follows the words "topic NAME". */
+json_t *cf_seen_topics_configs(struct cf_seen_topics *topics);
+void cf_seen_topics_fini(struct cf_seen_topics *topics);
+
+/* Whether Kafka rejects the record set of a Produce request of this version, whatever the topic's configs. */
+bool cf_set_is_malformed(struct kw_slice records, int version);
+
+#endif

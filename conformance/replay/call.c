@@ -1,0 +1,404 @@
+#include "conformance/replay/call.h"
+
+#include "conformance/base/portable.h"
+#include "conformance/pcap/request.h"
+#include "conformance/target/resend.h"
+#include "lib/client/retry.h"
+
+/* After one wait in vain the verdict is certain, and later waits get this part of the time. */
+enum { LATER = 100, CORRELATION_AT = 4 };
+
+#define SETUP_CLIENT_ID "kassay-replay"
+
+/* ---- partitions of a request ---- */
+
+static bool has_partitions(int api)
+{
+	return api == KW_API_Produce || api == KW_API_Fetch || api == KW_API_ListOffsets ||
+	       api == KW_API_DeleteRecords || api == KW_API_OffsetForLeaderEpoch;
+}
+
+static const char *topics_member(int api)
+{
+	return api == KW_API_Produce ? "topicData" : "topics";
+}
+
+static const char *partitions_member(int api)
+{
+	return api == KW_API_Produce ? "partitionData" : "partitions";
+}
+
+/* Returns the name of the part that a partition belongs to, or -1 to drop it. */
+typedef int part_fn(void *arg, const char *topic, int32_t partition);
+
+/* Returns a new object of bodies by part. They share the partitions' objects with `body`. */
+static json_t *split(const struct cf_replay *replay, int api, json_t *body, part_fn *part_of, void *arg)
+{
+	json_t *parts = json_object(), *topic, *partition;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(body, topics_member(api)), i, topic) {
+		json_t *copies = json_object(); /* of this topic, by part */
+
+		json_array_foreach (json_object_get(topic, partitions_member(api)), k, partition) {
+			int part = part_of(arg, cf_topic_of(topic, replay->names), cf_partition_index(partition));
+			char name[sizeof "-2147483648"];
+
+			if (part < 0)
+				continue;
+			snprintf(name, sizeof name, "%d", part);
+			if (!json_object_get(parts, name)) {
+				json_object_set_new(parts, name, json_copy(body));
+				json_object_del(json_object_get(parts, name), topics_member(api));
+			}
+			if (!json_object_get(copies, name)) {
+				json_object_set_new(copies, name, json_copy(topic));
+				json_object_del(json_object_get(copies, name), partitions_member(api));
+				json_array_append(cf_array_member(json_object_get(parts, name), topics_member(api)),
+						  json_object_get(copies, name));
+			}
+			json_array_append(cf_array_member(json_object_get(copies, name), partitions_member(api)),
+					  partition);
+		}
+		json_decref(copies);
+	}
+	return parts;
+}
+
+/* Returns a new body with the partitions of part 0, or NULL if there are none. */
+static json_t *select_partitions(const struct cf_replay *replay, int api, json_t *body, part_fn *part_of, void *arg)
+{
+	json_t *parts = split(replay, api, body, part_of, arg), *selected = json_incref(json_object_get(parts, "0"));
+
+	json_decref(parts);
+	return selected;
+}
+
+static int by_leader(void *sandbox, const char *topic, int32_t partition)
+{
+	return cf_sandbox_leader(sandbox, topic, partition);
+}
+
+static int if_listed(void *results, const char *topic, int32_t partition)
+{
+	return cf_result_of(results, topic, partition) ? 0 : -1;
+}
+
+static int unless_listed(void *results, const char *topic, int32_t partition)
+{
+	return cf_result_of(results, topic, partition) ? -1 : 0;
+}
+
+/* ---- transient errors ---- */
+
+bool cf_replay_is_transient(int api, int code)
+{
+	bool is_unknown = code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_UNKNOWN_TOPIC_ID ||
+			  code == KW_ERR_INCONSISTENT_TOPIC_ID;
+
+	return kc_is_retriable(code) || (is_unknown && (has_partitions(api) || api == KW_API_AddPartitionsToTxn ||
+							api == KW_API_OffsetCommit || api == KW_API_TxnOffsetCommit));
+}
+
+/* These follow from the timing of the recorded session. */
+static bool is_stale(int api, int code)
+{
+	return code == KW_ERR_FETCH_SESSION_ID_NOT_FOUND || code == KW_ERR_INVALID_FETCH_SESSION_EPOCH ||
+	       code == KW_ERR_FETCH_SESSION_TOPIC_ID_ERROR || code == KW_ERR_UNKNOWN_MEMBER_ID ||
+	       code == KW_ERR_ILLEGAL_GENERATION || code == KW_ERR_FENCED_MEMBER_EPOCH ||
+	       code == KW_ERR_STALE_MEMBER_EPOCH || (code == KW_ERR_OFFSET_OUT_OF_RANGE && api == KW_API_Fetch) ||
+	       (code == KW_ERR_REBALANCE_IN_PROGRESS && api != KW_API_Heartbeat);
+}
+
+void cf_step_drop_transient(const struct cf_replay *replay, struct cf_replay_step *step)
+{
+	json_t *results = step->wanted.results, *dropped = json_object(), *rest = NULL, *result;
+	const char *key;
+
+	json_object_foreach (results, key, result)
+		if (cf_replay_is_transient(step->api, cf_result_code(result)) ||
+		    is_stale(step->api, cf_result_code(result)))
+			json_object_set_nocheck(dropped, key, result);
+	if (json_object_size(dropped) && has_partitions(step->api) && !json_object_get(dropped, ""))
+		rest = select_partitions(replay, step->api, step->request.body, unless_listed, dropped);
+	if (rest) {
+		json_object_update(step->request.body, rest);
+		json_object_foreach (dropped, key, result)
+			json_object_del(results, key);
+	} else if (json_object_size(dropped)) {
+		cf_step_conclude(step, CF_STEP_LEFT_OUT, CF_TRANSIENT);
+	}
+	json_decref(rest);
+	json_decref(dropped);
+}
+
+/* ---- one attempt ---- */
+
+bool cf_replay_open_topic(struct cf_replay *replay, struct cf_replay_step *step, const char *topic)
+{
+	struct kt_err why = {0};
+
+	if (cf_sandbox_open_topic(replay->sandbox, topic, &why) == KT_EUSAGE)
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED, "not sent: %s", why.text);
+	else if (why.code)
+		replay->has_stopped = kt_fail(replay->err, why.code, "%s", why.text);
+	return !why.code;
+}
+
+int cf_replay_call_version(const struct cf_replay *replay, int api, int version)
+{
+	int min, max;
+
+	return cf_target_lists(replay->sandbox->run.target->apis, api, &min, &max) && version > max ? max : version;
+}
+
+/* An older version may name the topics that the recorded one identified by id. */
+static void add_topic_names(const struct cf_replay_call *call, json_t *body)
+{
+	const char *member = call->api == KW_API_Fetch ? "topic" : "name";
+	json_t *lists[] = {json_object_get(body, topics_member(call->api)), cf_collect(body, "groups.topics")}, *topic;
+	size_t k;
+
+	for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
+		json_array_foreach (lists[i], k, topic)
+			if (json_object_get(topic, "topicId") && !json_object_get(topic, member))
+				json_object_set_new(topic, member,
+						    json_string(cf_topic_of(topic, call->replay->names)));
+	json_decref(lists[1]);
+}
+
+static void restore_records(const struct cf_replay_call *call, struct kw_ProduceRequest *request)
+{
+	for (int32_t i = 0; i < request->topicData.n; i++) {
+		for (int32_t k = 0; k < request->topicData.v[i].partitionData.n; k++) {
+			struct kw_records *records = &request->topicData.v[i].partitionData.v[k].records;
+			uint32_t position = 0;
+
+			if (records->n == sizeof position)
+				memcpy(&position, records->p, sizeof position);
+			if (records->n >= 0 && position < call->nsets)
+				*records = (struct kw_records){.p = call->sets[position].bytes.p,
+							       .n = (int32_t)call->sets[position].bytes.n};
+		}
+	}
+}
+
+static int encode(const struct cf_replay_call *call, int version, json_t *body, struct kw_buf *frame,
+		  struct kt_err *err)
+{
+	const struct cf_replay_step *step = call->step;
+	struct kw_RequestHeader header = {.requestApiKey = (int16_t)call->api,
+					  .requestApiVersion = (int16_t)version,
+					  .clientId = kw_str(SETUP_CLIENT_ID)};
+	json_t *ported = json_deep_copy(body);
+	struct kw_arena arena = {0};
+	void *request;
+
+	if (call->is_recorded) {
+		header.correlationId = (int32_t)kw_rd32(step->request.header.p + CORRELATION_AT);
+		header.clientId = cf_client_id_of((struct kw_slice){step->request_frame.p, step->request_frame.n});
+	}
+	if (version < call->version) {
+		add_topic_names(call, ported);
+		cf_port_request(&(struct cf_port){.api = call->api, .version = version, .lossy = true}, ported);
+	}
+	kw_put_u32(frame, 0);
+	if (kw_from_json(kw_request(call->api), version, ported, &arena, &request, err) == 0) {
+		if (call->api == KW_API_Produce)
+			restore_records(call, request);
+		kw_encode(&kw_msg_RequestHeader, kw_request_header_version(call->api, version), &header, frame, err);
+		kw_encode(kw_request(call->api), version, request, frame, err);
+	}
+	if (call->is_recorded && version == call->version)
+		kw_put(frame, step->request.trailing.p, step->request.trailing.n);
+	if (frame->failed)
+		kw_buf_fail(frame, err, "the request is too large to send");
+	else
+		kw_wr32(frame->p, (uint32_t)(frame->n - KW_SIZE_FIELD));
+	json_decref(ported);
+	kw_arena_fini(&arena);
+	return err->code;
+}
+
+struct cf_replay_connection *cf_replay_call_send(struct cf_replay_call *call, json_t *body)
+{
+	int version = cf_replay_call_version(call->replay, call->api, call->version);
+	struct cf_preparing how = {.has_target_ids = true,
+				   .results = call->is_recorded ? call->step->wanted.results : NULL};
+	struct cf_replay_connection *connection = NULL;
+	struct kw_buf frame = {0};
+	struct kt_err why = {0};
+
+	if (version < call->version && call->is_recorded)
+		cf_replay_assume(call->replay, "clients fall back from %s v%d to v%d, the target's newest version",
+				 kw_api_name(call->api), call->version, version);
+	if (encode(call, version, body, &frame, &why))
+		cf_step_conclude(call->step, CF_STEP_NOT_CHECKED, "not sent: %s v%d cannot carry the request: %.200s",
+				 kw_api_name(call->api), version, why.text);
+	else
+		connection = cf_connection_send(call->replay, call->step, call->connection,
+						(struct kw_slice){frame.p, frame.n}, &how);
+	kw_buf_fini(&frame);
+	return connection;
+}
+
+bool cf_replay_call_receive(struct cf_replay_call *call, struct cf_replay_connection *connection)
+{
+	struct cf_sandbox *sandbox = call->replay->sandbox;
+	struct cf_message response;
+	struct kw_slice frame;
+	bool is_valid;
+
+	if (!cf_connection_receive(call->replay, call->step, connection, &frame))
+		return false;
+	is_valid = cf_message_response(&response, call->api,
+				       cf_replay_call_version(call->replay, call->api, call->version), frame,
+				       sandbox->originals) &&
+		   response.trailing.n == 0;
+	if (is_valid) {
+		cf_ids_learn(&sandbox->run.ids, call->api, response.body);
+		if (call->inspect)
+			call->inspect(call, &response);
+		if (!call->results)
+			call->results = json_object();
+		json_object_update(call->results, response.results);
+		json_decref(call->response);
+		call->response = json_incref(response.body);
+	} else {
+		cf_step_conclude(call->step, CF_STEP_DIFFERENT, "%s: the response is malformed",
+				 kw_api_name(call->api));
+	}
+	cf_message_fini(&response);
+	return is_valid;
+}
+
+/* ---- the whole call ---- */
+
+static bool attempt(struct cf_replay_call *call, json_t *body)
+{
+	bool awaits = call->api != KW_API_Produce || cf_integer(body, "acks", -1) != 0, ok = true;
+	json_t *parts = has_partitions(call->api) && call->replay->sandbox->run.target->brokers > 1
+				? split(call->replay, call->api, body, by_leader, call->replay->sandbox)
+				: json_object();
+	const char *leader;
+	json_t *part;
+
+	if (json_object_size(parts) <= 1) {
+		json_object_clear(parts);
+		json_object_set(parts, "any", body);
+	}
+	json_object_foreach (parts, leader, part) {
+		struct cf_replay_connection *connection = ok ? cf_replay_call_send(call, part) : NULL;
+
+		ok = connection && (!awaits || cf_replay_call_receive(call, connection));
+	}
+	json_decref(parts);
+	return ok && awaits;
+}
+
+/* Adds the results that need another attempt to `open`. */
+static enum cf_progress find_open(struct cf_replay_call *call, json_t *open)
+{
+	enum cf_progress overall = CF_CALL_DONE;
+	const char *key;
+	json_t *result;
+
+	json_object_foreach (call->results, key, result) {
+		enum cf_progress progress = CF_CALL_DONE;
+
+		if (cf_replay_is_transient(call->api, cf_result_code(result))) {
+			cf_sandbox_forget_leaders(call->replay->sandbox);
+			progress = CF_CALL_WAITS;
+		} else if (call->progress) {
+			progress = call->progress(call, key, result);
+		}
+		if (progress != CF_CALL_DONE)
+			json_object_set_nocheck(open, key, result);
+		overall = progress > overall ? progress : overall;
+	}
+	return overall;
+}
+
+bool cf_replay_call_run(struct cf_replay_call *call)
+{
+	struct cf_replay *replay = call->replay;
+	int patience = replay->options->timeout_ms / (replay->has_waited_in_vain ? LATER : 1);
+	int64_t deadline = kc_now_ms() + patience;
+	json_t *body = json_incref(call->body);
+	bool ok = true;
+
+	while (body && (ok = attempt(call, body))) {
+		json_t *open = json_object();
+		enum cf_progress progress = find_open(call, open);
+
+		json_decref(body);
+		body = NULL;
+		if (progress == CF_CALL_ADVANCES)
+			deadline = kc_now_ms() + patience;
+		if (progress == CF_CALL_WAITS && !cf_retry_until(deadline))
+			replay->has_waited_in_vain = true;
+		else if (progress != CF_CALL_DONE && has_partitions(call->api) && !json_object_get(open, ""))
+			body = select_partitions(replay, call->api, call->body, if_listed, open);
+		else if (progress != CF_CALL_DONE)
+			body = json_incref(call->body);
+		json_decref(open);
+	}
+	json_decref(body);
+	if (ok && call->is_recorded)
+		call->step->got = json_incref(call->results);
+	return ok;
+}
+
+struct cf_replay_call cf_replay_call_of(struct cf_replay *replay, struct cf_replay_step *step)
+{
+	return (struct cf_replay_call){.replay = replay,
+				       .step = step,
+				       .connection = step->connection,
+				       .api = step->api,
+				       .version = step->version,
+				       .body = step->request.body,
+				       .sets = step->request.sets,
+				       .nsets = step->request.nsets,
+				       .is_recorded = true};
+}
+
+void cf_replay_call_fini(struct cf_replay_call *call)
+{
+	json_decref(call->results);
+	json_decref(call->response);
+	call->results = call->response = NULL;
+}
+
+static bool is_error(int code)
+{
+	return code != KW_ERR_NONE;
+}
+
+json_t *cf_replay_call_set_up(struct cf_replay_call *call)
+{
+	struct cf_replay_step *step = call->step, own = {.api = call->api, .version = call->version};
+	json_t *response = NULL;
+	int code;
+
+	call->step = &own;
+	code = cf_replay_call_run(call) ? cf_find_error(call->response, is_error) : KW_ERR_NONE;
+	if (code)
+		cf_step_conclude(&own, CF_STEP_NOT_CHECKED, "%s returned %s", kw_api_name(call->api),
+				 kw_error_name(code));
+	if (own.outcome != CF_STEP_SAME)
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED, "the starting state cannot be set up: %s", own.reason);
+	else
+		response = json_incref(call->response);
+	call->step = step;
+	cf_replay_call_fini(call);
+	return response;
+}
+
+json_t *cf_set_up(struct cf_replay *replay, struct cf_replay_step *step, int api, int version, json_t *body)
+{
+	json_t *response = cf_replay_call_set_up(
+		&(struct cf_replay_call){.replay = replay, .step = step, .api = api, .version = version, .body = body});
+
+	json_decref(body);
+	return response;
+}

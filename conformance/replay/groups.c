@@ -1,0 +1,443 @@
+#include "conformance/replay/groups.h"
+
+#include "conformance/base/vars.h"
+#include "conformance/replay/members.h"
+
+enum { HEARTBEAT_VERSION = 1, REBALANCE_TIMEOUT_MS = 300000 };
+
+/* ---- state ---- */
+
+struct cf_replay_group *cf_replay_group(struct cf_replay *replay, const char *name)
+{
+	struct cf_replay_group *group = CF_TABLE_GET(&replay->groups, struct cf_replay_group, "%s", name);
+
+	if (!group->name)
+		*group = (struct cf_replay_group){.name = cf_table_text(&replay->groups, name),
+						  .recorded_generation = -1};
+	return group;
+}
+
+struct cf_replay_member *cf_replay_member(struct cf_replay *replay, struct cf_replay_group *group,
+					  const char *recorded_id)
+{
+	struct cf_replay_member *member =
+		CF_TABLE_GET(&replay->members, struct cf_replay_member, "%s\n%s", group->name, recorded_id);
+
+	if (member->id)
+		return member;
+	*member = (struct cf_replay_member){.next = group->members,
+					    .recorded_id = cf_table_text(&replay->members, recorded_id),
+					    .connection = UINT64_MAX - replay->members.n,
+					    .id = ""};
+	return group->members = member;
+}
+
+const char **cf_recorded_assignment(struct cf_replay *replay, const struct cf_replay_group *group, int generation,
+				    const struct cf_replay_member *member)
+{
+	return CF_TABLE_GET(&replay->assignments, const char *, "%s\n%d\n%s", group->name, generation,
+			    member->recorded_id);
+}
+
+void cf_groups_fini(struct cf_replay *replay)
+{
+	for (size_t i = 0; i < replay->members.n; i++) {
+		struct cf_replay_member *member = replay->members.v[i].value;
+
+		json_decref(member->join);
+		json_decref(member->joined);
+		json_decref(member->assignment);
+	}
+	for (size_t i = 0; i < replay->groups.n; i++)
+		json_decref(((struct cf_replay_group *)replay->groups.v[i].value)->first_join);
+	cf_table_fini(&replay->groups);
+	cf_table_fini(&replay->members);
+	cf_table_fini(&replay->assignments);
+	cf_table_fini(&replay->offsets);
+}
+
+/* ---- the first pass ---- */
+
+bool cf_is_group_api(int api)
+{
+	return api == KW_API_JoinGroup || api == KW_API_SyncGroup || api == KW_API_Heartbeat ||
+	       api == KW_API_LeaveGroup || api == KW_API_ConsumerGroupHeartbeat || api == KW_API_OffsetCommit ||
+	       api == KW_API_TxnOffsetCommit || api == KW_API_OffsetFetch;
+}
+
+/* The object of a request that has the group's id. OffsetFetch can have several, which consumers do not use. */
+static json_t *group_part(json_t *request)
+{
+	return json_object_get(request, "groups") ? cf_at(request, "groups[0]") : request;
+}
+
+static json_t *member_part(json_t *request)
+{
+	return json_object_get(request, "members") ? cf_at(request, "members[0]") : group_part(request);
+}
+
+static const char *generation_name(json_t *part)
+{
+	if (json_object_get(part, "generationIdOrMemberEpoch"))
+		return "generationIdOrMemberEpoch";
+	return json_object_get(part, "memberEpoch") ? "memberEpoch" : "generationId";
+}
+
+void cf_groups_survey(struct cf_replay *replay, int api, json_t *request, json_t *response)
+{
+	struct cf_replay_group *group = cf_replay_group(replay, cf_text(group_part(request), "groupId"));
+	json_t *part = member_part(request);
+	const char *id = cf_text(part, "memberId");
+	int generation = (int)cf_integer(part, generation_name(part), -1), code = cf_error_code(response);
+	size_t known = replay->members.n;
+	struct cf_replay_member *member;
+
+	group->uses_heartbeat_api |= api == KW_API_ConsumerGroupHeartbeat;
+	if (api == KW_API_JoinGroup && !code && !group->first_join)
+		group->first_join = json_incref(request);
+	if (api == KW_API_JoinGroup && *cf_text(response, "memberId"))
+		cf_replay_member(replay, group, cf_text(response, "memberId"));
+	if (!*id || api == KW_API_JoinGroup || code == KW_ERR_UNKNOWN_MEMBER_ID)
+		return;
+	member = cf_replay_member(replay, group, id);
+	if (replay->members.n > known && api != KW_API_ConsumerGroupHeartbeat) {
+		member->predates_capture = true;
+		if (group->recorded_generation < 0)
+			group->recorded_generation = generation;
+	}
+	if (api == KW_API_SyncGroup && !code)
+		*cf_recorded_assignment(replay, group, generation, member) =
+			cf_table_text(&replay->assignments, cf_text(response, "assignment"));
+}
+
+/* ---- members ---- */
+
+static bool set_up_group(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group)
+{
+	bool was_set_up = group->is_set_up;
+
+	group->is_set_up = true;
+	return was_set_up || group->uses_heartbeat_api || cf_rebalance_set_up(replay, step, group);
+}
+
+static void new_member_id(struct cf_replay *replay, struct cf_replay_member *member)
+{
+	char id[CF_UUID_SIZE];
+
+	member->id = cf_table_text(&replay->members, cf_ids_new_member(&replay->sandbox->run.ids, id));
+}
+
+static void note_heartbeat(struct cf_replay *replay, struct cf_replay_member *member, json_t *response)
+{
+	json_t *assignment = cf_at(response, "assignment.topicPartitions");
+
+	if (cf_error_code(response))
+		return;
+	if (*cf_text(response, "memberId") && strcmp(cf_text(response, "memberId"), member->id) != 0)
+		member->id = cf_table_text(&replay->members, cf_text(response, "memberId"));
+	member->generation = (int)cf_integer(response, "memberEpoch", 0);
+	member->has_joined = member->generation > 0;
+	if (assignment) {
+		json_decref(member->assignment);
+		member->assignment = json_incref(assignment);
+	}
+}
+
+/* Its subscription was sent only once, so it has none. */
+static void assume_consumer(struct cf_replay *replay, struct cf_replay_step *step, const struct cf_replay_group *group,
+			    struct cf_replay_member *member)
+{
+	json_t *response;
+
+	cf_replay_assume(replay, "group %s had members before the capture", group->name);
+	new_member_id(replay, member);
+	response = cf_set_up(replay, step, KW_API_ConsumerGroupHeartbeat, HEARTBEAT_VERSION,
+			     json_pack("{s:s, s:s, s:i, s:[], s:[]}", "groupId", group->name, "memberId", member->id,
+				       "rebalanceTimeoutMs", REBALANCE_TIMEOUT_MS, "subscribedTopicNames",
+				       "topicPartitions"));
+	if (response)
+		note_heartbeat(replay, member, response);
+	json_decref(response);
+}
+
+/* Requests with a stale generation were left out, so the member's current one is right. */
+static bool translate_member(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			     json_t *part, struct cf_replay_member **member)
+{
+	const char *generation = generation_name(part);
+
+	if (!*cf_text(part, "memberId"))
+		return true;
+	*member = cf_replay_member(replay, group, cf_text(part, "memberId"));
+	if (!(*member)->has_joined && group->uses_heartbeat_api)
+		assume_consumer(replay, step, group, *member);
+	if (!(*member)->has_joined && (step->api != KW_API_LeaveGroup || !*(*member)->id)) {
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED, "a member of group %s has not joined in the replay",
+				 group->name);
+		return false;
+	}
+	json_object_set_new(part, "memberId", json_string((*member)->id));
+	if (cf_integer(part, generation, -1) >= 0)
+		json_object_set_new(part, generation, json_integer((*member)->generation));
+	return true;
+}
+
+/* ---- the classic protocol ---- */
+
+static void compare_text(struct cf_replay_step *step, const char *name)
+{
+	json_t *wanted = json_object_get(step->wanted.results, ""), *got = json_object_get(step->got, "");
+
+	if (cf_result_code(wanted) || cf_result_code(got))
+		return;
+	cf_result_set_value(wanted, name, json_string(cf_text(json_object_get(wanted, "at"), name)));
+	cf_result_set_value(got, name, json_string(cf_text(json_object_get(got, "at"), name)));
+}
+
+void cf_groups_begin_join(struct cf_replay *replay, struct cf_replay_step *step)
+{
+	struct cf_replay_group *group = cf_replay_group(replay, cf_text(step->request.body, "groupId"));
+	struct cf_replay_member *member;
+
+	if (step->has_begun || cf_error_code(step->wanted.body) || !set_up_group(replay, step, group))
+		return;
+	step->has_begun = true;
+	member = cf_replay_member(replay, group, cf_text(step->wanted.body, "memberId"));
+	group->may_rebalance = true;
+	group->must_rebalance |= !member->has_joined && !*cf_text(step->request.body, "groupInstanceId");
+	cf_rebalance_begin(replay, step, member, step->request.body, step->version);
+}
+
+static void replay_join(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group)
+{
+	struct cf_replay_member *member = cf_replay_member(replay, group, cf_text(step->wanted.body, "memberId"));
+	struct cf_replay_call call = cf_replay_call_of(replay, step);
+	int code = cf_error_code(step->wanted.body);
+
+	if (code == KW_ERR_NONE) {
+		cf_groups_begin_join(replay, step);
+		if (step->outcome == CF_STEP_SAME &&
+		    (!member->join ||
+		     cf_rebalance_finish(replay, step, group, (int)cf_integer(step->wanted.body, "generationId", -1))))
+			step->got = json_incref(member->joined);
+	} else if (code == KW_ERR_MEMBER_ID_REQUIRED || code == KW_ERR_INVALID_SESSION_TIMEOUT) {
+		if (code == KW_ERR_INVALID_SESSION_TIMEOUT)
+			cf_step_doubt(step, NULL, "the limits of the session timeout are broker configs");
+		json_object_set_new(call.body, "memberId", json_string(""));
+		if (cf_replay_call_run(&call) && *member->recorded_id)
+			member->id = cf_table_text(&replay->members, cf_text(call.response, "memberId"));
+	} else {
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED,
+				 "not sent: JoinGroup got %s, which depends on other members", kw_error_name(code));
+	}
+	cf_replay_call_fini(&call);
+}
+
+/* The JoinGroup that begins a rebalance is on another connection, and may not have arrived yet. */
+static enum cf_progress await_rebalance(struct cf_replay_call *call, const char *key, json_t *result)
+{
+	(void)call;
+	(void)key;
+	return cf_result_code(result) ? CF_CALL_DONE : CF_CALL_WAITS;
+}
+
+/* ---- the consumer protocol ---- */
+
+static json_t *assigned_topics(json_t *topic_partitions, json_t *names, json_t *among)
+{
+	json_t *topics = json_object(), *topic;
+	size_t i;
+
+	json_array_foreach (topic_partitions, i, topic)
+		if (json_array_size(json_object_get(topic, "partitions")) &&
+		    (!among || json_object_get(among, cf_topic_of(topic, names))))
+			json_object_set_new(topics, cf_topic_of(topic, names), json_string("assigned"));
+	return topics;
+}
+
+/* The broker chooses the partitions, and members outside the capture take some. The only member of a group must get
+ * partitions of the same topics. */
+static enum cf_progress await_assignment(struct cf_replay_call *call, const char *key, json_t *result)
+{
+	struct cf_replay_member *member = call->arg;
+	json_t *wanted = cf_at(json_object_get(call->step->wanted.results, key), "values.assignment");
+	json_t *got = assigned_topics(member->assignment, call->replay->sandbox->originals, wanted);
+	bool is_complete = json_equal(wanted, got);
+
+	cf_result_set_value(result, "assignment", got);
+	return is_complete || cf_result_code(result) ? CF_CALL_DONE : CF_CALL_WAITS;
+}
+
+/* The member owns whatever the target has assigned to it. */
+static void acknowledge(json_t *request, const struct cf_replay_member *member)
+{
+	json_object_set_new(request, "memberId", json_string(member->id));
+	json_object_set_new(request, "memberEpoch", json_integer(member->generation));
+	json_object_set(request, "topicPartitions", member->assignment);
+}
+
+static void inspect_heartbeat(struct cf_replay_call *call, const struct cf_message *response)
+{
+	struct cf_replay_member *member = call->arg;
+
+	note_heartbeat(call->replay, member, response->body);
+	if (member->has_joined)
+		acknowledge(call->body, member);
+}
+
+static bool is_only_member(const struct cf_replay_group *group, const struct cf_replay_member *member)
+{
+	for (const struct cf_replay_member *it = group->members; it; it = it->next)
+		if (it != member && it->has_joined)
+			return false;
+	return true;
+}
+
+static void replay_heartbeat(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group)
+{
+	json_t *body = step->request.body, *assignment = cf_at(step->wanted.body, "assignment.topicPartitions");
+	const char *id = cf_text(*cf_text(body, "memberId") ? body : step->wanted.body, "memberId");
+	struct cf_replay_member *member = cf_replay_member(replay, group, id);
+	json_int_t epoch = cf_integer(body, "memberEpoch", 0);
+	struct cf_replay_call call = cf_replay_call_of(replay, step);
+
+	if (epoch == 0) {
+		if (!*member->id)
+			new_member_id(replay, member);
+		json_object_set_new(body, "memberId", json_string(member->id));
+	} else if (!translate_member(replay, step, group, body, &member)) {
+		return;
+	} else if (epoch > 0) {
+		json_object_set_new(body, "topicPartitions", json_null());
+		acknowledge(body, member);
+	}
+	member->has_subscribed |= json_array_size(json_object_get(body, "subscribedTopicNames")) > 0;
+	call.inspect = inspect_heartbeat;
+	call.arg = member;
+	if (assignment && epoch >= 0 && member->has_subscribed && is_only_member(group, member)) {
+		cf_result_set_value(json_object_get(step->wanted.results, ""), "assignment",
+				    assigned_topics(assignment, replay->names, NULL));
+		call.progress = await_assignment;
+	}
+	cf_replay_call_run(&call);
+	cf_replay_call_fini(&call);
+}
+
+/* ---- committed offsets ---- */
+
+struct committed {
+	bool is_known;
+	int64_t offset;
+};
+
+static struct committed *committed_of(struct cf_replay *replay, const struct cf_replay_group *group, const char *topic,
+				      json_t *partition)
+{
+	return CF_TABLE_GET(&replay->offsets, struct committed, "%s\n%s %d", group->name, topic,
+			    (int)cf_partition_index(partition));
+}
+
+/* A broker does not interpret committed offsets, so they keep their recorded values. */
+static void note_commit(struct cf_replay *replay, const struct cf_replay_step *step,
+			const struct cf_replay_group *group)
+{
+	json_t *topic, *partition;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(step->request.body, "topics"), i, topic) {
+		const char *name = cf_topic_of(topic, replay->names);
+
+		json_array_foreach (json_object_get(topic, "partitions"), k, partition)
+			if (!cf_result_code(cf_result_of(step->got, name, cf_partition_index(partition))))
+				*committed_of(replay, group, name, partition) = (struct committed){
+					step->api == KW_API_OffsetCommit, cf_integer(partition, "committedOffset", -1)};
+	}
+}
+
+static void compare_committed(struct cf_replay *replay, struct cf_replay_step *step,
+			      const struct cf_replay_group *group)
+{
+	const char *key;
+	json_t *wanted;
+
+	json_object_foreach (step->wanted.results, key, wanted) {
+		json_t *at = json_object_get(wanted, "at"), *got = json_object_get(step->got, key);
+		const struct committed *last = committed_of(replay, group, cf_text(wanted, "topic"), at);
+
+		if (!last->is_known || last->offset != cf_integer(at, "committedOffset", -1))
+			continue;
+		cf_result_set_value(wanted, "committedOffset", json_integer(last->offset));
+		cf_result_set_value(got, "committedOffset", json_incref(cf_at(got, "at.committedOffset")));
+	}
+}
+
+/* ---- any request of a member ---- */
+
+static bool translate_members(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			      struct cf_replay_member **member)
+{
+	json_t *body = step->request.body, *members = json_object_get(body, "members");
+	bool ok = true;
+
+	for (size_t i = 0; ok && i < (members ? json_array_size(members) : 1); i++) {
+		json_t *part = members ? json_array_get(members, i) : group_part(body);
+
+		ok = translate_member(replay, step, group, part, member);
+		if (step->api != KW_API_LeaveGroup)
+			continue;
+		if (!*member) {
+			cf_step_doubt(step, NULL, "the static member may have joined before the capture");
+		} else if (ok) {
+			(*member)->id = "";
+			(*member)->has_joined = false;
+		}
+		group->may_rebalance = true;
+		group->must_rebalance |= *member != NULL;
+	}
+	return ok;
+}
+
+static void replay_request(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group)
+{
+	bool was_rebalancing = cf_error_code(step->wanted.body) == KW_ERR_REBALANCE_IN_PROGRESS;
+	struct cf_replay_call call = cf_replay_call_of(replay, step);
+	struct cf_replay_member *member = NULL;
+
+	if (was_rebalancing && !group->must_rebalance) {
+		cf_step_conclude(step, CF_STEP_LEFT_OUT, CF_TRANSIENT);
+		return;
+	}
+	if (!translate_members(replay, step, group, &member) ||
+	    (step->api == KW_API_SyncGroup && !cf_rebalance_assign(replay, step, group, member)))
+		return;
+	if (cf_results_have(step->wanted.results, KW_ERR_FENCED_INSTANCE_ID))
+		cf_step_doubt(step, NULL, "the capture may lack the static member's successor");
+	call.progress = was_rebalancing ? await_rebalance : NULL;
+	cf_replay_call_run(&call);
+	/* The recorded request came just before the rebalance, and the replayed one just after. */
+	if (!was_rebalancing && group->may_rebalance &&
+	    (cf_results_have(step->got, KW_ERR_REBALANCE_IN_PROGRESS) ||
+	     cf_results_have(step->got, KW_ERR_ILLEGAL_GENERATION)))
+		cf_step_conclude(step, CF_STEP_LEFT_OUT, CF_TRANSIENT);
+	if (step->got && step->api == KW_API_SyncGroup)
+		compare_text(step, "assignment");
+	else if (step->got && step->api == KW_API_OffsetFetch)
+		compare_committed(replay, step, group);
+	else if (step->got && (step->api == KW_API_OffsetCommit || step->api == KW_API_TxnOffsetCommit))
+		note_commit(replay, step, group);
+	cf_replay_call_fini(&call);
+}
+
+void cf_groups_replay(struct cf_replay *replay, struct cf_replay_step *step)
+{
+	struct cf_replay_group *group = cf_replay_group(replay, cf_text(group_part(step->request.body), "groupId"));
+
+	if (!set_up_group(replay, step, group))
+		return;
+	if (step->api == KW_API_JoinGroup)
+		replay_join(replay, step, group);
+	else if (step->api == KW_API_ConsumerGroupHeartbeat)
+		replay_heartbeat(replay, step, group);
+	else
+		replay_request(replay, step, group);
+}

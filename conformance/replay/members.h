@@ -1,0 +1,61 @@
+/* The groups of a capture and their members, as groups.c and rebalance.c share them. */
+#ifndef KASSAY_CONFORMANCE_REPLAY_MEMBERS_H
+#define KASSAY_CONFORMANCE_REPLAY_MEMBERS_H
+
+#include "conformance/replay/call.h"
+
+struct cf_replay_member {
+	struct cf_replay_member *next; /* in its group */
+	const char *recorded_id;
+	bool predates_capture;
+	uint64_t connection; /* for its JoinGroup requests, which wait */
+	const char *id;	     /* on the target; "" if it has none */
+	int generation;	     /* or its member epoch */
+	bool has_joined;
+
+	/* Of the classic protocol. */
+	json_t *join; /* the JoinGroup request that is under way, or NULL */
+	int join_version;
+	struct cf_replay_connection *waiting; /* for the response to that, or NULL */
+	json_t *joined;			      /* the target's results for it */
+	int64_t joined_at;
+
+	/* Of the consumer protocol. */
+	json_t *assignment; /* the target's last one */
+	bool has_subscribed;
+};
+
+struct cf_replay_group {
+	const char *name;
+	struct cf_replay_member *members;
+	bool uses_heartbeat_api; /* and not the classic protocol */
+	bool is_set_up;
+	json_t *first_join; /* of the capture; NULL if it has none */
+	int recorded_generation;
+	struct cf_replay_member *leader; /* on the target, until it has sent the assignments */
+	bool may_rebalance, must_rebalance;
+};
+
+struct cf_replay_group *cf_replay_group(struct cf_replay *replay, const char *name);
+struct cf_replay_member *cf_replay_member(struct cf_replay *replay, struct cf_replay_group *group,
+					  const char *recorded_id);
+/* The assignment that a SyncGroup response gave to a member in a recorded generation; it points to NULL if none did. */
+const char **cf_recorded_assignment(struct cf_replay *replay, const struct cf_replay_group *group, int generation,
+				    const struct cf_replay_member *member);
+
+/* rebalance.c, for the classic protocol. Those that return false have given the step an outcome. */
+
+/* Sends a JoinGroup request, whose response is read by cf_rebalance_finish(). */
+bool cf_rebalance_begin(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_member *member,
+			json_t *request, int version);
+/* Waits until all members that are joining are in one generation, which stands for the recorded one. */
+bool cf_rebalance_finish(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			 int recorded_generation);
+/* Makes sure that the target's leader sends the recorded assignments: in the step's own SyncGroup request if it is that
+ * of `member`, which may be NULL, or else at once. */
+bool cf_rebalance_assign(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			 const struct cf_replay_member *member);
+/* Joins the members that predate the capture. */
+bool cf_rebalance_set_up(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group);
+
+#endif

@@ -1,0 +1,36 @@
+/* Translates producer ids and epochs, and sets up the producers and transactions that predate a capture. */
+#ifndef KASSAY_CONFORMANCE_REPLAY_PRODUCERS_H
+#define KASSAY_CONFORMANCE_REPLAY_PRODUCERS_H
+
+#include "conformance/replay/call.h"
+
+struct cf_producer {
+	int64_t id;
+	int epoch;
+};
+
+/* For each exchange of the first pass. */
+void cf_producers_survey(struct cf_replay *replay, int api, const struct cf_message *request, json_t *response);
+
+/* Replaces the recorded producer, which has an id, with the target's. transactional_id is "" for an idempotent one.
+ * Returns false if it cannot be set up; the step is then not checked. */
+bool cf_producer_translate(struct cf_replay *replay, struct cf_replay_step *step, const char *transactional_id,
+			   struct cf_producer *producer);
+/* Adds the partition to the open transaction of the target's producer, unless a recorded request has done so. */
+bool cf_producer_add_partition(struct cf_replay *replay, struct cf_replay_step *step, const char *transactional_id,
+			       struct cf_producer producer, const struct cf_record_set *set);
+
+/* Before and after a request other than Produce that has a producer id. The first returns false if it cannot be sent.
+ */
+bool cf_producers_prepare(struct cf_replay *replay, struct cf_replay_step *step);
+void cf_producers_learn(struct cf_replay *replay, const struct cf_replay_step *step, json_t *response);
+
+static inline bool cf_is_fencing(int code)
+{
+	return code == KW_ERR_PRODUCER_FENCED || code == KW_ERR_INVALID_PRODUCER_EPOCH;
+}
+
+bool cf_producers_have_open_transaction(const struct cf_replay *replay);
+void cf_producers_fini(struct cf_replay *replay);
+
+#endif

@@ -1,0 +1,124 @@
+#!/bin/bash
+# Replay and export of captures of real clients on Apache Kafka 4.4.0. `make check-captures` recorded them.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+data=conformance/tests/data/captures
+inspect() { "$build/conformance" inspect "$@"; }
+replay() { "$build/conformance" replay -b "$bootstrap" "$@"; }
+# Temporary names let one broker serve all captures.
+echo '{"clusterWide": false}' >"$dir/shared.json"
+guarded() { replay --profile "$dir/shared.json" "$@"; }
+start_mutant() { read -ra mutants <<<"--mutant ${1//,/ --mutant }" && start --port 0 "${mutants[@]}"; }
+
+# ---- each is the same on a correct broker, and differs on a mutant ----
+
+start --port 0 --nodes 3 || exit 1
+correct=$bootstrap
+while read -r name error mutant; do
+	bootstrap=$correct
+	expect 0 "$name" guarded "$data/$name.pcap"
+	says '^SAME: '
+	if [ "$error" != - ]; then
+		says "^reproduced: $error for client p on topic "
+		expect 0 'as an incident' inspect "$data/$name.pcap" --to-incident "$dir/$name.json"
+		check "which expects $error" grep -q "\"$error\"" "$dir/$name.json"
+		expect 0 'and passes' replay "$dir/$name.json"
+		expect 0 'also under the guard' guarded "$dir/$name.json"
+	fi
+	start_mutant "$mutant" || exit 1
+	expect 1 "on $mutant" replay "$data/$name.pcap"
+	[ "$error" = - ] || expect 1 'the incident too' replay "$dir/$name.json"
+	stop "$pid"
+done <$data/list
+equal 'topics left behind' "$(kcat -b "$correct" -L -J | jq -c '[.topics[].topic | select(startswith("kassay"))]')" '[]'
+
+# ---- what is compared, and how it is sent ----
+
+consumer=$data/one-java-consume-midstream.pcap keyless=$data/one-java-keyless-midstream.pcap
+start --port 0 || exit 1
+expect 0 'a consumer alone' guarded "$consumer" --client c
+says '^assumed: topic .* has the records that were fetched from it'
+rules '{"match": {"api": "Fetch"}, "action": {"edits": [
+	{"edit": "flip-bit", "at": "responses[0].partitions[0].records[0].records[0].value", "bit": 8},
+	{"edit": "crc", "at": "responses[0].partitions[0].records[0]", "value": "fix"}]}}'
+expect 1 'a changed value with a valid CRC' guarded "$consumer"
+says '^different: Fetch: a record has another key, value or header'
+rules '{"match": {"api": "Produce", "every": 2}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+expect 0 'transient errors of the target' guarded "$keyless"
+expect 1 'do not hide a difference; --topic-config overrides an assumption' guarded "$keyless" \
+	--topic-config cleanup.policy=delete
+rules '{"match": {"api": "Produce"}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+expect 1 'an error that does not pass' guarded "$keyless" --timeout-ms 1000
+says 'expected NONE, got NOT_LEADER_OR_FOLLOWER'
+
+echo '{"topics": [{"name": "one-java-keyless-midstream", "partitions": 3}]}' >"$dir/spread.json"
+start --port 0 --nodes 3 "$dir/spread.json" || exit 1
+expect 4 'a topic that exists, with three leaders and without the config' replay "$keyless" --verbose
+says 'Produce +13  same$'
+says '^not reproduced: INVALID_RECORD'
+start --port 0 --release 3.9 || exit 1
+expect 0 'an older release' replay "$consumer"
+says '^assumed: clients fall back from Fetch v18 to v17'
+
+# ---- files ----
+
+# rotate FILE PACKETS: writes $dir/part.N with that many packets each.
+rotate() {
+	python3 - "$@" "$dir/part" <<-'PYTHON'
+		import struct, sys
+		data, count, at, n = open(sys.argv[1], "rb").read(), int(sys.argv[2]), 24, 0
+		while at < len(data):
+		    end = at + 16 + struct.unpack_from("<I", data, at + 8)[0]
+		    with open(f"{sys.argv[3]}.{n // count}", "ab") as part:
+		        part.write((b"" if n % count else data[:24]) + data[at:end])
+		    at, n = end, n + 1
+	PYTHON
+}
+rotate "$keyless" 1
+mapfile -t parts < <(printf '%s\n' "$dir"/part.* | sort -r)
+expect 1 'rotated files in any order' inspect --quiet "${parts[@]}"
+says 'rejection +INVALID_RECORD for client p on topic one-java-keyless-midstream \(1 request'
+expect 0 'are replayed as one' guarded "${parts[@]}"
+says '^reproduced: INVALID_RECORD'
+from_pipe() { guarded - < <(cat "$keyless"); }
+expect 0 'a pipe' from_pipe
+expect 2 'a filter that selects nothing' guarded "$keyless" --client nobody
+{ cat "$keyless"; head -c 64 /dev/zero | tr '\0' '\177'; } >"$dir/damaged.pcap"
+expect 2 'a damaged capture' guarded "$dir/damaged.pcap"
+says 'packet [0-9]+, at byte [0-9]+: '
+expect 4 'requests that begin inside packets' inspect --quiet $data/busy.pcap
+says ' [1-9][0-9] batches, .* not decoded'
+
+# ---- rejections that are not to be exported, and batches that are not to be blamed ----
+
+start --port 0 --record "$dir/denied.pcap" || exit 1
+kcat -b "$bootstrap" -P -t open <<<accepted
+rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_RECORD"}}'
+kcat -b "$bootstrap" -P -t strict -k key <<<rejected 2>/dev/null
+# SaslAuthenticate v0 with a PLAIN token
+exec 3<>"/dev/tcp/${bootstrap%:*}/${bootstrap##*:}"
+printf '\0\0\0\031\0\044\0\0\0\0\0\1\377\377\0\0\0\013\0me\0hunter2' >&3
+head -c 4 <&3 >/dev/null
+exec 3>&-
+stop "$pid"
+expect 2 'a rejection that nothing explains' inspect "$dir/denied.pcap" --to-incident "$dir/none.json"
+says 'would not reproduce the INVALID_RECORD'
+check 'writes no file' test ! -e "$dir/none.json"
+expect 1 'a config that would reject an accepted batch' inspect --quiet "$dir/denied.pcap" \
+	--topic-config cleanup.policy=compact
+says ' 1 error; first at response of'
+start --port 0 --record "$dir/target.pcap" || exit 1
+expect 4 'is not checked by replay' replay "$dir/denied.pcap"
+says '^INCONCLUSIVE: .*logins'
+stop "$pid"
+equal 'the password is recorded, but not sent' "$(cd "$dir" && grep -al hunter2 denied.pcap target.pcap)" denied.pcap
+
+start --port 0 --release 3.9 --record "$dir/configs.pcap" || exit 1
+echo '{"id": "x", "title": "x", "source": [], "text": "x",
+	"topic": {"name": "x", "configs": {"message.downconversion.enable": "true"}},
+	"steps": [{"endOffset": {"topic": "$topic"}, "expect": {"error": "NONE"}}]}' >"$dir/configs.json"
+replay "$dir/configs.json" >/dev/null
+stop "$pid"
+expect 1 'a config that the release has removed' inspect --quiet "$dir/configs.pcap" --release 4.4
+says 'Kafka 4.4 has no topic config message.downconversion.enable'
+finish
