@@ -3,7 +3,7 @@
 GO ?= go
 
 RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-proposals 'check-policy SEED=1' \
-	check-upgrade check-bundle
+	check-upgrade check-captures check-bundle
 
 # Every check of this file, except those that CI runs whole and those that take an argument here.
 CHECKS = $(filter-out check-long check-release,$(filter check-%,$(shell grep '^.PHONY:' mk/check.mk)))
@@ -204,6 +204,11 @@ check-damage: $(BUILD)/conformance $(BUILD)/fakebroker
 		$(if $(TOPIC),--topic $(TOPIC))
 check-inspect: $(BUILD)/conformance $(BUILD)/fakebroker
 	@BUILD=$(BUILD) fixtures/scripts/check/check-inspect.sh
+
+.PHONY: check-captures
+check-captures: $(BUILD)/conformance $(BUILD)/fakebroker $(BUILD)/clients-python/installed
+	@fixtures/packages/install.sh --ask tcpdump
+	@BUILD=$(BUILD) fixtures/scripts/check/check-captures.sh
 
 # ---- loadgen ---------------------------------------------------------------------------------------------------------
 
