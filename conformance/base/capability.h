@@ -29,6 +29,7 @@
 	X(OBSERVER, "observer", "observer.class.name is a broker config (KIP-388)", NULL)                           \
 	X(DYNAMIC_OBSERVER, "dynamic-observer", "observer.class.name can be altered at run time", NULL)             \
 	X(RESTART, "restart", "the broker can be restarted with other static configs", NULL)                        \
+	X(BOUNCE, "bounce", "the broker can be stopped and started again, to test what it keeps", NULL)             \
 	X(SASL, "sasl", "the run logs in with SASL, so connections without a login can be tested", NULL)            \
 	X(UNPRIVILEGED, "unprivileged", "--unprivileged-config names a principal without ACLs", NULL)                 \
 	X(GRANT_ACLS, "grant-acls", "--grant-acls lets cases create ACLs for that principal", NULL)                 \

@@ -40,6 +40,8 @@ const struct cf_workflow cf_workflows[] = {
 	{"group-admin", "list, describe, reset and delete consumer groups",
 	 APIS("FindCoordinator", "JoinGroup", "OffsetCommit", "ListGroups", "DescribeGroups"),
 	 APIS("ListGroups", "DescribeGroups", "ConsumerGroupDescribe", "DeleteGroups", "OffsetDelete")},
+	{"durability", "rely on everything that the broker has acknowledged, also after a restart or a crash",
+	 APIS("Produce", "Fetch"), APIS(NULL)},
 	{"routing",
 	 "find leaders and coordinators, and be redirected after a request "
 	 "to the wrong broker",
@@ -79,6 +81,8 @@ bool cf_workflow_builds_on(const char *name, const char *base)
 		{"exactly-once", "consumer-group"},
 		{"compaction", "produce"},
 		{"compaction", "consume"},
+		{"durability", "produce"},
+		{"durability", "consume"},
 		{"share-group", "routing"},
 		{"group-admin", "routing"},
 	};

@@ -81,6 +81,7 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 					    json_boolean(target->can[i].present));
 	/* These depend on the profile and the options, not on the target. */
 	json_object_del(claims, cf_capability_name(CF_CAN_RESTART));
+	json_object_del(claims, cf_capability_name(CF_CAN_BOUNCE));
 	json_object_del(claims, cf_capability_name(CF_CAN_SASL));
 	json_object_del(claims, cf_capability_name(CF_CAN_UNPRIVILEGED));
 	json_object_del(claims, cf_capability_name(CF_CAN_GRANT_ACLS));

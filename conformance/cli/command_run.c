@@ -15,6 +15,7 @@
 #include "conformance/report/plan.h"
 #include "conformance/run/baseline.h"
 #include "conformance/run/calibrate.h"
+#include "conformance/run/claims.h"
 #include "conformance/run/crash.h"
 #include "conformance/run/evidence.h"
 #include "conformance/run/hints.h"
@@ -35,6 +36,7 @@ static struct {
 	const char *bootstrap, *profile, *name, *data, *out, *rerun, *baseline, *policy;
 	struct kt_list only, skip, formats;
 	json_t *required;
+	char **command; /* the words after --, or NULL */
 	struct cf_target_options target;
 	bool strict, dry_run;
 	int jobs, origin;
@@ -92,8 +94,8 @@ static const struct kt_opt options[] = {
 	KT_CALL_EACH(0, "format", "NAME", add_format, &given.formats,
 		"print the report as tap, junit, json, markdown or html instead of text. With --out, the report is "
 		"written to a file in DIR, and --format may be repeated"),
-	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and a folder for each failure to this "
-	       "directory"),
+	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html, a folder for each failure and "
+	       "COMMAND's output (broker.log) to this directory"),
 	KT_END
 };
 
@@ -111,12 +113,17 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
+	.args = "[-- COMMAND [ARG]...]",
 	.about = "Detects the broker's capabilities, runs the cases that apply and reports which application workflows "
 		 "(such as produce or consume) work. By default it changes only its own topics, groups and "
-		 "transactions, and removes them again.",
+		 "transactions, and removes them again.\n\n"
+		 "With a COMMAND, it starts the broker itself, waits until --bootstrap-server responds, and stops "
+		 "it at the end. It then also restarts the broker, with SIGTERM and with SIGKILL, to test "
+		 "durability.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples =
+		"  conformance run --bootstrap-server localhost:9092 -- ./mybroker --data-dir data\n"
 		"  conformance run --bootstrap-server localhost:9092\n"
 		"  conformance run --bootstrap-server kafka:9093 --command-config client.properties --dry-run\n"
 		"  conformance run --bootstrap-server localhost:9092 --only 'configs.*' --strict\n"
@@ -138,6 +145,7 @@ static const struct kt_cli cli = {
 
 struct session {
 	struct cf_setup setup;
+	struct cf_launcher launcher;
 	struct cf_rules rules;
 	struct cf_selection selection;
 	struct cf_items items;
@@ -185,40 +193,14 @@ static void on_row(void *arg, json_t *row, size_t done, size_t of)
 
 	(void)of;
 	cf_progress_hide(&session->progress);
+	if (cf_flag(row, "crashed") && session->launcher.last_words)
+		json_object_set_new(row, "brokerLog", json_string(session->launcher.last_words));
 	show_row(session, row);
 	if (given.out && worth_a_folder(cf_row_verdict(row)))
 		cf_evidence_write(given.out, row, case_of(session, row), &session->repeat,
 				  cf_text(json_object_get(session->result, "target"), "bootstrap"), &session->err);
 	cf_row_trim(row, KEPT_BYTES);
 	cf_progress_show(&session->progress, done);
-}
-
-static json_t *claim_row(const struct session *session, enum cf_capability capability, bool claimed)
-{
-	const struct cf_ability *ability = &session->setup.target.can[capability];
-	bool borne_out = ability->present == claimed;
-
-	return json_pack("{s:s++, s:s, s:s, s:s, s:s, s:s, s:o, s:i, s:[]}", "id", CF_CLAIMS, ".",
-			 cf_capability_name(capability), "family", CF_CLAIMS, "title",
-			 cf_capability_meaning(capability), "verdict", borne_out ? "pass" : "fail", "reason",
-			 borne_out ? "" : ability->evidence, "alternative", "", "file",
-			 cf_clean_json(session->setup.profile.doc.name), "ms", 0, "steps");
-}
-
-/* A claim of the profile that the target does not bear out is a verdict of its own. */
-static void add_claims(const struct session *session, json_t *rows)
-{
-	for (int i = 0; i < CF_NCAPABILITIES; i++) {
-		int claim = session->setup.profile.claims[i];
-		json_t *row;
-
-		if (claim == CF_CLAIMS_NOTHING)
-			continue;
-		row = claim_row(session, (enum cf_capability)i, claim == CF_CLAIMS_PRESENT);
-		cf_row_set_kind(row, cf_row_verdict(row) == CF_FAIL ? CF_KIND_WRONG_CLAIM : CF_KIND_NONE);
-		show_row(session, row);
-		json_array_append_new(rows, row);
-	}
 }
 
 static json_t *words_json(const struct kt_list *list)
@@ -286,7 +268,12 @@ static int make_repeat(struct session *session)
 		failed |= add_path(words, "--data", session->setup.suite.data.dir, session->data);
 	for (size_t i = 0; i < given.skip.n; i++)
 		failed |= kt_list_add(words, "--skip") || kt_list_add(words, given.skip.v[i]);
-	return failed || kt_list_add(words, "--seed") || kt_list_add(words, session->seed);
+	failed |= kt_list_add(words, "--seed") || kt_list_add(words, session->seed);
+	if (given.command)
+		failed |= kt_list_add(words, "--");
+	for (char **word = given.command; word && *word; word++)
+		failed |= kt_list_add(words, *word);
+	return failed;
 }
 
 static bool describe_run(struct session *session)
@@ -365,7 +352,7 @@ static void complete_result(struct session *session, json_t *rows)
 	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given.skip));
 	add_rows_take(session, rows,
 		      cf_baseline_missing(session->baseline, &session->setup.suite, &session->selection));
-	add_claims(session, rows);
+	add_rows_take(session, rows, cf_claim_rows(&session->setup.target));
 	json_object_set(result, "cases", rows);
 	cf_rules_summarize(&session->rules, result);
 	json_object_set_new(result, "workflows", cf_workflows_judge(result, &session->setup.suite, given.required));
@@ -557,7 +544,10 @@ static int prepare(struct session *session)
 	if (session->baseline && !cf_baseline_covers(session->baseline, &session->items))
 		fputs(PROGRAM ": warning: the baseline has none of the selected cases, so nothing is compared\n",
 		      stderr);
-	return reach_target(session);
+	if (given.command)
+		status = cf_setup_launch(&session->setup, &session->launcher, given.bootstrap, given.command,
+					 given.dry_run ? NULL : given.out, PROGRAM);
+	return status ? status : reach_target(session);
 }
 
 int cf_command_run(int argc, char **argv)
@@ -565,6 +555,7 @@ int cf_command_run(int argc, char **argv)
 	struct session session = {0};
 	int status;
 
+	given.command = cf_take_command(&argc, argv);
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	if (given.seed < 0)
@@ -584,6 +575,7 @@ int cf_command_run(int argc, char **argv)
 		run_cases(&session);
 		status = tell(&session);
 	}
+	cf_launcher_fini(&session.launcher);
 	json_decref(session.result);
 	json_decref(session.rerun);
 	json_decref(session.baseline);

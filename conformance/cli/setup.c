@@ -147,21 +147,61 @@ static int fit_profile(struct cf_setup *setup, struct kt_err *err)
 	return 0;
 }
 
+static const char *choose_bootstrap(const struct cf_setup *setup, const char *given, const char *program)
+{
+	if (!given && !setup->profile.bootstrap)
+		fprintf(stderr, "%s: no broker was given; use --bootstrap-server HOST:PORT\n", program);
+	return given ? given : setup->profile.bootstrap;
+}
+
+static int exit_code_of(const struct kt_err *err, const char *program)
+{
+	kt_complain(program, err);
+	return err->code == KT_EUSAGE || err->code == KT_ESYNTAX || err->code == KT_ERANGE || err->code == KT_EFILE
+	       ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+}
+
+char **cf_take_command(int *argc, char **argv)
+{
+	for (int i = 1; i < *argc - 1; i++) {
+		if (strcmp(argv[i], "--") == 0) {
+			*argc = i;
+			return argv + i + 1;
+		}
+	}
+	return NULL;
+}
+
+int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const char *bootstrap, char **command,
+		    const char *out, const char *program)
+{
+	struct cf_profile *profile = &setup->profile;
+	struct kt_err err = {0};
+
+	*launcher = (struct cf_launcher){.command = (const char *const *)command, .login = &profile->login,
+					 .bootstrap = choose_bootstrap(setup, bootstrap, program), .program = program,
+					 .stop = &cf_interrupted};
+	if (!launcher->bootstrap)
+		return KT_EXIT_USAGE;
+	/* A broker that those commands start would outlive the run. */
+	if (profile->restart)
+		fprintf(stderr, "%s: warning: the profile's restart commands are not used, because the run starts the "
+				"broker itself\n", program);
+	profile->restart = profile->crash = NULL;
+	profile->launcher = launcher;
+	return cf_launcher_start(launcher, out, &err) ? exit_code_of(&err, program) : 0;
+}
+
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program)
 {
 	struct kt_err err = {0};
 
+	bootstrap = choose_bootstrap(setup, bootstrap, program);
 	if (!bootstrap)
-		bootstrap = setup->profile.bootstrap;
-	if (!bootstrap) {
-		fprintf(stderr, "%s: no broker was given; use --bootstrap-server HOST:PORT\n", program);
 		return KT_EXIT_USAGE;
-	}
 	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) == 0 && fit_profile(setup, &err) == 0)
 		return 0;
-	kt_complain(program, &err);
-	return err.code == KT_EUSAGE || err.code == KT_ESYNTAX || err.code == KT_ERANGE
-	       ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+	return exit_code_of(&err, program);
 }
 
 void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program)

@@ -5,6 +5,7 @@
 #include <signal.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/target/launcher.h"
 #include "conformance/target/target.h"
 
 struct cf_setup {
@@ -62,6 +63,12 @@ int cf_setup_load(struct cf_setup *setup, const char *data, const char *profile,
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program);
 /* Applies options to the profile; call it before cf_setup_target(). 0 or the exit code. */
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program);
+/* Cuts `-- COMMAND` off the arguments, and returns its words; NULL if there are none. */
+char **cf_take_command(int *argc, char **argv);
+/* Starts the broker with the user's command, and waits until it responds; call it before cf_setup_target(). Its output
+ * goes to broker.log in `out`, unless that is NULL. 0 or the exit code. */
+int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const char *bootstrap, char **command,
+		    const char *out, const char *program);
 /* Allows cluster-wide changes, with a warning, because the user has asked for such cases by name. */
 void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program);
 /* Warns of the topics and cluster-wide changes that other runs have left. */

@@ -185,6 +185,8 @@ static void put_description(FILE *out, const struct report *report)
 	cf_markdown_put(out, ": ", cf_text(*cf_text(step, "reason") ? step : report->row, "reason"), ".\n\n");
 	if (cf_flag(report->row, "suspected"))
 		fputs("Other cases were running too, so another request may have caused the crash.\n\n", out);
+	if (*cf_text(report->row, "brokerLog"))
+		fprintf(out, "The broker's output ended with:\n\n%s\n", cf_text(report->row, "brokerLog"));
 	if (cf_rows_show_degradation(json_object_get(report->result, "cases")))
 		fputs("The broker degraded during the run: the closing sanity case did not pass.\n"
 		      "Repeat this case alone on a fresh broker before you file this report.\n\n",

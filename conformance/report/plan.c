@@ -50,6 +50,8 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 	plan->id = item->instance.id;
 	plan->running++;
 	cf_case_access(item->instance.cas, add_access, plan);
+	if (cf_instance_bounce(&item->instance))
+		add_to_set(plan->cluster_changes, plan->id, "restart");
 	/* A --policy case applies a broker default if it may, and otherwise only validates it. */
 	if (item->instance.cas->rule && json_object_get(item->instance.cas->steps.v->args, "broker"))
 		add_access(plan, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_CLUSTER, "", "AlterConfigs",

@@ -6,6 +6,7 @@
 #include "conformance/run/redact.h"
 #include "conformance/run/restart.h"
 #include "conformance/run/result.h"
+#include "conformance/target/launcher.h"
 #include "conformance/target/resend.h"
 
 /* Whether a request of the case went out on a connection that then ended or fell silent. */
@@ -110,6 +111,28 @@ static bool was_sent_before(json_t *a, json_t *b)
 	return cf_integer(x, "sentAt", INT64_MAX) < cf_integer(y, "sentAt", INT64_MAX);
 }
 
+/* A broker that did not start again was not brought down by a request. The first case that waited for it reports it. */
+static bool blame_restart(json_t *suspects, size_t *culprit, char *note, size_t size)
+{
+	json_t *row, *failed = NULL;
+	size_t i;
+
+	json_array_foreach (suspects, i, row) {
+		if (!failed && cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_NO_RESTART) {
+			failed = row;
+			*culprit = i;
+		}
+	}
+	if (!failed)
+		return false;
+	json_array_foreach (suspects, i, row)
+		if (row != failed && cf_row_verdict(row) != CF_PASS)
+			cf_acquit(row);
+	json_object_set_new(failed, "crashed", json_true());
+	snprintf(note, size, "The broker did not start again during %s.", cf_text(failed, "id"));
+	return true;
+}
+
 /* Of staggered cases the last is the culprit: the target had survived the earlier ones when it started. */
 size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 {
@@ -118,6 +141,8 @@ size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
 	json_t *row;
 	bool certain;
 
+	if (blame_restart(suspects, &culprit, note, size))
+		return culprit;
 	json_array_foreach (suspects, i, row) {
 		bool is_earlier = was_sent_before(row, json_array_get(suspects, culprit));
 
@@ -243,10 +268,15 @@ static int recover_tested(const struct cf_target *target, const volatile sig_ato
 {
 	if (cf_target_is_alive(target))
 		return 0;
-	if (!*stop && may_restart(target)) {
+	if (!*stop && target->profile->launcher) {
+		cf_launcher_note_crash(target->profile->launcher);
+		fputs("conformance run: the broker stopped responding; starting it again\n", stderr);
+		if (cf_revive(target, err))
+			return err->code;
+	} else if (!*stop && may_restart(target)) {
 		fputs("conformance run: the broker stopped responding; running the profile's restart command\n",
 		      stderr);
-		if (cf_restart_command(target, NULL, err))
+		if (cf_revive(target, err))
 			return err->code;
 	} else if (!*stop && target->profile->recovery_ms > 0) {
 		fprintf(stderr,

@@ -22,7 +22,7 @@ void cf_acquit(json_t *row);
 /* Returns the row "setup.target", new, if the target was lost while the trail was recorded; otherwise NULL. */
 json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size);
 
-/* Runs the profile's restart command if that is allowed, and waits until the target responds. It gives up after the
+/* Restarts the broker if that is possible and allowed, and waits until the target responds. It gives up after the
  * profile's recoveryMs, or once *stop is set. */
 int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err);
 

@@ -133,6 +133,7 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 	const char *end = strstr(id, CF_AT_END);
 	FILE *f = create(dir, "repeat.sh", "", err);
 	char only[NAME_MAX];
+	size_t i = 0;
 
 	if (!f)
 		return err->code;
@@ -143,13 +144,17 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 	fputs("\nexec ", f);
 	kt_shell_put_word(f, own_path());
 	fputs(" run", f);
-	for (size_t i = 0; i < repeat->n; i++) {
+	for (; i < repeat->n && strcmp(repeat->v[i], "--") != 0; i++) {
 		fputc(' ', f);
 		kt_shell_put_word(f, repeat->v[i]);
 	}
 	snprintf(only, sizeof only, "%.*s", end ? (int)(end - id) : (int)strlen(id), id);
 	fputs(" --bootstrap-server \"$1\" --only ", f);
 	kt_shell_put_word(f, only);
+	for (; i < repeat->n; i++) {
+		fputc(' ', f);
+		kt_shell_put_word(f, repeat->v[i]);
+	}
 	fputc('\n', f);
 	fchmod(fileno(f), 0755);
 	return finish(f, dir, err);

@@ -12,6 +12,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/journal.h"
+#include "conformance/target/launcher.h"
 #include "lib/client/http.h"
 
 enum { COMMAND_MS = 300000, READY_MS = 60000, POLL_MS = 20, MAX_WORDS = 128, HTTP_OK = 200 };
@@ -66,9 +67,9 @@ static int await_command(pid_t pid, FILE *log, struct kt_err *err)
 	return kt_fail(err, KT_EPEER, "the restart command failed: %s", line);
 }
 
-int cf_restart_command(const struct cf_target *target, json_t *changes, struct kt_err *err)
+static int run_command(const struct cf_target *target, json_t *command, json_t *changes, struct kt_err *err)
 {
-	json_t *words = json_deep_copy(target->profile->restart), *value;
+	json_t *words = json_deep_copy(command), *value;
 	FILE *log = tmpfile();
 	const char *name;
 	pid_t pid = 0;
@@ -243,7 +244,7 @@ static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *err
 	run->must_restart |= json_object_size(changes) > 0;
 	cf_journal_save(run, NULL);
 	if (run->target->profile->restart)
-		cf_restart_command(run->target, changes, err);
+		run_command(run->target, run->target->profile->restart, changes, err);
 	else
 		restart_by_control(run, changes, err);
 	if (is_still_open(&old)) {
@@ -268,4 +269,38 @@ int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *err)
 		restart_with(run, changes, err);
 	json_decref(changes);
 	return err->code;
+}
+
+/* ---- with the same configuration ---- */
+
+int cf_revive(const struct cf_target *target, struct kt_err *err)
+{
+	const struct cf_profile *profile = target->profile;
+
+	if (profile->launcher)
+		return cf_launcher_restart(profile->launcher, true, err);
+	return run_command(target, profile->restart, NULL, err);
+}
+
+int cf_bounce_broker(const struct cf_target *target, bool kill, struct kt_err *err)
+{
+	const struct cf_profile *profile = target->profile;
+	struct cf_link old = cf_target_broker(target);
+
+	if (profile->launcher)
+		return cf_launcher_restart(profile->launcher, kill, err);
+	if (cf_link_open(&old, err))
+		return err->code = KT_ENET;
+	if (profile->restart) {
+		run_command(target, kill ? profile->crash : profile->restart, NULL, err);
+	} else {
+		post(target, "stop", NULL, err);
+		post(target, "start", NULL, err);
+	}
+	if (is_still_open(&old)) {
+		kt_fail(err, KT_ENET, "the profile's %s command did not stop the broker", kill ? "crash" : "restart");
+		err->code = KT_ENET;
+	}
+	cf_link_close(&old);
+	return err->code ? err->code : await_broker(target, err);
 }

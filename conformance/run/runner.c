@@ -13,6 +13,7 @@
 #include "conformance/run/redact.h"
 #include "conformance/run/trial.h"
 #include "conformance/suite/access.h"
+#include "conformance/target/bounce.h"
 
 enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25, REPEAT_JOBS_DIVISOR = 4 };
 
@@ -82,6 +83,7 @@ static void run_item(struct work *work, size_t i, bool is_alone)
 	bool down, lost;
 	json_t *row;
 
+	cf_bounce_enter(runner->target->bounces);
 	cf_trail_begin(&trail, runner->target);
 	cf_trial_run(&progress->trial, is_alone, &trail);
 	row = cf_trial_row(&progress->trial);
@@ -94,6 +96,7 @@ static void run_item(struct work *work, size_t i, bool is_alone)
 		row = cf_redact_take(row);
 	}
 	cf_trail_end(&trail);
+	cf_bounce_leave(runner->target->bounces);
 
 	pthread_mutex_lock(&work->lock);
 	json_decref(work->rows[i]);
@@ -195,7 +198,8 @@ static size_t end_of_batch(const struct cf_items *items, size_t first)
 	size_t end = first + 1;
 
 	while (!items->v[first].alone && end < items->n && !items->v[end].alone &&
-	       items->v[end].staggered == items->v[first].staggered)
+	       items->v[end].staggered == items->v[first].staggered &&
+	       cf_instance_bounce(&items->v[end].instance) == cf_instance_bounce(&items->v[first].instance))
 		end++;
 	return end;
 }
@@ -472,7 +476,10 @@ json_t *cf_runner_run(struct cf_runner *runner)
 		begin_supervised(runner, &work);
 	while (allocated && work.next < n && can_go_on(runner)) {
 		work.end = end_of_batch(&runner->items, work.next);
-		run_shared(&work, work.end - work.next > 1 ? work.jobs : 1);
+		/* Cases share their restarts only if they run together. */
+		bool all_at_once = runner->paced && cf_instance_bounce(&runner->items.v[work.next].instance);
+
+		run_shared(&work, work.end - work.next == 1 ? 1 : all_at_once ? CF_MAX_JOBS : work.jobs);
 		if (work.lost)
 			handle_loss(runner, &work);
 		finish_repeats(runner, &work);

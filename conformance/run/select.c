@@ -86,13 +86,20 @@ const char *cf_left_out_by(const struct cf_selection *selection, const struct cf
 	return instance->cas->destructive && !selection->destructive ? CF_NOT_DESTRUCTIVE : NULL;
 }
 
-/* The order of a run. Malformed frames are the likeliest to crash a broker, so they follow everything harmless. */
-enum turn { RECORDS, TOGETHER, ALONE, FRAMES, DESTRUCTIVE, TURNS };
+/* The order of a run. Malformed frames are the likeliest to crash a broker, so they follow everything harmless.
+ * Restarts come after them, because a broker that does not start again ends the run. */
+enum turn { RECORDS, TOGETHER, ALONE, FRAMES, STOP_ALONE, STOPS, KILL_ALONE, KILLS, DESTRUCTIVE, TURNS };
 
-static enum turn turn_of(const struct cf_case *cas)
+static enum turn turn_of(const struct cf_instance *instance)
 {
+	const struct cf_case *cas = instance->cas;
+
 	if (cas->destructive)
 		return DESTRUCTIVE;
+	if (cf_instance_bounce(instance) == CF_BOUNCE_STOP)
+		return cas->quiet ? STOP_ALONE : STOPS;
+	if (cf_instance_bounce(instance) == CF_BOUNCE_KILL)
+		return cas->quiet ? KILL_ALONE : KILLS;
 	if (cas->exclusive || cas->quiet)
 		return ALONE;
 	if (strcmp(cas->family, "records") == 0)
@@ -107,8 +114,9 @@ static void add(struct cf_items *items, const struct cf_instance *instance, cons
 	item->instance = *instance;
 	item->disabled_by = why_not;
 	item->disabled = why_not != NULL;
-	item->alone = instance->cas->destructive || turn_of(instance->cas) == ALONE || cf_is_sanity(instance);
-	item->staggered = turn_of(instance->cas) == FRAMES;
+	item->alone = instance->cas->destructive || instance->cas->exclusive || instance->cas->quiet ||
+		      cf_is_sanity(instance);
+	item->staggered = turn_of(instance) == FRAMES;
 }
 
 static void add_sanity(const struct cf_suite *suite, const struct cf_profile *profile,
@@ -134,7 +142,7 @@ static size_t add_cases(const struct cf_suite *suite, const struct cf_profile *p
 	for (size_t i = 0; i < suite->ninstances; i++) {
 		const struct cf_instance *instance = &suite->instances[i];
 
-		if (turn_of(instance->cas) != turn || !selected(selection, instance))
+		if (turn_of(instance) != turn || !selected(selection, instance))
 			continue;
 		chosen++;
 		if (!cf_is_sanity(instance))

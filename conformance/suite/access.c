@@ -231,6 +231,7 @@ static const struct {
 	{"level", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
 	{"walk", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
 	{"restart", {CF_RESTART, CF_CLUSTER, "", "DescribeConfigs", true}},
+	{"bounce", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
 	{"observing", {KW_API_IncrementalAlterConfigs, CF_CLUSTER, "class", "AlterConfigs", true}},
 };
 

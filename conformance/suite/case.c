@@ -148,6 +148,32 @@ static int read_versions(struct cf_case *cas, struct kt_obj *obj)
 	return obj->err->code;
 }
 
+static const char *const bounce_words[CF_NBOUNCES] = {"", "stop", "kill"};
+
+static enum cf_bounce find_bounce(const char *word)
+{
+	for (enum cf_bounce bounce = CF_BOUNCE_STOP; bounce < CF_NBOUNCES; bounce++)
+		if (strcmp(word, bounce_words[bounce]) == 0)
+			return bounce;
+	return CF_NO_BOUNCE;
+}
+
+static int read_bounces(struct cf_case *cas, struct kt_obj *obj)
+{
+	struct kt_arr arr;
+	const char *word;
+
+	if (!kt_obj_array(obj, "bounces", &arr))
+		return obj->err->code;
+	while (kt_arr_str(&arr, &word))
+		cas->bounces[find_bounce(word)] = true;
+	if (arr.n == 0 || cas->bounces[CF_NO_BOUNCE])
+		return kt_obj_fail(obj, "bounces", KT_ERANGE, "must list \"stop\", \"kill\" or both");
+	if (cas->nversions)
+		return kt_obj_fail(obj, "bounces", KT_EUSAGE, "cannot be combined with \"versions\"");
+	return obj->err->code;
+}
+
 static int read_topics(struct cf_case *cas, struct kt_obj *obj)
 {
 	struct kt_obj topics, topic, configs;
@@ -216,7 +242,8 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 
 	kt_obj_need(obj, "id", "title", "steps", NULL);
 	if (read_id(cas, obj) || read_requirements(cas, obj, lookup) || read_needs(cas, obj) ||
-	    read_versions(cas, obj) || read_topics(cas, obj) || read_levels(cas, obj) || read_workflow(cas, obj))
+	    read_versions(cas, obj) || read_bounces(cas, obj) || read_topics(cas, obj) || read_levels(cas, obj) ||
+	    read_workflow(cas, obj))
 		return obj->err->code;
 	kt_obj_str(obj, "title", &cas->title);
 	kt_obj_str(obj, "note", &cas->note);
@@ -331,15 +358,30 @@ static void make_instance(struct cf_instance *instance, const struct cf_case *ca
 
 int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t *n)
 {
-	size_t count = cas->nversions ? cas->nversions : 1;
-	struct cf_instance *grown = realloc(*v, (*n + count) * sizeof *grown);
+	struct cf_instance *grown = realloc(*v, (*n + cas->nversions + CF_NBOUNCES) * sizeof *grown);
+	size_t before = *n;
 
 	if (!grown)
 		return KT_ENOMEM;
 	*v = grown;
-	for (size_t i = 0; i < count; i++)
-		make_instance(&grown[(*n)++], cas, cas->nversions ? cas->versions[i] : -1);
+	for (size_t i = 0; i < cas->nversions; i++)
+		make_instance(&grown[(*n)++], cas, cas->versions[i]);
+	for (enum cf_bounce bounce = CF_BOUNCE_STOP; bounce < CF_NBOUNCES; bounce++) {
+		if (!cas->bounces[bounce])
+			continue;
+		make_instance(&grown[*n], cas, -1);
+		snprintf(grown[(*n)++].id, sizeof grown->id, "%s@%s", cas->id, bounce_words[bounce]);
+	}
+	if (*n == before)
+		make_instance(&grown[(*n)++], cas, -1);
 	return 0;
+}
+
+enum cf_bounce cf_instance_bounce(const struct cf_instance *instance)
+{
+	const char *at = strrchr(instance->id, '@');
+
+	return at ? find_bounce(at + 1) : CF_NO_BOUNCE;
 }
 
 /* ---- the suite ---- */

@@ -11,6 +11,9 @@
 #include "conformance/suite/requirement.h"
 #include "conformance/suite/traits.h"
 
+/* How a case stops the broker at its `bounce` steps. A case has an instance for each: ID@stop and ID@kill. */
+enum cf_bounce { CF_NO_BOUNCE, CF_BOUNCE_STOP, CF_BOUNCE_KILL, CF_NBOUNCES };
+
 struct cf_case {
 	struct kt_json doc;
 	char *file;              /* as found; errors and reports show it */
@@ -30,6 +33,7 @@ struct cf_case {
 	int api;                 /* that `versions` instantiates, -1 = none */
 	int *versions;
 	size_t nversions;
+	bool bounces[CF_NBOUNCES];   /* those that it lists */
 	bool lockstep;           /* other APIs use the version nearest to the instance's, not their newest */
 	json_t *topics;          /* variable -> {partitions, configs}, or NULL */
 	int min_level, max_level;   /* of metadata.version, or -1 */
@@ -77,6 +81,8 @@ int cf_case_level(const struct cf_case *cas);
 
 /* Whether it is the case that begins and ends every run, whatever is selected. */
 bool cf_is_sanity(const struct cf_instance *instance);
+
+enum cf_bounce cf_instance_bounce(const struct cf_instance *instance);
 
 /* Appends the instances of a case to a growing array. */
 int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t *n);

@@ -132,17 +132,17 @@ static int read_prefix(struct kt_obj *obj, const char **prefix)
 	return obj->err->code;
 }
 
-static int read_restart(struct cf_profile *profile, struct kt_obj *obj)
+static int read_command(struct kt_obj *obj, const char *name, json_t **command)
 {
 	const char *word = NULL;
 	struct kt_arr words;
 
-	if (!kt_obj_array(obj, "restart", &words))
+	if (!kt_obj_array(obj, name, &words))
 		return obj->err->code;
 	while (kt_arr_str(&words, &word))
 		continue;
-	profile->restart = json_object_get(obj->json, "restart");
-	return word ? obj->err->code : kt_obj_fail(obj, "restart", KT_ERANGE, "must list a program and its arguments");
+	*command = json_object_get(obj->json, name);
+	return word ? obj->err->code : kt_obj_fail(obj, name, KT_ERANGE, "must list a program and its arguments");
 }
 
 static int read_profile(struct cf_profile *profile, struct kt_json *doc, bool user, struct kt_err *err)
@@ -158,7 +158,10 @@ static int read_profile(struct cf_profile *profile, struct kt_json *doc, bool us
 	read_address(&obj, "controller", &profile->controller, profile->controller_host, &profile->controller_port);
 	kt_obj_str(&obj, "observations", &profile->observations);
 	read_prefix(&obj, &profile->topicPrefix);
-	read_restart(profile, &obj);
+	read_command(&obj, "restart", &profile->restart);
+	read_command(&obj, "crash", &profile->crash);
+	if (profile->crash && !profile->restart)
+		kt_obj_fail(&obj, "crash", KT_EUSAGE, "needs \"restart\", the command for a clean restart");
 	kt_obj_bool(&obj, "steeredValidators", &profile->steered_validators);
 	cf_registration_layout_read(&profile->registration, &obj);
 	kt_obj_int(&obj, "timeoutMs", 100, 600000, &profile->timeout);

@@ -43,6 +43,8 @@ struct cf_profile {
 	char grantee[512];                       /* that principal's name, if cases may create ACLs for it; or "" */
 	const char *observations;                /* file of the observation channel, or NULL */
 	json_t *restart;                         /* words of the command that restarts the broker, or NULL */
+	json_t *crash;                           /* of the one that kills and then starts it, or NULL */
+	struct cf_launcher *launcher;            /* of the broker that the run has started, or NULL; borrowed */
 	bool steered_validators;                 /* the broker's static chain is SteeredFirst, SteeredSecond */
 	struct cf_registration_layout registration;
 	int cluster_wide;                        /* enum cf_claim: whether cases may change the whole cluster */

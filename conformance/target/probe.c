@@ -9,6 +9,7 @@
 #include "conformance/target/target.h"
 #include "conformance/base/vars.h"
 #include "conformance/target/new_topic.h"
+#include "conformance/target/bounce.h"
 #include "conformance/target/probe_features.h"
 #include "lib/client/http.h"
 #include "lib/client/retry.h"
@@ -590,5 +591,5 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
 	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present
 									  : profile->cluster_wide == CF_CLAIMS_PRESENT;
-	return probe_logins(target, err);
+	return cf_probe_bounce(target, err) ? err->code : probe_logins(target, err);
 }

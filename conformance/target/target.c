@@ -9,6 +9,7 @@
 #include "conformance/base/match.h"
 #include "conformance/base/member.h"
 #include "conformance/base/vars.h"
+#include "conformance/target/bounce.h"
 #include "lib/text/address.h"
 
 int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_err *err)
@@ -363,6 +364,8 @@ void cf_target_fini(struct cf_target *target)
 	json_decref(target->stricter);
 	cf_limits_free(target->limits);
 	target->limits = NULL;
+	cf_bounces_free(target->bounces);
+	target->bounces = NULL;
 	free(target->compaction);
 	target->compaction = NULL;
 	target->settings = target->pins = target->unpinned = target->stricter = NULL;

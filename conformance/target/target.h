@@ -49,6 +49,7 @@ struct cf_target {
 	json_t *unpinned;                /* the configs that could not be pinned, with their values; owned */
 	json_t *stricter;                /* of both, those whose default may reject more than cases assume; owned */
 	struct cf_limits *limits;        /* owned; NULL only if the target was not probed */
+	struct cf_bounces *bounces;      /* bounce.h; owned, NULL unless the broker can be bounced */
 	atomic_int *compaction;          /* enum cf_compaction, shared by running cases; owned, may be NULL */
 };
 

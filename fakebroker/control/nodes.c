@@ -4,6 +4,7 @@
 
 #include "fakebroker/cluster/advertised.h"
 #include "fakebroker/control/endpoints.h"
+#include "fakebroker/control/mutant_restart.h"
 #include "fakebroker/rules/events.h"
 #include "fakebroker/rules/scheduler.h"
 
@@ -70,8 +71,10 @@ static void start(const struct fb_ask *ask, struct fb_node *node, struct fb_answ
 		fb_node_changes_read(&obj, &with);
 		kt_obj_done(&obj);
 	}
-	if (!err.code)
+	if (!err.code) {
+		fb_mutant_restart(ask->cluster);
 		fb_node_start(ask->cluster, node, &with, &err);
+	}
 	if (err.code)
 		refuse(answer, &err);
 	else

@@ -169,29 +169,3 @@ bool lg_lacks_sockets(pid_t pid)
 	closedir(dir);
 	return !found;
 }
-
-pid_t lg_parent_of(pid_t pid)
-{
-	char path[PATH];
-
-	return (pid_t)sum_fields(proc_path(path, pid, "status"), (const char *const[]){"PPid:", NULL});
-}
-
-/* /proc/PID/task/TID/children needs a kernel option. */
-size_t lg_list_children(pid_t parent, pid_t *children, size_t max)
-{
-	DIR *processes = opendir("/proc");
-	const struct dirent *entry;
-	size_t n = 0;
-
-	if (!processes)
-		return 0;
-	while (n < max && (entry = readdir(processes))) {
-		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		if (pid > 0 && lg_parent_of(pid) == parent)
-			children[n++] = pid;
-	}
-	closedir(processes);
-	return n;
-}

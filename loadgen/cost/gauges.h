@@ -27,9 +27,5 @@ double lg_gauge_headroom(pid_t pid, enum lg_gauge gauge);
 
 /* False also if its descriptors cannot be read. Inherited standard streams do not count. */
 bool lg_lacks_sockets(pid_t pid);
-/* 0 if there is no such process. */
-pid_t lg_parent_of(pid_t pid);
-/* Returns their number, at most `max`. */
-size_t lg_list_children(pid_t parent, pid_t *children, size_t max);
 
 #endif

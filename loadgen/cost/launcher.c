@@ -3,10 +3,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <unistd.h>
 
-#include "lib/text/secret.h"
+#include "lib/process/output.h"
 #include "loadgen/cost/process.h"
 #include "loadgen/cost/progress.h"
 #include "loadgen/workload/clock.h"
@@ -14,7 +13,7 @@
 #define READY "ready bootstrap="
 /* The first start may have to download Kafka. */
 enum { READY_SECONDS = 300 };
-enum { POLL_MS = 20, LINE_SIZE = 4096, TAIL_SIZE = 4096 };
+enum { POLL_MS = 20, LINE_SIZE = 4096 };
 /* The time that a launcher gets to report the death of its broker. */
 #define LAST_WORDS LG_SECOND
 
@@ -22,22 +21,11 @@ static const char *const names[] = {"the baseline broker (A)", "the changed brok
 
 static void print_output(const struct lg_launched *broker, int which)
 {
-	off_t size = lseek(fileno(broker->output), 0, SEEK_END), from = MAX(size - TAIL_SIZE, 0);
-	char tail[TAIL_SIZE + 1] = "", *rest = tail, *line;
-
-	if (pread(fileno(broker->output), tail, TAIL_SIZE, from) <= 0)
+	if (lseek(fileno(broker->output), 0, SEEK_END) <= 0)
 		return;
 	lg_progress_clear();
 	fprintf(stderr, "loadgen cost: the output of %s ends with:\n", names[which]);
-	if (from > 0)
-		strsep(&rest, "\n");
-	while (rest && (line = strtok_r(rest, "\n", &rest))) {
-		char masked[TAIL_SIZE + sizeof "  \n"];
-
-		snprintf(masked, sizeof masked, "  %s\n", line);
-		kt_mask_message(masked, sizeof masked);
-		kt_put_clean_lines(stderr, masked);
-	}
+	kx_output_put_tail(stderr, fileno(broker->output), "  ");
 }
 
 /* Searches the whole lines from *offset on. pread() leaves the position at which the launcher writes. */
@@ -64,14 +52,14 @@ static int await_ready_line(struct lg_launched *broker, int which, char line[LIN
 	int64_t deadline = lg_now() + READY_SECONDS * LG_SECOND;
 
 	for (off_t offset = 0;; lg_pause(POLL_MS * LG_MS)) {
-		bool has_ended = lg_supervisor_has_ended(&broker->supervisor);
+		bool has_ended = kx_supervisor_has_ended(&broker->supervisor);
 
 		if (find_ready_line(broker, &offset, line))
 			return 0;
 		if (lg_stopped())
 			return kt_fail(err, KT_ETIMEOUT, "stopped");
 		if (has_ended)
-			return kt_fail(err, broker->supervisor.exit_code == LG_COMMAND_NOT_RUN ? KT_EUSAGE : KT_EPEER,
+			return kt_fail(err, broker->supervisor.exit_code == KX_COMMAND_NOT_RUN ? KT_EUSAGE : KT_EPEER,
 				       "cannot start %s: the launcher exited with code %d before it was ready%s",
 				       names[which], broker->supervisor.exit_code,
 				       which == LG_B && broker->is_first
@@ -106,7 +94,7 @@ static int read_ready_line(struct lg_launched *broker, const char *line, struct 
 	if (!process.pid && broker->is_fakebroker && lg_cost_process(value, &process, err))
 		return err->code;
 	broker->pid = process.pid;
-	if (!lg_supervisor_owns(&broker->supervisor, broker->pid))
+	if (!kx_supervisor_owns(&broker->supervisor, broker->pid))
 		return kt_fail(err, KT_EUSAGE,
 			       "cannot measure the broker's CPU time: the launcher's ready line must have pid=N, "
 			       "where N is a running process that the launcher started");
@@ -126,7 +114,8 @@ int lg_launch(struct lg_launched *broker, const struct lg_cost_spec *spec, int w
 	broker->output = tmpfile();
 	if (!broker->output)
 		return kt_fail(err, KT_ESYS, "cannot create a file for the launcher's output: %s", strerror(errno));
-	if (lg_supervisor_start(&broker->supervisor, spec->launchers[which], fileno(broker->output), err))
+	lg_default_timers(); /* the broker inherits them */
+	if (kx_supervisor_start(&broker->supervisor, spec->launchers[which], fileno(broker->output), err))
 		return err->code;
 	if ((await_ready_line(broker, which, line, err) || read_ready_line(broker, line, err)) && !lg_stopped())
 		print_output(broker, which);
@@ -140,7 +129,7 @@ void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *e
 			print_output(broker, which);
 		return;
 	}
-	for (int64_t deadline = lg_now() + LAST_WORDS; !lg_supervisor_has_ended(&broker->supervisor);) {
+	for (int64_t deadline = lg_now() + LAST_WORDS; !kx_supervisor_has_ended(&broker->supervisor);) {
 		if (lg_now() > deadline)
 			return;
 		lg_pause(POLL_MS * LG_MS);
@@ -153,7 +142,7 @@ void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *e
 
 void lg_launched_stop(struct lg_launched *broker)
 {
-	lg_supervisor_stop(&broker->supervisor);
+	kx_supervisor_stop(&broker->supervisor);
 	if (broker->output)
 		fclose(broker->output);
 	broker->output = NULL;

@@ -3,13 +3,13 @@
 #define KASSAY_LOADGEN_COST_LAUNCHER_H
 
 #include "loadgen/cost/cost.h"
-#include "loadgen/cost/supervisor.h"
+#include "lib/process/supervisor.h"
 
 enum { LG_READY_FIELD = 1024 };
 
 /* Starts as all zero. */
 struct lg_launched {
-	struct lg_supervisor supervisor;
+	struct kx_supervisor supervisor;
 	bool is_first; /* of its side; the caller sets it */
 	bool is_fakebroker;
 	FILE *output;

@@ -2,6 +2,7 @@
 
 #include <math.h>
 
+#include "lib/process/tree.h"
 #include "loadgen/workload/clock.h"
 
 /* Of B's CPU time. */
@@ -37,7 +38,7 @@ void lg_check_unseen_cpu(struct lg_ruler *ruler, int64_t ended_before, struct lg
 	    fmax(NEGLIGIBLE * (double)b->used.cpu, READING_ERROR))
 		lg_cost_doubt(cost, "the overhead may be understated, because the broker did work in short-lived "
 				    "threads: measure with --change, which counts them");
-	if (b->pid && lg_list_children(b->pid, &child, 1) > 0)
+	if (b->pid && kx_list_children(b->pid, &child, 1) > 0)
 		lg_cost_doubt(cost, "the overhead may be understated, because the broker has a child process, whose "
 				    "CPU time is not measured");
 }

@@ -1,4 +1,6 @@
 /* write and retry: an actor produces records, and the history keeps those that the broker acknowledges. */
+#include "conformance/run/actors/write.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -462,6 +464,58 @@ int cf_verb_write(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		while (cf_call_ok(&call) && (led = cf_partitions_take_leader(run, &rest)).n > 0)
 			write_to_leader(&call, led);
 	return cf_call_end(&call, json_pack("{s:I}", "records", run->history->written - before));
+}
+
+/* ---- while the broker stops ---- */
+
+void cf_stream_open(struct cf_call *call, struct cf_stream *stream)
+{
+	struct cf_partitions all = cf_call_step_partitions(call);
+
+	if (call->actor->producer.id < 0)
+		kt_fail(call->err, KT_EUSAGE, "producing during a `bounce` step needs an earlier `init` step");
+	if (!cf_call_ok(call))
+		return;
+	stream->partitions = cf_partitions_take_leader(call->run, &all);
+	stream->versions = *call->actor->producer.transactional_id
+				   ? cf_transaction_add_partitions(call, stream->partitions)
+				   : cf_call_versions(call, KW_API_Produce);
+	stream->link = cf_call_ok(call) ? write_first(call, stream->partitions, stream->versions) : NULL;
+}
+
+bool cf_stream_write(struct cf_call *call, struct cf_stream *stream)
+{
+	struct flight flights[CF_PRODUCER_WINDOW] = {0};
+	size_t n = 0;
+
+	for (; n < CF_PRODUCER_WINDOW && cf_call_ok(call) && take_off(call, &flights[n], stream->partitions, 0); n++)
+		send_batches(call, &flights[n], stream->link, stream->versions);
+	for (size_t i = 0; i < n; i++) {
+		/* A request after a rejected one may still be stored in its other partitions. */
+		if (receive_offsets(call, &flights[i]) == 0 && cf_call_ok(call)) {
+			flight_fini(&call->actor->producer, &flights[i]);
+			continue;
+		}
+		cf_request_fini(&flights[i].request);
+		stream->unacknowledged[stream->n++] = flights[i].batches;
+	}
+	/* A connection that ends now is the purpose of the step. */
+	if (call->kind == CF_KIND_NO_RESPONSE || call->err->code == KT_ENET || call->err->code == KT_ECLOSED) {
+		kt_err_init(call->err);
+		call->kind = CF_KIND_NONE;
+	}
+	return stream->n == 0 && cf_call_ok(call);
+}
+
+void cf_stream_close(struct cf_call *call, struct cf_stream *stream)
+{
+	for (size_t i = 0; i < stream->n; i++) {
+		struct flight flight = {.batches = stream->unacknowledged[i]};
+
+		if (cf_call_ok(call))
+			deliver(call, &flight, stream->versions);
+		flight_fini(&call->actor->producer, &flight);
+	}
 }
 
 /* ---- retry ---- */

@@ -1,4 +1,4 @@
-#include "loadgen/cost/supervisor.h"
+#include "lib/process/supervisor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -7,17 +7,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "loadgen/cost/gauges.h"
-#include "loadgen/workload/clock.h"
+#include "lib/process/tree.h"
+#include "lib/text/file.h"
 
-enum { POLL_MS = 100, STOP_POLL_MS = 20, SIGNAL_EXIT_BASE = 128, GROUPS_MAX = 64 };
+enum { POLL_MS = 100, STOP_POLL_MS = 10, SIGNAL_EXIT_BASE = 128, GROUPS_MAX = 64 };
 /* Longer than kafka.sh waits for its JVM, so that the script can still delete its files. */
-#define GRACE (25 * LG_SECOND)
+enum { GRACE_SECONDS = 25 };
 
-/* ---- inside the supervisor ---- */
+/* ---- inside the supervisor, which allocates nothing because the program may have had other threads ---- */
 
 struct command {
 	pid_t pid;		      /* also its process group */
@@ -59,13 +61,16 @@ static void terminate_group_once(struct command *command, pid_t group)
 static void signal_children(struct command *command, bool force)
 {
 	pid_t children[GROUPS_MAX];
-	size_t n = lg_list_children(getpid(), children, GROUPS_MAX);
+	size_t n = kx_list_children(getpid(), children, GROUPS_MAX);
 
 	for (size_t i = 0; i < n; i++) {
+		pid_t group = getpgid(children[i]);
+
+		/* All at once, so that no broker shuts down cleanly because its parent has died. */
 		if (force)
-			kill(children[i], SIGKILL);
+			kill(group > 1 && group != getpgrp() ? -group : children[i], SIGKILL);
 		else
-			terminate_group_once(command, getpgid(children[i]));
+			terminate_group_once(command, group);
 	}
 }
 
@@ -87,8 +92,28 @@ static _Noreturn void execute(const char *const *argv)
 	mask_sigterm(SIG_UNBLOCK);
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 	execvp(argv[0], (char *const *)argv);
-	dprintf(STDERR_FILENO, "%s: %s\n", argv[0], strerror(errno));
-	_exit(LG_COMMAND_NOT_RUN);
+	const char *reason = strerrordesc_np(errno);
+	struct iovec line[] = {
+		{(char *)argv[0], strlen(argv[0])}, {": ", 2}, {(char *)reason, strlen(reason)}, {"\n", 1}};
+
+	kt_file_write(STDERR_FILENO, line, sizeof line / sizeof *line);
+	_exit(KX_COMMAND_NOT_RUN);
+}
+
+static time_t now_seconds(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec;
+}
+
+/* The program writes a byte to the lifeline to ask for SIGKILL, and otherwise only closes it. */
+static bool is_kill_requested(void)
+{
+	char byte;
+
+	return recv(STDIN_FILENO, &byte, 1, MSG_DONTWAIT) == 1;
 }
 
 static _Noreturn void supervise(const char *const *argv, int lifeline, int output)
@@ -98,40 +123,41 @@ static _Noreturn void supervise(const char *const *argv, int lifeline, int outpu
 
 	setsid();
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
-	prctl(PR_SET_NAME, "kassay-launcher"); /* `pkill loadgen` must not end it */
+	prctl(PR_SET_NAME, "kassay-launcher"); /* killing the program by name must not end it */
 	dup2(output, STDOUT_FILENO);
 	dup2(output, STDERR_FILENO);
 	dup2(lifeline, STDIN_FILENO);
 	closefrom(STDERR_FILENO + 1);
-	mask_sigterm(SIG_BLOCK); /* or loadgen's handler could consume the command's only SIGTERM */
+	mask_sigterm(SIG_BLOCK); /* or the program's handler could consume the command's only SIGTERM */
 	command.pid = fork();
 	if (command.pid < 0)
-		_exit(LG_COMMAND_NOT_RUN);
+		_exit(KX_COMMAND_NOT_RUN);
 	if (command.pid == 0)
 		execute(argv);
 	setpgid(command.pid, command.pid);
 	while (reap(&command) && command.exit_code == 0 && poll(&closed, 1, POLL_MS) <= 0)
 		continue;
-	for (int64_t deadline = lg_now() + GRACE; reap(&command); lg_pause(STOP_POLL_MS * LG_MS))
-		signal_children(&command, lg_now() > deadline);
+	bool force = is_kill_requested();
+
+	for (time_t deadline = now_seconds() + GRACE_SECONDS; reap(&command); poll(NULL, 0, STOP_POLL_MS))
+		signal_children(&command, force || now_seconds() > deadline);
 	_exit(command.exit_code);
 }
 
-/* ---- inside loadgen ---- */
+/* ---- inside the program ---- */
 
-int lg_supervisor_start(struct lg_supervisor *supervisor, const char *const *argv, int output, struct kt_err *err)
+int kx_supervisor_start(struct kx_supervisor *supervisor, const char *const *argv, int output, struct kt_err *err)
 {
 	int ends[2];
 	pid_t pid;
 
-	if (pipe2(ends, O_CLOEXEC))
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends))
 		return kt_fail(err, KT_ESYS, "cannot start %s: %s", argv[0], strerror(errno));
-	lg_default_timers(); /* the broker inherits them */
 	pid = fork();
 	if (pid == 0)
 		supervise(argv, ends[0], output);
 	if (pid > 0) {
-		*supervisor = (struct lg_supervisor){.pid = pid, .lifeline = ends[1]};
+		*supervisor = (struct kx_supervisor){.pid = pid, .lifeline = ends[1]};
 	} else {
 		kt_fail(err, KT_ESYS, "cannot start %s: %s", argv[0], strerror(errno));
 		close(ends[1]);
@@ -140,18 +166,18 @@ int lg_supervisor_start(struct lg_supervisor *supervisor, const char *const *arg
 	return err->code;
 }
 
-bool lg_supervisor_has_ended(struct lg_supervisor *supervisor)
+bool kx_supervisor_has_ended(struct kx_supervisor *supervisor)
 {
 	int status = 0;
 
 	if (supervisor->pid && waitpid(supervisor->pid, &status, WNOHANG) != 0) {
 		close(supervisor->lifeline);
-		*supervisor = (struct lg_supervisor){.exit_code = exit_code_of(status)};
+		*supervisor = (struct kx_supervisor){.exit_code = exit_code_of(status)};
 	}
 	return !supervisor->pid;
 }
 
-void lg_supervisor_stop(struct lg_supervisor *supervisor)
+void kx_supervisor_stop(struct kx_supervisor *supervisor)
 {
 	if (!supervisor->pid)
 		return;
@@ -161,9 +187,16 @@ void lg_supervisor_stop(struct lg_supervisor *supervisor)
 	supervisor->pid = 0;
 }
 
-bool lg_supervisor_owns(const struct lg_supervisor *supervisor, pid_t pid)
+void kx_supervisor_kill(struct kx_supervisor *supervisor)
+{
+	if (supervisor->pid)
+		send(supervisor->lifeline, "k", 1, MSG_NOSIGNAL);
+	kx_supervisor_stop(supervisor);
+}
+
+bool kx_supervisor_owns(const struct kx_supervisor *supervisor, pid_t pid)
 {
 	while (pid > 0 && pid != supervisor->pid)
-		pid = lg_parent_of(pid);
+		pid = kx_parent_of(pid);
 	return pid > 0;
 }

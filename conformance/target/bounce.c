@@ -1,0 +1,177 @@
+#include "conformance/target/bounce.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { HEAD_START_MS = 15 };
+
+struct cf_bounces {
+	pthread_mutex_t lock; /* guards all below */
+	pthread_cond_t changed;
+	int running, waiting; /* cases */
+	unsigned round;	      /* the number of restarts that have ended */
+	bool is_underway;
+	bool kill, has_sender; /* of the next or current restart */
+	struct kt_err result;  /* of the last one */
+	bool stop_loses_all, kill_loses_all;
+};
+
+/* Returns why the broker can or cannot be bounced. */
+static const char *find_means(const struct cf_target *target, bool *present)
+{
+	const struct cf_profile *profile = target->profile;
+
+	*present = profile->launcher || (target->can[CF_CAN_RESTART].present && target->cluster_wide);
+	if (profile->launcher)
+		return "the run has started the broker";
+	if (*present || profile->restart)
+		return target->can[CF_CAN_RESTART].evidence;
+	if (target->can[CF_CAN_CONTROL].present)
+		return "a fakebroker is restarted only with --cluster-wide";
+	return "restarts were not tested; let the run start the broker: conformance run -b HOST:PORT -- COMMAND";
+}
+
+int cf_probe_bounce(struct cf_target *target, struct kt_err *err)
+{
+	struct cf_ability *ability = &target->can[CF_CAN_BOUNCE];
+
+	snprintf(ability->evidence, sizeof ability->evidence, "%.399s", find_means(target, &ability->present));
+	if (!ability->present)
+		return 0;
+	target->bounces = calloc(1, sizeof *target->bounces);
+	if (!target->bounces)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	pthread_mutex_init(&target->bounces->lock, NULL);
+	pthread_cond_init(&target->bounces->changed, NULL);
+	return 0;
+}
+
+void cf_bounces_free(struct cf_bounces *bounces)
+{
+	if (!bounces)
+		return;
+	pthread_mutex_destroy(&bounces->lock);
+	pthread_cond_destroy(&bounces->changed);
+	free(bounces);
+}
+
+void cf_bounce_enter(struct cf_bounces *bounces)
+{
+	if (!bounces)
+		return;
+	pthread_mutex_lock(&bounces->lock);
+	while (bounces->is_underway)
+		pthread_cond_wait(&bounces->changed, &bounces->lock);
+	bounces->running++;
+	pthread_mutex_unlock(&bounces->lock);
+}
+
+void cf_bounce_leave(struct cf_bounces *bounces)
+{
+	if (!bounces)
+		return;
+	pthread_mutex_lock(&bounces->lock);
+	bounces->running--;
+	pthread_cond_broadcast(&bounces->changed);
+	pthread_mutex_unlock(&bounces->lock);
+}
+
+/* The caller holds the lock. */
+static void end_round(struct cf_bounces *bounces, const struct kt_err *result)
+{
+	bounces->result = *result;
+	bounces->round++;
+	bounces->waiting = 0;
+	bounces->is_underway = bounces->kill = bounces->has_sender = false;
+	pthread_cond_broadcast(&bounces->changed);
+}
+
+/* Nothing changes `kill` and `has_sender` while the restart is underway. */
+static void *restart(void *arg)
+{
+	const struct cf_bounce_ticket *ticket = arg;
+	struct cf_bounces *bounces = ticket->target->bounces;
+	struct kt_err err = {0};
+
+	if (bounces->has_sender)
+		poll(NULL, 0, HEAD_START_MS);
+	ticket->restart(ticket->target, bounces->kill, &err);
+	pthread_mutex_lock(&bounces->lock);
+	end_round(bounces, &err);
+	pthread_mutex_unlock(&bounces->lock);
+	return NULL;
+}
+
+/* The caller holds the lock. */
+static void begin_round(struct cf_bounces *bounces, struct cf_bounce_ticket *ticket)
+{
+	struct kt_err err = {0};
+
+	bounces->is_underway = true;
+	pthread_cond_broadcast(&bounces->changed);
+	ticket->has_thread = pthread_create(&ticket->thread, NULL, restart, ticket) == 0;
+	if (ticket->has_thread)
+		return;
+	kt_fail(&err, KT_ESYS, "cannot create the thread that restarts the broker");
+	end_round(bounces, &err);
+}
+
+void cf_bounce_join(struct cf_bounce_ticket *ticket)
+{
+	struct cf_bounces *bounces = ticket->target->bounces;
+
+	pthread_mutex_lock(&bounces->lock);
+	ticket->round = bounces->round;
+	bounces->waiting++;
+	bounces->kill |= ticket->kill;
+	bounces->has_sender |= ticket->is_sending;
+	while (bounces->round == ticket->round && !bounces->is_underway) {
+		if (bounces->waiting >= bounces->running)
+			begin_round(bounces, ticket);
+		else
+			pthread_cond_wait(&bounces->changed, &bounces->lock);
+	}
+	pthread_mutex_unlock(&bounces->lock);
+}
+
+bool cf_bounce_is_over(const struct cf_bounce_ticket *ticket)
+{
+	struct cf_bounces *bounces = ticket->target->bounces;
+
+	pthread_mutex_lock(&bounces->lock);
+	bool is_over = bounces->round != ticket->round;
+
+	pthread_mutex_unlock(&bounces->lock);
+	return is_over;
+}
+
+int cf_bounce_await(struct cf_bounce_ticket *ticket, struct kt_err *err)
+{
+	struct cf_bounces *bounces = ticket->target->bounces;
+
+	if (ticket->has_thread)
+		pthread_join(ticket->thread, NULL);
+	pthread_mutex_lock(&bounces->lock);
+	while (bounces->round == ticket->round)
+		pthread_cond_wait(&bounces->changed, &bounces->lock);
+	*err = bounces->result;
+	pthread_mutex_unlock(&bounces->lock);
+	return err->code;
+}
+
+bool cf_bounce_loses_all(struct cf_bounces *bounces, bool kill)
+{
+	pthread_mutex_lock(&bounces->lock);
+	bool loses_all = bounces->stop_loses_all || (kill && bounces->kill_loses_all);
+
+	pthread_mutex_unlock(&bounces->lock);
+	return loses_all;
+}
+
+void cf_bounce_note_loses_all(struct cf_bounces *bounces, bool kill)
+{
+	pthread_mutex_lock(&bounces->lock);
+	*(kill ? &bounces->kill_loses_all : &bounces->stop_loses_all) = true;
+	pthread_mutex_unlock(&bounces->lock);
+}

@@ -1,0 +1,162 @@
+#include "conformance/target/launcher.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "conformance/base/data.h"
+#include "conformance/target/link.h"
+#include "conformance/target/resend.h"
+#include "lib/process/output.h"
+
+/* The command may have to build or download the broker first. */
+enum { LISTEN_MS = 300000 };
+enum { RESPOND_MS = 60000, ATTEMPT_MS = 1000 };
+
+static bool accepts(const struct cf_link *address)
+{
+	struct kc_conn *conn;
+
+	if (kc_connect(address->host, address->port, "", kc_now_ms() + ATTEMPT_MS, &conn, &(struct kt_err){0}))
+		return false;
+	kc_free(conn);
+	return true;
+}
+
+/* A rejected login is a response too. */
+static bool responds(const struct cf_link *address)
+{
+	struct cf_link link = *address;
+	int code = cf_link_open(&link, &(struct kt_err){0});
+
+	cf_link_close(&link);
+	return code != KT_ENET && code != KT_ECLOSED && code != KT_ETIMEOUT;
+}
+
+/* Reads the first address of *list, and moves on. False at the end, or with `err`. */
+static bool next_address(const struct cf_launcher *launcher, const char **list, struct cf_link *address,
+			 struct kt_err *err)
+{
+	*address = (struct cf_link){.timeout = ATTEMPT_MS, .login = launcher->login};
+	if (!*list || err->code || kc_parse_address(*list, address->host, sizeof address->host, &address->port, err))
+		return false;
+	*list = kc_next_address(*list);
+	return true;
+}
+
+static bool is_open(const struct cf_launcher *launcher, struct kt_err *err)
+{
+	struct cf_link address;
+
+	for (const char *list = launcher->bootstrap; next_address(launcher, &list, &address, err);)
+		if (accepts(&address))
+			return true;
+	return false;
+}
+
+/* Returns false at the deadline, or with `err` if the wait is pointless. */
+static bool await(struct cf_launcher *launcher, bool (*is_ready)(const struct cf_link *), const struct cf_link *address,
+		  int wait_ms, struct kt_err *err)
+{
+	int64_t deadline = kc_now_ms() + wait_ms;
+
+	while (!is_ready(address)) {
+		if (kx_supervisor_has_ended(&launcher->supervisor))
+			kt_fail(err, KT_EPEER, "%s exited with code %d before %s responded", launcher->command[0],
+				launcher->supervisor.exit_code, launcher->bootstrap);
+		else if (*launcher->stop)
+			kt_fail(err, KT_ETIMEOUT, "the run was interrupted while the broker was starting");
+		if (err->code || !cf_retry_until(deadline))
+			return false;
+	}
+	return true;
+}
+
+static int launch(struct cf_launcher *launcher, struct kt_err *err)
+{
+	struct cf_link address;
+
+	kx_supervisor_start(&launcher->supervisor, launcher->command, fileno(launcher->output), err);
+	for (const char *list = launcher->bootstrap; next_address(launcher, &list, &address, err);) {
+		if (!await(launcher, accepts, &address, LISTEN_MS, err))
+			kt_fail(err, KT_EPEER, "%s did not open port %d of %s within %d s", launcher->command[0],
+				address.port, address.host, LISTEN_MS / 1000);
+		else if (!await(launcher, responds, &address, RESPOND_MS, err))
+			kt_fail(err, KT_EPEER,
+				"%s opened port %d, but did not respond to ApiVersions within %d s; if it needs TLS, "
+				"use --command-config",
+				launcher->command[0], address.port, RESPOND_MS / 1000);
+	}
+	return err->code;
+}
+
+static void print_output(const struct cf_launcher *launcher)
+{
+	if (lseek(fileno(launcher->output), 0, SEEK_END) <= 0)
+		return;
+	fprintf(stderr, "%s: the broker's output ends with:\n", launcher->program);
+	kx_output_put_tail(stderr, fileno(launcher->output), "  ");
+}
+
+int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_err *err)
+{
+	char path[PATH_MAX] = "a temporary file";
+
+	if (is_open(launcher, err))
+		kt_fail(err, KT_EUSAGE,
+			"%s accepts connections before the broker is started; stop what listens there, or leave out "
+			"`-- COMMAND` to test it",
+			launcher->bootstrap);
+	if (err->code)
+		return err->code;
+	if (dir)
+		cf_path(path, sizeof path, "%s/broker.log", dir);
+	launcher->output = dir ? fopen(path, "w+e") : tmpfile();
+	if (!launcher->output)
+		return kt_fail(err, KT_EFILE, "cannot write the broker's output to %s: %s", path, strerror(errno));
+	if (launch(launcher, err))
+		print_output(launcher);
+	return err->code;
+}
+
+int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *err)
+{
+	(kill ? kx_supervisor_kill : kx_supervisor_stop)(&launcher->supervisor);
+	if (is_open(launcher, err))
+		return kt_fail(err, KT_ENET,
+			       "the broker stayed up when its command was stopped, so it was not restarted; for a "
+			       "container, put \"restart\" and \"crash\" commands in a --profile file instead");
+	if (launch(launcher, err) == KT_EPEER)
+		print_output(launcher);
+	return err->code;
+}
+
+void cf_launcher_note_crash(struct cf_launcher *launcher)
+{
+	size_t size;
+
+	free(launcher->last_words);
+	launcher->last_words = NULL;
+	FILE *text = open_memstream(&launcher->last_words, &size);
+
+	if (!text)
+		return;
+	kx_output_put_tail(text, fileno(launcher->output), "    ");
+	fclose(text);
+}
+
+void cf_launcher_fini(struct cf_launcher *launcher)
+{
+	if (!launcher->output)
+		return;
+	kx_supervisor_stop(&launcher->supervisor);
+	if (is_open(launcher, &(struct kt_err){0}))
+		fprintf(stderr,
+			"%s: warning: %s is still open after the command was stopped; stop the broker yourself\n",
+			launcher->program, launcher->bootstrap);
+	fclose(launcher->output);
+	free(launcher->last_words);
+	*launcher = (struct cf_launcher){0};
+}

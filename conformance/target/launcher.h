@@ -1,0 +1,36 @@
+/* The broker that `run -- COMMAND` starts, restarts and stops. One thread at a time may use it. */
+#ifndef KASSAY_CONFORMANCE_LAUNCHER_H
+#define KASSAY_CONFORMANCE_LAUNCHER_H
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "lib/client/login.h"
+#include "lib/process/supervisor.h"
+
+/* The caller sets the first group of members, and zeroes the rest. */
+struct cf_launcher {
+	const char *const *command;
+	const char *bootstrap; /* the addresses that the command opens */
+	const char *program;   /* begins messages on stderr */
+	const struct kc_login *login;
+	const volatile sig_atomic_t *stop; /* ends the wait for a start */
+
+	struct kx_supervisor supervisor;
+	FILE *output;
+	char *last_words; /* the end of the output at the last crash, indented for Markdown; or NULL */
+};
+
+/* Starts the command and waits until every address responds. Its output goes to broker.log in `dir`, or to a temporary
+ * file if that is NULL. KT_EUSAGE if an address is open already or the command cannot be run, KT_EFILE, or KT_EPEER if
+ * the broker does not come up. The end of the output is then printed. */
+int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_err *err);
+/* Stops the command with SIGTERM or SIGKILL, and starts it again. KT_EPEER: the broker did not come up. KT_ENET: it
+ * did not stop. KT_ETIMEOUT: the run was interrupted. */
+int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *err);
+/* Keeps the end of the output in last_words. */
+void cf_launcher_note_crash(struct cf_launcher *launcher);
+/* Stops the command. It accepts a launcher that is all zero. */
+void cf_launcher_fini(struct cf_launcher *launcher);
+
+#endif

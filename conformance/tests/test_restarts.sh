@@ -1,0 +1,103 @@
+#!/bin/bash
+# `conformance run -- COMMAND` starts, restarts and stops the broker; a profile's commands restart one that runs.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+
+only_cases sanity durability/basic.json durability/producers.ids.json durability/topics.grown.json api/metadata.all.json
+unused_ports 1
+port=${ports[0]} address=127.0.0.1:${ports[0]}
+echo '{"timeoutMs": 300, "recoveryMs": 0}' >"$dir/quick.json"
+run() { "$build/conformance" run -b "$address" --out "$dir/out" "$@"; }
+is_open() { { : 3<>"/dev/tcp/127.0.0.1/$port"; } 2>/dev/null; }
+is_closed() { ! is_open; }
+has() { holds "$dir/out/result.json" "$1"; }
+verdict_of() { jq -r --arg id "$1" '.cases[] | select(.id == $id) | .verdict' "$dir/out/result.json"; }
+
+# ---- a broker that keeps its state ----
+
+# The command is only a proxy, so the state behind it survives. It notes each start and each SIGTERM.
+start --port 0 || exit 1
+cat >"$dir/broker.sh" <<EOF
+#!/bin/bash
+echo start >>"$dir/events"
+echo "arguments: \$*"
+[ ! -e "$dir/only-once" ] || [ "\$(grep -c start "$dir/events")" = 1 ] || { echo 'bad snapshot'; exit 9; }
+trap 'echo term >>"$dir/events"' TERM
+"$build/fakebroker" --upstream "$bootstrap" --port "$port" --control-port 0 &
+wait
+wait
+EOF
+chmod +x "$dir/broker.sh"
+expect 0 'a broker that keeps its state' run --only 'durability.*' -- "$dir/broker.sh" --help -b
+has '.counts.pass == 8 and (.workflows[] | select(.name == "durability") | .status == "works")'
+check 'the command gets its own arguments, and its output is kept' grep -qx 'arguments: --help -b' "$dir/out/broker.log"
+# Each mode has one restart for the basic case and four that the others share. Four of the ten are kills.
+equal 'the cases share their restarts' "$(grep -c start "$dir/events")" 11
+equal 'a killed broker gets no SIGTERM' "$(grep -c term "$dir/events")" 7
+check 'the broker is stopped at the end' is_closed
+
+rm "$dir/events"
+touch "$dir/only-once"
+expect 1 'a broker that does not start again' run --only 'durability.[pt]*' -- "$dir/broker.sh"
+says '^  bad snapshot$'
+has '[.cases[] | select(.verdict == "fail") | .kind] == ["no-restart"]'
+check "the bug report has the broker's output" grep -qx '    bad snapshot' "$dir"/out/failures/*/report.md
+check 'repeat.sh starts the broker' grep -q -- "--only .* -- $dir/broker.sh\$" "$dir"/out/failures/*ids@stop/repeat.sh
+rm "$dir/only-once"
+
+# ---- other commands ----
+
+expect 1 'a broker that keeps nothing' run --profile "$dir/quick.json" --only 'durability.*' -- \
+	"$build/fakebroker" --port "$port" --control-port 0
+says "use --skip 'durability\.\*'"
+has '[.cases[] | select(.verdict == "fail") | .id] == ["durability.basic@stop"]'
+
+expect 3 'a command that exits early' run -- sh -c 'echo no such directory; exit 7'
+says '^  no such directory$'
+says 'sh exited with code 7 before .* responded'
+expect 3 'a command that does not exist' run -- "$dir/missing"
+says 'No such file or directory'
+expect 2 'an address that is open already' "$build/conformance" run -b "$bootstrap" -- touch "$dir/started"
+check 'the command is not run then' test ! -e "$dir/started"
+
+for signal in TERM KILL; do
+	"$build/conformance" run -b "$address" --only 'durability.*' --profile <(echo '{"timeoutMs": 2000}') -- \
+		"$build/fakebroker" --port "$port" --control-port 0 >"$dir/log" 2>&1 &
+	runner=$!
+	await 'the broker is up' is_open
+	kill -$signal $runner
+	wait $runner 2>/dev/null
+	await "the broker does not outlive a run that gets SIG$signal" is_closed
+done
+
+# Like `docker run`, this command only asks another process to start the broker.
+mkfifo "$dir/daemon"
+{ read -r _ <"$dir/daemon" && exec "$build/fakebroker" --port "$port" --control-port 0; } >/dev/null 2>&1 &
+pids+=($!)
+expect 4 'a broker that outlives its command' run --only 'durability.basic' -- \
+	sh -c "echo >'$dir/daemon'; exec tail -f /dev/null"
+says 'was not restarted; for a container, put "restart" and "crash" commands in a --profile file'
+says 'still open after the command was stopped'
+
+# ---- a profile's commands ----
+
+address=$bootstrap
+restart="curl -sf -XPOST $control/v1/nodes/\$0/stop && curl -sf -XPOST $control/v1/nodes/\$0/start"
+profile() {
+	jq -n --arg restart "$restart" "{restart: [\"sh\", \"-c\", \$restart, \"{broker}\"]} | $1" >"$dir/profile.json"
+}
+profile .
+expect 4 'without --cluster-wide' run --profile "$dir/profile.json" --only 'durability.*'
+has '.workflows[] | select(.name == "durability") | .status == "untested" and (.reason | test("--cluster-wide"))'
+expect 0 'without a crash command' run --profile "$dir/profile.json" --cluster-wide --only durability.basic
+equal 'only the clean restart is tested' "$(verdict_of durability.basic@stop) $(verdict_of durability.basic@kill)" \
+	'pass unsupported'
+profile '.crash = ["true"]'
+expect 4 'a crash command without effect' run --profile "$dir/profile.json" --cluster-wide --only durability.basic
+says "the profile's crash command did not stop the broker"
+profile '.crash = .restart'
+expect 0 'with both commands' run --profile "$dir/profile.json" --cluster-wide --only durability.basic
+equal 'the crash is tested' "$(verdict_of durability.basic@kill)" pass
+profile '{crash: .restart}'
+expect 2 'a crash command alone' run --profile "$dir/profile.json"
+finish

@@ -1,0 +1,13 @@
+/* The last lines that a command has written to a file, for error messages. */
+#ifndef KASSAY_PROCESS_OUTPUT_H
+#define KASSAY_PROCESS_OUTPUT_H
+
+#include <stdio.h>
+
+enum { KX_TAIL_SIZE = 4096 };
+
+/* Writes the whole lines among the last KX_TAIL_SIZE bytes of `output`, each after `indent`, with secrets masked and
+ * control characters replaced. It leaves the position at which the command writes. */
+void kx_output_put_tail(FILE *to, int output, const char *indent);
+
+#endif
