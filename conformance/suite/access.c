@@ -249,6 +249,18 @@ static void config_verb_access(int api, json_t *args, cf_access_fn *visit, void 
 	visit(arg, &access);
 }
 
+/* It only validates broker configs, but a broker that ignores validateOnly would apply dozens of them. */
+static void every_config_access(json_t *args, cf_access_fn *visit, void *arg)
+{
+	if (kw_api_key(cf_text(args, "api")) == KW_API_CreateTopics) {
+		visit(arg, &(struct cf_access){KW_API_CreateTopics, CF_TOPIC, "$run", "Create", true});
+		visit(arg, &(struct cf_access){KW_API_DeleteTopics, CF_TOPIC, "$run", "Delete", true});
+	} else {
+		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
+	}
+	config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
+}
+
 static void send_access(json_t *args, cf_access_fn *visit, void *arg)
 {
 	int api = kw_api_key(cf_text(args, "api"));
@@ -306,6 +318,8 @@ static void step_access(const struct cf_step *step, cf_access_fn *visit, void *a
 		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);
 	else if (strcmp(verb, "describe") == 0)
 		config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
+	else if (strcmp(verb, "everyConfig") == 0)
+		every_config_access(args, visit, arg);
 	else if (strcmp(verb, "shareJoin") == 0)
 		share_join_access(args, visit, arg);
 	else if (strcmp(verb, "group") == 0 || strcmp(verb, "commit") == 0)

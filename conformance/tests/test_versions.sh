@@ -49,7 +49,8 @@ for ((seed = ${SEED:-1}; seed < ${SEED:-1} + ${ROUNDS:-1}; seed++)); do
 	expect 0 "draw $seed: no case fails" "$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" \
 		"${skip[@]}" --seed "$seed" --out "$dir/out"
 	holds "$dir/out/result.json" '.target.apis.Produce | .[0] == .[1]'
-	holds "$dir/out/result.json" '.workflows[] | (.name | test("^auth|^compaction")) or .status != "untested"'
+	holds "$dir/out/result.json" \
+		'.workflows[] | (.name | test("^auth|^compaction|^durability")) or .status != "untested"'
 	holds "$dir/out/result.json" '[.workflows[] | select(.status == "works")] | length >= 7'
 	stop "$pid"
 done

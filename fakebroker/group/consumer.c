@@ -2,6 +2,7 @@
 #include "fakebroker/group/consumer.h"
 
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/group/mutant_assignor.h"
 #include "lib/config/parse.h"
 #include "fakebroker/group/assignor.h"
 #include "fakebroker/group/classic.h"
@@ -192,6 +193,7 @@ static bool assign(const struct fb_group_call *call, struct fb_group *group, str
 	n = 0;
 	for (member = list; member; member = member->next_assignee)
 		assignees[n++] = (struct fb_assignee){.topics = member->resolved, .previous = member->target};
+	fb_mutant_assignees(assignees, n);
 	if (!fb_assign(group->assignor, assignees, n, call->arena))
 		return false;
 	for (member = list; member; member = member->next_assignee) {

@@ -434,11 +434,35 @@ static json_t *describe(const struct cf_group *group)
 			 "log", group->log);
 }
 
+static void copy_ownership(const struct cf_group *group, struct cf_partitions owned[CF_ACTORS])
+{
+	const struct cf_partition *partition;
+	size_t k;
+
+	for (size_t i = 0; i < group->n; i++)
+		cf_partitions_foreach (group->members[i]->member.owned, k, partition)
+			cf_partitions_insert(group->call->run, &owned[group->members[i]->index], partition);
+}
+
+/* The number of partitions that the running members owned before, and do not own now. */
+static json_int_t count_revoked(const struct cf_group *group, const struct cf_partitions before[CF_ACTORS])
+{
+	const struct cf_partition *partition;
+	json_int_t count = 0;
+	size_t k;
+
+	for (size_t i = 0; i < group->n; i++)
+		cf_partitions_foreach (before[group->members[i]->index], k, partition)
+			count += !cf_partitions_have(group->members[i]->member.owned, partition);
+	return count;
+}
+
 int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
 	struct cf_group group = {.call = &call, .id = cf_text(args, "group")};
 	int64_t extra = cf_integer(args, "waitMs", 0);
+	struct cf_partitions owned[CF_ACTORS] = {0};
 	json_t *subject;
 
 	if (!cf_call_begin(&call, run, args, out, err))
@@ -452,6 +476,7 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	extra += apply_changes(&group) +
 		 2 * (int64_t)setting(&group, "group.initial.rebalance.delay.ms", INITIAL_DELAY_MS);
 	gather_members(&group);
+	copy_ownership(&group, owned);
 	extra += (int64_t)group.n * ROUND_TRIPS_PER_MEMBER * run->target->distance_ms;
 	if (json_object_get(args, "interruptMs"))
 		run_until(&group, kc_now_ms() + cf_integer(args, "interruptMs", 0));
@@ -464,6 +489,7 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (cf_flag(args, "describe") && group.n > 0)
 		cf_group_check_description(&group);
 	subject = describe(&group);
+	json_object_set_new(subject, "revoked", json_integer(count_revoked(&group, owned)));
 	json_decref(group.assignments);
 	json_decref(group.log);
 	return cf_call_end(&call, subject);

@@ -43,6 +43,7 @@
 	X(probe, cf_verb_probe, false, "checks that the broker still responds to a valid request")                  \
 	X(alter, cf_verb_alter, true, "sends IncrementalAlterConfigs for one resource")                          \
 	X(describe, cf_verb_describe, true, "sends DescribeConfigs for one resource")                            \
+	X(everyConfig, cf_verb_every_config, false, "tries legal or illegal values of each standard config")     \
 	X(register, cf_verb_register, true, "registers a broker, which is unregistered after the case")             \
 	X(grant, cf_verb_grant, false, "replaces the ACLs of the case; deleted after the case")                  \
 	X(level, cf_verb_level, false, "changes metadata.version; restored after the case")                      \

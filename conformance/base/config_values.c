@@ -1,0 +1,166 @@
+#include "conformance/base/config_values.h"
+
+#include <stdint.h>
+#include <string.h>
+
+#include "conformance/base/member.h"
+#include "lib/config/features.h"
+
+enum { RELEASES_MAX = 32 };
+
+/* The topic configs that applications, Kafka Streams and Kafka Connect usually set, each with a usual value. */
+static const struct {
+	const char *name, *value;
+} common_configs[] = {
+	{"cleanup.policy", "compact"},
+	{"compression.type", "gzip"},
+	{"delete.retention.ms", "3600000"},
+	{"max.message.bytes", "500000"},
+	{"message.timestamp.type", "LogAppendTime"},
+	{"min.compaction.lag.ms", "60000"},
+	{"min.insync.replicas", "1"},
+	{"retention.bytes", "5000000000"},
+	{"retention.ms", "86400000"},
+	{"segment.bytes", "52428800"},
+	{"segment.ms", "86400000"},
+};
+
+/* The definitions of each release that has the scope, oldest first. */
+struct releases {
+	struct fb_configdefs *v[RELEASES_MAX];
+	size_t n;
+	enum fb_scope scope;
+};
+
+static const char *common_value(const struct fb_configdef *def)
+{
+	for (size_t i = 0; def->scope == FB_TOPIC && i < sizeof common_configs / sizeof *common_configs; i++)
+		if (strcmp(common_configs[i].name, def->name) == 0)
+			return common_configs[i].value;
+	return NULL;
+}
+
+static bool is_tiered_storage(const char *name)
+{
+	return strstr(name, "remote.") || strstr(name, "local.retention.");
+}
+
+static bool is_standard(const struct releases *releases, const struct fb_configdef *def)
+{
+	for (size_t i = 0; i < releases->n; i++) {
+		const struct fb_configdef *own = fb_configdef_find(releases->v[i], releases->scope, kw_str(def->name));
+
+		if (!own || own->dynamic != FB_CLUSTER_WIDE || own->internal)
+			return false;
+	}
+	return def->origin == FB_FROM_KAFKA && !def->sensitive && !is_tiered_storage(def->name);
+}
+
+static size_t count_accepting(const struct releases *releases, const char *name, json_t *value)
+{
+	struct kw_arena arena;
+	const char *message;
+	size_t count = 0;
+
+	kw_arena_init(&arena, 0);
+	for (size_t i = 0; i < releases->n; i++)
+		count += fb_config_parse_check(fb_configdef_find(releases->v[i], releases->scope, kw_str(name)),
+					       kw_str(json_is_string(value) ? json_string_value(value) : ""), &arena,
+					       &message);
+	kw_arena_fini(&arena);
+	return count;
+}
+
+/* Appends candidates for a legal value. They differ from the default, so that a broker must have stored them, but only
+ * slightly, so that they stay within the limits that other configs set. */
+static void propose_legal(const struct fb_configdef *def, json_t *values)
+{
+	json_int_t number = def->def ? fb_config_long(def, kw_str(def->def), 0) : 0;
+
+	if (common_value(def))
+		json_array_append_new(values, json_string(common_value(def)));
+	if (def->type == FB_BOOLEAN)
+		json_array_append_new(values, json_string(number ? "false" : "true"));
+	if (def->type == FB_DOUBLE)
+		json_array_append_new(values, json_string("0.25"));
+	if (def->type == FB_INT || def->type == FB_LONG) {
+		json_array_append_new(values, json_sprintf("%lld", number == INT64_MAX ? number - 1 : number + 1));
+		json_array_append_new(values, json_sprintf("%lld", (json_int_t)def->validator.lmin));
+	}
+	if (def->validator.kind == FB_V_REPLICAS)
+		json_array_append_new(values, json_string("*"));
+	if (def->validator.kind == FB_V_OFFSET_RESET)
+		json_array_append_new(values, json_string("earliest"));
+}
+
+/* Appends candidates for illegal values: a wrong type, and the first value outside each bound. */
+static void propose_illegal(const struct fb_configdef *def, json_t *values)
+{
+	const struct fb_validator *range = &def->validator;
+
+	cf_append_unique(values, json_string("abc"));
+	if (def->type == FB_DOUBLE && range->has_min)
+		cf_append_unique(values, json_sprintf("%g", range->dmin - 0.01));
+	if (def->type == FB_DOUBLE && range->has_max)
+		cf_append_unique(values, json_sprintf("%g", range->dmax + 0.01));
+	if (def->type != FB_INT && def->type != FB_LONG)
+		return;
+	if (range->has_min && range->lmin > INT64_MIN)
+		cf_append_unique(values, json_sprintf("%lld", (json_int_t)range->lmin - 1));
+	if (range->has_max && range->lmax < INT64_MAX)
+		cf_append_unique(values, json_sprintf("%lld", (json_int_t)range->lmax + 1));
+	else
+		cf_append_unique(values, json_string(def->type == FB_INT ? "2147483648" : "9223372036854775808"));
+}
+
+static json_t *values_of(const struct releases *releases, const struct fb_configdef *def)
+{
+	json_t *legal = json_array(), *illegal = json_array(), *value;
+	json_t *values = json_pack("{s:n, s:[]}", "legal", "illegal");
+	size_t i;
+
+	/* Whether a broker accepts another value depends on its current one, as with the sizes of thread pools. */
+	if (def->scope != FB_BROKER)
+		propose_legal(def, legal);
+	json_array_foreach (legal, i, value)
+		if (!*cf_text(values, "legal") && count_accepting(releases, def->name, value) == releases->n)
+			json_object_set(values, "legal", value);
+	for (i = 0; i < releases->n; i++)
+		propose_illegal(fb_configdef_find(releases->v[i], releases->scope, kw_str(def->name)), illegal);
+	json_array_foreach (illegal, i, value)
+		if (count_accepting(releases, def->name, value) == 0)
+			json_array_append(json_object_get(values, "illegal"), value);
+	json_decref(legal);
+	json_decref(illegal);
+	return values;
+}
+
+static bool load_releases(struct releases *releases)
+{
+	const struct fb_release *release;
+
+	for (size_t i = 0; i < RELEASES_MAX && (release = fb_release_at(i)); i++) {
+		struct fb_configdefs *defs = fb_configdefs_new_as_of(release->name);
+
+		if (!defs)
+			return false;
+		if (fb_configdefs_has(defs, releases->scope))
+			releases->v[releases->n++] = defs;
+		else
+			fb_configdefs_free(defs);
+	}
+	return releases->n > 0;
+}
+
+json_t *cf_config_values(enum fb_scope scope, bool common)
+{
+	struct releases releases = {.scope = scope};
+	json_t *configs = load_releases(&releases) ? json_object() : NULL;
+
+	for (const struct fb_configdef *def = NULL; configs && (def = fb_configdef_next(releases.v[0], scope, def));)
+		if (is_standard(&releases, def) && common == (common_value(def) != NULL))
+			json_object_set_new(configs, def->name, values_of(&releases, def));
+	for (size_t i = 0; i < releases.n; i++)
+		fb_configdefs_free(releases.v[i]);
+	return configs;
+}

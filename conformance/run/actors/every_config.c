@@ -1,0 +1,284 @@
+/* everyConfig: an administrator tries each standard config of a topic, a group or the brokers.
+ *
+ * The step goes on after a wrong result, and its one failure names all configs that were affected. */
+#include <stdio.h>
+#include <string.h>
+
+#include "conformance/base/config_values.h"
+#include "conformance/base/vars.h"
+#include "conformance/run/actors/call.h"
+#include "conformance/run/verbs/verbs.h"
+#include "conformance/target/new_topic.h"
+#include "conformance/target/resend.h"
+
+enum { LIST_SIZE = 150, OPERATION_DELETE = 1, SOURCE_TOPIC = 1 };
+
+const struct cf_arg cf_args_everyConfig[] = {
+	{"resource", CF_ARG_STR, true,
+	 "\"topic:NAME\", \"group:ID\", or \"broker:\", whose changes are only validated. CreateTopics appends numbers "
+	 "to the name"},
+	{"api", CF_ARG_STR, true, "\"CreateTopics\", \"AlterConfigs\" or \"IncrementalAlterConfigs\""},
+	{"illegal", CF_ARG_BOOL, false, "true: try illegal values instead of legal ones"},
+	{"common", CF_ARG_BOOL, false,
+	 "true: try the topic configs that applications usually set instead of the others"},
+	{0},
+};
+
+struct sweep {
+	struct cf_call call;
+	enum fb_scope scope;
+	int api;
+	const char *stem;
+	char name[CF_ID_SIZE]; /* of the resource of the last request */
+	int created;
+	int rejection;	  /* the last error that offer() returned, or 0 */
+	json_t *wrong;	  /* "config=value" for each wrong result */
+	json_t *evidence; /* of the first one */
+	int error;	  /* its error code */
+};
+
+/* A null value resets its config. AlterConfigs does that to the configs that it leaves out. */
+static json_t *alter_body(const struct sweep *sweep, json_t *configs)
+{
+	json_t *list = json_array(), *value;
+	const char *name;
+
+	json_object_foreach (configs, name, value)
+		if (!json_is_null(value))
+			json_array_append_new(list, json_pack("{s:s, s:O}", "name", name, "value", value));
+		else if (sweep->api == KW_API_IncrementalAlterConfigs)
+			json_array_append_new(list, json_pack("{s:s, s:i, s:n}", "name", name, "configOperation",
+							      OPERATION_DELETE, "value"));
+	return json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", sweep->scope, "resourceName",
+			 sweep->name, "configs", list, "validateOnly", sweep->scope == FB_BROKER);
+}
+
+/* Returns the error with which the broker rejects these values, or 0. Any other error ends the step. */
+static int offer(struct sweep *sweep, json_t *configs)
+{
+	struct cf_call *call = &sweep->call;
+	bool creates = sweep->api == KW_API_CreateTopics;
+
+	if (!cf_call_ok(call))
+		return 0;
+	snprintf(sweep->name, sizeof sweep->name, creates ? "%s-%d" : "%s", sweep->stem, sweep->created);
+	cf_call_ask(call, (struct cf_destination){0}, sweep->api, cf_call_versions(call, sweep->api),
+		    creates ? cf_new_topic_request(call->run->target,
+						   &(struct cf_new_topic){.name = sweep->name, .configs = configs})
+			    : alter_body(sweep, configs));
+	int error = call->error;
+
+	if (!cf_is_denial(error) && !cf_is_transient(error) && error != KW_ERR_REQUEST_TIMED_OUT)
+		call->error = 0;
+	if (error == KW_ERR_TOPIC_ALREADY_EXISTS)
+		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "a topic exists although CreateTopics had rejected it");
+	sweep->rejection = error ? error : sweep->rejection;
+	sweep->created += creates && !error;
+	return error;
+}
+
+static int offer_one(struct sweep *sweep, const char *name, json_t *value)
+{
+	json_t *configs = json_pack("{s:O}", name, value);
+	int error = offer(sweep, configs);
+
+	json_decref(configs);
+	return error;
+}
+
+static void note_wrong(struct sweep *sweep, const char *name, json_t *value, int error)
+{
+	json_array_append_new(sweep->wrong,
+			      json_sprintf("%s=%s", name, json_is_string(value) ? json_string_value(value) : "null"));
+	if (sweep->evidence)
+		return;
+	sweep->evidence = json_incref(sweep->call.out->evidence);
+	sweep->error = error;
+}
+
+/* Lists the wrong results as far as they fit, and makes the first one the step's evidence. False if there is none. */
+static bool list_wrong(struct sweep *sweep, char text[LIST_SIZE])
+{
+	enum { ROOM_FOR_REST = 16 };
+	size_t count = json_array_size(sweep->wrong), used = 0, i;
+
+	if (!cf_call_ok(&sweep->call) || count == 0)
+		return false;
+	for (i = 0; i < count && used + json_string_length(json_array_get(sweep->wrong, i)) + ROOM_FOR_REST < LIST_SIZE;
+	     i++)
+		used += (size_t)snprintf(text + used, LIST_SIZE - used, "%s%s", i ? ", " : "",
+					 json_string_value(json_array_get(sweep->wrong, i)));
+	snprintf(text + used, LIST_SIZE - used, i < count ? " and %d more" : "", (int)(count - i));
+	json_decref(sweep->call.out->evidence);
+	sweep->call.out->evidence = json_incref(sweep->evidence);
+	return true;
+}
+
+/* Returns a new object: config -> its value, for the resource of the last request. With `only_set`, a config that the
+ * topic does not override is null. */
+static json_t *describe(struct sweep *sweep, bool only_set)
+{
+	json_t *values = json_object(), *config;
+	json_t *response = cf_call_ask(&sweep->call, (struct cf_destination){0}, KW_API_DescribeConfigs, CF_ANY_VERSION,
+				       json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", sweep->scope,
+						 "resourceName", sweep->name, "configurationKeys"));
+	size_t i;
+
+	json_array_foreach (cf_at(response, "results[0].configs"), i, config)
+		json_object_set(values, cf_text(config, "name"),
+				only_set && cf_integer(config, "configSource", 0) != SOURCE_TOPIC
+					? json_null()
+					: json_object_get(config, "value"));
+	return values;
+}
+
+/* Notes the configs that do not have the expected value, and returns whether there are any. */
+static bool find_differences(struct sweep *sweep, json_t *expected, bool only_set)
+{
+	json_t *described = describe(sweep, only_set), *value;
+	const char *name;
+
+	json_array_clear(sweep->wrong);
+	json_object_foreach (expected, name, value)
+		if (!json_equal(value, json_object_get(described, name)))
+			note_wrong(sweep, name, json_object_get(described, name), 0);
+	json_decref(described);
+	return cf_call_ok(&sweep->call) && json_array_size(sweep->wrong) > 0;
+}
+
+/* All values go in one request, and one by one only to name those that the broker rejects. */
+static void set_legal(struct sweep *sweep, json_t *legal)
+{
+	struct cf_call *call = &sweep->call;
+	char list[LIST_SIZE];
+	const char *name;
+	json_t *value;
+	int error = offer(sweep, legal), own;
+
+	if (!error)
+		return;
+	json_object_foreach (legal, name, value)
+		if ((own = offer_one(sweep, name, value)))
+			note_wrong(sweep, name, value, own);
+	if (list_wrong(sweep, list))
+		error = sweep->error;
+	else
+		snprintf(list, sizeof list, "legal values in one request that it accepts one by one");
+	if (!cf_call_ok(call))
+		return;
+	cf_call_reject(call, error);
+	snprintf(call->message, sizeof call->message, "%.40s for %s", kw_error_name(error), list);
+}
+
+/* A broker learns of a change some time after the controller. */
+static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)
+{
+	int64_t deadline = cf_call_deadline(&sweep->call);
+	char list[LIST_SIZE];
+
+	while (cf_call_ok(&sweep->call) && find_differences(sweep, expected, only_set) && cf_retry_until(deadline))
+		continue;
+	if (list_wrong(sweep, list))
+		cf_call_violation(&sweep->call, CF_KIND_WRONG_STATE, "after %s, DescribeConfigs returns %s", change,
+				  list);
+}
+
+static void reset(struct sweep *sweep, json_t *legal)
+{
+	json_t *nulls = json_object(), *value;
+	const char *name;
+
+	json_object_foreach (legal, name, value)
+		json_object_set_new(nulls, name, json_null());
+	cf_call_reject(&sweep->call, offer(sweep, nulls));
+	await_values(sweep, nulls, true, "the topic's overrides were removed");
+	json_decref(nulls);
+}
+
+static void try_legal(struct sweep *sweep, json_t *configs)
+{
+	struct cf_call *call = &sweep->call;
+	json_t *legal = json_object(), *values;
+	const char *name;
+
+	json_object_foreach (configs, name, values) {
+		json_t *value = sweep->scope == FB_BROKER ? json_object_get(call->run->target->settings, name)
+							  : json_object_get(values, "legal");
+
+		if (json_is_string(value))
+			json_object_set_new(legal, name, json_deep_copy(value));
+	}
+	if (json_object_size(legal) == 0)
+		kt_fail(call->err, KT_EABSENT, "the broker reports no value of a standard dynamic config");
+	set_legal(sweep, legal);
+	if (sweep->scope != FB_BROKER)
+		await_values(sweep, legal, false, "other values were accepted");
+	if (sweep->scope == FB_TOPIC && sweep->api != KW_API_CreateTopics)
+		reset(sweep, legal);
+	json_decref(legal);
+}
+
+static void try_illegal(struct sweep *sweep, json_t *configs)
+{
+	struct cf_call *call = &sweep->call;
+	bool alters = sweep->api != KW_API_CreateTopics && sweep->scope != FB_BROKER;
+	json_t *before = alters ? describe(sweep, false) : NULL, *values, *value;
+	char list[LIST_SIZE];
+	const char *name;
+	size_t i;
+
+	json_object_foreach (configs, name, values)
+		json_array_foreach (json_object_get(values, "illegal"), i, value)
+			if (offer_one(sweep, name, value) == 0)
+				note_wrong(sweep, name, value, 0);
+	if (list_wrong(sweep, list))
+		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "the broker accepted %s", list);
+	if (alters && find_differences(sweep, before, false) && list_wrong(sweep, list))
+		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "rejected requests have changed the configs %s", list);
+	json_decref(before);
+}
+
+static int read_args(struct sweep *sweep, json_t *args, struct kt_err *err)
+{
+	const char *resource = cf_text(args, "resource"), *colon = strchr(resource, ':');
+
+	sweep->api = kw_api_key(cf_text(args, "api"));
+	sweep->stem = colon ? colon + 1 : "";
+	snprintf(sweep->name, sizeof sweep->name, "%s", sweep->stem);
+	if (strncmp(resource, "topic:", strlen("topic:")) == 0)
+		sweep->scope = FB_TOPIC;
+	else if (strncmp(resource, "group:", strlen("group:")) == 0)
+		sweep->scope = FB_GROUP;
+	else if (strcmp(resource, "broker:") == 0)
+		sweep->scope = FB_BROKER;
+	else
+		return kt_fail(err, KT_EUSAGE, "resource: must be \"topic:NAME\", \"group:ID\" or \"broker:\"");
+	if (sweep->api != KW_API_IncrementalAlterConfigs &&
+	    (sweep->scope != FB_TOPIC || (sweep->api != KW_API_AlterConfigs && sweep->api != KW_API_CreateTopics)))
+		return kt_fail(err, KT_EUSAGE,
+			       "api: must be IncrementalAlterConfigs or, for a topic, AlterConfigs or CreateTopics");
+	if (cf_flag(args, "common") && sweep->scope != FB_TOPIC)
+		return kt_fail(err, KT_EUSAGE, "common: applies only to topics");
+	return 0;
+}
+
+int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct sweep sweep = {0};
+
+	if (read_args(&sweep, args, err) || !cf_call_begin(&sweep.call, run, args, out, err))
+		return err->code;
+	json_t *configs = cf_config_values(sweep.scope, cf_flag(args, "common"));
+	json_t *subject = json_pack("{s:I}", "configs", (json_int_t)json_object_size(configs));
+
+	sweep.wrong = json_array();
+	if (!configs)
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	(cf_flag(args, "illegal") ? try_illegal : try_legal)(&sweep, configs);
+	json_object_set_new(subject, "wrong", sweep.wrong);
+	if (sweep.rejection)
+		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", sweep.rejection));
+	json_decref(sweep.evidence);
+	json_decref(configs);
+	return cf_call_end(&sweep.call, subject);
+}
