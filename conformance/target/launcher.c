@@ -13,6 +13,8 @@
 
 /* The command may have to build or download the broker first. */
 enum { LISTEN_MS = 300000 };
+/* A script that starts a broker may kill it after this long, and the supervisor does so a little later. */
+enum { CLEAN_STOP_MS = 20000 };
 enum { RESPOND_MS = 60000, ATTEMPT_MS = 1000 };
 
 static bool accepts(const struct cf_link *address)
@@ -123,13 +125,20 @@ int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_e
 
 int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *err)
 {
+	int64_t began = kc_now_ms();
+
 	(kill ? kx_supervisor_kill : kx_supervisor_stop)(&launcher->supervisor);
+	bool was_slow = !kill && kc_now_ms() - began >= CLEAN_STOP_MS;
+
 	if (is_open(launcher, err))
 		return kt_fail(err, KT_ENET,
 			       "the broker stayed up when its command was stopped, so it was not restarted; for a "
 			       "container, put \"restart\" and \"crash\" commands in a --profile file instead");
 	if (launch(launcher, err) == KT_EPEER)
 		print_output(launcher);
+	if (was_slow)
+		kt_fail(err, KT_ELIMIT, "the broker did not exit within %d s of SIGTERM, so it may have been killed",
+			CLEAN_STOP_MS / 1000);
 	return err->code;
 }
 

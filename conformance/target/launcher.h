@@ -26,7 +26,7 @@ struct cf_launcher {
  * the broker does not come up. The end of the output is then printed. */
 int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_err *err);
 /* Stops the command with SIGTERM or SIGKILL, and starts it again. KT_EPEER: the broker did not come up. KT_ENET: it
- * did not stop. KT_ETIMEOUT: the run was interrupted. */
+ * did not stop. KT_ETIMEOUT: the run was interrupted. KT_ELIMIT: it is up again, but may not have stopped cleanly. */
 int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *err);
 /* Keeps the end of the output in last_words. */
 void cf_launcher_note_crash(struct cf_launcher *launcher);
