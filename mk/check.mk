@@ -3,7 +3,7 @@
 GO ?= go
 
 RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-proposals 'check-policy SEED=1' \
-	check-upgrade check-captures check-bundle
+	check-upgrade 'check-restarts SEED=1' check-captures check-bundle
 
 # Every check of this file, except those that CI runs whole and those that take an argument here.
 CHECKS = $(filter-out check-long check-release,$(filter check-%,$(shell grep '^.PHONY:' mk/check.mk)))
@@ -109,8 +109,8 @@ $(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
 check-schema: $(COMPARE)
 	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
 
-.PHONY: check-faults check-cluster check-settings check-proxy broker-matrix
-check-faults check-cluster check-settings check-proxy broker-matrix: all
+.PHONY: check-faults check-cluster check-restarts check-settings check-proxy broker-matrix
+check-faults check-cluster check-restarts check-settings check-proxy broker-matrix: all
 	@BUILD=$(BUILD) fixtures/scripts/check/$@.sh
 
 # The three proposals on Apache Kafka with the Java agent.
@@ -129,6 +129,12 @@ check-preflight: all
 	@fixtures/packages/install.sh --ask python3-kafka
 	@/usr/bin/python3 -B fixtures/oracle/upgrades/check_upgrades.py $(BUILD) out/check-preflight \
 		--seed $(SEED) --draws $(or $(DRAWS),30) --cases '$(or $(CASES),.*)'
+
+# preflight's advice on clients, remedies, retired brokers and quorums, in real upgrades. STEPS selects some.
+.PHONY: check-upgrade-steps
+check-upgrade-steps: all
+	@fixtures/packages/install.sh --ask python3-kafka
+	@BUILD=$(BUILD) fixtures/oracle/upgrades/check_steps.sh $(STEPS)
 
 .PHONY: check-limits
 check-limits: all
