@@ -322,7 +322,7 @@ static enum cf_progress find_open(struct cf_replay_call *call, json_t *open)
 bool cf_replay_call_run(struct cf_replay_call *call)
 {
 	struct cf_replay *replay = call->replay;
-	int patience = replay->options->timeout_ms / (replay->has_waited_in_vain ? LATER : 1);
+	int patience = replay->options->timeout_ms / (replay->has_waited_in_vain[call->is_recorded] ? LATER : 1);
 	int64_t deadline = kc_now_ms() + patience;
 	json_t *body = json_incref(call->body);
 	bool ok = true;
@@ -336,7 +336,7 @@ bool cf_replay_call_run(struct cf_replay_call *call)
 		if (progress == CF_CALL_ADVANCES)
 			deadline = kc_now_ms() + patience;
 		if (progress == CF_CALL_WAITS && !cf_retry_until(deadline))
-			replay->has_waited_in_vain = true;
+			replay->has_waited_in_vain[call->is_recorded] = true;
 		else if (progress != CF_CALL_DONE && has_partitions(call->api) && !json_object_get(open, ""))
 			body = select_partitions(replay, call->api, call->body, if_listed, open);
 		else if (progress != CF_CALL_DONE)

@@ -364,7 +364,8 @@ static void inspect_response(struct cf_replay_call *call, const struct cf_messag
 	}
 }
 
-/* A transaction that the replay holds open also hides the records that it wrote later and the recording had earlier. */
+/* An open transaction hides all later records, which the recording may have had earlier. It can be one that the replay
+ * holds open, or any in a topic that existed. */
 static enum cf_progress progress(struct cf_replay_call *call, const char *key, json_t *result)
 {
 	struct read *read = CF_TABLE_GET(&((struct fetch *)call->arg)->reads, struct read, "%s", key);
@@ -374,7 +375,8 @@ static enum cf_progress progress(struct cf_replay_call *call, const char *key, j
 	if (read->seen == read->wanted.n || cf_result_code(result))
 		return CF_CALL_DONE;
 	aim(read);
-	if (!has_advanced && cf_producers_have_open_transaction(call->replay))
+	if (!has_advanced && (cf_producers_have_open_transaction(call->replay) ||
+			      !cf_sandbox_owns(call->replay->sandbox, cf_text(result, "topic"))))
 		set_integer(call->body, "isolationLevel", READ_UNCOMMITTED);
 	return has_advanced ? CF_CALL_ADVANCES : CF_CALL_WAITS;
 }

@@ -3,7 +3,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/replay/members.h"
 
-enum { HEARTBEAT_VERSION = 1, REBALANCE_TIMEOUT_MS = 300000 };
+enum { HEARTBEAT_VERSION = 1, LEAVE_VERSION = 1, REBALANCE_TIMEOUT_MS = 300000 };
 
 /* ---- state ---- */
 
@@ -112,12 +112,59 @@ void cf_groups_survey(struct cf_replay *replay, int api, json_t *request, json_t
 
 /* ---- members ---- */
 
+/* A group with its recorded name may be in use. Its members would take part in each rebalance. */
+static bool has_other_members(struct cf_replay *replay, const struct cf_replay_group *group)
+{
+	json_t *response =
+		replay->sandbox->isolated || !group->members
+			? NULL
+			: cf_set_up(
+				  replay, &(struct cf_replay_step){0},
+				  group->uses_heartbeat_api ? KW_API_ConsumerGroupDescribe : KW_API_DescribeGroups, 0,
+				  json_pack("{s:[s]}", group->uses_heartbeat_api ? "groupIds" : "groups", group->name));
+	bool has_members = cf_at(response, "groups[0].members[0]") != NULL;
+
+	json_decref(response);
+	return has_members;
+}
+
 static bool set_up_group(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group)
 {
 	bool was_set_up = group->is_set_up;
 
 	group->is_set_up = true;
-	return was_set_up || group->uses_heartbeat_api || cf_rebalance_set_up(replay, step, group);
+	if (!was_set_up)
+		group->is_in_use = has_other_members(replay, group);
+	if (group->is_in_use)
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED, "not sent: group %s has members on the target",
+				 group->name);
+	return !group->is_in_use &&
+	       (was_set_up || group->uses_heartbeat_api || cf_rebalance_set_up(replay, step, group));
+}
+
+void cf_groups_leave(struct cf_replay *replay)
+{
+	for (size_t i = 0; i < replay->groups.n; i++) {
+		struct cf_replay_group *group = replay->groups.v[i].value;
+
+		for (struct cf_replay_member *member = group->members; member; member = member->next)
+			cf_member_leave(replay, group, member);
+	}
+}
+
+void cf_member_leave(struct cf_replay *replay, const struct cf_replay_group *group, struct cf_replay_member *member)
+{
+	json_t *body = json_pack("{s:s, s:s}", "groupId", group->name, "memberId", member->id);
+
+	if (group->uses_heartbeat_api)
+		json_object_set_new(body, "memberEpoch", json_integer(-1));
+	if (group->uses_heartbeat_api ? member->has_joined : *member->id != '\0')
+		json_decref(cf_set_up(replay, &(struct cf_replay_step){0},
+				      group->uses_heartbeat_api ? KW_API_ConsumerGroupHeartbeat : KW_API_LeaveGroup,
+				      LEAVE_VERSION, json_incref(body)));
+	json_decref(body);
+	member->id = "";
+	member->has_joined = false;
 }
 
 static void new_member_id(struct cf_replay *replay, struct cf_replay_member *member)

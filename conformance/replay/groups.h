@@ -13,6 +13,8 @@ void cf_groups_survey(struct cf_replay *replay, int api, json_t *request, json_t
 /* Sends a JoinGroup request without waiting for its response. */
 void cf_groups_begin_join(struct cf_replay *replay, struct cf_replay_step *step);
 void cf_groups_replay(struct cf_replay *replay, struct cf_replay_step *step);
+/* At the end: members that stayed would delay the next rebalance of their group until their sessions expire. */
+void cf_groups_leave(struct cf_replay *replay);
 void cf_groups_fini(struct cf_replay *replay);
 
 #endif

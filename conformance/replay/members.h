@@ -30,6 +30,7 @@ struct cf_replay_group {
 	struct cf_replay_member *members;
 	bool uses_heartbeat_api; /* and not the classic protocol */
 	bool is_set_up;
+	bool is_in_use;	    /* by others, on the target */
 	json_t *first_join; /* of the capture; NULL if it has none */
 	int recorded_generation;
 	struct cf_replay_member *leader; /* on the target, until it has sent the assignments */
@@ -39,6 +40,8 @@ struct cf_replay_group {
 struct cf_replay_group *cf_replay_group(struct cf_replay *replay, const char *name);
 struct cf_replay_member *cf_replay_member(struct cf_replay *replay, struct cf_replay_group *group,
 					  const char *recorded_id);
+/* Removes the member from the target's group, if it is there. */
+void cf_member_leave(struct cf_replay *replay, const struct cf_replay_group *group, struct cf_replay_member *member);
 /* The assignment that a SyncGroup response gave to a member in a recorded generation; it points to NULL if none did. */
 const char **cf_recorded_assignment(struct cf_replay *replay, const struct cf_replay_group *group, int generation,
 				    const struct cf_replay_member *member);

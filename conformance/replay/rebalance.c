@@ -3,7 +3,7 @@
  * generation, any others leave, and whoever leads on the target hands out the recorded assignments. */
 #include "conformance/replay/members.h"
 
-enum { JOIN_VERSION = 5, SYNC_VERSION = 3, LEAVE_VERSION = 1 };
+enum { JOIN_VERSION = 5, SYNC_VERSION = 3 };
 enum { POLL_MS = 10, STRAGGLER_MS = 300, SESSION_TIMEOUT_MS = 45000 };
 
 static struct cf_replay_call join_call(struct cf_replay *replay, struct cf_replay_step *step,
@@ -69,14 +69,9 @@ static bool receive_join(struct cf_replay *replay, struct cf_replay_step *step, 
 /* The recorded group had dropped these members, or the capture does not show them leaving. */
 static void evict_others(struct cf_replay *replay, struct cf_replay_group *group)
 {
-	for (struct cf_replay_member *it = group->members; it; it = it->next) {
-		if (it->join || !*it->id)
-			continue;
-		json_decref(cf_set_up(replay, &(struct cf_replay_step){0}, KW_API_LeaveGroup, LEAVE_VERSION,
-				      json_pack("{s:s, s:s}", "groupId", group->name, "memberId", it->id)));
-		it->id = "";
-		it->has_joined = false;
-	}
+	for (struct cf_replay_member *it = group->members; it; it = it->next)
+		if (!it->join)
+			cf_member_leave(replay, group, it);
 }
 
 /* A member that got a generation without the others joins again, as it would after its next heartbeat. Returns whether

@@ -146,8 +146,10 @@ static int run(struct passes *passes, struct cf_pcap_file file)
 	passes->activity = "replaying";
 	cf_pcap_read(file, &ops, &totals, replay->err);
 	cf_schedule_finish(&passes->schedule);
-	if (replay->sandbox)
+	if (replay->sandbox) {
+		cf_groups_leave(replay);
 		replay->sandbox->configs_of = NULL;
+	}
 	if (replay->unanswered && !replay->answered)
 		kt_fail(replay->err, KT_ENET, "the target sent no response: %s", replay->first_failure);
 	return replay->err->code ? KT_EXIT_ENGINE : cf_report_end(replay, &totals);

@@ -109,6 +109,8 @@ static bool depends_on_cluster(int code)
 	case KW_ERR_REBOOTSTRAP_REQUIRED:
 	case KW_ERR_UNKNOWN_SUBSCRIPTION_ID:
 	case KW_ERR_SECURITY_DISABLED:
+	case KW_ERR_GROUP_MAX_SIZE_REACHED:
+	case KW_ERR_UNRELEASED_INSTANCE_ID:
 		return true;
 	default:
 		return cf_is_denial(code);
@@ -141,6 +143,9 @@ static void compare_result(struct cf_replay_step *step, const char *key, json_t 
 	summary = cf_text(json_array_get(differences, 0), "summary");
 	if (!*doubt && was != is && (depends_on_cluster(was) || depends_on_cluster(is)))
 		doubt = "that depends on the cluster's contents or settings";
+	if (!*doubt && was != is && was != KW_ERR_NONE && step->api != KW_API_Produce &&
+	    (was == KW_ERR_UNKNOWN_SERVER_ERROR || step->api == KW_API_Fetch))
+		doubt = "the cause may be in the recorded broker's data";
 	if (*summary)
 		cf_step_conclude(step, *doubt ? CF_STEP_NOT_CHECKED : CF_STEP_DIFFERENT, "%s%s%s%s%s", summary,
 				 *key ? " for " : "", key, *doubt ? ", but " : "", doubt);

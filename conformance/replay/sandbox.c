@@ -384,6 +384,16 @@ static void put_field(struct cf_sandbox *sandbox, const struct fields *fields, j
 	}
 }
 
+/* A topic that existed is not altered, and an internal one is not created. */
+static void check_partition(const struct cf_sandbox *sandbox, const char *recorded, json_t *topic, int32_t partition,
+			    struct kt_err *err)
+{
+	if (topic ? !cf_sandbox_owns(sandbox, recorded) &&
+			    partition >= (int32_t)json_array_size(cf_at(topic, "partitions"))
+		  : is_internal(recorded))
+		kt_fail(err, KT_EUSAGE, "the target's topic %s has no partition %d", recorded, (int)partition);
+}
+
 static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, const struct cf_preparing *how,
 		   struct cf_prepared *out, struct kt_err *err)
 {
@@ -391,6 +401,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 	struct kw_slice frame = request->bytes;
 	struct fields fields;
 	json_t *topic = NULL;
+	char recorded[NAME_SIZE] = "";
 	size_t copied = 0;
 
 	fields_init(&fields, request);
@@ -403,6 +414,10 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 			topic = find_topic(sandbox, name, !was_missing(how->results, name), err);
 		else if (fields.role == TOPIC)
 			meet_topic(sandbox, fields.text);
+		if (fields.role == TOPIC || fields.role == TOPIC_ID)
+			snprintf(recorded, sizeof recorded, "%s", name);
+		if (fields.role == PARTITION && how->has_target_ids)
+			check_partition(sandbox, recorded, topic, fields.number, err);
 		route(sandbox, api, &fields, topic, out);
 		kw_put(&out->frame, frame.p + copied, fields.span->start - copied);
 		put_field(sandbox, &fields, topic, &out->frame);

@@ -72,7 +72,7 @@ struct cf_replay {
 	char host[KT_HOST_MAX];
 	int port;
 	uint64_t answered, unanswered, timeouts;
-	bool has_waited_in_vain;
+	bool has_waited_in_vain[2]; /* for a set-up request, and for a recorded one */
 	char first_failure[CF_REASON_SIZE];
 
 	/* producers.c */

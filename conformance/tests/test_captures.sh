@@ -56,6 +56,12 @@ start --port 0 --nodes 3 "$dir/spread.json" || exit 1
 expect 4 'a topic that exists, with three leaders and without the config' replay "$keyless" --verbose
 says 'Produce +13  same$'
 says '^not reproduced: INVALID_RECORD'
+expect 0 'a group under its recorded name' replay "$consumer"
+expect 0 'and again, with the topic and the group of the first replay' replay "$consumer"
+echo '{"topics": [{"name": "one-java-keyless-midstream", "partitions": 1}]}' >"$dir/narrow.json"
+start --port 0 "$dir/narrow.json" || exit 1
+expect 4 'a topic that exists with fewer partitions' replay "$keyless"
+says 'has no partition [12]'
 start --port 0 --release 3.9 || exit 1
 expect 0 'an older release' replay "$consumer"
 says '^assumed: clients fall back from Fetch v18 to v17'
