@@ -105,6 +105,9 @@ void cf_groups_survey(struct cf_replay *replay, int api, json_t *request, json_t
 		if (group->recorded_generation < 0)
 			group->recorded_generation = generation;
 	}
+	if (generation >= 0 && !code && api != KW_API_ConsumerGroupHeartbeat && !group->uses_heartbeat_api &&
+	    !*cf_recorded_assignment(replay, group, generation, member))
+		*cf_recorded_assignment(replay, group, generation, member) = "";
 	if (api == KW_API_SyncGroup && !code)
 		*cf_recorded_assignment(replay, group, generation, member) =
 			cf_table_text(&replay->assignments, cf_text(response, "assignment"));
@@ -218,6 +221,8 @@ static bool translate_member(struct cf_replay *replay, struct cf_replay_step *st
 	*member = cf_replay_member(replay, group, cf_text(part, "memberId"));
 	if (!(*member)->has_joined && group->uses_heartbeat_api)
 		assume_consumer(replay, step, group, *member);
+	else if (!(*member)->has_joined && cf_integer(part, generation, -1) >= 0)
+		cf_rebalance_catch_up(replay, step, group, (int)cf_integer(part, generation, -1));
 	if (!(*member)->has_joined && (step->api != KW_API_LeaveGroup || !*(*member)->id)) {
 		cf_step_conclude(step, CF_STEP_NOT_CHECKED, "a member of group %s has not joined in the replay",
 				 group->name);

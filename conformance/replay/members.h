@@ -42,7 +42,8 @@ struct cf_replay_member *cf_replay_member(struct cf_replay *replay, struct cf_re
 					  const char *recorded_id);
 /* Removes the member from the target's group, if it is there. */
 void cf_member_leave(struct cf_replay *replay, const struct cf_replay_group *group, struct cf_replay_member *member);
-/* The assignment that a SyncGroup response gave to a member in a recorded generation; it points to NULL if none did. */
+/* The assignment that a member got in a recorded generation. It is "" if the capture shows only that the member was in
+ * that generation, and NULL otherwise. */
 const char **cf_recorded_assignment(struct cf_replay *replay, const struct cf_replay_group *group, int generation,
 				    const struct cf_replay_member *member);
 
@@ -58,6 +59,9 @@ bool cf_rebalance_finish(struct cf_replay *replay, struct cf_replay_step *step, 
  * of `member`, which may be NULL, or else at once. */
 bool cf_rebalance_assign(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
 			 const struct cf_replay_member *member);
+/* Forms a recorded generation of which the capture has no JoinGroup request. */
+void cf_rebalance_catch_up(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			   int recorded_generation);
 /* Joins the members that predate the capture. */
 bool cf_rebalance_set_up(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group);
 

@@ -66,12 +66,36 @@ static bool receive_join(struct cf_replay *replay, struct cf_replay_step *step, 
 	return ok;
 }
 
-/* The recorded group had dropped these members, or the capture does not show them leaving. */
-static void evict_others(struct cf_replay *replay, struct cf_replay_group *group)
+/* A later member must find a protocol in common with these. */
+static json_t *assumed_join(const struct cf_replay_group *group)
 {
-	for (struct cf_replay_member *it = group->members; it; it = it->next)
-		if (!it->join)
+	json_t *join = json_pack("{s:s, s:i, s:i, s:s, s:[{s:s, s:{s:s}}]}", "groupId", group->name, "sessionTimeoutMs",
+				 SESSION_TIMEOUT_MS, "rebalanceTimeoutMs", SESSION_TIMEOUT_MS, "protocolType",
+				 "consumer", "protocols", "name", "range", "metadata", "hex", "000000000000ffffffff");
+
+	json_object_set(join, "protocolType", json_object_get(group->first_join, "protocolType"));
+	json_object_set(join, "protocols", json_object_get(group->first_join, "protocols"));
+	return join;
+}
+
+/* Members without a recorded JoinGroup request had been dropped from the group, unless the capture shows them in the
+ * new generation; then it lacks their request. */
+static bool settle_others(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			  int recorded_generation)
+{
+	json_t *join = assumed_join(group);
+	bool ok = true;
+
+	for (struct cf_replay_member *it = group->members; it && ok; it = it->next) {
+		if (it->join)
+			continue;
+		if (*cf_recorded_assignment(replay, group, recorded_generation, it))
+			ok = cf_rebalance_begin(replay, step, it, join, JOIN_VERSION);
+		else
 			cf_member_leave(replay, group, it);
+	}
+	json_decref(join);
+	return ok;
 }
 
 /* A member that got a generation without the others joins again, as it would after its next heartbeat. Returns whether
@@ -104,8 +128,8 @@ bool cf_rebalance_finish(struct cf_replay *replay, struct cf_replay_step *step, 
 	int64_t deadline = cf_replay_deadline(replay);
 	bool ok = true;
 
-	if (recorded_generation != group->recorded_generation)
-		evict_others(replay, group);
+	if (recorded_generation != group->recorded_generation || group->must_rebalance)
+		ok = settle_others(replay, step, group, recorded_generation);
 	while (poll_members(replay, step, group, &ok) && ok) {
 		if (kc_now_ms() < deadline)
 			continue;
@@ -150,18 +174,6 @@ bool cf_rebalance_assign(struct cf_replay *replay, struct cf_replay_step *step, 
 	return response || group->may_rebalance;
 }
 
-/* A later member must find a protocol in common with these. */
-static json_t *assumed_join(const struct cf_replay_group *group)
-{
-	json_t *join = json_pack("{s:s, s:i, s:i, s:s, s:[{s:s, s:{s:s}}]}", "groupId", group->name, "sessionTimeoutMs",
-				 SESSION_TIMEOUT_MS, "rebalanceTimeoutMs", SESSION_TIMEOUT_MS, "protocolType",
-				 "consumer", "protocols", "name", "range", "metadata", "hex", "000000000000ffffffff");
-
-	json_object_set(join, "protocolType", json_object_get(group->first_join, "protocolType"));
-	json_object_set(join, "protocols", json_object_get(group->first_join, "protocols"));
-	return join;
-}
-
 bool cf_rebalance_set_up(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group)
 {
 	struct cf_replay_step own = {.api = KW_API_JoinGroup, .version = JOIN_VERSION};
@@ -181,4 +193,15 @@ bool cf_rebalance_set_up(struct cf_replay *replay, struct cf_replay_step *step, 
 		return cf_rebalance_assign(replay, step, group, NULL);
 	cf_step_conclude(step, CF_STEP_NOT_CHECKED, "the starting state cannot be set up: %s", own.reason);
 	return false;
+}
+
+void cf_rebalance_catch_up(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			   int recorded_generation)
+{
+	struct cf_replay_step own = {.api = KW_API_JoinGroup, .version = JOIN_VERSION};
+
+	cf_replay_assume(replay, "group %s rebalanced by requests that are not in the capture", group->name);
+	group->must_rebalance = true;
+	if (cf_rebalance_finish(replay, &own, group, recorded_generation))
+		cf_rebalance_assign(replay, step, group, NULL);
 }

@@ -80,6 +80,12 @@ rotate() {
 		    at, n = end, n + 1
 	PYTHON
 }
+rotate $data/one-kafka-python-rebalance-midstream.pcap 6
+mapfile -t parts < <(printf '%s\n' "$dir"/part.* | sort -V)
+for ((i = 1; i < ${#parts[@]} - 4; i++)); do
+	expect '0 4' "a rebalance, captured from packet $((6 * i)) on" guarded "${parts[@]:i}"
+done
+rm "${parts[@]}"
 rotate "$keyless" 1
 mapfile -t parts < <(printf '%s\n' "$dir"/part.* | sort -r)
 expect 1 'rotated files in any order' inspect --quiet "${parts[@]}"
