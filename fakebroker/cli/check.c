@@ -249,6 +249,7 @@ static int output_heading(void *arg, enum fb_scope scope, struct kw_str resource
 
 	(void)err;   /* it is g's */
 	g->has_defaults |= all;
+	g->has_resources = true;
 	if (scope == FB_TOPIC)
 		return add_topic(g, resource);
 	if (scope != FB_BROKER || resource.n == 0)
@@ -271,6 +272,7 @@ static int output_value(void *arg, const struct fb_output_value *value, struct k
 	if (!added)
 		return no_memory(g);
 	g->check->nchecked += value->inherited && !place.hidden;
+	g->has_values = true;
 	if (value->inherited)
 		return 0;
 	if (note_unknown(g, added) < 0)
@@ -545,7 +547,9 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 	check->level = g.cluster->levels.v[FB_METADATA_VERSION];
 	if (gather(&g, settings) < 0)
 		return err->code;
-	check->is_inconclusive = g.by_files && check->nchecked == 0 && !g.has_defaults;
+	/* A resource without overrides has nothing that could be invalid. */
+	check->is_inconclusive = g.by_files && check->nchecked == 0 && !g.has_defaults &&
+				 (!g.has_resources || g.has_values);
 	if (!g.by_files && (fb_read_listeners(g.cluster, err) < 0 || fb_cluster_format(g.cluster, err) < 0))
 		return err->code;
 	/* A running cluster has classes and listeners that are not here. */

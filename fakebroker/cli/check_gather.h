@@ -32,6 +32,7 @@ struct gather {
 	struct place *inherited;	/* likewise */
 	bool by_files;			/* hook classes are not loaded */
 	bool has_statics, has_dynamics; /* of brokers; they replace inherited values */
+	bool has_resources, has_values; /* a description has headings, and values under them */
 	bool has_defaults;		/* a description with --all shows which defaults apply */
 	struct broker *brokers;		/* each once */
 	size_t nbrokers;

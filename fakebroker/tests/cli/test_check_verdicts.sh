@@ -112,6 +112,8 @@ for text in KAFKA_NODE_ID=1 'FROM apache/kafka' '# empty'; do
 done
 properties 0 '^incomplete' log.message.format.version=3.0
 properties 0 '^incomplete' log.retension.ms=1
+echo 'Dynamic configs for topic t are:' >"$dir/described"
+expect 0 'a topic without overrides' run --describe-output "$dir/described"
 described 4 '^inconclusive' 'Dynamic configs for topic t' message.format.version=3.0 ''
 described 0 'difference.max.ms was not checked' 'Default configs for brokers in the cluster' \
 	log.message.timestamp.difference.max.ms=5 '' log.roll.ms=5 ''
