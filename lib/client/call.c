@@ -200,6 +200,8 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 	const struct kw_ApiVersionsResponse *response = NULL;
 	int version = kw_request(API_VERSIONS)->versions.max, next, rc;
 
+	if (conn->versions_below)
+		version = conn->versions_below - 1;
 	conn->versions = NULL;
 	kw_arena_fini(&conn->arena);
 	for (;;) {
@@ -219,6 +221,11 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 	conn->versions = response;
 	conn->answered = false;
 	return kc_log_in(conn, deadline, err);
+}
+
+int kc_versions_fallback(const struct kc_conn *conn)
+{
+	return conn->versions_below - 1;
 }
 
 bool kc_versions_were_malformed(const struct kc_conn *conn)

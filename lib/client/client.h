@@ -40,6 +40,11 @@ enum kc_fate kc_wait_close(struct kc_conn *conn, int64_t deadline);
  * offers, then 0 (KIP-511). A second call asks again. At its end the first call logs in, if the connection has a
  * login (login.h). */
 int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err);
+/* The older version of ApiVersions that kc_dial() has fallen back to, or -1. */
+int kc_versions_fallback(const struct kc_conn *conn);
+#define KC_VERSIONS_FALLBACK \
+	"The broker closed the connection on a newer ApiVersions request instead of rejecting it, so version %d " \
+	"is used."
 /* True if the peer's UNSUPPORTED_VERSION response could not be decoded, so that kc_negotiate() fell back to v0. */
 bool kc_versions_were_malformed(const struct kc_conn *conn);
 /* The answer, struct kw_ApiVersionsResponse, valid until the next kc_negotiate; NULL before the first that

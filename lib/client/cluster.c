@@ -1,10 +1,13 @@
 #include "lib/client/cluster.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "lib/client/conn.h"
 #include "lib/client/login.h"
+#include "lib/client/retry.h"
 #include "lib/client/route.h"
 #include "lib/client/silence.h"
 #include "lib/client/wait.h"
@@ -40,20 +43,36 @@ static int fail_memory(struct kt_err *err)
 
 /* ---- connections ---- */
 
+/* Some brokers close the connection on a version of ApiVersions that they do not know. librdkafka asks in version 3,
+ * and then in version 0. */
 int kc_dial(const char *host, int port, const char *client_id, const struct kc_login *login, int64_t deadline,
 	    struct kc_conn **out, struct kt_err *err)
 {
-	int rc = kc_connect(host, port, client_id, deadline, out, err);
+	static const int versions[] = {-1, 3, 0};
+	struct kt_err first = {0}, later = {0};
+	bool was_closed = true;
 
-	if (rc)
-		return rc;
-	kc_use_login(*out, login);
-	rc = kc_negotiate(*out, deadline, err);
-	if (rc) {
+	for (size_t i = 0; was_closed && i < sizeof versions / sizeof *versions; i++) {
+		int rc = kc_connect(host, port, client_id, deadline, out, err);
+
+		if (rc)
+			return rc;
+		kc_use_login(*out, login);
+		(*out)->versions_below = versions[i] + 1;
+		kt_err_init(&later);
+		rc = kc_negotiate(*out, deadline, &later);
+		if (rc == 0)
+			return 0;
+		if (!first.code || kc_api_versions(*out))
+			first = later;
+		was_closed = kc_is_connection_error(rc) && !kc_api_versions(*out);
 		kc_free(*out);
 		*out = NULL;
 	}
-	return rc;
+	if (err && !err->code)
+		*err = first;
+	errno = 0;
+	return first.code;
 }
 
 /* The link to an address, a new one if need be; NULL when memory runs out. */

@@ -1,5 +1,6 @@
 #include "loadgen/client/dial.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -10,10 +11,22 @@
 
 enum { API_METADATA = 3, FALLBACK_BROKERS = 16, AWAIT_SHARE_MS = 2000 };
 
+static void warn_of_fallback(const struct kc_conn *conn)
+{
+	static atomic_flag has_warned = ATOMIC_FLAG_INIT;
+
+	if (kc_versions_fallback(conn) >= 0 && !atomic_flag_test_and_set(&has_warned))
+		fprintf(stderr, "loadgen: warning: " KC_VERSIONS_FALLBACK "\n", kc_versions_fallback(conn));
+}
+
 int lg_dial_host(const char *host, int port, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 		 struct kt_err *err)
 {
-	return kc_dial(host, port, LG_CLIENT_ID, login, deadline, out, err);
+	int rc = kc_dial(host, port, LG_CLIENT_ID, login, deadline, out, err);
+
+	if (rc == 0)
+		warn_of_fallback(*out);
+	return rc;
 }
 
 int lg_dial_route(const char *bootstrap, const struct kc_login *login, struct kc_route route, int64_t deadline,
@@ -29,8 +42,10 @@ int lg_dial_route(const char *bootstrap, const struct kc_login *login, struct kc
 	if (rc == 0)
 		rc = out->node < 0 ? kc_cluster_any(cluster, deadline, &conn, err)
 				   : kc_cluster_node(cluster, out->node, deadline, &conn, err);
-	if (rc == 0)
+	if (rc == 0) {
+		warn_of_fallback(conn);
 		out->conn = kc_cluster_take(cluster, conn);
+	}
 	kc_cluster_free(cluster);
 	return rc;
 }
