@@ -59,7 +59,8 @@ static void splice_in(const struct source *source, const char *change, size_t fr
 	size_t tail = (size_t)old.n - to, size = from + n + tail;
 	uint8_t *p = kw_alloc(source->arena, size + 1);
 	struct cf_sample variant = {{p, (int32_t)size},
-				    kw_sprintf(source->arena, "%s (%s)", source->sample->origin, change)};
+				    kw_sprintf(source->arena, "%s (%s)", source->sample->origin, change),
+				    kw_sprintf(source->arena, "%s", change)};
 	struct kp_fault fault;
 
 	if (!p || !with || !variant.origin) {

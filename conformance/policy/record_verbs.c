@@ -6,6 +6,7 @@
 #include "conformance/policy/verbs.h"
 #include "conformance/run/result.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/new_topic.h"
 
 enum { NAME_SIZE = 250, DEFAULT_PARTITIONS = 2 };
 
@@ -15,8 +16,9 @@ static int create_on(struct cf_run *run, int leader, const char *name, json_t *c
 	const struct cf_target *target = run->target;
 	struct cf_target placed = *target;
 	int partitions = run->instance->cas->rule->all->partitions;
-	json_t *spec =
-		json_pack("{s:i, s:b}", "partitions", partitions ? partitions : DEFAULT_PARTITIONS, "orFewer", true);
+	/* With one partition more than there are brokers, some broker leads two. */
+	int enough = cf_target_assigns(target) ? DEFAULT_PARTITIONS : target->brokers + 1;
+	json_t *spec = json_pack("{s:i, s:b}", "partitions", partitions ? partitions : enough, "orFewer", true);
 
 	/* Through a variable, so that a "$" in a value stands for itself. */
 	cf_run_set(run, "topicConfig", configs ? json_deep_copy(configs) : json_object());
@@ -61,6 +63,15 @@ static int led_by(json_t *leaders, json_int_t leader, size_t from)
 		if (json_integer_value(json_array_get(leaders, i)) == leader)
 			return (int)i;
 	return -1;
+}
+
+/* The first partition whose leader has a second one, or 0. */
+static int first_of_pair(json_t *leaders)
+{
+	for (size_t i = 0; i < json_array_size(leaders); i++)
+		if (led_by(leaders, json_integer_value(json_array_get(leaders, i)), i + 1) >= 0)
+			return (int)i;
+	return 0;
 }
 
 /* The sample that batches are built from: the first of an ordinary size, or else the smallest. An empty value would
@@ -146,6 +157,14 @@ static int enable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	return err->code;
 }
 
+/* What a baseline knows a sample by. It does not depend on the directory of the policy. */
+static const char *kind_of(const struct cf_sample *sample)
+{
+	const char *slash = strrchr(sample->origin, '/');
+
+	return sample->change ? sample->change : slash ? slash + 1 : sample->origin;
+}
+
 static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_rule *rule = run->instance->cas->rule;
@@ -163,6 +182,7 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 		if (cf_offer_run(&offer, alone, out, &last) != KT_ECORRUPT)
 			continue;
 		json_array_append_new(wrong, cf_clean_json(last.text));
+		cf_append_unique(cf_array_member(out->subject, "wrongKinds"), cf_clean_json(kind_of(&samples->v[i])));
 		kt_err_init(&last);
 		if (are_valid && out->kind == CF_KIND_LOST)
 			break; /* each further loss would take a client's patience to confirm */
@@ -223,11 +243,13 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	if (cf_flag(args, "eachBroker"))
 		return offer_on_each_broker(offer, args, out, err);
 	json_t *leaders = leaders_of(run, offer.logs->topic, err);
-	int leader = (int)json_integer_value(json_array_get(leaders, 0));
+
+	offer.logs->index = cf_at(args, "requests[0].second") ? first_of_pair(leaders) : 0;
+	int leader = (int)json_integer_value(json_array_get(leaders, (size_t)offer.logs->index));
 
 	if (cf_at(args, "requests[0].second")) {
 		offer.logs[CF_SECOND_LOG].topic = offer.logs->topic;
-		offer.logs[CF_SECOND_LOG].index = led_by(leaders, leader, 1);
+		offer.logs[CF_SECOND_LOG].index = led_by(leaders, leader, (size_t)offer.logs->index + 1);
 	}
 	json_decref(leaders);
 	snprintf(other, sizeof other, "%s-other", cf_text(run->vars, "run"));
@@ -238,7 +260,7 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		json_decref(leaders);
 	}
 	if (offer.logs[CF_SECOND_LOG].index < 0 || offer.logs[CF_OTHER_LOG].index < 0)
-		kt_fail(err, KT_EABSENT, "the case needs a second partition with the same leader as partition 0");
+		kt_fail(err, KT_EABSENT, "the case needs two partitions with the same leader");
 	if (!err->code)
 		cf_offer_run(&offer, args, out, err);
 	return end_offer(&offer, out, err);

@@ -75,7 +75,7 @@ static int load_samples(struct cf_samples *samples, const char *path, struct kw_
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 		if (loaded.v[i].n > MAX_SAMPLE_BYTES)
 			return kt_fail(err, KT_ELIMIT, "%s: the sample exceeds %d bytes", origin, MAX_SAMPLE_BYTES);
-		samples->v[samples->n++] = (struct cf_sample){loaded.v[i], origin};
+		samples->v[samples->n++] = (struct cf_sample){loaded.v[i], origin, NULL};
 	}
 	return 0;
 }

@@ -10,6 +10,7 @@ enum { CF_MAX_RULES = 100, CF_MAX_SAMPLES = 1000 };
 struct cf_sample {
 	struct kw_bytes value;
 	const char *origin; /* "valid.txt:3" */
+	const char *change; /* by which it was derived, such as "last byte cut"; or NULL */
 };
 
 struct cf_samples {

@@ -11,6 +11,7 @@
 
 struct tally {
 	int passed, judged, inconclusive, denied;
+	bool is_core_denied;
 	const struct cf_failure *worst;
 };
 
@@ -21,6 +22,7 @@ static void count_row(struct tally *tally, json_t *row, bool failed)
 	tally->judged += cf_verdict_judged(verdict);
 	tally->passed += cf_verdict_judged(verdict) && !failed;
 	tally->denied += cf_flag(row, "denied");
+	tally->is_core_denied |= cf_flag(row, "core") && (cf_flag(row, "denied") || cf_flag(row, "mayBeDenied"));
 	tally->inconclusive += verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
 }
 
@@ -94,9 +96,11 @@ static void grade(json_t *entry, const struct grading *grading)
 			count_row(&tally, row, false);
 	count_failures(&tally, workflow, grading, &obstacle);
 	rating = tally.worst ? tally.worst->rating : CF_TOLERABLE;
-	/* One failure proves a lower grade, but a few passes among many inconclusive cases do not prove `works`. */
+	/* One failure proves a lower grade. A few passes among many inconclusive cases do not prove `works`, and no
+	 * number of them does if the cluster denies what every application needs. */
 	if (strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0 ||
-	    (rating == CF_TOLERABLE && (tally.passed == 0 || tally.inconclusive > tally.passed)))
+	    (rating == CF_TOLERABLE &&
+	     (tally.passed == 0 || tally.inconclusive > tally.passed || tally.is_core_denied)))
 		rating = CF_UNRATED;
 	json_object_set_new(entry, "grade", rating == CF_UNRATED ? json_null() : json_string(cf_rating_words[rating]));
 	store(entry, &tally);
@@ -454,6 +458,7 @@ static void append_count(struct headline *headline, size_t count, const char *on
 static void add_workflows(struct headline *headline, json_t *result)
 {
 	size_t working = count_workflows(result, CF_WORKS), graded = count_workflows(result, CF_BROKEN), partly = 0, i;
+	const char *clients = find_member(result, "lockedOut") ? "with other clients " : "";
 	json_t *entry;
 
 	for (enum cf_rating rating = CF_FAILS; rating < CF_UNRATED; rating++)
@@ -463,10 +468,13 @@ static void add_workflows(struct headline *headline, json_t *result)
 			  strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0;
 	if (graded == 0)
 		add(headline, "no workflow was tested");
+	else if (partly == graded)
+		add(headline, "%s%zu %s partly tested", clients, partly,
+		    partly == 1 ? "workflow was" : "workflows were");
 	else
-		add(headline, "%s%zu of %zu workflows work",
-		    find_member(result, "lockedOut") ? "with other clients " : "", working, graded);
-	append_count(headline, partly, "of them only partly tested", "of them only partly tested");
+		add(headline, "%s%zu of %zu workflows work", clients, working, graded);
+	append_count(headline, partly < graded ? partly : 0, "of them only partly tested",
+		     "of them only partly tested");
 	append_count(headline, count_workflows(result, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
 	append_count(headline, count_workflows(result, cf_rating_words[CF_UNSAFE]), "is unsafe", "are unsafe");
 	append_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "fails", "fail");

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "conformance/run/workflows.h"
+
 const char *const cf_family_columns[] = {"pass", "lenient", "fail", "xfail", "inconclusive", "not tested", NULL};
 
 const char *cf_harm_title(enum cf_harm harm)
@@ -72,15 +74,19 @@ const char *cf_counts_text(json_t *result, char text[CF_COUNTS_SIZE])
 json_t *cf_coverage_warning(json_t *result)
 {
 	json_t *workflows = json_object_get(result, "workflows"), *workflow;
-	size_t untested = 0, i;
+	size_t untested = 0, partly = 0, i;
 
-	json_array_foreach (workflows, i, workflow)
-		untested += is(workflow, "status", CF_UNTESTED) || is(workflow, "status", CF_NOT_OFFERED);
-	if (2 * untested <= json_array_size(workflows) || json_object_get(result, "policy"))
+	json_array_foreach (workflows, i, workflow) {
+		if (is(workflow, "status", CF_UNTESTED) && *cf_text(workflow, "grade"))
+			partly++;
+		else
+			untested += is(workflow, "status", CF_UNTESTED) || is(workflow, "status", CF_NOT_OFFERED);
+	}
+	if (2 * (untested + partly) <= json_array_size(workflows) || json_object_get(result, "policy"))
 		return NULL;
-	return json_sprintf("%zu of %zu workflows were not fully tested or are not supported by the broker, so "
-			    "this run does not show that applications work.",
-			    untested, json_array_size(workflows));
+	return json_sprintf("This run does not show that applications work: %zu workflows were not tested or are not "
+			    "offered%s.",
+			    untested, partly ? ", and others were tested only in part" : "");
 }
 
 json_t *cf_unchecked_line(json_t *result)
@@ -237,7 +243,7 @@ static void count_reason(json_t *reasons, const char *verdict, json_t *row)
 {
 	json_t *text = cf_row_kind(row) == CF_KIND_MISSING_VERSION
 			       ? json_sprintf("the broker does not list every version of %s", cf_text(row, "lacks"))
-			       : json_string(row ? cf_text(row, "reason") : "the run stopped early");
+			       : json_string(row ? cf_row_why_untested(row) : "the run stopped early");
 	const char *reason = text ? json_string_value(text) : "";
 
 	if (!json_object_get(reasons, reason))
@@ -298,6 +304,8 @@ json_t *cf_remarks(json_t *result)
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
 	add_remark(remarks, result, "knownBug", "knownBug", "KNOWN BUG, not counted as a failure, in case");
+	add_remark(remarks, result, "outdatedKind", "outdatedKind",
+		   "warning: the profile has an outdated kind for case");
 	add_remark(remarks, result, "retriedAfter", "retriedAfter",
 		   "because of a transient problem, kassay reran case");
 	add_remark(remarks, result, "unconfirmed", "unconfirmed",

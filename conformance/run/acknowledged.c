@@ -157,6 +157,7 @@ void cf_acknowledged_verify(struct cf_run *run, struct cf_judgement *j)
 
 		if (!is_dropped(run, batch, end))
 			continue;
+		j->former_kind = j->verdict == CF_FAIL ? j->kind : CF_KIND_NONE;
 		j->verdict = CF_FAIL;
 		j->kind = j->found_as = CF_KIND_LOST;
 		j->obstacle = CF_NO_OBSTACLE;

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/vars.h"
+
 #define FORMAT_MEMBER "baselineFormat"
 
 enum { FORMAT = 1 };
@@ -13,11 +15,41 @@ static json_int_t steps_run(json_t *row)
 	return (json_int_t)json_array_size(json_object_get(row, "steps"));
 }
 
+/* The kinds of a policy's samples that got a wrong verdict; NULL for other cases. */
+static json_t *wrong_samples(json_t *row)
+{
+	return cf_at(cf_row_decisive_step(row), "got.wrongKinds");
+}
+
+static bool has_new_sample(json_t *before, json_t *row)
+{
+	json_t *known = json_object_get(before, "samples"), *sample;
+	size_t i;
+
+	json_array_foreach (known ? wrong_samples(row) : NULL, i, sample)
+		if (!cf_contains(known, sample))
+			return true;
+	return false;
+}
+
+static bool has_new_harm(json_t *before, json_t *row)
+{
+	enum cf_kind was = cf_row_kind(before), is = cf_row_kind(row);
+
+	return was && was != is && (cf_kind_is_wrong_data(is) || is == CF_KIND_INVALID_CONFIG);
+}
+
 /* A case that fails earlier than before no longer gets through steps that passed. */
 static bool is_worse(json_t *before, json_t *row)
 {
 	return (cf_flag(row, "crashed") && !cf_flag(before, "crashed")) ||
-	       steps_run(row) < cf_integer(before, "steps", 0);
+	       steps_run(row) < cf_integer(before, "steps", 0) || has_new_harm(before, row) ||
+	       has_new_sample(before, row);
+}
+
+static bool is_failure(json_t *row)
+{
+	return cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL;
 }
 
 /* ---- files ---- */
@@ -44,9 +76,11 @@ static json_t *condense(json_t *result)
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
 		json_object_set_new(cases, cf_text(row, "id"),
-				    json_pack("{s:s, s:I, s:O*, s:o*}", "verdict", cf_text(row, "verdict"), "steps",
-					      steps_run(row), "origin", origin_of(result, row), "crashed",
-					      cf_flag(row, "crashed") ? json_true() : NULL));
+				    json_pack("{s:s, s:I, s:O*, s:o*, s:O*, s:O*}", "verdict", cf_text(row, "verdict"),
+					      "steps", steps_run(row), "origin", origin_of(result, row), "crashed",
+					      cf_flag(row, "crashed") ? json_true() : NULL, "kind",
+					      is_failure(row) ? json_object_get(row, "kind") : NULL, "samples",
+					      is_failure(row) ? wrong_samples(row) : NULL));
 	return json_pack("{s:i, s:I, s:s*, s:o}", FORMAT_MEMBER, FORMAT, "notRun",
 			 (json_int_t)json_array_size(json_object_get(result, "notRun")), "incomplete",
 			 cf_result_incomplete(result), "cases", cases);
@@ -115,6 +149,17 @@ static int check_condensed(struct kt_json *doc, struct kt_err *err)
 	return err->code;
 }
 
+static bool lacks_kinds(json_t *cases)
+{
+	const char *id;
+	json_t *entry;
+
+	json_object_foreach (cases, id, entry)
+		if (is_failure(entry) && !json_object_get(entry, "kind"))
+			return true;
+	return false;
+}
+
 json_t *cf_baseline_load(const char *file, struct kt_err *warning, struct kt_err *err)
 {
 	json_t *baseline = NULL, *cases;
@@ -135,6 +180,11 @@ json_t *cf_baseline_load(const char *file, struct kt_err *warning, struct kt_err
 	else if (*cf_text(baseline, "incomplete"))
 		kt_fail(warning, KT_EUSAGE, "warning: the baseline %s is incomplete. %s", file,
 			cf_text(baseline, "incomplete"));
+	else if (lacks_kinds(json_object_get(baseline, "cases")))
+		kt_fail(warning, KT_EUSAGE,
+			"warning: the baseline %s does not say how its cases failed, so one that now shows wrong data "
+			"still counts as known; save the baseline again",
+			file);
 	cases = json_incref(json_object_get(baseline, "cases"));
 	json_decref(baseline);
 	return cases;
@@ -201,7 +251,7 @@ bool cf_baseline_covers(json_t *baseline, const struct cf_items *items)
 static const char *change(json_t *before, json_t *row)
 {
 	enum cf_verdict was = cf_row_verdict(before), is = cf_row_verdict(row);
-	bool failed = was == CF_FAIL || was == CF_XFAIL;
+	bool failed = is_failure(before);
 
 	if (is == CF_FAIL)
 		return failed && !is_worse(before, row) ? "known" : "new";

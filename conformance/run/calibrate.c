@@ -14,6 +14,7 @@
 #include "conformance/run/runner.h"
 #include "conformance/run/topics.h"
 #include "conformance/target/new_topic.h"
+#include "lib/client/wait.h"
 
 /* Not a usual value of num.partitions. */
 enum { SCRATCH_PARTITIONS = 2 };
@@ -174,19 +175,19 @@ static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_e
 		read_defaults(target, topic, err);
 	else if (err->code == KT_ETIMEOUT)
 		cf_append_unique(run.topics, json_string(topic));
-	if (!is_single && json_array_size(run.topics) > 0 && has_other_partitions(&run, topic)) {
-		target->ignores_assignments = true;
-		fputs("conformance: a test topic did not get the requested partitions, so set-up assigns no replicas\n",
-		      stderr);
-	}
+	if (!is_single && json_array_size(run.topics) > 0 && has_other_partitions(&run, topic))
+		cf_target_stop_assigning(target, "partitions");
 	json_decref(spec);
 	*failed_api = run.setup_api;
+	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
+
 	cf_run_undo(&run, failure, sizeof failure);
 	target->keeps_topics = *failure && cannot_delete(target, run.undo_error);
 	cf_leftovers_sweep(target, name, &unswept);
 	if (!*failure && !err->code)
 		json_object_set_new(target->settings, "delete.topic.enable", json_string("true"));
 	cf_run_fini(&run);
+	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 	return err->code;
 }
 
@@ -195,12 +196,15 @@ static int calibrate_with_fallback(struct cf_target *target, struct kt_err *err)
 {
 	int changes = target->limits->ceiling_changes, first, second;
 
+	if (kc_thread_is_cancelled())
+		return 0;
 	if (calibrate_once(target, &first, err) != KT_ETIMEOUT && err->code != KT_ECLOSED)
 		return err->code;
-	if (changes != target->limits->ceiling_changes)
+	if (changes != target->limits->ceiling_changes || kc_thread_is_cancelled())
 		return err->code;
 	kt_err_init(err);
-	if (calibrate_once(target, &second, err) == 0 || !first || first != second || !cf_target_is_alive(target))
+	if (calibrate_once(target, &second, err) == 0 || !first || first != second || kc_thread_is_cancelled() ||
+	    !cf_target_is_alive(target))
 		return err->code;
 	if (first == KW_API_CreateTopics)
 		snprintf(target->create_failure, sizeof target->create_failure, "%.299s", err->text);
@@ -223,12 +227,14 @@ int cf_calibrate(struct cf_target *target, struct cf_profile *profile, struct kt
 {
 	int changes;
 
+	cf_limits_heed_signals(target->limits);
 	do {
 		changes = target->limits->ceiling_changes;
 		kt_err_init(err);
 		cf_creation_learn(target, profile);
 		calibrate_with_fallback(target, err);
 	} while (changes != target->limits->ceiling_changes);
+	kc_cancel_waits_if(NULL, NULL);
 	fit_min_isr(target, profile);
 	return err->code;
 }

@@ -9,8 +9,9 @@
 #include "conformance/run/leftovers.h"
 #include "conformance/target/new_topic.h"
 #include "lib/client/retry.h"
+#include "lib/client/wait.h"
 
-enum { NO_RESPONSE = INT32_MIN };
+enum { NO_RESPONSE = INT32_MIN, CONTROLLER_TRIES = 2, ELECTION_MS = 1000 };
 
 bool cf_is_vague_denial(int error)
 {
@@ -85,11 +86,41 @@ static int denial_of(struct trials *trials, struct cf_new_topic topic)
 	return is_final(error) && try_topic(trials, topic) == error ? error : 0;
 }
 
+/* Some brokers serve admin requests only at the controller that Metadata names, so that one is tested. A single
+ * NOT_CONTROLLER may come from an election. Returns the error code of a plain topic. */
+static int try_at_controller(struct trials *trials)
+{
+	struct cf_target *target = trials->target;
+	char path[64];
+
+	snprintf(path, sizeof path, "brokers[nodeId=%lld]", cf_integer(target->metadata, "controllerId", -1));
+	json_t *controller = cf_at(target->metadata, path);
+	int id = (int)cf_integer(controller, "nodeId", target->broker_id), error = KW_ERR_NOT_CONTROLLER;
+
+	trials->link.seeks_controller = id != target->broker_id;
+	for (int i = 0; i < CONTROLLER_TRIES && error == KW_ERR_NOT_CONTROLLER; i++) {
+		if (i > 0)
+			kc_wait(-1, 0, kc_now_ms() + ELECTION_MS);
+		error = try_topic(trials, (struct cf_new_topic){0});
+	}
+	trials->link.seeks_controller = false;
+	if (error != KW_ERR_NOT_CONTROLLER || id == target->broker_id ||
+	    cf_node_address(controller, target->host, &target->port, &(struct kt_err){0}))
+		return error;
+	cf_target_note(target,
+		       "Broker %d was tested, because it is the controller and broker %d serves no admin requests.", id,
+		       target->broker_id);
+	target->broker_id = id;
+	cf_link_close(&trials->link);
+	trials->link = cf_target_patient_broker(target);
+	return try_topic(trials, (struct cf_new_topic){0});
+}
+
 /* Returns whether any topic could be created. */
 static bool learn_factor(struct trials *trials, struct cf_profile *profile)
 {
 	static const int factors[] = {1, 3, 2, CF_DEFAULT_FACTOR, 4, 5};
-	int error = try_topic(trials, (struct cf_new_topic){0});
+	int error = try_at_controller(trials);
 
 	if (profile->replication_factor || !is_final(error))
 		return !error;

@@ -261,10 +261,14 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		cf_row_set_kind(result, j->kind);
 	if (j->verdict == CF_UNSUPPORTED && (j->kind == CF_KIND_MISSING_ACL || j->is_limited))
 		json_object_set_new(result, "denied", json_true());
+	if (j->obstacle == CF_OBSTACLE_UNCLEAR_DENIAL || j->obstacle == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL)
+		json_object_set_new(result, "mayBeDenied", json_true());
 	if (*j->field)
 		json_object_set_new(result, j->verdict == CF_UNSUPPORTED ? "lacks" : "field", cf_clean_json(j->field));
 	if (j->error)
 		json_object_set_new(result, "errorCode", json_integer(j->error));
+	if (j->former_kind == CF_KIND_INVALID_RECORDS)
+		json_object_set_new(result, "formerKind", json_string(cf_kinds[j->former_kind].code));
 	if (j->completed && j->verdict == CF_FAIL)
 		json_object_set_new(result, "completed", json_true());
 	if (*j->when)

@@ -268,7 +268,7 @@ static enum cf_obstacle find_wrong_leader(const struct scene *scene)
 	else if (run->target->limits && cf_is_vague_denial(run->target->limits->assignment_error))
 		obstacle = CF_OBSTACLE_UNCLEAR_DENIAL;
 	return because(scene->j, obstacle,
-		       "the case needs the tested broker to lead its partitions, but the cluster does not allow "
+		       "the case needs the tested broker to lead its partitions, but the cluster refuses or ignores "
 		       "replica assignments");
 }
 

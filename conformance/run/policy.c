@@ -152,12 +152,20 @@ static long step_of(const char *reason)
 	return has_prefix(reason, "step ") ? strtol(reason + strlen("step "), NULL, 10) : 0;
 }
 
+/* Before the kit read the log back, it took an acknowledged batch that was dropped for an accepted one. */
+static bool expects_former_kind(json_t *row, const struct cf_expected_failure *failure)
+{
+	return failure->kind == CF_KIND_INVALID_RECORDS && cf_row_kind(row) == CF_KIND_LOST &&
+	       cf_kind_find(cf_text(row, "formerKind")) == failure->kind;
+}
+
 bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure)
 {
 	if (expects_other_wording(failure) && step_of(failure->message))
 		return cf_row_kind(row) == CF_KIND_WRONG_VALUE &&
 		       step_of(cf_text(row, "reason")) >= step_of(failure->message);
-	return (!failure->kind || failure->kind == cf_row_kind(row)) && begins_with(cf_text(row, "reason"), failure);
+	return (!failure->kind || failure->kind == cf_row_kind(row) || expects_former_kind(row, failure)) &&
+	       begins_with(cf_text(row, "reason"), failure);
 }
 
 static void __attribute__((format(printf, 3, 4))) say(json_t *row, enum cf_verdict verdict, const char *fmt, ...)
@@ -194,6 +202,10 @@ static bool expect_failure(json_t *row, const struct cf_expected_failure *failur
 
 	if (verdict == CF_FAIL && cf_policy_is_failure(row, failure)) {
 		say(row, CF_XFAIL, "%s (%s)", cf_text(row, "reason"), failure->why);
+		if (expects_former_kind(row, failure))
+			json_object_set_new(row, "outdatedKind",
+					    json_sprintf("change \"%s\" to \"%s\"", cf_kinds[failure->kind].code,
+							 cf_text(row, "kind")));
 		if (failure->known_bug)
 			json_object_set_new(row, "knownBug", json_string(failure->why));
 		return true;

@@ -1,6 +1,7 @@
 /* Topics of a case: made before its steps, taken away afterwards. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/run/topics.h"
 #include "conformance/run/route.h"
@@ -120,7 +121,7 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 	return err->code;
 }
 
-/* *led: how many of its partitions, from the first one on, are known to have one leader. */
+/* *led: how many of its partitions were assigned to the tested broker. */
 static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, int *led, struct kt_err *err)
 {
 	json_t *configs = configs_of(spec, pins, run, err);
@@ -129,9 +130,12 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 	bool assign = cf_target_assigns(run->target);
 	struct kt_err first = {0};
 
+	/* A cluster that spreads partitions evenly then gives each broker two. */
+	if (!assign && partitions > 1 && cf_flag(spec, "together"))
+		partitions = MAX(partitions, 2 * run->target->brokers);
 	run->setup_is_plain = partitions == 1 && json_array_size(run->topics) == 0 &&
 			      !json_object_get(spec, "configs") && !json_object_get(spec, "optionalConfigs");
-	*led = assign ? partitions : 1;
+	*led = assign ? partitions : 0;
 	if (configs && create_once(run, name, configs, partitions, assign, &first)) {
 		if (first.code == KT_EABSENT && (*run->target->create_failure || !unknown_config(run->target, configs)))
 			auto_create(run, name, configs, cf_flag(spec, "orFewer") ? 1 : partitions, err);
@@ -139,7 +143,7 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 			*err = first; /* calibration has shown that the assignment is not the cause */
 		else
 			create_once(run, name, configs, partitions, false, err);
-		*led = 1;
+		*led = 0;
 	}
 	json_decref(configs);
 	return err->code;
@@ -184,8 +188,26 @@ json_t *cf_topic_metadata(struct cf_run *run, const char *name, struct kt_err *e
 	return response;
 }
 
+/* Notices a broker that has accepted the set-up's assignment and ignored it. Returns whether it has. */
+static bool check_assignment(const struct cf_run *run, json_t *metadata)
+{
+	json_t *partition;
+	size_t i;
+
+	json_array_foreach(cf_at(metadata, "topics[0].partitions"), i, partition) {
+		json_t *first = cf_at(partition, "replicaNodes[0]");
+
+		if (run->target->brokers > 1 && first && json_integer_value(first) != run->target->broker_id &&
+		    cf_integer(partition, "leaderId", -1) != run->target->broker_id) {
+			cf_target_stop_assigning(run->target, "replicas");
+			return true;
+		}
+	}
+	return false;
+}
+
 /* Returns false if Metadata reports the topic as unknown. */
-static bool learn_id(struct cf_run *run, const char *name)
+static bool learn_id(struct cf_run *run, const char *name, bool is_assigned)
 {
 	bool is_unknown;
 	struct kt_err err = {0};
@@ -198,6 +220,8 @@ static bool learn_id(struct cf_run *run, const char *name)
 	if (!run->step)
 		json_array_foreach(cf_at(answer, "topics[0].partitions"), i, partition)
 			cf_append_unique(run->leaders, json_integer(cf_integer(partition, "leaderId", -1)));
+	if (is_assigned)
+		check_assignment(run, answer);
 	is_unknown = cf_error_code(cf_at(answer, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	json_decref(answer);
 	return !is_unknown;
@@ -205,7 +229,7 @@ static bool learn_id(struct cf_run *run, const char *name)
 
 void cf_topic_learn_id(struct cf_run *run, const char *name)
 {
-	learn_id(run, name);
+	learn_id(run, name, false);
 }
 
 void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
@@ -218,24 +242,36 @@ void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
 	}
 }
 
-static int await(struct cf_run *run, const char *name, int partitions, struct kt_err *err)
+static bool has_other_leaders(struct cf_run *run, const char *name)
+{
+	json_t *metadata = cf_topic_metadata(run, name, &(struct kt_err){0});
+	bool is_ignored = check_assignment(run, metadata);
+
+	json_decref(metadata);
+	return is_ignored;
+}
+
+/* `assigned` is the number of partitions that were assigned to the tested broker. */
+static int await(struct cf_run *run, const char *name, int assigned, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + cf_profile_wait(run->target->profile, READY_WAIT);
 	struct kt_err why = {0};
 
 	run->met = (struct cf_sighting){0};
-	while (!serves(run, name, partitions, &why)) {
+	while (!serves(run, name, MAX(assigned, 1), &why)) {
 		if (why.code == KT_EABSENT || cf_is_denied(run))
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
 		if (!cf_retry_until(deadline) || why.code == KT_ECORRUPT ||
 		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
 			return kt_fail(err, KT_ETIMEOUT, "cannot confirm that topic %s has an available leader: %s",
 				       name, why.text);
+		if (assigned > 1 && why.code == KT_EPEER && run->target->brokers > 1 && has_other_leaders(run, name))
+			assigned = 0;
 		kt_err_init(&why);
 	}
 	/* With ZooKeeper, the leader may serve a topic that the other APIs do not know yet. */
 	deadline = kc_now_ms() + run->target->profile->timeout;
-	while (!learn_id(run, name) && cf_retry_until(deadline))
+	while (!learn_id(run, name, assigned > 0) && cf_retry_until(deadline))
 		continue;
 	return 0;
 }
@@ -266,7 +302,7 @@ int cf_topics_await(struct cf_run *run, struct kt_err *err)
 	json_t *spec;
 
 	json_object_foreach(run->instance->cas->topics, variable, spec)
-		if (await(run, cf_text(run->vars, variable), 1, err))
+		if (await(run, cf_text(run->vars, variable), 0, err))
 			break;
 	return err->code;
 }
@@ -310,6 +346,28 @@ static bool misses_tested_broker(const struct cf_run *run)
 	return false;
 }
 
+/* Whether a topic has another leader than the case's earlier ones, of which there were `known`. */
+static bool is_apart(const struct cf_run *run, json_t *spec, size_t known)
+{
+	return cf_flag(spec, "together") && known > 0 && json_array_size(run->leaders) > known;
+}
+
+/* The first partition after partition 0 that has the same leader, or else 1. */
+static json_int_t second_partition(struct cf_run *run, const char *name)
+{
+	json_t *metadata = cf_target_assigns(run->target) ? NULL : cf_topic_metadata(run, name, &(struct kt_err){0});
+	json_t *leader = cf_at(metadata, "topics[0].partitions[partitionIndex=0].leaderId"), *partition;
+	json_int_t second = INT32_MAX;
+	size_t i;
+
+	json_array_foreach(cf_at(metadata, "topics[0].partitions"), i, partition)
+		if (cf_integer(partition, "partitionIndex", 0) > 0 &&
+		    json_equal(json_object_get(partition, "leaderId"), leader))
+			second = MIN(second, cf_integer(partition, "partitionIndex", 0));
+	json_decref(metadata);
+	return second == INT32_MAX ? 1 : second;
+}
+
 /* Creates the topic of a variable. If the case needs another leader, it tries further names. The misplaced topics stay
  * until then, because a cluster that balances its load would otherwise choose the same broker again. */
 static int place(struct cf_run *run, const char *variable, json_t *spec, json_t *pins, struct kt_err *err)
@@ -317,6 +375,7 @@ static int place(struct cf_run *run, const char *variable, json_t *spec, json_t 
 	bool may_retry = cf_integer(spec, "partitions", 1) == 1 && !misses_tested_broker(run) &&
 			 !run->target->keeps_topics;
 	json_t *misplaced = json_array(), *response = NULL;
+	size_t known = json_array_size(run->leaders);
 	char name[200];
 
 	for (int attempt = 1;; attempt++) {
@@ -325,11 +384,11 @@ static int place(struct cf_run *run, const char *variable, json_t *spec, json_t 
 		if (run->target->steered && append_roles(run, spec, name, sizeof name, err))
 			break;
 		cf_run_set(run, variable, json_string(name));
-		if (cf_topic_create(run, name, spec, pins, err) || !may_retry || !misses_tested_broker(run) ||
-		    attempt == PLACEMENT_TRIES)
+		if (cf_topic_create(run, name, spec, pins, err) || !may_retry ||
+		    !(misses_tested_broker(run) || is_apart(run, spec, known)) || attempt == PLACEMENT_TRIES)
 			break;
 		json_array_append_new(misplaced, json_string(name));
-		json_array_clear(run->leaders);
+		json_array_remove(run->leaders, known);
 	}
 	if (json_array_size(misplaced) > 0 && !err->code)
 		cf_link_call(cf_run_lookup(run), KW_API_DeleteTopics, CF_LATEST,
@@ -356,6 +415,9 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err)
 		id = cf_text(run->topic_ids, cf_text(run->vars, variable));
 		snprintf(id_variable, sizeof id_variable, "%s.id", variable);
 		cf_run_set(run, id_variable, json_string(*id ? id : KW_ZERO_UUID));
+		snprintf(id_variable, sizeof id_variable, "%s.second", variable);
+		if (cf_flag(spec, "together") && cf_integer(spec, "partitions", 1) > 1)
+			cf_run_set(run, id_variable, json_integer(second_partition(run, cf_text(run->vars, variable))));
 	}
 	run->misplaced = misses_tested_broker(run);
 	return err->code;

@@ -15,27 +15,37 @@ bool cf_row_breaks_workflow(json_t *row)
 					   cf_row_verdict(cf_row_decisive_step(row)) != CF_PASS_LENIENT);
 }
 
+#define NO_VALIDATORS "no support for record validator plugins (a proposed feature) was detected"
+#define NO_OBSERVERS "no support for request observer plugins (a proposed feature) was detected"
+#define NO_UPGRADE_CHECKS "no support for checking configs before an upgrade (a proposed feature) was detected"
+
+/* What a user can do about a missing capability. Those with the same text are reported together. */
+static const char *const remedies[CF_NCAPABILITIES] = {
+	[CF_CAN_VALIDATORS] = NO_VALIDATORS,
+	[CF_CAN_TOPIC_VALIDATORS] = NO_VALIDATORS,
+	[CF_CAN_OBSERVER] = NO_OBSERVERS,
+	[CF_CAN_DYNAMIC_OBSERVER] = "the broker cannot change its request observer plugin while it runs",
+	[CF_CAN_OBSERVATIONS] = "the output file of the request observer plugin is not known; set \"observations\" in "
+				"the --profile file",
+	[CF_CAN_MV_CONFIG] = NO_UPGRADE_CHECKS,
+	[CF_CAN_MV_TOPIC_CONFIG] = NO_UPGRADE_CHECKS,
+	[CF_CAN_MV_SYNONYM] = NO_UPGRADE_CHECKS,
+	[CF_CAN_BROKERS] = "the cluster has only one broker; test a cluster of two or more",
+	[CF_CAN_UNPRIVILEGED] = "no user without ACLs is configured; give one with --unprivileged-config",
+	[CF_CAN_CONTROL] = "only a fakebroker can run these cases, because they use its control API",
+};
+
 const char *cf_row_why_untested(json_t *row)
 {
 	const char *reason = cf_text(row, "reason"), *lacks = cf_text(row, "lacks");
+	enum cf_capability capability = cf_capability_find(lacks);
 	size_t label = strcspn(lacks, ":");
 
-	switch (cf_capability_find(lacks)) {
-	case CF_CAN_VALIDATORS:
-	case CF_CAN_TOPIC_VALIDATORS:
-		return "no support for record validator plugins (a proposed feature) was detected";
-	case CF_CAN_OBSERVER:
-		return "no support for request observer plugins (a proposed feature) was detected";
-	case CF_CAN_MV_CONFIG:
-	case CF_CAN_MV_TOPIC_CONFIG:
-		return "no support for checking configs before an upgrade (a proposed feature) was detected";
-	case CF_CAN_UNPRIVILEGED:
-		return "no user without ACLs is configured; give one with --unprivileged-config";
-	default: /* A reason begins with the name of the need, which means something only to authors of cases. */
-		return label && strncmp(reason, lacks, label) == 0 && strncmp(reason + label, ": ", 2) == 0
-			       ? reason + label + 2
-			       : reason;
-	}
+	if (capability < CF_NCAPABILITIES && remedies[capability])
+		return remedies[capability];
+	/* A reason begins with the name of the need, which means something only to authors of cases. */
+	return label && strncmp(reason, lacks, label) == 0 && strncmp(reason + label, ": ", 2) == 0 ? reason + label + 2
+												    : reason;
 }
 
 /* The following functions return the reason for a status as a new string, or NULL if the status does not apply. */

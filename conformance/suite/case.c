@@ -179,7 +179,7 @@ static int read_topics(struct cf_case *cas, struct kt_obj *obj)
 	struct kt_obj topics, topic, configs;
 	const char *name, *config, *value;
 	int partitions;
-	bool fewer;
+	bool fewer, together;
 
 	if (!kt_obj_object(obj, "topics", &topics))
 		return obj->err->code;
@@ -189,6 +189,7 @@ static int read_topics(struct cf_case *cas, struct kt_obj *obj)
 			break;
 		kt_obj_int(&topic, "partitions", 1, 100, &partitions);
 		kt_obj_bool(&topic, "orFewer", &fewer);
+		kt_obj_bool(&topic, "together", &together);
 		kt_obj_object(&topic, "configs", &configs);
 		while (kt_obj_each(&configs, &config))
 			kt_obj_config(&configs, config, &value);

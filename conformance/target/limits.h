@@ -1,5 +1,5 @@
 /* The limits of a target that a run discovers and adapts to. All links to the target's brokers share them. Only the
- * members for the quota may change while cases run concurrently. Every function accepts NULL for no limits. */
+ * atomic members may change while cases run concurrently. Every function accepts NULL for no limits. */
 #ifndef KASSAY_CONFORMANCE_LIMITS_H
 #define KASSAY_CONFORMANCE_LIMITS_H
 
@@ -13,16 +13,17 @@
 enum { CF_CLIENT_PATIENCE = 6 };
 
 struct cf_limits {
-	bool patient;		     /* new links wait CF_CLIENT_PATIENCE timeouts for a response */
-	int factor_error;	     /* of CreateTopics with one replica, or 0 */
-	int assignment_error;	     /* with a manual assignment */
-	int config_error;	     /* without --topic-config */
-	json_t *unreadable;	     /* API name -> {"step": the first unreadable exchange, "ceiling": a version} */
-	json_t *peers;		     /* Metadata's other brokers that were up when the run began, or NULL */
-	bool learns_versions;	     /* an unreadable response lowers the ceiling of its API */
-	int ceiling_changes;	     /* set-up is repeated until this stops growing */
-	pthread_mutex_t quota_queue; /* held while a topic is created or deleted, if has_quota */
-	atomic_bool has_quota;	     /* a mutation quota has rejected a request */
+	bool patient;			 /* new links wait CF_CLIENT_PATIENCE timeouts for a response */
+	int factor_error;		 /* of CreateTopics with one replica, or 0 */
+	int assignment_error;		 /* with a manual assignment */
+	atomic_bool ignores_assignments; /* CreateTopics accepts one, but creates other partitions or replicas */
+	int config_error;		 /* without --topic-config */
+	json_t *unreadable;		 /* API name -> {"step": the first unreadable exchange, "ceiling": a version} */
+	json_t *peers;			 /* Metadata's other brokers that were up when the run began, or NULL */
+	bool learns_versions;		 /* an unreadable response lowers the ceiling of its API */
+	int ceiling_changes;		 /* set-up is repeated until this stops growing */
+	pthread_mutex_t quota_queue;	 /* held while a topic is created or deleted, if has_quota */
+	atomic_bool has_quota;		 /* a mutation quota has rejected a request */
 	atomic_llong futile_ms[3]; /* of each API with a quota: the longest wait in vain since a request last passed */
 	int64_t quota_wait_ms;	   /* for which set-up and undo wait in that queue; twice as long if patient */
 	const volatile int *stop;  /* set by a signal handler; may be NULL */

@@ -9,7 +9,7 @@
 #include "conformance/target/negotiate.h"
 #include "conformance/target/trail.h"
 #include "conformance/target/resend.h"
-#include "lib/client/login.h"
+#include "lib/client/cluster.h"
 #include "lib/text/base64.h"
 #include "lib/wire/edit.h"
 
@@ -67,18 +67,12 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 	if (link->conn && kc_fate(link->conn) == KC_OPEN)
 		return renew_session(link, err);
 	cf_link_close(link);
-	if (kc_connect(link->host, link->port, CLIENT_ID, deadline, &link->conn, err)) {
+	link->sent_at = kc_now_ms();
+	if (kc_dial(link->host, link->port, CLIENT_ID, link->login, deadline, &link->conn, err)) {
 		link->was_refused = errno == ECONNREFUSED;
 		if (link->was_refused)
 			cf_trail_note_refusal(link->host, link->port);
-		cf_trail_note_wait(link, err->code);
-		return err->code;
-	}
-	link->sent_at = kc_now_ms();
-	kc_use_login(link->conn, link->login);
-	if (kc_negotiate(link->conn, deadline, err)) {
 		blame(API_VERSIONS, -1, err);
-		cf_link_close(link);
 	}
 	cf_trail_note_wait(link, err->code);
 	return err->code;
@@ -456,6 +450,11 @@ static int ask_within_quota(struct cf_link *link, const struct cf_port *port, js
 	return err->code;
 }
 
+static bool is_not_controller(int code)
+{
+	return code == KW_ERR_NOT_CONTROLLER;
+}
+
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
 {
 	int64_t deadline = cf_resend_deadline(link->timeout);
@@ -468,6 +467,7 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 	*response = NULL;
 	while (ported && ask_within_quota(link, &port, ported, response, err) == 0 &&
 	       !(link->limits && cf_changes_topics(api) && cf_is_over_quota(*response)) &&
+	       !(link->seeks_controller && cf_find_error(*response, is_not_controller)) &&
 	       cf_retry_call(*response, deadline))
 		json_decref(*response);
 	if (*response)

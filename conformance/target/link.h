@@ -40,6 +40,7 @@ struct cf_link {
 	struct cf_due due;       /* what is still to come on it */
 	bool stranger;           /* its requests are meant to be denied */
 	bool before_login;       /* the broker awaits a SASL exchange, so no request can test the connection */
+	bool seeks_controller;   /* cf_link_call() returns NOT_CONTROLLER at once */
 	bool was_refused;        /* the last failure to connect was because nothing listens there */
 	bool unasked;            /* a frame came on it that answers nothing that was sent */
 	const struct cf_watcher *watcher;   /* or NULL */

@@ -1,5 +1,7 @@
 #include "conformance/target/new_topic.h"
 
+#include <stdio.h>
+
 enum { CREATE_TIMEOUT_MS = 10000 };
 
 int cf_target_factor(const struct cf_target *target)
@@ -9,7 +11,15 @@ int cf_target_factor(const struct cf_target *target)
 
 bool cf_target_assigns(const struct cf_target *target)
 {
-	return !target->ignores_assignments && !(target->limits && target->limits->assignment_error);
+	return !target->limits || (!target->limits->ignores_assignments && !target->limits->assignment_error);
+}
+
+void cf_target_stop_assigning(const struct cf_target *target, const char *what)
+{
+	if (target->limits && !atomic_exchange(&target->limits->ignores_assignments, true))
+		fprintf(stderr,
+			"conformance: a test topic did not get the requested %s, so set-up assigns no replicas\n",
+			what);
 }
 
 static json_t *replicas(const struct cf_target *target, int factor)

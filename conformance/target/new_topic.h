@@ -20,6 +20,8 @@ struct cf_new_topic {
 int cf_target_factor(const struct cf_target *target);
 /* Whether the cluster accepts and applies manual assignments. */
 bool cf_target_assigns(const struct cf_target *target);
+/* For a broker that has ignored an assignment. `what` names the difference in a warning, which is printed once. */
+void cf_target_stop_assigning(const struct cf_target *target, const char *what);
 /* Returns a new body. */
 json_t *cf_new_topic_request(const struct cf_target *target, const struct cf_new_topic *topic);
 /* Asks whether a topic with one more config could be created. Returns a new response, or NULL with err. */

@@ -101,7 +101,9 @@ static int refuse_controller(const struct cf_target *target, struct kt_err *err)
 
 static int ask_versions(struct cf_link *link, json_t **apis, struct kt_err *err)
 {
-	return cf_link_call(link, KW_API_ApiVersions, CF_LATEST,
+	if (cf_link_open(link, err))
+		return err->code;
+	return cf_link_call(link, KW_API_ApiVersions, kc_versions_fallback(link->conn),
 			    json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion",
 				      KASSAY_VERSION), apis, err);
 }
@@ -120,6 +122,8 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 			     &target->metadata, err) ||
 	    choose_broker(target, err))
 		goto out;
+	if (link.conn && kc_versions_fallback(link.conn) >= 0)
+		cf_target_note(target, KC_VERSIONS_FALLBACK, kc_versions_fallback(link.conn));
 	target->distance_ms = cf_link_distance(&link);
 	target->cluster_id = cf_text(target->metadata, "clusterId");
 	cf_feature(target->apis, "metadata.version", &target->min_level, &target->max_level, &target->level);

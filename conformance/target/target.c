@@ -28,6 +28,18 @@ int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_e
 	return 0;
 }
 
+void cf_target_note(struct cf_target *target, const char *format, ...)
+{
+	size_t used = strlen(target->note);
+	va_list ap;
+
+	if (used > 0 && used + 1 < sizeof target->note)
+		target->note[used++] = ' ';
+	va_start(ap, format);
+	vsnprintf(target->note + used, sizeof target->note - used, format, ap);
+	va_end(ap);
+}
+
 static int response_timeout(const struct cf_target *target)
 {
 	const struct cf_profile *profile = target->profile;

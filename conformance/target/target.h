@@ -41,7 +41,6 @@ struct cf_target {
 	bool owns_restart;               /* the profile has a restart command and names no other broker */
 	char create_failure[300];        /* why CreateTopics is of no use, so that topics are auto-created; or "" */
 	bool lookup_fails;               /* ListOffsets fails on a new topic, so Metadata must show that it is ready */
-	bool ignores_assignments;        /* CreateTopics accepts a manual assignment, but creates other partitions */
 	bool keeps_topics;               /* topics cannot be deleted */
 	bool settings_denied;            /* an ACL hides the broker's configs */
 	json_t *settings;                /* name -> text: broker configs, topic defaults, feature levels; owned */
@@ -62,6 +61,9 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
  * flag creates topics whose names begin with `stem`; the caller deletes them. */
 void cf_target_try_topic_configs(struct cf_target *target, const char *stem);
 void cf_target_fini(struct cf_target *target);
+
+/* Adds a sentence to target->note. */
+__attribute__((format(printf, 2, 3))) void cf_target_note(struct cf_target *target, const char *format, ...);
 
 /* Host and port of a node in an answer. KT_ENET when they are no address, such as a host that is no text. */
 int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_err *err);

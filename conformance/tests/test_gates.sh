@@ -40,7 +40,7 @@ expect 0 'a good broker' run --require group-admin,routing
 status 'all core cases passed' group-admin works
 status 'a workflow without cases' compaction untested
 says '^  group-admin +works +3/3$'
-says 'of 18 workflows were not fully tested or are not supported'
+says '^This run does not show that applications work: [0-9]+ workflows were not tested'
 holds "$out/result.json" '.causes == []'
 cp "$out/result.json" "$dir/good.json"
 

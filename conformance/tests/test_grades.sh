@@ -128,7 +128,7 @@ says '^pass-lenient +groups.join.static-at-once'
 rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
 lowered 'produce fails,routing fails'
-says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect; with other clients 1 of 1 workflows work'
+says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect; with other clients 1 workflow was partly tested'
 says '^  produce +fails +1/1  Java 4.4 and franz-go 1.22 cannot connect; for others: works$'
 holds "$result" '[.causes[].workflows] == [["routing", "produce"]]'
 check 'the page has both grades' grep -q 'for others:</small> <span class="v" data-status="works"' \
@@ -160,7 +160,7 @@ says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: 
 expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
 holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
 equal 'the terminal ends with the first screen' "$(tail -n 8 "$dir/log" | cut -c1-14 | tr -s '\n' /)" \
-	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce     /16 of 17 workf/'
+	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce     /This run does /'
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text

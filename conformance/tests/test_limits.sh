@@ -21,7 +21,7 @@ start --port 0 --nodes 3 || exit 1
 for error in POLICY_VIOLATION INVALID_REPLICATION_FACTOR; do
 	rules "$(deny $error '"fields": {"topics.replicationFactor": {"min": -1, "max": 2}}')"
 	expect 0 "three replicas and no assignments, or $error" run
-	denied api.topics.create produce.partial-failure topics.assignments
+	denied api.topics.create topics.assignments
 	says "^unsupported +topics.assignments .*$error: house rule"
 	says "^PASS: .* cases could not run under the cluster's limits"
 	says '^  topic-admin .* 1 denied'
@@ -32,7 +32,7 @@ for error in INVALID_REQUEST UNKNOWN_SERVER_ERROR; do
 	rules "$(deny $error '"fields": {"topics.replicationFactor": {"min": -1, "max": 2}}')"
 	expect 4 "$error may be a bug" run --only 'topics.*' --only produce.partial-failure
 	holds "$result" '[.cases[] | select(.verdict != "pass") | [.case, .verdict]] | unique ==
-		[["produce.partial-failure", "inconclusive"], ["topics.assignments", "inconclusive"]]'
+		[["topics.assignments", "inconclusive"]]'
 	rules "$(deny $error '"fields": {"topics.configs.name": "max.message.bytes"}')"
 	expect 4 'in the set-up too' run --only 'produce.*'
 done

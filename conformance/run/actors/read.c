@@ -2,6 +2,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/run/actors/delivery.h"
 #include "conformance/run/verbs/verbs.h"
 #include "lib/text/array.h"
@@ -347,6 +348,46 @@ static void place_cursor(const struct reader *r, const struct cf_partition *part
 		cf_delivery_validate(r->call, partition, cursor);
 }
 
+/* The first partition with acknowledged records that the step is to read and `listed` lacks, or NULL. */
+static const struct cf_partition *find_missing(const struct cf_call *call, struct cf_partitions listed)
+{
+	json_t *topics = cf_collect(json_object_get(call->args, "topic"), "");
+	json_t *only = json_object_get(call->args, "partitions");
+	const struct cf_partition *missing = NULL;
+
+	for (const struct cf_log *log = call->run->history->logs; log && !missing; log = log->next) {
+		json_t *index = json_integer(log->partition->index);
+
+		if (cf_log_search(log, log->start) < log->n && cf_partition_is_in_topics(log->partition, topics) &&
+		    (!only || cf_contains(only, index)) && !cf_partitions_have(listed, log->partition))
+			missing = log->partition;
+		json_decref(index);
+	}
+	json_decref(topics);
+	return missing;
+}
+
+/* The step's partitions. Metadata may be behind for a while, but then it must list all that have records. */
+static struct cf_partitions partitions_to_read(struct cf_call *call)
+{
+	json_t *topic = json_object_get(call->args, "topic"), *only = json_object_get(call->args, "partitions");
+	int64_t deadline = cf_call_deadline(call);
+	const struct cf_partition *missing;
+	struct cf_partitions listed;
+
+	do {
+		listed = cf_call_partitions(call, topic, only);
+		missing = find_missing(call, listed);
+	} while (missing && cf_call_ok(call) && cf_retry_until(deadline));
+	if (missing && call->error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && call->run->step->nalternatives == 0)
+		call->error = 0;
+	if (missing)
+		cf_call_violation(call, CF_KIND_LOST,
+				  "Metadata no longer lists partition %s, which has acknowledged records",
+				  missing->label);
+	return listed.n > 0 || !cf_call_ok(call) ? listed : cf_call_step_partitions(call);
+}
+
 int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
@@ -359,7 +400,7 @@ int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 		return err->code;
 	if (!cf_flag(args, "session"))
 		cf_sessions_reset(call.actor);
-	rest = cf_call_step_partitions(&call);
+	rest = partitions_to_read(&call);
 	while ((r.partitions = cf_partitions_take_leader(run, &rest)).n > 0) {
 		cf_partitions_foreach (r.partitions, i, partition)
 			place_cursor(&r, partition);

@@ -1,0 +1,126 @@
+#!/bin/bash
+# Denials, limits, baselines and profiles excuse only what they explain.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+only_cases sanity records/{accept.create-time,apart.crc,crc.mismatch,size.above-the-limit}.json \
+	transactions/atomic.open.json offsets/store.{none,overwrite}.json
+echo '{"timeoutMs": 1000}' >"$dir/quick.json"
+run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/quick.json" "$@"; }
+only() { run --skip 'sanity.*' --only "$@"; }
+# rule MATCH_MEMBERS ACTION_MEMBERS
+rule() { echo '{"match": {'"$1"'}, "action": {'"$2"'}}'; }
+kinds() { equal 'the kinds' "$(jq -r '[.cases[] | select(.verdict == "fail").kind] | unique[]' "$result")" "$1"; }
+
+# ---- replicas that catch up
+start --port 0 --nodes 3 || exit 1
+rules "$(rule '"api": "Fetch", "times": 2' '"set": {"responses.partitions.records": ""}')"
+expect 0 'a correct prefix is read again' only records.accept.create-time --replication-factor 3 --strict
+holds "$result" 'all(.cases[]; .attempts == null)'
+batch='responses[0].partitions[0].records[0]'
+rules "$(rule '"api": "Fetch", "times": 1' '"edits": [{"edit": "set", "at": "'"$batch"'.baseTimestamp", "value": 5},
+	{"edit": "crc", "at": "'"$batch"'", "value": "fix"}]')"
+expect 1 'a wrong timestamp is not' only records.accept.create-time --replication-factor 3
+
+# ---- a loss beside an error
+for error in 6 29; do
+	rules "$(rule '"api": "Produce", "times": 1' '"set": {"responses[0].partitionResponses[0].errorCode": 0,
+		"responses[0].partitionResponses[0].baseOffset": 0,
+		"responses[1].partitionResponses[0].errorCode": '$error'}')"
+	expect 1 "a dropped batch beside error $error" only records.apart.crc
+	kinds records-lost
+done
+
+# ---- a partition that vanishes
+# shellcheck disable=SC2016 # variables of the case
+echo '{"id": "records.vanish", "title": "T", "requirements": ["records.accept"],
+	"topics": {"topic": {"partitions": 3}}, "steps": [{"as": "p", "write": {"topic": "$topic"}},
+	{"send": {"api": "ListGroups", "body": {}}, "expect": {"error": "NONE"}},
+	{"as": "c", "read": {"topic": "$topic"}}]}' >"$KASSAY_DATA/cases/records/vanish.json"
+vanishing() {
+	local partitions='topics[0].partitions'
+	rules "$(rule '"api": "ListGroups"' '"hold": true')"
+	only records.vanish >"$dir/log" 2>&1 &
+	local runner=$!
+	await 'the records are written' has_hits 1 1
+	curl -fsS -o /dev/null -X PUT "$control/v1/rules/2" -d "$(rule '"api": "Metadata"'"$1" \
+		'"edits": [{"edit": "omit", "at": "'"$partitions"'[2]"},
+		{"edit": "set-length", "at": "'"$partitions"'", "value": 2}]')"
+	curl -fsS -o /dev/null -X DELETE "$control/v1/rules/1"
+	wait $runner
+}
+vanishing ', "times": 2'
+equal 'Metadata that is behind for a moment' $? 0
+vanishing ''
+equal 'a partition that stays away' $? 1
+says 'Metadata no longer lists partition .*, which has acknowledged records'
+
+# ---- workflows whose basic cases are denied
+rules "$(rule '"api": "EndTxn"' '"error": "POLICY_VIOLATION"')"
+expect 4 'a coordinator has no policies' only 'transactions.*'
+rules "$(rule '"api": "OffsetCommit"' '"error": "GROUP_AUTHORIZATION_FAILED"')"
+expect 0 'a missing ACL is a limit' only 'offsets.*' --only 'records.accept.*'
+says '^  committed-offsets +untested'
+jq '.id = "offsets.extra" | .core = false | .steps = [{send: {api: "ListGroups", body: {}}, expect: {error: "NONE"}}]' \
+	"$KASSAY_DATA/cases/offsets/store.none.json" >"$KASSAY_DATA/cases/offsets/extra.json"
+expect 0 'also beside a case that passes' only 'offsets.*'
+says '^  committed-offsets +untested'
+
+# ---- policies
+echo '{"a":1}' >"$dir/valid.txt"
+echo '{"records": [{"valid": "valid.txt", "format": "json",
+	"topicConfig": {"record.validator.classes": "JsonSyntax"}}]}' >"$dir/policy.json"
+policy() { run --policy "$dir/policy.json" --only "$@"; }
+rules "$(rule '"api": "Produce", "record": {"index": 1}' '"error": "MESSAGE_TOO_LARGE"')"
+expect 1 'a size limit does not explain a tiny batch' policy '*.position'
+says 'valid sample .* was rejected: MESSAGE_TOO_LARGE'
+expect 4 'nor a large one below the known limit' policy '*.large-batch' --only '*.valid'
+rules "$(rule '"api": "Produce"' '"error": "UNSUPPORTED_COMPRESSION_TYPE"')"
+expect 1 'a missing codec does not explain an uncompressed batch' policy '*.position'
+rules "$(rule '"api": "Produce", "nth": 3' '"error": "TOPIC_AUTHORIZATION_FAILED"')"
+expect 4 'an occasional denial' policy '*.position' --only '*.valid' --jobs 1
+rules
+mkdir "$dir/large" && printf '{"a":"%0960000d"}' 0 >"$dir/large/1" && cp "$dir/valid.txt" "$dir/large/2"
+sed -i 's/"valid.txt"/"large"/' "$dir/policy.json"
+expect 0 'batches are built from a small sample' policy '*.position'
+says '^pass +policy.*position'
+
+# ---- baselines
+save_baseline() { "$build/conformance" report "$result" --format baseline >"$1"; }
+echo '{"records": [{"valid": "valid.txt", "format": "json"}]}' >"$dir/policy.json"
+rules "$(rule '"api": "Produce", "record": {"value": "{*"}' '"error": "INVALID_RECORD"')"
+expect 1 'a validator with some holes' policy '*.derived'
+save_baseline "$dir/holes.json"
+expect 0 'which the baseline knows' policy '*.derived' --baseline "$dir/holes.json"
+rules
+expect 1 'more holes are a new failure' policy '*.derived' --baseline "$dir/holes.json"
+
+corrupt='"api": "Produce", "record": {"key": "k", "value": "v"}'
+rules "$(rule "$corrupt" '"close": true')"
+expect 1 'a broker that closes on a corrupt batch' only records.crc.mismatch@v9
+save_baseline "$dir/closes.json"
+start --port 0 --mutant records.crc-unchecked --mutant produce.size-error-hidden || exit 1
+expect 1 'and then stores it' only records.crc.mismatch@v9 --baseline "$dir/closes.json"
+says '^FAIL: 1 new failure'
+jq 'del(.cases[].kind)' "$dir/closes.json" >"$dir/old.json"
+expect 0 'a baseline without kinds' only records.crc.mismatch@v9 --baseline "$dir/old.json"
+says 'warning: .* save the baseline again'
+
+# ---- a rejection that stores the batch
+for error in POLICY_VIOLATION TOPIC_AUTHORIZATION_FAILED; do
+	rules "$(rule "$corrupt" '"errorAfterApply": "'$error'"')"
+	expect 1 "$error hides no stored batch" only records.crc.mismatch@v9
+	kinds invalid-records-accepted
+done
+rules "$(rule "$corrupt" '"error": "POLICY_VIOLATION"')"
+expect 0 'POLICY_VIOLATION is a rejection' only records.crc.mismatch@v9
+rules "$(rule "$corrupt" '"error": "TOPIC_AUTHORIZATION_FAILED"')"
+expect 4 'a missing ACL is none' only records.crc.mismatch@v9
+
+# ---- profiles
+rules
+echo '{"timeoutMs": 1000, "expectedFailures": [
+	{"case": "records.size.above-the-limit", "kind": "invalid-records-accepted", "why": "w"}]}' >"$dir/quick.json"
+expect 0 'a profile with the former kind of a dropped batch' only records.size.above-the-limit --skip 'invariants.*'
+says 'warning: the profile has an outdated kind .*"records-lost"'
+finish
