@@ -23,6 +23,7 @@ struct violation {
 	enum cf_kind kind;
 	enum cf_obstacle obstacle; /* that may explain it */
 	char text[400];
+	bool is_presumed; /* an invalid sample was acknowledged, so it is lost unless the log shows it */
 };
 
 static bool is_certain(const struct violation *violation)
@@ -170,6 +171,7 @@ static struct violation judge_result(struct cf_offer *offer, const struct flight
 		outcome = "got no response, so a producer would retry it until it times out";
 	} else if (is_invalid && !error) {
 		found.kind = CF_KIND_LOST;
+		found.is_presumed = true;
 		outcome = "was acknowledged, but not stored";
 	} else if (is_invalid && producers_retry(error)) {
 		found.kind = CF_KIND_WRONG_ERROR;
@@ -338,10 +340,10 @@ static void await_one_way(struct cf_offer *offer, struct flight *flight, struct 
 					"producer can lose the records that follow";
 	if (fate == CF_UNASKED && !first->kind)
 		*first = (struct violation){CF_KIND_WRONG_CONNECTION, CF_NO_OBSTACLE,
-					    "a request with acks=0 got a response"};
+					    .text = "a request with acks=0 got a response"};
 	if (fate == CF_SILENT && !first->kind)
 		*first = (struct violation){CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT,
-					    "the connection stalled after a request with acks=0"};
+					    .text = "the connection stalled after a request with acks=0"};
 	if (fate != CF_KEPT)
 		cf_link_close(flight->sent.link);
 }
@@ -373,7 +375,7 @@ static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, 
 		offer->run->tolerated = "the connection is closed after a rejection";
 	else if (fate != CF_KEPT && !first->kind)
 		*first = (struct violation){CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT,
-					    "the connection is open but unusable after a rejection"};
+					    .text = "the connection is open but unusable after a rejection"};
 }
 
 /* Resends until each batch has its outcome. The step's evidence is the first exchange with a violation, or else one
@@ -460,14 +462,14 @@ static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *l
 
 	do
 		count = cf_offer_count_records(offer, log, stored, err);
-	while (count < log->acknowledged && !is_certain(first) && json_array_size(stored) == known && !err->code &&
-	       !log->has_gap && !log->has_changed &&
+	while (count < log->acknowledged && !(is_certain(first) && cf_kind_is_wrong_data(first->kind)) &&
+	       json_array_size(stored) == known && !err->code && !log->has_gap && !log->has_changed &&
 	       cf_retry_until(began + loss_wait_ms(offer->run->target->profile, log)));
 	if (json_array_size(stored) > known) {
 		*first = (struct violation){.kind = CF_KIND_INVALID_RECORDS};
 		snprintf(first->text, sizeof first->text, "invalid sample %s is stored in partition %d at offset %lld",
 			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
-	} else if (err->code || is_certain(first)) {
+	} else if (err->code || (is_certain(first) && cf_kind_is_wrong_data(first->kind))) {
 		return;
 	} else if (log->has_changed) {
 		*first = (struct violation){.kind = CF_KIND_CHANGED};
@@ -476,7 +478,10 @@ static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *l
 			 offer->valid->origin);
 	} else if (count < log->acknowledged ||
 		   (is_complete && count > log->acknowledged + log->in_doubt + log->resent)) {
-		*first = wrong_count(offer, log, count);
+		struct violation found = wrong_count(offer, log, count);
+
+		if (is_certain(&found) || !is_certain(first))
+			*first = found;
 	} else if (count < log->acknowledged + log->in_doubt) {
 		offer->run->tolerated = "valid records in flight are dropped when a request fails as a whole";
 	}
@@ -518,7 +523,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 			cf_offer_note_unread(offer, log, args, stored);
 	}
 	/* Only the log shows what became of an invalid sample that was acknowledged. */
-	if (first.kind == CF_KIND_LOST && is_certain(&first) && unread.code)
+	if (first.is_presumed && unread.code)
 		out->obstacle = out->kind ? out->obstacle : CF_OBSTACLE_UNCLEAR;
 	else if (is_certain(&first) || (first.kind && !unsent.code && !unread.code))
 		return report(&first, out, err);

@@ -29,8 +29,9 @@ static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log
 
 	for (int attempt = 1;; attempt++) {
 		verb(run, args, &out, &last);
-		bool may_pass = out.subject ? cf_is_retriable(cf_error_code(out.subject)) || out.obstacle
-					    : last.code != KT_ECORRUPT;
+		bool is_unreadable = last.code == KT_ECORRUPT || json_object_get(out.evidence, "unreadable");
+		bool may_pass = out.obstacle ||
+				(!is_unreadable && (!out.subject || cf_is_retriable(cf_error_code(out.subject))));
 
 		if ((!may_pass && !out.session_ended) || (!cf_retry_until(deadline) && attempt >= CF_OFFER_TRIES))
 			break;

@@ -7,6 +7,7 @@
 #include "conformance/run/result.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/new_topic.h"
+#include "lib/wire/batch.h"
 
 enum { NAME_SIZE = 250, DEFAULT_PARTITIONS = 2 };
 
@@ -157,12 +158,16 @@ static int enable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	return err->code;
 }
 
-/* What a baseline knows a sample by. It does not depend on the directory of the policy. */
-static const char *kind_of(const struct cf_sample *sample)
+/* Notes a wrong verdict as a baseline knows it: by the change that derived the sample, or else by its checksum, so that
+ * moving a sample changes nothing. */
+static void note_kind(json_t *kinds, const struct cf_sample *sample, bool is_stored)
 {
-	const char *slash = strrchr(sample->origin, '/');
+	json_t *kind = sample->change ? cf_clean_json(sample->change)
+				      : json_sprintf("%08x", kw_crc32c(0, sample->value.p, (size_t)sample->value.n));
 
-	return sample->change ? sample->change : slash ? slash + 1 : sample->origin;
+	if (is_stored)
+		cf_append_unique(kinds, json_sprintf("%s (stored)", json_string_value(kind)));
+	cf_append_unique(kinds, kind);
 }
 
 static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -178,11 +183,14 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 	struct kt_err last = {0};
 
 	for (size_t i = 0; i < samples->n && !last.code && out->kind != CF_KIND_NO_RESPONSE; i++) {
+		size_t stored = json_array_size(json_object_get(out->subject, "stored"));
+
 		*(are_valid ? &offer.valid : &offer.invalid) = &samples->v[i];
 		if (cf_offer_run(&offer, alone, out, &last) != KT_ECORRUPT)
 			continue;
 		json_array_append_new(wrong, cf_clean_json(last.text));
-		cf_append_unique(cf_array_member(out->subject, "wrongKinds"), cf_clean_json(kind_of(&samples->v[i])));
+		note_kind(cf_array_member(out->subject, "wrongKinds"), &samples->v[i],
+			  json_array_size(json_object_get(out->subject, "stored")) > stored);
 		kt_err_init(&last);
 		if (are_valid && out->kind == CF_KIND_LOST)
 			break; /* each further loss would take a client's patience to confirm */

@@ -36,6 +36,8 @@ static bool has_new_harm(json_t *before, json_t *row)
 {
 	enum cf_kind was = cf_row_kind(before), is = cf_row_kind(row);
 
+	if (was == cf_kind_find(cf_text(row, "formerKind"))) /* what earlier releases made of the same response */
+		return false;
 	return was && was != is && (cf_kind_is_wrong_data(is) || is == CF_KIND_INVALID_CONFIG);
 }
 

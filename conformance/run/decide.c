@@ -267,6 +267,8 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, j->verdict == CF_UNSUPPORTED ? "lacks" : "field", cf_clean_json(j->field));
 	if (j->error)
 		json_object_set_new(result, "errorCode", json_integer(j->error));
+	if (cf_shows_damaged_records(j))
+		json_object_set_new(result, "damagedRecords", json_true());
 	if (j->former_kind == CF_KIND_INVALID_RECORDS)
 		json_object_set_new(result, "formerKind", json_string(cf_kinds[j->former_kind].code));
 	if (j->completed && j->verdict == CF_FAIL)

@@ -186,7 +186,7 @@ static json_t *drawn_values(const struct cf_step *step)
 /* A minor step that fails is only lenient, and one that the target does not support is skipped. */
 static void allow_for_minor(const struct cf_run *run, const struct cf_step *step, struct cf_judgement *j)
 {
-	if (j->verdict == CF_FAIL)
+	if (j->verdict == CF_FAIL && !cf_shows_damaged_records(j))
 		j->verdict = CF_PASS_LENIENT;
 	if (j->verdict != CF_UNSUPPORTED)
 		return;
@@ -365,9 +365,8 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, size_t *d
 			*decisive = i + 1;
 		if (j.verdict <= CF_PASS_LENIENT)
 			continue;
-		/* The last step that did not pass must be the decisive one (result.h). */
 		if (*decisive != i + 1)
-			json_array_remove(rows, json_array_size(rows) - 1);
+			json_object_set_new(json_array_get(rows, i), "outweighed", json_true());
 		if (!j.is_side_check)
 			return whole;
 		run->skips_side_checks |= j.verdict == CF_FAIL;

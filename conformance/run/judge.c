@@ -8,6 +8,7 @@
 #include "conformance/base/spelling.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/excused.h"
+#include "conformance/suite/traits.h"
 #include "conformance/target/link.h"
 
 const char *const cf_fate_words[] = {"kept", "closed", "silent", "unasked", "", [CF_EXPIRED] = "closed"};
@@ -386,10 +387,29 @@ static void look_past_lag(struct cf_judgement *j, const struct cf_step *step, js
 	j->is_behind = other.verdict != CF_FAIL;
 }
 
-/* A subject without error codes is a part of a resource, or is missing because of an error of the whole response. */
-static int resource_error(const struct cf_outcome *out)
+/* Of the parts of the response that contain the subject. */
+static int outer_error(const struct cf_outcome *out)
 {
-	return cf_find_error(cf_mentions(out->subject, "errorCode") ? out->subject : out->body, cf_is_obstacle_error);
+	const char *at = out->at ? json_string_value(out->at) : "";
+	int error = cf_error_code(out->body);
+	char path[600];
+
+	for (size_t n = 0; !cf_is_obstacle_error(error) && at[n]; n++) {
+		if (at[n] != ']')
+			continue;
+		snprintf(path, sizeof path, "%.*s", (int)n + 1, at);
+		error = cf_error_code(cf_at(out->body, path));
+	}
+	return cf_is_obstacle_error(error) ? error : 0;
+}
+
+/* A denial that the step expects is its subject, and no obstacle. */
+static int resource_error(const struct cf_step *step, const struct cf_outcome *out)
+{
+	int error = cf_find_error(out->subject ? out->subject : out->body, cf_is_obstacle_error);
+
+	error = error ? error : outer_error(out);
+	return cf_is_denial(error) && cf_step_expects(step, kw_error_name(error)) ? 0 : error;
 }
 
 struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome *out, json_t *vars)
@@ -406,11 +426,11 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 		adapt(json_array_get(expected, i), out);
 	j = compare(step, expected, out);
 	if (j.verdict != CF_PASS)
-		j.resource_error = resource_error(out);
+		j.resource_error = resource_error(step, out);
 	if (j.verdict == CF_FAIL && step->verb && !json_object_get(out->evidence, "unreadable")) {
 		if (cf_step_reads_log(step) && !j.error && !j.resource_error)
 			look_past_lag(&j, step, expected, out);
-		else
+		else if (j.resource_error || strcmp(step->verb->name, "race") == 0)
 			look_past_errors(&j, step, expected, out);
 	}
 	json_decref(expected);

@@ -28,6 +28,15 @@ struct cf_judgement {
 	const char *grade;        /* of that alternative, or NULL */
 };
 
+/* Whether the kit itself has seen acknowledged records lost, changed, duplicated or reordered. No level of a
+ * requirement makes that acceptable. */
+static inline bool cf_shows_damaged_records(const struct cf_judgement *j)
+{
+	return j->verdict == CF_FAIL && !j->obstacle && j->kind == j->found_as &&
+	       (j->kind == CF_KIND_LOST || j->kind == CF_KIND_CHANGED || j->kind == CF_KIND_DUPLICATED ||
+		j->kind == CF_KIND_REORDERED);
+}
+
 /* The first alternative that fits in frame and connection decides; if none does, the verdict is fail, and the reason is
  * the connection when that alone was wrong, else what the first alternative misses. If one uses a variable that is not
  * set, or that is nothing for its operator, the verdict is error, even where another fits. */

@@ -274,12 +274,6 @@ static enum cf_obstacle find_wrong_leader(const struct scene *scene)
 
 /* ---- passing conditions ---- */
 
-static enum cf_obstacle find_resend(const struct scene *scene)
-{
-	return scene->j->kind == CF_KIND_DUPLICATED && scene->run->may_have_duplicates ? CF_OBSTACLE_RESEND
-										       : CF_NO_OBSTACLE;
-}
-
 /* An actor has already sent its request again, for as long as it may wait, if that cannot take effect twice. */
 static enum cf_obstacle find_retriable_error(const struct scene *scene)
 {
@@ -385,10 +379,9 @@ void cf_explain_step(const struct cf_run *run, const struct cf_step *step, const
 {
 	static finder_fn *const of_any_result[] = {find_guard, find_signal, find_session_end, NULL};
 	static finder_fn *const of_deviations[] = {
-		find_reported,	   find_stand_in, find_idle_close,	find_denial,
-		find_limit,	   find_quota,	  find_withheld_field,	find_wrong_leader,
-		find_topic_config, find_resend,	  find_retriable_error, find_one_way_close,
-		find_timeout,	   find_no_room,  find_close,		NULL};
+		find_reported,	    find_stand_in,	 find_idle_close,   find_denial,       find_limit,
+		find_quota,	    find_withheld_field, find_wrong_leader, find_topic_config, find_retriable_error,
+		find_one_way_close, find_timeout,	 find_no_room,	    find_close,	       NULL};
 	const struct scene scene = {run, step, out, j};
 
 	search(&scene, of_any_result);

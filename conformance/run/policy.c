@@ -46,6 +46,9 @@ static void weigh(json_t *row, bool strict)
 	enum cf_verdict verdict = cf_row_verdict(row);
 	char reason[1200];
 
+	/* What is only observed includes batches that Kafka, too, drops in part. */
+	if (cf_flag(row, "damagedRecords") && strcmp(cf_text(row, "level"), "observe") != 0)
+		return;
 	if (!can_be_red(row)) {
 		if (verdict == CF_FAIL)
 			lighten(row, CF_PASS);

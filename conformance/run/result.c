@@ -92,7 +92,7 @@ json_t *cf_row_decisive_step(json_t *row)
 
 		if (verdict == CF_PASS_LENIENT && !lenient)
 			lenient = step;
-		else if (verdict > CF_PASS_LENIENT && verdict < CF_NVERDICTS)
+		else if (verdict > CF_PASS_LENIENT && verdict < CF_NVERDICTS && !cf_flag(step, "outweighed"))
 			failed = step;
 	}
 	return failed ? failed : lenient ? lenient : json_array_get(steps, json_array_size(steps) - 1);

@@ -102,7 +102,6 @@ struct cf_run {
 	bool misplaced;			  /* the case configures or observes a broker that does not lead its topics */
 	bool skips_side_checks;		  /* because one has failed */
 	int resent_after;		  /* the last error that made a producer resend requests in flight, or 0 */
-	bool may_have_duplicates;	  /* such a producer had no idempotence */
 	FILE *journal;			  /* see journal.h; NULL until the case changes the cluster */
 	int64_t observed_from;		  /* where in the observation channel the case begins, -1 = it does not look */
 	int level;			  /* of metadata.version before the case, -1 = it did not move it */

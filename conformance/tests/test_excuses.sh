@@ -31,6 +31,37 @@ for error in 6 29; do
 	kinds records-lost
 done
 
+# ---- what no level, denial or resend excuses
+# one_case REQUIREMENT STEPS
+one_case() {
+	echo '{"id": "records.one", "title": "T", "requirements": ["'"$1"'"], "topics": {"a": {}, "b": {}},
+		"steps": ['"$2"']}' >"$KASSAY_DATA/cases/records/one.json"
+}
+# shellcheck disable=SC2016 # variables of the case
+{
+	write_a='{"as": "p", "write": {"topic": "$a"}}' write_b='{"as": "p", "write": {"topic": "$b"}}'
+	read_a='{"as": "c", "read": {"topic": "$a"}}' read_b='{"as": "c", "read": {"topic": "$b"}}'
+	denied_read='{"fetch": {"topic": "$a", "offset": 0}, "consequence": "unauthorized-access",
+		"expect": {"error": "TOPIC_AUTHORIZATION_FAILED", "body": {"records": []}}}'
+}
+one_case records.repeated "$write_a, $read_a"
+rules "$(rule '"api": "Produce", "times": 1' '"ackWithoutApply": true')"
+expect 1 'a lost record in a "should" case' only records.one
+one_case records.accept "$write_a, $denied_read"
+rules "$(rule '"api": "Fetch", "times": 1' '"set": {"responses.partitions.errorCode": 29}')" \
+	"$(rule '"api": "Fetch"' '"error": "TOPIC_AUTHORIZATION_FAILED"')"
+expect 1 'records beside a denial' only records.one --replication-factor 3
+kinds unauthorized-access
+one_case records.accept "$write_a, $write_b, $read_b, $read_a"
+resent=$(rule '"api": "Produce", "topicPattern": "*-a", "times": 1' '"errorAfterApply": "NOT_LEADER_OR_FOLLOWER"')
+rules "$resent"
+expect 0 'a duplicate after a retry without idempotence' only records.one
+holds "$result" '[.cases[].attempts[]?.obstacle] == ["resend"]'
+rules "$resent" "$(rule '"api": "Produce", "topicPattern": "*-b", "times": 1' \
+	'"set": {"responses.partitionResponses.baseOffset": 1}')"
+expect 1 'excuses none in another partition' only records.one
+kinds records-duplicated
+
 # ---- a partition that vanishes
 # shellcheck disable=SC2016 # variables of the case
 echo '{"id": "records.vanish", "title": "T", "requirements": ["records.accept"],

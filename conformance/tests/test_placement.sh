@@ -37,6 +37,9 @@ for oldest in 4 1; do
 	expect 0 'in loadgen too' produce "closing-$oldest"
 	equal 'once' "$(grep -c 'closed the connection on a newer ApiVersions' "$dir/log")" 1
 done
+rules "$(rule '"api": "ApiVersions", "times": 1' '"close": true')"
+expect 0 'one closed connection' run --only records.apart.crc
+omits 'is no defect' 'newer ApiVersions'
 rules "$(rule '"api": "ApiVersions"' '"close": true')"
 expect 3 'a broker that closes on every version' run
 says 'if the listener uses TLS'

@@ -1,7 +1,7 @@
 #!/bin/bash
-# Crosses each kind of wrong data, injected once, with each obstacle, at replication factors 1 and 3, in `run`, `replay`
-# and `run --policy`. Wrong data that reached the kit must fail, and an obstacle alone must not.
-# It runs a seeded sample; SAMPLE=0 runs every combination, and SEED= draws another sample.
+# Crosses each kind of wrong data, injected once, with each obstacle, at replication factors 1 and 3, in `run` of raw
+# steps and of a history, `replay` and `run --policy`. Wrong data that reached the kit must fail, and an obstacle
+# alone must not. It runs a seeded sample; SAMPLE=0 runs every combination, and SEED= draws another sample.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 if thorough; then sample=${SAMPLE:-40}; else sample=${SAMPLE:-10}; fi
@@ -26,6 +26,10 @@ jq -n 'def batch($value): {batches: [{records: [{value: $value}]}]};
 		{fetch: {topic: "$topic", offset: 0}, expect: {body: {records: [{value: "early"}, {value: "good"}]}}},
 		{produce: ({topic: "$topic"} + batch("late")), expect: {error: "NONE"}},
 		{endOffset: {topic: "$topic"}, expect: {body: {offset: 3}}}]}' >"$KASSAY_DATA/cases/records/matrix.json"
+# shellcheck disable=SC2016 # variables of the case
+jq '.id = "records.history" | (.steps[0, 5].produce.topic = "$other") | .steps = [.steps[0],
+	{as: "p", write: {topic: "$topic"}}, {as: "c", read: {topic: "$topic"}}, .steps[5]]' \
+	"$KASSAY_DATA/cases/records/matrix.json" >"$KASSAY_DATA/cases/records/history.json"
 printf '%s\n' early good late >"$dir/valid.txt"
 printf '%s\n' bad worse >"$dir/invalid.txt"
 echo '{"records": [{"valid": "valid.txt", "invalid": "invalid.txt"}]}' >"$dir/policy.json"
@@ -42,15 +46,20 @@ fault_rule() {
 	case $fault in
 	changed) action='{"edit": "flip-bit", "at": "'"$records"'[0].records[0].value", "bit": 8},
 		{"edit": "crc", "at": "'"$records"'[0]", "value": "fix"}' ;;&
-	duplicated) action='{"edit": "duplicate", "at": "'"$records"'[0]"},
-		{"edit": "set-length", "at": "'"$records"'", "value": "actual"}' ;;&
+	# The copy of the batch gets the next offset. Three counts of tagged fields follow the records.
+	duplicated) action='{"edit": "set", "at": "'"$records"'[0].baseOffset", "value": 1},
+		{"edit": "duplicate", "at": "'"$records"'[0]"},
+		{"edit": "set", "at": "'"$records"'[0].baseOffset", "value": 0},
+		{"edit": "set-length", "at": "'"$records"'", "value": "remaining-3"}' ;;&
 	changed | duplicated)
 		echo '{"match": {"api": "Fetch", "times": 1, "fields": {"topics.partitions.fetchOffset": 0}},
 			"action": {"edits": ['"$action"']}}'
 		return ;;
 	lost) action='"ackWithoutApply": true' ;;
 	esac
-	if [ -z "$error" ]; then
+	if [ "$5" = history ]; then
+		echo '{"match": {"api": "Produce", "topicPattern": "*-topic", "times": 1}, "action": {'"$action"'}}'
+	elif [ -z "$error" ]; then
 		on "$value" "$action" '"times": 1'
 	else
 		echo '{"match": {"api": "Produce", "fields": {"timeoutMs": '"$id"'}, "times": 1},
@@ -71,9 +80,11 @@ declare -A obstacles=(
 	[black-hole]='"blackHoleResponse": true|0|'
 )
 
-# A policy has no second principal. Only a fault in a Produce response can have an error code beside it.
+# A policy has no second principal. A history has only valid records, in batches whose copy would overlap them.
+# Only a fault in a Produce response can have an error code beside it.
 applies() {
-	[[ $4 != policy || ($1 != unauthorized && $3 != beside) ]] &&
+	[[ $4 != history || ($1 =~ none|changed|lost && $3 != beside) ]] &&
+		[[ $4 != policy || ($1 != unauthorized && $3 != beside) ]] &&
 		[[ $3 != beside || (${obstacles[$2]} != *'|' && ${value_of[$1]-}) ]]
 }
 
@@ -81,7 +92,7 @@ combinations() {
 	local obstacle combination
 	for obstacle in $(printf '%s\n' "${!obstacles[@]}" | sort); do
 		for combination in {none,changed,lost,duplicated,invalid,unauthorized}" $obstacle "\
-{early,late,beside}' '{run,replay,policy}' '{1,3}; do
+{early,late,beside}' '{run,history,replay,policy}' '{1,3}; do
 			# shellcheck disable=SC2086 # five words
 			if applies $combination; then echo "$combination"; fi
 		done
@@ -89,9 +100,10 @@ combinations() {
 }
 
 kit() {
-	local options=(-b "$bootstrap" --profile "$dir/profile.json" --replication-factor "$2" --strict)
+	local options=(-b "$bootstrap" --profile "$dir/profile.json" --replication-factor "$2" "${@:3}")
 	case $1 in
 	run) "$build/conformance" run "${options[@]}" --only records.matrix --skip 'sanity.*' ;;
+	history) "$build/conformance" run "${options[@]}" --only records.history --skip 'sanity.*' ;;
 	replay) "$build/conformance" replay "${options[@]}" "$KASSAY_DATA/cases/records/matrix.json" ;;
 	policy) "$build/conformance" run "${options[@]}" --policy "$dir/policy.json" --only '*valid' ;;
 	esac
@@ -107,24 +119,31 @@ try() {
 	[[ $2 = denial && $place = late && $4 != policy ]] && code=1
 	if [ "$fault" = none ]; then
 		rules "${before[@]}" "${enforced[@]}"
-		expect "$code" "$*" kit "$4" "$5"
+		expect "$code" "$*" kit "$4" "$5" --strict
 		check 'the obstacle was injected' control_holds rules/4 '.hits == 1'
 		return
 	fi
 	# shellcheck disable=SC2086 # two words
-	rules "${before[@]}" "$(fault_rule "$fault" "$error" ${value_of[$fault]-- -})" "${enforced[@]}"
-	# A denial ends the case, perhaps before the fault or the read that shows it.
-	if [[ $2 = denial && $place = early ]] || [[ $2 = denial && $4 = policy ]]; then
-		expect '1 4' "$*" kit "$4" "$5"
+	rules "${before[@]}" "$(fault_rule "$fault" "$error" ${value_of[$fault]-- -} "$4")" "${enforced[@]}"
+	# An early denial ends the case before the fault. A policy tests its invalid samples in another case.
+	if [[ $2 = denial && $place = early && ! ($4 = policy && $fault = invalid) ]]; then
+		expect 4 "$*" kit "$4" "$5"
+		check 'the fault did not reach the kit' control_holds rules/4 '.hits == 0'
 		return
 	fi
-	expect 1 "$*" kit "$4" "$5"
+	# A policy's producer has no idempotence, so Kafka too may store a batch twice that it has sent again.
+	if [[ $fault = duplicated && $4 = policy && $place = early ]]; then
+		expect 0 "$*" kit "$4" "$5"
+	else
+		expect 1 "$*" kit "$4" "$5"
+		omits 'the response was well-formed' 'cannot be read'
+	fi
 	check 'the fault was injected' control_holds rules/4 '.hits == 1'
 }
 
 start --port 0 --nodes 3 || exit 1
 rules "${enforced[@]}"
-for command in run replay policy; do expect 0 "$command without any fault" kit $command 3; done
+for command in run history replay policy; do expect 0 "$command without any fault" kit $command 3; done
 mapfile -t drawn < <(combinations | awk -v seed="${SEED:-1}" 'BEGIN { srand(seed) } { print rand(), $0 }' | sort -g |
 	awk -v n="$sample" 'n == 0 || NR <= n { $1 = ""; print }')
 echo "${#drawn[@]} of $(combinations | wc -l) combinations"

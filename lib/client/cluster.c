@@ -44,11 +44,11 @@ static int fail_memory(struct kt_err *err)
 /* ---- connections ---- */
 
 /* Some brokers close the connection on a version of ApiVersions that they do not know. librdkafka asks in version 3,
- * and then in version 0. */
+ * and then in version 0. A single close may have any cause, so the newest version gets two tries. */
 int kc_dial(const char *host, int port, const char *client_id, const struct kc_login *login, int64_t deadline,
 	    struct kc_conn **out, struct kt_err *err)
 {
-	static const int versions[] = {-1, 3, 0};
+	static const int versions[] = {-1, -1, 3, 0};
 	struct kt_err first = {0}, later = {0};
 	bool was_closed = true;
 

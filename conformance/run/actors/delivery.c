@@ -107,6 +107,8 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	skip_to(d, offset);
 	d->position = offset + 1;
 	d->delivered++;
+	if ((!entry || entry->offset != offset) && d->log->may_have_duplicates && cf_call_ok(d->call))
+		d->call->obstacle = CF_OBSTACLE_RESEND;
 	if (!entry || entry->offset != offset)
 		cf_call_violation(d->call, CF_KIND_DUPLICATED,
 				  "the consumer received a record at offset %lld of partition %s, but no Produce was "

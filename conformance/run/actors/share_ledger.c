@@ -115,6 +115,8 @@ static void check_record(struct cf_call *call, const struct cf_share_ledger *led
 	bool written = cf_log_offset(log, index) == offset;
 	const char *label = ledger->partition->label;
 
+	if (received && !written && log->may_have_duplicates && cf_call_ok(call))
+		call->obstacle = CF_OBSTACLE_RESEND;
 	if (!received && written && is_promised(call, ledger, log, index))
 		cf_call_violation(call, CF_KIND_LOST,
 				  "offset %lld of partition %s was acquired without its record, so clients "

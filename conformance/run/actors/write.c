@@ -286,6 +286,10 @@ static int receive_offsets(struct cf_call *call, struct flight *flight)
 		} else if (!error) {
 			error = cf_error_code(result);
 		}
+		/* Even NOT_LEADER_OR_FOLLOWER can follow the append, unless the broker never was the leader. */
+		if (cf_is_transient(cf_error_code(result)) && call->actor->producer.id < 0 &&
+		    !call->run->step->misroute)
+			cf_log_of(call->run->history, batch->partition)->may_have_duplicates = true;
 	}
 	return error;
 }
@@ -334,8 +338,6 @@ static struct cf_link *deliver(struct cf_call *call, struct flight *flight, stru
 		link = cf_run_route(call->run, call->actor->name, cf_leader_of(first_unstored(flight)), call->err);
 		send_batches(call, flight, link, versions);
 		error = receive_offsets(call, flight);
-		call->run->may_have_duplicates |=
-			cf_is_transient(error) && call->actor->producer.id < 0 && !call->run->step->misroute;
 	} while (cf_retry_request(error, deadline));
 	cf_call_reject(call, error);
 	return link;
@@ -367,7 +369,6 @@ static void land(struct cf_call *call, struct flight *flights, json_int_t window
 	errors[0] = receive_offsets(call, &flights[oldest % window]);
 	if (cf_is_transient(errors[0])) {
 		call->run->resent_after = errors[0];
-		call->run->may_have_duplicates |= !is_idempotent;
 		for (; count < window && flights[(oldest + count) % window].batches.v; count++)
 			errors[count] = receive_offsets(call, &flights[(oldest + count) % window]);
 	}
