@@ -84,7 +84,7 @@ static const struct kt_cli cli = {
 		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
 		    "  conformance replay session.pcap --bootstrap-server localhost:9092",
 	.exits = {
-		[KT_EXIT_OK] = "the broker responded as expected; for CAPTURE, also with the recorded rejections",
+		[KT_EXIT_OK] = "the broker responded as expected; for CAPTURE, as recorded",
 		[KT_EXIT_VERDICT] = "the broker did not respond as expected, or rejected DATA",
 		[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",

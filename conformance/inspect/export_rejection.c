@@ -6,6 +6,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/inspect/excerpt.h"
 #include "conformance/inspect/mask.h"
+#include "lib/client/retry.h"
 
 enum { SETTING_SIZE = 100, COORDINATOR_WAIT_MS = 15000, TRANSACTION_TIMEOUT_MS = 60000 };
 enum { LAST_PRODUCE_THAT_DOES_NOT_ADD = 11, FIRST_WITH_PRODUCER_FENCED = 2, LAST_TXN_VERSION = 3 };
@@ -202,7 +203,10 @@ static json_t *sequence_incident(const struct cf_first_rejection *first, const s
 					   produce_step(1, batch->baseSequence, first->code));
 	if (gap <= 0 || gap >= INT32_MAX / 2)
 		return refuse(first, "the batch does not follow a gap in its producer's sequence numbers", err);
-	return idempotent_incident("A producer skips sequence numbers", 0, produce_step(0, 1 + gap, first->code));
+	return idempotent_incident(
+		before->is_known ? "A producer skips sequence numbers"
+				 : "A producer skips sequence numbers (assumed; the capture lacks its earlier batch)",
+		0, produce_step(0, 1 + gap, first->code));
 }
 
 json_t *cf_rejection_to_incident(struct cf_recorded *recorded, const char *release, const struct kt_list *topic_configs,
@@ -214,12 +218,16 @@ json_t *cf_rejection_to_incident(struct cf_recorded *recorded, const char *relea
 	bool has_batch = first->records.n >= KW_B_RECORDS &&
 			 kw_batch_parse(first->records.p, first->records.n, &batch, NULL) == 0;
 
+	if (first->api == KW_API_Produce && first->code == KW_ERR_PRODUCER_FENCED)
+		return refuse(first, "Kafka returns INVALID_PRODUCER_EPOCH to a fenced write", err);
+	if (first->records.n > KW_B_MAGIC && first->records.p[KW_B_MAGIC] < 2 && !kc_is_retriable(first->code))
+		return refuse(first, "for messages of magic 0 and 1, give the cause with --topic-config", err);
 	if (is_fenced && has_batch && !(batch.attributes & KW_A_TRANSACTIONAL))
 		return idempotent_incident("A producer returns to an earlier epoch", 1,
 					   produce_step(0, 1, first->code));
 	if (is_fenced)
 		return fenced_incident(first, err);
-	if (!has_batch || cf_is_denial(first->code))
+	if (!has_batch || cf_is_denial(first->code) || kc_is_retriable(first->code))
 		return refuse(first, "the cause is in the cluster's state or settings", err);
 	if (first->code == KW_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER)
 		return sequence_incident(first, &batch, err);

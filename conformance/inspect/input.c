@@ -116,6 +116,20 @@ static bool is_long_log(struct cf_input *input, const struct kw_reading *hint, s
 	return why.code != 0;
 }
 
+/* A log can quote bytes that are no text. Kafka's binary data always has a zero byte. */
+static bool is_log_with_raw_bytes(struct cf_input *input, const struct kw_reading *hint)
+{
+	struct kw_slice head = kw_stream_window(&input->stream);
+
+	if (hint->kind || cf_is_broker_file(input->path) || head.n == 0 || memchr(head.p, 0, head.n) ||
+	    kw_is_text(head) || !memchr(head.p, '\n', head.n))
+		return false;
+	read_errors(input, &(struct kt_err){0});
+	if (input->stream.at_end)
+		input->stream.taken = 0;
+	return input->kind == CF_IN_ERRORS || !input->stream.at_end;
+}
+
 static int identify(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
 {
 	struct kw_stream *stream = &input->stream;
@@ -125,6 +139,9 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 		input->kind = CF_IN_BESIDE;
 		return kw_stream_read_all(stream, err);
 	}
+	if (is_log_with_raw_bytes(input, hint))
+		return input->kind == CF_IN_ERRORS
+			       ? 0 : kt_fail(err, KT_ETYPE, "contains neither Kafka data nor a known error message");
 	input->kind = cf_is_pcap(&head) ? CF_IN_PCAP : is_segment(input, hint) ? CF_IN_SEGMENT : CF_IN_OBJECTS;
 	if (input->kind == CF_IN_OBJECTS && is_long_log(input, hint, err))
 		return read_errors(input, err);
@@ -133,7 +150,8 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 	if (stream->window.n == 0 && !hint->kind)
 		return kt_fail(err, KT_ETYPE, "is empty");
 	if (!kw_is_text(kw_stream_window(stream)))
-		return kw_objects_add(&input->objects, kw_stream_window(stream), hint, err);
+		return is_log_with_raw_bytes(input, hint)
+			       ? 0 : kw_objects_add(&input->objects, kw_stream_window(stream), hint, err);
 	/* Text has overwritten a segment. */
 	if (read_text(input, hint, err) && cf_is_broker_file(input->path)) {
 		kt_err_init(err);

@@ -110,7 +110,7 @@ static bool is_stale(int api, int code)
 	       (code == KW_ERR_REBALANCE_IN_PROGRESS && api != KW_API_Heartbeat);
 }
 
-void cf_step_drop_transient(const struct cf_replay *replay, struct cf_replay_step *step)
+void cf_step_drop_transient(struct cf_replay *replay, struct cf_replay_step *step)
 {
 	json_t *results = step->wanted.results, *dropped = json_object(), *rest = NULL, *result;
 	const char *key;
@@ -123,6 +123,7 @@ void cf_step_drop_transient(const struct cf_replay *replay, struct cf_replay_ste
 		rest = select_partitions(replay, step->api, step->request.body, unless_listed, dropped);
 	if (rest) {
 		json_object_update(step->request.body, rest);
+		cf_step_leave_out(replay, step, dropped);
 		json_object_foreach (dropped, key, result)
 			json_object_del(results, key);
 	} else if (json_object_size(dropped)) {

@@ -55,6 +55,6 @@ int cf_replay_call_version(const struct cf_replay *replay, int api, int version)
 /* Whether a client retries after this error, which says nothing about the request. */
 bool cf_replay_is_transient(int api, int code);
 /* Leaves out what the recorded broker answered with a transient error: a partition, or the whole step. */
-void cf_step_drop_transient(const struct cf_replay *replay, struct cf_replay_step *step);
+void cf_step_drop_transient(struct cf_replay *replay, struct cf_replay_step *step);
 
 #endif

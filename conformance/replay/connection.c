@@ -156,7 +156,7 @@ bool cf_connection_is_ready(const struct cf_replay_connection *connection, int w
 }
 
 void cf_connection_expect_close(const struct cf_replay *replay, struct cf_replay_step *step,
-				struct cf_replay_connection *connection)
+				struct cf_replay_connection *connection, bool is_explained)
 {
 	int64_t deadline = kc_now_ms() + replay->options->timeout_ms / LATER;
 
@@ -164,7 +164,7 @@ void cf_connection_expect_close(const struct cf_replay *replay, struct cf_replay
 	       kc_now_ms() < deadline)
 		continue;
 	if (kc_fate(connection->conn) == KC_OPEN || kc_has_frame(connection->conn))
-		cf_step_conclude(step, CF_STEP_DIFFERENT,
+		cf_step_conclude(step, is_explained ? CF_STEP_DIFFERENT : CF_STEP_NOT_CHECKED,
 				 "the broker closed the connection in the recording, but %s in the replay",
 				 kc_has_frame(connection->conn) ? "sent a response" : "kept it open");
 	disconnect(connection);

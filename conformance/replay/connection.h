@@ -26,9 +26,10 @@ bool cf_connection_receive(struct cf_replay *replay, struct cf_replay_step *step
 			   struct cf_replay_connection *connection, struct kw_slice *frame);
 /* Whether cf_connection_receive() would not have to wait. Waits up to `wait_ms` for that. */
 bool cf_connection_is_ready(const struct cf_replay_connection *connection, int wait_ms);
-/* The step is different unless the target closes the connection without a response. */
+/* The step is different unless the target closes the connection without a response. It is only not checked if
+ * the request does not explain why the recorded broker did so. */
 void cf_connection_expect_close(const struct cf_replay *replay, struct cf_replay_step *step,
-				struct cf_replay_connection *connection);
+				struct cf_replay_connection *connection, bool is_explained);
 
 void cf_connections_close(struct cf_replay *replay, uint64_t number);
 void cf_connections_fini(struct cf_replay *replay);

@@ -208,7 +208,7 @@ static void drop_unmapped(struct cf_replay_step *step, struct read *read, const 
 		if (cf_offsets_find(read->partition, read->wanted.v[i].offset))
 			read->wanted.v[n++] = read->wanted.v[i];
 	if (n < read->wanted.n)
-		cf_step_conclude(step, CF_STEP_NOT_COMPARED,
+		cf_step_conclude(step, read->partition->has_unplaced ? CF_STEP_NOT_COMPARED : CF_STEP_NOT_CHECKED,
 				 "some fetched records of topic %s were not compared, because %s", set->topic,
 				 read->partition->has_unplaced ? "a write has no recorded offset, as with acks=0"
 							       : "the replay adds no records to a topic that existed");

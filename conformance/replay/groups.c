@@ -257,7 +257,8 @@ void cf_groups_begin_join(struct cf_replay *replay, struct cf_replay_step *step)
 	member = cf_replay_member(replay, group, cf_text(step->wanted.body, "memberId"));
 	group->may_rebalance = true;
 	group->must_rebalance |= !member->has_joined && !*cf_text(step->request.body, "groupInstanceId");
-	cf_rebalance_begin(replay, step, member, step->request.body, step->version);
+	if (cf_rebalance_begin(replay, step, member, step->request.body, step->version))
+		cf_rebalance_await_id(replay, step, group, member);
 }
 
 static void replay_join(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group)

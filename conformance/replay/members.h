@@ -52,6 +52,9 @@ const char **cf_recorded_assignment(struct cf_replay *replay, const struct cf_re
 /* Sends a JoinGroup request, whose response is read by cf_rebalance_finish(). */
 bool cf_rebalance_begin(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_member *member,
 			json_t *request, int version);
+/* After that, for a member without an id: lets the target give it one, and joins with it. */
+bool cf_rebalance_await_id(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			   struct cf_replay_member *member);
 /* Waits until all members that are joining are in one generation, which stands for the recorded one. */
 bool cf_rebalance_finish(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
 			 int recorded_generation);

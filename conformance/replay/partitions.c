@@ -69,7 +69,31 @@ void cf_offsets_add(struct cf_replay_partition *partition, struct cf_offset_run 
 	}
 }
 
-void cf_partitions_forget(struct cf_replay *replay, const char *topic, bool is_deleted)
+int64_t cf_offsets_start_after_deletion(const struct cf_replay_partition *partition, int64_t recorded)
+{
+	int64_t start = partition->end;
+
+	for (size_t i = search(partition, recorded); i < partition->nruns; i++)
+		start = MIN(start, partition->runs[i].target + MAX(recorded - partition->runs[i].recorded, 0));
+	return start;
+}
+
+void cf_offsets_forget_before(struct cf_replay_partition *partition, int64_t target)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < partition->nruns; i++) {
+		struct cf_offset_run run = partition->runs[i];
+		int64_t deleted = MAX(target - run.target, 0);
+
+		if (deleted < run.count)
+			partition->runs[n++] = (struct cf_offset_run){run.recorded + deleted, run.target + deleted,
+								      run.count - deleted, run.is_seeded};
+	}
+	partition->nruns = n;
+}
+
+void cf_partitions_forget(struct cf_replay *replay, const char *topic)
 {
 	for (size_t i = 0; i < replay->partitions.n; i++) {
 		struct cf_replay_partition *partition = replay->partitions.v[i].value;
@@ -78,8 +102,7 @@ void cf_partitions_forget(struct cf_replay *replay, const char *topic, bool is_d
 		if (strncmp(key, topic, strlen(topic)) != 0 || key[strlen(topic)] != ' ')
 			continue;
 		partition->nruns = 0;
-		if (is_deleted)
-			partition->end = 0;
+		partition->end = 0;
 	}
 }
 

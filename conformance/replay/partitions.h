@@ -26,8 +26,12 @@ const struct cf_offset_run *cf_offsets_find(const struct cf_replay_partition *pa
 int64_t cf_offsets_translate(const struct cf_replay_partition *partition, int64_t recorded);
 /* Replaces any runs that it overlaps, and all after them. */
 void cf_offsets_add(struct cf_replay_partition *partition, struct cf_offset_run run);
-/* After a topic or its records were deleted. */
-void cf_partitions_forget(struct cf_replay *replay, const char *topic, bool is_deleted);
+/* The target's offset before which all records have recorded offsets below the given one. */
+int64_t cf_offsets_start_after_deletion(const struct cf_replay_partition *partition, int64_t recorded);
+/* After the target's records before an offset were deleted. */
+void cf_offsets_forget_before(struct cf_replay_partition *partition, int64_t target);
+/* After a topic was deleted. */
+void cf_partitions_forget(struct cf_replay *replay, const char *topic);
 void cf_partitions_fini(struct cf_replay *replay);
 
 /* Writes `count` encoded records as one batch with the current time. Returns its offset, or -1 if that fails; the step

@@ -129,7 +129,7 @@ static bool translate_batch(struct cf_replay *replay, struct cf_replay_step *ste
 			    const struct kw_batch *batch)
 {
 	uint32_t damage = batch->crc ^ kw_batch_crc(batch->p, batch->size);
-	int64_t shift = cf_replay_now_ms() - step->time_ms;
+	int64_t shift = damage ? 0 : cf_replay_now_ms() - step->time_ms;
 	uint8_t *p = (uint8_t *)batch->p;
 
 	if (batch->producerId >= 0 && !translate_producer(replay, step, write, batch))

@@ -1,5 +1,5 @@
-/* Replays a Produce request. Only the producer, the sequence and the timestamps in a batch's header change, and a wrong
- * CRC stays wrong by the same bits. */
+/* Replays a Produce request. Only the producer, the sequence and the timestamps in a batch's header change, and a batch
+ * with a wrong CRC keeps its timestamps. If it has a producer id, its CRC stays wrong by the same bits. */
 #ifndef KASSAY_CONFORMANCE_REPLAY_PRODUCE_H
 #define KASSAY_CONFORMANCE_REPLAY_PRODUCE_H
 

@@ -313,6 +313,19 @@ bool cf_producers_have_open_transaction(const struct cf_replay *replay)
 	return false;
 }
 
+void cf_producers_abort(struct cf_replay *replay)
+{
+	for (size_t i = 0; i < replay->transactions.n; i++) {
+		const struct transactional_id *state = replay->transactions.v[i].value;
+		json_t *body = state->added && state->is_assumed
+				       ? request_of(replay->transactions.v[i].key, state->target)
+				       : NULL;
+
+		if (body)
+			json_decref(cf_set_up(replay, &(struct cf_replay_step){0}, KW_API_EndTxn, TXN_VERSION, body));
+	}
+}
+
 void cf_producers_fini(struct cf_replay *replay)
 {
 	for (size_t i = 0; i < replay->transactions.n; i++)

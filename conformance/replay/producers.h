@@ -31,6 +31,8 @@ static inline bool cf_is_fencing(int code)
 }
 
 bool cf_producers_have_open_transaction(const struct cf_replay *replay);
+/* At the end: aborts the open transactions of the producers that were set up, whose timeout is long. */
+void cf_producers_abort(struct cf_replay *replay);
 void cf_producers_fini(struct cf_replay *replay);
 
 #endif

@@ -3,8 +3,8 @@
  * generation, any others leave, and whoever leads on the target hands out the recorded assignments. */
 #include "conformance/replay/members.h"
 
-enum { JOIN_VERSION = 5, SYNC_VERSION = 3 };
-enum { POLL_MS = 10, STRAGGLER_MS = 300, SESSION_TIMEOUT_MS = 45000 };
+enum { FIRST_JOIN_THAT_REQUIRES_ID = 4, JOIN_VERSION = 5, SYNC_VERSION = 3 };
+enum { ID_WAIT_SHARE = 6, POLL_MS = 10, STRAGGLER_MS = 300, SESSION_TIMEOUT_MS = 45000 };
 
 static struct cf_replay_call join_call(struct cf_replay *replay, struct cf_replay_step *step,
 				       const struct cf_replay_member *member)
@@ -64,6 +64,17 @@ static bool receive_join(struct cf_replay *replay, struct cf_replay_step *step, 
 	if (code == KW_ERR_MEMBER_ID_REQUIRED || cf_replay_is_transient(KW_API_JoinGroup, code))
 		return send_join(replay, step, member);
 	return ok;
+}
+
+/* The capture lacks the request that got the member its id. Until it has joined with one, no rebalance begins. */
+bool cf_rebalance_await_id(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			   struct cf_replay_member *member)
+{
+	if (*member->id || member->join_version < FIRST_JOIN_THAT_REQUIRES_ID ||
+	    *cf_text(member->join, "groupInstanceId") ||
+	    !cf_connection_is_ready(member->waiting, replay->options->timeout_ms / ID_WAIT_SHARE))
+		return true;
+	return receive_join(replay, step, group, member);
 }
 
 /* A later member must find a protocol in common with these. */

@@ -147,6 +147,7 @@ static int run(struct passes *passes, struct cf_pcap_file file)
 	cf_pcap_read(file, &ops, &totals, replay->err);
 	cf_schedule_finish(&passes->schedule);
 	if (replay->sandbox) {
+		cf_producers_abort(replay);
 		cf_groups_leave(replay);
 		replay->sandbox->configs_of = NULL;
 	}

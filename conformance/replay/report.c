@@ -4,6 +4,7 @@
 
 #include "conformance/diff/compare.h"
 #include "conformance/pcap/request.h"
+#include "conformance/pcap/traffic.h"
 #include "lib/text/opt.h"
 
 /* Lines of each kind, so that the result fits a screen. */
@@ -196,6 +197,17 @@ static void count_rejections(struct cf_replay *replay, const struct cf_replay_st
 	}
 }
 
+void cf_step_leave_out(struct cf_replay *replay, const struct cf_replay_step *step, json_t *results)
+{
+	struct kw_str client = cf_client_id_of((struct kw_slice){step->request_frame.p, step->request_frame.n});
+	const char *key;
+	json_t *result;
+
+	json_object_foreach (results, key, result)
+		if (!cf_is_routine(step->api, cf_result_code(result)))
+			cf_rejected_add(&replay->report.left_out, step->number, step->api, client, result);
+}
+
 /* Reasons that differ only in their numbers are counted together. */
 static void count_reason(struct cf_replay_report *report, const struct cf_replay_step *step)
 {
@@ -220,6 +232,8 @@ void cf_report_step(struct cf_replay *replay, struct cf_replay_step *step)
 		compare_results(step);
 	if (step->outcome != CF_STEP_LEFT_OUT)
 		count_rejections(replay, step);
+	else if (cf_traffic_of(step->api, step->version, step->request.body) != CF_TRAFFIC_REPLICATION)
+		cf_step_leave_out(replay, step, step->wanted.results);
 	replay->report.counts[step->outcome]++;
 	if (step->outcome != CF_STEP_SAME)
 		count_reason(&replay->report, step);
@@ -258,6 +272,20 @@ static size_t print_rejections(const struct cf_replay *replay)
 	}
 	print_hidden(replay, rejections->n, REJECTIONS_SHOWN, "rejections");
 	return reproduced;
+}
+
+static void print_not_replayed(const struct cf_replay *replay)
+{
+	const struct cf_table *rejections = &replay->report.left_out;
+	char text[CF_REJECTION_TEXT_SIZE];
+
+	for (size_t i = 0; i < rejections->n && (i < REASONS_SHOWN || replay->options->verbose); i++) {
+		const struct cf_rejection *it = rejections->v[i].value;
+
+		printf("not replayed: %s (%" PRIu64 " request%s)\n", cf_rejection_text(it, NULL, text), it->requests,
+		       plural(it->requests));
+	}
+	print_hidden(replay, rejections->n, REASONS_SHOWN, "not replayed");
 }
 
 static void print_reasons(const struct cf_replay *replay, enum cf_step_outcome outcome)
@@ -324,6 +352,7 @@ int cf_report_end(struct cf_replay *replay, const struct cf_pcap_totals *totals)
 	print_reasons(replay, CF_STEP_NOT_COMPARED);
 	print_reasons(replay, CF_STEP_NOT_CHECKED);
 	print_reasons(replay, CF_STEP_DIFFERENT);
+	print_not_replayed(replay);
 	reproduced = print_rejections(replay);
 	if (counts[CF_STEP_DIFFERENT])
 		printf("DIFFERENT: %" PRIu64 " of %" PRIu64 " compared requests", counts[CF_STEP_DIFFERENT], compared);
@@ -334,6 +363,8 @@ int cf_report_end(struct cf_replay *replay, const struct cf_pcap_totals *totals)
 		printf(", %zu of %zu rejection%s reproduced", reproduced, rejections, plural(rejections));
 	else if (rejections)
 		printf(", %zu rejection%s reproduced", rejections, plural(rejections));
+	if (replay->report.left_out.n)
+		printf(", %zu rejection%s not replayed", replay->report.left_out.n, plural(replay->report.left_out.n));
 	if (unchecked)
 		printf("; %" PRIu64 " not checked", unchecked);
 	print_left_out(&replay->report);
@@ -345,5 +376,6 @@ void cf_report_fini(struct cf_replay_report *report)
 {
 	cf_table_fini(&report->reasons);
 	cf_table_fini(&report->rejections);
+	cf_table_fini(&report->left_out);
 	cf_table_fini(&report->assumptions);
 }

@@ -52,6 +52,7 @@ struct cf_replay_report {
 	uint64_t counts[CF_STEP_NOUTCOMES];
 	struct cf_table reasons;     /* of the steps that were not the same */
 	struct cf_table rejections;  /* struct cf_rejection */
+	struct cf_table left_out;    /* the rejections that were not replayed */
 	struct cf_table assumptions; /* bool: it was made */
 	size_t shown_configs, shown_others;
 };
@@ -91,6 +92,8 @@ void cf_step_conclude(struct cf_replay_step *step, enum cf_step_outcome outcome,
 void cf_step_doubt(struct cf_replay_step *step, json_t *result, const char *reason);
 /* Adds a value, which is taken, to those that are compared. */
 void cf_result_set_value(json_t *result, const char *name, json_t *value);
+/* Counts the rejections among recorded results that are not replayed. */
+void cf_step_leave_out(struct cf_replay *replay, const struct cf_replay_step *step, json_t *results);
 /* Prints an assumption once. */
 void cf_replay_assume(struct cf_replay *replay, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

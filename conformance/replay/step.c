@@ -47,9 +47,6 @@ static const char *reason_to_leave_out(struct cf_replay *replay, const struct cf
 		return NULL;
 	if (traffic == CF_TRAFFIC_REPLICATION)
 		return "replication";
-	/* The broker has served such requests, so it was stopped or dropped the connection for another reason. */
-	if (step->broker_closed && *cf_replay_served(replay, step->api, step->version) && !has_malformed_batch(step))
-		return CF_TRANSIENT;
 	if (traffic == CF_TRAFFIC_DISCOVERY && replay->has_client_requests && !has_rejection(step) &&
 	    !step->broker_closed)
 		return "discovery";
@@ -77,6 +74,12 @@ static void compare_frame(struct cf_replay *replay, struct cf_replay_step *step,
 	cf_message_fini(&response);
 }
 
+/* A broker that has served other requests of this kind may have been stopped, or have dropped an idle connection. */
+static bool explains_close(struct cf_replay *replay, const struct cf_replay_step *step)
+{
+	return !step->request.body || !*cf_replay_served(replay, step->api, step->version) || has_malformed_batch(step);
+}
+
 static void send_verbatim(struct cf_replay *replay, struct cf_replay_step *step)
 {
 	struct cf_replay_connection *connection = cf_connection_send(
@@ -85,7 +88,7 @@ static void send_verbatim(struct cf_replay *replay, struct cf_replay_step *step)
 	struct kw_slice frame;
 
 	if (connection && step->broker_closed)
-		cf_connection_expect_close(replay, step, connection);
+		cf_connection_expect_close(replay, step, connection, explains_close(replay, step));
 	else if (connection && step->has_response && cf_connection_receive(replay, step, connection, &frame) &&
 		 step->response_is_whole)
 		compare_frame(replay, step, frame);
@@ -125,7 +128,19 @@ static bool names_broker(json_t *request)
 	return false;
 }
 
-/* ListOffsets, DeleteRecords and OffsetForLeaderEpoch. An offset of -1 stands for the end of the log. */
+/* An offset of -1 stands for the end of the log. Records that the replay has not written need no deletion. */
+static void translate_deletion(struct cf_replay *replay, const char *topic, json_t *request)
+{
+	struct cf_replay_partition *partition = cf_replay_partition(replay, topic, cf_partition_index(request));
+	int64_t offset = cf_integer(request, "offset", -1);
+
+	if (offset >= 0 && cf_sandbox_owns(replay->sandbox, topic))
+		offset = cf_offsets_start_after_deletion(partition, offset);
+	json_object_set_new(request, "offset", json_integer(offset));
+	cf_offsets_forget_before(partition, offset < 0 ? INT64_MAX : offset);
+}
+
+/* ListOffsets, DeleteRecords and OffsetForLeaderEpoch. */
 static void translate_positions(struct cf_replay *replay, const struct cf_replay_step *step)
 {
 	json_t *topic, *partition;
@@ -138,9 +153,9 @@ static void translate_positions(struct cf_replay *replay, const struct cf_replay
 			int32_t index = cf_partition_index(partition);
 
 			json_object_del(partition, "currentLeaderEpoch");
-			if (step->api == KW_API_DeleteRecords && cf_sandbox_owns(replay->sandbox, name) &&
+			if (step->api == KW_API_DeleteRecords &&
 			    !cf_result_code(cf_result_of(step->wanted.results, name, index)))
-				json_object_set_new(partition, "offset", json_integer(-1));
+				translate_deletion(replay, name, partition);
 		}
 	}
 }
@@ -155,8 +170,8 @@ static void note_topic_changes(struct cf_replay *replay, const struct cf_replay_
 			continue;
 		if (step->api == KW_API_CreateTopics)
 			cf_sandbox_adopt(replay->sandbox, cf_text(result, "topic"));
-		else if (step->api == KW_API_DeleteTopics || step->api == KW_API_DeleteRecords)
-			cf_partitions_forget(replay, cf_text(result, "topic"), step->api == KW_API_DeleteTopics);
+		else if (step->api == KW_API_DeleteTopics)
+			cf_partitions_forget(replay, cf_text(result, "topic"));
 	}
 }
 

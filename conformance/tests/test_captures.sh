@@ -27,6 +27,7 @@ while read -r name error mutant; do
 	fi
 	start_mutant "$mutant" || exit 1
 	expect 1 "on $mutant" replay "$data/$name.pcap"
+	says '^different: '
 	[ "$error" = - ] || expect 1 'the incident too' replay "$dir/$name.json"
 	stop "$pid"
 done <$data/list
@@ -58,6 +59,14 @@ says 'Produce +13  same$'
 says '^not reproduced: INVALID_RECORD'
 expect 0 'a group under its recorded name' replay "$consumer"
 expect 0 'and again, with the topic and the group of the first replay' replay "$consumer"
+expect 4 'fetched records cannot be added to that topic' replay "$consumer" --client c
+says 'were not compared, because the replay adds no records'
+start --port 0 || exit 1
+topic=one-librdkafka-transactions-midstream
+expect 0 'a transaction without its end' replay "$data/$topic.pcap" --api Produce
+kcat -b "$bootstrap" -P -t $topic -p 0 <<<later
+check 'does not stay open' grep -q later \
+	<(timeout 60 kcat -b "$bootstrap" -C -t $topic -p 0 -e -q -X fetch.wait.max.ms=10)
 echo '{"topics": [{"name": "one-java-keyless-midstream", "partitions": 1}]}' >"$dir/narrow.json"
 start --port 0 "$dir/narrow.json" || exit 1
 expect 4 'a topic that exists with fewer partitions' replay "$keyless"
@@ -124,6 +133,26 @@ expect 4 'is not checked by replay' replay "$dir/denied.pcap"
 says '^INCONCLUSIVE: .*logins'
 stop "$pid"
 equal 'the password is recorded, but not sent' "$(cd "$dir" && grep -al hunter2 denied.pcap target.pcap)" denied.pcap
+
+start --port 0 --record "$dir/outage.pcap" || exit 1
+seq 10 | kcat -b "$bootstrap" -P -t d
+exec 3<>"/dev/tcp/${bootstrap%:*}/${bootstrap##*:}"
+# DeleteRecords v0 of d-0 before offset 2
+printf '\0\0\0\045\0\025\0\0\0\0\0\1\377\377\0\0\0\1\0\1d\0\0\0\1\0\0\0\0\0\0\0\0\0\0\0\2\0\0\177\0' >&3
+head -c 4 <&3 >/dev/null
+exec 3>&-
+offsets() { timeout 60 kcat -b "$bootstrap" -C -t d -e -q -X fetch.wait.max.ms=10 -f '%o '; }
+offsets >/dev/null
+for action in '"error": "NOT_ENOUGH_REPLICAS"' '"close": true'; do
+	rules "{\"match\": {\"api\": \"Produce\"}, \"action\": {$action}}"
+	kcat -b "$bootstrap" -P -t e -X retries=0 <<<rejected 2>/dev/null
+done
+stop "$pid"
+start --port 0 || exit 1
+expect 4 'a disconnect that the request does not explain' replay "$dir/outage.pcap"
+says '^not checked: the broker closed the connection in the recording'
+says '^not replayed: NOT_ENOUGH_REPLICAS for client rdkafka on topic e'
+equal 'DeleteRecords keeps its offset' "$(offsets)" '2 3 4 5 6 7 8 9 '
 
 start --port 0 --release 3.9 --record "$dir/configs.pcap" || exit 1
 echo '{"id": "x", "title": "x", "source": [], "text": "x",
