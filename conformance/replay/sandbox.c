@@ -416,7 +416,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 			meet_topic(sandbox, fields.text);
 		if (fields.role == TOPIC || fields.role == TOPIC_ID)
 			snprintf(recorded, sizeof recorded, "%s", name);
-		if (fields.role == PARTITION && how->has_target_ids)
+		if (fields.role == PARTITION && how->has_target_ids && api != KW_API_DescribeQuorum)
 			check_partition(sandbox, recorded, topic, fields.number, err);
 		route(sandbox, api, &fields, topic, out);
 		kw_put(&out->frame, frame.p + copied, fields.span->start - copied);
