@@ -207,8 +207,12 @@ static json_t *words_json(const struct kt_list *list)
 {
 	json_t *out = json_array();
 
-	for (size_t i = 0; i < list->n; i++)
+	for (size_t i = 0; i < list->n; i++) {
 		json_array_append_new(out, cf_clean_json(list->v[i]));
+		/* The broker's arguments may hold secrets, and people share results. */
+		if (strcmp(list->v[i], "--") == 0 && json_array_append_new(out, json_string("COMMAND")) == 0)
+			break;
+	}
 	return out;
 }
 

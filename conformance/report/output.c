@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "conformance/run/evidence.h"
+#include "conformance/target/launcher.h"
 #include "lib/text/outdir.h"
 
 static bool write_to(const char *path, cf_write_fn *write, json_t *document)
@@ -41,6 +42,7 @@ int cf_output_clear(const char *dir, const struct kt_list *inputs, struct kt_err
 	static const struct kt_output reports[] = {
 		KT_OUTPUT_RESULTS,
 		KT_OUTPUT_PAGES,
+		{"broker.log", CF_BROKER_LOG_MARK},
 		{"result.tap", "\n# target "},
 		{"junit.xml", "<testsuites name=\"conformance\""},
 		{"summary.md", "## Kafka conformance of "},

@@ -50,7 +50,7 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 	plan->id = item->instance.id;
 	plan->running++;
 	cf_case_access(item->instance.cas, add_access, plan);
-	if (cf_instance_bounce(&item->instance))
+	if (cf_instance_bounce(&item->instance) && !target->profile->launcher)
 		add_to_set(plan->cluster_changes, plan->id, "restart");
 	/* A --policy case applies a broker default if it may, and otherwise only validates it. */
 	if (item->instance.cas->rule && json_object_get(item->instance.cas->steps.v->args, "broker"))
@@ -108,7 +108,9 @@ void cf_plan_print(FILE *out, const struct cf_items *items, const struct cf_targ
 		plan.operations[i] = json_object();
 	for (size_t i = 0; i < items->n; i++)
 		add_item(&plan, &items->v[i], target);
-	fprintf(out, "Dry run: up to %zu of %zu cases would run. Nothing was changed.\n", plan.running, items->n);
+	fprintf(out, "Dry run: up to %zu of %zu cases would run. %s\n", plan.running, items->n,
+		target->profile->launcher ? "The broker was started for this plan, and is stopped again."
+					  : "Nothing was changed.");
 	fprintf(out, "About %zu topics would be created and deleted, a few at a time.\n", plan.topics);
 	fprintf(out, "Names of topics, groups and transactional ids begin with \"%s\".\n", prefix);
 	if (plan.grants)

@@ -132,8 +132,8 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 {
 	const char *end = strstr(id, CF_AT_END);
 	FILE *f = create(dir, "repeat.sh", "", err);
-	char only[NAME_MAX];
-	size_t i = 0;
+	char only[NAME_MAX], cwd[PATH_MAX];
+	size_t i = 0, command = 0;
 
 	if (!f)
 		return err->code;
@@ -141,10 +141,18 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 	kt_put_clean(f, cas->title);
 	fputs("\n[ $# -gt 0 ] || set -- ", f);
 	kt_shell_put_word(f, bootstrap);
+	/* The broker's command may have relative paths. */
+	while (command < repeat->n && strcmp(repeat->v[command], "--") != 0)
+		command++;
+	if (command < repeat->n && getcwd(cwd, sizeof cwd)) {
+		fputs("\ncd ", f);
+		kt_shell_put_word(f, cwd);
+		fputs(" || exit 2", f);
+	}
 	fputs("\nexec ", f);
 	kt_shell_put_word(f, own_path());
 	fputs(" run", f);
-	for (; i < repeat->n && strcmp(repeat->v[i], "--") != 0; i++) {
+	for (; i < command; i++) {
 		fputc(' ', f);
 		kt_shell_put_word(f, repeat->v[i]);
 	}

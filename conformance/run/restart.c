@@ -287,10 +287,13 @@ int cf_bounce_broker(const struct cf_target *target, bool kill, struct kt_err *e
 	const struct cf_profile *profile = target->profile;
 	struct cf_link old = cf_target_broker(target);
 
-	if (profile->launcher)
-		return cf_launcher_restart(profile->launcher, kill, err);
+	/* A restart must not hide that the broker has just crashed. */
 	if (cf_link_open(&old, err))
 		return err->code = KT_ENET;
+	if (profile->launcher) {
+		cf_link_close(&old);
+		return cf_launcher_restart(profile->launcher, kill, err);
+	}
 	if (profile->restart) {
 		run_command(target, kill ? profile->crash : profile->restart, NULL, err);
 	} else {

@@ -74,7 +74,8 @@ static json_t *why_not_offered(const struct cf_workflow *workflow, json_t *apis)
 	return *missing ? json_sprintf("the broker does not list %s in ApiVersions", missing) : NULL;
 }
 
-/* A case counts as run if each of its versions was either judged or unsupported, and at least one was judged. */
+/* A case counts as run if each of its versions was either judged or unsupported, and at least one was judged.
+ * A clean restart does not stand for a crash. */
 static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_case *cas, json_t *rows, bool stopped)
 {
 	json_t *unsupported = NULL;
@@ -91,7 +92,7 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 		if (!row)
 			return json_sprintf(stopped ? "the run stopped before case %s" : "case %s was not selected",
 					    id);
-		if (verdict == CF_UNSUPPORTED && !cf_flag(row, "denied"))
+		if (verdict == CF_UNSUPPORTED && !cf_flag(row, "denied") && !cf_instance_bounce(&suite->instances[i]))
 			unsupported = row;
 		else if (cf_verdict_judged(verdict))
 			judged = true;

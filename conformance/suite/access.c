@@ -232,6 +232,7 @@ static const struct {
 	{"walk", {KW_API_UpdateFeatures, CF_CLUSTER, "", "Alter", true}},
 	{"restart", {CF_RESTART, CF_CLUSTER, "", "DescribeConfigs", true}},
 	{"bounce", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
+	{"bounce", {KW_API_ElectLeaders, CF_CLUSTER, "newEpoch", "Alter", false}},
 	{"observing", {KW_API_IncrementalAlterConfigs, CF_CLUSTER, "class", "AlterConfigs", true}},
 };
 

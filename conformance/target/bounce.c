@@ -1,10 +1,8 @@
 #include "conformance/target/bounce.h"
 
-#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-
-enum { HEAD_START_MS = 15 };
 
 struct cf_bounces {
 	pthread_mutex_t lock; /* guards all below */
@@ -12,8 +10,9 @@ struct cf_bounces {
 	int running, waiting; /* cases */
 	unsigned round;	      /* the number of restarts that have ended */
 	bool is_underway;
-	bool kill, has_sender; /* of the next or current restart */
-	struct kt_err result;  /* of the last one */
+	bool kill;	      /* in the next or current restart */
+	int unready;	      /* cases that have yet to send the requests which that restart must meet */
+	struct kt_err result; /* of the last one */
 	bool stop_loses_all, kill_loses_all;
 };
 
@@ -83,20 +82,27 @@ static void end_round(struct cf_bounces *bounces, const struct kt_err *result)
 	bounces->result = *result;
 	bounces->round++;
 	bounces->waiting = 0;
-	bounces->is_underway = bounces->kill = bounces->has_sender = false;
+	bounces->is_underway = bounces->kill = false;
 	pthread_cond_broadcast(&bounces->changed);
 }
 
-/* Nothing changes `kill` and `has_sender` while the restart is underway. */
+/* Nothing changes `kill` while the restart is underway. */
 static void *restart(void *arg)
 {
 	const struct cf_bounce_ticket *ticket = arg;
 	struct cf_bounces *bounces = ticket->target->bounces;
+	const volatile sig_atomic_t *stop = ticket->target->limits->stop;
 	struct kt_err err = {0};
 
-	if (bounces->has_sender)
-		poll(NULL, 0, HEAD_START_MS);
-	ticket->restart(ticket->target, bounces->kill, &err);
+	pthread_mutex_lock(&bounces->lock);
+	while (bounces->unready > 0)
+		pthread_cond_wait(&bounces->changed, &bounces->lock);
+	pthread_mutex_unlock(&bounces->lock);
+	/* The waiting cases need the broker to clean up. */
+	if (stop && *stop)
+		kt_fail(&err, KT_ETIMEOUT, "the run was interrupted");
+	else
+		ticket->restart(ticket->target, bounces->kill, &err);
 	pthread_mutex_lock(&bounces->lock);
 	end_round(bounces, &err);
 	pthread_mutex_unlock(&bounces->lock);
@@ -125,13 +131,23 @@ void cf_bounce_join(struct cf_bounce_ticket *ticket)
 	ticket->round = bounces->round;
 	bounces->waiting++;
 	bounces->kill |= ticket->kill;
-	bounces->has_sender |= ticket->is_sending;
+	bounces->unready += ticket->is_sending;
 	while (bounces->round == ticket->round && !bounces->is_underway) {
 		if (bounces->waiting >= bounces->running)
 			begin_round(bounces, ticket);
 		else
 			pthread_cond_wait(&bounces->changed, &bounces->lock);
 	}
+	pthread_mutex_unlock(&bounces->lock);
+}
+
+void cf_bounce_ready(const struct cf_bounce_ticket *ticket)
+{
+	struct cf_bounces *bounces = ticket->target->bounces;
+
+	pthread_mutex_lock(&bounces->lock);
+	bounces->unready -= ticket->is_sending;
+	pthread_cond_broadcast(&bounces->changed);
 	pthread_mutex_unlock(&bounces->lock);
 }
 

@@ -17,7 +17,7 @@ struct cf_bounce_ticket {
 	const struct cf_target *target;
 	cf_bounce_fn *restart;
 	bool kill;	 /* the broker is killed if any case asks for it */
-	bool is_sending; /* the case needs a head start for its requests */
+	bool is_sending; /* the restart waits for cf_bounce_ready() */
 
 	unsigned round;
 	bool has_thread;
@@ -32,8 +32,10 @@ void cf_bounces_free(struct cf_bounces *bounces);
 void cf_bounce_enter(struct cf_bounces *bounces);
 void cf_bounce_leave(struct cf_bounces *bounces);
 
-/* Returns when the restart is about to begin. cf_bounce_await() must follow. */
+/* Returns when the restart is about to begin. cf_bounce_ready() and cf_bounce_await() must follow. */
 void cf_bounce_join(struct cf_bounce_ticket *ticket);
+/* Says that the case is sending its requests. */
+void cf_bounce_ready(const struct cf_bounce_ticket *ticket);
 bool cf_bounce_is_over(const struct cf_bounce_ticket *ticket);
 /* Waits for the end of the restart, and returns its result. */
 int cf_bounce_await(struct cf_bounce_ticket *ticket, struct kt_err *err);

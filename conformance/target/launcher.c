@@ -27,14 +27,19 @@ static bool accepts(const struct cf_link *address)
 	return true;
 }
 
-/* A rejected login is a response too. */
+/* Kafka with ZooKeeper responds a moment before it lists itself. Other errors, such as a rejected login, are left to
+ * the probe. */
 static bool responds(const struct cf_link *address)
 {
 	struct cf_link link = *address;
-	int code = cf_link_open(&link, &(struct kt_err){0});
+	json_t *metadata = NULL;
+	int code = cf_link_call(&link, KW_API_Metadata, CF_LATEST, json_pack("{s:[]}", "topics"), &metadata,
+				&(struct kt_err){0});
+	bool lists_none = metadata && json_array_size(json_object_get(metadata, "brokers")) == 0;
 
+	json_decref(metadata);
 	cf_link_close(&link);
-	return code != KT_ENET && code != KT_ECLOSED && code != KT_ETIMEOUT;
+	return code != KT_ENET && code != KT_ECLOSED && code != KT_ETIMEOUT && !lists_none;
 }
 
 /* Reads the first address of *list, and moves on. False at the end, or with `err`. */
@@ -87,8 +92,8 @@ static int launch(struct cf_launcher *launcher, struct kt_err *err)
 				address.port, address.host, LISTEN_MS / 1000);
 		else if (!await(launcher, responds, &address, RESPOND_MS, err))
 			kt_fail(err, KT_EPEER,
-				"%s opened port %d, but did not respond to ApiVersions within %d s; if it needs TLS, "
-				"use --command-config",
+				"%s opened port %d, but returned no Metadata with a broker within %d s; "
+				"if it needs TLS, use --command-config",
 				launcher->command[0], address.port, RESPOND_MS / 1000);
 	}
 	return err->code;
@@ -115,9 +120,11 @@ int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_e
 		return err->code;
 	if (dir)
 		cf_path(path, sizeof path, "%s/broker.log", dir);
-	launcher->output = dir ? fopen(path, "w+e") : tmpfile();
+	launcher->output = dir ? fopen(path, "w+xe") : tmpfile();
 	if (!launcher->output)
 		return kt_fail(err, KT_EFILE, "cannot write the broker's output to %s: %s", path, strerror(errno));
+	if (dir)
+		dprintf(fileno(launcher->output), CF_BROKER_LOG_MARK "\n");
 	if (launch(launcher, err))
 		print_output(launcher);
 	return err->code;

@@ -8,6 +8,9 @@
 #include "lib/client/login.h"
 #include "lib/process/supervisor.h"
 
+/* The first line of broker.log, by which a later run recognizes the file as its own. */
+#define CF_BROKER_LOG_MARK "# The output of the broker that conformance run started"
+
 /* The caller sets the first group of members, and zeroes the rest. */
 struct cf_launcher {
 	const char *const *command;
@@ -22,8 +25,8 @@ struct cf_launcher {
 };
 
 /* Starts the command and waits until every address responds. Its output goes to broker.log in `dir`, or to a temporary
- * file if that is NULL. KT_EUSAGE if an address is open already or the command cannot be run, KT_EFILE, or KT_EPEER if
- * the broker does not come up. The end of the output is then printed. */
+ * file if that is NULL. An existing broker.log is not replaced. KT_EUSAGE if an address is open already or the command
+ * cannot be run, KT_EFILE, or KT_EPEER if the broker does not come up. The end of the output is then printed. */
 int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_err *err);
 /* Stops the command with SIGTERM or SIGKILL, and starts it again. KT_EPEER: the broker did not come up. KT_ENET: it
  * did not stop. KT_ETIMEOUT: the run was interrupted. KT_ELIMIT: it is up again, but may not have stopped cleanly. */

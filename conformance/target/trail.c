@@ -112,3 +112,9 @@ json_t *cf_trail_request(const struct cf_trail *trail)
 	json_decref(sent.body);
 	return step;
 }
+
+void cf_trail_forget_refusals(void)
+{
+	if (current)
+		current->refused = current->peer_down = false;
+}

@@ -33,6 +33,8 @@ json_t *cf_trail_request(const struct cf_trail *trail);
 /* These do nothing in a thread without a trail. */
 void cf_trail_note_request(const void *frame, size_t size);
 void cf_trail_note_refusal(const char *host, int port);
+/* After the kit itself has restarted the broker, they are no sign of a crash. */
+void cf_trail_forget_refusals(void);
 /* `code` is the result of waiting for a response: KT_OK, KT_ETIMEOUT, or another error of the connection. */
 void cf_trail_note_wait(const struct cf_link *link, int code);
 void cf_trail_note_error(int api, int error);

@@ -31,9 +31,11 @@ chmod +x "$dir/broker.sh"
 expect 0 'a broker that keeps its state' run --only 'durability.*' -- "$dir/broker.sh" --help -b
 has '.counts.pass == 8 and (.workflows[] | select(.name == "durability") | .status == "works")'
 check 'the command gets its own arguments, and its output is kept' grep -qx 'arguments: --help -b' "$dir/out/broker.log"
-# Each mode has one restart for the basic case and four that the others share. Four of the ten are kills.
-equal 'the cases share their restarts' "$(grep -c start "$dir/events")" 11
-equal 'a killed broker gets no SIGTERM' "$(grep -c term "$dir/events")" 7
+# Ten restarts are usual, but a case that starts late can miss a round. Without sharing there would be 18.
+starts=$(grep -c start "$dir/events")
+check 'the cases share their restarts' test "$starts" -ge 11 -a "$starts" -lt 19
+check 'a killed broker gets no SIGTERM' test "$((starts - $(grep -c term "$dir/events")))" -ge 4
+has '.repeat[-2:] == ["--", "COMMAND"]'
 check 'the broker is stopped at the end' is_closed
 
 rm "$dir/events"
@@ -43,6 +45,7 @@ says '^  bad snapshot$'
 has '[.cases[] | select(.verdict == "fail") | .kind] == ["no-restart"]'
 check "the bug report has the broker's output" grep -qx '    bad snapshot' "$dir"/out/failures/*/report.md
 check 'repeat.sh starts the broker' grep -q -- "--only .* -- $dir/broker.sh\$" "$dir"/out/failures/*ids@stop/repeat.sh
+check 'in the directory of the run' grep -q '^cd ' "$dir"/out/failures/*ids@stop/repeat.sh
 rm "$dir/only-once"
 
 # ---- other commands ----
@@ -59,6 +62,11 @@ expect 3 'a command that does not exist' run -- "$dir/missing"
 says 'No such file or directory'
 expect 2 'an address that is open already' "$build/conformance" run -b "$bootstrap" -- touch "$dir/started"
 check 'the command is not run then' test ! -e "$dir/started"
+
+echo mine >"$dir/out/broker.log"
+expect 2 "another program's broker.log" run -- true
+equal 'it is kept' "$(cat "$dir/out/broker.log")" mine
+rm "$dir/out/broker.log"
 
 for signal in TERM KILL; do
 	"$build/conformance" run -b "$address" --only 'durability.*' --profile <(echo '{"timeoutMs": 2000}') -- \
@@ -92,6 +100,7 @@ has '.workflows[] | select(.name == "durability") | .status == "untested" and (.
 expect 0 'without a crash command' run --profile "$dir/profile.json" --cluster-wide --only durability.basic
 equal 'only the clean restart is tested' "$(verdict_of durability.basic@stop) $(verdict_of durability.basic@kill)" \
 	'pass unsupported'
+has '.workflows[] | select(.name == "durability") | .status == "untested" and (.reason | test("add .crash"))'
 profile '.crash = ["true"]'
 expect 4 'a crash command without effect' run --profile "$dir/profile.json" --cluster-wide --only durability.basic
 says "the profile's crash command did not stop the broker"

@@ -8,6 +8,7 @@
 #include "conformance/run/actors/write.h"
 #include "conformance/run/restart.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/resend.h"
 
 /* In ID@kill, every third stop is clean. So a broker is killed after a recovery, and after a clean start. */
 enum { CLEAN_STOP_EVERY = 3 };
@@ -60,10 +61,14 @@ static void restart(struct cf_call *call, bool kill, struct cf_stream *stream)
 	struct kt_err why = {0};
 
 	cf_bounce_join(&ticket);
-	for (int i = 0; stream->link && !cf_bounce_is_over(&ticket) && cf_stream_write(call, stream); i++)
+	bool is_writing = stream->link && cf_stream_write(call, stream);
+
+	cf_bounce_ready(&ticket);
+	for (int i = 0; is_writing && !cf_bounce_is_over(&ticket) && cf_stream_write(call, stream); i++)
 		if (i >= FAST_WINDOWS)
 			poll(NULL, 0, SLOW_PAUSE_MS);
 	cf_bounce_await(&ticket, &why);
+	cf_trail_forget_refusals();
 	disconnect(call->run);
 	if (!cf_call_ok(call))
 		return;
@@ -98,20 +103,29 @@ static void require_new_epoch(struct cf_call *call, json_t *before, json_t *afte
 	const char *topic = cf_text(call->args, "newEpoch");
 	struct cf_link link = cf_target_broker(call->run->target);
 	json_t *response = NULL;
+	struct kt_err why = {0};
 
 	if (!*topic || !cf_call_ok(call) || epoch_in(after, topic) > epoch_in(before, topic))
 		return;
 	cf_link_call(&link, KW_API_ElectLeaders, CF_LATEST,
 		     json_pack("{s:[{s:s, s:[i]}], s:i}", "topicPartitions", "topic", topic, "partitions", 0,
 			       "timeoutMs", call->run->target->profile->timeout),
-		     &response, &(struct kt_err){0});
+		     &response, &why);
+	int error = cf_first_error(response);
+	int64_t deadline = response && !error ? cf_call_deadline(call) : 0;
+	bool has_risen;
+
 	cf_link_close(&link);
 	json_decref(response);
-	json_t *elected = cf_snapshot_take(call);
+	do {
+		json_t *elected = cf_snapshot_take(call);
 
-	if (cf_call_ok(call) && epoch_in(elected, topic) <= epoch_in(before, topic))
-		kt_fail(call->err, KT_EABSENT, "neither a restart nor ElectLeaders begins a new leader epoch");
-	json_decref(elected);
+		has_risen = epoch_in(elected, topic) > epoch_in(before, topic);
+		json_decref(elected);
+	} while (cf_call_ok(call) && !has_risen && cf_retry_until(deadline));
+	if (cf_call_ok(call) && !has_risen)
+		kt_fail(call->err, KT_EABSENT, "neither the restart nor ElectLeaders (%s) began a new leader epoch",
+			why.code ? why.text : kw_error_name(error));
 }
 
 static void check_state(struct cf_call *call, json_t *before, bool kill, bool has_written)
