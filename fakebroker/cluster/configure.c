@@ -151,7 +151,6 @@ static const char *mandatory_classes(struct lookup *lookup)
 
 struct key {
 	struct kw_buf text;
-	struct kw_str topic;
 };
 
 static bool is_of_validators(struct kw_str name)
@@ -160,19 +159,16 @@ static bool is_of_validators(struct kw_str name)
 	       memcmp(name.s, FB_VALIDATOR_PREFIX, strlen(FB_VALIDATOR_PREFIX)) == 0;
 }
 
-/* An option that the chain of a topic, null for any, might have. */
-static bool is_option(const struct fb_change *v, struct kw_str topic)
+static bool is_option(const struct fb_change *v)
 {
-	bool ours = v->resourceType == FB_BROKER || (v->resourceType == FB_TOPIC && kw_str_eq(v->resourceName, topic));
-
-	return ours && is_of_validators(v->name) && !kw_str_is(v->name, classes_name);
+	return is_of_validators(v->name) && !kw_str_is(v->name, classes_name);
 }
 
 static bool add_option(void *arg, const struct fb_change *v)
 {
 	struct key *key = arg;
 
-	if (!is_option(v, key->topic))
+	if (!is_option(v))
 		return true;
 	kw_put_u8(&key->text, (uint8_t)v->resourceType);
 	kw_put(&key->text, v->resourceName.s, (size_t)v->resourceName.n);
@@ -188,7 +184,7 @@ static bool add_option(void *arg, const struct fb_change *v)
 /* A text that differs whenever the chain would: the class list and every dynamic option. NULL without memory. */
 static char *chain_key(const struct lookup *lookup, const char *mandatory, const char *classes)
 {
-	struct key key = {.topic = lookup->topic};
+	struct key key;
 	char *text;
 
 	kw_buf_init(&key.text, 0);
@@ -196,7 +192,7 @@ static char *chain_key(const struct lookup *lookup, const char *mandatory, const
 	kw_put_u8(&key.text, '\n');
 	kw_put(&key.text, classes, strlen(classes));
 	kw_put_u8(&key.text, '\n');
-	fb_configs_each(lookup->cluster->configs, add_option, &key);
+	fb_configs_each_for_topic(lookup->cluster->configs, lookup->topic, add_option, &key);
 	kw_put_u8(&key.text, '\0');
 	text = key.text.failed ? NULL : strdup((char *)key.text.p);
 	kw_buf_fini(&key.text);
@@ -215,7 +211,7 @@ static bool check_option(void *arg, const struct fb_change *v)
 	struct option_check *check = arg;
 	char *name;
 
-	if (!is_option(v, check->lookup->topic))
+	if (!is_option(v))
 		return true;
 	name = strndup(v->name.s, (size_t)v->name.n);
 	if (name)
@@ -231,7 +227,7 @@ static int check_options(const struct lookup *lookup, const struct fb_chain *cha
 {
 	struct option_check check = {lookup, chain, err, 0};
 
-	fb_configs_each(lookup->cluster->configs, check_option, &check);
+	fb_configs_each_for_topic(lookup->cluster->configs, lookup->topic, check_option, &check);
 	return check.code;
 }
 

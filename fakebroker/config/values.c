@@ -282,18 +282,37 @@ struct kw_str fb_configs_dynamic(const struct fb_configs *configs, enum fb_scope
 	return resource ? fb_kvs_get(&resource->kvs, name) : KW_NULL_STR;
 }
 
+static bool each_of(const struct fb_resource *resource, bool (*each)(void *arg, const struct fb_change *value),
+		    void *arg)
+{
+	for (size_t k = 0; k < resource->kvs.n; k++) {
+		struct fb_change change = {(int8_t)resource->type, resource->name, resource->kvs.v[k].name,
+					   resource->kvs.v[k].value};
+
+		if (!each(arg, &change))
+			return false;
+	}
+	return true;
+}
+
 void fb_configs_each(const struct fb_configs *configs, bool (*each)(void *arg, const struct fb_change *value),
 		     void *arg)
 {
-	for (size_t i = 0; i < configs->nresources; i++) {
-		const struct fb_resource *resource = &configs->resources[i];
+	for (size_t i = 0; i < configs->nresources; i++)
+		if (!each_of(&configs->resources[i], each, arg))
+			return;
+}
 
-		for (size_t k = 0; k < resource->kvs.n; k++) {
-			struct fb_change change = {(int8_t)resource->type, resource->name, resource->kvs.v[k].name,
-						   resource->kvs.v[k].value};
+void fb_configs_each_for_topic(const struct fb_configs *configs, struct kw_str topic,
+			       bool (*each)(void *arg, const struct fb_change *value), void *arg)
+{
+	const struct fb_resource *own = topic.n >= 0 ? fb_resource_find(configs, FB_TOPIC, topic) : NULL;
+	bool found;
 
-			if (!each(arg, &change))
-				return;
-		}
-	}
+	if (own && !each_of(own, each, arg))
+		return;
+	for (size_t i = lower_bound(configs, FB_BROKER, kw_str(""), &found);
+	     i < configs->nresources && configs->resources[i].type == FB_BROKER; i++)
+		if (!each_of(&configs->resources[i], each, arg))
+			return;
 }

@@ -71,6 +71,9 @@ struct kw_str fb_configs_dynamic(const struct fb_configs *configs, enum fb_scope
 /* Calls each() for all dynamic values, ordered by type, resource and name, until it returns false. */
 void fb_configs_each(const struct fb_configs *configs, bool (*each)(void *arg, const struct fb_change *value),
 		     void *arg);
+/* The same for the values of one topic, which may be null, and those of the brokers. */
+void fb_configs_each_for_topic(const struct fb_configs *configs, struct kw_str topic,
+			       bool (*each)(void *arg, const struct fb_change *value), void *arg);
 
 /* ---- effective values ---- */
 

@@ -201,6 +201,9 @@ static void walks_in_order_and_forgets(void **state)
 	set(f, FB_TOPIC, "a", "retention.ms", "3");
 	fb_configs_each(f->configs, append, &walk);
 	assert_string_equal(walk.text, "2:a:retention.ms=3 2:b:retention.ms=1 2:b:segment.ms=2 4::num.io.threads=4 ");
+	walk = (struct walk){.stop_after = 99};
+	fb_configs_each_for_topic(f->configs, kw_str("a"), append, &walk);
+	assert_string_equal(walk.text, "2:a:retention.ms=3 4::num.io.threads=4 ");
 	fb_configs_forget(f->configs, FB_TOPIC, kw_str("b"));
 	fb_configs_forget(f->configs, FB_TOPIC, kw_str("nope"));
 	walk = (struct walk){.stop_after = 1};
