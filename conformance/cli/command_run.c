@@ -18,6 +18,7 @@
 #include "conformance/run/claims.h"
 #include "conformance/run/crash.h"
 #include "conformance/run/evidence.h"
+#include "conformance/run/redact.h"
 #include "conformance/run/hints.h"
 #include "conformance/report/report.h"
 #include "conformance/run/pace.h"
@@ -208,7 +209,7 @@ static json_t *words_json(const struct kt_list *list)
 	json_t *out = json_array();
 
 	for (size_t i = 0; i < list->n; i++) {
-		json_array_append_new(out, cf_clean_json(list->v[i]));
+		json_array_append_new(out, cf_redact_word(list->v[i]));
 		/* The broker's arguments may hold secrets, and people share results. */
 		if (strcmp(list->v[i], "--") == 0 && json_array_append_new(out, json_string("COMMAND")) == 0)
 			break;

@@ -1,4 +1,5 @@
 #include "conformance/run/evidence.h"
+#include "conformance/run/redact.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -154,7 +155,7 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 	fputs(" run", f);
 	for (; i < command; i++) {
 		fputc(' ', f);
-		kt_shell_put_word(f, repeat->v[i]);
+		cf_redact_put_word(f, repeat->v[i]);
 	}
 	snprintf(only, sizeof only, "%.*s", end ? (int)(end - id) : (int)strlen(id), id);
 	fputs(" --bootstrap-server \"$1\" --only ", f);

@@ -1,11 +1,14 @@
 #include "conformance/run/redact.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "conformance/base/member.h"
+#include "conformance/run/result.h"
 #include "lib/text/base64.h"
 #include "lib/text/secret.h"
+#include "lib/text/shell.h"
 
 /* Messages cut long values, so a secret is recognized by its first KEY_LENGTH characters. One shorter than MIN_LENGTH
  * would match unrelated text, and is masked only as a whole string. */
@@ -122,4 +125,38 @@ size_t cf_count_redacted(json_t *json)
 	json_object_foreach (json, name, child)
 		count += cf_count_redacted(child);
 	return count;
+}
+
+/* The length of "NAME=" if a secret follows it, or else 0. */
+static size_t secret_at(const char *word)
+{
+	const char *equals = strchr(word, '=');
+
+	if (!equals || !equals[1])
+		return 0;
+	size_t name = (size_t)(equals - word);
+
+	return kt_is_secret_name(word, name) || kt_has_secret_url(equals + 1, strlen(equals + 1)) ? name + 1 : 0;
+}
+
+json_t *cf_redact_word(const char *word)
+{
+	char masked[KT_SHOWN_MAX];
+
+	snprintf(masked, sizeof masked, "%.*s" KT_HIDDEN, (int)secret_at(word), word);
+	return cf_clean_json(secret_at(word) ? masked : word);
+}
+
+void cf_redact_put_word(FILE *out, const char *word)
+{
+	char name[KT_SHOWN_MAX];
+
+	snprintf(name, sizeof name, "%.*s", (int)secret_at(word), word);
+	kt_shell_put_word(out, *name ? name : word);
+	if (!*name)
+		return;
+	fputs("\"${KASSAY_", out);
+	for (const char *c = name; c[1]; c++)
+		fputc(isalnum((unsigned char)*c) ? toupper((unsigned char)*c) : '_', out);
+	fputs(":?set this variable to the secret value of the config}\"", out);
 }

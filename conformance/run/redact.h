@@ -11,4 +11,9 @@ json_t *cf_redact_take(json_t *json);
 /* Counts the strings that look like a masked secret. */
 size_t cf_count_redacted(json_t *json);
 
+/* A word of a command line as a new string. In NAME=VALUE, a secret value is masked. */
+json_t *cf_redact_word(const char *word);
+/* Writes such a word for a shell script, which takes a secret value from an environment variable named after NAME. */
+void cf_redact_put_word(FILE *out, const char *word);
+
 #endif

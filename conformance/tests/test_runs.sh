@@ -41,6 +41,14 @@ holds "$dir/utf/result.json" '[.cases[].reason | type] | all(. == "string")'
 expect 1 'and its failure repeated' "$dir/utf/failures/configs.utf-x/repeat.sh"
 says '^fail +configs.utf-x '
 
+secrets=(--topic-config my.secret=hunter22 --topic-config my.url=https://app:hunter22@localhost/)
+expect '1 4' 'secrets in --topic-config' "$c" run -b "$at" --data "$dir/caf"$'\xe9' --skip 'sanity.*' \
+	--out "$dir/secret" "${secrets[@]}"
+holds "$dir/secret/result.json" '.repeat | index("my.secret=[hidden]")'
+expect 1 'are in no file' grep -r hunter22 "$dir/secret"
+expect '1 2' 'repeat.sh asks for them' "$dir/secret/failures/configs.utf/repeat.sh"
+says KASSAY_MY_SECRET
+
 # ---- run again ----
 
 mkfifo "$dir/lines"
