@@ -66,13 +66,18 @@ static int report(const char *a, const char *b, struct kt_err *err)
 int lg_cmd_report(int argc, char **argv)
 {
 	struct kt_err err = {0};
+	struct kt_cli named = cli;
 	int status;
 
-	if (!kt_cli_begin(&cli, &argc, argv, &status))
+	if (strcmp(argv[0], "reconcile") == 0) {
+		named.program = "loadgen reconcile";
+		named.args = "A.jsonl B.jsonl";
+	}
+	if (!kt_cli_begin(&named, &argc, argv, &status))
 		return status;
 	given.reconcile |= strcmp(argv[0], "reconcile") == 0;
 	status = report(argv[1], argv[2], &err);
 	if (err.code)
-		kt_complain(cli.program, &err);
+		kt_complain(named.program, &err);
 	return status;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "lib/config/configdef.h"
 #include "lib/text/near.h"
 #include "loadgen/client/admin.h"
 
@@ -27,6 +28,12 @@ static bool is_logger(const char *name)
 static bool loads_plugin(const char *name)
 {
 	return strstr(name, ".class") || strstr(name, ".reporters");
+}
+
+static bool acts_on_records(const char *name)
+{
+	return strncmp(name, "compression.", strlen("compression.")) == 0 ||
+	       strncmp(name, "log.message.", strlen("log.message.")) == 0;
 }
 
 static void doubt_change(struct lg_cost *cost, const char *why)
@@ -129,6 +136,28 @@ static int check_fakebroker_plugins(const struct lg_properties *changes, struct 
 	return 0;
 }
 
+/* A fakebroker processes records as Kafka's configs say, but ignores those that tune Kafka's threads, buffers and
+ * files. No table says which of the remaining ones it reads, so none of them counts as confirmed. */
+static void check_fakebroker_configs(const struct lg_properties *changes, const struct configs configs[2],
+				     struct lg_cost *cost)
+{
+	struct fb_configdefs *defs = fb_configdefs_new();
+
+	for (int i = 0; defs && i < changes->n; i++) {
+		const char *name = changes->v[i].name;
+		const struct fb_configdef *def = fb_configdef_find(defs, FB_BROKER, kw_str(name));
+
+		if (!def || def->origin != FB_FROM_KAFKA || loads_plugin(name) || acts_on_records(name) ||
+		    is_same(&configs[LG_A].known, &configs[LG_B].known, name))
+			continue;
+		doubt_change(cost,
+			     "a fakebroker accepts every config of Kafka, but ignores most: use `kafka.sh run` as "
+			     "the launcher");
+		break;
+	}
+	fb_configdefs_free(defs);
+}
+
 int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_launched brokers[2], struct lg_cost *cost,
 			     struct kt_err *err)
 {
@@ -148,8 +177,8 @@ int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_la
 	}
 	if (!err->code)
 		compare(&spec->changes, &configs[LG_A], &configs[LG_B], cost, err);
-	if (!err->code && brokers[LG_B].is_fakebroker)
-		check_fakebroker_plugins(&spec->changes, err);
+	if (!err->code && brokers[LG_B].is_fakebroker && check_fakebroker_plugins(&spec->changes, err) == 0)
+		check_fakebroker_configs(&spec->changes, configs, cost);
 	kw_arena_fini(&arena);
 	return err->code;
 }

@@ -11,7 +11,7 @@
 #define UNSETTLED_NOISE 1.0
 
 struct combination {
-	const struct lg_cost *pairs;
+	struct lg_cost *pairs;
 	size_t n;
 	struct lg_cost *cost;
 };
@@ -27,15 +27,53 @@ static double noise_of(const struct combination *all, const struct lg_effect *me
 	return fmax(fmax(between, within) / fmax(1 + mean->share.at, 1), all->cost->unsettled ? UNSETTLED_NOISE : 0);
 }
 
-/* `effect` is a member of all->cost, and is computed from the same member of each pair. `same` may be NULL. */
-static void combine(const struct combination *all, struct lg_effect *effect, struct lg_effect *same)
+/* An effect, and the comparison of A with A that shows its noise. `same` may be NULL. */
+struct measure {
+	struct lg_effect *effect, *same;
+};
+
+/* Finds a measure in a result. `index` is an API or a percentile. */
+typedef struct measure measure_fn(struct lg_cost *cost, int index);
+
+enum average { CPU, WALL, THROUGHPUT, TIMER, AVERAGES };
+
+static struct measure average(struct lg_cost *cost, int index)
 {
-	size_t offset = (size_t)((char *)effect - (char *)all->cost);
+	struct lg_comparison *one = &cost->v[0];
+	const struct measure measures[AVERAGES] = {
+		[CPU] = {&one->cpu, &one->cpu_same},
+		[WALL] = {&one->wall, &one->wall_same},
+		[THROUGHPUT] = {&one->throughput, &one->throughput_same},
+		[TIMER] = {&cost->timer, NULL},
+	};
+
+	return measures[index];
+}
+
+static struct measure percentile(struct lg_cost *cost, int index)
+{
+	return (struct measure){&cost->v[0].latency[index], &cost->v[0].latency_same[index]};
+}
+
+static struct measure api_p50(struct lg_cost *cost, int api)
+{
+	return (struct measure){&cost->apis[api].p50, &cost->apis[api].p50_same};
+}
+
+static struct measure api_p99(struct lg_cost *cost, int api)
+{
+	return (struct measure){&cost->apis[api].p99, &cost->apis[api].p99_same};
+}
+
+/* Computes a measure of all->cost from the same measure of each pair. */
+static void combine(const struct combination *all, measure_fn *measure, int index)
+{
+	struct lg_effect *effect = measure(all->cost, index).effect, *same = measure(all->cost, index).same;
 	struct lg_effect each[LG_STARTS_MAX] = {0};
 	double noise;
 
 	for (size_t i = 0; i < all->n; i++)
-		memcpy(&each[i], (const char *)&all->pairs[i] + offset, sizeof *each);
+		each[i] = *measure(&all->pairs[i], index).effect;
 	*effect = lg_paired_t(each, all->n);
 	if (!same)
 		return;
@@ -50,14 +88,12 @@ static void combine(const struct combination *all, struct lg_effect *effect, str
 /* A pair that lacks an API of the workload has a doubt for that. */
 static void combine_api(const struct combination *all, int api)
 {
-	struct lg_api_latency *latency = &all->cost->apis[api];
-
 	for (size_t i = 0; i < all->n; i++)
 		if (all->pairs[i].apis[api].share == 0)
 			return;
-	latency->share = all->pairs->apis[api].share;
-	combine(all, &latency->p50, &latency->p50_same);
-	combine(all, &latency->p99, &latency->p99_same);
+	all->cost->apis[api].share = all->pairs->apis[api].share;
+	combine(all, api_p50, api);
+	combine(all, api_p99, api);
 }
 
 static void add_new_notes(json_t *notes, const json_t *more)
@@ -144,21 +180,18 @@ static void check_warm_ups(const struct combination *all)
 				     unsettled, all->n));
 }
 
-int lg_combine_pairs(const struct lg_cost *pairs, size_t n, struct lg_cost *cost, struct kt_err *err)
+int lg_combine_pairs(struct lg_cost *pairs, size_t n, struct lg_cost *cost, struct kt_err *err)
 {
 	const struct combination all = {pairs, n, cost};
-	struct lg_comparison *one = &cost->v[0];
 
 	cost->n = 1;
 	cost->has_cpu = pairs->has_cpu;
 	cost->rate = pairs->rate;
 	check_warm_ups(&all);
-	combine(&all, &one->cpu, &one->cpu_same);
-	combine(&all, &one->wall, &one->wall_same);
-	combine(&all, &one->throughput, &one->throughput_same);
-	combine(&all, &cost->timer, NULL);
+	for (int i = 0; i < AVERAGES; i++)
+		combine(&all, average, i);
 	for (int i = 0; i < LG_PERCENTILES; i++)
-		combine(&all, &one->latency[i], &one->latency_same[i]);
+		combine(&all, percentile, i);
 	for (int api = 0; api < LG_APIS; api++)
 		combine_api(&all, api);
 	for (size_t i = 0; i < n; i++)

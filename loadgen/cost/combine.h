@@ -5,6 +5,6 @@
 #include "loadgen/cost/cost.h"
 
 /* Adds the figures, notes and doubts of n >= 2 pairs to `cost`, but no verdict. KT_ENOMEM. */
-int lg_combine_pairs(const struct lg_cost *pairs, size_t n, struct lg_cost *cost, struct kt_err *err);
+int lg_combine_pairs(struct lg_cost *pairs, size_t n, struct lg_cost *cost, struct kt_err *err);
 
 #endif

@@ -144,6 +144,7 @@ struct lg_cost {
 	int repeated;                /* quads in which the CPU clock could not be read, and which were measured again */
 	enum lg_cost_verdict verdict;
 	const char *why;
+	bool has_objection;          /* `why` names its own measure, figure and limit */
 	char why_text[240];          /* storage for a `why` that is no constant */
 	struct lg_line line;         /* of doses */
 	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */

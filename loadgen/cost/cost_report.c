@@ -221,7 +221,16 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	return text;
 }
 
-/* Without a margin, nothing else says that the change in CPU is noise, or that a hook which blocks costs far more. */
+static bool is_noise(const struct lg_cost *cost)
+{
+	const struct lg_comparison *one = &cost->v[0];
+	const struct lg_interval *shown = cost->has_cpu ? &one->cpu.share : &one->wall.share;
+
+	return fabs(shown->at) < lg_noise(cost->has_cpu ? &one->cpu_same : &one->wall_same) ||
+	       (shown->low < 0 && shown->high > 0);
+}
+
+/* Without a margin, nothing else says that a hook which blocks costs far more than its CPU. */
 static const char *qualify(const struct lg_cost_spec *spec, const struct lg_cost *cost, char *text, size_t size)
 {
 	const struct lg_comparison *one = &cost->v[0];
@@ -234,12 +243,10 @@ static const char *qualify(const struct lg_cost_spec *spec, const struct lg_cost
 			snprintf(text, size, ", service time by %+.0f %%", wall->at * 100);
 		return text;
 	}
-	if (fabs(shown->at) < lg_noise(cost->has_cpu ? &one->cpu_same : &one->wall_same))
-		return " (within the noise)";
 	return "";
 }
 
-/* The verdict with its measure, figure and limit. A reason in why_text has these already. */
+/* The verdict with its measure, figure and limit. An objection has these already. */
 static const char *headline(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 			    const struct lg_cost *cost, char text[HEADLINE_SIZE])
 {
@@ -251,14 +258,16 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 	if (spec->ndoses > 0)
 		snprintf(text, HEADLINE_SIZE, "%s: measured overhead must be within 10 %% of the added delay%s%s",
 			 verdict, *why ? ": " : "", why);
-	else if (why == cost->why_text)
+	else if (cost->has_objection)
 		snprintf(text, HEADLINE_SIZE, "%s: %s", verdict, why);
 	else if (spec->margin < 0)
-		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%%s; %s", verdict, measure, change,
+		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%%s%s; %s", verdict, measure,
+			 change, is_noise(cost) ? " (within the noise)" : "",
 			 qualify(spec, cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
 	else
-		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %% (margin %.2f %%)%s%s", verdict,
-			 measure, change, spec->margin * 100, *why ? "; " : "", why);
+		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%%s (margin %.2f %%)%s%s",
+			 verdict, measure, change, is_noise(cost) ? ", within the noise" : "", spec->margin * 100,
+			 *why ? "; " : "", why);
 	return text;
 }
 

@@ -23,13 +23,22 @@ __attribute__((format(printf, 3, 4))) static void object(struct lg_cost *cost, e
 {
 	va_list arguments;
 
-	if (cost->verdict == LG_COST_FAIL || (cost->verdict == verdict && cost->why == cost->why_text))
+	if (cost->verdict == LG_COST_FAIL || (cost->verdict == verdict && cost->has_objection))
 		return;
 	va_start(arguments, format);
 	vsnprintf(cost->why_text, sizeof cost->why_text, format, arguments);
 	va_end(arguments);
 	cost->verdict = verdict;
 	cost->why = cost->why_text;
+	cost->has_objection = true;
+}
+
+/* A reason that explains the headline's own figure. */
+static void conclude(struct lg_cost *cost, enum lg_cost_verdict verdict, const char *why)
+{
+	cost->verdict = verdict;
+	cost->why = why;
+	cost->has_objection = false;
 }
 
 double lg_noise(const struct lg_effect *same)
@@ -211,13 +220,11 @@ static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *co
 {
 	judge_average(spec, cost);
 	/* Identical JVMs can differ severalfold, so only a leak still counts. */
-	if (cost->single_jvm_pair && spec->margin >= 0) {
-		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = cost->has_cpu
-				    ? "a single pair of JVMs gets no pass or fail: use `loadgen cost --change`"
-				    : "these brokers may be JVMs, of which a single pair gets no pass or fail: give "
-				      "--pid-a and --pid-b if they are not, or use `loadgen cost --change`";
-	}
+	if (cost->single_jvm_pair && spec->margin >= 0)
+		conclude(cost, LG_COST_INCONCLUSIVE,
+			 cost->has_cpu ? "a single pair of JVMs gets no pass or fail: use `loadgen cost --change`"
+				       : "these brokers may be JVMs, of which a single pair gets no pass or fail: give "
+					 "--pid-a and --pid-b if they are not, or use `loadgen cost --change`");
 	if (spec->margin >= 0 || spec->has_max_growth)
 		judge_memory(spec, cost);
 	if (spec->margin < 0 || cost->single_jvm_pair)
@@ -246,16 +253,15 @@ static void judge_unconfirmed(struct lg_cost *cost)
 
 	if (change->low > noise || change->high < -noise)
 		return;
-	cost->verdict = LG_COST_INCONCLUSIVE;
-	cost->why = cost->unconfirmed;
+	conclude(cost, LG_COST_INCONCLUSIVE, cost->unconfirmed);
 }
 
 void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
-	cost->why = "";
+	conclude(cost, LG_COST_MEASURED, "");
 	if (cost->throttled) {
-		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = "a broker quota throttled the requests, which distorts the measurement";
+		conclude(cost, LG_COST_INCONCLUSIVE,
+			 "a broker quota throttled the requests, which distorts the measurement");
 		return;
 	}
 	if (spec->ndoses > 0)
@@ -264,10 +270,8 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 		judge_comparison(spec, cost);
 	if (cost->verdict == LG_COST_FAIL && !*cost->why)
 		cost->why = "the overhead exceeds the margin";
-	if (cost->verdict == LG_COST_PASS && cost->doubt) {
-		cost->verdict = LG_COST_INCONCLUSIVE;
-		cost->why = cost->doubt;
-	}
+	if (cost->verdict == LG_COST_PASS && cost->doubt)
+		conclude(cost, LG_COST_INCONCLUSIVE, cost->doubt);
 	if (cost->verdict == LG_COST_MEASURED && cost->unconfirmed)
 		judge_unconfirmed(cost);
 }

@@ -114,6 +114,28 @@ static void use_whole_windows(struct experiment *experiment)
 					  "windows (--window) instead"));
 }
 
+/* A plugin's threads are charged to it whenever they run. But what they set off in the broker, such as the handling
+ * of the requests that they send to it, counts for the slice in which it happens, and so partly for A. The pilot
+ * rounds are often too noisy to show that, while the threads' own CPU time outside B's slices is plain to see. */
+static void check_late_work(const struct experiment *experiment)
+{
+	const double late_share = 0.25, negligible = 0.02;
+	struct lg_ruler *ruler = experiment->ruler;
+	const struct lg_side *b = &ruler->sides[LG_B];
+	double in_slices = (double)b->used.threads_cpu;
+	double all = (double)(lg_ruler_own_cpu(ruler, LG_B) - b->own_cpu_before);
+
+	if (ruler->target->b || !ruler->has_cpu || experiment->slices == 1 || all - in_slices < late_share * all ||
+	    all - in_slices < negligible * (double)b->used.cpu)
+		return;
+	json_array_append_new(
+		experiment->cost->notes,
+		json_sprintf("the plugin's work outlasts a slice: its threads did %.0f %% of it outside B's "
+			     "slices. That is counted, but any work that they cause in the broker is "
+			     "understated; compare with --slice 5 --window 5 --rounds 6",
+			     100 * (all - in_slices) / all));
+}
+
 /* Two brokers are charged for all rounds since the reset, so the rejected slices must fall before it. */
 static int repeat_pilot(struct experiment *experiment, size_t pilot, struct kt_err *err)
 {
@@ -148,6 +170,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 		}
 	}
 	lg_check_unseen_cpu(ruler, ended_cpu, experiment->cost);
+	check_late_work(experiment);
 	lg_measure_idle(ruler);
 	charge_threads(experiment, LG_A);
 	charge_threads(experiment, LG_B);

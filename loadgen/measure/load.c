@@ -146,6 +146,7 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 
 	lg_meter_acked(&load->meter, span->intended, span->sent, now, span->requests > 0 ? span->requests : span->n);
 	load->last_acked = now;
+	load->last_acked_due = MAX(load->last_acked_due, span->intended);
 	load->counters.acked += span->n;
 	pthread_mutex_lock(&load->lock);
 	lg_outages_ack(&load->outages, span->partition, waiting_since(span), now);
@@ -264,6 +265,21 @@ double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until)
 		seconds += (double)load->counters.sent / (double)load->counters.operations / asked;
 	seconds = MAX(seconds, (double)(until - load->started) / 1e9);
 	return seconds > 0 ? (double)n / seconds : 0;
+}
+
+/* A client's queue can take a whole short run, so the sends are on time although the broker is far behind. The last
+ * acknowledgement shows that. Its delay counts only beyond the shortest response time, which is plain latency, and
+ * only if it is long enough to be more than a hiccup. */
+bool lg_load_missed_rate(const struct lg_load *load)
+{
+	const double tolerance = 0.1;
+	const int64_t least_backlog = 500 * LG_MS;
+
+	if (load->phase->rate.from + load->phase->rate.to == 0 || load->counters.acked == 0)
+		return false;
+	int64_t backlog = load->last_acked - load->last_acked_due - kh_percentile(&load->meter.total[LG_RESPONSE], 0);
+
+	return backlog > least_backlog && (double)backlog > tolerance * (double)(load->last_acked_due - load->started);
 }
 
 bool lg_load_too_unavailable(const struct lg_load *load)

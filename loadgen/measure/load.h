@@ -63,6 +63,7 @@ struct lg_load {
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
 	int64_t started, last_sent, last_acked;   /* ns of lg_now(); 0: never */
+	int64_t last_acked_due;      /* the latest intended time of an acknowledged record */
 	_Atomic bool ended;          /* the engine has returned; set with the lock held */
 	_Atomic bool gave_up;        /* see lg_load_gives_up() */
 	int64_t drained, drained_at; /* its count of settled work, and when that last grew */
@@ -125,6 +126,8 @@ bool lg_load_cancels_waits(const void *load);
 bool lg_load_is_abandoned(const struct lg_load *load);
 /* n per second, from the start of the phase to `until` or to the end of the last arrival's slot in the schedule. */
 double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until);
+/* Whether the acknowledgements fell behind the schedule, and had not caught up by its end. */
+bool lg_load_missed_rate(const struct lg_load *load);
 bool lg_load_too_unavailable(const struct lg_load *load);
 /* When the last thing happened: a record was sent or acknowledged. */
 int64_t lg_load_end(const struct lg_load *load);

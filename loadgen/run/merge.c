@@ -206,6 +206,8 @@ static void add_phase(json_t *sum, const json_t *part, struct kt_err *err)
 		add_histogram(json_object_get(sum, "latencyNs"), json_object_get(part, "latencyNs"), latencies[i], err);
 	json_array_foreach (json_object_get(part, "answers"), i, response)
 		add_response(json_object_get(sum, "answers"), response);
+	if (json_is_true(json_object_get(part, "rateMissed")))
+		json_object_set_new(sum, "rateMissed", json_true());
 	keep_first_text(sum, part, "limit");
 	keep_first_text(sum, part, "error");
 	keep_greatest(sum, part, "unavailableSeconds");

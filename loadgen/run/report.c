@@ -9,6 +9,8 @@
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
 
+#define UNBATCHED_BELOW 1.5   /* records per request */
+
 const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 {
 	int64_t lag = kh_percentile(&load->meter.total[LG_LAG], 99);
@@ -28,6 +30,14 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 			 "loadgen's queue or connection was full (p99: %.1f ms late). Either the broker is too slow, "
 			 "or the producer settings limit the rate",
 			 (int64_t)load->counters.held, (double)lag / 1e6);
+	else if (lg_load_missed_rate(load) && !late)
+		snprintf(buf, size, "the requested rate was not sustained: %.0f records/s were acknowledged, and the "
+			 "latencies are mostly time in a queue. %s",
+			 lg_load_rate(load, load->counters.acked, lg_load_end(load)),
+			 load->phase->engine != LG_WIRE && load->records_per_request > 0 &&
+			 load->records_per_request < UNBATCHED_BELOW ?
+			 "The likely limit is one record per request: raise batch.size or linger.ms with -X" :
+			 "Either the broker is too slow, or the producer settings limit the rate");
 	else if (late)
 		snprintf(buf, size,
 			 "loadgen itself was the bottleneck: it sent records late (p99 schedule lag %.1f ms), so the "
@@ -255,6 +265,23 @@ static void report_steps(const json_t *result, FILE *out)
 	lg_around_print(result, out);
 }
 
+static void report_ok(const json_t *result, FILE *out)
+{
+	const json_t *phase;
+	size_t i;
+
+	fprintf(out, "\nok%s", json_object_get(result, "finalRead") ? "" : " (records were not verified)");
+	json_array_foreach(json_object_get(result, "phases"), i, phase) {
+		const json_t *rates = json_object_get(phase, "perSecond");
+
+		if (json_is_true(json_object_get(phase, "rateMissed")))
+			lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f records/s were acknowledged",
+				  lg_string(phase, "name"), lg_number(rates, "acked"),
+				  (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2);
+	}
+	fputc('\n', out);
+}
+
 void lg_report_verdict(const json_t *result, FILE *out)
 {
 	enum { SHOWN = 16 };
@@ -267,7 +294,7 @@ void lg_report_verdict(const json_t *result, FILE *out)
 	if (violations > 0)
 		fprintf(out, "\nFAILED: %lld violation%s\n", violations, violations == 1 ? "" : "s");
 	else if (!doubt[0])
-		fprintf(out, "\nok%s\n", json_object_get(result, "finalRead") ? "" : " (records were not verified)");
+		report_ok(result, out);
 	for (size_t i = 0; i < json_array_size(findings) && i < SHOWN; i++)
 		lg_printf(out, "  %s\n", json_string_value(json_array_get(findings, i)));
 	if (json_array_size(findings) > SHOWN)

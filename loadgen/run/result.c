@@ -232,6 +232,7 @@ static json_t *phase_json(const struct lg_run *run, int i)
 	put_int(object, "acks", load->phase->acks);
 	put_text(object, "codec", kw_codec_name(load->phase->codec));
 	put_bool(object, "complete", load->complete);
+	put_bool(object, "rateMissed", lg_load_missed_rate(load));
 	put_text(object, "limit", lg_limit_text(load, limit, sizeof limit));
 	put_text(object, "error", phase->err.text);
 	json_object_set_new(object, "guarantee", guarantee_json(&load->guarantee));

@@ -44,6 +44,8 @@ if thorough; then
 	holds "$result" '.timer.bCores > 0 and .timer.aCores == 0'
 	says 'B adds .* % of a core'
 fi
+expect '1 4' 'a config that a fakebroker ignores' cost --change num.io.threads=64 --margin 900% "${launcher[@]}"
+says 'a fakebroker accepts every config of Kafka, but ignores most'
 expect 2 'a misspelt config' cost --change num.partitons=3 "${launcher[@]}"
 says 'did you mean num.partitions'
 expect 2 'one that the broker takes for an option' cost --change observer.class.nam=Dose "${launcher[@]}"

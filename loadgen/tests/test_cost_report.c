@@ -64,7 +64,7 @@ static void two_brokers_of_which_one_is_cheaper(void **state)
 	assert_non_null(strstr(json_string_value(json_object_get(json, "why")), "20.00 % lower on broker B"));
 	json_decref(json);
 	cost.v[0].wall.share.high = 0.01;
-	says("\npass: service time per request changed by -20.00 % (margin 5.00 %)\n", true);
+	says("\npass: service time per request changed by -20.00 %, within the noise (margin 5.00 %)\n", true);
 	cost.has_cpu = true;   /* the verdict's measure */
 	cost.v[0].wall.share.high = -0.12;
 	says("lower on broker B", false);
@@ -89,10 +89,10 @@ static void the_headline_without_a_margin(void **state)
 	cost.v[0].cpu_same.share.high = 0.06;
 	says("by +4.00 % (within the noise);", true);
 	cost.v[0].wall.share = (struct lg_interval){.at = 9, .low = 8, .high = 10};
-	says("by +4.00 %, service time by +900 %;", true);
+	says("by +4.00 % (within the noise), service time by +900 %;", true);
 	spec.rate = 1000;
 	cost.v[0].throughput.share.at = -0.9;
-	says("by +4.00 %, max requests/s by -90 %;", true);
+	says("by +4.00 % (within the noise), max requests/s by -90 %;", true);
 }
 
 /* An overloaded broker, with intervals from few rounds. */

@@ -91,6 +91,8 @@ row() { # FILE NODE START RECORDS
 }
 row "$dir/a.jsonl" 1 1000 5
 row "$dir/b.jsonl" 1 2000 5
+expect 0 'the help of reconcile' "$loadgen" reconcile --help
+says '^Usage: loadgen reconcile '
 expect 0 'the same, later' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
 says '^t +1970-01-01T00:00:02.000Z .*shifted$'
 row "$dir/b.jsonl" 1 3000 1

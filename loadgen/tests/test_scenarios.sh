@@ -79,10 +79,20 @@ equal 'leaves no earlier result' "$(ls "$dir/out")" ''
 expect 2 'an empty payload file' produce -t lax -n 1 --payload-file /dev/null
 
 expect 0 'unverified load through a small queue' produce -t fast -n 3000 --no-verify -X queue.buffering.max.messages=300
-says '^ok \(records were not verified\)$'
+says '^ok \(records were not verified\)'
 expect 0 'can be checked later' "$build/loadgen" fetch -b "$bootstrap" -t fast
 says 'intact 3000, corrupt 0'
 says 'duplicated records 0, missing 0'
+
+# The client's queue takes the whole run, so every send is on time. A slower machine only adds to the backlog.
+rules '{"match": {"api": "Produce"}, "action": {"delay": 25}}'
+expect 0 'a broker that falls behind' produce -t behind -r 1000 -n 40 -a 1 -X batch.num.messages=1
+says '^ok; phase .* missed the requested rate: [0-9]+ of 1000 records/s were acknowledged$'
+holds "$result" '.phases[0].rateMissed'
+rules '{"match": {"api": "Produce"}, "action": {"delayResponse": 600}}'
+expect 0 'a long round trip' produce -t behind -r 1000 -n 1 -e wire --batch 1
+holds "$result" '.phases[0].rateMissed == false'
+rules
 
 # ---- cleanup ----
 
