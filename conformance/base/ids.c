@@ -69,6 +69,8 @@ bool cf_ids_is_own_name(const struct cf_ids *ids, const char *name)
 {
 	size_t n = strlen(ids->prefix);
 
+	if (*ids->topic_tag && strstr(name, ids->topic_tag))
+		return true;
 	return strncmp(name, ids->prefix, n) == 0 && !isdigit((unsigned char)name[n]);
 }
 

@@ -16,6 +16,7 @@
 
 #include <jansson.h>
 
+#include "conformance/base/run_name.h"
 #include "lib/wire/map.h"
 
 #define CF_UNUSED_PRODUCER_MIN INT64_C(7000000000000)
@@ -28,6 +29,7 @@ enum cf_id_kind { CF_PRODUCER_ID, CF_SESSION_ID, CF_TOPIC_UUID, CF_MEMBER_ID, CF
 struct cf_ids {
 	json_t *given; /* "KIND ID" -> the topic's name for a topic id, else "" */
 	const char *prefix;
+	char topic_tag[CF_TOPIC_ID_MAX + 1]; /* is in the names of topics that follow a template; else "" */
 	bool made_up_members; /* also accept the member ids in the findings that `diff` saved in earlier releases */
 };
 
@@ -40,7 +42,7 @@ void cf_ids_add(struct cf_ids *ids, enum cf_id_kind kind, const char *id, const 
 void cf_ids_learn(struct cf_ids *ids, int api, json_t *response);
 /* The name that a response gave for a topic id, or NULL. */
 const char *cf_ids_topic(const struct cf_ids *ids, const char *id);
-/* Whether a topic, group, transactional id or member id has the run's prefix. */
+/* Whether a topic, group, transactional id or member id has the run's prefix or tag. */
 bool cf_ids_is_own_name(const struct cf_ids *ids, const char *name);
 
 /* For an id that is written in a case and may belong to another client, returns an unused one as a new value; else

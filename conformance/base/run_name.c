@@ -6,6 +6,9 @@
 
 #include "conformance/base/seed.h"
 
+#define MARK "kassay"
+
+enum { STEM_SIZE = sizeof MARK + CF_RUN_NAME_SIZE - 1, INDEX_DIGITS_MAX = 6, HASH_LETTERS = 5, LETTERS = 26 };
 enum { DIGITS = 6, MASK = 0xffffff, LENGTH = CF_RUN_NAME_SIZE - 1 };
 
 static void format(char name[CF_RUN_NAME_SIZE], uint32_t number)
@@ -20,14 +23,112 @@ void cf_run_name_new(char name[CF_RUN_NAME_SIZE])
 	format(name, (uint32_t)cf_random_seed());
 }
 
+/* FNV-1a */
+static uint32_t hash(const char *text)
+{
+	uint32_t value = 2166136261U;
+
+	for (; *text; text++)
+		value = (value ^ (uint8_t)*text) * 16777619U;
+	return value;
+}
+
+/* Turns hex digits into the letters from "a" to "p". */
+static void spell(char *digits)
+{
+	static const char hex[] = "0123456789abcdef";
+
+	for (; *digits; digits++)
+		*digits = (char)('a' + (strchr(hex, *digits) ? strchr(hex, *digits) - hex : 0));
+}
+
+static void format_stem(char stem[STEM_SIZE], const char *prefix, uint32_t number)
+{
+	snprintf(stem, STEM_SIZE, MARK "%06x%06x", number & MASK,
+		 (((number & MASK) + 1) ^ hash(prefix)) * 0x9e3779b1U >> 8);
+	spell(stem + strlen(MARK));
+}
+
+static uint32_t number_of(const char *run_name)
+{
+	char digits[DIGITS + 1];
+
+	snprintf(digits, sizeof digits, "%.*s", DIGITS, run_name);
+	return (uint32_t)strtoul(digits, NULL, 16);
+}
+
+/* Whether the text after a stem begins with an index, "z" and a hash. */
+static bool completes_id(const char *text)
+{
+	size_t digits = strspn(text, "abcdefghij");
+
+	return digits > 0 && text[digits] == 'z' &&
+	       strspn(text + digits + 1, "abcdefghijklmnopqrstuvwxyz") >= HASH_LETTERS;
+}
+
+static bool has_id(const char *name, const char *prefix)
+{
+	char expected[STEM_SIZE];
+
+	for (; (name = strstr(name, MARK)) && strlen(name) >= STEM_SIZE - 1; name++) {
+		uint32_t number = 0;
+
+		for (size_t i = 0; i < DIGITS; i++)
+			number = number * 16 + (uint32_t)(name[strlen(MARK) + i] - 'a');
+		format_stem(expected, prefix, number);
+		if (strncmp(name, expected, strlen(expected)) == 0 && completes_id(name + strlen(expected)))
+			return true;
+	}
+	return false;
+}
+
+bool cf_has_run_name(const char *topic, const char *prefix, const char *run_name)
+{
+	char stem[STEM_SIZE];
+
+	format_stem(stem, prefix, number_of(run_name));
+	return strstr(topic, run_name) || strstr(topic, stem);
+}
+
+const char *cf_topic_tag(char tag[CF_TOPIC_ID_MAX + 1], const char *prefix, const char *name)
+{
+	const char *run_name = name + strlen(prefix), *digits = strchr(run_name, '-') + 1;
+	char stem[STEM_SIZE], index[INDEX_DIGITS_MAX + 1];
+
+	format_stem(stem, prefix, number_of(run_name));
+	snprintf(index, sizeof index, "%.*s", (int)strspn(digits, "0123456789"), digits);
+	spell(index);
+	snprintf(tag, CF_TOPIC_ID_MAX + 1, "%s%sz", stem, index);
+	return tag;
+}
+
+const char *cf_topic_name(char topic[CF_TOPIC_NAME_SIZE], const char *template, const char *prefix, const char *name)
+{
+	char tag[CF_TOPIC_ID_MAX + 1], rest[HASH_LETTERS + 1] = "";
+	uint32_t value = hash(name);
+
+	if (!template) {
+		snprintf(topic, CF_TOPIC_NAME_SIZE, "%s", name);
+		return topic;
+	}
+	const char *id = strstr(template, CF_ID_PLACEHOLDER);
+
+	for (size_t i = 0; i < HASH_LETTERS; i++, value /= LETTERS)
+		rest[i] = (char)('a' + value % LETTERS);
+	snprintf(topic, CF_TOPIC_NAME_SIZE, "%.*s%s%s%s", (int)(id - template), template,
+		 cf_topic_tag(tag, prefix, name), rest, id + strlen(CF_ID_PLACEHOLDER));
+	return topic;
+}
+
 bool cf_created_by_run(const char *name, const char *prefix)
 {
-	char digits[DIGITS + 1], expected[CF_RUN_NAME_SIZE];
+	char expected[CF_RUN_NAME_SIZE];
 
+	if (has_id(name, prefix))
+		return true;
 	if (strncmp(name, prefix, strlen(prefix)) != 0)
 		return false;
 	name += strlen(prefix);
-	snprintf(digits, sizeof digits, "%.*s", DIGITS, name);
-	format(expected, (uint32_t)strtoul(digits, NULL, 16));
+	format(expected, number_of(name));
 	return strncmp(name, expected, LENGTH) == 0 && name[LENGTH] == '-';
 }

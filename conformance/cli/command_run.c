@@ -477,17 +477,19 @@ static int reach_target(struct session *session)
 	setup->profile.avoids_unreadable = true;
 	cf_trail_begin(&trail, &setup->target);
 	status = cf_setup_target(setup, given.bootstrap, PROGRAM);
-	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, &err)) {
-		kt_complain(PROGRAM, &err);
+	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, &err))
 		status = KT_EXIT_USAGE;
-	}
 	if (status == 0 && given.only.n > 0 && cf_selects_only_cluster_wide(&session->items))
 		cf_setup_imply_cluster_wide(setup, PROGRAM);
 	if (status == 0 && !given.dry_run) {
 		cf_warn_of_leftovers(&setup->target, PROGRAM);
 		setup->items = &session->items;
 		cf_setup_begin(setup, PROGRAM);
+		if (cf_rules_check_creation(&session->rules, &setup->target, &err))
+			status = KT_EXIT_USAGE;
 	}
+	if (err.code)
+		kt_complain(PROGRAM, &err);
 	if (status != KT_EXIT_USAGE && !given.dry_run)
 		session->setup_crash = cf_setup_crash(&trail, session->setup_note, sizeof session->setup_note);
 	cf_trail_end(&trail);

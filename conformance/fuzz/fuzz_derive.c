@@ -8,7 +8,7 @@ FUZZ_TARGET
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
-	struct cf_sample sample = {{p, (int32_t)n}, "sample"};
+	struct cf_sample sample = {.value = {p, (int32_t)n}, .origin = "sample"};
 	struct cf_rule rule = {.valid = {&sample, 1}};
 	struct kw_arena arena;
 

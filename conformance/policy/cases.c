@@ -3,9 +3,11 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/policy/policy.h"
 #include "conformance/policy/verbs.h"
 #include "conformance/report/embed.h"
+#include "conformance/run/creation.h"
 #include "conformance/run/run.h"
 
 EMBED(cf_policy_templates, "conformance/policy/cases.json");
@@ -41,7 +43,8 @@ static bool applies(const char *group, const struct cf_rule *rule)
 		{"records", rule->kind == CF_RULE_RECORDS},
 		{"ownTopic", rule->kind == CF_RULE_RECORDS && !rule->topic},
 		{"topicConfig", json_object_size(rule->topic_config) > 0},
-		{"creation", rule->kind != CF_RULE_RECORDS},
+		{"creation", rule->kind != CF_RULE_RECORDS && rule->kind != CF_RULE_NAME},
+		{"names", rule->kind == CF_RULE_NAME},
 		{"config", rule->kind == CF_RULE_CONFIG},
 		{"list", rule->def.type == FB_LIST},
 		{"defaults", rule->def.synonym != NULL},
@@ -73,7 +76,9 @@ static char *case_text(const struct cf_rule *rule, json_t *template)
 
 static int add_case(struct cf_suite *suite, const struct cf_rule *rule, json_t *template, struct kt_err *err)
 {
-	const char *requirement = rule->kind == CF_RULE_RECORDS ? "policy.records" : "policy.configs";
+	const char *requirement = rule->kind == CF_RULE_RECORDS ? "policy.records"
+				  : rule->kind == CF_RULE_NAME	? "policy.names"
+								: "policy.configs";
 	struct cf_case **cases = realloc(suite->cases, (suite->ncases + 1) * sizeof(struct cf_case *)), *cas = NULL;
 	char *text = case_text(rule, template);
 
@@ -94,6 +99,12 @@ static int add_case(struct cf_suite *suite, const struct cf_rule *rule, json_t *
 	return cas->requirements[0] ? 0 : kt_fail(err, KT_EFILE, "the data directory lacks requirements/policy.json");
 }
 
+/* A config that must not be set has no value that a route could omit or remove. */
+static bool needs_legal_value(json_t *template)
+{
+	return cf_at(template, "steps[0].route.value");
+}
+
 static void add_cases(struct cf_suite *suite, const struct cf_rule *rule, json_t *groups, struct kt_err *err)
 {
 	json_t *templates;
@@ -101,7 +112,8 @@ static void add_cases(struct cf_suite *suite, const struct cf_rule *rule, json_t
 
 	json_object_foreach (groups, group, templates)
 		for (size_t i = 0; i < json_array_size(templates) && applies(group, rule) && !err->code; i++)
-			add_case(suite, rule, json_array_get(templates, i), err);
+			if (rule->legal || !needs_legal_value(json_array_get(templates, i)))
+				add_case(suite, rule, json_array_get(templates, i), err);
 }
 
 /* Each open route really creates the illegal number of partitions, and each test topic has the legal number. */
@@ -138,7 +150,40 @@ int cf_rules_install(struct cf_rules *rules, const char *file, struct cf_suite *
 	json_decref(groups);
 	json_object_update_missing(rules->legal_configs, profile->topic_configs);
 	profile->topic_configs = rules->legal_configs;
+	profile->topic_template = rules->topic_template;
+	profile->partitions = rules->partitions;
 	if (!profile->replication_factor)
 		profile->replication_factor = rules->replicas;
 	return err->code;
+}
+
+/* A topic like those of the rule's cases. */
+static struct cf_new_topic topic_of(const struct cf_rule *rule)
+{
+	if (rule->kind != CF_RULE_RECORDS || rule->all->partitions)
+		return (struct cf_new_topic){.configs = rule->topic_config};
+	return (struct cf_new_topic){.partitions = CF_RECORD_PARTITIONS, .configs = rule->topic_config};
+}
+
+/* If a topic without the rules' values is accepted, one of those values is to blame, which the case "legal" reports. */
+int cf_rules_check_creation(const struct cf_rules *rules, struct cf_target *target, struct kt_err *err)
+{
+	char why[CF_DENIAL_SIZE], ignored[CF_DENIAL_SIZE];
+	const struct cf_rule *rule = NULL;
+
+	for (size_t i = 0; i < rules->n; i++) {
+		if (rules->v[i].topic)
+			return 0; /* that rule can be tested in any case */
+		if (!rule || rules->v[i].kind != CF_RULE_RECORDS)
+			rule = &rules->v[i];
+	}
+	if (!rule || *target->create_failure || !cf_is_topic_limit(cf_creation_try(target, topic_of(rule), why)) ||
+	    !cf_creation_try(target, (struct cf_new_topic){.partitions = 1, .bare = true}, ignored))
+		return 0;
+	return kt_fail(
+		err, KT_EUSAGE,
+		"--policy: nothing can be tested, because the cluster rejects the run's topics: %.200s. Add what "
+		"it demands to the policy: a name template as names.legal, a rule for \"partitions\" or "
+		"\"replication.factor\", or a config's legal value (or use --topic-config)",
+		why);
 }

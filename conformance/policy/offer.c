@@ -47,18 +47,30 @@ static int copies(const struct cf_offer *offer, char letter)
 json_t *cf_offer_record(const struct cf_offer *offer, char letter)
 {
 	const struct cf_rule *rule = offer->run->instance->cas->rule;
-	json_t *headers = json_array(), *value;
+	json_t *with = letter == 'i' ? offer->invalid->with : NULL, *headers = json_array(), *value;
+	json_t *key = json_object_get(with, "key"), *given = json_object_get(with, "headers");
 	const char *name;
 
-	json_object_foreach (rule->headers, name, value)
-		json_array_append_new(headers, json_pack("{s:s, s:s}", "key", name, "value", json_string_value(value)));
-	return json_pack("{s:s?, s:o, s:o, s:i}", "key", rule->key, "value",
+	json_object_foreach (given ? given : rule->headers, name, value)
+		json_array_append_new(headers,
+				      json_pack("{s:s, s:s?}", "key", name, "value", json_string_value(value)));
+	return json_pack("{s:s?, s:o, s:o, s:i}", "key", key ? json_string_value(key) : rule->key, "value",
 			 letter == 't' ? json_null() : cf_sample_json(letter == 'i' ? offer->invalid : offer->valid),
 			 "headers", headers, "repeat", copies(offer, letter));
 }
 
+/* A rule on keys or headers decides which ones a record may have, so a request must not add its own. */
+static bool has_rule_on(const struct cf_rule *rule, const char *part)
+{
+	for (size_t i = 0; i < rule->invalid.n; i++)
+		if (json_object_get(rule->invalid.v[i].with, part))
+			return true;
+	return false;
+}
+
 static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *request, const char *letters)
 {
+	const struct cf_rule *rule = offer->run->instance->cas->rule;
 	json_t *batch =
 		json_pack("{s:O*, s:O*, s:O*, s:O*}", "codec", json_object_get(request, "codec"), "baseSequence",
 			  json_object_get(request, "sequence"), "producerId", json_object_get(args, "producerId"),
@@ -72,9 +84,10 @@ static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *re
 	for (; *letters; letters++) {
 		json_t *record = cf_offer_record(offer, *letters);
 
-		if (!offer->run->instance->cas->rule->key)
+		if (!rule->key && !has_rule_on(rule, "key"))
 			json_object_set(record, "key", json_object_get(request, "key"));
-		json_array_append(json_object_get(record, "headers"), json_object_get(request, "header"));
+		if (!has_rule_on(rule, "headers"))
+			json_array_append(json_object_get(record, "headers"), json_object_get(request, "header"));
 		json_array_append_new(cf_array_member(batch, "records"), record);
 	}
 	return batch;

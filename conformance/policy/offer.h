@@ -5,9 +5,6 @@
 #include "conformance/policy/rules.h"
 #include "conformance/run/run.h"
 
-/* The batch.size of the Java client. A broker whose size limit is lower is of no use to applications. */
-enum { CF_ORDINARY_BATCH_BYTES = 16384 };
-
 /* The partitions that a request can name: two of the rule's topic and one of another topic, all with one leader. */
 enum cf_offer_log { CF_MAIN_LOG, CF_SECOND_LOG, CF_OTHER_LOG, CF_OFFER_LOGS };
 /* "main", "second" and "other" */

@@ -112,6 +112,35 @@ static bool is_marker(json_t *batches, json_int_t offset)
 	return false;
 }
 
+/* The value of a fetched record's header, or NULL if it has none of that name. */
+static json_t *header_of(json_t *record, const char *name)
+{
+	json_t *header;
+	size_t i;
+
+	json_array_foreach (json_object_get(record, "headers"), i, header)
+		if (strcmp(cf_text(header, "key"), name) == 0)
+			return json_object_get(header, "value");
+	return NULL;
+}
+
+/* Whether a record has the key and headers of an entry of invalidWith. Other headers may come from a gateway. */
+static bool has_replacement(json_t *record, json_t *with, json_t *valid_headers)
+{
+	json_t *key = json_object_get(with, "key"), *headers = json_object_get(with, "headers"), *value;
+	const char *name;
+
+	if (key && !json_equal(key, json_object_get(record, "key")))
+		return false;
+	json_object_foreach (headers, name, value)
+		if (!json_equal(value, header_of(record, name)))
+			return false;
+	json_object_foreach (headers ? valid_headers : NULL, name, value)
+		if (!json_object_get(headers, name) && header_of(record, name))
+			return false;
+	return true;
+}
+
 int cf_offer_count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
 			   struct kt_err *err)
 {
@@ -133,10 +162,11 @@ int cf_offer_count_records(const struct cf_offer *offer, struct cf_offer_partiti
 		log->shows_later |= offset > log->start && offset == log->later_offset;
 		log->has_gap |= is_own && offset > next;
 		next = offset + 1;
-		if (json_equal(value, valid) || (is_own && json_is_null(value)))
-			count++;
-		else if (json_equal(value, invalid))
+		if (json_equal(value, invalid) &&
+		    has_replacement(record, offer->invalid->with, offer->run->instance->cas->rule->headers))
 			cf_append_unique(stored, stored_row(offer, log, offset));
+		else if (json_equal(value, valid) || (is_own && json_is_null(value)))
+			count++;
 		else
 			log->has_changed |= is_own && !is_marker(json_object_get(subject, "batches"), offset);
 	}

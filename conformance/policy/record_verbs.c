@@ -9,7 +9,7 @@
 #include "conformance/target/new_topic.h"
 #include "lib/wire/batch.h"
 
-enum { NAME_SIZE = 250, DEFAULT_PARTITIONS = 2 };
+enum { NAME_SIZE = 250 };
 
 /* Creates a topic whose partitions `leader` leads. */
 static int create_on(struct cf_run *run, int leader, const char *name, json_t *configs, struct kt_err *err)
@@ -18,7 +18,7 @@ static int create_on(struct cf_run *run, int leader, const char *name, json_t *c
 	struct cf_target placed = *target;
 	int partitions = run->instance->cas->rule->all->partitions;
 	/* With one partition more than there are brokers, some broker leads two. */
-	int enough = cf_target_assigns(target) ? DEFAULT_PARTITIONS : target->brokers + 1;
+	int enough = cf_target_assigns(target) ? CF_RECORD_PARTITIONS : target->brokers + 1;
 	json_t *spec = json_pack("{s:i, s:b}", "partitions", partitions ? partitions : enough, "orFewer", true);
 
 	/* Through a variable, so that a "$" in a value stands for itself. */
@@ -75,23 +75,6 @@ static int first_of_pair(json_t *leaders)
 	return 0;
 }
 
-/* The sample that batches are built from: the first of an ordinary size, or else the smallest. An empty value would
- * leave the other ways in without a real payload. */
-static const struct cf_sample *typical(const struct cf_samples *samples)
-{
-	enum { RECORDS_PER_BATCH = 4 };
-	const struct cf_sample *best = samples->v;
-
-	for (size_t i = 1; i < samples->n; i++) {
-		int32_t size = samples->v[i].value.n;
-		bool is_large = best->value.n > CF_ORDINARY_BATCH_BYTES / RECORDS_PER_BATCH;
-
-		if (size > 0 && (best->value.n == 0 || (is_large && size < best->value.n)))
-			best = &samples->v[i];
-	}
-	return best;
-}
-
 static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 {
 	const struct cf_rule *rule = run->instance->cas->rule;
@@ -99,8 +82,8 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 	out->fate = CF_NO_CONNECTION;
 	out->subject = json_object();
 	return (struct cf_offer){.run = run,
-				 .valid = typical(&rule->valid),
-				 .invalid = typical(rule->invalid.n ? &rule->invalid : &rule->derived),
+				 .valid = cf_typical_sample(&rule->valid),
+				 .invalid = cf_typical_sample(rule->invalid.n ? &rule->invalid : &rule->derived),
 				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
 }
 
@@ -125,7 +108,7 @@ static void set_variables(const struct cf_offer *offer)
 static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_rule *rule = run->instance->cas->rule;
-	const char *topic = rule->topic ? rule->topic : cf_text(args, "topic");
+	const char *topic = rule->topic ? rule->topic : CF_TOPIC_NAME(run->target, cf_text(args, "topic"));
 
 	cf_run_set(run, "topic", json_string(topic));
 	struct cf_offer offer = begin_offer(run, out);
@@ -145,7 +128,7 @@ static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 /* A product may accept its configs only at creation, so a rejection makes the case unsupported. */
 static int enable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	const char *topic = cf_text(args, "topic");
+	const char *topic = CF_TOPIC_NAME(run->target, cf_text(args, "topic"));
 	json_t *change = json_pack("{s:s+, s:o}", "resource", "topic:", topic, "set",
 				   json_deep_copy(run->instance->cas->rule->topic_config));
 
@@ -170,6 +153,22 @@ static void note_kind(json_t *kinds, const struct cf_sample *sample, bool is_sto
 	cf_append_unique(kinds, kind);
 }
 
+/* Returns as cf_offer_run(), except that a stored sample is no violation if deserializers read it. */
+static int offer_alone(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	size_t stored = json_array_size(json_object_get(out->subject, "stored"));
+	enum cf_obstacle obstacle = out->obstacle;
+	enum cf_kind kind = out->kind;
+
+	if (cf_offer_run(offer, args, out, err) != KT_ECORRUPT || !offer->invalid->is_readable ||
+	    json_array_size(json_object_get(out->subject, "stored")) == stored)
+		return err->code;
+	out->kind = kind;
+	out->obstacle = obstacle;
+	kt_err_init(err);
+	return 0;
+}
+
 static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_rule *rule = run->instance->cas->rule;
@@ -186,7 +185,7 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 		size_t stored = json_array_size(json_object_get(out->subject, "stored"));
 
 		*(are_valid ? &offer.valid : &offer.invalid) = &samples->v[i];
-		if (cf_offer_run(&offer, alone, out, &last) != KT_ECORRUPT)
+		if (offer_alone(&offer, alone, out, &last) != KT_ECORRUPT)
 			continue;
 		json_array_append_new(wrong, cf_clean_json(last.text));
 		note_kind(cf_array_member(out->subject, "wrongKinds"), &samples->v[i],
@@ -201,6 +200,9 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 	if (json_array_size(wrong))
 		return kt_fail(err, KT_ECORRUPT, "%s (%zu of %zu samples got a wrong verdict)",
 			       json_string_value(json_array_get(wrong, 0)), json_array_size(wrong), samples->n);
+	if (cf_at(out->subject, "stored[0]"))
+		run->tolerated = "invalid samples that common deserializers still read are stored, such as bytes after "
+				 "an Avro value, or JSON with a byte order mark or in UTF-16";
 	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : end_offer(&offer, out, err);
 }
 
@@ -231,7 +233,7 @@ static int offer_on_each_broker(struct cf_offer offer, json_t *args, struct cf_o
 		int id = (int)cf_integer(broker, "nodeId", -1);
 
 		snprintf(name, sizeof name, "%s-on-%d", cf_text(offer.run->vars, "run"), id);
-		offer.logs->topic = named_topic ? named_topic : name;
+		offer.logs->topic = named_topic ? named_topic : CF_TOPIC_NAME(offer.run->target, name);
 		if (!err->code)
 			untested += !offer_on(&offer, id, args, out, err);
 	}
@@ -246,7 +248,7 @@ static int offer_on_each_broker(struct cf_offer offer, json_t *args, struct cf_o
 static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_offer offer = begin_offer(run, out);
-	char other[NAME_SIZE];
+	char name[NAME_SIZE];
 
 	if (cf_flag(args, "eachBroker"))
 		return offer_on_each_broker(offer, args, out, err);
@@ -260,7 +262,9 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		offer.logs[CF_SECOND_LOG].index = led_by(leaders, leader, (size_t)offer.logs->index + 1);
 	}
 	json_decref(leaders);
-	snprintf(other, sizeof other, "%s-other", cf_text(run->vars, "run"));
+	snprintf(name, sizeof name, "%s-other", cf_text(run->vars, "run"));
+	const char *other = CF_TOPIC_NAME(run->target, name);
+
 	if (cf_at(args, "requests[0].other") && !err->code && create_another(run, leader, other, NULL, out, err) == 0) {
 		leaders = leaders_of(run, other, err);
 		offer.logs[CF_OTHER_LOG].topic = other;

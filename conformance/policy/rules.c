@@ -5,14 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-#include "lib/config/features.h"
+#include "conformance/base/run_name.h"
 #include "lib/config/parse.h"
 #include "lib/config/user.h"
 #include "lib/payload/samples.h"
 
-enum { MAX_COUNT = 10000, MAX_CONFIG_NAME = 60, MAX_TOPIC_NAME = 249, MAX_SAMPLE_BYTES = 4 << 20 };
+enum { MAX_CONFIG_NAME = 60, MAX_TOPIC_NAME = 249, MAX_SAMPLE_BYTES = 4 << 20 };
 
 static bool is_name(const char *name, size_t max)
 {
@@ -21,29 +20,23 @@ static bool is_name(const char *name, size_t max)
 	return n > 0 && n <= max && !name[n];
 }
 
-/* Whether Kafka defines this topic config, and every release rejects the value even without a policy. */
-static bool kafka_rejects(const char *name, const char *value)
-{
-	bool is_defined = false, is_accepted = false;
-	struct kw_arena arena;
-	const char *message;
-
-	kw_arena_init(&arena, KP_SAMPLES_MAX);
-	for (size_t i = 0; fb_release_at(i) && !is_accepted; i++) {
-		struct fb_configdefs *defs = fb_configdefs_new_as_of(fb_release_at(i)->name);
-		const struct fb_configdef *def = defs ? fb_configdef_find(defs, FB_TOPIC, kw_str(name)) : NULL;
-
-		if (def && def->origin == FB_FROM_KAFKA) {
-			is_defined = true;
-			is_accepted = fb_config_parse_check(def, kw_str(value), &arena, &message);
-		}
-		fb_configdefs_free(defs);
-	}
-	kw_arena_fini(&arena);
-	return is_defined && !is_accepted;
-}
-
 /* ---- records ---- */
+
+const struct cf_sample *cf_typical_sample(const struct cf_samples *samples)
+{
+	enum { RECORDS_PER_BATCH = 4 };
+	const struct cf_sample *best = samples->v;
+
+	for (const struct cf_sample *sample = best + 1; sample < samples->v + samples->n; sample++) {
+		int32_t size = sample->value.n;
+		bool is_large = best->value.n > CF_ORDINARY_BATCH_BYTES / RECORDS_PER_BATCH;
+
+		if (!sample->is_readable &&
+		    (best->is_readable || (size > 0 && (best->value.n == 0 || (is_large && size < best->value.n)))))
+			best = sample;
+	}
+	return best;
+}
 
 /* The path in a member, resolved against the policy file's directory; NULL if there is none. */
 static const char *read_path(struct cf_rules *rules, struct kt_obj *obj, const char *member, const char *file)
@@ -58,13 +51,16 @@ static const char *read_path(struct cf_rules *rules, struct kt_obj *obj, const c
 	return path;
 }
 
-static int load_samples(struct cf_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
+static int load_samples(struct cf_samples *samples, const char *path, bool are_invalid, struct kw_arena *arena,
+			struct kt_err *err)
 {
 	struct kp_samples loaded;
 	char text[PATH_MAX];
 
 	if (!path || kp_samples_load(&loaded, path, KP_SAMPLE_LINES, arena, err))
 		return err->code;
+	if (are_invalid)
+		kp_samples_warn_if_converted(&loaded);
 	if (loaded.n > CF_MAX_SAMPLES)
 		return kt_fail(err, KT_ELIMIT, "%s has %zu samples; the limit is %d", path, loaded.n, CF_MAX_SAMPLES);
 	samples->v = kw_alloc(arena, loaded.n * sizeof *samples->v);
@@ -75,7 +71,7 @@ static int load_samples(struct cf_samples *samples, const char *path, struct kw_
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 		if (loaded.v[i].n > MAX_SAMPLE_BYTES)
 			return kt_fail(err, KT_ELIMIT, "%s: the sample exceeds %d bytes", origin, MAX_SAMPLE_BYTES);
-		samples->v[samples->n++] = (struct cf_sample){loaded.v[i], origin, NULL};
+		samples->v[samples->n++] = (struct cf_sample){.value = loaded.v[i], .origin = origin};
 	}
 	return 0;
 }
@@ -112,9 +108,56 @@ static int check_topic_config(const struct cf_rule *rule, struct kt_obj *obj)
 	json_t *value;
 
 	json_object_foreach (rule->topic_config, name, value)
-		if (json_is_string(value) && kafka_rejects(name, json_string_value(value)))
+		if (json_is_string(value) && cf_kafka_rejects(name, json_string_value(value)))
 			return kt_obj_fail(obj, "topicConfig", KT_EUSAGE, "Kafka rejects this value of %s", name);
 	return 0;
+}
+
+/* The key and headers of an entry of invalidWith. A null key or header value is sent as null. */
+static int check_replacement(const struct cf_rule *rule, struct kt_obj *with)
+{
+	json_t *key = kt_obj_any(with, "key"), *headers = kt_obj_any(with, "headers"), *value;
+	const char *name;
+
+	if (kt_obj_done(with))
+		return with->err->code;
+	if (key && !json_is_string(key) && !json_is_null(key))
+		return kt_obj_fail(with, "key", KT_ETYPE, "must be a string or null");
+	if (headers && !json_is_object(headers) && !json_is_null(headers))
+		return kt_obj_fail(with, "headers", KT_ETYPE, "must be an object, or null for no headers");
+	json_object_foreach (headers, name, value)
+		if (!json_is_string(value) && !json_is_null(value))
+			return kt_obj_fail(with, "headers", KT_ETYPE, "the value of %s must be a string or null", name);
+	bool has_other_key = key && !kw_str_eq(kw_str(json_string_value(key)), kw_str(rule->key));
+	bool has_other_headers = headers && json_object_size(headers) + json_object_size(rule->headers) > 0 &&
+				 !json_equal(headers, rule->headers);
+
+	if (!has_other_key && !has_other_headers)
+		return kt_obj_fail(with, NULL, KT_EUSAGE, "must differ from the rule's own \"key\" or \"headers\"");
+	return 0;
+}
+
+/* Appends a valid value with each replacement to the invalid samples. */
+static int add_replacements(struct cf_rules *rules, struct cf_rule *rule, struct kt_arr *replacements,
+			    struct kt_err *err)
+{
+	struct cf_sample *all = kw_alloc(&rules->arena, (rule->invalid.n + replacements->n + 1) * sizeof *all);
+	const struct cf_sample *valid = cf_typical_sample(&rule->valid);
+	struct kt_obj with;
+
+	if (!all)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (size_t i = 0; i < rule->invalid.n; i++)
+		all[i] = rule->invalid.v[i];
+	rule->invalid.v = all;
+	for (size_t i = 1; kt_arr_object(replacements, &with) && check_replacement(rule, &with) == 0; i++) {
+		const char *origin = kw_sprintf(&rules->arena, "%s (invalidWith %zu)", valid->origin, i);
+
+		if (!origin)
+			return kt_fail(err, KT_ENOMEM, "out of memory");
+		all[rule->invalid.n++] = (struct cf_sample){.value = valid->value, .origin = origin, .with = with.json};
+	}
+	return err->code;
 }
 
 static int read_records(struct cf_rules *rules, struct cf_rule *rule, struct kt_obj *obj, const char *file)
@@ -123,7 +166,9 @@ static int read_records(struct cf_rules *rules, struct cf_rule *rule, struct kt_
 	const char *valid = read_path(rules, obj, "valid", file), *invalid = read_path(rules, obj, "invalid", file);
 	const char *schema = read_path(rules, obj, "schema", file);
 	bool has_format = kt_obj_enum(obj, "format", formats, &(int){0});
+	struct kt_arr replacements;
 
+	kt_obj_array(obj, "invalidWith", &replacements);
 	kt_obj_need(obj, "valid", NULL);
 	kt_obj_str(obj, "topic", &rule->topic);
 	kt_obj_str(obj, "key", &rule->key);
@@ -140,71 +185,19 @@ static int read_records(struct cf_rules *rules, struct cf_rule *rule, struct kt_
 				   "cannot be combined with \"topic\", because a named topic is never altered");
 	if (schema && has_format)
 		return kt_obj_fail(obj, "format", KT_EUSAGE, "cannot be combined with \"schema\"");
-	if (load_samples(&rule->valid, valid, &rules->arena, obj->err) ||
-	    load_samples(&rule->invalid, invalid, &rules->arena, obj->err) || check_disjoint(rule, obj->err) ||
+	if (load_samples(&rule->valid, valid, false, &rules->arena, obj->err) ||
+	    load_samples(&rule->invalid, invalid, true, &rules->arena, obj->err) || check_disjoint(rule, obj->err) ||
+	    add_replacements(rules, rule, &replacements, obj->err) ||
 	    ((schema || has_format) && cf_samples_derive(rule, schema, &rules->arena, obj->err)))
 		return obj->err->code;
-	if (rule->invalid.n + rule->derived.n == 0)
+	if (rule->invalid.n == 0 && (rule->derived.n == 0 || cf_typical_sample(&rule->derived)->is_readable))
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
-				   "the rule has no invalid sample; add \"invalid\", \"format\" or \"schema\"");
+				   "the rule has no invalid sample; add \"invalid\", \"invalidWith\", "
+				   "\"format\" or \"schema\"");
 	return 0;
 }
 
 /* ---- configs ---- */
-
-int cf_rule_count(const char *value)
-{
-	int64_t count;
-
-	return fb_parse_long(kw_str(value), 1, MAX_COUNT, &count) ? (int)count : 0;
-}
-
-bool cf_rule_allows(const struct cf_rule *rule, const char *value)
-{
-	struct kw_arena arena;
-	const char *message;
-	bool allows;
-
-	kw_arena_init(&arena, KP_SAMPLES_MAX);
-	allows = fb_config_parse_check(&rule->def, kw_str(value), &arena, &message);
-	if (allows && rule->def.validator.kind == FB_V_NONE)
-		allows = !kw_str_eq(fb_canonical(&rule->def, kw_str(value), &arena),
-				    fb_canonical(&rule->def, kw_str(rule->illegal), &arena));
-	kw_arena_fini(&arena);
-	return allows;
-}
-
-static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
-{
-	const struct fb_validator *holds = &rule->def.validator;
-
-	if (rule->def.type == FB_LIST || rule->def.type == FB_STRING || !(is_upper ? holds->has_max : holds->has_min))
-		return false;
-	if (rule->def.type == FB_DOUBLE)
-		snprintf(text, size, "%.15g", is_upper ? holds->dmax + 1 : holds->dmin - 1);
-	else if (is_upper ? holds->lmax < INT64_MAX : holds->lmin > INT64_MIN)
-		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
-	else
-		return false;
-	return true;
-}
-
-bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size)
-{
-	snprintf(text, size, "%s", rule->legal);
-	if (rule->kind != CF_RULE_CONFIG || ((which == CF_BELOW_MIN || which == CF_ABOVE_MAX) &&
-					     !beyond_bound(rule, which == CF_ABOVE_MAX, text, size)))
-		return false;
-	if (which == CF_OVER_32_BITS && rule->def.type == FB_LONG)
-		snprintf(text, size, "%lld", UINT32_MAX + 1LL);
-	if ((which == CF_MIXED_LIST || which == CF_SPACED_LIST) && rule->def.type == FB_LIST)
-		snprintf(text, size, which == CF_MIXED_LIST ? "%s,%s" : "%s, %s", rule->legal, rule->illegal);
-	if (which == CF_LEADING_SPACE)
-		snprintf(text, size, " %s", rule->illegal);
-	if (which == CF_UPPER_CASE && rule->def.type == FB_BOOLEAN)
-		snprintf(text, size, "%s", strcasecmp(rule->illegal, "true") == 0 ? "TRUE" : "FALSE");
-	return strcmp(text, rule->illegal) != 0 && !cf_rule_allows(rule, text) && !kafka_rejects(rule->def.name, text);
-}
 
 /* A config that Kafka does not define has the type that its validator applies to. */
 static enum fb_config_type implied_type(json_t *holds)
@@ -223,17 +216,22 @@ static int define_config(struct cf_rules *rules, struct cf_rule *rule, struct kt
 	if (kw_str_is(name, "partitions") || kw_str_is(name, "replication.factor")) {
 		rule->kind = kw_str_is(name, "partitions") ? CF_RULE_PARTITIONS : CF_RULE_REPLICAS;
 		rule->def.type = FB_INT;
+		if (!rule->legal)
+			return kt_obj_fail(obj, NULL, KT_EUSAGE, "every topic has %s, so \"legal\" is needed", name.s);
 		*(rule->kind == CF_RULE_PARTITIONS ? &rules->partitions : &rules->replicas) =
 			cf_rule_count(rule->legal);
 		if (!cf_rule_count(rule->legal) || !cf_rule_count(rule->illegal))
 			return kt_obj_fail(obj, NULL, KT_ERANGE, "\"legal\" and \"illegal\" must be 1 to %d",
-					   MAX_COUNT);
+					   CF_MAX_COUNT);
 		return 0;
 	}
 	if (near)
 		return kt_obj_fail(obj, "name", KT_EUNKNOWN, "unknown topic config; did you mean \"%s\"?", near);
 	rule->kind = CF_RULE_CONFIG;
 	rule->def.type = known ? known->type : implied_type(json_object_get(obj->json, "holds"));
+	rule->def.def = known ? known->def : NULL;
+	if (!rule->legal)
+		return 0;
 	rule->def.synonym = known ? known->synonym : NULL;
 	json_object_set_new(rules->legal_configs, name.s, json_string(rule->legal));
 	return 0;
@@ -261,7 +259,7 @@ static int read_config(struct cf_rules *rules, struct cf_rule *rule, struct kt_o
 	bool has_holds = kt_obj_object(obj, "holds", &holds);
 	const char *message;
 
-	kt_obj_need(obj, "name", "legal", "illegal", NULL);
+	kt_obj_need(obj, "name", "illegal", NULL);
 	kt_obj_str(obj, "name", &rule->def.name);
 	kt_obj_config(obj, "legal", &rule->legal);
 	kt_obj_config(obj, "illegal", &rule->illegal);
@@ -269,16 +267,19 @@ static int read_config(struct cf_rules *rules, struct cf_rule *rule, struct kt_o
 		return obj->err->code;
 	/* Any broker rejects a value of the wrong type, which would make every route look closed. */
 	if (!fb_config_parse_check(&rule->def, kw_str(rule->illegal), &rules->arena, &message) ||
-	    !fb_config_parse_check(&rule->def, kw_str(rule->legal), &rules->arena, &message))
+	    (rule->legal && !fb_config_parse_check(&rule->def, kw_str(rule->legal), &rules->arena, &message)))
 		return kt_obj_fail(obj, NULL, KT_ETYPE, "%s", message ? message : "out of memory");
-	if (kafka_rejects(rule->def.name, rule->illegal))
+	if (cf_kafka_rejects(rule->def.name, rule->illegal))
 		return kt_obj_fail(
 			obj, "illegal", KT_EUSAGE,
 			"Kafka rejects %s=%s even without a policy; choose a value that only your rule forbids",
 			rule->def.name, rule->illegal);
+	if (!rule->legal && has_holds)
+		return kt_obj_fail(obj, "holds", KT_EUSAGE,
+				   "needs \"legal\"; a config without it must not be set at all");
 	if (has_holds)
 		fb_validator_read(rules->defs, &holds, rule->def.type, &rule->def.validator);
-	if (obj->err->code)
+	if (obj->err->code || !rule->legal)
 		return obj->err->code;
 	if (!cf_rule_allows(rule, rule->legal))
 		return kt_obj_fail(obj, "legal", KT_EUSAGE, "must satisfy \"holds\" and differ from \"illegal\"");
@@ -295,10 +296,47 @@ static struct cf_rule *add_rule(struct cf_rules *rules)
 	return &rules->v[rules->n++];
 }
 
+/* Without the id, a route could create or delete somebody else's topic. */
+static bool is_template(const char *template)
+{
+	const char *id = strstr(template, CF_ID_PLACEHOLDER);
+	char name[CF_TOPIC_NAME_SIZE + 1];
+
+	if (!id)
+		return false;
+	snprintf(name, sizeof name, "%.*s%0*d%s", (int)(id - template), template, CF_TOPIC_ID_MAX, 0,
+		 id + strlen(CF_ID_PLACEHOLDER));
+	return is_name(name, MAX_TOPIC_NAME);
+}
+
+static void read_names(struct cf_rules *rules, struct kt_obj *names, struct kt_arr *illegal)
+{
+	static const char form[] =
+		"must have " CF_ID_PLACEHOLDER " once, and otherwise only what Kafka allows in a topic "
+		"name: up to %d letters, digits, '.', '_' and '-'";
+	const char *template;
+
+	if (!is_template(rules->topic_template))
+		kt_obj_fail(names, "legal", KT_EUSAGE, form, MAX_TOPIC_NAME - CF_TOPIC_ID_MAX);
+	for (size_t i = 1; kt_arr_str(illegal, &template); i++) {
+		struct cf_rule *rule = add_rule(rules);
+
+		rule->kind = CF_RULE_NAME;
+		rule->id = kw_sprintf(&rules->arena, "policy.names.%zu", i);
+		rule->def.name = "the topic's name";
+		rule->legal = rules->topic_template;
+		rule->illegal = template;
+		if (!is_template(template))
+			kt_arr_fail(illegal, KT_EUSAGE, form, MAX_TOPIC_NAME - CF_TOPIC_ID_MAX);
+		else if (strcmp(template, rule->legal) == 0)
+			kt_arr_fail(illegal, KT_EUSAGE, "must differ from \"legal\"");
+	}
+}
+
 int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err)
 {
-	struct kt_arr records, configs;
-	struct kt_obj root, obj;
+	struct kt_arr records, configs, illegal_names;
+	struct kt_obj root, names, obj;
 
 	*rules = (struct cf_rules){.defs = fb_configdefs_new(),
 				   .legal_configs = json_object(),
@@ -311,20 +349,32 @@ int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err)
 	kt_obj_root(&root, &rules->doc, err);
 	kt_obj_array(&root, "records", &records);
 	kt_obj_array(&root, "configs", &configs);
-	if (kt_obj_done(&root))
+	kt_obj_any(&root, "$schema"); /* for editors */
+	if (kt_obj_object(&root, "names", &names))
+		kt_obj_need(&names, "legal", NULL);
+	kt_obj_str(&names, "legal", &rules->topic_template);
+	kt_obj_array(&names, "illegal", &illegal_names);
+	if (kt_obj_done(&names) || kt_obj_done(&root))
 		return err->code;
-	if (records.n + configs.n == 0 || records.n + configs.n > CF_MAX_RULES)
+	size_t count = records.n + configs.n + illegal_names.n;
+
+	if (count == 0 || count > CF_MAX_RULES)
 		return kt_obj_fail(&root, NULL, KT_EUSAGE,
-				   "a policy needs 1 to %d rules under \"records\" and \"configs\"", CF_MAX_RULES);
+				   "a policy needs 1 to %d rules under \"records\", \"configs\" and \"names.illegal\"",
+				   CF_MAX_RULES);
 	while (kt_arr_object(&records, &obj))
 		read_records(rules, add_rule(rules), &obj, file);
 	while (kt_arr_object(&configs, &obj))
 		read_config(rules, add_rule(rules), &obj);
+	if (rules->topic_template)
+		read_names(rules, &names, &illegal_names);
 	return err->code;
 }
 
 void cf_rules_fini(struct cf_rules *rules)
 {
+	for (size_t i = 0; i < rules->n; i++)
+		json_decref(rules->v[i].unbroken);
 	kt_json_fini(&rules->doc);
 	kw_arena_fini(&rules->arena);
 	if (rules->defs)

@@ -1,16 +1,21 @@
-/* The rules of a --policy file. docs/howto-test-your-rules.md describes the format. */
+/* The rules of a --policy file. docs/policy.md describes the format. */
 #ifndef KASSAY_CONFORMANCE_POLICY_RULES_H
 #define KASSAY_CONFORMANCE_POLICY_RULES_H
 
 #include "lib/config/configdef.h"
 #include "lib/text/json.h"
 
-enum { CF_MAX_RULES = 100, CF_MAX_SAMPLES = 1000 };
+enum { CF_MAX_RULES = 100, CF_MAX_SAMPLES = 1000, CF_MAX_COUNT = 10000 };
+
+/* The batch.size of the Java client. A broker whose size limit is lower is of no use to applications. */
+enum { CF_ORDINARY_BATCH_BYTES = 16384 };
 
 struct cf_sample {
 	struct kw_bytes value;
 	const char *origin; /* "valid.txt:3" */
-	const char *change; /* by which it was derived, such as "last byte cut"; or NULL */
+	const char *change; /* of a derived sample, such as "last byte cut"; else NULL */
+	bool is_readable;   /* it is invalid, but common deserializers read it */
+	json_t *with;	    /* an entry of invalidWith, whose "key" and "headers" replace the rule's; or NULL */
 };
 
 struct cf_samples {
@@ -18,7 +23,7 @@ struct cf_samples {
 	size_t n;
 };
 
-enum cf_rule_kind { CF_RULE_RECORDS, CF_RULE_CONFIG, CF_RULE_PARTITIONS, CF_RULE_REPLICAS };
+enum cf_rule_kind { CF_RULE_RECORDS, CF_RULE_CONFIG, CF_RULE_PARTITIONS, CF_RULE_REPLICAS, CF_RULE_NAME };
 
 struct cf_rule {
 	enum cf_rule_kind kind;
@@ -28,9 +33,10 @@ struct cf_rule {
 	const char *topic, *key;	/* may be NULL */
 	json_t *topic_config, *headers; /* may be NULL */
 	struct cf_samples valid, invalid, derived;
+	json_t *unbroken; /* the assertions of a JSON Schema that no derived sample breaks; may be NULL */
 	/* The other kinds */
-	struct fb_configdef def; /* its validator is `holds` */
-	const char *legal, *illegal;
+	struct fb_configdef def;     /* its validator is `holds` */
+	const char *legal, *illegal; /* values or name templates; legal is NULL for a config that must not be set */
 };
 
 struct cf_rules {
@@ -39,14 +45,23 @@ struct cf_rules {
 	struct fb_configdefs *defs;
 	struct cf_rule *v;
 	size_t n;
-	json_t *legal_configs;	  /* name -> value; every test topic gets them */
-	int partitions, replicas; /* legal counts; 0 without such a rule */
-	struct cf_verb *verbs;	  /* of the rules' cases */
+	json_t *legal_configs;	    /* name -> value; every test topic gets them */
+	const char *topic_template; /* of every topic that the run creates, or NULL */
+	int partitions, replicas;   /* legal counts; 0 without such a rule */
+	struct cf_verb *verbs;	    /* of the rules' cases */
 };
 
 /* Reads a policy file and its samples. cf_rules_fini() may be called whatever the outcome, and on zeroed rules. */
 int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err);
 void cf_rules_fini(struct cf_rules *rules);
+/* The sample that batches are built from: the first of an ordinary size, or else the smallest. An empty value would
+ * leave the other ways in without a real payload, and a readable one may be accepted. */
+const struct cf_sample *cf_typical_sample(const struct cf_samples *samples);
+
+/* values.c */
+
+/* Whether Kafka defines this topic config, and every release rejects the value even without a policy. */
+bool cf_kafka_rejects(const char *name, const char *value);
 /* Whether a config rule allows this value. */
 bool cf_rule_allows(const struct cf_rule *rule, const char *value);
 /* The last three are spellings, which a policy sees before Kafka normalizes them. */
@@ -54,6 +69,10 @@ enum cf_derived_value {
 	CF_BELOW_MIN,
 	CF_ABOVE_MAX,
 	CF_OVER_32_BITS,
+	CF_UNLIMITED,
+	CF_ZERO,
+	CF_TYPE_MAX,
+	CF_KAFKA_DEFAULT,
 	CF_MIXED_LIST,
 	CF_SPACED_LIST,
 	CF_LEADING_SPACE,
@@ -64,6 +83,8 @@ enum cf_derived_value {
 bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size);
 /* The value of a rule for partitions or replicas as a number; 0 if it is not a count that can be tested. */
 int cf_rule_count(const char *value);
+
+/* derive.c */
 
 /* Fills rule->derived with invalid variants of the valid samples. Without a schema file, the format is JSON. Fails if
  * a valid sample does not have the format. */

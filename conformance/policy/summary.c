@@ -57,7 +57,8 @@ static void add_route(json_t *policy, json_t *row)
 	json_t *got = cf_at(row, "steps[0].got");
 	bool is_tested = cf_verdict_judged(cf_row_verdict(row)) && json_object_get(got, "route");
 
-	if (fnmatch("policy.configs.*", id, 0) != 0 || fnmatch("*.legal", id, 0) == 0)
+	if ((fnmatch("policy.configs.*", id, 0) != 0 && fnmatch("policy.names.*", id, 0) != 0) ||
+	    fnmatch("*.legal", id, 0) == 0)
 		return;
 	json_array_append_new(json_object_get(policy, "routes"),
 			      json_pack("{s:s, s:s, s:O*}", "case", id, "state",
@@ -65,11 +66,23 @@ static void add_route(json_t *policy, json_t *row)
 					json_object_get(got, "command")));
 }
 
+static void add_unbroken(json_t *policy, json_t *rows, const struct cf_rule *rule)
+{
+	json_t *assertion;
+	size_t i;
+
+	if (!subject_of(rows, rule, "derived"))
+		return;
+	json_array_foreach (rule->unbroken, i, assertion)
+		json_array_append_new(json_object_get(policy, "unbroken"),
+				      json_pack("{s:s, s:O}", "rule", rule->id, "assertion", assertion));
+}
+
 void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
 {
 	if (rules->n == 0)
 		return;
-	json_t *policy = json_pack("{s:[], s:[], s:[]}", "samples", "stored", "routes");
+	json_t *policy = json_pack("{s:[], s:[], s:[], s:[]}", "samples", "stored", "routes", "unbroken");
 	json_t *rows = json_object_get(result, "cases"), *row;
 	size_t i;
 
@@ -77,6 +90,8 @@ void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
 		add_samples(policy, row);
 		add_route(policy, row);
 	}
+	for (i = 0; i < rules->n; i++)
+		add_unbroken(policy, rows, &rules->v[i]);
 	for (i = 0; i < rules->n && !json_object_get(policy, "warning"); i++) {
 		const char *mistake = setup_mistake(rows, &rules->v[i]);
 
@@ -91,6 +106,9 @@ void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
 
 void cf_rules_print_plan(FILE *out, const struct cf_rules *rules)
 {
+	if (rules->topic_template)
+		fprintf(out, "Topics would instead be named %s, where {id} begins with \"kassay\".\n",
+			rules->topic_template);
 	for (const struct cf_rule *rule = rules->v; rule && rule < rules->v + rules->n; rule++)
 		if (rule->topic)
 			fprintf(out, "Samples would remain in the topic %s, which needs Read and Write.\n",

@@ -103,8 +103,8 @@ static const struct cf_hazard hazards[] = {
 	 .remedy = "Remove the mark."},
 	{"oauth-url", cf_if_oauth_url, SINCE(4, 0), .severity = CF_REVIEW, .is_likely = true,
 	 .effect = "The node will not start unless a Java system property allows this URL.",
-	 .remedy = "List the URL in org.apache.kafka.sasl.oauthbearer.allowed.urls in KAFKA_OPTS, "
-		   "with commas between several."},
+	 .remedy = "Add -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls= to KAFKA_OPTS once, with all such URLs "
+		   "in full and separated by commas."},
 	{"scram-login-likely", cf_if_scram_login_may_fail, "SCRAM", SINCE(4, 0), .severity = CF_REVIEW,
 	 .is_likely = true,
 	 .effect = "These clients will fail to log in if they use SCRAM, which their listener offers, because Kafka 4 "
@@ -135,9 +135,10 @@ static const struct cf_hazard hazards[] = {
 		   "or, without one, by the active controller's.",
 	 .remedy = "Set the cluster's value yourself."},
 	{"static-quorum", cf_if_quorum_becomes_dynamic, "kraft.version", .severity = CF_REVIEW, .at_finalize = true,
+	 .is_advice = true,
 	 .effect = "`upgrade --release-version` would also raise kraft.version to 1, which makes the static "
-		   "quorum dynamic "
-		   "for good. A controller whose disk is replaced then no longer votes until you remove and add it.",
+		   "quorum dynamic for good. A controller whose disk is replaced then no longer votes until you "
+		   "remove and add it.",
 	 .remedy = "To keep the quorum static, name the other features instead."},
 	{"dropped-topic-config", cf_if_dropped_topic_config, .severity = CF_REVIEW,
 	 .effect = "Existing topics will lose this removed config. A tool that sets it will get INVALID_CONFIG.",

@@ -167,8 +167,7 @@ static void check_url(const struct listener *listener, const char *handler, cons
 	cf_found(upgrade, url, listener->node->properties.resource, NULL);
 	if (set.value && upgrade->finding)
 		cf_add_to_set(upgrade, upgrade->finding->cautions,
-			      cf_scratch_text(upgrade, "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=%s",
-					      KT_MASKED_URL(set.value)));
+			      cf_scratch_text(upgrade, "URL to allow: %s", KT_MASKED_URL(set.value)));
 }
 
 static void check_urls(const struct listener *listener)

@@ -53,7 +53,7 @@ static void put_finalizing(FILE *out, json_t *result)
 	json_t *features = json_object_get(json_object_get(result, "finalize"), "features");
 	size_t i;
 
-	if (json_is_true(json_object_get(rollback, "possible")))
+	if (features && json_is_true(json_object_get(rollback, "possible")))
 		fprintf(out, "Until you finalize, the cluster can return to Kafka %s or later.",
 			cf_text(rollback, "oldestRelease"));
 	else

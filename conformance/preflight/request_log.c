@@ -23,7 +23,7 @@ enum { KEPT = 128 << 10 };
 struct log {
 	struct cf_traffic *traffic;
 	struct cf_snapshot *snapshot;
-	uint64_t requests, malformed;
+	uint64_t requests, malformed, cut;
 	size_t n;
 	char line[3 * KEPT + 1];
 };
@@ -104,6 +104,7 @@ static void add_request(struct log *log, json_t *header, json_t *connection)
 	};
 
 	log->requests++;
+	log->cut += !connection;
 	cf_traffic_add(log->traffic, log->snapshot, &seen);
 	/* The log omits the requests of a login, and so its mechanism. */
 	if (strncmp(cf_text(connection, "securityProtocol"), "SASL_", strlen("SASL_")) != 0)
@@ -152,11 +153,15 @@ static void report_gaps(const struct log *log, const char *file)
 				    cf_snapshot_text(snapshot, "the clients in %s", file),
 				    "it has no readable line of kafka.request.logger. At INFO, Kafka 3.9 logs only "
 				    "deprecated requests; set DEBUG for a moment to show that the logger works");
-	else if (log->malformed)
+	else if (log->malformed > 1) /* the last line may still be being written */
+		cf_snapshot_miss_as(snapshot, "a request log has unreadable lines",
+				    cf_snapshot_text(snapshot, "%" PRIu64 " request lines in %s", log->malformed, file),
+				    "their headers are cut off or malformed; give the broker's own file");
+	else if (log->malformed + log->cut > 0)
 		cf_snapshot_skip(snapshot,
-				 cf_snapshot_text(snapshot, "truncated or malformed request lines in %s (%" PRIu64 ")",
-						  file, log->malformed),
-				 "give the broker's own file");
+				 cf_snapshot_text(snapshot, "the ends of truncated request lines in %s (%" PRIu64 ")",
+						  file, log->malformed + log->cut),
+				 "they have the clients' addresses and logins; give the broker's own file");
 }
 
 int cf_request_log_read(struct cf_traffic *traffic, struct cf_snapshot *snapshot, const char *file, struct kt_err *err)
@@ -174,7 +179,7 @@ int cf_request_log_read(struct cf_traffic *traffic, struct cf_snapshot *snapshot
 	}
 	log->traffic = traffic;
 	log->snapshot = snapshot;
-	log->requests = log->malformed = 0;
+	log->requests = log->malformed = log->cut = 0;
 	while (read_line(log, stream)) {
 		char *marker = strstr(log->line, MARKER);
 

@@ -11,7 +11,8 @@ static const char *const severity_names[] = {[CF_BLOCKER] = "blocker", [CF_REVIE
 
 struct counts {
 	int findings[CF_SEVERITIES];
-	int likely; /* of those to review */
+	int likely, advice; /* of those to review */
+	int likely_at_finalize;
 	int brokers, controllers, unknown_controllers, topics;
 };
 
@@ -22,6 +23,8 @@ static struct counts count(const struct cf_upgrade *upgrade)
 	CF_EACH (finding, upgrade->findings) {
 		counts.findings[finding->hazard->severity]++;
 		counts.likely += finding->hazard->is_likely;
+		counts.likely_at_finalize += finding->hazard->is_likely && finding->hazard->at_finalize;
+		counts.advice += finding->hazard->is_advice;
 	}
 	CF_EACH (node, upgrade->snapshot->nodes) {
 		counts.brokers += node->is_broker && !node->failure;
@@ -55,7 +58,7 @@ static const char *likely_harms(const struct cf_upgrade *upgrade, const struct c
 /* Whether an older release than the new one supports the finalized features. */
 static bool can_roll_back(const struct cf_upgrade *upgrade)
 {
-	return cf_oldest_usable_release(upgrade->snapshot) < cf_kafka_version(upgrade->release->name);
+	return cf_oldest_usable_release(upgrade->snapshot) < upgrade->version;
 }
 
 static const char *headline(const struct cf_upgrade *upgrade, const struct counts *counts)
@@ -87,7 +90,7 @@ static int exit_code(const struct cf_upgrade *upgrade, const struct counts *coun
 		return KT_EXIT_VERDICT;
 	if (json_object_size(upgrade->snapshot->gaps))
 		return KT_EXIT_INCOMPLETE;
-	return is_strict && counts->findings[CF_REVIEW] ? KT_EXIT_VERDICT : KT_EXIT_OK;
+	return is_strict && counts->findings[CF_REVIEW] > counts->advice ? KT_EXIT_VERDICT : KT_EXIT_OK;
 }
 
 /* A shell script: the advice and cautions as comments, then a command on each line. */
@@ -145,7 +148,14 @@ static json_t *findings_json(const struct cf_upgrade *upgrade)
 	return findings;
 }
 
-static json_t *finalize_json(struct cf_upgrade *upgrade)
+static bool is_ready_to_finalize(const struct cf_upgrade *upgrade, const struct counts *counts)
+{
+	return upgrade->snapshot->version >= cf_kafka_version(upgrade->release->name) &&
+	       !counts->findings[CF_BLOCKER] && !counts->likely_at_finalize &&
+	       !json_object_size(upgrade->snapshot->gaps);
+}
+
+static json_t *finalize_json(struct cf_upgrade *upgrade, const struct counts *counts)
 {
 	const char *command = cf_finalize_command(upgrade);
 	json_t *features = command ? json_array() : NULL;
@@ -157,7 +167,8 @@ static json_t *finalize_json(struct cf_upgrade *upgrade)
 			json_array_append_new(features, json_pack("{ss si si}", "name", fb_feature_name(feature),
 								  "from", upgrade->snapshot->features.v[feature], "to",
 								  cf_raised_level(upgrade, feature)));
-	return json_pack("{so ss}", "features", features, "command", command);
+	return json_pack("{so ss sb}", "features", features, "command", command, "ready",
+			 is_ready_to_finalize(upgrade, counts));
 }
 
 static json_t *rollback_json(const struct cf_upgrade *upgrade)
@@ -185,6 +196,6 @@ json_t *cf_preflight_result(struct cf_upgrade *upgrade, bool is_strict)
 			 exit_code(upgrade, &counts, is_strict), "clusterId", snapshot->cluster_id, "time", now, "from",
 			 snapshot->version ? cf_release_name(snapshot, snapshot->version) : "unknown", "to",
 			 upgrade->to, "metadataVersion", fb_level_name(snapshot->features.v[FB_METADATA_VERSION]),
-			 "finalize", finalize_json(upgrade), "rollback", rollback_json(upgrade), "checked", checked,
-			 "notChecked", snapshot->not_checked, "findings", findings_json(upgrade));
+			 "finalize", finalize_json(upgrade, &counts), "rollback", rollback_json(upgrade), "checked",
+			 checked, "notChecked", snapshot->not_checked, "findings", findings_json(upgrade));
 }

@@ -19,6 +19,7 @@ struct cf_hazard {
 	enum cf_severity severity;
 	bool at_finalize; /* the effect begins when features are finalized, not when a node restarts */
 	bool is_likely;	  /* a change to review that does harm unless something that preflight cannot see prevents it */
+	bool is_advice;	  /* a change to review that following preflight's own advice avoids, so --strict ignores it */
 	const char *effect, *remedy;
 };
 

@@ -43,6 +43,9 @@ static const char *missing_check(json_t *row)
 {
 	const char *family = cf_text(row, "family");
 
+	/* Each route to each of the user's configs is a check of its own. */
+	if (strcmp(family, "policy") == 0 && cf_row_kind(row) == CF_KIND_INVALID_CONFIG)
+		return cf_text(row, "id");
 	if (strcmp(family, "mvconfig") == 0 || strcmp(family, "config") == 0 || strcmp(family, "validators") == 0)
 		return cf_row_api(row);
 	return json_string_value(cf_at(row, "requirements[0]"));

@@ -1,9 +1,14 @@
 #include "conformance/report/policy_text.h"
 
+#include <stdint.h>
+#include <string.h>
+
 #include "conformance/base/member.h"
 #include "conformance/report/markdown.h"
 #include "conformance/report/xml.h"
 #include "lib/text/err.h"
+
+enum { UNBROKEN_SHOWN = 20 };
 
 struct markup {
 	const char *before, *after;
@@ -14,6 +19,7 @@ struct style {
 	struct markup title, row, cell, command, note;
 	const char *table_end;
 	int state_width;
+	size_t unbroken_shown;
 };
 
 static void put(FILE *out, const struct style *style, struct markup markup, const char *text)
@@ -47,15 +53,34 @@ static void put_route(FILE *out, const struct style *style, json_t *route)
 		put(out, style, style->command, cf_text(route, "command"));
 }
 
+static void put_assertion(FILE *out, const struct style *style, json_t *row)
+{
+	put(out, style, style->cell, cf_text(row, "rule"));
+	put(out, style, style->cell, cf_text(row, "assertion"));
+}
+
+static bool has_name_route(json_t *routes)
+{
+	const char *last = cf_text(json_array_get(routes, json_array_size(routes) - 1), "case");
+
+	return strncmp(last, "policy.names.", strlen("policy.names.")) == 0;
+}
+
 static void put_findings(FILE *out, const struct style *style, json_t *policy)
 {
-	static const struct {
+	const struct {
 		const char *member, *title;
+		size_t shown;
 		void (*put_cells)(FILE *, const struct style *, json_t *);
 	} tables[] = {
-		{"samples", "Samples with a wrong verdict", put_sample},
-		{"stored", "Invalid records that remain in your topics", put_stored},
-		{"routes", "Routes to an illegal config value", put_route},
+		{"samples", "Samples with a wrong verdict", SIZE_MAX, put_sample},
+		{"stored", "Invalid records that remain in your topics", SIZE_MAX, put_stored},
+		{"unbroken", "Assertions of the schema that no derived sample breaks; add invalid samples for them",
+		 style->unbroken_shown, put_assertion},
+		{"routes",
+		 has_name_route(json_object_get(policy, "routes")) ? "Routes to an illegal config value or topic name"
+								   : "Routes to an illegal config value",
+		 SIZE_MAX, put_route},
 	};
 	bool has_command = false;
 
@@ -67,6 +92,11 @@ static void put_findings(FILE *out, const struct style *style, json_t *policy)
 			continue;
 		put(out, style, style->title, tables[t].title);
 		json_array_foreach (rows, i, row) {
+			if (i == tables[t].shown) {
+				fprintf(out, "%s  and %zu more, which --out lists%s", style->row.before,
+					json_array_size(rows) - i, style->row.after);
+				break;
+			}
 			fputs(style->row.before, out);
 			tables[t].put_cells(out, style, row);
 			fputs(style->row.after, out);
@@ -97,6 +127,7 @@ void cf_text_policy(FILE *out, json_t *policy)
 		.note = {"", "\n"},
 		.table_end = "",
 		.state_width = sizeof "untested" - 1,
+		.unbroken_shown = UNBROKEN_SHOWN,
 	};
 
 	put_findings(out, &style, policy);
@@ -112,6 +143,7 @@ void cf_html_policy(FILE *out, json_t *policy)
 		.command = {"<td><code>", "</code></td>"},
 		.note = {"<p class=\"note\">", "</p>"},
 		.table_end = "</table></section>\n",
+		.unbroken_shown = SIZE_MAX,
 	};
 
 	put_findings(out, &style, policy);
@@ -127,6 +159,7 @@ void cf_markdown_policy(FILE *out, json_t *policy)
 		.command = {": ", ""},
 		.note = {"\n", "\n"},
 		.table_end = "",
+		.unbroken_shown = UNBROKEN_SHOWN,
 	};
 
 	put_findings(out, &style, policy);

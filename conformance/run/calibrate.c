@@ -157,14 +157,14 @@ static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_e
 	json_t *spec = json_pack("{s:i, s:b}", "partitions", SCRATCH_PARTITIONS, "orFewer", true);
 	char name[CF_RUN_NAME_SIZE], failure[500] = "";
 	struct kt_err unswept = {0};
-	const char *topic;
 	struct cf_run run;
 
 	cf_run_name_new(name);
 	cf_run_init(&run, target, name, 0);
-	topic = cf_text(run.vars, "run");
+	const char *topic = CF_TOPIC_NAME(target, cf_text(run.vars, "run"));
+
 	if (!*target->create_failure)
-		cf_target_try_topic_configs(target, topic);
+		cf_target_try_topic_configs(target, cf_text(run.vars, "run"));
 	bool is_single = cf_topic_create(&run, topic, spec, NULL, err) && cf_is_topic_limit(run.setup_error);
 
 	if (is_single) {

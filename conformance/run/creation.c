@@ -44,13 +44,15 @@ struct trials {
 	struct cf_link link;
 	char run_name[CF_RUN_NAME_SIZE];
 	int count;
+	char error_text[CF_DENIAL_SIZE]; /* of the last response */
 };
 
 /* Returns the error code. The topic is really created, because a gateway may not apply its rules to validateOnly. */
 static int try_topic(struct trials *trials, struct cf_new_topic topic)
 {
 	const struct cf_target *target = trials->target;
-	json_t *name = json_sprintf("%s%s-0-trial%d", target->profile->topicPrefix, trials->run_name, trials->count++);
+	json_t *own = json_sprintf("%s%s-0-trial%d", target->profile->topicPrefix, trials->run_name, trials->count++);
+	json_t *name = json_string(CF_TOPIC_NAME(target, json_string_value(own)));
 	struct kt_err undeleted = {0};
 	json_t *response;
 
@@ -59,6 +61,8 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 		     &(struct kt_err){0});
 	int error = response ? cf_error_code(cf_at(response, "topics[0]")) : NO_RESPONSE;
 
+	if (response)
+		cf_error_text(cf_at(response, "topics[0]"), trials->error_text, sizeof trials->error_text);
 	if (response && kc_now_ms() - trials->link.sent_at > target->profile->timeout)
 		target->limits->patient = true;
 	/* The name is unique, so an existing topic comes from an attempt that timed out. */
@@ -70,6 +74,7 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 		fprintf(stderr, "conformance: warning: %s\n", undeleted.text);
 	json_decref(response);
 	json_decref(name);
+	json_decref(own);
 	return error;
 }
 
@@ -161,6 +166,18 @@ void cf_creation_learn(struct cf_target *target, struct cf_profile *profile)
 	cf_link_close(&trials.link);
 }
 
+int cf_creation_try(struct cf_target *target, struct cf_new_topic topic, char why[CF_DENIAL_SIZE])
+{
+	struct trials trials = {.target = target, .link = cf_target_patient_broker(target)};
+
+	cf_run_name_new(trials.run_name);
+	int error = denial_of(&trials, topic);
+
+	memcpy(why, trials.error_text, CF_DENIAL_SIZE);
+	cf_link_close(&trials.link);
+	return error;
+}
+
 /* ---- the requests of cases ---- */
 
 /* Whether an otherwise acceptable topic with this many partitions gets that error too. */
@@ -170,7 +187,9 @@ static bool is_too_large(const struct cf_run *run, json_int_t partitions, int er
 	    (partitions == 1 && error == KW_ERR_INVALID_CONFIG))
 		return false;
 	json_t *name = json_sprintf("%s-size", json_string_value(run->prefix)), *response;
-	struct cf_new_topic topic = {.name = json_string_value(name), .partitions = (int)partitions, .dry = true};
+	struct cf_new_topic topic = {.name = CF_TOPIC_NAME(run->target, json_string_value(name)),
+				     .partitions = (int)partitions,
+				     .dry = true};
 	struct cf_link link = cf_target_broker(run->target);
 
 	cf_link_call(&link, KW_API_CreateTopics, CF_LATEST, cf_new_topic_request(run->target, &topic), &response,

@@ -6,6 +6,7 @@
 #ifndef KASSAY_CONFORMANCE_CREATION_H
 #define KASSAY_CONFORMANCE_CREATION_H
 
+#include "conformance/target/new_topic.h"
 #include "conformance/run/run.h"
 
 /* Whether this error names no limit, as with INVALID_REQUEST and UNKNOWN_SERVER_ERROR. The run adapts to it too, but a
@@ -18,6 +19,11 @@ bool cf_has_effect(json_t *response);
 /* Creates and deletes trial topics. Sets target->limits, and the replication factor of `profile`, which is the
  * target's, unless the user has chosen one. */
 void cf_creation_learn(struct cf_target *target, struct cf_profile *profile);
+
+enum { CF_DENIAL_SIZE = 300 };
+/* Creates such a topic under a name of its own, and deletes it. Returns the error with which it is denied twice, or 0.
+ */
+int cf_creation_try(struct cf_target *target, struct cf_new_topic topic, char why[CF_DENIAL_SIZE]);
 
 /* Returns the error with which a known limit has denied a topic of a CreateTopics or CreatePartitions request, or 0. */
 int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response);

@@ -133,7 +133,8 @@ bool cf_leftovers_sweep(const struct cf_target *target, const char *run_name, st
 
 	cf_acls_sweep(target, run_name, err);
 	json_array_foreach (names, i, name)
-		if (!*cf_leftover_text(name, text, sizeof text) || strstr(text, run_name))
+		if (!*cf_leftover_text(name, text, sizeof text) ||
+		    cf_has_run_name(text, target->profile->topicPrefix, run_name))
 			cf_leftover_delete_topic(target, name, err);
 	json_decref(names);
 	return !target->keeps_topics && !unlisted.code && !err->code;

@@ -24,6 +24,8 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 	};
 	run->prefix = json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index);
 	run->ids = (struct cf_ids){.given = json_object(), .prefix = json_string_value(run->prefix)};
+	if (target->profile->topic_template)
+		cf_topic_tag(run->ids.topic_tag, target->profile->topicPrefix, run->ids.prefix);
 	cf_run_set(run, "run", json_incref(run->prefix));
 	add_member_ids(run);
 }

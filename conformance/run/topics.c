@@ -126,7 +126,7 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 {
 	json_t *configs = configs_of(spec, pins, run, err);
 	json_t *given = json_object_get(spec, "partitions");
-	int partitions = given ? (int)json_integer_value(given) : 1;
+	int partitions = given ? (int)json_integer_value(given) : cf_target_partitions(run->target);
 	bool assign = cf_target_assigns(run->target);
 	struct kt_err first = {0};
 

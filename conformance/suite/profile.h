@@ -35,6 +35,8 @@ struct cf_expected_failure {
 struct cf_profile {
 	struct kt_json doc, defaults, release;
 	const char *name, *bootstrap, *topicPrefix;
+	const char *topic_template;              /* of --policy, or NULL */
+	int partitions;                          /* of --policy, for topics that need no certain number; or 0 */
 	const char *controller;                  /* as it is written, or NULL */
 	char controller_host[KT_HOST_MAX];
 	int controller_port;

@@ -9,6 +9,11 @@ int cf_target_factor(const struct cf_target *target)
 	return target->profile->replication_factor ? target->profile->replication_factor : 1;
 }
 
+int cf_target_partitions(const struct cf_target *target)
+{
+	return target->profile->partitions ? target->profile->partitions : 1;
+}
+
 bool cf_target_assigns(const struct cf_target *target)
 {
 	return !target->limits || (!target->limits->ignores_assignments && !target->limits->assignment_error);
@@ -47,7 +52,7 @@ static void add_configs(json_t *rows, json_t *configs, json_t *except)
 json_t *cf_new_topic_request(const struct cf_target *target, const struct cf_new_topic *topic)
 {
 	int factor = topic->factor ? topic->factor : cf_target_factor(target);
-	int partitions = topic->partitions ? topic->partitions : 1;
+	int partitions = topic->partitions ? topic->partitions : cf_target_partitions(target);
 	json_t *assignments = json_array(), *configs = json_array();
 
 	for (int i = 0; topic->assigned && i < partitions; i++)
@@ -66,8 +71,9 @@ json_t *cf_new_topic_try_config(const struct cf_target *target, struct cf_link *
 				const char *name, const char *value, struct kt_err *err)
 {
 	json_t *topic_name = json_sprintf("%s-%s", stem, name), *response;
-	struct cf_new_topic topic = {
-		.name = json_string_value(topic_name), .configs = json_pack("{s:s}", name, value), .dry = true};
+	struct cf_new_topic topic = {.name = CF_TOPIC_NAME(target, json_string_value(topic_name)),
+				     .configs = json_pack("{s:s}", name, value),
+				     .dry = true};
 
 	cf_link_call(link, KW_API_CreateTopics, CF_LATEST, cf_new_topic_request(target, &topic), &response, err);
 	json_decref(topic.configs);

@@ -131,13 +131,18 @@ preflight 0 'the scenario starts on the new release'
 holds "$result" '.from == "4.4" and .checked.topics == 1200 and .findings == []'
 holds "$dir/out/scenario.json" '.config["min.insync.replicas"] == "2"'
 holds "$result" '.finalize == null and (.headline | endswith("finalized, so no rollback"))'
+preflight 0 'a patch release' --to 4.4.1
+holds "$result" '.rollback.possible'
 preflight 2 'a downgrade' --to 4.3
 
 start --port 0 --nodes 3 --metadata-version 3.9 <(echo '{"topics": [{"name": "t", "replicationFactor": 1}]}') || exit 1
 owner=$(kcat -L -J -b "$bootstrap" | jq '.topics[] | select(.topic == "t").partitions[0].leader')
 retired=$((owner % 3 + 1))
+preflight 0 'every node runs the new release'
+holds "$result" '.finalize.ready'
 for id in "$owner" $retired; do curl -fsS -X POST "$control/v1/nodes/$id/stop" >/dev/null; done
 preflight 4 'two brokers are offline, and one has no replica'
+holds "$result" '.finalize.ready == false'
 says "^Inconclusive.*broker $retired is registered but offline"
 holds "$result" ".findings[0] | .id == \"retired-broker\" and .resources == [\"broker $retired\"]"
 says "^    # only if it will never return: kafka-cluster.sh unregister --bootstrap-server .* --id $retired$"

@@ -40,6 +40,7 @@ holds "$result" '.checked.loggedRequests == 1'
 preflight 4 'an empty log' --request-log /dev/null
 says '^Inconclusive.*a request log has no request'
 preflight 4 'another log of one broker' --request-log <(tail -1 $log) --request-log <(echo 'INFO Kafka Server started')
+preflight 4 'lines without a header' --request-log <(tail -1 $log && cut -c1-200 $log)
 preflight 2 'a damaged archive' --request-log <(gzip <$log | head -c 100)
 preflight 2 'a directory' --request-log "$dir"
 

@@ -24,6 +24,8 @@ cluster() {
 cluster '"cleanup.policy": "compact,compact"'
 finds '' inter.broker.protocol.version=3.5 log.message.format.version=3.0 log.cleanup.policy=delete,delete \
 	ssl.cipher.suites= log.segment.bytes=1048576 offsets.commit.required.acks=-1
+expect 0 'a static quorum does not fail --strict' "$build/conformance" preflight -b "$bootstrap" --to 4.4 --strict
+says '^Review at finalize: kraft.version'
 finds invalid-static log.segment.bytes=1048575
 advises log.segment.bytes=1048576
 holds "$result" '.findings[0].changes == [{resource: "broker 1", name: "log.segment.bytes", value: "1048576"}]'
@@ -90,7 +92,7 @@ to=4.3 finds 'removed-oauth-class oauth-url' "${oauth[@]}" \
 	"$handler=$package.secured.OAuthBearerValidatorCallbackHandler"
 finds 'unverified-issuer oauth-url' "${oauth[@]}" "$handler=$package.OAuthBearerValidatorCallbackHandler" \
 	sasl.oauthbearer.expected.audience=kafka
-advises allowed.urls=file:/k
+advises 'URL to allow: file:/k'
 holds "$result" '.headline | contains("1 likely harm to rule out (sasl.oauthbearer.jwks.endpoint.url)")'
 
 finds timestamp-limit-lost log.message.timestamp.difference.max.ms=60000

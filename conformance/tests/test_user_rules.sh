@@ -38,8 +38,8 @@ policy 1 'a sample is accepted' records "$json, $enforced, \"invalid\": \"invali
 says 'invalid.txt:3 is stored'
 policy 1 'a schema is not enforced' records \
 	"$enforced"', "valid": "valid.txt", "schema": "schema.json"' --only '*.derived'
-says 'wrong type of id'
-holds "$result" '.policy.samples | length == 3'
+says 'breaks properties.id.type'
+holds "$result" '(.policy.samples | length) == 4 and .policy.unbroken == []'
 mkdir "$dir/avro" && printf '\0\0\0\0\1\2a' >"$dir/avro/framed" && echo '{"type": "string"}' >"$dir/text.avsc"
 policy 1 'no rule' records '"valid": "avro", "schema": "text.avsc"' --only '*.derived'
 says 'framed .wrong magic byte'
@@ -160,7 +160,7 @@ says 'open for the spelling "TRUE"'
 rules "$(deny_value 2001)" "$(deny_value 4294967296)"
 policy 1 'a leading space' configs '"name": "retention.ms", "legal": 1000, "illegal": 2001' --only '*.set'
 says 'open for the spelling " 2001"'
-rules "$(deny_value 2001)" "$(deny_value ' 2001')" "$(deny_value 4294967296)"
+rules "$(deny_value 2001)" "$(deny_value ' 2001')" "$(deny_value 4294967296)" "$(deny_value 9223372036854775807)"
 policy 0 'a bound that Kafka enforces is not probed' configs \
 	'"name": "retention.ms", "legal": 1000, "illegal": 2001, "holds": {"between": [-1, 2000]}' --only '*.set'
 holds "$result" '.cases[-1].steps[0].got.error == "POLICY_VIOLATION"'

@@ -45,11 +45,12 @@ static int add_broker(struct gather *g, int32_t id, bool known)
 	return 0;
 }
 
-static int add_topic(struct gather *g, struct kw_str topic)
+/* Only the first `known` topics can be the same one. */
+static int add_topic(struct gather *g, struct kw_str topic, size_t known)
 {
 	struct kw_str *topics;
 
-	for (size_t i = 0; i < g->ntopics; i++)
+	for (size_t i = 0; i < known; i++)
 		if (kw_str_eq(g->topics[i], topic))
 			return 0;
 	topics = fb_check_grow(g, g->topics, g->ntopics, sizeof *topics);
@@ -251,7 +252,7 @@ static int output_heading(void *arg, enum fb_scope scope, struct kw_str resource
 	g->has_defaults |= all;
 	g->has_resources = true;
 	if (scope == FB_TOPIC)
-		return add_topic(g, resource);
+		return add_topic(g, resource, g->ntopics);
 	if (scope != FB_BROKER || resource.n == 0)
 		return 0;
 	g->has_dynamics = true;
@@ -378,8 +379,8 @@ static struct fb_cluster_view *view_cluster(struct gather *g)
 	struct fb_cluster_view *view = fb_cluster_view(g->cluster, g->arena);
 	struct fb_broker_view *brokers = kw_alloc(g->arena, g->nbrokers * sizeof *brokers);
 
-	for (size_t i = 0; view && i < view->ntopics; i++)
-		if (add_topic(g, view->topics[i]) < 0)
+	for (size_t i = 0, known = g->ntopics; view && i < view->ntopics; i++)
+		if (add_topic(g, view->topics[i], known) < 0)
 			return NULL;
 	if (!view || !brokers)
 		return NULL;

@@ -89,25 +89,48 @@ static void directory_of(const char *file, char dir[PATH_MAX])
 
 /* ---- one schema ---- */
 
+static int load_file(struct reader *reader, const char *dir, const char *name, char **text, size_t *n,
+		     struct kt_err *err)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	if (*name == '/' ||
+	    snprintf(path, sizeof path, "%s%s%s", dir, name, reader->format == KP_AVRO ? ".avsc" : "") >= PATH_MAX ||
+	    stat(path, &st) != 0 || !S_ISREG(st.st_mode))
+		return KT_EABSENT;
+	kw_put(&reader->used, path, strlen(path) + 1);
+	return kp_files_read(reader->files, path, KP_SOURCE_MAX, text, n, err);
+}
+
+/* An import is relative to the root of a source tree, which is above the directory of the file's package. */
+static int load_from_parents(struct reader *reader, const char *name, char **text, size_t *n, struct kt_err *err)
+{
+	static const char parents[] = "../../../../../../../../";
+	char dir[PATH_MAX + sizeof parents];
+	int rc = KT_EABSENT;
+
+	for (size_t length = strlen("../"); rc == KT_EABSENT && length < sizeof parents; length += strlen("../")) {
+		snprintf(dir, sizeof dir, "%s%.*s", reader->dirs[0], (int)length, parents);
+		rc = load_file(reader, dir, name, text, n, err);
+	}
+	return rc;
+}
+
 /* Tries the whole name, then ever shorter ends of it: a $ref may be a URL, and an Avro name has a namespace. */
 static int load_reference(void *arg, const char *name, char **text, size_t *n, struct kt_err *err)
 {
 	struct reader *reader = arg;
-	bool avro = reader->format == KP_AVRO;
-	char path[PATH_MAX];
-	struct stat st;
+	char separator = reader->format == KP_AVRO ? '.' : '/';
+	int rc = KT_EABSENT;
 
-	for (const char *end = name; end; end = strchr(end, avro ? '.' : '/'), end += end != NULL) {
-		for (size_t i = 0; i < 2 && *end != '/'; i++) {
-			if (snprintf(path, sizeof path, "%s%s%s", reader->dirs[i], end, avro ? ".avsc" : "") >=
-				    PATH_MAX ||
-			    stat(path, &st) != 0 || !S_ISREG(st.st_mode))
-				continue;
-			kw_put(&reader->used, path, strlen(path) + 1);
-			return kp_files_read(reader->files, path, KP_SOURCE_MAX, text, n, err);
-		}
+	for (const char *end = name; end && rc == KT_EABSENT; end = strchr(end, separator), end += end != NULL) {
+		for (size_t i = 0; i < 2 && rc == KT_EABSENT; i++)
+			rc = load_file(reader, reader->dirs[i], end, text, n, err);
+		if (rc == KT_EABSENT && end == name && reader->format == KP_PROTOBUF && strchr(name, '/'))
+			rc = load_from_parents(reader, name, text, n, err);
 	}
-	return KT_EABSENT;
+	return rc;
 }
 
 static int read_sources(struct reader *reader, const char *file, struct kp_sources *sources, struct kt_err *err)

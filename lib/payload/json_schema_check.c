@@ -32,6 +32,7 @@ struct run {
 	const char *limit; /* why the run was given up, at limit_token; every later step fails */
 	const struct kp_token *limit_token;
 	struct kp_pattern_scratch *scratch;
+	const struct kp_token *waived; /* the assertion that may fail, or NULL */
 };
 
 static bool apply(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen);
@@ -176,7 +177,7 @@ static bool has_all(struct run *run, const struct kp_rule *rule, const struct kp
 		    const struct kp_token *names)
 {
 	KP_EACH_ITEM (name, names) {
-		if (!has_member(run, object, name)) {
+		if (!has_member(run, object, name) && name != run->waived) {
 			run->failure = (struct failure){.token = object, .rule = rule, .name = name};
 			return false;
 		}
@@ -414,7 +415,8 @@ static bool apply_rules(struct run *run, const struct kp_node *node, const struc
 	if (!outer || outer->resource != node->resource)
 		run->scope = &scope;
 	for (const struct kp_rule *rule = node->rules; ok && rule; rule = rule->next)
-		ok = !(rule->types >> token->type & 1) || apply_rule(run, rule, token, seen);
+		ok = !(rule->types >> token->type & 1) || apply_rule(run, rule, token, seen) ||
+		     rule->value == run->waived;
 	run->scope = outer;
 	run->depth--;
 	return ok;
@@ -433,7 +435,8 @@ static inline bool apply(struct run *run, const struct kp_node *node, const stru
 	if (--run->steps < 0)
 		return give_up(run, token, "validation stopped: the value takes too many steps to check");
 	if (!(node->types >> token->type & 1) &&
-	    !(token->type == KP_JSON_NUMBER && node->types & KP_INTEGERS && (token->plain || is_whole(node, token)))) {
+	    !(token->type == KP_JSON_NUMBER && node->types & KP_INTEGERS && (token->plain || is_whole(node, token))) &&
+	    node->json != run->waived) {
 		run->failure = (struct failure){.token = token, .node = node};
 		return false;
 	}
@@ -536,13 +539,15 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 	kt_clean(fault->path);
 }
 
-bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p, size_t n, struct kp_fault *fault)
+bool kp_json_schema_check_waiving(const struct kp_json_schema *schema, const struct kp_token *waived, const uint8_t *p,
+				  size_t n, struct kp_fault *fault)
 {
 	/* Nested alternatives can take exponential time, so a check has a budget of steps that grows with the payload.
 	 * A batch can have many small records, so those below about 1 KB do not get the whole fixed part. */
 	int64_t base = LEAST_STEPS + (int64_t)schema->size + (int64_t)n * BASE_STEPS_PER_BYTE;
 	struct run run = {.steps = (base < KP_JSON_SCHEMA_STEPS ? base : KP_JSON_SCHEMA_STEPS) +
-				   (int64_t)n * KP_JSON_SCHEMA_STEPS_PER_BYTE};
+				   (int64_t)n * KP_JSON_SCHEMA_STEPS_PER_BYTE,
+			  .waived = waived};
 	struct kp_tape tape;
 	bool ok = kp_json_parse(p, n, &tape, fault);
 
@@ -557,4 +562,9 @@ bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p,
 	kp_pattern_scratch_free(run.scratch);
 	kp_tape_fini(&tape);
 	return ok;
+}
+
+bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p, size_t n, struct kp_fault *fault)
+{
+	return kp_json_schema_check_waiving(schema, NULL, p, n, fault);
 }

@@ -132,6 +132,11 @@ static inline struct kp_property *kp_property_slot(const struct kp_members *memb
 	return slot;
 }
 
+/* kp_json_schema_check(), as if one assertion always held. `waived` is a rule's value, a name in a list of required
+ * members or, for `type` and the schema `false`, a node's json. */
+bool kp_json_schema_check_waiving(const struct kp_json_schema *schema, const struct kp_token *waived, const uint8_t *p,
+				  size_t n, struct kp_fault *fault);
+
 /* ---- compiling ---- */
 
 struct kp_compiler {

@@ -11,6 +11,8 @@
 #include "lib/text/file.h"
 #include "lib/text/textfile.h"
 
+#define AS_BINARY "give a directory with one file per value, or use loadgen's payload format \"binary\""
+
 const char *const kp_sample_formats[] = {"lines", "binary", NULL};
 
 static int too_large(const char *path, struct kt_err *err)
@@ -156,20 +158,47 @@ static void warn_of_document(const char *path, const char *text, size_t n, const
 #undef BY_LINE
 }
 
+/* A byte order mark, or the NUL of UTF-16 and UTF-32. */
+static bool has_other_encoding(const char *text, size_t n)
+{
+	return strlen(text) != n || strncmp(text, "\xef\xbb\xbf", 3) == 0 || strncmp(text, "\xff\xfe", 2) == 0 ||
+	       strncmp(text, "\xfe\xff", 2) == 0;
+}
+
+static bool has_control_byte(const char *text)
+{
+	for (; *text; text++)
+		if ((unsigned char)*text < ' ' && *text != '\t' && *text != '\n')
+			return true;
+	return false;
+}
+
+/* Lines may have control bytes on purpose, as FIX messages and invalid samples do. But such a file ends with a newline,
+ * whereas a binary value has its newline bytes anywhere else, and would be cut there. */
+static bool is_binary(const char *text, size_t n)
+{
+	return has_control_byte(text) && strchr(text, '\n') && text[n - 1] != '\n';
+}
+
 static int load_lines(struct kp_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)
 {
 	char *text, *copy;
 	size_t n;
 
-	if (kt_text_read(path, KP_SAMPLES_MAX, &text, &n, err))
+	if (kt_file_read(path, KP_SAMPLES_MAX, &text, &n, err))
 		return err->code;
+	samples->was_converted = has_other_encoding(text, n);
+	if (kt_text_normalize(&text, &n, err)) {
+		snprintf(err->file, sizeof err->file, "%s", path);
+		free(text);
+		return err->code;
+	}
 	copy = kw_strndup(arena, text, n);
 	free(text);
-	if (copy && strlen(copy) != n)
-		return kt_fail(err, KT_ESYNTAX,
-			       "%s is not text; give a directory with one file per value, or use loadgen's "
-			       "payload format \"binary\"",
-			       path);
+	if (copy && (strlen(copy) != n || is_binary(copy, n)))
+		return kt_fail(err, KT_ESYNTAX, "%s is not text; " AS_BINARY, path);
+	if (copy && has_control_byte(copy))
+		warn(path, "has control bytes, but is read as lines of text. If it is binary, " AS_BINARY);
 	samples->v = copy ? kw_alloc(arena, split_lines(copy, NULL) * sizeof *samples->v) : NULL;
 	if (!samples->v)
 		return too_large(path, err);
@@ -200,6 +229,13 @@ int kp_samples_load(struct kp_samples *samples, const char *path, enum kp_sample
 	if (!samples->path)
 		return too_large(path, err);
 	return rc == 0 && samples->n == 0 ? kt_fail(err, KT_EUSAGE, "%s is empty", path) : rc;
+}
+
+void kp_samples_warn_if_converted(const struct kp_samples *samples)
+{
+	if (samples->was_converted)
+		warn(samples->path, "is sent as UTF-8 without a byte order mark. If its mark or encoding is what makes "
+				    "it invalid, give a directory with one file per value");
 }
 
 const char *kp_sample_origin(const struct kp_samples *samples, size_t i, char *text, size_t size)

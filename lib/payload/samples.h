@@ -18,6 +18,7 @@ struct kp_samples {
 	const char *path;
 	const char *text;   /* that the samples point into, if they are lines; else NULL */
 	const char **files; /* of each sample, if they come from a directory; else NULL */
+	bool was_converted; /* the lines had a byte order mark, or were in UTF-16 or UTF-32 */
 };
 
 /* Loads at least one sample into the arena. A directory yields one binary sample per file, in name order, without
@@ -25,6 +26,8 @@ struct kp_samples {
  * mistakes get a warning on stderr. */
 int kp_samples_load(struct kp_samples *samples, const char *path, enum kp_sample_format format, struct kw_arena *arena,
 		    struct kt_err *err);
+/* For invalid samples, which the conversion may have repaired. */
+void kp_samples_warn_if_converted(const struct kp_samples *samples);
 /* Writes where sample i comes from, as "FILE" or "FILE:LINE", and returns text. */
 const char *kp_sample_origin(const struct kp_samples *samples, size_t i, char *text, size_t size);
 /* Writes "3 values of 1 to 20 bytes" and returns text. */

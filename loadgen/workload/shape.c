@@ -11,6 +11,7 @@ int lg_shape_load(struct lg_shape *shape, const struct lg_shape_files *files, st
 		return err->code;
 	if (files->invalid && kp_samples_load(&shape->invalid, files->invalid, format, arena, err))
 		return err->code;
+	kp_samples_warn_if_converted(&shape->invalid);
 	if (!files->keys)
 		return 0;
 	if (kp_samples_load(&shape->own_keys, files->keys, KP_SAMPLE_LINES, arena, err))

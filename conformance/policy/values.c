@@ -1,0 +1,141 @@
+/* Which values a config rule allows, and further values that break it. */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "conformance/policy/rules.h"
+#include "lib/config/features.h"
+#include "lib/config/parse.h"
+#include "lib/payload/samples.h"
+
+bool cf_kafka_rejects(const char *name, const char *value)
+{
+	bool is_defined = false, is_accepted = false;
+	struct kw_arena arena;
+	const char *message;
+
+	kw_arena_init(&arena, KP_SAMPLES_MAX);
+	for (size_t i = 0; fb_release_at(i) && !is_accepted; i++) {
+		struct fb_configdefs *defs = fb_configdefs_new_as_of(fb_release_at(i)->name);
+		const struct fb_configdef *def = defs ? fb_configdef_find(defs, FB_TOPIC, kw_str(name)) : NULL;
+
+		if (def && def->origin == FB_FROM_KAFKA) {
+			is_defined = true;
+			is_accepted = fb_config_parse_check(def, kw_str(value), &arena, &message);
+		}
+		fb_configdefs_free(defs);
+	}
+	kw_arena_fini(&arena);
+	return is_defined && !is_accepted;
+}
+
+int cf_rule_count(const char *value)
+{
+	int64_t count;
+
+	return fb_parse_long(kw_str(value), 1, CF_MAX_COUNT, &count) ? (int)count : 0;
+}
+
+/* Kafka treats every negative retention as unlimited, except for the -2 with which a local retention is inherited. */
+static bool is_unlimited(const struct cf_rule *rule, const char *value)
+{
+	int64_t number;
+
+	if (!fb_parse_long(fb_trim(kw_str(value)), INT64_MIN, -1, &number))
+		return false;
+	if (strcmp(rule->def.name, "retention.ms") == 0 || strcmp(rule->def.name, "retention.bytes") == 0)
+		return true;
+	return number == -1 && strncmp(rule->def.name, "local.retention.", strlen("local.retention.")) == 0;
+}
+
+/* Unlimited is above every bound, unless the rule itself says otherwise by a negative minimum or value. */
+static bool allows_unlimited(const struct cf_rule *rule)
+{
+	const struct fb_validator *holds = &rule->def.validator;
+
+	if (is_unlimited(rule, rule->legal) || (holds->has_min && holds->lmin < 0))
+		return true;
+	return !holds->has_max && !is_unlimited(rule, rule->illegal);
+}
+
+bool cf_rule_allows(const struct cf_rule *rule, const char *value)
+{
+	struct kw_arena arena;
+	const char *message;
+	bool allows;
+
+	if (!rule->legal)
+		return false;
+	if ((rule->def.validator.has_min || rule->def.validator.has_max) && is_unlimited(rule, value))
+		return allows_unlimited(rule);
+	kw_arena_init(&arena, KP_SAMPLES_MAX);
+	allows = fb_config_parse_check(&rule->def, kw_str(value), &arena, &message);
+	if (allows && rule->def.validator.kind == FB_V_NONE)
+		allows = !kw_str_eq(fb_canonical(&rule->def, kw_str(value), &arena),
+				    fb_canonical(&rule->def, kw_str(rule->illegal), &arena));
+	kw_arena_fini(&arena);
+	return allows;
+}
+
+static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
+{
+	const struct fb_validator *holds = &rule->def.validator;
+
+	if (rule->def.type == FB_LIST || rule->def.type == FB_STRING || !(is_upper ? holds->has_max : holds->has_min))
+		return false;
+	if (rule->def.type == FB_DOUBLE)
+		snprintf(text, size, "%.15g", is_upper ? holds->dmax + 1 : holds->dmin - 1);
+	else if (is_upper ? holds->lmax < INT64_MAX : holds->lmin > INT64_MIN)
+		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
+	else
+		return false;
+	return true;
+}
+
+/* Policies often take these numbers for "not set". NULL if `which` is another kind of value. */
+static const char *special_number(const struct cf_rule *rule, enum cf_derived_value which)
+{
+	if (rule->def.type != FB_LONG && rule->def.type != FB_INT)
+		return NULL;
+	switch (which) {
+	case CF_OVER_32_BITS:
+		return rule->def.type == FB_LONG ? "4294967296" : NULL;
+	case CF_UNLIMITED:
+		return "-1";
+	case CF_ZERO:
+		return "0";
+	case CF_TYPE_MAX:
+		return rule->def.type == FB_LONG ? "9223372036854775807" : "2147483647";
+	default:
+		return NULL;
+	}
+}
+
+/* Returns false if there is no value of this kind. */
+static bool write_value(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size)
+{
+	const char *fixed = special_number(rule, which);
+
+	if (which == CF_BELOW_MIN || which == CF_ABOVE_MAX)
+		return beyond_bound(rule, which == CF_ABOVE_MAX, text, size);
+	if (which == CF_KAFKA_DEFAULT && !rule->legal)
+		fixed = rule->def.def;
+	if (which == CF_UPPER_CASE && rule->def.type == FB_BOOLEAN)
+		fixed = strcasecmp(rule->illegal, "true") == 0 ? "TRUE" : "FALSE";
+	if (fixed)
+		snprintf(text, size, "%s", fixed);
+	else if ((which == CF_MIXED_LIST || which == CF_SPACED_LIST) && rule->def.type == FB_LIST && rule->legal)
+		snprintf(text, size, which == CF_MIXED_LIST ? "%s,%s" : "%s, %s", rule->legal, rule->illegal);
+	else if (which == CF_LEADING_SPACE)
+		snprintf(text, size, " %s", rule->illegal);
+	else
+		return false;
+	return true;
+}
+
+bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size)
+{
+	return rule->kind == CF_RULE_CONFIG && write_value(rule, which, text, size) &&
+	       strcmp(text, rule->illegal) != 0 && !cf_rule_allows(rule, text) &&
+	       !cf_kafka_rejects(rule->def.name, text);
+}

@@ -1,0 +1,24 @@
+/* Makes invalid variants of a valid JSON text, each of which breaks exactly one assertion of its schema. */
+#ifndef KASSAY_PAYLOAD_JSON_SCHEMA_BREAK_H
+#define KASSAY_PAYLOAD_JSON_SCHEMA_BREAK_H
+
+#include "lib/payload/json_schema.h"
+#include "lib/wire/types.h"
+
+/* Remembers which assertions earlier samples have broken. */
+struct kp_breaker;
+
+/* `assertion` is a path in the schema, such as "properties.id.minimum". The arguments last only for the call. */
+typedef void kp_variant_fn(void *arg, const char *assertion, struct kw_str text);
+
+/* NULL without memory. The schema must outlive it. */
+struct kp_breaker *kp_breaker_new(const struct kp_json_schema *schema);
+void kp_breaker_free(struct kp_breaker *breaker);
+
+/* Calls `found` with variants of the sample for the assertions that are still unbroken. The work of all calls together
+ * is limited, after which the remaining assertions stay unbroken. */
+void kp_breaker_vary(struct kp_breaker *breaker, struct kw_str sample, kp_variant_fn *found, void *arg);
+/* Calls `found`, with a null text, for each assertion that no variant broke. */
+void kp_breaker_list_unbroken(struct kp_breaker *breaker, kp_variant_fn *found, void *arg);
+
+#endif
