@@ -17,10 +17,17 @@ start --port 0 --nodes 3 || exit 1
 rules "$(rule '"api": "Fetch", "times": 2' '"set": {"responses.partitions.records": ""}')"
 expect 0 'a correct prefix is read again' only records.accept.create-time --replication-factor 3 --strict
 holds "$result" 'all(.cases[]; .attempts == null)'
+rules "$(rule '"api": "Fetch", "times": 1' '"set": {"responses.partitions.records": ""}, "throttle": 1')"
+expect 0 'and so is one that a quota has cut short' only records.accept.create-time
 batch='responses[0].partitions[0].records[0]'
 rules "$(rule '"api": "Fetch", "times": 1' '"edits": [{"edit": "set", "at": "'"$batch"'.baseTimestamp", "value": 5},
 	{"edit": "crc", "at": "'"$batch"'", "value": "fix"}]')"
 expect 1 'a wrong timestamp is not' only records.accept.create-time --replication-factor 3
+rules "$(rule '"api": "Fetch", "times": 1' '"edits": [
+	{"edit": "flip-bit", "at": "'"$batch"'.records[0].value", "bit": 9},
+	{"edit": "crc", "at": "'"$batch"'", "value": "fix"}], "throttle": 1')"
+expect 1 'nor is a changed value, throttled or not' only records.accept.create-time --replication-factor 3
+kinds records-changed
 
 # ---- a loss beside an error
 for error in 6 29; do
