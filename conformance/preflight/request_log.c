@@ -33,7 +33,7 @@ static bool read_line(struct log *log, gzFile file)
 {
 	int c;
 
-	for (log->n = 0; (c = gzgetc(file)) >= 0 && c != '\n';) {
+	for (log->n = 0; (c = gzgetc(file)) >= 0 && c != '\n' && c != '\r';) {
 		if (log->n == sizeof log->line - 1) {
 			log->n -= KEPT;
 			memcpy(log->line + KEPT, log->line + log->n, KEPT);
