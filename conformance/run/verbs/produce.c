@@ -11,6 +11,7 @@ const struct cf_arg cf_args_produce[] = {
 	{"transactionalId", CF_ARG_STR, false, "transactional id of the request (default: null)"},
 	{"timeoutMs", CF_ARG_INT, false, "timeout of the Produce request in ms (default: 5000)"},
 	{"other", CF_ARG_BOOL, false, "true: send the request to a broker that is not the leader"},
+	{"to", CF_ARG_STR, false, "\"broker\": send the request to the tested broker, without looking for a leader"},
 	CF_VERSION_ARG,
 	{0},
 };
