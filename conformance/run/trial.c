@@ -107,6 +107,8 @@ static void prepare_repeat(struct cf_trial *trial)
 
 void cf_trial_run(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
 {
+	if (is_alone && trial->count > 0 && cf_trial_last(trial)->obstacle == CF_OBSTACLE_QUOTA)
+		prepare_repeat(trial);
 	attempt_once(trial, is_alone, trail);
 	while (cf_trial_decision(trial).action == CF_REPEAT && !*trial->runner->stop) {
 		prepare_repeat(trial);
