@@ -17,6 +17,8 @@ bool cf_row_breaks_workflow(json_t *row)
 
 #define NO_VALIDATORS "no support for record validator plugins (a proposed feature) was detected"
 #define NO_OBSERVERS "no support for request observer plugins (a proposed feature) was detected"
+#define NO_OBSERVATIONS \
+	"the output file of the request observer plugin is not known; set \"observations\" in the --profile file"
 #define NO_UPGRADE_CHECKS "no support for checking configs before an upgrade (a proposed feature) was detected"
 
 /* What a user can do about a missing capability. Those with the same text are reported together. */
@@ -25,8 +27,7 @@ static const char *const remedies[CF_NCAPABILITIES] = {
 	[CF_CAN_TOPIC_VALIDATORS] = NO_VALIDATORS,
 	[CF_CAN_OBSERVER] = NO_OBSERVERS,
 	[CF_CAN_DYNAMIC_OBSERVER] = "the broker cannot change its request observer plugin while it runs",
-	[CF_CAN_OBSERVATIONS] = "the output file of the request observer plugin is not known; set \"observations\" in "
-				"the --profile file",
+	[CF_CAN_OBSERVATIONS] = NO_OBSERVATIONS,
 	[CF_CAN_MV_CONFIG] = NO_UPGRADE_CHECKS,
 	[CF_CAN_MV_TOPIC_CONFIG] = NO_UPGRADE_CHECKS,
 	[CF_CAN_MV_SYNONYM] = NO_UPGRADE_CHECKS,

@@ -108,7 +108,9 @@ static bool list_wrong(struct sweep *sweep, char text[LIST_SIZE])
 	     i++)
 		used += (size_t)snprintf(text + used, LIST_SIZE - used, "%s%s", i ? ", " : "",
 					 json_string_value(json_array_get(sweep->wrong, i)));
-	snprintf(text + used, LIST_SIZE - used, i < count ? " and %d more" : "", (int)(count - i));
+	text[used] = '\0';
+	if (i < count)
+		snprintf(text + used, LIST_SIZE - used, " and %d more", (int)(count - i));
 	json_decref(sweep->call.out->evidence);
 	sweep->call.out->evidence = json_incref(sweep->evidence);
 	return true;
