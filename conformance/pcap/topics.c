@@ -130,7 +130,8 @@ void cf_seen_topics_add(struct cf_seen_topics *topics, const struct cf_message *
 			const struct cf_message *response, int64_t time_ms)
 {
 	learn_names(topics, response->body);
-	for (const struct cf_record_set *set = request->sets; set < request->sets + request->nsets; set++) {
+	for (size_t i = 0; i < request->nsets; i++) {
+		const struct cf_record_set *set = &request->sets[i];
 		json_t *result = cf_result_of(response->results, set->topic, set->partition);
 
 		if (!result)
