@@ -101,18 +101,34 @@ json_t *cf_leftovers_find(const struct cf_target *target, enum cf_leftover kind,
 	return found;
 }
 
-int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struct kt_err *err)
+/* Closes the link. Returns the response, or NULL with `err`. */
+static json_t *delete_topic_at(struct cf_link link, json_t *name, struct kt_err *err)
 {
-	struct cf_link link = cf_target_broker(target);
-	char text[NAME_SIZE], why[400];
-	struct kt_err failure = {0};
-	json_t *response, *topic;
+	json_t *response;
 
 	/* Each version has only one of the two lists. */
 	cf_link_call(&link, KW_API_DeleteTopics, CF_LATEST,
 		     json_pack("{s:[O], s:[{s:O}], s:i}", "topicNames", name, "topics", "name", name, "timeoutMs",
 			       DELETE_TIMEOUT_MS),
-		     &response, &failure);
+		     &response, err);
+	cf_link_close(&link);
+	return response;
+}
+
+int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struct kt_err *err)
+{
+	struct cf_link link = cf_target_broker(target);
+	char text[NAME_SIZE], why[400], controller[32];
+	struct kt_err failure = {0};
+	json_t *response, *topic;
+
+	link.seeks_controller = true;
+	response = delete_topic_at(link, name, &failure);
+	if (cf_error_code(cf_at(response, "responses[0]")) == KW_ERR_NOT_CONTROLLER) {
+		json_decref(response);
+		snprintf(controller, sizeof controller, "%lld", cf_integer(target->metadata, "controllerId", -1));
+		response = delete_topic_at(cf_target_node(target, controller), name, &failure);
+	}
 	topic = cf_at(response, "responses[0]");
 	if (cf_error_code(topic) && cf_error_code(topic) != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
 		kt_fail(&failure, KT_EPEER, "%s", cf_error_text(topic, why, sizeof why));
@@ -120,7 +136,6 @@ int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struc
 		kt_fail(err, failure.code, "topic %s cannot be deleted: %s", cf_leftover_text(name, text, sizeof text),
 			failure.text);
 	json_decref(response);
-	cf_link_close(&link);
 	return failure.code;
 }
 

@@ -21,6 +21,11 @@ expect 0 'the run follows the controller' run
 says '^Broker 2 was tested, because it is the controller'
 all_pass
 expect 0 'and so does loadgen' produce by-controller
+rules "$(rule '"api": "DeleteTopics"' '"error": "INVALID_REQUEST"')"
+run --only topics.create >/dev/null 2>&1 # leaves its topics behind
+rules "${only_node_2[@]}"
+expect 0 'cleanup follows the controller too' "$build/conformance" cleanup -b "${bootstrap%%,*}" --force
+says 'found, all removed'
 rules "${only_node_2[0]}" "$(rule '"api": "CreateTopics", "times": 1' '"error": "NOT_CONTROLLER"')"
 expect 0 'one NOT_CONTROLLER' run
 omits 'changes no broker' 'was tested'
