@@ -27,7 +27,8 @@ const struct cf_obstacle_info cf_obstacles[CF_NOBSTACLES] = {
 	[CF_OBSTACLE_WRONG_LEADER] = {"wrong-leader", UNSUPPORTED(ACL), .repeats = 0},
 	[CF_OBSTACLE_UNCLEAR] = {"unclear", INCONCLUSIVE, .repeats = 0},
 
-	[CF_OBSTACLE_QUOTA] = {"quota", INCONCLUSIVE, .repeats = REPEATS, .alone = CF_ALONE_EXAMPLE},
+	[CF_OBSTACLE_QUOTA] = {"quota", INCONCLUSIVE, .repeats = REPEATS, .alone = CF_ALONE_EXAMPLE,
+			       .needs_rest = true},
 	[CF_OBSTACLE_QUOTA_WAIT] = {"quota-wait", INCONCLUSIVE, .alone = CF_ALONE_EXAMPLE},
 	[CF_OBSTACLE_THROTTLE] = {"throttle", INCONCLUSIVE, .repeats = REPEATS, .explains_data = true},
 	[CF_OBSTACLE_RETRIABLE] = {"retriable-error", AS_FOUND, .repeats = REPEATS, .alone = CF_ALONE_EXAMPLE,

@@ -31,6 +31,7 @@ struct cf_obstacle_info {
 	enum cf_kind kind;	 /* of that verdict */
 	int repeats;		 /* made at once, under new names */
 	enum cf_alone alone;
+	bool needs_rest; /* a repeat alone waits first, as quick repeats do, so that a quota can be saved up */
 	/* Kafka itself then loses, duplicates or accepts records, so what looks like wrong data is not. */
 	bool explains_data;
 	/* If not NULL, healthy brokers have this obstacle now and then, so it counts only if it recurs at the same

@@ -4,6 +4,7 @@
 
 #include "conformance/base/match.h"
 #include "conformance/base/protocol.h"
+#include "conformance/run/verbs/verbs.h"
 #include "conformance/target/resend.h"
 
 /* ---- errors of other resources ---- */
@@ -51,7 +52,7 @@ json_t *cf_mark_undecided(json_t *subject, bool is_race)
 
 bool cf_step_reads_log(const struct cf_step *step)
 {
-	return strcmp(step->verb->name, "fetch") == 0 || strcmp(step->verb->name, "endOffset") == 0;
+	return step->verb->run == cf_verb_fetch || step->verb->run == cf_verb_end_offset;
 }
 
 /* Lowers a pattern for an offset, or cuts one for a list, to what the subject has. Returns whether it asked for more.

@@ -6,6 +6,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/creation.h"
 #include "conformance/run/stand_ins.h"
+#include "conformance/run/verbs/verbs.h"
 #include "conformance/run/watch.h"
 #include "conformance/target/resend.h"
 #include "lib/client/wait.h"
@@ -35,9 +36,9 @@ static __attribute__((format(printf, 3, 4))) enum cf_obstacle because(struct cf_
 	return obstacle;
 }
 
-static bool is_verb(const struct scene *scene, const char *name)
+static bool is_verb(const struct scene *scene, cf_verb_fn *verb)
 {
-	return scene->step && strcmp(scene->step->verb->name, name) == 0;
+	return scene->step && scene->step->verb->run == verb;
 }
 
 static int api_of(const struct cf_outcome *out)
@@ -154,18 +155,21 @@ static enum cf_obstacle find_quota(const struct scene *scene)
 		return CF_NO_OBSTACLE;
 	if (api_of(out) == KW_API_Fetch)
 		obstacle = CF_OBSTACLE_THROTTLE;
-	else if (is_verb(scene, "send") && cf_changes_topics(api_of(out)) && !cf_has_effect(out->body))
+	else if (is_verb(scene, cf_verb_send) && cf_changes_topics(api_of(out)) && !cf_has_effect(out->body))
 		obstacle = CF_OBSTACLE_QUOTA_WAIT;
 	return because(scene->j, obstacle, CF_QUOTA_REASON);
 }
 
 /* ---- settings that differ from those that cases assume ---- */
 
-/* The topic configs that cases assume to have Kafka's default, with the error that depends on each. */
-static const struct {
-	const char *config;
+/* A setting, and the error with which it makes the broker reject a request. */
+struct setting_error {
+	const char *name;
 	int error;
-} config_effects[] = {
+};
+
+/* The topic configs that cases assume to have Kafka's default. */
+static const struct setting_error config_effects[] = {
 	{"max.message.bytes", KW_ERR_MESSAGE_TOO_LARGE},
 	{"message.timestamp.after.max.ms", KW_ERR_INVALID_TIMESTAMP},
 	{"message.timestamp.before.max.ms", KW_ERR_INVALID_TIMESTAMP},
@@ -222,7 +226,7 @@ static const char *imposed_config(const struct scene *scene)
 	    !cf_traits_set_config(traits, "max.message.bytes"))
 		return "max.message.bytes";
 	for (size_t i = 0; i < sizeof config_effects / sizeof *config_effects; i++) {
-		const char *name = config_effects[i].config;
+		const char *name = config_effects[i].name;
 
 		if (scene->j->error == config_effects[i].error && json_object_get(target->stricter, name) &&
 		    !cf_traits_set_config(traits, name) &&
@@ -313,7 +317,7 @@ static bool rests_on_time(const struct scene *scene)
 	case CF_KIND_GROUP_STALLS:
 		return true;
 	case CF_KIND_CONSUMER_STALLS: /* a share consumer can only wait for its records */
-		return is_verb(scene, "shareFetch");
+		return is_verb(scene, cf_verb_share_fetch);
 	case CF_KIND_WRONG_CONNECTION:
 	case CF_KIND_NO_RESPONSE:
 	case CF_KIND_CANNOT_CONNECT:
@@ -414,11 +418,8 @@ void cf_explain_set_up(const struct cf_run *run, struct cf_judgement *j)
 
 /* ---- after a step's wait ---- */
 
-/* Settings that can only make the broker reject a request, with the error that shows it. */
-static const struct {
-	const char *name;
-	int error;
-} rejecting_settings[] = {
+/* Broker configs that can only make the broker reject a request. */
+static const struct setting_error rejecting_settings[] = {
 	{"group.min.session.timeout.ms", KW_ERR_INVALID_SESSION_TIMEOUT},
 	{"group.max.session.timeout.ms", KW_ERR_INVALID_SESSION_TIMEOUT},
 	{"group.coordinator.rebalance.protocols", KW_ERR_UNSUPPORTED_VERSION},

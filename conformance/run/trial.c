@@ -93,7 +93,6 @@ static void attempt_once(struct cf_trial *trial, bool is_alone, struct cf_trail 
 	add(trial, attempt, row);
 }
 
-/* A request with several topics needs a quota that has been saved up. */
 static void prepare_repeat(struct cf_trial *trial)
 {
 	const struct cf_limits *limits = trial->runner->target->limits;
@@ -107,7 +106,7 @@ static void prepare_repeat(struct cf_trial *trial)
 
 void cf_trial_run(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
 {
-	if (is_alone && trial->count > 0 && cf_trial_last(trial)->obstacle == CF_OBSTACLE_QUOTA)
+	if (is_alone && trial->count > 0 && cf_obstacles[cf_trial_last(trial)->obstacle].needs_rest)
 		prepare_repeat(trial);
 	attempt_once(trial, is_alone, trail);
 	while (cf_trial_decision(trial).action == CF_REPEAT && !*trial->runner->stop) {

@@ -4,7 +4,7 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 only_cases sanity records/{accept.create-time,apart.crc,crc.mismatch,size.above-the-limit}.json \
-	transactions/atomic.open.json offsets/store.{none,overwrite}.json
+	transactions/atomic.open.json offsets/store.{none,overwrite}.json topics/several.json
 echo '{"timeoutMs": 1000}' >"$dir/quick.json"
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/quick.json" "$@"; }
 only() { run --skip 'sanity.*' --only "$@"; }
@@ -161,4 +161,10 @@ echo '{"timeoutMs": 1000, "expectedFailures": [
 	{"case": "records.size.above-the-limit", "kind": "invalid-records-accepted", "why": "w"}]}' >"$dir/quick.json"
 expect 0 'a profile with the former kind of a dropped batch' only records.size.above-the-limit --skip 'invariants.*'
 says 'warning: the profile has an outdated kind .*"records-lost"'
+
+# ---- a quota that rejects a part of a request until the case runs alone
+start --port 0 --mutant topics.always-one-partition || exit 1
+rules "$(rule '"api": "CreateTopics", "topicPattern": "*-b", "times": 3' '"error": "THROTTLING_QUOTA_EXCEEDED"')"
+expect 1 'the quota hides no bug' only topics.several
+holds "$result" '[.cases[].attempts[]?.obstacle] == ["quota", "quota", "quota"]'
 finish
