@@ -131,6 +131,7 @@ static void each_records_field(const struct kw_struct *schema, void *value, stru
 			struct cf_record_set *set = &message->sets[message->nsets];
 
 			set->bytes = (struct kw_slice){records->p, (size_t)records->n};
+			set->decoded = value;
 			set->position = (uint32_t)message->nsets;
 			*records = (struct kw_records){.p = (uint8_t *)&set->position, .n = sizeof set->position};
 		}

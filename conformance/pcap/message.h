@@ -12,6 +12,7 @@ struct cf_record_set {
 	const char *topic; /* as from cf_topic_of() */
 	int32_t partition;
 	json_t *topic_json, *json; /* the topic and the partition in the message's body */
+	const void *decoded;	   /* the partition as a struct of kw_messages.h, without its records */
 	struct kw_slice bytes;	   /* in the frame */
 	uint32_t position;	   /* in the message's sets; in the body, it stands in for the records */
 };

@@ -2,7 +2,9 @@
 
 #include "conformance/base/portable.h"
 #include "conformance/pcap/request.h"
-#include "conformance/target/resend.h"
+#include "conformance/run/actors/call.h"
+#include "conformance/run/obstacles.h"
+#include "conformance/suite/access.h"
 #include "lib/client/retry.h"
 
 /* After one wait in vain the verdict is certain, and later waits get this part of the time. */
@@ -91,7 +93,8 @@ static int unless_listed(void *results, const char *topic, int32_t partition)
 
 /* ---- transient errors ---- */
 
-bool cf_replay_is_transient(int api, int code)
+/* For other APIs, an unknown topic is the result. */
+static bool is_retriable(int api, int code)
 {
 	bool is_unknown = code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_UNKNOWN_TOPIC_ID ||
 			  code == KW_ERR_INCONSISTENT_TOPIC_ID;
@@ -116,8 +119,7 @@ void cf_step_drop_transient(struct cf_replay *replay, struct cf_replay_step *ste
 	const char *key;
 
 	json_object_foreach (results, key, result)
-		if (cf_replay_is_transient(step->api, cf_result_code(result)) ||
-		    is_stale(step->api, cf_result_code(result)))
+		if (is_retriable(step->api, cf_result_code(result)) || is_stale(step->api, cf_result_code(result)))
 			json_object_set_nocheck(dropped, key, result);
 	if (json_object_size(dropped) && has_partitions(step->api) && !json_object_get(dropped, ""))
 		rest = select_partitions(replay, step->api, step->request.body, unless_listed, dropped);
@@ -139,10 +141,8 @@ bool cf_replay_open_topic(struct cf_replay *replay, struct cf_replay_step *step,
 {
 	struct kt_err why = {0};
 
-	if (cf_sandbox_open_topic(replay->sandbox, topic, &why) == KT_EUSAGE)
-		cf_step_conclude(step, CF_STEP_NOT_CHECKED, "not sent: %s", why.text);
-	else if (why.code)
-		replay->has_stopped = kt_fail(replay->err, why.code, "%s", why.text);
+	if (cf_sandbox_open_topic(replay->sandbox, topic, &why))
+		cf_step_not_sent(replay, step, &why);
 	return !why.code;
 }
 
@@ -275,26 +275,42 @@ bool cf_replay_call_receive(struct cf_replay_call *call, struct cf_replay_connec
 
 /* ---- the whole call ---- */
 
+static bool awaits_response(const struct cf_replay_call *call)
+{
+	return call->api != KW_API_Produce || cf_integer(call->body, "acks", -1) != 0;
+}
+
+static bool exchange(struct cf_replay_call *call, json_t *body)
+{
+	struct cf_replay_connection *connection;
+
+	while ((connection = cf_replay_call_send(call, body))) {
+		if (!awaits_response(call) || cf_replay_call_receive(call, connection))
+			return true;
+		if (!cf_step_goes_on(call->step))
+			break;
+		call->may_be_duplicate = true;
+	}
+	return false;
+}
+
 static bool attempt(struct cf_replay_call *call, json_t *body)
 {
-	bool awaits = call->api != KW_API_Produce || cf_integer(body, "acks", -1) != 0, ok = true;
 	json_t *parts = has_partitions(call->api) && call->replay->sandbox->run.target->brokers > 1
 				? split(call->replay, call->api, body, by_leader, call->replay->sandbox)
 				: json_object();
 	const char *leader;
+	bool ok = true;
 	json_t *part;
 
 	if (json_object_size(parts) <= 1) {
 		json_object_clear(parts);
 		json_object_set(parts, "any", body);
 	}
-	json_object_foreach (parts, leader, part) {
-		struct cf_replay_connection *connection = ok ? cf_replay_call_send(call, part) : NULL;
-
-		ok = connection && (!awaits || cf_replay_call_receive(call, connection));
-	}
+	json_object_foreach (parts, leader, part)
+		ok = ok && exchange(call, part);
 	json_decref(parts);
-	return ok && awaits;
+	return ok && awaits_response(call);
 }
 
 /* Adds the results that need another attempt to `open`. */
@@ -306,9 +322,12 @@ static enum cf_progress find_open(struct cf_replay_call *call, json_t *open)
 
 	json_object_foreach (call->results, key, result) {
 		enum cf_progress progress = CF_CALL_DONE;
+		int code = cf_result_code(result);
 
-		if (cf_replay_is_transient(call->api, cf_result_code(result))) {
-			cf_sandbox_forget_leaders(call->replay->sandbox);
+		if (is_retriable(call->api, code)) {
+			if (cf_may_have_moved(code))
+				cf_sandbox_forget_leaders(call->replay->sandbox);
+			call->may_be_duplicate |= !cf_is_transient(code);
 			progress = CF_CALL_WAITS;
 		} else if (call->progress) {
 			progress = call->progress(call, key, result);
@@ -318,6 +337,21 @@ static enum cf_progress find_open(struct cf_replay_call *call, json_t *open)
 		overall = progress > overall ? progress : overall;
 	}
 	return overall;
+}
+
+/* What the target still returns is its result, unless a quota is the cause. Returns whether that is to be compared. */
+static bool give_up(struct cf_replay_call *call)
+{
+	json_t *evidence = json_pack("{s:s, s:O}", "api", kw_api_name(call->api), "response", call->response);
+	bool is_throttled = cf_is_throttled(evidence);
+
+	if (is_throttled)
+		cf_step_conclude(call->step, CF_STEP_NOT_CHECKED, "%s: a quota of the target throttled the request",
+				 kw_api_name(call->api));
+	call->replay->has_waited_in_vain[call->is_recorded] = true;
+	call->may_be_duplicate = false;
+	json_decref(evidence);
+	return !is_throttled;
 }
 
 bool cf_replay_call_run(struct cf_replay_call *call)
@@ -337,7 +371,7 @@ bool cf_replay_call_run(struct cf_replay_call *call)
 		if (progress == CF_CALL_ADVANCES)
 			deadline = kc_now_ms() + patience;
 		if (progress == CF_CALL_WAITS && !cf_retry_until(deadline))
-			replay->has_waited_in_vain[call->is_recorded] = true;
+			ok = give_up(call);
 		else if (progress != CF_CALL_DONE && has_partitions(call->api) && !json_object_get(open, ""))
 			body = select_partitions(replay, call->api, call->body, if_listed, open);
 		else if (progress != CF_CALL_DONE)
@@ -345,9 +379,12 @@ bool cf_replay_call_run(struct cf_replay_call *call)
 		json_decref(open);
 	}
 	json_decref(body);
-	if (ok && call->is_recorded)
-		call->step->got = json_incref(call->results);
-	return ok;
+	if (!ok || !call->is_recorded)
+		return ok;
+	if (call->may_be_duplicate && !cf_api_is_read_only(call->api))
+		cf_step_doubt(call->step, NULL, "the request had to be sent again, and may have taken effect twice");
+	call->step->got = json_incref(call->results);
+	return true;
 }
 
 struct cf_replay_call cf_replay_call_of(struct cf_replay *replay, struct cf_replay_step *step)
@@ -370,11 +407,6 @@ void cf_replay_call_fini(struct cf_replay_call *call)
 	call->results = call->response = NULL;
 }
 
-static bool is_error(int code)
-{
-	return code != KW_ERR_NONE;
-}
-
 json_t *cf_replay_call_set_up(struct cf_replay_call *call)
 {
 	struct cf_replay_step *step = call->step, own = {.api = call->api, .version = call->version};
@@ -382,7 +414,7 @@ json_t *cf_replay_call_set_up(struct cf_replay_call *call)
 	int code;
 
 	call->step = &own;
-	code = cf_replay_call_run(call) ? cf_find_error(call->response, is_error) : KW_ERR_NONE;
+	code = cf_replay_call_run(call) ? cf_first_error(call->response) : KW_ERR_NONE;
 	if (code)
 		cf_step_conclude(&own, CF_STEP_NOT_CHECKED, "%s returned %s", kw_api_name(call->api),
 				 kw_error_name(code));

@@ -30,6 +30,7 @@ struct cf_replay_call {
 	void *arg;
 	/* Set by the call. */
 	json_t *results, *response; /* of all attempts; the last body */
+	bool may_be_duplicate;
 };
 
 /* The step's own request. */
@@ -52,8 +53,6 @@ json_t *cf_set_up(struct cf_replay *replay, struct cf_replay_step *step, int api
 bool cf_replay_open_topic(struct cf_replay *replay, struct cf_replay_step *step, const char *topic);
 /* The version in which a request is sent. */
 int cf_replay_call_version(const struct cf_replay *replay, int api, int version);
-/* Whether a client retries after this error, which says nothing about the request. */
-bool cf_replay_is_transient(int api, int code);
 /* Leaves out what the recorded broker answered with a transient error: a partition, or the whole step. */
 void cf_step_drop_transient(struct cf_replay *replay, struct cf_replay_step *step);
 

@@ -1,4 +1,4 @@
-/* The connections of a replay: one for each recorded connection and each broker of the target that it needs. */
+/* The links of a replay: one for each recorded connection and each broker of the target that it needs. */
 #ifndef KASSAY_CONFORMANCE_REPLAY_CONNECTION_H
 #define KASSAY_CONFORMANCE_REPLAY_CONNECTION_H
 
@@ -7,21 +7,20 @@
 struct cf_replay_connection {
 	struct cf_replay_connection *next;
 	uint64_t number;
-	char host[KT_HOST_MAX];
-	int port;
-	struct kc_conn *conn; /* NULL after a failure */
-	int32_t correlation;  /* of the last request */
+	struct cf_link link;
 };
 
-/* The time until which a response is awaited. It is nearer once a response has timed out. */
-int64_t cf_replay_deadline(const struct cf_replay *replay);
+/* How long a response is awaited. That is shorter once one has timed out. */
+int cf_replay_timeout_ms(const struct cf_replay *replay);
 
+/* The step is not checked if the sandbox has blocked its request. Any other error stops the replay. */
+void cf_step_not_sent(struct cf_replay *replay, struct cf_replay_step *step, const struct kt_err *why);
 /* Passes a frame with its size field through the sandbox, and writes it to the right broker. Returns NULL if that
  * fails; the step then has an outcome, or the replay has stopped. */
 struct cf_replay_connection *cf_connection_send(struct cf_replay *replay, struct cf_replay_step *step, uint64_t number,
 						struct kw_slice frame, const struct cf_preparing *how);
 /* Reads the response to the last request, without its size field. It lasts until the connection is used again. Returns
- * false if there is none; the step is then different. */
+ * false if there is none. The step then has an outcome, unless the request is to be sent again (cf_step_goes_on()). */
 bool cf_connection_receive(struct cf_replay *replay, struct cf_replay_step *step,
 			   struct cf_replay_connection *connection, struct kw_slice *frame);
 /* Whether cf_connection_receive() would not have to wait. Waits up to `wait_ms` for that. */

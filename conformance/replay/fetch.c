@@ -9,6 +9,7 @@
 
 #include "conformance/replay/partitions.h"
 #include "conformance/replay/producers.h"
+#include "lib/client/aborted.h"
 #include "lib/text/array.h"
 #include "lib/wire/record_time.h"
 #include "lib/wire/set.h"
@@ -83,7 +84,7 @@ static void flush_seeds(struct reader *reader)
 	struct seeds *seeds = reader->seeds;
 	int64_t offset = -1;
 
-	if (reader->nseeds > 0 && seeds->step->outcome < CF_STEP_NOT_CHECKED) {
+	if (reader->nseeds > 0 && cf_step_goes_on(seeds->step)) {
 		cf_replay_assume(seeds->replay, "topic %s has the records that were fetched from it",
 				 seeds->set->topic);
 		offset = cf_partition_write(seeds->replay, seeds->step, seeds->set, NULL, kw_batch_spec_default,
@@ -132,27 +133,9 @@ static int read_record(void *arg, int32_t index, const struct kw_item *item)
 	return 0;
 }
 
-/* As a consumer decides it: a listed transaction lasts from its first offset to its producer's next marker. */
-static bool is_aborted(json_t *aborted, const struct kw_batch *batch)
-{
-	json_t *transaction;
-	size_t i;
-
-	json_array_foreach (batch->attributes &KW_A_TRANSACTIONAL ? aborted : NULL, i, transaction) {
-		if (cf_integer(transaction, "producerId", -1) != batch->producerId ||
-		    cf_integer(transaction, "firstOffset", 0) > batch->baseOffset)
-			continue;
-		if (batch->attributes & KW_A_CONTROL)
-			json_array_remove(aborted, i);
-		return true;
-	}
-	return false;
-}
-
 static void read_set(struct reader *reader, const struct cf_record_set *set)
 {
 	struct kw_set entries = {.p = set->bytes.p, .n = set->bytes.n};
-	json_t *aborted = json_object_get(set->json, "abortedTransactions");
 	bool *is_corrupt = &reader->records->is_corrupt;
 	struct kw_entry entry;
 	enum kw_walk why;
@@ -163,7 +146,9 @@ static void read_set(struct reader *reader, const struct cf_record_set *set)
 
 		if (entry.magic == BATCH_MAGIC)
 			kw_batch_parse(entry.p, entry.size, &batch, NULL);
-		reader->is_aborted = is_aborted(aborted, &batch);
+		reader->is_aborted = kc_is_aborted(set->decoded, &batch);
+		if (batch.attributes & KW_A_CONTROL)
+			kc_end_aborted(set->decoded, &batch);
 		*is_corrupt =
 			kw_entry_check(&entry, NULL) || (!(batch.attributes & KW_A_CONTROL) &&
 							 kw_entry_walk(&entry, NULL, read_record, reader, &why, NULL));
@@ -405,7 +390,7 @@ void cf_replay_fetch(struct cf_replay *replay, struct cf_replay_step *step)
 	call.progress = progress;
 	call.arg = &fetch;
 	plan(replay, step, &fetch);
-	if (step->outcome < CF_STEP_NOT_CHECKED)
+	if (cf_step_goes_on(step))
 		cf_replay_call_run(&call);
 	for (size_t i = 0; i < fetch.reads.n; i++) {
 		struct read *read = fetch.reads.v[i].value;

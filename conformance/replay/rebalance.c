@@ -2,6 +2,7 @@
  * result instead. The members that were in a recorded generation join until the target has put them into one
  * generation, any others leave, and whoever leads on the target hands out the recorded assignments. */
 #include "conformance/replay/members.h"
+#include "conformance/target/resend.h"
 
 enum { FIRST_JOIN_THAT_REQUIRES_ID = 4, JOIN_VERSION = 5, SYNC_VERSION = 3 };
 enum { ID_WAIT_SHARE = 6, POLL_MS = 10, STRAGGLER_MS = 300, SESSION_TIMEOUT_MS = 45000 };
@@ -61,7 +62,7 @@ static bool receive_join(struct cf_replay *replay, struct cf_replay_step *step, 
 	if (member->has_joined && strcmp(member->id, cf_text(call.response, "leader")) == 0)
 		group->leader = member;
 	cf_replay_call_fini(&call);
-	if (code == KW_ERR_MEMBER_ID_REQUIRED || cf_replay_is_transient(KW_API_JoinGroup, code))
+	if (ok ? code == KW_ERR_MEMBER_ID_REQUIRED || cf_is_retriable(code) : cf_step_goes_on(step))
 		return send_join(replay, step, member);
 	return ok;
 }
@@ -136,7 +137,7 @@ static bool poll_members(struct cf_replay *replay, struct cf_replay_step *step, 
 bool cf_rebalance_finish(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
 			 int recorded_generation)
 {
-	int64_t deadline = cf_replay_deadline(replay);
+	int64_t deadline = kc_now_ms() + cf_replay_timeout_ms(replay);
 	bool ok = true;
 
 	if (recorded_generation != group->recorded_generation || group->must_rebalance)

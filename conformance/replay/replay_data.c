@@ -42,16 +42,15 @@ static bool exchange(struct cf_sender *sender, const struct kw_buf *frame, const
 	struct cf_sent_request request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	struct kw_reading as = {KW_OBJECT_RESPONSE, KW_START_HEADER, kw_response(request.api), request.version};
 	bool silent = request.api == KW_API_Produce && cf_integer(request.body, "acks", -1) == 0;
-	int64_t deadline = kc_now_ms() + sender->timeout_ms;
 	struct kw_object response;
 	struct kt_err why = {0};
 	struct kw_slice bytes;
 	int code;
 
 	json_decref(request.body);
-	if (kc_write(sender->link.conn, frame->p, frame->n, deadline, &why) == 0 && silent)
+	if (cf_link_send(&sender->link, frame->p, frame->n, NULL, &why) == 0 && silent)
 		return check_connection(sender, label);
-	if (why.code || kc_read_frame(sender->link.conn, deadline, &bytes.p, &bytes.n, &why)) {
+	if (why.code || cf_link_receive_frame(&sender->link, NULL, &bytes, &why)) {
 		printf("%s: no response: %s\n", label, why.text);
 		cf_link_close(&sender->link);
 		sender->uncertain++;
@@ -74,6 +73,7 @@ static int connect_to(struct cf_sender *sender, struct cf_link broker)
 	if (broker.port != sender->link.port || strcmp(broker.host, sender->link.host) != 0) {
 		cf_link_close(&sender->link);
 		sender->link = broker;
+		sender->link.timeout = sender->timeout_ms;
 	}
 	return cf_link_open(&sender->link, sender->err);
 }

@@ -164,12 +164,14 @@ int cf_replay_pcap(const struct cf_replay_options *options, struct cf_sandbox *s
 				.progress_at = kc_now_ms()};
 	struct cf_pcap_ops ops = {survey, ignore_end, show_progress, &passes, options->filter.port};
 	struct cf_replay *replay = &passes.replay;
+	struct cf_link *bootstrap = &replay->bootstrap;
 	struct cf_pcap_totals totals;
 	int status = KT_EXIT_USAGE;
 
+	bootstrap->login = options->login;
 	rewind(options->passes[0].stream);
 	if (cf_pcap_read(options->passes[0], &ops, &totals, err) == 0 && check_capture(&passes, &totals, err) == 0)
-		kc_parse_address(options->bootstrap, replay->host, sizeof replay->host, &replay->port, err);
+		kc_parse_address(options->bootstrap, bootstrap->host, sizeof bootstrap->host, &bootstrap->port, err);
 	rewind(options->passes[1].stream);
 	if (err->code)
 		fclose(options->passes[1].stream);

@@ -235,6 +235,7 @@ void cf_report_step(struct cf_replay *replay, struct cf_replay_step *step)
 	else if (cf_traffic_of(step->api, step->version, step->request.body) != CF_TRAFFIC_REPLICATION)
 		cf_step_leave_out(replay, step, step->wanted.results);
 	replay->report.counts[step->outcome]++;
+	replay->report.repeated += step->nattempts > 0 && cf_step_goes_on(step);
 	if (step->outcome != CF_STEP_SAME)
 		count_reason(&replay->report, step);
 	if (replay->options->verbose)
@@ -365,6 +366,8 @@ int cf_report_end(struct cf_replay *replay, const struct cf_pcap_totals *totals)
 		printf(", %zu rejection%s reproduced", rejections, plural(rejections));
 	if (replay->report.left_out.n)
 		printf(", %zu rejection%s not replayed", replay->report.left_out.n, plural(replay->report.left_out.n));
+	if (replay->report.repeated)
+		printf("; %" PRIu64 " repeated after a lost response", replay->report.repeated);
 	if (unchecked)
 		printf("; %" PRIu64 " not checked", unchecked);
 	print_left_out(&replay->report);

@@ -4,6 +4,7 @@
 
 #include <time.h>
 
+#include "conformance/base/attempts.h"
 #include "conformance/pcap/rejected.h"
 #include "conformance/pcap/topics.h"
 #include "conformance/replay/replay_pcap.h"
@@ -43,13 +44,16 @@ struct cf_replay_step {
 	struct cf_message request, wanted; /* decoded when the step begins; `wanted` is the recorded response */
 	/* A result in `wanted` can have two more members: "values", which the target's result must have too, and
 	 * "doubt", the reason why another error code would prove nothing. */
-	json_t *got; /* the target's results */
+	json_t *got;				     /* the target's results */
+	struct cf_attempt attempts[CF_MAX_ATTEMPTS]; /* that got no response */
+	size_t nattempts;
 	enum cf_step_outcome outcome;
 	char reason[CF_REASON_SIZE];
 };
 
 struct cf_replay_report {
 	uint64_t counts[CF_STEP_NOUTCOMES];
+	uint64_t repeated;	     /* steps whose first response was lost */
 	struct cf_table reasons;     /* of the steps that were not the same */
 	struct cf_table rejections;  /* struct cf_rejection */
 	struct cf_table left_out;    /* the rejections that were not replayed */
@@ -66,12 +70,11 @@ struct cf_replay {
 	bool has_client_requests;   /* without any, discovery is all that can be compared */
 	struct cf_replay_report report;
 	struct kt_err *err;
-	bool has_stopped; /* because of *err */
+	bool has_stopped; /* because of *err, or because the target went down */
 
 	/* connection.c and call.c */
 	struct cf_replay_connection *connections;
-	char host[KT_HOST_MAX];
-	int port;
+	struct cf_link bootstrap; /* not open */
 	uint64_t answered, unanswered, timeouts;
 	bool has_waited_in_vain[2]; /* for a set-up request, and for a recorded one */
 	char first_failure[CF_REASON_SIZE];
@@ -88,6 +91,11 @@ struct cf_replay {
 /* Gives the step an outcome and its reason, unless it has one that counts more. */
 void cf_step_conclude(struct cf_replay_step *step, enum cf_step_outcome outcome, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+/* Whether the step can still show anything. */
+static inline bool cf_step_goes_on(const struct cf_replay_step *step)
+{
+	return step->outcome < CF_STEP_NOT_CHECKED;
+}
 /* Marks one recorded result, or all if `result` is NULL, as depending on state that the replay lacks. */
 void cf_step_doubt(struct cf_replay_step *step, json_t *result, const char *reason);
 /* Adds a value, which is taken, to those that are compared. */

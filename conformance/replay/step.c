@@ -270,6 +270,6 @@ void cf_step_run(void *arg, enum cf_event_kind kind, struct cf_replay_step *step
 	}
 	if (step->outcome == CF_STEP_SAME)
 		(step->is_verbatim ? send_verbatim : replay_well_formed)(replay, step);
-	if (!replay->has_stopped)
+	if (!replay->err->code)
 		cf_report_step(replay, step);
 }

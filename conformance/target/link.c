@@ -313,12 +313,13 @@ int cf_link_receive_any(struct cf_link *link, json_t *evidence, int32_t *correla
 	return err->code;
 }
 
-/* Is it the answer that is due next? */
-static int check_correlation(struct cf_link *link, int32_t got, struct kt_err *err)
+int cf_link_receive_frame(struct cf_link *link, json_t *evidence, struct kw_slice *frame, struct kt_err *err)
 {
 	bool due = link->due.n > 0;
-	int32_t sent = due ? link->due.ids[0] : 0;
+	int32_t sent = due ? link->due.ids[0] : 0, got = 0;
 
+	if (read_frame(link, evidence, frame, &got, err))
+		return err->code;
 	if (!cf_due_settle(&link->due, got))
 		link->unasked = true;
 	if (!due)
@@ -363,12 +364,11 @@ int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence
 {
 	struct kw_arena arena;
 	struct kw_slice frame;
-	int32_t got;
 	void *response;
 
 	*body = NULL;
 	kw_arena_init(&arena, 0);
-	if (read_frame(link, evidence, &frame, &got, err) == 0 && check_correlation(link, got, err) == 0) {
+	if (cf_link_receive_frame(link, evidence, &frame, err) == 0) {
 		version = response_version(api, version, frame);
 		if (kc_decode(api, version, frame.p, frame.n, &arena, NULL, &response, err) == 0)
 			*body = kw_to_json(kw_response(api), version, response, err);

@@ -87,6 +87,8 @@ int cf_link_encode(struct cf_link *link, int api, int version, json_t *body, jso
 		   struct kt_err *err);
 /* Reads one frame, notes it in evidence, and decodes it as the answer to the oldest request that has none. */
 int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence, json_t **body, struct kt_err *err);
+/* The same without decoding. The frame lacks its size field, and is also set if its correlation id is wrong. */
+int cf_link_receive_frame(struct cf_link *link, json_t *evidence, struct kw_slice *frame, struct kt_err *err);
 /* The same of any answer, of which only the correlation id is looked at. */
 int cf_link_receive_any(struct cf_link *link, json_t *evidence, int32_t *correlation, struct kt_err *err);
 

@@ -51,6 +51,17 @@ expect 1 'do not hide a difference; --topic-config overrides an assumption' guar
 rules '{"match": {"api": "Produce"}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
 expect 1 'an error that does not pass' guarded "$keyless" --timeout-ms 1000
 says 'expected NONE, got NOT_LEADER_OR_FOLLOWER'
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"close": true}}'
+expect 0 'one closed connection' guarded "$keyless"
+says '^SAME: .*; 1 repeated after a lost response'
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"close": true}}'
+expect 1 'does not hide a difference' guarded "$keyless" --topic-config cleanup.policy=delete
+rules '{"match": {"api": "Produce"}, "action": {"close": true}}'
+expect 1 'a connection that is closed again' guarded "$keyless"
+says '^different: Produce v13: expected a response'
+rules '{"match": {"api": "Produce"}, "action": {"error": "THROTTLING_QUOTA_EXCEEDED"}}'
+expect 4 'a quota' guarded "$keyless" --timeout-ms 1000
+says '^not checked: Produce: a quota of the target'
 
 echo '{"topics": [{"name": "one-java-keyless-midstream", "partitions": 3}]}' >"$dir/spread.json"
 start --port 0 --nodes 3 "$dir/spread.json" || exit 1
@@ -153,6 +164,9 @@ expect 4 'a disconnect that the request does not explain' replay "$dir/outage.pc
 says '^not checked: the broker closed the connection in the recording'
 says '^not replayed: NOT_ENOUGH_REPLICAS for client rdkafka on topic e'
 equal 'DeleteRecords keeps its offset' "$(offsets)" '2 3 4 5 6 7 8 9 '
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"errorAfterApply": "REQUEST_TIMED_OUT"}}'
+expect 4 'a write without idempotence that is stored twice' guarded "$dir/outage.pcap" --api Produce
+says '^not checked: Produce: baseOffset: .* may have taken effect twice'
 
 start --port 0 --release 3.9 --record "$dir/configs.pcap" || exit 1
 echo '{"id": "x", "title": "x", "source": [], "text": "x",
