@@ -7,6 +7,7 @@
 #include "conformance/inspect/nested.h"
 #include "conformance/pcap/message.h"
 #include "conformance/run/watch.h"
+#include "conformance/suite/access.h"
 #include "lib/config/parse.h"
 #include "lib/wire/batch.h"
 
@@ -462,6 +463,46 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, const struct 
 	return err->code;
 }
 
+struct deletion {
+	const struct cf_sandbox *sandbox;
+	bool is_foreign;
+};
+
+static void check_deleted(void *arg, const struct cf_access *access)
+{
+	struct deletion *deletion = arg;
+	const char *topic = cf_text(deletion->sandbox->originals, access->name);
+
+	if (access->resource == CF_TOPIC_ID && strcmp(access->name, KW_ZERO_UUID) == 0)
+		return;
+	deletion->is_foreign |= (access->resource != CF_TOPIC && access->resource != CF_TOPIC_ID) ||
+				!cf_sandbox_owns(deletion->sandbox, topic);
+}
+
+bool cf_api_deletes(int api)
+{
+	return kw_api_name(api) && strstr(kw_api_name(api), "Delete");
+}
+
+/* With the recorded names, the replay knows only of topics that they are its own. */
+static int guard_deletion(const struct cf_sandbox *sandbox, const struct kw_buf *frame, struct kt_err *err)
+{
+	struct cf_sent_request request;
+	struct deletion deletion = {.sandbox = sandbox};
+
+	if (frame->n < KW_SIZE_FIELD + sizeof(int16_t) || !cf_api_deletes(kw_rd16(frame->p + KW_SIZE_FIELD)))
+		return 0;
+	request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
+	if (request.body)
+		cf_request_access(request.api, request.body, check_deleted, &deletion);
+	if (!request.body || deletion.is_foreign)
+		kt_fail(err, KT_EUSAGE,
+			"the request may delete something that the replay has not created; without --cluster-wide, "
+			"topics and groups get temporary names and can be deleted");
+	json_decref(request.body);
+	return err->code;
+}
+
 int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const struct cf_preparing *how,
 		       struct cf_prepared *out, struct kt_err *err)
 {
@@ -473,7 +514,9 @@ int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const 
 		return kt_fail(err, KT_ESYS, "interrupted");
 	if (rewrite(sandbox, &request, how, out, err))
 		return err->code;
-	return sandbox->isolated ? guard(sandbox, &out->frame, how, err) : 0;
+	if (sandbox->isolated)
+		return guard(sandbox, &out->frame, how, err);
+	return sandbox->run.target->can[CF_CAN_CONTROL].present ? 0 : guard_deletion(sandbox, &out->frame, err);
 }
 
 void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,

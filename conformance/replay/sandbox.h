@@ -2,7 +2,7 @@
  *
  * Unless cluster-wide changes are allowed, topics, groups and transactional ids also get this run's prefix, ids that
  * may belong to other clients are replaced, every request has to pass the send guard, and everything is removed at the
- * end. */
+ * end. Even if they are allowed, a request may delete only the replay's own topics, except on a fakebroker. */
 #ifndef KASSAY_CONFORMANCE_REPLAY_SANDBOX_H
 #define KASSAY_CONFORMANCE_REPLAY_SANDBOX_H
 
@@ -52,6 +52,9 @@ void cf_sandbox_name_topics(struct cf_sandbox *sandbox, json_t *names);
  * out->frame in any case. */
 int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const struct cf_preparing *how,
 		       struct cf_prepared *out, struct kt_err *err);
+
+/* Whether an API deletes topics, records, groups, offsets or ACLs. */
+bool cf_api_deletes(int api);
 
 /* The following take a topic's recorded name. */
 

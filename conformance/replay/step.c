@@ -247,6 +247,9 @@ static void begin(struct cf_replay *replay, struct cf_replay_step *step)
 				 (unsigned long long)step->missing);
 	else if (step->is_cut && !step->broker_closed)
 		cf_step_conclude(step, CF_STEP_NOT_COMPARED, "not sent: the request ends early");
+	else if (!replay->sandbox && cf_api_deletes(step->api))
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED,
+				 "not sent: nothing is deleted on a target that was not probed");
 	else if (!step->is_verbatim)
 		cf_step_drop_transient(replay, step);
 	else if (is_of_other_group_type(step->api))
