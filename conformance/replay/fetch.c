@@ -14,7 +14,8 @@
 #include "lib/wire/record_time.h"
 #include "lib/wire/set.h"
 
-enum { BATCH_MAGIC = 2, READ_UNCOMMITTED = 0, SEED_BYTES = 256 << 10, DEFAULT_PARTITION_BYTES = 1 << 20 };
+enum { BATCH_MAGIC = 2, READ_UNCOMMITTED = 0, NO_SESSION = -1 };
+enum { SEED_BYTES = 256 << 10, DEFAULT_PARTITION_BYTES = 1 << 20 };
 
 struct record {
 	int64_t offset;
@@ -268,9 +269,12 @@ static void plan(struct cf_replay *replay, struct cf_replay_step *step, struct f
 	json_object_foreach_safe (step->wanted.results, next, key, result)
 		if (*key && !cf_result_code(result) && !CF_TABLE_GET(&fetch->reads, struct read, "%s", key)->request)
 			json_object_del(step->wanted.results, key);
+	if (cf_integer(body, "sessionEpoch", NO_SESSION) != NO_SESSION)
+		cf_step_conclude(step, CF_STEP_PARTIAL,
+				 "fetch sessions are not tested; each Fetch is sent without one");
 	set_integer(body, "maxWaitMs", 0);
 	set_integer(body, "sessionId", 0);
-	set_integer(body, "sessionEpoch", -1);
+	set_integer(body, "sessionEpoch", NO_SESSION);
 	json_object_del(body, "forgottenTopicsData");
 	json_object_del(body, "rackId");
 }

@@ -3,7 +3,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/replay/members.h"
 
-enum { HEARTBEAT_VERSION = 1, LEAVE_VERSION = 1, REBALANCE_TIMEOUT_MS = 300000 };
+enum { HEARTBEAT_VERSION = 1, LEAVE_VERSION = 1, REBALANCE_TIMEOUT_MS = 300000, STATIC_LEAVE_EPOCH = -2 };
 
 /* ---- state ---- */
 
@@ -47,6 +47,7 @@ void cf_groups_fini(struct cf_replay *replay)
 		json_decref(member->join);
 		json_decref(member->joined);
 		json_decref(member->assignment);
+		json_decref(member->subscription);
 	}
 	for (size_t i = 0; i < replay->groups.n; i++)
 		json_decref(((struct cf_replay_group *)replay->groups.v[i].value)->first_join);
@@ -303,13 +304,13 @@ static json_t *assigned_topics(json_t *topic_partitions, json_t *names, json_t *
 
 	json_array_foreach (topic_partitions, i, topic)
 		if (json_array_size(json_object_get(topic, "partitions")) &&
-		    (!among || json_object_get(among, cf_topic_of(topic, names))))
+		    json_object_get(among, cf_topic_of(topic, names)))
 			json_object_set_new(topics, cf_topic_of(topic, names), json_string("assigned"));
 	return topics;
 }
 
 /* The broker chooses the partitions, and members outside the capture take some. The only member of a group must get
- * partitions of the same topics. */
+ * partitions of the same topics, as far as it still subscribes to them. */
 static enum cf_progress await_assignment(struct cf_replay_call *call, const char *key, json_t *result)
 {
 	struct cf_replay_member *member = call->arg;
@@ -338,10 +339,24 @@ static void inspect_heartbeat(struct cf_replay_call *call, const struct cf_messa
 		acknowledge(call->body, member);
 }
 
+static void note_subscription(struct cf_replay_member *member, json_t *request)
+{
+	json_t *names = json_object_get(request, "subscribedTopicNames"), *name;
+	size_t i;
+
+	if (!json_is_array(names))
+		return;
+	json_decref(member->subscription);
+	member->subscription = json_object();
+	json_array_foreach (names, i, name)
+		json_object_set_new(member->subscription, json_string_value(name), json_true());
+}
+
+/* A static member keeps its partitions while it is away. */
 static bool is_only_member(const struct cf_replay_group *group, const struct cf_replay_member *member)
 {
 	for (const struct cf_replay_member *it = group->members; it; it = it->next)
-		if (it != member && it->has_joined)
+		if (it != member && (it->has_joined || it->generation == STATIC_LEAVE_EPOCH))
 			return false;
 	return true;
 }
@@ -364,12 +379,15 @@ static void replay_heartbeat(struct cf_replay *replay, struct cf_replay_step *st
 		json_object_set_new(body, "topicPartitions", json_null());
 		acknowledge(body, member);
 	}
-	member->has_subscribed |= json_array_size(json_object_get(body, "subscribedTopicNames")) > 0;
+	note_subscription(member, body);
 	call.inspect = inspect_heartbeat;
 	call.arg = member;
-	if (assignment && epoch >= 0 && member->has_subscribed && is_only_member(group, member)) {
+	if (json_array_size(assignment) > 0)
+		cf_step_conclude(step, CF_STEP_PARTIAL,
+				 "with the consumer protocol the broker assigns partitions, so they are not compared");
+	if (assignment && epoch >= 0 && is_only_member(group, member)) {
 		cf_result_set_value(json_object_get(step->wanted.results, ""), "assignment",
-				    assigned_topics(assignment, replay->names, NULL));
+				    assigned_topics(assignment, replay->names, member->subscription));
 		call.progress = await_assignment;
 	}
 	cf_replay_call_run(&call);

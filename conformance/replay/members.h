@@ -21,8 +21,8 @@ struct cf_replay_member {
 	int64_t joined_at;
 
 	/* Of the consumer protocol. */
-	json_t *assignment; /* the target's last one */
-	bool has_subscribed;
+	json_t *assignment;   /* the target's last one */
+	json_t *subscription; /* the names of its topics, as keys; NULL if the capture does not show them */
 };
 
 struct cf_replay_group {

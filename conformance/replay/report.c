@@ -190,7 +190,8 @@ static void count_rejections(struct cf_replay *replay, const struct cf_replay_st
 		if (cf_is_routine(step->api, cf_result_code(result)))
 			continue;
 		rejection = cf_rejected_add(&replay->report.rejections, step->number, step->api, client, result);
-		if (cf_result_code(got) != rejection->code && !(cf_result_code(got) && step->outcome == CF_STEP_SAME))
+		if (cf_result_code(got) != rejection->code &&
+		    !(cf_result_code(got) && step->outcome <= CF_STEP_PARTIAL))
 			continue;
 		rejection->reproduced += rejection->last_reproduced != step->number;
 		rejection->last_reproduced = step->number;
@@ -342,7 +343,7 @@ static bool print_gaps(const struct cf_pcap_totals *totals)
 int cf_report_end(struct cf_replay *replay, const struct cf_pcap_totals *totals)
 {
 	const uint64_t *counts = replay->report.counts;
-	uint64_t compared = counts[CF_STEP_SAME] + counts[CF_STEP_DIFFERENT];
+	uint64_t compared = counts[CF_STEP_SAME] + counts[CF_STEP_PARTIAL] + counts[CF_STEP_DIFFERENT];
 	uint64_t unchecked = counts[CF_STEP_NOT_COMPARED] + counts[CF_STEP_NOT_CHECKED];
 	size_t reproduced, rejections = replay->report.rejections.n;
 	bool is_incomplete;
@@ -350,6 +351,7 @@ int cf_report_end(struct cf_replay *replay, const struct cf_pcap_totals *totals)
 	print_hidden(replay, replay->report.assumptions.n, replay->report.shown_configs + replay->report.shown_others,
 		     "assumed");
 	is_incomplete = print_gaps(totals) || counts[CF_STEP_NOT_CHECKED] || compared == 0;
+	print_reasons(replay, CF_STEP_PARTIAL);
 	print_reasons(replay, CF_STEP_NOT_COMPARED);
 	print_reasons(replay, CF_STEP_NOT_CHECKED);
 	print_reasons(replay, CF_STEP_DIFFERENT);
@@ -366,6 +368,8 @@ int cf_report_end(struct cf_replay *replay, const struct cf_pcap_totals *totals)
 		printf(", %zu rejection%s reproduced", rejections, plural(rejections));
 	if (replay->report.left_out.n)
 		printf(", %zu rejection%s not replayed", replay->report.left_out.n, plural(replay->report.left_out.n));
+	if (counts[CF_STEP_PARTIAL])
+		printf("; %" PRIu64 " compared in part", counts[CF_STEP_PARTIAL]);
 	if (replay->report.repeated)
 		printf("; %" PRIu64 " repeated after a lost response", replay->report.repeated);
 	if (unchecked)

@@ -14,6 +14,7 @@ enum { CF_REASON_SIZE = 600 };
 /* X(symbol, text). Of two outcomes of one step, the later in this list counts. */
 #define CF_STEP_OUTCOMES(X)                                                                  \
 	X(CF_STEP_SAME, "same")                                                              \
+	X(CF_STEP_PARTIAL, "compared in part") /* and the same so far */                     \
 	X(CF_STEP_LEFT_OUT, "left out")                                                      \
 	X(CF_STEP_NOT_COMPARED, "not checked") /* the capture has nothing to compare with */ \
 	X(CF_STEP_NOT_CHECKED, "not checked")  /* not sent, or without its starting state */ \

@@ -39,6 +39,8 @@ consumer=$data/one-java-consume-midstream.pcap keyless=$data/one-java-keyless-mi
 start --port 0 || exit 1
 expect 0 'a consumer alone' guarded "$consumer" --client c
 says '^assumed: topic .* has the records that were fetched from it'
+says '^compared in part: fetch sessions are not tested'
+says '^SAME: .*; [0-9]+ compared in part'
 rules '{"match": {"api": "Fetch"}, "action": {"edits": [
 	{"edit": "flip-bit", "at": "responses[0].partitions[0].records[0].records[0].value", "bit": 8},
 	{"edit": "crc", "at": "responses[0].partitions[0].records[0]", "value": "fix"}]}}'
@@ -167,6 +169,31 @@ equal 'DeleteRecords keeps its offset' "$(offsets)" '2 3 4 5 6 7 8 9 '
 rules '{"match": {"api": "Produce", "times": 1}, "action": {"errorAfterApply": "REQUEST_TIMED_OUT"}}'
 expect 4 'a write without idempotence that is stored twice' guarded "$dir/outage.pcap" --api Produce
 says '^not checked: Produce: baseOffset: .* may have taken effect twice'
+
+# ---- deletions ----
+
+# DeleteRecords v0 of d-0, DeleteTopics v1 of d, DeleteGroups v0 of g
+echo '0015 0000 00000001 0002 6d65 00000001 0001 64 00000001 00000000 ffffffffffffffff 00001388' >"$dir/records"
+echo '0014 0001 00000001 0002 6d65 00000001 0001 64 00001388' >"$dir/topic"
+echo '002a 0000 00000001 0002 6d65 00000001 0001 67' >"$dir/group"
+start --port 0 --record "$dir/delete.pcap" || exit 1
+for request in records topic; do expect 0 "recording the deletion of $request" replay "$dir/$request"; done
+stop "$pid"
+start --port 0 || exit 1
+disposable=$bootstrap
+# Behind a proxy, a fakebroker counts as a real broker.
+start --port 0 --upstream "$disposable" || exit 1
+expect 0 'a topic that the replay creates is deleted' replay --cluster-wide "$dir/delete.pcap"
+kcat -b "$bootstrap" -P -t d <<<kept
+for input in delete.pcap records topic group; do
+	expect '0 1' "$input with temporary names" replay "$dir/$input"
+	expect 4 "$input with the recorded names" replay --cluster-wide "$dir/$input"
+	says 'not sent: the request may delete something that the replay has not created'
+done
+equal 'the topic that existed keeps its record' "$(offsets)" '0 '
+bootstrap=$disposable
+expect 0 'a fakebroker is not protected' replay "$dir/delete.pcap" --api DeleteTopics
+equal 'and loses the topic' "$(kcat -b "$bootstrap" -L -J | jq '[.topics[] | select(.topic == "d")] | length')" 0
 
 start --port 0 --release 3.9 --record "$dir/configs.pcap" || exit 1
 echo '{"id": "x", "title": "x", "source": [], "text": "x",
