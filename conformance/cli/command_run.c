@@ -83,7 +83,7 @@ static const struct kt_opt options[] = {
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
 		 "seed for generated values such as UUIDs (default: random)"),
 	CF_DATA_OPTION(&given.data),
-	KT_GROUP("Exit code"),
+	KT_GROUP("Pass or fail"),
 	KT_STR(0, "baseline", "result.json", &given.baseline,
 	       "compare with this earlier result.json, or its short form from `conformance report --format baseline`, "
 	       "and list the fixed cases. The run fails only for new failures, and for previously tested cases that "
@@ -452,13 +452,13 @@ static int tell(struct session *session)
 		cf_format_find(given.formats.v[0])->write(stdout, session->result);
 	if (session->lines)
 		cf_hints_print(stdout, json_object_get(session->result, "cases"), &session->setup.target,
-			       session->setup.suite.data.dir);
+			       &session->setup.suite.data);
 	if (given.out && write_out(session))
 		return KT_EXIT_ENGINE;
 	if (given.out && session->lines) {
 		printf("report: ");
 		kt_put_clean(stdout, given.out);
-		printf("/report.html\n");
+		printf("%sreport.html\n", *given.out && given.out[strlen(given.out) - 1] == '/' ? "" : "/");
 	}
 	if (session->lines)
 		cf_text_verdict(stdout, session->result, session->color);

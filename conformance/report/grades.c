@@ -370,6 +370,16 @@ static void add_count(struct headline *headline, size_t count, const char *one, 
 		add(headline, "%zu %s", count, count == 1 ? one : several);
 }
 
+/* Continues the last clause. */
+static void append_count(struct headline *headline, size_t count, const char *one, const char *several)
+{
+	size_t used = strlen(headline->text);
+
+	if (count > 0)
+		snprintf(headline->text + used, sizeof headline->text - used, ", %zu %s", count,
+			 count == 1 ? one : several);
+}
+
 static void add_kind(struct headline *headline, json_t *result, enum cf_kind kind, const char *text)
 {
 	size_t count = 0, i;
@@ -437,22 +447,14 @@ static void add_verdicts(struct headline *headline, json_t *result)
 		add_count(headline, (size_t)counts[CF_INCONCLUSIVE], "case is inconclusive", "cases are inconclusive");
 	}
 	add_count(headline, (size_t)counts[CF_ERROR], "case could not be run", "cases could not be run");
-	if (cf_integer(result, "exit", 0) == KT_EXIT_OK && !json_object_get(result, "baseline"))
+	if (cf_integer(result, "exit", 0) == KT_EXIT_OK && !json_object_get(result, "baseline")) {
 		add_count(headline, (size_t)counts[CF_PASS] + (size_t)counts[CF_PASS_LENIENT], "case passes",
 			  "cases pass");
+		append_count(headline, (size_t)counts[CF_PASS_LENIENT], "only leniently", "only leniently");
+	}
 	add_count(headline, (size_t)counts[CF_XFAIL], "expected failure", "expected failures");
 	if (counts[CF_FAIL] == 0 && find_member(result, "lacks"))
 		add(headline, "lacks API versions that clients need");
-}
-
-/* Continues the last clause. */
-static void append_count(struct headline *headline, size_t count, const char *one, const char *several)
-{
-	size_t used = strlen(headline->text);
-
-	if (count > 0)
-		snprintf(headline->text + used, sizeof headline->text - used, ", %zu %s", count,
-			 count == 1 ? one : several);
 }
 
 static void add_workflows(struct headline *headline, json_t *result)

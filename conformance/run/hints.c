@@ -79,10 +79,10 @@ static void hint_profile(FILE *out, json_t *rows, const char *data, size_t failu
 	cf_files_fini(&files);
 }
 
-static void hint_capabilities(FILE *out, json_t *rows, const struct cf_target *target)
+static void hint_capabilities(FILE *out, json_t *rows, const struct cf_target *target, const char *fixtures)
 {
 	bool missed[CF_NCAPABILITIES] = {false};
-	char hint[400];
+	char hint[400], real[PATH_MAX];
 	json_t *row;
 	size_t i;
 
@@ -95,6 +95,11 @@ static void hint_capabilities(FILE *out, json_t *rows, const struct cf_target *t
 	cf_target_hint(target, missed, hint, sizeof hint);
 	if (*hint)
 		fprintf(out, "%s\n", hint);
+	if (strstr(hint, CF_DEMO) && realpath(fixtures, real)) {
+		fputs("That scenario is ", out);
+		kt_put_clean(out, real);
+		fputs("/scenarios/demo.json\n", out);
+	}
 }
 
 static bool is_unwell(json_t *row)
@@ -129,7 +134,7 @@ static void hint_validator(FILE *out, json_t *rows, const struct cf_target *targ
 			n, n == 1 ? "" : "s", target->profile->topicPrefix);
 }
 
-void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data)
+void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const struct cf_data *data)
 {
 	size_t failures = count_failures(rows, NULL, 0);
 	size_t timestamps = count_failures(rows, NULL, KW_ERR_INVALID_TIMESTAMP);
@@ -139,6 +144,6 @@ void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, con
 			     "broker are in sync\n", timestamps);
 	hint_validator(out, rows, target);
 	if (failures)
-		hint_profile(out, rows, data, failures);
-	hint_capabilities(out, rows, target);
+		hint_profile(out, rows, data->dir, failures);
+	hint_capabilities(out, rows, target, data->fixtures);
 }

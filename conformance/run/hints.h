@@ -4,13 +4,14 @@
 
 #include <stdio.h>
 
+#include "conformance/base/data.h"
 #include "conformance/target/target.h"
 
 #include "conformance/suite/profile.h"
 
 /* Prints a line each, from the rows of a result: which profile of the kit expects failures that the run's own profile
- * did not, and that the clocks may not agree. data is the directory with profiles/. */
-void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const char *data);
+ * did not, and that the clocks may not agree. */
+void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, const struct cf_data *data);
 /* What the sanity case, which ran first and last, says of the whole run; "" if it passed. */
 const char *cf_sanity_note(json_t *rows);
 

@@ -49,6 +49,15 @@ const char *cf_row_why_untested(json_t *row)
 												    : reason;
 }
 
+static size_t count_cases(const struct cf_suite *suite, const struct cf_workflow *workflow)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < suite->ninstances; i++)
+		count += suite->instances[i].cas->workflow == workflow;
+	return count;
+}
+
 /* The following functions return the reason for a status as a new string, or NULL if the status does not apply. */
 
 static json_t *why_broken(json_t *entry)
@@ -90,9 +99,11 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 		json_t *row = json_object_get(rows, id);
 		enum cf_verdict verdict = cf_row_verdict(row);
 
+		if (!row && stopped)
+			return json_sprintf("the run stopped before case %s", id);
 		if (!row)
-			return json_sprintf(stopped ? "the run stopped before case %s" : "case %s was not selected",
-					    id);
+			return json_sprintf("%zu of its %zu cases selected", json_object_size(rows),
+					    count_cases(suite, cas->workflow));
 		if (verdict == CF_UNSUPPORTED && !cf_flag(row, "denied") && !cf_instance_bounce(&suite->instances[i]))
 			unsupported = row;
 		else if (cf_verdict_judged(verdict))
@@ -138,6 +149,20 @@ static json_t *why_nothing_ran(json_t *rows)
 	return last ? json_string(cf_row_why_untested(last)) : NULL;
 }
 
+/* Core cases decide the status, but most of a workflow such as routing may need a second broker. */
+static json_t *why_mostly_untested(json_t *rows)
+{
+	size_t count = 0;
+	const char *id;
+	json_t *row;
+
+	json_object_foreach (rows, id, row)
+		count += cf_capability_find(cf_text(row, "lacks")) == CF_CAN_BROKERS;
+	if (2 * count <= json_object_size(rows))
+		return NULL;
+	return json_sprintf("%zu more cases need two or more brokers", count);
+}
+
 static bool settle(json_t *entry, const char *status, json_t *reason)
 {
 	if (!reason)
@@ -165,6 +190,8 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 	if (!settle(entry, CF_NOT_OFFERED, why_not_offered(workflow, apis)) &&
 	    !settle(entry, CF_BROKEN, why_broken(entry)))
 		settle(entry, CF_UNTESTED, why_untested(workflow, suite, rows, cf_flag(result, "interrupted")));
+	if (strcmp(cf_text(entry, "status"), CF_WORKS) == 0)
+		settle(entry, CF_WORKS, why_mostly_untested(rows));
 	if (strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)
 		settle(entry, CF_UNTESTED, why_nothing_ran(rows));
 	json_decref(rows);

@@ -261,36 +261,16 @@ bool cf_target_has(const struct cf_target *target, const char *need, char *why, 
 	return false;
 }
 
-/* The names of those that are missed and that the target gets from what `given` says, with commas. */
-static void add_missed(const struct cf_target *target, const bool *missed, const char *given, char *text, size_t size)
-{
-	const char *between = "";
-
-	for (int i = 0; i < CF_NCAPABILITIES; i++) {
-		const char *own = cf_capability_given((enum cf_capability)i);
-		size_t n = strlen(text);
-
-		if (target->can[i].present || !missed[i] || !own || strcmp(own, given) != 0)
-			continue;
-		snprintf(text + n, size - n, "%s%s", between, cf_capability_name((enum cf_capability)i));
-		between = ", ";
-	}
-}
-
 void cf_target_hint(const struct cf_target *target, const bool *missed, char *text, size_t size)
 {
 	*text = '\0';
 	for (int i = 0; i < CF_NCAPABILITIES && target->can[CF_CAN_CONTROL].present; i++) {
 		const char *given = cf_capability_given((enum cf_capability)i);
-		char names[200] = "";
 		size_t n = strlen(text);
 
-		if (!given || strstr(text, given))
-			continue;
-		add_missed(target, missed, given, names, sizeof names);
-		if (*names)
-			snprintf(text + n, size - n, "%s%s (for %s)",
-				 n ? ", " : "To enable missing capabilities, start the fakebroker with ", given, names);
+		if (given && missed[i] && !target->can[i].present && !strstr(text, given))
+			snprintf(text + n, size - n, "%s%s", n ? ", " : "To test more, start the fakebroker with ",
+				 given);
 	}
 }
 

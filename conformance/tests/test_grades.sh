@@ -29,6 +29,9 @@ holds "$result" '.cases[] | has("kind") == (.verdict != "pass")'
 jq '.workflows[0] += {status: "works", grade: null, inconclusive: 54}' "$result" >"$dir/open.json"
 expect 0 'a row without a grade, whose core cases passed' "$c" report "$dir/open.json" --format text
 says '^  produce +untested .*54 inconclusive'
+expect 0 'workflows that are tested in part' run --data conformance --only 'routing.*' --only produce.topics
+says '^  produce +works +1/1  1 of its [0-9]+ cases selected$'
+says '^  routing +works .* more cases need two or more brokers$'
 
 rule ListOffsets '"fields": {"topics.partitions.timestamp": {"min": 0}}' '{"set": {"topics.partitions.offset": -1}}'
 expect 1 'a wrong lookup by timestamp' run --format markdown --only 'produce.*' --only 'fetch.*'
@@ -124,6 +127,7 @@ expect 0 'set-up joins again, as clients do' run --only groups.delete.not-empty
 rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'
 expect 0 'and one case reports it' run --only groups.join.static-at-once
 says '^pass-lenient +groups.join.static-at-once'
+says '^PASS: [0-9]+ cases pass, 1 only leniently; '
 
 rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
