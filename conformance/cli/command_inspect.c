@@ -257,8 +257,8 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 		inspect_input(&inspector, &input, &err);
 	is_empty = !count_evidence(&inspector, &input);
 	if (input.kind == CF_IN_ERRORS)
-		snprintf(inspector.note, sizeof inspector.note, "%llu known error message(s), explained above",
-			 (unsigned long long)input.errors.messages);
+		snprintf(inspector.note, sizeof inspector.note, "%llu known error message%s, explained above",
+			 (unsigned long long)input.errors.messages, input.errors.messages == 1 ? "" : "s");
 	inspector.incomplete |= input.kind != CF_IN_DOCUMENT && inspector.rejections;
 	cf_input_fini(&input);
 	is_listed |= err.code || inspector.faults || inspector.incomplete || inspector.unchecked || *inspector.note;
@@ -485,7 +485,7 @@ static int write_incident(int status)
 	struct kt_err err = {0};
 	json_t *incident = NULL;
 
-	if (recorded.first.code && !given.excerpt.found && given.excerpt.offset < 0)
+	if ((recorded.first.code || recorded.has_rejection) && !given.excerpt.found && given.excerpt.offset < 0)
 		incident = cf_rejection_to_incident(&recorded, given.release, &given.configs, !given.no_mask, &err);
 	else if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
 		kt_fail(&err, KT_ETYPE, "no incident file was written: no invalid record was found, but not all "

@@ -22,6 +22,7 @@ static const char *const partition_patterns[] = {
 	"(while consuming )" TOPIC "/" NUMBER,				   /* sarama */
 	"(TopicPartition\\(topic=')" TOPIC "', partition=" NUMBER,	   /* kafka-python */
 	"([Tt]opic |ProduceRequest for |\\]: )" TOPIC " \\[" NUMBER "\\]", /* librdkafka */
+	"(in topic ')" TOPIC "' partition " NUMBER,			   /* Connect */
 	"(/)" TOPIC "-" NUMBER "/[0-9]{20}\\.",				   /* a file */
 };
 enum {
@@ -110,6 +111,15 @@ static bool begins_with_class(const char *line)
 	return islower((unsigned char)*line) && memchr(line, '.', n) && (line[n] == ':' || line[n] == '\n' || !line[n]);
 }
 
+/* Docker Compose puts "SERVICE | " before each line. */
+static const char *without_service(const char *line)
+{
+	const char *bar = line + strcspn(line, " ");
+
+	bar += strspn(bar, " ");
+	return bar[0] == '|' && bar[1] == ' ' ? bar + 2 : line;
+}
+
 static void add_line(struct reader *reader, const char *line, uint64_t number)
 {
 	const char *text = line + strspn(line, " \t");
@@ -145,7 +155,7 @@ void cf_error_log_read(struct cf_error_log *log, FILE *text)
 			break;
 	}
 	while (compiled == PATTERNS && fgets(line, sizeof line, text)) {
-		add_line(&reader, line, number);
+		add_line(&reader, without_service(line), number);
 		number += strchr(line, '\n') != NULL;
 	}
 	add_entry(&reader);

@@ -1,4 +1,5 @@
 /* Writes an excerpt as an incident: a request with the response to expect, and a log or rule for consumers. */
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "conformance/inspect/excerpt.h"
@@ -8,6 +9,7 @@
 #include "lib/wire/errors.h"
 
 #define TOPIC "incident"
+#define RELATIVE_MAX_MS INT64_C(1000000000000)
 
 enum { PRODUCE_VERSION = 9, LAST_PRODUCE_BY_NAME = 12, BODY_AT = 8 };
 
@@ -115,9 +117,12 @@ static int put_request(struct writer *writer, bool mask, struct kw_buf *out)
 	return cf_inspect_answer(&inspector, &(struct kw_slice){out->p, out->n}, 2, why, sizeof why);
 }
 
+/* A timestamp in seconds or microseconds is decades away, which is more than "now+N" can say. */
 static json_t *relative_time(int64_t timestamp, int64_t now)
 {
-	return timestamp < 0 ? json_integer(timestamp) : json_sprintf("now%+lld", (long long)(timestamp - now));
+	return timestamp < 0 || llabs(timestamp - now) > RELATIVE_MAX_MS
+		       ? json_integer(timestamp)
+		       : json_sprintf("now%+lld", (long long)(timestamp - now));
 }
 
 /* A timestamp that is rejected for its age must have that age whenever the incident is replayed. */

@@ -218,6 +218,12 @@ json_t *cf_rejection_to_incident(struct cf_recorded *recorded, const char *relea
 	bool has_batch = first->records.n >= KW_B_RECORDS &&
 			 kw_batch_parse(first->records.p, first->records.n, &batch, NULL) == 0;
 
+	if (!first->code) {
+		kt_fail(err, KT_ETYPE,
+			"no incident file was written, because the data is valid and does not explain the rejection. "
+			"If the broker disconnected, --release shows whether it lacks the request's version");
+		return NULL;
+	}
 	if (first->api == KW_API_Produce && first->code == KW_ERR_PRODUCER_FENCED)
 		return refuse(first, "Kafka returns INVALID_PRODUCER_EPOCH to a fenced write", err);
 	if (first->records.n > KW_B_MAGIC && first->records.p[KW_B_MAGIC] < 2 && !kc_is_retriable(first->code))

@@ -314,7 +314,7 @@ static void open_root(struct cf_inspector *inspector, const struct cf_input *inp
 	size_t size = input->stream.at_end ? input->stream.window.n : input->stream.size;
 	char text[120];
 
-	if (input->kind == CF_IN_OBJECTS || input->kind == CF_IN_DOCUMENT)
+	if (input->kind == CF_IN_OBJECTS || input->kind == CF_IN_DOCUMENT || input->kind == CF_IN_ERRORS)
 		size = objects->n == 1 ? objects->v->bytes.n : 0;
 	snprintf(text, sizeof text, "%s%s%s", objects->n == 1 ? kinds[objects->v->as.kind] : inputs[input->kind],
 		 objects->notation ? ", as " : "", objects->notation ? objects->notation : "");

@@ -80,7 +80,7 @@ static bool is_segment(const struct cf_input *input, const struct kw_reading *hi
 	return !input->stream.at_end && code == 0 && object.as.kind == KW_OBJECT_BATCHES;
 }
 
-/* Text without Kafka data may still have error messages. If it has none, the first error stands. */
+/* Text without Kafka data may still have error messages. If it has none, the first error says so too. */
 static int read_errors(struct cf_input *input, struct kt_err *err)
 {
 	FILE *text = kw_stream_as_file(&input->stream);
@@ -89,8 +89,13 @@ static int read_errors(struct cf_input *input, struct kt_err *err)
 		cf_error_log_read(&input->errors, text);
 		fclose(text);
 	}
-	if (input->errors.messages == 0)
+	if (input->errors.messages == 0) {
+		size_t n = strlen(err->text);
+
+		snprintf(err->text + n, sizeof err->text - n,
+			 ". If it is a log, it has no error message that kassay knows");
 		return err->code;
+	}
 	kt_err_init(err);
 	kw_objects_fini(&input->objects);
 	input->kind = CF_IN_ERRORS;

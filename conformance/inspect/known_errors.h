@@ -16,6 +16,7 @@ struct cf_known_error {
 	const char *meaning;
 	const char *const *texts; /* ends with NULL */
 	const char *context;	  /* a text that must be there too, or NULL */
+	const char *unless;	  /* a text that rules this cause out, or NULL */
 };
 
 /* The first cause that the text of one log entry or exception shows, or NULL. */

@@ -28,6 +28,7 @@ struct cf_first_rejection {
 struct cf_recorded {
 	bool keeps_first;
 	struct cf_first_rejection first;
+	bool has_rejection; /* also one without an error code of its own, such as a disconnect */
 	struct cf_seen_topics topics;
 	struct cf_table rejections, last_batches;
 	json_t *results; /* of the current exchange, or NULL */

@@ -37,6 +37,8 @@ void cf_inspect_rejection(struct cf_inspector *inspector, int api, const char *o
 {
 	const char *name = kw_api_name(api);
 
+	if (inspector->recorded)
+		inspector->recorded->has_rejection = true;
 	if (inspector->rejections++ == 0)
 		snprintf(inspector->rejection, sizeof inspector->rejection, "%s got %s", name ? name : "a request",
 			 outcome ? outcome : "an unknown error");

@@ -19,6 +19,9 @@ done <$messages | jq -r '.fields[].value |
 expect 0 'each has its cause and place' diff "$dir/causes" <(cut -d ' ' -f 1-3 $messages)
 echo 'WARN Connection to node 1 could not be established.' >"$dir/other.log"
 expect 2 'an unknown message' inspect "$dir/other.log"
+says 'no error message that kassay knows'
+echo 'Protocol parse failure for ApiVersion v3 at 3/6 (rd_kafka_handle_ApiVersion:1915)' >"$dir/other.log"
+expect 2 "librdkafka's fallback to an older version" inspect "$dir/other.log"
 printf 'Error deserializing \xff\xfe for partition a-0 at offset 1\n' >"$dir/raw.log"
 expect 4 'a log that quotes raw bytes' inspect "$dir/raw.log"
 says 'scan -b BROKER -t a --partition 0 --from 1 '
