@@ -121,6 +121,9 @@ size_t cf_find_request(const uint8_t *p, size_t n, bool from_client)
 {
 	if (from_client ? cf_is_request(p, n) : is_surely_request(p, n))
 		return 0;
+	/* One whole frame has no other inside. An ApiVersions response has many numbers that resemble a header. */
+	if (!from_client && n >= SIZE_FIELD && kw_rd32(p) == n - SIZE_FIELD)
+		return n;
 	for (size_t at = 1; at + HEAD <= n; at++) {
 		const uint8_t *head = p + at;
 		size_t left = n - at;
