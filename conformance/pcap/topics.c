@@ -11,6 +11,7 @@
 #include "lib/wire/verdict.h"
 
 enum { DEFAULT_MAX_BYTES = 1048588, DEFAULT_AFTER_MS = 3600000, CLOCK_MARGIN_MS = 30000, SECOND_MS = 1000 };
+enum { SIGHTINGS_MAX = 20000, SIGHTING_KEY_SIZE = 48 };
 
 /* The largest accepted value, and the smallest rejected one or 0. */
 struct bounds {
@@ -55,6 +56,63 @@ static void learn_name_from_message(struct cf_seen_topics *topics, const struct 
 	dash = memrchr(name, '-', n);
 	if (dash && dash > name && strtol(dash + 1, NULL, 10) == set->partition)
 		json_object_set_new(topics->names, set->topic, json_stringn(name, (size_t)(dash - name)));
+}
+
+/* A client may write to a topic by name and fetch from it by id, as librdkafka does. Without a Metadata response, only
+ * a batch that was written and fetched at the same place shows that the two are one. Memory is bounded, so only the
+ * first batches of a capture are remembered. */
+struct sighting {
+	const char *name, *id; /* of the batch's topic; NULL if not seen */
+	bool is_ambiguous;     /* several topics have this batch */
+};
+
+static void see_batch(struct cf_seen_topics *topics, const struct cf_record_set *set, const struct kw_batch *batch,
+		      int64_t offset)
+{
+	bool is_id = strcmp(cf_text(set->topic_json, "topicId"), set->topic) == 0;
+	char key[SIGHTING_KEY_SIZE];
+	struct sighting *sighting;
+	const char **topic;
+
+	snprintf(key, sizeof key, "%d %lld %x", (int)set->partition, (long long)offset, (unsigned)batch->crc);
+	if (!json_object_get(topics->sightings.index, key) && topics->nsightings[is_id]++ >= SIGHTINGS_MAX)
+		return;
+	sighting = CF_TABLE_GET(&topics->sightings, struct sighting, "%s", key);
+	topic = is_id ? &sighting->id : &sighting->name;
+	if (!*topic)
+		*topic = cf_table_text(&topics->sightings, set->topic);
+	sighting->is_ambiguous |= strcmp(*topic, set->topic) != 0;
+}
+
+/* A written batch gets its offset from the `result`, which is NULL for fetched ones. */
+static void see_batches(struct cf_seen_topics *topics, const struct cf_record_set *set, json_t *result)
+{
+	struct kw_set entries = {.p = set->bytes.p, .n = set->bytes.n};
+	struct kw_entry entry;
+	struct kw_batch batch;
+
+	while (kw_set_next(&entries, &entry, NULL) > 0 && kw_batch_parse(entry.p, entry.size, &batch, NULL) == 0)
+		see_batch(topics, set, &batch,
+			  cf_integer(json_object_get(result, "at"), "baseOffset", batch.baseOffset));
+}
+
+void cf_seen_topics_match_ids(struct cf_seen_topics *topics)
+{
+	json_t *taken = json_object(), *name;
+	const char *id;
+
+	json_object_foreach (topics->names, id, name)
+		json_object_set_new(taken, json_string_value(name), json_true());
+	for (size_t i = 0; i < topics->sightings.n; i++) {
+		const struct sighting *it = topics->sightings.v[i].value;
+
+		if (!it->name || !it->id || it->is_ambiguous || json_object_get(topics->names, it->id) ||
+		    json_object_get(taken, it->name))
+			continue;
+		json_object_set_new(topics->names, it->id, json_string(it->name));
+		json_object_set_new(taken, it->name, json_true());
+	}
+	json_decref(taken);
 }
 
 /* ---- evidence ---- */
@@ -141,6 +199,19 @@ void cf_seen_topics_add(struct cf_seen_topics *topics, const struct cf_message *
 	}
 }
 
+void cf_seen_topics_add_batches(struct cf_seen_topics *topics, const struct cf_message *request,
+				const struct cf_message *response)
+{
+	for (size_t i = 0; i < request->nsets; i++) {
+		json_t *result = cf_result_of(response->results, request->sets[i].topic, request->sets[i].partition);
+
+		if (result && !cf_result_code(result))
+			see_batches(topics, &request->sets[i], result);
+	}
+	for (size_t i = 0; i < response->nsets; i++)
+		see_batches(topics, &response->sets[i], NULL);
+}
+
 /* ---- configs ---- */
 
 static void assume_limit(json_t *configs, const char *name, int64_t value, int error, const char *reason)
@@ -193,7 +264,7 @@ static json_t *configs_of(const struct evidence *seen)
 				    json_pack("{s:s, s:i, s:s}", "value", "compact", "error", seen->keyless_error,
 					      "claim", "is compacted, because a record without a key was rejected"));
 	assume_size(configs, seen->size);
-	assume_time(configs, "message.timestamp.after.max.ms", seen->ahead, DEFAULT_AFTER_MS, "future");
+	assume_time(configs, CF_TIMESTAMP_AFTER_MAX, seen->ahead, DEFAULT_AFTER_MS, "future");
 	assume_time(configs, "message.timestamp.before.max.ms", seen->behind, INT64_MAX, "past");
 	return configs;
 }
@@ -219,6 +290,7 @@ void cf_seen_topics_fini(struct cf_seen_topics *topics)
 {
 	json_decref(topics->names);
 	cf_table_fini(&topics->evidence);
+	cf_table_fini(&topics->sightings);
 }
 
 /* ---- malformed batches ---- */

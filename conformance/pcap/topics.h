@@ -6,15 +6,23 @@
 #include "conformance/pcap/message.h"
 #include "conformance/pcap/table.h"
 
+#define CF_TIMESTAMP_AFTER_MAX "message.timestamp.after.max.ms"
+
 /* Zeroed at first. */
 struct cf_seen_topics {
-	json_t *names;		  /* by topic id; may be NULL */
-	struct cf_table evidence; /* by name or id */
+	json_t *names;		   /* by topic id; may be NULL */
+	struct cf_table evidence;  /* by name or id */
+	struct cf_table sightings; /* of batches */
+	size_t nsightings[2];	   /* in topics that had a name, and an id */
 };
 
 /* Notes an exchange of any API, whose request was sent at a time in ms since 1970. Either message may be empty. */
 void cf_seen_topics_add(struct cf_seen_topics *topics, const struct cf_message *request,
 			const struct cf_message *response, int64_t time_ms);
+/* Notes the batches that an exchange wrote or fetched. After the last, they may give names to further topic ids. */
+void cf_seen_topics_add_batches(struct cf_seen_topics *topics, const struct cf_message *request,
+				const struct cf_message *response);
+void cf_seen_topics_match_ids(struct cf_seen_topics *topics);
 /* Returns a new object {TOPIC: {CONFIG: {"value", "error", "claim"}}}. "error" is the error code that the config
  * explains, or 0. "claim" states the assumption and its reason, and follows the words "topic NAME". */
 json_t *cf_seen_topics_configs(struct cf_seen_topics *topics);

@@ -103,10 +103,16 @@ struct cf_replay_connection *cf_connection_send(struct cf_replay *replay, struct
 
 /* ---- receiving ---- */
 
-static void note_failure(struct cf_replay *replay, const struct kt_err *why)
+static const char *api_name(const struct cf_replay_step *step)
+{
+	return kw_api_name(step->api) ? kw_api_name(step->api) : "unknown API";
+}
+
+static void note_failure(struct cf_replay *replay, const struct cf_replay_step *step, const struct kt_err *why)
 {
 	if (replay->unanswered++ == 0)
-		snprintf(replay->first_failure, sizeof replay->first_failure, "%.200s", why->text);
+		snprintf(replay->first_failure, sizeof replay->first_failure, "%s v%d: %.200s", api_name(step),
+			 step->version, why->text);
 	replay->timeouts += why->code == KT_ETIMEOUT;
 	if (!replay->answered && replay->timeouts >= TIMEOUTS_MAX)
 		replay->has_stopped =
@@ -137,9 +143,8 @@ static void judge_loss(struct cf_replay_step *step, const struct kt_err *why)
 	decision = cf_next(step->attempts, step->nattempts, !step->is_verbatim);
 	if (decision.action == CF_DONE)
 		cf_step_conclude(step, decision.verdict == CF_FAIL ? CF_STEP_DIFFERENT : CF_STEP_NOT_CHECKED,
-				 "%s v%d: expected a response, but got no valid one: %.200s",
-				 kw_api_name(step->api) ? kw_api_name(step->api) : "unknown API", step->version,
-				 why->text);
+				 "%s v%d: expected a response, but got no valid one: %.200s", api_name(step),
+				 step->version, why->text);
 }
 
 bool cf_connection_receive(struct cf_replay *replay, struct cf_replay_step *step,
@@ -152,7 +157,7 @@ bool cf_connection_receive(struct cf_replay *replay, struct cf_replay_step *step
 	if (frame->p)
 		replay->answered++;
 	else
-		note_failure(replay, &why);
+		note_failure(replay, step, &why);
 	if (!why.code || (frame->p && excuses_correlation(step, *frame)))
 		return true;
 	judge_loss(step, &why);

@@ -318,7 +318,12 @@ static void compare_records(struct cf_replay_call *call, const struct cf_record_
 			report_record(call, set, read, wanted->is_aborted ? "is no longer aborted" : "is now aborted");
 		else
 			read->seen++;
-		read->has_advanced = true;
+		if (wanted->is_aborted && (run->is_seeded || !compares_outcomes))
+			cf_step_conclude(
+				call->step, CF_STEP_PARTIAL,
+				"whether a fetched record is aborted is not compared, because the capture lacks "
+				"requests of its transaction");
+		read->has_advanced = call->replay->report.has_compared_data = true;
 	}
 	if (got->is_corrupt && read->seen < read->wanted.n)
 		report_record(call, set, read, "is in a corrupt batch");

@@ -1,6 +1,7 @@
 #include "conformance/replay/groups.h"
 
 #include "conformance/base/vars.h"
+#include "conformance/replay/commits.h"
 #include "conformance/replay/members.h"
 
 enum { HEARTBEAT_VERSION = 1, LEAVE_VERSION = 1, REBALANCE_TIMEOUT_MS = 300000, STATIC_LEAVE_EPOCH = -2 };
@@ -54,7 +55,6 @@ void cf_groups_fini(struct cf_replay *replay)
 	cf_table_fini(&replay->groups);
 	cf_table_fini(&replay->members);
 	cf_table_fini(&replay->assignments);
-	cf_table_fini(&replay->offsets);
 }
 
 /* ---- the first pass ---- */
@@ -84,6 +84,14 @@ static const char *generation_name(json_t *part)
 	return json_object_get(part, "memberEpoch") ? "memberEpoch" : "generationId";
 }
 
+static void note_instance_id(struct cf_replay *replay, struct cf_replay_member *member, json_t *part)
+{
+	const char *id = cf_text(part, json_object_get(part, "instanceId") ? "instanceId" : "groupInstanceId");
+
+	if (*id && !member->instance_id)
+		member->instance_id = cf_table_text(&replay->members, id);
+}
+
 void cf_groups_survey(struct cf_replay *replay, int api, json_t *request, json_t *response)
 {
 	struct cf_replay_group *group = cf_replay_group(replay, cf_text(group_part(request), "groupId"));
@@ -97,10 +105,11 @@ void cf_groups_survey(struct cf_replay *replay, int api, json_t *request, json_t
 	if (api == KW_API_JoinGroup && !code && !group->first_join)
 		group->first_join = json_incref(request);
 	if (api == KW_API_JoinGroup && *cf_text(response, "memberId"))
-		cf_replay_member(replay, group, cf_text(response, "memberId"));
+		note_instance_id(replay, cf_replay_member(replay, group, cf_text(response, "memberId")), request);
 	if (!*id || api == KW_API_JoinGroup || code == KW_ERR_UNKNOWN_MEMBER_ID)
 		return;
 	member = cf_replay_member(replay, group, id);
+	note_instance_id(replay, member, part);
 	if (replay->members.n > known && api != KW_API_ConsumerGroupHeartbeat) {
 		member->predates_capture = true;
 		if (group->recorded_generation < 0)
@@ -203,9 +212,9 @@ static void assume_consumer(struct cf_replay *replay, struct cf_replay_step *ste
 	cf_replay_assume(replay, "group %s had members before the capture", group->name);
 	new_member_id(replay, member);
 	response = cf_set_up(replay, step, KW_API_ConsumerGroupHeartbeat, HEARTBEAT_VERSION,
-			     json_pack("{s:s, s:s, s:i, s:[], s:[]}", "groupId", group->name, "memberId", member->id,
-				       "rebalanceTimeoutMs", REBALANCE_TIMEOUT_MS, "subscribedTopicNames",
-				       "topicPartitions"));
+			     json_pack("{s:s, s:s, s:s*, s:i, s:[], s:[]}", "groupId", group->name, "memberId",
+				       member->id, "instanceId", member->instance_id, "rebalanceTimeoutMs",
+				       REBALANCE_TIMEOUT_MS, "subscribedTopicNames", "topicPartitions"));
 	if (response)
 		note_heartbeat(replay, member, response);
 	json_decref(response);
@@ -258,7 +267,7 @@ void cf_groups_begin_join(struct cf_replay *replay, struct cf_replay_step *step)
 	member = cf_replay_member(replay, group, cf_text(step->wanted.body, "memberId"));
 	group->may_rebalance = true;
 	group->must_rebalance |= !member->has_joined && !*cf_text(step->request.body, "groupInstanceId");
-	if (cf_rebalance_begin(replay, step, member, step->request.body, step->version))
+	if (cf_rebalance_begin(replay, step, group, member, step->request.body, step->version))
 		cf_rebalance_await_id(replay, step, group, member);
 }
 
@@ -394,54 +403,6 @@ static void replay_heartbeat(struct cf_replay *replay, struct cf_replay_step *st
 	cf_replay_call_fini(&call);
 }
 
-/* ---- committed offsets ---- */
-
-struct committed {
-	bool is_known;
-	int64_t offset;
-};
-
-static struct committed *committed_of(struct cf_replay *replay, const struct cf_replay_group *group, const char *topic,
-				      json_t *partition)
-{
-	return CF_TABLE_GET(&replay->offsets, struct committed, "%s\n%s %d", group->name, topic,
-			    (int)cf_partition_index(partition));
-}
-
-/* A broker does not interpret committed offsets, so they keep their recorded values. */
-static void note_commit(struct cf_replay *replay, const struct cf_replay_step *step,
-			const struct cf_replay_group *group)
-{
-	json_t *topic, *partition;
-	size_t i, k;
-
-	json_array_foreach (json_object_get(step->request.body, "topics"), i, topic) {
-		const char *name = cf_topic_of(topic, replay->names);
-
-		json_array_foreach (json_object_get(topic, "partitions"), k, partition)
-			if (!cf_result_code(cf_result_of(step->got, name, cf_partition_index(partition))))
-				*committed_of(replay, group, name, partition) = (struct committed){
-					step->api == KW_API_OffsetCommit, cf_integer(partition, "committedOffset", -1)};
-	}
-}
-
-static void compare_committed(struct cf_replay *replay, struct cf_replay_step *step,
-			      const struct cf_replay_group *group)
-{
-	const char *key;
-	json_t *wanted;
-
-	json_object_foreach (step->wanted.results, key, wanted) {
-		json_t *at = json_object_get(wanted, "at"), *got = json_object_get(step->got, key);
-		const struct committed *last = committed_of(replay, group, cf_text(wanted, "topic"), at);
-
-		if (!last->is_known || last->offset != cf_integer(at, "committedOffset", -1))
-			continue;
-		cf_result_set_value(wanted, "committedOffset", json_integer(last->offset));
-		cf_result_set_value(got, "committedOffset", json_incref(cf_at(got, "at.committedOffset")));
-	}
-}
-
 /* ---- any request of a member ---- */
 
 static bool translate_members(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
@@ -483,7 +444,10 @@ static void replay_request(struct cf_replay *replay, struct cf_replay_step *step
 		return;
 	if (cf_results_have(step->wanted.results, KW_ERR_FENCED_INSTANCE_ID))
 		cf_step_doubt(step, NULL, "the capture may lack the static member's successor");
-	call.progress = was_rebalancing ? await_rebalance : NULL;
+	if (step->api == KW_API_OffsetFetch)
+		cf_commits_expect(&call, group->name);
+	else if (was_rebalancing)
+		call.progress = await_rebalance;
 	cf_replay_call_run(&call);
 	/* The recorded request came just before the rebalance, and the replayed one just after. */
 	if (!was_rebalancing && group->may_rebalance &&
@@ -492,10 +456,8 @@ static void replay_request(struct cf_replay *replay, struct cf_replay_step *step
 		cf_step_conclude(step, CF_STEP_LEFT_OUT, CF_TRANSIENT);
 	if (step->got && step->api == KW_API_SyncGroup)
 		compare_text(step, "assignment");
-	else if (step->got && step->api == KW_API_OffsetFetch)
-		compare_committed(replay, step, group);
 	else if (step->got && (step->api == KW_API_OffsetCommit || step->api == KW_API_TxnOffsetCommit))
-		note_commit(replay, step, group);
+		cf_commits_note(replay, step, group->name);
 	cf_replay_call_fini(&call);
 }
 

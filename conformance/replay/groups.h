@@ -1,5 +1,5 @@
 /* Replays the requests of group members: translates member ids and generations, sets up the members that predate the
- * capture, and compares assignments and committed offsets. */
+ * capture, and compares assignments. */
 #ifndef KASSAY_CONFORMANCE_REPLAY_GROUPS_H
 #define KASSAY_CONFORMANCE_REPLAY_GROUPS_H
 

@@ -7,7 +7,9 @@
 struct cf_replay_member {
 	struct cf_replay_member *next; /* in its group */
 	const char *recorded_id;
+	const char *instance_id; /* of a static member; else NULL */
 	bool predates_capture;
+	bool holds_instance; /* it is the last one that joined with its instance id */
 	uint64_t connection; /* for its JoinGroup requests, which wait */
 	const char *id;	     /* on the target; "" if it has none */
 	int generation;	     /* or its member epoch */
@@ -37,6 +39,12 @@ struct cf_replay_group {
 	bool may_rebalance, must_rebalance;
 };
 
+/* Of the members that a static member's restarts have made, only one is in the group at a time. */
+static inline bool cf_member_is_current(const struct cf_replay_member *member)
+{
+	return !member->instance_id || member->holds_instance;
+}
+
 struct cf_replay_group *cf_replay_group(struct cf_replay *replay, const char *name);
 struct cf_replay_member *cf_replay_member(struct cf_replay *replay, struct cf_replay_group *group,
 					  const char *recorded_id);
@@ -50,8 +58,8 @@ const char **cf_recorded_assignment(struct cf_replay *replay, const struct cf_re
 /* rebalance.c, for the classic protocol. Those that return false have given the step an outcome. */
 
 /* Sends a JoinGroup request, whose response is read by cf_rebalance_finish(). */
-bool cf_rebalance_begin(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_member *member,
-			json_t *request, int version);
+bool cf_rebalance_begin(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			struct cf_replay_member *member, json_t *request, int version);
 /* After that, for a member without an id: lets the target give it one, and joins with it. */
 bool cf_rebalance_await_id(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
 			   struct cf_replay_member *member);

@@ -26,6 +26,7 @@ struct write {
 	int64_t count;
 	struct sequence *sequence, next; /* NULL if the batch has none; its value once the batch is stored */
 	bool is_duplicate;
+	int64_t newest; /* of its timestamps */
 };
 
 /* ---- sequences ---- */
@@ -163,6 +164,7 @@ static bool translate_set(struct cf_replay *replay, struct cf_replay_step *step,
 			kw_entry_walk(&entry, NULL, count_record, &write->count, &why, NULL);
 		} else if (kw_batch_parse(entry.p, entry.size, &batch, NULL) == 0) {
 			write->count += batch.count;
+			write->newest = MAX(write->newest, batch.maxTimestamp);
 			if (!translate_batch(replay, step, write, &batch))
 				return false;
 		}
@@ -202,6 +204,26 @@ static void doubt_unexplained(struct cf_replay *replay, struct cf_replay_step *s
 			      "rejected it; --topic-config sets one on a new topic");
 }
 
+/* Kafka 3 accepts any timestamp by default, and Kafka 4 does not. So the recorded topic need not have had the config
+ * that the replay has assumed, and an upgrade would then break this producer. */
+static void check_raised_limit(const struct cf_replay *replay, struct cf_replay_step *step, const struct write *write)
+{
+	const struct cf_target *target = replay->sandbox->run.target;
+	json_t *assumed = json_object_get(json_object_get(replay->configs, write->set->topic), CF_TIMESTAMP_AFTER_MAX);
+	const char *usual = cf_text(target->settings, "log." CF_TIMESTAMP_AFTER_MAX);
+
+	if (cf_integer(json_object_get(write->wanted, "at"), "logAppendTimeMs", -1) >= 0)
+		return; /* the topic ignores the producer's timestamps */
+	if (assumed && !cf_integer(assumed, "error", KW_ERR_NONE) && *usual &&
+	    write->newest - step->time_ms > strtoll(usual, NULL, 10) &&
+	    !json_object_get(target->profile->topic_configs, CF_TIMESTAMP_AFTER_MAX))
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED,
+				 "the target's default " CF_TIMESTAMP_AFTER_MAX
+				 "=%s would reject a timestamp in topic %s; "
+				 "give the value that the topic will have with --topic-config",
+				 usual, write->set->topic);
+}
+
 /* The offset that a correct target has given to the batch; `got` if the replay cannot know. */
 static int64_t expected_offset(const struct cf_replay *replay, const struct cf_replay_partition *partition,
 			       const struct write *write, int64_t recorded, int64_t got)
@@ -233,6 +255,7 @@ static void note_result(struct cf_replay *replay, struct cf_replay_step *step, c
 		partition->has_unplaced = true;
 		return;
 	}
+	check_raised_limit(replay, step, write);
 	cf_result_set_value(write->wanted, "baseOffset",
 			    json_integer(expected_offset(replay, partition, write, recorded, target)));
 	cf_result_set_value(got, "baseOffset", json_integer(target));
@@ -260,7 +283,8 @@ void cf_replay_produce(struct cf_replay *replay, struct cf_replay_step *step)
 			return;
 		doubt_unexplained(replay, step, &writes[n++]);
 	}
-	cf_replay_call_run(&call);
+	replay->report.has_compared_data |= cf_replay_call_run(&call) && step->wanted.body;
+	replay->report.has_blind_writes |= cf_integer(call.body, "acks", -1) == 0;
 	for (size_t i = 0; i < n; i++)
 		note_result(replay, step, &writes[i]);
 	cf_replay_call_fini(&call);

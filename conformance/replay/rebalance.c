@@ -35,13 +35,41 @@ static void abandon_join(struct cf_replay *replay, struct cf_replay_member *memb
 	member->join = NULL;
 }
 
-bool cf_rebalance_begin(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_member *member,
-			json_t *request, int version)
+static bool share_instance(const struct cf_replay_member *a, const struct cf_replay_member *b)
+{
+	return a->instance_id && b->instance_id && strcmp(a->instance_id, b->instance_id) == 0;
+}
+
+bool cf_rebalance_begin(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
+			struct cf_replay_member *member, json_t *request, int version)
 {
 	abandon_join(replay, member);
 	member->join = json_copy(request);
+	for (struct cf_replay_member *it = group->members; it; it = it->next)
+		if (share_instance(it, member))
+			it->holds_instance = it == member;
+	if (member->instance_id)
+		json_object_set_new(member->join, "groupInstanceId", json_string(member->instance_id));
 	member->join_version = version;
 	return send_join(replay, step, member);
+}
+
+/* The leader computes the assignments from the subscriptions in its response. Only its own cannot have changed since.
+ */
+static void check_subscription(struct cf_replay_step *step, const struct cf_replay_member *leader, json_t *response)
+{
+	json_t *returned = NULL, *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(response, "members"), i, it)
+		if (strcmp(cf_text(it, "memberId"), leader->id) == 0)
+			returned = json_object_get(it, "metadata");
+	json_array_foreach (json_object_get(leader->join, "protocols"), i, it)
+		if (strcmp(cf_text(it, "name"), cf_text(response, "protocolName")) == 0 &&
+		    json_is_string(json_object_get(it, "metadata")) &&
+		    !json_equal(json_object_get(it, "metadata"), returned))
+			cf_step_conclude(step, CF_STEP_DIFFERENT,
+					 "JoinGroup: the leader's response lacks its subscription");
 }
 
 static bool receive_join(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
@@ -59,8 +87,10 @@ static bool receive_join(struct cf_replay *replay, struct cf_replay_step *step, 
 	member->generation = (int)cf_integer(call.response, "generationId", -1);
 	if (*cf_text(call.response, "memberId"))
 		member->id = cf_table_text(&replay->members, cf_text(call.response, "memberId"));
-	if (member->has_joined && strcmp(member->id, cf_text(call.response, "leader")) == 0)
+	if (member->has_joined && strcmp(member->id, cf_text(call.response, "leader")) == 0) {
 		group->leader = member;
+		check_subscription(step, member, call.response);
+	}
 	cf_replay_call_fini(&call);
 	if (ok ? code == KW_ERR_MEMBER_ID_REQUIRED || cf_is_retriable(code) : cf_step_goes_on(step))
 		return send_join(replay, step, member);
@@ -99,10 +129,10 @@ static bool settle_others(struct cf_replay *replay, struct cf_replay_step *step,
 	bool ok = true;
 
 	for (struct cf_replay_member *it = group->members; it && ok; it = it->next) {
-		if (it->join)
+		if (it->join || !cf_member_is_current(it))
 			continue;
 		if (*cf_recorded_assignment(replay, group, recorded_generation, it))
-			ok = cf_rebalance_begin(replay, step, it, join, JOIN_VERSION);
+			ok = cf_rebalance_begin(replay, step, group, it, join, JOIN_VERSION);
 		else
 			cf_member_leave(replay, group, it);
 	}
@@ -157,19 +187,32 @@ bool cf_rebalance_finish(struct cf_replay *replay, struct cf_replay_step *step, 
 	return ok;
 }
 
+/* A static member's successor inherits its assignment, and may be the only one that shows it. */
+static const char *assignment_of(struct cf_replay *replay, const struct cf_replay_group *group,
+				 const struct cf_replay_member *member)
+{
+	for (const struct cf_replay_member *it = group->members; it; it = it->next) {
+		const char *assignment =
+			it == member || share_instance(it, member)
+				? *cf_recorded_assignment(replay, group, group->recorded_generation, it)
+				: NULL;
+
+		if (assignment && *assignment)
+			return assignment;
+	}
+	return "";
+}
+
 bool cf_rebalance_assign(struct cf_replay *replay, struct cf_replay_step *step, struct cf_replay_group *group,
 			 const struct cf_replay_member *member)
 {
 	const struct cf_replay_member *leader = group->leader;
 	json_t *assignments = json_array(), *response;
 
-	for (const struct cf_replay_member *it = leader ? group->members : NULL; it; it = it->next) {
-		const char *assignment = *cf_recorded_assignment(replay, group, group->recorded_generation, it);
-
-		if (it->has_joined)
+	for (const struct cf_replay_member *it = leader ? group->members : NULL; it; it = it->next)
+		if (it->has_joined && cf_member_is_current(it))
 			json_array_append_new(assignments, json_pack("{s:s, s:s}", "memberId", it->id, "assignment",
-								     assignment ? assignment : ""));
-	}
+								     assignment_of(replay, group, it)));
 	group->leader = NULL;
 	if (member)
 		json_object_set_new(step->request.body, "assignments",
@@ -195,7 +238,7 @@ bool cf_rebalance_set_up(struct cf_replay *replay, struct cf_replay_step *step, 
 
 	for (struct cf_replay_member *it = group->members; it && ok; it = it->next) {
 		n += it->predates_capture;
-		ok = !it->predates_capture || cf_rebalance_begin(replay, &own, it, join, JOIN_VERSION);
+		ok = !it->predates_capture || cf_rebalance_begin(replay, &own, group, it, join, JOIN_VERSION);
 	}
 	json_decref(join);
 	if (n == 0)

@@ -68,6 +68,7 @@ static void survey(void *arg, const struct cf_exchange *x)
 	replay->has_client_requests |= is_selected && request.body && traffic == CF_TRAFFIC_CLIENT;
 	*cf_replay_served(replay, x->api, x->version) |= x->response != NULL;
 	cf_seen_topics_add(&passes->topics, &request, &response, x->request->end.time_us / MS_US);
+	cf_seen_topics_add_batches(&passes->topics, &request, &response);
 	if (replay->sandbox && traffic != CF_TRAFFIC_REPLICATION &&
 	    !cf_results_have(response.results, KW_ERR_UNKNOWN_TOPIC_OR_PARTITION))
 		show_to_sandbox(replay->sandbox, x);
@@ -136,6 +137,7 @@ static int run(struct passes *passes, struct cf_pcap_file file)
 	struct cf_pcap_ops ops = {schedule, schedule_end, show_progress, passes, replay->options->filter.port};
 	struct cf_pcap_totals totals;
 
+	cf_seen_topics_match_ids(&passes->topics);
 	replay->names = passes->topics.names;
 	replay->configs = cf_seen_topics_configs(&passes->topics);
 	if (replay->sandbox) {
@@ -152,7 +154,10 @@ static int run(struct passes *passes, struct cf_pcap_file file)
 		replay->sandbox->configs_of = NULL;
 	}
 	if (replay->unanswered && !replay->answered)
-		kt_fail(replay->err, KT_ENET, "the target sent no response: %s", replay->first_failure);
+		kt_fail(replay->err, KT_ENET,
+			"the target sent no response: %s; `conformance inspect --release` shows whether a "
+			"release accepts the requests",
+			replay->first_failure);
 	return replay->err->code ? KT_EXIT_ENGINE : cf_report_end(replay, &totals);
 }
 
@@ -182,6 +187,7 @@ int cf_replay_pcap(const struct cf_replay_options *options, struct cf_sandbox *s
 	cf_partitions_fini(replay);
 	cf_groups_fini(replay);
 	cf_report_fini(&replay->report);
+	cf_table_fini(&replay->commits);
 	cf_table_fini(&replay->served);
 	json_decref(replay->configs);
 	cf_seen_topics_fini(&passes.topics);

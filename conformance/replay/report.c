@@ -351,6 +351,10 @@ int cf_report_end(struct cf_replay *replay, const struct cf_pcap_totals *totals)
 	print_hidden(replay, replay->report.assumptions.n, replay->report.shown_configs + replay->report.shown_others,
 		     "assumed");
 	is_incomplete = print_gaps(totals) || counts[CF_STEP_NOT_CHECKED] || compared == 0;
+	if (replay->report.has_blind_writes && !replay->report.has_compared_data) {
+		puts("not checked: all writes have acks=0, so nothing shows that the target stores them");
+		is_incomplete = true;
+	}
 	print_reasons(replay, CF_STEP_PARTIAL);
 	print_reasons(replay, CF_STEP_NOT_COMPARED);
 	print_reasons(replay, CF_STEP_NOT_CHECKED);

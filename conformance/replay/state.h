@@ -55,6 +55,8 @@ struct cf_replay_step {
 struct cf_replay_report {
 	uint64_t counts[CF_STEP_NOUTCOMES];
 	uint64_t repeated;	     /* steps whose first response was lost */
+	bool has_blind_writes;	     /* with acks=0 */
+	bool has_compared_data;	     /* the result of a write, or a fetched record */
 	struct cf_table reasons;     /* of the steps that were not the same */
 	struct cf_table rejections;  /* struct cf_rejection */
 	struct cf_table left_out;    /* the rejections that were not replayed */
@@ -86,7 +88,9 @@ struct cf_replay {
 	/* partitions.c */
 	struct cf_table partitions;
 	/* groups.c */
-	struct cf_table groups, members, assignments, offsets;
+	struct cf_table groups, members, assignments;
+	/* commits.c */
+	struct cf_table commits;
 };
 
 /* Gives the step an outcome and its reason, unless it has one that counts more. */

@@ -2,6 +2,7 @@
 
 #include "conformance/pcap/answer.h"
 #include "conformance/pcap/traffic.h"
+#include "conformance/replay/commits.h"
 #include "conformance/replay/fetch.h"
 #include "conformance/replay/groups.h"
 #include "conformance/replay/partitions.h"
@@ -196,6 +197,10 @@ static void replay_other(struct cf_replay *replay, struct cf_replay_step *step)
 		translate_positions(replay, step);
 	if (cf_replay_call_run(&call) && is_transaction_api(step->api))
 		cf_producers_learn(replay, step, call.response);
+	if (step->got && !cf_error_code(call.response) &&
+	    (step->api == KW_API_EndTxn || step->api == KW_API_InitProducerId))
+		cf_commits_end_transaction(replay, cf_text(call.body, "transactionalId"),
+					   cf_flag(call.body, "committed"));
 	/* An admin client sends each group or transactional id to its own coordinator. */
 	if (!is_transaction_api(step->api) && cf_results_have(step->got, KW_ERR_NOT_COORDINATOR))
 		cf_step_doubt(step, NULL, "the request concerns several coordinators");

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Replay and export of captures of real clients on Apache Kafka 4.4.0. `make check-captures` recorded them.
+# Replay and export of captures of real clients on Apache Kafka. `make check-captures` recorded those in the list.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 data=conformance/tests/data/captures
@@ -87,6 +87,37 @@ says 'has no partition [12]'
 start --port 0 --release 3.9 || exit 1
 expect 0 'an older release' replay "$consumer"
 says '^assumed: clients fall back from Fetch v18 to v17'
+
+# ---- librdkafka's static members, transactions and timestamps ----
+
+start --port 0 || exit 1
+for name in static-restart static-848 ids-without-names read-process-write; do
+	expect 0 "$name" guarded "$data/$name.pcap"
+done
+expect 4 'only writes with acks=0' guarded "$data/acks-0.pcap"
+expect 4 'a timestamp that only Kafka 3 accepts by default' guarded "$data/future-on-3.9.pcap"
+says "^not checked: the target's default message.timestamp.after.max.ms=3600000 would reject"
+expect 0 'on a topic that allows it' guarded "$data/future-on-3.9.pcap" \
+	--topic-config message.timestamp.after.max.ms=86400000
+expect 0 'a timestamp in seconds' inspect "$data/seconds.pcap" --to-incident "$dir/seconds.json"
+expect 0 'is an incident that passes' replay "$dir/seconds.json"
+expect 2 'a removed version is none' inspect "$data/produce-v1.pcap" --to-incident "$dir/old.json"
+says 'the data is valid'
+expect 4 'a capture that begins with an ApiVersions response' inspect --quiet "$data/from-a-response.pcap"
+rules '{"match": {"api": "TxnOffsetCommit"}, "action": {"ackWithoutApply": true}}'
+expect 1 'lost offsets of a transaction' guarded "$data/read-process-write.pcap" --timeout-ms 2000
+says '^different: OffsetFetch: committedOffset: expected 4, got -1'
+while read -r mutant name difference; do
+	start_mutant "$mutant" || exit 1
+	expect 1 "$name on $mutant" replay "$data/$name.pcap" --timeout-ms 2000
+	says "^different: $difference"
+	stop "$pid"
+done <<-'END'
+	transactions.end-inverted ids-without-names Fetch: a record is now aborted
+	offsets.none-is-zero read-process-write OffsetFetch: committedOffset: expected -1, got 0
+	groups.subscriptions-lost read-process-write JoinGroup: the leader's response lacks
+END
+start --port 0 || exit 1
 
 # ---- files ----
 
