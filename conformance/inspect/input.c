@@ -89,13 +89,11 @@ static int read_errors(struct cf_input *input, struct kt_err *err)
 		cf_error_log_read(&input->errors, text);
 		fclose(text);
 	}
-	if (input->errors.messages == 0) {
-		size_t n = strlen(err->text);
-
-		snprintf(err->text + n, sizeof err->text - n,
+	if (input->errors.messages == 0 && !err->line) /* an error with a line is that of a dump */
+		snprintf(err->text + strlen(err->text), sizeof err->text - strlen(err->text),
 			 ". If it is a log, it has no error message that kassay knows");
+	if (input->errors.messages == 0)
 		return err->code;
-	}
 	kt_err_init(err);
 	kw_objects_fini(&input->objects);
 	input->kind = CF_IN_ERRORS;
