@@ -111,6 +111,22 @@ static bool begins_with_class(const char *line)
 	return islower((unsigned char)*line) && memchr(line, '.', n) && (line[n] == ':' || line[n] == '\n' || !line[n]);
 }
 
+/* A log that was written for a terminal has sequences such as ESC [ 31 m. */
+static void remove_colors(char *line)
+{
+	char *end = line;
+
+	while (*line) {
+		size_t n = line[0] == '\033' && line[1] == '[' ? 2 + strspn(line + 2, "0123456789;") : 0;
+
+		if (n && line[n] == 'm')
+			line += n + 1;
+		else
+			*end++ = *line++;
+	}
+	*end = '\0';
+}
+
 /* Docker Compose puts "SERVICE | " before each line. */
 static const char *without_service(const char *line)
 {
@@ -155,6 +171,7 @@ void cf_error_log_read(struct cf_error_log *log, FILE *text)
 			break;
 	}
 	while (compiled == PATTERNS && fgets(line, sizeof line, text)) {
+		remove_colors(line);
 		add_line(&reader, without_service(line), number);
 		number += strchr(line, '\n') != NULL;
 	}

@@ -62,6 +62,15 @@ static int read_text(struct cf_input *input, const struct kw_reading *hint, stru
 	return input->objects.n ? 0 : kw_objects_read(&input->objects, text, hint, err);
 }
 
+static int read_binary(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
+{
+	if (!kw_objects_add(&input->objects, kw_stream_window(&input->stream), hint, err) || hint->kind ||
+	    !strstr(basename(input->path), ".pcap"))
+		return err->code;
+	kt_err_init(err);
+	return kt_fail(err, KT_ETYPE, "has no pcap or pcapng header: the capture is damaged, or must be decompressed");
+}
+
 static bool is_segment(const struct cf_input *input, const struct kw_reading *hint)
 {
 	struct kw_slice head = kw_stream_window(&input->stream);
@@ -153,8 +162,7 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 	if (stream->window.n == 0 && !hint->kind)
 		return kt_fail(err, KT_ETYPE, "is empty");
 	if (!kw_is_text(kw_stream_window(stream)))
-		return is_log_with_raw_bytes(input, hint)
-			       ? 0 : kw_objects_add(&input->objects, kw_stream_window(stream), hint, err);
+		return is_log_with_raw_bytes(input, hint) ? 0 : read_binary(input, hint, err);
 	/* Text has overwritten a segment. */
 	if (read_text(input, hint, err) && cf_is_broker_file(input->path)) {
 		kt_err_init(err);

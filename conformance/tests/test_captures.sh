@@ -64,6 +64,9 @@ says '^different: Produce v13: expected a response'
 rules '{"match": {"api": "Produce"}, "action": {"error": "THROTTLING_QUOTA_EXCEEDED"}}'
 expect 4 'a quota' guarded "$keyless" --timeout-ms 1000
 says '^not checked: Produce: a quota of the target'
+rules '{"match": {"api": "Produce"}, "action": {"events": [{"stopNode": {"node": 1}}], "close": true}}'
+expect 1 'a request that stops the broker' replay "$keyless"
+says '^different: Produce v13: (the target went down|expected a response)'
 
 echo '{"topics": [{"name": "one-java-keyless-midstream", "partitions": 3}]}' >"$dir/spread.json"
 start --port 0 --nodes 3 "$dir/spread.json" || exit 1
@@ -151,6 +154,9 @@ expect 2 'a filter that selects nothing' guarded "$keyless" --client nobody
 { cat "$keyless"; head -c 64 /dev/zero | tr '\0' '\177'; } >"$dir/damaged.pcap"
 expect 2 'a damaged capture' guarded "$dir/damaged.pcap"
 says 'packet [0-9]+, at byte [0-9]+: '
+gzip <"$keyless" >"$dir/compressed.pcap.gz"
+expect 2 'a compressed capture' guarded "$dir/compressed.pcap.gz"
+says 'has no pcap or pcapng header'
 expect 4 'requests that begin inside packets' inspect --quiet $data/busy.pcap
 says ' [1-9][0-9] batches, .* not decoded'
 
