@@ -312,20 +312,13 @@ static void add_rows_take(const struct session *session, json_t *rows, json_t *m
 static json_t *run_note(const struct session *session, const struct cf_runner *runner, json_t *rows)
 {
 	json_t *row, *crashed = NULL;
-	char word[PATH_MAX];
 	size_t i;
 
 	json_array_foreach(rows, i, row)
 		if (cf_flag(row, "crashed"))
 			crashed = row;
-	if (runner->stopped[0] && cf_flag(crashed, "suspected"))
-		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --jobs 1.",
-				    runner->stopped);
-	if (runner->stopped[0] && crashed)
-		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --skip %s.",
-				    runner->stopped, kt_shell_word(cf_text(crashed, "case"), word, sizeof word));
 	if (runner->stopped[0])
-		return json_string(runner->stopped);
+		return cf_stop_note(runner->stopped, crashed);
 	if (cf_interrupted)
 		return json_sprintf("The run was interrupted: %zu of %zu cases were run.", json_array_size(rows),
 				    runner->items.n);

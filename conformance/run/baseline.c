@@ -41,12 +41,19 @@ static bool has_new_harm(json_t *before, json_t *row)
 	return was && was != is && (cf_kind_is_wrong_data(is) || is == CF_KIND_INVALID_CONFIG);
 }
 
-/* A case that fails earlier than before no longer gets through steps that passed. */
+/* A case that fails earlier than before no longer gets through steps that passed. But if it kills the broker several
+ * times, timing decides at which of them the same bug shows. */
+static bool fails_earlier(json_t *before, json_t *row)
+{
+	bool is_up_to_timing = fnmatch("*@kill", cf_text(row, "id"), 0) == 0 && cf_row_kind(before) == cf_row_kind(row);
+
+	return !is_up_to_timing && steps_run(row) < cf_integer(before, "steps", 0);
+}
+
 static bool is_worse(json_t *before, json_t *row)
 {
-	return (cf_flag(row, "crashed") && !cf_flag(before, "crashed")) ||
-	       steps_run(row) < cf_integer(before, "steps", 0) || has_new_harm(before, row) ||
-	       has_new_sample(before, row);
+	return (cf_flag(row, "crashed") && !cf_flag(before, "crashed")) || fails_earlier(before, row) ||
+	       has_new_harm(before, row) || has_new_sample(before, row);
 }
 
 static bool is_failure(json_t *row)

@@ -4,7 +4,8 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 only_cases sanity records/{accept.create-time,apart.crc,crc.mismatch,size.above-the-limit}.json \
-	transactions/atomic.open.json offsets/store.{none,overwrite}.json topics/several.json
+	transactions/atomic.open.json offsets/store.{none,overwrite}.json topics/several.json \
+	durability/basic.json
 echo '{"timeoutMs": 1000}' >"$dir/quick.json"
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/quick.json" "$@"; }
 only() { run --skip 'sanity.*' --only "$@"; }
@@ -143,6 +144,14 @@ says '^FAIL: 1 new failure'
 jq 'del(.cases[].kind)' "$dir/closes.json" >"$dir/old.json"
 expect 0 'a baseline without kinds' only records.crc.mismatch@v9 --baseline "$dir/old.json"
 says 'warning: .* save the baseline again'
+
+start --port 0 --mutant durability.tail-lost || exit 1
+expect 1 'a broker that loses records at a restart' only 'durability.basic@*'
+save_baseline "$dir/restarts.json"
+jq '.cases[].steps += 1' "$dir/restarts.json" >"$dir/later.json"
+expect 1 'an earlier step is a new failure' only durability.basic@stop --baseline "$dir/later.json"
+expect 0 'except after SIGKILL' only durability.basic@kill --baseline "$dir/later.json"
+start --port 0 --mutant records.crc-unchecked --mutant produce.size-error-hidden || exit 1
 
 # ---- a rejection that stores the batch
 for error in POLICY_VIOLATION TOPIC_AUTHORIZATION_FAILED; do

@@ -41,6 +41,7 @@ check 'the broker is stopped at the end' is_closed
 rm "$dir/events"
 touch "$dir/only-once"
 expect 1 'a broker that does not start again' run --only 'durability.[pt]*' -- "$dir/broker.sh"
+says "add --skip 'durability\.\*@stop'"
 says '^  bad snapshot$'
 has '[.cases[] | select(.verdict == "fail") | .kind] == ["no-restart"]'
 check "the bug report has the broker's output" grep -qx '    bad snapshot' "$dir"/out/failures/*/report.md
