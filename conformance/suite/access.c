@@ -58,6 +58,7 @@ static const struct cf_access rules[] = {
 	{KW_API_DescribeShareGroupOffsets, CF_GROUP, NULL, "Describe", false},
 	{KW_API_AlterShareGroupOffsets, CF_GROUP, NULL, "Read", true},
 	{KW_API_DeleteShareGroupOffsets, CF_GROUP, NULL, "Delete", true},
+	{KW_API_AlterClientQuotas, CF_CLUSTER, "", "AlterConfigs", true},
 	{KW_API_BrokerRegistration, CF_CLUSTER, "", "ClusterAction", true},
 	{KW_API_BrokerHeartbeat, CF_CLUSTER, "", "ClusterAction", true},
 };
