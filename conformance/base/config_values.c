@@ -6,23 +6,26 @@
 #include "conformance/base/member.h"
 #include "lib/config/features.h"
 
-enum { RELEASES_MAX = 32 };
+enum { RELEASES_MAX = 32, VARIANTS_MAX = 5 };
 
-/* The topic configs that applications, Kafka Streams and Kafka Connect usually set, each with a usual value. */
-static const struct {
-	const char *name, *value;
+/* The topic configs that applications, Kafka Streams and Kafka Connect usually set. */
+static const struct common_config {
+	const char *name;
+	const char *value;		    /* a usual one */
+	const char *mistake;		    /* an illegal value that a careless parser accepts, or NULL */
+	const char *variants[VARIANTS_MAX]; /* other usual values, which take another path in a broker */
 } common_configs[] = {
-	{"cleanup.policy", "compact"},
-	{"compression.type", "gzip"},
-	{"delete.retention.ms", "3600000"},
-	{"max.message.bytes", "500000"},
-	{"message.timestamp.type", "LogAppendTime"},
-	{"min.compaction.lag.ms", "60000"},
-	{"min.insync.replicas", "1"},
-	{"retention.bytes", "5000000000"},
-	{"retention.ms", "86400000"},
-	{"segment.bytes", "52428800"},
-	{"segment.ms", "86400000"},
+	{"cleanup.policy", "compact", "compact,abc", {"compact,delete", "delete,compact", "compact, delete", "delete"}},
+	{"compression.type", "gzip", NULL, {"zstd", "lz4", "snappy", "uncompressed", "producer"}},
+	{"delete.retention.ms", "3600000", NULL, {"0"}},
+	{"max.message.bytes", "500000", NULL, {NULL}},
+	{"message.timestamp.type", "LogAppendTime", NULL, {"CreateTime"}},
+	{"min.compaction.lag.ms", "60000", NULL, {"0"}},
+	{"min.insync.replicas", "1", NULL, {NULL}},
+	{"retention.bytes", "5000000000", "5000000000B", {"-1"}},
+	{"retention.ms", "86400000", "7d", {"-1", "9223372036854775807"}},
+	{"segment.bytes", "52428800", NULL, {NULL}},
+	{"segment.ms", "86400000", NULL, {NULL}},
 };
 
 /* The definitions of each release that has the scope, oldest first. */
@@ -32,11 +35,11 @@ struct releases {
 	enum fb_scope scope;
 };
 
-static const char *common_value(const struct fb_configdef *def)
+static const struct common_config *find_common(const struct fb_configdef *def)
 {
 	for (size_t i = 0; def->scope == FB_TOPIC && i < sizeof common_configs / sizeof *common_configs; i++)
 		if (strcmp(common_configs[i].name, def->name) == 0)
-			return common_configs[i].value;
+			return &common_configs[i];
 	return NULL;
 }
 
@@ -77,8 +80,8 @@ static void propose_legal(const struct fb_configdef *def, json_t *values)
 {
 	json_int_t number = def->def ? fb_config_long(def, kw_str(def->def), 0) : 0;
 
-	if (common_value(def))
-		json_array_append_new(values, json_string(common_value(def)));
+	if (find_common(def))
+		json_array_append_new(values, json_string(find_common(def)->value));
 	if (def->type == FB_BOOLEAN)
 		json_array_append_new(values, json_string(number ? "false" : "true"));
 	if (def->type == FB_DOUBLE)
@@ -99,6 +102,8 @@ static void propose_illegal(const struct fb_configdef *def, json_t *values)
 	const struct fb_validator *range = &def->validator;
 
 	cf_append_unique(values, json_string("abc"));
+	if (find_common(def) && find_common(def)->mistake)
+		cf_append_unique(values, json_string(find_common(def)->mistake));
 	if (def->type == FB_DOUBLE && range->has_min)
 		cf_append_unique(values, json_sprintf("%g", range->dmin - 0.01));
 	if (def->type == FB_DOUBLE && range->has_max)
@@ -116,7 +121,8 @@ static void propose_illegal(const struct fb_configdef *def, json_t *values)
 static json_t *values_of(const struct releases *releases, const struct fb_configdef *def)
 {
 	json_t *legal = json_array(), *illegal = json_array(), *value;
-	json_t *values = json_pack("{s:n, s:[]}", "legal", "illegal");
+	json_t *values = json_pack("{s:n, s:[], s:[]}", "legal", "variants", "illegal");
+	const struct common_config *common = find_common(def);
 	size_t i;
 
 	/* Whether a broker accepts another value depends on its current one, as with the sizes of thread pools. */
@@ -125,6 +131,8 @@ static json_t *values_of(const struct releases *releases, const struct fb_config
 	json_array_foreach (legal, i, value)
 		if (!*cf_text(values, "legal") && count_accepting(releases, def->name, value) == releases->n)
 			json_object_set(values, "legal", value);
+	for (i = 0; common && i < VARIANTS_MAX && common->variants[i]; i++)
+		json_array_append_new(json_object_get(values, "variants"), json_string(common->variants[i]));
 	for (i = 0; i < releases->n; i++)
 		propose_illegal(fb_configdef_find(releases->v[i], releases->scope, kw_str(def->name)), illegal);
 	json_array_foreach (illegal, i, value)
@@ -158,7 +166,7 @@ json_t *cf_config_values(enum fb_scope scope, bool common)
 	json_t *configs = load_releases(&releases) ? json_object() : NULL;
 
 	for (const struct fb_configdef *def = NULL; configs && (def = fb_configdef_next(releases.v[0], scope, def));)
-		if (is_standard(&releases, def) && common == (common_value(def) != NULL))
+		if (is_standard(&releases, def) && common == (find_common(def) != NULL))
 			json_object_set_new(configs, def->name, values_of(&releases, def));
 	for (size_t i = 0; i < releases.n; i++)
 		fb_configdefs_free(releases.v[i]);

@@ -6,8 +6,9 @@
 
 #include "lib/config/configdef.h"
 
-/* Returns a new object: config -> {"legal": TEXT or null, "illegal": [TEXT, ...]}; NULL without memory. It has the
- * dynamic configs of a scope that are common, or those that are rare. Only topic configs can be common. */
+/* Returns a new object: config -> {"legal": TEXT or null, "variants": [TEXT, ...], "illegal": [TEXT, ...]}; NULL
+ * without memory. It has the dynamic configs of a scope that are common, or those that are rare. Only topic configs can
+ * be common, and only those have variants, which are further legal values. */
 json_t *cf_config_values(enum fb_scope scope, bool common);
 
 #endif

@@ -67,7 +67,7 @@ static bool target_is_lost(const struct cf_runner *runner, size_t i, json_t *row
 	const struct cf_item *item = &runner->items.v[i];
 	enum cf_verdict verdict = cf_row_verdict(row);
 
-	if (!runner->supervised || verdict == CF_UNSUPPORTED || verdict == CF_DISABLED)
+	if (verdict == CF_UNSUPPORTED || verdict == CF_DISABLED)
 		return false;
 	return (verdict != CF_PASS || item->staggered || item->alone || json_object_get(row, "leftBehind")) &&
 	       !cf_target_is_alive(runner->target);
@@ -87,9 +87,11 @@ static void run_item(struct work *work, size_t i, bool is_alone)
 	cf_trail_begin(&trail, runner->target);
 	cf_trial_run(&progress->trial, is_alone, &trail);
 	row = cf_trial_row(&progress->trial);
-	lost = target_is_lost(runner, i, row);
+	bool is_watched = runner->supervised && !cf_bounce_was_cut_short(runner->target->bounces);
+
+	lost = is_watched && target_is_lost(runner, i, row);
 	/* A case that changes the cluster may stop the broker on purpose. */
-	down = runner->supervised && !cf_case_changes_cluster(item->instance.cas) &&
+	down = is_watched && !cf_case_changes_cluster(item->instance.cas) &&
 	       (cf_lost_peer(row, &trail) || trail.refused);
 	if (lost || down) {
 		json_object_set_new(row, CF_LAST_REQUEST, cf_trail_request(&trail));

@@ -13,6 +13,7 @@ struct cf_bounces {
 	bool kill;	      /* in the next or current restart */
 	int unready;	      /* cases that have yet to send the requests which that restart must meet */
 	struct kt_err result; /* of the last one */
+	bool was_cut_short;   /* a signal ended it before the broker was back */
 	bool stop_loses_all, kill_loses_all;
 };
 
@@ -99,11 +100,14 @@ static void *restart(void *arg)
 		pthread_cond_wait(&bounces->changed, &bounces->lock);
 	pthread_mutex_unlock(&bounces->lock);
 	/* The waiting cases need the broker to clean up. */
-	if (stop && *stop)
-		kt_fail(&err, KT_ETIMEOUT, "the run was interrupted");
-	else
+	bool is_begun = !(stop && *stop);
+
+	if (is_begun)
 		ticket->restart(ticket->target, bounces->kill, &err);
+	else
+		kt_fail(&err, KT_ETIMEOUT, "the run was interrupted");
 	pthread_mutex_lock(&bounces->lock);
+	bounces->was_cut_short |= is_begun && err.code == KT_ETIMEOUT && stop && *stop;
 	end_round(bounces, &err);
 	pthread_mutex_unlock(&bounces->lock);
 	return NULL;
@@ -174,6 +178,17 @@ int cf_bounce_await(struct cf_bounce_ticket *ticket, struct kt_err *err)
 	*err = bounces->result;
 	pthread_mutex_unlock(&bounces->lock);
 	return err->code;
+}
+
+bool cf_bounce_was_cut_short(struct cf_bounces *bounces)
+{
+	if (!bounces)
+		return false;
+	pthread_mutex_lock(&bounces->lock);
+	bool was_cut_short = bounces->was_cut_short;
+
+	pthread_mutex_unlock(&bounces->lock);
+	return was_cut_short;
 }
 
 bool cf_bounce_loses_all(struct cf_bounces *bounces, bool kill)

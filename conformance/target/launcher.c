@@ -15,7 +15,7 @@
 enum { LISTEN_MS = 300000 };
 /* A script that starts a broker may kill it after this long, and the supervisor does so a little later. */
 enum { CLEAN_STOP_MS = 20000 };
-enum { RESPOND_MS = 60000, ATTEMPT_MS = 1000 };
+enum { RESPOND_MS = 60000, ATTEMPT_MS = 1000, SILENT_MS = 15000 };
 
 static bool accepts(const struct cf_link *address)
 {
@@ -67,9 +67,14 @@ static bool is_open(const struct cf_launcher *launcher, struct kt_err *err)
 static bool await(struct cf_launcher *launcher, bool (*is_ready)(const struct cf_link *), const struct cf_link *address,
 		  int wait_ms, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + wait_ms;
+	int64_t began = kc_now_ms(), deadline = began + wait_ms;
 
 	while (!is_ready(address)) {
+		if (!launcher->has_announced_wait && kc_now_ms() - began >= SILENT_MS) {
+			launcher->has_announced_wait = true;
+			fprintf(stderr, "%s: waiting up to %d s for the broker to respond on port %d of %s\n",
+				launcher->program, wait_ms / 1000, address->port, address->host);
+		}
 		if (kx_supervisor_has_ended(&launcher->supervisor))
 			kt_fail(err, KT_EPEER, "%s exited with code %d before %s responded", launcher->command[0],
 				launcher->supervisor.exit_code, launcher->bootstrap);
@@ -107,6 +112,22 @@ static void print_output(const struct cf_launcher *launcher)
 	kx_output_put_tail(stderr, fileno(launcher->output), "  ");
 }
 
+/* Many programs exit with a code other than 0 after SIGTERM, so only a signal shows a crash. */
+static void stop_cleanly(struct cf_launcher *launcher)
+{
+	bool was_running = !kx_supervisor_has_ended(&launcher->supervisor);
+
+	kx_supervisor_stop(&launcher->supervisor);
+	int fault = kx_supervisor_fault_signal(&launcher->supervisor);
+
+	if (!was_running || !fault || launcher->has_warned_of_crash)
+		return;
+	launcher->has_warned_of_crash = true;
+	fprintf(stderr, "%s: warning: the broker crashed with SIG%s while it was shutting down after SIGTERM\n",
+		launcher->program, sigabbrev_np(fault));
+	print_output(launcher);
+}
+
 int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_err *err)
 {
 	char path[PATH_MAX] = "a temporary file";
@@ -134,7 +155,10 @@ int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *
 {
 	int64_t began = kc_now_ms();
 
-	(kill ? kx_supervisor_kill : kx_supervisor_stop)(&launcher->supervisor);
+	if (kill)
+		kx_supervisor_kill(&launcher->supervisor);
+	else
+		stop_cleanly(launcher);
 	bool was_slow = !kill && kc_now_ms() - began >= CLEAN_STOP_MS;
 
 	if (is_open(launcher, err))
@@ -167,7 +191,7 @@ void cf_launcher_fini(struct cf_launcher *launcher)
 {
 	if (!launcher->output)
 		return;
-	kx_supervisor_stop(&launcher->supervisor);
+	stop_cleanly(launcher);
 	if (is_open(launcher, &(struct kt_err){0}))
 		fprintf(stderr,
 			"%s: warning: %s is still open after the command was stopped; stop the broker yourself\n",

@@ -49,6 +49,20 @@ check 'repeat.sh starts the broker' grep -q -- "--only .* -- $dir/broker.sh\$" "
 check 'in the directory of the run' grep -q '^cd ' "$dir"/out/failures/*ids@stop/repeat.sh
 rm "$dir/only-once"
 
+"$build/conformance" run -b "$address" --out "$dir/out" --only 'durability.[pt]*@stop' -- sh -c \
+	"mkdir '$dir/first' && exec '$dir/broker.sh'; touch '$dir/restarting'; exec tail -f /dev/null" \
+	>"$dir/log" 2>&1 &
+runner=$!
+await 'a restart is underway' test -e "$dir/restarting"
+kill $runner
+wait $runner
+equal 'a signal during a restart makes the run inconclusive' $? 4
+has 'all(.cases[]; .verdict != "fail")'
+
+expect 0 'a broker that crashes while it shuts down' run --only durability.basic@stop -- \
+	sh -c "ulimit -c 0; trap 'wait; kill -SEGV \$\$' TERM; '$dir/broker.sh' & wait"
+says 'warning: the broker crashed with SIGSEGV while it was shutting down'
+
 # ---- other commands ----
 
 expect 1 'a broker that keeps nothing' run --profile "$dir/quick.json" --only 'durability.*' -- \
@@ -61,6 +75,8 @@ says '^  no such directory$'
 says 'sh exited with code 7 before .* responded'
 expect 3 'a command that does not exist' run -- "$dir/missing"
 says 'No such file or directory'
+expect 2 'no command' run --
+says 'must be followed by the command'
 expect 2 'an address that is open already' "$build/conformance" run -b "$bootstrap" -- touch "$dir/started"
 check 'the command is not run then' test ! -e "$dir/started"
 
@@ -87,6 +103,24 @@ expect 4 'a broker that outlives its command' run --only 'durability.basic' -- \
 	sh -c "echo >'$dir/daemon'; exec tail -f /dev/null"
 says 'was not restarted; for a container, put "restart" and "crash" commands in a --profile file'
 says 'still open after the command was stopped'
+
+# ---- a change that does not show in time ----
+
+ignore_growth() {
+	local action='{"error": "INVALID_REQUEST", "set": {"results.errorCode": 0}}'
+
+	check 'CreatePartitions has no effect' curl -sf -XPUT "$control/v1/rules/ignore" \
+		-d "{\"match\": {\"api\": \"CreatePartitions\"$1}, \"action\": $action}"
+}
+grow() { "$build/conformance" run -b "$bootstrap" --profile "$dir/hasty.json" --only durability.topics.grown@stop; }
+echo '{"timeoutMs": 100}' >"$dir/hasty.json"
+ignore_growth ', "times": 1'
+expect 0 'the case is repeated' grow
+says 'passed only when repeated'
+ignore_growth ''
+expect 1 'it fails if that recurs' grow
+says 'Metadata lists . partitions of the topic, expected'
+curl -sf -XDELETE "$control/v1/rules/ignore" >/dev/null
 
 # ---- a profile's commands ----
 

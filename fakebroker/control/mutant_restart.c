@@ -117,6 +117,8 @@ void fb_mutant_restart(struct fb_cluster *cluster)
 		revive_topics(cluster);
 	if (fb_mutant(FB_M_RESTART_GROUP_CONFIGS_LOST))
 		forget_group_config(cluster);
+	if (fb_mutant(FB_M_RESTART_CLUSTER_ID_LOST))
+		cluster->id[0] = cluster->id[0] == 'A' ? 'B' : 'A';
 	if (fb_mutant(FB_M_RESTART_PRODUCER_IDS_REUSED))
 		cluster->next_producer_id = 0;
 	pthread_rwlock_unlock(&cluster->lock);

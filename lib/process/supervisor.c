@@ -179,12 +179,23 @@ bool kx_supervisor_has_ended(struct kx_supervisor *supervisor)
 
 void kx_supervisor_stop(struct kx_supervisor *supervisor)
 {
+	int status = 0;
+
 	if (!supervisor->pid)
 		return;
 	close(supervisor->lifeline);
-	while (waitpid(supervisor->pid, NULL, 0) < 0 && errno == EINTR)
+	while (waitpid(supervisor->pid, &status, 0) < 0 && errno == EINTR)
 		continue;
-	supervisor->pid = 0;
+	*supervisor = (struct kx_supervisor){.exit_code = exit_code_of(status)};
+}
+
+int kx_supervisor_fault_signal(const struct kx_supervisor *supervisor)
+{
+	int number = supervisor->exit_code - SIGNAL_EXIT_BASE;
+	bool is_fault =
+		number == SIGSEGV || number == SIGABRT || number == SIGBUS || number == SIGILL || number == SIGFPE;
+
+	return is_fault ? number : 0;
 }
 
 void kx_supervisor_kill(struct kx_supervisor *supervisor)

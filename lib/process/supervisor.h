@@ -27,6 +27,8 @@ bool kx_supervisor_has_ended(struct kx_supervisor *supervisor);
 void kx_supervisor_stop(struct kx_supervisor *supervisor);
 /* The same with SIGKILL alone. */
 void kx_supervisor_kill(struct kx_supervisor *supervisor);
+/* The signal with which the command has crashed, such as SIGSEGV, also as a shell reports it; otherwise 0. */
+int kx_supervisor_fault_signal(const struct kx_supervisor *supervisor);
 /* Whether the command started this process, or is this process. */
 bool kx_supervisor_owns(const struct kx_supervisor *supervisor, pid_t pid);
 

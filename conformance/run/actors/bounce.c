@@ -134,6 +134,9 @@ static void check_state(struct cf_call *call, json_t *before, bool kill, bool ha
 		report_total_loss(call, kill);
 	json_t *after = cf_snapshot_take(call);
 
+	/* A difference is not the fault of the snapshot's last request. */
+	if (cf_call_ok(call))
+		cf_outcome_fini(call->out);
 	/* The broker writes transaction markers in its own time. */
 	cf_snapshot_compare(call, before, after, has_written || json_array_size(call->run->transactions) > 0);
 	require_new_epoch(call, before, after);

@@ -108,6 +108,14 @@ void cf_call_wrong_value(struct cf_call *call, const char *field, const char *fo
 	va_end(ap);
 }
 
+bool cf_call_awaits_change(struct cf_call *call, int64_t deadline)
+{
+	if (cf_retry_until(deadline))
+		return true;
+	call->obstacle = CF_OBSTACLE_TIMEOUT;
+	return false;
+}
+
 int64_t cf_call_deadline(const struct cf_call *call)
 {
 	const struct cf_target *target = call->run->target;

@@ -49,6 +49,9 @@ __attribute__((format(printf, 3, 4))) void cf_call_violation(struct cf_call *cal
 __attribute__((format(printf, 3, 4))) void cf_call_wrong_value(struct cf_call *call, const char *field,
 							       const char *format, ...);
 
+/* Like cf_retry_until(), in a wait for a change that the broker has acknowledged. A slow broker explains a failure
+ * after the deadline, so the case is then repeated. */
+bool cf_call_awaits_change(struct cf_call *call, int64_t deadline);
 /* The time until which an actor retries, or waits for progress. */
 int64_t cf_call_deadline(const struct cf_call *call);
 /* The first error code at any depth of a response, or 0. */

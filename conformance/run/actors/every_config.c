@@ -21,6 +21,7 @@ const struct cf_arg cf_args_everyConfig[] = {
 	{"illegal", CF_ARG_BOOL, false, "true: try illegal values instead of legal ones"},
 	{"common", CF_ARG_BOOL, false,
 	 "true: try the topic configs that applications usually set instead of the others"},
+	{"variants", CF_ARG_BOOL, false, "true: try the other usual values of the common topic configs"},
 	{0},
 };
 
@@ -178,7 +179,8 @@ static void await_values(struct sweep *sweep, json_t *expected, bool only_set, c
 	int64_t deadline = cf_call_deadline(&sweep->call);
 	char list[LIST_SIZE];
 
-	while (cf_call_ok(&sweep->call) && find_differences(sweep, expected, only_set) && cf_retry_until(deadline))
+	while (cf_call_ok(&sweep->call) && find_differences(sweep, expected, only_set) &&
+	       cf_call_awaits_change(&sweep->call, deadline))
 		continue;
 	if (list_wrong(sweep, list))
 		cf_call_violation(&sweep->call, CF_KIND_WRONG_STATE, "after %s, DescribeConfigs returns %s", change,
@@ -218,6 +220,35 @@ static void try_legal(struct sweep *sweep, json_t *configs)
 	if (sweep->scope == FB_TOPIC && sweep->api != KW_API_CreateTopics)
 		reset(sweep, legal);
 	json_decref(legal);
+}
+
+/* Each round sets the next variant of every config that has one. A broker may return a list in another spelling, so
+ * lists are not read back. */
+static void try_variants(struct sweep *sweep, json_t *configs)
+{
+	bool has_more = true;
+
+	for (size_t round = 0; has_more && cf_call_ok(&sweep->call); round++) {
+		json_t *offered = json_object(), *expected = json_object(), *values;
+		const char *name;
+
+		has_more = false;
+		json_object_foreach (configs, name, values) {
+			json_t *variants = json_object_get(values, "variants"),
+			       *value = json_array_get(variants, round);
+
+			if (!value)
+				continue;
+			json_object_set(offered, name, value);
+			if (!strchr(json_string_value(value), ','))
+				json_object_set(expected, name, value);
+			has_more |= round + 1 < json_array_size(variants);
+		}
+		set_legal(sweep, offered);
+		await_values(sweep, expected, false, "other values were accepted");
+		json_decref(offered);
+		json_decref(expected);
+	}
 }
 
 static void try_illegal(struct sweep *sweep, json_t *configs)
@@ -261,6 +292,8 @@ static int read_args(struct sweep *sweep, json_t *args, struct kt_err *err)
 			       "api: must be IncrementalAlterConfigs or, for a topic, AlterConfigs or CreateTopics");
 	if (cf_flag(args, "common") && sweep->scope != FB_TOPIC)
 		return kt_fail(err, KT_EUSAGE, "common: applies only to topics");
+	if (cf_flag(args, "variants") && (!cf_flag(args, "common") || cf_flag(args, "illegal")))
+		return kt_fail(err, KT_EUSAGE, "variants: needs \"common\", and excludes \"illegal\"");
 	return 0;
 }
 
@@ -276,7 +309,12 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	sweep.wrong = json_array();
 	if (!configs)
 		kt_fail(err, KT_ENOMEM, "out of memory");
-	(cf_flag(args, "illegal") ? try_illegal : try_legal)(&sweep, configs);
+	if (cf_flag(args, "illegal"))
+		try_illegal(&sweep, configs);
+	else if (cf_flag(args, "variants"))
+		try_variants(&sweep, configs);
+	else
+		try_legal(&sweep, configs);
 	json_object_set_new(subject, "wrong", sweep.wrong);
 	if (sweep.rejection)
 		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", sweep.rejection));

@@ -83,7 +83,7 @@ int cf_verb_move(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 		kt_fail(err, KT_EABSENT, "the broker rejected the partition reassignment: %s", call.message);
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && !has_moved(describe(&call, NULL), replicas))
-		if (!cf_retry_until(deadline))
+		if (!cf_call_awaits_change(&call, deadline))
 			cf_call_wrong_value(&call, "replicaNodes",
 					    "Metadata does not show the new replicas of a reassigned partition, "
 					    "or shows a leader that is not one of them");

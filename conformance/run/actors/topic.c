@@ -57,7 +57,7 @@ static int await_partitions(struct cf_call *call)
 
 	do {
 		partitions = cf_call_partitions(call, json_object_get(call->args, "topic"), NULL);
-	} while (cf_call_ok(call) && partitions.n != count && cf_retry_until(deadline));
+	} while (cf_call_ok(call) && partitions.n != count && cf_call_awaits_change(call, deadline));
 	if (partitions.n != count)
 		cf_call_violation(call, CF_KIND_WRONG_STATE, "Metadata lists %zu partitions of the topic, expected %zu",
 				  partitions.n, count);
@@ -160,7 +160,7 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 			"the case deletes a topic by id, but the broker's Metadata response has no topic ids");
 	deadline = cf_call_deadline(&call);
 	while (cf_call_ok(&call) && is_listed(&call, topic))
-		if (!cf_retry_until(deadline))
+		if (!cf_call_awaits_change(&call, deadline))
 			cf_call_violation(&call, CF_KIND_WRONG_STATE,
 					  "Metadata still lists the topic after DeleteTopics succeeded");
 	if (cf_call_ok(&call))
