@@ -110,7 +110,11 @@ static void propose_illegal(const struct fb_configdef *def, json_t *values)
 		cf_append_unique(values, json_sprintf("%g", range->dmax + 0.01));
 	if (def->type != FB_INT && def->type != FB_LONG)
 		return;
-	if (range->has_min && range->lmin > INT64_MIN)
+	/* Kafka 2.8 accepts an index of 0 to 3 bytes. It then fails to open any partition that is created at the same
+	 * time, also one of another client. */
+	if (strstr(def->name, "segment.index.bytes"))
+		cf_append_unique(values, json_string("-1"));
+	else if (range->has_min && range->lmin > INT64_MIN)
 		cf_append_unique(values, json_sprintf("%lld", (json_int_t)range->lmin - 1));
 	if (range->has_max && range->lmax < INT64_MAX)
 		cf_append_unique(values, json_sprintf("%lld", (json_int_t)range->lmax + 1));
