@@ -12,8 +12,6 @@
 
 EMBED(cf_policy_templates, "conformance/policy/cases.json");
 
-enum { MAX_HARMLESS_PARTITIONS = 100 };
-
 static struct cf_verb *all_verbs(void)
 {
 	const struct cf_verb own[] = {cf_use_topic_verb, cf_enable_verb, cf_samples_verb,
@@ -42,6 +40,7 @@ static bool applies(const char *group, const struct cf_rule *rule)
 		{"derived", rule->derived.n > 0},
 		{"records", rule->kind == CF_RULE_RECORDS},
 		{"ownTopic", rule->kind == CF_RULE_RECORDS && !rule->topic},
+		{"tombstones", rule->tombstones.n > 0 && !rule->topic}, /* they could delete a key of a named topic */
 		{"topicConfig", json_object_size(rule->topic_config) > 0},
 		{"creation", rule->kind != CF_RULE_RECORDS && rule->kind != CF_RULE_NAME},
 		{"names", rule->kind == CF_RULE_NAME},
@@ -124,12 +123,12 @@ static int check_partitions(const struct cf_rules *rules, const struct cf_profil
 	for (size_t i = 0; i < rules->n; i++)
 		if (rules->v[i].kind == CF_RULE_PARTITIONS)
 			count = MAX(rules->partitions, cf_rule_count(rules->v[i].illegal));
-	if (count <= MAX_HARMLESS_PARTITIONS || profile->cluster_wide == CF_CLAIMS_PRESENT)
+	if (count <= CF_MAX_HARMLESS_PARTITIONS || profile->cluster_wide == CF_CLAIMS_PRESENT)
 		return 0;
 	return kt_fail(err, KT_EUSAGE,
 		       "--policy: the run may create several topics with %d partitions each; more than %d need "
 		       "--cluster-wide, which " CF_CLUSTER_WIDE_RISK,
-		       count, MAX_HARMLESS_PARTITIONS);
+		       count, CF_MAX_HARMLESS_PARTITIONS);
 }
 
 int cf_rules_install(struct cf_rules *rules, const char *file, struct cf_suite *suite, struct cf_profile *profile,

@@ -75,7 +75,7 @@ static bool splice_in(const struct source *source, const char *change, size_t fr
 	struct cf_sample variant = {.value = {p, (int32_t)size},
 				    .origin = kw_sprintf(source->arena, "%s (%s)", source->sample->origin, change),
 				    .change = kw_sprintf(source->arena, "%s", change),
-				    .is_readable = source->is_readable};
+				    .is_tolerated = source->is_readable};
 	struct kp_fault fault;
 
 	if (!p || !with || !variant.origin || !variant.change) {
@@ -91,7 +91,7 @@ static bool splice_in(const struct source *source, const char *change, size_t fr
 		return keep(source, variant);
 	if (is_valid(source, variant.value, &fault) || (fault.cause == KP_UNDECIDED && !source->keeps_undecided))
 		return false;
-	variant.is_readable |= fault.cause == KP_ODD;
+	variant.is_tolerated |= fault.cause == KP_ODD;
 	return keep(source, variant);
 }
 
@@ -234,7 +234,8 @@ static int read_sample(struct source *source, const struct kp_schema *schema, co
 		       kp_fault_line(&fault, source->prefix, why, sizeof why));
 }
 
-/* Every sample can help, because each may have other optional members. */
+/* Every sample can help, because each may have other optional members. The ways are in the order of their importance,
+ * because the work and the number of variants are limited. */
 static void break_assertions(struct source *source, const struct kp_schema *schema, const struct cf_samples *valid)
 {
 	struct kp_breaker *breaker = kp_breaker_new(schema->json);
@@ -243,12 +244,13 @@ static void break_assertions(struct source *source, const struct kp_schema *sche
 		kt_fail(source->err, KT_ENOMEM, "out of memory");
 		return;
 	}
-	for (const struct cf_sample *sample = valid->v; sample < valid->v + valid->n; sample++)
-		if (sample->value.n > 0 && read_sample(source, schema, sample) == 0)
-			kp_breaker_vary(breaker,
-					(struct kw_str){(const char *)sample->value.p + source->prefix,
-							sample->value.n - (int32_t)source->prefix},
-					add_violation, source);
+	for (enum kp_break_way way = 0; way < KP_BREAK_WAYS; way++)
+		for (const struct cf_sample *sample = valid->v; sample < valid->v + valid->n; sample++)
+			if (sample->value.n > 0 && read_sample(source, schema, sample) == 0)
+				kp_breaker_vary(breaker, way,
+						(struct kw_str){(const char *)sample->value.p + source->prefix,
+								sample->value.n - (int32_t)source->prefix},
+						add_violation, source);
 	kp_breaker_list_unbroken(breaker, add_unbroken, source);
 	kp_breaker_free(breaker);
 }

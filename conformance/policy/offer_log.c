@@ -11,6 +11,8 @@
 
 json_t *cf_sample_json(const struct cf_sample *sample)
 {
+	if (sample->value.n < 0)
+		return json_null();
 	size_t n = (size_t)sample->value.n;
 	json_t *text = memchr(sample->value.p, 0, n) ? NULL : json_stringn((const char *)sample->value.p, n);
 

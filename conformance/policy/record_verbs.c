@@ -36,8 +36,15 @@ static int create_on(struct cf_run *run, int leader, const char *name, json_t *c
 static int create_another(struct cf_run *run, int leader, const char *name, json_t *configs, struct cf_outcome *out,
 			  struct kt_err *err)
 {
-	if (create_on(run, leader, name, configs, err) && cf_is_denied(run))
-		out->obstacle = run->met.obstacle;
+	if (create_on(run, leader, name, configs, err) == 0 || !cf_is_denied(run))
+		return err->code;
+	size_t used = strlen(err->text);
+
+	out->obstacle = run->met.obstacle;
+	if (!configs && run->instance->cas->rule->topic_config)
+		snprintf(err->text + used, sizeof err->text - used,
+			 "; this topic gets no topicConfig, so give the configs that every topic "
+			 "needs with --topic-config");
 	return err->code;
 }
 
@@ -153,14 +160,14 @@ static void note_kind(json_t *kinds, const struct cf_sample *sample, bool is_sto
 	cf_append_unique(kinds, kind);
 }
 
-/* Returns as cf_offer_run(), except that a stored sample is no violation if deserializers read it. */
+/* Returns as cf_offer_run(), except that a stored sample is no violation if it is tolerated. */
 static int offer_alone(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	size_t stored = json_array_size(json_object_get(out->subject, "stored"));
 	enum cf_obstacle obstacle = out->obstacle;
 	enum cf_kind kind = out->kind;
 
-	if (cf_offer_run(offer, args, out, err) != KT_ECORRUPT || !offer->invalid->is_readable ||
+	if (cf_offer_run(offer, args, out, err) != KT_ECORRUPT || !offer->invalid->is_tolerated ||
 	    json_array_size(json_object_get(out->subject, "stored")) == stored)
 		return err->code;
 	out->kind = kind;
@@ -169,13 +176,20 @@ static int offer_alone(struct cf_offer *offer, json_t *args, struct cf_outcome *
 	return 0;
 }
 
+static const struct cf_samples *samples_named(const struct cf_rule *rule, const char *list)
+{
+	if (strcmp(list, "valid") == 0)
+		return &rule->valid;
+	if (strcmp(list, "tombstones") == 0)
+		return &rule->tombstones;
+	return strcmp(list, "derived") == 0 ? &rule->derived : &rule->invalid;
+}
+
 static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_rule *rule = run->instance->cas->rule;
-	bool are_valid = strcmp(cf_text(args, "list"), "valid") == 0;
-	const struct cf_samples *invalid =
-		strcmp(cf_text(args, "list"), "derived") == 0 ? &rule->derived : &rule->invalid;
-	const struct cf_samples *samples = are_valid ? &rule->valid : invalid;
+	const struct cf_samples *samples = samples_named(rule, cf_text(args, "list"));
+	bool are_valid = samples == &rule->valid;
 	struct cf_offer offer = begin_offer(run, out);
 	json_t *alone = json_pack("{s:[{s:s}]}", "requests", "main", are_valid ? "v" : "i");
 	json_t *wrong = cf_array_member(out->subject, "wrong");
@@ -200,7 +214,11 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 	if (json_array_size(wrong))
 		return kt_fail(err, KT_ECORRUPT, "%s (%zu of %zu samples got a wrong verdict)",
 			       json_string_value(json_array_get(wrong, 0)), json_array_size(wrong), samples->n);
-	if (cf_at(out->subject, "stored[0]"))
+	/* A validator may exempt tombstones on purpose, so that keys from before the rule can be deleted. */
+	if (cf_at(out->subject, "stored[0]") && samples == &rule->tombstones)
+		run->tolerated = "a tombstone is stored although its key or headers break the rule, so such a "
+				 "record can delete a key";
+	else if (cf_at(out->subject, "stored[0]"))
 		run->tolerated = "invalid samples that common deserializers still read are stored, such as bytes after "
 				 "an Avro value, or JSON with a byte order mark or in UTF-16";
 	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : end_offer(&offer, out, err);
@@ -279,7 +297,7 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 }
 
 static const struct cf_arg topic_args[] = {{"topic", CF_ARG_STR, true, "used if the rule names none"}, {0}};
-static const struct cf_arg samples_args[] = {{"list", CF_ARG_STR, true, "valid, invalid or derived"}, {0}};
+static const struct cf_arg samples_args[] = {{"list", CF_ARG_STR, true, "valid, invalid, derived or tombstones"}, {0}};
 static const struct cf_arg offer_args[] = {
 	{"requests", CF_ARG_ARRAY, true, "see offer.h; the first request names every log that the step uses"},
 	{"pipelined", CF_ARG_BOOL, false, "true: send all requests before reading a response"},

@@ -206,9 +206,12 @@ static void judge(struct cf_route *a, json_t *state, const char *command)
 		a->run->tolerated = "validateOnly accepts the illegal value, but does not apply it";
 	a->out->kind = CF_KIND_INVALID_CONFIG;
 	json_decref(a->out->subject);
-	a->out->subject =
-		json_pack("{s:s, s:s?, s:s, s:o*}", "route", a->err->code ? "open" : "closed", "value", value, "error",
-			  kw_error_name(a->error), "command", a->err->code ? cf_clean_json(command) : NULL);
+	a->out->subject = json_pack("{s:s, s:s?, s:s, s:o*}", "route",
+				    a->err->code    ? "open"
+				    : was_validated ? "lenient"
+						    : "closed",
+				    "value", value, "error", kw_error_name(a->error), "command",
+				    a->err->code ? cf_clean_json(command) : NULL);
 }
 
 static void try_route(struct cf_route *a, cf_route_fn *request)
@@ -253,11 +256,10 @@ static void try_route(struct cf_route *a, cf_route_fn *request)
 	free(command);
 }
 
-/* Stops at the first variation that opens the route. */
-static void try_variations(struct cf_route a, cf_route_fn *request)
+/* Stops at the first form that opens the route. */
+static void try_forms(struct cf_route a, cf_route_fn *request)
 {
 	struct cf_route first = cf_route_first_topic(a);
-	char value[NAME_SIZE];
 
 	if (request != cf_route_create)
 		create_legal_topic(&first);
@@ -265,22 +267,34 @@ static void try_variations(struct cf_route a, cf_route_fn *request)
 	for (a.form = LATER_CONFIG; a.form < FORMS && !a.err->code; a.form++)
 		if (a.form != LATER_CONFIG || a.rule->kind == CF_RULE_CONFIG)
 			try_route(&a, request);
-	a.form = PLAIN;
-	a.value = value;
-	for (enum cf_derived_value which = 0; which < CF_DERIVED_VALUES && !a.err->code; which++)
-		if (cf_rule_derive(a.rule, which, value, sizeof value))
-			try_route(&a, request);
 }
 
-/* Other values of a default could delete records with --cluster-wide, but an unlimited one cannot. */
-static void try_unlimited(struct cf_route a, cf_route_fn *request)
+/* Whether the route tries the derived value that it holds. A default that is really applied could delete records,
+ * unless it is unlimited. */
+static bool is_tried(const struct cf_route *a, enum cf_derived_value which)
+{
+	bool is_bound = which == CF_BELOW_MIN || which == CF_ABOVE_MAX;
+	int count = cf_rule_count(a->value);
+
+	if (a->type == CF_CONFIG_BROKER)
+		return which == CF_UNLIMITED || which == CF_OTHER_UNLIMITED ||
+		       (a->validate_only && (is_bound || which >= CF_FIRST_CHOICE));
+	if (a->rule->kind == CF_RULE_CONFIG)
+		return cf_flag(a->args, "vary");
+	return is_bound && !a->validate_only && count > 0 &&
+	       count <= (a->rule->kind == CF_RULE_REPLICAS ? a->run->target->brokers : CF_MAX_HARMLESS_PARTITIONS);
+}
+
+/* Stops at the first value that opens the route. */
+static void try_values(struct cf_route a, cf_route_fn *request)
 {
 	char value[NAME_SIZE];
 
 	a.value = value;
 	a.is_variation = true;
-	if (cf_rule_derive(a.rule, CF_UNLIMITED, value, sizeof value))
-		try_route(&a, request);
+	for (enum cf_derived_value which = 0; which < CF_DERIVED_VALUES && !a.err->code; which++)
+		if (cf_rule_derive(a.rule, which, value, sizeof value) && is_tried(&a, which))
+			try_route(&a, request);
 }
 
 static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -313,9 +327,9 @@ static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 			continue;
 		try_route(&a, requests[i].request);
 		if (cf_flag(args, "vary") && !err->code)
-			try_variations(a, requests[i].request);
-		if (a.type == CF_CONFIG_BROKER && !err->code)
-			try_unlimited(a, requests[i].request);
+			try_forms(a, requests[i].request);
+		if (a.value == rule->illegal)
+			try_values(a, requests[i].request);
 	}
 	out->fate = CF_NO_CONNECTION;
 	return err->code;
@@ -327,7 +341,7 @@ static const struct cf_arg route_args[] = {
 	{"value", CF_ARG_STR, false, "\"legal\" or \"none\" (default: the illegal value)"},
 	{"operation", CF_ARG_INT, false, "configOperation of IncrementalAlterConfigs (default: SET)"},
 	{"validateOnly", CF_ARG_BOOL, false, "true: only validate the request"},
-	{"vary", CF_ARG_BOOL, false, "true: also try other forms of the request, and both bounds of `holds`"},
+	{"vary", CF_ARG_BOOL, false, "true: also try other forms of the request, and other illegal values"},
 	{"assign", CF_ARG_BOOL, false, "true: create the topic with explicit assignments"},
 	{"broker", CF_ARG_STR, false, "alter the default of this broker, or with \"\" of the cluster"},
 	{"to", CF_ARG_STR, false, "\"controller\""},

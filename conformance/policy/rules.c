@@ -31,8 +31,8 @@ const struct cf_sample *cf_typical_sample(const struct cf_samples *samples)
 		int32_t size = sample->value.n;
 		bool is_large = best->value.n > CF_ORDINARY_BATCH_BYTES / RECORDS_PER_BATCH;
 
-		if (!sample->is_readable &&
-		    (best->is_readable || (size > 0 && (best->value.n == 0 || (is_large && size < best->value.n)))))
+		if (!sample->is_tolerated &&
+		    (best->is_tolerated || (size > 0 && (best->value.n == 0 || (is_large && size < best->value.n)))))
 			best = sample;
 	}
 	return best;
@@ -137,7 +137,7 @@ static int check_replacement(const struct cf_rule *rule, struct kt_obj *with)
 	return 0;
 }
 
-/* Appends a valid value with each replacement to the invalid samples. */
+/* Appends a valid value with each replacement to the invalid samples, and makes a tombstone with it. */
 static int add_replacements(struct cf_rules *rules, struct cf_rule *rule, struct kt_arr *replacements,
 			    struct kt_err *err)
 {
@@ -145,17 +145,21 @@ static int add_replacements(struct cf_rules *rules, struct cf_rule *rule, struct
 	const struct cf_sample *valid = cf_typical_sample(&rule->valid);
 	struct kt_obj with;
 
-	if (!all)
+	rule->tombstones.v = kw_alloc(&rules->arena, (replacements->n + 1) * sizeof *all);
+	if (!all || !rule->tombstones.v)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (size_t i = 0; i < rule->invalid.n; i++)
 		all[i] = rule->invalid.v[i];
 	rule->invalid.v = all;
 	for (size_t i = 1; kt_arr_object(replacements, &with) && check_replacement(rule, &with) == 0; i++) {
 		const char *origin = kw_sprintf(&rules->arena, "%s (invalidWith %zu)", valid->origin, i);
+		const char *name = kw_sprintf(&rules->arena, "tombstone (invalidWith %zu)", i);
 
-		if (!origin)
+		if (!origin || !name)
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 		all[rule->invalid.n++] = (struct cf_sample){.value = valid->value, .origin = origin, .with = with.json};
+		rule->tombstones.v[rule->tombstones.n++] = (struct cf_sample){
+			.value = {NULL, -1}, .origin = name, .is_tolerated = true, .with = with.json};
 	}
 	return err->code;
 }
@@ -190,7 +194,7 @@ static int read_records(struct cf_rules *rules, struct cf_rule *rule, struct kt_
 	    add_replacements(rules, rule, &replacements, obj->err) ||
 	    ((schema || has_format) && cf_samples_derive(rule, schema, &rules->arena, obj->err)))
 		return obj->err->code;
-	if (rule->invalid.n == 0 && (rule->derived.n == 0 || cf_typical_sample(&rule->derived)->is_readable))
+	if (rule->invalid.n == 0 && (rule->derived.n == 0 || cf_typical_sample(&rule->derived)->is_tolerated))
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
 				   "the rule has no invalid sample; add \"invalid\", \"invalidWith\", "
 				   "\"format\" or \"schema\"");

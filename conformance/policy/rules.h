@@ -5,17 +5,17 @@
 #include "lib/config/configdef.h"
 #include "lib/text/json.h"
 
-enum { CF_MAX_RULES = 100, CF_MAX_SAMPLES = 1000, CF_MAX_COUNT = 10000 };
+enum { CF_MAX_RULES = 100, CF_MAX_SAMPLES = 1000, CF_MAX_COUNT = 10000, CF_MAX_HARMLESS_PARTITIONS = 100 };
 
 /* The batch.size of the Java client. A broker whose size limit is lower is of no use to applications. */
 enum { CF_ORDINARY_BATCH_BYTES = 16384 };
 
 struct cf_sample {
-	struct kw_bytes value;
-	const char *origin; /* "valid.txt:3" */
-	const char *change; /* of a derived sample, such as "last byte cut"; else NULL */
-	bool is_readable;   /* it is invalid, but common deserializers read it */
-	json_t *with;	    /* an entry of invalidWith, whose "key" and "headers" replace the rule's; or NULL */
+	struct kw_bytes value; /* null in a tombstone */
+	const char *origin;    /* "valid.txt:3" */
+	const char *change;    /* of a derived sample, such as "last byte cut"; else NULL */
+	bool is_tolerated; /* it is invalid, but may be stored: common deserializers read it, or it is a tombstone */
+	json_t *with;	   /* an entry of invalidWith, whose "key" and "headers" replace the rule's; or NULL */
 };
 
 struct cf_samples {
@@ -33,7 +33,8 @@ struct cf_rule {
 	const char *topic, *key;	/* may be NULL */
 	json_t *topic_config, *headers; /* may be NULL */
 	struct cf_samples valid, invalid, derived;
-	json_t *unbroken; /* the assertions of a JSON Schema that no derived sample breaks; may be NULL */
+	struct cf_samples tombstones; /* one for each entry of invalidWith */
+	json_t *unbroken;	      /* the assertions of a JSON Schema that no derived sample breaks; may be NULL */
 	/* The other kinds */
 	struct fb_configdef def;     /* its validator is `holds` */
 	const char *legal, *illegal; /* values or name templates; legal is NULL for a config that must not be set */
@@ -55,7 +56,7 @@ struct cf_rules {
 int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err);
 void cf_rules_fini(struct cf_rules *rules);
 /* The sample that batches are built from: the first of an ordinary size, or else the smallest. An empty value would
- * leave the other ways in without a real payload, and a readable one may be accepted. */
+ * leave the other ways in without a real payload, and a tolerated one may be accepted. */
 const struct cf_sample *cf_typical_sample(const struct cf_samples *samples);
 
 /* values.c */
@@ -64,12 +65,15 @@ const struct cf_sample *cf_typical_sample(const struct cf_samples *samples);
 bool cf_kafka_rejects(const char *name, const char *value);
 /* Whether a config rule allows this value. */
 bool cf_rule_allows(const struct cf_rule *rule, const char *value);
-/* The last three are spellings, which a policy sees before Kafka normalizes them. */
+/* More than any topic config of Kafka allows. */
+enum { CF_MAX_CHOICES = 16 };
+/* The three before the choices are spellings, which a policy sees before Kafka normalizes them. */
 enum cf_derived_value {
 	CF_BELOW_MIN,
 	CF_ABOVE_MAX,
 	CF_OVER_32_BITS,
 	CF_UNLIMITED,
+	CF_OTHER_UNLIMITED,
 	CF_ZERO,
 	CF_TYPE_MAX,
 	CF_KAFKA_DEFAULT,
@@ -77,7 +81,8 @@ enum cf_derived_value {
 	CF_SPACED_LIST,
 	CF_LEADING_SPACE,
 	CF_UPPER_CASE,
-	CF_DERIVED_VALUES
+	CF_FIRST_CHOICE, /* of the values that Kafka lists for the config; the others follow */
+	CF_DERIVED_VALUES = CF_FIRST_CHOICE + CF_MAX_CHOICES
 };
 /* Writes another value that breaks the rule. False if the rule has no such value. */
 bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size);

@@ -1,4 +1,5 @@
 /* Which values a config rule allows, and further values that break it. */
+#include <math.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -7,6 +8,8 @@
 #include "lib/config/features.h"
 #include "lib/config/parse.h"
 #include "lib/payload/samples.h"
+
+#define FRACTION_STEP 0.001
 
 bool cf_kafka_rejects(const char *name, const char *value)
 {
@@ -80,11 +83,14 @@ bool cf_rule_allows(const struct cf_rule *rule, const char *value)
 static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
 {
 	const struct fb_validator *holds = &rule->def.validator;
+	double bound = is_upper ? holds->dmax : holds->dmin;
+	/* Kafka's ratios end at 1. Another product's config with a whole bound may take only integers. */
+	double step = rule->def.def || bound != floor(bound) ? FRACTION_STEP : 1;
 
 	if (rule->def.type == FB_LIST || rule->def.type == FB_STRING || !(is_upper ? holds->has_max : holds->has_min))
 		return false;
 	if (rule->def.type == FB_DOUBLE)
-		snprintf(text, size, "%.15g", is_upper ? holds->dmax + 1 : holds->dmin - 1);
+		snprintf(text, size, "%.15g", is_upper ? bound + step : bound - step);
 	else if (is_upper ? holds->lmax < INT64_MAX : holds->lmin > INT64_MIN)
 		snprintf(text, size, "%lld", (long long)(is_upper ? holds->lmax + 1 : holds->lmin - 1));
 	else
@@ -102,6 +108,8 @@ static const char *special_number(const struct cf_rule *rule, enum cf_derived_va
 		return rule->def.type == FB_LONG ? "4294967296" : NULL;
 	case CF_UNLIMITED:
 		return "-1";
+	case CF_OTHER_UNLIMITED:
+		return is_unlimited(rule, "-2") ? "-2" : NULL;
 	case CF_ZERO:
 		return "0";
 	case CF_TYPE_MAX:
@@ -111,6 +119,17 @@ static const char *special_number(const struct cf_rule *rule, enum cf_derived_va
 	}
 }
 
+/* One of the values that Kafka lists for the config, or NULL after the last. */
+static const char *kafka_choice(const struct cf_rule *rule, int index)
+{
+	const struct fb_configdef *def = fb_configdef_find(rule->all->defs, FB_TOPIC, kw_str(rule->def.name));
+	const char *const *names = def ? def->validator.names : NULL;
+
+	for (; names && *names && index > 0; index--)
+		names++;
+	return names ? *names : NULL;
+}
+
 /* Returns false if there is no value of this kind. */
 static bool write_value(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size)
 {
@@ -118,6 +137,8 @@ static bool write_value(const struct cf_rule *rule, enum cf_derived_value which,
 
 	if (which == CF_BELOW_MIN || which == CF_ABOVE_MAX)
 		return beyond_bound(rule, which == CF_ABOVE_MAX, text, size);
+	if (which >= CF_FIRST_CHOICE)
+		fixed = kafka_choice(rule, (int)which - CF_FIRST_CHOICE);
 	if (which == CF_KAFKA_DEFAULT && !rule->legal)
 		fixed = rule->def.def;
 	if (which == CF_UPPER_CASE && rule->def.type == FB_BOOLEAN)
@@ -135,7 +156,6 @@ static bool write_value(const struct cf_rule *rule, enum cf_derived_value which,
 
 bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size)
 {
-	return rule->kind == CF_RULE_CONFIG && write_value(rule, which, text, size) &&
-	       strcmp(text, rule->illegal) != 0 && !cf_rule_allows(rule, text) &&
-	       !cf_kafka_rejects(rule->def.name, text);
+	return rule->kind != CF_RULE_NAME && write_value(rule, which, text, size) && strcmp(text, rule->illegal) != 0 &&
+	       !cf_rule_allows(rule, text) && !cf_kafka_rejects(rule->def.name, text);
 }

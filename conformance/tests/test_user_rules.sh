@@ -39,7 +39,7 @@ says 'invalid.txt:3 is stored'
 policy 1 'a schema is not enforced' records \
 	"$enforced"', "valid": "valid.txt", "schema": "schema.json"' --only '*.derived'
 says 'breaks properties.id.type'
-holds "$result" '(.policy.samples | length) == 4 and .policy.unbroken == []'
+holds "$result" '(.policy.samples | length) == 6 and .policy.unbroken == []'
 mkdir "$dir/avro" && printf '\0\0\0\0\1\2a' >"$dir/avro/framed" && echo '{"type": "string"}' >"$dir/text.avsc"
 policy 1 'no rule' records '"valid": "avro", "schema": "text.avsc"' --only '*.derived'
 says 'framed .wrong magic byte'
@@ -59,6 +59,7 @@ policy 1 'an unenforced config rule' configs \
 holds "$result" '[.policy.routes[] | select(.state == "open").case | split(".")[-1]] | sort ==
 	["alter", "append", "broker-default", "cluster-default", "create", "set", "set-controller"]'
 says 'kafka-configs.sh .* --alter --topic TOPIC --add-config cleanup.policy=compact'
+holds "$result" '[.policy.routes[] | select(.case | endswith("-validate")).state] == ["lenient", "lenient", "lenient"]'
 check 'the page has the route' grep -q '<td>open</td>.*--add-config cleanup.policy=compact' "$dir/out/report.html"
 expect 0 'a dry run' "$build/conformance" run -b "$bootstrap" --policy "$dir/policy.json" --dry-run --cluster-wide
 says 'cluster-default: IncrementalAlterConfigs'
@@ -138,6 +139,12 @@ rules "$(deny CreateTopics '"fields": {"topics.replicationFactor": {"min": 1}}')
 policy 1 'assignments with the default factor' configs '"name": "partitions", "legal": 1, "illegal": 2' \
 	--only '*.create-assigned'
 says 'partitions is 2 afterwards'
+rules "$(deny CreateTopics '"fields": {"topics.replicationFactor": 1}')"
+policy 0 'a bound that needs more brokers is not tried' configs \
+	'"name": "replication.factor", "legal": 2, "illegal": 1, "holds": {"between": [2, 3]}' --only '*.create'
+policy 1 'the other bound of the replicas' configs \
+	'"name": "replication.factor", "legal": 2, "illegal": 1, "holds": {"between": [2, 2]}' --only '*.create'
+says 'replication.factor is 3 afterwards'
 for error in UNKNOWN_SERVER_ERROR INVALID_REQUEST TOPIC_AUTHORIZATION_FAILED; do
 	rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"error": "'$error'"}}'
 	policy 4 "$error closes no route" configs "$range" --only '*.legal' --only '*.set' --only '*.delete'

@@ -91,6 +91,26 @@ policy 1 'it is always tried' \
 	'"configs": [{"name": "retention.ms", "legal": 1000, "illegal": 2001, "holds": {"between": [10, 2000]}}]' \
 	--only '*.set'
 says 'retention.ms is -1 afterwards'
+rules "$(deny_value 2001)" "$(deny_value -1)" "$(deny_value 4294967296)"
+policy 1 'so is another negative size' '"configs": [{'"$bytes"', "illegal": 2001, "holds": {"atMost": 2000}}]' \
+	--only '*.set' --only '*.cluster-default'
+says 'retention.bytes is -2 afterwards'
+says 'validateOnly accepts log.retention.bytes=-2'
+
+rules "$(deny_value '*gzip')" "$(deny_value '0.0*')"
+ratio='{"name": "min.cleanable.dirty.ratio", "legal": "0.5", "illegal": "0.01", "holds": {"between": [0.1, 0.6]}}'
+policy 1 'the other choices and the other bound' '"configs": ['"$ratio"', {"name": "compression.type",
+	"legal": "zstd", "illegal": "gzip", "holds": {"oneOf": ["uncompressed", "zstd"]}}]' \
+	--only '*.set' --only '*.cluster-default'
+says 'compression.type is lz4 afterwards'
+says 'validateOnly accepts compression.type=lz4'
+says 'ratio is 0.601 afterwards'
+says 'validateOnly accepts log.cleaner.min.cleanable.ratio=0.601'
+policy 0 'they are not applied as a default' "\"configs\": [$ratio]" --only '*.cluster-default' --cluster-wide
+policy 1 'partitions can only grow past the upper bound' \
+	'"configs": [{"name": "partitions", "legal": 2, "illegal": 1, "holds": {"between": [2, 3]}}]' \
+	--only '*.create-partitions'
+says 'partitions is 4 afterwards'
 
 rules "$(deny IncrementalAlterConfigs '"fields": {"resources.configs.name": "segment.jitter.ms"}')" \
 	"$(deny IncrementalAlterConfigs '"fields": {"resources.configs.name": "retention.ms"}')"
@@ -124,7 +144,16 @@ policy 1 'rules that are not enforced' '"records": [{'"$keyed"',
 	"invalidWith": [{"key": null}, {"headers": {}}, {"headers": {"h": null}}]}]' --only '*.invalid'
 holds "$result" '.policy.samples | length == 3 and all(test("invalidWith [123]. is stored"))'
 policy 0 'a rule on the key' '"records": [{'"$keyed"', "topicConfig": {"cleanup.policy": "compact"},
-	"invalidWith": [{"key": null}]}]' --only='*.'{invalid,position}
+	"invalidWith": [{"key": null}]}]' --only='*.'{invalid,position,invalid-tombstone} --strict
+tombstone=$keyed', "invalidWith": [{"key": "other"}]'
+policy 0 'a tombstone gets around a rule' '"records": [{'"$tombstone"'}]' --only '*.invalid-tombstone'
+says '^pass-lenient .*a tombstone is stored although its key'
+policy 2 'a named topic gets no tombstone' '"records": [{'"$tombstone"', "topic": "'$lookalike'"}]' \
+	--only '*.invalid-tombstone'
+rules "$(deny CreateTopics '"topicPattern": "*-other"')"
+policy '0 4' 'a topic without topicConfig is denied' "\"records\": [{$json}]" --only '*.topics'
+says 'gets no topicConfig.*--topic-config'
+rules
 
 echo '{"type": "object", "required": ["id"], "patternProperties": {"^x-": {"type": "string"}},
 	"properties": {"id": {"type": "integer"}, "tags": {"additionalProperties": {"enum": ["a"]}}}}' \
@@ -134,6 +163,8 @@ policy 1 'nested assertions of a schema' '"records": [{"valid": "large.txt", "sc
 	"topicConfig": {"record.validator.classes": "JsonSyntax"}}]' --only '*.derived'
 says 'breaks properties.tags.additionalProperties.enum'
 says 'breaks required.0. id'
+says 'breaks properties.id.type by null'
+says 'breaks properties.tags.additionalProperties.enum by another case'
 holds "$result" '.policy.unbroken | length == 1 and (.[0].assertion | startswith("patternProperties"))'
 says '^Assertions of the schema that no derived sample breaks'
 

@@ -7,6 +7,8 @@
  * for patterns of absent members and for conditions, or if the other assertions imply it. */
 #include "lib/payload/json_schema_break.h"
 
+#include <ctype.h>
+
 #include "lib/payload/json_example.h"
 
 enum {
@@ -19,10 +21,13 @@ enum {
 	PATH_SIZE = 200,
 };
 
+static const char *const way_texts[KP_BREAK_WAYS] = {
+	"", " by null", " by another case", " by a prefix", " by a suffix", " in the last item"};
+
 /* Of a node or an assertion. A node's own token also stands for its `type`. */
 struct mark {
 	const struct kp_token *token;
-	bool is_broken, is_listed;
+	bool is_broken[KP_BREAK_WAYS], is_listed;
 	int visits;
 	UT_hash_handle hh;
 };
@@ -33,6 +38,8 @@ struct kp_breaker {
 	struct kw_arena lasting, scratch;
 	int64_t budget; /* bytes that may still be checked */
 	int depth;
+	enum kp_break_way way;
+	int last_items; /* that enclose the current value */
 	kp_variant_fn *found;
 	void *arg;
 };
@@ -76,13 +83,13 @@ static void report(struct kp_breaker *breaker, struct assertion assertion, struc
 
 	kp_json_path(assertion.node->resource->document, token == assertion.node->json && type ? type : token, path,
 		     sizeof path);
-	snprintf(name, sizeof name, "%.100s%s%s%s%.*s", source ? source : "", source && *source ? "#" : "", path,
-		 is_name ? " " : "", is_name ? (int)token->n : 0, (const char *)token->p);
+	snprintf(name, sizeof name, "%.100s%s%s%s%.*s%s", source ? source : "", source && *source ? "#" : "", path,
+		 is_name ? " " : "", is_name ? (int)token->n : 0, (const char *)token->p, way_texts[breaker->way]);
 	kt_clean(name);
 	breaker->found(breaker->arg, name, text);
 }
 
-/* Reports the first replacement of the value that breaks only this assertion. */
+/* Reports the first replacement of the value that breaks only this assertion. A null may break several. */
 static void try_each(struct kp_breaker *breaker, struct assertion assertion, struct site site,
 		     const char *const *guesses)
 {
@@ -96,11 +103,12 @@ static void try_each(struct kp_breaker *breaker, struct assertion assertion, str
 		breaker->budget -= n + CHECK_OVERHEAD;
 		bool fits = !kp_json_schema_check(breaker->schema, (uint8_t *)text, (size_t)n, &fault) &&
 			    fault.cause == KP_UNREADABLE &&
-			    kp_json_schema_check_waiving(breaker->schema, assertion.token, (uint8_t *)text, (size_t)n,
-							 &fault);
+			    (breaker->way == KP_BY_NULL ||
+			     kp_json_schema_check_waiving(breaker->schema, assertion.token, (uint8_t *)text, (size_t)n,
+							  &fault));
 
 		if (fits) {
-			mark_of(breaker, assertion.token)->is_broken = true;
+			mark_of(breaker, assertion.token)->is_broken[breaker->way] = true;
 			report(breaker, assertion, (struct kw_str){text, n});
 		}
 		free(text);
@@ -111,7 +119,13 @@ static void try_each(struct kp_breaker *breaker, struct assertion assertion, str
 
 static bool is_unbroken(struct kp_breaker *breaker, const struct kp_token *token)
 {
-	return !mark_of(breaker, token)->is_broken;
+	return !mark_of(breaker, token)->is_broken[breaker->way];
+}
+
+/* Whether the way takes any value that breaks an assertion here. */
+static bool takes_any_value(const struct kp_breaker *breaker)
+{
+	return breaker->way == KP_BY_ANY_VALUE || breaker->last_items > 0;
 }
 
 /* ---- guesses ---- */
@@ -133,6 +147,42 @@ static void break_type(struct kp_breaker *breaker, const struct kp_node *node, s
 		TRY(breaker, assertion, site, number_text(breaker, kp_json_real(site.value) + half),
 		    number_text(breaker, kp_json_real(site.value) - half));
 	TRY(breaker, assertion, site, "\"1\"", "1", "true", "[]", "{}", "null");
+}
+
+/* OpenAPI's `nullable` is not a keyword of JSON Schema, but some validators honour it. */
+static void break_by_null(struct kp_breaker *breaker, const struct kp_node *node, struct site site)
+{
+	const struct kp_token *token =
+		node->types & 1U << KP_JSON_NULL ? kp_json_member(node->json, "enum") : node->json;
+
+	if (token && is_unbroken(breaker, token) && !kp_json_member(node->json, "nullable"))
+		TRY(breaker, ((struct assertion){node, token}), site, "null");
+}
+
+static const char *other_case(struct kp_breaker *breaker, const struct kp_token *string)
+{
+	char *text = kw_sprintf(&breaker->scratch, "\"%.*s\"", (int)string->n, (const char *)string->p);
+
+	for (unsigned char *c = (unsigned char *)text; c && *c; c++)
+		*c = (unsigned char)(isupper(*c) ? tolower(*c) : toupper(*c));
+	return text;
+}
+
+/* A newline is no suffix to try, because Java and Python let `$` match before it. */
+static void break_nearly(struct kp_breaker *breaker, struct assertion assertion, const struct kp_rule *rule,
+			 struct site site)
+{
+	const char *text = (const char *)site.value->p;
+	int n = (int)site.value->n;
+
+	if (breaker->way == KP_BY_OTHER_CASE && (rule->kind == KP_RULE_ENUM || rule->kind == KP_RULE_CONST))
+		TRY(breaker, assertion, site, other_case(breaker, site.value));
+	else if (breaker->way == KP_BY_PREFIX && rule->kind == KP_RULE_PATTERN)
+		TRY(breaker, assertion, site, FORMAT(breaker, "\"! %.*s\"", n, text),
+		    FORMAT(breaker, "\"!%.*s\"", n, text));
+	else if (breaker->way == KP_BY_SUFFIX && rule->kind == KP_RULE_PATTERN)
+		TRY(breaker, assertion, site, FORMAT(breaker, "\"%.*s !\"", n, text),
+		    FORMAT(breaker, "\"%.*s!\"", n, text));
 }
 
 static void break_number(struct kp_breaker *breaker, struct assertion assertion, const struct kp_rule *rule,
@@ -185,7 +235,7 @@ static void break_array(struct kp_breaker *breaker, struct assertion assertion, 
 static void break_required(struct kp_breaker *breaker, const struct kp_node *node, const struct kp_token *names,
 			   struct site site)
 {
-	if (!kp_json_is(names, KP_JSON_ARRAY))
+	if (!kp_json_is(names, KP_JSON_ARRAY) || !takes_any_value(breaker))
 		return;
 	KP_EACH_ITEM (name, names)
 		if (is_unbroken(breaker, name) && breaker->budget > 0)
@@ -279,15 +329,33 @@ static void walk_added(struct kp_breaker *breaker, const struct kp_node *node, s
 				      .after = FORMAT(breaker, "%c%s", name ? '}' : ']', site.after)});
 }
 
+/* Walks the last of several items. An only item gets a copy behind it. */
+static void walk_last_item(struct kp_breaker *breaker, const struct kp_node *node, struct site site,
+			   const struct kp_token *last)
+{
+	breaker->last_items++;
+	if (last != site.value + 1)
+		walk_child(breaker, node, site, last);
+	else if (can_visit(breaker, node))
+		walk(breaker, node,
+		     (struct site){FORMAT(breaker, "%s[%s,", site.before, kp_json_source(last, &breaker->scratch)),
+				   FORMAT(breaker, "]%s", site.after), last});
+	breaker->last_items--;
+}
+
 static void walk_items(struct kp_breaker *breaker, const struct kp_rule *rule, struct site site)
 {
-	size_t i = 0;
+	size_t i = 0, others = breaker->way == KP_IN_LAST_ITEM ? 0 : ITEMS_MAX;
+	const struct kp_token *last = NULL;
 
 	KP_EACH_ITEM (item, site.value) {
-		if (i < rule->n + ITEMS_MAX)
+		if (i < rule->n + others)
 			walk_child(breaker, i < rule->n ? rule->nodes[i] : rule->node, site, item);
+		last = item;
 		i++;
 	}
+	if (i > rule->n && breaker->way == KP_IN_LAST_ITEM)
+		walk_last_item(breaker, rule->node, site, last);
 	if (i <= rule->n)
 		walk_added(breaker, i < rule->n ? rule->nodes[i] : rule->node, site, NULL);
 }
@@ -371,14 +439,19 @@ static void walk(struct kp_breaker *breaker, const struct kp_node *node, struct 
 		return;
 	mark_of(breaker, node->json)->visits++;
 	breaker->depth++;
-	break_type(breaker, node, site);
+	if (takes_any_value(breaker))
+		break_type(breaker, node, site);
+	else if (breaker->way == KP_BY_NULL)
+		break_by_null(breaker, node, site);
 	for (const struct kp_rule *rule = node->rules; rule; rule = rule->next) {
 		if (!(rule->types >> site.value->type & 1))
 			continue;
 		if (!is_assertion(rule))
 			walk_rule(breaker, node, rule, site);
-		else if (is_unbroken(breaker, rule->value))
+		else if (is_unbroken(breaker, rule->value) && takes_any_value(breaker))
 			break_rule(breaker, node, rule, site);
+		else if (is_unbroken(breaker, rule->value) && site.value->type == KP_JSON_STRING)
+			break_nearly(breaker, (struct assertion){node, rule->value}, rule, site);
 	}
 	/* A nullable member's other assertions need a value. */
 	if (site.value->type == KP_JSON_NULL && node->types & ~(1U << KP_JSON_NULL) &&
@@ -387,12 +460,14 @@ static void walk(struct kp_breaker *breaker, const struct kp_node *node, struct 
 	breaker->depth--;
 }
 
-void kp_breaker_vary(struct kp_breaker *breaker, struct kw_str sample, kp_variant_fn *found, void *arg)
+void kp_breaker_vary(struct kp_breaker *breaker, enum kp_break_way way, struct kw_str sample, kp_variant_fn *found,
+		     void *arg)
 {
 	kw_arena_fini(&breaker->scratch);
 	kw_arena_init(&breaker->scratch, ARENA_BYTES);
 	struct site site = {"", "", kp_json_load(sample.s, (size_t)sample.n, &breaker->scratch, &(struct kt_err){0})};
 
+	breaker->way = way;
 	breaker->found = found;
 	breaker->arg = arg;
 	for (struct mark *mark = breaker->marks; mark; mark = mark->hh.next)
@@ -457,6 +532,7 @@ static void list_node(struct kp_breaker *breaker, const struct kp_node *node)
 
 void kp_breaker_list_unbroken(struct kp_breaker *breaker, kp_variant_fn *found, void *arg)
 {
+	breaker->way = KP_BY_ANY_VALUE;
 	breaker->found = found;
 	breaker->arg = arg;
 	list_node(breaker, breaker->schema->root);

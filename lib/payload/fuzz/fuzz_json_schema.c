@@ -39,8 +39,9 @@ static void check_variants(const uint8_t *p, size_t n)
 	struct kp_breaker *breaker = schema ? kp_breaker_new(schema->json) : NULL;
 
 	if (breaker) {
-		kp_breaker_vary(breaker, (struct kw_str){nul + 1, (int32_t)(text + n - nul - 1)}, check_variant,
-				schema->json);
+		for (enum kp_break_way way = 0; way < KP_BREAK_WAYS; way++)
+			kp_breaker_vary(breaker, way, (struct kw_str){nul + 1, (int32_t)(text + n - nul - 1)},
+					check_variant, schema->json);
 		kp_breaker_list_unbroken(breaker, check_variant, schema->json);
 	}
 	kp_breaker_free(breaker);

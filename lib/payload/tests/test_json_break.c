@@ -37,7 +37,7 @@ static void check(const char *schema_text, const char *sample, const char *broke
 	struct outcome outcome = {.schema = schema->json};
 	struct kp_breaker *breaker = kp_breaker_new(schema->json);
 
-	kp_breaker_vary(breaker, kw_str(sample), note, &outcome);
+	kp_breaker_vary(breaker, KP_BY_ANY_VALUE, kw_str(sample), note, &outcome);
 	kp_breaker_list_unbroken(breaker, note, &outcome);
 	assert_string_equal(outcome.unbroken, unbroken);
 	if (!strstr(outcome.broken, broken))
@@ -85,12 +85,64 @@ static void lists_what_it_cannot_break(void **state)
 	check("{\"pattern\":\"^a{2}$\",\"minLength\":2}", "\"aa\"", "pattern;", "minLength;");
 }
 
+static void note_text(void *arg, const char *assertion, struct kw_str text)
+{
+	struct outcome *outcome = arg;
+
+	note(arg, assertion, text);
+	size_t used = strlen(outcome->broken);
+
+	snprintf(outcome->broken + used, sizeof outcome->broken - used, "%.*s;", (int)text.n, text.s);
+}
+
+/* `variants` has every assertion that is broken in this way, each followed by its text. */
+static void check_way(enum kp_break_way way, const char *schema_text, const char *sample, const char *variants)
+{
+	struct kp_schema *schema = kp_schema_parse(KP_JSON, schema_text, strlen(schema_text), &(struct kt_err){0});
+
+	assert_non_null(schema);
+	struct outcome outcome = {.schema = schema->json};
+	struct kp_breaker *breaker = kp_breaker_new(schema->json);
+
+	kp_breaker_vary(breaker, way, kw_str(sample), note_text, &outcome);
+	assert_string_equal(outcome.broken, variants);
+	kp_breaker_free(breaker);
+	kp_schema_free(schema);
+}
+
+static void breaks_by_values_that_are_nearly_right(void **state)
+{
+	(void)state;
+	check_way(KP_BY_NULL, "{\"properties\":{\"a\":{\"type\":\"string\",\"enum\":[\"x\"]}}}", "{}",
+		  "properties.a.type by null;{\"a\":null};");
+	check_way(KP_BY_NULL, "{\"enum\":[1]}", "1", "enum by null;null;");
+	check_way(KP_BY_NULL, "{\"anyOf\":[{\"type\":\"null\"},{\"type\":\"string\"}]}", "\"a\"", "");
+	check_way(KP_BY_NULL, "{\"type\":\"string\",\"nullable\":true}", "\"a\"", "");
+	check_way(KP_BY_OTHER_CASE, "{\"enum\":[\"NEW\"]}", "\"NEW\"", "enum by another case;\"new\";");
+	check_way(KP_BY_OTHER_CASE, "{\"enum\":[\"NEW\",\"new\"]}", "\"NEW\"", "");
+	check_way(KP_BY_PREFIX, "{\"pattern\":\"^a\"}", "\"a\"", "pattern by a prefix;\"! a\";");
+	check_way(KP_BY_SUFFIX, "{\"pattern\":\"^a\",\"maxLength\":1}", "\"a\"", "");
+	check_way(KP_BY_SUFFIX, "{\"pattern\":\"a$\",\"maxLength\":2}", "\"a\"", "pattern by a suffix;\"a!\";");
+}
+
+static void breaks_the_last_item(void **state)
+{
+	const char *schema = "{\"type\":\"array\",\"items\":{\"minimum\":1}}";
+
+	(void)state;
+	check_way(KP_IN_LAST_ITEM, schema, "[1,2,3,4,5]", "items.minimum in the last item;[1,2,3,4,0];");
+	check_way(KP_IN_LAST_ITEM, schema, "[7]", "items.minimum in the last item;[7,0];");
+	check_way(KP_IN_LAST_ITEM, "{\"items\":{\"items\":{\"required\":[\"a\"]}}}", "[[{\"a\":1}]]",
+		  "items.items.required[0] a in the last item;[[{\"a\":1}],[{\"a\":1},{}]];");
+	check_way(KP_IN_LAST_ITEM, "{\"maxItems\":1,\"items\":{\"minimum\":1}}", "[7]", "");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(breaks_each_keyword),
-		cmocka_unit_test(reaches_what_the_sample_lacks),
-		cmocka_unit_test(lists_what_it_cannot_break),
+		cmocka_unit_test(breaks_each_keyword),	      cmocka_unit_test(reaches_what_the_sample_lacks),
+		cmocka_unit_test(lists_what_it_cannot_break), cmocka_unit_test(breaks_by_values_that_are_nearly_right),
+		cmocka_unit_test(breaks_the_last_item),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
