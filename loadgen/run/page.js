@@ -220,7 +220,9 @@ function renderRun(result) {
 			...outcomes.map(name => count(p.total.fates[name])),
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			duration(p.latencyNs.response.p99)])),
-		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)));
+		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)),
+		...phases.filter(p => p.acks === 0).map(p => note(`${p.name}: with acks=0, the broker's rate was not measured, ` +
+			'and records that arrive after the final read count as lost')));
 	for (const history of result.histories ?? [])
 		section('History of ' + history.title,
 			html('pre', {}, history.events.map(e => `${e.at.toFixed(3).padStart(9)} s  ${e.text}`).join('\n')));

@@ -36,7 +36,8 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 			 lg_load_rate(load, load->counters.acked, lg_load_end(load)),
 			 load->phase->engine != LG_WIRE && load->records_per_request > 0 &&
 			 load->records_per_request < UNBATCHED_BELOW ?
-			 "The likely limit is one record per request: raise batch.size or linger.ms with -X" :
+			 "Unless the broker stalled, the likely limit is one record per request: raise batch.size or "
+			 "linger.ms with -X" :
 			 "Either the broker is too slow, or the producer settings limit the rate");
 	else if (late)
 		snprintf(buf, size,
@@ -85,8 +86,9 @@ static void report_counts(const struct lg_load *load, FILE *out)
 		lg_load_rate(load, counters->bytes, load->last_sent) / 1e6);
 	if (load->records_per_request > 0)
 		fprintf(out, ", %.1f records per request", load->records_per_request);
-	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s\n", (int64_t)counters->acked,
-		lg_load_rate(load, counters->acked, lg_load_end(load)));
+	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s%s\n", (int64_t)counters->acked,
+		lg_load_rate(load, counters->acked, lg_load_end(load)),
+		load->phase->acks == 0 ? " (only written to the connection, because acks=0 gets no response)" : "");
 	fprintf(out, "  refused      %-10" PRId64 " (plus %" PRId64 " valid records batched with an invalid one)"
 		"; failed %" PRId64 ", outcome unknown %" PRId64,
 		(int64_t)counters->refused, (int64_t)counters->refused_with_batch,
@@ -183,6 +185,9 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		tally.duplicated && lg_duplicates_allowed(&tally, &load->guarantee) ? " (allowed)" : "",
 		tally.reordered,
 		tally.reordered && !load->guarantee.ordered ? " (allowed)" : "", tally.corrupt);
+	if (tally.lost > 0 && load->phase->acks == 0)
+		fprintf(out, "               the lost records may only be late: with acks=0, the final read cannot "
+			"wait for a slow or throttling broker\n");
 	fprintf(out, "               refused but in the log: %" PRId64 ", unacknowledged but in the log: %" PRId64 "\n",
 		tally.refused_present, tally.unacked_present);
 	if (tally.unsent_present > 0)
@@ -265,6 +270,17 @@ static void report_steps(const json_t *result, FILE *out)
 	lg_around_print(result, out);
 }
 
+/* The connection's buffers accept records long before the broker does, so the rate says little about the broker. */
+static void report_unacknowledged(const json_t *phase, FILE *out)
+{
+	json_int_t missing = lg_integer(json_object_get(phase, "total"), "lost");
+
+	lg_printf(out, "; phase %s used acks=0, so the broker's rate was not measured", lg_string(phase, "name"));
+	if (missing > 0)
+		fprintf(out, ", and %lld of %lld records were lost or had not arrived by the final read", missing,
+			lg_integer(json_object_get(phase, "records"), "sent"));
+}
+
 static void report_ok(const json_t *result, FILE *out)
 {
 	const json_t *phase;
@@ -273,11 +289,15 @@ static void report_ok(const json_t *result, FILE *out)
 	fprintf(out, "\nok%s", json_object_get(result, "finalRead") ? "" : " (records were not verified)");
 	json_array_foreach(json_object_get(result, "phases"), i, phase) {
 		const json_t *rates = json_object_get(phase, "perSecond");
+		bool is_acked = lg_integer(phase, "acks") != 0;
 
 		if (json_is_true(json_object_get(phase, "rateMissed")))
-			lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f records/s were acknowledged",
+			lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f records/s were %s",
 				  lg_string(phase, "name"), lg_number(rates, "acked"),
-				  (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2);
+				  (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2,
+				  is_acked ? "acknowledged" : "written");
+		if (!is_acked)
+			report_unacknowledged(phase, out);
 	}
 	fputc('\n', out);
 }

@@ -92,6 +92,13 @@ holds "$result" '.phases[0].rateMissed'
 rules '{"match": {"api": "Produce"}, "action": {"delayResponse": 600}}'
 expect 0 'a long round trip' produce -t behind -r 1000 -n 1 -e wire --batch 1
 holds "$result" '.phases[0].rateMissed == false'
+# To loadgen, records that a broker has yet to append look like these.
+rules '{"match": {"api": "Produce", "every": 2}, "action": {"ackWithoutApply": true}}'
+expect 0 'missing records with acks=0' produce -t behind -r 1000 -n 4 -e wire --batch 1 -a 0
+says 'the lost records may only be late'
+says '^ok; .*acks=0.* [23] of 4 records were lost or had not arrived'
+expect 0 'unverified, with acks=0' produce -t behind -r 1000 -n 4 -a 0 --no-verify
+says "^ok .*; phase produce used acks=0, so the broker's rate was not measured$"
 rules
 
 # ---- cleanup ----
