@@ -220,7 +220,7 @@ json_t *cf_rejection_to_incident(struct cf_recorded *recorded, const char *relea
 
 	if (!first->code) {
 		kt_fail(err, KT_ETYPE,
-			"no incident file was written, because the data is valid and does not explain the rejection. "
+			"no incident file was written, because no invalid batch or frame explains the rejection. "
 			"If the broker disconnected, --release shows whether it lacks the request's version");
 		return NULL;
 	}

@@ -481,7 +481,23 @@ static void check_deleted(void *arg, const struct cf_access *access)
 
 bool cf_api_deletes(int api)
 {
-	return kw_api_name(api) && strstr(kw_api_name(api), "Delete");
+	switch (api) {
+	case KW_API_AlterUserScramCredentials:
+	case KW_API_DeleteAcls:
+	case KW_API_DeleteGroups:
+	case KW_API_DeleteRecords:
+	case KW_API_DeleteShareGroupOffsets:
+	case KW_API_DeleteShareGroupState:
+	case KW_API_DeleteTopics:
+	case KW_API_ExpireDelegationToken:
+	case KW_API_OffsetDelete:
+	case KW_API_RemoveRaftVoter:
+	case KW_API_UnregisterBroker:
+	case KW_API_UnregisterController:
+		return true;
+	default:
+		return false;
+	}
 }
 
 /* With the recorded names, the replay knows only of topics that they are its own. */
@@ -493,12 +509,12 @@ static int guard_deletion(const struct cf_sandbox *sandbox, const struct kw_buf 
 	if (frame->n < KW_SIZE_FIELD + sizeof(int16_t) || !cf_api_deletes(kw_rd16(frame->p + KW_SIZE_FIELD)))
 		return 0;
 	request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
-	if (request.body)
+	if (request.body && (request.api != KW_API_AlterUserScramCredentials || cf_at(request.body, "deletions[0]")))
 		cf_request_access(request.api, request.body, check_deleted, &deletion);
 	if (!request.body || deletion.is_foreign)
 		kt_fail(err, KT_EUSAGE,
-			"the request may delete something that the replay has not created; without --cluster-wide, "
-			"topics and groups get temporary names and can be deleted");
+			"the request may delete something that the replay has not created, and the target is not "
+			"a fakebroker");
 	json_decref(request.body);
 	return err->code;
 }

@@ -105,7 +105,7 @@ expect 0 'on a topic that allows it' guarded "$data/future-on-3.9.pcap" \
 expect 0 'a timestamp in seconds' inspect "$data/seconds.pcap" --to-incident "$dir/seconds.json"
 expect 0 'is an incident that passes' replay "$dir/seconds.json"
 expect 2 'a removed version is none' inspect "$data/produce-v1.pcap" --to-incident "$dir/old.json"
-says 'the data is valid'
+says 'no invalid batch or frame explains'
 expect 4 'a capture that begins with an ApiVersions response' inspect --quiet "$data/from-a-response.pcap"
 rules '{"match": {"api": "TxnOffsetCommit"}, "action": {"ackWithoutApply": true}}'
 expect 1 'lost offsets of a transaction' guarded "$data/read-process-write.pcap" --timeout-ms 2000
@@ -226,6 +226,12 @@ for input in delete.pcap records topic group; do
 	expect '0 1' "$input with temporary names" replay "$dir/$input"
 	expect 4 "$input with the recorded names" replay --cluster-wide "$dir/$input"
 	says 'not sent: the request may delete something that the replay has not created'
+done
+# AlterUserScramCredentials v0 that deletes user u, UnregisterBroker v0 of node 3
+for request in '0033 0000 00000001 0002 6d65 00 02 02 75 01 00 01 00' '0040 0000 00000001 0002 6d65 00 00000003 00'; do
+	echo "$request" >"$dir/removal"
+	expect 4 'the removal of a user or broker' replay --cluster-wide "$dir/removal"
+	says 'not sent: the request may delete'
 done
 equal 'the topic that existed keeps its record' "$(offsets)" '0 '
 bootstrap=$disposable
