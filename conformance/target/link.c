@@ -57,7 +57,9 @@ static int renew_session(struct cf_link *link, struct kt_err *err)
 {
 	if (link->due.n > 0 || link->due.rest.n > 0 || !kc_reauth_due(link->conn))
 		return 0;
-	return kc_log_in(link->conn, kc_now_ms() + link->timeout, err);
+	if (kc_log_in(link->conn, kc_now_ms() + link->timeout, err) == KT_ETIMEOUT)
+		cf_trail_note_wait(link, err->code);
+	return err->code;
 }
 
 int cf_link_open(struct cf_link *link, struct kt_err *err)
@@ -326,8 +328,7 @@ int cf_link_receive_frame(struct cf_link *link, json_t *evidence, struct kw_slic
 		return kt_fail(err, KT_ECORRUPT, "correlation id %d, but no request is waiting for a response",
 			       (int)got);
 	if (got != sent)
-		return kt_fail(err, KT_ECORRUPT, "correlation id %d instead of "
-			       "%d", (int)got, (int)sent);
+		return kt_fail(err, KT_ECORRUPT, "correlation id %d instead of %d", (int)got, (int)sent);
 	return 0;
 }
 

@@ -3,8 +3,8 @@
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
-only_cases sanity produce/pipelined.json offsets/member.concurrent-commits.json frames/body.empty.json \
-	records/{acks-zero.crc,partition.unknown-topic}.json
+only_cases sanity produce/{pipelined,concurrent}.json offsets/member.concurrent-commits.json \
+	frames/body.empty.json records/{acks-zero.crc,partition.unknown-topic}.json
 printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=PLAIN sasl.username=admin sasl.password=secret \
 	>"$dir/admin"
 run() { "$build/conformance" run -b "$bootstrap" --command-config "$dir/admin" --out "$dir/out" "$@"; }
@@ -34,6 +34,12 @@ rules "${short_session[0]}" '{"match": {"api": "SaslAuthenticate"},
 	"action": {"set": {"errorCode": 0, "sessionLifetimeMs": 40}, "delayResponse": 40}}'
 expect 4 'a session starts before its slow login response arrives' run --only frames.body.empty --skip 'sanity.*'
 says '^inconclusive +frames.body.empty.*SASL session expired'
+echo '{"timeoutMs": 2000}' >"$dir/quick.json"
+rules '{"match": {"api": "SaslHandshake", "nth": 200}, "action": {"set": {"errorCode": 0}, "delayResponse": 600000}}' \
+	"${short_session[0]}" '{"match": {"api": "SaslAuthenticate"},
+	"action": {"set": {"errorCode": 0, "sessionLifetimeMs": 1}, "delayResponse": 1}}'
+expect 0 'a renewal that times out' run --only produce.concurrent --skip 'sanity.*' --profile "$dir/quick.json"
+says '1 case passed only when repeated'
 # rejecting_handshake N
 rejecting_handshake() {
 	rules '{"match": {"api": "SaslHandshake", "nth": '"$1"'}, "action": {"error": "ILLEGAL_SASL_STATE"}}' \
