@@ -41,11 +41,22 @@ static bool has_new_harm(json_t *before, json_t *row)
 	return was && was != is && (cf_kind_is_wrong_data(is) || is == CF_KIND_INVALID_CONFIG);
 }
 
+static bool was_killed(json_t *row)
+{
+	json_t *step;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "steps"), i, step)
+		if (strcmp(cf_text(step, "verb"), "bounce") == 0)
+			return fnmatch("*@kill", cf_text(row, "id"), 0) == 0;
+	return false;
+}
+
 /* A case that fails earlier than before no longer gets through steps that passed. But if it kills the broker several
  * times, timing decides at which of them the same bug shows. */
 static bool fails_earlier(json_t *before, json_t *row)
 {
-	bool is_up_to_timing = fnmatch("*@kill", cf_text(row, "id"), 0) == 0 && cf_row_kind(before) == cf_row_kind(row);
+	bool is_up_to_timing = was_killed(row) && cf_row_kind(before) == cf_row_kind(row);
 
 	return !is_up_to_timing && steps_run(row) < cf_integer(before, "steps", 0);
 }

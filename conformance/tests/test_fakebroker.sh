@@ -201,10 +201,10 @@ stop "$pid"
 start --port 0 || exit 1
 at=$bootstrap
 expect 4 'a fakebroker without the scenario' run --only 'mvconfig.alter.*'
-says '^To enable .* fakebroker with the bundled scenario demo.json \(for mv-config, mv-topic-config, mv-synonym\)$'
+says '^To test more, start the fakebroker with the bundled scenario demo.json$'
+check 'the scenario opens as printed' test -f "$(sed -n 's/^That scenario is //p' "$dir/log")"
 expect 0 'its probe' "$build/conformance" probe --bootstrap-server "$at"
-hint='^To enable .*demo.json \(for mv-config, mv-topic-config, mv-synonym\), --nodes 3 \(for brokers\), '
-says "$hint"'--set observer.*=FILE \(for observations\)$'
+says '^To test more, .*demo.json, --nodes 3, --set observer.*=FILE$'
 curl -sX POST "$control/v1/clock" -d '{"advance": -86400000}' >/dev/null
 expect 1 'a clock that is a day behind' run --only 'records.codec.*' --skip 'sanity.*'
 says '^[0-9]+ cases failed with INVALID_TIMESTAMP: check that the clocks of this machine and the broker are in sync$'
