@@ -206,12 +206,11 @@ static void judge(struct cf_route *a, json_t *state, const char *command)
 		a->run->tolerated = "validateOnly accepts the illegal value, but does not apply it";
 	a->out->kind = CF_KIND_INVALID_CONFIG;
 	json_decref(a->out->subject);
-	a->out->subject = json_pack("{s:s, s:s?, s:s, s:o*}", "route",
-				    a->err->code    ? "open"
-				    : was_validated ? "lenient"
-						    : "closed",
-				    "value", value, "error", kw_error_name(a->error), "command",
-				    a->err->code ? cf_clean_json(command) : NULL);
+	a->out->subject =
+		json_pack("{s:s, s:s?, s:s, s:o*}", "route", a->err->code ? "open" : "closed", "value", value, "error",
+			  kw_error_name(a->error), "command", a->err->code ? cf_clean_json(command) : NULL);
+	if (was_validated && !a->err->code)
+		json_object_set_new(a->out->subject, "lenient", json_true());
 }
 
 static void try_route(struct cf_route *a, cf_route_fn *request)
@@ -270,7 +269,7 @@ static void try_forms(struct cf_route a, cf_route_fn *request)
 }
 
 /* Whether the route tries the derived value that it holds. A default that is really applied could delete records,
- * unless it is unlimited. */
+ * unless it is unlimited, so the others are only validated. */
 static bool is_tried(const struct cf_route *a, enum cf_derived_value which)
 {
 	bool is_bound = which == CF_BELOW_MIN || which == CF_ABOVE_MAX;
@@ -295,6 +294,22 @@ static void try_values(struct cf_route a, cf_route_fn *request)
 	for (enum cf_derived_value which = 0; which < CF_DERIVED_VALUES && !a.err->code; which++)
 		if (cf_rule_derive(a.rule, which, value, sizeof value) && is_tried(&a, which))
 			try_route(&a, request);
+}
+
+/* Whether validateOnly, tried on the step's own topic, applies nothing and shows which values are accepted. */
+static bool can_validate(struct cf_route probe)
+{
+	struct cf_outcome out = {0};
+	struct kt_err err = {0};
+
+	probe.out = &out;
+	probe.err = &err;
+	probe.target_overrides = overrides(probe);
+	probe.validate_only = true;
+	if (!probe.target_overrides && !err.code)
+		check_validate_only(probe);
+	cf_outcome_fini(&out);
+	return !probe.target_overrides && !err.code;
 }
 
 static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -325,11 +340,17 @@ static int run_route(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	for (size_t i = 0; i < sizeof requests / sizeof *requests && !err->code; i++) {
 		if (strcmp(cf_text(args, "by"), requests[i].word) != 0)
 			continue;
+		struct cf_route on_topic = a;
+
 		try_route(&a, requests[i].request);
 		if (cf_flag(args, "vary") && !err->code)
 			try_forms(a, requests[i].request);
 		if (a.value == rule->illegal)
 			try_values(a, requests[i].request);
+		if (a.type == CF_CONFIG_BROKER && !a.validate_only && a.error && !err->code && can_validate(on_topic)) {
+			a.validate_only = true;
+			try_values(a, requests[i].request);
+		}
 	}
 	out->fate = CF_NO_CONNECTION;
 	return err->code;

@@ -61,9 +61,9 @@ static void add_route(json_t *policy, json_t *row)
 	    fnmatch("*.legal", id, 0) == 0)
 		return;
 	json_array_append_new(json_object_get(policy, "routes"),
-			      json_pack("{s:s, s:s, s:O*}", "case", id, "state",
+			      json_pack("{s:s, s:s, s:O*, s:O*}", "case", id, "state",
 					is_tested ? cf_text(got, "route") : "untested", "command",
-					json_object_get(got, "command")));
+					json_object_get(got, "command"), "lenient", json_object_get(got, "lenient")));
 }
 
 static void add_unbroken(json_t *policy, json_t *rows, const struct cf_rule *rule)

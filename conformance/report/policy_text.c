@@ -46,7 +46,8 @@ static void put_route(FILE *out, const struct style *style, json_t *route)
 {
 	char state[16];
 
-	snprintf(state, sizeof state, "%-*s", style->state_width, cf_text(route, "state"));
+	snprintf(state, sizeof state, "%-*s", style->state_width,
+		 cf_flag(route, "lenient") ? "lenient" : cf_text(route, "state"));
 	put(out, style, style->cell, state);
 	put(out, style, style->cell, cf_text(route, "case"));
 	if (json_object_get(route, "command"))

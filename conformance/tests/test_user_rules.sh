@@ -59,7 +59,8 @@ policy 1 'an unenforced config rule' configs \
 holds "$result" '[.policy.routes[] | select(.state == "open").case | split(".")[-1]] | sort ==
 	["alter", "append", "broker-default", "cluster-default", "create", "set", "set-controller"]'
 says 'kafka-configs.sh .* --alter --topic TOPIC --add-config cleanup.policy=compact'
-holds "$result" '[.policy.routes[] | select(.case | endswith("-validate")).state] == ["lenient", "lenient", "lenient"]'
+holds "$result" '[.policy.routes[] | select(.case | endswith("-validate")).lenient] == [true, true, true]'
+says 'lenient +policy.configs.cleanup.policy.set-validate$'
 check 'the page has the route' grep -q '<td>open</td>.*--add-config cleanup.policy=compact' "$dir/out/report.html"
 expect 0 'a dry run' "$build/conformance" run -b "$bootstrap" --policy "$dir/policy.json" --dry-run --cluster-wide
 says 'cluster-default: IncrementalAlterConfigs'

@@ -106,7 +106,10 @@ says 'compression.type is lz4 afterwards'
 says 'validateOnly accepts compression.type=lz4'
 says 'ratio is 0.601 afterwards'
 says 'validateOnly accepts log.cleaner.min.cleanable.ratio=0.601'
-policy 0 'they are not applied as a default' "\"configs\": [$ratio]" --only '*.cluster-default' --cluster-wide
+policy 1 '--cluster-wide only validates them' "\"configs\": [$ratio]" --only '*.cluster-default' --cluster-wide
+says 'validateOnly accepts log.cleaner.min.cleanable.ratio=0.601'
+rules "$(deny IncrementalAlterConfigs '"fields": {"resources.resourceType": 2}')" "$(deny_value '0.0*')"
+policy 0 'and only if validateOnly is confirmed' "\"configs\": [$ratio]" --only '*.cluster-default' --cluster-wide
 policy 1 'partitions can only grow past the upper bound' \
 	'"configs": [{"name": "partitions", "legal": 2, "illegal": 1, "holds": {"between": [2, 3]}}]' \
 	--only '*.create-partitions'
