@@ -163,7 +163,7 @@ static int exit_code_of(const struct kt_err *err, const char *program)
 
 char **cf_take_command(int *argc, char **argv)
 {
-	for (int i = 1; i < *argc; i++) {
+	for (int i = 1; i < *argc - 1; i++) {
 		if (strcmp(argv[i], "--") == 0) {
 			*argc = i;
 			return argv + i + 1;
@@ -183,10 +183,6 @@ int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const 
 					 .stop = &cf_interrupted};
 	if (!launcher->bootstrap)
 		return KT_EXIT_USAGE;
-	if (!command[0]) {
-		fprintf(stderr, "%s: `--` must be followed by the command that starts the broker\n", program);
-		return KT_EXIT_USAGE;
-	}
 	/* A broker that those commands start would outlive the run. */
 	if (profile->restart)
 		fprintf(stderr, "%s: warning: the profile's restart commands are not used, because the run starts the "

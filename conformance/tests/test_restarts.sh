@@ -75,8 +75,7 @@ says '^  no such directory$'
 says 'sh exited with code 7 before .* responded'
 expect 3 'a command that does not exist' run -- "$dir/missing"
 says 'No such file or directory'
-expect 2 'no command' run --
-says 'must be followed by the command'
+expect 0 'an empty command only ends the options' "$build/conformance" run -b "$bootstrap" --only 'sanity.*' --
 expect 2 'an address that is open already' "$build/conformance" run -b "$bootstrap" -- touch "$dir/started"
 check 'the command is not run then' test ! -e "$dir/started"
 
@@ -112,8 +111,10 @@ ignore_growth() {
 	check 'CreatePartitions has no effect' curl -sf -XPUT "$control/v1/rules/ignore" \
 		-d "{\"match\": {\"api\": \"CreatePartitions\"$1}, \"action\": $action}"
 }
-grow() { "$build/conformance" run -b "$bootstrap" --profile "$dir/hasty.json" --only durability.topics.grown@stop; }
-echo '{"timeoutMs": 100}' >"$dir/hasty.json"
+grow() {
+	"$build/conformance" run -b "$bootstrap" --profile "$dir/quick.json" --only durability.topics.grown@stop \
+		--skip 'sanity.*'
+}
 ignore_growth ', "times": 1'
 expect 0 'the case is repeated' grow
 says 'passed only when repeated'

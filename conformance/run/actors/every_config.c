@@ -135,6 +135,34 @@ static json_t *describe(struct sweep *sweep, bool only_set)
 	return values;
 }
 
+/* Returns a new object whose keys are the items of a list. */
+static json_t *items_of(const char *list)
+{
+	static const char separators[] = ", ";
+	json_t *items = json_object();
+
+	while (*(list += strspn(list, separators))) {
+		size_t length = strcspn(list, separators);
+
+		json_object_setn_new(items, list, length, json_true());
+		list += length;
+	}
+	return items;
+}
+
+/* A broker may return a list in another order or with other spaces. */
+static bool is_same_value(json_t *expected, json_t *got)
+{
+	if (!json_is_string(expected) || !json_is_string(got))
+		return json_equal(expected, got);
+	json_t *expected_items = items_of(json_string_value(expected)), *items = items_of(json_string_value(got));
+	bool is_same = json_equal(expected_items, items);
+
+	json_decref(expected_items);
+	json_decref(items);
+	return is_same;
+}
+
 /* Notes the configs that do not have the expected value, and returns whether there are any. */
 static bool find_differences(struct sweep *sweep, json_t *expected, bool only_set)
 {
@@ -143,7 +171,7 @@ static bool find_differences(struct sweep *sweep, json_t *expected, bool only_se
 
 	json_array_clear(sweep->wrong);
 	json_object_foreach (expected, name, value)
-		if (!json_equal(value, json_object_get(described, name)))
+		if (!is_same_value(value, json_object_get(described, name)))
 			note_wrong(sweep, name, json_object_get(described, name), 0);
 	json_decref(described);
 	return cf_call_ok(&sweep->call) && json_array_size(sweep->wrong) > 0;
@@ -222,14 +250,13 @@ static void try_legal(struct sweep *sweep, json_t *configs)
 	json_decref(legal);
 }
 
-/* Each round sets the next variant of every config that has one. A broker may return a list in another spelling, so
- * lists are not read back. */
+/* Each round sets the next variant of every config that has one. */
 static void try_variants(struct sweep *sweep, json_t *configs)
 {
 	bool has_more = true;
 
 	for (size_t round = 0; has_more && cf_call_ok(&sweep->call); round++) {
-		json_t *offered = json_object(), *expected = json_object(), *values;
+		json_t *offered = json_object(), *values;
 		const char *name;
 
 		has_more = false;
@@ -240,14 +267,11 @@ static void try_variants(struct sweep *sweep, json_t *configs)
 			if (!value)
 				continue;
 			json_object_set(offered, name, value);
-			if (!strchr(json_string_value(value), ','))
-				json_object_set(expected, name, value);
 			has_more |= round + 1 < json_array_size(variants);
 		}
 		set_legal(sweep, offered);
-		await_values(sweep, expected, false, "other values were accepted");
+		await_values(sweep, offered, false, "other values were accepted");
 		json_decref(offered);
-		json_decref(expected);
 	}
 }
 
