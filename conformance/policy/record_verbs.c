@@ -1,4 +1,5 @@
 /* useTopic, enable, samples and offer: they choose the partitions and the samples for offer.c. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
@@ -148,27 +149,39 @@ static int enable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	return err->code;
 }
 
+/* Samples of invalidWith have the same value, or none, and differ in their key or headers. */
+static uint32_t checksum(const struct cf_sample *sample)
+{
+	uint32_t crc = sample->value.n > 0 ? kw_crc32c(0, sample->value.p, (size_t)sample->value.n) : 0;
+	char *with = json_dumps(sample->with, JSON_COMPACT | JSON_SORT_KEYS);
+
+	if (with)
+		crc = kw_crc32c(crc, with, strlen(with));
+	free(with);
+	return crc;
+}
+
 /* Notes a wrong verdict as a baseline knows it: by the change that derived the sample, or else by its checksum, so that
  * moving a sample changes nothing. */
 static void note_kind(json_t *kinds, const struct cf_sample *sample, bool is_stored)
 {
-	json_t *kind = sample->change ? cf_clean_json(sample->change)
-				      : json_sprintf("%08x", kw_crc32c(0, sample->value.p, (size_t)sample->value.n));
+	json_t *kind = sample->change ? cf_clean_json(sample->change) : json_sprintf("%08x", checksum(sample));
 
 	if (is_stored)
 		cf_append_unique(kinds, json_sprintf("%s (stored)", json_string_value(kind)));
 	cf_append_unique(kinds, kind);
 }
 
-/* Returns as cf_offer_run(), except that a stored sample is no violation if it is tolerated. */
+/* Returns as cf_offer_run(), except that a tolerated sample may be acknowledged and stored. */
 static int offer_alone(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	size_t stored = json_array_size(json_object_get(out->subject, "stored"));
 	enum cf_obstacle obstacle = out->obstacle;
 	enum cf_kind kind = out->kind;
+	int accepted = offer->accepted;
 
 	if (cf_offer_run(offer, args, out, err) != KT_ECORRUPT || !offer->invalid->is_tolerated ||
-	    json_array_size(json_object_get(out->subject, "stored")) == stored)
+	    offer->accepted == accepted || json_array_size(json_object_get(out->subject, "stored")) == stored)
 		return err->code;
 	out->kind = kind;
 	out->obstacle = obstacle;

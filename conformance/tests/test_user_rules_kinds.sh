@@ -151,10 +151,21 @@ policy 0 'a rule on the key' '"records": [{'"$keyed"', "topicConfig": {"cleanup.
 tombstone=$keyed', "invalidWith": [{"key": "other"}]'
 policy 0 'a tombstone gets around a rule' '"records": [{'"$tombstone"'}]' --only '*.invalid-tombstone'
 says '^pass-lenient .*a tombstone is stored although its key'
+for action in '"ackWithoutApply": true' '"errorAfterApply": "INVALID_RECORD"'; do
+	rules '{"match": {"api": "Produce", "record": {"key": "other"}}, "action": {'"$action"'}}'
+	policy 1 'its response contradicts the log' '"records": [{'"$tombstone"'}]' --only '*.invalid-tombstone'
+done
+two_keys='"records": [{'$keyed', "invalidWith": [{"key": "other"}, {"key": "third"}]}]'
+rules '{"match": {"api": "Produce", "record": {"key": "other"}}, "action": {"error": "INVALID_RECORD"}}'
+policy 1 'one of two invalid keys is accepted' "$two_keys" --only '*.invalid'
+cp "$result" "$dir/one-key.json"
+policy 0 'a baseline excuses that key' "$two_keys" --only '*.invalid' --baseline "$dir/one-key.json"
+rules
+policy 1 'but not the other one' "$two_keys" --only '*.invalid' --baseline "$dir/one-key.json"
 policy 2 'a named topic gets no tombstone' '"records": [{'"$tombstone"', "topic": "'$lookalike'"}]' \
 	--only '*.invalid-tombstone'
 rules "$(deny CreateTopics '"topicPattern": "*-other"')"
-policy '0 4' 'a topic without topicConfig is denied' "\"records\": [{$json}]" --only '*.topics'
+policy 4 'a topic without topicConfig is denied' "\"records\": [{$json}]" --only '*.topics'
 says 'gets no topicConfig.*--topic-config'
 rules
 
