@@ -336,7 +336,7 @@ static enum cf_progress find_open(struct cf_replay_call *call, json_t *open)
 			json_object_set_nocheck(open, key, result);
 		overall = progress > overall ? progress : overall;
 	}
-	return overall;
+	return overall == CF_CALL_DIFFERS ? CF_CALL_DONE : overall;
 }
 
 /* What the target still returns is its result, unless a quota is the cause. Returns whether that is to be compared. */
@@ -381,8 +381,9 @@ bool cf_replay_call_run(struct cf_replay_call *call)
 	json_decref(body);
 	if (!ok || !call->is_recorded)
 		return ok;
-	if (call->may_be_duplicate && !cf_api_is_read_only(call->api))
-		cf_step_doubt(call->step, NULL, "the request had to be sent again, and may have taken effect twice");
+	/* produce.c decides this for each batch. */
+	if (call->may_be_duplicate && call->api != KW_API_Produce && !cf_api_is_read_only(call->api))
+		cf_step_doubt(call->step, NULL, CF_SENT_TWICE);
 	call->step->got = json_incref(call->results);
 	return true;
 }

@@ -8,10 +8,14 @@
 /* The connection for set-up requests. Those of a capture count from 1. */
 enum { CF_SETUP_CONNECTION = 0 };
 
+#define CF_SENT_TWICE "the request had to be sent again, and may have taken effect twice"
+
+/* Among the results of a response, the later value decides. */
 enum cf_progress {
 	CF_CALL_DONE,
 	CF_CALL_WAITS,	  /* the target may be behind: ask again after a pause */
 	CF_CALL_ADVANCES, /* ask for more at once */
+	CF_CALL_DIFFERS,  /* do not ask again, even for other results, because that could replace this one */
 };
 
 struct cf_replay_call {

@@ -4,7 +4,7 @@
 
 #define OFFSET "committedOffset"
 
-enum { NO_OFFSET = -1 };
+enum { NO_OFFSET = -1, FIRST_VERSION_WITH_REQUIRE_STABLE = 7 };
 
 /* Of one group and partition. */
 struct commit {
@@ -75,14 +75,22 @@ static bool follows_from_replay(struct cf_replay *replay, const struct commit *c
 	return offset == NO_OFFSET && cf_sandbox_owns(replay->sandbox, topic);
 }
 
-/* The offsets of a transaction appear some time after its end. */
-static enum cf_progress await_offset(struct cf_replay_call *call, const char *key, json_t *result)
+/* The offsets of a transaction appear some time after its end, and only a request for stable offsets waits for that. */
+static bool may_be_stale(const struct cf_replay_call *call, const struct commit *commit)
+{
+	int version = cf_replay_call_version(call->replay, call->api, call->version);
+
+	return commit->transactional_id &&
+	       (version < FIRST_VERSION_WITH_REQUIRE_STABLE || !cf_flag(call->body, "requireStable"));
+}
+
+static enum cf_progress compare_offset(struct cf_replay_call *call, const char *key, json_t *result)
 {
 	json_t *wanted = cf_at(json_object_get(call->step->wanted.results, key), "values." OFFSET);
 	json_t *got = cf_at(result, "at." OFFSET);
 
 	cf_result_set_value(result, OFFSET, json_incref(got));
-	return !wanted || cf_result_code(result) || json_equal(wanted, got) ? CF_CALL_DONE : CF_CALL_WAITS;
+	return !wanted || cf_result_code(result) || json_equal(wanted, got) ? CF_CALL_DONE : CF_CALL_DIFFERS;
 }
 
 void cf_commits_expect(struct cf_replay_call *call, const char *group)
@@ -96,13 +104,18 @@ void cf_commits_expect(struct cf_replay_call *call, const char *group)
 
 		if (!offset || cf_result_code(wanted) || !cf_replay_open_topic(call->replay, call->step, topic))
 			continue;
-		if (follows_from_replay(call->replay, commit_of(call->replay, group, topic, at), topic,
-					json_integer_value(offset)))
+		const struct commit *commit = commit_of(call->replay, group, topic, at);
+
+		if (may_be_stale(call, commit))
+			cf_step_conclude(
+				call->step, CF_STEP_PARTIAL,
+				"a transaction's offset is not compared, because the request allows a stale one");
+		else if (follows_from_replay(call->replay, commit, topic, json_integer_value(offset)))
 			cf_result_set_value(wanted, OFFSET, json_incref(offset));
 		else
 			cf_step_conclude(
 				call->step, CF_STEP_PARTIAL,
 				"a committed offset is not compared, because the capture does not show its commit");
 	}
-	call->progress = await_offset;
+	call->progress = compare_offset;
 }

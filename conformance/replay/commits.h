@@ -8,7 +8,7 @@
 /* After the target has responded to OffsetCommit or TxnOffsetCommit. */
 void cf_commits_note(struct cf_replay *replay, const struct cf_replay_step *step, const char *group);
 void cf_commits_end_transaction(struct cf_replay *replay, const char *transactional_id, bool is_committed);
-/* Makes an OffsetFetch call compare, and wait for, the recorded offsets that follow from the replayed requests. */
+/* Makes an OffsetFetch call compare the recorded offsets that follow from the replayed requests. */
 void cf_commits_expect(struct cf_replay_call *call, const char *group);
 
 #endif

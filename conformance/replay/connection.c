@@ -6,13 +6,13 @@
 #include "lib/client/retry.h"
 
 enum {
-	LATER = 6,	  /* after one timeout, a response gets this part of the time */
+	LATER = 6,	  /* after a confirmed timeout, a response gets this part of the time */
 	TIMEOUTS_MAX = 3, /* of a target that has never responded */
 };
 
 int cf_replay_timeout_ms(const struct cf_replay *replay)
 {
-	return replay->options->timeout_ms / (replay->timeouts ? LATER : 1);
+	return replay->options->timeout_ms / (replay->has_stalled ? LATER : 1);
 }
 
 /* ---- sending ---- */
@@ -161,6 +161,7 @@ bool cf_connection_receive(struct cf_replay *replay, struct cf_replay_step *step
 	if (!why.code || (frame->p && excuses_correlation(step, *frame)))
 		return true;
 	judge_loss(step, &why);
+	replay->has_stalled |= why.code == KT_ETIMEOUT && !cf_step_goes_on(step);
 	cf_link_close(&connection->link);
 	return false;
 }

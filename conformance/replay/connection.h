@@ -10,7 +10,7 @@ struct cf_replay_connection {
 	struct cf_link link;
 };
 
-/* How long a response is awaited. That is shorter once one has timed out. */
+/* How long a response is awaited. That is shorter once a timeout has been confirmed. */
 int cf_replay_timeout_ms(const struct cf_replay *replay);
 
 /* The step is not checked if the sandbox has blocked its request. Any other error stops the replay. */

@@ -151,7 +151,9 @@ static bool set_up_group(struct cf_replay *replay, struct cf_replay_step *step, 
 	if (group->is_in_use)
 		cf_step_conclude(step, CF_STEP_NOT_CHECKED, "not sent: group %s has members on the target",
 				 group->name);
-	return !group->is_in_use &&
+	if (group->is_stuck)
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED, CF_GROUP_IS_STUCK, group->name);
+	return !group->is_in_use && !group->is_stuck &&
 	       (was_set_up || group->uses_heartbeat_api || cf_rebalance_set_up(replay, step, group));
 }
 
@@ -289,6 +291,7 @@ static void replay_join(struct cf_replay *replay, struct cf_replay_step *step, s
 		json_object_set_new(call.body, "memberId", json_string(""));
 		if (cf_replay_call_run(&call) && *member->recorded_id)
 			member->id = cf_table_text(&replay->members, cf_text(call.response, "memberId"));
+		group->has_lost_id |= call.may_be_duplicate;
 	} else {
 		cf_step_conclude(step, CF_STEP_NOT_CHECKED,
 				 "not sent: JoinGroup got %s, which depends on other members", kw_error_name(code));

@@ -33,11 +33,15 @@ struct cf_replay_group {
 	bool uses_heartbeat_api; /* and not the classic protocol */
 	bool is_set_up;
 	bool is_in_use;	    /* by others, on the target */
+	bool has_lost_id;   /* a lost response may have had the id of a new member */
+	bool is_stuck;	    /* because the target waits for that member */
 	json_t *first_join; /* of the capture; NULL if it has none */
 	int recorded_generation;
 	struct cf_replay_member *leader; /* on the target, until it has sent the assignments */
 	bool may_rebalance, must_rebalance;
 };
+
+#define CF_GROUP_IS_STUCK "group %s waits for a member whose JoinGroup response was lost"
 
 /* Of the members that a static member's restarts have made, only one is in the group at a time. */
 static inline bool cf_member_is_current(const struct cf_replay_member *member)

@@ -239,6 +239,15 @@ static int64_t expected_offset(const struct cf_replay *replay, const struct cf_r
 	return partition->end;
 }
 
+/* Sending a batch twice explains only another offset, and only if the batch has no sequence. */
+static void doubt_second_copy(struct cf_replay_step *step, const struct write *write)
+{
+	int code = cf_result_code(cf_result_of(step->got, write->set->topic, write->set->partition));
+
+	if (!write->code && !code && !write->sequence)
+		cf_step_doubt(step, write->wanted, CF_SENT_TWICE);
+}
+
 static void note_result(struct cf_replay *replay, struct cf_replay_step *step, const struct write *write)
 {
 	const struct cf_record_set *set = write->set;
@@ -285,7 +294,10 @@ void cf_replay_produce(struct cf_replay *replay, struct cf_replay_step *step)
 	}
 	replay->report.has_compared_data |= cf_replay_call_run(&call) && step->wanted.body;
 	replay->report.has_blind_writes |= cf_integer(call.body, "acks", -1) == 0;
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
+		if (call.may_be_duplicate)
+			doubt_second_copy(step, &writes[i]);
 		note_result(replay, step, &writes[i]);
+	}
 	cf_replay_call_fini(&call);
 }

@@ -79,6 +79,7 @@ static bool receive_join(struct cf_replay *replay, struct cf_replay_step *step, 
 	bool ok = cf_replay_call_receive(&call, member->waiting);
 	int code = cf_error_code(call.response);
 
+	group->has_lost_id |= !ok && !*member->id;
 	member->waiting = NULL;
 	json_decref(member->joined);
 	member->joined = json_incref(call.results);
@@ -168,16 +169,21 @@ bool cf_rebalance_finish(struct cf_replay *replay, struct cf_replay_step *step, 
 			 int recorded_generation)
 {
 	int64_t deadline = kc_now_ms() + cf_replay_timeout_ms(replay);
-	bool ok = true;
+	bool ok = true, waits;
 
 	if (recorded_generation != group->recorded_generation || group->must_rebalance)
 		ok = settle_others(replay, step, group, recorded_generation);
-	while (poll_members(replay, step, group, &ok) && ok) {
-		if (kc_now_ms() < deadline)
-			continue;
+	do
+		waits = poll_members(replay, step, group, &ok);
+	while (ok && waits && kc_now_ms() < deadline);
+	if (ok && group->has_lost_id && (waits || !group->leader)) {
+		cf_step_conclude(step, CF_STEP_NOT_CHECKED, CF_GROUP_IS_STUCK, group->name);
+		group->is_stuck = true;
+		ok = false;
+	} else if (ok && waits) {
 		cf_step_conclude(step, CF_STEP_DIFFERENT, "JoinGroup: the rebalance of group %s did not complete",
 				 group->name);
-		replay->timeouts++;
+		replay->has_stalled = true;
 		ok = false;
 	}
 	for (struct cf_replay_member *it = group->members; it; it = it->next)

@@ -79,6 +79,7 @@ struct cf_replay {
 	struct cf_replay_connection *connections;
 	struct cf_link bootstrap; /* not open */
 	uint64_t answered, unanswered, timeouts;
+	bool has_stalled;	    /* a timeout has decided a step */
 	bool has_waited_in_vain[2]; /* for a set-up request, and for a recorded one */
 	char first_failure[CF_REASON_SIZE];
 

@@ -56,8 +56,19 @@ says 'expected NONE, got NOT_LEADER_OR_FOLLOWER'
 rules '{"match": {"api": "Produce", "times": 1}, "action": {"close": true}}'
 expect 0 'one closed connection' guarded "$keyless"
 says '^SAME: .*; 1 repeated after a lost response'
-rules '{"match": {"api": "Produce", "times": 1}, "action": {"close": true}}'
-expect 1 'does not hide a difference' guarded "$keyless" --topic-config cleanup.policy=delete
+for nth in 1 2; do
+	rules '{"match": {"api": "Produce", "nth": '$nth'}, "action": {"close": true}}'
+	expect 1 'does not hide a difference' guarded "$keyless" --topic-config cleanup.policy=delete
+done
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"blackHoleResponse": true}}' \
+	'{"match": {"api": "Produce", "times": 1}, "action": {"delayResponse": 600}}'
+expect 0 'the attempt after a timeout gets the whole time' guarded "$keyless" --timeout-ms 3000
+rebalance=$data/one-kafka-python-rebalance-midstream.pcap
+rules '{"match": {"api": "JoinGroup", "times": 1}, "action": {"loseResponse": true}}'
+expect 4 'a member id that is lost' guarded "$rebalance" --timeout-ms 2000
+says 'waits for a member whose JoinGroup response was lost'
+rules '{"match": {"api": "JoinGroup"}, "action": {"close": true}}'
+expect 1 'a broker that lets nobody join' guarded "$data/read-process-write.pcap"
 rules '{"match": {"api": "Produce"}, "action": {"close": true}}'
 expect 1 'a connection that is closed again' guarded "$keyless"
 says '^different: Produce v13: expected a response'
@@ -110,6 +121,17 @@ expect 4 'a capture that begins with an ApiVersions response' inspect --quiet "$
 rules '{"match": {"api": "TxnOffsetCommit"}, "action": {"ackWithoutApply": true}}'
 expect 1 'lost offsets of a transaction' guarded "$data/read-process-write.pcap" --timeout-ms 2000
 says '^different: OffsetFetch: committedOffset: expected 4, got -1'
+for nth in 1 2; do
+	rules '{"match": {"api": "OffsetFetch", "nth": '$nth'},
+		"action": {"set": {"groups.topics.partitions.committedOffset": 999}}}'
+	expect 1 'an offset that is wrong once' guarded "$data/read-process-write.pcap"
+done
+rules '{"match": {"api": "OffsetFetch", "nth": 2},
+	"action": {"set": {"groups.topics.partitions.committedOffset": -1, "groups.topics.partitions.errorCode": 88}}}'
+expect 0 'offsets of a transaction that are not stable yet' guarded "$data/read-process-write.pcap"
+start_mutant records.duplicate-unknown || exit 1
+rules '{"match": {"api": "Produce", "times": 1}, "action": {"loseResponse": true}}'
+expect 1 'an idempotent write that is stored twice' replay "$keyless"
 while read -r mutant name difference; do
 	start_mutant "$mutant" || exit 1
 	expect 1 "$name on $mutant" replay "$data/$name.pcap" --timeout-ms 2000
@@ -136,7 +158,7 @@ rotate() {
 		    at, n = end, n + 1
 	PYTHON
 }
-rotate $data/one-kafka-python-rebalance-midstream.pcap 6
+rotate $rebalance 6
 mapfile -t parts < <(printf '%s\n' "$dir"/part.* | sort -V)
 for ((i = 1; i < ${#parts[@]} - 4; i++)); do
 	expect '0 4' "a rebalance, captured from packet $((6 * i)) on" guarded "${parts[@]:i}"
