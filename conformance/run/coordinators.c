@@ -56,18 +56,20 @@ int cf_transaction_abort(struct cf_run *run, const char *id, struct kt_err *err)
 
 static void remove_members(struct cf_link *link, const char *id)
 {
-	json_t *classic = try_call(link, KW_API_DescribeGroups, json_pack("{s:[s]}", "groups", id));
 	json_t *modern = try_call(link, KW_API_ConsumerGroupDescribe, json_pack("{s:[s]}", "groupIds", id));
 	json_t *member;
 	size_t i;
 
-	json_array_foreach (cf_at(classic, "groups[0].members"), i, member)
-		json_decref(try_call(link, KW_API_LeaveGroup,
-				     json_pack("{s:s, s:s}", "groupId", id, "memberId", cf_text(member, "memberId"))));
 	json_array_foreach (cf_at(modern, "groups[0].members"), i, member)
 		json_decref(try_call(link, KW_API_ConsumerGroupHeartbeat,
 				     json_pack("{s:s, s:s, s:i}", "groupId", id, "memberId",
 					       cf_text(member, "memberId"), "memberEpoch", LEAVE_EPOCH)));
+	/* A group with both kinds of members has now become a classic one. */
+	json_t *classic = try_call(link, KW_API_DescribeGroups, json_pack("{s:[s]}", "groups", id));
+
+	json_array_foreach (cf_at(classic, "groups[0].members"), i, member)
+		json_decref(try_call(link, KW_API_LeaveGroup,
+				     json_pack("{s:s, s:s}", "groupId", id, "memberId", cf_text(member, "memberId"))));
 	json_decref(classic);
 	json_decref(modern);
 }

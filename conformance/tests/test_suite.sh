@@ -20,4 +20,5 @@ grep -vE '^(pass|disabled) ' "$dir/output" >"$dir/log"
 equal 'every case passes' $code 0
 holds "$dir/all/result.json" '.counts.pass > 1000 and
 	all(.cases[]; .verdict == "pass" or .verdict == "disabled" or (.family | test("^auth")))'
+holds "$dir/all/result.json" 'all(.cases[]; .leftBehind == null)'
 finish
