@@ -385,6 +385,7 @@ static void look_past_lag(struct cf_judgement *j, const struct cf_step *step, js
 	if (other.verdict == CF_FAIL)
 		take_other_difference(j, &other);
 	j->is_behind = other.verdict != CF_FAIL;
+	j->is_throttled = j->is_behind && cf_integer(out->body, "throttleTimeMs", 0) > 0;
 }
 
 /* Of the parts of the response that contain the subject. */

@@ -18,6 +18,7 @@ struct cf_judgement {
 	int resource_error;       /* a retriable error or a denial of the resource that differs, or 0 */
 	bool is_unrelated;        /* only other resources of the response have such an error */
 	bool is_behind;           /* a read shows a correct prefix of the expected log */
+	bool is_throttled;        /* and has a throttle time, so a quota may hold back the rest */
 	enum cf_obstacle obstacle;   /* that explains the result (obstacles.h) */
 	char excuse[500];         /* the reason if that obstacle decides; "" if it is the same */
 	bool is_limited;          /* unsupported because of a setting of the cluster */

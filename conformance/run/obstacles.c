@@ -148,10 +148,8 @@ static enum cf_obstacle find_quota(const struct scene *scene)
 {
 	const struct cf_outcome *out = scene->out;
 	enum cf_obstacle obstacle = CF_OBSTACLE_QUOTA;
-	bool holds_back_records =
-		scene->j->is_behind && cf_integer(out->body, "throttleTimeMs", 0) > 0 && api_of(out) == KW_API_Fetch;
 
-	if (scene->j->is_unrelated || !(cf_is_throttled(out->evidence) || holds_back_records))
+	if (scene->j->is_unrelated || !cf_is_throttled(out->evidence))
 		return CF_NO_OBSTACLE;
 	if (api_of(out) == KW_API_Fetch)
 		obstacle = CF_OBSTACLE_THROTTLE;

@@ -29,13 +29,15 @@ static bool awaits_metadata(const struct cf_step *step)
 }
 
 /* Followers delay the high watermark, so a read of a replicated topic may show only a prefix of the log, or an error.
- * Records count as missing only after a client's patience. */
+ * So may a read under a quota. The same log is read again, because a repeat on a new topic would hide a loss. Records
+ * count as missing only after a client's patience. */
 static int patience_ms(const struct cf_target *target, const struct cf_step *step, const struct cf_judgement *j)
 {
 	const struct cf_profile *profile = target->profile;
 	bool is_slow = target->distance_ms || (target->limits && target->limits->patient);
 	bool is_replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
-	bool may_lag = is_replicated && cf_step_reads_log(step) && (j->is_behind || j->error);
+	bool is_throttled = j->is_throttled || j->obstacle == CF_OBSTACLE_THROTTLE;
+	bool may_lag = cf_step_reads_log(step) && (is_throttled || (is_replicated && (j->is_behind || j->error)));
 
 	if ((may_lag && cf_kind_is_wrong_data(j->kind)) || (is_slow && awaits_metadata(step)))
 		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));

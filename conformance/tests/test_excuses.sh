@@ -20,6 +20,22 @@ expect 0 'a correct prefix is read again' only records.accept.create-time --repl
 holds "$result" 'all(.cases[]; .attempts == null)'
 rules "$(rule '"api": "Fetch", "times": 1' '"set": {"responses.partitions.records": ""}, "throttle": 1')"
 expect 0 'and so is one that a quota has cut short' only records.accept.create-time
+lost=$(rule '"api": "Produce", "times": 1' '"ackWithoutApply": true')
+rules "$lost" "$(rule '"api": "Fetch"' '"throttle": 1')"
+expect 1 'a throttle time does not excuse a loss' only records.accept.create-time
+rules "$lost" "$(rule '"api": "Fetch", "times": 1' '"set": {"responses": []}, "throttle": 1')"
+expect 1 'nor does an empty response under a quota' only records.accept.create-time
+rules "$(rule '"api": "Fetch", "times": 1' '"set": {"responses": []}, "throttle": 1')"
+expect 0 'which alone is no failure' only records.accept.create-time
+# shellcheck disable=SC2016 # a variable of the case
+jq -n '{produce: {topic: "$topic", batches: [{records: [{value: "v"}]}]}, expect: {error: "NONE"}} as $write |
+	{id: "records.two", title: "T", requirements: ["records.accept"], topics: {topic: {}}, steps: [$write, $write,
+	{fetch: {topic: "$topic", offset: 0, toEnd: true}, expect: {body: {records: [{}, {}]}}}]}' \
+	>"$KASSAY_DATA/cases/records/two.json"
+rules "$(rule '"api": "Fetch", "times": 1' '"set": {"responses.partitions.highWatermark": 3}')" \
+	"$(rule '"api": "Fetch", "times": 1' '"set": {"responses": []}, "throttle": 1')"
+expect 0 'not in the middle of a read either' only records.two
+says 'passed only when repeated'
 batch='responses[0].partitions[0].records[0]'
 rules "$(rule '"api": "Fetch", "times": 1' '"edits": [{"edit": "set", "at": "'"$batch"'.baseTimestamp", "value": 5},
 	{"edit": "crc", "at": "'"$batch"'", "value": "fix"}]')"

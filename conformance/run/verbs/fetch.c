@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/obstacles.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/resend.h"
 #include "lib/text/base64.h"
@@ -201,6 +202,8 @@ static json_int_t take_more(struct rest *rest, json_int_t from, struct cf_outcom
 											       : CF_OBSTACLE_CLOSE;
 	else if (cf_find_error(more->body, cf_is_retriable))
 		rest->out->obstacle = CF_OBSTACLE_RETRIABLE;
+	else if (cf_is_throttled(more->evidence))
+		rest->out->obstacle = CF_OBSTACLE_QUOTA;
 	if (!more->answered)
 		return broken_off(rest, from, "no response to Fetch");
 	if (unreadable)
