@@ -41,6 +41,7 @@ const struct cf_obstacle_info cf_obstacles[CF_NOBSTACLES] = {
 	[CF_OBSTACLE_SESSION_END] = {"session-end", INCONCLUSIVE, .repeats = REPEATS},
 	[CF_OBSTACLE_RETENTION] = {"retention", INCONCLUSIVE, .repeats = REPEATS, .explains_data = true},
 	[CF_OBSTACLE_RESEND] = {"resend", INCONCLUSIVE, .repeats = REPEATS, .explains_data = true},
+	[CF_OBSTACLE_SLOW_STOP] = {"slow-stop", INCONCLUSIVE, .repeats = 1},
 };
 
 bool cf_shows_wrong_data(const struct cf_attempt *attempt)

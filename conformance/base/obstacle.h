@@ -32,6 +32,7 @@ enum cf_obstacle {
 	CF_OBSTACLE_SESSION_END,   /* a SASL session expired */
 	CF_OBSTACLE_RETENTION,	   /* records with old timestamps were deleted */
 	CF_OBSTACLE_RESEND,	   /* a producer without idempotence retried a batch */
+	CF_OBSTACLE_SLOW_STOP,	   /* the broker had to be killed, although the case needs a clean stop */
 	CF_NOBSTACLES
 };
 

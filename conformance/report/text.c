@@ -159,8 +159,8 @@ static void print_section(FILE *out, json_t *result, const char *dir, enum cf_se
 	for (size_t i = 0; i < count && i < most; i++)
 		print_cause(out, json_array_get(causes, i), dir);
 	if (count > most)
-		fprintf(out, "       further causes: %zu (see `conformance report RESULT --format text`)\n",
-			count - most);
+		fprintf(out, "       further causes: %zu (see `conformance report %s%s --format text`)\n",
+			count - most, *dir ? dir : "RESULT", *dir ? "/result.json" : "");
 	json_decref(causes);
 	if (section != CF_VALIDATION)
 		return;

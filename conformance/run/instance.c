@@ -353,14 +353,16 @@ static struct cf_judgement run_steps(struct cf_run *run, json_t *rows, size_t *d
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
 	const char *when = run->instance->cas->when;
+	bool awaits_restart = cf_instance_bounce(run->instance);
 	struct cf_judgement whole = {.verdict = CF_PASS};
 
 	for (size_t i = 0; i < steps->n; i++) {
 		struct cf_judgement j = run_with_stand_ins(run, &steps->v[i], rows);
 
 		when = steps->v[i].when ? steps->v[i].when : when;
+		awaits_restart &= steps->v[i].verb->run != cf_verb_bounce;
 		if (when && !*j.when)
-			snprintf(j.when, sizeof j.when, "%s", when);
+			snprintf(j.when, sizeof j.when, "%s", awaits_restart ? "even before a restart" : when);
 		if (take_result(&whole, j, &steps->v[i], i))
 			*decisive = i + 1;
 		if (j.verdict <= CF_PASS_LENIENT)

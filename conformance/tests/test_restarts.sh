@@ -63,6 +63,17 @@ expect 0 'a broker that crashes while it shuts down' run --only durability.basic
 	sh -c "ulimit -c 0; trap 'wait; kill -SEGV \$\$' TERM; '$dir/broker.sh' & wait"
 says 'warning: the broker crashed with SIGSEGV while it was shutting down'
 
+# slow_once COMMAND...: the first stop lasts until the kit's SIGKILL, 25 s later.
+slow_once() {
+	run --profile "$dir/quick.json" --only durability.basic@stop -- sh -c \
+		'mkdir "$0" || exec "$@"; "$@" & trap "" TERM; exec tail -f /dev/null' "$(mktemp -u -p "$dir")" "$@"
+}
+if thorough; then
+	expect 0 'one slow stop' slow_once "$dir/broker.sh"
+	says 'passed only when repeated'
+	expect 1 'does not hide a loss' slow_once "$build/fakebroker" --port "$port" --control-port 0
+fi
+
 # ---- other commands ----
 
 expect 1 'a broker that keeps nothing' run --profile "$dir/quick.json" --only 'durability.*' -- \
@@ -121,6 +132,7 @@ says 'passed only when repeated'
 ignore_growth ''
 expect 1 'it fails if that recurs' grow
 says 'Metadata lists . partitions of the topic, expected'
+says 'even before a restart'
 curl -sf -XDELETE "$control/v1/rules/ignore" >/dev/null
 
 # ---- a profile's commands ----

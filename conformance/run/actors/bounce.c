@@ -73,12 +73,14 @@ static void restart(struct cf_call *call, bool kill, struct cf_stream *stream)
 	if (!cf_call_ok(call))
 		return;
 	cf_outcome_fini(call->out);
-	if (why.code == KT_EPEER)
+	if (why.code == KT_EPEER) {
 		cf_call_violation(call, CF_KIND_NO_RESTART, "the broker did not start again: %s", why.text);
-	else if (why.code == KT_ELIMIT && cf_instance_bounce(call->run->instance) == CF_BOUNCE_STOP)
+	} else if (why.code == KT_ELIMIT && cf_instance_bounce(call->run->instance) == CF_BOUNCE_STOP) {
+		call->obstacle = CF_OBSTACLE_SLOW_STOP;
 		kt_fail(call->err, KT_EPEER, "%s", why.text);
-	else if (why.code && why.code != KT_ELIMIT)
+	} else if (why.code && why.code != KT_ELIMIT) {
 		kt_fail(call->err, why.code, "%s", why.text);
+	}
 }
 
 /* One lost topic says little, unless the case is so plain that nothing else can have survived. */
