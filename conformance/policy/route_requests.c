@@ -213,7 +213,7 @@ void cf_route_alter(struct cf_route *a)
 		else
 			show(a, " --alter --broker%s%s", *a->resource ? " " : "-defaults", a->resource);
 		if (a->value)
-			show_setting(a, "--add-config", a->name, a->value, strpbrk(a->value, ",="));
+			show_setting(a, "--add-config", a->name, a->value, !*a->value || strpbrk(a->value, ",="));
 		else
 			show(a, " --delete-config %s", a->name);
 	}

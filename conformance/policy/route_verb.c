@@ -190,16 +190,20 @@ static int default_replicas(struct cf_route probe)
 static void judge(struct cf_route *a, json_t *state, const char *command)
 {
 	const char *value = json_string_value(json_object_get(state, "value"));
+	const char *shown = value && *value ? value : "empty";
 	bool was_validated = a->validate_only && !a->error;
 
 	if (cf_route_breaks_rule(a, state) && a->is_variation && a->form == PLAIN && strcmp(value, a->value) != 0)
 		kt_fail(a->err, KT_ECORRUPT, "the route is open for the spelling \"%s\": %s is %s afterwards", a->value,
-			a->name, value);
+			a->name, shown);
 	else if (cf_route_breaks_rule(a, state) && a->form != PLAIN)
 		kt_fail(a->err, KT_ECORRUPT, "the route is open %s: %s is %s afterwards", form_texts[a->form], a->name,
-			value);
+			shown);
 	else if (cf_route_breaks_rule(a, state))
-		kt_fail(a->err, KT_ECORRUPT, "the route is open: %s is %s afterwards", a->name, value);
+		kt_fail(a->err, KT_ECORRUPT, "the route is open: %s is %s afterwards", a->name, shown);
+	else if (cf_rule_overlooks(a->rule, was_validated ? a->value : value))
+		a->run->tolerated = "an empty cleanup.policy is accepted; it satisfies listOf, but turns retention and "
+				    "compaction off";
 	else if (was_validated && a->type == CF_CONFIG_BROKER)
 		kt_fail(a->err, KT_ECORRUPT, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
 	else if (was_validated)
@@ -209,7 +213,7 @@ static void judge(struct cf_route *a, json_t *state, const char *command)
 	a->out->subject =
 		json_pack("{s:s, s:s?, s:s, s:o*}", "route", a->err->code ? "open" : "closed", "value", value, "error",
 			  kw_error_name(a->error), "command", a->err->code ? cf_clean_json(command) : NULL);
-	if (was_validated && !a->err->code)
+	if (a->run->tolerated && !a->err->code)
 		json_object_set_new(a->out->subject, "lenient", json_true());
 }
 
@@ -244,13 +248,15 @@ static void try_route(struct cf_route *a, cf_route_fn *request)
 	fclose(a->command);
 	if (!a->error && request != cf_route_auto_create)
 		require_evidence(a, state);
-	/* Kafka's tools cannot send the other forms, and they trim values. */
-	bool has_space = a->is_variation && a->value && strchr(a->value, ' ');
+	/* Kafka's tools cannot send the other forms, and they trim values. kafka-topics.sh rejects an empty one. */
+	bool needs_api =
+		a->value && (*a->value ? a->is_variation && strchr(a->value, ' ') : request == cf_route_create);
 
-	snprintf(description, sizeof description, has_space ? "%s with %s=\"%s\"%s" : "%s with %s=%s %s",
+	snprintf(description, sizeof description,
+		 needs_api && a->form == PLAIN ? "%s with %s=\"%s\"%s" : "%s with %s=%s %s",
 		 cf_text(a->out->evidence, "api"), a->name, a->value ? a->value : "", form_texts[a->form]);
 	if (!a->err->code)
-		judge(a, state, a->form == PLAIN && !has_space ? command : description);
+		judge(a, state, a->form == PLAIN && !needs_api ? command : description);
 	json_decref(state);
 	free(command);
 }
@@ -277,7 +283,7 @@ static bool is_tried(const struct cf_route *a, enum cf_derived_value which)
 
 	if (a->type == CF_CONFIG_BROKER)
 		return which == CF_UNLIMITED || which == CF_OTHER_UNLIMITED ||
-		       (a->validate_only && (is_bound || which >= CF_FIRST_CHOICE));
+		       (a->validate_only && (is_bound || which == CF_NO_CLEANUP || which >= CF_FIRST_CHOICE));
 	if (a->rule->kind == CF_RULE_CONFIG)
 		return cf_flag(a->args, "vary");
 	return is_bound && !a->validate_only && count > 0 &&

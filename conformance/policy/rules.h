@@ -65,6 +65,9 @@ const struct cf_sample *cf_typical_sample(const struct cf_samples *samples);
 bool cf_kafka_rejects(const char *name, const char *value);
 /* Whether a config rule allows this value. */
 bool cf_rule_allows(const struct cf_rule *rule, const char *value);
+/* Whether this is an empty cleanup.policy, which turns retention and compaction off, and which the rule allows only
+ * because listOf holds for a list without entries. */
+bool cf_rule_overlooks(const struct cf_rule *rule, const char *value);
 /* More than any topic config of Kafka allows. */
 enum { CF_MAX_CHOICES = 16 };
 /* The three before the choices are spellings, which a policy sees before Kafka normalizes them. */
@@ -77,6 +80,7 @@ enum cf_derived_value {
 	CF_ZERO,
 	CF_TYPE_MAX,
 	CF_KAFKA_DEFAULT,
+	CF_NO_CLEANUP,
 	CF_MIXED_LIST,
 	CF_SPACED_LIST,
 	CF_LEADING_SPACE,
@@ -84,7 +88,7 @@ enum cf_derived_value {
 	CF_FIRST_CHOICE, /* of the values that Kafka lists for the config; the others follow */
 	CF_DERIVED_VALUES = CF_FIRST_CHOICE + CF_MAX_CHOICES
 };
-/* Writes another value that breaks the rule. False if the rule has no such value. */
+/* Writes another value that breaks the rule, or that it overlooks. False if the rule has no such value. */
 bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size);
 /* The value of a rule for partitions or replicas as a number; 0 if it is not a count that can be tested. */
 int cf_rule_count(const char *value);

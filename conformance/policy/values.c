@@ -80,6 +80,16 @@ bool cf_rule_allows(const struct cf_rule *rule, const char *value)
 	return allows;
 }
 
+static bool is_cleanup_policy(const struct cf_rule *rule)
+{
+	return strcmp(rule->def.name, "cleanup.policy") == 0;
+}
+
+bool cf_rule_overlooks(const struct cf_rule *rule, const char *value)
+{
+	return value && !*value && is_cleanup_policy(rule) && rule->def.validator.kind == FB_V_LISTOF && *rule->legal;
+}
+
 static bool beyond_bound(const struct cf_rule *rule, bool is_upper, char *text, size_t size)
 {
 	const struct fb_validator *holds = &rule->def.validator;
@@ -141,6 +151,8 @@ static bool write_value(const struct cf_rule *rule, enum cf_derived_value which,
 		fixed = kafka_choice(rule, (int)which - CF_FIRST_CHOICE);
 	if (which == CF_KAFKA_DEFAULT && !rule->legal)
 		fixed = rule->def.def;
+	if (which == CF_NO_CLEANUP && is_cleanup_policy(rule))
+		fixed = "";
 	if (which == CF_UPPER_CASE && rule->def.type == FB_BOOLEAN)
 		fixed = strcasecmp(rule->illegal, "true") == 0 ? "TRUE" : "FALSE";
 	if (fixed)
@@ -157,5 +169,6 @@ static bool write_value(const struct cf_rule *rule, enum cf_derived_value which,
 bool cf_rule_derive(const struct cf_rule *rule, enum cf_derived_value which, char *text, size_t size)
 {
 	return rule->kind != CF_RULE_NAME && write_value(rule, which, text, size) && strcmp(text, rule->illegal) != 0 &&
-	       !cf_rule_allows(rule, text) && !cf_kafka_rejects(rule->def.name, text);
+	       (!cf_rule_allows(rule, text) || cf_rule_overlooks(rule, text)) &&
+	       !cf_kafka_rejects(rule->def.name, text);
 }

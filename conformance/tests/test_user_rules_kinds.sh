@@ -97,6 +97,19 @@ policy 1 'so is another negative size' '"configs": [{'"$bytes"', "illegal": 2001
 says 'retention.bytes is -2 afterwards'
 says 'validateOnly accepts log.retention.bytes=-2'
 
+cleanup='"name": "cleanup.policy", "legal": "delete"'
+only_delete='"configs": [{'$cleanup', "illegal": "compact", "holds": {"listOf": ["delete"]}}]'
+rules "$(deny_value '*compact')"
+policy 0 'an empty cleanup.policy' "$only_delete" --only='*.'{set,subtract,cluster-default}
+holds "$result" '[.policy.routes[].lenient] == [true, true, true]'
+says '^pass-lenient .*turns retention and compaction off'
+policy 1 'it can be the illegal value' '"configs": [{'"$cleanup"', "illegal": ""}]' --only='*.'{set,create}
+says 'cleanup.policy is empty afterwards'
+says 'add-config .cleanup.policy=\[\]'
+says 'CreateTopics with cleanup.policy=""'
+rules "$(deny_value '*compact')" "$(deny_value '')"
+policy 0 'it is rejected' "$only_delete" --only '*.set' --strict
+
 rules "$(deny_value '*gzip')" "$(deny_value '0.0*')"
 ratio='{"name": "min.cleanable.dirty.ratio", "legal": "0.5", "illegal": "0.01", "holds": {"between": [0.1, 0.6]}}'
 policy 1 'the other choices and the other bound' '"configs": ['"$ratio"', {"name": "compression.type",
