@@ -269,10 +269,11 @@ double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until)
 
 /* A client's queue can take a whole short run, so the sends are on time although the broker is far behind. The last
  * acknowledgement shows that. Its delay counts only beyond the shortest response time, which is plain latency, and
- * only if it is long enough to be more than a hiccup. */
+ * only if it is long enough to be more than a hiccup. In a long phase, it must also be a share of the duration, unless
+ * a full queue has shown that the producer is at its limit. */
 bool lg_load_missed_rate(const struct lg_load *load)
 {
-	const double tolerance = 0.1;
+	const double tolerance = load->counters.held > 0 ? 0 : 0.1;
 	const int64_t least_backlog = 500 * LG_MS;
 
 	if (load->phase->rate.from + load->phase->rate.to == 0 || load->counters.acked == 0)

@@ -26,9 +26,10 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 			 "%.1f s, which the scenario's steps may have caused",
 			 (int64_t)load->counters.held, (double)lag / 1e6, (double)load->outages.total / 1e9);
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
-		snprintf(buf, size, "the requested rate was not sustained: %" PRId64 " sends were late because "
+		snprintf(buf, size, "%s%" PRId64 " sends were late because "
 			 "loadgen's queue or connection was full (p99: %.1f ms late). Either the broker is too slow, "
 			 "or the producer settings limit the rate",
+			 lg_load_missed_rate(load) ? "the requested rate was not sustained: " : "",
 			 (int64_t)load->counters.held, (double)lag / 1e6);
 	else if (lg_load_missed_rate(load) && !late)
 		snprintf(buf, size, "the requested rate was not sustained: %.0f records/s were acknowledged, and the "

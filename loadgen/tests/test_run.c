@@ -423,6 +423,14 @@ static void test_limits_are_told(void **state)
 	assert_string_equal(lg_limit_text(&load, text, sizeof text), "");
 	load.counters.held = 3;
 	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "3 sends were late because"));
+	assert_false(lg_load_missed_rate(&load));
+	assert_null(strstr(text, "not sustained"));
+	kh_record(&load.meter.total[LG_RESPONSE], 1);
+	load.counters.acked = 2000;
+	load.last_acked_due = load.started + 20000 * INT64_C(1000000);
+	load.last_acked = load.last_acked_due + 1900 * INT64_C(1000000);
+	assert_true(lg_load_missed_rate(&load));
+	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "not sustained: 3 sends"));
 	phase.rate.from = phase.rate.to = 0;
 	assert_non_null(strstr(lg_limit_text(&load, text, sizeof text), "no rate was set"));
 	lg_load_fini(&load);
