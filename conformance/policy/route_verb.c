@@ -155,7 +155,18 @@ static void require_evidence(const struct cf_route *a, json_t *state)
 			a->name);
 }
 
-/* An error other than POLICY_VIOLATION may have nothing to do with the value, so the legal value must succeed. */
+/* Whether the error closes the route by itself. With eligible leader replicas (KIP-966), Kafka lets no broker have its
+ * own min.insync.replicas, not even a legal one. */
+static bool is_conclusive(const struct cf_route *a)
+{
+	bool is_per_broker = a->type == CF_CONFIG_BROKER && *a->resource;
+
+	if (a->error == KW_ERR_INVALID_CONFIG && is_per_broker && strcmp(a->name, "min.insync.replicas") == 0)
+		return a->run->target->can[CF_CAN_ELR].present;
+	return a->error == KW_ERR_POLICY_VIOLATION;
+}
+
+/* Any other error may have nothing to do with the value, so the legal value must succeed. */
 static void require_control(struct cf_route control, cf_route_fn *request)
 {
 	struct cf_outcome out = {0};
@@ -242,7 +253,7 @@ static void try_route(struct cf_route *a, cf_route_fn *request)
 	/* The default may have had the illegal value already. */
 	if (!state && !a->err->code && !a->error && !a->validate_only)
 		state = cf_route_observe(a);
-	if (a->error && a->error != KW_ERR_POLICY_VIOLATION && request != cf_route_auto_create && !a->err->code &&
+	if (a->error && !is_conclusive(a) && request != cf_route_auto_create && !a->err->code &&
 	    !cf_route_breaks_rule(a, state))
 		require_control(*a, request);
 	fclose(a->command);

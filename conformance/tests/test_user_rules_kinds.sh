@@ -146,6 +146,9 @@ policy 1 'a value with "="' '"configs": [{"name": "record.validator.HeaderPatter
 	"illegal": "a=b"}]' --only '*.set' \
 	--topic-config=record.validator.{classes=HeaderPattern,HeaderPattern.name=h}
 says 'pattern=\[a=b\]'
+min_isr='"configs": [{"name": "min.insync.replicas", "legal": 2, "illegal": 1}]'
+policy 1 'ELR allows no minimum ISR for one broker' "$min_isr" --only '*-default'
+holds "$result" '[.policy.routes[].state] == ["open", "closed"]'
 
 # ---- records ----
 
@@ -218,4 +221,12 @@ printf '\0\0\0\0\1\0\n\4\n\2ab' >"$dir/order/1"
 policy 1 'an import from a sibling package' '"records": [{"valid": "order", "schema": "protos/shop/v1/types.proto"}]' \
 	--only '*.derived'
 says 'unknown message index. is stored'
+
+# ---- a cluster without ELR or topic deletion ----
+
+start --port 0 --release 3.9 --set delete.topic.enable=false || exit 1
+rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.resourceType": 4}},
+	"action": {"error": "INVALID_CONFIG"}}'
+policy 4 'INVALID_CONFIG for every value closes no route' "$names, $min_isr" --only '*.broker-default'
+says 'rejects the legal min.insync.replicas=2 too'
 finish
