@@ -252,7 +252,7 @@ void cf_catch_signals(void)
 void cf_setup_begin(struct cf_setup *setup, const char *program)
 {
 	struct kt_err err = {0};
-	const char *obstacle = NULL;
+	const char *obstacle = NULL, *template = setup->profile.topic_template;
 	int given_factor = setup->profile.replication_factor;
 
 	cf_catch_signals();
@@ -269,9 +269,10 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 		fprintf(stderr, "%s: warning: %s; topics are auto-created instead\n", program,
 			setup->target.create_failure);
 	if (setup->target.keeps_topics)
-		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s*) will "
-				"remain on the broker\n",
-			program, setup->profile.topicPrefix);
+		fprintf(stderr, "%s: warning: topics cannot be deleted, so the topics that this run creates (%s%s) "
+				"will remain on the broker\n",
+			program, template ? template : setup->profile.topicPrefix,
+			template ? ", where {id} begins with \"kassay\"" : "*");
 	if (!setup->items || cf_unprivileged_is_used(setup->items))
 		obstacle = cf_unprivileged_check(&setup->target);
 	if (obstacle)

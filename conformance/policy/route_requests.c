@@ -197,6 +197,12 @@ static void send_configs(struct cf_route *a, int api, json_t *configs)
 	ask(a, api, at, json_pack("{s:o, s:b}", "resources", resources, "validateOnly", a->validate_only));
 }
 
+/* The broker configs of retention, the cleanup policy, the log cleaner and unclean elections. */
+static bool can_delete_records(const char *name)
+{
+	return strstr(name, "retention") || strstr(name, "clean");
+}
+
 void cf_route_alter(struct cf_route *a)
 {
 	enum operation operation = a->operation;
@@ -206,7 +212,8 @@ void cf_route_alter(struct cf_route *a)
 		     a->value);
 	} else {
 		if (a->type == CF_CONFIG_BROKER)
-			show(a, "# WARNING, this can delete the records of all topics: ");
+			show(a, "# WARNING, this %s all topics: ",
+			     can_delete_records(a->name) ? "can delete the records of" : "changes a default of");
 		show_tool(a, "kafka-configs.sh");
 		if (a->type == CF_CONFIG_TOPIC)
 			show(a, " --alter --topic TOPIC");

@@ -7,6 +7,7 @@
 #include "conformance/report/blame.h"
 #include "conformance/report/gaps.h"
 #include "conformance/report/impact.h"
+#include "conformance/report/policy_text.h"
 #include "conformance/run/workflows.h"
 
 struct tally {
@@ -439,7 +440,7 @@ static void add_verdicts(struct headline *headline, json_t *result)
 	if (find_member(result, "lockedOut"))
 		add(headline, "%s cannot connect", cf_clients_text(find_member(result, "lockedOut"), names));
 	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
-	add_kind(headline, result, CF_KIND_INVALID_CONFIG, "accepts illegal configs");
+	add_kind(headline, result, CF_KIND_INVALID_CONFIG, cf_open_routes_text(json_object_get(result, "policy")));
 	if (headline->clauses == before)
 		add_count(headline, (size_t)counts[CF_FAIL], "case fails", "cases fail");
 	if (counts[CF_FAIL] == 0) {

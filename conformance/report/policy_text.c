@@ -60,11 +60,25 @@ static void put_assertion(FILE *out, const struct style *style, json_t *row)
 	put(out, style, style->cell, cf_text(row, "assertion"));
 }
 
-static bool has_name_route(json_t *routes)
+/* Whether the id of a route begins with the prefix. A NULL state stands for any. */
+static bool has_route(json_t *policy, const char *prefix, const char *state)
 {
-	const char *last = cf_text(json_array_get(routes, json_array_size(routes) - 1), "case");
+	json_t *route;
+	size_t i;
 
-	return strncmp(last, "policy.names.", strlen("policy.names.")) == 0;
+	json_array_foreach (json_object_get(policy, "routes"), i, route)
+		if (strncmp(cf_text(route, "case"), prefix, strlen(prefix)) == 0 &&
+		    (!state || strcmp(cf_text(route, "state"), state) == 0))
+			return true;
+	return false;
+}
+
+const char *cf_open_routes_text(json_t *policy)
+{
+	if (!has_route(policy, "policy.names.", "open"))
+		return "accepts illegal configs";
+	return has_route(policy, "policy.configs.", "open") ? "accepts illegal configs and topic names"
+							    : "accepts illegal topic names";
 }
 
 static void put_findings(FILE *out, const struct style *style, json_t *policy)
@@ -79,11 +93,10 @@ static void put_findings(FILE *out, const struct style *style, json_t *policy)
 		{"unbroken", "Assertions of the schema that no derived sample breaks; add invalid samples for them",
 		 style->unbroken_shown, put_assertion},
 		{"routes",
-		 has_name_route(json_object_get(policy, "routes")) ? "Routes to an illegal config value or topic name"
-								   : "Routes to an illegal config value",
+		 has_route(policy, "policy.names.", NULL) ? "Routes to an illegal config value or topic name"
+							  : "Routes to an illegal config value",
 		 SIZE_MAX, put_route},
 	};
-	bool has_command = false;
 
 	for (size_t t = 0; t < sizeof tables / sizeof *tables; t++) {
 		json_t *rows = json_object_get(policy, tables[t].member), *row;
@@ -101,11 +114,10 @@ static void put_findings(FILE *out, const struct style *style, json_t *policy)
 			fputs(style->row.before, out);
 			tables[t].put_cells(out, style, row);
 			fputs(style->row.after, out);
-			has_command |= json_object_get(row, "command") != NULL;
 		}
 		fputs(style->table_end, out);
 	}
-	if (has_command)
+	if (has_route(policy, "policy.configs.", "open"))
 		put(out, style, style->note,
 		    "These commands apply an illegal value, which can delete records. Use a test cluster.");
 }

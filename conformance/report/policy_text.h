@@ -9,5 +9,7 @@
 void cf_text_policy(FILE *out, json_t *policy);
 void cf_html_policy(FILE *out, json_t *policy);
 void cf_markdown_policy(FILE *out, json_t *policy);
+/* The headline's clause for the failures of the kind CF_KIND_INVALID_CONFIG. `policy` may be NULL. */
+const char *cf_open_routes_text(json_t *policy);
 
 #endif

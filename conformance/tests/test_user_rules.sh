@@ -71,7 +71,7 @@ policy 1 'an illegal default' configs \
 	--only '*.cluster-default'
 holds "$result" '.counts.fail == 5'
 says 'validateOnly accepts log.retention.ms=5000'
-says '^ +# WARNING.*--broker-defaults'
+says '^ +# WARNING, this can delete the records.*--broker-defaults'
 policy 1 'replicas' configs '"name": "replication.factor", "legal": 3, "illegal": 2' \
 	--only '*.reassign' --only '*.create-assigned'
 holds "$result" '.counts.fail == 2'

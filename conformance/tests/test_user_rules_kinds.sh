@@ -32,6 +32,8 @@ json='"valid": "valid.txt", "format": "json", "topicConfig": {"record.validator.
 policy 1 'no naming rule' "$names"
 are_open '["auto-create", "create", "create-assigned"]'
 says 'kafka-topics.sh .* --create --topic=bad.kassaycheck '
+says '^FAIL: accepts illegal topic names'
+omits 'a name deletes nothing' 'can delete records'
 holds "$result" '.causes | length == 3'
 rules "$(deny CreateTopics '"topicPattern": "bad.*"')" "$(deny CreateTopics '"topicPattern": "kassay-*"')"
 policy 1 'auto-creation bypasses it' "$names"
@@ -149,6 +151,7 @@ says 'pattern=\[a=b\]'
 min_isr='"configs": [{"name": "min.insync.replicas", "legal": 2, "illegal": 1}]'
 policy 1 'ELR allows no minimum ISR for one broker' "$min_isr" --only '*-default'
 holds "$result" '[.policy.routes[].state] == ["open", "closed"]'
+says 'WARNING, this changes a default of all topics'
 
 # ---- records ----
 
@@ -224,9 +227,11 @@ says 'unknown message index. is stored'
 
 # ---- a cluster without ELR or topic deletion ----
 
-start --port 0 --release 3.9 --set delete.topic.enable=false || exit 1
+start --port 0 --release 3.9 || exit 1
 rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.resourceType": 4}},
-	"action": {"error": "INVALID_CONFIG"}}'
+	"action": {"error": "INVALID_CONFIG"}}' \
+	'{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
 policy 4 'INVALID_CONFIG for every value closes no route' "$names, $min_isr" --only '*.broker-default'
 says 'rejects the legal min.insync.replicas=2 too'
+says 'topics cannot be deleted.*[(]shop[.][{]id[}][.]1,'
 finish
