@@ -10,6 +10,7 @@ typedef void cf_condition(struct cf_upgrade *upgrade);
 
 /* if_definitions.c: what follows from the two releases' definitions. */
 cf_condition cf_if_invalid_static, cf_if_invalid_dynamic, cf_if_invalid_topic_config, cf_if_startup_rule_fails;
+cf_condition cf_if_invalid_overridden_default;
 cf_condition cf_if_removed_topic_config, cf_if_dropped_topic_config, cf_if_removed_broker_config, cf_if_default_changes;
 cf_condition cf_if_invalid_segment_size; /* CONFIG will be the segment.bytes of the internal topic ARGUMENT */
 /* The value itself if the definition accepts it, or else the closest one that it does. NULL means the default. */

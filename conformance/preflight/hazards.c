@@ -197,6 +197,10 @@ static const struct cf_hazard hazards[] = {
 	 .severity = CF_REVIEW,
 	 .effect = "Automatically created topics will get the controller's value, because the broker sets none.",
 	 .remedy = "To keep today's value, set it on the brokers."},
+	{"invalid-overridden-default", cf_if_invalid_overridden_default, .severity = CF_REVIEW,
+	 .effect = "Every broker overrides this cluster default today. A broker without a valid value of its own, "
+		   "such as a new one, will ignore it and use the static value or the default.",
+	 .remedy = "Set a value that the new release accepts."},
 	{"early-jbod", cf_if_early_jbod, "log.dirs", SINCE(3, 8), .severity = CF_REVIEW,
 	 .effect = "The broker will log a metadata fault, because several log directories need "
 		   "metadata.version 3.7-IV2.",

@@ -143,6 +143,26 @@ void cf_if_invalid_dynamic(struct cf_upgrade *upgrade)
 	check_layers(upgrade, CF_IN_BROKER);
 }
 
+static bool is_inherited(const struct cf_snapshot *snapshot, const char *name)
+{
+	CF_EACH (node, snapshot->nodes)
+		if (node->is_broker && !cf_layer_find(&node->dynamic, name))
+			return true;
+	return false;
+}
+
+void cf_if_invalid_overridden_default(struct cf_upgrade *upgrade)
+{
+	const struct cf_layer *cluster = &upgrade->snapshot->cluster;
+
+	CF_EACH (setting, cluster->settings) {
+		const struct fb_configdef *def = find(upgrade->target, cluster, setting->name);
+
+		if (def && !is_inherited(upgrade->snapshot, setting->name))
+			check_value(upgrade, cluster, setting, def);
+	}
+}
+
 void cf_if_invalid_topic_config(struct cf_upgrade *upgrade)
 {
 	check_layers(upgrade, CF_IN_TOPIC);

@@ -147,6 +147,9 @@ holds "$result" '.findings[0].remedy | test("instead|of Kafka 4") | not'
 curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"plugin.option": "x"}}}' >/dev/null
 finds 'invalid-dynamic min-isr-falls'
 advises 'Use kafka-configs.sh of Kafka 4'
+curl -fsS "$control/v1/events" -d '{"seedConfigs": {"node": 1, "config": {"log.segment.bytes": 2000000}}}' >/dev/null
+finds 'min-isr-falls invalid-overridden-default'
+advises '--broker-defaults --add-config log.segment.bytes=1048576'
 
 cluster ''
 curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"log.cleanup.policy": "delete,delete"}}}' >/dev/null
