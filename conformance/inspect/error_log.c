@@ -22,6 +22,7 @@ static const char *const partition_patterns[] = {
 	"(while consuming )" TOPIC "/" NUMBER,				   /* sarama */
 	"(TopicPartition\\(topic=')" TOPIC "', partition=" NUMBER,	   /* kafka-python */
 	"([Tt]opic |ProduceRequest for |\\]: )" TOPIC " \\[" NUMBER "\\]", /* librdkafka */
+	"(topic )" TOPIC " partition " NUMBER,				   /* franz-go */
 	"(in topic ')" TOPIC "' partition " NUMBER,			   /* Connect */
 	"(/)" TOPIC "-" NUMBER "/[0-9]{20}\\.",				   /* a file */
 };
@@ -172,6 +173,7 @@ void cf_error_log_read(struct cf_error_log *log, FILE *text)
 	}
 	while (compiled == PATTERNS && fgets(line, sizeof line, text)) {
 		remove_colors(line);
+		log->has_levels |= strstr(line, "INFO ") || strstr(line, "WARN ") || strstr(line, "ERROR ");
 		add_line(&reader, without_service(line), number);
 		number += strchr(line, '\n') != NULL;
 	}

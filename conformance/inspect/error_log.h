@@ -9,6 +9,7 @@
 struct cf_error_log {
 	struct cf_table findings; /* by cause and partition */
 	uint64_t messages;
+	bool has_levels; /* such as INFO, so the text is a log */
 };
 
 /* Reads the text to its end. */

@@ -93,12 +93,18 @@ static bool is_segment(const struct cf_input *input, const struct kw_reading *hi
 static int read_errors(struct cf_input *input, struct kt_err *err)
 {
 	FILE *text = kw_stream_as_file(&input->stream);
+	const char *notation = input->objects.notation;
 
 	if (text) {
 		cf_error_log_read(&input->errors, text);
 		fclose(text);
 	}
-	if (input->errors.messages == 0 && !err->line) /* an error with a line is that of a dump */
+	/* In any long log, some word passes for base64. */
+	if (input->errors.has_levels && !err->line && notation && strcmp(notation, "base64") == 0)
+		snprintf(err->text, sizeof err->text,
+			 "the log has no error message that kassay knows, and no recognizable "
+			 "batch, request or response");
+	else if (input->errors.messages == 0 && !err->line) /* an error with a line is that of a dump */
 		snprintf(err->text + strlen(err->text), sizeof err->text - strlen(err->text),
 			 ". If it is a log, it has no error message that kassay knows");
 	if (input->errors.messages == 0)

@@ -77,7 +77,8 @@ static const struct cf_known_error known_errors[] = {
 	 TEXTS("when fetching the next record", "Encountered corrupt message when fetching", "invalid record structure",
 	       "Invalid record size", "Incorrect declared batch size", "Invalid magic found in record",
 	       "error decoding packet", "unable to decompress batch", "invalid header checksum", "Decompression (codec",
-	       "Unsupported Message(Set) MagicByte", "Local: Bad message format", "Local: Invalid compressed data"),
+	       "Unsupported Message(Set) MagicByte", "Local: Bad message format", "Local: Invalid compressed data",
+	       "unable to read record batch", "skipping and setting to next offset"),
 	 NULL, NULL},
 	{"invalid-record", CF_NEXT_RECORD,
 	 "The broker rejected a batch: it is malformed, lacks a key for a compacted topic, has a timestamp out of "

@@ -20,6 +20,9 @@ expect 0 'each has its cause and place' diff "$dir/causes" <(cut -d ' ' -f 1-3 $
 echo 'WARN Connection to node 1 could not be established.' >"$dir/other.log"
 expect 2 'an unknown message' inspect "$dir/other.log"
 says 'no error message that kassay knows'
+echo '[main] INFO Member with epoch 2 transitioned from RECONCILING to ACKNOWLEDGING.' >"$dir/other.log"
+expect 2 'a log with a word that looks like base64' inspect "$dir/other.log"
+says 'other.log: the log has no error message'
 echo 'Protocol parse failure for ApiVersion v3 at 3/6 (rd_kafka_handle_ApiVersion:1915)' >"$dir/other.log"
 expect 2 "librdkafka's fallback to an older version" inspect "$dir/other.log"
 printf 'Error deserializing \xff\xfe for partition a-0 at offset 1\n' >"$dir/raw.log"
