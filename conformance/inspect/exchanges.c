@@ -23,6 +23,8 @@ struct show {
 	size_t request_faults;           /* in the current exchange */
 	uint64_t shown, unselected;
 	uint64_t undecoded;              /* responses */
+	uint64_t partial;                /* exchanges with an incomplete frame */
+	struct cf_table unanswered;      /* by connection: the last selected exchange without a response */
 	uint64_t waiting;                /* requests, at the end of the capture */
 	struct cf_talked *talked;        /* by end */
 	size_t ntalked, captalked;
@@ -330,6 +332,11 @@ static void show_content(struct show *show, const struct cf_exchange *exchange)
 	inspector->faults += faults;
 }
 
+static uint64_t *last_unanswered(struct show *show, const struct kw_tcp_conn *conn)
+{
+	return CF_TABLE_GET(&show->unanswered, uint64_t, "%" PRIu64, conn->number);
+}
+
 static void on_exchange(void *arg, const struct cf_exchange *exchange)
 {
 	struct show *show = arg;
@@ -348,7 +355,9 @@ static void on_exchange(void *arg, const struct cf_exchange *exchange)
 	show->undecoded += exchange->response && !exchange->token && !can_read_response(exchange);
 	if ((exchange->request && !is_whole(exchange->request)) ||
 	    (exchange->response && !is_whole(exchange->response)))
-		inspector->incomplete = true;
+		show->partial++;
+	if (!exchange->response)
+		*last_unanswered(show, exchange->conn) = exchange->number;
 	if (inspector->quiet && inspector->tree.out && !is_wrong(show, exchange))
 		return;
 	snprintf(name, sizeof name, "exchange %" PRIu64, exchange->number);
@@ -365,7 +374,14 @@ static void on_exchange(void *arg, const struct cf_exchange *exchange)
 static void on_ended(void *arg, const struct cf_talked *talked)
 {
 	struct show *show = arg;
+	char outcome[120];
 
+	if (talked->rejected_write && talked->rejected_write == *last_unanswered(show, &talked->conn)) {
+		snprintf(outcome, sizeof outcome,
+			 "a disconnect after exchange %" PRIu64 ", which is how a broker rejects a write with acks=0",
+			 talked->rejected_write);
+		cf_inspect_rejection(show->inspector, KW_API_Produce, outcome);
+	}
 	if (show->filter->connection && talked->conn.number != (uint64_t)show->filter->connection)
 		return;
 	if (!KT_RESERVE(show->talked, show->captalked, show->ntalked + 1)) {
@@ -529,7 +545,8 @@ int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, co
 	cf_recorded_fini(&own);
 	inspector->recorded = given;
 	inspector->asked = asked;
-	inspector->incomplete |= show.undecoded > 0;
+	inspector->incomplete |= show.undecoded > 0 || show.partial > 0;
+	note_unchecked(inspector, show.partial, "exchange(s) with an incomplete request or response");
 	note_unchecked(inspector, show.undecoded, "response(s) could not be decoded");
 	if (cf_filter_selects_all(filter))
 		note_unchecked(inspector, totals.skipped,
@@ -544,5 +561,6 @@ int cf_inspect_pcap(struct cf_inspector *inspector, struct cf_pcap_file file, co
 	if (err->code == 0)
 		judge_choice(&show, &totals, err);
 	free(show.talked);
+	cf_table_fini(&show.unanswered);
 	return err->code;
 }

@@ -15,6 +15,7 @@ enum {
 	HELD_MAX = 64 << 20,     /* bytes of responses that wait for the response to an older request */
 	WAITING_BYTES = 32 << 20, /* of more than IN_FLIGHT requests that wait; socket buffers hold less */
 	IN_FLIGHT = 5,
+	REJECTION_US = 2000000,  /* a broker that closes a connection later than this after a write found it idle */
 	TLS_HANDSHAKE = 0x16, TLS_MAJOR = 3,
 };
 
@@ -24,6 +25,7 @@ struct cf_request {
 	struct kw_buf bytes;
 	struct cf_frame frame;           /* its bytes are `bytes` */
 	bool token;
+	bool is_blind;                   /* a write with acks=0 */
 	int api, version;
 	bool has_correlation;            /* its head is there so far */
 	int32_t correlation;
@@ -78,6 +80,8 @@ static void tell(struct cf_dialog *dialog, const struct cf_request *request, con
 	if (request && response && request->api >= 0 && request->api < CF_SERVED_APIS)
 		dialog->all->served[request->api] = request->version + 1;
 	dialog->exchanges++;
+	dialog->blind_write = request && request->is_blind ? exchange.number : 0;
+	dialog->blind_write_us = request ? request->frame.end.time_us : 0;
 	dialog->all->ops->exchange(dialog->all->ops->arg, &exchange);
 }
 
@@ -197,7 +201,9 @@ static void on_request(struct cf_dialog *dialog, const struct cf_frame *frame)
 		dialog->tokens = false;
 	if (frame->cut || frame->bad_size)
 		settle(request, frame_fault(dialog, frame), frame_remark(dialog, frame));
-	else if (request->api == PRODUCE && acks_of(frame) == 0)
+	else
+		request->is_blind = request->api == PRODUCE && acks_of(frame) == 0;
+	if (request->is_blind)
 		settle(request, NULL, "acks=0: no response is expected");
 	/* Of a capture without answers not all requests are kept to its end. */
 	while (dialog->nwaiting == WAITING_MAX ||
@@ -524,8 +530,14 @@ void cf_dialog_gap(struct cf_dialog *dialog, int side, uint64_t n, const struct 
 		dialog->passed[side] += n;
 }
 
+/* Closing the connection is a broker's only way to reject a write with acks=0. The side that finishes first decides,
+ * because the other may follow much later, or with a reset. */
 void cf_dialog_finished(struct cf_dialog *dialog, int side)
 {
+	if (!dialog->is_closing && dialog->conn->ended_by == !dialog->client &&
+	    dialog->conn->last.time_us - dialog->blind_write_us < REJECTION_US)
+		dialog->rejected_write = dialog->blind_write;
+	dialog->is_closing = true;
 	if (dialog->talk == CF_TALK_KAFKA)
 		cf_frames_end(&dialog->frames[side], &dialog->conn->last);
 }
@@ -561,6 +573,7 @@ void cf_dialog_ended(struct cf_dialog *dialog)
 		settle(dialog->first, NULL, no_answer(dialog->conn));
 		tell_settled(dialog);
 	}
+	talked.rejected_write = dialog->rejected_write;
 	talked.exchanges = dialog->exchanges;
 	talked.skipped[0] = dialog->frames[0].skipped;
 	talked.skipped[1] = dialog->frames[1].skipped;

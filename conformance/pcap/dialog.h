@@ -43,6 +43,10 @@ struct cf_dialog {
 	bool tokens;                     /* SaslHandshake v0 was answered: what has no header is a token */
 	bool was_waiting;                /* as in cf_exchange */
 	uint64_t exchanges;
+	uint64_t blind_write;            /* the last exchange, if it is a write with acks=0; otherwise 0 */
+	int64_t blind_write_us;
+	bool is_closing;                 /* a side has finished */
+	uint64_t rejected_write;         /* as in cf_talked */
 	uint64_t missing_at_start;       /* bytes; tcpdump drops some while it starts, which only delays its start */
 	struct cf_dialog *next_deferred; /* of read.c */
 };

@@ -47,6 +47,7 @@ struct cf_talked {
 	enum cf_talk talk;
 	int client;
 	uint64_t exchanges;
+	uint64_t rejected_write;         /* the exchange with acks=0 right after which the broker closed it, or 0 */
 	uint64_t skipped[2];             /* bytes of each side in which no frame was found */
 };
 

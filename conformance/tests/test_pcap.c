@@ -38,6 +38,26 @@ static void acks_of_zero(void **state)
 		"1 Metadata 1 c2 20@30/20@0\n");
 }
 
+static void only_a_prompt_close_by_the_broker_rejects_a_write(void **state)
+{
+	static const struct {
+		bool by_client;
+		int64_t after_ms;
+		bool is_rejected;
+	} closes[] = {{false, 0, true}, {false, 600000, false}, {true, 0, false}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof closes / sizeof *closes; i++) {
+		begin();
+		client("0000001a 0000 0003 00000001" ME "ffff 0000 00000001 00000000 0000");
+		capture.time_us += closes[i].after_ms * CAPTURE_MILLISECOND;
+		capture_packet(&capture, closes[i].by_client, KW_TCP_FIN | KW_TCP_ACK, "", 0);
+		capture_packet(&capture, !closes[i].by_client, KW_TCP_RST, "", 0);
+		assert_int_equal(read_as(0, &(struct kt_err){0}), 0);
+		assert_int_equal(strstr(told, "exchange 1 was rejected") != NULL, closes[i].is_rejected);
+	}
+}
+
 static void answers_that_do_not_fit(void **state)
 {
 	(void)state;
@@ -296,6 +316,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(requests_and_answers),
 		cmocka_unit_test(acks_of_zero),
+		cmocka_unit_test(only_a_prompt_close_by_the_broker_rejects_a_write),
 		cmocka_unit_test(answers_that_do_not_fit),
 		cmocka_unit_test(requests_without_a_response_keep_their_place),
 		cmocka_unit_test(proxy_protocol_headers_are_skipped),

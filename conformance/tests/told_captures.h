@@ -60,6 +60,8 @@ static inline void on_exchange(void *arg, const struct cf_exchange *exchange)
 static inline void on_ended(void *arg, const struct cf_talked *talked)
 {
 	(void)arg;
+	if (talked->rejected_write)
+		tell("exchange %d was rejected\n", (int)talked->rejected_write);
 	if (talked->talk != CF_TALK_KAFKA)
 		tell("%d %s\n", (int)talked->conn.number, cf_talk_text(talked->talk));
 }
