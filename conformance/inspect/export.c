@@ -140,13 +140,20 @@ static json_t *produced_batch(const struct writer *writer, const struct kw_buf *
 			 kt_hex_json(batch.p + KW_B_RECORDS, batch.size - KW_B_RECORDS));
 }
 
+/* Later versions validate a batch in the same way, so a broker that lacks the recorded one can run the incident too. */
+static json_t *produce_versions(int recorded)
+{
+	return recorded > PRODUCE_VERSION ? json_pack("{s:i, s:i}", "min", PRODUCE_VERSION, "max", recorded)
+					  : json_integer(recorded);
+}
+
 static json_t *produce_step(struct writer *writer)
 {
 	struct kw_buf original = {0}, records = {0};
 	int code = put_request(writer, writer->mask, &records);
-	json_t *step = json_pack("{s:{s:s, s:i, s:[o]}, s:{s:s}}", "produce", "topic", "$topic", "version",
-				 writer->result.version, "batches", produced_batch(writer, &records, code), "expect",
-				 "error", kw_error_name(code));
+	json_t *step = json_pack("{s:{s:s, s:o, s:[o]}, s:{s:s}}", "produce", "topic", "$topic", "version",
+				 produce_versions(writer->result.version), "batches",
+				 produced_batch(writer, &records, code), "expect", "error", kw_error_name(code));
 
 	if (code != put_request(writer, false, &original) && writer->excerpt->role == KW_PRODUCED)
 		refuse_masking(writer);

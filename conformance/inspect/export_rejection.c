@@ -171,6 +171,8 @@ static json_t *incident_of(const char *title, json_t *steps)
 			 "topic", "name", "incident", "needs", "api:InitProducerId", "steps", steps);
 }
 
+/* A coordinator fences an idle producer in another way than one with an open transaction. A capture need not show which
+ * it was, so the incident has both. An idle producer's write begins by adding its partition. */
 static json_t *fenced_incident(const struct cf_first_rejection *first, struct kt_err *err)
 {
 	bool is_produce = first->api == KW_API_Produce;
@@ -179,9 +181,11 @@ static json_t *fenced_incident(const struct cf_first_rejection *first, struct kt
 	    first->api != KW_API_AddOffsetsToTxn)
 		return refuse(first, "kassay has no steps for a fenced request of this API", err);
 	return incident_of(
-		"A producer continues its transaction after another one has taken over the transactional id",
-		json_pack("[o, o, o, o, o]", init_step(true, true),
-			  patient(transaction_step(KW_API_AddPartitionsToTxn, KW_ERR_NONE)),
+		"A producer continues after another one has taken over its transactional id",
+		json_pack("[o, o, o, o, o, o, o, o]", init_step(true, true), init_step(true, false),
+			  is_produce ? transaction_step(KW_API_AddPartitionsToTxn, KW_ERR_PRODUCER_FENCED)
+				     : transaction_step(first->api, first->code),
+			  init_step(true, true), patient(transaction_step(KW_API_AddPartitionsToTxn, KW_ERR_NONE)),
 			  patient(produce_step(-1, 0, KW_ERR_NONE)), init_step(true, false),
 			  is_produce ? produce_step(-1, 1, first->code) : transaction_step(first->api, first->code)));
 }
@@ -221,7 +225,8 @@ json_t *cf_rejection_to_incident(struct cf_recorded *recorded, const char *relea
 	if (!first->code) {
 		kt_fail(err, KT_ETYPE,
 			"no incident file was written, because no invalid batch or frame explains the rejection. "
-			"If the broker disconnected, --release shows whether it lacks the request's version");
+			"If the broker disconnected, --release shows whether it lacks the request's version, and "
+			"--topic-config whether a config rejects a write with acks=0");
 		return NULL;
 	}
 	if (first->api == KW_API_Produce && first->code == KW_ERR_PRODUCER_FENCED)

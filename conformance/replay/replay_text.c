@@ -64,6 +64,8 @@ static void print_answer(json_t *step)
 	json_t *got = json_object_get(step, "got"), *code = json_object_get(got, "errorCode");
 	const char *connection = cf_text(step, "connection");
 
+	if (!code)
+		code = json_object_get(got, "partitionErrorCode");
 	if (json_object_get(step, "unreadable"))
 		printf("a response that cannot be decoded");
 	else if ((!got || json_is_null(got)) && !cf_verdict_judged(cf_row_verdict(step)))
