@@ -20,12 +20,13 @@ struct bounds {
 
 struct evidence {
 	struct bounds size, ahead, behind; /* in bytes, and in ms from the packet's time */
+	int64_t fetched_record;		   /* the largest, uncompressed */
 	bool accepts_keyless;
 	int keyless_error;
 };
 
 struct traits {
-	int64_t time_ms, size, ahead, behind;
+	int64_t time_ms, size, record_size, ahead, behind;
 	bool has_keyless;
 };
 
@@ -123,6 +124,7 @@ static int see_record(void *arg, int32_t index, const struct kw_item *item)
 	int64_t timestamp = MIN(MAX(item->timestamp, INT64_MIN / 4), INT64_MAX / 4);
 
 	(void)index;
+	traits->record_size = MAX(traits->record_size, (int64_t)item->size);
 	traits->has_keyless |= item->key.n < 0;
 	if (item->timestamp != KW_NO_TIMESTAMP) {
 		traits->ahead = MAX(traits->ahead, timestamp - traits->time_ms);
@@ -157,6 +159,7 @@ static void add_evidence(struct evidence *to, const struct evidence *more)
 	tighten(&to->size, more->size);
 	tighten(&to->ahead, more->ahead);
 	tighten(&to->behind, more->behind);
+	to->fetched_record = MAX(to->fetched_record, more->fetched_record);
 	to->accepts_keyless |= more->accepts_keyless;
 	if (more->keyless_error)
 		to->keyless_error = more->keyless_error;
@@ -208,8 +211,13 @@ void cf_seen_topics_add_batches(struct cf_seen_topics *topics, const struct cf_m
 		if (result && !cf_result_code(result))
 			see_batches(topics, &request->sets[i], result);
 	}
-	for (size_t i = 0; i < response->nsets; i++)
-		see_batches(topics, &response->sets[i], NULL);
+	for (size_t i = 0; i < response->nsets; i++) {
+		const struct cf_record_set *set = &response->sets[i];
+		struct evidence seen = {.fetched_record = traits_of(set->bytes, 0).record_size};
+
+		see_batches(topics, set, NULL);
+		add_evidence(CF_TABLE_GET(&topics->evidence, struct evidence, "%s", set->topic), &seen);
+	}
 }
 
 /* ---- configs ---- */
@@ -222,7 +230,8 @@ static void assume_limit(json_t *configs, const char *name, int64_t value, int e
 				      json_sprintf("has %s=%lld, because %s", name, (long long)value, reason)));
 }
 
-static void assume_size(json_t *configs, struct bounds size)
+/* A replay may have to write a fetched record, which it does without compression. */
+static void assume_size(json_t *configs, struct bounds size, int64_t fetched_record)
 {
 	bool rejects_large = size.rejected > size.accepted;
 	char reason[100];
@@ -234,6 +243,9 @@ static void assume_size(json_t *configs, struct bounds size)
 			     size.accepted <= DEFAULT_MAX_BYTES ? MIN(size.rejected - 1, DEFAULT_MAX_BYTES)
 								: size.rejected - 1,
 			     KW_ERR_MESSAGE_TOO_LARGE, reason);
+	else if (fetched_record + KW_B_RECORDS > MAX(size.accepted, DEFAULT_MAX_BYTES))
+		assume_limit(configs, "max.message.bytes", fetched_record + KW_B_RECORDS, KW_ERR_NONE,
+			     "a fetched record needs that much without compression");
 	else if (size.accepted > DEFAULT_MAX_BYTES)
 		assume_limit(configs, "max.message.bytes", size.accepted, KW_ERR_NONE, reason);
 }
@@ -263,7 +275,7 @@ static json_t *configs_of(const struct evidence *seen)
 		json_object_set_new(configs, "cleanup.policy",
 				    json_pack("{s:s, s:i, s:s}", "value", "compact", "error", seen->keyless_error,
 					      "claim", "is compacted, because a record without a key was rejected"));
-	assume_size(configs, seen->size);
+	assume_size(configs, seen->size, seen->fetched_record);
 	assume_time(configs, CF_TIMESTAMP_AFTER_MAX, seen->ahead, DEFAULT_AFTER_MS, "future");
 	assume_time(configs, "message.timestamp.before.max.ms", seen->behind, INT64_MAX, "past");
 	return configs;

@@ -20,7 +20,7 @@ enum { SEED_BYTES = 256 << 10, DEFAULT_PARTITION_BYTES = 1 << 20 };
 struct record {
 	int64_t offset;
 	uint32_t hash; /* of the key, the value and the headers */
-	bool is_aborted;
+	bool is_aborted, is_uncommitted;
 };
 
 struct records {
@@ -57,8 +57,9 @@ struct seeds {
 struct reader {
 	struct records *records;
 	int64_t from;
-	bool is_aborted;
-	struct seeds *seeds; /* or NULL */
+	bool is_aborted, is_uncommitted;
+	const struct cf_replay *replay; /* NULL for recorded records */
+	struct seeds *seeds;		/* or NULL */
 	int32_t nseeds;
 };
 
@@ -130,7 +131,8 @@ static int read_record(void *arg, int32_t index, const struct kw_item *item)
 		return KT_ECORRUPT;
 	if (reader->seeds)
 		seed(reader, item);
-	records->v[records->n++] = (struct record){item->offset, hash_record(item), reader->is_aborted};
+	records->v[records->n++] =
+		(struct record){item->offset, hash_record(item), reader->is_aborted, reader->is_uncommitted};
 	return 0;
 }
 
@@ -148,6 +150,7 @@ static void read_set(struct reader *reader, const struct cf_record_set *set)
 		if (entry.magic == BATCH_MAGIC)
 			kw_batch_parse(entry.p, entry.size, &batch, NULL);
 		reader->is_aborted = kc_is_aborted(set->decoded, &batch);
+		reader->is_uncommitted = reader->replay && cf_batch_is_uncommitted(reader->replay, set, &batch);
 		if (batch.attributes & KW_A_CONTROL)
 			kc_end_aborted(set->decoded, &batch);
 		*is_corrupt =
@@ -342,18 +345,41 @@ static void check_start(struct cf_replay_call *call, const struct cf_record_set 
 				 batch.baseOffset, set->topic, (int)set->partition, fetch_offset);
 }
 
+/* The target may return more records than the recorded broker did, but none of a transaction that is still open. If the
+ * transaction has timed out on the target, the response lists it as aborted. */
+static void check_isolation(struct cf_replay_call *call, const struct cf_record_set *set, const struct read *read,
+			    const struct records *got)
+{
+	const struct records *wanted = &read->wanted;
+	int64_t last = wanted->n ? cf_offsets_translate(read->partition, wanted->v[wanted->n - 1].offset) : -1;
+
+	for (size_t i = 0; i < got->n; i++)
+		if (got->v[i].offset > last && got->v[i].is_uncommitted && !got->v[i].is_aborted)
+			cf_step_conclude(
+				call->step, CF_STEP_DIFFERENT,
+				"Fetch: read_committed returned a record of an open transaction: offset %" PRId64
+				" of %s-%d on the target",
+				got->v[i].offset, set->topic, (int)set->partition);
+}
+
 static void inspect_response(struct cf_replay_call *call, const struct cf_message *response)
 {
+	bool checks_isolation = cf_integer(call->body, "isolationLevel", 0) != READ_UNCOMMITTED &&
+				cf_producers_have_open_transaction(call->replay);
+
 	for (const struct cf_record_set *set = response->sets; set < response->sets + response->nsets; set++) {
 		struct read *read = read_of(call->arg, set->topic, set->partition);
+		int64_t from = cf_integer(read->request, "fetchOffset", 0);
 		struct records got = {0};
 
 		if (set->bytes.n > 0)
-			check_start(call, set, cf_integer(read->request, "fetchOffset", 0));
-		if (read->seen == read->wanted.n)
+			check_start(call, set, from);
+		if (read->seen == read->wanted.n && !checks_isolation)
 			continue;
-		read_set(&(struct reader){.records = &got, .from = cf_integer(read->request, "fetchOffset", 0)}, set);
+		read_set(&(struct reader){.records = &got, .from = from, .replay = call->replay}, set);
 		compare_records(call, set, read, &got);
+		if (checks_isolation)
+			check_isolation(call, set, read, &got);
 		free(got.v);
 	}
 }

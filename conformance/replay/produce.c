@@ -268,8 +268,10 @@ static void note_result(struct cf_replay *replay, struct cf_replay_step *step, c
 	cf_result_set_value(write->wanted, "baseOffset",
 			    json_integer(expected_offset(replay, partition, write, recorded, target)));
 	cf_result_set_value(got, "baseOffset", json_integer(target));
-	if (!write->is_duplicate)
-		cf_offsets_add(partition, (struct cf_offset_run){recorded, target, write->count, false});
+	if (write->is_duplicate)
+		return;
+	cf_offsets_add(partition, (struct cf_offset_run){recorded, target, write->count, false});
+	cf_producer_note_write(replay, cf_text(step->request.body, "transactionalId"), set, target);
 }
 
 void cf_replay_produce(struct cf_replay *replay, struct cf_replay_step *step)

@@ -6,8 +6,6 @@
 
 #include <inttypes.h>
 
-#include "lib/wire/batch.h"
-
 enum { INIT_VERSION = 4, TXN_VERSION = 3, FIRST_PRODUCE_THAT_ADDS = 12, FIRST_OFFSET_COMMIT_THAT_ADDS = 5 };
 enum { LONGEST_TIMEOUT_MS = 900000, USUAL_TIMEOUT_MS = 60000 };
 
@@ -25,7 +23,8 @@ struct transactional_id {
 	int first_epoch;
 	bool has_predecessor; /* a request uses an earlier producer: */
 	struct cf_producer predecessor;
-	json_t *added; /* the partitions and groups of the open transaction, as keys; NULL if none is open */
+	json_t *added;	     /* the partitions and groups of the open transaction, as keys; NULL if none is open */
+	json_t *uncommitted; /* by partition: the target's offset of its first write, until an EndTxn is attempted */
 };
 
 static struct instance *instance_of(struct cf_replay *replay, const char *transactional_id, struct cf_producer recorded)
@@ -52,7 +51,8 @@ static bool is_same(struct cf_producer a, struct cf_producer b)
 static void end_transaction(struct transactional_id *state)
 {
 	json_decref(state->added);
-	state->added = NULL;
+	json_decref(state->uncommitted);
+	state->added = state->uncommitted = NULL;
 }
 
 static void pair(struct cf_replay *replay, const char *transactional_id, struct cf_producer recorded,
@@ -108,6 +108,7 @@ static bool commit_unseen(struct cf_replay *replay, struct cf_replay_step *step,
 	cf_replay_assume(replay, "the transactions of %s were committed by requests that are not in the capture",
 			 transactional_id);
 	replay->has_guessed_outcome = true;
+	cf_producer_may_commit(replay, transactional_id);
 	json_object_set_new(body, "committed", json_true());
 	return succeeds(cf_set_up(replay, step, KW_API_EndTxn, TXN_VERSION, body));
 }
@@ -303,6 +304,42 @@ void cf_producers_learn(struct cf_replay *replay, const struct cf_replay_step *s
 			if (*key && !cf_result_code(result))
 				note_added(state, key);
 	}
+}
+
+/* ---- open transactions ---- */
+
+void cf_producer_note_write(struct cf_replay *replay, const char *transactional_id, const struct cf_record_set *set,
+			    int64_t offset)
+{
+	struct transactional_id *state = state_of(replay, transactional_id);
+	char key[CF_RESULT_KEY_SIZE];
+
+	if (!state->added || cf_result_of(state->uncommitted, set->topic, set->partition))
+		return;
+	if (!state->uncommitted)
+		state->uncommitted = json_object();
+	snprintf(key, sizeof key, "%s-%d", set->topic, (int)set->partition);
+	json_object_set_new_nocheck(state->uncommitted, key, json_integer(offset));
+}
+
+void cf_producer_may_commit(struct cf_replay *replay, const char *transactional_id)
+{
+	json_object_clear(state_of(replay, transactional_id)->uncommitted);
+}
+
+bool cf_batch_is_uncommitted(const struct cf_replay *replay, const struct cf_record_set *set,
+			     const struct kw_batch *batch)
+{
+	for (size_t i = 0; batch->attributes & KW_A_TRANSACTIONAL && i < replay->transactions.n; i++) {
+		const struct transactional_id *state = replay->transactions.v[i].value;
+
+		if (state->uncommitted && state->target.id == batch->producerId) {
+			json_t *first = cf_result_of(state->uncommitted, set->topic, set->partition);
+
+			return first && batch->baseOffset >= json_integer_value(first);
+		}
+	}
+	return false;
 }
 
 bool cf_producers_have_open_transaction(const struct cf_replay *replay)

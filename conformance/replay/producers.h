@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_REPLAY_PRODUCERS_H
 
 #include "conformance/replay/call.h"
+#include "lib/wire/batch.h"
 
 struct cf_producer {
 	int64_t id;
@@ -30,6 +31,14 @@ static inline bool cf_is_fencing(int code)
 	return code == KW_ERR_PRODUCER_FENCED || code == KW_ERR_INVALID_PRODUCER_EPOCH;
 }
 
+/* After the target has stored a batch at this offset. */
+void cf_producer_note_write(struct cf_replay *replay, const char *transactional_id, const struct cf_record_set *set,
+			    int64_t offset);
+/* Before an EndTxn is sent, because it can take effect whatever its response is. */
+void cf_producer_may_commit(struct cf_replay *replay, const char *transactional_id);
+/* Whether a batch from the target belongs to a transaction that the replay has not tried to end. */
+bool cf_batch_is_uncommitted(const struct cf_replay *replay, const struct cf_record_set *set,
+			     const struct kw_batch *batch);
 bool cf_producers_have_open_transaction(const struct cf_replay *replay);
 /* At the end: aborts the open transactions of the producers that were set up, whose timeout is long. */
 void cf_producers_abort(struct cf_replay *replay);

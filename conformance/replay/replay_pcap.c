@@ -72,6 +72,9 @@ static void survey(void *arg, const struct cf_exchange *x)
 	if (replay->sandbox && traffic != CF_TRAFFIC_REPLICATION &&
 	    !cf_results_have(response.results, KW_ERR_UNKNOWN_TOPIC_OR_PARTITION))
 		show_to_sandbox(replay->sandbox, x);
+	if (is_selected && replay->sandbox && x->api == KW_API_CreatePartitions &&
+	    !cf_flag(request.body, "validateOnly"))
+		cf_sandbox_expect_growth(replay->sandbox, request.body, response.results);
 	if (is_selected && traffic == CF_TRAFFIC_CLIENT)
 		cf_producers_survey(replay, x->api, &request, response.body);
 	if (is_selected && request.body && response.body && cf_is_group_api(x->api))

@@ -1,6 +1,7 @@
 #include "conformance/replay/sandbox.h"
 
 #include <fnmatch.h>
+#include <sys/param.h>
 
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
@@ -139,6 +140,21 @@ void cf_sandbox_learn(struct cf_sandbox *sandbox, const struct kw_object *frame)
 	kw_arena_fini(&fields.arena);
 }
 
+void cf_sandbox_expect_growth(struct cf_sandbox *sandbox, json_t *request, json_t *results)
+{
+	json_t *topic;
+	size_t i;
+
+	json_array_foreach (json_object_get(request, "topics"), i, topic) {
+		const char *name = cf_text(topic, "name");
+		json_t *result = json_object_get(results, name);
+		json_int_t before = cf_integer(topic, "count", 0) - 1;
+
+		if (result && !cf_result_code(result) && before > 0 && !json_object_get(sandbox->growing, name))
+			json_object_set_new(sandbox->growing, name, json_integer(before));
+	}
+}
+
 void cf_sandbox_name_topics(struct cf_sandbox *sandbox, json_t *names)
 {
 	const char *id;
@@ -186,6 +202,7 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *recorded, co
 	json_int_t partitions = cf_integer(sandbox->partitions, recorded, 1);
 	json_t *spec, *topic = NULL;
 
+	partitions = MIN(partitions, cf_integer(sandbox->growing, recorded, partitions));
 	if (sandbox->isolated && partitions > SHARED_PARTITIONS_MAX) {
 		kt_fail(err, KT_EUSAGE,
 			"the replay needs a topic with %lld partitions; kassay creates that many only with "
@@ -283,6 +300,11 @@ int cf_sandbox_open_topic(struct cf_sandbox *sandbox, const char *topic, struct 
 	if (!is_invalid_topic((const uint8_t *)topic, strlen(topic)))
 		find_topic(sandbox, topic, true, err);
 	return err->code;
+}
+
+bool cf_sandbox_has_topic(struct cf_sandbox *sandbox, const char *topic)
+{
+	return find_topic(sandbox, topic, false, &(struct kt_err){0}) != NULL;
 }
 
 static bool was_missing(json_t *results, const char *topic)
@@ -389,8 +411,9 @@ static void put_field(struct cf_sandbox *sandbox, const struct fields *fields, j
 static void check_partition(const struct cf_sandbox *sandbox, const char *recorded, json_t *topic, int32_t partition,
 			    struct kt_err *err)
 {
-	if (topic ? !cf_sandbox_owns(sandbox, recorded) &&
-			    partition >= (int32_t)json_array_size(cf_at(topic, "partitions"))
+	bool has_all = cf_sandbox_owns(sandbox, recorded) && !json_object_get(sandbox->growing, recorded);
+
+	if (topic ? !has_all && partition >= (int32_t)json_array_size(cf_at(topic, "partitions"))
 		  : is_internal(recorded))
 		kt_fail(err, KT_EUSAGE, "the target's topic %s has no partition %d", recorded, (int)partition);
 }
@@ -407,16 +430,15 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 
 	fields_init(&fields, request);
 	while (!err->code && fields_next(&fields)) {
-		const char *name = recorded_topic(sandbox, &fields);
-
 		if (fields.role == MEMBER && how->has_target_ids)
 			continue;
+		/* A copy, because find_topic() replaces the strings in `originals`. */
+		if (fields.role == TOPIC || fields.role == TOPIC_ID)
+			snprintf(recorded, sizeof recorded, "%s", recorded_topic(sandbox, &fields));
 		if ((fields.role == TOPIC || fields.role == TOPIC_ID) && api != KW_API_CreateTopics)
-			topic = find_topic(sandbox, name, !was_missing(how->results, name), err);
+			topic = find_topic(sandbox, recorded, !was_missing(how->results, recorded), err);
 		else if (fields.role == TOPIC)
 			meet_topic(sandbox, fields.text);
-		if (fields.role == TOPIC || fields.role == TOPIC_ID)
-			snprintf(recorded, sizeof recorded, "%s", name);
 		if (fields.role == PARTITION && how->has_target_ids && api != KW_API_DescribeQuorum)
 			check_partition(sandbox, recorded, topic, fields.number, err);
 		route(sandbox, api, &fields, topic, out);
@@ -544,6 +566,7 @@ void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
 				       .interrupted = interrupted,
 				       .names = json_object(),
 				       .partitions = json_object(),
+				       .growing = json_object(),
 				       .topics = json_object(),
 				       .met = json_object(),
 				       .originals = json_object(),
@@ -564,6 +587,7 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	cf_run_fini(&sandbox->run);
 	json_decref(sandbox->names);
 	json_decref(sandbox->partitions);
+	json_decref(sandbox->growing);
 	json_decref(sandbox->topics);
 	json_decref(sandbox->met);
 	json_decref(sandbox->originals);

@@ -17,6 +17,7 @@ struct cf_sandbox {
 	const volatile sig_atomic_t *interrupted;
 	json_t *names;	    /* recorded topic id -> recorded name */
 	json_t *partitions; /* recorded name or id -> number that the requests need */
+	json_t *growing;    /* recorded name -> number of partitions until a recorded request adds some */
 	json_t *topics;	    /* recorded name -> the target's Metadata for it */
 	json_t *met;	    /* recorded names that a request has had -> true */
 	bool has_conflict;  /* an existing topic lacks a value of --topic-config */
@@ -46,6 +47,8 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox);
 /* Notes the partitions of a request, or the topic ids of a response. Call it for all frames before the first is sent.
  */
 void cf_sandbox_learn(struct cf_sandbox *sandbox, const struct kw_object *frame);
+/* Notes a CreatePartitions request that will be sent, with its recorded results. Its topics begin with fewer. */
+void cf_sandbox_expect_growth(struct cf_sandbox *sandbox, json_t *request, json_t *results);
 /* Adds recorded names by topic id. Call it after cf_sandbox_learn(). */
 void cf_sandbox_name_topics(struct cf_sandbox *sandbox, json_t *names);
 /* frame begins with its size. Missing topics are created. KT_EUSAGE if the guard blocks the request. The caller frees
@@ -60,6 +63,8 @@ bool cf_api_deletes(int api);
 
 /* Creates the topic if it is missing. Errors as above. */
 int cf_sandbox_open_topic(struct cf_sandbox *sandbox, const char *topic, struct kt_err *err);
+/* Whether the target's metadata lists the topic. */
+bool cf_sandbox_has_topic(struct cf_sandbox *sandbox, const char *topic);
 /* Notes that a recorded request has created the topic. */
 void cf_sandbox_adopt(struct cf_sandbox *sandbox, const char *topic);
 /* Whether the topic holds only what the replay has written. */

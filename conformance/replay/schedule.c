@@ -97,7 +97,8 @@ bool cf_schedule_add(struct cf_schedule *schedule, const struct cf_exchange *exc
 	uint64_t *free_since = free_at(schedule, exchange->conn->number);
 	uint64_t start = MAX(exchange->request->end.packet, *free_since);
 	uint64_t end = exchange->response ? MAX(exchange->response->begin.packet, start) : start;
-	bool waits = exchange->api == KW_API_Fetch || exchange->api == KW_API_JoinGroup;
+	bool waits = exchange->api == KW_API_Fetch || exchange->api == KW_API_JoinGroup ||
+		     exchange->api == KW_API_DeleteTopics;
 	struct cf_replay_step *step = new_step(exchange);
 
 	*free_since = end;

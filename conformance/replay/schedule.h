@@ -2,7 +2,8 @@
  *
  * A broker takes one request of a connection at a time, so a request starts when it has arrived and the response to the
  * one before it has left. Most requests take effect then. A Fetch takes effect when its response leaves, which is after
- * the writes that it returns. A JoinGroup has both events, because other requests see the rebalance between them. */
+ * the writes that it returns. So does a DeleteTopics, because brokers serve the topic until about then. A JoinGroup has
+ * both events, because other requests see the rebalance between them. */
 #ifndef KASSAY_CONFORMANCE_REPLAY_SCHEDULE_H
 #define KASSAY_CONFORMANCE_REPLAY_SCHEDULE_H
 

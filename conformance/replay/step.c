@@ -9,8 +9,9 @@
 #include "conformance/replay/produce.h"
 #include "conformance/replay/producers.h"
 #include "conformance/replay/report.h"
+#include "conformance/target/resend.h"
 
-enum { BROKER_LOGGER_RESOURCE = 8 };
+enum { BROKER_LOGGER_RESOURCE = 8, MAX_TIMESTAMP = -3, METADATA_LAG_MS = 5000 };
 
 #define NO_RESPONSE "the capture has no response to compare with"
 
@@ -130,19 +131,25 @@ static bool names_broker(json_t *request)
 }
 
 /* An offset of -1 stands for the end of the log. Records that the replay has not written need no deletion. */
-static void translate_deletion(struct cf_replay *replay, const char *topic, json_t *request)
+static void translate_deletion(struct cf_replay *replay, struct cf_replay_step *step, const char *topic,
+			       json_t *request)
 {
 	struct cf_replay_partition *partition = cf_replay_partition(replay, topic, cf_partition_index(request));
+	json_t *wanted = cf_result_of(step->wanted.results, topic, cf_partition_index(request));
 	int64_t offset = cf_integer(request, "offset", -1);
 
+	if (cf_result_code(wanted) || !cf_replay_open_topic(replay, step, topic))
+		return;
 	if (offset >= 0 && cf_sandbox_owns(replay->sandbox, topic))
 		offset = cf_offsets_start_after_deletion(partition, offset);
+	else if (offset >= 0)
+		cf_step_doubt(step, wanted, "the topic existed on the target, with other offsets");
 	json_object_set_new(request, "offset", json_integer(offset));
 	cf_offsets_forget_before(partition, offset < 0 ? INT64_MAX : offset);
 }
 
 /* ListOffsets, DeleteRecords and OffsetForLeaderEpoch. */
-static void translate_positions(struct cf_replay *replay, const struct cf_replay_step *step)
+static void translate_positions(struct cf_replay *replay, struct cf_replay_step *step)
 {
 	json_t *topic, *partition;
 	size_t i, k;
@@ -151,14 +158,26 @@ static void translate_positions(struct cf_replay *replay, const struct cf_replay
 		const char *name = cf_topic_of(topic, replay->names);
 
 		json_array_foreach (json_object_get(topic, "partitions"), k, partition) {
-			int32_t index = cf_partition_index(partition);
+			json_int_t timestamp = cf_integer(partition, "timestamp", -1);
 
 			json_object_del(partition, "currentLeaderEpoch");
-			if (step->api == KW_API_DeleteRecords &&
-			    !cf_result_code(cf_result_of(step->wanted.results, name, index)))
-				translate_deletion(replay, name, partition);
+			if (step->api == KW_API_DeleteRecords)
+				translate_deletion(replay, step, name, partition);
+			else if (timestamp >= 0 || timestamp == MAX_TIMESTAMP)
+				cf_step_conclude(step, CF_STEP_PARTIAL,
+						 "the offset that a lookup by time returns is not compared");
 		}
 	}
+}
+
+/* Brokers learn of a new topic after the response. Until then, the next request would have it created again. */
+static void adopt_topic(struct cf_replay *replay, const char *topic)
+{
+	int64_t deadline = kc_now_ms() + METADATA_LAG_MS;
+
+	cf_sandbox_adopt(replay->sandbox, topic);
+	while (!cf_sandbox_has_topic(replay->sandbox, topic) && cf_retry_until(deadline))
+		continue;
 }
 
 static void note_topic_changes(struct cf_replay *replay, const struct cf_replay_step *step)
@@ -170,7 +189,9 @@ static void note_topic_changes(struct cf_replay *replay, const struct cf_replay_
 		if (cf_result_code(result) || cf_flag(step->request.body, "validateOnly"))
 			continue;
 		if (step->api == KW_API_CreateTopics)
-			cf_sandbox_adopt(replay->sandbox, cf_text(result, "topic"));
+			adopt_topic(replay, cf_text(result, "topic"));
+		else if (step->api == KW_API_CreatePartitions)
+			json_object_del(replay->sandbox->growing, cf_text(result, "topic"));
 		else if (step->api == KW_API_DeleteTopics)
 			cf_partitions_forget(replay, cf_text(result, "topic"));
 	}
@@ -195,7 +216,7 @@ static void replay_other(struct cf_replay *replay, struct cf_replay_step *step)
 	if (step->api == KW_API_ListOffsets || step->api == KW_API_DeleteRecords ||
 	    step->api == KW_API_OffsetForLeaderEpoch)
 		translate_positions(replay, step);
-	if (cf_replay_call_run(&call) && is_transaction_api(step->api))
+	if (cf_step_goes_on(step) && cf_replay_call_run(&call) && is_transaction_api(step->api))
 		cf_producers_learn(replay, step, call.response);
 	if (step->got && !cf_error_code(call.response) &&
 	    (step->api == KW_API_EndTxn || step->api == KW_API_InitProducerId))
@@ -276,6 +297,8 @@ void cf_step_run(void *arg, enum cf_event_kind kind, struct cf_replay_step *step
 			cf_groups_begin_join(replay, step);
 		return;
 	}
+	if (step->api == KW_API_EndTxn)
+		cf_producer_may_commit(replay, cf_text(step->request.body, "transactionalId"));
 	if (step->outcome == CF_STEP_SAME)
 		(step->is_verbatim ? send_verbatim : replay_well_formed)(replay, step);
 	if (!replay->err->code)

@@ -101,13 +101,23 @@ says 'has no partition [12]'
 start --port 0 --release 3.9 || exit 1
 expect 0 'an older release' replay "$consumer"
 says '^assumed: clients fall back from Fetch v18 to v17'
+expect 0 'runs an incident from a newer one' replay "$dir/one-java-past.json"
+says '^pass'
 
 # ---- librdkafka's static members, transactions and timestamps ----
 
 start --port 0 || exit 1
-for name in static-restart static-848 ids-without-names read-process-write; do
+for name in static-restart static-848 ids-without-names read-process-write open-transaction purge large-record; do
 	expect 0 "$name" guarded "$data/$name.pcap"
 done
+expect 0 'a lookup by time' guarded "$data/lookup-by-time.pcap"
+says '^compared in part: the offset that a lookup by time returns'
+expect 4 'a disconnect after a write with acks=0' inspect --brief "$data/acks-0-rejected.pcap"
+says '2 rejections by the broker; first: Produce got a disconnect after exchange 5'
+expect 0 'does not concern the write before it' inspect "$data/acks-0-rejected.pcap" --exchange 4
+expect 2 'is no incident' inspect "$data/acks-0-rejected.pcap" --to-incident "$dir/blind.json"
+expect 0 'without its cause' inspect "$data/acks-0-rejected.pcap" --to-incident "$dir/blind.json" \
+	--topic-config cleanup.policy=compact
 expect 4 'only writes with acks=0' guarded "$data/acks-0.pcap"
 expect 4 'a timestamp that only Kafka 3 accepts by default' guarded "$data/future-on-3.9.pcap"
 says "^not checked: the target's default message.timestamp.after.max.ms=3600000 would reject"
@@ -139,10 +149,16 @@ while read -r mutant name difference; do
 	stop "$pid"
 done <<-'END'
 	transactions.end-inverted ids-without-names Fetch: a record is now aborted
+	transactions.always-stable open-transaction Fetch: read_committed returned a record of an open transaction
 	offsets.none-is-zero read-process-write OffsetFetch: committedOffset: expected -1, got 0
 	groups.subscriptions-lost read-process-write JoinGroup: the leader's response lacks
 END
+expect 0 'a producer that was fenced while idle' inspect "$data/fenced-idle.pcap" --to-incident "$dir/idle.json"
+start_mutant transactions.init-keeps-epoch || exit 1
+expect 1 'is an incident that fails without that fencing' replay "$dir/idle.json"
 start --port 0 || exit 1
+expect 0 'and passes with it' replay "$dir/idle.json"
+says '^AddPartitionsToTxn INVALID_PRODUCER_EPOCH'
 
 # ---- files ----
 
@@ -181,6 +197,7 @@ expect 2 'a compressed capture' guarded "$dir/compressed.pcap.gz"
 says 'has no pcap or pcapng header'
 expect 4 'requests that begin inside packets' inspect --quiet $data/busy.pcap
 says ' [1-9][0-9] batches, .* not decoded'
+says '1 exchange.s. with an incomplete request or response'
 
 # ---- rejections that are not to be exported, and batches that are not to be blamed ----
 
@@ -230,6 +247,14 @@ expect 4 'a write without idempotence that is stored twice' guarded "$dir/outage
 says '^not checked: Produce: baseOffset: .* may have taken effect twice'
 
 # ---- deletions ----
+
+for name in admin recreated-by-id; do
+	start --port 0 || exit 1
+	expect 0 "$name: a topic is deleted during a Fetch, and recreated" replay "$data/$name.pcap"
+done
+kcat -b "$bootstrap" -P -t purgeonly <<<only
+expect 4 'DeleteRecords beyond the end of a topic that existed' replay "$data/purge.pcap"
+says '^not checked: DeleteRecords: .* with other offsets'
 
 # DeleteRecords v0 of d-0, DeleteTopics v1 of d, DeleteGroups v0 of g
 echo '0015 0000 00000001 0002 6d65 00000001 0001 64 00000001 00000000 ffffffffffffffff 00001388' >"$dir/records"
