@@ -131,8 +131,8 @@ try() {
 		check 'the fault did not reach the kit' control_holds rules/4 '.hits == 0'
 		return
 	fi
-	# A policy's producer has no idempotence, so Kafka too may store a batch twice that it has sent again. If
-	# the first attempt was stored as well, the fault's copy is one too many.
+	# A policy's producer has no idempotence, so Kafka too may store a batch twice that it has sent again.
+	# If the first attempt was stored as well, the fault's copy is one too many.
 	if [[ $fault = duplicated && $4 = policy && $place = early && ! $2 =~ timed-out|lost-response|black-hole ]]; then
 		expect 0 "$*" kit "$4" "$5"
 	else
