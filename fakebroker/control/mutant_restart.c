@@ -1,6 +1,7 @@
 #include "fakebroker/control/mutant_restart.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/transactions.h"
@@ -100,6 +101,8 @@ static void damage_transactions(struct fb_transactions *transactions)
 			txn->timeoutMs = INT32_MAX;
 		if (fb_mutant(FB_M_RESTART_OUTCOME_LOST) && txn->state == FB_TXN_COMPLETE_COMMIT)
 			txn->state = FB_TXN_EMPTY;
+		if (fb_mutant(FB_M_RESTART_SLASH_ID_LOST) && memchr(txn->id.s, '/', (size_t)txn->id.n))
+			txn->producerId = -1;
 	}
 	pthread_mutex_unlock(&transactions->lock);
 }

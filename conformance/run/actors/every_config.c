@@ -2,6 +2,7 @@
  *
  * The step goes on after a wrong result, and its one failure names all configs that were affected. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/base/config_values.h"
@@ -22,6 +23,8 @@ const struct cf_arg cf_args_everyConfig[] = {
 	{"common", CF_ARG_BOOL, false,
 	 "true: try the topic configs that applications usually set instead of the others"},
 	{"variants", CF_ARG_BOOL, false, "true: try the other usual values of the common topic configs"},
+	{"singly", CF_ARG_BOOL, false, "true: set and delete one topic config per request; the others must not change"},
+	{"keep", CF_ARG_BOOL, false, "true: only set the topic configs that the broker accepts, for a later step"},
 	{0},
 };
 
@@ -36,6 +39,7 @@ struct sweep {
 	json_t *wrong;	  /* "config=value" for each wrong result */
 	json_t *evidence; /* of the first one */
 	int error;	  /* its error code */
+	json_t *reported; /* the names of the configs in the failure, which a baseline compares */
 };
 
 /* A null value resets its config. AlterConfigs does that to the configs that it leaves out. */
@@ -105,6 +109,11 @@ static bool list_wrong(struct sweep *sweep, char text[LIST_SIZE])
 
 	if (!cf_call_ok(&sweep->call) || count == 0)
 		return false;
+	for (i = 0; i < count; i++) {
+		const char *result = json_string_value(json_array_get(sweep->wrong, i));
+
+		cf_append_unique(sweep->reported, json_stringn(result, strcspn(result, "=")));
+	}
 	for (i = 0; i < count && used + json_string_length(json_array_get(sweep->wrong, i)) + ROOM_FOR_REST < LIST_SIZE;
 	     i++)
 		used += (size_t)snprintf(text + used, LIST_SIZE - used, "%s%s", i ? ", " : "",
@@ -202,14 +211,20 @@ static void set_legal(struct sweep *sweep, json_t *legal)
 }
 
 /* A broker learns of a change some time after the controller. */
-static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)
+static void poll_values(struct sweep *sweep, json_t *expected, bool only_set)
 {
 	int64_t deadline = cf_call_deadline(&sweep->call);
-	char list[LIST_SIZE];
 
 	while (cf_call_ok(&sweep->call) && find_differences(sweep, expected, only_set) &&
 	       cf_call_awaits_change(&sweep->call, deadline))
 		continue;
+}
+
+static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)
+{
+	char list[LIST_SIZE];
+
+	poll_values(sweep, expected, only_set);
 	if (list_wrong(sweep, list))
 		cf_call_violation(&sweep->call, CF_KIND_WRONG_STATE, "after %s, DescribeConfigs returns %s", change,
 				  list);
@@ -227,6 +242,105 @@ static void reset(struct sweep *sweep, json_t *legal)
 	json_decref(nulls);
 }
 
+/* The loss of an override shows only if it differs from the default. */
+static void avoid_defaults(const struct sweep *sweep, json_t *values)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (values, name, value) {
+		long long number = strtoll(json_string_value(value), NULL, 10);
+
+		if (number > 0 && number < INT32_MAX &&
+		    json_equal(value, json_object_get(sweep->call.run->target->settings, name)))
+			json_object_set_new(values, name, json_sprintf("%lld", number + 1));
+	}
+}
+
+/* A value that the broker rejects or ignores is left to the other cases, so that it hides nothing in a later step. */
+static void set_and_keep(struct sweep *sweep, json_t *values)
+{
+	const char *name;
+	json_t *value;
+	void *next;
+
+	avoid_defaults(sweep, values);
+	if (offer(sweep, values)) {
+		json_object_foreach_safe (values, next, name, value)
+			if (offer_one(sweep, name, value))
+				json_object_del(values, name);
+		if (cf_call_ok(&sweep->call) && json_object_size(values) == 0)
+			kt_fail(sweep->call.err, KT_EABSENT, "the broker rejects all of these configs (%s)",
+				kw_error_name(sweep->rejection));
+		cf_call_reject(&sweep->call, offer(sweep, values));
+	}
+	poll_values(sweep, values, false);
+}
+
+/* The topic's own value of a config, or JSON null. */
+static json_t *override_in(json_t *described, const char *name)
+{
+	json_t *value = json_object_get(described, name);
+
+	return value ? value : json_null();
+}
+
+/* Sets or deletes one config. If the broker accepts that, `expected` changes too, and must be the topic's overrides. */
+static void change_singly(struct sweep *sweep, json_t *expected, const char *name, json_t *value)
+{
+	struct cf_call *call = &sweep->call;
+	json_t *described = NULL, *own;
+	char list[LIST_SIZE];
+	const char *other;
+
+	if (offer_one(sweep, name, value) || !cf_call_ok(call))
+		return;
+	int64_t deadline = cf_call_deadline(call);
+
+	json_object_set(expected, name, value);
+	do {
+		json_decref(described);
+		described = describe(sweep, true);
+	} while (cf_call_ok(call) && !is_same_value(value, override_in(described, name)) &&
+		 cf_call_awaits_change(call, deadline));
+	json_object_foreach (expected, other, own)
+		if (cf_call_ok(call) && !is_same_value(own, override_in(described, other)))
+			note_wrong(sweep, other, override_in(described, other), 0);
+	if (list_wrong(sweep, list))
+		cf_call_violation(call, CF_KIND_WRONG_STATE,
+				  "after only %s was %s, the topic has the wrong overrides %s", name,
+				  json_is_null(value) ? "deleted" : "set", list);
+	json_decref(described);
+}
+
+/* In the second pass, each config is deleted and set while all others have an override. */
+static void try_singly(struct sweep *sweep, json_t *configs)
+{
+	json_t *expected = json_object(), *values;
+	const char *name;
+
+	json_object_foreach (configs, name, values)
+		change_singly(sweep, expected, name, json_object_get(values, "legal"));
+	if (json_object_size(expected) == 0)
+		cf_call_reject(&sweep->call, sweep->rejection);
+	json_object_foreach (configs, name, values) {
+		change_singly(sweep, expected, name, json_null());
+		change_singly(sweep, expected, name, json_object_get(values, "legal"));
+	}
+	json_decref(expected);
+}
+
+static void set_values(struct sweep *sweep, json_t *values)
+{
+	if (cf_flag(sweep->call.args, "keep")) {
+		set_and_keep(sweep, values);
+		return;
+	}
+	set_legal(sweep, values);
+	if (sweep->scope != FB_BROKER)
+		await_values(sweep, values, false, "other values were accepted");
+}
+
 static void try_legal(struct sweep *sweep, json_t *configs)
 {
 	struct cf_call *call = &sweep->call;
@@ -242,10 +356,8 @@ static void try_legal(struct sweep *sweep, json_t *configs)
 	}
 	if (json_object_size(legal) == 0)
 		kt_fail(call->err, KT_EABSENT, "the broker reports no value of a standard dynamic config");
-	set_legal(sweep, legal);
-	if (sweep->scope != FB_BROKER)
-		await_values(sweep, legal, false, "other values were accepted");
-	if (sweep->scope == FB_TOPIC && sweep->api != KW_API_CreateTopics)
+	set_values(sweep, legal);
+	if (sweep->scope == FB_TOPIC && sweep->api != KW_API_CreateTopics && !cf_flag(call->args, "keep"))
 		reset(sweep, legal);
 	json_decref(legal);
 }
@@ -269,8 +381,7 @@ static void try_variants(struct sweep *sweep, json_t *configs)
 			json_object_set(offered, name, value);
 			has_more |= round + 1 < json_array_size(variants);
 		}
-		set_legal(sweep, offered);
-		await_values(sweep, offered, false, "other values were accepted");
+		set_values(sweep, offered);
 		json_decref(offered);
 	}
 }
@@ -290,7 +401,7 @@ static void try_illegal(struct sweep *sweep, json_t *configs)
 				note_wrong(sweep, name, value, 0);
 	if (list_wrong(sweep, list))
 		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "the broker accepted %s", list);
-	if (alters && find_differences(sweep, before, false) && list_wrong(sweep, list))
+	if (alters && cf_call_ok(call) && find_differences(sweep, before, false) && list_wrong(sweep, list))
 		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "rejected requests have changed the configs %s", list);
 	json_decref(before);
 }
@@ -318,6 +429,12 @@ static int read_args(struct sweep *sweep, json_t *args, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "common: applies only to topics");
 	if (cf_flag(args, "variants") && (!cf_flag(args, "common") || cf_flag(args, "illegal")))
 		return kt_fail(err, KT_EUSAGE, "variants: needs \"common\", and excludes \"illegal\"");
+	if (cf_flag(args, "keep") && (sweep->scope != FB_TOPIC || cf_flag(args, "illegal")))
+		return kt_fail(err, KT_EUSAGE, "keep: applies only to topics, and excludes \"illegal\"");
+	if (cf_flag(args, "singly") && (sweep->scope != FB_TOPIC || sweep->api != KW_API_IncrementalAlterConfigs))
+		return kt_fail(err, KT_EUSAGE, "singly: needs a topic and IncrementalAlterConfigs");
+	if (cf_flag(args, "singly") && (cf_flag(args, "illegal") || cf_flag(args, "variants") || cf_flag(args, "keep")))
+		return kt_fail(err, KT_EUSAGE, "singly: excludes \"illegal\", \"variants\" and \"keep\"");
 	return 0;
 }
 
@@ -331,15 +448,19 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	json_t *subject = json_pack("{s:I}", "configs", (json_int_t)json_object_size(configs));
 
 	sweep.wrong = json_array();
+	sweep.reported = json_array();
 	if (!configs)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (cf_flag(args, "illegal"))
 		try_illegal(&sweep, configs);
 	else if (cf_flag(args, "variants"))
 		try_variants(&sweep, configs);
+	else if (cf_flag(args, "singly"))
+		try_singly(&sweep, configs);
 	else
 		try_legal(&sweep, configs);
 	json_object_set_new(subject, "wrong", sweep.wrong);
+	json_object_set_new(subject, "wrongKinds", sweep.reported);
 	if (sweep.rejection)
 		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", sweep.rejection));
 	json_decref(sweep.evidence);
