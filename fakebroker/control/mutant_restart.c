@@ -25,6 +25,8 @@ static void damage_partition(struct fb_partition *partition)
 		fb_log_truncate(log, log->logEndOffset - 1);
 	if (fb_mutant(FB_M_RESTART_LOG_START_LOST) && log->n > log->first)
 		log->logStartOffset = log->entries[log->first].baseOffset;
+	if (fb_mutant(FB_M_RESTART_EMPTY_LOG_RESET) && log->logStartOffset == log->logEndOffset)
+		log->logStartOffset = log->logEndOffset = 0;
 	if (fb_mutant(has_open_transaction ? FB_M_RESTART_OPEN_LOST : FB_M_RESTART_SEQUENCES_LOST)) {
 		fb_producers_fini(&partition->producers);
 		fb_producers_init(&partition->producers);

@@ -215,7 +215,12 @@ static void compare_partition(struct cf_call *call, const char *label, json_t *b
 	json_int_t start = cf_integer(after, "start", -1), old_start = cf_integer(before, "start", -1);
 	json_int_t epoch = cf_integer(after, "epoch", -1), old_epoch = cf_integer(before, "epoch", -1);
 
-	if (end < old_end)
+	if (end < old_end && old_start == old_end)
+		report_loss(call, "log end offsets",
+			    "%s had no records left and ended at offset %lld, but ends at %lld after the restart, "
+			    "so offsets are used twice",
+			    label, old_end, end);
+	else if (end < old_end)
 		cf_call_violation(call, CF_KIND_LOST, "%s ends at offset %lld after the restart, but ended at %lld",
 				  label, end, old_end);
 	if (start > old_start)
