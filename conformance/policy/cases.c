@@ -164,8 +164,7 @@ static struct cf_new_topic topic_of(const struct cf_rule *rule)
 	return (struct cf_new_topic){.partitions = CF_RECORD_PARTITIONS, .configs = rule->topic_config};
 }
 
-/* If a topic without the rules' values is accepted, one of those values is to blame. Every topic gets the legal
- * values, but a topicConfig affects only the cases of its own rule, which report it. */
+/* If a topic without the rules' values is accepted, one of those values is to blame, which the case "legal" reports. */
 int cf_rules_check_creation(const struct cf_rules *rules, struct cf_target *target, struct kt_err *err)
 {
 	char why[CF_DENIAL_SIZE], ignored[CF_DENIAL_SIZE];
@@ -177,18 +176,9 @@ int cf_rules_check_creation(const struct cf_rules *rules, struct cf_target *targ
 		if (!rule || rules->v[i].kind != CF_RULE_RECORDS)
 			rule = &rules->v[i];
 	}
-	if (!rule || *target->create_failure || !cf_is_topic_limit(cf_creation_try(target, topic_of(rule), why)))
+	if (!rule || *target->create_failure || !cf_is_topic_limit(cf_creation_try(target, topic_of(rule), why)) ||
+	    !cf_creation_try(target, (struct cf_new_topic){.partitions = 1, .bare = true}, ignored))
 		return 0;
-	bool accepts_bare = !cf_creation_try(target, (struct cf_new_topic){.partitions = 1, .bare = true}, ignored);
-
-	if (accepts_bare && rule->kind == CF_RULE_RECORDS)
-		return 0;
-	if (accepts_bare)
-		return kt_fail(err, KT_EUSAGE,
-			       "--policy: nothing can be tested, because the cluster rejects a topic with the legal "
-			       "values: %.200s. Give each \"legal\" and --topic-config a value that all of the "
-			       "cluster's rules accept",
-			       why);
 	return kt_fail(
 		err, KT_EUSAGE,
 		"--policy: nothing can be tested, because the cluster rejects the run's topics: %.200s. Add what "

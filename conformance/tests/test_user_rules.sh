@@ -77,9 +77,9 @@ policy 1 'replicas' configs '"name": "replication.factor", "legal": 3, "illegal"
 holds "$result" '.counts.fail == 2'
 policy 0 'a rule that newer releases enforce' configs '"name": "segment.bytes", "legal": 2000000, "illegal": 1000'
 policy 1 'many partitions' configs '"name": "partitions", "legal": 1, "illegal": 101' --only '*.create' --cluster-wide
-policy 2 'a rejected legal value stops the run' configs \
+policy 4 'a rejected legal value closes no route' configs \
 	'"name": "retention.ms", "legal": -3, "illegal": -1' --only '*.create'
-says 'nothing can be tested.*INVALID_CONFIG.*Give each "legal"'
+says 'untested +policy.configs.retention.ms.create'
 
 named="$json, \"topic\": \"orders\""
 refused records "$named" UNKNOWN_TOPIC
