@@ -86,11 +86,14 @@ static bool may_be_stale(const struct cf_replay_call *call, const struct commit 
 
 static enum cf_progress compare_offset(struct cf_replay_call *call, const char *key, json_t *result)
 {
-	json_t *wanted = cf_at(json_object_get(call->step->wanted.results, key), "values." OFFSET);
-	json_t *got = cf_at(result, "at." OFFSET);
+	json_t *recorded = json_object_get(call->step->wanted.results, key);
+	json_t *wanted = cf_at(recorded, "values." OFFSET), *got = cf_at(result, "at." OFFSET);
+	bool is_behind = json_integer_value(got) < json_integer_value(wanted);
 
 	cf_result_set_value(result, OFFSET, json_incref(got));
-	return !wanted || cf_result_code(result) || json_equal(wanted, got) ? CF_CALL_DONE : CF_CALL_DIFFERS;
+	if (!wanted || cf_result_code(result) || json_equal(wanted, got))
+		return CF_CALL_DONE;
+	return is_behind && cf_flag(recorded, "mayBeStale") ? CF_CALL_WAITS : CF_CALL_DIFFERS;
 }
 
 void cf_commits_expect(struct cf_replay_call *call, const char *group)
@@ -106,11 +109,8 @@ void cf_commits_expect(struct cf_replay_call *call, const char *group)
 			continue;
 		const struct commit *commit = commit_of(call->replay, group, topic, at);
 
-		if (may_be_stale(call, commit))
-			cf_step_conclude(
-				call->step, CF_STEP_PARTIAL,
-				"a transaction's offset is not compared, because the request allows a stale one");
-		else if (follows_from_replay(call->replay, commit, topic, json_integer_value(offset)))
+		json_object_set_new(wanted, "mayBeStale", json_boolean(may_be_stale(call, commit)));
+		if (follows_from_replay(call->replay, commit, topic, json_integer_value(offset)))
 			cf_result_set_value(wanted, OFFSET, json_incref(offset));
 		else
 			cf_step_conclude(

@@ -69,6 +69,7 @@ expect 4 'a member id that is lost' guarded "$rebalance" --timeout-ms 2000
 says 'waits for a member whose JoinGroup response was lost'
 rules '{"match": {"api": "JoinGroup"}, "action": {"close": true}}'
 expect 1 'a broker that lets nobody join' guarded "$data/read-process-write.pcap"
+says '^different: JoinGroup v[0-9]+: expected a response'
 rules '{"match": {"api": "Produce"}, "action": {"close": true}}'
 expect 1 'a connection that is closed again' guarded "$keyless"
 says '^different: Produce v13: expected a response'
@@ -135,13 +136,26 @@ for nth in 1 2; do
 	rules '{"match": {"api": "OffsetFetch", "nth": '$nth'},
 		"action": {"set": {"groups.topics.partitions.committedOffset": 999}}}'
 	expect 1 'an offset that is wrong once' guarded "$data/read-process-write.pcap"
+	says '^different: OffsetFetch: .* got 999'
 done
 rules '{"match": {"api": "OffsetFetch", "nth": 2},
 	"action": {"set": {"groups.topics.partitions.committedOffset": -1, "groups.topics.partitions.errorCode": 88}}}'
 expect 0 'offsets of a transaction that are not stable yet' guarded "$data/read-process-write.pcap"
+# The same capture, with requireStable cleared in its three OffsetFetch requests.
+cp "$data/read-process-write.pcap" "$dir/unstable.pcap"
+for at in 14638 35760 37392; do printf '\0' | dd of="$dir/unstable.pcap" bs=1 seek=$at conv=notrunc status=none; done
+stale='{"match": {"api": "OffsetFetch", "nth": 2}, "action": {"set": {"groups.topics.partitions.committedOffset": -1}}}'
+rules "$stale"
+expect 1 'a stale offset in spite of requireStable' guarded "$data/read-process-write.pcap"
+rules "$stale"
+expect 0 'without it, the replay waits' guarded "$dir/unstable.pcap"
+rules '{"match": {"api": "TxnOffsetCommit"}, "action": {"ackWithoutApply": true}}'
+expect 1 'and still finds a loss' guarded "$dir/unstable.pcap" --timeout-ms 2000
+says '^different: OffsetFetch: committedOffset: expected 4, got -1'
 start_mutant records.duplicate-unknown || exit 1
 rules '{"match": {"api": "Produce", "times": 1}, "action": {"loseResponse": true}}'
-expect 1 'an idempotent write that is stored twice' replay "$keyless"
+expect 1 'a retry of an idempotent write that is not recognized' replay "$keyless"
+says '^different: Produce: expected NONE, got OUT_OF_ORDER_SEQUENCE_NUMBER'
 while read -r mutant name difference; do
 	start_mutant "$mutant" || exit 1
 	expect 1 "$name on $mutant" replay "$data/$name.pcap" --timeout-ms 2000
