@@ -32,10 +32,14 @@ jq -n '{produce: {topic: "$topic", batches: [{records: [{value: "v"}]}]}, expect
 	{id: "records.two", title: "T", requirements: ["records.accept"], topics: {topic: {}}, steps: [$write, $write,
 	{fetch: {topic: "$topic", offset: 0, toEnd: true}, expect: {body: {records: [{}, {}]}}}]}' \
 	>"$KASSAY_DATA/cases/records/two.json"
-rules "$(rule '"api": "Fetch", "times": 1' '"set": {"responses.partitions.highWatermark": 3}')" \
-	"$(rule '"api": "Fetch", "times": 1' '"set": {"responses": []}, "throttle": 1')"
+midway=("$(rule '"api": "Fetch", "times": 1' '"set": {"responses.partitions.highWatermark": 3}')"
+	"$(rule '"api": "Fetch", "times": 1' '"set": {"responses": []}, "throttle": 1')")
+rules "${midway[@]}"
 expect 0 'not in the middle of a read either' only records.two
-says 'passed only when repeated'
+check 'the read was throttled' control_holds rules/1 '.hits == 1'
+rules "$lost" "${midway[@]}"
+expect 1 'where it hides no loss' only records.two
+kinds records-changed
 batch='responses[0].partitions[0].records[0]'
 rules "$(rule '"api": "Fetch", "times": 1' '"edits": [{"edit": "set", "at": "'"$batch"'.baseTimestamp", "value": 5},
 	{"edit": "crc", "at": "'"$batch"'", "value": "fix"}]')"

@@ -133,7 +133,8 @@ try() {
 	fi
 	# A policy's producer has no idempotence, so Kafka too may store a batch twice that it has sent again.
 	# If the first attempt was stored as well, the fault's copy is one too many.
-	if [[ $fault = duplicated && $4 = policy && $place = early && ! $2 =~ timed-out|lost-response|black-hole ]]; then
+	if [[ $fault = duplicated && $4 = policy && $place = early &&
+		! $2 =~ timed-out|lost-response|black-hole ]]; then
 		expect 0 "$*" kit "$4" "$5"
 	else
 		expect 1 "$*" kit "$4" "$5"

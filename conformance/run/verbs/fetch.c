@@ -240,7 +240,9 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 		keep_bytes(rest, more.evidence);
 		if (more.session_ended)
 			cf_outcome_expire(rest->out, err);
-		if (err->code == KT_OK)
+		if (cf_is_throttled(more.evidence) && cf_retry_until(rest->deadline) && kc_now_ms() < rest->deadline)
+			from = -1; /* a quota emptied the response, so ask for the same offset again */
+		else if (err->code == KT_OK)
 			next = take_more(rest, from, &more, partition);
 		cf_outcome_fini(&more);
 	}
