@@ -27,4 +27,11 @@ rules "$(rule segment.ms '"error": "INVALID_CONFIG"')"
 expect 0 'a rejected config is left to the other cases' only '*-singly'
 expect 1 'and hides no loss at a restart' only 'durability.*@stop'
 holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
+rules "$(rule '*' '"ackWithoutApply": true')"
+expect 4 'configs that were never set do not survive' only 'durability.*@stop'
+says 'rejects or ignores all'
+rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.configOperation": 1}},
+	"action": {"error": "INVALID_REQUEST"}}'
+expect 1 'an override that cannot be deleted' only '*-singly'
+says INVALID_REQUEST
 finish

@@ -35,6 +35,7 @@ struct sweep {
 	const char *stem;
 	char name[CF_ID_SIZE]; /* of the resource of the last request */
 	int created;
+	bool has_kept;	  /* a value of `keep` has become a topic's override */
 	int rejection;	  /* the last error that offer() returned, or 0 */
 	json_t *wrong;	  /* "config=value" for each wrong result */
 	json_t *evidence; /* of the first one */
@@ -269,12 +270,16 @@ static void set_and_keep(struct sweep *sweep, json_t *values)
 		json_object_foreach_safe (values, next, name, value)
 			if (offer_one(sweep, name, value))
 				json_object_del(values, name);
-		if (cf_call_ok(&sweep->call) && json_object_size(values) == 0)
-			kt_fail(sweep->call.err, KT_EABSENT, "the broker rejects all of these configs (%s)",
-				kw_error_name(sweep->rejection));
+		if (json_object_size(values) == 0)
+			return;
 		cf_call_reject(&sweep->call, offer(sweep, values));
 	}
 	poll_values(sweep, values, false);
+	json_t *overrides = describe(sweep, true);
+
+	json_object_foreach (values, name, value)
+		sweep->has_kept |= is_same_value(value, json_object_get(overrides, name));
+	json_decref(overrides);
 }
 
 /* The topic's own value of a config, or JSON null. */
@@ -292,8 +297,11 @@ static void change_singly(struct sweep *sweep, json_t *expected, const char *nam
 	json_t *described = NULL, *own;
 	char list[LIST_SIZE];
 	const char *other;
+	int error = offer_one(sweep, name, value);
 
-	if (offer_one(sweep, name, value) || !cf_call_ok(call))
+	if (json_object_get(expected, name)) /* the broker has accepted this config before */
+		cf_call_reject(call, error);
+	if (error || !cf_call_ok(call))
 		return;
 	int64_t deadline = cf_call_deadline(call);
 
@@ -324,6 +332,8 @@ static void try_singly(struct sweep *sweep, json_t *configs)
 	if (json_object_size(expected) == 0)
 		cf_call_reject(&sweep->call, sweep->rejection);
 	json_object_foreach (configs, name, values) {
+		if (!json_object_get(expected, name))
+			continue;
 		change_singly(sweep, expected, name, json_null());
 		change_singly(sweep, expected, name, json_object_get(values, "legal"));
 	}
@@ -459,6 +469,8 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		try_singly(&sweep, configs);
 	else
 		try_legal(&sweep, configs);
+	if (cf_flag(args, "keep") && cf_call_ok(&sweep.call) && !sweep.has_kept)
+		kt_fail(err, KT_EABSENT, "the broker rejects or ignores all of these topic configs");
 	json_object_set_new(subject, "wrong", sweep.wrong);
 	json_object_set_new(subject, "wrongKinds", sweep.reported);
 	if (sweep.rejection)
