@@ -34,4 +34,10 @@ rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.config
 	"action": {"error": "INVALID_REQUEST"}}'
 expect 1 'an override that cannot be deleted' only '*-singly'
 says INVALID_REQUEST
+
+start --port 0 || exit 1
+rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.name": "flush.ms"}, "times": 1},
+	"action": {"blackHoleResponse": true}}'
+expect 0 'a change that times out may take effect later' only 'durability.*@stop'
+says 'passed only when repeated'
 finish
