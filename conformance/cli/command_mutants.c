@@ -72,7 +72,7 @@ static const struct kt_cli cli = {
 	},
 };
 
-static volatile sig_atomic_t interrupted;
+static atomic_int interrupted;
 
 static void on_signal(int number)
 {

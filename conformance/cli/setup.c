@@ -228,7 +228,7 @@ void cf_warn_of_leftovers(const struct cf_target *target, const char *program)
 	json_decref(journals);
 }
 
-volatile sig_atomic_t cf_interrupted;
+atomic_int cf_interrupted;
 
 static void on_signal(int number)
 {

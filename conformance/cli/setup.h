@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_SETUP_H
 
 #include <signal.h>
+#include <stdatomic.h>
 
 #include "conformance/cli/command.h"
 #include "conformance/target/launcher.h"
@@ -76,7 +77,7 @@ void cf_warn_of_leftovers(const struct cf_target *target, const char *program);
 /* Prepares to run cases: catches signals, starts the undo journal and calibrates the target. */
 void cf_setup_begin(struct cf_setup *setup, const char *program);
 /* Set by SIGINT, SIGTERM, SIGHUP and SIGPIPE after cf_catch_signals(). Running cases end and clean up. */
-extern volatile sig_atomic_t cf_interrupted;
+extern atomic_int cf_interrupted;
 void cf_catch_signals(void);
 
 void cf_setup_fini(struct cf_setup *setup);

@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 
 #include "conformance/base/run_name.h"
 #include "conformance/diff/known.h"
@@ -17,7 +18,7 @@ struct cf_diff_limits {
 	int count; /* of requests or sequences */
 	int max_findings;
 	int64_t deadline; /* of kc_now_ms() */
-	const volatile sig_atomic_t *stop;
+	const atomic_int *stop;
 };
 
 struct cf_search {

@@ -557,8 +557,7 @@ int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const 
 	return sandbox->run.target->can[CF_CAN_CONTROL].present ? 0 : guard_deletion(sandbox, &out->frame, err);
 }
 
-void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
-		     const volatile sig_atomic_t *interrupted)
+void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target, const atomic_int *interrupted)
 {
 	char name[CF_RUN_NAME_SIZE];
 

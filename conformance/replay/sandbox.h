@@ -7,6 +7,7 @@
 #define KASSAY_CONFORMANCE_REPLAY_SANDBOX_H
 
 #include <signal.h>
+#include <stdatomic.h>
 
 #include "conformance/run/run.h"
 #include "lib/wire/input/object.h"
@@ -14,7 +15,7 @@
 struct cf_sandbox {
 	struct cf_run run;
 	bool isolated;
-	const volatile sig_atomic_t *interrupted;
+	const atomic_int *interrupted;
 	json_t *names;	    /* recorded topic id -> recorded name */
 	json_t *partitions; /* recorded name or id -> number that the requests need */
 	json_t *growing;    /* recorded name -> number of partitions until a recorded request adds some */
@@ -39,8 +40,7 @@ struct cf_prepared {
 	struct cf_link broker; /* not open; port 0 if any broker will do */
 };
 
-void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
-		     const volatile sig_atomic_t *interrupted);
+void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target, const atomic_int *interrupted);
 /* False, with a message on stderr, if something stays on the target that should not. */
 bool cf_sandbox_fini(struct cf_sandbox *sandbox);
 

@@ -244,7 +244,7 @@ bool cf_lost_peer(json_t *row, const struct cf_trail *trail)
 	return trail->peer_down;
 }
 
-int cf_await_peers(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+int cf_await_peers(const struct cf_target *target, const atomic_int *stop, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + target->profile->recovery_ms;
 	json_t *peer;
@@ -264,7 +264,7 @@ int cf_await_peers(const struct cf_target *target, const volatile sig_atomic_t *
 	return 0;
 }
 
-static int recover_tested(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+static int recover_tested(const struct cf_target *target, const atomic_int *stop, struct kt_err *err)
 {
 	if (cf_target_is_alive(target))
 		return 0;
@@ -292,7 +292,7 @@ static int recover_tested(const struct cf_target *target, const volatile sig_ato
 	return kt_fail(err, KT_ETIMEOUT, "the broker did not come back");
 }
 
-int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err)
+int cf_recover(const struct cf_target *target, const atomic_int *stop, struct kt_err *err)
 {
 	return recover_tested(target, stop, err) ? err->code : cf_await_peers(target, stop, err);
 }

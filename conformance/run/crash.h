@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_CRASH_H
 
 #include <signal.h>
+#include <stdatomic.h>
 
 #include "conformance/target/trail.h"
 
@@ -24,12 +25,12 @@ json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size);
 
 /* Restarts the broker if that is possible and allowed, and waits until the target responds. It gives up after the
  * profile's recoveryMs, or once *stop is set. */
-int cf_recover(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err);
+int cf_recover(const struct cf_target *target, const atomic_int *stop, struct kt_err *err);
 
 /* Notes the cluster's other brokers that are up. cf_recover() then waits for them too. */
 void cf_watch_peers(const struct cf_target *target);
 /* Waits for those that are down, as long as cf_recover() does. KT_ETIMEOUT. */
-int cf_await_peers(const struct cf_target *target, const volatile sig_atomic_t *stop, struct kt_err *err);
+int cf_await_peers(const struct cf_target *target, const atomic_int *stop, struct kt_err *err);
 /* Whether a case went wrong and one of those that it used refuses connections. `trail` is the calling thread's. */
 bool cf_lost_peer(json_t *row, const struct cf_trail *trail);
 

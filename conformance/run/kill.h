@@ -18,7 +18,7 @@ struct cf_killer {
 	const char *program, *scenario;      /* the fakebroker and what it is started with */
 	int jobs;                            /* cases at a time */
 	uint64_t seed;
-	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
+	const atomic_int *stop;              /* once it is not 0, no further case is begun */
 	char **observed;                     /* of each instance, the alternative that an unbroken fakebroker
 						shows; owned */
 	int *levels;                         /* of each instance, that of a broker of its own on which alone it

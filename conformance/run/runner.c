@@ -501,7 +501,7 @@ json_t *cf_runner_run(struct cf_runner *runner)
 
 json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, uint64_t seed, bool strict)
 {
-	static const volatile sig_atomic_t never;
+	static const atomic_int never;
 	struct cf_item copy = *item;
 	struct cf_runner runner = {.target = target, .items = {&copy, 1}, .jobs = 1, .seed = seed, .strict = strict,
 				   .stop = target->limits->stop ? target->limits->stop : &never};

@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_RUNNER_H
 
 #include <signal.h>
+#include <stdatomic.h>
 
 #include "conformance/base/run_name.h"
 #include "conformance/run/result.h"
@@ -66,7 +67,7 @@ struct cf_runner {
 	bool paced;                          /* cf_pace_jobs() chose `jobs`, so the run may lower it */
 	uint64_t seed;
 	bool strict;
-	const volatile sig_atomic_t *stop;   /* once it is not 0, no further case is begun */
+	const atomic_int *stop;              /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;                   /* may be NULL */
 	void *arg;
 	bool unordered;                      /* on_row does not wait for earlier rows */

@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_SCAN_LEADERS_H
 
 #include <signal.h>
+#include <stdatomic.h>
 
 #include "conformance/scan/topic.h"
 
@@ -11,7 +12,7 @@
 /* The connections to a cluster's brokers. */
 struct cf_leaders {
 	const struct kc_login *login;
-	volatile sig_atomic_t *interrupted;
+	atomic_int *interrupted;
 	/* Zeroed at first. */
 	struct cf_leader *first;
 	struct kw_arena arena; /* also holds the texts of failures */

@@ -8,6 +8,7 @@
 #define KASSAY_CONFORMANCE_SCAN_SCAN_H
 
 #include <signal.h>
+#include <stdatomic.h>
 
 #include "conformance/inspect/excerpt.h"
 #include "conformance/scan/dead_letters.h"
@@ -41,7 +42,7 @@ struct cf_scan {
 	struct cf_payloads *payloads;
 	struct cf_scan_report *report;
 	struct cf_excerpt *excerpt; /* collects an incident; may be NULL */
-	volatile sig_atomic_t *interrupted;
+	atomic_int *interrupted;
 	struct cf_original *origins; /* if not NULL, only these records of the topic are checked; sorted */
 	size_t norigins;
 	/* Zeroed at first. */

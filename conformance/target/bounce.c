@@ -92,7 +92,7 @@ static void *restart(void *arg)
 {
 	const struct cf_bounce_ticket *ticket = arg;
 	struct cf_bounces *bounces = ticket->target->bounces;
-	const volatile sig_atomic_t *stop = ticket->target->limits->stop;
+	const atomic_int *stop = ticket->target->limits->stop;
 	struct kt_err err = {0};
 
 	pthread_mutex_lock(&bounces->lock);

@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_LAUNCHER_H
 
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 
 #include "lib/client/login.h"
@@ -17,7 +18,7 @@ struct cf_launcher {
 	const char *bootstrap; /* the addresses that the command opens */
 	const char *program;   /* begins messages on stderr */
 	const struct kc_login *login;
-	const volatile sig_atomic_t *stop; /* ends the wait for a start */
+	const atomic_int *stop; /* ends the wait for a start */
 
 	struct kx_supervisor supervisor;
 	FILE *output;
