@@ -21,6 +21,9 @@
 /* Two readings of the baseline's CPU time per request that differ by this factor cast doubt on the result. */
 #define BASELINE_DRIFT 1.5
 
+/* The slice that is suggested for a plugin that defers its work. */
+enum { LONG_SLICE_SECONDS = 5 };
+
 const char *const lg_percentile_names[LG_PERCENTILES] = {"p50", "p99", "p99.9"};
 
 struct experiment {
@@ -116,7 +119,8 @@ static void use_whole_windows(struct experiment *experiment)
 
 /* A plugin's threads are charged to it whenever they run. But what they set off in the broker, such as the handling
  * of the requests that they send to it, counts for the slice in which it happens, and so partly for A. The pilot
- * rounds are often too noisy to show that, while the threads' own CPU time outside B's slices is plain to see. */
+ * rounds are often too noisy to show that, while the threads' own CPU time outside B's slices is plain to see. A whole
+ * window is one slice, and can be too short as well. */
 static void check_late_work(const struct experiment *experiment)
 {
 	const double late_share = 0.25, negligible = 0.02;
@@ -125,15 +129,15 @@ static void check_late_work(const struct experiment *experiment)
 	double in_slices = (double)b->used.threads_cpu;
 	double all = (double)(lg_ruler_own_cpu(ruler, LG_B) - b->own_cpu_before);
 
-	if (ruler->target->b || !ruler->has_cpu || experiment->slices == 1 || all - in_slices < late_share * all ||
-	    all - in_slices < negligible * (double)b->used.cpu)
+	if (ruler->target->b || !ruler->has_cpu || ruler->spec->slice >= LONG_SLICE_SECONDS ||
+	    all - in_slices < late_share * all || all - in_slices <= negligible * (double)b->used.cpu)
 		return;
 	json_array_append_new(
 		experiment->cost->notes,
 		json_sprintf("the plugin's work outlasts a slice: its threads did %.0f %% of it outside B's "
 			     "slices. That is counted, but any work that they cause in the broker is "
-			     "understated; compare with --slice 5 --window 5 --rounds 6",
-			     100 * (all - in_slices) / all));
+			     "understated; compare with --slice %d --window %d --rounds 6",
+			     100 * (all - in_slices) / all, LONG_SLICE_SECONDS, LONG_SLICE_SECONDS));
 }
 
 /* Two brokers are charged for all rounds since the reset, so the rejected slices must fall before it. */

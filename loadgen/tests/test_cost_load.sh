@@ -34,9 +34,11 @@ holds "$result" '[.windows[] | select(.cpu)] | length == 12 and all(.requests <=
 holds "$result" '([.windows[] | select(.cpu and .variant == "B").requests] | add) == .latencyNs.b.count'
 holds "$result" '.comparisons[0].cpu.bNs > 100000'
 omits 'no warning without a thread' 'outlasts a slice'
-expect 0 'a thread that works in every slice' cost --observer Dose --option Dose.shape=ticker --option Dose.every=100 \
-	--option Dose.us=1000 "${short[@]}" --window 0.13 --rate 500
-holds "$result" 'any(.notes[]; test("outlasts a slice.*--slice 5")) != any(.notes[]; test("whole windows"))'
+for slice in 0.02 0.13; do
+	expect 0 "a thread that works in every slice of $slice s" cost --observer Dose "${short[@]}" --rate 500 \
+		--option=Dose.{shape=ticker,every=100,us=1000} --window 0.13 --slice $slice
+	holds "$result" 'any(.notes[]; test("outlasts a slice.*--slice 5"))'
+done
 
 expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shape=late --option Dose.every=25 \
 	--option Dose.us=8000 "${short[@]}" --margin 1000%
