@@ -7,6 +7,7 @@
 #include "loadgen/run/run.h"
 #include "loadgen/cost/idle.h"
 #include "loadgen/cost/plugin_error.h"
+#include "loadgen/cost/process.h"
 #include "loadgen/cost/profile.h"
 #include "loadgen/cost/verdict.h"
 #include "loadgen/cost/windows.h"
@@ -300,6 +301,11 @@ void lg_cost_fini(struct lg_cost *cost)
 static void check_unverified_pid(const struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
 {
 	for (int side = LG_A; side <= LG_B; side++) {
+		if (lg_process_is_gone(ruler->sides[side].pid)) {
+			kt_err_init(err);
+			kt_fail(err, KT_EPEER, "process %d exited during the measurement", (int)ruler->sides[side].pid);
+			return;
+		}
 		if (ruler->sides[side].used.requests == 0 || ruler->sides[side].used.cpu > 0)
 			continue;
 		kt_err_init(err);   /* this is the cause of whatever else went wrong */

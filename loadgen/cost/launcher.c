@@ -122,6 +122,16 @@ int lg_launch(struct lg_launched *broker, const struct lg_cost_spec *spec, int w
 	return err->code;
 }
 
+static bool await_end(struct lg_launched *broker)
+{
+	for (int64_t deadline = lg_now() + LAST_WORDS; !kx_supervisor_has_ended(&broker->supervisor);) {
+		if (lg_now() > deadline)
+			return false;
+		lg_pause(POLL_MS * LG_MS);
+	}
+	return true;
+}
+
 void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *err)
 {
 	if (err->code == KT_EPLUGIN) {
@@ -129,15 +139,20 @@ void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *e
 			print_output(broker, which);
 		return;
 	}
-	for (int64_t deadline = lg_now() + LAST_WORDS; !kx_supervisor_has_ended(&broker->supervisor);) {
-		if (lg_now() > deadline)
-			return;
-		lg_pause(POLL_MS * LG_MS);
-	}
+	/* To the measurement, a dead broker can look like a wrong pid. */
+	if (err->code == KT_EUSAGE && !lg_process_is_gone(broker->pid))
+		return;
+	bool has_ended = await_end(broker);
+
+	if (!has_ended && !lg_process_is_gone(broker->pid))
+		return;
 	print_output(broker, which);
 	kt_err_init(err);
-	kt_fail(err, KT_EPEER, "%s exited during the measurement; its launcher's exit code is %d", names[which],
-		broker->supervisor.exit_code);
+	if (has_ended)
+		kt_fail(err, KT_EPEER, "%s exited during the measurement; its launcher's exit code is %d", names[which],
+			broker->supervisor.exit_code);
+	else
+		kt_fail(err, KT_EPEER, "%s exited during the measurement", names[which]);
 }
 
 void lg_launched_stop(struct lg_launched *broker)

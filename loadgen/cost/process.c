@@ -1,6 +1,7 @@
 #include "loadgen/cost/process.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -21,6 +22,11 @@ void lg_cost_take_process(json_t *status, struct lg_process *process)
 	snprintf(process->text, sizeof process->text, "%s", text ? text : "");
 	if (text && kt_process_text(pid, here, NULL) == 0 && strcmp(text, here) == 0)
 		process->pid = pid;
+}
+
+bool lg_process_is_gone(pid_t pid)
+{
+	return kill(pid, 0) != 0 && errno == ESRCH;
 }
 
 int lg_cost_process(const char *control, struct lg_process *process, struct kt_err *err)

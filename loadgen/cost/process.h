@@ -3,6 +3,7 @@
 #define KASSAY_LOADGEN_PROCESS_H
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <sys/types.h>
 
 #include "lib/text/process.h"
@@ -14,6 +15,8 @@ struct lg_process {
 };
 
 void lg_cost_take_process(json_t *status, struct lg_process *process);
+/* Whether the process has ended and been reaped, so that its CPU time can no longer be read. */
+bool lg_process_is_gone(pid_t pid);
 int lg_cost_process(const char *control, struct lg_process *process, struct kt_err *err);
 /* Takes that fakebroker for this process alone, until *fd is closed or this process ends: what a second measurement
  * finds in force would be what the first one just switched to. Only those on this machine are kept away. KT_EPEER when

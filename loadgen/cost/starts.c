@@ -81,7 +81,7 @@ static void run_start(const struct lg_cost_spec *spec, struct lg_start start, st
 		lg_launch(&brokers[side], spec, side, err);
 	}
 	start.launch_seconds = seconds_since(began);
-	if (!err->code && measure_pair(spec, brokers, start, pair, all, err) && err->code != KT_EUSAGE && !lg_stopped())
+	if (!err->code && measure_pair(spec, brokers, start, pair, all, err) && !lg_stopped())
 		for (int side = LG_A; side <= LG_B; side++)
 			lg_launched_explain(&brokers[side], side, err);
 	lg_launched_stop(&brokers[LG_A]);

@@ -58,6 +58,19 @@ start --port 0 --control-token unknown || exit 1
 expect 2 'an idle process' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" --pid-b $$ \
 	--quads 20 --margin 50%
 says "process $$ used no CPU time"
+tail -f /dev/null &
+mortal=$!
+pids+=("$mortal")
+control=$one_control rules '{"match": {"api": "Produce", "times": 1}, "action": {"hold": true}}'
+cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" --pid-b $mortal --quads 20 \
+	--margin 50% >"$dir/log" 2>&1 &
+running=$!
+control=$one_control await 'the measurement has begun' has_hits 1 1
+stop $mortal
+control=$one_control rules
+wait $running
+equal 'a process that exits meanwhile' $? 3
+says "process $mortal exited during the measurement"
 measures 'two brokers, elsewhere' cost --scenario "$dir/two.json" --baseline-server "$at" \
 	--changed-server "$bootstrap" --quads 20 --margin 50%
 says '^(pass|fail|inconclusive): service time per request'
@@ -101,6 +114,7 @@ says 'stopped after [0-9]+ of 100000 comparisons'
 in_force observer "$traffic"
 # somebody_switches SCENARIO BODY WORDS: while that is measured somebody else puts that again and again.
 somebody_switches() {
+	put observer '{"classes": "NoOpObserver"}'
 	"$build/loadgen" cost --scenario "$1" "${one[@]}" --quads 100000 --switch observer --margin 2% >"$dir/log" \
 		2>&1 &
 	running=$!

@@ -82,7 +82,7 @@ endless() {
 	"$build/loadgen" cost "${short[@]}" --warm-up 3600 "${change[@]}" -- "$dir/launcher" "$1" >"$dir/log" 2>&1 &
 	running=$!
 	pids+=("$running")
-	await 'the load runs' grep warm-up "$dir/log"
+	await 'the load runs' grep -F '(warm-up)' "$dir/log"
 	await 'both brokers are known' has_started 2
 }
 endless env
@@ -96,6 +96,23 @@ endless env
 kill -KILL "$(tail -1 "$dir/brokers")"
 wait $running
 equal 'a broker that dies ends the run' $? 3
+says 'the changed broker \(B\) exited during the measurement'
 check 'and the other broker' none_is_left
+
+# B's launcher kills A's process. Another broker responds at A's address, so reading A's CPU time fails first.
+start --port 0 || exit 1
+cat >"$dir/killing" <<X
+#!/bin/bash
+if [ \$# = 0 ]; then
+	{ echo \$BASHPID >"$dir/a" && exec "$build/fakebroker" --port 0; } |
+		sed -u 's/bootstrap=[^ ]*/bootstrap=$bootstrap/'
+else
+	kill -KILL "\$(<"$dir/a")"
+	tail --pid="\$(<"$dir/a")" -s 0.02 -f /dev/null
+	exec "$dir/launcher" env "\$@"
+fi
+X
+expect 3 'a broker that dies before the load is no usage error' cost "${change[@]}" -- bash "$dir/killing"
+says 'the baseline broker \(A\) exited during the measurement'
 
 finish
