@@ -381,8 +381,7 @@ bool cf_replay_call_run(struct cf_replay_call *call)
 	json_decref(body);
 	if (!ok || !call->is_recorded)
 		return ok;
-	/* produce.c decides this for each batch. */
-	if (call->may_be_duplicate && call->api != KW_API_Produce && !cf_api_is_read_only(call->api))
+	if (call->may_be_duplicate && !call->judges_duplicates && !cf_api_is_read_only(call->api))
 		cf_step_doubt(call->step, NULL, CF_SENT_TWICE);
 	call->step->got = json_incref(call->results);
 	return true;

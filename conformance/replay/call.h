@@ -26,7 +26,8 @@ struct cf_replay_call {
 	json_t *body;			  /* borrowed */
 	const struct cf_record_set *sets; /* of a Produce request */
 	size_t nsets;
-	bool is_recorded; /* it has the step's header, and expects the recorded errors */
+	bool is_recorded;	/* it has the step's header, and expects the recorded errors */
+	bool judges_duplicates; /* the caller decides which results a resend puts in doubt */
 	/* Sees each response. May be NULL. For another attempt, it may change the body. */
 	void (*inspect)(struct cf_replay_call *call, const struct cf_message *response);
 	/* Whether a result without a transient error needs another attempt. May be NULL. */

@@ -4,15 +4,16 @@
 
 #define OFFSET "committedOffset"
 
-enum { NO_OFFSET = -1, FIRST_VERSION_WITH_REQUIRE_STABLE = 7 };
+enum { NO_OFFSET = -1, ANY_OFFSET = -2, FIRST_VERSION_WITH_REQUIRE_STABLE = 7 };
 
 /* Of one group and partition. */
 struct commit {
-	bool is_known;
+	bool is_known, was_overtaken;
 	int64_t offset;
 	const char *transactional_id; /* of the last transaction that had an offset, or NULL */
 	bool is_pending;	      /* that one has not ended */
 	int64_t pending;
+	int64_t earlier; /* the offset before that transaction, or ANY_OFFSET */
 };
 
 static struct commit *commit_of(struct cf_replay *replay, const char *group, const char *topic, json_t *partition)
@@ -21,14 +22,31 @@ static struct commit *commit_of(struct cf_replay *replay, const char *group, con
 			    (int)cf_partition_index(partition));
 }
 
+/* A topic that the replay has created begins without committed offsets. */
+static int64_t current_offset(struct cf_replay *replay, const struct commit *commit, const char *topic)
+{
+	if (commit->is_known)
+		return commit->offset;
+	return !commit->was_overtaken && cf_sandbox_owns(replay->sandbox, topic) ? NO_OFFSET : ANY_OFFSET;
+}
+
 /* If a commit overtakes a pending one, the order in the broker's log decides, which the replay does not follow. */
-static void note_offset(struct cf_replay *replay, struct commit *commit, const char *transactional_id, int64_t offset)
+static void note_offset(struct cf_replay *replay, struct commit *commit, const char *topic,
+			const char *transactional_id, int64_t offset)
 {
 	if (!*transactional_id) {
-		*commit = (struct commit){.is_known = !commit->is_pending, .offset = offset};
+		*commit = (struct commit){
+			.is_known = !commit->is_pending, .was_overtaken = commit->is_pending, .offset = offset};
 		return;
 	}
-	if (!commit->transactional_id || strcmp(commit->transactional_id, transactional_id) != 0)
+	/* A producer's transaction begins after its last one is complete, but another producer's may not be. */
+	bool follows_other = commit->transactional_id && strcmp(commit->transactional_id, transactional_id) != 0;
+
+	if (follows_other)
+		commit->earlier = ANY_OFFSET;
+	else if (!commit->is_pending)
+		commit->earlier = current_offset(replay, commit, topic);
+	if (!commit->transactional_id || follows_other)
 		commit->transactional_id = cf_table_text(&replay->commits, transactional_id);
 	commit->is_pending = true;
 	commit->pending = offset;
@@ -44,7 +62,7 @@ void cf_commits_note(struct cf_replay *replay, const struct cf_replay_step *step
 
 		json_array_foreach (json_object_get(topic, "partitions"), k, partition)
 			if (!cf_result_code(cf_result_of(step->got, name, cf_partition_index(partition))))
-				note_offset(replay, commit_of(replay, group, name, partition),
+				note_offset(replay, commit_of(replay, group, name, partition), name,
 					    cf_text(body, "transactionalId"), cf_integer(partition, OFFSET, NO_OFFSET));
 	}
 }
@@ -64,23 +82,20 @@ void cf_commits_end_transaction(struct cf_replay *replay, const char *transactio
 	}
 }
 
-/* A topic that the replay has created begins without committed offsets. */
 static bool follows_from_replay(struct cf_replay *replay, const struct commit *commit, const char *topic,
 				int64_t offset)
 {
 	if (commit->is_pending || (commit->transactional_id && replay->has_guessed_outcome))
 		return false;
-	if (commit->is_known)
-		return commit->offset == offset;
-	return offset == NO_OFFSET && cf_sandbox_owns(replay->sandbox, topic);
+	return offset != ANY_OFFSET && offset == current_offset(replay, commit, topic);
 }
 
 /* The offsets of a transaction appear some time after its end, and only a request for stable offsets waits for that. */
-static bool may_be_stale(const struct cf_replay_call *call, const struct commit *commit)
+static bool may_be_stale(const struct cf_replay_call *call, const struct commit *commit, int64_t offset)
 {
 	int version = cf_replay_call_version(call->replay, call->api, call->version);
 
-	return commit->transactional_id &&
+	return commit->transactional_id && (commit->earlier == ANY_OFFSET || commit->earlier == offset) &&
 	       (version < FIRST_VERSION_WITH_REQUIRE_STABLE || !cf_flag(call->body, "requireStable"));
 }
 
@@ -88,12 +103,14 @@ static enum cf_progress compare_offset(struct cf_replay_call *call, const char *
 {
 	json_t *recorded = json_object_get(call->step->wanted.results, key);
 	json_t *wanted = cf_at(recorded, "values." OFFSET), *got = cf_at(result, "at." OFFSET);
-	bool is_behind = json_integer_value(got) < json_integer_value(wanted);
 
 	cf_result_set_value(result, OFFSET, json_incref(got));
 	if (!wanted || cf_result_code(result) || json_equal(wanted, got))
 		return CF_CALL_DONE;
-	return is_behind && cf_flag(recorded, "mayBeStale") ? CF_CALL_WAITS : CF_CALL_DIFFERS;
+	const struct commit *commit =
+		commit_of(call->replay, call->arg, cf_text(recorded, "topic"), json_object_get(recorded, "at"));
+
+	return may_be_stale(call, commit, json_integer_value(got)) ? CF_CALL_WAITS : CF_CALL_DIFFERS;
 }
 
 void cf_commits_expect(struct cf_replay_call *call, const char *group)
@@ -109,7 +126,6 @@ void cf_commits_expect(struct cf_replay_call *call, const char *group)
 			continue;
 		const struct commit *commit = commit_of(call->replay, group, topic, at);
 
-		json_object_set_new(wanted, "mayBeStale", json_boolean(may_be_stale(call, commit)));
 		if (follows_from_replay(call->replay, commit, topic, json_integer_value(offset)))
 			cf_result_set_value(wanted, OFFSET, json_incref(offset));
 		else
@@ -118,4 +134,5 @@ void cf_commits_expect(struct cf_replay_call *call, const char *group)
 				"a committed offset is not compared, because the capture does not show its commit");
 	}
 	call->progress = compare_offset;
+	call->arg = (void *)group;
 }

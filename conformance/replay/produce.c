@@ -294,6 +294,7 @@ void cf_replay_produce(struct cf_replay *replay, struct cf_replay_step *step)
 			return;
 		doubt_unexplained(replay, step, &writes[n++]);
 	}
+	call.judges_duplicates = true;
 	replay->report.has_compared_data |= cf_replay_call_run(&call) && step->wanted.body;
 	replay->report.has_blind_writes |= cf_integer(call.body, "acks", -1) == 0;
 	for (size_t i = 0; i < n; i++) {

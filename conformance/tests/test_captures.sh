@@ -141,14 +141,21 @@ done
 rules '{"match": {"api": "OffsetFetch", "nth": 2},
 	"action": {"set": {"groups.topics.partitions.committedOffset": -1, "groups.topics.partitions.errorCode": 88}}}'
 expect 0 'offsets of a transaction that are not stable yet' guarded "$data/read-process-write.pcap"
-# The same capture, with requireStable cleared in its three OffsetFetch requests.
-cp "$data/read-process-write.pcap" "$dir/unstable.pcap"
+# In this copy, the second transaction commits offset 9 for partition 1, so the third goes back to 8.
+cp "$data/read-process-write.pcap" "$dir/rewound.pcap"
+printf '\x09' | dd of="$dir/rewound.pcap" bs=1 seek=28868 conv=notrunc status=none
+# This one also has requireStable cleared in its three OffsetFetch requests.
+cp "$dir/rewound.pcap" "$dir/unstable.pcap"
 for at in 14638 35760 37392; do printf '\0' | dd of="$dir/unstable.pcap" bs=1 seek=$at conv=notrunc status=none; done
-stale='{"match": {"api": "OffsetFetch", "nth": 2}, "action": {"set": {"groups.topics.partitions.committedOffset": -1}}}'
+stale='{"match": {"api": "OffsetFetch", "nth": 2}, "action": {"set": {
+	"groups.topics.partitions[0].committedOffset": -1, "groups.topics.partitions[1].committedOffset": 9}}}'
 rules "$stale"
-expect 1 'a stale offset in spite of requireStable' guarded "$data/read-process-write.pcap"
+expect 1 'a stale offset in spite of requireStable' guarded "$dir/rewound.pcap"
 rules "$stale"
 expect 0 'without it, the replay waits' guarded "$dir/unstable.pcap"
+rules '{"match": {"api": "OffsetFetch", "nth": 2}, "action": {"set": {"groups.topics.partitions.committedOffset": 3}}}'
+expect 1 'but not after an offset that was never committed' guarded "$dir/unstable.pcap"
+says '^different: OffsetFetch: .* got 3'
 rules '{"match": {"api": "TxnOffsetCommit"}, "action": {"ackWithoutApply": true}}'
 expect 1 'and still finds a loss' guarded "$dir/unstable.pcap" --timeout-ms 2000
 says '^different: OffsetFetch: committedOffset: expected 4, got -1'
