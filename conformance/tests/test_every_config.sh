@@ -27,6 +27,12 @@ rules "$(rule segment.ms '"error": "INVALID_CONFIG"')"
 expect 0 'a rejected config is left to the other cases' only '*-singly'
 expect 1 'and hides no loss at a restart' only 'durability.*@stop'
 holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
+rules "$(rule flush.ms '"ackWithoutApply": true')"
+expect 1 'neither do rare configs that are all ignored' only 'durability.*@stop'
+holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.configSource": 5}}}'
+expect 1 'nor overrides that are reported as defaults' only 'durability.*@stop'
+holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
 rules "$(rule '*' '"ackWithoutApply": true')"
 expect 4 'configs that were never set do not survive' only 'durability.*@stop'
 says 'rejects or ignores all'

@@ -35,7 +35,6 @@ struct sweep {
 	const char *stem;
 	char name[CF_ID_SIZE]; /* of the resource of the last request */
 	int created;
-	bool has_kept;	  /* a value of `keep` has become a topic's override */
 	int rejection;	  /* the last error that offer() returned, or 0 */
 	json_t *wrong;	  /* "config=value" for each wrong result */
 	json_t *evidence; /* of the first one */
@@ -258,6 +257,23 @@ static void avoid_defaults(const struct sweep *sweep, json_t *values)
 	}
 }
 
+/* The evidence is either the source that the broker reports, or a value other than the default. */
+static bool has_applied_any(struct sweep *sweep, json_t *values, bool by_source)
+{
+	json_t *described = describe(sweep, by_source), *value;
+	bool has_applied = false;
+	const char *name;
+
+	json_object_foreach (values, name, value) {
+		json_t *usual = json_object_get(sweep->call.run->target->settings, name);
+
+		if (by_source || (usual && !is_same_value(value, usual)))
+			has_applied |= is_same_value(value, json_object_get(described, name));
+	}
+	json_decref(described);
+	return has_applied;
+}
+
 /* A value that the broker rejects or ignores is left to the other cases, so that it hides nothing in a later step. */
 static void set_and_keep(struct sweep *sweep, json_t *values)
 {
@@ -275,11 +291,8 @@ static void set_and_keep(struct sweep *sweep, json_t *values)
 		cf_call_reject(&sweep->call, offer(sweep, values));
 	}
 	poll_values(sweep, values, false);
-	json_t *overrides = describe(sweep, true);
-
-	json_object_foreach (values, name, value)
-		sweep->has_kept |= is_same_value(value, json_object_get(overrides, name));
-	json_decref(overrides);
+	if (has_applied_any(sweep, values, true) || has_applied_any(sweep, values, false))
+		sweep->call.run->history->has_kept_config = true;
 }
 
 /* The topic's own value of a config, or JSON null. */
@@ -469,7 +482,7 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		try_singly(&sweep, configs);
 	else
 		try_legal(&sweep, configs);
-	if (cf_flag(args, "keep") && cf_call_ok(&sweep.call) && !sweep.has_kept)
+	if (cf_flag(args, "keep") && cf_call_ok(&sweep.call) && !run->history->has_kept_config)
 		kt_fail(err, KT_EABSENT, "the broker rejects or ignores all of these topic configs");
 	json_object_set_new(subject, "wrong", sweep.wrong);
 	json_object_set_new(subject, "wrongKinds", sweep.reported);

@@ -169,6 +169,7 @@ struct cf_history {
 	json_int_t clock;     /* orders commits and the ends of transactions */
 	json_int_t written;   /* the number of records so far; makes each one unique */
 	int bounces;	      /* so far, in a case that kills the broker */
+	bool has_kept_config; /* everyConfig has set a value that a restart could lose */
 	bool has_settled;     /* some group has settled */
 	int64_t slow_join_ms; /* how long that took, if it needed more than the usual time */
 	int64_t start_ms;     /* the timestamp of the first record */
