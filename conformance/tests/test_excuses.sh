@@ -7,7 +7,7 @@ only_cases sanity records/{accept.create-time,apart.crc,crc.mismatch,size.above-
 	transactions/atomic.open.json offsets/store.{none,overwrite}.json topics/several.json \
 	durability/basic.json
 echo '{"timeoutMs": 1000}' >"$dir/quick.json"
-run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/quick.json" "$@"; }
+run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/${profile:-quick}.json" "$@"; }
 only() { run --skip 'sanity.*' --only "$@"; }
 # rule MATCH_MEMBERS ACTION_MEMBERS
 rule() { echo '{"match": {'"$1"'}, "action": {'"$2"'}}'; }
@@ -96,10 +96,11 @@ echo '{"id": "records.vanish", "title": "T", "requirements": ["records.accept"],
 	"topics": {"topic": {"partitions": 3}}, "steps": [{"as": "p", "write": {"topic": "$topic"}},
 	{"send": {"api": "ListGroups", "body": {}}, "expect": {"error": "NONE"}},
 	{"as": "c", "read": {"topic": "$topic"}}]}' >"$KASSAY_DATA/cases/records/vanish.json"
+echo '{"timeoutMs": 3000}' >"$dir/patient.json" # the held request must not time out
 vanishing() {
 	local partitions='topics[0].partitions'
 	rules "$(rule '"api": "ListGroups"' '"hold": true')"
-	only records.vanish >"$dir/log" 2>&1 &
+	profile=patient only records.vanish >"$dir/log" 2>&1 &
 	local runner=$!
 	await 'the records are written' has_hits 1 1
 	curl -fsS -o /dev/null -X PUT "$control/v1/rules/2" -d "$(rule '"api": "Metadata"'"$1" \

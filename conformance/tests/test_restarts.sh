@@ -123,14 +123,15 @@ ignore_growth() {
 		-d "{\"match\": {\"api\": \"CreatePartitions\"$1}, \"action\": $action}"
 }
 grow() {
-	"$build/conformance" run -b "$bootstrap" --profile "$dir/quick.json" --only durability.topics.grown@stop \
+	"$build/conformance" run -b "$bootstrap" --profile "$dir/$1.json" --only durability.topics.grown@stop \
 		--skip 'sanity.*'
 }
 ignore_growth ', "times": 1'
-expect 0 'the case is repeated' grow
+echo '{"timeoutMs": 1500, "recoveryMs": 0}' >"$dir/patient.json" # a second timeout would confirm the failure
+expect 0 'the case is repeated' grow patient
 says 'passed only when repeated'
 ignore_growth ''
-expect 1 'it fails if that recurs' grow
+expect 1 'it fails if that recurs' grow quick
 says 'Metadata lists . partitions of the topic, expected'
 says 'even before a restart'
 curl -sf -XDELETE "$control/v1/rules/ignore" >/dev/null

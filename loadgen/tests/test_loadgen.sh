@@ -195,16 +195,18 @@ cat >"$dir/stray.json" <<-'X'
 		"topics": [{"name": "here", "partitions": 1}, {"name": "there", "partitions": 1}],
 		"phases": [
 			{"name": "first", "topic": "here", "engine": "wire", "rate": 1000, "records": 10},
-			{"name": "second", "topic": "there", "engine": "wire", "rate": 10, "duration": 3, "batch": 1}
+			{"name": "second", "topic": "there", "engine": "wire", "rate": 10, "records": 5, "batch": 1}
 		]
 	}
 X
+rules '{"match": {"api": "Produce", "topic": "there", "nth": 2}, "action": {"hold": true}}'
 "$loadgen" run "$dir/stray.json" -b "$at" >"$dir/log" 2>&1 &
 run=$!
 await 'the second phase writes' control_holds partitions/there/0 '.logEndOffset > 0'
 "$build/conformance" capture -b "$at" --topic here --offset 0 --out "$dir/stray" >/dev/null
 printf '{"records": "%s"}' "$(base64 -w 0 "$dir/stray")" |
 	curl -sf "$control/v1/partitions/there/0/append" -d @- >/dev/null || bad 'the stray batch'
+rules
 wait "$run"
 equal 'exit code with a stray record' $? 1
 says '^  there-0: found 10 corrupt records that loadgen cannot match to any record it sent to this partition'

@@ -84,9 +84,9 @@ expect 0 'can be checked later' "$build/loadgen" fetch -b "$bootstrap" -t fast
 says 'intact 3000, corrupt 0'
 says 'duplicated records 0, missing 0'
 
-# The client's queue takes the whole run, so every send is on time. A slower machine only adds to the backlog.
+# The client's queue takes the whole run, so every send is on time. The backlog of 3 s is far above the threshold.
 rules '{"match": {"api": "Produce"}, "action": {"delay": 25}}'
-expect 0 'a broker that falls behind' produce -t behind -r 1000 -n 40 -a 1 -X batch.num.messages=1
+expect 0 'a broker that falls behind' produce -t behind -r 1000 -n 120 -a 1 -X batch.num.messages=1
 says '^ok; phase .* missed the requested rate: [0-9]+ of 1000 records/s were acknowledged$'
 holds "$result" '.phases[0].rateMissed'
 rules '{"match": {"api": "Produce"}, "action": {"delayResponse": 600}}'

@@ -43,7 +43,7 @@ done
 produce open -e wire --rate 100 -d 2 --batch 1 --transaction 3 --drain-timeout 0.2 --group 1 --verify-timeout 1
 produce limited -e wire --rate 10 -d 0.05 --batch 1 --allow-errors retriable --max-unavailable 100
 produce stopped -e wire --rate 100 -d 600
-await 'a request hangs' has_hits 1 1
+await 'a request hangs' has_hits 11 1
 kill "${runs[stopped]}"
 ends stopped 4 'a signal ends the wait for a response'
 ends moved 0 'the load follows a partition that leaves a silent leader'
@@ -78,5 +78,5 @@ kill "${runs[slow]}"
 ends slow 4 'a signal beside a slow broker'
 holds "$dir/slow/result.json" '.phases[0].total.read > 0'
 equal 'the group is deleted' "$(count_groups kassay-loadgen)" 0
-check 'CreateTopics was sent once' control_holds rules/1 '.hits == 1'
+check 'CreateTopics was sent once' control_holds rules/3 '.hits == 1'
 finish
