@@ -1,19 +1,23 @@
 #include "conformance/replay/commits.h"
 
+#include <sys/param.h>
+
 #include "conformance/base/vars.h"
 
 #define OFFSET "committedOffset"
 
-enum { NO_OFFSET = -1, ANY_OFFSET = -2, FIRST_VERSION_WITH_REQUIRE_STABLE = 7 };
+enum { NO_OFFSET = -1, UNKNOWN_OFFSET = -2, FIRST_VERSION_WITH_REQUIRE_STABLE = 7 };
 
 /* Of one group and partition. */
 struct commit {
-	bool is_known, was_overtaken;
+	bool is_known;
+	bool was_overtaken; /* a plain commit came while a transaction was pending */
 	int64_t offset;
 	const char *transactional_id; /* of the last transaction that had an offset, or NULL */
 	bool is_pending;	      /* that one has not ended */
 	int64_t pending;
-	int64_t earlier; /* the offset before that transaction, or ANY_OFFSET */
+	int64_t earlier; /* the offset before that transaction, or UNKNOWN_OFFSET */
+	int64_t highest; /* of all commits */
 };
 
 static struct commit *commit_of(struct cf_replay *replay, const char *group, const char *topic, json_t *partition)
@@ -27,23 +31,26 @@ static int64_t current_offset(struct cf_replay *replay, const struct commit *com
 {
 	if (commit->is_known)
 		return commit->offset;
-	return !commit->was_overtaken && cf_sandbox_owns(replay->sandbox, topic) ? NO_OFFSET : ANY_OFFSET;
+	return !commit->was_overtaken && cf_sandbox_owns(replay->sandbox, topic) ? NO_OFFSET : UNKNOWN_OFFSET;
 }
 
 /* If a commit overtakes a pending one, the order in the broker's log decides, which the replay does not follow. */
 static void note_offset(struct cf_replay *replay, struct commit *commit, const char *topic,
 			const char *transactional_id, int64_t offset)
 {
+	commit->highest = MAX(commit->highest, offset);
 	if (!*transactional_id) {
-		*commit = (struct commit){
-			.is_known = !commit->is_pending, .was_overtaken = commit->is_pending, .offset = offset};
+		*commit = (struct commit){.is_known = !commit->is_pending,
+					  .was_overtaken = commit->is_pending,
+					  .offset = offset,
+					  .highest = commit->highest};
 		return;
 	}
 	/* A producer's transaction begins after its last one is complete, but another producer's may not be. */
 	bool follows_other = commit->transactional_id && strcmp(commit->transactional_id, transactional_id) != 0;
 
 	if (follows_other)
-		commit->earlier = ANY_OFFSET;
+		commit->earlier = UNKNOWN_OFFSET;
 	else if (!commit->is_pending)
 		commit->earlier = current_offset(replay, commit, topic);
 	if (!commit->transactional_id || follows_other)
@@ -87,15 +94,16 @@ static bool follows_from_replay(struct cf_replay *replay, const struct commit *c
 {
 	if (commit->is_pending || (commit->transactional_id && replay->has_guessed_outcome))
 		return false;
-	return offset != ANY_OFFSET && offset == current_offset(replay, commit, topic);
+	return offset != UNKNOWN_OFFSET && offset == current_offset(replay, commit, topic);
 }
 
 /* The offsets of a transaction appear some time after its end, and only a request for stable offsets waits for that. */
 static bool may_be_stale(const struct cf_replay_call *call, const struct commit *commit, int64_t offset)
 {
 	int version = cf_replay_call_version(call->replay, call->api, call->version);
+	bool is_earlier = commit->earlier == UNKNOWN_OFFSET ? offset <= commit->highest : offset == commit->earlier;
 
-	return commit->transactional_id && (commit->earlier == ANY_OFFSET || commit->earlier == offset) &&
+	return commit->transactional_id && is_earlier &&
 	       (version < FIRST_VERSION_WITH_REQUIRE_STABLE || !cf_flag(call->body, "requireStable"));
 }
 

@@ -159,6 +159,14 @@ says '^different: OffsetFetch: .* got 3'
 rules '{"match": {"api": "TxnOffsetCommit"}, "action": {"ackWithoutApply": true}}'
 expect 1 'and still finds a loss' guarded "$dir/unstable.pcap" --timeout-ms 2000
 says '^different: OffsetFetch: committedOffset: expected 4, got -1'
+echo '{"topics": [{"name": "h-eos", "partitions": 2}]}' >"$dir/existing.json"
+start "$dir/existing.json" --port 0 || exit 1
+rules "${stale/-1/3}"
+expect 4 'a topic that existed may have had any lower offset' replay "$dir/unstable.pcap"
+start "$dir/existing.json" --port 0 || exit 1
+rules "${stale/-1/999}"
+expect 1 'but a higher one differs' replay "$dir/unstable.pcap"
+says '^different: OffsetFetch: .* got 999'
 start_mutant records.duplicate-unknown || exit 1
 rules '{"match": {"api": "Produce", "times": 1}, "action": {"loseResponse": true}}'
 expect 1 'a retry of an idempotent write that is not recognized' replay "$keyless"
