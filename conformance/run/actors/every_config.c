@@ -258,18 +258,20 @@ static void avoid_defaults(const struct sweep *sweep, json_t *values)
 }
 
 /* The evidence is either the source that the broker reports, or a value other than the default. */
-static bool has_applied_any(struct sweep *sweep, json_t *values, bool by_source)
+static bool has_applied_any(struct sweep *sweep, json_t *values)
 {
-	json_t *described = describe(sweep, by_source), *value;
+	json_t *overrides = describe(sweep, true), *described = describe(sweep, false), *value;
 	bool has_applied = false;
 	const char *name;
 
 	json_object_foreach (values, name, value) {
 		json_t *usual = json_object_get(sweep->call.run->target->settings, name);
 
-		if (by_source || (usual && !is_same_value(value, usual)))
+		has_applied |= is_same_value(value, json_object_get(overrides, name));
+		if (usual && !is_same_value(value, usual))
 			has_applied |= is_same_value(value, json_object_get(described, name));
 	}
+	json_decref(overrides);
 	json_decref(described);
 	return has_applied;
 }
@@ -291,7 +293,7 @@ static void set_and_keep(struct sweep *sweep, json_t *values)
 		cf_call_reject(&sweep->call, offer(sweep, values));
 	}
 	poll_values(sweep, values, false);
-	if (has_applied_any(sweep, values, true) || has_applied_any(sweep, values, false))
+	if (has_applied_any(sweep, values))
 		sweep->call.run->history->has_kept_config = true;
 }
 
@@ -482,6 +484,7 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		try_singly(&sweep, configs);
 	else
 		try_legal(&sweep, configs);
+	/* Cases begin with the common configs. A broker that applies none of those fails the family "configs". */
 	if (cf_flag(args, "keep") && cf_call_ok(&sweep.call) && !run->history->has_kept_config)
 		kt_fail(err, KT_EABSENT, "the broker rejects or ignores all of these topic configs");
 	json_object_set_new(subject, "wrong", sweep.wrong);
