@@ -123,13 +123,13 @@ static void use_whole_windows(struct experiment *experiment)
  * window is one slice, and can be too short as well. */
 static void check_late_work(const struct experiment *experiment)
 {
-	const double late_share = 0.25, negligible = 0.02;
+	const double late_share = 0.15, negligible = 0.02;
 	struct lg_ruler *ruler = experiment->ruler;
 	const struct lg_side *b = &ruler->sides[LG_B];
 	double in_slices = (double)b->used.threads_cpu;
 	double all = (double)(lg_ruler_own_cpu(ruler, LG_B) - b->own_cpu_before);
 
-	if (ruler->target->b || !ruler->has_cpu || ruler->spec->slice >= LONG_SLICE_SECONDS ||
+	if (ruler->target->b || !ruler->has_cpu || ruler->spec->window / experiment->slices >= LONG_SLICE_SECONDS ||
 	    all - in_slices < late_share * all || all - in_slices <= negligible * (double)b->used.cpu)
 		return;
 	json_array_append_new(
