@@ -109,6 +109,9 @@ static const struct {
 	 {"responses", "topicName", "partitions.partitionIndex"}},
 	{KW_API_DeleteShareGroupOffsets, {"topics", "topicName", NULL}, {"responses", "topicName", NULL}},
 	{KW_API_DescribeUserScramCredentials, {"users", "name", NULL}, {"results", "user", NULL}},
+	{KW_API_DescribeQuorum,
+	 {"topics", "topicName", "partitions.partitionIndex"},
+	 {"topics", "topicName", "partitions.partitionIndex"}},
 };
 
 /* The results of these APIs do not name their items, or not as the request did, so only their number is compared. */

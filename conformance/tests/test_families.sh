@@ -15,7 +15,8 @@ start --port 0 --set group.initial.rebalance.delay.ms=0 --set log.retention.hour
 profile '{"agedMs": 0, "clusterWide": false}'
 expect 0 'under the guard' run --strict --only 'aged.*' --only 'sweep.*' --only 'crossed.session.*' --only 'storm.*'
 holds "$result" '[.cases[] | select(.verdict != "pass" or .leftBehind) | [.id, .verdict]] | sort == [
-	["aged.default-changed", "disabled"], ["storm.mixed", "disabled"], ["sweep.create-acls", "unsupported"],
+	["aged.default-changed", "disabled"], ["storm.mixed", "disabled"], ["sweep.alter-replica-log-dirs", "disabled"],
+	["sweep.alter-user-scram-credentials", "disabled"], ["sweep.create-acls", "unsupported"],
 	["sweep.delete-acls", "unsupported"], ["sweep.describe-acls", "unsupported"],
 	["sweep.elect-leaders", "disabled"]]'
 rules '{"match": {"api": "ListOffsets", "topicPattern": "*-due"}, "action": {"set": {"topics.partitions.offset": 0}}}'
@@ -71,6 +72,19 @@ profile '{"timeoutMs": 600000}'
 rules '{"match": {"api": "OffsetForLeaderEpoch", "topicPattern": "*-unknown"}, "action": {"close": true}}'
 expect 1 'a variation without a response fails' run --only sweep.offset-for-leader-epoch
 says 'closed the connection \(with topics=unknown-first\)$'
+rules '{"match": {"api": "ListOffsets", "version": 2, "topicPattern": "*-unknown"},
+	"action": {"error": "UNSUPPORTED_VERSION"}}'
+expect 1 'a listed version that is rejected' run --strict --only sweep.list-offsets
+says 'v2 with topics=unknown-first returned UNSUPPORTED_VERSION, but v[0-9]+ returned UNKNOWN_TOPIC'
+wrong_end='"action": {"set": {"topics.partitions.endOffset": 77}}'
+rules '{"match": {"api": "OffsetForLeaderEpoch", "fields": {"topics.partitions.partition": 999}}, '"$wrong_end}"
+expect 1 'a value that depends on another item' run --strict --only sweep.offset-for-leader-epoch
+says 'returned endOffset 77 for .* partition 0, which gets endOffset [0-9] when it is sent alone$'
+rules '{"match": {"api": "OffsetForLeaderEpoch", "version": 3}, '"$wrong_end}"
+expect 1 'a value that depends on the version' run --strict --only sweep.offset-for-leader-epoch
+says 'v3 returned endOffset 77 for .* partition 0, but v4 returned endOffset [0-9]$'
+rules '{"match": {"api": "OffsetForLeaderEpoch", "times": 1}, '"$wrong_end}"
+expect 0 'a value that changes between two versions' run --strict --only sweep.offset-for-leader-epoch
 rules
 stop "$pid"
 

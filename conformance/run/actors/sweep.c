@@ -1,14 +1,15 @@
 /* sweep: sends the variations of a valid request (variations.h) in every version, without the fields that it lacks.
  *
  * The broker is its own oracle, so no table of Kafka's error codes is needed. A missing or unreadable response fails
- * the step. It is only lenient after UNKNOWN_SERVER_ERROR, if an item's result depends on the other items, or if one
- * version accepts what another rejects. The same holds for a version that does not report its denial to the
- * unprivileged login, unless it acknowledges a change. The request must have the same result each time. */
+ * the step. It is only lenient after UNKNOWN_SERVER_ERROR, if an item's result depends on the other items or on the
+ * version, or if one version accepts what another rejects. The same holds for a version that does not report its denial
+ * to the unprivileged login, unless it acknowledges a change. The request must have the same result each time. */
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "conformance/run/actors/call.h"
+#include "conformance/run/actors/item_results.h"
 #include "conformance/run/actors/variations.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/suite/access.h"
@@ -17,7 +18,7 @@
 #include "lib/wire/fields.h"
 
 /* A response can also differ because the broker's state is changing, so a difference must show in each attempt. */
-enum { ATTEMPTS = 3, TEXT_SIZE = 700 };
+enum { ATTEMPTS = 3, PROBLEM_SIZE = 4 * CF_ITEM_TEXT_SIZE };
 
 const struct cf_arg cf_args_sweep[] = {
 	{"api", CF_ARG_STR, true, "name of the Kafka API"},
@@ -30,7 +31,8 @@ const struct cf_arg cf_args_sweep[] = {
 	{"transactionalId", CF_ARG_STR, false, "the transactional id whose coordinator gets the requests"},
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator gets the requests"},
 	{"except", CF_ARG_ARRAY, false, "globs of the variations that are not sent, such as \"topics=null\""},
-	{"byVersion", CF_ARG_ARRAY, false, "globs of the variations that only some versions reject"},
+	{"byVersion", CF_ARG_ARRAY, false, 
+	 "globs of the variations that only some versions reject; \"valid\" if the request's values keep changing"},
 	{"deniedFrom", CF_ARG_INT, false,
 	 "first version that reports a denial to the unprivileged login (default: 0); -1 if none does"},
 	{0},
@@ -41,6 +43,8 @@ struct sweep {
 	int api, version;
 	int error;	  /* of the valid request */
 	json_t *valid;	  /* the request in this version */
+	int newer_version;
+	json_t *newer_valid, *newer_results; /* the request and its results in that version; NULL in the newest */
 	json_t *outcomes; /* name of a variation -> {"version", "error"} of the first version that had it */
 	json_t *problems; /* one for each variation, however many versions have it */
 	json_t *evidence; /* of the first problem */
@@ -56,78 +60,6 @@ static bool is_listed(const struct sweep *sweep, const char *list, const char *n
 		if (json_is_string(glob) && fnmatch(json_string_value(glob), name, 0) == 0)
 			return true;
 	return false;
-}
-
-/* ---- the results of items ---- */
-
-static bool is_key(const struct kw_field *field)
-{
-	return (field->entity != KW_ENTITY_NONE && field->entity != KW_ENTITY_BROKER_ID &&
-		field->entity != KW_ENTITY_PRODUCER_ID && !kw_field_is_array(field)) ||
-	       strcmp(field->name, "resourceName") == 0 || strcmp(field->name, "key") == 0;
-}
-
-/* Appends an element's first key to the text `item`. Returns whether it has one. */
-static bool name_item(const struct kw_struct *schema, json_t *element, char *item, size_t size)
-{
-	size_t used = strlen(item);
-
-	for (const struct kw_field *field = schema->fields; field < schema->fields + schema->nfields; field++) {
-		json_t *key = is_key(field) ? json_object_get(element, field->name) : NULL;
-
-		if (json_is_string(key))
-			snprintf(item + used, size - used, "%s%s", used ? " " : "", json_string_value(key));
-		else if (json_is_integer(key))
-			snprintf(item + used, size - used, " partition %lld", json_integer_value(key));
-		else
-			continue;
-		return true;
-	}
-	return false;
-}
-
-/* Adds item -> the error codes of its results, for each element that has keys and an error code. */
-static void add_results(json_t *results, const struct kw_struct *schema, json_t *value, const char *above)
-{
-	char item[TEXT_SIZE];
-
-	for (size_t i = 0; i < json_array_size(value); i++)
-		add_results(results, schema, json_array_get(value, i), above);
-	if (!json_is_object(value))
-		return;
-	snprintf(item, sizeof item, "%s", above);
-	if (name_item(schema, value, item, sizeof item) && json_object_get(value, "errorCode"))
-		json_array_append_new(cf_array_member(results, item), json_string(kw_error_name(cf_error_code(value))));
-	for (const struct kw_field *field = schema->fields; field < schema->fields + schema->nfields; field++)
-		if (field->sub)
-			add_results(results, field->sub, json_object_get(value, field->name), item);
-}
-
-static json_t *results_of(const struct sweep *sweep, json_t *response)
-{
-	json_t *results = json_object();
-
-	add_results(results, kw_response(sweep->api)->root, response, "");
-	return results;
-}
-
-static const char *describe_codes(json_t *codes)
-{
-	if (json_array_size(codes) > 1)
-		return "several results";
-	return codes ? json_string_value(json_array_get(codes, 0)) : "no result";
-}
-
-static void compare_results(json_t *items, json_t *together, json_t *alone, char *problem, size_t size)
-{
-	const char *item;
-	json_t *codes;
-
-	json_object_foreach (items, item, codes)
-		if (!*problem && !json_equal(json_object_get(together, item), json_object_get(alone, item)))
-			snprintf(problem, size, "returned %s for %s, which gets %s when it is sent alone",
-				 describe_codes(json_object_get(together, item)), item,
-				 describe_codes(json_object_get(alone, item)));
 }
 
 /* ---- one request ---- */
@@ -189,6 +121,11 @@ static json_t *exchange(struct sweep *sweep, json_t *body)
 	return response;
 }
 
+static json_t *ask_for_results(struct sweep *sweep, json_t *body)
+{
+	return cf_item_results(sweep->api, exchange(sweep, body));
+}
+
 /* ---- one variation ---- */
 
 static bool is_server_error(int error)
@@ -196,6 +133,21 @@ static bool is_server_error(int error)
 	return error == KW_ERR_UNKNOWN_SERVER_ERROR;
 }
 
+static void compare_results(json_t *items, json_t *together, json_t *alone, char *problem, size_t size)
+{
+	struct cf_item_difference difference;
+	const char *item;
+	json_t *results;
+
+	json_object_foreach (items, item, results)
+		if (!*problem &&
+		    cf_item_results_differ(json_object_get(together, item), json_object_get(alone, item), &difference))
+			snprintf(problem, size, "returned %s for %s, which gets %s when it is sent alone",
+				 difference.first, item, difference.second);
+}
+
+/* Versions may reject a request with different codes, but UNSUPPORTED_VERSION in only the older ones means that the
+ * broker could not encode its response. */
 static void compare_versions(struct sweep *sweep, const char *name, int error, char *problem, size_t size)
 {
 	json_t *first = json_object_get(sweep->outcomes, name);
@@ -204,7 +156,7 @@ static void compare_versions(struct sweep *sweep, const char *name, int error, c
 	if (!first)
 		json_object_set_new(sweep->outcomes, name,
 				    json_pack("{s:i, s:i}", "version", sweep->version, "error", error));
-	else if (!error != !first_error)
+	else if (!error != !first_error || (error != first_error && error == KW_ERR_UNSUPPORTED_VERSION))
 		snprintf(problem, size, "returned %s, but v%lld returned %s", kw_error_name(error),
 			 cf_integer(first, "version", 0), kw_error_name(first_error));
 }
@@ -227,14 +179,14 @@ static void try_variation(struct sweep *sweep, json_t *variation, char *problem,
 
 	*problem = '\0';
 	if (added) {
-		alone = results_of(sweep, exchange(sweep, sweep->valid));
-		json_object_update_new(alone, results_of(sweep, exchange(sweep, added)));
+		alone = ask_for_results(sweep, sweep->valid);
+		cf_item_results_merge(alone, ask_for_results(sweep, added));
 	}
 	response = exchange(sweep, json_object_get(variation, "body"));
 	if (cf_find_error(response, is_server_error))
 		snprintf(problem, size, "returned UNKNOWN_SERVER_ERROR");
 	if (response && alone) {
-		json_t *together = results_of(sweep, response);
+		json_t *together = cf_item_results(sweep->api, response);
 
 		compare_results(alone, together, alone, problem, size);
 		compare_results(together, together, alone, problem, size);
@@ -257,7 +209,7 @@ static void check_variation(struct sweep *sweep, json_t *variation)
 {
 	const char *name = cf_text(variation, "name");
 	struct cf_call *call = &sweep->call;
-	char problem[TEXT_SIZE + 200];
+	char problem[PROBLEM_SIZE];
 	int attempts = 0;
 
 	if (!cf_call_ok(call) || is_listed(sweep, "except", name) || json_object_get(sweep->problems, name))
@@ -292,6 +244,54 @@ static void check_topics(struct sweep *sweep, json_t *response)
 						  kw_api_name(sweep->api), sweep->version, json_string_value(topic)));
 	json_decref(requested);
 	json_decref(returned);
+}
+
+/* Returns a new text, or NULL. Versions that name an item differently, such as by its id, are not compared. */
+static json_t *difference_from_newer(const struct sweep *sweep, json_t *results)
+{
+	struct cf_item_difference difference;
+	const char *item;
+	json_t *newer;
+
+	json_object_foreach (sweep->newer_results, item, newer)
+		if (json_object_get(results, item) &&
+		    cf_item_results_differ(json_object_get(results, item), newer, &difference))
+			return json_sprintf("%s v%d returned %s for %s, but v%d returned %s", kw_api_name(sweep->api),
+					    sweep->version, difference.first, item, sweep->newer_version,
+					    difference.second);
+	return NULL;
+}
+
+static void refresh_newer_results(struct sweep *sweep)
+{
+	int version = sweep->version;
+
+	sweep->version = sweep->newer_version;
+	json_decref(sweep->newer_results);
+	sweep->newer_results = ask_for_results(sweep, sweep->newer_valid);
+	sweep->version = version;
+}
+
+/* A field that two versions share must have the same value in both. */
+static void check_values(struct sweep *sweep, json_t *response)
+{
+	json_t *results = cf_item_results(sweep->api, response), *problem = difference_from_newer(sweep, results);
+
+	for (int attempts = 1; problem && attempts < ATTEMPTS && cf_retry_until(cf_call_deadline(&sweep->call));
+	     attempts++) {
+		json_decref(problem);
+		json_decref(results);
+		refresh_newer_results(sweep);
+		results = ask_for_results(sweep, sweep->valid);
+		problem = difference_from_newer(sweep, results);
+	}
+	if (problem)
+		note_problem(sweep, "values", problem);
+	json_decref(sweep->newer_results);
+	json_decref(sweep->newer_valid);
+	sweep->newer_results = results;
+	sweep->newer_valid = json_incref(sweep->valid);
+	sweep->newer_version = sweep->version;
 }
 
 /* A broker may close the connection instead, which is no reason to end the step. */
@@ -341,6 +341,8 @@ static void check_valid(struct sweep *sweep)
 					  kw_error_name(error), kw_error_name(sweep->error)));
 	if (cf_call_ok(call))
 		check_topics(sweep, response);
+	if (cf_call_ok(call) && !is_listed(sweep, "byVersion", "valid") && !json_object_get(sweep->problems, "values"))
+		check_values(sweep, response);
 }
 
 static void sweep_version(struct sweep *sweep)
@@ -400,6 +402,8 @@ int cf_verb_sweep(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		json_object_update(out->evidence, sweep.evidence);
 		run->tolerated = json_string_value(json_object_iter_value(json_object_iter(sweep.problems)));
 	}
+	json_decref(sweep.newer_valid);
+	json_decref(sweep.newer_results);
 	json_decref(sweep.outcomes);
 	json_decref(sweep.evidence);
 	return err->code;
