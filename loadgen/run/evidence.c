@@ -27,7 +27,7 @@ void lg_evidence_check_steps(struct lg_run *run)
 
 		if (result->outlasted_load)
 			lg_run_doubt(run,
-				     "the load ended before it could show a recovery from the fault of step %d; "
+				     "the load ended before it could show a recovery from step %d; "
 				     "give the last phase a longer \"duration\"",
 				     i + 1);
 		else if (result->inapplicable && !result->had_no_effect)

@@ -27,7 +27,7 @@ struct lg_step_result {
 	double recovery;           /* seconds from its start until writes resumed; 0 if they never stopped */
 	bool inapplicable;         /* the scenario asks for what the run does not have, so the broker is not to blame */
 	bool had_no_effect;        /* implies inapplicable */
-	bool outlasted_load;       /* so the recovery is unknown */
+	bool outlasted_load;       /* so the recovery is unknown; with "untilStepsDone", also of other steps */
 	bool omitted;              /* it was drawn, and the load had no time left for it */
 };
 

@@ -53,6 +53,8 @@ launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2
 	'{"match": {"api": "Produce", "partition": 1}, "action": {"error": "NOT_ENOUGH_REPLICAS"}}'
 # One record cannot show a recovery on both partitions, whenever it is sent.
 launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
+mkfifo "$dir/loaded"
+launch unloaded 'records: 1' "steps: [{after: 0, exec: {argv: [\"cat\", \"$dir/loaded\"]}}]"
 launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
 launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
 mkfifo "$dir/release"
@@ -91,6 +93,10 @@ ends late 4
 says 'the load ended before it could show a recovery'
 equal 'a fault that outlasts the load is ended' "$(grep -cs ^end "$dir/late.calls")" \
 	"$(grep -cs ^start "$dir/late.calls")"
+await 'the load ends during a command' grep -q 'phase p ended' "$dir/unloaded.txt"
+echo >"$dir/loaded"
+ends unloaded 4
+says 'the load ended before it could show a recovery from step 1'
 ends stuck 1
 says 'writes to topic t had not resumed on all partitions 0.2 s after'
 ends ineffective 4
