@@ -4,6 +4,10 @@
 DATA_DIRS := $(addprefix conformance/,cases requirements profiles mutants) \
 	$(addprefix fixtures/,scenarios incidents launchers java schemas api helpers plugins demo)
 TOP_PAGES := README.md CHANGELOG.md CONTRIBUTING.md
+# What the manual links to in other folders. Each file keeps its path.
+LINKED_FILES = $(wildcard $(foreach folder,$(PROGRAMS) lib mk,$(folder)/README.md $(folder)/*/README.md)) \
+	$(wildcard fixtures/README.md fixtures/tests/README.md fixtures/scripts/*/README.md) \
+	fixtures/scripts/lint/layers.txt fakebroker/hooks/kassay_observer.h lib/validators/kassay_validator.h lib/wire/batch.h
 
 .PHONY: install uninstall
 # Man pages come from running the programs; MANPAGES= skips them when cross-compiling.
@@ -31,6 +35,7 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/kassay $(TOP_PAGES)
 	cp -r docs $(DESTDIR)$(PREFIX)/share/doc/kassay/
 	ln -sfn ../../kassay $(DESTDIR)$(PREFIX)/share/doc/kassay/fixtures
+	for file in $(LINKED_FILES); do install -D -m 644 $$file $(DESTDIR)$(PREFIX)/share/doc/kassay/$$file || exit; done
 
 # What `install` writes, relative to PREFIX.
 installed = $(addprefix bin/,$(PROGRAMS) kassay-kafka) \
@@ -38,7 +43,7 @@ installed = $(addprefix bin/,$(PROGRAMS) kassay-kafka) \
 	$(addprefix lib/,$(notdir $(LIB_A)) pkgconfig/kassay-wire.pc pkgconfig/kassay.pc) \
 	$(PROGRAMS:%=share/man/man1/%.1) $(PROGRAMS:%=share/bash-completion/completions/%) \
 	share/zsh/$(ZSH_FUNCTIONS)/_kassay share/kassay/scripts/certificates.sh share/kassay/diff/produce.json \
-	$(addprefix share/doc/kassay/,$(TOP_PAGES) fixtures)
+	$(addprefix share/doc/kassay/,$(TOP_PAGES) $(LINKED_FILES) fixtures)
 OWN_DIRS := include/kassay share/kassay share/doc/kassay
 # $(call remove_copy,FOLDER,DESTINATION): removes the files that `cp -r FOLDER DESTINATION` writes.
 remove_copy = (cd $(dir $(1)) && find $(notdir $(1)) ! -type d -printf '$(2)/%p\0') | \
