@@ -104,20 +104,23 @@ static bool send_as(struct sweep *sweep, const char *actor, json_t *body, struct
 }
 
 /* Returns the response, valid until the next one; NULL if the step has ended. A variation may name a resource for which
- * the run has no ACL, and that denial is a result like any other. */
+ * the run has no ACL, and that denial is a result like any other. Nor does its error mean that a leader has moved. */
 static json_t *exchange(struct sweep *sweep, json_t *body)
 {
 	struct cf_call *call = &sweep->call;
 	struct cf_sighting met = call->run->met;
 	int64_t start = kc_now_ms();
 	struct cf_request request;
-	json_t *response;
+	json_t *routes = json_copy(call->run->routes), *response;
 
 	do
 		response = send_as(sweep, call->run->actor, body, &request) ? cf_call_receive(call, &request) : NULL;
 	while (waits_for_quota(sweep, response, sweep->api, start));
-	if (response && body != sweep->valid)
+	if (response && body != sweep->valid) {
 		call->run->met = met;
+		json_object_update_missing(call->run->routes, routes);
+	}
+	json_decref(routes);
 	return response;
 }
 

@@ -40,8 +40,8 @@ int cf_pace_create_topics(struct cf_run *run, struct kt_err *err)
 	return code;
 }
 
-/* A slow case that starts late runs on while the other jobs idle. Cases are slow if they have many steps, or if they
- * wait for the broker's timers, as some in these three families do. */
+/* A slow case that starts late runs on while the other jobs idle. Cases are slow if they send many requests, or if
+ * they wait for the broker's timers, as some in these three families do. */
 static int rank(const struct cf_item *item)
 {
 	enum { RECORDS, LONG, WAITING, QUICK };
@@ -49,7 +49,7 @@ static int rank(const struct cf_item *item)
 
 	if (strcmp(cas->family, "records") == 0)
 		return RECORDS;
-	if (cas->steps.n >= MANY_STEPS)
+	if (cas->steps.n >= MANY_STEPS || cf_steps_have_verb(&cas->steps, "sweep"))
 		return LONG;
 	if (strcmp(cas->family, "groups") == 0 || strcmp(cas->family, "share") == 0 ||
 	    strcmp(cas->family, "compaction") == 0)
