@@ -1,4 +1,4 @@
-/* Reduces a broker's recordings to the result's "profile". docs/reference/result-files.md describes both formats. */
+/* Reduces a broker's recordings to the result's "profile". docs/reference/ describes both formats. */
 #ifndef KASSAY_LOADGEN_COST_PROFILE_SUMMARY_H
 #define KASSAY_LOADGEN_COST_PROFILE_SUMMARY_H
 
