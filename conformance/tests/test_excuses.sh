@@ -192,6 +192,22 @@ echo '{"timeoutMs": 1000, "expectedFailures": [
 expect 0 'a profile with the former kind of a dropped batch' only records.size.above-the-limit --skip 'invariants.*'
 says 'warning: the profile has an outdated kind .*"records-lost"'
 
+# ---- a name that stays taken for longer than its step waits
+mkdir "$KASSAY_DATA/cases/api"
+jq 'del(.versions) | (.steps[] | select(.send.api == "CreateTopics").within) = 10' \
+	conformance/cases/api/topics.delete.json >"$KASSAY_DATA/cases/api/topics.delete.json"
+start --port 0 || exit 1
+taken() {
+	local match='"api": "CreateTopics", "fields": {"timeoutMs": 5000}'$1
+	rules "$(rule "$match" '"error": "TOPIC_ALREADY_EXISTS", "delay": 100')"
+}
+taken ', "times": 1'
+expect 0 'a slow deletion is repeated alone' only api.topics.delete
+holds "$result" '[.cases[].attempts[]?.obstacle] == ["timeout"]'
+taken ''
+expect 1 'a name that is never free fails' only api.topics.delete
+says 'step 5 .* got TOPIC_ALREADY_EXISTS'
+
 # ---- a quota that rejects a part of a request until the case runs alone
 start --port 0 --mutant topics.always-one-partition || exit 1
 rules "$(rule '"api": "CreateTopics", "topicPattern": "*-b", "times": 3' '"error": "THROTTLING_QUOTA_EXCEEDED"')"

@@ -350,6 +350,9 @@ static bool rests_on_time(const struct scene *scene)
 {
 	const struct cf_trail *trail = scene->run->trail;
 
+	/* The step has waited for a deletion, which can queue behind those of the other cases. */
+	if (scene->step && scene->step->within && scene->j->error == KW_ERR_TOPIC_ALREADY_EXISTS)
+		return true;
 	switch (scene->j->kind) {
 	case CF_KIND_WRONG_TIMING:
 	case CF_KIND_GROUP_STALLS:
