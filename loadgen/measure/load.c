@@ -9,6 +9,8 @@
 #include "loadgen/workload/clock.h"
 
 #define DRAIN_SECONDS 4.0
+/* The last step may have restarted a broker, and librdkafka waits up to 10 s before it connects again. */
+#define RECONNECT_DRAIN_SECONDS 15.0
 
 int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t number, uint64_t run,
 		 int32_t npartitions, struct kt_err *err)
@@ -229,7 +231,8 @@ bool lg_load_gives_up(struct lg_load *load)
 
 	if (timeout == 0 && load->phase->allowed.retriable && load->phase->max_unavailable < 0 &&
 	    (int)load->number + 1 == load->plan->nphases)
-		timeout = DRAIN_SECONDS;
+		timeout = load->phase->until_steps && load->phase->engine == LG_RDKAFKA ? RECONNECT_DRAIN_SECONDS
+											: DRAIN_SECONDS;
 	if (timeout == 0 || !load->started || load->gave_up)
 		return load->gave_up;
 	now = lg_now();

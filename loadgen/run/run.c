@@ -239,7 +239,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	else if (phase->load.gave_up)
 		lg_run_doubt(run, "writes were still failing when the load ended, and phase %s gave up its pending "
 			     "records, so the outage may be longer than reported; to wait longer, set "
-			     "--drain-timeout or the phase's \"drainTimeout\"",
+			     "the phase's \"drainTimeout\" or, with `loadgen produce`, --drain-timeout",
 			     phase->load.phase->name);
 	else if (down && i + 1 == run->plan->nphases && phase->load.outcomes.unexpected == 0 &&
 		 phase->load.phase->max_unavailable < 0)

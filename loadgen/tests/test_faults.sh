@@ -55,6 +55,8 @@ launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2
 launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
 mkfifo "$dir/loaded"
 launch unloaded 'records: 1' "steps: [{after: 0, exec: {argv: [\"cat\", \"$dir/loaded\"]}}]"
+launch reconnecting 'engine: "rdkafka"' 'steps: [{after: 0, exec: {argv: ["true"]}}]' \
+	'{"match": {"api": "Produce", "times": 1}, "action": {"delay": 8000}}'
 launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
 launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
 mkfifo "$dir/release"
@@ -97,6 +99,7 @@ await 'the load ends during a command' grep -q 'phase p ended' "$dir/unloaded.tx
 echo >"$dir/loaded"
 ends unloaded 4
 says 'the load ended before it could show a recovery from step 1'
+ends reconnecting 0
 ends stuck 1
 says 'writes to topic t had not resumed on all partitions 0.2 s after'
 ends ineffective 4
