@@ -62,7 +62,8 @@ struct lg_load {
 	/* set by the engine */
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
-	int64_t started, last_sent, last_acked;   /* ns of lg_now(); 0: never */
+	_Atomic int64_t started;     /* this and the next two: ns of lg_now(); 0: never */
+	int64_t last_sent, last_acked;
 	int64_t last_acked_due;      /* the latest intended time of an acknowledged record */
 	_Atomic bool ended;          /* the engine has returned; set with the lock held */
 	_Atomic bool gave_up;        /* see lg_load_gives_up() */

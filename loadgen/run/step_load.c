@@ -14,6 +14,13 @@ struct lg_run_phase *lg_running_phase(const struct lg_run *run)
 	return NULL;
 }
 
+bool lg_load_ended_before_steps(const struct lg_run *run)
+{
+	const struct lg_load *last = &run->phases[run->plan->nphases - 1].load;
+
+	return last->phase->until_steps && (last->ended || (last->started && lg_load_over(last, lg_now())));
+}
+
 void lg_await_load_end(const struct lg_run *run, int64_t deadline)
 {
 	for (int64_t now = lg_now(); now < deadline && lg_running_phase(run) && !lg_stopped(); now = lg_now())

@@ -6,6 +6,8 @@
 
 /* The first phase whose load has not ended, or NULL. */
 struct lg_run_phase *lg_running_phase(const struct lg_run *run);
+/* Whether a load that was to last until the steps are done has ended, or only waits for its pending records. */
+bool lg_load_ended_before_steps(const struct lg_run *run);
 /* Waits until the last phase's load has ended, the run is stopped or the deadline has passed. */
 void lg_await_load_end(const struct lg_run *run, int64_t deadline);
 /* Whether every partition of the running phase has acknowledged a write that began after `since`. */

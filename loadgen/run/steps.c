@@ -279,7 +279,7 @@ static void execute(struct lg_steps *steps, const struct lg_step *step, struct l
 		kt_err_line(&err, result->why, sizeof result->why);
 	else if (step->action != LG_STEP_EXEC)
 		lg_step_judge(step, result);
-	if (result->ok && steps->plan->phases[steps->plan->nphases - 1].until_steps && !lg_running_phase(steps->run))
+	if (result->ok && lg_load_ended_before_steps(steps->run))
 		result->outlasted_load = true;
 	for (int i = 0; i < steps->plan->nsteps; i++) {
 		lg_hide_secrets(result->message, sizeof result->message, &steps->plan->steps[i].changes);

@@ -57,6 +57,8 @@ mkfifo "$dir/loaded"
 launch unloaded 'records: 1' "steps: [{after: 0, exec: {argv: [\"cat\", \"$dir/loaded\"]}}]"
 launch reconnecting 'engine: "rdkafka"' 'steps: [{after: 0, exec: {argv: ["true"]}}]' \
 	'{"match": {"api": "Produce", "times": 1}, "action": {"delay": 8000}}'
+launch draining 'duration: 0.1, drainTimeout: 60' 'steps: [{after: 6, exec: {argv: ["true"]}}]' \
+	'{"match": {"api": "Produce", "times": 1}, "action": {"delay": 8000}}'
 launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
 launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
 mkfifo "$dir/release"
@@ -98,6 +100,8 @@ equal 'a fault that outlasts the load is ended' "$(grep -cs ^end "$dir/late.call
 await 'the load ends during a command' grep -q 'phase p ended' "$dir/unloaded.txt"
 echo >"$dir/loaded"
 ends unloaded 4
+says 'the load ended before it could show a recovery from step 1'
+ends draining 4
 says 'the load ended before it could show a recovery from step 1'
 ends reconnecting 0
 ends stuck 1
