@@ -109,6 +109,13 @@ static const struct {
 	 {"responses", "topicName", "partitions.partitionIndex"}},
 	{KW_API_DeleteShareGroupOffsets, {"topics", "topicName", NULL}, {"responses", "topicName", NULL}},
 	{KW_API_DescribeUserScramCredentials, {"users", "name", NULL}, {"results", "user", NULL}},
+	{KW_API_AlterUserScramCredentials, {"deletions", "name", NULL}, {"results", "user", NULL}},
+	{KW_API_AlterReplicaLogDirs,
+	 {"dirs.topics", "name", "partitions"},
+	 {"results", "topicName", "partitions.partitionIndex"}},
+	{KW_API_WriteTxnMarkers,
+	 {"markers.topics", "name", "partitionIndexes"},
+	 {"markers.topics", "name", "partitions.partitionIndex"}},
 	{KW_API_DescribeQuorum,
 	 {"topics", "topicName", "partitions.partitionIndex"},
 	 {"topics", "topicName", "partitions.partitionIndex"}},
@@ -133,10 +140,10 @@ static json_t *name_of(json_t *entry, const char *field)
 /* Returns the names, or [name, partition] pairs, of a message. */
 static json_t *items_of(json_t *message, const struct item_fields *fields)
 {
-	json_t *items = json_array(), *entry, *index;
+	json_t *items = json_array(), *list = cf_collect(message, fields->list), *entry, *index;
 	size_t i, k;
 
-	json_array_foreach (json_object_get(message, fields->list), i, entry) {
+	json_array_foreach (list, i, entry) {
 		json_t *name = name_of(entry, fields->name);
 		json_t *partitions = fields->partitions ? cf_collect(entry, fields->partitions) : NULL;
 
@@ -146,11 +153,13 @@ static json_t *items_of(json_t *message, const struct item_fields *fields)
 			json_array_append_new(items, json_pack("[O, O]", name, index));
 		json_decref(partitions);
 	}
+	json_decref(list);
 	return items;
 }
 
 /* A null list stands for all items, and in two APIs an empty one does. A topic that is requested by its id is returned
- * with its name too, and Kafka changes a name that is not UTF-8. */
+ * with its name too, and Kafka changes a name that is not UTF-8. A nested list is never null. Upserted SCRAM users
+ * share their list of results with the deleted ones. */
 static bool names_its_items(const struct cf_sent_request *request, const struct item_fields *fields)
 {
 	json_t *list = json_object_get(request->body, fields->list), *entry;
@@ -164,7 +173,9 @@ static bool names_its_items(const struct cf_sent_request *request, const struct 
 	}
 	if (request->api == KW_API_Metadata || request->api == KW_API_DescribeUserScramCredentials)
 		return json_array_size(list) > 0;
-	return json_is_array(list);
+	if (json_array_size(json_object_get(request->body, "upsertions")) > 0)
+		return false;
+	return json_is_array(list) || strchr(fields->list, '.');
 }
 
 static void check_counts(const struct cf_sent_request *request, json_t *response, struct kt_err *why)

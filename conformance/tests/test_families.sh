@@ -76,6 +76,11 @@ rules '{"match": {"api": "ListOffsets", "version": 2, "topicPattern": "*-unknown
 	"action": {"error": "UNSUPPORTED_VERSION"}}'
 expect 1 'a listed version that is rejected' run --strict --only sweep.list-offsets
 says 'v2 with topics=unknown-first returned UNSUPPORTED_VERSION, but v[0-9]+ returned UNKNOWN_TOPIC'
+for api in WriteTxnMarkers:markers AlterReplicaLogDirs:results AlterUserScramCredentials:results; do
+	rules '{"match": {"api": "'"${api%:*}"'"}, "action": {"set": {"'"${api#*:}"'": []}}}'
+	expect 1 "$api is empty" run --only sweep.write-txn-markers --only 'sweep.alter-[ru]*'
+	says "^fail +invariants.complete +${api%:*}: .* was requested but has no result"
+done
 wrong_end='"action": {"set": {"topics.partitions.endOffset": 77}}'
 rules '{"match": {"api": "OffsetForLeaderEpoch", "fields": {"topics.partitions.partition": 999}}, '"$wrong_end}"
 expect 1 'a value that depends on another item' run --strict --only sweep.offset-for-leader-epoch

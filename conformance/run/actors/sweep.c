@@ -31,7 +31,7 @@ const struct cf_arg cf_args_sweep[] = {
 	{"transactionalId", CF_ARG_STR, false, "the transactional id whose coordinator gets the requests"},
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator gets the requests"},
 	{"except", CF_ARG_ARRAY, false, "globs of the variations that are not sent, such as \"topics=null\""},
-	{"byVersion", CF_ARG_ARRAY, false, 
+	{"byVersion", CF_ARG_ARRAY, false,
 	 "globs of the variations that only some versions reject; \"valid\" if the request's values keep changing"},
 	{"deniedFrom", CF_ARG_INT, false,
 	 "first version that reports a denial to the unprivileged login (default: 0); -1 if none does"},
@@ -41,8 +41,8 @@ const struct cf_arg cf_args_sweep[] = {
 struct sweep {
 	struct cf_call call;
 	int api, version;
-	int error;	  /* of the valid request */
-	json_t *valid;	  /* the request in this version */
+	int error;     /* of the valid request */
+	json_t *valid; /* the request in this version */
 	int newer_version;
 	json_t *newer_valid, *newer_results; /* the request and its results in that version; NULL in the newest */
 	json_t *outcomes; /* name of a variation -> {"version", "error"} of the first version that had it */
@@ -103,8 +103,13 @@ static bool send_as(struct sweep *sweep, const char *actor, json_t *body, struct
 			    json_incref(body));
 }
 
+static bool is_unknown_topic(int error)
+{
+	return error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
 /* Returns the response, valid until the next one; NULL if the step has ended. A variation may name a resource for which
- * the run has no ACL, and that denial is a result like any other. Nor does its error mean that a leader has moved. */
+ * the run has no ACL, and that denial is a result like any other. Nor does its unknown topic show a new leader. */
 static json_t *exchange(struct sweep *sweep, json_t *body)
 {
 	struct cf_call *call = &sweep->call;
@@ -116,10 +121,10 @@ static json_t *exchange(struct sweep *sweep, json_t *body)
 	do
 		response = send_as(sweep, call->run->actor, body, &request) ? cf_call_receive(call, &request) : NULL;
 	while (waits_for_quota(sweep, response, sweep->api, start));
-	if (response && body != sweep->valid) {
+	if (response && body != sweep->valid)
 		call->run->met = met;
+	if (body != sweep->valid && is_unknown_topic(cf_first_error(response)))
 		json_object_update_missing(call->run->routes, routes);
-	}
 	json_decref(routes);
 	return response;
 }
@@ -168,10 +173,8 @@ static void compare_versions(struct sweep *sweep, const char *name, int error, c
  * coordinator, and most retriable errors say as little. */
 static bool is_comparable(const struct sweep *sweep, const char *name, int error)
 {
-	bool is_unknown = error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
-
 	return !is_listed(sweep, "byVersion", name) && fnmatch("*=null", name, 0) != 0 &&
-	       (is_unknown || !cf_is_retriable(error));
+	       (is_unknown_topic(error) || !cf_is_retriable(error));
 }
 
 /* Writes what is wrong, or "". The variation itself is sent last, so that its exchange is the evidence. */
