@@ -11,7 +11,7 @@
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/new_topic.h"
 
-enum { CLIENTS = 4, PAUSE_MS = 1 };
+enum { CLIENTS = 4, FIRST_RESPONSES = 2, PAUSE_MS = 1 };
 
 const struct cf_arg cf_args_restart[] = {
 	{"set", CF_ARG_OBJECT, false,
@@ -32,27 +32,37 @@ struct client {
 	json_int_t responses;
 };
 
+static int ask_metadata(struct client *client, struct kt_err *err)
+{
+	json_t *response;
+
+	if (cf_link_ask(&client->link, "Metadata", CF_TRAFFIC_VERSION, json_pack("{s:[]}", "topics"), &response, err))
+		return err->code;
+	json_decref(response);
+	client->responses++;
+	return 0;
+}
+
 /* Ends with its connection, so that no request goes to the restarted broker. */
 static void *send_requests(void *arg)
 {
 	struct client *client = arg;
-	json_t *response;
 
 	while (!client->must_stop && kc_fate(client->link.conn) == KC_OPEN &&
-	       cf_link_ask(&client->link, "Metadata", CF_TRAFFIC_VERSION, json_pack("{s:[]}", "topics"), &response,
-			   &(struct kt_err){0}) == 0) {
-		json_decref(response);
-		client->responses++;
+	       ask_metadata(client, &(struct kt_err){0}) == 0)
 		poll(NULL, 0, PAUSE_MS);
-	}
 	return NULL;
 }
 
+/* The broker may stop before a thread has run, so each client first gets enough responses for one to count. */
 static int start_traffic(const struct cf_target *target, struct client clients[CLIENTS], struct kt_err *err)
 {
 	for (struct client *client = clients; client < clients + CLIENTS && !err->code; client++) {
 		client->link = cf_target_broker(target);
-		if (cf_link_open(&client->link, err))
+		cf_link_open(&client->link, err);
+		while (client->responses < FIRST_RESPONSES && !err->code)
+			ask_metadata(client, err);
+		if (err->code)
 			break;
 		client->is_running = pthread_create(&client->thread, NULL, send_requests, client) == 0;
 		if (!client->is_running)
