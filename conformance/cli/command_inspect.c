@@ -62,7 +62,7 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
-		 "broker time for timestamp validation, in ms since 1970 (default: a capture's own, or now)"),
+		 "broker time for timestamps and retention, in ms since 1970 (default: a capture's own, or now)"),
 	KT_GROUP("Checking keys, values and headers"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_STR(0, "command-config", "FILE", &given.schemas.command_config, "client properties for the schema registry"),

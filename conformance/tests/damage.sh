@@ -17,7 +17,9 @@ zero() { dd if=/dev/zero of="$1" bs=1 seek="$2" count="$3" conv=notrunc status=n
 swap() { mv "$1" "$dir/swapped" && mv "$2" "$1" && mv "$dir/swapped" "$2"; }
 # expired DIR OFFSET: as retention leaves a segment.
 expired() { for suffix in log index timeindex; do mv "$(file "$1" "$2" $suffix)"{,.deleted}; done; }
-inspect() { "$build/conformance" inspect --quiet "$@"; }
+# What retention deletes depends on the records' age, so the time is fixed: an hour after Kafka wrote them.
+now=1798256000000
+inspect() { "$build/conformance" inspect --quiet --now "$now" "$@"; }
 # verdict WHAT PATTERN: the summary opens with it.
 verdict() {
 	expect 1 "$1" inspect "$logs"

@@ -189,6 +189,7 @@ says 'offsets 119 to 123 are missing'
 fresh
 swap "$(file "$plain" 37 log)" "$(file "$plain" 68 log)"
 verdict 'swapped segments' 'consumers will silently skip offsets 37 to 67$'
+now=$((now + 7 * 24 * 3600 * 1000)) verdict 'a week later' 'Kafka will delete offsets 37 to 67 at its first retention'
 repaired
 fresh
 cp "$(file "$plain" 37 log)" "$(file "$plain" 500 log)"
