@@ -92,9 +92,16 @@ static void diagnose_connection(void)
 	cf_app_diagnose(CF_KIND_CANNOT_CONNECT, NULL);
 }
 
+/* A timeout may pass in a repeat. The application's own findings, which have no code, must not. */
+static bool is_timeout(rd_kafka_resp_err_t code)
+{
+	return code && !*wrong_offset && (code == RD_KAFKA_RESP_ERR__TIMED_OUT || cf_app_expired());
+}
+
 void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
 {
 	char detail[TEXT_SIZE], text[3 * TEXT_SIZE];
+	bool timed_out = is_timeout(code);
 	va_list ap;
 
 	va_start(ap, format);
@@ -108,7 +115,7 @@ void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
 	kt_clean(text);
 	if (hinted && nstages == 1)
 		diagnose_connection();
-	end_take(json_pack("{s:s, s:i}", "failure", text, "code", code));
+	end_take(json_pack("{s:s, s:i, s:b}", "failure", text, "code", code, "timedOut", timed_out));
 }
 
 void cf_app_when(const char *condition)
@@ -230,6 +237,8 @@ rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...)
 	kc_rd_set(conf, "client.id", "kassay-client", &err);
 	kc_rd_set(conf, "allow.auto.create.topics", "false", &err);
 	kc_rd_set(conf, "socket.nagle.disable", "true", &err);
+	if (type == RD_KAFKA_CONSUMER)
+		kc_rd_set(conf, "enable.partition.eof", "true", &err);
 	json_object_foreach (json_object_get(job, "properties"), name, value)
 		kc_rd_set(conf, name, json_string_value(value), &err);
 	va_start(ap, type);

@@ -35,7 +35,8 @@ struct cf_app_cursor {
 	struct cf_app_log *log;
 	bool uncommitted; /* aborted records are expected too */
 	bool has_start;	  /* the application chose the first offset, instead of resuming at a committed one */
-	int next[CF_APP_MAX_PARTITIONS]; /* the number of each partition's next record */
+	int next[CF_APP_MAX_PARTITIONS];       /* the number of each partition's next record */
+	bool is_at_end[CF_APP_MAX_PARTITIONS]; /* the consumer last reported the partition's end */
 };
 
 /* X(name, function, whether it has a group, whether it has a transactional id) */

@@ -160,6 +160,7 @@ static void finish(struct child *child, bool hung)
 		failure = json_sprintf("%s: the librdkafka client process exited with code %d", stage,
 				       WEXITSTATUS(status));
 	json_object_set_new(report, "failure", failure);
+	json_object_set_new(report, "timedOut", json_boolean(hung));
 }
 
 json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *err)

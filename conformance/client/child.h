@@ -6,8 +6,9 @@
  *	 "tokenFile", "properties": {...}}
  *
  * `id` names its group and its transactional id. It writes one JSON object per line: {"stage": TEXT} before each stage,
- * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N} and
- * {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka, or a broker setting.
+ * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N,
+ * "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka, or a broker
+ * setting.
  */
 #ifndef KASSAY_CONFORMANCE_CHILD_H
 #define KASSAY_CONFORMANCE_CHILD_H

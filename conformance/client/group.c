@@ -56,7 +56,7 @@ static void await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 		if ((a | b) == all && !(a & b) && (!second || __builtin_popcount(a) == app->partitions / 2))
 			return;
 		if (cf_app_expired())
-			cf_app_fail(0,
+			cf_app_fail(a & b ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT,
 				    "the %d partitions were not assigned evenly in time: the first member has %d, the "
 				    "second has %d, and %d are assigned to both",
 				    app->partitions, __builtin_popcount(a), __builtin_popcount(b),

@@ -55,8 +55,7 @@ static void fill(const struct cf_app *app, int count)
 
 static rd_kafka_t *reader(const char *name, const char *value)
 {
-	return cf_app_client(RD_KAFKA_CONSUMER, "enable.partition.eof", "true", "check.crcs", "true",
-			     "fetch.wait.max.ms", "100", name, value, NULL);
+	return cf_app_client(RD_KAFKA_CONSUMER, "check.crcs", "true", "fetch.wait.max.ms", "100", name, value, NULL);
 }
 
 void cf_app_consume(struct cf_app *app)

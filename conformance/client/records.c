@@ -123,15 +123,31 @@ static bool is_expected(const struct cf_app_cursor *cursor, int number)
 	return cursor->uncommitted || !cursor->log->aborted[number];
 }
 
-int cf_app_remaining(const struct cf_app_cursor *cursor)
+static int remaining_in(const struct cf_app_cursor *cursor, int partition)
 {
 	const struct cf_app_log *log = cursor->log;
 	int count = 0;
 
-	for (int partition = 0; partition < log->partitions; partition++)
-		for (int number = cursor->next[partition]; number < log->count; number += log->partitions)
-			count += is_expected(cursor, number);
+	for (int number = cursor->next[partition]; number < log->count; number += log->partitions)
+		count += is_expected(cursor, number);
 	return count;
+}
+
+int cf_app_remaining(const struct cf_app_cursor *cursor)
+{
+	int count = 0;
+
+	for (int partition = 0; partition < cursor->log->partitions; partition++)
+		count += remaining_in(cursor, partition);
+	return count;
+}
+
+static bool has_ended_early(const struct cf_app_cursor *cursor)
+{
+	for (int partition = 0; partition < cursor->log->partitions; partition++)
+		if (cursor->is_at_end[partition] && remaining_in(cursor, partition) > 0)
+			return true;
+	return false;
 }
 
 void cf_app_check_progress(const struct cf_app_cursor *cursor)
@@ -139,7 +155,9 @@ void cf_app_check_progress(const struct cf_app_cursor *cursor)
 	if (!cf_app_expired())
 		return;
 	cf_app_diagnose(CF_KIND_CONSUMER_STALLS, "Fetch");
-	cf_app_fail(0, "%d records did not arrive in time", cf_app_remaining(cursor));
+	/* Records that are still missing at the end of a partition may be lost or skipped, so that is no timeout. */
+	cf_app_fail(has_ended_early(cursor) ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT, "%d records did not arrive in time",
+		    cf_app_remaining(cursor));
 }
 
 static bool equals(const void *actual, size_t actual_size, const char *expected, int size)
@@ -221,12 +239,15 @@ bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_me
 
 	if (!message)
 		return false;
-	bool is_record = !message->err;
+	bool is_record = !message->err, is_end = message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF;
+	bool has_partition = message->partition >= 0 && message->partition < log->partitions;
 
 	if (message->err && !is_transient(message->err))
 		cf_app_fail(message->err, "%s", rd_kafka_message_errstr(message));
+	if (has_partition && (is_record || is_end))
+		cursor->is_at_end[message->partition] = is_end;
 	if (is_record) {
-		if (message->partition < 0 || message->partition >= log->partitions)
+		if (!has_partition)
 			cf_app_fail(0,
 				    "the consumer received a record from partition %d, which the topic does not have",
 				    (int)message->partition);
@@ -262,7 +283,7 @@ void cf_app_read(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor 
 		if (cf_app_remaining(&cursor))
 			cf_app_check_progress(&cursor);
 		else if (unfinished && cf_app_expired())
-			cf_app_fail(0, "the consumer never reached the end of a partition");
+			cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT, "the consumer never reached the end of a partition");
 	}
 	for (int partition = 0; partition < cursor.log->partitions; partition++)
 		rd_kafka_consume_stop(topic, partition);
@@ -271,6 +292,5 @@ void cf_app_read(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor 
 void cf_app_read_back(struct cf_app *app, struct cf_app_log *log)
 {
 	cf_app_stage("read the records back");
-	cf_app_read(app, cf_app_client(RD_KAFKA_CONSUMER, "enable.partition.eof", "true", "check.crcs", "true", NULL),
-		    cf_app_cursor(log, 0), 0);
+	cf_app_read(app, cf_app_client(RD_KAFKA_CONSUMER, "check.crcs", "true", NULL), cf_app_cursor(log, 0), 0);
 }

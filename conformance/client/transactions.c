@@ -44,9 +44,7 @@ static void read_output(struct cf_app *app, bool uncommitted)
 
 	cf_app_stage("consume with %s", level);
 	cursor.uncommitted = uncommitted;
-	cf_app_read(app,
-		    cf_app_client(RD_KAFKA_CONSUMER, "isolation.level", level, "enable.partition.eof", "true",
-				  "fetch.wait.max.ms", "100", NULL),
+	cf_app_read(app, cf_app_client(RD_KAFKA_CONSUMER, "isolation.level", level, "fetch.wait.max.ms", "100", NULL),
 		    cursor, 0);
 }
 

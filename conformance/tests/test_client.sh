@@ -55,7 +55,8 @@ limit_stages offsets 2000
 expect 1 'a version that no librdkafka has' run --only client.offsets
 says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
 rules "$(rule Metadata '{"close": true}')"
-expect 1 'a client that cannot connect' run --only client.offsets
+expect 1 'a client that cannot connect' run --only client.offsets --out "$dir/out"
+holds "$dir/out/result.json" '.cases[1] | .verdict == "fail" and .attempts[0].obstacle == "timeout"'
 says '^  routing +(limited .*cannot connect.*outdated release|fails .*librdkafka cannot connect)'
 says '^  committed-offsets +untested '
 lists 1 12
@@ -63,11 +64,11 @@ limit_stages offsets 60000
 expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
 says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* requires Fetch v12 or later'
 
-# signalled SIGNAL: a run whose client gets the signal while the broker holds its Produce.
+# signalled SIGNAL: a run whose first client gets the signal while the broker holds its Produce.
 signalled() {
 	local runner child
-	rules "$(rule Produce '{"hold": true}')"
-	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce &
+	rules "$(rule Produce '{"hold": true}' | jq '.match.times = 1')"
+	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce --out "$dir/out" &
 	runner=$!
 	await 'the Produce is held' has_hits 1 1
 	read -r child _ < <(cat /proc/"$runner"/task/*/children)
@@ -77,8 +78,14 @@ signalled() {
 expect 1 'a client that dies' signalled KILL
 says '^fail +client.produce .*client process crashed \(Killed\)'
 limit_stages produce 8000
-expect 1 'a client that hangs' signalled STOP
-says '^fail +client.produce .*client process hung'
+expect 0 'a client that hangs only once' signalled STOP
+holds "$dir/out/result.json" '.cases[1].attempts[0] | .obstacle == "timeout" and (.reason | test("process hung"))'
+
+# The first consumer is told to resume at the end of its 40 input records.
+limit_stages exactly-once 8000
+rules "$(rule OffsetFetch '{"set": {"topics.partitions.committedOffset": 40}}' | jq '.match.times = 1')"
+expect 1 'records that are skipped only once are no timeout' run --only client.exactly-once
+says '40 records did not arrive'
 
 echo '{"config": {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
 	"acls": [{"principal": "User:ANONYMOUS", "resourceType": "Topic", "operations": ["All"],

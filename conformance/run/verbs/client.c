@@ -115,6 +115,8 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 	if (cf_is_denial(code))
 		cf_meet(run, cf_is_topic_limit(code) ? CF_OBSTACLE_TOPIC_DENIAL : CF_OBSTACLE_DENIAL,
 			"missing ACL, or denied by a broker policy: librdkafka received %s", kw_error_name(code));
+	else if (cf_flag(report, "timedOut") && !*mismatch)
+		out->obstacle = CF_OBSTACLE_TIMEOUT;
 	if (cf_is_topic_limit(code) || code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		cf_trail_note_error(KW_API_CreateTopics, code);
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
