@@ -157,20 +157,31 @@ static json_t *items_of(json_t *message, const struct item_fields *fields)
 	return items;
 }
 
-/* A null list stands for all items, and in two APIs an empty one does. A topic that is requested by its id is returned
- * with its name too, and Kafka changes a name that is not UTF-8. A nested list is never null. Upserted SCRAM users
- * share their list of results with the deleted ones. */
-static bool names_its_items(const struct cf_sent_request *request, const struct item_fields *fields)
+/* A topic that is requested by its id is returned with its name too, and Kafka changes a name that is not UTF-8. */
+static bool names_are_echoed(json_t *request, const struct item_fields *fields)
 {
-	json_t *list = json_object_get(request->body, fields->list), *entry;
+	json_t *list = cf_collect(request, fields->list), *entry;
+	bool are_echoed = true;
 	size_t i;
 
 	json_array_foreach (list, i, entry) {
 		json_t *name = name_of(entry, fields->name), *id = json_object_get(entry, "topicId");
 
 		if (!json_is_string(name) || (id && id != name && strcmp(cf_text(entry, "topicId"), KW_ZERO_UUID) != 0))
-			return false;
+			are_echoed = false;
 	}
+	json_decref(list);
+	return are_echoed;
+}
+
+/* A null list stands for all items, and in two APIs an empty one does. A nested list is never null. Upserted SCRAM
+ * users share their list of results with the deleted ones. */
+static bool names_its_items(const struct cf_sent_request *request, const struct item_fields *fields)
+{
+	json_t *list = json_object_get(request->body, fields->list);
+
+	if (!names_are_echoed(request->body, fields))
+		return false;
 	if (request->api == KW_API_Metadata || request->api == KW_API_DescribeUserScramCredentials)
 		return json_array_size(list) > 0;
 	if (json_array_size(json_object_get(request->body, "upsertions")) > 0)

@@ -139,6 +139,10 @@ static void complete_compares_only_named_items(void **state)
 		{KW_API_Metadata, true, "{'topics': []}", "{'topics': [{'name': 'u'}]}"},
 		{KW_API_OffsetFetch, true, "{'topics': null}", "{'topics': [{'name': 'u', 'partitions': [{}]}]}"},
 		{KW_API_CreateTopics, false, "{'topics': []}", "{'topics': [{'name': 'u'}]}"},
+		{KW_API_AlterReplicaLogDirs, false, "{'dirs': [{'topics': [{'name': 't', 'partitions': [0]}]}]}", "{}"},
+		{KW_API_AlterReplicaLogDirs, true,
+		 "{'dirs': [{'topics': [{'name': {'hex': 'ff'}, 'partitions': [0]}]}]}",
+		 "{'results': [{'topicName': '?', 'partitions': [{'partitionIndex': 0}]}]}"},
 		{KW_API_LeaveGroup, false, "{'members': [{}, {}]}", "{'members': [{}]}"},
 		{KW_API_LeaveGroup, true, "{'members': [{}, {}]}", "{'members': [{}, {}]}"},
 	};
