@@ -57,8 +57,9 @@ mkfifo "$dir/loaded"
 launch unloaded 'records: 1' "steps: [{after: 0, exec: {argv: [\"cat\", \"$dir/loaded\"]}}]"
 launch reconnecting 'engine: "rdkafka"' 'steps: [{after: 0, exec: {argv: ["true"]}}]' \
 	'{"match": {"api": "Produce", "times": 1}, "action": {"delay": 8000}}'
-launch draining 'duration: 0.1, drainTimeout: 60' 'steps: [{after: 6, exec: {argv: ["true"]}}]' \
-	'{"match": {"api": "Produce", "times": 1}, "action": {"delay": 8000}}'
+launch draining 'duration: 0.1, drainTimeout: 600' 'steps: [{after: 6, exec: {argv: ["true"]}}]' \
+	'{"match": {"api": "Produce", "times": 1}, "action": {"hold": true}}'
+draining_control=$control
 launch failing '' 'faultCommands: {kill: {start: ["false"], end: note("end")}}, steps: [fault("kill"; "leader")]'
 launch signal '' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 3600]"
 mkfifo "$dir/release"
@@ -101,6 +102,8 @@ await 'the load ends during a command' grep -q 'phase p ended' "$dir/unloaded.tx
 echo >"$dir/loaded"
 ends unloaded 4
 says 'the load ended before it could show a recovery from step 1'
+await 'a step runs during the drain' grep -q '^step 1 .*as expected' "$dir/draining.txt"
+control=$draining_control rules
 ends draining 4
 says 'the load ended before it could show a recovery from step 1'
 ends reconnecting 0
