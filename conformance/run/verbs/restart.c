@@ -54,7 +54,7 @@ static void *send_requests(void *arg)
 	return NULL;
 }
 
-/* The broker may stop before a thread has run, so each client first gets enough responses for one to count. */
+/* The broker may stop before a thread has run. Each client first gets two responses, as its last is not counted. */
 static int start_traffic(const struct cf_target *target, struct client clients[CLIENTS], struct kt_err *err)
 {
 	for (struct client *client = clients; client < clients + CLIENTS && !err->code; client++) {
