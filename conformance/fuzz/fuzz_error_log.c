@@ -1,6 +1,6 @@
 /* Any text as a log: its explanation is valid JSON, or text that a terminal shows as it is. */
 #include "conformance/fuzz/whole_tree.h"
-#include "conformance/inspect/error_log.h"
+#include "conformance/inspect/messages/error_log.h"
 
 FUZZ_TARGET
 

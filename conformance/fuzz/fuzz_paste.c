@@ -1,7 +1,7 @@
 /* Any file: whatever objects are found in it give a whole tree, and can be masked and written as an incident. The
  * length chooses the hint and the record format, so that plain samples serve as seeds. */
 #include "conformance/fuzz/whole_tree.h"
-#include "conformance/inspect/excerpt.h"
+#include "conformance/inspect/export/excerpt.h"
 #include "conformance/inspect/file.h"
 #include "kw_messages.h"
 

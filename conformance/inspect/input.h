@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_INPUT_H
 #define KASSAY_CONFORMANCE_INSPECT_INPUT_H
 
-#include "conformance/inspect/error_log.h"
+#include "conformance/inspect/messages/error_log.h"
 #include "conformance/pcap/pcap.h"
 #include "lib/text/json.h"
 #include "lib/wire/input/log_dir.h"

@@ -3,7 +3,7 @@
 #define KASSAY_CONFORMANCE_INSPECT_INSPECT_H
 
 #include "conformance/inspect/nested.h"
-#include "conformance/inspect/payloads.h"
+#include "conformance/inspect/payloads/payloads.h"
 #include "conformance/inspect/tree.h"
 #include "lib/text/opt.h"
 #include "lib/wire/check.h"

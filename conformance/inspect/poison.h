@@ -3,7 +3,7 @@
 #define KASSAY_CONFORMANCE_INSPECT_POISON_H
 
 #include "conformance/inspect/inspect.h"
-#include "conformance/inspect/ranges.h"
+#include "conformance/inspect/payloads/ranges.h"
 
 /* The findings of one record set. */
 struct cf_poison {

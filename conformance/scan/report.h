@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_SCAN_REPORT_H
 #define KASSAY_CONFORMANCE_SCAN_REPORT_H
 
-#include "conformance/inspect/ranges.h"
+#include "conformance/inspect/payloads/ranges.h"
 #include "conformance/scan/skip.h"
 
 struct cf_scan_totals {

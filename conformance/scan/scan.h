@@ -10,7 +10,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "conformance/inspect/excerpt.h"
+#include "conformance/inspect/export/excerpt.h"
 #include "conformance/scan/dead_letters.h"
 #include "conformance/scan/reader.h"
 #include "conformance/scan/report.h"

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "conformance/inspect/payloads.h"
+#include "conformance/inspect/payloads/payloads.h"
 
 /* The consumer group that is stuck. */
 struct cf_scan_group {

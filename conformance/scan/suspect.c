@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "conformance/base/member.h"
-#include "conformance/inspect/mask_payload.h"
+#include "conformance/inspect/export/mask_payload.h"
 
 enum { LOOKBACK = 100, PREDECESSORS_MIN = 2 };
 enum { TRAITS_MAX = 200, TRAIT_SIZE = 200, DEPTH_MAX = 4, NAMED_MAX = 4, VALUE_SHOWN = 200 };

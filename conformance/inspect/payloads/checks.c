@@ -1,4 +1,4 @@
-#include "conformance/inspect/checks.h"
+#include "conformance/inspect/payloads/checks.h"
 
 #include <fnmatch.h>
 

@@ -1,5 +1,5 @@
 /* Says what the checks of a topic's records have left out. */
-#include "conformance/inspect/payloads.h"
+#include "conformance/inspect/payloads/payloads.h"
 #include "lib/payload/json_schema.h"
 
 static bool skips_keys(const struct cf_payloads *payloads, const char *topic)

@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_ERROR_LOG_H
 #define KASSAY_CONFORMANCE_INSPECT_ERROR_LOG_H
 
-#include "conformance/inspect/known_errors.h"
+#include "conformance/inspect/messages/known_errors.h"
 #include "conformance/inspect/tree.h"
 #include "conformance/pcap/table.h"
 

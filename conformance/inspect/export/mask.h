@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_MASK_H
 #define KASSAY_CONFORMANCE_INSPECT_MASK_H
 
-#include "conformance/inspect/mask_payload.h"
+#include "conformance/inspect/export/mask_payload.h"
 #include "lib/wire/input/object.h"
 
 enum { CF_MASK = 'x' };

@@ -1,4 +1,4 @@
-#include "conformance/inspect/next_step.h"
+#include "conformance/inspect/messages/next_step.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -6,11 +6,11 @@
  * - Clients spell the names of Kafka's errors in many ways, but all from the same words.
  * - No list keeps up with frameworks, so in any other message single words suggest where to look. That is a guess, and
  *   is shown as one. */
-#include "conformance/inspect/known_errors.h"
+#include "conformance/inspect/messages/known_errors.h"
 
 #include <string.h>
 
-#include "conformance/inspect/words.h"
+#include "conformance/inspect/messages/words.h"
 #include "lib/config/suggest.h"
 #include "lib/wire/error_names.h"
 #include "lib/wire/errors.h"

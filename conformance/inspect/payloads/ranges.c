@@ -1,4 +1,4 @@
-#include "conformance/inspect/ranges.h"
+#include "conformance/inspect/payloads/ranges.h"
 
 #include <ctype.h>
 #include <inttypes.h>

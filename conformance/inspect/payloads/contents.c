@@ -1,4 +1,4 @@
-#include "conformance/inspect/contents.h"
+#include "conformance/inspect/payloads/contents.h"
 
 #include <ctype.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* An *entry* is a message with its exception and that one's causes, without stack frames. Lines are classified by what
  * they contain, and not by how they begin, so that a collector's prefix which the reader does not know changes little.
  */
-#include "conformance/inspect/error_log.h"
+#include "conformance/inspect/messages/error_log.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -9,7 +9,7 @@
 #include <strings.h>
 #include <syslog.h>
 
-#include "conformance/inspect/words.h"
+#include "conformance/inspect/messages/words.h"
 #include "conformance/pcap/message.h"
 #include "lib/wire/input/log_text.h"
 

@@ -1,4 +1,4 @@
-#include "conformance/inspect/payloads.h"
+#include "conformance/inspect/payloads/payloads.h"
 
 #include <sys/param.h>
 

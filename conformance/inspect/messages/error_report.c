@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "conformance/base/member.h"
-#include "conformance/inspect/error_log.h"
+#include "conformance/inspect/messages/error_log.h"
 #include "lib/config/suggest.h"
 #include "lib/wire/message.h"
 

@@ -1,4 +1,4 @@
-#include "conformance/inspect/key_format.h"
+#include "conformance/inspect/payloads/key_format.h"
 
 #include <stdlib.h>
 

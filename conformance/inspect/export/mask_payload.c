@@ -1,4 +1,4 @@
-#include "conformance/inspect/mask_payload.h"
+#include "conformance/inspect/export/mask_payload.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_KNOWN_ERRORS_H
 #define KASSAY_CONFORMANCE_INSPECT_KNOWN_ERRORS_H
 
-#include "conformance/inspect/next_step.h"
+#include "conformance/inspect/messages/next_step.h"
 
 struct cf_known_error {
 	const char *id;

@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_RANGES_H
 #define KASSAY_CONFORMANCE_INSPECT_RANGES_H
 
-#include "conformance/inspect/payloads.h"
+#include "conformance/inspect/payloads/payloads.h"
 
 struct cf_range {
 	struct cf_finding first; /* without its record */

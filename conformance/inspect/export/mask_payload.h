@@ -2,7 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_MASK_PAYLOAD_H
 #define KASSAY_CONFORMANCE_INSPECT_MASK_PAYLOAD_H
 
-#include "conformance/inspect/payloads.h"
+#include "conformance/inspect/payloads/payloads.h"
 #include "conformance/inspect/record_cursor.h"
 #include "lib/payload/mask.h"
 

@@ -1,4 +1,4 @@
-#include "conformance/inspect/words.h"
+#include "conformance/inspect/messages/words.h"
 
 #include <ctype.h>
 #include <stdio.h>

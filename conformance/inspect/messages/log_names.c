@@ -1,4 +1,4 @@
-#include "conformance/inspect/log_names.h"
+#include "conformance/inspect/messages/log_names.h"
 
 #include <stdio.h>
 #include <stdlib.h>

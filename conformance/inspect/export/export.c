@@ -2,10 +2,10 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "conformance/inspect/excerpt.h"
-#include "conformance/inspect/export_rejection.h"
+#include "conformance/inspect/export/excerpt.h"
+#include "conformance/inspect/export/export_rejection.h"
 #include "conformance/inspect/input.h"
-#include "conformance/inspect/mask.h"
+#include "conformance/inspect/export/mask.h"
 #include "lib/text/base64.h"
 #include "lib/wire/errors.h"
 

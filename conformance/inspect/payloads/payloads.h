@@ -2,9 +2,9 @@
 #ifndef KASSAY_CONFORMANCE_INSPECT_PAYLOADS_H
 #define KASSAY_CONFORMANCE_INSPECT_PAYLOADS_H
 
-#include "conformance/inspect/checks.h"
-#include "conformance/inspect/contents.h"
-#include "conformance/inspect/key_format.h"
+#include "conformance/inspect/payloads/checks.h"
+#include "conformance/inspect/payloads/contents.h"
+#include "conformance/inspect/payloads/key_format.h"
 #include "lib/payload/shape.h"
 #include "lib/wire/buf.h"
 #include "lib/wire/set.h"

@@ -1,4 +1,4 @@
-#include "conformance/inspect/mask.h"
+#include "conformance/inspect/export/mask.h"
 
 #include <ctype.h>
 

@@ -1,4 +1,4 @@
-#include "conformance/inspect/excerpt.h"
+#include "conformance/inspect/export/excerpt.h"
 
 #include "lib/wire/record_time.h"
 

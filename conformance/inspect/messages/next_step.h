@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "conformance/inspect/log_names.h"
+#include "conformance/inspect/messages/log_names.h"
 #include "lib/config/explain.h"
 
 enum { CF_COMMAND_SIZE = 5 * CF_PATH_SIZE };

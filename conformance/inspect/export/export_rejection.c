@@ -1,11 +1,11 @@
-#include "conformance/inspect/export_rejection.h"
+#include "conformance/inspect/export/export_rejection.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/inspect/excerpt.h"
-#include "conformance/inspect/mask.h"
+#include "conformance/inspect/export/excerpt.h"
+#include "conformance/inspect/export/mask.h"
 #include "lib/client/retry.h"
 #include "lib/config/configdef.h"
 
