@@ -12,15 +12,16 @@
 #include "kw_messages.h"
 #include "lib/wire/input/log_text.h"
 
-#define MARKER "Completed request:"
+#define MARKER KW_LOGGED_REQUEST
 #define HEADER "\"requestHeader\":"
 #define CONNECTION ",\"connection\":\""
 
 struct log {
 	struct cf_traffic *traffic;
 	struct cf_snapshot *snapshot;
-	uint64_t requests, malformed, cut;
-	bool has_dropped; /* requests, with the middle of a line that has several */
+	uint64_t requests, malformed, cut, unreadable;
+	bool ends_malformed; /* the last line may still be being written */
+	bool has_dropped;    /* requests, with the middle of a line that has several */
 };
 
 static bool is_escape(const char *text)
@@ -113,10 +114,11 @@ static void read_message(struct log *log, char *message)
 	json_t *header = member ? parse_object(member + strlen(HEADER)) : NULL;
 	json_t *connection = parse_connection(message);
 
-	if (is_int16(header, "requestApiKey") && is_int16(header, "requestApiVersion"))
-		add_request(log, header, connection);
-	else
+	log->ends_malformed = !is_int16(header, "requestApiKey") || !is_int16(header, "requestApiVersion");
+	if (log->ends_malformed)
 		log->malformed++;
+	else
+		add_request(log, header, connection);
 	json_decref(header);
 	json_decref(connection);
 }
@@ -125,7 +127,12 @@ static void report_gaps(const struct log *log, const char *file)
 {
 	struct cf_snapshot *snapshot = log->snapshot;
 
-	if (log->requests == 0)
+	if (log->unreadable > 0)
+		cf_snapshot_miss_as(
+			snapshot, "a request log has unreadable lines",
+			cf_snapshot_text(snapshot, "%" PRIu64 " of the entries in %s", log->unreadable, file),
+			"the export has no text for them; use journalctl --all, or give the broker's own file");
+	else if (log->requests == 0)
 		cf_snapshot_miss_as(
 			snapshot, "a request log has no request", cf_snapshot_text(snapshot, "the clients in %s", file),
 			"it has no readable line of kafka.request.logger. Before Kafka 3.9.1, that logger "
@@ -135,10 +142,11 @@ static void report_gaps(const struct log *log, const char *file)
 		cf_snapshot_miss_as(snapshot, "a request log has unreadable lines",
 				    cf_snapshot_text(snapshot, "some requests in %s", file),
 				    "they share one long line; give the broker's own file");
-	else if (log->malformed > 1) /* the last line may still be being written */
-		cf_snapshot_miss_as(snapshot, "a request log has unreadable lines",
-				    cf_snapshot_text(snapshot, "%" PRIu64 " request lines in %s", log->malformed, file),
-				    "their headers are cut off or malformed; give the broker's own file");
+	else if (log->malformed > (log->ends_malformed ? 1 : 0))
+		cf_snapshot_miss_as(
+			snapshot, "a request log has unreadable lines",
+			cf_snapshot_text(snapshot, "%" PRIu64 " of the request lines in %s", log->malformed, file),
+			"their headers are cut off or malformed; give the broker's own file");
 	else if (log->malformed + log->cut > 0)
 		cf_snapshot_skip(snapshot,
 				 cf_snapshot_text(snapshot, "the ends of truncated request lines in %s (%" PRIu64 ")",
@@ -151,6 +159,8 @@ static void read_line(void *arg, const struct kw_log_line *line)
 {
 	struct log *log = arg;
 
+	log->unreadable += line->is_unreadable;
+	log->ends_malformed = false;
 	for (char *marker = strstr(line->text, MARKER), *next; marker; marker = next) {
 		next = strstr(marker + 1, MARKER "{");
 		if (next)

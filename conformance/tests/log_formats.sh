@@ -3,7 +3,7 @@
 
 log_formats() {
 	printf '%s\n' journald journald-iso journald-json docker docker-file compose kubectl cri json-lines json-array \
-		formatted-array strings cloudwatch gzip utf-16 utf-16be truncated
+		formatted-array strings cloudwatch insights journald-bytes gzip utf-16 utf-16be truncated
 }
 
 # log_as FORMAT: converts standard input.
@@ -23,6 +23,10 @@ log_as() {
 	formatted-array) jq -Rc '{host: "node 1", textPayload: .}' | jq -s . ;;
 	strings) jq -R . | jq -sc . ;;
 	cloudwatch) jq -Rc '{timestamp: 1769853600000, message: .}' | jq -sc '{events: .}' ;;
+	insights) jq -R '[{field: "@timestamp", value: "2026-01-31 10:00:00.000"}, {field: "@message", value: .}]' ;;
+	journald-bytes)
+		sed 's/^/\x1b[0m/' | od -An -v -tu1 -w1 | jq -sc 'implode | split("\n")[] | {MESSAGE: explode}'
+		;;
 	gzip) gzip ;;
 	utf-16) sed 's/$/\r/' | iconv -f UTF-8 -t UTF-16 ;;
 	utf-16be) iconv -f UTF-8 -t UTF-16BE | gzip ;;

@@ -30,6 +30,7 @@ reads "a long line in Docker's parts" <(head -1 $log | jq -Rc 'sub("Completed"; 
 	{log: .[:16384]}, {log: (.[16384:] + "\n")}')
 from_input() { "$build/conformance" preflight -b "$bootstrap" --to 4.4 --request-log - <$log; }
 expect 1 'standard input' from_input
+reads 'a member of any name' <(sed 's/.*Completed/Completed/; s/Error//g' $log | jq -R '{_entry: .}')
 reads 'CRLF' <(sed 's/$/\r/' $log)
 reads 'a JSON layout' <(jq -Rc '{message: .}' $log)
 reads 'that layout in the log of a container' <(jq -Rc '{log: {message: .} | tojson}' $log)
@@ -51,6 +52,12 @@ says '^Inconclusive.*a request log has no request'
 check 'DEBUG is advised for old releases' grep -q 'Before Kafka 3.9.1, that logger must stay at DEBUG' "$result"
 preflight 4 'another log of one broker' --request-log <(tail -1 $log) --request-log <(echo 'INFO Kafka Server started')
 preflight 4 'lines without a header' --request-log <(tail -1 $log && cut -c1-200 $log)
+preflight 4 'one such line before others' --request-log <(head -c 200 $log && echo && tail -1 $log)
+preflight 0 'or still being written' --request-log <(tail -1 $log && head -c 200 $log)
+for omitted in '{"_PID":"8","MESSAGE":null}' $'{\n"MESSAGE" : [\n27\n]\n}' 'Jan 31 10:00:00 a b[8]: [4.2K blob data]'; do
+	preflight 4 'a message that journalctl left out' --request-log <(echo "$omitted" && tail -1 $log)
+	check 'is counted' grep -q '1 of the entries in' "$result"
+done
 preflight 2 'a damaged archive' --request-log <(gzip <$log | head -c 100)
 preflight 2 'a directory' --request-log "$dir"
 

@@ -13,11 +13,16 @@
 
 enum { KW_LOG_LINE_END = 128 << 10, KW_LOG_LINE_MAX = 3 * KW_LOG_LINE_END };
 
+/* Precedes each request in Kafka's request log. A text with it is given as a line, wherever it stands. */
+#define KW_LOGGED_REQUEST "Completed request:"
+
 struct kw_log_line {
-	char *text;	   /* without a line break; the callee may change it */
-	uint64_t number;   /* of the file's line that has it */
-	const char *level; /* of the JSON record that begins with this line, or "" */
-	bool is_shortened; /* its middle was dropped */
+	char *text;	    /* without a line break; the callee may change it */
+	uint64_t number;    /* of the file's line that has it */
+	const char *level;  /* of the JSON record that begins with this line, or "" */
+	bool is_shortened;  /* its middle was dropped */
+	bool is_unreadable; /* the collector has left the message out, so the text is empty */
+	uint32_t source;    /* a hash of the service, pod or process that wrote it; 0 if the log does not say */
 };
 
 typedef void kw_log_line_fn(void *arg, const struct kw_log_line *line);

@@ -10,8 +10,9 @@
 
 #include "lib/text/textfile.h"
 #include "lib/text/utf8.h"
+#include "lib/wire/batch.h"
 
-enum { PREFIX_MAX = 300, NAME_SIZE = 64, DOCKER_PART = 16 << 10, HEX_DIGITS = 4, UTF8_MAX = 4 };
+enum { PREFIX_MAX = 300, NAME_SIZE = 64, DOCKER_PART = 16 << 10, HEX_DIGITS = 4, UTF8_MAX = 4, SENTENCE_WORDS = 4 };
 
 #define DATE "[0-9]{4}-[0-9]{2}-[0-9]{2}"
 #define TIME "[0-9]{2}:[0-9]{2}:[0-9]{2}([.,][0-9]+)?"
@@ -105,15 +106,27 @@ static void add_string(struct kw_log_buffer *out, const char *p, const char *end
 	}
 }
 
+static bool is_one_of(const char *name, const char *const *names)
+{
+	while (*names && strcasecmp(name, *names) != 0)
+		names++;
+	return *names;
+}
+
 static bool is_message(const char *name)
 {
-	static const char *const names[] = {"message", "msg",	      "log",	  "line",    "text",	   "body",
-					    "_raw",    "textPayload", "@message", "content", "stringValue"};
+	static const char *const names[] = {"message", "msg",	      "_msg", "log",	     "line",
+					    "text",    "body",	      "_raw", "textPayload", "@message",
+					    "content", "stringValue", NULL};
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-		if (strcasecmp(name, names[i]) == 0)
-			return true;
-	return false;
+	return is_one_of(name, names);
+}
+
+static bool is_source(const char *name)
+{
+	static const char *const names[] = {"_PID", "_HOSTNAME", "container_name", "pod_name", "logStreamName", NULL};
+
+	return is_one_of(name, names);
 }
 
 static bool is_detail(const char *name)
@@ -130,19 +143,30 @@ struct members {
 	struct kw_log_buffer *message, *details;
 	char *level;
 	char place[4 * PREFIX_MAX]; /* the members topic, partition and offset, as text */
+	uint32_t source;
 	bool has_message, is_object;
+	bool lacks_text; /* a message is there, but not as a string */
 };
 
+static size_t count_words(const char *p, size_t n)
+{
+	size_t words = 1;
+
+	for (size_t i = 0; i < n; i++)
+		words += p[i] == ' ';
+	return words;
+}
+
 /* Whatever its name, a member may describe the error if it names one or has several words. But journald's own begin
- * with "_" or "SYSLOG", and a member that stands alone in a line of a formatted document is most likely a collector's.
- */
+ * with "_" or "SYSLOG", and a member that stands alone in a line of a formatted document is most likely a collector's,
+ * unless it is a sentence. */
 static bool may_describe_error(const struct members *all, const char *name, const char *p, size_t n)
 {
 	if (*name == '_' || strncmp(name, "SYSLOG", strlen("SYSLOG")) == 0)
 		return false;
 	return memmem(p, n, "Exception", strlen("Exception")) || memmem(p, n, "Error", strlen("Error")) ||
 	       (memchr(p, '_', n) && strspn(p, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_") >= n) ||
-	       (all->is_object && memchr(p, ' ', n));
+	       count_words(p, n) >= (all->is_object ? 2 : SENTENCE_WORDS);
 }
 
 static void add_member(struct members *all, const char *name, const char *p, const char *end)
@@ -153,14 +177,35 @@ static void add_member(struct members *all, const char *name, const char *p, con
 		snprintf(all->place + at, sizeof all->place - at, " %s=%.*s", name, (int)MIN(n, PREFIX_MAX), p);
 	} else if (p[-1] != '"') {
 		return;
+	} else if (is_source(name)) {
+		all->source = kw_crc32c(all->source, p, n);
 	} else if (strcasestr(name, "level")) {
 		snprintf(all->level, KW_LOG_LEVEL_SIZE, "%.*s", (int)MIN(n, KW_LOG_LEVEL_SIZE), p);
 	} else if (!all->has_message && (is_message(name) || (!*name && !all->is_object && memchr(p, ' ', n)))) {
 		all->has_message = true;
 		add_string(all->message, p, end);
-	} else if (is_detail(name) || may_describe_error(all, name, p, n)) {
+	} else if (is_detail(name) || memmem(p, n, KW_LOGGED_REQUEST, strlen(KW_LOGGED_REQUEST)) ||
+		   may_describe_error(all, name, p, n)) {
 		add_text(all->details, "\n\t");
 		add_string(all->details, p, end);
+	}
+}
+
+/* journald writes null for a long message, and an array of bytes for one with control characters. */
+static void add_unquoted_message(struct members *all, const char *value)
+{
+	const char *end = *value == '[' ? value + 1 + strspn(value + 1, "0123456789, ") : NULL;
+
+	if (!end || *end != ']') {
+		all->lacks_text |= end || strncmp(value, "null", strlen("null")) == 0;
+		return;
+	}
+	all->has_message = true;
+	for (char *next; (value += strspn(value, "[, ")) < end; value = next) {
+		char byte = (char)strtol(value, &next, 10);
+
+		if (byte && byte != '\r')
+			kw_log_buffer_add(all->message, &byte, 1);
 	}
 }
 
@@ -176,6 +221,8 @@ static void read_members(struct members *all, const char *p)
 		p = end + (*p == '"' && *end);
 		if (p[strspn(p, " ")] == ':') {
 			snprintf(name, sizeof name, "%.*s", (int)MIN(end - start, NAME_SIZE), start);
+			if (!all->has_message && (all->is_object ? is_message(name) : !strcasecmp(name, "message")))
+				add_unquoted_message(all, p + strspn(p, " :"));
 		} else {
 			add_member(all, name, start, end);
 			*name = '\0';
@@ -196,7 +243,9 @@ static void unwrap(struct kw_log_unwrapper *unwrapper, char *text, bool is_short
 
 static void unwrap_lines(struct kw_log_unwrapper *unwrapper, char *text, bool is_shortened, int depth)
 {
-	for (char *line; (line = strsep(&text, "\n"));)
+	uint32_t source = unwrapper->source;
+
+	for (char *line; (line = strsep(&text, "\n")); unwrapper->source = source)
 		if (*line)
 			unwrap(unwrapper, line, is_shortened, depth);
 }
@@ -232,6 +281,29 @@ static bool ends_with(const char *text, size_t n, const char *end)
 	return n >= strlen(end) && memcmp(text + n - strlen(end), end, strlen(end)) == 0;
 }
 
+/* Syslog's prefix ends with the host and the program. Those of Compose and kubectl have no time. */
+static void note_source(struct kw_log_unwrapper *unwrapper, const char *prefix, size_t n)
+{
+	const char *from = prefix;
+
+	if (ends_with(prefix, n, ": ")) {
+		const char *program = memrchr(prefix, ' ', n - 1);
+
+		from = memrchr(prefix, ' ', (size_t)(program - prefix));
+	} else if (!ends_with(prefix, n, "| ") && !ends_with(prefix, n, "] ")) {
+		return;
+	}
+	unwrapper->source = kw_crc32c(unwrapper->source, from, (size_t)(prefix + n - from));
+}
+
+/* A text of NULL is unreadable. */
+static void give(struct kw_log_unwrapper *unwrapper, char *text, bool is_shortened)
+{
+	unwrapper->fn(unwrapper->arg, &(struct kw_log_line){text ? text : (char[]){""}, unwrapper->number,
+							    unwrapper->level, is_shortened, !text, unwrapper->source});
+	*unwrapper->level = '\0';
+}
+
 static void unwrap(struct kw_log_unwrapper *unwrapper, char *text, bool is_shortened, int depth)
 {
 	if (strpbrk(text, "\033\xc2"))
@@ -239,6 +311,7 @@ static void unwrap(struct kw_log_unwrapper *unwrapper, char *text, bool is_short
 	for (size_t n; (n = prefix_length(unwrapper, text)) > 0;) {
 		bool is_part = ends_with(text, n, " P "), is_last = ends_with(text, n, " F ");
 
+		note_source(unwrapper, text, n);
 		text += n;
 		if (depth == 0 && (is_part || is_last)) {
 			add_part(unwrapper, text, is_last, is_shortened, 1);
@@ -246,17 +319,23 @@ static void unwrap(struct kw_log_unwrapper *unwrapper, char *text, bool is_short
 		}
 	}
 	if (depth == KW_LOG_WRAPPERS_MAX || !is_json(text)) {
-		unwrapper->fn(unwrapper->arg,
-			      &(struct kw_log_line){text, unwrapper->number, unwrapper->level, is_shortened});
-		*unwrapper->level = '\0';
+		bool is_blob = *text == '[' && ends_with(text, strlen(text), " blob data]"); /* of journalctl */
+
+		give(unwrapper, is_blob ? NULL : text, is_shortened);
 		return;
 	}
 	struct kw_log_buffer *message = &unwrapper->messages[depth];
+	struct members members = {.message = message,
+				  .details = &unwrapper->details,
+				  .level = unwrapper->level,
+				  .source = unwrapper->source};
 
 	clear(message);
 	clear(&unwrapper->details);
-	read_members(&(struct members){.message = message, .details = &unwrapper->details, .level = unwrapper->level},
-		     text);
+	read_members(&members, text);
+	unwrapper->source = members.source;
+	if (members.lacks_text && !members.has_message && !strstr(message->text, KW_LOGGED_REQUEST))
+		give(unwrapper, NULL, false);
 	add_part(unwrapper, message->text, message->n != DOCKER_PART || message->text[DOCKER_PART - 1] == '\n',
 		 is_shortened || message->is_shortened, depth + 1);
 }
@@ -269,6 +348,7 @@ bool kw_log_unwrapper_init(struct kw_log_unwrapper *unwrapper)
 void kw_log_unwrap(struct kw_log_unwrapper *unwrapper, struct kw_log_buffer *record, uint64_t number)
 {
 	unwrapper->number = number;
+	unwrapper->source = 0;
 	if (record->n > 0)
 		unwrap(unwrapper, record->text, record->is_shortened, 0);
 	clear(record);

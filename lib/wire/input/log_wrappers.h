@@ -23,6 +23,7 @@ struct kw_log_unwrapper {
 	void *arg;
 	regex_t prefix;
 	uint64_t number;
+	uint32_t source;
 	char level[KW_LOG_LEVEL_SIZE];
 	struct kw_log_buffer parts; /* of a line that a container runtime has split */
 	struct kw_log_buffer messages[KW_LOG_WRAPPERS_MAX], details;
