@@ -29,28 +29,19 @@ CFLAGS  ?= $(if $(COV),-O0,$(if $(SAN),-O1,-O2)) -g1
 unoptimized = $(findstring /tests/,$(1))$(if $(SAN),$(filter-out lib/%,$(1)))
 # lib/wire/message/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
 # On a new machine, there is no compiler to ask until `deps` has run.
-SIMD    ?= $(if $(filter x86_64%,$(shell $(CC) -dumpmachine 2>/dev/null || uname -m)),-mssse3)
+MACHINE := $(shell $(CC) -dumpmachine 2>/dev/null || uname -m)
+SIMD    ?= $(if $(filter x86_64%,$(MACHINE)),-mssse3)
 # What every file needs, whatever CFLAGS a user gives.
-KCFLAGS := $(CPPFLAGS) $(SIMD) -std=c11 -D_GNU_SOURCE -DKASSAY_VERSION='"$(VERSION)"' $(WARN) -I. -I$(BUILD)/gen -pthread \
-           $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(if $(COV),--coverage)
+KCFLAGS  = $(CPPFLAGS) $(SIMD) -std=c11 -D_GNU_SOURCE -DKASSAY_VERSION='"$(VERSION)"' $(WARN) -I. -I$(BUILD)/gen -pthread \
+           $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all -fno-omit-frame-pointer) $(if $(COV),--coverage) \
+           $(LIB_CFLAGS)
 KLDFLAGS := -pthread -Wl,--as-needed $(if $(SAN),-fsanitize=$(SAN)) $(if $(COV),--coverage)
 # Relocating UBSan's tables would take a quarter of each program's startup.
 KLDFLAGS += $(if $(findstring undefined,$(SAN)),-no-pie)
 
 PACKAGES := $(shell sed 's/\#.*//' fixtures/packages/debian.txt)
 
-LIB_LIBS := -ljansson -lz -llz4 -lzstd -lsnappy -lisal -lpcre2-8 -lm -lssl -lcrypto -ldl
-# For lib/payload, which has no installed header. --as-needed drops them from programs that do not use it.
-PAYLOAD_LIBS := -lprotobuf -lstdc++
-# Loading the shared libprotobuf would add a fifth to a program's startup, so they have the static one, hidden from plugins.
-# STATIC_PROTOBUF= links the shared one.
-STATIC_PROTOBUF ?= $(wildcard $(shell $(CXX) -print-file-name=libprotobuf.a))
-$(BUILD)/fakebroker $(BUILD)/conformance: private PAYLOAD_LIBS = \
-	-Wl,--exclude-libs,libprotobuf.a $(or $(STATIC_PROTOBUF),-lprotobuf) -lstdc++
-fakebroker_LIBS  := -levent_core -levent_extra -levent_pthreads -ldl
-loadgen_LIBS     := -lrdkafka
-conformance_LIBS := -lpcap -lrdkafka
-TEST_LIBS := -lcmocka
+include mk/libraries.mk
 
 # $(call link,FLAGS): links the prerequisites, objects before archives.
 define link
@@ -113,12 +104,14 @@ deps:
 
 # A .words file holds the words that its variable has now; its time changes only when they do. Objects depend on their
 # flags, archives on the list of their members, so that neither other flags nor a removed source leaves stale output.
-FLAGS_WORDS          := $(CC) $(CFLAGS) $(KCFLAGS)
+FLAGS_WORDS           = $(CC) $(CFLAGS) $(KCFLAGS)
+CXXFLAGS_WORDS        = $(CXX) $(CXXFLAGS) $(CPPFLAGS) $(PROTOBUF_CFLAGS)
 libkassay_WORDS      := $(LIB_OBJ)
 $(foreach p,$(PROGRAMS),$(eval lib$(p)_WORDS := $(call obj_of,$(p))))
 
 .PHONY: FORCE
-$(BUILD)/%.words: FORCE
+.PRECIOUS: $(BUILD)/%.words
+$(BUILD)/%.words: FORCE | deps
 	$(shell mkdir -p $(@D))$(file >$@.new,$($*_WORDS))
 	@if cmp -s $@.new $@; then rm -f $@.new; else mv $@.new $@; fi
 
@@ -151,10 +144,10 @@ $(OBJ)/%.o: %.c $(BUILD)/FLAGS.words | deps $(GEN)
 
 # The only C++ file. It is built without sanitizers, whose container checks misfire beside an uninstrumented libprotobuf.
 CXXFLAGS ?= -O1 -g1
-$(OBJ)/%.o: %.cc | deps
+$(OBJ)/%.o: %.cc $(BUILD)/CXXFLAGS.words | deps
 	@mkdir -p $(@D)
 	$(call say,CXX,$@)
-	$(Q)$(CXX) $(CXXFLAGS) $(CPPFLAGS) -std=c++17 -Wall -Wextra $(if $(WERROR),-Werror) -I. -MMD -MP -c -o $@ $<
+	$(Q)$(CXXFLAGS_WORDS) -std=c++17 -Wall -Wextra $(if $(WERROR),-Werror) -I. -MMD -MP -c -o $@ $<
 
 # The page's style and script are embedded, which the compiler's dependencies do not say.
 $(OBJ)/conformance/policy/cases.o: conformance/policy/cases.json
@@ -263,7 +256,7 @@ $(OBJ)/lib/wire/tests/test_no_memory: LDFLAGS += -Wl,--wrap=inflate
 $(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 
 # libavro is a second opinion in tests.
-$(OBJ)/lib/payload/tests/test_avro $(OBJ)/lib/payload/fuzz/fuzz_avro: private LIB_LIBS += -lavro
+$(OBJ)/lib/payload/tests/test_avro $(OBJ)/lib/payload/fuzz/fuzz_avro: private LIB_LIBS += $(AVRO_LIBS)
 
 $(TEST_TOOLS): %: %.o $(LIB_A)
 	$(call link)

@@ -16,10 +16,17 @@
 #include <google/protobuf/type.pb.h>
 #include <google/protobuf/wrappers.pb.h>
 
+/* Protobuf 22 moved to Abseil's logging and string views. */
+#define USES_ABSEIL (GOOGLE_PROTOBUF_VERSION >= 4022000)
+#if USES_ABSEIL
+#include <absl/log/globals.h>
+#endif
+
 #include <algorithm>
 #include <map>
 #include <set>
 #include <stdexcept>
+#include <string_view>
 #include <utility>
 
 #include <jansson.h>
@@ -40,19 +47,47 @@ using std::string;
 /* libprotobuf's parser recurses without a limit. */
 constexpr int NESTING_MAX = 64;
 
+#if USES_ABSEIL
+#define ON_ERROR RecordError
+using ErrorText = absl::string_view;
+
+struct LogSilencer {
+	LogSilencer()
+	{
+		absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+	}
+};
+
+bool is_proto3(const pb::FileDescriptor *file)
+{
+	pb::FileDescriptorProto heading;
+
+	file->CopyHeadingTo(&heading);
+	return heading.syntax() == "proto3";
+}
+#else
+#define ON_ERROR AddError
+using ErrorText = const string &;
+using pb::LogSilencer;
+
+bool is_proto3(const pb::FileDescriptor *file)
+{
+	return file->syntax() == pb::FileDescriptor::SYNTAX_PROTO3;
+}
+#endif
+
 /* Keeps the first error of the parser or the linker. */
 struct Errors : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
 	string first;
 
-	void AddError(int line, int, const string &message) override
+	void ON_ERROR(int line, int, ErrorText message) override
 	{
-		keep("line " + std::to_string(line + 1) + ": " + message);
+		keep("line " + std::to_string(line + 1) + ": " + string(message));
 	}
 
-	void AddError(const string &, const string &element, const pb::Message *, ErrorLocation,
-		      const string &message) override
+	void ON_ERROR(ErrorText, ErrorText element, const pb::Message *, ErrorLocation, ErrorText message) override
 	{
-		keep(element + ": " + message);
+		keep(string(element) + ": " + string(message));
 	}
 
 	void keep(const string &message)
@@ -112,7 +147,7 @@ string check_tokens(const string &name, const string &text)
 	return first;
 }
 
-/* This libprotobuf predates editions. Edition 2023 accepts the same bytes as proto3, unless a feature changes that. */
+/* Protobuf 3.21 predates editions. Edition 2023 accepts the same bytes as proto3, unless a feature changes that. */
 string edition_as_proto3(const string &name, const string &text)
 {
 	static const std::map<string, string> unsupported = {{"field_presence", "LEGACY_REQUIRED"},
@@ -148,6 +183,7 @@ pb::FileDescriptorProto parse(const string &name, string text)
 	long size = kt_base64_decode(text.data(), text.find_last_not_of("\r\n") + 1,
 				     reinterpret_cast<uint8_t *>(binary.data()));
 	pb::FileDescriptorProto file;
+	LogSilencer quiet;
 
 	if (size > 0 && file.ParseFromArray(binary.data(), static_cast<int>(size))) {
 		drop_options(&file);
@@ -165,7 +201,6 @@ pb::FileDescriptorProto parse(const string &name, string text)
 	Errors errors;
 	pb::io::Tokenizer tokenizer(&stream, &errors);
 	pb::compiler::Parser parser;
-	pb::LogSilencer quiet;
 
 	parser.RecordErrorsTo(&errors);
 	if (!parser.Parse(&tokenizer, &file) || !errors.first.empty())
@@ -192,7 +227,7 @@ const pb::FileDescriptor *well_known(const string &name)
 	return nullptr;
 }
 
-/* This libprotobuf rejects proto3 fields such as ID and id in one message, for the sake of JSON. Later ones accept
+/* Protobuf 3.21 rejects proto3 fields such as ID and id in one message, for the sake of JSON. Later ones accept
  * them. A suffix keeps them apart, and name_of() removes it. */
 constexpr char CLASH_SUFFIX[] = "_kassay_clash_";
 
@@ -215,7 +250,7 @@ void separate_json_names(pb::DescriptorProto *message)
 
 string name_of(const pb::FieldDescriptor *field)
 {
-	return field->name().substr(0, field->name().find(CLASH_SUFFIX));
+	return string(field->name().substr(0, field->name().find(CLASH_SUFFIX)));
 }
 
 struct Linker {
@@ -228,6 +263,9 @@ struct Linker {
 	{
 		Errors errors;
 
+		/* Newer releases would accept such a descriptor, but the tables do not hold its features. */
+		if (file.syntax() == "editions")
+			fail(name, "a descriptor with an edition is not supported; use the .proto file");
 		for (const string &dependency : file.dependency())
 			if (started.insert(dependency).second)
 				build(dependency, find(name, dependency));
@@ -299,7 +337,7 @@ struct Tables {
 		return static_cast<T *>(memory);
 	}
 
-	const char *copy(const string &text)
+	const char *copy(std::string_view text)
 	{
 		return static_cast<const char *>(memcpy(allocate<char>(text.size() + 1), text.data(), text.size()));
 	}
@@ -342,7 +380,7 @@ struct Tables {
 		field.wire = static_cast<uint8_t>(wire_type(from->type()));
 		field.repeated = from->is_repeated();
 		field.required = from->is_required();
-		field.proto3 = from->file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO3;
+		field.proto3 = is_proto3(from->file());
 		field.oneof = from->containing_oneof() ? from->containing_oneof()->index() : -1;
 		field.message = from->message_type() ? message_of(from->message_type()) : nullptr;
 		field.enumeration = from->enum_type() ? enum_of(from->enum_type()) : nullptr;
@@ -446,7 +484,7 @@ int kp_proto_add_descriptors(kp_sources *sources, const char *p, size_t n, kt_er
 {
 	try {
 		pb::FileDescriptorSet set;
-		pb::LogSilencer quiet;
+		LogSilencer quiet;
 
 		if (!set.ParseFromArray(p, static_cast<int>(n)) || set.file_size() == 0 || !set.file(0).has_name()) {
 			set.Clear();

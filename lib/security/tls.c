@@ -15,7 +15,7 @@ struct ks_tls {
 	bool certificate_requested;
 };
 
-/* ---- OpenSSL's socket BIO, without SIGPIPE ---- */
+/* ---- a filter for OpenSSL's socket BIO that writes without SIGPIPE ---- */
 
 static BIO_METHOD *socket_method;
 
@@ -29,18 +29,28 @@ static int socket_write(BIO *bio, const char *p, int n)
 	return sent;
 }
 
+static int socket_read(BIO *bio, char *p, int n)
+{
+	int got = BIO_read(BIO_next(bio), p, n);
+
+	BIO_clear_retry_flags(bio);
+	BIO_copy_next_retry(bio);
+	return got;
+}
+
+static long socket_ctrl(BIO *bio, int command, long number, void *pointer)
+{
+	return BIO_next(bio) ? BIO_ctrl(BIO_next(bio), command, number, pointer) : 0;
+}
+
 static void make_socket_method(void)
 {
-	const BIO_METHOD *base = BIO_s_socket();
-
-	socket_method = BIO_meth_new(BIO_TYPE_SOCKET, "socket");
+	socket_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_FILTER, "no SIGPIPE");
 	if (!socket_method)
 		return;
 	BIO_meth_set_write(socket_method, socket_write);
-	BIO_meth_set_read(socket_method, BIO_meth_get_read(base));
-	BIO_meth_set_ctrl(socket_method, BIO_meth_get_ctrl(base));
-	BIO_meth_set_create(socket_method, BIO_meth_get_create(base));
-	BIO_meth_set_destroy(socket_method, BIO_meth_get_destroy(base));
+	BIO_meth_set_read(socket_method, socket_read);
+	BIO_meth_set_ctrl(socket_method, socket_ctrl);
 }
 
 /* ---- operations ---- */
@@ -173,16 +183,17 @@ static SSL *attach(struct ks_transport *transport, SSL_CTX *context)
 	static pthread_once_t once = PTHREAD_ONCE_INIT;
 	struct ks_tls *tls = calloc(1, sizeof *tls);
 	SSL *ssl = SSL_new(context);
-	BIO *bio;
+	BIO *socket = BIO_new_socket(transport->fd, BIO_NOCLOSE), *bio;
 
 	pthread_once(&once, make_socket_method);
-	bio = tls && ssl && socket_method ? BIO_new(socket_method) : NULL;
+	bio = tls && ssl && socket && socket_method ? BIO_new(socket_method) : NULL;
 	if (!bio) {
+		BIO_free(socket);
 		SSL_free(ssl);
 		free(tls);
 		return NULL;
 	}
-	BIO_set_fd(bio, transport->fd, BIO_NOCLOSE);
+	BIO_push(bio, socket);
 	SSL_set_bio(ssl, bio, bio);
 	tls->ssl = ssl;
 	transport->tls = tls;
