@@ -96,7 +96,7 @@ expect 4 'a denial' replay "$pcap"
 says "depends on the cluster's ACLs"
 
 record config
-send "${create/00000000 00000000/00000000 00000001 000c $(printf retention.ms | xxd -p) 0001 78}"
+send "${create/00000000 00000000/00000000 00000001 000c $(printf retention.ms | basenc --base16) 0001 78}"
 expect 0 'a rejected config' inspect "$pcap" --to-incident "$dir/config.json"
 says 'invalid topic config retention.ms'
 expect 0 'is rejected again' replay "$dir/config.json"

@@ -81,9 +81,10 @@ limit_stages produce 8000
 expect 0 'a client that hangs only once' signalled STOP
 holds "$dir/out/result.json" '.cases[1].attempts[0] | .obstacle == "timeout" and (.reason | test("process hung"))'
 
-# The first consumer is told to resume at the end of its 40 input records.
+# The first consumer is told to resume at the end of its 40 input records, in either layout of OffsetFetch.
 limit_stages exactly-once 8000
-rules "$(rule OffsetFetch '{"set": {"topics.partitions.committedOffset": 40}}' | jq '.match.times = 1')"
+rules "$(rule OffsetFetch '{"set": {"topics.partitions.committedOffset": 40,
+	"groups.topics.partitions.committedOffset": 40}}' | jq '.match.times = 1')"
 expect 1 'records that are skipped only once are no timeout' run --only client.exactly-once
 says '40 records did not arrive'
 

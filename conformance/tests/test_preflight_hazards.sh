@@ -160,10 +160,13 @@ finds invalid-dynamic
 holds "$result" '.findings[0].remedy | endswith("--broker-defaults --add-config log.cleanup.policy=compact")'
 
 start --port 0 --release 3.9 --record "$dir/clients.pcap" || exit 1
-echo v | kcat -P -b "$bootstrap" -t t -X client.id=new
+# librdkafka 2.8 sizes a buffer by the Metadata response, and cannot parse a short one of version 0.
+topic=$(printf 't%0200d' 0)
+echo v | kcat -P -b "$bootstrap" -t "$topic" -X client.id=new
 options=(--capture "$dir/clients.pcap")
 finds timestamp-limit-added
-echo v | kcat -P -b "$bootstrap" -t t -X client.id=old -X api.version.request=false -X broker.version.fallback=0.9.0
+echo v | kcat -P -b "$bootstrap" -t "$topic" -X client.id=old -X api.version.request=false \
+	-X broker.version.fallback=0.9.0 -X message.timeout.ms=60000
 finds 'removed-api-version timestamp-limit-added'
 holds "$result" '.findings[0] | .config == "Produce" and .resources == ["client old"]'
 cat >"$dir/client.json" <<'JSON'
