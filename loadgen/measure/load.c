@@ -223,16 +223,22 @@ bool lg_load_over(const struct lg_load *load, int64_t intended)
 /* A slow broker looks like a hung one, and giving up hides the longest latencies. So there is a default only in a phase
  * that expects faults, and only in the last one, because a fault may span two phases. A limit on the
  * unavailability needs the whole outage. */
+double lg_load_drain_timeout(const struct lg_load *load)
+{
+	const struct lg_phase *phase = load->phase;
+
+	if (phase->drain_timeout != 0 || !phase->allowed.retriable || phase->max_unavailable >= 0 ||
+	    (int)load->number + 1 != load->plan->nphases)
+		return phase->drain_timeout;
+	return phase->until_steps && phase->engine == LG_RDKAFKA ? RECONNECT_DRAIN_SECONDS : DRAIN_SECONDS;
+}
+
 bool lg_load_gives_up(struct lg_load *load)
 {
 	const struct lg_counters *counters = &load->counters;
-	double timeout = load->phase->drain_timeout;
+	double timeout = lg_load_drain_timeout(load);
 	int64_t now, drained;
 
-	if (timeout == 0 && load->phase->allowed.retriable && load->phase->max_unavailable < 0 &&
-	    (int)load->number + 1 == load->plan->nphases)
-		timeout = load->phase->until_steps && load->phase->engine == LG_RDKAFKA ? RECONNECT_DRAIN_SECONDS
-											: DRAIN_SECONDS;
 	if (timeout == 0 || !load->started || load->gave_up)
 		return load->gave_up;
 	now = lg_now();

@@ -119,6 +119,8 @@ void lg_load_transactional_id(const struct lg_load *load, char id[LG_TRANSACTION
 int lg_load_batch_schedule(const struct lg_load *load, struct lg_schedule *schedule, struct kt_err *err);
 /* Has the phase ended by this time, although its schedule goes on? */
 bool lg_load_over(const struct lg_load *load, int64_t intended);
+/* In seconds; 0 for none. */
+double lg_load_drain_timeout(const struct lg_load *load);
 /* Whether the phase is over and has then made no progress for its drain timeout. From the sending thread, often. */
 bool lg_load_gives_up(struct lg_load *load);
 /* The same for kc_cancel_waits_if(). */

@@ -1,9 +1,12 @@
 #!/bin/bash
 # loadgen cost in blocks: queued observers are measured too, and no other process's CPU is taken for the broker's.
 # test_quads.c checks the statistics on simulated data, and `make check-doses` the accuracy of real measurements.
+# That check also runs this test with --timed, which adds the assertions on measured times.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 cost() { "$build/loadgen" cost "$@"; }
+option=${1-}
+timed() { [ "$option" != --timed ] || "$@"; }
 
 start --port 0 --controller-port 0 --control-port 0 || exit 1
 one=(--control "$control" -b "$bootstrap" --switch observer)
@@ -23,10 +26,12 @@ for mode in inline queued; do
 	jq -n --arg mode "$mode" \
 		'{topic: "dose", api: "fetch", block: 10, warmUp: 0, doses: [200], doseMode: $mode}' >"$dir/dose.json"
 	measures "a dose, $mode" cost --scenario "$dir/dose.json" "${one[@]}" --quads 20 --json
-	holds "$dir/log" '.line.slope > 0 and .comparisons[0].doseUs == 200 and .doseMode == $ENV.mode'
+	holds "$dir/log" '(.line.slope | numbers) and .comparisons[0].doseUs == 200 and .doseMode == $ENV.mode'
+	timed holds "$dir/log" '.line.slope > 0'
 done
 jq -n --argjson slow "$slow" '{topic: "pass", block: 10, a: $slow, b: {classes: "TrafficObserver"}}' >"$dir/slow.json"
-expect 0 'less is no more' cost --scenario "$dir/slow.json" "${one[@]}" --quads 20 --margin 50%
+measures 'less is no more' cost --scenario "$dir/slow.json" "${one[@]}" --quads 20 --margin 50%
+timed says '^pass: '
 
 # An observer that sleeps uses no CPU for longer than what is taken for the end of its work.
 cat >"$dir/sleeps.json" <<'X'
@@ -34,7 +39,8 @@ cat >"$dir/sleeps.json" <<'X'
  "b": {"classes": "SlowObserver", "mode": "queued", "options": {"SlowObserver.us": "6000"}}}
 X
 measures 'an observer that sleeps' cost --scenario "$dir/sleeps.json" "${one[@]}" --quads 20 --margin 50% --json
-holds "$dir/log" '.comparisons[0].cpu.differenceNs.low > 0'
+holds "$dir/log" '.comparisons[0].cpu.differenceNs | .low <= .high'
+timed holds "$dir/log" '.comparisons[0].cpu.differenceNs.low > 0'
 
 # ---- what cannot be measured ----------------------------------------------------------------------------------------
 

@@ -55,8 +55,6 @@ launch stuck '' 'steps: [fault("pause"; "leader") | .fault.recoveryTimeout = 0.2
 launch late 'records: 1' "$commands, steps: [fault(\"kill\"; \"leader\") | .fault.seconds = 1]"
 mkfifo "$dir/loaded"
 launch unloaded 'records: 1' "steps: [{after: 0, exec: {argv: [\"cat\", \"$dir/loaded\"]}}]"
-launch reconnecting 'engine: "rdkafka"' 'steps: [{after: 0, exec: {argv: ["true"]}}]' \
-	'{"match": {"api": "Produce", "times": 1}, "action": {"delay": 8000}}'
 launch draining 'duration: 0.1, drainTimeout: 600' 'steps: [{after: 6, exec: {argv: ["true"]}}]' \
 	'{"match": {"api": "Produce", "times": 1}, "action": {"hold": true}}'
 draining_control=$control
@@ -106,7 +104,6 @@ await 'a step runs during the drain' grep -q '^step 1 .*as expected' "$dir/drain
 control=$draining_control rules
 ends draining 4
 says 'the load ended before it could show a recovery from step 1'
-ends reconnecting 0
 ends stuck 1
 says 'writes to topic t had not resumed on all partitions 0.2 s after'
 ends ineffective 4

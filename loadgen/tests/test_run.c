@@ -222,6 +222,27 @@ static void test_the_view_of_librdkafka(void **state)
 	lg_plan_fini(&plan);
 }
 
+static void test_the_drain_after_a_step_outlasts_the_reconnect_backoff(void **state)
+{
+	rd_kafka_conf_t *defaults = rd_kafka_conf_new();
+	struct lg_phase phase;
+	struct lg_plan plan;
+	struct lg_load load = {.plan = &plan, .phase = &phase};
+	char backoff_ms[32];
+
+	(void)state;
+	assert_int_equal(rd_kafka_conf_get(defaults, "reconnect.backoff.max.ms", backoff_ms,
+					   &(size_t){sizeof backoff_ms}), RD_KAFKA_CONF_OK);
+	plan_for(&plan, &phase, 1);
+	phase.engine = LG_RDKAFKA;
+	phase.allowed.retriable = phase.until_steps = true;
+	assert_true(1000 * lg_load_drain_timeout(&load) > strtod(backoff_ms, NULL));
+	phase.until_steps = false;
+	assert_true(1000 * lg_load_drain_timeout(&load) < strtod(backoff_ms, NULL));
+	rd_kafka_conf_destroy(defaults);
+	lg_plan_fini(&plan);
+}
+
 static void test_a_lost_record_is_a_violation(void **state)
 {
 	struct lg_phase phase;
@@ -447,6 +468,7 @@ int main(void)
 		cmocka_unit_test(test_a_due_refusal_takes_its_batch_along),
 		cmocka_unit_test(test_an_illegal_record_that_is_accepted),
 		cmocka_unit_test(test_the_view_of_librdkafka),
+		cmocka_unit_test(test_the_drain_after_a_step_outlasts_the_reconnect_backoff),
 		cmocka_unit_test(test_a_lost_record_is_a_violation),
 		cmocka_unit_test(test_the_reader_tells_records_apart),
 		cmocka_unit_test(test_the_reader_gives_up),

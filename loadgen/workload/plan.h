@@ -49,7 +49,7 @@ struct lg_phase {
 	struct lg_illegal_mix illegal;
 	bool show_rdkafka_view;
 	struct lg_allowed allowed;
-	double drain_timeout;        /* seconds; 0: the default of lg_load_gives_up() */
+	double drain_timeout;        /* seconds; 0: the default of lg_load_drain_timeout() */
 	double max_unavailable;      /* seconds; negative: no limit */
 	int transaction;             /* records per transaction; 0: no transactions */
 	double abort_share;          /* of the transactions */
