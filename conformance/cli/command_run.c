@@ -343,14 +343,17 @@ static void check_setup(struct session *session, struct cf_runner *runner)
 
 static void complete_result(struct session *session, json_t *rows)
 {
-	json_t *result = session->result;
+	json_t *result = session->result, *setup_rows = cf_calibration_rows(&session->setup.target);
 
+	for (size_t i = 0; given.out && i < json_array_size(setup_rows); i++)
+		cf_evidence_write(given.out, json_array_get(setup_rows, i), NULL, NULL, NULL, &session->err);
 	json_array_insert(rows, 0, session->setup_crash);
-	add_rows_take(session, rows, cf_calibration_rows(&session->setup.target));
+	add_rows_take(session, rows, setup_rows);
 	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given.skip));
 	add_rows_take(session, rows,
 		      cf_baseline_missing(session->baseline, &session->setup.suite, &session->selection));
-	add_rows_take(session, rows, cf_claim_rows(&session->setup.target));
+	if (session->setup.target.metadata)
+		add_rows_take(session, rows, cf_claim_rows(&session->setup.target));
 	json_object_set(result, "cases", rows);
 	cf_rules_summarize(&session->rules, result);
 	json_object_set_new(result, "workflows", cf_workflows_judge(result, &session->setup.suite, given.required));
@@ -458,6 +461,27 @@ static int tell(struct session *session)
 	return session->lost || !json_is_integer(status) ? complain_of_loss() : (int)json_integer_value(status);
 }
 
+/* No case can run, but the broker's author needs the bytes. */
+static void report_unreadable_handshake(struct session *session, int status)
+{
+	const struct cf_target *target = &session->setup.target;
+
+	if (target->metadata || !target->limits || !json_object_size(target->limits->unreadable) ||
+	    !describe_run(session))
+		return;
+	json_t *rows = json_array();
+
+	json_object_update_new(session->result,
+			       json_pack("{s:s, s:b, s:o, s:I}", "note",
+					 "Nothing can be tested: a response that every client needs cannot be decoded.",
+					 "interrupted", true, "notRun", not_run_json(session, 0), "ms",
+					 (json_int_t)(kc_now_ms() - session->start)));
+	complete_result(session, rows);
+	json_decref(rows);
+	json_object_set_new(session->result, "exit", json_integer(status));
+	tell(session);
+}
+
 /* Probes and calibrates the target. Returns 0 or the exit code. */
 static int reach_target(struct session *session)
 {
@@ -490,6 +514,8 @@ static int reach_target(struct session *session)
 		fprintf(stderr, "%s\n", session->setup_note);
 		if (given.out)
 			cf_evidence_write(given.out, session->setup_crash, NULL, NULL, NULL, &session->err);
+	} else if (status == KT_EXIT_ENGINE && !given.dry_run) {
+		report_unreadable_handshake(session, status);
 	}
 	return status;
 }

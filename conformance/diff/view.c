@@ -370,5 +370,6 @@ json_t *cf_view(const struct cf_viewer *viewer, const struct cf_outcome *out)
 	return json_pack("{s:s, s:b, s:o*, s:O*, s:o}", "connection",
 			 out->fate == CF_NO_CONNECTION ? "kept" : cf_fate_words[out->fate], "answered", out->answered,
 			 "body", out->subject ? view_object(&walk, out->subject, true) : NULL, "unreadable",
-			 json_object_get(out->evidence, "unreadable"), "new", walk.introduced);
+			 json_object_get(out->evidence, *cf_text(out->evidence, "defect") ? "defect" : "unreadable"),
+			 "new", walk.introduced);
 }

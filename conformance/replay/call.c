@@ -255,8 +255,11 @@ bool cf_replay_call_receive(struct cf_replay_call *call, struct cf_replay_connec
 		return false;
 	is_valid = cf_message_response(&response, call->api,
 				       cf_replay_call_version(call->replay, call->api, call->version), frame,
-				       sandbox->originals) &&
-		   response.trailing.n == 0;
+				       sandbox->originals);
+	/* Strict clients reject trailing bytes, but the replay can go on as the others do. */
+	if (!is_valid || response.trailing.n > 0)
+		cf_step_conclude(call->step, CF_STEP_DIFFERENT, "%s: the response %s", kw_api_name(call->api),
+				 is_valid ? "has trailing bytes" : "is malformed");
 	if (is_valid) {
 		cf_ids_learn(&sandbox->run.ids, call->api, response.body);
 		if (call->inspect)
@@ -266,9 +269,6 @@ bool cf_replay_call_receive(struct cf_replay_call *call, struct cf_replay_connec
 		json_object_update(call->results, response.results);
 		json_decref(call->response);
 		call->response = json_incref(response.body);
-	} else {
-		cf_step_conclude(call->step, CF_STEP_DIFFERENT, "%s: the response is malformed",
-				 kw_api_name(call->api));
 	}
 	cf_message_fini(&response);
 	return is_valid;

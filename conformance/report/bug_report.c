@@ -162,6 +162,7 @@ static const char *incidental_behaviour(const struct report *report)
 	case CF_KIND_NO_RESPONSE:
 		return "Kafka responds to this request.";
 	case CF_KIND_UNREADABLE:
+	case CF_KIND_TRAILING_BYTES:
 		return "Kafka sends a complete response, in the layout of the request's version.";
 	case CF_KIND_REJECTED:
 		return "Kafka serves this request without an error.";

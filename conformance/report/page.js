@@ -75,7 +75,7 @@
 
   /* Claims of the profile are judged by every run. */
   function repeatOf(result, row) {
-    const cases = ["profile", "setup"].includes(row.family) ? "sanity.*" : (row.foundIn || row.id).replace(/@end$/, "");
+    const cases = (row.foundIn || (["profile", "setup"].includes(row.family) ? "sanity.*" : row.id)).replace(/@end$/, "");
     const cut = result.repeat.includes("--") ? result.repeat.indexOf("--") : result.repeat.length;
     const words = ["conformance", "run", ...result.repeat.slice(0, cut), "--bootstrap-server", result.target.bootstrap,
       "--only", cases, ...result.repeat.slice(cut)];

@@ -230,7 +230,7 @@ void cf_text_summary(FILE *out, json_t *result, const char *dir, bool all, bool 
 	fprintf(out, "\n%zu %s", n, n == 1 ? "case" : "cases");
 	put(out, " on ", cf_text(target, "name"), ": ");
 	fputs(cf_counts_text(result, counts), out);
-	put(out, "\ncluster ", cf_text(target, "clusterId"), "");
+	put(out, "\ncluster ", *cf_text(target, "clusterId") ? cf_text(target, "clusterId") : "unknown", "");
 	fprintf(out, ", metadata.version %d, %.1f s",
 		(int)json_integer_value(json_object_get(target, "metadataVersion")),
 		(double)json_integer_value(json_object_get(result, "ms")) / 1000);

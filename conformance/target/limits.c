@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/target/defects.h"
 #include "conformance/target/resend.h"
 #include "lib/client/client.h"
 #include "lib/client/wait.h"
@@ -11,9 +12,14 @@ struct cf_limits *cf_limits_new(void)
 {
 	struct cf_limits *limits = calloc(1, sizeof *limits);
 
-	if (limits) {
-		limits->unreadable = json_object();
-		pthread_mutex_init(&limits->quota_queue, NULL);
+	if (!limits)
+		return NULL;
+	limits->unreadable = json_object();
+	limits->defects = cf_defects_new();
+	pthread_mutex_init(&limits->quota_queue, NULL);
+	if (!limits->defects) {
+		cf_limits_free(limits);
+		return NULL;
 	}
 	return limits;
 }
@@ -23,6 +29,7 @@ void cf_limits_free(struct cf_limits *limits)
 	if (!limits)
 		return;
 	json_decref(limits->unreadable);
+	cf_defects_free(limits->defects);
 	json_decref(limits->peers);
 	pthread_mutex_destroy(&limits->quota_queue);
 	free(limits);
@@ -100,6 +107,7 @@ const char *cf_set_up_workflow(int api)
 		return "consume";
 	case KW_API_ListOffsets:
 		return "seek";
+	case KW_API_ApiVersions:
 	case KW_API_Metadata:
 		return "routing";
 	case KW_API_CreateTopics:
@@ -117,6 +125,13 @@ int cf_limits_ceiling(const struct cf_limits *limits, int api)
 	json_t *known = limits ? json_object_get(limits->unreadable, kw_api_name(api)) : NULL;
 
 	return (int)cf_integer(known, "ceiling", INT16_MAX);
+}
+
+bool cf_limits_tried_all_versions(const struct cf_limits *limits, int api)
+{
+	json_t *known = limits ? json_object_get(limits->unreadable, kw_api_name(api)) : NULL;
+
+	return known && !json_object_get(known, "ceiling");
 }
 
 void cf_limits_avoid(struct cf_limits *limits, json_t *step)

@@ -19,6 +19,7 @@ struct cf_limits {
 	atomic_bool ignores_assignments; /* CreateTopics accepts one, but creates other partitions or replicas */
 	int config_error;		 /* without --topic-config */
 	json_t *unreadable;		 /* API name -> {"step": the first unreadable exchange, "ceiling": a version} */
+	struct cf_defects *defects;	 /* see defects.h */
 	json_t *peers;			 /* Metadata's other brokers that were up when the run began, or NULL */
 	bool learns_versions;		 /* an unreadable response lowers the ceiling of its API */
 	int ceiling_changes;		 /* set-up is repeated until this stops growing */
@@ -57,5 +58,7 @@ int cf_limits_ceiling(const struct cf_limits *limits, int api);
 /* Lowers the ceiling below the version of `step`, whose response is unreadable. If there was no older version to
  * choose, the ceiling is lifted again. */
 void cf_limits_avoid(struct cf_limits *limits, json_t *step);
+/* Whether that has happened. */
+bool cf_limits_tried_all_versions(const struct cf_limits *limits, int api);
 
 #endif

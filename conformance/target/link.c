@@ -4,11 +4,9 @@
 #include <stdio.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/param.h>
 
-#include "conformance/target/negotiate.h"
+#include "conformance/target/defects.h"
 #include "conformance/target/trail.h"
-#include "conformance/target/resend.h"
 #include "lib/client/cluster.h"
 #include "lib/text/base64.h"
 #include "lib/wire/edit.h"
@@ -360,132 +358,90 @@ static int response_version(int api, int version, struct kw_slice frame)
 	return has_code && kw_rd16(frame.p + sizeof(int32_t)) == KW_ERR_UNSUPPORTED_VERSION ? 0 : version;
 }
 
-int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence, json_t **body, struct kt_err *err)
+static void note_defect(const struct cf_link *link, int api, int version, const struct kc_response *response,
+			json_t *body, json_t *evidence)
 {
+	json_t *step = json_pack("{s:s, s:i, s:O}", "api", kw_api_name(api), "version", version, "response", body);
+	char line[800];
+
+	kt_err_line(&response->why, line, sizeof line);
+	json_object_set_new(step, "defect",
+			    json_sprintf("the response to %s %d is malformed: %s", kw_api_name(api), version, line));
+	json_object_set(evidence, "defect", json_object_get(step, "defect"));
+	json_object_update_missing(step, evidence);
+	cf_defect_note(link->limits, api, response->defect, step);
+	json_decref(step);
+}
+
+static int receive(struct cf_link *link, int api, int version, bool is_step, json_t *evidence, json_t **body,
+		   struct kt_err *err)
+{
+	struct kc_response response;
 	struct kw_arena arena;
 	struct kw_slice frame;
-	void *response;
 
 	*body = NULL;
+	if (cf_link_receive_frame(link, evidence, &frame, err))
+		return blame(api, version, err);
+	version = response_version(api, version, frame);
 	kw_arena_init(&arena, 0);
-	if (cf_link_receive_frame(link, evidence, &frame, err) == 0) {
-		version = response_version(api, version, frame);
-		if (kc_decode(api, version, frame.p, frame.n, &arena, NULL, &response, err) == 0)
-			*body = kw_to_json(kw_response(api), version, response, err);
-	}
+	if (kc_read_response(api, version, frame, &arena, &response) ||
+	    (response.defect && !cf_defect_is_tolerated(link->limits, api, response.defect, is_step)))
+		*err = response.why;
+	else
+		*body = kw_to_json(kw_response(api), version, response.body, err);
 	kw_arena_fini(&arena);
+	if (*body && response.defect)
+		note_defect(link, api, version, &response, *body, evidence);
 	if (*body)
 		note_response(link, (int32_t)kw_rd32(frame.p), api, version, *body);
 	return blame(api, version, err);
 }
 
+int cf_link_receive(struct cf_link *link, int api, int version, json_t *evidence, json_t **body, struct kt_err *err)
+{
+	return receive(link, api, version, true, evidence, body, err);
+}
+
 /* ---- questions of the kit's own ---- */
 
 /* What was asked and came back is kept where the answer cannot be read. */
-static void keep_evidence(const struct cf_link *link, json_t *evidence, const char *api, int version, json_t *body,
-			  const struct kt_err *err)
+static void keep_evidence(const struct cf_link *link, json_t *evidence, const struct kt_err *err)
 {
 	if (err->code != KT_ECORRUPT)
 		return;
-	json_object_update_new(evidence, json_pack("{s:s, s:i, s:O, s:s}", "api", api, "version", version, "request",
-						   body, "unreadable", err->text));
+	json_object_set_new(evidence, "unreadable", json_string(err->text));
 	cf_limits_avoid(link->limits, evidence);
 	json_object_clear(link->evidence);
 	json_object_update(link->evidence, evidence);
 }
 
-int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body, json_t **answer, struct kt_err *err)
+int cf_link_exchange(struct cf_link *link, int api, int version, json_t *body, json_t **response, struct kt_err *err)
 {
-	json_t *evidence = json_object();
-	int key = kw_api_key(api), use;
+	json_t *evidence = json_pack("{s:s, s:i, s:O}", "api", kw_api_name(api), "version", version, "request", body);
 	struct kw_buf frame;
 
 	kw_buf_init(&frame, 0);
-	*answer = NULL;
-	if (cf_link_open(link, err))
-		goto out;
-	use = cf_link_version(link, key, version, -1, err);
-	if (err->code || cf_link_encode(link, key, use, body, NULL, &frame, err) ||
+	*response = NULL;
+	if (err->code || cf_link_encode(link, api, version, body, NULL, &frame, err) ||
 	    cf_link_send(link, frame.p, frame.n, evidence, err) ||
-	    cf_link_receive(link, key, use, evidence, answer, err)) {
+	    receive(link, api, version, false, evidence, response, err)) {
 		kc_explain_close(link->conn, err);
-		keep_evidence(link, evidence, api, use, body, err);
+		keep_evidence(link, evidence, err);
 		cf_link_close(link);
 	}
-out:
 	kw_buf_fini(&frame);
 	json_decref(evidence);
-	json_decref(body);
 	return err->code;
 }
 
-/* Requests that wait for a mutation quota side by side all wake up together, and the same one can lose every time. */
-static void ask_in_turn(struct cf_link *link, const struct cf_port *port, json_t *body, json_t **response,
-			struct kt_err *err)
+int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body, json_t **answer, struct kt_err *err)
 {
-	struct cf_limits *limits = link->limits;
-	int64_t wait_ms = limits->quota_wait_ms * (limits->patient ? 2 : 1), start;
+	int key = kw_api_key(api);
 
-	pthread_mutex_lock(&limits->quota_queue);
-	start = kc_now_ms();
-	while (cf_link_ask(link, kw_api_name(port->api), port->version, json_incref(body), response, err) == 0 &&
-	       cf_is_over_quota(*response) && cf_quota_retry(limits, port->api, start, wait_ms))
-		json_decref(*response);
-	pthread_mutex_unlock(&limits->quota_queue);
-}
-
-static int ask_within_quota(struct cf_link *link, const struct cf_port *port, json_t *body, json_t **response,
-			    struct kt_err *err)
-{
-	struct cf_limits *limits = cf_changes_topics(port->api) ? link->limits : NULL;
-
-	if (!limits || !limits->has_quota) {
-		cf_link_ask(link, kw_api_name(port->api), port->version, json_incref(body), response, err);
-		if (!limits || !cf_is_over_quota(*response))
-			return err->code;
-		limits->has_quota = true;
-		json_decref(*response);
-	}
-	ask_in_turn(link, port, body, response, err);
-	return err->code;
-}
-
-static bool is_not_controller(int code)
-{
-	return code == KW_ERR_NOT_CONTROLLER;
-}
-
-int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
-{
-	int64_t deadline = cf_resend_deadline(link->timeout);
-	int ceiling = cf_limits_ceiling(link->limits, api);
-	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? ceiling : MIN(max, ceiling)};
-	struct cf_port port = {.api = api, .lossy = true};
-	bool is_open = !cf_link_reopen_idle(link, err) && !cf_link_open(link, err);
-	json_t *ported = is_open ? cf_negotiate(link->conn, &port, versions, body, err) : NULL;
-
-	*response = NULL;
-	while (ported && ask_within_quota(link, &port, ported, response, err) == 0 &&
-	       !(link->limits && cf_changes_topics(api) && cf_is_over_quota(*response)) &&
-	       !(link->seeks_controller && cf_find_error(*response, is_not_controller)) &&
-	       cf_retry_call(*response, deadline))
-		json_decref(*response);
-	if (*response)
-		cf_port_response(&port, *response);
-	json_decref(ported);
-	json_decref(body);
-	return err->code;
-}
-
-int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err)
-{
-	int changes;
-
-	do {
-		changes = link->limits->ceiling_changes;
-		kt_err_init(err);
-		cf_link_call(link, api, CF_LATEST, json_incref(body), response, err);
-	} while (changes != link->limits->ceiling_changes);
+	*answer = NULL;
+	if (cf_link_open(link, err) == 0)
+		cf_link_exchange(link, key, cf_link_version(link, key, version, -1, err), body, answer, err);
 	json_decref(body);
 	return err->code;
 }

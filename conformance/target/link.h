@@ -55,7 +55,7 @@ struct cf_link {
 
 /* Errors: KT_ENET, KT_ECLOSED, KT_ETIMEOUT, KT_ENOMEM as in lib/client; KT_EPEER when the peer refuses ApiVersions or
  * the login. KT_ECORRUPT is always the target's fault: an answer is there and cannot be read, has the correlation id of
- * another request, or more bytes than it should. Its text names the API. */
+ * another request, or has a defect that is not tolerated (defects.h). Its text names the API. */
 
 /* Connects and asks ApiVersions unless the link is open. */
 int cf_link_open(struct cf_link *link, struct kt_err *err);
@@ -97,6 +97,8 @@ int cf_link_receive_any(struct cf_link *link, json_t *evidence, int32_t *correla
 /* Sends a request by name and returns the answer as JSON; body is taken. For the kit's own questions. Closes the link
  * on failure. */
 int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body, json_t **answer, struct kt_err *err);
+/* The same on an open link, whether or not the target lists the version; body is not taken. */
+int cf_link_exchange(struct cf_link *link, int api, int version, json_t *body, json_t **response, struct kt_err *err);
 /* Like cf_link_ask(), but behaves as a client does: sends a portable body (portable.h) in the newest common version,
  * if possible up to max (or CF_LATEST), drops the fields that this version lacks, and retries retriable errors for up
  * to three timeouts. Under a mutation quota, topics are created and deleted one at a time, with more patience. */

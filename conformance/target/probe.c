@@ -10,6 +10,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/bounce.h"
+#include "conformance/target/handshake.h"
 #include "conformance/target/probe_features.h"
 #include "lib/client/http.h"
 #include "lib/client/retry.h"
@@ -99,31 +100,22 @@ static int refuse_controller(const struct cf_target *target, struct kt_err *err)
 		       kt_address(address, sizeof address, target->host, target->port));
 }
 
-static int ask_versions(struct cf_link *link, json_t **apis, struct kt_err *err)
-{
-	if (cf_link_open(link, err))
-		return err->code;
-	return cf_link_call(link, KW_API_ApiVersions, kc_versions_fallback(link->conn),
-			    json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion",
-				      KASSAY_VERSION), apis, err);
-}
-
 static int probe_broker(struct cf_target *target, const char *bootstrap, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
 
-	if (cf_link_bootstrap(&link, bootstrap, err))
-		return err->code;
+	cf_handshake_connect(&link, bootstrap, err);
 	memcpy(target->host, link.host, sizeof target->host);
 	target->port = link.port;
+	if (err->code)
+		return err->code;
 	link.timeout = cf_target_patient_broker(target).timeout;
-	if (ask_versions(&link, &target->apis, err) || refuse_controller(target, err) ||
-	    cf_link_read_any(&link, KW_API_Metadata, json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0),
-			     &target->metadata, err) ||
-	    choose_broker(target, err))
+	if (cf_handshake_versions(&link, &target->apis, err) || refuse_controller(target, err) ||
+	    cf_handshake_brokers(&link, &target->metadata, err) || choose_broker(target, err))
 		goto out;
 	if (link.conn && kc_versions_fallback(link.conn) >= 0)
-		cf_target_note(target, KC_VERSIONS_FALLBACK, kc_versions_fallback(link.conn));
+		cf_target_note(target, KC_VERSIONS_FALLBACK, kc_versions_fallback_cause(link.conn),
+			       kc_versions_fallback(link.conn));
 	target->distance_ms = cf_link_distance(&link);
 	target->cluster_id = cf_text(target->metadata, "clusterId");
 	cf_feature(target->apis, "metadata.version", &target->min_level, &target->max_level, &target->level);
@@ -244,7 +236,7 @@ static void probe_controller(struct cf_target *target)
 		return;
 	}
 	link = cf_target_controller(target);
-	if (ask_versions(&link, &target->controller_apis, &err))
+	if (cf_handshake_versions(&link, &target->controller_apis, &err))
 		found(target, CF_CAN_CONTROLLER, false, "%s does not respond to ApiVersions: %s%s",
 		      kt_address(address, sizeof address, target->controller_host, target->controller_port), err.text,
 		      err.code == KT_EPEER ? " (if the controller's security protocol differs from the brokers', "

@@ -21,6 +21,11 @@ void cf_trail_end(struct cf_trail *trail)
 	current = NULL;
 }
 
+const char *cf_trail_case(void)
+{
+	return current ? current->case_id : NULL;
+}
+
 void cf_trail_note_request(const void *frame, size_t size)
 {
 	if (!current || current->refused || current->peer_down || current->silent_port)

@@ -8,6 +8,7 @@
 
 struct cf_trail {
 	const struct cf_target *target;
+	const char *case_id;   /* NULL during set-up */
 	struct kw_buf request; /* the first without a response, or else the last; with its size field; may be empty */
 	int64_t sent_at;       /* kc_now_ms() of that request */
 	bool is_unlikely;      /* to have caused a crash: it got a response, or was part of the clean-up */
@@ -29,6 +30,8 @@ void cf_trail_end(struct cf_trail *trail);
 /* Returns the recorded request as a new object with "sentAt", "unlikely" and the members of a step: "requestHex" and,
  * as far as it can be decoded, "api", "version" and "request". NULL if nothing was sent. */
 json_t *cf_trail_request(const struct cf_trail *trail);
+/* The id of the case that the calling thread runs, or NULL. */
+const char *cf_trail_case(void);
 
 /* These do nothing in a thread without a trail. */
 void cf_trail_note_request(const void *frame, size_t size);

@@ -210,9 +210,9 @@ static void a_cut_or_long_answer(void **state)
 static void a_question_on_the_way(void **state)
 {
 	(void)state;
-	expect_failure(UPDATE_FEATURES, FAULTY_LONG, "{'level': {'to': 7}}",
-		       "step 1 level: the response to UpdateFeatures 2 cannot be read: 2 bytes follow the body of "
-		       "UpdateFeaturesResponse, where the response must end");
+	expect_failure(UPDATE_FEATURES, FAULTY_CUT, "{'level': {'to': 7}}",
+		       "step 1 level: the response to UpdateFeatures 2 cannot be read: 1 bytes are needed, 0 are left "
+		       "(at byte 12)");
 	assert_string_equal(json_string_value(step("api")), "UpdateFeatures");
 	assert_int_equal(json_array_size(step("requestHex")), 1);
 	assert_int_equal(json_array_size(step("responseHex")), 1);

@@ -65,7 +65,7 @@ says 'warning: topic .*-trial0 cannot be deleted'
 # ---- unreadable versions
 for newest in CreateTopics:7 Metadata:13 Produce:13; do
 	rules '{"match": {"api": "'"${newest%:*}"'", "version": '"${newest#*:}"'},
-		"action": {"edits": [{"edit": "append", "hex": "00"}]}}'
+		"action": {"edits": [{"edit": "truncate", "at": 12}]}}'
 	expect 1 "an unreadable $newest" run --only produce.topics --only 'records.*'
 	holds "$result" '[.cases[] | select(.verdict != "pass").id] == ["setup.readable.'"${newest%:*}"'"]'
 done

@@ -32,7 +32,7 @@ void *fb_response_decode(int api_key, int version, const struct fb_frame *frame,
 
 	if (kw_decode(&kw_msg_ResponseHeader, kw_response_header_version(api_key, version), frame->p, frame->n, arena,
 		      &header, &at, err) ||
-	    kw_decode(kw_response(api_key), version, frame->p + at, frame->n - at, arena, &body, NULL, err))
+	    kw_decode_tolerant(kw_response(api_key), version, frame->p + at, frame->n - at, arena, &body, NULL, err))
 		return NULL;
 	return body;
 }

@@ -1,12 +1,16 @@
+#include <sys/param.h>
+
 #include "lib/client/conn.h"
 #include "lib/client/login.h"
 #include "lib/client/retry.h"
 #include "lib/client/wait.h"
+#include "lib/text/base64.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 #include "kw_messages.h"
 
 enum { API_VERSIONS = 18, THROTTLE_MAX_MS = 30000 };
+enum { LIBRDKAFKA_API_VERSIONS = 3, QUOTED_BYTES = 64 };
 
 /* ---- frames ---- */
 
@@ -30,39 +34,6 @@ int kc_encode(struct kc_conn *conn, int api_key, int version, const void *reques
 	if (rc == 0)
 		kw_wr32(out->p + at, (uint32_t)(kw_buf_len(out) - before - 4));
 	return rc;
-}
-
-int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_arena *arena, int32_t *correlation,
-	      void **response, struct kt_err *err)
-{
-	const struct kw_msg *msg = kw_response(api_key);
-	uint8_t *frame = kw_alloc(arena, n);
-	size_t head, body;
-	void *header;
-	int rc;
-
-	if (!msg)
-		return kt_fail(err, KT_EVERSION, "unknown API key %d", api_key);
-	if (!frame)
-		return kt_fail(err, KT_ENOMEM, "out of memory for a response of %zu bytes", n);
-	if (n > 0)
-		memcpy(frame, p, n);
-	rc = kw_decode(&kw_msg_ResponseHeader, kw_response_header_version(api_key, version), frame, n, arena, &header,
-		       &head, err);
-	if (rc < 0)
-		return rc;
-	if (correlation)
-		*correlation = ((struct kw_ResponseHeader *)header)->correlationId;
-	rc = kw_decode(msg, version, frame + head, n - head, arena, response, &body, err);
-	if (rc < 0) {
-		if (err && err->has_offset)
-			err->offset += head;
-		return rc;
-	}
-	if (head + body < n)
-		return kt_fail(err, KT_ECORRUPT, "%zu bytes follow the body of %s, where the response must end",
-			       n - head - body, msg->name);
-	return 0;
 }
 
 /* ---- calls ---- */
@@ -154,7 +125,19 @@ static int common(const struct kw_ApiVersionsResponse *versions, int api_key, in
 	return best >= theirs->minVersion && best >= ours->versions.min ? best : -1;
 }
 
-/* Asks ApiVersions once. A refusal comes in the shape of version 0, whatever was asked (KIP-511). */
+/* Without a readable ApiVersions response no command gets further, so the message has the bytes. */
+static void quote_response(const uint8_t *p, size_t n, struct kt_err *err)
+{
+	char hex[2 * QUOTED_BYTES + 1] = "";
+	size_t used = strlen(err->text);
+
+	kt_hex_encode(p, MIN(n, QUOTED_BYTES), hex);
+	snprintf(err->text + used, sizeof err->text - used, "; the %zu bytes of the ApiVersions v0 response are %s%s", n,
+		 hex, n > QUOTED_BYTES ? "..." : "");
+}
+
+/* Asks ApiVersions once. A refusal comes in the shape of version 0, whatever was asked (KIP-511). *response is NULL if
+ * the response is unreadable, and an older version remains to be tried. */
 static int ask_versions(struct kc_conn *conn, int version, int64_t deadline,
 			const struct kw_ApiVersionsResponse **response, struct kt_err *err)
 {
@@ -180,10 +163,11 @@ static int ask_versions(struct kc_conn *conn, int version, int64_t deadline,
 		*response = malformed ? &no_offer : decoded;
 		return 0;
 	}
-	rc = kc_decode(API_VERSIONS, version, p, n, &conn->arena, NULL, &decoded, err);
-	if (rc == 0)
-		*response = decoded;
-	return rc;
+	rc = kc_decode(API_VERSIONS, version, p, n, &conn->arena, NULL, &decoded, version == 0 ? err : NULL);
+	*response = rc == 0 ? decoded : NULL;
+	if (rc && version == 0 && err)
+		quote_response(p, n, err);
+	return version == 0 ? rc : 0;
 }
 
 /* Some TLS listeners drop a plaintext client without an alert. */
@@ -210,6 +194,12 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 			suggest_tls(err);
 		if (rc < 0)
 			return rc;
+		if (!response) {
+			version = version > LIBRDKAFKA_API_VERSIONS ? LIBRDKAFKA_API_VERSIONS : 0;
+			conn->versions_below = version + 1;
+			conn->unreadable_versions = true;
+			continue;
+		}
 		if (response->errorCode != KW_ERR_UNSUPPORTED_VERSION || version == 0)
 			break;
 		next = common(response, API_VERSIONS, version - 1);
@@ -226,6 +216,18 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 int kc_versions_fallback(const struct kc_conn *conn)
 {
 	return conn->versions_below - 1;
+}
+
+const char *kc_versions_fallback_cause(const struct kc_conn *conn)
+{
+	return conn->unreadable_versions
+		       ? "The broker's response to a newer ApiVersions request cannot be decoded"
+		       : "The broker closed the connection on a newer ApiVersions request instead of rejecting it";
+}
+
+bool kc_versions_were_unreadable(const struct kc_conn *conn)
+{
+	return conn->unreadable_versions;
 }
 
 bool kc_versions_were_malformed(const struct kc_conn *conn)

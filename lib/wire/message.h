@@ -120,6 +120,11 @@ enum { KW_DECODE_PER_BYTE = 200 };
 int kw_decode(const struct kw_msg *msg, int version, const uint8_t *p, size_t n, struct kw_arena *arena, void **out,
 	      size_t *used, struct kt_err *err);
 
+/* Like kw_decode(), but reads a null that the schema forbids as empty, and a tagged field of another version as an
+ * unknown one. */
+int kw_decode_tolerant(const struct kw_msg *msg, int version, const uint8_t *p, size_t n, struct kw_arena *arena,
+		       void **out, size_t *used, struct kt_err *err);
+
 /* Gives a message that was decoded the strings that a Java program reads: what is not UTF-8 becomes U+FFFD (see
  * java_utf8.h). 0 or KT_ENOMEM; what is replaced is in the arena. */
 int kw_recode_strings(const struct kw_msg *msg, void *message, struct kw_arena *arena);

@@ -113,6 +113,18 @@ const void *lg_call_controller(struct kc_cluster *cluster, struct kc_request req
 	return code == KW_ERR_NOT_CONTROLLER ? kc_cluster_call(cluster, &request, deadline, arena, err) : response;
 }
 
+/* The topic gets the broker's defaults, as if it had existed. */
+static int auto_create_topic(struct kc_conn *conn, const char *name, struct kw_arena *arena, struct kt_err *err)
+{
+	struct kw_MetadataRequest_MetadataRequestTopic topic = {.name = kw_str(name)};
+	struct kw_MetadataRequest request = {.topics = {&topic, 1}, .allowAutoTopicCreation = true};
+
+	fprintf(stderr, "loadgen: note: the broker does not support CreateTopics, so topic %s must exist or be "
+			"created automatically\n", name);
+	lg_call(conn, KW_API_Metadata, -1, &request, arena, err);
+	return err->code;
+}
+
 static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic, bool *existed, struct kw_arena *arena,
 			struct kt_err *err)
 {
@@ -124,9 +136,15 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 							       .configs = {configs, topic->configs.n}};
 	struct kw_CreateTopicsRequest request = {.topics = {&wanted, 1}, .timeoutMs = CALL_MS};
 	const struct kw_CreateTopicsResponse *response;
+	struct kc_conn *conn;
 	char why[400];
 	int code;
 
+	if (kc_cluster_any(cluster, soon(), &conn, &(struct kt_err){0}) == 0 &&
+	    kc_version(conn, KW_API_CreateTopics, -1) < 0) {
+		*existed = true;
+		return auto_create_topic(conn, topic->name, arena, err);
+	}
 	if (!configs && topic->configs.n > 0)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int i = 0; i < topic->configs.n; i++) {

@@ -16,7 +16,8 @@ static void warn_of_fallback(const struct kc_conn *conn)
 	static atomic_flag has_warned = ATOMIC_FLAG_INIT;
 
 	if (kc_versions_fallback(conn) >= 0 && !atomic_flag_test_and_set(&has_warned))
-		fprintf(stderr, "loadgen: warning: " KC_VERSIONS_FALLBACK "\n", kc_versions_fallback(conn));
+		fprintf(stderr, "loadgen: warning: " KC_VERSIONS_FALLBACK "\n", kc_versions_fallback_cause(conn),
+			kc_versions_fallback(conn));
 }
 
 int lg_dial_host(const char *host, int port, const struct kc_login *login, int64_t deadline, struct kc_conn **out,

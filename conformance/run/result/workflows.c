@@ -75,6 +75,8 @@ static json_t *why_not_offered(const struct cf_workflow *workflow, json_t *apis)
 {
 	char missing[300] = "";
 
+	if (json_object_size(apis) == 0) /* ApiVersions was unreadable */
+		return NULL;
 	for (const char *const *api = workflow->apis; *api; api++) {
 		size_t used = strlen(missing);
 		json_t *max = json_array_get(json_object_get(apis, *api), 1);

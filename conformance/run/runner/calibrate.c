@@ -13,6 +13,7 @@
 #include "conformance/run/session/run.h"
 #include "conformance/run/runner/runner.h"
 #include "conformance/run/session/topics.h"
+#include "conformance/target/defects.h"
 #include "conformance/target/new_topic.h"
 #include "lib/client/wait.h"
 
@@ -232,7 +233,8 @@ int cf_calibrate(struct cf_target *target, struct cf_profile *profile, struct kt
 		changes = target->limits->ceiling_changes;
 		kt_err_init(err);
 		cf_creation_learn(target, profile);
-		calibrate_with_fallback(target, err);
+		if (calibrate_with_fallback(target, err))
+			cf_defects_suspect(target->limits);
 	} while (changes != target->limits->ceiling_changes);
 	kc_cancel_waits_if(NULL, NULL);
 	fit_min_isr(target, profile);
@@ -243,23 +245,50 @@ int cf_calibrate(struct cf_target *target, struct cf_profile *profile, struct kt
 static json_t *failed_row(const struct cf_target *target, json_t *id, const char *title, enum cf_kind kind,
 			  const char *reason, json_t *step)
 {
-	json_t *row = json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:i, s:[O]}", "id", id, "family", CF_SETUP,
-				"title", title, "level", "must", "workflow",
-				cf_set_up_workflow(kw_api_key(cf_text(step, "api"))), "verdict", "fail", "reason",
+	const char *workflow =
+		kind == CF_KIND_TRAILING_BYTES ? NULL : cf_set_up_workflow(kw_api_key(cf_text(step, "api")));
+	json_t *row = json_pack("{s:o, s:s, s:s, s:s, s:s*, s:s, s:o, s:s, s:i, s:[O]}", "id", id, "family", CF_SETUP,
+				"title", title, "level", "must", "workflow", workflow, "verdict", "fail", "reason",
 				cf_clean_json(reason), "alternative", "", "ms", 0, "steps", step);
 
 	json_object_update_missing_new(step, json_pack("{s:s, s:s, s:o}", "verb", "topics", "verdict", "fail", "reason",
 						       cf_clean_json(reason)));
 	json_decref(step);
 	cf_row_set_kind(row, kind);
+	if (kind == CF_KIND_TRAILING_BYTES)
+		json_object_set_new(row, "formerKind", json_string(cf_kinds[CF_KIND_UNREADABLE].code));
 	cf_policy(row, target->profile, false);
 	return cf_redact_take(row);
 }
 
+/* Returns the failure of an API whose responses were unreadable or had a tolerated defect, or NULL. */
+static json_t *readable_row(const struct cf_target *target, int api)
+{
+	const struct cf_defect *defect = &target->limits->defects->of_api[api];
+	json_t *unreadable = cf_defects_unreadable(target->limits, api);
+	json_t *step = json_deep_copy(unreadable ? unreadable : defect->step);
+	bool is_harmless = !unreadable && defect->kind == KC_TRAILING_BYTES;
+
+	if (!step)
+		return NULL;
+	/* A response that may have been misread cannot be redacted. */
+	if (api == KW_API_DescribeConfigs)
+		json_object_del(step, "responseHex");
+	json_t *row = failed_row(target, json_sprintf(CF_SETUP ".readable.%s", kw_api_name(api)),
+				 "A response has exactly the layout of its request's version",
+				 is_harmless ? CF_KIND_TRAILING_BYTES : CF_KIND_UNREADABLE,
+				 cf_text(step, unreadable ? "unreadable" : "defect"), step);
+
+	if (!unreadable && defect->found_in)
+		json_object_set_new(row, "foundIn", json_string(defect->found_in));
+	if (!unreadable && !is_harmless)
+		json_object_set_new(row, "clients", json_pack("[s]", "Java"));
+	return row;
+}
+
 json_t *cf_calibration_rows(const struct cf_target *target)
 {
-	json_t *rows = json_array(), *known;
-	const char *api;
+	json_t *rows = json_array();
 
 	if (*target->create_failure)
 		json_array_append_new(rows,
@@ -267,16 +296,8 @@ json_t *cf_calibration_rows(const struct cf_target *target)
 						 "The broker responds to CreateTopics, which it lists in ApiVersions",
 						 CF_KIND_NO_RESPONSE, target->create_failure,
 						 json_pack("{s:s}", "api", "CreateTopics")));
-	json_object_foreach (target->limits->unreadable, api, known) {
-		json_t *step = json_deep_copy(json_object_get(known, "step"));
-
-		/* A response that cannot be decoded cannot be redacted. */
-		if (kw_api_key(api) == KW_API_DescribeConfigs)
-			json_object_del(step, "responseHex");
-		json_array_append_new(rows,
-				      failed_row(target, json_sprintf(CF_SETUP ".readable.%s", api),
-						 "Responses can be decoded in the newest version that the broker lists",
-						 CF_KIND_UNREADABLE, cf_text(step, "unreadable"), step));
-	}
+	for (int api = 0; api < CF_API_KEYS; api++)
+		if (kw_api_name(api))
+			json_array_append_new(rows, readable_row(target, api));
 	return rows;
 }

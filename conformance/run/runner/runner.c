@@ -13,6 +13,7 @@
 #include "conformance/run/session/leftovers.h"
 #include "conformance/run/runner/pace.h"
 #include "conformance/run/runner/trial.h"
+#include "conformance/target/defects.h"
 
 enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25, REPEAT_JOBS_DIVISOR = 4 };
 
@@ -361,7 +362,11 @@ static void run_sanity(struct work *work)
 
 		if (changes == limits->ceiling_changes && json_object_get(step, "unreadable"))
 			cf_limits_avoid(limits, step);
+		else if (cf_row_red(work->rows[0]))
+			cf_defects_suspect(limits);
 	} while (changes != limits->ceiling_changes && !work->lost);
+	if (cf_row_red(work->rows[0]))
+		limits->defects->are_suspect = false; /* avoiding them has not helped */
 	work->investigating = false;
 }
 

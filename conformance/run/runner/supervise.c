@@ -29,6 +29,7 @@ struct cf_ending cf_supervise(struct cf_trial *trial, bool is_alone)
 
 	cf_bounce_enter(runner->target->bounces);
 	cf_trail_begin(&trail, runner->target);
+	trail.case_id = item->instance.id;
 	cf_trial_run(trial, is_alone, &trail);
 	ending.row = cf_trial_row(trial);
 	bool is_watched = runner->supervised && !cf_bounce_was_cut_short(runner->target->bounces);

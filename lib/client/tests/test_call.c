@@ -313,9 +313,8 @@ static void bad_bodies_say_where(void **state)
 	assert_string_equal(err.path, "host");
 	assert_true(err.has_offset);
 	assert_in_range(err.offset, 10, 12);
-	assert_int_equal(call_coordinator(&response), KT_ECORRUPT);
-	assert_string_equal(err.text,
-			    "2 bytes follow the body of FindCoordinatorResponse, where the response must end");
+	assert_int_equal(call_coordinator(&response), 0);
+	assert_int_equal(response->nodeId, 7);
 	end();
 	peer_fini(&peer);
 }

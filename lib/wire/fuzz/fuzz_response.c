@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	if (header) {
 		round_trip(&kw_msg_ResponseHeader, header_version, header, &arena);
 		body = decode_checked(msg, version, p + used, n - used, &arena, &body_used);
-		if (body)
+		if (body || kw_decode_tolerant(msg, version, p + used, n - used, &arena, &body, NULL, NULL) == 0)
 			round_trip(msg, version, body, &arena);
 	}
 	kw_arena_fini(&arena);

@@ -312,3 +312,12 @@ int kw_decode(const struct kw_msg *msg, int version, const uint8_t *p, size_t n,
 
 	return decode(&d, kw_plan_get(msg, version, err), out, used);
 }
+
+int kw_decode_tolerant(const struct kw_msg *msg, int version, const uint8_t *p, size_t n, struct kw_arena *arena,
+		       void **out, size_t *used, struct kt_err *err)
+{
+	struct kw_dec d = {.base = p ? p : nothing, .end = (p ? p : nothing) + n, .arena = arena, .err = err,
+			   .tolerant = true};
+
+	return decode(&d, kw_plan_get(msg, version, err), out, used);
+}

@@ -18,6 +18,7 @@ struct kw_dec {
 	const uint8_t *stop;       /* where the first failure was */
 	int code;                  /* of the first failure */
 	bool prefix;               /* see kw_map_prefix() */
+	bool tolerant;             /* see kw_decode_tolerant() */
 };
 
 static inline bool kw_has(const struct kw_dec *d, const uint8_t *p, size_t n)

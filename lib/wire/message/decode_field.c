@@ -178,6 +178,8 @@ static inline const uint8_t *length(struct kw_dec *d, const uint8_t *p, const st
 	end_length(d, p, span);
 	if (!p)
 		return NULL;
+	if (*n == -1 && !nullable && d->tolerant)
+		*n = 0;
 	if (*n < 0) {
 		*n = -1;
 		return nullable ? p : fail(d, p, frame, KT_ECORRUPT, "a non-nullable field is null");
@@ -253,6 +255,8 @@ static const uint8_t *read_count(struct kw_dec *d, const uint8_t *p, const struc
 	end_length(d, p, span);
 	if (!p)
 		return NULL;
+	if (*n == -1 && !op->nullable && d->tolerant)
+		*n = 0;
 	if (*n < 0) {
 		*n = -1;
 		return op->nullable ? p : fail(d, p, frame, KT_ECORRUPT, "a non-nullable array is null");
@@ -382,7 +386,7 @@ static const uint8_t *read_unknown_tag(struct kw_dec *d, const uint8_t *p, const
 				       uint32_t size, uint32_t left, struct kw_tags *unknown,
 				       const struct kw_frame *frame)
 {
-	if (is_of_another_version(plan, tag))
+	if (!d->tolerant && is_of_another_version(plan, tag))
 		return fail(d, p, frame, KT_ECORRUPT, "the tagged field is not valid in this version of the message");
 	if (!kw_has(d, p, size))
 		return truncated(d, p, frame, size);
