@@ -3,11 +3,11 @@
 GO ?= go
 
 RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-proposals 'check-policy SEED=1' \
-	check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle
+	check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle check-debian check-races
 
 # Every check of this file, except those that CI runs whole and those that take an argument here.
 CHECKS = $(filter-out check-long check-release,$(filter check-%,$(shell grep '^.PHONY:' mk/check.mk)))
-LONG_CHECKS = $(filter-out check-clients check-schema check-damage check-json-schema,$(CHECKS)) \
+LONG_CHECKS = $(filter-out check-clients check-schema check-damage check-json-schema check-races,$(CHECKS)) \
 	'check-damage DRAWS=20' $(if $(SUITE),check-json-schema) 'check-address THOROUGH=1' check-thread fuzz-smoke soak cov
 
 # The variables of make's command line, except the lists of checks.
@@ -233,6 +233,7 @@ check-next-steps: $(BUILD)/conformance $(BUILD)/fakebroker $(BUILD)/clients-pyth
 
 .PHONY: check-doses check-doses-kafka check-doses-change check-java-plugins check-upgrade check-mpi
 check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
+	@BUILD=$(BUILD) loadgen/tests/test_cost_ruler.sh --timed
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh
 
 check-doses-kafka: $(BUILD)/loadgen
@@ -302,11 +303,32 @@ check-poison: $(PEERS)/srfake $(PEER_CLIENTS)
 check-credentials: $(BUILD)/conformance $(BUILD)/loadgen
 	@python3 fixtures/credentials/compare_clients.py $(BUILD)
 
+# The README's two commands and the package on a new system. CI runs the commands on the newest release.
+DEBIAN ?= bookworm
+.PHONY: check-debian check-arm64
+check-debian:
+	@fixtures/packages/install.sh --ask mmdebstrap iproute2
+	@fixtures/scripts/check/chroot-check.sh $(DEBIAN) --as user --as root --package
+check-arm64:
+	@fixtures/packages/install.sh --ask mmdebstrap qemu-user gcc-aarch64-linux-gnu g++-aarch64-linux-gnu
+	@fixtures/scripts/check/check-arm64.sh
+
+# check-thread without slow scripts, single-threaded tests, and tests whose threaded code other tests also run.
+# It also shows that the programs compile with clang.
+NO_RACES := lib/wire/% lib/%.sh conformance/tests/test_damage% \
+	$(foreach name,api_topics faults faulty metadata_bounds mv_property paste,%/test_$(name)) \
+	$(foreach name,cost_ruler cost_topic end_to_end group_sessions install manual runs versions access_grades \
+		compatibility cost diff_families exits fakebroker grades grants inspect python reports sasl_expiry suite \
+		verdicts,%/test_$(name).sh)
+.PHONY: check-races
+check-races:
+	$(MAKE) check-thread CC=$(CLANG) WERROR=1 SKIP_TESTS='$(NO_RACES)'
+
 .PHONY: check-bundle check-image check-workflow
 check-bundle: bundle $(PLUGINS)
 	@$(if $(DEBIAN_TAR),:,fixtures/packages/install.sh --ask mmdebstrap)
 	@BUILD=$(BUILD) fixtures/scripts/check/check-bundle.sh out/$(BUNDLE_NAME).tar.gz
-check-image: image
+check-image: image $(BUILD)/fakebroker
 	@BUILD=$(BUILD) ENGINE='$(ENGINE)' fixtures/scripts/check/check-image.sh $(IMAGE)
 
 check-workflow:

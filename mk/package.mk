@@ -93,7 +93,7 @@ $(BUILD)/bundle/%: fixtures/packages/bundle/%.c $(BUILD)/FLAGS.words
 HELPER_LINK := -static -s
 $(BUILD)/bundle/runtime_check: HELPER_LINK := -Wl,--no-as-needed -lstdc++
 
-.PHONY: bundle image
+.PHONY: bundle image image-files
 bundle: $(BUILD)/bundle/launcher $(BUILD)/bundle/runtime_check
 	@command -v patchelf >/dev/null || fixtures/packages/install.sh --ask patchelf
 	@mkdir -p out
@@ -103,13 +103,16 @@ bundle: $(BUILD)/bundle/launcher $(BUILD)/bundle/runtime_check
 	tar -C $(BUILD)/bundle --sort=name --owner=0 --group=0 --mode=go+rX,go-w -czf out/$(BUNDLE_NAME).tar.gz $(BUNDLE_NAME)
 
 # Only Docker's image format has a health check.
-image: bundle $(BUILD)/bundle/entrypoint
+image:
+	BUILDAH_FORMAT=docker $(ENGINE) build -t $(IMAGE) $(if $(BASE),--build-arg BASE=$(BASE)) $(BUILD_FLAGS) .
+
+# The Dockerfile's first stage runs this.
+image-files: bundle $(BUILD)/bundle/entrypoint
 	rm -rf $(BUILD)/image
 	install -d -m 1777 $(BUILD)/image/writable/tmp $(BUILD)/image/writable/work
 	install -D -m 644 -t $(BUILD)/image/etc/ssl/certs /etc/ssl/certs/ca-certificates.crt
 	install $(BUILD)/bundle/entrypoint $(BUILD)/image/
 	tar -C $(BUILD)/image -xpf out/$(BUNDLE_NAME).tar.gz && mv $(BUILD)/image/$(BUNDLE_NAME) $(BUILD)/image/kassay
-	BUILDAH_FORMAT=docker $(ENGINE) build -t $(IMAGE) -f fixtures/packages/bundle/Containerfile $(BUILD)/image
 
 .PHONY: reference
 reference: $(BUILD)/fakebroker
