@@ -41,7 +41,7 @@ extern "C" {
 namespace
 {
 
-namespace pb = google::protobuf;
+namespace gpb = google::protobuf; /* newer releases have a namespace pb of their own */
 using std::string;
 
 /* libprotobuf's parser recurses without a limit. */
@@ -57,27 +57,26 @@ struct LogSilencer {
 		absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
 	}
 };
-
-bool is_proto3(const pb::FileDescriptor *file)
-{
-	pb::FileDescriptorProto heading;
-
-	file->CopyHeadingTo(&heading);
-	return heading.syntax() == "proto3";
-}
 #else
 #define ON_ERROR AddError
 using ErrorText = const string &;
-using pb::LogSilencer;
-
-bool is_proto3(const pb::FileDescriptor *file)
-{
-	return file->syntax() == pb::FileDescriptor::SYNTAX_PROTO3;
-}
+using gpb::LogSilencer;
 #endif
 
+bool is_proto3(const gpb::FileDescriptor *file)
+{
+#if GOOGLE_PROTOBUF_VERSION >= 4023000
+	gpb::FileDescriptorProto heading;
+
+	file->CopyHeadingTo(&heading);
+	return heading.syntax() == "proto3";
+#else
+	return file->syntax() == gpb::FileDescriptor::SYNTAX_PROTO3;
+#endif
+}
+
 /* Keeps the first error of the parser or the linker. */
-struct Errors : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
+struct Errors : gpb::io::ErrorCollector, gpb::DescriptorPool::ErrorCollector {
 	string first;
 
 	void ON_ERROR(int line, int, ErrorText message) override
@@ -85,7 +84,7 @@ struct Errors : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
 		keep("line " + std::to_string(line + 1) + ": " + string(message));
 	}
 
-	void ON_ERROR(ErrorText, ErrorText element, const pb::Message *, ErrorLocation, ErrorText message) override
+	void ON_ERROR(ErrorText, ErrorText element, const gpb::Message *, ErrorLocation, ErrorText message) override
 	{
 		keep(string(element) + ": " + string(message));
 	}
@@ -106,18 +105,18 @@ struct Errors : pb::io::ErrorCollector, pb::DescriptorPool::ErrorCollector {
 
 /* Custom options need imports that registries do not store, and none of them changes the wire format.
  * libprotobuf would also parse their values recursively, without a limit. */
-void drop_options(pb::Message *message)
+void drop_options(gpb::Message *message)
 {
-	const pb::Reflection *reflection = message->GetReflection();
-	std::vector<const pb::FieldDescriptor *> fields;
+	const gpb::Reflection *reflection = message->GetReflection();
+	std::vector<const gpb::FieldDescriptor *> fields;
 
-	if (auto *options = dynamic_cast<pb::EnumOptions *>(message))
+	if (auto *options = dynamic_cast<gpb::EnumOptions *>(message))
 		options->set_allow_alias(
 			options->allow_alias() ||
 			std::any_of(options->uninterpreted_option().begin(), options->uninterpreted_option().end(),
 				    [](const auto &option) { return option.name_size() > 0 && option.name(0).name_part() == "allow_alias"; }));
 	reflection->ListFields(*message, &fields);
-	for (const pb::FieldDescriptor *field : fields) {
+	for (const gpb::FieldDescriptor *field : fields) {
 		if (field->name() == "uninterpreted_option")
 			reflection->ClearField(message, field);
 		else if (field->message_type() && !field->is_repeated())
@@ -131,9 +130,9 @@ void drop_options(pb::Message *message)
 /* Returns the first token. */
 string check_tokens(const string &name, const string &text)
 {
-	pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+	gpb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
 	Errors ignored;
-	pb::io::Tokenizer tokenizer(&stream, &ignored);
+	gpb::io::Tokenizer tokenizer(&stream, &ignored);
 	int depth = 0;
 
 	tokenizer.Next();
@@ -154,9 +153,9 @@ string edition_as_proto3(const string &name, const string &text)
 							     {"message_encoding", "DELIMITED"},
 							     {"utf8_validation", "NONE"},
 							     {"enum_type", "CLOSED"}};
-	pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+	gpb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
 	Errors errors;
-	pb::io::Tokenizer tokenizer(&stream, &errors);
+	gpb::io::Tokenizer tokenizer(&stream, &errors);
 	string out = "syntax = \"proto3\"", before[2];
 
 	for (int i = 0, line = 0; tokenizer.Next(); i++) {
@@ -177,12 +176,12 @@ string edition_as_proto3(const string &name, const string &text)
 	return out;
 }
 
-pb::FileDescriptorProto parse(const string &name, string text)
+gpb::FileDescriptorProto parse(const string &name, string text)
 {
 	string binary(text.size() / 4 * 3 + 3, '\0');
 	long size = kt_base64_decode(text.data(), text.find_last_not_of("\r\n") + 1,
 				     reinterpret_cast<uint8_t *>(binary.data()));
-	pb::FileDescriptorProto file;
+	gpb::FileDescriptorProto file;
 	LogSilencer quiet;
 
 	if (size > 0 && file.ParseFromArray(binary.data(), static_cast<int>(size))) {
@@ -197,10 +196,10 @@ pb::FileDescriptorProto parse(const string &name, string text)
 	/* Without the statement, libprotobuf would write a warning to stderr. */
 	if (first != "syntax" && first != "edition")
 		text.insert(0, "syntax = \"proto2\"; ");
-	pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
+	gpb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
 	Errors errors;
-	pb::io::Tokenizer tokenizer(&stream, &errors);
-	pb::compiler::Parser parser;
+	gpb::io::Tokenizer tokenizer(&stream, &errors);
+	gpb::compiler::Parser parser;
 
 	parser.RecordErrorsTo(&errors);
 	if (!parser.Parse(&tokenizer, &file) || !errors.first.empty())
@@ -213,15 +212,15 @@ pb::FileDescriptorProto parse(const string &name, string text)
 /* ---- linking ---- */
 
 /* One type of each file is named here, because a static link includes only the files that are used. */
-const pb::FileDescriptor *well_known(const string &name)
+const gpb::FileDescriptor *well_known(const string &name)
 {
 	if (name.rfind("google/protobuf/", 0) != 0)
 		return nullptr;
-	for (const pb::Descriptor *type :
-	     {pb::Any::descriptor(), pb::Api::descriptor(), pb::FileDescriptorProto::descriptor(),
-	      pb::Duration::descriptor(), pb::Empty::descriptor(), pb::FieldMask::descriptor(),
-	      pb::SourceContext::descriptor(), pb::Struct::descriptor(), pb::Timestamp::descriptor(),
-	      pb::Type::descriptor(), pb::BoolValue::descriptor()})
+	for (const gpb::Descriptor *type :
+	     {gpb::Any::descriptor(), gpb::Api::descriptor(), gpb::FileDescriptorProto::descriptor(),
+	      gpb::Duration::descriptor(), gpb::Empty::descriptor(), gpb::FieldMask::descriptor(),
+	      gpb::SourceContext::descriptor(), gpb::Struct::descriptor(), gpb::Timestamp::descriptor(),
+	      gpb::Type::descriptor(), gpb::BoolValue::descriptor()})
 		if (type->file()->name() == name)
 			return type->file();
 	return nullptr;
@@ -231,11 +230,11 @@ const pb::FileDescriptor *well_known(const string &name)
  * them. A suffix keeps them apart, and name_of() removes it. */
 constexpr char CLASH_SUFFIX[] = "_kassay_clash_";
 
-void separate_json_names(pb::DescriptorProto *message)
+void separate_json_names(gpb::DescriptorProto *message)
 {
 	std::set<string> names, folded_names;
 
-	for (pb::FieldDescriptorProto &field : *message->mutable_field()) {
+	for (gpb::FieldDescriptorProto &field : *message->mutable_field()) {
 		string folded;
 
 		for (unsigned char c : field.name())
@@ -244,11 +243,11 @@ void separate_json_names(pb::DescriptorProto *message)
 		if (names.insert(field.name()).second && !folded_names.insert(folded).second)
 			field.set_name(field.name() + CLASH_SUFFIX + std::to_string(names.size()));
 	}
-	for (pb::DescriptorProto &nested : *message->mutable_nested_type())
+	for (gpb::DescriptorProto &nested : *message->mutable_nested_type())
 		separate_json_names(&nested);
 }
 
-string name_of(const pb::FieldDescriptor *field)
+string name_of(const gpb::FieldDescriptor *field)
 {
 	return string(field->name().substr(0, field->name().find(CLASH_SUFFIX)));
 }
@@ -256,10 +255,10 @@ string name_of(const pb::FieldDescriptor *field)
 struct Linker {
 	kp_sources *sources;
 	kt_err *err;
-	pb::DescriptorPool pool;
+	gpb::DescriptorPool pool;
 	std::set<string> started;
 
-	const pb::FileDescriptor *build(const string &name, pb::FileDescriptorProto file)
+	const gpb::FileDescriptor *build(const string &name, gpb::FileDescriptorProto file)
 	{
 		Errors errors;
 
@@ -270,20 +269,20 @@ struct Linker {
 			if (started.insert(dependency).second)
 				build(dependency, find(name, dependency));
 		if (file.syntax() == "proto3")
-			for (pb::DescriptorProto &message : *file.mutable_message_type())
+			for (gpb::DescriptorProto &message : *file.mutable_message_type())
 				separate_json_names(&message);
 		file.set_name(name.empty() ? "<schema>" : name);
-		const pb::FileDescriptor *built = pool.BuildFileCollectingErrors(file, &errors);
+		const gpb::FileDescriptor *built = pool.BuildFileCollectingErrors(file, &errors);
 
 		if (!built)
 			fail(name, errors.first);
 		return built;
 	}
 
-	pb::FileDescriptorProto find(const string &importer, const string &name)
+	gpb::FileDescriptorProto find(const string &importer, const string &name)
 	{
-		const pb::FileDescriptor *compiled = well_known(name);
-		pb::FileDescriptorProto file;
+		const gpb::FileDescriptor *compiled = well_known(name);
+		gpb::FileDescriptorProto file;
 
 		if (compiled) {
 			compiled->CopyTo(&file);
@@ -299,7 +298,7 @@ struct Linker {
 
 /* ---- tables ---- */
 
-kp_wire_type wire_type(pb::FieldDescriptor::Type type)
+kp_wire_type wire_type(gpb::FieldDescriptor::Type type)
 {
 	switch (static_cast<kp_proto_type>(type)) {
 	case KP_PROTO_DOUBLE:
@@ -324,9 +323,9 @@ kp_wire_type wire_type(pb::FieldDescriptor::Type type)
 /* Messages are filled from a work list, because a chain of field types can be arbitrarily long. */
 struct Tables {
 	kw_arena *arena;
-	std::map<const pb::Descriptor *, kp_proto_message *> messages;
-	std::map<const pb::EnumDescriptor *, kp_proto_enum *> enums;
-	std::vector<const pb::Descriptor *> unfilled;
+	std::map<const gpb::Descriptor *, kp_proto_message *> messages;
+	std::map<const gpb::EnumDescriptor *, kp_proto_enum *> enums;
+	std::vector<const gpb::Descriptor *> unfilled;
 
 	template <typename T> T *allocate(size_t n)
 	{
@@ -342,7 +341,7 @@ struct Tables {
 		return static_cast<const char *>(memcpy(allocate<char>(text.size() + 1), text.data(), text.size()));
 	}
 
-	const kp_proto_message *message_of(const pb::Descriptor *from)
+	const kp_proto_message *message_of(const gpb::Descriptor *from)
 	{
 		kp_proto_message *&message = messages[from];
 
@@ -353,7 +352,7 @@ struct Tables {
 		return message;
 	}
 
-	const kp_proto_enum *enum_of(const pb::EnumDescriptor *from)
+	const kp_proto_enum *enum_of(const gpb::EnumDescriptor *from)
 	{
 		kp_proto_enum *&to = enums[from];
 
@@ -370,7 +369,7 @@ struct Tables {
 		return to;
 	}
 
-	kp_proto_field field_of(const pb::FieldDescriptor *from)
+	kp_proto_field field_of(const gpb::FieldDescriptor *from)
 	{
 		kp_proto_field field = {};
 
@@ -387,7 +386,7 @@ struct Tables {
 		return field;
 	}
 
-	void fill(const pb::Descriptor *from, kp_proto_message *to)
+	void fill(const gpb::Descriptor *from, kp_proto_message *to)
 	{
 		auto *fields = allocate<kp_proto_field>(to->nfields = static_cast<size_t>(from->field_count()));
 
@@ -440,7 +439,7 @@ struct Tables {
 		std::copy(all.begin(), all.end(), file->by_name);
 	}
 
-	const kp_proto_message *file_of(const pb::FileDescriptor *from)
+	const kp_proto_message *file_of(const gpb::FileDescriptor *from)
 	{
 		auto *file = allocate<kp_proto_message>(1);
 
@@ -470,7 +469,7 @@ const kp_proto_message *kp_proto_compile(kp_sources *sources, kt_err *err)
 {
 	try {
 		Linker linker{sources, err, {}, {}};
-		const pb::FileDescriptor *file =
+		const gpb::FileDescriptor *file =
 			linker.build("", parse("", string(sources->first->text, sources->first->n)));
 
 		return err->code ? nullptr : Tables{&sources->arena, {}, {}, {}}.file_of(file);
@@ -483,7 +482,7 @@ const kp_proto_message *kp_proto_compile(kp_sources *sources, kt_err *err)
 int kp_proto_add_descriptors(kp_sources *sources, const char *p, size_t n, kt_err *err)
 {
 	try {
-		pb::FileDescriptorSet set;
+		gpb::FileDescriptorSet set;
 		LogSilencer quiet;
 
 		if (!set.ParseFromArray(p, static_cast<int>(n)) || set.file_size() == 0 || !set.file(0).has_name()) {
