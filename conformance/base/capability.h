@@ -48,6 +48,7 @@ enum cf_capability {
 struct cf_ability {
 	bool present;
 	bool uncertain;           /* the probe failed, so absence is not established */
+	bool is_assumed;          /* not detected, but the profile declares it, so its cases run */
 	char evidence[400];       /* what was asked and answered */
 };
 

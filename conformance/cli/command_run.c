@@ -25,6 +25,7 @@
 #include "conformance/run/runner/runner.h"
 #include "conformance/run/result/workflows.h"
 #include "conformance/base/seed.h"
+#include "conformance/cli/repeat.h"
 #include "conformance/cli/setup.h"
 #include "lib/text/file.h"
 #include "lib/text/shell.h"
@@ -118,12 +119,15 @@ static const struct kt_cli cli = {
 	.about = "Detects the broker's capabilities, runs the cases that apply and reports which application workflows "
 		 "(such as produce or consume) work. By default it changes only its own topics, groups and "
 		 "transactions, and removes them again.\n\n"
-		 "With a COMMAND, it starts the broker itself, waits until --bootstrap-server responds, and stops "
-		 "it at the end. It then also restarts the broker, with SIGTERM and with SIGKILL, to test "
-		 "durability.",
+		 "With a COMMAND, it starts and stops the broker itself, and restarts it with SIGTERM and with SIGKILL "
+		 "to test durability. Without an address, COMMAND is a launcher: it uses $KASSAY_BROKER_PORT and "
+		 "$KASSAY_BROKER_DIR, accepts --set NAME=VALUE, and prints \"ready bootstrap=HOST:PORT\". With "
+		 "--origin proposal, a launcher also gets the configs that load the test plugins.",
 	.options = options,
 	.clear_output = clear_output,
 	.examples =
+		"  conformance run -- kassay-kafka run\n"
+		"  conformance run --origin proposal --destructive -- ./mybroker\n"
 		"  conformance run --bootstrap-server localhost:9092 -- ./mybroker --data-dir data\n"
 		"  conformance run --bootstrap-server localhost:9092\n"
 		"  conformance run --bootstrap-server kafka:9093 --command-config client.properties --dry-run\n"
@@ -156,8 +160,8 @@ struct session {
 	int64_t start;
 	char seed[24];
 	struct kt_list repeat;           /* the options, but for the address and the cases */
-	char profile[PATH_MAX], data[PATH_MAX], command_config[PATH_MAX], factor[12];   /* words of it */
-	char unprivileged[PATH_MAX], policy[PATH_MAX];
+	char profile[PATH_MAX], data[PATH_MAX], policy[PATH_MAX];   /* words of it */
+	struct cf_target_words target_words;
 	bool lines, color;               /* on standard output */
 	struct cf_progress progress;
 	bool brief;                      /* the counter replaces the lines of cases that went as expected */
@@ -199,22 +203,11 @@ static void on_row(void *arg, json_t *row, size_t done, size_t of)
 	show_row(session, row);
 	if (given.out && worth_a_folder(cf_row_verdict(row)))
 		cf_evidence_write(given.out, row, case_of(session, row), &session->repeat,
-				  cf_text(json_object_get(session->result, "target"), "bootstrap"), &session->err);
+				  cf_flag(session->result, "launcher")
+					  ? NULL : cf_text(json_object_get(session->result, "target"), "bootstrap"),
+				  &session->err);
 	cf_row_trim(row, KEPT_BYTES);
 	cf_progress_show(&session->progress, done);
-}
-
-static json_t *words_json(const struct kt_list *list)
-{
-	json_t *out = json_array();
-
-	for (size_t i = 0; i < list->n; i++) {
-		json_array_append_new(out, cf_redact_word(list->v[i]));
-		/* The broker's arguments may hold secrets, and people share results. */
-		if (strcmp(list->v[i], "--") == 0 && json_array_append_new(out, json_string("COMMAND")) == 0)
-			break;
-	}
-	return out;
 }
 
 /* The ids of what was selected and not begun. */
@@ -227,50 +220,23 @@ static json_t *not_run_json(const struct session *session, size_t done)
 	return out;
 }
 
-/* Wherever it is run: with whole paths. */
-static int add_path(struct kt_list *words, const char *option, const char *path, char whole[PATH_MAX])
-{
-	if (!realpath(path, whole))
-		cf_path(whole, PATH_MAX, "%s", path);
-	return kt_list_add(words, option) || kt_list_add(words, whole);
-}
-
 /* What the environment said of the data is no longer there when it is run again. */
 static int make_repeat(struct session *session)
 {
 	struct kt_list *words = &session->repeat;
 	const char *env = getenv("KASSAY_DATA");
-	int failed = 0;
+	int failed = cf_repeat_add_target(words, &given.target, &session->target_words);
 
-	if (given.target.destructive)
-		failed |= kt_list_add(words, "--destructive");
-	if (given.target.cluster_wide)
-		failed |= kt_list_add(words, "--cluster-wide");
-	if (given.target.command_config)
-		failed |= add_path(words, "--command-config", given.target.command_config, session->command_config);
-	if (given.target.unprivileged_config)
-		failed |= add_path(words, "--unprivileged-config", given.target.unprivileged_config,
-				   session->unprivileged);
-	if (given.target.grant_acls)
-		failed |= kt_list_add(words, "--grant-acls");
-	if (given.target.unprivileged_principal)
-		failed |= kt_list_add(words, "--unprivileged-principal") ||
-			  kt_list_add(words, given.target.unprivileged_principal);
-	if (given.target.topic_prefix)
-		failed |= kt_list_add(words, "--topic-prefix") || kt_list_add(words, given.target.topic_prefix);
-	snprintf(session->factor, sizeof session->factor, "%d", given.target.replication_factor);
-	if (given.target.replication_factor)
-		failed |= kt_list_add(words, "--replication-factor") || kt_list_add(words, session->factor);
 	if (given.strict)
 		failed |= kt_list_add(words, "--strict");
+	if (json_object_size(session->launcher.plugins) > 0)
+		failed |= kt_list_add(words, "--origin") || kt_list_add(words, cf_origin_words[CF_PROPOSAL]);
 	if (given.policy)
-		failed |= add_path(words, "--policy", given.policy, session->policy);
-	for (size_t i = 0; i < given.target.topic_configs.n; i++)
-		failed |= kt_list_add(words, "--topic-config") || kt_list_add(words, given.target.topic_configs.v[i]);
+		failed |= cf_repeat_add_path(words, "--policy", given.policy, session->policy);
 	if (given.profile)
-		failed |= add_path(words, "--profile", given.profile, session->profile);
+		failed |= cf_repeat_add_path(words, "--profile", given.profile, session->profile);
 	if (given.data || (env && *env))
-		failed |= add_path(words, "--data", session->setup.suite.data.dir, session->data);
+		failed |= cf_repeat_add_path(words, "--data", session->setup.suite.data.dir, session->data);
 	for (size_t i = 0; i < given.skip.n; i++)
 		failed |= kt_list_add(words, "--skip") || kt_list_add(words, given.skip.v[i]);
 	failed |= kt_list_add(words, "--seed") || kt_list_add(words, session->seed);
@@ -293,9 +259,13 @@ static bool describe_run(struct session *session)
 	if (make_repeat(session) == 0)
 		session->result = json_pack("{s:o, s:o, s:s, s:s, s:b, s:o, s:o}", "target",
 					    cf_target_json(&session->setup.target), "repeat",
-					    words_json(&session->repeat), "started", started, "seed", session->seed,
-					    "strict", given.strict, "only", words_json(&given.only), "skip",
-					    words_json(&given.skip));
+					    cf_words_json(&session->repeat), "started", started, "seed", session->seed,
+					    "strict", given.strict, "only", cf_words_json(&given.only), "skip",
+					    cf_words_json(&given.skip));
+	if (cf_launcher_takes_configs(&session->launcher))
+		json_object_set_new(session->result, "launcher", json_true());
+	if (session->selection.origin)
+		json_object_set_new(session->result, "origin", json_string(session->selection.origin));
 	return session->result != NULL;
 }
 
@@ -353,7 +323,7 @@ static void complete_result(struct session *session, json_t *rows)
 	add_rows_take(session, rows,
 		      cf_baseline_missing(session->baseline, &session->setup.suite, &session->selection));
 	if (session->setup.target.metadata)
-		add_rows_take(session, rows, cf_claim_rows(&session->setup.target));
+		add_rows_take(session, rows, cf_claim_rows(&session->setup.target, &session->items, rows));
 	json_object_set(result, "cases", rows);
 	cf_rules_summarize(&session->rules, result);
 	json_object_set_new(result, "workflows", cf_workflows_judge(result, &session->setup.suite, given.required));
@@ -493,14 +463,13 @@ static int reach_target(struct session *session)
 	session->start = kc_now_ms();
 	setup->profile.avoids_unreadable = true;
 	cf_trail_begin(&trail, &setup->target);
-	status = cf_setup_target(setup, given.bootstrap, PROGRAM);
+	status = cf_setup_target(setup, given.command ? session->launcher.bootstrap : given.bootstrap, PROGRAM);
 	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, &err))
 		status = KT_EXIT_USAGE;
 	if (status == 0 && given.only.n > 0 && cf_selects_only_cluster_wide(&session->items))
 		cf_setup_imply_cluster_wide(setup, PROGRAM);
 	if (status == 0 && !given.dry_run) {
 		cf_warn_of_leftovers(&setup->target, PROGRAM);
-		setup->items = &session->items;
 		cf_setup_begin(setup, PROGRAM);
 		if (cf_rules_check_creation(&session->rules, &setup->target, &err))
 			status = KT_EXIT_USAGE;
@@ -572,6 +541,8 @@ static int prepare(struct session *session)
 	if (session->baseline && !cf_baseline_covers(session->baseline, &session->items))
 		fputs(PROGRAM ": warning: the baseline has none of the selected cases, so nothing is compared\n",
 		      stderr);
+	session->setup.items = &session->items;
+	session->setup.tests_proposals = given.origin == CF_PROPOSAL;
 	if (given.command)
 		status = cf_setup_launch(&session->setup, &session->launcher, given.bootstrap, given.command,
 					 given.dry_run ? NULL : given.out, PROGRAM);

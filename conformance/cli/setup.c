@@ -7,11 +7,13 @@
 #include <unistd.h>
 
 #include "conformance/run/runner/calibrate.h"
+#include "conformance/run/runner/runner.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/leftovers.h"
 #include "conformance/run/runner/unprivileged.h"
 #include "conformance/run/session/run.h"
 #include "conformance/suite/globs.h"
+#include "conformance/target/probe_hooks.h"
 #include "lib/client/http.h"
 #include "lib/wire/acl.h"
 
@@ -174,6 +176,24 @@ char **cf_take_command(int *argc, char **argv)
 	return NULL;
 }
 
+static bool selects_family(const struct cf_items *items, const char *family)
+{
+	for (size_t i = 0; i < items->n; i++)
+		if (!items->v[i].disabled && strcmp(items->v[i].instance.cas->family, family) == 0)
+			return true;
+	return false;
+}
+
+/* A broker may implement only one proposal, and reject the configs of another. */
+static void load_test_plugins(struct cf_setup *setup)
+{
+	setup->profile.launcher->plugins = json_object();
+	if (selects_family(setup->items, "validators"))
+		cf_load_test_validators(&setup->profile);
+	if (selects_family(setup->items, "observer"))
+		cf_load_test_observer(&setup->profile);
+}
+
 int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const char *bootstrap, char **command,
 		    const char *out, const char *program)
 {
@@ -181,16 +201,18 @@ int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const 
 	struct kt_err err = {0};
 
 	*launcher = (struct cf_launcher){.command = (const char *const *)command, .login = &profile->login,
-					 .bootstrap = choose_bootstrap(setup, bootstrap, program), .program = program,
-					 .stop = &cf_interrupted};
-	if (!launcher->bootstrap)
-		return KT_EXIT_USAGE;
+					 .bootstrap = bootstrap ? bootstrap : profile->bootstrap, .program = program,
+					 .stop = &cf_interrupted, .timeout_ms = profile->timeout};
+	if (!launcher->bootstrap && kx_workspace_create(&launcher->workspace, &err))
+		return exit_code_of(&err, program);
 	/* A broker that those commands start would outlive the run. */
 	if (profile->restart)
 		fprintf(stderr, "%s: warning: the profile's restart commands are not used, because the run starts the "
 				"broker itself\n", program);
 	profile->restart = profile->crash = NULL;
 	profile->launcher = launcher;
+	if (setup->tests_proposals && cf_launcher_takes_configs(launcher))
+		load_test_plugins(setup);
 	return cf_launcher_start(launcher, out, &err) ? exit_code_of(&err, program) : 0;
 }
 

@@ -15,6 +15,7 @@ struct cf_setup {
 	struct cf_target target;
 	json_t *topic_configs;        /* that the profile borrows */
 	const struct cf_items *items; /* the selected cases, or NULL if they are not known */
+	bool tests_proposals;         /* a launcher gets the test plugins for those cases */
 };
 
 /* Options that override the profile. */

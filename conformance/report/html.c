@@ -236,8 +236,9 @@ static int put_script_json(const char *buffer, size_t size, void *out)
 
 static json_t *script_result(json_t *result)
 {
-	return json_pack("{s:O, s:O, s:O*}", "target", json_object_get(result, "target"), "cases",
-			 json_object_get(result, "cases"), "repeat", json_object_get(result, "repeat"));
+	return json_pack("{s:O, s:O, s:O*, s:O*}", "target", json_object_get(result, "target"), "cases",
+			 json_object_get(result, "cases"), "repeat", json_object_get(result, "repeat"), "launcher",
+			 json_object_get(result, "launcher"));
 }
 
 /* The markup needs only the connection of each step, and the whole of a step that failed. */

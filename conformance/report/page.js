@@ -77,7 +77,8 @@
   function repeatOf(result, row) {
     const cases = (row.foundIn || (["profile", "setup"].includes(row.family) ? "sanity.*" : row.id)).replace(/@end$/, "");
     const cut = result.repeat.includes("--") ? result.repeat.indexOf("--") : result.repeat.length;
-    const words = ["conformance", "run", ...result.repeat.slice(0, cut), "--bootstrap-server", result.target.bootstrap,
+    const address = result.launcher ? [] : ["--bootstrap-server", result.target.bootstrap];
+    const words = ["conformance", "run", ...result.repeat.slice(0, cut), ...address,
       "--only", cases, ...result.repeat.slice(cut)];
     return words.map(word => quoted(String(word))).join(" ");
   }

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "conformance/target/launcher.h"
+
 struct cf_bounces {
 	pthread_mutex_t lock; /* guards all below */
 	pthread_cond_t changed;
@@ -22,6 +24,11 @@ static const char *find_means(const struct cf_target *target, bool *present)
 {
 	const struct cf_profile *profile = target->profile;
 
+	*present = false;
+	if (cf_launcher_takes_configs(profile->launcher) && target->can[CF_CAN_CONTROL].present)
+		return "a fakebroker keeps its data only in memory";
+	if (profile->launcher && !cf_launcher_keeps_address(profile->launcher))
+		return CF_IGNORES_PORT;
 	*present = profile->launcher || (target->can[CF_CAN_RESTART].present && target->cluster_wide);
 	if (profile->launcher)
 		return "the run has started the broker";

@@ -1,6 +1,7 @@
 #include "conformance/target/launcher.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,12 +11,15 @@
 #include "conformance/target/link.h"
 #include "conformance/target/resend.h"
 #include "lib/process/output.h"
+#include "lib/text/opt.h"
 
 /* The command may have to build or download the broker first. */
 enum { LISTEN_MS = 300000 };
 /* A script that starts a broker may kill it after this long, and the supervisor does so a little later. */
 enum { CLEAN_STOP_MS = 20000 };
 enum { RESPOND_MS = 60000, ATTEMPT_MS = 1000, SILENT_MS = 15000 };
+/* A launcher's time to start and to stop, in request timeouts. By default, that is five minutes and one minute. */
+enum { START_TIMEOUTS = 60, STOP_TIMEOUTS = 12 };
 
 static bool accepts(const struct cf_link *address)
 {
@@ -86,15 +90,113 @@ static bool await(struct cf_launcher *launcher, bool (*is_ready)(const struct cf
 	return true;
 }
 
-static int launch(struct cf_launcher *launcher, int respond_ms, struct kt_err *err)
+bool cf_launcher_takes_configs(const struct cf_launcher *launcher)
 {
-	struct cf_link address;
+	return launcher && launcher->workspace.root;
+}
 
-	kx_supervisor_start(&launcher->supervisor, launcher->command, fileno(launcher->output), err);
+bool cf_launcher_keeps_address(const struct cf_launcher *launcher)
+{
+	const char *list = launcher->bootstrap;
+	struct cf_link first;
+
+	return !cf_launcher_takes_configs(launcher) ||
+	       (next_address(launcher, &list, &first, &(struct kt_err){0}) && first.port == launcher->workspace.port);
+}
+
+/* Appends --set NAME=VALUE for each config. */
+static int spawn_launcher(struct cf_launcher *launcher, json_t *configs, struct kt_err *err)
+{
+	json_t *settings = json_array(), *value;
+	struct kt_list argv = {0};
+	const char *name;
+	int failed = 0;
+
+	for (const char *const *word = launcher->command; *word; word++)
+		failed |= kt_list_add(&argv, *word);
+	json_object_foreach (configs, name, value) {
+		if (json_is_null(value))
+			continue;
+		json_t *setting = json_sprintf("%s=%s", name, json_string_value(value));
+
+		failed |= json_array_append_new(settings, setting) || kt_list_add(&argv, "--set") ||
+			  kt_list_add(&argv, json_string_value(setting));
+		dprintf(fileno(launcher->output), "#   --set %s=%s\n", name, json_string_value(value));
+	}
+	if (failed || kt_list_add(&argv, NULL))
+		kt_fail(err, KT_ENOMEM, "out of memory");
+	else
+		kx_supervisor_start(&launcher->supervisor, argv.v, fileno(launcher->output), &launcher->workspace, err);
+	kt_list_fini(&argv);
+	json_decref(settings);
+	return err->code;
+}
+
+static bool has_text_at(int output, off_t offset, const char *text)
+{
+	char found[sizeof CF_BROKER_LOG_MARK] = "";
+
+	return pread(output, found, sizeof found - 1, offset) >= 0 && strncmp(found, text, strlen(text)) == 0;
+}
+
+/* Starts a launcher and waits for its ready line. All starts share the log, so each begins with a heading. If that
+ * vanishes, the launcher has truncated the log by opening /dev/stderr, and all of the log is new. */
+static int start_launcher(struct cf_launcher *launcher, json_t *configs, struct kx_ready *ready, struct kt_err *err)
+{
+	int output = fileno(launcher->output), wait_ms = START_TIMEOUTS * launcher->timeout_ms;
+	off_t start = lseek(output, 0, SEEK_END), offset = start;
+	int64_t began = kc_now_ms();
+	char heading[sizeof CF_BROKER_LOG_MARK];
+
+	snprintf(heading, sizeof heading, "\n# Start %d\n", ++launcher->starts);
+	dprintf(output, "%s", heading);
+	if (spawn_launcher(launcher, configs, err))
+		return err->code;
+	do {
+		bool has_ended = kx_supervisor_has_ended(&launcher->supervisor);
+
+		offset = has_text_at(output, start, heading) ? offset : 0;
+		if (kx_ready_find(output, &offset, ready))
+			return 0;
+		if (has_ended)
+			return kt_fail(
+				err, KT_EPEER, "the launcher %s exited with code %d before it printed its ready line%s",
+				launcher->command[0], launcher->supervisor.exit_code,
+				json_object_size(configs) > 0 ? "; it may have rejected a config given with --set"
+							      : "");
+		if (*launcher->stop)
+			return kt_fail(err, KT_ETIMEOUT, "the run was interrupted while the broker was starting");
+		if (launcher->starts == 1 && !launcher->has_announced_wait && kc_now_ms() - began >= SILENT_MS) {
+			launcher->has_announced_wait = true;
+			fprintf(stderr,
+				"%s: waiting up to %d s for the launcher to print \"" KX_READY
+				"HOST:PORT\"; a command that prints no such line needs --bootstrap-server\n",
+				launcher->program, wait_ms / 1000);
+		}
+	} while (cf_retry_until(began + wait_ms));
+	return kt_fail(err, KT_EPEER, "the launcher %s did not print \"" KX_READY "HOST:PORT\" within %d s",
+		       launcher->command[0], wait_ms / 1000);
+}
+
+static int launch(struct cf_launcher *launcher, json_t *configs, int respond_ms, struct kt_err *err)
+{
+	int listen_ms = cf_launcher_takes_configs(launcher) ? STOP_TIMEOUTS * launcher->timeout_ms : LISTEN_MS;
+	struct cf_link address;
+	struct kx_ready ready;
+
+	if (!cf_launcher_takes_configs(launcher)) {
+		kx_supervisor_start(&launcher->supervisor, launcher->command, fileno(launcher->output), NULL, err);
+	} else if (start_launcher(launcher, configs, &ready, err) == 0) {
+		if (!launcher->bootstrap)
+			launcher->ready = ready;
+		/* Further brokers may have other ports after a restart. */
+		launcher->ready.bootstrap[strcspn(launcher->ready.bootstrap, ",")] = '\0';
+		launcher->bootstrap = launcher->ready.bootstrap;
+	}
 	for (const char *list = launcher->bootstrap; next_address(launcher, &list, &address, err);) {
-		if (!await(launcher, accepts, &address, LISTEN_MS, err))
+		if (!await(launcher, accepts, &address, listen_ms, err))
 			kt_fail(err, KT_EPEER, "%s did not open port %d of %s within %d s", launcher->command[0],
-				address.port, address.host, LISTEN_MS / 1000);
+				address.port, address.host, listen_ms / 1000);
 		else if (!await(launcher, responds, &address, respond_ms, err))
 			kt_fail(err, KT_EPEER,
 				"%s opened port %d, but returned no Metadata with a broker within %d s; "
@@ -131,10 +233,7 @@ static void stop_cleanly(struct cf_launcher *launcher)
 /* A command that writes to /dev/stderr opens the file again, which truncates it. */
 static void mark_log(const struct cf_launcher *launcher)
 {
-	char first[sizeof CF_BROKER_LOG_MARK] = "";
-
-	if (launcher->has_log && pread(fileno(launcher->output), first, sizeof first - 1, 0) >= 0 &&
-	    strcmp(first, CF_BROKER_LOG_MARK) != 0)
+	if (launcher->has_log && !has_text_at(fileno(launcher->output), 0, CF_BROKER_LOG_MARK))
 		dprintf(fileno(launcher->output), CF_BROKER_LOG_MARK "\n");
 }
 
@@ -154,10 +253,20 @@ int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_e
 	launcher->output = dir ? fopen(path, "a+xe") : tmpfile();
 	if (!launcher->output)
 		return kt_fail(err, KT_EFILE, "cannot write the broker's output to %s: %s", path, strerror(errno));
+	fcntl(fileno(launcher->output), F_SETFL, O_APPEND);
 	launcher->has_log = dir != NULL;
 	mark_log(launcher);
-	if (launch(launcher, RESPOND_MS, err))
+	if (launch(launcher, launcher->plugins, RESPOND_MS, err))
 		print_output(launcher);
+	return err->code;
+}
+
+static int check_stopped(const struct cf_launcher *launcher, struct kt_err *err)
+{
+	if (is_open(launcher, err))
+		kt_fail(err, KT_ENET,
+			"the broker stayed up when its command was stopped, so it was not restarted; for a "
+			"container, put \"restart\" and \"crash\" commands in a --profile file instead");
 	return err->code;
 }
 
@@ -165,18 +274,18 @@ int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *
 {
 	int64_t began = kc_now_ms();
 
+	if (!cf_launcher_keeps_address(launcher))
+		return kt_fail(err, KT_ENET, CF_IGNORES_PORT);
 	if (kill)
 		kx_supervisor_kill(&launcher->supervisor);
 	else
 		stop_cleanly(launcher);
 	bool was_slow = !kill && kc_now_ms() - began >= CLEAN_STOP_MS;
 
-	if (is_open(launcher, err))
-		return kt_fail(err, KT_ENET,
-			       "the broker stayed up when its command was stopped, so it was not restarted; for a "
-			       "container, put \"restart\" and \"crash\" commands in a --profile file instead");
+	if (check_stopped(launcher, err))
+		return err->code;
 	/* The settings have worked before, so a broker that opens its port early gets the whole time to recover. */
-	if (launch(launcher, LISTEN_MS, err) == KT_EPEER)
+	if (launch(launcher, launcher->plugins, LISTEN_MS, err) == KT_EPEER)
 		print_output(launcher);
 	if (was_slow)
 		kt_fail(err, KT_ELIMIT, "the broker did not exit within %d s of SIGTERM, so it may have been killed",
@@ -184,24 +293,70 @@ int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *
 	return err->code;
 }
 
-void cf_launcher_note_crash(struct cf_launcher *launcher)
+static int stop_seconds(const struct cf_launcher *launcher)
 {
-	size_t size;
-
-	free(launcher->last_words);
-	launcher->last_words = NULL;
-	FILE *text = open_memstream(&launcher->last_words, &size);
-
-	if (!text)
-		return;
-	kx_output_put_tail(text, fileno(launcher->output), "    ");
-	fclose(text);
+	return STOP_TIMEOUTS * launcher->timeout_ms / 1000;
 }
 
-void cf_launcher_fini(struct cf_launcher *launcher)
+/* Many programs exit with a code other than 0 after SIGTERM, and a panic or an uncaught exception has no code of its
+ * own. So the broker is started and stopped once without the run's configs, to learn how it usually ends. */
+static bool is_usual_exit(struct cf_launcher *launcher, int exit_code)
 {
-	if (!launcher->output)
+	if (exit_code == 0 || exit_code == KX_SIGNAL_EXIT_BASE + SIGTERM)
+		return true;
+	if (!launcher->has_plain_exit_code) {
+		launcher->has_plain_exit_code = launch(launcher, NULL, RESPOND_MS, &(struct kt_err){0}) == 0;
+		kx_supervisor_stop_within(&launcher->supervisor, stop_seconds(launcher));
+		launcher->plain_exit_code = launcher->supervisor.exit_code;
+	}
+	return !launcher->has_plain_exit_code || exit_code == launcher->plain_exit_code;
+}
+
+static void stop_and_check(struct cf_launcher *launcher, struct kt_err *shutdown)
+{
+	kx_supervisor_stop_within(&launcher->supervisor, stop_seconds(launcher));
+	int exit_code = launcher->supervisor.exit_code;
+
+	cf_launcher_note_crash(launcher);
+	if (is_usual_exit(launcher, exit_code))
 		return;
+	if (exit_code == KX_SIGNAL_EXIT_BASE + SIGKILL)
+		kt_fail(shutdown, KT_EPEER, "the broker did not exit within %d s of SIGTERM", stop_seconds(launcher));
+	else
+		kt_fail(shutdown, KT_EPEER, "the broker exited with code %d after SIGTERM, but with %d without plugins",
+			exit_code, launcher->plain_exit_code);
+	if (!launcher->has_warned_of_crash)
+		fprintf(stderr, "%s: warning: %s; its output ends with:\n%s", launcher->program, shutdown->text,
+			launcher->last_words ? launcher->last_words : "");
+	launcher->has_warned_of_crash = true;
+}
+
+int cf_launcher_reconfigure(struct cf_launcher *launcher, json_t *configs, struct kt_err *shutdown, struct kt_err *err)
+{
+	if (!kx_supervisor_has_ended(&launcher->supervisor))
+		stop_and_check(launcher, shutdown);
+	if (check_stopped(launcher, err))
+		return err->code;
+	json_t *all = json_object();
+
+	json_object_update(all, launcher->plugins);
+	json_object_update(all, configs);
+	if (launch(launcher, all, RESPOND_MS, err)) {
+		kx_supervisor_stop(&launcher->supervisor);
+		kx_output_explain(fileno(launcher->output), err);
+	}
+	json_decref(all);
+	return err->code;
+}
+
+void cf_launcher_note_crash(struct cf_launcher *launcher)
+{
+	free(launcher->last_words);
+	launcher->last_words = kx_output_tail(fileno(launcher->output), "    ");
+}
+
+static void stop_for_good(struct cf_launcher *launcher)
+{
 	stop_cleanly(launcher);
 	if (is_open(launcher, &(struct kt_err){0}))
 		fprintf(stderr,
@@ -209,6 +364,14 @@ void cf_launcher_fini(struct cf_launcher *launcher)
 			launcher->program, launcher->bootstrap);
 	mark_log(launcher);
 	fclose(launcher->output);
+}
+
+void cf_launcher_fini(struct cf_launcher *launcher)
+{
+	if (launcher->output)
+		stop_for_good(launcher);
+	kx_workspace_remove(&launcher->workspace);
+	json_decref(launcher->plugins);
 	free(launcher->last_words);
 	*launcher = (struct cf_launcher){0};
 }

@@ -1,5 +1,4 @@
 /* Who is the target, and what can it do? cf_target_probe() sends only reads. */
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,25 +11,14 @@
 #include "conformance/target/bounce.h"
 #include "conformance/target/handshake.h"
 #include "conformance/target/probe_features.h"
+#include "conformance/target/probe_hooks.h"
 #include "lib/client/http.h"
 #include "lib/client/retry.h"
 #include "lib/text/address.h"
 
 enum { METADATA = 3, BROKER = 4, BROKER_REGISTRATION = 62, UPDATE_FEATURES = 57 };
 
-__attribute__((format(printf, 4, 5)))
-static void found(struct cf_target *target, enum cf_capability capability, bool present, const char *fmt, ...)
-{
-	struct cf_ability *ability = &target->can[capability];
-	va_list ap;
-
-	ability->present = present;
-	ability->uncertain = false;
-	va_start(ap, fmt);
-	vsnprintf(ability->evidence, sizeof ability->evidence, fmt, ap);
-	va_end(ap);
-	kt_clean(ability->evidence);
-}
+#define found cf_target_found
 
 /* ---- who it is ---- */
 
@@ -419,27 +407,6 @@ static void probe_topic_configs(struct cf_target *target, struct cf_link *link)
 	json_decref(described);
 }
 
-static void probe_validators(struct cf_target *target)
-{
-	const char *chain = cf_text(target->settings, CF_VALIDATOR_CLASSES), *first = strstr(chain, "SteeredFirst");
-	const struct cf_ability *by_topic = &target->can[CF_CAN_TOPIC_VALIDATORS];
-
-	target->steered = target->profile->steered_validators || (first && strstr(first, "SteeredSecond"));
-	target->can[CF_CAN_VALIDATORS] = *by_topic;
-	if (target->steered) {
-		found(target, CF_CAN_VALIDATORS, true, "according to %s, the broker runs the test validators "
-						       "SteeredFirst and SteeredSecond, whose behavior is selected by "
-						       "the topic name",
-		      first ? "the config " CF_VALIDATOR_CLASSES : "the --profile file");
-		found(target, CF_CAN_TOPIC_VALIDATORS, false,
-		      "the validators in the broker's static config are tested instead of per-topic validators");
-	} else if (!by_topic->present && json_object_get(target->settings, CF_VALIDATOR_CLASSES)) {
-		found(target, CF_CAN_VALIDATORS, false,
-		      "the broker config " CF_VALIDATOR_CLASSES " does not list the test validators SteeredFirst "
-		      "and SteeredSecond. Per-topic validators were not detected either: %s", by_topic->evidence);
-	}
-}
-
 /* Asks whether a topic with this config could be created. Only a clear rejection means that the config is unknown. */
 static struct cf_ability topic_takes(const struct cf_target *target, struct cf_link *link, const char *stem,
 				     const char *name, const char *value)
@@ -483,30 +450,7 @@ void cf_target_try_topic_configs(struct cf_target *target, const char *stem)
 				topic_takes(target, &link, stem, mv_topic_config(target), "4096");
 	}
 	cf_link_close(&link);
-	probe_validators(target);
-}
-
-/* The command acts on the profile's broker, whatever is tested, so consent to it is never inferred. */
-static void probe_restart(struct cf_target *target)
-{
-	const struct cf_profile *profile = target->profile;
-
-	if (profile->restart && !target->owns_restart)
-		found(target, CF_CAN_RESTART, false,
-		      "the restart command is not used: the --profile file names the broker %s, but a different "
-		      "address is being tested",
-		      profile->bootstrap);
-	else if (profile->restart && profile->cluster_wide != CF_CLAIMS_PRESENT)
-		found(target, CF_CAN_RESTART, false,
-		      "the restart command in the --profile file runs only with --cluster-wide, "
-		      "which " CF_CLUSTER_WIDE_RISK);
-	else if (profile->restart)
-		found(target, CF_CAN_RESTART, true, "the --profile file has a restart command");
-	else if (target->can[CF_CAN_CONTROL].present)
-		found(target, CF_CAN_RESTART, true, "the fakebroker's control API can stop and start brokers");
-	else
-		found(target, CF_CAN_RESTART, false,
-		      "no broker restart command is set; add \"restart\": [PROGRAM, ARG, ...] to the --profile file");
+	cf_probe_hooks(target);
 }
 
 /* A wrong password is tried once here, not once in every case. */
@@ -581,8 +525,8 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	probe_features(target);
 	probe_broker_configs(target, &link);
 	probe_topic_configs(target, &link);
-	probe_validators(target);
-	probe_restart(target);
+	cf_probe_hooks(target);
+	cf_probe_restart(target);
 	cf_probe_share_groups(target);
 	cf_link_close(&link);
 	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */

@@ -259,7 +259,7 @@ bool cf_target_has(const struct cf_target *target, const char *need, char *why, 
 		return has_api(target, api, version, why, size);
 	if (cf_need_level(need, &level))
 		return has_level(target, level, why, size);
-	if (target->can[capability].present)
+	if (target->can[capability].present || target->can[capability].is_assumed)
 		return true;
 	snprintf(why, size, "%s: %s", need, target->can[capability].evidence);
 	return false;

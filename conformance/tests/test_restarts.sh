@@ -18,7 +18,8 @@ verdict_of() { jq -r --arg id "$1" '.cases[] | select(.id == $id) | .verdict' "$
 # The command is only a proxy, so the state behind it survives. It notes each start and each SIGTERM.
 start --port 0 || exit 1
 printf '%s\n' AWS_SECRET_ACCESS_KEY=sesame 'a password=sesame b' --sasl-password=sesame '{"password":"sesame"}' \
-	'ssl.keystore.password = sesame' 'Authorization: Bearer sesame' '{\"token\": \"open sesame\"}' >"$dir/secrets"
+	'ssl.keystore.password = sesame' 'Authorization: Bearer sesame' '{\"token\": \"open sesame\"}' \
+	KAFKA_CLIENT_PASSWORDS=sesame $'\e[3mpassword\e[0m\e[2m=\e[0msesame' '  user_admin="sesame";' >"$dir/secrets"
 cat >"$dir/broker.sh" <<EOF
 #!/bin/bash
 echo start >>"$dir/events"
@@ -44,7 +45,8 @@ check 'the broker is stopped at the end' is_closed
 rm "$dir/events"
 touch "$dir/only-once"
 expect 1 'a broker that does not start again' run --only 'durability.[pt]*' -- "$dir/broker.sh" \
-	--set ssl.key.password=sesame --token sesame 'postgres://user:sesame@host/db?password=sesame'
+	--set ssl.key.password=sesame --token sesame -e KAFKA_CLIENT_PASSWORDS=sesame \
+	'postgres://user:sesame@host/db?password=sesame'
 says "add --skip 'durability\.\*@stop'"
 says '^  bad snapshot$'
 has '[.cases[] | select(.verdict == "fail") | .kind] == ["no-restart"]'

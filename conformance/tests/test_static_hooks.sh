@@ -74,7 +74,7 @@ cat >"$dir/restart" <<-'SCRIPT'
 	[ "$1" != deaf ] || value==SteeredFirst,SteeredSecond
 	curl -sX POST "$2/stop"
 	[ "$1" != broken ] || exit 1
-	[ "$1$#" != fragile3 ] || { echo 'no start'; exit 1; }
+	[ "$1$#" != fragile3 ] || { echo 'no start, password=sesame'; exit 1; }
 	rule=${2%/nodes/1}/rules/hang
 	curl -sX DELETE "$rule"
 	[ "$1$#" != hanging3 ] ||
@@ -89,7 +89,7 @@ expect 0 'a restart command' restart good
 expect 4 'a command that ignores its arguments' restart deaf
 says 'after the restart, the broker config record.validator.classes is "SteeredFirst,SteeredSecond", expected ""'
 expect 1 'a broker that starts only without the override' restart fragile
-says 'the restart command failed: .*no start'
+says 'the restart command failed: .*no start, password=\[hidden\]'
 says "validators .* the broker does not restart with the case's plugin or config"
 expect 1 'a broker that responds only without it' restart hanging '"timeoutMs": 300'
 holds "$dir/out/result.json" '.cases[1].attempts[0].obstacle == "timeout"'

@@ -7,13 +7,15 @@
 #include "fakebroker/cluster/advertised.h"
 #include "fakebroker/hooks/kassay_validator.h"
 #include "lib/client/client.h"
+#include "lib/process/workspace.h"
+#include "lib/text/number.h"
 
 static const char *const lists[] = {"apis", "releases", "validators", "observers", "actions", "mutants", "faults",
 				    "events", "incidents", "topic-configs", NULL};
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 
 static struct fb_settings given = {
-	.port = 9092, .threads = 1, .seed = 1, .log_level = KASSAY_WARN, .list = FB_LIST_NONE,
+	.port = -1, .threads = 1, .seed = 1, .log_level = KASSAY_WARN, .list = FB_LIST_NONE,
 };
 
 static const struct kt_opt options[] = {
@@ -51,7 +53,8 @@ static const struct kt_opt options[] = {
 	       "host to advertise to clients (default: --host if given, else 127.0.0.1); to advertise different "
 	       "ports too, use --set advertised.listeners=..."),
 	KT_INT('p', "port", "P", &given.port, 0, 65535,
-	       "port of the first broker; the other brokers use the next ports; 0 picks free ports (default: 9092)"),
+	       "port of the first broker; the other brokers use the next ports; 0 picks free ports (default: "
+	       "$" KX_PORT_VARIABLE ", or 9092)"),
 	KT_INT(0, "controller-port", "P", &given.controller_port, 0, 65535,
 	       "port of the controller listener (default: a free port)"),
 	KT_INT(0, "control-port", "P", &given.control_port, 0, 65535,
@@ -193,6 +196,20 @@ static int judge(const struct fb_settings *settings, struct kt_err *err)
 	return fb_upstream_check_options(settings, err);
 }
 
+static int choose_port(struct fb_settings *settings, struct kt_err *err)
+{
+	enum { KAFKA_PORT = 9092 };
+	const char *variable = getenv(KX_PORT_VARIABLE);
+	int64_t port = KAFKA_PORT;
+
+	if (settings->port >= 0)
+		return 0;
+	if (variable && *variable && kt_parse_int(variable, 0, UINT16_MAX, &port, &(struct kt_err){0}))
+		return kt_fail(err, KT_EUSAGE, KX_PORT_VARIABLE " must be a port number, not \"%s\"", variable);
+	settings->port = (int)port;
+	return 0;
+}
+
 bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *status)
 {
 	const char *token = getenv("KASSAY_CONTROL_TOKEN");
@@ -210,7 +227,7 @@ bool fb_settings_read(struct fb_settings *settings, int argc, char **argv, int *
 		settings->advertise = settings->host ? settings->host : "127.0.0.1";
 	if (!settings->host)
 		settings->host = "localhost";
-	if (judge(settings, &err) == 0)
+	if (choose_port(settings, &err) == 0 && judge(settings, &err) == 0)
 		return true;
 	kt_complain(cli.program, &err);
 	*status = KT_EXIT_USAGE;

@@ -1,11 +1,11 @@
 #include "lib/process/output.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/text/err.h"
 #include "lib/text/secret.h"
 
 /* A line that is longer than the tail, such as a stack trace in JSON, has its message at the start. */
@@ -50,4 +50,30 @@ void kx_output_put_tail(FILE *to, int output, const char *indent)
 		fputs(indent, to);
 		kt_put_clean_lines(to, masked);
 	}
+}
+
+char *kx_output_tail(int output, const char *indent)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *stream = open_memstream(&text, &size);
+
+	if (!stream)
+		return NULL;
+	kx_output_put_tail(stream, output, indent);
+	fclose(stream);
+	return text;
+}
+
+void kx_output_explain(int output, struct kt_err *err)
+{
+	char *tail = kx_output_tail(output, ""), *rest = tail;
+	const char *last = "no output", *line;
+	size_t used = strlen(err->text);
+
+	while (rest && (line = strtok_r(rest, "\n", &rest)))
+		last = line;
+	snprintf(err->text + used, sizeof err->text - used, ": %s", last);
+	kt_clean(err->text);
+	free(tail);
 }

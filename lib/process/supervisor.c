@@ -9,13 +9,12 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "lib/process/tree.h"
 #include "lib/text/file.h"
 
-enum { POLL_MS = 100, STOP_POLL_MS = 10, SIGNAL_EXIT_BASE = 128, GROUPS_MAX = 64 };
+enum { POLL_MS = 100, STOP_POLL_MS = 10, GROUPS_MAX = 64 };
 /* Longer than kafka.sh waits for its JVM, so that the script can still delete its files. */
 enum { GRACE_SECONDS = 25 };
 
@@ -28,20 +27,16 @@ struct command {
 	size_t nterminated;
 };
 
-static int exit_code_of(int status)
-{
-	return WIFEXITED(status) ? WEXITSTATUS(status) : SIGNAL_EXIT_BASE + WTERMSIG(status);
-}
-
-/* Returns whether a child is left. */
+/* Returns whether a child is left. A wrapper script may die of SIGTERM at once, and leave its broker to be adopted. A
+ * failure of that broker then counts as the command's. */
 static bool reap(struct command *command)
 {
 	int status;
 	pid_t pid;
 
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
-		if (pid == command->pid)
-			command->exit_code = exit_code_of(status);
+		if (pid == command->pid || (status != 0 && command->exit_code == KX_SIGNAL_EXIT_BASE + SIGTERM))
+			command->exit_code = kx_exit_code(status);
 	return pid == 0;
 }
 
@@ -83,7 +78,7 @@ static void mask_sigterm(int how)
 	sigprocmask(how, &set, NULL);
 }
 
-static _Noreturn void execute(const char *const *argv)
+static _Noreturn void execute(const char *const *argv, char *const *environment)
 {
 	setpgid(0, 0);
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
@@ -91,7 +86,7 @@ static _Noreturn void execute(const char *const *argv)
 	signal(SIGTERM, SIG_DFL);
 	mask_sigterm(SIG_UNBLOCK);
 	dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-	execvp(argv[0], (char *const *)argv);
+	execvpe(argv[0], (char *const *)argv, environment);
 	const char *reason = strerrordesc_np(errno);
 	struct iovec line[] = {
 		{(char *)argv[0], strlen(argv[0])}, {": ", 2}, {(char *)reason, strlen(reason)}, {"\n", 1}};
@@ -100,23 +95,23 @@ static _Noreturn void execute(const char *const *argv)
 	_exit(KX_COMMAND_NOT_RUN);
 }
 
-static time_t now_seconds(void)
+/* To stop the command, the program writes the grace period to the lifeline. It keeps its end open until the supervisor
+ * has ended, so the end of the stream means that the program has died. */
+static int read_grace_seconds(void)
 {
-	struct timespec now;
+	int seconds;
 
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec;
+	return recv(STDIN_FILENO, &seconds, sizeof seconds, MSG_DONTWAIT) == sizeof seconds ? seconds : GRACE_SECONDS;
 }
 
-/* The program writes a byte to the lifeline to ask for SIGKILL, and otherwise only closes it. */
-static bool is_kill_requested(void)
+static bool has_program_died(void)
 {
 	char byte;
 
-	return recv(STDIN_FILENO, &byte, 1, MSG_DONTWAIT) == 1;
+	return recv(STDIN_FILENO, &byte, 1, MSG_DONTWAIT) == 0;
 }
 
-static _Noreturn void supervise(const char *const *argv, int lifeline, int output)
+static _Noreturn void supervise(const char *const *argv, const struct kx_workspace *workspace, int lifeline, int output)
 {
 	struct pollfd closed = {.fd = STDIN_FILENO, .events = POLLIN};
 	struct command command = {0};
@@ -133,20 +128,23 @@ static _Noreturn void supervise(const char *const *argv, int lifeline, int outpu
 	if (command.pid < 0)
 		_exit(KX_COMMAND_NOT_RUN);
 	if (command.pid == 0)
-		execute(argv);
+		execute(argv, workspace ? workspace->environment : environ);
 	setpgid(command.pid, command.pid);
 	while (reap(&command) && command.exit_code == 0 && poll(&closed, 1, POLL_MS) <= 0)
 		continue;
-	bool force = is_kill_requested();
+	int grace = read_grace_seconds();
 
-	for (time_t deadline = now_seconds() + GRACE_SECONDS; reap(&command); poll(NULL, 0, STOP_POLL_MS))
-		signal_children(&command, force || now_seconds() > deadline);
+	for (int64_t deadline = kx_now_ms() + grace * INT64_C(1000); reap(&command); poll(NULL, 0, STOP_POLL_MS))
+		signal_children(&command, grace == 0 || kx_now_ms() > deadline);
+	if (workspace && has_program_died())
+		execlp("rm", "rm", "-rf", "--", workspace->root, (char *)NULL);
 	_exit(command.exit_code);
 }
 
 /* ---- inside the program ---- */
 
-int kx_supervisor_start(struct kx_supervisor *supervisor, const char *const *argv, int output, struct kt_err *err)
+int kx_supervisor_start(struct kx_supervisor *supervisor, const char *const *argv, int output,
+			const struct kx_workspace *workspace, struct kt_err *err)
 {
 	int ends[2];
 	pid_t pid;
@@ -155,7 +153,7 @@ int kx_supervisor_start(struct kx_supervisor *supervisor, const char *const *arg
 		return kt_fail(err, KT_ESYS, "cannot start %s: %s", argv[0], strerror(errno));
 	pid = fork();
 	if (pid == 0)
-		supervise(argv, ends[0], output);
+		supervise(argv, workspace, ends[0], output);
 	if (pid > 0) {
 		*supervisor = (struct kx_supervisor){.pid = pid, .lifeline = ends[1]};
 	} else {
@@ -172,26 +170,32 @@ bool kx_supervisor_has_ended(struct kx_supervisor *supervisor)
 
 	if (supervisor->pid && waitpid(supervisor->pid, &status, WNOHANG) != 0) {
 		close(supervisor->lifeline);
-		*supervisor = (struct kx_supervisor){.exit_code = exit_code_of(status)};
+		*supervisor = (struct kx_supervisor){.exit_code = kx_exit_code(status)};
 	}
 	return !supervisor->pid;
 }
 
-void kx_supervisor_stop(struct kx_supervisor *supervisor)
+void kx_supervisor_stop_within(struct kx_supervisor *supervisor, int grace_seconds)
 {
 	int status = 0;
 
 	if (!supervisor->pid)
 		return;
-	close(supervisor->lifeline);
+	send(supervisor->lifeline, &grace_seconds, sizeof grace_seconds, MSG_NOSIGNAL);
 	while (waitpid(supervisor->pid, &status, 0) < 0 && errno == EINTR)
 		continue;
-	*supervisor = (struct kx_supervisor){.exit_code = exit_code_of(status)};
+	close(supervisor->lifeline);
+	*supervisor = (struct kx_supervisor){.exit_code = kx_exit_code(status)};
+}
+
+void kx_supervisor_stop(struct kx_supervisor *supervisor)
+{
+	kx_supervisor_stop_within(supervisor, GRACE_SECONDS);
 }
 
 int kx_supervisor_fault_signal(const struct kx_supervisor *supervisor)
 {
-	int number = supervisor->exit_code - SIGNAL_EXIT_BASE;
+	int number = supervisor->exit_code - KX_SIGNAL_EXIT_BASE;
 	bool is_fault =
 		number == SIGSEGV || number == SIGABRT || number == SIGBUS || number == SIGILL || number == SIGFPE;
 
@@ -200,9 +204,7 @@ int kx_supervisor_fault_signal(const struct kx_supervisor *supervisor)
 
 void kx_supervisor_kill(struct kx_supervisor *supervisor)
 {
-	if (supervisor->pid)
-		send(supervisor->lifeline, "k", 1, MSG_NOSIGNAL);
-	kx_supervisor_stop(supervisor);
+	kx_supervisor_stop_within(supervisor, 0);
 }
 
 bool kx_supervisor_owns(const struct kx_supervisor *supervisor, pid_t pid)

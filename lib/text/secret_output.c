@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/text/secret.h"
+#include "lib/text/textfile.h"
 
 static bool is_name_char(char c)
 {
@@ -20,7 +21,7 @@ static bool takes_rest(const char *name, size_t n)
 	return ends_with(name, n, "config") || ends_with(name, n, "authorization");
 }
 
-static bool is_secret(const char *name, size_t n)
+static bool ends_with_secret_word(const char *name, size_t n)
 {
 	static const char *const more[] = {"passwd", "pwd", "_pass", "-pass", ".pass", "authorization"};
 
@@ -28,6 +29,18 @@ static bool is_secret(const char *name, size_t n)
 		if (ends_with(name, n, more[i]))
 			return true;
 	return kt_is_secret_name(name, n);
+}
+
+/* The word may stand anywhere in the name, as in KAFKA_CLIENT_PASSWORDS. A class name such as DelegationTokenManager is
+ * no secret's name, so a plural "s" or a separator must follow it. JAAS gives a user's password as user_NAME="...". */
+static bool is_secret(const char *name, size_t n)
+{
+	for (size_t end = 1; end <= n; end++)
+		if ((end == n || !isalpha((unsigned char)name[end])) &&
+		    (ends_with_secret_word(name, end) ||
+		     (ends_with(name, end, "s") && ends_with_secret_word(name, end - 1))))
+			return true;
+	return strncmp(name, "user_", strlen("user_")) == 0 && name[n + strspn(name + n, " ")] == '=';
 }
 
 /* The start of the value after a name: NAME=V, NAME: V, "NAME":"V", NAME = V or --NAME V. NULL if none follows. */
@@ -59,6 +72,7 @@ static size_t value_length(char **value, bool is_rest)
 
 bool kt_mask_output(char *text, size_t size)
 {
+	kt_text_clean_pasted(text, strlen(text));
 	bool has_secret = kt_has_secret_url(text, strlen(text));
 
 	kt_mask_message(text, size);

@@ -1,6 +1,5 @@
 #include "loadgen/cost/change.h"
 
-#include <limits.h>
 #include <math.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -8,6 +7,7 @@
 #include "lib/config/configdef.h"
 #include "lib/text/near.h"
 #include "loadgen/client/admin.h"
+#include "loadgen/cost/plugin_error.h"
 
 /* kafka.sh takes these names for log levels. */
 #define LOGGER_PREFIX "log4j.logger."
@@ -28,6 +28,11 @@ static bool is_logger(const char *name)
 static bool loads_plugin(const char *name)
 {
 	return strstr(name, ".class") || strstr(name, ".reporters");
+}
+
+static bool loads_hook(const char *name)
+{
+	return strcmp(name, LG_OBSERVER_CONFIG) == 0 || strcmp(name, LG_VALIDATOR_CONFIG) == 0;
 }
 
 static bool acts_on_records(const char *name)
@@ -86,6 +91,22 @@ static void check_unreported(const char *name, const struct configs *a, struct l
 						   name));
 }
 
+/* A broker need not describe the config of a hook at all. Kafka describes one that it does not know, without a value.
+ */
+static void check_unreported_hook(const char *name, const struct configs *a, const struct configs *b,
+				  struct lg_cost *cost, struct kt_err *err)
+{
+	const char *of_b = lg_config_value(&b->known, name);
+
+	if (of_b && !*of_b && !lg_config_value(&a->known, name))
+		kt_fail(err, KT_EPEER,
+			"--change %s has no effect, because the broker does not know that config; "
+			"for Apache Kafka, add --agent to `kafka.sh run`",
+			name);
+	else if (is_same(&a->known, &b->known, name))
+		check_unreported(name, a, cost, err);
+}
+
 static void compare(const struct lg_properties *changes, const struct configs *a, const struct configs *b,
 		    struct lg_cost *cost, struct kt_err *err)
 {
@@ -97,8 +118,10 @@ static void compare(const struct lg_properties *changes, const struct configs *a
 
 		if (is_logger(name))
 			continue;
-		has_plugin |= is_reported && loads_plugin(name);
-		if (!is_reported) {
+		has_plugin |= loads_hook(name) || (is_reported && loads_plugin(name));
+		if (!is_reported && loads_hook(name)) {
+			check_unreported_hook(name, a, b, cost, err);
+		} else if (!is_reported) {
 			has_unreported = true;
 			check_unreported(name, a, cost, err);
 		} else if (is_same(&a->from_file, &b->from_file, name)) {
@@ -162,6 +185,8 @@ int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_la
 			     struct kt_err *err)
 {
 	struct configs configs[2] = {0};
+	bool is_optional = lg_config_value(&spec->changes, LG_OBSERVER_CONFIG) ||
+			   lg_config_value(&spec->changes, LG_VALIDATOR_CONFIG);
 	struct kw_arena arena;
 
 	kw_arena_init(&arena, 0);
@@ -169,9 +194,9 @@ int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_la
 		struct kc_cluster *cluster = NULL;
 		struct kt_err why = {0};
 
-		if (kc_cluster_open(brokers[side].bootstrap, LG_BLOCKS_CLIENT_ID, spec->requests.login,
+		if (kc_cluster_open(brokers[side].ready.bootstrap, LG_BLOCKS_CLIENT_ID, spec->requests.login,
 				    kc_now_ms() + LG_ADMIN_MS, &cluster, &why) ||
-		    describe(cluster, &arena, &configs[side], &why))
+		    (describe(cluster, &arena, &configs[side], &why) && !is_optional))
 			kt_fail(err, why.code, "cannot read the configs of broker %c: %s", "AB"[side], why.text);
 		kc_cluster_free(cluster);
 	}
@@ -185,11 +210,11 @@ int lg_check_changed_configs(const struct lg_cost_spec *spec, const struct lg_la
 
 static double log_size(const struct lg_launched *broker)
 {
-	char path[PATH_MAX];
+	char path[KX_READY_SIZE + sizeof "/kafka.log"];
 	struct stat info;
 
-	snprintf(path, sizeof path, "%s/kafka.log", broker->dir);
-	return *broker->dir && stat(path, &info) == 0 ? (double)info.st_size : 0;
+	snprintf(path, sizeof path, "%s/kafka.log", broker->ready.dir);
+	return *broker->ready.dir && stat(path, &info) == 0 ? (double)info.st_size : 0;
 }
 
 void lg_check_changed_loggers(const struct lg_cost_spec *spec, const struct lg_launched brokers[2],

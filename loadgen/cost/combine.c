@@ -123,6 +123,7 @@ static void add_pair(const struct combination *all, const struct lg_cost *pair)
 	}
 	cost->throttled |= pair->throttled;
 	cost->doubt = cost->doubt ? cost->doubt : pair->doubt;
+	cost->unconfirmed = cost->unconfirmed ? cost->unconfirmed : pair->unconfirmed;
 	if (*pair->warning)
 		memcpy(cost->warning, pair->warning, sizeof cost->warning);
 	add_new_notes(cost->notes, pair->notes);

@@ -279,6 +279,7 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 	if (ruler->has_cpu && spec->ndoses == 0)
 		take_timer_work(ruler, &cost->timer);
 	add_notes(ruler, cost);
+	lg_note_unconfirmed_hooks(ruler, cost);
 	lg_cost_judge(spec, cost);
 	if (spec->profile)
 		lg_profile_run(ruler, cost);

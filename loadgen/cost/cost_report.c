@@ -248,10 +248,12 @@ static const char *qualify(const struct lg_cost_spec *spec, const struct lg_cost
 	return "";
 }
 
-/* The latency that the change has added for certain, in ns. */
+/* The latency that the change has added for certain, in ns. Among many APIs, some interval excludes zero by chance, so
+ * the difference between A and A is taken off. */
 static double added_latency(const struct lg_api_latency *api)
 {
-	return fmax(api->p50.ns.low, api->p99.ns.low);
+	return fmax(api->p50.ns.low - lg_noise(&api->p50_same) * api->p50.a,
+		    api->p99.ns.low - lg_noise(&api->p99_same) * api->p99.a);
 }
 
 /* A hook that waits on one API barely shows in the CPU time. */
@@ -291,21 +293,23 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 			    const struct lg_cost *cost, char text[HEADLINE_SIZE])
 {
 	const char *verdict = verdicts[cost->verdict], *measure = cost->has_cpu ? "CPU" : "service time";
-	double change = (cost->has_cpu ? cost->v[0].cpu : cost->v[0].wall).share.at * 100;
-	char buffer[160], qualifier[160];
+	const struct lg_effect *effect = cost->has_cpu ? &cost->v[0].cpu : &cost->v[0].wall;
+	char buffer[160], qualifier[160], change[160];
 	const char *why = reason(target, cost, buffer, sizeof buffer);
 
+	snprintf(change, sizeof change, "%+.2f [%+.2f, %+.2f] us, or %+.2f %%", effect->ns.at / 1e3,
+		 effect->ns.low / 1e3, effect->ns.high / 1e3, effect->share.at * 100);
 	if (spec->ndoses > 0)
 		snprintf(text, HEADLINE_SIZE, "%s: measured overhead must be within 10 %% of the added delay%s%s",
 			 verdict, *why ? ": " : "", why);
 	else if (cost->has_objection)
 		snprintf(text, HEADLINE_SIZE, "%s: %s", verdict, why);
 	else if (spec->margin < 0)
-		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%%s%s; %s", verdict, measure,
+		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %s%s%s; %s", verdict, measure,
 			 change, is_noise(cost) ? " (within the noise)" : "",
 			 qualify(spec, cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
 	else
-		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %+.2f %%%s (margin %.2f %%)%s%s",
+		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %s%s (margin %.2f %%)%s%s",
 			 verdict, measure, change, is_noise(cost) ? ", within the noise" : "", spec->margin * 100,
 			 *why ? "; " : "", why);
 	if (!cost->has_objection)

@@ -10,10 +10,9 @@
 #include "loadgen/cost/progress.h"
 #include "loadgen/workload/clock.h"
 
-#define READY "ready bootstrap="
 /* The first start may have to download Kafka. */
 enum { READY_SECONDS = 300 };
-enum { POLL_MS = 20, LINE_SIZE = 4096 };
+enum { POLL_MS = 20 };
 /* The time that a launcher gets to report the death of its broker. */
 #define LAST_WORDS LG_SECOND
 
@@ -28,33 +27,14 @@ static void print_output(const struct lg_launched *broker, int which)
 	kx_output_put_tail(stderr, fileno(broker->output), "  ");
 }
 
-/* Searches the whole lines from *offset on. pread() leaves the position at which the launcher writes. */
-static bool find_ready_line(const struct lg_launched *broker, off_t *offset, char line[LINE_SIZE])
-{
-	ssize_t n;
-
-	while ((n = pread(fileno(broker->output), line, LINE_SIZE, *offset)) > 0) {
-		char *end = memchr(line, '\n', (size_t)n);
-
-		if (!end && n < LINE_SIZE)
-			break;
-		end = end ? end : line + LINE_SIZE - 1;
-		*end = '\0';
-		*offset += end - line + 1;
-		if (strncmp(line, READY, strlen(READY)) == 0)
-			return true;
-	}
-	return false;
-}
-
-static int await_ready_line(struct lg_launched *broker, int which, char line[LINE_SIZE], struct kt_err *err)
+static int await_ready_line(struct lg_launched *broker, int which, struct kt_err *err)
 {
 	int64_t deadline = lg_now() + READY_SECONDS * LG_SECOND;
 
 	for (off_t offset = 0;; lg_pause(POLL_MS * LG_MS)) {
 		bool has_ended = kx_supervisor_has_ended(&broker->supervisor);
 
-		if (find_ready_line(broker, &offset, line))
+		if (kx_ready_find(fileno(broker->output), &offset, &broker->ready))
 			return 0;
 		if (lg_stopped())
 			return kt_fail(err, KT_ETIMEOUT, "stopped");
@@ -69,29 +49,17 @@ static int await_ready_line(struct lg_launched *broker, int which, char line[LIN
 		if (lg_now() > deadline)
 			return kt_fail(err, KT_EPEER,
 				       "cannot start %s: the launcher did not print \"%s...\" within %d s",
-				       names[which], READY, READY_SECONDS);
+				       names[which], KX_READY, READY_SECONDS);
 	}
 }
 
-/* `key` is such as " pid=". The value is "" if the line lacks it. */
-static const char *field(const char *line, const char *key, char value[LG_READY_FIELD])
-{
-	const char *found = strstr(line, key), *text = found ? found + strlen(key) : "";
-
-	snprintf(value, LG_READY_FIELD, "%.*s", (int)strcspn(text, " \r"), text);
-	return value;
-}
-
 /* A pid from inside a container would be some other process's here. */
-static int read_ready_line(struct lg_launched *broker, const char *line, struct kt_err *err)
+static int find_process(struct lg_launched *broker, struct kt_err *err)
 {
-	char value[LG_READY_FIELD];
-	struct lg_process process = {.pid = (pid_t)strtol(field(line, " pid=", value), NULL, 10)};
+	struct lg_process process = {.pid = broker->ready.pid};
 
-	field(line, " bootstrap=", broker->bootstrap);
-	field(line, " dir=", broker->dir);
-	broker->is_fakebroker = *field(line, " control=", value);
-	if (!process.pid && broker->is_fakebroker && lg_cost_process(value, &process, err))
+	broker->is_fakebroker = *broker->ready.control;
+	if (!process.pid && broker->is_fakebroker && lg_cost_process(broker->ready.control, &process, err))
 		return err->code;
 	broker->pid = process.pid;
 	if (!kx_supervisor_owns(&broker->supervisor, broker->pid))
@@ -107,17 +75,17 @@ static int read_ready_line(struct lg_launched *broker, const char *line, struct 
 
 int lg_launch(struct lg_launched *broker, const struct lg_cost_spec *spec, int which, struct kt_err *err)
 {
-	char line[LINE_SIZE];
-
 	if (lg_stopped())
 		return kt_fail(err, KT_ETIMEOUT, "stopped");
 	broker->output = tmpfile();
 	if (!broker->output)
 		return kt_fail(err, KT_ESYS, "cannot create a file for the launcher's output: %s", strerror(errno));
 	lg_default_timers(); /* the broker inherits them */
-	if (kx_supervisor_start(&broker->supervisor, spec->launchers[which], fileno(broker->output), err))
+	if (kx_workspace_create(&broker->workspace, err) ||
+	    kx_supervisor_start(&broker->supervisor, spec->launchers[which], fileno(broker->output), &broker->workspace,
+				err))
 		return err->code;
-	if ((await_ready_line(broker, which, line, err) || read_ready_line(broker, line, err)) && !lg_stopped())
+	if ((await_ready_line(broker, which, err) || find_process(broker, err)) && !lg_stopped())
 		print_output(broker, which);
 	return err->code;
 }
@@ -158,6 +126,7 @@ void lg_launched_explain(struct lg_launched *broker, int which, struct kt_err *e
 void lg_launched_stop(struct lg_launched *broker)
 {
 	kx_supervisor_stop(&broker->supervisor);
+	kx_workspace_remove(&broker->workspace);
 	if (broker->output)
 		fclose(broker->output);
 	broker->output = NULL;

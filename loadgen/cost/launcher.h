@@ -3,9 +3,8 @@
 #define KASSAY_LOADGEN_COST_LAUNCHER_H
 
 #include "loadgen/cost/cost.h"
+#include "lib/process/ready.h"
 #include "lib/process/supervisor.h"
-
-enum { LG_READY_FIELD = 1024 };
 
 /* Starts as all zero. */
 struct lg_launched {
@@ -13,8 +12,9 @@ struct lg_launched {
 	bool is_first; /* of its side; the caller sets it */
 	bool is_fakebroker;
 	FILE *output;
-	char bootstrap[LG_READY_FIELD], dir[LG_READY_FIELD]; /* from the ready line; `dir` may be "" */
-	pid_t pid;					     /* of the broker itself */
+	struct kx_workspace workspace;
+	struct kx_ready ready;
+	pid_t pid; /* of the broker itself */
 };
 
 /* Starts broker LG_A, or LG_B with the changes, and waits until it is ready. A failure also prints the end of the

@@ -90,8 +90,8 @@ int lg_check_validators_ran(const struct lg_ruler *ruler, struct kt_err *err)
 	const char *prefix = ruler->spec->requests.topic, *name;
 	bool is_switched = ruler->target->what == LG_SWITCH_VALIDATOR;
 	const char *control = is_switched ? ruler->target->control : ruler->sides[LG_B].control;
-	const char *classes = is_switched ? ruler->spec->b.classes
-					  : lg_config_value(&ruler->spec->changes, "record.validator.classes");
+	const char *classes =
+		is_switched ? ruler->spec->b.classes : lg_config_value(&ruler->spec->changes, LG_VALIDATOR_CONFIG);
 	json_t *topics, *calls, *entry;
 
 	if (!control || !classes)
@@ -121,6 +121,35 @@ static int64_t count_agent_errors(struct lg_switcher *switcher)
 	return count;
 }
 
+static bool reports_on_hooks(const struct lg_side *side)
+{
+	struct lg_switcher switcher = {.blocks = side->blocks};
+
+	if (side->control)
+		return true;
+	snprintf(switcher.broker, sizeof switcher.broker, "%d", (int)side->blocks->leader.id);
+	json_t *status = lg_agent_status(&switcher, &(struct kt_err){0});
+	bool has_agent = status != NULL;
+
+	json_decref(status);
+	return has_agent;
+}
+
+void lg_note_unconfirmed_hooks(const struct lg_ruler *ruler, struct lg_cost *cost)
+{
+	const struct lg_cost_spec *spec = ruler->spec;
+	const char *why = NULL;
+
+	if (lg_config_value(&spec->changes, LG_OBSERVER_CONFIG))
+		why = "loadgen could not confirm that the observer ran, because this broker does not report its calls";
+	else if (lg_config_value(&spec->changes, LG_VALIDATOR_CONFIG) && spec->requests.shape.invalid.n == 0)
+		why = "loadgen could not confirm that the validator ran: give --invalid-payload-file";
+	if (!why || reports_on_hooks(&ruler->sides[LG_B]))
+		return;
+	cost->unconfirmed = why;
+	json_array_append_new(cost->notes, json_string(why));
+}
+
 int lg_check_changed_observers(const struct lg_ruler *ruler, struct kt_err *err)
 {
 	const struct lg_side *b = &ruler->sides[LG_B];
@@ -128,7 +157,7 @@ int lg_check_changed_observers(const struct lg_ruler *ruler, struct kt_err *err)
 	struct lg_switcher switcher = {.target = &target, .blocks = b->blocks};
 	struct lg_in_force now;
 
-	if (!lg_config_value(&ruler->spec->changes, "observer.class.name"))
+	if (!lg_config_value(&ruler->spec->changes, LG_OBSERVER_CONFIG) || !reports_on_hooks(b))
 		return 0;
 	snprintf(switcher.broker, sizeof switcher.broker, "%d", (int)b->blocks->leader.id);
 	if (lg_read_observer(&switcher, &now, err) == 0 &&

@@ -49,8 +49,8 @@ static double seconds_since(int64_t time)
 static int measure_pair(const struct lg_cost_spec *spec, const struct lg_launched brokers[2], struct lg_start start,
 			struct lg_cost *pair, struct lg_cost *all, struct kt_err *err)
 {
-	const struct lg_cost_target target = {.a = brokers[LG_A].bootstrap,
-					      .b = brokers[LG_B].bootstrap,
+	const struct lg_cost_target target = {.a = brokers[LG_A].ready.bootstrap,
+					      .b = brokers[LG_B].ready.bootstrap,
 					      .pid_a = brokers[LG_A].pid,
 					      .pid_b = brokers[LG_B].pid,
 					      .start = start};

@@ -86,6 +86,7 @@ struct lg_traffic {
 	uint64_t phases[LG_ROLES], random; /* each role goes through the same sequence of APIs */
 	int64_t stored;			   /* bytes produced since the last trim */
 	int64_t requests[LG_ROLES], reconnects;
+	int32_t session_ms, transaction_ms; /* timeouts that the broker accepts */
 	bool has_topics;
 	struct kw_arena arena, scratch;
 };
@@ -120,6 +121,8 @@ struct kw_bytes lg_traffic_assignment(struct lg_traffic *traffic, const struct l
 
 /* Waits a moment and returns true if a request with this error code should be sent again. */
 bool lg_traffic_should_retry(int code, int64_t deadline);
+/* Halves a timeout that the broker has rejected. Returns false if it would be too short to last between windows. */
+bool lg_traffic_shorten(int32_t *timeout_ms);
 
 /* FindCoordinator's key types. */
 enum lg_id_type { LG_GROUP_ID, LG_TRANSACTIONAL_ID };

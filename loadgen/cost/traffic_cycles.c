@@ -196,19 +196,22 @@ int lg_cycle_advance(const struct lg_sent *sent, const void *response)
 
 static int init_producer(struct lg_traffic *traffic, struct lg_client *client, struct kt_err *err)
 {
-	const struct kw_InitProducerIdRequest request = {.transactionalId = kw_str(client->transactional_id),
-							 .transactionTimeoutMs = TRANSACTION_TIMEOUT_MS,
-							 .producerId = -1,
-							 .producerEpoch = -1};
+	struct kw_InitProducerIdRequest request = {.transactionalId = kw_str(client->transactional_id),
+						   .transactionTimeoutMs = traffic->transaction_ms,
+						   .producerId = -1,
+						   .producerEpoch = -1};
 	const struct kw_InitProducerIdResponse *response;
 	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
 
 	do
 		response = lg_call(traffic->blocks->conn, KW_API_InitProducerId, traffic->versions[LG_INIT_PRODUCER_ID],
 				   &request, &traffic->scratch, err);
-	while (response && lg_traffic_should_retry(response->errorCode, deadline));
+	while (response && (lg_traffic_should_retry(response->errorCode, deadline) ||
+			    (response->errorCode == KW_ERR_INVALID_TRANSACTION_TIMEOUT &&
+			     lg_traffic_shorten(&request.transactionTimeoutMs))));
 	if (!response)
 		return err->code;
+	traffic->transaction_ms = request.transactionTimeoutMs;
 	client->producer_id = response->producerId;
 	client->producer_epoch = response->producerEpoch;
 	return response->errorCode ? lg_rejected("InitProducerId", response->errorCode, KW_NULL_STR, err) : 0;
@@ -218,6 +221,7 @@ int lg_traffic_init_transactions(struct lg_traffic *traffic, struct kt_err *err)
 {
 	int serial = 0;
 
+	traffic->transaction_ms = TRANSACTION_TIMEOUT_MS;
 	for (const struct lg_source *source = traffic->sources; source < traffic->sources + traffic->nsources;
 	     source++) {
 		for (int i = 0; source->cycle == lg_transaction_cycle && i < source->nclients; i++) {

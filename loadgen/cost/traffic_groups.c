@@ -16,13 +16,18 @@
 #include "loadgen/workload/clock.h"
 
 enum { SESSION_MS = 1800000 }; /* Kafka's default limit: members send nothing between windows */
+enum { TIMEOUT_MIN_MS = 6000, JOIN_POLL_MS = 2 };
 enum { JOIN_MIN = 4, JOIN_MAX = 9, FIND_MAX = 3, NAMES_TO_TRY = 1000 };
+enum { SLOTS = MAX(LG_GROUPS_MAX, LG_MEMBERS_MAX) };
 
 struct joiner {
 	struct lg_traffic *traffic;
-	struct kc_conn *conns[MAX(LG_GROUPS_MAX, LG_MEMBERS_MAX)];
+	struct kc_conn *conns[SLOTS];
 	struct kw_buf buf;
-	int version; /* of JoinGroup */
+	int version;		   /* of JoinGroup */
+	bool is_waiting[SLOTS];	   /* for a response on that connection */
+	int32_t session_ms[SLOTS]; /* in that request */
+	struct lg_client *leader;  /* in the latest response that named its receiver as the leader */
 };
 
 static int64_t soon(void)
@@ -36,6 +41,12 @@ bool lg_traffic_should_retry(int code, int64_t deadline)
 		return false;
 	lg_pause(20 * LG_MS);
 	return true;
+}
+
+bool lg_traffic_shorten(int32_t *timeout_ms)
+{
+	*timeout_ms /= 2;
+	return *timeout_ms >= TIMEOUT_MIN_MS;
 }
 
 int lg_traffic_find_id(struct lg_traffic *traffic, enum lg_id_type type, int *serial, const char **found,
@@ -88,7 +99,8 @@ struct kw_JoinGroupRequest *lg_traffic_join_request(struct lg_traffic *traffic, 
 		return NULL;
 	for (int32_t t = 0; t < client->ntopics; t++)
 		topics[t] = traffic->topics[lg_client_topic(traffic, client, t)];
-	return lg_join_request(client->group, client->member, topics, client->ntopics, SESSION_MS, LG_ADMIN_MS, arena);
+	return lg_join_request(client->group, client->member, topics, client->ntopics, traffic->session_ms, LG_ADMIN_MS,
+			       arena);
 }
 
 struct kw_SyncGroupRequest *lg_traffic_sync_request(struct lg_traffic *traffic, const struct lg_client *client)
@@ -120,46 +132,63 @@ static int send_join(struct joiner *joiner, int slot, const struct lg_client *cl
 	if (kc_log_in(*conn, soon(), err) ||
 	    kc_encode(*conn, KW_API_JoinGroup, joiner->version, request, &joiner->buf, NULL, err))
 		return err->code;
+	joiner->is_waiting[slot] = true;
+	joiner->session_ms[slot] = traffic->session_ms;
 	return kc_write(*conn, joiner->buf.p, joiner->buf.n, soon(), err);
 }
 
-/* Returns the response's error code, or 0 and sets err. */
+/* Returns the response's error code. Without a response in a moment, the slot keeps waiting. */
 static int read_join(struct joiner *joiner, int slot, struct lg_client *client, struct kt_err *err)
 {
 	const struct kw_JoinGroupResponse *response;
+	struct kt_err why = {0};
 	int32_t correlation;
 	const uint8_t *p;
 	void *decoded;
 	size_t n;
 
-	if (kc_read_frame(joiner->conns[slot], soon(), &p, &n, err) ||
-	    kc_decode(KW_API_JoinGroup, joiner->version, p, n, &joiner->traffic->scratch, &correlation, &decoded, err))
+	if (kc_read_frame(joiner->conns[slot], kc_now_ms() + JOIN_POLL_MS, &p, &n, &why) ||
+	    kc_decode(KW_API_JoinGroup, joiner->version, p, n, &joiner->traffic->scratch, &correlation, &decoded,
+		      &why)) {
+		if (why.code != KT_ETIMEOUT)
+			kt_fail(err, why.code, "JoinGroup: %s", why.text);
 		return 0;
+	}
 	response = decoded;
+	joiner->is_waiting[slot] = false;
 	client->generation = response->generationId;
-	if (response->errorCode == KW_ERR_MEMBER_ID_REQUIRED)
+	if (response->errorCode == KW_ERR_NONE || response->errorCode == KW_ERR_MEMBER_ID_REQUIRED)
 		client->member = kw_str_dup(&joiner->traffic->arena, response->memberId);
+	if (response->errorCode == KW_ERR_NONE && kw_str_eq(response->leader, response->memberId))
+		joiner->leader = client;
 	return response->errorCode;
 }
 
-static int get_member_id(struct joiner *joiner, int slot, struct lg_client *client, struct kt_err *err)
-{
-	int64_t deadline = soon();
-	int code;
-
-	do
-		code = send_join(joiner, slot, client, err) ? 0 : read_join(joiner, slot, client, err);
-	while (lg_traffic_should_retry(code, deadline));
-	if (err->code || code == KW_ERR_MEMBER_ID_REQUIRED)
-		return err->code;
-	return lg_rejected("the JoinGroup response has no member id", code, KW_NULL_STR, err);
-}
-
-static int finish_join(struct joiner *joiner, int slot, struct lg_client *client, struct kt_err *err)
+/* Takes a response if there is one, and joins again where a client would. */
+static void poll_join(struct joiner *joiner, int slot, struct lg_client *client, int64_t deadline, struct kt_err *err)
 {
 	int code = read_join(joiner, slot, client, err);
+	/* Another member may have shortened the timeout since this request was sent. */
+	bool has_shorter_session =
+		code == KW_ERR_INVALID_SESSION_TIMEOUT && (joiner->session_ms[slot] != joiner->traffic->session_ms ||
+							   lg_traffic_shorten(&joiner->traffic->session_ms));
 
-	return code ? lg_rejected("JoinGroup", code, KW_NULL_STR, err) : err->code;
+	if (has_shorter_session || code == KW_ERR_MEMBER_ID_REQUIRED || code == KW_ERR_REBALANCE_IN_PROGRESS ||
+	    lg_traffic_should_retry(code, deadline))
+		send_join(joiner, slot, client, err);
+	else if (code)
+		lg_rejected("JoinGroup", code, KW_NULL_STR, err);
+}
+
+/* Returns whether one of the first n slots has yet to be admitted, and there is time left for that. */
+static bool is_joining(const struct joiner *joiner, int n, int64_t deadline, struct kt_err *err)
+{
+	if (!memchr(joiner->is_waiting, true, (size_t)n))
+		return false;
+	if (lg_stopped() || kc_now_ms() > deadline)
+		kt_fail(err, KT_ETIMEOUT, "JoinGroup: the workload's groups did not form within %d s",
+			LG_ADMIN_MS / 1000);
+	return !err->code;
 }
 
 struct kw_bytes lg_traffic_assignment(struct lg_traffic *traffic, const struct lg_client *client, struct kt_err *err)
@@ -208,15 +237,41 @@ static int sync_members(struct joiner *joiner, const struct lg_group *group, int
 	return err->code;
 }
 
-/* The coordinator waits for every member that has an id, so one rebalance admits them all. */
+/* As in a client, a heartbeat tells an admitted member that the group is rebalancing again. */
+static bool must_rejoin(struct lg_traffic *traffic, const struct lg_client *client, struct kt_err *err)
+{
+	struct kw_HeartbeatRequest request = {.groupId = kw_str(client->group),
+					      .generationId = client->generation,
+					      .memberId = client->member,
+					      .groupInstanceId = KW_NULL_STR};
+	const struct kw_HeartbeatResponse *response =
+		lg_call(traffic->blocks->conn, KW_API_Heartbeat, -1, &request, &traffic->scratch, err);
+
+	return response && (response->errorCode == KW_ERR_REBALANCE_IN_PROGRESS ||
+			    response->errorCode == KW_ERR_ILLEGAL_GENERATION);
+}
+
+/* A coordinator may need several rebalances to admit all members, and may make any of them the leader. */
 static int add_followers(struct joiner *joiner, struct lg_group *group, struct kt_err *err)
 {
+	struct lg_client *members = group->members;
+	int64_t deadline = soon();
+
+	joiner->leader = members;
 	for (int i = 1; i < group->nmembers && !err->code; i++)
-		get_member_id(joiner, i, &group->members[i], err);
-	for (int i = 0; i < group->nmembers && !err->code; i++)
-		send_join(joiner, i, &group->members[i], err);
-	for (int i = 0; i < group->nmembers && !err->code; i++)
-		finish_join(joiner, i, &group->members[i], err);
+		send_join(joiner, i, &members[i], err);
+	while (is_joining(joiner, group->nmembers, deadline, err)) {
+		for (int i = 0; i < group->nmembers && !err->code; i++)
+			if (!joiner->is_waiting[i] && must_rejoin(joiner->traffic, &members[i], err))
+				send_join(joiner, i, &members[i], err);
+		for (int i = 0; i < group->nmembers && !err->code; i++)
+			if (joiner->is_waiting[i])
+				poll_join(joiner, i, &members[i], deadline, err);
+	}
+	struct kw_str leader = joiner->leader->member;
+
+	joiner->leader->member = members->member;
+	members->member = leader;
 	return err->code ? err->code : sync_members(joiner, group, group->nmembers, err);
 }
 
@@ -230,13 +285,16 @@ int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err)
 	if (n > 0 && joiner.version < JOIN_MIN)
 		return kt_fail(err, KT_EVERSION, "the workload needs JoinGroup v%d, which the broker does not support",
 			       JOIN_MIN);
+	traffic->session_ms = SESSION_MS;
 	for (int g = 0; g < n && !err->code; g++)
-		if (name_group(traffic, &groups[g], &serial, err) == 0 &&
-		    get_member_id(&joiner, g, groups[g].members, err) == 0)
+		if (name_group(traffic, &groups[g], &serial, err) == 0)
 			send_join(&joiner, g, groups[g].members, err);
+	for (int64_t deadline = soon(); is_joining(&joiner, n, deadline, err);)
+		for (int g = 0; g < n && !err->code; g++)
+			if (joiner.is_waiting[g])
+				poll_join(&joiner, g, groups[g].members, deadline, err);
 	for (int g = 0; g < n && !err->code; g++)
-		if (finish_join(&joiner, g, groups[g].members, err) == 0)
-			sync_members(&joiner, &groups[g], 1, err);
+		sync_members(&joiner, &groups[g], 1, err);
 	for (int g = 0; g < n && !err->code; g++)
 		if (groups[g].nmembers > 1)
 			add_followers(&joiner, &groups[g], err);

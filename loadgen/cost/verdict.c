@@ -245,7 +245,7 @@ static void judge_doses(struct lg_cost *cost)
 	cost->why = "the measured overhead differs from the known delay that the test plugin SlowObserver added";
 }
 
-/* Without a margin, the figures are the result. A difference beyond the noise shows that the change took effect. */
+/* A difference beyond the noise shows that the change took effect. */
 static void judge_unconfirmed(struct lg_cost *cost)
 {
 	const struct lg_interval *change = &cost->v[0].cpu.share;
@@ -272,6 +272,6 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost)
 		cost->why = "the overhead exceeds the margin";
 	if (cost->verdict == LG_COST_PASS && cost->doubt)
 		conclude(cost, LG_COST_INCONCLUSIVE, cost->doubt);
-	if (cost->verdict == LG_COST_MEASURED && cost->unconfirmed)
+	if ((cost->verdict == LG_COST_MEASURED || cost->verdict == LG_COST_PASS) && cost->unconfirmed)
 		judge_unconfirmed(cost);
 }

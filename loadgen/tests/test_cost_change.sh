@@ -62,6 +62,17 @@ says "no observer 'Absent'"
 expect 4 'a validator that is never called' cost --change record.validator.classes=Slow \
 	--change=record.validator.Slow.{ms=1,topics=orders} "${launcher[@]}"
 says 'checked 0 records'
+# Without DescribeConfigs and the control API in its ready line, a fakebroker is any broker.
+echo '{"rules": [{"match": {"api": "DescribeConfigs"}, "action": {"error": "INVALID_REQUEST"}}]}' >"$dir/mute.json"
+foreign=(-- bash -c 'exec "$@" > >(sed -u "s/control=.*/pid=$$/")' - "$build/fakebroker" "$dir/mute.json")
+expect '0 4' 'the observer of another broker' cost --change observer.class.name=SlowObserver \
+	--change=observer.SlowObserver.{us=1000,busy=true} "${foreign[@]}"
+says 'could not confirm that the observer ran'
+says 'CPU per request changed by .*\] us'
+echo 'not JSON' >"$dir/invalid"
+expect 4 'its validator accepts an invalid value' cost --change record.validator.classes=AllowAll \
+	--invalid-payload-file "$dir/invalid" "${foreign[@]}"
+says 'did not reject invalid payload'
 expect 3 'a value that the broker rejects' cost --change num.partitions=many "${launcher[@]}"
 says '^  .*num.partitions'
 says 'cannot start the changed broker'

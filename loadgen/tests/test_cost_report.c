@@ -33,6 +33,8 @@ static void says(const char *line, bool due)
 
 	lg_cost_print(&spec, &target, &cost, out);
 	fclose(out);
+	for (char *wrap; (wrap = strstr(text, "\n    "));)
+		memmove(wrap, wrap + strlen("\n   "), strlen(wrap + strlen("\n   ")) + 1);
 	if (!strstr(text, line) == due)
 		fail_msg("\"%s\" %s in \"%s\"", line, due ? "is not" : "is", text);
 	free(text);
@@ -51,31 +53,33 @@ static void one_quad_and_several(void **state)
 /* Whoever reads the verdict alone learns that B may have drawn the better process. */
 static void two_brokers_of_which_one_is_cheaper(void **state)
 {
-	static const char line[] = "\npass: service time per request changed by -20.00 % (margin 5.00 %); the cost "
-				   "per request was 20.00 %\n    lower on broker B than on A, which may be "
-				   "random variation between processes: restart both\n"
-				   "    brokers and measure again\n";
+	static const char line[] = "\npass: service time per request changed by -2.00 [-3.10, -1.20] us, or -20.00 % "
+				   "(margin 5.00 %); the cost per request was 20.00 % lower on broker B than on A, "
+				   "which may be random variation between processes: restart both brokers and measure "
+				   "again\n";
 	json_t *json;
 
 	(void)state;
 	cost.v[0].wall.share = (struct lg_interval){.at = -0.2, .low = -0.31, .high = -0.12};
+	cost.v[0].wall.ns = (struct lg_interval){-2000, -3100, -1200};
+	cost.v[0].cpu.ns = (struct lg_interval){-1000, -1550, -600};
 	says(line, true);
 	json = lg_cost_json(&spec, &target, &cost);
 	assert_non_null(strstr(json_string_value(json_object_get(json, "why")), "20.00 % lower on broker B"));
 	json_decref(json);
 	cost.v[0].wall.share.high = 0.01;
-	says("\npass: service time per request changed by -20.00 %, within the noise (margin 5.00 %)\n", true);
+	says("us, or -20.00 %, within the noise (margin 5.00 %)\n", true);
 	cost.has_cpu = true;   /* the verdict's measure */
 	cost.v[0].wall.share.high = -0.12;
 	says("lower on broker B", false);
 	cost.v[0].cpu.share = cost.v[0].wall.share;
-	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %); the cost per request was 20.00 % lower",
+	says("-0.60] us, or -20.00 % (margin 5.00 %); the cost per request was 20.00 % lower",
 	     true);
 	/* within one process it is B's doing */
 	target = (struct lg_cost_target){0};
 	spec.a.classes = "TrafficObserver";
 	spec.b.classes = "NoOpObserver";
-	says("\npass: CPU per request changed by -20.00 % (margin 5.00 %)\n", true);
+	says("\npass: CPU per request changed by -1.00 [-1.55, -0.60] us, or -20.00 % (margin 5.00 %)\n", true);
 }
 
 static void the_headline_without_a_margin(void **state)
@@ -85,14 +89,29 @@ static void the_headline_without_a_margin(void **state)
 	cost.verdict = LG_COST_MEASURED;
 	cost.has_cpu = true;
 	cost.v[0].cpu.share = cost.v[0].wall.share = (struct lg_interval){.at = 0.04, .low = 0.03, .high = 0.05};
-	says("\nmeasured: CPU per request changed by +4.00 %; give", true);
+	cost.v[0].cpu.ns = (struct lg_interval){2000, 1500, 2500};
+	says("\nmeasured: CPU per request changed by +2.00 [+1.50, +2.50] us, or +4.00 %; give", true);
 	cost.v[0].cpu_same.share.high = 0.06;
-	says("by +4.00 % (within the noise);", true);
+	says("or +4.00 % (within the noise);", true);
 	cost.v[0].wall.share = (struct lg_interval){.at = 9, .low = 8, .high = 10};
-	says("by +4.00 % (within the noise), service time by +900 %;", true);
+	says("or +4.00 % (within the noise), service time by +900 %;", true);
 	spec.rate = 1000;
 	cost.v[0].throughput.share.at = -0.9;
-	says("by +4.00 % (within the noise), max requests/s by -90 %;", true);
+	says("or +4.00 % (within the noise), max requests/s by -90 %;", true);
+}
+
+static void the_slowest_api_is_beyond_the_noise(void **state)
+{
+	struct lg_api_latency *fetch = &cost.apis[LG_FETCH], *metadata = &cost.apis[LG_METADATA];
+
+	(void)state;
+	*fetch = (struct lg_api_latency){.share = 0.5, .p99 = {.a = 4e6, .b = 7e6, .ns = {3e6, 2e6, 4e6}}};
+	*metadata = (struct lg_api_latency){.share = 0.5, .p50 = {.a = 1e5, .b = 3e5, .ns = {2e5, 1e5, 3e5}}};
+	says("; Fetch slowed most", true);
+	fetch->p99_same.share.low = -0.6;
+	says("; Metadata slowed most: p50 from 100 us to 300 us", true);
+	metadata->p50_same.share.high = 1.1;
+	says("slowed most", false);
 }
 
 /* An overloaded broker, with intervals from few rounds. */
@@ -132,6 +151,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(one_quad_and_several, make),
 		cmocka_unit_test_setup(the_headline_without_a_margin, make),
+		cmocka_unit_test_setup(the_slowest_api_is_beyond_the_noise, make),
 		cmocka_unit_test_setup(large_figures, make),
 		cmocka_unit_test_setup(two_brokers_of_which_one_is_cheaper, make),
 	};

@@ -52,8 +52,7 @@ holds "$result" '.apis | length == 12 and .JoinGroup.p50.bNs > 1000000'
 echo '{"producers": [{"share": 1}], "topics": 2, "metadataOfAllTopics": 1}' >"$dir/patterns.json"
 expect 0 'consumers with a pattern' cost --workload "$dir/patterns.json" --observer Dose \
 	--option=Dose.{shape=api,every=3,us=5000} --rate 100 --window 0.1 --rounds 8
-# Which of the two slowed most depends on the machine's load, because Produce waits behind Metadata.
-check 'the last line names an API' grep -qE '(Metadata|Produce) *slowed *most' <(tail -n 3 "$dir/log" | tr -d '\n')
+holds "$result" '.apis.Metadata.p50.bNs > 5000000'
 check 'they ask for all topics' control_holds 'requests?api=Metadata' \
 	'any(.request | .body.topics == null and (.header.clientId | test("producer")))'
 
@@ -105,6 +104,11 @@ done <<'EOF'
 {"producer": []}|did you mean
 EOF
 expect 2 'rates out of order' cost --observer Dose --rate 2,1
+
+start --port 0 --set group.max.session.timeout.ms=300000 --set transaction.max.timeout.ms=200000 || exit 1
+rules '{"match": {"api": "JoinGroup", "nth": 50}, "action": {"error": "REBALANCE_IN_PROGRESS"}}'
+expect 0 "a broker's lower limits, and a member that must join again" cost --workload "$dir/churn.json" \
+	--observer NoOpObserver
 
 start --port 0 --plugin "$build/plugins/doses.so" || exit 1
 prlimit --pid "$pid" --nofile=200

@@ -152,7 +152,7 @@ static void a_single_pair_of_jvms_fails_only_for_a_leak(void **state)
 static void an_unconfirmed_change_needs_an_effect(void **state)
 {
 	(void)state;
-	cost.doubt = cost.unconfirmed = "nothing shows";
+	cost.unconfirmed = "nothing shows";
 	expect(LG_COST_INCONCLUSIVE, "nothing shows");
 	spec.margin = -1;
 	expect(LG_COST_INCONCLUSIVE, "nothing shows");

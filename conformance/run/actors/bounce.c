@@ -9,6 +9,7 @@
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/launcher.h"
 #include "conformance/target/resend.h"
 
 /* In ID@kill, every third stop is clean. So a broker is killed after a recovery, and after a clean start. */
@@ -24,14 +25,17 @@ const struct cf_arg cf_args_bounce[] = {
 	{0},
 };
 
-#define EMPTY_RESTART                                                                                 \
-	"the profile's restart command brings back an empty broker; if it should keep its data, add " \
-	"--require durability"
+#define IF_IT_SHOULD_KEEP "; if it should keep its data, add --require durability"
 
-/* A profile may have a restart command only to change static configs, which needs no data to survive. */
-static bool may_start_empty(const struct cf_profile *profile)
+/* A launcher or a restart command may serve only to change static configs, which needs no data to survive. Returns why
+ * an empty broker is no failure, or NULL. */
+static const char *why_empty(const struct cf_profile *profile)
 {
-	return profile->restart && !profile->launcher && !profile->tests_durability;
+	if (profile->tests_durability)
+		return NULL;
+	if (cf_launcher_takes_configs(profile->launcher) && !kx_workspace_has_data(&profile->launcher->workspace))
+		return "the launcher ignores $" KX_DIR_VARIABLE " and brings back an empty broker" IF_IT_SHOULD_KEEP;
+	return profile->restart ? "the profile's restart command brings back an empty broker" IF_IT_SHOULD_KEEP : NULL;
 }
 
 static int check_means(const struct cf_run *run, bool kill, struct kt_err *err)
@@ -44,9 +48,9 @@ static int check_means(const struct cf_run *run, bool kill, struct kt_err *err)
 		return kt_fail(err, KT_EABSENT,
 			       "crashes were not tested; add \"crash\": [PROGRAM, ARG, ...] to the --profile file");
 	if (cf_bounce_loses_all(target->bounces, kill))
-		return kt_fail(err, KT_EABSENT,
-			       may_start_empty(target->profile)
-				       ? EMPTY_RESTART
+		return kt_fail(err, KT_EABSENT, "%s",
+			       why_empty(target->profile)
+				       ? why_empty(target->profile)
 				       : "an earlier case has shown that the broker loses all its topics");
 	if (target->limits->stop && *target->limits->stop)
 		return kt_fail(err, KT_ETIMEOUT, "the run was interrupted");
@@ -88,8 +92,8 @@ static void report_total_loss(struct cf_call *call, bool kill)
 	cf_bounce_note_loses_all(call->run->target->bounces, kill);
 	cf_ledgers_give_up(call->run);
 	kt_err_init(call->err);
-	if (may_start_empty(call->run->target->profile)) {
-		kt_fail(call->err, KT_EABSENT, EMPTY_RESTART);
+	if (why_empty(call->run->target->profile)) {
+		kt_fail(call->err, KT_EABSENT, "%s", why_empty(call->run->target->profile));
 		return;
 	}
 	cf_call_violation(call, CF_KIND_NOTHING_KEPT, "the topic and its records are gone after %s; %s",

@@ -138,8 +138,10 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 		return err->code;
 	fputs("#!/bin/sh\n# ", f);
 	kt_put_clean(f, cas->title);
-	fputs("\n[ $# -gt 0 ] || set -- ", f);
-	kt_shell_put_word(f, bootstrap);
+	if (bootstrap) {
+		fputs("\n[ $# -gt 0 ] || set -- ", f);
+		kt_shell_put_word(f, bootstrap);
+	}
 	/* The broker's command may have relative paths. */
 	while (command < repeat->n && strcmp(repeat->v[command], "--") != 0)
 		command++;
@@ -156,7 +158,7 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 		cf_redact_put_word(f, repeat->v[i]);
 	}
 	snprintf(only, sizeof only, "%.*s", end ? (int)(end - id) : (int)strlen(id), id);
-	fputs(" --bootstrap-server \"$1\" --only ", f);
+	fputs(bootstrap ? " --bootstrap-server \"$1\" --only " : " --only ", f);
 	kt_shell_put_word(f, only);
 	if (i < repeat->n)
 		fputs(" --", f);

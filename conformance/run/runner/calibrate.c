@@ -15,6 +15,7 @@
 #include "conformance/run/session/topics.h"
 #include "conformance/target/defects.h"
 #include "conformance/target/new_topic.h"
+#include "conformance/target/probe_hooks.h"
 #include "lib/client/wait.h"
 
 /* Not a usual value of num.partitions. */
@@ -120,6 +121,7 @@ static void read_defaults(struct cf_target *target, const char *topic, struct kt
 	json_t *response = cf_topic_describe_configs(&link, topic, err);
 
 	if (response) {
+		cf_probe_topic_hooks(target, response);
 		cf_target_add_settings(target, response);
 		choose_pins(target, &link, topic, cf_error_code(cf_at(response, "results[0]")) != KW_ERR_NONE);
 		target->ignores_validate_only = !target->cluster_wide && ignores_validate_only(&link, topic);

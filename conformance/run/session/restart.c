@@ -2,69 +2,38 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/target/launcher.h"
+#include "conformance/target/probe_hooks.h"
 #include "lib/client/http.h"
+#include "lib/process/output.h"
 
-enum { COMMAND_MS = 300000, READY_MS = 60000, POLL_MS = 20, MAX_WORDS = 128, HTTP_OK = 200 };
+enum { COMMAND_MS = 300000, READY_MS = 60000, MAX_WORDS = 128, HTTP_OK = 200 };
 
 /* ---- the profile's command ---- */
 
-/* The command gets its own session, so that Ctrl-C does not end the broker that it starts. Returns an errno. */
-static int spawn(json_t *words, int log, pid_t *pid)
+/* The command leaves the terminal, so that Ctrl-C does not end the broker that it starts. */
+static void run_words(json_t *words, int log, struct kt_err *err)
 {
-	char *argv[MAX_WORDS + 1] = {NULL};
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attributes;
+	const char *argv[MAX_WORDS + 1] = {NULL};
+	struct kx_command command = {
+		.argv = argv, .output = log, .errors = log, .timeout_ms = COMMAND_MS, .leaves_terminal = true};
+	struct kt_err why = {0};
+	int exit_code;
 
 	for (size_t i = 0; i < MAX_WORDS; i++)
-		argv[i] = (char *)json_string_value(json_array_get(words, i));
-	if (json_array_size(words) > MAX_WORDS)
-		return E2BIG;
-	posix_spawnattr_init(&attributes);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-	posix_spawn_file_actions_init(&files);
-	posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-	posix_spawn_file_actions_adddup2(&files, log, STDOUT_FILENO);
-	posix_spawn_file_actions_adddup2(&files, log, STDERR_FILENO);
-	posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-	int code = posix_spawnp(pid, argv[0], &files, &attributes, argv, environ);
-
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attributes);
-	return code;
-}
-
-static int await_command(pid_t pid, FILE *log, struct kt_err *err)
-{
-	int64_t deadline = kc_now_ms() + COMMAND_MS;
-	char line[200] = "no output";
-	int status = -1;
-
-	while (waitpid(pid, &status, WNOHANG) == 0) {
-		if (kc_now_ms() > deadline) {
-			kill(-pid, SIGKILL);
-			waitpid(pid, NULL, 0);
-			return kt_fail(err, KT_ENET, "the restart command was killed after running for %d s",
-				       COMMAND_MS / 1000);
-		}
-		poll(NULL, 0, POLL_MS);
+		argv[i] = json_string_value(json_array_get(words, i));
+	if (json_array_size(words) > MAX_WORDS) {
+		kt_fail(err, KT_ENET, "the restart command has more than %d words", MAX_WORDS);
+	} else if (kx_command_run(&command, &exit_code, &why)) {
+		kt_fail(err, KT_ENET, "the restart command failed: %s", why.text);
+	} else if (exit_code != 0) {
+		kt_fail(err, KT_EPEER, "the restart command failed");
+		kx_output_explain(log, err);
 	}
-	if (status == 0)
-		return 0;
-	fseek(log, 0, SEEK_SET);
-	while (fgets(line, sizeof line, log))
-		line[strcspn(line, "\n")] = '\0';
-	return kt_fail(err, KT_EPEER, "the restart command failed: %s", line);
 }
 
 static int run_command(const struct cf_target *target, json_t *command, json_t *changes, struct kt_err *err)
@@ -72,22 +41,18 @@ static int run_command(const struct cf_target *target, json_t *command, json_t *
 	json_t *words = json_deep_copy(command), *value;
 	FILE *log = tmpfile();
 	const char *name;
-	pid_t pid = 0;
 
 	for (size_t i = 0; i < json_array_size(words); i++)
 		if (strcmp(json_string_value(json_array_get(words, i)), "{broker}") == 0)
 			json_array_set_new(words, i, json_sprintf("%d", target->broker_id));
 	json_object_foreach (changes, name, value)
 		json_array_append_new(words, json_sprintf("%s=%s", name, json_string_value(value)));
-	int code = log ? spawn(words, fileno(log), &pid) : EIO;
-
-	if (code)
-		kt_fail(err, KT_ENET, "cannot run the restart command %s: %s",
-			json_string_value(json_array_get(words, 0)), strerror(code));
-	else
-		await_command(pid, log, err);
-	if (log)
+	if (log) {
+		run_words(words, fileno(log), err);
 		fclose(log);
+	} else {
+		kt_fail(err, KT_ENET, "cannot create a file for the restart command's output: %s", strerror(errno));
+	}
 	json_decref(words);
 	return err->code;
 }
@@ -127,7 +92,7 @@ static int restart_by_control(struct cf_run *run, json_t *changes, struct kt_err
 	return err->code;
 }
 
-/* ---- both ---- */
+/* ---- with other configs ---- */
 
 /* Returns the config's entry in DescribeConfigs, or JSON null; a new reference. */
 static json_t *describe(const struct cf_target *target, const char *name, struct kt_err *err)
@@ -235,7 +200,7 @@ static bool is_still_open(struct cf_link *link)
 	return open;
 }
 
-static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *err)
+static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *shutdown, struct kt_err *err)
 {
 	struct cf_link old = cf_target_broker(run->target);
 	struct kt_err ignored = {0};
@@ -245,6 +210,8 @@ static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *err
 	cf_journal_save(run, NULL);
 	if (run->target->profile->restart)
 		run_command(run->target, run->target->profile->restart, changes, err);
+	else if (cf_restarts_by_launcher(run->target))
+		cf_launcher_reconfigure(run->target->profile->launcher, changes, shutdown, err);
 	else
 		restart_by_control(run, changes, err);
 	if (is_still_open(&old)) {
@@ -258,7 +225,7 @@ static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *err
 	cf_link_close(&old);
 }
 
-int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *err)
+int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *shutdown, struct kt_err *err)
 {
 	json_t *changes = find_changes(run, overrides, err);
 
@@ -266,7 +233,7 @@ int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *err)
 	for (size_t i = 0; i < run->nlinks; i++)
 		cf_link_close(&run->links[i].link);
 	if (!err->code)
-		restart_with(run, changes, err);
+		restart_with(run, changes, shutdown, err);
 	json_decref(changes);
 	return err->code;
 }

@@ -198,7 +198,7 @@ static void restore_static_configs(struct cf_run *run, char *note, size_t size)
 {
 	struct kt_err err = {0};
 
-	if (run->must_restart && cf_restart(run, NULL, &err))
+	if (run->must_restart && cf_restart(run, NULL, &(struct kt_err){0}, &err))
 		note_first(note, size, "cannot restore the broker's static configs: %s", err.text);
 }
 

@@ -8,6 +8,7 @@
 
 #include "conformance/run/session/exchanges.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/probe_hooks.h"
 
 /* The name of the observer that writes to the channel; null in a profile whose target has it in force all the time. */
 #define JOURNAL "observer.journal"
@@ -60,6 +61,16 @@ static bool is_wanted(const struct cf_run *run, json_t *args, json_t *line)
 	       is(args, "clientId", line, "clientId");
 }
 
+/* A short journal leaves out what follows from its other members. */
+static json_t *complete(json_t *line)
+{
+	const char *api = kw_api_name((int)cf_integer(line, "apiKey", -1));
+
+	if (api && strcmp(cf_text(line, "call"), "record") == 0)
+		json_object_update_missing_new(line, json_pack("{s:s, s:b}", "api", api, "hasResponse", true));
+	return line;
+}
+
 /* A line that is still being written ends the list. */
 static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *lines, struct kt_err *err)
 {
@@ -77,7 +88,7 @@ static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *l
 			kt_fail(err, KT_ESYNTAX,
 				"%s: line %d of this case's observer output is not a JSON object: %s",
 				run->target->observations, number, line ? "it is a JSON array" : why.text);
-		else if (is_wanted(run, args, line))
+		else if (is_wanted(run, args, complete(line)))
 			json_array_append(lines, line);
 		json_decref(line);
 	}
@@ -141,7 +152,8 @@ void cf_observations_begin(struct cf_run *run)
 /* The journal's class, or JSON null if it must have been configured at startup. */
 static json_t *journal_class(const struct cf_target *target)
 {
-	if (target->can[CF_CAN_OBSERVER].present && !target->can[CF_CAN_DYNAMIC_OBSERVER].present)
+	if (cf_has_test_plugin(target, CF_OBSERVER_CLASS) ||
+	    (target->can[CF_CAN_OBSERVER].present && !target->can[CF_CAN_DYNAMIC_OBSERVER].present))
 		return json_null();
 	return json_object_get(target->profile->names, JOURNAL);
 }

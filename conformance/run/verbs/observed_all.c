@@ -75,11 +75,15 @@ static bool has_partition(json_t *line, json_t *facts, char why[TEXT_SIZE])
 	json_t *partition, *seen = NULL;
 	size_t i;
 
-	json_array_foreach (json_object_get(line, "partitions"), i, partition)
-		if (agrees(partition, facts, "topic") && agrees(partition, facts, "partition"))
-			seen = partition;
-	if (agrees(seen, facts, "bytes") && agrees(seen, facts, "records"))
-		return true;
+	json_array_foreach (json_object_get(line, "partitions"), i, partition) {
+		/* The partition's number is not among the five facts. */
+		if (!agrees(partition, facts, "topic") ||
+		    (json_object_get(partition, "partition") && !agrees(partition, facts, "partition")))
+			continue;
+		seen = partition;
+		if (agrees(seen, facts, "bytes") && agrees(seen, facts, "records"))
+			return true;
+	}
 	snprintf(why, TEXT_SIZE, "with %lld records in %lld bytes for %s-%lld, instead of %lld in %lld",
 		 cf_integer(seen, "records", 0), cf_integer(seen, "bytes", 0), cf_text(facts, "topic"),
 		 cf_integer(facts, "partition", 0), cf_integer(facts, "records", 0), cf_integer(facts, "bytes", 0));

@@ -5,11 +5,13 @@
 #include <stdio.h>
 
 #include "conformance/base/member.h"
+#include "conformance/base/vars.h"
 #include "conformance/run/session/election.h"
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/new_topic.h"
+#include "conformance/target/probe_hooks.h"
 
 enum { CLIENTS = 4, FIRST_RESPONSES = 2, PAUSE_MS = 1 };
 
@@ -19,6 +21,8 @@ const struct cf_arg cf_args_restart[] = {
 	{"validator", CF_ARG_STR, false,
 	 "the role, such as \"reject-all\", of the only record validator to start with"},
 	{"traffic", CF_ARG_BOOL, false, "true: send Metadata requests until the broker stops"},
+	{"keepsData", CF_ARG_BOOL, false,
+	 "true: the case is unsupported if a launcher loses its topics; otherwise they are created again"},
 	{0},
 };
 
@@ -88,11 +92,13 @@ static json_int_t stop_traffic(struct client clients[CLIENTS])
 
 /* ---- the restart ---- */
 
-/* Only a fakebroker has the default names. Another broker would fail to start, through no fault of its own. */
+/* Only a fakebroker and a launcher with the test plugins have the default names. Another broker would fail to start,
+ * through no fault of its own. */
 static int add_validator(const struct cf_target *target, const char *role, json_t *configs, struct kt_err *err)
 {
-	json_t *names = target->can[CF_CAN_CONTROL].present ? target->profile->names
-							    : json_object_get(target->profile->doc.root, "names");
+	json_t *names = target->can[CF_CAN_CONTROL].present || cf_has_test_plugin(target, CF_VALIDATOR_CLASSES)
+				? target->profile->names
+				: json_object_get(target->profile->doc.root, "names");
 	char name[100];
 
 	snprintf(name, sizeof name, "validator.%s", role);
@@ -105,21 +111,58 @@ static int add_validator(const struct cf_target *target, const char *role, json_
 	return 0;
 }
 
-static int restart(struct cf_run *run, json_t *configs, bool has_traffic, struct cf_outcome *out, struct kt_err *err)
+static bool has_lost_topics(struct cf_run *run)
 {
+	const char *variable = json_object_iter_key(json_object_iter(run->instance->cas->topics));
+	json_t *metadata = variable ? cf_topic_metadata(run, cf_text(run->vars, variable), &(struct kt_err){0}) : NULL;
+	bool is_lost = cf_error_code(cf_at(metadata, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+
+	json_decref(metadata);
+	return is_lost;
+}
+
+/* A launcher's broker may have no storage. That is no fault of a hook, and most cases need only their topics back. */
+static int recover_state(struct cf_run *run, json_t *args, int level, struct kt_err *err)
+{
+	if (!cf_restarts_by_launcher(run->target))
+		return 0;
+	if (level >= 0 && cf_level_at(cf_run_lookup(run)) != level)
+		return kt_fail(err, KT_EABSENT, "the broker does not keep its metadata.version across a restart");
+	if (!has_lost_topics(run))
+		return 0;
+	if (cf_flag(args, "keepsData"))
+		return kt_fail(err, KT_EABSENT, "the broker does not keep its topics across a restart");
+	json_object_clear(run->topic_ids);
+	json_object_clear(run->routes);
+	json_array_clear(run->leaders);
+	return cf_topics_create(run, err);
+}
+
+/* A failure to start counts against the broker only if the original configuration does start. A restart command also
+ * fails after an unclean shutdown, which the case's configs may cause once more. */
+static int restore(struct cf_run *run, struct kt_err *err)
+{
+	if (cf_restart(run, NULL, &(struct kt_err){0}, err) != KT_EPEER || !cf_target_is_alive(run->target))
+		return err->code;
+	kt_err_init(err);
+	return cf_restart(run, NULL, &(struct kt_err){0}, err);
+}
+
+static int restart(struct cf_run *run, json_t *args, json_t *configs, struct cf_outcome *out, struct kt_err *err)
+{
+	int level = run->level >= 0 ? cf_level_at(cf_run_lookup(run)) : -1;
 	struct client clients[CLIENTS] = {0};
-	struct kt_err why = {0};
+	struct kt_err why = {0}, shutdown = {0};
 	json_int_t responses;
 
 	cf_observations_begin(run);
-	cf_ledgers_give_up(run); /* a profile's command may start an empty broker */
-	if (!has_traffic || start_traffic(run->target, clients, err) == 0)
-		cf_restart(run, configs, &why);
+	cf_ledgers_give_up(run); /* a command may start an empty broker */
+	if (!cf_flag(args, "traffic") || start_traffic(run->target, clients, err) == 0)
+		cf_restart(run, configs, &shutdown, &why);
 	responses = stop_traffic(clients);
 	if (err->code || (why.code && why.code != KT_EPEER && why.code != KT_ETIMEOUT))
 		return kt_fail(err, why.code, "%s", why.text);
-	/* A failure to start counts against the broker only if the original configuration does start. */
-	if ((why.code && cf_restart(run, NULL, err)) || cf_topics_await(run, err))
+	if ((why.code && restore(run, err)) || recover_state(run, args, level, err) || cf_topics_await(run, err))
 		return err->code;
 	/* Only the restarted broker is known to have the case's configs. */
 	if (!why.code && json_object_size(configs) > 0 &&
@@ -129,7 +172,8 @@ static int restart(struct cf_run *run, json_t *configs, bool has_traffic, struct
 	kt_clean(why.text);
 	out->answered = true;
 	out->obstacle = why.code == KT_ETIMEOUT ? CF_OBSTACLE_TIMEOUT : CF_NO_OBSTACLE;
-	out->subject = json_pack("{s:s?, s:I}", "failure", why.code ? why.text : NULL, "responses", responses);
+	out->subject = json_pack("{s:s?, s:s?, s:I}", "failure", why.code ? why.text : NULL, "shutdown",
+				 shutdown.code ? shutdown.text : NULL, "responses", responses);
 	return 0;
 }
 
@@ -144,7 +188,7 @@ int cf_verb_restart(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 		kt_fail(err, KT_EABSENT, "%s", missing);
 	else if (!*cf_text(args, "validator") ||
 		 add_validator(run->target, cf_text(args, "validator"), configs, err) == 0)
-		restart(run, configs, cf_flag(args, "traffic"), out, err);
+		restart(run, args, configs, out, err);
 	json_decref(configs);
 	return err->code;
 }
