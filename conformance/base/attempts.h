@@ -49,7 +49,7 @@ struct cf_attempt {
 	size_t step;		   /* the number of that step; 0 for the set-up */
 	bool was_alone;
 	bool has_cleared;  /* the step's request was sent again afterwards, and did not meet the obstacle */
-	bool is_tolerated; /* the case's level or the profile accepts this result, so it needs no confirmation */
+	bool is_tolerated; /* it needs no confirmation: the level or the profile accepts it, or an earlier run had it */
 };
 
 enum { CF_MAX_ATTEMPTS = 12 };

@@ -4,9 +4,12 @@
 
 #include <stdbool.h>
 
-/* Whether clients retry after both errors, rejoin their group after both, or give up after both. */
-bool cf_clients_react_alike(int error, int other);
+/* As `api`: what clients do in most APIs. Releases up to 0.6.0 went by that alone. */
+enum { CF_ANY_API = -1 };
+
+/* Whether clients retry, rejoin their group or give up after the code `got`, as they would after the right one. */
+bool cf_clients_react_alike(int api, int right, int got);
 /* "retry", "rejoin the group" or "give up" */
-const char *cf_client_reaction(int error);
+const char *cf_client_reaction(int api, int error);
 
 #endif

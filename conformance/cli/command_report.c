@@ -6,7 +6,7 @@
 
 #include "conformance/cli/command.h"
 #include "conformance/report/output.h"
-#include "conformance/run/runner/baseline.h"
+#include "conformance/run/runner/baseline_file.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
 
@@ -21,8 +21,9 @@ static int format = -1;
 static const struct kt_opt options[] = {
 	KT_STR('o', "out", "DIR", &out_dir, "directory for report.html"),
 	KT_CHOICE(0, "format", "NAME", &format, format_names,
-		  "instead of writing a page, print one result in this format. baseline has the few members that "
-		  "`conformance run --baseline` needs, and text has all causes"),
+		  "instead of writing a page, print a result in this format. baseline has the few members that "
+		  "`conformance run --baseline` needs, and merges any number of results and baselines of one broker. "
+		  "text has all causes; markdown, junit and tap are as for `conformance run`"),
 	KT_END
 };
 
@@ -34,13 +35,13 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 }
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "result.json... --out DIR | result.json --format NAME",
+	.program = PROGRAM, .args = "result.json... --out DIR | result.json... --format NAME",
 	.min_args = 1, .max_args = -1, .options = options,
 	.clear_output = clear_output,
 	.about = "Writes an HTML page that compares the result.json files of several runs side by side, with one "
 		 "table row for each case. With --format, prints one result in another format instead.",
 	.examples = "  conformance report out/kafka/result.json out/mine/result.json --out out/matrix\n"
-		    "  conformance report out/mine/result.json --format baseline >baseline.json",
+		    "  conformance report out/1/result.json out/2/result.json --format baseline >baseline.json",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an input that is not a result.json, or a report that cannot be "
 				    "written"},
 };
@@ -58,8 +59,6 @@ static bool write_format(json_t *result, const char *file)
 {
 	char path[PATH_MAX];
 
-	if (format == BASELINE)
-		return cf_write_baseline(stdout, result);
 	if (format != TEXT)
 		return cf_format_find(format_names[format])->write(stdout, result);
 	snprintf(path, sizeof path, "%s", file);
@@ -68,6 +67,28 @@ static bool write_format(json_t *result, const char *file)
 	cf_text_summary(stdout, result, dir, true, false);
 	cf_text_verdict(stdout, result, dir, false);
 	return ferror(stdout) == 0;
+}
+
+static int print_baseline(int count, char **files)
+{
+	struct kt_err err = {0};
+	json_t *merged = NULL;
+
+	for (int i = 0; i < count && !err.code; i++) {
+		json_t *baseline = cf_baseline_load(files[i], &(struct kt_err){0}, &err);
+
+		if (merged && baseline)
+			cf_baseline_merge(merged, baseline);
+		else if (baseline)
+			merged = json_incref(baseline);
+		json_decref(baseline);
+	}
+	if (!err.code && (!cf_baseline_write(stdout, merged) || fflush(stdout)))
+		kt_fail(&err, KT_EFILE, "cannot write the baseline to standard output");
+	json_decref(merged);
+	if (err.code)
+		kt_complain(PROGRAM, &err);
+	return err.code ? KT_EXIT_USAGE : KT_EXIT_OK;
 }
 
 static int print_result(int count, const char *file)
@@ -95,6 +116,8 @@ int cf_command_report(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
+	if (format == BASELINE && !out_dir)
+		return print_baseline(argc - 1, argv + 1);
 	if (format >= 0)
 		return print_result(argc - 1, argv[1]);
 	results = json_array();

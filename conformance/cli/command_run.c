@@ -154,7 +154,7 @@ struct session {
 	struct cf_rules rules;
 	struct cf_selection selection;
 	struct cf_items items;
-	json_t *result, *rerun, *baseline;
+	json_t *result, *rerun, *baseline, *rerun_baseline, *moved;
 	json_t *setup_crash;             /* the row for a target that was lost before the first case, or NULL */
 	char setup_note[200];
 	int64_t start;
@@ -186,7 +186,7 @@ static bool worth_a_folder(enum cf_verdict verdict)
 
 static void show_row(const struct session *session, json_t *row)
 {
-	cf_baseline_mark(session->baseline, row);
+	cf_baseline_mark(session->baseline, session->moved, row);
 	if (session->lines && (!session->brief || cf_row_red(row)))
 		cf_text_row(stdout, row, session->color);
 	fflush(stdout);
@@ -344,6 +344,7 @@ static void run_cases(struct session *session)
 		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target), .paced = !given.jobs,
 		.seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
 		.on_row = on_row, .arg = session, .supervised = true, .baseline = session->baseline,
+		.rerun = session->rerun_baseline,
 		.unordered = session->brief || session->setup.target.distance_ms > 0,
 	};
 	json_t *rows;
@@ -501,6 +502,8 @@ static int prepare(struct session *session)
 		selection.rerun = session->rerun = cf_result_load(given.rerun, &err);
 	session->selection = selection;
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
+	session->rerun_baseline = cf_baseline_of(session->rerun);
+	session->moved = json_object();
 	if (given.baseline && err.code == KT_OK)
 		session->baseline = cf_baseline_load(given.baseline, &warning, &err);
 	if (warning.code)
@@ -578,6 +581,8 @@ int cf_command_run(int argc, char **argv)
 	json_decref(session.result);
 	json_decref(session.rerun);
 	json_decref(session.baseline);
+	json_decref(session.rerun_baseline);
+	json_decref(session.moved);
 	json_decref(session.setup_crash);
 	json_decref(given.required);
 	free(session.items.v);

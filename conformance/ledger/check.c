@@ -56,17 +56,64 @@ static bool is_superseded(const struct cf_ledger *ledger, const struct cf_write 
 	return false;
 }
 
-/* `start` is the log's start offset, or 0 if the record cannot lie before it. */
-static bool is_owed(const struct cf_ledger *ledger, const struct cf_write *write, size_t nth, int64_t start)
+static int64_t offset_of(const struct cf_write *write, size_t nth)
 {
-	int64_t offset = MAX(write->offset >= 0 ? write->offset : write->acknowledged_at, 0) + (int64_t)nth;
+	return MAX(write->offset >= 0 ? write->offset : write->acknowledged_at, 0) + (int64_t)nth;
+}
 
-	if (write->state != CF_ACKNOWLEDGED || write->transaction == CF_UNCOMMITTED || write->transaction == CF_ABORTED)
-		return false;
-	if ((write->may_be_truncated && !write->was_seen) || offset < ledger->deleted_before ||
-	    (ledger->may_expire && offset < start))
-		return false;
-	return !ledger->may_compact || (!ledger->is_shared && !is_superseded(ledger, write, nth));
+/* Why the log need not have an acknowledged record. `start` is the log's start offset, or 0 if the record cannot lie
+ * before it. Removing a record never frees its offset, so that explains neither a log that ends before the record, nor
+ * an offset that is acknowledged again. */
+static enum cf_gap excuse_for(const struct cf_ledger *ledger, const struct cf_write *write, size_t nth, int64_t start,
+			      int64_t end)
+{
+	int64_t offset = offset_of(write, nth);
+
+	if (write->transaction == CF_UNCOMMITTED || write->transaction == CF_ABORTED)
+		return CF_GAP_UNCOMMITTED;
+	if (write->may_be_truncated && !write->was_seen)
+		return CF_GAP_TRUNCATED;
+	if (offset >= end || (write->was_overwritten && !write->was_seen && !ledger->is_shared))
+		return CF_GAP_NONE;
+	if (offset < ledger->deleted_before)
+		return CF_GAP_DELETED;
+	if (ledger->may_expire && offset < start)
+		return CF_GAP_EXPIRED;
+	return ledger->may_compact && (ledger->is_shared || is_superseded(ledger, write, nth)) ? CF_GAP_COMPACTED
+											       : CF_GAP_NONE;
+}
+
+static bool is_owed(const struct cf_ledger *ledger, const struct cf_write *write, size_t nth, int64_t start,
+		    int64_t end)
+{
+	return write->state == CF_ACKNOWLEDGED && excuse_for(ledger, write, nth, start, end) == CF_GAP_NONE;
+}
+
+static enum cf_gap gap_of(const struct cf_ledger *ledger, const struct cf_write *write, size_t nth, int64_t start)
+{
+	if (ledger->is_void)
+		return CF_GAP_VOID;
+	if (ledger->malformed)
+		return CF_GAP_MALFORMED;
+	return ledger->is_shared ? CF_GAP_SHARED : excuse_for(ledger, write, nth, start, INT64_MAX);
+}
+
+void cf_ledger_count(const struct cf_ledger *ledger, int64_t start, struct cf_account *account)
+{
+	for (size_t index = 0; index < ledger->nwrites; index++) {
+		const struct cf_write *write = &ledger->writes[index];
+
+		if (write->state != CF_ACKNOWLEDGED)
+			continue;
+		account->acknowledged += write->least_offsets;
+		account->gaps[CF_GAP_MALFORMED] += write->is_malformed ? write->least_offsets : 0;
+		for (size_t i = 0; i < write->count; i++) {
+			if (ledger->records.v[write->first + i].was_compared)
+				account->compared++;
+			else
+				account->gaps[gap_of(ledger, write, i, start)]++;
+		}
+	}
 }
 
 /* Moves the consumer forward to an offset, past those for which the response has nothing. */
@@ -85,7 +132,7 @@ static void skip_to(struct check *check, int64_t offset)
 		if (write->offset >= offset)
 			return;
 		for (int64_t skipped = MAX(from, write->offset); skipped < end && !check->finding->kind; skipped++)
-			if (is_owed(ledger, write, (size_t)(skipped - write->offset), 0))
+			if (is_owed(ledger, write, (size_t)(skipped - write->offset), 0, INT64_MAX))
 				report(check->finding, CF_KIND_LOST,
 				       "the consumer never received the record at offset %" PRId64
 				       " of partition %s, which the broker had acknowledged",
@@ -95,15 +142,17 @@ static void skip_to(struct check *check, int64_t offset)
 
 bool cf_ledger_check_complete(const struct cf_ledger *ledger, int64_t start, int64_t end, struct cf_finding *finding)
 {
+	bool checks_only_end = ledger->malformed || ledger->has_skipped;
 	int64_t least_end = 0;
 
 	for (const struct cf_write *write = ledger->writes;
 	     !ledger->is_void && write < ledger->writes + ledger->nwrites; write++) {
-		int64_t offset = MAX(write->offset >= 0 ? write->offset : write->acknowledged_at, 0);
+		int64_t offset = offset_of(write, 0);
 
 		least_end += write->state == CF_ACKNOWLEDGED && !write->may_be_truncated ? write->least_offsets : 0;
-		for (size_t i = 0; !ledger->malformed && i < write->count; i++, offset++) {
-			if ((write->was_seen && offset >= start && offset < end) || !is_owed(ledger, write, i, start))
+		for (size_t i = 0; !checks_only_end && i < write->count; i++, offset++) {
+			if ((write->was_seen && offset >= start && offset < end) ||
+			    !is_owed(ledger, write, i, start, end))
 				continue;
 			if (offset >= end)
 				report(finding, CF_KIND_LOST,
@@ -119,11 +168,11 @@ bool cf_ledger_check_complete(const struct cf_ledger *ledger, int64_t start, int
 			return offset >= end;
 		}
 	}
-	if (ledger->malformed && end < least_end)
+	if (checks_only_end && end < least_end)
 		report(finding, CF_KIND_LOST,
 		       "the batch was acknowledged, but the log of partition %s still ends at offset %" PRId64,
 		       ledger->label, end);
-	return ledger->malformed && end < least_end;
+	return checks_only_end && end < least_end;
 }
 
 /* ---- present records ---- */
@@ -238,6 +287,23 @@ static void report_rejected(struct check *check, const struct cf_write *write, i
 	       kw_error_name(write->error), offset, check->ledger->label);
 }
 
+/* The index in the ledger of the record that a placed write has at an offset. */
+static size_t record_at(const struct cf_write *write, int64_t offset)
+{
+	return write->first + (size_t)(offset - write->offset);
+}
+
+static void report_changed(struct check *check, size_t index, const struct cf_write *assumed)
+{
+	size_t sent = record_at(assumed, check->offsets[index]);
+
+	check->ledger->records.v[sent].was_compared = true;
+	check->finding->part = difference(check, sent, index);
+	report(check->finding, CF_KIND_CHANGED,
+	       "the record at offset %" PRId64 " of partition %s differs from the produced record: %s",
+	       check->offsets[index], check->ledger->label, check->finding->part);
+}
+
 /* `assumed` is the write that should be at the record's offset, or NULL. */
 static void report_unexplained(struct check *check, size_t index, const struct cf_write *assumed)
 {
@@ -250,9 +316,7 @@ static void report_unexplained(struct check *check, size_t index, const struct c
 	if (source && source->state == CF_REJECTED)
 		report_rejected(check, source, offset);
 	else if (assumed && (!source || source == assumed || assumed->was_seen))
-		report(check->finding, CF_KIND_CHANGED,
-		       "the record at offset %" PRId64 " of partition %s differs from the produced record: %s", offset,
-		       label, difference(check, assumed->first + (size_t)(offset - assumed->offset), index));
+		report_changed(check, index, assumed);
 	else if (source)
 		report(check->finding, CF_KIND_DUPLICATED,
 		       "the batch at offset %" PRId64 " of partition %s is delivered again at offset %" PRId64,
@@ -272,8 +336,8 @@ static void check_record(struct check *check, size_t index)
 
 	if (assumed && assumed->offset > offset)
 		assumed = NULL;
-	if (assumed && !difference(check, assumed->first + (size_t)(offset - assumed->offset), index)) {
-		assumed->was_seen = true;
+	if (assumed && !difference(check, record_at(assumed, offset), index)) {
+		assumed->was_seen = ledger->records.v[record_at(assumed, offset)].was_compared = true;
 		return;
 	}
 	if (ledger->is_shared && !assumed)
@@ -285,7 +349,7 @@ static void check_record(struct check *check, size_t index)
 		return;
 	}
 	cf_ledger_place(ledger, (size_t)(found - ledger->writes), base);
-	found->was_seen = true;
+	found->was_seen = ledger->records.v[found->first + (size_t)(offset - base)].was_compared = true;
 	if (found->acknowledged_at >= 0 && found->acknowledged_at != base)
 		check_order(check, found);
 }
@@ -337,7 +401,7 @@ static void check_entry(struct check *check, const struct kw_entry *entry, bool 
 	for (size_t i = 0; i < check->records.n && !check->finding->kind; i++) {
 		skip_to(check, check->offsets[i]);
 		check->position = MAX(check->position, check->offsets[i] + 1);
-		if (!is_control)
+		if (!is_control && !check->finding->kind)
 			check_record(check, i);
 	}
 }
@@ -363,6 +427,7 @@ void cf_ledger_check(struct cf_ledger *ledger, struct cf_fetched *fetched, struc
 	}
 	if (code == KT_ECORRUPT && !ledger->is_void && !ledger->malformed)
 		report_corrupt(&check, CF_KIND_CORRUPT_BATCH, MAX(fetched->next, 0), "cannot be decoded");
+	ledger->has_skipped |= finding->kind != CF_KIND_NONE;
 	cf_digests_fini(&check.records);
 	free(check.offsets);
 }

@@ -43,18 +43,17 @@ void cf_digests_fini(struct cf_digests *list)
 const char *cf_digests_differ(const struct cf_digests *sent, size_t sent_index, const struct cf_digests *received,
 			      size_t received_index, bool allows_added_headers)
 {
+	enum { KEY = 1, VALUE = 2, HEADERS = 4 };
+	static const char *const parts[] = {NULL,      "key",	       "value",		 "key, value",
+					    "headers", "key, headers", "value, headers", "key, value, headers"};
 	const struct cf_digest *a = &sent->v[sent_index], *b = &received->v[received_index];
 	int32_t wanted = a->nheaders > 0 ? a->nheaders : 0, found = 0;
 
-	if (a->key != b->key)
-		return "key";
-	if (a->value != b->value)
-		return "value";
-	/* Conversion to an old message format drops the headers. */
-	if (b->nheaders < 0)
-		return NULL;
 	for (int32_t i = 0; i < b->nheaders && found < wanted; i++)
 		found += sent->headers[a->first_header + (size_t)found] ==
 			 received->headers[b->first_header + (size_t)i];
-	return found == wanted && (allows_added_headers || b->nheaders == wanted) ? NULL : "headers";
+	/* Conversion to an old message format drops the headers. */
+	bool has_headers = b->nheaders < 0 || (found == wanted && (allows_added_headers || b->nheaders == wanted));
+
+	return parts[(a->key != b->key ? KEY : 0) | (a->value != b->value ? VALUE : 0) | (has_headers ? 0 : HEADERS)];
 }

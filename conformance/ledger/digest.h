@@ -9,6 +9,7 @@ struct cf_digest {
 	uint32_t first_header; /* index in the `headers` of its list */
 	int32_t nheaders;      /* -1 in a message format that has none */
 	bool has_key, has_value;
+	bool was_compared; /* of a sent record, with a fetched one */
 };
 
 /* All zero is an empty list. */
@@ -23,7 +24,7 @@ struct cf_digests {
 bool cf_digests_add(struct cf_digests *list, const struct kw_item *item);
 void cf_digests_fini(struct cf_digests *list);
 
-/* Returns the first part in which a received record differs from a sent one: "key", "value" or "headers"; else NULL. */
+/* Returns the parts in which a received record differs from a sent one, such as "key" or "value, headers"; or NULL. */
 const char *cf_digests_differ(const struct cf_digests *sent, size_t sent_index, const struct cf_digests *received,
 			      size_t received_index, bool allows_added_headers);
 

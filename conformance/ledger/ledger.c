@@ -158,9 +158,10 @@ size_t cf_ledger_send(struct cf_ledger *ledger, struct kw_slice records)
 {
 	struct cf_write write = {.acknowledged_at = -1, .offset = -1, .producer_id = -1};
 
-	ledger->is_void |= !KT_RESERVE(ledger->writes, ledger->writes_capacity, ledger->nwrites + 1);
-	if (ledger->is_void)
-		return 0;
+	if (!KT_RESERVE(ledger->writes, ledger->writes_capacity, ledger->nwrites + 1)) {
+		ledger->is_void = true;
+		return SIZE_MAX;
+	}
 	take_records(ledger, &write, records);
 	write.original = find_original(ledger, &write);
 	if (write.original < ledger->nwrites && have_same_records(ledger, &ledger->writes[write.original], &write))
@@ -193,25 +194,42 @@ static void acknowledge(struct cf_ledger *ledger, size_t index, int64_t offset)
 	if (write->offset == offset || write->acknowledged_at < 0)
 		return;
 	for (size_t at = cf_ledger_search(ledger, offset); at < ledger->nplaced; at++) {
-		const struct cf_write *other = &ledger->writes[ledger->placed[at]];
+		struct cf_write *other = &ledger->writes[ledger->placed[at]];
 
 		if (other->offset >= offset + (int64_t)write->count)
 			break;
-		if (other->state == CF_ACKNOWLEDGED && other != write)
+		if (other->state == CF_ACKNOWLEDGED && other != write) {
+			other->was_overwritten = true;
 			return;
+		}
 	}
 	cf_ledger_place(ledger, index, offset);
 }
 
+/* Whether a write repeats the last batch of its producer, within the same transaction if there is one. */
+static bool is_immediate_retry(const struct cf_ledger *ledger, const struct cf_write *retry)
+{
+	const struct cf_write *original = &ledger->writes[retry->original];
+
+	for (const struct cf_write *between = original + 1; between < retry; between++)
+		if (between->producer_id == retry->producer_id && cf_may_be_stored(between))
+			return false;
+	return retry->state == CF_DEDUPLICATED && original->transaction == retry->transaction;
+}
+
 /* A broker recognizes a retry by its sequence alone, and returns the original's offset. With another offset, it says
- * that it has stored the batch again; a case that tests deduplication judges that. */
+ * that it has stored the batch again. That is allowed only if it may have forgotten the original. Otherwise the retry
+ * explains no record, so that a second copy in the log is a duplicate. */
 static void acknowledge_retry(struct cf_ledger *ledger, size_t index, int64_t offset)
 {
 	struct cf_write *retry = &ledger->writes[index], *original = &ledger->writes[retry->original];
+	bool must_recognize =
+		ledger->keeps_producers && !original->may_be_truncated && is_immediate_retry(ledger, retry);
 
 	if (original->state == CF_IN_DOUBT && retry->state == CF_DEDUPLICATED)
 		acknowledge(ledger, retry->original, offset);
-	else if (original->state == CF_ACKNOWLEDGED && (offset < 0 || offset == original->acknowledged_at))
+	else if (original->state == CF_ACKNOWLEDGED &&
+		 (must_recognize || offset < 0 || offset == original->acknowledged_at))
 		retry->state = CF_DEDUPLICATED;
 	else if (original->state != CF_IN_DOUBT)
 		acknowledge(ledger, index, offset);
@@ -221,7 +239,7 @@ static void acknowledge_retry(struct cf_ledger *ledger, size_t index, int64_t of
 
 void cf_ledger_settle(struct cf_ledger *ledger, size_t index, int error, int64_t base_offset)
 {
-	if (ledger->is_void)
+	if (index >= ledger->nwrites)
 		return;
 	struct cf_write *write = &ledger->writes[index];
 

@@ -28,6 +28,7 @@ struct cf_write {
 	int64_t least_offsets;		 /* that it takes if it is stored */
 	int64_t acknowledged_at, offset; /* the base offset in the response; where it is assumed or was seen; or -1 */
 	bool was_seen;
+	bool was_overwritten;  /* a later write was acknowledged at one of its offsets */
 	bool may_be_truncated; /* at a leader change, because it was acknowledged before it was replicated */
 	int64_t producer_id;
 	int32_t sequence;
@@ -44,6 +45,7 @@ struct cf_ledger {
 	bool may_expire;	   /* retention may move the log's start */
 	bool is_shared;		   /* it may have records that the ledger has not seen sent */
 	bool allows_added_headers; /* as a gateway adds them */
+	bool keeps_producers;	   /* no producer state can have expired, so a retry must be recognized */
 	bool is_void;		   /* nothing is known any more, as after the topic's deletion */
 	int64_t deleted_before;	   /* by DeleteRecords */
 
@@ -53,11 +55,13 @@ struct cf_ledger {
 	size_t *placed;	   /* the indexes of the writes that have an offset, ascending and without overlap */
 	size_t nplaced, placed_capacity;
 	size_t malformed; /* writes that are malformed and may be stored; the records cannot be compared then */
+	bool has_skipped; /* the records after a finding, so one that was not seen may be in the log */
 	struct cf_digests records;
 };
 
 struct cf_finding {
 	enum cf_kind kind; /* CF_KIND_NONE if nothing is wrong */
+	const char *part;  /* of a changed record, as cf_digests_differ() names it; or NULL */
 	char text[600];
 	int64_t offset; /* of a record that no write explains; else 0 */
 };
@@ -70,9 +74,28 @@ struct cf_fetched {
 	int64_t next;  /* out: the offset after the last whole batch; -1 if there is none */
 };
 
+/* Why an acknowledged record has not been compared with a fetched one. */
+enum cf_gap {
+	CF_GAP_NONE, /* nothing explains it */
+	CF_GAP_UNCOMMITTED,
+	CF_GAP_TRUNCATED,
+	CF_GAP_DELETED,
+	CF_GAP_EXPIRED,
+	CF_GAP_COMPACTED,
+	CF_GAP_MALFORMED,
+	CF_GAP_VOID,
+	CF_GAP_SHARED,
+	CF_NGAPS
+};
+
+/* Numbers of records. */
+struct cf_account {
+	int64_t acknowledged, compared, gaps[CF_NGAPS];
+};
+
 void cf_ledger_fini(struct cf_ledger *ledger);
 
-/* Notes a write as in doubt, and returns its index. */
+/* Notes a write as in doubt, and returns its index, or SIZE_MAX without memory. */
 size_t cf_ledger_send(struct cf_ledger *ledger, struct kw_slice records);
 /* Notes the response to a write. */
 void cf_ledger_settle(struct cf_ledger *ledger, size_t index, int error, int64_t base_offset);
@@ -84,6 +107,8 @@ void cf_ledger_check(struct cf_ledger *ledger, struct cf_fetched *fetched, struc
 /* After the log has been checked from `start` to `end`, looks for an acknowledged record that it lacks. Returns whether
  * that record may yet appear, because the log ends before it. */
 bool cf_ledger_check_complete(const struct cf_ledger *ledger, int64_t start, int64_t end, struct cf_finding *finding);
+/* Adds the ledger's records to *account. `start` is the log's start offset, or 0 if that is unknown. */
+void cf_ledger_count(const struct cf_ledger *ledger, int64_t start, struct cf_account *account);
 /* Whether a write that got an error has been seen in the log all the same, as a leader change allows. */
 bool cf_ledger_has_surplus(const struct cf_ledger *ledger);
 

@@ -72,12 +72,15 @@ static void describe_symptom(struct cf_failure *failure)
 
 static struct cf_failure describe(json_t *row, json_t *apis)
 {
-	struct cf_failure failure = {.row = row, .impact = cf_row_impact(row, apis)};
+	struct cf_failure failure = {
+		.row = row, .impact = cf_row_impact(row, apis), .is_by_ledger = cf_row_is_by_ledger(row)};
 	const char *always = cf_kinds[cf_row_kind(row)].workflow;
 
 	if (cf_row_kind(row) == CF_KIND_STATE_LOST &&
 	    strcmp(cf_text(cf_row_decisive_step(row), "verb"), "everyConfig") == 0)
 		always = "config-admin"; /* no restart has lost it */
+	if (failure.is_by_ledger && !cf_kind_is_wrong_data(cf_row_kind(row)))
+		always = "consume"; /* the log cannot be read back */
 	if (!always && cf_row_is_client(row))
 		always = json_string_value(cf_at(cf_row_decisive_step(row), "got.workflow"));
 	failure.rating = cf_rating_find(cf_text(failure.impact, "grade"));
@@ -247,7 +250,7 @@ struct cf_failures cf_failures_blame(json_t *result)
 				 failure->blamed ? failure->blamed->name : cf_text(failure->row, "family"));
 	}
 	for (i = 0; i < all.n; i++)
-		if (cf_flag(all.v[i].row, "ledger"))
+		if (all.v[i].is_by_ledger && cf_kinds[cf_row_kind(all.v[i].row)].spans_apis)
 			explain_ledger(&all, &all.v[i]);
 	for (i = 0; i < all.n; i++)
 		if (all.v[i].own && is_client_case(&all.v[i]) && cf_row_kind(all.v[i].row) != CF_KIND_CANNOT_CONNECT)
@@ -281,7 +284,7 @@ bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)
 		(int)a->rating - (int)b->rating,
 		cf_flag(a->impact, "unusedVersion") - cf_flag(b->impact, "unusedVersion"),
 		is_client_case(a) - is_client_case(b),
-		cf_flag(a->row, "ledger") - cf_flag(b->row, "ledger"),
+		a->is_by_ledger - b->is_by_ledger,
 		cf_flag(a->row, CF_FURTHER) - cf_flag(b->row, CF_FURTHER),
 		(a->blamed != a->own) - (b->blamed != b->own),
 		(int)cf_kinds[cf_row_kind(b->row)].effect - (int)cf_kinds[cf_row_kind(a->row)].effect,

@@ -17,6 +17,7 @@ struct cf_failure {
 	json_t *row;
 	json_t *impact; /* see impact.h */
 	enum cf_rating rating;
+	bool is_by_ledger;
 	const struct cf_workflow *own;	  /* that of its case; NULL if the failure breaks none */
 	const struct cf_workflow *blamed; /* NULL for none */
 	char key[CF_CAUSE_KEY_SIZE];	  /* equal for the failures of one cause */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/run/result/row_view.h"
 
 enum { NEWEST = INT16_MAX, TEXT_SIZE = 400, NCLIENTS = 4 };
 
@@ -64,7 +65,7 @@ static json_t *find_unused_version(json_t *row, json_t *apis)
 	json_t *step = cf_row_decisive_step(row);
 
 	/* The ledger's finding depends only on the versions of Produce and of its own Fetch. */
-	if (cf_flag(row, "ledger") && strcmp(cf_text(row, "api"), "Produce") != 0)
+	if (cf_row_is_by_ledger(row) && strcmp(cf_text(row, "api"), "Produce") != 0)
 		usage.is_newest = true;
 	if (!usage.is_newest && !usage.choosers)
 		return row;

@@ -132,14 +132,18 @@ json_t *cf_changed_rows(json_t *result, const struct cf_change *change)
 json_t *cf_baseline_line(json_t *result)
 {
 	json_t *baseline = json_object_get(result, "baseline");
+	size_t unsteady = json_array_size(json_object_get(baseline, "unsteady"));
+	char suffix[CF_COUNTS_SIZE] = "";
 
 	if (!baseline)
 		return NULL;
-	return json_sprintf("Compared with %s: %zu newly failing, %zu no longer tested, %zu fixed, %zu known to fail",
+	if (unsteady > 0)
+		snprintf(suffix, sizeof suffix, " (%zu with an unsteady symptom)", unsteady);
+	return json_sprintf("Compared with %s: %zu newly failing, %zu no longer tested, %zu fixed, %zu known to fail%s",
 			    cf_text(baseline, "file"), json_array_size(json_object_get(baseline, "new")),
 			    json_array_size(json_object_get(baseline, "untested")),
 			    json_array_size(json_object_get(baseline, "fixed")),
-			    json_array_size(json_object_get(baseline, "known")));
+			    json_array_size(json_object_get(baseline, "known")), suffix);
 }
 
 static void increment(json_t *object, const char *name)
@@ -312,6 +316,33 @@ static void add_known_bugs(json_t *remarks, json_t *result)
 	json_decref(named);
 }
 
+/* Counts the records that the ledgers have not compared, and names the case with the most. */
+static void add_uncompared(json_t *remarks, json_t *result)
+{
+	double acknowledged = 0, uncompared = 0, most = 0;
+	json_t *example = NULL, *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		json_t *ledger = json_object_get(row, "ledger");
+		double own = (double)cf_integer(ledger, "acknowledged", 0),
+		       gap = own - (double)cf_integer(ledger, "compared", 0);
+
+		acknowledged += own;
+		uncompared += gap;
+		if (gap > most) {
+			most = gap;
+			example = row;
+		}
+	}
+	if (example)
+		json_array_append_new(
+			remarks,
+			json_sprintf("acknowledged records that were not compared: %.0f of %.0f; in case %s, %s",
+				     uncompared, acknowledged, cf_text(example, "id"),
+				     cf_text(json_object_get(example, "ledger"), "why")));
+}
+
 json_t *cf_remarks(json_t *result)
 {
 	json_t *remarks = json_array(), *target = json_object_get(result, "target");
@@ -323,6 +354,8 @@ json_t *cf_remarks(json_t *result)
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
 	add_known_bugs(remarks, result);
+	add_uncompared(remarks, result);
+	add_remark(remarks, result, "notAged", "notAged", "kassay had to restart case");
 	add_remark(remarks, result, "notReadBack", "notReadBack", "could not read back the records of case");
 	add_remark(remarks, result, "outdatedKind", "outdatedKind",
 		   "warning: the profile has an outdated kind for case");

@@ -8,6 +8,7 @@
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
+#include "lib/text/shell.h"
 #include "lib/text/table.h"
 
 /* How many lines of each list the summary shows. */
@@ -26,6 +27,11 @@ static void put(FILE *out, const char *before, const char *text, const char *aft
 	fputs(before, out);
 	kt_put_clean(out, text);
 	fputs(after, out);
+}
+
+static void put_word(FILE *out, const char *word)
+{
+	kt_shell_put_word(out, kt_shell_is_printable(word) ? word : "PATH");
 }
 
 void cf_text_row(FILE *out, json_t *row, bool color)
@@ -285,6 +291,22 @@ static void print_priorities(FILE *out, json_t *result, const char *dir)
 	json_decref(causes);
 }
 
+static void print_merge_advice(FILE *out, json_t *result, const char *dir)
+{
+	json_t *baseline = json_object_get(result, "baseline");
+	size_t count = json_array_size(json_object_get(baseline, "knownElsewhere"));
+
+	if (count == 0)
+		return;
+	fprintf(out, "\n%zu new %s a symptom that the baseline has in another case. If the broker has not changed,\n"
+		"its bug moves between cases. Then %smerge the two runs into a new baseline:\n  conformance report ",
+		count, count == 1 ? "failure has" : "failures have", *dir ? "" : "run again with --out DIR, and ");
+	put_word(out, cf_text(baseline, "file"));
+	fputc(' ', out);
+	put_word(out, *dir ? dir : "DIR");
+	fputs("/result.json --format baseline >merged-baseline.json\n", out);
+}
+
 void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 {
 	json_t *headline = cf_headline(result), *validation = cf_validation_rows(result);
@@ -299,6 +321,7 @@ void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 	print_line_take(out, "", cf_coverage_warning(result));
 	print_line_take(out, "", cf_unchecked_line(result));
 	print_priorities(out, result, dir);
+	print_merge_advice(out, result, dir);
 	json_decref(validation);
 	json_decref(headline);
 }

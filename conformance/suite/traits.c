@@ -42,7 +42,7 @@ static void add_configs(json_t *names, json_t *json)
 	}
 }
 
-static bool removes_records(const struct cf_step *step)
+bool cf_step_removes_records(const struct cf_step *step)
 {
 	static const char *const verbs[] = {"trim", "compact", "deleteTopic", "control", "restart", NULL};
 	int api = kw_api_key(cf_text(step->args, "api"));
@@ -78,7 +78,7 @@ struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
 			continue;
 		add_configs(traits.configs, step->args);
 		traits.sets_timestamps |= cf_mentions(step->args, "baseTimestamp");
-		traits.removes_records |= removes_records(step);
+		traits.removes_records |= cf_step_removes_records(step);
 		traits.observes_broker |= strncmp(step->verb->name, "observed", strlen("observed")) == 0;
 		traits.places_replicas |= cf_mentions(step->args, "assignments") &&
 					  cf_mentions(step->args, "$otherBroker") && step->nalternatives > 0 &&

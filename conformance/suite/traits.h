@@ -23,6 +23,7 @@ static inline bool cf_traits_set_config(const struct cf_traits *traits, const ch
 }
 
 bool cf_steps_have_verb(const struct cf_steps *steps, const char *verb);
+bool cf_step_removes_records(const struct cf_step *step);
 /* Whether an alternative of the step names this field, config or error. */
 bool cf_step_expects(const struct cf_step *step, const char *word);
 

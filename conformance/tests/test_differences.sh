@@ -53,7 +53,8 @@ rules "$(edit_fetch "$early")"
 expect 1 'a wrong timestamp' run "${create_time[@]}"
 row 'all(.differences[]; .kind == "wrong-value")'
 cp "$result" "$dir/baseline.json"
-jq 'del(.cases[].differences) | .cases[1] |= (.steps = .steps[:.firstFailedStep] | del(.firstFailedStep))' \
+jq 'del(.identities, .cases[].differences)
+	| .cases[1] |= (.steps = .steps[:.firstFailedStep] | del(.firstFailedStep))' \
 	"$result" >"$dir/old.json"
 profile '{expectedFailures: [{case: "records.accept.create-time", kind: "wrong-value", why: "known"}]}'
 excuses=(--baseline="$dir/baseline.json" --baseline="$dir/old.json" --profile="$dir/profile.json")
@@ -98,11 +99,6 @@ row '.attempts and (.differences | map(.kind) == ["wrong-value", "no-response"])
 rules "$other_type" '{"match": {"api": "Heartbeat", "times": 1}, "action": {"close": true}}'
 expect 0 'unless it does not recur' run --only groups.classic.membership@v9 --baseline "$dir/baseline.json"
 row '.attempts and (.differences | map(.kind) == ["wrong-value"])'
-
-rules '{"match": {"api": "Fetch"}, "action": {"error": "UNKNOWN_TOPIC_OR_PARTITION"}}'
-profile '{timeoutMs: 500}'
-expect 0 'a read-back that fails' run --only fetch.seek.versions@v8 --profile "$dir/profile.json"
-says '^could not read back the records of case fetch.seek.versions@v8'
 
 # ---- error codes ----
 

@@ -46,12 +46,8 @@ says '^unsupported +aged.expiry.producers  setting: .*producer.id.expiration.che
 rules '{"match": {"api": "DeleteRecords", "times": 1}, "action": {"close": true}}'
 expect 0 'a repeat before the other cases can pass' run --skip 'sanity.*' --only aged.records.deleted
 holds "$result" '.cases[] | select(.id == "aged.records.deleted") | .verdict == "pass" and (.attempts | length) == 1'
-# The case's first Fetch comes after its `age` step.
-rules '{"match": {"api": "Fetch", "times": 1}, "action": {"close": true}}'
-expect 4 'a repeat has fresh data' run --skip 'sanity.*' --only aged.records.deleted
-says '^inconclusive +aged.records.deleted  the case had to start again, so its data has not lived through the run'
 rules '{"match": {"api": "Fetch"}, "action": {"close": true}}'
-expect 1 'but its failure counts' run --skip 'sanity.*' --only aged.records.deleted
+expect 1 'a failure that recurs counts' run --skip 'sanity.*' --only aged.records.deleted
 stop "$pid"
 start --port 0 || exit 1
 

@@ -121,6 +121,20 @@ static void a_fact_excuses_only_what_it_explains(void **state)
 	assert_int_equal(judge((struct cf_ledger){.is_shared = true}, "aB cz a"), CF_KIND_CHANGED);
 }
 
+static void compaction_frees_no_offset(void **state)
+{
+	struct cf_ledger ledger = {.may_compact = true};
+
+	(void)state;
+	produce(&ledger, "A", 0, 0);
+	produce(&ledger, "a", 0, 0);
+	assert_int_equal(read_log(&ledger, "a"), CF_KIND_LOST);
+	ledger = (struct cf_ledger){.may_compact = true};
+	produce(&ledger, "A", 0, 0);
+	produce(&ledger, "a", KW_ERR_REQUEST_TIMED_OUT, -1);
+	assert_int_equal(read_log(&ledger, ""), CF_KIND_LOST);
+}
+
 static enum cf_kind judge_resend(int64_t producer_id, int64_t offset, const char *log)
 {
 	struct kw_batch_spec spec = kw_batch_spec_default;
@@ -233,6 +247,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_each_kind_of_damage),
 		cmocka_unit_test(a_fact_excuses_only_what_it_explains),
+		cmocka_unit_test(compaction_frees_no_offset),
 		cmocka_unit_test(only_a_resend_without_idempotence_may_be_stored_twice),
 		cmocka_unit_test(a_resend_with_a_wrong_offset_is_not_lost),
 		cmocka_unit_test(any_number_of_retries_stands_for_one_batch),

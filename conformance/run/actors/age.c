@@ -40,6 +40,7 @@ int cf_verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 	/* Idle connections would count against the broker's limits, and it may close them. */
 	cf_run_disconnect_all(run);
 	run->has_fresh_data |= !current_gate || current_gate->is_open;
+	run->has_aged_data = !run->has_fresh_data;
 	if (current_gate)
 		current_gate->is_reached = true;
 	while (!must_end(run) && (kc_now_ms() < until || (current_gate && !current_gate->is_open)))

@@ -203,6 +203,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 		return NULL;
 	cf_prefetch_watch(&call->prefetch, json_object_get(out->evidence, "response"));
 	call->is_misled = false;
+	call->has_timed_out = !out->answered && link->conn && kc_fate(link->conn) == KC_OPEN;
 	if (link == call->run->wrong_link)
 		follow_redirect(call, cf_first_error(out->body));
 	if (*cf_text(out->evidence, "unreadable"))
@@ -212,8 +213,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	else if (!out->answered)
 		cf_call_violation(call, CF_KIND_NO_RESPONSE, "expected a response to %s v%d, but the broker %s",
 				  kw_api_name(request->port.api), request->port.version,
-				  link->conn && kc_fate(link->conn) == KC_OPEN ? "did not respond in time"
-									       : "closed the connection");
+				  call->has_timed_out ? "did not respond in time" : "closed the connection");
 	if (cf_call_ok(call))
 		return out->body;
 	cf_link_close(link);

@@ -1,14 +1,16 @@
 /* storm: several connections repeat their requests as fast as the broker responds. Concurrent requests may get any
- * error code, so the step demands only readable responses, and that each connection's first request succeeds in some
- * round. The ledger checks the records. */
+ * error code, so the step demands only readable responses, that each connection's first request succeeds in some
+ * round, and that the steady topic gets no permanent error. The ledger checks the records. */
 #include "conformance/run/actors/storm.h"
 
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/run/actors/call.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/resend.h"
 
 /* Each connection completes MIN_ROUNDS however slow the broker is. A fakebroker runs in tests and demos, which must be
  * quick. */
@@ -17,6 +19,8 @@ enum { MAX_LANES = 8, MIN_ROUNDS = 30, FAKEBROKER_STORM_MS = 500 };
 const struct cf_arg cf_args_storm[] = {
 	{"connections", CF_ARG_ARRAY, true,
 	 "up to 8 arrays of requests, each with the arguments of a `send` step; $$round counts an array's rounds"},
+	{"steady", CF_ARG_STR, false,
+	 "a topic that exists throughout; requests to its leader must get no permanent error"},
 	{0},
 };
 
@@ -59,12 +63,22 @@ static bool is_due(const struct lane *lane)
 	return cf_request_is_ready(&lane->request) || kc_now_ms() - link->sent_at > link->timeout;
 }
 
+/* A Fetch may be ahead of the producers. */
+static bool is_permanent(int error)
+{
+	return error && !cf_is_retriable(error) && error != KW_ERR_OFFSET_OUT_OF_RANGE;
+}
+
 static void receive(struct cf_call *call, struct lane *lane, int64_t until)
 {
 	json_t *response = cf_call_receive(call, &lane->request);
+	size_t index = (lane->sent - 1) % json_array_size(lane->requests);
+	const char *topic = cf_text(json_array_get(lane->requests, index), "topic");
 
 	lane->is_waiting = false;
-	if (!response || (lane->sent - 1) % json_array_size(lane->requests) != 0)
+	if (*topic && strcmp(topic, cf_text(call->args, "steady")) == 0)
+		cf_call_reject(call, cf_find_error(response, is_permanent));
+	if (!response || index != 0)
 		return;
 	lane->has_succeeded |= !cf_first_error(response);
 	if (!lane->has_succeeded && !has_more(lane, until))

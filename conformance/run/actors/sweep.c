@@ -8,8 +8,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/run/actors/call.h"
 #include "conformance/run/actors/item_results.h"
+#include "conformance/run/actors/sweep_problems.h"
 #include "conformance/run/actors/variations.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/suite/access.h"
@@ -19,11 +21,14 @@
 
 /* A response can also differ because the broker's state is changing, so a difference must show in each attempt. */
 enum { ATTEMPTS = 3, PROBLEM_SIZE = 4 * CF_ITEM_TEXT_SIZE };
+/* Timeouts are slow, so a variation that has had one is not sent in older versions, and a few of them end the step. */
+enum { MAX_TIMEOUTS = 3 };
 
 const struct cf_arg cf_args_sweep[] = {
 	{"api", CF_ARG_STR, true, "name of the Kafka API"},
 	CF_VERSION_ARG,
-	{"body", CF_ARG_OBJECT, true, "a request that always has the same result; only its fields are changed"},
+	{"body", CF_ARG_OBJECT, true,
+	 "a request that always has the same result; only its fields are changed. $$request counts the requests"},
 	{"error", CF_ARG_STR, false, "the name of the error with which that request is rejected (default: NONE)"},
 	{"before", CF_ARG_OBJECT, false, "the arguments of a `send` step that restores the state before each request"},
 	{"to", CF_ARG_STR, false, "destination, as for `send`"},
@@ -41,13 +46,15 @@ const struct cf_arg cf_args_sweep[] = {
 struct sweep {
 	struct cf_call call;
 	int api, version;
-	int error;     /* of the valid request */
-	json_t *valid; /* the request in this version */
+	int error;	   /* of the valid request */
+	json_t *valid;	   /* the request in this version */
+	json_t *variation; /* that is being checked */
 	int newer_version;
 	json_t *newer_valid, *newer_results; /* the request and its results in that version; NULL in the newest */
 	json_t *outcomes; /* name of a variation -> {"version", "error"} of the first version that had it */
-	json_t *problems; /* one for each variation, however many versions have it */
-	json_t *evidence; /* of the first problem */
+	struct cf_problems problems;
+	json_t *silent; /* the names of the variations that have timed out */
+	int timeouts;
 	json_int_t requests;
 };
 
@@ -85,6 +92,16 @@ static void restore_state(struct sweep *sweep)
 	}
 }
 
+/* Returns a new body. The number makes each record unique, so that the ledger cannot take one for another. */
+static json_t *numbered(const struct sweep *sweep, json_t *body)
+{
+	json_t *vars = json_pack("{s:I}", "request", sweep->requests),
+	       *expanded = cf_expand(body, vars, &(struct kt_err){0});
+
+	json_decref(vars);
+	return expanded ? expanded : json_incref(body);
+}
+
 /* Returns false if the step has ended. */
 static bool send_as(struct sweep *sweep, const char *actor, json_t *body, struct cf_request *request)
 {
@@ -100,7 +117,7 @@ static bool send_as(struct sweep *sweep, const char *actor, json_t *body, struct
 	sweep->requests++;
 	return request->link &&
 	       cf_call_send(call, request, (struct cf_versions){sweep->version, sweep->version, sweep->version},
-			    json_incref(body));
+			    numbered(sweep, body));
 }
 
 static bool is_unknown_topic(int error)
@@ -206,20 +223,17 @@ static void try_variation(struct sweep *sweep, json_t *variation, char *problem,
 /* Takes the text. */
 static void note_problem(struct sweep *sweep, const char *name, json_t *text)
 {
-	json_object_set_new(sweep->problems, name, text);
-	if (!sweep->evidence)
-		sweep->evidence = json_copy(sweep->call.out->evidence);
+	cf_problems_tolerate(&sweep->problems, &sweep->call, name, sweep->version, text);
 }
 
-static void check_variation(struct sweep *sweep, json_t *variation)
+static void check_variation(struct sweep *sweep)
 {
+	json_t *variation = sweep->variation;
 	const char *name = cf_text(variation, "name");
 	struct cf_call *call = &sweep->call;
 	char problem[PROBLEM_SIZE];
 	int attempts = 0;
 
-	if (!cf_call_ok(call) || is_listed(sweep, "except", name) || json_object_get(sweep->problems, name))
-		return;
 	do
 		try_variation(sweep, variation, problem, sizeof problem);
 	while (*problem && ++attempts < ATTEMPTS && cf_retry_until(cf_call_deadline(call)));
@@ -243,8 +257,7 @@ static void check_topics(struct sweep *sweep, json_t *response)
 	size_t i;
 
 	json_array_foreach (returned, i, topic)
-		if (json_array_size(requested) > 0 && json_string_length(topic) > 0 && !cf_contains(requested, topic) &&
-		    !json_object_get(sweep->problems, "valid"))
+		if (json_array_size(requested) > 0 && json_string_length(topic) > 0 && !cf_contains(requested, topic))
 			note_problem(sweep, "valid",
 				     json_sprintf("%s v%d returned the topic %s, which was not requested",
 						  kw_api_name(sweep->api), sweep->version, json_string_value(topic)));
@@ -320,7 +333,7 @@ static void check_denial(struct sweep *sweep)
 	if (call->out->body && !error && !cf_api_is_read_only(sweep->api))
 		cf_call_violation(call, CF_KIND_UNAUTHORIZED, "%s v%d succeeded for a principal without ACLs", api,
 				  sweep->version);
-	else if (!json_object_get(sweep->problems, CF_UNPRIVILEGED))
+	else
 		note_problem(sweep, CF_UNPRIVILEGED,
 			     json_sprintf("%s v%d returned %s to a principal without ACLs, instead of a denial", api,
 					  sweep->version, call->out->body ? kw_error_name(error) : "no response"));
@@ -341,27 +354,55 @@ static void check_valid(struct sweep *sweep)
 		kt_fail(call->err, KT_EABSENT, "the broker has no authorizer");
 	else if (!sweep->error || cf_is_denial(error))
 		cf_call_reject(call, error);
-	else if (response && error != sweep->error && !json_object_get(sweep->problems, "error"))
+	else if (response && error != sweep->error)
 		note_problem(sweep, "error",
 			     json_sprintf("%s v%d returned %s instead of %s", kw_api_name(sweep->api), sweep->version,
 					  kw_error_name(error), kw_error_name(sweep->error)));
 	if (cf_call_ok(call))
 		check_topics(sweep, response);
-	if (cf_call_ok(call) && !is_listed(sweep, "byVersion", "valid") && !json_object_get(sweep->problems, "values"))
+	if (cf_call_ok(call) && !is_listed(sweep, "byVersion", "valid"))
 		check_values(sweep, response);
+}
+
+/* Runs one check, and returns whether its requests were served. The first failure is confirmed by a repeat of the case.
+ * That would not confirm the later ones, so those must recur at once. */
+static bool run_check(struct sweep *sweep, const char *name, void (*check)(struct sweep *))
+{
+	struct cf_call *call = &sweep->call;
+
+	for (int tries = sweep->problems.has_failed ? 2 : 1; cf_call_ok(call) && tries-- > 0;) {
+		check(sweep);
+		if (!cf_problems_can_resume(call))
+			return cf_call_ok(call);
+		bool is_silent = call->kind == CF_KIND_NO_RESPONSE && call->has_timed_out;
+
+		if (tries == 0)
+			cf_problems_fail(&sweep->problems, call, name, sweep->version);
+		if (tries == 0 && is_silent)
+			json_array_append_new(sweep->silent, json_string(name));
+		sweep->timeouts += is_silent;
+		if (sweep->timeouts < MAX_TIMEOUTS)
+			cf_problems_resume(call);
+	}
+	return false;
 }
 
 static void sweep_version(struct sweep *sweep)
 {
 	struct cf_call *call = &sweep->call;
-	json_t *variations, *variation;
+	json_t *variations;
 	size_t i;
 
-	check_valid(sweep);
-	check_denial(sweep);
+	if (!run_check(sweep, "valid", check_valid))
+		return;
+	run_check(sweep, CF_UNPRIVILEGED, check_denial);
 	variations = cf_variations(sweep->api, sweep->version, sweep->valid, json_string_value(call->run->prefix));
-	json_array_foreach (variations, i, variation)
-		check_variation(sweep, variation);
+	json_array_foreach (variations, i, sweep->variation) {
+		const char *name = cf_text(sweep->variation, "name");
+
+		if (!is_listed(sweep, "except", name) && !cf_mentions(sweep->silent, name))
+			run_check(sweep, name, check_variation);
+	}
 	json_decref(variations);
 }
 
@@ -401,16 +442,15 @@ int cf_verb_sweep(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (!cf_call_begin(&sweep.call, run, args, out, err))
 		return err->code;
 	sweep.outcomes = json_object();
-	sweep.problems = json_object();
+	sweep.problems.list = json_array();
+	sweep.silent = json_array();
 	sweep_versions(&sweep);
-	cf_call_end(&sweep.call, json_pack("{s:I, s:o}", "requests", sweep.requests, "problems", sweep.problems));
-	if (cf_call_ok(&sweep.call) && sweep.evidence) {
-		json_object_update(out->evidence, sweep.evidence);
-		run->tolerated = json_string_value(json_object_iter_value(json_object_iter(sweep.problems)));
-	}
+	cf_problems_end_call(&sweep.problems, &sweep.call,
+			     json_pack("{s:I, s:o*}", "requests", sweep.requests, "stoppedAtVersion",
+				       cf_call_ok(&sweep.call) ? NULL : json_integer(sweep.version)));
 	json_decref(sweep.newer_valid);
 	json_decref(sweep.newer_results);
 	json_decref(sweep.outcomes);
-	json_decref(sweep.evidence);
+	json_decref(sweep.silent);
 	return err->code;
 }

@@ -284,6 +284,7 @@ void cf_result_finish(json_t *result, const struct cf_register *reg)
 	json_object_set_new(result, "families", families_json(reg));
 	json_object_set_new(result, "requirements", requirements_json(reg));
 	json_object_set_new(result, "kassay", json_string(KASSAY_VERSION));
+	json_object_set_new(result, CF_HAS_IDENTITIES, json_true());
 	json_object_set_new(result, "format", json_integer(FORMAT));
 }
 

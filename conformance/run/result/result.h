@@ -10,6 +10,7 @@
  *	            "kind", "field", "errorCode", "lacks", "when", "clients", "api", "version" (where they apply),
  *	            "differences": [{"step", "kind", "api", "reason", "field", "ledger", ..}] (verdict/differences.h),
  *	            "firstFailedStep" (if more steps have run), "notReadBack" (the final read of its logs failed),
+ *	            "ledger": {"acknowledged", "compared", "why"}, "tolerated" (differences only with --strict),
  *	            "attempts": [{"verdict", "reason", "obstacle", "alone"}] (those that did not decide),
  *	            "alternative", "ms", "steps": [{"verb", "path", "verdict", "reason", "alternative", "grade",
  *	            "connection", "ms", "expected", "got", "api", "version", "request", "response", "requestHex",
@@ -42,6 +43,9 @@
 #define CF_NOT_OFFERED_FLAG "notOffered"
 /* Marks a view (row_view.h) of a difference that has not decided its row. */
 #define CF_FURTHER "further"
+
+/* Marks a result whose differences have their whole identity (verdict/known.h). Releases up to 0.6.0 lack it. */
+#define CF_HAS_IDENTITIES "identities"
 
 /* Marks a row whose "leftBehind" no longer holds once the final sweep has succeeded. */
 #define CF_LEFT_ONLY_TOPICS "leftOnlyTopics"

@@ -2,14 +2,6 @@
 
 #include <string.h>
 
-bool cf_differences_are_alike(json_t *a, json_t *b)
-{
-	bool needs_api = !cf_kinds[cf_row_kind(a)].spans_apis;
-
-	return cf_row_kind(a) == cf_row_kind(b) && strcmp(cf_text(a, "field"), cf_text(b, "field")) == 0 &&
-	       (!needs_api || strcmp(cf_text(a, "api"), cf_text(b, "api")) == 0);
-}
-
 /* The steps up to that of the difference, of which only the last one has failed. */
 static json_t *steps_until(json_t *row, json_t *difference)
 {
@@ -33,8 +25,8 @@ static json_t *steps_until(json_t *row, json_t *difference)
 
 static json_t *view_of(json_t *row, json_t *difference)
 {
-	static const char *const members[] = {"kind",	 "field",      "errorCode",	 "when",  "symptom",
-					      "clients", "formerKind", "damagedRecords", "ledger"};
+	static const char *const members[] = {"kind",	 "field",   "errorCode",  "when",
+					      "symptom", "clients", "formerKind", "damagedRecords"};
 	json_t *view = json_copy(row), *steps = steps_until(row, difference);
 	size_t number = json_array_size(steps);
 
@@ -51,20 +43,31 @@ static json_t *view_of(json_t *row, json_t *difference)
 	return view;
 }
 
-json_t *cf_row_views(json_t *row)
+json_t *cf_row_difference(json_t *row)
 {
-	json_t *views = json_array(), *difference;
-	bool has_row = false;
+	json_t *difference;
 	size_t i;
 
-	json_array_foreach (json_object_get(row, "differences"), i, difference) {
-		bool is_row = !has_row && cf_row_kind(difference) == cf_row_kind(row) &&
-			      strcmp(cf_text(difference, "field"), cf_text(row, "field")) == 0;
+	json_array_foreach (json_object_get(row, "differences"), i, difference)
+		if (cf_row_kind(difference) == cf_row_kind(row) &&
+		    strcmp(cf_text(difference, "field"), cf_text(row, "field")) == 0)
+			return difference;
+	return NULL;
+}
 
-		json_array_append_new(views, is_row ? json_incref(row) : view_of(row, difference));
-		has_row |= is_row;
-	}
-	if (!has_row)
+bool cf_row_is_by_ledger(json_t *row)
+{
+	return cf_flag(cf_row_difference(row), "ledger");
+}
+
+json_t *cf_row_views(json_t *row)
+{
+	json_t *views = json_array(), *own = cf_row_difference(row), *difference;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "differences"), i, difference)
+		json_array_append_new(views, difference == own ? json_incref(row) : view_of(row, difference));
+	if (!own)
 		json_array_append(views, row);
 	return views;
 }

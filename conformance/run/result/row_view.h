@@ -11,10 +11,12 @@
  * drops the one that decided. */
 json_t *cf_row_confirm(json_t *row, bool is_confirmed);
 
+/* The difference that has decided a row or a view; NULL if it is not listed, as a crash is not. Borrowed. */
+json_t *cf_row_difference(json_t *row);
+/* Whether the ledger has found that difference, and not a check of the case's own. */
+bool cf_row_is_by_ledger(json_t *row);
 /* Returns a new array with a row for each difference, in their order, as the row would be if that difference had
  * decided it. The one that did decide is the row itself, which is also all that a row without differences gives. */
 json_t *cf_row_views(json_t *row);
-/* Whether two differences, or entries of a baseline, have the same kind, API and field. */
-bool cf_differences_are_alike(json_t *a, json_t *b);
 
 #endif

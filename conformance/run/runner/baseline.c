@@ -1,261 +1,23 @@
 #include "conformance/run/runner/baseline.h"
 
 #include <fnmatch.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/run/result/row_view.h"
+#include "conformance/run/verdict/known.h"
 
-#define FORMAT_MEMBER "baselineFormat"
+/* How many further cases a symptom may reach in one run: this many, plus this factor times its cases in the baseline.
+ */
+enum { SPREAD_BASE = 3, SPREAD_FACTOR = 2 };
 
-enum { FORMAT = 1 };
-
-/* Up to the first failure, where earlier releases ended a case. */
-static json_int_t steps_run(json_t *row)
+static json_t *entry_of(json_t *baseline, const char *id)
 {
-	return cf_integer(row, "firstFailedStep", (json_int_t)json_array_size(json_object_get(row, "steps")));
+	return json_object_get(json_object_get(baseline, "cases"), id);
 }
 
-/* The kinds of a policy's samples that got a wrong verdict; NULL for other cases. */
-static json_t *wrong_samples(json_t *row)
+static json_t *differences_of(json_t *entry)
 {
-	return cf_at(cf_row_decisive_step(row), "got.wrongKinds");
-}
-
-static bool has_new_sample(json_t *before, json_t *row)
-{
-	json_t *known = json_object_get(before, "samples"), *sample;
-	size_t i;
-
-	json_array_foreach (known ? wrong_samples(row) : NULL, i, sample)
-		if (!cf_contains(known, sample))
-			return true;
-	return false;
-}
-
-/* For a baseline that has only the kind of the row. */
-static bool is_new_harm(json_t *before, json_t *view)
-{
-	enum cf_kind was = cf_row_kind(before), is = cf_row_kind(view);
-
-	if (was == cf_kind_find(cf_text(view, "formerKind")) && /* what earlier releases made of the same response */
-	    (json_int_t)json_array_size(json_object_get(view, "steps")) <= cf_integer(before, "steps", 0))
-		return false;
-	return was && was != is && (cf_kind_is_wrong_data(is) || is == CF_KIND_INVALID_CONFIG);
-}
-
-static bool has_new_harm(json_t *before, json_t *row)
-{
-	json_t *views = cf_row_views(row), *view;
-	bool is_new = false;
-	size_t i;
-
-	json_array_foreach (views, i, view)
-		is_new |= is_new_harm(before, view);
-	json_decref(views);
-	return is_new;
-}
-
-static bool has_new_difference(json_t *before, json_t *row)
-{
-	json_t *known = json_object_get(before, "differences"), *difference, *other;
-	size_t i, k;
-
-	if (!known || !json_object_get(row, "differences"))
-		return has_new_harm(before, row);
-	json_array_foreach (json_object_get(row, "differences"), i, difference) {
-		bool is_known = false;
-
-		json_array_foreach (known, k, other)
-			is_known |= cf_differences_are_alike(difference, other);
-		if (!is_known)
-			return true;
-	}
-	return false;
-}
-
-static bool was_killed(json_t *row)
-{
-	json_t *step;
-	size_t i;
-
-	json_array_foreach (json_object_get(row, "steps"), i, step)
-		if (strcmp(cf_text(step, "verb"), "bounce") == 0)
-			return fnmatch("*@kill", cf_text(row, "id"), 0) == 0;
-	return false;
-}
-
-/* A case that fails earlier than before no longer gets through steps that passed. But if it kills the broker several
- * times, timing decides at which of them the same bug shows. */
-static bool fails_earlier(json_t *before, json_t *row)
-{
-	bool is_up_to_timing = was_killed(row) && cf_row_kind(before) == cf_row_kind(row);
-
-	return !is_up_to_timing && steps_run(row) < cf_integer(before, "steps", 0);
-}
-
-static bool is_worse(json_t *before, json_t *row)
-{
-	return (cf_flag(row, "crashed") && !cf_flag(before, "crashed")) || fails_earlier(before, row) ||
-	       has_new_difference(before, row) || has_new_sample(before, row);
-}
-
-static bool is_failure(json_t *row)
-{
-	return cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL;
-}
-
-/* ---- files ---- */
-
-/* As cf_case_heaviest(): of the first requirement that has the row's level. NULL for a row that is not a case. */
-static json_t *origin_of(json_t *result, json_t *row)
-{
-	json_t *id;
-	size_t i;
-
-	json_array_foreach (json_object_get(row, "requirements"), i, id) {
-		json_t *requirement = json_object_get(json_object_get(result, "requirements"), json_string_value(id));
-
-		if (json_equal(json_object_get(requirement, "level"), json_object_get(row, "level")))
-			return json_object_get(requirement, "origin");
-	}
-	return NULL;
-}
-
-static json_t *condense_differences(json_t *row)
-{
-	json_t *list = json_object_get(row, "differences") && is_failure(row) ? json_array() : NULL, *difference;
-	size_t i;
-
-	json_array_foreach (list ? json_object_get(row, "differences") : NULL, i, difference)
-		json_array_append_new(list, json_pack("{s:s, s:s, s:O*}", "kind", cf_text(difference, "kind"), "api",
-						      cf_text(difference, "api"), "field",
-						      json_object_get(difference, "field")));
-	return list;
-}
-
-static json_t *condense(json_t *result)
-{
-	json_t *cases = json_object(), *row;
-	size_t i;
-
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		json_object_set_new(cases, cf_text(row, "id"),
-				    json_pack("{s:s, s:I, s:O*, s:o*, s:O*, s:O*, s:o*}", "verdict",
-					      cf_text(row, "verdict"), "steps", steps_run(row), "origin",
-					      origin_of(result, row), "crashed",
-					      cf_flag(row, "crashed") ? json_true() : NULL, "kind",
-					      is_failure(row) ? json_object_get(row, "kind") : NULL, "samples",
-					      is_failure(row) ? wrong_samples(row) : NULL, "differences",
-					      condense_differences(row)));
-	return json_pack("{s:i, s:I, s:s*, s:o}", FORMAT_MEMBER, FORMAT, "notRun",
-			 (json_int_t)json_array_size(json_object_get(result, "notRun")), "incomplete",
-			 cf_result_incomplete(result), "cases", cases);
-}
-
-static int compare_ids(const void *left, const void *right)
-{
-	return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
-static void put_member(FILE *out, const char *before, const char *name, json_t *value)
-{
-	json_t *key = json_string(name);
-
-	fputs(before, out);
-	json_dumpf(key, out, JSON_ENCODE_ANY);
-	fputc(':', out);
-	json_dumpf(value, out, JSON_ENCODE_ANY | JSON_COMPACT);
-	json_decref(key);
-}
-
-/* One line per case, sorted by id, so that a commit shows which verdicts changed. */
-bool cf_write_baseline(FILE *out, json_t *result)
-{
-	json_t *baseline = condense(result), *cases = json_object_get(baseline, "cases"), *value;
-	const char **ids = calloc(json_object_size(cases) + 1, sizeof *ids), *name;
-	bool has_memory = baseline && ids;
-	size_t n = 0;
-
-	if (has_memory) {
-		json_object_foreach (cases, name, value)
-			ids[n++] = name;
-		qsort((void *)ids, n, sizeof *ids, compare_ids);
-		fputc('{', out);
-		json_object_foreach (baseline, name, value) {
-			if (value != cases) {
-				put_member(out, "", name, value);
-				fputc(',', out);
-			}
-		}
-		fputs("\"cases\":{", out);
-		for (size_t i = 0; i < n; i++)
-			put_member(out, i ? ",\n" : "\n", ids[i], json_object_get(cases, ids[i]));
-		fputs("\n}}\n", out);
-	}
-	free((void *)ids);
-	json_decref(baseline);
-	return has_memory && ferror(out) == 0;
-}
-
-static int check_condensed(struct kt_json *doc, struct kt_err *err)
-{
-	json_t *cases = json_object_get(doc->root, "cases"), *entry;
-	int format = FORMAT;
-	struct kt_obj root;
-	const char *id;
-
-	kt_obj_root(&root, doc, err);
-	kt_obj_int(&root, FORMAT_MEMBER, FORMAT, FORMAT, &format);
-	if (json_object_size(cases) == 0)
-		return kt_obj_fail(&root, "cases", KT_ETYPE, "must be an object with a member for each case");
-	json_object_foreach (cases, id, entry)
-		if (cf_row_verdict(entry) == CF_NVERDICTS || !json_is_integer(json_object_get(entry, "steps")))
-			return kt_obj_fail(&root, "cases", KT_ETYPE,
-					   "case %.120s must have a known \"verdict\" and a number of \"steps\"", id);
-	return err->code;
-}
-
-static bool lacks_kinds(json_t *cases)
-{
-	const char *id;
-	json_t *entry;
-
-	json_object_foreach (cases, id, entry)
-		if (is_failure(entry) && !json_object_get(entry, "kind"))
-			return true;
-	return false;
-}
-
-json_t *cf_baseline_load(const char *file, struct kt_err *warning, struct kt_err *err)
-{
-	json_t *baseline = NULL, *cases;
-	struct kt_json doc;
-
-	if (kt_json_load_with_nul(&doc, file, err) == 0) {
-		if (json_object_get(doc.root, FORMAT_MEMBER))
-			baseline = check_condensed(&doc, err) ? NULL : json_incref(doc.root);
-		else if (cf_result_check(&doc, err) == 0 && !(baseline = condense(doc.root)))
-			kt_fail(err, KT_ENOMEM, "out of memory");
-	}
-	kt_json_fini(&doc);
-	if (cf_integer(baseline, "notRun", 0) > 0)
-		kt_fail(warning, KT_EUSAGE,
-			"warning: the baseline %s is incomplete: %lld of its cases did not run, so they have no "
-			"earlier result. If they fail now, they count as new failures",
-			file, cf_integer(baseline, "notRun", 0));
-	else if (*cf_text(baseline, "incomplete"))
-		kt_fail(warning, KT_EUSAGE, "warning: the baseline %s is incomplete. %s", file,
-			cf_text(baseline, "incomplete"));
-	else if (lacks_kinds(json_object_get(baseline, "cases")))
-		kt_fail(warning, KT_EUSAGE,
-			"warning: the baseline %s does not say how its cases failed, so one that now shows wrong data "
-			"still counts as known; save the baseline again",
-			file);
-	cases = json_incref(json_object_get(baseline, "cases"));
-	json_decref(baseline);
-	return cases;
+	return json_object_get(entry, "differences");
 }
 
 /* ---- cases that have left the suite ---- */
@@ -281,7 +43,7 @@ json_t *cf_baseline_missing(json_t *baseline, const struct cf_suite *suite, cons
 
 	for (size_t i = 0; i < suite->ninstances; i++)
 		json_object_set_new(present, suite->instances[i].id, json_true());
-	json_object_foreach (baseline, id, before) {
+	json_object_foreach (json_object_get(baseline, "cases"), id, before) {
 		char case_id[sizeof suite->instances->id];
 
 		snprintf(case_id, sizeof case_id, "%.*s", (int)strcspn(id, "@"), id);
@@ -300,8 +62,6 @@ json_t *cf_baseline_missing(json_t *baseline, const struct cf_suite *suite, cons
 	return rows;
 }
 
-/* ---- comparing ---- */
-
 bool cf_baseline_covers(json_t *baseline, const struct cf_items *items)
 {
 	bool has_own = false;
@@ -309,42 +69,247 @@ bool cf_baseline_covers(json_t *baseline, const struct cf_items *items)
 	for (const struct cf_item *item = items->v; item < items->v + items->n; item++) {
 		if (cf_is_sanity(&item->instance))
 			continue;
-		if (json_object_get(baseline, item->instance.id))
+		if (entry_of(baseline, item->instance.id))
 			return true;
 		has_own = true;
 	}
 	return !has_own;
 }
 
-static const char *change(json_t *before, json_t *row)
+/* ---- a row and its own case in the baseline ---- */
+
+struct comparison {
+	json_t *baseline, *row;
+	json_t *before;	 /* the baseline's entry, or NULL */
+	json_t *now;	 /* the row as such an entry */
+	json_t *unknown; /* its differences that `before` does not cover */
+};
+
+static bool is_unsteady(json_t *baseline, json_t *difference)
 {
-	enum cf_verdict was = cf_row_verdict(before), is = cf_row_verdict(row);
-	bool failed = is_failure(before);
+	return cf_is_known(difference, json_object_get(baseline, "unsteady"), CF_FROM_OTHER_CASES);
+}
+
+static size_t count_unsteady(json_t *baseline, json_t *entry)
+{
+	json_t *difference;
+	size_t count = 0, i;
+
+	json_array_foreach (differences_of(entry), i, difference)
+		count += is_unsteady(baseline, difference);
+	return count;
+}
+
+/* Earlier releases reported a defect of an API's responses in each case that used the API, and not in a row of the
+ * set-up. */
+static bool was_unreadable(json_t *baseline, json_t *row)
+{
+	json_t *step = cf_row_decisive_step(row), *entry, *difference;
+	const char *id;
+	size_t i;
+
+	json_object_foreach (json_object_get(step, "defect") ? json_object_get(baseline, "cases") : NULL, id, entry) {
+		if (cf_row_kind(entry) == CF_KIND_UNREADABLE && !differences_of(entry))
+			return true;
+		json_array_foreach (differences_of(entry), i, difference)
+			if (cf_row_kind(difference) == CF_KIND_UNREADABLE &&
+			    strcmp(cf_text(difference, "api"), cf_text(step, "api")) == 0)
+				return true;
+	}
+	return false;
+}
+
+static struct comparison compare(json_t *baseline, json_t *row)
+{
+	struct comparison c = {baseline, row, entry_of(baseline, cf_text(row, "id")), cf_baseline_entry(row),
+			       json_array()};
+	json_t *known = json_incref(differences_of(c.before)), *difference;
+	bool has_failed = cf_has_failed(c.before), has_only_kind = has_failed && !known;
+	bool is_outdated = has_only_kind || (cf_baseline_is_outdated(baseline) &&
+					     (has_failed || !c.before || cf_row_verdict(c.before) == CF_PASS_LENIENT));
+	size_t i;
+
+	if (has_only_kind)
+		known = json_pack("[{s:s, s:I}]", "kind", cf_text(c.before, "kind"), "step",
+				  cf_integer(c.before, "steps", 0));
+	json_array_foreach (differences_of(c.now), i, difference)
+		if (!cf_is_known(difference, known,
+				 is_outdated && cf_has_failed(row) ? CF_FROM_EARLIER_RELEASE : CF_FROM_BASELINE))
+			json_array_append(c.unknown, difference);
+	/* That release did not have the case, so it could not see what else the case finds either. */
+	if (is_outdated && !c.before &&
+	    (json_array_size(c.unknown) < json_array_size(differences_of(c.now)) || was_unreadable(baseline, row)))
+		json_array_clear(c.unknown);
+	json_decref(known);
+	return c;
+}
+
+static void comparison_fini(struct comparison *c)
+{
+	json_decref(c->now);
+	json_decref(c->unknown);
+}
+
+/* Whether the seed, or the moment of a SIGKILL, decides where a bug shows in this case. */
+static bool is_up_to_chance(json_t *row)
+{
+	json_t *step;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "steps"), i, step)
+		if (json_object_get(step, "drawn") ||
+		    (strcmp(cf_text(step, "verb"), "bounce") == 0 && fnmatch("*@kill", cf_text(row, "id"), 0) == 0))
+			return true;
+	return false;
+}
+
+/* A case that fails earlier than before no longer gets through steps that passed. */
+static bool fails_earlier(const struct comparison *c)
+{
+	return cf_integer(c->now, "steps", 0) < cf_integer(c->before, "steps", 0) && !is_up_to_chance(c->row) &&
+	       !is_unsteady(c->baseline, json_array_get(differences_of(c->now), 0));
+}
+
+static bool has_new_sample(const struct comparison *c)
+{
+	json_t *known = json_object_get(c->before, "samples"), *sample;
+	size_t i;
+
+	json_array_foreach (known ? json_object_get(c->now, "samples") : NULL, i, sample)
+		if (!cf_contains(known, sample))
+			return true;
+	return false;
+}
+
+/* Whether a known failure has spread within its case. */
+static bool has_grown(const struct comparison *c)
+{
+	bool is_outdated = cf_baseline_is_outdated(c->baseline);
+
+	if (is_outdated && cf_flag(c->now, "crashed") && !cf_flag(c->before, "crashed"))
+		return true;
+	if (!cf_has_failed(c->before) || (is_outdated && cf_was_tolerated(json_array_get(differences_of(c->now), 0))))
+		return false;
+	return fails_earlier(c) || has_new_sample(c);
+}
+
+bool cf_baseline_knows(json_t *baseline, json_t *row)
+{
+	struct comparison c = compare(baseline, row);
+	bool knows = cf_row_verdict(row) == CF_FAIL && json_array_size(c.unknown) == 0 && !has_grown(&c);
+
+	comparison_fini(&c);
+	return knows;
+}
+
+/* ---- symptoms that move between cases ----
+ *
+ * A bug that depends on a race, or on where leaders are placed, fails other cases in each run. So an unsteady symptom
+ * is known in any case. A case that had one, or that is up to chance, may get further or take another path next time,
+ * and may then show any symptom of the baseline.
+ *
+ * That hides a regression with the same symptom. Two limits keep it from hiding a large one: wrong data and crashes
+ * move only within the families that had them, and no symptom may spread to many more cases than it had. */
+
+/* The number of the baseline's cases from which a symptom may have moved to the row. */
+static size_t count_sources(const struct comparison *c, json_t *difference)
+{
+	enum cf_kind kind = cf_row_kind(difference);
+	const char *own = cf_text(c->row, "id"), *id;
+	size_t family_length = cf_kind_is_wrong_data(kind) || kind == CF_KIND_CRASHED ? strcspn(own, ".") + 1 : 0,
+	       count = 0;
+	json_t *entry;
+
+	json_object_foreach (json_object_get(c->baseline, "cases"), id, entry)
+		count += strncmp(id, own, family_length) == 0 &&
+			 cf_is_known(difference, differences_of(entry), CF_FROM_OTHER_CASES);
+	return count;
+}
+
+/* The number of other cases that it has moved to in this run. */
+static size_t count_moves(const struct comparison *c, json_t *moved, json_t *difference)
+{
+	json_t *differences;
+	const char *id;
+	size_t count = 0;
+
+	json_object_foreach (moved, id, differences)
+		count += strcmp(id, cf_text(c->row, "id")) != 0 &&
+			 cf_is_known(difference, differences, CF_FROM_OTHER_CASES);
+	return count;
+}
+
+/* Whether each unknown difference has a symptom that the baseline has elsewhere, within those limits. */
+static bool may_have_moved(const struct comparison *c, json_t *moved, bool must_be_unsteady)
+{
+	json_t *difference;
+	size_t i;
+
+	json_array_foreach (c->unknown, i, difference) {
+		size_t sources =
+			must_be_unsteady && !is_unsteady(c->baseline, difference) ? 0 : count_sources(c, difference);
+
+		if (sources == 0 || count_moves(c, moved, difference) >= SPREAD_BASE + SPREAD_FACTOR * sources)
+			return false;
+	}
+	return true;
+}
+
+static bool is_excused(const struct comparison *c, json_t *moved)
+{
+	bool is_merged = cf_integer(c->baseline, "runs", 1) > 1;
+	bool case_varies = count_unsteady(c->baseline, c->before) > 0 || (is_merged && is_up_to_chance(c->row));
+
+	return may_have_moved(c, moved, !case_varies);
+}
+
+/* ---- the change ---- */
+
+/* A pass says nothing about a failure that comes and goes. */
+static bool is_fixed(const struct comparison *c)
+{
+	size_t unsteady = count_unsteady(c->baseline, c->before);
+
+	return cf_has_failed(c->before) && (unsteady == 0 || unsteady < json_array_size(differences_of(c->before)));
+}
+
+static const char *change(const struct comparison *c, json_t *moved)
+{
+	enum cf_verdict was = cf_row_verdict(c->before), is = cf_row_verdict(c->row);
+	bool may_be_untested = cf_flag(c->before, "sometimesUntested");
 
 	if (is == CF_FAIL)
-		return failed && !is_worse(before, row) ? "known" : "new";
-	if (is == CF_XFAIL || (failed && cf_flag(row, CF_NOT_OFFERED_FLAG)))
+		return is_excused(c, moved) && !has_grown(c) ? "known" : "new";
+	if (is == CF_XFAIL || (cf_has_failed(c->before) && cf_flag(c->row, CF_NOT_OFFERED_FLAG)) ||
+	    (is == CF_UNSUPPORTED && may_be_untested))
 		return NULL;
 	if (cf_verdict_judged(is))
-		return failed || is == CF_XPASS ? "fixed" : NULL;
+		return is_fixed(c) || is == CF_XPASS ? "fixed" : NULL;
+	if (is == CF_INCONCLUSIVE && (may_be_untested || is_excused(c, moved)))
+		return "known";
 	if (cf_verdict_judged(was))
 		return "untested";
-	return cf_row_red(row) && cf_row_red(before) && (is != CF_ERROR || was == CF_ERROR) ? "known" : NULL;
+	return cf_row_red(c->row) && cf_row_red(c->before) && (is != CF_ERROR || was == CF_ERROR) ? "known" : NULL;
 }
 
-bool cf_baseline_is_new(json_t *baseline, json_t *row)
+void cf_baseline_mark(json_t *baseline, json_t *moved, json_t *row)
 {
-	const char *word = change(json_object_get(baseline, cf_text(row, "id")), row);
-
-	return word && strcmp(word, "new") == 0;
-}
-
-void cf_baseline_mark(json_t *baseline, json_t *row)
-{
-	const char *word = baseline ? change(json_object_get(baseline, cf_text(row, "id")), row) : NULL;
+	if (!baseline)
+		return;
+	struct comparison c = compare(baseline, row);
+	const char *word = change(&c, moved);
+	bool is_known = word && strcmp(word, "known") == 0, has_unknown = json_array_size(c.unknown) > 0;
 
 	if (word)
 		json_object_set_new(row, "baseline", json_string(word));
+	if (is_known && has_unknown)
+		json_object_set(moved, cf_text(row, "id"), c.unknown);
+	if (is_known && (count_unsteady(baseline, c.now) > 0 || (has_unknown && cf_has_failed(row))))
+		json_object_set_new(row, "unsteady", json_true());
+	else if (word && !is_known && has_unknown && cf_integer(baseline, "runs", 1) == 1 &&
+		 may_have_moved(&c, NULL, false))
+		json_object_set_new(row, "knownElsewhere", json_true());
+	comparison_fini(&c);
 }
 
 json_t *cf_baseline_summary(json_t *rows, const char *file)
@@ -354,7 +319,14 @@ json_t *cf_baseline_summary(json_t *rows, const char *file)
 	json_t *row;
 	size_t i;
 
-	json_array_foreach (rows, i, row)
-		json_array_append(json_object_get(summary, cf_text(row, "baseline")), json_object_get(row, "id"));
+	json_array_foreach (rows, i, row) {
+		json_t *id = json_object_get(row, "id");
+
+		json_array_append(json_object_get(summary, cf_text(row, "baseline")), id);
+		if (cf_flag(row, "unsteady"))
+			json_array_append(cf_array_member(summary, "unsteady"), id);
+		if (cf_flag(row, "knownElsewhere"))
+			json_array_append(cf_array_member(summary, "knownElsewhere"), id);
+	}
 	return summary;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/run/session/ledgers.h"
 #include "conformance/run/verdict/differences.h"
 #include "conformance/run/verdict/read_back.h"
 #include "conformance/run/session/creation.h"
@@ -23,7 +24,7 @@
 #include "lib/text/base64.h"
 #include "lib/wire/varint.h"
 
-enum { SKIPPED_WAIT_MS = 1000 };
+enum { SKIPPED_WAIT_MS = 1000, AGED_REREADS = 2 };
 
 static int bind_variables(struct cf_run *run, const struct cf_step *step, struct kt_err *err)
 {
@@ -242,19 +243,24 @@ static json_t *step_row(const struct cf_run *run, const struct cf_step *step, co
  * alternative leaves a state that the later steps allow for, so it is a side check even if an obstacle voids it. */
 static void run_step(struct cf_run *run, const struct cf_step *step, json_t *rows, struct cf_step_results *results)
 {
-	int64_t start = kc_now_ms();
 	struct cf_outcome out = {0};
 	struct cf_judgement found = {.verdict = CF_PASS}, j;
 	json_t *row;
 
 	run->adapts_creation = false;
 	json_array_clear(run->findings);
+	cf_read_before_removal(run, step);
+	int64_t start = kc_now_ms();
+	int rereads = 0;
+
 	for (bool again = true; again;) {
 		attempt_step(run, step, &out, &found);
 		j = cf_settle(found);
-		again = cf_retry_step(run, step, &j, start);
+		again = cf_retry_step(run, step, &j, start) ||
+			(cf_misses_aged_data(run, step, &j) && rereads++ < AGED_REREADS);
 		run->has_resent |= again && kw_api_key(cf_text(out.evidence, "api")) == KW_API_Produce;
 	}
+	run->misses_aged_data |= cf_misses_aged_data(run, step, &j);
 	cf_consult_ledger(run, step, &found);
 	if (cf_settle(found).verdict <= CF_FAIL && !run->skipped)
 		capture(run, step, &out, &found);
@@ -399,18 +405,14 @@ static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *a
 	all->worst.completed = true;
 }
 
-/* What the final read finds becomes a further step. */
-static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct cf_differences *all, const char *when)
+static void add_read_back_step(struct cf_run *run, json_t *rows, struct cf_differences *all, const char *when,
+			       const struct cf_unread *unread)
 {
 	size_t known = json_array_size(all->list);
 	struct cf_step_results results;
 	json_t *row;
 
-	json_array_clear(run->findings);
-	if (!kc_thread_is_cancelled() && !cf_read_back(run))
-		json_object_set_new(result, "notReadBack",
-				    json_string("the Fetch failed, so only the case's own steps checked its records"));
-	cf_step_results_of_read_back(&results, run);
+	cf_step_results_of_read_back(&results, run, unread);
 	if (results.n == 0)
 		return;
 	row = json_pack("{s:s, s:s, s:s, s:i, s:[]}", "verb", "readBack", "path", "$", "connection", "", "ms", 0,
@@ -422,10 +424,24 @@ static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct c
 		json_array_remove(rows, json_array_size(rows) - 1);
 }
 
+/* What the final read finds becomes a further step. An unreadable log may be a consequence of an earlier failure. */
+static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct cf_differences *all, const char *when)
+{
+	struct cf_unread unread = {0};
+
+	json_array_clear(run->findings);
+	if (!kc_thread_is_cancelled() && !cf_read_back(run, &unread))
+		json_object_set_new(result, "notReadBack", cf_clean_json(unread.j.reason));
+	add_read_back_step(run, rows, all, when, all->worst.verdict <= CF_PASS_LENIENT ? &unread : NULL);
+	run->misses_aged_data |= run->has_aged_data && unread.j.verdict == CF_FAIL;
+	json_decref(unread.evidence);
+	json_object_set_new(result, "ledger", cf_ledgers_json(run));
+}
+
 /* *decisive gets the number of the step that decided. */
 static struct cf_judgement run_case(struct cf_run *run, json_t *result, json_t *rows, size_t *decisive)
 {
-	struct cf_differences all = {.worst.verdict = CF_PASS, .list = json_array()};
+	struct cf_differences all = {.worst.verdict = CF_PASS, .list = json_array(), .tolerated = json_array()};
 	const char *when = NULL;
 	size_t steps_run;
 
@@ -437,11 +453,17 @@ static struct cf_judgement run_case(struct cf_run *run, json_t *result, json_t *
 	if ((all.first_stop ? all.first_stop : steps_run) < json_array_size(rows))
 		json_object_set_new(result, "firstFailedStep",
 				    json_integer((json_int_t)(all.first_stop ? all.first_stop : steps_run)));
+	if (json_array_size(all.tolerated) > 0)
+		json_object_set(result, "tolerated", all.tolerated);
 	json_decref(all.list);
+	json_decref(all.tolerated);
 	*decisive = all.worst_step;
-	if (run->has_fresh_data && all.worst.verdict <= CF_PASS_LENIENT)
+	if (!run->has_fresh_data || all.worst.verdict > CF_PASS_LENIENT)
+		return all.worst;
+	if (run->misses_aged_data)
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
-				       "the case had to start again, so its data has not lived through the run");
+				       "the aged data could not be read, but the case passed with new data");
+	json_object_set_new(result, "notAged", json_string("its data has not lived through the run"));
 	return all.worst;
 }
 

@@ -23,7 +23,6 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 		.transactions = json_array(), .groups = json_array(), .violations = json_object(),
 		.static_configs = json_object(), .permissions = json_object(), .observed_from = -1, .level = -1,
 		.acls = json_array(), .findings = json_array(),
-		.ledgers = {.exchanges = json_object(), .deleted = json_object()},
 		.leaders = json_array(), .routes = json_object(), .served = json_object(),
 		.pinned_topics = json_array(),
 	};
@@ -66,8 +65,7 @@ void cf_run_fini(struct cf_run *run)
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
 			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix,
 			   run->ids.given, run->permissions, run->acls, run->findings, run->leaders,
-			   run->routes, run->served, run->struck_exchange, run->pinned_topics, run->ledgers.exchanges,
-			   run->ledgers.deleted};
+			   run->routes, run->served, run->struck_exchange, run->pinned_topics};
 
 	cf_history_free(run->history);
 	cf_ledgers_fini(run);

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/supervise.h"
 #include "conformance/run/session/leftovers.h"
@@ -275,15 +274,10 @@ static enum cf_alone alone_rule(const struct progress *progress)
 	return cf_obstacles[cf_trial_last(&progress->trial)->obstacle].alone;
 }
 
-/* A failure that the baseline knows does not confirm a new one. */
 static bool has_example(const struct work *work, const struct progress *progress)
 {
-	json_t *baseline = work->runner->baseline;
-	bool is_new = baseline && cf_baseline_is_new(baseline, work->rows[progress - work->progress]);
-
 	for (size_t k = 0; alone_rule(progress) == CF_ALONE_EXAMPLE && k < work->next; k++)
-		if (work->progress[k].is_example && cf_trials_are_alike(&progress->trial, &work->progress[k].trial) &&
-		    (!is_new || cf_baseline_is_new(baseline, work->rows[k])))
+		if (work->progress[k].is_example && cf_trials_are_alike(&progress->trial, &work->progress[k].trial))
 			return true;
 	return false;
 }
@@ -312,7 +306,8 @@ static void repeat_alone(struct cf_runner *runner, struct work *work, size_t i)
 	limits->patient = true;
 	run_item(work, i, true);
 	has_passed = alone_rule(progress) == CF_ALONE_NONE;
-	progress->is_example = !has_passed && !progress->awaits_repeat && !cf_trial_decision(&progress->trial).doubt;
+	progress->is_example = !has_passed && !progress->awaits_repeat && !cf_trial_decision(&progress->trial).doubt &&
+			       !cf_trial_last(&progress->trial)->is_tolerated;
 	if (has_passed) {
 		work->repeating = true;
 		run_shared(work, work->jobs / REPEAT_JOBS_DIVISOR);

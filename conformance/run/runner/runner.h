@@ -69,6 +69,7 @@ struct cf_runner {
 	uint64_t seed;
 	bool strict;
 	json_t *baseline;                    /* of baseline.h, or NULL */
+	json_t *rerun;                       /* the result of --rerun as a baseline, or NULL */
 	const atomic_int *stop;              /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;                   /* may be NULL */
 	void *arg;

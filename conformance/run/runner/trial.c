@@ -4,6 +4,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/runner/baseline.h"
 #include "conformance/run/verdict/stand_ins.h"
 #include "lib/client/wait.h"
 
@@ -58,15 +59,25 @@ static json_t *disabled_row(const struct cf_item *item)
 			 cf_clean_json(reason), "alternative", "", "ms", 0, "steps");
 }
 
+/* An earlier release's baseline also excuses other failures, which it does not confirm. */
+static bool has_confirmed(json_t *earlier, json_t *row)
+{
+	json_t *before = json_object_get(json_object_get(earlier, "cases"), cf_text(row, "id"));
+
+	return before && cf_baseline_knows(earlier, row) &&
+	       (!cf_baseline_is_outdated(earlier) || cf_row_kind(before) == cf_row_kind(row));
+}
+
 static bool is_tolerated(const struct cf_runner *runner, json_t *row)
 {
 	json_t *weighed = json_copy(row);
 
 	cf_policy(weighed, runner->target->profile, runner->strict);
 	enum cf_verdict verdict = cf_row_verdict(weighed);
+	bool is_confirmed = has_confirmed(runner->baseline, weighed) || has_confirmed(runner->rerun, weighed);
 
 	json_decref(weighed);
-	return verdict == CF_PASS || verdict == CF_PASS_LENIENT || verdict == CF_XFAIL;
+	return is_confirmed || verdict == CF_PASS || verdict == CF_PASS_LENIENT || verdict == CF_XFAIL;
 }
 
 /* Steps are not idempotent, so each attempt has names of its own. */
@@ -85,8 +96,10 @@ static void attempt_once(struct cf_trial *trial, bool is_alone, struct cf_trail 
 	run.trail = trail;
 	run.stand_ins = trial->stand_ins;
 	run.is_repeat = trial->count > 0;
+	run.misses_aged_data = trial->misses_aged_data;
 	json_t *row = item->disabled ? disabled_row(item) : cf_instance_run(&run, runner->seed, &attempt);
 
+	trial->misses_aged_data = run.misses_aged_data;
 	cf_run_fini(&run);
 	cf_row_describe(row, &item->instance);
 	attempt.was_alone = is_alone;

@@ -11,8 +11,9 @@ struct cf_trial {
 	struct cf_attempt attempts[CF_MAX_ATTEMPTS];
 	json_t *rows[CF_MAX_ATTEMPTS]; /* of the attempts, before levels and the profile apply */
 	size_t count;
-	size_t started;	   /* attempts, including those that were forgotten; it makes their names unique */
-	json_t *stand_ins; /* see stand_ins.h; NULL until the guard has blocked an id */
+	size_t started;	       /* attempts, including those that were forgotten; it makes their names unique */
+	bool misses_aged_data; /* see struct cf_run */
+	json_t *stand_ins;     /* see stand_ins.h; NULL until the guard has blocked an id */
 };
 
 /* Runs the case, and repeats it for as long as the rule asks for a repeat at once. `trail` is the calling thread's. */

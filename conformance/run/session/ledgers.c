@@ -4,43 +4,50 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/run/session/topic_facts.h"
+#include "lib/text/array.h"
 #include "lib/text/base64.h"
 
-enum { CORRELATION_AT = 4, KEY_SIZE = 64 };
+enum { CORRELATION_AT = 4, WHY_SIZE = 500 };
+
+/* What a request has changed in the ledger of one partition, until its response settles it. */
+struct change {
+	struct cf_partition_ledger *entry;
+	size_t write;		/* of a Produce: its index */
+	int64_t deleted_before; /* of a DeleteRecords: the former value */
+	bool is_settled;
+};
+
+/* A request whose response matters to the ledgers. */
+struct cf_awaited {
+	const struct cf_link *link;
+	int32_t correlation;
+	int api, version;
+	json_t *request;
+	struct change *changes;
+	size_t nchanges, changes_capacity;
+	struct cf_awaited *next;
+};
 
 /* ---- partitions ---- */
 
-/* Whether a topic may have another value of a config than the one that cases assume (runner/calibrate.c). */
-static bool has_other_default(const struct cf_run *run, const char *topic, const char *config, const char *assumed)
+/* A producer's state expires with time, by the timestamps of its records, or with those records. */
+static bool keeps_producers(const struct cf_run *run)
 {
-	const struct cf_target *target = run->target;
-	json_t *name = json_string(topic);
-	bool is_pinned = cf_contains(run->pinned_topics, name);
+	const struct cf_case *cas = run->instance->cas;
 
-	json_decref(name);
-	if (json_object_get(target->unpinned, config) || json_object_get(target->profile->topic_configs, config))
-		return true;
-	if (!target->pins) {
-		char synonym[KEY_SIZE];
-
-		snprintf(synonym, sizeof synonym, "log.%s", config);
-		return strcmp(cf_text(target->settings, synonym), assumed) != 0;
-	}
-	return json_object_get(target->pins, config) ? !is_pinned : !json_object_get(target->settings, config);
+	return !cas->traits.sets_timestamps && !cas->traits.removes_records && !cas->recorded &&
+	       !cf_steps_have_verb(&cas->steps, "age") && !cf_steps_have_verb(&cas->steps, "pause");
 }
 
-static void update_facts(const struct cf_run *run, struct cf_partition_ledger *entry, bool is_own)
+static void update_facts(struct cf_run *run, struct cf_partition_ledger *entry, bool is_own)
 {
 	struct cf_ledger *ledger = &entry->ledger;
 
 	ledger->is_shared = !is_own || run->ledgers.has_other_writer;
+	ledger->may_compact = !is_own || cf_topic_may_compact(run, entry->topic);
+	ledger->may_expire = !is_own || cf_topic_may_expire(run, entry->topic);
 	ledger->is_void |= run->ledgers.has_given_up;
-	ledger->may_compact = !is_own || run->ledgers.sets_compaction ||
-			      has_other_default(run, entry->topic, "cleanup.policy", "delete");
-	ledger->may_expire = !is_own || run->ledgers.sets_retention ||
-			     has_other_default(run, entry->topic, "retention.ms", "-1") ||
-			     has_other_default(run, entry->topic, "retention.bytes", "-1");
-	ledger->allows_added_headers = run->instance->cas->rule != NULL;
 }
 
 /* The newest entry comes first, so that of a recreated topic hides that of the deleted one. */
@@ -58,7 +65,9 @@ struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, 
 		snprintf(entry->topic, sizeof entry->topic, "%s", topic);
 		snprintf(entry->ledger.label, sizeof entry->ledger.label, "%s-%d", topic, partition);
 		entry->partition = partition;
-		entry->ledger.is_void = json_object_get(run->ledgers.deleted, topic) != NULL;
+		entry->ledger.is_void = cf_topic_facts(run, topic)->is_deleted;
+		entry->ledger.allows_added_headers = run->instance->cas->rule != NULL;
+		entry->ledger.keeps_producers = keeps_producers(run);
 		entry->next = run->ledgers.partitions;
 		run->ledgers.partitions = entry;
 	}
@@ -86,10 +95,7 @@ static void forget_topic(struct cf_run *run, const char *topic, bool is_recreate
 		if (is_recreated)
 			entry->topic[0] = '\0';
 	}
-	if (is_recreated)
-		json_object_del(run->ledgers.deleted, topic);
-	else
-		json_object_set_new(run->ledgers.deleted, topic, json_true());
+	cf_topic_facts(run, topic)->is_deleted = !is_recreated;
 }
 
 void cf_ledgers_give_up(struct cf_run *run)
@@ -97,8 +103,39 @@ void cf_ledgers_give_up(struct cf_run *run)
 	run->ledgers.has_given_up = true;
 }
 
+void cf_ledgers_forget_writes(struct cf_run *run)
+{
+	for (struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
+		entry->ledger.is_void |= entry->ledger.nwrites > 0;
+}
+
+/* Removes a request from the list and returns it; NULL if it is not awaited. */
+static struct cf_awaited *take_awaited(struct cf_run *run, const struct cf_link *link, int32_t correlation)
+{
+	struct cf_awaited **slot = &run->ledgers.awaited, *awaited;
+
+	while (*slot && ((*slot)->link != link || (*slot)->correlation != correlation))
+		slot = &(*slot)->next;
+	awaited = *slot;
+	if (awaited)
+		*slot = awaited->next;
+	return awaited;
+}
+
+static void free_awaited(struct cf_awaited *awaited)
+{
+	if (!awaited)
+		return;
+	json_decref(awaited->request);
+	free(awaited->changes);
+	free(awaited);
+}
+
 void cf_ledgers_fini(struct cf_run *run)
 {
+	cf_topic_facts_fini(run);
+	while (run->ledgers.awaited)
+		free_awaited(take_awaited(run, run->ledgers.awaited->link, run->ledgers.awaited->correlation));
 	while (run->ledgers.partitions) {
 		struct cf_partition_ledger *entry = run->ledgers.partitions;
 
@@ -122,13 +159,30 @@ static struct kw_slice decode_records(struct cf_ledger *ledger, json_t *partitio
 
 /* ---- requests ---- */
 
-/* Returns a new object: label of a partition -> index of its write. A partition that is named twice gets one result,
- * so both of its writes stay in doubt. */
-static json_t *note_writes(struct cf_run *run, json_t *request)
+static struct change *find_change(const struct cf_awaited *awaited, const struct cf_partition_ledger *entry)
 {
+	for (size_t i = 0; i < awaited->nchanges; i++)
+		if (awaited->changes[i].entry == entry)
+			return &awaited->changes[i];
+	return NULL;
+}
+
+/* A partition that is named twice gets one result, so both of its changes stay in doubt. */
+static void add_change(struct cf_awaited *awaited, struct change change)
+{
+	struct change *first = find_change(awaited, change.entry);
+
+	if (first)
+		first->is_settled = true;
+	else if (KT_RESERVE(awaited->changes, awaited->changes_capacity, awaited->nchanges + 1))
+		awaited->changes[awaited->nchanges++] = change;
+}
+
+static void note_writes(struct cf_run *run, struct cf_awaited *awaited)
+{
+	json_t *request = awaited->request, *topic, *data;
 	int replicas = run->target->profile->replication_factor;
 	bool may_be_truncated = cf_integer(request, "acks", -1) == 1 && (replicas > 1 || replicas < 0);
-	json_t *writes = json_object(), *topic, *data;
 	size_t i, k;
 
 	json_array_foreach (json_object_get(request, "topicData"), i, topic) {
@@ -140,23 +194,18 @@ static json_t *note_writes(struct cf_run *run, json_t *request)
 				continue;
 			struct kw_slice records = decode_records(&entry->ledger, data);
 			size_t index = cf_ledger_send(&entry->ledger, records);
-			const char *label = entry->ledger.label;
 
 			if (!entry->ledger.is_void)
 				entry->ledger.writes[index].may_be_truncated = may_be_truncated;
-			json_object_set_new(writes, label,
-					    json_object_get(writes, label) ? json_null()
-									   : json_integer((json_int_t)index));
+			add_change(awaited, (struct change){.entry = entry, .write = index});
 			free((void *)records.p);
 		}
 	}
-	return writes;
 }
 
-/* Returns a new object: label of a partition -> its deleted_before until now. */
-static json_t *note_deleted_records(struct cf_run *run, json_t *request)
+static void note_deleted_records(struct cf_run *run, struct cf_awaited *awaited)
 {
-	json_t *before = json_object(), *topic, *data;
+	json_t *request = awaited->request, *topic, *data;
 	size_t i, k;
 
 	json_array_foreach (json_object_get(request, "topics"), i, topic) {
@@ -165,14 +214,15 @@ static json_t *note_deleted_records(struct cf_run *run, json_t *request)
 				cf_ledger_of(run, cf_text(topic, "name"), (int)cf_integer(data, "partitionIndex", 0));
 			json_int_t offset = cf_integer(data, "offset", -1);
 
-			run->ledgers.sets_retention |= offset < 0; /* which stands for the high watermark */
 			if (!entry)
 				continue;
-			json_object_set_new(before, entry->ledger.label, json_integer(entry->ledger.deleted_before));
+			/* A negative offset stands for the high watermark. */
+			cf_topic_facts(run, entry->topic)->sets_retention |= offset < 0;
+			add_change(awaited,
+				   (struct change){.entry = entry, .deleted_before = entry->ledger.deleted_before});
 			entry->ledger.deleted_before = MAX(entry->ledger.deleted_before, offset);
 		}
 	}
-	return before;
 }
 
 static void note_deleted_topics(struct cf_run *run, json_t *request)
@@ -186,66 +236,53 @@ static void note_deleted_topics(struct cf_run *run, json_t *request)
 		forget_topic(run, cf_topic_named_by(run, topic), false);
 }
 
-/* Covers the broker's synonyms too, such as log.retention.ms. A config that is deleted takes an unknown default. */
-static void note_configs(struct cf_run *run, json_t *request, const char *path)
+static void await_response(struct cf_run *run, const struct cf_link *link, int32_t correlation)
 {
-	json_t *configs = cf_collect(request, path), *config;
-	size_t i;
+	struct cf_awaited *awaited = malloc(sizeof *awaited);
 
-	json_array_foreach (configs, i, config) {
-		const char *name = cf_text(config, "name"), *value = cf_text(config, "value");
-		bool is_set = cf_integer(config, "configOperation", CF_CONFIG_SET) == CF_CONFIG_SET;
-
-		run->ledgers.sets_compaction |=
-			strstr(name, "cleanup.policy") && (!is_set || strcmp(value, "delete") != 0);
-		run->ledgers.sets_retention |= strstr(name, "retention.") && (!is_set || strcmp(value, "-1") != 0);
+	if (!awaited) {
+		cf_ledgers_give_up(run);
+		return;
 	}
-	json_decref(configs);
-}
-
-static const char *exchange_key(const struct cf_link *link, int32_t correlation, char key[KEY_SIZE])
-{
-	snprintf(key, KEY_SIZE, "%p %d", (const void *)link, (int)correlation);
-	return key;
+	*awaited = (struct cf_awaited){.link = link,
+				       .correlation = correlation,
+				       .api = link->request.api,
+				       .version = link->request.version,
+				       .request = json_incref(link->request.body),
+				       .next = run->ledgers.awaited};
+	if (awaited->api == KW_API_Produce)
+		note_writes(run, awaited);
+	else if (awaited->api == KW_API_DeleteRecords)
+		note_deleted_records(run, awaited);
+	/* Two requests with one correlation id cannot be told apart by their responses. */
+	if (cf_due_has(&link->due, correlation))
+		free_awaited(awaited);
+	else
+		run->ledgers.awaited = awaited;
 }
 
 void cf_ledgers_note_request(struct cf_run *run, const struct cf_link *link)
 {
-	json_t *body = link->request.body, *writes = NULL;
+	json_t *body = link->request.body;
 	int api = link->request.api;
-	char key[KEY_SIZE];
 
 	if (!run->instance || link->frame.n < CORRELATION_AT + sizeof(int32_t))
 		return;
 	int32_t correlation = (int32_t)kw_rd32(link->frame.p + CORRELATION_AT);
 
 	run->ledgers.has_other_writer |= api == KW_API_Produce && !body;
-	if (api == KW_API_Produce)
-		writes = note_writes(run, body);
-	else if (api == KW_API_DeleteRecords)
-		writes = note_deleted_records(run, body);
-	else if (api == KW_API_DeleteTopics)
+	cf_topic_facts_note(run, api, body);
+	if (api == KW_API_DeleteTopics)
 		note_deleted_topics(run, body);
-	else if (api == KW_API_CreateTopics)
-		note_configs(run, body, "topics.configs");
-	else if (api == KW_API_IncrementalAlterConfigs)
-		note_configs(run, body, "resources.configs");
-	else if (api == KW_API_AlterConfigs) /* which also removes the pins */
-		run->ledgers.sets_compaction = run->ledgers.sets_retention = true;
-	json_object_del(run->ledgers.exchanges, exchange_key(link, correlation, key));
-	/* Two requests with one correlation id cannot be told apart by their responses. */
-	if (body && !cf_due_has(&link->due, correlation) &&
-	    (writes || api == KW_API_Fetch || api == KW_API_ShareFetch || api == KW_API_EndTxn ||
-	     api == KW_API_CreateTopics))
-		json_object_set_new(run->ledgers.exchanges, key,
-				    json_pack("{s:s, s:i, s:O, s:O*}", "api", kw_api_name(api), "version",
-					      link->request.version, "request", body, "writes", writes));
-	json_decref(writes);
+	free_awaited(take_awaited(run, link, correlation));
+	if (body && (api == KW_API_Produce || api == KW_API_DeleteRecords || api == KW_API_Fetch ||
+		     api == KW_API_ShareFetch || api == KW_API_EndTxn || api == KW_API_CreateTopics))
+		await_response(run, link, correlation);
 }
 
 /* ---- responses ---- */
 
-static void settle_writes(struct cf_run *run, json_t *writes, json_t *response)
+static void settle_writes(struct cf_run *run, const struct cf_awaited *awaited, json_t *response)
 {
 	json_t *topic, *result;
 	size_t i, k;
@@ -254,12 +291,12 @@ static void settle_writes(struct cf_run *run, json_t *writes, json_t *response)
 		json_array_foreach (json_object_get(topic, "partitionResponses"), k, result) {
 			struct cf_partition_ledger *entry =
 				cf_ledger_of(run, cf_topic_named_by(run, topic), (int)cf_integer(result, "index", 0));
-			json_int_t index = entry ? cf_integer(writes, entry->ledger.label, -1) : -1;
+			struct change *change = find_change(awaited, entry);
 
-			if (index < 0)
+			if (!change || change->is_settled)
 				continue;
-			json_object_del(writes, entry->ledger.label);
-			cf_ledger_settle(&entry->ledger, (size_t)index, cf_error_code(result),
+			change->is_settled = true;
+			cf_ledger_settle(&change->entry->ledger, change->write, cf_error_code(result),
 					 cf_integer(result, "baseOffset", -1));
 			run->ledgers.has_acknowledged |= !cf_error_code(result);
 		}
@@ -267,7 +304,7 @@ static void settle_writes(struct cf_run *run, json_t *writes, json_t *response)
 }
 
 /* A rejected request has deleted nothing. */
-static void settle_deleted_records(struct cf_run *run, json_t *before, json_t *response)
+static void settle_deleted_records(struct cf_run *run, const struct cf_awaited *awaited, json_t *response)
 {
 	json_t *topic, *result;
 	size_t i, k;
@@ -277,10 +314,11 @@ static void settle_deleted_records(struct cf_run *run, json_t *before, json_t *r
 			struct cf_partition_ledger *entry =
 				cf_ledger_of(run, cf_text(topic, "name"), (int)cf_integer(result, "partitionIndex", 0));
 			int error = cf_error_code(result);
+			const struct change *change = find_change(awaited, entry);
 
-			if (entry && (error == KW_ERR_OFFSET_OUT_OF_RANGE || cf_is_denial(error)))
-				entry->ledger.deleted_before =
-					cf_integer(before, entry->ledger.label, entry->ledger.deleted_before);
+			if (change && !change->is_settled &&
+			    (error == KW_ERR_OFFSET_OUT_OF_RANGE || cf_is_denial(error)))
+				change->entry->ledger.deleted_before = change->deleted_before;
 		}
 	}
 }
@@ -302,26 +340,31 @@ static json_int_t fetch_offset(const struct cf_run *run, json_t *request, const 
 	return offset;
 }
 
-static void check_partition(struct cf_run *run, struct cf_partition_ledger *entry, json_t *exchange, json_t *partition)
+static void check_partition(struct cf_run *run, struct cf_partition_ledger *entry, const struct cf_awaited *awaited,
+			    json_t *response, json_t *partition)
 {
 	struct cf_fetched fetched = {.bytes = decode_records(&entry->ledger, partition),
-				     .from = fetch_offset(run, json_object_get(exchange, "request"), entry),
-				     .may_skip = kw_api_key(cf_text(exchange, "api")) == KW_API_ShareFetch};
+				     .from = fetch_offset(run, awaited->request, entry),
+				     .may_skip = awaited->api == KW_API_ShareFetch};
 	struct cf_finding finding = {0};
 
 	cf_ledger_check(&entry->ledger, &fetched, &finding);
-	if (finding.kind)
-		cf_run_find(run, finding.kind, "", finding.text, exchange);
+	if (finding.kind) {
+		json_t *evidence = json_pack("{s:s, s:i, s:O, s:O}", "api", kw_api_name(awaited->api), "version",
+					     awaited->version, "request", awaited->request, "response", response);
+
+		cf_run_find(run, finding.kind, finding.part ? finding.part : "", finding.text, evidence);
+		json_decref(evidence);
+	}
 	entry->position = MAX(entry->position, fetched.next);
 	free((void *)fetched.bytes.p);
 }
 
-static void check_fetched(struct cf_run *run, json_t *exchange, json_t *response)
+static void check_fetched(struct cf_run *run, const struct cf_awaited *awaited, json_t *response)
 {
 	json_t *topic, *partition;
 	size_t i, k;
 
-	json_object_set(exchange, "response", response);
 	json_array_foreach (json_object_get(response, "responses"), i, topic) {
 		json_array_foreach (json_object_get(topic, "partitions"), k, partition) {
 			int index = (int)cf_integer(partition, "partitionIndex", 0);
@@ -330,49 +373,103 @@ static void check_fetched(struct cf_run *run, json_t *exchange, json_t *response
 				has_records ? cf_ledger_of(run, cf_topic_named_by(run, topic), index) : NULL;
 
 			if (entry)
-				check_partition(run, entry, exchange, partition);
+				check_partition(run, entry, awaited, response, partition);
 		}
 	}
 }
 
-/* A write that is still in flight may go to the old topic or to the new one. */
+static bool has_write_in_flight(const struct cf_run *run, const char *topic)
+{
+	for (const struct cf_awaited *awaited = run->ledgers.awaited; awaited; awaited = awaited->next)
+		for (size_t i = 0; cf_integer(awaited->request, "acks", 0) != 0 && i < awaited->nchanges; i++)
+			if (strcmp(awaited->changes[i].entry->topic, topic) == 0)
+				return true;
+	return false;
+}
+
+/* A recreated topic gets new ledgers, unless a write in flight may go to either the old topic or the new one. */
 static void note_created_topics(struct cf_run *run, json_t *response)
 {
-	json_t *topic, *exchange;
-	const char *key;
+	json_t *topic;
 	size_t i;
 
 	json_array_foreach (json_object_get(response, "topics"), i, topic) {
-		if (cf_error_code(topic) || !json_object_get(run->ledgers.deleted, cf_text(topic, "name")))
-			continue;
-		forget_topic(run, cf_text(topic, "name"), true);
-		json_object_foreach (run->ledgers.exchanges, key, exchange)
-			run->ledgers.has_given_up |= json_object_get(exchange, "writes") != NULL &&
-						     cf_integer(json_object_get(exchange, "request"), "acks", 0) != 0;
+		const char *name = cf_text(topic, "name");
+
+		if (!cf_error_code(topic) && cf_topic_facts(run, name)->is_deleted && !has_write_in_flight(run, name))
+			forget_topic(run, name, true);
 	}
+}
+
+static void end_transaction(struct cf_run *run, json_t *request)
+{
+	for (struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
+		cf_ledger_end_transaction(&entry->ledger, cf_integer(request, "producerId", -1),
+					  (int)cf_integer(request, "producerEpoch", -1), cf_flag(request, "committed"));
+}
+
+static void settle(struct cf_run *run, const struct cf_awaited *awaited, json_t *response)
+{
+	int api = awaited->api;
+
+	if (api == KW_API_Produce)
+		settle_writes(run, awaited, response);
+	else if (api == KW_API_DeleteRecords)
+		settle_deleted_records(run, awaited, response);
+	else if (api == KW_API_Fetch || api == KW_API_ShareFetch)
+		check_fetched(run, awaited, response);
+	else if (api == KW_API_CreateTopics && !cf_flag(awaited->request, "validateOnly"))
+		note_created_topics(run, response);
+	else if (api == KW_API_EndTxn)
+		end_transaction(run, awaited->request);
 }
 
 void cf_ledgers_note_response(struct cf_run *run, const struct cf_link *link, int32_t correlation, int api,
 			      json_t *response)
 {
-	char key[KEY_SIZE];
-	json_t *exchange = json_incref(json_object_get(run->ledgers.exchanges, exchange_key(link, correlation, key)));
-	json_t *request = json_object_get(exchange, "request");
+	struct cf_awaited *awaited = take_awaited(run, link, correlation);
 
-	json_object_del(run->ledgers.exchanges, key);
-	if (!exchange || api != kw_api_key(cf_text(exchange, "api")) || cf_error_code(response))
-		api = -1;
-	if (api == KW_API_Produce)
-		settle_writes(run, json_object_get(exchange, "writes"), response);
-	else if (api == KW_API_DeleteRecords)
-		settle_deleted_records(run, json_object_get(exchange, "writes"), response);
-	else if (api == KW_API_Fetch || api == KW_API_ShareFetch)
-		check_fetched(run, exchange, response);
-	else if (api == KW_API_CreateTopics && !cf_flag(request, "validateOnly"))
-		note_created_topics(run, response);
-	for (struct cf_partition_ledger *entry = run->ledgers.partitions; api == KW_API_EndTxn && entry;
-	     entry = entry->next)
-		cf_ledger_end_transaction(&entry->ledger, cf_integer(request, "producerId", -1),
-					  (int)cf_integer(request, "producerEpoch", -1), cf_flag(request, "committed"));
-	json_decref(exchange);
+	if (awaited && awaited->api == api && !cf_error_code(response))
+		settle(run, awaited, response);
+	free_awaited(awaited);
+}
+
+/* ---- the account ---- */
+
+struct cf_account cf_ledgers_count(const struct cf_run *run)
+{
+	struct cf_account account = {0};
+
+	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
+		cf_ledger_count(&entry->ledger, entry->start, &account);
+	return account;
+}
+
+json_t *cf_ledgers_json(const struct cf_run *run)
+{
+	static const char *const reasons[CF_NGAPS] = {
+		[CF_GAP_NONE] = "not read back",
+		[CF_GAP_UNCOMMITTED] = "not committed",
+		[CF_GAP_TRUNCATED] = "acknowledged before replication",
+		[CF_GAP_DELETED] = "deleted",
+		[CF_GAP_EXPIRED] = "before the log's start",
+		[CF_GAP_COMPACTED] = "open to compaction",
+		[CF_GAP_MALFORMED] = "in a log with a malformed batch",
+		[CF_GAP_VOID] = "in a log that the case deleted or may have reset",
+		[CF_GAP_SHARED] = "in a log with another writer",
+	};
+	struct cf_account account = cf_ledgers_count(run);
+	char why[WHY_SIZE] = "";
+
+	if (account.acknowledged == 0)
+		return NULL;
+	for (enum cf_gap gap = 0; gap < CF_NGAPS; gap++) {
+		size_t used = strlen(why);
+
+		if (account.gaps[gap] > 0)
+			snprintf(why + used, sizeof why - used, "%s%lld %s %s", used ? ", " : "",
+				 (long long)account.gaps[gap], account.gaps[gap] == 1 ? "was" : "were", reasons[gap]);
+	}
+	return json_pack("{s:I, s:I, s:s*}", "acknowledged", (json_int_t)account.acknowledged, "compared",
+			 (json_int_t)account.compared, "why", *why ? why : NULL);
 }

@@ -12,6 +12,7 @@ struct cf_partition_ledger {
 	struct cf_partition_ledger *next;
 	/* For verdict/read_back.c. */
 	bool is_reading;
+	int errors;			  /* permanent ones, in this read */
 	int64_t start, position, checked; /* where the read began; the next offset; that of the last round */
 };
 
@@ -22,7 +23,13 @@ void cf_ledgers_note_response(struct cf_run *run, const struct cf_link *link, in
 			      json_t *response);
 /* After something that may have changed any log in any way. */
 void cf_ledgers_give_up(struct cf_run *run);
+/* After something that may have emptied any log. Partitions that get their first write later are still checked. */
+void cf_ledgers_forget_writes(struct cf_run *run);
 void cf_ledgers_fini(struct cf_run *run);
+
+struct cf_account cf_ledgers_count(const struct cf_run *run);
+/* Returns the row's "ledger" as a new object; NULL if no record was acknowledged. */
+json_t *cf_ledgers_json(const struct cf_run *run);
 
 /* The ledger of a partition with its facts up to date; NULL if the topic is not the case's own. */
 struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, int partition);

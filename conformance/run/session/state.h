@@ -48,10 +48,9 @@ struct cf_sighting {
 /* See ledgers.h. */
 struct cf_ledgers {
 	struct cf_partition_ledger *partitions;
-	json_t *exchanges; /* link and correlation id -> the request that awaits its response */
-	json_t *deleted;   /* the names of topics, as keys */
-	bool sets_compaction, sets_retention;
-	bool has_other_writer; /* a real client, or a request that cannot be decoded */
+	struct cf_awaited *awaited;    /* the requests without a response so far, newest first */
+	struct cf_topic_facts *topics; /* see topic_facts.h */
+	bool has_other_writer;	       /* a real client, or a request that cannot be decoded */
 	bool has_given_up;
 	bool has_acknowledged; /* a write of the current step */
 };
@@ -103,7 +102,9 @@ struct cf_run {
 	struct cf_link *struck;		  /* on which a request of the step got a retriable error, or NULL */
 	json_t *struck_exchange;	  /* the evidence of that request */
 	json_t *served;			  /* the APIs that have responded without one, as keys */
-	bool has_fresh_data;		  /* its `age` step has not spanned the other cases, so a pass shows nothing */
+	bool has_fresh_data;		  /* its `age` step has not spanned the other cases */
+	bool has_aged_data;		  /* it has */
+	bool misses_aged_data;		  /* this attempt or an earlier one could not read that data */
 	bool is_repeat;			  /* the case has had an earlier attempt */
 	bool unrestored;		  /* undo could not revert a cluster-wide change */
 	bool left_only_topics;		  /* all that undo could not do was to delete a topic */

@@ -156,7 +156,7 @@ static int restart(struct cf_run *run, json_t *args, json_t *configs, struct cf_
 	json_int_t responses;
 
 	cf_observations_begin(run);
-	cf_ledgers_give_up(run); /* a command may start an empty broker */
+	cf_ledgers_forget_writes(run); /* a command may start an empty broker */
 	if (!cf_flag(args, "traffic") || start_traffic(run->target, clients, err) == 0)
 		cf_restart(run, configs, &shutdown, &why);
 	responses = stop_traffic(clients);

@@ -4,13 +4,13 @@
 
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/session/ledgers.h"
+#include "conformance/run/verdict/known.h"
 #include "conformance/run/verdict/obstacles.h"
-#include "conformance/run/verdict/read_back.h"
 
 /* ---- ranking ---- */
 
 /* How much a result says about the broker. */
-enum weight { PASSED, LENIENT, LENIENT_BY_OBSTACLE, NOT_JUDGED, EXPLAINED_FAILURE, FAILURE, WRONG_DATA, KIT_ERROR };
+enum weight { PASSED, LENIENT, LENIENT_BY_OBSTACLE, NOT_JUDGED, EXPLAINED_FAILURE, FAILURE, KIT_ERROR, WRONG_DATA };
 
 static enum weight weight_of(const struct cf_judgement *j)
 {
@@ -56,7 +56,7 @@ static void blame_loss(struct cf_run *run, struct cf_judgement *j)
 	size_t used = strlen(j->reason), i;
 	json_t *finding;
 
-	cf_read_back(run);
+	cf_read_back(run, NULL);
 	json_array_foreach (run->findings, i, finding) {
 		if (cf_row_kind(finding) != CF_KIND_LOST)
 			continue;
@@ -237,8 +237,10 @@ static void add_ledger_findings(struct cf_step_results *results, const struct cf
 
 		j.found_as = j.kind;
 		j.by_ledger = true;
+		snprintf(j.field, sizeof j.field, "%s", cf_text(finding, "field"));
 		if (is_by_ledger(finding))
-			add_result(results, (struct cf_step_result){j, json_object_get(finding, "evidence")});
+			add_result(results,
+				   (struct cf_step_result){.j = j, .evidence = json_object_get(finding, "evidence")});
 	}
 }
 
@@ -250,21 +252,25 @@ void cf_step_results_gather(struct cf_step_results *results, struct cf_run *run,
 		json_t *finding = json_array_get(run->findings, i);
 
 		if (!is_by_ledger(finding))
-			add_result(results, (struct cf_step_result){judge_field(run, step, finding),
-								    json_object_get(finding, "evidence")});
+			add_result(results, (struct cf_step_result){.j = judge_field(run, step, finding),
+								    .evidence = json_object_get(finding, "evidence")});
 	}
 	bool is_disturbed = results->n > 0 && results->v[results->worst].j.obstacle;
 
-	add_result(results, (struct cf_step_result){.j = *own});
+	add_result(results,
+		   (struct cf_step_result){.j = *own, .variations = json_object_get(out->subject, "variations")});
 	add_other_fields(results, run, step, out, *own);
 	results->goes_on = !is_disturbed && (results->goes_on || own->verdict <= CF_PASS_LENIENT || own->is_side_check);
 	add_ledger_findings(results, run);
 }
 
-void cf_step_results_of_read_back(struct cf_step_results *results, const struct cf_run *run)
+void cf_step_results_of_read_back(struct cf_step_results *results, const struct cf_run *run,
+				  const struct cf_unread *unread)
 {
 	results->n = results->worst = 0;
 	add_ledger_findings(results, run);
+	if (results->n == 0 && unread && unread->j.verdict == CF_FAIL)
+		add_result(results, (struct cf_step_result){.j = unread->j, .evidence = unread->evidence});
 }
 
 /* ---- a case ---- */
@@ -279,58 +285,46 @@ static json_t *difference_json(const struct cf_step_result *result, const struct
 			  json_object_get(exchange, "version"), "reason", cf_clean_json(result->j.reason));
 
 	cf_row_add_failure(difference, cas, &result->j);
+	if (result->j.by_ledger)
+		json_object_set_new(difference, "ledger", json_true());
+	/* The final read may have been skipped as futile, which must not give the failure another identity. */
+	if (result->j.by_ledger && result->j.kind == CF_KIND_NO_RESPONSE)
+		json_object_del(difference, "version");
 	if (result->j.obstacle)
 		json_object_set_new(difference, CF_UNCONFIRMED, json_true());
 	return difference;
 }
 
-/* Whether a finding of the ledger may be another view of a listed difference. A lost batch also shifts the later ones,
- * and a case that counts a record too many cannot tell why it is there. */
-static bool follows_from(json_t *finding, json_t *other)
+/* Lists the problems of a sweep (actors/sweep_problems.h). They stand for the step's own result, which is the first. */
+static void list_variations(struct cf_differences *all, json_t *own, json_t *variations)
 {
-	enum cf_kind kind = cf_row_kind(finding);
+	json_t *problem;
+	size_t i;
 
-	switch (cf_row_kind(other)) {
-	case CF_KIND_LOST:
-	case CF_KIND_CHANGED:
-	case CF_KIND_DUPLICATED:
-	case CF_KIND_REORDERED:
-	case CF_KIND_WRONG_CRC:
-	case CF_KIND_CORRUPT_BATCH:
-	case CF_KIND_STATE_LOST:
-		return kind != CF_KIND_CHANGED || kind == cf_row_kind(other);
-	case CF_KIND_INVALID_RECORDS:
-	case CF_KIND_UNAUTHORIZED:
-	case CF_KIND_ZOMBIE_WRITE:
-		return kind != CF_KIND_CHANGED && kind != CF_KIND_LOST;
-	default:
-		return false;
+	json_array_foreach (variations, i, problem) {
+		json_t *difference = json_copy(own);
+		bool is_tolerated = cf_row_kind(problem) == CF_KIND_TOLERATED;
+
+		json_object_del(difference, "errorCode");
+		json_object_update(difference, problem);
+		if (is_tolerated)
+			json_object_del(difference, CF_UNCONFIRMED);
+		json_array_append_new(is_tolerated ? all->tolerated : all->list, difference);
 	}
 }
 
-static bool is_listed(json_t *list, json_t *difference)
-{
-	json_t *other;
-	size_t i;
-
-	json_array_foreach (list, i, other)
-		if (!cf_flag(other, CF_UNCONFIRMED) &&
-		    (cf_differences_are_alike(other, difference) ||
-		     (cf_flag(difference, "ledger") && follows_from(difference, other))))
-			return true;
-	return false;
-}
-
-static void list_results(json_t *list, const struct cf_step_results *results, const struct cf_case *cas,
+static void list_results(struct cf_differences *all, const struct cf_step_results *results, const struct cf_case *cas,
 			 json_t *step_row, size_t number)
 {
 	for (const struct cf_step_result *result = results->v; result < results->v + results->n; result++) {
-		if (result->j.verdict != CF_FAIL)
+		if (result->j.verdict != CF_FAIL && result->j.kind != CF_KIND_TOLERATED)
 			continue;
 		json_t *difference = difference_json(result, cas, step_row, number);
 
-		if (!is_listed(list, difference))
-			json_array_append(list, difference);
+		if (result->variations)
+			list_variations(all, difference, result->variations);
+		else if (result->j.verdict == CF_FAIL && !cf_is_known(difference, all->list, CF_FROM_EARLIER_STEPS))
+			json_array_append(all->list, difference);
 		json_decref(difference);
 	}
 }
@@ -340,7 +334,7 @@ bool cf_differences_add(struct cf_differences *all, const struct cf_step_results
 {
 	struct cf_judgement j = results->v[results->worst].j, *worst = &all->worst;
 
-	list_results(all->list, results, cas, step_row, number);
+	list_results(all, results, cas, step_row, number);
 	if (j.verdict == CF_FAIL && !j.is_side_check && !j.by_ledger && !all->first_stop)
 		all->first_stop = number;
 	/* The case fails anyway, so a failure after a side check is reported without a repeat. */

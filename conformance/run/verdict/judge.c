@@ -272,7 +272,7 @@ static bool hides_difference(const struct cf_alternative *alt, const struct cf_a
 /* An alternative for "any other code" tolerates only one to which clients react as to the right code. Returns the right
  * code if the response has another, else 0. */
 static int code_with_other_reaction(const struct cf_alternative *alt, const struct cf_alternative *first,
-				    const struct cf_outcome *out)
+				    const struct cf_outcome *out, int api)
 {
 	json_t *names, *name;
 	int got = cf_error_code(out->subject), right = 0;
@@ -284,7 +284,7 @@ static int code_with_other_reaction(const struct cf_alternative *alt, const stru
 	names = cf_collect(first->error, "");
 	json_array_foreach(names, i, name) {
 		kw_error_code(json_string_value(name), &right);
-		is_alike |= right == KW_ERR_NONE || cf_clients_react_alike(right, got);
+		is_alike |= right == KW_ERR_NONE || cf_clients_react_alike(api, right, got);
 	}
 	json_decref(names);
 	return is_alike ? 0 : right;
@@ -305,12 +305,15 @@ static struct cf_judgement compare(const struct cf_step *step, json_t *expected,
 		struct cf_mismatch why = {0};
 		bool frame = frame_fits(alt, json_array_get(expected, i), out, &why);
 		bool connection = connection_fits(alt->connection, out->fate);
-		int right = frame ? code_with_other_reaction(alt, alternatives, out) : 0;
+		int api = kw_api_key(cf_text(out->evidence, "api"));
+		int right = frame ? code_with_other_reaction(alt, alternatives, out, api) : 0;
 
 		if (right && j.kind == CF_KIND_WRONG_ERROR) {
 			snprintf(j.reason + strlen(j.reason), sizeof j.reason - strlen(j.reason),
-				 ", which makes clients %s rather than %s", cf_client_reaction(j.error),
-				 cf_client_reaction(right));
+				 ", which makes clients %s rather than %s", cf_client_reaction(api, j.error),
+				 cf_client_reaction(api, right));
+			if (!code_with_other_reaction(alt, alternatives, out, CF_ANY_API))
+				j.former_kind = CF_KIND_TOLERATED;
 			continue;
 		}
 		if (frame && connection) {

@@ -7,6 +7,7 @@
 
 #include "conformance/run/verdict/policy.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/verdict/known.h"
 
 #define ONLY_ALLOWED "--strict rejects a response that is only tolerated: "
 #define FORMER_ONLY_ALLOWED "only allowed, and --strict asks for the right answer: "
@@ -174,16 +175,16 @@ static bool fits(json_t *row, const struct cf_expected_failure *failure)
 /* One difference that fits excuses the others, except for wrong data of another kind. */
 bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure)
 {
-	json_t *views = cf_row_views(row), *named = NULL, *view;
-	bool is_excused;
+	json_t *views = cf_row_views(row), *named = json_array(), *view;
+	bool is_excused = true;
 	size_t i;
 
 	json_array_foreach(views, i, view)
-		if (!named && fits(view, failure))
-			named = view;
-	is_excused = named != NULL;
+		if (json_array_size(named) == 0 && fits(view, failure))
+			json_array_append(named, view);
 	json_array_foreach(views, i, view)
-		is_excused &= !cf_kind_is_wrong_data(cf_row_kind(view)) || cf_row_kind(view) == cf_row_kind(named);
+		is_excused &= cf_is_known(view, named, CF_FROM_PROFILE);
+	json_decref(named);
 	json_decref(views);
 	return is_excused;
 }
@@ -246,6 +247,17 @@ static bool expect_failure(json_t *row, const struct cf_expected_failure *failur
 	return verdict != CF_FAIL;
 }
 
+/* The row may share its list with another copy of itself. */
+static void count_tolerated(json_t *row)
+{
+	json_t *all = json_array();
+
+	json_array_extend(all, json_object_get(row, "differences"));
+	json_array_extend(all, json_object_get(row, "tolerated"));
+	json_object_set_new(row, "differences", all);
+	json_object_del(row, "tolerated");
+}
+
 void cf_policy(json_t *row, const struct cf_profile *profile, bool strict)
 {
 	const struct cf_expected_failure *failure = cf_policy_failure(row, profile);
@@ -256,5 +268,7 @@ void cf_policy(json_t *row, const struct cf_profile *profile, bool strict)
 		failure = NULL;
 	if (!failure || !expect_failure(row, failure, strict))
 		weigh(row, strict);
+	if (strict && cf_row_verdict(row) == CF_FAIL && json_object_get(row, "tolerated"))
+		count_tolerated(row);
 	cf_row_settle_kind(row);
 }

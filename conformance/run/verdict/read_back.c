@@ -6,37 +6,97 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/session/ledgers.h"
+#include "conformance/run/verdict/obstacles.h"
 #include "conformance/target/resend.h"
+#include "lib/client/wait.h"
 
-enum { FETCH_BYTES = 16 << 20, EARLIEST_TIMESTAMP = -2, MAX_PARTITIONS = 200 };
+enum { FETCH_BYTES = 16 << 20, EARLIEST_TIMESTAMP = -2, MAX_PARTITIONS = 200, FETCH_WITH_ZSTD = 10 };
 /* A broker that never responds to this Fetch would cost every case a timeout. Then only every tenth case tries. */
 enum { SILENT_READS = 10 };
-/* A lost response is asked for once more. The limit on rounds is for a broker whose log never ends. */
-enum { MAX_LOST_RESPONSES = 2, MAX_ROUNDS = 5000 };
+/* A lost response, or one with a permanent error, is asked for once more. The limit on rounds is for a broker whose log
+ * never ends. */
+enum { MAX_FAILED_ROUNDS = 2, MAX_ROUNDS = 5000 };
 
 struct reading {
 	struct cf_run *run;
 	int64_t deadline;      /* for progress, or for an error to clear */
 	int64_t loss_deadline; /* for an acknowledged batch to appear */
 	int timeout_ms;
-	int lost_responses;
-	bool has_advanced, is_complete;
-	json_t *evidence; /* of the last Fetch */
+	int failed_rounds;
+	bool has_advanced;
+	json_t *evidence;	     /* of the last Fetch */
+	struct cf_judgement problem; /* of that Fetch, if the read gets no further */
+	struct cf_unread unread;
 };
 
-static struct cf_partition_ledger *first_unread(const struct cf_run *run)
+static bool has_acknowledged(const struct cf_ledger *ledger)
 {
-	struct cf_partition_ledger *entry = run->ledgers.partitions;
-
-	while (entry && !entry->is_reading)
-		entry = entry->next;
-	return entry;
+	for (size_t i = 0; i < ledger->nwrites; i++)
+		if (ledger->writes[i].state == CF_ACKNOWLEDGED)
+			return true;
+	return false;
 }
 
+/* Partitions with acknowledged records are read first, and in requests of their own. The others may not exist, and a
+ * broker's bug about those must not keep the records from being read. */
+static struct cf_partition_ledger *first_unread(const struct cf_run *run)
+{
+	struct cf_partition_ledger *other = NULL;
+
+	for (struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
+		if (entry->is_reading && has_acknowledged(&entry->ledger))
+			return entry;
+		if (entry->is_reading && !other)
+			other = entry;
+	}
+	return other;
+}
+
+/* With CF_KIND_NONE, the problem is not the broker's fault. */
+static __attribute__((format(printf, 4, 5))) void note_problem(struct reading *reading, enum cf_kind kind,
+							       enum cf_obstacle obstacle, const char *format, ...)
+{
+	struct cf_judgement *j = &reading->problem;
+	va_list ap;
+
+	*j = (struct cf_judgement){.verdict = kind ? CF_FAIL : CF_PASS,
+				   .kind = kind,
+				   .found_as = kind,
+				   .obstacle = obstacle,
+				   .by_ledger = true};
+	va_start(ap, format);
+	vsnprintf(j->reason, sizeof j->reason, format, ap);
+	va_end(ap);
+}
+
+/* A broker without Fetch v10 cannot return zstd. */
+static void note_error(struct reading *reading, int error)
+{
+	bool is_excused = cf_is_denial(error) || (error == KW_ERR_UNSUPPORTED_COMPRESSION_TYPE &&
+						  cf_integer(reading->evidence, "version", 0) < FETCH_WITH_ZSTD);
+
+	note_problem(reading, is_excused ? CF_KIND_NONE : CF_KIND_REJECTED,
+		     cf_is_retriable(error) ? CF_OBSTACLE_TIMEOUT : CF_NO_OBSTACLE, "Fetch returned %s",
+		     kw_error_name(error));
+	reading->problem.error = error;
+}
+
+/* Gives a partition up. The first one that fails the case is reported, or else the last one. */
 static void abandon(struct reading *reading, struct cf_partition_ledger *entry)
 {
+	struct cf_unread *unread = &reading->unread;
+	struct cf_account account = {0};
+
 	entry->is_reading = false;
-	reading->is_complete = false;
+	if (unread->j.verdict == CF_FAIL)
+		return;
+	cf_ledger_count(&entry->ledger, entry->start, &account);
+	json_decref(unread->evidence);
+	*unread = (struct cf_unread){reading->problem, json_incref(reading->evidence)};
+	snprintf(unread->j.reason, sizeof unread->j.reason, "partition %s cannot be read from offset %lld: %.500s",
+		 entry->ledger.label, (long long)entry->position, reading->problem.reason);
+	if (account.compared + account.gaps[CF_GAP_MALFORMED] == account.acknowledged || kc_thread_is_cancelled())
+		unread->j.verdict = CF_PASS;
 }
 
 /* The case's own connection saves a login, unless it still awaits a response. */
@@ -50,14 +110,15 @@ static struct cf_link *leader_link(struct cf_run *run, const struct cf_partition
 	return link;
 }
 
-static json_t *fetch_body(const struct cf_run *run)
+static json_t *fetch_body(const struct cf_partition_ledger *first)
 {
 	json_t *topics = json_object(), *list = json_array(), *partitions;
 	const char *name;
 	int count = 0;
 
-	for (const struct cf_partition_ledger *entry = first_unread(run); entry; entry = entry->next)
-		if (entry->is_reading && count++ < MAX_PARTITIONS)
+	for (const struct cf_partition_ledger *entry = first; entry; entry = entry->next)
+		if (entry->is_reading && has_acknowledged(&entry->ledger) == has_acknowledged(&first->ledger) &&
+		    count++ < MAX_PARTITIONS)
 			json_array_append_new(cf_array_member(topics, entry->topic),
 					      json_pack("{s:i, s:I, s:i}", "partition", entry->partition, "fetchOffset",
 							(json_int_t)entry->position, "partitionMaxBytes", FETCH_BYTES));
@@ -101,14 +162,6 @@ static void conclude(struct reading *reading, struct cf_partition_ledger *entry)
 		cf_run_find(reading->run, finding.kind, "", finding.text, reading->evidence);
 }
 
-static bool has_acknowledged(const struct cf_ledger *ledger)
-{
-	for (size_t i = 0; i < ledger->nwrites; i++)
-		if (ledger->writes[i].state == CF_ACKNOWLEDGED)
-			return true;
-	return false;
-}
-
 /* The ledger has already moved the position past the response's records. A case may have written to an unknown
  * partition in order to see that rejected. */
 static void take_result(struct reading *reading, struct cf_link *link, struct cf_partition_ledger *entry,
@@ -116,12 +169,14 @@ static void take_result(struct reading *reading, struct cf_link *link, struct cf
 {
 	int error = cf_error_code(result);
 
+	if (error && (entry == first_unread(reading->run) || !cf_is_retriable(error)))
+		note_error(reading, error);
 	if (error == KW_ERR_OFFSET_OUT_OF_RANGE && move_to_start(link, entry))
 		reading->has_advanced = true;
 	else if ((error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID) &&
 		 !has_acknowledged(&entry->ledger))
 		entry->is_reading = false;
-	else if (error && !cf_is_retriable(error))
+	else if (error && !cf_is_retriable(error) && ++entry->errors >= MAX_FAILED_ROUNDS)
 		abandon(reading, entry);
 	if (error)
 		return;
@@ -131,6 +186,30 @@ static void take_result(struct reading *reading, struct cf_link *link, struct cf
 	if (*cf_text(result, "records") ? entry->position == cf_integer(result, "highWatermark", 0)
 					: entry->position >= cf_integer(result, "highWatermark", 0))
 		conclude(reading, entry);
+}
+
+/* Notes what keeps the read from going on, in case this round turns out to be the last. */
+static void note_outcome(struct reading *reading, const struct cf_outcome *out, const struct kt_err *err,
+			 bool is_silent)
+{
+	json_decref(reading->evidence);
+	reading->evidence = json_incref(out->evidence);
+	if (err->code)
+		note_problem(reading, CF_KIND_NONE, CF_NO_OBSTACLE, "%s", err->text);
+	else if (is_silent)
+		note_problem(reading, CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT, "Fetch got no response in time");
+	else if (!out->answered)
+		note_problem(reading, CF_KIND_NO_RESPONSE, CF_OBSTACLE_CLOSE,
+			     "the broker closed the connection after Fetch");
+	else if (!out->body)
+		note_problem(reading, CF_KIND_UNREADABLE, CF_NO_OBSTACLE, "%s", cf_text(out->evidence, "unreadable"));
+	else if (cf_is_throttled(out->evidence))
+		note_problem(reading, CF_KIND_NONE, CF_NO_OBSTACLE, "a quota holds the records back");
+	else if (cf_error_code(out->body))
+		note_error(reading, cf_error_code(out->body));
+	else
+		note_problem(reading, CF_KIND_CONSUMER_STALLS, CF_OBSTACLE_TIMEOUT,
+			     "Fetch returned no further records");
 }
 
 /* Asks one leader for all partitions. Those that it does not lead are left for the next round. */
@@ -143,12 +222,16 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 	json_t *topic, *result;
 	size_t i, k;
 
-	if (!request.link)
-		return false;
-	cf_request_send(run, &request, CF_ANY_VERSION, fetch_body(run), NULL, &err);
+	if (!request.link) {
+		note_problem(reading, CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT, "its leader cannot be reached");
+		return ++reading->failed_rounds < MAX_FAILED_ROUNDS;
+	}
+	cf_request_send(run, &request, CF_ANY_VERSION, fetch_body(first), NULL, &err);
 	request.run = NULL; /* an error here is not one that has struck the case */
 	cf_request_receive(&request, &out, &err);
-	reading->evidence = out.evidence;
+	bool is_silent = !err.code && !out.answered && request.link->conn && kc_fate(request.link->conn) == KC_OPEN;
+
+	note_outcome(reading, &out, &err, is_silent);
 	json_array_foreach (json_object_get(out.body, "responses"), i, topic) {
 		json_array_foreach (json_object_get(topic, "partitions"), k, result) {
 			struct cf_partition_ledger *entry = cf_ledger_of(run, cf_topic_named_by(run, topic),
@@ -158,9 +241,8 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 				take_result(reading, request.link, entry, result);
 		}
 	}
-	bool is_silent = !err.code && !out.answered && request.link->conn && kc_fate(request.link->conn) == KC_OPEN;
-	bool goes_on = out.answered ? out.body && !cf_error_code(out.body)
-				    : !err.code && ++reading->lost_responses < MAX_LOST_RESPONSES;
+	bool goes_on =
+		!err.code && ((out.body && !cf_error_code(out.body)) || ++reading->failed_rounds < MAX_FAILED_ROUNDS);
 
 	if (run->target->limits && out.answered)
 		run->target->limits->silent_reads = INT_MIN;
@@ -175,7 +257,8 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 
 static bool is_futile(struct cf_limits *limits)
 {
-	return limits && limits->silent_reads >= SILENT_READS && limits->silent_reads++ % SILENT_READS != 0;
+	return limits && !limits->patient && limits->silent_reads >= SILENT_READS &&
+	       limits->silent_reads++ % SILENT_READS != 0;
 }
 
 static void read_all(struct reading *reading)
@@ -188,6 +271,9 @@ static void read_all(struct reading *reading)
 
 	reading->deadline = kc_now_ms() + timeout;
 	reading->loss_deadline = kc_now_ms() + (is_replicated ? cf_client_patience_ms(run->target->profile) : timeout);
+	note_problem(reading, CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT,
+		     "the same Fetch has got no response in any other case");
+	reading->evidence = json_pack("{s:s}", "api", "Fetch");
 	for (int round = 0; round < MAX_ROUNDS && (first = first_unread(run)); round++) {
 		reading->has_advanced = false;
 		if ((round == 0 && is_futile(run->target->limits)) || !fetch_round(reading, first))
@@ -201,11 +287,10 @@ static void read_all(struct reading *reading)
 		abandon(reading, first);
 }
 
-bool cf_read_back(struct cf_run *run)
+bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 {
-	struct reading reading = {.run = run,
-				  .is_complete = true,
-				  .timeout_ms = cf_profile_wait(run->target->profile, run->target->profile->timeout)};
+	struct reading reading = {
+		.run = run, .timeout_ms = cf_profile_wait(run->target->profile, cf_target_broker(run->target).timeout)};
 	/* These requests are not the case's own, so they leave no obstacle and break no invariant. */
 	const struct cf_sighting met = run->met;
 	json_t *violations = json_copy(run->violations), *asked = json_copy(run->asked);
@@ -215,6 +300,7 @@ bool cf_read_back(struct cf_run *run)
 		entry->is_reading = entry->ledger.nwrites > 0 && !entry->ledger.is_void && !entry->ledger.is_shared &&
 				    entry->partition >= 0;
 		entry->start = entry->position = entry->checked = 0;
+		entry->errors = 0;
 	}
 	read_all(&reading);
 	run->met = met;
@@ -222,7 +308,26 @@ bool cf_read_back(struct cf_run *run)
 	run->violations = violations;
 	json_object_clear(run->asked);
 	json_object_update_new(run->asked, asked);
-	return reading.is_complete;
+	json_decref(reading.evidence);
+	if (unread)
+		*unread = reading.unread;
+	else
+		json_decref(reading.unread.evidence);
+	return !*reading.unread.j.reason;
+}
+
+/* An observer would report the additional Fetch, and a `control` step with GET may read that report. */
+void cf_read_before_removal(struct cf_run *run, const struct cf_step *step)
+{
+	const char *method = cf_text(step->args, "method");
+	bool only_asks = strcmp(step->verb->name, "control") == 0 && (!*method || strcmp(method, "GET") == 0);
+
+	if (!cf_step_removes_records(step) || only_asks || run->instance->cas->traits.observes_broker)
+		return;
+	struct cf_account account = cf_ledgers_count(run);
+
+	if (account.compared + account.gaps[CF_GAP_VOID] + account.gaps[CF_GAP_MALFORMED] < account.acknowledged)
+		cf_read_back(run, NULL);
 }
 
 /* A step that names no topic, such as a share consumer's, may concern any. */
@@ -242,7 +347,7 @@ bool cf_has_stored_resend(struct cf_run *run, const struct cf_step *step)
 {
 	if (!run->has_resent)
 		return false;
-	cf_read_back(run);
+	cf_read_back(run, NULL);
 	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
 		if (cf_ledger_has_surplus(&entry->ledger) && concerns(run, step, entry->topic))
 			return true;

@@ -3,9 +3,21 @@
 #define KASSAY_CONFORMANCE_VERDICT_READ_BACK_H
 
 #include "conformance/run/session/run.h"
+#include "conformance/run/verdict/judge.h"
 
-/* Wrong or missing records become findings (cf_run_find()). Returns whether every partition could be read. */
-bool cf_read_back(struct cf_run *run);
+/* Why a partition could not be read. */
+struct cf_unread {
+	/* A failure if it has acknowledged records that nobody has seen, and no denial, quota or missing feature
+	 * explains that. Otherwise a pass with a reason. */
+	struct cf_judgement j;
+	json_t *evidence; /* of the last Fetch, or NULL; the caller frees it */
+};
+
+/* Wrong or missing records become findings (cf_run_find()). Returns whether every partition could be read. `unread`
+ * may be NULL. */
+bool cf_read_back(struct cf_run *run, struct cf_unread *unread);
+/* Reads the logs if the step may remove records that have not been compared yet. */
+void cf_read_before_removal(struct cf_run *run, const struct cf_step *step);
 /* Whether a topic of the step has the first copy of a batch that the kit itself sent again after an error. */
 bool cf_has_stored_resend(struct cf_run *run, const struct cf_step *step);
 

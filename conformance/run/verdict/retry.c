@@ -3,7 +3,9 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/excused.h"
+#include "conformance/suite/access.h"
 #include "lib/client/retry.h"
 
 enum { REPLICATION_MS = 5000, RESENDS = 3 };
@@ -85,6 +87,17 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 	if (step->retriable && j->obstacle == CF_OBSTACLE_RETRIABLE)
 		deadline = cf_retry_deadline(run->target, started_at, deadline);
 	return cf_retry_until(deadline);
+}
+
+bool cf_misses_aged_data(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j)
+{
+	cf_verb_fn *verb = step->verb->run;
+
+	if (!run->has_aged_data || j->verdict != CF_FAIL || !j->obstacle)
+		return false;
+	if (verb == cf_verb_send)
+		return cf_api_is_read_only(kw_api_key(cf_text(step->args, "api")));
+	return cf_step_reads_log(step) || verb == cf_verb_read || verb == cf_verb_seek || verb == cf_verb_committed;
 }
 
 /* An error that strikes every Nth request ends each attempt of a long case at the same step, as a bug would. Only the

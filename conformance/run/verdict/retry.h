@@ -26,5 +26,8 @@ bool cf_retry_step(const struct cf_run *run, const struct cf_step *step, const s
 
 /* After a case has failed with a retriable error, sends that request again. Returns whether the error has cleared. */
 bool cf_retry_struck_request(struct cf_run *run, const struct cf_judgement *j);
+/* Whether a step that only reads aged data has failed because of an obstacle. A repeat of the case would have new data,
+ * so the step itself is repeated first. */
+bool cf_misses_aged_data(const struct cf_run *run, const struct cf_step *step, const struct cf_judgement *j);
 
 #endif

@@ -1,0 +1,30 @@
+/* Decides whether a difference is already known.
+ *
+ * The identity of a difference is its "kind", "api", "version", "field" and "variation". The field of a changed record
+ * is the part that has changed. API and version do not count for a kind that spans APIs, such as a lost record. */
+#ifndef KASSAY_CONFORMANCE_VERDICT_KNOWN_H
+#define KASSAY_CONFORMANCE_VERDICT_KNOWN_H
+
+#include "conformance/run/result/result.h"
+
+/* Where a list of known differences comes from. That decides how much each of them covers. */
+enum cf_known_from {
+	CF_FROM_BASELINE,	 /* only the same identity */
+	CF_FROM_EARLIER_STEPS,	 /* of the same case: also the ledger's view of the same damage */
+	CF_FROM_OTHER_CASES,	 /* the same symptom, which is the identity in any version, with the same error code */
+	CF_FROM_PROFILE,	 /* everything except wrong data of a kind that is not listed */
+	CF_FROM_EARLIER_RELEASE, /* its baseline: as a profile, and also what that release tolerated */
+};
+
+/* `known` is an array of differences, or NULL. */
+bool cf_is_known(json_t *difference, json_t *known, enum cf_known_from source);
+/* Whether earlier releases gave this difference a lenient pass, or did not look for it. */
+bool cf_was_tolerated(json_t *difference);
+
+/* Returns a new array with each identity that a row shows, and its "step", "errorCode", "formerKind" and "level". A
+ * failure that is not among the row's differences, such as a crash, is included. */
+json_t *cf_row_identities(json_t *row);
+/* Returns a new object with only the members that make up a difference's symptom. */
+json_t *cf_symptom_of(json_t *difference);
+
+#endif

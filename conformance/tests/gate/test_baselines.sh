@@ -1,0 +1,114 @@
+#!/bin/bash
+# What a baseline knows: a difference by its whole identity, and an unsteady symptom in any case, within limits.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+only_cases sanity sweep.table.json records/{accept.create-time,size.above-the-limit}.json groups/consumer.old-epoch.json
+result=$dir/out/result.json
+echo '{"timeoutMs": 1000}' >"$dir/profile.json"
+run() {
+	"$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" --out "$dir/out" --skip 'sanity.*' \
+		--only "$@"
+}
+gate() { run "$@" --baseline "$dir/baseline.json"; }
+# save [FILE...]: makes the baseline from the last result and these.
+save() {
+	"$build/conformance" report "$@" "$result" --format baseline >"$dir/new.json"
+	mv "$dir"/{new,baseline}.json
+}
+# rule API MORE_MATCH_MEMBERS ACTION_MEMBERS
+rule() { echo '{"match": {"api": "'"$1"'"'"${2:+, $2}"'}, "action": {'"$3"'}}'; }
+start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
+
+# ---- identity ----
+
+close_v5=$(rule DescribeGroups '"version": 5' '"close": true')
+rules "$close_v5"
+expect 1 'one version closes the connection' run sweep.describe-groups
+holds "$result" '.cases[1] | .attempts and (.differences | map([.variation, .versions]) == [["valid", [5]]])'
+save
+cp "$result" "$dir/failed.json"
+expect 0 'which is known' gate sweep.describe-groups
+holds "$result" '.cases[1].attempts == null'
+expect 1 'and is not confirmed again by --rerun either' run sweep.describe-groups --rerun "$dir/failed.json"
+holds "$result" '.cases[1].attempts == null'
+rules "$close_v5" "$(rule DescribeGroups '"version": 1' '"close": true')"
+expect 1 'a second version is new' gate sweep.describe-groups
+holds "$result" '.cases[1].differences[0].versions == [5, 1]'
+rules "$close_v5" "$(rule DescribeGroups '"version": 1, "times": 1' '"close": true')"
+expect 0 'unless it does not recur' gate sweep.describe-groups
+
+server_error=$(rule ListOffsets '"version": 2, "partition": 999' '"error": "UNKNOWN_SERVER_ERROR"')
+rules "$server_error"
+expect 1 'a tolerated problem' run sweep.list-offsets --strict
+save
+expect 0 'is known' gate sweep.list-offsets --strict
+rules "$server_error" "$(rule ListOffsets '"version": 5' '"set": {"topics.partitions.offset": 0}')"
+expect 1 'and hides no other' gate sweep.list-offsets --strict
+
+batch='responses[0].partitions[0].records[0]'
+change() {
+	rules "$(rule Fetch '' '"edits": [{"edit": "flip-bit", "at": "'"$batch.records[0].$1"'", "bit": 9},
+		{"edit": "crc", "at": "'"$batch"'", "value": "fix"}]')"
+}
+change key
+expect 1 'changed keys' run records.accept.create-time
+save
+expect 0 'are known' gate records.accept.create-time
+change value
+expect 1 'changed values are new' gate records.accept.create-time
+
+# ---- baselines of earlier releases ----
+
+# former VERDICT: such a baseline of the case about sizes.
+former() {
+	jq --arg verdict "$1" '{baselineFormat: 1, cases: {(.cases[1].id): {$verdict, steps: 3}}}' "$result" \
+		>"$dir/baseline.json"
+}
+rules "$(rule Produce '' '"error": "CORRUPT_MESSAGE"')"
+expect 1 'a code after which a producer retries' run records.size.above-the-limit
+says 'makes clients retry rather than give up'
+former pass-lenient
+expect 0 'was tolerated, so it is known' gate records.size.above-the-limit
+says 'warning: the baseline .* is of an earlier release'
+rules "$(rule Produce '' '"close": true')"
+expect 1 'but another failure of that case is new' gate records.size.above-the-limit
+rules "$(rule Produce '' '"error": "CORRUPT_MESSAGE"')"
+former pass
+expect 1 'and so is that code after a plain pass' gate records.size.above-the-limit
+
+# ---- unsteady symptoms ----
+
+# Each of these cases writes its own id.
+for id in records.own-{1..12} groups.own-1; do
+	jq -n --arg id "$id" '{$id, title: "One write", requirements: ["storm.survives"], topics: {topic: {}}, steps: [
+		{produce: {topic: "$topic", batches: [{records: [{value: $id}]}]}, expect: {error: "NONE"}}]}' \
+		>"$KASSAY_DATA/cases/${id/.//}.json"
+done
+# strike GLOB [ERROR]
+strike() { rule Produce '"record": {"value": "'"$1"'"}' '"error": "'"${2:-INVALID_REQUEST}"'"'; }
+steady=$(strike records.own-9 INVALID_TIMESTAMP)
+rules "$steady" "$(strike records.own-1)"
+expect 1 'a bug that moves' run '*.own-*'
+save
+rules "$steady" "$(strike records.own-2)"
+expect 1 'is new to a baseline of one run' gate '*.own-*'
+says "^  conformance report $dir/baseline.json $result --format baseline"
+save "$dir/baseline.json"
+holds "$dir/baseline.json" '.runs == 2 and (.unsteady | map(.errorCode) == [42])'
+rules "$steady" "$(strike groups.own-1)"
+expect 0 'but not to a merged one' gate '*.own-*'
+says ' 0 fixed, 2 known to fail \(1 with an unsteady symptom\)'
+rules "$(strike records.own-3 INVALID_TIMESTAMP)"
+expect 1 'a steady symptom is known only in its own case' gate '*.own-*'
+holds "$result" '.baseline | .new == ["records.own-3"] and .fixed == ["records.own-9"]'
+rules "$(strike '*')"
+expect 1 'an unsteady symptom must not spread everywhere' gate '*.own-*'
+
+lose() { rules "$(rule Produce '"record": {"value": "'"$1"'"}' '"ackWithoutApply": true')"; }
+lose records.own-4
+expect 1 'a lost record is new' gate '*.own-*'
+save "$dir/baseline.json"
+lose '*s.own-[15]'
+expect 1 'and once merged, is known only in its family' gate '*.own-*'
+holds "$result" '.baseline.new == ["groups.own-1"]'
+finish

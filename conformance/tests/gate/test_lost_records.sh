@@ -1,0 +1,72 @@
+#!/bin/bash
+# The ledger stays on, or says that it did not: in a storm, without topic configs, and when a log cannot be read.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+only_cases sanity storm {aged,sweep}.table.json validators/retry.json fetch/seek.versions.json
+result=$dir/out/result.json
+echo '{"timeoutMs": 500, "agedMs": 0}' >"$dir/profile.json"
+run() {
+	"$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" --out "$dir/out" --skip 'sanity.*' \
+		--only "$@"
+}
+row() { holds "$result" ".cases[1] | $1"; }
+# rule API MORE_MATCH_MEMBERS ACTION_MEMBERS
+rule() { echo '{"match": {"api": "'"$1"'"'"${2:+, $2}"'}, "action": {'"$3"'}}'; }
+drop='"ackWithoutApply": true'
+cat >"$KASSAY_DATA/cases/fetch/two.json" <<'JSON'
+{"id": "fetch.two", "title": "Two writes", "requirements": ["storm.survives"], "topics": {"topic": {}}, "steps": [
+	{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "a"}]}]}, "expect": {"error": "NONE"}},
+	{"produce": {"topic": "$topic", "batches": [{"records": [{"value": "b"}]}]}, "expect": {"error": "NONE"}}]}
+JSON
+start --port 0 || exit 1
+
+rules "$(rule Produce '"record": {"value": "a 20"}' "$drop")"
+expect 1 'one record of a storm is dropped' run storm.mixed
+row '.kind == "records-lost" and .ledger.acknowledged == .ledger.compared + 1'
+rules "$(rule Produce '"record": {"value": "a 20"}' '"error": "UNKNOWN_SERVER_ERROR"')"
+expect 1 'or gets a permanent error' run storm.mixed
+row '.kind == "rejected"'
+rules "$(rule Produce '"nth": 3' "$drop")"
+expect 1 'a write in doubt does not stand in for a lost one' run sweep.produce
+row '.kind == "records-lost"'
+rules "$(rule Produce '"nth": 1' "$drop")" \
+	"$(rule DescribeConfigs '"fields": {"resources.resourceType": 2}' '"set": {"results.configs": []}')"
+expect 1 'an unknown cleanup.policy excuses no loss' run fetch.two
+row '.kind == "records-lost"'
+
+# ---- the final read ----
+
+rules "$(rule Fetch '' '"error": "CORRUPT_MESSAGE"')"
+expect 1 'an error' run fetch.two
+row '.kind == "rejected" and .ledger == {acknowledged: 2, compared: 0, why: "2 were not read back"}'
+rules "$(rule Fetch '' '"set": {"responses.partitions.records": ""}')"
+expect 1 'no records' run fetch.two
+row '.kind == "consumer-stalls" and .attempts'
+rules "$(rule Fetch '' '"error": "TOPIC_AUTHORIZATION_FAILED"')"
+expect 0 'a denial' run fetch.two
+says '^could not read back the records of case fetch.two: .*TOPIC_AUTHORIZATION_FAILED'
+says '^acknowledged records that were not compared: 2 of 2'
+rules "$(rule Fetch '"times": 1' '"error": "CORRUPT_MESSAGE"')"
+expect 0 'one error' run fetch.two
+row '.ledger == {acknowledged: 2, compared: 2}'
+rules "$(rule Fetch '"times": 1' '"error": "CORRUPT_MESSAGE"')" "$(rule Produce '"nth": 1' "$drop")"
+expect 1 'hides no loss' run fetch.two
+
+# ---- aged data ----
+
+rules "$(rule Fetch '"times": 1' '"close": true')"
+expect 0 'is read again after a closed connection' run aged.records.batches
+row '.notAged == null and .ledger.compared == .ledger.acknowledged'
+rules "$(rule Fetch '"times": 1' '"close": true')" "$(rule Fetch '' '"set": {"responses.partitions.highWatermark": 0}')"
+expect 1 'which hides no bug' run aged.records.batches
+rules "$(rule Fetch '"times": 3' '"close": true')"
+expect 4 'that cannot be read is no pass' run aged.records.batches
+says 'the aged data could not be read'
+rules "$(rule Produce '"nth": 16' '"errorAfterApply": "NOT_LEADER_OR_FOLLOWER"')"
+expect 0 'is written again after a leader change' run aged.records.batches
+says '^kassay had to restart case aged.records.batches'
+
+start fixtures/scenarios/demo.json --port 0 --lax --set "observer.JournalObserver.file=$dir/journal" || exit 1
+expect 1 'a retry that is stored again' run validators.retry
+row '.kind == "records-duplicated"'
+finish
