@@ -107,7 +107,7 @@ static int read_errors(struct cf_input *input, struct kt_err *err)
 		return err->code;
 	}
 	/* In any message, some word passes for hex or base64. An error with a line is that of a dump. */
-	is_message = log->has_levels || log->has_failure;
+	is_message = log->has_levels || log->has_failure || log->unreadable;
 	is_prose = !err->line && !input->objects.notation && kw_is_text(kw_stream_window(&input->stream));
 	input->is_unknown_text = log->messages == 0 && (is_message || is_prose);
 	if (is_message && !err->line)

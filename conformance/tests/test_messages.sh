@@ -113,6 +113,50 @@ tar -czf "$dir/logs.tgz" -C "$dir" plain.log
 expect 2 'an archive' inspect "$dir/logs.tgz"
 says 'is a tar file; unpack it'
 
+# ---- names and neighbours decide nothing ----
+
+for text in 'TimeoutException: Expiring 3 record(s) for NAME-0' 'ERROR [NAME-thread] Topic NAME not present in metadata' \
+	'WARN [Consumer clientId=NAME, groupId=NAME] Connection to node -1 (NAME:9092) could not be established'; do
+	for name in orders user-login orders-avro events.json parser invalid-record; do
+		findings <<<"${text//NAME/$name}" 2>/dev/null
+	done >"$dir/named"
+	equal "$text" "$(jq -s 'map(.[0].ifClean) | map(values) | "\(length) \(unique | length)"' "$dir/named")" '"6 1"'
+done
+rejected=('[2026-01-31 10:00:01,000] ERROR Error processing append operation on partition orders-3'
+	'org.apache.kafka.common.errors.CorruptRecordException: Record is corrupt')
+for level in INFO WARN; do
+	other="[2026-01-31 10:00:02,000] $level Truncating partition audit-2 at offset 5"
+	printf '%s\n' "${rejected[@]}" "$other" | log_as journald | tac | findings >"$dir/reversed"
+	holds "$dir/reversed" 'map(.topic) == [null, "orders"]'
+	printf 'kafka-1  | %s\nkafka-2  | %s\nkafka-1  | %s\n' "${rejected[0]}" "$other" "${rejected[1]}" |
+		findings >"$dir/interleaved"
+	holds "$dir/interleaved" 'map([.cause, .topic]) == [["malformed-write", "orders"]]'
+done
+explains 2 'a banner' 'INFO Consumer -\n****\n* Try the new rebalance protocol!\n****\nINFO Subscribed'
+says '^The text has no known message'
+explains 2 'a position beside a suggestive word' 'Failed on (topic = a, partition = 2, leaderEpoch = null, offset = 41)'
+says 'in line 1; next: conformance scan -b BROKER -t a --partition 2 --from 41$'
+explains 4 'a response that need not have a batch' 'cannot look up the end offset: Local: Bad message format'
+says "next: record the client's traffic"
+explains 2 'entries without text' '{"MESSAGE":null}\n{"MESSAGE":"INFO Started"}\n{"MESSAGE":null}'
+says "no text for 2 of the log's entries"
+
+# ---- a broker that has stopped ----
+
+explains 2 'at its start' 'ERROR Connection lost\nERROR Exiting Kafka due to fatal exception
+java.lang.RuntimeException: outer\nCaused by: javax.security.LoginException: No module, password="hunter2"'
+equal 'comes first, with its innermost cause' "$(head -2 "$dir/log")" 'A broker stopped with a fatal error.
+  > javax.security.LoginException: No module, password="[hidden]"'
+omits 'and no command needs it' BROKER
+explains 4 'on damaged data' 'WARN NOT_LEADER_OR_FOLLOWER on partition a-0\nERROR Encountered fatal fault: raft
+org.apache.kafka.common.errors.CorruptRecordException: Unexpected EOF'
+holds <(findings <"$dir/message") '.[0] | .fatal and .command == "conformance inspect --quiet LOG_DIR"'
+says 'once the broker runs: kafka-topics'
+explains 2 "a client's fatal error" 'FATAL Connection refused'
+says 'next: conformance probe'
+explains 4 'a secret config' 'ConfigException: Invalid value hunter2 for configuration ssl.key.password'
+omits 'is not quoted' hunter2
+
 # ---- a wrong CRC inside a compressed message ----
 
 start --port 0 || exit 1

@@ -1,306 +1,187 @@
-/* An *entry* is a message with its exception and that one's causes, without stack frames. Lines are classified by what
- * they contain, and not by how they begin, so that a collector's prefix which the reader does not know changes little.
- */
+/* Turns the entries of a log into findings. */
 #include "conformance/inspect/messages/error_log.h"
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdlib.h>
-#include <strings.h>
-#include <syslog.h>
+#include <sys/param.h>
 
+#include "conformance/inspect/messages/entries.h"
 #include "conformance/inspect/messages/words.h"
-#include "conformance/pcap/message.h"
-#include "lib/wire/input/log_text.h"
+#include "lib/text/secret.h"
+#include "lib/text/utf8.h"
+#include "lib/wire/batch.h"
 
 /* Finding words and names is slow, so after UNKNOWN_MAX unknown entries only failures are examined that far. */
-enum { ENTRY_SIZE = 16 << 10, LEVEL_WITHIN = 300, UNKNOWN_MAX = 5000 };
+enum { UNKNOWN_MAX = 5000, QUOTE_MAX = 400 };
 
-#define NAME_MEMBER "\"name\":\""
-#define CLASS_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._$/<>@-"
-
-enum level { NO_LEVEL, ROUTINE, WARNING, SEVERE };
-
-struct reader {
+struct examiner {
 	struct cf_error_log *log;
 	struct cf_name_finder finder;
 	uint64_t unknown;
-	struct entry {
-		size_t n;
-		uint64_t line;
-		enum level level;
-		bool has_exception, in_client;
-		char client[CF_NAME_SIZE];
-	} entry;
-	char text[ENTRY_SIZE];
+	char words[CF_ENTRY_SIZE]; /* the current entry without its names */
 };
 
-/* ---- one entry ---- */
-
-static bool reports_failure(const char *text)
+/* Secrets are masked before the text is cut, which could hide what marks them. The error of a secret config may have
+ * its value anywhere. */
+static const char *quote_of(const struct cf_entry *entry, struct cf_table *findings)
 {
-	return cf_has_word(text,
-			   CF_TEXTS("err", "error", "errors", "exception", "fail*", "fatal", "panic*", "cannot",
-				    "can't", "could not", "unable", "invalid", "unknown", "refused", "timed out"));
+	char quote[CF_ENTRY_SIZE], config[FB_NAME_SIZE] = "";
+
+	snprintf(quote, sizeof quote, "%.*s", (int)(entry->cause_end - entry->cause_at), entry->text + entry->cause_at);
+	if (fb_config_in_message(quote, config) && kt_is_secret_name(config, strlen(config)))
+		return KT_HIDDEN;
+	kt_mask_output(quote, sizeof quote);
+	kt_clean(quote);
+	if (strlen(quote) > QUOTE_MAX)
+		memcpy(quote + kt_utf8_valid((const uint8_t *)quote, QUOTE_MAX), "...", sizeof "...");
+	return cf_table_text(findings, quote);
 }
 
-static void add_finding(struct cf_table *findings, struct cf_log_finding *new, const char *client)
+/* Names have been overwritten with "x". */
+static uint32_t wording_of(const struct cf_entry *entry, const char *words)
+{
+	uint32_t hash = 0;
+
+	for (size_t i = entry->cause_at; i < MIN(entry->cause_end, entry->cause_at + QUOTE_MAX); i++)
+		if (isalpha((unsigned char)words[i]) && words[i] != 'x')
+			hash = kw_crc32c(hash, &words[i], 1);
+	return hash;
+}
+
+static void add_finding(struct cf_table *findings, struct cf_log_finding *new, const struct cf_entry *entry)
 {
 	const struct cf_diagnosis *diagnosis = &new->diagnosis;
 	struct cf_log_names *names = &new->names;
 	struct cf_log_finding *finding;
 	char key[CF_PATH_SIZE];
 
-	snprintf(key, sizeof key, "%p %d %d %s %s %" PRId64 " %s %s", (const void *)diagnosis->error, diagnosis->next,
-		 diagnosis->code, diagnosis->config, names->topic, names->partition,
-		 diagnosis->next == CF_NEXT_GROUP ? names->group : "", client);
+	snprintf(key, sizeof key, "%p %d %" PRIu32 " %d %d %s %s %" PRId64 " %s %s", (const void *)diagnosis->error,
+		 new->is_fatal + new->stops_broker, diagnosis->error->is_guess && new->is_severe ? new->wording : 0,
+		 diagnosis->next, diagnosis->code, diagnosis->config, names->topic, names->partition,
+		 diagnosis->next == CF_NEXT_GROUP ? names->group : "", entry->client);
 	if (findings->n >= CF_LOG_FINDINGS_MAX && !cf_table_find(findings, key)) {
-		snprintf(key, sizeof key, "%p", (const void *)diagnosis->error);
+		snprintf(key, sizeof key, "%p %d", (const void *)diagnosis->error, new->is_fatal + new->stops_broker);
 		*names = (struct cf_log_names){.partition = -1, .offset = -1};
 		new->is_rest = true;
 	}
 	finding = CF_TABLE_GET(findings, struct cf_log_finding, "%s", key);
 	if (finding->count == 0) {
 		*finding = *new;
-		finding->client = cf_table_text(findings, new->is_rest ? "" : client);
+		finding->client = cf_table_text(findings, new->is_rest ? "" : entry->client);
+		finding->quote = quote_of(entry, findings);
 	}
 	if (names->offset >= 0 && (finding->names.offset < 0 || names->offset < finding->names.offset))
 		finding->names.offset = names->offset;
+	finding->line = MIN(finding->line, new->line);
 	finding->is_severe |= new->is_severe;
 	finding->count++;
 }
 
-static void examine(struct reader *reader)
+/* Kafka logs its last words at level ERROR, so the text must say that they are. A TLS alert is fatal only to its
+ * connection, and "a fatal error" of a client says nothing about the broker. */
+static void note_fatality(struct cf_log_finding *finding, const struct cf_entry *entry, const char *words)
 {
-	const struct entry *entry = &reader->entry;
-	struct cf_error_log *log = reader->log;
-	struct cf_log_entry text = {reader->text, entry->level == ROUTINE && !entry->has_exception, entry->in_client};
-	struct cf_log_finding finding = {.line = entry->line, .is_severe = entry->level == SEVERE};
-	struct cf_diagnosis *diagnosis = &finding.diagnosis;
-	bool is_failure;
+	if (entry->level == CF_LOG_ROUTINE || entry->level == CF_LOG_WARNING)
+		return;
+	finding->is_fatal = entry->level == CF_LOG_FATAL ||
+			    (cf_has_word(words, CF_TEXTS("fatal", "exiting", "halting", "shutdown broker")) &&
+			     !cf_has_word(words, CF_TEXTS("nonfatal", "non-fatal", "fatal alert")));
+	finding->stops_broker =
+		finding->is_fatal &&
+		(entry->in_broker || cf_has_phrase(words, CF_TEXTS("Exiting Kafka", "kafka.Kafka$", "fatal fault",
+								   "Shutdown broker", "Prepare to shutdown")));
+	finding->is_severe |= finding->is_fatal;
+}
 
-	if (reader->unknown >= UNKNOWN_MAX && entry->level == NO_LEVEL && !reports_failure(reader->text))
-		text.is_routine = true;
-	if (!cf_diagnose(&text, log->defs, diagnosis))
-		return;
-	if (diagnosis->error->is_guess && reader->unknown++ >= UNKNOWN_MAX && !finding.is_severe)
-		return;
-	cf_find_names(&reader->finder, reader->text, &finding.names);
-	if (!diagnosis->error->is_guess) {
-		if (diagnosis->next != CF_NEXT_SCAN && diagnosis->next != CF_NEXT_SCAN_SCHEMAS)
-			finding.names.offset = -1;
-		log->messages++;
-		add_finding(&log->known, &finding, entry->client);
-		return;
-	}
-	is_failure = entry->level >= WARNING || reports_failure(reader->text);
-	log->has_failure |= is_failure;
+static void choose_next_step(struct cf_log_finding *finding)
+{
+	struct cf_diagnosis *diagnosis = &finding->diagnosis;
+	bool reads_records = diagnosis->next == CF_NEXT_SCAN || diagnosis->next == CF_NEXT_SCAN_SCHEMAS;
+	bool is_about_log = reads_records || diagnosis->next == CF_NEXT_OFFSETS || diagnosis->next == CF_NEXT_FILES;
+
+	/* A record's position says more than a single word. */
+	if (diagnosis->error->is_guess && finding->names.offset >= 0 && !is_about_log)
+		diagnosis->error = &cf_unknown_error;
 	if (diagnosis->error == &cf_unknown_error)
-		diagnosis->next = cf_next_step_by_names(&finding.names, diagnosis->config);
-	if (is_failure || diagnosis->next != CF_NEXT_ANY || *finding.names.topic)
-		add_finding(&log->unknown, &finding, entry->client);
+		diagnosis->next = cf_next_step_by_names(&finding->names, diagnosis->config);
+	if (!diagnosis->error->is_guess && !reads_records)
+		finding->names.offset = -1;
+	/* Of a broker that has stopped, only the files and the configuration are left. */
+	if (finding->stops_broker && diagnosis->next != CF_NEXT_PROPERTIES)
+		diagnosis->next = is_about_log || diagnosis->next == CF_NEXT_RECORD || *finding->names.directory ||
+						  finding->names.partition >= 0
+					  ? CF_NEXT_FILES
+					  : CF_NEXT_PROPERTIES;
 }
 
-static void end_entry(struct reader *reader)
+/* Among lines that have a level, one without it that reports no failure is a banner or other output. */
+static void add_unknown(struct examiner *examiner, struct cf_log_finding *finding, const struct cf_entry *entry)
 {
-	if (reader->entry.n > 0)
-		examine(reader);
-	reader->entry = (struct entry){0};
+	struct cf_error_log *log = examiner->log;
+	bool is_failure = entry->level >= CF_LOG_WARNING || finding->is_fatal || cf_reports_failure(examiner->words);
+
+	log->has_failure |= is_failure;
+	if (is_failure || (!log->has_levels && (finding->diagnosis.next != CF_NEXT_ANY || *finding->names.topic)))
+		add_finding(&log->unknown, finding, entry);
 }
 
-/* ---- the request log ---- */
-
-/* The value of the last such member before `end`, without its quotes; "" if there is none. */
-static const char *last_member(const char *from, const char *end, const char *name, char out[CF_NAME_SIZE])
+static void examine(void *arg, const struct cf_entry *entry)
 {
-	const char *value = NULL;
+	struct examiner *examiner = arg;
+	struct cf_error_log *log = examiner->log;
+	struct cf_log_entry text = {entry->text, entry->text, entry->level == CF_LOG_ROUTINE && !entry->has_exception,
+				    entry->in_client};
+	struct cf_log_finding finding = {.line = entry->line, .is_severe = entry->level >= CF_LOG_SEVERE};
+	struct cf_diagnosis *diagnosis = &finding.diagnosis;
 
-	for (const char *at = from; (at = memmem(at, (size_t)(end - at), name, strlen(name)));)
-		value = at += strlen(name);
-	snprintf(out, CF_NAME_SIZE, "%.*s",
-		 value ? (int)strcspn(value, name[strlen(name) - 1] == '"' ? "\"" : ",}") : 0, value ? value : "");
-	kt_clean(out);
-	return out;
-}
-
-/* Turns the first error in a logged response into an entry. Returns false for a line of another log. */
-static bool add_request(struct reader *reader, const struct kw_log_line *line)
-{
-	static const char member[] = "rrorCode\":";
-	const char *request = strstr(line->text, "Completed request:{"), *response, *at, *end;
-	char topic[CF_NAME_SIZE], partition[CF_NAME_SIZE], api[CF_NAME_SIZE];
-	int code = KW_ERR_NONE;
-
-	if (!request)
-		return false;
-	end_entry(reader);
-	response = at = strstr(request, "\"response\":");
-	if (response)
-		last_member(request, response, "\"requestApiKey\":", api);
-	while (at && code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && cf_is_routine((int)strtol(api, NULL, 10), code))
-		if ((at = strstr(at + 1, member)))
-			code = (int)strtol(at + strlen(member), NULL, 10);
-	if (!at)
-		return true;
-	/* In Metadata, a topic's name follows its error code. */
-	end = at + strcspn(at, ",}");
-	end += strncmp(end, "," NAME_MEMBER, strlen("," NAME_MEMBER)) == 0 ? strlen("," NAME_MEMBER) : 0;
-	if (!*last_member(response, end, NAME_MEMBER, topic))
-		last_member(response, at, "\"topic\":\"", topic);
-	if (!*last_member(response, at, "\"index\":", partition))
-		last_member(response, at, "\"partitionIndex\":", partition);
-	last_member(request, response, "\"clientId\":\"", reader->entry.client);
-	snprintf(reader->text, sizeof reader->text, "%s topic=%s partition=%s: %.*s", kw_error_name(code),
-		 *topic ? topic : "null", partition, (int)strcspn(at, "]"), at);
-	reader->entry.n = strlen(reader->text);
-	reader->entry.line = line->number;
-	end_entry(reader);
-	return true;
-}
-
-/* ---- lines ---- */
-
-static enum level level_named(const char *word, size_t n)
-{
-	static const struct {
-		const char *word;
-		enum level level;
-	} levels[] = {{"INFO", ROUTINE},    {"DEBUG", ROUTINE}, {"TRACE", ROUTINE}, {"WARN", WARNING},
-		      {"WARNING", WARNING}, {"ERROR", SEVERE},	{"FATAL", SEVERE},  {"SEVERE", SEVERE}};
-
-	for (size_t i = 0; i < sizeof levels / sizeof *levels; i++)
-		if (n == strlen(levels[i].word) && strncasecmp(word, levels[i].word, n) == 0)
-			return levels[i].level;
-	return NO_LEVEL;
-}
-
-/* librdkafka's "%3|", logfmt's "level=info", or else the first word in capitals near the beginning that is a level. */
-static enum level level_of(const char *line)
-{
-	const char *member = strstr(line, "level=");
-	enum level level = NO_LEVEL;
-
-	if (line[0] == '%' && isdigit((unsigned char)line[1]) && line[2] == '|')
-		return line[1] - '0' > LOG_WARNING ? ROUTINE : line[1] - '0' == LOG_WARNING ? WARNING : SEVERE;
-	if (member)
-		level = level_named(member + strlen("level="), strcspn(member + strlen("level="), " "));
-	for (const char *at = line; !level && *(at += strcspn(at, "IDTWEFS")) && at - line < LEVEL_WITHIN;) {
-		size_t n = strspn(at, "ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
-
-		if (at == line || (!isalnum((unsigned char)at[-1]) && at[-1] != '_'))
-			level = level_named(at, n);
-		at += n;
-	}
-	return level;
-}
-
-/* Removes each "at org.apache.kafka.Class.method(Class.java:1)", whose names would pass for words of the message. A
- * whole trace may have been joined into one line, and rsyslog writes a tab as #011. Returns whether there was any. */
-static bool remove_frames(char *line)
-{
-	const char *from = line;
-	char *to = line;
-
-	for (const char *at = line; (at = strstr(at, "at ")); at++) {
-		const char *class = at + strlen("at "), *end = class + strspn(class, CLASS_CHARACTERS);
-
-		if (*end != '(' || !memchr(class, '.', (size_t)(end - class)) ||
-		    (at > from + 1 && isalpha((unsigned char)at[-1]) && at[-2] != '\\'))
-			continue;
-		to = (char *)memmove(to, from, (size_t)(at - from)) + (at - from);
-		from = end + strcspn(end, ")");
-		at = from - 1;
-	}
-	memmove(to, from, strlen(from) + 1);
-	return from != line;
-}
-
-static bool ends_with(const char *text, const char *end, const char *suffix)
-{
-	return (size_t)(end - text) > strlen(suffix) && memcmp(end - strlen(suffix), suffix, strlen(suffix)) == 0;
-}
-
-/* As in "org.apache.kafka.common.KafkaException: ...". */
-static bool has_exception(const char *line)
-{
-	for (const char *at = line; *(at += strcspn(at, ".")); at++) {
-		const char *end = at + strspn(at, CLASS_CHARACTERS);
-
-		if ((!*end || *end == ':') && (ends_with(at, end, "Exception") || ends_with(at, end, "Error")))
-			return true;
-		at = end - 1;
-	}
-	return false;
-}
-
-static bool is_known(const struct reader *reader, const char *text)
-{
-	struct cf_diagnosis diagnosis;
-
-	return cf_diagnose(&(struct cf_log_entry){.text = text}, reader->log->defs, &diagnosis) &&
-	       !diagnosis.error->is_guess;
-}
-
-/* For a line without a level. A message that was wrapped or has several lines goes on until the next known one. */
-static bool continues(const struct reader *reader, const char *line, bool is_exception)
-{
-	const struct entry *entry = &reader->entry;
-
-	if (entry->n == 0 || strstr(line, "Exception in thread"))
-		return false;
-	if (strstr(line, "Caused by") || (is_exception && !entry->has_exception && entry->level != NO_LEVEL))
-		return true;
-	if (entry->level == ROUTINE && !entry->has_exception)
-		return isspace((unsigned char)*line);
-	if (entry->n > ENTRY_SIZE / 4 || (entry->level == NO_LEVEL && !reports_failure(reader->text)))
-		return false;
-	return *line == '\t' || !is_known(reader, line) || !is_known(reader, reader->text);
-}
-
-static void add_line(void *arg, const struct kw_log_line *line)
-{
-	struct reader *reader = arg;
-	struct entry *entry = &reader->entry;
-	char *text = line->text;
-	bool in_client = strstr(text, "at org.apache.kafka.clients.producer.") ||
-			 strstr(text, "at org.apache.kafka.clients.consumer.");
-	enum level level;
-	bool is_exception;
-
-	if (add_request(reader, line))
+	log->unreadable += entry->is_unreadable;
+	log->has_levels |= entry->level != CF_LOG_NO_LEVEL;
+	if (examiner->unknown >= UNKNOWN_MAX && entry->level == CF_LOG_NO_LEVEL && !cf_reports_failure(entry->text))
+		text.is_routine = true;
+	if (entry->is_unreadable || !cf_diagnose(&text, log->defs, diagnosis))
 		return;
-	if (remove_frames(text) && !reports_failure(text)) {
-		entry->in_client |= in_client;
+	if (diagnosis->error->is_guess && examiner->unknown++ >= UNKNOWN_MAX && !finding.is_severe)
 		return;
+	cf_find_names(&examiner->finder, entry->text, &finding.names);
+	snprintf(examiner->words, sizeof examiner->words, "%s", entry->text);
+	text.words = examiner->words;
+	if (cf_remove_names(examiner->words, &finding.names) && !cf_diagnose(&text, log->defs, diagnosis))
+		return;
+	finding.wording = wording_of(entry, text.words);
+	note_fatality(&finding, entry, text.words);
+	choose_next_step(&finding);
+	log->has_stopped |= finding.stops_broker;
+	log->messages += !diagnosis->error->is_guess;
+	if (diagnosis->error->is_guess)
+		add_unknown(examiner, &finding, entry);
+	else
+		add_finding(&log->known, &finding, entry);
+}
+
+/* Around a broker's end, the words of other errors suggest all sorts of causes. */
+static void withdraw_guesses(struct cf_error_log *log)
+{
+	for (size_t i = 0; i < log->unknown.n; i++) {
+		struct cf_log_finding *finding = log->unknown.v[i].value;
+
+		if (cf_next_needs_broker(finding->diagnosis.next))
+			finding->diagnosis = (struct cf_diagnosis){.error = &cf_unknown_error, .next = CF_NEXT_START};
 	}
-	level = level_of(text);
-	if (level == NO_LEVEL)
-		level = level_named(line->level, strlen(line->level));
-	is_exception = has_exception(text);
-	reader->log->has_levels |= level != NO_LEVEL;
-	if ((level != NO_LEVEL && !strstr(text, "Caused by")) || !continues(reader, text, is_exception)) {
-		end_entry(reader);
-		*entry = (struct entry){.line = line->number, .level = level};
-	}
-	entry->has_exception |= is_exception;
-	entry->in_client |= in_client;
-	snprintf(reader->text + entry->n, sizeof reader->text - entry->n, "%s%s", entry->n ? " " : "",
-		 text + strspn(text, " \t"));
-	entry->n += strlen(reader->text + entry->n);
 }
 
 int cf_error_log_read(struct cf_error_log *log, FILE *text, struct kt_err *err)
 {
-	struct reader reader = {.log = log};
+	struct examiner examiner = {.log = log};
 
 	if (!log->defs)
 		log->defs = fb_configdefs_new();
-	if (cf_name_finder_init(&reader.finder) && log->defs)
-		kw_log_text_read(text, add_line, &reader, err);
+	if (cf_name_finder_init(&examiner.finder) && log->defs)
+		cf_entries_read(text, log->defs, examine, &examiner, err);
 	else
 		kt_fail(err, KT_ENOMEM, "out of memory");
-	end_entry(&reader);
-	cf_name_finder_fini(&reader.finder);
+	if (log->has_stopped)
+		withdraw_guesses(log);
+	cf_name_finder_fini(&examiner.finder);
 	return err->code;
 }
 

@@ -13,15 +13,21 @@ struct cf_log_finding {
 	struct cf_diagnosis diagnosis;
 	struct cf_log_names names; /* with the lowest offset */
 	const char *client;	   /* from a request log, or "" */
+	const char *quote;	   /* the innermost cause of the first message, masked */
+	uint32_t wording;	   /* a hash of the quote without its names and numbers */
 	uint64_t count, line;
-	bool is_severe; /* at level ERROR or FATAL */
-	bool is_rest;	/* it stands for the names that found no room */
+	bool is_severe;	   /* at level ERROR or FATAL */
+	bool is_fatal;	   /* it has ended its program, */
+	bool stops_broker; /* which was a broker */
+	bool is_rest;	   /* it stands for the names that found no room */
 };
 
 /* Zeroed at first. Its size is bounded, whatever the log's. */
 struct cf_error_log {
 	struct cf_table known, unknown; /* struct cf_log_finding */
 	uint64_t messages;		/* known ones */
+	uint64_t unreadable;		/* entries that a collector has exported without their text */
+	bool has_stopped;		/* a broker, with a fatal error */
 	bool has_levels;		/* such as INFO, so the text is a log */
 	bool has_failure;		/* a word such as "error", so the text is a message */
 	struct fb_configdefs *defs;

@@ -22,10 +22,24 @@ static const struct cf_log_finding nothing_named = {
 	.diagnosis = {.error = &cf_unknown_error, .next = CF_NEXT_ANY},
 	.names = {.partition = -1, .offset = -1},
 	.client = "",
+	.quote = "",
 };
 
-static const char *meaning_of(const struct cf_known_error *error, char text[MEANING_SIZE])
+/* False also if the known meaning is that of a running broker or of a client. */
+static bool is_explained(const struct cf_log_finding *it)
 {
+	return !it->diagnosis.error->is_guess && it->diagnosis.next == it->diagnosis.error->next;
+}
+
+static const char *meaning_of(const struct cf_log_finding *it, char text[MEANING_SIZE])
+{
+	const struct cf_known_error *error = it->diagnosis.error;
+
+	if (it->stops_broker) {
+		snprintf(text, MEANING_SIZE, "A broker stopped with a fatal error.%s%s", is_explained(it) ? " " : "",
+			 is_explained(it) ? error->meaning : "");
+		return text;
+	}
 	if (!error->is_guess)
 		return error->meaning;
 	snprintf(text, MEANING_SIZE, "The message is unknown%s%s.", error->meaning ? ", but its words suggest " : "",
@@ -33,10 +47,13 @@ static const char *meaning_of(const struct cf_known_error *error, char text[MEAN
 	return text;
 }
 
-static const char *if_clean_of(const struct cf_diagnosis *diagnosis)
+static const char *if_clean_of(const struct cf_log_finding *it)
 {
+	const struct cf_diagnosis *diagnosis = &it->diagnosis;
 	const struct cf_known_error *error = diagnosis->error;
 
+	if (it->stops_broker && diagnosis->next == CF_NEXT_PROPERTIES && !is_explained(it))
+		return "If the file passes, the quoted cause lies in the host, the class path, another node or the log directory, which conformance inspect --quiet LOG_DIR checks.";
 	return error->if_clean && diagnosis->next == error->next ? error->if_clean : cf_next_if_clean(diagnosis->next);
 }
 
@@ -85,13 +102,19 @@ static void add_json(const struct cf_error_log *log, const struct cf_log_finding
 				 (json_int_t)it->count, "line", (json_int_t)it->line, "command",
 				 text_or_null(command_of(it, diagnosis->next, command)), "client",
 				 text_or_null(it->client), "config", text_or_null(diagnosis->config), "detail",
-				 text_or_null(detail_of(log, diagnosis, detail)), "ifClean", if_clean_of(diagnosis));
+				 text_or_null(detail_of(log, diagnosis, detail)), "ifClean", if_clean_of(it));
 
+	json_object_update_new(json, json_pack("{s:o*, s:o*}", "quote", text_or_null(it->quote), "fatal",
+					       it->is_fatal ? json_true() : NULL));
 	for (size_t i = 0; diagnosis->next == CF_NEXT_ANY && i < sizeof first_steps / sizeof *first_steps; i++)
 		json_array_append_new(cf_array_member(json, "commands"),
 				      json_string(command_of(it, first_steps[i].next, command)));
-	cf_tree_leaf(tree, &(struct cf_place){.none = true}, "message", json, meaning_of(diagnosis->error, meaning),
-		     false);
+	cf_tree_leaf(tree, &(struct cf_place){.none = true}, "message", json, meaning_of(it, meaning), false);
+}
+
+static const char *when(const struct cf_error_log *log, enum cf_next_step next)
+{
+	return log->has_stopped && cf_next_needs_broker(next) ? "once the broker runs" : "next";
 }
 
 static void print_finding(const struct cf_error_log *log, const struct cf_log_finding *it, FILE *out)
@@ -112,20 +135,22 @@ static void print_finding(const struct cf_error_log *log, const struct cf_log_fi
 		it->line);
 	if (*detail_of(log, &it->diagnosis, detail))
 		fprintf(out, "; %s", detail);
-	if (next != CF_NEXT_RECORD && next != CF_NEXT_ANY)
-		fprintf(out, "; next: %s", command_of(it, next, command));
+	if (next != CF_NEXT_RECORD && *command_of(it, next, command))
+		fprintf(out, "; %s: %s", when(log, next), command);
 	fputc('\n', out);
 }
 
 static bool is_same_cause(const struct cf_log_finding *a, const struct cf_log_finding *b)
 {
-	return a->diagnosis.error == b->diagnosis.error && a->diagnosis.next == b->diagnosis.next;
+	if (a->diagnosis.next != b->diagnosis.next || a->is_fatal != b->is_fatal || a->stops_broker != b->stops_broker)
+		return false;
+	return a->diagnosis.error == b->diagnosis.error || (a->stops_broker && !is_explained(a) && !is_explained(b));
 }
 
-/* Beside known messages, only severe unknown ones matter. */
+/* Beside known or fatal messages, only severe unknown ones matter. */
 static bool is_shown(const struct cf_error_log *log, const struct cf_log_finding *it)
 {
-	return !it->diagnosis.error->is_guess || log->messages == 0 || it->is_severe;
+	return !it->diagnosis.error->is_guess || (log->messages == 0 && !log->has_stopped) || it->is_severe;
 }
 
 static void print_first_steps(const struct cf_log_finding *it, FILE *out)
@@ -142,27 +167,33 @@ static void print_cause(const struct cf_error_log *log, const struct cf_table *f
 {
 	const struct cf_diagnosis *diagnosis = &head->diagnosis;
 	char meaning[MEANING_SIZE];
+	const struct cf_log_finding *quoted = NULL;
 	size_t n = 0;
 
-	fprintf(out, "%s\n", meaning_of(diagnosis->error, meaning));
+	fprintf(out, "%s\n", meaning_of(head, meaning));
 	for (size_t i = 0; i < findings->n; i++) {
 		const struct cf_log_finding *it = findings->v[i].value;
 
-		if (is_same_cause(it, head) && is_shown(log, it) &&
-		    (n++ < UNKNOWN_SHOWN || !diagnosis->error->is_guess))
-			print_finding(log, it, out);
+		if (!is_same_cause(it, head) || !is_shown(log, it) ||
+		    (n++ >= UNKNOWN_SHOWN && diagnosis->error->is_guess))
+			continue;
+		if (!quoted || quoted->wording != it->wording)
+			fprintf(out, "  > %s\n", it->quote);
+		quoted = it;
+		print_finding(log, it, out);
 	}
 	if (n > UNKNOWN_SHOWN && diagnosis->error->is_guess)
 		fprintf(out, "  %zu more; --json lists them\n", n - UNKNOWN_SHOWN);
 	if (diagnosis->next == CF_NEXT_RECORD)
-		fputs("  next: record the client's traffic, as shown below\n", out);
+		fprintf(out, "  %s: record the client's traffic, as shown below\n", when(log, CF_NEXT_RECORD));
 	if (diagnosis->next == CF_NEXT_ANY)
 		print_first_steps(head, out);
-	fprintf(out, "  %s\n\n", if_clean_of(diagnosis));
+	fprintf(out, "  %s\n\n", if_clean_of(head));
 }
 
 /* Returns the next steps that it has shown, a bit for each. */
-static unsigned show_findings(const struct cf_error_log *log, const struct cf_table *findings, struct cf_tree *tree)
+static unsigned show_findings(const struct cf_error_log *log, const struct cf_table *findings, bool fatal,
+			      struct cf_tree *tree)
 {
 	unsigned steps = 0;
 
@@ -170,7 +201,7 @@ static unsigned show_findings(const struct cf_error_log *log, const struct cf_ta
 		const struct cf_log_finding *it = findings->v[i].value;
 		size_t first = 0;
 
-		if (!is_shown(log, it))
+		if (!is_shown(log, it) || it->is_fatal != fatal)
 			continue;
 		while (!is_same_cause(findings->v[first].value, it) || !is_shown(log, findings->v[first].value))
 			first++;
@@ -183,25 +214,43 @@ static unsigned show_findings(const struct cf_error_log *log, const struct cf_ta
 	return steps;
 }
 
+static void show_unreadable(const struct cf_error_log *log, struct cf_tree *tree)
+{
+	if (tree->json)
+		cf_tree_leaf(tree, &(struct cf_place){.none = true}, "unreadableEntries",
+			     json_integer((json_int_t)log->unreadable), NULL, false);
+	else
+		fprintf(tree->out,
+			"The export has no text for %" PRIu64
+			" of the log's entries. Use journalctl --all, or give the program's own file.\n\n",
+			log->unreadable);
+}
+
 void cf_error_log_show(const struct cf_error_log *log, struct cf_tree *tree)
 {
-	unsigned steps;
+	bool has_lead = log->messages > 0 || log->has_stopped;
+	unsigned steps = 0;
 
 	if (!tree->out)
 		return;
-	steps = show_findings(log, &log->known, tree) | show_findings(log, &log->unknown, tree);
+	for (int fatal = 1; fatal >= 0; fatal--) {
+		steps |= show_findings(log, &log->known, fatal, tree);
+		steps |= show_findings(log, &log->unknown, fatal, tree);
+	}
+	if (log->unreadable)
+		show_unreadable(log, tree);
 	if (tree->json) {
 		if (!steps)
 			add_json(log, &nothing_named, tree);
 		return;
 	}
 	/* A guess may be wrong, so the usual first steps follow it. */
-	if (log->messages == 0 && !(steps & 1U << CF_NEXT_ANY)) {
+	if (!has_lead && !(steps & 1U << CF_NEXT_ANY)) {
 		fputs(steps ? "If that does not fit:\n" : "The text has no known message.\n", tree->out);
 		print_first_steps(steps ? log->unknown.v[0].value : &nothing_named, tree->out);
 		fprintf(tree->out, "  %s\n\n", cf_next_if_clean(CF_NEXT_ANY));
 	}
-	if (log->messages == 0 || steps & (1U << CF_NEXT_RECORD | 1U << CF_NEXT_CONFIGS | 1U << CF_NEXT_ANY))
+	if (!has_lead || steps & (1U << CF_NEXT_RECORD | 1U << CF_NEXT_CONFIGS | 1U << CF_NEXT_ANY))
 		cf_next_print_recording(tree->out);
 	fputs("Replace the words in capitals. For a cluster with TLS or SASL, add --command-config FILE.\n", tree->out);
 }

@@ -27,6 +27,7 @@
 #define PRODUCING "produce", "producing", "producer", "send", "sending", "writing", "append", "delivery"
 #define BROKER_START "Exiting Kafka", "Fatal error during", "KafkaConfig", "kafka.Kafka$", "kafka.Kafka)"
 #define PARSING "pars*", "decod*", "convert*", "conversion", "unmarshal*"
+#define UNDECODABLE "error decoding packet", "Local: Bad message format"
 #define UNREADABLE_IF_CLEAN                                                                                    \
 	"If no record is invalid, look for a rare format in the list that scan prints. Without one, the "      \
 	"consumer probably expects another format, class or schema: compare its deserializer with that list, " \
@@ -148,10 +149,15 @@ static const struct cf_known_error known_errors[] = {
 	{"stored-malformed", CF_NEXT_SCAN, "A consumer cannot decode or decompress a stored batch.",
 	 PHRASES("when fetching the next record", "Encountered corrupt message when fetching",
 		 "invalid record structure", "Invalid record size", "Incorrect declared batch size",
-		 "Invalid magic found in record", "error decoding packet", "unable to decompress batch",
-		 "invalid header checksum", "Decompression (codec", "Unsupported Message(Set) MagicByte",
-		 "Local: Bad message format", "Local: Invalid compressed data", "unable to read record batch",
-		 "skipping and setting to next offset")},
+		 "Invalid magic found in record", "unable to decompress batch", "invalid header checksum",
+		 "Decompression (codec", "Unsupported Message(Set) MagicByte", "Local: Invalid compressed data",
+		 "unable to read record batch", "skipping and setting to next offset")},
+	{"stored-malformed", CF_NEXT_SCAN, "A consumer probably cannot decode a stored batch.", PHRASES(UNDECODABLE),
+	 CONTEXT("fetch", "consume", "consuming", "poll*", "at offset", "batch", "magic")},
+	{"malformed-response", CF_NEXT_RECORD, "A client cannot decode a response, or a stored batch inside one.",
+	 PHRASES(UNDECODABLE),
+	 .if_clean =
+		 "If the recording has nothing wrong, the error did not recur, or the client misreads the response. If the request was a Fetch, conformance scan checks the topic's batches."},
 	{"invalid-record", CF_NEXT_RECORD,
 	 "The broker rejected a batch: it is malformed, lacks a key for a compacted topic, has a timestamp out of "
 	 "range, or fails a validator. The broker's log has the reason.",
@@ -262,8 +268,9 @@ static const struct cf_known_error *find_error(const struct cf_log_entry *entry,
 		if (entry->is_routine && (error->codes || error->words))
 			continue;
 		if ((names_code(error, code) || cf_has_phrase(text, error->phrases) ||
-		     cf_has_word(text, error->words)) &&
-		    (!error->context || cf_has_word(text, error->context)) && !cf_has_phrase(text, error->unless))
+		     cf_has_word(entry->words, error->words)) &&
+		    (!error->context || cf_has_word(entry->words, error->context)) &&
+		    !cf_has_phrase(text, error->unless))
 			return error;
 	}
 	return &cf_unknown_error;
@@ -277,15 +284,15 @@ static const struct cf_known_error *config_error(const struct cf_log_entry *entr
 	bool of_broker =
 		fb_configdef_find(defs, FB_BROKER, kw_str(name)) || (!of_topic && fb_is_kafka_config(kw_str(name)));
 
-	if (cf_has_word(entry->text, CF_TEXTS("topic config*")) ||
-	    (of_topic && (!of_broker || cf_has_word(entry->text, CF_TEXTS("topic")))))
+	if (cf_has_word(entry->words, CF_TEXTS("topic config*")) ||
+	    (of_topic && (!of_broker || cf_has_word(entry->words, CF_TEXTS("topic")))))
 		return &topic_config;
-	if (cf_has_word(entry->text, CF_TEXTS(BROKER_START)))
+	if (cf_has_word(entry->words, CF_TEXTS(BROKER_START)))
 		return &broker_config;
-	if (entry->in_client || cf_has_word(entry->text, CF_TEXTS("Failed to construct kafka", "connector")))
+	if (entry->in_client || cf_has_word(entry->words, CF_TEXTS("Failed to construct kafka", "connector")))
 		return &client_config;
 	if (cf_has_phrase(name, CF_TEXTS("ssl.", "sasl.")) &&
-	    !cf_has_word(entry->text, CF_TEXTS("listener*", "broker", "KafkaServer")))
+	    !cf_has_word(entry->words, CF_TEXTS("listener*", "broker", "KafkaServer")))
 		return &client_config;
 	return of_broker ? &broker_config : &client_config;
 }
@@ -309,7 +316,7 @@ static bool rejects_config(const char *text, int code)
 
 bool cf_diagnose(const struct cf_log_entry *entry, const struct fb_configdefs *defs, struct cf_diagnosis *diagnosis)
 {
-	int code = entry->is_routine ? KW_ERR_NONE : kw_error_named_in(entry->text);
+	int code = entry->is_routine ? KW_ERR_NONE : kw_error_named_in(entry->words);
 	/* Every consumer gets that error when it first joins. */
 	const struct cf_known_error *error = find_error(entry, code == KW_ERR_MEMBER_ID_REQUIRED ? KW_ERR_NONE : code);
 	char *config = diagnosis->config;
@@ -318,17 +325,17 @@ bool cf_diagnose(const struct cf_log_entry *entry, const struct fb_configdefs *d
 	*diagnosis = (struct cf_diagnosis){.code = names_code(error, code) ? code : KW_ERR_NONE};
 	if (entry->is_routine && error->is_guess)
 		return false;
-	if (fb_config_in_message(entry->text, config) || (*config && is_vague && rejects_config(entry->text, code)))
+	if (fb_config_in_message(entry->words, config) || (*config && is_vague && rejects_config(entry->text, code)))
 		error = config_error(entry, defs, config);
 	else if (error != &cf_unknown_error)
 		snprintf(config, FB_NAME_SIZE, "%s", error->config ? error->config : "");
 	diagnosis->error = error;
 	diagnosis->next = error->next;
 	if (strcmp(error->id, "client-codec") == 0)
-		diagnosis->codec = codec_in(entry->text);
+		diagnosis->codec = codec_in(entry->words);
 	if (error->next == CF_NEXT_SCAN && strcmp(error->id, "poison-record") == 0 &&
-	    cf_has_word(entry->text, CF_TEXTS("registry", "avro", "magic byte", "schema id", "schema for id",
-					      "schema not found", "message indexes")))
+	    cf_has_word(entry->words, CF_TEXTS("registry", "avro", "magic byte", "schema id", "schema for id",
+					       "schema not found", "message indexes")))
 		diagnosis->next = CF_NEXT_SCAN_SCHEMAS;
 	return true;
 }

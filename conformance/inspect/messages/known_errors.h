@@ -20,8 +20,9 @@ struct cf_known_error {
 
 struct cf_log_entry {
 	const char *text;
-	bool is_routine; /* at level INFO or below, without an exception */
-	bool in_client;	 /* its stack trace passes through a Java client */
+	const char *words; /* the text, or a copy without names */
+	bool is_routine;   /* at level INFO or below, without an exception */
+	bool in_client;	   /* its stack trace passes through a Java client */
 };
 
 struct cf_diagnosis {

@@ -1,12 +1,16 @@
 #include "conformance/inspect/messages/log_names.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/wire/message.h"
 
 #define NAME "([A-Za-z0-9._-]*[A-Za-z0-9_])"
+#define DIGITS "0123456789"
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ._-" DIGITS
 #define NUMBER "([0-9]{1,9})"
 #define END "([^A-Za-z0-9_-]|$)"
 #define QUOTE "[\"'`]"
@@ -102,4 +106,75 @@ void cf_find_names(const struct cf_name_finder *finder, const char *text, struct
 	/* Without a partition, it may be a position in a value or a file. */
 	if (*offset && names->partition >= 0)
 		names->offset = strtoll(offset, NULL, 10);
+}
+
+/* ---- removing names ---- */
+
+struct token {
+	const char *text, *start, *end;
+	bool in_brackets;
+};
+
+static bool has_before(const char *text, const char *at, const char *word)
+{
+	return (size_t)(at - text) >= strlen(word) && strncasecmp(at - strlen(word), word, strlen(word)) == 0;
+}
+
+static bool token_is(const struct token *token, const char *name)
+{
+	return kw_str_is((struct kw_str){token->start, (int32_t)(token->end - token->start)}, name);
+}
+
+/* As in "clientId=a" or "group a-b". After a blank alone, a plain word is more likely the next one of a sentence. */
+static bool has_label(const struct token *token, bool has_hyphen)
+{
+	static const char *const labels[] = {"id", "topic", "group", "client", "connector"};
+	const char *at = token->start;
+
+	while (at > token->text && strchr(" =\"'`", at[-1]))
+		at--;
+	if (!has_hyphen && !memchr(at, '=', (size_t)(token->start - at)))
+		return false;
+	for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)
+		if (has_before(token->text, at, labels[i]) && !has_before(token->text, at, "valid"))
+			return true;
+	return false;
+}
+
+static bool is_name(const struct token *token, const struct cf_log_names *names)
+{
+	const char *text = token->text, *start = token->start, *end = token->end;
+	const char *hyphen = memrchr(start, '-', (size_t)(end - start));
+	bool is_compound = start + strcspn(start, "._- ") < end;
+
+	if (has_before(text, end, "Exception") || has_before(text, end, "utf-8") || has_before(text, start, "//"))
+		return false;
+	if (token_is(token, names->topic) || token_is(token, names->group))
+		return is_compound || *end != ' ' || has_before(text, start, "topic ") ||
+		       !isalpha((unsigned char)end[1]);
+	if (hyphen && (token->in_brackets || hyphen + 1 + strspn(hyphen + 1, DIGITS) == end))
+		return true; /* a partition or a thread */
+	if (*end == ':' && isdigit((unsigned char)end[1]) && islower((unsigned char)*start))
+		return true; /* a host */
+	return has_label(token, hyphen) || strncmp(start, "kafka.network.", strlen("kafka.network.")) == 0;
+}
+
+bool cf_remove_names(char *text, const struct cf_log_names *names)
+{
+	bool in_brackets = false, has_changed = false;
+
+	for (char *at = text; *at;) {
+		size_t n = isalnum((unsigned char)*at) || *at == '_' ? strspn(at, NAME_CHARACTERS) : 0;
+
+		while (n > 0 && at[n - 1] == '.')
+			n--;
+		if (*at == '[' || *at == ']')
+			in_brackets = *at == '[';
+		if (n > strspn(at, DIGITS "-") && is_name(&(struct token){text, at, at + n, in_brackets}, names)) {
+			memset(at, 'x', n);
+			has_changed = true;
+		}
+		at += n ? n : 1;
+	}
+	return has_changed;
 }

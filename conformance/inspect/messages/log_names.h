@@ -24,6 +24,9 @@ struct cf_name_finder {
 /* False without memory. cf_name_finder_fini() must follow in any case. */
 bool cf_name_finder_init(struct cf_name_finder *finder);
 void cf_find_names(const struct cf_name_finder *finder, const char *text, struct cf_log_names *names);
+/* Overwrites the names that users choose, such as those of topics, groups, clients, threads and hosts, so that their
+ * words suggest no cause. `names` are those of the text. Returns whether it has changed. */
+bool cf_remove_names(char *text, const struct cf_log_names *names);
 void cf_name_finder_fini(struct cf_name_finder *finder);
 
 #endif

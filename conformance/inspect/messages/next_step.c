@@ -69,6 +69,7 @@ static const struct {
 	[CF_NEXT_OFFSETS] = {TOOL("get-offsets") "--topic %t --time earliest",
 			     "If the log begins before the consumer's offset, that offset is beyond its end: the topic "
 			     "was recreated or truncated."},
+	[CF_NEXT_START] = {"", "These may be causes or effects of the fatal error."},
 	[CF_NEXT_ANY] = {"",
 			 "If none of them finds anything, the cause is probably in the application or the network."},
 };
@@ -82,6 +83,11 @@ enum cf_next_step cf_next_step_by_names(const struct cf_log_names *names, const 
 	if (*config || *names->properties)
 		return CF_NEXT_PROPERTIES;
 	return CF_NEXT_ANY;
+}
+
+bool cf_next_needs_broker(enum cf_next_step next)
+{
+	return next == CF_NEXT_ANY || strstr(steps[next].command, "BROKER");
 }
 
 static void add_word(char command[CF_COMMAND_SIZE], const char *word, const char *placeholder)

@@ -27,11 +27,13 @@ enum cf_next_step {
 	CF_NEXT_COORDINATOR,
 	CF_NEXT_GROUP,
 	CF_NEXT_OFFSETS,
-	CF_NEXT_ANY, /* nothing says where to look */
+	CF_NEXT_START, /* none, until the broker runs again */
+	CF_NEXT_ANY,   /* nothing says where to look */
 };
 
 /* The step that fits what an unknown message names. `config` may be "". */
 enum cf_next_step cf_next_step_by_names(const struct cf_log_names *names, const char *config);
+bool cf_next_needs_broker(enum cf_next_step next);
 /* Words in capitals stand for what the message does not name. Returns command. */
 const char *cf_next_command(enum cf_next_step next, const struct cf_log_names *names, const char *config,
 			    char command[CF_COMMAND_SIZE]);

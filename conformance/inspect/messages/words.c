@@ -50,3 +50,10 @@ bool cf_has_word(const char *text, const char *const *words)
 {
 	return has_any(text, words, strcasestr, is_boundary);
 }
+
+bool cf_reports_failure(const char *text)
+{
+	return cf_has_word(text,
+			   CF_TEXTS("err", "error", "errors", "exception", "fail*", "fatal", "panic*", "cannot",
+				    "can't", "could not", "unable", "invalid", "unknown", "refused", "timed out"));
+}

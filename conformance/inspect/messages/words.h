@@ -13,4 +13,7 @@ bool cf_has_phrase(const char *text, const char *const *phrases);
 /* Whether it has one of the words in any case, also inside a name. */
 bool cf_has_word(const char *text, const char *const *words);
 
+/* Whether it has a word such as "error" or "cannot". */
+bool cf_reports_failure(const char *text);
+
 #endif
