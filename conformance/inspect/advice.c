@@ -88,8 +88,9 @@ const char *const cf_advice[KW_REMEDY_NONE + 1] = {
 	[KW_REMEDY_DELETE_AGAIN] = "if the records were deleted on purpose, delete them again with "
 				   "kafka-delete-records.sh after Kafka starts",
 	[KW_REMEDY_DISCARD] = "move the file out of the log directory; Kafka does not need it",
-	[KW_REMEDY_SKIP_RECORDS] = "reset the consumer groups' offsets past the invalid records with "
-				   "kafka-consumer-groups.sh",
+	[KW_REMEDY_SKIP_RECORDS] =
+		"if a consumer stops at the invalid records, reset its group's offset past them with "
+		"kafka-consumer-groups.sh",
 	[KW_REMEDY_NONE] = "no repair is needed",
 };
 

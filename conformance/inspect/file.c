@@ -357,6 +357,8 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 		cf_inspect_rejection(inspector, KW_API_Produce, kw_error_name(inspector->write_error));
 	if (inspector->rejections && !inspector->faults && inspector->tree.json)
 		cf_tree_note(&inspector->tree, "rejected", "%s", inspector->rejection);
+	if (inspector->payloads && *inspector->payloads->times.note && inspector->tree.json)
+		cf_tree_note(&inspector->tree, "implausibleTimestamp", "%s", inspector->payloads->times.note);
 	if (err->code)
 		cf_tree_leaf(&inspector->tree, &(struct cf_place){.none = true}, "error", json_string(err->text),
 			     err->text, true);

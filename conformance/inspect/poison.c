@@ -73,30 +73,33 @@ void cf_poison_end(struct cf_poison *poison)
 	cf_ranges_flush(&poison->ranges);
 }
 
+static void add_note(struct cf_inspector *inspector, const char *text)
+{
+	size_t n = strlen(inspector->note);
+
+	if (*text && n + strlen("; ") + strlen(text) < sizeof inspector->note)
+		memcpy(stpcpy(inspector->note + n, n ? "; " : ""), text, strlen(text) + 1);
+}
+
 static void note_caveats(struct cf_inspector *inspector)
 {
 	char text[sizeof inspector->note];
 
 	for (enum cf_caveat caveat = 0; caveat < CF_CAVEATS; caveat++) {
-		size_t n = strlen(inspector->note);
-
 		if (!cf_payloads_caveat(inspector->payloads, inspector->origin.topic, caveat, text, sizeof text))
 			continue;
 		inspector->incomplete |= caveat == CF_KEYS_UNDECIDED;
-		if (n + strlen("; ") + strlen(text) < sizeof inspector->note)
-			memcpy(stpcpy(inspector->note + n, n ? "; " : ""), text, strlen(text) + 1);
+		add_note(inspector, text);
 	}
 	inspector->payloads->hazard[0] = '\0';
 	memset(inspector->payloads->oddities, 0, sizeof inspector->payloads->oddities);
 }
 
-void cf_poison_note_outliers(struct cf_inspector *inspector)
+static void note_untagged(struct cf_inspector *inspector)
 {
 	const struct kp_census *census = &inspector->payloads->census[CF_VALUES];
 	int64_t total = kp_census_total(census);
 
-	if (inspector->batches)
-		note_caveats(inspector);
 	if (cf_payloads_active(inspector->payloads) || inspector->note[0] || !kp_census_is_tagged(census))
 		return;
 	for (size_t i = census->n; i-- > 0;)
@@ -106,4 +109,13 @@ void cf_poison_note_outliers(struct cf_inspector *inspector)
 				 "); the values were not validated: give --schema-registry or --schemas",
 				 total - census->tagged, total, total - census->tagged == 1 ? "s" : "",
 				 census->groups[i].offset);
+}
+
+void cf_poison_note_outliers(struct cf_inspector *inspector)
+{
+	if (inspector->batches)
+		note_caveats(inspector);
+	note_untagged(inspector);
+	add_note(inspector, inspector->payloads->times.note);
+	inspector->payloads->times = (struct cf_times){0};
 }

@@ -17,8 +17,8 @@ void cf_poison_check(struct cf_poison *poison, const struct kw_entry *entry);
 /* Shows the findings so far. */
 void cf_poison_end(struct cf_poison *poison);
 
-/* Notes in the summary what the validators left out or, without any, if some values lack the schema id that most have.
- */
+/* Notes in the summary what the validators left out or, without any, if some values lack the schema id that most have;
+ * and an implausible timestamp. */
 void cf_poison_note_outliers(struct cf_inspector *inspector);
 
 #endif

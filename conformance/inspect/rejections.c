@@ -80,17 +80,25 @@ static struct fb_range served_versions(const struct cf_inspector *inspector, int
 	return fb_release_api_versions(fb_release_find(inspector->asked->release->name), api);
 }
 
+const char *cf_client_text(const struct cf_inspector *inspector, char text[CF_CLIENT_TEXT_SIZE])
+{
+	struct kw_slice id = inspector->client_id;
+
+	*text = '\0';
+	if (id.n)
+		snprintf(text, CF_CLIENT_TEXT_SIZE, " (client id \"%.*s\")",
+			 id.n < CLIENT_ID_SHOWN ? (int)id.n : CLIENT_ID_SHOWN, (const char *)id.p);
+	kt_clean(text);
+	return text;
+}
+
 void cf_unserved_text(const struct cf_inspector *inspector, int api, int version, char *text, size_t size)
 {
 	const char *release = inspector->asked->release->name;
 	struct fb_range served = served_versions(inspector, api);
-	struct kw_slice id = inspector->client_id;
-	char client[CLIENT_ID_SHOWN + sizeof " (client id \"\")"] = "";
+	char client[CF_CLIENT_TEXT_SIZE];
 
-	if (id.n)
-		snprintf(client, sizeof client, " (client id \"%.*s\")",
-			 id.n < CLIENT_ID_SHOWN ? (int)id.n : CLIENT_ID_SHOWN, (const char *)id.p);
-	kt_clean(client);
+	cf_client_text(inspector, client);
 	if (served.max < 0)
 		snprintf(text, size, "Kafka %s does not support %s v%d or any other version%s", release,
 			 kw_api_name(api), version, client);

@@ -12,6 +12,11 @@ bool cf_blames_content(int code);
 /* Counts a request that got this outcome, such as an error's name. */
 void cf_inspect_rejection(struct cf_inspector *inspector, int api, const char *outcome);
 
+enum { CF_CLIENT_TEXT_SIZE = 128 };
+
+/* A blank and the client id of the current request in parentheses, or "". Returns text. */
+const char *cf_client_text(const struct cf_inspector *inspector, char text[CF_CLIENT_TEXT_SIZE]);
+
 /* Adds a fault if the user chose a release that has removed the request's version. */
 void cf_inspect_request_version(struct cf_inspector *inspector, int api, int version);
 /* Says which versions the release serves instead, and which client sent the request. */

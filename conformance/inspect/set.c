@@ -1,9 +1,11 @@
 /* Batches and messages, and their records. */
 #include <inttypes.h>
 
+#include "conformance/inspect/payloads/order.h"
 #include "conformance/inspect/poison.h"
 #include "conformance/inspect/record_cursor.h"
 #include "conformance/inspect/records.h"
+#include "conformance/inspect/rejections.h"
 #include "lib/wire/errors.h"
 #include "lib/logdir/scan.h"
 #include "lib/wire/record_time.h"
@@ -72,11 +74,33 @@ static bool takes_messages(const struct entry *entry)
 	return entry->entry.magic < 2 && entry->inspector->in_produce && entry->inspector->version < 3;
 }
 
+/* A leader that changes the codec writes the records anew, which corrects the faults that it lets pass. */
+static bool is_rewritten(const struct entry *entry)
+{
+	const struct cf_asked *asked = entry->inspector->asked;
+
+	return entry->inspector->role == KW_PRODUCED && !entry->cut && asked && asked->conf.compression >= 0 &&
+	       asked->conf.compression != kw_entry_codec(&entry->entry);
+}
+
+static int note_time(void *arg, int32_t index, const struct kw_item *item)
+{
+	const struct entry *entry = arg;
+	const struct cf_inspector *inspector = entry->inspector;
+
+	(void)index;
+	if (inspector->payloads && !inspector->format && !entry->faults.n &&
+	    !(entry->entry.magic == 2 && kw_rd16(entry->entry.p + KW_B_ATTRIBUTES) & KW_A_CONTROL))
+		cf_times_add(&inspector->payloads->times, item, inspector->origin.partition,
+			     inspector->role == KW_STORED);
+	return 0;
+}
+
 static int keep_fault(void *arg, const struct kw_fault *fault)
 {
 	struct entry *entry = arg;
 
-	if (fault->rule == KW_R_OLD_MAGIC && takes_messages(entry))
+	if ((fault->rule == KW_R_OLD_MAGIC && takes_messages(entry)) || (!fault->code && is_rewritten(entry)))
 		return 0;
 	if (entry->faults.n < CF_ENTRY_FAULTS)
 		entry->faults.v[entry->faults.n++] = *fault;
@@ -135,6 +159,21 @@ static void show_faults(struct entry *entry)
 	}
 }
 
+/* Of a batch that is stored, or will be. `code` is Kafka's answer to a produced one. */
+static void show_effect(const struct entry *entry, int code)
+{
+	struct cf_inspector *inspector = entry->inspector;
+	char client[CF_CLIENT_TEXT_SIZE];
+
+	if (entry->faults.n && inspector->role == KW_STORED)
+		cf_tree_note(&inspector->tree, "effect", "%s", kw_harm_text(entry->faults.v->harm));
+	else if (entry->faults.n && (!code || (inspector->in_produce && inspector->was_accepted &&
+					       entry->faults.v->rule == KW_RULES)))
+		cf_tree_note(&inspector->tree, "effect", "%s the batch%s, but %s",
+			     code ? "the broker accepted" : "Kafka accepts",
+			     cf_client_text(inspector, client), kw_harm_text(entry->faults.v->harm));
+}
+
 /* A producer's record set is answered as a whole, so that what follows its first batch counts; a stored batch is judged
  * as if it were sent alone. */
 static void show_verdict(struct entry *entry)
@@ -145,6 +184,8 @@ static void show_verdict(struct entry *entry)
 	char where[40], why[300];
 	int code;
 
+	if (inspector->role == KW_STORED)
+		show_effect(entry, KW_ERR_NONE);
 	if (!inspector->asked || (inspector->role == KW_STORED && !inspector->asked->detailed))
 		return;
 	if (inspector->role == KW_PRODUCED && entry->number > 0)
@@ -152,6 +193,8 @@ static void show_verdict(struct entry *entry)
 	if (inspector->role == KW_PRODUCED)
 		batches.n = (size_t)(entry->end - entry->entry.p);
 	code = cf_inspect_answer(inspector, &batches, entry->entry.magic, why, sizeof why);
+	if (inspector->role == KW_PRODUCED)
+		show_effect(entry, code);
 	if (!code || inspector->role == KW_STORED || entry->faults.n)
 		return;
 	/* Many topics allow more than the defaults do. */
@@ -376,22 +419,6 @@ static bool overflows(const struct entry *entry, const struct cf_set_position *p
 	return position->in_segment && cf_overflows_segment(&entry->entry, position->base_offset);
 }
 
-/* A segment's first message may begin below the file's base offset. */
-static void check_inner_order(struct entry *entry, int64_t next_offset, struct kw_fault *fault)
-{
-	struct kw_repeats repeats = {.next = next_offset};
-	enum kw_walk why;
-
-	if (entry->entry.size <= KW_L_ATTRIBUTES || !(entry->entry.p[KW_L_ATTRIBUTES] & KW_A_CODEC) ||
-	    kw_entry_check(&entry->entry, NULL))
-		return;
-	kw_entry_walk(&entry->entry, NULL, kw_repeats_add, &repeats, &why, NULL);
-	if (repeats.count)
-		snprintf(fault->text, sizeof fault->text,
-			 "the compressed messages go back to %s, which earlier records have passed",
-			 KW_OFFSETS(repeats.offsets.first, repeats.offsets.last));
-}
-
 /* Offsets rise from batch to batch. Messages outside a segment may be a producer's, whose offsets mean nothing. */
 static void check_order(struct entry *entry, const struct cf_set_position *position)
 {
@@ -402,19 +429,18 @@ static void check_order(struct entry *entry, const struct cf_set_position *posit
 
 	if (entry->inspector->role != KW_STORED || (entry->entry.magic != 2 && !position->in_segment))
 		return;
-	if (offset < position->next_offset)
-		snprintf(fault.text, sizeof fault.text, "%s is %" PRId64 ", but %s %" PRId64, name, offset,
-			 is_first ? "the segment's file name gives base offset"
-				  : "the preceding batches already reach offset",
-			 is_first ? position->base_offset : position->next_offset - 1);
-	else if (overflows(entry, position))
+	if (is_first && offset < position->next_offset)
+		snprintf(fault.text, sizeof fault.text,
+			 "%s is %" PRId64 ", but the segment's file name gives base offset %" PRId64, name, offset,
+			 position->base_offset);
+	else if (offset >= position->next_offset && overflows(entry, position))
 		snprintf(fault.text, sizeof fault.text,
 			 "offset overflow: %s is %" PRId64 ", but a segment with base offset "
 					  "%" PRId64 " can span at most 2^31 "
 				 "offsets", name,
 			 offset, position->base_offset);
-	else if (entry->entry.magic < 2)
-		check_inner_order(entry, is_first ? 0 : position->next_offset, &fault);
+	else /* a segment's first message may begin below the file's base offset */
+		cf_is_out_of_order(&entry->entry, is_first ? 0 : position->next_offset, &fault);
 	if (fault.text[0])
 		keep_fault(entry, &fault);
 }
@@ -450,7 +476,7 @@ static int64_t show_entry(struct entry *entry, const struct cf_set_position *pos
 
 	check_order(entry, position);
 	check_alone(entry);
-	kw_entry_faults(&entry->entry, inspector->role, keep_fault, entry);
+	kw_entry_examine(&entry->entry, inspector->role, NULL, keep_fault, note_time, entry);
 	if (entry->faults.n)
 		cf_poison_end(poison);
 	if (inspector->quiet && inspector->role == KW_STORED && !entry->faults.n)

@@ -71,4 +71,6 @@ void cf_scan_note_caveats(struct cf_scan *scan)
 			scan->totals.incomplete |= caveat == CF_KEYS_UNDECIDED;
 		}
 	}
+	if (*scan->payloads->times.note)
+		cf_scan_report_note(scan->report, "%s", scan->payloads->times.note);
 }

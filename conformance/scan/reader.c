@@ -28,7 +28,17 @@ static bool is_aborted(const struct kw_FetchResponse_PartitionData *data, const 
 		return false;
 	if (batch.attributes & KW_A_CONTROL)
 		kc_end_aborted(data, &batch);
-	return kc_is_aborted(data, &batch);
+	/* Consumers check the CRC before they drop an aborted batch. */
+	return kc_is_aborted(data, &batch) && kw_entry_check(entry, NULL) == 0;
+}
+
+/* The offset that must follow the batch that was delivered last from the same response, or 0. A damaged batch's last
+ * offset is no fault of the next one. */
+static int64_t expected_offset(const struct kw_entry *previous, const struct kw_entry *entry)
+{
+	int64_t next = previous->p ? cf_offset_after(previous) : 0;
+
+	return previous->p && entry->offset < next && kw_entry_check(previous, NULL) ? 0 : next;
 }
 
 /* Returns false to stop. */
@@ -36,13 +46,16 @@ static bool deliver(struct cf_reader *reader, const struct kw_FetchResponse_Part
 {
 	struct kw_set set = {.p = data->records.p, .n = (size_t)data->records.n};
 	struct kt_err why = {0};
-	struct kw_entry entry;
+	struct kw_entry entry, previous = {0};
 	int rc = 0;
 
-	while (reader->position < reader->end && (rc = kw_set_next(&set, &entry, &why)) > 0) {
+	while ((rc = kw_set_next(&set, &entry, &why)) > 0) {
 		bool aborted = is_aborted(data, &entry);
 		int64_t next = cf_offset_after(&entry);
 
+		reader->next_offset = expected_offset(&previous, &entry);
+		if (reader->position >= reader->end && entry.offset >= reader->next_offset)
+			break;
 		/* No CRC covers the base offset. */
 		if (data->highWatermark >= 0 && entry.offset > data->highWatermark) {
 			rc = kt_fail(&why, KT_ECORRUPT,
@@ -65,13 +78,16 @@ static bool deliver(struct cf_reader *reader, const struct kw_FetchResponse_Part
 			reader->damaged = entry.offset + 1;
 			next = (entry.offset > reader->position ? entry.offset : reader->position) + 1;
 		}
-		if (next <= reader->position)
+		if (entry.offset >= reader->position && next <= entry.offset)
+			next = kw_wrap_add(entry.offset, 1);
+		if (next <= reader->position && entry.offset >= reader->next_offset)
 			continue;
+		previous = entry;
 		if (!reader->batch(reader, &entry, aborted))
 			return false;
 		reader->position = MAX(reader->position, next);
 	}
-	reader->corrupt = rc == KT_ECORRUPT;
+	reader->corrupt = rc == KT_ECORRUPT && reader->position < reader->end;
 	return !reader->corrupt || !kt_fail(err, KT_ECORRUPT, "the log is corrupt: %s", why.text);
 }
 

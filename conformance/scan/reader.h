@@ -34,6 +34,7 @@ struct cf_reader {
 	int32_t partition;
 	int64_t position, end; /* the next offset, and the first one that is not wanted */
 	int64_t damaged;       /* 1 + the offset of the last damaged batch; 0 at first */
+	int64_t next_offset;   /* during the callback: as in struct cf_pass */
 	int64_t deleted;       /* offsets that retention removed while they were being read */
 	bool corrupt;	       /* the error is in the log at `position`, and not in the connection */
 };

@@ -175,6 +175,7 @@ static json_t *list_or_empty(json_t *list)
 
 static void end_json(const struct cf_scan_report *report, const struct cf_scan_totals *totals, const char *incident)
 {
+	const struct cf_times *times = &report->ranges.payloads->times;
 	json_t *rest = json_pack(
 		"{s:s, s:I, s:I, s:I, s:I, s:b, s:O, s:O, s:o, s:o, s:o, s:O, s:o*}", "topic", report->topic, "records",
 		(json_int_t)totals->records, "invalidRecords", (json_int_t)totals->invalid, "uncheckedRecords",
@@ -185,6 +186,10 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 		report->notes, "incident", incident ? json_string(incident) : NULL);
 
 	json_object_set_new(rest, "contents", cf_contents_json(&report->contents));
+	if (times->has_range)
+		json_object_set_new(rest, "timestamps",
+				    json_pack("{s:I, s:I}", "earliest", (json_int_t)times->earliest, "latest",
+					      (json_int_t)times->latest));
 	fputs(report->listed ? "\n], " : "], ", stdout);
 	json_dumpf(rest, stdout, JSON_EMBED | JSON_REAL_PRECISION(15));
 	puts("}");
@@ -193,6 +198,8 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 
 static void end_text(const struct cf_scan_report *report, const struct cf_scan_totals *totals, const char *incident)
 {
+	const struct cf_times *times = &report->ranges.payloads->times;
+	char earliest[CF_TIME_SIZE], latest[CF_TIME_SIZE];
 	json_t *note;
 	size_t i;
 
@@ -203,6 +210,9 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 		putchar('\n');
 	cf_formats_print(stdout, report->ranges.payloads->census);
 	cf_contents_print(stdout, &report->contents);
+	if (times->has_range)
+		printf("Timestamps: %s to %s\n", cf_timestamp_text(times->earliest, earliest),
+		       cf_timestamp_text(times->latest, latest));
 	json_array_foreach (report->notes, i, note)
 		printf("Note: %s\n", json_string_value(note));
 	cf_skips_print(&report->skips);

@@ -173,6 +173,7 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 	struct cf_scan *scan = pass->scan;
 	int64_t invalid = pass->live.invalid;
 
+	pass->live.next_offset = pass->aborted.next_offset = reader->next_offset;
 	/* In other passes, the first records show whether this is a dead letter topic. */
 	if (!aborted && (pass->purpose == COLLECT || scan->letters.records == 0))
 		cf_dead_letters_add(&scan->letters, entry, pass->live.from, pass->live.to);
@@ -251,7 +252,8 @@ static void read_partition(struct cf_scan *scan, struct cf_planned_read *read, e
 	struct kt_err err = {0};
 
 	snprintf(pass.source.origin.topic, sizeof pass.source.origin.topic, "%s", scan->topic.name);
-	pass.live = pass.aborted = (struct cf_pass){.origin = &pass.source.origin, .from = from, .to = to};
+	pass.live = pass.aborted = (struct cf_pass){
+		.origin = &pass.source.origin, .from = from, .to = to, .checks_batches = purposes[purpose].reads_all};
 	if (purpose == LEARN)
 		pass.live.census = scan->baseline;
 	if (purposes[purpose].counts)

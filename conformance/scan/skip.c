@@ -124,7 +124,7 @@ static const char *doubt_of_part(const struct cf_skips *skips, const struct cf_f
 const char *cf_skips_doubt_of(const struct cf_skips *skips, const struct cf_finding *finding)
 {
 	if (!finding->record)
-		return "a batch cannot be read, so it is unknown how many records a command would skip";
+		return "a batch is invalid, so it is unknown how many records a command would skip";
 	if (finding->cause == KP_INCOMPATIBLE)
 		return "the first invalid record is intact, and only the reader's schema cannot read it; update "
 		       "the consumer's schema instead";
@@ -202,7 +202,7 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 {
 	const char *doubt = cf_skips_doubt_of(skips, finding);
 
-	if (finding->offset != skips->record.offset)
+	if (finding->offset != skips->record.offset || !finding->record)
 		end_record(skips);
 	if (!skips->record.open)
 		memset(&skips->record, 0, sizeof skips->record);
@@ -218,6 +218,8 @@ void cf_skips_found(struct cf_skips *skips, const struct cf_finding *finding)
 	skips->run.later_findings += skips->run.ended;
 	skips->record.unreadable |= !doubt;
 	skips->record.doubt = doubt;
+	if (!finding->record)
+		end_record(skips);
 }
 
 void cf_skips_passed(struct cf_skips *skips)

@@ -23,7 +23,7 @@ expect 1 'an incident' inspect fixtures/incidents/S03.json
 tree inspect-S03
 for file in fixtures/incidents/*.json; do
 	"$build/conformance" inspect --brief "$file" 2>&1 | tail -1
-done | sed 's/within \[.*\]$/within [what the present allows]/' >"$dir/log"
+done | sed 's/within \[.*\]/within [what the present allows]/' >"$dir/log"
 tree inspect-incidents
 
 # The same bytes in other forms.

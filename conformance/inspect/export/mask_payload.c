@@ -60,7 +60,7 @@ static uint32_t findings_of(const struct original *original)
 {
 	struct hasher hasher = {.reporter.found = hash_finding};
 
-	cf_payloads_check(original->payloads, original->record, &hasher.reporter);
+	cf_payloads_check(original->payloads, original->record, &hasher.reporter, &(struct cf_pass){0});
 	/* A consumer decodes text before it parses it, and would fail in another way. */
 	if (hasher.hash && original->text.n > 0)
 		hasher.hash ^= kt_utf8_valid(original->text.p, original->text.n) == original->text.n ? 2 : 0;

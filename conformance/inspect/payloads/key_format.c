@@ -1,5 +1,6 @@
 #include "conformance/inspect/payloads/key_format.h"
 
+#include <sys/param.h>
 #include <stdlib.h>
 
 #include "lib/payload/shape.h"
@@ -71,4 +72,22 @@ void cf_key_format_restart(struct cf_key_format *format)
 bool cf_key_format_has_schemas(const struct cf_key_format *format)
 {
 	return format && (format->first_valid || 2 * format->tagged > format->sampled);
+}
+
+enum kp_framing cf_apparent_framing(const struct kp_tag *tag)
+{
+	return tag->framing == KP_CONFLUENT && kp_has_apicurio_name(tag->rest) ? KP_APICURIO : tag->framing;
+}
+
+/* A consumer has the deserializer for Avro, Protobuf or JSON Schema. The records that it has just read show which, or
+ * else a clear majority does. If the formats are mixed, it must choose by the schema, so each is a usual one. */
+enum kp_format cf_usual_format(const struct cf_id_search *sample, enum kp_format own)
+{
+	for (enum kp_format other = 0; other < KP_FORMATS; other++) {
+		int count = sample->formats[other], rest = sample->resolved - count;
+
+		if (sample->is_format_settled ? rest == 0 : count >= CF_FORMAT_MAJORITY * MAX(rest, 1))
+			return other;
+	}
+	return own;
 }

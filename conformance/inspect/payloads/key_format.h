@@ -27,6 +27,11 @@ struct cf_id_search {
 	bool has_rare_format;		   /* a record with another format than theirs has been counted */
 };
 
+/* The framing that a tag has by its looks, without its schema. */
+enum kp_framing cf_apparent_framing(const struct kp_tag *tag);
+/* The schema format for which a consumer of the sampled records has a deserializer, or else `own`. */
+enum kp_format cf_usual_format(const struct cf_id_search *sample, enum kp_format own);
+
 struct cf_key_format {
 	int sampled, tagged;
 	int misses;    /* doubtful keys that the catalog did not know */

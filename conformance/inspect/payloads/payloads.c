@@ -1,14 +1,6 @@
 #include "conformance/inspect/payloads/payloads.h"
 
-#include <sys/param.h>
-
-#include "lib/payload/json.h"
-#include "lib/payload/json_schema.h"
 #include "lib/wire/errors.h"
-
-/* The first FORMATS_SAMPLED records with a known schema decide the usual format; see usual_format(). Garbage can look
- * like any number of ids, so after IDS_SAMPLED unknown ones the sample looks up only ids below all of those. */
-enum { IDS_SAMPLED = 20, FORMATS_SAMPLED = 1000 };
 
 static void append(char *text, size_t size, const char *more)
 {
@@ -25,7 +17,7 @@ void cf_payloads_fini(struct cf_payloads *payloads)
 void cf_payloads_begin_topic(struct cf_payloads *payloads)
 {
 	memset(payloads->oddities, 0, sizeof payloads->oddities);
-	payloads->hazard[0] = '\0';
+	payloads->hazard[0] = payloads->times.note[0] = '\0';
 	payloads->first_avro = NULL;
 	payloads->has_several_avro = false;
 	payloads->messages = (struct cf_message_types){0};
@@ -190,11 +182,6 @@ static bool doubts_catalog(const struct cf_payloads *payloads, const struct cf_r
 	       !(format && format->ids[strcmp(verdict->part, "key") == 0].found);
 }
 
-static enum kp_framing apparent_framing(const struct kp_tag *tag)
-{
-	return tag->framing == KP_CONFLUENT && kp_has_apicurio_name(tag->rest) ? KP_APICURIO : tag->framing;
-}
-
 static bool is_outnumbered(const struct cf_id_search *sample, enum kp_framing framing)
 {
 	for (int other = 0; other < KP_FRAMINGS; other++)
@@ -215,7 +202,7 @@ static bool report_odd_framing(const struct cf_payloads *payloads, const struct 
 
 	if (!format || part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0))
 		return false;
-	if (!is_outnumbered(&format->ids[is_key], apparent_framing(&tag)) ||
+	if (!is_outnumbered(&format->ids[is_key], cf_apparent_framing(&tag)) ||
 	    (is_key && !cf_key_format_has_schemas(format)))
 		return false;
 	cf_payloads_resolve(payloads, record, is_key, &result);
@@ -225,19 +212,6 @@ static bool report_odd_framing(const struct cf_payloads *payloads, const struct 
 		 kp_framing_names[result.framing], kp_part_name(&part));
 	report(record, kp_part_name(&part), reason, false, KP_FOREIGN_FRAMING, reporter);
 	return true;
-}
-
-/* A consumer has the deserializer for Avro, Protobuf or JSON Schema. The records that it has just read show which, or
- * else a clear majority does. If the formats are mixed, it must choose by the schema, so each is a usual one. */
-static enum kp_format usual_format(const struct cf_id_search *sample, enum kp_format own)
-{
-	for (enum kp_format other = 0; other < KP_FORMATS; other++) {
-		int count = sample->formats[other], rest = sample->resolved - count;
-
-		if (sample->is_format_settled ? rest == 0 : count >= CF_FORMAT_MAJORITY * MAX(rest, 1))
-			return other;
-	}
-	return own;
 }
 
 static bool report_odd_format(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
@@ -258,7 +232,7 @@ static bool report_odd_format(const struct cf_payloads *payloads, const struct c
 	/* Glue has one deserializer for all formats. */
 	if (!result.type.schema || result.framing == KP_GLUE)
 		return false;
-	usual = usual_format(&format->ids[is_key], result.type.schema->format);
+	usual = cf_usual_format(&format->ids[is_key], result.type.schema->format);
 	if (usual == result.type.schema->format)
 		return false;
 	snprintf(reason, sizeof reason, "the %s needs a deserializer for %s, but %s %ss need one for %s",
@@ -271,8 +245,8 @@ static bool report_odd_format(const struct cf_payloads *payloads, const struct c
 
 /* Unlike a broker it goes on after a rejection, but reports each part once. It takes the consumer's view: what a
  * deserializer reads is valid, and what the validator could not decide is unchecked. */
-static int check_record(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter,
-			struct cf_pass *pass)
+int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter,
+		      struct cf_pass *pass)
 {
 	int result = payloads->baseline ? compare_with_baseline(payloads, record, reporter) : KASSAY_OK;
 	const char *blamed[CF_CHECKS_MAX];
@@ -323,261 +297,4 @@ static int check_record(struct cf_payloads *payloads, const struct cf_record *re
 		reporter->passed(reporter);
 	pass->fitting += result == KASSAY_OK && !odd && record->item->value.n >= 0;
 	return result;
-}
-
-int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter)
-{
-	return check_record(payloads, record, reporter, &(struct cf_pass){0});
-}
-
-/* ---- batches ---- */
-
-struct walk {
-	struct cf_payloads *payloads;
-	struct cf_pass *pass;
-	int64_t producer_id;
-	int codec;
-};
-
-static void note_found(struct cf_key_format *format, bool is_key, const struct kp_result *result)
-{
-	const struct kp_schema *schema = result->type.schema;
-
-	if (!format || !schema)
-		return;
-	format->ids[is_key].found = true;
-	format->ids[is_key].has_rare_format |= usual_format(&format->ids[is_key], schema->format) != schema->format;
-}
-
-/* Notes what differs among the values' schemas, because a consumer is built for only one. */
-static void note_type(struct cf_payloads *payloads, const struct cf_record *record, const struct kp_result *result)
-{
-	const struct kp_type *type = &result->type;
-	struct cf_message_types *messages = &payloads->messages;
-
-	if (type->schema && type->schema->avro) {
-		payloads->first_avro = payloads->first_avro ? payloads->first_avro : type->schema;
-		payloads->has_several_avro |= payloads->first_avro != type->schema;
-	}
-	if (!type->schema || !type->schema->proto || messages->other)
-		return;
-	messages->may_differ |= type->schema->proto->nnested > 1 || type->message->nnested > 0;
-	/* An invalid value may not name any message. */
-	if (*result->reason && !result->odd_subject)
-		return;
-	messages->first = messages->first ? messages->first : kp_type_name(type);
-	if (strcmp(messages->first, kp_type_name(type)) != 0) {
-		messages->other = kp_type_name(type);
-		messages->partition = record->origin->partition;
-		messages->offset = record->item->offset;
-	}
-}
-
-static void count(struct cf_payloads *payloads, struct kp_census *census, const struct cf_record *record, bool is_key)
-{
-	struct kp_part part = kv_record_part(&record->view, is_key);
-	struct kp_group *group = kp_census_add(census, &part, record->origin->partition, record->item->offset);
-	bool seeks_message = !is_key && payloads->messages.may_differ && !payloads->messages.other;
-	struct kp_result result;
-
-	if (!payloads->checks.catalog || (!group && !seeks_message))
-		return;
-	cf_payloads_resolve(payloads, record, is_key, &result);
-	note_found(cf_key_format_of(&payloads->key_formats, record->origin->topic, false), is_key, &result);
-	if (result.type.schema && result.type.schema->json)
-		payloads->json_caveats |= kp_json_schema_caveats(result.type.schema->json);
-	if (!is_key && result.type.schema)
-		payloads->has_format[result.type.schema->format] = true;
-	if (!is_key)
-		note_type(payloads, record, &result);
-	if (!group || !group->tagged)
-		return;
-	if (result.unchecked)
-		snprintf(group->schema, sizeof group->schema, "not looked up");
-	if (result.tagged && result.type.schema)
-		snprintf(group->schema, sizeof group->schema, "%s%s%s", kp_format_names[result.type.schema->format],
-			 *kp_type_name(&result.type) ? " " : "", kp_type_name(&result.type));
-	kt_clean(group->schema);
-}
-
-static void find_hazard(struct cf_payloads *payloads, const struct cf_record *record)
-{
-	struct kp_part value = kv_record_part(&record->view, false);
-	struct kw_slice json = {value.data.p, value.data.n > 0 ? (size_t)value.data.n : 0};
-	const char *hazard;
-	struct kp_tag tag = {0};
-
-	if (kp_tag_read(&value, &tag, NULL, 0) && !tag.in_header)
-		json = tag.rest;
-	if (json.n == 0 && value.data.n > 0 && tag.framing == KP_CONFLUENT && payloads->census->has_schemas)
-		snprintf(payloads->hazard, sizeof payloads->hazard,
-			 "the value at partition %d, offset %lld has no bytes after its schema id, which "
-			 "Confluent's Python deserializers reject",
-			 (int)record->origin->partition, (long long)record->item->offset);
-	if (json.n > 0 && (hazard = kp_json_hazard(json.p, json.n, &(size_t){0})))
-		snprintf(payloads->hazard, sizeof payloads->hazard,
-			 "the JSON in the record at partition %d, offset %lld has %s, which some deserializers reject",
-			 (int)record->origin->partition, (long long)record->item->offset, hazard);
-}
-
-static void report_unreadable(const struct walk *walk, int64_t offset, const char *part, const struct kt_err *err)
-{
-	struct cf_pass *pass = walk->pass;
-	char reason[600];
-
-	++*(err->code == KT_ECORRUPT ? &pass->invalid : &pass->unchecked);
-	snprintf(reason, sizeof reason, "the %s cannot be read: %s", part, err->text);
-	if (pass->reporter)
-		pass->reporter->found(pass->reporter,
-				      &(struct cf_finding){NULL, pass->origin->partition, offset, KW_NO_TIMESTAMP,
-							   walk->producer_id, part, reason, err->code != KT_ECORRUPT,
-							   KP_UNREADABLE});
-}
-
-static int visit_record(void *arg, int32_t index, const struct kw_item *item)
-{
-	const struct walk *walk = arg;
-	struct cf_pass *pass = walk->pass;
-	struct cf_record record;
-	struct kt_err err;
-	int result = KASSAY_OK;
-
-	if (item->offset < pass->from || item->offset >= pass->to ||
-	    (pass->selects && !pass->selects(pass->arg, item->offset)))
-		return 0;
-	kt_err_init(&err);
-	if (item->message && walk->codec != KW_NONE && kw_item_check(item, &err)) {
-		pass->records++;
-		report_unreadable(walk, item->offset, "record", &err);
-		return 0;
-	}
-	if (pass->contents)
-		cf_contents_add_record(pass->contents, item);
-	cf_record_init(&record, item, pass->origin);
-	record.producer_id = walk->producer_id;
-	record.view.index = index;
-	record.view.codec = walk->codec;
-	if (pass->census) {
-		count(walk->payloads, &pass->census[CF_VALUES], &record, false);
-		count(walk->payloads, &pass->census[CF_KEYS], &record, true);
-	}
-	if (pass->census == walk->payloads->census && !*walk->payloads->hazard)
-		find_hazard(walk->payloads, &record);
-	if (pass->reporter)
-		result = check_record(walk->payloads, &record, pass->reporter, pass);
-	pass->records++;
-	pass->invalid += result == KASSAY_REFUSE;
-	pass->unchecked += result == KV_UNCHECKED;
-	return 0;
-}
-
-static int walk_entry(struct walk *walk, const struct kw_entry *entry, kw_item_fn *visit, struct kt_err *err)
-{
-	enum kw_walk why;
-	int rc = kw_entry_check(entry, err);
-
-	walk->producer_id = -1;
-	if (entry->magic == 2 && entry->size >= KW_B_RECORDS) {
-		walk->producer_id = (int64_t)kw_rd64(entry->p + KW_B_PRODUCER_ID);
-		if (rc == 0 && kw_rd16(entry->p + KW_B_ATTRIBUTES) & KW_A_CONTROL)
-			return 0;
-	}
-	if (rc)
-		return rc;
-	walk->codec = kw_entry_codec(entry);
-	return kw_entry_walk(entry, &(struct kw_walk_opts){.inflated = &walk->payloads->inflated}, visit, walk, &why,
-			     err);
-}
-
-void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry, struct cf_pass *pass)
-{
-	struct walk walk = {.payloads = payloads, .pass = pass};
-	struct kt_err err;
-
-	kt_err_init(&err);
-	if (pass->contents)
-		cf_contents_add_entry(pass->contents, entry);
-	if (walk_entry(&walk, entry, visit_record, &err))
-		report_unreadable(&walk, entry->offset, "batch", &err);
-}
-
-/* ---- samples ---- */
-
-struct sample {
-	struct walk walk;
-	struct cf_key_format *format;
-};
-
-/* Ids that are not found use up the registry's lookups. After the first few, only an id below all of them is tried,
- * because registries count from a low number and garbage does not. */
-static void sample_id(const struct sample *sample, const struct cf_record *record, bool is_key)
-{
-	struct cf_id_search *search = &sample->format->ids[is_key];
-	struct kp_part part = kv_record_part(&record->view, is_key);
-	struct kp_result result;
-	struct kp_tag tag;
-	bool is_lowest;
-
-	if (part.data.n < 0 || !kp_tag_read(&part, &tag, NULL, 0)) {
-		search->untagged += part.data.n >= 0;
-		return;
-	}
-	search->tagged++;
-	search->framings[apparent_framing(&tag)]++;
-	if (search->is_format_settled || search->resolved >= FORMATS_SAMPLED)
-		return;
-	is_lowest = search->misses == 0 || kp_id_compare(&tag.id, &search->lowest) < 0;
-	if (!is_lowest && (search->misses >= IDS_SAMPLED || kp_id_compare(&tag.id, &search->last) == 0))
-		return;
-	cf_payloads_resolve(sample->walk.payloads, record, is_key, &result);
-	/* A group is often stuck on the first record of a new schema, so only the sample has the old one. */
-	if (!is_key)
-		note_type(sample->walk.payloads, record, &result);
-	if (result.type.schema) {
-		search->found = true;
-		search->resolved++;
-		search->formats[result.type.schema->format]++;
-		return;
-	}
-	search->misses++;
-	search->last = tag.id;
-	if (is_lowest)
-		search->lowest = tag.id;
-}
-
-static bool wants_more(const struct cf_key_format *format)
-{
-	return format->sampled < CF_KEYS_SAMPLED;
-}
-
-static int sample_record(void *arg, int32_t index, const struct kw_item *item)
-{
-	const struct sample *sample = arg;
-	const struct cf_pass *pass = sample->walk.pass;
-	struct cf_record record;
-	struct kp_part key;
-
-	(void)index;
-	if (item->offset < pass->from || item->offset >= pass->to)
-		return 0;
-	cf_record_init(&record, item, pass->origin);
-	key = kv_record_part(&record.view, true);
-	if (key.data.n >= 0)
-		cf_key_format_sample(sample->format, sample->walk.payloads->checks.catalog, &key);
-	sample_id(sample, &record, false);
-	sample_id(sample, &record, true);
-	return !wants_more(sample->format);
-}
-
-void cf_payloads_sample(struct cf_payloads *payloads, const struct kw_entry *entry,
-			const struct cf_partition_name *origin, int64_t from, int64_t to)
-{
-	const struct kp_catalog *catalog = payloads->checks.catalog;
-	struct sample sample = {
-		{.payloads = payloads, .pass = &(struct cf_pass){.origin = origin, .from = from, .to = to}}, NULL};
-
-	if (catalog && !catalog->untagged.schema)
-		sample.format = cf_key_format_of(&payloads->key_formats, origin->topic, true);
-	if (sample.format && wants_more(sample.format))
-		walk_entry(&sample.walk, entry, sample_record, NULL);
 }

@@ -5,6 +5,7 @@
 #include "conformance/inspect/payloads/checks.h"
 #include "conformance/inspect/payloads/contents.h"
 #include "conformance/inspect/payloads/key_format.h"
+#include "conformance/inspect/payloads/times.h"
 #include "lib/payload/shape.h"
 #include "lib/wire/buf.h"
 #include "lib/wire/set.h"
@@ -24,7 +25,7 @@ struct cf_record {
 };
 
 struct cf_finding {
-	const struct cf_record *record; /* NULL if the whole batch is unreadable */
+	const struct cf_record *record; /* NULL if the whole batch is invalid */
 	int32_t partition;
 	int64_t offset, timestamp, producer_id;
 	const char *part; /* "key", "value", "header", "record" or "batch" */
@@ -70,6 +71,7 @@ struct cf_payloads {
 	struct cf_message_types messages;
 	bool has_format[KP_FORMATS];
 	char hazard[160]; /* about the first value that only some deserializers read, or empty */
+	struct cf_times times;
 	struct kw_buf inflated;
 };
 
@@ -91,12 +93,15 @@ struct cf_pass {
 	struct cf_reporter *reporter;		    /* NULL: nothing is checked */
 	bool (*selects)(void *arg, int64_t offset); /* if not NULL, other records are left out */
 	void *arg;
+	bool checks_batches; /* as stored data; otherwise, only an unreadable one is a finding */
+	int64_t next_offset; /* with that: the offset after the preceding batch, or 0 if it is unknown */
 	/* Results, which add up. */
 	int64_t records, invalid, unchecked;
-	int64_t fitting; /* valid, neither a tombstone nor odd in its encoding */
+	int64_t fitting;     /* valid, neither a tombstone nor odd in its encoding */
+	bool has_wrong_time; /* in the header of a batch */
 };
 
-/* Visits the data records of a batch or message. An unreadable one, such as with a wrong CRC, is one finding. */
+/* Visits the data records of a batch or message. An invalid one, such as with a wrong CRC, is one finding. */
 void cf_payloads_pass(struct cf_payloads *payloads, const struct kw_entry *entry, struct cf_pass *pass);
 /* Samples a topic's keys from offset `from` up to `to`, which decide whether its keys are checked against schemas, and
  * finds out whether the catalog knows any of its schema ids. */
@@ -132,8 +137,9 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 /* ---- single records ---- */
 
 void cf_record_init(struct cf_record *record, const struct kw_item *item, const struct cf_partition_name *origin);
-/* Returns KASSAY_OK, KASSAY_REFUSE if any finding is certain, or else KV_UNCHECKED. */
-int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter);
+/* Returns KASSAY_OK, KASSAY_REFUSE if any finding is certain, or else KV_UNCHECKED. Adds to pass->fitting. */
+int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *record, struct cf_reporter *reporter,
+		      struct cf_pass *pass);
 /* Finds the schema of a key or value, and where its payload begins. Without a schema, result->type.schema is NULL. */
 struct kp_part cf_payloads_resolve(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
 				   struct kp_result *result);

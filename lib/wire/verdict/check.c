@@ -6,6 +6,7 @@
 
 #include "lib/wire/control.h"
 #include "lib/wire/errors.h"
+#include "lib/wire/verdict/portability.h"
 
 #define CRC32C_POLYNOMIAL UINT32_C(0x82f63b78)   /* bits in reverse, as they are sent */
 
@@ -13,15 +14,52 @@ struct check {
 	const struct kw_entry *entry;
 	enum kw_role role;
 	kw_fault_fn *fn;
+	kw_item_fn *visit;
 	void *arg;
+	struct kw_walk_opts opts;
 	bool stopped;
+	bool rejected;           /* a leader would not store it, so what consumers would get is of no interest */
 	/* Of the records, while they are walked: */
 	struct kw_batch batch;
 	int64_t last;            /* offset delta, -1 before the first */
 	int64_t maxTimestamp;
 	int32_t n;
 	bool told;               /* of one record that its offset is wrong: more of them say nothing new */
+	struct kw_fault unportable;   /* of the first such record */
 };
+
+const char *kw_harm_text(enum kw_harm harm)
+{
+	static const char *const texts[] = {
+		[KW_HARM_UNREADABLE] = "consumers can fail at this batch, stall or skip its records",
+		[KW_HARM_CHECKSUM] = "Java consumers fail here, and librdkafka does with check.crcs=true",
+		[KW_HARM_SKIPPED] = "Java consumers can skip records of this batch or after it, without an error",
+		[KW_HARM_STOPS_LIBRDKAFKA] = "librdkafka cannot read this batch, although Java consumers can",
+		[KW_HARM_STOPS_KAFKA_PYTHON] = "kafka-python cannot read this batch, although Java consumers can",
+		[KW_HARM_STOPS_SOME] = "librdkafka or kafka-python loses or rejects records that Java consumers read",
+		[KW_HARM_TIME_LOOKUP] = "consumers get all records, but retention and lookups use the wrong time",
+		[KW_HARM_UNKNOWN] = "it is unknown whether consumers can read this batch",
+	};
+
+	return texts[harm];
+}
+
+static void report(struct check *check, struct kw_fault *fault)
+{
+	if (check->stopped || (check->rejected && fault->code == 0 && fault->harm != KW_HARM_UNREADABLE))
+		return;
+	if (fault->rule == KW_R_CRC)
+		fault->harm = KW_HARM_CHECKSUM;
+	else if (fault->rule == KW_R_STORED_COUNT || fault->rule == KW_R_STORED_RANGE)
+		fault->harm = KW_HARM_SKIPPED;
+	check->rejected |= check->role == KW_PRODUCED && fault->code != 0;
+	check->stopped = check->fn(check->arg, fault) != 0;
+}
+
+static int show_record(const struct check *check, int32_t index, const struct kw_item *item)
+{
+	return check->stopped || (check->visit && check->visit(check->arg, index, item));
+}
 
 __attribute__((format(printf, 6, 7)))
 static void find(struct check *check, enum kw_rule rule, int code, size_t at, size_t size, const char *fmt, ...)
@@ -34,7 +72,7 @@ static void find(struct check *check, enum kw_rule rule, int code, size_t at, si
 	va_start(ap, fmt);
 	vsnprintf(fault.text, sizeof fault.text, fmt, ap);
 	va_end(ap);
-	check->stopped = check->fn(check->arg, &fault) != 0;
+	report(check, &fault);
 }
 
 /* ---- checksums ---- */
@@ -101,7 +139,7 @@ static void find_rule(struct check *check, enum kw_rule rule)
 		crc_words(&check->batch, check->entry, fault.text, sizeof fault.text);
 	else
 		kw_rule_words(rule, true, &facts, fault.text, sizeof fault.text);
-	check->stopped = check->fn(check->arg, &fault) != 0;
+	report(check, &fault);
 }
 
 static void check_header(struct check *check)
@@ -135,7 +173,7 @@ static void check_control(struct check *check, const struct kw_item *item)
 	if (check->stopped || kw_control_read_key(item->key, NULL, &type, &err) == 0)
 		return;
 	snprintf(fault.text, sizeof fault.text, "a control record has an invalid key: %.180s", err.text);
-	check->stopped = check->fn(check->arg, &fault) != 0;
+	report(check, &fault);
 }
 
 /* b - a, which wraps as offsets in a batch do. */
@@ -144,28 +182,61 @@ static int64_t between(int64_t a, int64_t b)
 	return (int64_t)((uint64_t)b - (uint64_t)a);
 }
 
+static void check_portability(struct check *check, int32_t index, const struct kw_item *item)
+{
+	const uint8_t *area = check->batch.attributes & KW_A_CODEC ? check->opts.inflated->p
+								   : check->batch.p + KW_B_RECORDS;
+
+	if (!*check->unportable.text && kw_record_is_unportable(item, index, area + item->at, &check->unportable)) {
+		struct kw_fault fault = of_record(check, item);
+
+		fault.harm = check->unportable.harm;
+		memcpy(fault.text, check->unportable.text, sizeof fault.text);
+		report(check, &fault);
+	}
+}
+
 static int see_record(void *arg, int32_t index, const struct kw_item *item)
 {
 	struct check *check = arg;
 	const struct kw_batch *batch = &check->batch;
 	int64_t delta = between(batch->baseOffset, item->offset);
+	/* A leader stores the deltas of an uncompressed batch unchecked. It rejects or renumbers the others. */
+	bool keeps_deltas = check->role == KW_STORED || !(batch->attributes & KW_A_CODEC);
 
 	check->n++;
 	if (item->timestamp > check->maxTimestamp)
 		check->maxTimestamp = item->timestamp;
-	if (check->role == KW_STORED && !check->told && (delta <= check->last || delta > batch->lastOffsetDelta)) {
+	if (keeps_deltas && !check->told && (delta <= check->last || delta > batch->lastOffsetDelta)) {
 		struct kw_fault fault = of_record(check, item);
 
 		check->told = true;
+		fault.harm = KW_HARM_SKIPPED;
 		snprintf(fault.text, sizeof fault.text, "record %d has offset delta %" PRId64 ", but it must be "
 			 "greater than %" PRId64 " (deltas must increase) and at most %d (lastOffsetDelta)",
 			 index, delta, check->last, batch->lastOffsetDelta);
-		check->stopped = check->fn(check->arg, &fault) != 0;
+		report(check, &fault);
 	}
 	check->last = delta;
 	if (batch->attributes & KW_A_CONTROL)
 		check_control(check, item);
-	return check->stopped;
+	check_portability(check, index, item);
+	return show_record(check, index, item);
+}
+
+/* Bytes that a successful walk has passed over. */
+static void check_remainder(struct check *check)
+{
+	const struct kw_batch *batch = &check->batch;
+	struct kw_fault fault = {.rule = KW_RULES, .at = KW_B_RECORDS, .size = batch->size - KW_B_RECORDS,
+				 .harm = KW_HARM_SKIPPED};
+
+	if (batch->count > 0)
+		kw_stream_is_unportable(batch, check->opts.inflated->n, &fault);
+	else if (fault.size > 0 && !(batch->attributes & KW_A_CODEC))
+		snprintf(fault.text, sizeof fault.text, "the record count is 0, but %zu bytes follow it", fault.size);
+	if (*fault.text)
+		report(check, &fault);
 }
 
 static void check_records(struct check *check)
@@ -173,13 +244,17 @@ static void check_records(struct check *check)
 	const struct kw_batch *batch = &check->batch;
 	bool inflated = batch->attributes & KW_A_CODEC;
 	struct kw_fault fault = {.rule = KW_RULES, .size = 1, .inflated = inflated};
-	struct kt_err err = {0};
+	struct kt_err err;
 	enum kw_walk why;
 
+	kt_err_init(&err);
 	check->last = -1;
 	check->maxTimestamp = INT64_MIN;
-	if (kw_entry_walk(check->entry, NULL, see_record, check, &why, &err) == 0 || why == KW_WALK_STOPPED)
+	if (kw_entry_walk(check->entry, &check->opts, see_record, check, &why, &err) == 0)
+		check_remainder(check);
+	if (why == KW_WALK_END || why == KW_WALK_STOPPED)
 		return;
+	fault.harm = why == KW_WALK_LIMIT ? KW_HARM_UNKNOWN : KW_HARM_UNREADABLE;
 	fault.code = kw_walk_code(why);
 	fault.at = err.offset;
 	if (why == KW_WALK_BAD_CODEC && err.offset == 0)
@@ -192,19 +267,26 @@ static void check_records(struct check *check)
 	else
 		snprintf(fault.text, sizeof fault.text, "after %d valid %s: %.200s", check->n,
 			 check->n == 1 ? "record" : "records", err.text);
-	check->stopped = check->fn(check->arg, &fault) != 0;
+	report(check, &fault);
 }
 
-/* In a log the greatest timestamp is the leader's work. */
+/* In a log the greatest timestamp is the leader's work. It writes none below -1. */
 static void check_max_timestamp(struct check *check)
 {
 	const struct kw_batch *batch = &check->batch;
+	int64_t stored = check->role == KW_STORED ? batch->maxTimestamp
+			 : check->maxTimestamp < KW_NO_TIMESTAMP ? KW_NO_TIMESTAMP : check->maxTimestamp;
+	struct kw_fault fault;
 
-	if (check->role == KW_STORED && check->n > 0 && check->n == batch->count &&
-	    !(batch->attributes & (KW_A_LOG_APPEND_TIME | KW_A_CONTROL)) && check->maxTimestamp != batch->maxTimestamp)
-		find(check, KW_RULES, 0, KW_B_MAX_TIMESTAMP, 8,
-		     "maxTimestamp is %" PRId64 ", but the largest record timestamp is %" PRId64,
-		     batch->maxTimestamp, check->maxTimestamp);
+	if (check->n == 0 || check->n != batch->count || batch->attributes & (KW_A_LOG_APPEND_TIME | KW_A_CONTROL) ||
+	    check->maxTimestamp == stored)
+		return;
+	fault = (struct kw_fault){.rule = KW_RULES, .at = KW_B_MAX_TIMESTAMP, .size = sizeof stored,
+				  .harm = KW_HARM_TIME_LOOKUP};
+	snprintf(fault.text, sizeof fault.text,
+		 "maxTimestamp %s %" PRId64 ", but the largest record timestamp is %" PRId64,
+		 check->role == KW_STORED ? "is" : "becomes", stored, check->maxTimestamp);
+	report(check, &fault);
 }
 
 /* ---- entries ---- */
@@ -228,13 +310,13 @@ static int see_inner_message(void *arg, int32_t index, const struct kw_item *ite
 	struct kw_fault fault = {.rule = KW_RULES, .size = 4, .inflated = true, .code = KW_ERR_CORRUPT_MESSAGE};
 	struct kt_err err = {0};
 
-	(void)index;
-	if (check->stopped || kw_item_check(item, &err) == 0)
-		return 0;
+	if (check->stopped || !kw_entry_codec(check->entry) || kw_item_check(item, &err) == 0)
+		return show_record(check, index, item);
+	fault.harm = KW_HARM_CHECKSUM;
 	fault.at = err.offset;
 	snprintf(fault.text, sizeof fault.text, "%.230s", err.text);
-	check->stopped = check->fn(check->arg, &fault) != 0;
-	return 0;
+	report(check, &fault);
+	return show_record(check, index, item);
 }
 
 static void check_message(struct check *check)
@@ -259,23 +341,32 @@ static void check_message(struct check *check)
 		find(check, KW_RULES, KW_ERR_UNKNOWN_SERVER_ERROR, err.offset, 4, "%s", err.text);
 		return;
 	}
-	if (kw_entry_walk(entry, NULL, kw_entry_codec(entry) ? see_inner_message : NULL, check, &why, &err) &&
-	    !check->stopped) {
+	if (kw_entry_walk(entry, &check->opts, see_inner_message, check, &why, &err) && why != KW_WALK_STOPPED) {
 		struct kw_fault fault = {.rule = KW_RULES, .at = err.offset, .size = 1, .code = kw_walk_code(why)};
 
 		fault.inflated = why != KW_WALK_BEYOND &&
 				 !(why >= KW_WALK_WRAPPER_MAGIC && why <= KW_WALK_WRAPPER_OFFSET);
 		snprintf(fault.text, sizeof fault.text, "%.230s", err.text);
-		check->fn(check->arg, &fault);
+		fault.harm = why == KW_WALK_LIMIT ? KW_HARM_UNKNOWN : KW_HARM_UNREADABLE;
+		report(check, &fault);
 	}
 }
 
-void kw_entry_faults(const struct kw_entry *entry, enum kw_role role, kw_fault_fn *fn, void *arg)
+void kw_entry_examine(const struct kw_entry *entry, enum kw_role role, struct kw_buf *inflated, kw_fault_fn *fn,
+		      kw_item_fn *visit, void *arg)
 {
-	struct check check = {.entry = entry, .role = role, .fn = fn, .arg = arg};
+	struct kw_buf own = {0};
+	struct check check = {.entry = entry, .role = role, .fn = fn, .visit = visit, .arg = arg,
+			      .opts.inflated = inflated ? inflated : &own};
 
 	if (entry->magic < 2)
 		check_message(&check);
 	else
 		check_batch(&check);
+	kw_buf_fini(&own);
+}
+
+void kw_entry_faults(const struct kw_entry *entry, enum kw_role role, kw_fault_fn *fn, void *arg)
+{
+	kw_entry_examine(entry, role, NULL, fn, NULL, arg);
 }

@@ -1,0 +1,21 @@
+/* The range of records' timestamps, and the first one that is legal but implausible. */
+#ifndef KASSAY_CONFORMANCE_INSPECT_TIMES_H
+#define KASSAY_CONFORMANCE_INSPECT_TIMES_H
+
+#include "lib/wire/set.h"
+
+enum { CF_TIME_SIZE = 48 };
+
+/* Zeroed at first. */
+struct cf_times {
+	bool has_range;
+	int64_t earliest, latest;
+	char note[400]; /* the first implausible one, its likely cause and its effect; or "" */
+};
+
+/* The partition is -1 if it is unknown. The offset of a record that is not stored counts from its batch. */
+void cf_times_add(struct cf_times *times, const struct kw_item *item, int32_t partition, bool is_stored);
+/* The date, or the number if it is no date. Returns text. */
+const char *cf_timestamp_text(int64_t timestamp, char text[CF_TIME_SIZE]);
+
+#endif
