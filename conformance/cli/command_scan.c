@@ -31,10 +31,10 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "scan only this partition"),
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
 	       "where to start: an offset, a time such as 2026-01-31T09:30:00Z, or a duration before now such as "
-	       "90s, 15m, 2h or 7d"),
+	       "90s, 15m, 2h or 7d. The record at an offset is printed, and compared with those before it"),
 	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record follows --from"),
 	KT_STR(0, "group", "NAME", &given.group,
-	       "start at this group's committed offsets, and print a kafka-consumer-groups.sh command that moves "
+	       "start at this group's committed offsets as with --from, and print a kafka-consumer-groups.sh command that moves "
 	       "the group past the first invalid records"),
 	KT_FLAG(0, "follow-origin", &given.follow_origin,
 		"the topic has dead letters of Kafka Connect, Kafka Streams, a share group or Spring; check the "
@@ -46,7 +46,7 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Output"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "also save the first invalid record, adjacent records and their schemas as an incident file for "
+	       "also save the first invalid record, or else the one at the start offset, with adjacent records and their schemas as an incident file for "
 	       "'conformance replay'"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
@@ -156,6 +156,14 @@ static int write_incident(const struct cf_scan *scan, struct kt_err *err)
 		incident = cf_excerpt_to_incident(scan->excerpt, &asked, &no_configs, !given.no_mask, err);
 	if (incident)
 		kt_json_write(given.incident, incident, JSON_INDENT(2), err);
+	if (incident && scan->excerpt->offset >= 0) {
+		snprintf(scan->report->saved, sizeof scan->report->saved, "the record at offset %lld of partition %d",
+			 (long long)scan->excerpt->offset, (int)scan->excerpt->origin.partition);
+		if (!given.no_mask)
+			cf_scan_report_note(
+				scan->report,
+				"the incident file keeps the structure of the records; if the consumer depends on their words or binary content, add --no-mask");
+	}
 	json_decref(incident);
 	return err->code;
 }

@@ -98,6 +98,7 @@ void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payload
 					  .topic = topic,
 					  .skips = {.group = group, .topic = topic, .payloads = payloads},
 					  .json = json,
+					  .saved = "the first invalid record",
 					  .range_list = json_array(),
 					  .unchecked_list = json_array(),
 					  .unread = json_object(),
@@ -185,6 +186,7 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 		list_or_empty(report->skips.commands), "skipWithheld", list_or_empty(report->skips.withheld), "notes",
 		report->notes, "incident", incident ? json_string(incident) : NULL);
 
+	json_object_set_new(rest, "unusualRecords", json_integer(totals->unusual));
 	json_object_set_new(rest, "contents", cf_contents_json(&report->contents));
 	if (times->has_range)
 		json_object_set_new(rest, "timestamps",
@@ -217,11 +219,13 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 		printf("Note: %s\n", json_string_value(note));
 	cf_skips_print(&report->skips);
 	if (incident)
-		printf("Wrote the first invalid record, with its batch, to %s.\n", incident);
+		printf("Wrote %s, with its batch, to %s.\n", report->saved, incident);
 	printf("%s: %" PRId64 " %srecord%s, %" PRId64 " invalid", report->topic, totals->records,
 	       report->follows_origins ? "original " : "", plural(totals->records), totals->invalid);
 	if (totals->unchecked)
 		printf(", %" PRId64 " unchecked", totals->unchecked);
+	if (totals->unusual && !totals->invalid)
+		printf(", but %" PRId64 " unusual at the start; see the notes", totals->unusual);
 	puts(totals->incomplete || totals->unchecked ? "; the scan is incomplete" : "");
 }
 

@@ -8,6 +8,7 @@
 struct cf_scan_totals {
 	int64_t records, invalid, unchecked;
 	int64_t aborted, aborted_invalid;
+	int64_t unusual; /* first records that differ from those before them */
 	bool incomplete;
 };
 
@@ -20,6 +21,7 @@ struct cf_scan_report {
 	struct cf_skips skips;
 	struct cf_contents contents;
 	bool json;
+	char saved[80]; /* the record that an incident has */
 	int64_t listed, shown, hidden;
 	json_t *range_list, *unchecked_list, *notes;
 	json_t *unread; /* {CAUSE: {PARTITION: OFFSET}} */

@@ -524,8 +524,6 @@ void cf_scan_run(struct cf_scan *scan)
 	else
 		compare_formats(scan);
 	verify_skips(scan);
-	if (scan->totals.invalid == 0)
-		cf_scan_compare_first(scan);
 	check_topic_id(scan);
 	cf_scan_note_nothing_checked(scan, totals->records);
 	if (totals->aborted)
@@ -544,5 +542,6 @@ void cf_scan_run(struct cf_scan *scan)
 	if (scan->letters.n > 0 && !scan->origins)
 		cf_scan_report_note(scan->report,
 				    "this looks like a dead letter topic; --follow-origin checks the original records");
+	cf_scan_compare_first(scan);
 	finish(scan);
 }

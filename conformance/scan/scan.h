@@ -29,6 +29,7 @@ struct cf_scan_span {
 	bool committed;				   /* the group has consumed the records before start */
 	struct cf_scan_tally consumed, recent;	   /* the group's last records, and the last few of those */
 	struct cf_scan_tally scanned;
+	bool was_compared; /* its first record, with those before it */
 };
 
 struct cf_scan {

@@ -1,198 +1,245 @@
-/* A record in the topic's format can still stop a consumer, which may need a header or a JSON member of some type. So
- * each record is reduced to *traits*, such as "the header __TypeId__". A trait sets the suspect apart if all its
- * predecessors have it and the suspect does not, or the other way round. That is a hint and no verdict, because the
- * consumer may not care. */
 #include "conformance/scan/suspect.h"
 
 #include <inttypes.h>
 #include <sys/param.h>
 
-#include "conformance/base/member.h"
-#include "conformance/inspect/export/mask_payload.h"
+#include "conformance/scan/traits.h"
+#include "lib/payload/decode.h"
+#include "lib/text/secret.h"
 
-enum { LOOKBACK = 100, PREDECESSORS_MIN = 2 };
-enum { TRAITS_MAX = 200, TRAIT_SIZE = 200, DEPTH_MAX = 4, NAMED_MAX = 4, VALUE_SHOWN = 200 };
+/* A stuck partition falls behind the others, so those with the most records left are compared. */
+enum { PARTITIONS_MAX = 8, LOOKBACK = 100, PREDECESSORS_MIN = 2 };
+enum { HEADERS_SHOWN = 20, NAME_SHOWN = 100, DATA_SHOWN = 400, LINE_SIZE = 4096 };
 
 struct suspect {
 	struct cf_reader reader;
-	int64_t offset, predecessors;
-	json_t *counts; /* by trait: {"n": the predecessors that have it, "type": whether it chooses a type} */
-	json_t *traits; /* of the record; NULL until it has been read */
-	char shown[VALUE_SHOWN + sizeof "the value ..."];
+	struct cf_scan *scan;
+	struct cf_partition_name origin;
+	const struct kw_entry *batch; /* that is being read */
+	int64_t start, offset; /* it is the first record from the start on, since that may be a marker or a gap */
+	struct cf_traits traits, predecessors;
 };
 
-/* The value says whether the trait chooses a type. */
-__attribute__((format(printf, 3, 4))) static void add_trait(json_t *traits, bool chooses_type, const char *format, ...)
+static void read_around(struct cf_scan *scan, struct cf_reader *reader, int32_t partition)
 {
-	char text[TRAIT_SIZE];
-	va_list arguments;
+	const struct cf_scan_span *span = &scan->spans[partition];
+	struct kt_err err = {0};
 
-	va_start(arguments, format);
-	vsnprintf(text, sizeof text, format, arguments);
-	va_end(arguments);
-	kt_clean(text);
-	if (json_object_size(traits) < TRAITS_MAX)
-		json_object_set_new(traits, text, json_boolean(chooses_type));
+	reader->plan = &scan->plan;
+	scan->plan.reads[scan->plan.n++] = (struct cf_planned_read){
+		{.partition = partition, .at = MAX(span->first, span->start - LOOKBACK)}, span->end};
+	if (cf_reader_run(reader, scan->plan.reads, &err))
+		cf_scan_report_note(scan->report,
+				    "cannot read the records around offset %" PRId64 " of partition %d: %s",
+				    span->start, (int)partition, err.text);
+	cf_read_plan_clear(&scan->plan);
 }
 
-static const char *type_of(const json_t *json)
+/* ---- showing the record ---- */
+
+/* `label` is such as "the key ". Takes `decoded`, which is shown if the data is no text. */
+static void show_data(const struct suspect *suspect, const char *label, struct kw_bytes data, json_t *decoded)
 {
-	static const char *const names[] = {
-		[JSON_OBJECT] = "an object", [JSON_ARRAY] = "an array", [JSON_STRING] = "a string",
-		[JSON_INTEGER] = "a number", [JSON_REAL] = "a number",	[JSON_TRUE] = "a boolean",
-		[JSON_FALSE] = "a boolean",  [JSON_NULL] = "null",
-	};
+	bool is_text = data.n > 0 && kp_is_text(data.p, (size_t)data.n);
+	char *json = is_text ? NULL : json_dumps(decoded, JSON_ENCODE_ANY | JSON_REAL_PRECISION(15)), line[LINE_SIZE];
 
-	return names[json_typeof(json)];
-}
-
-static void add_members(json_t *traits, json_t *object, const char *above, int depth)
-{
-	char path[TRAIT_SIZE];
-	const char *name;
-	json_t *member;
-
-	json_object_foreach (object, name, member) {
-		snprintf(path, sizeof path, "%s%s%s", above, *above ? "." : "", name);
-		add_trait(traits, false, "%s in the member \"%s\"", type_of(member), path);
-		if (depth < DEPTH_MAX)
-			add_members(traits, member, path, depth + 1);
-	}
-}
-
-static json_t *traits_of(const struct kw_item *item)
-{
-	json_t *traits = json_object(), *value = NULL;
-
-	if (item->key.n >= 0)
-		add_trait(traits, false, "a key");
-	if (item->value.n >= 0)
-		add_trait(traits, false, "a value");
-	for (int32_t i = 0; item->headers && i < item->nheaders; i++) {
-		const struct kw_header *header = &item->headers[i];
-		bool chooses_type = cf_header_chooses_type(header->key);
-
-		if (header->key.n <= 0)
-			continue;
-		if (chooses_type && header->value.n > 0 && kp_is_text(header->value.p, (size_t)header->value.n))
-			add_trait(traits, true, "the header %.*s=%.*s", header->key.n, header->key.s, header->value.n,
-				  (const char *)header->value.p);
-		add_trait(traits, chooses_type, "the header %.*s", header->key.n, header->key.s);
-	}
-	if (item->value.n > 0)
-		value = json_loadb((const char *)item->value.p, (size_t)item->value.n, JSON_DECODE_INT_AS_REAL, NULL);
-	add_members(traits, value, "", 1);
-	json_decref(value);
-	return traits;
-}
-
-static void describe(struct suspect *suspect, struct kw_bytes value)
-{
-	if (value.n < 0)
-		snprintf(suspect->shown, sizeof suspect->shown, "a null value");
-	else if (value.n > 0 && kp_is_text(value.p, (size_t)value.n))
-		snprintf(suspect->shown, sizeof suspect->shown, "the value %.*s%s", MIN(value.n, VALUE_SHOWN),
-			 (const char *)value.p, value.n > VALUE_SHOWN ? "..." : "");
+	if (is_text)
+		snprintf(line, sizeof line, "%s%.*s", label, MIN(data.n, LINE_SIZE / 2), (const char *)data.p);
 	else
-		snprintf(suspect->shown, sizeof suspect->shown, "a binary value of %d bytes", (int)value.n);
+		snprintf(line, sizeof line, "%s%s", label, json ? json : "null");
+	kt_mask_output(line, sizeof line);
+	if (strlen(line) > DATA_SHOWN)
+		snprintf(line + DATA_SHOWN, sizeof line - DATA_SHOWN, "... (%d bytes)", (int)data.n);
+	cf_scan_report_note(suspect->scan->report, "the record at offset %" PRId64 " has %s", suspect->offset, line);
+	free(json);
+	json_decref(decoded);
 }
+
+static void show_record(const struct suspect *suspect, const struct cf_record *record)
+{
+	const struct kw_item *item = record->item;
+	const struct cf_scan *scan = suspect->scan;
+	char time[CF_TIME_SIZE], label[sizeof "the header =" + NAME_SHOWN];
+
+	cf_scan_report_note(scan->report,
+			    "in partition %d, the first record to read is at offset %" PRId64
+			    ", with the timestamp %s and %d header%s, in a batch of %zu bytes",
+			    (int)suspect->origin.partition, item->offset, cf_timestamp_text(item->timestamp, time),
+			    (int)item->nheaders, item->nheaders == 1 ? "" : "s", suspect->batch->size);
+	show_data(suspect, "the key ", item->key, cf_payloads_decode(scan->payloads, record, true));
+	show_data(suspect, "the value ", item->value, cf_payloads_decode(scan->payloads, record, false));
+	for (int32_t i = 0; i < MIN(item->nheaders, HEADERS_SHOWN); i++) {
+		const struct kw_header *header = &item->headers[i];
+
+		snprintf(label, sizeof label, "the header %.*s=", MIN(header->key.n, NAME_SHOWN), header->key.s);
+		show_data(suspect, label, header->value,
+			  header->value.n < 0 ? NULL : kp_decode_untyped(header->value.p, (size_t)header->value.n));
+	}
+}
+
+/* ---- comparing it ---- */
 
 static int add_record(void *arg, int32_t index, const struct kw_item *item)
 {
 	struct suspect *suspect = arg;
-	json_t *traits, *chooses_type;
-	const char *trait;
+	bool is_suspect = item->offset >= suspect->start;
+	struct cf_record record;
 
 	(void)index;
-	if (item->offset == suspect->offset && !suspect->traits) {
-		suspect->traits = traits_of(item);
-		describe(suspect, item->value);
-	}
-	if (item->offset >= suspect->offset)
+	if (item->offset < suspect->start - LOOKBACK)
 		return 0;
-	if (suspect->predecessors++ == 0)
-		suspect->counts = json_object();
-	traits = traits_of(item);
-	json_object_foreach (traits, trait, chooses_type) {
-		json_int_t n = cf_integer(json_object_get(suspect->counts, trait), "n", 0);
-
-		json_object_set_new(suspect->counts, trait, json_pack("{s:I, s:O}", "n", n + 1, "type", chooses_type));
+	cf_record_init(&record, item, &suspect->origin);
+	cf_traits_add(is_suspect ? &suspect->traits : &suspect->predecessors, suspect->scan->payloads, &record,
+		      suspect->batch);
+	if (is_suspect) {
+		suspect->offset = item->offset;
+		show_record(suspect, &record);
 	}
-	json_decref(traits);
-	return 0;
+	return is_suspect;
 }
 
+/* A consumer that has reached an unreadable batch stops there, and the scan has reported that. */
 static bool add_batch(struct cf_reader *reader, const struct kw_entry *entry, bool aborted)
 {
+	struct suspect *suspect = (struct suspect *)reader;
+	int rc = kw_entry_check(entry, NULL);
 	enum kw_walk why;
 
-	if (!aborted && kw_entry_check(entry, NULL) == 0 &&
-	    !(entry->magic == 2 && kw_rd16(entry->p + KW_B_ATTRIBUTES) & KW_A_CONTROL))
-		kw_entry_walk(entry, NULL, add_record, reader, &why, NULL);
-	return true;
+	suspect->batch = entry;
+	if (rc == 0 && !aborted && !(entry->magic == 2 && kw_rd16(entry->p + KW_B_ATTRIBUTES) & KW_A_CONTROL))
+		rc = kw_entry_walk(entry, NULL, add_record, suspect, &why, NULL);
+	return suspect->traits.records == 0 && (rc == 0 || cf_offset_after(entry) <= suspect->start);
 }
 
-struct differences {
-	char text[NAMED_MAX * (TRAIT_SIZE + sizeof ", lacks ") + sizeof ", ..."];
-	int n;
-	bool of_type;
+/* Returns whether the key, the value or a header differs. Times and batches often do so without harm. */
+static bool report_differences(const struct suspect *suspect)
+{
+	struct cf_scan *scan = suspect->scan;
+	bool differs = false, data_differs = false;
+
+	if (suspect->traits.records == 0 || suspect->predecessors.records < PREDECESSORS_MIN)
+		return false;
+	for (enum cf_part part = 0; part < CF_PARTS; part++) {
+		struct cf_contrast contrast = cf_traits_compare(&suspect->traits, &suspect->predecessors, part);
+
+		if (!*contrast.text)
+			continue;
+		cf_scan_report_note(
+			scan->report, "unlike the %" PRId64 " records before it, that record %s%s",
+			suspect->predecessors.records, contrast.text,
+			contrast.of_type
+				? ". Deserializers choose a type by such a header, so only the consumer can show whether it reads the record"
+				: "");
+		scan->totals.incomplete |= contrast.of_type && scan->totals.invalid == 0;
+		differs = true;
+		data_differs |= part != CF_PART_TIMESTAMP && part != CF_PART_BATCH;
+	}
+	scan->totals.unusual += differs;
+	if (suspect->traits.is_partial || suspect->predecessors.is_partial)
+		cf_scan_report_note(scan->report, "not all members of these records could be compared");
+	else if (!differs)
+		cf_scan_report_note(scan->report,
+				    "that record has the same structure as the %" PRId64
+				    " records before it; its content can still stop a consumer",
+				    suspect->predecessors.records);
+	return data_differs;
+}
+
+/* ---- saving it ---- */
+
+struct saver {
+	struct cf_reader reader;
+	struct cf_excerpt *excerpt;
+	struct cf_inspector source;
 };
 
-static void add_difference(struct differences *all, const char *verb, const char *trait, bool chooses_type)
+static bool save_batch(struct cf_reader *reader, const struct kw_entry *entry, bool aborted)
 {
-	size_t at = strlen(all->text);
+	struct saver *saver = (struct saver *)reader;
 
-	all->of_type |= chooses_type;
-	if (all->n < NAMED_MAX)
-		snprintf(all->text + at, sizeof all->text - at, "%s%s %s", at ? ", " : "", verb, trait);
-	else if (all->n == NAMED_MAX)
-		snprintf(all->text + at, sizeof all->text - at, ", ...");
-	all->n++;
+	if (!aborted)
+		cf_excerpt_visitor(saver->excerpt)
+			.entry(saver->excerpt, &saver->source, (struct kw_slice){entry->p, entry->size}, false);
+	return !cf_excerpt_is_complete(saver->excerpt);
 }
 
-static bool report_suspect(const struct suspect *suspect, struct cf_scan_report *report)
+static void save(const struct suspect *suspect)
 {
-	struct differences all = {0};
-	const char *trait;
-	json_t *it;
+	struct cf_scan *scan = suspect->scan;
+	struct saver saver = {.reader.batch = save_batch,
+			      .excerpt = scan->excerpt,
+			      .source = {.role = KW_STORED, .origin = suspect->origin}};
 
-	if (!suspect->traits)
-		return false;
-	cf_scan_report_note(report, "the record at offset %" PRId64 " has %s", suspect->offset, suspect->shown);
-	if (suspect->predecessors < PREDECESSORS_MIN)
-		return false;
-	/* A header's other value shows as a trait of the suspect. */
-	json_object_foreach (suspect->counts, trait, it)
-		if (cf_integer(it, "n", 0) == suspect->predecessors && !json_object_get(suspect->traits, trait) &&
-		    !strchr(trait, '='))
-			add_difference(&all, "lacks", trait, cf_flag(it, "type"));
-	json_object_foreach (suspect->traits, trait, it)
-		if (!json_object_get(suspect->counts, trait))
-			add_difference(&all, "has", trait, json_is_true(it));
-	if (all.n > 0)
-		cf_scan_report_note(report, "unlike the %" PRId64 " records before it, that record %s%s",
-				    suspect->predecessors, all.text,
-				    all.of_type
-					    ? ". Deserializers choose a type by such a header, so only the consumer "
-					      "can show whether it reads the record"
-					    : "");
-	return all.of_type;
+	cf_excerpt_fini(scan->excerpt);
+	*scan->excerpt =
+		(struct cf_excerpt){.offset = suspect->offset, .only_partition = -1, .payloads = scan->payloads};
+	read_around(scan, &saver.reader, suspect->origin.partition);
+}
+
+/* ---- all partitions ---- */
+
+static bool is_waiting(const struct cf_scan *scan, const struct cf_scan_span *span)
+{
+	return !span->was_compared && span->start < span->end && (span->committed || span->start == scan->offset);
+}
+
+/* -1 if none is left. */
+static int32_t next_partition(const struct cf_scan *scan)
+{
+	int32_t best = -1;
+
+	for (int32_t i = 0; i < scan->topic.npartitions; i++) {
+		const struct cf_scan_span *span = &scan->spans[i];
+
+		if (is_waiting(scan, span) &&
+		    (best < 0 || span->end - span->start > scan->spans[best].end - scan->spans[best].start))
+			best = i;
+	}
+	return best;
+}
+
+/* An invalid record makes the better incident, unless the user has pointed at an unusual one before it. */
+static bool outranks_excerpt(const struct suspect *suspect, bool differs)
+{
+	const struct cf_scan *scan = suspect->scan;
+	const struct cf_excerpt *excerpt = scan->excerpt;
+
+	if (!excerpt->found)
+		return true;
+	return differs && !scan->group && excerpt->origin.partition == suspect->origin.partition &&
+	       !excerpt->entries[excerpt->focus].failed &&
+	       (int64_t)kw_rd64(excerpt->entries[excerpt->focus].p) > suspect->offset;
 }
 
 void cf_scan_compare_first(struct cf_scan *scan)
 {
-	int32_t partition = scan->topic.npartitions == 1 ? 0 : scan->partition;
-	const struct cf_scan_span *span = &scan->spans[MAX(partition, 0)];
-	struct suspect suspect = {.reader = {.plan = &scan->plan, .batch = add_batch}, .offset = span->start};
+	struct suspect best = {0};
+	bool best_differs = false;
 
-	if (partition < 0 || span->start >= span->end || *scan->interrupted || scan->offset <= 0 ||
-	    scan->offset != span->start)
-		return;
-	scan->plan.reads[scan->plan.n++] = (struct cf_planned_read){
-		{.partition = partition, .at = MAX(span->first, span->start - LOOKBACK)}, span->start + 1};
-	cf_reader_run(&suspect.reader, scan->plan.reads, &(struct kt_err){0});
-	cf_read_plan_clear(&scan->plan);
-	scan->totals.incomplete |= report_suspect(&suspect, scan->report);
-	json_decref(suspect.counts);
-	json_decref(suspect.traits);
+	for (int n = 0; n < PARTITIONS_MAX && !*scan->interrupted; n++) {
+		struct suspect suspect = {
+			.reader.batch = add_batch, .scan = scan, .origin.partition = next_partition(scan)};
+		bool differs;
+
+		if (suspect.origin.partition < 0)
+			break;
+		scan->spans[suspect.origin.partition].was_compared = true;
+		suspect.start = scan->spans[suspect.origin.partition].start;
+		snprintf(suspect.origin.topic, sizeof suspect.origin.topic, "%s", scan->topic.name);
+		read_around(scan, &suspect.reader, suspect.origin.partition);
+		differs = report_differences(&suspect);
+		cf_traits_fini(&suspect.traits);
+		cf_traits_fini(&suspect.predecessors);
+		if (suspect.traits.records > 0 && (!best.scan || (differs && !best_differs))) {
+			best = suspect;
+			best_differs = differs;
+		}
+	}
+	if (next_partition(scan) >= 0 && !*scan->interrupted)
+		cf_scan_report_note(
+			scan->report,
+			"the first record is shown only for the %d partitions with the most records left; choose another with --partition",
+			PARTITIONS_MAX);
+	if (scan->excerpt && best.scan && outranks_excerpt(&best, best_differs))
+		save(&best);
 }

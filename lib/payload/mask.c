@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "lib/payload/form.h"
 #include "lib/payload/json.h"
 #include "lib/text/array.h"
 
@@ -86,6 +87,17 @@ static const uint8_t *add_json_string(struct kp_masker *masker, const struct kp_
 	return next;
 }
 
+/* Some parsers accept NaN and Infinity, and others fail on them. */
+static bool is_literal(const uint8_t *p, size_t n)
+{
+	static const char *const words[] = {"true", "false", "null", "NaN", "Infinity", "-Infinity"};
+
+	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+		if (n == strlen(words[i]) && memcmp(p, words[i], n) == 0)
+			return true;
+	return false;
+}
+
 /* Goes by characters and not by the grammar, so that invalid JSON is masked too. */
 static void add_json(struct kp_masker *masker, const struct kp_schema *schema, const uint8_t *p, const uint8_t *end)
 {
@@ -94,13 +106,11 @@ static void add_json(struct kp_masker *masker, const struct kp_schema *schema, c
 
 		while (p + n < end && (!p[n] || !strchr("\"{}[],: \t\r\n", p[n])))
 			n++;
-		bool is_word = (n == 4 && (!memcmp(p, "true", n) || !memcmp(p, "null", n))) ||
-			       (n == 5 && !memcmp(p, "false", n));
 		size_t numeric = 0;
 
 		while (numeric < n && p[numeric] && strchr("0123456789+-.eE", p[numeric]))
 			numeric++;
-		if (!is_word)
+		if (!is_literal(p, n))
 			add(masker, numeric == n ? DIGITS : TEXT, p, n);
 		p = n > 0 ? p + n : *p == '"' ? add_json_string(masker, schema, p + 1, end) : p + 1;
 	}
@@ -120,17 +130,23 @@ static void add_plain_json(struct kp_masker *masker, const struct kp_schema *sch
 void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n)
 {
 	const struct kp_schema *schema = type ? type->schema : NULL;
+	size_t start, text;
 
-	if (n == 0)
+	if (n == 0 || (!schema && is_literal(p, n)))
 		return;
-	if (schema && !schema->json)
+	start = schema ? 0 : kp_json_start(p, n);
+	text = kt_utf8_valid(p, n);
+	if (schema && !schema->json) {
 		add_binary(masker, type, p, n);
-	else if (schema || *p == '{' || *p == '[')
-		add_plain_json(masker, schema, p, n);
-	else if (kt_utf8_valid(p, n) == n)
+	} else if (start < n) {
+		add_plain_json(masker, schema, p + start, n - start);
+	} else if (text == n) {
 		add(masker, TEXT, p, n);
-	else
-		add_opaque(masker, p, p + n);
+	} else {
+		add_opaque(masker, p, p + text);
+		add(masker, TEXT, p + text, 1); /* which stays invalid */
+		add_opaque(masker, p + text + 1, p + n);
+	}
 }
 
 void kp_mask_add_header(struct kp_masker *masker, uint8_t *p, size_t n)
@@ -143,30 +159,45 @@ void kp_mask_add_header(struct kp_masker *masker, uint8_t *p, size_t n)
 
 /* ---- masking one value ---- */
 
-/* Consumers parse UUIDs and dates even where no schema demands it. In a form, h is any hexadecimal digit. */
-static size_t mask_known_form(uint8_t *p, size_t n)
+/* Digits become 1. Zero stays zero, and an integer that overflows 32 or 64 bits still does. */
+static void mask_number(uint8_t *p, size_t n)
 {
-	static const char *const forms[][2] = {
-		{"hhhhhhhh-hhhh-hhhh-hhhh-hhhhhhhhhhhh", "00000000-0000-4000-8000-000000000000"},
-		{"hhhh-hh-hh", "2000-01-01"},
-	};
+	static const char *const limits[] = {"2147483647", "9223372036854775807"};
+	size_t sign = *p == '-';
+	uint8_t digit = '0';
 
-	for (size_t form = 0; form < sizeof forms / sizeof *forms; form++) {
-		size_t size = strlen(forms[form][0]), i = 0;
-
-		while (i < size && i < n && (forms[form][0][i] == 'h' ? isxdigit(p[i]) : p[i] == '-'))
-			i++;
-		if (i < size)
-			continue;
-		memcpy(p, forms[form][1], size);
-		for (; i < n && p[i] && strchr("0123456789T :.+-Z", p[i]); i++)
-			p[i] = isdigit(p[i]) ? '0' : p[i];
-		return i;
-	}
-	return 0;
+	for (size_t i = 0; i < n; i++)
+		if (isdigit(p[i]) && p[i] != '0')
+			digit = '1';
+	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
+		if (n - sign == strlen(limits[i]) && !memchr(p, '.', n) && memcmp(p + sign, limits[i], n - sign) > 0)
+			digit = '9';
+	for (size_t i = 0; i < n; i++)
+		p[i] = isdigit(p[i]) ? digit : p[i];
 }
 
-/* Keeps the length in bytes and in characters. A control character stays one, because it may be the defect. */
+/* Returns how many bytes it has masked. */
+static size_t mask_known_form(uint8_t *p, size_t n)
+{
+	enum kp_form form = kp_form_of(p, n);
+	const char *standin = form == KP_FORM_UUID		? "00000000-0000-4000-8000-000000000000"
+			      : form == KP_FORM_DATE		? "2000-01-01"
+			      : form == KP_FORM_IMPOSSIBLE_DATE ? "2000-00-00"
+								: "";
+	size_t i = strlen(standin);
+
+	if (form == KP_FORM_NUMBER) {
+		mask_number(p, n);
+		return n;
+	}
+	memcpy(p, standin, i);
+	for (; i > 0 && i < n && p[i] && strchr("0123456789T :.+-Z", p[i]); i++)
+		p[i] = isdigit(p[i]) ? '0' : p[i];
+	return i;
+}
+
+/* Keeps the length in bytes and in characters. A control character stays one and invalid UTF-8 stays invalid, because
+ * either may be the defect. */
 static size_t mask_character(enum kind kind, uint8_t *p, size_t n)
 {
 	static const char *const standins[] = {"x", "\xc3\x97", "\xe2\x9c\x95", "\xf0\x9d\x91\xa5"};
@@ -175,7 +206,8 @@ static size_t mask_character(enum kind kind, uint8_t *p, size_t n)
 	if (kind == JSON_TEXT && *p == '\\' && n >= 6 && p[1] == 'u') {
 		bool surrogate = (p[2] | 0x20) == 'd' && p[3] >= '8';
 
-		memcpy(p + 2, !surrogate ? "0078" : (p[3] | 0x20) < 'c' ? "d835" : "dc65", 4);
+		if (memcmp(p + 2, "0000", 4) != 0)
+			memcpy(p + 2, !surrogate ? "0078" : (p[3] | 0x20) < 'c' ? "d835" : "dc65", 4);
 		return 6;
 	}
 	if (kind == JSON_TEXT && *p == '\\' && n >= 2)
@@ -184,7 +216,10 @@ static size_t mask_character(enum kind kind, uint8_t *p, size_t n)
 		*p = *p && !isspace(*p) ? CONTROL_STANDIN : *p;
 		return 1;
 	}
-	size = size <= n && kt_utf8_valid(p, size) == size ? size : 1;
+	if (size > n || kt_utf8_valid(p, size) < size) {
+		*p = UINT8_MAX;
+		return 1;
+	}
 	memcpy(p, standins[size - 1], size);
 	return size;
 }
@@ -218,7 +253,9 @@ static size_t mask_unit(const struct kp_masked *value, size_t at)
 
 static void mask_value(const struct kp_masked *value)
 {
-	size_t at = value->kind == TEXT || value->kind == JSON_TEXT ? mask_known_form(value->p, value->n) : 0;
+	size_t at = value->kind == TEXT || value->kind == JSON_TEXT || value->kind == DIGITS
+			    ? mask_known_form(value->p, value->n)
+			    : 0;
 
 	while (at < value->n)
 		at += mask_unit(value, at);

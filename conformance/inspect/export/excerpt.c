@@ -32,17 +32,33 @@ static int64_t last_offset(const uint8_t *p, size_t n)
 	return parse_batch(p, n, &batch) ? kw_record_offset(&batch, batch.lastOffsetDelta) : batch.baseOffset;
 }
 
-static bool ends_kept_transaction(const struct cf_excerpt *excerpt, struct kw_slice bytes)
+static bool has_open_transaction(const struct cf_excerpt *excerpt, int64_t producer_id)
 {
-	struct kw_batch marker, kept;
+	struct kw_batch kept;
 
-	if (!parse_batch(bytes.p, bytes.n, &marker) || !(marker.attributes & KW_A_CONTROL))
-		return false;
 	for (size_t i = excerpt->n; i-- > 0;)
-		if (parse_batch(excerpt->entries[i].p, excerpt->entries[i].n, &kept) &&
-		    kept.producerId == marker.producerId)
+		if (parse_batch(excerpt->entries[i].p, excerpt->entries[i].n, &kept) && kept.producerId == producer_id)
 			return (kept.attributes & (KW_A_TRANSACTIONAL | KW_A_CONTROL)) == KW_A_TRANSACTIONAL;
 	return false;
+}
+
+static bool ends_kept_transaction(const struct cf_excerpt *excerpt, struct kw_slice bytes)
+{
+	struct kw_batch marker;
+
+	return parse_batch(bytes.p, bytes.n, &marker) && marker.attributes & KW_A_CONTROL &&
+	       has_open_transaction(excerpt, marker.producerId);
+}
+
+bool cf_excerpt_is_complete(const struct cf_excerpt *excerpt)
+{
+	struct kw_batch kept;
+
+	for (size_t i = 0; i < excerpt->n; i++)
+		if (parse_batch(excerpt->entries[i].p, excerpt->entries[i].n, &kept) &&
+		    has_open_transaction(excerpt, kept.producerId))
+			return false;
+	return excerpt->found && excerpt->n > excerpt->focus + 1;
 }
 
 static void restart(struct cf_excerpt *excerpt, const struct cf_inspector *inspector, struct kw_slice bytes)

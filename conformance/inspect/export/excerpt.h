@@ -28,6 +28,8 @@ struct cf_excerpt {
 };
 
 struct cf_visitor cf_excerpt_visitor(struct cf_excerpt *excerpt);
+/* Whether it has its batch, the next one and the ends of their transactions. */
+bool cf_excerpt_is_complete(const struct cf_excerpt *excerpt);
 void cf_excerpt_fini(struct cf_excerpt *excerpt);
 
 /* Builds the incident document (export.c), with the response that `asked` gives as the expected one. Fails if masking

@@ -274,17 +274,45 @@ static bool is_topic_name(const char *name)
 	return *name && !name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")];
 }
 
-/* Without validators nothing says which record is bad, and masking would make them all undecodable. */
-static json_t *schemas_member(struct writer *writer)
+/* As cf_collect_schemas(), for all entries. */
+static bool collect_schemas(const struct cf_excerpt *excerpt, json_t *schemas)
 {
-	const struct cf_excerpt *excerpt = writer->excerpt;
 	struct cf_payload_mask source = {.payloads = excerpt->payloads, .origin = &excerpt->origin};
-	json_t *schemas = json_array();
 	bool structured = false;
 
 	for (size_t i = 0; source.payloads && i < excerpt->n && !excerpt->frame_bytes.n; i++)
 		structured |= cf_collect_schemas(
 			&source, (struct kw_slice){excerpt->entries[i].p, excerpt->entries[i].n}, schemas);
+	return structured;
+}
+
+static int note_fault(void *is_valid, const struct kw_fault *fault)
+{
+	(void)fault;
+	*(bool *)is_valid = false;
+	return 1;
+}
+
+/* In a valid batch, only the records can be what stops a consumer, so they keep their structure. */
+static bool is_about_records(const struct cf_excerpt *excerpt)
+{
+	const struct kw_buf *focus = &excerpt->entries[excerpt->focus];
+	struct kw_entry entry;
+	bool is_valid = excerpt->payloads && (!excerpt->found || excerpt->offset >= 0) &&
+			kw_set_next(&(struct kw_set){.p = focus->p, .n = focus->n}, &entry, NULL) > 0;
+
+	if (is_valid)
+		kw_entry_faults(&entry, excerpt->role, note_fault, &is_valid);
+	return is_valid && !collect_schemas(excerpt, NULL);
+}
+
+/* Without validators nothing says which record is bad, and masking would make them all undecodable. */
+static json_t *schemas_member(struct writer *writer)
+{
+	const struct cf_excerpt *excerpt = writer->excerpt;
+	json_t *schemas = json_array();
+	bool structured = collect_schemas(excerpt, schemas);
+
 	if (structured && writer->mask && !writer->payloads.payloads && writer->result.faults == 0 &&
 	    (excerpt->offset >= 0 ||
 	     (kp_census_is_tagged(excerpt->payloads->census) && kp_census_has_outliers(excerpt->payloads->census))))
@@ -307,11 +335,11 @@ static json_t *text_member(const struct writer *writer)
 	if (!writer->payloads.payloads)
 		return json_string("Keys, values, headers and names are masked.");
 	return json_sprintf(
-		"Strings, numbers and bytes are masked. The topic name, schemas, field names, header names, headers "
+		"Strings, numbers and bytes are masked. %s, field names, header names, headers "
 		"that choose a type, booleans and enums are not masked. %zu of the values had to stay "
 		"partly unmasked, to satisfy a schema "
 		"or preserve the defect.%s%s",
-		writer->kept,
+		cf_payloads_active(writer->payloads.payloads) ? "The topic name, schemas" : "Schemas", writer->kept,
 		writer->payloads.masker.kept_names
 			? " In JSON without a schema, member names are not masked and may contain sensitive data."
 			: "",
@@ -347,16 +375,20 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	/* Kafka's messages name the topic. A consumer of schemas needs its real name, from which subjects derive. */
 	snprintf(writer.asked.topic, sizeof writer.asked.topic, "%s",
 		 (has_payloads || !mask) && is_topic_name(excerpt->origin.topic) ? excerpt->origin.topic : TOPIC);
-	writer.payloads = (struct cf_payload_mask){.payloads = has_payloads ? excerpt->payloads : NULL,
-						   .origin = &excerpt->origin};
+	writer.payloads = (struct cf_payload_mask){
+		.payloads = has_payloads || is_about_records(excerpt) ? excerpt->payloads : NULL,
+		.origin = &excerpt->origin};
 	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
 			"cannot write the incident file: the defect disappears when the batch or frame is extracted "
 			"from the input; to save a batch anyway, select it with --offset");
+	if (writer.result.faults == 0 && excerpt->offset >= 0)
+		snprintf(writer.result.first, sizeof writer.result.first, "Valid batches around offset %lld",
+			 (long long)excerpt->offset);
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
-			     writer.result.faults ? writer.result.first : "Valid batches", "source", "text",
+			     *writer.result.first ? writer.result.first : "Valid batches", "source", "text",
 			     text_member(&writer), "topic", topic_member(writer.asked.topic, topic_configs), "schemas",
 			     schemas_member(&writer));
 	if (json_object_update_new(incident, members) != 0)

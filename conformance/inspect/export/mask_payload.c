@@ -171,7 +171,7 @@ struct collector {
 	struct cf_payload_mask *mask;
 	json_t *schemas;
 	const struct kp_schema *last[2];
-	bool structured;
+	bool needs_schemas;
 };
 
 static void add_schema(json_t *schemas, const struct kp_result *result)
@@ -217,8 +217,8 @@ static int collect_record(void *arg, int32_t index, const struct kw_item *item)
 			add_schema(collector->schemas, &result);
 		collector->last[which] = result.type.schema;
 	}
-	collector->structured |= result.tagged || (item->value.n > 0 && *item->value.p == '{' &&
-						   kp_json_check(item->value.p, (size_t)item->value.n, NULL));
+	collector->needs_schemas |= result.tagged || (item->magic < 2 && item->value.n > 0 && *item->value.p == '{' &&
+						      kp_json_check(item->value.p, (size_t)item->value.n, NULL));
 	return 0;
 }
 
@@ -230,5 +230,5 @@ bool cf_collect_schemas(struct cf_payload_mask *mask, struct kw_slice bytes, jso
 
 	if (parse_entry(bytes, &entry) && !(entry.magic == 2 && kw_rd16(entry.p + KW_B_ATTRIBUTES) & KW_A_CONTROL))
 		kw_entry_walk(&entry, NULL, collect_record, &collector, &why, NULL);
-	return collector.structured;
+	return collector.needs_schemas;
 }

@@ -21,7 +21,7 @@ void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_field
 /* Equal for entries whose records have the same findings. */
 uint32_t cf_findings_hash(struct cf_payload_mask *mask, struct kw_slice entry);
 /* Adds the schemas of an entry's records to an incident's "schemas", unless they are there. Returns whether any value
- * is JSON or has a schema id. */
+ * has a structure that masking without schemas erases: it has a schema id, or is JSON in an old message format. */
 bool cf_collect_schemas(struct cf_payload_mask *mask, struct kw_slice entry, json_t *schemas);
 /* The element of "schemas" for --reader-schema, or NULL. */
 json_t *cf_reader_schema_json(const struct cf_payloads *payloads);

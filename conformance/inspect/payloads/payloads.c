@@ -1,5 +1,6 @@
 #include "conformance/inspect/payloads/payloads.h"
 
+#include "lib/payload/decode.h"
 #include "lib/wire/errors.h"
 
 static void append(char *text, size_t size, const char *more)
@@ -98,6 +99,19 @@ struct kp_part cf_payloads_resolve(const struct cf_payloads *payloads, const str
 		result->payload_at = tag.in_header ? 0 : (size_t)part.data.n - tag.rest.n;
 	}
 	return part;
+}
+
+json_t *cf_payloads_decode(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key)
+{
+	struct kp_result result;
+	struct kp_part part = cf_payloads_resolve(payloads, record, is_key, &result);
+	size_t at = result.type.schema ? result.payload_at : 0;
+
+	if (part.data.n <= 0)
+		return part.data.n < 0 ? NULL : json_string("");
+	if (result.compressed)
+		return json_string("(compressed)");
+	return kp_decode(&result.type, part.data.p + at, (size_t)part.data.n - at);
 }
 
 static void report(const struct cf_record *record, const char *part, char *reason, bool unchecked, enum kp_cause cause,

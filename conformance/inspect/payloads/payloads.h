@@ -143,5 +143,7 @@ int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *reco
 /* Finds the schema of a key or value, and where its payload begins. Without a schema, result->type.schema is NULL. */
 struct kp_part cf_payloads_resolve(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key,
 				   struct kp_result *result);
+/* A key or value as new JSON, for people; NULL if it is null. */
+json_t *cf_payloads_decode(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key);
 
 #endif

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 
 #include "conformance/inspect/tree.h"
-#include "lib/payload/decode.h"
 
 enum { MS = 1000, FORMATS_PRINTED = 20 };
 
@@ -45,19 +44,6 @@ void cf_ranges_flush(struct cf_ranges *ranges)
 		end_range(ranges, 0);
 }
 
-static json_t *decode_part(const struct cf_payloads *payloads, const struct cf_record *record, bool is_key)
-{
-	struct kp_result result;
-	struct kp_part part = cf_payloads_resolve(payloads, record, is_key, &result);
-	size_t at = result.type.schema ? result.payload_at : 0;
-
-	if (part.data.n <= 0)
-		return part.data.n < 0 ? NULL : json_string("");
-	if (result.compressed)
-		return json_string("(compressed)");
-	return kp_decode(&result.type, part.data.p + at, (size_t)part.data.n - at);
-}
-
 static void begin_range(struct cf_ranges *ranges, const struct cf_finding *finding, uint32_t cause)
 {
 	struct cf_range *range;
@@ -70,9 +56,9 @@ static void begin_range(struct cf_ranges *ranges, const struct cf_finding *findi
 	snprintf(range->reason, sizeof range->reason, "%s", finding->reason);
 	if (!finding->record || finding->unchecked || ranges->begun++ >= CF_RANGES_DECODED)
 		return;
-	range->key = decode_part(ranges->payloads, finding->record, true);
+	range->key = cf_payloads_decode(ranges->payloads, finding->record, true);
 	if (strcmp(finding->part, "key") != 0)
-		range->decoded = decode_part(ranges->payloads, finding->record, false);
+		range->decoded = cf_payloads_decode(ranges->payloads, finding->record, false);
 }
 
 static void found(struct cf_reporter *reporter, const struct cf_finding *finding)

@@ -1,0 +1,323 @@
+/* A record in the topic's format can still stop a consumer, which may need a header or a JSON member of some type. So
+ * each part of a record is reduced to *traits*, such as "the header __TypeId__". A trait sets a record apart if all its
+ * predecessors have it and the record does not, or the other way round. A size or a time does if it is far outside
+ * theirs. That is a hint and no verdict, because the consumer may not care. */
+#include "conformance/scan/traits.h"
+
+#include <inttypes.h>
+#include <math.h>
+#include <sys/param.h>
+
+#include "conformance/inspect/export/mask_payload.h"
+#include "lib/payload/form.h"
+#include "lib/payload/json.h"
+
+enum { TRAITS_MAX = 5000, TRAIT_SIZE = 160, NAME_SHOWN = 60, DEPTH_MAX = 6, NAMED_MAX = 4, JSON_MAX = 256 << 10 };
+enum { LARGER_TIMES = 4, LARGER_BYTES = 100, DAY_MS = 86400000 };
+
+enum kind {
+	PLAIN,
+	VARIANT, /* a record without it has another one, so only a new one is named */
+	SIZE,
+	BINARY_SIZE, /* which may be fixed, as that of a long */
+	TIME,
+};
+
+struct cf_trait {
+	char text[TRAIT_SIZE];
+	enum cf_part part;
+	enum kind kind;
+	bool chooses_type;
+	int64_t records, last_record; /* that have it */
+	int64_t min, max;
+	UT_hash_handle hh;
+};
+
+/* The part whose traits are being added. */
+struct subject {
+	struct cf_traits *traits;
+	enum cf_part part;
+	const char *name; /* such as "the key" */
+	bool chooses_type;
+};
+
+static struct cf_trait *find(const struct cf_traits *traits, const char *text)
+{
+	struct cf_trait *trait;
+
+	HASH_FIND_STR(traits->table, text, trait);
+	return trait;
+}
+
+__attribute__((format(printf, 4, 5))) static void add(const struct subject *subject, enum kind kind, int64_t measure,
+						      const char *format, ...)
+{
+	struct cf_trait new = {.part = subject->part,
+			       .kind = kind,
+			       .chooses_type = subject->chooses_type,
+			       .min = measure,
+			       .max = measure},
+			*trait;
+	struct cf_traits *traits = subject->traits;
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(new.text, sizeof new.text, format, arguments);
+	va_end(arguments);
+	trait = find(traits, new.text);
+	if (!trait) {
+		trait = HASH_COUNT(traits->table) < TRAITS_MAX ? malloc(sizeof *trait) : NULL;
+		traits->is_partial |= !trait;
+		if (!trait)
+			return;
+		*trait = new;
+		HASH_ADD_STR(traits->table, text, trait);
+	}
+	trait->records += trait->last_record != traits->records;
+	trait->last_record = traits->records;
+	trait->min = MIN(trait->min, measure);
+	trait->max = MAX(trait->max, measure);
+}
+
+void cf_traits_fini(struct cf_traits *traits)
+{
+	struct cf_trait *trait = traits->table;
+
+	HASH_CLEAR(hh, traits->table);
+	for (struct cf_trait *next; trait; trait = next) {
+		next = trait->hh.next;
+		free(trait);
+	}
+}
+
+/* ---- the traits of a record ---- */
+
+static const char *form_of_number(double number)
+{
+	if (fabs(number) > (double)INT64_MAX)
+		return "a number beyond 64 bits";
+	if (number != floor(number))
+		return "a fraction";
+	if (number > INT32_MAX || number < INT32_MIN)
+		return "a number beyond 32 bits";
+	return number < 0 ? "a negative number" : number == 0 ? "zero" : NULL;
+}
+
+static void add_text(const struct subject *subject, const void *p, size_t n, const char *place)
+{
+	enum kp_form form = kp_form_of(p, n);
+
+	if (form != KP_FORM_OTHER)
+		add(subject, PLAIN, 0, "%s in %s", kp_form_names[form], place);
+}
+
+static void add_json(const struct subject *subject, json_t *json, const char *path, int depth)
+{
+	static const char *const types[] = {
+		[JSON_OBJECT] = "an object", [JSON_ARRAY] = "an array", [JSON_STRING] = "a string",
+		[JSON_INTEGER] = "a number", [JSON_REAL] = "a number",	[JSON_TRUE] = "a boolean",
+		[JSON_FALSE] = "a boolean",  [JSON_NULL] = "null",
+	};
+	char place[TRAIT_SIZE], inner[TRAIT_SIZE];
+	const char *name;
+	json_t *member;
+	size_t i;
+
+	if (depth == 0)
+		snprintf(place, sizeof place, "%.80s", subject->name);
+	else if (subject->part == CF_PART_VALUE)
+		snprintf(place, sizeof place, "the member \"%.100s\"", path);
+	else
+		snprintf(place, sizeof place, "the member \"%.60s\" of %.80s", path, subject->name);
+	add(subject, depth ? PLAIN : VARIANT, 0, "%s in %s", types[json_typeof(json)], place);
+	if (json_is_number(json) && form_of_number(json_number_value(json)))
+		add(subject, VARIANT, 0, "%s in %s", form_of_number(json_number_value(json)), place);
+	if (json_is_string(json)) {
+		add_text(subject, json_string_value(json), json_string_length(json), place);
+		add(subject, SIZE, (int64_t)json_string_length(json), "%s", place);
+	}
+	if (depth == DEPTH_MAX)
+		return;
+	snprintf(inner, sizeof inner, "%.100s[]", path);
+	json_array_foreach (json, i, member)
+		add_json(subject, member, inner, depth + 1);
+	json_object_foreach (json, name, member) {
+		snprintf(inner, sizeof inner, "%.90s%s%.60s", path, *path ? "." : "", name);
+		add_json(subject, member, inner, depth + 1);
+	}
+}
+
+/* The data of a key, a value or a header. */
+static void add_data(const struct subject *subject, const uint8_t *p, size_t n)
+{
+	size_t start = kp_json_start(p, n);
+	bool is_binary = n > 0 && start == n && !kp_is_text(p, n);
+
+	add(subject, is_binary ? BINARY_SIZE : SIZE, (int64_t)n, "%s", subject->name);
+	if (is_binary) {
+		add(subject, VARIANT, 0, "binary data in %s", subject->name);
+	} else if (start == n) {
+		add(subject, VARIANT, 0, "plain text in %s", subject->name);
+		add_text(subject, p, n, subject->name);
+	} else if (!kp_json_check(p, n, NULL)) {
+		add(subject, VARIANT, 0, "malformed JSON in %s", subject->name);
+	} else {
+		json_t *json = n > JSON_MAX
+				       ? NULL
+				       : json_loadb((const char *)p, n,
+						    JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+
+		if (json)
+			add_json(subject, json, "", 0);
+		else
+			add(subject, VARIANT, 0, "JSON that is too large or too unusual to compare in %s",
+			    subject->name);
+		subject->traits->is_partial |= !json;
+		json_decref(json);
+	}
+}
+
+static void add_payload(struct cf_traits *traits, const struct cf_payloads *payloads, const struct cf_record *record,
+			bool is_key)
+{
+	struct subject subject = {traits, is_key ? CF_PART_KEY : CF_PART_VALUE, is_key ? "the key" : "the value",
+				  false};
+	struct kp_result result;
+	struct kp_part part = cf_payloads_resolve(payloads, record, is_key, &result);
+	char id[KP_ID_TEXT_SIZE];
+
+	add(&subject, VARIANT, 0, "a %s%s", part.data.n < 0 ? "null " : "", kp_part_name(&part));
+	if (result.tagged)
+		add(&subject, PLAIN, 0, "the schema id %s in %s", kp_id_text(&result.id, id), subject.name);
+	if (result.type.schema && !result.type.schema->json) {
+		json_t *json = cf_payloads_decode(payloads, record, is_key);
+
+		add(&subject, SIZE, part.data.n, "%s", subject.name);
+		if (json)
+			add_json(&subject, json, "", 0);
+		json_decref(json);
+	} else if (part.data.n >= 0) {
+		add_data(&subject, part.data.p + result.payload_at, (size_t)part.data.n - result.payload_at);
+	}
+}
+
+static void add_header(struct cf_traits *traits, const struct kw_header *header)
+{
+	char name[sizeof "the header " + NAME_SHOWN], data[sizeof "the value of " + sizeof name];
+	struct subject subject = {traits, CF_PART_HEADERS, data, cf_header_chooses_type(header->key)};
+	struct kw_bytes value = header->value;
+	const struct cf_trait *before;
+
+	snprintf(name, sizeof name, "the header %.*s", MIN(header->key.n, NAME_SHOWN), header->key.s);
+	snprintf(data, sizeof data, "the value of %s", name);
+	before = find(traits, name);
+	if (before && before->last_record == traits->records)
+		add(&(struct subject){.traits = traits, .part = CF_PART_HEADERS}, PLAIN, 0, "%s more than once", name);
+	if (subject.chooses_type && value.n > 0 && kp_is_text(value.p, (size_t)value.n))
+		add(&subject, VARIANT, 0, "%s=%.*s", name, value.n, (const char *)value.p);
+	add(&subject, PLAIN, 0, "%s", name);
+	subject.chooses_type = false;
+	if (value.n < 0)
+		add(&subject, VARIANT, 0, "null as %s", data);
+	else
+		add_data(&subject, value.p, (size_t)value.n);
+}
+
+void cf_traits_add(struct cf_traits *traits, const struct cf_payloads *payloads, const struct cf_record *record,
+		   const struct kw_entry *batch)
+{
+	struct subject time = {.traits = traits, .part = CF_PART_TIMESTAMP},
+		       whole = {.traits = traits, .part = CF_PART_BATCH};
+	const struct kw_item *item = record->item;
+
+	traits->records++;
+	add(&whole, SIZE, (int64_t)batch->size, "its batch");
+	add(&whole, VARIANT, 0, "a batch with the codec %s", kw_codec_name(kw_entry_codec(batch)));
+	add(&whole, VARIANT, 0, "a batch of magic %d", batch->magic);
+	if (batch->magic == 2) {
+		add(&whole, VARIANT, 0, "a batch with the producer id %" PRId64,
+		    (int64_t)kw_rd64(batch->p + KW_B_PRODUCER_ID));
+		add(&whole, VARIANT, 0, "a batch %s a transaction",
+		    kw_rd16(batch->p + KW_B_ATTRIBUTES) & KW_A_TRANSACTIONAL ? "in" : "outside");
+	}
+	add(&time, TIME, item->timestamp, "a timestamp");
+	add(&time, VARIANT, 0, "the timestamp type %s",
+	    item->timestampType == KW_LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime");
+	for (int32_t i = 0; item->headers && i < item->nheaders; i++)
+		add_header(traits, &item->headers[i]);
+	add_payload(traits, payloads, record, true);
+	add_payload(traits, payloads, record, false);
+}
+
+/* ---- differences ---- */
+
+struct comparison {
+	struct cf_contrast contrast;
+	int named;
+};
+
+static void name_difference(struct comparison *it, const struct cf_trait *trait, const char *verb, const char *text)
+{
+	char *end = strchr(it->contrast.text, '\0');
+	size_t room = sizeof it->contrast.text - strlen(it->contrast.text);
+
+	it->contrast.of_type |= trait->chooses_type;
+	if (it->named < NAMED_MAX)
+		snprintf(end, room, "%s%s %s", *it->contrast.text ? ", " : "", verb, text);
+	else if (it->named == NAMED_MAX)
+		snprintf(end, room, ", ...");
+	it->named++;
+}
+
+static void compare_measure(struct comparison *it, const struct cf_trait *own, const struct cf_trait *usual)
+{
+	bool is_fixed = usual->kind == BINARY_SIZE && usual->min == usual->max;
+	char text[2 * TRAIT_SIZE], time[CF_TIME_SIZE];
+
+	if (own->kind == TIME) {
+		int64_t nearest = MIN(MAX(own->max, usual->min), usual->max);
+
+		if (fabs((double)own->max - (double)nearest) <= DAY_MS + ((double)usual->max - (double)usual->min))
+			return;
+		snprintf(text, sizeof text, "a timestamp long %s %s", own->max < nearest ? "before" : "after",
+			 cf_timestamp_text(nearest, time));
+	} else {
+		if (is_fixed ? own->max == usual->max : own->max <= LARGER_TIMES * usual->max + LARGER_BYTES)
+			return;
+		snprintf(text, sizeof text, "%" PRId64 " bytes in %s instead of %s%" PRId64, own->max, own->text,
+			 is_fixed ? "" : "at most ", usual->max);
+	}
+	name_difference(it, own, "has", text);
+}
+
+static bool is_measure(const struct cf_trait *trait)
+{
+	return trait->kind != PLAIN && trait->kind != VARIANT;
+}
+
+/* Only complete traits show that something is absent. */
+static bool lacks(const struct cf_traits *traits, const struct cf_trait *trait)
+{
+	return (!traits->is_partial || trait->kind == VARIANT || trait->chooses_type) && !find(traits, trait->text);
+}
+
+struct cf_contrast cf_traits_compare(const struct cf_traits *record, const struct cf_traits *predecessors,
+				     enum cf_part part)
+{
+	struct comparison it = {0};
+
+	for (const struct cf_trait *usual = predecessors->table; usual; usual = usual->hh.next)
+		if (usual->part == part && usual->kind == PLAIN && usual->records == predecessors->records &&
+		    lacks(record, usual))
+			name_difference(&it, usual, "lacks", usual->text);
+	it.named = 0;
+	for (const struct cf_trait *own = record->table; own; own = own->hh.next) {
+		const struct cf_trait *usual = find(predecessors, own->text);
+
+		if (own->part == part && is_measure(own) && usual)
+			compare_measure(&it, own, usual);
+		else if (own->part == part && !is_measure(own) && lacks(predecessors, own))
+			name_difference(&it, own, "has", own->text);
+	}
+	return it.contrast;
+}
