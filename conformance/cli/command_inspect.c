@@ -92,14 +92,16 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "FILE...", .min_args = 1, .max_args = -1, .options = options,
 	.about = "Decodes Kafka data, shows each field with its byte position, and finds the first invalid byte. "
-		 "FILE can be a broker's log directory or any file in it; a pcap or pcapng capture, also in "
-		 "rotated files; a log or an error message; batches, "
+		 "For a log or an error message, it quotes each cause and prints the next command. "
+		 "FILE can also be a broker's log directory or any file in it; a pcap or pcapng capture, also in "
+		 "rotated files; batches, "
 		 "requests or responses, in binary or as text such as a hex dump; kafka-dump-log output; an incident "
 		 "or test case file; or a failure folder from `conformance run --out`. Use - for standard input. "
 		 "Byte positions marked ~ refer to decompressed data. For a damaged log directory, the summary "
 		 "gives the cause of the damage, its effect on Kafka, and the repair. If a broker has several log "
 		 "directories, pass them all in one command.",
-	.examples = "  conformance inspect /var/lib/kafka --quiet\n"
+	.examples = "  conformance inspect server.log\n"
+		    "  conformance inspect /var/lib/kafka --quiet\n"
 		    "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
 		    "  conformance inspect /var/lib/kafka/orders-0 --quiet --schemas schemas/\n"
@@ -112,7 +114,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
 		[KT_EXIT_VERDICT] = "a file or directory contains invalid data, or a capture shows that the broker "
 				    "rejected a batch for its content",
-		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, or a file whose type cannot be detected",
+		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, a file whose type cannot be detected, or a log "
+				  "without a known error message",
 		[KT_EXIT_INCOMPLETE] = "no invalid data was found, but the input is empty or incomplete, some records "
 				       "could not be checked, a response shows another rejection, or the input has "
 				       "only error messages",

@@ -254,6 +254,16 @@ static bool continues(const struct reader *reader, const char *line, bool is_exc
 	return *line == '\t' || !is_known(reader, line) || !is_known(reader, source->text);
 }
 
+/* An exception that repeats the message of its cause says more than that one, such as which address is in use. */
+static bool is_quoted(const struct source *source, const char *cause)
+{
+	const struct cf_entry *entry = &source->entry;
+	const char *message = strstr(cause, ": ");
+
+	return message &&
+	       memmem(source->text + entry->cause_at, entry->cause_end - entry->cause_at, message, strlen(message));
+}
+
 /* `exception` points into the line, or is NULL. */
 static void append(struct source *source, const char *line, const char *exception, uint64_t number)
 {
@@ -267,7 +277,7 @@ static void append(struct source *source, const char *line, const char *exceptio
 	}
 	snprintf(source->text + source->n, sizeof source->text - source->n, "%s%s", at ? " " : "", line);
 	source->n += strlen(source->text + source->n);
-	if (exception && (!entry->has_exception || strstr(line, CAUSED_BY)) &&
+	if (exception && (!entry->has_exception || (strstr(line, CAUSED_BY) && !is_quoted(source, exception))) &&
 	    at + (size_t)(exception - line) < source->n) {
 		entry->cause_at = at + (size_t)(exception - line);
 		entry->cause_end = source->n;
