@@ -34,8 +34,8 @@ static const struct kt_opt options[] = {
 	       "90s, 15m, 2h or 7d. The record at an offset is printed, and compared with those before it"),
 	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record follows --from"),
 	KT_STR(0, "group", "NAME", &given.group,
-	       "start at this group's committed offsets as with --from, and print a kafka-consumer-groups.sh command that moves "
-	       "the group past the first invalid records"),
+	       "start at this group's committed offsets as with --from, and print a kafka-consumer-groups.sh "
+	       "command that moves the group past the first invalid records"),
 	KT_FLAG(0, "follow-origin", &given.follow_origin,
 		"the topic has dead letters of Kafka Connect, Kafka Streams, a share group or Spring; check the "
 		"original records that their headers point to"),
@@ -46,8 +46,8 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Output"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "also save the first invalid record, or else the one at the start offset, with adjacent records and their schemas as an incident file for "
-	       "'conformance replay'"),
+	       "also save the first invalid record, or else the one at the start offset, with adjacent records "
+	       "and their schemas as an incident file for 'conformance replay'"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
 
@@ -160,9 +160,9 @@ static int write_incident(const struct cf_scan *scan, struct kt_err *err)
 		snprintf(scan->report->saved, sizeof scan->report->saved, "the record at offset %lld of partition %d",
 			 (long long)scan->excerpt->offset, (int)scan->excerpt->origin.partition);
 		if (!given.no_mask)
-			cf_scan_report_note(
-				scan->report,
-				"the incident file keeps the structure of the records; if the consumer depends on their words or binary content, add --no-mask");
+			cf_scan_report_note(scan->report,
+					    "the incident file keeps the structure of the records; if the consumer "
+					    "depends on their words or binary content, add --no-mask");
 	}
 	json_decref(incident);
 	return err->code;

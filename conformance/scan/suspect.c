@@ -124,12 +124,11 @@ static bool report_differences(const struct suspect *suspect)
 
 		if (!*contrast.text)
 			continue;
-		cf_scan_report_note(
-			scan->report, "unlike the %" PRId64 " records before it, that record %s%s",
-			suspect->predecessors.records, contrast.text,
-			contrast.of_type
-				? ". Deserializers choose a type by such a header, so only the consumer can show whether it reads the record"
-				: "");
+		cf_scan_report_note(scan->report, "unlike the %" PRId64 " records before it, that record %s%s",
+				    suspect->predecessors.records, contrast.text,
+				    contrast.of_type ? ". Deserializers choose a type by such a header, so only the "
+						       "consumer can show whether it reads the record"
+						     : "");
 		scan->totals.incomplete |= contrast.of_type && scan->totals.invalid == 0;
 		differs = true;
 		data_differs |= part != CF_PART_TIMESTAMP && part != CF_PART_BATCH;
@@ -236,10 +235,10 @@ void cf_scan_compare_first(struct cf_scan *scan)
 		}
 	}
 	if (next_partition(scan) >= 0 && !*scan->interrupted)
-		cf_scan_report_note(
-			scan->report,
-			"the first record is shown only for the %d partitions with the most records left; choose another with --partition",
-			PARTITIONS_MAX);
+		cf_scan_report_note(scan->report,
+				    "the first record is shown only for the %d partitions with the most records left; "
+				    "choose another with --partition",
+				    PARTITIONS_MAX);
 	if (scan->excerpt && best.scan && outranks_excerpt(&best, best_differs))
 		save(&best);
 }

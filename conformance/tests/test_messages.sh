@@ -115,7 +115,8 @@ says 'is a tar file; unpack it'
 
 # ---- names and neighbours decide nothing ----
 
-for text in 'TimeoutException: Expiring 3 record(s) for NAME-0' 'ERROR [NAME-thread] Topic NAME not present in metadata' \
+for text in 'TimeoutException: Expiring 3 record(s) for NAME-0' \
+	'ERROR [NAME-thread] Topic NAME not present in metadata' \
 	'WARN [Consumer clientId=NAME, groupId=NAME] Connection to node -1 (NAME:9092) could not be established'; do
 	for name in orders user-login orders-avro events.json parser invalid-record; do
 		findings <<<"${text//NAME/$name}" 2>/dev/null
@@ -148,7 +149,7 @@ java.lang.RuntimeException: outer\nCaused by: javax.security.LoginException: No 
 equal 'comes first, with its innermost cause' "$(head -2 "$dir/log")" 'A broker stopped with a fatal error.
   > javax.security.LoginException: No module, password="[hidden]"'
 omits 'and no command needs it' BROKER
-explains 2 'a cause that its wrapper repeats' 'a.KafkaException: No port 9093: in use.\nCaused by: a.BindException: in use'
+explains 2 'a repeated cause' 'a.KafkaException: No port 9093: in use.\nCaused by: a.BindException: in use'
 says '^  > a.KafkaException: No port 9093: in use.$'
 explains 4 'on damaged data' 'WARN NOT_LEADER_OR_FOLLOWER on partition a-0\nERROR Encountered fatal fault: raft
 org.apache.kafka.common.errors.CorruptRecordException: Unexpected EOF'

@@ -54,7 +54,8 @@ preflight 4 'another log of one broker' --request-log <(tail -1 $log) --request-
 preflight 4 'lines without a header' --request-log <(tail -1 $log && cut -c1-200 $log)
 preflight 4 'one such line before others' --request-log <(head -c 200 $log && echo && tail -1 $log)
 preflight 0 'or still being written' --request-log <(tail -1 $log && head -c 200 $log)
-for omitted in '{"_PID":"8","MESSAGE":null}' $'{\n"MESSAGE" : [\n27\n]\n}' 'Jan 31 10:00:00 a b[8]: [4.2K blob data]'; do
+for omitted in '{"_PID":"8","MESSAGE":null}' $'{\n"MESSAGE" : [\n27\n]\n}' \
+	'Jan 31 10:00:00 a b[8]: [4.2K blob data]'; do
 	preflight 4 'a message that journalctl left out' --request-log <(echo "$omitted" && tail -1 $log)
 	check 'is counted' grep -q '1 of the entries in' "$result"
 done

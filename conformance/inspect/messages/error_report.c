@@ -53,7 +53,8 @@ static const char *if_clean_of(const struct cf_log_finding *it)
 	const struct cf_known_error *error = diagnosis->error;
 
 	if (it->stops_broker && diagnosis->next == CF_NEXT_PROPERTIES && !is_explained(it))
-		return "If the file passes, the quoted cause lies in the host, the class path, another node or the log directory, which conformance inspect --quiet LOG_DIR checks.";
+		return "If the file passes, the quoted cause lies in the host, the class path, another node or the "
+		       "log directory, which conformance inspect --quiet LOG_DIR checks.";
 	return error->if_clean && diagnosis->next == error->next ? error->if_clean : cf_next_if_clean(diagnosis->next);
 }
 

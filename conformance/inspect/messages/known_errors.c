@@ -156,8 +156,8 @@ static const struct cf_known_error known_errors[] = {
 	 CONTEXT("fetch", "consume", "consuming", "poll*", "at offset", "batch", "magic")},
 	{"malformed-response", CF_NEXT_RECORD, "A client cannot decode a response, or a stored batch inside one.",
 	 PHRASES(UNDECODABLE),
-	 .if_clean =
-		 "If the recording has nothing wrong, the error did not recur, or the client misreads the response. If the request was a Fetch, conformance scan checks the topic's batches."},
+	 .if_clean = "If the recording has nothing wrong, the error did not recur, or the client misreads the "
+		     "response. If the request was a Fetch, conformance scan checks the topic's batches."},
 	{"invalid-record", CF_NEXT_RECORD,
 	 "The broker rejected a batch: it is malformed, lacks a key for a compacted topic, has a timestamp out of "
 	 "range, or fails a validator. The broker's log has the reason.",
