@@ -30,6 +30,10 @@ check-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
 	$(BUILD)/conformance mutants --jobs $$((6 * $$(nproc))) --sample $(MUTANTS) \
 		$(if $(MUTANTS_SEED),--seed $(MUTANTS_SEED)) $(if $(LISTED),--listed)
 
+.PHONY: check-kafka-mutants
+check-kafka-mutants: $(BUILD)/conformance
+	python3 -B fixtures/oracle/kafka-mutants/check_kafka_mutants.py $(BUILD) out/check-kafka-mutants $(OPTIONS)
+
 .PHONY: check-pairs
 check-pairs: $(BUILD)/fakebroker $(BUILD)/conformance
 	BUILD=$(BUILD) fixtures/scripts/check/check-pairs.sh
