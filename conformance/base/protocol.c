@@ -89,3 +89,9 @@ struct cf_sent_request cf_request_decode(const uint8_t *frame, size_t size)
 	kw_arena_fini(&arena);
 	return request;
 }
+
+json_t *cf_describe_configs_body(int type, const char *name)
+{
+	return json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", type, "resourceName", name,
+			 "configurationKeys");
+}

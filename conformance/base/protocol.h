@@ -14,6 +14,9 @@ enum cf_config_resource { CF_CONFIG_TOPIC = 2, CF_CONFIG_BROKER = 4, CF_CONFIG_G
 enum cf_config_operation { CF_CONFIG_SET, CF_CONFIG_DELETE };
 enum cf_config_source { CF_SOURCE_DYNAMIC_BROKER = 2, CF_SOURCE_DYNAMIC_DEFAULT, CF_SOURCE_STATIC, CF_SOURCE_BUILT_IN };
 
+/* Returns a new DescribeConfigs request for all configs of a resource. */
+json_t *cf_describe_configs_body(int type, const char *name);
+
 /* Returns the first non-zero error code at any depth of a response for which `wanted` is true, or 0. */
 int cf_find_error(json_t *response, bool (*wanted)(int code));
 /* True for errors caused by an ACL or an operator's policy. They say nothing about conformance. */

@@ -43,12 +43,18 @@ void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE
 static const char *missing_check(json_t *row)
 {
 	const char *family = cf_text(row, "family");
+	json_t *got = json_object_get(cf_row_decisive_step(row), "got");
 
 	/* Each route to each of the user's configs is a check of its own. */
 	if (strcmp(family, "policy") == 0 && cf_row_kind(row) == CF_KIND_INVALID_CONFIG)
 		return cf_text(row, "id");
 	if (strcmp(family, "mvconfig") == 0 || strcmp(family, "config") == 0 || strcmp(family, "validators") == 0)
 		return cf_row_api(row);
+	/* A step that tries many rules or configs goes by the first that is not enforced. */
+	if (*cf_text(got, "missingCheck"))
+		return cf_text(got, "missingCheck");
+	if (strcmp(family, "configs") == 0 && cf_at(got, "wrongKinds[0]"))
+		return json_string_value(cf_at(got, "wrongKinds[0]"));
 	return json_string_value(cf_at(row, "requirements[0]"));
 }
 

@@ -8,6 +8,7 @@
 #include "conformance/report/gaps.h"
 #include "conformance/report/impact.h"
 #include "conformance/report/policy_text.h"
+#include "conformance/run/result/cells.h"
 #include "conformance/run/result/workflows.h"
 
 struct tally {
@@ -326,6 +327,19 @@ static const struct subject *subject_of(json_t *result, json_t *row)
 	return NULL;
 }
 
+/* A row that passes counts its rules, and one that fails names the values that the broker has accepted. */
+static void add_rules(json_t *entry, const struct subject *subject, json_t *result)
+{
+	struct cf_rule_counts counts = {0};
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (subject_of(result, row) == subject)
+			cf_count_rules(row, &counts);
+	cf_describe_rules(entry, &counts);
+}
+
 static json_t *validation_row(const struct subject *subject, json_t *result, const struct cf_failures *all)
 {
 	json_t *entry = json_pack("{s:s}", "name", subject->name), *row, *untested = NULL;
@@ -363,6 +377,7 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 					: has_evidence && tally.judged > tally.inconclusive + tally.denied
 						? "pass"
 						: CF_UNTESTED));
+	add_rules(entry, subject, result);
 	json_object_set_new(entry, "selected", json_boolean(untested != NULL));
 	return entry;
 }

@@ -82,7 +82,8 @@ static void put_legend(FILE *out)
 	      "response. <b>closed</b>: the broker closed it. <b>silent</b>: the connection stayed open, but the "
 	      "next request got no response. <b>unasked</b>: a response matched no "
 	      "request.</dd><dt>level</dt><dd>The effect of an unmet requirement. <b class=\"level\">must</b>: the "
-	      "case fails. <b class=\"level\">should</b>: the case passes, marked as lenient. <b "
+	      "case fails. <b class=\"level\">should</b>: the case passes, marked as lenient, unless "
+	      "the broker accepted an invalid batch or config. <b "
 	      "class=\"level\">may</b> and <b class=\"level\">observe</b>: the deviation is only "
 	      "recorded.</dd><dt>origin</dt><dd>The source of a requirement. <b class=\"origin\">kafka</b>: the "
 	      "behavior of Apache Kafka. <b class=\"origin\">proposal</b>: the text of a KIP. <b "
@@ -241,14 +242,14 @@ static json_t *script_result(json_t *result)
 			 json_object_get(result, "launcher"));
 }
 
-/* The markup needs only the connection of each step, and the whole of a step that failed. */
+/* The markup needs only the connection of each step, and the whole of a step that failed or has a grid. */
 static void drop_evidence(json_t *row)
 {
 	json_t *steps = json_object_get(row, "steps"), *step;
 	size_t i;
 
 	json_array_foreach(steps, i, step)
-		if (cf_row_verdict(step) == CF_PASS)
+		if (cf_row_verdict(step) == CF_PASS && !json_object_get(json_object_get(step, "got"), "cells"))
 			json_array_set_new(steps, i, json_pack("{s:s}", "connection", cf_text(step, "connection")));
 	json_object_del(row, "cleanup");
 }

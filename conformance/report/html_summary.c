@@ -394,7 +394,7 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 	      "client, option or event. <b>24/25</b>: 24 of 25 cases pass. <b>inconclusive</b>: further cases "
 	      "that got no verdict, for example because another bug stopped them. "
 	      "<b>denied</b>: further cases that the broker's settings or permissions rule out. "
-	      "Parentheses name the affected clients.</p><div class=\"targets\">",
+	      "Parentheses name the affected clients.</p><section id=\"rules\"></section><div class=\"targets\">",
 	      out);
 	json_array_foreach (results, r, result)
 		put_target(out, &(struct column){result, json_array_get(indexes, r), r});

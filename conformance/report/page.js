@@ -83,15 +83,19 @@
     return words.map(word => quoted(String(word))).join(" ");
   }
 
-  function show(r, c) {
-    const result = data.results[r];
-    const row = result.cases[c];
-    const title = element("h3", "", element("span", "v " + row.verdict, row.verdict), " ", row.id);
+  function beginDialog(badge, name, subtitle) {
+    const title = element("h3", "", badge, " ", name);
     const close = element("button", "close", "Close");
     title.id = "evidence-title";
     close.type = "button";
     close.addEventListener("click", () => dialog.close());
-    body.replaceChildren(element("div", "top", element("div", "", title, element("div", "", row.title)), close));
+    body.replaceChildren(element("div", "top", element("div", "", title, element("div", "", subtitle)), close));
+  }
+
+  function show(r, c) {
+    const result = data.results[r];
+    const row = result.cases[c];
+    beginDialog(element("span", "v " + row.verdict, row.verdict), row.id, row.title);
     if (row.reason) body.append(element("p", red.has(row.verdict) ? "note" : "why", row.reason));
     if (row.note) body.append(element("p", "", row.note));
     for (const id of row.requirements || []) body.append(requirementOf(id) || "");
@@ -102,6 +106,66 @@
     dialog.showModal();
     dialog.scrollTop = 0;
   }
+
+  /* The states of a rule on a path, worst first, with the verdicts whose colors they have. */
+  const states = new Map([["not enforced", "fail"], ["too strict", "pass-lenient"], ["not tested", "disabled"],
+    ["enforced", "pass"], ["not implemented", "xfail"]]);
+  const rankOf = cells => [...states.keys()].findIndex(state => cells.some(cell => cell.state === state));
+  const badgeOf = (name, state, text) => element(name, "v " + states.get(state), text || state);
+
+  function groupBy(list, member) {
+    const groups = new Map(list.map(item => [item[member], []]));
+    list.forEach(item => groups.get(item[member]).push(item));
+    return groups;
+  }
+
+  function showRule(cell) {
+    beginDialog(badgeOf("span", cell.state), cell.rule, `${cell.path} \u00b7 ${cell.run.target.name}`);
+    if (cell.remark) body.append(element("p", "", cell.remark));
+    if (cell.sent)
+      body.append(element("div", "pair", block("value", cell.value),
+        block("result", cell.result === "NONE" ? "accepted" : "rejected with " + cell.result),
+        block("request bytes", dump(cell.sent), "bytes"), block("response bytes", dump(cell.received || ""), "bytes")));
+    if (Array.isArray(cell.run.repeat)) body.append(block("run it again", repeatOf(cell.run, cell.row)));
+    dialog.showModal();
+  }
+
+  function ruleButton(cell) {
+    const button = badgeOf("button", cell.state);
+    button.addEventListener("click", () => showRule(cell));
+    return button;
+  }
+
+  /* One line for each broker. */
+  function ruleRows(rule, cells, paths) {
+    return element("tbody", "", ...[...groupBy(cells, "run")].map(([run, own], i) => element("tr", "",
+      element("th", "", i ? "" : rule), data.results.length > 1 ? element("td", "none", run.target.name) : null,
+      ...paths.map(path => element("td", "", ...own.filter(cell => cell.path === path).map(ruleButton))))));
+  }
+
+  function ruleCounts(run, cells) {
+    const ranks = [...groupBy(cells, "rule").values()].map(rankOf);
+    const badges = [...states.keys()].map((state, rank) =>
+      ranks.includes(rank) ? badgeOf("span", state, `${ranks.filter(own => own === rank).length} ${state}`) : null);
+    return element("span", "tally", data.results.length > 1 ? run.target.name : null, ...badges);
+  }
+
+  function gridOf([title, cells]) {
+    const paths = [...groupBy(cells, "path").keys()];
+    const columns = ["rule", ...data.results.length > 1 ? ["broker"] : [], ...paths];
+    const rules = [...groupBy(cells, "rule")].sort(([, a], [, b]) => rankOf(a) - rankOf(b));
+    return element("details", "",
+      element("summary", "", element("b", "", title), ...[...groupBy(cells, "run")].map(own => ruleCounts(...own))),
+      element("div", "", element("table", "",
+        element("thead", "", element("tr", "", ...columns.map(name => element("th", "", name)))),
+        ...rules.map(([rule, own]) => ruleRows(rule, own, paths)))));
+  }
+
+  const ruleCells = data.results.flatMap(run => run.cases.flatMap(row => (row.steps || []).flatMap(({ got }) =>
+    got && Array.isArray(got.cells) ? got.cells.map(cell => ({ ...cell, grid: got.grid, run, row })) : [])));
+  if (ruleCells.length)
+    document.getElementById("rules").append(element("h2", "", "Which rules does it enforce?"),
+      ...[...groupBy(ruleCells, "grid")].map(gridOf));
 
   const cells = [...document.querySelectorAll("button[data-c]")];
   cells.forEach(cell => cell.addEventListener("click", () => show(+cell.dataset.r, +cell.dataset.c)));

@@ -206,6 +206,9 @@ static const struct {
 	{"client", {KW_API_JoinGroup, CF_GROUP, "topic", "Read", true}},
 	{"compact", {KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
 	{"init", {KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}},
+	{"batchRules", {KW_API_InitProducerId, CF_TRANSACTIONAL_ID, "transactionalId", "Write", true}},
+	{"batchRules", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
+	{"configRules", {KW_API_IncrementalAlterConfigs, CF_TOPIC, "topic", "AlterConfigs", true}},
 	{"write", {KW_API_Produce, CF_TOPIC, "topic", "Write", true}},
 	{"read", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
 	{"readAlong", {KW_API_Fetch, CF_TOPIC, "topic", "Read", false}},
@@ -314,7 +317,7 @@ static void step_access(const struct cf_step *step, cf_access_fn *visit, void *a
 	for (i = 0; i < sizeof verb_rules / sizeof *verb_rules; i++)
 		if (strcmp(verb, verb_rules[i].verb) == 0)
 			apply_rule(&verb_rules[i].access, args, visit, arg);
-	if (strcmp(verb, "send") == 0 || strcmp(verb, "sweep") == 0)
+	if (strcmp(verb, "send") == 0 || strcmp(verb, "sweep") == 0 || strcmp(verb, "requestRules") == 0)
 		send_access(args, visit, arg);
 	else if (strcmp(verb, "alter") == 0)
 		config_verb_access(KW_API_IncrementalAlterConfigs, args, visit, arg);

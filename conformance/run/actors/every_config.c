@@ -132,8 +132,7 @@ static json_t *describe(struct sweep *sweep, bool only_set)
 {
 	json_t *values = json_object(), *config;
 	json_t *response = cf_call_ask(&sweep->call, (struct cf_destination){0}, KW_API_DescribeConfigs, CF_ANY_VERSION,
-				       json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", sweep->scope,
-						 "resourceName", sweep->name, "configurationKeys"));
+				       cf_describe_configs_body((int)sweep->scope, sweep->name));
 	size_t i;
 
 	json_array_foreach (cf_at(response, "results[0].configs"), i, config)

@@ -16,6 +16,7 @@
 #include "conformance/run/runner/instance.h"
 #include "conformance/run/verdict/retry.h"
 #include "conformance/run/verdict/stand_ins.h"
+#include "conformance/run/verdict/acceptance.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/run/verdict/watch.h"
@@ -266,6 +267,7 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 		capture(run, step, &out, &found);
 	if (!step->minor)
 		cf_explain_failure(run, &found);
+	cf_qualify_acceptance(run, &out, &found);
 	j = cf_settle(found);
 	j.is_side_check |= found.verdict == CF_PASS_LENIENT && cf_is_denied(run) && !step->capture;
 	run->checked += !run->skipped && j.verdict != CF_UNSUPPORTED;

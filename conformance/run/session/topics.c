@@ -17,8 +17,7 @@ static json_t *metadata_request(const char *name)
 	return json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0);
 }
 
-/* Whether the target described its topic defaults, and this config is not among them. */
-static bool lacks_config(const struct cf_target *target, const char *name)
+bool cf_lacks_topic_config(const struct cf_target *target, const char *name)
 {
 	return json_object_get(target->settings, "cleanup.policy") && !json_object_get(target->settings, name);
 }
@@ -30,7 +29,7 @@ static const char *unknown_config(const struct cf_target *target, json_t *config
 	json_t *value;
 
 	json_object_foreach(configs, name, value)
-		if (lacks_config(target, name))
+		if (cf_lacks_topic_config(target, name))
 			return name;
 	return NULL;
 }
@@ -44,7 +43,7 @@ static json_t *configs_of(json_t *spec, json_t *pins, const struct cf_run *run, 
 	if (!expanded)
 		return NULL;
 	json_object_foreach(json_object_get(spec, "optionalConfigs"), name, value)
-		if (!lacks_config(run->target, name))
+		if (!cf_lacks_topic_config(run->target, name))
 			json_object_set_new(expanded, name, json_deep_copy(value));
 	json_object_update_missing_new(expanded, json_deep_copy(run->target->profile->topic_configs));
 	json_object_update_missing(expanded, pins);

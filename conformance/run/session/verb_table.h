@@ -42,6 +42,9 @@
 	X(alter, cf_verb_alter, true, "sends IncrementalAlterConfigs for one resource")                          \
 	X(describe, cf_verb_describe, true, "sends DescribeConfigs for one resource")                            \
 	X(everyConfig, cf_verb_every_config, false, "tries legal or illegal values of each standard config")     \
+	X(batchRules, cf_verb_batch_rules, false, "tries rules for batches with each kind of producer and storage") \
+	X(configRules, cf_verb_config_rules, false, "tries each config's limits with each API and operation")    \
+	X(requestRules, cf_verb_request_rules, false, "tries rules for a request that has validateOnly")         \
 	X(register, cf_verb_register, true, "registers a broker, which is unregistered after the case")             \
 	X(grant, cf_verb_grant, false, "replaces the ACLs of the case; deleted after the case")                  \
 	X(level, cf_verb_level, false, "changes metadata.version; restored after the case")                      \

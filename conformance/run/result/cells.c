@@ -1,0 +1,63 @@
+#include "conformance/run/result/cells.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "conformance/run/result/result.h"
+
+const char *const cf_cell_words[CF_CELL_STATES] = {"not implemented", "enforced", "not tested", "too strict",
+						   "not enforced"};
+
+static size_t count_failed_cells(json_t *row)
+{
+	json_t *got = json_object_get(cf_row_decisive_step(row), "got");
+
+	return *cf_text(got, "missingCheck") ? json_array_size(json_object_get(got, "wrongKinds")) : 0;
+}
+
+void cf_count_rules(json_t *row, struct cf_rule_counts *counts)
+{
+	json_t *cells = cf_collect(row, "steps.got.cells"), *worst = json_object(), *item;
+	const char *rule;
+	size_t i;
+
+	json_array_foreach (cells, i, item) {
+		rule = cf_text(item, "rule");
+		for (json_int_t state = cf_integer(worst, rule, 0); state < CF_CELL_STATES; state++)
+			if (strcmp(cf_text(item, "state"), cf_cell_words[state]) == 0)
+				json_object_set_new(worst, rule, json_integer(state));
+	}
+	json_object_foreach (worst, rule, item) {
+		if (cf_row_verdict(row) == CF_DISABLED && json_integer_value(item) == CF_NOT_TESTED)
+			counts->cluster_wide++;
+		else
+			counts->by_state[json_integer_value(item)]++;
+	}
+	if (cf_row_verdict(row) == CF_FAIL && count_failed_cells(row) > count_failed_cells(counts->example))
+		counts->example = row;
+	counts->has_crash |= cf_flag(row, "crashed");
+	json_decref(worst);
+	json_decref(cells);
+}
+
+void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts)
+{
+	char text[200] = "";
+
+	for (int state = 0; state <= CF_CELL_STATES; state++) {
+		int count = state < CF_CELL_STATES ? counts->by_state[state] : counts->cluster_wide;
+		size_t used = strlen(text);
+
+		if (count > 0)
+			snprintf(text + used, sizeof text - used, "%s%d %s", used ? ", " : "", count,
+				 state < CF_CELL_STATES ? cf_cell_words[state] : "need --cluster-wide");
+	}
+	if (counts->example && !counts->has_crash) {
+		json_object_set(entry, "problem", json_object_get(cf_row_decisive_step(counts->example), "reason"));
+		json_object_set(entry, "example", json_object_get(counts->example, "id"));
+	}
+	const char *member = json_object_get(entry, "problem") ? "problem" : "reason", *before = cf_text(entry, member);
+
+	if (*text)
+		json_object_set_new(entry, member, json_sprintf("%s%srules: %s", before, *before ? "; " : "", text));
+}

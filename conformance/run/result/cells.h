@@ -1,0 +1,25 @@
+/* The cells of the grids of rules by paths, as a row of the result has them. */
+#ifndef KASSAY_CONFORMANCE_RESULT_CELLS_H
+#define KASSAY_CONFORMANCE_RESULT_CELLS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* Of the states of its cells, a rule has the last. */
+enum cf_cell_state { CF_NOT_IMPLEMENTED, CF_ENFORCED, CF_NOT_TESTED, CF_TOO_STRICT, CF_NOT_ENFORCED, CF_CELL_STATES };
+
+extern const char *const cf_cell_words[CF_CELL_STATES];
+
+struct cf_rule_counts {
+	int by_state[CF_CELL_STATES];
+	int cluster_wide; /* the rules that need --cluster-wide, which are not counted by state */
+	json_t *example;  /* the failed row with the most cells that are not enforced; borrowed */
+	bool has_crash;	  /* which is worse than the example */
+};
+
+/* Adds the rules of a row. */
+void cf_count_rules(json_t *row, struct cf_rule_counts *counts);
+/* Puts the counts, and what the example has accepted, into an entry of cf_validation_rows(). */
+void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts);
+
+#endif

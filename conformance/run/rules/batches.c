@@ -1,0 +1,194 @@
+/* batchRules: the rules for record batches. Kafka reads records in three ways, each with code of its own, and a broker
+ * may branch on the kind of producer too. */
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/actors/transaction.h"
+#include "conformance/run/rules/batch_value.h"
+#include "conformance/run/rules/grid.h"
+#include "conformance/run/verbs/verbs.h"
+#include "lib/wire/batch.h"
+
+#define NO_VALID_BATCH "a valid batch could not be written on this path"
+
+enum { ACKS_ALL = -1, PRODUCE_TIMEOUT_MS = 5000, FIRST_PRODUCE_WITH_BATCHES = 3 };
+
+const struct cf_arg cf_args_batchRules[] = {
+	{"topic", CF_ARG_STR, true, "a topic that keeps the producer's codec"},
+	{"convertingTopic", CF_ARG_STR, true, "a topic with the same configs, and compression.type=uncompressed"},
+	{"transactionalId", CF_ARG_STR, true, "for the transactional paths"},
+	{"rules", CF_ARG_ARRAY, true,
+	 "the rules; a value is a batch, which may also have \"storedSize\" (bytes in the log) or \"copies\""},
+	{0},
+};
+
+enum producer { PLAIN, IDEMPOTENT, TRANSACTIONAL, PRODUCERS };
+enum storage { UNCOMPRESSED, COMPRESSED, CONVERTED, STORAGES };
+
+static const char *const producer_names[PRODUCERS] = {"plain", "idempotent", "transactional"};
+static const char *const storage_names[STORAGES] = {"uncompressed", "compressed", "converted"};
+
+struct batch_grid {
+	struct cf_grid grid; /* first, for offer_batch() */
+	enum producer producer;
+	json_t *topic;
+	struct cf_batch_path path;
+	struct cf_versions versions;
+	bool has_producer; /* whose next sequence number is known */
+};
+
+/* Other cases judge these verbs, so an error only leaves the path untested. Takes args. */
+static bool run_verb(struct cf_grid *grid, cf_verb_fn *verb, json_t *args)
+{
+	struct cf_outcome out = {0};
+	bool is_done = verb(grid->call.run, args, &out, &(struct kt_err){0}) == 0 && !cf_error_code(out.subject);
+
+	cf_grid_set_denial_aside(grid);
+	cf_outcome_fini(&out);
+	json_decref(args);
+	return is_done;
+}
+
+static bool start_producer(struct batch_grid *batches)
+{
+	struct cf_call *call = &batches->grid.call;
+	json_t *id = batches->producer == TRANSACTIONAL ? json_object_get(call->args, "transactionalId") : NULL;
+
+	batches->versions = CF_ANY_VERSION;
+	batches->versions.min = FIRST_PRODUCE_WITH_BATCHES;
+	if (batches->producer == PLAIN)
+		return true;
+	if (!cf_call_ok(call) || !run_verb(&batches->grid, cf_verb_init, json_pack("{s:O*}", "transactionalId", id)))
+		return false;
+	batches->path.producer_id = call->actor->producer.id;
+	batches->path.epoch = call->actor->producer.epoch;
+	batches->path.sequence = 0;
+	if (id)
+		batches->versions = cf_transaction_add_partitions(call, cf_call_partitions(call, batches->topic, NULL));
+	return cf_call_ok(call);
+}
+
+static int produce(struct batch_grid *batches, json_t *list)
+{
+	json_t *id =
+		batches->path.is_transactional ? json_object_get(batches->grid.call.args, "transactionalId") : NULL;
+	struct cf_destination leader = {.role = CF_TO_LEADER, .name = json_string_value(batches->topic)};
+
+	return cf_grid_ask(&batches->grid, leader, KW_API_Produce, batches->versions,
+			   json_pack("{s:O?, s:i, s:i, s:[{s:O, s:[{s:i, s:{s:o}}]}]}", "transactionalId", id, "acks",
+				     ACKS_ALL, "timeoutMs", PRODUCE_TIMEOUT_MS, "topicData", "name", batches->topic,
+				     "partitionData", "index", 0, "records", "batches", list));
+}
+
+/* A valid batch shows that the path works. In Kafka, it also completes the verification of a transaction, which would
+ * otherwise remember the sequence number of a rejected batch. */
+static bool open_path(struct batch_grid *batches)
+{
+	if (batches->has_producer)
+		return true;
+	batches->has_producer = start_producer(batches) && !produce(batches, cf_batches_of_value(NULL, &batches->path));
+	batches->path.sequence++;
+	return batches->has_producer;
+}
+
+static int offer_batch(struct cf_grid *grid, const struct cf_rule *rule, json_t *value, bool is_legal)
+{
+	struct batch_grid *batches = (struct batch_grid *)grid;
+	size_t records = json_array_size(json_object_get(value, "records"));
+
+	(void)rule;
+	if (!open_path(batches))
+		return cf_grid_decline(grid, NO_VALID_BATCH);
+	json_t *list = cf_batches_of_value(value, &batches->path);
+
+	if (!list)
+		return cf_grid_decline(grid, "no batch has exactly this size");
+	int error = produce(batches, list);
+
+	/* A malformed batch may have used up any number of sequence numbers. */
+	if (!error && !is_legal)
+		batches->has_producer = false;
+	else if (!error)
+		batches->path.sequence += records ? (int)records : 1;
+	return error;
+}
+
+/* A broker that does not convert batches rightly accepts one that is too large only after its conversion. */
+static bool has_kept_codec(struct batch_grid *batches)
+{
+	json_t *args = json_pack("{s:O}", "topic", batches->topic);
+	struct cf_outcome out = {0};
+
+	cf_verb_fetch(batches->grid.call.run, args, &out, &(struct kt_err){0});
+	json_int_t attributes = cf_integer(cf_at(out.subject, "batches[0]"), "attributes", 0);
+
+	cf_grid_set_denial_aside(&batches->grid);
+	cf_outcome_fini(&out);
+	json_decref(args);
+	return (attributes & KW_A_CODEC) != 0;
+}
+
+/* Returns why the broker lacks the path's kind of producer, or NULL. */
+static const char *missing_feature(const struct batch_grid *batches)
+{
+	const struct cf_target *target = batches->grid.call.run->target;
+	int min, max;
+
+	if (batches->producer != PLAIN && !cf_target_lists(target->apis, KW_API_InitProducerId, &min, &max))
+		return "the broker does not list InitProducerId";
+	if (batches->producer == TRANSACTIONAL && !cf_target_lists(target->apis, KW_API_EndTxn, &min, &max))
+		return "the broker does not list EndTxn";
+	return NULL;
+}
+
+static void try_path(struct batch_grid *batches, enum storage storage)
+{
+	struct cf_grid *grid = &batches->grid;
+	const char *missing = missing_feature(batches);
+	bool has_begun = false, works = false;
+	char name[64];
+
+	snprintf(name, sizeof name, "%s %s", producer_names[batches->producer], storage_names[storage]);
+	batches->topic = json_object_get(grid->call.args, storage == CONVERTED ? "convertingTopic" : "topic");
+	batches->has_producer = false;
+	batches->path = (struct cf_batch_path){.is_compressed = storage != UNCOMPRESSED,
+					       .is_converted = storage == CONVERTED,
+					       .is_transactional = batches->producer == TRANSACTIONAL,
+					       .producer_id = -1};
+	for (const struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++) {
+		if (!cf_rule_has_path(rule, name, false))
+			continue;
+		if (!has_begun && !missing) {
+			works = open_path(batches);
+			if (works && storage == CONVERTED && has_kept_codec(batches))
+				missing = "the broker does not convert batches to the topic's compression.type";
+		}
+		has_begun = true;
+		if (missing)
+			cf_grid_skip(grid, rule, name, CF_NOT_IMPLEMENTED, missing);
+		else if (rule->config && cf_lacks_topic_config(grid->call.run->target, rule->config))
+			cf_grid_skip(grid, rule, name, CF_NOT_IMPLEMENTED, "DescribeConfigs does not list the config");
+		else if (!works)
+			cf_grid_skip(grid, rule, name, CF_NOT_TESTED, NO_VALID_BATCH);
+		else
+			cf_grid_try(grid, rule, name);
+	}
+	if (grid->call.actor->producer.transaction && cf_call_ok(&grid->call))
+		run_verb(grid, cf_verb_end, json_pack("{s:s}", "outcome", "commit"));
+}
+
+int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct batch_grid batches = {
+		.grid = {.offer = offer_batch, .title = "Record batches", .kind = CF_KIND_INVALID_RECORDS}};
+	struct cf_grid *grid = &batches.grid;
+
+	if (!cf_call_begin(&grid->call, run, args, out, err) || !cf_grid_begin(grid, json_object_get(args, "rules")))
+		return err->code;
+	for (size_t i = 0; i < grid->nrules; i++)
+		grid->rules[i].is_required = true;
+	for (batches.producer = PLAIN; batches.producer < PRODUCERS; batches.producer++)
+		for (enum storage storage = UNCOMPRESSED; storage < STORAGES; storage++)
+			try_path(&batches, storage);
+	return cf_grid_end(grid);
+}

@@ -1,0 +1,279 @@
+/* configRules: the rules for the configs of one type of resource, through each API and operation.
+ *
+ * A legal value at its limit, such as an index of four bytes, can harm a broker. So legal values are only validated,
+ * and so is everything that is not the case's own. */
+#include <string.h>
+
+#include "conformance/base/config_values.h"
+#include "conformance/base/vars.h"
+#include "conformance/run/rules/config_limits.h"
+#include "conformance/run/rules/validate_only.h"
+#include "conformance/run/verbs/verbs.h"
+#include "conformance/suite/access.h"
+#include "conformance/target/new_topic.h"
+
+/* Kafka validates the configs of a listener that does not exist, and nothing would use them. */
+#define LISTENER_PREFIX "listener.name.kassay."
+
+enum { SET, DELETE, APPEND, SUBTRACT };
+enum { SOURCE_TOPIC = 1 };
+
+const struct cf_arg cf_args_configRules[] = {
+	{"type", CF_ARG_STR, true,
+	 "\"topic\" or \"group\"; \"broker\" or \"client-metrics\", which need --cluster-wide and are only validated"},
+	{"topic", CF_ARG_STR, true, "a topic of the case, which first shows whether the broker honors validateOnly"},
+	{"rules", CF_ARG_ARRAY, false,
+	 "rules beyond those of each config's definition; a value maps the names of configs to texts"},
+	{0},
+};
+
+static const struct resource_type {
+	const char *word, *title;
+	enum fb_scope scope;
+	int error; /* for an illegal value */
+	bool is_shared;
+} types[] = {
+	{"topic", "Topic configs", FB_TOPIC, KW_ERR_INVALID_CONFIG, false},
+	{"group", "Group configs", FB_GROUP, KW_ERR_INVALID_CONFIG, false},
+	{"broker", "Broker configs", FB_BROKER, KW_ERR_INVALID_REQUEST, true},
+	{"client-metrics", "Client metrics configs", FB_CLIENT_METRICS, KW_ERR_INVALID_CONFIG, true},
+	{0},
+};
+
+static const struct config_path {
+	const char *name;
+	unsigned scopes; /* enum fb_scope is made of single bits */
+	int api, operation;
+	bool is_only_validated, is_default, is_listener;
+} paths[] = {
+	{"CreateTopics", FB_TOPIC, KW_API_CreateTopics, .operation = SET},
+	{"AlterConfigs", ~0U, KW_API_AlterConfigs, .operation = SET},
+	{"SET", ~0U, KW_API_IncrementalAlterConfigs, .operation = SET},
+	{"APPEND", FB_TOPIC | FB_BROKER, KW_API_IncrementalAlterConfigs, .operation = APPEND},
+	{"SUBTRACT", FB_TOPIC | FB_BROKER, KW_API_IncrementalAlterConfigs, .operation = SUBTRACT},
+	{"validateOnly", FB_TOPIC | FB_GROUP, KW_API_IncrementalAlterConfigs, .is_only_validated = true},
+	{"default AlterConfigs", FB_BROKER, KW_API_AlterConfigs, .is_default = true},
+	{"default SET", FB_BROKER, KW_API_IncrementalAlterConfigs, .is_default = true},
+	{"default DELETE", FB_BROKER, KW_API_IncrementalAlterConfigs, DELETE, .is_default = true},
+	{"listener SET", FB_BROKER, KW_API_IncrementalAlterConfigs, .is_listener = true},
+	{0},
+};
+
+struct config_grid {
+	struct cf_grid grid; /* first, for offer_configs() */
+	const struct resource_type *type;
+	const struct config_path *path;
+	char resource[CF_ID_SIZE];
+	json_t *current;   /* each config that the resource has -> its value */
+	json_t *overrides; /* those that are set on the resource of the path; a sensitive one is null */
+	int tried_api;	   /* the last one whose validateOnly was tried */
+	bool only_validates;
+	int created;
+};
+
+static int ask(struct config_grid *configs, int api, json_t *body)
+{
+	return cf_grid_ask(&configs->grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
+}
+
+/* Returns a new object: config -> value, for the configs with this source, or for all if it is 0. NULL on an error. */
+static json_t *describe(struct config_grid *configs, const char *resource, int source)
+{
+	if (ask(configs, KW_API_DescribeConfigs, cf_describe_configs_body((int)configs->type->scope, resource)))
+		return NULL;
+	json_t *values = json_object(), *config;
+	size_t i;
+
+	json_array_foreach (cf_at(configs->grid.call.out->body, "results[0].configs"), i, config)
+		if (!source || cf_integer(config, "configSource", 0) == source)
+			json_object_set(values, cf_text(config, "name"), json_object_get(config, "value"));
+	return values;
+}
+
+/* ---- one value ---- */
+
+static int create(struct config_grid *configs, json_t *values, bool validate_only)
+{
+	char name[CF_ID_SIZE + 16];
+	struct cf_new_topic topic = {.name = name, .configs = values, .dry = validate_only};
+
+	snprintf(name, sizeof name, "%s-%d", configs->resource, configs->created);
+	int error = ask(configs, KW_API_CreateTopics, cf_new_topic_request(configs->grid.call.run->target, &topic));
+
+	configs->created += (!error && !validate_only) || error == KW_ERR_TOPIC_ALREADY_EXISTS;
+	return error == KW_ERR_TOPIC_ALREADY_EXISTS
+		       ? cf_grid_decline(&configs->grid, "the broker had created a topic that it rejected")
+		       : error;
+}
+
+/* AlterConfigs deletes the overrides that a request leaves out, so it repeats them. */
+static int alter(struct config_grid *configs, const char *resource, json_t *values, int operation, bool validate_only)
+{
+	const struct config_path *path = configs->path;
+	bool replaces = path->api == KW_API_AlterConfigs;
+	json_t *all = replaces ? json_copy(configs->overrides) : json_object(), *list = json_array(), *value;
+	const char *name;
+
+	if (!replaces || operation != DELETE)
+		json_object_update(all, values);
+	json_object_foreach (all, name, value)
+		json_array_append_new(list, json_pack("{s:s+, s:O, s:o*}", "name",
+						      path->is_listener ? LISTENER_PREFIX : "", name, "value", value,
+						      "configOperation", replaces ? NULL : json_integer(operation)));
+	json_decref(all);
+	return ask(configs, path->api,
+		   json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", configs->type->scope,
+			     "resourceName", resource, "configs", list, "validateOnly", validate_only));
+}
+
+/* Removes an illegal value that the broker has stored, which could make it reject the later ones. */
+static void take_back(struct config_grid *configs, json_t *values)
+{
+	struct cf_outcome *out = configs->grid.call.out;
+	json_t *evidence = json_incref(out->evidence);
+
+	alter(configs, configs->resource, values, DELETE, false);
+	json_decref(out->evidence);
+	out->evidence = evidence;
+}
+
+static int offer_configs(struct cf_grid *grid, const struct cf_rule *rule, json_t *values, bool is_legal)
+{
+	struct config_grid *configs = (struct config_grid *)grid;
+	const struct config_path *path = configs->path;
+	const char *resource = path->is_default ? "" : configs->resource;
+	bool validate_only = is_legal || configs->type->is_shared || path->is_only_validated ||
+			     rule->is_only_validated || rule->resource;
+
+	if (validate_only && !configs->only_validates)
+		return cf_grid_decline(grid, CF_UNPROVEN_VALIDATE_ONLY);
+	if (path->api == KW_API_CreateTopics)
+		return create(configs, values, validate_only);
+	int error = alter(configs, rule->resource && !is_legal ? rule->resource : resource, values, path->operation,
+			  validate_only);
+
+	if (!error && !validate_only)
+		take_back(configs, values);
+	return error;
+}
+
+/* ---- one path ---- */
+
+static bool read_overrides(struct config_grid *configs)
+{
+	int source = configs->type->scope == FB_BROKER ? CF_SOURCE_DYNAMIC_BROKER : SOURCE_TOPIC;
+	const char *name;
+	json_t *value;
+
+	json_decref(configs->overrides);
+	configs->overrides = configs->path->is_default ? describe(configs, "", CF_SOURCE_DYNAMIC_DEFAULT)
+						       : describe(configs, configs->resource, source);
+	json_object_foreach (configs->overrides, name, value)
+		if (!json_is_string(value))
+			return false;
+	return configs->overrides != NULL;
+}
+
+/* Returns why the path cannot be tested, or NULL. */
+static const char *prepare_path(struct config_grid *configs)
+{
+	struct cf_grid *grid = &configs->grid;
+	int api = configs->path->api;
+
+	if (configs->type->is_shared && !grid->call.run->target->cluster_wide)
+		return "needs --cluster-wide";
+	if (api == KW_API_AlterConfigs && !read_overrides(configs))
+		return "AlterConfigs replaces all overrides, and not all of them can be read";
+	if (api != configs->tried_api)
+		configs->only_validates =
+			api == KW_API_CreateTopics
+				? cf_only_validates_creation(grid)
+				: cf_only_validates_change(grid, api, cf_text(grid->call.args, "topic"));
+	configs->tried_api = api;
+	/* Rejections show nothing on a path that the broker does not serve. */
+	if (api == KW_API_AlterConfigs && configs->only_validates &&
+	    alter(configs, configs->path->is_default ? "" : configs->resource, NULL, SET, true))
+		return "the broker did not accept a request that changes nothing";
+	return NULL;
+}
+
+static void try_path(struct config_grid *configs)
+{
+	const struct config_path *path = configs->path;
+	struct cf_grid *grid = &configs->grid;
+	int min, max;
+	bool has_api = cf_target_lists(grid->call.run->target->apis, path->api, &min, &max);
+	const char *obstacle = has_api && configs->current ? prepare_path(configs) : "DescribeConfigs failed";
+
+	for (const struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++) {
+		bool is_listed = json_object_get(configs->current, rule->config ? rule->config : rule->name) != NULL;
+
+		if (!cf_rule_has_path(rule, path->name, path->operation != SET || path->is_listener))
+			continue;
+		if (!has_api)
+			cf_grid_skip(grid, rule, path->name, CF_NOT_IMPLEMENTED, "the broker does not list this API");
+		else if (configs->current && !is_listed)
+			cf_grid_skip(grid, rule, path->name, CF_NOT_IMPLEMENTED,
+				     "DescribeConfigs does not list the config");
+		else if (obstacle)
+			cf_grid_skip(grid, rule, path->name, CF_NOT_TESTED, obstacle);
+		else
+			cf_grid_try(grid, rule, path->name);
+	}
+}
+
+/* ---- the step ---- */
+
+static void name_resource(struct config_grid *configs)
+{
+	const struct cf_call *call = &configs->grid.call;
+
+	if (configs->type->scope == FB_BROKER)
+		snprintf(configs->resource, sizeof configs->resource, "%d", call->run->target->broker_id);
+	else
+		snprintf(configs->resource, sizeof configs->resource, "%s",
+			 configs->type->scope == FB_TOPIC ? cf_text(call->args, "topic")
+							  : json_string_value(call->run->prefix));
+}
+
+static void fill_grid(struct config_grid *configs)
+{
+	struct cf_grid *grid = &configs->grid;
+
+	for (struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++)
+		rule->error = rule->error ? rule->error : configs->type->error;
+	for (configs->path = paths; configs->path->name; configs->path++)
+		if (configs->path->scopes & configs->type->scope)
+			try_path(configs);
+	cf_grid_end(grid);
+}
+
+int cf_verb_config_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct config_grid configs = {.grid = {.offer = offer_configs, .kind = CF_KIND_INVALID_CONFIG}, .type = types};
+
+	while (configs.type->word && strcmp(configs.type->word, cf_text(args, "type")) != 0)
+		configs.type++;
+	if (!configs.type->word)
+		return kt_fail(err, KT_EUSAGE, "type: must be \"topic\", \"group\", \"broker\" or \"client-metrics\"");
+	if (!cf_call_begin(&configs.grid.call, run, args, out, err))
+		return err->code;
+	json_t *rules = cf_config_rules(configs.type->scope, cf_target_release_level(run->target));
+
+	configs.grid.title = configs.type->title;
+	name_resource(&configs);
+	configs.current = describe(&configs, configs.resource, 0);
+	cf_apply_config_limits(rules, configs.type->scope, configs.current, run->target->settings);
+	json_array_extend(rules, json_object_get(args, "rules"));
+	if (cf_grid_begin(&configs.grid, rules))
+		fill_grid(&configs);
+	else
+		cf_call_end(&configs.grid.call, json_object());
+	/* The step runs even without the flag, so that the report can list the rules that need it. */
+	if (configs.type->is_shared && !run->target->cluster_wide)
+		cf_meet(run, CF_OBSTACLE_GUARD, CF_NOT_CLUSTER_WIDE ", which " CF_CLUSTER_WIDE_RISK);
+	json_decref(configs.overrides);
+	json_decref(configs.current);
+	json_decref(rules);
+	return err->code;
+}

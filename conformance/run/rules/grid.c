@@ -1,0 +1,432 @@
+#include "conformance/run/rules/grid.h"
+
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/result/result.h"
+#include "conformance/target/resend.h"
+#include "lib/config/features.h"
+
+enum { DECLINED = INT32_MIN, VALUE_SIZE = 160, KEPT_HEX_DIGITS = 800, NAMED_VALUES = 3 };
+
+/* ---- rules ---- */
+
+static json_t *read_list(struct kt_obj *obj, const char *name, json_type type)
+{
+	json_t *list = kt_obj_any(obj, name), *element;
+	bool is_valid = !list || json_is_array(list);
+	size_t i;
+
+	json_array_foreach (list, i, element)
+		is_valid &= json_typeof(element) == type;
+	if (!is_valid)
+		kt_obj_fail(obj, name, KT_ETYPE, "must be an array of %s", type == JSON_STRING ? "strings" : "objects");
+	return list;
+}
+
+static void read_rule(struct cf_rule *rule, json_t *json, size_t index, struct kt_err *err)
+{
+	const char *error = NULL;
+	struct cf_setting_need setting;
+	struct kt_obj obj;
+	char path[32];
+	json_t *need;
+	size_t i;
+
+	snprintf(path, sizeof path, "rules[%zu]", index);
+	kt_obj_open(&obj, NULL, json, path, err);
+	kt_obj_need(&obj, "rule", "illegal", NULL);
+	kt_obj_str(&obj, "rule", &rule->name);
+	rule->legal = read_list(&obj, "legal", JSON_OBJECT);
+	rule->illegal = read_list(&obj, "illegal", JSON_OBJECT);
+	rule->paths = read_list(&obj, "paths", JSON_STRING);
+	rule->needs = read_list(&obj, "needs", JSON_STRING);
+	rule->inside = kt_obj_any(&obj, "inside");
+	rule->other_releases = kt_obj_any(&obj, "otherReleases");
+	kt_obj_str(&obj, "requirement", &rule->requirement);
+	kt_obj_str(&obj, "config", &rule->config);
+	kt_obj_str(&obj, "resource", &rule->resource);
+	kt_obj_bool(&obj, "required", &rule->is_required);
+	kt_obj_bool(&obj, "validateOnly", &rule->is_only_validated);
+	if (json_array_size(rule->illegal) == 0)
+		kt_obj_fail(&obj, "illegal", KT_EUSAGE, "needs at least one value");
+	if (kt_obj_str(&obj, "since", &rule->since) && !fb_release_find(rule->since))
+		kt_obj_fail(&obj, "since", KT_EUNKNOWN, "unknown Kafka release \"%s\"", rule->since);
+	if (kt_obj_str(&obj, "error", &error) && kw_error_code(error, &rule->error))
+		kt_obj_fail(&obj, "error", KT_EUNKNOWN, "unknown error name \"%s\"", error);
+	json_array_foreach (err->code ? NULL : rule->needs, i, need)
+		if (!cf_need_setting(json_string_value(need), &setting))
+			kt_obj_fail(&obj, "needs", KT_EUSAGE, "each element must have the form \"setting:...\"");
+	kt_obj_done(&obj);
+}
+
+bool cf_grid_begin(struct cf_grid *grid, json_t *rules)
+{
+	struct kt_err *err = grid->call.err;
+
+	grid->nrules = json_array_size(rules);
+	grid->rules = calloc(grid->nrules + 1, sizeof *grid->rules);
+	if (!grid->rules) {
+		kt_fail(err, KT_ENOMEM, "out of memory");
+		return false;
+	}
+	for (size_t i = 0; i < grid->nrules && !err->code; i++)
+		read_rule(&grid->rules[i], json_array_get(rules, i), i, err);
+	if (err->code) {
+		free(grid->rules);
+		return false;
+	}
+	grid->cells = json_array();
+	grid->failed = json_array();
+	grid->accepted.values = json_object();
+	grid->rejected.values = json_object();
+	return true;
+}
+
+bool cf_rule_has_path(const struct cf_rule *rule, const char *path, bool is_opt_in)
+{
+	json_t *glob;
+	size_t i;
+
+	if (is_opt_in)
+		return cf_mentions(rule->paths, path);
+	json_array_foreach (rule->paths, i, glob)
+		if (fnmatch(json_string_value(glob), path, 0) == 0)
+			return true;
+	return !rule->paths;
+}
+
+/* ---- requests ---- */
+
+int cf_grid_decline(struct cf_grid *grid, const char *why)
+{
+	grid->declined = why;
+	return DECLINED;
+}
+
+void cf_grid_set_denial_aside(struct cf_grid *grid)
+{
+	struct cf_run *run = grid->call.run;
+
+	if (!cf_is_denied(run))
+		return;
+	grid->denial = run->met;
+	run->met = (struct cf_sighting){0};
+}
+
+int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct cf_versions versions, json_t *body)
+{
+	struct cf_call *call = &grid->call;
+
+	cf_call_ask(call, to, api, versions, body);
+	int error = call->error;
+
+	if (call->err->code || cf_is_retriable(error) || error == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
+		return cf_grid_decline(grid, "the case ended early");
+	call->error = 0;
+	if (!error || !cf_is_denied(call->run))
+		return error;
+	cf_grid_set_denial_aside(grid);
+	grid->denial_error = error;
+	return cf_grid_decline(grid, grid->denial.reason);
+}
+
+/* ---- one cell ---- */
+
+/* What one value has shown. Of a cell's values, the first with the highest weight counts. */
+struct trial {
+	enum {
+		NOTHING,
+		LEGAL_ACCEPTED,
+		ILLEGAL_REJECTED,
+		UNDECIDED,
+		TOLERATED,
+		LEGAL_REJECTED,
+		ILLEGAL_ACCEPTED
+	} weight;
+	enum cf_cell_state state;
+	char value[VALUE_SIZE], remark[VALUE_SIZE];
+	int error;
+	json_t *evidence; /* owned; NULL if nothing was sent */
+};
+
+/* "name=value, name=value" */
+static void write_value(json_t *value, char text[VALUE_SIZE])
+{
+	const char *name;
+	json_t *member;
+
+	*text = '\0';
+	json_object_foreach (value, name, member) {
+		char *dump = json_is_string(member) ? NULL : json_dumps(member, JSON_COMPACT | JSON_ENCODE_ANY);
+		size_t used = strlen(text);
+
+		snprintf(text + used, VALUE_SIZE - used, "%s%s=%s", used ? ", " : "", name,
+			 dump ? dump : cf_text(value, name));
+		free(dump);
+	}
+	kt_clean(text);
+}
+
+static __attribute__((format(printf, 2, 3))) void tolerate(struct trial *trial, const char *format, ...)
+{
+	va_list ap;
+
+	trial->weight = TOLERATED;
+	va_start(ap, format);
+	vsnprintf(trial->remark, sizeof trial->remark, format, ap);
+	va_end(ap);
+}
+
+static bool knows_release(const struct cf_grid *grid)
+{
+	return cf_target_release_level(grid->call.run->target) > 0;
+}
+
+static void judge_illegal(struct cf_grid *grid, const struct cf_rule *rule, struct trial *trial)
+{
+	const char *release = cf_text(rule->other_releases, trial->value);
+
+	if (trial->error) {
+		trial->weight = ILLEGAL_REJECTED;
+		grid->last_rejection = trial->error;
+		if (rule->error && trial->error != rule->error)
+			tolerate(trial, "Kafka returns %s", kw_error_name(rule->error));
+		return;
+	}
+	trial->weight = ILLEGAL_ACCEPTED;
+	trial->state = CF_NOT_ENFORCED;
+	if (*release)
+		tolerate(trial, "Kafka %s does so too", release);
+	else if (rule->since && !knows_release(grid))
+		tolerate(trial, "releases before Kafka %s do so too", rule->since);
+}
+
+/* A service may have a narrower range than Kafka on purpose, and no API reports that. A broker that rejects the limit
+ * but accepts the next value inside it is off by one; one that rejects both is taken to have a limit of its own. */
+static void judge_legal(struct cf_grid *grid, const struct cf_rule *rule, struct trial *trial)
+{
+	const char *release = cf_text(rule->other_releases, trial->value);
+
+	trial->weight = trial->error ? LEGAL_REJECTED : LEGAL_ACCEPTED;
+	if (!trial->error)
+		return;
+	trial->state = CF_TOO_STRICT;
+	if (*release)
+		tolerate(trial, "Kafka %s does so too", release);
+	else if (!rule->is_required)
+		tolerate(trial, "Kafka accepts it");
+	else if (rule->inside && grid->offer(grid, rule, rule->inside, true))
+		tolerate(trial, "the broker has a narrower limit than Kafka");
+}
+
+static void try_value(struct cf_grid *grid, const struct cf_rule *rule, json_t *value, bool is_legal,
+		      struct trial *worst)
+{
+	struct trial trial = {.state = CF_ENFORCED, .error = grid->offer(grid, rule, value, is_legal)};
+
+	write_value(value, trial.value);
+	if (trial.error == DECLINED) {
+		trial.weight = is_legal ? NOTHING : UNDECIDED;
+		trial.state = CF_NOT_TESTED;
+		snprintf(trial.remark, sizeof trial.remark, "%s", grid->declined);
+	} else {
+		trial.evidence = json_incref(grid->call.out->evidence);
+		(is_legal ? judge_legal : judge_illegal)(grid, rule, &trial);
+	}
+	if (trial.weight > worst->weight || (trial.weight == worst->weight && trial.state > worst->state)) {
+		json_decref(worst->evidence);
+		*worst = trial;
+	} else {
+		json_decref(trial.evidence);
+	}
+}
+
+static json_t *add_cell(struct cf_grid *grid, const struct cf_rule *rule, const char *path, enum cf_cell_state state,
+			const char *remark)
+{
+	json_t *cell = json_pack("{s:s, s:s, s:s, s:o*}", "rule", rule->name, "path", path, "state",
+				 cf_cell_words[state], "remark", *remark ? cf_clean_json(remark) : NULL);
+
+	return json_array_append_new(grid->cells, cell) ? NULL : cell;
+}
+
+void cf_grid_skip(struct cf_grid *grid, const struct cf_rule *rule, const char *path, enum cf_cell_state state,
+		  const char *why)
+{
+	add_cell(grid, rule, path, state, why);
+}
+
+static json_t *shortened_hex(json_t *hex)
+{
+	size_t digits = json_string_length(hex);
+
+	if (digits <= KEPT_HEX_DIGITS)
+		return json_incref(hex);
+	return json_sprintf("%.*s... %zu bytes in total", KEPT_HEX_DIGITS, json_string_value(hex), digits / 2);
+}
+
+static void note_failure(struct cf_grid *grid, const struct cf_rule *rule, const char *path, const struct trial *trial)
+{
+	struct cf_deviations *all = trial->error ? &grid->rejected : &grid->accepted;
+
+	json_array_append_new(grid->failed, json_sprintf("%s (%s)", rule->name, path));
+	/* The value of a config names its rule. */
+	if (!json_object_get(all->values, rule->name))
+		json_object_set_new(all->values, rule->name,
+				    strstr(trial->value, rule->name)
+					    ? json_sprintf("%s (%s)", trial->value, path)
+					    : json_sprintf("%s \"%s\" (%s)",
+							   trial->error ? "a value within" : "a violation of",
+							   rule->name, path));
+	if (all->evidence)
+		return;
+	all->evidence = json_incref(trial->evidence);
+	all->check = rule->requirement ? rule->requirement : rule->name;
+	all->error = trial->error;
+}
+
+static void record(struct cf_grid *grid, const struct cf_rule *rule, const char *path, const struct trial *trial)
+{
+	json_t *cell = add_cell(grid, rule, path, trial->state, trial->remark);
+
+	if (!trial->evidence)
+		return;
+	json_object_update_new(cell, json_pack("{s:s, s:s, s:o*, s:o*}", "value", trial->value, "result",
+					       kw_error_name(trial->error), "sent",
+					       shortened_hex(cf_at(trial->evidence, "requestHex[0]")), "received",
+					       shortened_hex(cf_at(trial->evidence, "responseHex[0]"))));
+	if (trial->weight > TOLERATED)
+		note_failure(grid, rule, path, trial);
+	else if (trial->weight == TOLERATED && !grid->tolerated)
+		grid->tolerated = json_sprintf("%s (%s) is %s%s; %s", trial->value, path,
+					       trial->error ? "rejected with " : "accepted",
+					       trial->error ? kw_error_name(trial->error) : "", trial->remark);
+}
+
+/* Adds the cell of a rule that the target's release or settings exclude, and then returns true. */
+static bool skip_excluded(struct cf_grid *grid, const struct cf_rule *rule, const char *path)
+{
+	const struct cf_target *target = grid->call.run->target;
+	char why[300];
+	json_t *need;
+	size_t i;
+
+	if (rule->since && knows_release(grid) &&
+	    cf_target_release_level(target) < fb_release_find(rule->since)->level) {
+		snprintf(why, sizeof why, "the rule applies from Kafka %s on", rule->since);
+		cf_grid_skip(grid, rule, path, CF_NOT_IMPLEMENTED, why);
+		return true;
+	}
+	json_array_foreach (rule->needs, i, need) {
+		if (cf_target_has(target, json_string_value(need), why, sizeof why))
+			continue;
+		cf_grid_skip(grid, rule, path, CF_NOT_TESTED, why);
+		return true;
+	}
+	return false;
+}
+
+void cf_grid_try(struct cf_grid *grid, const struct cf_rule *rule, const char *path)
+{
+	struct trial worst = {0};
+	json_t *value;
+	size_t i;
+
+	if (skip_excluded(grid, rule, path))
+		return;
+	json_array_foreach (rule->legal, i, value)
+		try_value(grid, rule, value, true, &worst);
+	json_array_foreach (rule->illegal, i, value)
+		try_value(grid, rule, value, false, &worst);
+	record(grid, rule, path, &worst);
+	json_decref(worst.evidence);
+}
+
+/* ---- the step ---- */
+
+/* Names the first values, and makes the very first one the step's evidence. */
+static void list_deviations(struct cf_grid *grid, const struct cf_deviations *all, char *text, size_t size)
+{
+	enum { ROOM_FOR_REST = 20 };
+	size_t count = json_object_size(all->values), named = 0;
+	const char *rule;
+	json_t *value;
+
+	*text = '\0';
+	json_object_foreach (all->values, rule, value) {
+		size_t used = strlen(text);
+
+		if (named == NAMED_VALUES || (named > 0 && used + json_string_length(value) + ROOM_FOR_REST > size))
+			break;
+		snprintf(text + used, size - used, "%s%s", named++ ? ", " : "", json_string_value(value));
+	}
+	if (named < count)
+		snprintf(text + strlen(text), size - strlen(text), " and %zu more", count - named);
+	json_decref(grid->call.out->evidence);
+	grid->call.out->evidence = json_incref(all->evidence);
+}
+
+/* What has ended the step early does not hide an earlier acceptance. */
+static void report_acceptance(struct cf_grid *grid)
+{
+	struct cf_call *call = &grid->call;
+	char list[VALUE_SIZE];
+
+	*call->err = (struct kt_err){0};
+	call->error = 0;
+	call->obstacle = CF_NO_OBSTACLE;
+	list_deviations(grid, &grid->accepted, list, sizeof list);
+	cf_call_violation(call, grid->kind, "the broker accepted %s", list);
+}
+
+static void report_rejection(struct cf_grid *grid)
+{
+	struct cf_call *call = &grid->call;
+	char list[VALUE_SIZE];
+
+	list_deviations(grid, &grid->rejected, list, sizeof list);
+	cf_call_reject(call, grid->rejected.error);
+	snprintf(call->message, sizeof call->message, "%.32s for %s", kw_error_name(call->error), list);
+}
+
+static void report_untested(struct cf_grid *grid)
+{
+	struct cf_call *call = &grid->call;
+
+	if (grid->denial_error)
+		call->run->met = grid->denial;
+	kt_fail(call->err, KT_EABSENT, "no rule could be tested: %s",
+		cf_text(json_array_get(grid->cells, 0), "remark"));
+}
+
+int cf_grid_end(struct cf_grid *grid)
+{
+	struct cf_call *call = &grid->call;
+	json_t *subject =
+		json_pack("{s:s, s:O, s:O, s:s*, s:O*}", "grid", grid->title, "cells", grid->cells, "wrongKinds",
+			  grid->failed, "missingCheck", grid->accepted.check, "tolerated", grid->tolerated);
+	json_t *owned[] = {grid->cells,
+			   grid->failed,
+			   grid->tolerated,
+			   grid->accepted.values,
+			   grid->rejected.values,
+			   grid->accepted.evidence,
+			   grid->rejected.evidence};
+
+	if (grid->accepted.evidence)
+		report_acceptance(grid);
+	else if (cf_call_ok(call) && grid->rejected.evidence)
+		report_rejection(grid);
+	else if (cf_call_ok(call) && !grid->last_rejection && !grid->tolerated)
+		report_untested(grid);
+	call->run->tolerated = json_string_value(json_object_get(subject, "tolerated"));
+	if (grid->last_rejection)
+		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", grid->last_rejection));
+	for (size_t i = 0; i < sizeof owned / sizeof *owned; i++)
+		json_decref(owned[i]);
+	free(grid->rules);
+	return cf_call_end(call, subject);
+}

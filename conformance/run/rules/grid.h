@@ -1,0 +1,71 @@
+/* A grid of rules by paths, which the verbs of this folder fill in one step.
+ *
+ * A rule is one condition under which Kafka rejects something, with legal and illegal values at its limit. A path is
+ * one way to send such a value. The step goes on after a wrong result, and its one failure names all broken rules.
+ * docs/reference/cases.md describes the members of a rule, and result-files.md those of a cell. */
+#ifndef KASSAY_CONFORMANCE_RULES_GRID_H
+#define KASSAY_CONFORMANCE_RULES_GRID_H
+
+#include "conformance/run/actors/call.h"
+#include "conformance/run/result/cells.h"
+
+/* Its members are borrowed from the step's arguments. */
+struct cf_rule {
+	const char *name;
+	json_t *legal, *illegal, *inside;
+	json_t *paths, *needs;
+	json_t *other_releases; /* text of a value -> a release that treats it the other way */
+	const char *since, *requirement, *config, *resource;
+	int error;
+	bool is_required, is_only_validated;
+};
+
+struct cf_grid;
+
+/* Sends one value with cf_grid_ask(), and returns its result. If it sends nothing, it returns cf_grid_decline(). */
+typedef int cf_offer_fn(struct cf_grid *grid, const struct cf_rule *rule, json_t *value, bool is_legal);
+
+/* The first wrong result of one kind, and the values of all. */
+struct cf_deviations {
+	json_t *values; /* rule -> its first value, and the path */
+	json_t *evidence;
+	const char *check;
+	int error;
+};
+
+struct cf_grid {
+	struct cf_call call;
+	cf_offer_fn *offer;
+	const char *title;
+	enum cf_kind kind; /* of an accepted illegal value */
+	struct cf_rule *rules;
+	size_t nrules;
+	json_t *cells;
+	json_t *failed; /* the rule and the path of each cell that fails the step, which a baseline compares */
+	struct cf_deviations accepted, rejected;
+	json_t *tolerated;	   /* the first deviation that fails nothing */
+	const char *declined;	   /* why the last value was not sent */
+	struct cf_sighting denial; /* the last one */
+	int denial_error, last_rejection;
+};
+
+/* Reads `rules`, which must outlive the grid. If this returns true, end with cf_grid_end(). */
+bool cf_grid_begin(struct cf_grid *grid, json_t *rules);
+/* Returns the verb's result. */
+int cf_grid_end(struct cf_grid *grid);
+
+/* A path that is opt-in applies only to the rules that have its exact name. */
+bool cf_rule_has_path(const struct cf_rule *rule, const char *path, bool is_opt_in);
+/* Each adds one cell. */
+void cf_grid_try(struct cf_grid *grid, const struct cf_rule *rule, const char *path);
+void cf_grid_skip(struct cf_grid *grid, const struct cf_rule *rule, const char *path, enum cf_cell_state state,
+		  const char *why);
+
+/* Takes body. Returns the error with which the broker rejects it, or 0. A request that an ACL or a policy denies counts
+ * as declined, and so does one that ends the step. */
+int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct cf_versions versions, json_t *body);
+int cf_grid_decline(struct cf_grid *grid, const char *why);
+/* Keeps a denial that the step has met from excusing what it finds later. */
+void cf_grid_set_denial_aside(struct cf_grid *grid);
+
+#endif

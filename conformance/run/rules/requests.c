@@ -1,0 +1,73 @@
+/* requestRules: the rules of one request that has validateOnly, such as those for topic names or quotas. */
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/rules/validate_only.h"
+#include "conformance/run/session/creation.h"
+#include "conformance/run/verbs/verbs.h"
+
+enum { PADDED_MAX = 1000 };
+
+const struct cf_arg cf_args_requestRules[] = {
+	{"title", CF_ARG_STR, true, "heading of the grid in the report"},
+	{"api", CF_ARG_STR, true, "name of the API"},
+	{"body", CF_ARG_OBJECT, true, "a valid request with \"validateOnly\": true"},
+	{"into", CF_ARG_PATH, true, "path of the object in the body whose members a value replaces"},
+	{"rules", CF_ARG_ARRAY, true, "the rules; in a value, {\"pad\": TEXT, \"to\": N} is a text of N characters"},
+	{0},
+};
+
+static void pad_texts(json_t *object)
+{
+	char padding[PADDED_MAX];
+	const char *name;
+	json_t *member;
+
+	memset(padding, 'x', sizeof padding);
+	json_object_foreach (object, name, member) {
+		json_int_t missing = cf_integer(member, "to", 0) - (json_int_t)strlen(cf_text(member, "pad"));
+
+		if (missing > 0 && missing <= PADDED_MAX)
+			json_object_set_new(object, name,
+					    json_sprintf("%s%.*s", cf_text(member, "pad"), (int)missing, padding));
+	}
+}
+
+static int offer_request(struct cf_grid *grid, const struct cf_rule *rule, json_t *value, bool is_legal)
+{
+	json_t *args = grid->call.args, *given = json_object_get(args, "body");
+	int api = kw_api_key(cf_text(args, "api"));
+	json_t *body = api == KW_API_CreateTopics ? cf_creation_adapt(grid->call.run, given) : json_deep_copy(given);
+
+	(void)rule;
+	(void)is_legal;
+	json_object_update(cf_at(body, cf_text(args, "into")), value);
+	pad_texts(cf_at(body, cf_text(args, "into")));
+	return cf_grid_ask(grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
+}
+
+int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_grid grid = {.offer = offer_request, .title = cf_text(args, "title"), .kind = CF_KIND_INVALID_CONFIG};
+	const char *api = cf_text(args, "api"), *obstacle = NULL;
+	json_t *body = json_object_get(args, "body");
+
+	if (kw_api_key(api) < 0)
+		return kt_fail(err, KT_EUSAGE, "api: must be the name of a Kafka API, such as \"CreateTopics\"");
+	if (!cf_flag(body, "validateOnly") || !json_is_object(cf_at(body, cf_text(args, "into"))))
+		return kt_fail(err, KT_EUSAGE,
+			       "body: needs \"validateOnly\": true, and an object at the path \"into\"");
+	if (!cf_call_begin(&grid.call, run, args, out, err) || !cf_grid_begin(&grid, json_object_get(args, "rules")))
+		return err->code;
+	if (kw_api_key(api) == KW_API_CreateTopics && !cf_only_validates_creation(&grid))
+		obstacle = CF_UNPROVEN_VALIDATE_ONLY;
+	else if (offer_request(&grid, NULL, NULL, true))
+		obstacle = "the broker did not accept a valid request";
+	for (const struct cf_rule *rule = grid.rules; rule < grid.rules + grid.nrules; rule++) {
+		if (obstacle)
+			cf_grid_skip(&grid, rule, api, CF_NOT_TESTED, obstacle);
+		else
+			cf_grid_try(&grid, rule, api);
+	}
+	return cf_grid_end(&grid);
+}

@@ -1,0 +1,69 @@
+#include "conformance/run/rules/validate_only.h"
+
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/target/new_topic.h"
+#include "conformance/target/resend.h"
+
+static int ask(struct cf_grid *grid, int api, json_t *body)
+{
+	return cf_grid_ask(grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
+}
+
+/* The second request really creates the topic, which fails if the first one has. */
+bool cf_only_validates_creation(struct cf_grid *grid)
+{
+	const struct cf_run *run = grid->call.run;
+	char name[CF_ID_SIZE];
+	struct cf_new_topic topic = {.name = name, .dry = true};
+	int min, max;
+
+	snprintf(name, sizeof name, "%s-trial", json_string_value(run->prefix));
+	if (run->target->ignores_validate_only ||
+	    !cf_target_lists(run->target->apis, KW_API_CreateTopics, &min, &max) || max == 0 ||
+	    ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic)))
+		return false;
+	topic.dry = false;
+	return !ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic));
+}
+
+static int set_config(struct cf_grid *grid, int api, const char *topic, const char *name, const char *value,
+		      bool validate_only)
+{
+	return ask(grid, api,
+		   json_pack("{s:[{s:i, s:s, s:[{s:s, s:s}]}], s:b}", "resources", "resourceType", CF_CONFIG_TOPIC,
+			     "resourceName", topic, "configs", "name", name, "value", value, "validateOnly",
+			     validate_only));
+}
+
+static bool has_value(json_t *described, const char *name, const char *value)
+{
+	char path[100];
+
+	snprintf(path, sizeof path, "results[0].configs[name=%s]", name);
+	return strcmp(cf_text(cf_at(described, path), "value"), value) == 0;
+}
+
+/* A change takes time to show. So a real change of another config follows, and once that shows, the first would too. */
+bool cf_only_validates_change(struct cf_grid *grid, int api, const char *topic)
+{
+	static const char validated[] = "retention.ms", applied[] = "segment.ms";
+	const char *marker = api == KW_API_AlterConfigs ? "86400123" : "86400321";
+	struct cf_call *call = &grid->call;
+	int64_t deadline = kc_now_ms() + call->run->target->profile->timeout;
+	int min, max;
+
+	if (call->run->target->ignores_validate_only ||
+	    !cf_target_lists(call->run->target->apis, KW_API_IncrementalAlterConfigs, &min, &max) ||
+	    set_config(grid, api, topic, validated, marker, true) ||
+	    set_config(grid, KW_API_IncrementalAlterConfigs, topic, applied, marker, false))
+		return false;
+	do {
+		if (ask(grid, KW_API_DescribeConfigs, cf_describe_configs_body(CF_CONFIG_TOPIC, topic)))
+			return false;
+		if (has_value(call->out->body, applied, marker))
+			return !has_value(call->out->body, validated, marker);
+	} while (cf_retry_until(deadline));
+	return false;
+}

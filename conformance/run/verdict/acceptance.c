@@ -1,0 +1,82 @@
+#include "conformance/run/verdict/acceptance.h"
+
+#include <string.h>
+
+#include "conformance/base/protocol.h"
+#include "conformance/run/result/result.h"
+#include "conformance/run/session/route.h"
+
+static bool is_acceptance(const char *family, enum cf_kind kind)
+{
+	return (strcmp(family, "records") == 0 || strcmp(family, "configs") == 0) &&
+	       (kind == CF_KIND_ACCEPTED || kind == CF_KIND_INVALID_CONFIG);
+}
+
+static bool lists_any(struct cf_run *run, enum cf_config_resource type, const char *resource, json_t *configs)
+{
+	json_t *response = NULL, *names, *name;
+	bool is_listed = false;
+	size_t i;
+
+	cf_link_call(cf_run_lookup(run), KW_API_DescribeConfigs, CF_LATEST,
+		     cf_describe_configs_body((int)type, resource), &response, &(struct kt_err){0});
+	names = cf_collect(response, "results.configs.name");
+	json_array_foreach (names, i, name)
+		is_listed |= json_is_string(name) && cf_mentions(configs, json_string_value(name));
+	json_decref(names);
+	json_decref(response);
+	return is_listed;
+}
+
+/* The defaults show which configs a broker has. A resource of the case would also list what it has merely stored. */
+static bool has_any(struct cf_run *run, const struct cf_outcome *out, json_t *configs)
+{
+	json_t *resources = json_object_get(json_object_get(out->evidence, "request"), "resources"), *value;
+	char resource[300];
+	const char *name;
+
+	switch (cf_integer(json_array_get(resources, 0), "resourceType", CF_CONFIG_TOPIC)) {
+	case CF_CONFIG_BROKER:
+		snprintf(resource, sizeof resource, "%d", run->target->broker_id);
+		return lists_any(run, CF_CONFIG_BROKER, resource, configs);
+	case CF_CONFIG_GROUP:
+		snprintf(resource, sizeof resource, "%s-unused", json_string_value(run->prefix));
+		return lists_any(run, CF_CONFIG_GROUP, resource, configs);
+	default:
+		json_object_foreach (run->target->settings, name, value)
+			if (cf_mentions(configs, name))
+				return true;
+		return false;
+	}
+}
+
+void cf_qualify_acceptance(struct cf_run *run, const struct cf_outcome *out, struct cf_judgement *j)
+{
+	const struct cf_case *cas = run->instance->cas;
+	json_t *named = json_object_get(out->subject, "wrongKinds");
+
+	/* Up to 0.6.0, no run failed for a grid of rules. */
+	if (j->verdict == CF_FAIL && json_object_get(out->subject, "cells"))
+		j->former_kind = CF_KIND_TOLERATED;
+	if (j->verdict != CF_FAIL || cf_case_level(cas) != CF_SHOULD || !is_acceptance(cas->family, j->kind))
+		return;
+	/* A broker may list compression.type and convert nothing. Only batchRules finds that out. */
+	if (cf_traits_set_config(&cas->traits, "compression.type"))
+		j->is_unimplemented = true;
+	else if (json_array_size(named) > 0)
+		j->is_unimplemented = !has_any(run, out, named);
+	else if (json_object_size(cas->traits.configs) > 0)
+		j->is_unimplemented = !has_any(run, out, cas->traits.configs);
+}
+
+bool cf_row_shows_missing_check(json_t *row)
+{
+	json_t *difference;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "differences"), i, difference)
+		if (is_acceptance(cf_text(row, "family"), cf_row_kind(difference)) &&
+		    !cf_flag(difference, "notImplemented"))
+			return true;
+	return false;
+}
