@@ -151,6 +151,7 @@ $(OBJ)/%.o: %.cc $(BUILD)/CXXFLAGS.words | deps
 
 # The page's style and script are embedded, which the compiler's dependencies do not say.
 $(OBJ)/conformance/policy/cases.o: conformance/policy/cases.json
+$(OBJ)/conformance/run/runner/control.o: conformance/run/runner/controls.json
 $(OBJ)/conformance/report/html.o: $(wildcard conformance/report/page.*)
 
 $(BUILD)/gen/%.o: $(BUILD)/gen/%.c $(BUILD)/FLAGS.words

@@ -16,6 +16,7 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/claims.h"
+#include "conformance/run/runner/control.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/result/evidence.h"
 #include "conformance/run/result/redact.h"
@@ -366,6 +367,7 @@ static void run_cases(struct session *session)
 	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
 	cf_runner_sweep(&runner, rows);
+	cf_controls_run(&runner, rows);
 	json_object_set_new(session->result, "note", run_note(session, &runner, rows));
 	json_object_set_new(session->result, "interrupted", json_boolean(interrupted || session->lost));
 	json_object_set_new(session->result, "notRun", not_run_json(session, done));

@@ -6,7 +6,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/policy/policy.h"
 #include "conformance/policy/verbs.h"
-#include "conformance/report/embed.h"
+#include "conformance/base/embed.h"
 #include "conformance/run/session/creation.h"
 #include "conformance/run/session/run.h"
 

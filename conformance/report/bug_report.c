@@ -14,6 +14,7 @@
 #include "conformance/run/result/evidence.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/report/proposals.h"
 #include "lib/text/file.h"
 
 enum { MAX_TABLE_ROWS = 40, CELL_SIZE = 700 };
@@ -181,6 +182,10 @@ static void put_requirements(FILE *out, const struct report *report)
 	size_t i;
 
 	fprintf(out, "## %s\n\n", heading);
+	if (cf_is_own_defect(report->row)) {
+		fputs("This failure is the broker's own, and does not count against the proposal, because ", out);
+		put_prose(out, cf_text(report->row, "ownDefect"), ".\n\n");
+	}
 	if (behaviour) {
 		fprintf(out, "%s The case was testing this: ", behaviour);
 		put_prose(out, cf_text(report->row, "title"), ".\n\n");

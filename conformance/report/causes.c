@@ -7,6 +7,7 @@
 #include "conformance/report/blame.h"
 #include "conformance/report/impact.h"
 #include "conformance/report/overview.h"
+#include "conformance/report/proposals.h"
 
 enum { KEY_SIZE = CF_CAUSE_KEY_SIZE, MAX_DIFFERENCE = 180 };
 
@@ -123,6 +124,9 @@ static struct cause *find_or_add(struct causes *causes, const struct cf_failure 
 		cf_cause_generalize(summary ? json_string_value(summary) : "", key, sizeof key);
 		json_decref(summary);
 	}
+	/* A hook's failure and the broker's own are two causes, even if they look alike. */
+	if (cf_is_own_defect(failure->row))
+		snprintf(key + strlen(key), sizeof key - strlen(key), " own");
 	size_t index = (size_t)cf_integer(causes->by_key, key, (json_int_t)causes->n);
 
 	if (index == causes->n) {
@@ -236,6 +240,10 @@ static json_t *cause_json(json_t *result, const struct cause *cause)
 
 	if (*cf_text(row, "baseline"))
 		json_object_set_new(json, "baseline", json_string(cause->is_new ? "new" : "known"));
+	if (cf_is_own_defect(row))
+		json_object_update_new(json,
+				       json_pack("{s:b, s:o}", "ownDefect", true, "summary",
+						 json_sprintf("without the hook too: %s", cf_text(json, "summary"))));
 	if (further_step(cause))
 		json_object_update_new(
 			json, json_pack("{s:I, s:s}", "step", further_step(cause), "field", cf_text(row, "field")));

@@ -1,13 +1,12 @@
 #include "conformance/report/grades.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/report/blame.h"
 #include "conformance/report/gaps.h"
 #include "conformance/report/impact.h"
-#include "conformance/report/policy_text.h"
+#include "conformance/report/proposals.h"
 #include "conformance/run/result/cells.h"
 #include "conformance/run/result/workflows.h"
 
@@ -284,23 +283,26 @@ struct cf_line cf_line_of(json_t *entry)
 
 /* ---- validation ---- */
 
-/* A line with a KIP's number judges only that KIP. The kit's own rules and extensions have a line beside it. */
-enum scope { ANY_ORIGIN, PROPOSAL_ONLY, KIT_ONLY };
+/* A line with a KIP's number judges only that KIP. The kit's own rules and extensions have a line beside it, and so
+ * do the failures that the broker also has without the hook. */
+enum scope { ANY_ORIGIN, PROPOSAL_ONLY, KIT_ONLY, OWN_DEFECTS };
 
 static const struct subject {
 	const char *name, *families[2];
 	enum scope scope;
 	enum cf_kind kind; /* counts here in a case of any family */
 	bool rejects;	   /* a pass needs a request that the broker rejected */
+	const char *kip;
 } subjects[] = {
-	{"invalid records", {"records", ""}, ANY_ORIGIN, CF_KIND_INVALID_RECORDS, true},
-	{"illegal configs", {"configs", ""}, ANY_ORIGIN, CF_KIND_INVALID_CONFIG, true},
-	{"validators (KIP-729)", {"validators", ""}, PROPOSAL_ONLY, CF_NKINDS, true},
-	{"validators (kit rules)", {"validators", ""}, KIT_ONLY, CF_NKINDS, false},
-	{"observers (KIP-388)", {"observer", ""}, PROPOSAL_ONLY, CF_NKINDS, false},
-	{"observers (kit rules)", {"observer", ""}, KIT_ONLY, CF_NKINDS, false},
-	{"upgrade checks (KIP-1294)", {"mvconfig", "config"}, PROPOSAL_ONLY, CF_NKINDS, true},
-	{"upgrade checks (kit rules)", {"mvconfig", "config"}, KIT_ONLY, CF_NKINDS, false},
+	{"invalid records", {"records", ""}, ANY_ORIGIN, CF_KIND_INVALID_RECORDS, true, NULL},
+	{"illegal configs", {"configs", ""}, ANY_ORIGIN, CF_KIND_INVALID_CONFIG, true, NULL},
+	{"validators (KIP-729)", {"validators", ""}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-729"},
+	{"validators (kit rules)", {"validators", ""}, KIT_ONLY, CF_NKINDS, false, NULL},
+	{"observers (KIP-388)", {"observer", ""}, PROPOSAL_ONLY, CF_NKINDS, false, "KIP-388"},
+	{"observers (kit rules)", {"observer", ""}, KIT_ONLY, CF_NKINDS, false, NULL},
+	{"upgrade checks (KIP-1294)", {"mvconfig", "config"}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-1294"},
+	{"upgrade checks (kit rules)", {"mvconfig", "config"}, KIT_ONLY, CF_NKINDS, false, NULL},
+	{CF_OWN_DEFECTS, {"", ""}, OWN_DEFECTS, CF_NKINDS, false, NULL},
 };
 
 /* A case has the origin of its first requirement. */
@@ -312,7 +314,7 @@ static enum scope scope_of(json_t *result, json_t *row)
 	return strcmp(cf_text(requirement, "origin"), "kit") == 0 ? KIT_ONLY : PROPOSAL_ONLY;
 }
 
-static const struct subject *subject_of(json_t *result, json_t *row)
+static const struct subject *subject_of_case(json_t *result, json_t *row)
 {
 	const struct subject *end = subjects + sizeof subjects / sizeof *subjects, *subject;
 	const char *family = cf_text(row, "family");
@@ -325,6 +327,11 @@ static const struct subject *subject_of(json_t *result, json_t *row)
 		if (subject->kind == cf_row_kind(row))
 			return subject;
 	return NULL;
+}
+
+static const struct subject *subject_of(json_t *result, json_t *row)
+{
+	return cf_is_own_defect(row) ? &subjects[sizeof subjects / sizeof *subjects - 1] : subject_of_case(result, row);
 }
 
 /* A row that passes counts its rules, and one that fails names the values that the broker has accepted. */
@@ -349,6 +356,10 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		if (cf_is_own_defect(row) && subject_of_case(result, row) == subject) {
+			tally.inconclusive++;
+			untested = row;
+		}
 		if (subject_of(result, row) != subject)
 			continue;
 		count_row(&tally, row, cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL);
@@ -367,10 +378,10 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 								? json_object_get(worst->impact, "consequence")
 								: json_object_get(worst->row, "reason"),
 							"example", json_object_get(worst->row, "id")));
-	else if (tally.judged == 0)
+	else if (tally.judged == 0 && !cf_is_own_defect(untested))
 		json_object_set_new(entry, "reason",
 				    json_string(untested ? cf_row_why_untested(untested) : "no case was selected"));
-	else if (!has_evidence)
+	else if (!has_evidence && tally.judged > 0)
 		json_object_set_new(entry, "reason", json_string("no case that ran required a rejection"));
 	json_object_set_new(entry, "status",
 			    json_string(worst ? "fail"
@@ -379,6 +390,12 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 						: CF_UNTESTED));
 	add_rules(entry, subject, result);
 	json_object_set_new(entry, "selected", json_boolean(untested != NULL));
+	if (subject->kip)
+		cf_describe_coverage(entry, subject->kip, result);
+	if (worst && subject->scope == OWN_DEFECTS)
+		json_object_set_new(
+			entry, "problem",
+			json_sprintf("%s: %s", cf_text(worst->row, "id"), cf_text(worst->row, "ownDefect")));
 	return entry;
 }
 
@@ -390,225 +407,11 @@ json_t *cf_validation_rows(json_t *result)
 	for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++) {
 		json_t *entry = validation_row(&subjects[i], result, &all);
 
-		if (subjects[i].scope != KIT_ONLY || cf_integer(entry, "judged", 0) > 0)
+		if (subjects[i].kip || (subjects[i].scope == ANY_ORIGIN && !cf_is_about_proposals(result)) ||
+		    cf_integer(entry, "judged", 0) > 0)
 			json_array_append(entries, entry);
 		json_decref(entry);
 	}
 	cf_failures_fini(&all);
 	return entries;
-}
-
-/* ---- the headline ---- */
-
-struct headline {
-	char text[800];
-	int clauses;
-};
-
-static __attribute__((format(printf, 2, 3))) void add(struct headline *headline, const char *format, ...)
-{
-	size_t used = strlen(headline->text);
-	va_list ap;
-
-	snprintf(headline->text + used, sizeof headline->text - used, "%s", headline->clauses++ ? "; " : ": ");
-	used = strlen(headline->text);
-	va_start(ap, format);
-	vsnprintf(headline->text + used, sizeof headline->text - used, format, ap);
-	va_end(ap);
-}
-
-static void add_count(struct headline *headline, size_t count, const char *one, const char *several)
-{
-	if (count > 0)
-		add(headline, "%zu %s", count, count == 1 ? one : several);
-}
-
-/* Continues the last clause. */
-static void append_count(struct headline *headline, size_t count, const char *one, const char *several)
-{
-	size_t used = strlen(headline->text);
-
-	if (count > 0)
-		snprintf(headline->text + used, sizeof headline->text - used, ", %zu %s", count,
-			 count == 1 ? one : several);
-}
-
-static void add_kind(struct headline *headline, json_t *result, enum cf_kind kind, const char *text)
-{
-	size_t count = 0, i;
-	json_t *row;
-
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		count += cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == kind;
-	if (count > 0)
-		add(headline, "%s (%zu %s)", text, count, count == 1 ? "case" : "cases");
-}
-
-static size_t count_workflows(json_t *result, const char *word)
-{
-	size_t count = 0, i;
-	json_t *entry;
-
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		count += strcmp(cf_word_for_others(entry), word) == 0;
-	return count;
-}
-
-/* Returns a member of the first workflow that has it, or NULL. */
-static json_t *find_member(json_t *result, const char *name)
-{
-	json_t *entry;
-	size_t i;
-
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		if (json_object_get(entry, name))
-			return json_object_get(entry, name);
-	return NULL;
-}
-
-static void add_gates(struct headline *headline, json_t *result)
-{
-	json_t *baseline = json_object_get(result, "baseline"), *entry;
-	size_t i;
-
-	add_count(headline, json_array_size(json_object_get(baseline, "new")), "new failure", "new failures");
-	add_count(headline, json_array_size(json_object_get(baseline, "untested")), "case is no longer tested",
-		  "cases are no longer tested");
-	if (baseline && cf_integer(result, "exit", 0) == KT_EXIT_OK)
-		add(headline, "no new failures");
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		if (cf_workflow_unmet(entry))
-			add(headline, "the required workflow %.40s is %.20s", cf_text(entry, "name"),
-			    cf_text(entry, "status"));
-}
-
-static void add_verdicts(struct headline *headline, json_t *result)
-{
-	int counts[CF_NVERDICTS], before = headline->clauses;
-	char names[CF_CLIENTS_SIZE];
-
-	cf_result_count(result, counts);
-	add_kind(headline, result, CF_KIND_CRASHED, "the broker crashes");
-	if (find_member(result, "lockedOut"))
-		add(headline, "%s cannot connect", cf_clients_text(find_member(result, "lockedOut"), names));
-	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
-	add_kind(headline, result, CF_KIND_INVALID_CONFIG, cf_open_routes_text(json_object_get(result, "policy")));
-	if (headline->clauses == before)
-		add_count(headline, (size_t)counts[CF_FAIL], "case fails", "cases fail");
-	if (counts[CF_FAIL] == 0) {
-		add_count(headline, (size_t)counts[CF_XPASS], "case passes unexpectedly", "cases pass unexpectedly");
-		add_count(headline, (size_t)counts[CF_INCONCLUSIVE], "case is inconclusive", "cases are inconclusive");
-	}
-	add_count(headline, (size_t)counts[CF_ERROR], "case could not be run", "cases could not be run");
-	if (cf_integer(result, "exit", 0) == KT_EXIT_OK && !json_object_get(result, "baseline")) {
-		add_count(headline, (size_t)counts[CF_PASS] + (size_t)counts[CF_PASS_LENIENT], "case passes",
-			  "cases pass");
-		append_count(headline, (size_t)counts[CF_PASS_LENIENT], "only leniently", "only leniently");
-	}
-	add_count(headline, (size_t)counts[CF_XFAIL], "expected failure", "expected failures");
-	if (counts[CF_FAIL] == 0 && find_member(result, "lacks"))
-		add(headline, "lacks API versions that clients need");
-}
-
-static void add_workflows(struct headline *headline, json_t *result)
-{
-	size_t working = count_workflows(result, CF_WORKS), graded = count_workflows(result, CF_BROKEN), partly = 0, i;
-	const char *clients = find_member(result, "lockedOut") ? "with other clients " : "";
-	json_t *entry;
-
-	for (enum cf_rating rating = CF_FAILS; rating < CF_UNRATED; rating++)
-		graded += count_workflows(result, cf_rating_words[rating]);
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		partly += strcmp(cf_word_for_others(entry), CF_WORKS) == 0 &&
-			  strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0;
-	if (graded == 0)
-		add(headline, "no workflow was tested");
-	else if (partly == graded)
-		add(headline, "%s%zu %s partly tested", clients, partly,
-		    partly == 1 ? "workflow was" : "workflows were");
-	else
-		add(headline, "%s%zu of %zu workflows work", clients, working, graded);
-	append_count(headline, partly < graded ? partly : 0, "of them only partly tested",
-		     "of them only partly tested");
-	append_count(headline, count_workflows(result, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
-	append_count(headline, count_workflows(result, cf_rating_words[CF_UNSAFE]), "is unsafe", "are unsafe");
-	append_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "fails", "fail");
-	add_count(headline, count_workflows(result, CF_NOT_OFFERED), "more is not offered", "more are not offered");
-}
-
-/* Grades go by the worst cause, so this tells apart brokers on which most workflows have a problem. */
-static void add_workflow_cases(struct headline *headline, json_t *result)
-{
-	struct tally tally = {0};
-	json_t *row;
-	size_t i;
-
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		if (*cf_text(row, "workflow"))
-			count_row(&tally, row, cf_row_breaks_workflow(row));
-	if (tally.passed < tally.judged)
-		add(headline, "%d of %d workflow cases pass", tally.passed, tally.judged);
-}
-
-static void add_denials(struct headline *headline, json_t *result)
-{
-	size_t count = 0, i;
-	json_t *row;
-
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		count += cf_flag(row, "denied");
-	add_count(headline, count, "case could not run under the cluster's limits",
-		  "cases could not run under the cluster's limits");
-}
-
-/* Results of earlier releases list no attempts. */
-static bool passed_when_repeated(json_t *row)
-{
-	bool has_met_obstacle = json_object_get(row, "unconfirmed") != NULL;
-	json_t *attempt;
-	size_t i;
-
-	json_array_foreach (json_object_get(row, "attempts"), i, attempt)
-		has_met_obstacle |=
-			json_object_get(row, "retriedAfter") && cf_row_verdict(attempt) != cf_row_verdict(row);
-	return has_met_obstacle && cf_row_verdict(row) <= CF_PASS_LENIENT;
-}
-
-/* The broker may have a fault that strikes too rarely to recur in a repeat. */
-static void add_repeats(struct headline *headline, json_t *result)
-{
-	size_t count = 0, i;
-	json_t *row;
-
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		count += passed_when_repeated(row);
-	add_count(headline, count, "case passed only when repeated", "cases passed only when repeated");
-}
-
-json_t *cf_headline(json_t *result)
-{
-	json_int_t code = cf_integer(result, "exit", 0);
-	struct headline headline = {0};
-
-	snprintf(headline.text, sizeof headline.text, "%s",
-		 code == KT_EXIT_OK	      ? "PASS"
-		 : code == KT_EXIT_VERDICT    ? "FAIL"
-		 : code == KT_EXIT_INCOMPLETE ? "INCOMPLETE"
-					      : "ERROR");
-	if (*cf_text(json_object_get(result, "policy"), "warning"))
-		add(&headline, "%s", cf_text(json_object_get(result, "policy"), "warning"));
-	if (cf_flag(result, "interrupted"))
-		add(&headline, "the run stopped early");
-	else if (cf_result_incomplete(result))
-		add(&headline, "%.*s", (int)strlen(cf_result_incomplete(result)) - 1, cf_result_incomplete(result));
-	if (cf_rows_show_degradation(json_object_get(result, "cases")))
-		add(&headline, "the broker degraded during the run");
-	add_gates(&headline, result);
-	add_verdicts(&headline, result);
-	add_repeats(&headline, result);
-	add_denials(&headline, result);
-	if (json_object_get(result, "workflows") && !json_object_get(result, "policy"))
-		add_workflows(&headline, result);
-	add_workflow_cases(&headline, result);
-	return cf_clean_json(headline.text);
 }

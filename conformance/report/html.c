@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "conformance/report/report.h"
-#include "conformance/report/embed.h"
+#include "conformance/base/embed.h"
 #include "conformance/report/html_summary.h"
 #include "conformance/report/xml.h"
 #include "lib/wire/message.h"

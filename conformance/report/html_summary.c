@@ -7,6 +7,7 @@
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/xml.h"
+#include "conformance/report/proposals.h"
 
 /* One result, which is a column of the page. */
 struct column {
@@ -375,7 +376,7 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 
 		put_headline(out, result, json_array_size(results) > 1);
 		json_array_append_new(validation, entries ? cf_validation_rows(result) : json_array());
-		json_array_append_new(workflows, entries ? json_incref(entries) : json_array());
+		json_array_append_new(workflows, cf_shown_workflows(result) ? json_incref(entries) : json_array());
 	}
 	json_array_foreach (results, r, result) {
 		const char *incomplete = cf_result_incomplete(result);

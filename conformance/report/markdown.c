@@ -10,6 +10,7 @@
 #include "conformance/report/policy_text.h"
 #include "conformance/report/report.h"
 #include "conformance/run/result/workflows.h"
+#include "conformance/report/proposals.h"
 
 enum { MAX_ITEMS = 20, MAX_UNTESTED = 5 };
 
@@ -184,7 +185,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
 	if (!json_object_get(result, "policy")) {
 		put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
-		put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", json_object_get(result, "workflows"));
+		put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", cf_shown_workflows(result));
 	}
 	put_quote_take(out, cf_coverage_warning(result));
 	cf_markdown_policy(out, json_object_get(result, "policy"));

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/run/result/workflows.h"
+#include "conformance/report/proposals.h"
 
 const char *const cf_family_columns[] = {"pass", "lenient", "fail", "xfail", "inconclusive", "not tested", NULL};
 
@@ -82,7 +83,7 @@ json_t *cf_coverage_warning(json_t *result)
 		else
 			untested += is(workflow, "status", CF_UNTESTED) || is(workflow, "status", CF_NOT_OFFERED);
 	}
-	if (2 * (untested + partly) <= json_array_size(workflows) || json_object_get(result, "policy"))
+	if (2 * (untested + partly) <= json_array_size(workflows) || !cf_shown_workflows(result))
 		return NULL;
 	return json_sprintf("This run does not show that applications work: %zu workflows were not tested or are not "
 			    "offered%s.",
@@ -190,7 +191,7 @@ static json_t *worst_verdicts(json_t *result)
 	size_t i, k;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
-		enum cf_verdict verdict = cf_row_verdict(row);
+		enum cf_verdict verdict = cf_is_own_defect(row) ? CF_INCONCLUSIVE : cf_row_verdict(row);
 		const char *origin = "";
 
 		json_array_foreach (json_object_get(row, "requirements"), k, item) {

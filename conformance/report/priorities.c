@@ -4,12 +4,14 @@
 
 #include "conformance/run/result/result.h"
 
-enum urgency { CRASH, WRONG_DATA, OTHER };
+enum urgency { CRASH, WRONG_DATA, OTHER, BESIDE_HOOK };
 
 static enum urgency urgency_of(json_t *cause)
 {
 	enum cf_kind kind = cf_row_kind(cause);
 
+	if (cf_flag(cause, "ownDefect"))
+		return BESIDE_HOOK;
 	return cf_kinds[kind].harm == CF_CRASHED ? CRASH : cf_kind_is_wrong_data(kind) ? WRONG_DATA : OTHER;
 }
 
@@ -31,7 +33,7 @@ json_t *cf_priorities(json_t *causes)
 	json_t *chosen = json_array(), *cause;
 	size_t i;
 
-	for (enum urgency urgency = CRASH; urgency <= OTHER; urgency++)
+	for (enum urgency urgency = CRASH; urgency <= BESIDE_HOOK; urgency++)
 		json_array_foreach (causes, i, cause)
 			if (json_array_size(chosen) < CF_PRIORITIES && urgency_of(cause) == urgency &&
 			    strcmp(cf_text(cause, "baseline"), "known") != 0 && !repeats(chosen, cause))

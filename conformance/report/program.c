@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/report/embed.h"
+#include "conformance/base/embed.h"
 #include "conformance/report/statements.h"
 
 EMBED(cf_program_helpers, "conformance/report/program.java.in");

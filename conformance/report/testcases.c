@@ -2,6 +2,9 @@
 
 #include <string.h>
 
+#include "conformance/report/grades.h"
+#include "conformance/report/proposals.h"
+
 static json_t *test_row(const char *id, enum cf_verdict verdict, const char *title, const char *reason)
 {
 	return json_pack("{s:s, s:s%, s:s, s:s, s:s}", "id", id, "family", id, strcspn(id, "."), "verdict",
@@ -38,12 +41,34 @@ static json_t *required_row(json_t *workflow)
 			reason);
 }
 
+/* A KIP's failure is an expected one if a baseline or a profile lets the run pass. */
+static void add_proposals(json_t *rows, json_t *result)
+{
+	enum cf_verdict failure = cf_integer(result, "exit", 0) == KT_EXIT_VERDICT ? CF_FAIL : CF_XFAIL;
+	json_t *entries = cf_validation_rows(result), *entry;
+	size_t i;
+
+	json_array_foreach (entries, i, entry) {
+		struct cf_line line = cf_line_of(entry);
+		enum cf_verdict verdict = strcmp(line.word, "pass") == 0 ? CF_PASS : CF_UNSUPPORTED;
+		char id[100];
+
+		snprintf(id, sizeof id, "proposals.%s", cf_text(entry, "kip"));
+		if (*cf_text(entry, "kip"))
+			json_array_append_new(rows, test_row(id, line.is_bad ? failure : verdict,
+							     cf_text(entry, "name"), line.remark));
+	}
+	json_decref(entries);
+}
+
 json_t *cf_testcases(json_t *result)
 {
 	json_t *rows = json_array(), *item, *id;
 	const char *incomplete = cf_result_incomplete(result);
 	size_t i;
 
+	if (cf_is_about_proposals(result))
+		add_proposals(rows, result);
 	json_array_foreach (json_object_get(result, "cases"), i, item)
 		json_array_append_new(rows, with_outcome(item));
 	json_array_foreach (json_object_get(result, "workflows"), i, item)

@@ -8,6 +8,7 @@
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
+#include "conformance/report/proposals.h"
 #include "lib/text/shell.h"
 #include "lib/text/table.h"
 
@@ -317,7 +318,8 @@ void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 		fprintf(out, "\033[1;%sm", colors[code == KT_EXIT_OK ? CF_PASS : CF_FAIL]);
 	put(out, "", headline ? json_string_value(headline) : "", color ? "\033[m\n" : "\n");
 	print_lines(out, CF_VALIDATION_TITLE, validation, VALIDATION_WIDTH, color);
-	print_lines(out, CF_WORKFLOWS_TITLE, json_object_get(result, "workflows"), WORKFLOW_WIDTH, color);
+	if (!cf_is_about_proposals(result))
+		print_lines(out, CF_WORKFLOWS_TITLE, json_object_get(result, "workflows"), WORKFLOW_WIDTH, color);
 	print_line_take(out, "", cf_coverage_warning(result));
 	print_line_take(out, "", cf_unchecked_line(result));
 	print_priorities(out, result, dir);

@@ -53,6 +53,8 @@ void fb_mutant_observe(struct fb_request *req, struct fb_exchange *x, bool produ
 
 	if (fb_mutant(FB_M_PRINCIPAL_HIDDEN))
 		x->view.principal = null;
+	if (fb_mutant(FB_M_LOCAL_ADDRESS))
+		x->view.address = (struct kassay_str){req->node->host, (int32_t)strlen(req->node->host)};
 	if (fb_mutant(FB_M_CLIENT_ID_HIDDEN))
 		x->view.clientId = null;
 	if (fb_mutant(FB_M_RESPONSE_BYTES_UNTOLD))

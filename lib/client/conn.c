@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/client/login.h"
+#include "lib/client/source.h"
 #include "lib/client/wait.h"
 #include "lib/text/number.h"
 
@@ -87,7 +88,7 @@ int kc_parse_address(const char *list, char *host, size_t size, int *port, struc
 /* ---- connecting ---- */
 
 /* One address. Returns the socket, or a negative errno. */
-static int connect_to(const struct addrinfo *address, int64_t deadline)
+static int connect_to(const struct sockaddr_in *source, const struct addrinfo *address, int64_t deadline)
 {
 	int fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), one = 1, fault = 0;
 	socklen_t size = sizeof fault;
@@ -95,7 +96,8 @@ static int connect_to(const struct addrinfo *address, int64_t deadline)
 	if (fd < 0)
 		return -errno;
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-	if (connect(fd, address->ai_addr, address->ai_addrlen) == 0)
+	if ((!source || bind(fd, (const struct sockaddr *)source, sizeof *source) == 0) &&
+	    connect(fd, address->ai_addr, address->ai_addrlen) == 0)
 		return fd;
 	fault = errno;
 	if (fault == EINPROGRESS || fault == EINTR) {
@@ -111,7 +113,7 @@ static int connect_to(const struct addrinfo *address, int64_t deadline)
 }
 
 /* The addresses one after the other, each with its share of the time. */
-static int connect_any(const struct addrinfo *list, int64_t deadline)
+static int connect_any(const struct sockaddr_in *source, const struct addrinfo *list, int64_t deadline)
 {
 	int64_t left = deadline - kc_now_ms(), n = 0, i = 0;
 	int fd = -ENOENT;
@@ -119,7 +121,7 @@ static int connect_any(const struct addrinfo *list, int64_t deadline)
 	for (const struct addrinfo *address = list; address; address = address->ai_next)
 		n++;
 	for (; list && fd < 0; list = list->ai_next)
-		fd = connect_to(list, deadline == INT64_MAX ? deadline : deadline - left / n * (n - ++i));
+		fd = connect_to(source, list, deadline == INT64_MAX ? deadline : deadline - left / n * (n - ++i));
 	return fd;
 }
 
@@ -144,6 +146,12 @@ static struct kc_conn *new_conn(const char *host, int port, const char *client_i
 int kc_connect(const char *host, int port, const char *client_id, int64_t deadline, struct kc_conn **out,
 	       struct kt_err *err)
 {
+	return kc_connect_from(NULL, host, port, client_id, deadline, out, err);
+}
+
+int kc_connect_from(const struct sockaddr_in *source, const char *host, int port, const char *client_id,
+		    int64_t deadline, struct kc_conn **out, struct kt_err *err)
+{
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV}, *list = NULL;
 	struct kc_conn *conn = new_conn(host, port, client_id);
 	char service[16];
@@ -158,7 +166,7 @@ int kc_connect(const char *host, int port, const char *client_id, int64_t deadli
 		rc = kt_fail(err, KT_ENET, "cannot resolve the host name %s: %s", host, gai_strerror(rc));
 		goto out;
 	}
-	conn->transport.fd = connect_any(list, deadline);
+	conn->transport.fd = connect_any(source, list, deadline);
 	if (conn->transport.fd < 0)
 		rc = kt_fail(err, conn->transport.fd == -ETIMEDOUT ? KT_ETIMEOUT : KT_ENET, "cannot connect to %s: %s",
 			     conn->peer, strerror(-conn->transport.fd));

@@ -248,12 +248,21 @@ static const char *qualify(const struct lg_cost_spec *spec, const struct lg_cost
 	return "";
 }
 
-/* The latency that the change has added for certain, in ns. Among many APIs, some interval excludes zero by chance, so
- * the difference between A and A is taken off. */
-static double added_latency(const struct lg_api_latency *api)
+/* Among many APIs, some interval excludes zero by chance, and some noise is small by chance. So the larger of the
+ * API's own noise and that of all requests is taken off. */
+static double beyond_noise(const struct lg_effect *effect, const struct lg_effect *same, const struct lg_effect *all)
 {
-	return fmax(api->p50.ns.low - lg_noise(&api->p50_same) * api->p50.a,
-		    api->p99.ns.low - lg_noise(&api->p99_same) * api->p99.a);
+	return effect->ns.low - fmax(lg_noise(same) * effect->a, lg_noise(all) * all->a);
+}
+
+/* The latency that the change has added for certain, in ns. */
+static double added_latency(const struct lg_cost *cost, const struct lg_api_latency *api)
+{
+	enum { P50, P99 };
+	const struct lg_effect *all = cost->v[0].latency_same;
+
+	return fmax(beyond_noise(&api->p50, &api->p50_same, &all[P50]),
+		    beyond_noise(&api->p99, &api->p99_same, &all[P99]));
 }
 
 /* A hook that waits on one API barely shows in the CPU time. */
@@ -263,7 +272,7 @@ static void add_slowest_api(const struct lg_cost *cost, char text[HEADLINE_SIZE]
 	size_t n = strlen(text);
 
 	for (const struct lg_api_latency *api = cost->apis; api < cost->apis + LG_APIS; api++)
-		if (api->share > 0 && added_latency(api) > (slowest ? added_latency(slowest) : 0))
+		if (api->share > 0 && added_latency(cost, api) > (slowest ? added_latency(cost, slowest) : 0))
 			slowest = api;
 	if (slowest)
 		snprintf(text + n, HEADLINE_SIZE - n, "; %s slowed most: p50 from %s to %s, p99 from %s to %s",

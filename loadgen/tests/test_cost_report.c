@@ -110,7 +110,7 @@ static void the_slowest_api_is_beyond_the_noise(void **state)
 	says("; Fetch slowed most", true);
 	fetch->p99_same.share.low = -0.6;
 	says("; Metadata slowed most: p50 from 100 us to 300 us", true);
-	metadata->p50_same.share.high = 1.1;
+	cost.v[0].latency_same[0] = (struct lg_effect){.a = 2e5, .share.high = 0.6};
 	says("slowed most", false);
 }
 

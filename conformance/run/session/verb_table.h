@@ -55,6 +55,7 @@
 	X(control, cf_verb_control, true, "sends a request to the fakebroker's control API")                     \
 	X(observing, cf_verb_observing, true, "configures the observer that writes the observation file") \
 	X(observedAll, cf_verb_observed_all, false, "checks that each request of the case has reached the observer") \
+	X(observedAddress, cf_verb_observed_address, false, "checks the client address that the observer gets") \
 	X(observedLife, cf_verb_observed_life, false, "checks an observer's calls from configure() to close()") \
 	X(registered, cf_verb_registered, true, "reads the static configs that the controller has stored") \
 	X(observed, cf_verb_observed, true, "reads the observer calls recorded since the `observing` step")

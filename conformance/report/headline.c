@@ -1,0 +1,249 @@
+/* The first sentence of a report. */
+#include <stdarg.h>
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/report/blame.h"
+#include "conformance/report/grades.h"
+#include "conformance/report/policy_text.h"
+#include "conformance/report/proposals.h"
+#include "conformance/run/result/workflows.h"
+
+struct headline {
+	char text[800];
+	int clauses;
+};
+
+static __attribute__((format(printf, 2, 3))) void add(struct headline *headline, const char *format, ...)
+{
+	size_t used = strlen(headline->text);
+	va_list ap;
+
+	snprintf(headline->text + used, sizeof headline->text - used, "%s", headline->clauses++ ? "; " : ": ");
+	used = strlen(headline->text);
+	va_start(ap, format);
+	vsnprintf(headline->text + used, sizeof headline->text - used, format, ap);
+	va_end(ap);
+}
+
+static void add_count(struct headline *headline, size_t count, const char *one, const char *several)
+{
+	if (count > 0)
+		add(headline, "%zu %s", count, count == 1 ? one : several);
+}
+
+/* Continues the last clause. */
+static void append_count(struct headline *headline, size_t count, const char *one, const char *several)
+{
+	size_t used = strlen(headline->text);
+
+	if (count > 0)
+		snprintf(headline->text + used, sizeof headline->text - used, ", %zu %s", count,
+			 count == 1 ? one : several);
+}
+
+static void add_kind(struct headline *headline, json_t *result, enum cf_kind kind, const char *text)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == kind;
+	if (count > 0)
+		add(headline, "%s (%zu %s)", text, count, count == 1 ? "case" : "cases");
+}
+
+static size_t count_workflows(json_t *result, const char *word)
+{
+	size_t count = 0, i;
+	json_t *entry;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		count += strcmp(cf_word_for_others(entry), word) == 0;
+	return count;
+}
+
+/* Returns a member of the first workflow that has it, or NULL. */
+static json_t *find_member(json_t *result, const char *name)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		if (json_object_get(entry, name))
+			return json_object_get(entry, name);
+	return NULL;
+}
+
+static void add_gates(struct headline *headline, json_t *result)
+{
+	json_t *baseline = json_object_get(result, "baseline"), *entry;
+	size_t i;
+
+	add_count(headline, json_array_size(json_object_get(baseline, "new")), "new failure", "new failures");
+	add_count(headline, json_array_size(json_object_get(baseline, "untested")), "case is no longer tested",
+		  "cases are no longer tested");
+	if (baseline && cf_integer(result, "exit", 0) == KT_EXIT_OK)
+		add(headline, "no new failures");
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		if (cf_workflow_unmet(entry))
+			add(headline, "the required workflow %.40s is %.20s", cf_text(entry, "name"),
+			    cf_text(entry, "status"));
+}
+
+static void add_verdicts(struct headline *headline, json_t *result)
+{
+	int counts[CF_NVERDICTS], before = headline->clauses;
+	char names[CF_CLIENTS_SIZE];
+
+	cf_result_count(result, counts);
+	add_kind(headline, result, CF_KIND_CRASHED, "the broker crashes");
+	if (find_member(result, "lockedOut"))
+		add(headline, "%s cannot connect", cf_clients_text(find_member(result, "lockedOut"), names));
+	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
+	add_kind(headline, result, CF_KIND_INVALID_CONFIG, cf_open_routes_text(json_object_get(result, "policy")));
+	if (headline->clauses == before)
+		add_count(headline, (size_t)counts[CF_FAIL], "case fails", "cases fail");
+	if (counts[CF_FAIL] == 0) {
+		add_count(headline, (size_t)counts[CF_XPASS], "case passes unexpectedly", "cases pass unexpectedly");
+		add_count(headline, (size_t)counts[CF_INCONCLUSIVE], "case is inconclusive", "cases are inconclusive");
+	}
+	add_count(headline, (size_t)counts[CF_ERROR], "case could not be run", "cases could not be run");
+	if (cf_integer(result, "exit", 0) == KT_EXIT_OK && !json_object_get(result, "baseline")) {
+		add_count(headline, (size_t)counts[CF_PASS] + (size_t)counts[CF_PASS_LENIENT], "case passes",
+			  "cases pass");
+		append_count(headline, (size_t)counts[CF_PASS_LENIENT], "only leniently", "only leniently");
+	}
+	add_count(headline, (size_t)counts[CF_XFAIL], "expected failure", "expected failures");
+	if (counts[CF_FAIL] == 0 && find_member(result, "lacks"))
+		add(headline, "lacks API versions that clients need");
+}
+
+static void add_workflows(struct headline *headline, json_t *result)
+{
+	size_t working = count_workflows(result, CF_WORKS), graded = count_workflows(result, CF_BROKEN), partly = 0, i;
+	const char *clients = find_member(result, "lockedOut") ? "with other clients " : "";
+	json_t *entry;
+
+	for (enum cf_rating rating = CF_FAILS; rating < CF_UNRATED; rating++)
+		graded += count_workflows(result, cf_rating_words[rating]);
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		partly += strcmp(cf_word_for_others(entry), CF_WORKS) == 0 &&
+			  strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0;
+	if (graded == 0)
+		add(headline, "no workflow was tested");
+	else if (partly == graded)
+		add(headline, "%s%zu %s partly tested", clients, partly,
+		    partly == 1 ? "workflow was" : "workflows were");
+	else
+		add(headline, "%s%zu of %zu workflows work", clients, working, graded);
+	append_count(headline, partly < graded ? partly : 0, "of them only partly tested",
+		     "of them only partly tested");
+	append_count(headline, count_workflows(result, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
+	append_count(headline, count_workflows(result, cf_rating_words[CF_UNSAFE]), "is unsafe", "are unsafe");
+	append_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "fails", "fail");
+	add_count(headline, count_workflows(result, CF_NOT_OFFERED), "more is not offered", "more are not offered");
+}
+
+/* Grades go by the worst cause, so this tells apart brokers on which most workflows have a problem. */
+static void add_workflow_cases(struct headline *headline, json_t *result)
+{
+	int passed = 0, judged = 0;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		if (!*cf_text(row, "workflow") || !cf_verdict_judged(cf_row_verdict(row)))
+			continue;
+		judged++;
+		passed += !cf_row_breaks_workflow(row);
+	}
+	if (passed < judged)
+		add(headline, "%d of %d workflow cases pass", passed, judged);
+}
+
+static void add_proposals(struct headline *headline, json_t *result)
+{
+	json_t *entries = cf_validation_rows(result), *entry;
+	size_t i;
+
+	json_array_foreach (entries, i, entry) {
+		const char *status = cf_text(entry, "status"), *kip = cf_text(entry, "kip");
+
+		if (!cf_flag(entry, "selected"))
+			continue;
+		if (strcmp(cf_text(entry, "name"), CF_OWN_DEFECTS) == 0)
+			add(headline, "the broker has defects of its own");
+		else if (*kip && strcmp(status, "pass") == 0)
+			add(headline, "%s passes (%lld of %lld requirements tested)", kip,
+			    cf_integer(entry, "tested", 0), cf_integer(entry, "requirements", 0));
+		else if (*kip)
+			add(headline, "%s %s", kip, strcmp(status, "fail") == 0 ? "fails" : "is untested");
+	}
+	json_decref(entries);
+}
+
+static void add_denials(struct headline *headline, json_t *result)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += cf_flag(row, "denied");
+	add_count(headline, count, "case could not run under the cluster's limits",
+		  "cases could not run under the cluster's limits");
+}
+
+/* Results of earlier releases list no attempts. */
+static bool passed_when_repeated(json_t *row)
+{
+	bool has_met_obstacle = json_object_get(row, "unconfirmed") != NULL;
+	json_t *attempt;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "attempts"), i, attempt)
+		has_met_obstacle |=
+			json_object_get(row, "retriedAfter") && cf_row_verdict(attempt) != cf_row_verdict(row);
+	return has_met_obstacle && cf_row_verdict(row) <= CF_PASS_LENIENT;
+}
+
+/* The broker may have a fault that strikes too rarely to recur in a repeat. */
+static void add_repeats(struct headline *headline, json_t *result)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += passed_when_repeated(row);
+	add_count(headline, count, "case passed only when repeated", "cases passed only when repeated");
+}
+
+json_t *cf_headline(json_t *result)
+{
+	json_int_t code = cf_integer(result, "exit", 0);
+	struct headline headline = {0};
+
+	snprintf(headline.text, sizeof headline.text, "%s",
+		 code == KT_EXIT_OK	      ? "PASS"
+		 : code == KT_EXIT_VERDICT    ? "FAIL"
+		 : code == KT_EXIT_INCOMPLETE ? "INCOMPLETE"
+					      : "ERROR");
+	if (*cf_text(json_object_get(result, "policy"), "warning"))
+		add(&headline, "%s", cf_text(json_object_get(result, "policy"), "warning"));
+	if (cf_flag(result, "interrupted"))
+		add(&headline, "the run stopped early");
+	else if (cf_result_incomplete(result))
+		add(&headline, "%.*s", (int)strlen(cf_result_incomplete(result)) - 1, cf_result_incomplete(result));
+	if (cf_rows_show_degradation(json_object_get(result, "cases")))
+		add(&headline, "the broker degraded during the run");
+	if (cf_is_about_proposals(result))
+		add_proposals(&headline, result);
+	add_gates(&headline, result);
+	add_verdicts(&headline, result);
+	add_repeats(&headline, result);
+	add_denials(&headline, result);
+	if (cf_shown_workflows(result))
+		add_workflows(&headline, result);
+	add_workflow_cases(&headline, result);
+	return cf_clean_json(headline.text);
+}

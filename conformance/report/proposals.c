@@ -1,0 +1,55 @@
+#include "conformance/report/proposals.h"
+
+#include <string.h>
+
+#include "conformance/base/vars.h"
+
+bool cf_is_about_proposals(json_t *result)
+{
+	return strcmp(cf_text(result, "origin"), "proposal") == 0;
+}
+
+json_t *cf_shown_workflows(json_t *result)
+{
+	return json_object_get(result, "policy") || cf_is_about_proposals(result)
+		       ? NULL
+		       : json_object_get(result, "workflows");
+}
+
+bool cf_is_own_defect(json_t *row)
+{
+	return *cf_text(row, "ownDefect");
+}
+
+static bool is_tested(json_t *result, const char *requirement)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		if (cf_mentions(json_object_get(row, "requirements"), requirement) &&
+		    cf_verdict_judged(cf_row_verdict(row)) && !cf_is_own_defect(row))
+			return true;
+	return false;
+}
+
+void cf_describe_coverage(json_t *entry, const char *kip, json_t *result)
+{
+	const char *member = json_object_get(entry, "problem") ? "problem" : "reason", *remark = cf_text(entry, member),
+		   *id;
+	int all = 0, tested = 0;
+	json_t *requirement;
+
+	json_object_foreach (json_object_get(result, "requirements"), id, requirement) {
+		if (strcmp(cf_text(requirement, "origin"), "proposal") != 0 ||
+		    strncmp(cf_text(requirement, "source"), kip, strlen(kip)) != 0)
+			continue;
+		all++;
+		tested += is_tested(result, id);
+	}
+	json_object_update_new(entry, json_pack("{s:s, s:i, s:i}", "kip", kip, "requirements", all, "tested", tested));
+	if (tested > 0)
+		json_object_set_new(
+			entry, member,
+			json_sprintf("%s%s%d of %d requirements tested", remark, *remark ? "; " : "", tested, all));
+}

@@ -1,0 +1,284 @@
+/* A case of a proposal also rests on ordinary behaviour, such as transactions or the check of timestamps. After it has
+ * failed, controls without the hook show whether that behaviour is to blame.
+ *
+ * The first control is the case itself, without its plugins and the steps that need them. It explains a difference that
+ * recurs at the same step. The steps that need a hook have controls in controls.json, in which an ordinary check takes
+ * the hook's place. Such a control counts only if it fails at its last step, because the earlier ones show that the
+ * broker has that check.
+ *
+ * A mistake in a hook can hide behind a defect with the same symptom, so an explained case counts as not tested. If the
+ * broker cannot be restarted, its static plugins stay loaded, and harm that they do to all requests looks like its own.
+ */
+#include "conformance/run/runner/control.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/base/embed.h"
+#include "conformance/base/match.h"
+#include "conformance/base/vars.h"
+#include "conformance/run/session/restart.h"
+#include "conformance/suite/globs.h"
+#include "conformance/target/launcher.h"
+#include "conformance/target/new_topic.h"
+#include "conformance/target/probe_hooks.h"
+
+EMBED(cf_controls_text, "conformance/run/runner/controls.json");
+
+struct controls {
+	const struct cf_runner *runner;
+	json_t *table;
+	json_t *rows; /* control's id -> its row, once it has run */
+	bool has_unloaded;
+	struct cf_run unloading; /* the restart without plugins, to be undone */
+};
+
+/* Returns a new row, or NULL. */
+static json_t *run_document(const struct cf_runner *parent, json_t *document, int version)
+{
+	char *text = json_dumps(document, 0);
+	struct cf_case *cas = NULL;
+	struct kt_err err = {0};
+	json_t *row = NULL;
+
+	if (text && cf_case_parse(cf_verbs, cf_text(document, "id"), text, &cas, &err) == 0) {
+		struct cf_item item = {.instance = {.cas = cas, .version = version}, .alone = true};
+		struct cf_runner runner = {.suite = parent->suite,
+					   .target = parent->target,
+					   .items = {&item, 1},
+					   .jobs = 1,
+					   .seed = parent->seed,
+					   .stop = parent->stop,
+					   .supervised = true};
+
+		snprintf(item.instance.id, sizeof item.instance.id, "%s", cas->id);
+		json_t *rows = cf_runner_run(&runner);
+
+		cf_runner_sweep(&runner, rows);
+		row = json_incref(json_array_get(rows, 0));
+		json_decref(rows);
+	} else {
+		kt_complain("conformance run: cannot load a control", &err);
+	}
+	cf_case_free(cas);
+	free(text);
+	return row;
+}
+
+/* ---- the case without its plugins ---- */
+
+/* The words by which a step shows that it needs its family's plugin. NULL if the family has no plugin. */
+static const char *const *hook_words(const struct cf_case *cas)
+{
+	static const char *const of_validators[] = {
+		CF_VALIDATOR_CLASSES, "INVALID_RECORD", "INVALID_TIMESTAMP", "$not", "connection", NULL};
+	static const char *const of_observers[] = {CF_OBSERVER_CLASS, "observing",	 "observed", "observedAll",
+						   "observedLife",    "observedAddress", "control",  NULL};
+
+	return strcmp(cas->family, "validators") == 0 ? of_validators
+	       : strcmp(cas->family, "observer") == 0 ? of_observers
+						      : NULL;
+}
+
+static bool mentions_any(json_t *json, const char *const *words)
+{
+	while (*words && !cf_mentions(json, *words))
+		words++;
+	return *words != NULL;
+}
+
+/* A pause keeps the numbers of the later steps. A rejected batch leaves no trace, so those can still run, except after
+ * a `send`, which may also have had valid batches. */
+static void remove_hook_steps(json_t *steps, const char *const *words, bool *is_cut)
+{
+	json_t *step;
+	size_t i;
+
+	json_array_foreach (steps, i, step) {
+		json_t *restart = json_object_get(step, "restart");
+
+		json_object_del(restart, "set");
+		json_object_del(restart, "validator");
+		if (json_object_get(step, "steps")) {
+			remove_hook_steps(json_object_get(step, "steps"), words, is_cut);
+		} else if (*is_cut || mentions_any(step, words)) {
+			*is_cut |= json_object_get(step, "send") != NULL;
+			json_array_set_new(steps, i, json_pack("{s:{s:i}}", "pause", "ms", 1));
+		}
+	}
+}
+
+static json_t *run_without_plugins(const struct cf_runner *runner, const struct cf_instance *instance)
+{
+	json_t *document = json_deep_copy(instance->cas->doc.root), *topic;
+	const char *name;
+
+	json_object_foreach (json_object_get(document, "topics"), name, topic)
+		json_object_del(json_object_get(topic, "configs"), CF_VALIDATOR_CLASSES);
+	remove_hook_steps(json_object_get(document, "steps"), hook_words(instance->cas), &(bool){false});
+	json_t *row = run_document(runner, document, instance->version);
+
+	json_decref(document);
+	return row;
+}
+
+static bool recurs(json_t *difference, json_t *control)
+{
+	json_t *other;
+	size_t i;
+
+	json_array_foreach (json_object_get(control, "differences"), i, other)
+		if (cf_row_kind(difference) == cf_row_kind(other) &&
+		    strcmp(cf_text(difference, "field"), cf_text(other, "field")) == 0 &&
+		    cf_integer(difference, "step", 0) == cf_integer(other, "step", 0) &&
+		    cf_integer(difference, "errorCode", 0) == cf_integer(other, "errorCode", 0))
+			return true;
+	return false;
+}
+
+/* If this fails, so does the set-up of each control, which then explains nothing. */
+static void unload_plugins(struct controls *controls)
+{
+	const struct cf_target *target = controls->runner->target;
+	struct cf_launcher *launcher = target->profile->launcher;
+	json_t *configs = json_object();
+
+	controls->has_unloaded = true;
+	if (target->steered)
+		json_object_set_new(configs, CF_VALIDATOR_CLASSES, json_string(""));
+	if (cf_has_test_plugin(target, CF_OBSERVER_CLASS))
+		json_object_set_new(configs, CF_OBSERVER_CLASS, json_string("NoOpObserver"));
+	if (cf_restarts_by_launcher(target) && json_object_size(launcher->plugins) > 0) {
+		json_object_del(launcher->plugins, CF_VALIDATOR_CLASSES);
+		json_object_del(launcher->plugins, CF_OBSERVER_CLASS);
+		cf_launcher_restart(launcher, false, &(struct kt_err){0});
+	} else if (json_object_size(configs) > 0 && target->cluster_wide && target->can[CF_CAN_RESTART].present) {
+		cf_restart(&controls->unloading, configs, &(struct kt_err){0}, &(struct kt_err){0});
+	}
+	json_decref(configs);
+}
+
+/* ---- controls.json ---- */
+
+/* Whether the difference, together with the subject of its step as "got", fits the entry's symptom. */
+static bool has_symptom(json_t *entry, json_t *row, json_t *difference)
+{
+	json_t *step = json_array_get(json_object_get(row, "steps"), (size_t)cf_integer(difference, "step", 0) - 1);
+	json_t *seen = json_copy(difference), *symptom = json_object_get(entry, "symptom");
+
+	json_object_set(seen, "got", json_object_get(step, "got"));
+	bool fits = !symptom || cf_match(symptom, seen, NULL);
+
+	json_decref(seen);
+	return fits;
+}
+
+static bool applies(json_t *entry, const struct cf_instance *instance)
+{
+	bool fits = false;
+	json_t *item;
+	size_t i;
+
+	json_array_foreach (json_object_get(entry, "cases"), i, item)
+		fits |= cf_glob_fits(json_string_value(item), instance);
+	json_array_foreach (json_object_get(entry, "using"), i, item)
+		fits &= cf_mentions(instance->cas->doc.root, json_string_value(item));
+	return fits;
+}
+
+/* Returns the control's first difference if it shows the defect; borrowed. */
+static json_t *find_defect(struct controls *controls, json_t *entry)
+{
+	json_t *document = json_object_get(entry, "control");
+	const char *id = cf_text(document, "id");
+
+	if (!json_object_get(controls->rows, id))
+		json_object_set_new(controls->rows, id, run_document(controls->runner, document, -1));
+	json_t *row = json_object_get(controls->rows, id), *first = cf_at(row, "differences[0]");
+	json_int_t last = (json_int_t)json_array_size(json_object_get(document, "steps"));
+
+	return cf_integer(first, "step", 0) >= cf_integer(entry, "fromStep", last) && has_symptom(entry, row, first)
+		       ? first
+		       : NULL;
+}
+
+/* Returns a new description of the defect, or NULL. */
+static json_t *explain_by_table(struct controls *controls, const struct cf_instance *instance, json_t *row,
+				json_t *difference)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (controls->table, i, entry) {
+		json_t *defect = applies(entry, instance) && has_symptom(entry, row, difference)
+					 ? find_defect(controls, entry)
+					 : NULL;
+
+		if (defect)
+			return json_sprintf("the control \"%s\" fails too: %s",
+					    cf_text(json_object_get(entry, "control"), "title"),
+					    cf_text(defect, "reason"));
+	}
+	return NULL;
+}
+
+/* ---- a failed case ---- */
+
+static void attribute(struct controls *controls, const struct cf_instance *instance, json_t *row)
+{
+	static const char same[] = "the case fails in the same way without its plugin";
+	json_t *plain = NULL, *why = NULL, *difference;
+	size_t i;
+
+	if (hook_words(instance->cas)) {
+		if (!controls->has_unloaded)
+			unload_plugins(controls);
+		plain = run_without_plugins(controls->runner, instance);
+	}
+	if (cf_flag(row, "crashed") && cf_flag(plain, "crashed"))
+		why = json_string(same);
+	json_array_foreach (cf_flag(row, "crashed") ? NULL : json_object_get(row, "differences"), i, difference) {
+		json_decref(why);
+		why = recurs(difference, plain) ? json_string(same)
+						: explain_by_table(controls, instance, row, difference);
+		if (!why)
+			break;
+	}
+	json_object_set_new(row, "ownDefect", why);
+	json_decref(plain);
+}
+
+/* A crash is repeated only on a broker that the run has started. */
+static bool needs_control(const struct cf_runner *runner, const struct cf_instance *instance, json_t *row)
+{
+	const struct cf_requirement *requirement = cf_case_heaviest(instance->cas);
+
+	return requirement && requirement->origin == CF_PROPOSAL && strcmp(cf_text(row, "id"), instance->id) == 0 &&
+	       (!cf_flag(row, "crashed") || runner->target->profile->launcher);
+}
+
+void cf_controls_run(const struct cf_runner *runner, json_t *rows)
+{
+	struct controls controls = {
+		.runner = runner, .table = json_loads(cf_controls_text, 0, NULL), .rows = json_object()};
+	char failure[500] = "";
+	json_t *row;
+	size_t i;
+
+	cf_run_init(&controls.unloading, runner->target, runner->name, runner->items.n);
+	json_array_foreach (rows, i, row) {
+		if (*runner->stop || *runner->stopped ||
+		    (cf_row_verdict(row) != CF_FAIL && cf_row_verdict(row) != CF_XFAIL))
+			continue;
+		for (const struct cf_item *item = runner->items.v; item < runner->items.v + runner->items.n; item++)
+			if (needs_control(runner, &item->instance, row))
+				attribute(&controls, &item->instance, row);
+	}
+	if (controls.unloading.must_restart)
+		cf_run_undo(&controls.unloading, failure, sizeof failure);
+	if (*failure)
+		fprintf(stderr, "conformance run: warning: %s\n", failure);
+	cf_run_fini(&controls.unloading);
+	json_decref(controls.table);
+	json_decref(controls.rows);
+}

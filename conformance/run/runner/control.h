@@ -1,0 +1,11 @@
+/* Tells a hook's failures from those that the broker also has without the hook. */
+#ifndef KASSAY_CONFORMANCE_RUNNER_CONTROL_H
+#define KASSAY_CONFORMANCE_RUNNER_CONTROL_H
+
+#include "conformance/run/runner/runner.h"
+
+/* Runs the controls of the proposals' cases that have failed in `rows`. A row whose differences they all explain gets
+ * "ownDefect": the control and its failure. Call it after the last case: a launcher is left without its plugins. */
+void cf_controls_run(const struct cf_runner *runner, json_t *rows);
+
+#endif

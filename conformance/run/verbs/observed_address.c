@@ -1,0 +1,67 @@
+/* observedAddress: a local client has the same address as its broker, so this one connects from another. */
+#include <arpa/inet.h>
+#include <string.h>
+
+#include "conformance/base/member.h"
+#include "conformance/run/verbs/verbs.h"
+#include "lib/client/source.h"
+
+#define BROKER_ADDRESS "127.0.0.1"
+#define CLIENT_ADDRESS "127.0.0.2"
+#define CLIENT_ID CF_CLIENT_ID "-address"
+
+const struct cf_arg cf_args_observedAddress[] = {{0}};
+
+static int send_request(const struct cf_target *target, struct kt_err *err)
+{
+	struct sockaddr_in source = {.sin_family = AF_INET, .sin_addr.s_addr = inet_addr(CLIENT_ADDRESS)};
+	int64_t deadline = kc_now_ms() + target->profile->timeout;
+	struct kc_conn *conn = NULL;
+	struct kt_err why = {0};
+
+	if ((strcmp(target->host, BROKER_ADDRESS) != 0 && strcmp(target->host, "localhost") != 0) ||
+	    target->profile->login.tls || target->profile->login.sasl)
+		return kt_fail(err, KT_EABSENT, "the case needs a PLAINTEXT listener on " BROKER_ADDRESS);
+	if (kc_connect_from(&source, target->host, target->port, CLIENT_ID, deadline, &conn, &why) ||
+	    kc_negotiate(conn, deadline, &why))
+		kt_fail(err, KT_EABSENT, "cannot send ApiVersions from " CLIENT_ADDRESS ": %s", why.text);
+	kc_free(conn);
+	return err->code;
+}
+
+/* A relay in front of the broker has an address of its own. None is assumed if the run has started the broker, or if
+ * the broker is a fakebroker. */
+static void check_address(const struct cf_target *target, const char *address, struct kt_err *err)
+{
+	bool is_direct = target->profile->launcher || target->can[CF_CAN_CONTROL].present;
+
+	if (is_direct && strstr(address, BROKER_ADDRESS))
+		kt_fail(err, KT_ECORRUPT,
+			"a request from " CLIENT_ADDRESS " reached the observer with the broker's address, %s",
+			address);
+	else if (!strstr(address, CLIENT_ADDRESS))
+		kt_fail(err, KT_EABSENT,
+			"a request from " CLIENT_ADDRESS
+			" reached the observer with the address \"%s\", which is wrong unless it came through a relay",
+			address);
+}
+
+int cf_verb_observed_address(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	json_t *filter = json_pack("{s:s, s:s}", "call", "record", "clientId", CLIENT_ID), *lines = json_array();
+
+	(void)args;
+	out->fate = CF_NO_CONNECTION;
+	out->kind = CF_KIND_WRONG_VALUE;
+	if (send_request(run->target, err) == 0 &&
+	    cf_observations_read(run, run->observed_from, filter, lines, err) == 0) {
+		if (json_array_size(lines) == 0)
+			kt_fail(err, KT_ECORRUPT, "an ApiVersions request did not reach the observer");
+		else
+			check_address(run->target, cf_text(json_array_get(lines, 0), "address"), err);
+	}
+	out->answered = true;
+	out->subject = json_pack("{s:o}", "lines", lines);
+	json_decref(filter);
+	return err->code;
+}

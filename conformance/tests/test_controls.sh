@@ -1,0 +1,42 @@
+#!/bin/bash
+# A KIP's line judges only the hook: controls find the broker's own defects, and do not excuse a mistake beside them.
+cd "$(dirname "$0")/../.." || exit 2
+. fixtures/tests/checks.sh
+
+only_cases sanity validators/{acks-zero,first-record,several-records,order,key-check-first,timestamp-first}.json \
+	observer/journal-{legacy,produce,fetch}.json mvconfig/{topic.alter,alter.append,alter.resources-apart}.json
+run() { "$build/conformance" run --origin proposal --out "$dir/out" "$@"; }
+# with MUTANT...: a run without a launcher.
+with() {
+	start fixtures/scenarios/demo.json --port 0 --set "observer.JournalObserver.file=$dir/journal" \
+		"${@/#/--mutant=}" || exit 1
+	run -b "$bootstrap" --format tap
+}
+own_defects() { jq -r '[.cases[] | select(.ownDefect).id] | sort | join(" ")' "$dir/out/result.json"; }
+
+defects=(records.{future-unchecked,acks-zero-stays-open,legacy-code} configs.{resource-spreads,unknown-key-created})
+expect 1 "the broker's own defects" with "${defects[@]}"
+says '^FAIL: KIP-729 passes \([0-9] of 14 requirements tested\); KIP-388 passes .*; KIP-1294 passes .*of its own'
+says "^  the broker's own defects +fail +0/4 "
+equal 'each has a control' "$(own_defects)" \
+	'mvconfig.alter.resources-apart observer.journal-legacy validators.acks-zero validators.timestamp-first'
+check 'the KIPs lead in TAP too' grep -q '^ok 1 .*proposals.KIP-729' "$dir"/out/*.tap
+expect 1 'mistakes beside them' with "${defects[@]}" validators.before-key mvconfig.topic-unchecked
+says '^FAIL: KIP-729 fails; KIP-388 passes .*; KIP-1294 fails'
+says '^  validators \(KIP-729\) +fail .*of 14 requirements tested; 2 inconclusive'
+expect 1 'a missing check says nothing of how errors are listed' with records.{null-key-taken,one-record-error}
+says '^FAIL: KIP-729 fails'
+equal 'it explains only the case that needs it' "$(own_defects)" validators.key-check-first
+
+# The broker describes no configs, so only the profile shows the hook.
+echo '{"rules": [{"match": {"api": "DescribeConfigs"}, "action": {"error": "INVALID_REQUEST"}},
+	{"match": {"api": "CreateTopics", "fields": {"validateOnly": true}}, "action": {"error": "INVALID_CONFIG"}}]}' \
+	>"$dir/mute.json"
+echo '{"capabilities": {"validators": true}}' >"$dir/profile.json"
+mute=(--only validators.order -- "$build/fakebroker" "$dir/mute.json")
+expect 4 'a hook that is not detected' run "${mute[@]}"
+expect 0 'a declared one is used' run --profile "$dir/profile.json" "${mute[@]}"
+expect 1 'and fails the run if it is missing' run --profile "$dir/profile.json" --only validators.order -- \
+	sh -c "exec '$build/fakebroker' '$dir/mute.json'"
+says '^fail +profile.validators'
+finish
