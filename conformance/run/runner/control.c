@@ -160,13 +160,14 @@ static void unload_plugins(struct controls *controls)
 
 /* ---- controls.json ---- */
 
-/* Whether the difference, together with the subject of its step as "got", fits the entry's symptom. */
+/* Whether the difference, together with "got" and "expected" of its step, fits the entry's symptom. */
 static bool has_symptom(json_t *entry, json_t *row, json_t *difference)
 {
 	json_t *step = json_array_get(json_object_get(row, "steps"), (size_t)cf_integer(difference, "step", 0) - 1);
 	json_t *seen = json_copy(difference), *symptom = json_object_get(entry, "symptom");
 
 	json_object_set(seen, "got", json_object_get(step, "got"));
+	json_object_set(seen, "expected", json_object_get(step, "expected"));
 	bool fits = !symptom || cf_match(symptom, seen, NULL);
 
 	json_decref(seen);
