@@ -25,7 +25,7 @@ struct check {
 	int64_t maxTimestamp;
 	int32_t n;
 	bool told;               /* of one record that its offset is wrong: more of them say nothing new */
-	struct kw_fault unportable;   /* of the first such record */
+	bool told_unportable;    /* likewise */
 };
 
 const char *kw_harm_text(enum kw_harm harm)
@@ -186,12 +186,14 @@ static void check_portability(struct check *check, int32_t index, const struct k
 {
 	const uint8_t *area = check->batch.attributes & KW_A_CODEC ? check->opts.inflated->p
 								   : check->batch.p + KW_B_RECORDS;
+	struct kw_fault found;
 
-	if (!*check->unportable.text && kw_record_is_unportable(item, index, area + item->at, &check->unportable)) {
+	if (!check->told_unportable && kw_record_is_unportable(item, index, area + item->at, &found)) {
 		struct kw_fault fault = of_record(check, item);
 
-		fault.harm = check->unportable.harm;
-		memcpy(fault.text, check->unportable.text, sizeof fault.text);
+		check->told_unportable = true;
+		fault.harm = found.harm;
+		memcpy(fault.text, found.text, sizeof fault.text);
 		report(check, &fault);
 	}
 }
@@ -243,17 +245,19 @@ static void check_records(struct check *check)
 {
 	const struct kw_batch *batch = &check->batch;
 	bool inflated = batch->attributes & KW_A_CODEC;
-	struct kw_fault fault = {.rule = KW_RULES, .size = 1, .inflated = inflated};
+	struct kw_fault fault;
 	struct kt_err err;
 	enum kw_walk why;
 
 	kt_err_init(&err);
 	check->last = -1;
 	check->maxTimestamp = INT64_MIN;
-	if (kw_entry_walk(check->entry, &check->opts, see_record, check, &why, &err) == 0)
+	if (kw_entry_walk(check->entry, &check->opts, see_record, check, &why, &err) == 0 &&
+	    (inflated || batch->count == 0))
 		check_remainder(check);
 	if (why == KW_WALK_END || why == KW_WALK_STOPPED)
 		return;
+	fault = (struct kw_fault){.rule = KW_RULES, .size = 1, .inflated = inflated};
 	fault.harm = why == KW_WALK_LIMIT ? KW_HARM_UNKNOWN : KW_HARM_UNREADABLE;
 	fault.code = kw_walk_code(why);
 	fault.at = err.offset;
@@ -307,15 +311,16 @@ static void check_batch(struct check *check)
 static int see_inner_message(void *arg, int32_t index, const struct kw_item *item)
 {
 	struct check *check = arg;
-	struct kw_fault fault = {.rule = KW_RULES, .size = 4, .inflated = true, .code = KW_ERR_CORRUPT_MESSAGE};
-	struct kt_err err = {0};
+	struct kt_err err;
 
-	if (check->stopped || !kw_entry_codec(check->entry) || kw_item_check(item, &err) == 0)
-		return show_record(check, index, item);
-	fault.harm = KW_HARM_CHECKSUM;
-	fault.at = err.offset;
-	snprintf(fault.text, sizeof fault.text, "%.230s", err.text);
-	report(check, &fault);
+	kt_err_init(&err);
+	if (kw_entry_codec(check->entry) && kw_item_check(item, &err)) {
+		struct kw_fault fault = {.rule = KW_RULES, .at = err.offset, .size = 4, .inflated = true,
+					 .code = KW_ERR_CORRUPT_MESSAGE, .harm = KW_HARM_CHECKSUM};
+
+		snprintf(fault.text, sizeof fault.text, "%.230s", err.text);
+		report(check, &fault);
+	}
 	return show_record(check, index, item);
 }
 
