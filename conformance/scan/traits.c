@@ -203,13 +203,13 @@ static void add_payload(struct cf_traits *traits, const struct cf_payloads *payl
 
 static void add_header(struct cf_traits *traits, const struct kw_header *header)
 {
-	char name[sizeof "the header " + NAME_SHOWN], data[sizeof "the value of " + sizeof name];
+	char name[sizeof "the header " + NAME_SHOWN], data[sizeof name];
 	struct subject subject = {traits, CF_PART_HEADERS, data, cf_header_chooses_type(header->key)};
 	struct kw_bytes value = header->value;
 	const struct cf_trait *before;
 
 	snprintf(name, sizeof name, "the header %.*s", MIN(header->key.n, NAME_SHOWN), header->key.s);
-	snprintf(data, sizeof data, "the value of %s", name);
+	snprintf(data, sizeof data, "%s", name + strlen("the "));
 	before = find(traits, name);
 	if (before && before->last_record == traits->records)
 		add(&(struct subject){.traits = traits, .part = CF_PART_HEADERS}, PLAIN, 0, "%s more than once", name);
@@ -218,7 +218,7 @@ static void add_header(struct cf_traits *traits, const struct kw_header *header)
 	add(&subject, PLAIN, 0, "%s", name);
 	subject.chooses_type = false;
 	if (value.n < 0)
-		add(&subject, VARIANT, 0, "null as %s", data);
+		add(&subject, VARIANT, 0, "null in %s", data);
 	else
 		add_data(&subject, value.p, (size_t)value.n);
 }

@@ -149,8 +149,10 @@ java.lang.RuntimeException: outer\nCaused by: javax.security.LoginException: No 
 equal 'comes first, with its innermost cause' "$(head -2 "$dir/log")" 'A broker stopped with a fatal error.
   > javax.security.LoginException: No module, password="[hidden]"'
 omits 'and no command needs it' BROKER
-explains 2 'a repeated cause' 'a.KafkaException: No port 9093: in use.\nCaused by: a.BindException: in use'
+explains 2 'a repeated cause' 'a.KafkaException: No port 9093: in use.\nCaused by: a.BindException: in use '
 says '^  > a.KafkaException: No port 9093: in use.$'
+explains 2 'a traceback' 'ERROR Handler failed\n  File "app.py", line 8\nKeyError: total'
+says '^  > KeyError: total$'
 explains 4 'on damaged data' 'WARN NOT_LEADER_OR_FOLLOWER on partition a-0\nERROR Encountered fatal fault: raft
 org.apache.kafka.common.errors.CorruptRecordException: Unexpected EOF'
 holds <(findings <"$dir/message") '.[0] | .fatal and .command == "conformance inspect --quiet LOG_DIR"'

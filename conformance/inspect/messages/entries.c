@@ -282,6 +282,11 @@ static void append(struct source *source, const char *line, const char *exceptio
 		entry->cause_at = at + (size_t)(exception - line);
 		entry->cause_end = source->n;
 	} else if (!entry->has_exception) {
+		const char *word_end = line + strspn(line, CLASS_CHARACTERS);
+
+		/* Python ends a traceback with an error that may have no package. */
+		if (*word_end == ':' && ends_with(line, word_end, "Error"))
+			entry->cause_at = MIN(at, source->n);
 		entry->cause_end = source->n;
 	}
 	entry->has_exception |= exception != NULL;
@@ -313,11 +318,13 @@ static void add_line(void *arg, const struct kw_log_line *line)
 			 strstr(text, "at org.apache.kafka.clients.consumer.");
 	bool in_broker = strstr(text, "kafka.server.") || strstr(text, "kafka.log.");
 
+	for (size_t n = strlen(text); n > 0 && isspace((unsigned char)text[n - 1]); n--)
+		text[n - 1] = '\0';
 	choose_source(reader, line->source);
 	if (line->is_unreadable) {
 		end_entry(reader);
 		reader->fn(reader->arg, &(struct cf_entry){.text = "", .is_unreadable = true});
-	} else if (!add_request(reader, line)) {
+	} else if (*text && !add_request(reader, line)) {
 		if (!remove_frames(text) || cf_reports_failure(text))
 			add_message_line(reader, line);
 		reader->source->entry.in_client |= in_client;
