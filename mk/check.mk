@@ -37,6 +37,8 @@ check-kafka-mutants: $(BUILD)/conformance
 .PHONY: check-pairs
 check-pairs: $(BUILD)/fakebroker $(BUILD)/conformance
 	BUILD=$(BUILD) fixtures/scripts/check/check-pairs.sh
+	BUILD=$(BUILD) fixtures/scripts/check/check-gate.sh
+	BUILD=$(BUILD) SAMPLE=0 conformance/tests/gate/test_every_record.sh
 
 .PHONY: check-distant
 check-distant: $(BUILD)/fakebroker $(BUILD)/conformance

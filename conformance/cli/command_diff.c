@@ -57,7 +57,7 @@ static const struct kt_opt options[] = {
 	       "number of requests or request sequences to send (default: 1000, or unlimited if --time-limit is "
 	       "given)"),
 	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
-	       "stop searching after this time; minimizing the differences found may take another 20 s "
+	       "stop searching after this time; confirming and minimizing differences may take another 20 s "
 	       "for each family"),
 	KT_ALIAS(0, "time-limit-seconds"),
 	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000,
@@ -248,7 +248,7 @@ static void print_gaps(const struct cf_search *search, const char *indent)
 	print_counts(indent, "test resources that could not be deleted (run `conformance cleanup` to retry)",
 		     search->left_behind, NULL);
 	print_counts(indent, "differences that disappeared when retried", search->unconfirmed, search->findings);
-	print_counts(indent, "differences that recurred too rarely to be confirmed", search->undecided,
+	print_counts(indent, "differences that came too rarely or too late to be confirmed", search->undecided,
 		     search->findings);
 	print_counts(indent, "responses that also vary on the reference alone", search->random, search->findings);
 }

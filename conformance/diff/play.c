@@ -114,12 +114,17 @@ static bool wants_findings(struct cf_search *search)
 	return has_room && !*search->limits.stop;
 }
 
+static bool may_play(struct cf_search *search)
+{
+	return wants_findings(search) && !cf_diff_time_is_up(&search->limits);
+}
+
 /* Two nodes of one release differ too, because one is slower or because a response depends on a race or on a random id.
  * Long waits rule out the first. For the second, the sequence is played in turn against the target, and with the
  * reference on both sides. If the brokers are alike, both plays are equally likely to show the difference, so at most
  * one such difference in 2^RECURRENCES recurs that often before the reference has it alone. A bug that shows in one
  * play of five or fewer often runs out of tries. It stays undecided if it has recurred a few times, or once with lost
- * data. */
+ * data, or if the time is up. */
 struct cf_play *cf_play_confirm(struct cf_search *search, struct cf_actions *actions, const char *cause,
 				enum cf_doubt *doubt)
 {
@@ -127,9 +132,9 @@ struct cf_play *cf_play_confirm(struct cf_search *search, struct cf_actions *act
 	int recurrences = 0, misses = 0;
 	bool is_random = false;
 
-	for (int i = 0; i < SLOW_TRIES && !play && wants_findings(search); i++)
+	for (int i = 0; i < SLOW_TRIES && !play && may_play(search); i++)
 		play = cf_play_reproduce(search, actions, cf_pace_confirming, cause);
-	while (play && recurrences < RECURRENCES && misses < MISSES_IN_A_ROW && !is_random && wants_findings(search)) {
+	while (play && recurrences < RECURRENCES && misses < MISSES_IN_A_ROW && !is_random && may_play(search)) {
 		bool recurs = shows(search, CF_B, *actions, cause);
 
 		recurrences += recurs;
@@ -142,7 +147,7 @@ struct cf_play *cf_play_confirm(struct cf_search *search, struct cf_actions *act
 		*doubt = CF_RANDOM;
 	else if (!wants_findings(search))
 		*doubt = CF_ABANDONED;
-	else if (recurrences >= SUSPICIOUS_RECURRENCES ||
+	else if (cf_diff_time_is_up(&search->limits) || recurrences >= SUSPICIOUS_RECURRENCES ||
 		 (play && cf_integer(cf_play_difference(play, cause), "harm", CF_DIFFERENT) == CF_LOST_DATA))
 		*doubt = CF_UNDECIDED;
 	else

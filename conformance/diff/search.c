@@ -16,14 +16,7 @@
 
 enum { KEY_SIZE = 400, SCRATCH_PARTITIONS = 3, ENOUGH_TO_SUCCEED = 30 };
 enum { ENOUGH_MALFORMED = 100 }; /* requests; their sequences are long, and have only Produce */
-enum {
-	SHRINK_PLAYS = 250,
-	SHRINK_MS = 60000,
-	OVERTIME_MS = 20000,
-	PROGRESS_LOG_MS = 10000,
-	PROGRESS_MS = 200,
-	GIVE_UP_AFTER = 50
-};
+enum { SHRINK_PLAYS = 250, SHRINK_MS = 60000, PROGRESS_LOG_MS = 10000, PROGRESS_MS = 200, GIVE_UP_AFTER = 50 };
 
 static bool counts_requests(const struct cf_search *search)
 {
@@ -38,12 +31,6 @@ static bool goes_on(const struct cf_search *search)
 	return search->found < limits->max_findings && !*limits->stop && kc_now_ms() < limits->deadline &&
 	       !search->lost[CF_A] && !search->lost[CF_B] &&
 	       (search->broken_off < GIVE_UP_AFTER || search->broken_off < search->done);
-}
-
-/* Shrinking goes on for a while after the time limit. */
-static bool time_is_up(const struct cf_diff_limits *limits)
-{
-	return *limits->stop || kc_now_ms() - OVERTIME_MS > limits->deadline;
 }
 
 /* On a terminal, rewrites a status line; otherwise prints one every ten seconds. */
@@ -88,7 +75,7 @@ static bool recurs(void *arg, struct cf_actions *actions, json_t **mutation)
 	struct cf_play *play;
 	size_t step;
 
-	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || time_is_up(&s->search->limits))
+	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || cf_diff_time_is_up(&s->search->limits))
 		return false;
 	play = cf_play_reproduce(s->search, actions, s->pace, s->cause);
 	if (!play)
@@ -129,7 +116,7 @@ static bool claim(struct cf_search *search, json_t *difference, int number)
 	pthread_mutex_lock(&search->lock);
 	finding = json_object_get(search->findings, cf_text(difference, "cause"));
 	claimed = !finding && search->found < search->limits.max_findings &&
-		  (search->found == 0 || !time_is_up(&search->limits));
+		  (search->found == 0 || !cf_diff_time_is_up(&search->limits));
 	if (claimed) {
 		finding = json_deep_copy(difference);
 		json_object_set_new(finding, "origin",
@@ -192,7 +179,7 @@ static void investigate(struct cf_search *search, const struct cf_play *first, s
 	}
 	describe(search, play, cause);
 	/* With short waits, shrinking can end at a sequence that only a slow broker fails. */
-	for (int attempt = 0; attempt < 2 && !time_is_up(&search->limits); attempt++) {
+	for (int attempt = 0; attempt < 2 && !cf_diff_time_is_up(&search->limits); attempt++) {
 		struct suspect suspect = {search, cause, attempt == 0 ? cf_pace_shrinking : cf_pace_confirming, 0,
 					  kc_now_ms() + SHRINK_MS};
 		struct cf_actions small = cf_actions_minimize(actions, recurs, &suspect);
@@ -476,7 +463,7 @@ bool cf_search_is_complete(const struct cf_search *search, struct kt_err *why)
 	json_object_foreach (search->undecided, key, entry)
 		if (!json_object_get(search->random, key))
 			kt_fail(why, KT_EABSENT,
-				"the comparison is inconclusive: a difference recurred, but too rarely to be "
+				"the comparison is inconclusive: a difference came too rarely or too late to be "
 				"confirmed (%s); a longer run may confirm it",
 				cf_text(entry, "text"));
 	if (search->steps == 0 || unfinished == search->done || search->broken_off * 10 > search->done)

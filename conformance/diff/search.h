@@ -21,6 +21,14 @@ struct cf_diff_limits {
 	const atomic_int *stop;
 };
 
+/* Confirming and shrinking go on for a while after the time limit. */
+enum { CF_DIFF_OVERTIME_MS = 20000 };
+
+static inline bool cf_diff_time_is_up(const struct cf_diff_limits *limits)
+{
+	return *limits->stop || kc_now_ms() - CF_DIFF_OVERTIME_MS > limits->deadline;
+}
+
 struct cf_search {
 	const struct cf_target *targets[CF_SIDES];
 	struct cf_generator generator;

@@ -95,6 +95,35 @@ void cf_cause_generalize(const char *text, char *key, size_t size)
 
 /* ---- groups ---- */
 
+/* The order in which to fix causes. A crash that no ordinary client causes comes after wrong data. */
+enum urgency { LOCKS_OUT, STOPS_CLIENTS, WRONG_DATA, CRASH, OTHER, BESIDE_HOOK };
+
+static enum urgency urgency_of(const struct cf_failure *failure)
+{
+	enum cf_kind kind = cf_row_kind(failure->row);
+
+	if (cf_is_own_defect(failure->row))
+		return BESIDE_HOOK;
+	if (cf_failure_locks_out(failure))
+		return LOCKS_OUT;
+	if (failure->blamed && failure->rating == CF_FAILS && !cf_flag(failure->impact, "unusedVersion"))
+		return STOPS_CLIENTS;
+	return cf_kind_is_wrong_data(kind) ? WRONG_DATA : cf_kinds[kind].harm == CF_CRASHED ? CRASH : OTHER;
+}
+
+/* A case that is new because of one difference may also have known ones. */
+static bool is_new(json_t *view)
+{
+	json_t *unknown = json_object_get(view, "newDifferences"), *difference;
+	size_t i;
+
+	json_array_foreach (unknown, i, difference)
+		if (cf_row_kind(difference) == cf_row_kind(view) &&
+		    strcmp(cf_text(difference, "field"), cf_text(view, "field")) == 0)
+			return true;
+	return !unknown && strcmp(cf_text(view, "baseline"), "known") != 0;
+}
+
 struct cause {
 	struct cf_failure example; /* of a row that did not fail, only `row` is set */
 	json_t *cases, *workflows;
@@ -102,6 +131,7 @@ struct cause {
 	enum cf_section section;
 	enum cf_harm harm;
 	bool is_new; /* the baseline, if there is one, does not know all of its failures */
+	enum urgency urgency;
 	size_t order;
 };
 
@@ -111,10 +141,20 @@ struct causes {
 	json_t *by_key; /* key -> index in v */
 };
 
+/* Blame keeps wrong data apart by workflow. But after the same event, the same kind of it has one cause. */
+static void event_key(const struct cf_failure *failure, char key[KEY_SIZE])
+{
+	enum cf_kind kind = cf_row_kind(failure->row);
+
+	if (failure->blamed && cf_kind_is_wrong_data(kind) && cf_kinds[kind].spans_apis &&
+	    !cf_kinds[kind].about_request && *cf_text(failure->row, "when"))
+		snprintf(key, KEY_SIZE, "%s, %s", cf_kinds[kind].code, cf_text(failure->row, "when"));
+}
+
 /* Rows that were not judged, and the failures in results of earlier releases, have only their text to go by. */
 static struct cause *find_or_add(struct causes *causes, const struct cf_failure *failure)
 {
-	char key[KEY_SIZE] = {(char)('0' + cf_row_harm(failure->row))};
+	char key[KEY_SIZE] = {(char)('0' + cf_row_harm(failure->row))}, event[KEY_SIZE] = "";
 
 	if (failure->impact && cf_row_kind(failure->row) && !json_object_get(failure->row, "harm")) {
 		memcpy(key, failure->key, sizeof key);
@@ -127,13 +167,17 @@ static struct cause *find_or_add(struct causes *causes, const struct cf_failure 
 	/* A hook's failure and the broker's own are two causes, even if they look alike. */
 	if (cf_is_own_defect(failure->row))
 		snprintf(key + strlen(key), sizeof key - strlen(key), " own");
-	size_t index = (size_t)cf_integer(causes->by_key, key, (json_int_t)causes->n);
+	else
+		event_key(failure, event);
+	size_t index =
+		(size_t)cf_integer(causes->by_key, key, cf_integer(causes->by_key, event, (json_int_t)causes->n));
 
-	if (index == causes->n) {
-		json_object_set_new_nocheck(causes->by_key, key, json_integer((json_int_t)index));
+	json_object_set_new_nocheck(causes->by_key, key, json_integer((json_int_t)index));
+	if (*event)
+		json_object_set_new_nocheck(causes->by_key, event, json_integer((json_int_t)index));
+	if (index == causes->n)
 		causes->v[causes->n++] =
 			(struct cause){.cases = json_array(), .workflows = json_array(), .order = index};
-	}
 	return &causes->v[index];
 }
 
@@ -157,10 +201,13 @@ static void add_clients(struct cause *cause, const struct cf_failure *failure)
 static void add_failure(struct causes *causes, const struct cf_failure *failure)
 {
 	struct cause *cause = find_or_add(causes, failure);
-	bool is_example = !cause->example.row || cf_failure_precedes(failure, &cause->example);
+	bool is_new_failure = is_new(failure->row);
+	bool is_example =
+		!cause->example.row ||
+		(is_new_failure == cause->is_new ? cf_failure_precedes(failure, &cause->example) : is_new_failure);
 
 	add_clients(cause, failure);
-	cause->is_new |= strcmp(cf_text(failure->row, "baseline"), "known") != 0;
+	cause->is_new |= is_new_failure;
 	/* Two differences of one case can have the same cause. */
 	if (is_example)
 		cf_remove_equal(cause->cases, json_object_get(failure->row, "id"));
@@ -169,6 +216,7 @@ static void add_failure(struct causes *causes, const struct cf_failure *failure)
 				  json_object_get(failure->row, "id"));
 	if (is_example) {
 		cause->example = *failure;
+		cause->urgency = urgency_of(failure);
 		cause->harm = cf_row_harm(failure->row);
 		cause->section = section_of(failure, cause->harm);
 	}
@@ -181,10 +229,12 @@ static int worst_first(const void *left, const void *right)
 	const struct cause *a = left, *b = right;
 	size_t count_a = json_array_size(a->cases), count_b = json_array_size(b->cases);
 
-	if (a->section != b->section)
-		return a->section < b->section ? -1 : 1;
 	if (a->is_new != b->is_new)
 		return a->is_new ? -1 : 1;
+	if (a->urgency != b->urgency)
+		return a->urgency < b->urgency ? -1 : 1;
+	if (a->section != b->section)
+		return a->section < b->section ? -1 : 1;
 	if (a->section == CF_APPLICATIONS && a->example.rating != b->example.rating)
 		return a->example.rating < b->example.rating ? -1 : 1;
 	if (cf_flag(a->example.impact, "unusedVersion") != cf_flag(b->example.impact, "unusedVersion"))
@@ -231,6 +281,14 @@ static void add_locked_workflows(json_t *result, json_t *names)
 			cf_append_unique(names, json_string(cf_text(entry, "name")));
 }
 
+/* Returns the argument of --only that shows the row again, as a new string. */
+static json_t *case_to_rerun(json_t *row)
+{
+	const char *id = cf_text(row, *cf_text(row, "foundIn") ? "foundIn" : "id"), *end = strstr(id, CF_AT_END);
+
+	return json_stringn(id, end ? (size_t)(end - id) : strlen(id));
+}
+
 static json_t *cause_json(json_t *result, const struct cause *cause)
 {
 	json_t *row = cause->example.row;
@@ -244,6 +302,8 @@ static json_t *cause_json(json_t *result, const struct cause *cause)
 		json_object_update_new(json,
 				       json_pack("{s:b, s:o}", "ownDefect", true, "summary",
 						 json_sprintf("without the hook too: %s", cf_text(json, "summary"))));
+	if (json_object_get(row, "foundIn") || json_object_get(row, "case"))
+		json_object_set_new(json, "only", case_to_rerun(row));
 	if (further_step(cause))
 		json_object_update_new(
 			json, json_pack("{s:I, s:s}", "step", further_step(cause), "field", cf_text(row, "field")));

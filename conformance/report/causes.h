@@ -14,7 +14,8 @@ const char *cf_section_title(enum cf_section section);
  * failure's cause also has the example's "kind", and the members of its impact (impact.h). If the example's
  * difference has not decided its case, "step" and "field" say which one it is. */
 json_t *cf_causes_in(json_t *result, enum cf_section section);
-/* The causes of all failures, for result.json. */
+/* The causes of all failures: new before known, then those that stop ordinary clients, wrong data, crashes and the
+ * rest. */
 json_t *cf_causes(json_t *result);
 /* Appends text to key, and masks what varies within one cause: words with digits, quoted texts, and brackets. */
 void cf_cause_generalize(const char *text, char *key, size_t size);

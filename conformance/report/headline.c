@@ -9,6 +9,8 @@
 #include "conformance/report/proposals.h"
 #include "conformance/run/result/workflows.h"
 
+enum { TWO_LINES = 2 * 120 };
+
 struct headline {
 	char text[800];
 	int clauses;
@@ -245,5 +247,8 @@ json_t *cf_headline(json_t *result)
 	if (cf_shown_workflows(result))
 		add_workflows(&headline, result);
 	add_workflow_cases(&headline, result);
+	/* The last clauses are the least important, and the tables repeat them. */
+	while (strlen(headline.text) > TWO_LINES && strchr(headline.text, ';'))
+		*strrchr(headline.text, ';') = '\0';
 	return cf_clean_json(headline.text);
 }

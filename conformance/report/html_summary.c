@@ -6,6 +6,7 @@
 #include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
+#include "conformance/report/priorities.h"
 #include "conformance/report/xml.h"
 #include "conformance/report/proposals.h"
 
@@ -140,6 +141,7 @@ static void put_headline(FILE *out, json_t *result, bool named)
 static void put_cause(FILE *out, const struct column *column, json_t *cause)
 {
 	json_t *cases = json_object_get(cause, "cases"), *verdict = cf_cause_verdict(cause);
+	json_t *rerun = cf_priority_rerun(cause, "");
 
 	fprintf(out, "<li><b>%zu</b><div>", json_array_size(cases));
 	if (verdict) {
@@ -154,6 +156,9 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 	cf_xml_wrap(out, "", cf_text(cause, "title"), "</span>");
 	if (*cf_text(cause, "report"))
 		cf_xml_wrap(out, "<span class=\"why\">Bug report: <code>", cf_text(cause, "report"), "</code></span>");
+	if (rerun)
+		cf_xml_wrap(out, "<span class=\"why\">Rerun: <code>", json_string_value(rerun), "</code></span>");
+	json_decref(rerun);
 	if (json_array_size(cases) > 1) {
 		fprintf(out, "<details><summary>%zu more</summary>", json_array_size(cases) - 1);
 		for (size_t i = 1; i < json_array_size(cases); i++)
@@ -163,18 +168,36 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 	fputs("</div></li>\n", out);
 }
 
-static void put_causes(FILE *out, const struct column *column, enum cf_section section)
+static void put_list(FILE *out, const struct column *column, const char *title, json_t *causes)
 {
-	json_t *causes = cf_causes_in(column->result, section), *cause;
+	json_t *cause;
 	size_t i;
 
-	if (json_array_size(causes)) {
-		fprintf(out, "<h3>%s</h3><ul class=\"causes\" tabindex=\"0\">\n", cf_section_title(section));
-		json_array_foreach (causes, i, cause)
-			put_cause(out, column, cause);
-		fputs("</ul>", out);
+	if (json_array_size(causes) == 0)
+		return;
+	fprintf(out, "<h3>%s</h3><ul class=\"causes\" tabindex=\"0\">\n", title);
+	json_array_foreach (causes, i, cause)
+		put_cause(out, column, cause);
+	fputs("</ul>", out);
+}
+
+/* The causes to fix first are not listed again in their sections. */
+static void put_causes(FILE *out, const struct column *column)
+{
+	json_t *all = cf_causes(column->result), *first = cf_priorities(all), *cause;
+	size_t i;
+
+	put_list(out, column, "Fix first", first);
+	for (enum cf_section section = 0; section < CF_NSECTIONS; section++) {
+		json_t *causes = cf_causes_in(column->result, section);
+
+		json_array_foreach (first, i, cause)
+			cf_remove_equal(causes, cause);
+		put_list(out, column, cf_section_title(section), causes);
+		json_decref(causes);
 	}
-	json_decref(causes);
+	json_decref(first);
+	json_decref(all);
 }
 
 static void put_baseline(FILE *out, const struct column *column)
@@ -339,11 +362,9 @@ static void put_target(FILE *out, const struct column *column)
 	put_counts(out, result);
 	put_note(out, cf_text(target, "note"));
 	put_baseline(out, column);
-	put_causes(out, column, CF_APPLICATIONS);
+	put_causes(out, column);
 	if (cf_result_red(result))
 		put_harms(out, result);
-	for (enum cf_section section = CF_VALIDATION; section < CF_NSECTIONS; section++)
-		put_causes(out, column, section);
 	fputs("<div class=\"overview\">", out);
 	put_table_take(out, "family", cf_count_by_family(result), true);
 	put_table_take(out, "requirements", cf_count_by_origin(result), false);

@@ -8,6 +8,7 @@
 #include "conformance/report/markdown.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
+#include "conformance/report/priorities.h"
 #include "conformance/report/report.h"
 #include "conformance/run/result/workflows.h"
 #include "conformance/report/proposals.h"
@@ -155,6 +156,29 @@ static void put_section(FILE *out, json_t *result, enum cf_section section)
 	json_decref(causes);
 }
 
+static void put_text_take(FILE *out, const char *before, json_t *text)
+{
+	if (text)
+		cf_markdown_put(out, before, json_string_value(text), "");
+	json_decref(text);
+}
+
+static void put_priorities(FILE *out, json_t *result)
+{
+	json_t *causes = cf_causes(result), *first = cf_priorities(causes), *cause;
+	size_t i;
+
+	json_array_foreach (first, i, cause) {
+		fprintf(out, "%s%zu. ", i == 0 ? "\n### Fix first\n\n" : "", i + 1);
+		put_text_take(out, "", cf_priority_title(cause));
+		cf_markdown_put(out, "<br>", cf_text(cause, "summary"), "");
+		put_text_take(out, "<br>Rerun: ", cf_priority_rerun(cause, ""));
+		fputc('\n', out);
+	}
+	json_decref(first);
+	json_decref(causes);
+}
+
 static void put_untested(FILE *out, json_t *result)
 {
 	json_t *reasons = cf_untested(result);
@@ -183,6 +207,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 						: "Passed",
 		cf_integer(result, "exit", 0), cf_counts_text(result, counts));
 	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
+	put_priorities(out, result);
 	if (!json_object_get(result, "policy")) {
 		put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
 		put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", cf_shown_workflows(result));

@@ -1,19 +1,11 @@
 #include "conformance/report/priorities.h"
 
+#include <limits.h>
 #include <string.h>
 
+#include "conformance/report/impact.h"
 #include "conformance/run/result/result.h"
-
-enum urgency { CRASH, WRONG_DATA, OTHER, BESIDE_HOOK };
-
-static enum urgency urgency_of(json_t *cause)
-{
-	enum cf_kind kind = cf_row_kind(cause);
-
-	if (cf_flag(cause, "ownDefect"))
-		return BESIDE_HOOK;
-	return cf_kinds[kind].harm == CF_CRASHED ? CRASH : cf_kind_is_wrong_data(kind) ? WRONG_DATA : OTHER;
-}
+#include "lib/text/shell.h"
 
 /* One bug often damages records in several workflows, and a broker without validation has a cause for each missing
  * check. So wrong data gives way if its kind is on the list already. */
@@ -23,7 +15,7 @@ static bool repeats(json_t *chosen, json_t *cause)
 	size_t i;
 
 	json_array_foreach (chosen, i, other)
-		if (other == cause || (urgency_of(cause) == WRONG_DATA && cf_row_kind(other) == cf_row_kind(cause)))
+		if (cf_kind_is_wrong_data(cf_row_kind(cause)) && cf_row_kind(other) == cf_row_kind(cause))
 			return true;
 	return false;
 }
@@ -33,10 +25,36 @@ json_t *cf_priorities(json_t *causes)
 	json_t *chosen = json_array(), *cause;
 	size_t i;
 
-	for (enum urgency urgency = CRASH; urgency <= BESIDE_HOOK; urgency++)
-		json_array_foreach (causes, i, cause)
-			if (json_array_size(chosen) < CF_PRIORITIES && urgency_of(cause) == urgency &&
-			    strcmp(cf_text(cause, "baseline"), "known") != 0 && !repeats(chosen, cause))
-				json_array_append(chosen, cause);
+	json_array_foreach (causes, i, cause)
+		if (json_array_size(chosen) < CF_PRIORITIES && strcmp(cf_text(cause, "baseline"), "known") != 0 &&
+		    !repeats(chosen, cause))
+			json_array_append(chosen, cause);
 	return chosen;
+}
+
+json_t *cf_priority_title(json_t *cause)
+{
+	json_t *phrase = *cf_text(cause, "consequence") ? cf_impact_phrase(cause) : NULL;
+	size_t count = json_array_size(json_object_get(cause, "cases"));
+	json_t *title = json_sprintf("%s (%zu %s)", phrase ? json_string_value(phrase) : cf_text(cause, "summary"),
+				     count, count == 1 ? "case" : "cases");
+
+	json_decref(phrase);
+	return title;
+}
+
+/* A run that has written a bug report has also written a script for each failed case. */
+json_t *cf_priority_rerun(json_t *cause, const char *dir)
+{
+	json_t *id = json_object_get(cause, "only");
+	char path[PATH_MAX], word[PATH_MAX];
+
+	if (!id)
+		return NULL;
+	if (!*cf_text(cause, "report") || !cf_contains(json_object_get(cause, "cases"), id))
+		return json_sprintf("the same command with --only %s",
+				    kt_shell_word(json_string_value(id), word, sizeof word));
+	snprintf(path, sizeof path, "%s%sfailures/%s/repeat.sh", dir, *dir && dir[strlen(dir) - 1] != '/' ? "/" : "",
+		 json_string_value(id));
+	return json_sprintf("sh %s", kt_shell_word(path, word, sizeof word));
 }

@@ -1,4 +1,4 @@
-/* The causes to fix first, with which a run's last screen starts the work. */
+/* The causes to fix first, which every format shows alike. */
 #ifndef KASSAY_CONFORMANCE_REPORT_PRIORITIES_H
 #define KASSAY_CONFORMANCE_REPORT_PRIORITIES_H
 
@@ -6,8 +6,11 @@
 
 enum { CF_PRIORITIES = 3 };
 
-/* Returns a new array with up to CF_PRIORITIES of `causes` (causes.h): crashes, then wrong data, then the rest. It has
- * none that a baseline knows. */
+/* Returns a new array with the first CF_PRIORITIES of `causes` (causes.h) that no baseline knows. */
 json_t *cf_priorities(json_t *causes);
+/* Return new strings: the consequence and the number of cases; how to run the example again, or NULL. `dir` is the
+ * run's output directory, or "" for a path within it. */
+json_t *cf_priority_title(json_t *cause);
+json_t *cf_priority_rerun(json_t *cause, const char *dir);
 
 #endif

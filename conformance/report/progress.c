@@ -1,7 +1,6 @@
 #include "conformance/report/progress.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 #include <time.h>
 
@@ -11,23 +10,6 @@
 #define ERASE_LINE "\r\033[K"
 
 enum { DISTANT_SILENCE_MS = 5000, NEAR_SILENCE_MS = 20000 };
-
-/* The time left is the time so far, scaled by the work that is left. Cases differ widely: on the fakebroker a history
- * takes about six times as long as a single exchange, and one about groups, which waits for session timeouts, fifty
- * times. The estimate ignores cases that the broker does not support, and waits for compaction. These weights do not
- * hold for a distant target, which gets no estimate, and restarts are counted instead of timed. */
-enum { HISTORY_WEIGHT = 6, GROUP_WEIGHT = 50, SETTLED_MS = 3000, ROUNDING_S = 5 };
-
-static int64_t weight_of(const struct cf_item *item)
-{
-	const struct cf_case *cas = item->instance.cas;
-
-	if (item->disabled || cf_instance_bounce(&item->instance))
-		return 0;
-	if (!cas->workflow)
-		return 1;
-	return strcmp(cas->family, "groups") == 0 ? GROUP_WEIGHT : HISTORY_WEIGHT;
-}
 
 static unsigned count_bounces(const struct cf_item *item)
 {
@@ -57,21 +39,6 @@ static unsigned count_restarts(const struct cf_items *items)
 	return total + shared;
 }
 
-/* Returns 0 if there is no estimate, as after a case has taken longer than all the rest should. */
-static int64_t seconds_left(const struct cf_progress *progress)
-{
-	int64_t behind = 0, ahead = 0, spent_ms = progress->done_at - progress->started_at;
-	const struct cf_items *items = progress->items;
-
-	for (size_t i = 0; i < items->n; i++)
-		*(items->v[i].is_reported ? &behind : &ahead) += weight_of(&items->v[i]);
-	if (spent_ms < SETTLED_MS || behind == 0 || progress->is_distant)
-		return 0;
-	int64_t left_ms = spent_ms * ahead / behind - (kc_now_ms() - progress->done_at);
-
-	return left_ms > 0 ? (left_ms / 1000 / ROUNDING_S + 1) * ROUNDING_S : 0;
-}
-
 /* Rows end out of order. */
 static const struct cf_item *first_open(const struct cf_items *items)
 {
@@ -87,17 +54,13 @@ static void print(const struct cf_progress *progress)
 	const struct cf_item *next = first_open(items);
 	unsigned done = cf_bounce_count(progress->bounces);
 	unsigned restarts = next && progress->restarts > done ? progress->restarts - done : 0;
-	bool is_restarting = next && progress->bounces && cf_instance_bounce(&next->instance);
-	long long seconds = is_restarting ? 0 : seconds_left(progress);
 
 	fprintf(stderr, "%zu of %zu cases in %lld s", progress->done, items->n,
 		(long long)((kc_now_ms() - progress->started_at) / 1000));
 	if (next)
 		fprintf(stderr, ", testing %s", next->instance.cas->family);
-	if (seconds)
-		fprintf(stderr, ", about %lld s %s", seconds, restarts ? "and" : "left");
 	if (restarts)
-		fprintf(stderr, "%s %u %s left", seconds ? "" : ",", restarts, restarts == 1 ? "restart" : "restarts");
+		fprintf(stderr, ", %u %s left", restarts, restarts == 1 ? "restart" : "restarts");
 }
 
 static void *tick(void *arg)
@@ -146,7 +109,7 @@ void cf_progress_hide(struct cf_progress *progress)
 void cf_progress_show(struct cf_progress *progress, size_t done)
 {
 	progress->done = done;
-	progress->shown_at = progress->done_at = kc_now_ms();
+	progress->shown_at = kc_now_ms();
 	if (progress->on_terminal)
 		print(progress);
 	pthread_mutex_unlock(&progress->lock);

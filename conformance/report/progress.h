@@ -1,5 +1,5 @@
-/* The counter on standard error during a run: "120 of 1406 cases in 12 s, testing fetch, about 50 s and 14 restarts
- * left". */
+/* The counter on standard error during a run: "120 of 1406 cases in 12 s, testing fetch, 14 restarts left". It has
+ * no estimate of the time, because a few failing cases can wait longer than all others run. */
 #ifndef KASSAY_CONFORMANCE_PROGRESS_H
 #define KASSAY_CONFORMANCE_PROGRESS_H
 
@@ -20,7 +20,7 @@ struct cf_progress {
 	pthread_t thread;
 	bool ticks;
 	size_t done;
-	int64_t shown_at, done_at;
+	int64_t shown_at;
 	unsigned restarts; /* that the selected cases need */
 };
 

@@ -4,7 +4,6 @@
 
 #include "conformance/report/causes.h"
 #include "conformance/report/grades.h"
-#include "conformance/report/impact.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
@@ -57,6 +56,15 @@ static void print_line_take(FILE *out, const char *before, json_t *text)
 	json_decref(text);
 }
 
+/* The headline names the clients that cannot connect. */
+static void print_for_others(FILE *out, json_t *entry)
+{
+	const char *problem = cf_text(json_object_get(entry, "otherClients"), "problem");
+
+	put(out, "if a client connects: ", cf_word_for_others(entry), *problem ? ": " : "");
+	kt_put_clean(out, problem);
+}
+
 static void print_line(FILE *out, json_t *entry, int width, bool color)
 {
 	struct cf_line line = cf_line_of(entry);
@@ -70,7 +78,11 @@ static void print_line(FILE *out, json_t *entry, int width, bool color)
 	put(out, "", text, color ? "\033[m" : "");
 	if (*line.passed || has_remark)
 		fprintf(out, " %7s%s", line.passed, has_remark ? "  " : "");
-	put(out, cf_workflow_unmet(entry) ? "REQUIRED: " : "", line.remark, "");
+	fputs(cf_workflow_unmet(entry) ? "REQUIRED: " : "", out);
+	if (json_object_get(entry, "otherClients"))
+		print_for_others(out, entry);
+	else
+		kt_put_clean(out, line.remark);
 	if (line.inconclusive)
 		fprintf(out, "%s%lld inconclusive", *line.remark ? "; " : "", line.inconclusive);
 	if (line.denied)
@@ -258,16 +270,12 @@ void cf_text_summary(FILE *out, json_t *result, const char *dir, bool all, bool 
 
 static void print_priority(FILE *out, json_t *cause, size_t number, const char *dir)
 {
-	json_t *phrase = *cf_text(cause, "consequence") ? cf_impact_phrase(cause) : NULL;
-	size_t count = json_array_size(json_object_get(cause, "cases"));
-
 	fprintf(out, "  %zu. ", number);
-	kt_put_clean(out, phrase ? json_string_value(phrase) : cf_text(cause, "summary"));
-	fprintf(out, count == 1 ? " (%zu case)\n" : " (%zu cases)\n", count);
+	print_line_take(out, "", cf_priority_title(cause));
 	put(out, "     ", json_string_value(json_array_get(json_object_get(cause, "cases"), 0)), ": ");
 	put(out, "", cf_text(cause, "summary"), "\n");
 	print_report_path(out, "     ", cause, dir);
-	json_decref(phrase);
+	print_line_take(out, "     rerun: ", cf_priority_rerun(cause, dir));
 }
 
 static void print_priorities(FILE *out, json_t *result, const char *dir)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/match.h"
+#include "conformance/suite/fetch_limits.h"
 #include "lib/text/base64.h"
 #include "lib/wire/record_time.h"
 #include "lib/wire/set.h"
@@ -368,6 +369,8 @@ const struct cf_invariant cf_invariants[] = {
 	 KW_API_Fetch, "responses.partitions", .check = check_watermarks},
 	{"invariants.batches", "Fetched batches have valid CRCs and increasing offsets", KW_API_Fetch,
 	 "responses.partitions", .check = check_batches, .kind = CF_KIND_CORRUPT_BATCH},
+	{"invariants.fetch-limits", "Only a single batch may exceed the partitionMaxBytes or maxBytes of a Fetch",
+	 KW_API_Fetch, "", .check = cf_check_fetch_limits, .field = "records", .is_new = true},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
 	 "topics.partitions", .check = check_offset, .field = "offset"},
 	{"invariants.brokers", "Broker ids in Metadata are unique and include the controller id", KW_API_Metadata, "",
@@ -380,10 +383,10 @@ const struct cf_invariant cf_invariants[] = {
 	 "results", .check = check_configs},
 	{"invariants.created-configs", "The configs in a CreateTopics response have a valid source",
 	 KW_API_CreateTopics, "topics.configs", check_config_source, CF_KIND_FATAL_VALUE, "configSource", "topic-admin",
-	 "Java"},
+	 .client = "Java"},
 	{"invariants.described-configs", "The configs in a DescribeConfigs response have a valid source and type",
 	 KW_API_DescribeConfigs, "results.configs", check_config_source, CF_KIND_FATAL_VALUE, "configSource",
-	 "config-admin", "Java"},
+	 "config-admin", .client = "Java"},
 	{0},
 };
 

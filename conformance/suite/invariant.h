@@ -18,6 +18,7 @@ struct cf_invariant {
 	enum cf_kind kind;	       /* of a violation; CF_KIND_NONE for a wrong value */
 	const char *field;	       /* that is wrong, if it is always the same; or NULL */
 	const char *workflow, *client; /* that a violation breaks, or NULL */
+	bool is_new;		       /* releases up to 0.6.0 did not check it */
 };
 
 /* Ends with a NULL id. */

@@ -45,7 +45,7 @@ expect 0 'a rejection that stops' diff_brokers --a "$a" --b "$b" --seed 1 --coun
 says '^differences that disappeared when retried \(1\): Produce expected [A-Z_]+, got POLICY_VIOLATION$'
 reject '"times": 5'
 expect 4 'one that stops only after several repetitions' diff_brokers --a "$a" --b "$b" --seed 1 --count 1
-says 'recurred, but too rarely to be confirmed'
+says 'too rarely or too late to be confirmed'
 rules '{"match": {"api": "Produce", "fields": {"acks": -1}, "times": 4}, "action": {"ackWithoutApply": true}}'
 expect '1 4' 'a few lost valid writes' diff_brokers --a "$a" --b "$b" --seed 1 --count 1 --valid-only
 # The fourth request is the first of the two that compare the reference with itself.

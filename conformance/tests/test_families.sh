@@ -125,6 +125,11 @@ start --port 0 --mutant api.never-waits || exit 1
 expect 0 'a Fetch that does not wait' run --only crossed.waiting.topic-deleted
 says '^pass-lenient +crossed.waiting.topic-deleted .*returned early'
 
+start --port 0 --mutant fetch.partition-unlimited || exit 1
+profile '{"agedMs": 0}'
+expect 1 'every Fetch must keep to its limits' run --only aged.records.batches
+says '^fail +invariants.fetch-limits .* but partitionMaxBytes is'
+
 # ---- tables ----
 
 table() { echo "$1" >"$KASSAY_DATA/cases/api.table.json"; }

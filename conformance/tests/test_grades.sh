@@ -135,7 +135,8 @@ rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action"
 expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
 lowered 'produce fails,routing fails'
 says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect; with other clients 1 workflow was partly tested'
-says '^  produce +fails +1/1  Java 4.4 and franz-go 1.22 cannot connect; for others: works$'
+says '^  produce +fails +1/1  if a client connects: works$'
+says '^  1\. the client cannot connect'
 holds "$result" '[.causes[].workflows] == [["routing", "produce"]]'
 check 'the page has both grades' grep -q 'for others:</small> <span class="v" data-status="works"' \
 	"$dir/out/report.html"
@@ -165,9 +166,9 @@ says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: 
 
 expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
 holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
-equal 'the terminal ends with the first screen' "$(tail -n 13 "$dir/log" | cut -c1-14 | tr -s '\n' /)" \
+equal 'the terminal ends with the first screen' "$(tail -n 14 "$dir/log" | cut -c1-14 | tr -s '\n' /)" \
 	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce     /'\
-'This run does /Fix first:/  1. invalid r/     records.c/     bug repor/'
+'This run does /Fix first:/  1. invalid r/     records.c/     bug repor/     rerun: sh/'
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text

@@ -31,7 +31,7 @@ total=$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | head -n 1)
 equal 'the counter counts up to the last case' \
 	"$(grep -aoP "[1-9]\d*(?= of $total cases)" "$dir/log" | uniq | paste -sd ' ')" "$(seq -s ' ' "$total")"
 check 'each counter is erased' \
-	test "$(grep -acP 'of \d+ cases in \d+ s(, testing \w+)?+(, about \d+ s left)?+(?!\r\x1b\[K)' "$dir/log")" = 0
+	test "$(grep -acP 'of \d+ cases in \d+ s(, testing \w+)?+(?!\r\x1b\[K)' "$dir/log")" = 0
 says 'fail.* +records\.crc\.flipped-byte'
 omits 'passing cases have no line' 'pass.* +produce\.topics'
 finish

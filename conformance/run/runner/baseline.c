@@ -302,6 +302,8 @@ void cf_baseline_mark(json_t *baseline, json_t *moved, json_t *row)
 
 	if (word)
 		json_object_set_new(row, "baseline", json_string(word));
+	if (!is_known && has_unknown && cf_has_failed(c.before) && cf_row_verdict(row) == CF_FAIL)
+		json_object_set(row, "newDifferences", c.unknown);
 	if (is_known && has_unknown)
 		json_object_set(moved, cf_text(row, "id"), c.unknown);
 	if (is_known && (count_unsteady(baseline, c.now) > 0 || (has_unknown && cf_has_failed(row))))

@@ -50,6 +50,8 @@ json_t *cf_invariant_rows(json_t *rows, const struct cf_profile *profile, const 
 			row, json_pack("{s:s, s:s*}", "field",
 				       invariant->field ? invariant->field : invariant->id + strlen(CF_INVARIANTS "."),
 				       "workflow", invariant->workflow));
+		if (invariant->is_new)
+			json_object_set_new(row, "formerKind", json_string(cf_kinds[CF_KIND_TOLERATED].code));
 		if (invariant->client)
 			json_object_set_new(row, "clients", json_pack("[s]", invariant->client));
 		cf_policy(row, profile, false);

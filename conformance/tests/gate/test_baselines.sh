@@ -57,6 +57,20 @@ expect 0 'are known' gate records.accept.create-time
 change value
 expect 1 'changed values are new' gate records.accept.create-time
 
+# ---- the order of causes ----
+
+rules "$close_v5"
+expect 1 'a known cause' run sweep.describe-groups
+save
+rules "$close_v5" "$(rule DescribeGroups '"version": 1' '"error": "INVALID_REQUEST"')"
+expect 1 'and a new one in the same case' gate sweep.describe-groups --format markdown
+holds "$result" '.causes | map([.kind, .baseline]) == [["rejected", "new"], ["no-response", "known"]]'
+for file in log out/summary.md out/report.html; do
+	check "$file begins with the new one" grep -q INVALID_REQUEST <(grep -A2 'Fix first' "$dir/$file")
+done
+expect 1 'which the printed command shows again' sh -c "$(sed -n 's/^ *rerun: //p' "$dir/log")"
+says '^fail +sweep.describe-groups'
+
 # ---- baselines of earlier releases ----
 
 # former VERDICT: such a baseline of the case about sizes.
