@@ -211,6 +211,16 @@ bool cf_baseline_knows(json_t *baseline, json_t *row)
  * That hides a regression with the same symptom. Two limits keep it from hiding a large one: wrong data and crashes
  * move only within the families that had them, and no symptom may spread to many more cases than it had. */
 
+bool cf_baseline_is_unsteady(json_t *baseline, json_t *row)
+{
+	json_t *entry = cf_baseline_entry(row);
+	bool has_only_those =
+		cf_has_failed(entry) && count_unsteady(baseline, entry) == json_array_size(differences_of(entry));
+
+	json_decref(entry);
+	return has_only_those;
+}
+
 /* The number of the baseline's cases from which a symptom may have moved to the row. */
 static size_t count_sources(const struct comparison *c, json_t *difference)
 {

@@ -118,11 +118,33 @@ static void prepare_repeat(struct cf_trial *trial)
 		trial->stand_ins = cf_stand_ins_choose(item_of(trial)->instance.cas);
 }
 
+/* An unsteady symptom may end a case before the step that would show a new bug, so the case gets a second attempt if
+ * that is cheap. The last attempt decides, so one without a failure goes first. */
+static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
+{
+	const struct cf_item *item = item_of(trial);
+	struct cf_attempt first = trial->attempts[0];
+	json_t *row = trial->rows[0];
+
+	if (trial->count > 1 || first.obstacle || cf_shows_wrong_data(&first) || !can_repeat(trial) || item->ages ||
+	    cf_instance_bounce(&item->instance) || *trial->runner->stop ||
+	    !cf_baseline_is_unsteady(trial->runner->baseline, row))
+		return;
+	attempt_once(trial, is_alone, trail);
+	if (trial->attempts[1].verdict == CF_FAIL)
+		return;
+	trial->attempts[0] = trial->attempts[1];
+	trial->rows[0] = trial->rows[1];
+	trial->attempts[1] = first;
+	trial->rows[1] = row;
+}
+
 void cf_trial_run(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
 {
 	if (is_alone && trial->count > 0 && cf_obstacles[cf_trial_last(trial)->obstacle].needs_rest)
 		prepare_repeat(trial);
 	attempt_once(trial, is_alone, trail);
+	look_past_unsteady(trial, is_alone, trail);
 	while (cf_trial_decision(trial).action == CF_REPEAT && !*trial->runner->stop) {
 		prepare_repeat(trial);
 		attempt_once(trial, is_alone, trail);

@@ -112,6 +112,11 @@ holds "$dir/baseline.json" '.runs == 2 and (.unsteady | map(.errorCode) == [42])
 rules "$steady" "$(strike groups.own-1)"
 expect 0 'but not to a merged one' gate '*.own-*'
 says ' 0 fixed, 2 known to fail \(1 with an unsteady symptom\)'
+rules "$(strike records.own-3 | jq '.match.times = 1')"
+expect 0 'one that does not recur' gate records.own-3
+holds "$result" '.cases[1] | .verdict == "fail" and .unsteady'
+rules "$(strike records.own-3 | jq '.match.times = 1')" "$(strike records.own-3 INVALID_RECORD)"
+expect 1 'hides no bug behind it' gate records.own-3
 rules "$(strike records.own-3 INVALID_TIMESTAMP)"
 expect 1 'a steady symptom is known only in its own case' gate '*.own-*'
 holds "$result" '.baseline | .new == ["records.own-3"] and .fixed == ["records.own-9"]'
