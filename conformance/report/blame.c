@@ -13,6 +13,12 @@ static bool is_client_case(const struct cf_failure *failure)
 	return cf_row_is_client(failure->row);
 }
 
+/* Its one step stands for hundreds of requests, and no program reproduces it. */
+static bool is_grid(const struct cf_failure *failure)
+{
+	return cf_at(failure->row, "steps[0].got.cells") != NULL;
+}
+
 static bool is_ordinary(const struct cf_failure *failure)
 {
 	return !*cf_text(failure->row, "when");
@@ -291,6 +297,7 @@ bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)
 		cf_flag(a->impact, "unusedVersion") - cf_flag(b->impact, "unusedVersion"),
 		is_client_case(a) - is_client_case(b),
 		a->is_by_ledger - b->is_by_ledger,
+		is_grid(a) - is_grid(b),
 		cf_flag(a->row, CF_FURTHER) - cf_flag(b->row, CF_FURTHER),
 		(a->blamed != a->own) - (b->blamed != b->own),
 		(int)cf_kinds[cf_row_kind(b->row)].effect - (int)cf_kinds[cf_row_kind(a->row)].effect,

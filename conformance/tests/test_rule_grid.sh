@@ -3,7 +3,7 @@
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
-only_cases sanity '*/rules.*.json' configs/every.incremental.rare-illegal.json
+only_cases sanity '*/rules.*.json' configs/every.incremental.rare-illegal.json records/crc.mismatch.json
 only() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --only "$@"; }
 # rule API FIELDS ACTION
 rule() { echo '{"match": {"api": "'"$1"'", "fields": {'"$2"'}}, "action": {'"$3"'}}'; }
@@ -57,7 +57,7 @@ expect 0 'a path that rejects every batch enforces nothing' only records.rules.k
 holds "$result" '[.cases[].steps[].got.cells[]? | .state == "not tested"] == [range(9) | . >= 6]'
 
 start --port 0 --mutant records.crc-unchecked || exit 1
-expect 1 'one missing check on nine paths' only records.rules.format
-holds "$result" '(.causes | length) == 1 and
+expect 1 'one missing check on nine paths' only records.rules.format --only records.crc.mismatch@v13
+holds "$result" '[.causes[].cases] == [["records.crc.mismatch@v13", "records.rules.format"]] and
 	[.cases[].steps[].got.cells[]? | select(.state != "enforced").rule] == [range(9) | "CRC is correct"]'
 finish

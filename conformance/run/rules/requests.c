@@ -13,11 +13,12 @@ const struct cf_arg cf_args_requestRules[] = {
 	{"api", CF_ARG_STR, true, "name of the API"},
 	{"body", CF_ARG_OBJECT, true, "a valid request with \"validateOnly\": true"},
 	{"into", CF_ARG_PATH, true, "path of the object in the body whose members a value replaces"},
-	{"rules", CF_ARG_ARRAY, true, "the rules; in a value, {\"pad\": TEXT, \"to\": N} is a text of N characters"},
+	{"rules", CF_ARG_ARRAY, true,
+	 "the rules; in a value, {\"pad\": TEXT, \"to\": N} is a text of N characters, and {\"after\": N} is N + 1"},
 	{0},
 };
 
-static void pad_texts(json_t *object)
+static void compute_members(json_t *object)
 {
 	char padding[PADDED_MAX];
 	const char *name;
@@ -30,6 +31,8 @@ static void pad_texts(json_t *object)
 		if (missing > 0 && missing <= PADDED_MAX)
 			json_object_set_new(object, name,
 					    json_sprintf("%s%.*s", cf_text(member, "pad"), (int)missing, padding));
+		else if (cf_integer(member, "after", INT64_MAX) < INT64_MAX)
+			json_object_set_new(object, name, json_integer(cf_integer(member, "after", 0) + 1));
 	}
 }
 
@@ -42,7 +45,7 @@ static int offer_request(struct cf_grid *grid, const struct cf_rule *rule, json_
 	(void)rule;
 	(void)is_legal;
 	json_object_update(cf_at(body, cf_text(args, "into")), value);
-	pad_texts(cf_at(body, cf_text(args, "into")));
+	compute_members(cf_at(body, cf_text(args, "into")));
 	return cf_grid_ask(grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
 }
 

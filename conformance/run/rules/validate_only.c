@@ -49,7 +49,7 @@ static bool has_value(json_t *described, const char *name, const char *value)
 bool cf_only_validates_change(struct cf_grid *grid, int api, const char *topic)
 {
 	static const char validated[] = "retention.ms", applied[] = "segment.ms";
-	const char *marker = api == KW_API_AlterConfigs ? "86400123" : "86400321";
+	const char *marker = api == KW_API_AlterConfigs ? "86399123" : "86399321";
 	struct cf_call *call = &grid->call;
 	int64_t deadline = kc_now_ms() + call->run->target->profile->timeout;
 	int min, max;
