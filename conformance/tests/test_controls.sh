@@ -28,6 +28,15 @@ expect 1 'a missing check says nothing of how errors are listed' with records.{n
 says '^FAIL: KIP-729 fails'
 equal 'it explains only the case that needs it' "$(own_defects)" validators.key-check-first
 
+cp conformance/cases/validators/restart-{strict,empty}.json "$KASSAY_DATA/cases/validators"
+expect 1 "a launcher's controls have no plugin on any broker" run --only '*.restart-*' -- \
+	"$build/fakebroker" --nodes 3 --mutant={validators.on-coordinators,records.offset-deltas-judged}
+says '^FAIL: KIP-729 fails'
+equal 'so only the other failure recurs' "$(own_defects)" validators.restart-empty
+expect 1 'an empty list of validators that rejects' run --only '*.restart-empty' -- \
+	"$build/fakebroker" --mutant validators.empty-list-refuses
+says '^FAIL: KIP-729 fails'
+
 # The broker describes no configs, so only the profile shows the hook.
 echo '{"rules": [{"match": {"api": "DescribeConfigs"}, "action": {"error": "INVALID_REQUEST"}},
 	{"match": {"api": "CreateTopics", "fields": {"validateOnly": true}}, "action": {"error": "INVALID_CONFIG"}}]}' \

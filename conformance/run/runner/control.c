@@ -6,9 +6,9 @@
  * the hook's place. Such a control counts only if it fails at its last step, because the earlier ones show that the
  * broker has that check.
  *
- * A mistake in a hook can hide behind a defect with the same symptom, so an explained case counts as not tested. If the
- * broker cannot be restarted, its static plugins stay loaded, and harm that they do to all requests looks like its own.
- */
+ * A mistake in a hook can hide behind a defect with the same symptom, so an explained case counts as not tested.
+ * Without a launcher, static plugins may stay loaded, and harm that they do to all requests then looks like the
+ * broker's own. */
 #include "conformance/run/runner/control.h"
 
 #include <stdlib.h>
@@ -148,7 +148,8 @@ static void unload_plugins(struct controls *controls)
 		json_object_set_new(configs, CF_VALIDATOR_CLASSES, json_string(""));
 	if (cf_has_test_plugin(target, CF_OBSERVER_CLASS))
 		json_object_set_new(configs, CF_OBSERVER_CLASS, json_string("NoOpObserver"));
-	if (cf_restarts_by_launcher(target) && json_object_size(launcher->plugins) > 0) {
+	if (launcher && json_object_size(launcher->plugins) > 0 && cf_launcher_keeps_address(launcher)) {
+		*launcher->ready.control = '\0'; /* a fakebroker's control API moves to another port */
 		json_object_del(launcher->plugins, CF_VALIDATOR_CLASSES);
 		json_object_del(launcher->plugins, CF_OBSERVER_CLASS);
 		cf_launcher_restart(launcher, false, &(struct kt_err){0});
@@ -231,7 +232,8 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 	json_t *plain = NULL, *why = NULL, *difference;
 	size_t i;
 
-	if (hook_words(instance->cas)) {
+	/* A case about the empty list of validators would be its own control. */
+	if (hook_words(instance->cas) && !cf_mentions(instance->cas->doc.root, "validators.stock")) {
 		if (!controls->has_unloaded)
 			unload_plugins(controls);
 		plain = run_without_plugins(controls->runner, instance);
@@ -258,23 +260,33 @@ static bool needs_control(const struct cf_runner *runner, const struct cf_instan
 	       (!cf_flag(row, "crashed") || runner->target->profile->launcher);
 }
 
-void cf_controls_run(const struct cf_runner *runner, json_t *rows)
+static void attribute_all(struct controls *controls, json_t *rows, bool with_plugin)
 {
-	struct controls controls = {
-		.runner = runner, .table = json_loads(cf_controls_text, 0, NULL), .rows = json_object()};
-	char failure[500] = "";
+	const struct cf_runner *runner = controls->runner;
 	json_t *row;
 	size_t i;
 
-	cf_run_init(&controls.unloading, runner->target, runner->name, runner->items.n);
 	json_array_foreach (rows, i, row) {
 		if (*runner->stop || *runner->stopped ||
 		    (cf_row_verdict(row) != CF_FAIL && cf_row_verdict(row) != CF_XFAIL))
 			continue;
 		for (const struct cf_item *item = runner->items.v; item < runner->items.v + runner->items.n; item++)
-			if (needs_control(runner, &item->instance, row))
-				attribute(&controls, &item->instance, row);
+			if (needs_control(runner, &item->instance, row) &&
+			    (hook_words(item->instance.cas) != NULL) == with_plugin)
+				attribute(controls, &item->instance, row);
 	}
+}
+
+void cf_controls_run(const struct cf_runner *runner, json_t *rows)
+{
+	struct controls controls = {
+		.runner = runner, .table = json_loads(cf_controls_text, 0, NULL), .rows = json_object()};
+	char failure[500] = "";
+
+	cf_run_init(&controls.unloading, runner->target, runner->name, runner->items.n);
+	/* The cases without a plugin come first, because they need the cluster as it was probed. */
+	attribute_all(&controls, rows, false);
+	attribute_all(&controls, rows, true);
 	if (controls.unloading.must_restart)
 		cf_run_undo(&controls.unloading, failure, sizeof failure);
 	if (*failure)

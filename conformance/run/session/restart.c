@@ -94,8 +94,7 @@ static int restart_by_control(struct cf_run *run, json_t *changes, struct kt_err
 
 /* ---- with other configs ---- */
 
-/* Returns the config's entry in DescribeConfigs, or JSON null; a new reference. */
-static json_t *describe(const struct cf_target *target, const char *name, struct kt_err *err)
+json_t *cf_describe_broker_config(const struct cf_target *target, const char *name, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
 	json_t *response = NULL;
@@ -141,7 +140,8 @@ static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err
 
 	json_object_foreach (overrides, name, value) {
 		if (!json_object_get(run->static_configs, name))
-			json_object_set_new(run->static_configs, name, describe(run->target, name, err));
+			json_object_set_new(run->static_configs, name,
+					    cf_describe_broker_config(run->target, name, err));
 		json_t *original = json_object_get(run->static_configs, name);
 		json_int_t source = cf_integer(original, "configSource", -1);
 
@@ -179,7 +179,8 @@ static void check_values(const struct cf_run *run, json_t *changes, struct kt_er
 	json_t *original;
 
 	json_object_foreach (run->static_configs, name, original) {
-		json_t *config = describe(run->target, name, err), *value = json_object_get(config, "value");
+		json_t *config = cf_describe_broker_config(run->target, name, err),
+		       *value = json_object_get(config, "value");
 		const char *wanted =
 			json_object_get(changes, name) ? cf_text(changes, name) : cf_text(original, "value");
 

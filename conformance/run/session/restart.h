@@ -12,5 +12,7 @@ int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *shutdown, s
 int cf_bounce_broker(const struct cf_target *target, bool kill, struct kt_err *err);
 /* Starts a broker again that has crashed or hangs. It may not respond yet. */
 int cf_revive(const struct cf_target *target, struct kt_err *err);
+/* Returns the config's entry in DescribeConfigs, or JSON null; a new reference. */
+json_t *cf_describe_broker_config(const struct cf_target *target, const char *name, struct kt_err *err);
 
 #endif

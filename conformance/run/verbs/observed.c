@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "conformance/run/session/exchanges.h"
+#include "conformance/run/session/restart.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/probe_hooks.h"
 
@@ -149,11 +150,23 @@ void cf_observations_begin(struct cf_run *run)
 		run->observed_from = run->exchanges_from;
 }
 
-/* The journal's class, or JSON null if it must have been configured at startup. */
+/* An earlier case may have failed to undo its change of the observer. */
+static bool is_replaced(const struct cf_target *target)
+{
+	json_t *config = cf_describe_broker_config(target, CF_OBSERVER_CLASS, &(struct kt_err){0});
+	bool differs = *cf_text(config, "value") &&
+		       strcmp(cf_text(config, "value"), cf_text(target->profile->names, JOURNAL)) != 0;
+
+	json_decref(config);
+	return differs;
+}
+
+/* The journal's class, or JSON null if it has been configured at startup. */
 static json_t *journal_class(const struct cf_target *target)
 {
-	if (cf_has_test_plugin(target, CF_OBSERVER_CLASS) ||
-	    (target->can[CF_CAN_OBSERVER].present && !target->can[CF_CAN_DYNAMIC_OBSERVER].present))
+	if (cf_has_test_plugin(target, CF_OBSERVER_CLASS)
+		    ? !target->can[CF_CAN_CONTROL].present || !is_replaced(target)
+		    : target->can[CF_CAN_OBSERVER].present && !target->can[CF_CAN_DYNAMIC_OBSERVER].present)
 		return json_null();
 	return json_object_get(target->profile->names, JOURNAL);
 }
