@@ -150,6 +150,10 @@ void cf_replay_print_outcome(const struct cf_incident *incident, json_t *row, js
 	json_array_foreach (steps, i, step) {
 		bool end = strcmp(cf_text(step, "verb"), "endOffset") == 0;
 
+		if (strcmp(cf_text(step, "verb"), "readBack") == 0) { /* no step of the incident */
+			print_step("read back", step);
+			continue;
+		}
 		if (!incident->steps && !end && answers++ > 0) {
 			put_clean("\ncorrected: ", incident->mended_title);
 			putchar('\n');

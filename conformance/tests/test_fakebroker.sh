@@ -86,6 +86,11 @@ expect 1 'an incident that fails, but whose log is served' "$build/conformance" 
 says '^log check .* -- as expected$'
 equal 'ends with the failure' "$(tail -n 1 "$dir/log" | cut -d: -f1)" fail
 rules '{"match": {"api": "Fetch"}, "action": {"close": true}}'
+expect 1 'an incident whose records cannot be read' "$build/conformance" replay S15 --bootstrap-server "$at"
+says '^read back .* NOT AS EXPECTED'
+# Only the log check asks for this many bytes.
+rules '{"match": {"api": "Fetch", "fields": {"topics.partitions.partitionMaxBytes": 2147483647}},
+	"action": {"close": true}}'
 expect 1 'an incident whose log is not served' "$build/conformance" replay S15 --bootstrap-server "$at"
 equal 'ends with that failure' "$(tail -n 1 "$dir/log")" 'fail: see the log check above'
 rules
@@ -257,7 +262,7 @@ cat >"$dir/few/cases/fetch/refused.json" <<-'X'
 	 "steps": [{"produce": {"topic": "$topic", "batches": [{"records": [{"key": "a", "value": "1"}]}]},
 	            "expect": {"error": "NONE"}},
 	           {"compact": {"topic": "$topic", "gone": 0},
-	            "expect": {"error": "NOT_LEADER_OR_FOLLOWER", "body": {"gone": false}}}]}
+	            "expect": {"error": "CORRUPT_MESSAGE", "body": {"gone": false}}}]}
 X
 jq '.id = "fetch.beyond" | del(.steps[0])' "$dir/few/cases/fetch/refused.json" >"$dir/few/cases/fetch/beyond.json"
 expect 3 'a record beyond the end proves nothing' run --data "$dir/few" --only fetch.beyond
@@ -265,9 +270,9 @@ says '^error +fetch.beyond  step 1 compact: "gone": there is no record at offset
 jq '.id = "fetch.kept" | .topics.topic = {}' "$dir/few/cases/fetch/refused.json" >"$dir/few/cases/fetch/kept.json"
 expect 3 'a topic that is not compacted' run --data "$dir/few" --only fetch.kept
 says '^error +fetch.kept  step 2 compact: the fakebroker.s control API returned HTTP status 409: [^{}?]+$'
-refuse Fetch NOT_LEADER_OR_FOLLOWER
-expect 0 'a refusal is no proof' run --data "$dir/few" --only fetch.refused --skip 'sanity.*'
-says '^pass +fetch.refused$'
+refuse Fetch CORRUPT_MESSAGE
+expect 1 'a refusal is no proof' run --data "$dir/few" --only fetch.refused --skip 'sanity.*'
+says '^fail +fetch.refused  step 3 readBack: '
 refuse DescribeConfigs CLUSTER_AUTHORIZATION_FAILED
 expect 0 'a probe that may not see configurations' "$build/conformance" probe --bootstrap-server "$at"
 says 'DescribeConfigs of broker 1: CLUSTER_AUTHORIZATION_FAILED \(31\)'
