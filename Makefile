@@ -282,4 +282,4 @@ $(TESTS) $(BENCHES): %: %.o
 $(LIB_A) $(PROGRAMS:%=$(BUILD)/lib%.a): %.a: %.words
 $(FUZZ_MAIN) $(patsubst %.c,$(OBJ)/%.o,$(wildcard lib/*/bench/*.c)):
 
--include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
+-include $(shell find $(BUILD) -name '*.d' -type f 2>/dev/null)

@@ -7,6 +7,7 @@
 #include "conformance/preflight/collect.h"
 #include "conformance/preflight/report.h"
 #include "conformance/report/output.h"
+#include "lib/client/response.h"
 #include "lib/client/login.h"
 #include "lib/config/user.h"
 #include "lib/text/file.h"
@@ -170,6 +171,12 @@ static int read_cluster(struct cf_upgrade *upgrade, const struct kc_login *login
 	kw_arena_init(&collector.responses, 0);
 	int status = collect(&collector, err);
 
+	for (int api = 0; api < KC_API_KEYS; api++)
+		if (kc_has_noted_defect(api))
+			cf_snapshot_miss_as(
+				upgrade->snapshot, "a response was malformed",
+				cf_snapshot_text(upgrade->snapshot, "the results of %s", kw_api_name(api)),
+				"they may have been misread; if there is a proxy, connect to the brokers directly");
 	kw_arena_fini(&collector.responses);
 	kc_cluster_free(collector.cluster);
 	fb_configdefs_free(newest);

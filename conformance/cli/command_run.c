@@ -314,7 +314,7 @@ static void check_setup(struct session *session, struct cf_runner *runner)
 
 static void complete_result(struct session *session, json_t *rows)
 {
-	json_t *result = session->result, *setup_rows = cf_calibration_rows(&session->setup.target);
+	json_t *result = session->result, *setup_rows = cf_calibration_rows(&session->setup.target, &given.skip);
 
 	for (size_t i = 0; given.out && i < json_array_size(setup_rows); i++)
 		cf_evidence_write(given.out, json_array_get(setup_rows, i), NULL, NULL, NULL, &session->err);

@@ -107,8 +107,6 @@ static void print_step(const char *what, json_t *step)
 	} else {
 		put_clean("  -- NOT AS EXPECTED: ", cf_text(step, "reason"));
 	}
-	if (*cf_text(step, "defect"))
-		put_clean("\nwarning    ", cf_text(step, "defect"));
 	putchar('\n');
 }
 

@@ -2,6 +2,7 @@
 #include <time.h>
 
 #include "conformance/scan/scan.h"
+#include "lib/client/response.h"
 
 /* A start in the future, or beyond the end of every partition, is a mistake and no sign of a quiet topic. */
 static bool has_reached_start(const struct cf_scan *scan)
@@ -24,6 +25,10 @@ void cf_scan_note_nothing_checked(struct cf_scan *scan, int64_t records)
 	for (size_t i = 0; i < checks->n; i++) {
 		applies |= cf_check_concerns(&checks->v[i], scan->topic.name);
 		lacks_keys &= checks->v[i].reads_only_keys;
+	}
+	if (is_empty && (kc_has_noted_defect(KW_API_ListOffsets) || kc_has_noted_defect(KW_API_Fetch))) {
+		cf_scan_report_note(scan->report, "no record was found, but the broker's responses were malformed");
+		scan->totals.incomplete = true;
 	}
 	if (lacks_keys)
 		cf_scan_report_note(

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/suite/invariant.h"
+#include "lib/client/response.h"
 #include "lib/text/near.h"
 
 enum { ID_MAX = 120, HINT_MAX = 180 };
@@ -24,6 +25,12 @@ bool cf_globs_fit(const struct kt_list *globs, const struct cf_instance *instanc
 
 static bool fits_any(const char *glob, const struct cf_suite *suite)
 {
+	char id[ID_MAX];
+
+	for (int api = 0; api < KC_API_KEYS; api++)
+		if (kw_api_name(api) && snprintf(id, sizeof id, CF_READABLE_ID, kw_api_name(api)) > 0 &&
+		    fnmatch(glob, id, 0) == 0)
+			return true;
 	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++)
 		if (fnmatch(glob, invariant->id, 0) == 0)
 			return true;

@@ -8,6 +8,9 @@
 #include "conformance/base/kind.h"
 #include "conformance/base/protocol.h"
 
+/* The id of the row for an API whose responses are malformed. */
+#define CF_READABLE_ID "setup.readable.%s"
+
 #define CF_INVARIANTS "invariants"
 
 struct cf_invariant {

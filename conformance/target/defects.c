@@ -24,7 +24,7 @@ void cf_defects_free(struct cf_defects *defects)
 {
 	if (!defects)
 		return;
-	for (int api = 0; api < CF_API_KEYS; api++)
+	for (int api = 0; api < KC_API_KEYS; api++)
 		defect_fini(&defects->of_api[api]);
 	pthread_mutex_destroy(&defects->lock);
 	free(defects);
@@ -43,7 +43,7 @@ static bool was_met_in_set_up(struct cf_defects *defects, int api, enum kc_defec
  * of the set-up get such responses. */
 bool cf_defect_is_tolerated(const struct cf_limits *limits, int api, enum kc_defect kind, bool is_step)
 {
-	if (!limits || api >= CF_API_KEYS)
+	if (!limits || api >= KC_API_KEYS)
 		return !is_step;
 	if (limits->learns_versions && cf_set_up_workflow(api))
 		return !limits->defects->are_suspect || cf_limits_tried_all_versions(limits, api);
@@ -52,7 +52,7 @@ bool cf_defect_is_tolerated(const struct cf_limits *limits, int api, enum kc_def
 
 void cf_defect_note(const struct cf_limits *limits, int api, enum kc_defect kind, json_t *step)
 {
-	if (!limits || api >= CF_API_KEYS)
+	if (!limits || api >= KC_API_KEYS)
 		return;
 	struct cf_defect *known = &limits->defects->of_api[api];
 	const char *found_in = limits->learns_versions ? NULL : cf_trail_case();
@@ -69,7 +69,7 @@ void cf_defects_suspect(struct cf_limits *limits)
 {
 	struct cf_defects *defects = limits->defects;
 
-	for (int api = 0; limits->learns_versions && !defects->are_suspect && api < CF_API_KEYS; api++)
+	for (int api = 0; limits->learns_versions && !defects->are_suspect && api < KC_API_KEYS; api++)
 		if (defects->of_api[api].kind != KC_NO_DEFECT && cf_set_up_workflow(api)) {
 			defects->are_suspect = true;
 			limits->ceiling_changes++;

@@ -8,8 +8,6 @@
 #include "conformance/target/limits.h"
 #include "lib/client/response.h"
 
-enum { CF_API_KEYS = 128 };
-
 struct cf_defect {
 	enum kc_defect kind;
 	json_t *step;	/* the exchange */
@@ -18,7 +16,7 @@ struct cf_defect {
 
 struct cf_defects {
 	pthread_mutex_t lock; /* guards of_api while cases run */
-	struct cf_defect of_api[CF_API_KEYS];
+	struct cf_defect of_api[KC_API_KEYS];
 	bool are_suspect; /* see cf_defects_suspect() */
 };
 

@@ -364,6 +364,7 @@ static void note_defect(const struct cf_link *link, int api, int version, const 
 	json_t *step = json_pack("{s:s, s:i, s:O}", "api", kw_api_name(api), "version", version, "response", body);
 	char line[800];
 
+	kc_note_defect(api, version, response);
 	kt_err_line(&response->why, line, sizeof line);
 	json_object_set_new(step, "defect",
 			    json_sprintf("the response to %s %d is malformed: %s", kw_api_name(api), version, line));

@@ -36,8 +36,11 @@ fails_only 'setup.readable.OffsetFetch trailing-bytes'
 cp "$result" "$dir/first.json"
 expect 1 'a rerun finds it again' run --rerun "$dir/first.json"
 expect 0 'a baseline knows it' run --baseline "$dir/first.json"
+expect 0 'it can be skipped' run --skip setup.readable.OffsetFetch
+echo '{"expectedFailures": [{"case": "setup.readable.*", "reason": "known"}]}' >"$dir/profile.json"
+expect 0 'a profile can expect it' run --profile "$dir/profile.json"
 rules "$(edit 'api: "OffsetFetch"' "$append")" "$(edit 'api: "Produce"' "$append")"
-expect 1 'but not in another API' run --baseline "$dir/first.json"
+expect 1 'the baseline does not know it in another API' run --baseline "$dir/first.json"
 
 rules "$(edit '' 'edit: "insert-tag", tag: 77, hex: "aabb"')"
 tools_work unknown-tags
@@ -58,6 +61,14 @@ tools_work five-apis
 rules "$(edit 'api: "Metadata", version: 13' 'edit: "insert", at: "brokers", hex: "01 00 00000001 01 0000 00"')"
 expect 1 'a wrong layout that looks like trailing bytes' run
 fails_only 'setup.readable.Metadata unreadable-response'
+
+rules "$(edit 'api: "ListOffsets"' 'edit: "insert", at: "topics[0].partitions[0].offset", hex: ("00" * 16)')"
+expect 4 'a misread end offset is no empty topic' "$c" scan -b "$bootstrap" -t trailing-bytes
+says 'warning: a malformed response to ListOffsets'
+rules "$(edit 'api: "Metadata"' 'edit: "insert", at: "topics", hex: "01000000"')"
+expect 4 'a misread list of topics is no all-clear' "$c" preflight -b "$bootstrap" --to 4.4
+rules "$(edit 'api: "ApiVersions", version: 5' 'edit: "insert", at: "apiKeys", hex: "010000000000"')"
+tools_work misread-api-versions
 
 cut='edit: "truncate", at: "apiKeys[1]"'
 rules "$(edit 'api: "ApiVersions", version: 5' "$cut")"

@@ -159,7 +159,6 @@ static int ask_versions(struct kc_conn *conn, int version, int64_t deadline,
 		static const struct kw_ApiVersionsResponse no_offer = {.errorCode = KW_ERR_UNSUPPORTED_VERSION};
 		bool malformed = kc_decode(API_VERSIONS, 0, p, n, &conn->arena, NULL, &decoded, NULL) < 0;
 
-		conn->malformed_versions |= malformed;
 		*response = malformed ? &no_offer : decoded;
 		return 0;
 	}
@@ -228,11 +227,6 @@ const char *kc_versions_fallback_cause(const struct kc_conn *conn)
 bool kc_versions_were_unreadable(const struct kc_conn *conn)
 {
 	return conn->unreadable_versions;
-}
-
-bool kc_versions_were_malformed(const struct kc_conn *conn)
-{
-	return conn->malformed_versions;
 }
 
 const void *kc_api_versions(const struct kc_conn *conn)

@@ -47,8 +47,6 @@ int kc_versions_fallback(const struct kc_conn *conn);
 const char *kc_versions_fallback_cause(const struct kc_conn *conn);
 /* True if the cause is a response that cannot be decoded. */
 bool kc_versions_were_unreadable(const struct kc_conn *conn);
-/* True if the peer's UNSUPPORTED_VERSION response could not be decoded, so that kc_negotiate() fell back to v0. */
-bool kc_versions_were_malformed(const struct kc_conn *conn);
 /* The answer, struct kw_ApiVersionsResponse, valid until the next kc_negotiate; NULL before the first that
  * succeeded. */
 const void *kc_api_versions(const struct kc_conn *conn);
@@ -77,7 +75,7 @@ int kc_fd(const struct kc_conn *conn);
 /* Exchanges the socket and its TLS state, to lend an idle connection to an event loop or to take it back. */
 void kc_swap_transport(struct kc_conn *conn, struct ks_transport *transport);
 
-/* Decodes a response frame: header and body, both in the arena (the frame is copied there first). It ignores the
+/* Decodes a response frame: header and body, both in the arena (the frame is copied there first). It warns of the
  * defects of response.h. err->offset counts from the start of the frame, without its size field. */
 int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_arena *arena, int32_t *correlation,
 	      void **response, struct kt_err *err);

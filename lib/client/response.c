@@ -1,29 +1,68 @@
 #include "lib/client/response.h"
 
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdio.h>
+
 #include "kw_messages.h"
 #include "lib/client/client.h"
 #include "lib/wire/message.h"
 
-/* A null list of APIs is how a response in another version's layout begins, so ApiVersions is read strictly. */
-static int decode_body(int api_key, int version, struct kw_slice body, struct kw_arena *arena, struct kc_response *out,
-		       size_t *used)
+enum { STRAY_BYTES_MAX = 8 };
+
+static atomic_bool has_defect[KC_API_KEYS];
+
+void kc_note_defect(int api_key, int version, const struct kc_response *response)
+{
+	char line[sizeof response->why];
+
+	if (!response->defect || api_key >= KC_API_KEYS || atomic_exchange(&has_defect[api_key], true))
+		return;
+	kt_err_line(&response->why, line, sizeof line);
+	fprintf(stderr, "%s: warning: a malformed response to %s v%d was used, and may have been misread: %s\n",
+		program_invocation_short_name, kw_api_name(api_key), version, line);
+}
+
+bool kc_has_noted_defect(int api_key)
+{
+	return has_defect[api_key];
+}
+
+/* A response in a wrong layout can look like one with a tolerable defect: a zero of another field passes for a null or
+ * an empty list, and the rest for trailing bytes. Two signs give that away. No broker has an empty list of APIs, and a
+ * forbidden null together with more than a few extra bytes is more likely one mistake than two. */
+static bool is_misread(int api_key, const struct kc_response *response, size_t extra)
+{
+	const struct kw_ApiVersionsResponse *versions = response->body;
+
+	if (api_key == KW_API_ApiVersions)
+		return response->defect == KC_INVALID_ENCODING || versions->apiKeys.n == 0;
+	return response->defect == KC_INVALID_ENCODING && extra > STRAY_BYTES_MAX;
+}
+
+static int decode_body(int api_key, int version, struct kw_slice body, struct kw_arena *arena, struct kc_response *out)
 {
 	const struct kw_msg *msg = kw_response(api_key);
-	int rc = kw_decode(msg, version, body.p, body.n, arena, &out->body, used, &out->why);
+	size_t used;
+	int rc = kw_decode(msg, version, body.p, body.n, arena, &out->body, &used, &out->why);
 
-	if (rc != KT_ECORRUPT || api_key == KW_API_ApiVersions)
+	if (rc == 0 && used < body.n) {
+		out->defect = KC_TRAILING_BYTES;
+		kt_fail(&out->why, KT_ECORRUPT, "%zu %s the body of %s, where the response must end", body.n - used,
+			body.n - used == 1 ? "byte follows" : "bytes follow", msg->name);
+	} else if (rc == KT_ECORRUPT &&
+		   kw_decode_tolerant(msg, version, body.p, body.n, arena, &out->body, &used, NULL) == 0) {
+		out->defect = KC_INVALID_ENCODING;
+	} else {
 		return rc;
-	/* Bytes that are left over as well suggest a wrong layout, in which the null was part of another field. */
-	if (kw_decode_tolerant(msg, version, body.p, body.n, arena, &out->body, used, NULL) || *used < body.n)
-		return rc;
-	out->defect = KC_INVALID_ENCODING;
-	return 0;
+	}
+	return is_misread(api_key, out, body.n - used) ? KT_ECORRUPT : 0;
 }
 
 int kc_read_response(int api_key, int version, struct kw_slice frame, struct kw_arena *arena, struct kc_response *out)
 {
 	uint8_t *copy = kw_alloc(arena, frame.n);
-	size_t head, used;
+	size_t head;
 	void *header;
 	int rc;
 
@@ -39,17 +78,10 @@ int kc_read_response(int api_key, int version, struct kw_slice frame, struct kw_
 		       &header, &head, &out->why);
 	if (rc < 0)
 		return rc;
-	rc = decode_body(api_key, version, (struct kw_slice){copy + head, frame.n - head}, arena, out, &used);
+	rc = decode_body(api_key, version, (struct kw_slice){copy + head, frame.n - head}, arena, out);
 	if (out->why.has_offset)
 		out->why.offset += head;
-	if (rc < 0 || head + used == frame.n)
-		return rc;
-	size_t extra = frame.n - head - used;
-
-	out->defect = KC_TRAILING_BYTES;
-	kt_fail(&out->why, KT_ECORRUPT, "%zu %s the body of %s, where the response must end", extra,
-		extra == 1 ? "byte follows" : "bytes follow", kw_response(api_key)->name);
-	return 0;
+	return rc;
 }
 
 int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_arena *arena, int32_t *correlation,
@@ -60,9 +92,11 @@ int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_ar
 
 	if (correlation && n >= sizeof *correlation)
 		*correlation = (int32_t)kw_rd32(p);
-	if (rc == 0)
+	if (rc == 0) {
+		kc_note_defect(api_key, version, &read);
 		*response = read.body;
-	else if (err && !err->code)
+	} else if (err && !err->code) {
 		*err = read.why;
+	}
 	return rc;
 }

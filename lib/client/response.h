@@ -6,6 +6,8 @@
 #include "lib/wire/arena.h"
 #include "lib/wire/types.h"
 
+enum { KC_API_KEYS = 128 };
+
 enum kc_defect {
 	KC_NO_DEFECT,
 	KC_TRAILING_BYTES,   /* both clients ignore them */
@@ -20,5 +22,10 @@ struct kc_response {
 
 /* Decodes a frame without its size field, after copying it into the arena. Returns 0 or an error of kw_decode(). */
 int kc_read_response(int api_key, int version, struct kw_slice frame, struct kw_arena *arena, struct kc_response *out);
+
+/* Call this before using a response. For the first defect of each API in this process, it prints a warning. */
+void kc_note_defect(int api_key, int version, const struct kc_response *response);
+/* If so, an empty result of that API is no evidence that nothing is there. */
+bool kc_has_noted_defect(int api_key);
 
 #endif

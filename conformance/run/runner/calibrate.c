@@ -13,6 +13,7 @@
 #include "conformance/run/session/run.h"
 #include "conformance/run/runner/runner.h"
 #include "conformance/run/session/topics.h"
+#include "conformance/suite/invariant.h"
 #include "conformance/target/defects.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/probe_hooks.h"
@@ -276,7 +277,7 @@ static json_t *readable_row(const struct cf_target *target, int api)
 	/* A response that may have been misread cannot be redacted. */
 	if (api == KW_API_DescribeConfigs)
 		json_object_del(step, "responseHex");
-	json_t *row = failed_row(target, json_sprintf(CF_SETUP ".readable.%s", kw_api_name(api)),
+	json_t *row = failed_row(target, json_sprintf(CF_READABLE_ID, kw_api_name(api)),
 				 "A response has exactly the layout of its request's version",
 				 is_harmless ? CF_KIND_TRAILING_BYTES : CF_KIND_UNREADABLE,
 				 cf_text(step, unreadable ? "unreadable" : "defect"), step);
@@ -288,7 +289,7 @@ static json_t *readable_row(const struct cf_target *target, int api)
 	return row;
 }
 
-json_t *cf_calibration_rows(const struct cf_target *target)
+json_t *cf_calibration_rows(const struct cf_target *target, const struct kt_list *skip)
 {
 	json_t *rows = json_array();
 
@@ -298,8 +299,12 @@ json_t *cf_calibration_rows(const struct cf_target *target)
 						 "The broker responds to CreateTopics, which it lists in ApiVersions",
 						 CF_KIND_NO_RESPONSE, target->create_failure,
 						 json_pack("{s:s}", "api", "CreateTopics")));
-	for (int api = 0; api < CF_API_KEYS; api++)
-		if (kw_api_name(api))
-			json_array_append_new(rows, readable_row(target, api));
+	for (int api = 0; api < KC_API_KEYS; api++) {
+		json_t *row = kw_api_name(api) ? readable_row(target, api) : NULL;
+
+		if (row && !cf_is_skipped(cf_text(row, "id"), target->profile, skip))
+			json_array_append(rows, row);
+		json_decref(row);
+	}
 	return rows;
 }

@@ -88,6 +88,8 @@ void cf_runner_sweep(const struct cf_runner *runner, json_t *rows);
 /* The row of one item, as a run of only that item gives it. */
 json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, uint64_t seed, bool strict);
 
+/* Whether --skip or the profile leaves out a row that is no case. */
+bool cf_is_skipped(const char *id, const struct cf_profile *profile, const struct kt_list *skip);
 /* Returns a new array with one row for each invariant that the cases of `rows` violated, unless it is skipped. */
 json_t *cf_invariant_rows(json_t *rows, const struct cf_profile *profile, const struct kt_list *skip);
 

@@ -13,6 +13,11 @@ static bool matches_any(const char *id, const char *const *globs, size_t count)
 	return false;
 }
 
+bool cf_is_skipped(const char *id, const struct cf_profile *profile, const struct kt_list *skip)
+{
+	return matches_any(id, skip->v, skip->n) || matches_any(id, profile->disabled, profile->ndisabled);
+}
+
 static json_t *violation_in(json_t *row, const struct cf_invariant *invariant)
 {
 	return json_object_get(json_object_get(row, "violations"), invariant->id);
@@ -41,8 +46,7 @@ json_t *cf_invariant_rows(json_t *rows, const struct cf_profile *profile, const 
 		json_array_foreach (rows, i, row)
 			if (violation_in(row, invariant) && count++ == 0)
 				first = row;
-		if (!first || matches_any(invariant->id, skip->v, skip->n) ||
-		    matches_any(invariant->id, profile->disabled, profile->ndisabled))
+		if (!first || cf_is_skipped(invariant->id, profile, skip))
 			continue;
 		row = failure_row(invariant, first, count);
 		cf_row_set_kind(row, invariant->kind ? invariant->kind : CF_KIND_WRONG_VALUE);
