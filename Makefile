@@ -246,13 +246,13 @@ check-thread:
 	$$(setarch -R true 2>/dev/null && echo setarch -R) env $(SLOW_TESTS) $(MAKE) check SAN=thread
 
 # Counts the allocations of the library.
-$(OBJ)/lib/wire/tests/test_allocations: LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+$(OBJ)/lib/wire/tests/test_allocations: override LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 # Let them fail.
 NO_MEMORY := $(addprefix $(OBJ)/,lib/wire/tests/test_no_memory fakebroker/tests/log/test_compact_memory \
 	fakebroker/tests/cluster/test_cluster_memory loadgen/tests/test_wire_memory)
 $(NO_MEMORY): $(OBJ)/lib/wire/tests/failing_malloc.o
-$(NO_MEMORY): LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
-$(OBJ)/lib/wire/tests/test_no_memory: LDFLAGS += -Wl,--wrap=inflate
+$(NO_MEMORY): override LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
+$(OBJ)/lib/wire/tests/test_no_memory: override LDFLAGS += -Wl,--wrap=inflate
 
 $(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 
