@@ -38,7 +38,12 @@ int cf_handshake_versions(struct cf_link *link, json_t **apis, struct kt_err *er
 	if (link->limits && kc_versions_were_unreadable(link->conn) &&
 	    cf_link_read_any(link, KW_API_ApiVersions, versions_request(), apis, &(struct kt_err){0}) == 0)
 		return 0;
-	return cf_link_call(link, KW_API_ApiVersions, fallback, versions_request(), apis, err);
+	if (cf_link_call(link, KW_API_ApiVersions, fallback, versions_request(), apis, err) ||
+	    cf_error_code(*apis) != KW_ERR_UNSUPPORTED_VERSION)
+		return err->code;
+	/* The broker rejects a version that it lists. Clients then ask in version 0. */
+	json_decref(*apis);
+	return cf_link_call(link, KW_API_ApiVersions, 0, versions_request(), apis, err);
 }
 
 static int ask_brokers(struct cf_link *link, json_t **metadata, struct kt_err *err)

@@ -11,12 +11,15 @@ edit() { jq -nc "{match: {$1}, action: {edits: [{$2}]}}"; }
 # fails_only 'ID KIND': the last run's only row that did not pass.
 fails_only() { equal "only $1" "$(jq -r '.cases[] | select(.verdict != "pass") | "\(.id) \(.kind)"' "$result")" "$1"; }
 round_trip() { echo v | kcat -P -b "$bootstrap" -t "$1" && kcat -C -b "$bootstrap" -t "$1" -c 1; }
-# tools_work TOPIC
-tools_work() {
+# kit_works TOPIC
+kit_works() {
 	expect 0 "$1: loadgen" "$build/loadgen" produce -b "$bootstrap" -t "$1" -n 20 --partitions 1 -e wire
 	expect 0 "$1: scan" "$c" scan -b "$bootstrap" -t "$1"
 	says '20 records'
 	expect 0 "$1: probe" "$c" probe -b "$bootstrap"
+}
+tools_work() {
+	kit_works "$1"
 	expect 0 "$1: librdkafka" round_trip "$1"
 }
 append='edit: "append", hex: "00"'
@@ -37,7 +40,7 @@ cp "$result" "$dir/first.json"
 expect 1 'a rerun finds it again' run --rerun "$dir/first.json"
 expect 0 'a baseline knows it' run --baseline "$dir/first.json"
 expect 0 'it can be skipped' run --skip setup.readable.OffsetFetch
-echo '{"expectedFailures": [{"case": "setup.readable.*", "reason": "known"}]}' >"$dir/profile.json"
+echo '{"expectedFailures": [{"case": "setup.readable.*", "message": "1 byte follows", "reason": "known"}]}' >"$dir/profile.json"
 expect 0 'a profile can expect it' run --profile "$dir/profile.json"
 rules "$(edit 'api: "OffsetFetch"' "$append")" "$(edit 'api: "Produce"' "$append")"
 expect 1 'the baseline does not know it in another API' run --baseline "$dir/first.json"
@@ -47,14 +50,23 @@ tools_work unknown-tags
 expect 0 'unknown tags are legal' run
 
 rules "$(edit 'api: "Produce"' "$null"', at: "responses[0].partitionResponses[0].recordErrors"')"
-tools_work null-for-empty
+# Only some releases of librdkafka tolerate this one.
+kit_works null-for-empty
 expect 1 'a null that Java rejects' run
 fails_only 'setup.readable.Produce unreadable-response'
-says '^  produce +fails .*\(Java\)'
+says '^  produce +fails '
 
 rules "$(jq -nc '{match: {api: "ApiVersions"}, action: {set: {apiKeys:
-	[(0, 1, 2, 3, 18) | {apiKey: ., minVersion: 0, maxVersion: 4}]}}}')"
+	[(0, 1, 2, 3, 18) | {apiKey: ., minVersion: 0, maxVersion: 4}]}}}')" \
+	"$(edit 'api: "Metadata", version: 4' "$append")"
 tools_work five-apis
+expect 1 "missing APIs and an extra byte, as in librdkafka's mock" run --only 'sanity.*'
+fails_only 'setup.readable.Metadata trailing-bytes'
+
+rules '{"match": {"api": "ApiVersions", "version": 5},
+	"action": {"edits": [{"edit": "truncate", "at": "errorCode"}, {"edit": "append", "hex": "0023 00000000"}]}}'
+expect 0 'a listed version of ApiVersions is rejected' run --only produce.topics
+says '^pass +produce.topics'
 
 # ---- responses that no client can use
 

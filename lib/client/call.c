@@ -132,8 +132,8 @@ static void quote_response(const uint8_t *p, size_t n, struct kt_err *err)
 	size_t used = strlen(err->text);
 
 	kt_hex_encode(p, MIN(n, QUOTED_BYTES), hex);
-	snprintf(err->text + used, sizeof err->text - used, "; the %zu bytes of the ApiVersions v0 response are %s%s", n,
-		 hex, n > QUOTED_BYTES ? "..." : "");
+	snprintf(err->text + used, sizeof err->text - used, "; the %zu bytes of the ApiVersions v0 response are %s%s",
+		 n, hex, n > QUOTED_BYTES ? "..." : "");
 }
 
 /* Asks ApiVersions once. A refusal comes in the shape of version 0, whatever was asked (KIP-511). *response is NULL if

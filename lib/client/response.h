@@ -11,7 +11,8 @@ enum { KC_API_KEYS = 128 };
 enum kc_defect {
 	KC_NO_DEFECT,
 	KC_TRAILING_BYTES,   /* both clients ignore them */
-	KC_INVALID_ENCODING, /* see kw_decode_tolerant(); Java fails, whereas librdkafka mostly goes on */
+	KC_INVALID_ENCODING, /* see kw_decode_tolerant(); Java fails, and librdkafka depends on its release and the
+				field */
 };
 
 struct kc_response {

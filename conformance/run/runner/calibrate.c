@@ -236,7 +236,7 @@ int cf_calibrate(struct cf_target *target, struct cf_profile *profile, struct kt
 		changes = target->limits->ceiling_changes;
 		kt_err_init(err);
 		cf_creation_learn(target, profile);
-		if (calibrate_with_fallback(target, err))
+		if (calibrate_with_fallback(target, err) && err->code != KT_EABSENT)
 			cf_defects_suspect(target->limits);
 	} while (changes != target->limits->ceiling_changes);
 	kc_cancel_waits_if(NULL, NULL);
@@ -284,8 +284,6 @@ static json_t *readable_row(const struct cf_target *target, int api)
 
 	if (!unreadable && defect->found_in)
 		json_object_set_new(row, "foundIn", json_string(defect->found_in));
-	if (!unreadable && !is_harmless)
-		json_object_set_new(row, "clients", json_pack("[s]", "Java"));
 	return row;
 }
 
