@@ -309,7 +309,7 @@ static bool is_usual_exit(struct cf_launcher *launcher, int exit_code)
 		kx_supervisor_stop_within(&launcher->supervisor, stop_seconds(launcher));
 		launcher->plain_exit_code = launcher->supervisor.exit_code;
 	}
-	return !launcher->has_plain_exit_code || exit_code == launcher->plain_exit_code;
+	return launcher->has_plain_exit_code ? exit_code == launcher->plain_exit_code : exit_code < KX_SIGNAL_EXIT_BASE;
 }
 
 static void stop_and_check(struct cf_launcher *launcher, struct kt_err *shutdown)

@@ -161,6 +161,10 @@ explains 2 "a client's fatal error" 'FATAL Connection refused'
 says 'next: conformance probe'
 explains 4 'a secret config' 'ConfigException: Invalid value hunter2 for configuration ssl.key.password'
 omits 'is not quoted' hunter2
+explains '2 4' 'an invalid JAAS config' "IllegalArgumentException: Value not specified for key 'hunter2' in JAAS config"
+omits 'is not quoted either' hunter2
+explains '2 4' 'a credential of two words' 'a.KafkaException: rejected X-Auth-Token=Bearer hunter2'
+omits 'is masked whole' hunter2
 
 # ---- a wrong CRC inside a compressed message ----
 

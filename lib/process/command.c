@@ -73,10 +73,11 @@ int kx_command_run(const struct kx_command *command, int *exit_code, struct kt_e
 		return 0;
 	}
 	kill(-pid, SIGTERM);
-	if (!await_exit(pid, KILL_AFTER_MS, NULL, &status)) {
-		kill(-pid, SIGKILL);
+	bool has_ended = await_exit(pid, KILL_AFTER_MS, NULL, &status);
+
+	kill(-pid, SIGKILL); /* its children may have ignored SIGTERM */
+	if (!has_ended)
 		waitpid(pid, &status, 0);
-	}
 	return kt_fail(err, KT_ETIMEOUT, "%s did not end within %lld s", command->argv[0],
 		       (long long)(command->timeout_ms / 1000));
 }

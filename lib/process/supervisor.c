@@ -137,7 +137,7 @@ static _Noreturn void supervise(const char *const *argv, const struct kx_workspa
 	for (int64_t deadline = kx_now_ms() + grace * INT64_C(1000); reap(&command); poll(NULL, 0, STOP_POLL_MS))
 		signal_children(&command, grace == 0 || kx_now_ms() > deadline);
 	if (workspace && has_program_died())
-		execlp("rm", "rm", "-rf", "--", workspace->root, (char *)NULL);
+		execlp("find", "find", workspace->root, "-xdev", "-delete", (char *)NULL);
 	_exit(command.exit_code);
 }
 

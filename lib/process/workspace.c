@@ -121,7 +121,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 void kx_workspace_remove(struct kx_workspace *workspace)
 {
 	if (workspace->root)
-		nftw(workspace->root, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
+		nftw(workspace->root, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 	for (int i = 0; workspace->environment && i < OWN_ENTRIES; i++)
 		free(workspace->environment[i]);
 	free((void *)workspace->environment);

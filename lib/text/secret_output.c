@@ -56,6 +56,13 @@ static char *value_after(char *name, size_t n)
 	return at + strspn(at, " \t");
 }
 
+/* A list, an object or an HTTP credential goes on after a blank. */
+static bool has_several_words(const char *value)
+{
+	return strncmp(value, "[\"", 2) == 0 || strncmp(value, "{\"", 2) == 0 ||
+	       strncmp(value, "Bearer ", strlen("Bearer ")) == 0 || strncmp(value, "Basic ", strlen("Basic ")) == 0;
+}
+
 /* Moves *value past an opening quote, which JSON may have escaped. */
 static size_t value_length(char **value, bool is_rest)
 {
@@ -63,7 +70,7 @@ static size_t value_length(char **value, bool is_rest)
 	char quote = (*value)[escapes];
 
 	if (quote != '"' && quote != '\'')
-		return strcspn(*value, is_rest ? "\n" : " \t\n");
+		return strcspn(*value, is_rest || has_several_words(*value) ? "\n" : " \t\n");
 	*value += escapes + 1;
 	while ((*value)[n] && (*value)[n] != '\n' && (*value)[n] != quote)
 		n += escapes == 0 && (*value)[n] == '\\' && (*value)[n + 1] ? 2 : 1;

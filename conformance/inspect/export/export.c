@@ -386,6 +386,10 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	if (writer.result.faults == 0 && excerpt->offset >= 0)
 		snprintf(writer.result.first, sizeof writer.result.first, "Valid batches around offset %lld",
 			 (long long)excerpt->offset);
+	if (!err->code && writer.payloads.masker.kept_names && !has_payloads)
+		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
+		      "contain sensitive data\n",
+		      stderr);
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     *writer.result.first ? writer.result.first : "Valid batches", "source", "text",

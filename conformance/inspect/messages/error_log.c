@@ -21,14 +21,23 @@ struct examiner {
 	char words[CF_ENTRY_SIZE]; /* the current entry without its names */
 };
 
+/* Kafka quotes the words of a JAAS config that it cannot parse. */
+static bool is_about_a_secret(const char *message)
+{
+	char config[FB_NAME_SIZE] = "";
+
+	return strstr(message, "' in JAAS config") ||
+	       (fb_config_in_message(message, config) && kt_is_secret_name(config, strlen(config)));
+}
+
 /* Secrets are masked before the text is cut, which could hide what marks them. The error of a secret config may have
  * its value anywhere. */
 static const char *quote_of(const struct cf_entry *entry, struct cf_table *findings)
 {
-	char quote[CF_ENTRY_SIZE], config[FB_NAME_SIZE] = "";
+	char quote[CF_ENTRY_SIZE];
 
 	snprintf(quote, sizeof quote, "%.*s", (int)(entry->cause_end - entry->cause_at), entry->text + entry->cause_at);
-	if (fb_config_in_message(quote, config) && kt_is_secret_name(config, strlen(config)))
+	if (is_about_a_secret(quote) || is_about_a_secret(entry->text))
 		return KT_HIDDEN;
 	kt_mask_output(quote, sizeof quote);
 	kt_clean(quote);

@@ -7,8 +7,7 @@
  * broker has that check.
  *
  * A mistake in a hook can hide behind a defect with the same symptom, so an explained case counts as not tested.
- * Without a launcher, static plugins may stay loaded, and harm that they do to all requests then looks like the
- * broker's own. */
+ * If static plugins cannot be unloaded, the case is no control, because they may harm all requests. */
 #include "conformance/run/runner/control.h"
 
 #include <stdlib.h>
@@ -28,7 +27,8 @@ EMBED(cf_controls_text, "conformance/run/runner/controls.json");
 struct controls {
 	const struct cf_runner *runner;
 	json_t *table;
-	json_t *rows; /* control's id -> its row, once it has run */
+	json_t *rows;	    /* control's id -> its row, once it has run */
+	bool keeps_plugins; /* the static ones cannot be unloaded */
 	bool has_unloaded;
 	struct cf_run unloading; /* the restart without plugins, to be undone */
 };
@@ -155,6 +155,8 @@ static void unload_plugins(struct controls *controls)
 		cf_launcher_restart(launcher, false, &(struct kt_err){0});
 	} else if (json_object_size(configs) > 0 && target->cluster_wide && target->can[CF_CAN_RESTART].present) {
 		cf_restart(&controls->unloading, configs, &(struct kt_err){0}, &(struct kt_err){0});
+	} else {
+		controls->keeps_plugins = json_object_size(configs) > 0;
 	}
 	json_decref(configs);
 }
@@ -236,7 +238,8 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 	if (hook_words(instance->cas) && !cf_mentions(instance->cas->doc.root, "validators.stock")) {
 		if (!controls->has_unloaded)
 			unload_plugins(controls);
-		plain = run_without_plugins(controls->runner, instance);
+		if (!controls->keeps_plugins)
+			plain = run_without_plugins(controls->runner, instance);
 	}
 	if (cf_flag(row, "crashed") && cf_flag(plain, "crashed"))
 		why = json_string(same);
