@@ -77,7 +77,10 @@ static int print_baseline(int count, char **files)
 	for (int i = 0; i < count && !err.code; i++) {
 		json_t *baseline = cf_baseline_load(files[i], &(struct kt_err){0}, &err);
 
-		if (merged && baseline)
+		if (merged && baseline && cf_baseline_is_outdated(merged) != cf_baseline_is_outdated(baseline))
+			kt_fail(&err, KT_EUSAGE, "cannot merge %s with %s: different releases of kassay wrote them",
+				files[i], files[0]);
+		else if (merged && baseline)
 			cf_baseline_merge(merged, baseline);
 		else if (baseline)
 			merged = json_incref(baseline);

@@ -11,7 +11,8 @@ static int ask(struct cf_grid *grid, int api, json_t *body)
 	return cf_grid_ask(grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
 }
 
-/* The second request really creates the topic, which fails if the first one has. */
+/* The second request really creates the topic, which fails if the first one has. The third shows that the broker
+ * rejects a duplicate at all. */
 bool cf_only_validates_creation(struct cf_grid *grid)
 {
 	const struct cf_run *run = grid->call.run;
@@ -25,7 +26,9 @@ bool cf_only_validates_creation(struct cf_grid *grid)
 	    ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic)))
 		return false;
 	topic.dry = false;
-	return !ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic));
+	if (ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic)))
+		return false;
+	return ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic)) == KW_ERR_TOPIC_ALREADY_EXISTS;
 }
 
 static int set_config(struct cf_grid *grid, int api, const char *topic, const char *name, const char *value,

@@ -119,6 +119,18 @@ static bool was_unreadable(json_t *baseline, json_t *row)
 	return false;
 }
 
+static bool loses_data(json_t *difference)
+{
+	return cf_kinds[cf_row_kind(difference)].harm == CF_LOST_DATA;
+}
+
+static void keep_only_lost_data(json_t *differences)
+{
+	for (size_t i = json_array_size(differences); i-- > 0;)
+		if (!loses_data(json_array_get(differences, i)))
+			json_array_remove(differences, i);
+}
+
 static struct comparison compare(json_t *baseline, json_t *row)
 {
 	struct comparison c = {baseline, row, entry_of(baseline, cf_text(row, "id")), cf_baseline_entry(row),
@@ -139,7 +151,7 @@ static struct comparison compare(json_t *baseline, json_t *row)
 	/* That release did not have the case, so it could not see what else the case finds either. */
 	if (is_outdated && !c.before &&
 	    (json_array_size(c.unknown) < json_array_size(differences_of(c.now)) || was_unreadable(baseline, row)))
-		json_array_clear(c.unknown);
+		keep_only_lost_data(c.unknown);
 	json_decref(known);
 	return c;
 }
@@ -256,8 +268,8 @@ static bool may_have_moved(const struct comparison *c, json_t *moved, bool must_
 	size_t i;
 
 	json_array_foreach (c->unknown, i, difference) {
-		size_t sources =
-			must_be_unsteady && !is_unsteady(c->baseline, difference) ? 0 : count_sources(c, difference);
+		bool may_move = is_unsteady(c->baseline, difference) || !(must_be_unsteady || loses_data(difference));
+		size_t sources = may_move ? count_sources(c, difference) : 0;
 
 		if (sources == 0 || count_moves(c, moved, difference) >= SPREAD_BASE + SPREAD_FACTOR * sources)
 			return false;
