@@ -46,7 +46,8 @@ static bool violates(const char *name, int api, const char *response_format, con
 {
 	const struct cf_invariant *invariant = cf_invariants;
 	const struct kw_msg *message = kw_response(api);
-	struct cf_sent_request request = {api, message->versions.max, parse("{'topics': [{'name': 't'}]}")};
+	struct cf_sent_request request = {api, message->versions.max,
+					  parse("{'topics': [{'name': 't'}], 'maxBytes': 1}")};
 	json_t *given = parse(response_format, part), *response;
 	struct kt_err err = {0};
 	struct kw_arena arena;
@@ -88,6 +89,11 @@ static const struct {
 	 FETCH("'records': {'batches': [{'records': [{}]}, {'records': [{}], %s}]}"),
 	 "'baseOffset': 2",
 	 {"'baseOffset': 0", "'baseOffset': 1, 'crc': 1"}},
+	{"fetch-limits",
+	 KW_API_Fetch,
+	 FETCH("'records': {'batches': [{'records': [{}]}%s]}"),
+	 "",
+	 {", {'baseOffset': 1, 'records': [{}]}"}},
 	{"offsets", KW_API_ListOffsets, "{'topics': [{'partitions': [{%s}]}]}", "", {"'timestamp': 5", "'offset': -2"}},
 	{"brokers", KW_API_Metadata, "{'controllerId': 0, 'brokers': [%s]}", "{}", {"", "{}, {}"}},
 	{"partitions",
