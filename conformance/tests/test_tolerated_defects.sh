@@ -40,7 +40,7 @@ cp "$result" "$dir/first.json"
 expect 1 'a rerun finds it again' run --rerun "$dir/first.json"
 expect 0 'a baseline knows it' run --baseline "$dir/first.json"
 expect 0 'it can be skipped' run --skip setup.readable.OffsetFetch
-echo '{"expectedFailures": [{"case": "setup.readable.*", "message": "1 byte follows", "why": "known"}]}' \
+echo '{"expectedFailures": [{"case": "setup.readable.*", "kind": "trailing-bytes", "why": "known"}]}' \
 	>"$dir/profile.json"
 expect 0 'a profile can expect it' run --profile "$dir/profile.json"
 rules "$(edit 'api: "OffsetFetch"' "$append")" "$(edit 'api: "Produce"' "$append")"
