@@ -365,7 +365,7 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	if (cost->repeated)
 		fprintf(out, "  %d measurement%s repeated, because the broker's CPU time could not be read\n",
 			cost->repeated, cost->repeated > 1 ? "s were" : " was");
-	fprintf(out, "%s\n", headline(spec, target, cost, text));
+	lg_print_paragraph(out, "%s", headline(spec, target, cost, text));
 }
 
 /* ---- JSON ---- */
