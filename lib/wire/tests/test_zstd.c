@@ -105,6 +105,8 @@ static void zstd_without_memory(void **state)
 	small.rlim_cur = 100 * MIB;
 	put_window(27);
 	assert_int_equal(setrlimit(RLIMIT_AS, &small), 0);
+	if (getrlimit(RLIMIT_AS, &small) == 0 && small.rlim_cur != 100 * MIB)
+		skip();    /* QEMU ignores this limit */
 	code = unpack_packed(KW_ZSTD);
 	assert_int_equal(setrlimit(RLIMIT_AS, &limit), 0);
 	assert_int_equal(code, KT_ENOMEM);
