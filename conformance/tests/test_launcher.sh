@@ -16,15 +16,18 @@ is_tidy() {
 }
 
 # launcher PATTERN ACTION ARGUMENT...: a broker without storage. Its ready line has no control API, so a restart runs
-# the script again. After SIGTERM, it runs ACTION if its arguments match PATTERN.
+# the script again. After SIGTERM, it runs ACTION if its arguments match PATTERN. The broker runs in the foreground,
+# because bash can lose the status of a child that exits while a signal interrupts `wait`.
 cat >"$dir/launcher" <<EOF
 #!/bin/bash
 echo "\$KASSAY_BROKER_PORT \$KASSAY_BROKER_DIR" >>"$dir/starts"
 echo 'this truncates the log' >/dev/stderr
+set -o pipefail
 trap : TERM
-"$build/fakebroker" fixtures/scenarios/demo.json "\${@:3}" > >(sed -u 's/ control=.*//') &
-printf '%s\n' \$\$ \$! >>"$dir/processes"
-wait \$! || wait \$! || exit
+{
+	printf '%s\n' \$\$ \$BASHPID >>"$dir/processes"
+	exec "$build/fakebroker" fixtures/scenarios/demo.json "\${@:3}"
+} | (trap '' TERM && exec sed -u 's/ control=.*//') || exit
 [[ ! "\${*:3}" =~ \$1 ]] || eval "\$2"
 EOF
 chmod +x "$dir/launcher"
@@ -56,10 +59,9 @@ if thorough; then
 	echo '{"timeoutMs": 100}' >"$dir/quick.json"
 	expect 3 'a launcher without a ready line' run --profile "$dir/quick.json" -- "${silent[@]}"
 	says 'did not print "ready bootstrap=HOST:PORT" within 6 s'
-	echo '{"timeoutMs": 1000}' >"$dir/quick.json"
-	expect 1 'a hang in close()' proposals --profile "$dir/quick.json" --only observer.restart-hanging -- \
+	expect 1 'a hang in close()' proposals --only observer.restart-hanging -- \
 		"$dir/launcher" hang.ms 'tail -f /dev/null'
-	says 'did not exit within 12 s of SIGTERM'
+	says 'did not exit within 60 s of SIGTERM'
 fi
 check 'no process or directory is left' is_tidy
 
