@@ -240,6 +240,7 @@ check-next-steps: $(BUILD)/conformance $(BUILD)/fakebroker $(BUILD)/clients-pyth
 .PHONY: check-doses check-doses-kafka check-doses-change check-java-plugins check-upgrade check-mpi
 check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
 	@BUILD=$(BUILD) loadgen/tests/test_cost_ruler.sh --timed
+	@BUILD=$(BUILD) loadgen/tests/test_silent_broker.sh --timed
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh
 
 check-doses-kafka: $(BUILD)/loadgen

@@ -1,8 +1,10 @@
 #!/bin/bash
-# A broker that accepts connections and never responds. Each run must end before the 30 s timeout of a request.
+# A broker that accepts connections and never responds.
+# With --timed, which needs an idle machine, each run must also end before the 30 s timeout of a request.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 
+option=${1:-}
 start --port 0 --nodes 3 || exit 1
 declare -A runs
 # produce NAME OPTION...: a run in the background, on a topic of that name.
@@ -18,7 +20,7 @@ ends() {
 	local code=$?
 	cp "$dir/$1.txt" "$dir/log"
 	equal "$3" $code "$2"
-	holds "$dir/$1/result.json" '.seconds < 29'
+	[ "$option" != --timed ] || holds "$dir/$1/result.json" '.seconds < 29'
 }
 hang() { jq -nc --arg topic "$1" '{match: {api: "Produce", topic: $topic}, action: {blackHole: true}}'; }
 slow() { jq -nc --arg topic "$1" '{match: {api: "Produce", topic: $topic, nth: 1}, action: {delay: 5000}}'; }
