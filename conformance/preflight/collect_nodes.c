@@ -15,6 +15,7 @@ enum {
 	BROKER_ENDPOINTS = 1,	      /* an endpointType of DescribeCluster */
 	CONTROLLER_ENDPOINTS = 2,
 	WITH_FENCED_BROKERS = 2, /* the first such version of DescribeCluster */
+	WITH_FEATURES = 3,	 /* the first such version of ApiVersions */
 	WITH_SYNONYMS = 1,	 /* the first such version of DescribeConfigs */
 };
 
@@ -166,6 +167,12 @@ static int read_broker(struct cf_collector *collector, struct cf_server *node, s
 				       "broker %d is not Apache Kafka 2.8 or later, judging by its configs and APIs. "
 				       "preflight knows only Apache Kafka's releases; use the vendor's upgrade notes",
 				       node->id);
+		if (kc_negotiated_with(conn) < WITH_FEATURES)
+			return kt_fail(
+				err, KT_EPEER,
+				"cannot read the feature levels of broker %d, because it responds only to ApiVersions v%d. "
+				"If a proxy is in between, connect to the brokers directly",
+				node->id, kc_negotiated_with(conn));
 		if (failure.code)
 			kc_cluster_drop(collector->cluster, conn);
 	}

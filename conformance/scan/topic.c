@@ -5,14 +5,32 @@
 
 #include "lib/wire/errors.h"
 
-/* An earlier Metadata may create the topic, and a later OffsetFetch takes a list of groups. */
-enum { METADATA_MIN = 4, OFFSET_FETCH_MAX = 7 };
+enum { METADATA_FORBIDS_CREATION = 4 };
+enum { OFFSET_FETCH_MAX = 7 }; /* a later version takes a list of groups */
+
+/* An old version of Metadata may create a topic that it names, so it asks for all topics. */
+static void adapt_metadata(void *body, int version)
+{
+	struct kw_MetadataRequest *request = body;
+
+	request->allowAutoTopicCreation = version < METADATA_FORBIDS_CREATION;
+	request->topics.n = request->allowAutoTopicCreation ? -1 : 1;
+}
 
 static int metadata_error(const void *response)
 {
 	const struct kw_MetadataResponse *metadata = response;
 
-	return metadata->topics.n == 1 ? metadata->topics.v->errorCode : KW_ERR_UNKNOWN_SERVER_ERROR;
+	return metadata->topics.n == 1 ? metadata->topics.v->errorCode : KW_ERR_NONE;
+}
+
+static const struct kw_MetadataResponse_MetadataResponseTopic *find_topic(const struct kw_MetadataResponse *metadata,
+									  const char *name)
+{
+	for (int32_t i = 0; metadata && i < metadata->topics.n; i++)
+		if (kw_str_is(metadata->topics.v[i].name, name))
+			return &metadata->topics.v[i];
+	return NULL;
 }
 
 static void set_leaders(struct cf_topic *topic, const struct kw_MetadataResponse_MetadataResponseTopic *described,
@@ -41,12 +59,13 @@ static void set_leaders(struct cf_topic *topic, const struct kw_MetadataResponse
 int cf_topic_describe(struct cf_topic *topic, int64_t retry_until, struct kt_err *err)
 {
 	struct kw_MetadataRequest_MetadataRequestTopic named = {.name = kw_str(topic->name)};
-	struct kw_MetadataRequest body = {.topics = {&named, 1}, .allowAutoTopicCreation = false};
+	struct kw_MetadataRequest body = {.topics = {&named, 1}};
 	int code;
 	struct kc_request request = {.api = KW_API_Metadata,
-				     .min_version = METADATA_MIN,
+				     .min_version = 1,
 				     .max_version = -1,
 				     .body = &body,
+				     .adapt = adapt_metadata,
 				     .error_of = metadata_error,
 				     .retry_until = retry_until,
 				     .code = &code};
@@ -54,11 +73,16 @@ int cf_topic_describe(struct cf_topic *topic, int64_t retry_until, struct kt_err
 	struct kt_err why = {0};
 	const struct kw_MetadataResponse *response =
 		kc_cluster_call(topic->cluster, &request, MAX(retry_until, kc_now_ms() + CF_ATTEMPT_MS), &arena, &why);
+	const struct kw_MetadataResponse_MetadataResponseTopic *described = find_topic(response, topic->name);
 
+	if (described)
+		code = described->errorCode;
+	else if (response)
+		code = body.topics.n < 0 ? KW_ERR_UNKNOWN_TOPIC_OR_PARTITION : KW_ERR_UNKNOWN_SERVER_ERROR;
 	if (code)
 		kt_fail(&why, KT_EPEER, "Metadata failed with %s", kw_error_name(code));
-	else if (response && kc_cluster_set_brokers(topic->cluster, response, &why) == 0)
-		set_leaders(topic, response->topics.v, &why);
+	else if (described && kc_cluster_set_brokers(topic->cluster, response, &why) == 0)
+		set_leaders(topic, described, &why);
 	kw_arena_fini(&arena);
 	if (code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_INVALID_TOPIC_EXCEPTION)
 		return kt_fail(err, KT_EABSENT, "the cluster has no topic '%s'", topic->name);

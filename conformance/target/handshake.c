@@ -33,17 +33,13 @@ int cf_handshake_versions(struct cf_link *link, json_t **apis, struct kt_err *er
 {
 	if (cf_link_open(link, err))
 		return err->code;
-	int fallback = kc_versions_fallback(link->conn);
+	int version = kc_negotiated_with(link->conn);
 
+	/* Going through the unreadable versions again records them. */
 	if (link->limits && kc_versions_were_unreadable(link->conn) &&
 	    cf_link_read_any(link, KW_API_ApiVersions, versions_request(), apis, &(struct kt_err){0}) == 0)
 		return 0;
-	if (cf_link_call(link, KW_API_ApiVersions, fallback, versions_request(), apis, err) ||
-	    cf_error_code(*apis) != KW_ERR_UNSUPPORTED_VERSION)
-		return err->code;
-	/* The broker rejects a version that it lists. Clients then ask in version 0. */
-	json_decref(*apis);
-	return cf_link_call(link, KW_API_ApiVersions, 0, versions_request(), apis, err);
+	return cf_link_call(link, KW_API_ApiVersions, version, versions_request(), apis, err);
 }
 
 static int ask_brokers(struct cf_link *link, json_t **metadata, struct kt_err *err)

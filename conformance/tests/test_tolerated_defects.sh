@@ -68,6 +68,14 @@ rules '{"match": {"api": "ApiVersions", "version": 5},
 	"action": {"edits": [{"edit": "truncate", "at": "errorCode"}, {"edit": "append", "hex": "0023 00000000"}]}}'
 expect 0 'a listed version of ApiVersions is rejected' run --only produce.topics
 says '^pass +produce.topics'
+expect 3 'preflight does not take absent feature levels for low ones' "$c" preflight -b "$bootstrap" --to 4.4
+says 'cannot read the feature levels'
+
+rules "$(jq -nc '{match: {api: "ApiVersions"}, action: {set: {apiKeys:
+	[(0, 1, 2, 3, 18) | {apiKey: ., minVersion: 0, maxVersion: (if . == 3 then 2 else 4 end)}]}}}')"
+tools_work old-metadata
+expect 2 'scan creates no topic with an old Metadata' "$c" scan -b "$bootstrap" -t absent
+says "has no topic 'absent'"
 
 # ---- responses that no client can use
 
@@ -96,7 +104,7 @@ fails_only 'setup.readable.ApiVersions unreadable-response'
 holds "$result" '.exit == 3 and (.cases[0].steps[0].responseHex[0] | length == 32) and (.notRun | length > 0)'
 check 'there is a bug report' test -s "$dir/out/failures/setup.readable.ApiVersions/report.md"
 expect 3 'scan' "$c" scan -b "$bootstrap" -t t
-says 'the 16 bytes of the ApiVersions v0 response are [0-9a-f]{32}'
+says 'the response to ApiVersions v0 cannot be read: .*the 16 bytes of the ApiVersions v0 response are [0-9a-f]{32}'
 
 # ---- beside real faults
 

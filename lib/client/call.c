@@ -208,8 +208,14 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 		return kt_fail(err, KT_EPEER, "%s responded to ApiVersions v%d with %s (%d)", conn->peer, version,
 			       kw_error_name(response->errorCode), response->errorCode);
 	conn->versions = response;
+	conn->versions_version = version;
 	conn->answered = false;
 	return kc_log_in(conn, deadline, err);
+}
+
+int kc_negotiated_with(const struct kc_conn *conn)
+{
+	return conn->versions_version;
 }
 
 int kc_versions_fallback(const struct kc_conn *conn)

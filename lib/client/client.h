@@ -40,6 +40,8 @@ enum kc_fate kc_wait_close(struct kc_conn *conn, int64_t deadline);
  * offers, then 0 (KIP-511). A second call asks again. At its end the first call logs in, if the connection has a
  * login (login.h). */
 int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err);
+/* The version of the ApiVersions request that succeeded. */
+int kc_negotiated_with(const struct kc_conn *conn);
 /* The older version of ApiVersions that kc_dial() has fallen back to, or -1. */
 int kc_versions_fallback(const struct kc_conn *conn);
 /* The format of a message about that, for the cause and the version. */

@@ -24,6 +24,7 @@ struct kc_conn {
 	int64_t reauth_at;           /* when the SASL session must be renewed; 0 = never */
 	int64_t throttled_until;     /* kc_call() sends nothing before this time */
 	bool unreadable_versions;    /* see kc_versions_were_unreadable() */
+	int versions_version;        /* the version of the ApiVersions request that succeeded */
 	int versions_below;          /* ApiVersions is asked in a version below this one; 0 = in the newest */
 	bool answered;               /* since ApiVersions, anything */
 	int32_t correlation;         /* of the next request */

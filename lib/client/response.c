@@ -97,6 +97,11 @@ int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_ar
 		*response = read.body;
 	} else if (err && !err->code) {
 		*err = read.why;
+		if (kw_api_name(api_key)) {
+			err->code = 0; /* the path and the offset stay */
+			kt_fail(err, rc, "the response to %s v%d cannot be read: %s", kw_api_name(api_key), version,
+				read.why.text);
+		}
 	}
 	return rc;
 }

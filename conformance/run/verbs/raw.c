@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/run/verbs/verbs.h"
+#include "lib/client/response.h"
 #include "lib/text/base64.h"
 
 const struct cf_arg cf_args_raw[] = {
@@ -45,13 +46,12 @@ static bool java_can_read(json_t *evidence, int version)
 	uint8_t *frame = hex ? malloc(strlen(hex) / 2 + 1) : NULL;
 	long size = frame ? kt_hex_decode(hex, strlen(hex), frame) : -1;
 	struct kw_arena arena = {0};
-	void *response;
+	struct kc_response response;
 	const int layouts[] = {version, 0};
 	bool is_readable = false;
 
 	for (size_t i = 0; size > 0 && i < sizeof layouts / sizeof *layouts; i++)
-		is_readable |= kc_decode(KW_API_ApiVersions, layouts[i], frame, (size_t)size, &arena, NULL, &response,
-					 &(struct kt_err){0}) == 0;
+		is_readable |= kc_read_response(KW_API_ApiVersions, layouts[i], (struct kw_slice){frame, (size_t)size}, &arena, &response) == 0;
 	kw_arena_fini(&arena);
 	free(frame);
 	return is_readable;
