@@ -174,12 +174,14 @@ static bool has_control_byte(const char *text)
 }
 
 /* Lines may have control bytes on purpose, as FIX messages and invalid samples do. But such a file ends with a
- * newline or is UTF-8 that begins with text, whereas a binary value has its newline bytes anywhere, and would be cut
- * there. */
+ * newline or is UTF-8 that begins with text or a colour code, whereas a binary value has its newline bytes anywhere,
+ * and would be cut there. */
 static bool is_binary(const char *text, size_t n)
 {
+	bool begins_with_text = (unsigned char)*text >= ' ' || strncmp(text, "\033[", 2) == 0;
+
 	return has_control_byte(text) && strchr(text, '\n') && text[n - 1] != '\n' &&
-	       ((unsigned char)*text < ' ' || !kt_is_utf8(text));
+	       (!begins_with_text || !kt_is_utf8(text));
 }
 
 static int load_lines(struct kp_samples *samples, const char *path, struct kw_arena *arena, struct kt_err *err)

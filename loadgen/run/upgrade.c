@@ -1,16 +1,18 @@
 /* A command has disturbed a broker if the broker has closed a connection that was open before it. That catches even a
- * restart too short for the load to notice. It also counts a connection that is closed because it was idle, by default
- * after ten minutes. The connections are opened before the load and are never asked anything, so a paused or isolated
- * broker does not delay the steps. */
+ * restart too short for the load to notice. A broker also closes idle connections, so each gets requests while the
+ * command runs. They are opened before the load and have a thread each, so a paused or isolated broker does not delay
+ * the steps. */
 #include "loadgen/run/upgrade.h"
 
+#include "lib/client/wait.h"
 #include "lib/config/levels.h"
 #include "lib/text/table.h"
 #include "loadgen/client/dial.h"
+#include "loadgen/client/task.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/step_exec.h"
 
-enum { RESPONSE_MS = 5000, REDIAL_MS = 500, ARENA_BYTES = 16 << 20 };
+enum { RESPONSE_MS = 5000, REDIAL_MS = 500, KEEPALIVE_MS = 1000, ARENA_BYTES = 16 << 20 };
 
 static void dial(const struct lg_plan *plan, struct lg_watched_broker *broker, int patience_ms)
 {
@@ -87,6 +89,39 @@ static bool is_connected(const struct lg_watched_broker *broker)
 	return broker->conn && kc_wait_close(broker->conn, kc_now_ms()) == KC_OPEN;
 }
 
+static void keep_alive(void *conn)
+{
+	do {
+		struct kw_ApiVersionsRequest request = {0};
+		struct kw_arena arena;
+		const uint8_t *late;
+		void *response;
+		size_t size;
+
+		/* An earlier call may have ended before its response came. */
+		while (kc_read_frame(conn, kc_now_ms(), &late, &size, &(struct kt_err){0}) == 0)
+			continue;
+		kw_arena_init(&arena, ARENA_BYTES);
+		kc_call(conn, KW_API_ApiVersions, 0, &request, kc_now_ms() + RESPONSE_MS, &arena, &response,
+			&(struct kt_err){0});
+		kw_arena_fini(&arena);
+	} while (kc_wait_close(conn, kc_now_ms() + KEEPALIVE_MS) == KC_OPEN && !kc_thread_is_cancelled());
+}
+
+static void exec_with_keepalive(const struct lg_watch *watch, const struct lg_step *step, struct lg_step_result *result)
+{
+	struct lg_task tasks[LG_WATCHED_BROKERS] = {0};
+
+	for (int i = 0; i < watch->n; i++)
+		if (watch->v[i].conn)
+			lg_task_start(&tasks[i], keep_alive, watch->v[i].conn, &(struct kt_err){0});
+	lg_step_exec(step, result);
+	for (int i = 0; i < watch->n; i++)
+		lg_task_cancel(&tasks[i]);
+	for (int i = 0; i < watch->n; i++)
+		lg_task_end(&tasks[i]);
+}
+
 void lg_upgrade_exec(struct lg_watch *watch, const struct lg_plan *plan, const struct lg_step *step,
 		     struct lg_step_result *result)
 {
@@ -95,7 +130,7 @@ void lg_upgrade_exec(struct lg_watch *watch, const struct lg_plan *plan, const s
 	for (struct lg_watched_broker *broker = watch->v; broker < watch->v + watch->n; broker++)
 		if (!is_connected(broker))
 			dial(plan, broker, broker->id == step->node ? RESPONSE_MS : REDIAL_MS);
-	lg_step_exec(step, result);
+	exec_with_keepalive(watch, step, result);
 	for (struct lg_watched_broker *broker = watch->v; broker < watch->v + watch->n; broker++) {
 		if (!broker->conn)
 			continue;

@@ -8,7 +8,7 @@
 #include "lib/text/address.h"
 #include "loadgen/run/steps.h"
 
-/* An idle connection to each broker. */
+/* A connection to each broker. */
 struct lg_watch {
 	int n;
 	struct lg_watched_broker {

@@ -79,6 +79,8 @@ equal 'leaves no earlier result' "$(ls "$dir/out")" ''
 printf '8=FIX.4.4\0019=5\001\n8=FIX.4.4\0019=6\001' >"$dir/fix"
 expect 0 'lines with control bytes, and no final newline' produce -t lax -n 2 --payload-file "$dir/fix"
 says 'has control bytes, but is read as lines'
+printf '\033[31mERROR\033[0m a\nINFO b' >"$dir/coloured"
+expect 0 'and a colour code first' produce -t lax -n 2 --payload-file "$dir/coloured"
 expect 2 'an empty payload file' produce -t lax -n 1 --payload-file /dev/null
 
 expect 0 'unverified load through a small queue' produce -t fast -n 3000 --no-verify -X queue.buffering.max.messages=300
@@ -162,6 +164,12 @@ expect 0 'a command that does nothing' roll 'exit 0'
 says "^ok; no broker was disturbed by step 1; no broker's supported or finalized metadata.version changed$"
 expect 4 'a command that must restart a broker' roll 'exit 0' 'restarts: 1'
 says '^inconclusive: .*broker 1 was not restarted by the command$'
+control=$old_control rules '{"match": {"api": "ApiVersions", "version": 0}, "action": {"delay": 1}}'
+expect 0 'the connection that shows a restart is not left idle' \
+	roll "curl -sf $old_control/v1/wait -d '{\"rule\": \"1\", \"hits\": 2}'"
+expect 1 'a command that fails' roll 'printf "%s=%s%s\n" password ses ame; exit 1'
+says '^password=\[hidden\]$'
+equal 'its secret reaches no output' "$(grep -rl sesame "$dir/log" "$dir/roll")" ''
 expect 0 'a restart and an upgrade' roll "curl -sfX POST $old_control/v1/nodes/1/stop $old_control/v1/nodes/1/start" \
 	'restarts: 1' '{after: 0, upgrade: {level: 28}}'
 says '^ok$'
