@@ -142,6 +142,8 @@ static const char *symptom_of_verb(json_t *row)
 
 	if (cf_row_kind(row) != CF_KIND_WRONG_VALUE)
 		return NULL;
+	if (strcmp(cf_text(step, "verb"), "restart") == 0 && strcmp(cf_text(row, "field"), "shutdown") == 0)
+		return "the broker crashes or hangs at shutdown with the case's plugin";
 	if (strcmp(cf_text(step, "verb"), "restart") == 0)
 		return *cf_text(got, "failure") ? "the broker does not restart with the case's plugin or config"
 						: "the broker starts with a config that must keep it from starting";

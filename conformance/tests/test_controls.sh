@@ -28,6 +28,18 @@ expect 1 'a missing check says nothing of how errors are listed' with records.{n
 says '^FAIL: KIP-729 fails'
 equal 'it explains only the case that needs it' "$(own_defects)" validators.key-check-first
 
+inverted=(fixtures/scenarios/demo.json --mutant validators.verdict-inverted)
+expect 1 'validators that reject every write' run -- "$build/fakebroker" "${inverted[@]}"
+says '^FAIL: KIP-729 fails; KIP-388 is untested; KIP-1294 passes'
+start "${inverted[@]}" --port 0 --set record.validator.classes=SteeredFirst,SteeredSecond || exit 1
+cp conformance/cases/validators/accepted.json "$KASSAY_DATA/cases/validators"
+echo '{"restart": ["false"]}' >"$dir/no-restart.json"
+for consent in '' --cluster-wide; do
+	expect 1 "validators that cannot be unloaded $consent" run -b "$bootstrap" --profile "$dir/no-restart.json" \
+		--only validators.accepted ${consent:+"$consent"}
+	says '^FAIL: KIP-729 fails'
+done
+
 cp conformance/cases/validators/restart-{strict,empty}.json "$KASSAY_DATA/cases/validators"
 expect 1 "a launcher's controls have no plugin on any broker" run --only '*.restart-*' -- \
 	"$build/fakebroker" --nodes 3 --mutant={validators.on-coordinators,records.offset-deltas-judged}

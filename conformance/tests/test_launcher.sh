@@ -43,7 +43,7 @@ equal 'each start has the same port and directory' "$(sort -u "$dir/starts" | gr
 
 expect 1 'a crash in close()' proposals --only observer.restart-failing -- "$dir/launcher" Failing 'exit 2'
 says 'exited with code 2 after SIGTERM, but with 0 without plugins'
-says '^  observers \(KIP-388\) +fail'
+says '^  observers \(KIP-388\) +fail .*crashes or hangs at shutdown'
 expect 1 'repeat.sh needs no address' "$dir/out/failures/observer.restart-failing/repeat.sh"
 expect 0 'a broker that always exits with 2' proposals --only observer.restart-lifecycle -- "$dir/launcher" ^ 'exit 2'
 start --port 0 || exit 1

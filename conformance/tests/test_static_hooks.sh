@@ -2,7 +2,7 @@
 # The suite on a broker whose hooks are fixed at startup: steered validators, restart commands, registration layouts.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity validators observer/restart-lifecycle.json config/{restart-refused,rolling-restart}.json \
+only_cases sanity validators observer/restart-{lifecycle,failing}.json config/{restart-refused,rolling-restart}.json \
 	fetch/offsets.epoch.json mvconfig/{default,alter.delete,alter.validate-only,register.refused}.json \
 	mvconfig/{restart.contents,restart.remembered,restart.reported,upgrade.static-among,upgrade.fenced}.json
 
@@ -97,6 +97,20 @@ expect 4 'a command that only stops the broker' restart broken
 says 'The restart command left the broker down'
 holds "$dir/out/result.json" 'all(.cases[]; .crashed | not)'
 broker
+cat >"$dir/unclean" <<-'SCRIPT'
+	#!/bin/bash
+	# unclean URL [observer.class.name=VALUE [NAME=VALUE]]: reports a failed shutdown after a failing observer.
+	before=$(cat "$0.observer") observer=${2-=TrafficObserver} create=${3:+'"true"'}
+	echo "$observer" >"$0.observer"
+	curl -sX POST "$1/stop"
+	curl -sf "$1/start" -d "{\"config\": {\"observer.class.name\": \"${observer#*=}\",
+		\"observer.FailingObserver.create\": ${create:-null}}}"
+	[[ $before != *Failing* ]]
+SCRIPT
+expect 1 'a command that reports a crash in close()' \
+	with "{\"restart\": [\"bash\", \"$dir/unclean\", \"$control/v1/nodes/1\"]}" observer.restart-failing \
+	--cluster-wide
+says '^  observers \(KIP-388\) +fail .*does not restart'
 for program in false "$dir/missing"; do
 	expect 4 "the command $program" with "{\"restart\": [\"$program\"]}" validators.restart-empty --cluster-wide
 done

@@ -1,13 +1,14 @@
 /* A case of a proposal also rests on ordinary behaviour, such as transactions or the check of timestamps. After it has
  * failed, controls without the hook show whether that behaviour is to blame.
  *
- * The first control is the case itself, without its plugins and the steps that need them. It explains a difference that
+ * The first control is the case itself, without its plugin and the steps that need it. It explains a difference that
  * recurs at the same step. The steps that need a hook have controls in controls.json, in which an ordinary check takes
  * the hook's place. Such a control counts only if it fails at its last step, because the earlier ones show that the
  * broker has that check.
  *
  * A mistake in a hook can hide behind a defect with the same symptom, so an explained case counts as not tested.
- * If static plugins cannot be unloaded, the case is no control, because they may harm all requests. */
+ * A static plugin may harm all requests. So the other hook's plugin stays loaded, and a case whose own plugin cannot be
+ * unloaded is no control. */
 #include "conformance/run/runner/control.h"
 
 #include <stdlib.h>
@@ -24,13 +25,31 @@
 
 EMBED(cf_controls_text, "conformance/run/runner/controls.json");
 
+struct hook {
+	const char *family, *config;
+	const char *none;	  /* the config's value without a plugin */
+	const char *const *words; /* by which a step shows that it needs the plugin */
+};
+
+enum { VALIDATORS, OBSERVER, NHOOKS };
+
+static const char *const validator_words[] = {
+	CF_VALIDATOR_CLASSES, "INVALID_RECORD", "INVALID_TIMESTAMP", "$not", "connection", NULL};
+static const char *const observer_words[] = {CF_OBSERVER_CLASS, "observing",	   "observed", "observedAll",
+					     "observedLife",	"observedAddress", "control",  NULL};
+static const struct hook hooks[NHOOKS] = {
+	[VALIDATORS] = {"validators", CF_VALIDATOR_CLASSES, "", validator_words},
+	[OBSERVER] = {"observer", CF_OBSERVER_CLASS, "NoOpObserver", observer_words},
+};
+
 struct controls {
 	const struct cf_runner *runner;
 	json_t *table;
-	json_t *rows;	    /* control's id -> its row, once it has run */
-	bool keeps_plugins; /* the static ones cannot be unloaded */
-	bool has_unloaded;
-	struct cf_run unloading; /* the restart without plugins, to be undone */
+	json_t *rows;		 /* control's id -> its row, once it has run */
+	json_t *plugins;	 /* the configs with which a launcher ran the cases, or NULL */
+	const struct hook *hook; /* of the last case */
+	bool keeps_plugin;	 /* that hook's static plugin cannot be unloaded */
+	struct cf_run unloading; /* the restart without a plugin, to be undone */
 };
 
 /* Returns a new row, or NULL. */
@@ -65,19 +84,15 @@ static json_t *run_document(const struct cf_runner *parent, json_t *document, in
 	return row;
 }
 
-/* ---- the case without its plugins ---- */
+/* ---- the case without its plugin ---- */
 
-/* The words by which a step shows that it needs its family's plugin. NULL if the family has no plugin. */
-static const char *const *hook_words(const struct cf_case *cas)
+/* NULL if the case's family has no plugin. */
+static const struct hook *hook_of(const struct cf_case *cas)
 {
-	static const char *const of_validators[] = {
-		CF_VALIDATOR_CLASSES, "INVALID_RECORD", "INVALID_TIMESTAMP", "$not", "connection", NULL};
-	static const char *const of_observers[] = {CF_OBSERVER_CLASS, "observing",	 "observed", "observedAll",
-						   "observedLife",    "observedAddress", "control",  NULL};
-
-	return strcmp(cas->family, "validators") == 0 ? of_validators
-	       : strcmp(cas->family, "observer") == 0 ? of_observers
-						      : NULL;
+	for (int i = 0; i < NHOOKS; i++)
+		if (strcmp(cas->family, hooks[i].family) == 0)
+			return &hooks[i];
+	return NULL;
 }
 
 static bool mentions_any(json_t *json, const char *const *words)
@@ -89,7 +104,7 @@ static bool mentions_any(json_t *json, const char *const *words)
 
 /* A pause keeps the numbers of the later steps. A rejected batch leaves no trace, so those can still run, except after
  * a `send`, which may also have had valid batches. */
-static void remove_hook_steps(json_t *steps, const char *const *words, bool *is_cut)
+static void remove_hook_steps(json_t *steps, const struct hook *hook, bool *is_cut)
 {
 	json_t *step;
 	size_t i;
@@ -100,22 +115,23 @@ static void remove_hook_steps(json_t *steps, const char *const *words, bool *is_
 		json_object_del(restart, "set");
 		json_object_del(restart, "validator");
 		if (json_object_get(step, "steps")) {
-			remove_hook_steps(json_object_get(step, "steps"), words, is_cut);
-		} else if (*is_cut || mentions_any(step, words)) {
+			remove_hook_steps(json_object_get(step, "steps"), hook, is_cut);
+		} else if (*is_cut || mentions_any(step, hook->words)) {
 			*is_cut |= json_object_get(step, "send") != NULL;
 			json_array_set_new(steps, i, json_pack("{s:{s:i}}", "pause", "ms", 1));
 		}
 	}
 }
 
-static json_t *run_without_plugins(const struct cf_runner *runner, const struct cf_instance *instance)
+static json_t *run_without_plugin(const struct cf_runner *runner, const struct cf_instance *instance,
+				  const struct hook *hook)
 {
 	json_t *document = json_deep_copy(instance->cas->doc.root), *topic;
 	const char *name;
 
 	json_object_foreach (json_object_get(document, "topics"), name, topic)
 		json_object_del(json_object_get(topic, "configs"), CF_VALIDATOR_CLASSES);
-	remove_hook_steps(json_object_get(document, "steps"), hook_words(instance->cas), &(bool){false});
+	remove_hook_steps(json_object_get(document, "steps"), hook, &(bool){false});
 	json_t *row = run_document(runner, document, instance->version);
 
 	json_decref(document);
@@ -136,29 +152,46 @@ static bool recurs(json_t *difference, json_t *control)
 	return false;
 }
 
-/* If this fails, so does the set-up of each control, which then explains nothing. */
-static void unload_plugins(struct controls *controls)
+static bool has_static_plugin(const struct cf_target *target, const struct hook *hook)
+{
+	if (hook == &hooks[VALIDATORS])
+		return target->steered;
+	return cf_has_test_plugin(target, hook->config) ||
+	       json_equal(json_object_get(target->settings, hook->config),
+			  json_object_get(target->profile->names, "observer.journal"));
+}
+
+/* Returns false if the broker may still run the plugin. */
+static bool unload_plugin(struct controls *controls, const struct hook *hook)
 {
 	const struct cf_target *target = controls->runner->target;
 	struct cf_launcher *launcher = target->profile->launcher;
-	json_t *configs = json_object();
+	bool is_static = has_static_plugin(target, hook);
+	struct kt_err err = {0};
 
-	controls->has_unloaded = true;
-	if (target->steered)
-		json_object_set_new(configs, CF_VALIDATOR_CLASSES, json_string(""));
-	if (cf_has_test_plugin(target, CF_OBSERVER_CLASS))
-		json_object_set_new(configs, CF_OBSERVER_CLASS, json_string("NoOpObserver"));
-	if (launcher && json_object_size(launcher->plugins) > 0 && cf_launcher_keeps_address(launcher)) {
+	if (json_object_get(controls->plugins, hook->config) && cf_launcher_keeps_address(launcher)) {
 		*launcher->ready.control = '\0'; /* a fakebroker's control API moves to another port */
-		json_object_del(launcher->plugins, CF_VALIDATOR_CLASSES);
-		json_object_del(launcher->plugins, CF_OBSERVER_CLASS);
-		cf_launcher_restart(launcher, false, &(struct kt_err){0});
-	} else if (json_object_size(configs) > 0 && target->cluster_wide && target->can[CF_CAN_RESTART].present) {
-		cf_restart(&controls->unloading, configs, &(struct kt_err){0}, &(struct kt_err){0});
-	} else {
-		controls->keeps_plugins = json_object_size(configs) > 0;
+		json_object_update(launcher->plugins, controls->plugins);
+		json_object_del(launcher->plugins, hook->config);
+		return cf_launcher_restart(launcher, false, &err) == 0 || err.code == KT_ELIMIT;
 	}
+	if (!is_static && !controls->unloading.must_restart)
+		return true;
+	if (!target->cluster_wide || !target->can[CF_CAN_RESTART].present)
+		return false;
+	json_t *configs = is_static ? json_pack("{s:s}", hook->config, hook->none) : NULL;
+
+	cf_restart(&controls->unloading, configs, &(struct kt_err){0}, &err);
 	json_decref(configs);
+	return err.code == KT_OK;
+}
+
+/* A case about the empty list of validators would be its own control. A case's restart returns to the original configs,
+ * so it would load the plugin again if that was only overridden. */
+static bool can_run_without_plugin(const struct controls *controls, const struct cf_case *cas)
+{
+	return !controls->keeps_plugin && !cf_mentions(cas->doc.root, "validators.stock") &&
+	       !(controls->unloading.must_restart && cf_mentions(cas->doc.root, "restart"));
 }
 
 /* ---- controls.json ---- */
@@ -231,16 +264,15 @@ static json_t *explain_by_table(struct controls *controls, const struct cf_insta
 static void attribute(struct controls *controls, const struct cf_instance *instance, json_t *row)
 {
 	static const char same[] = "the case fails in the same way without its plugin";
+	const struct hook *hook = hook_of(instance->cas);
 	json_t *plain = NULL, *why = NULL, *difference;
 	size_t i;
 
-	/* A case about the empty list of validators would be its own control. */
-	if (hook_words(instance->cas) && !cf_mentions(instance->cas->doc.root, "validators.stock")) {
-		if (!controls->has_unloaded)
-			unload_plugins(controls);
-		if (!controls->keeps_plugins)
-			plain = run_without_plugins(controls->runner, instance);
-	}
+	if (hook && hook != controls->hook)
+		controls->keeps_plugin = !unload_plugin(controls, hook);
+	controls->hook = hook;
+	if (hook && can_run_without_plugin(controls, instance->cas))
+		plain = run_without_plugin(controls->runner, instance, hook);
 	if (cf_flag(row, "crashed") && cf_flag(plain, "crashed"))
 		why = json_string(same);
 	json_array_foreach (cf_flag(row, "crashed") ? NULL : json_object_get(row, "differences"), i, difference) {
@@ -263,7 +295,7 @@ static bool needs_control(const struct cf_runner *runner, const struct cf_instan
 	       (!cf_flag(row, "crashed") || runner->target->profile->launcher);
 }
 
-static void attribute_all(struct controls *controls, json_t *rows, bool with_plugin)
+static void attribute_all(struct controls *controls, json_t *rows, const struct hook *hook)
 {
 	const struct cf_runner *runner = controls->runner;
 	json_t *row;
@@ -274,22 +306,25 @@ static void attribute_all(struct controls *controls, json_t *rows, bool with_plu
 		    (cf_row_verdict(row) != CF_FAIL && cf_row_verdict(row) != CF_XFAIL))
 			continue;
 		for (const struct cf_item *item = runner->items.v; item < runner->items.v + runner->items.n; item++)
-			if (needs_control(runner, &item->instance, row) &&
-			    (hook_words(item->instance.cas) != NULL) == with_plugin)
+			if (needs_control(runner, &item->instance, row) && hook_of(item->instance.cas) == hook)
 				attribute(controls, &item->instance, row);
 	}
 }
 
 void cf_controls_run(const struct cf_runner *runner, json_t *rows)
 {
-	struct controls controls = {
-		.runner = runner, .table = json_loads(cf_controls_text, 0, NULL), .rows = json_object()};
+	const struct cf_launcher *launcher = runner->target->profile->launcher;
+	struct controls controls = {.runner = runner,
+				    .table = json_loads(cf_controls_text, 0, NULL),
+				    .rows = json_object(),
+				    .plugins = launcher ? json_copy(launcher->plugins) : NULL};
 	char failure[500] = "";
 
 	cf_run_init(&controls.unloading, runner->target, runner->name, runner->items.n);
 	/* The cases without a plugin come first, because they need the cluster as it was probed. */
-	attribute_all(&controls, rows, false);
-	attribute_all(&controls, rows, true);
+	attribute_all(&controls, rows, NULL);
+	for (int i = 0; i < NHOOKS; i++)
+		attribute_all(&controls, rows, &hooks[i]);
 	if (controls.unloading.must_restart)
 		cf_run_undo(&controls.unloading, failure, sizeof failure);
 	if (*failure)
@@ -297,4 +332,5 @@ void cf_controls_run(const struct cf_runner *runner, json_t *rows)
 	cf_run_fini(&controls.unloading);
 	json_decref(controls.table);
 	json_decref(controls.rows);
+	json_decref(controls.plugins);
 }

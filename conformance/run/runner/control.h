@@ -5,7 +5,7 @@
 #include "conformance/run/runner/runner.h"
 
 /* Runs the controls of the proposals' cases that have failed in `rows`. A row whose differences they all explain gets
- * "ownDefect": the control and its failure. Call it after the last case: a launcher is left without its plugins. */
+ * "ownDefect": the control and its failure. Call it after the last case: a launcher may be left without a plugin. */
 void cf_controls_run(const struct cf_runner *runner, json_t *rows);
 
 #endif

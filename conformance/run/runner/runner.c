@@ -381,7 +381,8 @@ static void stop_unless_sane(struct cf_runner *runner, json_t *first, int topic_
 	json_t *rejection = rule_rejection(cf_row_decisive_step(first));
 	char error[400];
 
-	if (rejection) {
+	/* The test validators must accept this record, so their cases go on to judge the rejection. */
+	if (rejection && !runner->target->steered) {
 		const char *detail = cf_text(cf_at(rejection, "recordErrors[0]"), "batchIndexErrorMessage");
 
 		cf_row_leave_open(first);
