@@ -80,8 +80,8 @@ static const struct kt_opt options[] = {
 	KT_FLAG(0, "strict", &given.strict,
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, CF_MAX_JOBS,
-	       "number of cases to run concurrently (default: 16, and up to 64 for a distant cluster); "
-	       "cases that change the cluster run alone"),
+	       "number of cases to run concurrently (default: 16, and up to 64 for a distant cluster, or while "
+	       "known failures wait); cases that change the cluster run alone"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
 		 "seed for generated values such as UUIDs (default: random)"),
 	CF_DATA_OPTION(&given.data),
@@ -121,7 +121,8 @@ static const struct kt_cli cli = {
 		 "(such as produce or consume) work. By default it changes only its own topics, groups and "
 		 "transactions, and removes them again.\n\n"
 		 "With a COMMAND, it starts and stops the broker itself, and restarts it with SIGTERM and with SIGKILL "
-		 "to test durability. Without an address, COMMAND is a launcher: it uses $KASSAY_BROKER_PORT and "
+		 "to test durability. It also runs storm.*, whose load reaches any cluster behind COMMAND. "
+		 "Without an address, COMMAND is a launcher: it uses $KASSAY_BROKER_PORT and "
 		 "$KASSAY_BROKER_DIR, accepts --set NAME=VALUE, and prints \"ready bootstrap=HOST:PORT\". With "
 		 "--origin proposal, a launcher also gets the configs that load the test plugins.",
 	.options = options,
@@ -316,6 +317,8 @@ static void complete_result(struct session *session, json_t *rows)
 {
 	json_t *result = session->result, *setup_rows = cf_calibration_rows(&session->setup.target, &given.skip);
 
+	for (size_t i = 0; i < json_array_size(setup_rows); i++)
+		cf_policy_trailing_bytes(json_array_get(setup_rows, i), rows, &session->setup.profile);
 	for (size_t i = 0; given.out && i < json_array_size(setup_rows); i++)
 		cf_evidence_write(given.out, json_array_get(setup_rows, i), NULL, NULL, NULL, &session->err);
 	json_array_insert(rows, 0, session->setup_crash);

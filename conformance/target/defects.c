@@ -57,6 +57,8 @@ void cf_defect_note(const struct cf_limits *limits, int api, enum kc_defect kind
 	struct cf_defect *known = &limits->defects->of_api[api];
 	const char *found_in = limits->learns_versions ? NULL : cf_trail_case();
 
+	if (kind == KC_TRAILING_BYTES)
+		cf_trail_note_trailing_bytes(api, json_object_get(step, "defect"));
 	pthread_mutex_lock(&limits->defects->lock);
 	if (known->kind != kind && known->kind != KC_INVALID_ENCODING) {
 		defect_fini(known);

@@ -18,6 +18,7 @@ void cf_trail_begin(struct cf_trail *trail, const struct cf_target *target)
 void cf_trail_end(struct cf_trail *trail)
 {
 	kw_buf_fini(&trail->request);
+	json_decref(trail->trailing_bytes);
 	current = NULL;
 }
 
@@ -82,6 +83,15 @@ void cf_trail_note_error(int api, int error)
 	if (current && !current->cleaning_up && error &&
 	    (api == KW_API_CreateTopics || api == KW_API_CreatePartitions || error == KW_ERR_THROTTLING_QUOTA_EXCEEDED))
 		current->topic_error = error;
+}
+
+void cf_trail_note_trailing_bytes(int api, json_t *description)
+{
+	if (!current || current->cleaning_up || json_object_get(current->trailing_bytes, kw_api_name(api)))
+		return;
+	if (!current->trailing_bytes)
+		current->trailing_bytes = json_object();
+	json_object_set(current->trailing_bytes, kw_api_name(api), description);
 }
 
 void cf_trail_note_attempt(void)

@@ -61,6 +61,16 @@ void cf_problems_resume(struct cf_call *call)
 	call->kind = CF_KIND_NONE;
 }
 
+/* The failure that was set aside must not hide that the sweep is incomplete. */
+static void mention_early_end(struct cf_problems *problems, const struct cf_call *call)
+{
+	char *reason = problems->call.error ? problems->call.message : problems->err.text;
+	size_t size = problems->call.error ? sizeof problems->call.message : sizeof problems->err.text;
+
+	snprintf(reason + strlen(reason), size - strlen(reason), "; the sweep then ended early: %s",
+		 call->error ? call->message : call->err->text);
+}
+
 static void restore_failure(const struct cf_problems *problems, struct cf_call *call)
 {
 	cf_outcome_fini(call->out);
@@ -81,6 +91,8 @@ void cf_problems_end_call(struct cf_problems *problems, struct cf_call *call, js
 	/* The list stands for the step's result, so it must have that result. */
 	if (problems->has_failed || (cf_call_ok(call) && problems->evidence))
 		json_object_set(subject, "variations", problems->list);
+	if (problems->has_failed && !cf_call_ok(call))
+		mention_early_end(problems, call);
 	if (problems->has_failed)
 		restore_failure(problems, call);
 	cf_call_end(call, subject);

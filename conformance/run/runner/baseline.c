@@ -6,14 +6,8 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/verdict/known.h"
 
-/* How many further cases a symptom may reach in one run: this many, plus this factor times its cases in the baseline.
- */
+/* In one run, a symptom may reach this many further cases, plus this factor times its cases in the baseline. */
 enum { SPREAD_BASE = 3, SPREAD_FACTOR = 2 };
-
-static json_t *entry_of(json_t *baseline, const char *id)
-{
-	return json_object_get(json_object_get(baseline, "cases"), id);
-}
 
 static json_t *differences_of(json_t *entry)
 {
@@ -69,7 +63,7 @@ bool cf_baseline_covers(json_t *baseline, const struct cf_items *items)
 	for (const struct cf_item *item = items->v; item < items->v + items->n; item++) {
 		if (cf_is_sanity(&item->instance))
 			continue;
-		if (entry_of(baseline, item->instance.id))
+		if (cf_baseline_case(baseline, item->instance.id))
 			return true;
 		has_own = true;
 	}
@@ -133,7 +127,7 @@ static void keep_only_lost_data(json_t *differences)
 
 static struct comparison compare(json_t *baseline, json_t *row)
 {
-	struct comparison c = {baseline, row, entry_of(baseline, cf_text(row, "id")), cf_baseline_entry(row),
+	struct comparison c = {baseline, row, cf_baseline_case(baseline, cf_text(row, "id")), cf_baseline_entry(row),
 			       json_array()};
 	json_t *known = json_incref(differences_of(c.before)), *difference;
 	bool has_failed = cf_has_failed(c.before), has_only_kind = has_failed && !known;
@@ -182,6 +176,12 @@ static bool fails_earlier(const struct comparison *c)
 	       !is_unsteady(c->baseline, json_array_get(differences_of(c->now), 0));
 }
 
+/* A sweep goes from the newest version to the oldest. */
+static bool sweeps_less(const struct comparison *c)
+{
+	return cf_integer(c->now, "stoppedAtVersion", -1) > cf_integer(c->before, "stoppedAtVersion", -1);
+}
+
 static bool has_new_sample(const struct comparison *c)
 {
 	json_t *known = json_object_get(c->before, "samples"), *sample;
@@ -202,7 +202,7 @@ static bool has_grown(const struct comparison *c)
 		return true;
 	if (!cf_has_failed(c->before) || (is_outdated && cf_was_tolerated(json_array_get(differences_of(c->now), 0))))
 		return false;
-	return fails_earlier(c) || has_new_sample(c);
+	return fails_earlier(c) || has_new_sample(c) || (!is_outdated && sweeps_less(c));
 }
 
 bool cf_baseline_knows(json_t *baseline, json_t *row)

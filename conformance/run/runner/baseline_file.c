@@ -32,7 +32,8 @@ json_t *cf_baseline_entry(json_t *row)
 {
 	json_int_t last = (json_int_t)json_array_size(json_object_get(row, "steps"));
 	json_int_t steps = cf_integer(row, "firstFailedStep", last);
-	json_t *entry = json_pack("{s:s, s:I}", "verdict", cf_text(row, "verdict"), "steps", steps);
+	json_t *entry = json_pack("{s:s, s:I}", "verdict", cf_text(row, "verdict"), "steps", steps), *step;
+	size_t i;
 
 	if (!cf_has_failed(row) && cf_row_verdict(row) != CF_INCONCLUSIVE)
 		return entry;
@@ -42,6 +43,8 @@ json_t *cf_baseline_entry(json_t *row)
 						json_object_get(row, "kind"), "samples",
 						cf_at(cf_row_decisive_step(row), "got.wrongKinds"), "differences",
 						cf_row_identities(row)));
+	json_array_foreach (json_object_get(row, "steps"), i, step)
+		json_object_set(entry, "stoppedAtVersion", cf_at(step, "got.stoppedAtVersion"));
 	return entry;
 }
 

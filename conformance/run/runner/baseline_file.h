@@ -1,8 +1,8 @@
 /* A baseline: what a comparison (baseline.h) needs of one or more runs of a broker.
  *
  *	{"baselineFormat": 2, "runs": 2, "notRun": 0, "incomplete": "..", "unsteady": [symptoms],
- *	 "cases": {ID: {"verdict", "steps" (up to the first failure), "lastStep", "origin", "crashed", "kind",
- *"samples", "differences": [identities], "sometimesUntested"}}}
+ *	 "cases": {ID: {"verdict", "steps" (up to the first failure), "lastStep", "stoppedAtVersion",
+ *	                "origin", "crashed", "kind", "samples", "differences": [identities], "sometimesUntested"}}}
  *
  * verdict/known.h defines identities and symptoms. Format 1 is that of releases up to 0.6.0, which had neither. */
 #ifndef KASSAY_CONFORMANCE_BASELINE_FILE_H
@@ -22,6 +22,12 @@ bool cf_baseline_write(FILE *out, json_t *baseline);
 void cf_baseline_merge(json_t *baseline, json_t *other);
 
 bool cf_baseline_is_outdated(json_t *baseline);
+
+/* The entry of a case, or NULL. Borrowed. The baseline may be NULL. */
+static inline json_t *cf_baseline_case(json_t *baseline, const char *id)
+{
+	return json_object_get(json_object_get(baseline, "cases"), id);
+}
 
 /* Of a row, or of an entry of "cases". */
 static inline bool cf_has_failed(json_t *row)

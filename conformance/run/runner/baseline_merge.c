@@ -57,6 +57,8 @@ static void absorb(json_t *entry, json_t *other)
 			json_array_append(cf_array_member(entry, "differences"), item);
 	json_array_foreach (json_object_get(other, "samples"), i, item)
 		cf_append_unique(cf_array_member(entry, "samples"), json_incref(item));
+	if (cf_integer(other, "stoppedAtVersion", -1) > cf_integer(entry, "stoppedAtVersion", -1))
+		json_object_set(entry, "stoppedAtVersion", json_object_get(other, "stoppedAtVersion"));
 	if (cf_flag(other, "crashed"))
 		json_object_set_new(entry, "crashed", json_true());
 	if (cf_flag(other, "sometimesUntested") ||

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/runner/baseline_file.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/supervise.h"
 #include "conformance/run/session/leftovers.h"
@@ -15,6 +16,7 @@
 #include "conformance/target/defects.h"
 
 enum { STALLED_MS = 300, POLL_MS = 2, MAX_CRASHES = 25, REPEAT_JOBS_DIVISOR = 4 };
+enum { WAITING_MS = 2000, WAITING_POLL_MS = 50 };
 
 struct progress {
 	struct cf_trial trial;
@@ -25,6 +27,8 @@ struct progress {
 	int topic_error;             /* of its trail */
 	bool queued;                 /* for a repeat beside others */
 	bool was_queued;
+	int64_t started_at;          /* kc_now_ms() when a thread took the item */
+	bool has_lent_job;           /* see overlap_waits() */
 };
 
 struct work {
@@ -33,9 +37,9 @@ struct work {
 	size_t next;                 /* item that the next free thread takes */
 	size_t told;                 /* rows that on_row has seen */
 	int jobs;                    /* the runner's, less those that have retired */
+	int lent_jobs;               /* of cases that are still running */
 	bool repeating;              /* the threads take the queued items, not new ones */
 	size_t end;                  /* of the items that now run side by side */
-	int64_t last_start;          /* kc_now_ms() when item next - 1 began */
 	bool lost;                   /* the target is gone; rows are held back until the culprit is known */
 	bool down;                   /* it has refused a connection, so it crashed even if it is back */
 	bool tested_lost;            /* the tested broker was lost, and not only another one of its cluster */
@@ -86,7 +90,7 @@ static bool must_wait(const struct work *work)
 {
 	return work->runner->supervised && work->next > 0 && work->next < work->end &&
 	       work->runner->items.v[work->next].staggered && !work->rows[work->next - 1] &&
-	       kc_now_ms() - work->last_start < STALLED_MS;
+	       kc_now_ms() - work->progress[work->next - 1].started_at < STALLED_MS;
 }
 
 static bool take_queued(struct work *work, size_t *i)
@@ -103,6 +107,11 @@ static bool take_queued(struct work *work, size_t *i)
 	return taken;
 }
 
+static bool has_items_left(const struct work *work)
+{
+	return work->next < work->end && !work->lost && !*work->runner->stop;
+}
+
 static bool take_item(struct work *work, size_t *i)
 {
 	bool taken;
@@ -113,26 +122,30 @@ static bool take_item(struct work *work, size_t *i)
 		poll(NULL, 0, POLL_MS);
 		pthread_mutex_lock(&work->lock);
 	}
-	taken = work->next < work->end && !work->lost && !*work->runner->stop;
+	taken = has_items_left(work);
 	if (taken) {
 		*i = work->next++;
-		work->last_start = kc_now_ms();
+		work->progress[*i].started_at = kc_now_ms();
 	}
 	pthread_mutex_unlock(&work->lock);
 	return taken;
 }
 
-/* The extra jobs for a distant cluster end one by one while it has no room for their topics, or cannot keep up. */
+/* A thread ends if another one has taken over its job. The extra jobs for a distant cluster end one by one while it has
+ * no room for their topics, or cannot keep up. */
 static bool retires(struct work *work, size_t i)
 {
-	bool is_surplus;
+	bool is_replaced, is_surplus;
 
 	pthread_mutex_lock(&work->lock);
-	is_surplus = work->runner->paced && !work->repeating && work->jobs > CF_NEAR_JOBS &&
+	is_replaced = work->progress[i].has_lent_job;
+	work->progress[i].has_lent_job = false;
+	work->lent_jobs -= is_replaced;
+	is_surplus = !is_replaced && work->runner->paced && !work->repeating && work->jobs > CF_NEAR_JOBS &&
 		     cf_row_verdict(work->rows[i]) == CF_INCONCLUSIVE;
 	work->jobs -= is_surplus;
 	pthread_mutex_unlock(&work->lock);
-	return is_surplus;
+	return is_replaced || is_surplus;
 }
 
 static void *work_off(void *arg)
@@ -148,13 +161,51 @@ static void *work_off(void *arg)
 	return NULL;
 }
 
-static void run_shared(struct work *work, int jobs)
+static bool may_lend_job(const struct work *work, size_t i)
+{
+	const struct cf_runner *runner = work->runner;
+	const char *id = runner->items.v[i].instance.id;
+
+	return !work->rows[i] && !work->progress[i].has_lent_job &&
+	       kc_now_ms() - work->progress[i].started_at >= WAITING_MS &&
+	       (cf_has_failed(cf_baseline_case(runner->baseline, id)) ||
+		cf_has_failed(cf_baseline_case(runner->rerun, id)));
+}
+
+/* Many cases fail only after they have waited in vain, and would occupy all jobs meanwhile. So a case that has failed
+ * in an earlier run, and is slow now, lends its job to a new thread. Slowness alone is not enough, because it may mean
+ * that the broker is overloaded. Returns the number of new threads, at most one for each item. */
+static int overlap_waits(struct work *work, int jobs, pthread_t *threads)
 {
 	int started = 0;
-	pthread_t *threads = jobs > 1 ? calloc((size_t)jobs, sizeof *threads) : NULL;
+
+	pthread_mutex_lock(&work->lock);
+	while (has_items_left(work)) {
+		for (size_t i = 0; i < work->next && jobs + work->lent_jobs < CF_MAX_JOBS; i++) {
+			if (!may_lend_job(work, i) || pthread_create(&threads[started], NULL, work_off, work) != 0)
+				continue;
+			work->progress[i].has_lent_job = true;
+			work->lent_jobs++;
+			started++;
+		}
+		pthread_mutex_unlock(&work->lock);
+		poll(NULL, 0, WAITING_POLL_MS);
+		pthread_mutex_lock(&work->lock);
+	}
+	pthread_mutex_unlock(&work->lock);
+	return started;
+}
+
+static void run_shared(struct work *work, int jobs)
+{
+	const struct cf_runner *runner = work->runner;
+	int started = 0;
+	pthread_t *threads = jobs > 1 ? calloc((size_t)jobs + runner->items.n, sizeof *threads) : NULL;
 
 	while (threads && started < jobs && pthread_create(&threads[started], NULL, work_off, work) == 0)
 		started++;
+	if (started == jobs && runner->paced && !work->repeating && (runner->baseline || runner->rerun))
+		started += overlap_waits(work, jobs, threads + started);
 	if (started == 0)
 		work_off(work);
 	for (int i = 0; i < started; i++)
@@ -313,7 +364,8 @@ static void repeat_alone(struct cf_runner *runner, struct work *work, size_t i)
 		run_shared(work, work->jobs / REPEAT_JOBS_DIVISOR);
 		work->repeating = false;
 	}
-	limits->patient = was_patient || (progress->was_slow && has_passed);
+	limits->patient = was_patient ||
+			  (progress->was_slow && has_passed && cf_trial_last(&progress->trial)->verdict != CF_FAIL);
 	if (work->lost)
 		handle_loss(runner, work);
 }

@@ -62,7 +62,7 @@ static json_t *disabled_row(const struct cf_item *item)
 /* An earlier release's baseline also excuses other failures, which it does not confirm. */
 static bool has_confirmed(json_t *earlier, json_t *row)
 {
-	json_t *before = json_object_get(json_object_get(earlier, "cases"), cf_text(row, "id"));
+	json_t *before = cf_baseline_case(earlier, cf_text(row, "id"));
 
 	return before && cf_baseline_knows(earlier, row) &&
 	       (!cf_baseline_is_outdated(earlier) || cf_row_kind(before) == cf_row_kind(row));
@@ -102,6 +102,7 @@ static void attempt_once(struct cf_trial *trial, bool is_alone, struct cf_trail 
 	trial->misses_aged_data = run.misses_aged_data;
 	cf_run_fini(&run);
 	cf_row_describe(row, &item->instance);
+	json_object_set(row, "trailingBytes", trail->trailing_bytes);
 	attempt.was_alone = is_alone;
 	attempt.is_tolerated = attempt.obstacle && is_tolerated(runner, row);
 	add(trial, attempt, row);

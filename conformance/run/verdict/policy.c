@@ -165,8 +165,41 @@ static bool expects_former_kind(json_t *row, const struct cf_expected_failure *f
 	return failure->kind && cf_kind_find(cf_text(row, "formerKind")) == failure->kind;
 }
 
+/* Releases up to 0.6.0 ended a case at the first bytes after a response, which they called unreadable. `description`
+ * is today's text for those bytes. */
+static bool quotes_trailing_bytes(const char *description, const struct cf_expected_failure *failure)
+{
+	static const char current[] = "is malformed";
+	const char *at = strstr(description, current), *colon = strstr(failure->message, ": ");
+	int step_length = step_of(failure->message) && colon ? (int)(colon + strlen(": ") - failure->message) : 0;
+	char former[1400];
+
+	if (!at || (failure->kind && failure->kind != CF_KIND_UNREADABLE))
+		return false;
+	snprintf(former, sizeof former, "%.*s%.*scannot be read%s", step_length, failure->message,
+		 (int)(at - description), description, at + strlen(current));
+	return begins_with(former, failure) || (step_of(failure->message) && !colon);
+}
+
+/* Whether the case has met such bytes, and the profile expects it to fail there. The case now goes on, so it may pass,
+ * or reach a failure that the profile cannot name. */
+static bool expects_trailing_bytes(json_t *row, const struct cf_expected_failure *failure)
+{
+	json_t *description;
+	const char *api;
+
+	json_object_foreach(failure ? json_object_get(row, "trailingBytes") : NULL, api, description)
+		if (quotes_trailing_bytes(json_string_value(description), failure))
+			return true;
+	return false;
+}
+
 static bool fits(json_t *row, const struct cf_expected_failure *failure)
 {
+	if (cf_row_kind(row) == CF_KIND_TRAILING_BYTES && quotes_trailing_bytes(cf_text(row, "reason"), failure))
+		return true;
+	if (expects_trailing_bytes(row, failure) && !cf_kind_is_wrong_data(cf_row_kind(row)))
+		return true;
 	if (expects_other_wording(failure) && step_of(failure->message))
 		return cf_row_kind(row) == CF_KIND_WRONG_VALUE &&
 		       step_of(cf_text(row, "reason")) >= step_of(failure->message);
@@ -208,9 +241,10 @@ static bool expects_lenient(json_t *row, const struct cf_expected_failure *failu
 {
 	char reason[1200];
 
-	if (failure->kind && failure->kind != CF_KIND_TOLERATED)
-		return false;
-	if (!can_be_red(row) || !begins_with(only_allowed(row, reason, sizeof reason), failure))
+	only_allowed(row, reason, sizeof reason);
+	bool is_named = (!failure->kind || failure->kind == CF_KIND_TOLERATED) && begins_with(reason, failure);
+
+	if (!(can_be_red(row) && is_named) && !expects_trailing_bytes(row, failure))
 		return false;
 	if (strict)
 		say(row, CF_XFAIL, "%s (%s)", reason, failure->why);
@@ -268,9 +302,33 @@ void cf_policy(json_t *row, const struct cf_profile *profile, bool strict)
 		failure = NULL;
 	if (failure && expects_other_wording(failure) && cf_row_verdict(row) == CF_PASS)
 		failure = NULL;
+	if (expects_trailing_bytes(row, failure) && cf_row_verdict(row) == CF_PASS)
+		failure = NULL;
 	if (!failure || !expect_failure(row, failure, strict))
 		weigh(row, strict);
 	if (strict && cf_row_verdict(row) == CF_FAIL && json_object_get(row, "tolerated"))
 		count_tolerated(row);
 	cf_row_settle_kind(row);
+}
+
+void cf_policy_trailing_bytes(json_t *row, json_t *cases, const struct cf_profile *profile)
+{
+	const char *api = cf_text(cf_row_decisive_step(row), "api"), *why = NULL;
+	json_t *other;
+	size_t i;
+
+	if (cf_row_verdict(row) != CF_FAIL || cf_row_kind(row) != CF_KIND_TRAILING_BYTES)
+		return;
+	json_array_foreach(cases, i, other) {
+		if (!json_object_get(json_object_get(other, "trailingBytes"), api))
+			continue;
+		const struct cf_expected_failure *failure = cf_policy_failure(other, profile);
+
+		if (expects_trailing_bytes(other, failure))
+			why = failure->why;
+		else if (!failure && strcmp(cf_text(other, "level"), "must") == 0)
+			return;
+	}
+	if (why)
+		say(row, CF_XFAIL, "%s (%s)", cf_text(row, "reason"), why);
 }

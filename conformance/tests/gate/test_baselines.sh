@@ -4,11 +4,7 @@ cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity sweep.table.json records/{accept.create-time,size.above-the-limit}.json groups/consumer.old-epoch.json
 result=$dir/out/result.json
-echo '{"timeoutMs": 1000}' >"$dir/profile.json"
-run() {
-	"$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" --out "$dir/out" --skip 'sanity.*' \
-		--only "$@"
-}
+run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --skip 'sanity.*' --only "$@"; }
 gate() { run "$@" --baseline "$dir/baseline.json"; }
 # save [FILE...]: makes the baseline from the last result and these.
 save() {
@@ -36,6 +32,11 @@ expect 1 'a second version is new' gate sweep.describe-groups
 holds "$result" '.cases[1].differences[0].versions == [5, 1]'
 rules "$close_v5" "$(rule DescribeGroups '"version": 1, "times": 1' '"close": true')"
 expect 0 'unless it does not recur' gate sweep.describe-groups
+rules "$close_v5" "$(rule DescribeGroups '"version": 3' '"error": "GROUP_AUTHORIZATION_FAILED"')"
+expect 1 'an early end after the known failure is new' gate sweep.describe-groups
+says 'the sweep then ended early: .*GROUP_AUTHORIZATION_FAILED'
+save "$dir/baseline.json"
+expect 0 'until it is merged' gate sweep.describe-groups
 
 server_error=$(rule ListOffsets '"version": 2, "partition": 999' '"error": "UNKNOWN_SERVER_ERROR"')
 rules "$server_error"
@@ -71,6 +72,18 @@ done
 expect 1 'which the printed command shows again' sh -c "$(sed -n 's/^ *rerun: //p' "$dir/log")"
 says '^fail +sweep.describe-groups'
 
+# ---- error codes that clients treat alike ----
+
+wrong_epoch() { rules "$(rule ConsumerGroupHeartbeat '"fields": {"memberEpoch": 999}' '"error": "'"$1"'"')"; }
+jq '.steps |= [.[0], (.[-1] | .send.body.memberEpoch = 999)] | .id = "groups.epoch"' \
+	conformance/cases/groups/consumer.old-epoch.json >"$KASSAY_DATA/cases/groups/epoch.json"
+wrong_epoch UNKNOWN_MEMBER_ID
+expect 0 'another code after which a member rejoins' run groups.epoch
+says '^pass-lenient +groups.epoch'
+wrong_epoch STALE_MEMBER_EPOCH
+expect 1 'one that has this effect only in other APIs' run groups.epoch
+says 'makes clients give up rather than rejoin the group'
+
 # ---- baselines of earlier releases ----
 
 # former VERDICT: such a baseline of the case about sizes.
@@ -93,7 +106,7 @@ expect 1 'and so is that code after a plain pass' gate records.size.above-the-li
 # ---- unsteady symptoms ----
 
 # Each of these cases writes its own id.
-for id in records.own-{1..12} groups.own-1; do
+for id in records.own-{1..17} groups.own-1; do
 	jq -n --arg id "$id" '{$id, title: "One write", requirements: ["storm.survives"], topics: {topic: {}}, steps: [
 		{produce: {topic: "$topic", batches: [{records: [{value: $id}]}]}, expect: {error: "NONE"}}]}' \
 		>"$KASSAY_DATA/cases/${id/.//}.json"
@@ -130,4 +143,31 @@ save "$dir/baseline.json"
 lose '*s.own-[15]'
 expect 1 'and once merged, is known only in its family' gate '*.own-*'
 holds "$result" '.baseline.new == ["groups.own-1"]'
+
+# records.own-1 has an unsteady symptom, and so may show the steady ones of other cases.
+loss=$(rule Produce '"record": {"value": "records.own-4"}' '"ackWithoutApply": true')
+rules "$loss" "$steady" "$(strike records.own-1)"
+expect 1 'a steady loss' run '*.own-*'
+save
+rules "$loss" "$steady"
+expect 1 'in both runs' run '*.own-*'
+save "$dir/baseline.json"
+rules "$(strike records.own-1 INVALID_TIMESTAMP)"
+expect 0 'a steady rejection may move to an unsteady case' gate records.own-1
+lose records.own-1
+expect 1 'but a steady loss may not' gate records.own-1
+
+# ---- known failures that wait ----
+
+rules "$(strike '*')"
+expect 1 'more failures than jobs' run '*.own-*'
+save
+rules "$(rule Produce '' '"hold": true')"
+echo '{"timeoutMs": 600000}' >"$dir/profile.json"
+gate '*.own-*' --profile "$dir/profile.json" >"$dir/log" 2>&1 &
+runner=$!
+await 'all 18 wait at once' control_holds rules/1 '.held == 18'
+rules
+check 'and get their verdicts' wait "$runner"
+holds "$result" '.baseline.fixed | length == 18'
 finish

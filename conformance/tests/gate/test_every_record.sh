@@ -13,19 +13,19 @@ mapfile -t only < <("$build/conformance" list --json | jq -r --argjson n "$sampl
 		| sort_by(reduce explode[] as $char ($seed; (. + $char) * 48271 % 2147483647))[:$n]
 	end | "--only=" + .[]')
 
-# run NAME TIMEOUT_MS [RULE...]: runs the selection on a new broker, and writes $dir/NAME.json.
+# run NAME [RULE...]: runs the selection on a new broker, and writes $dir/NAME.json.
 run() {
 	start fixtures/scenarios/demo.json --port 0 --set "observer.JournalObserver.file=$dir/$1.journal" \
 		--set broker.session.timeout.ms=2000 || exit 1
-	rules "${@:3}"
-	echo '{"agedMs": 0, "timeoutMs": '"$2"'}' >"$dir/profile.json"
+	rules "${@:2}"
+	echo '{"agedMs": 0}' >"$dir/profile.json"
 	"$build/conformance" run -b "${bootstrap%%,*}" --seed 1 --profile "$dir/profile.json" "${only[@]}" \
 		"${skip[@]}" --format json >"$dir/$1.json"
 	stop "$pid"
 }
 
 skip=(--skip 'sanity.*')
-run healthy 5000
+run healthy
 holds "$dir/healthy.json" '[.cases[].ledger // empty] | length > 5 and all(.compared == .acknowledged or .why)'
 # A case's topics have its position in their names, which --skip does not change.
 mapfile -t skip < <(jq -r '.cases[] | select(.ledger == null) | "--skip=" + (.id | rtrimstr("@end"))' \
@@ -38,7 +38,7 @@ jq '.cases | to_entries | map(select(.value.ledger) | {id: .value.id, topics: "k
 inject() {
 	local list
 	mapfile -t list < <(jq -c ".[] | $2" "$dir/writers.json")
-	run "$1" 1000 "${list[@]}"
+	run "$1" "${list[@]}"
 	holds "$dir/$1.json" "[.cases[] | select(.case and .verdict != \"disabled\")] | length == ${#list[@]}"
 	# A dropped write may end its case before the commit, and the ledger does not demand an uncommitted record.
 	jq -r '.cases[] | select(.verdict != "disabled" and .case and (.verdict != "fail" or

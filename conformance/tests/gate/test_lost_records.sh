@@ -4,8 +4,9 @@ cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity storm {aged,sweep}.table.json validators/retry.json fetch/seek.versions.json
 result=$dir/out/result.json
-echo '{"timeoutMs": 500, "agedMs": 0}' >"$dir/profile.json"
+# Only a run that must wait in vain gets a short $timeout_ms.
 run() {
+	echo '{"timeoutMs": '"${timeout_ms:-5000}"', "agedMs": 0}' >"$dir/profile.json"
 	"$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" --out "$dir/out" --skip 'sanity.*' \
 		--only "$@"
 }
@@ -37,10 +38,10 @@ row '.kind == "records-lost"'
 # ---- the final read ----
 
 rules "$(rule Fetch '' '"error": "CORRUPT_MESSAGE"')"
-expect 1 'an error' run fetch.two
+timeout_ms=500 expect 1 'an error' run fetch.two
 row '.kind == "rejected" and .ledger == {acknowledged: 2, compared: 0, why: "2 were not read back"}'
 rules "$(rule Fetch '' '"set": {"responses.partitions.records": ""}')"
-expect 1 'no records' run fetch.two
+timeout_ms=500 expect 1 'no records' run fetch.two
 row '.kind == "consumer-stalls" and .attempts'
 rules "$(rule Fetch '' '"error": "TOPIC_AUTHORIZATION_FAILED"')"
 expect 0 'a denial' run fetch.two
@@ -58,7 +59,7 @@ rules "$(rule Fetch '"times": 1' '"close": true')"
 expect 0 'is read again after a closed connection' run aged.records.batches
 row '.notAged == null and .ledger.compared == .ledger.acknowledged'
 rules "$(rule Fetch '"times": 1' '"close": true')" "$(rule Fetch '' '"set": {"responses.partitions.highWatermark": 0}')"
-expect 1 'which hides no bug' run aged.records.batches
+timeout_ms=500 expect 1 'which hides no bug' run aged.records.batches
 rules "$(rule Fetch '"times": 3' '"close": true')"
 expect 4 'that cannot be read is no pass' run aged.records.batches
 says 'the aged data could not be read'
