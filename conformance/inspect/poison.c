@@ -117,5 +117,6 @@ void cf_poison_note_outliers(struct cf_inspector *inspector)
 		note_caveats(inspector);
 	note_untagged(inspector);
 	add_note(inspector, inspector->payloads->times.note);
+	add_note(inspector, inspector->payloads->times.batch_note);
 	inspector->payloads->times = (struct cf_times){0};
 }

@@ -74,7 +74,7 @@ static bool takes_messages(const struct entry *entry)
 	return entry->entry.magic < 2 && entry->inspector->in_produce && entry->inspector->version < 3;
 }
 
-/* A leader that changes the codec writes the records anew, which corrects the faults that it lets pass. */
+/* A leader that changes the codec rewrites the records, which corrects the faults that it lets pass. */
 static bool is_rewritten(const struct entry *entry)
 {
 	const struct cf_asked *asked = entry->inspector->asked;
@@ -99,7 +99,14 @@ static int note_time(void *arg, int32_t index, const struct kw_item *item)
 static int keep_fault(void *arg, const struct kw_fault *fault)
 {
 	struct entry *entry = arg;
+	const struct cf_inspector *inspector = entry->inspector;
 
+	if (fault->harm == KW_HARM_TIME_LOOKUP && !entry->faults.n) {
+		if (inspector->payloads)
+			cf_times_add_fault(&inspector->payloads->times, fault, inspector->origin.partition,
+					   entry->entry.offset);
+		return 0;
+	}
 	if ((fault->rule == KW_R_OLD_MAGIC && takes_messages(entry)) || (!fault->code && is_rewritten(entry)))
 		return 0;
 	if (entry->faults.n < CF_ENTRY_FAULTS)
@@ -159,19 +166,26 @@ static void show_faults(struct entry *entry)
 	}
 }
 
-/* Of a batch that is stored, or will be. `code` is Kafka's answer to a produced one. */
-static void show_effect(const struct entry *entry, int code)
+/* Each kind of harm of a batch that is stored, or will be. `code` is Kafka's answer to a produced one. */
+static void show_effects(const struct entry *entry, int code)
 {
 	struct cf_inspector *inspector = entry->inspector;
 	char client[CF_CLIENT_TEXT_SIZE];
+	unsigned shown = 0;
 
-	if (entry->faults.n && inspector->role == KW_STORED)
-		cf_tree_note(&inspector->tree, "effect", "%s", kw_harm_text(entry->faults.v->harm));
-	else if (entry->faults.n && (!code || (inspector->in_produce && inspector->was_accepted &&
-					       entry->faults.v->rule == KW_RULES)))
-		cf_tree_note(&inspector->tree, "effect", "%s the batch%s, but %s",
-			     code ? "the broker accepted" : "Kafka accepts",
-			     cf_client_text(inspector, client), kw_harm_text(entry->faults.v->harm));
+	for (const struct kw_fault *fault = entry->faults.v; fault < entry->faults.v + entry->faults.n; fault++) {
+		if (shown & 1U << fault->harm || fault->harm == KW_HARM_TIME_LOOKUP)
+			continue;
+		shown |= 1U << fault->harm;
+		if (inspector->role == KW_STORED)
+			cf_tree_note(&inspector->tree, "effect", "%s", kw_harm_text(fault->harm));
+		else if (!code || (inspector->in_produce && inspector->was_accepted && fault->rule == KW_RULES))
+			cf_tree_note(&inspector->tree, "effect", "%s the batch%s, but %s",
+				     code ? "the broker accepted" : "Kafka accepts", cf_client_text(inspector, client),
+				     kw_harm_text(fault->harm));
+		if (kw_harm_is_final(fault->harm))
+			break;
+	}
 }
 
 /* A producer's record set is answered as a whole, so that what follows its first batch counts; a stored batch is judged
@@ -185,7 +199,7 @@ static void show_verdict(struct entry *entry)
 	int code;
 
 	if (inspector->role == KW_STORED)
-		show_effect(entry, KW_ERR_NONE);
+		show_effects(entry, KW_ERR_NONE);
 	if (!inspector->asked || (inspector->role == KW_STORED && !inspector->asked->detailed))
 		return;
 	if (inspector->role == KW_PRODUCED && entry->number > 0)
@@ -194,7 +208,7 @@ static void show_verdict(struct entry *entry)
 		batches.n = (size_t)(entry->end - entry->entry.p);
 	code = cf_inspect_answer(inspector, &batches, entry->entry.magic, why, sizeof why);
 	if (inspector->role == KW_PRODUCED)
-		show_effect(entry, code);
+		show_effects(entry, code);
 	if (!code || inspector->role == KW_STORED || entry->faults.n)
 		return;
 	/* Many topics allow more than the defaults do. */
@@ -469,6 +483,14 @@ static void visit(const struct cf_inspector *inspector, const uint8_t *p, size_t
 		inspector->visitor.entry(inspector->visitor.arg, inspector, (struct kw_slice){p, n}, invalid);
 }
 
+static bool has_readable_records(const struct entry *entry)
+{
+	for (size_t i = 0; i < entry->faults.n; i++)
+		if (kw_harm_is_final(entry->faults.v[i].harm))
+			return false;
+	return true;
+}
+
 static int64_t show_entry(struct entry *entry, const struct cf_set_position *position, struct cf_poison *poison)
 {
 	struct cf_inspector *inspector = entry->inspector;
@@ -486,7 +508,7 @@ static int64_t show_entry(struct entry *entry, const struct cf_set_position *pos
 	else
 		show_message(entry);
 	kw_buf_fini(&entry->inflated);
-	if (!entry->faults.n)
+	if (has_readable_records(entry))
 		cf_poison_check(poison, &entry->entry);
 	visit(inspector, entry->entry.p, entry->entry.size, inspector->faults > faults);
 	/* A damaged baseOffset or lastOffsetDelta is no fault of the next batch. */

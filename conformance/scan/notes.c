@@ -78,4 +78,6 @@ void cf_scan_note_caveats(struct cf_scan *scan)
 	}
 	if (*scan->payloads->times.note)
 		cf_scan_report_note(scan->report, "%s", scan->payloads->times.note);
+	if (*scan->payloads->times.batch_note)
+		cf_scan_report_note(scan->report, "%s", scan->payloads->times.batch_note);
 }

@@ -12,11 +12,10 @@ enum { EMPTY_FETCHES = 6, FETCH_BYTES = 4 << 20, SPARSE_FETCH_BYTES = 64 << 10, 
 
 int64_t cf_offset_after(const struct kw_entry *entry)
 {
-	struct kw_batch batch;
+	bool has_header = entry->magic == 2 && entry->size >= KW_B_RECORDS;
+	int64_t last_delta = has_header ? (int32_t)kw_rd32(entry->p + KW_B_LAST_OFFSET_DELTA) : 0;
 
-	if (entry->magic == 2 && kw_batch_parse(entry->p, entry->size, &batch, NULL) == 0)
-		return kw_next_offset(&batch);
-	return kw_wrap_add(entry->offset, 1);
+	return kw_wrap_add(entry->offset, last_delta + 1);
 }
 
 static bool is_aborted(const struct kw_FetchResponse_PartitionData *data, const struct kw_entry *entry)

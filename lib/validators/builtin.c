@@ -85,10 +85,11 @@ struct kp_part kv_record_part(const struct kassay_record *record, bool is_key)
 	struct kp_part part = bare_part(record, is_key);
 	struct kassay_header header;
 
+	if (record->header_count <= 0)
+		return part;
 	if (kv_find_header(record, is_key ? KP_KEY_HEADER : KP_VALUE_HEADER, &header))
 		part.header = (struct kw_bytes){header.value.data, header.value.size};
-	if (record->header_count > 0)
-		read_apicurio_headers(record, &part);
+	read_apicurio_headers(record, &part);
 	return part;
 }
 

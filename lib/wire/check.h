@@ -14,12 +14,14 @@ enum kw_harm {
 	KW_HARM_STOPS_LIBRDKAFKA,
 	KW_HARM_STOPS_KAFKA_PYTHON,
 	KW_HARM_STOPS_SOME,
-	KW_HARM_TIME_LOOKUP,
+	KW_HARM_TIME_LOOKUP,   /* alone, this leaves the entry valid */
 	KW_HARM_UNKNOWN,       /* the entry exceeds a limit of this check */
 };
 
 /* A clause such as "librdkafka consumers stop at this batch". */
 const char *kw_harm_text(enum kw_harm harm);
+/* Whether the rest of the entry cannot be read or trusted after such a fault. */
+bool kw_harm_is_final(enum kw_harm harm);
 
 struct kw_fault {
 	enum kw_rule rule;       /* KW_RULES: it is none of rules.def's */

@@ -288,9 +288,8 @@ static bool collect_schemas(const struct cf_excerpt *excerpt, json_t *schemas)
 
 static int note_fault(void *is_valid, const struct kw_fault *fault)
 {
-	(void)fault;
-	*(bool *)is_valid = false;
-	return 1;
+	*(bool *)is_valid &= fault->harm == KW_HARM_TIME_LOOKUP;
+	return 0;
 }
 
 /* In a valid batch, only the records can be what stops a consumer, so they keep their structure. */

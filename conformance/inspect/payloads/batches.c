@@ -15,7 +15,7 @@ struct walk {
 	struct cf_pass *pass;
 	int64_t offset, producer_id; /* of the batch */
 	int codec;
-	bool has_fault;
+	unsigned harms; /* a bit for each that the batch has been reported for */
 };
 
 static void note_found(struct cf_key_format *format, bool is_key, const struct kp_result *result)
@@ -105,7 +105,6 @@ static void report_fault(const struct walk *walk, int64_t offset, const char *pa
 	struct cf_pass *pass = walk->pass;
 	char reason[600];
 
-	++*(unchecked ? &pass->unchecked : &pass->invalid);
 	snprintf(reason, sizeof reason, "%.400s; %s", text, kw_harm_text(harm));
 	if (pass->reporter)
 		pass->reporter->found(pass->reporter,
@@ -113,21 +112,26 @@ static void report_fault(const struct walk *walk, int64_t offset, const char *pa
 							   walk->producer_id, part, reason, unchecked, KP_UNREADABLE});
 }
 
-/* A batch's first fault is its finding. A broker that leaves maxTimestamp wrong does so in every batch of a producer,
- * which would bury the other findings, so only the first counts. */
+/* A batch counts once, but has a finding for each kind of harm, because they affect different clients. */
 static int visit_fault(void *arg, const struct kw_fault *fault)
 {
-	bool ends =
-		fault->harm == KW_HARM_UNREADABLE || fault->harm == KW_HARM_CHECKSUM || fault->harm == KW_HARM_UNKNOWN;
-	bool is_time = fault->harm == KW_HARM_TIME_LOOKUP;
+	bool ends = kw_harm_is_final(fault->harm);
 	struct walk *walk = arg;
+	struct cf_pass *pass = walk->pass;
 
 	if (fault->harm == KW_HARM_CHECKSUM && fault->inflated)
 		return 0; /* visit_record() knows the message's offset */
-	if (walk->has_fault || (!ends && !walk->pass->checks_batches) || (is_time && walk->pass->has_wrong_time))
+	if (walk->harms & 1U << fault->harm || (!ends && !pass->checks_batches))
 		return ends;
-	walk->has_fault = true;
-	walk->pass->has_wrong_time |= is_time;
+	if (fault->harm == KW_HARM_TIME_LOOKUP) {
+		cf_times_add_fault(&walk->payloads->times, fault, pass->origin->partition, walk->offset);
+		return 0;
+	}
+	if (fault->harm == KW_HARM_UNKNOWN)
+		pass->unchecked++;
+	else if (!walk->harms)
+		pass->invalid++;
+	walk->harms |= 1U << fault->harm;
 	report_fault(walk, walk->offset, "batch", fault->text, fault->harm);
 	return ends;
 }
@@ -146,6 +150,7 @@ static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 	kt_err_init(&err);
 	if (item->message && walk->codec != KW_NONE && kw_item_check(item, &err)) {
 		pass->records++;
+		pass->invalid++;
 		report_fault(walk, item->offset, "record", err.text, KW_HARM_CHECKSUM);
 		return 0;
 	}

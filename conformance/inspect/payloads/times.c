@@ -11,7 +11,7 @@
 #define YEAR_2100 INT64_C(4102444800000)
 #define YEAR_10000 INT64_C(253402300800000)
 
-enum { MS = 1000 };
+enum { MS = 1000, PARTITION_TEXT_SIZE = sizeof " of partition 2147483647" };
 
 static bool is_plausible(int64_t timestamp)
 {
@@ -49,9 +49,26 @@ const char *cf_timestamp_text(int64_t timestamp, char text[CF_TIME_SIZE])
 	return text;
 }
 
+static const char *partition_text(int32_t partition, char text[PARTITION_TEXT_SIZE])
+{
+	if (partition < 0)
+		return "";
+	snprintf(text, PARTITION_TEXT_SIZE, " of partition %d", partition);
+	return text;
+}
+
+void cf_times_add_fault(struct cf_times *times, const struct kw_fault *fault, int32_t partition, int64_t offset)
+{
+	char place[PARTITION_TEXT_SIZE];
+
+	if (!*times->batch_note)
+		snprintf(times->batch_note, sizeof times->batch_note, "in the batch at offset %" PRId64 "%s, %s; %s",
+			 offset, partition_text(partition, place), fault->text, kw_harm_text(fault->harm));
+}
+
 void cf_times_add(struct cf_times *times, const struct kw_item *item, int32_t partition, bool is_stored)
 {
-	char date[CF_TIME_SIZE], place[sizeof " of partition 2147483647"];
+	char date[CF_TIME_SIZE], place[PARTITION_TEXT_SIZE];
 	int64_t timestamp = item->timestamp;
 
 	if (timestamp != KW_NO_TIMESTAMP) {
@@ -61,10 +78,9 @@ void cf_times_add(struct cf_times *times, const struct kw_item *item, int32_t pa
 	}
 	if (is_plausible(timestamp) || item->magic == 0 || *times->note)
 		return;
-	snprintf(place, sizeof place, " of partition %d", MAX(partition, 0));
 	snprintf(times->note, sizeof times->note,
 		 "%s %" PRId64 "%s has the timestamp %s, so its producer probably %s. %s",
 		 is_stored ? "the record at offset" : "in a produced batch, record", item->offset,
-		 partition >= 0 ? place : "", cf_timestamp_text(timestamp, date), mistake_of(timestamp),
+		 partition_text(partition, place), cf_timestamp_text(timestamp, date), mistake_of(timestamp),
 		 effect_of(timestamp));
 }

@@ -1,6 +1,7 @@
 #include "lib/wire/set.h"
 
 #include "lib/wire/record_time.h"
+#include "lib/wire/records/items.h"
 
 /* Says of the entry at the set's place what is wrong with it. */
 static int fail_entry(const struct kw_set *set, struct kt_err *err)
@@ -111,12 +112,18 @@ static enum kw_fields fields_of(const struct kw_entry *entry, const struct kw_wa
 	return codec != KW_NONE || !opts ? KW_FIELDS_ALL : opts->fields;
 }
 
+int kw_batch_walk_items(const struct kw_batch *batch, const struct kw_walk_opts *opts, kw_item_fn *fn, void *arg,
+			enum kw_walk *why, struct kt_err *err)
+{
+	return kw_batch_walk(batch, opts, fn ? visit_record : NULL, &(struct visit){batch, fn, arg}, why, err);
+}
+
 int kw_entry_walk(const struct kw_entry *entry, const struct kw_walk_opts *opts, kw_item_fn *fn, void *arg,
 		  enum kw_walk *why, struct kt_err *err)
 {
 	struct kw_legacy message;
 	struct kw_batch batch;
-	struct visit visit = {&batch, fn, arg};
+	struct visit visit = {NULL, fn, arg};
 	int code;
 
 	*why = KW_WALK_BEYOND;
@@ -125,5 +132,5 @@ int kw_entry_walk(const struct kw_entry *entry, const struct kw_walk_opts *opts,
 		return code ? code : kw_legacy_walk(&message, opts, fn ? visit_message : NULL, &visit, why, err);
 	}
 	code = kw_batch_parse(entry->p, entry->size, &batch, err);
-	return code ? code : kw_batch_walk(&batch, opts, fn ? visit_record : NULL, &visit, why, err);
+	return code ? code : kw_batch_walk_items(&batch, opts, fn, arg, why, err);
 }

@@ -6,6 +6,7 @@
 
 #include "lib/wire/control.h"
 #include "lib/wire/errors.h"
+#include "lib/wire/records/items.h"
 #include "lib/wire/verdict/portability.h"
 
 #define CRC32C_POLYNOMIAL UINT32_C(0x82f63b78)   /* bits in reverse, as they are sent */
@@ -25,7 +26,7 @@ struct check {
 	int64_t maxTimestamp;
 	int32_t n;
 	bool told;               /* of one record that its offset is wrong: more of them say nothing new */
-	bool told_unportable;    /* likewise */
+	unsigned told_harms;     /* likewise, a bit for the harm of each unportable record */
 };
 
 const char *kw_harm_text(enum kw_harm harm)
@@ -42,6 +43,11 @@ const char *kw_harm_text(enum kw_harm harm)
 	};
 
 	return texts[harm];
+}
+
+bool kw_harm_is_final(enum kw_harm harm)
+{
+	return harm == KW_HARM_UNREADABLE || harm == KW_HARM_CHECKSUM || harm == KW_HARM_UNKNOWN;
 }
 
 static void report(struct check *check, struct kw_fault *fault)
@@ -188,10 +194,10 @@ static void check_portability(struct check *check, int32_t index, const struct k
 								   : check->batch.p + KW_B_RECORDS;
 	struct kw_fault found;
 
-	if (!check->told_unportable && kw_record_is_unportable(item, index, area + item->at, &found)) {
+	if (kw_record_is_unportable(item, index, area + item->at, &found) && !(check->told_harms & 1U << found.harm)) {
 		struct kw_fault fault = of_record(check, item);
 
-		check->told_unportable = true;
+		check->told_harms |= 1U << found.harm;
 		fault.harm = found.harm;
 		memcpy(fault.text, found.text, sizeof fault.text);
 		report(check, &fault);
@@ -252,7 +258,7 @@ static void check_records(struct check *check)
 	kt_err_init(&err);
 	check->last = -1;
 	check->maxTimestamp = INT64_MIN;
-	if (kw_entry_walk(check->entry, &check->opts, see_record, check, &why, &err) == 0 &&
+	if (kw_batch_walk_items(batch, &check->opts, see_record, check, &why, &err) == 0 &&
 	    (inflated || batch->count == 0))
 		check_remainder(check);
 	if (why == KW_WALK_END || why == KW_WALK_STOPPED)
@@ -274,22 +280,20 @@ static void check_records(struct check *check)
 	report(check, &fault);
 }
 
-/* In a log the greatest timestamp is the leader's work. It writes none below -1. */
+/* In a log the greatest timestamp is the leader's work. */
 static void check_max_timestamp(struct check *check)
 {
 	const struct kw_batch *batch = &check->batch;
-	int64_t stored = check->role == KW_STORED ? batch->maxTimestamp
-			 : check->maxTimestamp < KW_NO_TIMESTAMP ? KW_NO_TIMESTAMP : check->maxTimestamp;
 	struct kw_fault fault;
 
 	if (check->n == 0 || check->n != batch->count || batch->attributes & (KW_A_LOG_APPEND_TIME | KW_A_CONTROL) ||
-	    check->maxTimestamp == stored)
+	    check->maxTimestamp == batch->maxTimestamp)
 		return;
-	fault = (struct kw_fault){.rule = KW_RULES, .at = KW_B_MAX_TIMESTAMP, .size = sizeof stored,
+	fault = (struct kw_fault){.rule = KW_RULES, .at = KW_B_MAX_TIMESTAMP, .size = sizeof batch->maxTimestamp,
 				  .harm = KW_HARM_TIME_LOOKUP};
 	snprintf(fault.text, sizeof fault.text,
-		 "maxTimestamp %s %" PRId64 ", but the largest record timestamp is %" PRId64,
-		 check->role == KW_STORED ? "is" : "becomes", stored, check->maxTimestamp);
+		 "maxTimestamp is %" PRId64 ", but the largest record timestamp is %" PRId64,
+		 batch->maxTimestamp, check->maxTimestamp);
 	report(check, &fault);
 }
 
@@ -305,7 +309,8 @@ static void check_batch(struct check *check)
 		return;
 	if (kw_codec_name(batch->attributes & KW_A_CODEC))
 		check_records(check);
-	check_max_timestamp(check);
+	if (check->role == KW_STORED)
+		check_max_timestamp(check);
 }
 
 static int see_inner_message(void *arg, int32_t index, const struct kw_item *item)
