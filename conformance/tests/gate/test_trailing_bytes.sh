@@ -24,7 +24,8 @@ says '^xpass +offsets.store.none'
 rules "$(append OffsetFetch)"
 expect 0 'the former kind' expecting "$kind"
 says '^xfail +setup.readable.OffsetFetch'
-expect 0 'the former message' expecting 'message: "step 1 committed: the response to OffsetFetch 10 cannot be read: 1 b"'
+expect 0 'the former message' \
+	expecting 'message: "step 1 committed: the response to OffsetFetch 10 cannot be read: 1 b"'
 expect 1 'another message' expecting 'message: "step 1 committed: the response to Metadata"'
 expect 1 'another kind' expecting 'kind: "wrong-value"'
 rules "$(append OffsetFetch | jq '.action.error = "INVALID_REQUEST"')"
