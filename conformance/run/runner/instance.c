@@ -261,7 +261,6 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 			(cf_misses_aged_data(run, step, &j) && rereads++ < AGED_REREADS);
 		run->has_resent |= again && kw_api_key(cf_text(out.evidence, "api")) == KW_API_Produce;
 	}
-	run->misses_aged_data |= cf_misses_aged_data(run, step, &j);
 	cf_consult_ledger(run, step, &found);
 	if (cf_settle(found).verdict <= CF_FAIL && !run->skipped)
 		capture(run, step, &out, &found);
@@ -435,7 +434,6 @@ static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct c
 	if (!kc_thread_is_cancelled() && !cf_read_back(run, &unread))
 		json_object_set_new(result, "notReadBack", cf_clean_json(unread.j.reason));
 	add_read_back_step(run, rows, all, when, all->worst.verdict <= CF_PASS_LENIENT ? &unread : NULL);
-	run->misses_aged_data |= run->has_aged_data && unread.j.verdict == CF_FAIL;
 	json_decref(unread.evidence);
 	json_object_set_new(result, "ledger", cf_ledgers_json(run));
 }
@@ -460,11 +458,14 @@ static struct cf_judgement run_case(struct cf_run *run, json_t *result, json_t *
 	json_decref(all.list);
 	json_decref(all.tolerated);
 	*decisive = all.worst_step;
+	/* New data cannot refute what may be the broker's fault. */
+	run->misses_aged_data |= run->has_aged_data && all.worst.verdict > CF_PASS_LENIENT &&
+				 cf_obstacles[all.worst.obstacle].verdict == CF_AS_FOUND;
 	if (!run->has_fresh_data || all.worst.verdict > CF_PASS_LENIENT)
 		return all.worst;
 	if (run->misses_aged_data)
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
-				       "the aged data could not be read, but the case passed with new data");
+				       "the aged data could not be read or changed, but the case passed with new data");
 	json_object_set_new(result, "notAged", json_string("its data has not lived through the run"));
 	return all.worst;
 }

@@ -63,6 +63,9 @@ timeout_ms=500 expect 1 'which hides no bug' run aged.records.batches
 rules "$(rule Fetch '"times": 3' '"close": true')"
 expect 4 'that cannot be read is no pass' run aged.records.batches
 says 'the aged data could not be read'
+rules "$(rule Produce '"nth": 16' '"close": true')"
+expect 4 'nor if it cannot be written to' run aged.records.batches
+says 'the aged data could not be read or changed'
 rules "$(rule Produce '"nth": 16' '"errorAfterApply": "NOT_LEADER_OR_FOLLOWER"')"
 expect 0 'is written again after a leader change' run aged.records.batches
 says '^kassay had to restart case aged.records.batches'
