@@ -29,6 +29,7 @@ void cf_adapt_pattern(const struct kw_struct *schema, int version, json_t *respo
 struct cf_sent_request {
 	int api, version; /* -1 if the frame is too short to have them */
 	json_t *body;	  /* owned; NULL if the frame is malformed */
+	int64_t sent_at;  /* kc_now_ms() before its last byte was sent on a link */
 };
 
 /* Decodes a frame without its size field. Bytes after the body are ignored, as Kafka ignores them. */

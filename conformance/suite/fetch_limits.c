@@ -1,79 +1,65 @@
-/* A batch that is larger than a limit must be returned, or the consumer would stall. So a limit counts as exceeded only
- * by two or more whole batches. Older versions are left out, because conversion changes the sizes. */
 #include "conformance/suite/fetch_limits.h"
 
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
-#include "conformance/base/member.h"
-#include "lib/text/base64.h"
-#include "lib/wire/set.h"
+/* A broker's timer may be coarse, so only a response in the first half of a longer wait is early. */
+enum { SHORTEST_WAIT_MS = 20, EARLY_DIVISOR = 2 };
 
-enum { FIRST_VERSION = 4 };
-
-struct amount {
-	json_int_t batches, bytes;
-};
-
-static struct amount measure(json_t *partition)
+/* A batch that is larger than a limit must be returned, or the consumer would stall. So a limit counts as exceeded only
+ * by two or more whole batches. */
+static void require_within(json_int_t batches, json_int_t bytes, const char *field, json_int_t limit,
+			   struct kt_err *why)
 {
-	const char *base64 = cf_text(partition, "records");
-	size_t length = strlen(base64);
-	uint8_t *bytes = malloc(length + 1);
-	long size = bytes ? kt_base64_decode(base64, length, bytes) : 0;
-	struct kw_set set = {.p = bytes, .n = (size_t)MAX(size, 0)};
-	struct amount amount = {0};
-	struct kw_entry entry;
-
-	for (; size > 0 && kw_set_next(&set, &entry, NULL) > 0; amount.batches++)
-		amount.bytes += (json_int_t)entry.size;
-	free(bytes);
-	return amount;
+	if (batches > 1 && limit >= 0 && bytes > limit)
+		kt_fail(why, KT_EPEER, "%lld whole batches with %lld bytes were returned, but %s is %lld", batches,
+			bytes, field, limit);
 }
 
-/* -1 for a partition that only the fetch session names. */
-static json_int_t limit_of(json_t *request, json_t *returned_topic, json_int_t index)
+void cf_check_fetch_limits(const struct cf_fetch *fetch, struct kt_err *why)
 {
-	json_t *topic, *partition;
-	json_int_t limit = -1;
-	size_t i, k;
+	json_int_t batches = 0, bytes = 0;
 
-	json_array_foreach (json_object_get(request, "topics"), i, topic) {
-		if (strcmp(cf_text(topic, "topic"), cf_text(returned_topic, "topic")) != 0 ||
-		    strcmp(cf_text(topic, "topicId"), cf_text(returned_topic, "topicId")) != 0)
-			continue;
-		json_array_foreach (json_object_get(topic, "partitions"), k, partition)
-			if (cf_integer(partition, "partition", -1) == index)
-				limit = MAX(limit, cf_integer(partition, "partitionMaxBytes", -1));
+	for (size_t i = 0; i < fetch->n; i++) {
+		const struct cf_fetch_partition *partition = &fetch->partitions[i];
+
+		require_within(partition->batches, partition->bytes, "partitionMaxBytes", partition->max_bytes, why);
+		batches += partition->batches;
+		bytes += partition->bytes;
 	}
-	return limit;
+	require_within(batches, bytes, "maxBytes", fetch->max_bytes, why);
 }
 
-static void require_within(struct amount amount, const char *field, json_int_t limit, struct kt_err *why)
+/* Kafka responds at once if a partition has an error or a redirection, if its offset is beyond the readable end, or if
+ * that end is in a later segment. A client cannot see segments, so a partition must have been read to its end. That end
+ * may advance while Kafka responds, so an earlier response must have shown that the offset was not beyond it. */
+static bool must_wait(const struct cf_fetch *fetch, const struct cf_fetch_partition *partition)
 {
-	if (amount.batches > 1 && limit >= 0 && amount.bytes > limit)
-		kt_fail(why, KT_EPEER, "%lld whole batches with %lld bytes were returned, but %s is %lld",
-			amount.batches, amount.bytes, field, limit);
+	json_int_t end = cf_fetch_end(fetch, partition);
+
+	if (end < 0 || partition->offset < 0 || partition->offset > partition->earlier_end)
+		return false;
+	if (partition->batches > 0)
+		return partition->next_offset == end && !fetch->may_roll;
+	return partition->offset == end;
 }
 
-void cf_check_fetch_limits(const struct cf_sent_request *request, json_t *response, struct kt_err *why)
+/* The elapsed time includes every delay of the client and the network, so load can only hide an early response. */
+void cf_check_fetch_wait(const struct cf_fetch *fetch, struct kt_err *why)
 {
-	struct amount total = {0};
-	json_t *topic, *partition;
-	size_t i, k;
+	json_int_t bytes = 0;
 
-	if (request->version < FIRST_VERSION)
+	if (fetch->max_wait_ms < SHORTEST_WAIT_MS || fetch->elapsed_ms >= fetch->max_wait_ms / EARLY_DIVISOR)
 		return;
-	json_array_foreach (json_object_get(response, "responses"), i, topic) {
-		json_array_foreach (json_object_get(topic, "partitions"), k, partition) {
-			struct amount amount = measure(partition);
-
-			require_within(amount, "partitionMaxBytes",
-				       limit_of(request->body, topic, cf_integer(partition, "partitionIndex", 0)), why);
-			total.batches += amount.batches;
-			total.bytes += amount.bytes;
-		}
+	if (!fetch->is_consumer || fetch->is_throttled || !fetch->is_whole || fetch->n == 0)
+		return;
+	for (size_t i = 0; i < fetch->n; i++) {
+		if (!must_wait(fetch, &fetch->partitions[i]))
+			return;
+		bytes += fetch->partitions[i].bytes;
 	}
-	require_within(total, "maxBytes", cf_integer(request->body, "maxBytes", -1), why);
+	if (bytes < MIN(fetch->min_bytes, fetch->max_bytes))
+		kt_fail(why, KT_EPEER,
+			"the response came too early: it has %lld bytes after at most %lld ms, but "
+			"minBytes is %lld and maxWaitMs is %lld",
+			bytes, (long long)fetch->elapsed_ms, fetch->min_bytes, fetch->max_wait_ms);
 }

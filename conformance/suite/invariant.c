@@ -370,7 +370,10 @@ const struct cf_invariant cf_invariants[] = {
 	{"invariants.batches", "Fetched batches have valid CRCs and increasing offsets", KW_API_Fetch,
 	 "responses.partitions", .check = check_batches, .kind = CF_KIND_CORRUPT_BATCH},
 	{"invariants.fetch-limits", "Only a single batch may exceed the partitionMaxBytes or maxBytes of a Fetch",
-	 KW_API_Fetch, "", .check = cf_check_fetch_limits, .field = "records", .is_new = true},
+	 KW_API_Fetch, "", .check_fetch = cf_check_fetch_limits, .field = "records", .is_new = true},
+	{"invariants.fetch-wait",
+	 "A Fetch that finds less than minBytes up to the end of its partitions waits for more", KW_API_Fetch, "",
+	 .check_fetch = cf_check_fetch_wait, .kind = CF_KIND_WRONG_TIMING, .field = "elapsedMs", .is_new = true},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
 	 "topics.partitions", .check = check_offset, .field = "offset"},
 	{"invariants.brokers", "Broker ids in Metadata are unique and include the controller id", KW_API_Metadata, "",
@@ -396,7 +399,7 @@ int cf_invariant_check(const struct cf_invariant *invariant, const struct cf_sen
 	json_t *parts, *part;
 	size_t i;
 
-	if (invariant->api != ANY_API && invariant->api != request->api)
+	if (!invariant->check || (invariant->api != ANY_API && invariant->api != request->api))
 		return 0;
 	parts = cf_collect(response, invariant->path);
 	json_array_foreach (parts, i, part)

@@ -7,6 +7,7 @@
 
 #include "conformance/base/kind.h"
 #include "conformance/base/protocol.h"
+#include "conformance/suite/fetches.h"
 
 /* The id of the row for an API whose responses are malformed. */
 #define CF_READABLE_ID "setup.readable.%s"
@@ -22,6 +23,7 @@ struct cf_invariant {
 	const char *field;	       /* that is wrong, if it is always the same; or NULL */
 	const char *workflow, *client; /* that a violation breaks, or NULL */
 	bool is_new;		       /* releases up to 0.6.0 did not check it */
+	void (*check_fetch)(const struct cf_fetch *fetch, struct kt_err *why); /* in place of `check` */
 };
 
 /* Ends with a NULL id. */

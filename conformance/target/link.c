@@ -153,6 +153,7 @@ static int inspect_frame(void *arg, const uint8_t *frame, size_t size, struct kt
 
 	json_decref(link->request.body);
 	link->request = cf_request_decode(frame, size);
+	link->request.sent_at = kc_now_ms();
 	link->frame = (struct kw_slice){frame, size};
 	if (link->watcher->before_send(link->watcher->arg, link, err))
 		link->unasked = true; /* Part of the frame may be out already, so the connection is unusable. */

@@ -4,7 +4,7 @@ cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 . fixtures/tests/secured.sh
 
-only_cases sanity '*.table.json' storm api/metadata.none.json
+only_cases sanity '*.table.json' storm api/metadata.none.json durability/basic.json
 result=$dir/out/result.json
 profile() { echo "$1" >"$dir/profile.json"; }
 run() { "$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" --out "$dir/out" "$@"; }
@@ -15,7 +15,9 @@ start --port 0 --set group.initial.rebalance.delay.ms=0 --set log.retention.hour
 profile '{"agedMs": 0, "clusterWide": false}'
 expect 0 'under the guard' run --strict --only 'aged.*' --only 'sweep.*' --only 'crossed.session.*' --only 'storm.*'
 holds "$result" '[.cases[] | select(.verdict != "pass" or .leftBehind) | [.id, .verdict]] | sort == [
-	["aged.default-changed", "disabled"], ["storm.mixed", "disabled"], ["sweep.alter-replica-log-dirs", "disabled"],
+	["aged.default-changed", "disabled"], ["crossed.session.restart@kill", "unsupported"],
+	["crossed.session.restart@stop", "unsupported"], ["storm.mixed", "disabled"],
+	["sweep.alter-replica-log-dirs", "disabled"],
 	["sweep.alter-user-scram-credentials", "disabled"], ["sweep.create-acls", "unsupported"],
 	["sweep.delete-acls", "unsupported"], ["sweep.describe-acls", "unsupported"],
 	["sweep.elect-leaders", "disabled"]]'
@@ -122,8 +124,21 @@ expect 0 'a broker without fetch sessions' run --only crossed.session.topic-dele
 says '^pass-lenient +crossed.session.topic-deleted'
 stop "$pid"
 start --port 0 --mutant api.never-waits || exit 1
-expect 0 'a Fetch that does not wait' run --only crossed.waiting.topic-deleted
+expect 1 'a Fetch that does not wait' run --only crossed.waiting.topic-deleted
 says '^pass-lenient +crossed.waiting.topic-deleted .*returned early'
+says '^fail +invariants.fetch-wait .* too early: it has 0 bytes'
+stop "$pid"
+start --port 0 --mutant api.min-bytes-ignored || exit 1
+expect 1 'a Fetch that does not wait for minBytes' run --only crossed.filling.transaction-begun
+says '^fail +invariants.fetch-wait .* too early: it has [1-9][0-9]* bytes'
+stop "$pid"
+
+# The mutant spares a stable group, so each failure shows that the restart has met a rebalance.
+start --port 0 --set group.initial.rebalance.delay.ms=0 --mutant crossed.rebalancing-offsets-lost || exit 1
+expect 1 'a restart during a rebalance' run --only 'crossed.*ing.restart' --skip 'durability.*@kill'
+holds "$result" '[.cases[] | select(.family == "crossed") | [.id[-4:], .kind]] ==
+	[(range(3) | ["stop", "wrong-committed-offset"]), (range(3) | ["kill", "skipped"])]'
+stop "$pid"
 
 start --port 0 --mutant fetch.partition-unlimited || exit 1
 profile '{"agedMs": 0}'

@@ -46,8 +46,7 @@ static bool violates(const char *name, int api, const char *response_format, con
 {
 	const struct cf_invariant *invariant = cf_invariants;
 	const struct kw_msg *message = kw_response(api);
-	struct cf_sent_request request = {api, message->versions.max,
-					  parse("{'topics': [{'name': 't'}], 'maxBytes': 1}")};
+	struct cf_sent_request request = {api, message->versions.max, .body = parse("{'topics': [{'name': 't'}]}")};
 	json_t *given = parse(response_format, part), *response;
 	struct kt_err err = {0};
 	struct kw_arena arena;
@@ -89,11 +88,6 @@ static const struct {
 	 FETCH("'records': {'batches': [{'records': [{}]}, {'records': [{}], %s}]}"),
 	 "'baseOffset': 2",
 	 {"'baseOffset': 0", "'baseOffset': 1, 'crc': 1"}},
-	{"fetch-limits",
-	 KW_API_Fetch,
-	 FETCH("'records': {'batches': [{'records': [{}]}%s]}"),
-	 "",
-	 {", {'baseOffset': 1, 'records': [{}]}"}},
 	{"offsets", KW_API_ListOffsets, "{'topics': [{'partitions': [{%s}]}]}", "", {"'timestamp': 5", "'offset': -2"}},
 	{"brokers", KW_API_Metadata, "{'controllerId': 0, 'brokers': [%s]}", "{}", {"", "{}, {}"}},
 	{"partitions",
@@ -122,6 +116,8 @@ static void every_invariant_can_pass_and_fail(void **state)
 	for (size_t i = 0; i < sizeof examples / sizeof *examples; i++) {
 		/* The examples are in the order of the invariants, and an invariant may have several. */
 		if (untested->id && !strcmp(untested->id + strlen("invariants."), examples[i].invariant))
+			untested++;
+		while (untested->check_fetch) /* see test_fetches.c */
 			untested++;
 		assert_false(violates(examples[i].invariant, examples[i].api, examples[i].response, examples[i].good));
 		for (size_t k = 0; k < 3 && examples[i].bad[k]; k++)
@@ -155,7 +151,7 @@ static void complete_compares_only_named_items(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
-		struct cf_sent_request request = {rows[i].api, 0, parse("%s", rows[i].request)};
+		struct cf_sent_request request = {rows[i].api, 0, .body = parse("%s", rows[i].request)};
 		json_t *response = parse("%s", rows[i].response);
 
 		if (!cf_invariant_check(cf_invariants, &request, response, &(struct kt_err){0}) != rows[i].is_complete)

@@ -6,6 +6,8 @@
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/transactions.h"
 #include "fakebroker/group/groups.h"
+#include "fakebroker/group/offsets.h"
+#include "fakebroker/group/share_partition.h"
 
 enum { REMEMBERED_MAX = 1024, NAME_SIZE = 250, KEPT_EPOCH_MAX = 4 };
 
@@ -109,6 +111,24 @@ static void damage_transactions(struct fb_transactions *transactions)
 	pthread_mutex_unlock(&transactions->lock);
 }
 
+static bool is_rebalancing(const struct fb_group *group)
+{
+	return group->members && strcmp(fb_group_state_name(group), "Stable") != 0;
+}
+
+static void damage_groups(struct fb_groups *groups)
+{
+	fb_groups_lock(groups);
+	FB_HASH_EACH (group, groups->table) {
+		while (fb_mutant(FB_M_RESTART_REBALANCING_LOST) && is_rebalancing(group) && group->offsets)
+			fb_offset_remove(group->offsets);
+		if (fb_mutant(FB_M_RESTART_SHARES_LOST))
+			FB_HASH_EACH (share, group->shares)
+				fb_share_initialize(group, share->partition, FB_SHARE_UNSET);
+	}
+	fb_groups_unlock(groups);
+}
+
 void fb_mutant_restart(struct fb_cluster *cluster)
 {
 	if (!fb_mutated())
@@ -118,6 +138,7 @@ void fb_mutant_restart(struct fb_cluster *cluster)
 		if (!cluster->topics[i - 1]->internal)
 			damage_topic(cluster, cluster->topics[i - 1]);
 	damage_transactions(cluster->transactions);
+	damage_groups(cluster->groups);
 	if (fb_mutant(FB_M_RESTART_DELETION_LOST))
 		revive_topics(cluster);
 	if (fb_mutant(FB_M_RESTART_GROUP_CONFIGS_LOST))

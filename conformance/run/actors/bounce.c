@@ -4,6 +4,8 @@
 #include <poll.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/actors/group.h"
+#include "conformance/run/actors/share.h"
 #include "conformance/run/actors/snapshot.h"
 #include "conformance/run/actors/write.h"
 #include "conformance/run/session/ledgers.h"
@@ -73,6 +75,10 @@ static void restart(struct cf_call *call, bool kill, struct cf_stream *stream)
 	cf_bounce_await(&ticket, &why);
 	cf_trail_forget_refusals();
 	cf_run_disconnect_all(call->run);
+	for (size_t i = 0; i < call->run->history->nactors; i++) {
+		cf_member_abandon_rebalance(&call->run->history->actors[i].member);
+		cf_share_lose_sessions(&call->run->history->actors[i]);
+	}
 	if (!cf_call_ok(call))
 		return;
 	cf_outcome_fini(call->out);
@@ -140,7 +146,11 @@ static void require_new_epoch(struct cf_call *call, json_t *before, json_t *afte
 
 static void check_state(struct cf_call *call, json_t *before, bool kill, bool has_written)
 {
-	if (!cf_snapshot_await(call, before) && cf_flag(call->args, "decides"))
+	const struct cf_target *target = call->run->target;
+	/* A selection may lack the case that decides. */
+	bool may_be_empty = why_empty(target->profile) && cf_bounce_count(target->bounces) == 1;
+
+	if (!cf_snapshot_await(call, before) && (cf_flag(call->args, "decides") || may_be_empty))
 		report_total_loss(call, kill);
 	json_t *after = cf_snapshot_take(call);
 

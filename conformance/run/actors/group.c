@@ -23,6 +23,12 @@ enum { ROUND_TRIPS_PER_MEMBER = 10 };
 static const char *const endings[] = {
 	[CF_LEAVES] = "leave", [CF_DIES] = "kill", [CF_SHUTS_DOWN] = "close", [CF_RESTARTS] = "restart", NULL};
 
+static const char *const stages[] = {[CF_UNTIL_STABLE] = "stable",
+				     [CF_UNTIL_JOINING] = "joining",
+				     [CF_UNTIL_SYNCING] = "syncing",
+				     [CF_UNTIL_REVOKING] = "revoking",
+				     NULL};
+
 const struct cf_arg cf_args_group[] = {
 	{"group", CF_ARG_STR, false, "group id (default: $run)"},
 	{"join", CF_ARG_OBJECT, false,
@@ -36,6 +42,9 @@ const struct cf_arg cf_args_group[] = {
 	 "true: after the rebalance, send heartbeats for longer than the shortest session timeout"},
 	{"forMs", CF_ARG_INT, false, "time to keep sending heartbeats after the rebalance, in ms"},
 	{"interruptMs", CF_ARG_INT, false, "end the step after this many ms, even during a rebalance"},
+	{"until", CF_ARG_STR, false,
+	 "end the step while the coordinator awaits a JoinGroup (\"joining\"), the leader's SyncGroup "
+	 "(\"syncing\") or a KIP-848 member's revocation (\"revoking\")"},
 	{"describe", CF_ARG_BOOL, false,
 	 "true: check that the coordinator's group description matches the members' state"},
 	{"waitMs", CF_ARG_INT, false, "extra time allowed for the group to become stable, in ms"},
@@ -240,6 +249,45 @@ static void gather_members(struct cf_group *group)
 				"Metadata response has none");
 }
 
+/* ---- half-done rebalances ---- */
+
+static enum cf_stage read_stage(json_t *args, struct kt_err *err)
+{
+	int stage = CF_UNTIL_STABLE;
+	struct kt_obj obj;
+
+	kt_obj_open(&obj, NULL, args, "group", err);
+	kt_obj_enum(&obj, "until", stages, &stage);
+	return (enum cf_stage)stage;
+}
+
+/* A member stops when it has reached the step's stage, so that the stage does not depend on the broker's speed. */
+static bool is_halted(const struct cf_group *group, const struct cf_member *member)
+{
+	switch (group->until) {
+	case CF_UNTIL_JOINING:
+		return member->phase == CF_MUST_JOIN && member->last_api == KW_API_Heartbeat &&
+		       member->last_error == KW_ERR_REBALANCE_IN_PROGRESS;
+	case CF_UNTIL_SYNCING:
+		return member->phase == (member->leads ? CF_MUST_SYNC : CF_SYNCING);
+	case CF_UNTIL_REVOKING:
+		return member->is_reconciling && member->owned.n > member->assigned.n;
+	default:
+		return false;
+	}
+}
+
+static bool is_half_done(const struct cf_group *group)
+{
+	size_t halted = 0, joining = 0;
+
+	for (size_t i = 0; i < group->n; i++) {
+		halted += is_halted(group, &group->members[i]->member);
+		joining += group->until == CF_UNTIL_JOINING && group->members[i]->member.phase == CF_JOINING;
+	}
+	return halted > 0 && (group->until == CF_UNTIL_REVOKING || halted + joining == group->n);
+}
+
 /* ---- settling ---- */
 
 static bool subscribes(const struct cf_member *member, const struct cf_partition *partition)
@@ -324,7 +372,8 @@ static int tick(struct cf_group *group)
 	int extra = 0;
 
 	for (size_t i = 0; i < group->n && cf_call_ok(group->call); i++)
-		protocol_of(group->members[i])->advance(group, group->members[i]);
+		if (!is_halted(group, &group->members[i]->member))
+			protocol_of(group->members[i])->advance(group, group->members[i]);
 	for (size_t i = group->n; i-- > 0;) {
 		struct cf_actor *actor = group->members[i];
 		enum cf_departure ending = actor->member.settings.before_sync;
@@ -368,7 +417,7 @@ static int64_t allow_for_slow_joins(const struct cf_group *group, int64_t deadli
 	return MAX(deadline, extended);
 }
 
-/* Runs the members at least until `until`, and then until the group has settled. */
+/* Runs the members at least until `until`, and then until the group has settled or reached the step's stage. */
 static void settle(struct cf_group *group, int64_t until, int64_t extra)
 {
 	struct cf_history *history = group->call->run->history;
@@ -381,6 +430,8 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 		if (is_extended && awaits_first_join(group))
 			history->slow_join_ms = kc_now_ms() - group->call->started_at;
 		deadline += tick(group);
+		if (is_half_done(group))
+			break;
 		if (is_settled(group, why, sizeof why)) {
 			if (kc_now_ms() >= until)
 				break;
@@ -471,6 +522,7 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		return cf_call_end(&call, json_object());
 	if (!*group.id)
 		group.id = cf_text(run->vars, "run");
+	group.until = read_stage(args, err);
 	group.assignments = json_object();
 	group.log = json_array();
 	extra += apply_changes(&group) +
@@ -482,6 +534,9 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 		run_until(&group, kc_now_ms() + cf_integer(args, "interruptMs", 0));
 	else
 		settle(&group, 0, extra);
+	if (group.until != CF_UNTIL_STABLE && cf_call_ok(&call) && !is_half_done(&group))
+		kt_fail(err, KT_EPEER, "the rebalance ended without the stage \"%s\", which the case tests",
+			stages[group.until]);
 	if (cf_flag(args, "idle") && group.n > 0)
 		idle(&group);
 	if (json_object_get(args, "forMs"))

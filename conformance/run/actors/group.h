@@ -11,9 +11,13 @@
 /* Members react to a change only after CF_LAG_MS, which exposes a coordinator that does not wait for them. */
 enum { CF_HEARTBEAT_MS = 100, CF_LAG_MS = 200 };
 
+/* Where a step ends. All but the first leave a rebalance half done. */
+enum cf_stage { CF_UNTIL_STABLE, CF_UNTIL_JOINING, CF_UNTIL_SYNCING, CF_UNTIL_REVOKING };
+
 struct cf_group {
 	struct cf_call *call;
 	const char *id;
+	enum cf_stage until;
 	struct cf_actor *members[CF_ACTORS]; /* those that are running */
 	size_t n;
 	struct cf_partitions partitions; /* of all topics that a member subscribes to */
@@ -39,6 +43,8 @@ json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor);
 bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor);
 /* Handles an error that the protocol has no answer to: a transient one is retried, and others end the step. */
 void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error);
+/* After a restart of the broker. A classic member that was rebalancing joins again, and may find its id unknown. */
+void cf_member_abandon_rebalance(struct cf_member *member);
 /* Whether a member has yet to react to a change. The first call after a reaction starts its delay. */
 bool cf_member_is_busy(struct cf_member *member, int default_ms);
 /* Whether a member is slower than its rebalance timeout, and has let enough of that pass to be expelled. */

@@ -131,6 +131,7 @@ void cf_run_disconnect_all(struct cf_run *run)
 		run->history->actors[i].member.link = NULL;
 	}
 	json_object_clear(run->routes);
+	cf_fetches_clear(&run->fetches);
 }
 
 enum cf_txn_state cf_state_of(const struct cf_transaction *transaction)

@@ -66,6 +66,16 @@ bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor)
 	return true;
 }
 
+void cf_member_abandon_rebalance(struct cf_member *member)
+{
+	if (member->protocol == CF_CONSUMER || member->phase == CF_GONE || member->phase == CF_STABLE)
+		return;
+	cf_request_fini(&member->request);
+	member->phase = CF_MUST_JOIN;
+	member->generation = -1;
+	member->owned = CF_NO_PARTITIONS;
+}
+
 bool cf_member_is_busy(struct cf_member *member, int default_ms)
 {
 	if (!member->told_at)

@@ -14,6 +14,7 @@ enum { CF_SHARE_CLOSE = -1 };
 struct cf_share_record {
 	enum cf_share_state state;
 	int deliveries;
+	bool may_be_uncounted;	      /* a restart has ended its last delivery, which Kafka does not store */
 	bool is_gap;		      /* its holder found no record at this offset */
 	const struct cf_actor *owner; /* of the last delivery */
 	int64_t locked_until;	      /* the earliest time at which the lock may expire */
@@ -86,5 +87,7 @@ json_t *cf_share_acks(struct cf_call *call, struct cf_share_ledger *ledger, cons
 void cf_share_acknowledged(struct cf_call *call, struct cf_share_ledger *ledger, int error, int64_t sent_at);
 /* Notes that the member's sessions have ended. */
 void cf_share_release_all(struct cf_call *call);
+/* Notes that a restart has ended an actor's sessions and locks, if it has any. */
+void cf_share_lose_sessions(const struct cf_actor *actor);
 
 #endif

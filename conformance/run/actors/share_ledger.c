@@ -139,6 +139,7 @@ static void deliver_range(struct cf_call *call, struct cf_share_ledger *ledger, 
 			  int64_t sent_at)
 {
 	json_int_t first = cf_integer(range, "firstOffset", -1), last = cf_integer(range, "lastOffset", -1);
+	int count = (int)cf_integer(range, "deliveryCount", 0);
 
 	if (first < 0 || last < first || last > MAX_OFFSET)
 		cf_call_wrong_value(call, "acquiredRecords", "partition %s has the invalid acquired range %lld to %lld",
@@ -148,10 +149,13 @@ static void deliver_range(struct cf_call *call, struct cf_share_ledger *ledger, 
 	for (json_int_t offset = first; offset <= last && cf_call_ok(call) && reserve(call, ledger, offset); offset++) {
 		struct cf_share_record *record = &ledger->records[offset];
 
+		if (record->may_be_uncounted && count == record->deliveries)
+			record->deliveries--;
+		record->may_be_uncounted = false;
 		record->is_gap = cf_integer(json_array_get(received, 0), "offset", -1) != offset;
 		check_record(call, ledger, offset, record->is_gap ? NULL : json_array_get(received, 0));
 		if (!record->is_gap) {
-			check_state(call, ledger, offset, (int)cf_integer(range, "deliveryCount", 0));
+			check_state(call, ledger, offset, count);
 			json_array_remove(received, 0);
 		}
 		record->deliveries++;
@@ -272,10 +276,29 @@ void cf_share_acknowledged(struct cf_call *call, struct cf_share_ledger *ledger,
 		cf_call_reject(call, error);
 }
 
+static void release_all(const struct cf_actor *actor, bool may_be_uncounted)
+{
+	for (struct cf_share_ledger *ledger = actor->share->group->ledgers; ledger; ledger = ledger->next) {
+		for (json_int_t offset = 0; offset < ledger->n; offset++) {
+			struct cf_share_record *record = &ledger->records[offset];
+
+			if (record->state != CF_SHARE_HELD || record->owner != actor)
+				continue;
+			record->state = CF_SHARE_AVAILABLE;
+			record->may_be_uncounted = may_be_uncounted;
+		}
+	}
+}
+
 void cf_share_release_all(struct cf_call *call)
 {
-	for (struct cf_share_ledger *ledger = call->actor->share->group->ledgers; ledger; ledger = ledger->next)
-		for (json_int_t offset = 0; offset < ledger->n; offset++)
-			if (holds(call, ledger, offset))
-				ledger->records[offset].state = CF_SHARE_AVAILABLE;
+	release_all(call->actor, false);
+}
+
+void cf_share_lose_sessions(const struct cf_actor *actor)
+{
+	if (!actor->share)
+		return;
+	actor->share->sessions = NULL;
+	release_all(actor, true);
 }

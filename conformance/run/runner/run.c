@@ -69,6 +69,7 @@ void cf_run_fini(struct cf_run *run)
 
 	cf_history_free(run->history);
 	cf_ledgers_fini(run);
+	cf_fetches_clear(&run->fetches);
 	json_decref(run->exchanges);
 	cf_link_close(&run->lookup);
 	for (size_t i = 0; i < run->nlinks; i++)

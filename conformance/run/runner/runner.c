@@ -551,7 +551,7 @@ json_t *cf_runner_run(struct cf_runner *runner)
 		/* Cases share their restarts only if they run together. */
 		bool all_at_once = runner->paced && cf_instance_bounce(&runner->items.v[work.next].instance);
 
-		run_shared(&work, work.end - work.next == 1 ? 1 : all_at_once ? CF_MAX_JOBS : work.jobs);
+		run_shared(&work, all_at_once || work.end - work.next == 1 ? (int)(work.end - work.next) : work.jobs);
 		if (work.lost)
 			handle_loss(runner, &work);
 		finish_repeats(runner, &work);

@@ -1,4 +1,5 @@
 /* Which cases run, and in which order. */
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,14 +76,23 @@ static bool selected(const struct cf_selection *selection, const struct cf_insta
 	return selection->only->n == 0 || cf_globs_fit(selection->only, instance);
 }
 
+/* Skipping 'durability.*' or 'durability.*@kill' rules out those restarts, so it covers the cases that share them. */
+static bool skips(const char *glob, const struct cf_instance *instance)
+{
+	const char *any_durability = cf_instance_bounce(instance) == CF_BOUNCE_KILL ? "durability.@kill"
+										    : "durability.@stop";
+
+	return cf_glob_fits(glob, instance) || (cf_instance_bounce(instance) && fnmatch(glob, any_durability, 0) == 0);
+}
+
 const char *cf_left_out_by(const struct cf_selection *selection, const struct cf_profile *profile,
 			   const struct cf_instance *instance)
 {
 	for (size_t i = 0; i < selection->skip->n; i++)
-		if (cf_glob_fits(selection->skip->v[i], instance))
+		if (skips(selection->skip->v[i], instance))
 			return selection->skip->v[i];
 	for (size_t i = 0; i < profile->ndisabled; i++)
-		if (cf_glob_fits(profile->disabled[i], instance))
+		if (skips(profile->disabled[i], instance))
 			return profile->disabled[i];
 	return instance->cas->destructive && !selection->destructive ? CF_NOT_DESTRUCTIVE : NULL;
 }

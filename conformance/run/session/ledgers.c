@@ -24,6 +24,7 @@ struct cf_awaited {
 	int32_t correlation;
 	int api, version;
 	json_t *request;
+	int64_t sent_at;
 	struct change *changes;
 	size_t nchanges, changes_capacity;
 	struct cf_awaited *next;
@@ -107,6 +108,15 @@ void cf_ledgers_forget_writes(struct cf_run *run)
 {
 	for (struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
 		entry->ledger.is_void |= entry->ledger.nwrites > 0;
+}
+
+struct cf_sent_request cf_ledgers_awaited(const struct cf_run *run, const struct cf_link *link, int32_t correlation)
+{
+	for (const struct cf_awaited *awaited = run->ledgers.awaited; awaited; awaited = awaited->next)
+		if (awaited->link == link && awaited->correlation == correlation)
+			return (struct cf_sent_request){awaited->api, awaited->version, awaited->request,
+							awaited->sent_at};
+	return (struct cf_sent_request){.api = -1};
 }
 
 /* Removes a request from the list and returns it; NULL if it is not awaited. */
@@ -249,6 +259,7 @@ static void await_response(struct cf_run *run, const struct cf_link *link, int32
 				       .api = link->request.api,
 				       .version = link->request.version,
 				       .request = json_incref(link->request.body),
+				       .sent_at = link->request.sent_at,
 				       .next = run->ledgers.awaited};
 	if (awaited->api == KW_API_Produce)
 		note_writes(run, awaited);

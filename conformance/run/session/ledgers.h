@@ -18,6 +18,8 @@ struct cf_partition_ledger {
 
 /* Notes link->request, which is about to be sent. */
 void cf_ledgers_note_request(struct cf_run *run, const struct cf_link *link);
+/* The request whose response is still to be noted. Its body is borrowed, and NULL if the ledgers do not await it. */
+struct cf_sent_request cf_ledgers_awaited(const struct cf_run *run, const struct cf_link *link, int32_t correlation);
 /* Notes the response to the request with this correlation id. Wrong records become findings (cf_run_find()). */
 void cf_ledgers_note_response(struct cf_run *run, const struct cf_link *link, int32_t correlation, int api,
 			      json_t *response);

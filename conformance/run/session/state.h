@@ -9,6 +9,7 @@
 #include "conformance/base/ids.h"
 #include "conformance/base/portable.h"
 #include "conformance/suite/case.h"
+#include "conformance/suite/fetches.h"
 #include "conformance/target/trail.h"
 #include "lib/text/random.h"
 
@@ -83,6 +84,7 @@ struct cf_run {
 	struct cf_ids ids;     /* that the broker gave to the run */
 	json_t *stand_ins;     /* for the ids that the case makes up (stand_ins.h), or NULL; borrowed */
 	struct cf_ledgers ledgers;
+	struct cf_fetches fetches;
 	json_t *findings;		  /* of the current step; see cf_run_find() */
 	bool has_resent;		  /* a batch without a sequence, after an error that may follow the append */
 	size_t checked;			  /* the number of steps that were not skipped */
@@ -104,7 +106,7 @@ struct cf_run {
 	json_t *served;			  /* the APIs that have responded without one, as keys */
 	bool has_fresh_data;		  /* its `age` step has not spanned the other cases */
 	bool has_aged_data;		  /* it has */
-	bool misses_aged_data;		  /* this attempt or an earlier one could not read that data */
+	bool misses_aged_data;		  /* this attempt or an earlier one failed on that data */
 	bool is_repeat;			  /* the case has had an earlier attempt */
 	bool unrestored;		  /* undo could not revert a cluster-wide change */
 	bool left_only_topics;		  /* all that undo could not do was to delete a topic */

@@ -314,18 +314,53 @@ static void check_limits(struct cf_run *run, json_t *request, json_t *response)
 	}
 }
 
+static void note_violation(struct cf_run *run, const char *id, const char *reason,
+			   const struct cf_sent_request *request, json_t *response)
+{
+	json_object_set_new(run->violations, id,
+			    json_pack("{s:s, s:s, s:i, s:O, s:O}", "reason", reason, "api", kw_api_name(request->api),
+				      "version", request->version, "request", request->body, "response", response));
+}
+
 static void check_invariants(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
 {
 	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++) {
 		struct kt_err why = {0};
 
-		if (json_object_get(run->violations, invariant->id) ||
-		    !cf_invariant_check(invariant, request, response, &why))
-			continue;
-		json_object_set_new(run->violations, invariant->id,
-				    json_pack("{s:s, s:s, s:i, s:O, s:O}", "reason", why.text, "api",
-					      kw_api_name(request->api), "version", request->version, "request",
-					      request->body, "response", response));
+		if (!json_object_get(run->violations, invariant->id) &&
+		    cf_invariant_check(invariant, request, response, &why))
+			note_violation(run, invariant->id, why.text, request, response);
+	}
+}
+
+/* A case's topics usually have Kafka's segments of a week and a gigabyte (runner/calibrate.c). */
+static bool may_roll_segments(const struct cf_run *run)
+{
+	static const char *const configs[] = {"segment.ms", "segment.bytes", "segment.index.bytes"};
+	const struct cf_case *cas = run->instance->cas;
+
+	for (size_t i = 0; i < sizeof configs / sizeof *configs; i++)
+		if (cf_traits_set_config(&cas->traits, configs[i]) ||
+		    json_object_get(run->target->unpinned, configs[i]))
+			return true;
+	return cas->recorded || cas->named_topic || cas->traits.sets_timestamps || cas->traits.removes_records;
+}
+
+static void check_fetch(struct cf_run *run, const struct cf_link *link, const struct cf_sent_request *request,
+			json_t *response)
+{
+	struct cf_fetch seen = {.elapsed_ms = kc_now_ms() - request->sent_at, .may_roll = may_roll_segments(run)};
+
+	snprintf(seen.broker, sizeof seen.broker, "%s:%d", link->host, link->port);
+	const struct cf_fetch *fetch = cf_fetches_add(&run->fetches, seen, request, response);
+
+	for (const struct cf_invariant *invariant = cf_invariants; fetch && invariant->id; invariant++) {
+		struct kt_err why = {0};
+
+		if (invariant->check_fetch && !json_object_get(run->violations, invariant->id))
+			invariant->check_fetch(fetch, &why);
+		if (why.code)
+			note_violation(run, invariant->id, why.text, request, response);
 	}
 }
 
@@ -403,7 +438,10 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 static void on_any_response(void *arg, const struct cf_link *link, int32_t correlation, int api, json_t *response)
 {
 	struct cf_run *run = arg;
+	struct cf_sent_request request = cf_ledgers_awaited(run, link, correlation);
 
+	if (api == KW_API_Fetch && request.api == api)
+		check_fetch(run, link, &request, response);
 	cf_ids_learn(&run->ids, api, response);
 	cf_ledgers_note_response(run, link, correlation, api, response);
 	if (cf_find_error(response, cf_may_have_moved))
