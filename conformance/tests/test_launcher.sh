@@ -9,11 +9,7 @@ export TMPDIR=$dir/tmp
 mkdir "$TMPDIR"
 run() { "$build/conformance" run --out "$dir/out" "$@"; }
 proposals() { run --origin proposal --destructive "$@"; }
-is_tidy() {
-	local process
-	[ -z "$(ls "$TMPDIR")" ] || return 1
-	while read -r process; do [ ! -e "/proc/$process" ] || return 1; done <"$dir/processes"
-}
+is_tidy() { [ -z "$(ls "$TMPDIR")" ] && have_ended "$dir/processes"; }
 
 # launcher PATTERN ACTION ARGUMENT...: a broker without storage. Its ready line has no control API, so a restart runs
 # the script again. After SIGTERM, it runs ACTION if its arguments match PATTERN. The broker runs in the foreground,

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 /* The ports lie below those of outgoing connections, one of which could otherwise take the port during a restart. The
@@ -31,20 +32,39 @@ static bool is_free(int port)
 	return is_bound;
 }
 
-/* Returns 0 if there is none. */
-static int find_port(void)
+/* The ports are free until the broker has started, and during each restart. An abstract socket with the first one in
+ * its name keeps other runs away from them, and vanishes with the process. Returns it, or -1. */
+static int reserve(int port)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), n = 0;
+
+	if (fd < 0)
+		return -1;
+	snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "kassay-ports-%d", port);
+	if (bind(fd, (struct sockaddr *)&address, sizeof address) == 0)
+		while (n < ADJACENT_PORTS && is_free(port + n))
+			n++;
+	if (n == ADJACENT_PORTS)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+static bool find_port(struct kx_workspace *workspace)
 {
 	unsigned random;
 
 	for (int i = 0; i < PORT_TRIES && getrandom(&random, sizeof random, 0) == sizeof random; i++) {
-		int port = FIRST_PORT + (int)(random % PORT_COUNT), n = 0;
+		int port = FIRST_PORT + (int)(random % (PORT_COUNT / ADJACENT_PORTS)) * ADJACENT_PORTS;
 
-		while (n < ADJACENT_PORTS && is_free(port + n))
-			n++;
-		if (n == ADJACENT_PORTS)
-			return port;
+		workspace->reservation = reserve(port);
+		if (workspace->reservation >= 0) {
+			workspace->port = port;
+			return true;
+		}
 	}
-	return 0;
+	return false;
 }
 
 static bool has_prefix(const char *text, const char *prefix)
@@ -83,8 +103,8 @@ int kx_workspace_create(struct kx_workspace *workspace, struct kt_err *err)
 	const char *variable = getenv("TMPDIR"), *parent = variable && *variable ? variable : "/tmp";
 	char root[PATH_MAX];
 
-	*workspace = (struct kx_workspace){.port = find_port()};
-	if (!workspace->port)
+	*workspace = (struct kx_workspace){0};
+	if (!find_port(workspace))
 		return kt_fail(err, KT_ESYS, "cannot find a free port for the broker");
 	snprintf(root, sizeof root, "%s/kassay-broker.XXXXXX", parent);
 	if (!mkdtemp(root))
@@ -120,6 +140,8 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 
 void kx_workspace_remove(struct kx_workspace *workspace)
 {
+	if (workspace->port)
+		close(workspace->reservation);
 	if (workspace->root)
 		nftw(workspace->root, remove_entry, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 	for (int i = 0; workspace->environment && i < OWN_ENTRIES; i++)

@@ -10,7 +10,8 @@
 /* All zero is none. */
 struct kx_workspace {
 	int port;
-	char *root; /* a temporary directory that holds the broker's, and has room for the program's own files */
+	int reservation; /* a descriptor that keeps other runs from the port */
+	char *root;	 /* a temporary directory that holds the broker's, and has room for the program's own files */
 	char **environment; /* the two variables, and then the program's own */
 };
 

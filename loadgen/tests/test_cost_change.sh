@@ -19,10 +19,7 @@ X
 chmod +x "$dir/launcher"
 launcher=(-- "$dir/launcher" env)
 has_started() { [ "$(wc -l <"$dir/brokers")" = "$1" ]; }
-none_is_left() {
-	local broker
-	while read -r broker; do [ ! -e "/proc/$broker" ] || return 1; done <"$dir/brokers"
-}
+none_is_left() { have_ended "$dir/brokers"; }
 
 measures 'a slow observer' cost --change observer.class.name=Dose --change observer.Dose.us=1000 \
 	--change my.password=swordfish --margin 1% "${launcher[@]}"
@@ -97,6 +94,8 @@ endless() {
 	await 'both brokers are known' has_started 2
 }
 endless env
+none_is_left
+equal 'running brokers are noticed' $? 1
 stop $running
 equal 'SIGTERM stops the run' $? 4
 check 'and the brokers' none_is_left
