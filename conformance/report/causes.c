@@ -43,6 +43,8 @@ static json_t *summarize(json_t *row)
 	const char *api = cf_row_api(row), *difference = cf_text(step, "reason");
 	char text[KEY_SIZE];
 
+	if (cf_row_defect(row) != row)
+		return json_string(cf_text(row, "ownDefect"));
 	if (cf_row_verdict(row) != CF_FAIL && (cf_row_verdict(row) == CF_XPASS || !*difference))
 		return json_sprintf("%s: %s", cf_text(row, "verdict"), cf_text(row, "reason"));
 	if (cf_flag(row, "crashed") || !*api)
@@ -165,7 +167,9 @@ static struct cause *find_or_add(struct causes *causes, const struct cf_failure 
 		json_decref(summary);
 	}
 	/* A hook's failure and the broker's own are two causes, even if they look alike. */
-	if (cf_is_own_defect(failure->row))
+	if (cf_row_defect(failure->row) != failure->row)
+		snprintf(key, sizeof key, "%s", cf_text(failure->row, "ownDefect"));
+	else if (cf_is_own_defect(failure->row))
 		snprintf(key + strlen(key), sizeof key - strlen(key), " own");
 	else
 		event_key(failure, event);
@@ -299,9 +303,7 @@ static json_t *cause_json(json_t *result, const struct cause *cause)
 	if (*cf_text(row, "baseline"))
 		json_object_set_new(json, "baseline", json_string(cause->is_new ? "new" : "known"));
 	if (cf_is_own_defect(row))
-		json_object_update_new(json,
-				       json_pack("{s:b, s:o}", "ownDefect", true, "summary",
-						 json_sprintf("without the hook too: %s", cf_text(json, "summary"))));
+		json_object_set_new(json, "ownDefect", json_true());
 	if (json_object_get(row, "foundIn") || json_object_get(row, "case"))
 		json_object_set_new(json, "only", case_to_rerun(row));
 	if (further_step(cause))

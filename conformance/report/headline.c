@@ -246,7 +246,8 @@ json_t *cf_headline(json_t *result)
 	add_denials(&headline, result);
 	if (cf_shown_workflows(result))
 		add_workflows(&headline, result);
-	add_workflow_cases(&headline, result);
+	if (!cf_is_about_proposals(result))
+		add_workflow_cases(&headline, result);
 	/* The last clauses are the least important, and the tables repeat them. */
 	while (strlen(headline.text) > TWO_LINES && strchr(headline.text, ';'))
 		*strrchr(headline.text, ';') = '\0';

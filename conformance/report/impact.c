@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/report/proposals.h"
 #include "conformance/run/result/row_view.h"
 
 enum { NEWEST = INT16_MAX, TEXT_SIZE = 400, NCLIENTS = 4 };
@@ -155,10 +156,12 @@ static const char *symptom_of_verb(json_t *row)
 						       : "the observer gets wrong data, or its calls in a wrong order";
 }
 
-static json_t *consequence_of(json_t *row)
+static json_t *consequence_of(json_t *failed)
 {
+	json_t *row = cf_row_defect(failed);
+	const char *api = row == failed ? cf_row_api(row) : cf_text(row, "api");
 	const char *const placeholders[][2] = {
-		{"{api}", kw_api_key(cf_row_api(row)) >= 0 ? cf_row_api(row) : "the request"},
+		{"{api}", kw_api_key(api) >= 0 ? api : "the request"},
 		{"{error}", kw_error_name((int)cf_integer(row, "errorCode", 0))},
 		{"{field}", *cf_text(row, "field") ? cf_text(row, "field") : "its result"},
 	};
@@ -206,7 +209,9 @@ json_t *cf_row_impact(json_t *row, json_t *apis)
 	char text[TEXT_SIZE];
 	enum cf_rating rating;
 
-	if (!*when && by_kind)
+	if (cf_is_own_defect(row))
+		when = "also without the hook";
+	else if (!*when && by_kind)
 		when = by_kind;
 	else if (!*when && !*cf_text(row, "workflow"))
 		when = "with the requests of this case";

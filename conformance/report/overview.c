@@ -46,7 +46,7 @@ enum cf_harm cf_row_harm(json_t *row)
 	for (enum cf_harm harm = CF_CRASHED; harm < CF_HARM_NONE; harm++) /* `diff` knows the harm */
 		if (is(row, "harm", cf_harm_title(harm)))
 			return harm;
-	return cf_kinds[cf_row_kind(row)].harm;
+	return cf_kinds[cf_row_kind(cf_row_defect(row))].harm;
 }
 
 size_t cf_harm_count(json_t *result, enum cf_harm harm)

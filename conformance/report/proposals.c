@@ -21,6 +21,13 @@ bool cf_is_own_defect(json_t *row)
 	return *cf_text(row, "ownDefect");
 }
 
+json_t *cf_row_defect(json_t *row)
+{
+	json_t *difference = json_object_get(row, "controlDifference");
+
+	return difference ? difference : row;
+}
+
 static bool is_tested(json_t *result, const char *requirement)
 {
 	json_t *row;

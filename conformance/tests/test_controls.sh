@@ -20,6 +20,9 @@ says '^FAIL: KIP-729 passes \([0-9] of 14 requirements tested\); KIP-388 passes 
 says "^  the broker's own defects +fail +0/4 "
 equal 'each has a control' "$(own_defects)" \
 	'mvconfig.alter.resources-apart observer.journal-legacy validators.acks-zero validators.timestamp-first'
+holds "$dir/out/result.json" '.causes[] | select(.cases == ["validators.timestamp-first"]) |
+	.consequence == "invalid records are accepted" and (.summary | test("timestamp in the future.*got NONE"))'
+says '^ +1  accepted invalid data'
 check 'the KIPs lead in TAP too' grep -q '^ok 1 .*proposals.KIP-729' "$dir"/out/*.tap
 expect 1 'mistakes beside them' with "${defects[@]}" validators.before-key mvconfig.topic-unchecked
 says '^FAIL: KIP-729 fails; KIP-388 passes .*; KIP-1294 fails'

@@ -239,7 +239,7 @@ static json_t *find_defect(struct controls *controls, json_t *entry)
 		       : NULL;
 }
 
-/* Returns a new description of the defect, or NULL. */
+/* Returns a new object with the members that describe the defect in a row, or NULL. */
 static json_t *explain_by_table(struct controls *controls, const struct cf_instance *instance, json_t *row,
 				json_t *difference)
 {
@@ -252,9 +252,10 @@ static json_t *explain_by_table(struct controls *controls, const struct cf_insta
 					 : NULL;
 
 		if (defect)
-			return json_sprintf("the control \"%s\" fails too: %s",
-					    cf_text(json_object_get(entry, "control"), "title"),
-					    cf_text(defect, "reason"));
+			return json_pack("{s:O, s:o}", "controlDifference", defect, "ownDefect",
+					 json_sprintf("the control \"%s\" fails too: %s",
+						      cf_text(json_object_get(entry, "control"), "title"),
+						      cf_text(defect, "reason")));
 	}
 	return NULL;
 }
@@ -274,15 +275,15 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 	if (hook && can_run_without_plugin(controls, instance->cas))
 		plain = run_without_plugin(controls->runner, instance, hook);
 	if (cf_flag(row, "crashed") && cf_flag(plain, "crashed"))
-		why = json_string(same);
+		why = json_pack("{s:s}", "ownDefect", same);
 	json_array_foreach (cf_flag(row, "crashed") ? NULL : json_object_get(row, "differences"), i, difference) {
 		json_decref(why);
-		why = recurs(difference, plain) ? json_string(same)
+		why = recurs(difference, plain) ? json_pack("{s:s}", "ownDefect", same)
 						: explain_by_table(controls, instance, row, difference);
 		if (!why)
 			break;
 	}
-	json_object_set_new(row, "ownDefect", why);
+	json_object_update_new(row, why);
 	json_decref(plain);
 }
 

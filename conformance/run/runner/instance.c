@@ -535,8 +535,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 					     : run_case(run, result, rows, &attempt->step);
 	kc_cancel_waits_if(NULL, NULL);
 	if (j.verdict != CF_PASS && run->instance->cas->topics)
-		json_object_set_new(result, "topics",
-				    cf_expand(run->instance->cas->topics, run->vars, &(struct kt_err){0}));
+		json_object_set_new(result, "topics", cf_topics_describe(run));
 	if (run->resent_after)
 		json_object_set_new(result, "retriedAfter",
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));

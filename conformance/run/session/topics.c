@@ -476,3 +476,15 @@ int cf_topics_create(struct cf_run *run, struct kt_err *err)
 	run->misplaced = misses_tested_broker(run);
 	return err->code;
 }
+
+json_t *cf_topics_describe(const struct cf_run *run)
+{
+	json_t *topics = cf_expand(run->instance->cas->topics, run->vars, &(struct kt_err){0}), *topic;
+	const char *variable;
+
+	/* The topic's name selects steered validators. */
+	json_object_foreach(run->target->steered ? topics : NULL, variable, topic)
+		if (json_object_del(json_object_get(topic, "configs"), CF_VALIDATOR_CLASSES) == 0)
+			json_object_set(topic, "name", json_object_get(run->vars, variable));
+	return topics;
+}
