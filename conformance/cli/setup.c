@@ -216,6 +216,21 @@ int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const 
 	return cf_launcher_start(launcher, out, &err) ? exit_code_of(&err, program) : 0;
 }
 
+static void warn_of_ignored_plugins(const struct cf_target *target, const char *program)
+{
+	json_t *plugins = target->profile->launcher ? target->profile->launcher->plugins : NULL, *given;
+	const char *name;
+
+	json_object_foreach(plugins, name, given) {
+		json_t *shown = json_object_get(target->settings, name);
+
+		if (json_is_string(shown) && !json_equal(shown, given))
+			fprintf(stderr, "%s: warning: the launcher may ignore its arguments: after --set %s=%s, "
+					"DescribeConfigs shows another value\n",
+				program, name, json_string_value(given));
+	}
+}
+
 int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *program)
 {
 	struct kt_err err = {0};
@@ -223,9 +238,10 @@ int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *p
 	bootstrap = choose_bootstrap(setup, bootstrap, program);
 	if (!bootstrap)
 		return KT_EXIT_USAGE;
-	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) == 0 && fit_profile(setup, &err) == 0)
-		return 0;
-	return exit_code_of(&err, program);
+	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) || fit_profile(setup, &err))
+		return exit_code_of(&err, program);
+	warn_of_ignored_plugins(&setup->target, program);
+	return 0;
 }
 
 void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program)

@@ -331,6 +331,8 @@ static const struct subject *subject_of_case(json_t *result, json_t *row)
 
 static const struct subject *subject_of(json_t *result, json_t *row)
 {
+	if (cf_flag(row, "lacksControl"))
+		return NULL;
 	return cf_is_own_defect(row) ? &subjects[sizeof subjects / sizeof *subjects - 1] : subject_of_case(result, row);
 }
 
@@ -351,12 +353,13 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 {
 	json_t *entry = json_pack("{s:s}", "name", subject->name), *row, *untested = NULL;
 	const struct cf_failure *worst = NULL;
-	bool has_evidence = !subject->rejects;
+	bool has_evidence = !subject->rejects, lacks_control = false;
 	struct tally tally = {0};
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
-		if (cf_is_own_defect(row) && subject_of_case(result, row) == subject) {
+		if (subject_of_case(result, row) == subject && subject_of(result, row) != subject) {
+			lacks_control |= cf_flag(row, "lacksControl");
 			tally.inconclusive++;
 			untested = row;
 		}
@@ -378,16 +381,20 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 								? json_object_get(worst->impact, "consequence")
 								: json_object_get(worst->row, "reason"),
 							"example", json_object_get(worst->row, "id")));
+	else if (lacks_control)
+		json_object_set_new(entry, "reason",
+				    json_string("the run stopped before the controls of its failed cases"));
 	else if (tally.judged == 0 && !cf_is_own_defect(untested))
 		json_object_set_new(entry, "reason",
 				    json_string(untested ? cf_row_why_untested(untested) : "no case was selected"));
 	else if (!has_evidence && tally.judged > 0)
 		json_object_set_new(entry, "reason", json_string("no case that ran required a rejection"));
-	json_object_set_new(entry, "status",
-			    json_string(worst ? "fail"
-					: has_evidence && tally.judged > tally.inconclusive + tally.denied
-						? "pass"
-						: CF_UNTESTED));
+	json_object_set_new(
+		entry, "status",
+		json_string(worst ? "fail"
+			    : has_evidence && !lacks_control && tally.judged > tally.inconclusive + tally.denied
+				    ? "pass"
+				    : CF_UNTESTED));
 	add_rules(entry, subject, result);
 	json_object_set_new(entry, "selected", json_boolean(untested != NULL));
 	if (subject->kip)

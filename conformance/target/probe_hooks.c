@@ -123,14 +123,16 @@ static void probe_validators(struct cf_target *target)
 static void probe_test_observer(struct cf_target *target)
 {
 	bool has_journal = access(target->profile->observations, F_OK) == 0;
+	bool is_shown = json_equal(json_object_get(target->settings, CF_OBSERVER_CLASS),
+				   json_object_get(target->profile->launcher->plugins, CF_OBSERVER_CLASS));
 
 	snprintf(target->observations, sizeof target->observations, "%s", target->profile->observations);
-	if (has_journal || *cf_text(target->settings, CF_OBSERVER_CLASS))
+	if (has_journal || is_shown)
 		cf_target_found(target, CF_CAN_OBSERVER, true, "the launcher was given the test observer, and %s",
 				has_journal ? "its journal exists" : "DescribeConfigs shows it");
 	else
 		cf_target_found(target, CF_CAN_OBSERVER, false,
-				"the launcher was given " CF_OBSERVER_CLASS
+				"the launcher was given --set " CF_OBSERVER_CLASS
 				", but no journal was written, and DescribeConfigs does not show that value");
 	/* A fakebroker takes a list of observers, but KIP-388 has only one. */
 	if (!target->can[CF_CAN_CONTROL].present &&

@@ -31,6 +31,15 @@ expect 1 'a missing check says nothing of how errors are listed' with records.{n
 says '^FAIL: KIP-729 fails'
 equal 'it explains only the case that needs it' "$(own_defects)" validators.key-check-first
 
+# The launcher interrupts the run when it is started without plugins.
+interrupted() {
+	bash -c 'export RUN=$$; exec "$@"' - "$build/conformance" run --origin proposal \
+		--only validators.timestamp-first -- bash -c '[ $# -gt 1 ] || kill $RUN; exec "$0" "$@"' \
+		"$build/fakebroker" --mutant=records.future-unchecked
+}
+expect 1 'a run that is interrupted before a control' interrupted
+says '^  validators \(KIP-729\) +untested .*stopped before the controls'
+
 inverted=(fixtures/scenarios/demo.json --mutant validators.verdict-inverted)
 expect 1 'validators that reject every write' run -- "$build/fakebroker" "${inverted[@]}"
 says '^FAIL: KIP-729 fails; KIP-388 is untested; KIP-1294 passes'

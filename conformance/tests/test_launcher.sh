@@ -47,6 +47,10 @@ expect 4 'a launcher with its own port' proposals --only observer.restart-lifecy
 	"$build/fakebroker" --port 0 --upstream "$bootstrap"
 says 'does not listen on \$KASSAY_BROKER_PORT'
 
+expect 4 'a launcher that drops its arguments' proposals --only observer.journal-produce -- \
+	sh -c "exec '$build/fakebroker'"
+says 'may ignore its arguments: after --set observer.class.name=JournalObserver'
+says '^unsupported +observer.journal-produce'
 expect 3 'a launcher that rejects a config' proposals -- sh -c 'echo "token=sesame: unknown $2"; exit 7' -
 says 'the launcher sh exited with code 7 before it printed its ready line'
 says '^  token=\[hidden\] unknown record.validator.classes=SteeredFirst,SteeredSecond$'

@@ -49,8 +49,8 @@ void lg_check_achieved_rates(struct lg_cost *cost)
 	if (cost->achieved[side] >= REACHED * cost->rate)
 		return;
 	snprintf(cost->warning, sizeof cost->warning,
-		 "%s handled only %.0f of %.0f requests/s, so the latencies show requests that queued up: "
-		 "try --rate %.0f",
+		 "%s handled only %.0f of %.0f requests/s, so requests queued up, which distorts latency and CPU "
+		 "time: try --rate %.0f",
 		 side == LG_A ? "the baseline (A)" : "the change (B)", cost->achieved[side], cost->rate,
 		 sustainable_rate(fmin(cost->achieved[LG_A], cost->achieved[LG_B])));
 	cost->doubt = "the broker could not keep up with the request rate: lower --rate";

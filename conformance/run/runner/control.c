@@ -296,6 +296,11 @@ static bool needs_control(const struct cf_runner *runner, const struct cf_instan
 	       (!cf_flag(row, "crashed") || runner->target->profile->launcher);
 }
 
+static bool has_stopped(const struct cf_runner *runner)
+{
+	return *runner->stop || *runner->stopped;
+}
+
 static void attribute_all(struct controls *controls, json_t *rows, const struct hook *hook)
 {
 	const struct cf_runner *runner = controls->runner;
@@ -303,12 +308,16 @@ static void attribute_all(struct controls *controls, json_t *rows, const struct 
 	size_t i;
 
 	json_array_foreach (rows, i, row) {
-		if (*runner->stop || *runner->stopped ||
-		    (cf_row_verdict(row) != CF_FAIL && cf_row_verdict(row) != CF_XFAIL))
+		if (cf_row_verdict(row) != CF_FAIL && cf_row_verdict(row) != CF_XFAIL)
 			continue;
-		for (const struct cf_item *item = runner->items.v; item < runner->items.v + runner->items.n; item++)
-			if (needs_control(runner, &item->instance, row) && hook_of(item->instance.cas) == hook)
+		for (const struct cf_item *item = runner->items.v; item < runner->items.v + runner->items.n; item++) {
+			if (!needs_control(runner, &item->instance, row) || hook_of(item->instance.cas) != hook)
+				continue;
+			if (!has_stopped(runner))
 				attribute(controls, &item->instance, row);
+			if (has_stopped(runner) && !cf_flag(row, "crashed") && !json_object_get(row, "ownDefect"))
+				json_object_set_new(row, "lacksControl", json_true());
+		}
 	}
 }
 
