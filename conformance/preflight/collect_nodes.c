@@ -168,11 +168,10 @@ static int read_broker(struct cf_collector *collector, struct cf_server *node, s
 				       "preflight knows only Apache Kafka's releases; use the vendor's upgrade notes",
 				       node->id);
 		if (kc_negotiated_with(conn) < WITH_FEATURES)
-			return kt_fail(
-				err, KT_EPEER,
-				"cannot read the feature levels of broker %d, because it responds only to ApiVersions v%d. "
-				"If a proxy is in between, connect to the brokers directly",
-				node->id, kc_negotiated_with(conn));
+			return kt_fail(err, KT_EPEER,
+				       "cannot read the feature levels of broker %d, because it responds only to "
+				       "ApiVersions v%d. If a proxy is in between, connect to the brokers directly",
+				       node->id, kc_negotiated_with(conn));
 		if (failure.code)
 			kc_cluster_drop(collector->cluster, conn);
 	}

@@ -51,7 +51,8 @@ static bool java_can_read(json_t *evidence, int version)
 	bool is_readable = false;
 
 	for (size_t i = 0; size > 0 && i < sizeof layouts / sizeof *layouts; i++)
-		is_readable |= kc_read_response(KW_API_ApiVersions, layouts[i], (struct kw_slice){frame, (size_t)size}, &arena, &response) == 0;
+		is_readable |= kc_read_response(KW_API_ApiVersions, layouts[i], (struct kw_slice){frame, (size_t)size},
+						&arena, &response) == 0;
 	kw_arena_fini(&arena);
 	free(frame);
 	return is_readable;
