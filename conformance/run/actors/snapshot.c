@@ -157,7 +157,7 @@ static void compare_lists(struct cf_call *call, json_t *before, json_t *after)
 	if (!json_object_get(after, name))
 		cf_call_lost_state(call, "topics", "topic %s no longer exists after the restart", name);
 	else if (!json_object_get(before, name))
-		cf_call_lost_state(call, "topics",
+		cf_call_lost_state(call, "the list of topics",
 				   "topic %s exists after the restart, although it was deleted or never created", name);
 	else
 		cf_call_lost_state(call, "partition counts",

@@ -218,7 +218,7 @@ bool cf_baseline_knows(json_t *baseline, json_t *row)
  *
  * A bug that depends on a race, or on where leaders are placed, fails other cases in each run. So an unsteady symptom
  * is known in any case. A case that had one, or that is up to chance, may get further or take another path next time,
- * and may then show any symptom of the baseline.
+ * and may then show any symptom of the baseline, except a steady loss of records.
  *
  * That hides a regression with the same symptom. Two limits keep it from hiding a large one: wrong data and crashes
  * move only within the families that had them, and no symptom may spread to many more cases than it had. */
@@ -261,6 +261,13 @@ static size_t count_moves(const struct comparison *c, json_t *moved, json_t *dif
 	return count;
 }
 
+/* All lost records have the same symptom, so a steady loss would excuse any other. Lost state names its subject. */
+static bool stays_in_its_case(json_t *difference)
+{
+	return loses_data(difference) &&
+	       !(cf_row_kind(difference) == CF_KIND_STATE_LOST && *cf_text(difference, "field"));
+}
+
 /* Whether each unknown difference has a symptom that the baseline has elsewhere, within those limits. */
 static bool may_have_moved(const struct comparison *c, json_t *moved, bool must_be_unsteady)
 {
@@ -268,7 +275,8 @@ static bool may_have_moved(const struct comparison *c, json_t *moved, bool must_
 	size_t i;
 
 	json_array_foreach (c->unknown, i, difference) {
-		bool may_move = is_unsteady(c->baseline, difference) || !(must_be_unsteady || loses_data(difference));
+		bool may_move =
+			is_unsteady(c->baseline, difference) || !(must_be_unsteady || stays_in_its_case(difference));
 		size_t sources = may_move ? count_sources(c, difference) : 0;
 
 		if (sources == 0 || count_moves(c, moved, difference) >= SPREAD_BASE + SPREAD_FACTOR * sources)

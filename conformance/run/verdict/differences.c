@@ -247,6 +247,10 @@ static void add_ledger_findings(struct cf_step_results *results, const struct cf
 void cf_step_results_gather(struct cf_step_results *results, struct cf_run *run, const struct cf_step *step,
 			    const struct cf_outcome *out, const struct cf_judgement *own)
 {
+	json_t *exchange = json_object_get(run->asked, "api") ? run->asked : out->evidence;
+
+	results->api = kw_api_key(cf_text(exchange, "api"));
+	results->version = (int)cf_integer(exchange, "version", -1);
 	results->n = results->worst = 0;
 	for (size_t i = 0; i < json_array_size(run->findings) && results->n < CF_STEP_DIFFERENCES / 2; i++) {
 		json_t *finding = json_array_get(run->findings, i);
@@ -267,6 +271,7 @@ void cf_step_results_gather(struct cf_step_results *results, struct cf_run *run,
 void cf_step_results_of_read_back(struct cf_step_results *results, const struct cf_run *run,
 				  const struct cf_unread *unread)
 {
+	results->api = results->version = -1;
 	results->n = results->worst = 0;
 	add_ledger_findings(results, run);
 	if (results->n == 0 && unread && unread->j.verdict == CF_FAIL)
@@ -321,6 +326,10 @@ static void list_results(struct cf_differences *all, const struct cf_step_result
 			continue;
 		json_t *difference = difference_json(result, cas, step_row, number);
 
+		/* The row has the exchange of the worst result, which must not change the identity of the others. */
+		if (!result->evidence && results->api >= 0 && results->version >= 0)
+			json_object_update_new(difference, json_pack("{s:s, s:i}", "api", kw_api_name(results->api),
+								     "version", results->version));
 		if (result->variations)
 			list_variations(all, difference, result->variations);
 		else if (result->j.verdict == CF_FAIL && !cf_is_known(difference, all->list, CF_FROM_EARLIER_STEPS))

@@ -15,6 +15,7 @@ struct cf_step_results {
 		json_t *evidence;   /* borrowed; NULL for that of the step's outcome */
 		json_t *variations; /* borrowed; the problems of a sweep, or NULL */
 	} v[CF_STEP_DIFFERENCES];
+	int api, version; /* of the step's own exchange; negative if it has none */
 	size_t n, worst;
 	bool goes_on; /* the later steps can run */
 };

@@ -2,7 +2,8 @@
 # What a baseline knows: a difference by its whole identity, and an unsteady symptom in any case, within limits.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity sweep.table.json records/{accept.create-time,size.above-the-limit}.json groups/consumer.old-epoch.json
+only_cases sanity sweep.table.json records/{accept.create-time,size.above-the-limit}.json \
+	groups/consumer.old-epoch.json durability/topics.{deleted,deleted-by-id}.json
 result=$dir/out/result.json
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --skip 'sanity.*' --only "$@"; }
 gate() { run "$@" --baseline "$dir/baseline.json"; }
@@ -57,6 +58,11 @@ save
 expect 0 'are known' gate records.accept.create-time
 change value
 expect 1 'changed values are new' gate records.accept.create-time
+
+jq '.steps |= [.[0] | .expect = {body: {logStartOffset: 7}}] | .id = "records.two-faults"' \
+	conformance/cases/records/accept.create-time.json >"$KASSAY_DATA/cases/records/two-faults.json"
+expect 1 'a worse difference of the same step' run records.two-faults
+holds "$result" '.cases[1].differences | map([.step, .api]) == [[1, "Produce"], [1, "Fetch"]]'
 
 # ---- the order of causes ----
 
@@ -170,4 +176,14 @@ await 'all 18 wait at once' control_holds rules/1 '.held == 18'
 rules
 check 'and get their verdicts' wait "$runner"
 holds "$result" '.baseline.fixed | length == 18'
+
+# ---- a SIGKILL, after which chance decides the case that shows a bug ----
+
+start --port 0 --mutant durability.deletion-lost || exit 1
+echo '{"timeoutMs": 1000}' >"$dir/profile.json"
+options=(--profile "$dir/profile.json" --cluster-wide)
+expect 1 'deleted topics come back' run durability.topics.deleted@kill "${options[@]}"
+save "$result"
+expect 1 'in more cases' gate 'durability.topics.*' "${options[@]}" --skip '*deleted@stop'
+holds "$result" '.baseline.new == ["durability.topics.deleted-by-id@stop"] and (.baseline.known | length == 2)'
 finish
