@@ -104,7 +104,7 @@ fails_only 'setup.readable.ApiVersions unreadable-response'
 holds "$result" '.exit == 3 and (.cases[0].steps[0].responseHex[0] | length == 32) and (.notRun | length > 0)'
 check 'there is a bug report' test -s "$dir/out/failures/setup.readable.ApiVersions/report.md"
 expect 3 'scan' "$c" scan -b "$bootstrap" -t t
-says 'the response to ApiVersions v0 cannot be read: .*the 16 bytes of the ApiVersions v0 response are [0-9a-f]{32}'
+says 'the response to ApiVersions 0 cannot be read: .*the 16 bytes of the ApiVersions v0 response are [0-9a-f]{32}'
 
 # ---- beside real faults
 

@@ -99,7 +99,7 @@ int kc_decode(int api_key, int version, const uint8_t *p, size_t n, struct kw_ar
 		*err = read.why;
 		if (kw_api_name(api_key)) {
 			err->code = 0; /* the path and the offset stay */
-			kt_fail(err, rc, "the response to %s v%d cannot be read: %s", kw_api_name(api_key), version,
+			kt_fail(err, rc, "the response to %s %d cannot be read: %s", kw_api_name(api_key), version,
 				read.why.text);
 		}
 	}
