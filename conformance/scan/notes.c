@@ -53,6 +53,14 @@ void cf_scan_note_nothing_checked(struct cf_scan *scan, int64_t records)
 	scan->totals.incomplete |= !applies || lacks_keys;
 }
 
+static void note_hint(struct cf_scan *scan, const char *text)
+{
+	if (!*text)
+		return;
+	cf_scan_report_note(scan->report, "%s", text);
+	scan->totals.has_hints = true;
+}
+
 void cf_scan_note_caveats(struct cf_scan *scan)
 {
 	char text[700];
@@ -74,10 +82,14 @@ void cf_scan_note_caveats(struct cf_scan *scan)
 		if (cf_payloads_caveat(scan->payloads, scan->topic.name, caveat, text, sizeof text)) {
 			cf_scan_report_note(scan->report, "%s", text);
 			scan->totals.incomplete |= caveat == CF_KEYS_UNDECIDED;
+			scan->totals.has_hints |=
+				caveat == CF_JSON_HAZARD || caveat == CF_MIXED_FORMATS || caveat == CF_MIXED_MESSAGES;
 		}
 	}
-	if (*scan->payloads->times.note)
-		cf_scan_report_note(scan->report, "%s", scan->payloads->times.note);
-	if (*scan->payloads->times.batch_note)
-		cf_scan_report_note(scan->report, "%s", scan->payloads->times.batch_note);
+	for (enum cf_feature feature = 0; feature < CF_FEATURES && !scan->totals.invalid && !scan->origins; feature++)
+		if (cf_unusual_describe(&scan->report->contents.unusual, scan->payloads->census, feature, text,
+					sizeof text))
+			note_hint(scan, text);
+	note_hint(scan, scan->payloads->times.note);
+	note_hint(scan, scan->payloads->times.batch_note);
 }

@@ -226,6 +226,8 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 		printf(", %" PRId64 " unchecked", totals->unchecked);
 	if (totals->unusual && !totals->invalid)
 		printf(", but %" PRId64 " unusual at the start; see the notes", totals->unusual);
+	else if (totals->has_hints && !totals->invalid)
+		fputs(", but some are unusual; see the notes", stdout);
 	puts(totals->incomplete || totals->unchecked ? "; the scan is incomplete" : "");
 }
 

@@ -9,6 +9,7 @@ struct cf_scan_totals {
 	int64_t records, invalid, unchecked;
 	int64_t aborted, aborted_invalid;
 	int64_t unusual; /* first records that differ from those before them */
+	bool has_hints;	 /* a note names valid data that may cause a failure */
 	bool incomplete;
 };
 

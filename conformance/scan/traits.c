@@ -186,6 +186,9 @@ static void add_payload(struct cf_traits *traits, const struct cf_payloads *payl
 	struct kp_part part = cf_payloads_resolve(payloads, record, is_key, &result);
 	char id[KP_ID_TEXT_SIZE];
 
+	/* The first bytes of a long can pass for a schema id. */
+	if (!result.type.schema && payloads->census[is_key].size == sizeof(int64_t) && part.data.n == sizeof(int64_t))
+		result = (struct kp_result){0};
 	add(&subject, VARIANT, 0, "a %s%s", part.data.n < 0 ? "null " : "", kp_part_name(&part));
 	if (result.tagged)
 		add(&subject, PLAIN, 0, "the schema id %s in %s", kp_id_text(&result.id, id), subject.name);

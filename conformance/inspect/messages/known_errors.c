@@ -203,10 +203,10 @@ static const struct cf_known_error known_errors[] = {
 		 "Expect intact files. Compare cluster.id in meta.properties with the cluster's, and check that the "
 		 "node has the right log.dirs and controllers before you change either."},
 	{"log-directory", CF_NEXT_FILES, "A broker cannot use its log directory.", CODES("STORAGE_ERROR", "LOG_DIR")},
-	{"poison-record", CF_NEXT_SCAN, "A consumer probably cannot deserialize the key or value of a record.",
+	{"poison-record", CF_NEXT_SCAN, "A consumer probably cannot deserialize a record's key, value or headers.",
 	 WORDS("deserialize", "deserialise", "deserializing", "deserialization", "deserialisation"),
 	 .if_clean = UNREADABLE_IF_CLEAN},
-	{"poison-record", CF_NEXT_SCAN, "A consumer probably cannot parse the key or value of a record.",
+	{"poison-record", CF_NEXT_SCAN, "A consumer probably cannot parse a record's key, value or headers.",
 	 WORDS(PARSING), CONTEXT("Kafka message", "Kafka record", "consumer record", "Connect data"),
 	 .if_clean = UNREADABLE_IF_CLEAN},
 	{"kafka-error", CF_NEXT_RECORD, "The text names a Kafka error, probably from a rejected request.", CODES("_")},

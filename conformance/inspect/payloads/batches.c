@@ -155,7 +155,10 @@ static int visit_record(void *arg, int32_t index, const struct kw_item *item)
 		return 0;
 	}
 	if (pass->contents) {
-		cf_contents_add_record(pass->contents, item);
+		bool has_binary_header = item->nheaders > 0 && cf_contents_add_record(pass->contents, item);
+
+		if (pass->census)
+			cf_unusual_add(&pass->contents->unusual, item, pass->origin->partition, has_binary_header);
 		cf_times_add(&walk->payloads->times, item, pass->origin->partition, true);
 	}
 	cf_record_init(&record, item, pass->origin);

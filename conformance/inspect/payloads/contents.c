@@ -28,14 +28,17 @@ static bool is_binary(struct kw_bytes value)
 	return value.n > 0 && kt_utf8_valid(value.p, (size_t)value.n) != (size_t)value.n;
 }
 
-void cf_contents_add_record(struct cf_contents *contents, const struct kw_item *item)
+bool cf_contents_add_record(struct cf_contents *contents, const struct kw_item *item)
 {
+	bool has_binary = false;
+
 	for (int32_t i = 0; item->headers && i < item->nheaders; i++) {
 		struct kw_str key = item->headers[i].key;
 		char name[NAME_SIZE];
 
 		if (!is_binary(item->headers[i].value))
 			continue;
+		has_binary = true;
 		if (!contents->binary_headers)
 			contents->binary_headers = json_object();
 		snprintf(name, sizeof name, "%.*s", key.n > 0 ? key.n : 0, key.n > 0 ? key.s : "");
@@ -46,6 +49,7 @@ void cf_contents_add_record(struct cf_contents *contents, const struct kw_item *
 		json_object_set_new(contents->binary_headers, name,
 				    json_integer(cf_integer(contents->binary_headers, name, 0) + 1));
 	}
+	return has_binary;
 }
 
 json_t *cf_contents_json(const struct cf_contents *contents)

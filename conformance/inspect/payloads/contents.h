@@ -4,17 +4,19 @@
 
 #include <stdio.h>
 
-#include "lib/wire/set.h"
+#include "conformance/inspect/payloads/unusual.h"
 
 /* Zeroed at first. */
 struct cf_contents {
 	int64_t batches[KW_ZSTD + 1]; /* of data, by codec */
 	int64_t markers;
 	json_t *binary_headers; /* name -> number of values */
+	struct cf_unusual unusual;
 };
 
 void cf_contents_add_entry(struct cf_contents *contents, const struct kw_entry *entry);
-void cf_contents_add_record(struct cf_contents *contents, const struct kw_item *item);
+/* Returns whether the record has a binary header value. */
+bool cf_contents_add_record(struct cf_contents *contents, const struct kw_item *item);
 /* A new {"batches": {CODEC: N}, "markers": N, "binaryHeaders": {NAME: N}}. */
 json_t *cf_contents_json(const struct cf_contents *contents);
 void cf_contents_print(FILE *out, const struct cf_contents *contents);
