@@ -331,7 +331,7 @@ static const struct subject *subject_of_case(json_t *result, json_t *row)
 
 static const struct subject *subject_of(json_t *result, json_t *row)
 {
-	if (cf_flag(row, "lacksControl"))
+	if (*cf_text(row, "lacksControl"))
 		return NULL;
 	return cf_is_own_defect(row) ? &subjects[sizeof subjects / sizeof *subjects - 1] : subject_of_case(result, row);
 }
@@ -353,13 +353,14 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 {
 	json_t *entry = json_pack("{s:s}", "name", subject->name), *row, *untested = NULL;
 	const struct cf_failure *worst = NULL;
-	bool has_evidence = !subject->rejects, lacks_control = false;
+	bool has_evidence = !subject->rejects;
+	json_t *lacks_control = NULL;
 	struct tally tally = {0};
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
 		if (subject_of_case(result, row) == subject && subject_of(result, row) != subject) {
-			lacks_control |= cf_flag(row, "lacksControl");
+			lacks_control = lacks_control ? lacks_control : json_object_get(row, "lacksControl");
 			tally.inconclusive++;
 			untested = row;
 		}
@@ -382,8 +383,7 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 								: json_object_get(worst->row, "reason"),
 							"example", json_object_get(worst->row, "id")));
 	else if (lacks_control)
-		json_object_set_new(entry, "reason",
-				    json_string("the run stopped before the controls of its failed cases"));
+		json_object_set(entry, "reason", lacks_control);
 	else if (tally.judged == 0 && !cf_is_own_defect(untested))
 		json_object_set_new(entry, "reason",
 				    json_string(untested ? cf_row_why_untested(untested) : "no case was selected"));

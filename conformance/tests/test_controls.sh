@@ -40,17 +40,22 @@ interrupted() {
 expect 1 'a run that is interrupted before a control' interrupted
 says '^  validators \(KIP-729\) +untested .*stopped before the controls'
 
-inverted=(fixtures/scenarios/demo.json --mutant validators.verdict-inverted)
-expect 1 'validators that reject every write' run -- "$build/fakebroker" "${inverted[@]}"
+expect 1 'validators that reject every write' run -- "$build/fakebroker" fixtures/scenarios/demo.json \
+	--mutant validators.verdict-inverted
 says '^FAIL: KIP-729 fails; KIP-388 is untested; KIP-1294 passes'
-start "${inverted[@]}" --port 0 --set record.validator.classes=SteeredFirst,SteeredSecond || exit 1
 cp conformance/cases/validators/accepted.json "$KASSAY_DATA/cases/validators"
-echo '{"restart": ["false"]}' >"$dir/no-restart.json"
-for consent in '' --cluster-wide; do
-	expect 1 "validators that cannot be unloaded $consent" run -b "$bootstrap" --profile "$dir/no-restart.json" \
-		--only validators.accepted ${consent:+"$consent"}
-	says '^FAIL: KIP-729 fails'
-done
+# static NODES CASE: a broker whose static validators reject every write, without a launcher.
+static() {
+	start --port 0 --nodes "$1" --mutant validators.verdict-inverted \
+		--set record.validator.classes=SteeredFirst,SteeredSecond || exit 1
+	run -b "$bootstrap" --only "$2"
+}
+expect 1 'a restart unloads them' static 1 validators.accepted
+says '^FAIL: KIP-729 fails'
+expect 1 'but not from several brokers' static 3 validators.accepted
+says '^  validators \(KIP-729\) +untested .*could not be unloaded'
+expect 1 'where a failure that no control shares still counts' static 3 validators.first-record
+says '^FAIL: KIP-729 fails'
 
 cp conformance/cases/validators/restart-{strict,empty}.json "$KASSAY_DATA/cases/validators"
 expect 1 "a launcher's controls have no plugin on any broker" run --only '*.restart-*' -- \

@@ -128,7 +128,7 @@ void lg_upgrade_exec(struct lg_watch *watch, const struct lg_plan *plan, const s
 	const char *doubt = "could not be reached before the command";
 
 	for (struct lg_watched_broker *broker = watch->v; broker < watch->v + watch->n; broker++)
-		if (!is_connected(broker))
+		if (!is_connected(broker) || kc_reauth_due(broker->conn))
 			dial(plan, broker, broker->id == step->node ? RESPONSE_MS : REDIAL_MS);
 	exec_with_keepalive(watch, step, result);
 	for (struct lg_watched_broker *broker = watch->v; broker < watch->v + watch->n; broker++) {

@@ -7,8 +7,8 @@
  * broker has that check.
  *
  * A mistake in a hook can hide behind a defect with the same symptom, so an explained case counts as not tested.
- * A static plugin may harm all requests. So the other hook's plugin stays loaded, and a case whose own plugin cannot be
- * unloaded is no control. */
+ * A static plugin may harm all requests. So the other hook's plugin stays loaded, and a control that fails while the
+ * case's own plugin may be loaded leaves the question open. */
 #include "conformance/run/runner/control.h"
 
 #include <stdlib.h>
@@ -173,25 +173,20 @@ static bool unload_plugin(struct controls *controls, const struct hook *hook)
 		*launcher->ready.control = '\0'; /* a fakebroker's control API moves to another port */
 		json_object_update(launcher->plugins, controls->plugins);
 		json_object_del(launcher->plugins, hook->config);
-		return cf_launcher_restart(launcher, false, &err) == 0 || err.code == KT_ELIMIT;
+		if (cf_launcher_restart(launcher, false, &err))
+			kt_complain("conformance run: warning", &err);
+		return err.code == KT_OK || err.code == KT_ELIMIT;
 	}
 	if (!is_static && !controls->unloading.must_restart)
 		return true;
-	if (!target->cluster_wide || !target->can[CF_CAN_RESTART].present)
+	/* A restart reaches only the tested broker. */
+	if (target->brokers > 1 || !target->cluster_wide || !target->can[CF_CAN_RESTART].present)
 		return false;
 	json_t *configs = is_static ? json_pack("{s:s}", hook->config, hook->none) : NULL;
 
 	cf_restart(&controls->unloading, configs, &(struct kt_err){0}, &err);
 	json_decref(configs);
 	return err.code == KT_OK;
-}
-
-/* A case about the empty list of validators would be its own control. A case's restart returns to the original configs,
- * so it would load the plugin again if that was only overridden. */
-static bool can_run_without_plugin(const struct controls *controls, const struct cf_case *cas)
-{
-	return !controls->keeps_plugin && !cf_mentions(cas->doc.root, "validators.stock") &&
-	       !(controls->unloading.must_restart && cf_mentions(cas->doc.root, "restart"));
 }
 
 /* ---- controls.json ---- */
@@ -262,6 +257,11 @@ static json_t *explain_by_table(struct controls *controls, const struct cf_insta
 
 /* ---- a failed case ---- */
 
+static void leave_open(json_t *row, const char *why)
+{
+	json_object_set_new(row, "lacksControl", json_string(why));
+}
+
 static void attribute(struct controls *controls, const struct cf_instance *instance, json_t *row)
 {
 	static const char same[] = "the case fails in the same way without its plugin";
@@ -272,8 +272,13 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 	if (hook && hook != controls->hook)
 		controls->keeps_plugin = !unload_plugin(controls, hook);
 	controls->hook = hook;
-	if (hook && can_run_without_plugin(controls, instance->cas))
+	/* A case about the empty list of validators would be its own control. */
+	if (hook && !cf_mentions(instance->cas->doc.root, "validators.stock")) {
+		/* A case's restart returns to the original configs. */
+		controls->keeps_plugin |=
+			controls->unloading.must_restart && cf_mentions(instance->cas->doc.root, "restart");
 		plain = run_without_plugin(controls->runner, instance, hook);
+	}
 	if (cf_flag(row, "crashed") && cf_flag(plain, "crashed"))
 		why = json_pack("{s:s}", "ownDefect", same);
 	json_array_foreach (cf_flag(row, "crashed") ? NULL : json_object_get(row, "differences"), i, difference) {
@@ -283,7 +288,13 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 		if (!why)
 			break;
 	}
-	json_object_update_new(row, why);
+	if (why && controls->keeps_plugin)
+		leave_open(row, "a control fails too, but the static plugin could not be unloaded; give `-- LAUNCHER`");
+	else if (why)
+		json_object_update(row, why);
+	else if (plain && cf_row_verdict(plain) == CF_INCONCLUSIVE)
+		leave_open(row, "the control of a failed case was inconclusive");
+	json_decref(why);
 	json_decref(plain);
 }
 
@@ -316,7 +327,7 @@ static void attribute_all(struct controls *controls, json_t *rows, const struct 
 			if (!has_stopped(runner))
 				attribute(controls, &item->instance, row);
 			if (has_stopped(runner) && !cf_flag(row, "crashed") && !json_object_get(row, "ownDefect"))
-				json_object_set_new(row, "lacksControl", json_true());
+				leave_open(row, "the run stopped before the controls of its failed cases");
 		}
 	}
 }

@@ -5,7 +5,7 @@
 #include "conformance/run/runner/runner.h"
 
 /* Runs the controls of the proposals' cases that have failed in `rows`. A row whose differences they all explain gets
- * "ownDefect": the control and its failure. If the run has stopped, it gets "lacksControl" instead. Call it after the
+ * "ownDefect": the control and its failure. If they cannot decide, it gets "lacksControl": why not. Call it after the
  * last case: a launcher may be left without a plugin. */
 void cf_controls_run(const struct cf_runner *runner, json_t *rows);
 
