@@ -101,7 +101,7 @@ static int keep_fault(void *arg, const struct kw_fault *fault)
 	struct entry *entry = arg;
 	const struct cf_inspector *inspector = entry->inspector;
 
-	if (fault->harm == KW_HARM_TIME_LOOKUP && !entry->faults.n) {
+	if (fault->is_tolerated) {
 		if (inspector->payloads)
 			cf_times_add_fault(&inspector->payloads->times, fault, inspector->origin.partition,
 					   entry->entry.offset);
@@ -174,7 +174,7 @@ static void show_effects(const struct entry *entry, int code)
 	unsigned shown = 0;
 
 	for (const struct kw_fault *fault = entry->faults.v; fault < entry->faults.v + entry->faults.n; fault++) {
-		if (shown & 1U << fault->harm || fault->harm == KW_HARM_TIME_LOOKUP)
+		if (shown & 1U << fault->harm)
 			continue;
 		shown |= 1U << fault->harm;
 		if (inspector->role == KW_STORED)

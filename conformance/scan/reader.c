@@ -10,6 +10,7 @@
 
 enum { EMPTY_FETCHES = 6, FETCH_BYTES = 4 << 20, SPARSE_FETCH_BYTES = 64 << 10, AHEAD_PARTITIONS = 1000 };
 
+/* Reads only one field, because parsing the header is slow for a topic of small batches. */
 int64_t cf_offset_after(const struct kw_entry *entry)
 {
 	bool has_header = entry->magic == 2 && entry->size >= KW_B_RECORDS;

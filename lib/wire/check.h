@@ -14,7 +14,7 @@ enum kw_harm {
 	KW_HARM_STOPS_LIBRDKAFKA,
 	KW_HARM_STOPS_KAFKA_PYTHON,
 	KW_HARM_STOPS_SOME,
-	KW_HARM_TIME_LOOKUP,   /* alone, this leaves the entry valid */
+	KW_HARM_TIME_LOOKUP,
 	KW_HARM_UNKNOWN,       /* the entry exceeds a limit of this check */
 };
 
@@ -29,6 +29,7 @@ struct kw_fault {
 	bool inflated;
 	int code;                /* Kafka 4.4's answer to a producer of it; 0 = a leader lets it pass */
 	enum kw_harm harm;
+	bool is_tolerated;       /* the entry is still valid */
 	char text[240];          /* "count says 2, lastOffsetDelta says 0" */
 };
 

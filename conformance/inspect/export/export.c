@@ -288,7 +288,7 @@ static bool collect_schemas(const struct cf_excerpt *excerpt, json_t *schemas)
 
 static int note_fault(void *is_valid, const struct kw_fault *fault)
 {
-	*(bool *)is_valid &= fault->harm == KW_HARM_TIME_LOOKUP;
+	*(bool *)is_valid &= fault->is_tolerated;
 	return 0;
 }
 

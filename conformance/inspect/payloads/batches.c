@@ -123,7 +123,7 @@ static int visit_fault(void *arg, const struct kw_fault *fault)
 		return 0; /* visit_record() knows the message's offset */
 	if (walk->harms & 1U << fault->harm || (!ends && !pass->checks_batches))
 		return ends;
-	if (fault->harm == KW_HARM_TIME_LOOKUP) {
+	if (fault->is_tolerated) {
 		cf_times_add_fault(&walk->payloads->times, fault, pass->origin->partition, walk->offset);
 		return 0;
 	}

@@ -280,7 +280,8 @@ static void check_records(struct check *check)
 	report(check, &fault);
 }
 
-/* In a log the greatest timestamp is the leader's work. */
+/* In a log the greatest timestamp is the leader's work. Some producers leave it unset, and not every broker fills it
+ * in, so a topic that all consumers can read may lack it in every batch. */
 static void check_max_timestamp(struct check *check)
 {
 	const struct kw_batch *batch = &check->batch;
@@ -290,7 +291,7 @@ static void check_max_timestamp(struct check *check)
 	    check->maxTimestamp == batch->maxTimestamp)
 		return;
 	fault = (struct kw_fault){.rule = KW_RULES, .at = KW_B_MAX_TIMESTAMP, .size = sizeof batch->maxTimestamp,
-				  .harm = KW_HARM_TIME_LOOKUP};
+				  .harm = KW_HARM_TIME_LOOKUP, .is_tolerated = batch->maxTimestamp == KW_NO_TIMESTAMP};
 	snprintf(fault.text, sizeof fault.text,
 		 "maxTimestamp is %" PRId64 ", but the largest record timestamp is %" PRId64,
 		 batch->maxTimestamp, check->maxTimestamp);
