@@ -233,6 +233,8 @@ static void propose_beyond_limits(const struct fb_configdef *def, json_t *values
 		cf_append_unique(values, json_sprintf("%lld", (json_int_t)range->other - 1));
 	if (range->kind == FB_V_LIST)
 		cf_append_unique(values, json_string("a,,b"));
+	if (def->type == FB_LIST && def->scope == FB_BROKER)
+		cf_append_unique(values, json_string(""));
 	if (range->kind == FB_V_OFFSET_RESET)
 		cf_append_unique(values, json_string("by_duration:-PT1S"));
 	if (def->type == FB_SHORT)

@@ -63,6 +63,13 @@ static bool can_rejoin(int api, int error)
 	case KW_API_SyncGroup:
 	case KW_API_Heartbeat:
 		return error != KW_ERR_FENCED_MEMBER_EPOCH && error != KW_ERR_STALE_MEMBER_EPOCH;
+	case KW_API_Produce:
+	case KW_API_CreateTopics:
+	case KW_API_AlterConfigs:
+	case KW_API_IncrementalAlterConfigs:
+	case KW_API_AlterClientQuotas:
+	case KW_API_UpdateFeatures:
+		return false;
 	default:
 		return true;
 	}

@@ -56,6 +56,8 @@ static const char *missing_check(json_t *row)
 		return cf_text(row, "id");
 	if (strcmp(family, "mvconfig") == 0 || strcmp(family, "config") == 0 || strcmp(family, "validators") == 0)
 		return cf_row_api(row);
+	if (json_object_get(got, CF_FINDINGS) && cf_flag(row, CF_FURTHER))
+		return cf_text(row, "field");
 	/* A step that tries many rules or configs goes by the first that is not enforced. */
 	if (*cf_text(got, "missingCheck"))
 		return cf_text(got, "missingCheck");

@@ -1,6 +1,9 @@
 #include "conformance/report/plan.h"
 
+#include <string.h>
+
 #include "conformance/run/actors/storm.h"
+#include "conformance/run/rules/configs.h"
 #include "conformance/suite/access.h"
 #include "lib/text/table.h"
 
@@ -39,6 +42,16 @@ static void add_access(void *arg, const struct cf_access *access)
 		plan->topics++;
 }
 
+/* Without --cluster-wide, such a case only lists its rules. */
+static bool tries_shared_configs(const struct cf_case *cas)
+{
+	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++)
+		if (strcmp(step->verb->name, "configRules") == 0 &&
+		    cf_config_type_is_shared(cf_text(step->args, "type")))
+			return true;
+	return false;
+}
+
 static void add_item(struct plan *plan, const struct cf_item *item, const struct cf_target *target)
 {
 	struct cf_judgement why_not;
@@ -50,6 +63,14 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 		return;
 	}
 	plan->id = item->instance.id;
+	if (tries_shared_configs(item->instance.cas)) {
+		plan->withheld += !target->cluster_wide;
+		if (!target->cluster_wide)
+			return;
+		add_access(plan, &(struct cf_access){KW_API_AlterConfigs, CF_CLUSTER, "", "AlterConfigs", true});
+		add_access(plan,
+			   &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_CLUSTER, "", "AlterConfigs", true});
+	}
 	plan->running++;
 	cf_case_access(item->instance.cas, add_access, plan);
 	if (cf_steps_have_verb(&item->instance.cas->steps, "storm"))

@@ -266,11 +266,27 @@ static void every_config_access(json_t *args, cf_access_fn *visit, void *arg)
 	config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
 }
 
+/* No harmless request shows that UpdateFeatures honors validateOnly, and a new level may be irreversible. The names of
+ * Kafka's features end in ".version". */
+static bool may_move_level(json_t *args)
+{
+	json_t *update;
+	size_t i;
+
+	json_array_foreach (json_object_get(json_object_get(args, "body"), "featureUpdates"), i, update)
+		if (strstr(cf_text(update, "feature"), ".version") &&
+		    strcmp(cf_text(update, "maxVersionLevel"), "$level") != 0)
+			return true;
+	return json_object_get(args, "rules") != NULL;
+}
+
 static void send_access(json_t *args, cf_access_fn *visit, void *arg)
 {
 	int api = kw_api_key(cf_text(args, "api"));
 
-	if (api >= 0)
+	if (api == KW_API_UpdateFeatures && may_move_level(args))
+		visit(arg, &(struct cf_access){api, CF_CLUSTER, "", "Alter", true});
+	else if (api >= 0)
 		cf_request_access(api, json_object_get(args, "body"), visit, arg);
 }
 

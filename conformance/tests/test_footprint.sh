@@ -22,7 +22,7 @@ rules '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DI
 expect 1 'a run that cannot delete' run
 rules
 expect 0 'cleanup' "$c" cleanup -b "$bootstrap" --force
-says '^topic +kassay-.*-a b$'
+equal 'the illegal name of a validateOnly request was not sent' "$(grep -c -- '-a b$' "$dir/log")" 0
 says '^topic +kassay-.*-a[^ ]+$'
 equal 'finds invalid names too' "$(topics)" 0
 stop "$pid"

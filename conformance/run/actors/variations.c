@@ -107,8 +107,11 @@ static bool is_safeguard(const struct kw_field *field)
 
 static void vary_scalar(const struct walk *walk, json_t *parent, const struct kw_field *field, const char *path)
 {
-	/* The empty group id is valid, and another client may use it. */
-	bool may_be_empty = field->entity != KW_ENTITY_GROUP || cf_api_is_read_only(walk->api);
+	/* The empty group id is valid, and another client may use it. A topic with the empty name could damage a broker
+	 * that ignores validateOnly. */
+	bool may_be_empty = field->entity == KW_ENTITY_GROUP
+				    ? cf_api_is_read_only(walk->api)
+				    : field->entity != KW_ENTITY_TOPIC || walk->api != KW_API_CreateTopics;
 
 	if (field->type == KW_BOOL && !is_safeguard(field))
 		add(walk, parent, field, path, "negated", json_boolean(!cf_flag(parent, field->name)));

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "conformance/run/result/result.h"
+#include "conformance/run/result/row_view.h"
 
 const char *const cf_cell_words[CF_CELL_STATES] = {"not implemented", "enforced", "not tested", "too strict",
 						   "not enforced"};
@@ -60,4 +60,24 @@ void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts)
 
 	if (*text)
 		json_object_set_new(entry, member, json_sprintf("%s%srules: %s", before, *before ? "; " : "", text));
+}
+
+void cf_name_new_cells(json_t *row, json_t *known)
+{
+	enum { NAMED = 2 };
+	json_t *step = cf_row_decisive_step(row), *got = json_object_get(step, "got"), *cell;
+	char text[400] = "beyond its known failures, the broker now fails";
+	size_t count = 0, i;
+
+	if (!json_object_get(got, "cells"))
+		return;
+	json_array_foreach (json_object_get(got, "wrongKinds"), i, cell)
+		if (json_is_string(cell) && !cf_contains(known, cell) && count++ < NAMED)
+			snprintf(text + strlen(text), sizeof text - strlen(text), "%s %s", count > 1 ? "," : ":",
+				 json_string_value(cell));
+	if (count > NAMED)
+		snprintf(text + strlen(text), sizeof text - strlen(text), " and %zu more", count - NAMED);
+	json_object_set_new(step, "reason", cf_clean_json(text));
+	json_object_set_new(row, "reason", cf_clean_json(text));
+	json_object_del(got, CF_FINDINGS);
 }

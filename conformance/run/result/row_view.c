@@ -60,13 +60,41 @@ bool cf_row_is_by_ledger(json_t *row)
 	return cf_flag(cf_row_difference(row), "ledger");
 }
 
+/* Appends the row, or a view for each of the findings of its decisive step. */
+static void add_own_views(json_t *views, json_t *row, json_t *own)
+{
+	json_t *findings = json_object_get(json_object_get(cf_row_decisive_step(row), "got"), CF_FINDINGS), *finding;
+	size_t i;
+
+	if (json_array_size(findings) == 0 || cf_flag(row, "crashed") ||
+	    cf_row_kind(json_array_get(findings, 0)) != cf_row_kind(row)) {
+		json_array_append(views, row);
+		return;
+	}
+	json_array_foreach (findings, i, finding) {
+		json_t *difference = json_copy(finding), *view;
+
+		json_object_set(difference, "step", json_object_get(own, "step"));
+		view = view_of(row, difference);
+		json_object_update(cf_row_decisive_step(view), json_object_get(finding, "evidence"));
+		if (i == 0)
+			json_object_del(view, CF_FURTHER);
+		json_array_append_new(views, view);
+		json_decref(difference);
+	}
+}
+
 json_t *cf_row_views(json_t *row)
 {
 	json_t *views = json_array(), *own = cf_row_difference(row), *difference;
 	size_t i;
 
-	json_array_foreach (json_object_get(row, "differences"), i, difference)
-		json_array_append_new(views, difference == own ? json_incref(row) : view_of(row, difference));
+	json_array_foreach (json_object_get(row, "differences"), i, difference) {
+		if (difference == own)
+			add_own_views(views, row, own);
+		else
+			json_array_append_new(views, view_of(row, difference));
+	}
 	if (!own)
 		json_array_append(views, row);
 	return views;

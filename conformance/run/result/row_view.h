@@ -4,6 +4,9 @@
 
 #include "conformance/run/result/result.h"
 
+/* In the subject of a step whose one failure has several causes: a list of them, the step's own first. */
+#define CF_FINDINGS "findings"
+
 /* Marks a difference that an obstacle may explain, until the repeats have decided. */
 #define CF_UNCONFIRMED "unconfirmed"
 

@@ -7,7 +7,7 @@
 #include "conformance/run/rules/batch_value.h"
 #include "conformance/run/rules/grid.h"
 #include "conformance/run/verbs/verbs.h"
-#include "lib/wire/batch.h"
+#include "conformance/run/verdict/acceptance.h"
 
 #define NO_VALID_BATCH "a valid batch could not be written on this path"
 
@@ -32,9 +32,11 @@ struct batch_grid {
 	struct cf_grid grid; /* first, for offer_batch() */
 	enum producer producer;
 	json_t *topic;
+	char name[64]; /* of the path */
 	struct cf_batch_path path;
 	struct cf_versions versions;
 	bool has_producer; /* whose next sequence number is known */
+	bool is_closed;	   /* a valid batch could not be written */
 };
 
 /* Other cases judge these verbs, so an error only leaves the path untested. Takes args. */
@@ -86,7 +88,14 @@ static bool open_path(struct batch_grid *batches)
 {
 	if (batches->has_producer)
 		return true;
-	batches->has_producer = start_producer(batches) && !produce(batches, cf_batches_of_value(NULL, &batches->path));
+	if (batches->is_closed)
+		return false;
+	int error = start_producer(batches) ? produce(batches, cf_batches_of_value(NULL, &batches->path)) : CF_DECLINED;
+
+	if (error && error != CF_DECLINED)
+		cf_grid_fail_path(&batches->grid, "a valid batch", batches->name, error);
+	batches->has_producer = !error;
+	batches->is_closed = error != 0;
 	batches->path.sequence++;
 	return batches->has_producer;
 }
@@ -95,9 +104,11 @@ static int offer_batch(struct cf_grid *grid, const struct cf_rule *rule, json_t 
 {
 	struct batch_grid *batches = (struct batch_grid *)grid;
 	size_t records = json_array_size(json_object_get(value, "records"));
+	/* After another batch, a sequence number of its own would also be out of order. */
+	bool is_first = batches->producer == IDEMPOTENT && json_object_get(value, "baseSequence");
 
 	(void)rule;
-	if (!open_path(batches))
+	if (!open_path(batches) || (is_first && !start_producer(batches)))
 		return cf_grid_decline(grid, NO_VALID_BATCH);
 	json_t *list = cf_batches_of_value(value, &batches->path);
 
@@ -111,21 +122,6 @@ static int offer_batch(struct cf_grid *grid, const struct cf_rule *rule, json_t 
 	else if (!error)
 		batches->path.sequence += records ? (int)records : 1;
 	return error;
-}
-
-/* A broker that does not convert batches rightly accepts one that is too large only after its conversion. */
-static bool has_kept_codec(struct batch_grid *batches)
-{
-	json_t *args = json_pack("{s:O}", "topic", batches->topic);
-	struct cf_outcome out = {0};
-
-	cf_verb_fetch(batches->grid.call.run, args, &out, &(struct kt_err){0});
-	json_int_t attributes = cf_integer(cf_at(out.subject, "batches[0]"), "attributes", 0);
-
-	cf_grid_set_denial_aside(&batches->grid);
-	cf_outcome_fini(&out);
-	json_decref(args);
-	return (attributes & KW_A_CODEC) != 0;
 }
 
 /* Returns why the broker lacks the path's kind of producer, or NULL. */
@@ -145,12 +141,13 @@ static void try_path(struct batch_grid *batches, enum storage storage)
 {
 	struct cf_grid *grid = &batches->grid;
 	const char *missing = missing_feature(batches);
-	bool has_begun = false, works = false;
-	char name[64];
+	const char *name = batches->name;
+	bool has_begun = false;
 
-	snprintf(name, sizeof name, "%s %s", producer_names[batches->producer], storage_names[storage]);
+	snprintf(batches->name, sizeof batches->name, "%s %s", producer_names[batches->producer],
+		 storage_names[storage]);
 	batches->topic = json_object_get(grid->call.args, storage == CONVERTED ? "convertingTopic" : "topic");
-	batches->has_producer = false;
+	batches->has_producer = batches->is_closed = false;
 	batches->path = (struct cf_batch_path){.is_compressed = storage != UNCOMPRESSED,
 					       .is_converted = storage == CONVERTED,
 					       .is_transactional = batches->producer == TRANSACTIONAL,
@@ -158,17 +155,15 @@ static void try_path(struct batch_grid *batches, enum storage storage)
 	for (const struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++) {
 		if (!cf_rule_has_path(rule, name, false))
 			continue;
-		if (!has_begun && !missing) {
-			works = open_path(batches);
-			if (works && storage == CONVERTED && has_kept_codec(batches))
-				missing = "the broker does not convert batches to the topic's compression.type";
-		}
+		if (!has_begun && !missing && open_path(batches) && storage == CONVERTED &&
+		    cf_has_kept_codec(grid->call.run, batches->topic))
+			missing = "the broker does not convert batches to the topic's compression.type";
 		has_begun = true;
 		if (missing)
 			cf_grid_skip(grid, rule, name, CF_NOT_IMPLEMENTED, missing);
 		else if (rule->config && cf_lacks_topic_config(grid->call.run->target, rule->config))
 			cf_grid_skip(grid, rule, name, CF_NOT_IMPLEMENTED, "DescribeConfigs does not list the config");
-		else if (!works)
+		else if (batches->is_closed)
 			cf_grid_skip(grid, rule, name, CF_NOT_TESTED, NO_VALID_BATCH);
 		else
 			cf_grid_try(grid, rule, name);

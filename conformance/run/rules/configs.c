@@ -1,7 +1,5 @@
-/* configRules: the rules for the configs of one type of resource, through each API and operation.
- *
- * A legal value at its limit, such as an index of four bytes, can harm a broker. So legal values are only validated,
- * and so is everything that is not the case's own. */
+#include "conformance/run/rules/configs.h"
+
 #include <string.h>
 
 #include "conformance/base/config_values.h"
@@ -39,6 +37,21 @@ static const struct resource_type {
 	{"client-metrics", "Client metrics configs", FB_CLIENT_METRICS, KW_ERR_INVALID_CONFIG, true},
 	{0},
 };
+
+/* Returns the last, empty entry for an unknown word. */
+static const struct resource_type *find_type(const char *word)
+{
+	const struct resource_type *type = types;
+
+	while (type->word && strcmp(type->word, word) != 0)
+		type++;
+	return type;
+}
+
+bool cf_config_type_is_shared(const char *word)
+{
+	return find_type(word)->is_shared;
+}
 
 static const struct config_path {
 	const char *name;
@@ -250,10 +263,9 @@ static void fill_grid(struct config_grid *configs)
 
 int cf_verb_config_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct config_grid configs = {.grid = {.offer = offer_configs, .kind = CF_KIND_INVALID_CONFIG}, .type = types};
+	struct config_grid configs = {.grid = {.offer = offer_configs, .kind = CF_KIND_INVALID_CONFIG},
+				      .type = find_type(cf_text(args, "type"))};
 
-	while (configs.type->word && strcmp(configs.type->word, cf_text(args, "type")) != 0)
-		configs.type++;
 	if (!configs.type->word)
 		return kt_fail(err, KT_EUSAGE, "type: must be \"topic\", \"group\", \"broker\" or \"client-metrics\"");
 	if (!cf_call_begin(&configs.grid.call, run, args, out, err))

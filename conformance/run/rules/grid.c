@@ -4,12 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/reaction.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/result/result.h"
 #include "conformance/target/resend.h"
 #include "lib/config/features.h"
 
-enum { DECLINED = INT32_MIN, VALUE_SIZE = 160, KEPT_HEX_DIGITS = 800, NAMED_VALUES = 3 };
+enum { VALUE_SIZE = 160, KEPT_HEX_DIGITS = 800 };
 
 /* ---- rules ---- */
 
@@ -79,9 +80,6 @@ bool cf_grid_begin(struct cf_grid *grid, json_t *rules)
 		return false;
 	}
 	grid->cells = json_array();
-	grid->failed = json_array();
-	grid->accepted.values = json_object();
-	grid->rejected.values = json_object();
 	return true;
 }
 
@@ -103,7 +101,7 @@ bool cf_rule_has_path(const struct cf_rule *rule, const char *path, bool is_opt_
 int cf_grid_decline(struct cf_grid *grid, const char *why)
 {
 	grid->declined = why;
-	return DECLINED;
+	return CF_DECLINED;
 }
 
 void cf_grid_set_denial_aside(struct cf_grid *grid)
@@ -143,6 +141,7 @@ struct trial {
 		ILLEGAL_REJECTED,
 		UNDECIDED,
 		TOLERATED,
+		WRONG_ERROR,
 		LEGAL_REJECTED,
 		ILLEGAL_ACCEPTED
 	} weight;
@@ -192,8 +191,11 @@ static void judge_illegal(struct cf_grid *grid, const struct cf_rule *rule, stru
 	if (trial->error) {
 		trial->weight = ILLEGAL_REJECTED;
 		grid->last_rejection = trial->error;
-		if (rule->error && trial->error != rule->error)
-			tolerate(trial, "Kafka returns %s", kw_error_name(rule->error));
+		if (!rule->error || trial->error == rule->error)
+			return;
+		tolerate(trial, "Kafka returns %s", kw_error_name(rule->error));
+		if (!cf_clients_react_alike(kw_api_key(cf_text(trial->evidence, "api")), rule->error, trial->error))
+			trial->weight = WRONG_ERROR;
 		return;
 	}
 	trial->weight = ILLEGAL_ACCEPTED;
@@ -222,13 +224,29 @@ static void judge_legal(struct cf_grid *grid, const struct cf_rule *rule, struct
 		tolerate(trial, "the broker has a narrower limit than Kafka");
 }
 
-static void try_value(struct cf_grid *grid, const struct cf_rule *rule, json_t *value, bool is_legal,
+static void note_failure(struct cf_grid *grid, const struct cf_rule *rule, const char *path, const struct trial *trial)
+{
+	struct cf_cell_failure failure = {.fault = CF_OTHER_ERROR,
+					  .rule = rule->name,
+					  .path = path,
+					  .value = trial->value,
+					  .check = rule->requirement ? rule->requirement : rule->name,
+					  .error = trial->error,
+					  .right_error = rule->error,
+					  .evidence = trial->evidence};
+
+	if (trial->weight != WRONG_ERROR)
+		failure.fault = trial->error ? CF_LEGAL_REJECTED : CF_ILLEGAL_ACCEPTED;
+	cf_grid_failures_add(&grid->failures, &failure);
+}
+
+static void try_value(struct cf_grid *grid, const struct cf_rule *rule, const char *path, json_t *value, bool is_legal,
 		      struct trial *worst)
 {
 	struct trial trial = {.state = CF_ENFORCED, .error = grid->offer(grid, rule, value, is_legal)};
 
 	write_value(value, trial.value);
-	if (trial.error == DECLINED) {
+	if (trial.error == CF_DECLINED) {
 		trial.weight = is_legal ? NOTHING : UNDECIDED;
 		trial.state = CF_NOT_TESTED;
 		snprintf(trial.remark, sizeof trial.remark, "%s", grid->declined);
@@ -236,6 +254,8 @@ static void try_value(struct cf_grid *grid, const struct cf_rule *rule, json_t *
 		trial.evidence = json_incref(grid->call.out->evidence);
 		(is_legal ? judge_legal : judge_illegal)(grid, rule, &trial);
 	}
+	if (trial.weight > TOLERATED)
+		note_failure(grid, rule, path, &trial);
 	if (trial.weight > worst->weight || (trial.weight == worst->weight && trial.state > worst->state)) {
 		json_decref(worst->evidence);
 		*worst = trial;
@@ -268,26 +288,6 @@ static json_t *shortened_hex(json_t *hex)
 	return json_sprintf("%.*s... %zu bytes in total", KEPT_HEX_DIGITS, json_string_value(hex), digits / 2);
 }
 
-static void note_failure(struct cf_grid *grid, const struct cf_rule *rule, const char *path, const struct trial *trial)
-{
-	struct cf_deviations *all = trial->error ? &grid->rejected : &grid->accepted;
-
-	json_array_append_new(grid->failed, json_sprintf("%s (%s)", rule->name, path));
-	/* The value of a config names its rule. */
-	if (!json_object_get(all->values, rule->name))
-		json_object_set_new(all->values, rule->name,
-				    strstr(trial->value, rule->name)
-					    ? json_sprintf("%s (%s)", trial->value, path)
-					    : json_sprintf("%s \"%s\" (%s)",
-							   trial->error ? "a value within" : "a violation of",
-							   rule->name, path));
-	if (all->evidence)
-		return;
-	all->evidence = json_incref(trial->evidence);
-	all->check = rule->requirement ? rule->requirement : rule->name;
-	all->error = trial->error;
-}
-
 static void record(struct cf_grid *grid, const struct cf_rule *rule, const char *path, const struct trial *trial)
 {
 	json_t *cell = add_cell(grid, rule, path, trial->state, trial->remark);
@@ -298,9 +298,7 @@ static void record(struct cf_grid *grid, const struct cf_rule *rule, const char 
 					       kw_error_name(trial->error), "sent",
 					       shortened_hex(cf_at(trial->evidence, "requestHex[0]")), "received",
 					       shortened_hex(cf_at(trial->evidence, "responseHex[0]"))));
-	if (trial->weight > TOLERATED)
-		note_failure(grid, rule, path, trial);
-	else if (trial->weight == TOLERATED && !grid->tolerated)
+	if (trial->weight == TOLERATED && !grid->tolerated)
 		grid->tolerated = json_sprintf("%s (%s) is %s%s; %s", trial->value, path,
 					       trial->error ? "rejected with " : "accepted",
 					       trial->error ? kw_error_name(trial->error) : "", trial->remark);
@@ -337,60 +335,28 @@ void cf_grid_try(struct cf_grid *grid, const struct cf_rule *rule, const char *p
 
 	if (skip_excluded(grid, rule, path))
 		return;
+	if (cf_call_ok(&grid->call))
+		snprintf(grid->last_cell, sizeof grid->last_cell, "%s (%s)", rule->name, path);
 	json_array_foreach (rule->legal, i, value)
-		try_value(grid, rule, value, true, &worst);
+		try_value(grid, rule, path, value, true, &worst);
 	json_array_foreach (rule->illegal, i, value)
-		try_value(grid, rule, value, false, &worst);
+		try_value(grid, rule, path, value, false, &worst);
 	record(grid, rule, path, &worst);
 	json_decref(worst.evidence);
 }
 
+void cf_grid_fail_path(struct cf_grid *grid, const char *name, const char *path, int error)
+{
+	const struct cf_rule rule = {.name = name};
+	struct trial trial = {
+		.weight = LEGAL_REJECTED, .state = CF_TOO_STRICT, .error = error, .evidence = grid->call.out->evidence};
+
+	snprintf(trial.value, sizeof trial.value, "%s", name);
+	note_failure(grid, &rule, path, &trial);
+	record(grid, &rule, path, &trial);
+}
+
 /* ---- the step ---- */
-
-/* Names the first values, and makes the very first one the step's evidence. */
-static void list_deviations(struct cf_grid *grid, const struct cf_deviations *all, char *text, size_t size)
-{
-	enum { ROOM_FOR_REST = 20 };
-	size_t count = json_object_size(all->values), named = 0;
-	const char *rule;
-	json_t *value;
-
-	*text = '\0';
-	json_object_foreach (all->values, rule, value) {
-		size_t used = strlen(text);
-
-		if (named == NAMED_VALUES || (named > 0 && used + json_string_length(value) + ROOM_FOR_REST > size))
-			break;
-		snprintf(text + used, size - used, "%s%s", named++ ? ", " : "", json_string_value(value));
-	}
-	if (named < count)
-		snprintf(text + strlen(text), size - strlen(text), " and %zu more", count - named);
-	json_decref(grid->call.out->evidence);
-	grid->call.out->evidence = json_incref(all->evidence);
-}
-
-/* What has ended the step early does not hide an earlier acceptance. */
-static void report_acceptance(struct cf_grid *grid)
-{
-	struct cf_call *call = &grid->call;
-	char list[VALUE_SIZE];
-
-	*call->err = (struct kt_err){0};
-	call->error = 0;
-	call->obstacle = CF_NO_OBSTACLE;
-	list_deviations(grid, &grid->accepted, list, sizeof list);
-	cf_call_violation(call, grid->kind, "the broker accepted %s", list);
-}
-
-static void report_rejection(struct cf_grid *grid)
-{
-	struct cf_call *call = &grid->call;
-	char list[VALUE_SIZE];
-
-	list_deviations(grid, &grid->rejected, list, sizeof list);
-	cf_call_reject(call, grid->rejected.error);
-	snprintf(call->message, sizeof call->message, "%.32s for %s", kw_error_name(call->error), list);
-}
 
 static void report_untested(struct cf_grid *grid)
 {
@@ -406,27 +372,17 @@ int cf_grid_end(struct cf_grid *grid)
 {
 	struct cf_call *call = &grid->call;
 	json_t *subject =
-		json_pack("{s:s, s:O, s:O, s:s*, s:O*}", "grid", grid->title, "cells", grid->cells, "wrongKinds",
-			  grid->failed, "missingCheck", grid->accepted.check, "tolerated", grid->tolerated);
-	json_t *owned[] = {grid->cells,
-			   grid->failed,
-			   grid->tolerated,
-			   grid->accepted.values,
-			   grid->rejected.values,
-			   grid->accepted.evidence,
-			   grid->rejected.evidence};
+		json_pack("{s:s, s:O, s:O*}", "grid", grid->title, "cells", grid->cells, "tolerated", grid->tolerated);
 
-	if (grid->accepted.evidence)
-		report_acceptance(grid);
-	else if (cf_call_ok(call) && grid->rejected.evidence)
-		report_rejection(grid);
-	else if (cf_call_ok(call) && !grid->last_rejection && !grid->tolerated)
+	cf_grid_failures_end(&grid->failures, call, grid->kind, *grid->last_cell ? grid->last_cell : "the start",
+			     subject);
+	if (cf_call_ok(call) && !grid->last_rejection && !grid->tolerated)
 		report_untested(grid);
 	call->run->tolerated = json_string_value(json_object_get(subject, "tolerated"));
 	if (grid->last_rejection)
 		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", grid->last_rejection));
-	for (size_t i = 0; i < sizeof owned / sizeof *owned; i++)
-		json_decref(owned[i]);
+	json_decref(grid->cells);
+	json_decref(grid->tolerated);
 	free(grid->rules);
 	return cf_call_end(call, subject);
 }

@@ -8,6 +8,7 @@
 
 #include "conformance/run/actors/call.h"
 #include "conformance/run/result/cells.h"
+#include "conformance/run/rules/failures.h"
 
 /* Its members are borrowed from the step's arguments. */
 struct cf_rule {
@@ -22,16 +23,10 @@ struct cf_rule {
 
 struct cf_grid;
 
+enum { CF_DECLINED = INT32_MIN };
+
 /* Sends one value with cf_grid_ask(), and returns its result. If it sends nothing, it returns cf_grid_decline(). */
 typedef int cf_offer_fn(struct cf_grid *grid, const struct cf_rule *rule, json_t *value, bool is_legal);
-
-/* The first wrong result of one kind, and the values of all. */
-struct cf_deviations {
-	json_t *values; /* rule -> its first value, and the path */
-	json_t *evidence;
-	const char *check;
-	int error;
-};
 
 struct cf_grid {
 	struct cf_call call;
@@ -41,8 +36,8 @@ struct cf_grid {
 	struct cf_rule *rules;
 	size_t nrules;
 	json_t *cells;
-	json_t *failed; /* the rule and the path of each cell that fails the step, which a baseline compares */
-	struct cf_deviations accepted, rejected;
+	struct cf_grid_failures failures;
+	char last_cell[200];	   /* that was begun before the step ended */
 	json_t *tolerated;	   /* the first deviation that fails nothing */
 	const char *declined;	   /* why the last value was not sent */
 	struct cf_sighting denial; /* the last one */
@@ -60,10 +55,13 @@ bool cf_rule_has_path(const struct cf_rule *rule, const char *path, bool is_opt_
 void cf_grid_try(struct cf_grid *grid, const struct cf_rule *rule, const char *path);
 void cf_grid_skip(struct cf_grid *grid, const struct cf_rule *rule, const char *path, enum cf_cell_state state,
 		  const char *why);
+/* For the plain value with which a path begins, if the last request got an error for it. `name` must be a constant. */
+void cf_grid_fail_path(struct cf_grid *grid, const char *name, const char *path, int error);
 
 /* Takes body. Returns the error with which the broker rejects it, or 0. A request that an ACL or a policy denies counts
  * as declined, and so does one that ends the step. */
 int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct cf_versions versions, json_t *body);
+/* Returns CF_DECLINED. */
 int cf_grid_decline(struct cf_grid *grid, const char *why);
 /* Keeps a denial that the step has met from excusing what it finds later. */
 void cf_grid_set_denial_aside(struct cf_grid *grid);

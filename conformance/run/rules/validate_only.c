@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/verdict/watch.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/resend.h"
 
@@ -20,7 +21,7 @@ bool cf_only_validates_creation(struct cf_grid *grid)
 	struct cf_new_topic topic = {.name = name, .dry = true};
 	int min, max;
 
-	snprintf(name, sizeof name, "%s-trial", json_string_value(run->prefix));
+	snprintf(name, sizeof name, "%s-%zu-trial", json_string_value(run->prefix), json_array_size(run->topics));
 	if (run->target->ignores_validate_only ||
 	    !cf_target_lists(run->target->apis, KW_API_CreateTopics, &min, &max) || max == 0 ||
 	    ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic)))
@@ -28,7 +29,49 @@ bool cf_only_validates_creation(struct cf_grid *grid)
 	topic.dry = false;
 	if (ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic)))
 		return false;
-	return ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic)) == KW_ERR_TOPIC_ALREADY_EXISTS;
+	int error = ask(grid, KW_API_CreateTopics, cf_new_topic_request(run->target, &topic));
+
+	return error && error != CF_DECLINED;
+}
+
+static bool validates_illegal_name(json_t *args)
+{
+	json_t *body = json_object_get(args, "body"), *topic;
+	size_t i;
+
+	if (kw_api_key(cf_text(args, "api")) != KW_API_CreateTopics || !cf_flag(body, "validateOnly"))
+		return false;
+	json_array_foreach (json_object_get(body, "topics"), i, topic)
+		if (!cf_is_legal_topic_name(cf_text(topic, "name")))
+			return true;
+	return false;
+}
+
+int cf_guard_topic_names(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	struct cf_grid trial = {0};
+
+	if (!validates_illegal_name(args) || !cf_call_begin(&trial.call, run, args, out, err))
+		return err->code;
+	bool is_safe = cf_only_validates_creation(&trial);
+
+	if (err->code) {
+		out->kind = trial.call.kind;
+		return err->code;
+	}
+	cf_outcome_fini(out);
+	if (is_safe)
+		return 0;
+	out->obstacle = trial.call.obstacle;
+	if (trial.denial_error) {
+		run->met = trial.denial;
+		return kt_fail(err, KT_EABSENT, "%s", run->met.reason);
+	}
+	if (trial.call.error)
+		return kt_fail(err, KT_EPEER, "cannot try validateOnly: %s", trial.call.message);
+	cf_meet(run, CF_OBSTACLE_GUARD,
+		"a topic with this name could damage the cluster, and " CF_UNPROVEN_VALIDATE_ONLY);
+	return kt_fail(err, KT_EUSAGE, "%s", run->met.reason);
 }
 
 static int set_config(struct cf_grid *grid, int api, const char *topic, const char *name, const char *value,

@@ -10,5 +10,7 @@
 bool cf_only_validates_creation(struct cf_grid *grid);
 /* The same for a change of the case's `topic`, with AlterConfigs or IncrementalAlterConfigs. */
 bool cf_only_validates_change(struct cf_grid *grid, int api, const char *topic);
+/* Blocks a `send` step that validates an illegal topic name, unless the trial of CreateTopics succeeds. */
+int cf_guard_topic_names(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err);
 
 #endif

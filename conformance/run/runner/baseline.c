@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/result/cells.h"
 #include "conformance/run/verdict/known.h"
 
 /* In one run, a symptom may reach this many further cases, plus this factor times its cases in the baseline. */
@@ -303,15 +304,32 @@ static bool is_fixed(const struct comparison *c)
 	return cf_has_failed(c->before) && (unsteady == 0 || unsteady < json_array_size(differences_of(c->before)));
 }
 
+/* Releases up to 0.6.0 sent feature levels and illegal topic names even where those could damage the cluster. */
+static bool is_newly_withheld(const struct comparison *c)
+{
+	const char *id = cf_text(c->row, "id");
+
+	return cf_row_verdict(c->row) == CF_DISABLED && cf_baseline_is_outdated(c->baseline) &&
+	       (strcmp(cf_text(c->row, "family"), "features") == 0 || strcmp(id, "configs.create.bad-name") == 0 ||
+		strstr(id, "topics.invalid.name-"));
+}
+
+/* They also sent this name without validateOnly, which a broker may check differently. */
+static bool has_other_request(const struct comparison *c)
+{
+	return cf_baseline_is_outdated(c->baseline) && cf_row_kind(c->row) == CF_KIND_INVALID_CONFIG &&
+	       strcmp(cf_text(c->row, "id"), "topics.invalid.name-too-long") == 0;
+}
+
 static const char *change(const struct comparison *c, json_t *moved)
 {
 	enum cf_verdict was = cf_row_verdict(c->before), is = cf_row_verdict(c->row);
 	bool may_be_untested = cf_flag(c->before, "sometimesUntested");
 
 	if (is == CF_FAIL)
-		return is_excused(c, moved) && !has_grown(c) ? "known" : "new";
+		return has_other_request(c) || (is_excused(c, moved) && !has_grown(c)) ? "known" : "new";
 	if (is == CF_XFAIL || (cf_has_failed(c->before) && cf_flag(c->row, CF_NOT_OFFERED_FLAG)) ||
-	    (is == CF_UNSUPPORTED && may_be_untested))
+	    (is == CF_UNSUPPORTED && may_be_untested) || is_newly_withheld(c))
 		return NULL;
 	if (cf_verdict_judged(is))
 		return is_fixed(c) || is == CF_XPASS ? "fixed" : NULL;
@@ -334,6 +352,8 @@ void cf_baseline_mark(json_t *baseline, json_t *moved, json_t *row)
 		json_object_set_new(row, "baseline", json_string(word));
 	if (!is_known && has_unknown && cf_has_failed(c.before) && cf_row_verdict(row) == CF_FAIL)
 		json_object_set(row, "newDifferences", c.unknown);
+	if (!is_known && cf_row_verdict(row) == CF_FAIL && has_new_sample(&c))
+		cf_name_new_cells(row, json_object_get(c.before, "samples"));
 	if (is_known && has_unknown)
 		json_object_set(moved, cf_text(row, "id"), c.unknown);
 	if (is_known && (count_unsteady(baseline, c.now) > 0 || (has_unknown && cf_has_failed(row))))

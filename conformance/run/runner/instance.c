@@ -13,6 +13,7 @@
 #include "conformance/run/runner/pace.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/rules/validate_only.h"
 #include "conformance/run/runner/instance.h"
 #include "conformance/run/verdict/retry.h"
 #include "conformance/run/verdict/stand_ins.h"
@@ -52,7 +53,8 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->skipped = false;
 	run->actor = step->actor;
 	run->misroute = step->misroute;
-	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
+	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0 &&
+	    cf_guard_topic_names(run, args, out, err) == 0)
 		step->verb->run(run, args, out, err);
 	run->step = NULL;
 	run->actor = "";

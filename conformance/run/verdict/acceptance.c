@@ -3,8 +3,11 @@
 #include <string.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/base/vars.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/session/route.h"
+#include "conformance/run/session/verb_table.h"
+#include "lib/wire/batch.h"
 
 static bool is_acceptance(const char *family, enum cf_kind kind)
 {
@@ -50,18 +53,34 @@ static bool has_any(struct cf_run *run, const struct cf_outcome *out, json_t *co
 	}
 }
 
+bool cf_has_kept_codec(struct cf_run *run, json_t *topic)
+{
+	json_t *args = json_pack("{s:O}", "topic", topic);
+	struct cf_sighting met = run->met;
+	struct cf_outcome out = {0};
+
+	if (args)
+		cf_verb_fetch(run, args, &out, &(struct kt_err){0});
+	json_int_t attributes = cf_integer(cf_at(out.subject, "batches[0]"), "attributes", 0);
+
+	run->met = met;
+	cf_outcome_fini(&out);
+	json_decref(args);
+	return (attributes & KW_A_CODEC) != 0;
+}
+
 void cf_qualify_acceptance(struct cf_run *run, const struct cf_outcome *out, struct cf_judgement *j)
 {
 	const struct cf_case *cas = run->instance->cas;
 	json_t *named = json_object_get(out->subject, "wrongKinds");
 
-	/* Up to 0.6.0, no run failed for a grid of rules. */
-	if (j->verdict == CF_FAIL && json_object_get(out->subject, "cells"))
+	/* Up to 0.6.0, no run failed for a grid of rules, or for a row of the table of offsets. */
+	if (j->verdict == CF_FAIL && (json_object_get(out->subject, "cells") || strstr(cas->id, "offsets.invalid.")))
 		j->former_kind = CF_KIND_TOLERATED;
 	if (j->verdict != CF_FAIL || cf_case_level(cas) != CF_SHOULD || !is_acceptance(cas->family, j->kind))
 		return;
-	/* A broker may list compression.type and convert nothing. Only batchRules finds that out. */
-	if (cf_traits_set_config(&cas->traits, "compression.type"))
+	if (cf_traits_set_config(&cas->traits, "compression.type") &&
+	    cf_has_kept_codec(run, json_array_get(run->topics, 0)))
 		j->is_unimplemented = true;
 	else if (json_array_size(named) > 0)
 		j->is_unimplemented = !has_any(run, out, named);

@@ -6,6 +6,9 @@
 #include "conformance/run/session/state.h"
 #include "conformance/run/verdict/judge.h"
 
+/* Whether the topic's first batch is stored compressed. A broker may list compression.type and convert nothing; it
+ * then rightly accepts a batch that is invalid only after its conversion. */
+bool cf_has_kept_codec(struct cf_run *run, json_t *topic);
 /* Sets j->is_unimplemented, for which it may ask the broker, and marks what earlier releases let pass. */
 void cf_qualify_acceptance(struct cf_run *run, const struct cf_outcome *out, struct cf_judgement *j);
 /* Whether a row shows that the broker has accepted an invalid batch, or an illegal value of a config that it has. */

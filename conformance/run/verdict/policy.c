@@ -7,6 +7,7 @@
 
 #include "conformance/run/verdict/policy.h"
 #include "conformance/run/verdict/acceptance.h"
+#include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/verdict/known.h"
 
@@ -214,6 +215,8 @@ bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure
 	bool is_excused = true;
 	size_t i;
 
+	if (cf_at(cf_row_decisive_step(row), "got." CF_FINDINGS) && fits(row, failure))
+		json_array_append(named, row);
 	json_array_foreach(views, i, view)
 		if (json_array_size(named) == 0 && fits(view, failure))
 			json_array_append(named, view);

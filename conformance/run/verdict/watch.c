@@ -28,6 +28,13 @@ static bool is_topic_name(const char *name)
 	return *name && !name[strspn(name, valid)];
 }
 
+bool cf_is_legal_topic_name(const char *name)
+{
+	enum { LENGTH_MAX = 249 };
+
+	return is_topic_name(name) && strlen(name) <= LENGTH_MAX && strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
+}
+
 /* cf_ids_check() has already blocked an id that no response has named, unless it is an unused one. */
 static bool is_foreign_id(const struct cf_run *run, const char *id)
 {
@@ -111,7 +118,7 @@ static void record_access(void *arg, const struct cf_access *access)
 
 	if (!is_own(run, access->name))
 		return;
-	if (creates && is_topic_name(access->name))
+	if (creates && cf_is_legal_topic_name(access->name))
 		cf_append_unique(run->topics, json_string(access->name));
 	else if (access->api == KW_API_InitProducerId)
 		cf_append_unique(run->transactions, json_string(access->name));

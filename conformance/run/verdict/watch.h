@@ -13,4 +13,6 @@ struct cf_watcher cf_watch(struct cf_run *run);
 /* The same guard for what the current step may change through the fakebroker's control API. `args` are expanded. */
 int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err);
 
+bool cf_is_legal_topic_name(const char *name);
+
 #endif
