@@ -219,8 +219,8 @@ static void probe_controller(struct cf_target *target)
 	find_controller(target);
 	if (!target->can[CF_CAN_CONTROLLER].present) {
 		found(target, CF_CAN_REGISTRATION, false,
-		      "no controller listener was found; if the cluster has one, set \"controller\" to its HOST:PORT in "
-		      "the --profile file");
+		      "no controller listener was found; if the cluster has one, set \"controller\" to its HOST:PORT "
+		      "in the --profile file");
 		target->can[CF_CAN_STATIC_CONFIGS] = target->can[CF_CAN_REGISTRATION];
 		return;
 	}
