@@ -107,6 +107,7 @@ static const struct {
 	/* A tolerated error message used to hide a difference in these fields. */
 	{"errorMessage", "recordErrors"},
 	{"errorMessage", "activeProducers"},
+	{": 1 bytes", ": 1 byte"},
 	{"the answer to ", "the response to "},
 	{"on: no answer", "on: no response"},
 	{"the answer does not tell", "the Fetch response omits"},

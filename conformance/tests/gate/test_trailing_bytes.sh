@@ -25,7 +25,7 @@ rules "$(append OffsetFetch)"
 expect 0 'the former kind' expecting "$kind"
 says '^xfail +setup.readable.OffsetFetch'
 expect 0 'the former message' \
-	expecting 'message: "step 1 committed: the response to OffsetFetch 10 cannot be read: 1 b"'
+	expecting 'message: "step 1 committed: the response to OffsetFetch 10 cannot be read: 1 bytes follow"'
 expect 1 'another message' expecting 'message: "step 1 committed: the response to Metadata"'
 expect 1 'another kind' expecting 'kind: "wrong-value"'
 rules "$(append OffsetFetch | jq '.action.error = "INVALID_REQUEST"')"
