@@ -194,6 +194,23 @@ static void show_row(const struct session *session, json_t *row)
 	fflush(stdout);
 }
 
+/* The script that repeats a new failure gets the baseline, so that it passes once only known failures are left. */
+static void write_evidence(struct session *session, json_t *row)
+{
+	const char *bootstrap = cf_text(json_object_get(session->result, "target"), "bootstrap");
+	struct kt_list repeat = {0};
+	char baseline[PATH_MAX];
+	int failed = 0;
+
+	if (strcmp(cf_text(row, "baseline"), "new") == 0 && cf_baseline_case(session->baseline, cf_text(row, "id")))
+		failed = cf_repeat_add_path(&repeat, "--baseline", given.baseline, baseline);
+	for (size_t i = 0; i < session->repeat.n; i++)
+		failed |= kt_list_add(&repeat, session->repeat.v[i]);
+	cf_evidence_write(given.out, row, case_of(session, row), failed ? &session->repeat : &repeat,
+			  cf_flag(session->result, "launcher") ? NULL : bootstrap, &session->err);
+	kt_list_fini(&repeat);
+}
+
 static void on_row(void *arg, json_t *row, size_t done, size_t of)
 {
 	struct session *session = arg;
@@ -204,10 +221,7 @@ static void on_row(void *arg, json_t *row, size_t done, size_t of)
 		json_object_set_new(row, "brokerLog", json_string(session->launcher.last_words));
 	show_row(session, row);
 	if (given.out && worth_a_folder(cf_row_verdict(row)))
-		cf_evidence_write(given.out, row, case_of(session, row), &session->repeat,
-				  cf_flag(session->result, "launcher")
-					  ? NULL : cf_text(json_object_get(session->result, "target"), "bootstrap"),
-				  &session->err);
+		write_evidence(session, row);
 	cf_row_trim(row, KEPT_BYTES);
 	cf_progress_show(&session->progress, done);
 }

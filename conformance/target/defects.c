@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/member.h"
 #include "conformance/target/trail.h"
 
 struct cf_defects *cf_defects_new(void)
@@ -58,7 +59,7 @@ void cf_defect_note(const struct cf_limits *limits, int api, enum kc_defect kind
 	const char *found_in = limits->learns_versions ? NULL : cf_trail_case();
 
 	if (kind == KC_TRAILING_BYTES)
-		cf_trail_note_trailing_bytes(api, json_object_get(step, "defect"));
+		cf_trail_note_trailing_bytes(api, cf_text(step, "defect"));
 	pthread_mutex_lock(&limits->defects->lock);
 	if (known->kind != kind && known->kind != KC_INVALID_ENCODING) {
 		defect_fini(known);

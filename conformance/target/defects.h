@@ -8,6 +8,9 @@
 #include "conformance/target/limits.h"
 #include "lib/client/response.h"
 
+/* In the description of a defect, after the API and its version. */
+#define CF_MALFORMED "is malformed"
+
 struct cf_defect {
 	enum kc_defect kind;
 	json_t *step;	/* the exchange */

@@ -368,7 +368,8 @@ static void note_defect(const struct cf_link *link, int api, int version, const 
 	kc_note_defect(api, version, response);
 	kt_err_line(&response->why, line, sizeof line);
 	json_object_set_new(step, "defect",
-			    json_sprintf("the response to %s %d is malformed: %s", kw_api_name(api), version, line));
+			    json_sprintf("the response to %s %d " CF_MALFORMED ": %s", kw_api_name(api), version,
+					 line));
 	json_object_set(evidence, "defect", json_object_get(step, "defect"));
 	json_object_update_missing(step, evidence);
 	cf_defect_note(link->limits, api, response->defect, step);

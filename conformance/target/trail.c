@@ -85,13 +85,20 @@ void cf_trail_note_error(int api, int error)
 		current->topic_error = error;
 }
 
-void cf_trail_note_trailing_bytes(int api, json_t *description)
+void cf_trail_note_step(size_t number, const char *verb)
+{
+	if (current)
+		snprintf(current->step, sizeof current->step, "step %zu %s: ", number, verb);
+}
+
+void cf_trail_note_trailing_bytes(int api, const char *description)
 {
 	if (!current || current->cleaning_up || json_object_get(current->trailing_bytes, kw_api_name(api)))
 		return;
 	if (!current->trailing_bytes)
 		current->trailing_bytes = json_object();
-	json_object_set(current->trailing_bytes, kw_api_name(api), description);
+	json_object_set_new(current->trailing_bytes, kw_api_name(api),
+			    json_sprintf("%s%s", current->step, description));
 }
 
 void cf_trail_note_attempt(void)
@@ -100,6 +107,7 @@ void cf_trail_note_attempt(void)
 		return;
 	current->cleaning_up = current->closed_late = current->timed_out = current->was_closed = false;
 	current->topic_error = 0;
+	current->step[0] = '\0';
 }
 
 void cf_trail_note_cleanup(void)

@@ -23,6 +23,7 @@ struct cf_trail {
 	bool was_slow;	  /* a response took longer than the profile's timeout */
 	int topic_error;  /* the last error of CreateTopics, CreatePartitions or a mutation quota, or 0 */
 
+	char step[64];		/* how a reason names the current step, or "" */
 	json_t *trailing_bytes; /* API name -> the description of its first response with such bytes; or NULL */
 };
 
@@ -43,7 +44,8 @@ void cf_trail_forget_refusals(void);
 /* `code` is the result of waiting for a response: KT_OK, KT_ETIMEOUT, or another error of the connection. */
 void cf_trail_note_wait(const struct cf_link *link, int code);
 void cf_trail_note_error(int api, int error);
-void cf_trail_note_trailing_bytes(int api, json_t *description);
+void cf_trail_note_step(size_t number, const char *verb);
+void cf_trail_note_trailing_bytes(int api, const char *description);
 /* An attempt of a case begins, or has its verdict. */
 void cf_trail_note_attempt(void);
 void cf_trail_note_cleanup(void);

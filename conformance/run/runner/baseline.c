@@ -178,9 +178,9 @@ static bool fails_earlier(const struct comparison *c)
 }
 
 /* A sweep goes from the newest version to the oldest. */
-static bool sweeps_less(const struct comparison *c)
+static bool sweeps_less(json_t *now, json_t *before)
 {
-	return cf_integer(c->now, "stoppedAtVersion", -1) > cf_integer(c->before, "stoppedAtVersion", -1);
+	return cf_integer(now, "stoppedAtVersion", -1) > cf_integer(before, "stoppedAtVersion", -1);
 }
 
 static bool has_new_sample(const struct comparison *c)
@@ -203,7 +203,7 @@ static bool has_grown(const struct comparison *c)
 		return true;
 	if (!cf_has_failed(c->before) || (is_outdated && cf_was_tolerated(json_array_get(differences_of(c->now), 0))))
 		return false;
-	return fails_earlier(c) || has_new_sample(c) || (!is_outdated && sweeps_less(c));
+	return fails_earlier(c) || has_new_sample(c) || (!is_outdated && sweeps_less(c->now, c->before));
 }
 
 bool cf_baseline_knows(json_t *baseline, json_t *row)
@@ -224,14 +224,14 @@ bool cf_baseline_knows(json_t *baseline, json_t *row)
  * That hides a regression with the same symptom. Two limits keep it from hiding a large one: wrong data and crashes
  * move only within the families that had them, and no symptom may spread to many more cases than it had. */
 
-bool cf_baseline_is_unsteady(json_t *baseline, json_t *row)
+bool cf_baseline_wants_repeat(json_t *baseline, json_t *row)
 {
-	json_t *entry = cf_baseline_entry(row);
-	bool has_only_those =
-		cf_has_failed(entry) && count_unsteady(baseline, entry) == json_array_size(differences_of(entry));
+	json_t *now = cf_baseline_entry(row), *before = cf_baseline_case(baseline, cf_text(row, "id"));
+	bool is_all_unsteady = count_unsteady(baseline, now) == json_array_size(differences_of(now));
+	bool ends_early = cf_has_failed(before) && sweeps_less(now, before);
 
-	json_decref(entry);
-	return has_only_those;
+	json_decref(now);
+	return cf_has_failed(row) && (is_all_unsteady || ends_early);
 }
 
 /* The number of the baseline's cases from which a symptom may have moved to the row. */

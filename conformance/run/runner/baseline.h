@@ -19,8 +19,8 @@ json_t *cf_baseline_missing(json_t *baseline, const struct cf_suite *suite, cons
 bool cf_baseline_covers(json_t *baseline, const struct cf_items *items);
 /* Whether the row fails as its own case does in the baseline, which may be NULL. */
 bool cf_baseline_knows(json_t *baseline, json_t *row);
-/* Whether an unsteady symptom, and nothing else, has failed the row. */
-bool cf_baseline_is_unsteady(json_t *baseline, json_t *row);
+/* Whether an unsteady symptom, and nothing else, has failed the row, or its sweep ends earlier than before. */
+bool cf_baseline_wants_repeat(json_t *baseline, json_t *row);
 /* Also flags a known row as "unsteady", and a new one as "knownElsewhere" if a merged baseline might know it. `moved`
  * is an object that is empty at the start of a run, and collects the differences that have moved to other cases. */
 void cf_baseline_mark(json_t *baseline, json_t *moved, json_t *row);

@@ -57,8 +57,6 @@ static void absorb(json_t *entry, json_t *other)
 			json_array_append(cf_array_member(entry, "differences"), item);
 	json_array_foreach (json_object_get(other, "samples"), i, item)
 		cf_append_unique(cf_array_member(entry, "samples"), json_incref(item));
-	if (cf_integer(other, "stoppedAtVersion", -1) > cf_integer(entry, "stoppedAtVersion", -1))
-		json_object_set(entry, "stoppedAtVersion", json_object_get(other, "stoppedAtVersion"));
 	if (cf_flag(other, "crashed"))
 		json_object_set_new(entry, "crashed", json_true());
 	if (cf_flag(other, "sometimesUntested") ||
@@ -68,9 +66,11 @@ static void absorb(json_t *entry, json_t *other)
 		return;
 	json_int_t last = MAX(last_step(entry), last_step(other));
 
-	/* If the runs fail at different steps, no step is too early. */
+	/* If the runs fail at different steps, no step is too early. So it is with the end of a sweep. */
 	if (cf_integer(entry, "steps", 0) != cf_integer(other, "steps", 0))
 		json_object_set_new(entry, "steps", json_integer(0));
+	if (cf_integer(entry, "stoppedAtVersion", -1) != cf_integer(other, "stoppedAtVersion", -1))
+		json_object_set_new(entry, "stoppedAtVersion", json_integer(INT16_MAX));
 	if (last != last_step(entry))
 		json_object_set_new(entry, "lastStep", json_integer(last));
 }

@@ -389,6 +389,7 @@ static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *a
 	struct cf_step_results results;
 
 	for (size_t i = 0; i < steps->n; i++) {
+		cf_trail_note_step(i + 1, steps->v[i].verb->name);
 		run_with_stand_ins(run, &steps->v[i], rows, &results);
 		condition = steps->v[i].when ? steps->v[i].when : condition;
 		awaits_restart &= steps->v[i].verb->run != cf_verb_bounce;

@@ -120,7 +120,8 @@ static void prepare_repeat(struct cf_trial *trial)
 }
 
 /* An unsteady symptom may end a case before the step that would show a new bug, so the case gets a second attempt if
- * that is cheap. The last attempt decides, so one without a failure goes first. */
+ * that is cheap. That also confirms the early end of a sweep. The last attempt decides, so one without a failure goes
+ * first. */
 static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
 {
 	const struct cf_item *item = item_of(trial);
@@ -129,7 +130,7 @@ static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_
 
 	if (trial->count > 1 || first.obstacle || cf_shows_wrong_data(&first) || !can_repeat(trial) || item->ages ||
 	    cf_instance_bounce(&item->instance) || *trial->runner->stop ||
-	    !cf_baseline_is_unsteady(trial->runner->baseline, row))
+	    !cf_baseline_wants_repeat(trial->runner->baseline, row))
 		return;
 	attempt_once(trial, is_alone, trail);
 	if (trial->attempts[1].verdict == CF_FAIL)

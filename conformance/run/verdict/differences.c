@@ -237,6 +237,9 @@ static void add_ledger_findings(struct cf_step_results *results, const struct cf
 
 		j.found_as = j.kind;
 		j.by_ledger = true;
+		/* Release 0.6.0 reported a wrongly accepted batch as lost if it could not verify its CRC. */
+		if (j.kind == CF_KIND_WRONG_CRC && results->n > 0 && results->v[0].j.verdict != CF_PASS)
+			j.former_kind = CF_KIND_LOST;
 		snprintf(j.field, sizeof j.field, "%s", cf_text(finding, "field"));
 		if (is_by_ledger(finding))
 			add_result(results,

@@ -10,6 +10,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/verdict/known.h"
+#include "conformance/target/defects.h"
 
 #define ONLY_ALLOWED "--strict rejects a response that is only tolerated: "
 #define FORMER_ONLY_ALLOWED "only allowed, and --strict asks for the right answer: "
@@ -171,16 +172,14 @@ static bool expects_former_kind(json_t *row, const struct cf_expected_failure *f
  * is today's text for those bytes. */
 static bool quotes_trailing_bytes(const char *description, const struct cf_expected_failure *failure)
 {
-	static const char current[] = "is malformed";
-	const char *at = strstr(description, current), *colon = strstr(failure->message, ": ");
-	int step_length = step_of(failure->message) && colon ? (int)(colon + strlen(": ") - failure->message) : 0;
+	const char *at = strstr(description, CF_MALFORMED);
 	char former[1400];
 
 	if (!at || (failure->kind && failure->kind != CF_KIND_UNREADABLE))
 		return false;
-	snprintf(former, sizeof former, "%.*s%.*scannot be read%s", step_length, failure->message,
-		 (int)(at - description), description, at + strlen(current));
-	return begins_with(former, failure) || (step_of(failure->message) && !colon);
+	snprintf(former, sizeof former, "%.*scannot be read%s", (int)(at - description), description,
+		 at + strlen(CF_MALFORMED));
+	return begins_with(former, failure);
 }
 
 /* Whether the case has met such bytes, and the profile expects it to fail there. The case now goes on, so it may pass,

@@ -38,6 +38,12 @@ expect 1 'an early end after the known failure is new' gate sweep.describe-group
 says 'the sweep then ended early: .*GROUP_AUTHORIZATION_FAILED'
 save "$dir/baseline.json"
 expect 0 'until it is merged' gate sweep.describe-groups
+reject_v5=$(rule DescribeGroups '"version": 5' '"error": "INVALID_REQUEST"')
+rules "$reject_v5"
+expect 1 'a failure that needs no repeat' run sweep.describe-groups
+save
+rules "$reject_v5" "$(rule DescribeGroups '"version": 3, "times": 1' '"error": "GROUP_AUTHORIZATION_FAILED"')"
+expect 0 'and an early end that does not recur' gate sweep.describe-groups
 
 server_error=$(rule ListOffsets '"version": 2, "partition": 999' '"error": "UNKNOWN_SERVER_ERROR"')
 rules "$server_error"
@@ -75,8 +81,11 @@ holds "$result" '.causes | map([.kind, .baseline]) == [["rejected", "new"], ["no
 for file in log out/summary.md out/report.html; do
 	check "$file begins with the new one" grep -q INVALID_REQUEST <(grep -A2 'Fix first' "$dir/$file")
 done
-expect 1 'which the printed command shows again' sh -c "$(sed -n 's/^ *rerun: //p' "$dir/log")"
+rerun=$(sed -n 's/^ *rerun: //p' "$dir/log")
+expect 1 'which the printed command shows again' sh -c "$rerun"
 says '^fail +sweep.describe-groups'
+rules "$close_v5"
+expect 0 'until only the known one is left' sh -c "$rerun"
 
 # ---- error codes that clients treat alike ----
 
@@ -108,6 +117,12 @@ expect 1 'but another failure of that case is new' gate records.size.above-the-l
 rules "$(rule Produce '' '"error": "CORRUPT_MESSAGE"')"
 former pass
 expect 1 'and so is that code after a plain pass' gate records.size.above-the-limit
+
+jq -n '{baselineFormat: 1, cases: {"records.two-faults": {verdict: "fail", steps: 1, kind: "records-lost"}}}' \
+	>"$dir/baseline.json"
+rules "$(rule Fetch '' '"edits": [{"edit": "flip-bit", "at": "'"$batch.crc"'", "bit": 0}]')"
+expect 0 'a wrong CRC that used to count as a loss' gate records.two-faults
+holds "$result" '.cases[1].kind == "wrong-crc"'
 
 # ---- unsteady symptoms ----
 

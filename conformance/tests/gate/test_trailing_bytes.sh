@@ -27,6 +27,8 @@ says '^xfail +setup.readable.OffsetFetch'
 expect 0 'the former message' \
 	expecting 'message: "step 1 committed: the response to OffsetFetch 10 cannot be read: 1 bytes follow"'
 expect 1 'another message' expecting 'message: "step 1 committed: the response to Metadata"'
+expect 0 'only its step' expecting 'message: "step 1 committed"'
+expect 1 'another step' expecting 'message: "step 2"'
 expect 1 'another kind' expecting 'kind: "wrong-value"'
 rules "$(append OffsetFetch | jq '.action.error = "INVALID_REQUEST"')"
 expect 0 'a failure that the bytes used to hide' expecting "$kind"
