@@ -1,6 +1,7 @@
 #include "conformance/cli/setup.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -294,6 +295,17 @@ void cf_catch_signals(void)
 		sigaction(SIGHUP, &always, NULL);
 }
 
+/* After a large block has been freed, glibc keeps later ones in the heap of their thread. Each worker would hold on to
+ * the megabytes of its largest case, unless the threshold is fixed. */
+static void return_large_blocks(void)
+{
+#ifdef M_MMAP_THRESHOLD
+	enum { LARGE_BLOCK_BYTES = 512 << 10 };
+
+	mallopt(M_MMAP_THRESHOLD, LARGE_BLOCK_BYTES);
+#endif
+}
+
 void cf_setup_begin(struct cf_setup *setup, const char *program)
 {
 	struct kt_err err = {0};
@@ -303,6 +315,7 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 	cf_catch_signals();
 	setup->target.limits->stop = &cf_interrupted;
 	setup->target.journaled = true;
+	return_large_blocks();
 	if (cf_calibrate(&setup->target, &setup->profile, &err))
 		fprintf(stderr, "%s: warning: cannot read the broker's default topic configs (%s); cases may fail if "
 				"they differ from Kafka's defaults\n",
