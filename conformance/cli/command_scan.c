@@ -193,10 +193,10 @@ static int run(struct cf_scan *scan, struct kt_err *err)
 	if (scan->excerpt && scan->excerpt->found)
 		written = write_incident(scan, err) == 0;
 	else if (scan->excerpt)
-		cf_scan_report_note(
-			&report,
-			"there is no invalid record to write to %s; to save a valid one, give its --partition and --from OFFSET",
-			given.incident);
+		cf_scan_report_note(&report,
+				    "there is no invalid record to write to %s; to save a valid one, "
+				    "give its --partition and --from OFFSET",
+				    given.incident);
 	cf_scan_report_end(&report, totals, written ? given.incident : NULL);
 	if (err->code) {
 		snprintf(err->path, sizeof err->path, "--to-incident");

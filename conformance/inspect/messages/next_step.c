@@ -14,9 +14,9 @@
 static const struct {
 	const char *command, *if_clean;
 } steps[] = {
-	[CF_NEXT_SCAN] =
-		{"conformance scan -b BROKER -t %t%p",
-		 "If no record is invalid or unusual, the stored batches are intact. The client may still not expect their format, codec or headers, which scan lists."},
+	[CF_NEXT_SCAN] = {"conformance scan -b BROKER -t %t%p",
+			  "If no record is invalid or unusual, the stored batches are intact. The client may still "
+			  "not expect their format, codec or headers, which scan lists."},
 	[CF_NEXT_SCAN_SCHEMAS] =
 		{"conformance scan -b BROKER -t %t%p --schema-registry URL",
 		 "If no record is invalid, the records fit their own schemas. The consumer then has "
