@@ -15,9 +15,7 @@ start --port 0 --set group.initial.rebalance.delay.ms=0 --set log.retention.hour
 profile '{"agedMs": 0, "clusterWide": false}'
 expect 0 'under the guard' run --strict --only 'aged.*' --only 'sweep.*' --only 'crossed.session.*' --only 'storm.*'
 holds "$result" '[.cases[] | select(.verdict != "pass" or .leftBehind) | [.id, .verdict]] | sort == [
-	["aged.default-changed", "disabled"], ["crossed.session.restart@kill", "unsupported"],
-	["crossed.session.restart@stop", "unsupported"], ["storm.mixed", "disabled"],
-	["sweep.alter-replica-log-dirs", "disabled"],
+	["aged.default-changed", "disabled"], ["storm.mixed", "disabled"], ["sweep.alter-replica-log-dirs", "disabled"],
 	["sweep.alter-user-scram-credentials", "disabled"], ["sweep.create-acls", "unsupported"],
 	["sweep.delete-acls", "unsupported"], ["sweep.describe-acls", "unsupported"],
 	["sweep.elect-leaders", "disabled"]]'
@@ -133,11 +131,14 @@ expect 1 'a Fetch that does not wait for minBytes' run --only crossed.filling.tr
 says '^fail +invariants.fetch-wait .* too early: it has [1-9][0-9]* bytes'
 stop "$pid"
 
-# The mutant spares a stable group, so each failure shows that the restart has met a rebalance.
+# The mutant spares a stable group, so each failure shows that the restart has met a rebalance. The members that
+# it forgets join again.
 start --port 0 --set group.initial.rebalance.delay.ms=0 --mutant crossed.rebalancing-offsets-lost || exit 1
 expect 1 'a restart during a rebalance' run --only 'crossed.*ing.restart' --skip 'durability.*@kill'
 holds "$result" '[.cases[] | select(.family == "crossed") | [.id[-4:], .kind]] ==
 	[(range(3) | ["stop", "wrong-committed-offset"]), (range(3) | ["kill", "skipped"])]'
+expect 0 "the family's name asks for no restart" run --only 'crossed.session.r*'
+holds "$result" '[.cases[] | select(.family == "crossed").id] == ["crossed.session.records-deleted"]'
 stop "$pid"
 
 start --port 0 --mutant fetch.partition-unlimited || exit 1

@@ -5,6 +5,7 @@
 
 #include "fakebroker/base/mutants.h"
 #include "fakebroker/cluster/transactions.h"
+#include "fakebroker/group/consumer.h"
 #include "fakebroker/group/groups.h"
 #include "fakebroker/group/offsets.h"
 #include "fakebroker/group/share_partition.h"
@@ -120,7 +121,11 @@ static void damage_groups(struct fb_groups *groups)
 {
 	fb_groups_lock(groups);
 	FB_HASH_EACH (group, groups->table) {
-		while (fb_mutant(FB_M_RESTART_REBALANCING_LOST) && is_rebalancing(group) && group->offsets)
+		bool is_lost = fb_mutant(FB_M_RESTART_REBALANCING_LOST) && is_rebalancing(group);
+
+		while (is_lost && group->type == FB_GROUP_CONSUMER && group->members)
+			fb_consumer_remove(group->members);
+		while (is_lost && group->offsets)
 			fb_offset_remove(group->offsets);
 		if (fb_mutant(FB_M_RESTART_SHARES_LOST))
 			FB_HASH_EACH (share, group->shares)

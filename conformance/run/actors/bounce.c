@@ -66,6 +66,7 @@ static void restart(struct cf_call *call, bool kill, struct cf_stream *stream)
 	struct kt_err why = {0};
 
 	cf_bounce_join(&ticket);
+	int64_t stopped_at = kc_now_ms();
 	bool is_writing = stream->link && cf_stream_write(call, stream);
 
 	cf_bounce_ready(&ticket);
@@ -75,10 +76,10 @@ static void restart(struct cf_call *call, bool kill, struct cf_stream *stream)
 	cf_bounce_await(&ticket, &why);
 	cf_trail_forget_refusals();
 	cf_run_disconnect_all(call->run);
-	for (size_t i = 0; i < call->run->history->nactors; i++) {
-		cf_member_abandon_rebalance(&call->run->history->actors[i].member);
+	for (size_t i = 0; i < call->run->history->nactors; i++)
 		cf_share_lose_sessions(&call->run->history->actors[i]);
-	}
+	if (!why.code || why.code == KT_ELIMIT)
+		cf_members_abandon_rebalance(call, stopped_at);
 	if (!cf_call_ok(call))
 		return;
 	cf_outcome_fini(call->out);
@@ -146,11 +147,7 @@ static void require_new_epoch(struct cf_call *call, json_t *before, json_t *afte
 
 static void check_state(struct cf_call *call, json_t *before, bool kill, bool has_written)
 {
-	const struct cf_target *target = call->run->target;
-	/* A selection may lack the case that decides. */
-	bool may_be_empty = why_empty(target->profile) && cf_bounce_count(target->bounces) == 1;
-
-	if (!cf_snapshot_await(call, before) && (cf_flag(call->args, "decides") || may_be_empty))
+	if (!cf_snapshot_await(call, before) && cf_flag(call->args, "decides"))
 		report_total_loss(call, kill);
 	json_t *after = cf_snapshot_take(call);
 

@@ -43,8 +43,9 @@ json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor);
 bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor);
 /* Handles an error that the protocol has no answer to: a transient one is retried, and others end the step. */
 void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error);
-/* After a restart of the broker. A classic member that was rebalancing joins again, and may find its id unknown. */
-void cf_member_abandon_rebalance(struct cf_member *member);
+/* After a restart of the broker, which began at `stopped_at`. If that met a rebalance, the coordinator may have
+ * forgotten the members, who then join again. */
+void cf_members_abandon_rebalance(struct cf_call *call, int64_t stopped_at);
 /* Whether a member has yet to react to a change. The first call after a reaction starts its delay. */
 bool cf_member_is_busy(struct cf_member *member, int default_ms);
 /* Whether a member is slower than its rebalance timeout, and has let enough of that pass to be expelled. */

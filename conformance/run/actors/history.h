@@ -116,6 +116,7 @@ struct cf_member {
 	int new_epochs; /* KIP-848: in this step */
 	int losses;	/* responses that it will still lose in this step */
 	bool leads;
+	bool is_in_doubt;    /* KIP-848: a restart has met its rebalance, and no heartbeat has succeeded since */
 	bool must_rejoin;    /* its subscription changed during a rebalance */
 	bool has_pattern;    /* KIP-848: the coordinator knows a regular expression of this member */
 	bool confirmed;	     /* it has sent a heartbeat since the group last changed */

@@ -66,14 +66,54 @@ bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor)
 	return true;
 }
 
-void cf_member_abandon_rebalance(struct cf_member *member)
+static void start_over(struct cf_member *member)
 {
-	if (member->protocol == CF_CONSUMER || member->phase == CF_GONE || member->phase == CF_STABLE)
-		return;
 	cf_request_fini(&member->request);
 	member->phase = CF_MUST_JOIN;
 	member->generation = -1;
 	member->owned = CF_NO_PARTITIONS;
+	member->is_reconciling = member->is_in_doubt = false;
+	member->told_at = 0;
+}
+
+static void report_lateness(struct cf_call *call, const struct cf_actor *actor)
+{
+	kt_fail(call->err, KT_ETIMEOUT,
+		"the session of group member %s may have expired because the test client itself sent its "
+		"heartbeats too late",
+		actor->name);
+	call->obstacle = CF_OBSTACLE_LATE_CLIENT;
+}
+
+static bool has_rebalance(const struct cf_history *history)
+{
+	for (size_t i = 0; i < history->nactors; i++) {
+		const struct cf_member *member = &history->actors[i].member;
+
+		if (member->phase != CF_GONE && (member->phase != CF_STABLE || member->is_reconciling))
+			return true;
+	}
+	return false;
+}
+
+void cf_members_abandon_rebalance(struct cf_call *call, int64_t stopped_at)
+{
+	struct cf_history *history = call->run->history;
+
+	if (!has_rebalance(history))
+		return;
+	for (size_t i = 0; i < history->nactors; i++) {
+		struct cf_member *member = &history->actors[i].member;
+
+		if (member->phase == CF_GONE)
+			continue;
+		if (member->contact_at && stopped_at - member->contact_at >= member->session_ms)
+			report_lateness(call, &history->actors[i]);
+		if (member->protocol == CF_CONSUMER)
+			member->is_in_doubt = true;
+		else if (member->phase != CF_STABLE)
+			start_over(member);
+	}
 }
 
 bool cf_member_is_busy(struct cf_member *member, int default_ms)
@@ -104,11 +144,10 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 		member->phase = CF_GONE;
 	} else if (expelled && member->contact_at &&
 		   member->link->sent_at - member->contact_at > member->session_ms / 2) {
-		kt_fail(group->call->err, KT_ETIMEOUT,
-			"the session of group member %s may have expired because the test client itself sent its "
-			"heartbeats too late",
-			actor->name);
-		group->call->obstacle = CF_OBSTACLE_LATE_CLIENT;
+		report_lateness(group->call, actor);
+	} else if (expelled && member->is_in_doubt) {
+		group->call->run->tolerated = "the coordinator forgot a member at the restart, so it had to join again";
+		start_over(member);
 	} else if (expelled) {
 		cf_call_violation(group->call, CF_KIND_EXPELLED,
 				  "the coordinator removed member %s from the group before its session "
@@ -132,7 +171,7 @@ void cf_group_claim(struct cf_group *group, struct cf_actor *actor, struct cf_pa
 
 	cf_partitions_foreach (partitions, k, partition)
 		for (size_t i = 0; i < group->n; i++)
-			if (group->members[i] != actor &&
+			if (group->members[i] != actor && !group->members[i]->member.is_in_doubt &&
 			    cf_partitions_have(group->members[i]->member.owned, partition) &&
 			    !cf_member_is_overdue(&group->members[i]->member))
 				cf_call_violation(

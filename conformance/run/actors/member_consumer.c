@@ -95,6 +95,7 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 	if (*cf_text(response, "memberId"))
 		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
 	member->generation = epoch;
+	member->is_in_doubt = false;
 	member->must_send_all = member->must_subscribe = member->must_report = false;
 	member->has_pattern = member->settings.pattern != NULL;
 	member->phase = epoch > JOIN_EPOCH ? CF_STABLE : CF_JOINING;

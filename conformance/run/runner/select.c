@@ -65,6 +65,29 @@ bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selectio
 	return fits;
 }
 
+/* Users permit or rule out restarts with 'durability.*' and 'durability.*@kill', and these cases follow that choice. */
+static bool shares_restart(const struct cf_instance *instance)
+{
+	return cf_instance_bounce(instance) && fnmatch("crossed.*.restart", instance->cas->id, 0) == 0;
+}
+
+static bool fits_durability(const char *glob, const struct cf_instance *instance)
+{
+	bool kills = cf_instance_bounce(instance) == CF_BOUNCE_KILL;
+
+	return fnmatch(glob, kills ? "durability.@kill" : "durability.@stop", 0) == 0;
+}
+
+/* --only 'crossed.*' alone restarts nothing. */
+static bool asks_for_restart(const struct kt_list *only, const struct cf_instance *instance)
+{
+	for (size_t i = 0; i < only->n; i++)
+		if (fits_durability(only->v[i], instance) || fnmatch("crossed*restart*", only->v[i], 0) == 0 ||
+		    fnmatch("crossed*@*", only->v[i], 0) == 0)
+			return true;
+	return only->n == 0;
+}
+
 static bool selected(const struct cf_selection *selection, const struct cf_instance *instance)
 {
 	if (selection->for_mutants && !suits_mutants(instance->cas))
@@ -73,16 +96,14 @@ static bool selected(const struct cf_selection *selection, const struct cf_insta
 		return false;
 	if (!fits_origin(selection, instance->cas))
 		return false;
+	if (shares_restart(instance) && !selection->rerun && !asks_for_restart(selection->only, instance))
+		return false;
 	return selection->only->n == 0 || cf_globs_fit(selection->only, instance);
 }
 
-/* Skipping 'durability.*' or 'durability.*@kill' rules out those restarts, so it covers the cases that share them. */
 static bool skips(const char *glob, const struct cf_instance *instance)
 {
-	const char *any_durability = cf_instance_bounce(instance) == CF_BOUNCE_KILL ? "durability.@kill"
-										    : "durability.@stop";
-
-	return cf_glob_fits(glob, instance) || (cf_instance_bounce(instance) && fnmatch(glob, any_durability, 0) == 0);
+	return cf_glob_fits(glob, instance) || (shares_restart(instance) && fits_durability(glob, instance));
 }
 
 const char *cf_left_out_by(const struct cf_selection *selection, const struct cf_profile *profile,
