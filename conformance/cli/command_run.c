@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/cli/run_note.h"
 #include "conformance/policy/policy.h"
 #include "conformance/report/bug_report.h"
 #include "conformance/report/causes.h"
@@ -295,25 +296,6 @@ static void add_rows_take(const struct session *session, json_t *rows, json_t *m
 	json_decref(more);
 }
 
-static json_t *run_note(const struct session *session, const struct cf_runner *runner, json_t *rows)
-{
-	json_t *row, *crashed = NULL;
-	size_t i;
-
-	json_array_foreach(rows, i, row)
-		if (cf_flag(row, "crashed"))
-			crashed = row;
-	if (runner->stopped[0])
-		return cf_stop_note(runner->stopped, crashed);
-	if (cf_interrupted)
-		return json_sprintf("The run was interrupted: %zu of %zu cases were run.", json_array_size(rows),
-				    runner->items.n);
-	if (session->setup_crash)
-		return json_sprintf("%s The broker came back, and the run continued.", session->setup_note);
-	return json_string(crashed ? "The target crashed and came back, and the run continued."
-				   : cf_sanity_note(rows));
-}
-
 /* A target that was lost during set-up gets a row of its own. The run stops unless it comes back. */
 static void check_setup(struct session *session, struct cf_runner *runner)
 {
@@ -385,7 +367,8 @@ static void run_cases(struct session *session)
 	session->lost = !interrupted && done < session->items.n;
 	cf_runner_sweep(&runner, rows);
 	cf_controls_run(&runner, rows);
-	json_object_set_new(session->result, "note", run_note(session, &runner, rows));
+	json_object_set_new(session->result, "note",
+			    cf_run_note(&runner, rows, session->setup_crash ? session->setup_note : NULL));
 	json_object_set_new(session->result, "interrupted", json_boolean(interrupted || session->lost));
 	json_object_set_new(session->result, "notRun", not_run_json(session, done));
 	json_object_set_new(session->result, "ms", json_integer(kc_now_ms() - session->start));
