@@ -72,9 +72,10 @@ LIB_HEADERS := lib/text/base64.h lib/text/err.h lib/text/json.h lib/text/members
 PLUGINS  := $(patsubst fixtures/plugins/%.c,$(BUILD)/plugins/%.so,$(wildcard fixtures/plugins/*.c))
 
 LIB_TESTS  := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/tests/test_*.c))
-PROG_TESTS := $(foreach p,$(PROGRAMS),$(patsubst %.c,$(OBJ)/%,$(wildcard $(p)/tests/test_*.c $(p)/tests/*/test_*.c)))
-SH_TESTS   := $(wildcard $(addsuffix /test_*.sh,conformance/tests fixtures/tests loadgen/tests fakebroker/tests lib/*/tests \
-	$(PROGRAMS:%=%/tests/*)))
+# The tests of a program lie in folders that mirror those of its code.
+TEST_DIRS  := $(foreach p,$(PROGRAMS),$(p)/tests $(p)/tests/* $(p)/tests/*/*)
+PROG_TESTS := $(patsubst %.c,$(OBJ)/%,$(wildcard $(TEST_DIRS:%=%/test_*.c)))
+SH_TESTS   := $(wildcard $(addsuffix /test_*.sh,$(TEST_DIRS) fixtures/tests lib/*/tests))
 FUZZERS    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/fuzz/fuzz_*.c $(PROGRAMS:%=%/fuzz/fuzz_*.c)))
 BENCHES    := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/bench/bench_*.c))
 TESTS      := $(LIB_TESTS) $(PROG_TESTS) $(FUZZERS)
@@ -254,7 +255,7 @@ $(NO_MEMORY): $(OBJ)/lib/wire/tests/failing_malloc.o
 $(NO_MEMORY): override LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 $(OBJ)/lib/wire/tests/test_no_memory: override LDFLAGS += -Wl,--wrap=inflate
 
-$(OBJ)/conformance/tests/test_paste: $(OBJ)/lib/wire/tests/random_message.o
+$(OBJ)/conformance/tests/inspect/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 
 # libavro is a second opinion in tests.
 $(OBJ)/lib/payload/tests/test_avro $(OBJ)/lib/payload/fuzz/fuzz_avro: private LIB_LIBS += $(AVRO_LIBS)

@@ -38,11 +38,11 @@ check-kafka-mutants: $(BUILD)/conformance
 check-pairs: $(BUILD)/fakebroker $(BUILD)/conformance
 	BUILD=$(BUILD) fixtures/scripts/check/check-pairs.sh
 	BUILD=$(BUILD) fixtures/scripts/check/check-gate.sh
-	BUILD=$(BUILD) SAMPLE=0 conformance/tests/gate/test_every_record.sh
+	BUILD=$(BUILD) SAMPLE=0 conformance/tests/ledger/test_every_record.sh
 
 .PHONY: check-distant
 check-distant: $(BUILD)/fakebroker $(BUILD)/conformance
-	BUILD=$(BUILD) conformance/tests/test_distant.sh --races
+	BUILD=$(BUILD) conformance/tests/target/test_distant.sh --races
 
 .PHONY: cov
 cov:
@@ -322,7 +322,7 @@ check-arm64:
 
 # check-thread without slow scripts, single-threaded tests, and tests whose threaded code other tests also run.
 # It also shows that the programs compile with clang.
-NO_RACES := lib/wire/% lib/%.sh conformance/tests/test_damage% \
+NO_RACES := lib/wire/% lib/%.sh conformance/tests/inspect/test_damage% \
 	$(foreach name,api_topics faults faulty metadata_bounds mv_property paste,%/test_$(name)) \
 	$(foreach name,cost_ruler cost_topic end_to_end group_sessions install manual runs versions access_grades \
 		compatibility cost diff_families exits fakebroker grades grants inspect python reports sasl_expiry suite \

@@ -7,7 +7,7 @@ TOP_PAGES := README.md CHANGELOG.md CONTRIBUTING.md
 # What the manual links to in other folders. Each file keeps its path.
 LINKED_FILES = $(wildcard $(foreach folder,$(PROGRAMS) lib mk,$(folder)/README.md $(folder)/*/README.md)) \
 	$(wildcard fixtures/README.md fixtures/tests/README.md fixtures/scripts/*/README.md) \
-	fixtures/oracle/kafka-mutants/README.md conformance/tests/gate/unnoticed.txt \
+	fixtures/oracle/kafka-mutants/README.md conformance/tests/ledger/unnoticed.txt \
 	fixtures/scripts/lint/layers.txt fakebroker/hooks/kassay_observer.h lib/validators/kassay_validator.h lib/wire/batch.h
 
 .PHONY: install uninstall

@@ -1,0 +1,49 @@
+#!/bin/bash
+# The cases that try every config: one wrong config hides no other, neither in a baseline nor at a restart.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+only_cases sanity configs/every.incremental.common-{illegal,singly}.json durability/configs.every-incremental.json
+echo '{"timeoutMs": 1000}' >"$dir/quick.json"
+only() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/quick.json" --only "$@"; }
+# rule CONFIG_GLOB ACTION_MEMBERS
+rule() {
+	echo '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.name": "'"$1"'"}},
+		"action": {'"$2"'}}'
+}
+accept='"set": {"responses.errorCode": 0}'
+
+start --port 0 --mutant durability.configs-lost || exit 1
+rules "$(rule segment.ms "$accept")"
+expect 1 'one config accepts illegal values' only '*-illegal'
+"$build/conformance" report "$result" --format baseline >"$dir/one.json"
+holds "$dir/one.json" '.cases["configs.every.incremental.common-illegal"].samples == ["segment.ms"]'
+expect 0 'the same config is a known failure' only '*-illegal' --baseline "$dir/one.json"
+rules "$(rule 'segment.*' "$accept")"
+expect 1 'a second config is a new failure' only '*-illegal' --baseline "$dir/one.json"
+says '^FAIL: 1 new failure'
+
+rules "$(rule segment.ms '"error": "INVALID_CONFIG"')"
+expect 0 'a rejected config is left to the other cases' only '*-singly'
+expect 1 'and hides no loss at a restart' only 'durability.*@stop'
+holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
+rules "$(rule flush.ms '"ackWithoutApply": true')"
+expect 1 'neither do rare configs that are all ignored' only 'durability.*@stop'
+holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.configSource": 5}}}'
+expect 1 'nor overrides that are reported as defaults' only 'durability.*@stop'
+holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
+rules "$(rule '*' '"ackWithoutApply": true')"
+expect 4 'configs that were never set do not survive' only 'durability.*@stop'
+says 'rejects or ignores all'
+rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.configOperation": 1}},
+	"action": {"error": "INVALID_REQUEST"}}'
+expect 1 'an override that cannot be deleted' only '*-singly'
+says INVALID_REQUEST
+
+start --port 0 || exit 1
+rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.name": "flush.ms"}, "times": 1},
+	"action": {"blackHoleResponse": true}}'
+expect 0 'a change that times out may take effect later' only 'durability.*@stop'
+says 'passed only when repeated'
+finish

@@ -1,0 +1,99 @@
+#!/bin/bash
+# The cases that run librdkafka can fail: on wrong data, on failed version negotiation, and if the client dies or hangs.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+c=$build/conformance
+only_cases sanity client
+# limit_stages CASE MS: shortens the wait for a client that cannot finish. Requests keep their usual timeout.
+limit_stages() {
+	jq ".steps[0].client.stageMs = $2" "conformance/cases/client/$1.json" >"$KASSAY_DATA/cases/client/$1.json"
+}
+run() { "$c" run -b "$bootstrap" --skip 'sanity.*' "$@"; }
+# rule API ACTION: a rule for the requests of librdkafka alone.
+rule() { printf '{"match": {"api": "%s", "clientId": "kassay-client"}, "action": %s}' "$1" "$2"; }
+
+start --port 0 || exit 1
+rules "$(rule Fetch '{"set": {"responses.partitions.abortedTransactions": []}}')" \
+	"$(rule OffsetCommit '{"ackWithoutApply": true}')" "$(rule TxnOffsetCommit '{"ackWithoutApply": true}')" \
+	"$(rule ListOffsets '{"set": {"topics.partitions.offset": 0}}')" \
+	"$(rule CreatePartitions '{"error": "INVALID_REQUEST"}')" "$(rule AlterConfigs '{"error": "INVALID_CONFIG"}')" \
+	"$(rule ListGroups '{"set": {"groups": []}}')"
+expect 1 'a broker with a bug in each workflow' run --jobs 8 --skip client.produce --skip client.idempotence \
+	--skip client.consume --out "$dir/out"
+says '^fail +client.transactions .*read_committed: the aborted record [0-9]+ was delivered'
+says '^fail +client.group .*was delivered again'
+says '^fail +client.exactly-once .*resume after the last committed transaction: record 0 was delivered again'
+says '^fail +client.offsets .*the committed offset: expected 7, got -1'
+says '^fail +client.seek .*the latest offset: expected 50, got 0'
+says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALID_REQUEST'
+says '^fail +client.config-admin '
+says '^fail +client.group-admin .*omits a group that has a member'
+says '^  transactions +unsafe '
+says '^  committed-offsets +fails .*consumers resume at a wrong offset'
+check 'the bug report has a command' grep -qx 'conformance run -b HOST:PORT --only client.offsets' \
+	"$dir/out/failures/client.offsets/report.md"
+
+rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
+expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume
+says ': 3 fail, '
+says '^ +3  Produce: librdkafka failed to report the offsets'
+says '^ +limited \(produce\): Produce returns a wrong value for baseOffset$'
+rules '{"match": {"api": "Produce", "nth": 4}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+expect 0 'a retry is no loss' run --only client.consume
+rules "$(rule Produce '{"error": "TOPIC_AUTHORIZATION_FAILED"}')"
+expect 4 'a missing ACL is no failure' run --only client.produce
+says '^unsupported +client.produce  missing ACL'
+
+# lists KEY VERSION: the broker lists old versions of the APIs that client.offsets needs, but only this one of KEY.
+lists() {
+	rules "$(jq -nc --argjson key "$1" --argjson version "$2" '{match: {api: "ApiVersions"}, action: {set: {apiKeys:
+		[(0, 1, 2, 3, 8, 9, 10, 18, 19, 20) | {apiKey: ., minVersion: 0, maxVersion: 4} |
+			if .apiKey == $key then .minVersion = $version | .maxVersion = $version else . end]}}}')"
+}
+lists 10 3
+limit_stages offsets 2000
+expect 1 'a version that no librdkafka has' run --only client.offsets
+says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
+rules "$(rule Metadata '{"close": true}')"
+expect 1 'a client that cannot connect' run --only client.offsets --out "$dir/out"
+holds "$dir/out/result.json" '.cases[1] | .verdict == "fail" and .attempts[0].obstacle == "timeout"'
+says '^  routing +(limited .*cannot connect.*outdated release|fails .*librdkafka cannot connect)'
+says '^  committed-offsets +untested '
+lists 1 12
+limit_stages offsets 60000
+expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
+says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* requires Fetch v12 or later'
+
+# signalled SIGNAL: a run whose first client gets the signal while the broker holds its Produce.
+signalled() {
+	local runner child
+	rules "$(rule Produce '{"hold": true}' | jq '.match.times = 1')"
+	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce --out "$dir/out" &
+	runner=$!
+	await 'the Produce is held' has_hits 1 1
+	read -r child _ < <(cat /proc/"$runner"/task/*/children)
+	kill "-$1" "$child"
+	wait "$runner"
+}
+expect 1 'a client that dies' signalled KILL
+says '^fail +client.produce .*client process crashed \(Killed\)'
+limit_stages produce 8000
+expect 0 'a client that hangs only once' signalled STOP
+holds "$dir/out/result.json" '.cases[1].attempts[0] | .obstacle == "timeout" and (.reason | test("process hung"))'
+
+# The first consumer is told to resume at the end of its 40 input records, in either layout of OffsetFetch.
+limit_stages exactly-once 8000
+rules "$(rule OffsetFetch '{"set": {"topics.partitions.committedOffset": 40,
+	"groups.topics.partitions.committedOffset": 40}}' | jq '.match.times = 1')"
+expect 1 'records that are skipped only once are no timeout' run --only client.exactly-once
+says '40 records did not arrive'
+
+echo '{"config": {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+	"acls": [{"principal": "User:ANONYMOUS", "resourceType": "Topic", "operations": ["All"],
+		"resourceName": "kassay-", "patternType": "Prefixed"}]}' >"$dir/topics-only.json"
+only_cases sanity client
+start "$dir/topics-only.json" --port 0 || exit 1
+expect 0 'a principal without group ACLs' run --only client.offsets --only client.transactions --only client.produce
+says '^unsupported +client.offsets .*missing ACL: Describe on Group'
+says '^unsupported +client.transactions .*missing ACL: Describe on TransactionalId'
+finish

@@ -1,0 +1,226 @@
+#!/bin/bash
+# The headline, the grades and the causes: how bad a bug is, for whom, and which workflow is to blame.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+c=$build/conformance result=$dir/out/result.json
+
+only_cases sanity records/crc.flipped-byte.json produce/{topics,timestamp-types,codec.lz4}.json \
+	fetch/{seek.versions,consume.tail}.json topics/create.json routing/newer-client.json offsets/store.none.json \
+	groups/{delete.not-empty,join.static-at-once}.json \
+	transactions/{atomic.versions,recovery.restart,end.marker-commit,offsets.same-partition}.json
+start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
+
+run() { "$c" run -b "$bootstrap" --out "$dir/out" "$@"; }
+# rule API MATCH_MEMBERS ACTION
+rule() { rules "{\"match\": {\"api\": \"$1\"${2:+, $2}}, \"action\": $3}"; }
+# lowered GRADES: the workflows whose grade is worse than works, as "name grade,...".
+lowered() {
+	equal "lowers: $1" "$(jq -r '[.workflows[] | select(.grade and .grade != "works") |
+		"\(.name) \(.grade)"] | join(",")' "$result")" "$1"
+}
+report() { echo "$dir/out/$(jq -r '.causes[0].report' "$result")"; }
+# The first word of each statement in the first cause's program.
+calls() { sed -n '/void steps()/,/^    }/s/^        \([a-zA-Z]\+\).*/\1/p' "$(report)" | xargs; }
+
+expect 0 'a good broker' run
+holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 8 of 8 workflows work")'
+holds "$result" '.workflows[] | select(.name == "compaction") | .grade == null and .judged == 0'
+holds "$result" '.cases[] | has("kind") == (.verdict != "pass")'
+jq '.workflows[0] += {status: "works", grade: null, inconclusive: 54}' "$result" >"$dir/open.json"
+expect 0 'a row without a grade, whose core cases passed' "$c" report "$dir/open.json" --format text
+says '^  produce +untested .*54 inconclusive'
+expect 0 'workflows that are tested in part' run --data conformance --only 'routing.*' --only produce.topics
+says '^  produce +works +1/1  1 of its [0-9]+ cases selected$'
+says '^  routing +works .* more cases need two or more brokers$'
+
+rule ListOffsets '"fields": {"topics.partitions.timestamp": {"min": 0}}' '{"set": {"topics.partitions.offset": -1}}'
+expect 1 'a wrong lookup by timestamp' run --format markdown --only 'produce.*' --only 'fetch.*'
+lowered 'seek fails'
+holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .when == "" and .clients == [] and
+	(.cases[0] | startswith("fetch.seek.versions")) and any(.cases[]; . == "produce.timestamp-types"))'
+holds "$result" '.workflows[] | select(.name == "produce") |
+	.status == "broken" and .grade == "works" and .passed == 3'
+says '^FAIL: [0-9]+ cases fail; 2 of 3 workflows work.*, 1 fails; 3 of 15 workflow cases pass$'
+says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
+check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
+check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
+
+for version in '2 limited' '6 fails'; do
+	rule ListOffsets "\"version\": ${version% *}" '{"set": {"topics.partitions.offset": 99}}'
+	expect 1 "a bug in version ${version% *} only" run --only "fetch.seek.versions@v${version% *}"
+	lowered "seek ${version#* }"
+done
+holds "$result" '.causes[0].clients == ["Sarama"]'
+check 'a bug that Java does not meet gets a table' grep -q '^| 1 | c | checks ListOffsets .* returned 99 ' "$(report)"
+
+rule InitProducerId '"version": 1' '{"error": "UNKNOWN_SERVER_ERROR"}'
+expect 1 "a client chooses the case's version, but not the failing step's" run --only transactions.atomic.versions@v1
+lowered 'transactions limited'
+
+rule Fetch '"fields": {"isolationLevel": 1}' '{"set": {"responses.partitions.abortedTransactions": []}}'
+expect 1 'aborted records are delivered' run --only transactions.recovery.restart@v5
+lowered 'transactions unsafe'
+holds "$result" '.causes[0] | .harm == "lost or changed data" and .when == "after a producer restarts"'
+says "^ +bug report: $dir/out/failures/transactions.recovery.restart@v5/report.md$"
+expect 0 'the same result as text' "$build/conformance" report "$result" --format text
+says "^ +bug report: $dir/out/failures/transactions.recovery.restart@v5/report.md$"
+equal 'the program has the changes and the failing read' "$(calls)" \
+	'setUp var write endTransaction write var write endTransaction read'
+equal 'and only the helpers that it uses' "$(grep -c 'void read(\|void joinGroup(' "$(report)")" 1
+
+rule Produce '' '{"ackWithoutApply": true}'
+expect 1 'a broker that drops every record' run --only produce.topics
+lowered 'produce fails'
+check 'the bug report of the run before is gone' test ! -e "$dir/out/failures/transactions.recovery.restart@v5"
+rule Produce '' '{"set": {"responses.partitionResponses.baseOffset": 0}}'
+expect 1 'one that returns the same offsets, but stores the records' run --only produce.topics
+lowered 'produce limited'
+holds "$result" '.causes[] | .grade == "limited" and has("report")' # as one of the first three
+
+rule OffsetFetch '' '{"error": "GROUP_ID_NOT_FOUND"}'
+expect 1 'an error that stops cases of two workflows' run --only 'offsets.*' --only 'transactions.offsets.*'
+lowered 'committed-offsets fails'
+holds "$result" '.workflows[] | select(.name == "exactly-once") | .grade == null and .inconclusive > 0'
+holds "$result" '.cases[] | select(.verdict == "fail") | .kind == "rejected" and .errorCode == 69'
+echo '{"expectedFailures": [{"case": "offsets.*", "kind": "rejected", "why": "known"}]}' >"$dir/kind.json"
+expect 0 'a profile expects a kind' run --only 'offsets.*' --profile "$dir/kind.json"
+lowered 'committed-offsets fails'
+sed -i s/rejected/records-lost/ "$dir/kind.json"
+expect 1 'and no other' run --only 'offsets.*' --profile "$dir/kind.json"
+
+rules '{"match": {"api": "Produce"}, "action": {"set": {"responses.partitionResponses.baseOffset": 0}}}' \
+	'{"match": {"api": "CreateTopics", "fields": {"topics.name": "*-one"}},
+	"action": {"error": "INVALID_REQUEST"}}'
+expect 1 'a mild failure among inconclusive cases' run --only 'produce.*'
+holds "$result" '.workflows[] | select(.name == "produce") |
+	[.grade, .passed, .judged, .inconclusive] == ["limited", 0, 1, 2]'
+
+rules '{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"throttle": 0}}' \
+	'{"match": {"api": "OffsetFetch"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 1 'only the listing of all offsets fails' run --only 'offsets.*' --only 'transactions.offsets.*'
+lowered 'committed-offsets limited'
+holds "$result" '.workflows[] | select(.name == "exactly-once") | .grade == "works"'
+rules '{"match": {"api": "OffsetFetch", "version": 7}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}' \
+	'{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"throttle": 0}}' \
+	'{"match": {"api": "OffsetFetch"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+expect 1 'that bug does not hide a worse one' run --only 'offsets.*'
+holds "$result" '.causes[0] | .grade == "fails" and .clients == ["Sarama"]'
+
+rule OffsetFetch '' '{"set": {"groups.topics.partitions.committedOffset": 0}}'
+expect 1 'an offset that nobody committed' run --only 'offsets.*'
+lowered 'committed-offsets fails'
+
+rule CreateTopics '' '{"set": {"topics.configs.configSource": -1}}'
+expect 1 'a value on which Java throws' run --only 'topics.*'
+lowered 'topic-admin fails'
+holds "$result" '.causes[0].clients == ["Java"]'
+
+rule EndTxn '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
+expect 1 'a denial of an id that was just accepted' run --only 'transactions.end.*'
+lowered 'transactions fails'
+rule InitProducerId '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
+expect 4 'a real denial' run --only 'transactions.end.*'
+holds "$result" '.cases[] | select(.family == "transactions") | .kind == "missing-acl"'
+
+rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'
+expect 0 'set-up joins again, as clients do' run --only groups.delete.not-empty
+rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'
+expect 0 'and one case reports it' run --only groups.join.static-at-once
+says '^pass-lenient +groups.join.static-at-once'
+says '^PASS: [0-9]+ cases pass, 1 only leniently; '
+
+rules '{"match": {"api": "ApiVersions", "version": 5, "fields": {"clusterId": "MkU3*"}}, "action": {"close": true}}'
+expect 0 'no client names another cluster' run --only routing.newer-client
+rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
+expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
+lowered 'produce fails,routing fails'
+says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect; with other clients 1 workflow was partly tested'
+says '^  produce +fails +1/1  if a client connects: works$'
+says '^  1\. the client cannot connect'
+holds "$result" '[.causes[].workflows] == [["routing", "produce"]]'
+check 'the page has both grades' grep -q 'for others:</small> <span class="v" data-status="works"' \
+	"$dir/out/report.html"
+
+rule Fetch '' '{"set": {"responses.partitions.preferredReadReplica": 0}}'
+expect 1 'a read replica that does not exist' run --only fetch.consume.tail --only produce.topics
+lowered 'consume fails'
+
+rules '{"match": {"api": "Metadata", "fields": {"topics.name": "*-0"}},
+	"action": {"set": {"topics.partitions": []}}}' \
+	'{"match": {"api": "CreateTopics", "fields": {"topics.name": "*-topic", "topics.numPartitions": -1}},
+	"action": {"ackWithoutApply": true}}'
+expect 0 'set-up does without manual assignments if the broker ignores them' run --only fetch.consume.tail
+says 'set-up assigns no replicas'
+
+rule CreateTopics '' '{"close": true}'
+expect 1 'a broker that does not respond to CreateTopics' run --only 'fetch.consume.*'
+says '^fail +setup.create-topics +expected a response to CreateTopics'
+says '^pass +sanity.target$'
+lowered 'topic-admin fails'
+
+target=$bootstrap
+rule CreateTopics '"fields": {"topics.configs.name": "min.cleanable.dirty.ratio"}' '{"error": "INVALID_CONFIG"}'
+start --port 0 --mutant records.crc-unchecked || exit 1
+expect 1 'diff goes on without a rejected config' "$c" diff --a "$bootstrap" --b "$target" --seed 1 --count 40
+says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: target: .* INVALID_CONFIG'
+
+expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
+holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
+equal 'the terminal ends with the first screen' "$(tail -n 14 "$dir/log" | cut -c1-14 | tr -s '\n' /)" \
+	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce     /'\
+'This run does /Fix first:/  1. invalid r/     records.c/     bug repor/     rerun: sh/'
+equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
+jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
+expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
+says '^ +1  accepted invalid data$'
+
+rule ApiVersions '' '{"set": {"apiKeys": [{"apiKey": 0, "minVersion": 3, "maxVersion": 9},
+	{"apiKey": 1, "minVersion": 4, "maxVersion": 12}, {"apiKey": 3, "maxVersion": 9},
+	{"apiKey": 18, "maxVersion": 3}, {"apiKey": 19, "minVersion": 2, "maxVersion": 5},
+	{"apiKey": 20, "minVersion": 1, "maxVersion": 5}, {"apiKey": 10, "minVersion": 3, "maxVersion": 3}]}}'
+expect 0 'a broker without the versions that clients need' run --only produce.topics --only fetch.consume.tail \
+	--only 'topics.*'
+lowered 'produce fails,consume fails,topic-admin limited'
+says '^PASS: .*; lacks API versions that clients need; '
+says 'requires FindCoordinator v3, which the client cannot send \(librdkafka\)'
+
+cp conformance/cases/offsets/member.kip848.json "$KASSAY_DATA/cases/offsets"
+rule OffsetFetch '' '{"set": {"groups.topics.partitions.metadata": ""}}'
+expect 1 'lost metadata is no overwritten offset' run --only offsets.member.kip848
+holds "$result" '.causes[0].grade == "limited"'
+
+cp conformance/cases/offsets/store.{wide,deleted-records,pipelined}.json "$KASSAY_DATA/cases/offsets"
+rule OffsetCommit '"partition": 1' '{"ackWithoutApply": true}'
+expect 1 'one cause under two conditions' run --only offsets.store.wide --only offsets.store.deleted-records
+says '^  committed-offsets .*, for example with 40 partitions'
+
+rule OffsetCommit '"every": 7' '{"error": "COORDINATOR_LOAD_IN_PROGRESS"}'
+expect 4 'a retriable error that comes and goes is no failure' run --only offsets.store.pipelined
+cp conformance/cases/produce/{concurrent,idempotent.window}.json "$KASSAY_DATA/cases/produce"
+rule Produce '"every": 7' '{"error": "NOT_LEADER_OR_FOLLOWER"}'
+expect 0 'requests in flight are sent again' run --skip 'sanity.*' --only produce.concurrent \
+	--only produce.idempotent.window@v9
+holds "$result" '.cases[] | select(.family == "produce") | .retriedAfter == "Produce returned NOT_LEADER_OR_FOLLOWER"'
+moved='{"match": {"api": "Produce", "nth": 10}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+rules "$moved" '{"match": {"api": "Produce", "nth": 100}, "action": {"ackWithoutApply": true}}'
+expect 1 'a resend excuses no lost batch' run --only produce.concurrent
+rules "$moved" '{"match": {"api": "Produce", "nth": 11}, "action": {"error": "INVALID_RECORD"}}'
+expect 1 'and no fatal error' run --only produce.idempotent.window@v9
+start --port 0 --mutant records.gap-taken || exit 1
+rules "$moved"
+expect 1 'and no reordering with idempotence' run --only produce.idempotent.window@v9
+holds "$result" '.causes[0].kind == "records-reordered"'
+
+# own_case NAME STEP: a case of ordinary use whose one step fails.
+own_case() {
+	echo '{"id": "topics.'"$1"'", "title": "T", "requirements": ["topics.lifecycle"], "workflow": "topic-admin",
+		"topics": {"topic": {}}, "steps": ['"$2"']}' >"$KASSAY_DATA/cases/topics/$1.json"
+	expect 1 "a user's case with a $1" run --cluster-wide --only "topics.$1"
+	check 'gets no program' grep -q '^No program' "$(report)"
+}
+rule CreateTopics '"topic": "orders"' '{"error": "INVALID_REQUEST"}'
+own_case foreign-name '{"createTopic": {"topic": "orders", "count": 1}}'
+own_case secret '{"alter": {"resource": "topic:${topic}", "set": {"ssl.key.password": "swordfish1"}},
+	"expect": {"error": "NONE"}}'
+expect 1 'and no file has the secret' grep -rl swordfish1 "$dir/out"
+finish

@@ -1,0 +1,100 @@
+#!/bin/bash
+# The grid of rules by paths: each state of a cell, the verdict that it leads to, and what a default run may send.
+cd "$(dirname "$0")/../../../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+only_cases sanity '*/rules.*.json' configs/every.incremental.rare-illegal.json records/crc.mismatch.json \
+	'topics/invalid.name-*.json' features/{downgrade-as-upgrade,same-level}.json
+only() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --only "$@"; }
+# rule API FIELDS ACTION
+rule() { echo '{"match": {"api": "'"$1"'", "fields": {'"$2"'}}, "action": {'"$3"'}}'; }
+# on_set CONFIG VALUE_GLOB ACTION
+on_set() {
+	rule IncrementalAlterConfigs '"resources.configs.name": "'"$1"'", "resources.configs.value": "'"$2"'"' "$3"
+}
+# cells_are STATE JSON: the rules and paths of all cells with that state.
+cells_are() { holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "'"$1"'") | .rule, .path] == '"$2"; }
+accept='"set": {"responses.errorCode": 0}'
+reject='"error": "INVALID_CONFIG"'
+deny='"error": "POLICY_VIOLATION"'
+
+start --port 0 || exit 1
+echo '{"clusterWide": false}' >"$dir/shared.json"
+expect 0 'a run on a shared cluster' only 'configs.rules.*' --strict --profile "$dir/shared.json"
+says 'illegal configs +pass .*rules: [0-9]+ enforced, [0-9]+ need --cluster-wide'
+holds "$result" '.cases[] | select(.id == "configs.rules.broker") |
+	.verdict == "disabled" and all(.steps[0].got.cells[]; .sent == null)'
+expect 0 'moves no feature level' only 'features.*' --profile "$dir/shared.json"
+holds "$result" '[.cases[] | select(.family == "features" and .verdict != "disabled").id] == ["features.same-level"]'
+expect 0 'the plan for a shared cluster' only 'configs.rules.*' --dry-run --profile "$dir/shared.json"
+says '^2 more cases would run with --cluster-wide'
+expect 0 'and with the flag' only 'configs.rules.*' --dry-run --cluster-wide
+says '^  configs.rules.client-metrics: AlterConfigs IncrementalAlterConfigs'
+
+rules "$(on_set flush.ms -1 "$accept")" "$(on_set segment.ms '?' "$deny")" "$(on_set segment.ms abc "$deny")"
+expect 1 'a policy for one config does not hide a missing check of another' only configs.rules.topic --only '*-illegal'
+says 'illegal configs +fail +0/2 +the broker accepted flush.ms=-1 \(SET\)'
+cells_are 'not enforced' '["flush.ms", "SET", "flush.ms", "validateOnly"]'
+cells_are 'not tested' '["segment.ms", "SET", "segment.ms", "validateOnly"]'
+holds "$result" '[.causes[].cases | length] == [2]'
+"$build/conformance" report "$result" --format baseline >"$dir/baseline.json"
+expect 0 'the same cells are known' only configs.rules.topic --baseline "$dir/baseline.json"
+rules "$(on_set flush.ms -1 "$accept")" "$(rule AlterConfigs '"resources.configs.name": "flush.ms"' "$accept")"
+expect 1 'another path is new' only configs.rules.topic --baseline "$dir/baseline.json"
+says 'now fails: flush.ms \(AlterConfigs\)'
+rules "$(on_set flush.ms -1 "$accept")" "$(rule IncrementalAlterConfigs '"resources.configs.value": "1",
+	"resources.configs.name": "no.such.config", "validateOnly": true' '"close": true')"
+expect 1 'so is an early end after them' only configs.rules.topic --baseline "$dir/baseline.json"
+says 'now fails: early end at config name is known \(validateOnly\)'
+rules "$(on_set flush.ms -1 "$accept")" "$(on_set segment.ms 0 "$accept")" "$(on_set retention.ms -1 "$reject")" \
+	"$(on_set retention.ms abc "$accept")"
+expect 1 'each missing check is a cause' only configs.rules.topic
+holds "$result" '[.causes[].summary | sub(".* (accepted|for) "; "")] | sort ==
+	["flush.ms=-1 (SET)", "retention.ms=-1 (SET)", "retention.ms=abc (SET)", "segment.ms=0 (SET)"]'
+rules "$(on_set '*' abc "$accept")"
+expect 1 'unless nothing is parsed' only configs.rules.topic
+holds "$result" '.causes | length == 1'
+
+rules "$(on_set flush.ms -1 '"error": "INVALID_REQUEST"')"
+expect 0 'a code that clients treat alike' only configs.rules.topic
+
+rules "$(on_set segment.ms 1 "$reject")"
+expect 1 'a common config is off by one' only configs.rules.topic
+cells_are 'too strict' '["segment.ms", "SET", "segment.ms", "validateOnly"]'
+rules "$(on_set segment.ms '?' "$reject")" "$(on_set flush.messages 1 "$reject")"
+expect 0 'a narrower limit, and a rare config that is off by one' only configs.rules.topic
+holds "$result" '.counts["pass-lenient"] == 1'
+
+rules "$(on_set flush.ms '*' "$accept")" \
+	'{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs": []}}}'
+echo '{"timeoutMs": 500}' >"$dir/quick.json"
+expect 0 'a config that the broker lacks' only configs.rules.topic --only '*-illegal' --profile "$dir/quick.json"
+holds "$result" '[.cases[].steps[].got.cells[]? | select(.rule == "flush.ms").state] | unique == ["not implemented"]'
+
+rules "$(rule CreateTopics '"topics.name": "*-trial", "validateOnly": false' '"error": "TOPIC_ALREADY_EXISTS"')"
+expect 4 'no name is sent to a broker that creates a topic in spite of validateOnly' only topics.rules.create
+holds "$result" '[.cases[].steps[].got.cells[]? | .state, .sent] | unique == [null, "not tested"]'
+expect 4 'by any case' only 'topics.invalid.name-*'
+holds "$result" '[.cases[] | select(.family == "topics") | .verdict, .steps[].request] | unique == [null, "disabled"]'
+
+rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STATE"')"
+expect 1 'a path that rejects every batch is too strict, and enforces nothing' only records.rules.key
+holds "$result" '[.cases[].steps[].got.cells[]? | .state][6:] == [range(3) | "too strict", "not tested"]'
+
+start --port 0 --mutant configs.validate-only-applies || exit 1
+expect 4 'no overlong value is sent to a broker that applies it in spite of validateOnly' only configs.rules.length
+holds "$result" '[.cases[].steps[].got.cells[]? | .state, .sent] == ["not tested", null]'
+
+start --port 0 --metadata-version 21 || exit 1
+expect 0 'the rules that need a lower level' only features.rules.update --strict
+cells_are 'not tested' '["kraft.version is not lowered", "UpdateFeatures"]'
+
+start --port 0 --mutant records.count-code || exit 1
+expect 1 'a code that makes clients retry in vain' only records.rules.format
+holds "$result" '[.causes[].kind] == ["wrong-error"]'
+
+start --port 0 --mutant records.crc-unchecked || exit 1
+expect 1 'one missing check on nine paths' only records.rules.format --only records.crc.mismatch@v13
+holds "$result" '[.causes[].cases] == [["records.crc.mismatch@v13", "records.rules.format"]] and
+	[.cases[].steps[].got.cells[]? | select(.state != "enforced").rule] == [range(9) | "CRC is correct"]'
+finish
