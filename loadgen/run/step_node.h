@@ -5,9 +5,8 @@
 #include "lib/client/client.h"
 #include "loadgen/run/steps.h"
 
-/* POST /v1/nodes/ID/stop or start. timeout in ms. KT_ENET, KT_ETIMEOUT, or as below. */
-int lg_step_node(const struct lg_step *step, const char *control, int timeout, struct lg_step_result *result,
-		 struct kt_err *err);
+/* Stops, starts or restarts the node. KT_ENET, KT_ETIMEOUT, or as below. */
+int lg_step_node(const struct lg_step *step, const char *control, struct lg_step_result *result, struct kt_err *err);
 /* What the answer means. 200 is NONE, and 409 with the code "refused", the reason being the message,
  * INVALID_REGISTRATION: both are outcomes. Any other answer, as to a broker that is stopped already, is KT_EPEER. */
 int lg_step_node_answer(int status, const char *answer, struct lg_step_result *result, struct kt_err *err);

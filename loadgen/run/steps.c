@@ -89,9 +89,11 @@ const char *lg_step_text(const struct lg_step *step, char *buf, size_t size)
 			 step->level, step->validate_only ? " (validate only)" : "");
 		return buf;
 	}
-	if (step->action == LG_STEP_STOP || step->action == LG_STEP_START) {
-		n = (size_t)snprintf(buf, size, "%s broker %d%s", step->action == LG_STEP_STOP ? "stop" : "start",
-				     step->node, step->changes.n ? " with " : "");
+	if (lg_is_node_step(step)) {
+		n = (size_t)snprintf(buf, size, "%s %d%s%s%s", step->action == LG_STEP_STOP ? "stop broker" :
+				     step->action == LG_STEP_START ? "start broker" : "restart node", step->node,
+				     step->release ? " as Kafka " : "", step->release ? step->release : "",
+				     step->changes.n ? " with " : "");
 		put_changes(step, buf, n, size);
 		return buf;
 	}
@@ -269,7 +271,7 @@ static void execute(struct lg_steps *steps, const struct lg_step *step, struct l
 	else if (step->action == LG_STEP_MOVE || step->action == LG_STEP_ELECT)
 		lg_step_partition(steps->plan, step, result, &err);
 	else if (!err.code)
-		lg_step_node(step, steps->control, STEP_MS, result, &err);
+		lg_step_node(step, steps->control, result, &err);
 	result->took = (double)(lg_now() - begin) / 1e9;
 	if (result->had_no_effect)
 		kt_fail(&err, KT_EUSAGE, "the fault had no visible effect");
@@ -345,8 +347,8 @@ static int find_control(struct lg_steps *steps, const struct lg_step *step, stru
 		return kt_fail(err, KT_EUSAGE, "the cluster is not a fakebroker, so the scenario needs "
 			       "\"faultCommands\" for the fault \"%s\"", lg_fault_kind_names[step->fault.kind]);
 	if (why.code == KT_EVERSION)
-		return kt_fail(err, KT_EUSAGE, "the steps stopNode and startNode work only on a fakebroker; for other "
-			       "brokers, use an \"exec\" step");
+		return kt_fail(err, KT_EUSAGE, "the steps stopNode, startNode and restartNode work only on a "
+			       "fakebroker; for other brokers, use an \"exec\" step");
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 }
 
@@ -380,8 +382,7 @@ int lg_steps_new(const struct lg_plan *plan, FILE *out, struct lg_steps **steps,
 	for (const struct lg_step *step = plan->steps; step < plan->steps + plan->nsteps; step++) {
 		bool fakes_fault = step->action == LG_STEP_FAULT && !plan->fault_commands[step->fault.kind].start;
 
-		if ((fakes_fault || step->action == LG_STEP_STOP || step->action == LG_STEP_START) &&
-		    !made->control[0] && find_control(made, step, err))
+		if ((fakes_fault || lg_is_node_step(step)) && !made->control[0] && find_control(made, step, err))
 			return err->code;
 		if (fakes_fault && step->fault.kind == LG_FAULT_KILL && step->fault.target == LG_TARGET_CONTROLLER)
 			return kt_fail(err, KT_EUSAGE,

@@ -28,7 +28,8 @@ void lg_watch_open(struct lg_watch *watch, const struct lg_plan *plan)
 	struct kw_arena arena;
 
 	for (int i = 0; i < plan->nsteps; i++)
-		may_upgrade |= plan->steps[i].action == LG_STEP_EXEC || plan->steps[i].action == LG_STEP_FEATURE;
+		may_upgrade |= plan->steps[i].action == LG_STEP_EXEC || plan->steps[i].action == LG_STEP_FEATURE ||
+			       plan->steps[i].release;
 	kw_arena_init(&arena, ARENA_BYTES);
 	if (may_upgrade)
 		metadata = lg_look_up(lg_plan_brokers(plan), &plan->login, NULL, kc_now_ms() + RESPONSE_MS, &arena,

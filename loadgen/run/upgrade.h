@@ -19,12 +19,12 @@ struct lg_watch {
 	} v[LG_WATCHED_BROKERS];
 };
 
-/* Watches nothing unless a step runs a command or changes a feature. */
+/* Watches nothing unless a step runs a command, or changes a feature or a release. */
 void lg_watch_open(struct lg_watch *watch, const struct lg_plan *plan);
 void lg_watch_close(struct lg_watch *watch);
 
 /* Returns a new array of {"id", "supported", "finalized"}: each broker's highest and finalized metadata.version, or
- * only "id" if it reports none. NULL if no step runs a command or changes a feature, or no broker responds. */
+ * only "id" if it reports none. NULL if there is no such step, or no broker responds. */
 json_t *lg_upgrade_levels(const struct lg_plan *plan);
 /* Runs an "exec" step, and notes the brokers that closed a connection meanwhile. */
 void lg_upgrade_exec(struct lg_watch *watch, const struct lg_plan *plan, const struct lg_step *step,

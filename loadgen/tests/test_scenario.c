@@ -220,12 +220,12 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "s.json:2: $.phases[1].name: must be unique, but an earlier phase has the same name"},
 		{STEP("'at': 1"),
 		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\", \"startNode\", \"exec\", \"fault\", \"awaitMemberChanges\", \"moveReplicas\" "
-		 "and \"electLeader\""},
+		 "\"stopNode\", \"startNode\", \"restartNode\", \"exec\", \"fault\", \"awaitMemberChanges\", "
+		 "\"moveReplicas\" and \"electLeader\""},
 		{STEP("'at': 1, 'upgrade': {'level': 1}, 'downgrade': {'level': 1}"),
 		 "s.json:3: $.steps[0]: a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-		 "\"stopNode\", \"startNode\", \"exec\", \"fault\", \"awaitMemberChanges\", \"moveReplicas\" "
-		 "and \"electLeader\""},
+		 "\"stopNode\", \"startNode\", \"restartNode\", \"exec\", \"fault\", \"awaitMemberChanges\", "
+		 "\"moveReplicas\" and \"electLeader\""},
 		{STEP("'at': 1, 'upgrade': {}"), "s.json:3: $.steps[0].upgrade: missing member \"level\""},
 		{STEP("'at': 1, 'upgrade': {'level': 40000}"),
 		 "s.json:3: $.steps[0].upgrade.level: must be -32768 to 32767, not 40000"},
@@ -241,6 +241,9 @@ static void test_errors_name_file_line_member_and_the_nearest(void **state)
 		 "\"config\""},
 		{STEP("'at': 1, 'startNode': {'node': 1, 'config': {'x': []}}"),
 		 "s.json:3: $.steps[0].startNode.config.x: must be a string, not an array"},
+		{STEP("'at': 1, 'restartNode': {'node': 1, 'release': '9.9'}"),
+		 "s.json:3: $.steps[0].restartNode.release: Kafka release 9.9 cannot be emulated; see fakebroker "
+		 "--list releases"},
 		{STEP("'at': 2, 'upgrade': {'level': 1}}, {'at': 1, 'upgrade': {'level': 1}"),
 		 "s.json:3: $.steps[1].at: the steps must be in chronological order"},
 	};

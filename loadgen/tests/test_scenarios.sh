@@ -224,6 +224,13 @@ for engine in wire rdkafka; do
 	holds "$result" '.phases[0].records.notSent == 0 and (.steps | all(.load.during))'
 done
 
+start --port 0 --release 3.9 || exit 1
+expect 0 'a restart in another release' run '{topics: [{name: "r"}],
+	phases: [{name: "p", topic: "r", engine: "wire", records: 1, allowErrors: ["retriable"]}],
+	steps: [{at: 0.5, restartNode: {node: 1, release: "4.4"}}]}'
+says 'restart node 1 as Kafka 4.4: NONE'
+holds "$result" '.metadataVersion | .before[0].supported == 21 and .after[0].supported == 33'
+
 start --port 0 --set kit.log.max.bytes=10000 || exit 1
 expect 0 'eviction is no loss' produce -t small -e wire -n 500
 holds "$result" '.phases[0].total | .expired > 400 and .read + .expired == 500'

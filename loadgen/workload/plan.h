@@ -78,7 +78,7 @@ struct lg_step {
 	const char *name;            /* NULL: made from the action */
 	enum {
 		LG_STEP_FEATURE, LG_STEP_CONFIG, LG_STEP_STOP, LG_STEP_START, LG_STEP_EXEC,
-		LG_STEP_FAULT, LG_STEP_AWAIT, LG_STEP_MOVE, LG_STEP_ELECT,
+		LG_STEP_FAULT, LG_STEP_AWAIT, LG_STEP_MOVE, LG_STEP_ELECT, LG_STEP_RESTART,
 	} action;
 	/* feature */
 	const char *feature;
@@ -89,8 +89,9 @@ struct lg_step {
 	const char *resource;        /* "" for a broker: the cluster's default */
 	struct lg_properties changes;        /* start: of static values; value NULL: none of its own any more */
 	bool validate_only;
-	/* stop, start; for exec, the broker that it must restart, or -1 */
+	/* stop, start, restart; for exec, the broker that it must restart, or -1 */
 	int node;
+	const char *release;         /* start, restart: NULL keeps the node's */
 	/* exec */
 	const char **argv;           /* ends with NULL */
 	double timeout;              /* seconds */
@@ -109,6 +110,11 @@ struct lg_step {
 	int nmessages;
 	const char *messages[LG_STEP_MESSAGES];   /* each must occur in the broker's message */
 };
+
+static inline bool lg_is_node_step(const struct lg_step *step)
+{
+	return step->action == LG_STEP_STOP || step->action == LG_STEP_START || step->action == LG_STEP_RESTART;
+}
 
 struct lg_plan {
 	const char *name;

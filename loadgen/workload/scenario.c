@@ -1,6 +1,7 @@
 /* Scenario files: what docs/reference/load-files.md describes, read strictly. */
 #include <string.h>
 
+#include "lib/config/features.h"
 #include "lib/text/number.h"
 #include "lib/wire/error_names.h"
 #include "lib/wire/message.h"
@@ -395,17 +396,22 @@ static void read_config_change(struct lg_plan *plan, struct kt_obj *parent, stru
 		kt_obj_fail(&obj, NULL, KT_EUSAGE, "at least one config must be listed in \"set\" or \"delete\"");
 }
 
-/* {"node": 2}, and to start {"config": {NAME: text or null}} */
+/* {"node": 2}, and to start {"release": R, "config": {NAME: text or null}} */
 static void read_node(struct lg_plan *plan, struct kt_obj *parent, const char *member, struct lg_step *step)
 {
 	struct kt_obj obj, config;
 	const char *name;
 
-	step->action = strcmp(member, "stopNode") == 0 ? LG_STEP_STOP : LG_STEP_START;
+	step->action = strcmp(member, "stopNode") == 0 ? LG_STEP_STOP :
+		       strcmp(member, "startNode") == 0 ? LG_STEP_START : LG_STEP_RESTART;
 	kt_obj_object(parent, member, &obj);
 	kt_obj_need(&obj, "node", NULL);
 	kt_obj_int(&obj, "node", 1, INT32_MAX, &step->node);
-	if (step->action == LG_STEP_START && kt_obj_object(&obj, "config", &config)) {
+	if (step->action != LG_STEP_STOP && kt_obj_str(&obj, "release", &step->release) &&
+	    !fb_release_find(step->release))
+		kt_obj_fail(&obj, "release", KT_EUNKNOWN,
+			    "Kafka release %s cannot be emulated; see fakebroker --list releases", step->release);
+	if (step->action != LG_STEP_STOP && kt_obj_object(&obj, "config", &config)) {
 		step->changes.v = kw_alloc(&plan->arena, json_object_size(config.json) * sizeof *step->changes.v);
 		if (!step->changes.v) {
 			no_memory(parent);
@@ -459,8 +465,9 @@ static void read_expectation(struct kt_obj *parent, struct lg_step *step)
 
 static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *step)
 {
-	static const char *const actions[] = {"upgrade", "downgrade", "alterConfigs", "stopNode", "startNode", "exec",
-					      "fault", "awaitMemberChanges", "moveReplicas", "electLeader"};
+	static const char *const actions[] = {"upgrade", "downgrade", "alterConfigs", "stopNode", "startNode",
+					      "restartNode", "exec", "fault", "awaitMemberChanges", "moveReplicas",
+					      "electLeader"};
 	int n = 0;
 
 	memset(step, 0, sizeof *step);
@@ -475,8 +482,8 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 	if (obj->err->code == 0 && n != 1)
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
 				   "a step must have exactly one of \"upgrade\", \"downgrade\", \"alterConfigs\", "
-				   "\"stopNode\", \"startNode\", \"exec\", \"fault\", \"awaitMemberChanges\", "
-				   "\"moveReplicas\" and \"electLeader\"");
+				   "\"stopNode\", \"startNode\", \"restartNode\", \"exec\", \"fault\", "
+				   "\"awaitMemberChanges\", \"moveReplicas\" and \"electLeader\"");
 	if (kt_obj_any(obj, "exec")) {
 		read_exec(plan, obj, step);
 	} else if (kt_obj_any(obj, "fault")) {
@@ -488,6 +495,8 @@ static int read_step(struct lg_plan *plan, struct kt_obj *obj, struct lg_step *s
 		read_partition_change(obj, kt_obj_any(obj, "moveReplicas"), step);
 	} else if (kt_obj_any(obj, "alterConfigs")) {
 		read_config_change(plan, obj, step);
+	} else if (kt_obj_any(obj, "restartNode")) {
+		read_node(plan, obj, "restartNode", step);
 	} else if (kt_obj_any(obj, "stopNode") || kt_obj_any(obj, "startNode")) {
 		read_node(plan, obj, kt_obj_any(obj, "stopNode") ? "stopNode" : "startNode", step);
 	} else {
