@@ -255,6 +255,7 @@ $(NO_MEMORY): $(OBJ)/lib/wire/tests/failing_malloc.o
 $(NO_MEMORY): override LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 $(OBJ)/lib/wire/tests/test_no_memory: override LDFLAGS += -Wl,--wrap=inflate
 
+$(OBJ)/conformance/tests/diff/test_reduce: override LDFLAGS += -Wl,--wrap=kc_now_ms,--wrap=cf_play_reproduce,--wrap=cf_play_free
 $(OBJ)/conformance/tests/inspect/test_paste: $(OBJ)/lib/wire/tests/random_message.o
 
 # libavro is a second opinion in tests.

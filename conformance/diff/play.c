@@ -7,6 +7,8 @@
 #include "conformance/report/overview.h"
 
 enum { SLOW_TRIES = 5, RECURRENCES = 8, MISSES_IN_A_ROW = 8, SUSPICIOUS_RECURRENCES = 2 };
+/* A first play that is cut off makes the comparison inconclusive, so it stops early enough for a slow step. */
+enum { FIRST_PLAY_OVERTIME_MS = CF_DIFF_OVERTIME_MS / 3 };
 
 const struct cf_pace cf_pace_searching = {20, 1500}, cf_pace_shrinking = {20, 150}, cf_pace_confirming = {250, 3000};
 
@@ -28,8 +30,7 @@ static struct cf_play *play_against(struct cf_search *search, const struct cf_ta
 				    const char *focus)
 {
 	struct cf_play *play = malloc(sizeof *play);
-	/* A first play that is cut off makes the comparison inconclusive, so it stops early enough for a slow step. */
-	int64_t last_start = cf_diff_after_limit(&search->limits, CF_DIFF_OVERTIME_MS / (focus ? 1 : 3));
+	int64_t last_start = cf_diff_after_limit(&search->limits, focus ? CF_DIFF_OVERTIME_MS : FIRST_PLAY_OVERTIME_MS);
 	struct cf_pair_setup setup = {.targets = {search->targets[CF_A], other},
 				      .leader_epochs = search->leader_epochs,
 				      .messages = search->compares_messages,

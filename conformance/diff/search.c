@@ -2,13 +2,12 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <unistd.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/diff/findings.h"
-#include "conformance/diff/minimize.h"
 #include "conformance/diff/play.h"
+#include "conformance/diff/reduce.h"
 #include "conformance/report/causes.h"
 #include "conformance/report/overview.h"
 #include "conformance/run/actors/call.h"
@@ -16,8 +15,7 @@
 
 enum { KEY_SIZE = 400, SCRATCH_PARTITIONS = 3, ENOUGH_TO_SUCCEED = 30 };
 enum { ENOUGH_MALFORMED = 100 }; /* requests; their sequences are long, and have only Produce */
-enum { SHRINK_PLAYS = 250, SHRINK_MS = 60000, PROGRESS_LOG_MS = 10000, PROGRESS_MS = 200, GIVE_UP_AFTER = 50 };
-enum { LAST_PLAY_MS = 4000 }; /* of the overtime, kept for the play that confirms a shrunk sequence */
+enum { PROGRESS_LOG_MS = 10000, PROGRESS_MS = 200, GIVE_UP_AFTER = 50 };
 
 static bool counts_requests(const struct cf_search *search)
 {
@@ -58,34 +56,6 @@ static void end_progress(void)
 {
 	if (isatty(STDERR_FILENO))
 		fputs("\r\033[K", stderr);
-}
-
-/* ---- shrinking ---- */
-
-struct suspect {
-	struct cf_search *search;
-	const char *cause;
-	struct cf_pace pace;
-	int plays;
-	int64_t deadline;
-};
-
-static bool recurs(void *arg, struct cf_actions *actions, json_t **mutation)
-{
-	struct suspect *s = arg;
-	struct cf_play *play;
-	size_t step;
-
-	if (s->plays++ >= SHRINK_PLAYS || kc_now_ms() > s->deadline || *s->search->limits.stop)
-		return false;
-	play = cf_play_reproduce(s->search, actions, s->pace, s->cause);
-	if (!play)
-		return false;
-	step = (size_t)cf_integer(cf_play_difference(play, s->cause), "step", 0);
-	if (mutation)
-		*mutation = json_incref(json_object_get(json_array_get(play->seq.pair.log, step), "mutation"));
-	cf_play_free(play);
-	return true;
 }
 
 /* ---- findings ---- */
@@ -159,7 +129,6 @@ static bool counts_once(const struct cf_search *search, json_t *difference)
 static void investigate(struct cf_search *search, const struct cf_play *first, struct cf_actions actions,
 			const char *cause)
 {
-	int64_t last_shrink = cf_diff_after_limit(&search->limits, CF_DIFF_OVERTIME_MS - LAST_PLAY_MS);
 	enum cf_doubt doubt = CF_VANISHED;
 	struct cf_play *play = cf_play_confirm(search, &actions, cause, &doubt);
 
@@ -180,21 +149,10 @@ static void investigate(struct cf_search *search, const struct cf_play *first, s
 		return;
 	}
 	describe(search, play, cause);
-	/* With short waits, shrinking can end at a sequence that only a slow broker fails. */
-	for (int attempt = 0; attempt < 2 && !*search->limits.stop && kc_now_ms() < last_shrink; attempt++) {
-		struct suspect suspect = {search, cause, attempt == 0 ? cf_pace_shrinking : cf_pace_confirming, 0,
-					  MIN(kc_now_ms() + SHRINK_MS, last_shrink)};
-		struct cf_actions small = cf_actions_minimize(actions, recurs, &suspect);
-		json_t *mutation = small.v[small.n - 1].mutation;
-
-		cf_play_free(play);
-		play = cf_play_reproduce(search, &small, cf_pace_confirming, cause);
-		json_decref(mutation);
-		if (play) {
-			describe(search, play, cause);
-			break;
-		}
-	}
+	cf_play_free(play);
+	play = cf_reduce(search, actions, cause);
+	if (play)
+		describe(search, play, cause);
 	cf_play_free(play);
 }
 

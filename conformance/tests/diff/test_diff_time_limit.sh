@@ -1,5 +1,6 @@
 #!/bin/bash
-# diff on a broker so slow that a sequence outlasts --time-limit: the sequence ends, and never counts as no difference.
+# diff on a broker so slow that sequences outlast --time-limit. They end early, and are counted. The comparison is
+# inconclusive if that is more than half of them, or if a step is cut off.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity
