@@ -15,6 +15,7 @@
 #include "conformance/report/progress.h"
 #include "conformance/report/plan.h"
 #include "conformance/run/runner/baseline.h"
+#include "conformance/run/runner/baseline_repeat.h"
 #include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/claims.h"
 #include "conformance/run/runner/control.h"
@@ -158,6 +159,7 @@ struct session {
 	struct cf_selection selection;
 	struct cf_items items;
 	json_t *result, *rerun, *baseline, *rerun_baseline, *moved;
+	json_t *awaiting_pass;           /* rows that are reported after cf_baseline_repeat() */
 	json_t *setup_crash;             /* the row for a target that was lost before the first case, or NULL */
 	char setup_note[200];
 	int64_t start;
@@ -180,11 +182,6 @@ static const struct cf_case *case_of(const struct session *session, json_t *row)
 		if (strcmp(session->items.v[i].instance.id, cf_text(row, "id")) == 0)
 			return session->items.v[i].instance.cas;
 	return NULL;
-}
-
-static bool worth_a_folder(enum cf_verdict verdict)
-{
-	return verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
 }
 
 static void show_row(const struct session *session, json_t *row)
@@ -212,6 +209,16 @@ static void write_evidence(struct session *session, json_t *row)
 	kt_list_fini(&repeat);
 }
 
+static void report_row(struct session *session, json_t *row)
+{
+	enum cf_verdict verdict = cf_row_verdict(row);
+
+	show_row(session, row);
+	if (given.out && (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE || verdict == CF_ERROR))
+		write_evidence(session, row);
+	cf_row_trim(row, KEPT_BYTES);
+}
+
 static void on_row(void *arg, json_t *row, size_t done, size_t of)
 {
 	struct session *session = arg;
@@ -220,21 +227,11 @@ static void on_row(void *arg, json_t *row, size_t done, size_t of)
 	cf_progress_hide(&session->progress);
 	if (cf_flag(row, "crashed") && session->launcher.last_words)
 		json_object_set_new(row, "brokerLog", json_string(session->launcher.last_words));
-	show_row(session, row);
-	if (given.out && worth_a_folder(cf_row_verdict(row)))
-		write_evidence(session, row);
-	cf_row_trim(row, KEPT_BYTES);
+	if (cf_baseline_awaits_pass(session->baseline, session->moved, row))
+		json_array_append(session->awaiting_pass, row);
+	else
+		report_row(session, row);
 	cf_progress_show(&session->progress, done);
-}
-
-/* The ids of what was selected and not begun. */
-static json_t *not_run_json(const struct session *session, size_t done)
-{
-	json_t *out = json_array();
-
-	for (size_t i = done; i < session->items.n; i++)
-		json_array_append_new(out, json_string(session->items.v[i].instance.id));
-	return out;
 }
 
 /* What the environment said of the data is no longer there when it is run again. */
@@ -362,6 +359,9 @@ static void run_cases(struct session *session)
 	check_setup(session, &runner);
 	rows = cf_runner_run(&runner);
 	cf_progress_stop(&session->progress);
+	cf_baseline_repeat(&runner, session->awaiting_pass);
+	for (size_t i = 0; i < json_array_size(session->awaiting_pass); i++)
+		report_row(session, json_array_get(session->awaiting_pass, i));
 	done = json_array_size(rows);
 	interrupted = cf_interrupted || runner.stopped[0];
 	session->lost = !interrupted && done < session->items.n;
@@ -370,7 +370,7 @@ static void run_cases(struct session *session)
 	json_object_set_new(session->result, "note",
 			    cf_run_note(&runner, rows, session->setup_crash ? session->setup_note : NULL));
 	json_object_set_new(session->result, "interrupted", json_boolean(interrupted || session->lost));
-	json_object_set_new(session->result, "notRun", not_run_json(session, done));
+	json_object_set_new(session->result, "notRun", cf_not_run(&session->items, done));
 	json_object_set_new(session->result, "ms", json_integer(kc_now_ms() - session->start));
 	complete_result(session, rows);
 	json_decref(rows);
@@ -447,7 +447,7 @@ static void report_unreadable_handshake(struct session *session, int status)
 	json_object_update_new(session->result,
 			       json_pack("{s:s, s:b, s:o, s:I}", "note",
 					 "Nothing can be tested: a response that every client needs cannot be decoded.",
-					 "interrupted", true, "notRun", not_run_json(session, 0), "ms",
+					 "interrupted", true, "notRun", cf_not_run(&session->items, 0), "ms",
 					 (json_int_t)(kc_now_ms() - session->start)));
 	complete_result(session, rows);
 	json_decref(rows);
@@ -506,6 +506,7 @@ static int prepare(struct session *session)
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
 	session->rerun_baseline = cf_baseline_of(session->rerun);
 	session->moved = json_object();
+	session->awaiting_pass = json_array();
 	if (given.baseline && err.code == KT_OK)
 		session->baseline = cf_baseline_load(given.baseline, &warning, &err);
 	if (warning.code)
@@ -585,6 +586,7 @@ int cf_command_run(int argc, char **argv)
 	json_decref(session.baseline);
 	json_decref(session.rerun_baseline);
 	json_decref(session.moved);
+	json_decref(session.awaiting_pass);
 	json_decref(session.setup_crash);
 	json_decref(given.required);
 	free(session.items.v);

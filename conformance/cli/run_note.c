@@ -20,3 +20,12 @@ json_t *cf_run_note(const struct cf_runner *runner, json_t *rows, const char *se
 		return json_sprintf("%s The broker came back, and the run continued.", setup_crash);
 	return json_string(crashed ? "The target crashed and came back, and the run continued." : cf_sanity_note(rows));
 }
+
+json_t *cf_not_run(const struct cf_items *items, size_t done)
+{
+	json_t *ids = json_array();
+
+	for (size_t i = done; i < items->n; i++)
+		json_array_append_new(ids, json_string(items->v[i].instance.id));
+	return ids;
+}

@@ -1,4 +1,4 @@
-/* The "note" of result.json: why a run has stopped, or what it has survived. */
+/* For result.json: why a run has stopped, what it has survived, and what it has left out. */
 #ifndef KASSAY_CONFORMANCE_CLI_RUN_NOTE_H
 #define KASSAY_CONFORMANCE_CLI_RUN_NOTE_H
 
@@ -6,5 +6,7 @@
 
 /* Returns a new string. `setup_crash` describes a crash during set-up, or is NULL. */
 json_t *cf_run_note(const struct cf_runner *runner, json_t *rows, const char *setup_crash);
+/* Returns the result's "notRun": a new array with the ids of the items after the first `done`. */
+json_t *cf_not_run(const struct cf_items *items, size_t done);
 
 #endif

@@ -218,11 +218,12 @@ bool cf_baseline_knows(json_t *baseline, json_t *row)
 /* ---- symptoms that move between cases ----
  *
  * A bug that depends on a race, or on where leaders are placed, fails other cases in each run. So an unsteady symptom
- * is known in any case. A case that had one, or that is up to chance, may get further or take another path next time,
+ * may move to any case. A case that had one, or that is up to chance, may get further or take another path next time,
  * and may then show any symptom of the baseline, except a steady loss of records.
  *
- * That hides a regression with the same symptom. Two limits keep it from hiding a large one: wrong data and crashes
- * move only within the families that had them, and no symptom may spread to many more cases than it had. */
+ * That could hide a regression with the same symptom, so there are three limits. A case that has always passed must
+ * pass a repeat. Wrong data and crashes move only within the families that had them. No symptom may spread to many
+ * more cases than it had. */
 
 bool cf_baseline_wants_repeat(json_t *baseline, json_t *row)
 {
@@ -286,12 +287,48 @@ static bool may_have_moved(const struct comparison *c, json_t *moved, bool must_
 	return true;
 }
 
-static bool is_excused(const struct comparison *c, json_t *moved)
+static bool has_known_symptoms(const struct comparison *c, json_t *moved)
 {
 	bool is_merged = cf_integer(c->baseline, "runs", 1) > 1;
 	bool case_varies = count_unsteady(c->baseline, c->before) > 0 || (is_merged && is_up_to_chance(c->row));
 
 	return may_have_moved(c, moved, !case_varies);
+}
+
+bool cf_has_passed_repeat(json_t *row)
+{
+	json_t *attempt;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "attempts"), i, attempt)
+		if (cf_row_verdict(attempt) == CF_PASS || cf_row_verdict(attempt) == CF_PASS_LENIENT)
+			return true;
+	return false;
+}
+
+static bool lacks_pass(const struct comparison *c)
+{
+	bool has_always_passed = cf_verdict_judged(cf_row_verdict(c->before)) && !cf_has_failed(c->before);
+
+	return has_always_passed && json_array_size(c->unknown) > 0 && !cf_has_passed_repeat(c->row);
+}
+
+static bool is_excused(const struct comparison *c, json_t *moved)
+{
+	return has_known_symptoms(c, moved) && !lacks_pass(c);
+}
+
+bool cf_baseline_awaits_pass(json_t *baseline, json_t *moved, json_t *row)
+{
+	if (!baseline || (cf_row_verdict(row) != CF_FAIL && cf_row_verdict(row) != CF_INCONCLUSIVE))
+		return false;
+	struct comparison c = compare(baseline, row);
+	bool awaits = lacks_pass(&c) && has_known_symptoms(&c, moved);
+
+	if (awaits)
+		json_object_set(moved, cf_text(row, "id"), c.unknown);
+	comparison_fini(&c);
+	return awaits;
 }
 
 /* ---- the change ---- */

@@ -21,6 +21,10 @@ bool cf_baseline_covers(json_t *baseline, const struct cf_items *items);
 bool cf_baseline_knows(json_t *baseline, json_t *row);
 /* Whether an unsteady symptom, and nothing else, has failed the row, or its sweep ends earlier than before. */
 bool cf_baseline_wants_repeat(json_t *baseline, json_t *row);
+/* Whether one of the row's other attempts has passed. */
+bool cf_has_passed_repeat(json_t *row);
+/* Whether the row is known if, and only if, its case passes a repeat (baseline_repeat.h). It then counts in `moved`. */
+bool cf_baseline_awaits_pass(json_t *baseline, json_t *moved, json_t *row);
 /* Also flags a known row as "unsteady", and a new one as "knownElsewhere" if a merged baseline might know it. `moved`
  * is an object that is empty at the start of a run, and collects the differences that have moved to other cases. */
 void cf_baseline_mark(json_t *baseline, json_t *moved, json_t *row);

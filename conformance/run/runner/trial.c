@@ -21,11 +21,14 @@ const struct cf_attempt *cf_trial_last(const struct cf_trial *trial)
 }
 
 /* A repeat on a user's own topic would store more invalid samples there than the report lists. */
+bool cf_can_repeat(const struct cf_item *item, json_t *row)
+{
+	return !item->instance.cas->destructive && !item->instance.cas->named_topic && !cf_flag(row, "unrestored");
+}
+
 static bool can_repeat(const struct cf_trial *trial)
 {
-	const struct cf_case *cas = item_of(trial)->instance.cas;
-
-	return !cas->destructive && !cas->named_topic && !cf_flag(trial->rows[trial->count - 1], "unrestored");
+	return cf_can_repeat(item_of(trial), trial->rows[trial->count - 1]);
 }
 
 struct cf_decision cf_trial_decision(const struct cf_trial *trial)
@@ -133,7 +136,8 @@ static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_
 	    !cf_baseline_wants_repeat(trial->runner->baseline, row))
 		return;
 	attempt_once(trial, is_alone, trail);
-	if (trial->attempts[1].verdict == CF_FAIL)
+	if (trial->attempts[1].verdict == CF_FAIL ||
+	    (trial->runner->strict && trial->attempts[1].verdict == CF_PASS_LENIENT))
 		return;
 	trial->attempts[0] = trial->attempts[1];
 	trial->rows[0] = trial->rows[1];
@@ -190,6 +194,20 @@ static void carry_over(json_t *row, json_t *other)
 	json_object_set_new(row, "ms", json_integer(cf_integer(row, "ms", 0) + cf_integer(other, "ms", 0)));
 }
 
+static void list_attempt(json_t *row, const struct cf_attempt *attempt, json_t *reason)
+{
+	json_array_append_new(cf_array_member(row, "attempts"),
+			      json_pack("{s:s, s:O, s:s, s:b}", "verdict", cf_verdict_word(attempt->verdict), "reason",
+					reason, "obstacle", cf_obstacles[attempt->obstacle].code, "alone",
+					attempt->was_alone));
+}
+
+void cf_row_add_repeat(json_t *row, json_t *repeat)
+{
+	carry_over(row, repeat);
+	list_attempt(row, &(struct cf_attempt){.verdict = cf_row_verdict(repeat)}, json_object_get(repeat, "reason"));
+}
+
 /* Lists an attempt that did not decide, and names its reason in the member for its kind of repeat. */
 static void describe_attempt(json_t *row, const struct cf_trial *trial, size_t i)
 {
@@ -197,9 +215,7 @@ static void describe_attempt(json_t *row, const struct cf_trial *trial, size_t i
 	const struct cf_obstacle_info *obstacle = &cf_obstacles[attempt->obstacle];
 	json_t *reason = json_object_get(trial->rows[i], "reason");
 
-	json_array_append_new(cf_array_member(row, "attempts"),
-			      json_pack("{s:s, s:O, s:s, s:b}", "verdict", cf_verdict_word(attempt->verdict), "reason",
-					reason, "obstacle", obstacle->code, "alone", attempt->was_alone));
+	list_attempt(row, attempt, reason);
 	if (attempt->obstacle == CF_OBSTACLE_FOREIGN_ID) {
 		if (trial->stand_ins && !json_object_get(row, "idsReplaced"))
 			json_object_set(row, "idsReplaced", reason);

@@ -16,6 +16,11 @@ struct cf_trial {
 	json_t *stand_ins;     /* see stand_ins.h; NULL until the guard has blocked an id */
 };
 
+/* Whether a case may run again after it has given this row. */
+bool cf_can_repeat(const struct cf_item *item, json_t *row);
+/* Lists a later run of the row's case among its "attempts". What that run has left behind counts too. */
+void cf_row_add_repeat(json_t *row, json_t *repeat);
+
 /* Runs the case, and repeats it for as long as the rule asks for a repeat at once. `trail` is the calling thread's. */
 void cf_trial_run(struct cf_trial *trial, bool is_alone, struct cf_trail *trail);
 struct cf_decision cf_trial_decision(const struct cf_trial *trial);

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What a baseline knows: a difference by its whole identity, and an unsteady symptom in any case, within limits.
+# What a baseline knows: a difference by its whole identity, and an unsteady symptom in other cases, within limits.
 cd "$(dirname "$0")/../../../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity sweep.table.json records/{accept.create-time,size.above-the-limit}.json \
@@ -135,6 +135,8 @@ for id in records.own-{1..17} groups.own-1; do
 done
 # strike GLOB [ERROR]
 strike() { rule Produce '"record": {"value": "'"$1"'"}' '"error": "'"${2:-INVALID_REQUEST}"'"'; }
+# limited TIMES RULE
+limited() { jq -c ".match.times = $1" <<<"$2"; }
 steady=$(strike records.own-9 INVALID_TIMESTAMP)
 rules "$steady" "$(strike records.own-1)"
 expect 1 'a bug that moves' run '*.own-*'
@@ -144,13 +146,34 @@ expect 1 'is new to a baseline of one run' gate '*.own-*'
 says "^  conformance report $dir/baseline.json $result --format baseline"
 save "$dir/baseline.json"
 holds "$dir/baseline.json" '.runs == 2 and (.unsteady | map(.errorCode) == [42])'
-rules "$steady" "$(strike groups.own-1)"
-expect 0 'but not to a merged one' gate '*.own-*'
+rules "$steady" "$(limited 4 "$(strike groups.own-1)")"
+expect 0 'but not to a merged one, if the last repeat passes' gate '*.own-*'
 says ' 0 fixed, 2 known to fail \(1 with an unsteady symptom\)'
-rules "$(strike records.own-3 | jq '.match.times = 1')"
+holds "$result" '.cases[] | select(.id == "groups.own-1") | [.attempts[].verdict] == ["fail", "fail", "fail", "pass"]'
+rules "$steady" "$(strike groups.own-1)"
+expect 1 'a case that always passed, and now fails every repeat' gate '*.own-*'
+holds "$result" '.baseline | .new == ["groups.own-1"] and .known == ["records.own-9"]'
+says '^fail +groups.own-1'
+
+# Each start takes the next of these rules.
+cat >"$dir/launcher" <<END
+#!/bin/bash
+echo "{\"rules\": [\$(sed -i -e '1{w /dev/stdout' -e 'd}' "$dir/starts")]}" >"$dir/scenario.json"
+exec "$build/fakebroker" "$dir/scenario.json" --port "\$KASSAY_BROKER_PORT"
+END
+launch() {
+	printf '%s\n' "$@" >"$dir/starts"
+	"$build/conformance" run --skip 'sanity.*' --only groups.own-1 --baseline "$dir/baseline.json" \
+		-- bash "$dir/launcher"
+}
+expect 0 'a bug that is decided at startup' launch "$(strike groups.own-1)" ''
+says '1 with an unsteady symptom'
+expect 1 'unless it outlasts the restart' launch "$(strike groups.own-1)" "$(strike groups.own-1)"
+
+rules "$(limited 1 "$(strike records.own-3)")"
 expect 0 'one that does not recur' gate records.own-3
 holds "$result" '.cases[1] | .verdict == "fail" and .unsteady'
-rules "$(strike records.own-3 | jq '.match.times = 1')" "$(strike records.own-3 INVALID_RECORD)"
+rules "$(limited 1 "$(strike records.own-3)")" "$(strike records.own-3 INVALID_RECORD)"
 expect 1 'hides no bug behind it' gate records.own-3
 jq '.id = "records.written" | .steps = [{as: "producer", write: {topic: "$topic"}}]' \
 	"$KASSAY_DATA/cases/records/own-1.json" >"$KASSAY_DATA/cases/records/written.json"
@@ -160,19 +183,20 @@ holds "$result" '.baseline.unsteady == ["records.own-1", "records.written"]'
 rules "$(strike records.own-3 INVALID_TIMESTAMP)"
 expect 1 'a steady symptom is known only in its own case' gate '*.own-*'
 holds "$result" '.baseline | .new == ["records.own-3"] and .fixed == ["records.own-9"]'
-rules "$(strike '*')"
+mapfile -t each_once < <(for n in {3..17}; do strike "records.own-$n"; done | jq -c '.match.times = 1')
+rules "${each_once[@]}"
 expect 1 'an unsteady symptom must not spread everywhere' gate '*.own-*'
 
-lose() { rules "$(rule Produce '"record": {"value": "'"$1"'"}' '"ackWithoutApply": true')"; }
-lose records.own-4
+drop() { rule Produce '"record": {"value": "'"$1"'"}' '"ackWithoutApply": true'; }
+rules "$(drop records.own-4)"
 expect 1 'a lost record is new' gate '*.own-*'
 save "$dir/baseline.json"
-lose '*s.own-[15]'
-expect 1 'and once merged, is known only in its family' gate '*.own-*'
-holds "$result" '.baseline.new == ["groups.own-1"]'
+rules "$(limited 1 "$(drop records.own-5)")" "$(limited 1 "$(drop groups.own-1)")" "$(drop records.own-6)"
+expect 1 'and once merged, is known only in its family, and if a repeat passes' gate '*.own-*'
+holds "$result" '.baseline.new | sort == ["groups.own-1", "records.own-6"]'
 
 # records.own-1 has an unsteady symptom, and so may show the steady ones of other cases.
-loss=$(rule Produce '"record": {"value": "records.own-4"}' '"ackWithoutApply": true')
+loss=$(drop records.own-4)
 rules "$loss" "$steady" "$(strike records.own-1)"
 expect 1 'a steady loss' run '*.own-*'
 save
@@ -181,7 +205,7 @@ expect 1 'in both runs' run '*.own-*'
 save "$dir/baseline.json"
 rules "$(strike records.own-1 INVALID_TIMESTAMP)"
 expect 0 'a steady rejection may move to an unsteady case' gate records.own-1
-lose records.own-1
+rules "$(drop records.own-1)"
 expect 1 'but a steady loss may not' gate records.own-1
 
 # Any code is tolerated for these two invalid batches.
@@ -193,7 +217,9 @@ rules
 expect 0 'that comes and goes' run 'records.varint.*' --strict
 save "$dir/baseline.json"
 miscode INVALID_REQUEST
-expect 0 'is known in another case' gate records.varint.unterminated --strict
+expect 1 'is new in a case that always passed' gate records.varint.unterminated --strict
+jq 'del(.cases["records.varint.unterminated"])' "$dir/baseline.json" >"$dir/new.json" && mv "$dir"/{new,baseline}.json
+expect 0 'and known in one that the baseline lacks' gate records.varint.unterminated --strict
 miscode INVALID_RECORD
 expect 1 'but another tolerated code is new' gate records.varint.unterminated --strict
 holds "$result" '.cases[1] | .kind == "tolerated" and .baseline == "new"'

@@ -1,0 +1,93 @@
+/* A case that has always passed may fail with a symptom that the baseline has in other cases. Either the old bug has
+ * struck there for the first time, or a new bug looks like it. A new, steady bug fails every repeat, so one pass
+ * settles the question.
+ *
+ * The repeats vary what an old bug may depend on: each has another seed, and the last one follows a restart if the run
+ * has started the broker. A regression that is itself unsteady stays hidden. An old bug that lasts through all repeats
+ * counts as new, until that run is merged into the baseline. */
+#include "conformance/run/runner/baseline_repeat.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/runner/baseline.h"
+#include "conformance/run/runner/trial.h"
+#include "conformance/run/session/restart.h"
+#include "conformance/target/launcher.h"
+
+enum { ROUNDS = 3 };
+
+static json_t *find_row(json_t *rows, const char *id)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (rows, i, row)
+		if (strcmp(cf_text(row, "id"), id) == 0)
+			return row;
+	return NULL;
+}
+
+/* A crash is repeated only on a broker that the run has started. */
+static bool is_due(const struct cf_runner *runner, const struct cf_item *item, json_t *row)
+{
+	return row && !cf_has_passed_repeat(row) && cf_can_repeat(item, row) &&
+	       (!cf_flag(row, "crashed") || runner->target->profile->launcher);
+}
+
+/* The caller frees the list. */
+static struct cf_items select_due(const struct cf_runner *runner, json_t *rows)
+{
+	struct cf_items due = {calloc(json_array_size(rows) + 1, sizeof *due.v), 0};
+
+	for (size_t i = 0; due.v && i < runner->items.n && due.n < json_array_size(rows); i++)
+		if (is_due(runner, &runner->items.v[i], find_row(rows, runner->items.v[i].instance.id)))
+			due.v[due.n++] = runner->items.v[i];
+	return due;
+}
+
+static void restart_launcher(struct cf_runner *runner)
+{
+	const struct cf_launcher *launcher = runner->target->profile->launcher;
+	struct kt_err err = {0};
+
+	if (!launcher || !cf_launcher_keeps_address(launcher))
+		return;
+	fputs("conformance run: restarting the broker, to see whether failures with known symptoms recur\n", stderr);
+	if (cf_bounce_broker(runner->target, false, &err) && err.code != KT_ELIMIT)
+		snprintf(runner->stopped, sizeof runner->stopped, "The broker could not be restarted: %s.", err.text);
+}
+
+static void run_round(struct cf_runner *runner, struct cf_items due, int round, json_t *rows)
+{
+	struct cf_runner again = *runner;
+	json_t *repeat;
+	size_t i;
+
+	again.items = due;
+	again.seed += (uint64_t)round;
+	again.baseline = NULL;
+	again.on_row = NULL;
+	json_t *repeats = cf_runner_run(&again);
+
+	cf_runner_sweep(&again, repeats);
+	json_array_foreach (repeats, i, repeat)
+		cf_row_add_repeat(find_row(rows, cf_text(repeat, "id")), repeat);
+	json_decref(repeats);
+	runner->crashes = again.crashes;
+	memcpy(runner->stopped, again.stopped, sizeof runner->stopped);
+}
+
+void cf_baseline_repeat(struct cf_runner *runner, json_t *rows)
+{
+	for (int round = 1; round <= ROUNDS && !*runner->stop && !*runner->stopped; round++) {
+		struct cf_items due = select_due(runner, rows);
+
+		if (due.n > 0 && round == ROUNDS)
+			restart_launcher(runner);
+		if (due.n > 0 && !*runner->stopped)
+			run_round(runner, due, round, rows);
+		free(due.v);
+	}
+}
