@@ -86,28 +86,40 @@ const char *lg_config_value(const struct lg_properties *configs, const char *nam
 	return NULL;
 }
 
-int lg_configs_alter(struct kc_conn *conn, struct lg_alteration *alteration, struct kw_arena *arena, struct kt_err *err)
+struct kw_IncrementalAlterConfigsRequest *lg_alteration_request(const struct lg_alteration *alteration,
+								struct kw_arena *arena)
 {
 	const struct lg_properties *changes = &alteration->changes;
 	struct kw_IncrementalAlterConfigsRequest_AlterableConfig *configs =
 		kw_new_array(&kw_IncrementalAlterConfigsRequest_AlterableConfig_struct, changes->n, arena);
-	struct kw_IncrementalAlterConfigsRequest_AlterConfigsResource resource = {
-		.resourceType = (int8_t)alteration->resource.type,
-		.resourceName = kw_str(alteration->resource.name),
-		.configs = {configs, changes->n},
-	};
-	struct kw_IncrementalAlterConfigsRequest request = {.resources = {&resource, 1},
-							    .validateOnly = alteration->validate_only};
-	const struct kw_IncrementalAlterConfigsResponse *response;
+	struct kw_IncrementalAlterConfigsRequest_AlterConfigsResource *resource = kw_alloc(arena, sizeof *resource);
+	struct kw_IncrementalAlterConfigsRequest *request = kw_alloc(arena, sizeof *request);
 
-	if (!configs)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!configs || !resource || !request)
+		return NULL;
 	for (int i = 0; i < changes->n; i++) {
 		configs[i].name = kw_str(changes->v[i].name);
 		configs[i].configOperation = changes->v[i].value ? OP_SET : OP_DELETE;
 		configs[i].value = kw_str(changes->v[i].value);
 	}
-	response = lg_call(conn, KW_API_IncrementalAlterConfigs, -1, &request, arena, err);
+	*resource = (struct kw_IncrementalAlterConfigsRequest_AlterConfigsResource){
+		.resourceType = (int8_t)alteration->resource.type,
+		.resourceName = kw_str(alteration->resource.name),
+		.configs = {configs, changes->n},
+	};
+	*request = (struct kw_IncrementalAlterConfigsRequest){.resources = {resource, 1},
+							      .validateOnly = alteration->validate_only};
+	return request;
+}
+
+int lg_configs_alter(struct kc_conn *conn, struct lg_alteration *alteration, struct kw_arena *arena, struct kt_err *err)
+{
+	const struct kw_IncrementalAlterConfigsRequest *request = lg_alteration_request(alteration, arena);
+	const struct kw_IncrementalAlterConfigsResponse *response;
+
+	if (!request)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	response = lg_call(conn, KW_API_IncrementalAlterConfigs, -1, request, arena, err);
 	if (!response)
 		return err->code;
 	if (response->responses.n != 1)

@@ -42,6 +42,9 @@ struct lg_alteration {
 	struct kw_str message;
 };
 
+/* NULL when out of memory. */
+struct kw_IncrementalAlterConfigsRequest *lg_alteration_request(const struct lg_alteration *alteration,
+								struct kw_arena *arena);
 /* Sends IncrementalAlterConfigs. A rejection is stored in the alteration and is no failure. */
 int lg_configs_alter(struct kc_conn *conn, struct lg_alteration *alteration, struct kw_arena *arena,
 		     struct kt_err *err);

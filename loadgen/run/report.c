@@ -9,6 +9,7 @@
 #include "loadgen/run/histories.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
+#include "loadgen/run/step_effect.h"
 
 #define UNBATCHED_BELOW 1.5   /* records per request */
 
@@ -303,6 +304,7 @@ static void report_ok(const json_t *result, FILE *out)
 			report_unacknowledged(phase, out);
 	}
 	lg_upgrade_qualify(result, out);
+	lg_steps_qualify(result, out);
 	fputc('\n', out);
 }
 

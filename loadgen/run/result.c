@@ -268,6 +268,16 @@ static json_t *fault_json(const struct lg_fault *fault, const struct lg_step_res
 	return object;
 }
 
+static json_t *evidence_json(const struct kc_evidence *evidence)
+{
+	json_t *object = json_object();
+
+	put_int(object, "confirmed", evidence->confirmed);
+	put_int(object, "unread", evidence->unread);
+	put_text(object, "whyUnread", evidence->why_unread);
+	return object;
+}
+
 static json_t *step_json(const struct lg_step *step, const struct lg_step_result *result)
 {
 	json_t *object = json_object();
@@ -284,6 +294,8 @@ static json_t *step_json(const struct lg_step *step, const struct lg_step_result
 	put_real(object, "seconds", result->took);
 	if (step->action == LG_STEP_EXEC && result->done)
 		put_int(object, "exitCode", result->exit_code);
+	if (result->evidence.confirmed + result->evidence.unread > 0 || result->has_wrong_effect)
+		json_object_set_new(object, "readBack", evidence_json(&result->evidence));
 	if (result->watched_brokers)
 		json_object_set_new(object, "disturbedBrokers", json_array());
 	for (int i = 0; i < result->ndisturbed; i++)

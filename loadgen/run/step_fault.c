@@ -146,7 +146,8 @@ static void switch_fault(const struct injection *injection, bool start, struct k
 			(int)injection->node.id, why.text);
 }
 
-/* Waits out the fault, and returns whether it had an effect. A fakebroker's control API has confirmed its own. */
+/* Waits out the fault, and returns whether it had an effect. On a fakebroker it begins at once, so any response of the
+ * node shows that it had none, and the check need not outlast a short fault. */
 static bool hold_fault(const struct injection *injection, const struct lg_run_phase *phase, struct kc_conn *probe)
 {
 	const struct lg_fault *fault = injection->fault;
@@ -155,6 +156,8 @@ static bool hold_fault(const struct injection *injection, const struct lg_run_ph
 
 	if (injection->commands.start)
 		had_effect = lg_fault_has_effect(phase, fault, injection->node.id, probe, until);
+	else if (probe)
+		had_effect &= kc_negotiate(probe, until / LG_MS, &(struct kt_err){0}) != 0;
 	lg_sleep_until(until);
 	return had_effect;
 }
@@ -215,7 +218,7 @@ void lg_step_fault(const struct lg_run *run, const struct lg_fault *fault, const
 	kw_arena_init(&arena, 16 << 20);
 	injection.commands.start = fill_in_all(commands->start, &injection.node, &arena, err);
 	injection.commands.end = fill_in_all(commands->end, &injection.node, &arena, err);
-	if (!err->code && commands->start && lg_fault_commands_check(&injection.commands, err) == 0)
+	if (!err->code && lg_fault_commands_check(&injection.commands, err) == 0)
 		probe = lg_fault_probe_open(run->plan, &injection.node);
 	if (!err->code && !lg_stopped()) {
 		began = lg_now();

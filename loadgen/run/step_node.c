@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "lib/client/http.h"
+#include "lib/config/features.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
@@ -41,66 +42,66 @@ int lg_step_node_answer(int status, const char *answer, struct lg_step_result *r
 					  status, result->message);
 }
 
-/* Takes over the reference to body, which is not sent if it is empty. */
-static int post(const char *control, const char *path, json_t *body, struct lg_step_result *result,
+static int post(const struct lg_step *step, bool starts, const char *control, struct lg_step_result *result,
 		struct kt_err *err)
 {
-	char url[400], *text = json_object_size(body) > 0 ? json_dumps(body, 0) : NULL, *answer = NULL;
+	json_t *changes = starts ? changes_of(step) : NULL;
+	char url[400], *body = json_object_size(changes) > 0 ? json_dumps(changes, 0) : NULL, *answer = NULL;
 	int status = 0;
 
-	snprintf(url, sizeof url, "%s%s", control, path);
+	snprintf(url, sizeof url, "%s/v1/nodes/%d/%s", control, step->node, starts ? "start" : "stop");
 	result->done = false;
-	if (kc_http("POST", url, text, LG_ADMIN_MS, &status, &answer, err) == 0)
+	if (kc_http("POST", url, body, LG_ADMIN_MS, &status, &answer, err) == 0)
 		lg_step_node_answer(status, answer, result, err);
-	json_decref(body);
-	free(text);
+	json_decref(changes);
+	free(body);
 	free(answer);
 	return err->code;
 }
 
-static int switch_node(const struct lg_step *step, bool starts, const char *control, struct lg_step_result *result,
-		       struct kt_err *err)
+/* Clients do not see the controller, so its state is read from /v1/status. False if the node is not the controller. */
+static bool read_controller(const struct lg_step *step, bool runs, const char *control, struct kc_evidence *evidence)
 {
-	char path[64];
-
-	snprintf(path, sizeof path, "/v1/nodes/%d/%s", step->node, starts ? "start" : "stop");
-	return post(control, path, starts ? changes_of(step) : NULL, result, err);
-}
-
-/* The node's entry in /v1/status, as a new reference; NULL if there is none. */
-static json_t *node_status(const char *control, int id, struct kt_err *err)
-{
-	json_t *status = lg_control_call(control, "GET", "/v1/status", NULL, err), *node, *found = NULL;
+	json_t *status = lg_control_call(control, "GET", "/v1/status", NULL, &(struct kt_err){0}), *node, *found = NULL;
+	const char *release = runs && step->release ? fb_release_find(step->release)->name : NULL;
 	size_t i;
 
 	json_array_foreach (json_object_get(status, "nodes"), i, node)
-		if (!found && lg_integer(node, "id") == id)
-			found = json_incref(node);
+		if (lg_integer(node, "id") == step->node && strcmp(lg_string(node, "role"), "controller") == 0)
+			found = node;
+	if (found && json_is_true(json_object_get(found, "running")) != runs)
+		snprintf(evidence->contradiction, sizeof evidence->contradiction, "the controller is %s",
+			 runs ? "stopped" : "running");
+	else if (found && release && strcmp(lg_string(found, "release"), release) != 0)
+		snprintf(evidence->contradiction, sizeof evidence->contradiction,
+			 "the controller runs Kafka %.20s, not %s", lg_string(found, "release"), release);
+	else if (found)
+		evidence->confirmed++;
 	json_decref(status);
 	return found;
 }
 
-/* The controller cannot stay stopped, so its restart is one event. */
-static int restart_controller(const struct lg_step *step, const char *control, struct lg_step_result *result,
-			      struct kt_err *err)
+static void switch_node(const struct lg_step *step, bool starts, const char *control, struct lg_read_back *back,
+			struct lg_step_result *result, struct kt_err *err)
 {
-	json_t *event = changes_of(step);
+	bool runs;
 
-	json_object_set_new(event, "node", json_integer(step->node));
-	return post(control, "/v1/events", json_pack("{s:o}", "restartNode", event), result, err);
+	if (post(step, starts, control, result, err))
+		return;
+	runs = starts && result->error == KW_ERR_NONE;
+	if (read_controller(step, runs, control, &result->evidence))
+		return;
+	if (runs)
+		lg_read_started_broker(back, step, &result->evidence);
+	else
+		lg_read_stopped_broker(back, step, &result->evidence);
 }
 
-int lg_step_node(const struct lg_step *step, const char *control, struct lg_step_result *result, struct kt_err *err)
+int lg_step_node(const struct lg_step *step, const char *control, struct lg_read_back *back,
+		 struct lg_step_result *result, struct kt_err *err)
 {
-	json_t *node;
-
-	if (step->action != LG_STEP_RESTART)
-		return switch_node(step, step->action == LG_STEP_START, control, result, err);
-	node = node_status(control, step->node, err);
-	if (strcmp(lg_string(node, "role"), "controller") == 0)
-		restart_controller(step, control, result, err);
-	else if (!err->code && switch_node(step, false, control, result, err) == 0)
-		switch_node(step, true, control, result, err);
-	json_decref(node);
+	switch_node(step, step->action == LG_STEP_START, control, back, result, err);
+	if (step->action == LG_STEP_RESTART && !err->code && !result->evidence.contradiction[0])
+		switch_node(step, true, control, back, result, err);
 	return err->code;
 }

@@ -11,15 +11,10 @@
 
 #define POLL_INTERVAL (100 * LG_MS)
 
-static int elect_leader(struct kc_cluster *cluster, const struct lg_step *step, struct kw_arena *arena,
-			struct lg_step_result *result, struct kt_err *err)
+static int elect_leader(struct kc_cluster *cluster, const struct lg_step *step, const void *body,
+			struct kw_arena *arena, struct lg_step_result *result, struct kt_err *err)
 {
-	int32_t index = step->partition;
-	struct kw_ElectLeadersRequest_TopicPartitions topic = {.topic = kw_str(step->resource),
-							       .partitions = {&index, 1}};
-	struct kw_ElectLeadersRequest body = {
-		.electionType = (int8_t)step->unclean, .topicPartitions = {&topic, 1}, .timeoutMs = LG_ADMIN_MS};
-	struct kc_request request = {.api = KW_API_ElectLeaders, .min_version = 1, .max_version = -1, .body = &body};
+	struct kc_request request = {.api = KW_API_ElectLeaders, .min_version = 1, .max_version = -1, .body = body};
 	const struct kw_ElectLeadersResponse *response = lg_call_controller(cluster, request, arena, err);
 	const struct kw_ElectLeadersResponse_PartitionResult *partition;
 
@@ -37,16 +32,10 @@ static int elect_leader(struct kc_cluster *cluster, const struct lg_step *step, 
 	return 0;
 }
 
-static int request_move(struct kc_cluster *cluster, const struct lg_step *step, struct kw_arena *arena,
+static int request_move(struct kc_cluster *cluster, const void *body, struct kw_arena *arena,
 			struct lg_step_result *result, struct kt_err *err)
 {
-	struct kw_AlterPartitionReassignmentsRequest_ReassignablePartition wanted = {
-		.partitionIndex = step->partition, .replicas = {(int32_t *)step->replicas, step->nreplicas}};
-	struct kw_AlterPartitionReassignmentsRequest_ReassignableTopic topic = {.name = kw_str(step->resource),
-										.partitions = {&wanted, 1}};
-	struct kw_AlterPartitionReassignmentsRequest body = {
-		.timeoutMs = LG_ADMIN_MS, .allowReplicationFactorChange = true, .topics = {&topic, 1}};
-	struct kc_request request = {.api = KW_API_AlterPartitionReassignments, .max_version = -1, .body = &body};
+	struct kc_request request = {.api = KW_API_AlterPartitionReassignments, .max_version = -1, .body = body};
 	const struct kw_AlterPartitionReassignmentsResponse *response =
 		lg_call_controller(cluster, request, arena, err);
 
@@ -63,8 +52,23 @@ static int request_move(struct kc_cluster *cluster, const struct lg_step *step, 
 	return 0;
 }
 
-/* A move that only adds replicas shows the final list from its start, so the ISR has to be complete too. */
-static bool has_moved(struct kc_cluster *cluster, const struct lg_step *step, struct kw_arena *arena)
+/* False also if the broker does not tell. */
+static bool lists_no_move(struct kc_cluster *cluster, const struct lg_step *step, struct kw_arena *arena)
+{
+	int32_t index = step->partition;
+	struct kw_ListPartitionReassignmentsRequest_ListPartitionReassignmentsTopics topic = {
+		.name = kw_str(step->resource), .partitionIndexes = {&index, 1}};
+	struct kw_ListPartitionReassignmentsRequest body = {.timeoutMs = LG_ADMIN_MS, .topics = {&topic, 1}};
+	struct kc_request request = {.api = KW_API_ListPartitionReassignments, .max_version = -1, .body = &body};
+	const struct kw_ListPartitionReassignmentsResponse *response =
+		lg_call_controller(cluster, request, arena, &(struct kt_err){0});
+
+	return response && !response->errorCode && (response->topics.n == 0 || response->topics.v->partitions.n == 0);
+}
+
+/* A move that only adds replicas shows the final list from its start, so the ISR has to be complete too. With another
+ * list and no move in progress there is nothing to wait for, and reading the effect back decides. */
+static bool move_has_ended(struct kc_cluster *cluster, const struct lg_step *step, struct kw_arena *arena)
 {
 	const struct kw_MetadataResponse *metadata;
 
@@ -74,23 +78,25 @@ static bool has_moved(struct kc_cluster *cluster, const struct lg_step *step, st
 		const struct kw_MetadataResponse_MetadataResponsePartition *partition =
 			&metadata->topics.v->partitions.v[p];
 
-		if (partition->partitionIndex == step->partition)
-			return partition->replicaNodes.n == step->nreplicas &&
-			       partition->isrNodes.n == step->nreplicas &&
-			       memcmp(partition->replicaNodes.v, step->replicas,
-				      (size_t)step->nreplicas * sizeof *step->replicas) == 0;
+		if (partition->partitionIndex != step->partition)
+			continue;
+		if (partition->replicaNodes.n == step->nreplicas &&
+		    memcmp(partition->replicaNodes.v, step->replicas,
+			   (size_t)step->nreplicas * sizeof *step->replicas) == 0)
+			return partition->isrNodes.n == step->nreplicas;
+		return lists_no_move(cluster, step, arena);
 	}
 	return false;
 }
 
-static int move_replicas(struct kc_cluster *cluster, const struct lg_step *step, struct kw_arena *arena,
-			 struct lg_step_result *result, struct kt_err *err)
+static int move_replicas(struct kc_cluster *cluster, const struct lg_step *step, const void *body,
+			 struct kw_arena *arena, struct lg_step_result *result, struct kt_err *err)
 {
 	int64_t deadline = lg_now() + (int64_t)(step->timeout * 1e9);
 
-	if (request_move(cluster, step, arena, result, err) || result->error)
+	if (request_move(cluster, body, arena, result, err) || result->error)
 		return err->code;
-	for (; !has_moved(cluster, step, arena); lg_pause(POLL_INTERVAL))
+	for (; !move_has_ended(cluster, step, arena); lg_pause(POLL_INTERVAL))
 		if (lg_now() >= deadline || lg_stopped())
 			return kt_fail(err, KT_ETIMEOUT,
 				       "the move of partition %s-%d was accepted, but had not ended %s", step->resource,
@@ -110,8 +116,8 @@ static bool is_in_plan(const struct lg_plan *plan, const char *topic)
 	return found;
 }
 
-void lg_step_partition(const struct lg_plan *plan, const struct lg_step *step, struct lg_step_result *result,
-		       struct kt_err *err)
+void lg_step_partition(const struct lg_plan *plan, const struct lg_step *step, const void *request,
+		       struct lg_step_result *result, struct kt_err *err)
 {
 	struct kc_cluster *cluster;
 	struct kw_arena arena;
@@ -122,8 +128,8 @@ void lg_step_partition(const struct lg_plan *plan, const struct lg_step *step, s
 	if (err->code || kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &cluster, err))
 		return;
 	kw_arena_init(&arena, 64 << 20);
-	if (step->action == LG_STEP_MOVE ? move_replicas(cluster, step, &arena, result, err)
-					 : elect_leader(cluster, step, &arena, result, err))
+	if (step->action == LG_STEP_MOVE ? move_replicas(cluster, step, request, &arena, result, err)
+					 : elect_leader(cluster, step, request, &arena, result, err))
 		result->done = false;
 	kw_arena_fini(&arena);
 	kc_cluster_free(cluster);

@@ -5,7 +5,7 @@
 #include "loadgen/run/steps.h"
 
 /* Fills done, error and message. An accepted move is done when the partition has exactly the new replicas. */
-void lg_step_partition(const struct lg_plan *plan, const struct lg_step *step, struct lg_step_result *result,
-		       struct kt_err *err);
+void lg_step_partition(const struct lg_plan *plan, const struct lg_step *step, const void *request,
+		       struct lg_step_result *result, struct kt_err *err);
 
 #endif

@@ -5,23 +5,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/text/number.h"
 #include "lib/text/secret.h"
 #include "loadgen/workload/clock.h"
-#include "loadgen/client/dial.h"
+#include "loadgen/run/step_effect.h"
 #include "loadgen/run/step_node.h"
 #include "loadgen/run/step_exec.h"
 #include "loadgen/run/step_fault.h"
 #include "loadgen/run/step_load.h"
 #include "loadgen/run/step_partition.h"
+#include "loadgen/run/step_request.h"
 #include "loadgen/run/print.h"
 #include "loadgen/run/upgrade.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
-
-enum { API_UPDATE_FEATURES = 57 };
-
-#define STEP_MS 30000
 
 struct lg_steps {
 	const struct lg_plan *plan;
@@ -165,6 +161,10 @@ static void tell(const struct lg_steps *steps, int i)
 		lg_printf(steps->out, "%s\n", result->why);
 		if (result->message[0])
 			lg_printf(steps->out, "    \"%s\"\n", result->message);
+		if (result->evidence.unread > 0)
+			lg_printf(steps->out, "    the effect was not fully read back; %d of %d readings are missing "
+				  "(%s)\n", result->evidence.unread,
+				  result->evidence.unread + result->evidence.confirmed, result->evidence.why_unread);
 	}
 	fflush(steps->out);
 }
@@ -185,94 +185,49 @@ static int no_memory(struct kt_err *err)
 	return kt_fail(err, KT_ENOMEM, "out of memory");
 }
 
-static int update_features(const struct lg_step *step, struct kc_conn *conn, int64_t deadline, struct kw_arena *arena,
-			   struct lg_step_result *result, struct kt_err *err)
+/* Runs the step, and dates it. The request is NULL unless the step is one. */
+static void act(struct lg_steps *steps, const struct lg_step *step, void *request, struct lg_read_back *back,
+		struct lg_step_result *result, struct kt_err *err)
 {
-	struct kw_UpdateFeaturesRequest *request = kw_new(kw_request(API_UPDATE_FEATURES), arena);
-	struct kw_UpdateFeaturesRequest_FeatureUpdateKey *update;
-	struct kw_UpdateFeaturesResponse *response;
-	int version = kc_version(conn, API_UPDATE_FEATURES, -1), rc;
-	void *answer;
+	struct kc_conn *conn = NULL;
+	int64_t begin;
 
-	update = kw_new_array(&kw_UpdateFeaturesRequest_FeatureUpdateKey_struct, 1, arena);
-	if (!request || !update)
-		return no_memory(err);
-	if (version < 0)
-		return kt_fail(err, KT_EVERSION, "the broker does not support UpdateFeatures");
-	update->feature = kw_str(step->feature);
-	update->maxVersionLevel = (int16_t)step->level;
-	if (version == 0)
-		update->allowDowngrade = step->type != LG_UPGRADE;
+	if (!err->code && (step->action == LG_STEP_FEATURE || step->action == LG_STEP_CONFIG))
+		lg_step_connect(steps->plan, step, &conn, err);
+	begin = lg_now();
+	result->at = (double)(begin - steps->start) / 1e9;
+	if (err->code)
+		return;
+	if (conn)
+		lg_step_send(step, conn, request, &back->arena, result, err);
+	else if (step->action == LG_STEP_EXEC)
+		lg_upgrade_exec(&steps->watch, steps->plan, step, result);
+	else if (step->action == LG_STEP_FAULT)
+		lg_step_fault(steps->run, &step->fault, steps->control, result, err);
+	else if (step->action == LG_STEP_AWAIT)
+		lg_step_await_changes(steps->run, step, result, err);
+	else if (request)
+		lg_step_partition(steps->plan, step, request, result, err);
 	else
-		update->upgradeType = (int8_t)step->type;
-	request->featureUpdates.v = update;
-	request->featureUpdates.n = 1;
-	request->timeoutMs = STEP_MS;
-	request->validateOnly = step->validate_only;
-	rc = kc_call(conn, API_UPDATE_FEATURES, version, request, deadline, arena, &answer, err);
-	if (rc)
-		return rc;
-	response = answer;
-	lg_step_take_response(result, response->errorCode, response->errorMessage);
-	/* versions 0 and 1 tell per feature */
-	for (int32_t i = 0; i < response->results.n && result->error == 0; i++)
-		lg_step_take_response(result, response->results.v[i].errorCode, response->results.v[i].errorMessage);
-	return 0;
-}
-
-static void alter_configs(const struct lg_step *step, struct kc_conn *conn, struct kw_arena *arena,
-			  struct lg_step_result *result, struct kt_err *err)
-{
-	struct lg_alteration alteration = {.resource = {step->resource_type, step->resource}, .changes = step->changes,
-					   .validate_only = step->validate_only};
-
-	if (lg_configs_alter(conn, &alteration, arena, err) == 0)
-		lg_step_take_response(result, alteration.code, alteration.message);
-}
-
-/* Kafka wants the configuration of one broker to be sent to that broker (ConfigAdminManager). */
-static int connect_for(const struct lg_plan *plan, const struct lg_step *step, int64_t deadline,
-		       struct kc_conn **conn, struct kt_err *err)
-{
-	struct kc_route route = {.role = KC_ANY_BROKER};
-	struct lg_dialed_route dialed;
-	int64_t node;
-
-	if (step->action == LG_STEP_CONFIG && step->resource_type == LG_RESOURCE_BROKER &&
-	    kt_parse_int(step->resource, 0, INT32_MAX, &node, NULL) == 0)
-		route = (struct kc_route){.role = KC_BROKER, .index = (int32_t)node};
-	lg_dial_route(lg_plan_brokers(plan), &plan->login, route, deadline, &dialed, err);
-	*conn = dialed.conn;
-	return err->code;
+		lg_step_node(step, steps->control, back, result, err);
+	result->took = (double)(lg_now() - begin) / 1e9;
+	kc_free(conn);
 }
 
 static void execute(struct lg_steps *steps, const struct lg_step *step, struct lg_step_result *result)
 {
-	int64_t deadline = kc_now_ms() + STEP_MS, begin;
-	struct kc_conn *conn = NULL;
+	struct lg_read_back back;
 	struct kt_err err = {0};
-	struct kw_arena arena;
+	void *request = NULL;
+	int api = -1;
 
-	kw_arena_init(&arena, 16 << 20);
-	if (step->action == LG_STEP_FEATURE || step->action == LG_STEP_CONFIG)
-		connect_for(steps->plan, step, deadline, &conn, &err);
-	begin = lg_now();
-	result->at = (double)(begin - steps->start) / 1e9;
-	if (conn && step->action == LG_STEP_FEATURE)
-		update_features(step, conn, deadline, &arena, result, &err);
-	else if (conn)
-		alter_configs(step, conn, &arena, result, &err);
-	else if (step->action == LG_STEP_EXEC)
-		lg_upgrade_exec(&steps->watch, steps->plan, step, result);
-	else if (step->action == LG_STEP_FAULT)
-		lg_step_fault(steps->run, &step->fault, steps->control, result, &err);
-	else if (step->action == LG_STEP_AWAIT)
-		lg_step_await_changes(steps->run, step, result, &err);
-	else if (step->action == LG_STEP_MOVE || step->action == LG_STEP_ELECT)
-		lg_step_partition(steps->plan, step, result, &err);
-	else if (!err.code)
-		lg_step_node(step, steps->control, result, &err);
-	result->took = (double)(lg_now() - begin) / 1e9;
+	if (lg_read_back_open(&back, steps->plan, &err) == 0)
+		request = lg_step_request(step, &back.arena, &api);
+	if (request)
+		lg_read_before_request(&back, step, api, request);
+	if (back.arena.failed)
+		no_memory(&err);
+	act(steps, step, request, &back, result, &err);
 	if (result->had_no_effect)
 		kt_fail(&err, KT_EUSAGE, "the fault had no visible effect");
 	if (step->action == LG_STEP_FAULT || step->action == LG_STEP_MOVE || step->action == LG_STEP_ELECT)
@@ -281,14 +236,16 @@ static void execute(struct lg_steps *steps, const struct lg_step *step, struct l
 		kt_err_line(&err, result->why, sizeof result->why);
 	else if (step->action != LG_STEP_EXEC)
 		lg_step_judge(step, result);
+	if (result->ok && request)
+		lg_read_after_request(&back, step, &result->evidence);
+	lg_step_judge_effect(step, result);
 	if (result->ok && lg_load_ended_before_steps(steps->run))
 		result->outlasted_load = true;
 	for (int i = 0; i < steps->plan->nsteps; i++) {
 		lg_hide_secrets(result->message, sizeof result->message, &steps->plan->steps[i].changes);
 		lg_hide_secrets(result->why, sizeof result->why, &steps->plan->steps[i].changes);
 	}
-	kc_free(conn);
-	kw_arena_fini(&arena);
+	lg_read_back_close(&back);
 }
 
 /* ---- the thread ---- */

@@ -4,19 +4,22 @@
 
 #include <stdio.h>
 
+#include "lib/client/effects.h"
 #include "loadgen/workload/plan.h"
 
 enum { LG_WATCHED_BROKERS = 256 };
 
 struct lg_step_result {
 	bool done;                 /* the broker was asked */
-	bool ok;                   /* and its answer is the expected one */
+	bool ok;                   /* and its answer and its effect are the expected ones */
 	double at;                 /* seconds after the start */
 	double took;               /* seconds from request to answer */
 	int error;                 /* Kafka's code */
 	int exit_code;             /* of a command */
 	char message[2048];        /* the broker's, "" if null */
-	char why[320];             /* "" if ok, else what is not as expected, or why there was no answer */
+	char why[480];             /* "" if ok, else what is not as expected, or why there was no answer */
+	struct kc_evidence evidence;
+	bool has_wrong_effect;     /* although the answer is the expected one */
 	/* of a command */
 	bool watched_brokers;
 	int ndisturbed;

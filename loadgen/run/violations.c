@@ -128,11 +128,11 @@ static void add_step(json_t *lines, const struct lg_run *run, int i)
 
 	if (result->ok || result->had_no_effect)
 		return;
-	if (result->done)
+	if (result->done && !result->has_wrong_effect)
 		add_line(lines, "step %d: %s, got %s%s%.200s", i + 1, result->why,
 			 lg_step_outcome(&run->plan->steps[i], result, outcome, sizeof outcome),
 			 result->message[0] ? ": " : "", result->message);
-	else if (!run->stopped)
+	else if (result->done || !run->stopped)
 		add_line(lines, "step %d: %s", i + 1, result->why);
 }
 
