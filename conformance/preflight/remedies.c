@@ -1,4 +1,6 @@
 /* Turns the changes that the conditions ask for into commands. */
+#include <stdlib.h>
+
 #include "conformance/preflight/upgrade.h"
 #include "lib/text/secret.h"
 #include "lib/text/shell.h"
@@ -54,14 +56,60 @@ static const char *alter_command(struct cf_upgrade *upgrade, const struct cf_lay
 	return cf_tool_command(upgrade, "kafka-configs.sh", NULL, arguments);
 }
 
-static const char *sed_command(struct cf_upgrade *upgrade, const struct cf_server *node, const char *script)
+static const char *sed_command(struct cf_upgrade *upgrade, const char *sed, const struct cf_server *node,
+			       const char *script)
 {
 	const char *file = node->file ? node->file : "server.properties";
 
 	if (*file == '-')
 		file = cf_scratch_text(upgrade, "./%s", file);
-	return cf_scratch_text(upgrade, "sed -i %s %s  # on %s", quoted(upgrade, script), quoted(upgrade, file),
+	return cf_scratch_text(upgrade, "%s %s %s  # on %s", sed, quoted(upgrade, script), quoted(upgrade, file),
 			       node->properties.resource);
+}
+
+/* Puts a backslash before each `special` character. */
+static const char *escaped(struct cf_upgrade *upgrade, const char *text, char special)
+{
+	char *copy = kw_alloc(&upgrade->scratch, 2 * strlen(text) + 1);
+
+	for (char *to = copy; to && *text; *to++ = *text++)
+		if (*text == special)
+			*to++ = '\\';
+	return copy ? copy : "";
+}
+
+/* The last property of a name wins, so appending is safe whatever the earlier one is. An empty line goes first, in case
+ * the file ends with a continuation. Kafka reads the file as ISO 8859-1, with the escapes that JSON has too. */
+static void append_property(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name,
+			    const char *value)
+{
+	json_t *string = json_string(value);
+	char *json = json_dumps(string, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
+
+	if (json) {
+		json[strlen(json) - 1] = '\0';
+		cf_remedy_edit(upgrade, node,
+			       cf_scratch_text(upgrade, "$G; $a %s=%s", name, escaped(upgrade, json + 1, '\\')));
+	}
+	free(json);
+	json_decref(string);
+}
+
+/* Replaces every property of this name in a node's file. In `replacement`, \1 is all that followed the name.
+ *
+ * A line that begins with the name may continue another property, a property may span lines, and a line may end with a
+ * lone CR. So the script reads the file as bytes and in one piece, and first puts each comment and each property
+ * between NULs. A name that is written with escapes is not found, and stays. */
+static void replace_property(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name,
+			     const char *replacement)
+{
+	static const char entry[] = "[#!][^\\r\\n]*|[^#![:space:]]([^\\r\\n\\\\]|\\\\(\\r\\n|.|$))*";
+	const char *mark = node->marked_name && strcmp(node->marked_name, name) == 0 ? "\\xef?\\xbb?\\xbf?" : "";
+	const char *script =
+		cf_scratch_text(upgrade, "s/%s/\\x00&\\x00/g; s/\\x00%s%s([=: \\t\\f][^\\x00]*)?\\x00/%s/g; s/\\x00//g",
+				entry, mark, escaped(upgrade, name, '.'), replacement);
+
+	cf_remedy_command(upgrade, NULL, sed_command(upgrade, "LC_ALL=C sed -i -zE", node, script));
 }
 
 /* ---- what the conditions call ---- */
@@ -108,10 +156,10 @@ void cf_remedy_set(struct cf_upgrade *upgrade, const struct cf_layer *layer, con
 {
 	if (!is_plain(name, value) || !add_change(upgrade, layer, name, value) || layer->place != CF_IN_PROPERTIES)
 		return;
-	/* The last line of a name wins in a properties file, so appending is safe whatever the earlier line is. */
-	cf_remedy_edit(upgrade, layer->node,
-		       value ? cf_scratch_text(upgrade, "$a %s=%s", name, value)
-			     : cf_scratch_text(upgrade, "/^\\s*%s\\s*[=:]/d", name));
+	if (value)
+		append_property(upgrade, layer->node, name, value);
+	else
+		replace_property(upgrade, layer->node, name, "");
 }
 
 void cf_remedy_set_later(struct cf_upgrade *upgrade, const char *when, const struct cf_layer *layer, const char *name,
@@ -125,14 +173,14 @@ void cf_remedy_set_later(struct cf_upgrade *upgrade, const char *when, const str
 
 void cf_remedy_edit(struct cf_upgrade *upgrade, const struct cf_server *node, const char *script)
 {
-	cf_remedy_command(upgrade, NULL, sed_command(upgrade, node, script));
+	cf_remedy_command(upgrade, NULL, sed_command(upgrade, "sed -i", node, script));
 }
 
 void cf_remedy_rename(struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *new_name)
 {
 	const char *value = cf_layer_find(&node->properties, name)->value;
 
-	cf_remedy_edit(upgrade, node, cf_scratch_text(upgrade, "s/^\\s*%s/%s/", name, new_name));
+	replace_property(upgrade, node, name, cf_scratch_text(upgrade, "%s\\1", new_name));
 	/* A secret cannot be listed, and the deletion alone would lose it. */
 	if (!value || kt_is_secret_name(name, strlen(name)))
 		return;

@@ -31,6 +31,9 @@ advises log.segment.bytes=1048576
 holds "$result" '.findings[0].changes == [{resource: "broker 1", name: "log.segment.bytes", value: "1048576"}]'
 bash -c "$(jq -r '.findings[0].remedy' "$result")"
 finds '' "$(<"$dir/server.properties")"
+finds 'invalid-static commit-acks' log.segment.bytes=1048575 'offsets.commit.required.acks 1' "super.users=User:a;\\"
+bash -c "$(jq -r '.findings[].remedy' "$result")"
+finds '' "$(<"$dir/server.properties")"
 finds invalid-static remote.log.manager.copier.thread.pool.size=-1
 advises pool.size=10
 to=4.0 finds '' metadata.log.segment.bytes=1048576 offsets.topic.segment.bytes=1000
@@ -44,7 +47,7 @@ finds '' 'log.segment.bytes=${env:SIZE}' create.topic.policy.class.name=com.exam
 holds "$result" '[.notChecked[:2][].what] ==
 	["the hidden values of log.segment.bytes", "the plugins in create.topic.policy.class.name"]'
 finds invalid-static sasl.oauthbearer.expected.audience=,
-advises '[=:]/d'
+holds "$result" '.findings[0].changes[0].value == null and (.findings[0].remedy | contains("sed -i -zE"))'
 to=4.1 finds no-assignor group.consumer.assignors=
 to=4.0 finds no-assignor group.consumer.assignors=range,uniform,range
 advises "=range,uniform'"
