@@ -47,7 +47,7 @@ static void show_data(const struct suspect *suspect, const char *label, struct k
 		snprintf(line, sizeof line, "%s%.*s", label, MIN(data.n, LINE_SIZE / 2), (const char *)data.p);
 	else
 		snprintf(line, sizeof line, "%s%s", label, json ? json : "null");
-	kt_mask_output(line, sizeof line);
+	kt_mask_quote(line, sizeof line);
 	if (strlen(line) > DATA_SHOWN)
 		snprintf(line + DATA_SHOWN, sizeof line - DATA_SHOWN, "... (%d bytes)", (int)data.n);
 	cf_scan_report_note(suspect->scan->report, "the record at offset %" PRId64 " has %s", suspect->offset, line);

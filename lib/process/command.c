@@ -10,6 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "lib/text/secret.h"
+
 enum { POLL_MS = 5, KILL_AFTER_MS = 5000 };
 
 int kx_exit_code(int status)
@@ -81,8 +83,14 @@ int kx_command_run(const struct kx_command *command, int *exit_code, struct kt_e
 	pid_t pid = 0;
 	int status = -1, code = spawn(command, &pid);
 
-	if (code)
-		return kt_fail(err, KT_ESYS, "cannot run %s: %s", command->argv[0], strerror(code));
+	if (code) {
+		char program[KT_SHOWN_MAX];
+
+		/* A whole command line may have been given as one word. */
+		snprintf(program, sizeof program, "%s", command->argv[0]);
+		kt_mask_output(program, sizeof program);
+		return kt_fail(err, KT_ESYS, "cannot run %s: %s", program, strerror(code));
+	}
 	if (await_exit(pid, command->timeout_ms, command->is_cancelled, &status)) {
 		*exit_code = kx_exit_code(status);
 		return 0;

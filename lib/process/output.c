@@ -8,48 +8,33 @@
 
 #include "lib/text/secret.h"
 
-/* A line that is longer than the tail, such as a stack trace in JSON, has its message at the start. */
-static off_t start_of_line(int output, off_t at)
-{
-	char block[KX_TAIL_SIZE];
-
-	while (at > 0) {
-		off_t from = MAX(at - KX_TAIL_SIZE, 0);
-		ssize_t n = pread(output, block, (size_t)(at - from), from);
-		const char *newline = n > 0 ? memrchr(block, '\n', (size_t)n) : NULL;
-
-		if (newline)
-			return from + (newline - block) + 1;
-		at = from;
-	}
-	return 0;
-}
+/* A secret in the tail may have its name or the start of its PEM block this much earlier. */
+enum { CONTEXT_SIZE = 256 << 10 };
 
 void kx_output_put_tail(FILE *to, int output, const char *indent)
 {
-	char tail[KX_TAIL_SIZE + 1] = "", *rest = tail, *line;
 	struct stat status;
+	off_t from = fstat(output, &status) ? 0 : MAX(status.st_size - CONTEXT_SIZE, 0);
+	char *text = calloc(CONTEXT_SIZE + KX_TAIL_SIZE, 1), *rest = text, *line;
+	ssize_t n = text ? pread(output, text, CONTEXT_SIZE, from) : 0;
 
-	if (fstat(output, &status))
-		return;
-	off_t from = MAX(status.st_size - KX_TAIL_SIZE, 0);
-
-	if (pread(output, tail, KX_TAIL_SIZE, from) <= 0)
-		return;
+	for (ssize_t i = 0; i < n; i++)
+		if (!text[i])
+			text[i] = '\n';
 	if (from > 0)
 		strsep(&rest, "\n");
-	if (from > 0 && (!rest || !rest[strspn(rest, "\n")])) {
-		memset(tail, 0, sizeof tail);
-		rest = pread(output, tail, KX_TAIL_SIZE, start_of_line(output, from)) > 0 ? tail : NULL;
-	}
-	while (rest && (line = strtok_r(rest, "\n", &rest))) {
-		char masked[KX_TAIL_SIZE + sizeof "\n"];
-
-		snprintf(masked, sizeof masked, "%s\n", line);
-		kt_mask_output(masked, sizeof masked);
+	if (rest)
+		kt_mask_output(rest, CONTEXT_SIZE + KX_TAIL_SIZE - (size_t)(rest - text));
+	for (const char *end = rest ? strchr(rest, '\0') : NULL; rest && (line = strtok_r(rest, "\n", &rest));) {
+		if (end - line > KX_TAIL_SIZE && rest[strspn(rest, "\n")])
+			continue;
+		/* A long last line, such as a stack trace in JSON, has its message at the start. */
+		line[strnlen(line, KX_TAIL_SIZE)] = '\0';
 		fputs(indent, to);
-		kt_put_clean_lines(to, masked);
+		kt_put_clean_lines(to, line);
+		fputc('\n', to);
 	}
+	free(text);
 }
 
 char *kx_output_tail(int output, const char *indent)

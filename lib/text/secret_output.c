@@ -1,108 +1,153 @@
-/* Masks the secrets in a line that another program has written, in whatever notation it uses. */
+/* Masks the secrets in what another program writes, or is started with.
+ *
+ * There will always be another notation, so none is parsed. Everything after a secret's name is hidden, to the end of
+ * the line and of the lines that may continue it. That hides harmless text too, and misses a secret without a name. */
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/text/secret.h"
 #include "lib/text/textfile.h"
 
-static bool is_name_char(char c)
-{
-	return isalnum((unsigned char)c) || c == '.' || c == '_' || c == '-';
-}
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+#define BLANKS " \t\r"
+#define PEM_BEGIN "-----BEGIN"
+#define PEM_END "-----END"
 
 static bool ends_with(const char *name, size_t n, const char *suffix)
 {
 	return n >= strlen(suffix) && strncasecmp(name + n - strlen(suffix), suffix, strlen(suffix)) == 0;
 }
 
-/* These have a value of several words. */
-static bool takes_rest(const char *name, size_t n)
-{
-	return ends_with(name, n, "config") || ends_with(name, n, "authorization");
-}
-
-static bool ends_with_secret_word(const char *name, size_t n)
-{
-	static const char *const more[] = {"passwd", "pwd", "_pass", "-pass", ".pass", "authorization"};
-
-	for (size_t i = 0; i < sizeof more / sizeof *more; i++)
-		if (ends_with(name, n, more[i]))
-			return true;
-	return kt_is_secret_name(name, n);
-}
-
-/* The word may stand anywhere in the name, as in KAFKA_CLIENT_PASSWORDS. A class name such as DelegationTokenManager is
- * no secret's name, so a plural "s" or a separator must follow it. JAAS gives a user's password as user_NAME="...". */
+/* The word may stand anywhere in the name, as in KAFKA_CLIENT_PASSWORDS. Most must end there or be a plural, so that
+ * DelegationTokenManager is no secret's name. JAAS gives a user's password as user_NAME. */
 static bool is_secret(const char *name, size_t n)
 {
-	for (size_t end = 1; end <= n; end++)
-		if ((end == n || !isalpha((unsigned char)name[end])) &&
-		    (ends_with_secret_word(name, end) ||
-		     (ends_with(name, end, "s") && ends_with_secret_word(name, end - 1))))
+	for (size_t end = 1; end <= n; end++) {
+		size_t stem = end - ends_with(name, end, "s");
+
+		if (ends_with(name, end, "passw") || ends_with(name, end, "secret"))
 			return true;
-	return strncmp(name, "user_", strlen("user_")) == 0 && name[n + strspn(name + n, " ")] == '=';
+		if ((end == n || !isalpha((unsigned char)name[end])) &&
+		    (kt_is_secret_name(name, end) || kt_is_secret_name(name, stem) || ends_with(name, end, "pass") ||
+		     ends_with(name, stem, "pwd") || ends_with(name, end, "authorization")))
+			return true;
+	}
+	return strncmp(name, "user_", strlen("user_")) == 0 && name[n + strspn(name + n, BLANKS)] == '=';
 }
 
-/* The start of the value after a name: NAME=V, NAME: V, "NAME":"V", NAME = V or --NAME V. NULL if none follows. */
-static char *value_after(char *name, size_t n)
+/* Where the hidden part of a line begins, or NULL. A directory is no secret's name. */
+static const char *find_secret(const char *line, bool is_prose)
 {
-	char *at = name + n + strspn(name + n, "\\\"'");
-	size_t blanks = strspn(at, " \t");
+	for (size_t n; *(line += strcspn(line, NAME_CHARACTERS)); line += n) {
+		n = strspn(line, NAME_CHARACTERS);
+		const char *next = line + n + strspn(line + n, "\\\"'" BLANKS);
+		bool is_assigned = *next == '=' || *next == ':';
 
-	if (at[blanks] == '=' || at[blanks] == ':')
-		at += blanks + 1 + (at[blanks + 1] == '>');
-	else if (*name != '-' || blanks == 0 || at[blanks] == '-')
-		return NULL;
-	return at + strspn(at, " \t");
+		if (memmem(line, n, PEM_BEGIN, strlen(PEM_BEGIN)))
+			return line;
+		if (line[n] != '/' && (is_assigned || !is_prose || *line == '-') && is_secret(line, n))
+			return is_assigned ? next + 1 : line + n;
+	}
+	return NULL;
 }
 
-/* A list, an object or an HTTP credential goes on after a blank. */
-static bool has_several_words(const char *value)
+bool kt_awaits_secret(const char *text)
 {
-	return strncmp(value, "[\"", 2) == 0 || strncmp(value, "{\"", 2) == 0 ||
-	       strncmp(value, "Bearer ", strlen("Bearer ")) == 0 || strncmp(value, "Basic ", strlen("Basic ")) == 0;
+	const char *last_word = strrchr(text, ' '), *rest = find_secret(text, false);
+
+	while (rest && *rest && !isalnum((unsigned char)*rest))
+		rest++;
+	return rest && (!*rest || (last_word && kt_awaits_secret(last_word + 1)));
 }
 
-/* Moves *value past an opening quote, which JSON may have escaped. */
-static size_t value_length(char **value, bool is_rest)
-{
-	size_t escapes = strspn(*value, "\\"), n = 0;
-	char quote = (*value)[escapes];
+/* What the lines of a secret have left open. */
+struct secret {
+	bool has_begun, needs_line, in_pem;
+	char quote;
+	size_t indent;
+};
 
-	if (quote != '"' && quote != '\'')
-		return strcspn(*value, is_rest || has_several_words(*value) ? "\n" : " \t\n");
-	*value += escapes + 1;
-	while ((*value)[n] && (*value)[n] != '\n' && (*value)[n] != quote)
-		n += escapes == 0 && (*value)[n] == '\\' && (*value)[n + 1] ? 2 : 1;
-	return n;
+/* The dash of a list's item counts as indentation. */
+static bool continues(const struct secret *secret, const char *line)
+{
+	size_t indent = strspn(line, BLANKS "-");
+
+	return secret->has_begun &&
+	       (secret->needs_line || secret->in_pem || secret->quote || indent > secret->indent || !line[indent]);
+}
+
+/* An apostrophe opens no quote, and an empty line ends a stray one. */
+static void follow(struct secret *secret, char *line)
+{
+	line = kt_trim(line);
+	for (const char *at = line; *at; at += *at == '\\' && at[1] ? 2 : 1) {
+		if (*at == secret->quote)
+			secret->quote = '\0';
+		else if (!secret->quote && strchr("\"'", *at) && (at == line || !isalnum((unsigned char)at[-1])))
+			secret->quote = *at;
+		if (strncmp(at, PEM_BEGIN, strlen(PEM_BEGIN)) == 0 || strncmp(at, PEM_END, strlen(PEM_END)) == 0)
+			secret->in_pem = strncmp(at, PEM_BEGIN, strlen(PEM_BEGIN)) == 0;
+	}
+	if (*line)
+		secret->needs_line = strchr("\\,[{(", line[strlen(line) - 1]) || kt_awaits_secret(line);
+	else
+		secret->quote = '\0';
+}
+
+/* URLs come first, because a password in one may look like a name. */
+static bool put_line(FILE *out, const char *line, bool is_prose)
+{
+	size_t size = strlen(line) + KT_SHOWN_MAX;
+	char *copy = malloc(size);
+
+	if (!copy)
+		return true;
+	snprintf(copy, size, "%s", line);
+	kt_mask_message(copy, size);
+	const char *secret = find_secret(copy, is_prose);
+	const char *hidden = secret ? secret + strspn(secret, BLANKS) : strchr(copy, '\0');
+	bool has_secret = *hidden || strcmp(copy, line) != 0;
+
+	fprintf(out, "%.*s%s", (int)(hidden - copy), copy, secret ? KT_HIDDEN : "");
+	free(copy);
+	return has_secret;
+}
+
+static bool mask(char *text, size_t size, bool is_prose)
+{
+	struct secret secret = {0};
+	bool has_secret = false;
+	char *masked = NULL;
+	size_t length;
+	FILE *out = open_memstream(&masked, &length);
+
+	kt_text_clean_pasted(text, strlen(text));
+	for (char *rest = text, *line; out && (line = strsep(&rest, "\n"));) {
+		if (continues(&secret, line)) {
+			has_secret |= *line != '\0';
+		} else {
+			has_secret |= put_line(out, line, is_prose);
+			fputs(rest ? "\n" : "", out);
+			secret = (struct secret){.has_begun = find_secret(line, is_prose),
+						 .indent = strspn(line, BLANKS)};
+		}
+		if (secret.has_begun)
+			follow(&secret, line);
+	}
+	bool has_failed = !out || fclose(out) != 0;
+
+	snprintf(text, size, "%s", has_failed ? KT_HIDDEN : masked);
+	free(masked);
+	return has_secret || has_failed;
 }
 
 bool kt_mask_output(char *text, size_t size)
 {
-	kt_text_clean_pasted(text, strlen(text));
-	bool has_secret = kt_has_secret_url(text, strlen(text));
+	return mask(text, size, false);
+}
 
-	kt_mask_message(text, size);
-	for (char *name = text; *name;) {
-		size_t n = 0;
-
-		while (is_name_char(name[n]))
-			n++;
-		char *value = n > 0 && is_secret(name, n) ? value_after(name, n) : NULL;
-		size_t length = value ? value_length(&value, takes_rest(name, n)) : 0;
-
-		if (length == 0) {
-			name += n ? n : 1;
-			continue;
-		}
-		size_t room = size - 1 - (size_t)(value - text), hidden = strnlen(KT_HIDDEN, room);
-		size_t rest = strnlen(value + length, room - hidden);
-
-		memmove(value + hidden, value + length, rest);
-		memcpy(value, KT_HIDDEN, hidden);
-		value[hidden + rest] = '\0';
-		name = value + hidden;
-		has_secret = true;
-	}
-	return has_secret;
+void kt_mask_quote(char *text, size_t size)
+{
+	mask(text, size, true);
 }

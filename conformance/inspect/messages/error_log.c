@@ -39,7 +39,7 @@ static const char *quote_of(const struct cf_entry *entry, struct cf_table *findi
 	snprintf(quote, sizeof quote, "%.*s", (int)(entry->cause_end - entry->cause_at), entry->text + entry->cause_at);
 	if (is_about_a_secret(quote) || is_about_a_secret(entry->text))
 		return KT_HIDDEN;
-	kt_mask_output(quote, sizeof quote);
+	kt_mask_quote(quote, sizeof quote);
 	kt_clean(quote);
 	if (strlen(quote) > QUOTE_MAX)
 		memcpy(quote + kt_utf8_valid((const uint8_t *)quote, QUOTE_MAX), "...", sizeof "...");

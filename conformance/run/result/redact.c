@@ -164,17 +164,14 @@ void cf_redact_put_word(FILE *out, const char *word)
 void cf_redact_put_argument(FILE *out, const char *previous, const char *word, size_t position)
 {
 	static const char name_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-	bool follows_option = *previous == '-' && !strchr(previous, '=');
-	char *text = NULL;
-	int length = asprintf(&text, "%s %s", follows_option ? previous : "", word);
+	char *masked = strdup(word);
+	bool is_assignment = secret_at(word) == strspn(word, name_characters) + 1;
 
-	if ((secret_at(word) && secret_at(word) == strspn(word, name_characters) + 1) ||
-	    (length >= 0 && !kt_mask_output(text, (size_t)length + 1)))
+	if (masked && !kt_awaits_secret(previous) && (is_assignment || !kt_mask_output(masked, strlen(word) + 1)))
 		cf_redact_put_word(out, word);
 	else
 		fprintf(out,
 			"\"${KASSAY_ARGUMENT_%zu:?set this variable to word %zu of the command, which has a secret}\"",
 			position, position);
-	if (length >= 0)
-		free(text);
+	free(masked);
 }

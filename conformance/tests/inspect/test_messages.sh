@@ -147,7 +147,7 @@ says "no text for 2 of the log's entries"
 explains 2 'at its start' 'ERROR Connection lost\nERROR Exiting Kafka due to fatal exception
 java.lang.RuntimeException: outer\nCaused by: javax.security.LoginException: No module, password="hunter2"'
 equal 'comes first, with its innermost cause' "$(head -2 "$dir/log")" 'A broker stopped with a fatal error.
-  > javax.security.LoginException: No module, password="[hidden]"'
+  > javax.security.LoginException: No module, password=[hidden]'
 omits 'and no command needs it' BROKER
 explains 2 'a repeated cause' 'a.KafkaException: No port 9093: in use.\nCaused by: a.BindException: in use '
 says '^  > a.KafkaException: No port 9093: in use.$'

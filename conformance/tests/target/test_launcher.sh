@@ -51,9 +51,23 @@ expect 4 'a launcher that drops its arguments' proposals --only observer.journal
 	sh -c "exec '$build/fakebroker'"
 says 'may ignore its arguments: after --set observer.class.name=JournalObserver'
 says '^unsupported +observer.journal-produce'
-expect 3 'a launcher that rejects a config' proposals -- sh -c 'echo "token=sesame: unknown $2"; exit 7' -
+expect 3 'a launcher that rejects a config' proposals -- sh -c 'echo "unknown $2, token=sesame"; exit 7' -
 says 'the launcher sh exited with code 7 before it printed its ready line'
-says '^  token=\[hidden\] unknown record.validator.classes=SteeredFirst,SteeredSecond$'
+says '^  unknown record.validator.classes=SteeredFirst,SteeredSecond, token=\[hidden\]$'
+
+# A broker that starts once, and then prints its secrets.
+cat >"$dir/leaky" <<EOF
+[ ! -e "$dir/flag" ] || { printf '%s\n' "\$@" 'cannot start: <password>S3CRET</password>'; exit 1; }
+touch "$dir/flag"
+shift 9
+exec "$dir/launcher" never : "\$@"
+EOF
+expect 4 'a launcher with secrets' proposals --only observer.restart-lifecycle -- sh "$dir/leaky" \
+	--set ssl.key.password S3CRET -storepass S3CRET --password -S3CRET 'db.password=a S3CRET' --last
+omits 'does not print them' S3CRET
+expect 1 'nor store them' grep -r S3CRET "$dir/out" --exclude broker.log
+check 'the result has the rest' grep -q 'cannot start: <password' "$dir/out/result.json"
+check 'and so has repeat.sh' grep -rq -- '-storepass "${KASSAY_ARGUMENT_7.* --last$' "$dir/out/failures"
 silent=(sh -c "touch \$KASSAY_BROKER_DIR/data; echo \$\$ >>'$dir/processes'; exec tail -f /dev/null")
 if thorough; then
 	echo '{"timeoutMs": 100}' >"$dir/quick.json"
