@@ -7,10 +7,9 @@
 #include <unistd.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/cli/inspect_incident.h"
 #include "conformance/cli/reading.h"
 #include "conformance/inspect/deferred.h"
-#include "conformance/inspect/export/excerpt.h"
-#include "conformance/inspect/export/export_rejection.h"
 #include "conformance/inspect/file.h"
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/poison.h"
@@ -23,7 +22,7 @@
 enum { OUTPUT_BUFFER = 64 << 10, DEPTH_MAX = 4 };
 
 static struct {
-	bool json, full, brief, quiet, show_secrets, no_mask, merge;
+	bool json, full, brief, quiet, show_secrets, no_mask, keep_names, merge;
 	const char *release, *topic, *incident;
 	struct kt_list configs;
 	json_t *log_dirs; /* in or below the arguments */
@@ -84,6 +83,8 @@ static const struct kt_opt options[] = {
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
 		 "with --to-incident, write the batch at this offset instead of the first invalid batch"),
 	KT_INT(0, "partition", "N", &given.excerpt.only_partition, 0, INT32_MAX, "partition of the batch at --offset"),
+	KT_RISKY_FLAG(0, "keep-names", &given.keep_names,
+		"do not mask the names of JSON members and headers, or type headers, in an incident of valid records"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask,
 		"write the original bytes to the incident file, instead of masking user data such as keys and values"),
 	KT_END
@@ -478,27 +479,19 @@ static int inspect_directory(const char *path)
 /* status is that of the inspection. */
 static int write_incident(int status)
 {
+	struct cf_incident_request request = {.file = given.incident,
+					      .masking = cf_masking_of(given.no_mask, given.keep_names),
+					      .release = given.release,
+					      .configs = &given.configs,
+					      .asked = &given.asked,
+					      .excerpt = &given.excerpt,
+					      .recorded = &recorded,
+					      .first_fault = checked.first_fault};
 	struct kt_err err = {0};
-	json_t *incident = NULL;
 
-	if ((recorded.first.code || recorded.has_rejection) && !given.excerpt.found && given.excerpt.offset < 0)
-		incident = cf_rejection_to_incident(&recorded, given.release, &given.configs, !given.no_mask, &err);
-	else if (status == KT_EXIT_INCOMPLETE && payloads.checks.n > 0 && !given.excerpt.found)
-		kt_fail(&err, KT_ETYPE, "no incident file was written: no invalid record was found, but not all "
-					"records could be checked");
-	else if (status == KT_EXIT_VERDICT && !given.excerpt.found && given.excerpt.offset < 0)
-		kt_fail(&err, KT_ETYPE,
-			"the invalid data is not inside a batch or frame, so it cannot be saved as an incident file; "
-			"if a topic config causes the error, give it with --topic-config%s%s",
-			*checked.first_fault ? ". The first error: " : "", checked.first_fault);
-	else
-		incident = cf_excerpt_to_incident(&given.excerpt, &given.asked, &given.configs, !given.no_mask, &err);
-	if (incident)
-		cf_incident_write(given.incident, incident, &err);
-	status = !err.code ? KT_EXIT_OK : complain("--to-incident", &err);
-	if (incident && err.code)
-		status = KT_EXIT_ENGINE; /* it could not be written */
-	json_decref(incident);
+	status = cf_inspect_save_incident(&request, status, &err);
+	if (err.code)
+		complain("--to-incident", &err);
 	return status;
 }
 
@@ -534,8 +527,8 @@ static int resolve_options(struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE,
 			       "--topic \"%s\" needs a schema option such as --schema-registry; only Kafka's internal "
 			       "topics can be decoded without one", given.topic);
-	if (!given.incident && (given.no_mask || given.excerpt.offset >= 0))
-		return kt_fail(err, KT_EUSAGE, "--offset and --no-mask need --to-incident");
+	if (!given.incident && (given.no_mask || given.keep_names || given.excerpt.offset >= 0))
+		return kt_fail(err, KT_EUSAGE, "--offset, --keep-names and --no-mask need --to-incident");
 	if (given.excerpt.only_partition >= 0 && given.excerpt.offset < 0)
 		return kt_fail(err, KT_EUSAGE, "--partition needs --offset");
 	if (given.incident && cf_incident_may_overwrite(given.incident, err))

@@ -18,7 +18,7 @@ static const char *const isolation_levels[] = {"read_uncommitted", "read_committ
 static struct {
 	const char *bootstrap, *topic, *from, *group, *incident;
 	int partition, isolation;
-	bool json, no_mask, follow_origin, allow_empty;
+	bool json, no_mask, keep_names, show_records, follow_origin, allow_empty;
 	struct cf_schema_options schemas;
 } given = {.partition = -1, .isolation = READ_COMMITTED};
 
@@ -31,7 +31,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "scan only this partition"),
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
 	       "where to start: an offset, a time such as 2026-01-31T09:30:00Z, or a duration before now such as "
-	       "90s, 15m, 2h or 7d. The record at an offset is printed, and compared with those before it"),
+	       "90s, 15m, 2h or 7d. The record at an offset is compared with those before it"),
 	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record follows --from"),
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets as with --from, and print a kafka-consumer-groups.sh "
@@ -45,9 +45,15 @@ static const struct kt_opt options[] = {
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document that lists every invalid record"),
+	KT_RISKY_FLAG(0, "show-records", &given.show_records,
+		      "print the key, value and headers of the record at the start offset, even if it is valid"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "also save the first invalid record, or else the one at the start offset, with adjacent records "
 	       "and their schemas as an incident file for 'conformance replay'"),
+	KT_RISKY_FLAG(
+		0, "keep-names", &given.keep_names,
+		"do not mask the names of the topic, JSON members and headers, or type headers, in an incident of "
+		"valid records"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
 
@@ -125,8 +131,8 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 			err, KT_EUSAGE,
 			"--follow-origin cannot be combined with --group, because a consumer is already past its "
 			"dead letters; choose them with --from");
-	if (given.no_mask && !given.incident)
-		return kt_fail(err, KT_EUSAGE, "--no-mask needs --to-incident");
+	if ((given.no_mask || given.keep_names) && !given.incident)
+		return kt_fail(err, KT_EUSAGE, "%s needs --to-incident", given.no_mask ? "--no-mask" : "--keep-names");
 	if (given.incident && strcmp(given.incident, "-") == 0)
 		return kt_fail(
 			err, KT_EUSAGE,
@@ -148,22 +154,21 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 
 static int write_incident(const struct cf_scan *scan, struct kt_err *err)
 {
+	enum cf_masking masking = cf_masking_of(given.no_mask, given.keep_names);
+	const char *hint = cf_excerpt_masking_hint(scan->excerpt, masking);
 	const struct kt_list no_configs = {0};
 	struct cf_asked asked;
 	json_t *incident = NULL;
 
 	if (cf_asked_init(&asked, NULL, &no_configs, -1, err) == 0)
-		incident = cf_excerpt_to_incident(scan->excerpt, &asked, &no_configs, !given.no_mask, err);
+		incident = cf_excerpt_to_incident(scan->excerpt, &asked, &no_configs, masking, err);
 	if (incident)
 		kt_json_write(given.incident, incident, JSON_INDENT(2), err);
-	if (incident && scan->excerpt->offset >= 0) {
+	if (incident && scan->excerpt->offset >= 0)
 		snprintf(scan->report->saved, sizeof scan->report->saved, "the record at offset %lld of partition %d",
 			 (long long)scan->excerpt->offset, (int)scan->excerpt->origin.partition);
-		if (!given.no_mask)
-			cf_scan_report_note(scan->report,
-					    "the incident file keeps the structure of the records; if the consumer "
-					    "depends on their words or binary content, add --no-mask");
-	}
+	if (incident && hint)
+		cf_scan_report_note(scan->report, "%s", hint);
 	json_decref(incident);
 	return err->code;
 }
@@ -228,6 +233,7 @@ int cf_command_scan(int argc, char **argv)
 	scan.partition = given.partition;
 	scan.allows_empty = given.allow_empty;
 	scan.group = given.group;
+	scan.shows_records = given.show_records;
 	scan.excerpt = given.incident ? &excerpt : NULL;
 	if (read_options(&scan, &err) || cf_login_load(&login, given.schemas.command_config, &err) ||
 	    cf_checks_open(&payloads.checks, &given.schemas, &err))

@@ -37,6 +37,7 @@ struct cf_scan {
 	struct cf_leaders *leaders;
 	bool read_committed;
 	bool allows_empty;	 /* no record needs to follow the start */
+	bool shows_records;	 /* the first one to read, even if it is valid */
 	int32_t partition;	 /* -1 for all */
 	int64_t offset, time_ms; /* where to start; -1 if not given */
 	const char *group;	 /* or NULL */

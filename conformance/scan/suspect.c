@@ -10,6 +10,7 @@
 /* A stuck partition falls behind the others, so those with the most records left are compared. */
 enum { PARTITIONS_MAX = 8, LOOKBACK = 100, PREDECESSORS_MIN = 2 };
 enum { HEADERS_SHOWN = 20, NAME_SHOWN = 100, DATA_SHOWN = 400, LINE_SIZE = 4096 };
+enum { VALUE_SHOWN = 200, BASIC_NAMES_MAX = 4 };
 
 struct suspect {
 	struct cf_reader reader;
@@ -37,6 +38,31 @@ static void read_around(struct cf_scan *scan, struct cf_reader *reader, int32_t 
 
 /* ---- showing the record ---- */
 
+/* Scans run on a schedule and write to logs, so valid records are private. The exception is a record that the user has
+ * selected by partition and offset when nothing is invalid: the start of its value and a few names are shown. */
+static bool is_selected(const struct suspect *suspect)
+{
+	const struct cf_scan *scan = suspect->scan;
+
+	return scan->offset > 0 && suspect->offset == scan->offset && scan->totals.invalid == 0 &&
+	       (scan->partition >= 0 || scan->topic.npartitions == 1);
+}
+
+static void show_value_start(const struct suspect *suspect, struct kw_bytes value)
+{
+	char text[LINE_SIZE];
+
+	if (value.n < 0)
+		snprintf(text, sizeof text, "a null value");
+	else if (value.n > 0 && kp_is_text(value.p, (size_t)value.n))
+		snprintf(text, sizeof text, "the value %.*s%s", MIN(value.n, VALUE_SHOWN), (const char *)value.p,
+			 value.n > VALUE_SHOWN ? "..." : "");
+	else
+		snprintf(text, sizeof text, "a binary value of %d bytes", (int)value.n);
+	kt_mask_output(text, sizeof text);
+	cf_scan_report_note(suspect->scan->report, "the record at offset %" PRId64 " has %s", suspect->offset, text);
+}
+
 /* `label` is such as "the key ". Takes `decoded`, which is shown if the data is no text. */
 static void show_data(const struct suspect *suspect, const char *label, struct kw_bytes data, json_t *decoded)
 {
@@ -63,9 +89,15 @@ static void show_record(const struct suspect *suspect, const struct cf_record *r
 
 	cf_scan_report_note(scan->report,
 			    "in partition %d, the first record to read is at offset %" PRId64
-			    ", with the timestamp %s and %d header%s, in a batch of %zu bytes",
+			    ", with the timestamp %s and %d header%s, in a batch of %zu bytes%s",
 			    (int)suspect->origin.partition, item->offset, cf_timestamp_text(item->timestamp, time),
-			    (int)item->nheaders, item->nheaders == 1 ? "" : "s", suspect->batch->size);
+			    (int)item->nheaders, item->nheaders == 1 ? "" : "s", suspect->batch->size,
+			    scan->shows_records ? "" : "; --show-records prints it");
+	if (!scan->shows_records) {
+		if (is_selected(suspect))
+			show_value_start(suspect, item->value);
+		return;
+	}
 	show_data(suspect, "the key ", item->key, cf_payloads_decode(scan->payloads, record, true));
 	show_data(suspect, "the value ", item->value, cf_payloads_decode(scan->payloads, record, false));
 	for (int32_t i = 0; i < MIN(item->nheaders, HEADERS_SHOWN); i++) {
@@ -111,21 +143,35 @@ static bool add_batch(struct cf_reader *reader, const struct kw_entry *entry, bo
 	return suspect->traits.records == 0 && (rc == 0 || cf_offset_after(entry) <= suspect->start);
 }
 
+/* Many names that differ suggest that they are data. */
+static enum cf_naming naming_of(const struct suspect *suspect)
+{
+	int names = 0;
+
+	if (suspect->scan->shows_records)
+		return CF_ALL_NAMES;
+	for (enum cf_part part = 0; part < CF_PARTS; part++)
+		names += cf_traits_compare(&suspect->traits, &suspect->predecessors, part, CF_NO_NAMES).basic_names;
+	return is_selected(suspect) && names <= BASIC_NAMES_MAX ? CF_BASIC_NAMES : CF_NO_NAMES;
+}
+
 /* Returns whether the key, the value or a header differs. Times and batches often do so without harm. */
 static bool report_differences(const struct suspect *suspect)
 {
 	struct cf_scan *scan = suspect->scan;
+	enum cf_naming naming = naming_of(suspect);
 	bool differs = false, data_differs = false;
 
 	if (suspect->traits.records == 0 || suspect->predecessors.records < PREDECESSORS_MIN)
 		return false;
 	for (enum cf_part part = 0; part < CF_PARTS; part++) {
-		struct cf_contrast contrast = cf_traits_compare(&suspect->traits, &suspect->predecessors, part);
+		struct cf_contrast contrast = cf_traits_compare(&suspect->traits, &suspect->predecessors, part, naming);
 
 		if (!*contrast.text)
 			continue;
-		cf_scan_report_note(scan->report, "unlike the %" PRId64 " records before it, that record %s%s",
+		cf_scan_report_note(scan->report, "unlike the %" PRId64 " records before it, that record %s%s%s",
 				    suspect->predecessors.records, contrast.text,
+				    contrast.hides_names ? " (--show-records adds the names)" : "",
 				    contrast.of_type ? ". Deserializers choose a type by such a header, so only the "
 						       "consumer can show whether it reads the record"
 						     : "");

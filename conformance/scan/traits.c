@@ -13,6 +13,7 @@
 #include "lib/payload/json.h"
 
 enum { TRAITS_MAX = 5000, TRAIT_SIZE = 160, NAME_SHOWN = 60, DEPTH_MAX = 6, NAMED_MAX = 4, JSON_MAX = 256 << 10 };
+enum { BASIC_DEPTH_MAX = 4 };
 enum { LARGER_TIMES = 4, LARGER_BYTES = 100, DAY_MS = 86400000 };
 
 enum kind {
@@ -24,7 +25,8 @@ enum kind {
 };
 
 struct cf_trait {
-	char text[TRAIT_SIZE];
+	char text[TRAIT_SIZE], nameless[TRAIT_SIZE];
+	enum cf_naming naming; /* that the text needs */
 	enum cf_part part;
 	enum kind kind;
 	bool chooses_type;
@@ -37,7 +39,9 @@ struct cf_trait {
 struct subject {
 	struct cf_traits *traits;
 	enum cf_part part;
-	const char *name; /* such as "the key" */
+	const char *name;     /* such as "the key" */
+	const char *nameless; /* if that has a name from the record, such as "a header"; otherwise NULL */
+	bool is_basic;	      /* for CF_BASIC_NAMES */
 	bool chooses_type;
 };
 
@@ -49,8 +53,8 @@ static struct cf_trait *find(const struct cf_traits *traits, const char *text)
 	return trait;
 }
 
-__attribute__((format(printf, 4, 5))) static void add(const struct subject *subject, enum kind kind, int64_t measure,
-						      const char *format, ...)
+/* The trait's text is the subject's name, after "FEATURE in" if there is a feature. */
+static void add(const struct subject *subject, enum kind kind, int64_t measure, const char *feature)
 {
 	struct cf_trait new = {.part = subject->part,
 			       .kind = kind,
@@ -59,11 +63,13 @@ __attribute__((format(printf, 4, 5))) static void add(const struct subject *subj
 			       .max = measure},
 			*trait;
 	struct cf_traits *traits = subject->traits;
-	va_list arguments;
+	const char *joint = *feature ? " in " : "";
 
-	va_start(arguments, format);
-	vsnprintf(new.text, sizeof new.text, format, arguments);
-	va_end(arguments);
+	snprintf(new.text, sizeof new.text, "%s%s%s", feature, joint, subject->name);
+	if (subject->nameless) {
+		snprintf(new.nameless, sizeof new.nameless, "%s%s%s", feature, joint, subject->nameless);
+		new.naming = subject->is_basic ? CF_BASIC_NAMES : CF_ALL_NAMES;
+	}
 	trait = find(traits, new.text);
 	if (!trait) {
 		trait = HASH_COUNT(traits->table) < TRAITS_MAX ? malloc(sizeof *trait) : NULL;
@@ -77,6 +83,19 @@ __attribute__((format(printf, 4, 5))) static void add(const struct subject *subj
 	trait->last_record = traits->records;
 	trait->min = MIN(trait->min, measure);
 	trait->max = MAX(trait->max, measure);
+}
+
+/* For a trait without names from the record. */
+__attribute__((format(printf, 4, 5))) static void add_fact(const struct subject *subject, enum kind kind,
+							   int64_t measure, const char *format, ...)
+{
+	char text[TRAIT_SIZE];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof text, format, arguments);
+	va_end(arguments);
+	add(&(struct subject){.traits = subject->traits, .part = subject->part, .name = text}, kind, measure, "");
 }
 
 void cf_traits_fini(struct cf_traits *traits)
@@ -103,14 +122,15 @@ static const char *form_of_number(double number)
 	return number < 0 ? "a negative number" : number == 0 ? "zero" : NULL;
 }
 
-static void add_text(const struct subject *subject, const void *p, size_t n, const char *place)
+static void add_text(const struct subject *subject, const void *p, size_t n)
 {
 	enum kp_form form = kp_form_of(p, n);
 
 	if (form != KP_FORM_OTHER)
-		add(subject, PLAIN, 0, "%s in %s", kp_form_names[form], place);
+		add(subject, PLAIN, 0, kp_form_names[form]);
 }
 
+/* The subject is the whole key, value or header. It is basic if its members are. */
 static void add_json(const struct subject *subject, json_t *json, const char *path, int depth)
 {
 	static const char *const types[] = {
@@ -118,23 +138,30 @@ static void add_json(const struct subject *subject, json_t *json, const char *pa
 		[JSON_INTEGER] = "a number", [JSON_REAL] = "a number",	[JSON_TRUE] = "a boolean",
 		[JSON_FALSE] = "a boolean",  [JSON_NULL] = "null",
 	};
-	char place[TRAIT_SIZE], inner[TRAIT_SIZE];
+	char path_name[TRAIT_SIZE], inner[TRAIT_SIZE];
+	struct subject place = *subject;
 	const char *name;
 	json_t *member;
 	size_t i;
 
-	if (depth == 0)
-		snprintf(place, sizeof place, "%.80s", subject->name);
-	else if (subject->part == CF_PART_VALUE)
-		snprintf(place, sizeof place, "the member \"%.100s\"", path);
+	if (subject->part == CF_PART_VALUE)
+		snprintf(path_name, sizeof path_name, "the member \"%.100s\"", path);
 	else
-		snprintf(place, sizeof place, "the member \"%.60s\" of %.80s", path, subject->name);
-	add(subject, depth ? PLAIN : VARIANT, 0, "%s in %s", types[json_typeof(json)], place);
+		snprintf(path_name, sizeof path_name, "the member \"%.60s\" of %.80s", path, subject->name);
+	if (depth > 0) {
+		place.name = path_name;
+		place.nameless = subject->part == CF_PART_VALUE ? "a member"
+				 : subject->part == CF_PART_KEY ? "a member of the key"
+								: "a member of a header";
+	}
+	place.is_basic &= depth <= BASIC_DEPTH_MAX && !strstr(path, "[]");
+	add(&place, depth ? PLAIN : VARIANT, 0, types[json_typeof(json)]);
+	place.is_basic = false;
 	if (json_is_number(json) && form_of_number(json_number_value(json)))
-		add(subject, VARIANT, 0, "%s in %s", form_of_number(json_number_value(json)), place);
+		add(&place, VARIANT, 0, form_of_number(json_number_value(json)));
 	if (json_is_string(json)) {
-		add_text(subject, json_string_value(json), json_string_length(json), place);
-		add(subject, SIZE, (int64_t)json_string_length(json), "%s", place);
+		add_text(&place, json_string_value(json), json_string_length(json));
+		add(&place, SIZE, (int64_t)json_string_length(json), "");
 	}
 	if (depth == DEPTH_MAX)
 		return;
@@ -153,14 +180,14 @@ static void add_data(const struct subject *subject, const uint8_t *p, size_t n)
 	size_t start = kp_json_start(p, n);
 	bool is_binary = n > 0 && start == n && !kp_is_text(p, n);
 
-	add(subject, is_binary ? BINARY_SIZE : SIZE, (int64_t)n, "%s", subject->name);
+	add(subject, is_binary ? BINARY_SIZE : SIZE, (int64_t)n, "");
 	if (is_binary) {
-		add(subject, VARIANT, 0, "binary data in %s", subject->name);
+		add(subject, VARIANT, 0, "binary data");
 	} else if (start == n) {
-		add(subject, VARIANT, 0, "plain text in %s", subject->name);
-		add_text(subject, p, n, subject->name);
+		add(subject, VARIANT, 0, "plain text");
+		add_text(subject, p, n);
 	} else if (!kp_json_check(p, n, NULL)) {
-		add(subject, VARIANT, 0, "malformed JSON in %s", subject->name);
+		add(subject, VARIANT, 0, "malformed JSON");
 		subject->traits->is_malformed[subject->part] = subject->part != CF_PART_HEADERS;
 	} else {
 		json_t *json = n > JSON_MAX
@@ -171,8 +198,7 @@ static void add_data(const struct subject *subject, const uint8_t *p, size_t n)
 		if (json)
 			add_json(subject, json, "", 0);
 		else
-			add(subject, VARIANT, 0, "JSON that is too large or too unusual to compare in %s",
-			    subject->name);
+			add(subject, VARIANT, 0, "JSON that is too large or too unusual to compare");
 		subject->traits->is_partial |= !json;
 		json_decref(json);
 	}
@@ -181,8 +207,9 @@ static void add_data(const struct subject *subject, const uint8_t *p, size_t n)
 static void add_payload(struct cf_traits *traits, const struct cf_payloads *payloads, const struct cf_record *record,
 			bool is_key)
 {
-	struct subject subject = {traits, is_key ? CF_PART_KEY : CF_PART_VALUE, is_key ? "the key" : "the value",
-				  false};
+	struct subject subject = {.traits = traits,
+				  .part = is_key ? CF_PART_KEY : CF_PART_VALUE,
+				  .name = is_key ? "the key" : "the value"};
 	struct kp_result result;
 	struct kp_part part = cf_payloads_resolve(payloads, record, is_key, &result);
 	char id[KP_ID_TEXT_SIZE];
@@ -190,13 +217,14 @@ static void add_payload(struct cf_traits *traits, const struct cf_payloads *payl
 	/* The first bytes of a long can pass for a schema id. */
 	if (!result.type.schema && payloads->census[is_key].size == sizeof(int64_t) && part.data.n == sizeof(int64_t))
 		result = (struct kp_result){0};
-	add(&subject, VARIANT, 0, "a %s%s", part.data.n < 0 ? "null " : "", kp_part_name(&part));
+	subject.is_basic = !is_key && part.data.n > 0 && *part.data.p == '{' && !result.type.schema;
+	add_fact(&subject, VARIANT, 0, "a %s%s", part.data.n < 0 ? "null " : "", kp_part_name(&part));
 	if (result.tagged)
-		add(&subject, PLAIN, 0, "the schema id %s in %s", kp_id_text(&result.id, id), subject.name);
+		add_fact(&subject, PLAIN, 0, "the schema id %s in %s", kp_id_text(&result.id, id), subject.name);
 	if (result.type.schema && !result.type.schema->json) {
 		json_t *json = cf_payloads_decode(payloads, record, is_key);
 
-		add(&subject, SIZE, part.data.n, "%s", subject.name);
+		add(&subject, SIZE, part.data.n, "");
 		if (json)
 			add_json(&subject, json, "", 0);
 		json_decref(json);
@@ -207,22 +235,32 @@ static void add_payload(struct cf_traits *traits, const struct cf_payloads *payl
 
 static void add_header(struct cf_traits *traits, const struct kw_header *header)
 {
-	char name[sizeof "the header " + NAME_SHOWN], data[sizeof name];
-	struct subject subject = {traits, CF_PART_HEADERS, data, cf_header_chooses_type(header->key)};
+	char name[sizeof "the header " + NAME_SHOWN], text[TRAIT_SIZE];
+	struct subject subject = {.traits = traits, .part = CF_PART_HEADERS, .name = text};
 	struct kw_bytes value = header->value;
 	const struct cf_trait *before;
 
 	snprintf(name, sizeof name, "the header %.*s", MIN(header->key.n, NAME_SHOWN), header->key.s);
-	snprintf(data, sizeof data, "%s", name + strlen("the "));
 	before = find(traits, name);
-	if (before && before->last_record == traits->records)
-		add(&(struct subject){.traits = traits, .part = CF_PART_HEADERS}, PLAIN, 0, "%s more than once", name);
-	if (subject.chooses_type && value.n > 0 && kp_is_text(value.p, (size_t)value.n))
-		add(&subject, VARIANT, 0, "%s=%.*s", name, value.n, (const char *)value.p);
-	add(&subject, PLAIN, 0, "%s", name);
-	subject.chooses_type = false;
+	if (before && before->last_record == traits->records) {
+		snprintf(text, sizeof text, "%s more than once", name);
+		subject.nameless = "a header more than once";
+		add(&subject, PLAIN, 0, "");
+	}
+	subject.is_basic = true;
+	subject.chooses_type = cf_header_chooses_type(header->key);
+	if (subject.chooses_type && value.n > 0 && kp_is_text(value.p, (size_t)value.n)) {
+		snprintf(text, sizeof text, "%s=%.*s", name, value.n, (const char *)value.p);
+		subject.nameless = "another value in a type header";
+		add(&subject, VARIANT, 0, "");
+	}
+	subject.name = name;
+	subject.nameless = subject.chooses_type ? "a type header" : "a header";
+	add(&subject, PLAIN, 0, "");
+	subject = (struct subject){
+		.traits = traits, .part = CF_PART_HEADERS, .name = name + strlen("the "), .nameless = "a header"};
 	if (value.n < 0)
-		add(&subject, VARIANT, 0, "null in %s", data);
+		add(&subject, VARIANT, 0, "null");
 	else
 		add_data(&subject, value.p, (size_t)value.n);
 }
@@ -235,18 +273,18 @@ void cf_traits_add(struct cf_traits *traits, const struct cf_payloads *payloads,
 	const struct kw_item *item = record->item;
 
 	traits->records++;
-	add(&whole, SIZE, (int64_t)batch->size, "its batch");
-	add(&whole, VARIANT, 0, "a batch with the codec %s", kw_codec_name(kw_entry_codec(batch)));
-	add(&whole, VARIANT, 0, "a batch of magic %d", batch->magic);
+	add_fact(&whole, SIZE, (int64_t)batch->size, "its batch");
+	add_fact(&whole, VARIANT, 0, "a batch with the codec %s", kw_codec_name(kw_entry_codec(batch)));
+	add_fact(&whole, VARIANT, 0, "a batch of magic %d", batch->magic);
 	if (batch->magic == 2) {
-		add(&whole, VARIANT, 0, "a batch with the producer id %" PRId64,
-		    (int64_t)kw_rd64(batch->p + KW_B_PRODUCER_ID));
-		add(&whole, VARIANT, 0, "a batch %s a transaction",
-		    kw_rd16(batch->p + KW_B_ATTRIBUTES) & KW_A_TRANSACTIONAL ? "in" : "outside");
+		add_fact(&whole, VARIANT, 0, "a batch with the producer id %" PRId64,
+			 (int64_t)kw_rd64(batch->p + KW_B_PRODUCER_ID));
+		add_fact(&whole, VARIANT, 0, "a batch %s a transaction",
+			 kw_rd16(batch->p + KW_B_ATTRIBUTES) & KW_A_TRANSACTIONAL ? "in" : "outside");
 	}
-	add(&time, TIME, item->timestamp, "a timestamp");
-	add(&time, VARIANT, 0, "the timestamp type %s",
-	    item->timestampType == KW_LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime");
+	add_fact(&time, TIME, item->timestamp, "a timestamp");
+	add_fact(&time, VARIANT, 0, "the timestamp type %s",
+		 item->timestampType == KW_LOG_APPEND_TIME ? "LogAppendTime" : "CreateTime");
 	for (int32_t i = 0; item->headers && i < item->nheaders; i++)
 		add_header(traits, &item->headers[i]);
 	add_payload(traits, payloads, record, true);
@@ -257,8 +295,15 @@ void cf_traits_add(struct cf_traits *traits, const struct cf_payloads *payloads,
 
 struct comparison {
 	struct cf_contrast contrast;
+	enum cf_naming naming;
 	int named;
 };
+
+static const char *text_of(struct comparison *it, const struct cf_trait *trait)
+{
+	it->contrast.hides_names |= trait->naming > it->naming;
+	return trait->naming > it->naming ? trait->nameless : trait->text;
+}
 
 static void name_difference(struct comparison *it, const struct cf_trait *trait, const char *verb, const char *text)
 {
@@ -271,6 +316,7 @@ static void name_difference(struct comparison *it, const struct cf_trait *trait,
 	else if (it->named == NAMED_MAX)
 		snprintf(end, room, ", ...");
 	it->named++;
+	it->contrast.basic_names += trait->naming == CF_BASIC_NAMES;
 }
 
 static void compare_measure(struct comparison *it, const struct cf_trait *own, const struct cf_trait *usual)
@@ -288,7 +334,7 @@ static void compare_measure(struct comparison *it, const struct cf_trait *own, c
 	} else {
 		if (is_fixed ? own->max == usual->max : own->max <= LARGER_TIMES * usual->max + LARGER_BYTES)
 			return;
-		snprintf(text, sizeof text, "%" PRId64 " bytes in %s instead of %s%" PRId64, own->max, own->text,
+		snprintf(text, sizeof text, "%" PRId64 " bytes in %s instead of %s%" PRId64, own->max, text_of(it, own),
 			 is_fixed ? "" : "at most ", usual->max);
 	}
 	name_difference(it, own, "has", text);
@@ -306,14 +352,14 @@ static bool lacks(const struct cf_traits *traits, const struct cf_trait *trait)
 }
 
 struct cf_contrast cf_traits_compare(const struct cf_traits *record, const struct cf_traits *predecessors,
-				     enum cf_part part)
+				     enum cf_part part, enum cf_naming naming)
 {
-	struct comparison it = {0};
+	struct comparison it = {.naming = naming};
 
 	for (const struct cf_trait *usual = predecessors->table; usual; usual = usual->hh.next)
 		if (usual->part == part && usual->kind == PLAIN && usual->records == predecessors->records &&
 		    lacks(record, usual) && !record->is_malformed[part])
-			name_difference(&it, usual, "lacks", usual->text);
+			name_difference(&it, usual, "lacks", text_of(&it, usual));
 	it.named = 0;
 	for (const struct cf_trait *own = record->table; own; own = own->hh.next) {
 		const struct cf_trait *usual = find(predecessors, own->text);
@@ -321,7 +367,7 @@ struct cf_contrast cf_traits_compare(const struct cf_traits *record, const struc
 		if (own->part == part && is_measure(own) && usual)
 			compare_measure(&it, own, usual);
 		else if (own->part == part && !is_measure(own) && lacks(predecessors, own))
-			name_difference(&it, own, "has", own->text);
+			name_difference(&it, own, "has", text_of(&it, own));
 	}
 	return it.contrast;
 }

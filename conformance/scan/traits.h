@@ -14,16 +14,25 @@ struct cf_traits {
 	bool is_malformed[CF_PARTS]; /* the whole part is JSON whose members are unknown */
 };
 
+/* Names in a record can be user data, as the keys of a map are. */
+enum cf_naming {
+	CF_NO_NAMES,
+	CF_BASIC_NAMES, /* of a header or a value's plain member that is missing, new or of another type */
+	CF_ALL_NAMES,
+};
+
 struct cf_contrast {
 	char text[700]; /* such as "lacks a key, has ..."; empty if nothing differs */
 	bool of_type;	/* in a header by which deserializers choose a type */
+	bool hides_names;
+	int basic_names; /* how many differences have such a name */
 };
 
 void cf_traits_add(struct cf_traits *traits, const struct cf_payloads *payloads, const struct cf_record *record,
 		   const struct kw_entry *batch);
 /* Compares a part of one record with that of its predecessors. */
 struct cf_contrast cf_traits_compare(const struct cf_traits *record, const struct cf_traits *predecessors,
-				     enum cf_part part);
+				     enum cf_part part, enum cf_naming naming);
 void cf_traits_fini(struct cf_traits *traits);
 
 #endif

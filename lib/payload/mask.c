@@ -10,7 +10,7 @@
 /* A fault is decided by its first bytes. */
 enum { FAULT_BYTES = 12, WORK_MAX = 1 << 30, CHECK_COST = 256, CONTROL_STANDIN = 1 };
 
-enum kind { TEXT, JSON_TEXT, DIGITS, ZEROS, VARINT, OPAQUE, HEADER };
+enum kind { TEXT, JSON_TEXT, DIGITS, ZEROS, VARINT, OPAQUE, HEADER, NAME, JSON_NAME };
 
 struct kp_masked {
 	enum kind kind;
@@ -80,8 +80,10 @@ static const uint8_t *add_json_string(struct kp_masker *masker, const struct kp_
 		p += *p == '\\' && end - p > 1 ? 2 : 1;
 	for (next = p + (p < end); next < end && isspace(*next);)
 		next++;
-	if (next == end || *next != ':' || (schema && !is_declared(schema, start, (size_t)(p - start))))
+	if (next == end || *next != ':')
 		add(masker, JSON_TEXT, start, (size_t)(p - start));
+	else if (schema ? !is_declared(schema, start, (size_t)(p - start)) : masker->aliases != NULL)
+		add(masker, masker->aliases ? JSON_NAME : JSON_TEXT, start, (size_t)(p - start));
 	else
 		masker->kept_names |= !schema;
 	return next;
@@ -116,13 +118,14 @@ static void add_json(struct kp_masker *masker, const struct kp_schema *schema, c
 	}
 }
 
-/* The schema in Kafka Connect's envelope stays, since JsonConverter could not read the record without it. */
+/* The schema in Kafka Connect's envelope stays with the names, since JsonConverter could not read the record without
+ * it. */
 static void add_plain_json(struct kp_masker *masker, const struct kp_schema *schema, const uint8_t *p, size_t n)
 {
 	const uint8_t *kept = p + n;
 	size_t size = 0;
 
-	masker->kept_envelopes |= kp_json_is_envelope(p, n, &kept, &size);
+	masker->kept_envelopes |= !masker->aliases && kp_json_is_envelope(p, n, &kept, &size);
 	add_json(masker, size ? NULL : schema, p, kept);
 	add_json(masker, size ? NULL : schema, kept + size, p + n);
 }
@@ -155,6 +158,11 @@ void kp_mask_add_header(struct kp_masker *masker, uint8_t *p, size_t n)
 		kp_mask_add(masker, NULL, p, n);
 	else
 		add(masker, HEADER, p, n);
+}
+
+void kp_mask_add_name(struct kp_masker *masker, uint8_t *p, size_t n)
+{
+	add(masker, NAME, p, n);
 }
 
 /* ---- masking one value ---- */
@@ -240,8 +248,10 @@ static size_t mask_unit(const struct kp_masked *value, size_t at)
 {
 	uint8_t *p = value->p + at;
 
-	if (value->kind == TEXT || value->kind == JSON_TEXT)
-		return mask_character(value->kind, p, value->n - at);
+	if (value->kind == TEXT || value->kind == NAME)
+		return mask_character(TEXT, p, value->n - at);
+	if (value->kind == JSON_TEXT || value->kind == JSON_NAME)
+		return mask_character(JSON_TEXT, p, value->n - at);
 	if (value->kind == HEADER)
 		kp_mask_bytes(p, 1);
 	else if (value->kind == DIGITS)
@@ -251,14 +261,47 @@ static size_t mask_unit(const struct kp_masked *value, size_t at)
 	return 1;
 }
 
-static void mask_value(const struct kp_masked *value)
+/* Numbers the names of each length in the order of their appearance. The aliases have a table for each length. */
+static size_t alias_of(struct kp_masker *masker, const struct kp_masked *name)
 {
+	char length[sizeof "18446744073709551615"];
+	json_t *table, *alias;
+
+	snprintf(length, sizeof length, "%zu", name->n);
+	if (!json_object_get(masker->aliases, length))
+		json_object_set_new(masker->aliases, length, json_object());
+	table = json_object_get(masker->aliases, length);
+	if (!json_object_getn(table, (const char *)name->p, name->n))
+		json_object_setn_new_nocheck(table, (const char *)name->p, name->n,
+					     json_integer((json_int_t)json_object_size(table)));
+	alias = json_object_getn(table, (const char *)name->p, name->n);
+	return (size_t)json_integer_value(alias);
+}
+
+/* Equal names stay equal and others distinct, because parsers may reject a repeated one, and consumers miss one. */
+static void spell_alias(const struct kp_masked *name, size_t alias)
+{
+	static const char letters[] = "xabcdefghijklmnopqrstuvwyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+	for (size_t at = name->n; at-- > 0;) {
+		if (name->p[at] == 'x') {
+			name->p[at] = (uint8_t)letters[alias % strlen(letters)];
+			alias /= strlen(letters);
+		}
+	}
+}
+
+static void mask_value(struct kp_masker *masker, const struct kp_masked *value)
+{
+	size_t alias = value->kind == NAME || value->kind == JSON_NAME ? alias_of(masker, value) : 0;
 	size_t at = value->kind == TEXT || value->kind == JSON_TEXT || value->kind == DIGITS
 			    ? mask_known_form(value->p, value->n)
 			    : 0;
 
 	while (at < value->n)
 		at += mask_unit(value, at);
+	if (alias > 0)
+		spell_alias(value, alias);
 }
 
 /* ---- keeping the verdict ---- */
@@ -305,7 +348,7 @@ static void mask_carefully(struct attempt *attempt, const uint8_t *originals)
 	for (value = masker->values; value < end; original += value++->n)
 		memcpy(value->p, original, value->n);
 	for (value = masker->values, original = originals; value < end; original += value++->n) {
-		mask_value(value);
+		mask_value(masker, value);
 		if (unchanged(attempt))
 			continue;
 		memcpy(value->p, original, value->n);
@@ -325,7 +368,7 @@ bool kp_mask_apply(struct kp_masker *masker, size_t size)
 	ok = (originals = malloc(total + 1)) && !masker->failed;
 	for (size_t i = 0, at = 0; ok && i < masker->n; at += masker->values[i++].n) {
 		memcpy(originals + at, masker->values[i].p, masker->values[i].n);
-		mask_value(&masker->values[i]);
+		mask_value(masker, &masker->values[i]);
 	}
 	if (ok && !unchanged(&attempt))
 		mask_carefully(&attempt, originals);
@@ -333,6 +376,7 @@ bool kp_mask_apply(struct kp_masker *masker, size_t size)
 	free(masker->values);
 	*masker = (struct kp_masker){.unchanged = masker->unchanged,
 				     .arg = masker->arg,
+				     .aliases = masker->aliases,
 				     .kept = masker->kept,
 				     .kept_names = masker->kept_names,
 				     .kept_envelopes = masker->kept_envelopes};

@@ -7,11 +7,14 @@
 #ifndef KASSAY_PAYLOAD_MASK_H
 #define KASSAY_PAYLOAD_MASK_H
 
+#include <jansson.h>
+
 #include "lib/payload/schema.h"
 
 struct kp_masker {
 	bool (*unchanged)(void *arg); /* whether the verdict is still the original one */
 	void *arg;
+	json_t *aliases;     /* NULL keeps names; otherwise the caller's object, which is empty at first */
 	size_t kept;	     /* values of which a part had to stay; adds up over records */
 	bool kept_names;     /* JSON without a schema had member names, which may be data */
 	bool kept_envelopes; /* the schemas in Kafka Connect's envelopes, with their default values */
@@ -22,12 +25,14 @@ struct kp_masker {
 };
 
 /* Adds a payload. type may be NULL. The structure of JSON stays, and so do the member names that its schema has,
- * or all without a schema. */
+ * or all without a schema and without aliases. */
 void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n);
 /* Masks what was added, and forgets it. False without memory, or if it would take too many checks of `size` bytes. */
 bool kp_mask_apply(struct kp_masker *masker, size_t size);
 /* The same for the value of a header. Binary data stays binary. */
 void kp_mask_add_header(struct kp_masker *masker, uint8_t *p, size_t n);
+/* The same for the name of a header. Needs aliases. */
+void kp_mask_add_name(struct kp_masker *masker, uint8_t *p, size_t n);
 
 /* Masks bytes at once. Control characters stay control characters, and UTF-8 stays valid or invalid. */
 void kp_mask_bytes(uint8_t *p, size_t n);

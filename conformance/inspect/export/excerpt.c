@@ -124,10 +124,13 @@ static void on_entry(void *arg, const struct cf_inspector *inspector, struct kw_
 	    (excerpt->only_partition >= 0 && inspector->origin.partition != excerpt->only_partition))
 		return;
 	matches = excerpt->offset < 0 ? invalid : takes_offset(excerpt, inspector, bytes);
-	if (excerpt->n == 0 || (matches && !excerpt->found))
+	if (excerpt->n == 0 || (matches && !excerpt->found)) {
 		restart(excerpt, inspector, bytes);
-	else if (continues(excerpt, inspector, bytes) && (excerpt->n < wanted || ends_kept_transaction(excerpt, bytes)))
+		excerpt->is_invalid = invalid;
+	} else if (continues(excerpt, inspector, bytes) &&
+		   (excerpt->n < wanted || ends_kept_transaction(excerpt, bytes))) {
 		keep(excerpt, bytes);
+	}
 	excerpt->found |= matches;
 	/* A producer's earlier batch matters only if it is in the same request. */
 	if (!excerpt->found && (inspector->role == KW_STORED || inspector->in_produce)) {

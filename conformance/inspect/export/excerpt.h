@@ -15,6 +15,7 @@ struct cf_excerpt {
 	struct kw_buf entries[2 * CF_EXCERPT_BATCHES]; /* leaves room for the markers */
 	size_t n, focus;
 	bool found;
+	bool is_invalid;   /* the batch in focus */
 	int fit;	   /* how well the batch fits `offset` */
 	bool is_ambiguous; /* a batch of another partition fits as well */
 	enum kw_role role;
@@ -32,10 +33,19 @@ struct cf_visitor cf_excerpt_visitor(struct cf_excerpt *excerpt);
 bool cf_excerpt_is_complete(const struct cf_excerpt *excerpt);
 void cf_excerpt_fini(struct cf_excerpt *excerpt);
 
+enum cf_masking { CF_UNMASKED, CF_MASK_ALL, CF_KEEP_NAMES };
+
+static inline enum cf_masking cf_masking_of(bool no_mask, bool keep_names)
+{
+	return no_mask ? CF_UNMASKED : keep_names ? CF_KEEP_NAMES : CF_MASK_ALL;
+}
+
+/* The option that keeps more of the records, if a consumer may need that; or NULL. */
+const char *cf_excerpt_masking_hint(const struct cf_excerpt *excerpt, enum cf_masking masking);
 /* Builds the incident document (export.c), with the response that `asked` gives as the expected one. Fails if masking
  * would change the diagnosis. */
 json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
-			       const struct kt_list *topic_configs, bool mask, struct kt_err *err);
+			       const struct kt_list *topic_configs, enum cf_masking masking, struct kt_err *err);
 
 /* Writes it to a file and says so, or to standard output for "-". */
 int cf_incident_write(const char *file, json_t *incident, struct kt_err *err);

@@ -274,35 +274,16 @@ static bool is_topic_name(const char *name)
 	return *name && !name[strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")];
 }
 
-/* As cf_collect_schemas(), for all entries. */
+/* Adds to `schemas`, which may be NULL. Returns whether most values have a schema id. */
 static bool collect_schemas(const struct cf_excerpt *excerpt, json_t *schemas)
 {
 	struct cf_payload_mask source = {.payloads = excerpt->payloads, .origin = &excerpt->origin};
-	bool structured = false;
+	struct kp_census values = {0};
 
 	for (size_t i = 0; source.payloads && i < excerpt->n && !excerpt->frame_bytes.n; i++)
-		structured |= cf_collect_schemas(
-			&source, (struct kw_slice){excerpt->entries[i].p, excerpt->entries[i].n}, schemas);
-	return structured;
-}
-
-static int note_fault(void *is_valid, const struct kw_fault *fault)
-{
-	*(bool *)is_valid &= fault->is_tolerated;
-	return 0;
-}
-
-/* In a valid batch, only the records can be what stops a consumer, so they keep their structure. */
-static bool is_about_records(const struct cf_excerpt *excerpt)
-{
-	const struct kw_buf *focus = &excerpt->entries[excerpt->focus];
-	struct kw_entry entry;
-	bool is_valid = excerpt->payloads && (!excerpt->found || excerpt->offset >= 0) &&
-			kw_set_next(&(struct kw_set){.p = focus->p, .n = focus->n}, &entry, NULL) > 0;
-
-	if (is_valid)
-		kw_entry_faults(&entry, excerpt->role, note_fault, &is_valid);
-	return is_valid && !collect_schemas(excerpt, NULL);
+		cf_collect_schemas(&source, (struct kw_slice){excerpt->entries[i].p, excerpt->entries[i].n}, schemas,
+				   &values);
+	return kp_census_is_tagged(&values);
 }
 
 /* Without validators nothing says which record is bad, and masking would make them all undecodable. */
@@ -310,9 +291,9 @@ static json_t *schemas_member(struct writer *writer)
 {
 	const struct cf_excerpt *excerpt = writer->excerpt;
 	json_t *schemas = json_array();
-	bool structured = collect_schemas(excerpt, schemas);
+	bool has_ids = collect_schemas(excerpt, schemas);
 
-	if (structured && writer->mask && !writer->payloads.payloads && writer->result.faults == 0 &&
+	if (has_ids && writer->mask && !writer->payloads.payloads && writer->result.faults == 0 &&
 	    (excerpt->offset >= 0 ||
 	     (kp_census_is_tagged(excerpt->payloads->census) && kp_census_has_outliers(excerpt->payloads->census))))
 		kt_fail(writer->err, KT_EUSAGE,
@@ -333,6 +314,11 @@ static json_t *text_member(const struct writer *writer)
 		return json_string("The bytes are original and unmasked.");
 	if (!writer->payloads.payloads)
 		return json_string("Keys, values, headers and names are masked.");
+	if (writer->payloads.masker.aliases)
+		return json_sprintf("Strings, numbers, bytes and the names of the topic, headers and JSON members are "
+				    "masked. Booleans are not, nor are schemas with their names and enums. %zu of the "
+				    "values had to stay partly unmasked, to satisfy a schema or a validator.",
+				    writer->kept);
 	return json_sprintf(
 		"Strings, numbers and bytes are masked. %s, field names, header names, headers "
 		"that choose a type, booleans and enums are not masked. %zu of the values had to stay "
@@ -347,12 +333,75 @@ static json_t *text_member(const struct writer *writer)
 			: "");
 }
 
-json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
-			       const struct kt_list *topic_configs, bool mask, struct kt_err *err)
+/* Whether the batch in focus has a record that the checks reject or cannot read. Such an incident keeps its names. */
+static bool has_poison(const struct cf_excerpt *excerpt)
 {
-	struct writer writer = {
-		.excerpt = excerpt, .asked = *asked, .mask = mask, .result.asked = &writer.asked, .err = err};
-	bool has_payloads = cf_payloads_active(excerpt->payloads) && !excerpt->frame_bytes.n;
+	const struct kw_buf *focus = &excerpt->entries[excerpt->focus];
+	struct cf_payload_mask source = {.payloads = excerpt->payloads, .origin = &excerpt->origin};
+	struct kw_entry entry;
+
+	if (!excerpt->is_invalid || !cf_payloads_active(excerpt->payloads) || excerpt->frame_bytes.n)
+		return false;
+	return kw_set_next(&(struct kw_set){.p = focus->p, .n = focus->n}, &entry, NULL) <= 0 ||
+	       kw_entry_check(&entry, NULL) || cf_findings_hash(&source, (struct kw_slice){focus->p, focus->n});
+}
+
+const char *cf_excerpt_masking_hint(const struct cf_excerpt *excerpt, enum cf_masking masking)
+{
+	if (masking == CF_UNMASKED || excerpt->is_invalid || excerpt->frame_bytes.n || excerpt->n == 0)
+		return NULL;
+	if (masking == CF_KEEP_NAMES)
+		return "the incident file keeps the structure of the records, and their names may be sensitive; if the "
+		       "consumer depends on their words or binary content, add --no-mask";
+	return "the incident file keeps the structure of the records; if the consumer depends on the names of JSON "
+	       "members or headers, add --keep-names, and if on their words or binary content, --no-mask";
+}
+
+/* Only a damaged batch needs no records. Otherwise they keep their structure, so that a consumer gets to the cause. */
+static void choose_masking(struct writer *writer, enum cf_masking masking)
+{
+	const struct cf_excerpt *excerpt = writer->excerpt;
+	struct cf_payload_mask *payloads = &writer->payloads;
+	bool is_checked = cf_payloads_active(excerpt->payloads) && !excerpt->frame_bytes.n;
+	bool keeps_topic;
+
+	*payloads = (struct cf_payload_mask){.origin = &excerpt->origin,
+					     .has_poison = has_poison(excerpt),
+					     .has_ids = collect_schemas(excerpt, NULL)};
+	if (is_checked ||
+	    (!excerpt->frame_bytes.n && !payloads->has_ids && (!excerpt->is_invalid || masking == CF_KEEP_NAMES)))
+		payloads->payloads = excerpt->payloads;
+	if (masking == CF_MASK_ALL && !payloads->has_poison && !(payloads->masker.aliases = json_object()))
+		kt_fail(writer->err, KT_ENOMEM, "out of memory");
+	/* Kafka's messages name the topic. A consumer of schemas needs its real name, from which subjects derive. */
+	keeps_topic = masking == CF_UNMASKED || (is_checked && !payloads->masker.aliases);
+	snprintf(writer->asked.topic, sizeof writer->asked.topic, "%s",
+		 keeps_topic && is_topic_name(excerpt->origin.topic) ? excerpt->origin.topic : TOPIC);
+}
+
+/* The topic's usual format can depend on names, as that of Kafka Connect does, and must not bring them back. */
+static json_t *members_of(struct writer *writer)
+{
+	struct cf_payloads *payloads = writer->payloads.masker.aliases ? writer->payloads.payloads : NULL;
+	const struct kp_census *baseline = payloads ? payloads->baseline : NULL;
+	json_t *members;
+
+	if (payloads)
+		payloads->baseline = NULL;
+	members = writer->excerpt->frame_bytes.n ? frame_members(writer) : batch_members(writer);
+	if (payloads)
+		payloads->baseline = baseline;
+	return members;
+}
+
+json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
+			       const struct kt_list *topic_configs, enum cf_masking masking, struct kt_err *err)
+{
+	struct writer writer = {.excerpt = excerpt,
+				.asked = *asked,
+				.mask = masking != CF_UNMASKED,
+				.result.asked = &writer.asked,
+				.err = err};
 	json_t *members, *incident;
 
 	if (excerpt->offset >= 0 && !excerpt->found)
@@ -371,13 +420,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 		return NULL;
 	if (excerpt->now)
 		writer.asked.now = excerpt->now;
-	/* Kafka's messages name the topic. A consumer of schemas needs its real name, from which subjects derive. */
-	snprintf(writer.asked.topic, sizeof writer.asked.topic, "%s",
-		 (has_payloads || !mask) && is_topic_name(excerpt->origin.topic) ? excerpt->origin.topic : TOPIC);
-	writer.payloads = (struct cf_payload_mask){
-		.payloads = has_payloads || is_about_records(excerpt) ? excerpt->payloads : NULL,
-		.origin = &excerpt->origin};
-	members = excerpt->frame_bytes.n ? frame_members(&writer) : batch_members(&writer);
+	choose_masking(&writer, masking);
+	members = members_of(&writer);
 	if (excerpt->found && excerpt->offset < 0 && writer.result.faults == 0)
 		kt_fail(err, KT_ETYPE,
 			"cannot write the incident file: the defect disappears when the batch or frame is extracted "
@@ -385,7 +429,7 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	if (writer.result.faults == 0 && excerpt->offset >= 0)
 		snprintf(writer.result.first, sizeof writer.result.first, "Valid batches around offset %lld",
 			 (long long)excerpt->offset);
-	if (!err->code && writer.payloads.masker.kept_names && !has_payloads)
+	if (!err->code && writer.payloads.masker.kept_names && !cf_payloads_active(excerpt->payloads))
 		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
 		      "contain sensitive data\n",
 		      stderr);
@@ -396,6 +440,7 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 			     schemas_member(&writer));
 	if (json_object_update_new(incident, members) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
+	json_decref(writer.payloads.masker.aliases);
 	if (!err->code)
 		return incident;
 	json_decref(incident);

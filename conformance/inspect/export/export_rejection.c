@@ -109,7 +109,7 @@ static json_t *batch_incident(struct cf_recorded *recorded, const char *release,
 		       "validator rejected it, give that with --set or a schema option",
 		       err);
 	else if (cf_asked_init(&asked, release, &configs, first->time_ms, err) == 0)
-		incident = cf_excerpt_to_incident(&excerpt, &asked, &configs, mask, err);
+		incident = cf_excerpt_to_incident(&excerpt, &asked, &configs, cf_masking_of(!mask, false), err);
 	free((void *)configs.v);
 	if (incident)
 		note_assumption(incident, setting, given);

@@ -89,9 +89,16 @@ static const uint8_t *message_key(const uint8_t *p, size_t n)
 	return p + (at < n ? at : n);
 }
 
-static void mask_message(const uint8_t *p, size_t n)
+static void mask_message(const uint8_t *p, size_t n, struct cf_payload_mask *payloads)
 {
-	wipe(mask_message_field(mask_message_field(message_key(p, n), p + n), p + n), p + n);
+	struct kw_legacy message;
+
+	if (payloads && !payloads->has_poison && kw_legacy_parse(p, n, &message, NULL) == 0 && message.value.n > 0 &&
+	    message.value.p + message.value.n == p + n)
+		cf_mask_payloads(payloads,
+				 &(struct cf_record_fields){.key.bytes = message.key, .value.bytes = message.value}, n);
+	else
+		wipe(mask_message_field(mask_message_field(message_key(p, n), p + n), p + n), p + n);
 }
 
 /* XORs the CRC field with the CRC of the content. Doing so before and after a change keeps the field's error. */
@@ -103,14 +110,14 @@ static void toggle_crc(uint8_t *p, size_t n)
 		kw_wr32(p + KW_B_CRC, kw_rd32(p + KW_B_CRC) ^ kw_batch_crc(p, n));
 }
 
-static void mask_messages(uint8_t *p, size_t n)
+static void mask_messages(uint8_t *p, size_t n, struct cf_payload_mask *payloads)
 {
 	struct kw_set set = {.p = p, .n = n};
 	struct kw_entry entry;
 
 	while (kw_set_next(&set, &entry, NULL) > 0) {
 		toggle_crc(p + entry.at, entry.size);
-		mask_message(entry.p, entry.size);
+		mask_message(entry.p, entry.size, payloads);
 		toggle_crc(p + entry.at, entry.size);
 	}
 	wipe(p + set.at, p + n);
@@ -130,7 +137,7 @@ static void recompress(struct kw_buf *entry, size_t at, int codec, struct cf_pay
 		mask_stream(entry->p + at, entry->n - at);
 	} else {
 		if (magic < 2)
-			mask_messages(plain.p, plain.n);
+			mask_messages(plain.p, plain.n, payloads);
 		else
 			mask_records(plain.p, plain.n, false, payloads);
 		entry->n = at;
@@ -158,9 +165,9 @@ static void mask_content(struct kw_buf *entry, bool may_resize, struct cf_payloa
 	if (legacy && may_resize && kw_legacy_parse(entry->p, entry->n, &message, NULL) == 0 &&
 	    message.attributes & KW_A_CODEC && message.value.n > 0) {
 		mask_message_field(message_key(entry->p, entry->n), entry->p + entry->n);
-		recompress(entry, (size_t)(message.value.p - entry->p), message.attributes & KW_A_CODEC, NULL);
+		recompress(entry, (size_t)(message.value.p - entry->p), message.attributes & KW_A_CODEC, payloads);
 	} else if (legacy) {
-		mask_message(entry->p, entry->n);
+		mask_message(entry->p, entry->n, payloads);
 	}
 	if (legacy || entry->n <= KW_B_RECORDS)
 		return;

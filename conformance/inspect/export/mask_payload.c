@@ -88,16 +88,29 @@ static void add_part(struct cf_payload_mask *mask, const struct original *origin
 {
 	struct kp_result result;
 	struct kp_part part = cf_payloads_resolve(mask->payloads, original->record, is_key, &result);
-	const uint8_t *payload = part.data.n > 0 ? part.data.p + result.payload_at : NULL;
-	size_t n = payload ? (size_t)part.data.n - result.payload_at : 0;
+	const uint8_t *payload;
+	size_t n;
 
+	/* Binary data can begin like a schema id. */
+	if (!result.type.schema && !mask->has_poison && (is_key ? mask->masker.aliases != NULL : !mask->has_ids))
+		result = (struct kp_result){0};
+	payload = part.data.n > 0 ? part.data.p + result.payload_at : NULL;
+	n = payload ? (size_t)part.data.n - result.payload_at : 0;
 	mask->has_compressed |= result.compressed;
 	mask->lacks_schema |= !is_key && result.tagged && !result.type.schema && !original->findings && n > 0 &&
 			      !kp_json_check(payload, n, NULL);
 	kp_mask_add(&mask->masker, &result.type, (uint8_t *)payload, n);
 }
 
-bool cf_header_chooses_type(struct kw_str header)
+static bool is_among(struct kw_str header, const char *const *names, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (kw_str_is(header, names[i]))
+			return true;
+	return false;
+}
+
+static bool header_names_schema(struct kw_str header)
 {
 	static const char *const names[] = {
 		KP_KEY_HEADER,
@@ -111,6 +124,14 @@ bool cf_header_chooses_type(struct kw_str header)
 		"apicurio.key.msgType",
 		"apicurio.value.msgType",
 		"apicurio.protobuf.type",
+	};
+
+	return is_among(header, names, sizeof names / sizeof *names);
+}
+
+bool cf_header_chooses_type(struct kw_str header)
+{
+	static const char *const names[] = {
 		"__TypeId__", /* Spring */
 		"__KeyTypeId__",
 		"__ContentTypeId__",
@@ -128,10 +149,15 @@ bool cf_header_chooses_type(struct kw_str header)
 		"ce_specversion",
 	};
 
-	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-		if (kw_str_is(header, names[i]))
-			return true;
-	return false;
+	return header_names_schema(header) || is_among(header, names, sizeof names / sizeof *names);
+}
+
+/* A schema that the incident carries is useless without the header that refers to it. */
+static bool keeps_header(const struct cf_payload_mask *mask, struct kw_str name)
+{
+	if (!mask->masker.aliases)
+		return cf_header_chooses_type(name);
+	return mask->payloads->checks.catalog && header_names_schema(name);
 }
 
 void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_fields *fields, size_t size)
@@ -149,8 +175,10 @@ void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_field
 		struct kw_header *header = &headers[item.nheaders];
 
 		*header = (struct kw_header){{(const char *)name.p, name.n}, cf_cursor_field(&cursor).bytes};
-		if (cf_header_chooses_type(header->key))
+		if (keeps_header(mask, header->key))
 			continue;
+		if (mask->masker.aliases && name.n > 0)
+			kp_mask_add_name(&mask->masker, (uint8_t *)name.p, (size_t)name.n);
 		if (header->value.n > 0)
 			kp_mask_add_header(&mask->masker, (uint8_t *)header->value.p, (size_t)header->value.n);
 	}
@@ -171,7 +199,7 @@ struct collector {
 	struct cf_payload_mask *mask;
 	json_t *schemas;
 	const struct kp_schema *last[2];
-	bool needs_schemas;
+	struct kp_census *values;
 };
 
 static void add_schema(json_t *schemas, const struct kp_result *result)
@@ -206,6 +234,7 @@ static int collect_record(void *arg, int32_t index, const struct kw_item *item)
 	struct collector *collector = arg;
 	struct kp_result result;
 	struct cf_record record;
+	struct kp_part value;
 
 	(void)index;
 	cf_record_init(&record, item, collector->mask->origin);
@@ -217,18 +246,17 @@ static int collect_record(void *arg, int32_t index, const struct kw_item *item)
 			add_schema(collector->schemas, &result);
 		collector->last[which] = result.type.schema;
 	}
-	collector->needs_schemas |= result.tagged || (item->magic < 2 && item->value.n > 0 && *item->value.p == '{' &&
-						      kp_json_check(item->value.p, (size_t)item->value.n, NULL));
+	value = kv_record_part(&record.view, false);
+	kp_census_add(collector->values, &value, record.origin->partition, item->offset);
 	return 0;
 }
 
-bool cf_collect_schemas(struct cf_payload_mask *mask, struct kw_slice bytes, json_t *schemas)
+void cf_collect_schemas(struct cf_payload_mask *mask, struct kw_slice bytes, json_t *schemas, struct kp_census *values)
 {
-	struct collector collector = {.mask = mask, .schemas = schemas};
+	struct collector collector = {.mask = mask, .schemas = schemas, .values = values};
 	struct kw_entry entry;
 	enum kw_walk why;
 
 	if (parse_entry(bytes, &entry) && !(entry.magic == 2 && kw_rd16(entry.p + KW_B_ATTRIBUTES) & KW_A_CONTROL))
 		kw_entry_walk(&entry, NULL, collect_record, &collector, &why, NULL);
-	return collector.needs_schemas;
 }

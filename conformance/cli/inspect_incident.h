@@ -1,0 +1,23 @@
+/* The options of inspect that save a part of its input as an incident. */
+#ifndef KASSAY_CONFORMANCE_CLI_INSPECT_INCIDENT_H
+#define KASSAY_CONFORMANCE_CLI_INSPECT_INCIDENT_H
+
+#include "conformance/inspect/export/excerpt.h"
+#include "conformance/inspect/recorded.h"
+
+/* What was asked for, and what the inspection has collected. */
+struct cf_incident_request {
+	const char *file;
+	enum cf_masking masking;
+	const char *release; /* NULL if none was given */
+	const struct kt_list *configs;
+	const struct cf_asked *asked;
+	struct cf_excerpt *excerpt;
+	struct cf_recorded *recorded;
+	const char *first_fault; /* "" if there is none */
+};
+
+/* `status` is the exit code of the inspection. Returns that of the command, and fills `err` unless it is 0. */
+int cf_inspect_save_incident(const struct cf_incident_request *request, int status, struct kt_err *err);
+
+#endif
