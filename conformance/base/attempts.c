@@ -11,6 +11,8 @@ static const char retriable_too_often[] = "the broker returns retriable errors t
 const struct cf_obstacle_info cf_obstacles[CF_NOBSTACLES] = {
 	[CF_NO_OBSTACLE] = {"", AS_FOUND, .repeats = 0},
 	[CF_OBSTACLE_GUARD] = {"guard", CF_DISABLED, CF_KIND_SKIPPED, .repeats = 0},
+	[CF_OBSTACLE_WITHHELD] = {"withheld", CF_DISABLED, CF_KIND_SKIPPED, .repeats = 0},
+	[CF_OBSTACLE_UNCHECKED] = {"unchecked", INCONCLUSIVE, .repeats = 1},
 	[CF_OBSTACLE_FOREIGN_ID] = {"foreign-id", CF_INCONCLUSIVE, CF_KIND_FOREIGN_ID, .repeats = 1},
 	[CF_OBSTACLE_LATE_CLIENT] = {"late-client", INCONCLUSIVE, .repeats = REPEATS},
 	[CF_OBSTACLE_SIGNAL] = {"signal", INCONCLUSIVE, .explains_data = true},

@@ -6,6 +6,8 @@ enum cf_obstacle {
 	CF_NO_OBSTACLE,
 	/* The kit itself */
 	CF_OBSTACLE_GUARD,	 /* the request needs --cluster-wide */
+	CF_OBSTACLE_WITHHELD,	 /* it could make this broker apply a validation, or log a secret */
+	CF_OBSTACLE_UNCHECKED,	 /* the check for that got no response */
 	CF_OBSTACLE_FOREIGN_ID,	 /* it has an id that may belong to another client */
 	CF_OBSTACLE_LATE_CLIENT, /* the kit's client missed a deadline of the protocol, or reordered its records */
 	CF_OBSTACLE_SIGNAL,	 /* the run was interrupted */

@@ -10,9 +10,21 @@
 /* The first version of Metadata with allowAutoTopicCreation. */
 enum { CF_METADATA_WITHOUT_CREATION = 4 };
 
-enum cf_config_resource { CF_CONFIG_TOPIC = 2, CF_CONFIG_BROKER = 4, CF_CONFIG_GROUP = 32 };
+enum cf_config_resource {
+	CF_CONFIG_TOPIC = 2,
+	CF_CONFIG_BROKER = 4,
+	CF_CONFIG_LOGGER = 8,
+	CF_CONFIG_CLIENT_METRICS = 16,
+	CF_CONFIG_GROUP = 32
+};
 enum cf_config_operation { CF_CONFIG_SET, CF_CONFIG_DELETE };
-enum cf_config_source { CF_SOURCE_DYNAMIC_BROKER = 2, CF_SOURCE_DYNAMIC_DEFAULT, CF_SOURCE_STATIC, CF_SOURCE_BUILT_IN };
+enum cf_config_source {
+	CF_SOURCE_TOPIC = 1,
+	CF_SOURCE_DYNAMIC_BROKER,
+	CF_SOURCE_DYNAMIC_DEFAULT,
+	CF_SOURCE_STATIC,
+	CF_SOURCE_BUILT_IN
+};
 
 /* Returns a new DescribeConfigs request for all configs of a resource. */
 json_t *cf_describe_configs_body(int type, const char *name);

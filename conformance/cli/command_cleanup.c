@@ -179,6 +179,10 @@ static void print_changes(const struct cf_run *run)
 			print_line("config", text);
 		}
 	}
+	json_array_foreach (run->restore_points, i, value) {
+		snprintf(text, sizeof text, "%s, to be restored if it has changed", cf_text(value, "what"));
+		print_line("validation", text);
+	}
 	if (run->level >= 0)
 		printf("%-12s metadata.version, to be restored to level %d\n", "feature", run->level);
 }
@@ -195,6 +199,7 @@ static void revert_journals(struct cleanup *cleanup)
 		cf_run_init(&run, cleanup->target, "", 0);
 		json_array_extend(run.brokers, json_object_get(entry, "brokers"));
 		json_object_update(run.configs, json_object_get(entry, "configs"));
+		json_array_extend(run.restore_points, json_object_get(entry, "restorePoints"));
 		run.level = (int)cf_integer(entry, "level", -1);
 		print_line("journal", path);
 		print_changes(&run);

@@ -213,6 +213,12 @@ static bool fails_only_by_ledger(json_t *row)
 	return differences != NULL;
 }
 
+/* What an earlier case has found can withhold a case that fails when it runs alone. */
+static bool is_withheld(json_t *row)
+{
+	return json_object_get(row, "withheld") && !cf_verdict_judged(cf_row_verdict(row));
+}
+
 static bool is_red(const struct cf_killer *killer, size_t i, json_t *rows)
 {
 	json_t *row = row_of(rows, &killer->suite->instances[i]);
@@ -220,6 +226,8 @@ static bool is_red(const struct cf_killer *killer, size_t i, json_t *rows)
 	if (!row)
 		return false;
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)   /* it was not asked, so it noticed nothing */
+		return false;
+	if (is_withheld(row))
 		return false;
 	if (cf_row_verdict(row) != CF_PASS)
 		return true;
@@ -286,7 +294,9 @@ int cf_kill(const struct cf_killer *killer, const char *mutant, const struct cf_
 	json_t *rows = run_all(killer, mutant, selected, mishap);
 
 	for (size_t i = 0; rows && i < suite->ninstances; i++)
-		red[i] = selected[i] && (killer->levels[i] || is_red(killer, i, rows)) &&
+		red[i] = selected[i] &&
+			 (killer->levels[i] || is_red(killer, i, rows) ||
+			  is_withheld(row_of(rows, &suite->instances[i]))) &&
 			 (cf_mutant_lists(listed, &suite->instances[i]) ||
 			  !fails_only_by_ledger(row_of(rows, &suite->instances[i])));
 	json_decref(rows);

@@ -356,6 +356,7 @@ json_t *cf_remarks(json_t *result)
 							    cf_text(target, "releaseProfile")));
 	add_known_bugs(remarks, result);
 	add_uncompared(remarks, result);
+	add_remark(remarks, result, "withheld", "withheld", "for safety, kassay withheld requests of case");
 	add_remark(remarks, result, "notAged", "notAged", "kassay had to restart case");
 	add_remark(remarks, result, "notReadBack", "notReadBack", "could not read back the records of case");
 	add_remark(remarks, result, "outdatedKind", "outdatedKind",

@@ -75,6 +75,26 @@ static bool starts_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
+bool cf_has_topic_characters(const char *name)
+{
+	static const char valid[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+	return *name && !name[strspn(name, valid)];
+}
+
+bool cf_is_legal_topic_name(const char *name)
+{
+	enum { LENGTH_MAX = 249 };
+
+	return cf_has_topic_characters(name) && strlen(name) <= LENGTH_MAX && strcmp(name, ".") != 0 &&
+	       strcmp(name, "..") != 0;
+}
+
+bool cf_is_config_type(json_int_t type)
+{
+	return __builtin_popcountll((uint64_t)type) == 1;
+}
+
 bool cf_api_is_read_only(int api)
 {
 	const char *name = kw_api_name(api);
@@ -144,8 +164,7 @@ static struct cf_access config_access(int api, json_int_t type, const char *name
 	}
 	if (api != KW_API_DescribeConfigs) {
 		access.operation = "AlterConfigs";
-		/* Resource types are single bits; any other number names nothing. */
-		access.writes = !cf_flag(request, "validateOnly") && __builtin_popcountll((uint64_t)type) == 1;
+		access.writes = !cf_flag(request, "validateOnly") && cf_is_config_type(type);
 	}
 	return access;
 }
@@ -188,7 +207,8 @@ void cf_request_access(int api, json_t *body, cf_access_fn *visit, void *arg)
 		}
 	}
 	if (!known)
-		visit(arg, &(struct cf_access){api, CF_CLUSTER, "", "Alter", !is_harmless_validation(body)});
+		visit(arg, &(struct cf_access){api, CF_CLUSTER, "", "Alter",
+					       api != KW_API_UpdateFeatures || !is_harmless_validation(body)});
 }
 
 /* ---- cases ---- */
@@ -382,6 +402,19 @@ bool cf_case_changes_cluster(const struct cf_case *cas)
 
 	cf_case_access(cas, find_cluster_write, &found);
 	return found;
+}
+
+static void find_other_write(void *found, const struct cf_access *access)
+{
+	*(bool *)found |= access->writes && access->resource == CF_CLUSTER && access->api != KW_API_UpdateFeatures;
+}
+
+bool cf_case_changes_only_levels(const struct cf_case *cas)
+{
+	bool found = false;
+
+	cf_case_access(cas, find_other_write, &found);
+	return !found;
 }
 
 bool cf_case_declares_cluster_wide(const struct cf_case *cas)

@@ -33,8 +33,14 @@ void cf_case_access(const struct cf_case *cas, cf_access_fn *visit, void *arg);
 /* Kafka's name of the ACL resource type. */
 const char *cf_resource_name(enum cf_resource resource);
 bool cf_api_is_read_only(int api);
+bool cf_has_topic_characters(const char *name);
+bool cf_is_legal_topic_name(const char *name);
+/* The types of config resources are single bits; any other number names nothing. */
+bool cf_is_config_type(json_int_t type);
 /* Whether a step is predicted to change brokers, broker configs or feature levels. */
 bool cf_case_changes_cluster(const struct cf_case *cas);
+/* Whether feature levels are all that such a case changes. */
+bool cf_case_changes_only_levels(const struct cf_case *cas);
 /* Whether the case announces such changes: it is exclusive or destructive, or needs the controller. */
 bool cf_case_declares_cluster_wide(const struct cf_case *cas);
 

@@ -23,13 +23,19 @@ bool cf_globs_fit(const struct kt_list *globs, const struct cf_instance *instanc
 	return false;
 }
 
+static bool fits_set_up(const char *glob, const char *api)
+{
+	char readable[ID_MAX], validate_only[ID_MAX];
+
+	snprintf(readable, sizeof readable, CF_READABLE_ID, api);
+	snprintf(validate_only, sizeof validate_only, CF_VALIDATE_ONLY_ID, api);
+	return fnmatch(glob, readable, 0) == 0 || fnmatch(glob, validate_only, 0) == 0;
+}
+
 static bool fits_any(const char *glob, const struct cf_suite *suite)
 {
-	char id[ID_MAX];
-
 	for (int api = 0; api < KC_API_KEYS; api++)
-		if (kw_api_name(api) && snprintf(id, sizeof id, CF_READABLE_ID, kw_api_name(api)) > 0 &&
-		    fnmatch(glob, id, 0) == 0)
+		if (kw_api_name(api) && fits_set_up(glob, kw_api_name(api)))
 			return true;
 	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++)
 		if (fnmatch(glob, invariant->id, 0) == 0)

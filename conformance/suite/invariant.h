@@ -11,6 +11,8 @@
 
 /* The id of the row for an API whose responses are malformed. */
 #define CF_READABLE_ID "setup.readable.%s"
+/* The same for an API that ignores validateOnly. */
+#define CF_VALIDATE_ONLY_ID "setup.validate-only.%s"
 
 #define CF_INVARIANTS "invariants"
 

@@ -17,6 +17,7 @@ struct cf_limits *cf_limits_new(void)
 	limits->unreadable = json_object();
 	limits->defects = cf_defects_new();
 	pthread_mutex_init(&limits->quota_queue, NULL);
+	pthread_mutex_init(&limits->proofs.lock, NULL);
 	if (!limits->defects) {
 		cf_limits_free(limits);
 		return NULL;
@@ -31,6 +32,12 @@ void cf_limits_free(struct cf_limits *limits)
 	json_decref(limits->unreadable);
 	cf_defects_free(limits->defects);
 	json_decref(limits->peers);
+	for (struct cf_proof *proof = limits->proofs.first, *next; proof; proof = next) {
+		next = proof->next;
+		json_decref(proof->request);
+		free(proof);
+	}
+	pthread_mutex_destroy(&limits->proofs.lock);
 	pthread_mutex_destroy(&limits->quota_queue);
 	free(limits);
 }

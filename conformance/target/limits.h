@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "conformance/target/proofs.h"
+
 /* The default timeout times this is the request.timeout.ms of Java and librdkafka. */
 enum { CF_CLIENT_PATIENCE = 6 };
 
@@ -20,6 +22,7 @@ struct cf_limits {
 	int config_error;		 /* without --topic-config */
 	json_t *unreadable;		 /* API name -> {"step": the first unreadable exchange, "ceiling": a version} */
 	struct cf_defects *defects;	 /* see defects.h */
+	struct cf_proofs proofs;	 /* they have a lock, and may change at any time */
 	json_t *peers;			 /* Metadata's other brokers that were up when the run began, or NULL */
 	bool learns_versions;		 /* an unreadable response lowers the ceiling of its API */
 	int ceiling_changes;		 /* set-up is repeated until this stops growing */

@@ -34,7 +34,6 @@ struct cf_target {
 	struct cf_ability can[CF_NCAPABILITIES];
 	bool cluster_wide;               /* cases may change more than their own topics, groups and transactions */
 	bool own_names_only;             /* even so, the topics, groups and transactions of others are protected */
-	bool ignores_validate_only;      /* it applied a request that was only to be validated */
 	bool journaled;                  /* cluster-wide changes are written to the undo journal */
 	bool steered;                    /* topic names choose the validators, not topic configs */
 	struct kc_login anonymous;       /* the profile's login without SASL; it borrows the TLS settings */

@@ -7,6 +7,7 @@
 #include "conformance/diff/sequence.h"
 #include "conformance/run/actors/call.h"
 #include "conformance/run/session/creation.h"
+#include "conformance/run/session/validations.h"
 #include "conformance/target/new_topic.h"
 
 enum { TOPICS = 3, VALUE_SIZE = 64, SAFE_INDEX_BYTES = 1024, SET = 0, DELETE, APPEND, SUBTRACT };
@@ -243,19 +244,35 @@ static json_t *delete_by_id(struct cf_sequence *seq, const char *name)
 		       cf_invalid(seq, 5) ? ", {'name': '${run}-topic'}" : "");
 }
 
+/* The guard would withhold the request from one broker alone, which is no difference. */
+static bool both_only_validate(struct cf_sequence *seq, int api, json_t *body)
+{
+	bool is_safe = true;
+
+	for (int side = 0; side < CF_SIDES && is_safe; side++) {
+		struct cf_run *run = &seq->pair.runs[side];
+		json_t *expanded = cf_expand(body, run->vars, &(struct kt_err){0});
+
+		is_safe = !cf_validation_obstacle(run, api, expanded).obstacle;
+		json_decref(expanded);
+	}
+	return is_safe;
+}
+
 /* With ZooKeeper, a deleted topic keeps its name for a while after it has left Metadata. */
 static void await_free_name(struct cf_sequence *seq, const char *name)
 {
-	const struct cf_target *const *targets = seq->pair.setup.targets;
 	struct cf_ask ask = {.api = KW_API_CreateTopics,
 			     .version = cf_newest(seq, KW_API_CreateTopics, 1, LAST_WITHOUT_CONFIGS),
 			     .traits = {.barrier = true, .slow = true, .passing_error = KW_ERR_TOPIC_ALREADY_EXISTS}};
-
-	if (!targets[CF_A]->ignores_validate_only && !targets[CF_B]->ignores_validate_only)
-		cf_ask(seq, ask,
-		       cf_json("{'topics': [{'name': '%s', 'numPartitions': 1, 'replicationFactor': 1}], "
+	json_t *body = cf_json("{'topics': [{'name': '%s', 'numPartitions': 1, 'replicationFactor': 1}], "
 			       "'timeoutMs': 10000, 'validateOnly': true}",
-			       name));
+			       name);
+
+	if (both_only_validate(seq, ask.api, body))
+		cf_ask(seq, ask, body);
+	else
+		json_decref(body);
 }
 
 static void delete_topic(struct cf_sequence *seq)
@@ -364,16 +381,15 @@ static void validate_other(struct cf_sequence *seq)
 	json_t *configs = cf_json("[{'name': %s, 'configOperation': 0}]", cf_invalid(seq, 2) ? bad : good);
 	int other = cf_draw(seq, (int)(sizeof wrong / sizeof *wrong));
 	const char *broker = cf_unusual(seq, 2) ? "" : "$broker";
+	json_t *body = json_pack("{s:[o], s:b}", "resources",
+				 cf_invalid(seq, 3) ? resource(wrong[other].type, wrong[other].name, configs)
+						    : resource(CF_CONFIG_BROKER, broker, configs),
+				 "validateOnly", true);
 
 	ask.traits.needs_cluster = true;
-	if (seq->pair.setup.targets[CF_A]->ignores_validate_only ||
-	    seq->pair.setup.targets[CF_B]->ignores_validate_only)
+	if (!both_only_validate(seq, ask.api, body))
 		ask.version = -1;
-	cf_ask(seq, ask,
-	       json_pack("{s:[o], s:b}", "resources",
-			 cf_invalid(seq, 3) ? resource(wrong[other].type, wrong[other].name, configs)
-					    : resource(CF_CONFIG_BROKER, broker, configs),
-			 "validateOnly", true));
+	cf_ask(seq, ask, body);
 }
 
 static void describe_other_broker(struct cf_sequence *seq)

@@ -28,7 +28,8 @@ void cf_count_rules(json_t *row, struct cf_rule_counts *counts)
 				json_object_set_new(worst, rule, json_integer(state));
 	}
 	json_object_foreach (worst, rule, item) {
-		if (cf_row_verdict(row) == CF_DISABLED && json_integer_value(item) == CF_NOT_TESTED)
+		if (cf_row_verdict(row) == CF_DISABLED && !json_object_get(row, "withheld") &&
+		    json_integer_value(item) == CF_NOT_TESTED)
 			counts->cluster_wide++;
 		else
 			counts->by_state[json_integer_value(item)]++;

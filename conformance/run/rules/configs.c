@@ -5,7 +5,7 @@
 #include "conformance/base/config_values.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/rules/config_limits.h"
-#include "conformance/run/rules/validate_only.h"
+#include "conformance/run/rules/grid.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/suite/access.h"
 #include "conformance/target/new_topic.h"
@@ -14,12 +14,11 @@
 #define LISTENER_PREFIX "listener.name.kassay."
 
 enum { SET, DELETE, APPEND, SUBTRACT };
-enum { SOURCE_TOPIC = 1 };
 
 const struct cf_arg cf_args_configRules[] = {
 	{"type", CF_ARG_STR, true,
 	 "\"topic\" or \"group\"; \"broker\" or \"client-metrics\", which need --cluster-wide and are only validated"},
-	{"topic", CF_ARG_STR, true, "a topic of the case, which first shows whether the broker honors validateOnly"},
+	{"topic", CF_ARG_STR, true, "a topic of the case; with the type \"topic\", it gets the values"},
 	{"rules", CF_ARG_ARRAY, false,
 	 "rules beyond those of each config's definition; a value maps the names of configs to texts"},
 	{0},
@@ -80,7 +79,6 @@ struct config_grid {
 	char resource[CF_ID_SIZE];
 	json_t *current;   /* each config that the resource has -> its value */
 	json_t *overrides; /* those that are set on the resource of the path; a sensitive one is null */
-	int tried_api;	   /* the last one whose validateOnly was tried */
 	bool only_validates;
 	int created;
 };
@@ -181,7 +179,7 @@ static int offer_configs(struct cf_grid *grid, const struct cf_rule *rule, json_
 	bool creates = configs->path->api == KW_API_CreateTopics;
 
 	if (validate_only && !configs->only_validates)
-		return cf_grid_decline(grid, CF_UNPROVEN_VALIDATE_ONLY);
+		return cf_grid_decline(grid, grid->withheld.reason);
 	int error = ask(configs, configs->path->api, offer_body(configs, rule, values, is_legal));
 
 	if (creates && error == KW_ERR_TOPIC_ALREADY_EXISTS) {
@@ -249,7 +247,7 @@ static void prefetch_rules(struct config_grid *configs, const struct cf_rule *ru
 
 static bool read_overrides(struct config_grid *configs)
 {
-	int source = configs->type->scope == FB_BROKER ? CF_SOURCE_DYNAMIC_BROKER : SOURCE_TOPIC;
+	int source = configs->type->scope == FB_BROKER ? CF_SOURCE_DYNAMIC_BROKER : CF_SOURCE_TOPIC;
 	const char *name;
 	json_t *value;
 
@@ -272,12 +270,10 @@ static const char *prepare_path(struct config_grid *configs)
 		return "needs --cluster-wide";
 	if (api == KW_API_AlterConfigs && !read_overrides(configs))
 		return "AlterConfigs replaces all overrides, and not all of them can be read";
-	if (api != configs->tried_api)
-		configs->only_validates =
-			api == KW_API_CreateTopics
-				? cf_only_validates_creation(grid)
-				: cf_only_validates_change(grid, api, cf_text(grid->call.args, "topic"));
-	configs->tried_api = api;
+	configs->only_validates = cf_grid_may_validate(
+		grid, api,
+		api == KW_API_CreateTopics ? create_body(configs, NULL, true)
+					   : alter_body(configs, path_resource(configs), NULL, SET, true));
 	/* Rejections show nothing on a path that the broker does not serve. */
 	if (api == KW_API_AlterConfigs && configs->only_validates &&
 	    ask(configs, api, alter_body(configs, path_resource(configs), NULL, SET, true)))

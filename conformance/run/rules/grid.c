@@ -7,6 +7,7 @@
 #include "conformance/base/reaction.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/session/validations.h"
 #include "conformance/target/resend.h"
 #include "lib/config/features.h"
 
@@ -112,6 +113,16 @@ void cf_grid_set_denial_aside(struct cf_grid *grid)
 		return;
 	grid->denial = run->met;
 	run->met = (struct cf_sighting){0};
+}
+
+bool cf_grid_may_validate(struct cf_grid *grid, int api, json_t *body)
+{
+	struct cf_sighting found = cf_validation_obstacle(grid->call.run, api, body);
+
+	json_decref(body);
+	if (found.obstacle)
+		grid->withheld = found;
+	return !found.obstacle;
 }
 
 int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct cf_versions versions, json_t *body)
@@ -373,6 +384,8 @@ static void report_untested(struct cf_grid *grid)
 
 	if (grid->denial_error)
 		call->run->met = grid->denial;
+	else if (grid->withheld.obstacle)
+		call->run->met = grid->withheld;
 	kt_fail(call->err, KT_EABSENT, "no rule could be tested: %s",
 		cf_text(json_array_get(grid->cells, 0), "remark"));
 }
@@ -387,7 +400,11 @@ int cf_grid_end(struct cf_grid *grid)
 			     subject);
 	if (cf_call_ok(call) && !grid->last_rejection && !grid->tolerated)
 		report_untested(grid);
+	else if (cf_call_ok(call) && grid->withheld.obstacle == CF_OBSTACLE_UNCHECKED)
+		call->run->met = grid->withheld;
 	call->run->tolerated = json_string_value(json_object_get(subject, "tolerated"));
+	if (grid->withheld.obstacle)
+		json_object_set_new(subject, "withheld", cf_clean_json(grid->withheld.reason));
 	if (grid->last_rejection)
 		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", grid->last_rejection));
 	json_decref(grid->cells);

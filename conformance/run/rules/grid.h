@@ -37,10 +37,11 @@ struct cf_grid {
 	size_t nrules;
 	json_t *cells;
 	struct cf_grid_failures failures;
-	char last_cell[200];	   /* that was begun before the step ended */
-	json_t *tolerated;	   /* the first deviation that fails nothing */
-	const char *declined;	   /* why the last value was not sent */
-	struct cf_sighting denial; /* the last one */
+	char last_cell[200];	     /* that was begun before the step ended */
+	json_t *tolerated;	     /* the first deviation that fails nothing */
+	const char *declined;	     /* why the last value was not sent */
+	struct cf_sighting denial;   /* the last one */
+	struct cf_sighting withheld; /* see cf_grid_may_validate() */
 	int denial_error, last_rejection;
 };
 
@@ -63,6 +64,9 @@ void cf_grid_fail_path(struct cf_grid *grid, const char *name, const char *path,
 /* Takes body. Returns the error with which the broker rejects it, or 0. A request that an ACL or a policy denies counts
  * as declined, and so does one that ends the step. */
 int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct cf_versions versions, json_t *body);
+/* Whether the broker has shown that it only validates a request like `body`, which is taken. If not, grid->withheld
+ * has the reason. */
+bool cf_grid_may_validate(struct cf_grid *grid, int api, json_t *body);
 /* Returns CF_DECLINED. */
 int cf_grid_decline(struct cf_grid *grid, const char *why);
 /* Keeps a denial that the step has met from excusing what it finds later. */

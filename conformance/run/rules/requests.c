@@ -4,7 +4,7 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
-#include "conformance/run/rules/validate_only.h"
+#include "conformance/run/rules/grid.h"
 #include "conformance/run/session/creation.h"
 #include "conformance/run/verbs/verbs.h"
 
@@ -63,20 +63,6 @@ static int offer_request(struct cf_grid *grid, const struct cf_rule *rule, json_
 	return cf_grid_ask(grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
 }
 
-/* False if the broker has not shown that it honors validateOnly, where a harmless request can show that. The trial
- * for a config changes the topic, so that must be the case's own. */
-static bool only_validates(struct cf_grid *grid, int api, json_t *body)
-{
-	json_t *resource = cf_at(body, "resources[0]");
-	const char *name = cf_text(resource, "resourceName"), *prefix = json_string_value(grid->call.run->prefix);
-
-	if (api == KW_API_CreateTopics)
-		return cf_only_validates_creation(grid);
-	if (cf_integer(resource, "resourceType", 0) == CF_CONFIG_TOPIC && strncmp(name, prefix, strlen(prefix)) == 0)
-		return cf_only_validates_change(grid, api, name);
-	return true;
-}
-
 int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_grid grid = {.offer = offer_request, .title = cf_text(args, "title"), .kind = CF_KIND_INVALID_CONFIG};
@@ -90,8 +76,8 @@ int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *o
 			       "body: needs \"validateOnly\": true, and an object at the path \"into\"");
 	if (!cf_call_begin(&grid.call, run, args, out, err) || !cf_grid_begin(&grid, json_object_get(args, "rules")))
 		return err->code;
-	if (!only_validates(&grid, kw_api_key(api), body))
-		obstacle = CF_UNPROVEN_VALIDATE_ONLY;
+	if (!cf_grid_may_validate(&grid, kw_api_key(api), json_incref(body)))
+		obstacle = grid.withheld.reason;
 	else if (offer_request(&grid, NULL, NULL, true))
 		obstacle = "the broker did not accept a valid request";
 	for (const struct cf_rule *rule = grid.rules; rule < grid.rules + grid.nrules; rule++) {

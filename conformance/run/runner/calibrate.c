@@ -95,27 +95,6 @@ static void choose_pins(struct cf_target *target, struct cf_link *link, const ch
 	}
 }
 
-/* Tries the flag on the scratch topic before it is trusted with broker configs and features. */
-static bool ignores_validate_only(struct cf_link *link, const char *topic)
-{
-	static const char marker[] = "987654321";
-	struct kt_err err = {0};
-	json_t *response;
-	bool applied;
-
-	if (cf_link_call(link, KW_API_IncrementalAlterConfigs, CF_LATEST,
-			 json_pack("{s:[{s:i, s:s, s:[{s:s, s:s}]}], s:b}", "resources", "resourceType",
-				   CF_CONFIG_TOPIC, "resourceName", topic, "configs", "name", "retention.ms", "value",
-				   marker, "validateOnly", 1),
-			 &response, &err))
-		return false;
-	json_decref(response);
-	response = cf_topic_describe_configs(link, topic, &err);
-	applied = strcmp(cf_text(cf_at(response, "results[0].configs[name=retention.ms]"), "value"), marker) == 0;
-	json_decref(response);
-	return applied;
-}
-
 static void read_defaults(struct cf_target *target, const char *topic, struct kt_err *err)
 {
 	struct cf_link link = cf_target_patient_broker(target);
@@ -125,7 +104,6 @@ static void read_defaults(struct cf_target *target, const char *topic, struct kt
 		cf_probe_topic_hooks(target, response);
 		cf_target_add_settings(target, response);
 		choose_pins(target, &link, topic, cf_error_code(cf_at(response, "results[0]")) != KW_ERR_NONE);
-		target->ignores_validate_only = !target->cluster_wide && ignores_validate_only(&link, topic);
 	}
 	json_decref(response);
 	cf_link_close(&link);
@@ -248,8 +226,8 @@ int cf_calibrate(struct cf_target *target, struct cf_profile *profile, struct kt
 static json_t *failed_row(const struct cf_target *target, json_t *id, const char *title, enum cf_kind kind,
 			  const char *reason, json_t *step)
 {
-	const char *workflow =
-		kind == CF_KIND_TRAILING_BYTES ? NULL : cf_set_up_workflow(kw_api_key(cf_text(step, "api")));
+	bool stops_clients = kind != CF_KIND_TRAILING_BYTES && kind != CF_KIND_VALIDATION_APPLIED;
+	const char *workflow = stops_clients ? cf_set_up_workflow(kw_api_key(cf_text(step, "api"))) : NULL;
 	json_t *row = json_pack("{s:o, s:s, s:s, s:s, s:s*, s:s, s:o, s:s, s:i, s:[O]}", "id", id, "family", CF_SETUP,
 				"title", title, "level", "must", "workflow", workflow, "verdict", "fail", "reason",
 				cf_clean_json(reason), "alternative", "", "ms", 0, "steps", step);
@@ -287,6 +265,42 @@ static json_t *readable_row(const struct cf_target *target, int api)
 	return row;
 }
 
+/* Returns the failure of an API that has applied a validation, or NULL. */
+static json_t *validate_only_row(const struct cf_target *target, int api)
+{
+	const struct cf_proof *ignored = NULL;
+	char reason[600];
+
+	for (const struct cf_proof *proof = target->limits->proofs.first; proof; proof = proof->next)
+		if (proof->api == api && proof->state == CF_PROOF_IGNORED && (!ignored || !*ignored->left_behind))
+			ignored = proof;
+	if (!ignored)
+		return NULL;
+	snprintf(reason, sizeof reason, "the broker ignores validateOnly in %s: %s", kw_api_name(api), ignored->why);
+	json_t *step = json_pack("{s:s}", "api", kw_api_name(api));
+
+	if (ignored->request)
+		json_object_update_new(step, json_pack("{s:i, s:o}", "version", ignored->version, "request",
+						       json_deep_copy(ignored->request)));
+	json_t *row =
+		failed_row(target, json_sprintf(CF_VALIDATE_ONLY_ID, kw_api_name(api)),
+			   "A request with validateOnly changes nothing", CF_KIND_VALIDATION_APPLIED, reason, step);
+
+	json_object_set_new(row, "foundIn", json_string(ignored->found_in));
+	if (*ignored->left_behind)
+		json_object_update_new(row,
+				       json_pack("{s:s, s:b}", "leftBehind", ignored->left_behind, "unrestored", true));
+	return row;
+}
+
+/* `row` is taken, and may be NULL. */
+static void add_unless_skipped(json_t *rows, json_t *row, const struct cf_target *target, const struct kt_list *skip)
+{
+	if (row && !cf_is_skipped(cf_text(row, "id"), target->profile, skip))
+		json_array_append(rows, row);
+	json_decref(row);
+}
+
 json_t *cf_calibration_rows(const struct cf_target *target, const struct kt_list *skip)
 {
 	json_t *rows = json_array();
@@ -298,11 +312,10 @@ json_t *cf_calibration_rows(const struct cf_target *target, const struct kt_list
 						 CF_KIND_NO_RESPONSE, target->create_failure,
 						 json_pack("{s:s}", "api", "CreateTopics")));
 	for (int api = 0; api < KC_API_KEYS; api++) {
-		json_t *row = kw_api_name(api) ? readable_row(target, api) : NULL;
-
-		if (row && !cf_is_skipped(cf_text(row, "id"), target->profile, skip))
-			json_array_append(rows, row);
-		json_decref(row);
+		if (!kw_api_name(api))
+			continue;
+		add_unless_skipped(rows, readable_row(target, api), target, skip);
+		add_unless_skipped(rows, validate_only_row(target, api), target, skip);
 	}
 	return rows;
 }

@@ -8,11 +8,11 @@
 #include "conformance/target/target.h"
 #include "lib/text/opt.h"
 
-/* Sets pins, keeps_topics and ignores_validate_only, and adds the topic defaults to target->settings.
+/* Sets pins and keeps_topics, and adds the topic defaults to target->settings.
  * `profile` is the target's, and may get a replication factor. */
 int cf_calibrate(struct cf_target *target, struct cf_profile *profile, struct kt_err *err);
 /* Returns a new array with a failed row if the broker did not respond to CreateTopics, and one for each API whose
- * newest version set-up could not read. */
+ * newest version set-up could not read, or that has ignored validateOnly. */
 json_t *cf_calibration_rows(const struct cf_target *target, const struct kt_list *skip);
 
 #endif

@@ -13,7 +13,6 @@
 #include "conformance/run/runner/pace.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/result.h"
-#include "conformance/run/rules/validate_only.h"
 #include "conformance/run/runner/instance.h"
 #include "conformance/run/verdict/retry.h"
 #include "conformance/run/verdict/stand_ins.h"
@@ -53,8 +52,7 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->skipped = false;
 	run->actor = step->actor;
 	run->misroute = step->misroute;
-	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0 &&
-	    cf_guard_topic_names(run, args, out, err) == 0)
+	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
 		step->verb->run(run, args, out, err);
 	run->step = NULL;
 	run->actor = "";
@@ -588,6 +586,7 @@ json_t *cf_instance_run(struct cf_run *run, uint64_t seed, struct cf_attempt *at
 	json_object_set_new(result, "alternative", cf_clean_json(j.alternative));
 	json_object_set_new(result, "ms", json_integer(kc_now_ms() - start));
 	cf_row_add_failure(result, instance->cas, &j);
+	json_object_set(result, "withheld", cf_at(json_array_get(rows, 0), "got.withheld"));
 	json_object_set_new(result, "rejections", json_integer(count_rejections(rows)));
 	json_object_set_new(result, "steps", rows);
 	return cf_redact_take(result);

@@ -24,7 +24,7 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 		.static_configs = json_object(), .permissions = json_object(), .observed_from = -1, .level = -1,
 		.acls = json_array(), .findings = json_array(),
 		.leaders = json_array(), .routes = json_object(), .served = json_object(),
-		.pinned_topics = json_array(),
+		.pinned_topics = json_array(), .sensitive_configs = json_object(), .restore_points = json_array(),
 	};
 	run->prefix = json_sprintf("%s%s-%zu", target->profile->topicPrefix, run_name, index);
 	run->ids = (struct cf_ids){.given = json_object(), .prefix = json_string_value(run->prefix)};
@@ -65,7 +65,8 @@ void cf_run_fini(struct cf_run *run)
 	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
 			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix,
 			   run->ids.given, run->permissions, run->acls, run->findings, run->leaders,
-			   run->routes, run->served, run->struck_exchange, run->pinned_topics};
+			   run->routes, run->served, run->struck_exchange, run->pinned_topics,
+			   run->sensitive_configs, run->restore_points};
 
 	cf_history_free(run->history);
 	cf_ledgers_fini(run);

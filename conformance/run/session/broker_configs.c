@@ -64,6 +64,11 @@ static void save_resource(struct cf_run *run, json_t *resource, bool replaces_al
 	cf_link_close(&link);
 }
 
+static bool alters_configs(int api)
+{
+	return api == KW_API_AlterConfigs || api == KW_API_IncrementalAlterConfigs;
+}
+
 void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *request)
 {
 	bool replaces_all = request->api == KW_API_AlterConfigs;
@@ -71,7 +76,7 @@ void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *re
 	json_t *resource;
 	size_t i;
 
-	if ((!replaces_all && request->api != KW_API_IncrementalAlterConfigs) || cf_flag(request->body, "validateOnly"))
+	if (!alters_configs(request->api))
 		return;
 	json_array_foreach (json_object_get(request->body, "resources"), i, resource)
 		if (!err.code && cf_integer(resource, "resourceType", 0) == CF_CONFIG_BROKER)
@@ -80,6 +85,50 @@ void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *re
 		cf_meet(run, CF_OBSTACLE_GUARD,
 			"kassay did not change the broker config, because it cannot back up the current value: %.280s",
 			err.text);
+}
+
+/* Returns the name of a sensitive config that the resource had when the case first named it, or "". */
+static const char *find_sensitive(struct cf_run *run, const char *id, struct kt_err *err)
+{
+	if (!json_object_get(run->sensitive_configs, id)) {
+		struct cf_link link = cf_target_node(run->target, id);
+		json_t *current = read_dynamic(&link, id, err), *value;
+		const char *name, *found = "";
+
+		json_object_foreach (current, name, value)
+			if (json_is_null(value))
+				found = name;
+		if (!err->code)
+			json_object_set_new(run->sensitive_configs, id, json_string(found));
+		json_decref(current);
+		cf_link_close(&link);
+	}
+	return cf_text(run->sensitive_configs, id);
+}
+
+struct cf_sighting cf_broker_configs_exposure(struct cf_run *run, int api, json_t *body)
+{
+	struct cf_sighting found = {0};
+	struct kt_err err = {0};
+	json_t *resource;
+	size_t i;
+
+	json_array_foreach (alters_configs(api) ? json_object_get(body, "resources") : NULL, i, resource) {
+		if (cf_integer(resource, "resourceType", 0) != CF_CONFIG_BROKER)
+			continue;
+		const char *id = cf_text(resource, "resourceName"), *name = find_sensitive(run, id, &err);
+		bool is_unanswered = err.code == KT_ETIMEOUT || err.code == KT_ECLOSED || err.code == KT_ENET;
+
+		if (!*name && !err.code)
+			continue;
+		found.obstacle = is_unanswered ? CF_OBSTACLE_UNCHECKED : CF_OBSTACLE_WITHHELD;
+		snprintf(found.reason, sizeof found.reason,
+			 "Kafka logs a broker's dynamic configs when it rejects a change, and %s%.300s",
+			 *name ? "they include the sensitive config " : "the run cannot see whether one is a secret: ",
+			 *name ? name : err.text);
+		break;
+	}
+	return found;
 }
 
 static bool has_value(struct cf_link *link, const char *resource, const char *name, json_t *value)

@@ -68,13 +68,15 @@ void cf_journal_save(struct cf_run *run, json_t *pending)
 	const struct cf_target *target = run->target;
 	json_t *entry;
 
-	if (!target->journaled || !run->watcher)
+	if (!target->journaled || run->is_undoing)
 		return;
 	entry = json_pack("{s:s, s:s, s:i, s:o, s:O, s:i}", "clusterId", target->cluster_id, "host", target->host,
 			  "port", target->port, "brokers", json_copy(run->brokers), "configs", run->configs, "level",
 			  run->level);
 	json_object_set_new(entry, "prefix", json_string(target->profile->topicPrefix));
 	json_object_set_new(entry, "time", json_real(seconds_now()));
+	if (json_array_size(run->restore_points) > 0)
+		json_object_set(entry, "restorePoints", run->restore_points);
 	if (run->must_restart)
 		json_object_set_new(entry, "restarted", json_integer(target->broker_id));
 	if (pending)

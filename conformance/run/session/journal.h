@@ -7,15 +7,15 @@
 
 #include "conformance/run/session/run.h"
 
-/* Writes the run's brokers, configs and level. `pending` is the id of a broker about to be registered, or NULL.
- * Warns once on stderr if the journal cannot be written. */
+/* Writes the run's brokers, configs, level and restore points. `pending` is the id of a broker about to be
+ * registered, or NULL. Warns once on stderr if the journal cannot be written. */
 void cf_journal_save(struct cf_run *run, json_t *pending);
 /* Closes the journal, and removes it if everything was undone. */
 void cf_journal_close(struct cf_run *run, bool undone);
 /* The time of an entry, in seconds since 1970. */
 double cf_journal_time(json_t *entry);
 /* Returns the journals of this cluster and prefix that no running case holds, newest first, as an array of
- * {"file", "brokers", "configs", "level"}. */
+ * {"file", "brokers", "configs", "level", "restorePoints"}. */
 json_t *cf_journal_find(const struct cf_target *target);
 
 #endif

@@ -90,6 +90,8 @@ struct cf_run {
 	size_t checked;			  /* the number of steps that were not skipped */
 	json_t *brokers;		  /* ids that were registered */
 	json_t *configs;		  /* broker resource name -> config -> dynamic value before the case, or null */
+	json_t *sensitive_configs;	  /* broker resource name -> one that it had before the case, or "" */
+	json_t *restore_points;		  /* see restore_points.h */
 	json_t *static_configs;		  /* config that a restart overrides -> its original DescribeConfigs entry */
 	bool must_restart;		  /* the broker is not running with its original configuration */
 	json_t *transactions, *groups;	  /* ids that were used */
@@ -108,6 +110,7 @@ struct cf_run {
 	bool has_aged_data;		  /* it has */
 	bool misses_aged_data;		  /* this attempt or an earlier one failed on that data */
 	bool is_repeat;			  /* the case has had an earlier attempt */
+	bool is_undoing;		  /* cf_run_undo() has begun */
 	bool unrestored;		  /* undo could not revert a cluster-wide change */
 	bool left_only_topics;		  /* all that undo could not do was to delete a topic */
 	int undo_error;			  /* the first error code that undo got, or 0 */
@@ -129,7 +132,10 @@ struct cf_run {
 /* Whether the send guard has stopped a request of the current step. */
 static inline bool cf_is_blocked(const struct cf_run *run)
 {
-	return run->met.obstacle == CF_OBSTACLE_GUARD || run->met.obstacle == CF_OBSTACLE_FOREIGN_ID;
+	enum cf_obstacle met = run->met.obstacle;
+
+	return met == CF_OBSTACLE_GUARD || met == CF_OBSTACLE_WITHHELD || met == CF_OBSTACLE_UNCHECKED ||
+	       met == CF_OBSTACLE_FOREIGN_ID;
 }
 
 /* Whether an ACL or a policy has denied one. */

@@ -10,6 +10,8 @@
 #include "conformance/run/session/coordinators.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/restart.h"
+#include "conformance/run/session/restore_points.h"
+#include "conformance/run/session/validations.h"
 #include "conformance/target/resend.h"
 #include "lib/text/address.h"
 #include "lib/wire/errors.h"
@@ -202,6 +204,20 @@ static void restore_static_configs(struct cf_run *run, char *note, size_t size)
 		note_first(note, size, "cannot restore the broker's static configs: %s", err.text);
 }
 
+static void restore_points(struct cf_run *run, char *note, size_t size)
+{
+	json_t *point;
+	size_t i;
+
+	cf_validation_check_levels(run);
+	json_array_foreach(run->restore_points, i, point) {
+		struct kt_err err = {0};
+
+		if (cf_restore_point_restore(run->target, point, &err))
+			note_first(note, size, "%s", err.text);
+	}
+}
+
 void cf_run_undo(struct cf_run *run, char *note, size_t size)
 {
 	char own[500] = "";
@@ -210,6 +226,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	size_t i;
 
 	run->watcher = NULL;
+	run->is_undoing = true;
 	restore_static_configs(run, note, size);
 	cf_acls_undo(run, note, size);
 	json_array_foreach(run->brokers, i, item)
@@ -231,6 +248,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	json_array_foreach(run->topics, i, item)
 		if (!run->target->keeps_topics)
 			delete_topic(run, json_string_value(item), own, sizeof own);
+	restore_points(run, note, size);
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */
 	run->unrestored = note[0];
 	run->left_only_topics = released && *own && !run->unrestored;

@@ -115,7 +115,9 @@ static struct cf_judgement check_needs(const struct cf_instance *instance, const
 				       "than seven days, so with a longer retention it runs only with -- COMMAND");
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))
 		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED,
-				       CF_NOT_CLUSTER_WIDE ", which " CF_CLUSTER_WIDE_RISK);
+				       cf_case_changes_only_levels(cas)
+					       ? CF_NOT_CLUSTER_WIDE ", because a new feature level may be irreversible"
+					       : CF_NOT_CLUSTER_WIDE ", which " CF_CLUSTER_WIDE_RISK);
 	return cf_judgement_of(CF_PASS, CF_KIND_NONE, "");
 }
 
@@ -298,6 +300,8 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "denied", json_true());
 	if (j->obstacle == CF_OBSTACLE_UNCLEAR_DENIAL || j->obstacle == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL)
 		json_object_set_new(result, "mayBeDenied", json_true());
+	if (j->obstacle == CF_OBSTACLE_WITHHELD || j->obstacle == CF_OBSTACLE_UNCHECKED)
+		json_object_set_new(result, "withheld", cf_clean_json(j->reason));
 	if (j->obstacle == CF_OBSTACLE_NOT_OFFERED)
 		json_object_set_new(result, CF_NOT_OFFERED_FLAG, json_true());
 	if (j->is_unimplemented)

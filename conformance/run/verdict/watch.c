@@ -8,6 +8,8 @@
 #include "conformance/run/session/broker_configs.h"
 #include "conformance/run/session/creation.h"
 #include "conformance/run/session/exchanges.h"
+#include "conformance/run/session/validations.h"
+#include "conformance/run/session/verb_table.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
 #include "conformance/target/new_topic.h"
@@ -19,20 +21,6 @@ enum { PERMISSION_SIZE = 400 };
 static bool is_own(const struct cf_run *run, const char *name)
 {
 	return cf_ids_is_own_name(&run->ids, name);
-}
-
-static bool is_topic_name(const char *name)
-{
-	static const char valid[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-
-	return *name && !name[strspn(name, valid)];
-}
-
-bool cf_is_legal_topic_name(const char *name)
-{
-	enum { LENGTH_MAX = 249 };
-
-	return is_topic_name(name) && strlen(name) <= LENGTH_MAX && strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
 }
 
 /* cf_ids_check() has already blocked an id that no response has named, unless it is an unused one. */
@@ -49,7 +37,7 @@ static bool is_foreign(const struct cf_run *run, const struct cf_access *access)
 {
 	switch (access->resource) {
 	case CF_TOPIC:
-		return is_topic_name(access->name) ? !is_own(run, access->name) : access->api == CF_CONTROL;
+		return cf_has_topic_characters(access->name) ? !is_own(run, access->name) : access->api == CF_CONTROL;
 	case CF_TOPIC_ID:
 		return is_foreign_id(run, access->name);
 	case CF_GROUP:
@@ -110,7 +98,7 @@ static void guard(struct cf_run *run, const struct cf_link *link)
 			link->request.api);
 }
 
-/* Topics are recorded even for validateOnly, in case the broker ignores the flag. */
+/* Topics and groups are recorded even for validateOnly, in case the broker ignores the flag. */
 static void record_access(void *arg, const struct cf_access *access)
 {
 	struct cf_run *run = arg;
@@ -122,7 +110,7 @@ static void record_access(void *arg, const struct cf_access *access)
 		cf_append_unique(run->topics, json_string(access->name));
 	else if (access->api == KW_API_InitProducerId)
 		cf_append_unique(run->transactions, json_string(access->name));
-	else if (access->resource == CF_GROUP && access->writes)
+	else if (access->resource == CF_GROUP && (access->writes || strcmp(access->operation, "AlterConfigs") == 0))
 		cf_append_unique(run->groups, json_string(access->name));
 }
 
@@ -154,15 +142,35 @@ static void adapt(void *arg, uint8_t *frame, size_t size)
 		cf_ids_replace(&run->ids, frame, size);
 }
 
+static bool expects_success(const struct cf_step *step)
+{
+	for (size_t i = 0; i < step->nalternatives; i++) {
+		const char *error = json_string_value(step->alternatives[i].error);
+
+		if (!error || strcmp(error, "NONE") != 0)
+			return false;
+	}
+	return step->nalternatives > 0 || step->verb->run == cf_verb_observing;
+}
+
+/* Only a rejection exposes a secret. A real change that its step needs, and that the user has allowed, is sent. */
+static void protect_secrets(struct cf_run *run, const struct cf_sent_request *request)
+{
+	struct cf_sighting exposure = cf_broker_configs_exposure(run, request->api, request->body);
+
+	if (exposure.obstacle && (cf_flag(request->body, "validateOnly") || !run->step || !expects_success(run->step)))
+		cf_meet(run, exposure.obstacle, "%s", exposure.reason);
+}
+
 static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)
 {
 	struct cf_run *run = arg;
 
-	if (run->target->ignores_validate_only)
-		json_object_del(link->request.body, "validateOnly");
 	if (is_guarded(run))
 		guard(run, link);
 	if (!cf_is_blocked(run))
+		protect_secrets(run, &link->request);
+	if (!cf_is_blocked(run) && cf_validation_guard(run, &link->request))
 		cf_broker_configs_save(run, &link->request);
 	if (cf_is_blocked(run))
 		return kt_fail(err, KT_EUSAGE, "%s", run->met.reason);

@@ -72,17 +72,19 @@ expect 0 'a config that the broker lacks' only configs.rules.topic --only '*-ill
 holds "$result" '[.cases[].steps[].got.cells[]? | select(.rule == "flush.ms").state] | unique == ["not implemented"]'
 
 rules "$(rule CreateTopics '"topics.name": "*-trial", "validateOnly": false' '"error": "TOPIC_ALREADY_EXISTS"')"
-expect 4 'no name is sent to a broker that creates a topic in spite of validateOnly' only topics.rules.create
+expect 1 'no name is sent to a broker that creates a topic in spite of validateOnly' only topics.rules.create
 holds "$result" '[.cases[].steps[].got.cells[]? | .state, .sent] | unique == [null, "not tested"]'
-expect 4 'by any case' only 'topics.invalid.name-*'
-holds "$result" '[.cases[] | select(.family == "topics") | .verdict, .steps[].request] | unique == [null, "disabled"]'
+expect 1 'by any case' only 'topics.invalid.name-*'
+holds "$result" '[.cases[] | select(.family == "topics") | .verdict, .steps[].response] | unique == [null, "disabled"]'
+check 'the broker has not seen such a name' control_holds 'requests?api=CreateTopics&limit=20' \
+	'all(.[].request.body.topics[].name; test("^kassay-.{1,100}$"))'
 
 rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STATE"')"
 expect 1 'a path that rejects every batch is too strict, and enforces nothing' only records.rules.key
 holds "$result" '[.cases[].steps[].got.cells[]? | .state][6:] == [range(3) | "too strict", "not tested"]'
 
 start --port 0 --mutant configs.validate-only-applies || exit 1
-expect 4 'no overlong value is sent to a broker that applies it in spite of validateOnly' only configs.rules.length
+expect 1 'no overlong value is sent to a broker that applies it in spite of validateOnly' only configs.rules.length
 holds "$result" '[.cases[].steps[].got.cells[]? | .state, .sent] == ["not tested", null]'
 
 start --port 0 --metadata-version 21 || exit 1

@@ -8,8 +8,7 @@ c=$build/conformance
 echo '{"topics": [{"name": "kassay-orders"}]}' >"$dir/scenario.json"
 echo '{"clusterWide": false}' >"$dir/shared.json"
 only_cases sanity transactions/produce.unverified.json 'records/timestamp.*' 'records/size.*' 'fetch/bytes.*' \
-	'configs/alter.*' registration/heartbeat.session.json records/crc.mismatch.json validators/order.json \
-	configs/broker.validate-only.json
+	'configs/alter.*' registration/heartbeat.session.json records/crc.mismatch.json validators/order.json
 mkdir -p "$dir/own/cases/configs"
 cp -r conformance/{requirements,profiles} "$dir/own"
 cp -r conformance/cases/sanity "$dir/own/cases"
@@ -168,8 +167,4 @@ start --port 0 --mutant api.log-start-missing || exit 1
 expect 1 'a violated invariant' run --only 'sanity.*'
 says '^fail +invariants.watermarks  Fetch: logStartOffset -1, .* \(in 2 cases, first in sanity.target\)$'
 expect 0 'can be skipped' run --only 'sanity.*' --skip invariants.watermarks
-
-start --port 0 --mutant configs.validate-only-applies || exit 1
-expect 4 'a broker that ignores validateOnly' run --profile "$dir/shared.json" --only configs.broker.validate-only
-says 'blocked IncrementalAlterConfigs on Cluster'
 finish

@@ -1,0 +1,18 @@
+/* A validation is a possible write: a broker may ignore validateOnly for one API, version or type of resource.
+ *
+ * So a validation of a resource that the run has not created is sent only after a trial (validation_trial.h). If the
+ * broker ignores the flag, it is withheld. If the trial has no result, it counts as a write. */
+#ifndef KASSAY_CONFORMANCE_VALIDATIONS_H
+#define KASSAY_CONFORMANCE_VALIDATIONS_H
+
+#include "conformance/run/session/state.h"
+
+/* The send guard's part. Withholds the request through run->met, or returns whether it may write. */
+bool cf_validation_guard(struct cf_run *run, const struct cf_sent_request *request);
+/* For verbs that validate values which must not be applied even to the run's own resources: what keeps them from
+ * sending a request like `body`, in the newest version. The obstacle is CF_NO_OBSTACLE if nothing does. */
+struct cf_sighting cf_validation_obstacle(struct cf_run *run, int api, json_t *body);
+/* Notes whether a validation has moved a feature level. */
+void cf_validation_check_levels(struct cf_run *run);
+
+#endif
