@@ -37,6 +37,17 @@ static bool results(struct fb_request *req, const struct fb_upgrade_answer *answ
 	return true;
 }
 
+/* A controller of 3.9 has an error for each feature, but a newer broker offers version 2, which has only one. */
+static void fail_as_a_whole(struct fb_upgrade_answer *answer)
+{
+	for (size_t i = 0; i < answer->nresults && !answer->errorCode; i++) {
+		if (answer->results[i].errorCode) {
+			answer->errorCode = answer->results[i].errorCode;
+			answer->errorMessage = answer->results[i].errorMessage;
+		}
+	}
+}
+
 /* Kafka writes a level also where it stays the same; that of kraft.version is no metadata record. */
 static void write_levels(struct fb_cluster *cluster, const struct fb_upgrade_answer *answer)
 {
@@ -92,6 +103,8 @@ enum fb_outcome fb_update_features(struct fb_request *req)
 	view = fb_cluster_view(req->cluster, &req->arena);
 	if (!view || fb_upgrade_check(view, updates, (size_t)body->featureUpdates.n, &req->arena, &answer) < 0)
 		answer.errorCode = -1;
+	if (req->version > 1)
+		fail_as_a_whole(&answer);
 	if (!answer.errorCode && !body->validateOnly &&
 	    apply(req->cluster, view, &answer, &err) < 0)
 		answer.errorCode = -1;

@@ -3,6 +3,7 @@
 #include "fakebroker/cluster/acls.h"
 #include "fakebroker/cluster/fetch_sessions.h"
 #include "fakebroker/cluster/quotas.h"
+#include "fakebroker/cluster/releases.h"
 #include "fakebroker/cluster/transactions.h"
 
 #include <stdio.h>
@@ -64,7 +65,7 @@ int fb_cluster_new(const struct fb_release *release, int16_t level, int nbrokers
 	cluster->controllerEpoch = 1;
 	cluster->clock = fb_clock_new();
 	cluster->transactions = fb_transactions_new();
-	cluster->defs = fb_configdefs_new_as_of(release->name);
+	cluster->defs = fb_release_defs(cluster, release);
 	cluster->configs = cluster->defs ? fb_configs_new(cluster->defs) : NULL;
 	if (!cluster->configs || !cluster->clock || !cluster->transactions || nodes_init(cluster, nbrokers) < 0) {
 		fb_cluster_free(cluster);
@@ -106,7 +107,7 @@ void fb_cluster_free(struct fb_cluster *cluster)
 	fb_quotas_free(cluster->quotas);
 	fb_metadata_fini(&cluster->metadata);
 	fb_configs_free(cluster->configs);
-	fb_configdefs_free(cluster->defs);
+	fb_release_defs_free(cluster->release_defs);
 	free(cluster->control_url);
 	json_decref(cluster->observer_choice);
 	pthread_rwlock_destroy(&cluster->lock);

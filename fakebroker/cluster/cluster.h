@@ -46,7 +46,7 @@ struct fb_node {
 	_Atomic uint8_t version_limit[FB_API_KEYS]; /* by API key: the first version not advertised; 0 = no cap */
 	atomic_bool imitates;        /* kit.imitate.faults: what Kafka falls over, it falls over */
 	/* Guarded by the cluster's lock. */
-	bool stopped;                /* the controller stops of a fault only */
+	bool stopped;                /* a broker or the controller */
 	bool vacant;                 /* proxy mode: stands for no upstream broker, and is stopped */
 	char *whyStopped;            /* why the last start failed, else NULL */
 	fb_observer_place observer;  /* brokers only; changes under the cluster's lock */
@@ -140,7 +140,7 @@ struct fb_cluster {
 	struct fb_clock *clock;      /* needs no lock */
 	pthread_mutex_t tick_lock;   /* alone; guards what follows */
 	int64_t txns_due, retention_due; /* ms by the clock */
-	const struct fb_release *release;
+	_Atomic(const struct fb_release *) release; /* the controller's; changes under the lock, with defs */
 	bool lax;                    /* what is produced is stored unjudged; set before anything is served */
 	bool shows_secrets;          /* --show-secrets */
 	size_t log_limit;            /* memory.h; 0 = none */
@@ -154,7 +154,8 @@ struct fb_cluster {
 	struct fb_topic **topics_alike; /* by name, as if '.' were '_' */
 	size_t ntopics;
 	uint64_t topics_version;     /* changes when a topic is created, deleted or grown, and with the ACLs */
-	struct fb_configdefs *defs;
+	_Atomic(struct fb_configdefs *) defs; /* of that release; earlier ones stay valid */
+	struct fb_release_defs *release_defs; /* releases.h; owns them all */
 	struct fb_configs *configs;
 	struct fb_quota *quotas;
 	struct fb_scram_user *scram_users; /* auth/credentials.h */
@@ -235,7 +236,7 @@ static inline bool fb_node_watched(struct fb_node *node)
 	return atomic_load_explicit(&node->watched, memory_order_acquire);
 }
 
-/* ---- stopping and starting a broker while the others serve; one at a time, under no lock, on no loop ---- */
+/* ---- stopping and starting a node while the others serve; one at a time, under no lock, on no loop ---- */
 
 struct fb_static_change {
 	struct kw_str name, value;   /* value null: the node has no value of its own any more */
@@ -256,7 +257,8 @@ int fb_node_stop(struct fb_cluster *cluster, struct fb_node *node, bool *held, s
 /* Changes the node's static values, which are kept whatever comes, unless one has not its type or is no legal value
  * or takes effect only at the start of the process (KT_ERANGE, nothing is changed then); registers the broker as a new
  * incarnation and opens the port that it had. KT_EPEER: the controller refuses it, so it stays stopped. KT_EPLUGIN: its
- * validators or observers cannot be had. KT_EUSAGE if it runs, KT_ENET, KT_ETIMEOUT. */
+ * validators or observers cannot be had. KT_EVERSION: its release rejects a config or level. KT_EUSAGE if it runs,
+ * KT_ENET, KT_ETIMEOUT. The controller needs no registration, and gives the cluster its release. */
 int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct fb_node_changes *with,
 		  struct kt_err *err);
 
@@ -266,8 +268,8 @@ int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct
 void fb_controller_resign(struct fb_cluster *cluster);
 /* FB_END: the controller's listener and its connections close, until it is started. From any thread, a loop too. */
 void fb_controller_end(struct fb_cluster *cluster);
-/* Starts it after that. KT_EUSAGE if it runs, KT_ENET, KT_ETIMEOUT. On no loop. */
-int fb_controller_start(struct fb_cluster *cluster, struct kt_err *err);
+/* Marks it as stopped, or as leading in a new epoch. Under the lock. */
+void fb_controller_set_stopped(struct fb_cluster *cluster, bool stopped);
 /* How long it does not lead yet: nanoseconds, INT64_MAX if it has ended, 0 if it leads. From any thread; cheap. */
 int64_t fb_controller_away(const struct fb_cluster *cluster);
 
@@ -299,6 +301,8 @@ const struct fb_node *fb_cluster_running(const struct fb_cluster *cluster, size_
 int32_t fb_cluster_any(const struct fb_cluster *cluster);
 /* Is id one of our brokers, and does it run? */
 bool fb_node_runs(const struct fb_cluster *cluster, int32_t id);
+/* Reads the static values that the controller keeps while it runs. */
+int fb_controller_configure(struct fb_cluster *cluster, struct kt_err *err);
 /* Registers one of our brokers, as fb_cluster_join() does all of them. */
 int fb_node_join(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err);
 /* ---- leaders (leaders.c) ---- */

@@ -28,40 +28,25 @@ void fb_controller_resign(struct fb_cluster *cluster)
 		fb_log_line(KASSAY_WARN, "the controller resigned, and will be re-elected in %lld ms", (long long)ms);
 }
 
+void fb_controller_set_stopped(struct fb_cluster *cluster, bool stopped)
+{
+	fb_cluster_controller(cluster)->stopped = stopped;
+	if (!stopped)
+		cluster->controllerEpoch += EPOCHS;
+	atomic_store(&cluster->controller_back, stopped ? INT64_MAX : 0);
+}
+
 void fb_controller_end(struct fb_cluster *cluster)
 {
 	struct fb_node *controller = fb_cluster_controller(cluster);
 
 	pthread_rwlock_wrlock(&cluster->lock);
-	controller->stopped = true;
-	atomic_store(&cluster->controller_back, INT64_MAX);
+	fb_controller_set_stopped(cluster, true);
 	/* Before anybody starts it, who waits until it is closed. */
 	fb_server_close_soon(cluster->server, controller);
 	pthread_rwlock_unlock(&cluster->lock);
 	fb_log_line(KASSAY_WARN, "the controller, node %d, has exited; restart it with POST /v1/nodes/%d/start",
 		    controller->id, controller->id);
-}
-
-int fb_controller_start(struct fb_cluster *cluster, struct kt_err *err)
-{
-	struct fb_node *controller = fb_cluster_controller(cluster);
-	bool stopped;
-
-	pthread_rwlock_rdlock(&cluster->lock);
-	stopped = controller->stopped;
-	pthread_rwlock_unlock(&cluster->lock);
-	if (!stopped)
-		return kt_fail(err, KT_EUSAGE, "the controller, node %d, is already running", controller->id);
-	if (fb_server_reopen(cluster->server, controller, err) < 0)
-		return err->code;
-	pthread_rwlock_wrlock(&cluster->lock);
-	controller->stopped = false;
-	cluster->controllerEpoch += EPOCHS;
-	atomic_store(&cluster->controller_back, 0);
-	pthread_rwlock_unlock(&cluster->lock);
-	fb_log_line(KASSAY_INFO, "the controller, node %d, started", controller->id);
-	fb_server_poke(cluster->server);
-	return 0;
 }
 
 int64_t fb_controller_away(const struct fb_cluster *cluster)

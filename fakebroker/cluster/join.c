@@ -157,6 +157,14 @@ int fb_cluster_join(struct fb_cluster *cluster, struct kt_err *err)
 	return code;
 }
 
+int fb_controller_configure(struct fb_cluster *cluster, struct kt_err *err)
+{
+	cluster->registrationVersion = (int)fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, FB_CONTROLLER_ID,
+							    "kit.registration.version", FB_STATICS_VERSION);
+	read_imitates(cluster, fb_cluster_controller(cluster));
+	return read_identity(cluster, fb_cluster_controller(cluster), err);
+}
+
 /* As Kafka's formatter does, which writes the records of features that bring some. */
 int fb_cluster_format(struct fb_cluster *cluster, struct kt_err *err)
 {
@@ -165,11 +173,8 @@ int fb_cluster_format(struct fb_cluster *cluster, struct kt_err *err)
 	struct kw_arena arena;
 	int n = 0;
 
-	cluster->registrationVersion = (int)fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, FB_CONTROLLER_ID,
-							    "kit.registration.version", FB_STATICS_VERSION);
-	if (read_identity(cluster, fb_cluster_controller(cluster), err) < 0)
+	if (fb_controller_configure(cluster, err) < 0)
 		return err->code;
-	read_imitates(cluster, fb_cluster_controller(cluster));
 	kw_arena_init(&arena, 0);
 	if (cluster->levels.v[FB_ELR_VERSION] > 0) {
 		view = fb_cluster_view(cluster, &arena);

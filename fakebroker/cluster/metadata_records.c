@@ -143,6 +143,11 @@ void fb_write_bootstrap(struct fb_cluster *cluster, const struct fb_change *conf
 	if (transaction)
 		write_end(cluster);
 	fb_wrote(cluster);
+	fb_write_controller(cluster);
+}
+
+void fb_write_controller(struct fb_cluster *cluster)
+{
 	if (level_of(cluster) >= LEVEL_CONTROLLERS)
 		write_controller(cluster);
 }

@@ -25,6 +25,8 @@ int16_t fb_judge_batch(const struct fb_cluster *cluster, bool validateOnly, cons
 void fb_write_bootstrap(struct fb_cluster *cluster, const struct fb_change *configs, size_t n);
 /* What follows when metadata.version was at another level. */
 void fb_write_level_follows(struct fb_cluster *cluster, int16_t was);
+/* The registration of a controller that started again, at the levels that have one. */
+void fb_write_controller(struct fb_cluster *cluster);
 /* kraft.version and the voters, which are in the log from 1 on (KIP-853). */
 void fb_write_voters(struct fb_cluster *cluster);
 

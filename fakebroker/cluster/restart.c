@@ -1,4 +1,4 @@
-/* Stopping and starting one of our brokers while the others serve. */
+/* Stopping and starting one of our nodes while the others serve. */
 #include <stdlib.h>
 
 #include "fakebroker/cluster/fetch_sessions.h"
@@ -6,8 +6,14 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/cluster/metadata_records.h"
 #include "fakebroker/cluster/mutant_hooks.h"
+#include "fakebroker/cluster/releases.h"
 
 enum { CLOSE_MS = 2000 };
+
+static const char *role(const struct fb_node *node)
+{
+	return node->controller ? "controller" : "broker";
+}
 
 /* ---- stopping ---- */
 
@@ -18,6 +24,10 @@ static void retire(struct fb_cluster *cluster, struct fb_node *node)
 	struct fb_broker *broker = fb_cluster_broker(cluster, node->id);
 	bool leads = fb_broker_leads(cluster, node->id);
 
+	if (node->controller) {
+		fb_controller_set_stopped(cluster, true);
+		return;
+	}
 	node->stopped = true;
 	if (!broker || !broker->own) {
 		fb_broker_leaves(cluster, node->id);
@@ -48,14 +58,17 @@ int fb_node_stop(struct fb_cluster *cluster, struct fb_node *node, bool *held, s
 		retire(cluster, node);
 	pthread_rwlock_unlock(&cluster->lock);
 	if (stopped)
-		return kt_fail(err, KT_EUSAGE, "broker %d is already stopped", node->id);
-	fb_mutant_stopping(cluster, node);
+		return kt_fail(err, KT_EUSAGE, "%s %d is already stopped", role(node), node->id);
+	if (!node->controller)
+		fb_mutant_stopping(cluster, node);
 	*held = fb_server_close(cluster->server, node, CLOSE_MS, NULL) < 0;
-	fb_node_close_observer(cluster, node);
-	fb_fetch_sessions_clear(node->fetch_sessions);
+	if (!node->controller) {
+		fb_node_close_observer(cluster, node);
+		fb_fetch_sessions_clear(node->fetch_sessions);
+	}
 	fb_server_poke(cluster->server);   /* fetches that wait elsewhere look at their partitions again */
-	fb_log_line(KASSAY_INFO, "broker %d stopped%s", node->id, *held ? ", but one of its threads is still blocked "
-									  "by a request" : "");
+	fb_log_line(KASSAY_INFO, "%s %d stopped%s", role(node), node->id,
+		    *held ? ", but one of its threads is still blocked by a request" : "");
 	return 0;
 }
 
@@ -116,17 +129,29 @@ static int readmit(struct fb_cluster *cluster, struct fb_node *node, const struc
 	return kt_fail(err, why.code == KT_ENOMEM ? KT_ENOMEM : code, "%s", why.text);
 }
 
+static int lead_again(struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err)
+{
+	if (fb_controller_configure(cluster, err) < 0 || fb_release_adopt(cluster, err) < 0)
+		return err->code;
+	kw_uuid_random(&node->incarnationId);
+	fb_controller_set_stopped(cluster, false);
+	fb_write_controller(cluster);
+	return 0;
+}
+
 /* Under the lock: everything but what takes time. */
 static int admit(struct fb_cluster *cluster, struct fb_node *node, const struct fb_node_changes *with,
 		 struct kt_err *err)
 {
 	if (!node->stopped)
-		return kt_fail(err, KT_EUSAGE, "broker %d is already running", node->id);
+		return kt_fail(err, KT_EUSAGE, "%s %d is already running", role(node), node->id);
 	if (change_statics(cluster, node->id, with->changes, with->n, err) < 0)
 		return err->code;
 	if (with->release)
 		node->release = with->release;
-	return readmit(cluster, node, with->changes, with->n, err);
+	if (fb_release_check(cluster, node, err) < 0)
+		return err->code;
+	return node->controller ? lead_again(cluster, node, err) : readmit(cluster, node, with->changes, with->n, err);
 }
 
 /* Remembers the outcome. A broker that failed to start is stopped as before, with its new static values. */
@@ -138,7 +163,7 @@ static void conclude(struct fb_cluster *cluster, struct fb_node *node, const str
 	free(node->whyStopped);
 	node->whyStopped = why->code ? strdup(why->text) : NULL;
 	pthread_rwlock_unlock(&cluster->lock);
-	if (why->code)
+	if (why->code && !node->controller)
 		fb_node_close_observer(cluster, node);
 }
 
@@ -152,16 +177,16 @@ int fb_node_start(struct fb_cluster *cluster, struct fb_node *node, const struct
 	pthread_rwlock_unlock(&cluster->lock);
 	if (why.code == KT_EUSAGE)
 		return kt_fail(err, why.code, "%s", why.text);
-	if (!why.code)
+	if (!why.code && !node->controller)
 		fb_node_observe(cluster, node, &why);
 	if (!why.code)
 		fb_server_reopen(cluster->server, node, &why);
 	conclude(cluster, node, &why);
 	if (why.code) {
-		fb_log_line(KASSAY_WARN, "broker %d failed to start: %s", node->id, why.text);
+		fb_log_line(KASSAY_WARN, "%s %d failed to start: %s", role(node), node->id, why.text);
 		return kt_fail(err, why.code, "%s", why.text);
 	}
-	fb_log_line(KASSAY_INFO, "broker %d started", node->id);
+	fb_log_line(KASSAY_INFO, "%s %d started", role(node), node->id);
 	fb_server_poke(cluster->server);
 	return 0;
 }

@@ -37,6 +37,21 @@ const struct fb_configdefs *fb_configs_defs(const struct fb_configs *configs)
 	return configs->defs;
 }
 
+void fb_configs_set_defs(struct fb_configs *configs, const struct fb_configdefs *defs)
+{
+	configs->defs = defs;
+	configs->changes++;
+	for (size_t i = configs->nresources; i-- > 0;) {
+		struct fb_resource *resource = &configs->resources[i];
+
+		for (size_t k = resource->kvs.n; resource->type == FB_TOPIC && k-- > 0;)
+			if (!fb_configdef_find(defs, FB_TOPIC, resource->kvs.v[k].name))
+				fb_kvs_del(&resource->kvs, resource->kvs.v[k].name);
+		if (resource->kvs.n == 0)
+			fb_configs_forget(configs, resource->type, resource->name);
+	}
+}
+
 void fb_id_text(struct fb_id_text *text, int32_t id)
 {
 	int n = snprintf(text->buf, sizeof text->buf, "%d", id);

@@ -20,6 +20,8 @@ struct fb_configs;
 struct fb_configs *fb_configs_new(const struct fb_configdefs *defs);
 void fb_configs_free(struct fb_configs *configs);
 const struct fb_configdefs *fb_configs_defs(const struct fb_configs *configs);
+/* Changes to another release's definitions. As in Kafka, topics lose the values that it does not know. */
+void fb_configs_set_defs(struct fb_configs *configs, const struct fb_configdefs *defs);
 
 /* ---- static values ---- */
 

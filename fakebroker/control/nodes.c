@@ -1,4 +1,4 @@
-/* Stopping and starting brokers: POST /v1/nodes/ID/stop, and /v1/nodes/ID/start with static values to change. And their
+/* Stopping and starting nodes: POST /v1/nodes/ID/stop, and /v1/nodes/ID/start with static values to change. And their
  * addresses: /v1/advertised-listeners. */
 #include <stdlib.h>
 
@@ -23,6 +23,7 @@ static void answer_node(struct fb_cluster *cluster, const struct fb_node *node, 
 	X(KT_EUSAGE, "state")      /* it runs, or is stopped, already */        \
 	X(KT_ETIMEOUT, "held")     /* a request holds up a thread */            \
 	X(KT_EPLUGIN, "failed")    /* what it is configured with cannot be had */ \
+	X(KT_EVERSION, "failed")   /* its release rejects a config or level */  \
 	X(KT_ENET, "failed")                                                    \
 	X(KT_ESYS, "failed")
 
@@ -72,7 +73,8 @@ static void start(const struct fb_ask *ask, struct fb_node *node, struct fb_answ
 		kt_obj_done(&obj);
 	}
 	if (!err.code) {
-		fb_mutant_restart(ask->cluster);
+		if (!node->controller)
+			fb_mutant_restart(ask->cluster);
 		fb_node_start(ask->cluster, node, &with, &err);
 	}
 	if (err.code)
@@ -80,22 +82,6 @@ static void start(const struct fb_ask *ask, struct fb_node *node, struct fb_answ
 	else
 		answer_node(ask->cluster, node, false, answer);
 	free(with.changes);
-}
-
-/* Only a fault that it imitates ends the controller. */
-static void post_controller(const struct fb_ask *ask, const struct fb_node *node, bool starts, struct fb_answer *answer)
-{
-	struct kt_err err = {0};
-
-	if (ask->body.root)
-		fb_answer_error(answer, 400, "%s does not accept a request body", ask->path);
-	else if (!starts)
-		kt_fail(&err, KT_EUSAGE, "node %d is the controller, which %s", node->id,
-			fb_controller_away(ask->cluster) == INT64_MAX ? "has exited" : "cannot be stopped");
-	else if (fb_controller_start(ask->cluster, &err) == 0)
-		answer_node(ask->cluster, node, false, answer);
-	if (err.code)
-		refuse(answer, &err);
 }
 
 bool fb_is_node_path(const char *rest)
@@ -123,8 +109,6 @@ void fb_post_node(const struct fb_ask *ask, const char *rest, struct fb_answer *
 				ask->path);
 	} else if (!node) {
 		fb_answer_error(answer, 404, "there is no node \"%.*s\"", (int)(slash - rest), rest);
-	} else if (node->controller) {
-		post_controller(ask, node, strcmp(slash, "/start") == 0, answer);
 	} else if (strcmp(slash, "/stop") == 0) {
 		stop(ask, node, answer);
 	} else {

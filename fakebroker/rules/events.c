@@ -253,9 +253,16 @@ void fb_node_changes_read(struct kt_obj *obj, struct fb_node_changes *out)
 			    "Kafka release %s cannot be emulated; see fakebroker --list releases", name);
 }
 
+static struct fb_node *read_broker_or_controller(struct event *e)
+{
+	bool is_controller = json_integer_value(kt_obj_any(&e->obj, "node")) == FB_CONTROLLER_ID;
+
+	return fb_cluster_node(e->cluster, is_controller ? FB_CONTROLLER_ID : read_node(e));
+}
+
 static void stop_node(struct event *e)
 {
-	struct fb_node *node = fb_cluster_node(e->cluster, read_node(e));
+	struct fb_node *node = read_broker_or_controller(e);
 	bool held;
 
 	if (is_ready(e))
@@ -264,7 +271,7 @@ static void stop_node(struct event *e)
 
 static void start(struct event *e, bool stops_first)
 {
-	struct fb_node *node = fb_cluster_node(e->cluster, read_node(e));
+	struct fb_node *node = read_broker_or_controller(e);
 	struct fb_node_changes changes;
 	bool held;
 
@@ -310,11 +317,11 @@ static const struct kind {
 	 "Limit an API's highest advertised version on one node or all nodes; set max to null to remove the limit"},
 	{"seedConfigs", seed_configs, "{\"topic\": \"t\", \"config\": {\"segment.bytes\": 1024}}",
 	 "Set configs of a topic, group, node or all brokers without validation"},
-	{"stopNode", stop_node, "{\"node\": 2}", "Stop a broker"},
+	{"stopNode", stop_node, "{\"node\": 2}", "Stop a broker, or the controller (node 1000)"},
 	{"startNode", start_node, "{\"node\": 2, \"config\": {\"num.partitions\": 3}}",
-	 "Start a broker, optionally with changed static configs or as a different Kafka release"},
+	 "Start a node, optionally with changed static configs or as a different Kafka release"},
 	{"restartNode", restart_node, "{\"node\": 2, \"release\": \"4.1\"}",
-	 "Restart a broker, optionally with changed static configs or as a different Kafka release"},
+	 "Restart a node, optionally with changed static configs or as a different Kafka release"},
 };
 
 enum { NKINDS = sizeof kinds / sizeof *kinds };

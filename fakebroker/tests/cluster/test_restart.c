@@ -210,7 +210,7 @@ static void wrong_questions_are_answered(void **state)
 		   "the control API has no path /v1/nodes/2/halt; /v1/nodes/ID/stop or /v1/nodes/ID/start is expected");
 	http_error(&run, 404, "POST", "/v1/nodes/2", NULL,
 		   "the control API has no path /v1/nodes/2; /v1/nodes/ID/stop or /v1/nodes/ID/start is expected");
-	refused(409, "state", "/v1/nodes/1000/stop", NULL, "node 1000 is the controller, which cannot be stopped");
+	refused(409, "state", "/v1/nodes/1000/start", NULL, "controller 1000 is already running");
 	refused(409, "state", "/v1/nodes/2/start", NULL, "broker 2 is already running");
 	http_error(&run, 400, "POST", "/v1/nodes/2/stop", "{}", "/v1/nodes/2/stop does not accept a request body");
 	post(200, "/v1/nodes/2/stop", NULL);
