@@ -276,6 +276,7 @@ static FB_OBSERVING void show_consumed(const struct fetch *f, const struct fb_fe
 	shown->direction = KASSAY_CONSUMED;
 	shown->bytes = read->records.n;
 	shown->records = read->count;
+	shown->control_records = read->control;
 	shown->codec = read->codec;
 	shown->flags = read->nframes > read->whole ? KASSAY_PARTIAL : 0;
 	shown->error = error;

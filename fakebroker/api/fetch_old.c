@@ -33,7 +33,7 @@ static void show(struct kassay_partition *shown, int16_t error, const struct kw_
 {
 	shown->error = error;
 	shown->bytes = records->n > 0 ? records->n : 0;
-	shown->records = 0;
+	shown->records = shown->control_records = 0;
 	shown->codec = -1;
 	shown->flags = 0;
 	if (records->n > 0 && fb_partition_count_messages(records, shown) < (size_t)records->n)

@@ -136,6 +136,9 @@ struct kassay_partition {
 	/* What the response says about the partition, or would have said had the client wanted one (acks=0). For
 	 * KASSAY_PRODUCED, 0 means that the records were accepted; always 0 in observe_produce(). */
 	int16_t error;
+	/* Added after 0.7.0: check struct_size. How many of the consumed `records` are transaction markers or other
+	 * control records, which no application receives. */
+	int64_t control_records;
 };
 
 /* A request or a response, for classes with wants_messages(). It is copied and decoded on first use. Call the functions

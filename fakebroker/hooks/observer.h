@@ -76,7 +76,7 @@ const struct kassay_partition *fb_exchange_partition(const struct kassay_exchang
 
 /* Sets every member: topic null, no records, codec -1, no error. Field by field: where one is set to something else
  * just after, the compiler leaves out what is written here. */
-KT_ALL_MEMBERS(struct kassay_partition, error, 0, {NULL, 0}, 0, 0, 0, 0, 0, 0, 0);
+KT_ALL_MEMBERS(struct kassay_partition, control_records, 0, {NULL, 0}, 0, 0, 0, 0, 0, 0, 0, 0);
 static inline void fb_partition_init(struct kassay_partition *partition)
 {
 	partition->struct_size = sizeof *partition;
@@ -88,6 +88,7 @@ static inline void fb_partition_init(struct kassay_partition *partition)
 	partition->codec = -1;
 	partition->flags = 0;
 	partition->error = 0;
+	partition->control_records = 0;
 }
 
 static inline struct kassay_str fb_hook_str(struct kw_str str)

@@ -256,8 +256,11 @@ int fb_log_read(const struct fb_log *log, int64_t offset, int64_t end, size_t ma
 		slices[2 * i] = (struct kw_slice){headers, head};
 		slices[2 * i + 1] = (struct kw_slice){entry->body, entry->size - head};
 		frames[i] = fb_frame_ref(entry->frame);
-		if (i < fit.whole && !entry->opaque)
-			out->count += said_count(entry);
+		if (i >= fit.whole || entry->opaque)
+			continue;
+		out->count += said_count(entry);
+		if (kw_rd16(entry->header + KW_B_ATTRIBUTES) & KW_A_CONTROL)
+			out->control += said_count(entry);
 	}
 	if (fit.whole && !log->entries[at].opaque)
 		out->codec = kw_rd16(log->entries[at].header + KW_B_ATTRIBUTES) & KW_A_CODEC;

@@ -117,6 +117,7 @@ struct fb_read {
 	struct kw_records records;
 	size_t whole;              /* batches that are not cut off */
 	int64_t count;             /* records that those say to have */
+	int64_t control;           /* those of them that are in control batches */
 	int codec;                 /* of the first one; -1 if it is cut off, or opaque */
 	int64_t end;               /* behind the last batch, one that is cut off included; the offset asked
 				      for if none */

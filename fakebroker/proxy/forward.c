@@ -2,6 +2,7 @@
 
 #include <sys/param.h>
 
+#include "fakebroker/proxy/retries.h"
 #include "fakebroker/proxy/rewrite.h"
 #include "fakebroker/proxy/topics.h"
 #include "fakebroker/proxy/validate.h"
@@ -103,6 +104,7 @@ static enum fb_outcome conclude(struct fb_forward *fw)
 		fw->rewritten = true;
 	}
 	fb_request_list_traffic(fw->req);
+	fb_retries_mark(fw->req);
 	return fb_results_outcome(fw->req, fw->rejected ? KW_ERR_INVALID_RECORD : KW_ERR_NONE);
 }
 
@@ -160,6 +162,7 @@ static bool on_response(struct fb_flight *flight, struct fb_frame *frame)
 		fw->stage = FB_RETURNED;
 	} else if (fw->payload == FB_DECODED) {
 		fb_request_list_traffic(fw->req);
+		fb_retries_mark(fw->req);
 	}
 	if (!fw->pipelined)
 		return received;

@@ -4,6 +4,7 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/proxy/brokers.h"
 #include "fakebroker/proxy/dial.h"
+#include "fakebroker/proxy/retries.h"
 #include "fakebroker/proxy/topics.h"
 
 static int check_bootstrap(const char *list, struct kt_err *err)
@@ -55,6 +56,7 @@ void fb_proxy_free(struct fb_proxy *proxy)
 	for (size_t i = 1; i < FB_MAX_NODES; i++)
 		proxy->cluster->nodes[i].nlisteners = 0; /* the bootstrap node owns their stores */
 	kc_login_fini(&proxy->login);
+	fb_retries_free(proxy->senders);
 	pthread_mutex_destroy(&proxy->lock);
 	free(proxy);
 }

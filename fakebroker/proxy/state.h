@@ -34,7 +34,8 @@ struct fb_proxy {
 	size_t nupstreams;
 	bool started;
 	struct fb_rejections rejections;
-	struct fb_dial *dials; /* whose threads are not joined yet */
+	struct fb_sender *senders; /* retries.h */
+	struct fb_dial *dials;	   /* whose threads are not joined yet */
 };
 
 static inline struct fb_upstream *fb_upstream_of(struct fb_proxy *proxy, const struct fb_node *node)

@@ -27,9 +27,13 @@ static void count_records(const struct kw_records *records, struct kassay_partit
 	if (records->n > KW_E_MAGIC && records->p[KW_E_MAGIC] < 2)
 		at = fb_partition_count_messages(records, shown);
 	for (; kw_batch_parse(records->p + at, (size_t)records->n - at, &batch, NULL) == 0; at += batch.size) {
+		int32_t count = batch.magic == 2 && batch.count > 0 ? batch.count : 0;
+
 		if (at == 0)
 			shown->codec = batch.attributes & KW_A_CODEC;
-		shown->records += batch.magic == 2 && batch.count > 0 ? batch.count : 0;
+		shown->records += count;
+		if (shown->direction == KASSAY_CONSUMED && (batch.attributes & KW_A_CONTROL))
+			shown->control_records += count;
 	}
 	if (at < (size_t)records->n && shown->direction == KASSAY_CONSUMED)
 		shown->flags |= KASSAY_PARTIAL;

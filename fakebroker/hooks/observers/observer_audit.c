@@ -34,7 +34,7 @@ static void add_partition(struct fb_traffic_totals *totals, const struct kassay_
 
 	if (partition->direction == KASSAY_NO_RECORDS)
 		return;
-	totals->records[flow] += partition->records;
+	totals->records[flow] += partition->records - partition->control_records;
 	totals->bytes[flow] += partition->bytes;
 }
 

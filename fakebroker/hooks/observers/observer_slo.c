@@ -6,6 +6,8 @@
 
 #include "fakebroker/hooks/observers/builtin_observers.h"
 #include "fakebroker/hooks/observers/traffic_table.h"
+#include "kw_messages.h"
+#include "lib/wire/errors.h"
 
 /* Upper ends of the histogram's buckets in ms, and their labels; the last one has none. */
 #define BOUNDS(X) X(1) X(2) X(5) X(10) X(20) X(50) X(100) X(200) X(500) X(1000) X(2000) X(5000) X(10000)
@@ -123,38 +125,78 @@ static void count(struct slo *self, struct row *row, int64_t ns, bool slow)
 	slot->slow += slow;
 }
 
-/* Once for each topic of the request; a request without topics counts for the topic "(none)". */
+/* These errors tell a healthy client its next step: to join with an id, to join again, to use an older version, or to
+ * wait for a topic that is being created or for the markers of its previous transaction. */
+static bool is_failure(const struct kassay_exchange *exchange, int16_t error)
+{
+	if (error == KW_ERR_UNSUPPORTED_VERSION)
+		return exchange->apiKey != KW_API_ApiVersions;
+	if (error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION)
+		return exchange->apiKey != KW_API_Metadata;
+	return error != KW_ERR_NONE && error != KW_ERR_MEMBER_ID_REQUIRED && error != KW_ERR_REBALANCE_IN_PROGRESS &&
+	       error != KW_ERR_CONCURRENT_TRANSACTIONS;
+}
+
+/* Fetches wait for data, and a rebalance waits for the other members, however fast the broker is. */
+static bool is_slow(const struct slo *self, const struct kassay_exchange *exchange, int64_t ns)
+{
+	int key = exchange->apiKey;
+
+	if (key == KW_API_JoinGroup || key == KW_API_SyncGroup)
+		return false;
+	return ns > self->target_ns + (key == KW_API_Fetch || key == KW_API_ShareFetch ? self->fetch_wait_ns : 0);
+}
+
+/* Only the first call for a topic of the current exchange counts. */
+static void count_topic(struct slo *self, const struct kassay_exchange *exchange, struct kassay_str topic, bool bad)
+{
+	const struct kassay_str names[] = {{exchange->api, (int32_t)strlen(exchange->api)}, topic, exchange->principal};
+	const struct fb_traffic_key key = fb_traffic_key(names, 3);
+	struct fb_traffic_row *row = fb_traffic_row(&self->table, &key);
+
+	if (row->exchange != self->exchange)
+		count(self, &self->rows[row - self->table.rows], exchange->queue_ns + exchange->service_ns, bad);
+	row->exchange = self->exchange;
+}
+
+/* Counts the topics that have a failed partition. Returns the number of partitions with any error. */
+static int32_t count_failed_topics(struct slo *self, const struct kassay_exchange *exchange)
+{
+	int32_t errors = 0;
+
+	for (int32_t i = 0; i < exchange->partition_count; i++) {
+		const struct kassay_partition *partition = exchange->partition(exchange, i);
+
+		errors += partition->error != KW_ERR_NONE;
+		if (is_failure(exchange, partition->error))
+			count_topic(self, exchange, partition->topic, true);
+	}
+	return errors;
+}
+
+/* Once for each topic of the request; a request without topics counts for the topic "(none)". A partition's error is a
+ * violation for its topic only. */
 int fb_slo_record(void *instance, const struct kassay_exchange *exchange, struct kassay_text *why)
 {
-	struct kassay_str names[3] = {
-		{exchange->api, (int32_t)strlen(exchange->api)}, {NULL, -1}, exchange->principal,
-	};
-	int64_t ns = exchange->queue_ns + exchange->service_ns;
 	struct slo *self = instance;
-	bool may_wait = strcmp(exchange->api, "Fetch") == 0 || strcmp(exchange->api, "ShareFetch") == 0;
-	int64_t wait_ns = may_wait ? self->fetch_wait_ns : 0;
-	bool bad = ns > self->target_ns + wait_ns || exchange->error_count > 0;
-	int32_t i = 0;
+	struct kassay_str topic = {NULL, -1};
+	bool bad = is_slow(self, exchange, exchange->queue_ns + exchange->service_ns);
 
 	(void)why;
 	pthread_mutex_lock(&self->lock);
 	self->exchange++;
-	do {
+	if (exchange->error_count > 0 && exchange->error_count > count_failed_topics(self, exchange))
+		bad |= is_failure(exchange, exchange->error);
+	if (exchange->partition_count == 0)
+		count_topic(self, exchange, topic, bad);
+	for (int32_t i = 0; i < exchange->partition_count; i++) {
 		const struct kassay_partition *partition = exchange->partition(exchange, i);
-		struct fb_traffic_key key;
-		struct fb_traffic_row *row;
 
-		if (partition && i > 0 && partition->topic.data == names[1].data &&
-		    partition->topic.size == names[1].size)
+		if (i > 0 && partition->topic.data == topic.data && partition->topic.size == topic.size)
 			continue;
-		if (partition)
-			names[1] = partition->topic;
-		key = fb_traffic_key(names, 3);
-		row = fb_traffic_row(&self->table, &key);
-		if (row->exchange != self->exchange)
-			count(self, &self->rows[row - self->table.rows], ns, bad);
-		row->exchange = self->exchange;
-	} while (++i < exchange->partition_count);
+		topic = partition->topic;
+		count_topic(self, exchange, topic, bad);
+	}
 	pthread_mutex_unlock(&self->lock);
 	return 0;
 }

@@ -43,7 +43,7 @@ enum { REQUESTS = 1, WHOLE = 2, RECORDS = 4, ERRORS = 8, EXCHANGE = REQUESTS | W
 
 /* X(member, end of the metric's name, help), by direction and outcome */
 #define FLOW_METRICS(X)                                                                                        \
-	X(records, "records_total", "Number of records, as declared in the batch headers")                     \
+	X(records, "records_total", "Number of records in the batch headers, without transaction markers")     \
 	X(bytes, "record_bytes_total", "Bytes of record batches, as sent on the wire")
 
 enum table {
@@ -314,7 +314,7 @@ static inline void count_records(struct fb_traffic_totals *totals, const struct 
 {
 	enum fb_traffic_flow flow = fb_traffic_flow_of(partition);
 
-	totals->records[flow] += partition->records;
+	totals->records[flow] += partition->records - partition->control_records;
 	totals->bytes[flow] += partition->bytes;
 	totals->errors += partition->error != 0;
 }

@@ -63,7 +63,7 @@ static void show(struct fb_observer *observer, uint64_t id, const char *principa
 	exchange_init(&exchange);
 	exchange.view.id = id;
 	exchange.view.node = 3;
-	exchange.view.api = n && rows[0].direction == KASSAY_CONSUMED ? "Fetch" : n ? "Produce" : "Metadata";
+	exchange_set_api(&exchange, n && rows[0].direction == KASSAY_CONSUMED ? "Fetch" : n ? "Produce" : "Metadata");
 	exchange.view.principal = text(principal);
 	exchange.view.request_bytes = 100;
 	exchange.view.response_bytes = 50;

@@ -516,7 +516,7 @@ static void test_prometheus(void **state)
 				     "kassay_observer_exchanges_total{node=\"1\",observer=\"TrafficObserver\"} 1\n"
 				     "kassay_observer_exchanges_total{node=\"2\",observer=\"TrafficObserver\"} 1\n"));
 	assert_non_null(strstr(text, "# HELP kassay_traffic_topic_records_total "
-				     "Number of records, as declared in the batch headers, by topic\n"
+				     "Number of records in the batch headers, without transaction markers, by topic\n"
 				     "# TYPE kassay_traffic_topic_records_total counter\n"
 				     "kassay_traffic_topic_records_total{node=\"1\",observer=\"TrafficObserver\","
 				     "topic=\"a\\\"\\\\\\nb\",direction=\"produced\",outcome=\"accepted\"} 2\n"

@@ -3,6 +3,7 @@
 #define KASSAY_FAKEBROKER_TESTS_SHOW_EXCHANGE_H
 
 #include "fakebroker/hooks/observer.h"
+#include "lib/wire/message.h"
 
 /* Zeroes it; sets struct_size and the accessor; strings null. */
 static inline void exchange_init(struct fb_exchange *exchange)
@@ -17,6 +18,12 @@ static inline void exchange_init(struct fb_exchange *exchange)
 			.partition = fb_exchange_partition,
 		},
 	};
+}
+
+static inline void exchange_set_api(struct fb_exchange *exchange, const char *name)
+{
+	exchange->view.api = name;
+	exchange->view.apiKey = (int16_t)kw_api_key(name);
 }
 
 /* False: it is closed. */
