@@ -65,6 +65,10 @@ bench-preflight: $(BUILD)/conformance
 	@fixtures/packages/install.sh --ask python3-kafka time
 	@BUILD=$(BUILD) fixtures/scripts/bench/bench-preflight.sh
 
+.PHONY: bench-python-hooks
+bench-python-hooks: $(BUILD)/fakebroker $(BUILD)/loadgen
+	@PYTHONPATH=fixtures/helpers/python /usr/bin/python3 -B fixtures/scripts/bench/bench_python_hooks.py $(BUILD)
+
 .PHONY: bench-remote
 bench-remote: all
 	@BUILD=$(BUILD) fixtures/scripts/bench/bench-remote.sh

@@ -8,7 +8,9 @@
 #include "fakebroker/cluster/memory.h"
 #include "lib/config/twins.h"
 #include "fakebroker/log/lax.h"
+#include "fakebroker/log/reject.h"
 #include "fakebroker/log/verdict.h"
+#include "fakebroker/rules/inject.h"
 #include "lib/wire/errors.h"
 
 /* ---- the request's partitions ---- */
@@ -132,6 +134,7 @@ static struct fb_append append_of(const struct fb_produce_items *all, struct fb_
 		.meters = meters, .now = fb_cluster_now(req->cluster), .guarded = all->guarded,
 		.guard = item->guard, .inflated = fb_conn_scratch(req->conn),
 		.old = req->version <= KW_OLD_PRODUCE,
+		.reject = req->injection ? fb_injection_reject(req, item->ref->name, partition->index) : NULL,
 	};
 }
 
@@ -179,6 +182,18 @@ static void store(const struct fb_request *req, struct fb_produce_item *item)
 		item->verdict.baseOffset = -1;
 }
 
+static void check_only(const struct fb_produce_items *all, struct fb_produce_item *item)
+{
+	struct kw_meters meters = {0};
+	struct fb_append a = append_of(all, item, &meters);
+	struct kw_append_plan *plan;
+
+	a.chain = NULL;
+	a.reject = NULL;
+	if (!all->req->cluster->lax)
+		fb_verdict_check(&a, &item->data->records, &all->req->arena, &plan, &item->verdict);
+}
+
 /* Records are read without the partition's lock, so that a slow validator holds up nobody else's partition. */
 static void append(const struct fb_produce_items *all, struct fb_produce_item *item)
 {
@@ -188,7 +203,10 @@ static void append(const struct fb_produce_items *all, struct fb_produce_item *i
 	struct kw_append_plan *plan;
 
 	if (req->cluster->lax) {
-		store(req, item);
+		if (a.reject)
+			fb_item_refuse(item, a.reject->error, a.reject->message);
+		else
+			store(req, item);
 		return;
 	}
 	if (fb_verdict_check(&a, &item->data->records, &req->arena, &plan, &item->verdict) && plan) {
@@ -370,10 +388,10 @@ static void judge(struct fb_produce_items *all)
 	struct fb_request *req = all->req;
 	bool whole = !judge_request(all);
 
-	all->muted = fb_request_imitates(req) && trips_over_null(all, whole);
+	all->muted = fb_request_imitates(req) && !req->dry_run && trips_over_null(all, whole);
 	if (whole || all->muted)
 		return;
-	if (!req->cluster->lax && all->body->transactionalId.n >= 0)
+	if (!req->cluster->lax && !req->dry_run && all->body->transactionalId.n >= 0)
 		fb_produce_check_transactions(all);
 	for (int32_t i = 0; i < all->n; i++)
 		if (fb_item_is_judged(&all->v[i]))
@@ -384,7 +402,7 @@ static void judge(struct fb_produce_items *all)
 	}
 	for (int32_t i = 0; i < all->n; i++)
 		if (fb_item_is_judged(&all->v[i]))
-			append(all, &all->v[i]);
+			(req->dry_run ? check_only : append)(all, &all->v[i]);
 }
 
 /* ---- the answer ---- */
@@ -515,7 +533,8 @@ static enum fb_outcome conclude(struct fb_produce_items *all)
 		return fb_request_mute(all->req, FB_F_NULL_RECORDS);
 	if (all->req->watched)
 		show_produced(all);
-	tell_reasons(all);
+	if (!all->req->dry_run)
+		tell_reasons(all);
 	if (!answer(all))
 		return FB_CLOSE;
 	return acks == 0 ? silent(all) : FB_REPLY;
@@ -526,7 +545,7 @@ enum fb_outcome fb_produce(struct fb_request *req)
 	struct fb_produce_items all = {.req = req, .body = req->body};
 	enum fb_outcome outcome = FB_CLOSE;
 
-	if (fb_chains_use_registry() && fb_produce_awaits_schemas(req))
+	if (fb_chains_use_registry() && !req->dry_run && fb_produce_awaits_schemas(req))
 		return FB_WAIT;
 	if (collect(&all)) {
 		judge(&all);

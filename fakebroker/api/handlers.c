@@ -16,7 +16,7 @@ static enum fb_outcome call(struct fb_request *req)
 
 	if (req->muted)
 		return FB_CLOSE;
-	return fb_mutated() ? fb_mutant_handle(req, handler) : fb_request_lead(req, handler);
+	return fb_mutated() && !req->dry_run ? fb_mutant_handle(req, handler) : fb_request_lead(req, handler);
 }
 
 enum fb_outcome fb_call_handler(struct fb_request *req)

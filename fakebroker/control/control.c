@@ -6,6 +6,7 @@
 #include <event2/http.h>
 #include <event2/thread.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <stddef.h>
 #include <stdlib.h>
 
@@ -22,14 +23,12 @@ enum { MAX_BODY = 16 * 1024 * 1024, MAX_READ = 2 * MAX_BODY, MAX_VALUES = 500000
 /* Intervals: of conditions while somebody waits, and of the search for stuck hooks. */
 enum { POLL_MS = 10, SAMPLE_MS = 100 };
 
-/* A POST /v1/wait that is not answered yet. */
+/* A POST /v1/wait, or a GET of an empty list with a timeout, that is not answered yet. */
 struct waiter {
 	struct waiter *next, **prev;
 	struct fb_control *control;
-	struct evhttp_request *http;
 	struct event *timer;
-	struct fb_condition condition;
-	json_t *body;              /* holds the condition's strings */
+	struct fb_task *task;
 };
 
 struct fb_control {
@@ -146,29 +145,41 @@ static void waiter_free(struct waiter *waiter)
 		fb_recorder_notify(control->recorder, NULL, NULL);
 		event_del(control->recorded);
 	}
-	json_decref(waiter->body);
+	fb_answer_drop(&waiter->task->answer);
+	fb_task_free(waiter->task);
 	event_free(waiter->timer);
 	free(waiter);
 }
 
 static void end_wait(struct waiter *waiter, bool met)
 {
-	struct evhttp_request *http = waiter->http;
-	struct fb_answer answer = {.condition = waiter->condition};
+	struct evhttp_request *http = waiter->task->http;
+	struct fb_answer answer = waiter->task->answer;
 
+	waiter->task->answer = (struct fb_answer){0};
 	evhttp_connection_set_closecb(evhttp_request_get_connection(http), NULL, NULL);
 	waiter_free(waiter);
-	fb_answer_waited(&answer, met);
+	if (answer.wait)
+		fb_answer_waited(&answer, met);
 	send_answer(http, &answer);
 }
 
 static bool is_met(struct waiter *waiter)
 {
 	struct fb_control *control = waiter->control;
+	struct fb_task *task = waiter->task;
 	bool met;
 
 	pthread_mutex_lock(&control->cluster_lock);
-	met = fb_condition_holds(&waiter->condition, control->tasks.cluster);
+	task->ask.cluster = control->tasks.cluster;
+	if (task->answer.wait) {
+		met = fb_condition_holds(&task->answer.condition, task->ask.cluster);
+	} else {
+		fb_answer_drop(&task->answer);
+		task->answer = (struct fb_answer){.status = 200};
+		fb_endpoint(&task->ask, &task->answer);
+		met = !task->answer.repeat;
+	}
 	pthread_mutex_unlock(&control->cluster_lock);
 	return met;
 }
@@ -201,8 +212,11 @@ static void on_waiter_closed(struct evhttp_connection *evcon, void *arg)
 	waiter_free(arg);
 }
 
-static void start_wait(struct fb_control *control, struct evhttp_request *http, json_t *body, struct fb_answer *answer)
+/* Takes the task. */
+static void start_wait(struct fb_control *control, struct fb_task *task)
 {
+	struct evhttp_request *http = task->http;
+	struct fb_answer *answer = &task->answer;
 	struct waiter *waiter = calloc(1, sizeof *waiter);
 	struct timeval tv = {(time_t)(answer->timeout_ms / 1000), (suseconds_t)(answer->timeout_ms % 1000 * 1000)};
 
@@ -212,12 +226,11 @@ static void start_wait(struct fb_control *control, struct evhttp_request *http, 
 		free(waiter);
 		fb_answer_error(answer, 500, "out of memory");
 		send_answer(http, answer);
+		fb_task_free(task);
 		return;
 	}
 	waiter->control = control;
-	waiter->http = http;
-	waiter->condition = answer->condition;
-	waiter->body = json_incref(body);
+	waiter->task = task;
 	waiter->next = control->waiters;
 	waiter->prev = &control->waiters;
 	if (waiter->next)
@@ -260,10 +273,12 @@ static void finish(struct fb_task *task)
 {
 	struct fb_control *control = (struct fb_control *)((char *)task->owner - offsetof(struct fb_control, tasks));
 
+	if (task->http && (task->answer.wait || task->answer.repeat)) {
+		start_wait(control, task);
+		return;
+	}
 	if (!task->http)
 		fb_answer_drop(&task->answer);
-	else if (task->answer.wait)
-		start_wait(control, task->http, task->ask.body.root, &task->answer);
 	else
 		send_answer(task->http, &task->answer);
 	fb_task_free(task);
@@ -371,9 +386,12 @@ int fb_control_new(struct fb_cluster *cluster, const struct fb_guard *guard, int
 		return KT_ENET;
 	*bound = sockets.port;
 	numeric_host(sockets.fds[0], address, sizeof address);
-	for (int i = 0; i < sockets.n; i++)
+	for (int i = 0; i < sockets.n; i++) {
+		/* Connections inherit it. Otherwise the end of a long response waits for a delayed acknowledgement. */
+		setsockopt(sockets.fds[i], IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
 		if (evhttp_accept_socket(control->http, sockets.fds[i]) < 0)
 			code = kt_fail(err, KT_ENOMEM, "out of memory");
+	}
 	control->on_loopback = kt_is_loopback(address);
 	if (!control->on_loopback && !guard->token)
 		fb_log_line(KASSAY_WARN, "the control API listens on %s without a token, so anyone who can reach it "
@@ -409,7 +427,7 @@ void fb_control_stop(struct fb_control *control)
 		pthread_join(control->thread, NULL);
 	}
 	while (control->waiters) {
-		evhttp_connection_set_closecb(evhttp_request_get_connection(control->waiters->http), NULL, NULL);
+		evhttp_connection_set_closecb(evhttp_request_get_connection(control->waiters->task->http), NULL, NULL);
 		waiter_free(control->waiters);
 	}
 	fb_tasks_fini(&control->tasks);

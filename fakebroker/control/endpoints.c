@@ -14,7 +14,7 @@
 #include "lib/text/number.h"
 #include "lib/text/secret.h"
 
-enum { DEFAULT_LIMIT = 100, MAX_WAIT_MS = 30000, MAX_RECORDS = 100000 };
+enum { MAX_RECORDS = 100000 };
 /* The year 5138: sums of two stay far from overflowing. */
 static const int64_t MOST_MS = 100000000000000;
 
@@ -78,9 +78,8 @@ int fb_parse_digits(const char *s, int64_t min, int64_t max, int64_t *v, struct 
 	return !code && (*s == '+' || *s == '-') ? kt_fail(err, KT_ETYPE, "must be digits only, not \"%s\"", s) : code;
 }
 
-/* A number in the query; false and an answer when it is not one. */
-static bool number(const struct fb_ask *ask, const char *name, int64_t min, int64_t max, int64_t *v,
-		   struct fb_answer *answer)
+bool fb_query_int(const struct fb_ask *ask, const char *name, int64_t min, int64_t max, int64_t *v,
+		  struct fb_answer *answer)
 {
 	const char *s = evhttp_find_header(ask->params, name);
 	struct kt_err err = {0};
@@ -129,51 +128,7 @@ static void post_clock(const struct fb_ask *ask, const char *rest, struct fb_ans
 	get_clock(ask, rest, answer);
 }
 
-/* ---- requests ---- */
-
-static bool set_api(struct fb_record_filter *filter, const char *name, struct fb_answer *answer)
-{
-	if (!name)
-		return true;
-	filter->api = kw_api_key(name);
-	if (filter->api < 0)
-		fb_answer_error(answer, 400, "api: Kafka has no API \"%s\"", name);
-	return filter->api >= 0;
-}
-
-static void get_requests(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
-{
-	struct fb_record_filter filter = {.api = -1, .node = -1};
-	int64_t after = 0, limit = DEFAULT_LIMIT, node = -1, bytes = 0;
-	const char *topic = evhttp_find_header(ask->params, "topic");
-	struct fb_wanted_topic want;
-
-	(void)rest;
-	if (!number(ask, "after", 0, INT64_MAX, &after, answer) ||
-	    !number(ask, "limit", 1, FB_RECORDED_REQUESTS, &limit, answer) ||
-	    !number(ask, "node", fb_least_node_id(ask->cluster), INT32_MAX, &node, answer) ||
-	    !number(ask, "bytes", 0, 1, &bytes, answer) ||
-	    !set_api(&filter, evhttp_find_header(ask->params, "api"), answer))
-		return;
-	filter.after = (uint64_t)after;
-	filter.newest = !evhttp_find_header(ask->params, "after");
-	filter.limit = (size_t)limit;
-	filter.node = (int)node;
-	filter.bytes = bytes != 0;
-	filter.cluster = ask->cluster;
-	if (topic) {
-		want = fb_want_topic(ask->cluster, topic);
-		filter.topic = &want;
-	}
-	give_take(answer, fb_recorder_json(ask->cluster->recorder, &filter));
-}
-
-static void delete_requests(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
-{
-	(void)rest;
-	fb_recorder_clear(ask->cluster->recorder);
-	answer->json = json_object();
-}
+/* ---- waiting ---- */
 
 static void post_wait(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
@@ -185,7 +140,7 @@ static void post_wait(const struct fb_ask *ask, const char *rest, struct fb_answ
 		return;
 	fb_condition_read(&answer->condition, &obj, ask->cluster);
 	answer->timeout_ms = 10000;
-	kt_obj_int64(&obj, "timeoutMs", 0, MAX_WAIT_MS, &answer->timeout_ms);
+	kt_obj_int64(&obj, "timeoutMs", 0, FB_MAX_WAIT_MS, &answer->timeout_ms);
 	answer->wait = kt_obj_done(&obj) == 0;
 	if (!answer->wait)
 		fb_answer_err(answer, &err);
@@ -277,7 +232,7 @@ static void get_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 	int64_t with_metrics = 1;
 
 	(void)rest;
-	if (!number(ask, "metrics", 0, 1, &with_metrics, answer))
+	if (!fb_query_int(ask, "metrics", 0, 1, &with_metrics, answer))
 		return;
 	answer->json = json_array();
 	for (size_t i = 0; i + 1 < cluster->nnodes; i++) {
@@ -323,7 +278,7 @@ static void put_observer(const struct fb_ask *ask, const char *rest, struct fb_a
 	int64_t keep = 0;
 
 	/* A wrong parameter must be rejected before the change. */
-	if (!number(ask, "metrics", 0, 1, &(int64_t){0}, answer) || !fb_open_body(ask, &obj, &err, answer))
+	if (!fb_query_int(ask, "metrics", 0, 1, &(int64_t){0}, answer) || !fb_open_body(ask, &obj, &err, answer))
 		return;
 	kt_obj_need(&obj, "classes", NULL);
 	kt_obj_str(&obj, "classes", &classes);
@@ -362,11 +317,11 @@ static void put_validators(const struct fb_ask *ask, const char *rest, struct fb
 static void get_refused(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
 	struct fb_refused_filter filter = {.topic = evhttp_find_header(ask->params, "topic")};
-	int64_t after = 0, limit = DEFAULT_LIMIT;
+	int64_t after = 0, limit = FB_DEFAULT_LIMIT;
 
 	(void)rest;
-	if (!number(ask, "after", 0, INT64_MAX, &after, answer) ||
-	    !number(ask, "limit", 1, FB_REFUSED_RECORDS, &limit, answer))
+	if (!fb_query_int(ask, "after", 0, INT64_MAX, &after, answer) ||
+	    !fb_query_int(ask, "limit", 1, FB_REFUSED_RECORDS, &limit, answer))
 		return;
 	filter.after = (uint64_t)after;
 	filter.newest = !evhttp_find_header(ask->params, "after");
@@ -393,7 +348,8 @@ static void get_metadata_log(const struct fb_ask *ask, const char *rest, struct 
 	int64_t from = 0, limit = MAX_RECORDS;
 
 	(void)rest;
-	if (!number(ask, "from", 0, INT64_MAX, &from, answer) || !number(ask, "limit", 1, MAX_RECORDS, &limit, answer))
+	if (!fb_query_int(ask, "from", 0, INT64_MAX, &from, answer) ||
+	    !fb_query_int(ask, "limit", 1, MAX_RECORDS, &limit, answer))
 		return;
 	if (format && strcmp(format, "segment") == 0) {
 		get_segment(ask->cluster, answer);
@@ -424,7 +380,7 @@ static bool is_partition(const char *rest)
 static const struct endpoint {
 	const char *method, *path;
 	void (*run)(const struct fb_ask *ask, const char *rest, struct fb_answer *answer);
-	const char *params[6];     /* what the query may have; "*" is anything */
+	const char *params[10];    /* what the query may have; "*" is anything */
 	bool slow;                 /* it creates or closes what is a plugin's, or waits for other threads */
 	bool (*known)(const char *rest);   /* of a prefix, for other methods: is there such a path? NULL: any is */
 } endpoints[] = {
@@ -438,8 +394,10 @@ static const struct endpoint {
 	{"POST",   "/v1/release",     fb_post_release, {NULL}, false, NULL},
 	{"POST",   "/v1/events",      fb_post_events, {NULL}, true, NULL},
 	{"POST",   "/v1/reset",       fb_post_reset,  {NULL}, true, NULL},
-	{"GET",    "/v1/requests",    get_requests,   {"api", "node", "topic", "after", "limit", "bytes"}, false, NULL},
-	{"DELETE", "/v1/requests",    delete_requests, {NULL}, false, NULL},
+	{"GET",    "/v1/requests",    fb_get_requests,
+	 {"api", "node", "topic", "after", "limit", "bytes", "whole", "held", "rule", "timeoutMs"}, false, NULL},
+	{"PUT",    "/v1/requests",    fb_put_requests, {NULL}, false, NULL},
+	{"DELETE", "/v1/requests",    fb_delete_requests, {NULL}, false, NULL},
 	{"POST",   "/v1/wait",        post_wait,      {NULL}, false, NULL},
 	{"POST",   "/v1/nodes/",      fb_post_node,   {NULL}, true, fb_is_node_path},
 	{"GET",    "/v1/advertised-listeners", fb_get_advertised, {NULL}, false, NULL},

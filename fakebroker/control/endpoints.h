@@ -10,6 +10,8 @@
 
 struct evkeyvalq;
 
+enum { FB_DEFAULT_LIMIT = 100, FB_MAX_WAIT_MS = 30000 };
+
 /* Replaces the cluster by one in its initial state, and frees the old one. */
 struct fb_resetter {
 	int (*reset)(void *arg, struct kt_err *err);
@@ -36,6 +38,8 @@ struct fb_answer {
 	bool wait;
 	struct fb_condition condition;
 	int64_t timeout_ms;
+	/* The list is still empty: ask again when a request is recorded or held, until timeout_ms is over. */
+	bool repeat;
 };
 
 /* Answers: 404 for an unknown path, 405 for a wrong method, 400 for bad input; errors are {"error": "..."}. */
@@ -69,12 +73,17 @@ void fb_post_node(const struct fb_ask *ask, const char *rest, struct fb_answer *
 bool fb_is_node_path(const char *rest);
 /* endpoints.c: for other files with endpoints. */
 void fb_answer_err(struct fb_answer *answer, const struct kt_err *err);
+/* Reads a number of the query, if it is there. False: the answer says what is wrong with it. */
+bool fb_query_int(const struct fb_ask *ask, const char *name, int64_t min, int64_t max, int64_t *v,
+		  struct fb_answer *answer);
 /* Opens the body, which must be an object. False: the answer says what is wrong with it. */
 bool fb_open_body(const struct fb_ask *ask, struct kt_obj *obj, struct kt_err *err, struct fb_answer *answer);
 /* faults.c: rules, cluster events and reset. */
 typedef void fb_endpoint_fn(const struct fb_ask *ask, const char *rest, struct fb_answer *answer);
 fb_endpoint_fn fb_get_rules, fb_put_rule, fb_delete_rule, fb_delete_rules, fb_post_release, fb_post_events,
 	fb_post_reset;
+/* requests.c: the history and the held requests. */
+fb_endpoint_fn fb_get_requests, fb_put_requests, fb_delete_requests;
 /* nodes.c: /v1/advertised-listeners */
 fb_endpoint_fn fb_get_advertised, fb_put_advertised;
 /* profiling.c */

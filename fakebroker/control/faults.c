@@ -4,7 +4,7 @@
 
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/rules/events.h"
-#include "fakebroker/rules/rules.h"
+#include "fakebroker/rules/holds.h"
 #include "fakebroker/rules/scheduler.h"
 
 enum { HTTP_STATE_CONFLICT = 409, UNMET_SIZE = 4096 };
@@ -52,6 +52,22 @@ void fb_delete_rules(const struct fb_ask *ask, const char *rest, struct fb_answe
 	answer->json = json_pack("{s:s*}", "unmet", *unmet ? unmet : NULL);
 }
 
+static void release_by_id(const struct fb_ask *ask, struct kt_obj *obj, struct fb_answer *answer)
+{
+	int64_t id = 0;
+
+	kt_obj_int64(obj, "id", 0, INT64_MAX, &id);
+	kt_obj_any(obj, "action");
+	if (kt_obj_done(obj) == 0 && !fb_holds_release(fb_rules_holds(ask->cluster->rules), (uint64_t)id, obj))
+		fb_answer_error(answer, HTTP_NOTFOUND,
+				"no request with id %lld is held; GET /v1/requests?held=1 lists the held requests",
+				(long long)id);
+	else if (obj->err->code)
+		fb_answer_err(answer, obj->err);
+	else
+		answer->json = json_object();
+}
+
 void fb_post_release(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
 {
 	int64_t count = INT64_MAX;
@@ -62,6 +78,10 @@ void fb_post_release(const struct fb_ask *ask, const char *rest, struct fb_answe
 	(void)rest;
 	if (!fb_open_body(ask, &obj, &err, answer))
 		return;
+	if (kt_obj_any(&obj, "id")) {
+		release_by_id(ask, &obj, answer);
+		return;
+	}
 	kt_obj_need(&obj, "rule", NULL);
 	kt_obj_str(&obj, "rule", &name);
 	kt_obj_int64(&obj, "count", 1, INT64_MAX, &count);

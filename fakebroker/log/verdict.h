@@ -8,6 +8,8 @@
 #include "fakebroker/log/producers.h"
 #include "lib/wire/verdict.h"
 
+struct fb_reject;
+
 /* What fb_verdict_check and fb_verdict_append work on. */
 struct fb_append {
 	struct fb_log *log;
@@ -16,6 +18,7 @@ struct fb_append {
 	int32_t partition, leaderEpoch;
 	const struct kw_topic_conf *conf;
 	struct fb_chain *chain;          /* NULL = stock Kafka, byte for byte */
+	const struct fb_reject *reject;  /* reject.h: acts as one more validator after the chain; or NULL */
 	struct fb_refused *refused;      /* where what the chain refused is kept; NULL = nowhere */
 	struct kw_str clientId;          /* of the request, for that */
 	const char *principal, *address; /* likewise; may be NULL */

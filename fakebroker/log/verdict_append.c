@@ -1,6 +1,10 @@
 /* Stages I to K with the partition's validators; stage L: what depends on what it has seen before, and the append. */
+#include <stdlib.h>
+
 #include "fakebroker/log/mutant_verdict.h"
 #include "fakebroker/base/mutants.h"
+#include "fakebroker/hooks/utf8.h"
+#include "fakebroker/log/reject.h"
 #include "lib/wire/errors.h"
 
 static struct kw_leader leader_of(const struct fb_append *a)
@@ -19,6 +23,26 @@ struct validation {
 	char unchecked[sizeof(struct fb_rejection)]; /* why a record could not be checked, or empty */
 };
 
+static bool has_validators(const struct fb_append *a)
+{
+	return a->chain || a->reject;
+}
+
+static bool names_record(const struct fb_reject *reject, int32_t index, struct fb_rejection *out)
+{
+	const struct fb_bad_record key = {.index = index}, *bad = NULL;
+
+	if (reject && reject->nrecords > 0)
+		bad = bsearch(&key, reject->records, reject->nrecords, sizeof key, fb_bad_record_compare);
+	if (!bad)
+		return false;
+	out->error = reject->error;
+	out->validator = "reject";
+	snprintf(out->text, sizeof out->text, "%s", bad->message);
+	fb_utf8_mend(out->text);
+	return true;
+}
+
 static bool validate(void *arg, const struct kw_batch *batch, int32_t index, const struct kw_record *record,
 		     int16_t *code, const char **text)
 {
@@ -27,7 +51,8 @@ static bool validate(void *arg, const struct kw_batch *batch, int32_t index, con
 
 	validation->place.codec = batch->attributes & KW_A_CODEC;
 	validation->place.baseTimestamp = batch->baseTimestamp;
-	if (!fb_chain_validate(a->chain, &validation->place, index, record, &validation->rejection))
+	if (!fb_chain_validate(a->chain, &validation->place, index, record, &validation->rejection) &&
+	    !names_record(a->reject, index, &validation->rejection))
 		return true;
 	if (validation->rejection.error == FB_ERR_UNCHECKED) {
 		snprintf(validation->unchecked, sizeof validation->unchecked, "%s", validation->rejection.text);
@@ -49,10 +74,15 @@ static void add_chain(struct kw_leader *leader, struct validation *validation, c
 	leader->validate_arg = validation;
 }
 
-/* A batch with an invalid record is rejected for good. Otherwise one with an unchecked record may be retried. */
+/* For a batch without an invalid record: it may be rejected as a whole, or be retried if a record is unchecked. */
 static bool all_checked(const struct fb_append *a, const struct validation *validation, struct kw_arena *arena,
 			struct kw_verdict *v)
 {
+	if (a->reject) {
+		v->errorCode = a->reject->error;
+		v->errorMessage = v->reason = a->reject->message;
+		return false;
+	}
 	if (!a->chain || !validation->unchecked[0])
 		return true;
 	v->errorCode = FB_ERR_UNCHECKED;
@@ -66,7 +96,7 @@ static bool check_mutated(const struct fb_append *a, const struct kw_records *re
 	struct kw_leader leader = leader_of(a);
 	struct validation validation;
 
-	if (a->chain)
+	if (has_validators(a))
 		add_chain(&leader, &validation, a);
 	return fb_mutant_check(a, &leader, records, arena, plan, v) && all_checked(a, &validation, arena, v);
 }
@@ -98,7 +128,7 @@ static bool check_old(const struct fb_append *a, const struct kw_records *record
 	struct kw_leader leader = leader_of(a);
 	struct validation validation;
 
-	if (a->chain)
+	if (has_validators(a))
 		add_chain(&leader, &validation, a);
 	return kw_verdict_old(&leader, records, arena, plan, v) && all_checked(a, &validation, arena, v);
 }
@@ -110,7 +140,7 @@ bool fb_verdict_check(const struct fb_append *a, const struct kw_records *record
 		return check_old(a, records, arena, plan, v);
 	if (fb_mutated())
 		return check_mutated(a, records, arena, plan, v);
-	if (a->chain)
+	if (has_validators(a))
 		return check_with_chain(a, records, arena, plan, v);
 	return check_without(a, records, arena, plan, v);
 }

@@ -243,12 +243,24 @@ static enum fb_outcome send_request(struct fb_forward *fw)
 	return fw->pipelined ? FB_WAIT : fb_link_block(link_of(req));
 }
 
+/* The upstream broker cannot be asked, so only the proxy's own checks run. */
+static enum fb_outcome dry_run(struct fb_request *req)
+{
+	struct fb_rejected *rejected = NULL;
+
+	fb_validate_produce(req, &rejected);
+	fb_validate_add_results(req, rejected);
+	return FB_REPLY;
+}
+
 enum fb_outcome fb_forward(struct fb_request *req)
 {
 	struct fb_forward *fw = req->kept;
 	struct fb_link *link = link_of(req);
 	enum fb_outcome outcome;
 
+	if (req->dry_run)
+		return dry_run(req);
 	if (fw->stage == FB_RETURNED)
 		return read_response(fw);
 	if (fw->stage == FB_SENT)

@@ -8,6 +8,7 @@
 #include "fakebroker/proxy/topics.h"
 #include "fakebroker/request/results.h"
 #include "fakebroker/request/targets.h"
+#include "fakebroker/rules/inject.h"
 #include "lib/wire/errors.h"
 
 typedef struct kw_ProduceRequest_TopicProduceData topic_data;
@@ -46,8 +47,8 @@ static void keep_malformed(const struct fb_append *append, const struct kw_verdi
 }
 
 /* A malformed batch is rejected here too: a more lenient broker would store records that no validator has seen. */
-static void check_batch(struct fb_request *req, const char *topic, struct fb_chain *chain, const partition_data *data,
-			struct kw_verdict *verdict)
+static void check_batch(struct fb_request *req, const char *topic, struct fb_chain *chain,
+			const struct fb_reject *reject, const partition_data *data, struct kw_verdict *verdict)
 {
 	static struct fb_log unknown_log = {.logStartOffset = -1};
 	bool audit = req->cluster->proxy->opts.audit, whole = false;
@@ -58,7 +59,8 @@ static void check_batch(struct fb_request *req, const char *topic, struct fb_cha
 		.topic = topic,
 		.partition = data->index,
 		.conf = &unlimited,
-		.chain = chain,
+		.chain = req->dry_run ? NULL : chain,
+		.reject = req->dry_run ? NULL : reject,
 		.refused = req->cluster->refused,
 		.clientId = req->header->clientId,
 		.principal = req->session->principal.data,
@@ -71,6 +73,8 @@ static void check_batch(struct fb_request *req, const char *topic, struct fb_cha
 
 	if (kw_verdict_shape(req->version, &data->records, &req->arena, verdict, &whole) &&
 	    fb_verdict_check(&append, &data->records, &req->arena, &plan, verdict))
+		return;
+	if (req->dry_run)
 		return;
 	if (verdict->rule != KW_R_RECORDS && verdict->rule != KW_R_TIMESTAMPS && verdict->errorCode != FB_ERR_UNCHECKED)
 		keep_malformed(&append, verdict);
@@ -90,7 +94,11 @@ static void check_topic(struct fb_request *req, const topic_data *topic, struct 
 	const char *name;
 	int16_t error = fb_topics_chain(req, topic, &chain, &name);
 
-	for (int32_t i = 0; (chain || error) && i < topic->partitionData.n; i++) {
+	if (!chain && req->injection)
+		name = fb_target_topic_of(req, &kw_ProduceRequest_TopicProduceData_struct, topic);
+	for (int32_t i = 0; (name || error) && i < topic->partitionData.n; i++) {
+		const struct fb_reject *reject =
+			name && req->injection ? fb_injection_reject(req, name, topic->partitionData.v[i].index) : NULL;
 		struct fb_rejected *batch = kw_alloc(&req->arena, sizeof *batch);
 
 		if (!batch)
@@ -98,8 +106,8 @@ static void check_topic(struct fb_request *req, const topic_data *topic, struct 
 		*batch = (struct fb_rejected){.topic = topic, .partition = &topic->partitionData.v[i]};
 		kw_verdict_init(&batch->verdict);
 		batch->verdict.errorCode = error;
-		if (chain)
-			check_batch(req, name, chain, batch->partition, &batch->verdict);
+		if (chain || reject || (name && req->dry_run))
+			check_batch(req, name, chain, reject, batch->partition, &batch->verdict);
 		DL_APPEND(*checked, batch);
 	}
 	fb_chain_unref(chain);
@@ -179,7 +187,7 @@ const void *fb_validate_produce(struct fb_request *req, struct fb_rejected **rej
 		check_topic(req, &body->topicData.v[t], &checked);
 	for (batch = checked; batch; batch = batch->next, n++)
 		any_rejected |= batch->verdict.errorCode != KW_ERR_NONE;
-	if (!any_rejected || req->cluster->proxy->opts.audit)
+	if (!any_rejected || (req->cluster->proxy->opts.audit && !req->dry_run))
 		return body;
 	spread_to_duplicates(&req->arena, checked, n);
 	for (batch = checked; batch; batch = next) {

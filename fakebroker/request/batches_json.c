@@ -2,40 +2,51 @@
 
 #include <stdio.h>
 
+#include "fakebroker/request/targets.h"
 #include "lib/text/base64.h"
+#include "lib/wire/fields.h"
 #include "lib/wire/set.h"
 
 /* Inflated bytes of one batch that are looked at. */
 enum { INFLATED = 8 * 1024 * 1024 };
 
+/* Even whole records have a limit, because a small compressed batch can inflate to more JSON than fits in memory. A
+ * record or header costs about this much besides its bytes. */
+enum { WHOLE_BYTES = 512 << 20, JSON_BYTES = 1024 };
+
+/* For all batches of a message. */
 struct showing {
-	json_t *records;
-	int left;                      /* records that may still be shown */
+	bool whole;
+	int64_t left;                  /* records that may still be shown; if whole, bytes */
+	json_t *records;               /* of the current batch */
 	bool cut;
 };
 
 /* Text if it can be, else {"hex"}, or {"size"} of what is long. */
-static json_t *bytes(const void *p, int32_t n)
+static json_t *bytes(struct showing *showing, const void *p, int32_t n)
 {
 	json_t *text;
 
 	if (n < 0)
 		return json_null();
-	if (n > FB_SHOWN_BYTES)
+	if (showing->whole)
+		showing->left -= n;
+	else if (n > FB_SHOWN_BYTES)
 		return json_pack("{s:i}", "size", (int)n);
 	text = n ? json_stringn(p, (size_t)n) : json_string("");
 	return text ? text : json_pack("{s:o}", "hex", kt_hex_json(p, (size_t)n));
 }
 
-static json_t *headers(const struct kw_record *record)
+static json_t *headers(struct showing *showing, const struct kw_record *record)
 {
 	json_t *list = json_array();
 
-	for (int32_t i = 0; i < record->nheaders && i < FB_SHOWN_RECORDS; i++) {
+	for (int32_t i = 0; i < record->nheaders && (showing->whole ? showing->left > 0 : i < FB_SHOWN_RECORDS); i++) {
 		const struct kw_header *header = &record->headers[i];
 
-		json_array_append_new(list, json_pack("{s:o, s:o}", "key", bytes(header->key.s, header->key.n), "value",
-						      bytes(header->value.p, header->value.n)));
+		showing->left -= showing->whole ? JSON_BYTES : 0;
+		json_array_append_new(list, json_pack("{s:o, s:o}", "key", bytes(showing, header->key.s, header->key.n),
+						      "value", bytes(showing, header->value.p, header->value.n)));
 	}
 	return list;
 }
@@ -43,12 +54,12 @@ static json_t *headers(const struct kw_record *record)
 /* Takes the record; non-zero when there are too many. */
 static int add(struct showing *showing, json_t *record)
 {
-	showing->cut = showing->left == 0;
+	showing->cut = showing->left <= 0;
 	if (showing->cut) {
 		json_decref(record);
 		return 1;
 	}
-	showing->left--;
+	showing->left -= showing->whole ? JSON_BYTES : 1;
 	json_array_append_new(showing->records, record);
 	return 0;
 }
@@ -56,17 +67,18 @@ static int add(struct showing *showing, json_t *record)
 static int show_record(void *arg, int32_t index, const struct kw_record *record)
 {
 	(void)index;
-	return add(arg, json_pack("{s:o, s:o, s:o, s:i, s:I}", "key", bytes(record->key.p, record->key.n), "value",
-				  bytes(record->value.p, record->value.n), "headers", headers(record), "offsetDelta",
-				  (int)record->offsetDelta, "timestampDelta", (json_int_t)record->timestampDelta));
+	return add(arg, json_pack("{s:o, s:o, s:o, s:i, s:I}", "key", bytes(arg, record->key.p, record->key.n), "value",
+				  bytes(arg, record->value.p, record->value.n), "headers", headers(arg, record),
+				  "offsetDelta", (int)record->offsetDelta, "timestampDelta",
+				  (json_int_t)record->timestampDelta));
 }
 
 static int show_message(void *arg, int32_t index, const struct kw_item *item)
 {
 	(void)index;
-	return add(arg, json_pack("{s:o, s:o, s:I, s:I}", "key", bytes(item->key.p, item->key.n), "value",
-				  bytes(item->value.p, item->value.n), "offset", (json_int_t)item->offset, "timestamp",
-				  (json_int_t)item->timestamp));
+	return add(arg, json_pack("{s:o, s:o, s:I, s:I}", "key", bytes(arg, item->key.p, item->key.n), "value",
+				  bytes(arg, item->value.p, item->value.n), "offset", (json_int_t)item->offset,
+				  "timestamp", (json_int_t)item->timestamp));
 }
 
 static json_t *header_json(const struct kw_batch *b)
@@ -97,34 +109,33 @@ static void set_error(json_t *json, const struct kt_err *err)
 	json_object_set_new(json, "error", text ? text : json_string("not readable"));
 }
 
-/* *left counts down over all batches of the request. */
-static json_t *entry_json(const struct kw_entry *entry, int *left)
+static json_t *entry_json(const struct kw_entry *entry, struct showing *showing)
 {
-	struct kw_walk_opts opts = {.inflate_max = INFLATED};
-	struct showing showing = {.left = *left, .records = json_array()};
+	struct kw_walk_opts opts = {.inflate_max = showing->whole ? 0 : INFLATED};
 	struct kw_batch batch;
 	struct kt_err err = {0};
 	enum kw_walk why;
 	json_t *json;
 	int code;
 
+	showing->records = json_array();
+	showing->cut = false;
 	if (entry->magic == 2 && kw_batch_parse(entry->p, entry->size, &batch, NULL) == 0) {
 		json = header_json(&batch);
-		code = kw_batch_walk(&batch, &opts, show_record, &showing, &why, &err);
+		code = kw_batch_walk(&batch, &opts, show_record, showing, &why, &err);
 	} else {
 		json = message_json(entry);
-		code = kw_entry_walk(entry, &opts, show_message, &showing, &why, &err);
+		code = kw_entry_walk(entry, &opts, show_message, showing, &why, &err);
 	}
 	if (code < 0)
 		set_error(json, &err);
-	json_object_set_new(json, "records", showing.records);
-	if (showing.cut)
+	json_object_set_new(json, "records", showing->records);
+	if (showing->cut)
 		json_object_set_new(json, "recordsCut", json_true());
-	*left = showing.left;
 	return json;
 }
 
-static json_t *set_json(const struct kw_records *records, int *left)
+static json_t *set_json(const struct kw_records *records, struct showing *showing)
 {
 	struct kw_set set = {.p = records->p, .n = (size_t)records->n};
 	json_t *list = json_array(), *last;
@@ -132,8 +143,9 @@ static json_t *set_json(const struct kw_records *records, int *left)
 	struct kt_err err = {0};
 	int code;
 
-	while ((code = kw_set_next(&set, &entry, &err)) > 0 && json_array_size(list) < FB_SHOWN_RECORDS)
-		json_array_append_new(list, entry_json(&entry, left));
+	while ((code = kw_set_next(&set, &entry, &err)) > 0 &&
+	       (showing->whole ? !showing->cut : json_array_size(list) < FB_SHOWN_RECORDS))
+		json_array_append_new(list, entry_json(&entry, showing));
 	if (code < 0) {
 		last = json_object();
 		set_error(last, &err);
@@ -145,7 +157,7 @@ static json_t *set_json(const struct kw_records *records, int *left)
 void fb_add_batches(json_t *json, const struct kw_ProduceRequest *body)
 {
 	json_t *topics = json_object_get(json, "topicData");
-	int left = FB_SHOWN_RECORDS;
+	struct showing showing = {.left = FB_SHOWN_RECORDS};
 
 	for (int32_t t = 0; t < body->topicData.n; t++) {
 		const struct kw_ProduceRequest_TopicProduceData *topic = &body->topicData.v[t];
@@ -156,7 +168,51 @@ void fb_add_batches(json_t *json, const struct kw_ProduceRequest *body)
 
 			if (records->n > 0)
 				json_object_set_new(json_array_get(partitions, (size_t)p), "batches",
-						    set_json(records, &left));
+						    set_json(records, &showing));
 		}
 	}
+}
+
+static json_t *topic_name(struct fb_cluster *cluster, const struct fb_target *target)
+{
+	const struct fb_topic *topic;
+	json_t *name;
+
+	if (target->roles & FB_ROLE_TOPIC)
+		return json_stringn(target->topic.s, (size_t)target->topic.n);
+	pthread_rwlock_rdlock(&cluster->lock);
+	topic = fb_topic_find_id(cluster, target->topic_id);
+	name = topic ? json_string(topic->name) : json_null();
+	pthread_rwlock_unlock(&cluster->lock);
+	return name;
+}
+
+/* Walks a struct together with its JSON. Returns whether it has a field of records, at any depth. */
+static bool add_whole(json_t *json, const struct kw_struct *st, const void *value, struct showing *showing,
+		      struct fb_cluster *cluster)
+{
+	const struct fb_target target = fb_target_enter((struct fb_target){0}, st, value);
+	bool has_records = false;
+
+	for (const struct kw_field *field = st->fields; field < st->fields + st->nfields; field++) {
+		const json_t *list = field->sub ? json_object_get(json, field->name) : NULL;
+		const void *at = kw_field_at(field, value);
+
+		has_records |= field->type == KW_RECORDS;
+		if (field->type == KW_RECORDS && ((const struct kw_records *)at)->n > 0) {
+			showing->cut = false;
+			json_object_set_new(json, "batches", set_json(at, showing));
+		}
+		for (size_t i = 0; i < json_array_size(list); i++)
+			has_records |= add_whole(json_array_get(list, i), field->sub,
+						 kw_element_at(field, at, (int32_t)i), showing, cluster);
+	}
+	if (has_records && (target.roles & (FB_ROLE_TOPIC | FB_ROLE_TOPIC_ID)))
+		json_object_set_new(json, "topic", topic_name(cluster, &target));
+	return has_records;
+}
+
+void fb_add_whole_batches(json_t *json, const struct kw_msg *msg, const void *body, struct fb_cluster *cluster)
+{
+	add_whole(json, msg->root, body, &(struct showing){.whole = true, .left = WHOLE_BYTES}, cluster);
 }

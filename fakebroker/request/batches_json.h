@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "fakebroker/cluster/cluster.h"
 #include "kw_messages.h"
 
 enum {
@@ -13,5 +14,8 @@ enum {
 
 /* Puts "batches" beside every "records" of a Produce request's body, which json is the form of. */
 void fb_add_batches(json_t *json, const struct kw_ProduceRequest *body);
+/* The same for any message, and without those limits. Each topic that has records also gets its name as "topic", if
+ * the cluster knows it. Under no lock. */
+void fb_add_whole_batches(json_t *json, const struct kw_msg *msg, const void *body, struct fb_cluster *cluster);
 
 #endif

@@ -17,6 +17,7 @@ struct fb_recorder {
 	size_t cap, first, n;
 	size_t bytes, max_bytes;
 	uint64_t next_id;
+	atomic_bool keeps_whole;
 };
 
 struct fb_recorder *fb_recorder_new(size_t max_requests, size_t max_bytes)
@@ -36,11 +37,12 @@ struct fb_recorder *fb_recorder_new(size_t max_requests, size_t max_bytes)
 	return recorder;
 }
 
-static void recorded_fini(struct fb_recorded *r)
+void fb_recorded_fini(struct fb_recorded *r)
 {
 	fb_frame_unref(r->frame);
 	free(r->response);
 	free(r->reason);
+	free(r->principal);
 }
 
 static size_t bytes_of(const struct fb_recorded *r)
@@ -53,7 +55,7 @@ static void drop_oldest(struct fb_recorder *recorder)
 	struct fb_recorded *r = &recorder->ring[recorder->first];
 
 	recorder->bytes -= bytes_of(r);
-	recorded_fini(r);
+	fb_recorded_fini(r);
 	recorder->first = (recorder->first + 1) % recorder->cap;
 	recorder->n--;
 }
@@ -104,25 +106,30 @@ static void add(struct fb_recorder *recorder, struct fb_recorded *r)
 }
 
 /* The beginning of the response; a fetched megabyte is in the log anyway. */
-static void copy_response(struct fb_recorded *r, const struct kw_buf *response)
+static void copy_response(struct fb_recorded *r, const struct kw_buf *response, size_t most)
 {
 	enum { IOVS = 2 * (FB_RECORDED_RESPONSE / KW_REF_MIN) + 2 };   /* more than hold that many bytes */
-	size_t n = kw_buf_len(response), at = 0;
-	struct iovec iov[IOVS];
+	size_t n = kw_buf_len(response), at = 0, niov = IOVS;
+	struct iovec few[IOVS], *iov = few;
 
-	r->response_cut = n > FB_RECORDED_RESPONSE;
-	n = r->response_cut ? FB_RECORDED_RESPONSE : n;
-	r->response = malloc(n ? n : 1);
-	if (!r->response)
-		return;
-	kw_buf_iov(response, iov, IOVS);
-	for (size_t i = 0; at < n; i++) {
+	r->response_cut = n > most;
+	n = r->response_cut ? most : n;
+	if (n > FB_RECORDED_RESPONSE) {
+		niov = kw_buf_iov(response, NULL, 0);
+		iov = malloc(niov * sizeof *iov);
+	}
+	r->response = iov ? malloc(n ? n : 1) : NULL;
+	if (r->response)
+		kw_buf_iov(response, iov, niov);
+	for (size_t i = 0; r->response && at < n; i++) {
 		size_t k = iov[i].iov_len < n - at ? iov[i].iov_len : n - at;
 
 		memcpy(r->response + at, iov[i].iov_base, k);
 		at += k;
 	}
 	r->response_n = at;
+	if (iov != few)
+		free(iov);
 }
 
 static struct fb_recorded start(const struct fb_node *node, const struct fb_conn *conn, struct fb_frame *frame,
@@ -136,8 +143,8 @@ static struct fb_recorded start(const struct fb_node *node, const struct fb_conn
 	return r;
 }
 
-void fb_recorder_add(struct fb_recorder *recorder, const struct fb_request *req, const struct kw_buf *response,
-		     const char *fate)
+struct fb_recorded fb_recorded_of(const struct fb_request *req, const struct kw_buf *response, size_t max_response,
+				  const char *fate)
 {
 	struct fb_recorded r = start(req->node, req->conn, req->frame, fate);
 
@@ -145,8 +152,19 @@ void fb_recorder_add(struct fb_recorder *recorder, const struct fb_request *req,
 	r.version = (int16_t)req->version;
 	r.response_version = (int16_t)(req->header_version_override >= 0 ? req->header_version_override : req->version);
 	r.time_ms = fb_cluster_now(req->cluster);
+	if (strcmp(req->session->principal.data, FB_ANONYMOUS) != 0)
+		r.principal = strdup(req->session->principal.data);
 	if (response)
-		copy_response(&r, response);
+		copy_response(&r, response, max_response);
+	return r;
+}
+
+void fb_recorder_add(struct fb_recorder *recorder, const struct fb_request *req, const struct kw_buf *response,
+		     const char *fate)
+{
+	struct fb_recorded r = fb_recorded_of(req, response, recorder->keeps_whole ? SIZE_MAX : FB_RECORDED_RESPONSE,
+					      fate);
+
 	add(recorder, &r);
 }
 
@@ -175,7 +193,7 @@ void fb_recorder_add_opaque(struct fb_recorder *recorder, const struct fb_reques
 
 /* ---- reading back ---- */
 
-static bool matches(const struct fb_recorded *r, const struct fb_record_filter *filter)
+bool fb_recorded_matches(const struct fb_recorded *r, const struct fb_record_filter *filter)
 {
 	return (filter->api < 0 || r->api == filter->api) && (filter->node < 0 || r->node == filter->node);
 }
@@ -195,12 +213,12 @@ static const struct fb_recorded *at(const struct fb_recorder *recorder, size_t i
 	return &recorder->ring[(recorder->first + i) % recorder->cap];
 }
 
-/* A copy with references of its own. */
-static void copy_recorded(struct fb_recorded *out, const struct fb_recorded *r)
+void fb_recorded_copy(struct fb_recorded *out, const struct fb_recorded *r)
 {
 	*out = *r;
 	fb_frame_ref(out->frame);
 	out->reason = r->reason ? strdup(r->reason) : NULL;
+	out->principal = r->principal ? strdup(r->principal) : NULL;
 	out->response = r->response_n ? malloc(r->response_n) : NULL;
 	out->response_n = out->response ? r->response_n : 0;
 	if (out->response)
@@ -217,9 +235,9 @@ static bool next(struct fb_recorder *recorder, struct fb_record_filter *filter, 
 		const struct fb_recorded *r = at(recorder, i);
 
 		filter->after = r->id;
-		found = matches(r, filter);
+		found = fb_recorded_matches(r, filter);
 		if (found)
-			copy_recorded(out, r);
+			fb_recorded_copy(out, r);
 	}
 	pthread_mutex_unlock(&recorder->lock);
 	return found;
@@ -236,9 +254,9 @@ static bool previous(struct fb_recorder *recorder, const struct fb_record_filter
 		const struct fb_recorded *r = at(recorder, i - 1);
 
 		*before = r->id;
-		found = matches(r, filter);
+		found = fb_recorded_matches(r, filter);
 		if (found)
-			copy_recorded(out, r);
+			fb_recorded_copy(out, r);
 	}
 	pthread_mutex_unlock(&recorder->lock);
 	return found;
@@ -249,26 +267,37 @@ json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_fi
 	struct fb_record_filter left = *filter;
 	uint64_t before = UINT64_MAX;
 	json_t *out = json_array();
-	size_t n = 0, bytes = 0;
+	size_t n = 0, bytes = 0, most = filter->whole ? FB_WHOLE_LIST_BYTES : ANSWER_BYTES;
 	bool failed = !out;
 	struct fb_recorded r;
 
-	while (!failed && n < filter->limit && bytes <= ANSWER_BYTES &&
+	while (!failed && n < filter->limit && bytes <= most &&
 	       (filter->newest ? previous(recorder, filter, &before, &r) : next(recorder, &left, &r))) {
 		bool wanted = !filter->topic || fb_recorded_mentions(&r, filter->topic);
 
 		bytes += wanted ? bytes_of(&r) : 0;
-		if (wanted && (n == 0 || bytes <= ANSWER_BYTES)) {
+		if (wanted && (n == 0 || bytes <= most)) {
 			failed = json_array_insert_new(out, filter->newest ? 0 : n,
 						       fb_recorded_json(&r, filter)) < 0;
 			n++;
 		}
-		recorded_fini(&r);
+		fb_recorded_fini(&r);
 	}
 	if (!failed)
 		return out;
 	json_decref(out);
 	return NULL;
+}
+
+uint64_t fb_recorder_keep_whole(struct fb_recorder *recorder, bool whole)
+{
+	uint64_t last;
+
+	pthread_mutex_lock(&recorder->lock);
+	recorder->keeps_whole = whole;
+	last = recorder->next_id;
+	pthread_mutex_unlock(&recorder->lock);
+	return last;
 }
 
 void fb_recorder_clear(struct fb_recorder *recorder)
@@ -285,7 +314,7 @@ size_t fb_recorder_count(struct fb_recorder *recorder, struct fb_record_filter *
 
 	pthread_mutex_lock(&recorder->lock);
 	for (size_t i = place_after(recorder, filter->after); i < recorder->n; i++)
-		n += matches(at(recorder, i), filter);
+		n += fb_recorded_matches(at(recorder, i), filter);
 	if (filter->after < recorder->next_id)
 		filter->after = recorder->next_id;
 	pthread_mutex_unlock(&recorder->lock);
@@ -297,5 +326,13 @@ void fb_recorder_notify(struct fb_recorder *recorder, void (*added)(void *arg), 
 	pthread_mutex_lock(&recorder->lock);
 	recorder->added = added;
 	recorder->arg = arg;
+	pthread_mutex_unlock(&recorder->lock);
+}
+
+void fb_recorder_announce(struct fb_recorder *recorder)
+{
+	pthread_mutex_lock(&recorder->lock);
+	if (recorder->added)
+		recorder->added(recorder->arg);
 	pthread_mutex_unlock(&recorder->lock);
 }

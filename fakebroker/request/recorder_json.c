@@ -8,7 +8,7 @@
 
 /* Header and body of one frame under the names "header" and "body"; what cannot be decoded is told under "error". */
 static json_t *decode(const struct kw_msg *header, int header_version, const struct kw_msg *msg, int version,
-		      const uint8_t *p, size_t n)
+		      const uint8_t *p, size_t n, const struct fb_record_filter *filter)
 {
 	json_t *json = json_object();
 	struct kw_arena arena;
@@ -22,7 +22,9 @@ static json_t *decode(const struct kw_msg *header, int header_version, const str
 		json_object_set_new(json, "header", kw_to_json(header, header_version, out, &err));
 	if (!err.code && kw_decode(msg, version, p + used, n - used, &arena, &out, NULL, &err) == 0) {
 		json_object_set_new(json, "body", kw_to_json(msg, version, out, &err));
-		if (msg == &kw_msg_ProduceRequest)
+		if (filter->whole)
+			fb_add_whole_batches(json_object_get(json, "body"), msg, out, filter->cluster);
+		else if (msg == &kw_msg_ProduceRequest)
 			fb_add_batches(json_object_get(json, "body"), out);
 	}
 	if (err.code)
@@ -86,6 +88,8 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 				 (json_int_t)r->time_ms, "node", r->node, "connection", (json_int_t)r->connection,
 				 "address", r->address, "port", r->port, "fate", r->fate);
 
+	if (filter->whole && r->api >= 0)
+		json_object_set_new(json, "principal", json_string(r->principal ? r->principal : FB_ANONYMOUS));
 	if (r->reason)
 		json_object_set_new(json, "reason", json_string(r->reason));
 	if (r->api >= 0) {
@@ -95,14 +99,14 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 	if (r->api >= 0)
 		json_object_set_new(json, "request",
 				    decode(&kw_msg_RequestHeader, kw_request_header_version(r->api, r->version),
-					   kw_request(r->api), r->version, r->frame->p, r->frame->n));
+					   kw_request(r->api), r->version, r->frame->p, r->frame->n, filter));
 	if (r->response_cut)
 		json_object_set_new(json, "responseCut", json_true());
 	else if (r->response_n > 4)
 		json_object_set_new(json, "response",
 				    decode(&kw_msg_ResponseHeader,
 					   kw_response_header_version(r->api, r->response_version), kw_response(r->api),
-					   r->response_version, r->response + 4, r->response_n - 4));
+					   r->response_version, r->response + 4, r->response_n - 4, filter));
 	if (filter->bytes)
 		add_bytes(json, r, filter->cluster);
 	return json;

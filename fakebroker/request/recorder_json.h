@@ -6,6 +6,8 @@
 #include "fakebroker/request/recorder.h"
 
 enum { FB_RECORDED_RESPONSE = 64 * 1024 };
+/* Of frames in one list with whole records, whose JSON can be a hundred times as large. */
+enum { FB_WHOLE_LIST_BYTES = 1 << 20 };
 
 struct fb_recorded {
 	uint64_t id;               /* counts from 1 */
@@ -16,10 +18,10 @@ struct fb_recorded {
 	int port;
 	int16_t api, version, response_version;   /* -1: could not be parsed */
 	const char *fate;
+	char *principal;           /* NULL: FB_ANONYMOUS */
 	char *reason;              /* why not, or NULL */
 	struct fb_frame *frame;    /* of the request, without its size field */
-	uint8_t *response;         /* whole frame, size field included, at most FB_RECORDED_RESPONSE bytes of
-				      it; or NULL */
+	uint8_t *response;         /* whole frame, size field included, or its beginning; or NULL */
 	size_t response_n;
 	bool response_cut;
 	bool authenticating;       /* an unparsed frame before the login, which may be a token */
@@ -31,10 +33,19 @@ struct fb_record_filter {
 	size_t limit;
 	bool newest;               /* of those that match, the last limit ones and not the first */
 	bool bytes;                /* hex beside the JSON */
-	const struct fb_cluster *cluster;      /* with bytes: decides which values are secret */
+	bool whole;                /* every record, also of Fetch responses; the names of topics; the principal */
+	struct fb_cluster *cluster;            /* with bytes or whole: knows the secrets and the topic ids */
 	const struct fb_wanted_topic *topic;   /* NULL = any; fb_recorder_count() does not look at it */
 };
 
+/* An entry without an id, with at most max_response bytes of the response, which may be NULL. */
+struct fb_recorded fb_recorded_of(const struct fb_request *req, const struct kw_buf *response, size_t max_response,
+				  const char *fate);
+/* A copy with references of its own. */
+void fb_recorded_copy(struct fb_recorded *out, const struct fb_recorded *r);
+void fb_recorded_fini(struct fb_recorded *r);
+/* Does it have the filter's API and node? */
+bool fb_recorded_matches(const struct fb_recorded *r, const struct fb_record_filter *filter);
 /* Does the request name the topic? */
 bool fb_recorded_mentions(const struct fb_recorded *r, const struct fb_wanted_topic *want);
 /* The request and its answer as JSON: decoded now, from the bytes. New reference. */
@@ -42,6 +53,8 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 /* Those that the filter lets through, oldest first, and not more than make 16 MiB of frames, or one. New reference,
  * or NULL without memory. Requests go on being recorded meanwhile. */
 json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_filter *filter);
+/* Whether later responses are kept beyond FB_RECORDED_RESPONSE bytes. Returns the id of the last request so far. */
+uint64_t fb_recorder_keep_whole(struct fb_recorder *recorder, bool whole);
 /* Forgets all that are kept; ids go on. */
 void fb_recorder_clear(struct fb_recorder *recorder);
 /* Number of requests kept that the filter lets through; its limit is not looked at. Moves filter->after up to the last
@@ -50,5 +63,7 @@ size_t fb_recorder_count(struct fb_recorder *recorder, struct fb_record_filter *
 /* From now on calls added(arg) for every request, on the thread that handled it; NULL ends that. It must be quick and
  * not use the recorder. */
 void fb_recorder_notify(struct fb_recorder *recorder, void (*added)(void *arg), void *arg);
+/* Calls that function for a request that is not complete, but held. */
+void fb_recorder_announce(struct fb_recorder *recorder);
 
 #endif

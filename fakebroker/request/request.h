@@ -65,6 +65,7 @@ struct fb_request {
 	struct kw_arena arena;
 	bool expired;                /* the time of fb_conn_wait() is over */
 	bool immediate;              /* Fetch: do not wait, and report every partition of the session */
+	bool dry_run;                /* Produce: respond with the results of Kafka's own checks, and change nothing */
 	struct fb_injection *injection; /* while a rule acts on it (rules/inject.h), else NULL */
 	struct fb_access *access;    /* what the authorizer has decided (access/); NULL without one */
 	int64_t received_ns, started_ns;

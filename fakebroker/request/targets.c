@@ -136,6 +136,14 @@ struct kw_str fb_target_topic(struct fb_request *req, const struct fb_target *ta
 	return name;
 }
 
+const char *fb_target_topic_of(struct fb_request *req, const struct kw_struct *st, const void *value)
+{
+	const struct fb_target target = fb_target_enter((struct fb_target){0}, st, value);
+	struct kw_str name = fb_target_topic(req, &target);
+
+	return name.n < 0 ? NULL : kw_strndup(&req->arena, name.s, (size_t)name.n);
+}
+
 bool fb_target_equal(const struct fb_target *a, const struct fb_target *b)
 {
 	bool by_id = a->roles & b->roles & FB_ROLE_TOPIC_ID;

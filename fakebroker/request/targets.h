@@ -47,6 +47,8 @@ unsigned fb_api_roles(int api_key);
 struct fb_target fb_target_enter(struct fb_target target, const struct kw_struct *st, const void *value);
 /* The topic's name, looked up by id if necessary; null if unknown. Under no lock. */
 struct kw_str fb_target_topic(struct fb_request *req, const struct fb_target *target);
+/* The same for the topic that a struct names, as a string in the arena; NULL if unknown. */
+const char *fb_target_topic_of(struct fb_request *req, const struct kw_struct *st, const void *value);
 bool fb_target_equal(const struct fb_target *a, const struct fb_target *b);
 
 /* A copy of req->body, in the arena, with only the targets for which test() returns `wanted`. NULL if there are none,

@@ -1,5 +1,7 @@
 #include "fakebroker/rules/actions.h"
 
+#include <stdlib.h>
+
 #include "fakebroker/rules/events.h"
 #include "fakebroker/rules/rule.h"
 #include "lib/wire/edit.h"
@@ -78,6 +80,64 @@ static void read_error(const struct member *m, struct fb_action *out)
 	}
 	kt_obj_fail(m->obj, m->name, KT_EUNKNOWN, "Kafka has no error \"%.60s\"%s", name,
 		    kw_error_name_hint(name, hint));
+}
+
+static void read_bad_records(struct kt_obj *entry, struct kw_arena *arena, struct fb_reject *reject)
+{
+	struct kt_arr records;
+	struct kt_obj record;
+
+	if (!kt_obj_array(entry, "records", &records) || records.n == 0)
+		return;
+	if (reject->error != KW_ERR_INVALID_RECORD && reject->error != KW_ERR_INVALID_TIMESTAMP)
+		kt_obj_fail(entry, "error", KT_ERANGE, "must be INVALID_RECORD or INVALID_TIMESTAMP with \"records\"");
+	reject->records = kw_alloc(arena, records.n * sizeof *reject->records);
+	if (!reject->records) {
+		kt_obj_fail(entry, "records", KT_ENOMEM, "out of memory");
+		return;
+	}
+	while (kt_arr_object(&records, &record)) {
+		struct fb_bad_record *bad = &reject->records[reject->nrecords++];
+
+		kt_obj_need(&record, "index", "message", NULL);
+		kt_obj_int(&record, "index", 0, INT32_MAX, &bad->index);
+		kt_obj_str(&record, "message", &bad->message);
+		kt_obj_done(&record);
+	}
+	qsort(reject->records, reject->nrecords, sizeof *reject->records, fb_bad_record_compare);
+}
+
+static void read_rejects(const struct member *m, struct fb_action *out)
+{
+	struct fb_reject **last = &out->rejects;
+	struct kt_arr entries;
+	struct kt_obj entry;
+
+	if (needs_api(m) && m->rule->api != KW_API_Produce)
+		kt_obj_fail(m->obj, m->name, KT_EUSAGE, "can be used only with Produce requests, not with %s",
+			    kw_api_name(m->rule->api));
+	kt_obj_array(m->obj, m->name, &entries);
+	while (kt_arr_object(&entries, &entry)) {
+		struct fb_reject *reject = kw_alloc(&m->rule->arena, sizeof *reject);
+		struct fb_action result = {.error = KW_ERR_INVALID_RECORD};
+
+		if (!reject) {
+			kt_obj_fail(&entry, NULL, KT_ENOMEM, "out of memory");
+			return;
+		}
+		kt_obj_need(&entry, "topic", "partition", NULL);
+		kt_obj_str(&entry, "topic", &reject->topic);
+		kt_obj_int(&entry, "partition", INT32_MIN, INT32_MAX, &reject->partition);
+		kt_obj_str(&entry, "message", &reject->message);
+		if (reject->message && strlen(reject->message) > INT16_MAX)
+			kt_obj_fail(&entry, "message", KT_ERANGE, "must have at most %d bytes", INT16_MAX);
+		read_error(&(struct member){.obj = &entry, .name = "error"}, &result);
+		reject->error = result.error;
+		read_bad_records(&entry, &m->rule->arena, reject);
+		kt_obj_done(&entry);
+		*last = reject;
+		last = &reject->next;
+	}
 }
 
 static void read_ack(const struct member *m, struct fb_action *out)
@@ -241,6 +301,11 @@ void fb_actions_read(struct kt_obj *obj, struct fb_rule *rule, struct fb_cluster
 unsigned fb_action_flags(enum fb_action_kind kind)
 {
 	return rows[kind].flags;
+}
+
+const char *fb_action_name(enum fb_action_kind kind)
+{
+	return rows[kind].name;
 }
 
 json_t *fb_actions_json(void)

@@ -2,6 +2,7 @@
 #ifndef KASSAY_FAKEBROKER_RULES_ACTIONS_H
 #define KASSAY_FAKEBROKER_RULES_ACTIONS_H
 
+#include "fakebroker/log/reject.h"
 #include "fakebroker/rules/field.h"
 
 enum fb_action_kind {
@@ -23,6 +24,7 @@ struct fb_action {
 	int16_t error;
 	int64_t ms, jitter_ms, bytes;
 	struct fb_field *fields;
+	struct fb_reject *rejects;
 	json_t *json; /* events or edits; belongs to the rule */
 };
 
@@ -31,6 +33,7 @@ struct fb_rule;
 /* Fills rule->actions, after the match was read. Errors are in obj. */
 void fb_actions_read(struct kt_obj *obj, struct fb_rule *rule, struct fb_cluster *cluster);
 unsigned fb_action_flags(enum fb_action_kind kind);
+const char *fb_action_name(enum fb_action_kind kind);
 /* [{"name", "example", "help"}] */
 json_t *fb_actions_json(void);
 

@@ -1,4 +1,8 @@
 /* Each row of actions.def is a step. A step that waits is called again, with `resumed` set, when the connection wakes.
+ *
+ * Most requests have one layer of actions, those of the rule that matched. A release by id adds a layer for its own
+ * action, and one for the next rule that matches. Before the backend, the layers run one after the other, because any
+ * of them may hold the request and so add more. From the backend on, each step runs for all layers.
  */
 #include "fakebroker/rules/inject.h"
 
@@ -7,6 +11,7 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/request/respond.h"
 #include "fakebroker/request/results.h"
+#include "fakebroker/rules/holds.h"
 #include "fakebroker/rules/override.h"
 #include "fakebroker/rules/scheduler.h"
 #include "lib/wire/edit.h"
@@ -19,25 +24,48 @@ enum {
 
 enum progress { NEXT, WAIT, CLOSE };
 
+struct layer {
+	struct layer *prev, *next;
+	struct fb_rule *rule; /* has the actions; a reference */
+	struct fb_hit hit;    /* hit.rule is the same, or for the action of a release the rule that held the request */
+	bool changed;	      /* a field or byte of the response was changed */
+	bool settled;	      /* fb_rule_settle() was called */
+	const struct fb_action *override; /* "error" or "ackWithoutApply" */
+	const void *body;		  /* with override: what earlier layers left of the request */
+};
+
 struct fb_injection {
 	struct fb_request *req;
-	struct fb_rule *rule;
-	struct fb_hit hit;
+	struct layer *layers, *layer; /* all, and the current one */
 	fb_handler *backend;
 	size_t step;
 	bool resumed;
-	bool held;			  /* counted in rule->held */
-	bool changed;			  /* a field or byte of the response was changed */
-	bool settled;			  /* fb_rule_settle() was called */
-	const struct fb_action *override; /* "error" or "ackWithoutApply" */
-	const void *remainder;		  /* with override: the body for the backend, or NULL */
+	bool held; /* `hold` is in use */
+	struct fb_hold hold;
+	bool meets_later_rules; /* released by id, and not yet matched again */
+	bool overridden;	/* a layer has an override */
+	const void *remainder;	/* then the body for the backend, or NULL */
 	enum fb_outcome outcome;
 	uint64_t job; /* the scheduler's ticket */
 	struct kw_buf frame;
 	struct kw_editing editing;
-	const struct fb_action *pace; /* "trickle" */
+	const struct layer *pace; /* that with "trickle" */
 	size_t sent;
 };
+
+/* Inserts it after the current layer, and takes the reference to `rule`. False without memory. */
+static bool add_layer_take(struct fb_injection *in, struct fb_rule *rule, const struct fb_hit *hit)
+{
+	struct layer *layer = kw_alloc(&in->req->arena, sizeof *layer);
+
+	if (!layer) {
+		fb_rule_unref(rule);
+		return false;
+	}
+	*layer = (struct layer){.rule = rule, .hit = *hit};
+	DL_APPEND_ELEM(in->layers, in->layer, layer);
+	return true;
+}
 
 /* ---- waiting ---- */
 
@@ -53,22 +81,37 @@ static enum progress run_delay(struct fb_injection *in, const struct fb_action *
 {
 	if (in->resumed)
 		return NEXT;
-	fb_conn_sleep(in->req->conn, action->ms + (int64_t)(in->hit.jitter * (double)(action->jitter_ms + 1)));
+	fb_conn_sleep(in->req->conn, action->ms + (int64_t)(in->layer->hit.jitter * (double)(action->jitter_ms + 1)));
 	return WAIT;
 }
 
-static void set_held(struct fb_injection *in, bool held)
+static enum progress hold(struct fb_injection *in, const struct kw_buf *response)
 {
-	in->rule->held += (int)held - (int)in->held;
-	in->held = held;
+	struct fb_hit hit = in->layer->hit;
+
+	park(in, hit.rule);
+	if (!in->held)
+		fb_hold_begin(&in->hold, in->req, &hit, response, in->backend);
+	in->held = !fb_hold_end(&in->hold, false);
+	if (in->held)
+		return WAIT;
+	in->meets_later_rules = in->hold.is_released && !response;
+	if (!in->hold.action)
+		return NEXT;
+	hit.jitter = fb_rules_draw_jitter(in->req->cluster->rules, in->hold.action);
+	return add_layer_take(in, in->hold.action, &hit) ? NEXT : CLOSE;
 }
 
 static enum progress run_hold(struct fb_injection *in, const struct fb_action *action)
 {
 	(void)action;
-	park(in, in->rule);
-	set_held(in, !in->rule->removed && in->hit.ticket > in->rule->released);
-	return in->held ? WAIT : NEXT;
+	return hold(in, NULL);
+}
+
+static enum progress run_hold_response(struct fb_injection *in, const struct fb_action *action)
+{
+	(void)action;
+	return hold(in, &in->frame);
 }
 
 static enum progress run_events(struct fb_injection *in, const struct fb_action *action)
@@ -101,8 +144,8 @@ static enum progress run_black_hole(struct fb_injection *in, const struct fb_act
 {
 	(void)action;
 	fb_request_report(in->req, NULL, "muted");
-	park(in, in->rule);
-	return in->rule->removed || !fb_conn_may_send(in->req->conn) ? CLOSE : WAIT;
+	park(in, in->layer->hit.rule);
+	return in->layer->hit.rule->removed || !fb_conn_may_send(in->req->conn) ? CLOSE : WAIT;
 }
 
 /* ---- the result ---- */
@@ -110,9 +153,15 @@ static enum progress run_black_hole(struct fb_injection *in, const struct fb_act
 /* An ApiVersions request of an unknown version has no body, and its response is fixed. */
 static enum progress run_error(struct fb_injection *in, const struct fb_action *action)
 {
-	if (in->req->body) {
-		in->override = action;
-		in->remainder = fb_override_remainder(in->req, in->rule);
+	struct fb_request *req = in->req;
+	const void *whole = req->body, *left = in->overridden ? in->remainder : whole;
+
+	if (left) {
+		in->layer->override = action;
+		in->layer->body = req->body = left;
+		in->remainder = fb_override_remainder(req, in->layer->rule);
+		in->overridden = true;
+		req->body = whole;
 	}
 	return NEXT;
 }
@@ -125,13 +174,49 @@ static enum progress run_ack(struct fb_injection *in, const struct fb_action *ac
 	return run_error(in, action);
 }
 
-static enum progress run_error_after(struct fb_injection *in, const struct fb_action *action)
+/* The backend asks for it, at the place where validators run. */
+static enum progress run_reject(struct fb_injection *in, const struct fb_action *action)
+{
+	(void)in;
+	(void)action;
+	return NEXT;
+}
+
+const struct fb_reject *fb_injection_reject(const struct fb_request *req, const char *topic, int32_t partition)
+{
+	for (const struct layer *layer = req->injection->layers; layer; layer = layer->next)
+		for (const struct fb_reject *r = layer->rule->actions[FB_ACT_reject].rejects; r; r = r->next)
+			if (r->partition == partition && strcmp(r->topic, topic) == 0)
+				return r;
+	return NULL;
+}
+
+static void override_results(struct fb_injection *in, struct layer *layer, int16_t error)
 {
 	if (in->req->body && in->outcome != FB_CLOSE) {
-		in->changed = fb_override_results(in->req, in->rule, action->error);
-		in->outcome = fb_results_outcome(in->req, action->error);
+		layer->changed = fb_override_results(in->req, layer->rule, error);
+		in->outcome = fb_results_outcome(in->req, error);
 	}
+}
+
+static enum progress run_error_after(struct fb_injection *in, const struct fb_action *action)
+{
+	override_results(in, in->layer, action->error);
 	return NEXT;
+}
+
+/* Each layer's results replace those for its part of the request, so the smallest part goes first. */
+static void override_all(struct fb_injection *in)
+{
+	struct layer *layer = in->layers;
+
+	do {
+		layer = layer->prev;
+		if (layer->override) {
+			in->req->body = layer->body;
+			override_results(in, layer, layer->override->error);
+		}
+	} while (layer != in->layers);
 }
 
 static enum progress run_backend(struct fb_injection *in, const struct fb_action *action)
@@ -141,14 +226,15 @@ static enum progress run_backend(struct fb_injection *in, const struct fb_action
 
 	(void)action;
 	req->expired &= in->resumed; /* otherwise the timer was an earlier step's */
-	req->immediate |= in->rule->actions[FB_ACT_error_after].given;
-	if (in->override)
+	for (const struct layer *layer = in->layers; layer; layer = layer->next)
+		req->immediate |= layer->rule->actions[FB_ACT_error_after].given;
+	if (in->overridden)
 		req->body = in->remainder;
-	in->outcome = in->override && !in->remainder ? FB_REPLY : in->backend(req);
+	in->outcome = in->overridden && !in->remainder ? FB_REPLY : in->backend(req);
+	if (in->outcome != FB_WAIT)
+		override_all(in);
 	req->body = whole;
-	if (in->outcome == FB_WAIT)
-		return WAIT;
-	return in->override ? run_error_after(in, in->override) : NEXT;
+	return in->outcome == FB_WAIT ? WAIT : NEXT;
 }
 
 /* ---- the response ---- */
@@ -159,7 +245,7 @@ static enum progress run_throttle(struct fb_injection *in, const struct fb_actio
 
 	if (field && kw_field_exists(field, fb_response_version(in->req))) {
 		*(int32_t *)kw_field_at(field, in->req->response) = (int32_t)action->ms;
-		in->changed = true;
+		in->layer->changed = true;
 	}
 	return NEXT;
 }
@@ -167,7 +253,7 @@ static enum progress run_throttle(struct fb_injection *in, const struct fb_actio
 static enum progress run_set(struct fb_injection *in, const struct fb_action *action)
 {
 	for (const struct fb_field *field = action->fields; field; field = field->next)
-		in->changed |= fb_field_set(field, in->req, fb_rule_admits, in->rule);
+		in->layer->changed |= fb_field_set(field, in->req, fb_rule_admits, in->layer->rule);
 	fb_request_list_traffic(in->req);
 	return NEXT;
 }
@@ -187,11 +273,11 @@ static enum progress run_edits(struct fb_injection *in, const struct fb_action *
 	if (kw_edit_response(action->json, in->req->api->key, fb_response_version(in->req), &in->frame, &in->editing,
 			     &err) == 0) {
 		in->req->last |= in->editing.half_close;
-		in->changed = true;
+		in->layer->changed = true;
 		return NEXT;
 	}
 	fb_log_repeated(KASSAY_WARN, "rule \"%s\": cannot apply the edits, so the response is left unchanged: %s: %s",
-			in->rule->name, err.path, err.text);
+			in->layer->rule->name, err.path, err.text);
 	in->editing.ncuts = 0;
 	return run_encode(in, NULL);
 }
@@ -199,9 +285,11 @@ static enum progress run_edits(struct fb_injection *in, const struct fb_action *
 static enum progress run_count(struct fb_injection *in, const struct fb_action *action)
 {
 	(void)action;
-	if (!in->settled)
-		fb_rule_settle(in->rule, in->changed);
-	in->settled = true;
+	for (struct layer *layer = in->layers; layer; layer = layer->next) {
+		if (!layer->settled)
+			fb_rule_settle(layer->rule, layer->changed);
+		layer->settled = true;
+	}
 	return NEXT;
 }
 
@@ -210,14 +298,15 @@ static enum progress run_count(struct fb_injection *in, const struct fb_action *
 static enum progress run_cut(struct fb_injection *in, const struct fb_action *action)
 {
 	in->frame.n = MIN(in->frame.n, (size_t)action->bytes);
-	in->changed = in->req->last = true;
+	in->layer->changed = in->req->last = true;
 	return NEXT;
 }
 
 static enum progress run_trickle(struct fb_injection *in, const struct fb_action *action)
 {
-	in->changed = true;
-	in->pace = action;
+	(void)action;
+	in->layer->changed = true;
+	in->pace = in->layer;
 	return NEXT;
 }
 
@@ -225,8 +314,8 @@ static size_t piece_end(const struct fb_injection *in)
 {
 	size_t end = in->frame.n;
 
-	if (in->pace && !in->rule->removed)
-		end = MIN(end, in->sent + (size_t)in->pace->bytes);
+	if (in->pace && !in->pace->hit.rule->removed)
+		end = MIN(end, in->sent + (size_t)in->pace->rule->actions[FB_ACT_trickle].bytes);
 	for (size_t i = 0; i < in->editing.ncuts; i++)
 		if (in->editing.cuts[i] > in->sent)
 			return MIN(end, in->editing.cuts[i]);
@@ -254,7 +343,7 @@ static enum progress run_send(struct fb_injection *in, const struct fb_action *a
 	in->sent = end;
 	if (end == in->frame.n)
 		return in->req->last ? CLOSE : NEXT;
-	fb_conn_sleep(in->req->conn, in->pace ? in->pace->ms : SPLIT_PAUSE_MS);
+	fb_conn_sleep(in->req->conn, in->pace ? in->pace->rule->actions[FB_ACT_trickle].ms : SPLIT_PAUSE_MS);
 	return WAIT;
 }
 
@@ -263,7 +352,6 @@ static enum progress run_send(struct fb_injection *in, const struct fb_action *a
 /* These differ only in their place among the steps, or in their value. */
 #define run_events_after run_events
 #define run_delay_response run_delay
-#define run_hold_response run_hold
 #define run_lose_response run_close
 #define run_reset_after run_reset
 #define run_black_hole_response run_black_hole
@@ -278,14 +366,55 @@ static const struct step {
 #include "fakebroker/rules/actions.def"
 };
 
+enum step_index {
+#define FB_ACTION(symbol, ...) STEP_##symbol,
+#define FB_STAGE(symbol) STEP_##symbol,
+#include "fakebroker/rules/actions.def"
+	NSTEPS
+};
+
 bool fb_injection_begin_take(struct fb_request *req, const struct fb_hit *hit)
 {
-	req->injection = kw_alloc(&req->arena, sizeof *req->injection);
-	if (!req->injection) {
+	struct fb_injection *in = kw_alloc(&req->arena, sizeof *in);
+
+	if (!in) {
 		fb_rule_unref(hit->rule);
 		return false;
 	}
-	*req->injection = (struct fb_injection){.req = req, .rule = hit->rule, .hit = *hit};
+	*in = (struct fb_injection){.req = req};
+	if (!add_layer_take(in, hit->rule, hit))
+		return false;
+	in->layer = in->layers;
+	req->injection = in;
+	return true;
+}
+
+/* False without memory. */
+static bool meet_later_rules(struct fb_injection *in)
+{
+	struct fb_hit hit = {0};
+
+	in->meets_later_rules = false;
+	fb_rules_match_later(in->req->cluster->rules, in->layer->hit.rule, in->req, &hit);
+	return !hit.rule || add_layer_take(in, hit.rule, &hit);
+}
+
+/* Moves to the next pair of step and layer. False without memory. */
+static bool advance(struct fb_injection *in)
+{
+	if (in->step + 1 < STEP_backend) {
+		in->step++;
+		return true;
+	}
+	if (in->meets_later_rules && !in->layer->next && !meet_later_rules(in))
+		return false;
+	if (in->layer->next && steps[in->step].kind < FB_NACTIONS) {
+		in->layer = in->layer->next;
+		in->step = in->step < STEP_backend ? 0 : in->step;
+	} else {
+		in->layer = in->layers;
+		in->step++;
+	}
 	return true;
 }
 
@@ -294,17 +423,18 @@ enum fb_outcome fb_injection_run(struct fb_request *req, fb_handler *backend)
 	struct fb_injection *in = req->injection;
 
 	in->backend = backend;
-	for (; in->step < sizeof steps / sizeof *steps; in->step++) {
+	while (in->step < NSTEPS) {
 		const struct step *step = &steps[in->step];
-		const struct fb_action *action = step->kind < FB_NACTIONS ? &in->rule->actions[step->kind] : NULL;
-		enum progress progress;
+		const struct fb_action *action =
+			step->kind < FB_NACTIONS ? &in->layer->rule->actions[step->kind] : NULL;
+		bool skips = (action && !action->given) || ((step->flags & FB_RESPONDS) && in->outcome != FB_REPLY);
+		enum progress progress = skips ? NEXT : step->run(in, action);
 
-		if ((action && !action->given) || ((step->flags & FB_RESPONDS) && in->outcome != FB_REPLY))
-			continue;
-		progress = step->run(in, action);
 		in->resumed = progress == WAIT;
-		if (progress != NEXT)
-			return progress == WAIT ? FB_WAIT : FB_CLOSE;
+		if (progress == WAIT)
+			return FB_WAIT;
+		if (progress == CLOSE || !advance(in))
+			return FB_CLOSE;
 	}
 	return in->outcome;
 }
@@ -313,8 +443,10 @@ void fb_injection_end(struct fb_request *req)
 {
 	struct fb_injection *in = req->injection;
 
-	set_held(in, false);
+	if (in->held && fb_hold_end(&in->hold, true) && in->hold.action)
+		fb_rule_unref(in->hold.action);
 	run_count(in, NULL);
 	kw_buf_fini(&in->frame);
-	fb_rule_unref(in->rule);
+	for (struct layer *layer = in->layers; layer; layer = layer->next)
+		fb_rule_unref(layer->rule);
 }

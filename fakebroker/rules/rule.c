@@ -205,7 +205,7 @@ static void read_rule(struct kt_obj *json, struct fb_rule *rule, struct fb_clust
 	read_expect(&expect, rule);
 }
 
-struct fb_rule *fb_rule_read(struct kt_obj *json, struct fb_cluster *cluster)
+static struct fb_rule *rule_new(struct kt_obj *json)
 {
 	struct fb_rule *rule = calloc(1, sizeof *rule);
 
@@ -219,10 +219,38 @@ struct fb_rule *fb_rule_read(struct kt_obj *json, struct fb_cluster *cluster)
 	rule->refs = 1;
 	kw_arena_init(&rule->arena, 0);
 	rule->json = json_incref(json->json);
-	read_rule(json, rule, cluster);
-	if (json->err->code) {
-		fb_rule_unref(rule);
-		return NULL;
-	}
 	return rule;
+}
+
+static struct fb_rule *unless_failed(struct fb_rule *rule, const struct kt_obj *json)
+{
+	if (!json->err->code)
+		return rule;
+	fb_rule_unref(rule);
+	return NULL;
+}
+
+struct fb_rule *fb_rule_read(struct kt_obj *json, struct fb_cluster *cluster)
+{
+	struct fb_rule *rule = rule_new(json);
+
+	if (!rule)
+		return NULL;
+	read_rule(json, rule, cluster);
+	return unless_failed(rule, json);
+}
+
+struct fb_rule *fb_rule_for_request(struct kt_obj *action, const char *name, const struct fb_request *req)
+{
+	struct fb_rule *rule = rule_new(action);
+
+	if (!rule)
+		return NULL;
+	rule->api = req->api->key;
+	rule->version = req->body ? req->version : FB_ANY;
+	rule->name = strdup(name);
+	if (!rule->name)
+		kt_obj_fail(action, NULL, KT_ENOMEM, "out of memory");
+	fb_actions_read(action, rule, req->cluster);
+	return unless_failed(rule, action);
 }

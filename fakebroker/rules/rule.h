@@ -22,6 +22,7 @@ struct fb_rule {
 	char *name;
 	json_t *json;              /* as it was given */
 	bool is_first;             /* it goes before the existing rules */
+	int64_t order;             /* rises along the list, and outlasts the rule's removal */
 	/* match */
 	int api, version, node;    /* FB_ANY */
 	const char *client_id, *principal, *topic;   /* globs and a name, NULL = any */
@@ -52,6 +53,8 @@ struct fb_rule {
 
 /* Reads a rule for a cluster with these nodes. NULL on failure: the reason and its place are in json's error. */
 struct fb_rule *fb_rule_read(struct kt_obj *json, struct fb_cluster *cluster);
+/* Reads an action for one request, as a rule that is in no list. NULL on failure, as above. */
+struct fb_rule *fb_rule_for_request(struct kt_obj *action, const char *name, const struct fb_request *req);
 /* Logs a warning for each condition that probably does not match what was meant. The rule has a name. */
 void fb_rule_lint(const struct fb_rule *rule);
 void fb_rule_unref(struct fb_rule *rule);
@@ -59,6 +62,12 @@ void fb_rule_unref(struct fb_rule *rule);
 int fb_api_read(struct kt_obj *obj, const struct fb_cluster *cluster);
 /* A rule that only changes responses has a hit when it did change one. Call this once for each ticket. */
 void fb_rule_settle(struct fb_rule *rule, bool changed);
+
+/* As fb_rules_match(), but only with the rules after this one. */
+void fb_rules_match_later(struct fb_rules *rules, const struct fb_rule *after, struct fb_request *req,
+			  struct fb_hit *hit);
+/* For fb_hit.jitter, if the rule has any. */
+double fb_rules_draw_jitter(struct fb_rules *rules, const struct fb_rule *rule);
 
 /* ---- match.c ---- */
 

@@ -1,5 +1,6 @@
 #include <stdlib.h>
 
+#include "fakebroker/rules/holds.h"
 #include "fakebroker/rules/rule.h"
 #include "fakebroker/rules/scheduler.h"
 
@@ -10,6 +11,8 @@ struct fb_rules {
 	atomic_bool used;          /* a rule was put; until then requests need no lock */
 	uint64_t random;
 	unsigned serial;           /* for rules without a name */
+	int64_t inserted;          /* counts the rules that were put */
+	struct fb_holds holds;
 	atomic_size_t reported;    /* failed events that fb_rules_newly_unmet() has returned */
 };
 
@@ -20,6 +23,7 @@ struct fb_rules *fb_rules_new(struct fb_cluster *cluster, uint64_t seed)
 	if (!rules)
 		return NULL;
 	pthread_mutex_init(&rules->lock, NULL);
+	pthread_mutex_init(&rules->holds.lock, NULL);
 	rules->cluster = cluster;
 	rules->random = seed * 2 + 1;
 	return rules;
@@ -31,8 +35,14 @@ void fb_rules_free(struct fb_rules *rules)
 		return;
 	rules->cluster = NULL;   /* its server is gone */
 	fb_rules_clear(rules);
+	pthread_mutex_destroy(&rules->holds.lock);
 	pthread_mutex_destroy(&rules->lock);
 	free(rules);
+}
+
+struct fb_holds *fb_rules_holds(struct fb_rules *rules)
+{
+	return &rules->holds;
 }
 
 /* ---- the list ---- */
@@ -58,6 +68,8 @@ static bool insert(struct fb_rules *rules, struct fb_rule *rule, struct fb_rule 
 
 	*old = find(rules, rule->name);
 	next = rule->is_first ? rules->first : *old;
+	rules->inserted++;
+	rule->order = rule->is_first ? -rules->inserted : *old ? (*old)->order : rules->inserted;
 	HASH_ADD_KEYPTR(hh, rules->by_name, rule->name, (unsigned)strlen(rule->name), rule);
 	if (!FB_HASH_ADDED(rule))
 		return false;
@@ -263,13 +275,28 @@ static bool decline_session(const struct fb_rules *rules, struct fb_request *req
 	return false;
 }
 
+static bool has_jitter(const struct fb_rule *rule)
+{
+	return rule->actions[FB_ACT_delay].jitter_ms || rule->actions[FB_ACT_delay_response].jitter_ms;
+}
+
+double fb_rules_draw_jitter(struct fb_rules *rules, const struct fb_rule *rule)
+{
+	double jitter;
+
+	pthread_mutex_lock(&rules->lock);
+	jitter = has_jitter(rule) ? dice(rules) : 0;
+	pthread_mutex_unlock(&rules->lock);
+	return jitter;
+}
+
 static void take_hit(struct fb_rules *rules, struct fb_rule *rule, struct fb_hit *hit)
 {
 	rule->refs++;
 	rule->hits += !only_changes_responses(rule);
 	hit->rule = rule;
 	hit->ticket = ++rule->tickets;
-	if (rule->actions[FB_ACT_delay].jitter_ms || rule->actions[FB_ACT_delay_response].jitter_ms)
+	if (has_jitter(rule))
 		hit->jitter = dice(rules);
 }
 
@@ -281,6 +308,16 @@ void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hi
 	hit->ends_session = req->api->key == KW_API_Fetch && decline_session(rules, req);
 	for (struct fb_rule *rule = rules->first; rule && !hit->rule && !hit->ends_session; rule = rule->next)
 		if (matches(rules, rule, req))
+			take_hit(rules, rule, hit);
+	pthread_mutex_unlock(&rules->lock);
+}
+
+void fb_rules_match_later(struct fb_rules *rules, const struct fb_rule *after, struct fb_request *req,
+			  struct fb_hit *hit)
+{
+	pthread_mutex_lock(&rules->lock);
+	for (struct fb_rule *rule = rules->first; rule && !hit->rule; rule = rule->next)
+		if (rule->order > after->order && matches(rules, rule, req))
 			take_hit(rules, rule, hit);
 	pthread_mutex_unlock(&rules->lock);
 }

@@ -14,7 +14,7 @@ static const struct {
 	{"/v1/status", "GET"},
 	{"/v1/rules", "GET, DELETE"},
 	{"/v1/rules/x", "GET, PUT, DELETE"},
-	{"/v1/requests", "GET, DELETE"},
+	{"/v1/requests", "GET, PUT, DELETE"},
 	{"/v1/wait", "POST"},
 	{"/v1/partitions/t/0", "GET"},
 	{"/v1/partitions/t/0/append", "POST"},

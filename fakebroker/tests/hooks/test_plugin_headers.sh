@@ -39,8 +39,7 @@ done
 try 'same common text' cmp "$dir/observer.common" "$dir/validator.common"
 
 cp ../../docs/examples/count.c "$dir/manual_observer.c"
-# shellcheck disable=SC2016
-sed -n '/^```c$/,/^```$/{/^```/d;p}' ../../docs/plugins.md >"$dir/manual_validator.c"
+cp ../../docs/examples/prefix.c "$dir/manual_validator.c"
 for name in observer validator; do
 	try "the manual's $name" grep -q "kassay_$name = {" "$dir/manual_$name.c"
 	# shellcheck disable=SC2086

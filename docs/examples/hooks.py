@@ -1,0 +1,37 @@
+"""A validator, an observer and a config rule in Python, each tried with kafka-python."""
+
+import pytest
+from fakebroker import FakeBroker, Record
+from kafka import KafkaAdminClient, KafkaProducer
+from kafka.admin import NewTopic
+from kafka.errors import InvalidConfigurationError, InvalidRecordError
+
+
+def test_an_order_needs_an_id(broker: FakeBroker) -> None:
+    @broker.validator
+    def has_id(record: Record) -> str | None:
+        return None if b'"id"' in (record.value or b"") else "the order has no id"
+
+    producer = KafkaProducer(bootstrap_servers=broker.bootstrap)
+    producer.send("orders", b'{"id": 1}').get(30)
+    with pytest.raises(InvalidRecordError, match="the order has no id"):
+        producer.send("orders", b"{}").get(30)
+    producer.close()
+
+
+def test_an_observer_sees_each_order(broker: FakeBroker) -> None:
+    accepted: list[Record] = []
+    broker.observer(lambda exchange: accepted.extend(exchange.produced))
+    producer = KafkaProducer(bootstrap_servers=broker.bootstrap)
+    producer.send("orders", b'{"id": 1}').get(30)
+    producer.close()
+    broker.sync()
+    assert [(record.topic, record.value) for record in accepted] == [("orders", b'{"id": 1}')]
+
+
+def test_retention_has_a_minimum_from_4_2() -> None:
+    with FakeBroker(config_rules={"topic": {"retention.ms": {"4.2-IV0": {"atLeast": 60000}}}}) as broker:
+        admin = KafkaAdminClient(bootstrap_servers=broker.bootstrap)
+        with pytest.raises(InvalidConfigurationError, match="at least 60000"):
+            admin.create_topics([NewTopic("orders", 1, 1, topic_configs={"retention.ms": "1000"})])
+        admin.close()
