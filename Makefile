@@ -208,14 +208,16 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 # Until the runner has recorded durations, it starts these tests first.
 LONGEST   := $(foreach name,python suite fakebroker manual cost cost_workload groups loadgen transactions,%/test_$(name).sh)
 ALL_TESTS := $(filter $(LONGEST),$(SH_TESTS)) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
-# SKIP_TESTS has names and patterns, such as test_gates.sh or lib/%.
-SKIPPED   := $(filter $(SKIP_TESTS) $(addprefix $(OBJ)/,$(SKIP_TESTS)) $(addprefix %/,$(SKIP_TESTS)),$(ALL_TESTS))
+# ONLY_TESTS and SKIP_TESTS have names and patterns, such as test_gates.sh or lib/%.
+tests_named = $(filter $(1) $(addprefix $(OBJ)/,$(1)) $(addprefix %/,$(1)),$(ALL_TESTS))
+SELECTED  := $(filter-out $(call tests_named,$(SKIP_TESTS)),$(call tests_named,$(or $(ONLY_TESTS),%)))
+SKIPPED   := $(filter-out $(SELECTED),$(ALL_TESTS))
 run_tests  = BUILD=$(BUILD) LINK='$(CC) $(KLDFLAGS)' fixtures/scripts/run_tests.py --history $(BUILD)/test-history.json \
 	$(if $(TEST_JOBS),--jobs $(TEST_JOBS)) $(if $(TEST_STALL),--stall $(TEST_STALL))
 
 .PHONY: check check-failed
 check check-failed: all tests
-	$(if $(SKIP_TESTS),@echo 'skipping $(words $(SKIPPED)) of $(words $(ALL_TESTS)) tests: $(SKIP_TESTS)')
+	$(if $(SKIPPED),@echo 'skipping $(words $(SKIPPED)) of $(words $(ALL_TESTS)) tests')
 	@$(run_tests) $(ALL_TESTS) $(if $(filter check-failed,$@),--failed) --skip $(SKIPPED) \
 		--objects $(OBJ) --all-of $(filter-out build% out/,$(wildcard */))
 

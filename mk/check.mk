@@ -3,12 +3,13 @@
 GO ?= go
 
 RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-proposals 'check-policy SEED=1' \
-	check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle check-debian check-races
+	check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle check-debian check-races \
+	check-address 'check-kafka SKIP_HANGS=1 DIFF_SEEDS=1 KAFKA_VERSIONS=4.4.0' check-schema 'fuzz-smoke SEED=1' tidy
 
 # Every check of this file, except those that CI runs whole and those that take an argument here.
 CHECKS = $(filter-out check-long check-release,$(filter check-%,$(shell grep '^.PHONY:' mk/check.mk)))
-LONG_CHECKS = $(filter-out check-clients check-schema check-damage check-json-schema check-races,$(CHECKS)) \
-	'check-damage DRAWS=20' $(if $(SUITE),check-json-schema) 'check-address THOROUGH=1' check-thread fuzz-smoke soak cov
+LONG_CHECKS = $(filter-out check-clients check-damage check-json-schema check-races,$(CHECKS)) \
+	'check-damage DRAWS=20' $(if $(SUITE),check-json-schema) 'check-address THOROUGH=1' check-thread fuzz-smoke tidy soak cov
 
 # The variables of make's command line, except the lists of checks.
 given_names = $(foreach name,$(filter-out %_CHECKS,$(.VARIABLES)),$(if $(findstring command,$(origin $(name))),$(name)))
@@ -98,10 +99,12 @@ check-diff-alike: $(BUILD)/fakebroker $(BUILD)/conformance
 	@BUILD=$(BUILD) ALIKE='$(or $(RELEASES),3.3.2 3.7.2 4.4.0)' fixtures/scripts/check/check-diff.sh $(FAMILIES)
 
 .PHONY: check-kafka
-check-kafka: all $(COMPARE_CONFIGS)
+check-kafka: all $(if $(SHORT),,$(COMPARE_CONFIGS))
 	@BUILD=$(BUILD) fixtures/scripts/check/check-kafka.sh
+ifndef SHORT
 	@BUILD=$(BUILD) fixtures/scripts/check/check-metadata-log.sh
 	@BUILD=$(BUILD) fixtures/scripts/check/check-configs.sh
+endif
 	@BUILD=$(BUILD) fixtures/scripts/check/check-java-interfaces.sh
 
 # Asks a running Kafka what it answers to a table of Produce requests; the program says how.
@@ -310,12 +313,12 @@ check-poison: $(PEERS)/srfake $(PEER_CLIENTS)
 check-credentials: $(BUILD)/conformance $(BUILD)/loadgen
 	@python3 fixtures/credentials/compare_clients.py $(BUILD)
 
-# The README's two commands and the package on a new system. CI runs the commands on the newest release.
-DEBIAN ?= bookworm
+# The README's two commands and the package on a new system. CI runs only the commands, on its own release.
+DEBIAN ?= bookworm trixie
 .PHONY: check-debian check-arm64
 check-debian:
 	@fixtures/packages/install.sh --ask mmdebstrap iproute2
-	@fixtures/scripts/check/chroot-check.sh $(DEBIAN) --as user --as root --package
+	@for suite in $(DEBIAN); do fixtures/scripts/check/chroot-check.sh $$suite --as user --as root --package || exit; done
 check-arm64:
 	@fixtures/packages/install.sh --ask mmdebstrap qemu-user gcc-aarch64-linux-gnu g++-aarch64-linux-gnu
 	@fixtures/scripts/check/check-arm64.sh

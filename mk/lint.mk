@@ -2,7 +2,9 @@
 
 linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' ! -path '*/compat/*' | \
 	grep -vxFf fixtures/scripts/lint/exempt.txt | sort)
-FILES ?= $(call linted,*.c)
+# The files for clang-tidy. With SINCE=COMMIT, only those that differ from it, or all if git does not know it.
+changed = $(shell git diff --name-only $(SINCE) -- 2>/dev/null || echo %)
+FILES ?= $(filter $(if $(SINCE),$(changed),%),$(call linted,*.c))
 
 .PHONY: lint format tidy lint-python
 lint:
@@ -13,7 +15,7 @@ format:
 	@clang-format -i $(call linted,*.[ch])
 
 tidy: $(GEN)
-	@printf '%s\n' $(FILES) | xargs -P $(JOBS) -I{} \
+	@printf '%s\n' $(FILES) | xargs -r -P $(JOBS) -I{} \
 		clang-tidy --quiet {} -- $(KCFLAGS) -Ifakebroker/hooks -fno-caret-diagnostics
 
 $(BUILD)/lint-env/bin/mypy:
