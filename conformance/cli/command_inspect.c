@@ -81,7 +81,7 @@ static const struct kt_opt options[] = {
 	       "save the first invalid batch or frame, or else a capture's first rejection, as an incident file for "
 	       "`conformance replay`; - is standard output"),
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
-		 "with --to-incident, write the batch at this offset instead of the first invalid batch"),
+		 "describe what a consumer fetches at this offset; --to-incident then saves that instead"),
 	KT_INT(0, "partition", "N", &given.excerpt.only_partition, 0, INT32_MAX, "partition of the batch at --offset"),
 	KT_RISKY_FLAG(0, "keep-names", &given.keep_names,
 		"do not mask the names of JSON members and headers, or type headers, in an incident of valid records"),
@@ -143,7 +143,7 @@ static struct cf_inspector new_inspector(const char *file)
 	inspector.tree = (struct cf_tree){.out = given.incident ? NULL : stdout,
 					  .json = given.json, .full = given.full};
 	inspector.shows_secrets = given.show_secrets;
-	inspector.quiet = given.quiet || given.incident;
+	inspector.quiet = given.quiet || given.incident || given.excerpt.offset >= 0;
 	inspector.records = !given.brief && !inspector.quiet;
 	inspector.asked = &given.asked;
 	inspector.format = cf_record_format_of(kw_str(given.topic ? given.topic : given.asked.topic));
@@ -155,8 +155,10 @@ static struct cf_inspector new_inspector(const char *file)
 	inspector.payloads = &payloads;
 	inspector.progress = isatty(STDERR_FILENO) ? cf_print_progress : NULL;
 	inspector.recorded = given.incident && !cf_is_broker_file(file) ? &recorded : NULL;
-	if (given.incident)
+	if (given.incident || given.excerpt.offset >= 0)
 		inspector.visitor = cf_excerpt_visitor(&given.excerpt);
+	if (!given.incident)
+		inspector.visitor.wants_more = NULL; /* the exit code is about the whole input */
 	return inspector;
 }
 
@@ -477,9 +479,10 @@ static int inspect_directory(const char *path)
 }
 
 /* status is that of the inspection. */
-static int write_incident(int status)
+static int report_excerpt(int status)
 {
 	struct cf_incident_request request = {.file = given.incident,
+					      .json = given.json,
 					      .masking = cf_masking_of(given.no_mask, given.keep_names),
 					      .release = given.release,
 					      .configs = &given.configs,
@@ -489,9 +492,9 @@ static int write_incident(int status)
 					      .first_fault = checked.first_fault};
 	struct kt_err err = {0};
 
-	status = cf_inspect_save_incident(&request, status, &err);
+	status = cf_inspect_report_excerpt(&request, status, &err);
 	if (err.code)
-		complain("--to-incident", &err);
+		complain(given.incident ? "--to-incident" : "--offset", &err);
 	return status;
 }
 
@@ -527,8 +530,8 @@ static int resolve_options(struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE,
 			       "--topic \"%s\" needs a schema option such as --schema-registry; only Kafka's internal "
 			       "topics can be decoded without one", given.topic);
-	if (!given.incident && (given.no_mask || given.keep_names || given.excerpt.offset >= 0))
-		return kt_fail(err, KT_EUSAGE, "--offset, --keep-names and --no-mask need --to-incident");
+	if (!given.incident && (given.no_mask || given.keep_names))
+		return kt_fail(err, KT_EUSAGE, "--keep-names and --no-mask need --to-incident");
 	if (given.excerpt.only_partition >= 0 && given.excerpt.offset < 0)
 		return kt_fail(err, KT_EUSAGE, "--partition needs --offset");
 	if (given.incident && cf_incident_may_overwrite(given.incident, err))
@@ -580,7 +583,9 @@ int cf_command_inspect(int argc, char **argv)
 		cf_formats_print(stdout, payloads.census);
 	if (totals.worst == KT_EXIT_OK && !given.incident)
 		totals.worst = require_evidence();
-	status = given.incident && totals.worst != KT_EXIT_USAGE ? write_incident(totals.worst) : totals.worst;
+	status = totals.worst;
+	if ((given.incident || given.excerpt.offset >= 0) && status != KT_EXIT_USAGE)
+		status = report_excerpt(status);
 	cf_excerpt_fini(&given.excerpt);
 	cf_recorded_fini(&recorded);
 	cf_payloads_fini(&payloads);

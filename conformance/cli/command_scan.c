@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "conformance/cli/setup.h"
+#include "conformance/inspect/export/extent.h"
 #include "conformance/scan/follow.h"
 #include "lib/client/login.h"
 #include "lib/client/wait.h"
@@ -31,7 +32,8 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "partition", "N", &given.partition, 0, INT32_MAX, "scan only this partition"),
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
 	       "where to start: an offset, a time such as 2026-01-31T09:30:00Z, or a duration before now such as "
-	       "90s, 15m, 2h or 7d. The record at an offset is compared with those before it"),
+	       "90s, 15m, 2h or 7d. Notes describe the log at an offset, and compare its first record with "
+	       "those before it"),
 	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record follows --from"),
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets as with --from, and print a kafka-consumer-groups.sh "
@@ -48,12 +50,11 @@ static const struct kt_opt options[] = {
 	KT_RISKY_FLAG(0, "show-records", &given.show_records,
 		      "print the key, value and headers of the record at the start offset, even if it is valid"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "also save the first invalid record, or else the one at the start offset, with adjacent records "
-	       "and their schemas as an incident file for 'conformance replay'"),
-	KT_RISKY_FLAG(
-		0, "keep-names", &given.keep_names,
-		"do not mask the names of the topic, JSON members and headers, or type headers, in an incident of "
-		"valid records"),
+	       "also save the first invalid record with adjacent ones, or else what a consumer fetches at the "
+	       "start, as an incident file for 'fakebroker --incident'"),
+	KT_RISKY_FLAG(0, "keep-names", &given.keep_names,
+		      "do not mask the names of the topic, JSON members and headers, or type headers, in an incident "
+		      "of valid records"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
 
@@ -155,20 +156,24 @@ static int read_options(struct cf_scan *scan, struct kt_err *err)
 static int write_incident(const struct cf_scan *scan, struct kt_err *err)
 {
 	enum cf_masking masking = cf_masking_of(given.no_mask, given.keep_names);
-	const char *hint = cf_excerpt_masking_hint(scan->excerpt, masking);
 	const struct kt_list no_configs = {0};
+	json_t *incident = NULL, *notes = NULL, *note;
 	struct cf_asked asked;
-	json_t *incident = NULL;
+	size_t i;
 
-	if (cf_asked_init(&asked, NULL, &no_configs, -1, err) == 0)
+	if (cf_asked_init(&asked, NULL, &no_configs, -1, err) == 0 &&
+	    cf_excerpt_finish(scan->excerpt, "cannot write the incident file", err) == 0)
 		incident = cf_excerpt_to_incident(scan->excerpt, &asked, &no_configs, masking, err);
-	if (incident)
-		kt_json_write(given.incident, incident, JSON_INDENT(2), err);
-	if (incident && scan->excerpt->offset >= 0)
-		snprintf(scan->report->saved, sizeof scan->report->saved, "the record at offset %lld of partition %d",
+	/* A script that has saved an invalid record finds the kept offsets in the file. */
+	if (incident && kt_json_write(given.incident, incident, JSON_INDENT(2), err) == 0 &&
+	    (!given.json || scan->excerpt->offset >= 0))
+		notes = cf_incident_notes(scan->excerpt, incident, masking, given.incident);
+	json_array_foreach (notes, i, note)
+		cf_scan_report_note(scan->report, "%s", json_string_value(note));
+	if (scan->excerpt->offset >= 0)
+		snprintf(scan->report->saved, sizeof scan->report->saved, "the batches at offset %lld of partition %d",
 			 (long long)scan->excerpt->offset, (int)scan->excerpt->origin.partition);
-	if (incident && hint)
-		cf_scan_report_note(scan->report, "%s", hint);
+	json_decref(notes);
 	json_decref(incident);
 	return err->code;
 }
@@ -198,10 +203,11 @@ static int run(struct cf_scan *scan, struct kt_err *err)
 	if (scan->excerpt && scan->excerpt->found)
 		written = write_incident(scan, err) == 0;
 	else if (scan->excerpt)
-		cf_scan_report_note(&report,
-				    "there is no invalid record to write to %s; to save a valid one, "
-				    "give its --partition and --from OFFSET",
-				    given.incident);
+		cf_scan_report_note(
+			&report, "there is no invalid record to write to %s%s", given.incident,
+			scan->offset >= 0 || scan->group
+				? ", and no batch at the position, which is at the end of the log or outside it"
+				: "; to save a consumer's position, give --group, or --partition and --from OFFSET");
 	cf_scan_report_end(&report, totals, written ? given.incident : NULL);
 	if (err->code) {
 		snprintf(err->path, sizeof err->path, "--to-incident");

@@ -1,6 +1,8 @@
 #include "conformance/cli/inspect_incident.h"
 
 #include "conformance/inspect/export/export_rejection.h"
+#include "conformance/inspect/export/extent.h"
+#include "conformance/inspect/position/description.h"
 
 static bool is_rejection(const struct cf_incident_request *request)
 {
@@ -10,7 +12,7 @@ static bool is_rejection(const struct cf_incident_request *request)
 
 static json_t *build_incident(const struct cf_incident_request *request, int status, struct kt_err *err)
 {
-	const struct cf_excerpt *excerpt = request->excerpt;
+	struct cf_excerpt *excerpt = request->excerpt;
 
 	if (is_rejection(request))
 		return cf_rejection_to_incident(request->recorded, request->release, request->configs,
@@ -24,22 +26,75 @@ static json_t *build_incident(const struct cf_incident_request *request, int sta
 			"the invalid data is not inside a batch or frame, so it cannot be saved as an incident file; "
 			"if a topic config causes the error, give it with --topic-config%s%s",
 			*request->first_fault ? ". The first error: " : "", request->first_fault);
+	else
+		cf_excerpt_finish(excerpt, "cannot write the incident file", err);
 	return err->code ? NULL
 			 : cf_excerpt_to_incident(excerpt, request->asked, request->configs, request->masking, err);
 }
 
-int cf_inspect_save_incident(const struct cf_incident_request *request, int status, struct kt_err *err)
+static json_t *position_notes(const struct cf_excerpt *excerpt)
 {
-	const char *hint = cf_excerpt_masking_hint(request->excerpt, request->masking);
+	long long offset = excerpt->offset;
+	json_t *notes;
+
+	if (excerpt->stretch.position < 0)
+		return json_pack("[o]",
+				 json_sprintf("the batch at offset %lld is %s", offset,
+					      excerpt->is_invalid ? "invalid" : "a producer's, and not in a log"));
+	notes = cf_describe_position(&excerpt->stretch, excerpt->origin.partition);
+	if (offset < excerpt->source.first)
+		json_array_append_new(notes, json_sprintf("the input begins after offset %lld; if the log does too, a "
+							  "consumer gets OFFSET_OUT_OF_RANGE there",
+							  offset));
+	return notes;
+}
+
+/* Takes `notes`. */
+static void print_notes(json_t *notes)
+{
+	json_t *note;
+	size_t i;
+
+	json_array_foreach (notes, i, note)
+		printf("Note: %s\n", json_string_value(note));
+	json_decref(notes);
+}
+
+static int describe(const struct cf_incident_request *request, int status, struct kt_err *err)
+{
+	json_t *document;
+
+	if (cf_excerpt_finish(request->excerpt, "cannot describe the position", err))
+		return KT_EXIT_USAGE;
+	if (!request->json) {
+		print_notes(position_notes(request->excerpt));
+		return status;
+	}
+	document =
+		json_pack("{s:s, s:[], s:o}", "name", "position", "fields", "notes", position_notes(request->excerpt));
+	if (json_dumpf(document, stdout, JSON_COMPACT) == 0)
+		putchar('\n');
+	json_decref(document);
+	return status;
+}
+
+static int save(const struct cf_incident_request *request, int status, struct kt_err *err)
+{
 	json_t *incident = build_incident(request, status, err);
 
 	if (!incident)
 		return KT_EXIT_USAGE;
-	cf_incident_write(request->file, incident, err);
+	if (cf_incident_write(request->file, incident, err) == 0 && !is_rejection(request) &&
+	    strcmp(request->file, "-") != 0) {
+		if (request->excerpt->offset >= 0)
+			print_notes(position_notes(request->excerpt));
+		print_notes(cf_incident_notes(request->excerpt, incident, request->masking, request->file));
+	}
 	json_decref(incident);
-	if (err->code)
-		return KT_EXIT_ENGINE;
-	if (hint && !is_rejection(request) && strcmp(request->file, "-") != 0)
-		printf("Note: %s\n", hint);
-	return KT_EXIT_OK;
+	return err->code ? KT_EXIT_ENGINE : KT_EXIT_OK;
+}
+
+int cf_inspect_report_excerpt(const struct cf_incident_request *request, int status, struct kt_err *err)
+{
+	return request->file ? save(request, status, err) : describe(request, status, err);
 }

@@ -27,7 +27,9 @@ static void inspect(const struct kw_objects *objects, size_t choice)
 	cf_tree_close(&inspector.tree);
 	whole_tree_end(&whole, &inspector);
 	cf_asked_init(&asked, NULL, &configs, 0, &err);
-	incident = cf_excerpt_to_incident(&excerpt, &asked, &configs, CF_MASK_ALL, &err);
+	incident = cf_excerpt_finish(&excerpt, "fuzzing", &err)
+			   ? NULL
+			   : cf_excerpt_to_incident(&excerpt, &asked, &configs, CF_MASK_ALL, &err);
 	FUZZ_CHECK((incident != NULL) == (err.code == 0));
 	json_decref(incident);
 	cf_excerpt_fini(&excerpt);

@@ -49,7 +49,7 @@ struct showing {
 	struct cf_recovery recovery;
 	struct cf_companions companions;
 	size_t reported; /* damaged ranges */
-	bool is_scanned;
+	bool is_scanned, is_abandoned;
 	bool has_footer; /* of a metadata snapshot */
 };
 
@@ -61,6 +61,10 @@ static void show_run(struct showing *it, struct kt_err *err)
 	struct kw_slice batches;
 
 	while (!err->code && kw_stream_next_batches(stream, &batches, err)) {
+		it->is_abandoned = inspector->visitor.wants_more &&
+				   !inspector->visitor.wants_more(inspector->visitor.arg, inspector);
+		if (it->is_abandoned)
+			break;
 		inspector->tree.base = it->companions.segment.end = stream->base;
 		cf_inspect_batches(inspector, &batches, 0, batches.n, &it->position);
 		cf_recovery_add(&it->recovery, &batches);
@@ -189,6 +193,8 @@ static void show_segment(struct cf_inspector *inspector, struct cf_input *input,
 		follow_running_broker(&it, err);
 	do {
 		show_run(&it, err);
+		if (it.is_abandoned)
+			break;
 		recovery_known |=
 			!err->code && show_remainder(inspector, stream, &it.position, &it.recovery, segment->is_closed);
 	} while (!err->code && resume(&it, err));
@@ -199,7 +205,7 @@ static void show_segment(struct cf_inspector *inspector, struct cf_input *input,
 	if (recovery_known && (inspector->faults > 0 || (inspector->asked && inspector->asked->detailed)))
 		cf_inspect_recovery(inspector, &it.recovery,
 				    stream->at_end || !stream->size ? stream->base + stream->window.n : stream->size);
-	if (!err->code) {
+	if (!err->code && !it.is_abandoned) {
 		check_footer(&it);
 		cf_inspect_companions(inspector, &it.companions);
 	}

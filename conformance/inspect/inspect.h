@@ -38,6 +38,8 @@ struct cf_visitor {
 	/* A batch or message, or else the unreadable remainder of a record set. */
 	void (*entry)(void *arg, const struct cf_inspector *inspector, struct kw_slice bytes, bool invalid);
 	void (*frame)(void *arg, const struct kw_object *frame, bool malformed);
+	/* Asked before each part of a segment. False leaves the rest of the segment unread and unchecked. */
+	bool (*wants_more)(void *arg, const struct cf_inspector *inspector);
 	void *arg;
 };
 

@@ -46,7 +46,7 @@ static void scan_origin_topic(struct cf_scan *letters, struct cf_original *origi
 	scan.report->origin_topic = origins->topic;
 	cf_payloads_begin_topic(scan.payloads);
 	if (scan.excerpt)
-		kw_buf_clear(&scan.excerpt->previous);
+		cf_lead_in_fini(&scan.excerpt->lead_in);
 	if (cf_scan_open(&scan, &err))
 		cf_scan_report_note(scan.report, "%s", err.text);
 	else

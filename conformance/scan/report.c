@@ -98,7 +98,7 @@ void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payload
 					  .topic = topic,
 					  .skips = {.group = group, .topic = topic, .payloads = payloads},
 					  .json = json,
-					  .saved = "the first invalid record",
+					  .saved = "the first invalid record, with its batch,",
 					  .range_list = json_array(),
 					  .unchecked_list = json_array(),
 					  .unread = json_object(),
@@ -219,7 +219,7 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 		printf("Note: %s\n", json_string_value(note));
 	cf_skips_print(&report->skips);
 	if (incident)
-		printf("Wrote %s, with its batch, to %s.\n", report->saved, incident);
+		printf("Wrote %s to %s.\n", report->saved, incident);
 	printf("%s: %" PRId64 " %srecord%s, %" PRId64 " invalid", report->topic, totals->records,
 	       report->follows_origins ? "original " : "", plural(totals->records), totals->invalid);
 	if (totals->unchecked)

@@ -22,7 +22,7 @@ struct cf_scan_report {
 	struct cf_skips skips;
 	struct cf_contents contents;
 	bool json;
-	char saved[80]; /* the record that an incident has */
+	char saved[80]; /* what an incident has */
 	int64_t listed, shown, hidden;
 	json_t *range_list, *unchecked_list, *notes;
 	json_t *unread; /* {CAUSE: {PARTITION: OFFSET}} */

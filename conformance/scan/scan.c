@@ -500,6 +500,18 @@ void cf_scan_collect_origins(struct cf_scan *scan)
 	finish(scan);
 }
 
+/* The excerpt has seen only what was scanned. */
+static void set_excerpt_source(const struct cf_scan *scan)
+{
+	struct cf_excerpt *excerpt = scan->excerpt;
+	const struct cf_scan_span *span = &scan->spans[excerpt->origin.partition];
+
+	excerpt->source = (struct cf_source){.first = span->first,
+					     .last = span->high_watermark - 1,
+					     .has_others = scan->topic.npartitions > 1,
+					     .has_aborted = excerpt->stretch.position < 0 && scan->totals.aborted > 0};
+}
+
 void cf_scan_run(struct cf_scan *scan)
 {
 	struct cf_payloads *payloads = scan->payloads;
@@ -543,5 +555,7 @@ void cf_scan_run(struct cf_scan *scan)
 		cf_scan_report_note(scan->report,
 				    "this looks like a dead letter topic; --follow-origin checks the original records");
 	cf_scan_compare_first(scan);
+	if (scan->excerpt && scan->excerpt->found)
+		set_excerpt_source(scan);
 	finish(scan);
 }

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
+#include "conformance/scan/position.h"
 #include "conformance/scan/traits.h"
 #include "lib/payload/decode.h"
 #include "lib/text/secret.h"
@@ -87,17 +88,16 @@ static void show_record(const struct suspect *suspect, const struct cf_record *r
 	const struct cf_scan *scan = suspect->scan;
 	char time[CF_TIME_SIZE], label[sizeof "the header =" + NAME_SHOWN];
 
-	cf_scan_report_note(scan->report,
-			    "in partition %d, the first record to read is at offset %" PRId64
-			    ", with the timestamp %s and %d header%s, in a batch of %zu bytes%s",
-			    (int)suspect->origin.partition, item->offset, cf_timestamp_text(item->timestamp, time),
-			    (int)item->nheaders, item->nheaders == 1 ? "" : "s", suspect->batch->size,
-			    scan->shows_records ? "" : "; --show-records prints it");
 	if (!scan->shows_records) {
 		if (is_selected(suspect))
 			show_value_start(suspect, item->value);
 		return;
 	}
+	cf_scan_report_note(scan->report,
+			    "in partition %d, the first record to read is at offset %" PRId64
+			    ", with the timestamp %s and %d header%s, in a batch of %zu bytes",
+			    (int)suspect->origin.partition, item->offset, cf_timestamp_text(item->timestamp, time),
+			    (int)item->nheaders, item->nheaders == 1 ? "" : "s", suspect->batch->size);
 	show_data(suspect, "the key ", item->key, cf_payloads_decode(scan->payloads, record, true));
 	show_data(suspect, "the value ", item->value, cf_payloads_decode(scan->payloads, record, false));
 	for (int32_t i = 0; i < MIN(item->nheaders, HEADERS_SHOWN); i++) {
@@ -169,6 +169,10 @@ static bool report_differences(const struct suspect *suspect)
 
 		if (!*contrast.text)
 			continue;
+		if (!differs && !scan->shows_records)
+			cf_scan_report_note(scan->report,
+					    "in partition %d, the first record to read is at offset %" PRId64,
+					    (int)suspect->origin.partition, suspect->offset);
 		cf_scan_report_note(scan->report, "unlike the %" PRId64 " records before it, that record %s%s%s",
 				    suspect->predecessors.records, contrast.text,
 				    contrast.hides_names ? " (--show-records adds the names)" : "",
@@ -182,7 +186,7 @@ static bool report_differences(const struct suspect *suspect)
 	scan->totals.unusual += differs;
 	if (suspect->traits.is_partial || suspect->predecessors.is_partial)
 		cf_scan_report_note(scan->report, "not all members of these records could be compared");
-	else if (!differs)
+	else if (!differs && scan->shows_records)
 		cf_scan_report_note(scan->report,
 				    "that record has the same structure as the %" PRId64
 				    " records before it; its content can still stop a consumer",
@@ -190,42 +194,44 @@ static bool report_differences(const struct suspect *suspect)
 	return data_differs;
 }
 
-/* ---- saving it ---- */
-
-struct saver {
-	struct cf_reader reader;
-	struct cf_excerpt *excerpt;
-	struct cf_inspector source;
-};
-
-static bool save_batch(struct cf_reader *reader, const struct kw_entry *entry, bool aborted)
+/* Returns whether the key, the value or a header of the partition's first record differs from those before it. */
+static bool compare_first(struct cf_scan *scan, int32_t partition)
 {
-	struct saver *saver = (struct saver *)reader;
+	const struct cf_scan_span *span = &scan->spans[partition];
+	struct suspect suspect = {
+		.reader.batch = add_batch, .scan = scan, .origin.partition = partition, .start = span->start};
+	bool differs;
 
-	if (!aborted)
-		cf_excerpt_visitor(saver->excerpt)
-			.entry(saver->excerpt, &saver->source, (struct kw_slice){entry->p, entry->size}, false);
-	return !cf_excerpt_is_complete(saver->excerpt);
-}
-
-static void save(const struct suspect *suspect)
-{
-	struct cf_scan *scan = suspect->scan;
-	struct saver saver = {.reader.batch = save_batch,
-			      .excerpt = scan->excerpt,
-			      .source = {.role = KW_STORED, .origin = suspect->origin}};
-
-	cf_excerpt_fini(scan->excerpt);
-	*scan->excerpt =
-		(struct cf_excerpt){.offset = suspect->offset, .only_partition = -1, .payloads = scan->payloads};
-	read_around(scan, &saver.reader, suspect->origin.partition);
+	if (span->start >= span->end || scan->time_ms >= 0)
+		return false;
+	snprintf(suspect.origin.topic, sizeof suspect.origin.topic, "%s", scan->topic.name);
+	read_around(scan, &suspect.reader, partition);
+	differs = report_differences(&suspect);
+	cf_traits_fini(&suspect.traits);
+	cf_traits_fini(&suspect.predecessors);
+	return differs;
 }
 
 /* ---- all partitions ---- */
 
+/* Where a consumer stands in one partition. */
+struct candidate {
+	int32_t partition;
+	struct cf_stretch stretch;
+	bool differs; /* its first record */
+};
+
 static bool is_waiting(const struct cf_scan *scan, const struct cf_scan_span *span)
 {
-	return !span->was_compared && span->start < span->end && (span->committed || span->start == scan->offset);
+	bool has_one_partition = scan->partition >= 0 || scan->topic.npartitions == 1;
+
+	return !span->was_compared && span->start < span->high_watermark &&
+	       (span->committed || span->start == scan->offset || (scan->time_ms >= 0 && has_one_partition));
+}
+
+static int64_t lag_of(const struct cf_scan_span *span)
+{
+	return span->high_watermark - span->start;
 }
 
 /* -1 if none is left. */
@@ -236,55 +242,66 @@ static int32_t next_partition(const struct cf_scan *scan)
 	for (int32_t i = 0; i < scan->topic.npartitions; i++) {
 		const struct cf_scan_span *span = &scan->spans[i];
 
-		if (is_waiting(scan, span) &&
-		    (best < 0 || span->end - span->start > scan->spans[best].end - scan->spans[best].start))
+		if (is_waiting(scan, span) && (best < 0 || lag_of(span) > lag_of(&scan->spans[best])))
 			best = i;
 	}
 	return best;
 }
 
 /* An invalid record makes the better incident, unless the user has pointed at an unusual one before it. */
-static bool outranks_excerpt(const struct suspect *suspect, bool differs)
+static bool outranks_excerpt(const struct cf_scan *scan, const struct candidate *candidate)
 {
-	const struct cf_scan *scan = suspect->scan;
 	const struct cf_excerpt *excerpt = scan->excerpt;
+	const struct cf_kept_batch *first = cf_stretch_first_delivery(&candidate->stretch);
 
 	if (!excerpt->found)
 		return true;
-	return differs && !scan->group && excerpt->origin.partition == suspect->origin.partition &&
-	       !excerpt->entries[excerpt->focus].failed &&
-	       (int64_t)kw_rd64(excerpt->entries[excerpt->focus].p) > suspect->offset;
+	return candidate->differs && !scan->group && excerpt->origin.partition == candidate->partition && first &&
+	       excerpt->stretch.n > 0 && excerpt->stretch.v[excerpt->stretch.focus].first > first->next_record;
+}
+
+/* Takes the candidate's stretch. */
+static void save(struct cf_scan *scan, const struct candidate *candidate)
+{
+	struct cf_excerpt *excerpt = scan->excerpt;
+
+	cf_excerpt_fini(excerpt);
+	*excerpt = (struct cf_excerpt){.offset = candidate->stretch.position,
+				       .payloads = scan->payloads,
+				       .stretch = candidate->stretch,
+				       .found = true,
+				       .role = KW_STORED,
+				       .version = -1,
+				       .origin.partition = candidate->partition};
+	snprintf(excerpt->origin.topic, sizeof excerpt->origin.topic, "%s", scan->topic.name);
 }
 
 void cf_scan_compare_first(struct cf_scan *scan)
 {
-	struct suspect best = {0};
-	bool best_differs = false;
+	struct candidate best = {0};
 
 	for (int n = 0; n < PARTITIONS_MAX && !*scan->interrupted; n++) {
-		struct suspect suspect = {
-			.reader.batch = add_batch, .scan = scan, .origin.partition = next_partition(scan)};
-		bool differs;
+		struct candidate candidate = {.partition = next_partition(scan)};
 
-		if (suspect.origin.partition < 0)
+		if (candidate.partition < 0)
 			break;
-		scan->spans[suspect.origin.partition].was_compared = true;
-		suspect.start = scan->spans[suspect.origin.partition].start;
-		snprintf(suspect.origin.topic, sizeof suspect.origin.topic, "%s", scan->topic.name);
-		read_around(scan, &suspect.reader, suspect.origin.partition);
-		differs = report_differences(&suspect);
-		cf_traits_fini(&suspect.traits);
-		cf_traits_fini(&suspect.predecessors);
-		if (suspect.traits.records > 0 && (!best.scan || (differs && !best_differs))) {
-			best = suspect;
-			best_differs = differs;
+		scan->spans[candidate.partition].was_compared = true;
+		candidate.stretch = cf_scan_describe_position(scan, candidate.partition);
+		candidate.differs = compare_first(scan, candidate.partition);
+		if (candidate.stretch.n > 0 && (best.stretch.n == 0 || (candidate.differs && !best.differs))) {
+			cf_stretch_fini(&best.stretch);
+			best = candidate;
+		} else {
+			cf_stretch_fini(&candidate.stretch);
 		}
 	}
 	if (next_partition(scan) >= 0 && !*scan->interrupted)
 		cf_scan_report_note(scan->report,
-				    "the first record is shown only for the %d partitions with the most records left; "
+				    "the position is described only for the %d partitions with the most records left; "
 				    "choose another with --partition",
 				    PARTITIONS_MAX);
-	if (scan->excerpt && best.scan && outranks_excerpt(&best, best_differs))
-		save(&best);
+	if (scan->excerpt && best.stretch.n > 0 && outranks_excerpt(scan, &best))
+		save(scan, &best);
+	else
+		cf_stretch_fini(&best.stretch);
 }

@@ -4,9 +4,9 @@
 
 #include "conformance/scan/scan.h"
 
-/* If the scan starts at an offset or at a group's offsets, notes the first record of each partition and what sets it
- * apart. The scan is incomplete if that is a header by which deserializers choose a type. It may give the excerpt such
- * a record. */
+/* If the scan starts at a consumer's position, describes that in each partition, and notes what sets the first record
+ * apart. The scan is incomplete if that is a header by which deserializers choose a type. It may give the excerpt the
+ * stretch at one of the positions. */
 void cf_scan_compare_first(struct cf_scan *scan);
 
 #endif

@@ -133,6 +133,7 @@ static int read_incident(struct cf_incident *incident, struct kt_err *err)
 	incident->sources = kt_obj_any(&obj, "source");
 	kt_obj_str(&obj, "name", &incident->name);
 	kt_obj_any(&obj, "rules");      /* for fakebroker --incident */
+	kt_obj_any(&obj, "logStartOffset"); /* likewise */
 	kt_obj_any(&obj, "schemas");    /* for inspect and PayloadSchema */
 	kt_obj_any(&obj, "client");     /* for make incidents */
 	read_request(incident, &obj);

@@ -386,6 +386,7 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 	struct kt_obj root, topic, configs, log;
 	const char *name = "incident", *frame = NULL;
 	struct kw_buf records = {0};
+	int64_t log_start = INT64_MAX;
 	int partitions = 1;
 	bool keep_offsets = false;
 	json_t *rules;
@@ -395,6 +396,7 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 	kt_obj_str(&topic, "name", &name);
 	kt_obj_int(&topic, "partitions", 1, FB_MAX_PARTITIONS, &partitions);
 	kt_obj_object(&topic, "configs", &configs);
+	kt_obj_int64(&root, "logStartOffset", 0, INT64_MAX, &log_start);
 	rules = kt_obj_any(&root, "rules");
 	if (kt_obj_object(&root, "log", &log))
 		fb_append_read(&log, &records, &keep_offsets);
@@ -408,6 +410,8 @@ static void serve_incident(struct load *load, const struct kt_json *doc)
 	    create_topic(load, partitions, configs.json ? json_copy(configs.json) : json_object(), rules) == 0 &&
 	    find_partition(load) == 0 && append(load, (struct kw_slice){records.p, records.n}) == 0)
 		fb_log_line(KASSAY_WARN, "serving incident %s in topic %s", load->path, name);
+	if (!load->err->code && log_start < load->partition->log.logStartOffset)
+		load->partition->log.logStartOffset = log_start;
 	if (frame && !load->err->code)
 		load_objects(load, (struct kw_slice){(const uint8_t *)frame, strlen(frame)});
 	kw_buf_fini(&records);

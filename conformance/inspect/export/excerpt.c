@@ -1,24 +1,10 @@
 #include "conformance/inspect/export/excerpt.h"
 
+#include <sys/param.h>
+
 #include "lib/wire/record_time.h"
 
-enum { GARBAGE_MAX = 256 };
-
-static void store(struct kw_buf *buf, struct kw_slice bytes)
-{
-	struct kw_entry entry;
-
-	if (bytes.n > GARBAGE_MAX && kw_set_next(&(struct kw_set){.p = bytes.p, .n = bytes.n}, &entry, NULL) < 0 &&
-	    entry.size != bytes.n)
-		bytes.n = GARBAGE_MAX;
-	kw_buf_clear(buf);
-	kw_put(buf, bytes.p, bytes.n);
-}
-
-static void keep(struct cf_excerpt *excerpt, struct kw_slice bytes)
-{
-	store(&excerpt->entries[excerpt->n++], bytes);
-}
+enum { BATCH_AND_NEXT = 2 };
 
 static bool parse_batch(const uint8_t *p, size_t n, struct kw_batch *batch)
 {
@@ -32,60 +18,57 @@ static int64_t last_offset(const uint8_t *p, size_t n)
 	return parse_batch(p, n, &batch) ? kw_record_offset(&batch, batch.lastOffsetDelta) : batch.baseOffset;
 }
 
-static bool has_open_transaction(const struct cf_excerpt *excerpt, int64_t producer_id)
+static json_t *first_offset_of(const struct cf_excerpt *excerpt, uint32_t partition)
 {
-	struct kw_batch kept;
-
-	for (size_t i = excerpt->n; i-- > 0;)
-		if (parse_batch(excerpt->entries[i].p, excerpt->entries[i].n, &kept) && kept.producerId == producer_id)
-			return (kept.attributes & (KW_A_TRANSACTIONAL | KW_A_CONTROL)) == KW_A_TRANSACTIONAL;
-	return false;
+	return json_object_getn(excerpt->first_offsets, (const char *)&partition, sizeof partition);
 }
 
-static bool ends_kept_transaction(const struct cf_excerpt *excerpt, struct kw_slice bytes)
+static void note_offsets(struct cf_excerpt *excerpt, uint32_t partition, struct kw_slice bytes)
 {
-	struct kw_batch marker;
+	int64_t first, last;
 
-	return parse_batch(bytes.p, bytes.n, &marker) && marker.attributes & KW_A_CONTROL &&
-	       has_open_transaction(excerpt, marker.producerId);
+	if (!cf_batch_offsets(bytes, &first, &last))
+		return;
+	if (!excerpt->first_offsets)
+		excerpt->first_offsets = json_object();
+	if (!first_offset_of(excerpt, partition))
+		json_object_setn_new_nocheck(excerpt->first_offsets, (const char *)&partition, sizeof partition,
+					     json_integer(first));
+	excerpt->source.has_others |= json_object_size(excerpt->first_offsets) > 1;
+	if (partition == excerpt->partition)
+		excerpt->source.last = MAX(excerpt->source.last, last);
 }
 
-bool cf_excerpt_is_complete(const struct cf_excerpt *excerpt)
+static void restart(struct cf_excerpt *excerpt, const struct cf_inspector *inspector, struct kw_slice bytes,
+		    bool invalid)
 {
-	struct kw_batch kept;
+	bool is_position = excerpt->found && !invalid && inspector->role == KW_STORED;
 
-	for (size_t i = 0; i < excerpt->n; i++)
-		if (parse_batch(excerpt->entries[i].p, excerpt->entries[i].n, &kept) &&
-		    has_open_transaction(excerpt, kept.producerId))
-			return false;
-	return excerpt->found && excerpt->n > excerpt->focus + 1;
-}
-
-static void restart(struct cf_excerpt *excerpt, const struct cf_inspector *inspector, struct kw_slice bytes)
-{
-	const struct kw_buf *previous = &excerpt->previous;
-
-	excerpt->n = 0;
+	excerpt->is_invalid = invalid;
 	excerpt->role = inspector->role;
 	excerpt->now = inspector->asked ? inspector->asked->now : 0;
 	excerpt->version = inspector->in_produce ? inspector->version : -1;
 	excerpt->partition = inspector->partition;
 	excerpt->origin = inspector->origin;
-	if (previous->n > 0 && excerpt->previous_partition == inspector->partition)
-		keep(excerpt, (struct kw_slice){previous->p, previous->n});
-	excerpt->focus = excerpt->n;
-	keep(excerpt, bytes);
+	cf_stretch_fini(&excerpt->stretch);
+	excerpt->stretch = (struct cf_stretch){.position = is_position ? excerpt->offset : -1,
+					       .max_batches = excerpt->found ? BATCH_AND_NEXT : CF_EXCERPT_BATCHES,
+					       .stable_end = INT64_MAX};
+	cf_stretch_begin(&excerpt->stretch, &excerpt->lead_in, bytes);
+	cf_batch_offsets(bytes, &excerpt->source.first, &excerpt->source.last);
+	if (first_offset_of(excerpt, excerpt->partition))
+		excerpt->source.first = json_integer_value(first_offset_of(excerpt, excerpt->partition));
 }
 
 /* A capture can have the same batch in many responses. */
 static bool continues(const struct cf_excerpt *excerpt, const struct cf_inspector *inspector, struct kw_slice bytes)
 {
-	const struct kw_buf *last = &excerpt->entries[excerpt->n - 1];
+	struct kw_slice last = cf_stretch_bytes(&excerpt->stretch, excerpt->stretch.n - 1);
 	struct kw_entry entry, before;
 
 	return excerpt->role == KW_STORED && inspector->role == KW_STORED &&
 	       inspector->partition == excerpt->partition && kw_entry_parse(bytes.p, bytes.n, &entry, NULL) == 0 &&
-	       kw_entry_parse(last->p, last->n, &before, NULL) == 0 && entry.offset > before.offset;
+	       kw_entry_parse(last.p, last.n, &before, NULL) == 0 && entry.offset > before.offset;
 }
 
 /* A capture or a log directory has the same offset in several partitions, and a producer's batches all begin at 0. */
@@ -114,36 +97,58 @@ static bool takes_offset(struct cf_excerpt *excerpt, const struct cf_inspector *
 	return false;
 }
 
+static bool is_selected(const struct cf_excerpt *excerpt, const struct cf_inspector *inspector)
+{
+	return excerpt->only_partition < 0 || inspector->origin.partition == excerpt->only_partition;
+}
+
 static void on_entry(void *arg, const struct cf_inspector *inspector, struct kw_slice bytes, bool invalid)
 {
 	struct cf_excerpt *excerpt = arg;
-	size_t wanted = excerpt->found ? excerpt->focus + 2 : CF_EXCERPT_BATCHES;
-	bool matches;
+	bool is_match;
 
-	if (excerpt->frame_bytes.n > 0 ||
-	    (excerpt->only_partition >= 0 && inspector->origin.partition != excerpt->only_partition))
+	if (inspector->role == KW_STORED)
+		note_offsets(excerpt, inspector->partition, bytes);
+	if (excerpt->frame_bytes.n > 0 || !is_selected(excerpt, inspector))
 		return;
-	matches = excerpt->offset < 0 ? invalid : takes_offset(excerpt, inspector, bytes);
-	if (excerpt->n == 0 || (matches && !excerpt->found)) {
-		restart(excerpt, inspector, bytes);
-		excerpt->is_invalid = invalid;
-	} else if (continues(excerpt, inspector, bytes) &&
-		   (excerpt->n < wanted || ends_kept_transaction(excerpt, bytes))) {
-		keep(excerpt, bytes);
-	}
-	excerpt->found |= matches;
+	if (inspector->partition != excerpt->lead_in_partition)
+		cf_lead_in_fini(&excerpt->lead_in);
+	excerpt->lead_in_partition = inspector->partition;
+	is_match = (excerpt->offset < 0 ? invalid : takes_offset(excerpt, inspector, bytes)) && !excerpt->found;
+	excerpt->found |= is_match;
+	if (excerpt->stretch.n == 0 || is_match)
+		restart(excerpt, inspector, bytes, invalid);
+	else if (continues(excerpt, inspector, bytes))
+		cf_stretch_add(&excerpt->stretch, bytes);
 	/* A producer's earlier batch matters only if it is in the same request. */
-	if (!excerpt->found && (inspector->role == KW_STORED || inspector->in_produce)) {
-		store(&excerpt->previous, bytes);
-		excerpt->previous_partition = inspector->partition;
+	if (!excerpt->found && (inspector->role == KW_STORED || inspector->in_produce))
+		cf_lead_in_set_previous(&excerpt->lead_in, bytes);
+	if (!excerpt->found && excerpt->offset >= 0 && inspector->role == KW_STORED)
+		cf_lead_in_follow_transaction(&excerpt->lead_in, bytes);
+}
+
+/* Another partition may fit the position as well, and is read until that is known. */
+static bool wants_more(void *arg, const struct cf_inspector *inspector)
+{
+	struct cf_excerpt *excerpt = arg;
+
+	if (excerpt->offset < 0)
+		return true;
+	if (!is_selected(excerpt, inspector) || (excerpt->is_ambiguous && excerpt->fit == STORED_WITH_IT)) {
+		excerpt->source.has_others = true;
+		return false;
 	}
+	if (!excerpt->found || inspector->partition != excerpt->partition || !cf_stretch_is_complete(&excerpt->stretch))
+		return true;
+	excerpt->source.last = INT64_MAX;
+	return false;
 }
 
 static void on_frame(void *arg, const struct kw_object *frame, bool malformed)
 {
 	struct cf_excerpt *excerpt = arg;
 
-	kw_buf_clear(&excerpt->previous);
+	cf_lead_in_fini(&excerpt->lead_in);
 	if (!malformed || excerpt->found || excerpt->offset >= 0)
 		return;
 	kw_put(&excerpt->frame_bytes, frame->bytes.p, frame->bytes.n);
@@ -154,13 +159,35 @@ static void on_frame(void *arg, const struct kw_object *frame, bool malformed)
 
 struct cf_visitor cf_excerpt_visitor(struct cf_excerpt *excerpt)
 {
-	return (struct cf_visitor){on_entry, on_frame, excerpt};
+	return (struct cf_visitor){.entry = on_entry, .frame = on_frame, .wants_more = wants_more, .arg = excerpt};
+}
+
+int cf_excerpt_finish(struct cf_excerpt *excerpt, const char *purpose, struct kt_err *err)
+{
+	cf_stretch_finish(&excerpt->stretch);
+	if (excerpt->stretch.failed)
+		return kt_fail(err, KT_ENOMEM, "%s: out of memory", purpose);
+	if (excerpt->offset >= 0 && !excerpt->found && excerpt->stretch.n > 0 && !excerpt->source.has_others)
+		return kt_fail(err, KT_ERANGE, "%s: --offset %lld is beyond the last batch, which ends at offset %lld",
+			       purpose, (long long)excerpt->offset, (long long)excerpt->source.last);
+	if (excerpt->offset >= 0 && !excerpt->found)
+		return kt_fail(err, KT_ERANGE, "%s: --offset %lld is beyond the last batch%s", purpose,
+			       (long long)excerpt->offset, excerpt->only_partition < 0 ? "" : " of that partition");
+	if (excerpt->is_ambiguous)
+		return kt_fail(err, KT_EUSAGE,
+			       "%s: --offset %lld fits batches of several partitions or topics; choose one with "
+			       "--partition, or a capture's response with --exchange",
+			       purpose, (long long)excerpt->offset);
+	if (excerpt->stretch.n == 0 && excerpt->frame_bytes.n == 0)
+		return kt_fail(err, KT_ETYPE, "%s: the input contains neither a record batch nor a malformed frame",
+			       purpose);
+	return 0;
 }
 
 void cf_excerpt_fini(struct cf_excerpt *excerpt)
 {
-	for (size_t i = 0; i < sizeof excerpt->entries / sizeof *excerpt->entries; i++)
-		kw_buf_fini(&excerpt->entries[i]);
-	kw_buf_fini(&excerpt->previous);
+	cf_stretch_fini(&excerpt->stretch);
+	cf_lead_in_fini(&excerpt->lead_in);
+	json_decref(excerpt->first_offsets);
 	kw_buf_fini(&excerpt->frame_bytes);
 }

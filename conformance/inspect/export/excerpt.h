@@ -1,19 +1,28 @@
 /* Selects the part of an input that an incident needs: the first malformed frame, or else the first invalid batch with
- * its neighbours and the markers that end their transactions. Of valid data it takes the first batches. */
+ * its neighbours and the markers that end their transactions. Of valid data it takes the stretch at a position, or else
+ * the first batches. */
 #ifndef KASSAY_CONFORMANCE_INSPECT_EXCERPT_H
 #define KASSAY_CONFORMANCE_INSPECT_EXCERPT_H
 
 #include "conformance/inspect/inspect.h"
+#include "conformance/inspect/position/stretch.h"
 
 enum { CF_EXCERPT_BATCHES = 20 };
+
+/* The partition that an excerpt is from. */
+struct cf_source {
+	int64_t first, last; /* offsets; the last is INT64_MAX if reading stopped before it */
+	bool has_others;     /* the input has more partitions */
+	bool has_aborted;    /* batches that the excerpt was not given */
+};
 
 struct cf_excerpt {
 	int64_t offset;		      /* selects the batch instead of a fault; -1 = no */
 	int only_partition;	      /* -1 = any */
 	struct cf_payloads *payloads; /* that have found the poison records; may be NULL */
 	/* Zeroed at first. */
-	struct kw_buf entries[2 * CF_EXCERPT_BATCHES]; /* leaves room for the markers */
-	size_t n, focus;
+	struct cf_stretch stretch;
+	struct cf_source source;
 	bool found;
 	bool is_invalid;   /* the batch in focus */
 	int fit;	   /* how well the batch fits `offset` */
@@ -23,14 +32,16 @@ struct cf_excerpt {
 	int64_t now; /* the broker's time for the batch, in ms since 1970; 0 if unknown */
 	uint32_t partition;
 	struct cf_partition_name origin;
-	struct kw_buf previous, frame_bytes;
-	uint32_t previous_partition;
+	struct cf_lead_in lead_in;
+	uint32_t lead_in_partition;
+	json_t *first_offsets; /* by the bytes of a partition's hash */
+	struct kw_buf frame_bytes;
 	struct kw_object frame; /* if frame_bytes has any */
 };
 
 struct cf_visitor cf_excerpt_visitor(struct cf_excerpt *excerpt);
-/* Whether it has its batch, the next one and the ends of their transactions. */
-bool cf_excerpt_is_complete(const struct cf_excerpt *excerpt);
+/* After the input: fails unless there is something to save. `purpose` begins the message. */
+int cf_excerpt_finish(struct cf_excerpt *excerpt, const char *purpose, struct kt_err *err);
 void cf_excerpt_fini(struct cf_excerpt *excerpt);
 
 enum cf_masking { CF_UNMASKED, CF_MASK_ALL, CF_KEEP_NAMES };
@@ -40,10 +51,8 @@ static inline enum cf_masking cf_masking_of(bool no_mask, bool keep_names)
 	return no_mask ? CF_UNMASKED : keep_names ? CF_KEEP_NAMES : CF_MASK_ALL;
 }
 
-/* The option that keeps more of the records, if a consumer may need that; or NULL. */
-const char *cf_excerpt_masking_hint(const struct cf_excerpt *excerpt, enum cf_masking masking);
-/* Builds the incident document (export.c), with the response that `asked` gives as the expected one. Fails if masking
- * would change the diagnosis. */
+/* Builds the incident document of a finished excerpt (export.c), with the response that `asked` gives as the expected
+ * one. Fails if masking would change the diagnosis. */
 json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
 			       const struct kt_list *topic_configs, enum cf_masking masking, struct kt_err *err);
 

@@ -4,6 +4,7 @@
 
 #include "conformance/inspect/export/excerpt.h"
 #include "conformance/inspect/export/export_rejection.h"
+#include "conformance/inspect/export/extent.h"
 #include "conformance/inspect/input.h"
 #include "conformance/inspect/export/mask.h"
 #include "lib/text/base64.h"
@@ -84,13 +85,14 @@ static json_t *put_entries(struct writer *writer, size_t from, size_t to, bool m
 	json_t *batches = json_array();
 
 	for (size_t i = from; i < to; i++) {
-		const struct kw_buf *original = &writer->excerpt->entries[i];
+		const struct kw_buf *original = &writer->excerpt->stretch.v[i].bytes;
 		struct kw_buf masked = {0};
 		const struct kw_buf *entry = mask ? &masked : original;
 
 		if (mask)
 			mask_entry(writer, original, &masked);
-		if (diagnosis(entry, writer->excerpt->role) != diagnosis(original, writer->excerpt->role))
+		if (diagnosis(entry, writer->excerpt->role) != diagnosis(original, writer->excerpt->role) ||
+		    (writer->excerpt->stretch.position >= 0 && entry->n < original->n))
 			refuse_masking(writer);
 		kw_put(out, entry->p, entry->n);
 		if (original->failed || masked.failed || out->failed)
@@ -110,8 +112,8 @@ static int put_request(struct writer *writer, bool mask, struct kw_buf *out)
 	struct kw_batch batch;
 	char why[300];
 
-	json_decref(
-		put_entries(writer, excerpt->role == KW_STORED ? excerpt->focus : 0, excerpt->focus + 1, mask, out));
+	json_decref(put_entries(writer, excerpt->role == KW_STORED ? excerpt->stretch.focus : 0,
+				excerpt->stretch.focus + 1, mask, out));
 	if (kw_batch_parse(out->p, out->n, &batch, NULL) == 0 && batch.magic == 2 &&
 	    (excerpt->role == KW_STORED || batch.attributes & KW_A_TRANSACTIONAL))
 		cf_make_producible(out->p, batch.size);
@@ -167,7 +169,7 @@ static json_t *batch_members(struct writer *writer)
 {
 	const struct cf_excerpt *excerpt = writer->excerpt;
 	struct kw_buf log = {0};
-	json_t *batches = put_entries(writer, 0, excerpt->n, writer->mask, &log);
+	json_t *batches = put_entries(writer, 0, excerpt->stretch.n, writer->mask, &log);
 
 	writer->kept = writer->payloads.masker.kept;
 	writer->result.payloads = writer->payloads.payloads;
@@ -280,9 +282,8 @@ static bool collect_schemas(const struct cf_excerpt *excerpt, json_t *schemas)
 	struct cf_payload_mask source = {.payloads = excerpt->payloads, .origin = &excerpt->origin};
 	struct kp_census values = {0};
 
-	for (size_t i = 0; source.payloads && i < excerpt->n && !excerpt->frame_bytes.n; i++)
-		cf_collect_schemas(&source, (struct kw_slice){excerpt->entries[i].p, excerpt->entries[i].n}, schemas,
-				   &values);
+	for (size_t i = 0; source.payloads && i < excerpt->stretch.n && !excerpt->frame_bytes.n; i++)
+		cf_collect_schemas(&source, cf_stretch_bytes(&excerpt->stretch, i), schemas, &values);
 	return kp_census_is_tagged(&values);
 }
 
@@ -308,7 +309,7 @@ static json_t *schemas_member(struct writer *writer)
 	return NULL;
 }
 
-static json_t *text_member(const struct writer *writer)
+static json_t *masking_text(const struct writer *writer)
 {
 	if (!writer->mask)
 		return json_string("The bytes are original and unmasked.");
@@ -333,31 +334,32 @@ static json_t *text_member(const struct writer *writer)
 			: "");
 }
 
+static json_t *text_member(const struct writer *writer)
+{
+	json_t *masking = masking_text(writer), *text;
+	char extent[CF_EXTENT_SIZE];
+
+	text = json_sprintf("%s The export %s.", masking ? json_string_value(masking) : "",
+			    cf_excerpt_extent(writer->excerpt, extent));
+	json_decref(masking);
+	return text;
+}
+
 /* Whether the batch in focus has a record that the checks reject or cannot read. Such an incident keeps its names. */
 static bool has_poison(const struct cf_excerpt *excerpt)
 {
-	const struct kw_buf *focus = &excerpt->entries[excerpt->focus];
+	struct kw_slice focus;
 	struct cf_payload_mask source = {.payloads = excerpt->payloads, .origin = &excerpt->origin};
 	struct kw_entry entry;
 
 	if (!excerpt->is_invalid || !cf_payloads_active(excerpt->payloads) || excerpt->frame_bytes.n)
 		return false;
-	return kw_set_next(&(struct kw_set){.p = focus->p, .n = focus->n}, &entry, NULL) <= 0 ||
-	       kw_entry_check(&entry, NULL) || cf_findings_hash(&source, (struct kw_slice){focus->p, focus->n});
+	focus = cf_stretch_bytes(&excerpt->stretch, excerpt->stretch.focus);
+	return kw_set_next(&(struct kw_set){.p = focus.p, .n = focus.n}, &entry, NULL) <= 0 ||
+	       kw_entry_check(&entry, NULL) || cf_findings_hash(&source, focus);
 }
 
-const char *cf_excerpt_masking_hint(const struct cf_excerpt *excerpt, enum cf_masking masking)
-{
-	if (masking == CF_UNMASKED || excerpt->is_invalid || excerpt->frame_bytes.n || excerpt->n == 0)
-		return NULL;
-	if (masking == CF_KEEP_NAMES)
-		return "the incident file keeps the structure of the records, and their names may be sensitive; if the "
-		       "consumer depends on their words or binary content, add --no-mask";
-	return "the incident file keeps the structure of the records; if the consumer depends on the names of JSON "
-	       "members or headers, add --keep-names, and if on their words or binary content, --no-mask";
-}
-
-/* Only a damaged batch needs no records. Otherwise they keep their structure, so that a consumer gets to the cause. */
+/* Records keep their structure, so that a consumer gets as far as the cause, unless the cause is a damaged batch. */
 static void choose_masking(struct writer *writer, enum cf_masking masking)
 {
 	const struct cf_excerpt *excerpt = writer->excerpt;
@@ -404,20 +406,6 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 				.err = err};
 	json_t *members, *incident;
 
-	if (excerpt->offset >= 0 && !excerpt->found)
-		kt_fail(err, KT_ERANGE, "cannot write the incident file: --offset %lld is beyond the last batch",
-			(long long)excerpt->offset);
-	else if (excerpt->is_ambiguous)
-		kt_fail(err, KT_EUSAGE,
-			"cannot write the incident file: --offset %lld fits batches of several partitions or topics; "
-			"choose one with --partition, or a capture's response with --exchange",
-			(long long)excerpt->offset);
-	else if (excerpt->n == 0 && excerpt->frame_bytes.n == 0)
-		kt_fail(err, KT_ETYPE,
-			"cannot write the incident file: the input contains neither a record batch nor a malformed "
-			"frame");
-	if (err->code)
-		return NULL;
 	if (excerpt->now)
 		writer.asked.now = excerpt->now;
 	choose_masking(&writer, masking);
@@ -426,9 +414,9 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 		kt_fail(err, KT_ETYPE,
 			"cannot write the incident file: the defect disappears when the batch or frame is extracted "
 			"from the input; to save a batch anyway, select it with --offset");
-	if (writer.result.faults == 0 && excerpt->offset >= 0)
-		snprintf(writer.result.first, sizeof writer.result.first, "Valid batches around offset %lld",
-			 (long long)excerpt->offset);
+	if (excerpt->offset >= 0 && (writer.result.faults == 0 || !excerpt->is_invalid))
+		snprintf(writer.result.first, sizeof writer.result.first, "%s around offset %lld",
+			 writer.result.faults ? "Batches" : "Valid batches", (long long)excerpt->offset);
 	if (!err->code && writer.payloads.masker.kept_names && !cf_payloads_active(excerpt->payloads))
 		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
 		      "contain sensitive data\n",
@@ -438,6 +426,10 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 			     *writer.result.first ? writer.result.first : "Valid batches", "source", "text",
 			     text_member(&writer), "topic", topic_member(writer.asked.topic, topic_configs), "schemas",
 			     schemas_member(&writer));
+	/* Otherwise the log would begin after a position in a gap, and a consumer would reset its offset. */
+	if (excerpt->stretch.n > 0 && excerpt->stretch.position >= 0 &&
+	    excerpt->stretch.position < excerpt->stretch.v->first)
+		json_object_set_new(incident, "logStartOffset", json_integer(excerpt->stretch.position));
 	if (json_object_update_new(incident, members) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	json_decref(writer.payloads.masker.aliases);

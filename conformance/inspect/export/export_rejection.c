@@ -5,7 +5,6 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/inspect/export/excerpt.h"
-#include "conformance/inspect/export/mask.h"
 #include "lib/client/retry.h"
 #include "lib/config/configdef.h"
 
@@ -23,22 +22,8 @@ static json_t *refuse(const struct cf_first_rejection *first, const char *reason
 
 /* ---- a batch and a topic config ---- */
 
-/* Masked records compress better, and must still exceed the limit. */
-static long long size_limit(const struct cf_first_rejection *first, const char *assumed, bool mask)
-{
-	long long limit = strtoll(assumed, NULL, 10);
-	struct kw_buf masked = {0};
-
-	if (mask)
-		cf_mask_entry((struct kw_slice){first->records.p, first->records.n}, NULL, &masked);
-	if (masked.n)
-		limit = MIN(limit, (long long)masked.n - 1);
-	kw_buf_fini(&masked);
-	return limit;
-}
-
 /* Writes NAME=VALUE of the config that explains the rejection. Returns false if none does. */
-static bool find_config(struct cf_recorded *recorded, bool mask, char setting[SETTING_SIZE])
+static bool find_config(struct cf_recorded *recorded, char setting[SETTING_SIZE])
 {
 	const struct cf_first_rejection *first = &recorded->first;
 	const char *topic = cf_text(recorded->topics.names, first->topic), *name;
@@ -48,10 +33,7 @@ static bool find_config(struct cf_recorded *recorded, bool mask, char setting[SE
 	json_object_foreach (json_object_get(all, *topic ? topic : first->topic), name, config) {
 		if (cf_integer(config, "error", 0) != first->code)
 			continue;
-		if (first->code == KW_ERR_MESSAGE_TOO_LARGE)
-			snprintf(setting, SETTING_SIZE, "%s=%lld", name,
-				 size_limit(first, cf_text(config, "value"), mask));
-		else if (!*setting || (int64_t)kw_rd64(first->records.p + KW_B_MAX_TIMESTAMP) < first->time_ms)
+		if (!*setting || (int64_t)kw_rd64(first->records.p + KW_B_MAX_TIMESTAMP) < first->time_ms)
 			snprintf(setting, SETTING_SIZE, "%s=%s", name, cf_text(config, "value"));
 	}
 	json_decref(all);
@@ -85,9 +67,9 @@ static json_t *batch_incident(struct cf_recorded *recorded, const char *release,
 			      struct kt_err *err)
 {
 	const struct cf_first_rejection *first = &recorded->first;
+	struct cf_kept_batch batch = {.bytes = first->records};
 	struct cf_excerpt excerpt = {.offset = -1,
-				     .entries = {first->records},
-				     .n = 1,
+				     .stretch = {.position = -1, .v = &batch, .n = 1, .end = 1},
 				     .found = true,
 				     .role = KW_PRODUCED,
 				     .version = first->version};
@@ -103,7 +85,7 @@ static json_t *batch_incident(struct cf_recorded *recorded, const char *release,
 	snprintf(excerpt.origin.topic, sizeof excerpt.origin.topic, "%s", topic_name_of(recorded));
 	for (size_t i = 0; i < configs.n; i++)
 		configs.v[i] = i == 0 ? setting : given->v[i - 1];
-	if (!find_config(recorded, mask, setting))
+	if (!find_config(recorded, setting))
 		refuse(first,
 		       "the batch is well-formed, and no topic config explains all responses for its topic. If a "
 		       "validator rejected it, give that with --set or a schema option",

@@ -2,10 +2,12 @@
 
 #include <ctype.h>
 
+#include "conformance/inspect/export/recompress.h"
 #include "conformance/inspect/record_cursor.h"
 #include "lib/wire/set.h"
 
 enum { MARKER_SIZE = 78, CONTROL_KEY_SIZE = 4, LENGTH_SIZE = 4, HEADERS_PLAUSIBLE = 8, TEXT_MIN = 5 };
+enum { EMPTY_STREAM_MAX = 24 };
 
 /* Every pointer given to these functions is into a copy that this file has made. */
 static void wipe(const uint8_t *from, const uint8_t *to)
@@ -123,25 +125,33 @@ static void mask_messages(uint8_t *p, size_t n, struct cf_payload_mask *payloads
 	wipe(p + set.at, p + n);
 }
 
+/* An intact batch without records may have an empty stream, which must stay readable and has no user data. */
+static bool is_emptied(const struct kw_buf *entry)
+{
+	return entry->p[KW_E_MAGIC] == 2 && kw_rd32(entry->p + KW_B_COUNT) == 0 && kw_rd32(entry->p + KW_B_CRC) == 0 &&
+	       entry->n <= KW_B_RECORDS + EMPTY_STREAM_MAX;
+}
+
 /* Masks the compressed data from `at` to the end of a whole entry. */
 static void recompress(struct kw_buf *entry, size_t at, int codec, struct cf_payload_mask *payloads)
 {
 	int magic = entry->p[KW_E_MAGIC];
 	struct kw_deflate_opts form = {.lz4_historic = magic == 0,
 				       .snappy_raw = !is_xerial(entry->p + at, entry->n - at)};
+	size_t size = entry->n - at;
 	struct kw_buf plain = {0};
 
 	if (kw_decompress_as(codec, &(struct kw_inflate_opts){.lz4_any_checksum = magic == 0}, entry->p + at,
 			     entry->n - at, &plain, NULL) ||
-	    plain.n == 0) {
+	    (plain.n == 0 && !is_emptied(entry))) {
 		mask_stream(entry->p + at, entry->n - at);
-	} else {
+	} else if (plain.n > 0) {
 		if (magic < 2)
 			mask_messages(plain.p, plain.n, payloads);
 		else
 			mask_records(plain.p, plain.n, false, payloads);
 		entry->n = at;
-		kw_compress_as(codec, &form, plain.p, plain.n, entry, NULL);
+		cf_compress_to_size(codec, &form, (struct kw_slice){plain.p, plain.n}, size, entry);
 		kw_wr32(entry->p + KW_E_LENGTH, (uint32_t)(entry->n - KW_E_BODY));
 		if (magic < 2)
 			kw_wr32(entry->p + at - LENGTH_SIZE, (uint32_t)(entry->n - at));

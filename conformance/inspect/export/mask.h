@@ -7,7 +7,7 @@
 
 enum { CF_MASK = 'x' };
 
-/* Appends a batch or message, or the unreadable remainder of a record set. Only compression changes the size. With
+/* Appends a batch or message, or the unreadable remainder of a record set. Only compression can add to the size. With
  * `payloads`, which may be NULL, the records of an intact batch keep their findings. */
 void cf_mask_entry(struct kw_slice entry, struct cf_payload_mask *payloads, struct kw_buf *out);
 /* Appends a frame of the same size, of which only API, version and lengths are left. */
