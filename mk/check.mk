@@ -244,6 +244,7 @@ check-next-steps: $(BUILD)/conformance $(BUILD)/fakebroker $(BUILD)/clients-pyth
 check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
 	@BUILD=$(BUILD) loadgen/tests/test_cost_ruler.sh --timed
 	@BUILD=$(BUILD) loadgen/tests/test_silent_broker.sh --timed
+	@BUILD=$(BUILD) loadgen/tests/test_latency.sh --timed
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh
 
 check-doses-kafka: $(BUILD)/loadgen

@@ -62,7 +62,7 @@ static int load_results(struct kt_json *results, char **given, size_t n, struct 
 		if (name_result(&results[i], given[i], err))
 			return err->code;
 	for (size_t i = 0; i < n && !err->code; i++)
-		kt_json_load(&results[i], memcpy(path, results[i].name, sizeof path), err);
+		lg_merge_load(&results[i], memcpy(path, results[i].name, sizeof path), err);
 	return err->code;
 }
 

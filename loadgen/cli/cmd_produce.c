@@ -101,6 +101,8 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
 		"records per second; R:R2 ramps linearly from R to R2; if 0 or omitted, send as fast as possible"),
+	KT_REAL(0, "latency-limit", "MS", &phase.latency_limit_ms, 0.001, 1e6,
+		"with a ramp, report the highest rate whose p99 response time is within this limit (default 100)"),
 	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "duration of the load in seconds"),
 	KT_INT64('n', "records", "N", &phase.rate.count, 1, INT64_C(1) << 40,
 		 "number of records to send; with --duration, the load ends at whichever limit comes first"),
@@ -108,7 +110,7 @@ static const struct kt_opt options[] = {
 		"send at random (Poisson) intervals instead of evenly, at the same average rate"),
 	KT_CHOICE('e', "engine", "NAME", &given.engine, lg_engine_names,
 		  "rdkafka (default): produce with librdkafka; wire: produce with loadgen's built-in client, one batch "
-		  "per request. The default changes to wire if librdkafka cannot connect"),
+		  "per request. The default changes to wire if librdkafka cannot connect or use the codec"),
 	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "records per batch (wire engine only; default 10)"),
 	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000,
 	       "maximum requests in flight per connection (wire engine only; default 32)"),

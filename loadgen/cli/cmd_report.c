@@ -9,11 +9,15 @@
 
 static struct {
 	bool reconcile, json, all;
+	const char *alias;
 } given;
 
 static const struct kt_opt options[] = {
 	KT_FLAG(0, "reconcile", &given.reconcile,
 		"compare the record counts in two files from the AuditObserver plugin, by topic and time bucket"),
+	KT_STR(0, "source-alias", "ALIAS", &given.alias,
+	       "compare each topic of A with ALIAS.topic of B, as MirrorMaker 2 names its copies, and leave out "
+	       "MirrorMaker's own topics"),
 	KT_FLAG('j', "json", &given.json, "print the result as JSON"),
 	KT_FLAG(0, "all", &given.all, "also list the time buckets whose counts are equal in both files"),
 	KT_END
@@ -39,12 +43,14 @@ static const struct kt_cli cli = {
 
 static int report(const char *a, const char *b, struct kt_err *err)
 {
-	struct lg_reconciliation reconciliation;
+	struct lg_reconciliation reconciliation = {0};
 	int status = KT_EXIT_USAGE;
 
 	if (!given.reconcile)
 		kt_fail(err, KT_EUSAGE, "no report type was given; use --reconcile");
-	else if (lg_reconcile(a, b, &reconciliation, err) == 0)
+	else if (given.alias && !given.alias[0])
+		kt_fail(err, KT_EUSAGE, "--source-alias needs the name that MirrorMaker 2 has for the source cluster");
+	else if (lg_reconcile(a, b, given.alias, &reconciliation, err) == 0)
 		status = reconciliation.folded || !reconciliation.ntopics ? KT_EXIT_INCOMPLETE :
 			 reconciliation.same ? KT_EXIT_OK : KT_EXIT_VERDICT;
 	else if (err->code == KT_ENOMEM)

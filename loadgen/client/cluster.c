@@ -125,6 +125,18 @@ static int auto_create_topic(struct kc_conn *conn, const char *name, struct kw_a
 	return err->code;
 }
 
+/* Kafka checks the right to create a topic before it looks for the topic. Metadata before version 4 cannot be asked,
+ * because it would create the topic with the broker's defaults. */
+static bool is_known(struct kc_cluster *cluster, const char *name, struct kw_arena *arena)
+{
+	enum { NO_CREATION_VERSION = 4 };
+	struct kc_conn *conn;
+
+	return kc_cluster_any(cluster, soon(), &conn, &(struct kt_err){0}) == 0 &&
+	       kc_version(conn, KW_API_Metadata, -1) >= NO_CREATION_VERSION &&
+	       describe(cluster, name, arena, &(struct kt_err){0});
+}
+
 static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic, bool *existed, struct kw_arena *arena,
 			struct kt_err *err)
 {
@@ -140,6 +152,9 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 	char why[400];
 	int code;
 
+	*existed = is_known(cluster, topic->name, arena);
+	if (*existed)
+		return 0;
 	if (kc_cluster_any(cluster, soon(), &conn, &(struct kt_err){0}) == 0 &&
 	    kc_version(conn, KW_API_CreateTopics, -1) < 0) {
 		*existed = true;

@@ -1,13 +1,16 @@
 #include "loadgen/client/fallback.h"
 
 #include <string.h>
+#include <sys/param.h>
 
+#include "lib/client/silence.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/client/rdclient.h"
 #include "loadgen/workload/clock.h"
+#include "loadgen/workload/shape.h"
 
-enum { RENEWS_SESSIONS = 0x02020000, SCRAM_FIXED = 0x02060100 }; /* versions of librdkafka */
-enum { PROBE_MS = 10000, ATTEMPT_MS = 100 };
+enum { RENEWS_SESSIONS = 0x02020000, SCRAM_FIXED = 0x02060100, CODECS_FIXED = 0x020b0100 }; /* versions of librdkafka */
+enum { PROBE_MS = 10000, BROKER_MS = 2000, ATTEMPT_MS = 100 };
 
 struct limits {
 	struct kt_err connect; /* why librdkafka cannot connect; code 0 if it can */
@@ -73,6 +76,12 @@ static bool is_beyond(const struct limits *limits, double seconds)
 	return limits->connect.code || (limits->session > 0 && seconds >= limits->session);
 }
 
+static void announce_wire_engine(bool has_properties, const char *why)
+{
+	fprintf(stderr, "loadgen: using the wire engine (loadgen's built-in client)%s, because %s\n",
+		has_properties ? " and ignoring the librdkafka properties" : "", why);
+}
+
 static int announce(const struct lg_plan *plan, const struct limits *limits, bool required, bool replaced,
 		    struct kt_err *err)
 {
@@ -89,8 +98,7 @@ static int announce(const struct lg_plan *plan, const struct limits *limits, boo
 			       "the connection settings work with the wire engine (loadgen's built-in client), but %s",
 			       why);
 	if (replaced)
-		fprintf(stderr, "loadgen: using the wire engine (loadgen's built-in client)%s, because %s\n",
-			plan->properties.n > 0 ? " and ignoring the librdkafka properties" : "", why);
+		announce_wire_engine(plan->properties.n > 0, why);
 	else if (limits->session > 0)
 		fprintf(stderr, "loadgen: warning: %s; requests in flight will fail when a session expires\n", why);
 	return 0;
@@ -114,6 +122,78 @@ static double seconds_of(const struct lg_plan_rate *rate)
 	return by_count > 0 && (rate->seconds == 0 || by_count < rate->seconds) ? by_count : rate->seconds;
 }
 
+/* librdkafka turns a codec off unless the broker offers these very versions. */
+static const struct {
+	int codec, api, version;
+} codec_needs[] = {
+	{KW_GZIP, KW_API_Produce, 0},	     {KW_SNAPPY, KW_API_Produce, 0}, {KW_LZ4, KW_API_Produce, 0},
+	{KW_LZ4, KW_API_FindCoordinator, 0}, {KW_ZSTD, KW_API_Produce, 7},   {KW_ZSTD, KW_API_Fetch, 10},
+};
+
+/* A broker that is too old for zstd would reject it from the wire engine too, so only newer ones count. */
+static const char *why_dropped_on(const struct kc_conn *conn, int codec, struct kw_arena *arena)
+{
+	for (size_t i = 0; i < sizeof codec_needs / sizeof *codec_needs; i++) {
+		int api = codec_needs[i].api, version = codec_needs[i].version, min, max;
+
+		if (codec_needs[i].codec == codec && kc_advertised(conn, api, &min, &max) && min > version)
+			return kw_sprintf(arena, "librdkafka %s uses %s only if the broker offers %s version %d",
+					  rd_kafka_version_str(), kw_codec_name(codec), kw_api_name(api), version);
+	}
+	return NULL;
+}
+
+/* NULL if librdkafka uses the codec with every broker that responds. It does not reliably log the opposite. */
+static const char *why_dropped(struct lg_plan *plan, int codec)
+{
+	struct kc_cluster *cluster;
+	const struct kc_node *nodes;
+	const char *why = NULL;
+
+	if (codec == KW_NONE || rd_kafka_version() >= CODECS_FIXED ||
+	    kc_cluster_open(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, kc_now_ms() + PROBE_MS, &cluster,
+			    &(struct kt_err){0}))
+		return NULL;
+	for (size_t i = 0; !why && i < kc_cluster_nodes(cluster, &nodes); i++) {
+		struct kc_conn *conn;
+
+		if (!kc_liveness_of(nodes[i].host, nodes[i].port).silent_at &&
+		    kc_cluster_node(cluster, nodes[i].id, kc_now_ms() + BROKER_MS, &conn, &(struct kt_err){0}) == 0)
+			why = why_dropped_on(conn, codec, &plan->arena);
+	}
+	kc_cluster_free(cluster);
+	return why;
+}
+
+/* The batches must be no larger than librdkafka's, or the broker might reject them. */
+static void use_wire_engine(struct lg_phase *phase)
+{
+	int64_t fitting = lg_shape_per_batch(&phase->shape);
+
+	phase->engine = LG_WIRE;
+	phase->batch = (int)MIN(phase->batch, fitting);
+}
+
+static bool needs_rdkafka(const struct lg_phase *phase)
+{
+	return phase->show_rdkafka_view ||
+	       (phase->engine == LG_RDKAFKA && (phase->engine_named || phase->transaction > 0));
+}
+
+/* Changes the engine if librdkafka would drop the codec, or else the codec, so that the report names the real one. */
+static void keep_codec(struct lg_plan *plan, struct lg_phase *phase)
+{
+	const char *why = why_dropped(plan, phase->codec);
+
+	if (why && needs_rdkafka(phase)) {
+		phase->dropped_codec = why;
+		phase->codec = KW_NONE;
+	} else if (why) {
+		use_wire_engine(phase);
+		announce_wire_engine(plan->properties.n + phase->properties.n > 0, why);
+	}
+}
+
 int lg_choose_engines(struct lg_plan *plan, enum lg_engine *consumer, struct kt_err *err)
 {
 	bool wanted = false, required = false, replaced = false;
@@ -126,13 +206,14 @@ int lg_choose_engines(struct lg_plan *plan, enum lg_engine *consumer, struct kt_
 		return 0;
 	find_limits(plan, &limits);
 	for (struct lg_phase *phase = plan->phases; phase < plan->phases + plan->nphases; phase++) {
-		if (phase->show_rdkafka_view ||
-		    (phase->engine == LG_RDKAFKA && (phase->engine_named || phase->transaction > 0))) {
+		if (needs_rdkafka(phase)) {
 			required = true;
 		} else if (phase->engine == LG_RDKAFKA && is_beyond(&limits, seconds_of(&phase->rate))) {
-			phase->engine = LG_WIRE;
+			use_wire_engine(phase);
 			replaced = true;
 		}
+		if (phase->engine == LG_RDKAFKA)
+			keep_codec(plan, phase);
 		if (phase->engine == LG_RDKAFKA && limits.session == 0)
 			*consumer = LG_RDKAFKA;
 	}

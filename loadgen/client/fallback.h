@@ -9,7 +9,8 @@
  * latter a warning. */
 int lg_choose_engine(const struct lg_plan *plan, bool required, double seconds, enum lg_engine *engine,
 		     struct kt_err *err);
-/* The same for the phases of a plan. Also decides which engine the live consumer uses. */
+/* The same for the phases of a plan. It also replaces a librdkafka that would not use the phase's codec, and decides
+ * which engine the live consumer uses. */
 int lg_choose_engines(struct lg_plan *plan, enum lg_engine *consumer, struct kt_err *err);
 
 #endif

@@ -2,6 +2,12 @@
 
 #include <string.h>
 #include <stdlib.h>
+#include <sys/param.h>
+
+#include "loadgen/workload/shape.h"
+
+enum { MESSAGE_TIMEOUT_MS = 30000 };
+enum { RECORD_OVERHEAD = 36 };   /* that librdkafka adds to a record when it compares it with message.max.bytes */
 
 static void drop_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
 {
@@ -60,8 +66,6 @@ rd_kafka_conf_t *lg_rd_conf(const struct lg_plan *plan, const struct lg_properti
 {
 	static const struct lg_property defaults[] = {
 		{"client.id", "kassay-loadgen"},
-		/* librdkafka's five minutes would make a run against a dead broker hang */
-		{"message.timeout.ms", "30000"},
 		{"socket.nagle.disable", "true"},
 	};
 	const struct lg_properties kit = {(int)(sizeof defaults / sizeof defaults[0]), (struct lg_property *)defaults};
@@ -70,6 +74,62 @@ rd_kafka_conf_t *lg_rd_conf(const struct lg_plan *plan, const struct lg_properti
 	rd_kafka_conf_set_log_cb(conf, has(&plan->properties, "debug") || has(phase, "debug") ? print_log : drop_log);
 	if (set_all(conf, &kit, err) || kc_rd_set(conf, "bootstrap.servers", lg_plan_brokers(plan), err) ||
 	    set_login(conf, plan, err) || set_all(conf, &plan->properties, err) || set_all(conf, phase, err)) {
+		rd_kafka_conf_destroy(conf);
+		return NULL;
+	}
+	return conf;
+}
+
+double lg_rd_number(const rd_kafka_conf_t *conf, const char *name)
+{
+	char text[64];
+	size_t n = sizeof text;
+
+	return rd_kafka_conf_get(conf, name, text, &n) == RD_KAFKA_CONF_OK ? strtod(text, NULL) : 0;
+}
+
+static int set_number(rd_kafka_conf_t *conf, const char *name, double value, struct kt_err *err)
+{
+	char text[32];
+
+	snprintf(text, sizeof text, "%.0f", value);
+	return kc_rd_set(conf, name, text, err);
+}
+
+/* librdkafka's five minutes would make a run against a dead broker hang. It requires the timeout to exceed linger.ms,
+ * and not to exceed that of a transaction. */
+static int fit_timeout(rd_kafka_conf_t *conf, const struct lg_plan *plan, const struct lg_phase *phase,
+		       struct kt_err *err)
+{
+	double timeout = MESSAGE_TIMEOUT_MS + lg_rd_number(conf, "linger.ms");
+
+	if (lg_phase_property(plan, phase, "message.timeout.ms") ||
+	    lg_phase_property(plan, phase, "delivery.timeout.ms"))
+		return 0;
+	if (phase->transaction > 0)
+		timeout = MIN(timeout, lg_rd_number(conf, "transaction.timeout.ms"));
+	return set_number(conf, "message.timeout.ms", timeout, err);
+}
+
+/* Whether a record is too large is for the broker to decide. */
+static int fit_size(rd_kafka_conf_t *conf, const struct lg_plan *plan, const struct lg_phase *phase, struct kt_err *err)
+{
+	double limit = lg_rd_number(conf, "message.max.bytes"), value = (double)lg_shape_largest_value(&phase->shape);
+	double enough = value + (double)lg_shape_largest_extras(&phase->shape) + 2 * RECORD_OVERHEAD;
+
+	if (!lg_phase_property(plan, phase, "message.max.bytes"))
+		return limit < enough ? set_number(conf, "message.max.bytes", enough, err) : 0;
+	if (limit < value + RECORD_OVERHEAD)
+		return kt_fail(err, KT_EUSAGE, "the librdkafka property message.max.bytes=%.0f is too small for values "
+			       "of %.0f bytes; raise it to %.0f, or remove it", limit, value, enough);
+	return 0;
+}
+
+rd_kafka_conf_t *lg_rd_producer_conf(const struct lg_plan *plan, const struct lg_phase *phase, struct kt_err *err)
+{
+	rd_kafka_conf_t *conf = lg_rd_conf(plan, &phase->properties, err);
+
+	if (conf && (fit_timeout(conf, plan, phase, err) || fit_size(conf, plan, phase, err))) {
 		rd_kafka_conf_destroy(conf);
 		return NULL;
 	}

@@ -50,6 +50,12 @@ static bool is_purge(int code)
 	return code == RD_KAFKA_RESP_ERR__PURGE_QUEUE || code == RD_KAFKA_RESP_ERR__PURGE_INFLIGHT;
 }
 
+/* The client's own; the second is that of a request which outlasted its first record. */
+static bool is_timeout(int code)
+{
+	return code == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT || code == RD_KAFKA_RESP_ERR__TIMED_OUT;
+}
+
 enum lg_fate lg_fate_of_error(const rd_kafka_message_t *message)
 {
 	int code = message->err;
@@ -93,6 +99,11 @@ static void settle(struct lg_deliveries *deliveries, const rd_kafka_message_t *m
 
 	span.first += *index;
 	span.n = n;
+	span.broker = rd_kafka_message_broker_id(message);
+	if (is_timeout(message->err) && lg_load_excuse(load, &span, fate)) {
+		lg_delivery_release(delivery, n);
+		return;
+	}
 	if ((message->err || delivery->illegal) && !purged)
 		lg_load_outcome(load, delivery->illegal, message->err, expected,
 				message->err ? rd_kafka_err2str(message->err) : "accepted");
@@ -145,10 +156,9 @@ static void on_throttle(rd_kafka_t *rk, const char *broker, int32_t id, int ms, 
 {
 	(void)rk;
 	(void)broker;
-	(void)id;
 	(void)opaque;
 	if (served)
-		lg_load_throttled(served, ms);
+		lg_load_throttled(served, id, ms);
 }
 
 static bool serve_event(struct lg_deliveries *deliveries, int timeout_ms)

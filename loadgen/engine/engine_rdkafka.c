@@ -11,6 +11,7 @@
 #include "loadgen/workload/clock.h"
 #include "loadgen/measure/load.h"
 #include "loadgen/client/rdclient.h"
+#include "loadgen/engine/backlog.h"
 #include "loadgen/engine/deliveries.h"
 #include "loadgen/engine/transaction.h"
 
@@ -22,6 +23,8 @@
 #define STOP_FLUSH (KC_HURRY_GRACE_MS * LG_MS)
 /* How long a due record waits for room in the queue. */
 #define ROOM_WAIT (30 * LG_SECOND)
+/* With a longer linger.ms the user wants a long queue, and a limit on the backlog would slow the load down. */
+#define SHORT_LINGER_MS 100
 
 struct producer {
 	struct lg_load *load;
@@ -32,6 +35,9 @@ struct producer {
 	uint64_t random;              /* picks illegal records and aborts */
 	int64_t index;                /* records so far */
 	int64_t blocked;              /* when the queue was last full */
+	struct lg_backlog backlog;
+	bool limits_backlog;
+	bool is_overdue;              /* the next record has waited too long for the backlog to shrink */
 	int in_transaction;           /* records of the open transaction */
 	int64_t legal_until;          /* index before which no illegal record follows the last trial */
 	bool mixing;                  /* illegal records may share a batch with others */
@@ -75,7 +81,7 @@ static int set_transactional_id(const struct lg_load *load, rd_kafka_conf_t *con
 static rd_kafka_conf_t *make_conf(struct lg_load *load, struct kt_err *err)
 {
 	const struct lg_phase *phase = load->phase;
-	rd_kafka_conf_t *conf = lg_rd_conf(load->plan, &phase->properties, err);
+	rd_kafka_conf_t *conf = lg_rd_producer_conf(load->plan, phase, err);
 	/* A verified phase ends with a wait for statistics, whose size grows with the partitions. */
 	const char *interval = load->plan->verify && load->npartitions <= FEW_PARTITIONS ? "100" : "500";
 	char acks[16];
@@ -151,11 +157,18 @@ static int check_fatal(const struct producer *producer, struct kt_err *err)
 
 /* Waits for room in librdkafka's queue. An empty queue that is full will never take the record. */
 static rd_kafka_resp_err_t hand_over(struct producer *producer, const struct lg_draft *draft,
-				     struct lg_delivery *delivery, int32_t i, struct lg_span *span)
+				     struct lg_delivery *delivery, int32_t i, struct lg_span *span, struct kt_err *err)
 {
+	if (producer->is_overdue)
+		return RD_KAFKA_RESP_ERR__QUEUE_FULL;
 	for (bool empty = false;;) {
 		rd_kafka_resp_err_t code = lg_rd_produce(producer->rk, producer->rkt, draft, &delivery->index[i]);
 
+		if (code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE || (code == RD_KAFKA_RESP_ERR__QUEUE_FULL && empty))
+			kt_fail(err, KT_EUSAGE, "librdkafka rejects a record with a value of %d bytes; raise its "
+				"property %s", (int)draft->value.n,
+				code == RD_KAFKA_RESP_ERR__QUEUE_FULL ? "queue.buffering.max.kbytes" :
+				"message.max.bytes");
 		if (code != RD_KAFKA_RESP_ERR__QUEUE_FULL || lg_stopped() || empty ||
 		    producer->blocked - span->intended > ROOM_WAIT || lg_load_gives_up(producer->load))
 			return code;
@@ -196,6 +209,7 @@ static int32_t hand_over_all(struct producer *producer, struct lg_delivery *deli
 static int drop_rest(struct producer *producer, struct lg_delivery *delivery, int32_t sent, rd_kafka_resp_err_t code,
 		     struct kt_err *err)
 {
+	struct lg_load *load = producer->load;
 	struct lg_span rest = delivery->span;
 	bool full = code == RD_KAFKA_RESP_ERR__QUEUE_FULL;
 	/* the error that broke a transaction or the producer is reported by itself */
@@ -203,10 +217,14 @@ static int drop_rest(struct producer *producer, struct lg_delivery *delivery, in
 
 	rest.first += sent;
 	rest.n -= sent;
-	for (int32_t i = 0; i < rest.n && !consequence; i++)
-		lg_load_outcome(producer->load, delivery->illegal, code, full && lg_load_is_abandoned(producer->load),
-				rd_kafka_err2str(code));
-	lg_load_settle(producer->load, &rest, LG_NOT_SENT);
+	if (err->code == KT_EUSAGE) {
+		lg_load_discard(load, &rest, LG_NOT_SENT);
+	} else if (!full || lg_load_is_abandoned(load) || !lg_load_excuse(load, &rest, LG_NOT_SENT)) {
+		for (int32_t i = 0; i < rest.n && !consequence; i++)
+			lg_load_outcome(load, delivery->illegal, code, full && lg_load_is_abandoned(load),
+					rd_kafka_err2str(code));
+		lg_load_settle(load, &rest, LG_NOT_SENT);
+	}
 	lg_delivery_release(delivery, rest.n);
 	return err->code;
 }
@@ -235,7 +253,7 @@ static int send_span(struct producer *producer, struct lg_span span, const struc
 		lg_draft_make(&draft, &load->phase->shape, &stamp, spread, producer->value);
 		if (illegal)
 			lg_load_spoil(load, illegal, &draft);
-		if ((code = hand_over(producer, &draft, delivery, sent, &span)))
+		if ((code = hand_over(producer, &draft, delivery, sent, &span, err)))
 			break;
 		bytes += MAX(draft.value.n, 0);
 	}
@@ -328,6 +346,24 @@ static int32_t round_size(const struct producer *producer, int32_t spread)
 	return (int32_t)MAX(1, MIN(left, MIN(LG_DELIVERY_MAX, SPAN_BYTES / phase->shape.size_max)));
 }
 
+/* Waits while the backlog is full, and returns the time. `due` is 0 in a load without a rate. */
+static int64_t await_backlog(struct producer *producer, int64_t due)
+{
+	struct lg_load *load = producer->load;
+	int64_t now = lg_now();
+
+	producer->is_overdue = false;
+	while (producer->limits_backlog && lg_backlog_is_full(&producer->backlog, now)) {
+		producer->blocked = now;
+		producer->is_overdue = due && now - due > ROOM_WAIT;
+		if (producer->is_overdue || lg_stopped() || lg_load_gives_up(load) || (!due && lg_load_over(load, now)))
+			break;
+		lg_pause(LG_MS);
+		now = lg_now();
+	}
+	return now;
+}
+
 static int send_all(struct producer *producer, struct kt_err *err)
 {
 	struct lg_load *load = producer->load;
@@ -341,7 +377,7 @@ static int send_all(struct producer *producer, struct kt_err *err)
 			span.n = round_size(producer, spread);
 		if (paced)
 			lg_sleep_until(load->started + at);
-		span.sent = lg_now();
+		span.sent = await_backlog(producer, paced ? load->started + at : 0);
 		span.intended = paced ? load->started + at : span.sent;
 		span.held = span.intended <= producer->blocked;
 		if (lg_load_is_abandoned(load) || lg_load_over(load, span.intended) || send_next(producer, span, err))
@@ -354,8 +390,8 @@ static int send_all(struct producer *producer, struct kt_err *err)
 
 /* ---- the end ---- */
 
-/* Without idempotence, only a resent record may be duplicated. A record that failed may have been written too, so the
- * count is an upper bound. After a leader change librdkafka resends even with retries=0. */
+/* Without idempotence, only a resent record may be duplicated or late. A record that failed may have been written
+ * too, so the count is an upper bound. After a leader change librdkafka resends even with retries=0. */
 static void revise_guarantee(struct lg_load *load, struct lg_deliveries *deliveries)
 {
 	const struct lg_counters *counters = &load->counters;
@@ -397,6 +433,8 @@ int lg_rdkafka_run(struct lg_load *load, struct kt_err *err)
 	if ((rc = lg_deliveries_start(&deliveries, load, producer.rk, err)))
 		goto out;
 	load->started = lg_now();
+	lg_backlog_init(&producer.backlog, load, load->started);
+	producer.limits_backlog = lg_rd_number(rd_kafka_conf(producer.rk), "linger.ms") <= SHORT_LINGER_MS;
 	kc_cancel_waits_if(lg_load_cancels_waits, load);
 	send_all(&producer, err);
 	kc_cancel_waits_if(NULL, NULL);

@@ -6,6 +6,7 @@
  * because its connection has no room, the later ones wait too, and all show it as schedule lag.
  */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "lib/client/wait.h"
 #include "loadgen/workload/clock.h"
@@ -31,6 +32,7 @@ struct flights {
 	int queued;                    /* how many they are: the newest in the ring */
 	size_t last_frame, last_batch; /* sizes of the newest one and of its batch */
 	struct lg_ack_template ack;
+	int64_t throttled_until;
 };
 
 struct wire {
@@ -109,6 +111,13 @@ static void drop_lane(struct wire *wire, struct lg_lane *lane, bool expected, co
 static bool may_give_up(const struct wire *wire)
 {
 	return wire->load->phase->allowed.retriable;
+}
+
+/* A broker serves a connection's requests in turn, and not during a throttle. So the time for what has waited since
+ * `since` runs only from the last response on. */
+static int64_t turn_began(struct wire *wire, const struct lg_lane *lane, int64_t since)
+{
+	return lane ? MAX(since, MAX(lane->heard_at, flights_of(wire, lane)->throttled_until)) : since;
 }
 
 /* Requests stay pending on a silent broker whose partition has moved, because it may still respond. They are part of
@@ -321,8 +330,10 @@ static bool queue_parcel(struct wire *wire, struct lg_lane *lane, struct lg_parc
 static bool queue_due(struct wire *wire, int64_t now)
 {
 	struct lg_parcel *parcel = &wire->ahead[wire->ahead_ring.first], *flight = NULL;
+	bool paced = lg_schedule_paced(&wire->schedule), is_surplus;
 	struct lg_lane *lane;
 	struct kt_err err;
+	int64_t since;
 
 	if (wire->ahead_ring.n == 0 || now < parcel->intended)
 		return false;
@@ -339,18 +350,18 @@ static bool queue_due(struct wire *wire, int64_t now)
 		wire->blocked = lg_now();
 	if (!lane)
 		lg_outages_fail(&wire->load->outages, parcel->partition, parcel->intended);
-	if (!flight && now - parcel->intended < ANSWER_MS * LG_MS) {
+	/* Without a rate, what is encoded ahead was never due, and need not be sent long after the end. */
+	is_surplus = !paced && lane && lg_load_over(wire->load, now - LG_SECOND);
+	since = paced ? parcel->intended : turn_began(wire, lane, parcel->intended);
+	if (!flight && !is_surplus && now - since < ANSWER_MS * LG_MS) {
 		parcel->sent = -1;      /* held back */
 		return false;
 	}
-	parcel->held = parcel->intended <= wire->blocked && lg_schedule_paced(&wire->schedule);
+	parcel->held = parcel->intended <= wire->blocked && paced;
 	if (parcel->held)
 		wire->load->counters.held++;
 	if (!flight)
-		lg_parcel_give_up(parcel, wire->load, false,
-				  lane ? "no request could be sent for 30 s, because too many requests to the "
-					 "partition leader were pending" :
-				  "no partition leader became available in time");
+		lg_parcel_drop(parcel, wire->load, lane, is_surplus);
 	else if (!queue_parcel(wire, lane, flight, parcel))
 		return false;
 	kw_buf_clear(&parcel->batch);
@@ -371,15 +382,6 @@ static void send_due(struct wire *wire)
 
 /* ---- answers ---- */
 
-static const struct kw_ProduceResponse_PartitionProduceResponse *partition_of(const struct kw_ProduceResponse *response,
-									       const struct lg_parcel *parcel)
-{
-	if (response->responses.n != 1 || response->responses.v[0].partitionResponses.n != 1 ||
-	    response->responses.v[0].partitionResponses.v[0].index != parcel->partition)
-		return NULL;
-	return &response->responses.v[0].partitionResponses.v[0];
-}
-
 static void settle_acked(struct wire *wire)
 {
 	if (wire->acked.n > 0 && lg_load_ack(wire->load, &wire->acked, wire->acked_offset, wire->read_at))
@@ -388,7 +390,7 @@ static void settle_acked(struct wire *wire)
 }
 
 /* Batches that were written together and acknowledged together share one update of ledger and meter. */
-static void add_acked(struct wire *wire, const struct lg_parcel *parcel, int64_t offset)
+static void add_acked(struct wire *wire, const struct lg_lane *lane, const struct lg_parcel *parcel, int64_t offset)
 {
 	struct lg_span *acked = &wire->acked;
 
@@ -401,6 +403,7 @@ static void add_acked(struct wire *wire, const struct lg_parcel *parcel, int64_t
 	}
 	settle_acked(wire);
 	*acked = lg_parcel_span(parcel);
+	acked->broker = lane->node;
 	wire->acked_offset = offset;
 }
 
@@ -420,7 +423,7 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 		wire->read_at = lg_now();
 	if (parcel && !parcel->illegal && lg_ack_match(&flights->ack, p, n, &ack) &&
 	    ack.correlation == parcel->correlation && ack.partition == parcel->partition) {
-		add_acked(wire, parcel, ack.base_offset);
+		add_acked(wire, lane, parcel, ack.base_offset);
 		lg_ring_drop(&flights->ring);
 		return 0;
 	}
@@ -431,18 +434,19 @@ static int take_answer(void *arg, struct lg_lane *lane, const uint8_t *p, size_t
 	if (!parcel || correlation != parcel->correlation)
 		return kt_fail(err, KT_ECORRUPT, "a Produce response has the unexpected correlation id %d",
 			       (int)correlation);
-	partition = partition_of(response, parcel);
+	partition = lg_parcel_response(parcel, response);
 	if (!partition)
 		return kt_fail(err, KT_ECORRUPT, "a Produce response is for a different partition than its request");
 	lg_parcel_judge(parcel, partition, &answer);
 	if (answer.code == 0 && !parcel->illegal) {
-		add_acked(wire, parcel, answer.offset);
+		add_acked(wire, lane, parcel, answer.offset);
 		lg_ack_learn(&flights->ack, lane->version, p, n, response);
 	} else {
 		settle_acked(wire);
 		rc = lg_parcel_settle(parcel, wire->load, &answer, wire->read_at);
 	}
-	lg_load_throttled(wire->load, ((struct kw_ProduceResponse *)response)->throttleTimeMs);
+	flights->throttled_until =
+		lg_load_throttled(wire->load, lane->node, ((struct kw_ProduceResponse *)response)->throttleTimeMs);
 	lg_routes_heed(&wire->routes, answer.code);
 	lg_ring_drop(&flights->ring);
 	return rc ? kt_fail(err, rc, "out of memory for tracking records") : 0;
@@ -473,7 +477,7 @@ static void wait_and_read(struct wire *wire, int64_t until)
 
 		if (lane->conn && watch(wire, lane, &has_moved) == LG_LANE_DEAD && may_give_up(wire))
 			drop_lane(wire, lane, false, "the broker is back, but did not respond on this connection");
-		else if (parcel && lg_now() - parcel->sent >
+		else if (parcel && lg_now() - turn_began(wire, lane, parcel->sent) >
 			 (has_moved && wire->planned_all && may_give_up(wire) ? DEPOSED_MS : ANSWER_MS) * LG_MS)
 			drop_lane(wire, lane, false, "the request timed out without a response");
 	}

@@ -274,3 +274,25 @@ void lg_parcel_give_up(const struct lg_parcel *parcel, struct lg_load *load, boo
 	lg_load_outcome(load, parcel->illegal, RD_KAFKA_RESP_ERR__TRANSPORT, expected, why);
 	lg_load_settle(load, &span, parcel->sent > 0 ? LG_UNKNOWN : LG_NOT_SENT);
 }
+
+void lg_parcel_drop(const struct lg_parcel *parcel, struct lg_load *load, bool had_leader, bool is_surplus)
+{
+	struct lg_span span = lg_parcel_span(parcel);
+
+	if (is_surplus)
+		lg_load_discard(load, &span, LG_NOT_SENT);
+	else if (!had_leader)
+		lg_parcel_give_up(parcel, load, false, "no partition leader became available in time");
+	else if (!lg_load_excuse(load, &span, LG_NOT_SENT))
+		lg_parcel_give_up(parcel, load, false, "no request could be sent for 30 s, because too many requests "
+				  "to the partition leader were pending");
+}
+
+const struct kw_ProduceResponse_PartitionProduceResponse *lg_parcel_response(const struct lg_parcel *parcel,
+									     const struct kw_ProduceResponse *response)
+{
+	if (response->responses.n != 1 || response->responses.v[0].partitionResponses.n != 1 ||
+	    response->responses.v[0].partitionResponses.v[0].index != parcel->partition)
+		return NULL;
+	return &response->responses.v[0].partitionResponses.v[0];
+}

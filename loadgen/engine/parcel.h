@@ -61,5 +61,10 @@ int lg_parcel_settle(const struct lg_parcel *parcel, struct lg_load *load, const
 struct lg_span lg_parcel_span(const struct lg_parcel *parcel);
 /* The same for a parcel that will never be answered: whether it is in the log is unknown if it was sent. */
 void lg_parcel_give_up(const struct lg_parcel *parcel, struct lg_load *load, bool expected, const char *why);
+/* The parcel's part of a response; NULL if the response is for another partition. */
+const struct kw_ProduceResponse_PartitionProduceResponse *lg_parcel_response(const struct lg_parcel *parcel,
+									     const struct kw_ProduceResponse *response);
+/* Settles a parcel that found no leader or no room. A surplus one is not needed any more. */
+void lg_parcel_drop(const struct lg_parcel *parcel, struct lg_load *load, bool had_leader, bool is_surplus);
 
 #endif

@@ -42,7 +42,7 @@ static void on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void 
 static rd_kafka_t *open_client(const struct lg_load *load, struct kt_err *err)
 {
 	const struct lg_plan *plan = load->plan;
-	rd_kafka_conf_t *conf = lg_rd_conf(plan, &load->phase->properties, err);
+	rd_kafka_conf_t *conf = lg_rd_producer_conf(plan, load->phase, err);
 
 	if (!conf)
 		return NULL;

@@ -14,8 +14,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct kt_err err = {0};
 	size_t n = 0;
 
-	for (; n < json_array_size(all) && n < WORKERS; n++)
+	for (; n < json_array_size(all) && n < WORKERS; n++) {
 		results[n].root = json_array_get(all, n);
+		lg_merge_condense(results[n].root, &err);
+	}
 	if (n > 0) {
 		json_t *merged = lg_merge_results(results, n, &err);
 

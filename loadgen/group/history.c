@@ -31,7 +31,7 @@ int lg_history_init(struct lg_history *history, const char *topic, const struct 
 		at->reported = INT64_MIN;
 		at->end = -1;
 	}
-	return kh_init_latency(&history->pause, err);
+	return kh_init_latency(&history->pause, err) ? KT_ENOMEM : kh_init_latency(&history->latency, err);
 }
 
 void lg_history_fini(struct lg_history *history)
@@ -40,6 +40,7 @@ void lg_history_fini(struct lg_history *history)
 		free(history->partitions[p].processed.words);
 	free(history->partitions);
 	kh_fini(&history->pause);
+	kh_fini(&history->latency);
 	json_decref(history->errors);
 	pthread_mutex_destroy(&history->lock);
 }
@@ -112,6 +113,8 @@ void lg_history_assign(struct lg_history *history, int32_t partition, const stru
 
 	if (claim->granted > at->owner.asked)
 		at->owner = *claim;
+	if (!at->first_assigned)
+		at->first_assigned = claim->granted;
 	at->reassigned = at->begun;
 	unlock(history);
 }
@@ -183,7 +186,7 @@ int64_t lg_history_read_offset(struct lg_history *history, int32_t partition, in
 	return position;
 }
 
-void lg_history_process(struct lg_history *history, int32_t partition, int64_t offset, int64_t floor)
+void lg_history_process(struct lg_history *history, int32_t partition, int64_t offset, int64_t floor, int64_t due)
 {
 	struct lg_partition_history *at = lock(history, partition);
 	int seen = lg_offset_set_add(&at->processed, offset);
@@ -194,6 +197,8 @@ void lg_history_process(struct lg_history *history, int32_t partition, int64_t o
 		lg_history_count(history, LG_G_REPROCESSED_COMMITTED, 1, partition, "at offset %" PRId64, offset);
 	else
 		history->counts[seen ? LG_G_REPROCESSED : LG_G_PROCESSED]++;
+	if (!seen && due > at->first_assigned)
+		kh_record(&history->latency, lg_now() - due);
 	at->position = MAX(at->position, offset + 1);
 	unlock(history);
 }

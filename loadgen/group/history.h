@@ -62,7 +62,8 @@ struct lg_partition_history {
 	int64_t reported;			   /* the last wrong offset that was counted */
 	int64_t end;				   /* of the phase's records; -1 while it runs */
 	struct lg_claim owner;
-	int64_t served; /* the last progress, or the last time that there was nothing to do */
+	int64_t first_assigned; /* 0 until then */
+	int64_t served;		/* the last progress, or the last time that there was nothing to do */
 	bool begun, reassigned, stalled;
 	bool awaits_expiry;
 };
@@ -81,8 +82,9 @@ struct lg_history {
 	struct lg_pauses {
 		int64_t changes, longest;
 	} pauses[LG_NO_CHANGE + 1];
-	struct kh_hist pause; /* from the last progress before a partition's reassignment to the first after it */
-	json_t *errors;	      /* {"API: ERROR": count} */
+	struct kh_hist pause;	/* from the last progress before a partition's reassignment to the first after it */
+	struct kh_hist latency; /* see lg_history_process() */
+	json_t *errors;		/* {"API: ERROR": count} */
 	char last_error[200];
 	int64_t last_error_at;
 	struct kt_err failure; /* why the group cannot be run at all */
@@ -110,8 +112,9 @@ int64_t lg_history_committed(struct lg_history *history, int32_t partition);
  * the position that it stands for. */
 int64_t lg_history_read_offset(struct lg_history *history, int32_t partition, int64_t offset, int64_t *floor,
 			       bool resume);
-/* `floor` is that of the member's last lg_history_read_offset() with `resume`. */
-void lg_history_process(struct lg_history *history, int32_t partition, int64_t offset, int64_t floor);
+/* `floor` is that of the member's last lg_history_read_offset() with `resume`. The latency runs from when the record
+ * was `due` (0: unknown) until its first delivery. Records that were due before the group had joined have none. */
+void lg_history_process(struct lg_history *history, int32_t partition, int64_t offset, int64_t floor, int64_t due);
 
 enum lg_commit_state { LG_COMMIT_SENT, LG_COMMIT_IN_DOUBT, LG_COMMIT_ACKED };
 void lg_history_commit(struct lg_history *history, int32_t partition, int64_t offset, enum lg_commit_state state);

@@ -20,7 +20,7 @@ static void on_damaged(void *arg, int64_t offset, const char *why)
 	const struct lg_owned *owned = arg;
 	struct lg_history *history = &owned->member->group->history;
 
-	lg_history_process(history, owned->partition, offset, 0);
+	lg_history_process(history, owned->partition, offset, 0, 0);
 	lg_history_count(history, LG_G_CORRUPT, 1, owned->partition, "at offset %" PRId64 ": %s", offset, why);
 }
 
@@ -29,7 +29,8 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	struct lg_owned *owned = arg;
 	struct lg_member *member = owned->member;
 	struct lg_received received = lg_received_in(member->group->load->topic, owned->partition, batch, record);
-	enum lg_payload_state state = lg_load_check_record(member->group->load, &received, &(struct lg_stamp){0});
+	struct lg_stamp stamp = {0};
+	enum lg_payload_state state = lg_load_check_record(member->group->load, &received, &stamp);
 
 	if (state == LG_PAYLOAD_CORRUPT)
 		on_damaged(owned, offset, "the consumed record differs from the produced record");
@@ -41,7 +42,8 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 		return LG_CURSOR_FULL;
 	}
 	member->records++;
-	lg_history_process(&member->group->history, owned->partition, offset, owned->floor);
+	lg_history_process(&member->group->history, owned->partition, offset, owned->floor,
+			   stamp.intended - member->group->load->wall_offset);
 	return 0;
 }
 

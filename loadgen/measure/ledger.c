@@ -52,6 +52,13 @@ bool lg_duplicates_allowed(const struct lg_tally *tally, const struct lg_guarant
 	return !guarantee->once && (!guarantee->counted || tally->duplicated <= guarantee->resent);
 }
 
+/* With acks=0, records on a broken connection may arrive after later ones without being resent. */
+bool lg_reordering_allowed(const struct lg_tally *tally, const struct lg_guarantee *guarantee)
+{
+	return !guarantee->ordered &&
+	       (!guarantee->counted || !guarantee->kept || tally->reordered <= guarantee->resent);
+}
+
 int64_t lg_tally_violations(const struct lg_tally *tally, const struct lg_guarantee *guarantee)
 {
 	int64_t n = 0;

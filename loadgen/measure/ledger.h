@@ -51,7 +51,7 @@ const char *lg_guarantee_text(const struct lg_guarantee *guarantee);
 	X(seen, "read", "read", false)                                                      \
 	X(lost, "lost", "lost", guarantee->kept)                                            \
 	X(duplicated, "duplicated", "duplicated", !lg_duplicates_allowed(tally, guarantee)) \
-	X(reordered, "reordered", "reordered", guarantee->ordered)                          \
+	X(reordered, "reordered", "reordered", !lg_reordering_allowed(tally, guarantee))   \
 	X(corrupt, "corrupt", "corrupt", true)                                              \
 	X(misplaced, "misplaced", "not at the acknowledged offset", true)                   \
 	X(inconsistent, "inconsistent", "skipped or moved for the live consumer", guarantee->kept) \
@@ -82,6 +82,7 @@ struct lg_tally {
 
 void lg_tally_add(struct lg_tally *sum, const struct lg_tally *part);
 bool lg_duplicates_allowed(const struct lg_tally *tally, const struct lg_guarantee *guarantee);
+bool lg_reordering_allowed(const struct lg_tally *tally, const struct lg_guarantee *guarantee);
 /* How many of the tally's oddities break the guarantee. */
 int64_t lg_tally_violations(const struct lg_tally *tally, const struct lg_guarantee *guarantee);
 

@@ -11,6 +11,8 @@
 #define DRAIN_SECONDS 4.0
 /* The last step may have restarted a broker, and librdkafka waits up to 10 s before it connects again. */
 #define RECONNECT_DRAIN_SECONDS 15.0
+/* A longer throttle is not waited for, so that a wrong value cannot block the run. */
+#define THROTTLE_MAX (300 * LG_SECOND)
 
 int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t number, uint64_t run,
 		 int32_t npartitions, struct kt_err *err)
@@ -29,6 +31,7 @@ int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t numb
 	load->wall_offset = lg_wall() - lg_now();
 	pthread_mutex_init(&load->lock, NULL);
 	lg_outcomes_init(&load->outcomes);
+	lg_ramp_init(&load->ramp, load->phase);
 	rc = lg_meter_init(&load->meter, err);
 	if (rc == 0 && !lg_outages_init(&load->outages, npartitions))
 		rc = kt_fail(err, KT_ENOMEM, "out of memory");
@@ -120,7 +123,7 @@ static int64_t waiting_since(const struct lg_span *span)
 	return span->held || span->sent <= 0 ? span->intended : span->sent;
 }
 
-void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
+void lg_load_discard(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
 {
 	_Atomic int64_t *counters[LG_NFATES] = {
 		[LG_REFUSED] = &load->counters.refused,
@@ -132,6 +135,33 @@ void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fa
 
 	lg_ledger_settle(load->ledger, span->partition, span->first, span->n, fate);
 	*counters[fate] += span->n;
+	if (fate == LG_REFUSED || fate == LG_REFUSED_WITH_BATCH || lg_stopped())
+		return;
+	pthread_mutex_lock(&load->lock);
+	lg_ramp_fail(&load->ramp, span->intended - load->started, span->n);
+	pthread_mutex_unlock(&load->lock);
+}
+
+bool lg_load_excuse(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
+{
+	int64_t now = lg_now(), since = waiting_since(span);
+	bool was_queued, was_throttled = load->throttled_until > since + (now - since) / 2;
+
+	pthread_mutex_lock(&load->lock);
+	was_queued = lg_outages_was_queued(&load->outages, span->partition, since, now);
+	pthread_mutex_unlock(&load->lock);
+	if (!was_queued && !was_throttled)
+		return false;
+	if (!was_queued)
+		load->timed_out_throttled = true;
+	load->counters.backlogged += span->n;
+	lg_load_discard(load, span, fate);
+	return true;
+}
+
+void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
+{
+	lg_load_discard(load, span, fate);
 	if (fate == LG_REFUSED || fate == LG_REFUSED_WITH_BATCH || lg_stopped())
 		return;
 	pthread_mutex_lock(&load->lock);
@@ -151,7 +181,8 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 	load->last_acked_due = MAX(load->last_acked_due, span->intended);
 	load->counters.acked += span->n;
 	pthread_mutex_lock(&load->lock);
-	lg_outages_ack(&load->outages, span->partition, waiting_since(span), now);
+	lg_outages_ack(&load->outages, span->partition, span->broker, waiting_since(span), now);
+	lg_ramp_ack(&load->ramp, span->intended - load->started, now - load->started, span->n);
 	pthread_mutex_unlock(&load->lock);
 	if (offset != LG_NO_OFFSET && load->plan->verify)
 		return lg_ledger_ack(load->ledger, span->partition, &extent) ? 0 : KT_ENOMEM;
@@ -171,12 +202,20 @@ void lg_load_blocked(struct lg_load *load, int64_t from, int64_t to)
 	pthread_mutex_unlock(&load->lock);
 }
 
-void lg_load_throttled(struct lg_load *load, int32_t ms)
+int64_t lg_load_throttled(struct lg_load *load, int32_t broker, int32_t ms)
 {
+	int64_t now, ns = MIN(ms * LG_MS, THROTTLE_MAX);
+
 	if (ms <= 0)
-		return;
+		return 0;
+	now = lg_now();
 	load->counters.throttled++;
 	load->counters.throttle_ms += ms;
+	load->throttled_until = MAX(load->throttled_until, now + ns);
+	pthread_mutex_lock(&load->lock);
+	lg_outages_throttle(&load->outages, broker, ns, now);
+	pthread_mutex_unlock(&load->lock);
+	return now + ns;
 }
 
 bool lg_load_close(struct lg_load *load)

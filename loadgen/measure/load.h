@@ -10,6 +10,7 @@
 #include "loadgen/measure/outcome.h"
 #include "loadgen/workload/plan.h"
 #include "loadgen/measure/outages.h"
+#include "loadgen/measure/ramp.h"
 
 /* X(member, name in results): records unless the name says otherwise */
 #define LG_COUNTERS(X)                                                   \
@@ -20,6 +21,7 @@
 	X(failed, "failed")                                              \
 	X(unknown, "unknown")                                            \
 	X(not_sent, "notSent")                                           \
+	X(backlogged, "timedOutInBacklog")                               \
 	X(operations, "operations")                                      \
 	X(bytes, "valueBytes")                                           \
 	X(held, "heldBack")                                              \
@@ -50,6 +52,9 @@ struct lg_load {
 	const _Atomic int64_t *end;  /* ns of lg_now() from which nothing more is due; may be NULL */
 	json_t *timeline;            /* one entry per second, by the ticker */
 	struct lg_outages outages;
+	struct lg_ramp ramp;
+	_Atomic int64_t throttled_until;   /* by any broker, ns of lg_now() */
+	_Atomic bool timed_out_throttled;  /* see lg_load_excuse() */
 	size_t invalid_sent;         /* invalid payloads are sent in turn */
 	size_t accepted[LG_NAMED_PAYLOADS], naccepted; /* indices of the first ones that the broker accepted */
 	int64_t wall_offset;         /* lg_wall() - lg_now() */
@@ -70,7 +75,7 @@ struct lg_load {
 	int64_t drained, drained_at; /* its count of settled work, and when that last grew */
 	double records_per_request;  /* 0: unknown */
 	bool complete;               /* the whole schedule was sent and every operation settled */
-	pthread_mutex_t lock;        /* of event, outages and accepted */
+	pthread_mutex_t lock;        /* of event, outages, ramp and accepted */
 	char event[256];             /* the last thing the client complained about, "" if nothing */
 };
 
@@ -84,6 +89,7 @@ void lg_load_note_accepted(struct lg_load *load, const struct lg_illegal *illega
 struct lg_span {
 	int32_t partition, n;
 	int32_t requests;            /* wire: latencies are per request; 0: they are per record */
+	int32_t broker;              /* that acknowledged them */
 	int64_t first;               /* sequence number */
 	int64_t intended, sent;      /* ns of lg_now() */
 	bool held;                   /* sent late because there was no leader or no room */
@@ -103,13 +109,20 @@ void lg_load_spoil(struct lg_load *load, const struct lg_illegal *illegal, struc
 const struct lg_illegal *lg_load_untried(struct lg_load *load);
 /* Settles records that were not acknowledged. */
 void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fate fate);
+/* The same for records whose fate says nothing about the broker's availability. */
+void lg_load_discard(struct lg_load *load, const struct lg_span *span, enum lg_fate fate);
+/* Call this for records that have timed out. If the load was more than a working broker accepts, they only waited
+ * behind earlier records, which is no violation; they are then settled, and the result is true. The same holds during
+ * a throttle, but a partition that acknowledged nothing meanwhile may be broken, so timed_out_throttled is set. */
+bool lg_load_excuse(struct lg_load *load, const struct lg_span *span, enum lg_fate fate);
 /* Settles records that were acknowledged at `offset` and the following ones, or LG_NO_OFFSET. KT_ENOMEM. */
 int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset, int64_t now);
 /* Counts a response. An error that the phase allows counts as expected. */
 void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text);
 /* No partition could be written in a period that has just ended. */
 void lg_load_blocked(struct lg_load *load, int64_t from, int64_t to);
-void lg_load_throttled(struct lg_load *load, int32_t ms);
+/* Counts a response's throttle time, and returns when it ends; 0 without one. */
+int64_t lg_load_throttled(struct lg_load *load, int32_t broker, int32_t ms);
 /* Marks the load as ended. Returns true if a partition was still unavailable. */
 bool lg_load_close(struct lg_load *load);
 enum { LG_TRANSACTIONAL_ID_SIZE = 300 };

@@ -46,6 +46,14 @@ static void check_load(struct lg_run *run, const struct lg_load *load)
 
 	if (counters->sent == 0)
 		lg_run_doubt(run, "phase %s sent 0 records; raise its rate or its duration", phase->name);
+	if (load->timed_out_throttled)
+		lg_run_doubt(run,
+			     "records of phase %s timed out while a quota throttled the client, and their partitions "
+			     "acknowledged nothing meanwhile; lower the rate or raise the quota",
+			     phase->name);
+	if (phase->dropped_codec)
+		lg_run_doubt(run, "phase %s sent uncompressed batches, because %s; use --engine wire", phase->name,
+			     phase->dropped_codec);
 	if (phase->max_unavailable >= 0 && phase->acks == 0)
 		lg_run_doubt(run,
 			     "the limit on the unavailability of phase %s was not checked, because writes with "

@@ -144,11 +144,12 @@ static json_t *group_json(const struct lg_consumer_group *group)
 		json_object_set_new(changes, change_names[i], json_integer(history->pauses[i].changes));
 		json_object_set_new(longest, change_names[i], json_real((double)history->pauses[i].longest / 1e9));
 	}
-	return json_pack("{s:s, s:s, s:i, s:s*, s:b, s:o, s:o, s:o, s:o, s:O, s:O*}", "id", group->id, "protocol",
+	return json_pack("{s:s, s:s, s:i, s:s*, s:b, s:o, s:o, s:o, s:o, s:o*, s:O, s:O*}", "id", group->id, "protocol",
 			 lg_group_protocol_names[group->spec->protocol], "members", group->spec->members, "to",
 			 group->spec->to, "complete", group->checked, "total", total, "changes", changes,
-			 "longestPauseSeconds", longest, "pauseNs", lg_hist_json(&history->pause), "errors",
-			 history->errors, "duplicatedRanges", group->duplicated);
+			 "longestPauseSeconds", longest, "pauseNs", lg_hist_json(&history->pause), "endToEndNs",
+			 group->role == LG_CONSUME ? lg_hist_json(&history->latency) : NULL, "errors", history->errors,
+			 "duplicatedRanges", group->duplicated);
 }
 
 void lg_groups_put(const struct lg_run_phase *phase, json_t *result)
@@ -183,6 +184,20 @@ static void print_pauses(const json_t *group, FILE *out)
 		fputc('\n', out);
 }
 
+static void print_latency(const json_t *latency, FILE *out)
+{
+	if (lg_integer(latency, "count") > 0)
+		fprintf(out,
+			"    end-to-end latency of %lld records, in ms: "
+			"p50 %.3f, p90 %.3f, p99 %.3f, p99.9 %.3f, max %.3f\n",
+			lg_integer(latency, "count"), lg_number(latency, "p50") / 1e6, lg_number(latency, "p90") / 1e6,
+			lg_number(latency, "p99") / 1e6, lg_number(latency, "p99.9") / 1e6,
+			lg_number(latency, "max") / 1e6);
+	else if (latency)
+		fprintf(out,
+			"    end-to-end latency was not measured: no record was sent after the group had joined\n");
+}
+
 static void print_group(const json_t *group, int role, FILE *out)
 {
 	const json_t *total = json_object_get(group, "total");
@@ -207,6 +222,7 @@ static void print_group(const json_t *group, int role, FILE *out)
 			"    copied %lld, missing %lld, duplicated %lld, reordered %lld; aborted transactions %lld\n",
 			n[LG_G_COPIED], n[LG_G_COPY_MISSING], n[LG_G_COPY_DUPLICATED], n[LG_G_COPY_REORDERED],
 			n[LG_G_ABORTS]);
+	print_latency(json_object_get(group, "endToEndNs"), out);
 	print_pauses(group, out);
 }
 

@@ -190,6 +190,8 @@ static void add_group(json_t *sum, const json_t *part, struct kt_err *err)
 	json_object_foreach (longest, name, value)
 		keep_greatest(longest, json_object_get(part, "longestPauseSeconds"), name);
 	add_histogram(sum, part, "pauseNs", err);
+	if (json_object_get(sum, "endToEndNs"))
+		add_histogram(sum, part, "endToEndNs", err);
 }
 
 static void add_phase(json_t *sum, const json_t *part, struct kt_err *err)
@@ -208,6 +210,8 @@ static void add_phase(json_t *sum, const json_t *part, struct kt_err *err)
 		add_response(json_object_get(sum, "answers"), response);
 	if (json_is_true(json_object_get(part, "rateMissed")))
 		json_object_set_new(sum, "rateMissed", json_true());
+	add_member(json_object_get(sum, "ramp"), json_object_get(part, "ramp"), "highestRate");
+	add_member(json_object_get(sum, "ramp"), json_object_get(part, "ramp"), "isTop");
 	keep_first_text(sum, part, "limit");
 	keep_first_text(sum, part, "error");
 	keep_greatest(sum, part, "unavailableSeconds");
@@ -268,7 +272,7 @@ double lg_merge_phase_start(const json_t *result, size_t phase)
 {
 	const json_t *timeline = json_object_get(json_array_get(json_object_get(result, "phases"), phase), "timeline");
 
-	return lg_number(result, "startMs") / 1e3 + lg_number(json_array_get(timeline, 0), "at");
+	return lg_number(result, "startMs") / 1e3 + lg_number(timeline, "at");
 }
 
 /* The sum of the workers' rates is the cluster's load only if they ran together. */
@@ -280,7 +284,8 @@ static void check_overlap(json_t *merged, const struct kt_json *results, size_t 
 
 	json_array_foreach (json_object_get(merged, "phases"), index, phase) {
 		double first = HUGE_VAL, last = -HUGE_VAL;
-		double seconds = (double)json_array_size(json_object_get(phase, "timeline"));
+		double seconds =
+			(double)json_array_size(json_object_get(json_object_get(phase, "timeline"), "seconds"));
 
 		for (size_t i = 0; i < n; i++) {
 			first = fmin(first, lg_merge_phase_start(results[i].root, index));

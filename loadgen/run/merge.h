@@ -4,6 +4,11 @@
 
 #include "lib/text/json.h"
 
+/* Reads a worker's result, of any size, and condenses it. kt_json_fini() may be called whatever the outcome. */
+int lg_merge_load(struct kt_json *result, const char *path, struct kt_err *err);
+/* Turns each timeline into {"at": of its first entry, "seconds": [...], "acked": [...], "errors": [...]}. The functions
+ * below take results in this form. */
+int lg_merge_condense(json_t *result, struct kt_err *err);
 /* Merges n results in any order into a new one, except for the timelines. Fails unless they are exactly the workers of
  * one run. Sorts the results by worker. */
 json_t *lg_merge_results(struct kt_json *results, size_t n, struct kt_err *err);

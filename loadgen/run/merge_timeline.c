@@ -49,9 +49,10 @@ static int add_interval(struct kh_hist *hist, struct source *source, const char 
 }
 
 /* NULL if the worker was not running in this second of the phase. */
-static const json_t *entry_at(const struct source *source, size_t second)
+static const json_t *value_at(const struct source *source, const char *column, size_t second)
 {
-	return second < source->late ? NULL : json_array_get(source->timeline, second - source->late);
+	return second < source->late ? NULL
+				     : json_array_get(json_object_get(source->timeline, column), second - source->late);
 }
 
 /* The counts of one second over all workers. */
@@ -61,11 +62,11 @@ static json_t *sum_counts(const struct merger *merger, size_t second)
 	uint64_t acked = 0, errors = 0;
 
 	for (size_t i = 0; i < merger->n; i++) {
-		const json_t *entry = entry_at(&merger->sources[i], second);
+		const struct source *source = &merger->sources[i];
 
-		seconds = fmax(seconds, lg_number(entry, "seconds"));
-		acked += (uint64_t)lg_integer(entry, "acked");
-		errors += (uint64_t)lg_integer(entry, "errors");
+		seconds = fmax(seconds, json_number_value(value_at(source, "seconds", second)));
+		acked += (uint64_t)json_integer_value(value_at(source, "acked", second));
+		errors += (uint64_t)json_integer_value(value_at(source, "errors", second));
 	}
 	return json_pack("{s:f, s:f, s:I, s:I}", "at", fmax(merger->start, 0) + (double)second, "seconds", seconds,
 			 "acked", (json_int_t)acked, "errors", (json_int_t)errors);
@@ -81,7 +82,8 @@ static void align(struct merger *merger)
 		merger->start = fmin(merger->start, merger->sources[i].start);
 	for (struct source *source = merger->sources; source < merger->sources + merger->n; source++) {
 		source->late = (size_t)lround(fmin(source->start - merger->start, day));
-		merger->seconds = MAX(merger->seconds, source->late + json_array_size(source->timeline));
+		merger->seconds = MAX(merger->seconds,
+				      source->late + json_array_size(json_object_get(source->timeline, "seconds")));
 	}
 }
 
@@ -92,7 +94,7 @@ static void merge_second(struct merger *merger, size_t second, json_t *entry, st
 
 		kh_reset(&merger->hist);
 		for (size_t i = 0; i < merger->n; i++)
-			if (entry_at(&merger->sources[i], second) &&
+			if (value_at(&merger->sources[i], "seconds", second) &&
 			    add_interval(&merger->hist, &merger->sources[i], tag, err))
 				return;
 		if (merger->out)

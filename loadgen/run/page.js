@@ -203,9 +203,11 @@ function renderGroups(phases) {
 	const counts = {processed: 'processed', skipped: 'skipped', reprocessed: 'reprocessed', offsetsWentBack: 'offset regressions',
 		stalledPartitions: 'stalled partitions', copied: 'copied', copiesMissing: 'copies missing', copiesDuplicated: 'copies duplicated'};
 	if (groups.length)
-		section('Consumer groups', table(['group', ...Object.values(counts), 'rebalance pause: median / longest'],
-			groups.map(([name, {total, pauseNs}]) => [name, ...Object.keys(counts).map(key => count(total[key])),
-				pauseNs.count ? `${duration(pauseNs.p50)} / ${duration(pauseNs.max)}` : '-'])));
+		section('Consumer groups', table(['group', ...Object.values(counts), 'rebalance pause: median / longest',
+			'end-to-end latency: p50 / p99'],
+			groups.map(([name, {total, pauseNs, endToEndNs}]) => [name, ...Object.keys(counts).map(key => count(total[key])),
+				pauseNs.count ? `${duration(pauseNs.p50)} / ${duration(pauseNs.max)}` : '-',
+				endToEndNs?.count ? `${duration(endToEndNs.p50)} / ${duration(endToEndNs.p99)}` : '-'])));
 }
 
 function renderRun(result) {
@@ -221,6 +223,8 @@ function renderRun(result) {
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			duration(p.latencyNs.response.p99)])),
 		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)),
+		...phases.filter(p => p.ramp).map(p => note(`${p.name}: the highest rate with a p99 response time within ` +
+			`${p.ramp.latencyLimitMs} ms was ${number(p.ramp.highestRate)} records/s`)),
 		...phases.filter(p => p.acks === 0).map(p => note(`${p.name}: with acks=0, the broker's rate was not measured, ` +
 			'and records that arrive after the final read count as lost')));
 	for (const history of result.histories ?? [])

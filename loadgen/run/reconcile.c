@@ -8,6 +8,10 @@
 #include "lib/text/array.h"
 #include "lib/text/json.h"
 #include "lib/text/table.h"
+#include "loadgen/run/mirror.h"
+#include "loadgen/run/print.h"
+
+#define OTHER_TOPICS "(other)"
 
 /* One line of a file. */
 struct line {
@@ -56,7 +60,7 @@ static int read_members(struct kt_obj *obj, struct line *line)
 
 	kt_obj_int(obj, "v", 1, 1, &version);
 	kt_obj_need(obj, "v", "node", "instance", "topic", "start", "end", "produced", NULL);
-	kt_obj_int(obj, "node", 0, INT32_MAX, &line->node);
+	kt_obj_int(obj, "node", -1, INT32_MAX, &line->node);   /* -1: a proxy's bootstrap port */
 	kt_obj_str(obj, "instance", &instance);
 	kt_obj_str(obj, "topic", &topic);
 	kt_obj_int64(obj, "start", 0, INT64_MAX - 1, &line->start);
@@ -121,6 +125,28 @@ static int read_file(struct lines *lines, const char *file, bool second, struct 
 	free(text);
 	fclose(f);
 	return rc;
+}
+
+/* Drops the lines of MirrorMaker's own topics, and gives the first file's other topics the names of their copies. */
+static int apply_alias(struct lines *lines, const char *alias, json_t *left_out, struct kt_err *err)
+{
+	for (size_t i = lines->n; i-- > 0;) {
+		struct line *line = &lines->v[i];
+		char *renamed;
+
+		if (lg_is_mirror_topic(line->topic, alias)) {
+			json_object_set(left_out, line->topic, json_true());
+			free(line->topic);
+			free(line->instance);
+			*line = lines->v[--lines->n];
+		} else if (!line->second && strcmp(line->topic, OTHER_TOPICS) != 0) {
+			if (asprintf(&renamed, "%s.%s", alias, line->topic) < 0)
+				return kt_fail(err, KT_ENOMEM, "out of memory");
+			free(line->topic);
+			line->topic = renamed;
+		}
+	}
+	return 0;
 }
 
 /* ---- comparing ---- */
@@ -216,7 +242,7 @@ static int sum(const struct lines *lines, const char *const files[2], struct lg_
 	for (size_t i = 0; i < out->ntopics; i++) {
 		out->topics[i].match = match_of(&out->topics[i]);
 		out->same &= out->topics[i].match == LG_EQUAL;
-		out->folded |= strcmp(out->topics[i].topic, "(other)") == 0 &&
+		out->folded |= strcmp(out->topics[i].topic, OTHER_TOPICS) == 0 &&
 			       (out->topics[i].a > 0 || out->topics[i].b > 0);
 	}
 	for (size_t i = 0; i < out->nbuckets; i++) {
@@ -231,7 +257,7 @@ static int sum(const struct lines *lines, const char *const files[2], struct lg_
 	return 0;
 }
 
-int lg_reconcile(const char *a, const char *b, struct lg_reconciliation *out, struct kt_err *err)
+int lg_reconcile(const char *a, const char *b, const char *alias, struct lg_reconciliation *out, struct kt_err *err)
 {
 	const char *const files[2] = {a, b};
 	struct lines lines = {0};
@@ -241,6 +267,10 @@ int lg_reconcile(const char *a, const char *b, struct lg_reconciliation *out, st
 	rc = read_file(&lines, a, false, err);
 	if (rc == 0)
 		rc = read_file(&lines, b, true, err);
+	if (rc == 0 && alias) {
+		out->left_out = json_object();
+		rc = apply_alias(&lines, alias, out->left_out, err);
+	}
 	if (rc == 0 && lines.n > 0)
 		qsort(lines.v, lines.n, sizeof *lines.v, by_bucket);
 	if (rc == 0)
@@ -259,6 +289,7 @@ void lg_reconciliation_fini(struct lg_reconciliation *reconciliation)
 		free(reconciliation->topics[i].topic);
 	free(reconciliation->buckets);
 	free(reconciliation->topics);
+	json_decref(reconciliation->left_out);
 	*reconciliation = (struct lg_reconciliation){0};
 }
 
@@ -280,9 +311,14 @@ static json_t *rows_json(const struct lg_audit_row *rows, size_t n)
 
 json_t *lg_reconciliation_json(const struct lg_reconciliation *reconciliation)
 {
-	return json_pack("{s:b, s:b, s:o, s:o}", "same", reconciliation->same, "folded", reconciliation->folded,
+	json_t *left_out = reconciliation->left_out ? json_array() : NULL, *value;
+	const char *topic;
+
+	json_object_foreach(reconciliation->left_out, topic, value)
+		json_array_append_new(left_out, json_string(topic));
+	return json_pack("{s:b, s:b, s:o, s:o, s:o*}", "same", reconciliation->same, "folded", reconciliation->folded,
 			 "topics", rows_json(reconciliation->topics, reconciliation->ntopics), "buckets",
-			 rows_json(reconciliation->buckets, reconciliation->nbuckets));
+			 rows_json(reconciliation->buckets, reconciliation->nbuckets), "leftOut", left_out);
 }
 
 static void add_time(struct kt_table *table, int64_t ms)
@@ -316,6 +352,38 @@ static void print_rows(const struct lg_audit_row *rows, size_t n, bool all, FILE
 	kt_table_fini(&table);
 }
 
+static void print_left_out(const struct lg_reconciliation *reconciliation, FILE *out)
+{
+	const char *topic, *separator = "\nMirrorMaker's own topics were left out: ";
+	json_t *value;
+
+	json_object_foreach(reconciliation->left_out, topic, value) {
+		fputs(separator, out);
+		lg_printf(out, "%s", topic);
+		separator = ", ";
+	}
+	if (*separator == ',')
+		fputc('\n', out);
+}
+
+/* Names the option if a topic that only the second file has looks like the copy of one that only the first has. */
+static void suggest_alias(const struct lg_reconciliation *reconciliation, FILE *out)
+{
+	const struct lg_audit_row *rows = reconciliation->topics, *end = rows + reconciliation->ntopics;
+
+	for (const struct lg_audit_row *source = rows; source < end && !reconciliation->left_out; source++) {
+		for (const struct lg_audit_row *copy = rows; copy < end && source->a > 0 && source->b == 0; copy++) {
+			int n = copy->a == 0 ? (int)lg_mirror_alias_length(source->topic, copy->topic) : 0;
+
+			if (n == 0)
+				continue;
+			lg_printf(out, "if %s is MirrorMaker 2's copy of %s, compare them with --source-alias %.*s\n",
+				  copy->topic, source->topic, n, copy->topic);
+			return;
+		}
+	}
+}
+
 void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, bool all, FILE *out)
 {
 	size_t unequal = 0;
@@ -324,6 +392,7 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 		unequal += reconciliation->buckets[i].match != LG_EQUAL;
 	if (reconciliation->ntopics == 0) {
 		fprintf(out, "nothing to compare: neither file contains record counts\n");
+		print_left_out(reconciliation, out);
 		return;
 	}
 	print_rows(reconciliation->topics, reconciliation->ntopics, true, out);
@@ -331,9 +400,11 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 		fprintf(out, "\n%s\n", all ? "all time buckets" : "time buckets whose counts differ");
 		print_rows(reconciliation->buckets, reconciliation->nbuckets, all, out);
 	}
+	print_left_out(reconciliation, out);
 	if (reconciliation->folded)
 		fprintf(out, "\ninconclusive: AuditObserver reached its topic limit and counted the remaining topics "
 			"together as (other); raise the broker config observer.AuditObserver.limit\n");
 	else
 		fprintf(out, "\n%s\n", reconciliation->same ? "ok" : "the record counts differ");
+	suggest_alias(reconciliation, out);
 }

@@ -39,16 +39,18 @@ struct lg_reconciliation {
 	size_t nbuckets, ntopics;
 	bool same;                               /* every topic has as many records in either, and there is one */
 	bool folded;                             /* some records stand under "(other)": of which topics nobody knows */
+	json_t *left_out;                        /* MirrorMaker's own topics, as keys; NULL without an alias */
 };
 
 /* Reads and compares. KT_EFILE, KT_ESYNTAX and the other codes of json.h for a line that is not AuditObserver's;
  * KT_ECORRUPT for a row that is there twice, and for buckets of different lengths; KT_ENOMEM. Errors name file and
- * line. lg_reconciliation_fini() may be called whatever the outcome. */
-int lg_reconcile(const char *a, const char *b, struct lg_reconciliation *out, struct kt_err *err);
+ * line. lg_reconciliation_fini() may be called whatever the outcome. With an alias, which may be NULL, the topics of a
+ * get the names of their copies by MirrorMaker 2. */
+int lg_reconcile(const char *a, const char *b, const char *alias, struct lg_reconciliation *out, struct kt_err *err);
 void lg_reconciliation_fini(struct lg_reconciliation *reconciliation);
 
 /* {"same", "folded", "topics": [ROW], "buckets": [ROW]}, ROW being {"topic", "start", "end", "a": {"records", "bytes"},
- * "b": .., "match"}; a new reference. */
+ * "b": .., "match"}, and with an alias "leftOut": [TOPIC]; a new reference. */
 json_t *lg_reconciliation_json(const struct lg_reconciliation *reconciliation);
 /* A table of the topics, and one of the buckets that are not equal, or of all. */
 void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, bool all, FILE *out);

@@ -9,7 +9,7 @@
 #include "loadgen/run/histories.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
-#include "loadgen/run/step_effect.h"
+#include "loadgen/run/report_ok.h"
 
 #define UNBATCHED_BELOW 1.5   /* records per request */
 
@@ -176,7 +176,7 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		return;
 	lg_run_tally(run, i, -1, &tally);
 	fprintf(out, "  guarantee    %s\n", lg_guarantee_text(&load->guarantee));
-	if (!load->guarantee.once && load->guarantee.counted && tally.duplicated > 0)
+	if (!load->guarantee.once && load->guarantee.counted && tally.duplicated + tally.reordered > 0)
 		fprintf(out, "               the client resent at most %" PRId64 " records\n", load->guarantee.resent);
 	if (!run->verified) {
 		fprintf(out, "  verified     no: %s\n", run->doubt);
@@ -187,7 +187,7 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 		tally.lost && !load->guarantee.kept ? " (allowed)" : "", tally.duplicated,
 		tally.duplicated && lg_duplicates_allowed(&tally, &load->guarantee) ? " (allowed)" : "",
 		tally.reordered,
-		tally.reordered && !load->guarantee.ordered ? " (allowed)" : "", tally.corrupt);
+		tally.reordered && lg_reordering_allowed(&tally, &load->guarantee) ? " (allowed)" : "", tally.corrupt);
 	if (tally.lost > 0 && load->phase->acks == 0)
 		fprintf(out, "               the lost records may only be late: with acks=0, the final read cannot "
 			"wait for a slow or throttling broker\n");
@@ -274,40 +274,6 @@ static void report_steps(const json_t *result, FILE *out)
 	lg_upgrade_print(result, out);
 }
 
-/* The connection's buffers accept records long before the broker does, so the rate says little about the broker. */
-static void report_unacknowledged(const json_t *phase, FILE *out)
-{
-	json_int_t missing = lg_integer(json_object_get(phase, "total"), "lost");
-
-	lg_printf(out, "; phase %s used acks=0, so the broker's rate was not measured", lg_string(phase, "name"));
-	if (missing > 0)
-		fprintf(out, ", and %lld of %lld records were lost or had not arrived by the final read", missing,
-			lg_integer(json_object_get(phase, "records"), "sent"));
-}
-
-static void report_ok(const json_t *result, FILE *out)
-{
-	const json_t *phase;
-	size_t i;
-
-	fprintf(out, "\nok%s", json_object_get(result, "finalRead") ? "" : " (records were not verified)");
-	json_array_foreach(json_object_get(result, "phases"), i, phase) {
-		const json_t *rates = json_object_get(phase, "perSecond");
-		bool is_acked = lg_integer(phase, "acks") != 0;
-
-		if (json_is_true(json_object_get(phase, "rateMissed")))
-			lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f records/s were %s",
-				  lg_string(phase, "name"), lg_number(rates, "acked"),
-				  (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2,
-				  is_acked ? "acknowledged" : "written");
-		if (!is_acked)
-			report_unacknowledged(phase, out);
-	}
-	lg_upgrade_qualify(result, out);
-	lg_steps_qualify(result, out);
-	fputc('\n', out);
-}
-
 void lg_report_verdict(const json_t *result, FILE *out)
 {
 	enum { SHOWN = 16 };
@@ -320,7 +286,7 @@ void lg_report_verdict(const json_t *result, FILE *out)
 	if (violations > 0)
 		fprintf(out, "\nFAILED: %lld violation%s\n", violations, violations == 1 ? "" : "s");
 	else if (!doubt[0])
-		report_ok(result, out);
+		lg_report_ok(result, out);
 	for (size_t i = 0; i < json_array_size(findings) && i < SHOWN; i++)
 		lg_printf(out, "  %s\n", json_string_value(json_array_get(findings, i)));
 	if (json_array_size(findings) > SHOWN)

@@ -157,6 +157,14 @@ static json_t *rates_json(const struct lg_load *load)
 	return object;
 }
 
+static json_t *ramp_json(const struct lg_ramp *ramp)
+{
+	struct lg_ramp_result result = lg_ramp_result(ramp);
+
+	return json_pack("{s:f, s:f, s:b}", "latencyLimitMs", (double)ramp->limit / 1e6, "highestRate",
+			 result.highest_rate, "isTop", result.is_top);
+}
+
 static json_t *guarantee_json(const struct lg_guarantee *guarantee)
 {
 	json_t *object = json_object();
@@ -238,6 +246,8 @@ static json_t *phase_json(const struct lg_run *run, int i)
 	json_object_set_new(object, "guarantee", guarantee_json(&load->guarantee));
 	json_object_set_new(object, "records", counters_json(&load->counters));
 	json_object_set_new(object, "perSecond", rates_json(load));
+	if (load->ramp.slice_length > 0)
+		json_object_set_new(object, "ramp", ramp_json(&load->ramp));
 	json_object_set_new(object, "latencyNs", latencies_json(&load->meter));
 	json_object_set_new(object, "answers", outcomes_json(&load->outcomes));
 	json_object_set_new(object, "rdkafkaView", views_json(phase));

@@ -287,6 +287,10 @@ static int run_phases(struct lg_run *run, const struct lg_run_opts *opts, struct
 	if (run->stopped)
 		lg_run_doubt(run, "the run was stopped");
 	lg_evidence_check_steps(run);
+	/* librdkafka rejects some settings only when it starts, or with the first record. */
+	if (run->phases->err.code == KT_EUSAGE && run->phases->load.counters.sent == 0 && run->plan->nphases == 1 &&
+	    run->plan->nsteps == 0)
+		return kt_fail(err, KT_EUSAGE, "%s", run->phases->err.text);
 	return 0;
 }
 

@@ -103,6 +103,21 @@ holds "$dir/rec.json" '.same == false and (.topics | length) == 1 and .topics[0]
 row "$dir/b.jsonl" 1 3000 1
 expect 2 'a bucket twice' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
 says 'b.jsonl:3: duplicate entry: this line has the same topic and time bucket as line 2'
+# audit FILE TOPIC=RECORDS...: as a proxy writes it
+audit() {
+	jq -nc '$ARGS.positional[] | split("=") | {v: 1, node: -1, instance: "i", start: 0, end: 1000, topic: .[0],
+		produced: {records: (.[1] | tonumber), bytes: 9}}' --args "${@:2}" >"$dir/$1"
+}
+audit source orders=5 pay.internal=2 heartbeats=9 mm2-offset-syncs.B.internal=1
+audit mirror A.orders=5 A.pay.internal=2 A.heartbeats=8 heartbeats=3 A.checkpoints.internal=1 mm2-status.A.internal=4
+expect 0 'a complete mirror' "$loadgen" reconcile --source-alias A "$dir/source" "$dir/mirror"
+says "^MirrorMaker's own topics were left out: .*A.heartbeats"
+expect 1 'without the alias' "$loadgen" reconcile "$dir/source" "$dir/mirror"
+says 'compare them with --source-alias A$'
+audit mirror A.orders=4 orders=1
+expect 1 'a short copy' "$loadgen" reconcile --source-alias A --json "$dir/source" "$dir/mirror"
+holds "$dir/log" '(.leftOut | length) == 2 and
+	[.topics[] | .topic, .match] == ["A.orders", "missing", "A.pay.internal", "missing", "orders", "surplus"]'
 true >"$dir/empty.jsonl"
 expect 4 'audits without a row' "$loadgen" report --reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
 says '^nothing to compare: neither file contains record counts$'
@@ -293,8 +308,8 @@ equal 'stopped by the user' $? 4
 # ---- the slow broker of the beginning --------------------------------------------------------------------------------
 
 wait "$slow_produce"
-equal 'exit code where two records find no room' $? 1
-check 'why they do not' grep -q '^  *no request could be sent for 30 s, because too many .* were pending$' \
+equal 'exit code where two records find no room behind acknowledged ones' $? 0
+check 'and that is said' grep -q '^ok .*missed the requested rate.*; 2 records of phase produce timed out while' \
 	"$dir/slow.produced"
 holds "$dir/slow.produce/result.json" '.phases[0].records | .sent == 2 and .acked == 2 and .notSent == 2'
 wait "$slow_fetch"

@@ -44,10 +44,10 @@ static void outages_of_partitions_overlap(void **state)
 
 	(void)state;
 	assert_true(lg_outages_init(&outages, 2));
-	lg_outages_ack(&outages, 0, 9 * LG_SECOND, 10 * LG_SECOND); /* slow, but available */
+	lg_outages_ack(&outages, 0, 1, 9 * LG_SECOND, 10 * LG_SECOND); /* slow, but available */
 	lg_outages_fail(&outages, 0, 20 * LG_SECOND);
-	lg_outages_ack(&outages, 0, 25 * LG_SECOND, 25 * LG_SECOND);
-	lg_outages_ack(&outages, 1, 22 * LG_SECOND, 27 * LG_SECOND);
+	lg_outages_ack(&outages, 0, 1, 25 * LG_SECOND, 25 * LG_SECOND);
+	lg_outages_ack(&outages, 1, 1, 22 * LG_SECOND, 27 * LG_SECOND);
 	lg_outages_fail(&outages, 1, 40 * LG_SECOND);
 	lg_outages_close(&outages, 42 * LG_SECOND);
 	assert_int_equal(outages.n, 2);

@@ -51,12 +51,12 @@ static void topics_beyond_a_limit(void **state)
 	put(a, 1, "i", "orders", 1000, 5);
 	put(b, 1, "k", "orders", 1000, 5);
 	put(a, 1, "i", "(other)", 1000, 0);
-	assert_int_equal(lg_reconcile(a, b, &got, &err), 0);
+	assert_int_equal(lg_reconcile(a, b, NULL, &got, &err), 0);
 	assert_true(got.same);
 	assert_false(got.folded);
 	lg_reconciliation_fini(&got);
 	put(b, 1, "k", "(other)", 2000, 1);
-	assert_int_equal(lg_reconcile(a, b, &got, &err), 0);
+	assert_int_equal(lg_reconcile(a, b, NULL, &got, &err), 0);
 	assert_true(got.folded);
 	lg_reconciliation_fini(&got);
 }
@@ -77,7 +77,7 @@ static void topics_and_buckets(void **state)
 	put(b, 7, "l", "orders", 3000, 1);
 	put(b, 7, "k", "lost", 1000, 2);
 	put(b, 7, "k", "twice", 1000, 2);
-	assert_int_equal(lg_reconcile(a, b, &got, &err), 0);
+	assert_int_equal(lg_reconcile(a, b, NULL, &got, &err), 0);
 	assert_false(got.same);
 	assert_int_equal(got.ntopics, 3);
 	assert_string_equal(got.topics[0].topic, "lost");
@@ -112,7 +112,7 @@ static void the_same(void **state)
 	(void)state;
 	put(a, 1, "i", "orders", 1000, 5);
 	put(b, 7, "k", "orders", 2000, 5);
-	assert_int_equal(lg_reconcile(a, b, &got, NULL), 0);
+	assert_int_equal(lg_reconcile(a, b, NULL, &got, NULL), 0);
 	assert_true(got.same);
 	assert_int_equal(got.buckets[0].match, LG_SHIFTED);
 	lg_reconciliation_fini(&got);
@@ -124,12 +124,12 @@ static void without_any_row(void **state)
 	struct lg_reconciliation got;
 
 	(void)state;
-	assert_int_equal(lg_reconcile(a, b, &got, NULL), 0);
+	assert_int_equal(lg_reconcile(a, b, NULL, &got, NULL), 0);
 	assert_int_equal(got.ntopics, 0);
 	assert_false(got.same);
 	lg_reconciliation_fini(&got);
 	put(b, 7, "k", "orders", 1000, 5);
-	assert_int_equal(lg_reconcile(a, b, &got, NULL), 0);
+	assert_int_equal(lg_reconcile(a, b, NULL, &got, NULL), 0);
 	assert_false(got.same);
 	assert_int_equal(got.topics[0].match, LG_SURPLUS);
 	lg_reconciliation_fini(&got);
@@ -144,7 +144,7 @@ static void refuse(const char *line, int code, const char *why)
 
 	fputs(line, f);
 	fclose(f);
-	assert_int_equal(lg_reconcile(a, b, &got, &err), code);
+	assert_int_equal(lg_reconcile(a, b, NULL, &got, &err), code);
 	kt_err_line(&err, text, sizeof text);
 	if (!strstr(text, why))
 		fail_msg("\"%s\" is not in \"%s\"", why, text);
@@ -182,7 +182,7 @@ static void broken_files(void **state)
 	       ":2: the totals of topic \"t\" exceed");
 	refuse(MOST("r", 1000, 2000, 1, 9223372036854775807) MOST("r", 2000, 3000, 1, 1), KT_ERANGE,
 	       ":2: the totals of topic \"t\" exceed");
-	assert_int_equal(lg_reconcile(a, "/nowhere", &got, &err), KT_EFILE);
+	assert_int_equal(lg_reconcile(a, "/nowhere", NULL, &got, &err), KT_EFILE);
 	lg_reconciliation_fini(&got);
 }
 

@@ -191,7 +191,6 @@ equal 'nor ends a script element' "$(grep -o '</script>' "$dir/out/report.html" 
 for property in transactional.id=x delivery.report.only.error=true; do
 	expect 2 "$property" produce -t lax -n 1 -X $property
 done
-expect 1 'a record that never fits in the queue' produce -t lax -n 2 -s 2000 -X queue.buffering.max.kbytes=1
 rule() { curl -fsS -X PUT "$control/v1/rules/$1" -d "{\"match\": {\"api\": \"Produce\", \"topic\": \"$1\"},
 	\"action\": $2}" >/dev/null; }
 rule quota '{"throttle": 1}'

@@ -50,6 +50,7 @@ fault swallow 'exit: 1, lost: $n, reused: $n'
 fault duplicate 'exit: 1, duplicated: $n'
 engines=rdkafka fault duplicate 'exit: 1, duplicated: $n' -X retries=9 # none was resent
 fault reorder 'exit: 1, reordered: 1'
+engines=rdkafka fault reorder 'exit: 1, reordered: 1' -X retries=9
 fault other-partition 'exit: 1, lost: $n, corrupt: $n, reused: $n'
 fault zero-offset 'exit: 1, misplaced: $n, reused: $n'
 fault negative-offset 'exit: 1, misplaced: $n'
@@ -76,6 +77,7 @@ for topic in "${!wanted[@]}"; do
 	IFS=. read -r name first n _ <<<"$topic"
 	case $name in
 	late-drop) says "$topic-0: lost offsets $first to $((first + n - 1)), first acknowledged at 2" ;;
+	deposed-leader) [[ $topic = *.wire.* ]] || says '^ok; the order .* was not checked.*idempotence' ;;
 	truncate) says "the end offset went back from 40 to $first, although" ;;
 	header | crc) expect 1 "fetch finds $topic" "$build/loadgen" fetch -b "127.0.0.1:$port" -t "$topic" ;;
 	duplicate | swallow)

@@ -32,6 +32,17 @@ holds "$dir/all" '.[0] as $sum | .[1:] | $sum.max == (map(.max) | max) and $sum.
 	((map(.mean * .count) | add) / 1000 / $sum.mean - 1 | fabs) < 1e-9'
 check 'the merged report' [ -s "$dir/run/report.html" ]
 
+if thorough; then
+	cp -r "$dir/run/worker-1" "$dir/large"
+	{
+		echo '{"padding": [' && seq -s, 2000000 && echo '],'
+		tail -c +2 "$dir/run/worker-1/result.json"
+	} >"$dir/large/result.json"
+	expect 0 'a result with as many values as that of a weekend' merge "$dir"/run/worker-{0,2} "$dir/large"
+	truncate -s -100 "$dir/large/result.json"
+	expect 2 'and one that is cut off' merge "$dir"/run/worker-{0,2} "$dir/large"
+fi
+
 expect 3 'an output that cannot be written' bash -c 'trap "" XFSZ; ulimit -f 0; exec "$@" >/dev/null 2>&1' - \
 	"$build/loadgen" merge "$dir"/run/worker-* --out "$dir/full"
 

@@ -125,6 +125,10 @@ int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_
 		rc = check_illegal(phase, phase->illegal.v[i].illegal, err);
 	if (rc)
 		return rc;
+	*member = "latencyLimitMs";
+	if (phase->latency_limit_ms > 0 && (phase->rate.from == phase->rate.to || phase->acks == 0))
+		return kt_fail(err, KT_EUSAGE, "a latency limit needs %s", phase->acks == 0 ? "acks=1 or acks=all" :
+			       "a rate that ramps, such as --rate 1000:50000");
 	*member = "properties";
 	if (phase->engine == LG_WIRE && phase->properties.n > 0)
 		return kt_fail(err, KT_EUSAGE, "librdkafka properties do not apply to the wire engine (loadgen's "

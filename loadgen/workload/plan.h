@@ -43,6 +43,7 @@ struct lg_phase {
 	struct lg_plan_rate rate;    /* in records */
 	struct lg_shape shape;
 	int codec;                   /* enum kw_codec */
+	const char *dropped_codec;   /* why librdkafka will not use the requested codec, or NULL */
 	int acks;                    /* -1, 0, 1 */
 	int batch;                   /* wire: records per batch */
 	int in_flight;               /* wire: requests without an answer, per connection */
@@ -51,6 +52,7 @@ struct lg_phase {
 	struct lg_allowed allowed;
 	double drain_timeout;        /* seconds; 0: the default of lg_load_drain_timeout() */
 	double max_unavailable;      /* seconds; negative: no limit */
+	double latency_limit_ms;     /* of a ramp; 0: the default */
 	int transaction;             /* records per transaction; 0: no transactions */
 	double abort_share;          /* of the transactions */
 	int producers;               /* wire: transactional producers */

@@ -176,6 +176,7 @@ static void read_load(struct kt_obj *obj, struct lg_phase *phase)
 	kt_obj_real(obj, "duration", 0.001, 1e6, &phase->rate.seconds);
 	kt_obj_int64(obj, "records", 1, INT64_C(1) << 40, &phase->rate.count);
 	read_rate(obj, &phase->rate);
+	kt_obj_real(obj, "latencyLimitMs", 0.001, 1e6, &phase->latency_limit_ms);
 	kt_obj_enum(obj, "arrival", arrivals, &arrival);
 	phase->rate.poisson = arrival == 1;
 	kt_obj_enum(obj, "codec", codecs, &phase->codec);

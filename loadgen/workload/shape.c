@@ -1,6 +1,46 @@
 #include "loadgen/workload/shape.h"
 
 #include <string.h>
+#include <sys/param.h>
+
+enum { BATCH_BYTES = 1000000 }; /* librdkafka's batch.size, which also fits Kafka's message.max.bytes */
+enum { GENERATED_KEY_BYTES = 48, HEADER_OVERHEAD = 10, RECORD_OVERHEAD = 16 };
+
+static int64_t largest_of(const struct kp_samples *samples)
+{
+	int64_t largest = 0;
+
+	for (size_t i = 0; i < samples->n; i++)
+		largest = MAX(largest, samples->v[i].n);
+	return largest;
+}
+
+int64_t lg_shape_largest_value(const struct lg_shape *shape)
+{
+	int64_t valid = shape->values.n > 0 ? largest_of(&shape->values) : shape->size_max;
+	int64_t invalid = largest_of(&shape->invalid);
+
+	return MAX(valid, invalid);
+}
+
+int64_t lg_shape_largest_extras(const struct lg_shape *shape)
+{
+	int64_t bytes = shape->own_keys.n > 0 ? largest_of(&shape->own_keys)
+					      : GENERATED_KEY_BYTES * (shape->key_mode != LG_KEY_NONE);
+
+	if (shape->values.n + shape->invalid.n > 0)
+		bytes += (int64_t)strlen(LG_STAMP_HEADER) + LG_STAMP_SIZE + HEADER_OVERHEAD;
+	for (int32_t i = 0; i < shape->nheaders; i++)
+		bytes += (int64_t)(strlen(shape->headers[i].name) + strlen(shape->headers[i].value)) + HEADER_OVERHEAD;
+	return bytes;
+}
+
+int64_t lg_shape_per_batch(const struct lg_shape *shape)
+{
+	int64_t n = BATCH_BYTES / (lg_shape_largest_value(shape) + lg_shape_largest_extras(shape) + RECORD_OVERHEAD);
+
+	return MAX(n, 1);
+}
 
 int lg_shape_load(struct lg_shape *shape, const struct lg_shape_files *files, struct kw_arena *arena,
 		  struct kt_err *err)

@@ -19,4 +19,10 @@ int lg_shape_add_header(struct lg_shape *shape, const char *name, const char *va
  */
 void lg_shape_read(struct lg_shape *shape, struct kt_obj *obj, struct kw_arena *arena);
 
+/* The bytes of the largest value, and an upper bound for the key and the headers of a record. */
+int64_t lg_shape_largest_value(const struct lg_shape *shape);
+int64_t lg_shape_largest_extras(const struct lg_shape *shape);
+/* How many of the largest records a client puts into one batch by default; at least 1. */
+int64_t lg_shape_per_batch(const struct lg_shape *shape);
+
 #endif
