@@ -56,6 +56,8 @@ bool kt_awaits_secret(const char *text)
 {
 	const char *last_word = strrchr(text, ' '), *rest = find_secret(text, false);
 
+	if (rest && strncmp(rest, "</", strlen("</")) == 0) /* the name is the whole text of an element */
+		return true;
 	while (rest && *rest && !isalnum((unsigned char)*rest))
 		rest++;
 	return rest && (!*rest || (last_word && kt_awaits_secret(last_word + 1)));
@@ -90,7 +92,7 @@ static void follow(struct secret *secret, char *line)
 			secret->in_pem = strncmp(at, PEM_BEGIN, strlen(PEM_BEGIN)) == 0;
 	}
 	if (*line)
-		secret->needs_line = strchr("\\,[{(", line[strlen(line) - 1]) || kt_awaits_secret(line);
+		secret->needs_line = strchr("\\,[{(:", line[strlen(line) - 1]) || kt_awaits_secret(line);
 	else
 		secret->quote = '\0';
 }

@@ -18,6 +18,8 @@ static const char *const secrets[] = {
 	"['--password', 'S3']",
 	"<password>S3</password>",
 	"<password>\nS3\n</password>\n</login>",
+	"<name>ssl.key.password</name>\n<value>S3</value>",
+	"Enter the password for the keystore:\nS3",
 	"password: correct horse S3",
 	"password:\n  S3",
 	"password:\r\n\r\nS3\r",
