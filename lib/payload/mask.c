@@ -283,6 +283,9 @@ static void spell_alias(const struct kp_masked *name, size_t alias)
 {
 	static const char letters[] = "xabcdefghijklmnopqrstuvwyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
+	/* A name in another script has no letter to vary. */
+	if (!memchr(name->p, 'x', name->n) && kt_utf8_valid(name->p, name->n) == name->n)
+		memset(name->p, 'x', name->n);
 	for (size_t at = name->n; at-- > 0;) {
 		if (name->p[at] == 'x') {
 			name->p[at] = (uint8_t)letters[alias % strlen(letters)];
