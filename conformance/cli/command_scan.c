@@ -33,7 +33,7 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "from", "OFFSET|TIME", &given.from,
 	       "where to start: an offset, a time such as 2026-01-31T09:30:00Z, or a duration before now such as "
 	       "90s, 15m, 2h or 7d. Notes describe the log at an offset, and compare its first record with "
-	       "those before it"),
+	       "those before it; for one partition, they quote the start of its value"),
 	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record follows --from"),
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets as with --from, and print a kafka-consumer-groups.sh "
