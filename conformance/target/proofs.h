@@ -8,7 +8,7 @@
 
 enum cf_proof_state {
 	CF_PROOF_NONE,	     /* no trial is harmless, or the broker rejects it */
-	CF_PROOF_UNFINISHED, /* a request of the trial got no response, or had no visible effect */
+	CF_PROOF_UNFINISHED, /* a request of the trial got no response or a server error, or had no visible effect */
 	CF_PROOF_DENIED,     /* an ACL denies the validation */
 	CF_PROOF_HONORED,
 	CF_PROOF_IGNORED,

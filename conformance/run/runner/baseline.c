@@ -365,8 +365,8 @@ static const char *change(const struct comparison *c, json_t *moved)
 
 	if (is == CF_FAIL)
 		return has_other_request(c) || (is_excused(c, moved) && !has_grown(c)) ? "known" : "new";
-	if (json_object_get(c->row, "withheld") && !cf_verdict_judged(is))
-		return is == CF_INCONCLUSIVE && cf_verdict_judged(was) ? "known" : NULL;
+	if (is == CF_DISABLED && json_object_get(c->row, "withheld"))
+		return NULL;
 	if (is == CF_XFAIL || (cf_has_failed(c->before) && cf_flag(c->row, CF_NOT_OFFERED_FLAG)) ||
 	    (is == CF_UNSUPPORTED && may_be_untested) || is_newly_withheld(c))
 		return NULL;

@@ -15,7 +15,7 @@
 enum { PAUSE_MS = 1000, REQUEST_TIMEOUT_MS = 10000, HARMLESS_QUOTA = 1000000, MATCH_EXACT = 0, TEXT_SIZE = 200 };
 
 /* Changes that harm nobody. Without a value, the current one is raised by one: unlike the current value itself, that
- * also shows where the config is already overridden, or the broker reports no sources. */
+ * also shows where the config is already overridden. */
 static const struct harmless_change {
 	int type;
 	const char *name, *value;
@@ -40,7 +40,8 @@ struct trial {
 	char broker[16];		/* that link leads to */
 	char name[CF_TOPIC_NAME_SIZE];	/* for a group, a subscription or a quota */
 	char topic[CF_TOPIC_NAME_SIZE]; /* created only if it is needed */
-	bool has_topic, may_change;
+	bool has_topic;
+	bool may_change; /* another trial may end differently */
 	struct kt_err err;
 };
 
@@ -83,11 +84,15 @@ static bool validate(struct trial *trial, json_t *body)
 	int error = call(trial, subject->api, subject->version, body);
 	bool is_denied = error == KW_ERR_CLUSTER_AUTHORIZATION_FAILED || error == KW_ERR_TOPIC_AUTHORIZATION_FAILED ||
 			 error == KW_ERR_GROUP_AUTHORIZATION_FAILED;
+	bool has_failed = error == KW_ERR_UNKNOWN_SERVER_ERROR || cf_is_retriable(error);
 
 	trial->may_change = error && !is_denied;
 	if (error)
-		conclude(trial, is_denied ? CF_PROOF_DENIED : CF_PROOF_NONE, "it rejects a harmless change with %s",
-			 kw_error_name(error));
+		conclude(trial,
+			 is_denied    ? CF_PROOF_DENIED
+			 : has_failed ? CF_PROOF_UNFINISHED
+				      : CF_PROOF_NONE,
+			 "it rejects a harmless change with %s", kw_error_name(error));
 	return !error && !trial->err.code;
 }
 
@@ -135,11 +140,11 @@ static void await_propagation(struct trial *trial)
 		json_decref(before);
 		return;
 	}
-	int64_t deadline = cf_resend_deadline(target->profile->timeout);
+	int64_t deadline = kc_now_ms() + cf_profile_wait(target->profile, cf_client_patience_ms(target->profile));
 
 	while (!trial->err.code && cf_restore_point_holds(target, before, &trial->err))
 		if (!cf_retry_until(deadline))
-			kt_fail(&trial->err, KT_ETIMEOUT, "DescribeConfigs does not show a real change of a topic");
+			kt_fail(&trial->err, KT_ELIMIT, "DescribeConfigs does not show a real change of a topic");
 	json_decref(before);
 }
 
@@ -152,6 +157,8 @@ static void try_change(struct trial *trial, json_t *point, json_t *change)
 
 	if (is_accepted && cf_restore_point_holds(target, point, &trial->err))
 		await_propagation(trial);
+	else if (trial->err.code) /* only the response may be lost */
+		poll(NULL, 0, cf_profile_wait(target->profile, PAUSE_MS));
 	if (!cf_restore_point_holds(target, point, &err) && !err.code)
 		conclude(trial, CF_PROOF_IGNORED, "it changed %s", cf_text(point, "what"));
 	else if (err.code)
@@ -185,6 +192,8 @@ static json_t *read_overrides(struct trial *trial, const char *resource)
 	cf_link_call(&trial->link, KW_API_DescribeConfigs, CF_LATEST, cf_describe_configs_body(subject->type, resource),
 		     &response, &trial->err);
 	json_array_foreach (cf_at(response, "results[0].configs"), i, config) {
+		if (subject->type == CF_CONFIG_BROKER && !json_object_get(config, "configSource"))
+			obstacle = "DescribeConfigs does not tell which configs are dynamic";
 		if (cf_integer(config, "configSource", 0) != override_source(subject))
 			continue;
 		json_object_set(overrides, cf_text(config, "name"), json_object_get(config, "value"));
@@ -194,6 +203,9 @@ static json_t *read_overrides(struct trial *trial, const char *resource)
 			 !trial->run.target->cluster_wide)
 			obstacle = "a trial could replace the dynamic configs";
 	}
+	if (cf_find_error(response, is_error))
+		kt_fail(&trial->err, KT_EPEER, "DescribeConfigs returned %s",
+			kw_error_name(cf_find_error(response, is_error)));
 	json_decref(response);
 	if (!obstacle)
 		return overrides;
@@ -365,12 +377,11 @@ static void begin(struct trial *trial, const struct cf_target *target)
 	conclude(trial, CF_PROOF_NONE, "no harmless change is known");
 }
 
-/* A signal does not cut the undo short. */
 static void end(struct trial *trial)
 {
-	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 	struct cf_proof *proof = trial->proof;
 
+	kc_cancel_waits_if(NULL, NULL);
 	if (proof->state == CF_PROOF_HONORED)
 		json_array_clear(trial->run.restore_points);
 	cf_link_close(&trial->link);
@@ -382,13 +393,17 @@ static void end(struct trial *trial)
 	if (!trial->run.unrestored)
 		*proof->left_behind = '\0';
 	cf_run_fini(&trial->run);
-	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 }
 
-static bool try_once(const struct cf_target *target, const struct cf_subject *subject, struct cf_proof *proof)
+static enum cf_trial_scope try_once(const struct cf_target *target, const struct cf_subject *subject,
+				    struct cf_proof *proof)
 {
 	struct trial trial = {.subject = subject, .proof = proof};
+	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 
+	/* A change can be undone only once it shows, so a signal cuts short only a trial on a topic. */
+	if (subject->type == CF_CONFIG_TOPIC || subject->api == KW_API_CreateTopics)
+		kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 	begin(&trial, target);
 	if (subject->api == KW_API_AlterConfigs || subject->api == KW_API_IncrementalAlterConfigs)
 		try_configs(&trial);
@@ -404,15 +419,29 @@ static bool try_once(const struct cf_target *target, const struct cf_subject *su
 	if (code)
 		conclude(&trial, is_unanswered ? CF_PROOF_UNFINISHED : CF_PROOF_NONE, "%s", trial.err.text);
 	end(&trial);
-	/* A timeout is too slow to repeat for each case. */
-	return code ? code == KT_ETIMEOUT : proof->state != CF_PROOF_NONE || !trial.may_change;
+	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
+	if ((code == KT_ETIMEOUT || code == KT_ELIMIT) && !kc_thread_is_cancelled())
+		return CF_FOR_API;
+	return code || (trial.may_change && proof->state != CF_PROOF_IGNORED) ? CF_FOR_CASE : CF_FOR_SUBJECT;
 }
 
-bool cf_validation_trial(const struct cf_target *target, const struct cf_subject *subject, struct cf_proof *proof)
+enum cf_trial_scope cf_validation_trial(const struct cf_target *target, const struct cf_subject *subject,
+					struct cf_proof *proof)
 {
-	bool is_final = try_once(target, subject, proof);
+	enum cf_trial_scope scope = try_once(target, subject, proof);
 	bool creates = subject->api == KW_API_CreateTopics || subject->api == KW_API_CreatePartitions;
 
 	/* A retry of the real request finds a duplicate too. */
-	return creates && proof->state == CF_PROOF_IGNORED ? try_once(target, subject, proof) : is_final;
+	return creates && proof->state == CF_PROOF_IGNORED ? try_once(target, subject, proof) : scope;
+}
+
+void cf_await_propagation(const struct cf_target *target)
+{
+	struct trial trial = {.subject = &(struct cf_subject){0}, .proof = &(struct cf_proof){0}};
+	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
+
+	begin(&trial, target);
+	await_propagation(&trial);
+	end(&trial);
+	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 }

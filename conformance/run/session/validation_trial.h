@@ -12,8 +12,17 @@ struct cf_subject {
 	const char *name; /* for broker configs, the id of a listed broker or ""; for quotas, the entity type */
 };
 
-/* Fills the state, the texts and the request of `proof`, and undoes what the broker has applied. Returns false if
- * another trial may end differently. */
-bool cf_validation_trial(const struct cf_target *target, const struct cf_subject *subject, struct cf_proof *proof);
+/* What a trial's result holds for. */
+enum cf_trial_scope {
+	CF_FOR_CASE, /* a later trial may end differently */
+	CF_FOR_SUBJECT,
+	CF_FOR_API, /* it has waited in vain, as every other trial of that API would */
+};
+
+/* Fills the state, the texts and the request of `proof`, and undoes what the broker has applied. */
+enum cf_trial_scope cf_validation_trial(const struct cf_target *target, const struct cf_subject *subject,
+					struct cf_proof *proof);
+/* Waits until the tested broker shows the changes that the cluster has accepted so far. */
+void cf_await_propagation(const struct cf_target *target);
 
 #endif

@@ -7,6 +7,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/session/broker_configs.h"
 #include "conformance/run/session/restore_points.h"
+#include "conformance/run/session/run.h"
 #include "conformance/run/session/validation_trial.h"
 #include "conformance/suite/access.h"
 
@@ -86,17 +87,28 @@ static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *
 {
 	struct cf_proofs *proofs = &run->target->limits->proofs;
 	struct cf_proof proof = {.api = subject->api, .version = subject->version};
+	struct cf_proof for_api = {.api = subject->api}; /* without a subject */
 
 	name_subject(subject, proof.subject, sizeof proof.subject);
 	pthread_mutex_lock(&proofs->lock);
 	const struct cf_proof *known = find_proof(run, &proof);
+	const struct cf_proof *futile = find_proof(run, &for_api);
 
 	if (known) {
 		proof = *known;
+	} else if (futile) {
+		proof.state = futile->state;
+		memcpy(proof.why, futile->why, sizeof proof.why);
 	} else {
-		if (!cf_validation_trial(run->target, subject, &proof))
+		enum cf_trial_scope scope = cf_validation_trial(run->target, subject, &proof);
+
+		if (scope == CF_FOR_CASE)
 			snprintf(proof.only_for, sizeof proof.only_for, "%s", json_string_value(run->prefix));
 		add_proof(run, &proof);
+		for_api.state = proof.state;
+		memcpy(for_api.why, proof.why, sizeof proof.why);
+		if (scope == CF_FOR_API)
+			add_proof(run, &for_api);
 	}
 	pthread_mutex_unlock(&proofs->lock);
 	return proof;
@@ -263,7 +275,7 @@ static bool may_move_level(const struct cf_run *run, json_t *update)
 	       (run->level >= 0 || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
 }
 
-void cf_validation_check_levels(struct cf_run *run)
+static void check_levels(struct cf_run *run)
 {
 	json_t *point;
 	size_t i;
@@ -280,6 +292,23 @@ void cf_validation_check_levels(struct cf_run *run)
 		add_proof(run, &proof);
 		pthread_mutex_unlock(&run->target->limits->proofs.lock);
 	}
+}
+
+void cf_validation_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
+{
+	json_t *point;
+	size_t i;
+
+	if (request->api == KW_API_UpdateFeatures && !cf_error_code(cf_features_told(response)))
+		json_array_foreach (run->restore_points, i, point)
+			json_object_set_new(point, "accepted", json_true());
+}
+
+void cf_validation_check_levels(struct cf_run *run)
+{
+	if (cf_mentions(run->restore_points, "accepted"))
+		cf_await_propagation(run->target);
+	check_levels(run);
 }
 
 static void check_features(struct check *check, json_t *body)
@@ -342,7 +371,7 @@ bool cf_validation_guard(struct cf_run *run, const struct cf_sent_request *reque
 	struct check check = {.run = run, .api = request->api, .version = request->version};
 
 	if (request->api == KW_API_UpdateFeatures)
-		cf_validation_check_levels(run);
+		check_levels(run);
 	if (!cf_flag(request->body, "validateOnly")) {
 		if (request->api == KW_API_UpdateFeatures)
 			forget_levels(run, request->body);

@@ -12,7 +12,8 @@ bool cf_validation_guard(struct cf_run *run, const struct cf_sent_request *reque
 /* For verbs that validate values which must not be applied even to the run's own resources: what keeps them from
  * sending a request like `body`, in the newest version. The obstacle is CF_NO_OBSTACLE if nothing does. */
 struct cf_sighting cf_validation_obstacle(struct cf_run *run, int api, json_t *body);
-/* Notes whether a validation has moved a feature level. */
+void cf_validation_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response);
+/* Before undo: notes whether a validation has moved a feature level. */
 void cf_validation_check_levels(struct cf_run *run);
 
 #endif

@@ -434,6 +434,7 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 
 	check_limits(run, link->request.body, response);
 	cf_exchanges_note_response(run, link, response);
+	cf_validation_note_response(run, &link->request, response);
 	if (link->stranger)
 		return;
 	if (link->request.api == KW_API_CreateTopics)

@@ -113,8 +113,10 @@ rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"validateOnly": t
 expect 4 'a rejected trial proves nothing' run "${default[@]}" --only configs.broker.bad-value
 says 'rejects a harmless change with INVALID_CONFIG'
 rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"close": true}}'
-expect 4 'nor does one without a response' run "${default[@]}" --only configs.broker.bad-value
+expect '1 4' 'nor does one without a response' run "${default[@]}" --only configs.broker.bad-value \
+	--baseline "$dir/baseline.json"
 says '^inconclusive +configs.broker.bad-value'
+holds "$result" '.baseline.untested == ["configs.broker.bad-value"]'
 rules
 
 # ---- a dynamic password ----
