@@ -26,16 +26,15 @@ static json_t *incompressible_bytes(size_t size)
 
 /* Returns new records that make a batch of this size, or NULL. Varints and the codec's framing grow with the record's
  * value, so its length is corrected until the size is right. */
-static json_t *records_of_size(json_int_t size, bool stays_compressed)
+static json_t *records_of_size(json_int_t size, enum kw_codec stored_codec)
 {
 	json_int_t length = size;
 
 	for (int i = 0; i < SIZE_TRIES && length >= 0 && length <= STORED_SIZE_MAX; i++) {
 		json_t *records = json_pack("[{s:o}]", "value",
-					    stays_compressed ? incompressible_bytes((size_t)length)
-							     : json_pack("{s:I}", "size", length));
-		json_t *batches =
-			json_pack("[{s:O, s:s}]", "records", records, "codec", stays_compressed ? "gzip" : "none");
+					    stored_codec ? incompressible_bytes((size_t)length)
+							 : json_pack("{s:I}", "size", length));
+		json_t *batches = json_pack("[{s:O, s:s}]", "records", records, "codec", kw_codec_name(stored_codec));
 		struct kw_buf bytes = {0};
 
 		kw_batches_from_json(batches, &bytes, &(struct kt_err){0});
@@ -55,9 +54,9 @@ static void add_path(json_t *batch, const struct cf_batch_path *path)
 {
 	json_int_t attributes = cf_integer(batch, "attributes", 0);
 
-	if (path->is_compressed) {
-		json_object_set_new(batch, "codec", json_string("gzip"));
-		attributes |= KW_GZIP;
+	if (path->codec) {
+		json_object_set_new(batch, "codec", json_string(kw_codec_name(path->codec)));
+		attributes |= path->codec;
 	}
 	if (path->is_transactional)
 		attributes |= KW_A_TRANSACTIONAL;
@@ -72,7 +71,7 @@ static void add_path(json_t *batch, const struct cf_batch_path *path)
 json_t *cf_batches_of_value(json_t *value, const struct cf_batch_path *path)
 {
 	json_int_t size = cf_integer(value, "storedSize", 0), copies = cf_integer(value, "copies", 1);
-	json_t *records = size ? records_of_size(size, path->is_compressed && !path->is_converted)
+	json_t *records = size ? records_of_size(size, path->is_converted ? KW_NONE : path->codec)
 			       : json_pack("[{s:s, s:s}]", "key", "k", "value", "v");
 
 	if (!records)

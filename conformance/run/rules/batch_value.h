@@ -5,9 +5,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "lib/wire/compress.h"
+
 /* What a path adds to each value. */
 struct cf_batch_path {
-	bool is_compressed;
+	enum kw_codec codec;
 	bool is_converted; /* the topic stores the batch uncompressed */
 	bool is_transactional;
 	json_int_t producer_id; /* -1 for none */

@@ -1,5 +1,5 @@
 /* batchRules: the rules for record batches. Kafka reads records in three ways, each with code of its own, and a broker
- * may branch on the kind of producer too. */
+ * may branch on the kind of producer or on the codec too. */
 #include <string.h>
 
 #include "conformance/base/vars.h"
@@ -11,7 +11,7 @@
 
 #define NO_VALID_BATCH "a valid batch could not be written on this path"
 
-enum { ACKS_ALL = -1, PRODUCE_TIMEOUT_MS = 5000, FIRST_PRODUCE_WITH_BATCHES = 3 };
+enum { ACKS_ALL = -1, PRODUCE_TIMEOUT_MS = 5000, FIRST_PRODUCE_WITH_BATCHES = 3, FIRST_PRODUCE_WITH_ZSTD = 7 };
 
 const struct cf_arg cf_args_batchRules[] = {
 	{"topic", CF_ARG_STR, true, "a topic that keeps the producer's codec"},
@@ -92,7 +92,8 @@ static bool open_path(struct batch_grid *batches)
 		return false;
 	int error = start_producer(batches) ? produce(batches, cf_batches_of_value(NULL, &batches->path)) : CF_DECLINED;
 
-	if (error && error != CF_DECLINED)
+	/* Other cases judge whether the broker has each codec. */
+	if (error && error != CF_DECLINED && batches->path.codec <= KW_GZIP)
 		cf_grid_fail_path(&batches->grid, "a valid batch", batches->name, error);
 	batches->has_producer = !error;
 	batches->is_closed = error != 0;
@@ -130,6 +131,9 @@ static const char *missing_feature(const struct batch_grid *batches)
 	const struct cf_target *target = batches->grid.call.run->target;
 	int min, max;
 
+	if (batches->path.codec == KW_ZSTD &&
+	    (!cf_target_lists(target->apis, KW_API_Produce, &min, &max) || max < FIRST_PRODUCE_WITH_ZSTD))
+		return "the broker does not list a version of Produce with zstd";
 	if (batches->producer != PLAIN && !cf_target_lists(target->apis, KW_API_InitProducerId, &min, &max))
 		return "the broker does not list InitProducerId";
 	if (batches->producer == TRANSACTIONAL && !cf_target_lists(target->apis, KW_API_EndTxn, &min, &max))
@@ -137,21 +141,22 @@ static const char *missing_feature(const struct batch_grid *batches)
 	return NULL;
 }
 
-static void try_path(struct batch_grid *batches, enum storage storage)
+static void try_path(struct batch_grid *batches, enum storage storage, enum kw_codec codec)
 {
 	struct cf_grid *grid = &batches->grid;
-	const char *missing = missing_feature(batches);
 	const char *name = batches->name;
 	bool has_begun = false;
 
-	snprintf(batches->name, sizeof batches->name, "%s %s", producer_names[batches->producer],
-		 storage_names[storage]);
+	snprintf(batches->name, sizeof batches->name, "%s%s%s %s", producer_names[batches->producer],
+		 codec > KW_GZIP ? " " : "", codec > KW_GZIP ? kw_codec_name(codec) : "", storage_names[storage]);
 	batches->topic = json_object_get(grid->call.args, storage == CONVERTED ? "convertingTopic" : "topic");
 	batches->has_producer = batches->is_closed = false;
-	batches->path = (struct cf_batch_path){.is_compressed = storage != UNCOMPRESSED,
+	batches->path = (struct cf_batch_path){.codec = codec,
 					       .is_converted = storage == CONVERTED,
 					       .is_transactional = batches->producer == TRANSACTIONAL,
 					       .producer_id = -1};
+	const char *missing = missing_feature(batches);
+
 	for (const struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++) {
 		if (!cf_rule_has_path(rule, name, false))
 			continue;
@@ -184,6 +189,10 @@ int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out
 		grid->rules[i].is_required = true;
 	for (batches.producer = PLAIN; batches.producer < PRODUCERS; batches.producer++)
 		for (enum storage storage = UNCOMPRESSED; storage < STORAGES; storage++)
-			try_path(&batches, storage);
+			try_path(&batches, storage, storage == UNCOMPRESSED ? KW_NONE : KW_GZIP);
+	batches.producer = PLAIN;
+	grid->main_cells = json_array_size(grid->cells);
+	for (enum kw_codec codec = KW_SNAPPY; codec <= KW_ZSTD; codec++)
+		try_path(&batches, COMPRESSED, codec);
 	return cf_grid_end(grid);
 }

@@ -1,6 +1,7 @@
 #include "conformance/run/rules/configs.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/base/config_values.h"
 #include "conformance/base/vars.h"
@@ -14,6 +15,10 @@
 #define LISTENER_PREFIX "listener.name.kassay."
 
 enum { SET, DELETE, APPEND, SUBTRACT };
+enum { OLDER_RULES = 12, FIRST_CREATE_WITH_DEFAULTS = 4 };
+
+#define OLDER "older "
+#define NO_VALID_CHANGE "a valid change was not accepted on this path"
 
 const struct cf_arg cf_args_configRules[] = {
 	{"type", CF_ARG_STR, true,
@@ -29,11 +34,13 @@ static const struct resource_type {
 	enum fb_scope scope;
 	int error; /* for an illegal value */
 	bool is_shared;
+	const char *plain, *policy; /* configs for a valid change: a number, and the list of cleanup policies */
 } types[] = {
-	{"topic", "Topic configs", FB_TOPIC, KW_ERR_INVALID_CONFIG, false},
-	{"group", "Group configs", FB_GROUP, KW_ERR_INVALID_CONFIG, false},
-	{"broker", "Broker configs", FB_BROKER, KW_ERR_INVALID_REQUEST, true},
-	{"client-metrics", "Client metrics configs", FB_CLIENT_METRICS, KW_ERR_INVALID_CONFIG, true},
+	{"topic", "Topic configs", FB_TOPIC, KW_ERR_INVALID_CONFIG, false, "retention.ms", "cleanup.policy"},
+	{"group", "Group configs", FB_GROUP, KW_ERR_INVALID_CONFIG, false, "consumer.session.timeout.ms", ""},
+	{"broker", "Broker configs", FB_BROKER, KW_ERR_INVALID_REQUEST, true, "log.cleaner.backoff.ms",
+	 "log.cleanup.policy"},
+	{"client-metrics", "Client metrics configs", FB_CLIENT_METRICS, KW_ERR_INVALID_CONFIG, true, "interval.ms", ""},
 	{0},
 };
 
@@ -57,6 +64,7 @@ static const struct config_path {
 	unsigned scopes; /* enum fb_scope is made of single bits */
 	int api, operation;
 	bool is_only_validated, is_default, is_listener;
+	bool is_older; /* a few rules, in the older versions of the API by turns */
 } paths[] = {
 	{"CreateTopics", FB_TOPIC, KW_API_CreateTopics, .operation = SET},
 	{"AlterConfigs", ~0U, KW_API_AlterConfigs, .operation = SET},
@@ -69,6 +77,9 @@ static const struct config_path {
 	{"default DELETE", FB_BROKER, KW_API_IncrementalAlterConfigs, DELETE, .is_default = true},
 	{"default omitted", FB_BROKER, KW_API_AlterConfigs, DELETE, .is_default = true},
 	{"listener SET", FB_BROKER, KW_API_IncrementalAlterConfigs, .is_listener = true},
+	{OLDER "CreateTopics", FB_TOPIC, KW_API_CreateTopics, .is_older = true},
+	{OLDER "AlterConfigs", ~0U, KW_API_AlterConfigs, .is_older = true},
+	{OLDER "SET", ~0U, KW_API_IncrementalAlterConfigs, .is_older = true},
 	{0},
 };
 
@@ -77,15 +88,17 @@ struct config_grid {
 	const struct resource_type *type;
 	const struct config_path *path;
 	char resource[CF_ID_SIZE];
-	json_t *current;   /* each config that the resource has -> its value */
-	json_t *overrides; /* those that are set on the resource of the path; a sensitive one is null */
+	json_t *current;	     /* each config that the resource has -> its value */
+	json_t *overrides;	     /* those that are set on the resource of the path; a sensitive one is null */
+	struct cf_versions versions; /* of the path's API */
 	bool only_validates;
 	int created;
 };
 
 static int ask(struct config_grid *configs, int api, json_t *body)
 {
-	return cf_grid_ask(&configs->grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
+	return cf_grid_ask(&configs->grid, (struct cf_destination){0}, api,
+			   api == KW_API_DescribeConfigs ? CF_ANY_VERSION : configs->versions, body);
 }
 
 /* Returns a new object: config -> value, for the configs with this source, or for all if it is 0. NULL on an error. */
@@ -178,6 +191,8 @@ static int offer_configs(struct cf_grid *grid, const struct cf_rule *rule, json_
 	bool validate_only = is_only_validated(configs, rule, is_legal);
 	bool creates = configs->path->api == KW_API_CreateTopics;
 
+	if (is_legal && configs->path->is_older)
+		return cf_grid_decline(grid, "validateOnly has been tried only in the newest version");
 	if (validate_only && !configs->only_validates)
 		return cf_grid_decline(grid, grid->withheld.reason);
 	int error = ask(configs, configs->path->api, offer_body(configs, rule, values, is_legal));
@@ -199,6 +214,9 @@ static int offer_configs(struct cf_grid *grid, const struct cf_rule *rule, json_
 
 static bool is_on_path(const struct config_path *path, const struct cf_rule *rule)
 {
+	if (path->is_older)
+		return cf_rule_has_path(rule, path->name + strlen(OLDER), false) && !rule->resource &&
+		       !rule->is_only_validated;
 	return cf_rule_has_path(rule, path->name, path->operation != SET || path->is_listener);
 }
 
@@ -232,7 +250,8 @@ static void prefetch_rules(struct config_grid *configs, const struct cf_rule *ru
 {
 	struct cf_grid *grid = &configs->grid;
 
-	if (!configs->only_validates || !cf_call_prefetches(&grid->call, (struct cf_destination){0}))
+	if (!configs->only_validates || configs->path->is_older ||
+	    !cf_call_prefetches(&grid->call, (struct cf_destination){0}))
 		return;
 	for (; rule < grid->rules + grid->nrules; rule++) {
 		if (!is_on_path(configs->path, rule) || !is_listed(configs, rule) || cf_grid_excludes(grid, rule) ||
@@ -274,11 +293,83 @@ static const char *prepare_path(struct config_grid *configs)
 		grid, api,
 		api == KW_API_CreateTopics ? create_body(configs, NULL, true)
 					   : alter_body(configs, path_resource(configs), NULL, SET, true));
-	/* Rejections show nothing on a path that the broker does not serve. */
-	if (api == KW_API_AlterConfigs && configs->only_validates &&
-	    ask(configs, api, alter_body(configs, path_resource(configs), NULL, SET, true)))
-		return "the broker did not accept a request that changes nothing";
 	return NULL;
+}
+
+/* Returns a new value that leaves the resource as it is, where the operation allows that. */
+static json_t *valid_change(const struct config_grid *configs)
+{
+	int operation = configs->path->operation;
+	const char *name = operation == APPEND || operation == SUBTRACT ? configs->type->policy : configs->type->plain;
+	const char *value = cf_text(configs->current, name);
+
+	if (!*value)
+		return json_object();
+	if (operation == SUBTRACT)
+		value = strcmp(value, "compact") == 0 ? "delete" : "compact";
+	return json_pack("{s:s?}", name, operation == DELETE ? NULL : value);
+}
+
+/* Rejections show nothing on a path that rejects everything. So it must first accept a valid change, in the same
+ * version and with the same flag as the illegal values. Returns why it has not, or NULL. */
+static const char *open_path(struct config_grid *configs)
+{
+	const struct config_path *path = configs->path;
+	const struct cf_rule any = {0};
+	bool validate_only = is_only_validated(configs, &any, false);
+
+	if (validate_only && !configs->only_validates)
+		return configs->grid.withheld.reason;
+	json_t *change = valid_change(configs);
+	int error = ask(configs, path->api, offer_body(configs, &any, change, false));
+
+	json_decref(change);
+	configs->created += path->api == KW_API_CreateTopics;
+	if (error == CF_DECLINED)
+		return configs->grid.declined;
+	/* Other cases judge whether each version works. */
+	if (error && error != KW_ERR_UNSUPPORTED_VERSION && !path->is_older)
+		cf_grid_fail_path(&configs->grid, "a valid change", path->name, error);
+	return error ? NO_VALID_CHANGE : NULL;
+}
+
+/* Chooses the version for the rule with this number on an older path. False if the API has no older version. */
+static bool choose_older_version(struct config_grid *configs, int number)
+{
+	const struct cf_target *target = configs->grid.call.run->target;
+	int api = configs->path->api, min = 0, max = 0;
+
+	cf_target_lists(target->apis, api, &min, &max);
+	min = MAX(min, kw_request(api)->versions.min);
+	max = MIN(MIN(max, kw_request(api)->versions.max), cf_limits_ceiling(target->limits, api));
+	if (api == KW_API_CreateTopics && cf_target_factor(target) == CF_DEFAULT_FACTOR)
+		min = MAX(min, FIRST_CREATE_WITH_DEFAULTS);
+	if (min >= max)
+		return false;
+	configs->versions.min = configs->versions.max = min + number % (max - min);
+	return true;
+}
+
+static void try_older_path(struct config_grid *configs)
+{
+	const struct config_path *path = configs->path;
+	struct cf_grid *grid = &configs->grid;
+	int tried = 0;
+
+	if (!configs->current || !choose_older_version(configs, 0) || prepare_path(configs))
+		return;
+	for (const struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules && tried < OLDER_RULES;
+	     rule++) {
+		if (!is_on_path(path, rule) || !is_listed(configs, rule) || cf_grid_excludes(grid, rule))
+			continue;
+		choose_older_version(configs, tried++);
+		const char *obstacle = open_path(configs);
+
+		if (obstacle)
+			cf_grid_skip(grid, rule, path->name, CF_NOT_TESTED, obstacle);
+		else
+			cf_grid_try(grid, rule, path->name);
+	}
 }
 
 static void try_path(struct config_grid *configs)
@@ -288,10 +379,15 @@ static void try_path(struct config_grid *configs)
 	int min, max;
 	bool has_api = cf_target_lists(grid->call.run->target->apis, path->api, &min, &max);
 	const char *obstacle = has_api && configs->current ? prepare_path(configs) : "DescribeConfigs failed";
+	bool is_open = false;
 
 	for (const struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++) {
 		if (!is_on_path(path, rule))
 			continue;
+		if (!obstacle && !is_open && is_listed(configs, rule)) {
+			obstacle = open_path(configs);
+			is_open = true;
+		}
 		if (!has_api) {
 			cf_grid_skip(grid, rule, path->name, CF_NOT_IMPLEMENTED, "the broker does not list this API");
 		} else if (configs->current && !is_listed(configs, rule)) {
@@ -328,9 +424,13 @@ static void fill_grid(struct config_grid *configs)
 
 	for (struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++)
 		rule->error = rule->error ? rule->error : configs->type->error;
-	for (configs->path = paths; configs->path->name; configs->path++)
+	for (configs->path = paths; configs->path->name; configs->path++) {
+		configs->versions = CF_ANY_VERSION;
+		if (configs->path->is_older && !grid->main_cells)
+			grid->main_cells = json_array_size(grid->cells);
 		if (configs->path->scopes & configs->type->scope)
-			try_path(configs);
+			(configs->path->is_older ? try_older_path : try_path)(configs);
+	}
 	cf_grid_end(grid);
 }
 

@@ -251,6 +251,20 @@ static void note_failure(struct cf_grid *grid, const struct cf_rule *rule, const
 	cf_grid_failures_add(&grid->failures, &failure);
 }
 
+/* A variation that fails as its rule does on a main path is no further failure, and so is not new to a baseline. */
+static bool repeats_main_cell(const struct cf_grid *grid, const struct cf_rule *rule, const struct trial *trial)
+{
+	for (size_t i = 0; i < grid->main_cells; i++) {
+		json_t *cell = json_array_get(grid->cells, i);
+
+		if (strcmp(cf_text(cell, "rule"), rule->name) == 0 &&
+		    strcmp(cf_text(cell, "state"), cf_cell_words[trial->state]) == 0 &&
+		    strcmp(cf_text(cell, "result"), kw_error_name(trial->error)) == 0)
+			return true;
+	}
+	return false;
+}
+
 static void try_value(struct cf_grid *grid, const struct cf_rule *rule, const char *path, json_t *value, bool is_legal,
 		      struct trial *worst)
 {
@@ -265,7 +279,7 @@ static void try_value(struct cf_grid *grid, const struct cf_rule *rule, const ch
 		trial.evidence = json_incref(grid->call.out->evidence);
 		(is_legal ? judge_legal : judge_illegal)(grid, rule, &trial);
 	}
-	if (trial.weight > TOLERATED)
+	if (trial.weight > TOLERATED && !repeats_main_cell(grid, rule, &trial))
 		note_failure(grid, rule, path, &trial);
 	if (trial.weight > worst->weight || (trial.weight == worst->weight && trial.state > worst->state)) {
 		json_decref(worst->evidence);
@@ -309,6 +323,8 @@ static void record(struct cf_grid *grid, const struct cf_rule *rule, const char 
 					       kw_error_name(trial->error), "sent",
 					       shortened_hex(cf_at(trial->evidence, "requestHex[0]")), "received",
 					       shortened_hex(cf_at(trial->evidence, "responseHex[0]"))));
+	if (cf_flag(json_object_get(trial->evidence, "request"), "validateOnly") && !*trial->remark)
+		json_object_set_new(cell, "remark", json_string("tested only with validateOnly"));
 	if (trial->weight == TOLERATED && !grid->tolerated)
 		grid->tolerated = json_sprintf("%s (%s) is %s%s; %s", trial->value, path,
 					       trial->error ? "rejected with " : "accepted",

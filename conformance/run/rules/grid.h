@@ -36,6 +36,7 @@ struct cf_grid {
 	struct cf_rule *rules;
 	size_t nrules;
 	json_t *cells;
+	size_t main_cells; /* if not 0, the later ones only vary the codec or the version of these */
 	struct cf_grid_failures failures;
 	char last_cell[200];	     /* that was begun before the step ended */
 	json_t *tolerated;	     /* the first deviation that fails nothing */

@@ -63,10 +63,22 @@ static int offer_request(struct cf_grid *grid, const struct cf_rule *rule, json_
 	return cf_grid_ask(grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
 }
 
+/* Returns why no rule can be tested, or NULL. */
+static const char *open_path(struct cf_grid *grid, const char *api, json_t *body)
+{
+	if (!cf_grid_may_validate(grid, kw_api_key(api), json_incref(body)))
+		return grid->withheld.reason;
+	int error = offer_request(grid, NULL, NULL, true);
+
+	if (error && error != CF_DECLINED && error != KW_ERR_UNSUPPORTED_VERSION)
+		cf_grid_fail_path(grid, "a valid request", api, error);
+	return error ? "the broker did not accept a valid request" : NULL;
+}
+
 int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_grid grid = {.offer = offer_request, .title = cf_text(args, "title"), .kind = CF_KIND_INVALID_CONFIG};
-	const char *api = cf_text(args, "api"), *obstacle = NULL;
+	const char *api = cf_text(args, "api"), *obstacle;
 	json_t *body = json_object_get(args, "body");
 
 	if (kw_api_key(api) < 0)
@@ -76,10 +88,7 @@ int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *o
 			       "body: needs \"validateOnly\": true, and an object at the path \"into\"");
 	if (!cf_call_begin(&grid.call, run, args, out, err) || !cf_grid_begin(&grid, json_object_get(args, "rules")))
 		return err->code;
-	if (!cf_grid_may_validate(&grid, kw_api_key(api), json_incref(body)))
-		obstacle = grid.withheld.reason;
-	else if (offer_request(&grid, NULL, NULL, true))
-		obstacle = "the broker did not accept a valid request";
+	obstacle = open_path(&grid, api, body);
 	for (const struct cf_rule *rule = grid.rules; rule < grid.rules + grid.nrules; rule++) {
 		if (obstacle)
 			cf_grid_skip(&grid, rule, api, CF_NOT_TESTED, obstacle);

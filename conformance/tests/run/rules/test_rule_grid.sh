@@ -34,7 +34,7 @@ says '^  configs.rules.client-metrics: AlterConfigs IncrementalAlterConfigs'
 rules "$(on_set flush.ms -1 "$accept")" "$(on_set segment.ms '?' "$deny")" "$(on_set segment.ms abc "$deny")"
 expect 1 'a policy for one config does not hide a missing check of another' only configs.rules.topic --only '*-illegal'
 says 'illegal configs +fail +0/2 +the broker accepted flush.ms=-1 \(SET\)'
-cells_are 'not enforced' '["flush.ms", "SET", "flush.ms", "validateOnly"]'
+cells_are 'not enforced' '["flush.ms", "SET", "flush.ms", "validateOnly", "flush.ms", "older SET"]'
 cells_are 'not tested' '["segment.ms", "SET", "segment.ms", "validateOnly"]'
 holds "$result" '[.causes[].cases | length] == [2]'
 "$build/conformance" report "$result" --format baseline >"$dir/baseline.json"
@@ -71,6 +71,17 @@ echo '{"timeoutMs": 500}' >"$dir/quick.json"
 expect 0 'a config that the broker lacks' only configs.rules.topic --only '*-illegal' --profile "$dir/quick.json"
 holds "$result" '[.cases[].steps[].got.cells[]? | select(.rule == "flush.ms").state] | unique == ["not implemented"]'
 
+rules "$(rule IncrementalAlterConfigs '"resources.resourceType": 32, "validateOnly": false' "$reject")"
+expect 1 'a path that rejects every real change' only configs.rules.group
+cells_are 'too strict' '["a valid change", "SET"]'
+holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "enforced") | [.path, .remark]] | unique |
+	all(.[0] != "SET") and index([["validateOnly", "tested only with validateOnly"]])'
+rules "$(rule AlterConfigs '"resources.resourceType": 16' '"error": "UNKNOWN_SERVER_ERROR"')"
+expect 4 'a server error on a path is no pass' only configs.rules.client-metrics
+rules '{"match": {"api": "AlterConfigs", "version": 1}, "action": {'"$accept"'}}'
+expect 1 'an old version without checks' only configs.rules.topic
+holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "not enforced").path] | unique == ["older AlterConfigs"]'
+
 rules "$(rule CreateTopics '"topics.name": "*-trial", "validateOnly": false' '"error": "TOPIC_ALREADY_EXISTS"')"
 expect 1 'no name is sent to a broker that creates a topic in spite of validateOnly' only topics.rules.create
 holds "$result" '[.cases[].steps[].got.cells[]? | .state, .sent] | unique == [null, "not tested"]'
@@ -81,7 +92,7 @@ check 'the broker has not seen such a name' control_holds 'requests?api=CreateTo
 
 rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STATE"')"
 expect 1 'a path that rejects every batch is too strict, and enforces nothing' only records.rules.key
-holds "$result" '[.cases[].steps[].got.cells[]? | .state][6:] == [range(3) | "too strict", "not tested"]'
+holds "$result" '[.cases[].steps[].got.cells[]? | .state][6:12] == [range(3) | "too strict", "not tested"]'
 
 start --port 0 --mutant configs.validate-only-applies || exit 1
 expect 1 'no overlong value is sent to a broker that applies it in spite of validateOnly' only configs.rules.length
@@ -96,7 +107,8 @@ expect 1 'a code that makes clients retry in vain' only records.rules.format
 holds "$result" '[.causes[].kind] == ["wrong-error"]'
 
 start --port 0 --mutant records.crc-unchecked || exit 1
-expect 1 'one missing check on nine paths' only records.rules.format --only records.crc.mismatch@v13
+expect 1 'one missing check on twelve paths' only records.rules.format --only records.crc.mismatch@v13
 holds "$result" '[.causes[].cases] == [["records.crc.mismatch@v13", "records.rules.format"]] and
-	[.cases[].steps[].got.cells[]? | select(.state != "enforced").rule] == [range(9) | "CRC is correct"]'
+	[.cases[].steps[].got.cells[]? | select(.state != "enforced").rule] == [range(12) | "CRC is correct"]'
+holds "$result" '[.cases[].steps[].got.wrongKinds[]?] | length == 9'
 finish
