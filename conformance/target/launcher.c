@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "conformance/base/data.h"
@@ -72,8 +73,12 @@ static bool await(struct cf_launcher *launcher, bool (*is_ready)(const struct cf
 		  int wait_ms, struct kt_err *err)
 {
 	int64_t began = kc_now_ms(), deadline = began + wait_ms;
+	struct cf_link attempt = *address;
 
-	while (!is_ready(address)) {
+	while (!is_ready(&attempt)) {
+		/* A port forwarder may swallow an early request, so only a broker that stays slow gets patience. */
+		attempt.timeout = (int)MAX(ATTEMPT_MS, MIN(kc_now_ms() - began + ATTEMPT_MS,
+							   (int64_t)CF_CLIENT_PATIENCE * launcher->timeout_ms));
 		if (!launcher->has_announced_wait && kc_now_ms() - began >= SILENT_MS) {
 			launcher->has_announced_wait = true;
 			fprintf(stderr, "%s: waiting up to %d s for the broker to respond on port %d of %s\n",
