@@ -34,14 +34,14 @@ static int find_missing(void *arg, const char *name)
 	return 1;
 }
 
-/* A setting that switches a whole protocol on is a feature, which a broker need not offer. Periodic tasks are slow
- * by default. */
+/* A setting that switches something on, such as a protocol, is a feature, which a broker need not offer. Periodic
+ * tasks are slow by default. */
 static bool is_limiting_setting(const char *need)
 {
 	struct cf_setting_need setting;
 
 	return cf_need_setting(need, &setting) && fnmatch("*.version", setting.name, 0) != 0 &&
-	       fnmatch(CF_CHECK_INTERVALS, setting.name, 0) != 0 &&
+	       fnmatch("*.enable", setting.name, 0) != 0 && fnmatch(CF_CHECK_INTERVALS, setting.name, 0) != 0 &&
 	       strcmp(setting.name, "group.coordinator.rebalance.protocols") != 0;
 }
 

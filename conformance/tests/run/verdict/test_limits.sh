@@ -165,7 +165,7 @@ denied compaction.latest records.size.default-limit
 only_cases sanity transactions/atomic.interleaved.json produce/{topics,auto-create}.json api/topics.defaults.json
 start --port 0 --set transaction.max.timeout.ms=30000 --set auto.create.topics.enable=false || exit 1
 expect 0 'a cap on the transaction timeout' run
-denied produce.auto-create transactions.atomic.interleaved
+denied transactions.atomic.interleaved
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}' \
 	'{"match": {"api": "CreateTopics"},
 	"action": {"set": {"topics.topicConfigErrorCode": 29, "topics.numPartitions": -1}}}'
