@@ -30,6 +30,8 @@ chmod +x "$dir/launcher"
 
 expect 0 'a fakebroker' run --only 'durability.*' --only validators.order -- "$build/fakebroker"
 holds "$dir/out/result.json" '.workflows[] | select(.name == "durability") | .status == "untested"'
+echo '{"rules": [{"match": {"api": "Metadata"}, "action": {"delayResponse": 1100}}]}' >"$dir/slow.json"
+expect 0 'a broker that takes over a second for Metadata' run --dry-run -- "$build/fakebroker" "$dir/slow.json"
 
 expect 0 'the test plugins and restarts' proposals -- "$dir/launcher" never :
 holds "$dir/out/result.json" '.counts.pass == 8'
