@@ -16,7 +16,7 @@
 	X(AFTER_GAP, false, "after a gap in the offsets")                                                    \
 	X(DELETE_HORIZON, false, "with a delete horizon in place of the base timestamp")                     \
 	X(ABORTED, false, "of aborted records, which a read_committed consumer must skip")                   \
-	X(OPEN, false, "of the oldest transaction without a marker")                                                  \
+	X(OPEN, false, "of the oldest transaction without a marker")                                         \
 	X(ABORT_MARKER, false, "with an abort marker")                                                       \
 	X(OTHER_MARKER, false, "with a commit marker or another control record")                             \
 	X(OVERSIZED, false, "larger than the default fetch size of 1 MiB")                                   \
