@@ -34,14 +34,15 @@ static int find_missing(void *arg, const char *name)
 	return 1;
 }
 
-/* A setting that switches something on, such as a protocol, is a feature, which a broker need not offer. Periodic
- * tasks are slow by default. */
-static bool is_limiting_setting(const char *need)
+/* A setting that switches something on, such as a protocol, is a feature, which a broker need not offer. It may be on
+ * if an ACL hides it. Periodic tasks are slow by default. */
+static bool is_limiting_setting(const struct cf_target *target, const char *need)
 {
 	struct cf_setting_need setting;
 
 	return cf_need_setting(need, &setting) && fnmatch("*.version", setting.name, 0) != 0 &&
-	       fnmatch("*.enable", setting.name, 0) != 0 && fnmatch(CF_CHECK_INTERVALS, setting.name, 0) != 0 &&
+	       (target->settings_denied || fnmatch("*.enable", setting.name, 0) != 0) &&
+	       fnmatch(CF_CHECK_INTERVALS, setting.name, 0) != 0 &&
 	       strcmp(setting.name, "group.coordinator.rebalance.protocols") != 0;
 }
 
@@ -58,7 +59,7 @@ static struct cf_judgement without(const struct cf_target *target, const char *n
 		j.kind = CF_KIND_MISSING_VERSION;
 		need = kw_api_name(api);
 	}
-	j.is_limited = is_limiting_setting(need);
+	j.is_limited = is_limiting_setting(target, need);
 	snprintf(j.field, sizeof j.field, "%s", need);
 	return j;
 }
