@@ -260,6 +260,8 @@ static json_t *readable_row(const struct cf_target *target, int api)
 				 is_harmless ? CF_KIND_TRAILING_BYTES : CF_KIND_UNREADABLE,
 				 cf_text(step, unreadable ? "unreadable" : "defect"), step);
 
+	if (json_object_get(unreadable, "clients"))
+		json_object_set_new(row, "clients", json_deep_copy(json_object_get(unreadable, "clients")));
 	if (!unreadable && defect->found_in)
 		json_object_set_new(row, "foundIn", json_string(defect->found_in));
 	return row;

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "conformance/run/verbs/verbs.h"
-#include "lib/client/response.h"
+#include "conformance/target/handshake.h"
 #include "lib/text/base64.h"
 
 const struct cf_arg cf_args_raw[] = {
@@ -38,26 +38,6 @@ static int bytes_of(json_t *args, struct kw_buf *buf, struct kt_err *err)
 	return err->code;
 }
 
-/* The Java client reads a response to ApiVersions in the layout of its request, and else in that of version 0, whatever
- * its error code is. */
-static bool java_can_read(json_t *evidence, int version)
-{
-	const char *hex = json_string_value(json_array_get(json_object_get(evidence, "responseHex"), 0));
-	uint8_t *frame = hex ? malloc(strlen(hex) / 2 + 1) : NULL;
-	long size = frame ? kt_hex_decode(hex, strlen(hex), frame) : -1;
-	struct kw_arena arena = {0};
-	struct kc_response response;
-	const int layouts[] = {version, 0};
-	bool is_readable = false;
-
-	for (size_t i = 0; size > 0 && i < sizeof layouts / sizeof *layouts; i++)
-		is_readable |= kc_read_response(KW_API_ApiVersions, layouts[i], (struct kw_slice){frame, (size_t)size},
-						&arena, &response) == 0;
-	kw_arena_fini(&arena);
-	free(frame);
-	return is_readable;
-}
-
 int cf_read_raw(struct cf_link *link, json_t *answer, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *name = json_string_value(json_object_get(answer, "api"));
@@ -68,7 +48,7 @@ int cf_read_raw(struct cf_link *link, json_t *answer, struct cf_outcome *out, st
 			       "answer: must name a known Kafka API, as in {\"api\": \"Metadata\", \"version\": 12}");
 	cf_run_take_answer(link, api, version, out, err);
 	if (api == KW_API_ApiVersions && !link->unasked && json_object_get(out->evidence, "unreadable") &&
-	    java_can_read(out->evidence, version))
+	    cf_java_can_read_versions(out->evidence, version))
 		json_object_set_new(out->evidence, "javaCanRead", json_true());
 	return err->code;
 }

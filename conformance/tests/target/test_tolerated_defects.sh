@@ -91,6 +91,15 @@ expect 4 'a misread list of topics is no all-clear' "$c" preflight -b "$bootstra
 rules "$(edit 'api: "ApiVersions", version: 5' 'edit: "insert", at: "apiKeys", hex: "010000000000"')"
 tools_work misread-api-versions
 
+# A proxy that lists v0 to v3, and rejects v5 properly, but v4 in the layout of v4.
+rules '{"match": {"api": "ApiVersions", "version": 4}, "action": {"set": {"errorCode": 35}}}' \
+	"$(edit 'api: "ApiVersions", version: 5' 'edit: "truncate", at: "errorCode"},
+		{edit: "append", hex: "0023 00000001 0012 0000 0003"')"
+expect 1 'a malformed rejection of a version that the kit does not negotiate' run --only produce.topics
+fails_only 'setup.readable.ApiVersions unreadable-response'
+says 'ApiVersions v4 must be rejected in the layout of v0'
+holds "$result" '.causes[0].clients == ["franz-go"]'
+
 cut='edit: "truncate", at: "apiKeys[1]"'
 rules "$(edit 'api: "ApiVersions", version: 5' "$cut")"
 tools_work newest-api-versions
