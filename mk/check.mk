@@ -177,6 +177,11 @@ check-clients: all
 check-grades: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-grades.sh $(CLAIMS)
 
+.PHONY: check-reactions
+check-reactions: $(BUILD)/fakebroker $(BUILD)/clients-python/installed
+	@BUILD=$(BUILD) KAFKA_LIBS=$$(fixtures/launchers/kafka.sh fetch) \
+		$(BUILD)/clients-python/bin/python -B fixtures/clients/grades/check_reactions.py
+
 .PHONY: check-share
 check-share: $(BUILD)/fakebroker
 	@BUILD=$(BUILD) fixtures/scripts/check/check-share.sh

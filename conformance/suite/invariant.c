@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/match.h"
+#include "conformance/base/reaction.h"
 #include "conformance/suite/fetch_limits.h"
 #include "lib/text/base64.h"
 #include "lib/wire/record_time.h"
@@ -359,6 +360,16 @@ static void check_config_source(const struct cf_sent_request *request, json_t *c
 		cf_text(config, "name"), cf_integer(config, "configType", 0));
 }
 
+/* The kit retries after such a code, so that the case can go on. A real client does not. */
+static void check_error_code(const struct cf_sent_request *request, json_t *part, struct kt_err *why)
+{
+	int error = (int)cf_integer(part, "errorCode", 0);
+	const char *client = cf_client_ended_by(request->api, error);
+
+	REQUIRE(!client, "the %s client fails on the error %s (%d), which it retries only in other APIs", client,
+		kw_error_name(error), error);
+}
+
 const struct cf_invariant cf_invariants[] = {
 	{"invariants.complete", "A response has results for exactly the requested items", ANY_API, "",
 	 .check = check_complete},
@@ -374,6 +385,9 @@ const struct cf_invariant cf_invariants[] = {
 	{"invariants.fetch-wait",
 	 "A Fetch that finds less than minBytes up to the end of its partitions waits for more", KW_API_Fetch, "",
 	 .check_fetch = cf_check_fetch_wait, .kind = CF_KIND_WRONG_TIMING, .field = "elapsedMs", .is_new = true},
+	/* run/verdict/read_back.c checks this one. */
+	{"invariants.fetch-at-once", "A Fetch that does not wait returns the records that are there", KW_API_Fetch, "",
+	 .field = "records"},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
 	 "topics.partitions", .check = check_offset, .field = "offset"},
 	{"invariants.brokers", "Broker ids in Metadata are unique and include the controller id", KW_API_Metadata, "",
@@ -390,6 +404,26 @@ const struct cf_invariant cf_invariants[] = {
 	{"invariants.described-configs", "The configs in a DescribeConfigs response have a valid source and type",
 	 KW_API_DescribeConfigs, "results.configs", check_config_source, CF_KIND_FATAL_VALUE, "configSource",
 	 "config-admin", .client = "Java"},
+	{"invariants.errors.Produce", "Produce returns no retriable code on which librdkafka fails", KW_API_Produce,
+	 "responses.partitionResponses", check_error_code, CF_KIND_FATAL_VALUE, "errorCode", "produce",
+	 .client = "librdkafka"},
+	{"invariants.errors.Fetch", "Fetch returns no retriable code on which Java fails", KW_API_Fetch,
+	 "responses.partitions", check_error_code, CF_KIND_FATAL_VALUE, "errorCode", "consume", .client = "Java"},
+	{"invariants.errors.JoinGroup", "JoinGroup returns no retriable code on which Java fails", KW_API_JoinGroup, "",
+	 check_error_code, CF_KIND_FATAL_VALUE, "errorCode", "consumer-group", .client = "Java"},
+	{"invariants.errors.SyncGroup", "SyncGroup returns no retriable code on which Java fails", KW_API_SyncGroup, "",
+	 check_error_code, CF_KIND_FATAL_VALUE, "errorCode", "consumer-group", .client = "Java"},
+	{"invariants.errors.ConsumerGroupHeartbeat",
+	 "ConsumerGroupHeartbeat returns no retriable code on which Java fails", KW_API_ConsumerGroupHeartbeat, "",
+	 check_error_code, CF_KIND_FATAL_VALUE, "errorCode", "consumer-group-848", .client = "Java"},
+	{"invariants.errors.OffsetCommit", "OffsetCommit returns no retriable code on which Java fails",
+	 KW_API_OffsetCommit, "topics.partitions", check_error_code, CF_KIND_FATAL_VALUE, "errorCode",
+	 "committed-offsets", .client = "Java"},
+	{"invariants.errors.EndTxn", "EndTxn returns no retriable code on which librdkafka fails", KW_API_EndTxn, "",
+	 check_error_code, CF_KIND_FATAL_VALUE, "errorCode", "transactions", .client = "librdkafka"},
+	{"invariants.errors.TxnOffsetCommit", "TxnOffsetCommit returns no retriable code on which librdkafka fails",
+	 KW_API_TxnOffsetCommit, "topics.partitions", check_error_code, CF_KIND_FATAL_VALUE, "errorCode",
+	 "exactly-once", .client = "librdkafka"},
 	{0},
 };
 

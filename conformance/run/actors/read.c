@@ -5,6 +5,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/actors/delivery.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/run/verdict/read_back.h"
 #include "lib/text/array.h"
 
 enum { TURNS_PER_PARTITION = 3, MAX_WAIT_MS = 50, MAX_BYTES = 50 << 20, PARTITION_MAX_BYTES = 1 << 20 };
@@ -38,6 +39,7 @@ struct reader {
 	json_int_t records, fetches;
 	json_int_t guesses; /* `fetches`, counting prefetched requests instead of checked ones */
 	int error;	    /* transient, of the last response */
+	int max_wait_ms;
 };
 
 static struct cf_cursor *cursor_of(const struct reader *r, const struct cf_partition *partition)
@@ -97,7 +99,7 @@ static json_t *fetch_body(struct reader *r)
 					   partition->leader_epoch, "fetchOffset", position, "partitionMaxBytes",
 					   cf_integer(args, "partitionMaxBytes", PARTITION_MAX_BYTES)));
 	}
-	return json_pack("{s:i, s:i, s:I, s:I, s:I, s:I, s:o, s:o}", "maxWaitMs", MAX_WAIT_MS, "minBytes", 1,
+	return json_pack("{s:i, s:i, s:I, s:I, s:I, s:I, s:o, s:o}", "maxWaitMs", r->max_wait_ms, "minBytes", 1,
 			 "maxBytes", cf_integer(args, "maxBytes", MAX_BYTES), "isolationLevel",
 			 cf_integer(args, "isolationLevel", 0), "sessionId", r->session->id, "sessionEpoch",
 			 cf_flag(args, "session") ? r->session->epoch : -1, "topics", topics, "forgottenTopicsData",
@@ -316,6 +318,8 @@ static void read_from_leader(struct reader *r)
 			continue;
 		else if (r->error)
 			cf_call_reject(call, r->error);
+		else if (r->max_wait_ms < cf_consumer_wait_ms(link))
+			r->max_wait_ms = cf_consumer_wait_ms(link); /* a default consumer may get further */
 		else
 			report_stall(r, behind);
 	}
@@ -391,7 +395,7 @@ static struct cf_partitions partitions_to_read(struct cf_call *call)
 int cf_verb_read(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_call call;
-	struct reader r = {.call = &call};
+	struct reader r = {.call = &call, .max_wait_ms = MAX_WAIT_MS};
 	const struct cf_partition *partition;
 	struct cf_partitions rest;
 	size_t i;

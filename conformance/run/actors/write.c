@@ -8,6 +8,7 @@
 #include "conformance/run/actors/new_batch.h"
 #include "conformance/run/actors/transaction.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/run/verdict/read_back.h"
 #include "lib/client/login.h"
 
 enum { IN_FLIGHT_MAX = 16, COUNT_MAX = 10000, SIZE_MAX_BYTES = 8 << 20 };
@@ -79,7 +80,8 @@ static json_t *result_of(struct cf_call *call, json_t *response, const struct cf
 	return result;
 }
 
-/* A wrong offset misleads only the producer if the batch was stored all the same. The log's end tells. */
+/* A wrong offset misleads only the producer if the batch was stored all the same. The log's end tells, if a
+ * consumer finds nothing behind it. */
 static void check_stored(struct cf_call *call, const struct cf_partition *partition, json_int_t expected_end)
 {
 	struct kt_err ignored = {0};
@@ -92,7 +94,8 @@ static void check_stored(struct cf_call *call, const struct cf_partition *partit
 			     &response, &ignored);
 	end = cf_integer(cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition),
 			 "offset", -1);
-	if (end >= 0 && end < expected_end && !cf_first_error(response))
+	if (end >= 0 && end < expected_end && !cf_first_error(response) &&
+	    cf_consumer_finds_nothing(call->run, link, partition->topic, partition->index, end))
 		cf_call_violation(call, CF_KIND_LOST,
 				  "Produce acknowledged a batch without storing it: "
 				  "partition %s ends at offset %lld instead of %lld",

@@ -173,6 +173,14 @@ static enum cf_kind kind_of_acceptance(const struct cf_step *step, const struct 
 	return CF_KIND_ACCEPTED;
 }
 
+/* ListOffsets alone proves no loss. The ledger reads the log, and reports one if there is one (differences.c). */
+static bool is_short_log(const struct cf_step *step, json_t *expanded, const struct cf_outcome *out,
+			 const struct cf_mismatch *why)
+{
+	return strcmp(step->verb->name, "endOffset") == 0 && why->field && strcmp(why->field, "offset") == 0 &&
+	       cf_integer(out->subject, "offset", 0) <= json_integer_value(cf_at(expanded, "body.offset"));
+}
+
 /* The subjects of some verbs show what became of the data. */
 static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, const struct cf_outcome *out,
 				  const struct cf_mismatch *why)
@@ -183,9 +191,7 @@ static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, 
 	if (strcmp(field, "elapsedMs") == 0)
 		return CF_KIND_WRONG_TIMING;
 	if (strcmp(verb, "endOffset") == 0 && is_offset)
-		return cf_integer(out->subject, "offset", 0) > json_integer_value(cf_at(expanded, "body.offset"))
-			       ? CF_KIND_INVALID_RECORDS
-			       : CF_KIND_LOST;
+		return is_short_log(step, expanded, out, why) ? CF_KIND_WRONG_VALUE : CF_KIND_INVALID_RECORDS;
 	if (strcmp(verb, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0 &&
 	    strcmp(field, "timestamp") != 0)
 		return CF_KIND_CHANGED;
@@ -250,9 +256,17 @@ static void classify(struct cf_judgement *j, const struct cf_step *step, const s
 		j->kind = CF_KIND_UNREADABLE;
 	} else if (why->is_error && !why->wants_success) {
 		j->kind = kind_of_acceptance(step, out);
+	} else if (is_short_log(step, expanded, out, why) && cf_error_code(out->subject)) {
+		j->kind = CF_KIND_REJECTED;
+		j->error = cf_error_code(out->subject);
+		snprintf(j->reason, sizeof j->reason, "expected an offset, got the error %s (%d)",
+			 kw_error_name(j->error), j->error);
 	} else {
 		j->kind = kind_of_value(step, expanded, out, why);
 	}
+	/* Releases up to 0.7.0 took that for a loss. */
+	if (is_short_log(step, expanded, out, why))
+		j->former_kind = CF_KIND_LOST;
 	/* Release 0.4.0 did not look into the elements of a list that lacks an expected one. */
 	if (why->is_error && why->field && !strstr(why->path, why->field))
 		j->former_kind = CF_KIND_WRONG_VALUE;

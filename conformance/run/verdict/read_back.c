@@ -7,10 +7,12 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/verdict/obstacles.h"
+#include "conformance/suite/invariant.h"
 #include "conformance/target/resend.h"
 #include "lib/client/wait.h"
 
 enum { FETCH_BYTES = 16 << 20, EARLIEST_TIMESTAMP = -2, MAX_PARTITIONS = 200, FETCH_WITH_ZSTD = 10 };
+enum { CONSUMER_WAIT_MS = 500, CONSUMER_PARTITION_BYTES = 1 << 20 };
 /* A broker that never responds to this Fetch would cost every case a timeout. Then only every tenth case tries. */
 enum { SILENT_READS = 10 };
 /* A lost response, or one with a permanent error, is asked for once more. The limit on rounds is for a broker whose log
@@ -24,6 +26,8 @@ struct reading {
 	int timeout_ms;
 	int failed_rounds;
 	bool has_advanced;
+	struct cf_partition_ledger *stalled; /* the first to make no progress; from then on, fetches wait */
+	int64_t stalled_at;
 	json_t *evidence;	     /* of the last Fetch */
 	struct cf_judgement problem; /* of that Fetch, if the read gets no further */
 	struct cf_unread unread;
@@ -110,7 +114,62 @@ static struct cf_link *leader_link(struct cf_run *run, const struct cf_partition
 	return link;
 }
 
-static json_t *fetch_body(const struct cf_partition_ledger *first)
+int cf_consumer_wait_ms(const struct cf_link *link)
+{
+	return MIN(CONSUMER_WAIT_MS, link->timeout / 2);
+}
+
+static json_t *partition_body(int partition, int64_t offset, int wait_ms)
+{
+	return json_pack("{s:i, s:I, s:i}", "partition", partition, "fetchOffset", (json_int_t)offset,
+			 "partitionMaxBytes", wait_ms ? CONSUMER_PARTITION_BYTES : FETCH_BYTES);
+}
+
+/* `topics` is taken. */
+static void fetch(struct cf_run *run, struct cf_link *link, json_t *topics, int wait_ms, struct cf_outcome *out,
+		  struct kt_err *err)
+{
+	struct cf_request request = {.link = link, .port.api = KW_API_Fetch};
+
+	cf_request_send(run, &request, CF_ANY_VERSION,
+			json_pack("{s:i, s:i, s:i, s:o}", "maxWaitMs", wait_ms, "minBytes", wait_ms ? 1 : 0, "maxBytes",
+				  FETCH_BYTES, "topics", topics),
+			NULL, err);
+	request.run = NULL; /* an error here is not one that has struck the case */
+	cf_request_receive(&request, out, err);
+}
+
+/* Returns the exchange as a new reference if the Fetch gets no records, and no error or quota explains that. */
+static json_t *empty_fetch(struct cf_run *run, struct cf_link *link, const char *topic, int partition, int64_t offset,
+			   int wait_ms)
+{
+	struct cf_outcome out = {0};
+
+	fetch(run, link,
+	      json_pack("[{s:s, s:[o]}]", "topic", topic, "partitions", partition_body(partition, offset, wait_ms)),
+	      wait_ms, &out, &(struct kt_err){0});
+	json_t *result = cf_at(out.body, "responses[0].partitions[0]");
+	bool is_empty =
+		result && !cf_error_code(result) && !*cf_text(result, "records") && !cf_is_throttled(out.evidence);
+	json_t *exchange = is_empty ? json_incref(out.evidence) : NULL;
+
+	if (!out.body)
+		cf_link_close(link);
+	cf_outcome_fini(&out);
+	return exchange;
+}
+
+bool cf_consumer_finds_nothing(struct cf_run *run, struct cf_link *link, const char *topic, int partition,
+			       int64_t offset)
+{
+	json_t *exchange = empty_fetch(run, link, topic, partition, offset, cf_consumer_wait_ms(link));
+	bool is_empty = exchange != NULL;
+
+	json_decref(exchange);
+	return is_empty;
+}
+
+static json_t *unread_topics(const struct cf_partition_ledger *first, int wait_ms)
 {
 	json_t *topics = json_object(), *list = json_array(), *partitions;
 	const char *name;
@@ -120,13 +179,11 @@ static json_t *fetch_body(const struct cf_partition_ledger *first)
 		if (entry->is_reading && has_acknowledged(&entry->ledger) == has_acknowledged(&first->ledger) &&
 		    count++ < MAX_PARTITIONS)
 			json_array_append_new(cf_array_member(topics, entry->topic),
-					      json_pack("{s:i, s:I, s:i}", "partition", entry->partition, "fetchOffset",
-							(json_int_t)entry->position, "partitionMaxBytes", FETCH_BYTES));
+					      partition_body(entry->partition, entry->position, wait_ms));
 	json_object_foreach (topics, name, partitions)
 		json_array_append_new(list, json_pack("{s:s, s:O}", "topic", name, "partitions", partitions));
 	json_decref(topics);
-	return json_pack("{s:i, s:i, s:i, s:o}", "maxWaitMs", 0, "minBytes", 0, "maxBytes", FETCH_BYTES, "topics",
-			 list);
+	return list;
 }
 
 /* Returns whether the log starts after the position. */
@@ -153,7 +210,7 @@ static void conclude(struct reading *reading, struct cf_partition_ledger *entry)
 	struct cf_finding finding = {0};
 	bool may_appear = cf_ledger_check_complete(&entry->ledger, entry->start, entry->position, &finding);
 
-	if (may_appear && kc_now_ms() < reading->loss_deadline) {
+	if (may_appear && (!reading->stalled || kc_now_ms() < reading->loss_deadline)) {
 		reading->deadline = MAX(reading->deadline, reading->loss_deadline + reading->timeout_ms);
 		return;
 	}
@@ -216,20 +273,20 @@ static void note_outcome(struct reading *reading, const struct cf_outcome *out, 
 static bool fetch_round(struct reading *reading, struct cf_partition_ledger *first)
 {
 	struct cf_run *run = reading->run;
-	struct cf_request request = {.link = leader_link(run, first), .port.api = KW_API_Fetch};
+	struct cf_link *link = leader_link(run, first);
 	struct cf_outcome out = {0};
 	struct kt_err err = {0};
 	json_t *topic, *result;
 	size_t i, k;
 
-	if (!request.link) {
+	if (!link) {
 		note_problem(reading, CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT, "its leader cannot be reached");
 		return ++reading->failed_rounds < MAX_FAILED_ROUNDS;
 	}
-	cf_request_send(run, &request, CF_ANY_VERSION, fetch_body(first), NULL, &err);
-	request.run = NULL; /* an error here is not one that has struck the case */
-	cf_request_receive(&request, &out, &err);
-	bool is_silent = !err.code && !out.answered && request.link->conn && kc_fate(request.link->conn) == KC_OPEN;
+	int wait_ms = reading->stalled && has_acknowledged(&first->ledger) ? cf_consumer_wait_ms(link) : 0;
+
+	fetch(run, link, unread_topics(first, wait_ms), wait_ms, &out, &err);
+	bool is_silent = !err.code && !out.answered && link->conn && kc_fate(link->conn) == KC_OPEN;
 
 	note_outcome(reading, &out, &err, is_silent);
 	json_array_foreach (json_object_get(out.body, "responses"), i, topic) {
@@ -238,7 +295,7 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 									 (int)cf_integer(result, "partitionIndex", 0));
 
 			if (entry && entry->is_reading)
-				take_result(reading, request.link, entry, result);
+				take_result(reading, link, entry, result);
 		}
 	}
 	bool goes_on =
@@ -249,7 +306,7 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 	else if (run->target->limits && is_silent)
 		run->target->limits->silent_reads++;
 	if (!out.body)
-		cf_link_close(request.link);
+		cf_link_close(link);
 	reading->has_advanced |= !out.answered;
 	cf_outcome_fini(&out);
 	return goes_on;
@@ -278,20 +335,51 @@ static void read_all(struct reading *reading)
 		reading->has_advanced = false;
 		if ((round == 0 && is_futile(run->target->limits)) || !fetch_round(reading, first))
 			break;
-		if (reading->has_advanced || !first->is_reading)
+		if (reading->has_advanced || !first->is_reading) {
 			reading->deadline = MAX(reading->deadline, kc_now_ms() + timeout);
-		else if (!cf_retry_until(reading->deadline))
+		} else if (!reading->stalled) {
+			reading->stalled = first;
+			reading->stalled_at = first->position;
+		} else if (!cf_retry_until(reading->deadline)) {
 			break;
+		}
 	}
 	while ((first = first_unread(run)))
 		abandon(reading, first);
+}
+
+/* If fetches that wait got past a stall, the records may only have arrived late. The first Fetch, sent again, tells. */
+static void check_stall(const struct reading *reading, json_t *violations)
+{
+	const struct cf_partition_ledger *entry = reading->stalled;
+	bool has_passed = entry && entry->position > reading->stalled_at;
+	struct cf_link *link = has_passed ? leader_link(reading->run, entry) : NULL;
+	json_t *exchange =
+		link ? empty_fetch(reading->run, link, entry->topic, entry->partition, reading->stalled_at, 0) : NULL;
+
+	if (!exchange)
+		return;
+	json_object_set_new(exchange, "reason",
+			    json_sprintf("a Fetch with maxWaitMs 0 gets no records at offset %lld of partition %s, "
+					 "although a Fetch that waits has just read them",
+					 (long long)reading->stalled_at, entry->ledger.label));
+	json_object_set_new(violations, CF_INVARIANTS ".fetch-at-once", exchange);
+}
+
+/* No request justifies an error code that ends a client. */
+static void keep_fatal_errors(json_t *found, json_t *violations)
+{
+	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++)
+		if (invariant->api == KW_API_Fetch && invariant->kind == CF_KIND_FATAL_VALUE &&
+		    json_object_get(found, invariant->id))
+			json_object_set(violations, invariant->id, json_object_get(found, invariant->id));
 }
 
 bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 {
 	struct reading reading = {
 		.run = run, .timeout_ms = cf_profile_wait(run->target->profile, cf_target_broker(run->target).timeout)};
-	/* These requests are not the case's own, so they leave no obstacle and break no invariant. */
+	/* These requests are not the case's own, so they leave no obstacle, and most invariants do not apply. */
 	const struct cf_sighting met = run->met;
 	json_t *violations = json_copy(run->violations), *asked = json_copy(run->asked);
 
@@ -303,6 +391,8 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 		entry->errors = 0;
 	}
 	read_all(&reading);
+	check_stall(&reading, violations);
+	keep_fatal_errors(run->violations, violations);
 	run->met = met;
 	json_decref(run->violations);
 	run->violations = violations;

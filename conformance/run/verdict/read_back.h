@@ -1,4 +1,8 @@
-/* Reads the partitions that a case has written to, from start to end, so that the ledger sees what they hold. */
+/* Reads the partitions that a case has written to, from start to end, so that the ledger sees what they hold.
+ *
+ * The read begins with fetches that do not wait, since many partitions are rightly empty. Some brokers return records
+ * only to a Fetch that waits. So once the read makes no progress, it fetches as a default consumer does, and only then
+ * can a record count as lost. */
 #ifndef KASSAY_CONFORMANCE_VERDICT_READ_BACK_H
 #define KASSAY_CONFORMANCE_VERDICT_READ_BACK_H
 
@@ -20,5 +24,11 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread);
 void cf_read_before_removal(struct cf_run *run, const struct cf_step *step);
 /* Whether a topic of the step has the first copy of a batch that the kit itself sent again after an error. */
 bool cf_has_stored_resend(struct cf_run *run, const struct cf_step *step);
+
+/* The maxWaitMs of a default consumer, or less if the link's timeout requires that. */
+int cf_consumer_wait_ms(const struct cf_link *link);
+/* Whether a default consumer's Fetch at this offset gets neither records nor an error. */
+bool cf_consumer_finds_nothing(struct cf_run *run, struct cf_link *link, const char *topic, int partition,
+			       int64_t offset);
 
 #endif

@@ -40,8 +40,9 @@ static int patience_ms(const struct cf_target *target, const struct cf_step *ste
 	bool is_replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 	bool is_throttled = j->is_throttled || j->obstacle == CF_OBSTACLE_THROTTLE;
 	bool may_lag = cf_step_reads_log(step) && (is_throttled || (is_replicated && (j->is_behind || j->error)));
+	bool may_be_loss = cf_kind_is_wrong_data(j->kind) || step->verb->run == cf_verb_end_offset;
 
-	if ((may_lag && cf_kind_is_wrong_data(j->kind)) || (is_slow && awaits_metadata(step)))
+	if ((may_lag && may_be_loss) || (is_slow && awaits_metadata(step)))
 		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));
 	return cf_profile_wait(profile, may_lag && !step->within ? REPLICATION_MS : step->within);
 }

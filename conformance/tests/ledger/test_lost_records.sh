@@ -53,6 +53,35 @@ row '.ledger == {acknowledged: 2, compared: 2}'
 rules "$(rule Fetch '"times": 1' '"error": "CORRUPT_MESSAGE"')" "$(rule Produce '"nth": 1' "$drop")"
 expect 1 'hides no loss' run fetch.two
 
+# ---- no loss without a consumer's read ----
+
+only_cause() { holds "$result" "[.causes[] | .kind] == [\"$1\"] and ($2)"; }
+empty=$(rule Fetch '"fields": {"maxWaitMs": 0}' \
+	'"set": {"responses.partitions.records": "", "responses.partitions.highWatermark": 0}')
+rules "$empty"
+expect 1 'only a Fetch that waits gets records' run fetch.two
+only_cause wrong-value '[.cases[] | select(.verdict == "fail") | .id] == ["invariants.fetch-at-once"]'
+rules "$empty" "$(rule Produce '"nth": 1' "$drop")"
+timeout_ms=500 expect 1 'which hides no loss' run fetch.two
+holds "$result" 'any(.causes[]; .kind == "records-lost")'
+rules "$(rule Fetch '"times": 1' '"set": {"responses.partitions.records": ""}')"
+expect 0 'records that arrive late' run fetch.two
+
+jq -n '{id: "fetch.end", title: "T", requirements: ["storm.survives"], topics: {topic: {}}, steps: [
+	{write: {topic: "$topic", batches: 2}},
+	{endOffset: {topic: "$topic"}, within: 1, expect: {body: {offset: 6}}}]}' \
+	>"$KASSAY_DATA/cases/fetch/end.json"
+no_end=$(rule ListOffsets '' '"set": {"topics.partitions.offset": 0}')
+rules "$no_end" "$(rule Produce '' '"set": {"responses.partitionResponses.baseOffset": 0}')"
+timeout_ms=500 expect 1 'wrong offsets in Produce and ListOffsets' run fetch.end
+only_cause wrong-value '.causes[0].consequence | endswith("baseOffset")'
+rules "$no_end"
+timeout_ms=500 expect 1 'an end offset that is too low' run fetch.end
+only_cause wrong-value '.causes[0].consequence | endswith(" offset")'
+rules "$(rule ListOffsets '' '"error": "UNKNOWN_SERVER_ERROR"')"
+timeout_ms=500 expect 1 'an error in place of the end offset' run fetch.end
+only_cause rejected '.causes[0].consequence == "ListOffsets fails with UNKNOWN_SERVER_ERROR"'
+
 # ---- aged data ----
 
 rules "$(rule Fetch '"times": 1' '"close": true')"

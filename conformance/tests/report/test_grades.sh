@@ -129,6 +129,15 @@ expect 0 'and one case reports it' run --only groups.join.static-at-once
 says '^pass-lenient +groups.join.static-at-once'
 says '^PASS: [0-9]+ cases pass, 1 only leniently; '
 
+rule Fetch '"times": 1' '{"error": "NOT_LEADER_OR_FOLLOWER"}'
+expect 0 'a code that Java retries in Fetch' run --only fetch.consume.tail --skip 'sanity.*'
+rule Fetch '"times": 1' '{"error": "LEADER_NOT_AVAILABLE"}'
+expect 1 'one response with a code that it does not' run --only fetch.consume.tail --skip 'sanity.*'
+says '^  consume +fails .*Java'
+rule Fetch '"times": 1, "fields": {"maxWaitMs": 0}' '{"error": "LEADER_NOT_AVAILABLE"}'
+expect 1 'also in the final read' run --only produce.topics --skip 'sanity.*'
+holds "$result" '[.cases[] | select(.verdict == "fail") | .id] == ["invariants.errors.Fetch"]'
+
 rules '{"match": {"api": "ApiVersions", "version": 5, "fields": {"clusterId": "MkU3*"}}, "action": {"close": true}}'
 expect 0 'no client names another cluster' run --only routing.newer-client
 rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'

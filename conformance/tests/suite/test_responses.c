@@ -106,6 +106,18 @@ static const struct {
 	 "{'results': [{'configs': [{%s}]}]}",
 	 "'configSource': 5",
 	 {"'configSource': -1", "'configSource': 5, 'configType': -1"}},
+	{"errors.Produce", KW_API_Produce, "{'responses': [{'partitionResponses': [{'errorCode': %s}]}]}", "7", {"74"}},
+	{"errors.Fetch", KW_API_Fetch, "{'responses': [{'partitions': [{'errorCode': %s}]}]}", "6", {"5"}},
+	{"errors.JoinGroup", KW_API_JoinGroup, "{'errorCode': %s}", "14", {"7"}},
+	{"errors.SyncGroup", KW_API_SyncGroup, "{'errorCode': %s}", "16", {"14"}},
+	{"errors.ConsumerGroupHeartbeat", KW_API_ConsumerGroupHeartbeat, "{'errorCode': %s}", "14", {"7"}},
+	{"errors.OffsetCommit", KW_API_OffsetCommit, "{'topics': [{'partitions': [{'errorCode': %s}]}]}", "7", {"6"}},
+	{"errors.EndTxn", KW_API_EndTxn, "{'errorCode': %s}", "51", {"7"}},
+	{"errors.TxnOffsetCommit",
+	 KW_API_TxnOffsetCommit,
+	 "{'topics': [{'partitions': [{'errorCode': %s}]}]}",
+	 "7",
+	 {"6"}},
 };
 
 static void every_invariant_can_pass_and_fail(void **state)
@@ -117,7 +129,7 @@ static void every_invariant_can_pass_and_fail(void **state)
 		/* The examples are in the order of the invariants, and an invariant may have several. */
 		if (untested->id && !strcmp(untested->id + strlen("invariants."), examples[i].invariant))
 			untested++;
-		while (untested->check_fetch) /* see test_fetches.c */
+		while (untested->id && !untested->check) /* see test_fetches.c and test_lost_records.sh */
 			untested++;
 		assert_false(violates(examples[i].invariant, examples[i].api, examples[i].response, examples[i].good));
 		for (size_t k = 0; k < 3 && examples[i].bad[k]; k++)
