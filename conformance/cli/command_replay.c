@@ -162,12 +162,14 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, json_t *doc
 static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incident)
 {
 	json_t *row = NULL, *log_row = NULL;
-	int status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, &row), log = KT_EXIT_OK;
+	int status = KT_EXIT_OK, log = KT_EXIT_OK;
 
+	if (incident->cas)
+		status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, &row);
 	cf_replay_print_head(incident);
 	if (incident->log_case)
 		log = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, &log_row);
-	bool log_decides = !status && log && cf_row_verdict(log_row) != CF_UNSUPPORTED;
+	bool log_decides = !incident->cas || (!status && log && cf_row_verdict(log_row) != CF_UNSUPPORTED);
 
 	cf_replay_print_outcome(incident, row, log_row, log_decides);
 	json_decref(row);
@@ -181,7 +183,7 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 	struct kt_err err = {0};
 	int status;
 
-	if (cf_incident_load(&incident, cf_verbs, file, &err) == 0 && !incident.cas)
+	if (cf_incident_load(&incident, cf_verbs, file, &err) == 0 && !incident.cas && !incident.log_case)
 		kt_fail(&err, KT_ETYPE,
 			"%s has no request to replay; use `fakebroker --incident` to serve its recorded data to a "
 			"client", file);

@@ -111,6 +111,9 @@ static void read_request(struct cf_incident *incident, struct kt_obj *obj)
 	}
 	if (json_object_get(obj->json, "rules") && !json_object_get(obj->json, "expect"))
 		return;
+	if (json_object_get(obj->json, "log") && !json_object_get(obj->json, "expect") &&
+	    !json_object_get(obj->json, "frame") && !json_object_get(obj->json, "send"))
+		return;
 	kt_obj_need(obj, "expect", NULL);
 	incident->expect = kt_obj_any(obj, "expect");
 	incident->send = kt_obj_any(obj, "send");
@@ -267,10 +270,14 @@ static bool offsets_rise(const struct kw_buf *log)
 
 static int make_cases(struct cf_incident *incident, struct kt_err *err)
 {
-	json_t *steps = incident->steps ? json_incref(incident->steps) : request_steps(incident), *needs;
+	json_t *needs;
 
-	if (make_case(incident, case_json(incident, steps, incident->needs), &incident->cas, err) ||
-	    !incident->has_log || !offsets_rise(&incident->log))
+	if (incident->steps || incident->expect) {
+		json_t *steps = incident->steps ? json_incref(incident->steps) : request_steps(incident);
+
+		make_case(incident, case_json(incident, steps, incident->needs), &incident->cas, err);
+	}
+	if (err->code || !incident->has_log || !offsets_rise(&incident->log))
 		return err->code;
 	needs = json_pack("[s]", cf_capability_name(CF_CAN_CONTROL));
 	make_case(incident, case_json(incident, log_steps(incident), needs), &incident->log_case, err);
@@ -284,7 +291,7 @@ int cf_incident_load(struct cf_incident *incident, const struct cf_verb *verbs, 
 	incident->verbs = verbs;
 	if (kt_json_load(&incident->doc, file, err) || read_incident(incident, err))
 		return err->code;
-	return incident->steps || incident->expect ? make_cases(incident, err) : 0;
+	return make_cases(incident, err);
 }
 
 void cf_incident_fini(struct cf_incident *incident)

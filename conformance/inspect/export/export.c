@@ -23,6 +23,7 @@ struct writer {
 	struct kt_err *err;
 	struct cf_payload_mask payloads; /* its own `payloads` is NULL unless records were checked */
 	size_t kept;			 /* values that could not be masked completely */
+	size_t produced;		 /* the index of the request's last batch */
 };
 
 static void refuse_masking(struct writer *writer)
@@ -112,8 +113,8 @@ static int put_request(struct writer *writer, bool mask, struct kw_buf *out)
 	struct kw_batch batch;
 	char why[300];
 
-	json_decref(put_entries(writer, excerpt->role == KW_STORED ? excerpt->stretch.focus : 0,
-				excerpt->stretch.focus + 1, mask, out));
+	json_decref(put_entries(writer, excerpt->role == KW_STORED ? writer->produced : 0, writer->produced + 1, mask,
+				out));
 	if (kw_batch_parse(out->p, out->n, &batch, NULL) == 0 && batch.magic == 2 &&
 	    (excerpt->role == KW_STORED || batch.attributes & KW_A_TRANSACTIONAL))
 		cf_make_producible(out->p, batch.size);
@@ -165,6 +166,28 @@ static json_t *produce_step(struct writer *writer)
 	return step;
 }
 
+/* Markers, compacted batches and the old formats are valid in a log, but not in a Produce request. */
+static bool is_producible(struct kw_slice bytes)
+{
+	struct kw_batch batch;
+
+	return kw_batch_parse(bytes.p, bytes.n, &batch, NULL) == 0 && batch.magic == 2 &&
+	       !(batch.attributes & KW_A_CONTROL) && batch.count > 0 && batch.count - 1 == batch.lastOffsetDelta;
+}
+
+/* The request has the batch in focus. Of a valid log it has the next producible one, and is NULL without any. */
+static json_t *steps_member(struct writer *writer)
+{
+	const struct cf_excerpt *excerpt = writer->excerpt;
+	const struct cf_stretch *stretch = &excerpt->stretch;
+	bool is_valid_log = excerpt->role == KW_STORED && !excerpt->is_invalid;
+
+	for (writer->produced = stretch->focus; writer->produced < stretch->n; writer->produced++)
+		if (!is_valid_log || is_producible(cf_stretch_bytes(stretch, writer->produced)))
+			return json_pack("[o]", produce_step(writer));
+	return NULL;
+}
+
 static json_t *batch_members(struct writer *writer)
 {
 	const struct cf_excerpt *excerpt = writer->excerpt;
@@ -183,8 +206,8 @@ static json_t *batch_members(struct writer *writer)
 	if (log.n > 0)
 		cf_inspect_set(&writer->result, &(struct kw_slice){log.p, log.n}, 0, log.n, -1);
 	kw_buf_fini(&log);
-	return json_pack("{s:{s:b, s:{s:o}}, s:[o]}", "log", "keepOffsets", 1, "records", "batches", batches, "steps",
-			 produce_step(writer));
+	return json_pack("{s:{s:b, s:{s:o}}, s:o*}", "log", "keepOffsets", 1, "records", "batches", batches, "steps",
+			 steps_member(writer));
 }
 
 /* ---- frames ---- */
