@@ -144,13 +144,16 @@ void lg_load_discard(struct lg_load *load, const struct lg_span *span, enum lg_f
 
 bool lg_load_excuse(struct lg_load *load, const struct lg_span *span, enum lg_fate fate)
 {
-	int64_t now = lg_now(), since = waiting_since(span);
-	bool was_queued, was_throttled = load->throttled_until > since + (now - since) / 2;
+	int64_t now = lg_now(), since = waiting_since(span), throttled_until = load->throttled_until;
+	bool was_queued;
 
 	pthread_mutex_lock(&load->lock);
 	was_queued = lg_outages_was_queued(&load->outages, span->partition, since, now);
+	/* Any broker's throttle can fill the client's queue, but only the leader's delays a record that is in it. */
+	if (fate != LG_NOT_SENT)
+		throttled_until = lg_outages_throttled_until(&load->outages, span->partition, throttled_until);
 	pthread_mutex_unlock(&load->lock);
-	if (!was_queued && !was_throttled)
+	if (!was_queued && throttled_until <= since + (now - since) / 2)
 		return false;
 	if (!was_queued)
 		load->timed_out_throttled = true;

@@ -79,6 +79,13 @@ bool lg_outages_was_queued(const struct lg_outages *outages, int32_t partition, 
 	return !health->failing_since && health->acked_since <= since && health->last_ack > since + (now - since) / 2;
 }
 
+int64_t lg_outages_throttled_until(struct lg_outages *outages, int32_t partition, int64_t unknown)
+{
+	const struct lg_partition_health *health = &outages->partitions[partition];
+
+	return health->last_ack ? throttle_of(outages, health->leader)->until : unknown;
+}
+
 bool lg_outages_close(struct lg_outages *outages, int64_t now)
 {
 	bool open = false;

@@ -39,6 +39,8 @@ void lg_outages_ack(struct lg_outages *outages, int32_t partition, int32_t broke
 void lg_outages_throttle(struct lg_outages *outages, int32_t broker, int64_t ns, int64_t now);
 /* Whether a write that has waited since then was still behind earlier ones, which the partition was acknowledging. */
 bool lg_outages_was_queued(const struct lg_outages *outages, int32_t partition, int64_t since, int64_t now);
+/* The end of the last throttle by the partition's leader, or `unknown` before the partition's first acknowledgement. */
+int64_t lg_outages_throttled_until(struct lg_outages *outages, int32_t partition, int64_t unknown);
 /* A period that has just ended. */
 void lg_outages_add(struct lg_outages *outages, int64_t from, int64_t to);
 /* Ends the outages that last until the end of the phase, and returns true if there was one. */

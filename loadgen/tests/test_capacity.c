@@ -120,6 +120,35 @@ static void a_throttle_is_no_outage(void **state)
 	lg_outages_fini(&outages);
 }
 
+/* Partitions 0 and 1 are on broker 1, which throttles. Partition 2 is on broker 2, which does not. */
+static void a_throttle_excuses_only_its_own_broker(void **state)
+{
+	struct lg_plan plan;
+	struct lg_phase phase;
+	struct lg_load load;
+	struct lg_span spans[3];
+
+	(void)state;
+	lg_plan_init(&plan);
+	lg_phase_init(&phase);
+	phase.topic = "t";
+	plan.phases = &phase;
+	plan.nphases = 1;
+	assert_int_equal(lg_load_init(&load, &plan, 0, 1, 3, NULL), 0);
+	lg_outages_ack(&load.outages, 0, 1, 1, 1);
+	lg_outages_ack(&load.outages, 2, 2, 1, 1);
+	for (int32_t p = 0; p < 3; p++)
+		spans[p] = (struct lg_span){
+			.partition = p, .first = lg_ledger_open(load.ledger, p, 1), .n = 1, .sent = lg_now()};
+	lg_load_throttled(&load, 1, 300000);
+	assert_true(lg_load_excuse(&load, &spans[0], LG_UNKNOWN));
+	assert_true(lg_load_excuse(&load, &spans[1], LG_UNKNOWN)); /* its leader is not known yet */
+	assert_false(lg_load_excuse(&load, &spans[2], LG_UNKNOWN));
+	assert_true(lg_load_excuse(&load, &spans[2], LG_NOT_SENT));
+	lg_load_fini(&load);
+	lg_plan_fini(&plan);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -128,6 +157,7 @@ int main(void)
 		cmocka_unit_test(failed_records_miss_the_limit),
 		cmocka_unit_test(no_record_waits_for_its_timeout),
 		cmocka_unit_test(a_throttle_is_no_outage),
+		cmocka_unit_test(a_throttle_excuses_only_its_own_broker),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
