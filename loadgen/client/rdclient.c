@@ -101,11 +101,13 @@ static int set_number(rd_kafka_conf_t *conf, const char *name, double value, str
 static int fit_timeout(rd_kafka_conf_t *conf, const struct lg_plan *plan, const struct lg_phase *phase,
 		       struct kt_err *err)
 {
+	static const char *const names[] = {"message.timeout.ms", "delivery.timeout.ms", "topic.message.timeout.ms",
+					    "topic.delivery.timeout.ms"};
 	double timeout = MESSAGE_TIMEOUT_MS + lg_rd_number(conf, "linger.ms");
 
-	if (lg_phase_property(plan, phase, "message.timeout.ms") ||
-	    lg_phase_property(plan, phase, "delivery.timeout.ms"))
-		return 0;
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		if (lg_phase_property(plan, phase, names[i]))
+			return 0;
 	if (phase->transaction > 0)
 		timeout = MIN(timeout, lg_rd_number(conf, "transaction.timeout.ms"));
 	return set_number(conf, "message.timeout.ms", timeout, err);

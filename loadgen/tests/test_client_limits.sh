@@ -21,6 +21,7 @@ says 'raise its property queue.buffering.max.kbytes'
 expect 0 'a short transaction timeout' produce -t t -n 2 --transaction 1 -X transaction.timeout.ms=29000
 expect 0 'a long linger' produce -t t -n 2 -X linger.ms=40000
 expect 2 'timeouts that contradict each other' produce -t t -n 2 -X linger.ms=2000 -X message.timeout.ms=1000
+expect 2 'also under the name with a prefix' produce -t t -n 2 -X linger.ms=2000 -X topic.message.timeout.ms=1000
 
 # ---- codecs ----
 
