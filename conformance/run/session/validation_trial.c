@@ -87,6 +87,7 @@ static bool validate(struct trial *trial, json_t *body)
 	bool has_failed = error == KW_ERR_UNKNOWN_SERVER_ERROR || cf_is_retriable(error);
 
 	trial->may_change = error && !is_denied;
+	trial->proof->is_rejected = trial->may_change && !has_failed;
 	if (error)
 		conclude(trial,
 			 is_denied    ? CF_PROOF_DENIED
@@ -267,6 +268,14 @@ static void try_config(struct trial *trial, const char *resource, json_t *overri
 		try_change(trial, point, change_body(trial, resource, overrides, change->name, value));
 	}
 	json_decref(point);
+}
+
+bool cf_is_trial_config(int type, const char *name)
+{
+	for (const struct harmless_change *change = harmless_changes; change->name; change++)
+		if (change->type == type && strcmp(change->name, name) == 0)
+			return true;
+	return false;
 }
 
 /* A policy may reject one change and allow the next. */

@@ -28,7 +28,8 @@ enum owner {
 struct check {
 	struct cf_run *run;
 	int api, version;
-	bool needs_proof; /* for every resource, even with --cluster-wide */
+	bool needs_proof;   /* for every resource, even with --cluster-wide */
+	bool repeats_trial; /* the current resource names only configs that trials change */
 	bool may_write;
 	struct cf_sighting obstacle;
 };
@@ -127,8 +128,10 @@ static void decide(struct check *check, const struct cf_proof *proof, enum owner
 	bool stays_denied = proof->state == CF_PROOF_DENIED && (owner == THE_RUN || owner == THE_CLUSTER);
 	bool can_be_write = !check->needs_proof && owner != NEVER_CREATE;
 	bool needs_option = can_be_write && proof->state != CF_PROOF_UNFINISHED;
+	/* The broker will reject this too. Sending it lets a case report that. */
+	bool stays_rejected = proof->is_rejected && check->repeats_trial;
 
-	if (proof->state == CF_PROOF_HONORED || stays_denied)
+	if (proof->state == CF_PROOF_HONORED || stays_denied || stays_rejected)
 		return;
 	if (proof->state != CF_PROOF_IGNORED && can_be_write && may_change(check->run->target, owner)) {
 		check->may_write = true;
@@ -189,6 +192,17 @@ static void check_broker(struct check *check, const char *name)
 	check_subject(check, CF_CONFIG_BROKER, !*name || cf_at(target->metadata, path) ? name : tested, THE_CLUSTER);
 }
 
+static bool names_only_trial_configs(json_t *resource)
+{
+	json_t *configs = json_object_get(resource, "configs"), *config;
+	size_t i;
+
+	json_array_foreach (configs, i, config)
+		if (!cf_is_trial_config((int)cf_integer(resource, "resourceType", 0), cf_text(config, "name")))
+			return false;
+	return json_array_size(configs) > 0;
+}
+
 static void check_configs(struct check *check, json_t *body)
 {
 	json_t *resource;
@@ -198,6 +212,8 @@ static void check_configs(struct check *check, json_t *body)
 		int type = (int)cf_integer(resource, "resourceType", 0);
 		const char *name = cf_text(resource, "resourceName");
 
+		check->repeats_trial = type == CF_CONFIG_BROKER && check->api == KW_API_IncrementalAlterConfigs &&
+				       names_only_trial_configs(resource);
 		if (type == CF_CONFIG_TOPIC)
 			check_subject(check, type, "", owner_of(check->run, name, cf_is_legal_topic_name(name)));
 		else if (type == CF_CONFIG_GROUP)

@@ -112,6 +112,7 @@ rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"validateOnly": t
 	"action": {"error": "INVALID_CONFIG"}}'
 expect 4 'a rejected trial proves nothing' run "${default[@]}" --only configs.broker.bad-value
 says 'rejects a harmless change with INVALID_CONFIG'
+expect 1 'but the case for such a change reports the rejection' run "${default[@]}" --only configs.broker.validate-only
 rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"close": true}}'
 expect '1 4' 'nor does one without a response' run "${default[@]}" --only configs.broker.bad-value \
 	--baseline "$dir/baseline.json"
