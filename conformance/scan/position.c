@@ -86,10 +86,12 @@ static void read_stretch(struct position_reader *it, const struct cf_scan_span *
 	struct kt_err err = {0};
 
 	it->reader = (struct cf_reader){.plan = &plan, .batch = add_batch};
-	if (cf_reader_run(&it->reader, &read, &err) && !it->reader.corrupt)
+	if (cf_reader_run(&it->reader, &read, &err) && !it->reader.corrupt) {
 		cf_scan_report_note(it->scan->report,
 				    "cannot read all batches at offset %" PRId64 " of partition %d: %s", span->start,
 				    (int)it->partition, err.text);
+		it->scan->totals.incomplete = true;
+	}
 	cf_read_plan_clear(&plan);
 	it->reader.plan = NULL;
 }
