@@ -43,7 +43,7 @@ static int set_config(struct cf_asked *asked, const char *setting, struct kt_err
 	if (!kw_topic_conf_has(name))
 		return refuse_name(asked, name, err);
 	if (kw_topic_conf_set(&asked->conf, name, equals + 1, &fault))
-		return kt_fail(err, fault.code, "--topic-config %s: %.300s", name, fault.text);
+		return kt_fail(err, fault.code, "--topic-config %s: %s", name, fault.text);
 	asked->configured = true;
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/text/message.h"
 #include "lib/text/secret.h"
 
 /* A secret in the tail may have its name or the start of its PEM block this much earlier. */
@@ -56,11 +57,10 @@ void kx_output_explain(int output, struct kt_err *err)
 {
 	char *tail = kx_output_tail(output, ""), *rest = tail;
 	const char *last = "no output", *line;
-	size_t used = strlen(err->text);
+	struct kt_err before = *err;
 
 	while (rest && (line = strtok_r(rest, "\n", &rest)))
 		last = line;
-	snprintf(err->text + used, sizeof err->text - used, ": %s", last);
-	kt_clean(err->text);
+	kt_message(err->text, sizeof err->text, "%s: %s", before.text, last);
 	free(tail);
 }

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "lib/text/secret.h"
+#include "lib/text/message.h"
 
 const char *kt_strerror(int code)
 {
@@ -150,9 +150,7 @@ int kt_vfail(struct kt_err *err, int code, const char *fmt, va_list ap)
 {
 	if (err && err->code == KT_OK) {
 		err->code = code;
-		vsnprintf(err->text, sizeof err->text, fmt, ap);
-		kt_mask_message(err->text, sizeof err->text);
-		kt_clean(err->text);
+		kt_vmessage(err->text, sizeof err->text, fmt, ap);
 	}
 	return code;
 }
@@ -175,9 +173,6 @@ const char *kt_err_line(const struct kt_err *err, char *buf, size_t size)
 		snprintf(line, sizeof line, err->file[0] ? ":%d" : "line %d", err->line);
 	if (err->has_offset)
 		snprintf(where, sizeof where, " (at byte %zu)", err->offset);
-	snprintf(buf, size, "%s%s%s%s%s%s%s", err->file, line, err->file[0] || line[0] ? ": " : "",
-		 err->path, err->path[0] ? ": " : "", err->text[0] ? err->text : kt_strerror(err->code), where);
-	kt_mask_message(buf, size);
-	kt_clean(buf);
-	return buf;
+	return kt_message(buf, size, "%s%s%s%s%s%s%s", err->file, line, err->file[0] || line[0] ? ": " : "",
+			  err->path, err->path[0] ? ": " : "", err->text[0] ? err->text : kt_strerror(err->code), where);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/text/java_pattern.h"
+#include "lib/text/message.h"
 #include "lib/validators/builtin.h"
 
 bool kv_header_is_listed(const char *globs, struct kassay_str name)
@@ -180,7 +181,7 @@ int kv_header_pattern_create(const struct kassay_host *host, void **instance, st
 	memcpy(self->names, names, strlen(names) + 1);
 	snprintf(self->pattern, sizeof self->pattern, "%s", pattern);
 	if (kt_java_pattern_init(&self->regex, pattern, KT_REGEX_FOUND, &err) < 0) {
-		snprintf(why->text, why->size, "option 'pattern' has the invalid value '%s': %s", pattern, err.text);
+		kt_message(why->text, why->size, "option 'pattern' has the invalid value '%s': %s", pattern, err.text);
 		free(self);
 		return -1;
 	}

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/text/message.h"
 #include "lib/text/number.h"
 
 int kv_list_next(const char **list, char *entry, size_t size)
@@ -40,7 +41,7 @@ size_t kv_list_entries(const char *list)
 static int bad(struct kassay_text *why, const char *name, const char *value, const char *wanted)
 {
 	if (value)
-		snprintf(why->text, why->size, "option '%s' is '%s', but must be %s", name, value, wanted);
+		kt_message(why->text, why->size, "option '%s' is '%s', but must be %s", name, value, wanted);
 	else
 		snprintf(why->text, why->size, "option '%s' is not set: it must be %s", name, wanted);
 	return -1;

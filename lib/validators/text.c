@@ -5,6 +5,7 @@
 
 #include "lib/payload/json.h"
 #include "lib/text/java_pattern.h"
+#include "lib/text/message.h"
 #include "lib/validators/builtin.h"
 
 /* ---- KeyPattern ---- */
@@ -36,7 +37,7 @@ int kv_key_pattern_create(const struct kassay_host *host, void **instance, struc
 	self->nulls = nulls;
 	snprintf(self->pattern, sizeof self->pattern, "%s", pattern);
 	if (kt_java_pattern_init(&self->regex, pattern, KT_REGEX_FOUND, &err) < 0) {
-		snprintf(why->text, why->size, "option 'pattern' has the invalid value '%s': %s", pattern, err.text);
+		kt_message(why->text, why->size, "option 'pattern' has the invalid value '%s': %s", pattern, err.text);
 		free(self);
 		return -1;
 	}

@@ -165,6 +165,28 @@ static void every_code_has_its_text(void **state)
 	assert_string_equal(kt_strerror(1), "unknown error");
 }
 
+static void a_long_value_leaves_the_reason(void **state)
+{
+	static const char *const pieces[] = {"x", "a, ", "\xe2\x82\xac"};
+	char value[9001], brief[300];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof pieces / sizeof *pieces; i++) {
+		struct kt_err inner = {0}, outer = {0}, secret = {0};
+
+		for (size_t at = 0; at < sizeof value - 1; at += strlen(pieces[i]))
+			strcpy(value + at, pieces[i]);
+		kt_fail(&inner, KT_ESYNTAX, "invalid value %s: the reason", value);
+		kt_fail(&outer, KT_ESYNTAX, "config a.b=%s: %s", value, inner.text);
+		kt_err_line(&outer, brief, sizeof brief);
+		assert_memory_equal(brief, "config a.b=", strlen("config a.b="));
+		assert_string_equal(brief + strlen(brief) - strlen(": the reason"), ": the reason");
+		assert_null(strchr(brief, '?'));
+		kt_fail(&secret, KT_ESYNTAX, "%s sasl.jaas.config=%s S3CRET", value, value);
+		assert_null(strstr(secret.text, "S3CRET"));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -178,6 +200,7 @@ int main(void)
 		cmocka_unit_test(what_is_no_utf8_is_replaced),
 		cmocka_unit_test(an_address_has_its_brackets),
 		cmocka_unit_test(every_code_has_its_text),
+		cmocka_unit_test(a_long_value_leaves_the_reason),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
