@@ -57,12 +57,18 @@ static int load_samples(struct cf_samples *samples, const char *path, bool are_i
 	struct kp_samples loaded;
 	char text[PATH_MAX];
 
-	if (!path || kp_samples_load(&loaded, path, KP_SAMPLE_LINES, arena, err))
+	if (!path)
+		return err->code;
+	kp_samples_load(&loaded, path, KP_SAMPLE_LINES, arena, err);
+	/* Lines are counted even if they are too many to load. */
+	if (loaded.n > CF_MAX_SAMPLES && (!err->code || err->code == KT_ELIMIT)) {
+		kt_err_init(err);
+		kt_fail(err, KT_ELIMIT, "%s has %zu samples; the limit is %d", path, loaded.n, CF_MAX_SAMPLES);
+	}
+	if (err->code)
 		return err->code;
 	if (are_invalid)
 		kp_samples_warn_if_converted(&loaded);
-	if (loaded.n > CF_MAX_SAMPLES)
-		return kt_fail(err, KT_ELIMIT, "%s has %zu samples; the limit is %d", path, loaded.n, CF_MAX_SAMPLES);
 	samples->v = kw_alloc(arena, loaded.n * sizeof *samples->v);
 	for (size_t i = 0; i < loaded.n; i++) {
 		const char *origin = kw_sprintf(arena, "%s", kp_sample_origin(&loaded, i, text, sizeof text));

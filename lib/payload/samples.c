@@ -15,9 +15,11 @@
 
 const char *const kp_sample_formats[] = {"lines", "binary", NULL};
 
-static int too_large(const char *path, struct kt_err *err)
+static int too_large(const char *path, const struct kw_arena *arena, struct kt_err *err)
 {
-	return kt_fail(err, KT_ELIMIT, "%s: the file's contents do not fit in memory", path);
+	return kt_fail(err, KT_ELIMIT,
+		       "%s: the values exceed the limit of %zu MiB for all files together, or memory ran out", path,
+		       arena->limit >> 20);
 }
 
 static int load_binary(struct kw_bytes *sample, const char *path, struct kw_arena *arena, struct kt_err *err)
@@ -33,7 +35,7 @@ static int load_binary(struct kw_bytes *sample, const char *path, struct kw_aren
 		memcpy(copy, bytes, n);
 	free(bytes);
 	*sample = (struct kw_bytes){copy, (int32_t)n};
-	return copy ? 0 : too_large(path, err);
+	return copy ? 0 : too_large(path, arena, err);
 }
 
 static void warn(const char *path, const char *text)
@@ -69,7 +71,7 @@ static int load_directory(struct kp_samples *samples, const char *path, struct k
 		const char *file = kw_sprintf(arena, "%s/%s", path, entries[i]->d_name);
 
 		if (!file || !samples->v || !samples->files)
-			rc = too_large(path, err);
+			rc = too_large(path, arena, err);
 		else if (rc == 0)
 			rc = load_binary(&samples->v[samples->n++], samples->files[i] = file, arena, err);
 		if (rc == 0 && samples->v[samples->n - 1].n == 0)
@@ -197,17 +199,18 @@ static int load_lines(struct kp_samples *samples, const char *path, struct kw_ar
 		free(text);
 		return err->code;
 	}
+	samples->n = split_lines(text, NULL);
 	copy = kw_strndup(arena, text, n);
 	free(text);
 	if (copy && (strlen(copy) != n || is_binary(copy, n)))
 		return kt_fail(err, KT_ESYNTAX, "%s is not text; " AS_BINARY, path);
 	if (copy && has_control_byte(copy))
 		warn(path, "has control bytes, but is read as lines of text. If it is binary, " AS_BINARY);
-	samples->v = copy ? kw_alloc(arena, split_lines(copy, NULL) * sizeof *samples->v) : NULL;
+	samples->v = copy ? kw_alloc(arena, samples->n * sizeof *samples->v) : NULL;
 	if (!samples->v)
-		return too_large(path, err);
+		return too_large(path, arena, err);
 	samples->text = copy;
-	samples->n = split_lines(copy, samples->v);
+	split_lines(copy, samples->v);
 	warn_of_blanks(path, copy);
 	if (samples->n > 1)
 		warn_of_document(path, copy, n, samples);
@@ -225,13 +228,13 @@ int kp_samples_load(struct kp_samples *samples, const char *path, enum kp_sample
 		rc = load_directory(samples, path, arena, err);
 	} else if (format == KP_SAMPLE_BINARY) {
 		*samples = (struct kp_samples){.n = 1, .v = kw_alloc(arena, sizeof *samples->v)};
-		rc = samples->v ? load_binary(samples->v, path, arena, err) : too_large(path, err);
+		rc = samples->v ? load_binary(samples->v, path, arena, err) : too_large(path, arena, err);
 	} else {
 		rc = load_lines(samples, path, arena, err);
 	}
 	samples->path = kw_sprintf(arena, "%s", path);
 	if (!samples->path)
-		return too_large(path, err);
+		return too_large(path, arena, err);
 	return rc == 0 && samples->n == 0 ? kt_fail(err, KT_EUSAGE, "%s is empty", path) : rc;
 }
 

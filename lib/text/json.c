@@ -57,6 +57,26 @@ static void drop_quoted_value(json_error_t *at)
 		*near = '\0';
 }
 
+/* What other notations allow and JSON does not, if the parser stopped at that; or NULL. */
+static const char *usual_slip(const struct kt_json *doc, const json_error_t *at)
+{
+	const char *near = strstr(at->text, " near '");
+	size_t before = at->position > 0 ? (size_t)at->position - 1 : 0;
+
+	if (!near || strlen(near) != strlen(" near 'x'"))
+		return NULL;
+	while (before > 0 && doc->text[--before] <= ' ')
+		continue;
+	switch (near[strlen(" near '")]) {
+	case '}':
+	case ']': return doc->text[before] == ',' ? "a trailing comma before a closing bracket" : NULL;
+	case '/':
+	case '#': return "a comment";
+	case '\'': return "a string in single quotes";
+	default: return NULL;
+	}
+}
+
 /* Parses doc->text, which is in place. */
 static int parse(struct kt_json *doc, size_t max_values, size_t flags, struct kt_err *err)
 {
@@ -81,6 +101,8 @@ static int parse(struct kt_json *doc, size_t max_values, size_t flags, struct kt
 		return kt_fail(err, KT_ESYNTAX, "the text is not UTF-8 (column %d); save it as UTF-8", at.column);
 	if (json_error_code(&at) == json_error_null_character || json_error_code(&at) == json_error_null_byte_in_key)
 		return kt_fail(err, KT_ESYNTAX, "a string must not contain \\u0000 (column %d)", at.column);
+	if (usual_slip(doc, &at))
+		return kt_fail(err, KT_ESYNTAX, "JSON does not allow %s (column %d)", usual_slip(doc, &at), at.column);
 	drop_quoted_value(&at);
 	return kt_fail(err, KT_ESYNTAX, "%s (column %d)", at.text, at.column);
 }

@@ -18,6 +18,8 @@ refused() { policy 2 "bad input: $3" "$1" "$2" "${@:4}"; says "$3"; }
 
 start --port 0 --nodes 3 --set auto.create.topics.enable=true || exit 1
 refused records '"valid": "valid.txt"' 'no invalid sample'
+yes 1 | head -17000000 >"$dir/many.txt"
+refused records '"valid": "many.txt", "format": "json"' 'has 17000000 samples; the limit is 1000'
 refused records '"valid": "missing.txt", "format": "json"' missing.txt
 refused records '"valid": "invalid.txt", "format": "json"' 'invalid.txt:1 is not JSON'
 refused records '"valid": "valid.txt", "invalid": "valid.txt"' 'equals the invalid sample'

@@ -56,6 +56,14 @@ static void syntax_errors_name_file_line_and_column(void **state)
 	parse("{\n\n\"n\": 1e999}", &err);
 	assert_int_equal(err.line, 3);
 	assert_non_null(strstr(line, "real number overflow"));
+	parse("[1,\n]", &err);
+	assert_string_equal(line, "t.json:2: JSON does not allow a trailing comma before a closing bracket (column 1)");
+	parse("# staging\n{}", &err);
+	assert_string_equal(line, "t.json:1: JSON does not allow a comment (column 1)");
+	parse("{'a': 1}", &err);
+	assert_string_equal(line, "t.json:1: JSON does not allow a string in single quotes (column 2)");
+	parse("[\"http://\n\"]", &err);
+	assert_null(strstr(line, "comment"));
 }
 
 static void deep_nesting_is_an_error(void **state)
