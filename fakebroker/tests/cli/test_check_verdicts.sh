@@ -110,6 +110,12 @@ expect 0 'in 3.9.1' any_address 3.9.1
 omits 'which was compared' 'patch release'
 expect 0 'in a patch release that was not' any_address 4.1.0
 says 'the rules are those of Kafka 4.1.1'
+expect 1 'a version that 3.9 knows only as unstable' "$build/fakebroker" --check --release 3.9 \
+	--properties <(echo inter.broker.protocol.version=4.0)
+says 'Version 4.0 is not a valid version'
+expect 2 'a long pattern' "$build/fakebroker" --check --set record.validator.classes=KeyPattern \
+	--set "record.validator.KeyPattern.pattern=($(seq -s'|' 100001 100100))x++"
+says 'possessive quantifiers'
 expect 0 'broker.id alone on 3.9' "$build/fakebroker" --check --release 3.9 \
 	--properties <(sed s/^node.id/broker.id/ "$dir/server.properties")
 properties 0 'needs kraft.version 1' process.roles=controller listeners=CONTROLLER://:9093
