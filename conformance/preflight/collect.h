@@ -13,6 +13,7 @@ struct cf_collector {
 	const struct kc_login *login;
 	const struct fb_configdefs *oldest, *newest; /* Kafka's definitions, to recognize its config names */
 	struct kw_arena responses;
+	const struct kw_DescribeClusterResponse *controllers; /* the registered ones; in `responses`, or NULL */
 };
 
 /* Sends a request with a client's patience. Returns the response, which lasts until `responses` is reset, or NULL. */

@@ -204,11 +204,21 @@ int cf_collect_brokers(struct cf_collector *collector, struct kt_err *err)
 	return 0;
 }
 
+static void add_retired(struct cf_snapshot *snapshot, int32_t id, bool is_controller)
+{
+	struct cf_retired_node **end = &snapshot->retired;
+
+	while (*end)
+		end = &(*end)->next;
+	*end = kw_alloc(&snapshot->arena, sizeof **end);
+	if (*end)
+		**end = (struct cf_retired_node){.id = id, .is_controller = is_controller};
+}
+
 /* Every broker that is online or has a replica is a node of the snapshot by now. */
 void cf_collect_retired_brokers(struct cf_collector *collector)
 {
 	struct cf_snapshot *snapshot = collector->snapshot;
-	struct cf_retired_broker **end = &snapshot->retired;
 	struct kw_DescribeClusterRequest all = {.endpointType = BROKER_ENDPOINTS, .includeFencedBrokers = true};
 	struct kc_request request = {.api = KW_API_DescribeCluster, .min_version = WITH_FENCED_BROKERS, .body = &all};
 
@@ -221,19 +231,17 @@ void cf_collect_retired_brokers(struct cf_collector *collector)
 		const struct kw_DescribeClusterResponse_DescribeClusterBroker *broker = &response->brokers.v[i];
 		const struct cf_server *node = cf_snapshot_find_node(snapshot, broker->brokerId);
 
-		if (!broker->isFenced || (node && node->is_broker) ||
-		    !(*end = kw_alloc(&snapshot->arena, sizeof **end)))
-			continue;
-		(*end)->id = broker->brokerId;
-		end = &(*end)->next;
+		if (broker->isFenced && !(node && node->is_broker))
+			add_retired(snapshot, broker->brokerId, false);
 	}
 }
 
 /* ---- controllers ---- */
 
-/* An address such as localhost:9093 may lead to another cluster from here. A controller reveals its cluster id only
- * to a principal with Alter; for others, the node id in DescribeConfigs is the only check. */
-static int check_cluster_id(struct cf_collector *collector, struct kc_conn *conn, struct kt_err *err)
+/* An address such as localhost:9093 may lead to another cluster from here. A controller reveals its cluster id and
+ * the registered controllers only to a principal with Alter; for others, the node id in DescribeConfigs is the only
+ * check. */
+static int describe_cluster(struct cf_collector *collector, struct kc_conn *conn, struct kt_err *err)
 {
 	struct kw_DescribeClusterRequest request = {.endpointType = CONTROLLER_ENDPOINTS};
 	const struct kw_DescribeClusterResponse *response =
@@ -241,8 +249,11 @@ static int check_cluster_id(struct cf_collector *collector, struct kc_conn *conn
 
 	if (!response)
 		return err->code;
-	if (!response->errorCode && !kw_str_is(response->clusterId, kc_cluster_id(collector->cluster)))
+	if (response->errorCode)
+		return 0;
+	if (!kw_str_is(response->clusterId, kc_cluster_id(collector->cluster)))
 		return kt_fail(err, KT_EPEER, "its address leads to another cluster");
+	collector->controllers = response;
 	return 0;
 }
 
@@ -252,17 +263,21 @@ static void read_controller(struct cf_collector *collector, int32_t id, const ch
 	struct kt_err failure = {0};
 	struct kc_conn *conn;
 
-	if (!node || node->is_broker || node->is_known || node->failure)
+	if (!node || node->was_dialed || (node->is_broker && (collector->controllers || !node->leads_quorum)))
 		return;
+	node->was_dialed = true;
+	/* A node with both roles has been read as a broker, and is asked only for the registered controllers. */
 	if (kc_dial(host, port, CF_PREFLIGHT_CLIENT_ID, kc_login_for_controller(collector->login),
-		    kc_now_ms() + CONTROLLER_CONNECT_MS, &conn, &failure) ||
-	    check_cluster_id(collector, conn, &failure) || read_node(collector, node, conn, &failure))
+		    kc_now_ms() + CONTROLLER_CONNECT_MS, &conn, &failure) == 0 &&
+	    describe_cluster(collector, conn, &failure) == 0 && !node->is_broker)
+		read_node(collector, node, conn, &failure);
+	if (failure.code && !node->is_broker)
 		node->failure = cf_snapshot_text(collector->snapshot, "%s", failure.text);
 	kc_free(conn);
 }
 
-/* Returns whether the cluster described its quorum. */
-static bool read_quorum(struct cf_collector *collector)
+/* Returns NULL unless the cluster describes its quorum. */
+static const struct kw_DescribeQuorumResponse_PartitionData *read_quorum(struct cf_collector *collector)
 {
 	struct cf_snapshot *snapshot = collector->snapshot;
 	struct kw_DescribeQuorumRequest_PartitionData partition = {0};
@@ -274,11 +289,14 @@ static bool read_quorum(struct cf_collector *collector)
 
 	if (!response || kc_first_error(KW_API_DescribeQuorum, response) || response->topics.n != 1 ||
 	    response->topics.v->partitions.n != 1)
-		return false;
+		return NULL;
 	const struct kw_DescribeQuorumResponse_PartitionData *quorum = response->topics.v->partitions.v;
 
 	for (int32_t i = 0; i < quorum->currentVoters.n; i++) {
-		cf_snapshot_add_node(snapshot, quorum->currentVoters.v[i].replicaId, false);
+		struct cf_server *voter = cf_snapshot_add_node(snapshot, quorum->currentVoters.v[i].replicaId, false);
+
+		if (voter)
+			voter->leads_quorum = voter->id == quorum->leaderId;
 		/* Only the voters of a dynamic quorum have directory ids. Kafka 3.9 misreports kraft.version. */
 		snapshot->has_static_quorum =
 			kw_uuid_eq(quorum->currentVoters.v[i].replicaDirectoryId, (struct kw_uuid){{0}});
@@ -291,7 +309,7 @@ static bool read_quorum(struct cf_collector *collector)
 					cf_snapshot_text(snapshot, "%.*s", FB_STR(node->listeners.v->host)),
 					node->listeners.v->port);
 	}
-	return true;
+	return quorum;
 }
 
 /* ID@HOST:PORT,... */
@@ -307,6 +325,37 @@ static void read_voters(struct cf_collector *collector, const char *voters)
 	}
 }
 
+static bool is_observer(const struct kw_DescribeQuorumResponse_PartitionData *quorum, int32_t id)
+{
+	for (int32_t i = 0; i < quorum->observers.n; i++)
+		if (quorum->observers.v[i].replicaId == id)
+			return true;
+	return false;
+}
+
+/* A controller stays registered when it leaves the quorum, also if its id lives on as a broker's. One that runs without
+ * a vote is an observer, and counts only if it responds where it is registered. */
+static void read_registered(struct cf_collector *collector,
+			    const struct kw_DescribeQuorumResponse_PartitionData *quorum)
+{
+	struct cf_snapshot *snapshot = collector->snapshot;
+	const struct kw_DescribeClusterResponse *registered = collector->controllers;
+
+	snapshot->lists_registered_controllers = registered != NULL;
+	for (int32_t i = 0; registered && i < registered->brokers.n; i++) {
+		const struct kw_DescribeClusterResponse_DescribeClusterBroker *it = &registered->brokers.v[i];
+		const struct cf_server *node = cf_snapshot_find_node(snapshot, it->brokerId);
+		bool observes = !node && is_observer(quorum, it->brokerId);
+
+		if (observes)
+			read_controller(collector, it->brokerId, cf_snapshot_text(snapshot, "%.*s", FB_STR(it->host)),
+					it->port);
+		node = cf_snapshot_find_node(snapshot, it->brokerId);
+		if (!node || !node->is_controller || (observes && !node->is_known))
+			add_retired(snapshot, it->brokerId, true);
+	}
+}
+
 void cf_collect_controllers(struct cf_collector *collector)
 {
 	struct cf_snapshot *snapshot = collector->snapshot;
@@ -319,9 +368,13 @@ void cf_collect_controllers(struct cf_collector *collector)
 			voters = cf_node_resolve(snapshot, node, "controller.quorum.voters").value;
 	snapshot->voters = voters && *voters ? voters : NULL;
 	snapshot->has_static_quorum = snapshot->voters && !snapshot->features.v[FB_KRAFT_VERSION];
-	if (!read_quorum(collector) && !snapshot->has_static_quorum)
+	const struct kw_DescribeQuorumResponse_PartitionData *quorum = read_quorum(collector);
+
+	if (!quorum && !snapshot->has_static_quorum)
 		cf_snapshot_miss(snapshot, "the list of controllers",
 				 "DescribeQuorum failed; it needs Describe on the cluster");
 	if (snapshot->has_static_quorum)
 		read_voters(collector, voters);
+	if (quorum)
+		read_registered(collector, quorum);
 }

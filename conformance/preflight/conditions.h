@@ -48,7 +48,7 @@ cf_condition cf_if_zookeeper, cf_if_old_metadata_version, cf_if_voters_missing, 
 cf_condition cf_if_transactions_span_brokers;
 
 /* if_finalizing.c */
-cf_condition cf_if_quorum_becomes_dynamic, cf_if_broker_is_retired, cf_if_no_downgrade;
+cf_condition cf_if_quorum_becomes_dynamic, cf_if_node_is_retired, cf_if_no_downgrade;
 /* The level to which finalizing raises a feature, or 0 if it stays. kraft.version always stays. */
 int16_t cf_raised_level(const struct cf_upgrade *upgrade, enum fb_feature feature);
 bool cf_awaits_finalizing(const struct cf_upgrade *upgrade);

@@ -110,11 +110,17 @@ static const struct cf_hazard hazards[] = {
 	 .effect = "These clients will fail to log in if they use SCRAM, which their listener offers, because Kafka 4 "
 		   "rejects the nonce of librdkafka before 2.6.1.",
 	 .remedy = "Check the clients' sasl.mechanism, or upgrade their librdkafka."},
-	{"retired-broker", cf_if_broker_is_retired, "metadata.version", .severity = CF_REVIEW, .at_finalize = true,
-	 .is_likely = true,
+	{"retired-broker", cf_if_node_is_retired, "metadata.version", "broker", .severity = CF_REVIEW,
+	 .at_finalize = true, .is_likely = true,
 	 .effect = "Finalizing will fail if this broker last ran an older release. It is offline and has no replicas, "
 		   "but is still registered.",
 	 .remedy = "Start it on the new release, or unregister it."},
+	{"retired-controller", cf_if_node_is_retired, "metadata.version", "controller", .severity = CF_REVIEW,
+	 .at_finalize = true, .is_likely = true,
+	 .effect = "Finalizing will fail if this controller last ran an older release. It has left the quorum, but is "
+		   "still registered.",
+	 .remedy = "Return a controller with its id to the quorum once, on the new release. Kafka cannot unregister "
+		   "one before 4.4 is finalized."},
 	{"min-isr-may-change", cf_if_min_isr_may_fall, "min.insync.replicas", .severity = CF_REVIEW,
 	 .at_finalize = true, .is_likely = true,
 	 .effect = "Finalizing enables eligible leader replicas, which replaces the brokers' values by the active "

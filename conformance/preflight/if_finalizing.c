@@ -72,20 +72,23 @@ void cf_if_quorum_becomes_dynamic(struct cf_upgrade *upgrade)
 			  cf_finalize_command(upgrade));
 }
 
-/* No response tells which release such a broker registered with, or whether it will come back. */
-void cf_if_broker_is_retired(struct cf_upgrade *upgrade)
+/* No response tells which release such a node registered with, or whether it will come back. The hazard's argument is
+ * the node's role. */
+void cf_if_node_is_retired(struct cf_upgrade *upgrade)
 {
 	struct cf_snapshot *snapshot = upgrade->snapshot;
+	const char *role = upgrade->hazard->argument;
 
-	if (!cf_awaits_finalizing(upgrade))
-		return;
-	CF_EACH (broker, snapshot->retired) {
-		const char *resource = cf_snapshot_text(snapshot, "broker %d", broker->id);
+	CF_EACH (node, snapshot->retired) {
+		if (!cf_awaits_finalizing(upgrade) || node->is_controller != (strcmp(role, "controller") == 0))
+			continue;
+		const char *resource = cf_snapshot_text(snapshot, "%s %d", role, node->id);
 
 		cf_found(upgrade, upgrade->hazard->config, resource, NULL);
-		cf_remedy_command(upgrade, "only if it will never return",
-				  cf_tool_command(upgrade, "kafka-cluster.sh", "unregister",
-						  cf_scratch_text(upgrade, "--id %d", broker->id)));
+		if (!node->is_controller)
+			cf_remedy_command(upgrade, "only if it will never return",
+					  cf_tool_command(upgrade, "kafka-cluster.sh", "unregister",
+							  cf_scratch_text(upgrade, "--id %d", node->id)));
 		cf_snapshot_miss_as(snapshot, cf_snapshot_text(snapshot, "%s is registered but offline", resource),
 				    resource, "it is offline, so its release and configs are unknown");
 	}

@@ -34,19 +34,21 @@ struct cf_layer {
 struct cf_server {
 	int32_t id;
 	bool is_broker, is_controller;
-	bool is_known;		 /* all its static configs were read, from the node or from a whole file */
-	const char *failure;	 /* why the node could not be read, or NULL */
-	const char *file;	 /* from --properties, or NULL */
-	const char *marked_name; /* the config that follows a byte order mark in that file, or NULL */
-	bool file_lacks_voters;	 /* that file is whole, and has no controller.quorum.voters */
+	bool leads_quorum, was_dialed; /* the latter: on its controller listener */
+	bool is_known;		       /* all its static configs were read, from the node or from a whole file */
+	const char *failure;	       /* why the node could not be read, or NULL */
+	const char *file;	       /* from --properties, or NULL */
+	const char *marked_name;       /* the config that follows a byte order mark in that file, or NULL */
+	bool file_lacks_voters;	       /* that file is whole, and has no controller.quorum.voters */
 	struct cf_layer defaults, properties, dynamic;
 	struct cf_server *next;
 };
 
-/* A broker that is registered, but offline and without replicas. */
-struct cf_retired_broker {
+/* A node that is still registered: an offline broker without replicas, or a controller that is not in the quorum. */
+struct cf_retired_node {
 	int32_t id;
-	struct cf_retired_broker *next;
+	bool is_controller;
+	struct cf_retired_node *next;
 };
 
 struct cf_known_topic {
@@ -62,8 +64,8 @@ struct cf_snapshot {
 	int newest_version;
 	struct fb_levels features; /* as finalized */
 	const char *cluster_id;	   /* may be NULL */
-	bool uses_zookeeper, has_static_quorum, lists_fenced_brokers;
-	struct cf_retired_broker *retired;
+	bool uses_zookeeper, has_static_quorum, lists_fenced_brokers, lists_registered_controllers;
+	struct cf_retired_node *retired;
 	const char *voters;	 /* controller.quorum.voters of a running broker, or NULL */
 	struct cf_server *nodes; /* by id */
 	struct cf_known_topic *topics, **topics_end;

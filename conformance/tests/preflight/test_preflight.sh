@@ -139,7 +139,14 @@ start --port 0 --nodes 3 --metadata-version 3.9 <(echo '{"topics": [{"name": "t"
 owner=$(kcat -L -J -b "$bootstrap" | jq '.topics[] | select(.topic == "t").partitions[0].leader')
 retired=$((owner % 3 + 1))
 preflight 0 'every node runs the new release'
-holds "$result" '.finalize.ready'
+holds "$result" '.finalize.ready and (.notChecked | tostring | contains("retired") | not)'
+rules '{"match": {"api": "DescribeCluster", "node": 1000}, "action": {"set": {"brokers[0].brokerId": 77}}}'
+preflight 4 'a controller that has left the quorum'
+holds "$result" '.finalize.ready == false and (.findings[0] | .id == "retired-controller" and .resources == ["controller 77"])'
+rules '{"match": {"api": "DescribeCluster", "node": 1000}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
+preflight 0 'the registered controllers cannot be listed'
+says '^  retired controllers, which can prevent finalizing: '
+rules
 for id in "$owner" $retired; do curl -fsS -X POST "$control/v1/nodes/$id/stop" >/dev/null; done
 preflight 4 'two brokers are offline, and one has no replica'
 holds "$result" '.finalize.ready == false'
