@@ -34,7 +34,7 @@ struct source {
 };
 
 struct reader {
-	const struct fb_configdefs *defs;
+	struct cf_diagnoser *diagnoser;
 	cf_entry_fn *fn;
 	void *arg;
 	struct source sources[SOURCES_MAX], *source;
@@ -233,7 +233,7 @@ static bool is_known(const struct reader *reader, const char *text)
 {
 	struct cf_diagnosis diagnosis;
 
-	return cf_diagnose(&(struct cf_log_entry){.text = text, .words = text}, reader->defs, &diagnosis) &&
+	return cf_diagnose(reader->diagnoser, &(struct cf_log_entry){.text = text, .words = text}, &diagnosis) &&
 	       !diagnosis.error->is_guess;
 }
 
@@ -332,13 +332,13 @@ static void add_line(void *arg, const struct kw_log_line *line)
 	}
 }
 
-int cf_entries_read(FILE *text, const struct fb_configdefs *defs, cf_entry_fn *fn, void *arg, struct kt_err *err)
+int cf_entries_read(FILE *text, struct cf_diagnoser *diagnoser, cf_entry_fn *fn, void *arg, struct kt_err *err)
 {
 	struct reader *reader = calloc(1, sizeof *reader);
 
 	if (!reader)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	reader->defs = defs;
+	reader->diagnoser = diagnoser;
 	reader->fn = fn;
 	reader->arg = arg;
 	reader->source = &reader->sources[reader->nsources++];

@@ -22,6 +22,6 @@ struct cf_entry {
 typedef void cf_entry_fn(void *arg, const struct cf_entry *entry);
 
 /* Reads the text to its end. Errors as for kw_log_text_read(). */
-int cf_entries_read(FILE *text, const struct fb_configdefs *defs, cf_entry_fn *fn, void *arg, struct kt_err *err);
+int cf_entries_read(FILE *text, struct cf_diagnoser *diagnoser, cf_entry_fn *fn, void *arg, struct kt_err *err);
 
 #endif

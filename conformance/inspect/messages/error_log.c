@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "conformance/inspect/messages/entries.h"
@@ -16,6 +17,7 @@ enum { UNKNOWN_MAX = 5000, QUOTE_MAX = 400 };
 
 struct examiner {
 	struct cf_error_log *log;
+	struct cf_diagnoser diagnoser;
 	struct cf_name_finder finder;
 	uint64_t unknown;
 	char words[CF_ENTRY_SIZE]; /* the current entry without its names */
@@ -64,10 +66,10 @@ static void add_finding(struct cf_table *findings, struct cf_log_finding *new, c
 	struct cf_log_finding *finding;
 	char key[CF_PATH_SIZE];
 
-	snprintf(key, sizeof key, "%p %d %" PRIu32 " %d %d %s %s %" PRId64 " %s %s", (const void *)diagnosis->error,
+	snprintf(key, sizeof key, "%p %d %" PRIu32 " %d %d %s %s %" PRId64 " %s %s %ld", (const void *)diagnosis->error,
 		 new->is_fatal + new->stops_broker, diagnosis->error->is_guess && new->is_severe ? new->wording : 0,
 		 diagnosis->next, diagnosis->code, diagnosis->config, names->topic, names->partition,
-		 diagnosis->next == CF_NEXT_GROUP ? names->group : "", entry->client);
+		 diagnosis->next == CF_NEXT_GROUP ? names->group : "", entry->client, new->broker);
 	if (findings->n >= CF_LOG_FINDINGS_MAX && !cf_table_find(findings, key)) {
 		snprintf(key, sizeof key, "%p %d", (const void *)diagnosis->error, new->is_fatal + new->stops_broker);
 		*names = (struct cf_log_names){.partition = -1, .offset = -1};
@@ -123,6 +125,37 @@ static void choose_next_step(struct cf_log_finding *finding)
 					  : CF_NEXT_PROPERTIES;
 }
 
+/* The id after these words, or -1. */
+static long broker_after(const char *text, const char *words)
+{
+	const char *at = strstr(text, words);
+
+	return at ? strtol(at + strlen(words), NULL, 10) : -1;
+}
+
+/* A broker repeats a rejected registration, which is normal for some seconds after a crash. The rejection matters only
+ * if no success follows. If the broker gives up, its last words are only about a cancelled wait, so the rejection
+ * becomes the fatal error. Returns whether there was any. */
+static bool settle_registration(struct cf_error_log *log, long broker, bool has_stopped)
+{
+	bool was_rejected = false;
+
+	for (size_t i = 0; i < log->known.n; i++) {
+		struct cf_log_finding *finding = log->known.v[i].value;
+
+		if (finding->broker < 0 || finding->count == 0 || (broker >= 0 && finding->broker != broker))
+			continue;
+		was_rejected = true;
+		if (has_stopped) {
+			finding->is_fatal = finding->stops_broker = true;
+		} else if (!finding->is_fatal) {
+			log->messages -= finding->count;
+			finding->count = 0;
+		}
+	}
+	return was_rejected;
+}
+
 /* Among lines that have a level, one without it that reports no failure is a banner or other output. */
 static void add_unknown(struct examiner *examiner, struct cf_log_finding *finding, const struct cf_entry *entry)
 {
@@ -145,21 +178,30 @@ static void examine(void *arg, const struct cf_entry *entry)
 
 	log->unreadable += entry->is_unreadable;
 	log->has_levels |= entry->level != CF_LOG_NO_LEVEL;
+	long registered = broker_after(entry->text, "Successfully registered broker ");
+
+	if (registered >= 0)
+		settle_registration(log, registered, false);
 	if (examiner->unknown >= UNKNOWN_MAX && entry->level == CF_LOG_NO_LEVEL && !cf_reports_failure(entry->text))
 		text.is_routine = true;
-	if (entry->is_unreadable || !cf_diagnose(&text, log->defs, diagnosis))
+	if (entry->is_unreadable || !cf_diagnose(&examiner->diagnoser, &text, diagnosis))
 		return;
 	if (diagnosis->error->is_guess && examiner->unknown++ >= UNKNOWN_MAX && !finding.is_severe)
 		return;
 	cf_find_names(&examiner->finder, entry->text, &finding.names);
 	snprintf(examiner->words, sizeof examiner->words, "%s", entry->text);
 	text.words = examiner->words;
-	if (cf_remove_names(examiner->words, &finding.names) && !cf_diagnose(&text, log->defs, diagnosis))
+	if (cf_remove_names(examiner->words, &finding.names) && !cf_diagnose(&examiner->diagnoser, &text, diagnosis))
 		return;
 	finding.wording = wording_of(entry, text.words);
 	note_fatality(&finding, entry, text.words);
 	choose_next_step(&finding);
 	log->has_stopped |= finding.stops_broker;
+	finding.broker =
+		diagnosis->next == CF_NEXT_CONTROLLER ? broker_after(entry->text, "Unable to register broker ") : -1;
+	if (finding.stops_broker && diagnosis->error->is_guess && strstr(entry->text, "CancellationException") &&
+	    settle_registration(log, -1, true))
+		return;
 	log->messages += !diagnosis->error->is_guess;
 	if (diagnosis->error->is_guess)
 		add_unknown(examiner, &finding, entry);
@@ -180,17 +222,22 @@ static void withdraw_guesses(struct cf_error_log *log)
 
 int cf_error_log_read(struct cf_error_log *log, FILE *text, struct kt_err *err)
 {
-	struct examiner examiner = {.log = log};
+	struct examiner *examiner = calloc(1, sizeof *examiner);
 
+	if (!examiner)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (!log->defs)
 		log->defs = fb_configdefs_new();
-	if (cf_name_finder_init(&examiner.finder) && log->defs)
-		cf_entries_read(text, log->defs, examine, &examiner, err);
+	examiner->log = log;
+	examiner->diagnoser.defs = log->defs;
+	if (cf_name_finder_init(&examiner->finder) && log->defs)
+		cf_entries_read(text, &examiner->diagnoser, examine, examiner, err);
 	else
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	if (log->has_stopped)
 		withdraw_guesses(log);
-	cf_name_finder_fini(&examiner.finder);
+	cf_name_finder_fini(&examiner->finder);
+	free(examiner);
 	return err->code;
 }
 

@@ -15,11 +15,12 @@ struct cf_log_finding {
 	const char *client;	   /* from a request log, or "" */
 	const char *quote;	   /* the innermost cause of the first message, masked */
 	uint32_t wording;	   /* a hash of the quote without its names and numbers */
-	uint64_t count, line;
-	bool is_severe;	   /* at level ERROR or FATAL */
-	bool is_fatal;	   /* it has ended its program, */
-	bool stops_broker; /* which was a broker */
-	bool is_rest;	   /* it stands for the names that found no room */
+	uint64_t count, line;	   /* the count is 0 once the finding is withdrawn */
+	long broker;		   /* whose registration was rejected; otherwise -1 */
+	bool is_severe;		   /* at level ERROR or FATAL */
+	bool is_fatal;		   /* it has ended its program, */
+	bool stops_broker;	   /* which was a broker */
+	bool is_rest;		   /* it stands for the names that found no room */
 };
 
 /* Zeroed at first. Its size is bounded, whatever the log's. */

@@ -76,6 +76,9 @@ static const char *detail_of(const struct cf_error_log *log, const struct cf_dia
 		snprintf(text, DETAIL_SIZE, "the newest Kafka has no %s config %s%s",
 			 scope == FB_TOPIC ? "topic" : "broker", it->config,
 			 fb_config_hint(log->defs, scope, kw_str(it->config), hint));
+	else if (it->next == CF_NEXT_CONTROLLER && cf_registration_cause(it->code))
+		snprintf(text, DETAIL_SIZE, "the error is %s: %s", kw_error_name(it->code),
+			 cf_registration_cause(it->code));
 	else if (it->code)
 		snprintf(text, DETAIL_SIZE, "the error is %s", kw_error_name(it->code));
 	return text;
@@ -151,6 +154,8 @@ static bool is_same_cause(const struct cf_log_finding *a, const struct cf_log_fi
 /* Beside known or fatal messages, only severe unknown ones matter. */
 static bool is_shown(const struct cf_error_log *log, const struct cf_log_finding *it)
 {
+	if (it->count == 0)
+		return false;
 	return !it->diagnosis.error->is_guess || (log->messages == 0 && !log->has_stopped) || it->is_severe;
 }
 

@@ -10,7 +10,6 @@
 
 #include <string.h>
 
-#include "conformance/inspect/messages/words.h"
 #include "lib/config/suggest.h"
 #include "lib/wire/error_names.h"
 #include "lib/wire/errors.h"
@@ -35,6 +34,11 @@
 
 /* A specific cause comes before a general one whose text its message can contain. */
 static const struct cf_known_error known_errors[] = {
+	{"registration", CF_NEXT_CONTROLLER,
+	 "The controller rejected a broker's registration, without which it cannot start.",
+	 PHRASES("Unable to register broker", "registerBroker: event failed", "registerBroker: failed"),
+	 /* A controller logs these in healthy restarts too. */
+	 UNLESS("DuplicateBrokerRegistrationException", "NotControllerException")},
 	/* The head of a TLS alert or of an HTTP response, read as a size. */
 	{"wrong-protocol", CF_NEXT_LOGIN,
 	 "A client without TLS has reached a listener with TLS, or another kind of server. Correct its "
@@ -314,7 +318,29 @@ static bool rejects_config(const char *text, int code)
 	       cf_has_phrase(text, CF_TEXTS("ConfigException", "IllegalArgumentException", "requirement failed"));
 }
 
-bool cf_diagnose(const struct cf_log_entry *entry, const struct fb_configdefs *defs, struct cf_diagnosis *diagnosis)
+const char *cf_registration_cause(int code)
+{
+	switch (code) {
+	case KW_ERR_UNSUPPORTED_VERSION:
+		return "the broker's release lacks the cluster's metadata.version or another finalized feature";
+	case KW_ERR_INVALID_REGISTRATION:
+		return "the broker's log directories, features or, with KIP-1294, static configs are invalid for the cluster";
+	case KW_ERR_DUPLICATE_BROKER_REGISTRATION:
+		return "another broker has the same node.id, or the session of this one's last start has not expired";
+	case KW_ERR_INCONSISTENT_CLUSTER_ID:
+		return "the cluster.id in the broker's meta.properties is not the controller's";
+	case KW_ERR_BROKER_ID_NOT_REGISTERED:
+		return "the broker's mode, ZooKeeper or KRaft, does not fit the controller's stage of a migration";
+	case KW_ERR_CLUSTER_AUTHORIZATION_FAILED:
+		return "the broker's principal on the controller's listener lacks ClusterAction";
+	case KW_ERR_NOT_CONTROLLER:
+		return "the quorum has no stable active controller";
+	default:
+		return NULL;
+	}
+}
+
+static bool diagnose(const struct cf_log_entry *entry, const struct fb_configdefs *defs, struct cf_diagnosis *diagnosis)
 {
 	int code = entry->is_routine ? KW_ERR_NONE : kw_error_named_in(entry->words);
 	/* Every consumer gets that error when it first joins. */
@@ -325,7 +351,10 @@ bool cf_diagnose(const struct cf_log_entry *entry, const struct fb_configdefs *d
 	*diagnosis = (struct cf_diagnosis){.code = names_code(error, code) ? code : KW_ERR_NONE};
 	if (entry->is_routine && error->is_guess)
 		return false;
-	if (fb_config_in_message(entry->words, config) || (*config && is_vague && rejects_config(entry->text, code)))
+	if (error->next == CF_NEXT_CONTROLLER)
+		diagnosis->code = kw_error_named_in(entry->words);
+	else if (fb_config_in_message(entry->words, config) ||
+		 (*config && is_vague && rejects_config(entry->text, code)))
 		error = config_error(entry, defs, config);
 	else if (error != &cf_unknown_error)
 		snprintf(config, FB_NAME_SIZE, "%s", error->config ? error->config : "");
@@ -338,4 +367,24 @@ bool cf_diagnose(const struct cf_log_entry *entry, const struct fb_configdefs *d
 					       "schema not found", "message indexes")))
 		diagnosis->next = CF_NEXT_SCAN_SCHEMAS;
 	return true;
+}
+
+/* Digits decide only in the sizes of the table above, in a codec's number and in the name of a config. */
+bool cf_diagnose(struct cf_diagnoser *diagnoser, const struct cf_log_entry *entry, struct cf_diagnosis *diagnosis)
+{
+	const char *text = entry->text;
+	uint64_t shape = cf_shape_of(text, (uint64_t)entry->is_routine << 32 | (uint64_t)entry->in_client << 33);
+
+	if (entry->words != text)
+		shape = cf_shape_of(entry->words, shape);
+	struct cf_remembered_diagnosis *known = &diagnoser->memory[shape % CF_SHAPES];
+
+	if (cf_has_phrase(text, CF_TEXTS("352518*", "36929*", "1213486160", "codec 0x*")))
+		return diagnose(entry, diagnoser->defs, diagnosis);
+	if (known->shape != shape || strpbrk(known->diagnosis.config, "0123456789")) {
+		known->shape = shape;
+		diagnose(entry, diagnoser->defs, &known->diagnosis);
+	}
+	*diagnosis = known->diagnosis;
+	return diagnosis->error != NULL;
 }

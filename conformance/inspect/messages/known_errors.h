@@ -33,10 +33,21 @@ struct cf_diagnosis {
 	const char *codec; /* that the client lacks, or NULL */
 };
 
+/* Remembers the latest diagnoses by the shapes of their entries, as in words.h. Zeroed at first, except for defs. */
+struct cf_diagnoser {
+	const struct fb_configdefs *defs;
+	struct cf_remembered_diagnosis {
+		uint64_t shape;
+		struct cf_diagnosis diagnosis; /* without an error if the entry is routine */
+	} memory[CF_SHAPES];
+};
+
 /* The cause of a message that no other one fits. */
 extern const struct cf_known_error cf_unknown_error;
 
 /* False only for a routine entry without a known message. */
-bool cf_diagnose(const struct cf_log_entry *entry, const struct fb_configdefs *defs, struct cf_diagnosis *diagnosis);
+bool cf_diagnose(struct cf_diagnoser *diagnoser, const struct cf_log_entry *entry, struct cf_diagnosis *diagnosis);
+/* Why a controller rejects a broker's registration with this error, as a clause; or NULL. */
+const char *cf_registration_cause(int code);
 
 #endif

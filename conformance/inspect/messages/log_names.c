@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "lib/wire/message.h"
 
@@ -20,7 +21,8 @@
 
 enum { GROUPS = 6 };
 
-enum kind { TOPIC, OFFSET, GROUP, DIRECTORY, PROPERTIES };
+enum kind { TOPIC, OFFSET, GROUP, DIRECTORY, PROPERTIES, KINDS };
+_Static_assert((int)KINDS == (int)CF_NAME_KINDS, "the finder has room for each kind");
 
 /* The first pattern of each kind that matches gives the name. */
 static const struct pattern {
@@ -83,26 +85,48 @@ static bool is_no_name(const char *word)
 	       strncmp(word, "java.", strlen("java.")) == 0;
 }
 
-void cf_find_names(const struct cf_name_finder *finder, const char *text, struct cf_log_names *names)
+static const char *copy_name(const char *text, regmatch_t name, char *out, size_t size)
 {
-	char offset[CF_NAME_SIZE] = "";
-	char *const found[] = {names->topic, offset, names->group, names->directory, names->properties};
+	size_t n = MIN((size_t)(name.rm_eo - name.rm_so), size - 1);
 
-	*names = (struct cf_log_names){.partition = -1, .offset = -1};
+	*(char *)mempcpy(out, text + name.rm_so, n) = '\0';
+	return out;
+}
+
+static void find_places(const struct cf_name_finder *finder, const char *text, struct cf_name_places *places)
+{
 	for (int i = 0; i < finder->n; i++) {
 		const struct pattern *pattern = &patterns[i];
-		size_t size = pattern->kind == DIRECTORY || pattern->kind == PROPERTIES ? CF_PATH_SIZE : CF_NAME_SIZE;
-		regmatch_t groups[GROUPS], *name = &groups[pattern->name];
-		char *out = found[pattern->kind];
+		regmatch_t groups[GROUPS];
+		char name[CF_NAME_SIZE];
 
-		if (*out || regexec(&finder->patterns[i], text, GROUPS, groups, 0) != 0)
+		if (places->names[pattern->kind].rm_eo || regexec(&finder->patterns[i], text, GROUPS, groups, 0) != 0 ||
+		    is_no_name(copy_name(text, groups[pattern->name], name, sizeof name)))
 			continue;
-		snprintf(out, size, "%.*s", (int)(name->rm_eo - name->rm_so), text + name->rm_so);
-		if (is_no_name(out))
-			*out = '\0';
-		else if (pattern->partition)
-			names->partition = strtoll(text + groups[pattern->partition].rm_so, NULL, 10);
+		places->names[pattern->kind] = groups[pattern->name];
+		if (pattern->partition)
+			places->partition = groups[pattern->partition];
 	}
+}
+
+void cf_find_names(struct cf_name_finder *finder, const char *text, struct cf_log_names *names)
+{
+	uint64_t shape = cf_shape_of(text, 0);
+	struct cf_name_places *places = &finder->memory[shape % CF_SHAPES];
+	char offset[CF_NAME_SIZE];
+
+	if (places->shape != shape) {
+		*places = (struct cf_name_places){.shape = shape};
+		find_places(finder, text, places);
+	}
+	*names = (struct cf_log_names){.partition = -1, .offset = -1};
+	copy_name(text, places->names[TOPIC], names->topic, sizeof names->topic);
+	copy_name(text, places->names[OFFSET], offset, sizeof offset);
+	copy_name(text, places->names[GROUP], names->group, sizeof names->group);
+	copy_name(text, places->names[DIRECTORY], names->directory, sizeof names->directory);
+	copy_name(text, places->names[PROPERTIES], names->properties, sizeof names->properties);
+	if (places->partition.rm_eo)
+		names->partition = strtoll(text + places->partition.rm_so, NULL, 10);
 	/* Without a partition, it may be a position in a value or a file. */
 	if (*offset && names->partition >= 0)
 		names->offset = strtoll(offset, NULL, 10);

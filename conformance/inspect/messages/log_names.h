@@ -6,7 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { CF_NAME_SIZE = 250, CF_PATH_SIZE = 1024, CF_NAME_PATTERNS_MAX = 32 };
+#include "conformance/inspect/messages/words.h"
+
+enum { CF_NAME_SIZE = 250, CF_PATH_SIZE = 1024, CF_NAME_PATTERNS_MAX = 32, CF_NAME_KINDS = 5 };
 
 /* A text is "" and a number -1 if the message does not have it. */
 struct cf_log_names {
@@ -19,11 +21,15 @@ struct cf_log_names {
 struct cf_name_finder {
 	regex_t patterns[CF_NAME_PATTERNS_MAX];
 	int n;
+	struct cf_name_places {
+		uint64_t shape;
+		regmatch_t names[CF_NAME_KINDS], partition; /* empty if there is none */
+	} memory[CF_SHAPES];
 };
 
-/* False without memory. cf_name_finder_fini() must follow in any case. */
+/* The finder must be zeroed. False without memory. cf_name_finder_fini() must follow in any case. */
 bool cf_name_finder_init(struct cf_name_finder *finder);
-void cf_find_names(const struct cf_name_finder *finder, const char *text, struct cf_log_names *names);
+void cf_find_names(struct cf_name_finder *finder, const char *text, struct cf_log_names *names);
 /* Overwrites the names that users choose, such as those of topics, groups, clients, threads and hosts, so that their
  * words suggest no cause. `names` are those of the text. Returns whether it has changed. */
 bool cf_remove_names(char *text, const struct cf_log_names *names);

@@ -68,6 +68,10 @@ static const struct {
 	[CF_NEXT_OFFSETS] = {TOOL("get-offsets") "--topic %t --time earliest",
 			     "If the log begins before the consumer's offset, that offset is beyond its end: the topic "
 			     "was recreated or truncated."},
+	[CF_NEXT_CONTROLLER] =
+		{"grep -w registerBroker CONTROLLER_LOG",
+		 "The active controller logs the reason at level INFO. If its log has no such line, another "
+		 "controller was active at the time, or the broker reaches another cluster."},
 	[CF_NEXT_START] = {"", "These may be causes or effects of the fatal error."},
 	[CF_NEXT_ANY] = {"",
 			 "If none of them finds anything, the cause is probably in the application or the network."},

@@ -57,3 +57,13 @@ bool cf_reports_failure(const char *text)
 			   CF_TEXTS("err", "error", "errors", "exception", "fail*", "fatal", "panic*", "cannot",
 				    "can't", "could not", "unable", "invalid", "unknown", "refused", "timed out"));
 }
+
+/* FNV-1a. */
+uint64_t cf_shape_of(const char *text, uint64_t seed)
+{
+	uint64_t hash = seed ^ UINT64_C(0xcbf29ce484222325);
+
+	for (; *text; text++)
+		hash = (hash ^ (unsigned char)(*text >= '0' && *text <= '9' ? '0' : *text)) * UINT64_C(0x100000001b3);
+	return hash;
+}

@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_INSPECT_WORDS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #define CF_TEXTS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
@@ -15,5 +16,10 @@ bool cf_has_word(const char *text, const char *const *words);
 
 /* Whether it has a word such as "error" or "cannot". */
 bool cf_reports_failure(const char *text);
+
+/* A log repeats a few messages with other times, offsets and ids, and searching one for hundreds of words is slow. So
+ * results are remembered by the message's shape: a hash, begun with `seed`, of its text with all digits alike. */
+enum { CF_SHAPES = 509 };
+uint64_t cf_shape_of(const char *text, uint64_t seed);
 
 #endif

@@ -56,6 +56,14 @@ static bool begins_entry(const char *line)
 	return *line == '\0';
 }
 
+/* Whether the word that goes on here is the name of an exception. */
+static bool is_exception(const char *rest)
+{
+	while (isalpha((unsigned char)*rest))
+		rest++;
+	return strncmp(rest - strlen("Exception"), "Exception", strlen("Exception")) == 0;
+}
+
 /* Whether a line has an escape, a long word, or a long stretch of numbers. */
 static bool has_data(const char *line, size_t n)
 {
@@ -64,10 +72,17 @@ static bool has_data(const char *line, size_t n)
 	for (size_t i = begins_entry(line) ? TIMESTAMP_WIDTH : 0; i < n; i++) {
 		numbers = isxdigit((unsigned char)line[i]) || strchr(" ,:-x(yt)", line[i]) ? numbers + 1 : 0;
 		word = isalnum((unsigned char)line[i]) || strchr("+/", line[i]) ? word + 1 : 0;
-		if (line[i] == '\\' || numbers == DATA_STRETCH || word == DATA_STRETCH)
+		if (line[i] == '\\' || numbers == DATA_STRETCH || (word == DATA_STRETCH && !is_exception(line + i)))
 			return true;
 	}
 	return false;
+}
+
+/* The lines of a stack trace have no time. */
+static bool is_logged(const char *line, size_t n)
+{
+	return begins_entry(line) || strncmp(line, "\tat ", strlen("\tat ")) == 0 ||
+	       memmem(line, n, "Exception: ", strlen("Exception: "));
 }
 
 /* The neighbours of data stay, because a dump may begin and end anywhere in a line. */
@@ -80,7 +95,7 @@ void kw_text_drop_prose(const char *s, char *out)
 		const char *next = s + n + (s[n] != '\0');
 		bool after = has_data(next, strcspn(next, "\n"));
 
-		if (before || here || after || n < PROSE_MIN || !begins_entry(s))
+		if (before || here || after || n < PROSE_MIN || !is_logged(s, n))
 			out = (char *)memmove(out, s, (size_t)(next - s)) + (next - s);
 		else
 			out = stpcpy(out, "#\n");
