@@ -50,6 +50,35 @@ static enum rank rank_of(int api, int code)
 	return code ? OF_CLUSTER : NO_REJECTION;
 }
 
+/* A rejection by only one of several brokers points to that broker, or to the network before it. */
+static void note_broker(struct cf_recorded *recorded, const struct cf_exchange *x, struct cf_rejection *rejection)
+{
+	char broker[CF_REJECTION_TEXT_SIZE];
+
+	kw_endpoint_text(&x->conn->ends[!x->client], broker);
+	if (!rejection->broker)
+		rejection->broker = cf_table_text(&recorded->rejections, broker);
+	rejection->has_other_brokers |= strcmp(rejection->broker, broker) != 0;
+}
+
+static struct cf_rejected_content rejected_content(const struct cf_message *request, json_t *results)
+{
+	struct cf_rejected_content content = {0};
+
+	for (size_t i = 0; i < request->nsets; i++) {
+		const struct cf_record_set *set = &request->sets[i];
+		int code = cf_result_code(cf_result_of(results, set->topic, set->partition));
+		struct kw_batch batch;
+
+		if (code != KW_ERR_INVALID_RECORD && code != KW_ERR_CORRUPT_MESSAGE)
+			continue;
+		content.lacks_key |= cf_set_has_keyless(set->bytes);
+		content.is_compressed |= kw_batch_parse(set->bytes.p, set->bytes.n, &batch, NULL) || batch.magic != 2 ||
+					 batch.attributes & KW_A_CODEC;
+	}
+	return content;
+}
+
 /* Returns the first rejection of the highest rank, or NULL. */
 static json_t *count_rejections(struct cf_recorded *recorded, const struct cf_exchange *x)
 {
@@ -59,7 +88,9 @@ static json_t *count_rejections(struct cf_recorded *recorded, const struct cf_ex
 	json_object_foreach (recorded->results, key, result) {
 		if (cf_is_routine(x->api, cf_result_code(result)))
 			continue;
-		cf_rejected_add(&recorded->rejections, x->number, x->api, cf_client_id_of(x->request->bytes), result);
+		note_broker(recorded, x,
+			    cf_rejected_add(&recorded->rejections, x->number, x->api,
+					    cf_client_id_of(x->request->bytes), result));
 		if (rank_of(x->api, cf_result_code(result)) > rank_of(x->api, cf_result_code(first)))
 			first = result;
 	}
@@ -134,6 +165,7 @@ void cf_recorded_add(struct cf_recorded *recorded, const struct cf_exchange *exc
 	if (exchange->api == KW_API_Produce ? recorded->keeps_first || cf_find_error(response.body, is_error)
 					    : cf_results_have(response.results, KW_ERR_INVALID_CONFIG))
 		cf_message_request(&request, cf_frame_content(exchange->request), NULL);
+	recorded->rejected = rejected_content(&request, response.results);
 	cf_seen_topics_add(&recorded->topics, &request, &response, time_ms);
 	if (cf_traffic_of(exchange->api, exchange->version, NULL) != CF_TRAFFIC_REPLICATION) {
 		cf_lasting_add(&recorded->lasting, exchange, response.results, is_selected);
@@ -178,14 +210,16 @@ static void show_rejection(struct cf_tree *tree, const struct cf_rejection *it, 
 	const char *topic = *cf_text(names, it->topic) ? cf_text(names, it->topic) : it->topic;
 	char name[CF_REJECTION_TEXT_SIZE], text[2 * CF_REJECTION_TEXT_SIZE];
 
-	snprintf(text, sizeof text, "%s (%" PRIu64 " request%s exchange %" PRIu64 ")%s%.300s",
+	snprintf(text, sizeof text, "%s (%" PRIu64 " request%s exchange %" PRIu64 "%s%s%s)%s%.300s",
 		 cf_rejection_text(it, names, name), it->requests, it->requests == 1 ? ", in" : "s, first in",
-		 it->first, *it->message ? ": " : "", it->message);
+		 it->first, it->broker ? ", by " : "", it->broker ? it->broker : "",
+		 it->has_other_brokers ? " and other brokers" : "", *it->message ? ": " : "", it->message);
 	kt_clean(text);
 	cf_tree_leaf(tree, &(struct cf_place){.none = true}, "rejection",
-		     json_pack("{s:s, s:s, s:o?, s:s, s:I, s:I}", "error", kw_error_name(it->code), "api",
+		     json_pack("{s:s, s:s, s:o?, s:s, s:I, s:I, s:s*}", "error", kw_error_name(it->code), "api",
 			       kw_api_name(it->api), "client", json_string(it->client), "topic", topic, "requests",
-			       (json_int_t)it->requests, "exchange", (json_int_t)it->first),
+			       (json_int_t)it->requests, "exchange", (json_int_t)it->first, "broker",
+			       it->has_other_brokers ? NULL : it->broker),
 		     text, false);
 }
 

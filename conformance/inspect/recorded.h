@@ -26,6 +26,11 @@ struct cf_first_rejection {
 	struct cf_last_batch before;
 };
 
+/* Of the batches that got INVALID_RECORD or CORRUPT_MESSAGE. */
+struct cf_rejected_content {
+	bool lacks_key, is_compressed;
+};
+
 /* Zeroed at first, except for keeps_first. */
 struct cf_recorded {
 	bool keeps_first;
@@ -34,7 +39,8 @@ struct cf_recorded {
 	struct cf_seen_topics topics;
 	struct cf_lasting lasting;
 	struct cf_table rejections, last_batches;
-	json_t *results; /* of the current exchange, or NULL */
+	json_t *results;		     /* of the current exchange, or NULL */
+	struct cf_rejected_content rejected; /* of that exchange */
 };
 
 /* For each exchange, before it is shown. */

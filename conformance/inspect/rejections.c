@@ -8,26 +8,35 @@
 
 enum { CLIENT_ID_SHOWN = 100 };
 
-/* The topic configs with which Kafka returns this error for a well-formed batch; NULL if it is not about the content.
- */
-static const char *content_cause(int code)
+#define CONFIG "the topic config "
+#define COMPACTION CONFIG "cleanup.policy=compact (for a record without a key)"
+#define INFLATION "max.decompressed.message.bytes"
+#define VALIDATOR "a record validator"
+#define DAMAGE "damage to its bytes after the point of capture"
+
+/* What makes Kafka return this error for a batch that was captured well-formed; NULL if it is not about the content.
+ * For a missing key, releases before 2.4 return CORRUPT_MESSAGE. */
+static const char *content_cause(int code, struct cf_rejected_content batch)
 {
 	switch (code) {
 	case KW_ERR_INVALID_TIMESTAMP:
-		return "message.timestamp.before.max.ms or message.timestamp.after.max.ms (up to Kafka 3.9 "
-		       "also message.timestamp.difference.max.ms)";
+		return CONFIG "message.timestamp.before.max.ms or message.timestamp.after.max.ms (up to Kafka 3.9 "
+			      "also message.timestamp.difference.max.ms)";
 	case KW_ERR_MESSAGE_TOO_LARGE:
-		return "max.message.bytes";
+		return CONFIG "max.message.bytes";
 	case KW_ERR_RECORD_LIST_TOO_LARGE:
-		return "segment.bytes";
+		return CONFIG "segment.bytes";
 	case KW_ERR_INVALID_RECORD:
+		if (batch.lacks_key)
+			return batch.is_compressed ? COMPACTION ", " INFLATION " or " VALIDATOR
+						   : COMPACTION " or " VALIDATOR;
+		return batch.is_compressed ? VALIDATOR " or " CONFIG INFLATION : VALIDATOR;
 	case KW_ERR_CORRUPT_MESSAGE:
-		return "cleanup.policy=compact (for a record without a key), max.decompressed.message.bytes "
-		       "or a record validator";
+		return batch.lacks_key ? DAMAGE " or, before Kafka 2.4, " COMPACTION : DAMAGE;
 	case KW_ERR_UNSUPPORTED_COMPRESSION_TYPE:
-		return "compression.type";
+		return CONFIG "compression.type";
 	case KW_ERR_UNSUPPORTED_FOR_MESSAGE_FORMAT:
-		return "message.format.version";
+		return CONFIG "message.format.version";
 	default:
 		return NULL;
 	}
@@ -35,7 +44,7 @@ static const char *content_cause(int code)
 
 bool cf_blames_content(int code)
 {
-	return content_cause(code) != NULL;
+	return content_cause(code, (struct cf_rejected_content){0}) != NULL;
 }
 
 void cf_inspect_rejection(struct cf_inspector *inspector, int api, const char *outcome)
@@ -51,7 +60,10 @@ void cf_inspect_rejection(struct cf_inspector *inspector, int api, const char *o
 
 void cf_inspect_error_code(struct cf_inspector *inspector, const struct cf_place *place, int api, int code)
 {
-	const char *cause = api == KW_API_Produce && inspector->request_seemed_valid ? content_cause(code) : NULL;
+	struct cf_rejected_content batch =
+		inspector->recorded ? inspector->recorded->rejected : (struct cf_rejected_content){true, true};
+	const char *cause =
+		api == KW_API_Produce && inspector->request_seemed_valid ? content_cause(code, batch) : NULL;
 	char text[300];
 
 	if (api == KW_API_Produce && (code == KW_ERR_NONE || code == KW_ERR_DUPLICATE_SEQUENCE_NUMBER))
@@ -68,8 +80,7 @@ void cf_inspect_error_code(struct cf_inspector *inspector, const struct cf_place
 		snprintf(text, sizeof text, "the broker rejected a batch with %s (%d): %.220s", kw_error_name(code),
 			 code, cf_recorded_message(inspector->recorded, code));
 	else
-		snprintf(text, sizeof text,
-			 "the broker rejected a batch with %s (%d), which the topic config %s can cause",
+		snprintf(text, sizeof text, "the broker rejected a batch with %s (%d), which %s can cause",
 			 kw_error_name(code), code, cause);
 	kt_clean(text);
 	cf_inspect_fault(inspector, place, NULL, "", text, code);

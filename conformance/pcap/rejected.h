@@ -11,7 +11,9 @@ struct cf_rejection {
 	int api, code;
 	const char *client, *topic; /* the topic may be an id, or "" */
 	const char *message;	    /* the broker's first one, or "" */
-	uint64_t first, last;	    /* exchanges */
+	const char *broker;	    /* for inspect: the address of the first broker that returned it, or NULL */
+	bool has_other_brokers;
+	uint64_t first, last; /* exchanges */
 	uint64_t requests;
 	uint64_t reproduced, last_reproduced; /* for replay: a count, and an exchange */
 };

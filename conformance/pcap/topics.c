@@ -147,6 +147,11 @@ static struct traits traits_of(struct kw_slice records, int64_t time_ms)
 	return traits;
 }
 
+bool cf_set_has_keyless(struct kw_slice records)
+{
+	return traits_of(records, 0).has_keyless;
+}
+
 static void tighten(struct bounds *bounds, struct bounds other)
 {
 	bounds->accepted = MAX(bounds->accepted, other.accepted);

@@ -30,5 +30,7 @@ void cf_seen_topics_fini(struct cf_seen_topics *topics);
 
 /* Whether Kafka rejects the record set of a Produce request of this version, whatever the topic's configs. */
 bool cf_set_is_malformed(struct kw_slice records, int version);
+/* Whether a record of the set has no key. */
+bool cf_set_has_keyless(struct kw_slice records);
 
 #endif

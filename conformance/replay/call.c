@@ -154,6 +154,20 @@ int cf_replay_call_version(const struct cf_replay *replay, int api, int version)
 	return cf_target_lists(replay->sandbox->run.target->apis, api, &min, &max) && version > max ? max : version;
 }
 
+void cf_replay_assume_version(struct cf_replay *replay, int api, int version)
+{
+	int min, max;
+
+	if (!cf_target_lists(replay->sandbox->run.target->apis, api, &min, &max))
+		cf_replay_assume(replay, "clients can do without %s, which the target lacks", kw_api_name(api));
+	else if (version > max)
+		cf_replay_assume(replay, "clients fall back from %s v%d to v%d, the target's newest version",
+				 kw_api_name(api), version, max);
+	else if (version < min)
+		cf_replay_assume(replay, "clients move up from %s v%d to v%d, the target's oldest version",
+				 kw_api_name(api), version, min);
+}
+
 /* An older version may name the topics that the recorded one identified by id. */
 static void add_topic_names(const struct cf_replay_call *call, json_t *body)
 {
@@ -232,8 +246,7 @@ struct cf_replay_connection *cf_replay_call_send(struct cf_replay_call *call, js
 	struct kt_err why = {0};
 
 	if (version < call->version && call->is_recorded)
-		cf_replay_assume(call->replay, "clients fall back from %s v%d to v%d, the target's newest version",
-				 kw_api_name(call->api), call->version, version);
+		cf_replay_assume_version(call->replay, call->api, call->version);
 	if (encode(call, version, body, &frame, &why))
 		cf_step_conclude(call->step, CF_STEP_NOT_CHECKED, "not sent: %s v%d cannot carry the request: %.200s",
 				 kw_api_name(call->api), version, why.text);

@@ -58,6 +58,8 @@ json_t *cf_set_up(struct cf_replay *replay, struct cf_replay_step *step, int api
 bool cf_replay_open_topic(struct cf_replay *replay, struct cf_replay_step *step, const char *topic);
 /* The version in which a request is sent. */
 int cf_replay_call_version(const struct cf_replay *replay, int api, int version);
+/* States the assumption that clients can do without a recorded version, if the target lacks it. */
+void cf_replay_assume_version(struct cf_replay *replay, int api, int version);
 /* Leaves out what the recorded broker answered with a transient error: a partition, or the whole step. */
 void cf_step_drop_transient(struct cf_replay *replay, struct cf_replay_step *step);
 

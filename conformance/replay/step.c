@@ -269,6 +269,10 @@ static void begin(struct cf_replay *replay, struct cf_replay_step *step)
 	left_out = reason_to_leave_out(replay, step, traffic);
 	step->is_verbatim = !replay->sandbox || !step->request.body || step->broker_closed ||
 			    traffic != CF_TRAFFIC_CLIENT || is_of_other_group_type(step->api);
+	/* Every client negotiates the version of ApiVersions. */
+	if (left_out && replay->sandbox && !step->is_token && traffic != CF_TRAFFIC_REPLICATION &&
+	    step->api != KW_API_ApiVersions)
+		cf_replay_assume_version(replay, step->api, step->version);
 	if (left_out)
 		cf_step_conclude(step, CF_STEP_LEFT_OUT, "%s", left_out);
 	else if (step->missing)

@@ -31,6 +31,22 @@ metadata='0003 0004 00000001 0001 74 00'
 create='0013 0002 00000001 0001 74 00000001 0001 00000000 00000000 00001388 00'
 heartbeat='000c 0000 0001 67 00000001 0001 6d'
 
+# ---- causes that fit the batch, and versions that the target lacks ----
+
+record corrupt
+rules '{"match": {"api": "Produce"}, "action": {"error": "CORRUPT_MESSAGE"}}'
+kcat -b "$bootstrap" -P -t t -K: -X retries=0 <<<key:value 2>/dev/null
+rules '{"match": {"api": "Produce"}, "action": {"error": "INVALID_RECORD"}}'
+kcat -b "$bootstrap" -P -t t -K: -X retries=0 <<<key:value 2>/dev/null
+rejecting=$bootstrap
+on_new_broker <(echo '{"timeline": [{"atMs": 0, "capApiVersions": {"api": "Metadata", "max": 3}}]}')
+expect 1 'intact batches with a key that are rejected' inspect --quiet "$pcap"
+says 'CORRUPT_MESSAGE \(2\), which damage to its bytes after the point of capture can cause'
+says 'INVALID_RECORD \(87\), which a record validator can cause'
+says "CORRUPT_MESSAGE for client rdkafka on topic t .*, by $rejecting\)"
+expect '1 4' 'a target without the recorded version of Metadata' replay "$pcap"
+says '^assumed: clients fall back from Metadata v[0-9]+ to v3'
+
 # ---- errors that last ----
 
 record missing
