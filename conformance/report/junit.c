@@ -32,8 +32,11 @@ static void put_tally(FILE *out, const char *element, const char *name, struct t
 {
 	fprintf(out, "<%s name=\"", element);
 	cf_xml_put(out, name);
-	fprintf(out, "\" tests=\"%d\" failures=\"%d\" errors=\"%d\" skipped=\"%d\" time=\"%.3f\">\n", tally.tests,
-		tally.failures, tally.errors, tally.skipped, (double)tally.ms / 1000);
+	fprintf(out, "\" tests=\"%d\" failures=\"%d\" errors=\"%d\"", tally.tests, tally.failures, tally.errors);
+	/* The schema of Jenkins's xUnit plugin does not allow this count on the root. */
+	if (strcmp(element, "testsuite") == 0)
+		fprintf(out, " skipped=\"%d\"", tally.skipped);
+	fprintf(out, " time=\"%.3f\">\n", (double)tally.ms / 1000);
 }
 
 static const char *element_of(enum cf_verdict verdict)

@@ -86,7 +86,7 @@ static void junit(void **state)
 	(void)state;
 	assert_string_equal(text,
 		"<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-		"<testsuites name=\"conformance\"" COUNTS ">\n"
+		"<testsuites name=\"conformance\" tests=\"5\" failures=\"1\" errors=\"0\" time=\"0.060\">\n"
 		"  <testsuite name=\"records\"" COUNTS ">\n"
 		"    <testcase classname=\"records\" name=\"records.a\" time=\"0.012\"/>\n"
 		"    <testcase classname=\"records\" name=\"records.b\" time=\"0.012\">\n"
