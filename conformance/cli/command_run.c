@@ -580,6 +580,7 @@ int cf_command_run(int argc, char **argv)
 		run_cases(&session);
 		status = tell(&session);
 	}
+	session.launcher.keeps_logs = status != 0;
 	cf_launcher_fini(&session.launcher);
 	json_decref(session.result);
 	json_decref(session.rerun);

@@ -360,6 +360,25 @@ void cf_launcher_note_crash(struct cf_launcher *launcher)
 	launcher->last_words = kx_output_tail(fileno(launcher->output), "    ");
 }
 
+/* The directory goes with the run. The logs join broker.log, which users know to be unmasked. */
+static void keep_logs(const struct cf_launcher *launcher)
+{
+	static const char *const names[] = {"earlier.log", "kafka.log"};
+	char path[PATH_MAX], block[BUFSIZ];
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		cf_path(path, sizeof path, "%s/broker/%s", launcher->workspace.root, names[i]);
+		FILE *log = fopen(path, "re");
+
+		if (!log)
+			continue;
+		fprintf(launcher->output, "\n# $" KX_DIR_VARIABLE "/%s\n", names[i]);
+		for (size_t n; (n = fread(block, 1, sizeof block, log)) > 0;)
+			fwrite(block, 1, n, launcher->output);
+		fclose(log);
+	}
+}
+
 static void stop_for_good(struct cf_launcher *launcher)
 {
 	stop_cleanly(launcher);
@@ -368,6 +387,8 @@ static void stop_for_good(struct cf_launcher *launcher)
 			"%s: warning: %s is still open after the command was stopped; stop the broker yourself\n",
 			launcher->program, launcher->bootstrap);
 	mark_log(launcher);
+	if (launcher->keeps_logs && launcher->has_log && launcher->workspace.root)
+		keep_logs(launcher);
 	fclose(launcher->output);
 }
 

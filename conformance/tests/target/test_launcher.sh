@@ -18,6 +18,7 @@ cat >"$dir/launcher" <<EOF
 #!/bin/bash
 echo "\$KASSAY_BROKER_PORT \$KASSAY_BROKER_DIR" >>"$dir/starts"
 echo 'this truncates the log' >/dev/stderr
+echo 'from its own log' >"\$KASSAY_BROKER_DIR/kafka.log"
 set -o pipefail
 trap : TERM
 {
@@ -38,10 +39,12 @@ holds "$dir/out/result.json" '.counts.pass == 8'
 says '^unsupported +validators.restart-existing .*does not keep its topics'
 says '^unsupported +mvconfig.restart.invalid .*does not keep its metadata.version'
 equal 'each start has the same port and directory' "$(sort -u "$dir/starts" | grep -c "^[0-9]* /.*/broker$")" 1
+expect 1 "a run that passes drops the broker's own log" grep 'from its own log' "$dir/out/broker.log"
 
 expect 1 'a crash in close()' proposals --only observer.restart-failing -- "$dir/launcher" Failing 'exit 2'
 says 'exited with code 2 after SIGTERM, but with 0 without plugins'
 says '^  observers \(KIP-388\) +fail .*crashes or hangs at shutdown'
+check 'one that fails keeps it' grep -q 'from its own log' "$dir/out/broker.log"
 expect 1 'repeat.sh needs no address' "$dir/out/failures/observer.restart-failing/repeat.sh"
 expect 0 'a broker that always exits with 2' proposals --only observer.restart-lifecycle -- "$dir/launcher" ^ 'exit 2'
 start --port 0 || exit 1
