@@ -448,7 +448,7 @@ static bool check_version(const struct call *call)
 		"2.0-IV1", "2.1-IV0", "2.1-IV1", "2.1-IV2", "2.2-IV0", "2.2-IV1", "2.3-IV0", "2.3-IV1", "2.4-IV0",
 		"2.4-IV1", "2.5-IV0", "2.6-IV0", "2.7-IV0", "2.7-IV1", "2.7-IV2", "2.8-IV0", "2.8-IV1", "3.0-IV0",
 	};
-	enum { LAST_STABLE = 21, LAST_KNOWN = 23 };   /* levels of 3.9-IV0 and 4.0-IV1; an unstable one has no short name */
+	enum { LAST_STABLE = 21, LAST_KNOWN = 23 };   /* 3.9-IV0 and 4.0-IV1; an unstable level has no short name */
 	struct kw_str text = call->value->null ? KW_NULL_STR : call->value->s, key = version_key(text);
 
 	for (size_t i = 0; i < sizeof before_levels / sizeof *before_levels; i++)

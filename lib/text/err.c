@@ -174,5 +174,6 @@ const char *kt_err_line(const struct kt_err *err, char *buf, size_t size)
 	if (err->has_offset)
 		snprintf(where, sizeof where, " (at byte %zu)", err->offset);
 	return kt_message(buf, size, "%s%s%s%s%s%s%s", err->file, line, err->file[0] || line[0] ? ": " : "",
-			  err->path, err->path[0] ? ": " : "", err->text[0] ? err->text : kt_strerror(err->code), where);
+			  err->path, err->path[0] ? ": " : "", err->text[0] ? err->text : kt_strerror(err->code),
+			  where);
 }

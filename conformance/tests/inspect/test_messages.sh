@@ -166,20 +166,22 @@ omits 'is not quoted either' hunter2
 explains '2 4' 'a credential of two words' 'a.KafkaException: rejected X-Auth-Token=Bearer hunter2'
 omits 'is masked whole' hunter2
 
-rejected='INFO [BrokerLifecycleManager id=1] Unable to register broker 1 because the controller returned error'
+denial='INFO [BrokerLifecycleManager id=1] Unable to register broker 1 because the controller returned error'
 for code in BROKER_ID_NOT_REGISTERED INVALID_REGISTRATION UNSUPPORTED_VERSION INCONSISTENT_CLUSTER_ID INVALID_CONFIG; do
-	explains 4 "a registration that gets $code" "$rejected $code"
+	explains 4 "a registration that gets $code" "$denial $code"
 	says "the error is $code.*; next: grep -w registerBroker CONTROLLER_LOG$"
 done
-explains 4 'a broker that gives up' "$rejected INVALID_REGISTRATION
+explains 4 'a broker that gives up' "$denial INVALID_REGISTRATION
 ERROR Exiting Kafka due to fatal exception\njava.util.concurrent.CancellationException"
 says "^A broker stopped with a fatal error. The controller rejected a broker's registration"
 omits 'has no other cause' Cancellation
-explains 2 'one that succeeds later' "$rejected DUPLICATE_BROKER_REGISTRATION\nINFO Successfully registered broker 1 with"
-explains 4 "but not with another's success" "$rejected INVALID_REGISTRATION\nINFO Successfully registered broker 2 with"
+explains 2 'one that succeeds later' \
+	"$denial DUPLICATE_BROKER_REGISTRATION\nINFO Successfully registered broker 1 with"
+explains 4 "but not with another's success" \
+	"$denial INVALID_REGISTRATION\nINFO Successfully registered broker 2 with"
 
-explains 4 'messages that differ only in their digits' "$(printf 'WARN InvalidReceiveException: Invalid receive (size = %s)\n' \
-	999999999 369295616 352518912)"
+explains 4 'messages that differ only in their digits' \
+	"$(printf 'WARN InvalidReceiveException: Invalid receive (size = %s)\n' 999999999 369295616 352518912)"
 holds <(findings <"$dir/message") 'map(.cause) == ["malformed-request", "tls-on-plaintext", "wrong-protocol"]'
 
 # ---- a wrong CRC inside a compressed message ----

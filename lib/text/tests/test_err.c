@@ -175,7 +175,7 @@ static void a_long_value_leaves_the_reason(void **state)
 		struct kt_err inner = {0}, outer = {0}, secret = {0};
 
 		for (size_t at = 0; at < sizeof value - 1; at += strlen(pieces[i]))
-			strcpy(value + at, pieces[i]);
+			snprintf(value + at, sizeof value - at, "%s", pieces[i]);
 		kt_fail(&inner, KT_ESYNTAX, "invalid value %s: the reason", value);
 		kt_fail(&outer, KT_ESYNTAX, "config a.b=%s: %s", value, inner.text);
 		kt_err_line(&outer, brief, sizeof brief);
