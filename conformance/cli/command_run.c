@@ -580,8 +580,7 @@ int cf_command_run(int argc, char **argv)
 		run_cases(&session);
 		status = tell(&session);
 	}
-	session.launcher.keeps_logs = status != 0;
-	cf_launcher_fini(&session.launcher);
+	cf_launcher_fini(&session.launcher, status != 0);
 	json_decref(session.result);
 	json_decref(session.rerun);
 	json_decref(session.baseline);

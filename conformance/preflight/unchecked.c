@@ -119,10 +119,10 @@ void cf_list_unchecked(struct cf_upgrade *upgrade)
 				 "only Kafka 4 lists them, so run preflight again before you finalize");
 	if (!snapshot->lists_registered_controllers && cf_awaits_finalizing(upgrade) &&
 	    cf_kafka_version(fb_level_name(snapshot->features.v[FB_METADATA_VERSION])) >= CF_KAFKA(3, 7, 0))
-		cf_snapshot_skip(
-			snapshot, "retired controllers, which can prevent finalizing",
-			"only a controller lists them, so run preflight where it reaches the active one's listener, with Alter on the "
-			"cluster and any login as controller.* in --command-config");
+		cf_snapshot_skip(snapshot, "retired controllers, which can prevent finalizing",
+				 "only a controller lists them, so run preflight where it reaches "
+				 "the active one's listener, with Alter on the "
+				 "cluster and any login as controller.* in --command-config");
 	if (snapshot->version >= CF_KAFKA(3, 7, 0) && !snapshot->uses_zookeeper)
 		cf_snapshot_skip(snapshot, "client metrics subscriptions",
 				 "list them with kafka-client-metrics.sh --describe, and remove empty list entries");

@@ -379,7 +379,7 @@ static void keep_logs(const struct cf_launcher *launcher)
 	}
 }
 
-static void stop_for_good(struct cf_launcher *launcher)
+static void stop_for_good(struct cf_launcher *launcher, bool keeps_logs)
 {
 	stop_cleanly(launcher);
 	if (is_open(launcher, &(struct kt_err){0}))
@@ -387,15 +387,15 @@ static void stop_for_good(struct cf_launcher *launcher)
 			"%s: warning: %s is still open after the command was stopped; stop the broker yourself\n",
 			launcher->program, launcher->bootstrap);
 	mark_log(launcher);
-	if (launcher->keeps_logs && launcher->has_log && launcher->workspace.root)
+	if (keeps_logs && launcher->has_log && launcher->workspace.root)
 		keep_logs(launcher);
 	fclose(launcher->output);
 }
 
-void cf_launcher_fini(struct cf_launcher *launcher)
+void cf_launcher_fini(struct cf_launcher *launcher, bool keeps_logs)
 {
 	if (launcher->output)
-		stop_for_good(launcher);
+		stop_for_good(launcher, keeps_logs);
 	kx_workspace_remove(&launcher->workspace);
 	json_decref(launcher->plugins);
 	free(launcher->last_words);

@@ -36,7 +36,6 @@ struct cf_launcher {
 	bool has_plain_exit_code;
 	int plain_exit_code; /* after SIGTERM, without any config from the run */
 	bool has_log;	     /* `output` is broker.log */
-	bool keeps_logs;     /* cf_launcher_fini() appends the logs in a launcher's directory to it */
 	bool has_warned_of_crash, has_announced_wait;
 	char *last_words; /* the end of the output at the last crash, indented for Markdown; or NULL */
 };
@@ -58,7 +57,8 @@ bool cf_launcher_keeps_address(const struct cf_launcher *launcher);
 int cf_launcher_reconfigure(struct cf_launcher *launcher, json_t *configs, struct kt_err *shutdown, struct kt_err *err);
 /* Keeps the end of the output in last_words. */
 void cf_launcher_note_crash(struct cf_launcher *launcher);
-/* Stops the command and removes its directory. It accepts a launcher that is all zero. */
-void cf_launcher_fini(struct cf_launcher *launcher);
+/* Stops the command and removes its directory. It accepts a launcher that is all zero.
+ * With keeps_logs, it first appends the logs in a launcher's directory to broker.log. */
+void cf_launcher_fini(struct cf_launcher *launcher, bool keeps_logs);
 
 #endif

@@ -455,7 +455,8 @@ static bool check_version(const struct call *call)
 		if (names_version(key, before_levels[i]))
 			return true;
 	for (int16_t level = 1; level <= LAST_KNOWN; level++)
-		if (level <= LAST_STABLE ? names_version(key, fb_level_name(level)) : kw_str_is(key, fb_level_name(level)))
+		if (level <= LAST_STABLE ? names_version(key, fb_level_name(level))
+					 : kw_str_is(key, fb_level_name(level)))
 			return true;
 	return refuse(call, text, "Version %.*s is not a valid version", FB_STR(text));
 }

@@ -324,7 +324,7 @@ const char *cf_registration_cause(int code)
 	case KW_ERR_UNSUPPORTED_VERSION:
 		return "the broker's release lacks the cluster's metadata.version or another finalized feature";
 	case KW_ERR_INVALID_REGISTRATION:
-		return "the broker's log directories, features or, with KIP-1294, static configs are invalid for the cluster";
+		return "the broker's log directories, features or, with KIP-1294, static configs are invalid";
 	case KW_ERR_DUPLICATE_BROKER_REGISTRATION:
 		return "another broker has the same node.id, or the session of this one's last start has not expired";
 	case KW_ERR_INCONSISTENT_CLUSTER_ID:
