@@ -80,7 +80,8 @@ rules "$(rule AlterConfigs '"resources.resourceType": 16' '"error": "UNKNOWN_SER
 expect 4 'a server error on a path is no pass' only configs.rules.client-metrics
 rules '{"match": {"api": "AlterConfigs", "version": 1}, "action": {'"$accept"'}}'
 expect 1 'an old version without checks' only configs.rules.topic
-holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "not enforced").path] | unique == ["older AlterConfigs"]'
+holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "not enforced").path] |
+	unique == ["older AlterConfigs"]'
 
 rules "$(rule CreateTopics '"topics.name": "*-trial", "validateOnly": false' '"error": "TOPIC_ALREADY_EXISTS"')"
 expect 1 'no name is sent to a broker that creates a topic in spite of validateOnly' only topics.rules.create
