@@ -103,10 +103,17 @@ static int find_controller(struct lookup *lookup, struct kt_err *err)
 	if (response->topics.n != 1 || response->topics.v->partitions.n != 1)
 		return kt_fail(err, KT_ECORRUPT, "the DescribeQuorum response does not describe the metadata log");
 	lookup->node.id = response->topics.v->partitions.v->leaderId;
-	for (int32_t i = 0; i < response->nodes.n; i++)
-		if (response->nodes.v[i].nodeId == lookup->node.id && response->nodes.v[i].listeners.n > 0)
-			snprintf(lookup->node.host, sizeof lookup->node.host, "%.*s",
-				 response->nodes.v[i].listeners.v->host.n, response->nodes.v[i].listeners.v->host.s);
+	for (int32_t i = 0; i < response->nodes.n; i++) {
+		const struct kw_DescribeQuorumResponse_Node *node = &response->nodes.v[i];
+
+		if (node->nodeId != lookup->node.id || node->listeners.n <= 0)
+			continue;
+		snprintf(lookup->node.host, sizeof lookup->node.host, "%.*s", node->listeners.v->host.n,
+			 node->listeners.v->host.s);
+		/* Faults without commands are a fakebroker's, whose controller can be probed. */
+		if (!lookup->phase->load.plan->fault_commands[lookup->fault->kind].start)
+			lookup->node.port = node->listeners.v->port;
+	}
 	return 0;
 }
 

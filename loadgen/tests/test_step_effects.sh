@@ -109,9 +109,12 @@ fails 'an ignored release' '{startNode: {node: 3, release: "4.1"}}' \
 fails 'an ignored static config' '{startNode: {node: 3, config: {"num.partitions": 3}}}' \
 	'acknowledged, but broker 3 reports the static num.partitions of broker 3 as unset, not as 3'
 if thorough; then # the fault must outlast a response on a busy machine
-	expect 4 'an ignored fault' steps 0.1 '{fault: {kind: "pause", target: "leader", seconds: 5}}' \
-		'records: 1000000, rate: 100, untilStepsDone: true'
-	says 'faults had no visible effect'
+	for target in leader controller; do
+		expect 4 "an ignored pause of the $target" steps 0.1 \
+			"{fault: {kind: \"pause\", target: \"$target\", seconds: 5}}" \
+			'records: 1000000, rate: 100, untilStepsDone: true'
+		says 'faults had no visible effect'
+	done
 fi
 event '{"stopNode": {"node": 3}}'
 fails 'an ignored start' '{startNode: {node: 3}}' \
