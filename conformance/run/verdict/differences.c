@@ -82,9 +82,11 @@ static bool has_seen_all(const struct cf_ledgers *ledgers)
 void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, struct cf_judgement *found)
 {
 	bool is_deviant = found->verdict == CF_FAIL || found->verdict == CF_PASS_LENIENT;
+	/* If the records are gone, ListOffsets is right to report too low an end. */
+	bool is_short_log = found->kind == CF_KIND_WRONG_VALUE && found->former_kind == CF_KIND_LOST;
 
-	if (is_deviant && step->verb->need_expect && run->ledgers.has_acknowledged &&
-	    found->kind != CF_KIND_UNAUTHORIZED)
+	if (is_short_log || (is_deviant && step->verb->need_expect && run->ledgers.has_acknowledged &&
+			     found->kind != CF_KIND_UNAUTHORIZED))
 		blame_loss(run, found);
 	/* Earlier releases could tell a dropped batch by the log's end, also where the ledger cannot. */
 	if (found->kind == CF_KIND_INVALID_RECORDS && !found->former_kind && !has_seen_all(&run->ledgers))

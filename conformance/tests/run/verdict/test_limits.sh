@@ -223,7 +223,7 @@ echo '{"id": "records.spread", "title": "T", "requirements": ["records.accept"],
 	>"$KASSAY_DATA/cases/records/spread.json"
 rules "$(deny POLICY_VIOLATION '"fields": {"topics.numPartitions": -1}')" \
 	'{"match": {"api": "Produce", "times": 1}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}' \
-	'{"match": {"api": "ListOffsets"}, "action": {"set": {"topics.partitions.offset": 0}}}'
+	'{"match": {"api": "Produce"}, "action": {"ackWithoutApply": true}}'
 expect 1 'a lost record after a request to another leader' run --only records.spread --skip 'sanity.*'
 holds "$result" '[.causes[].kind] == ["records-lost"]'
 
