@@ -34,7 +34,8 @@ static json_t *records_of_size(json_int_t size, enum kw_codec stored_codec)
 		json_t *records = json_pack("[{s:o}]", "value",
 					    stored_codec ? incompressible_bytes((size_t)length)
 							 : json_pack("{s:I}", "size", length));
-		json_t *batches = json_pack("[{s:O, s:s}]", "records", records, "codec", kw_codec_name(stored_codec));
+		json_t *batches =
+			json_pack("[{s:O, s:s}]", "records", records, "codec", kw_codec_name((int)stored_codec));
 		struct kw_buf bytes = {0};
 
 		kw_batches_from_json(batches, &bytes, &(struct kt_err){0});
@@ -55,7 +56,7 @@ static void add_path(json_t *batch, const struct cf_batch_path *path)
 	json_int_t attributes = cf_integer(batch, "attributes", 0);
 
 	if (path->codec) {
-		json_object_set_new(batch, "codec", json_string(kw_codec_name(path->codec)));
+		json_object_set_new(batch, "codec", json_string(kw_codec_name((int)path->codec)));
 		attributes |= path->codec;
 	}
 	if (path->is_transactional)

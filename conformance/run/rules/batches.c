@@ -148,7 +148,7 @@ static void try_path(struct batch_grid *batches, enum storage storage, enum kw_c
 	bool has_begun = false;
 
 	snprintf(batches->name, sizeof batches->name, "%s%s%s %s", producer_names[batches->producer],
-		 codec > KW_GZIP ? " " : "", codec > KW_GZIP ? kw_codec_name(codec) : "", storage_names[storage]);
+		 codec > KW_GZIP ? " " : "", codec > KW_GZIP ? kw_codec_name((int)codec) : "", storage_names[storage]);
 	batches->topic = json_object_get(grid->call.args, storage == CONVERTED ? "convertingTopic" : "topic");
 	batches->has_producer = batches->is_closed = false;
 	batches->path = (struct cf_batch_path){.codec = codec,
