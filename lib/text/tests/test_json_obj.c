@@ -335,7 +335,7 @@ static void endless_names_are_cut_off(void **state)
 	open_text(text);
 	assert_int_equal(kt_obj_done(&obj), KT_EUNKNOWN);
 	assert_int_equal(strlen(err.path), sizeof err.path - 1);
-	assert_int_equal(strlen(err.text), sizeof err.text - 1);
+	assert_non_null(strstr(err.text, "nnn...nnn"));
 	assert_int_equal(err.line, 1);
 }
 

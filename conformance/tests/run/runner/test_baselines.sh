@@ -109,7 +109,7 @@ former() {
 }
 rules "$(rule Produce '' '"error": "CORRUPT_MESSAGE"')"
 expect 1 'a code after which a producer retries' run records.size.above-the-limit
-says 'makes clients retry rather than give up'
+says 'makes clients retry rather than split the batch'
 former pass-lenient
 expect 0 'was tolerated, so it is known' gate records.size.above-the-limit
 says 'warning: the baseline .* is of an earlier release'
