@@ -90,6 +90,7 @@ end_trial() {
 	pids+=($!)
 	await 'the change is applied' eval 'state | grep -q \"778\"'
 	kill "-$1" "${pids[-1]}"
+	curl -fsS -X POST "$control/v1/release" >/dev/null
 	rules
 	wait "${pids[-1]}"
 } 2>/dev/null
@@ -123,7 +124,7 @@ rules
 # ---- a dynamic password ----
 
 alterations() {
-	curl -fsS "$control/v1/requests?limit=10000" | jq '[.[] | select(.api | endswith("AlterConfigs")) |
+	curl -fsS "$control/v1/requests?limit=10000&api="{Incremental,}AlterConfigs | jq -n '[inputs[] |
 		.request.body.resources[] | select(.resourceType == 4 and .resourceName == "'"$1"'")] | length'
 }
 seed '{"node": 1, "config": {"listener.name.plaintext.ssl.keystore.password": "example"}}'
