@@ -11,14 +11,15 @@ produce() { "$build/loadgen" produce -b "$bootstrap" --partitions 1 --out "$dir/
 figure() { echo "     $1: $(jq -c "$2" "$result")"; }
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 
-# A record waits 30 ms before it is appended, and 20 ms on its way to the consumer.
+# A record waits 30 ms before it is appended, and 20 ms on its way to the consumer. The broker's timers may fire a few
+# milliseconds early.
 rules '{"match": {"api": "Produce"}, "action": {"delay": 30}}' \
 	'{"match": {"api": "Fetch"}, "action": {"delayResponse": 20}}'
 if timed; then records=200; else records=10; fi
 expect 0 'a consumer group' produce -t group -e wire --batch 1 -r 10 -n $records --group 1 --churn 0
 says '^    end-to-end latency '
 holds "$result" '.phases[0].group | .endToEndNs.count <= .total.processed and
-	(.endToEndNs | .count == 0 or .min >= 50e6)'
+	(.endToEndNs | .count == 0 or .min > 40e6)'
 if timed; then
 	holds "$result" '.phases[0].group.endToEndNs | .count > 190 and .p50 < 60e6'
 	figure 'delays of 50 ms, in ns' '.phases[0].group.endToEndNs | {min, p50, p99}'
