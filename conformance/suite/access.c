@@ -310,18 +310,13 @@ static void send_access(json_t *args, cf_access_fn *visit, void *arg)
 		cf_request_access(api, json_object_get(args, "body"), visit, arg);
 }
 
-static bool control_writes(json_t *args)
-{
-	return json_object_get(args, "method") && strcmp(cf_text(args, "method"), "GET") != 0;
-}
-
 void cf_control_access(const char *verb, json_t *args, cf_access_fn *visit, void *arg)
 {
 	struct cf_access access = {CF_CONTROL, CF_TOPIC, cf_text(args, "topic"), "Alter", true};
 	const char *path = cf_text(args, "path");
 	char topic[256];
 
-	if (strcmp(verb, "control") == 0 && control_writes(args) &&
+	if (strcmp(verb, "control") == 0 && cf_control_writes(args) &&
 	    sscanf(path, PARTITIONS_ROUTE "%255[^/]", topic) == 1)
 		access.name = strstr(path, "/../") ? path : topic;
 	else if (strcmp(verb, "compact") != 0)
@@ -331,7 +326,7 @@ void cf_control_access(const char *verb, json_t *args, cf_access_fn *visit, void
 
 static bool control_changes_cluster(json_t *args)
 {
-	return control_writes(args) && !starts_with(cf_text(args, "path"), PARTITIONS_ROUTE "${");
+	return cf_control_writes(args) && !starts_with(cf_text(args, "path"), PARTITIONS_ROUTE "${");
 }
 
 static void share_join_access(json_t *args, cf_access_fn *visit, void *arg)

@@ -1,5 +1,6 @@
 #include "conformance/suite/traits.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 #include "conformance/base/protocol.h"
@@ -42,12 +43,36 @@ static void add_configs(json_t *names, json_t *json)
 	}
 }
 
+bool cf_control_writes(json_t *args)
+{
+	return json_object_get(args, "method") && strcmp(cf_text(args, "method"), "GET") != 0;
+}
+
+static bool controls_broker(const struct cf_step *step)
+{
+	return strcmp(step->verb->name, "control") == 0 && cf_control_writes(step->args);
+}
+
+static bool restarts_node(const struct cf_step *step)
+{
+	return strcmp(step->verb->name, "restart") == 0 ||
+	       (controls_broker(step) && fnmatch("/v1/nodes/*start", cf_text(step->args, "path"), 0) == 0);
+}
+
+bool cf_step_hides_changes(const struct cf_step *step)
+{
+	static const char *const verbs[] = {"age", "bounce", "client", "restart", NULL};
+
+	return is_one_of(step->verb->name, verbs) || controls_broker(step);
+}
+
 bool cf_step_removes_records(const struct cf_step *step)
 {
-	static const char *const verbs[] = {"trim", "compact", "deleteTopic", "control", "restart", NULL};
+	static const char *const verbs[] = {"trim", "compact", "deleteTopic", "restart", NULL};
 	int api = kw_api_key(cf_text(step->args, "api"));
 
-	return is_one_of(step->verb->name, verbs) || api == KW_API_DeleteRecords || api == KW_API_DeleteTopics;
+	return is_one_of(step->verb->name, verbs) || controls_broker(step) || api == KW_API_DeleteRecords ||
+	       api == KW_API_DeleteTopics;
 }
 
 bool cf_steps_have_verb(const struct cf_steps *steps, const char *verb)
@@ -80,6 +105,7 @@ struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
 		traits.sets_timestamps |= cf_mentions(step->args, "baseTimestamp");
 		traits.shifts_timestamps |= cf_mentions(step->args, "timeShiftMs");
 		traits.removes_records |= cf_step_removes_records(step);
+		traits.restarts_node |= restarts_node(step);
 		traits.observes_broker |= strncmp(step->verb->name, "observed", strlen("observed")) == 0;
 		traits.places_replicas |= cf_mentions(step->args, "assignments") &&
 					  cf_mentions(step->args, "$otherBroker") && step->nalternatives > 0 &&

@@ -9,6 +9,7 @@ struct cf_traits {
 	bool sets_timestamps;	/* of records, which a cluster's retention may then delete */
 	bool shifts_timestamps; /* so that the state of its producers may expire at once */
 	bool removes_records;	/* so that a log can shrink while a step waits */
+	bool restarts_node;	/* by `restart` or the control API; `bounce` has a turn of its own */
 	bool observes_broker;	/* it reads the observation channel of the tested broker */
 	bool checks_replicas;	/* so that its replication factors cannot be adapted */
 	bool places_replicas;	/* on another broker, by a manual assignment that must take effect */
@@ -24,6 +25,10 @@ static inline bool cf_traits_set_config(const struct cf_traits *traits, const ch
 }
 
 bool cf_steps_have_verb(const struct cf_steps *steps, const char *verb);
+/* Whether a `control` step with these arguments does more than read. */
+bool cf_control_writes(json_t *args);
+/* Whether the step changes the broker by other means than the case's own requests. */
+bool cf_step_hides_changes(const struct cf_step *step);
 bool cf_step_removes_records(const struct cf_step *step);
 /* Whether an alternative of the step names this field, config or error. */
 bool cf_step_expects(const struct cf_step *step, const char *word);

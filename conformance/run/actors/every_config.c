@@ -8,12 +8,10 @@
 #include "conformance/base/config_values.h"
 #include "conformance/base/config_messages.h"
 #include "conformance/base/vars.h"
-#include "conformance/run/actors/call.h"
+#include "conformance/run/actors/problems.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/resend.h"
-
-enum { LIST_SIZE = 150 };
 
 const struct cf_arg cf_args_everyConfig[] = {
 	{"resource", CF_ARG_STR, true,
@@ -38,9 +36,8 @@ struct sweep {
 	int created;
 	int rejection;	  /* the last error that offer() returned, or 0 */
 	json_t *wrong;	  /* "config=value" for each wrong result */
-	json_t *evidence; /* of the first one */
-	int error;	  /* its error code */
 	json_t *reported; /* the names of the configs in the failure, which a baseline compares */
+	struct cf_problems problems;
 };
 
 /* Returns the error with which the broker rejects these values, or 0. Any other error ends the step. */
@@ -77,39 +74,38 @@ static int offer_one(struct sweep *sweep, const char *name, json_t *value)
 	return error;
 }
 
-static void note_wrong(struct sweep *sweep, const char *name, json_t *value, int error)
+static void note_wrong(struct sweep *sweep, const char *name, json_t *value)
 {
 	json_array_append_new(sweep->wrong,
 			      json_sprintf("%s=%s", name, json_is_string(value) ? json_string_value(value) : "null"));
-	if (sweep->evidence)
-		return;
-	sweep->evidence = json_incref(sweep->call.out->evidence);
-	sweep->error = error;
 }
 
-/* Lists the wrong results as far as they fit, and makes the first one the step's evidence. False if there is none. */
-static bool list_wrong(struct sweep *sweep, char text[LIST_SIZE])
+/* Offers one value, and sets a wrong result aside. */
+static void try_one(struct sweep *sweep, const char *name, json_t *value, bool is_legal)
 {
-	enum { ROOM_FOR_REST = 16 };
-	size_t count = json_array_size(sweep->wrong), used = 0, i;
+	int error = offer_one(sweep, name, value);
 
-	if (!cf_call_ok(&sweep->call) || count == 0)
+	if (is_legal == !error)
+		return;
+	note_wrong(sweep, name, value);
+	cf_problems_add(&sweep->problems, &sweep->call,
+			(struct cf_problem){.kind = error ? CF_KIND_REJECTED : CF_KIND_INVALID_CONFIG,
+					    .error = error,
+					    .evidence = sweep->call.out->evidence});
+}
+
+/* Names the wrong results as far as they fit. False if there is none. */
+static bool list_wrong(struct sweep *sweep, char list[CF_SOME_SIZE])
+{
+	if (!cf_call_ok(&sweep->call))
 		return false;
-	for (i = 0; i < count; i++) {
+	for (size_t i = 0; i < json_array_size(sweep->wrong); i++) {
 		const char *result = json_string_value(json_array_get(sweep->wrong, i));
 
 		cf_append_unique(sweep->reported, json_stringn(result, strcspn(result, "=")));
 	}
-	for (i = 0; i < count && used + json_string_length(json_array_get(sweep->wrong, i)) + ROOM_FOR_REST < LIST_SIZE;
-	     i++)
-		used += (size_t)snprintf(text + used, LIST_SIZE - used, "%s%s", i ? ", " : "",
-					 json_string_value(json_array_get(sweep->wrong, i)));
-	text[used] = '\0';
-	if (i < count)
-		snprintf(text + used, LIST_SIZE - used, " and %d more", (int)(count - i));
-	json_decref(sweep->call.out->evidence);
-	sweep->call.out->evidence = json_incref(sweep->evidence);
-	return true;
+	cf_name_some(sweep->wrong, list);
+	return json_array_size(sweep->wrong) > 0;
 }
 
 /* Returns a new object: config -> its value, for the resource of the last request. With `only_set`, it has only the
@@ -167,7 +163,7 @@ static bool find_differences(struct sweep *sweep, json_t *expected, bool only_se
 	json_array_clear(sweep->wrong);
 	json_object_foreach (expected, name, value)
 		if (!is_same_value(value, value_in(described, name)))
-			note_wrong(sweep, name, value_in(described, name), 0);
+			note_wrong(sweep, name, value_in(described, name));
 	json_decref(described);
 	return cf_call_ok(&sweep->call) && json_array_size(sweep->wrong) > 0;
 }
@@ -176,24 +172,23 @@ static bool find_differences(struct sweep *sweep, json_t *expected, bool only_se
 static void set_legal(struct sweep *sweep, json_t *legal)
 {
 	struct cf_call *call = &sweep->call;
-	char list[LIST_SIZE];
+	char list[CF_SOME_SIZE];
 	const char *name;
 	json_t *value;
-	int error = offer(sweep, legal), own;
+	int error = offer(sweep, legal);
 
 	if (!error)
 		return;
 	json_object_foreach (legal, name, value)
-		if ((own = offer_one(sweep, name, value)))
-			note_wrong(sweep, name, value, own);
-	if (list_wrong(sweep, list))
-		error = sweep->error;
-	else
-		snprintf(list, sizeof list, "legal values in one request that it accepts one by one");
-	if (!cf_call_ok(call))
-		return;
-	cf_call_reject(call, error);
-	snprintf(call->message, sizeof call->message, "%.40s for %s", kw_error_name(error), list);
+		try_one(sweep, name, value, true);
+	if (list_wrong(sweep, list)) {
+		cf_problems_fail_call(&sweep->problems, call, "%s for %s",
+				      kw_error_name(cf_error_code(sweep->problems.worst)), list);
+	} else if (cf_call_ok(call)) {
+		cf_call_reject(call, error);
+		snprintf(call->message, sizeof call->message,
+			 "%s for legal values in one request that it accepts one by one", kw_error_name(error));
+	}
 }
 
 /* A broker learns of a change some time after the controller. A repeat on another topic would hide a change that was
@@ -227,7 +222,7 @@ static __attribute__((format(printf, 2, 3))) void report_wrong_values(struct swe
 
 static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)
 {
-	char list[LIST_SIZE];
+	char list[CF_SOME_SIZE];
 
 	poll_values(sweep, expected, only_set, change_deadline(&sweep->call));
 	if (list_wrong(sweep, list))
@@ -306,7 +301,7 @@ static void change_singly(struct sweep *sweep, json_t *expected, const char *nam
 {
 	struct cf_call *call = &sweep->call;
 	json_t *described = NULL, *own;
-	char list[LIST_SIZE];
+	char list[CF_SOME_SIZE];
 	const char *other;
 	int error = offer_one(sweep, name, value);
 
@@ -323,7 +318,7 @@ static void change_singly(struct sweep *sweep, json_t *expected, const char *nam
 	} while (cf_call_ok(call) && !is_same_value(value, value_in(described, name)) && cf_retry_until(deadline));
 	json_object_foreach (expected, other, own)
 		if (cf_call_ok(call) && !is_same_value(own, value_in(described, other)))
-			note_wrong(sweep, other, value_in(described, other), 0);
+			note_wrong(sweep, other, value_in(described, other));
 	if (list_wrong(sweep, list))
 		report_wrong_values(sweep, "after only %s was %s, the topic has the wrong overrides %s", name,
 				    json_is_null(value) ? "deleted" : "set", list);
@@ -410,16 +405,15 @@ static void try_illegal(struct sweep *sweep, json_t *configs)
 	struct cf_call *call = &sweep->call;
 	bool alters = sweep->api != KW_API_CreateTopics && sweep->scope != FB_BROKER;
 	json_t *before = alters ? describe(sweep, false) : NULL, *values, *value;
-	char list[LIST_SIZE];
+	char list[CF_SOME_SIZE];
 	const char *name;
 	size_t i;
 
 	json_object_foreach (configs, name, values)
 		json_array_foreach (json_object_get(values, "illegal"), i, value)
-			if (offer_one(sweep, name, value) == 0)
-				note_wrong(sweep, name, value, 0);
+			try_one(sweep, name, value, false);
 	if (list_wrong(sweep, list))
-		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "the broker accepted %s", list);
+		cf_problems_fail_call(&sweep->problems, call, "the broker accepted %s", list);
 	if (alters && cf_call_ok(call) && find_differences(sweep, before, false) && list_wrong(sweep, list))
 		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "rejected requests have changed the configs %s", list);
 	json_decref(before);
@@ -459,7 +453,7 @@ static int read_args(struct sweep *sweep, json_t *args, struct kt_err *err)
 
 int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct sweep sweep = {0};
+	struct sweep sweep = {.problems.name_member = "config"};
 
 	if (read_args(&sweep, args, err) || !cf_call_begin(&sweep.call, run, args, out, err))
 		return err->code;
@@ -485,7 +479,6 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	json_object_set_new(subject, "wrongKinds", sweep.reported);
 	if (sweep.rejection)
 		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", sweep.rejection));
-	json_decref(sweep.evidence);
 	json_decref(configs);
-	return cf_call_end(&sweep.call, subject);
+	return cf_problems_end_call(&sweep.problems, &sweep.call, subject);
 }

@@ -11,8 +11,9 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/actors/call.h"
 #include "conformance/run/actors/item_results.h"
-#include "conformance/run/actors/sweep_problems.h"
+#include "conformance/run/actors/problems.h"
 #include "conformance/run/actors/variations.h"
+#include "conformance/run/result/result.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/suite/access.h"
 #include "conformance/target/negotiate.h"
@@ -220,10 +221,23 @@ static void try_variation(struct sweep *sweep, json_t *variation, char *problem,
 	json_decref(alone);
 }
 
-/* Takes the text. */
+static void add_problem(struct sweep *sweep, const char *name, struct cf_problem problem)
+{
+	problem.name = name;
+	json_t *entry = cf_problems_add(&sweep->problems, &sweep->call, problem);
+
+	json_object_update_missing_new(entry, json_pack("{s:[], s:i}", "versions", "version", sweep->version));
+	cf_append_unique(json_object_get(entry, "versions"), json_integer(sweep->version));
+}
+
+/* Notes a problem that clients tolerate, in the last exchange. Takes the text. */
 static void note_problem(struct sweep *sweep, const char *name, json_t *text)
 {
-	cf_problems_tolerate(&sweep->problems, &sweep->call, name, sweep->version, text);
+	add_problem(sweep, name,
+		    (struct cf_problem){.kind = CF_KIND_TOLERATED,
+					.reason = json_string_value(text),
+					.evidence = sweep->call.out->evidence});
+	json_decref(text);
 }
 
 static void check_variation(struct sweep *sweep)
@@ -364,20 +378,29 @@ static void check_valid(struct sweep *sweep)
 		check_values(sweep, response);
 }
 
+/* Whether the call has ended with a failure of its last request, rather than with a condition that would also stop the
+ * next ones, such as a denial or a refused connection. */
+static bool can_resume(const struct cf_call *call)
+{
+	if (call->err->code)
+		return call->err->code == KT_ECORRUPT && call->kind;
+	return call->error && !cf_is_retriable(call->error) && !call->run->met.obstacle;
+}
+
 /* Runs one check, and returns whether its requests were served. The first failure is confirmed by a repeat of the case.
  * That would not confirm the later ones, so those must recur at once. */
 static bool run_check(struct sweep *sweep, const char *name, void (*check)(struct sweep *))
 {
 	struct cf_call *call = &sweep->call;
 
-	for (int tries = sweep->problems.has_failed ? 2 : 1; cf_call_ok(call) && tries-- > 0;) {
+	for (int tries = sweep->problems.worst ? 2 : 1; cf_call_ok(call) && tries-- > 0;) {
 		check(sweep);
-		if (!cf_problems_can_resume(call))
+		if (!can_resume(call))
 			return cf_call_ok(call);
 		bool is_silent = call->kind == CF_KIND_NO_RESPONSE && call->has_timed_out;
 
 		if (tries == 0)
-			cf_problems_fail(&sweep->problems, call, name, sweep->version);
+			add_problem(sweep, name, cf_problem_of_call(call));
 		if (tries == 0 && is_silent)
 			json_array_append_new(sweep->silent, json_string(name));
 		sweep->timeouts += is_silent;
@@ -431,9 +454,44 @@ static void sweep_versions(struct sweep *sweep)
 	}
 }
 
+/* Adds "problems" (variation -> the reason of a tolerated problem) and "variations" (all problems) to the subject. */
+static void list_problems(const struct sweep *sweep, json_t *subject)
+{
+	const struct cf_problems *problems = &sweep->problems;
+	json_t *tolerated = cf_object_member(subject, "problems"), *variations = json_array(), *entry;
+	size_t i;
+
+	json_array_foreach (problems->list, i, entry) {
+		if (cf_row_kind(entry) == CF_KIND_TOLERATED)
+			json_object_set(tolerated, cf_text(entry, "variation"), json_object_get(entry, "reason"));
+		json_array_append_new(variations, json_copy(entry));
+		json_object_del(json_array_get(variations, i), "evidence");
+	}
+	/* The list stands for the step's result, so it must have that result. */
+	if (problems->worst || (cf_call_ok(&sweep->call) && problems->tolerated))
+		json_object_set(subject, "variations", variations);
+	json_decref(variations);
+}
+
+static int end_sweep(struct sweep *sweep)
+{
+	struct cf_call *call = &sweep->call;
+	const char *reason = cf_text(sweep->problems.worst, "reason");
+	json_t *subject = json_pack("{s:I, s:o*}", "requests", sweep->requests, "stoppedAtVersion",
+				    cf_call_ok(call) ? NULL : json_integer(sweep->version));
+
+	list_problems(sweep, subject);
+	if (sweep->problems.worst && cf_call_ok(call))
+		cf_problems_fail_call(&sweep->problems, call, "%s", reason);
+	else if (sweep->problems.worst)
+		cf_problems_fail_call(&sweep->problems, call, "%s; the sweep then ended early: %s", reason,
+				      cf_problem_of_call(call).reason);
+	return cf_problems_end_call(&sweep->problems, call, subject);
+}
+
 int cf_verb_sweep(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct sweep sweep = {.api = kw_api_key(cf_text(args, "api"))};
+	struct sweep sweep = {.api = kw_api_key(cf_text(args, "api")), .problems.name_member = "variation"};
 
 	if (sweep.api < 0)
 		return kt_fail(err, KT_EUSAGE, "unknown API \"%s\"", cf_text(args, "api"));
@@ -442,15 +500,11 @@ int cf_verb_sweep(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (!cf_call_begin(&sweep.call, run, args, out, err))
 		return err->code;
 	sweep.outcomes = json_object();
-	sweep.problems.list = json_array();
 	sweep.silent = json_array();
 	sweep_versions(&sweep);
-	cf_problems_end_call(&sweep.problems, &sweep.call,
-			     json_pack("{s:I, s:o*}", "requests", sweep.requests, "stoppedAtVersion",
-				       cf_call_ok(&sweep.call) ? NULL : json_integer(sweep.version)));
 	json_decref(sweep.newer_valid);
 	json_decref(sweep.newer_results);
 	json_decref(sweep.outcomes);
 	json_decref(sweep.silent);
-	return err->code;
+	return end_sweep(&sweep);
 }

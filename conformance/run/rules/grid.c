@@ -5,9 +5,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "conformance/base/reaction.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/rules/causes.h"
 #include "conformance/run/rules/config_limits.h"
 #include "conformance/run/session/validations.h"
 #include "conformance/target/resend.h"
@@ -85,6 +85,8 @@ bool cf_grid_begin(struct cf_grid *grid, json_t *rules)
 		return false;
 	}
 	grid->cells = json_array();
+	grid->failed_cells = json_array();
+	grid->problems.name_member = "field";
 	return true;
 }
 
@@ -149,17 +151,11 @@ int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct 
 /* ---- one cell ---- */
 
 /* What one value has shown. Of a cell's values, the first with the highest weight counts. */
+enum { NOTHING, LEGAL_ACCEPTED, ILLEGAL_REJECTED, UNDECIDED, DEVIANT };
+
 struct trial {
-	enum {
-		NOTHING,
-		LEGAL_ACCEPTED,
-		ILLEGAL_REJECTED,
-		UNDECIDED,
-		TOLERATED,
-		WRONG_ERROR,
-		LEGAL_REJECTED,
-		ILLEGAL_ACCEPTED
-	} weight;
+	int weight;	   /* DEVIANT plus the rank of its problem, if it has one */
+	enum cf_kind kind; /* of that problem */
 	enum cf_cell_state state;
 	char value[VALUE_SIZE], remark[VALUE_SIZE];
 	int error;
@@ -184,16 +180,6 @@ static void write_value(json_t *value, char text[VALUE_SIZE])
 	kt_clean(text);
 }
 
-static __attribute__((format(printf, 2, 3))) void tolerate(struct trial *trial, const char *format, ...)
-{
-	va_list ap;
-
-	trial->weight = TOLERATED;
-	va_start(ap, format);
-	vsnprintf(trial->remark, sizeof trial->remark, format, ap);
-	va_end(ap);
-}
-
 /* A change passes through the broker and the controller, which differ during an upgrade. */
 static int release_level(const struct cf_grid *grid)
 {
@@ -208,62 +194,60 @@ static bool knows_release(const struct cf_grid *grid)
 	return release_level(grid) > 0;
 }
 
-static void judge_illegal(struct cf_grid *grid, const struct cf_rule *rule, struct trial *trial)
+/* Writes why the broker may accept an illegal value or reject a legal one, if it may.
+ *
+ * A service may have a narrower range than Kafka on purpose, and no API reports that. A broker that rejects the limit
+ * but accepts the next value inside it is off by one; one that rejects both is taken to have a limit of its own. */
+static bool find_excuse(struct cf_grid *grid, const struct cf_rule *rule, bool is_legal, struct trial *trial)
 {
 	const char *release = cf_text(rule->other_releases, trial->value);
 
-	if (trial->error) {
-		trial->weight = ILLEGAL_REJECTED;
-		grid->last_rejection = trial->error;
-		if (!rule->error || trial->error == rule->error)
-			return;
-		tolerate(trial, "Kafka returns %s", kw_error_name(rule->error));
-		if (!cf_clients_react_alike(kw_api_key(cf_text(trial->evidence, "api")), rule->error, trial->error))
-			trial->weight = WRONG_ERROR;
-		return;
-	}
-	trial->weight = ILLEGAL_ACCEPTED;
-	trial->state = CF_NOT_ENFORCED;
 	if (*release)
-		tolerate(trial, "Kafka %s does so too", release);
-	else if (rule->since && !knows_release(grid))
-		tolerate(trial, "releases before Kafka %s do so too", rule->since);
-	else if (rule->doubt)
-		tolerate(trial, "%s", rule->doubt);
+		snprintf(trial->remark, VALUE_SIZE, "Kafka %s does so too", release);
+	else if (!is_legal && rule->since && !knows_release(grid))
+		snprintf(trial->remark, VALUE_SIZE, "releases before Kafka %s do so too", rule->since);
+	else if (!is_legal && rule->doubt)
+		snprintf(trial->remark, VALUE_SIZE, "%s", rule->doubt);
+	else if (is_legal && !rule->is_required)
+		snprintf(trial->remark, VALUE_SIZE, "Kafka accepts it");
+	else if (is_legal && rule->inside && grid->offer(grid, rule, rule->inside, true))
+		snprintf(trial->remark, VALUE_SIZE, "the broker has a narrower limit than Kafka");
+	return *trial->remark;
 }
 
-/* A service may have a narrower range than Kafka on purpose, and no API reports that. A broker that rejects the limit
- * but accepts the next value inside it is off by one; one that rejects both is taken to have a limit of its own. */
-static void judge_legal(struct cf_grid *grid, const struct cf_rule *rule, struct trial *trial)
+static void weigh(struct cf_grid *grid, const struct cf_rule *rule, bool is_legal, struct trial *trial)
 {
-	const char *release = cf_text(rule->other_releases, trial->value);
+	int right = rule->error ? rule->error : CF_ANY_ERROR;
+	struct cf_judgement j = cf_judge_error(trial->evidence, trial->error, is_legal ? KW_ERR_NONE : right);
 
-	trial->weight = trial->error ? LEGAL_REJECTED : LEGAL_ACCEPTED;
-	if (!trial->error)
+	if (!is_legal && trial->error)
+		grid->last_rejection = trial->error;
+	trial->weight = is_legal ? LEGAL_ACCEPTED : ILLEGAL_REJECTED;
+	if (j.verdict == CF_PASS)
 		return;
-	trial->state = CF_TOO_STRICT;
-	if (*release)
-		tolerate(trial, "Kafka %s does so too", release);
-	else if (!rule->is_required)
-		tolerate(trial, "Kafka accepts it");
-	else if (rule->inside && grid->offer(grid, rule, rule->inside, true))
-		tolerate(trial, "the broker has a narrower limit than Kafka");
+	if (!is_legal && trial->error) {
+		snprintf(trial->remark, VALUE_SIZE, "Kafka returns %s", kw_error_name(right));
+		trial->kind = j.verdict == CF_FAIL ? j.kind : CF_KIND_TOLERATED;
+	} else {
+		trial->state = is_legal ? CF_TOO_STRICT : CF_NOT_ENFORCED;
+		trial->kind = is_legal ? j.kind : grid->kind;
+		if (find_excuse(grid, rule, is_legal, trial))
+			trial->kind = CF_KIND_TOLERATED;
+	}
+	trial->weight = DEVIANT + cf_problem_rank(trial->kind);
 }
 
 static void note_failure(struct cf_grid *grid, const struct cf_rule *rule, const char *path, const struct trial *trial)
 {
-	struct cf_cell_failure failure = {.fault = CF_OTHER_ERROR,
-					  .rule = rule->name,
-					  .path = path,
-					  .value = trial->value,
-					  .check = rule->requirement ? rule->requirement : rule->name,
-					  .error = trial->error,
-					  .right_error = rule->error,
-					  .evidence = trial->evidence};
+	const char *check = rule->requirement ? rule->requirement : rule->name;
+	struct cf_problem problem = {.kind = trial->kind,
+				     .error = trial->error,
+				     .name = trial->error ? NULL : check,
+				     .evidence = trial->evidence};
 
-	if (trial->weight != WRONG_ERROR)
-		failure.fault = trial->error ? CF_LEGAL_REJECTED : CF_ILLEGAL_ACCEPTED;
-	cf_grid_failures_add(&grid->failures, &failure);
+	cf_append_unique(grid->failed_cells, json_sprintf("%s (%s)%s%s", rule->name, path, trial->error ? ": " : "",
+							  trial->error ? kw_error_name(trial->error) : ""));
+	cf_cause_add_value(cf_problems_add(&grid->problems, &grid->call, problem), rule, path, trial->value);
 }
 
 /* A variation that fails as its rule does on a main path is no further failure, and so is not new to a baseline. */
@@ -292,9 +276,9 @@ static void try_value(struct cf_grid *grid, const struct cf_rule *rule, const ch
 		snprintf(trial.remark, sizeof trial.remark, "%s", grid->declined);
 	} else {
 		trial.evidence = json_incref(grid->call.out->evidence);
-		(is_legal ? judge_legal : judge_illegal)(grid, rule, &trial);
+		weigh(grid, rule, is_legal, &trial);
 	}
-	if (trial.weight > TOLERATED && !repeats_main_cell(grid, rule, &trial))
+	if (trial.weight > DEVIANT && !repeats_main_cell(grid, rule, &trial))
 		note_failure(grid, rule, path, &trial);
 	if (trial.weight > worst->weight || (trial.weight == worst->weight && trial.state > worst->state)) {
 		json_decref(worst->evidence);
@@ -340,10 +324,15 @@ static void record(struct cf_grid *grid, const struct cf_rule *rule, const char 
 					       shortened_hex(cf_at(trial->evidence, "responseHex[0]"))));
 	if (cf_flag(json_object_get(trial->evidence, "request"), "validateOnly") && !*trial->remark)
 		json_object_set_new(cell, "remark", json_string("tested only with validateOnly"));
-	if (trial->weight == TOLERATED && !grid->tolerated)
-		grid->tolerated = json_sprintf("%s (%s) is %s%s; %s", trial->value, path,
-					       trial->error ? "rejected with " : "accepted",
-					       trial->error ? kw_error_name(trial->error) : "", trial->remark);
+	if (trial->kind != CF_KIND_TOLERATED)
+		return;
+	json_t *reason =
+		json_sprintf("%s (%s) is %s%s; %s", trial->value, path, trial->error ? "rejected with " : "accepted",
+			     trial->error ? kw_error_name(trial->error) : "", trial->remark);
+
+	cf_problems_add(&grid->problems, &grid->call,
+			(struct cf_problem){.kind = CF_KIND_TOLERATED, .reason = json_string_value(reason)});
+	json_decref(reason);
 }
 
 struct exclusion {
@@ -399,7 +388,7 @@ void cf_grid_fail_path(struct cf_grid *grid, const char *name, const char *path,
 {
 	const struct cf_rule rule = {.name = name};
 	struct trial trial = {
-		.weight = LEGAL_REJECTED, .state = CF_TOO_STRICT, .error = error, .evidence = grid->call.out->evidence};
+		.kind = CF_KIND_REJECTED, .state = CF_TOO_STRICT, .error = error, .evidence = grid->call.out->evidence};
 
 	snprintf(trial.value, sizeof trial.value, "%s", name);
 	note_failure(grid, &rule, path, &trial);
@@ -423,22 +412,25 @@ static void report_untested(struct cf_grid *grid)
 int cf_grid_end(struct cf_grid *grid)
 {
 	struct cf_call *call = &grid->call;
-	json_t *subject =
-		json_pack("{s:s, s:O, s:O*}", "grid", grid->title, "cells", grid->cells, "tolerated", grid->tolerated);
+	json_t *subject = json_pack("{s:s, s:o}", "grid", grid->title, "cells", grid->cells);
 
-	cf_grid_failures_end(&grid->failures, call, grid->kind, *grid->last_cell ? grid->last_cell : "the start",
-			     subject);
-	if (cf_call_ok(call) && !grid->last_rejection && !grid->tolerated)
+	if (!cf_call_ok(call))
+		json_array_append_new(
+			grid->failed_cells,
+			json_sprintf("early end at %s", *grid->last_cell ? grid->last_cell : "the start"));
+	if (json_array_size(grid->failed_cells) > 0)
+		json_object_set(subject, "wrongKinds", grid->failed_cells);
+	if (grid->problems.worst)
+		cf_causes_fail_call(&grid->problems, call, subject);
+	else if (cf_call_ok(call) && !grid->last_rejection && !grid->problems.tolerated)
 		report_untested(grid);
 	else if (cf_call_ok(call) && grid->withheld.obstacle == CF_OBSTACLE_UNCHECKED)
 		call->run->met = grid->withheld;
-	call->run->tolerated = json_string_value(json_object_get(subject, "tolerated"));
 	if (grid->withheld.obstacle)
 		json_object_set_new(subject, "withheld", cf_clean_json(grid->withheld.reason));
 	if (grid->last_rejection)
 		json_object_set_new(subject, "lastRejection", json_pack("{s:i}", "errorCode", grid->last_rejection));
-	json_decref(grid->cells);
-	json_decref(grid->tolerated);
+	json_decref(grid->failed_cells);
 	free(grid->rules);
-	return cf_call_end(call, subject);
+	return cf_problems_end_call(&grid->problems, call, subject);
 }

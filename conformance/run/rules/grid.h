@@ -6,9 +6,8 @@
 #ifndef KASSAY_CONFORMANCE_RULES_GRID_H
 #define KASSAY_CONFORMANCE_RULES_GRID_H
 
-#include "conformance/run/actors/call.h"
+#include "conformance/run/actors/problems.h"
 #include "conformance/run/result/cells.h"
-#include "conformance/run/rules/failures.h"
 
 /* Its members are borrowed from the step's arguments. */
 struct cf_rule {
@@ -37,10 +36,10 @@ struct cf_grid {
 	struct cf_rule *rules;
 	size_t nrules;
 	json_t *cells;
-	size_t main_cells; /* if not 0, the later ones only vary the codec or the version of these */
-	struct cf_grid_failures failures;
+	size_t main_cells;	     /* if not 0, the later ones only vary the codec or the version of these */
+	struct cf_problems problems; /* one missing check is one problem, on however many paths it shows */
+	json_t *failed_cells;	     /* "RULE (PATH)" of each, which a baseline compares */
 	char last_cell[200];	     /* that was begun before the step ended */
-	json_t *tolerated;	     /* the first deviation that fails nothing */
 	const char *declined;	     /* why the last value was not sent */
 	struct cf_sighting denial;   /* the last one */
 	struct cf_sighting withheld; /* see cf_grid_may_validate() */

@@ -153,17 +153,6 @@ static bool awaits_expiry(const struct cf_case *cas)
 	return cf_steps_have_verb(&cas->steps, "sweep") && cf_case_apis(cas).has[KW_API_JoinGroup];
 }
 
-static bool restarts_node(const struct cf_case *cas)
-{
-	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++) {
-		const char *path = json_string_value(json_object_get(step->args, "path"));
-
-		if (strcmp(step->verb->name, "control") == 0 && path && fnmatch("/v1/nodes/*start", path, 0) == 0)
-			return true;
-	}
-	return cf_steps_have_verb(&cas->steps, "restart");
-}
-
 static enum turn turn_of(const struct cf_instance *instance)
 {
 	const struct cf_case *cas = instance->cas;
@@ -179,7 +168,7 @@ static enum turn turn_of(const struct cf_instance *instance)
 	if (cas->core && cas->quiet && !cas->exclusive)
 		return CORE_ALONE;
 	if (cas->exclusive || cas->quiet)
-		return restarts_node(cas) ? RESTARTS : ALONE;
+		return cas->traits.restarts_node ? RESTARTS : ALONE;
 	if (cf_steps_have_verb(&cas->steps, "age"))
 		return AGED;
 	if (cas->core || fills_grid(cas))

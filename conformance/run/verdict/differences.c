@@ -305,7 +305,7 @@ static json_t *difference_json(const struct cf_step_result *result, const struct
 	return difference;
 }
 
-/* Lists the problems of a sweep (actors/sweep_problems.h). They stand for the step's own result, which is the first. */
+/* Lists the problems of a sweep (actors/sweep.c). They stand for the step's own result, which is the first. */
 static void list_variations(struct cf_differences *all, json_t *own, json_t *variations)
 {
 	json_t *problem;

@@ -21,23 +21,12 @@ struct cf_effects {
 
 /* ---- when to read ---- */
 
-/* These verbs change the broker by other means than requests that the watcher sees. */
-static bool hides_changes(const struct cf_step *step)
-{
-	static const char *const verbs[] = {"age", "bounce", "client", "control", "restart"};
-
-	for (size_t i = 0; step && i < sizeof verbs / sizeof *verbs; i++)
-		if (strcmp(step->verb->name, verbs[i]) == 0)
-			return true;
-	return false;
-}
-
 /* Returns why nothing may be read now, or NULL. */
 static const char *find_hindrance(const struct cf_run *run, const struct cf_step *step)
 {
 	if (run->instance->cas->traits.observes_broker)
 		return "the case observes the requests that the broker gets";
-	if (hides_changes(step) || run->ledgers.has_given_up)
+	if ((step && cf_step_hides_changes(step)) || run->ledgers.has_given_up)
 		return "the case changes the broker by other means";
 	return kc_thread_is_cancelled() ? "the run was interrupted" : NULL;
 }

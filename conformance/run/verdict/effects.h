@@ -6,9 +6,8 @@
  * later is missed.
  *
  * A contradiction is a violation, as that of an invariant (suite/invariant.h): one failure of the run for each API,
- * unless only cases that fail anyway have seen it. A
- * broker whose DescribeConfigs is a stub would otherwise fail every case that configures a topic. Only the first
- * contradiction is waited for with a client's patience. */
+ * unless only cases that fail anyway have seen it. A broker whose DescribeConfigs returns only defaults would otherwise
+ * fail every case that configures a topic. Only the first contradiction is waited for with a client's patience. */
 #ifndef KASSAY_CONFORMANCE_VERDICT_EFFECTS_H
 #define KASSAY_CONFORMANCE_VERDICT_EFFECTS_H
 

@@ -358,6 +358,23 @@ static struct cf_judgement compare(const struct cf_step *step, json_t *expected,
 	return j;
 }
 
+struct cf_judgement cf_judge_error(json_t *evidence, int error, int right)
+{
+	json_t *rejection = json_pack("{s:s}", "$not", "NONE");
+	json_t *wanted = right == CF_ANY_ERROR ? json_incref(rejection) : json_string(kw_error_name(right));
+	struct cf_alternative alternatives[] = {{.error = wanted}, {.error = rejection, .grade = CF_LENIENT}};
+	const struct cf_step step = {.verb = &(struct cf_verb){.name = "send"}, .alternatives = alternatives,
+				     .nalternatives = right == KW_ERR_NONE ? 1 : 2};
+	const struct cf_outcome out = {.answered = true, .fate = CF_NO_CONNECTION, .evidence = evidence,
+				       .subject = json_pack("{s:i}", "errorCode", error)};
+	struct cf_judgement j = compare(&step, NULL, &out);
+
+	json_decref(out.subject);
+	json_decref(wanted);
+	json_decref(rejection);
+	return j;
+}
+
 /* ---- a second look at a failure ----
  *
  * A comparison stops at the first difference. If that one is harmless, it must not hide another, so the response is

@@ -44,5 +44,9 @@ struct cf_judgement cf_judge(const struct cf_step *step, const struct cf_outcome
 /* The same without the demands on members that have one of these names. */
 struct cf_judgement cf_judge_without(const struct cf_step *step, const struct cf_outcome *out, json_t *vars,
 				     json_t *fields);
+/* For a verb that sends many requests in one step: judges the error code of one, as a step would that expects `right`
+ * and tolerates other codes. CF_ANY_ERROR stands for every rejection. */
+enum { CF_ANY_ERROR = INT16_MIN };
+struct cf_judgement cf_judge_error(json_t *evidence, int error, int right);
 
 #endif

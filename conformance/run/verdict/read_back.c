@@ -406,13 +406,10 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 	return !*reading.unread.j.reason;
 }
 
-/* An observer would report the additional Fetch, and a `control` step with GET may read that report. */
+/* An observer would report the additional Fetch. */
 void cf_read_before_removal(struct cf_run *run, const struct cf_step *step)
 {
-	const char *method = cf_text(step->args, "method");
-	bool only_asks = strcmp(step->verb->name, "control") == 0 && (!*method || strcmp(method, "GET") == 0);
-
-	if (!cf_step_removes_records(step) || only_asks || run->instance->cas->traits.observes_broker)
+	if (!cf_step_removes_records(step) || run->instance->cas->traits.observes_broker)
 		return;
 	struct cf_account account = cf_ledgers_count(run);
 
