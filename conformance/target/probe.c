@@ -12,6 +12,7 @@
 #include "conformance/target/handshake.h"
 #include "conformance/target/probe_features.h"
 #include "conformance/target/probe_hooks.h"
+#include "conformance/target/trail.h"
 #include "lib/client/http.h"
 #include "lib/client/retry.h"
 #include "lib/text/address.h"
@@ -88,6 +89,29 @@ static int refuse_controller(const struct cf_target *target, struct kt_err *err)
 		       kt_address(address, sizeof address, target->host, target->port));
 }
 
+/* Clients could not reach such a broker either, but it has not crashed if the given address still works. */
+static void check_advertised(struct cf_target *target, struct cf_link *given, struct kt_err *err)
+{
+	struct cf_link advertised = cf_target_patient_broker(target);
+	struct kt_err why = {0};
+	char address[KT_ADDRESS_MAX];
+
+	if (target->port == given->port && strcmp(target->host, given->host) == 0)
+		return;
+	cf_link_open(&advertised, &why);
+	cf_link_close(&advertised);
+	cf_link_close(given);
+	if (why.code != KT_ENET || cf_link_open(given, &(struct kt_err){0})) {
+		*err = why;
+		return;
+	}
+	cf_trail_forget_refusals();
+	memcpy(target->host, given->host, sizeof target->host);
+	target->port = given->port;
+	kt_fail(err, KT_ENET, "the broker at %s advertises an address that clients cannot use: %s",
+		kt_address(address, sizeof address, given->host, given->port), why.text);
+}
+
 static int probe_broker(struct cf_target *target, const char *bootstrap, struct kt_err *err)
 {
 	struct cf_link link = cf_target_broker(target);
@@ -107,6 +131,7 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 	target->distance_ms = cf_link_distance(&link);
 	target->cluster_id = cf_text(target->metadata, "clusterId");
 	cf_feature(target->apis, "metadata.version", &target->min_level, &target->max_level, &target->level);
+	check_advertised(target, &link, err);
 out:
 	cf_link_close(&link);
 	return err->code;

@@ -34,6 +34,7 @@ struct sweep {
 	const char *stem;
 	char name[CF_ID_SIZE]; /* of the resource of the last request */
 	int created;
+	bool has_ignored; /* a kept value has not shown in time, so later ones are not waited for */
 	int rejection;	  /* the last error that offer() returned, or 0 */
 	json_t *wrong;	  /* "config=value" for each wrong result */
 	json_t *reported; /* the names of the configs in the failure, which a baseline compares */
@@ -291,7 +292,8 @@ static void set_and_keep(struct sweep *sweep, json_t *values)
 			return;
 		cf_call_reject(&sweep->call, offer(sweep, values));
 	}
-	poll_values(sweep, values, false, cf_call_deadline(&sweep->call));
+	poll_values(sweep, values, false, sweep->has_ignored ? 0 : cf_call_deadline(&sweep->call));
+	sweep->has_ignored |= json_array_size(sweep->wrong) > 0;
 	if (has_applied_any(sweep, values))
 		sweep->call.run->history->has_kept_config = true;
 }

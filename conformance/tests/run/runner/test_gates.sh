@@ -143,6 +143,12 @@ wait "${pids[-1]}"
 equal 'a broker that comes back by itself' $? 1
 holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.crashed).id] == ["configs.extra"]'
 
+unused_ports 1
+rules '{"match": {"api": "Metadata"}, "action": {"set": {"brokers.port": '"${ports[0]}"'}}}'
+expect 3 'a wrong advertised address' run
+says "advertises an address that clients cannot use: cannot connect to 127.0.0.1:${ports[0]}"
+omits 'which is no crash' 'stopped responding'
+
 rules "$(crashes CreateTopics ', "times": 1')"
 expect 1 'a crash during set-up' run --profile "$dir/restart.json"
 holds "$out/result.json" '[.cases[] | select(.verdict != "pass").id] == ["setup.target"]'
