@@ -133,8 +133,7 @@ static bool awaits_earlier_stage(const struct cf_work *work)
 	return false;
 }
 
-/* Finds the item that the next free thread takes. */
-static bool find_item(const struct cf_work *work, size_t *i)
+static bool find_next(const struct cf_work *work, size_t *i)
 {
 	if (work->lost || work->is_ailing || !cf_work_goes_on(work))
 		return false;
@@ -150,6 +149,14 @@ static bool find_item(const struct cf_work *work, size_t *i)
 		return best != NULL;
 	*i = work->next;
 	return *i < work->end && !awaits_earlier_stage(work);
+}
+
+/* Finds the item that the next free thread takes. A thread that finds none ends, and so must all others. Otherwise the
+ * last one would run all the items alone that its own case has cleared the way for. */
+static bool find_item(struct cf_work *work, size_t *i)
+{
+	work->is_draining = work->is_draining || !find_next(work, i);
+	return !work->is_draining;
 }
 
 /* Frame cases and confirmations begin when the one before has ended or stalled. A stalled case only waits. Cases share
@@ -272,6 +279,7 @@ static void run_threads(struct cf_work *work, int jobs, size_t count)
 	int wanted = (int)MIN((size_t)jobs, count), started = 0;
 	pthread_t *threads = wanted > 1 ? calloc((size_t)wanted + count, sizeof *threads) : NULL;
 
+	work->is_draining = false;
 	while (threads && started < wanted && pthread_create(&threads[started], NULL, work_off, work) == 0)
 		started++;
 	if (started == jobs && count > (size_t)jobs && work->runner->paced)

@@ -38,6 +38,7 @@ struct cf_work {
 	int lent_jobs;		  /* of cases that are still running */
 	int gap_ms;		  /* for which a case runs before the next one begins beside it */
 	bool repeating;		  /* the threads take the queued items, not new ones */
+	bool is_draining;	  /* they take no more items */
 	bool holds_rows;	  /* they may still be replaced */
 	bool lost;		  /* the target is gone; rows are held back until the culprit is known */
 	bool down;		  /* it has refused a connection, so it crashed even if it is back */
