@@ -61,7 +61,7 @@ static json_t *blocked_row(const struct cf_item *item, json_t *cause, json_t *re
 	return row;
 }
 
-json_t *cf_row_if_case_crashes(const struct cf_work *work, size_t i)
+static json_t *row_if_case_crashes(const struct cf_work *work, size_t i)
 {
 	const struct cf_item *item = cf_work_item(work, i);
 	json_t *cause = NULL;
@@ -80,6 +80,37 @@ json_t *cf_row_if_case_crashes(const struct cf_work *work, size_t i)
 		return NULL;
 	return blocked_row(item, cause,
 			   json_sprintf("not run, because this case crashes the broker: see %s", cf_text(cause, "id")));
+}
+
+/* The core case that restarts the broker alone is the basic of all restarts. Once its records are lost, every other
+ * case that writes would only wait for its own, and hold up the next restart. A crash keeps no more than a clean stop.
+ */
+static json_t *row_if_restart_loses(const struct cf_work *work, size_t i)
+{
+	const struct cf_item *item = cf_work_item(work, i);
+	enum cf_bounce bounce = cf_instance_bounce(&item->instance);
+
+	if (!bounce || !work->runner->supervised || item->disabled ||
+	    !cf_steps_have_verb(&item->instance.cas->steps, "write"))
+		return NULL;
+	for (size_t k = 0; k < work->next; k++) {
+		const struct cf_instance *basic = &cf_work_item(work, k)->instance;
+		json_t *row = work->tasks[k].ending.row;
+
+		if (basic->cas != item->instance.cas && basic->cas->core && basic->cas->quiet &&
+		    (cf_instance_bounce(basic) == CF_BOUNCE_STOP || cf_instance_bounce(basic) == bounce) &&
+		    cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_LOST && !is_exempt(work, i, row))
+			return blocked_row(item, row,
+					   json_sprintf("not run, because a restart loses records: see %s", basic->id));
+	}
+	return NULL;
+}
+
+json_t *cf_row_if_blocked(const struct cf_work *work, size_t i)
+{
+	json_t *row = row_if_case_crashes(work, i);
+
+	return row ? row : row_if_restart_loses(work, i);
 }
 
 static bool has_only_symptoms_of(json_t *row, json_t *basic)

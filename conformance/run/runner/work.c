@@ -110,7 +110,7 @@ void cf_work_run_item(struct cf_work *work, size_t i, bool is_alone)
 	struct cf_ending ending = {0};
 
 	pthread_mutex_lock(&work->lock);
-	ending.row = cf_row_if_case_crashes(work, i);
+	ending.row = cf_row_if_blocked(work, i);
 	pthread_mutex_unlock(&work->lock);
 	if (!ending.row && !cf_head_start_finish(&task->head_start, &ending))
 		ending = cf_supervise(&task->trial, is_alone);

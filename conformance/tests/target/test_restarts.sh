@@ -174,4 +174,13 @@ has '.workflows[] | select(.name == "durability") | .status == "untested" and (.
 expect 1 'fails if durability is selected' run --profile "$dir/profile.json" --cluster-wide --only 'durability.*'
 profile '{crash: .restart}'
 expect 2 'a crash command alone' run --profile "$dir/profile.json"
+
+# ---- a restart that loses records ----
+
+only_cases sanity/target.json durability/{basic,cluster-id,records.many}.json
+start --port 0 --mutant durability.tail-lost --mutant durability.cluster-id-lost || exit 1
+address=$bootstrap
+expect 1 'a restart that loses records' run --profile "$dir/patient.json" --cluster-wide --only 'durability.*@stop'
+has '.cases[] | select(.id == "durability.records.many@stop") | .blockedBy == "durability.basic@stop"'
+equal 'hides no other fault of a restart' "$(verdict_of durability.cluster-id@stop)" pass-lenient
 finish
