@@ -155,6 +155,36 @@ static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_
 	trial->rows[1] = row;
 }
 
+/* What another attempt has broken or left behind still counts. */
+static void carry_over(json_t *row, json_t *other)
+{
+	json_t *violations = json_object_get(other, "violations");
+
+	if (violations) {
+		violations = json_copy(violations);
+		json_object_update(violations, json_object_get(row, "violations"));
+		json_object_set_new(row, "violations", violations);
+	}
+	if (!json_object_get(row, "leftBehind")) {
+		json_object_set(row, "leftBehind", json_object_get(other, "leftBehind"));
+		json_object_set(row, CF_LEFT_ONLY_TOPICS, json_object_get(other, CF_LEFT_ONLY_TOPICS));
+	}
+	json_object_set(row, "unrestored", json_object_get(other, "unrestored"));
+	json_object_set_new(row, "ms", json_integer(cf_integer(row, "ms", 0) + cf_integer(other, "ms", 0)));
+}
+
+/* A repeat that the end of the run has cut off shows nothing, so the attempt before it stays unconfirmed. */
+static void drop_cut_off_repeat(struct cf_trial *trial)
+{
+	if (!*trial->runner->stop || trial->count < 2 || cf_trial_last(trial)->verdict != CF_INCONCLUSIVE ||
+	    !trial->attempts[trial->count - 2].obstacle)
+		return;
+	json_t *repeat = trial->rows[--trial->count];
+
+	carry_over(trial->rows[trial->count - 1], repeat);
+	json_decref(repeat);
+}
+
 void cf_trial_run(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
 {
 	if (is_alone && trial->count > 0 && cf_obstacles[cf_trial_last(trial)->obstacle].needs_rest)
@@ -165,6 +195,7 @@ void cf_trial_run(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
 		prepare_repeat(trial);
 		attempt_once(trial, is_alone, trail);
 	}
+	drop_cut_off_repeat(trial);
 }
 
 bool cf_trials_are_alike(const struct cf_trial *a, const struct cf_trial *b)
@@ -183,24 +214,6 @@ void cf_trial_confirm(struct cf_trial *trial)
 
 	attempt.was_alone = true;
 	add(trial, attempt, json_incref(trial->rows[trial->count - 1]));
-}
-
-/* What another attempt has broken or left behind still counts. */
-static void carry_over(json_t *row, json_t *other)
-{
-	json_t *violations = json_object_get(other, "violations");
-
-	if (violations) {
-		violations = json_copy(violations);
-		json_object_update(violations, json_object_get(row, "violations"));
-		json_object_set_new(row, "violations", violations);
-	}
-	if (!json_object_get(row, "leftBehind")) {
-		json_object_set(row, "leftBehind", json_object_get(other, "leftBehind"));
-		json_object_set(row, CF_LEFT_ONLY_TOPICS, json_object_get(other, CF_LEFT_ONLY_TOPICS));
-	}
-	json_object_set(row, "unrestored", json_object_get(other, "unrestored"));
-	json_object_set_new(row, "ms", json_integer(cf_integer(row, "ms", 0) + cf_integer(other, "ms", 0)));
 }
 
 static void list_attempt(json_t *row, const struct cf_attempt *attempt, json_t *reason)

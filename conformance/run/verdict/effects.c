@@ -132,7 +132,7 @@ static const char *confirm(struct cf_effects *effects, const struct cf_change *c
 	int64_t start = kc_now_ms();
 	struct kc_reading reading;
 
-	for (int pause = FIRST_PAUSE_MS; !is_suspected(effects, change); pause = MIN(2 * pause, LONGEST_PAUSE_MS)) {
+	for (int pause = FIRST_PAUSE_MS;; pause = MIN(2 * pause, LONGEST_PAUSE_MS)) {
 		if (!read_state(effects, change, check, &reading) || kc_thread_is_cancelled())
 			return "the read failed";
 		if (!reading.holds && reading.is_under_way)
@@ -144,6 +144,8 @@ static const char *confirm(struct cf_effects *effects, const struct cf_change *c
 			return reading.is_hidden ? "the broker hides the value of a config" : NULL;
 		if (reading.is_obsolete || (pause == FIRST_PAUSE_MS && may_have_expired(&effects->changes, claim)))
 			return "a timeout or a later event may have changed the state";
+		if (is_suspected(effects, change))
+			return "an earlier change by the same API has had no effect";
 		if (kc_now_ms() - start >= patience_ms(effects, change, claim)) {
 			effects->has_lagged = true;
 			if (is_hurried(effects))
@@ -154,7 +156,6 @@ static const char *confirm(struct cf_effects *effects, const struct cf_change *c
 		poll(NULL, 0, pause);
 		cf_state_reader_forget(&effects->reader);
 	}
-	return "an earlier change by the same API has had no effect";
 }
 
 static const char *rule_out(struct cf_effects *effects, const struct cf_change *change, struct cf_check *check)
