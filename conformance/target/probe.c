@@ -101,15 +101,15 @@ static void check_advertised(struct cf_target *target, struct cf_link *given, st
 	cf_link_open(&advertised, &why);
 	cf_link_close(&advertised);
 	cf_link_close(given);
-	if (why.code != KT_ENET || cf_link_open(given, &(struct kt_err){0})) {
+	if ((why.code != KT_ENET && why.code != KT_ETIMEOUT) || cf_link_open(given, &(struct kt_err){0})) {
 		*err = why;
 		return;
 	}
 	cf_trail_forget_refusals();
 	memcpy(target->host, given->host, sizeof target->host);
 	target->port = given->port;
-	kt_fail(err, KT_ENET, "the broker at %s advertises an address that clients cannot use: %s",
-		kt_address(address, sizeof address, given->host, given->port), why.text);
+	kt_fail(err, why.code, "%s responds, but the address that it advertises for broker %d does not: %s",
+		kt_address(address, sizeof address, given->host, given->port), target->broker_id, why.text);
 }
 
 static int probe_broker(struct cf_target *target, const char *bootstrap, struct kt_err *err)

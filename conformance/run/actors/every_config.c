@@ -96,7 +96,7 @@ static void try_one(struct sweep *sweep, const char *name, json_t *value, bool i
 }
 
 /* Names the wrong results as far as they fit. False if there is none. */
-static bool list_wrong(struct sweep *sweep, char list[CF_SOME_SIZE])
+static bool list_wrong(struct sweep *sweep, char list[CF_LIST_SIZE])
 {
 	if (!cf_call_ok(&sweep->call))
 		return false;
@@ -105,7 +105,7 @@ static bool list_wrong(struct sweep *sweep, char list[CF_SOME_SIZE])
 
 		cf_append_unique(sweep->reported, json_stringn(result, strcspn(result, "=")));
 	}
-	cf_name_some(sweep->wrong, list);
+	cf_join_shortened(sweep->wrong, list);
 	return json_array_size(sweep->wrong) > 0;
 }
 
@@ -173,7 +173,7 @@ static bool find_differences(struct sweep *sweep, json_t *expected, bool only_se
 static void set_legal(struct sweep *sweep, json_t *legal)
 {
 	struct cf_call *call = &sweep->call;
-	char list[CF_SOME_SIZE];
+	char list[CF_LIST_SIZE];
 	const char *name;
 	json_t *value;
 	int error = offer(sweep, legal);
@@ -223,7 +223,7 @@ static __attribute__((format(printf, 2, 3))) void report_wrong_values(struct swe
 
 static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)
 {
-	char list[CF_SOME_SIZE];
+	char list[CF_LIST_SIZE];
 
 	poll_values(sweep, expected, only_set, change_deadline(&sweep->call));
 	if (list_wrong(sweep, list))
@@ -303,7 +303,7 @@ static void change_singly(struct sweep *sweep, json_t *expected, const char *nam
 {
 	struct cf_call *call = &sweep->call;
 	json_t *described = NULL, *own;
-	char list[CF_SOME_SIZE];
+	char list[CF_LIST_SIZE];
 	const char *other;
 	int error = offer_one(sweep, name, value);
 
@@ -407,7 +407,7 @@ static void try_illegal(struct sweep *sweep, json_t *configs)
 	struct cf_call *call = &sweep->call;
 	bool alters = sweep->api != KW_API_CreateTopics && sweep->scope != FB_BROKER;
 	json_t *before = alters ? describe(sweep, false) : NULL, *values, *value;
-	char list[CF_SOME_SIZE];
+	char list[CF_LIST_SIZE];
 	const char *name;
 	size_t i;
 

@@ -94,7 +94,7 @@ int cf_problems_end_call(struct cf_problems *problems, struct cf_call *call, jso
 	return call->err->code;
 }
 
-void cf_name_some(json_t *texts, char list[CF_SOME_SIZE])
+void cf_join_shortened(json_t *texts, char list[CF_LIST_SIZE])
 {
 	enum { ROOM_FOR_REST = 20 };
 	size_t named;
@@ -104,10 +104,11 @@ void cf_name_some(json_t *texts, char list[CF_SOME_SIZE])
 	json_array_foreach (texts, named, text) {
 		size_t used = strlen(list);
 
-		if (named > 0 && used + json_string_length(text) + ROOM_FOR_REST > CF_SOME_SIZE) {
-			snprintf(list + used, CF_SOME_SIZE - used, " and %zu more", json_array_size(texts) - named);
-			return;
+		if (named > 0 && used + json_string_length(text) + ROOM_FOR_REST > CF_LIST_SIZE) {
+			snprintf(list + used, CF_LIST_SIZE - used, " and %zu more", json_array_size(texts) - named);
+			break;
 		}
-		snprintf(list + used, CF_SOME_SIZE - used, "%s%s", named ? ", " : "", json_string_value(text));
+		snprintf(list + used, CF_LIST_SIZE - used, "%s%s", named ? ", " : "", json_string_value(text));
 	}
+	kt_clean(list);
 }

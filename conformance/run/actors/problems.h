@@ -26,7 +26,7 @@ struct cf_problems {
 	int64_t idle_ms;
 };
 
-enum { CF_WORST_RANK = 3, CF_SOME_SIZE = 160 };
+enum { CF_WORST_RANK = 3, CF_LIST_SIZE = 160 };
 
 /* From 0 for a tolerated problem. Of those with the highest rank, the first is the worst. */
 int cf_problem_rank(enum cf_kind kind);
@@ -37,15 +37,17 @@ json_t *cf_problem_json(struct cf_problem problem, const char *name_member);
 /* Lets the call go on after its problem. */
 void cf_problems_resume(struct cf_call *call);
 
-/* Returns the entry of the same problem, to which the caller may add its own members. */
+/* Returns the entry of the same problem, to which the caller may add its own members. Without memory, it ends the call
+ * and returns NULL. */
 json_t *cf_problems_add(struct cf_problems *problems, const struct cf_call *call, struct cf_problem problem);
-/* Makes the worst problem the result of the call, in place of any other. */
+/* Makes the worst problem, which must exist, the result of the call, in place of any other. */
 __attribute__((format(printf, 3, 4))) void cf_problems_fail_call(const struct cf_problems *problems,
 								 struct cf_call *call, const char *format, ...);
-/* Like cf_call_end(). A call that has not failed gets its first tolerated problem. Frees the problems. */
+/* Like cf_call_end(). A call that has not failed gets its first tolerated problem, whose reason becomes the
+ * subject's "tolerated". Frees the problems. */
 int cf_problems_end_call(struct cf_problems *problems, struct cf_call *call, json_t *subject);
 
 /* Writes the first of an array of texts, and counts the rest: "a, b, c and 2 more". */
-void cf_name_some(json_t *texts, char list[CF_SOME_SIZE]);
+void cf_join_shortened(json_t *texts, char list[CF_LIST_SIZE]);
 
 #endif

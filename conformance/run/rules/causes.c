@@ -24,12 +24,12 @@ static json_t *finding_of(json_t *problem, json_t *values)
 {
 	int api = kw_api_key(cf_text(json_object_get(problem, "evidence"), "api")), error = cf_error_code(problem);
 	json_t *finding = json_copy(problem), *texts = json_array(), *text;
-	char list[CF_SOME_SIZE];
+	char list[CF_LIST_SIZE];
 	const char *rule;
 
 	json_object_foreach (values, rule, text)
 		json_array_append(texts, text);
-	cf_name_some(texts, list);
+	cf_join_shortened(texts, list);
 	json_decref(texts);
 	if (cf_row_kind(problem) == CF_KIND_WRONG_ERROR)
 		text = json_sprintf("%s for %s, which makes clients %s rather than %s", kw_error_name(error), list,
@@ -86,9 +86,14 @@ void cf_causes_fail_call(const struct cf_problems *problems, struct cf_call *cal
 		finding_of(problems->worst,
 			   json_object_size(accepted) > 0 ? accepted : json_object_get(problems->worst, "values"));
 
+	struct cf_sighting met = call->run->met;
+	bool has_session_ended = call->out->session_ended;
+
 	if (!cf_call_ok(call))
 		add_early_end(call, findings);
 	cf_problems_fail_call(problems, call, "%s", cf_text(own, "reason"));
+	call->run->met = met;
+	call->out->session_ended = has_session_ended;
 	json_object_del(json_array_get(findings, 0), "evidence"); /* it is the step's own */
 	json_object_set(subject, "missingCheck", json_object_get(own, "field"));
 	if (json_array_size(findings) > 1)

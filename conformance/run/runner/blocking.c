@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "conformance/run/runner/baseline.h"
+#include "conformance/run/verdict/decide.h"
 #include "conformance/run/verdict/known.h"
 
 /* One version of a case may crash a broker by itself. Two show that the version does not matter. */
@@ -82,16 +83,17 @@ static json_t *row_if_case_crashes(const struct cf_work *work, size_t i)
 			   json_sprintf("not run, because this case crashes the broker: see %s", cf_text(cause, "id")));
 }
 
-/* The core case that restarts the broker alone is the basic of all restarts. Once its records are lost, every other
- * case that writes would only wait for its own, and hold up the next restart. A crash keeps no more than a clean stop.
- */
+/* durability.basic, the only core case that restarts the broker alone, is the basic of all restarts. Once it has lost
+ * its records, the other cases that write would wait in vain for theirs, and hold up each restart. What else they check
+ * stays untested. A crash keeps no more than a clean stop. */
 static json_t *row_if_restart_loses(const struct cf_work *work, size_t i)
 {
 	const struct cf_item *item = cf_work_item(work, i);
 	enum cf_bounce bounce = cf_instance_bounce(&item->instance);
 
 	if (!bounce || !work->runner->supervised || item->disabled ||
-	    !cf_steps_have_verb(&item->instance.cas->steps, "write"))
+	    !cf_steps_have_verb(&item->instance.cas->steps, "write") ||
+	    !cf_instance_can_run(&item->instance, work->runner->target, &(struct cf_judgement){0}))
 		return NULL;
 	for (size_t k = 0; k < work->next; k++) {
 		const struct cf_instance *basic = &cf_work_item(work, k)->instance;

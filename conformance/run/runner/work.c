@@ -151,8 +151,8 @@ static bool find_next(const struct cf_work *work, size_t *i)
 	return *i < work->end && !awaits_earlier_stage(work);
 }
 
-/* Finds the item that the next free thread takes. A thread that finds none ends, and so must all others. Otherwise the
- * last one would run all the items alone that its own case has cleared the way for. */
+/* Finds the item that the next free thread takes. Once one thread has ended for lack of work, all do, and the caller
+ * starts a full pool again. Otherwise the last thread could be left with the rest of the batch. */
 static bool find_item(struct cf_work *work, size_t *i)
 {
 	work->is_draining = work->is_draining || !find_next(work, i);

@@ -26,7 +26,7 @@ int cf_verb_control(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	int status = 0;
 
 	out->fate = CF_NO_CONNECTION;
-	if (method && strcmp(method, "GET") != 0)
+	if (cf_control_writes(args))
 		cf_ledgers_give_up(run);
 	snprintf(url, sizeof url, "%s%s", run->target->control_url, json_string_value(json_object_get(args, "path")));
 	if (kc_http(method ? method : "GET", url, text, run->target->profile->timeout, &status, &answer, err) == 0) {

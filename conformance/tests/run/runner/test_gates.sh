@@ -146,7 +146,7 @@ holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.crashed).
 unused_ports 1
 rules '{"match": {"api": "Metadata"}, "action": {"set": {"brokers.port": '"${ports[0]}"'}}}'
 expect 3 'a wrong advertised address' run
-says "advertises an address that clients cannot use: cannot connect to 127.0.0.1:${ports[0]}"
+says "the address that it advertises for broker [0-9]+ does not: cannot connect to 127.0.0.1:${ports[0]}"
 omits 'which is no crash' 'stopped responding'
 
 rules "$(crashes CreateTopics ', "times": 1')"

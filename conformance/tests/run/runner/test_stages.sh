@@ -141,6 +141,13 @@ says '^INCOMPLETE: the run reached its time limit'
 holds "$result" '.timeLimit == 1 and (.notRun | length > 0)'
 graded consume null
 
+rules "$(rule JoinGroup '{"hold": true}' '"fields": {"groupId": "*-retry*"}')" "$(rule JoinGroup '{"blackHole": true}')"
+"$c" run -b "$bootstrap" --out "$dir/out" --only sanity.group --profile "$dir/hasty.json" >/dev/null 2>&1 &
+pids+=($!)
+await 'the repeat of a timeout waits' control_holds 'requests?held=1' 'length > 0'
+stop "${pids[-1]}"
+holds "$result" '.cases[] | select(.id == "sanity.group") | (.reason | test("no response")) and .unconfirmed == null'
+
 # ---- the release
 first_level='{"set": {"supportedFeatures": [{"name": "metadata.version", "minVersion": 1, "maxVersion": 1}]}}'
 expect 0 "a broker that claims an old release's level" launch "$(rule ApiVersions "$first_level")" --only produce.topics
