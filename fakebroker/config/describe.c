@@ -47,7 +47,7 @@ static int broker_synonyms(struct describe *d, struct kw_str first, bool sensiti
 enum { MAX_SYNONYMS = 1 + 4 * FB_MAX_SYNONYMS };
 
 /* The list of one key of the resource, strongest first. */
-static int synonyms_of(struct describe *d, const struct fb_configdef *def, struct kw_str name, struct kw_str own,
+static int synonyms_of(struct describe *d, const struct fb_configdef *def, const char *name, struct kw_str own,
 		       struct fb_synonym *out)
 {
 	bool sensitive = !def || def->sensitive;
@@ -55,11 +55,14 @@ static int synonyms_of(struct describe *d, const struct fb_configdef *def, struc
 	int more;
 
 	if (d->type != FB_BROKER && own.n >= 0)
-		out[n++] = (struct fb_synonym){def->name, sensitive ? KW_NULL_STR : fb_value_shown(def, own, d->arena),
+		out[n++] = (struct fb_synonym){def ? def->name : name,
+					       sensitive ? KW_NULL_STR : fb_value_shown(def, own, d->arena),
 					       d->type == FB_TOPIC ? FB_SRC_TOPIC : d->type == FB_GROUP ?
 					       FB_SRC_GROUP : FB_SRC_CLIENT_METRICS};
 	if (d->type == FB_BROKER)
-		return broker_synonyms(d, name, sensitive, out, MAX_SYNONYMS);
+		return broker_synonyms(d, kw_str(name), sensitive, out, MAX_SYNONYMS);
+	if (!def)
+		return (int)n;
 	if (def->synonym) {
 		more = broker_synonyms(d, kw_str(def->synonym), sensitive, out + n, MAX_SYNONYMS - n);
 		return more < 0 ? more : (int)n + more;
@@ -98,7 +101,7 @@ static void add_key(struct describe *d, const struct fb_configdef *def, struct k
 	struct kw_str own = d->type == FB_BROKER ? KW_NULL_STR :
 			    fb_configs_dynamic(d->configs, d->type, d->resourceName, name);
 	char *key = kw_strndup(d->arena, name.s, (size_t)name.n);
-	int n = synonyms && key ? synonyms_of(d, def, name, own, synonyms) : KT_ENOMEM;
+	int n = synonyms && key ? synonyms_of(d, def, key, own, synonyms) : KT_ENOMEM;
 
 	if (n < 0) {
 		d->n = KT_ENOMEM;

@@ -83,12 +83,9 @@ static const struct fb_producer_batch *find_duplicate(const struct fb_producer *
 {
 	if (batch->producerEpoch != producer->producerEpoch || fb_mutant(FB_M_DUPLICATE_UNKNOWN))
 		return NULL;
-	if (fb_mutant(FB_M_DUPLICATE_OF_LAST_ONLY))
-		return producer->n && producer->batches[producer->n - 1].firstSeq == batch->baseSequence
-			? &producer->batches[producer->n - 1] : NULL;
 	if (fb_mutant(FB_M_DUPLICATE_FOR_EVER) && producer->n && batch->baseSequence < producer->batches[0].firstSeq)
 		return &producer->batches[0];
-	for (int i = 0; i < producer->n; i++)
+	for (int i = producer->n && fb_mutant(FB_M_DUPLICATE_OF_LAST_ONLY) ? producer->n - 1 : 0; i < producer->n; i++)
 		if (producer->batches[i].firstSeq == batch->baseSequence &&
 		    producer->batches[i].lastSeq == last_sequence(batch))
 			return &producer->batches[i];
