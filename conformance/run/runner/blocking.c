@@ -83,36 +83,70 @@ static json_t *row_if_case_crashes(const struct cf_work *work, size_t i)
 			   json_sprintf("not run, because this case crashes the broker: see %s", cf_text(cause, "id")));
 }
 
-/* durability.basic, the only core case that restarts the broker alone, is the basic of all restarts. Once it has lost
- * its records, the other cases that write would wait in vain for theirs, and hold up each restart. What else they check
- * stays untested. A crash keeps no more than a clean stop. */
-static json_t *row_if_restart_loses(const struct cf_work *work, size_t i)
+/* Returns the ending of durability.basic with this kind of restart, or NULL. It is the basic of all other cases with
+ * restarts, and the only core case that restarts the broker alone. */
+static const struct cf_ending *restart_basic(const struct cf_work *work, size_t i, enum cf_bounce bounce)
+{
+	for (size_t k = 0; k < work->next; k++) {
+		const struct cf_instance *basic = &cf_work_item(work, k)->instance;
+
+		if (basic->cas != cf_work_item(work, i)->instance.cas && basic->cas->core && basic->cas->quiet &&
+		    cf_instance_bounce(basic) == bounce && work->tasks[k].ending.row)
+			return &work->tasks[k].ending;
+	}
+	return NULL;
+}
+
+/* Once the basic has lost its records, a case that writes would wait in vain for its own, and hold up each restart.
+ * What else it checks stays untested. */
+static json_t *row_if_restart_loses(const struct cf_work *work, size_t i, enum cf_bounce bounce)
+{
+	const struct cf_item *item = cf_work_item(work, i);
+	const struct cf_ending *basic = restart_basic(work, i, bounce);
+
+	if (!basic || cf_row_verdict(basic->row) != CF_FAIL || cf_row_kind(basic->row) != CF_KIND_LOST ||
+	    !cf_steps_have_verb(&item->instance.cas->steps, "write") || is_exempt(work, i, basic->row))
+		return NULL;
+	return blocked_row(item, basic->row,
+			   json_sprintf("not run, because a restart loses records: see %s", cf_text(basic->row, "id")));
+}
+
+/* Each further stop would take as long, and leave its cases inconclusive too. That is no failure, and so no cause. */
+static json_t *row_if_stop_is_slow(const struct cf_work *work, size_t i)
+{
+	const struct cf_ending *basic = restart_basic(work, i, CF_BOUNCE_STOP);
+
+	if (!basic || cf_row_verdict(basic->row) != CF_INCONCLUSIVE || basic->last.obstacle != CF_OBSTACLE_SLOW_STOP)
+		return NULL;
+	json_t *row = blocked_row(
+		cf_work_item(work, i), basic->row,
+		json_sprintf("not run, because the broker does not stop in time: see %s", cf_text(basic->row, "id")));
+
+	json_object_del(row, CF_BLOCKED_BY);
+	return row;
+}
+
+/* A crash keeps no more than a clean stop. */
+static json_t *row_if_restart_fails(const struct cf_work *work, size_t i)
 {
 	const struct cf_item *item = cf_work_item(work, i);
 	enum cf_bounce bounce = cf_instance_bounce(&item->instance);
 
 	if (!bounce || !work->runner->supervised || item->disabled ||
-	    !cf_steps_have_verb(&item->instance.cas->steps, "write") ||
 	    !cf_instance_can_run(&item->instance, work->runner->target, &(struct cf_judgement){0}))
 		return NULL;
-	for (size_t k = 0; k < work->next; k++) {
-		const struct cf_instance *basic = &cf_work_item(work, k)->instance;
-		json_t *row = work->tasks[k].ending.row;
+	json_t *row = row_if_restart_loses(work, i, CF_BOUNCE_STOP);
 
-		if (basic->cas != item->instance.cas && basic->cas->core && basic->cas->quiet &&
-		    (cf_instance_bounce(basic) == CF_BOUNCE_STOP || cf_instance_bounce(basic) == bounce) &&
-		    cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_LOST && !is_exempt(work, i, row))
-			return blocked_row(item, row,
-					   json_sprintf("not run, because a restart loses records: see %s", basic->id));
-	}
-	return NULL;
+	if (row)
+		return row;
+	return bounce == CF_BOUNCE_STOP ? row_if_stop_is_slow(work, i) : row_if_restart_loses(work, i, bounce);
 }
 
 json_t *cf_row_if_blocked(const struct cf_work *work, size_t i)
 {
 	json_t *row = row_if_case_crashes(work, i);
 
-	return row ? row : row_if_restart_loses(work, i);
+	return row ? row : row_if_restart_fails(work, i);
 }
 
 static bool has_only_symptoms_of(json_t *row, json_t *basic)

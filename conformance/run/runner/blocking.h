@@ -12,7 +12,7 @@ struct cf_break cf_break_for(const struct cf_runner *runner, json_t *row, struct
 void cf_withhold_request(struct cf_work *work, size_t i);
 
 /* Returns a new row if the item must not run, or NULL: other versions of its case have crashed the broker, or it needs
- * records to survive a restart, and they do not. */
+ * a restart, which loses records or does not end in time. */
 json_t *cf_row_if_blocked(const struct cf_work *work, size_t i);
 /* Counts the item under a failed basic if it has shown that basic's symptom, and nothing else. */
 void cf_block_if_same_as_basic(struct cf_work *work, size_t i);
