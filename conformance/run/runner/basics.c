@@ -85,8 +85,9 @@ struct cf_ending cf_basic_try(struct cf_work *work, size_t i, bool is_patient)
 
 void cf_basic_announce(const struct cf_work *work, const struct cf_ending *ending)
 {
-	if (!cf_basic_is_broken(ending) || cf_integer(ending->row, "ms", 0) < work->runner->target->profile->timeout ||
-	    ending->lost || !cf_work_goes_on(work))
+	bool locks_out = cf_row_verdict(ending->row) == CF_FAIL && cf_row_kind(ending->row) == CF_KIND_CANNOT_CONNECT;
+
+	if (!(cf_basic_is_broken(ending) || locks_out) || ending->lost || !cf_work_goes_on(work))
 		return;
 	fprintf(stderr, "conformance run: checking a fault that would stop clients: %s: ", cf_text(ending->row, "id"));
 	kt_put_clean(stderr, cf_text(ending->row, "reason"));

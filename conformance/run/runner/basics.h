@@ -10,7 +10,7 @@ void cf_basics_run(struct cf_work *work);
 
 /* Runs a basic again, apart from its task, and returns how that ended. Only without patience may cases be running. */
 struct cf_ending cf_basic_try(struct cf_work *work, size_t i, bool is_patient);
-/* Tells the user at once of a failure that has been slow to show, and may take a minute to confirm. */
+/* Tells the user at once of a failure, because confirming it and the others may take a minute. */
 void cf_basic_announce(const struct cf_work *work, const struct cf_ending *ending);
 /* Whether that ending shows a fault that stops clients, and not a limit of the cluster or a passing condition. */
 bool cf_basic_is_broken(const struct cf_ending *ending);
