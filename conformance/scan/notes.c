@@ -42,7 +42,7 @@ void cf_scan_note_nothing_checked(struct cf_scan *scan, int64_t records)
 		cf_scan_report_note(scan->report, "no record was checked, because %s",
 				    has_start		? "none is at or after the start given with --from (a number "
 							  "is an offset, and a time without a zone is UTC)"
-				    : scan->group_known ? "the group has none left to consume"
+				    : scan->group_known ? "none is left to deliver to the group"
 							: "there are none");
 	if (is_empty && has_start && !has_reached_start(scan))
 		scan->totals.incomplete = true;
@@ -92,4 +92,5 @@ void cf_scan_note_caveats(struct cf_scan *scan)
 			note_hint(scan, text);
 	note_hint(scan, scan->payloads->times.note);
 	note_hint(scan, scan->payloads->times.batch_note);
+	scan->totals.lacks_position = !scan->group && scan->offset < 0 && scan->time_ms < 0 && !scan->origins;
 }

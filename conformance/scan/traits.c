@@ -188,7 +188,7 @@ static void add_data(const struct subject *subject, const uint8_t *p, size_t n)
 		add_text(subject, p, n);
 	} else if (!kp_json_check(p, n, NULL)) {
 		add(subject, VARIANT, 0, "malformed JSON");
-		subject->traits->is_malformed[subject->part] = subject->part != CF_PART_HEADERS;
+		subject->traits->has_no_members[subject->part] = subject->part != CF_PART_HEADERS;
 	} else {
 		json_t *json = n > JSON_MAX
 				       ? NULL
@@ -219,6 +219,7 @@ static void add_payload(struct cf_traits *traits, const struct cf_payloads *payl
 		result = (struct kp_result){0};
 	subject.is_basic = !is_key && part.data.n > 0 && *part.data.p == '{' && !result.type.schema;
 	add_fact(&subject, VARIANT, 0, "a %s%s", part.data.n < 0 ? "null " : "", kp_part_name(&part));
+	traits->has_no_members[subject.part] = part.data.n < 0;
 	if (result.tagged)
 		add_fact(&subject, PLAIN, 0, "the schema id %s in %s", kp_id_text(&result.id, id), subject.name);
 	if (result.type.schema && !result.type.schema->json) {
@@ -309,14 +310,19 @@ static void name_difference(struct comparison *it, const struct cf_trait *trait,
 {
 	char *end = strchr(it->contrast.text, '\0');
 	size_t room = sizeof it->contrast.text - strlen(it->contrast.text);
+	char phrase[3 * TRAIT_SIZE];
 
 	it->contrast.of_type |= trait->chooses_type;
+	it->contrast.basic_names += trait->naming == CF_BASIC_NAMES;
+	snprintf(phrase, sizeof phrase, "%s %s", verb, text);
+	if (trait->naming > it->naming &&
+	    strstr(it->contrast.text, phrase)) /* without their names, traits look alike */
+		return;
 	if (it->named < NAMED_MAX)
-		snprintf(end, room, "%s%s %s", *it->contrast.text ? ", " : "", verb, text);
+		snprintf(end, room, "%s%s", *it->contrast.text ? ", " : "", phrase);
 	else if (it->named == NAMED_MAX)
 		snprintf(end, room, ", ...");
 	it->named++;
-	it->contrast.basic_names += trait->naming == CF_BASIC_NAMES;
 }
 
 static void compare_measure(struct comparison *it, const struct cf_trait *own, const struct cf_trait *usual)
@@ -358,7 +364,7 @@ struct cf_contrast cf_traits_compare(const struct cf_traits *record, const struc
 
 	for (const struct cf_trait *usual = predecessors->table; usual; usual = usual->hh.next)
 		if (usual->part == part && usual->kind == PLAIN && usual->records == predecessors->records &&
-		    lacks(record, usual) && !record->is_malformed[part])
+		    lacks(record, usual) && !record->has_no_members[part])
 			name_difference(&it, usual, "lacks", text_of(&it, usual));
 	it.named = 0;
 	for (const struct cf_trait *own = record->table; own; own = own->hh.next) {

@@ -10,8 +10,8 @@ enum cf_part { CF_PART_KEY, CF_PART_VALUE, CF_PART_HEADERS, CF_PART_TIMESTAMP, C
 struct cf_traits {
 	struct cf_trait *table;
 	int64_t records;
-	bool is_partial;	     /* some were too many or too large */
-	bool is_malformed[CF_PARTS]; /* the whole part is JSON whose members are unknown */
+	bool is_partial;	       /* some were too many or too large */
+	bool has_no_members[CF_PARTS]; /* the whole part is null or malformed JSON */
 };
 
 /* Names in a record can be user data, as the keys of a map are. */

@@ -81,6 +81,15 @@ static const char *masking_hint(enum cf_masking masking)
 	       "--no-mask";
 }
 
+/* Such a log is often read by a client whose request versions Kafka 4.0 has removed. */
+static bool has_old_format(const struct cf_stretch *stretch)
+{
+	for (size_t i = 0; i < stretch->n; i++)
+		if (stretch->v[i].bytes.n > KW_E_MAGIC && stretch->v[i].bytes.p[KW_E_MAGIC] < 2)
+			return true;
+	return false;
+}
+
 static json_t *serving_note(const struct cf_excerpt *excerpt, const json_t *incident, const char *file)
 {
 	const char *topic = cf_text(json_object_get(incident, "topic"), "name");
@@ -89,8 +98,8 @@ static json_t *serving_note(const struct cf_excerpt *excerpt, const json_t *inci
 	if (excerpt->stretch.position >= 0)
 		snprintf(start, sizeof start, ", offset %" PRId64, excerpt->offset);
 	return json_sprintf("to test a consumer, let it read topic %s from partition 0%s on this broker: "
-			    "fakebroker --incident %s",
-			    topic, start,
+			    "fakebroker %s--incident %s",
+			    topic, start, has_old_format(&excerpt->stretch) ? "--release 3.9 " : "",
 			    kt_shell_is_printable(file) ? kt_shell_word(file, word, sizeof word) : "FILE");
 }
 

@@ -18,6 +18,7 @@ void cf_contents_add_entry(struct cf_contents *contents, const struct kw_entry *
 		contents->markers++;
 	else if (codec <= KW_ZSTD)
 		contents->batches[codec]++;
+	contents->old_format += entry->magic < 2;
 }
 
 static bool is_binary(struct kw_bytes value)
@@ -59,8 +60,8 @@ json_t *cf_contents_json(const struct cf_contents *contents)
 	for (int codec = KW_NONE; codec <= KW_ZSTD; codec++)
 		if (contents->batches[codec])
 			json_object_set_new(batches, kw_codec_name(codec), json_integer(contents->batches[codec]));
-	return json_pack("{s:o, s:I, s:o}", "batches", batches, "markers", (json_int_t)contents->markers,
-			 "binaryHeaders",
+	return json_pack("{s:o, s:I, s:o*, s:o}", "batches", batches, "markers", (json_int_t)contents->markers,
+			 "oldFormat", contents->old_format ? json_integer(contents->old_format) : NULL, "binaryHeaders",
 			 contents->binary_headers ? json_incref(contents->binary_headers) : json_object());
 }
 
@@ -79,6 +80,8 @@ void cf_contents_print(FILE *out, const struct cf_contents *contents)
 			fprintf(out, "  %12" PRId64 "  %s%s\n", contents->batches[codec],
 				codec == KW_NONE ? "uncompressed" : "compressed with ",
 				codec == KW_NONE ? "" : kw_codec_name(codec));
+	if (contents->old_format)
+		fprintf(out, "  %12" PRId64 "  of these in the old message format 0 or 1\n", contents->old_format);
 	if (contents->markers)
 		fprintf(out, "  %12" PRId64 "  transaction markers, which some old clients return as records\n",
 			contents->markers);

@@ -185,7 +185,10 @@ static json_t *property_line(const struct cf_stretch *stretch, const struct occu
 static const char *delivery_text(const struct cf_stretch *stretch, const struct survey *survey, char text[TEXT_SIZE])
 {
 	const struct cf_kept_batch *batch = cf_stretch_first_delivery(stretch);
+	const struct occurrence *unreadable = &survey->of[UNREADABLE];
 
+	if (unreadable->batches > 0 && (!batch || &stretch->v[unreadable->first] < batch))
+		return "a batch that cannot be read comes before any record to deliver";
 	if (!batch)
 		return "there is no record to deliver";
 	if (batch->state == CF_TXN_OPEN)
