@@ -253,6 +253,9 @@ static int worst_first(const void *left, const void *right)
 	if (a->harm != b->harm)
 		return a->section == CF_VALIDATION ? (int)a->harm - (int)b->harm
 						   : cf_harm_rank(a->harm) - cf_harm_rank(b->harm);
+	/* Workflows are listed from the most basic one on, which the most applications need. */
+	if (a->urgency == STOPS_CLIENTS && a->section == CF_APPLICATIONS && a->example.blamed != b->example.blamed)
+		return a->example.blamed < b->example.blamed ? -1 : 1;
 	if (count_a != count_b)
 		return count_a > count_b ? -1 : 1;
 	return (a->order > b->order) - (a->order < b->order);
@@ -315,6 +318,8 @@ static json_t *cause_json(json_t *result, const struct cause *cause)
 		json_object_set_new(json, "ownDefect", json_true());
 	if (json_object_get(row, "foundIn") || json_object_get(row, "case"))
 		json_object_set_new(json, "only", case_to_rerun(row));
+	else if (strcmp(cf_text(row, "family"), CF_SETUP) == 0)
+		json_object_set_new(json, "only", json_string(CF_SANITY_CASE));
 	if (further_step(cause))
 		json_object_update_new(
 			json, json_pack("{s:I, s:s}", "step", further_step(cause), "field", cf_text(row, "field")));

@@ -115,6 +115,10 @@ rule CreateTopics '' '{"set": {"topics.configs.configSource": -1}}'
 expect 1 'a value on which Java throws' run --only 'topics.*'
 lowered 'topic-admin fails'
 holds "$result" '.causes[0].clients == ["Java"]'
+rules '{"match": {"api": "EndTxn"}, "action": {"error": "INVALID_REQUEST"}}' \
+	'{"match": {"api": "ListOffsets", "version": 6}, "action": {"error": "INVALID_REQUEST"}}'
+expect 1 'a more basic workflow goes first' run --only 'transactions.atomic.*' --only fetch.seek.versions@v6
+holds "$result" '.causes | map(.workflows[0]) == ["seek", "transactions"] and (.[1].cases | length) > 1'
 
 rule EndTxn '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
 expect 1 'a denial of an id that was just accepted' run --only 'transactions.end.*'

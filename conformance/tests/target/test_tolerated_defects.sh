@@ -99,6 +99,8 @@ expect 1 'a malformed rejection of a version that the kit does not negotiate' ru
 fails_only 'setup.readable.ApiVersions unreadable-response'
 says 'ApiVersions v4 must be rejected in the layout of v0'
 holds "$result" '.causes[0].clients == ["franz-go"]'
+expect 1 'the cause names a case that shows it again' run --only "$(jq -r '.causes[0].only' "$result")"
+fails_only 'setup.readable.ApiVersions unreadable-response'
 
 cut='edit: "truncate", at: "apiKeys[1]"'
 rules "$(edit 'api: "ApiVersions", version: 5' "$cut")"
