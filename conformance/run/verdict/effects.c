@@ -230,6 +230,12 @@ static void restore_trail(const struct cf_link *link)
 	kw_buf_fini(&frame);
 }
 
+/* A policy may deny any change of the cluster's metadata, and a denied case fails nothing by itself. */
+static bool may_be_denied(const struct cf_run *run, const struct cf_change *change)
+{
+	return run->step && change->nchecks > 0 && kc_claim_propagates(&change->checks[0].effect.claim);
+}
+
 /* A pipeline must not be held up, and the lookup link cannot read while it sends. */
 void cf_effects_note_request(struct cf_run *run, const struct cf_link *link, bool may_be_rejected)
 {
@@ -238,8 +244,9 @@ void cf_effects_note_request(struct cf_run *run, const struct cf_link *link, boo
 
 	if (!change)
 		return;
-	bool reads = (may_be_rejected || (change->effects.is_validation && !run->target->distance_ms)) &&
-		     change->nchecks > 0 && link->due.n == 0 && link != &run->lookup && !find_hindrance(run, run->step);
+	bool may_keep_state = change->effects.is_validation || may_be_denied(run, change);
+	bool reads = (may_be_rejected || (may_keep_state && !run->target->distance_ms)) && change->nchecks > 0 &&
+		     link->due.n == 0 && link != &run->lookup && !find_hindrance(run, run->step);
 
 	if (reads) {
 		effects->reader.has_sent = false;

@@ -1,9 +1,9 @@
 /* Reads back the effect of every request of a case that changes state, by the table in lib/client/effects.c.
  *
  * After a success the new state must show, and after a rejection or a validation the old one. The reads come at the end
- * of each step. Where a request may be rejected, the state is also read just before it is sent. A change that is
- * rejected and yet applied may take time to show, so such state is read again when the case ends; one that arrives even
- * later is missed.
+ * of each step. Where a request may be rejected or denied, the state is also read just before it is sent. A change that
+ * is rejected and yet applied may take time to show, so such state is read again when the case ends; one that arrives
+ * even later is missed.
  *
  * A contradiction is a violation, as that of an invariant (suite/invariant.h): one failure of the run for each API,
  * unless only cases that fail anyway have seen it. A broker whose DescribeConfigs returns only defaults would otherwise

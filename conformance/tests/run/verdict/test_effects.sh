@@ -128,8 +128,19 @@ expect 1 'a broker that applies and then rejects' run
 equal 'fails for each API' "$(violations)" "$(rows rejected)"
 says 'was rejected with INVALID_REQUEST, but the broker then reports retention.ms of topic .* as 99999, not as unset'
 
+echo '{"id": "configs.denied", "title": "t", "requirements": ["configs.describe"], "topics": {"topic": {}}, "steps": [
+	{"alter": {"resource": "topic:${topic}", "set": {"retention.ms": "99999"}},
+		"expect": {"error": "NONE"}}]}' >"$KASSAY_DATA/cases/configs/denied.json"
+for action in '4 error' '1 errorAfterApply'; do
+	rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"'"${action#* }"'": "POLICY_VIOLATION"}}'
+	expect "${action% *}" "a policy's ${action#* } where the case expects success" run --only configs.denied
+done
+equal 'fails for that API' "$(violations)" invariants.rejected.IncrementalAlterConfigs
+rm "$KASSAY_DATA/cases/configs/denied.json"
+
 # ---- baselines ----
 
+faults '"errorAfterApply": "INVALID_REQUEST"'
 one=(--only configs.offsetcommit)
 expect 1 'such a fault is new to a baseline' run "${one[@]}" --baseline "$dir/baseline.json"
 jq 'del(.cases[].effects)' "$dir/baseline.json" >"$dir/older.json"
