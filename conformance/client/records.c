@@ -230,7 +230,7 @@ static bool is_transient(rd_kafka_resp_err_t code)
 {
 	return code == RD_KAFKA_RESP_ERR__PARTITION_EOF || code == RD_KAFKA_RESP_ERR__TRANSPORT ||
 	       code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
-	       cf_app_coordinator_unready(code);
+	       code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS || cf_app_coordinator_unready(code);
 }
 
 bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message)

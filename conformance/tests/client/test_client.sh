@@ -33,6 +33,10 @@ says '^  committed-offsets +fails .*consumers resume at a wrong offset'
 check 'the bug report has a command' grep -qx 'conformance run -b HOST:PORT --only client.offsets' \
 	"$dir/out/failures/client.offsets/report.md"
 
+rules '{"match": {"api": "JoinGroup", "clientId": "kassay-client", "nth": 2},
+	"action": {"error": "REBALANCE_IN_PROGRESS"}}'
+expect 0 'an error event that librdkafka gets over' run --only client.group
+
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
 expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume
 says ': 3 fail, '
