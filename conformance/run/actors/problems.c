@@ -55,6 +55,7 @@ json_t *cf_problems_add(struct cf_problems *problems, const struct cf_call *call
 	} else if (!problems->worst || cf_problem_rank(problem.kind) > cf_problem_rank(cf_row_kind(problems->worst))) {
 		problems->worst = entry;
 		problems->met = call->run->met;
+		problems->obstacle = call->obstacle;
 		problems->idle_ms = call->out->idle_ms;
 	}
 	return entry;
@@ -74,6 +75,7 @@ void cf_problems_fail_call(const struct cf_problems *problems, struct cf_call *c
 	*call->out = (struct cf_outcome){.evidence = json_incref(json_object_get(problems->worst, "evidence")),
 					 .idle_ms = problems->idle_ms};
 	call->run->met = problems->met;
+	call->obstacle = problems->obstacle;
 	if (kind != CF_KIND_REJECTED) {
 		cf_call_violation(call, kind, "%s", reason);
 		return;

@@ -23,6 +23,7 @@ struct cf_problems {
 	json_t *tolerated;	 /* the first entry that fails nothing, or NULL */
 	/* What may explain the worst. */
 	struct cf_sighting met;
+	enum cf_obstacle obstacle;
 	int64_t idle_ms;
 };
 

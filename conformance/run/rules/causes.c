@@ -91,8 +91,11 @@ void cf_causes_fail_call(const struct cf_problems *problems, struct cf_call *cal
 
 	if (!cf_call_ok(call))
 		add_early_end(call, findings);
+	enum cf_obstacle obstacle = call->obstacle;
+
 	cf_problems_fail_call(problems, call, "%s", cf_text(own, "reason"));
 	call->run->met = met;
+	call->obstacle = obstacle;
 	call->out->session_ended = has_session_ended;
 	json_object_del(json_array_get(findings, 0), "evidence"); /* it is the step's own */
 	json_object_set(subject, "missingCheck", json_object_get(own, "field"));

@@ -1,6 +1,7 @@
 #include "conformance/run/runner/blocking.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/verdict/decide.h"
@@ -97,6 +98,14 @@ static const struct cf_ending *restart_basic(const struct cf_work *work, size_t 
 	return NULL;
 }
 
+/* Only the step that restarts has seen the records before. Those that another step misses may never have been stored.
+ */
+static bool is_lost_in_restart(json_t *row)
+{
+	return cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_LOST &&
+	       strcmp(cf_text(cf_row_decisive_step(row), "verb"), "bounce") == 0;
+}
+
 /* Once the basic has lost its records, a case that writes would wait in vain for its own, and hold up each restart.
  * What else it checks stays untested. */
 static json_t *row_if_restart_loses(const struct cf_work *work, size_t i, enum cf_bounce bounce)
@@ -104,19 +113,21 @@ static json_t *row_if_restart_loses(const struct cf_work *work, size_t i, enum c
 	const struct cf_item *item = cf_work_item(work, i);
 	const struct cf_ending *basic = restart_basic(work, i, bounce);
 
-	if (!basic || cf_row_verdict(basic->row) != CF_FAIL || cf_row_kind(basic->row) != CF_KIND_LOST ||
-	    !cf_steps_have_verb(&item->instance.cas->steps, "write") || is_exempt(work, i, basic->row))
+	if (!basic || !is_lost_in_restart(basic->row) || !cf_steps_have_verb(&item->instance.cas->steps, "write") ||
+	    is_exempt(work, i, basic->row))
 		return NULL;
 	return blocked_row(item, basic->row,
 			   json_sprintf("not run, because a restart loses records: see %s", cf_text(basic->row, "id")));
 }
 
-/* Each further stop would take as long, and leave its cases inconclusive too. That is no failure, and so no cause. */
+/* Each further stop would take as long, and leave its cases inconclusive too. That is no failure, and so no cause. A
+ * broker without failures still gets every case. */
 static json_t *row_if_stop_is_slow(const struct cf_work *work, size_t i)
 {
 	const struct cf_ending *basic = restart_basic(work, i, CF_BOUNCE_STOP);
 
-	if (!basic || cf_row_verdict(basic->row) != CF_INCONCLUSIVE || basic->last.obstacle != CF_OBSTACLE_SLOW_STOP)
+	if (!basic || cf_row_verdict(basic->row) != CF_INCONCLUSIVE || basic->last.obstacle != CF_OBSTACLE_SLOW_STOP ||
+	    !work->runner->target->limits->has_failure || is_exempt(work, i, basic->row))
 		return NULL;
 	json_t *row = blocked_row(
 		cf_work_item(work, i), basic->row,

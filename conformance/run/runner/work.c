@@ -93,7 +93,8 @@ static void store(struct cf_work *work, size_t i, struct cf_ending ending)
 	cf_ending_fini(&task->ending);
 	task->ending = ending;
 	task->is_running = false;
-	task->awaits_repeat = !cf_row_is_blocked(ending.row) && cf_trial_decision(&task->trial).action != CF_DONE;
+	task->awaits_repeat = task->trial.count > 0 && !cf_row_is_blocked(ending.row) &&
+			      cf_trial_decision(&task->trial).action != CF_DONE;
 	task->is_suspect = ending.lost || ending.down;
 	task->is_unchecked = (verdict == CF_FAIL || verdict == CF_INCONCLUSIVE) && !cf_row_is_blocked(ending.row);
 	work->unchecked += task->is_unchecked;

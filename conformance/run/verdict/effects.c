@@ -16,6 +16,7 @@ struct cf_effects {
 	struct cf_state_reader reader;
 	json_t *suspected;  /* the violations by accepted requests of the current step */
 	bool has_lagged;    /* a wait has been in vain */
+	bool has_changed;   /* the step has sent a request that changes state */
 	bool is_validating; /* the step has sent only validations since the last reading */
 };
 
@@ -230,10 +231,12 @@ static void restore_trail(const struct cf_link *link)
 	kw_buf_fini(&frame);
 }
 
-/* A policy may deny any change of the cluster's metadata, and a denied case fails nothing by itself. */
+/* A policy may deny any change of the cluster's metadata, and a denied case fails nothing by itself. Only a step's
+ * first change is held up for that, because the later ones may be meant to race with it. */
 static bool may_be_denied(const struct cf_run *run, const struct cf_change *change)
 {
-	return run->step && change->nchecks > 0 && kc_claim_propagates(&change->checks[0].effect.claim);
+	return run->step && !run->effects->has_changed && change->nchecks > 0 &&
+	       kc_claim_propagates(&change->checks[0].effect.claim);
 }
 
 /* A pipeline must not be held up, and the lookup link cannot read while it sends. */
@@ -258,6 +261,7 @@ void cf_effects_note_request(struct cf_run *run, const struct cf_link *link, boo
 			restore_trail(link);
 	}
 	effects->is_validating = reads && change->effects.is_validation;
+	effects->has_changed |= change->nchecks > 0;
 	cf_changes_add(&effects->changes, change);
 }
 
@@ -277,7 +281,7 @@ void cf_effects_read(struct cf_run *run, const struct cf_step *step, bool has_pa
 	read_checks(effects, find_hindrance(run, step), has_passed ? NULL : "its step did not pass", false);
 	json_object_update_missing(run->violations, has_passed ? effects->suspected : NULL);
 	json_object_clear(effects->suspected);
-	effects->is_validating = false;
+	effects->has_changed = effects->is_validating = false;
 }
 
 /* ---- a case ---- */

@@ -81,6 +81,14 @@ if thorough; then
 	expect 0 'one slow stop' slow_once "$dir/broker.sh"
 	says 'passed only when repeated'
 	expect 1 'does not hide a loss' slow_once "$build/fakebroker" --port "$port" --control-port 0
+
+	mkdir "$KASSAY_DATA/cases/records" && cp conformance/cases/records/crc.flipped-byte.json "$_"
+	rules '{"match": {"api": "Produce"}, "action": {"set": {"responses.partitionResponses.errorCode": 0}}}'
+	expect 1 'a faulty broker whose stops are all slow' run --profile "$dir/quick.json" --only 'records.*' \
+		--only 'durability.*@stop' -- sh -c '"$@" & trap "" TERM; exec tail -f /dev/null' sh "$dir/broker.sh"
+	says '^inconclusive +durability.topics.grown@stop +not run, because the broker does not stop in time'
+	rules
+	rm -r "$KASSAY_DATA/cases/records"
 fi
 
 # ---- other commands ----
@@ -183,4 +191,10 @@ address=$bootstrap
 expect 1 'a restart that loses records' run --profile "$dir/patient.json" --cluster-wide --only 'durability.*@stop'
 has '.cases[] | select(.id == "durability.records.many@stop") | .blockedBy == "durability.basic@stop"'
 equal 'hides no other fault of a restart' "$(verdict_of durability.cluster-id@stop)" pass-lenient
+start --port 0 || exit 1
+address=$bootstrap
+rules '{"match": {"api": "Produce", "nth": 1}, "action": {"ackWithoutApply": true}}'
+expect 1 'a write that is dropped before the restart' run --profile "$dir/patient.json" --cluster-wide \
+	--only 'durability.*@stop' --skip 'sanity.*'
+equal 'blocks no other case' "$(verdict_of durability.basic@stop) $(verdict_of durability.records.many@stop)" 'fail pass'
 finish

@@ -166,7 +166,7 @@ echo '{"id": "configs.late", "title": "t", "requirements": ["configs.describe"],
 		"expect": {"error": "NONE"}},
 	{"alter": {"resource": "topic:${late}", "set": {"cleanup.policy": "x"}},
 		"expect": {"error": "INVALID_CONFIG"}}]}' >"$KASSAY_DATA/cases/configs/late.json"
-rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.resourceName": "*-late"}, "times": 2},
+rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.resourceName": "*-late"}, "times": 3},
 	"action": {"set": {"results.configs.configSource": 5, "results.configs.synonyms": []}}}'
 expect 0 'a subtraction that shows late is not blamed on the next rejection' run --only configs.late
 rm "$KASSAY_DATA/cases/configs/late.json"
