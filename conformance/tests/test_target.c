@@ -9,7 +9,7 @@
 #include "conformance/tests/answers.h"
 
 static struct peer peer;
-static struct peer_step steps[8];
+static struct peer_step steps[9];
 static struct cf_profile profile;
 static struct cf_target target;
 static struct kt_err err;
@@ -53,8 +53,9 @@ static int probe(json_t *brokers, json_t *cluster_id)
 	encode_answer(&steps[1], "ApiVersions", 4, versions());
 	encode_answer(&steps[3], "ApiVersions", 4, versions());
 	encode_answer(&steps[5], "Metadata", 12, metadata(brokers, cluster_id));
-	steps[6] = (struct peer_step){PEER_READ_END, 0, 0};
-	steps[7] = (struct peer_step){0};
+	steps[6] = (struct peer_step){PEER_UNLISTEN, 0, 0};
+	steps[7] = (struct peer_step){PEER_READ_END, 0, 0};
+	steps[8] = (struct peer_step){0};
 	peer_start(&peer, scripts);
 	profile = (struct cf_profile){.timeout = 20000, .topicPrefix = "kassay-"};
 	err = (struct kt_err){0};

@@ -24,6 +24,7 @@ enum peer_do {
 	PEER_ANSWER,        /* a frame: size, the correlation id of the frame read last, and the n bytes at p */
 	PEER_AWAIT,         /* until the test posts peer.go */
 	PEER_READ_END,      /* until the client has closed or half-closed */
+	PEER_UNLISTEN,      /* further connections are refused */
 	PEER_CLOSE,
 	PEER_RESET,
 };
@@ -144,6 +145,9 @@ static void peer_play(struct peer *peer, int fd, const struct peer_step *step)
 		case PEER_READ_END:
 			while (recv(fd, junk, sizeof junk, 0) > 0)
 				;
+			break;
+		case PEER_UNLISTEN:
+			shutdown(peer->fd, SHUT_RDWR);
 			break;
 		case PEER_RESET:
 			setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
