@@ -315,8 +315,8 @@ static void name_difference(struct comparison *it, const struct cf_trait *trait,
 	it->contrast.of_type |= trait->chooses_type;
 	it->contrast.basic_names += trait->naming == CF_BASIC_NAMES;
 	snprintf(phrase, sizeof phrase, "%s %s", verb, text);
-	if (trait->naming > it->naming &&
-	    strstr(it->contrast.text, phrase)) /* without their names, traits look alike */
+	/* Without their names, traits look alike. */
+	if (trait->naming > it->naming && strstr(it->contrast.text, phrase))
 		return;
 	if (it->named < NAMED_MAX)
 		snprintf(end, room, "%s%s", *it->contrast.text ? ", " : "", phrase);

@@ -98,8 +98,7 @@ static const struct cf_ending *restart_basic(const struct cf_work *work, size_t 
 	return NULL;
 }
 
-/* Only the step that restarts has seen the records before. Those that another step misses may never have been stored.
- */
+/* The restarting step compares the log before and after. What another step misses may never have been stored. */
 static bool is_lost_in_restart(json_t *row)
 {
 	return cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_LOST &&
