@@ -138,8 +138,8 @@ static const char *confirm(struct cf_effects *effects, const struct cf_change *c
 			return "the read failed";
 		if (!reading.holds && reading.is_under_way)
 			json_object_set_new_nocheck(effects->changes.unsettled, claim->name, json_true());
-		/* An unset list lacks every element, also before the subtraction that sets it has propagated. */
-		if (claim->relation == KC_EXCLUDES && !reading.value)
+		/* A config's default may fit the claim before the change that sets the config has propagated. */
+		if (claim->state == KC_STATE_CONFIG && claim->value && reading.holds && !reading.value)
 			json_object_set_new_nocheck(effects->changes.unsettled, claim->key, json_true());
 		if (reading.holds || reading.is_under_way)
 			return reading.is_hidden ? "the broker hides the value of a config" : NULL;

@@ -161,14 +161,16 @@ rules '{"match": {"api": "Metadata", "topicPattern": "*-absent"}, "action": {"er
 expect 0 'Metadata that may create topics' run --only configs.createtopics
 says 'not read back: .*might create one'
 
-echo '{"id": "configs.late", "title": "t", "requirements": ["configs.describe"], "topics": {"late": {}}, "steps": [
-	{"alter": {"resource": "topic:${late}", "subtract": {"cleanup.policy": "compact"}},
-		"expect": {"error": "NONE"}},
-	{"alter": {"resource": "topic:${late}", "set": {"cleanup.policy": "x"}},
-		"expect": {"error": "INVALID_CONFIG"}}]}' >"$KASSAY_DATA/cases/configs/late.json"
-rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.resourceName": "*-late"}, "times": 3},
-	"action": {"set": {"results.configs.configSource": 5, "results.configs.synonyms": []}}}'
-expect 0 'a subtraction that shows late is not blamed on the next rejection' run --only configs.late
+for late in subtract:compact append:delete set:delete; do
+	echo '{"id": "configs.late", "title": "t", "requirements": ["configs.describe"], "topics": {"late": {}},
+		"steps": [{"alter": {"resource": "topic:${late}",
+			"'"${late%:*}"'": {"cleanup.policy": "'"${late#*:}"'"}}, "expect": {"error": "NONE"}},
+		{"alter": {"resource": "topic:${late}", "set": {"cleanup.policy": "x"}},
+			"expect": {"error": "INVALID_CONFIG"}}]}' >"$KASSAY_DATA/cases/configs/late.json"
+	rules '{"match": {"api": "DescribeConfigs", "fields": {"resources.resourceName": "*-late"}, "times": 3},
+		"action": {"set": {"results.configs.configSource": 5, "results.configs.synonyms": []}}}'
+	expect 0 "a late $late that equals the default is not blamed on the next rejection" run --only configs.late
+done
 rm "$KASSAY_DATA/cases/configs/late.json"
 
 rules
