@@ -219,7 +219,8 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 		printf("Note: %s\n", json_string_value(note));
 	if (totals->lacks_position && totals->records > 0 && !totals->invalid && !totals->has_hints &&
 	    !totals->incomplete)
-		puts("Valid records can stop a consumer too. To describe the log at its position, add --group or --from.");
+		puts("Valid records can stop a consumer too. "
+		     "To describe the log at its position, add --group or --from.");
 	cf_skips_print(&report->skips);
 	if (incident)
 		printf("Wrote %s to %s.\n", report->saved, incident);

@@ -196,5 +196,6 @@ address=$bootstrap
 rules '{"match": {"api": "Produce", "nth": 1}, "action": {"ackWithoutApply": true}}'
 expect 1 'a write that is dropped before the restart' run --profile "$dir/patient.json" --cluster-wide \
 	--only 'durability.*@stop' --skip 'sanity.*'
-equal 'blocks no other case' "$(verdict_of durability.basic@stop) $(verdict_of durability.records.many@stop)" 'fail pass'
+equal 'fails its case' "$(verdict_of durability.basic@stop)" fail
+equal 'and blocks no other' "$(verdict_of durability.records.many@stop)" pass
 finish
