@@ -91,6 +91,17 @@ bool cf_step_expects(const struct cf_step *step, const char *word)
 	return false;
 }
 
+bool cf_step_expects_success(const struct cf_step *step)
+{
+	for (size_t i = 0; i < step->nalternatives; i++) {
+		const char *error = json_string_value(step->alternatives[i].error);
+
+		if (!error || strcmp(error, "NONE") != 0)
+			return false;
+	}
+	return step->nalternatives > 0 || strcmp(step->verb->name, "observing") == 0;
+}
+
 struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
 {
 	struct cf_traits traits = {.configs = json_object()};

@@ -32,5 +32,7 @@ bool cf_step_hides_changes(const struct cf_step *step);
 bool cf_step_removes_records(const struct cf_step *step);
 /* Whether an alternative of the step names this field, config or error. */
 bool cf_step_expects(const struct cf_step *step, const char *word);
+/* Whether every alternative of the step requires that its request is accepted. */
+bool cf_step_expects_success(const struct cf_step *step);
 
 #endif

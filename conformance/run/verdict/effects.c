@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/changes.h"
 #include "conformance/suite/invariant.h"
 #include "lib/client/wait.h"
@@ -231,25 +232,44 @@ static void restore_trail(const struct cf_link *link)
 	kw_buf_fini(&frame);
 }
 
-/* A policy may deny any change of the cluster's metadata, and a denied case fails nothing by itself. Only a step's
- * first change is held up for that, because the later ones may be meant to race with it. */
-static bool may_be_denied(const struct cf_run *run, const struct cf_change *change)
+/* These verbs send many requests, and judge each rejection themselves. */
+static bool judges_rejections(const struct cf_step *step)
 {
-	return run->step && !run->effects->has_changed && change->nchecks > 0 &&
-	       kc_claim_propagates(&change->checks[0].effect.claim);
+	cf_verb_fn *verb = step->verb->run;
+
+	return verb == cf_verb_sweep || verb == cf_verb_config_rules || verb == cf_verb_request_rules ||
+	       verb == cf_verb_batch_rules || verb == cf_verb_every_config;
+}
+
+/* Whether the state must be read before the change, in case the broker has to keep it. On a distant target, only a step
+ * that expects a rejection is worth the round trip.
+ *
+ * A policy may deny any change of the cluster's metadata, and a denied case fails nothing by itself. Only a step's
+ * first change is held up for that, because the later ones may be meant to race with it. */
+static bool may_keep_state(const struct cf_run *run, const struct cf_change *change)
+{
+	const struct cf_step *step = run->step;
+	bool is_near = !run->target->distance_ms;
+
+	if (step && judges_rejections(step))
+		return is_near;
+	if (step && step->nalternatives > 0 && !cf_step_expects_success(step))
+		return true;
+	bool may_be_denied = step && !run->effects->has_changed && kc_claim_propagates(&change->checks[0].effect.claim);
+
+	return is_near && (change->effects.is_validation || may_be_denied);
 }
 
 /* A pipeline must not be held up, and the lookup link cannot read while it sends. */
-void cf_effects_note_request(struct cf_run *run, const struct cf_link *link, bool may_be_rejected)
+void cf_effects_note_request(struct cf_run *run, const struct cf_link *link)
 {
 	struct cf_effects *effects = run->effects;
 	struct cf_change *change = effects ? cf_change_new(&effects->changes, link) : NULL;
 
 	if (!change)
 		return;
-	bool may_keep_state = change->effects.is_validation || may_be_denied(run, change);
-	bool reads = (may_be_rejected || (may_keep_state && !run->target->distance_ms)) && change->nchecks > 0 &&
-		     link->due.n == 0 && link != &run->lookup && !find_hindrance(run, run->step);
+	bool reads = change->nchecks > 0 && may_keep_state(run, change) && link->due.n == 0 && link != &run->lookup &&
+		     !find_hindrance(run, run->step);
 
 	if (reads) {
 		effects->reader.has_sent = false;

@@ -16,7 +16,7 @@
 /* The other functions do nothing for a run that has not begun with this one. */
 void cf_effects_begin(struct cf_run *run);
 /* Notes link->request, which is about to be sent. */
-void cf_effects_note_request(struct cf_run *run, const struct cf_link *link, bool may_be_rejected);
+void cf_effects_note_request(struct cf_run *run, const struct cf_link *link);
 void cf_effects_note_response(struct cf_run *run, const struct cf_link *link, int32_t correlation, int api,
 			      json_t *response);
 /* After the set-up, for which `step` is NULL, and after each step. Unless the step has passed, the broker may have

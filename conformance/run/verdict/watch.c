@@ -143,36 +143,14 @@ static void adapt(void *arg, uint8_t *frame, size_t size)
 		cf_ids_replace(&run->ids, frame, size);
 }
 
-static bool expects_success(const struct cf_step *step)
-{
-	for (size_t i = 0; i < step->nalternatives; i++) {
-		const char *error = json_string_value(step->alternatives[i].error);
-
-		if (!error || strcmp(error, "NONE") != 0)
-			return false;
-	}
-	return step->nalternatives > 0 || step->verb->run == cf_verb_observing;
-}
-
 /* Only a rejection exposes a secret. A real change that its step needs, and that the user has allowed, is sent. */
 static void protect_secrets(struct cf_run *run, const struct cf_sent_request *request)
 {
 	struct cf_sighting exposure = cf_broker_configs_exposure(run, request->api, request->body);
 
-	if (exposure.obstacle && (cf_flag(request->body, "validateOnly") || !run->step || !expects_success(run->step)))
+	if (exposure.obstacle &&
+	    (cf_flag(request->body, "validateOnly") || !run->step || !cf_step_expects_success(run->step)))
 		cf_meet(run, exposure.obstacle, "%s", exposure.reason);
-}
-
-/* Some verbs send many requests, and judge each rejection themselves. On a distant target, a read before each would
- * double their time. */
-static bool may_be_rejected(const struct cf_run *run)
-{
-	cf_verb_fn *verb = run->step ? run->step->verb->run : NULL;
-
-	if (verb == cf_verb_sweep || verb == cf_verb_config_rules || verb == cf_verb_request_rules ||
-	    verb == cf_verb_batch_rules || verb == cf_verb_every_config)
-		return !run->target->distance_ms;
-	return verb && run->step->nalternatives > 0 && !expects_success(run->step);
 }
 
 static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)
@@ -188,7 +166,7 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 	if (cf_is_blocked(run))
 		return kt_fail(err, KT_EUSAGE, "%s", run->met.reason);
 	cf_request_access(link->request.api, link->request.body, record_access, run);
-	cf_effects_note_request(run, link, may_be_rejected(run));
+	cf_effects_note_request(run, link);
 	cf_ledgers_note_request(run, link);
 	cf_exchanges_note_request(run, link);
 	return 0;
