@@ -85,17 +85,14 @@ void cf_causes_fail_call(const struct cf_problems *problems, struct cf_call *cal
 	json_t *own =
 		finding_of(problems->worst,
 			   json_object_size(accepted) > 0 ? accepted : json_object_get(problems->worst, "values"));
-
-	struct cf_sighting met = call->run->met;
+	struct cf_problems at_end = *problems; /* only what ended the grid can excuse its failure */
 	bool has_session_ended = call->out->session_ended;
 
 	if (!cf_call_ok(call))
 		add_early_end(call, findings);
-	enum cf_obstacle obstacle = call->obstacle;
-
-	cf_problems_fail_call(problems, call, "%s", cf_text(own, "reason"));
-	call->run->met = met;
-	call->obstacle = obstacle;
+	at_end.met = call->run->met;
+	at_end.obstacle = call->obstacle;
+	cf_problems_fail_call(&at_end, call, "%s", cf_text(own, "reason"));
 	call->out->session_ended = has_session_ended;
 	json_object_del(json_array_get(findings, 0), "evidence"); /* it is the step's own */
 	json_object_set(subject, "missingCheck", json_object_get(own, "field"));

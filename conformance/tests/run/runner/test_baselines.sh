@@ -40,6 +40,10 @@ says 'the sweep then ended early: .*GROUP_AUTHORIZATION_FAILED'
 save "$dir/baseline.json"
 expect 0 'until it is merged' gate sweep.describe-groups
 reject_v5=$(rule DescribeGroups '"version": 5' '"error": "INVALID_REQUEST"')
+echo '{"timeoutMs": 1000}' >"$dir/hasty.json"
+rules "$reject_v5" "$(rule DescribeGroups '"version": 3, "times": 1' '"blackHole": true')"
+expect 1 'a timeout after a failure' run sweep.describe-groups --profile "$dir/hasty.json"
+holds "$result" '.cases[1] | .attempts == null and (.reason | contains("INVALID_REQUEST"))'
 rules "$reject_v5"
 expect 1 'a failure that needs no repeat' run sweep.describe-groups
 save
