@@ -85,7 +85,7 @@ static const char *masking_hint(enum cf_masking masking)
 static bool has_old_format(const struct cf_stretch *stretch)
 {
 	for (size_t i = 0; i < stretch->n; i++)
-		if (stretch->v[i].bytes.n > KW_E_MAGIC && stretch->v[i].bytes.p[KW_E_MAGIC] < 2)
+		if (stretch->v[i].has_old_format)
 			return true;
 	return false;
 }

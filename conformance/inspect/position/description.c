@@ -110,7 +110,7 @@ static struct batch_facts facts_of(const struct cf_stretch *stretch, size_t i)
 	has[OTHER_MARKER] = is_marker && batch->state != CF_TXN_ABORTED;
 	has[OVERSIZED] = entry.size > CF_DEFAULT_FETCH_BYTES;
 	has[NEW_EPOCH] = i > stretch->focus && is_new_epoch(&batch->bytes, &batch[-1].bytes);
-	has[OLD_FORMAT] = entry.magic < 2;
+	has[OLD_FORMAT] = batch->has_old_format;
 	has[WIDE_OFFSETS] = batch->last > INT32_MAX;
 	if (!is_marker && facts.records > 0 && kw_entry_codec(&entry) <= KW_ZSTD)
 		has[codecs[kw_entry_codec(&entry)]] = true;

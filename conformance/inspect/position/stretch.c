@@ -38,6 +38,7 @@ static struct cf_kept_batch read_header(struct kw_slice bytes)
 	struct cf_kept_batch batch = {.next_record = -1, .producer_id = -1};
 
 	cf_batch_offsets(bytes, &batch.first, &batch.last);
+	batch.has_old_format = bytes.n > KW_E_MAGIC && bytes.p[KW_E_MAGIC] < 2;
 	if (bytes.n >= KW_B_RECORDS && bytes.p[KW_E_MAGIC] == 2) {
 		batch.attributes = kw_rd16(bytes.p + KW_B_ATTRIBUTES);
 		batch.producer_id = (int64_t)kw_rd64(bytes.p + KW_B_PRODUCER_ID);

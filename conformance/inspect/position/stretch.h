@@ -18,6 +18,7 @@ struct cf_kept_batch {
 	int64_t first, last; /* offsets; -1 if the bytes are too damaged to have any */
 	int64_t next_record; /* the offset of its first data record from the position on, or -1 */
 	int64_t producer_id;
+	bool has_old_format;
 	int attributes; /* 0 in the old message formats */
 	enum cf_transaction_state state;
 	size_t opened_at; /* the index of its transaction's first batch, or else its own */
