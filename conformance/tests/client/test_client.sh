@@ -36,6 +36,7 @@ check 'the bug report has a command' grep -qx 'conformance run -b HOST:PORT --on
 rules '{"match": {"api": "JoinGroup", "clientId": "kassay-client", "nth": 2},
 	"action": {"error": "REBALANCE_IN_PROGRESS"}}'
 expect 0 'an error event that librdkafka gets over' run --only client.group
+check 'was injected' has_hits 1 1
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
 expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume
