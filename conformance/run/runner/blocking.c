@@ -120,13 +120,14 @@ static json_t *row_if_restart_loses(const struct cf_work *work, size_t i, enum c
 }
 
 /* Each further stop would take as long, and leave its cases inconclusive too. That is no failure, and so no cause. A
- * broker without failures still gets every case. */
+ * broker without failures still gets every case, and a case that has begun gets its repeats. */
 static json_t *row_if_stop_is_slow(const struct cf_work *work, size_t i)
 {
 	const struct cf_ending *basic = restart_basic(work, i, CF_BOUNCE_STOP);
 
 	if (!basic || cf_row_verdict(basic->row) != CF_INCONCLUSIVE || basic->last.obstacle != CF_OBSTACLE_SLOW_STOP ||
-	    !work->runner->target->limits->has_failure || is_exempt(work, i, basic->row))
+	    !work->runner->target->limits->has_failure || work->tasks[i].trial.count > 0 ||
+	    is_exempt(work, i, basic->row))
 		return NULL;
 	json_t *row = blocked_row(
 		cf_work_item(work, i), basic->row,
