@@ -251,6 +251,8 @@ static bool may_keep_state(const struct cf_run *run, const struct cf_change *cha
 	const struct cf_step *step = run->step;
 	bool is_near = !run->target->distance_ms;
 
+	if (step && step->verb->run == cf_verb_race && run->effects->has_changed)
+		return false;
 	if (step && judges_rejections(step))
 		return is_near;
 	if (step && step->nalternatives > 0 && !cf_step_expects_success(step))

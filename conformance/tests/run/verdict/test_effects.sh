@@ -139,12 +139,12 @@ equal 'fails for that API' "$(violations)" invariants.rejected.IncrementalAlterC
 rm "$KASSAY_DATA/cases/configs/denied.json"
 
 rules
-jq -n '{id: "configs.race", title: "t", requirements: ["configs.describe"], topics: {topic: {}}, steps: [{
-	race: {requests: ["retention.ms", "flush.ms"] | map({api: "IncrementalAlterConfigs", body: {resources: [
-		{resourceType: 2, resourceName: "$topic", configs: [{name: ., value: "99999"}]}]}})},
+jq -n '{id: "configs.race", title: "t", requirements: ["configs.describe"], topics: {a: {}, b: {}}, steps: [{
+	race: {requests: ["$a", "$b"] | map({api: "IncrementalAlterConfigs", body: {resources: [
+		{resourceType: 2, resourceName: ., configs: [{name: "retention.ms", value: "99999"}]}]}})},
 	expect: {body: {}}}]}' >"$KASSAY_DATA/cases/configs/race.json"
 curl -fsS -X DELETE "$control/v1/requests" >/dev/null
-expect 0 'two changes in one step' run --only configs.race
+expect 0 'two changes that race' run --only configs.race
 check 'have no read between them' control_holds requests \
 	'map(.api) | indices("IncrementalAlterConfigs") as $at | .[$at[-2]:$at[-1]] | index("DescribeConfigs") | not'
 rm "$KASSAY_DATA/cases/configs/race.json"
