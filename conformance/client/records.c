@@ -226,11 +226,11 @@ bool cf_app_coordinator_unready(rd_kafka_resp_err_t code)
 }
 
 /* The client recovers from these by itself. */
-static bool is_transient(rd_kafka_resp_err_t code)
+static bool is_transient(rd_kafka_resp_err_t code, bool has_topic)
 {
 	return code == RD_KAFKA_RESP_ERR__PARTITION_EOF || code == RD_KAFKA_RESP_ERR__TRANSPORT ||
 	       code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN || code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
-	       code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS || cf_app_coordinator_unready(code);
+	       (code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS && !has_topic) || cf_app_coordinator_unready(code);
 }
 
 bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message)
@@ -242,7 +242,7 @@ bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_me
 	bool is_record = !message->err, is_end = message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF;
 	bool has_partition = message->partition >= 0 && message->partition < log->partitions;
 
-	if (message->err && !is_transient(message->err))
+	if (message->err && !is_transient(message->err, message->rkt != NULL))
 		cf_app_fail(message->err, "%s", rd_kafka_message_errstr(message));
 	if (has_partition && (is_record || is_end))
 		cursor->is_at_end[message->partition] = is_end;

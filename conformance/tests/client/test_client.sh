@@ -37,6 +37,10 @@ rules '{"match": {"api": "JoinGroup", "clientId": "kassay-client", "nth": 2},
 	"action": {"error": "REBALANCE_IN_PROGRESS"}}'
 expect 0 'an error event that librdkafka gets over' run --only client.group
 check 'was injected' has_hits 1 1
+rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "times": 1},
+	"action": {"set": {"responses.partitions.errorCode": 27}}}'
+expect 1 'the same code for a partition' run --only client.consume
+says 'Fetch from .*Group rebalance in progress'
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
 expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume
