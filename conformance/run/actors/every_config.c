@@ -9,6 +9,7 @@
 #include "conformance/base/config_messages.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/actors/problems.h"
+#include "conformance/run/session/creation.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/resend.h"
@@ -88,6 +89,10 @@ static void try_one(struct sweep *sweep, const char *name, json_t *value, bool i
 
 	if (is_legal == !error)
 		return;
+	if (!error && cf_lacks_results(sweep->api, sweep->call.out->body)) {
+		kt_fail(sweep->call.err, KT_EABSENT, CF_NO_RESULT);
+		return;
+	}
 	note_wrong(sweep, name, value);
 	cf_problems_add(&sweep->problems, &sweep->call,
 			(struct cf_problem){.kind = error ? CF_KIND_REJECTED : CF_KIND_INVALID_CONFIG,

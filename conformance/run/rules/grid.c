@@ -9,6 +9,7 @@
 #include "conformance/run/result/result.h"
 #include "conformance/run/rules/causes.h"
 #include "conformance/run/rules/config_limits.h"
+#include "conformance/run/session/creation.h"
 #include "conformance/run/session/validations.h"
 #include "conformance/target/resend.h"
 #include "conformance/target/release.h"
@@ -134,10 +135,11 @@ bool cf_grid_may_validate(struct cf_grid *grid, int api, json_t *body)
 int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct cf_versions versions, json_t *body)
 {
 	struct cf_call *call = &grid->call;
-
-	cf_call_ask(call, to, api, versions, body);
+	json_t *response = cf_call_ask(call, to, api, versions, body);
 	int error = call->error;
 
+	if (cf_lacks_results(api, response))
+		return cf_grid_decline(grid, CF_NO_RESULT);
 	if (call->err->code || cf_is_retriable(error) || error == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		return cf_grid_decline(grid, "the case ended early");
 	call->error = 0;

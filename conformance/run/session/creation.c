@@ -37,6 +37,14 @@ bool cf_has_effect(json_t *response)
 	return false;
 }
 
+/* Newer versions of UpdateFeatures have one error code for the whole request. */
+bool cf_lacks_results(int api, json_t *response)
+{
+	json_t *results = cf_results_of(response);
+
+	return api != KW_API_UpdateFeatures && json_is_array(results) && json_array_size(results) == 0;
+}
+
 /* ---- learning ---- */
 
 struct trials {

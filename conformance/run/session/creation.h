@@ -15,6 +15,10 @@ bool cf_is_vague_denial(int error);
 /* The results of an admin request for each of its topics or resources, and whether any of them has no error. */
 json_t *cf_results_of(json_t *response);
 bool cf_has_effect(json_t *response);
+/* Such a response has no error, but does not accept its request either. One in a wrong layout often reads like that.
+ * invariants.complete reports it. */
+bool cf_lacks_results(int api, json_t *response);
+#define CF_NO_RESULT "the response has no result for the request"
 
 /* Creates and deletes trial topics. Sets target->limits, and the replication factor of `profile`, which is the
  * target's, unless the user has chosen one. */

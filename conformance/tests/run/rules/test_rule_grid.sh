@@ -102,6 +102,14 @@ rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STA
 expect 1 'a path that rejects every batch is too strict, and enforces nothing' only records.rules.key
 holds "$result" '[.cases[].steps[].got.cells[]? | .state][6:12] == [range(3) | "too strict", "not tested"]'
 
+rules "$(on_set '*' '*' '"set": {"responses": []}')" \
+	"$(rule AlterConfigs '"resources.configs.name": "flush.ms"' "$accept")"
+expect 1 'a response without a result accepts nothing, and hides no other path' only configs.rules.topic \
+	--only '*-illegal'
+cells_are 'not enforced' '["flush.ms", "AlterConfigs", "flush.ms", "older AlterConfigs"]'
+says '^unsupported +configs.every.incremental.rare-illegal .*the response has no result'
+says '^fail +invariants.complete'
+
 start --port 0 --mutant configs.validate-only-applies || exit 1
 expect 1 'no overlong value is sent to a broker that applies it in spite of validateOnly' only configs.rules.length
 holds "$result" '[.cases[].steps[].got.cells[]? | .state, .sent] == ["not tested", null]'
