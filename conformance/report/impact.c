@@ -227,7 +227,7 @@ json_t *cf_row_impact(json_t *row, json_t *apis)
 	const char *by_kind = cf_kinds[cf_row_kind(row)].when, *when = cf_text(row, "when");
 	bool is_intrusion = cf_row_kind(row) == CF_KIND_UNAUTHORIZED; /* an intruder can choose any version */
 	json_t *unused = *cf_text(row, "workflow") && !is_intrusion ? find_unused_version(row, apis) : NULL;
-	char text[TEXT_SIZE];
+	char ceiling[TEXT_SIZE / 2], text[TEXT_SIZE];
 	enum cf_rating rating;
 
 	if (cf_is_own_defect(row))
@@ -238,9 +238,9 @@ json_t *cf_row_impact(json_t *row, json_t *apis)
 		when = "with the requests of this case";
 	rating = rate(row, !*when);
 	if (json_object_get(row, CF_WORKS_UP_TO) && !*when) {
-		snprintf(text, sizeof text, "with %s above v%lld", cf_text(row, CF_BROKEN_API),
+		snprintf(ceiling, sizeof ceiling, "with %s above v%lld", cf_text(row, CF_BROKEN_API),
 			 cf_integer(row, CF_WORKS_UP_TO, 0));
-		when = text;
+		when = ceiling;
 		unused = NULL;
 	}
 	if (cf_flag(row, "suspected")) {
