@@ -5,6 +5,7 @@
 #include "conformance/base/match.h"
 #include "conformance/base/config_messages.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/session/state_reader.h"
 #include "conformance/target/resend.h"
 
 enum { VALUE_SIZE = 200 };
@@ -22,15 +23,15 @@ static json_t *own_names(const struct cf_run *run)
 	return names;
 }
 
-/* Old versions of Metadata would create a missing topic, so they ask for all topics. */
-static json_t *metadata_body(const struct cf_target *target, json_t *names)
+/* Where asking for a missing topic could create it, this asks for all topics. */
+static json_t *metadata_body(struct cf_run *run, json_t *names)
 {
 	json_t *topics, *name;
 	int min, max = 0;
 	size_t i;
 
-	cf_target_lists(target->apis, KW_API_Metadata, &min, &max);
-	if (max < CF_METADATA_WITHOUT_CREATION)
+	cf_target_lists(run->target->apis, KW_API_Metadata, &min, &max);
+	if (cf_metadata_may_create(run))
 		return json_pack("{s:o}", "topics", max > 0 ? json_null() : json_array());
 	topics = json_array();
 	json_array_foreach (names, i, name)
@@ -46,7 +47,7 @@ static json_t *list_topics(struct cf_call *call)
 	json_t *names = own_names(call->run), *own = json_object(), *topics, *topic;
 	size_t i;
 
-	cf_call_send(call, &request, CF_ANY_VERSION, metadata_body(call->run->target, names));
+	cf_call_send(call, &request, CF_ANY_VERSION, metadata_body(call->run, names));
 	topics = json_object_get(cf_call_receive(call, &request), "topics");
 	json_array_foreach (topics, i, topic) {
 		json_t *name = json_object_get(topic, "name");

@@ -3,6 +3,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/actors/call.h"
+#include "conformance/run/session/state_reader.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/new_topic.h"
 
@@ -107,7 +108,7 @@ int cf_verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	return await_partitions(&call);
 }
 
-/* Old versions of Metadata would create the topic again, so they ask for all topics. */
+/* Where asking for the topic could create it again, this asks for all topics. */
 static bool is_listed(struct cf_call *call, const char *topic)
 {
 	struct cf_link *link = cf_run_link(call->run, "broker", NULL, call->err);
@@ -116,7 +117,7 @@ static bool is_listed(struct cf_call *call, const char *topic)
 	json_t *body = json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0), *topics, *listed;
 	size_t i;
 
-	if (version >= CF_METADATA_WITHOUT_CREATION)
+	if (!cf_metadata_may_create(call->run))
 		json_array_append_new(json_object_get(body, "topics"), json_pack("{s:s}", "name", topic));
 	else if (version > 0)
 		json_object_set_new(body, "topics", json_null());

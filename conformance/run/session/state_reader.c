@@ -200,6 +200,24 @@ int cf_state_read(struct cf_state_reader *reader, const struct kc_claim *claim, 
 	return err->code;
 }
 
+bool cf_metadata_may_create(struct cf_run *run)
+{
+	const struct cf_limits *limits = run->target->limits;
+	int min, max = 0;
+
+	cf_target_lists(run->target->apis, KW_API_Metadata, &min, &max);
+	if (max < CF_METADATA_WITHOUT_CREATION)
+		return true;
+	if (limits && limits->effects.metadata == CF_METADATA_UNTRIED) {
+		struct cf_state_reader reader = {.run = run};
+		struct kc_claim any_topic = {.state = KC_STATE_PARTITIONS, .name = json_string_value(run->prefix)};
+
+		cf_state_read(&reader, &any_topic, NULL, &(struct kc_reading){0}, &(struct kt_err){0});
+		cf_state_reader_fini(&reader);
+	}
+	return limits && limits->effects.metadata == CF_METADATA_MAY_CREATE;
+}
+
 void cf_state_reader_forget(struct cf_state_reader *reader)
 {
 	reader->cache = NULL;

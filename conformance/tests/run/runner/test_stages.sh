@@ -148,6 +148,16 @@ await 'the repeat of a timeout waits' control_holds 'requests?held=1' 'length > 
 stop "${pids[-1]}"
 holds "$result" '.cases[] | select(.id == "sanity.group") | (.reason | test("no response")) and .unconfirmed == null'
 
+# ---- Metadata that creates the topics that it is asked about
+deletion=(--only api.metadata.unknown --only offsets.store.recreated-topic --profile "$dir/hasty.json")
+only_cases sanity api/metadata.unknown.json offsets/store.recreated-topic.json produce/topics.json
+start --mutant api.creates-any-name --port 0 || exit 1
+expect 1 'is one cause' "$c" run -b "$bootstrap" --out "$dir/out" "${deletion[@]}"
+passes offsets.store.recreated-topic
+rules "$(rule DeleteTopics '{"ackWithoutApply": true}')"
+expect 1 'and hides no ignored deletion' "$c" run -b "$bootstrap" --out "$dir/out" "${deletion[@]}"
+says '^fail +offsets.store.recreated-topic .*Metadata still lists the topic'
+
 # ---- the release
 first_level='{"set": {"supportedFeatures": [{"name": "metadata.version", "minVersion": 1, "maxVersion": 1}]}}'
 expect 0 "a broker that claims an old release's level" launch "$(rule ApiVersions "$first_level")" --only produce.topics
