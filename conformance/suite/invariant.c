@@ -207,7 +207,7 @@ static void check_complete(const struct cf_sent_request *request, json_t *respon
 {
 	/* Incremental and throttled fetches omit partitions. */
 	if (!succeeded(response) || cf_integer(request->body, "sessionEpoch", 0) > 0 ||
-	    cf_integer(response, "throttleTimeMs", 0) > 0)
+	    (request->api == KW_API_Fetch && cf_integer(response, "throttleTimeMs", 0) > 0))
 		return;
 	check_counts(request, response, why);
 	for (size_t i = 0; i < sizeof item_lists / sizeof *item_lists; i++) {

@@ -35,10 +35,11 @@ struct sweep {
 	const char *stem;
 	char name[CF_ID_SIZE]; /* of the resource of the last request */
 	int created;
-	bool has_ignored; /* a kept value has not shown in time, so later ones are not waited for */
-	int rejection;	  /* the last error that offer() returned, or 0 */
-	json_t *wrong;	  /* "config=value" for each wrong result */
-	json_t *reported; /* the names of the configs in the failure, which a baseline compares */
+	bool has_ignored;  /* a kept value has not shown in time, so later ones are not waited for */
+	int rejection;	   /* the last error that offer() returned, or 0 */
+	json_t *wrong;	   /* "config=value" for each wrong result */
+	json_t *reported;  /* the names of the configs in the failure, which a baseline compares */
+	bool is_undecided; /* the response to an illegal value had no result */
 	struct cf_problems problems;
 };
 
@@ -90,7 +91,7 @@ static void try_one(struct sweep *sweep, const char *name, json_t *value, bool i
 	if (is_legal == !error)
 		return;
 	if (!error && cf_lacks_results(sweep->api, sweep->call.out->body)) {
-		kt_fail(sweep->call.err, KT_EABSENT, CF_NO_RESULT);
+		sweep->is_undecided = true;
 		return;
 	}
 	note_wrong(sweep, name, value);
@@ -423,6 +424,8 @@ static void try_illegal(struct sweep *sweep, json_t *configs)
 		cf_problems_fail_call(&sweep->problems, call, "the broker accepted %s", list);
 	if (alters && cf_call_ok(call) && find_differences(sweep, before, false) && list_wrong(sweep, list))
 		cf_call_violation(call, CF_KIND_INVALID_CONFIG, "rejected requests have changed the configs %s", list);
+	if (cf_call_ok(call) && sweep->is_undecided)
+		kt_fail(call->err, KT_EABSENT, CF_NO_RESULT);
 	json_decref(before);
 }
 

@@ -102,13 +102,16 @@ rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STA
 expect 1 'a path that rejects every batch is too strict, and enforces nothing' only records.rules.key
 holds "$result" '[.cases[].steps[].got.cells[]? | .state][6:12] == [range(3) | "too strict", "not tested"]'
 
-rules "$(on_set '*' '*' '"set": {"responses": []}')" \
-	"$(rule AlterConfigs '"resources.configs.name": "flush.ms"' "$accept")"
+no_result=$(on_set '*' '*' '"set": {"responses": [], "throttleTimeMs": 1}')
+rules "$no_result" "$(rule AlterConfigs '"resources.configs.name": "flush.ms"' "$accept")"
 expect 1 'a response without a result accepts nothing, and hides no other path' only configs.rules.topic \
 	--only '*-illegal'
 cells_are 'not enforced' '["flush.ms", "AlterConfigs", "flush.ms", "older AlterConfigs"]'
 says '^unsupported +configs.every.incremental.rare-illegal .*the response has no result'
 says '^fail +invariants.complete'
+rules "$(on_set flush.ms -1 "$accept")" "$no_result"
+expect 1 'nor another value' only '*-illegal'
+says '^fail +configs.every.incremental.rare-illegal .*accepted flush.ms=-1$'
 
 start --port 0 --mutant configs.validate-only-applies || exit 1
 expect 1 'no overlong value is sent to a broker that applies it in spite of validateOnly' only configs.rules.length
