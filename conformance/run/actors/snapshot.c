@@ -24,14 +24,14 @@ static json_t *own_names(const struct cf_run *run)
 }
 
 /* Where asking for a missing topic could create it, this asks for all topics. */
-static json_t *metadata_body(struct cf_run *run, json_t *names)
+static json_t *metadata_body(const struct cf_target *target, json_t *names, bool may_create)
 {
 	json_t *topics, *name;
 	int min, max = 0;
 	size_t i;
 
-	cf_target_lists(run->target->apis, KW_API_Metadata, &min, &max);
-	if (cf_metadata_may_create(run))
+	cf_target_lists(target->apis, KW_API_Metadata, &min, &max);
+	if (may_create)
 		return json_pack("{s:o}", "topics", max > 0 ? json_null() : json_array());
 	topics = json_array();
 	json_array_foreach (names, i, name)
@@ -42,12 +42,13 @@ static json_t *metadata_body(struct cf_run *run, json_t *names)
 /* Returns a new object: topic -> its element in a Metadata response. */
 static json_t *list_topics(struct cf_call *call)
 {
+	bool may_create = cf_metadata_may_create(call->run); /* first, because it may add a topic to the run's own */
 	struct cf_request request = {.link = cf_run_link(call->run, "broker", NULL, call->err),
 				     .port = {.api = KW_API_Metadata, .lossy = true}};
 	json_t *names = own_names(call->run), *own = json_object(), *topics, *topic;
 	size_t i;
 
-	cf_call_send(call, &request, CF_ANY_VERSION, metadata_body(call->run, names));
+	cf_call_send(call, &request, CF_ANY_VERSION, metadata_body(call->run->target, names, may_create));
 	topics = json_object_get(cf_call_receive(call, &request), "topics");
 	json_array_foreach (topics, i, topic) {
 		json_t *name = json_object_get(topic, "name");

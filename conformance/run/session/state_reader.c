@@ -169,13 +169,13 @@ static void check_metadata(struct cf_state_reader *reader, struct kt_err *err)
 		reader->cache = NULL;
 		kc_claim_read((struct kc_channel){call, reader}, &absent, &reader->arena, &reading, err);
 		if (!reading.holds || err->code == KT_EPEER) {
-			*state = CF_METADATA_MAY_CREATE;
+			*state = err->code ? CF_METADATA_MAY_CREATE : CF_METADATA_CREATES;
 			cf_append_unique(run->topics, reading.holds ? NULL : json_string(absent.name));
 		} else if (i == 1 && !err->code) {
 			*state = CF_METADATA_ONLY_READS;
 		}
 	}
-	if (*state == CF_METADATA_MAY_CREATE)
+	if (*state == CF_METADATA_MAY_CREATE || *state == CF_METADATA_CREATES)
 		kt_fail(err, KT_EABSENT, "Metadata does not report a missing topic as unknown, so it might create one");
 }
 
@@ -210,12 +210,13 @@ bool cf_metadata_may_create(struct cf_run *run)
 		return true;
 	if (limits && limits->effects.metadata == CF_METADATA_UNTRIED) {
 		struct cf_state_reader reader = {.run = run};
-		struct kc_claim any_topic = {.state = KC_STATE_PARTITIONS, .name = json_string_value(run->prefix)};
+		struct kc_claim any_topic = {.state = KC_STATE_PARTITIONS,
+					     .name = CF_TOPIC_NAME(run->target, json_string_value(run->prefix))};
 
 		cf_state_read(&reader, &any_topic, NULL, &(struct kc_reading){0}, &(struct kt_err){0});
 		cf_state_reader_fini(&reader);
 	}
-	return limits && limits->effects.metadata == CF_METADATA_MAY_CREATE;
+	return limits && limits->effects.metadata == CF_METADATA_CREATES;
 }
 
 void cf_state_reader_forget(struct cf_state_reader *reader)

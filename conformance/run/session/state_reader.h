@@ -35,8 +35,8 @@ int cf_state_read(struct cf_state_reader *reader, const struct kc_claim *claim, 
 void cf_state_reader_forget(struct cf_state_reader *reader);
 void cf_state_reader_fini(struct cf_state_reader *reader);
 
-/* Whether Metadata may create a topic that is only asked about, in an old version or in spite of
- * allowAutoTopicCreation. A run's first call may send requests to find out. */
+/* Whether Metadata may create a topic that is only asked about: its versions are too old to forbid that, or the broker
+ * has ignored allowAutoTopicCreation. A run's first call may send requests to find out. */
 bool cf_metadata_may_create(struct cf_run *run);
 
 #endif
