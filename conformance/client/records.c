@@ -225,7 +225,7 @@ bool cf_app_coordinator_unready(rd_kafka_resp_err_t code)
 	       code == RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE;
 }
 
-/* The client recovers from these by itself. */
+/* The client recovers from these by itself. An error of the group has no topic, unlike one of a Fetch. */
 static bool is_transient(rd_kafka_resp_err_t code, bool has_topic)
 {
 	return code == RD_KAFKA_RESP_ERR__PARTITION_EOF || code == RD_KAFKA_RESP_ERR__TRANSPORT ||
