@@ -129,6 +129,7 @@ struct cf_run {
 	json_t *exchanges;		  /* see exchanges.h; NULL unless the case observes the broker */
 	int64_t exchanges_from;		  /* where in the observation channel they begin */
 	int level;			  /* of metadata.version before the case, -1 = it did not move it */
+	bool has_fresh_level;		  /* it has changed a feature level, and brokers may not show that yet */
 };
 
 /* Whether the send guard has stopped a request of the current step. */

@@ -271,6 +271,10 @@ static void keep_level(struct check *check, json_t *update)
 
 	if (find_level_point(run, feature) < json_array_size(run->restore_points))
 		return;
+	/* A broker learns of a new level after the controller, and the restore point must not have the former one. */
+	if (run->has_fresh_level)
+		cf_await_propagation(run->target);
+	run->has_fresh_level = false;
 	snprintf(what, sizeof what, "the level of %.100s", feature);
 	snprintf(path, sizeof path, "finalizedFeatures[name=%.100s].maxVersionLevel", feature);
 	json_t *point = cf_restore_point_new(
@@ -327,9 +331,11 @@ void cf_validation_note_response(struct cf_run *run, const struct cf_sent_reques
 	json_t *point;
 	size_t i;
 
-	if (request->api == KW_API_UpdateFeatures && !cf_error_code(cf_features_told(response)))
-		json_array_foreach (run->restore_points, i, point)
-			json_object_set_new(point, "accepted", json_true());
+	if (request->api != KW_API_UpdateFeatures || cf_error_code(cf_features_told(response)))
+		return;
+	run->has_fresh_level |= !cf_flag(request->body, "validateOnly");
+	json_array_foreach (run->restore_points, i, point)
+		json_object_set_new(point, "accepted", json_true());
 }
 
 void cf_validation_check_levels(struct cf_run *run)

@@ -74,6 +74,12 @@ expect 1 'a cluster-wide one finds that the level has moved' run --cluster-wide 
 says '^fail +setup.validate-only.UpdateFeatures .* the level of transaction.version'
 says '^disabled +configs.own +the broker ignores validateOnly'
 equal 'and moves it back' "$(state)" "$before"
+echo -1 >"$dir/fault"
+raise=${lower/'"maxVersionLevel": 1, "upgradeType": 2'/'"maxVersionLevel": 2, "upgradeType": 1'}
+own_case "${lower/true/false}, ${lower/'Level": 1'/'Level": 0'}, ${raise/true/false}"
+expect 0 'a validation after a real change' run --cluster-wide --only configs.own
+check 'waits until a later change shows' control_holds 'requests?limit=1000' 'map(.api) |
+	indices("UpdateFeatures") as $at | .[$at[-3]:$at[-2]] | index("IncrementalAlterConfigs")'
 echo 44 0220 >"$dir/fault"
 own_case '{"alter": {"resource": "group:${run}", "set": {"consumer.session.timeout.ms": "50000"},
 	"validateOnly": true}, "expect": {"error": "NONE"}}'
