@@ -103,7 +103,7 @@ enum fb_outcome fb_update_features(struct fb_request *req)
 	view = fb_cluster_view(req->cluster, &req->arena);
 	if (!view || fb_upgrade_check(view, updates, (size_t)body->featureUpdates.n, &req->arena, &answer) < 0)
 		answer.errorCode = -1;
-	if (req->version > 1)
+	if (req->version > 1 && fb_updates_singly(req->cluster->release))
 		fail_as_a_whole(&answer);
 	if (!answer.errorCode && !body->validateOnly &&
 	    apply(req->cluster, view, &answer, &err) < 0)
