@@ -17,7 +17,7 @@ enum { CF_CLIENT_PATIENCE = 6 };
 
 /* What the cases have learned from reading effects back (run/verdict/effects.h). The arrays are by API key. */
 enum { CF_WRITES_UNBLAMED, CF_WRITES_SUSPECTED, CF_WRITES_BLAMED };
-enum { CF_METADATA_UNTRIED, CF_METADATA_ONLY_READS, CF_METADATA_MAY_CREATE, CF_METADATA_CREATES };
+enum { CF_METADATA_UNTRIED, CF_METADATA_ONLY_READS, CF_METADATA_UNCLEAR, CF_METADATA_CREATES };
 struct cf_effect_record {
 	atomic_int writes[KC_API_KEYS];	      /* whether an accepted request has had no effect, and fails the run */
 	atomic_int silent_reads[KC_API_KEYS]; /* negative once a read has got a response */

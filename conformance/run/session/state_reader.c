@@ -152,6 +152,14 @@ static const void *call(void *arg, const struct kc_request *request, struct kt_e
 
 /* ---- a claim ---- */
 
+/* Whether the last response, which is one to Metadata, says that the topic is being created. */
+static bool is_being_created(const struct cf_state_reader *reader)
+{
+	const struct kw_MetadataResponse *response = reader->cache ? reader->cache->response : NULL;
+
+	return response && response->topics.n > 0 && response->topics.v->errorCode == KW_ERR_LEADER_NOT_AVAILABLE;
+}
+
 /* A broker that ignores allowAutoTopicCreation would create the topics that are only asked about. So the first read of
  * the run asks for a name of no importance, twice. */
 static void check_metadata(struct cf_state_reader *reader, struct kt_err *err)
@@ -168,14 +176,16 @@ static void check_metadata(struct cf_state_reader *reader, struct kt_err *err)
 
 		reader->cache = NULL;
 		kc_claim_read((struct kc_channel){call, reader}, &absent, &reader->arena, &reading, err);
-		if (!reading.holds || err->code == KT_EPEER) {
-			*state = err->code ? CF_METADATA_MAY_CREATE : CF_METADATA_CREATES;
-			cf_append_unique(run->topics, reading.holds ? NULL : json_string(absent.name));
+		if (!reading.holds || is_being_created(reader)) {
+			*state = CF_METADATA_CREATES;
+			cf_append_unique(run->topics, json_string(absent.name));
+		} else if (err->code == KT_EPEER) {
+			*state = CF_METADATA_UNCLEAR;
 		} else if (i == 1 && !err->code) {
 			*state = CF_METADATA_ONLY_READS;
 		}
 	}
-	if (*state == CF_METADATA_MAY_CREATE || *state == CF_METADATA_CREATES)
+	if (*state == CF_METADATA_UNCLEAR || *state == CF_METADATA_CREATES)
 		kt_fail(err, KT_EABSENT, "Metadata does not report a missing topic as unknown, so it might create one");
 }
 

@@ -154,6 +154,11 @@ only_cases sanity api/metadata.unknown.json offsets/store.recreated-topic.json p
 start --mutant api.creates-any-name --port 0 || exit 1
 expect 1 'is one cause' "$c" run -b "$bootstrap" --out "$dir/out" "${deletion[@]}"
 passes offsets.store.recreated-topic
+no_leader='{"set": {"topics.errorCode": 5}}'
+rules "$(rule Metadata "$no_leader" '"topicPattern": "*-absent*"')"
+expect 1 'also if a new topic has no leader at first' "$c" run -b "$bootstrap" --out "$dir/out" "${deletion[@]}"
+passes offsets.store.recreated-topic
+check 'which the broker has said' has_hits 1 1
 rules "$(rule DeleteTopics '{"ackWithoutApply": true}')"
 expect 1 'and hides no ignored deletion' "$c" run -b "$bootstrap" --out "$dir/out" "${deletion[@]}"
 says '^fail +offsets.store.recreated-topic .*Metadata still lists the topic'
