@@ -433,13 +433,16 @@ enum cf_trial_scope cf_validation_trial(const struct cf_target *target, const st
 	return creates && proof->state == CF_PROOF_IGNORED ? try_once(target, subject, proof) : scope;
 }
 
-void cf_await_propagation(const struct cf_target *target)
+bool cf_await_propagation(const struct cf_target *target)
 {
 	struct trial trial = {.subject = &(struct cf_subject){0}, .proof = &(struct cf_proof){0}};
 	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 
 	begin(&trial, target);
 	await_propagation(&trial);
+	bool lags = trial.err.code == KT_ELIMIT;
+
 	end(&trial);
 	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
+	return !lags;
 }

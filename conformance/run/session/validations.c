@@ -6,6 +6,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/session/broker_configs.h"
+#include "conformance/run/session/creation.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/session/run.h"
 #include "conformance/run/session/validation_trial.h"
@@ -272,8 +273,14 @@ static void keep_level(struct check *check, json_t *update)
 	if (find_level_point(run, feature) < json_array_size(run->restore_points))
 		return;
 	/* A broker learns of a new level after the controller, and the restore point must not have the former one. */
-	if (run->has_fresh_level)
-		cf_await_propagation(run->target);
+	if (run->has_fresh_level && !cf_await_propagation(run->target)) {
+		check->obstacle.obstacle = CF_OBSTACLE_UNCHECKED;
+		snprintf(check->obstacle.reason, sizeof check->obstacle.reason,
+			 "the broker does not show recent changes, so the level of %.100s could not be restored after "
+			 "a validation",
+			 feature);
+		return;
+	}
 	run->has_fresh_level = false;
 	snprintf(what, sizeof what, "the level of %.100s", feature);
 	snprintf(path, sizeof path, "finalizedFeatures[name=%.100s].maxVersionLevel", feature);
@@ -326,12 +333,18 @@ static void check_levels(struct cf_run *run)
 	}
 }
 
+/* Before Kafka 4.0, each update succeeds or fails on its own. */
+static bool accepts_an_update(json_t *response)
+{
+	return !cf_error_code(cf_features_told(response)) || (!cf_error_code(response) && cf_has_effect(response));
+}
+
 void cf_validation_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
 {
 	json_t *point;
 	size_t i;
 
-	if (request->api != KW_API_UpdateFeatures || cf_error_code(cf_features_told(response)))
+	if (request->api != KW_API_UpdateFeatures || !accepts_an_update(response))
 		return;
 	run->has_fresh_level |= !cf_flag(request->body, "validateOnly");
 	json_array_foreach (run->restore_points, i, point)
