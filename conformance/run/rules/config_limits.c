@@ -49,7 +49,7 @@ static json_t *controller_settings(const struct cf_target *target)
 	char id[16];
 
 	if (!has_other_controller(target))
-		return json_copy(target->settings);
+		return json_deep_copy(target->settings);
 	snprintf(id, sizeof id, "%d", target->controller_id);
 	if (target->can[CF_CAN_CONTROLLER].present)
 		cf_link_call(&link, KW_API_DescribeConfigs, CF_LATEST, cf_describe_configs_body(CF_CONFIG_BROKER, id),
@@ -172,7 +172,7 @@ static void add_pool_rules(json_t *rules, json_t *current)
 json_t *cf_config_rules_for(const struct cf_target *target, enum fb_scope scope, json_t *current)
 {
 	int level = scope == FB_BROKER ? cf_target_release_level(target) : cf_controller_release_level(target);
-	json_t *settings = scope == FB_GROUP ? controller_settings(target) : json_copy(target->settings);
+	json_t *settings = scope == FB_GROUP ? controller_settings(target) : json_deep_copy(target->settings);
 	json_t *rules = cf_config_rules(scope, level), *rule;
 	size_t i;
 
