@@ -101,7 +101,7 @@ static bool check_mutated(const struct fb_append *a, const struct kw_records *re
 	return fb_mutant_check(a, &leader, records, arena, plan, v) && all_checked(a, &validation, arena, v);
 }
 
-/* Apart from fb_verdict_check(), so that a batch without validators pays for one comparison and no more. */
+/* Apart from fb_verdict_check(), so that a batch without validators pays only for has_validators(). */
 __attribute__((noinline))
 static bool check_with_chain(const struct fb_append *a, const struct kw_records *records, struct kw_arena *arena,
 			     struct kw_append_plan **plan, struct kw_verdict *v)
