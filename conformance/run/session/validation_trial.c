@@ -115,8 +115,9 @@ static json_t *config_point(const struct trial *trial, int type, const char *res
 /* ---- reading back ---- */
 
 /* An applied change takes time to show. So a real change of the trial's topic follows, and once that shows, the
- * validated one would too. Where the run cannot change a topic, a pause has to do. */
-static void await_propagation(struct trial *trial)
+ * validated one would too. Where the run cannot change a topic, a pause has to do. Returns false if the broker does not
+ * show the topic or its change in time. */
+static bool await_propagation(struct trial *trial)
 {
 	static const char name[] = "segment.ms", value[] = "86399321";
 	const struct cf_target *target = trial->run.target;
@@ -132,7 +133,7 @@ static void await_propagation(struct trial *trial)
 				       json_pack("[{s:s, s:s}]", "name", name, "value", value), false))) {
 		poll(NULL, 0, cf_profile_wait(target->profile, PAUSE_MS));
 		json_decref(before);
-		return;
+		return !cf_is_unanswered(err.code) && !cf_is_unanswered(trial->err.code);
 	}
 	int64_t deadline = kc_now_ms() + cf_profile_wait(target->profile, cf_client_patience_ms(target->profile));
 
@@ -140,6 +141,7 @@ static void await_propagation(struct trial *trial)
 		if (!cf_retry_until(deadline))
 			kt_fail(&trial->err, KT_ELIMIT, "DescribeConfigs does not show a real change of a topic");
 	json_decref(before);
+	return !trial->err.code;
 }
 
 /* Validates `change`, which is taken, and compares the point's value afterwards. */
@@ -439,10 +441,9 @@ bool cf_await_propagation(const struct cf_target *target)
 	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 
 	begin(&trial, target);
-	await_propagation(&trial);
-	bool lags = trial.err.code == KT_ELIMIT;
+	bool has_caught_up = await_propagation(&trial);
 
 	end(&trial);
 	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
-	return !lags;
+	return has_caught_up;
 }

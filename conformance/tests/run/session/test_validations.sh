@@ -77,11 +77,13 @@ equal 'and moves it back' "$(state)" "$before"
 echo -1 >"$dir/fault"
 raise=${lower/'"maxVersionLevel": 1, "upgradeType": 2'/'"maxVersionLevel": 2, "upgradeType": 1'}
 own_case "${lower/true/false}, ${lower/'Level": 1'/'Level": 0'}, ${raise/true/false}"
-rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}'
 echo '{"timeoutMs": 500}' >"$dir/hasty.json"
-expect 4 'no validation follows a real change that may not show yet' run --cluster-wide --only configs.own \
-	--profile "$dir/hasty.json"
-says '^inconclusive +configs.own .*does not show recent changes'
+for match in '{"api": "IncrementalAlterConfigs"}' '{"api": "CreateTopics", "topicPattern": "*-trial"}'; do
+	rules '{"match": '"$match"', "action": {"ackWithoutApply": true}}'
+	expect 4 "no validation follows a real change while $match has no effect" run --cluster-wide \
+		--only configs.own --profile "$dir/hasty.json"
+	says '^inconclusive +configs.own .*does not show recent changes'
+done
 rules
 expect 0 'a validation after a real change' run --cluster-wide --only configs.own
 check 'waits until a later change shows' control_holds 'requests?limit=1000' 'map(.api) |
