@@ -17,7 +17,9 @@ thorough || mapfile -t skip < <(echo '*.random*' && earlier_versions)
 "$build/conformance" run -b "${bootstrap%%,*}" --seed 1 --strict --out "$dir/all" "${skip[@]/#/--skip=}" |
 	tee "$dir/output" | sed -n '0~200p' --unbuffered # shows the runner that there is progress
 code=$?
-grep -vE '^(pass|disabled) ' "$dir/output" >"$dir/log"
+# A failed check shows only the start of the log, so the many unsupported cases come last.
+grep -vE '^(pass|disabled|unsupported) ' "$dir/output" >"$dir/log"
+grep '^unsupported ' "$dir/output" >>"$dir/log"
 equal 'every case passes' $code 0
 holds "$dir/all/result.json" '.counts.pass > 1000 and
 	all(.cases[]; .verdict == "pass" or .verdict == "disabled" or
