@@ -221,16 +221,19 @@ static void restore_static_configs(struct cf_run *run, char *note, size_t size)
 
 static void restore_points(struct cf_run *run, char *note, size_t size)
 {
+	struct kt_err unconfirmed = {0};
 	json_t *point;
 	size_t i;
 
-	cf_validation_check_levels(run);
+	cf_validation_check_levels(run, &unconfirmed);
 	json_array_foreach(run->restore_points, i, point) {
 		struct kt_err err = {0};
 
 		if (cf_restore_point_restore(run->target, point, &err))
 			note_first(note, size, "%s", err.text);
 	}
+	if (unconfirmed.code)
+		note_first(note, size, "%s", unconfirmed.text);
 }
 
 void cf_run_undo(struct cf_run *run, char *note, size_t size)

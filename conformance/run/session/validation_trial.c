@@ -114,34 +114,70 @@ static json_t *config_point(const struct trial *trial, int type, const char *res
 
 /* ---- reading back ---- */
 
+static int64_t patient_deadline(const struct trial *trial)
+{
+	return kc_now_ms() + cf_client_patience_ms(trial->run.target->profile);
+}
+
+/* Like call(), for a request about the trial's topic, which the broker may not know yet. */
+static int call_until_known(struct trial *trial, int api, json_t *body)
+{
+	int64_t deadline = patient_deadline(trial);
+	int error;
+
+	do
+		error = call(trial, api, CF_LATEST, json_deep_copy(body));
+	while (cf_is_retriable(error) && cf_retry_until(deadline));
+	if (cf_is_retriable(error))
+		kt_fail(&trial->err, KT_ETIMEOUT, "%s keeps returning %s for a new topic", kw_api_name(api),
+			kw_error_name(error));
+	json_decref(body);
+	return error;
+}
+
+/* Returns a new point for a config of the trial's topic, or NULL. Sets trial->err if the broker lags, but not if it
+ * rejects the topic or the read, as an ACL or a policy does. */
+static json_t *topic_point(struct trial *trial, const char *name)
+{
+	struct kt_err err = {0};
+	json_t *point =
+		create_topic(trial, &err) ? config_point(trial, CF_CONFIG_TOPIC, trial->topic, name, &err) : NULL;
+	int error = trial->has_topic ? KW_ERR_NONE : trial->run.setup_error;
+	bool is_rejected = error && error != KW_ERR_TOPIC_ALREADY_EXISTS && !cf_is_retriable(error);
+
+	if (cf_is_unanswered(err.code) && !is_rejected)
+		kt_fail(&trial->err, err.code, "%s", err.text);
+	if (trial->has_topic && err.code == KT_EPEER &&
+	    !call_until_known(trial, KW_API_DescribeConfigs, cf_describe_configs_body(CF_CONFIG_TOPIC, trial->topic)))
+		return config_point(trial, CF_CONFIG_TOPIC, trial->topic, name, &trial->err);
+	return point;
+}
+
 /* An applied change takes time to show. So a real change of the trial's topic follows, and once that shows, the
- * validated one would too. Where the run cannot change a topic, a pause has to do. Returns false if the broker does not
- * show the topic or its change in time. */
-static bool await_propagation(struct trial *trial)
+ * validated one would too. Where the run cannot change a topic, a pause has to do. Sets trial->err if the broker does
+ * not show the topic or its change in time. */
+static void await_propagation(struct trial *trial)
 {
 	static const char name[] = "segment.ms", value[] = "86399321";
 	const struct cf_target *target = trial->run.target;
-	struct kt_err err = {0};
-	json_t *before =
-		create_topic(trial, &err) ? config_point(trial, CF_CONFIG_TOPIC, trial->topic, name, &err) : NULL;
+	json_t *before = topic_point(trial, name);
 	int min, max;
 
 	if (!json_is_object(json_object_get(before, "value")) ||
 	    !cf_target_lists(target->apis, KW_API_IncrementalAlterConfigs, &min, &max) ||
-	    call(trial, KW_API_IncrementalAlterConfigs, CF_LATEST,
-		 cf_alter_configs_body(CF_CONFIG_TOPIC, trial->topic,
-				       json_pack("[{s:s, s:s}]", "name", name, "value", value), false))) {
+	    call_until_known(trial, KW_API_IncrementalAlterConfigs,
+			     cf_alter_configs_body(CF_CONFIG_TOPIC, trial->topic,
+						   json_pack("[{s:s, s:s}]", "name", name, "value", value), false))) {
 		poll(NULL, 0, cf_profile_wait(target->profile, PAUSE_MS));
 		json_decref(before);
-		return !cf_is_unanswered(err.code) && !cf_is_unanswered(trial->err.code);
+		return;
 	}
-	int64_t deadline = kc_now_ms() + cf_profile_wait(target->profile, cf_client_patience_ms(target->profile));
+	int64_t deadline = patient_deadline(trial);
 
 	while (!trial->err.code && cf_restore_point_holds(target, before, &trial->err))
 		if (!cf_retry_until(deadline))
 			kt_fail(&trial->err, KT_ELIMIT, "DescribeConfigs does not show a real change of a topic");
 	json_decref(before);
-	return !trial->err.code;
 }
 
 /* Validates `change`, which is taken, and compares the point's value afterwards. */
@@ -435,15 +471,14 @@ enum cf_trial_scope cf_validation_trial(const struct cf_target *target, const st
 	return creates && proof->state == CF_PROOF_IGNORED ? try_once(target, subject, proof) : scope;
 }
 
-bool cf_await_propagation(const struct cf_target *target)
+int cf_await_propagation(const struct cf_target *target, struct kt_err *err)
 {
 	struct trial trial = {.subject = &(struct cf_subject){0}, .proof = &(struct cf_proof){0}};
 	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 
 	begin(&trial, target);
-	bool has_caught_up = await_propagation(&trial);
-
+	await_propagation(&trial);
 	end(&trial);
 	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
-	return has_caught_up;
+	return trial.err.code ? kt_fail(err, trial.err.code, "%s", trial.err.text) : 0;
 }

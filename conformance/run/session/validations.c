@@ -7,6 +7,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/session/broker_configs.h"
 #include "conformance/run/session/creation.h"
+#include "conformance/run/session/journal.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/session/run.h"
 #include "conformance/run/session/validation_trial.h"
@@ -273,12 +274,12 @@ static void keep_level(struct check *check, json_t *update)
 	if (find_level_point(run, feature) < json_array_size(run->restore_points))
 		return;
 	/* A broker learns of a new level after the controller, and the restore point must not have the former one. */
-	if (run->has_fresh_level && !cf_await_propagation(run->target)) {
+	if (run->has_fresh_level && cf_await_propagation(run->target, &err)) {
 		check->obstacle.obstacle = CF_OBSTACLE_UNCHECKED;
 		snprintf(check->obstacle.reason, sizeof check->obstacle.reason,
-			 "the broker does not show recent changes, so the level of %.100s could not be restored after "
-			 "a validation",
-			 feature);
+			 "the broker does not show recent changes (%.200s), so the level of %.100s could not be "
+			 "restored after a validation",
+			 err.text, feature);
 		return;
 	}
 	run->has_fresh_level = false;
@@ -349,13 +350,19 @@ void cf_validation_note_response(struct cf_run *run, const struct cf_sent_reques
 	run->has_fresh_level |= !cf_flag(request->body, "validateOnly");
 	json_array_foreach (run->restore_points, i, point)
 		json_object_set_new(point, "accepted", json_true());
+	if (json_array_size(run->restore_points) > 0)
+		cf_journal_save(run, NULL);
 }
 
-void cf_validation_check_levels(struct cf_run *run)
+int cf_validation_check_levels(struct cf_run *run, struct kt_err *err)
 {
-	if (cf_mentions(run->restore_points, "accepted"))
-		cf_await_propagation(run->target);
+	struct kt_err lag = {0};
+
+	if (cf_mentions(run->restore_points, "accepted") && cf_await_propagation(run->target, &lag))
+		kt_fail(err, lag.code, "cannot confirm that a validation has not moved %s: %s",
+			cf_text(json_array_get(run->restore_points, 0), "what"), lag.text);
 	check_levels(run);
+	return lag.code;
 }
 
 static void check_features(struct check *check, json_t *body)

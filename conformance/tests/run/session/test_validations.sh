@@ -27,6 +27,10 @@ own_case() {
 	echo '{"id": "configs.own", "title": "t", "requirements": ["configs.describe"], "steps": ['"$1"']}' \
 		>"$KASSAY_DATA/cases/configs/own.json"
 }
+trial_topic='"api": "CreateTopics", "topicPattern": "*-trial"'
+trial_configs='"fields": {"resources.resourceType": 2, "resources.resourceName": "*-trial"}'
+# fail_with ERROR MATCH
+fail_with() { rules '{"match": {'"$2"'}, "action": {"error": "'"$1"'"}}'; }
 
 # ---- the flag is ignored for one API or type of resource ----
 
@@ -78,7 +82,7 @@ echo -1 >"$dir/fault"
 raise=${lower/'"maxVersionLevel": 1, "upgradeType": 2'/'"maxVersionLevel": 2, "upgradeType": 1'}
 own_case "${lower/true/false}, ${lower/'Level": 1'/'Level": 0'}, ${raise/true/false}"
 echo '{"timeoutMs": 500}' >"$dir/hasty.json"
-for match in '{"api": "IncrementalAlterConfigs"}' '{"api": "CreateTopics", "topicPattern": "*-trial"}'; do
+for match in '{"api": "IncrementalAlterConfigs"}' "{$trial_topic}"; do
 	rules '{"match": '"$match"', "action": {"ackWithoutApply": true}}'
 	expect 4 "no validation follows a real change while $match has no effect" run --cluster-wide \
 		--only configs.own --profile "$dir/hasty.json"
@@ -88,6 +92,18 @@ rules
 expect 0 'a validation after a real change' run --cluster-wide --only configs.own
 check 'waits until a later change shows' control_holds 'requests?limit=1000' 'map(.api) |
 	indices("UpdateFeatures") as $at | .[$at[-3]:$at[-2]] | index("IncrementalAlterConfigs")'
+own_case "$lower"
+rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}'
+expect 4 'an old level proves nothing while later changes do not show' run --cluster-wide --only configs.own \
+	--profile "$dir/hasty.json"
+says 'cannot confirm that a validation has not moved the level of transaction.version: DescribeConfigs'
+expect 4 'cleanup keeps the journal until they do' "$c" cleanup -b "$bootstrap" --force --profile "$dir/hasty.json"
+rules
+expect 0 'and then checks the level' "$c" cleanup -b "$bootstrap" --force
+says '^validation +the level of transaction.version'
+fail_with POLICY_VIOLATION "$trial_topic"
+expect 0 'a rejected topic is no sign of lag' run --cluster-wide --only configs.own --only configs.broker.bad-value
+rules
 echo 44 0220 >"$dir/fault"
 own_case '{"alter": {"resource": "group:${run}", "set": {"consumer.session.timeout.ms": "50000"},
 	"validateOnly": true}, "expect": {"error": "NONE"}}'
@@ -137,8 +153,19 @@ rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"validateOnly": f
 echo '{"clusterWide": false, "timeoutMs": 500}' >"$dir/quick.json"
 expect 1 'a real change that does not show is no pass' run --profile "$dir/quick.json" --only configs.broker.bad-value
 says '^fail +invariants.accepted.IncrementalAlterConfigs .* in a trial of validateOnly'
+# lags ERROR MATCH
+lags() {
+	fail_with "$1" "$2"
+	expect 4 "a trial has no result with $1 for $2" run --profile "$dir/quick.json" --only configs.broker.bad-value
+	says "^inconclusive +configs.broker.bad-value .*has not shown that it honors validateOnly.*$1"
+	fail_with "$1" "$2"', "times": 3'
+	expect 0 'it has one if the error ends' run "${default[@]}" --only configs.broker.bad-value
+}
+lags REQUEST_TIMED_OUT "$trial_topic"
+lags UNKNOWN_TOPIC_OR_PARTITION '"api": "DescribeConfigs", '"$trial_configs"
+lags UNKNOWN_TOPIC_OR_PARTITION '"api": "IncrementalAlterConfigs", '"$trial_configs"
 rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"close": true}}'
-expect '1 4' 'nor does one without a response' run "${default[@]}" --only configs.broker.bad-value \
+expect '1 4' 'a trial without a response has no result' run "${default[@]}" --only configs.broker.bad-value \
 	--baseline "$dir/baseline.json"
 says '^inconclusive +configs.broker.bad-value'
 holds "$result" '.baseline.untested == ["configs.broker.bad-value"]'
