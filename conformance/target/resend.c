@@ -25,6 +25,11 @@ bool cf_is_transient(int error)
 	       error != KW_ERR_NOT_ENOUGH_REPLICAS_AFTER_APPEND && error != KW_ERR_FENCED_LEADER_EPOCH;
 }
 
+bool cf_is_undecided(int error)
+{
+	return cf_is_retriable(error) || error == KW_ERR_UNKNOWN_SERVER_ERROR;
+}
+
 bool cf_is_unanswered(int code)
 {
 	return code == KT_ETIMEOUT || kc_is_connection_error(code);

@@ -14,6 +14,8 @@
 bool cf_is_retriable(int error);
 /* Whether the kit, too, may send the same request again. */
 bool cf_is_transient(int error);
+/* Whether this error is a failure of the broker, and not its decision on the request. */
+bool cf_is_undecided(int error);
 /* Whether a KT_E* code means that a request got no response. */
 bool cf_is_unanswered(int code);
 /* The time until which a request with this timeout is repeated. */

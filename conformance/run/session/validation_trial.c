@@ -82,7 +82,7 @@ static bool validate(struct trial *trial, json_t *body)
 	int error = call(trial, subject->api, subject->version, body);
 	bool is_denied = error == KW_ERR_CLUSTER_AUTHORIZATION_FAILED || error == KW_ERR_TOPIC_AUTHORIZATION_FAILED ||
 			 error == KW_ERR_GROUP_AUTHORIZATION_FAILED;
-	bool has_failed = error == KW_ERR_UNKNOWN_SERVER_ERROR || cf_is_retriable(error);
+	bool has_failed = cf_is_undecided(error);
 
 	trial->may_change = error && !is_denied;
 	trial->is_rejected = trial->may_change && !has_failed;
@@ -128,8 +128,8 @@ static int call_until_known(struct trial *trial, int api, json_t *body)
 	do
 		error = call(trial, api, CF_LATEST, json_deep_copy(body));
 	while (cf_is_retriable(error) && cf_retry_until(deadline));
-	if (cf_is_retriable(error))
-		kt_fail(&trial->err, KT_ETIMEOUT, "%s keeps returning %s for a new topic", kw_api_name(api),
+	if (cf_is_undecided(error))
+		kt_fail(&trial->err, KT_ETIMEOUT, "%s returns %s for a new topic", kw_api_name(api),
 			kw_error_name(error));
 	json_decref(body);
 	return error;
@@ -143,7 +143,7 @@ static json_t *topic_point(struct trial *trial, const char *name)
 	json_t *point =
 		create_topic(trial, &err) ? config_point(trial, CF_CONFIG_TOPIC, trial->topic, name, &err) : NULL;
 	int error = trial->has_topic ? KW_ERR_NONE : trial->run.setup_error;
-	bool is_rejected = error && error != KW_ERR_TOPIC_ALREADY_EXISTS && !cf_is_retriable(error);
+	bool is_rejected = err.code == KT_ENET && error && !cf_is_undecided(error);
 
 	if (cf_is_unanswered(err.code) && !is_rejected)
 		kt_fail(&trial->err, err.code, "%s", err.text);
@@ -471,9 +471,10 @@ enum cf_trial_scope cf_validation_trial(const struct cf_target *target, const st
 	return creates && proof->state == CF_PROOF_IGNORED ? try_once(target, subject, proof) : scope;
 }
 
-int cf_await_propagation(const struct cf_target *target, struct kt_err *err)
+int cf_await_propagation(const struct cf_target *target, const char *broker, struct kt_err *err)
 {
-	struct trial trial = {.subject = &(struct cf_subject){0}, .proof = &(struct cf_proof){0}};
+	const struct cf_subject subject = {.type = CF_CONFIG_BROKER, .name = broker};
+	struct trial trial = {.subject = &subject, .proof = &(struct cf_proof){0}};
 	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 
 	begin(&trial, target);

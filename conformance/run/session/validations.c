@@ -274,7 +274,7 @@ static void keep_level(struct check *check, json_t *update)
 	if (find_level_point(run, feature) < json_array_size(run->restore_points))
 		return;
 	/* A broker learns of a new level after the controller, and the restore point must not have the former one. */
-	if (run->has_fresh_level && cf_await_propagation(run->target, &err)) {
+	if (run->has_fresh_level && cf_await_propagation(run->target, cf_text(run->vars, "broker"), &err)) {
 		check->obstacle.obstacle = CF_OBSTACLE_UNCHECKED;
 		snprintf(check->obstacle.reason, sizeof check->obstacle.reason,
 			 "the broker does not show recent changes (%.200s), so the level of %.100s could not be "
@@ -335,9 +335,11 @@ static void check_levels(struct cf_run *run)
 }
 
 /* Before Kafka 4.0, each update succeeds or fails on its own. */
-static bool accepts_an_update(json_t *response)
+static bool may_accept_an_update(json_t *response)
 {
-	return !cf_error_code(cf_features_told(response)) || (!cf_error_code(response) && cf_has_effect(response));
+	int error = cf_error_code(cf_features_told(response));
+
+	return !error || cf_is_undecided(error) || (!cf_error_code(response) && cf_has_effect(response));
 }
 
 void cf_validation_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
@@ -345,7 +347,7 @@ void cf_validation_note_response(struct cf_run *run, const struct cf_sent_reques
 	json_t *point;
 	size_t i;
 
-	if (request->api != KW_API_UpdateFeatures || !accepts_an_update(response))
+	if (request->api != KW_API_UpdateFeatures || !may_accept_an_update(response))
 		return;
 	run->has_fresh_level |= !cf_flag(request->body, "validateOnly");
 	json_array_foreach (run->restore_points, i, point)
@@ -356,11 +358,12 @@ void cf_validation_note_response(struct cf_run *run, const struct cf_sent_reques
 
 int cf_validation_check_levels(struct cf_run *run, struct kt_err *err)
 {
+	json_t *first = json_array_get(run->restore_points, 0); /* all are read from the same broker */
 	struct kt_err lag = {0};
 
-	if (cf_mentions(run->restore_points, "accepted") && cf_await_propagation(run->target, &lag))
-		kt_fail(err, lag.code, "cannot confirm that a validation has not moved %s: %s",
-			cf_text(json_array_get(run->restore_points, 0), "what"), lag.text);
+	if (cf_flag(first, "accepted") && cf_await_propagation(run->target, cf_text(first, "broker"), &lag))
+		kt_fail(err, lag.code, "cannot confirm that a validation has not moved %s: %s", cf_text(first, "what"),
+			lag.text);
 	check_levels(run);
 	return lag.code;
 }

@@ -101,7 +101,15 @@ expect 4 'cleanup keeps the journal until they do' "$c" cleanup -b "$bootstrap" 
 rules
 expect 0 'and then checks the level' "$c" cleanup -b "$bootstrap" --force
 says '^validation +the level of transaction.version'
+own_case "${lower/NONE/REQUEST_TIMED_OUT}"
+rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}' \
+	'{"match": {"api": "UpdateFeatures"}, "action": {"error": "REQUEST_TIMED_OUT"}}'
+expect 4 'a validation that times out may have been applied' run --cluster-wide --only configs.own \
+	--profile "$dir/hasty.json"
+says 'cannot confirm that a validation has not moved'
+own_case "$lower"
 fail_with POLICY_VIOLATION "$trial_topic"
+expect 0 'cleanup needs no topic' "$c" cleanup -b "$bootstrap" --force
 expect 0 'a rejected topic is no sign of lag' run --cluster-wide --only configs.own --only configs.broker.bad-value
 rules
 echo 44 0220 >"$dir/fault"
@@ -161,6 +169,8 @@ lags() {
 	fail_with "$1" "$2"', "times": 3'
 	expect 0 'it has one if the error ends' run "${default[@]}" --only configs.broker.bad-value
 }
+fail_with UNKNOWN_SERVER_ERROR "$trial_topic"
+expect 4 'a server error is no rejection of the topic' run "${default[@]}" --only configs.broker.bad-value
 lags REQUEST_TIMED_OUT "$trial_topic"
 lags UNKNOWN_TOPIC_OR_PARTITION '"api": "DescribeConfigs", '"$trial_configs"
 lags UNKNOWN_TOPIC_OR_PARTITION '"api": "IncrementalAlterConfigs", '"$trial_configs"
