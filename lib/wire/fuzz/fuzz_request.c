@@ -17,10 +17,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	kw_arena_init(&arena, 0);
 	header = decode_checked(&kw_msg_RequestHeader, header_version, p, n, &arena, &used);
 	if (header) {
-		round_trip(&kw_msg_RequestHeader, header_version, header, &arena);
+		round_trip(decode_checked, &kw_msg_RequestHeader, header_version, header, &arena);
 		body = decode_checked(msg, version, p + used, n - used, &arena, &body_used);
 		if (body)
-			round_trip(msg, version, body, &arena);
+			round_trip(decode_checked, msg, version, body, &arena);
 	}
 	kw_arena_fini(&arena);
 	return 0;

@@ -33,7 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	kw_arena_init(&arena, 0);
 	in = decode_checked(msg, version, p, n, &arena, &used);
 	if (in) {
-		round_trip(msg, version, in, &arena);
+		round_trip(decode_checked, msg, version, in, &arena);
 		check(msg, version, in, &arena);
 	}
 	kw_arena_fini(&arena);

@@ -29,15 +29,28 @@ static inline void *decode_checked(const struct kw_msg *msg, int version, const 
 	return code ? NULL : out;
 }
 
+/* As a client reads a response: a tagged field of another version is kept, and so encoded again. */
+static inline void *decode_tolerant(const struct kw_msg *msg, int version, const uint8_t *p, size_t n,
+				    struct kw_arena *arena, size_t *used)
+{
+	void *out;
+
+	return kw_decode_tolerant(msg, version, p, n, arena, &out, used, NULL) ? NULL : out;
+}
+
+typedef void *decoder(const struct kw_msg *msg, int version, const uint8_t *p, size_t n, struct kw_arena *arena,
+		      size_t *used);
+
 /* What decodes, re-encodes to bytes that decode to the same. */
-static inline void round_trip(const struct kw_msg *msg, int version, const void *in, struct kw_arena *arena)
+static inline void round_trip(decoder *decode, const struct kw_msg *msg, int version, const void *in,
+			      struct kw_arena *arena)
 {
 	struct kw_buf first = {0}, again = {0};
 	size_t used = 0;
 	void *out;
 
 	encode_checked(msg, version, in, &first);
-	out = decode_checked(msg, version, first.p, first.n, arena, &used);
+	out = decode(msg, version, first.p, first.n, arena, &used);
 	FUZZ_CHECK(out && used == first.n);
 	encode_checked(msg, version, out, &again);
 	FUZZ_CHECK(first.n == again.n && (first.n == 0 || memcmp(first.p, again.p, first.n) == 0));
