@@ -1,5 +1,7 @@
 """A validator, an observer and a config rule in Python, each tried with kafka-python."""
 
+from typing import Optional
+
 import pytest
 from fakebroker import FakeBroker, Record
 from kafka import KafkaAdminClient, KafkaProducer
@@ -9,7 +11,7 @@ from kafka.errors import InvalidConfigurationError, InvalidRecordError
 
 def test_an_order_needs_an_id(broker: FakeBroker) -> None:
     @broker.validator
-    def has_id(record: Record) -> str | None:
+    def has_id(record: Record) -> Optional[str]:
         return None if b'"id"' in (record.value or b"") else "the order has no id"
 
     producer = KafkaProducer(bootstrap_servers=broker.bootstrap)
