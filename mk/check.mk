@@ -202,10 +202,13 @@ SEED ?= 1
 check-helpers soak: export FAKEBROKER = $(abspath $(BUILD)/fakebroker)
 
 check-helpers: $(BUILD)/fakebroker
+	PYTHONPATH=fixtures/helpers/python THOROUGH=1 /usr/bin/python3 -B -m pytest -q -p no:cacheprovider -p fakebroker \
+		--rootdir . fixtures/helpers/python
 	cd fixtures/helpers/go && test -z "$$(gofmt -l .)" && $(GO) vet
 	cd fixtures/helpers/go/clienttest && $(GO) vet && $(GO) test -count=1
 	mvn -q -B -f fixtures/helpers/java test
 	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-test-an-application.md
+	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-test-with-hooks.md
 	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-reproduce-an-incident.md
 
 soak: $(BUILD)/fakebroker

@@ -3,10 +3,10 @@
 from typing import Optional
 
 import pytest
-from fakebroker import FakeBroker, Record
+from fakebroker import FakeBroker, Record, UpgradeError
 from kafka import KafkaAdminClient, KafkaProducer
-from kafka.admin import NewTopic
-from kafka.errors import InvalidConfigurationError, InvalidRecordError
+from kafka.admin import ConfigResource, ConfigResourceType, NewTopic
+from kafka.errors import InvalidRecordError
 
 
 def test_an_order_needs_an_id(broker: FakeBroker) -> None:
@@ -31,9 +31,13 @@ def test_an_observer_sees_each_order(broker: FakeBroker) -> None:
     assert [(record.topic, record.value) for record in accepted] == [("orders", b'{"id": 1}')]
 
 
-def test_retention_has_a_minimum_from_4_2() -> None:
-    with FakeBroker(config_rules={"topic": {"retention.ms": {"4.2-IV0": {"atLeast": 60000}}}}) as broker:
+def test_a_short_retention_stops_the_upgrade() -> None:
+    rules = {"topic": {"retention.ms": {"4.2": {"atLeast": 60000}}}}
+    with FakeBroker("--metadata-version", "4.1", config_rules=rules) as broker:
         admin = KafkaAdminClient(bootstrap_servers=broker.bootstrap)
-        with pytest.raises(InvalidConfigurationError, match="at least 60000"):
-            admin.create_topics([NewTopic("orders", 1, 1, topic_configs={"retention.ms": "1000"})])
+        admin.create_topics([NewTopic("orders", 1, 1, topic_configs={"retention.ms": "1000"})])  # legal at 4.1
+        with pytest.raises(UpgradeError, match="INVALID_CONFIG.* topic orders retention.ms=1000"):
+            broker.upgrade("4.3")
+        admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, "orders", {"retention.ms": "60000"})])
+        broker.upgrade("4.3")
         admin.close()

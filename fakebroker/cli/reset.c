@@ -50,6 +50,7 @@ static int switch_over(struct fb_broker_process *process, struct fb_cluster *nex
 		fb_server_retag(process->server, &old->nodes[i], &next->nodes[i]);
 	fb_recorder_clear(process->recorder);
 	fb_recorder_keep_whole(process->recorder, false);
+	fb_recorder_set_reader(process->recorder, FB_NO_READER);
 	process->cluster = next;
 	fb_control_switch(process->control, next);
 	fb_server_restart(process->server, next, err);

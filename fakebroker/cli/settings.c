@@ -27,8 +27,8 @@ static const struct kt_opt options[] = {
 	       "emulate the configs, features and API versions of this Apache Kafka release: 3.9 to 4.4 "
 	       "(default: 4.4)"),
 	KT_STR(0, "metadata-version", "V", &given.metadata_version,
-	       "initial metadata.version, as a level such as 29 or a name such as 4.2-IV1 (default: the newest "
-	       "that --release supports). It does not select a release"),
+	       "initial metadata.version, as a level such as 29, a name such as 4.2-IV1 or a release such as 4.2 "
+	       "(default: the newest that --release supports). It does not change --release"),
 	KT_LIST(0, "properties", "[ID:]FILE", &given.properties,
 		"read static configs from this server.properties file; may be repeated. A single file applies to all "
 		"nodes. With several files, each applies to the node that its node.id names. Use the ID: prefix to "
@@ -36,6 +36,9 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "set", "NAME=VALUE", &given.set, "set a static config on all nodes; overrides --properties"),
 	KT_LIST(0, "node-set", "ID:NAME=VALUE", &given.node_set,
 		"set a static config on one broker; overrides --set for that broker"),
+	KT_LIST(0, "config-rules", "SCOPE:NAME=JSON", &given.config_rules,
+		"add rules by metadata.version to a config, as a scenario's \"mvValidators\" do: "
+		"'topic:retention.ms={\"4.2\": {\"atLeast\": 60000}}'; may be repeated"),
 	KT_LIST(0, "plugin", "FILE.so", &given.plugins, "load record validators and request observers from this "
 							"shared library"),
 	KT_LIST(0, "load", "TOPIC:PARTITION=PATH", &given.loads,

@@ -17,6 +17,7 @@ struct fb_settings {
 	const char *port_file;
 	const char *release;           /* NULL = the newest */
 	const char *metadata_version;
+	struct kt_list config_rules;   /* SCOPE:NAME=JSON */
 	struct kt_list properties;     /* [ID:]FILE */
 	struct kt_list set, node_set, plugins, mutants;
 	const char *control_host;      /* NULL = host */

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "fakebroker/cli/config_rules.h"
 #include "fakebroker/cli/listeners.h"
 #include "fakebroker/cli/upstream.h"
 #include "fakebroker/cli/load.h"
@@ -218,7 +219,9 @@ int fb_assemble(struct fb_broker_process *process, struct kt_err *err)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (settings->upstream && fb_upstream_attach(cluster, settings, &process->scenario, err) < 0)
 		return err->code;
-	return settings->scenario ? fb_scenario_configure(&process->scenario, cluster, err) : 0;
+	if (settings->scenario && fb_scenario_configure(&process->scenario, cluster, err))
+		return err->code;
+	return fb_config_rules_add(cluster, &settings->config_rules, err);
 }
 
 static int allow_paths(const struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)

@@ -19,6 +19,7 @@ int fb_upstream_check_options(const struct fb_settings *settings, struct kt_err 
 		{"node-set", settings->node_set.n > 0, false},
 		{"release", settings->release != NULL, false},
 		{"metadata-version", settings->metadata_version != NULL, false},
+		{"config-rules", settings->config_rules.n > 0, false},
 		{"controller-port", settings->controller_port > 0, false},
 		{"mutant", settings->mutants.n > 0, false},
 		{"lax", settings->lax, false},

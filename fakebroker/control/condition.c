@@ -55,6 +55,13 @@ static void read_requests(struct fb_condition *c, struct kt_obj *obj, const stru
 	c->filter.after = (uint64_t)after;
 }
 
+static void read_sync(struct fb_condition *c, struct kt_obj *obj)
+{
+	c->kind = FB_AWAIT_SYNC;
+	if (!json_is_true(kt_obj_any(obj, "hooksSynced")))
+		kt_obj_fail(obj, "hooksSynced", KT_ERANGE, "must be true, or be left out");
+}
+
 void fb_condition_read(struct fb_condition *c, struct kt_obj *obj, struct fb_cluster *cluster)
 {
 	*c = (struct fb_condition){FB_AWAIT_REQUESTS, .count = 1, .filter = {.api = -1, .node = -1}};
@@ -66,9 +73,11 @@ void fb_condition_read(struct fb_condition *c, struct kt_obj *obj, struct fb_clu
 		read_group(c, obj);
 	else if (kt_obj_int64(obj, "timeline", 1, INT64_MAX, &c->count))
 		c->kind = FB_AWAIT_TIMELINE;
+	else if (kt_obj_any(obj, "hooksSynced"))
+		read_sync(c, obj);
 	else
 		read_requests(c, obj, cluster);
-	if (cluster->proxy && !c->rule && c->kind != FB_AWAIT_REQUESTS)
+	if (cluster->proxy && !c->rule && c->kind != FB_AWAIT_REQUESTS && c->kind != FB_AWAIT_SYNC)
 		kt_obj_fail(obj, NULL, KT_EUSAGE, "waiting for %s is " FB_NOT_IN_PROXY,
 			    c->topic   ? "a partition offset"
 			    : c->group ? "a consumer group"
@@ -117,6 +126,9 @@ bool fb_condition_holds(struct fb_condition *c, struct fb_cluster *cluster)
 		break;
 	case FB_AWAIT_TIMELINE:
 		c->actual = (int64_t)fb_scheduler_status(cluster->scheduler).timeline_done;
+		break;
+	case FB_AWAIT_SYNC:
+		c->actual = fb_remote_hooks_synced(cluster);
 		break;
 	case FB_AWAIT_GROUP:
 		return group_holds(c, cluster);

@@ -12,7 +12,8 @@ enum fb_condition_kind {
 	FB_AWAIT_COMMIT,
 	FB_AWAIT_GROUP,
 	FB_AWAIT_END_OFFSET,
-	FB_AWAIT_TIMELINE
+	FB_AWAIT_TIMELINE,
+	FB_AWAIT_SYNC
 };
 
 /* Strings point into the JSON that it was read from. */

@@ -97,6 +97,7 @@ void fb_post_events(const struct fb_ask *ask, const char *rest, struct fb_answer
 {
 	struct kt_err err = {0};
 	struct kt_obj event;
+	json_t *rejection;
 
 	(void)rest;
 	if (!fb_open_body(ask, &event, &err, answer))
@@ -106,10 +107,13 @@ void fb_post_events(const struct fb_ask *ask, const char *rest, struct fb_answer
 		return;
 	}
 	fb_scheduler_pause(ask->cluster->scheduler);
-	if (fb_event_run(ask->cluster, &event))
+	rejection = json_object();
+	if (fb_event_run(ask->cluster, &event, rejection))
 		fb_answer_error(answer, HTTP_STATE_CONFLICT, "%s", err.text);
 	else
 		answer->json = json_object();
+	json_object_update(answer->json, rejection);
+	json_decref(rejection);
 	fb_scheduler_resume(ask->cluster->scheduler);
 }
 

@@ -243,6 +243,7 @@ static void apply(struct fb_conn *conn, enum fb_outcome outcome)
 	if (conn->dead)
 		return;
 	conn->busy = outcome == FB_WAIT;
+	conn->was_silent |= outcome == FB_SILENT;
 	if (!conn->busy) {
 		conn->state = NULL;
 		conn->sleeping = false;
@@ -259,6 +260,7 @@ static void deliver(struct fb_conn *conn)
 
 	conn->frame = NULL;
 	conn->nsize = 0;
+	conn->delivered += sizeof conn->size + frame->n;
 	apply(conn, conn->ops->handle(conn->ops->arg, conn, frame, &conn->state));
 }
 
@@ -521,6 +523,7 @@ static void set_timer(struct fb_conn *conn, int64_t ms)
 {
 	struct timeval tv = {(time_t)(ms / 1000), (suseconds_t)(ms % 1000 * 1000)};
 
+	conn->waits_briefly = false;
 	event_add(conn->timer, &tv);
 }
 

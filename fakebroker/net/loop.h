@@ -41,8 +41,16 @@ struct fb_loop {
 	struct event *idle_timer;
 	int64_t idle_due;          /* when it comes, by fb_now_ns(); INT64_MAX: not */
 	unsigned swept;            /* closings that it has carried out; guarded by the server's lock */
+	atomic_uint barrier_begun, barrier_passed; /* values of server->barrier */
 	struct kw_buf scratch;     /* fb_conn_scratch() */
 	uint8_t spill[FB_SPILL];   /* what comes after the frame being read */
+};
+
+/* barrier.c */
+struct fb_conn_barrier {
+	bool is_ahead;             /* the connection has not passed it */
+	bool was_hurried;
+	uint64_t end;              /* the bytes that it had received when the barrier was set */
 };
 
 struct fb_conn {
@@ -66,6 +74,8 @@ struct fb_conn {
 	struct fb_frame *frame;    /* being read, or NULL */
 	uint8_t *backlog;          /* read while a request waits */
 	size_t nbacklog;
+	uint64_t delivered;        /* bytes of the frames that the handler has got */
+	struct fb_conn_barrier barrier;
 	int64_t received_ns;
 	int64_t turned_ns;         /* the loop has just turned to what it does next, or 0: nobody took the time */
 
@@ -76,6 +86,8 @@ struct fb_conn {
 	bool busy;                 /* a request waits: nothing is read, not even that the client is gone */
 	bool sleeping;             /* ... for its time only */
 	bool waiting;              /* counted in loop->waiting */
+	bool waits_briefly;        /* fb_conn_wait_is_brief() */
+	bool was_silent;           /* a request has got no response */
 	bool handshaking;          /* the transport is not ready for frames yet */
 	bool closing;              /* when what is queued is written */
 	bool owes;                 /* ... and no response is outstanding: fb_conn_owe() */
@@ -116,6 +128,8 @@ struct fb_server {
 	atomic_ullong next_id;
 	atomic_int connections;
 	atomic_bool stopping;
+	atomic_uint barrier;       /* counts the calls of fb_barrier_set() */
+	atomic_bool barrier_hurries;
 	bool warned_of_limit;
 	pthread_mutex_t lock;      /* guards closings and what the loops have done of them */
 	pthread_cond_t done;

@@ -56,7 +56,7 @@ void fb_proxy_free(struct fb_proxy *proxy)
 	for (size_t i = 1; i < FB_MAX_NODES; i++)
 		proxy->cluster->nodes[i].nlisteners = 0; /* the bootstrap node owns their stores */
 	kc_login_fini(&proxy->login);
-	fb_retries_free(proxy->senders);
+	fb_senders_free(proxy->senders);
 	pthread_mutex_destroy(&proxy->lock);
 	free(proxy);
 }

@@ -18,6 +18,8 @@ struct fb_recorder {
 	size_t bytes, max_bytes;
 	uint64_t next_id;
 	atomic_bool keeps_whole;
+	uint64_t read;             /* fb_recorder_set_reader() */
+	atomic_bool reader_lags;
 };
 
 struct fb_recorder *fb_recorder_new(size_t max_requests, size_t max_bytes)
@@ -32,6 +34,7 @@ struct fb_recorder *fb_recorder_new(size_t max_requests, size_t max_bytes)
 		return NULL;
 	}
 	recorder->cap = max_requests;
+	recorder->read = FB_NO_READER;
 	recorder->max_bytes = max_bytes;
 	pthread_mutex_init(&recorder->lock, NULL);
 	return recorder;
@@ -90,16 +93,33 @@ size_t fb_recorder_heap(struct fb_recorder *recorder)
 	return bytes;
 }
 
+/* Under the lock. Half of the ring is left for the requests that are already being served. */
+static void check_reader(struct fb_recorder *recorder)
+{
+	uint64_t unread = recorder->next_id > recorder->read ? recorder->next_id - recorder->read : 0;
+	bool lags = unread > recorder->cap / 2 || (unread > 0 && recorder->bytes > recorder->max_bytes);
+
+	atomic_store_explicit(&recorder->reader_lags, lags, memory_order_relaxed);
+}
+
+static bool must_drop(const struct fb_recorder *recorder, size_t new_bytes)
+{
+	bool is_read = recorder->ring[recorder->first].id <= recorder->read;
+
+	return recorder->n == recorder->cap || (is_read && recorder->bytes + new_bytes > recorder->max_bytes);
+}
+
 static void add(struct fb_recorder *recorder, struct fb_recorded *r)
 {
 	size_t bytes = bytes_of(r);
 
 	pthread_mutex_lock(&recorder->lock);
-	while (recorder->n && (recorder->n == recorder->cap || recorder->bytes + bytes > recorder->max_bytes))
+	while (recorder->n && must_drop(recorder, bytes))
 		drop_oldest(recorder);
 	r->id = ++recorder->next_id;
 	recorder->ring[(recorder->first + recorder->n++) % recorder->cap] = *r;
 	recorder->bytes += bytes;
+	check_reader(recorder);
 	if (recorder->added)
 		recorder->added(recorder->arg);
 	pthread_mutex_unlock(&recorder->lock);
@@ -298,6 +318,29 @@ uint64_t fb_recorder_keep_whole(struct fb_recorder *recorder, bool whole)
 	last = recorder->next_id;
 	pthread_mutex_unlock(&recorder->lock);
 	return last;
+}
+
+uint64_t fb_recorder_last_id(struct fb_recorder *recorder)
+{
+	uint64_t last;
+
+	pthread_mutex_lock(&recorder->lock);
+	last = recorder->next_id;
+	pthread_mutex_unlock(&recorder->lock);
+	return last;
+}
+
+void fb_recorder_set_reader(struct fb_recorder *recorder, uint64_t read)
+{
+	pthread_mutex_lock(&recorder->lock);
+	recorder->read = read;
+	check_reader(recorder);
+	pthread_mutex_unlock(&recorder->lock);
+}
+
+bool fb_recorder_reader_lags(struct fb_recorder *recorder)
+{
+	return atomic_load_explicit(&recorder->reader_lags, memory_order_relaxed);
 }
 
 void fb_recorder_clear(struct fb_recorder *recorder)

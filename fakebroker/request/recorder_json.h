@@ -55,6 +55,12 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_filter *filter);
 /* Whether later responses are kept beyond FB_RECORDED_RESPONSE bytes. Returns the id of the last request so far. */
 uint64_t fb_recorder_keep_whole(struct fb_recorder *recorder, bool whole);
+uint64_t fb_recorder_last_id(struct fb_recorder *recorder);
+/* Somebody must see every request, and has read those up to this id. The limit of bytes drops no later one. */
+#define FB_NO_READER UINT64_MAX
+void fb_recorder_set_reader(struct fb_recorder *recorder, uint64_t read);
+/* Is that reader so far behind that new requests must wait for it? Cheap. */
+bool fb_recorder_reader_lags(struct fb_recorder *recorder);
 /* Forgets all that are kept; ids go on. */
 void fb_recorder_clear(struct fb_recorder *recorder);
 /* Number of requests kept that the filter lets through; its limit is not looked at. Moves filter->after up to the last

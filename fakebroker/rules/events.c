@@ -5,8 +5,11 @@
 #include "fakebroker/cluster/create_topics.h"
 #include "fakebroker/cluster/failover.h"
 #include "fakebroker/cluster/metadata_records.h"
+#include "fakebroker/cluster/update_features.h"
 #include "fakebroker/group/groups.h"
 #include "fakebroker/rules/rule.h"
+#include "lib/config/level_json.h"
+#include "lib/wire/errors.h"
 
 /* Each event has one function, which reads its members and then acts if is_ready(). */
 struct event {
@@ -14,6 +17,7 @@ struct event {
 	struct kt_obj obj;
 	bool applies;
 	struct kt_err err; /* of acting */
+	json_t *rejection; /* see fb_event_run() */
 };
 
 static bool is_ready(struct event *e)
@@ -293,6 +297,57 @@ static void restart_node(struct event *e)
 	start(e, true);
 }
 
+/* ---- features ---- */
+
+static void apply_feature(struct event *e, const struct fb_features_change *change)
+{
+	struct fb_upgrade_answer answer = {.errorCode = KW_ERR_NOT_CONTROLLER,
+					   .errorMessage = "The cluster has no active controller."};
+	struct kw_arena arena;
+
+	kw_arena_init(&arena, 0);
+	if (!fb_controller_away(e->cluster))
+		answer = fb_cluster_update_features(e->cluster, change, &arena);
+	if (answer.errorCode) {
+		const char *name = kw_error_name(answer.errorCode);
+		const char *message = answer.errorMessage ? answer.errorMessage : "";
+
+		kt_fail(&e->err, KT_ERANGE, "%s: %s", name, message);
+		json_object_set_new(e->rejection, "code", json_string(name));
+		json_object_set_new(e->rejection, "errorCode", json_integer(answer.errorCode));
+		json_object_set_new(e->rejection, "errorMessage", json_string(message));
+	}
+	kw_arena_fini(&arena);
+}
+
+static void update_feature(struct event *e, enum fb_upgrade_type default_type)
+{
+	static const char *const types[] = {"upgrade", "safe", "unsafe", NULL}; /* from FB_UPGRADE on */
+	struct fb_feature_update update = {.upgradeType = (int8_t)default_type};
+	struct fb_features_change change = {.updates = &update, .n = 1, .has_one_error = true};
+	const char *feature = "metadata.version";
+	int type;
+
+	kt_obj_str(&e->obj, "feature", &feature);
+	update.feature = kw_str(feature);
+	update.maxVersionLevel = fb_level_read(&e->obj, feature);
+	if (kt_obj_enum(&e->obj, "type", types, &type))
+		update.upgradeType = (int8_t)(FB_UPGRADE + type);
+	kt_obj_bool(&e->obj, "validateOnly", &change.validate_only);
+	if (is_ready(e))
+		apply_feature(e, &change);
+}
+
+static void upgrade(struct event *e)
+{
+	update_feature(e, FB_UPGRADE);
+}
+
+static void downgrade(struct event *e)
+{
+	update_feature(e, FB_SAFE_DOWNGRADE);
+}
+
 /* ---- the table ---- */
 
 static const struct kind {
@@ -322,13 +377,17 @@ static const struct kind {
 	 "Start a node, optionally with changed static configs or as a different Kafka release"},
 	{"restartNode", restart_node, "{\"node\": 2, \"release\": \"4.1\"}",
 	 "Restart a node, optionally with changed static configs or as a different Kafka release"},
+	{"upgrade", upgrade, "{\"level\": \"4.4\"}",
+	 "Raise metadata.version, or another feature, as UpdateFeatures does; a config rule can stop it"},
+	{"downgrade", downgrade, "{\"level\": 28, \"type\": \"safe\", \"validateOnly\": true}",
+	 "Lower metadata.version, or another feature, in the same way"},
 };
 
 enum { NKINDS = sizeof kinds / sizeof *kinds };
 
-static int handle(struct fb_cluster *cluster, struct kt_obj *event, bool applies)
+static int handle(struct fb_cluster *cluster, struct kt_obj *event, bool applies, json_t *rejection)
 {
-	struct event e = {.cluster = cluster, .applies = applies};
+	struct event e = {.cluster = cluster, .applies = applies, .rejection = rejection};
 	const struct kind *kind = NULL;
 	int given = 0;
 
@@ -355,12 +414,12 @@ static int handle(struct fb_cluster *cluster, struct kt_obj *event, bool applies
 
 int fb_event_check(struct fb_cluster *cluster, struct kt_obj *event)
 {
-	return handle(cluster, event, false);
+	return handle(cluster, event, false, NULL);
 }
 
-int fb_event_run(struct fb_cluster *cluster, struct kt_obj *event)
+int fb_event_run(struct fb_cluster *cluster, struct kt_obj *event, json_t *rejection)
 {
-	return handle(cluster, event, true);
+	return handle(cluster, event, true, rejection);
 }
 
 json_t *fb_events_json(void)

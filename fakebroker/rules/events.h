@@ -7,8 +7,9 @@
 
 /* Checks what does not depend on the cluster's state. Both return the code of the error in `event`. */
 int fb_event_check(struct fb_cluster *cluster, struct kt_obj *event);
-/* One at a time (fb_scheduler_pause), under no lock and on no event loop. */
-int fb_event_run(struct fb_cluster *cluster, struct kt_obj *event);
+/* One at a time (fb_scheduler_pause), under no lock and on no event loop. If the controller rejects the
+ * event, the object `rejection`, which may be NULL, gets Kafka's "code", "errorCode" and "errorMessage". */
+int fb_event_run(struct fb_cluster *cluster, struct kt_obj *event, json_t *rejection);
 /* [{"name", "example", "help"}] */
 json_t *fb_events_json(void);
 

@@ -8,11 +8,6 @@
 /* Ids go on after a reset, so that a late release cannot hit another request. */
 static atomic_uint_fast64_t last_id;
 
-static struct fb_holds *holds_of(const struct fb_hold *hold)
-{
-	return fb_rules_holds(hold->req->cluster->rules);
-}
-
 static bool is_held(const struct fb_hold *hold)
 {
 	return !hold->is_released && !hold->rule->removed && hold->ticket > hold->rule->released;
@@ -62,19 +57,20 @@ static json_t *dry_run(struct fb_request *req, fb_handler *backend)
 	return failures(req, results);
 }
 
-void fb_hold_begin(struct fb_hold *hold, struct fb_request *req, const struct fb_hit *hit,
+void fb_hold_begin(struct fb_holds *list, struct fb_hold *hold, struct fb_request *req, const struct fb_hit *hit,
 		   const struct kw_buf *response, fb_handler *backend)
 {
 	struct fb_recorder *recorder = req->cluster->recorder;
 
-	*hold = (struct fb_hold){.req = req, .rule = hit->rule, .ticket = hit->ticket, .is_applied = response != NULL};
+	*hold = (struct fb_hold){
+		.list = list, .req = req, .rule = hit->rule, .ticket = hit->ticket, .is_applied = response != NULL};
 	hold->entry = fb_recorded_of(req, response, SIZE_MAX, response ? "responseHeld" : "held");
 	if (req->api->key == KW_API_Produce && !response)
 		hold->rejected = dry_run(req, backend);
-	pthread_mutex_lock(&holds_of(hold)->lock);
+	pthread_mutex_lock(&hold->list->lock);
 	hold->entry.id = ++last_id;
-	DL_APPEND(holds_of(hold)->first, hold);
-	pthread_mutex_unlock(&holds_of(hold)->lock);
+	DL_APPEND(hold->list->first, hold);
+	pthread_mutex_unlock(&hold->list->lock);
 	hold->rule->held++;
 	if (recorder)
 		fb_recorder_announce(recorder);
@@ -84,11 +80,11 @@ bool fb_hold_end(struct fb_hold *hold, bool force)
 {
 	bool ends;
 
-	pthread_mutex_lock(&holds_of(hold)->lock);
+	pthread_mutex_lock(&hold->list->lock);
 	ends = force || !is_held(hold);
 	if (ends)
-		DL_DELETE(holds_of(hold)->first, hold);
-	pthread_mutex_unlock(&holds_of(hold)->lock);
+		DL_DELETE(hold->list->first, hold);
+	pthread_mutex_unlock(&hold->list->lock);
 	if (!ends)
 		return false;
 	hold->rule->held--;

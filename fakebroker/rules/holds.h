@@ -11,6 +11,7 @@
 
 struct fb_hold {
 	struct fb_hold *prev, *next;
+	struct fb_holds *list;
 	const struct fb_request *req;
 	struct fb_rule *rule;
 	int64_t ticket;
@@ -31,7 +32,7 @@ struct fb_holds *fb_rules_holds(struct fb_rules *rules);
 
 /* Lists the request. response is its encoded frame once it is applied, or else NULL, and backend runs the checks of a
  * Produce request. fb_server_wake() of the rule announces a release. */
-void fb_hold_begin(struct fb_hold *hold, struct fb_request *req, const struct fb_hit *hit,
+void fb_hold_begin(struct fb_holds *list, struct fb_hold *hold, struct fb_request *req, const struct fb_hit *hit,
 		   const struct kw_buf *response, fb_handler *backend);
 /* Ends the hold if the request was released in any way, or in any case with `force`. Returns whether it ended; the
  * caller then owns hold->action. */

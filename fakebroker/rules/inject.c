@@ -9,17 +9,20 @@
 #include <sys/param.h>
 
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/net/barrier.h"
 #include "fakebroker/request/respond.h"
 #include "fakebroker/request/results.h"
-#include "fakebroker/rules/holds.h"
 #include "fakebroker/rules/override.h"
+#include "fakebroker/rules/remote_hooks.h"
 #include "fakebroker/rules/scheduler.h"
 #include "lib/wire/edit.h"
 #include "lib/wire/fields.h"
 
 enum {
-	RECHECK_MS = 500,    /* a parked request looks for a closed connection this often */
-	SPLIT_PAUSE_MS = 10, /* keeps the pieces of a "split" edit in separate packets */
+	RECHECK_MS = 500,	/* a parked request looks for a closed connection this often */
+	SPLIT_PAUSE_MS = 10,	/* keeps the pieces of a "split" edit in separate packets */
+	OBSERVERS_MS = 5,	/* a request looks this often whether the remote observers have caught up */
+	BRIEF_DELAY_MS = 10000, /* a barrier waits for a delay up to this long */
 };
 
 enum progress { NEXT, WAIT, CLOSE };
@@ -43,8 +46,9 @@ struct fb_injection {
 	bool held; /* `hold` is in use */
 	struct fb_hold hold;
 	bool meets_later_rules; /* released by id, and not yet matched again */
-	bool overridden;	/* a layer has an override */
-	const void *remainder;	/* then the body for the backend, or NULL */
+	bool passed_hooks;
+	bool overridden;       /* a layer has an override */
+	const void *remainder; /* then the body for the backend, or NULL */
 	enum fb_outcome outcome;
 	uint64_t job; /* the scheduler's ticket */
 	struct kw_buf frame;
@@ -79,9 +83,13 @@ static void park(struct fb_injection *in, const void *key)
 
 static enum progress run_delay(struct fb_injection *in, const struct fb_action *action)
 {
+	int64_t ms = action->ms + (int64_t)(in->layer->hit.jitter * (double)(action->jitter_ms + 1));
+
 	if (in->resumed)
 		return NEXT;
-	fb_conn_sleep(in->req->conn, action->ms + (int64_t)(in->layer->hit.jitter * (double)(action->jitter_ms + 1)));
+	fb_conn_sleep(in->req->conn, ms);
+	if (ms <= BRIEF_DELAY_MS)
+		fb_conn_wait_is_brief(in->req->conn);
 	return WAIT;
 }
 
@@ -91,7 +99,7 @@ static enum progress hold(struct fb_injection *in, const struct kw_buf *response
 
 	park(in, hit.rule);
 	if (!in->held)
-		fb_hold_begin(&in->hold, in->req, &hit, response, in->backend);
+		fb_hold_begin(fb_rules_holds(in->req->cluster->rules), &in->hold, in->req, &hit, response, in->backend);
 	in->held = !fb_hold_end(&in->hold, false);
 	if (in->held)
 		return WAIT;
@@ -119,9 +127,48 @@ static enum progress run_events(struct fb_injection *in, const struct fb_action 
 	struct fb_scheduler *scheduler = in->req->cluster->scheduler;
 
 	park(in, scheduler);
+	fb_conn_wait_is_brief(in->req->conn);
 	if (!in->resumed)
 		in->job = fb_scheduler_submit(scheduler, action->json);
 	return fb_scheduler_finished(scheduler, in->job) ? NEXT : WAIT;
+}
+
+/* ---- remote hooks ---- */
+
+/* A hold that ends without a verdict, because the validators were removed, closes the connection. */
+static enum progress await_verdict(struct fb_injection *in)
+{
+	struct fb_remote_hooks *hooks = fb_rules_remote_hooks(in->req->cluster->rules);
+	const struct fb_hit hit = fb_remote_hooks_hit(hooks);
+
+	in->resumed = in->held;
+	park(in, hit.rule);
+	if (!in->held)
+		fb_hold_begin(&hooks->holds, &in->hold, in->req, &hit, NULL, in->backend);
+	in->held = !fb_hold_end(&in->hold, false);
+	if (in->held)
+		return WAIT;
+	if (!in->hold.is_released)
+		return CLOSE;
+	return !in->hold.action || add_layer_take(in, in->hold.action, &hit) ? NEXT : CLOSE;
+}
+
+static enum progress meet_hooks(struct fb_injection *in)
+{
+	bool is_applied = !in->overridden || in->remainder;
+	enum progress progress = NEXT;
+
+	if (!in->held && fb_awaits_observers(in->req)) {
+		fb_conn_sleep(in->req->conn, OBSERVERS_MS);
+		progress = WAIT;
+	} else if (in->held || (is_applied && fb_awaits_validators(in->req))) {
+		progress = await_verdict(in);
+	}
+	if (progress == WAIT)
+		fb_conn_wait_is_brief(in->req->conn);
+	in->passed_hooks = progress == NEXT;
+	in->resumed = false;
+	return progress;
 }
 
 /* ---- ending the connection ---- */
@@ -223,8 +270,11 @@ static enum progress run_backend(struct fb_injection *in, const struct fb_action
 {
 	struct fb_request *req = in->req;
 	const void *whole = req->body;
+	enum progress hooks = in->passed_hooks ? NEXT : meet_hooks(in);
 
 	(void)action;
+	if (hooks != NEXT)
+		return hooks;
 	req->expired &= in->resumed; /* otherwise the timer was an earlier step's */
 	for (const struct layer *layer = in->layers; layer; layer = layer->next)
 		req->immediate |= layer->rule->actions[FB_ACT_error_after].given;
@@ -233,6 +283,8 @@ static enum progress run_backend(struct fb_injection *in, const struct fb_action
 	in->outcome = in->overridden && !in->remainder ? FB_REPLY : in->backend(req);
 	if (in->outcome != FB_WAIT)
 		override_all(in);
+	else if (req->api->key == KW_API_Produce && !req->muted) /* for a schema, or the upstream broker */
+		fb_conn_wait_is_brief(req->conn);
 	req->body = whole;
 	return in->outcome == FB_WAIT ? WAIT : NEXT;
 }

@@ -1,6 +1,6 @@
 #include <stdlib.h>
 
-#include "fakebroker/rules/holds.h"
+#include "fakebroker/rules/remote_hooks.h"
 #include "fakebroker/rules/rule.h"
 #include "fakebroker/rules/scheduler.h"
 
@@ -13,6 +13,7 @@ struct fb_rules {
 	unsigned serial;           /* for rules without a name */
 	int64_t inserted;          /* counts the rules that were put */
 	struct fb_holds holds;
+	struct fb_remote_hooks hooks;
 	atomic_size_t reported;    /* failed events that fb_rules_newly_unmet() has returned */
 };
 
@@ -24,6 +25,7 @@ struct fb_rules *fb_rules_new(struct fb_cluster *cluster, uint64_t seed)
 		return NULL;
 	pthread_mutex_init(&rules->lock, NULL);
 	pthread_mutex_init(&rules->holds.lock, NULL);
+	fb_remote_hooks_init(&rules->hooks);
 	rules->cluster = cluster;
 	rules->random = seed * 2 + 1;
 	return rules;
@@ -35,6 +37,7 @@ void fb_rules_free(struct fb_rules *rules)
 		return;
 	rules->cluster = NULL;   /* its server is gone */
 	fb_rules_clear(rules);
+	fb_remote_hooks_fini(&rules->hooks);
 	pthread_mutex_destroy(&rules->holds.lock);
 	pthread_mutex_destroy(&rules->lock);
 	free(rules);
@@ -43,6 +46,16 @@ void fb_rules_free(struct fb_rules *rules)
 struct fb_holds *fb_rules_holds(struct fb_rules *rules)
 {
 	return &rules->holds;
+}
+
+struct fb_remote_hooks *fb_rules_remote_hooks(struct fb_rules *rules)
+{
+	return &rules->hooks;
+}
+
+void fb_rules_use_remote_hooks(struct fb_rules *rules)
+{
+	rules->used = true;
 }
 
 /* ---- the list ---- */
@@ -312,6 +325,10 @@ void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hi
 		if (matches(rules, rule, req))
 			take_hit(rules, rule, hit);
 	pthread_mutex_unlock(&rules->lock);
+	if (!hit->rule && !hit->ends_session && (fb_awaits_validators(req) || fb_awaits_observers(req))) {
+		*hit = fb_remote_hooks_hit(&rules->hooks);
+		hit->rule->refs++;
+	}
 }
 
 void fb_rules_match_later(struct fb_rules *rules, const struct fb_rule *after, struct fb_request *req,

@@ -42,7 +42,7 @@ static void run_event(struct fb_scheduler *s, json_t *json)
 	kt_obj_open(&event, NULL, json, "$", &err);
 	kt_obj_any(&event, "atMs");
 	fb_scheduler_pause(s);
-	fb_event_run(s->cluster, &event);
+	fb_event_run(s->cluster, &event, NULL);
 	fb_scheduler_resume(s);
 	pthread_mutex_lock(&s->lock);
 	if (err.code)

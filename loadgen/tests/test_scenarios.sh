@@ -179,7 +179,7 @@ expect 1 'a command that hangs' run "{$phase, steps: [{at: 0, exec: {argv: [\"sl
 	--allow-exec
 says 'the command timed out'
 expect '0 1' 'secrets and escapes' run "{name: \"\\u001b[2J</script>\", $phase, steps: [
-	{at: 0, upgrade: {level: \"4.4-IV2\"}}, {at: 0, alterConfigs: {resource: {type: \"broker\", name: \"1\"},
+	{at: 0, upgrade: {level: \"4.4\"}}, {at: 0, alterConfigs: {resource: {type: \"broker\", name: \"1\"},
 	set: {\"ssl.key.password\": \"planted-secret\"}}}]}"
 says 'upgrade metadata.version to 33: NONE'
 says 'ssl.key.password=\[hidden\]'

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/config/features.h"
+#include "lib/config/level_json.h"
 #include "lib/text/number.h"
 #include "lib/wire/error_names.h"
 #include "lib/wire/message.h"
@@ -262,22 +263,6 @@ static void read_phases(struct lg_plan *plan, struct kt_obj *root)
 
 /* ---- steps ---- */
 
-/* A number or, for metadata.version, a name such as "4.4-IV2". */
-static void read_level(struct kt_obj *obj, struct lg_step *step)
-{
-	static const char *const names[] = {
-#define KW_LEVEL(level, name, changes) [(level) - 1] = name,
-#include "lib/wire/levels.def"
-#undef KW_LEVEL
-		NULL,
-	};
-
-	if (!json_is_string(kt_obj_any(obj, "level")) || strcmp(step->feature, "metadata.version") != 0)
-		kt_obj_int(obj, "level", INT16_MIN, INT16_MAX, &step->level);
-	else if (kt_obj_enum(obj, "level", names, &step->level))
-		step->level++;
-}
-
 static void read_exec(struct lg_plan *plan, struct kt_obj *parent, struct lg_step *step)
 {
 	struct kt_obj obj;
@@ -340,7 +325,7 @@ static void read_feature(struct kt_obj *parent, const char *member, struct lg_st
 	kt_obj_object(parent, member, &obj);
 	kt_obj_need(&obj, "level", NULL);
 	kt_obj_str(&obj, "feature", &step->feature);
-	read_level(&obj, step);
+	step->level = fb_level_read(&obj, step->feature);
 	if (kt_obj_enum(&obj, "type", lg_upgrade_names + 1, &type))
 		step->type = (enum lg_upgrade_type)(type + 1);
 	kt_obj_bool(&obj, "validateOnly", &step->validate_only);

@@ -74,6 +74,33 @@ static void a_node_restarts_as_another_release(void **state)
 			 KW_ERR_INVALID_UPDATE_VERSION);
 }
 
+static void levels_change_as_by_update_features(void **state)
+{
+	const char *rules[] = {"topic:retention.ms={\"4.2\": {\"atLeast\": 60000}}"};
+	json_t *json;
+
+	script_tear_down(state);
+	script_start(&(struct fb_settings){.nodes = 2, .metadata_version = "4.1", .config_rules = {rules, 1}});
+	post("/v1/events", "{'createTopic': {'topic': 't'}}");
+	post("/v1/events", "{'seedConfigs': {'topic': 't', 'config': {'retention.ms': 1}}}");
+	json = control(409, "POST", "/v1/events", "{'upgrade': {'level': '4.2'}}");
+	assert_string_equal(str_at(json, "code"), "INVALID_CONFIG");
+	assert_int_equal(num_at(json, "errorCode"), KW_ERR_INVALID_CONFIG);
+	assert_non_null(strstr(str_at(json, "errorMessage"), "topic t retention.ms=1"));
+	post("/v1/events", "{'upgrade': {'level': '4.2-IV0', 'validateOnly': true}}");
+	assert_int_equal(get_num("/v1/status", "metadataVersion"), 27);
+	post("/v1/events", "{'upgrade': {'level': 28}}");
+	json = control(409, "POST", "/v1/events", "{'upgrade': {'level': 27}}");
+	assert_string_equal(str_at(json, "code"), "INVALID_UPDATE_VERSION");
+	post("/v1/events", "{'downgrade': {'level': '4.1'}}");
+	assert_int_equal(get_num("/v1/status", "metadataVersion"), 27);
+	control(400, "POST", "/v1/events", "{'upgrade': {'level': '4.9'}}");
+	control(400, "POST", "/v1/events", "{'upgrade': {'feature': 'group.version', 'level': '4.2'}}");
+	post("/v1/events", "{'stopNode': {'node': 1000}}");
+	json = control(409, "POST", "/v1/events", "{'upgrade': {'level': 28}}");
+	assert_string_equal(str_at(json, "code"), "NOT_CONTROLLER");
+}
+
 static void commits_are_awaited(void **state)
 {
 	(void)state;
@@ -120,7 +147,7 @@ int main(void)
 		SCRIPTED(a_rule_runs_events_around_its_request),  SCRIPTED(a_failed_event_is_not_silent),
 		SCRIPTED(configs_are_seeded_and_the_isr_shrinks), SCRIPTED(versions_are_capped),
 		SCRIPTED(a_node_restarts_as_another_release),	  SCRIPTED(commits_are_awaited),
-		SCRIPTED(a_reset_repeats_the_scenario),
+		SCRIPTED(a_reset_repeats_the_scenario),		  SCRIPTED(levels_change_as_by_update_features),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,202 @@
+#include "fakebroker/control/hook_records.h"
+
+#include <string.h>
+
+/* A batch with its place in a Produce request or in the response to a fetch. */
+struct batch {
+	const json_t *json, *topic;
+	json_int_t partition;
+};
+
+/* Walks the batches of a list of topics. */
+struct batches {
+	const json_t *topics;
+	size_t topic, partition, batch;
+};
+
+static json_int_t number(const json_t *object, const char *name)
+{
+	return json_integer_value(json_object_get(object, name));
+}
+
+static bool has_text(const json_t *object, const char *name, const char *text)
+{
+	return kw_str_is(kw_str(json_string_value(json_object_get(object, name))), text);
+}
+
+static json_t *either(const json_t *object, const char *name, const char *other)
+{
+	json_t *member = json_object_get(object, name);
+
+	return member ? member : json_object_get(object, other);
+}
+
+static json_t *body_of(const json_t *entry, const char *message)
+{
+	return json_object_get(json_object_get(entry, message), "body");
+}
+
+static bool next_batch(struct batches *at, struct batch *out)
+{
+	for (; (out->topic = json_array_get(at->topics, at->topic)); at->topic++, at->partition = 0) {
+		const json_t *partitions = either(out->topic, "partitionData", "partitions"), *partition;
+
+		for (; (partition = json_array_get(partitions, at->partition)); at->partition++, at->batch = 0) {
+			out->partition = json_integer_value(either(partition, "index", "partitionIndex"));
+			out->json = json_array_get(json_object_get(partition, "batches"), at->batch++);
+			if (out->json)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Empty for an unknown topic id. */
+static const char *topic_of(const struct batch *batch)
+{
+	const char *name = json_string_value(json_object_get(batch->topic, "topic"));
+
+	return name ? name : "";
+}
+
+static json_int_t timestamp_of(const json_t *batch, const json_t *record)
+{
+	if (json_object_get(record, "timestamp")) /* magic 0 or 1 */
+		return number(record, "timestamp");
+	if (number(batch, "attributes") & KW_A_LOG_APPEND_TIME)
+		return number(batch, "maxTimestamp");
+	return (json_int_t)((uint64_t)number(batch, "baseTimestamp") + (uint64_t)number(record, "timestampDelta"));
+}
+
+/* Returns their number. */
+static size_t add_records(json_t *list, const struct batch *batch, struct kt_err *err)
+{
+	const json_t *records = json_object_get(batch->json, "records");
+
+	if (json_object_get(batch->json, "recordsCut"))
+		kt_fail(err, KT_ELIMIT, "a batch for %s-%lld is too large for a hook", topic_of(batch),
+			batch->partition);
+	for (size_t i = 0; i < json_array_size(records); i++) {
+		const json_t *record = json_array_get(records, i);
+		json_t *headers = json_object_get(record, "headers");
+		json_t *flat = json_pack(
+			"{s:s, s:I, s:O, s:O, s:o, s:I}", "topic", topic_of(batch), "partition", batch->partition,
+			"key", json_object_get(record, "key"), "value", json_object_get(record, "value"), "headers",
+			headers ? json_incref(headers) : json_array(), "timestamp", timestamp_of(batch->json, record));
+
+		if (json_array_append_new(list, flat) < 0)
+			kt_fail(err, KT_ENOMEM, "out of memory");
+	}
+	return json_array_size(records);
+}
+
+/* ---- for validators ---- */
+
+static bool is_listed(const json_t *rejected, const struct batch *batch)
+{
+	for (size_t i = 0; i < json_array_size(rejected); i++) {
+		const json_t *entry = json_array_get(rejected, i);
+
+		if (number(entry, "partition") == batch->partition && has_text(entry, "topic", topic_of(batch)))
+			return true;
+	}
+	return false;
+}
+
+json_t *fb_records_to_validate(const json_t *held, const json_t *rejected, json_t *batches, struct kt_err *err)
+{
+	struct batches at = {.topics = json_object_get(body_of(held, "request"), "topicData")};
+	json_t *records = json_array();
+	struct batch batch;
+
+	if (!at.topics)
+		kt_fail(err, KT_ESYNTAX, "a Produce request cannot be decoded for the validators");
+	while (next_batch(&at, &batch)) {
+		const char *error = json_string_value(json_object_get(batch.json, "error"));
+		json_t *entry;
+
+		if (!*topic_of(&batch) || is_listed(rejected, &batch))
+			continue;
+		if (error) /* in lax mode */
+			kt_fail(err, KT_ESYNTAX, "a batch for %s-%lld cannot be read for the validators: %s",
+				topic_of(&batch), batch.partition, error);
+		entry = json_pack("{s:s, s:I, s:I}", "topic", topic_of(&batch), "partition", batch.partition, "count",
+				  (json_int_t)add_records(records, &batch, err));
+		if (json_array_append_new(batches, entry) < 0)
+			kt_fail(err, KT_ENOMEM, "out of memory");
+	}
+	return records;
+}
+
+/* ---- for observers ---- */
+
+static bool has_failed(const json_t *response, const struct batch *batch)
+{
+	const json_t *topics = json_object_get(response, "responses");
+
+	for (size_t t = 0; t < json_array_size(topics); t++) {
+		const json_t *topic = json_array_get(topics, t);
+		const json_t *results = json_object_get(topic, "partitionResponses");
+
+		if (!json_equal(either(topic, "name", "topicId"), either(batch->topic, "name", "topicId")))
+			continue;
+		for (size_t p = 0; p < json_array_size(results); p++)
+			if (number(json_array_get(results, p), "index") == batch->partition &&
+			    number(json_array_get(results, p), "errorCode"))
+				return true;
+	}
+	return false;
+}
+
+static bool is_retry(struct fb_sender **senders, const struct batch *batch)
+{
+	const struct kw_batch header = {.producerId = number(batch->json, "producerId"),
+					.producerEpoch = (int16_t)number(batch->json, "producerEpoch"),
+					.baseSequence = (int32_t)number(batch->json, "baseSequence")};
+
+	return json_object_get(batch->json, "producerId") &&
+	       fb_senders_add(senders, kw_str(topic_of(batch)), (int32_t)batch->partition, &header);
+}
+
+static void add_produced(json_t *exchange, const json_t *entry, struct fb_sender **senders, struct kt_err *err)
+{
+	struct batches at = {.topics = json_object_get(body_of(entry, "request"), "topicData")};
+	struct batch batch;
+
+	while (next_batch(&at, &batch)) {
+		if (has_failed(body_of(entry, "response"), &batch))
+			add_records(json_object_get(exchange, "rejected"), &batch, err);
+		else if (!is_retry(senders, &batch))
+			add_records(json_object_get(exchange, "produced"), &batch, err);
+	}
+}
+
+static void add_consumed(json_t *exchange, const json_t *entry, struct kt_err *err)
+{
+	struct batches at = {.topics = json_object_get(body_of(entry, "response"), "responses")};
+	struct batch batch;
+
+	while (next_batch(&at, &batch))
+		if (!(number(batch.json, "attributes") & KW_A_CONTROL))
+			add_records(json_object_get(exchange, "consumed"), &batch, err);
+}
+
+json_t *fb_exchange_to_observe(const json_t *entry, struct fb_sender **senders, struct kt_err *err)
+{
+	const json_t *header = json_object_get(json_object_get(entry, "request"), "header");
+	json_t *request = body_of(entry, "request"), *response = body_of(entry, "response");
+	json_t *exchange = json_pack("{s:O, s:O, s:O, s:O, s:O?, s:o, s:O?, s:[], s:[], s:[]}", "api",
+				     json_object_get(entry, "api"), "node", json_object_get(entry, "node"), "principal",
+				     json_object_get(entry, "principal"), "address", json_object_get(entry, "address"),
+				     "clientId", json_object_get(header, "clientId"), "request",
+				     request ? json_incref(request) : json_object(), "response", response, "produced",
+				     "rejected", "consumed");
+
+	if (json_object_get(entry, "responseCut"))
+		kt_fail(err, KT_ELIMIT, "the observers missed a response, because \"wholeResponses\" was switched off");
+	if (has_text(entry, "api", "Produce") && (response || has_text(entry, "fate", "silent")))
+		add_produced(exchange, entry, senders, err);
+	else if (has_text(entry, "api", "Fetch") || has_text(entry, "api", "ShareFetch"))
+		add_consumed(exchange, entry, err);
+	return exchange;
+}

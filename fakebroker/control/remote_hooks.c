@@ -1,0 +1,324 @@
+/* /v1/hooks: validators and observers in another process (rules/remote_hooks.h).
+ *
+ * That process polls once for each kind. A poll first settles what the previous one delivered, and then waits for more.
+ * A Produce request that the next poll does not decide is rejected. If the broker cannot show something to the hooks,
+ * it says so in the response's "failure", so that the test fails.
+ */
+#include "fakebroker/rules/remote_hooks.h"
+
+#include <event2/http.h>
+
+#include "fakebroker/control/endpoints.h"
+#include "fakebroker/control/hook_records.h"
+#include "fakebroker/net/barrier.h"
+
+enum { HTTP_STATE_CONFLICT = 409, POLL_MS = 10000 };
+
+static struct fb_remote_hooks *hooks_of(const struct fb_cluster *cluster)
+{
+	return fb_rules_remote_hooks(cluster->rules);
+}
+
+static bool require(bool is_attached, const char *kind, struct fb_answer *answer)
+{
+	if (!is_attached)
+		fb_answer_error(answer, HTTP_STATE_CONFLICT,
+				"no %s are attached; POST /v1/reset and DELETE /v1/hooks remove them", kind);
+	return is_attached;
+}
+
+/* Two pollers would each see only some of the requests. */
+static bool is_vacant(bool is_attached, const char *kind, struct fb_answer *answer)
+{
+	if (is_attached)
+		fb_answer_error(answer, HTTP_STATE_CONFLICT, "another test or script has already attached %s", kind);
+	return !is_attached;
+}
+
+/* Takes the list. An empty one without a failure is returned only when the poll's time is over. */
+static void deliver_take(const char *name, json_t *list, const struct kt_err *failure, struct fb_answer *answer)
+{
+	answer->timeout_ms = POLL_MS;
+	answer->repeat = json_array_size(list) == 0 && !failure->code;
+	answer->json = json_pack("{s:o}", name, list);
+	if (failure->code) {
+		json_t *text = json_string(failure->text);
+
+		json_object_set_new(answer->json, "failure", text ? text : json_string(kt_strerror(failure->code)));
+	}
+}
+
+/* ---- validators ---- */
+
+void fb_put_remote_validators(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	struct fb_remote_hooks *hooks = hooks_of(ask->cluster);
+
+	(void)rest;
+	if (!is_vacant(hooks->has_validators, "validators", answer))
+		return;
+	hooks->rule.removed = false;
+	hooks->validates = hooks->has_validators = true;
+	fb_rules_use_remote_hooks(ask->cluster->rules);
+	answer->json = json_object();
+}
+
+/* There is a verdict for each record: null, or the reason to reject it. */
+static json_t *invalid_records(const json_t *verdicts, size_t first, size_t count)
+{
+	json_t *records = json_array();
+
+	for (size_t i = 0; i < count; i++) {
+		json_t *message = json_array_get(verdicts, first + i);
+
+		if (!json_is_null(message))
+			json_array_append_new(records,
+					      json_pack("{s:I, s:O}", "index", (json_int_t)i, "message", message));
+	}
+	return records;
+}
+
+/* Adds the batches that the verdicts reject to hooks->rejected; without verdicts, all batches. */
+static void reject_batches(struct fb_remote_hooks *hooks, const json_t *verdicts)
+{
+	size_t first = 0;
+
+	for (size_t i = 0; i < json_array_size(hooks->batches); i++) {
+		json_t *batch = json_array_get(hooks->batches, i);
+		size_t count = (size_t)json_integer_value(json_object_get(batch, "count"));
+
+		json_object_del(batch, "count");
+		if (verdicts)
+			json_object_set_new(batch, "records", invalid_records(verdicts, first, count));
+		else
+			json_object_set_new(batch, "message", json_string("the validators gave no verdict"));
+		if (!verdicts || json_array_size(json_object_get(batch, "records")) > 0)
+			json_array_append(hooks->rejected, batch);
+		first += count;
+	}
+}
+
+static void forget_request(struct fb_remote_hooks *hooks)
+{
+	json_decref(hooks->batches);
+	json_decref(hooks->rejected);
+	hooks->batches = hooks->rejected = NULL;
+}
+
+/* The request may be gone, with its connection. */
+static void settle(struct fb_remote_hooks *hooks, const json_t *verdicts, struct kt_err *failure)
+{
+	struct kt_obj obj;
+	json_t *release;
+
+	reject_batches(hooks, verdicts);
+	release = json_array_size(hooks->rejected) > 0 ? json_pack("{s:{s:O}}", "action", "reject", hooks->rejected)
+						       : json_object();
+	kt_obj_open(&obj, NULL, release, "$", failure);
+	fb_holds_release(&hooks->holds, hooks->hold_id, &obj);
+	json_decref(release);
+	forget_request(hooks);
+}
+
+/* NULL if the body has none. Errors are in err. */
+static const json_t *read_verdicts(const struct fb_ask *ask, const struct fb_remote_hooks *hooks, struct kt_err *err)
+{
+	size_t records = 0;
+	const json_t *verdicts;
+	struct kt_obj obj;
+	int64_t id = 0;
+	bool is_valid;
+
+	if (!ask->body.root)
+		return NULL;
+	kt_obj_root(&obj, &ask->body, err);
+	kt_obj_need(&obj, "id", "verdicts", NULL);
+	kt_obj_int64(&obj, "id", 1, INT64_MAX, &id);
+	verdicts = kt_obj_any(&obj, "verdicts");
+	/* A poll that waits is run again, with the verdicts that it has already settled. */
+	if (kt_obj_done(&obj) || !hooks->batches || (uint64_t)id != hooks->hold_id)
+		return NULL;
+	for (size_t i = 0; i < json_array_size(hooks->batches); i++)
+		records += (size_t)json_integer_value(json_object_get(json_array_get(hooks->batches, i), "count"));
+	is_valid = json_is_array(verdicts) && json_array_size(verdicts) == records;
+	for (size_t i = 0; i < records && is_valid; i++)
+		is_valid = json_is_null(json_array_get(verdicts, i)) || json_is_string(json_array_get(verdicts, i));
+	if (!is_valid)
+		kt_obj_fail(&obj, "verdicts", KT_ETYPE, "must have null or a message for each of the %zu records",
+			    records);
+	return verdicts;
+}
+
+/* Returns the records of the oldest held request. That request is rejected if they cannot all be shown. The partitions
+ * that fail Kafka's own checks are not shown either, so they must fail even if the cause is gone by the release. */
+static json_t *take_request(struct fb_cluster *cluster, struct kt_err *failure)
+{
+	const struct fb_record_filter oldest = {.api = -1, .node = -1, .limit = 1, .whole = true, .cluster = cluster};
+	struct fb_remote_hooks *hooks = hooks_of(cluster);
+	json_t *list = fb_holds_json(&hooks->holds, NULL, &oldest), *held = json_array_get(list, 0), *records = NULL;
+
+	if (held) {
+		json_t *rejected = json_object_get(held, "rejected");
+
+		hooks->hold_id = (uint64_t)json_integer_value(json_object_get(held, "id"));
+		hooks->rejected = rejected ? json_incref(rejected) : json_array();
+		hooks->batches = json_array();
+		records = fb_records_to_validate(held, hooks->rejected, hooks->batches, failure);
+		if (failure->code)
+			json_array_clear(records);
+		if (json_array_size(records) == 0)
+			settle(hooks, NULL, &(struct kt_err){0});
+	}
+	json_decref(list);
+	return records ? records : json_array();
+}
+
+void fb_post_remote_validators(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	struct fb_remote_hooks *hooks = hooks_of(ask->cluster);
+	struct kt_err err = {0}, failure = {0};
+	const json_t *verdicts = read_verdicts(ask, hooks, &err);
+
+	(void)rest;
+	if (!require(hooks->has_validators, "validators", answer))
+		return;
+	if (err.code) {
+		fb_answer_err(answer, &err);
+		return;
+	}
+	if (hooks->batches)
+		settle(hooks, verdicts, &failure);
+	deliver_take("records", failure.code ? json_array() : take_request(ask->cluster, &failure), &failure, answer);
+	if (hooks->batches)
+		json_object_set_new(answer->json, "id", json_integer((json_int_t)hooks->hold_id));
+}
+
+/* ---- observers ---- */
+
+void fb_put_remote_observers(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	struct fb_remote_hooks *hooks = hooks_of(ask->cluster);
+
+	(void)rest;
+	if (!is_vacant(hooks->has_observers, "observers", answer))
+		return;
+	hooks->delivered = hooks->observed = fb_recorder_keep_whole(ask->cluster->recorder, true);
+	fb_recorder_set_reader(ask->cluster->recorder, hooks->delivered);
+	hooks->has_observers = true;
+	fb_rules_use_remote_hooks(ask->cluster->rules);
+	answer->json = json_object();
+}
+
+/* The ids of the history have no gaps. */
+static void skip_to(struct fb_remote_hooks *hooks, uint64_t id, struct kt_err *failure)
+{
+	if (id <= hooks->delivered)
+		return;
+	kt_fail(failure, KT_ELIMIT,
+		"the observers missed %llu requests, because the broker's request history overflowed or was cleared",
+		(unsigned long long)(id - hooks->delivered));
+	hooks->delivered = id;
+}
+
+static json_t *take_exchanges(struct fb_cluster *cluster, struct kt_err *failure)
+{
+	struct fb_remote_hooks *hooks = hooks_of(cluster);
+	const struct fb_record_filter unread = {.after = hooks->delivered,
+						.api = -1,
+						.node = -1,
+						.limit = FB_DEFAULT_LIMIT,
+						.whole = true,
+						.cluster = cluster};
+	uint64_t last_id = fb_recorder_last_id(cluster->recorder);
+	json_t *entries = fb_recorder_json(cluster->recorder, &unread), *exchanges = json_array();
+
+	if (json_array_size(entries) == 0)
+		skip_to(hooks, last_id, failure);
+	for (size_t i = 0; i < json_array_size(entries); i++) {
+		const json_t *entry = json_array_get(entries, i);
+
+		skip_to(hooks, (uint64_t)json_integer_value(json_object_get(entry, "id")) - 1, failure);
+		hooks->delivered++;
+		if (json_object_get(entry, "api") && /* otherwise a frame that cannot be parsed */
+		    json_array_append_new(exchanges, fb_exchange_to_observe(entry, &hooks->senders, failure)) < 0)
+			kt_fail(failure, KT_ENOMEM, "out of memory");
+	}
+	json_decref(entries);
+	return exchanges;
+}
+
+void fb_post_remote_observers(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	struct fb_remote_hooks *hooks = hooks_of(ask->cluster);
+	struct kt_err failure = {0};
+
+	(void)rest;
+	if (!require(hooks->has_observers, "observers", answer))
+		return;
+	hooks->observed = hooks->delivered;
+	deliver_take("exchanges", take_exchanges(ask->cluster, &failure), &failure, answer);
+	fb_recorder_set_reader(ask->cluster->recorder, hooks->delivered);
+}
+
+/* ---- both ---- */
+
+void fb_post_hooks_sync(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	struct fb_remote_hooks *hooks = hooks_of(ask->cluster);
+	struct kt_err err = {0};
+	struct kt_obj obj;
+	bool is_last = false;
+
+	(void)rest;
+	if (!require(hooks->has_validators || hooks->has_observers, "hooks", answer) ||
+	    !fb_open_body(ask, &obj, &err, answer))
+		return;
+	kt_obj_bool(&obj, "last", &is_last);
+	if (kt_obj_done(&obj)) {
+		fb_answer_err(answer, &err);
+		return;
+	}
+	hooks->sync = (struct fb_sync){.stage = FB_SYNC_RECEIVING, .is_last = is_last};
+	fb_barrier_set(ask->cluster->server, is_last);
+	answer->json = json_object();
+}
+
+/* A client may outlive the hooks. So after the last barrier, new requests are no longer held, and those that are held
+ * already get their verdicts. */
+bool fb_remote_hooks_synced(struct fb_cluster *cluster)
+{
+	struct fb_remote_hooks *hooks = hooks_of(cluster);
+	struct fb_sync *sync = &hooks->sync;
+
+	if (sync->stage == FB_SYNC_RECEIVING && fb_barrier_passed(cluster->server)) {
+		hooks->validates = hooks->validates && !sync->is_last;
+		sync->stage = FB_SYNC_VALIDATING;
+	}
+	if (sync->stage == FB_SYNC_VALIDATING && (!sync->is_last || hooks->rule.held == 0)) {
+		sync->last_id = fb_recorder_last_id(cluster->recorder);
+		sync->stage = FB_SYNC_OBSERVING;
+	}
+	if (sync->stage == FB_SYNC_OBSERVING && (!hooks->has_observers || hooks->observed >= sync->last_id))
+		sync->stage = FB_SYNC_DONE;
+	return sync->stage == FB_SYNC_DONE;
+}
+
+void fb_delete_hooks(const struct fb_ask *ask, const char *rest, struct fb_answer *answer)
+{
+	struct fb_remote_hooks *hooks = hooks_of(ask->cluster);
+
+	(void)rest;
+	if (hooks->has_observers) {
+		fb_recorder_keep_whole(ask->cluster->recorder, false);
+		fb_recorder_set_reader(ask->cluster->recorder, FB_NO_READER);
+	}
+	hooks->validates = hooks->has_validators = hooks->has_observers = false;
+	hooks->sync.stage = FB_SYNC_DONE;
+	hooks->rule.removed = true;
+	fb_server_wake(ask->cluster->server, &hooks->rule);
+	forget_request(hooks);
+	fb_senders_free(hooks->senders);
+	hooks->senders = NULL;
+	fb_recorder_announce(ask->cluster->recorder); /* ends the polls */
+	answer->json = json_object();
+}

@@ -1,0 +1,15 @@
+/* A barrier: has the server handled all that its clients had sent at some moment? */
+#ifndef KASSAY_FAKEBROKER_NET_BARRIER_H
+#define KASSAY_FAKEBROKER_NET_BARRIER_H
+
+#include "fakebroker/net/server.h"
+
+/* Sets a barrier in place of the previous one. With `hurries`, it also cuts short the sleeps and the present wait of
+ * each connection that has not passed. From one thread, which is no loop. */
+void fb_barrier_set(struct fb_server *server, bool hurries);
+bool fb_barrier_passed(const struct fb_server *server);
+
+/* After fb_conn_wait() or fb_conn_sleep(): this wait ends by itself and soon, so a barrier waits for it. */
+void fb_conn_wait_is_brief(struct fb_conn *conn);
+
+#endif
