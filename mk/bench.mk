@@ -69,6 +69,10 @@ bench-preflight: $(BUILD)/conformance
 bench-python-hooks: $(BUILD)/fakebroker $(BUILD)/loadgen
 	@PYTHONPATH=fixtures/helpers/python /usr/bin/python3 -B fixtures/scripts/bench/bench_python_hooks.py $(BUILD)
 
+.PHONY: bench-hooks
+bench-hooks: $(BUILD)/fakebroker $(BUILD)/loadgen
+	@PATH=$(abspath $(BUILD)):$$PATH PYTHONPATH=fixtures/helpers/python /usr/bin/python3 -B fixtures/scripts/bench/bench_hooks.py
+
 .PHONY: bench-remote
 bench-remote: all
 	@BUILD=$(BUILD) fixtures/scripts/bench/bench-remote.sh
