@@ -171,6 +171,7 @@ static void *supervise(void *arg)
 					.began_at = lg_now(),
 					.random = lg_mix(group->load->seed, group->role, 0)};
 
+	group->history.initial_members = spec->members;
 	lg_history_change(&group->history, LG_NO_CHANGE);
 	for (int slot = 0; slot < spec->members; slot++)
 		start_member(&supervisor, slot);

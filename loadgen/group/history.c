@@ -107,14 +107,36 @@ void lg_history_fail(struct lg_history *history, const struct kt_err *why)
 
 /* ---- ownership ---- */
 
+/* With KIP-848, the first member gets all partitions, and hands some over through heartbeats that are seconds apart.
+ * So the start-up lasts until all partitions are spread evenly over the initial members, or until the members change.
+ */
+static bool has_started(const struct lg_history *history)
+{
+	int32_t sum = 0, fewest = INT32_MAX, most = 0;
+
+	for (int member = 1; member <= history->initial_members; member++) {
+		sum += history->held[member];
+		fewest = MIN(fewest, history->held[member]);
+		most = MAX(most, history->held[member]);
+	}
+	return sum == history->npartitions && most - fewest <= 1;
+}
+
 void lg_history_assign(struct lg_history *history, int32_t partition, const struct lg_claim *claim)
 {
 	struct lg_partition_history *at = lock(history, partition);
+	int former = at->owner.member;
 
 	if (claim->granted > at->owner.asked)
 		at->owner = *claim;
-	if (!at->first_assigned)
-		at->first_assigned = claim->granted;
+	if (!at->measured_from || history->initial_members > 0)
+		at->measured_from = claim->granted;
+	if (history->initial_members > 0) {
+		history->held[former]--;
+		history->held[at->owner.member]++;
+		if (has_started(history))
+			history->initial_members = 0;
+	}
 	at->reassigned = at->begun;
 	unlock(history);
 }
@@ -197,7 +219,7 @@ void lg_history_process(struct lg_history *history, int32_t partition, int64_t o
 		lg_history_count(history, LG_G_REPROCESSED_COMMITTED, 1, partition, "at offset %" PRId64, offset);
 	else
 		history->counts[seen ? LG_G_REPROCESSED : LG_G_PROCESSED]++;
-	if (!seen && due > at->first_assigned)
+	if (!seen && due > at->measured_from)
 		kh_record(&history->latency, lg_now() - due);
 	at->position = MAX(at->position, offset + 1);
 	unlock(history);
@@ -235,6 +257,8 @@ void lg_history_change(struct lg_history *history, enum lg_change change)
 {
 	lock(history, 0);
 	history->change = change;
+	if (change != LG_NO_CHANGE)
+		history->initial_members = 0;
 	history->pauses[change].changes += change != LG_NO_CHANGE;
 	for (int32_t p = 0; p < history->npartitions && change == LG_NO_CHANGE; p++)
 		history->partitions[p].served = lg_now();

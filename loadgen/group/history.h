@@ -10,6 +10,7 @@
 #include "lib/hist/hist.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/group/offset_set.h"
+#include "loadgen/workload/group_spec.h"
 
 /* X(symbol, name in results, unit, text of a violation or NULL) */
 /* clang-format off */
@@ -62,8 +63,8 @@ struct lg_partition_history {
 	int64_t reported;			   /* the last wrong offset that was counted */
 	int64_t end;				   /* of the phase's records; -1 while it runs */
 	struct lg_claim owner;
-	int64_t first_assigned; /* 0 until then */
-	int64_t served;		/* the last progress, or the last time that there was nothing to do */
+	int64_t measured_from; /* its last assignment during the start-up; 0 until the first */
+	int64_t served;	       /* the last progress, or the last time that there was nothing to do */
 	bool begun, reassigned, stalled;
 	bool awaits_expiry;
 };
@@ -73,6 +74,8 @@ struct lg_history {
 	const char *topic;
 	int32_t npartitions;
 	struct lg_partition_history *partitions;
+	int initial_members;			/* set by the caller; 0 once the start-up is over */
+	int32_t held[LG_GROUP_MEMBERS_MAX + 1]; /* during the start-up: the partitions of each, by its number */
 	int64_t counts[LG_G_COUNTS];
 	char examples[LG_G_COUNTS][400]; /* the first of each violation */
 	int64_t found_at[LG_G_COUNTS];	 /* of that example, ns of lg_now() */
@@ -113,7 +116,7 @@ int64_t lg_history_committed(struct lg_history *history, int32_t partition);
 int64_t lg_history_read_offset(struct lg_history *history, int32_t partition, int64_t offset, int64_t *floor,
 			       bool resume);
 /* `floor` is that of the member's last lg_history_read_offset() with `resume`. The latency runs from when the record
- * was `due` (0: unknown) until its first delivery. Records that were due before the group had joined have none. */
+ * was `due` (0: unknown) until its first delivery. Records that waited for the group's start-up have none. */
 void lg_history_process(struct lg_history *history, int32_t partition, int64_t offset, int64_t floor, int64_t due);
 
 enum lg_commit_state { LG_COMMIT_SENT, LG_COMMIT_IN_DOUBT, LG_COMMIT_ACKED };

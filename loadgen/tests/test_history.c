@@ -51,11 +51,34 @@ static void the_extension_is_bounded(void **state)
 	assert_int_equal(stalled_after(5 * MAX_STALL, SILENT, MAX_STALL), 3);
 }
 
+/* Three members and three partitions. */
+static void latency_excludes_the_start_up_but_no_later_rebalance(void **state)
+{
+	struct lg_history history;
+	int64_t now = lg_now();
+
+	(void)state;
+	assert_int_equal(lg_history_init(&history, "t", (struct lg_range[3]){0}, 3, NULL), 0);
+	history.initial_members = 3;
+	for (int32_t p = 0; p < 3; p++)
+		lg_history_assign(&history, p, &(struct lg_claim){1, now - 90, now - 90});
+	for (int32_t p = 1; p < 3; p++) {
+		lg_history_assign(&history, p, &(struct lg_claim){p + 1, now - 70, now - 70});
+		lg_history_process(&history, p, 0, 0, now - 80);
+	}
+	assert_int_equal(history.latency.total, 0);
+	lg_history_assign(&history, 2, &(struct lg_claim){1, now - 50, now - 50});
+	lg_history_process(&history, 2, 1, 0, now - 60);
+	assert_int_equal(history.latency.total, 1);
+	lg_history_fini(&history);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_coordinator_extends_only_the_waiting_partitions_limit),
 		cmocka_unit_test(the_extension_is_bounded),
+		cmocka_unit_test(latency_excludes_the_start_up_but_no_later_rebalance),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
