@@ -17,7 +17,7 @@ static const struct kt_opt options[] = {
 		"compare the record counts in two files from the AuditObserver plugin, by topic and time bucket"),
 	KT_STR(0, "source-alias", "ALIAS", &given.alias,
 	       "compare each topic of A with ALIAS.topic of B, as MirrorMaker 2 names its copies, and leave out "
-	       "MirrorMaker's own topics"),
+	       "MirrorMaker's own topics, B's other topics, and their copies in A"),
 	KT_FLAG('j', "json", &given.json, "print the result as JSON"),
 	KT_FLAG(0, "all", &given.all, "also list the time buckets whose counts are equal in both files"),
 	KT_END

@@ -18,3 +18,48 @@ bool lg_is_mirror_topic(const char *topic, const char *alias)
 	return strcmp(topic, "heartbeats") == 0 || (prefix == strlen(alias) && strncmp(topic, alias, prefix) == 0) ||
 	       fnmatch("mm2*.internal", topic, 0) == 0 || fnmatch("*.checkpoints.internal", topic, 0) == 0;
 }
+
+bool lg_mirror_came_from(const char *topic, const char *alias)
+{
+	for (const char *dot; (dot = strchr(topic, '.')); topic = dot + 1)
+		if ((size_t)(dot - topic) == strlen(alias) && strncmp(topic, alias, strlen(alias)) == 0)
+			return true;
+	return false;
+}
+
+/* MirrorMaker never copies a topic back, so a prefix that any copy in the target has is not the target's alias. */
+static bool was_copied(json_t *target, const char *prefix, const char *source_alias)
+{
+	const char *topic;
+	json_t *value;
+
+	json_object_foreach (target, topic, value)
+		if (lg_mirror_came_from(topic, source_alias) && lg_mirror_came_from(topic, prefix))
+			return true;
+	return false;
+}
+
+/* The source has ALIAS.topic for a topic of the target's own. A source topic whose name only looks like that, and that
+ * was not copied at all, is mistaken for such a copy. */
+char *lg_mirror_target_alias(json_t *source, json_t *target, const char *source_alias)
+{
+	const char *topic;
+	char *alias = NULL;
+	json_t *value;
+
+	json_object_foreach (source, topic, value) {
+		const char *dot = strchr(topic, '.');
+		char *prefix = dot && json_object_get(target, dot + 1) ? strndup(topic, (size_t)(dot - topic)) : NULL;
+
+		if (!prefix || was_copied(target, prefix, source_alias) || (alias && strcmp(alias, prefix) == 0)) {
+			free(prefix);
+		} else if (alias) {
+			free(prefix);
+			free(alias);
+			return NULL;
+		} else {
+			alias = prefix;
+		}
+	}
+	return alias;
+}

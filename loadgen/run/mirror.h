@@ -2,6 +2,7 @@
 #ifndef KASSAY_LOADGEN_MIRROR_H
 #define KASSAY_LOADGEN_MIRROR_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -9,5 +10,10 @@
 bool lg_is_mirror_topic(const char *topic, const char *alias);
 /* The length of the alias if `copy` is the name of a copy of `topic`, or else 0. */
 size_t lg_mirror_alias_length(const char *topic, const char *copy);
+/* Whether the topic has come from the cluster with this alias, directly or through others. */
+bool lg_mirror_came_from(const char *topic, const char *alias);
+/* The alias that a two-way mirror has for the target, as a new string; NULL if the topics, which are the keys of the
+ * two objects, show none or several. */
+char *lg_mirror_target_alias(json_t *source, json_t *target, const char *source_alias);
 
 #endif

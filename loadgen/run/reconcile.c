@@ -32,6 +32,15 @@ static const char *const names[] = {
 #undef LG_X
 };
 
+/* Why a topic is left out of the comparison of a mirror. */
+enum omission { COMPARED, MIRRORS_OWN, NO_COPY, FROM_TARGET, OMISSIONS };
+
+static const char *const omission_titles[OMISSIONS] = {
+	[MIRRORS_OWN] = "MirrorMaker's own topics were left out",
+	[NO_COPY] = "topics of B that are not copies from A were left out",
+	[FROM_TARGET] = "topics of A that are named as copies from B were left out",
+};
+
 /* ---- reading ---- */
 
 static void lines_fini(struct lines *lines)
@@ -127,15 +136,44 @@ static int read_file(struct lines *lines, const char *file, bool second, struct 
 	return rc;
 }
 
-/* Drops the lines of MirrorMaker's own topics, and gives the first file's other topics the names of their copies. */
-static int apply_alias(struct lines *lines, const char *alias, json_t *left_out, struct kt_err *err)
+static char *find_target_alias(const struct lines *lines, const char *alias)
+{
+	json_t *topics[] = {json_object(), json_object()};
+	char *target_alias;
+
+	for (size_t i = 0; i < lines->n; i++)
+		json_object_set(topics[lines->v[i].second], lines->v[i].topic, json_true());
+	target_alias = lg_mirror_target_alias(topics[0], topics[1], alias);
+	json_decref(topics[0]);
+	json_decref(topics[1]);
+	return target_alias;
+}
+
+static enum omission omission_of(const struct line *line, const char *alias, const char *target_alias)
+{
+	size_t n = strlen(alias);
+
+	if (lg_is_mirror_topic(line->topic, alias))
+		return MIRRORS_OWN;
+	if (!line->second)
+		return target_alias && lg_mirror_came_from(line->topic, target_alias) ? FROM_TARGET : COMPARED;
+	if (strcmp(line->topic, OTHER_TOPICS) == 0 || (strncmp(line->topic, alias, n) == 0 && line->topic[n] == '.'))
+		return COMPARED;
+	return NO_COPY;
+}
+
+/* Drops the lines of topics that are not mirrored from the first file's cluster to the second's, and gives the first
+ * file's other topics the names of their copies. */
+static int apply_alias(struct lines *lines, const char *alias, const char *target_alias, json_t *left_out,
+		       struct kt_err *err)
 {
 	for (size_t i = lines->n; i-- > 0;) {
 		struct line *line = &lines->v[i];
+		enum omission omission = omission_of(line, alias, target_alias);
 		char *renamed;
 
-		if (lg_is_mirror_topic(line->topic, alias)) {
-			json_object_set(left_out, line->topic, json_true());
+		if (omission != COMPARED) {
+			json_object_set_new(left_out, line->topic, json_integer(omission));
 			free(line->topic);
 			free(line->instance);
 			*line = lines->v[--lines->n];
@@ -268,8 +306,11 @@ int lg_reconcile(const char *a, const char *b, const char *alias, struct lg_reco
 	if (rc == 0)
 		rc = read_file(&lines, b, true, err);
 	if (rc == 0 && alias) {
+		char *target_alias = find_target_alias(&lines, alias);
+
 		out->left_out = json_object();
-		rc = apply_alias(&lines, alias, out->left_out, err);
+		rc = apply_alias(&lines, alias, target_alias, out->left_out, err);
+		free(target_alias);
 	}
 	if (rc == 0 && lines.n > 0)
 		qsort(lines.v, lines.n, sizeof *lines.v, by_bucket);
@@ -354,28 +395,34 @@ static void print_rows(const struct lg_audit_row *rows, size_t n, bool all, FILE
 
 static void print_left_out(const struct lg_reconciliation *reconciliation, FILE *out)
 {
-	const char *topic, *separator = "\nMirrorMaker's own topics were left out: ";
-	json_t *value;
+	for (int omission = MIRRORS_OWN; omission < OMISSIONS; omission++) {
+		const char *topic;
+		json_t *value;
+		size_t n = 0;
 
-	json_object_foreach(reconciliation->left_out, topic, value) {
-		fputs(separator, out);
-		lg_printf(out, "%s", topic);
-		separator = ", ";
+		json_object_foreach(reconciliation->left_out, topic, value) {
+			if (json_integer_value(value) != omission)
+				continue;
+			if (n++ == 0)
+				lg_printf(out, "\n%s: %s", omission_titles[omission], topic);
+			else
+				lg_printf(out, ", %s", topic);
+		}
+		if (n > 0)
+			fputc('\n', out);
 	}
-	if (*separator == ',')
-		fputc('\n', out);
 }
 
-/* Names the option if a topic that only the second file has looks like the copy of one that only the first has. */
+/* Names the option if a topic that only the second file has looks like the copy of one that the first has. */
 static void suggest_alias(const struct lg_reconciliation *reconciliation, FILE *out)
 {
 	const struct lg_audit_row *rows = reconciliation->topics, *end = rows + reconciliation->ntopics;
 
 	for (const struct lg_audit_row *source = rows; source < end && !reconciliation->left_out; source++) {
-		for (const struct lg_audit_row *copy = rows; copy < end && source->a > 0 && source->b == 0; copy++) {
+		for (const struct lg_audit_row *copy = rows; copy < end && source->a > 0; copy++) {
 			int n = copy->a == 0 ? (int)lg_mirror_alias_length(source->topic, copy->topic) : 0;
 
-			if (n == 0)
+			if (n == 0 || copy->b == 0)
 				continue;
 			lg_printf(out, "if %s is MirrorMaker 2's copy of %s, compare them with --source-alias %.*s\n",
 				  copy->topic, source->topic, n, copy->topic);
@@ -391,7 +438,8 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 	for (size_t i = 0; i < reconciliation->nbuckets; i++)
 		unequal += reconciliation->buckets[i].match != LG_EQUAL;
 	if (reconciliation->ntopics == 0) {
-		fprintf(out, "nothing to compare: neither file contains record counts\n");
+		fprintf(out, "nothing to compare: neither file contains record counts%s\n",
+			json_object_size(reconciliation->left_out) > 0 ? " of a mirrored topic" : "");
 		print_left_out(reconciliation, out);
 		return;
 	}

@@ -39,7 +39,7 @@ struct lg_reconciliation {
 	size_t nbuckets, ntopics;
 	bool same;                               /* every topic has as many records in either, and there is one */
 	bool folded;                             /* some records stand under "(other)": of which topics nobody knows */
-	json_t *left_out;                        /* MirrorMaker's own topics, as keys; NULL without an alias */
+	json_t *left_out;                        /* topics that are not mirrored, as keys; NULL without an alias */
 };
 
 /* Reads and compares. KT_EFILE, KT_ESYNTAX and the other codes of json.h for a line that is not AuditObserver's;

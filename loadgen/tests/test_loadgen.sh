@@ -116,8 +116,20 @@ expect 1 'without the alias' "$loadgen" reconcile "$dir/source" "$dir/mirror"
 says 'compare them with --source-alias A$'
 audit mirror A.orders=4 orders=1
 expect 1 'a short copy' "$loadgen" reconcile --source-alias A --json "$dir/source" "$dir/mirror"
-holds "$dir/log" '(.leftOut | length) == 2 and
-	[.topics[] | .topic, .match] == ["A.orders", "missing", "A.pay.internal", "missing", "orders", "surplus"]'
+holds "$dir/log" '(.leftOut | length) == 3 and
+	[.topics[] | .topic, .match] == ["A.orders", "missing", "A.pay.internal", "missing"]'
+two_way() { "$loadgen" reconcile --source-alias east "$dir/source" "$dir/mirror"; }
+audit source orders=5 west.orders=3 west.late=1 eu.orders=2
+audit mirror orders=4 east.orders=5 east.eu.orders=2
+expect 0 'a two-way mirror' two_way
+says '^topics of B that are not copies from A were left out: orders$'
+says '^topics of A that are named as copies from B were left out: west.(orders, west.late|late, west.orders)$'
+audit mirror orders=4 east.orders=4 east.eu.orders=2
+expect 1 'that has lost a record' two_way
+audit mirror orders=4 east.orders=5
+expect 1 'or a whole topic whose name looks like a copy' two_way
+audit mirror orders=4 east.orders=5 east.eu.orders=2 east.new=1
+expect 1 'or has a copy without an original' two_way
 true >"$dir/empty.jsonl"
 expect 4 'audits without a row' "$loadgen" report --reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
 says '^nothing to compare: neither file contains record counts$'
