@@ -85,6 +85,8 @@ int lg_blocks_decode(struct lg_blocks *blocks, int api, int version, struct kw_s
 
 /* Makes the topic, or finds it empty, and sets conn and next. */
 int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err);
+/* KT_EUSAGE if a partition of the topic has records. */
+int lg_blocks_check_empty(struct lg_blocks *blocks, struct kt_err *err);
 /* Gives a new topic, whose numPartitions is set, the replicas and configs of the model's topic. */
 int lg_blocks_copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
 			 struct kw_CreateTopicsRequest_CreatableTopic *topic, struct kt_err *err);

@@ -120,6 +120,13 @@ static int find_empty(struct lg_blocks *blocks, int32_t partition, struct kt_err
 		       blocks->topic, (long long)first, (long long)*next - 1, (int)partition);
 }
 
+int lg_blocks_check_empty(struct lg_blocks *blocks, struct kt_err *err)
+{
+	for (int32_t i = 0; i < blocks->requests->partitions && !err->code; i++)
+		find_empty(blocks, i, err);
+	return err->code;
+}
+
 static void take_replicas(struct lg_blocks *blocks, const struct kw_MetadataResponse_MetadataResponsePartition *first)
 {
 	const int32_t most = sizeof blocks->replicas / sizeof *blocks->replicas;
@@ -169,10 +176,8 @@ int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin,
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (make_topic(blocks, twin, err) == 0 &&
 	    kc_cluster_leader(blocks->cluster, blocks->topic, 0, soon(), soon(), &blocks->conn, err) == 0 &&
-	    find_empty(blocks, 0, err) == 0)
-		find_replicas(blocks, err);
-	for (int32_t i = 1; i < blocks->requests->partitions && !err->code; i++)
-		find_empty(blocks, i, err);
+	    find_empty(blocks, 0, err) == 0 && find_replicas(blocks, err) == 0)
+		lg_blocks_check_empty(blocks, err);
 	return err->code;
 }
 

@@ -381,7 +381,25 @@ static int check_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 			       check_pid(ruler, "--pid-b", target->pid_b, &process, err);
 }
 
-/* After A's first request, a B of the same cluster finds that the topic is not empty. */
+/* After A's first request, a B of the same cluster finds that the topic is not empty, until A deletes its records.
+ * Cluster ids would prove nothing, because test brokers often share one. */
+static int open_b(struct lg_ruler *ruler, struct kt_err *err)
+{
+	const struct lg_cost_target *target = ruler->target;
+	struct lg_blocks *b = &ruler->blocks[LG_B];
+	struct kt_err ignored = {0};
+
+	if (lg_blocks_open(b, &ruler->spec->requests, target->b, NULL, err) != KT_EUSAGE || !b->conn ||
+	    b->partitions->next != ruler->blocks[LG_A].partitions->next ||
+	    lg_blocks_trim(&ruler->blocks[LG_A], &ignored) || lg_blocks_check_empty(b, &ignored))
+		return err->code;
+	kt_err_init(err);
+	return kt_fail(err, KT_EUSAGE,
+		       "A (%s) and B (%s) are one cluster, because a record that was written to A appeared in B: each "
+		       "needs its own cluster, also behind a proxy",
+		       target->a, target->b);
+}
+
 static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 {
 	const struct lg_requests *requests = &ruler->spec->requests;
@@ -391,7 +409,7 @@ static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 	if (find_clocks(ruler, target->pid_a, target->pid_b, err) ||
 	    lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_run(ruler->blocks, 1, err))
 		return err->code;
-	if (lg_blocks_open(&ruler->blocks[1], requests, target->b, NULL, err) || check_side(ruler, LG_A, err))
+	if (open_b(ruler, err) || check_side(ruler, LG_A, err))
 		return err->code;
 	return check_side(ruler, LG_B, err);
 }

@@ -47,4 +47,17 @@ equal 'somebody else writes' $? 3
 says '^loadgen cost: another client wrote to topic "shared" during the measurement: in partition 0, a batch got offset'
 partition shared 0 ".logStartOffset == $(sed -n 's/.* instead of //p' "$dir/log") and .logEndOffset > .logStartOffset"
 
+# Two sides of one cluster, and two clusters with the same id.
+first=$bootstrap
+start --upstream "$first" --port 0 || exit 1
+compare() { cost --scenario <(jq 'del(.b)' "$(scenario "$@")") --a "$first" --b "$bootstrap" --margin 50%; }
+for api in produce fetch; do
+	expect 2 "a proxy in front of A, $api" compare "proxied-$api" $api 2
+	says 'are one cluster, .* each needs its own'
+done
+start --port 0 || exit 1
+expect 0 "B's own records" "$build/loadgen" produce -b "$bootstrap" -t own --partitions 1 -n 3
+expect 2 'are no sign of one cluster' compare own produce 1
+says 'topic "own" is not empty'
+
 finish
