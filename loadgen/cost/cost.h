@@ -145,6 +145,7 @@ struct lg_cost {
 	enum lg_cost_verdict verdict;
 	const char *why;
 	bool has_objection;          /* `why` names its own measure, figure and limit */
+	const void *objected;        /* the member that such a `why` is about, or NULL */
 	char why_text[240];          /* storage for a `why` that is no constant */
 	struct lg_line line;         /* of doses */
 	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */

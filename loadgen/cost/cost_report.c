@@ -13,10 +13,12 @@
 #include "kw_messages.h"
 #include "loadgen/cost/cost_details.h"
 #include "loadgen/cost/format.h"
+#include "loadgen/cost/harm.h"
 #include "loadgen/cost/verdict.h"
 #include "loadgen/run/members.h"
 
-enum { HEADLINE_SIZE = 600 };
+enum { HEADLINE_SIZE = 1500 };
+enum { P50, P99 }; /* indexes of lg_percentile_names */
 
 static const char *const verdicts[] = {
 #define LG_X(symbol, name, exit) [symbol] = name,
@@ -258,16 +260,16 @@ static double beyond_noise(const struct lg_effect *effect, const struct lg_effec
 /* The latency that the change has added for certain, in ns. */
 static double added_latency(const struct lg_cost *cost, const struct lg_api_latency *api)
 {
-	enum { P50, P99 };
 	const struct lg_effect *all = cost->v[0].latency_same;
 
 	return fmax(beyond_noise(&api->p50, &api->p50_same, &all[P50]),
 		    beyond_noise(&api->p99, &api->p99_same, &all[P99]));
 }
 
-/* A hook that waits on one API barely shows in the CPU time. */
+/* A hook that waits on one API, or on few requests, barely shows in the CPU time. */
 static void add_slowest_api(const struct lg_cost *cost, char text[HEADLINE_SIZE])
 {
+	const struct lg_effect *tail = &cost->v[0].latency[P99], *tail_same = &cost->v[0].latency_same[P99];
 	const struct lg_api_latency *slowest = NULL;
 	size_t n = strlen(text);
 
@@ -279,6 +281,9 @@ static void add_slowest_api(const struct lg_cost *cost, char text[HEADLINE_SIZE]
 			 kw_api_name(lg_api_keys[slowest - cost->apis]), lg_figure(slowest->p50.a, LG_NANOSECONDS).text,
 			 lg_figure(slowest->p50.b, LG_NANOSECONDS).text, lg_figure(slowest->p99.a, LG_NANOSECONDS).text,
 			 lg_figure(slowest->p99.b, LG_NANOSECONDS).text);
+	else if (beyond_noise(tail, tail_same, tail_same) > 0)
+		snprintf(text + n, HEADLINE_SIZE - n, "; the p99 latency rose from %s to %s",
+			 lg_figure(tail->a, LG_NANOSECONDS).text, lg_figure(tail->b, LG_NANOSECONDS).text);
 }
 
 /* A change within the noise would hide the plugin's time per call, which a profile has measured directly. */
@@ -324,6 +329,7 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 	if (!cost->has_objection)
 		add_slowest_api(cost, text);
 	append_time_per_call(cost, text);
+	lg_append_harm(cost, text, HEADLINE_SIZE);
 	return text;
 }
 

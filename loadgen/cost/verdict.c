@@ -17,9 +17,9 @@ enum { STALL_FACTOR = 2, SINGLE_STALL_FACTOR = 3 };
 /* The relative error up to which known delays count as measured correctly. */
 #define DOSE_TOLERANCE 0.1
 
-/* The first reason for the worst verdict stays. */
-__attribute__((format(printf, 3, 4))) static void object(struct lg_cost *cost, enum lg_cost_verdict verdict,
-							 const char *format, ...)
+/* The first reason for the worst verdict stays. `subject` is for cost->objected. */
+__attribute__((format(printf, 4, 5))) static void object(struct lg_cost *cost, const void *subject,
+							 enum lg_cost_verdict verdict, const char *format, ...)
 {
 	va_list arguments;
 
@@ -31,6 +31,7 @@ __attribute__((format(printf, 3, 4))) static void object(struct lg_cost *cost, e
 	cost->verdict = verdict;
 	cost->why = cost->why_text;
 	cost->has_objection = true;
+	cost->objected = subject;
 }
 
 /* A reason that explains the headline's own figure. */
@@ -39,6 +40,7 @@ static void conclude(struct lg_cost *cost, enum lg_cost_verdict verdict, const c
 	cost->verdict = verdict;
 	cost->why = why;
 	cost->has_objection = false;
+	cost->objected = NULL;
 }
 
 double lg_noise(const struct lg_effect *same)
@@ -104,7 +106,7 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	if (cost->verdict == LG_COST_INCONCLUSIVE && spec->changes.n > 0)
 		cost->why = explain_starts(cost);
 	if (cost->verdict != LG_COST_FAIL && by_time == LG_COST_FAIL) {
-		object(cost, LG_COST_FAIL, "time per request at full speed changed by %+.2f %% (margin %.2f %%)",
+		object(cost, NULL, LG_COST_FAIL, "time per request at full speed changed by %+.2f %% (margin %.2f %%)",
 		       one->wall.share.at * 100, spec->margin * 100);
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
@@ -126,7 +128,7 @@ static void judge_api(struct lg_api_latency *api, const char *name, double margi
 		enum lg_cost_verdict verdict = lg_judge_effect(&api->p50, &api->p50_same, margin, &ignored);
 
 		api->has_objection = true;
-		object(cost, verdict,
+		object(cost, NULL, verdict,
 		       "the median latency of %s is %.0f %% higher with the change (B) "
 		       "(margin %.2f %%)%s",
 		       name, api->p50.share.at * 100, margin * 100,
@@ -134,7 +136,7 @@ static void judge_api(struct lg_api_latency *api, const char *name, double margi
 	}
 	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + lg_noise(&api->p99_same)) {
 		api->has_objection = true;
-		object(cost, LG_COST_FAIL,
+		object(cost, NULL, LG_COST_FAIL,
 		       "the p99 latency of %s is %.1f ms with the baseline (A), but %.1f ms with the change (B) "
 		       "(margin %.2f %%)",
 		       name, api->p99.a / LG_MS, api->p99.b / LG_MS, margin * 100);
@@ -142,18 +144,31 @@ static void judge_api(struct lg_api_latency *api, const char *name, double margi
 }
 
 /* A stall that is rarer than one in a thousand requests shows in no percentile, and leaves the averages noisy. */
+enum lg_cost_verdict lg_judge_stalls(const struct lg_cost *cost, double margin)
+{
+	const int64_t *b = cost->stalls[LG_B].longest;
+	double allowed = (1 + margin) * (double)cost->stalls[LG_A].longest[0];
+
+	if ((double)b[LG_STALLS - 1] > fmax(STALL_MIN, STALL_FACTOR * allowed))
+		return LG_COST_FAIL;
+	if ((double)b[0] > fmax(SINGLE_STALL_MIN, SINGLE_STALL_FACTOR * allowed))
+		return LG_COST_INCONCLUSIVE;
+	return LG_COST_PASS;
+}
+
 static void judge_stalls(double margin, struct lg_cost *cost)
 {
 	const int64_t *b = cost->stalls[LG_B].longest;
-	double a = (double)cost->stalls[LG_A].longest[0], allowed = (1 + margin) * a;
+	double a = (double)cost->stalls[LG_A].longest[0];
+	enum lg_cost_verdict verdict = lg_judge_stalls(cost, margin);
 
-	if ((double)b[LG_STALLS - 1] > fmax(STALL_MIN, STALL_FACTOR * allowed))
-		object(cost, LG_COST_FAIL,
+	if (verdict == LG_COST_FAIL)
+		object(cost, cost->stalls, LG_COST_FAIL,
 		       "the change (B) stalls the broker: at least %d responses took %.0f ms or more, while the "
 		       "longest response of the baseline (A) took %.0f ms",
 		       LG_STALLS, (double)b[LG_STALLS - 1] / LG_MS, a / LG_MS);
-	else if ((double)b[0] > fmax(SINGLE_STALL_MIN, SINGLE_STALL_FACTOR * allowed))
-		object(cost, LG_COST_INCONCLUSIVE,
+	else if (verdict == LG_COST_INCONCLUSIVE)
+		object(cost, cost->stalls, LG_COST_INCONCLUSIVE,
 		       "a response took %.0f ms with the change (B), while the longest response of the baseline (A) "
 		       "took %.0f ms: measure longer to see whether that recurs",
 		       (double)b[0] / LG_MS, a / LG_MS);
@@ -171,24 +186,24 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 	if (beyond)
 		snprintf(limit, sizeof limit, " (--max-growth is %.10g)", spec->max_growth);
 	if (growth->stopped)
-		object(cost, LG_COST_INCONCLUSIVE,
+		object(cost, growth, LG_COST_INCONCLUSIVE,
 		       "with the change (B), the use of %s stopped growing after %lld of %lld requests, too late to "
 		       "rule out a leak: raise --rounds",
 		       gauge <= LG_RESIDENT ? "memory" : lg_gauges[gauge].name, (long long)growth->grew_until,
 		       requests);
 	else if (gauge > LG_RESIDENT)
-		object(cost, spec->has_max_growth && rate->low > 0 ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
+		object(cost, growth, spec->has_max_growth && rate->low > 0 ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
 		       "the change (B) leaks %s: their number rises by %.5g per 1000 requests, and was still growing "
 		       "after %lld requests",
 		       lg_gauges[gauge].name, 1000 * rate->at, requests);
 	else if (gauge == LG_RESIDENT && cost->memory.preallocated)
-		object(cost, LG_COST_INCONCLUSIVE,
+		object(cost, growth, LG_COST_INCONCLUSIVE,
 		       "with the change (B), resident memory was still growing by %.0f bytes per request after %lld "
 		       "requests; the cause is either a leak or the first use of memory reserved earlier: raise "
 		       "--rounds",
 		       rate->at, requests);
 	else
-		object(cost, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
+		object(cost, growth, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
 		       "the change (B) retains %.0f bytes per request%s%s, and memory usage was still growing "
 		       "after %lld requests; if a large bounded buffer is the cause, raise --rounds to let it fill",
 		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "", limit, requests);
@@ -197,7 +212,7 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
 {
 	if (spec->has_max_growth && !cost->memory.readings)
-		object(cost, LG_COST_INCONCLUSIVE,
+		object(cost, NULL, LG_COST_INCONCLUSIVE,
 		       "--max-growth needs a broker that reports its heap size (a "
 		       "fakebroker, or Kafka with kassay's Java agent)");
 	for (int gauge = 0; gauge < LG_GAUGES; gauge++)
@@ -211,7 +226,7 @@ static void judge_timer(double margin, struct lg_cost *cost)
 {
 	if (cost->verdict == LG_COST_PASS && cost->rate > 0 &&
 	    cost->timer.ns.at * LG_SECOND / cost->rate > margin * cost->v[0].cpu.a)
-		object(cost, LG_COST_INCONCLUSIVE,
+		object(cost, NULL, LG_COST_INCONCLUSIVE,
 		       "CPU per request is within the margin, but B's timer work alone exceeds it at this "
 		       "rate: raise --rounds");
 }

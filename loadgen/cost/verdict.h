@@ -12,6 +12,8 @@ void lg_cost_judge(const struct lg_cost_spec *spec, struct lg_cost *cost);
  * too much noise. *why explains an inconclusive result. */
 enum lg_cost_verdict lg_judge_effect(const struct lg_effect *effect, const struct lg_effect *same, double margin,
 				     const char **why);
+/* Compares the longest responses: it fails if B stalls repeatedly, and is inconclusive after a single stall. */
+enum lg_cost_verdict lg_judge_stalls(const struct lg_cost *cost, double margin);
 /* The largest relative difference that A against A is consistent with. */
 double lg_noise(const struct lg_effect *same);
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "loadgen/cost/rate.h"
+#include "loadgen/cost/verdict.h"
 
 static struct lg_cost_spec spec;
 static struct lg_cost_target target;
@@ -114,6 +115,57 @@ static void the_slowest_api_is_beyond_the_noise(void **state)
 	says("slowed most", false);
 }
 
+static void headline_has(const char *clause, bool due)
+{
+	json_t *json;
+	const char *text;
+
+	lg_cost_judge(&spec, &cost);
+	json = lg_cost_json(&spec, &target, &cost);
+	text = json_string_value(json_object_get(json, "headline"));
+	if (!strstr(text, clause) == due)
+		fail_msg("\"%s\" %s in \"%s\"", clause, due ? "is not" : "is", text);
+	json_decref(json);
+}
+
+static void the_headline_names_each_leak_once(void **state)
+{
+	(void)state;
+	spec.margin = -1;
+	cost.has_cpu = true;
+	headline_has("leak", false);
+	cost.memory.gauges[LG_HEAP] = (struct lg_growth){.retained.ns.at = 208, .growing = true};
+	cost.memory.gauges[LG_THREADS] = (struct lg_growth){.retained.ns.at = 0.002, .growing = true};
+	headline_has("; B keeps 208 bytes per request: probably a leak; B keeps 2 threads per 1000 requests", true);
+	assert_int_equal(cost.verdict, LG_COST_MEASURED);
+	spec.margin = 0.05;
+	headline_has("inconclusive: the change (B) retains 208 bytes", true);
+	headline_has("keeps 208", false);
+	headline_has("keeps 2 threads", true);
+	cost.v[0].cpu.share = (struct lg_interval){.at = 0.5, .low = 0.4, .high = 0.6};
+	headline_has("the overhead exceeds the margin; B keeps 208 bytes", true);
+	cost.throttled = true;
+	headline_has("distorts the measurement; B keeps 208 bytes", true);
+}
+
+static void the_headline_names_other_harm_without_a_margin(void **state)
+{
+	(void)state;
+	spec.margin = -1;
+	cost.stalls[LG_A].longest[0] = 5000000;
+	cost.stalls[LG_B].longest[0] = 9000000;
+	headline_has("stalled", false);
+	cost.stalls[LG_B].longest[0] = 800000000;
+	headline_has("; B stalled the broker for up to 800 ms (A: 5.00 ms)", true);
+	cost.v[0].latency[1] = (struct lg_effect){.a = 1e6, .b = 5e7, .ns = {4.9e7, 4e7, 6e7}};
+	headline_has("; the p99 latency rose from 1.00 ms to 50.0 ms", true);
+	cost.doubt = "a background thread of B may be leaking";
+	headline_has(cost.doubt, true);
+	cost.details = json_pack("{s:{s:{s:n, s:f}}}", "sweep", "saturatesAt", "a", "b", 5000.0);
+	headline_has("; B saturates at 5000 requests/s, which A sustains", true);
+	json_decref(cost.details);
+}
+
 /* An overloaded broker, with intervals from few rounds. */
 static void large_figures(void **state)
 {
@@ -152,6 +204,8 @@ int main(void)
 		cmocka_unit_test_setup(one_quad_and_several, make),
 		cmocka_unit_test_setup(the_headline_without_a_margin, make),
 		cmocka_unit_test_setup(the_slowest_api_is_beyond_the_noise, make),
+		cmocka_unit_test_setup(the_headline_names_each_leak_once, make),
+		cmocka_unit_test_setup(the_headline_names_other_harm_without_a_margin, make),
 		cmocka_unit_test_setup(large_figures, make),
 		cmocka_unit_test_setup(two_brokers_of_which_one_is_cheaper, make),
 	};
