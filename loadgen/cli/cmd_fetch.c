@@ -185,6 +185,12 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 	}
 }
 
+static void report_quota(int64_t throttled)
+{
+	if (throttled > 0)
+		printf("  note: %" PRId64 " responses were throttled by a quota\n", throttled);
+}
+
 static int write_result(json_t *result, struct kt_err *err)
 {
 	int rc = given.out ? lg_result_write(result, given.out, err) : 0;
@@ -229,6 +235,7 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	if (totals.foreign > 0)
 		printf("  note: the contents of %" PRId64 " records of other producers were not checked\n",
 		       totals.foreign);
+	report_quota(lg_reader_throttled(reader));
 	complete = complete && !totals.trouble;
 	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete), err))
 		return KT_EXIT_USAGE;
@@ -282,11 +289,10 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	}
 	if (stats->damage[0])
 		printf("  first corrupt record or batch: %s\n", stats->damage);
-	if (stats->throttled > 0)
-		printf("  note: %" PRId64 " responses were throttled by a quota\n", stats->throttled);
 	if (stats->held > 0)
 		printf("  note: %" PRId64 " requests were delayed because their connection had "
 					  "reached the --in-flight limit\n", stats->held);
+	report_quota(stats->throttled);
 }
 
 static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err)

@@ -9,6 +9,7 @@
 #include "loadgen/cli/output.h"
 #include "loadgen/run/around.h"
 #include "loadgen/run/groups.h"
+#include "loadgen/run/headline.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/merge.h"
 #include "loadgen/run/print.h"
@@ -115,6 +116,7 @@ static int merge(struct kt_json *results, size_t n, struct kt_err *err)
 	if (merged && (!out || kt_file_make_dir(out, err) == 0) &&
 	    lg_merge_timelines(merged, results, n, out, err) == 0) {
 		lg_around_steps(merged);
+		lg_headline_put(merged);
 		print_merged(merged);
 		if (out && (lg_result_write(merged, out, err) || lg_html_write(merged, out, err)))
 			err->code = KT_ESYS;

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "lib/client/silence.h"
+#include "lib/wire/errors.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/client/rdclient.h"
 #include "loadgen/workload/clock.h"
@@ -122,44 +123,64 @@ static double seconds_of(const struct lg_plan_rate *rate)
 	return by_count > 0 && (rate->seconds == 0 || by_count < rate->seconds) ? by_count : rate->seconds;
 }
 
-/* librdkafka turns a codec off unless the broker offers these very versions. */
-static const struct {
+/* librdkafka turns a codec off unless the broker offers these very versions, or from CODECS_FIXED on any later ones. A
+ * version above 0 is also the protocol's first with that codec. */
+static const struct codec_need {
 	int codec, api, version;
 } codec_needs[] = {
 	{KW_GZIP, KW_API_Produce, 0},	     {KW_SNAPPY, KW_API_Produce, 0}, {KW_LZ4, KW_API_Produce, 0},
 	{KW_LZ4, KW_API_FindCoordinator, 0}, {KW_ZSTD, KW_API_Produce, 7},   {KW_ZSTD, KW_API_Fetch, 10},
 };
 
-/* A broker that is too old for zstd would reject it from the wire engine too, so only newer ones count. */
-static const char *why_dropped_on(const struct kc_conn *conn, int codec, struct kw_arena *arena)
+/* The wire engine sends the codec to any broker, which may be what the phase is meant to test. */
+static bool is_needed(const struct lg_plan *plan, const struct lg_phase *phase, const struct codec_need *need)
 {
-	for (size_t i = 0; i < sizeof codec_needs / sizeof *codec_needs; i++) {
-		int api = codec_needs[i].api, version = codec_needs[i].version, min, max;
-
-		if (codec_needs[i].codec == codec && kc_advertised(conn, api, &min, &max) && min > version)
-			return kw_sprintf(arena, "librdkafka %s uses %s only if the broker offers %s version %d",
-					  rd_kafka_version_str(), kw_codec_name(codec), kw_api_name(api), version);
-	}
-	return NULL;
+	if (need->codec != phase->codec)
+		return false;
+	return phase->engine == LG_RDKAFKA || (need->version > 0 && (need->api == KW_API_Produce || plan->verify) &&
+					       !lg_allowed_has(&phase->allowed, KW_ERR_UNSUPPORTED_COMPRESSION_TYPE));
 }
 
-/* NULL if librdkafka uses the codec with every broker that responds. It does not reliably log the opposite. */
-static const char *why_dropped(struct lg_plan *plan, int codec)
+static const char *why_dropped_on(const struct kc_conn *conn, struct lg_plan *plan, const struct lg_phase *phase,
+				  struct kt_err *err)
+{
+	const char *codec = kw_codec_name(phase->codec), *why = NULL;
+
+	for (size_t i = 0; i < sizeof codec_needs / sizeof *codec_needs; i++) {
+		int api = codec_needs[i].api, version = codec_needs[i].version, min, max;
+		bool is_offered = kc_advertised(conn, api, &min, &max);
+
+		if (!is_needed(plan, phase, &codec_needs[i]))
+			continue;
+		if (is_offered && max < version)
+			kt_fail(err, KT_EUSAGE,
+				"phase %s cannot use the codec %s, which needs %s version %d: the broker offers only "
+				"versions up to %d",
+				phase->name, codec, kw_api_name(api), version, max);
+		else if (!why && (!is_offered || (min > version && rd_kafka_version() < CODECS_FIXED)))
+			why = kw_sprintf(&plan->arena, "librdkafka %s uses %s only if the broker offers %s version %d",
+					 rd_kafka_version_str(), codec, kw_api_name(api), version);
+	}
+	return why;
+}
+
+/* NULL if librdkafka uses the codec with every broker that responds. It does not reliably log the opposite. Fails if a
+ * broker is too old for the codec. */
+static const char *why_dropped(struct lg_plan *plan, const struct lg_phase *phase, struct kt_err *err)
 {
 	struct kc_cluster *cluster;
 	const struct kc_node *nodes;
 	const char *why = NULL;
 
-	if (codec == KW_NONE || rd_kafka_version() >= CODECS_FIXED ||
-	    kc_cluster_open(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, kc_now_ms() + PROBE_MS, &cluster,
-			    &(struct kt_err){0}))
+	if (phase->codec == KW_NONE || kc_cluster_open(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login,
+						       kc_now_ms() + PROBE_MS, &cluster, &(struct kt_err){0}))
 		return NULL;
 	for (size_t i = 0; !why && i < kc_cluster_nodes(cluster, &nodes); i++) {
 		struct kc_conn *conn;
 
 		if (!kc_liveness_of(nodes[i].host, nodes[i].port).silent_at &&
 		    kc_cluster_node(cluster, nodes[i].id, kc_now_ms() + BROKER_MS, &conn, &(struct kt_err){0}) == 0)
-			why = why_dropped_on(conn, codec, &plan->arena);
+			why = why_dropped_on(conn, plan, phase, err);
 	}
 	kc_cluster_free(cluster);
 	return why;
@@ -182,30 +203,32 @@ static bool needs_rdkafka(const struct lg_phase *phase)
 
 /* Changes the engine if librdkafka would drop the codec, or else the codec, so that the report names the real one. The
  * wire engine would ignore the user's properties, and with them a guarantee such as idempotence. */
-static void keep_codec(struct lg_plan *plan, struct lg_phase *phase)
+static int keep_codec(struct lg_plan *plan, struct lg_phase *phase, struct kt_err *err)
 {
-	const char *why = why_dropped(plan, phase->codec);
+	const char *why = why_dropped(plan, phase, err);
 
-	if (why && (needs_rdkafka(phase) || plan->properties.n + phase->properties.n > 0)) {
+	if (err->code || !why || phase->engine != LG_RDKAFKA)
+		return err->code;
+	if (needs_rdkafka(phase) || plan->properties.n + phase->properties.n > 0) {
 		phase->dropped_codec = why;
 		phase->codec = KW_NONE;
-	} else if (why) {
+	} else {
 		use_wire_engine(phase);
 		announce_wire_engine(false, why);
 	}
+	return 0;
 }
 
 int lg_choose_engines(struct lg_plan *plan, enum lg_engine *consumer, struct kt_err *err)
 {
 	bool wanted = false, required = false, replaced = false;
-	struct limits limits;
+	struct limits limits = {0};
 
 	*consumer = LG_WIRE;
 	for (int i = 0; i < plan->nphases; i++)
 		wanted |= plan->phases[i].engine == LG_RDKAFKA || plan->phases[i].show_rdkafka_view;
-	if (!wanted)
-		return 0;
-	find_limits(plan, &limits);
+	if (wanted)
+		find_limits(plan, &limits);
 	for (struct lg_phase *phase = plan->phases; phase < plan->phases + plan->nphases; phase++) {
 		if (needs_rdkafka(phase)) {
 			required = true;
@@ -213,8 +236,8 @@ int lg_choose_engines(struct lg_plan *plan, enum lg_engine *consumer, struct kt_
 			use_wire_engine(phase);
 			replaced = true;
 		}
-		if (phase->engine == LG_RDKAFKA)
-			keep_codec(plan, phase);
+		if (keep_codec(plan, phase, err))
+			return err->code;
 		if (phase->engine == LG_RDKAFKA && limits.session == 0)
 			*consumer = LG_RDKAFKA;
 	}

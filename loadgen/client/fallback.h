@@ -10,7 +10,7 @@
 int lg_choose_engine(const struct lg_plan *plan, bool required, double seconds, enum lg_engine *engine,
 		     struct kt_err *err);
 /* The same for the phases of a plan. It also replaces a librdkafka that would not use the phase's codec, and decides
- * which engine the live consumer uses. */
+ * which engine the live consumer uses. KT_EUSAGE if a broker is too old for a codec. */
 int lg_choose_engines(struct lg_plan *plan, enum lg_engine *consumer, struct kt_err *err);
 
 #endif

@@ -167,6 +167,7 @@ static int read_response(void *arg, struct lg_lane *lane, const uint8_t *p, size
 		return kt_fail(err, KT_ECORRUPT, "a Fetch response has the unexpected correlation id %d",
 			       (int)correlation);
 	response = decoded;
+	fetcher->throttled += response->throttleTimeMs > 0;
 	if (response->errorCode)
 		note_error(fetcher, index, response->errorCode);
 	for (int32_t t = 0; t < response->responses.n; t++)

@@ -22,6 +22,7 @@ typedef void lg_fetched_fn(void *arg, int32_t partition, const struct kw_FetchRe
 struct lg_fetcher {
 	struct lg_fetched *partitions;
 	struct kt_err trouble; /* the last failure of a connection or request */
+	int64_t throttled;     /* responses */
 
 	/* private */
 	lg_fetched_fn *fetched;

@@ -288,6 +288,11 @@ const struct kh_hist *lg_reader_latency(const struct lg_reader *reader)
 	return &reader->latency;
 }
 
+int64_t lg_reader_throttled(const struct lg_reader *reader)
+{
+	return reader->throttled;
+}
+
 const struct lg_streams *lg_reader_streams(const struct lg_reader *reader)
 {
 	return &reader->streams;

@@ -62,6 +62,8 @@ size_t lg_reader_count(const struct lg_reader *reader);
 const struct lg_reader_partition *lg_reader_at(const struct lg_reader *reader, size_t i);
 /* Records read so far; from any thread. */
 int64_t lg_reader_records(const struct lg_reader *reader);
+/* Responses with a throttle time. */
+int64_t lg_reader_throttled(const struct lg_reader *reader);
 /* Only of a reader without ledgers. */
 const struct lg_streams *lg_reader_streams(const struct lg_reader *reader);
 /* From the intended time in the stamp to the moment of reading, in ns: both clocks must be of one machine. */

@@ -16,6 +16,19 @@ struct consumer {
 	} topics[];
 };
 
+/* For the throttle callback, which runs inside rd_kafka_poll(). */
+static _Thread_local struct lg_reader *polled;
+
+static void on_throttle(rd_kafka_t *rk, const char *broker, int32_t id, int ms, void *opaque)
+{
+	(void)rk;
+	(void)broker;
+	(void)id;
+	(void)opaque;
+	if (polled && ms > 0)
+		polled->throttled++;
+}
+
 static rd_kafka_t *new_client(const struct lg_reader *reader, struct kt_err *err)
 {
 	rd_kafka_conf_t *conf = lg_rd_conf(reader->opts.plan, NULL, err);
@@ -29,6 +42,7 @@ static rd_kafka_t *new_client(const struct lg_reader *reader, struct kt_err *err
 		rd_kafka_conf_destroy(conf);
 		return NULL;
 	}
+	rd_kafka_conf_set_throttle_cb(conf, on_throttle);
 	return kc_rd_new(RD_KAFKA_CONSUMER, conf, err);
 }
 
@@ -155,6 +169,7 @@ static void poll_consumer(struct lg_reader *reader)
 		take(reader, message);
 		rd_kafka_message_destroy(message);
 	}
+	polled = reader;
 	rd_kafka_poll(consumer->rk, 0);
 }
 

@@ -89,6 +89,9 @@ static void poll_consumer(struct lg_reader *reader)
 	const struct consumer *consumer = reader->source;
 
 	lg_fetchers_poll(consumer->fetchers, (size_t)reader->ntopics, lg_now() + WAIT);
+	reader->throttled = 0;
+	for (int t = 0; t < reader->ntopics; t++)
+		reader->throttled += consumer->fetchers[t]->throttled;
 }
 
 static void close_consumer(struct lg_reader *reader)

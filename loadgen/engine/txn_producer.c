@@ -210,6 +210,9 @@ static int produce(struct lg_txn_producer *producer, const struct lg_parcel *par
 	response = call(producer, request, &producer->partitions[parcel->partition].leader);
 	if (!response)
 		return code;
+	if (producer->options.load)
+		lg_load_throttled(producer->options.load, producer->partitions[parcel->partition].leader,
+				  response->throttleTimeMs);
 	if (response->responses.n != 1 || response->responses.v->partitionResponses.n != 1) {
 		kt_fail(&producer->err, KT_ECORRUPT, "the Produce response does not list exactly one partition");
 		producer->is_ready = false;

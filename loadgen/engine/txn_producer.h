@@ -19,6 +19,7 @@ struct lg_txn_options {
 	/* As in struct kc_sticky, but not for CONCURRENT_TRANSACTIONS. */
 	void (*on_retry)(void *arg, int api, int code, const struct kt_err *err);
 	void *arg;
+	struct lg_load *load; /* counts the throttles of its writes; may be NULL */
 };
 
 struct lg_txn_producer {

@@ -344,7 +344,8 @@ static int open_producers(struct engine *engine)
 					 .retry_ms = RETRIES_MS,
 					 .timeout_ms = RETRIES_MS,
 					 .on_retry = note_retry,
-					 .arg = load};
+					 .arg = load,
+					 .load = load};
 	int protocol = load->phase->transaction_protocol;
 	struct kc_conn *conn;
 	bool has_kip890;

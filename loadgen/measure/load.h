@@ -29,6 +29,7 @@
 	X(aborted, "transactionsAborted")                                \
 	X(crashes, "producerCrashes")                                    \
 	X(random_reads, "randomReads")                                   \
+	X(stored_compressed, "storedCompressed")                         \
 	X(throttled, "throttledResponses")                               \
 	X(throttle_ms, "throttleMs")                                     \
 	X(events, "clientEvents")

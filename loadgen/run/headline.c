@@ -1,9 +1,17 @@
-#include "loadgen/run/report_ok.h"
+#include "loadgen/run/headline.h"
+
+#include <stdlib.h>
+#include <string.h>
 
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
 #include "loadgen/run/step_effect.h"
 #include "loadgen/run/upgrade.h"
+
+static json_int_t count_throttled(const json_t *phase)
+{
+	return lg_integer(json_object_get(phase, "records"), "throttledResponses");
+}
 
 static void report_ramp(const char *name, const json_t *ramp, FILE *out)
 {
@@ -24,9 +32,10 @@ static void report_rate(const json_t *phase, FILE *out)
 	json_int_t backlogged = lg_integer(json_object_get(phase, "records"), "timedOutInBacklog");
 	const char *name = lg_string(phase, "name");
 
-	if (ramp)
+	/* A quota allows a burst before it throttles, so a ramp passes rates that it could not keep. */
+	if (ramp && count_throttled(phase) == 0)
 		report_ramp(name, ramp, out);
-	else if (json_is_true(json_object_get(phase, "rateMissed")))
+	else if (!ramp && json_is_true(json_object_get(phase, "rateMissed")))
 		lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f records/s were %s", name,
 			  lg_number(rates, "acked"), (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2,
 			  lg_integer(phase, "acks") != 0 ? "acknowledged" : "written");
@@ -58,21 +67,91 @@ static void report_order(const json_t *phase, FILE *out)
 			  lg_string(phase, "name"));
 }
 
-void lg_report_ok(const json_t *result, FILE *out)
+/* What the phase's settings allow, so that it is no violation. */
+static void report_allowed(const json_t *phase, FILE *out)
+{
+	const json_t *records = json_object_get(phase, "records");
+	json_int_t duplicated = lg_integer(json_object_get(phase, "total"), "duplicated");
+	double failed =
+		lg_number(records, "failed") + lg_number(records, "unknown") - lg_number(records, "timedOutInBacklog");
+	const char *name = lg_string(phase, "name");
+
+	if (lg_number(phase, "unavailableSeconds") > 0)
+		lg_printf(out, "; writes of phase %s were unavailable for %.1f s", name,
+			  lg_number(phase, "unavailableSeconds"));
+	if (failed > 0)
+		lg_printf(out, "; allowed errors hit %.0f of the records of phase %s", failed, name);
+	if (duplicated > 0)
+		lg_printf(out, "; retries duplicated %lld of the records of phase %s", duplicated, name);
+}
+
+static void report_quota(const json_t *phase, FILE *out)
+{
+	if (count_throttled(phase) > 0)
+		lg_printf(out, "; a quota throttled %lld of the responses in phase %s%s", count_throttled(phase),
+			  lg_string(phase, "name"),
+			  json_object_get(phase, "ramp") ? ", so its ramp does not show the broker's highest rate"
+							 : "");
+}
+
+static void report_codec(const json_t *result, const json_t *phase, FILE *out)
+{
+	const char *name = lg_string(phase, "name"), *codec = lg_string(phase, "codec");
+	const char *dropped = lg_string(phase, "droppedCodec");
+	const json_t *compressed = json_object_get(json_object_get(phase, "records"), "storedCompressed");
+
+	if (*dropped && (lg_integer(result, "violations") > 0 || !strstr(lg_string(result, "doubt"), dropped)))
+		lg_printf(out, "; phase %s sent uncompressed batches, because %s", name, dropped);
+	else if (strcmp(codec, "none") != 0 && lg_integer(json_object_get(phase, "total"), "read") > 0 && compressed &&
+		 json_integer_value(compressed) == 0)
+		lg_printf(out, "; phase %s requested %s, but its records are stored uncompressed (%s)", name, codec,
+			  strcmp(lg_string(phase, "engine"), "wire") == 0
+				  ? "see the topic's compression.type"
+				  : "librdkafka compresses only batches that shrink; see also the topic's "
+				    "compression.type");
+}
+
+static void report_ok(const json_t *result, FILE *out)
 {
 	bool was_verified = json_object_get(result, "finalRead");
 	const json_t *phase;
 	size_t i;
 
-	fprintf(out, "\nok%s", was_verified ? "" : " (records were not verified)");
+	fprintf(out, "ok%s", was_verified ? "" : " (records were not verified)");
 	json_array_foreach (json_object_get(result, "phases"), i, phase) {
 		report_rate(phase, out);
 		if (lg_integer(phase, "acks") == 0)
 			report_unacknowledged(phase, out);
 		else if (was_verified)
 			report_order(phase, out);
+		report_allowed(phase, out);
 	}
 	lg_upgrade_qualify(result, out);
 	lg_steps_qualify(result, out);
-	fputc('\n', out);
+}
+
+void lg_headline_put(json_t *result)
+{
+	json_int_t violations = lg_integer(result, "violations");
+	const json_t *phase;
+	char *text = NULL;
+	size_t i, size;
+	FILE *out = open_memstream(&text, &size);
+
+	if (!out)
+		return;
+	if (violations > 0)
+		fprintf(out, "FAILED: %lld violation%s", violations, violations == 1 ? "" : "s");
+	else if (*lg_string(result, "doubt"))
+		lg_printf(out, "inconclusive: %s", lg_string(result, "doubt"));
+	else
+		report_ok(result, out);
+	/* These distort the figures, whatever the verdict. */
+	json_array_foreach (json_object_get(result, "phases"), i, phase) {
+		report_quota(phase, out);
+		report_codec(result, phase, out);
+	}
+	fclose(out);
+	json_object_set_new(result, "headline", json_string(text));
+	free(text);
 }

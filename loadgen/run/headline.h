@@ -1,10 +1,10 @@
-/* The last line of a run without violations: "ok", and all that limits its meaning. */
-#ifndef KASSAY_LOADGEN_REPORT_OK_H
-#define KASSAY_LOADGEN_REPORT_OK_H
+/* The conclusion of a run, for the terminal and the HTML report: the verdict, and the worst that was measured. */
+#ifndef KASSAY_LOADGEN_HEADLINE_H
+#define KASSAY_LOADGEN_HEADLINE_H
 
 #include <jansson.h>
-#include <stdio.h>
 
-void lg_report_ok(const json_t *result, FILE *out);
+/* Sets the member "headline" of a complete result. */
+void lg_headline_put(json_t *result);
 
 #endif

@@ -212,10 +212,10 @@ function renderGroups(phases) {
 
 function renderRun(result) {
 	const {phases, violations, doubt} = result, findings = ['read', 'lost', 'duplicated', 'reordered', 'corrupt'];
-	const [kind, verdict] = violations ? ['fail', `Failed. Violations: ${count(violations)}`] :
-		doubt ? ['inconclusive', 'Inconclusive'] : ['pass', result.finalRead ? 'OK' : 'OK (records were not verified)'];
+	const kind = violations ? 'fail' : doubt ? 'inconclusive' : 'pass';
 	heading(result.name || 'loadgen run', `${result.target}, ${new Date(result.beganMs).toISOString()}` +
-		(result.workers ? `, ${result.workers} workers` : ''), kind, verdict, [...result.findings.slice(0, 20), doubt]);
+		(result.workers ? `, ${result.workers} workers` : ''), kind, result.headline,
+		[...result.findings.slice(0, 20), violations && doubt]);
 	const outcomes = phases.some(p => p.total.fates?.aborted) ? ['aborted'] : [];
 	document.body.append(table(['phase', 'acked', 'acked/s', ...outcomes, ...findings, 'unavailable', 'p99'],
 		phases.map(p => [`${p.name} (${p.engine})`, count(p.records.acked), number(p.perSecond.acked),
@@ -223,7 +223,7 @@ function renderRun(result) {
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			duration(p.latencyNs.response.p99)])),
 		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)),
-		...phases.filter(p => p.ramp).map(p => note(`${p.name}: the highest rate with a p99 response time within ` +
+		...phases.filter(p => p.ramp && !p.records.throttledResponses).map(p => note(`${p.name}: the highest rate with a p99 response time within ` +
 			`${p.ramp.latencyLimitMs} ms was ${number(p.ramp.highestRate)} records/s`)),
 		...phases.filter(p => p.acks === 0).map(p => note(`${p.name}: with acks=0, the broker's rate was not measured, ` +
 			'and records that arrive after the final read count as lost')));

@@ -9,7 +9,6 @@
 #include "loadgen/run/histories.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
-#include "loadgen/run/report_ok.h"
 
 #define UNBATCHED_BELOW 1.5   /* records per request */
 
@@ -17,6 +16,8 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 {
 	int64_t lag = kh_percentile(&load->meter.total[LG_LAG], 99);
 	bool late = lag > LG_LAG_LIMIT && lag * 4 > kh_percentile(&load->meter.total[LG_RESPONSE], 99);
+	const char *cause = load->counters.throttled > 0 ? "A quota throttled the client" :
+			    "Either the broker is too slow, or the producer settings limit the rate";
 
 	buf[0] = '\0';
 	if (load->phase->rate.from + load->phase->rate.to == 0)
@@ -29,19 +30,17 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 			 (int64_t)load->counters.held, (double)lag / 1e6, (double)load->outages.total / 1e9);
 	else if (lag > LG_LAG_LIMIT && load->counters.held > 0)
 		snprintf(buf, size, "%s%" PRId64 " sends were late because "
-			 "loadgen's queue or connection was full (p99: %.1f ms late). Either the broker is too slow, "
-			 "or the producer settings limit the rate",
+			 "loadgen's queue or connection was full (p99: %.1f ms late). %s",
 			 lg_load_missed_rate(load) ? "the requested rate was not sustained: " : "",
-			 (int64_t)load->counters.held, (double)lag / 1e6);
+			 (int64_t)load->counters.held, (double)lag / 1e6, cause);
 	else if (lg_load_missed_rate(load) && !late)
 		snprintf(buf, size, "the requested rate was not sustained: %.0f records/s were acknowledged, and the "
 			 "latencies are mostly time in a queue. %s",
 			 lg_load_rate(load, load->counters.acked, lg_load_end(load)),
 			 load->phase->engine != LG_WIRE && load->records_per_request > 0 &&
-			 load->records_per_request < UNBATCHED_BELOW ?
+			 load->records_per_request < UNBATCHED_BELOW && load->counters.throttled == 0 ?
 			 "Unless the broker stalled, the likely limit is one record per request: raise batch.size or "
-			 "linger.ms with -X" :
-			 "Either the broker is too slow, or the producer settings limit the rate");
+			 "linger.ms with -X" : cause);
 	else if (late)
 		snprintf(buf, size,
 			 "loadgen itself was the bottleneck: it sent records late (p99 schedule lag %.1f ms), so the "
@@ -283,17 +282,14 @@ void lg_report_verdict(const json_t *result, FILE *out)
 
 	report_steps(result, out);
 	lg_histories_print(result, out);
-	if (violations > 0)
-		fprintf(out, "\nFAILED: %lld violation%s\n", violations, violations == 1 ? "" : "s");
-	else if (!doubt[0])
-		lg_report_ok(result, out);
+	lg_printf(out, "\n%s\n", lg_string(result, "headline"));
 	for (size_t i = 0; i < json_array_size(findings) && i < SHOWN; i++)
 		lg_printf(out, "  %s\n", json_string_value(json_array_get(findings, i)));
 	if (json_array_size(findings) > SHOWN)
 		fprintf(out, "  and %zu more; use --out to write all findings to result.json\n",
 			json_array_size(findings) - SHOWN);
-	if (doubt[0])
-		lg_printf(out, violations > 0 ? "also inconclusive: %s\n" : "\ninconclusive: %s\n", doubt);
+	if (doubt[0] && violations > 0)
+		lg_printf(out, "also inconclusive: %s\n", doubt);
 }
 
 void lg_report(const struct lg_run *run, FILE *out)

@@ -9,6 +9,7 @@
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/run/around.h"
 #include "loadgen/run/groups.h"
+#include "loadgen/run/headline.h"
 #include "loadgen/run/histories.h"
 
 /* ---- members; one that finds no memory is left out ---- */
@@ -239,6 +240,8 @@ static json_t *phase_json(const struct lg_run *run, int i)
 	put_text(object, "engine", lg_engine_names[load->phase->engine]);
 	put_int(object, "acks", load->phase->acks);
 	put_text(object, "codec", kw_codec_name(load->phase->codec));
+	if (load->phase->dropped_codec)
+		put_text(object, "droppedCodec", load->phase->dropped_codec);
 	put_bool(object, "complete", load->complete);
 	put_bool(object, "rateMissed", lg_load_missed_rate(load));
 	put_text(object, "limit", lg_limit_text(load, limit, sizeof limit));
@@ -424,6 +427,7 @@ json_t *lg_result_json(const struct lg_run *run)
 	if (run->plan->worker.count > 0)
 		json_object_set_new(object, "worker", json_pack("{s:i, s:i}", "index", run->plan->worker.index, "count",
 								run->plan->worker.count));
+	lg_headline_put(object);
 	return object;
 }
 
@@ -434,6 +438,7 @@ json_t *lg_fetch_json(const struct lg_reader *reader, const char *target, double
 	put_real(object, "seconds", seconds);
 	put_int(object, "duplicated", lg_reader_streams(reader)->duplicated);
 	put_int(object, "skipped", lg_reader_streams(reader)->skipped);
+	put_int(object, "throttledResponses", lg_reader_throttled(reader));
 	json_object_set_new(object, "reader", reader_json(reader, complete));
 	return object;
 }

@@ -132,6 +132,8 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	}
 	if (state != LG_PAYLOAD_FOREIGN)
 		load = lg_run_load_of(verifier->run, stamp.producer, verifier->topic_id);
+	if (load && (batch->attributes & KW_A_CODEC) != KW_NONE)
+		load->counters.stored_compressed++;
 	if (state == LG_PAYLOAD_CORRUPT)
 		count_corrupt(verifier, load, offset, damage);
 	else if (load)

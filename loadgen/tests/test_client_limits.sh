@@ -34,7 +34,29 @@ holds "$result" "[.phases[0].codec, .exit] == $used"
 expect '0 4' 'and with properties for librdkafka' produce -t kept -n 100 -c gzip -X enable.idempotence=true
 holds "$result" "[.phases[0].codec, .exit] == $used and .phases[0].engine == \"rdkafka\""
 
+rules '{"match": {"api": "ApiVersions"}, "action": {"set": {"apiKeys[0].maxVersion": 6}}}'
+for engine in rdkafka wire; do
+	expect 2 "a broker that is too old for zstd, $engine" produce -t old -n 10 -c zstd -e $engine
+	says 'zstd, which needs Produce version 7'
+done
+rules
+head -c 300 /dev/urandom | base64 -w0 >"$dir/noise"
+expect 0 'records that a codec does not shrink' produce -t noise -n 1 -c snappy --payload-file "$dir/noise"
+says '^ok.*; phase produce requested snappy, but its records are stored uncompressed'
+expect 0 'and those that it does' produce -t shrunk -n 100 -c gzip
+omits 'get no remark' 'uncompressed'
+
 # ---- quotas ----
+
+rules '{"match": {"api": "Produce"}, "action": {"throttle": 1}}'
+expect 0 'a throttled ramp' produce -t ramp -r 100:200 -d 0.1
+holds "$result" '.headline | test("^ok.*; a quota throttled .* its ramp does not show") and
+	(contains("sustained") | not)'
+expect 0 'throttled transactions' produce -t ramp -n 2 -e wire --transaction 1
+says '^ok.*; a quota throttled'
+rules '{"match": {"api": "Fetch"}, "action": {"throttle": 1}}'
+expect 0 'a throttled consumer' "$build/loadgen" fetch -b "$bootstrap" -t ramp
+says 'responses were throttled by a quota$'
 
 # All records are queued at once, and the broker needs twice their timeout for them.
 rules '{"match": {"api": "Produce"}, "action": {"delay": 100, "throttle": 100}}'
@@ -45,6 +67,7 @@ if thorough; then
 fi
 rules '{"match": {"api": "Produce"}, "action": {"throttle": 1, "ackWithoutApply": true}}'
 expect 1 'a quota excuses no loss' produce -t lossy -n 10
+says '^FAILED: .*; a quota throttled'
 
 # ---- ACLs ----
 
