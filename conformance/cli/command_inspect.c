@@ -279,7 +279,7 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 /* ---- several files ---- */
 
 struct totals {
-	size_t files, invalid, unreadable, damaged;
+	struct cf_directory_summary summary;
 	int worst, depth;
 	int64_t log_end;   /* of the current directory */
 	struct cf_verdict *verdict; /* of the directory that holds the partitions */
@@ -301,9 +301,9 @@ static void worsen(struct totals *totals, int status)
 
 static void count(struct totals *totals, int status)
 {
-	totals->files++;
-	totals->invalid += status == KT_EXIT_VERDICT;
-	totals->unreadable += status == KT_EXIT_USAGE;
+	totals->summary.files++;
+	totals->summary.invalid += status == KT_EXIT_VERDICT;
+	totals->summary.unreadable += status == KT_EXIT_USAGE;
 	worsen(totals, status);
 }
 
@@ -373,7 +373,8 @@ static void show_verdict(struct totals *totals, const char *dir, bool whole)
 
 	snprintf(name, sizeof name, "%s", dir);
 	kt_clean(name);
-	totals->damaged += damaged;
+	totals->summary.damaged += damaged;
+	cf_directory_summary_add(&totals->summary, &totals->verdict->broker);
 	worsen(totals, damaged ? KT_EXIT_VERDICT : KT_EXIT_OK);
 	worsen(totals, json_is_true(json_object_get(json, "complete")) ? KT_EXIT_OK : KT_EXIT_INCOMPLETE);
 	checked.directories++;
@@ -462,21 +463,14 @@ static int inspect_directory(const char *path)
 		inspect_named_partition(&totals, path);
 	else
 		inspect_tree(&totals, path);
-	if (totals.files == 0) {
+	if (totals.summary.files == 0) {
 		kt_fail(&err, KT_ETYPE,
 			"is a directory that contains neither Kafka log files nor the result.json of a failed case");
 		show_error(path, NULL, &err);
 		return complain(path, &err);
 	}
-	if (!given.json && !given.incident) {
-		kt_put_clean(stdout, path);
-		printf(": %zu file%s, %zu invalid, %zu unreadable", totals.files, totals.files == 1 ? "" : "s",
-		       totals.invalid, totals.unreadable);
-		if (totals.damaged)
-			printf("; %zu %s", totals.damaged,
-			       totals.damaged == 1 ? "directory needs attention" : "directories need attention");
-		putchar('\n');
-	}
+	if (!given.json && !given.incident)
+		cf_print_directory_summary(&totals.summary, path);
 	return totals.worst;
 }
 

@@ -1,5 +1,7 @@
 #include "conformance/inspect/summary.h"
 
+#include "lib/config/levels.h"
+
 enum { PROGRESS_STEP = 16 << 20 };
 
 /* Short, and with the cursor left before it, so that the tree overwrites it on the same terminal. */
@@ -40,5 +42,40 @@ void cf_print_summary(const struct cf_inspector *inspector, const char *file, bo
 		printf("; ");
 		kt_put_clean(stdout, inspector->note);
 	}
+	putchar('\n');
+}
+
+void cf_directory_summary_add(struct cf_directory_summary *summary, const struct kw_broker *broker)
+{
+	if (broker->image.version <= summary->level)
+		return;
+	summary->level = broker->image.version;
+	summary->release = broker->is_release_checked ? broker->release : NULL;
+}
+
+/* Intact files do not mean that the node's own release can load them. */
+static void print_level(const struct cf_directory_summary *summary)
+{
+	const char *name = fb_level_name((int16_t)summary->level);
+
+	printf("; metadata.version %d", summary->level);
+	if (name)
+		printf(" (%s) needs Kafka %.*s or later", name, (int)strcspn(name, "-"), name);
+	if (summary->release)
+		printf("; checked for Kafka %s", summary->release);
+	else
+		fputs("; not checked for any release", stdout);
+}
+
+void cf_print_directory_summary(const struct cf_directory_summary *summary, const char *path)
+{
+	kt_put_clean(stdout, path);
+	printf(": %zu file%s, %zu invalid, %zu unreadable", summary->files, summary->files == 1 ? "" : "s",
+	       summary->invalid, summary->unreadable);
+	if (summary->damaged)
+		printf("; %zu %s", summary->damaged,
+		       summary->damaged == 1 ? "directory needs attention" : "directories need attention");
+	if (summary->level > 0)
+		print_level(summary);
 	putchar('\n');
 }

@@ -255,7 +255,9 @@ json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole)
 	starts = rank_of(own) != KW_EFFECT_NO_START;
 	json_array_foreach (verdict->partitions, i, partition)
 		starts &= rank_of(partition) != KW_EFFECT_NO_START;
-	return json_pack("{s:b, s:b, s:s, s:o, s:o}", "starts", starts, "complete",
+	return json_pack("{s:b, s:o*, s:s*, s:b, s:s, s:o, s:o}", "starts", starts, "metadataLevel",
+			 broker->image.version > 0 ? json_integer(broker->image.version) : NULL, "release",
+			 broker->is_release_checked ? broker->release : NULL, "complete",
 			 !verdict->is_incomplete && kw_lock_state_of(broker->dir) != KW_LOCK_UNKNOWN, "shutdown",
 			 shutdowns[broker->shutdown], "broker", own, "partitions",
 			 verdict->partitions ? json_incref(verdict->partitions) : json_array());

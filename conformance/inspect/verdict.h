@@ -17,8 +17,8 @@ struct cf_verdict {
 
 /* Adds a partition directory, and folds file_faults into its findings. */
 int cf_verdict_add_partition(struct cf_verdict *verdict, const char *dir, struct kt_err *err);
-/* {"starts", "complete", "shutdown", "broker", "partitions"}. Without `whole`, the broker's own files count only if
- * they stop it.
+/* {"starts", "metadataLevel", "release", "complete", "shutdown", "broker", "partitions"}. Without `whole`, the broker's
+ * own files count only if they stop it.
  */
 json_t *cf_verdict_json(struct cf_verdict *verdict, bool whole);
 /* The number of partitions that have findings, plus 1 if the broker's own files have any. */

@@ -74,6 +74,7 @@ struct kw_broker {
 	int32_t sole_voter;	       /* the id of the only controller; -1 if unknown or not alone */
 	char sole_voter_dir[23];       /* its directory id in a dynamic quorum; "" otherwise */
 	int64_t snapshot;	       /* the end offset of the metadata snapshot that Kafka loads */
+	bool is_release_checked;       /* the image was compared with `release` */
 	bool has_strays;	       /* with records */
 	struct kw_report report;       /* of the broker's own files */
 };

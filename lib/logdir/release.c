@@ -57,12 +57,21 @@ static int bootstrap_level(const char *dir)
 	return formatted.image.version;
 }
 
-/* Kafka 4.0.0 parses this level at every start, although only a new cluster needs it. */
+/* Kafka up to 4.0.0 parses this level at every start, although only a new cluster needs it. */
 static void check_bootstrap(struct kw_broker *broker)
 {
+	struct fb_range range = fb_release_find(broker->release)->supported[FB_METADATA_VERSION];
 	int level = bootstrap_level(broker->dir);
 
-	if (level == 0 || level >= fb_release_find(broker->release)->supported[FB_METADATA_VERSION].min)
+	if (level > range.max && level > broker->image.version) {
+		kw_report_no_start(&broker->report, "release %s does not support the metadata.version in " BOOTSTRAP,
+				   broker->release);
+		kw_report_finding(&broker->report, KW_REMEDY_NEWER_RELEASE, BOOTSTRAP,
+				  "the directory was formatted with metadata.version %d; Kafka %s supports the levels "
+				  "%d to %d",
+				  level, broker->release, range.min, range.max);
+	}
+	if (level == 0 || level >= range.min)
 		return;
 	kw_report_no_start(&broker->report, "release 4.0.0 does not support the metadata.version in " BOOTSTRAP);
 	kw_report_finding(&broker->report, KW_REMEDY_NEWER_RELEASE, BOOTSTRAP,
@@ -122,9 +131,10 @@ void kw_check_release(struct kw_broker *broker)
 {
 	if (!broker->release || !kw_image_is_reliable(&broker->image))
 		return;
+	broker->is_release_checked = true;
 	for (enum fb_feature feature = 0; feature < FB_NFEATURES; feature++)
 		check_feature(broker, feature);
-	if (broker->metadata && strcmp(broker->release, "4.0") == 0)
+	if (broker->metadata && strverscmp(broker->release, "4.0") <= 0)
 		check_bootstrap(broker);
 	if (has_broker_role(broker))
 		check_topics(broker);

@@ -118,7 +118,7 @@ static void choose_next_step(struct cf_log_finding *finding)
 	if (!diagnosis->error->is_guess && !reads_records)
 		finding->names.offset = -1;
 	/* Of a broker that has stopped, only the files and the configuration are left. */
-	if (finding->stops_broker && diagnosis->next != CF_NEXT_PROPERTIES)
+	if (finding->stops_broker && diagnosis->next != CF_NEXT_PROPERTIES && diagnosis->next != CF_NEXT_RELEASE)
 		diagnosis->next = is_about_log || diagnosis->next == CF_NEXT_RECORD || *finding->names.directory ||
 						  finding->names.partition >= 0
 					  ? CF_NEXT_FILES

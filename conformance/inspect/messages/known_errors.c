@@ -8,7 +8,9 @@
  *   is shown as one. */
 #include "conformance/inspect/messages/known_errors.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "lib/config/suggest.h"
 #include "lib/wire/error_names.h"
@@ -32,6 +34,23 @@
 	"consumer probably expects another format, class or schema: compare its deserializer with that list, " \
 	"or add --schema-registry URL."
 
+/* The number after these words, or -1. */
+static long number_after(const char *text, const char *words)
+{
+	const char *at = strstr(text, words);
+
+	return at ? strtol(at + strlen(words), NULL, 10) : -1;
+}
+
+/* Kafka words a level below its range like one above it. Releases that omit the range support every old level. */
+static bool is_below_range(const char *text)
+{
+	long level = MAX(number_after(text, "with feature level "), number_after(text, "featureLevel="));
+
+	return level >= 0 &&
+	       level < MAX(number_after(text, "levels are from "), number_after(text, "only supports versions "));
+}
+
 /* A specific cause comes before a general one whose text its message can contain. */
 static const struct cf_known_error known_errors[] = {
 	{"registration", CF_NEXT_CONTROLLER,
@@ -39,11 +58,29 @@ static const struct cf_known_error known_errors[] = {
 	 PHRASES("Unable to register broker", "registerBroker: event failed", "registerBroker: failed"),
 	 /* A controller logs these in healthy restarts too. */
 	 UNLESS("DuplicateBrokerRegistrationException", "NotControllerException")},
-	{"feature-level", CF_NEXT_FILES,
+	{"feature-level", CF_NEXT_RELEASE,
+	 "A stored feature level, such as metadata.version, is below the range that the node's release supports. "
+	 "Raise it on the previous release before you upgrade.",
+	 PHRASES("Valid feature levels are from", "Tried to apply FeatureLevelRecord"), .holds = is_below_range},
+	{"feature-level", CF_NEXT_RELEASE,
 	 "The node's release is too old for a feature level, such as metadata.version, that the cluster has "
 	 "finalized. Start a release that supports it.",
-	 PHRASES("Tried to apply FeatureLevelRecord"),
-	 .if_clean = "Expect intact files. With --release, inspect names the levels that a release from 3.9 on lacks."},
+	 PHRASES("No MetadataVersion with", "Tried to apply FeatureLevelRecord", "No feature:")},
+	{"feature-level", CF_NEXT_RELEASE,
+	 "The node cannot read its stored metadata, probably because a newer release wrote it. Start a release that "
+	 "supports the cluster's feature levels.",
+	 PHRASES("MetadataParseException", "Unknown metadata id", "Unknown metadata record type",
+		 "Unhandled record type", "Unknown KRaft feature level", "Unsupported KRaft feature level",
+		 "Unknown group feature level", "Unknown share feature level", "Unknown streams feature level",
+		 "Unknown eligible leader replicas feature level"),
+	 UNLESS("frame version 0")},
+	{"feature-level", CF_NEXT_RELEASE,
+	 "The node cannot read a record of its stored metadata, probably because a newer release wrote it.",
+	 PHRASES("Can't read version", "Unknown control record type", "Unknown data version of"),
+	 CONTEXT("BrokerEndpoint", "ControllerEndpoint", "BrokerFeature", "ControllerFeature", "raft", "quorum",
+		 "fatal")},
+	{"feature-level", CF_NEXT_RELEASE, "The node's release does not support the stored metadata.version.",
+	 PHRASES("Unsupported metadata version - if", "preview release of KRaft")},
 	{"feature-level", CF_NEXT_PREFLIGHT,
 	 "A feature level was not changed, because a registered broker or controller does not support it.",
 	 PHRASES("only supports versions", "does not support this feature"), CONTEXT("Invalid update version")},
@@ -283,7 +320,7 @@ static const struct cf_known_error *find_error(const struct cf_log_entry *entry,
 		if ((names_code(error, code) || cf_has_phrase(text, error->phrases) ||
 		     cf_has_word(entry->words, error->words)) &&
 		    (!error->context || cf_has_word(entry->words, error->context)) &&
-		    !cf_has_phrase(text, error->unless))
+		    !cf_has_phrase(text, error->unless) && (!error->holds || error->holds(text)))
 			return error;
 	}
 	return &cf_unknown_error;
@@ -378,7 +415,7 @@ static bool diagnose(const struct cf_log_entry *entry, const struct fb_configdef
 	return true;
 }
 
-/* Digits decide only in the sizes of the table above, in a codec's number and in the name of a config. */
+/* Digits decide only in the sizes and levels of the table above, in a codec's number and in the name of a config. */
 bool cf_diagnose(struct cf_diagnoser *diagnoser, const struct cf_log_entry *entry, struct cf_diagnosis *diagnosis)
 {
 	const char *text = entry->text;
@@ -388,7 +425,8 @@ bool cf_diagnose(struct cf_diagnoser *diagnoser, const struct cf_log_entry *entr
 		shape = cf_shape_of(entry->words, shape);
 	struct cf_remembered_diagnosis *known = &diagnoser->memory[shape % CF_SHAPES];
 
-	if (cf_has_phrase(text, CF_TEXTS("352518*", "36929*", "1213486160", "codec 0x*")))
+	if (cf_has_phrase(text,
+			  CF_TEXTS("352518*", "36929*", "1213486160", "codec 0x*", "feature level", "featureLevel")))
 		return diagnose(entry, diagnoser->defs, diagnosis);
 	if (known->shape != shape || strpbrk(known->diagnosis.config, "0123456789")) {
 		known->shape = shape;

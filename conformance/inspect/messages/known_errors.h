@@ -13,6 +13,7 @@ struct cf_known_error {
 	const char *const *codes;		   /* parts of the names of Kafka's errors */
 	const char *const *context;		   /* one of these words must be there too */
 	const char *const *unless;		   /* phrases that rule this cause out */
+	bool (*holds)(const char *text);	   /* a further condition, or NULL */
 	const char *if_clean;			   /* instead of that of the next step */
 	const char *config;			   /* of the client */
 	bool is_guess;				   /* the message counts as unknown */

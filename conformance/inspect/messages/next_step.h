@@ -15,6 +15,7 @@ enum cf_next_step {
 	CF_NEXT_RECORD,	      /* the data was never stored, so record the client's traffic */
 	CF_NEXT_CONFIGS,      /* a topic config is the likely cause */
 	CF_NEXT_FILES,	      /* inspect the broker's log directory */
+	CF_NEXT_RELEASE,      /* and check its metadata for the node's release */
 	CF_NEXT_PROPERTIES,   /* check the broker's configuration */
 	CF_NEXT_CLIENT,	      /* find a setting of the client */
 	CF_NEXT_REGISTRY,

@@ -16,6 +16,7 @@ by_release() {
 by_release small-segment 001111
 says 'topic ledger: Invalid value 1048575 for configuration segment.bytes'
 says 'alter the config on the old release'
+says '; metadata.version 21 \(3.9-IV0\) needs Kafka 3.9 or later; checked for Kafka 4.4$'
 expect 1 'the default is the newest release' inspect --json "$dir/small-segment"
 holds "$dir/log" '.verdict // empty | .starts == false and .broker.repair.commands == []'
 by_release level-6 011111
@@ -25,6 +26,14 @@ says 'no snapshot covers the change'
 by_release level-snapshot 010000
 rm "$dir/level-snapshot/bootstrap.checkpoint"
 by_release level-snapshot 000000
+# As Kafka 4.0.0 formats a node, whatever the level of the cluster that it joins.
+base64 -d >"$dir/level-snapshot/bootstrap.checkpoint" <<EOF
+AAAAAAAAAAAAAABHAAAAAAL5ODHHACAAAAAAAAABouH99UwAAAGi4f31TP//////////////////AAAAASoAAAAIAAAAAxYAAAAAAAAAAAAAAAAAAAAA
+AAAAAQAAAIsAAAAAAjS97iMAAAAAAAIAAAGi4f31gwAAAaLh/fWD//////////////////8AAAADOgAAAAEuAQwAEW1ldGFkYXRhLnZlcnNpb24AGQAA
+NAAAAgEoAQwADmdyb3VwLnZlcnNpb24AAQAAQAAABAE0AQwAFHRyYW5zYWN0aW9uLnZlcnNpb24AAgAAAAAAAAAAAAQAAAA/AAAAAAJkS6xVACAAAAAA
+AAABouH99YQAAAGi4f31hP//////////////////AAAAARoAAAAIAAAABAYAAAAA
+EOF
+by_release level-snapshot 100000
 rm -r "$dir"/small-segment/{__cluster_metadata-0,bootstrap.checkpoint}
 expect 4 'a release cannot be checked without the metadata' inspect --release 4.4 "$dir/small-segment"
 says 'feature levels were not checked'
