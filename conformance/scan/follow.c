@@ -59,6 +59,7 @@ static void scan_origin_topic(struct cf_scan *letters, struct cf_original *origi
 		scan.payloads->baseline = letters->baseline;
 	letters->totals.records += scan.totals.records;
 	letters->totals.invalid += scan.totals.invalid;
+	cf_damage_merge(&letters->totals.damage, &scan.totals.damage);
 	letters->totals.unchecked += scan.totals.unchecked;
 	letters->totals.incomplete |= scan.totals.incomplete;
 	scan.report->origin_topic = NULL;

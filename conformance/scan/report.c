@@ -186,6 +186,8 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 		list_or_empty(report->skips.commands), "skipWithheld", list_or_empty(report->skips.withheld), "notes",
 		report->notes, "incident", incident ? json_string(incident) : NULL);
 
+	json_object_set_new(rest, "validRecords", json_integer(totals->damage.valid));
+	json_object_set_new(rest, "corruptBatches", json_integer(totals->damage.batches));
 	json_object_set_new(rest, "unusualRecords", json_integer(totals->unusual));
 	json_object_set_new(rest, "contents", cf_contents_json(&report->contents));
 	if (times->has_range)
@@ -196,6 +198,23 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 	json_dumpf(rest, stdout, JSON_EMBED | JSON_REAL_PRECISION(15));
 	puts("}");
 	json_decref(rest);
+}
+
+static void print_counts(const struct cf_scan_report *report, const struct cf_scan_totals *totals)
+{
+	const struct cf_scan_damage *damage = &totals->damage;
+	int64_t records = damage->batches ? damage->valid : totals->records;
+
+	printf("%s: %" PRId64 " %s%srecord%s", report->topic, records, damage->batches ? "valid " : "",
+	       report->follows_origins ? "original " : "", plural(records));
+	if (damage->batches == 0 || totals->invalid > damage->batches)
+		printf(", %" PRId64 " invalid", totals->invalid - damage->batches);
+	if (totals->unchecked)
+		printf(", %" PRId64 " unchecked", totals->unchecked);
+	if (damage->batches == 1)
+		printf("; 1 corrupt batch (%s)", damage->first);
+	else if (damage->batches > 1)
+		printf("; %" PRId64 " corrupt batches (the first: %s)", damage->batches, damage->first);
 }
 
 static void end_text(const struct cf_scan_report *report, const struct cf_scan_totals *totals, const char *incident)
@@ -224,10 +243,7 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 	cf_skips_print(&report->skips);
 	if (incident)
 		printf("Wrote %s to %s.\n", report->saved, incident);
-	printf("%s: %" PRId64 " %srecord%s, %" PRId64 " invalid", report->topic, totals->records,
-	       report->follows_origins ? "original " : "", plural(totals->records), totals->invalid);
-	if (totals->unchecked)
-		printf(", %" PRId64 " unchecked", totals->unchecked);
+	print_counts(report, totals);
 	if (totals->is_limited)
 		fputs(" in the first fetch", stdout);
 	if (totals->is_outside && !totals->invalid)

@@ -3,10 +3,12 @@
 #define KASSAY_CONFORMANCE_SCAN_REPORT_H
 
 #include "conformance/inspect/payloads/ranges.h"
+#include "conformance/scan/damage.h"
 #include "conformance/scan/skip.h"
 
 struct cf_scan_totals {
 	int64_t records, invalid, unchecked;
+	struct cf_scan_damage damage;
 	int64_t aborted, aborted_invalid;
 	int64_t unusual;     /* first records that differ from those before them */
 	bool has_hints;	     /* a note names valid data that may cause a failure */

@@ -174,11 +174,17 @@ static bool has_read_one_fetch(const struct pass *pass)
 	       pass->bytes > CF_DEFAULT_FETCH_BYTES && pass->live.records + pass->live.invalid > 0;
 }
 
+/* -1 if the scan has only one. */
+static int32_t partition_to_name(const struct pass *pass)
+{
+	return pass->scan->partition < 0 && pass->scan->topic.npartitions > 1 ? pass->reader.partition : -1;
+}
+
 static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, bool aborted)
 {
 	struct pass *pass = (struct pass *)reader;
 	struct cf_scan *scan = pass->scan;
-	int64_t invalid = pass->live.invalid;
+	const struct cf_pass before = pass->live;
 
 	pass->live.next_offset = pass->aborted.next_offset = reader->next_offset;
 	/* In other passes, the first records show whether this is a dead letter topic. */
@@ -191,7 +197,9 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 	if (purposes[pass->purpose].reports && scan->excerpt && !aborted)
 		cf_excerpt_visitor(scan->excerpt, false)
 			.entry(scan->excerpt, &pass->source, (struct kw_slice){entry->p, entry->size},
-			       pass->live.invalid > invalid);
+			       pass->live.invalid > before.invalid);
+	if (purposes[pass->purpose].reads_all)
+		cf_damage_add_batch(&scan->totals.damage, partition_to_name(pass), entry, &before, &pass->live);
 	if (pass->origin && pass->purpose != LEARN)
 		skip_to_next_origin(pass, entry);
 	if (purposes[pass->purpose].reads_all)
@@ -218,6 +226,8 @@ static void add_totals(const struct pass *pass, const struct kt_err *err)
 		totals->aborted += pass->aborted.records;
 	}
 	totals->invalid += pass->live.invalid + reader->corrupt;
+	if (reader->corrupt)
+		cf_damage_add(&totals->damage, partition_to_name(pass), reader->position, -1);
 	totals->incomplete |= reader->deleted > 0;
 	totals->unchecked += pass->live.unchecked;
 	totals->aborted_invalid += pass->aborted.invalid;
@@ -412,6 +422,7 @@ static void compare_formats(struct cf_scan *scan)
 					    kp_census_has_outliers(&payloads->census[CF_VALUES]) ||
 					    kp_census_has_outliers(&payloads->census[CF_KEYS]))) {
 			scan->totals.invalid = scan->totals.unchecked = scan->totals.aborted_invalid = 0;
+			scan->totals.damage = (struct cf_scan_damage){0};
 			read_all(scan, CHECK);
 		}
 	}

@@ -127,10 +127,12 @@ static int visit_fault(void *arg, const struct kw_fault *fault)
 		cf_times_add_fault(&walk->payloads->times, fault, pass->origin->partition, walk->offset);
 		return 0;
 	}
-	if (fault->harm == KW_HARM_UNKNOWN)
+	if (fault->harm == KW_HARM_UNKNOWN) {
 		pass->unchecked++;
-	else if (!walk->harms)
+	} else if (!walk->harms) {
 		pass->invalid++;
+		pass->corrupt_batches++;
+	}
 	walk->harms |= 1U << fault->harm;
 	report_fault(walk, walk->offset, "batch", fault->text, fault->harm);
 	return ends;

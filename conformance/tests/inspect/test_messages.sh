@@ -32,6 +32,15 @@ printf 'Error deserializing \xff\xfe for partition a-0 at offset 1\n' >"$dir/raw
 expect 4 'a log that quotes raw bytes' inspect "$dir/raw.log"
 says 'scan -b BROKER -t a --partition 0 --from 1$'
 
+for level in 29 04; do
+	echo 'ERROR kafka.Kafka$ - Exiting Kafka due to fatal exception'
+	echo "java.lang.IllegalArgumentException: No MetadataVersion with feature level $level." \
+		'Valid feature levels are from 7 to 26.'
+done >"$dir/levels.log"
+expect 4 'levels above and below the range' inspect --json "$dir/levels.log"
+holds "$dir/log" '[.fields[] | select(.name == "message") | [(.text | test("too old"), test("below the range")),
+	(.value.command | contains("--release"))]] == [[true, false, true], [false, true, true]]'
+
 crc='is invalid, cause: Record is corrupt'
 {
 	yes 'INFO [GroupCoordinator 1]: Stabilized group billing generation 12 with 3 members' | head -n 15000
@@ -187,6 +196,14 @@ holds <(findings <"$dir/message") 'map(.cause) == ["malformed-request", "tls-on-
 # ---- a wrong CRC inside a compressed message ----
 
 start --port 0 || exit 1
+kcat -b "$bootstrap" -P -t damaged <<<first
+append damaged '{"baseOffset": 1, "crc": 7, "records": [{"value": "a"}, {"value": "b"}, {"value": "c"}]}'
+append damaged '{"baseOffset": 4, "records": [{"value": "d"}, {"value": "e"}]}'
+expect 1 'scan of a corrupt batch' scan -t damaged
+says '^damaged: 3 valid records; 1 corrupt batch \(offsets 1 to 3\)$'
+append damaged '{"baseOffset": 6, "crc": 7, "records": [{"value": "f"}]}'
+expect 1 'and of two' scan -t damaged --from 2
+says '^damaged: 2 valid records; 2 corrupt batches \(the first: offsets 1 to 3\)$'
 for format in 0:gzip 1:snappy 1:lz4; do
 	topic=old-${format/:/-}
 	kcat -b "$bootstrap" -P -t "$topic" <<<first
