@@ -76,7 +76,7 @@ measures 'two brokers, elsewhere' cost --scenario "$dir/two.json" --baseline-ser
 says '^(pass|fail|inconclusive): service time per request'
 pid=$one_pid control=$one_control
 expect 2 'one broker that is both' cost --scenario "$dir/two.json" --a "$at" --b "$at" --quads 20 --margin 50%
-says 'topic "two" is not empty'
+says 'are one cluster'
 
 # ---- what was in force before is put back ---------------------------------------------------------------------------
 
