@@ -1,13 +1,16 @@
 /* diff: sends generated requests to a reference and a target, and reports where they differ. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "conformance/base/seed.h"
+#include "conformance/cli/repeat.h"
 #include "conformance/cli/setup.h"
 #include "conformance/diff/reference.h"
 #include "conformance/diff/save.h"
 #include "conformance/diff/search.h"
+#include "conformance/run/result/redact.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
 #include "lib/text/shell.h"
@@ -142,26 +145,56 @@ static int complain(const struct kt_err *err)
 
 /* ---- findings ---- */
 
-static void print_saved(const char *file)
+/* Returns the command as a new string, or NULL if it cannot be shown. */
+static json_t *replay_command(const char *file)
+{
+	struct cf_target_options target = given.target;
+	struct cf_target_words storage;
+	struct kt_list words = {0};
+	char data[PATH_MAX], *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+	bool is_printable;
+	json_t *command;
+
+	if (!out)
+		return NULL;
+	if (given.config_b)
+		target.command_config = given.config_b;
+	is_printable = !kt_list_add(&words, "-b") && !kt_list_add(&words, given.b) &&
+		       !cf_repeat_add_target(&words, &target, &storage) &&
+		       !(given.data && cf_repeat_add_path(&words, "--data", given.data, data));
+	fprintf(out, "conformance replay %s", *file == '-' ? "./" : "");
+	is_printable &= kt_shell_put_word(out, file);
+	for (size_t i = 0; i < words.n; i++) {
+		fputc(' ', out);
+		cf_redact_put_word(out, words.v[i]);
+		is_printable &= kt_shell_is_printable(words.v[i]);
+	}
+	fclose(out);
+	command = is_printable ? json_string(text) : NULL;
+	free(text);
+	kt_list_fini(&words);
+	return command;
+}
+
+static void print_saved(json_t *finding)
 {
 	fputs("  case       ", stdout);
-	kt_put_clean(stdout, file);
-	if (!kt_shell_is_printable(file) || !kt_shell_is_printable(given.b)) {
+	kt_put_clean(stdout, cf_text(finding, "file"));
+	if (json_object_get(finding, "replay"))
+		printf("; reproduce with `%s`\n", cf_text(finding, "replay"));
+	else
 		puts("; no replay command is shown, because the path has a control character or is not UTF-8");
-		return;
-	}
-	printf("; reproduce with `conformance replay %s", *file == '-' ? "./" : "");
-	kt_shell_put_word(stdout, file);
-	fputs(" -b ", stdout);
-	kt_shell_put_word(stdout, given.b);
-	puts("`");
 }
 
 static void save(struct session *session, json_t *finding, const char *name)
 {
-	if (given.out && json_object_get(finding, "case") && !session->err.code &&
-	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records", name, &session->err) == 0)
-		print_saved(cf_text(finding, "file"));
+	if (!given.out || !json_object_get(finding, "case") || session->err.code ||
+	    cf_finding_save(finding, given.out, sends_sequences() ? "diff" : "records", name, &session->err))
+		return;
+	json_object_set_new(finding, "replay", replay_command(cf_text(finding, "file")));
+	print_saved(finding);
 }
 
 /* Prints and saves them. Returns their number. */
@@ -245,7 +278,7 @@ static void print_gaps(const struct cf_search *search, const char *indent)
 		printf("%s%s", json_string_value(json_array_get(search->absent, i)),
 		       i + 1 < json_array_size(search->absent) ? ", " : "\n");
 	print_counts(indent, "request sequences that ended early", search->unfinished, NULL);
-	print_counts(indent, "test resources that could not be deleted (run `conformance cleanup` to retry)",
+	print_counts(indent, "test resources that could not be deleted (run `conformance cleanup -b BROKER` to retry)",
 		     search->left_behind, NULL);
 	print_counts(indent, "differences that disappeared when retried", search->unconfirmed, search->findings);
 	print_counts(indent, "differences that came too rarely or too late to be confirmed", search->undecided,

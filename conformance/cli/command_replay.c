@@ -185,8 +185,8 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 
 	if (cf_incident_load(&incident, cf_verbs, file, &err) == 0 && !incident.cas && !incident.log_case)
 		kt_fail(&err, KT_ETYPE,
-			"%s has no request to replay; use `fakebroker --incident` to serve its recorded data to a "
-			"client", file);
+			"%s has no request to replay; use `fakebroker --incident FILE` to serve its recorded "
+			"data to a client", file);
 	if (err.code) {
 		kt_complain(PROGRAM, &err);
 		status = KT_EXIT_USAGE;
@@ -440,7 +440,7 @@ static int replay_file(struct cf_setup *setup, const char *file)
 		cf_filter_refuse(&given.filter, &err);
 	if (input.kind == CF_IN_ERRORS)
 		kt_fail(&err, KT_ETYPE,
-			"has error messages, but nothing to replay; `conformance inspect` explains them");
+			"has error messages, but nothing to replay; `conformance inspect FILE` explains them");
 	if (given.topic && (input.kind == CF_IN_PCAP || json_object_get(input.document.root, "title")))
 		kt_fail(&err, KT_EUSAGE, "--topic does not apply to a network capture, test case or incident");
 	if (json_object_get(input.document.root, "title") && input.stream.file == stdin)

@@ -265,7 +265,7 @@ void cf_warn_of_leftovers(const struct cf_target *target, const char *program)
 	if (json_array_size(topics) || json_array_size(journals))
 		fprintf(stderr, "%s: warning: found %zu topic(s) and %zu cluster-wide change(s) left by other "
 					"runs that were interrupted or are still running; see `conformance cleanup "
-					"--dry-run`\n",
+					"-b BROKER --dry-run`\n",
 			program, json_array_size(topics), json_array_size(journals));
 	json_decref(topics);
 	json_decref(journals);

@@ -33,6 +33,9 @@ static json_t *replay(json_t *finding, const struct cf_suite *suite, const struc
 	row = cf_item_run(&item, target, 0, false);
 	json_object_set_new(row, "harm",
 			    json_string(cf_harm_title((enum cf_harm)cf_integer(finding, "harm", CF_DIFFERENT))));
+	json_object_set_new(row, "finding",
+			    json_pack("{s:O, s:O, s:O*}", "summary", json_object_get(finding, "summary"), "lines",
+				      json_object_get(finding, "lines"), "replay", json_object_get(finding, "replay")));
 	cf_case_free(cas);
 	return row;
 }

@@ -217,7 +217,7 @@ static void plan_records(struct cf_replay *replay, struct cf_replay_step *step, 
 		cf_step_conclude(
 			step, CF_STEP_NOT_CHECKED,
 			"a fetched batch of topic %s is corrupt, and cannot be written to the target; save it with "
-			"`conformance inspect --to-incident`",
+			"`conformance inspect CAPTURE --to-incident FILE`",
 			set->topic);
 }
 

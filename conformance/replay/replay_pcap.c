@@ -163,8 +163,8 @@ static int run(struct passes *passes, struct cf_pcap_file file)
 	}
 	if (replay->unanswered && !replay->answered)
 		kt_fail(replay->err, KT_ENET,
-			"the target sent no response: %s; `conformance inspect --release` shows whether a "
-			"release accepts the requests",
+			"the target sent no response: %s; `conformance inspect CAPTURE --release RELEASE` shows "
+			"whether a release accepts the requests",
 			replay->first_failure);
 	return replay->err->code ? KT_EXIT_ENGINE : cf_report_end(replay, &totals);
 }

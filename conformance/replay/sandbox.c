@@ -583,7 +583,8 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	if (sandbox->isolated)
 		cf_run_undo(&sandbox->run, failure, sizeof failure);
 	if (*failure)
-		fprintf(stderr, "conformance replay: cleanup failed (run `conformance cleanup` to retry): %s\n",
+		fprintf(stderr,
+			"conformance replay: cleanup failed (run `conformance cleanup -b BROKER` to retry): %s\n",
 			failure);
 	cf_run_fini(&sandbox->run);
 	json_decref(sandbox->names);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/report/blame.h"
 #include "conformance/report/impact.h"
 #include "conformance/report/overview.h"
@@ -43,6 +44,8 @@ static json_t *summarize(json_t *row)
 	const char *api = cf_row_broken_api(row), *difference = cf_text(step, "reason");
 	char text[KEY_SIZE];
 
+	if (cf_at(row, "finding.summary"))
+		return json_string(json_string_value(cf_at(row, "finding.summary")));
 	if (cf_row_defect(row) != row)
 		return json_string(cf_text(row, "ownDefect"));
 	if (cf_row_verdict(row) != CF_FAIL && (cf_row_verdict(row) == CF_XPASS || !*difference))
@@ -316,7 +319,9 @@ static json_t *cause_json(json_t *result, const struct cause *cause)
 		json_object_set_new(json, "blocks", json_integer(cause->blocks));
 	if (cf_is_own_defect(row))
 		json_object_set_new(json, "ownDefect", json_true());
-	if (json_object_get(row, "foundIn") || json_object_get(row, "case"))
+	if (json_object_get(row, "finding"))
+		json_object_set(json, "replay", cf_at(row, "finding.replay"));
+	else if (json_object_get(row, "foundIn") || json_object_get(row, "case"))
 		json_object_set_new(json, "only", case_to_rerun(row));
 	else if (strcmp(cf_text(row, "family"), CF_SETUP) == 0)
 		json_object_set_new(json, "only", json_string(CF_SANITY_CASE));

@@ -55,7 +55,7 @@ json_t *cf_priority_rerun(json_t *cause, const char *dir)
 	char path[PATH_MAX], word[PATH_MAX];
 
 	if (!id)
-		return NULL;
+		return json_string(json_string_value(json_object_get(cause, "replay")));
 	if (!*cf_text(cause, "report") || !cf_contains(json_object_get(cause, "cases"), id))
 		return json_sprintf("the same command with --only %s",
 				    kt_shell_word(json_string_value(id), word, sizeof word));

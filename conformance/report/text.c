@@ -174,9 +174,12 @@ static void print_section(FILE *out, json_t *result, const char *dir, enum cf_se
 		fprintf(out, "\n%s:\n", cf_section_title(section));
 	for (size_t i = 0; i < count && i < most; i++)
 		print_cause(out, json_array_get(causes, i), dir);
-	if (count > most)
-		fprintf(out, "       further causes: %zu (see `conformance report %s%s --format text`)\n",
-			count - most, *dir ? dir : "RESULT", *dir ? "/result.json" : "");
+	if (count > most) {
+		fprintf(out, "       further causes: %zu (%ssee `conformance report ", count - most,
+			*dir ? "" : "add --out DIR, and ");
+		put_word(out, *dir ? dir : "DIR");
+		fputs("/result.json --format text`)\n", out);
+	}
 	json_decref(causes);
 	if (section != CF_VALIDATION)
 		return;

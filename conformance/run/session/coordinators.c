@@ -167,8 +167,9 @@ int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
 		run->undo_error = run->undo_error ? run->undo_error : code;
 		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s%s", id, kw_error_name(code),
-			code == KW_ERR_NON_EMPTY_GROUP ? "; run `conformance cleanup` after its members have timed out"
-						       : "");
+			code == KW_ERR_NON_EMPTY_GROUP
+				? "; run `conformance cleanup -b BROKER` after its members have timed out"
+				: "");
 	}
 	if (config_err.code)
 		kt_fail(err, config_err.code, "%s", config_err.text);

@@ -425,7 +425,7 @@ static void end(struct trial *trial)
 	cf_run_undo(&trial->run, proof->left_behind, sizeof proof->left_behind);
 	kt_clean(proof->left_behind);
 	if (*proof->left_behind)
-		fprintf(stderr, "warning: after a trial of validateOnly, %s; run `conformance cleanup`\n",
+		fprintf(stderr, "warning: after a trial of validateOnly, %s; run `conformance cleanup -b BROKER`\n",
 			proof->left_behind);
 	if (!trial->run.unrestored)
 		*proof->left_behind = '\0';

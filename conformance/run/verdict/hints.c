@@ -155,11 +155,11 @@ json_t *cf_stop_note(const char *why, json_t *crashed)
 	if (!crashed)
 		return json_string(why);
 	if (cf_flag(crashed, "suspected"))
-		return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --jobs 1.",
-				    why);
+		return json_sprintf("%s Restart the broker, run `conformance cleanup -b BROKER`, and run again with "
+				    "--jobs 1.", why);
 	if (cf_row_kind(crashed) == CF_KIND_NO_RESTART)
 		return json_sprintf("%s To run the other cases, restart the broker, and add --skip 'durability.*%s'.",
 				    why, strchrnul(cf_text(crashed, "id"), '@'));
-	return json_sprintf("%s Restart the broker, run `conformance cleanup`, and run again with --skip %s.", why,
-			    kt_shell_word(cf_text(crashed, "case"), word, sizeof word));
+	return json_sprintf("%s Restart the broker, run `conformance cleanup -b BROKER`, and run again with --skip %s.",
+			    why, kt_shell_word(cf_text(crashed, "case"), word, sizeof word));
 }
