@@ -61,11 +61,15 @@ static const char *topic_of(const struct batch *batch)
 
 static json_int_t timestamp_of(const json_t *batch, const json_t *record)
 {
+	json_int_t sum;
+
 	if (json_object_get(record, "timestamp")) /* magic 0 or 1 */
 		return number(record, "timestamp");
 	if (number(batch, "attributes") & KW_A_LOG_APPEND_TIME)
 		return number(batch, "maxTimestamp");
-	return (json_int_t)((uint64_t)number(batch, "baseTimestamp") + (uint64_t)number(record, "timestampDelta"));
+	/* It wraps, as in Java. */
+	__builtin_add_overflow(number(batch, "baseTimestamp"), number(record, "timestampDelta"), &sum);
+	return sum;
 }
 
 /* Returns their number. */

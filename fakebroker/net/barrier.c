@@ -108,6 +108,8 @@ static void look(evutil_socket_t fd, short what, void *arg)
 
 void fb_barrier_set(struct fb_server *server, bool hurries)
 {
+	if (!server)
+		return;
 	server->barrier_hurries = hurries;
 	server->barrier++;
 	for (int i = 0; i < server->opts.threads; i++)
@@ -116,7 +118,7 @@ void fb_barrier_set(struct fb_server *server, bool hurries)
 
 bool fb_barrier_passed(const struct fb_server *server)
 {
-	for (int i = 0; i < server->opts.threads; i++)
+	for (int i = 0; server && i < server->opts.threads; i++)
 		if (server->loops[i].barrier_passed != server->barrier)
 			return false;
 	return true;

@@ -5,7 +5,7 @@
 #include "fakebroker/net/server.h"
 
 /* Sets a barrier in place of the previous one. With `hurries`, it also cuts short the sleeps and the present wait of
- * each connection that has not passed. From one thread, which is no loop. */
+ * each connection that has not passed. From one thread, which is no loop. server may be NULL. */
 void fb_barrier_set(struct fb_server *server, bool hurries);
 bool fb_barrier_passed(const struct fb_server *server);
 
