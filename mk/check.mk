@@ -3,7 +3,8 @@
 GO ?= go
 
 RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-proposals 'check-policy SEED=1' \
-	check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle check-debian check-races \
+	check-old-releases check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle \
+	check-debian check-races \
 	'check-address THOROUGH=1' 'check-kafka SKIP_HANGS=1 DIFF_SEEDS=1 KAFKA_VERSIONS=4.4.0' check-schema \
 	'fuzz-smoke SEED=1' tidy
 
@@ -131,8 +132,8 @@ $(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
 check-schema: $(COMPARE)
 	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
 
-.PHONY: check-faults check-cluster check-families check-restarts check-settings check-proxy broker-matrix
-check-faults check-cluster check-families check-restarts check-settings check-proxy broker-matrix: all
+.PHONY: check-faults check-cluster check-families check-old-releases check-restarts check-settings check-proxy broker-matrix
+check-faults check-cluster check-families check-old-releases check-restarts check-settings check-proxy broker-matrix: all
 	@BUILD=$(BUILD) fixtures/scripts/check/$@.sh
 
 # The three proposals on Apache Kafka with the Java agent.

@@ -25,6 +25,7 @@ const struct cf_arg cf_args_everyConfig[] = {
 	{"variants", CF_ARG_BOOL, false, "true: try the other usual values of the common topic configs"},
 	{"singly", CF_ARG_BOOL, false, "true: set and delete one topic config per request; the others must not change"},
 	{"keep", CF_ARG_BOOL, false, "true: only set the topic configs that the broker accepts, for a later step"},
+	{"described", CF_ARG_BOOL, false, "true: write back the values that the broker describes for the topic"},
 	{0},
 };
 
@@ -115,14 +116,17 @@ static bool list_wrong(struct sweep *sweep, char list[CF_LIST_SIZE])
 	return json_array_size(sweep->wrong) > 0;
 }
 
-/* Returns a new object: config -> its value, for the resource of the last request. With `only_set`, it has only the
- * topic's overrides. */
+/* The response of DescribeConfigs for the resource of the last request; borrowed. */
+static json_t *ask_configs(struct sweep *sweep)
+{
+	return cf_call_ask(&sweep->call, (struct cf_destination){0}, KW_API_DescribeConfigs, CF_ANY_VERSION,
+			   cf_describe_configs_body((int)sweep->scope, sweep->name));
+}
+
+/* Returns a new object: config -> its value. With `only_set`, it has only the topic's overrides. */
 static json_t *describe(struct sweep *sweep, bool only_set)
 {
-	json_t *response = cf_call_ask(&sweep->call, (struct cf_destination){0}, KW_API_DescribeConfigs, CF_ANY_VERSION,
-				       cf_describe_configs_body((int)sweep->scope, sweep->name));
-
-	return cf_described_values(response, only_set ? CF_SOURCE_TOPIC : CF_ANY_SOURCE);
+	return cf_described_values(ask_configs(sweep), only_set ? CF_SOURCE_TOPIC : CF_ANY_SOURCE);
 }
 
 /* Returns a new object whose keys are the items of a list. */
@@ -384,6 +388,23 @@ static void try_legal(struct sweep *sweep, json_t *configs)
 	json_decref(legal);
 }
 
+/* Tools change one config with AlterConfigs by sending all others as they were described. The names and values are the
+ * broker's own here, so they include those that Kafka does not have. */
+static void write_back(struct sweep *sweep)
+{
+	json_t *values = json_object(), *config;
+	size_t i;
+
+	json_array_foreach (cf_at(ask_configs(sweep), "results[0].configs"), i, config)
+		if (!cf_flag(config, "readOnly") && !cf_flag(config, "isSensitive") &&
+		    json_is_string(json_object_get(config, "value")))
+			json_object_set(values, cf_text(config, "name"), json_object_get(config, "value"));
+	if (cf_call_ok(&sweep->call) && json_object_size(values) == 0)
+		kt_fail(sweep->call.err, KT_EABSENT, "the broker describes no config of the topic that can be changed");
+	set_values(sweep, values);
+	json_decref(values);
+}
+
 /* Each round sets the next variant of every config that has one. */
 static void try_variants(struct sweep *sweep, json_t *configs)
 {
@@ -458,6 +479,10 @@ static int read_args(struct sweep *sweep, json_t *args, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE, "singly: needs a topic and IncrementalAlterConfigs");
 	if (cf_flag(args, "singly") && (cf_flag(args, "illegal") || cf_flag(args, "variants") || cf_flag(args, "keep")))
 		return kt_fail(err, KT_EUSAGE, "singly: excludes \"illegal\", \"variants\" and \"keep\"");
+	if (cf_flag(args, "described") &&
+	    (sweep->scope != FB_TOPIC || sweep->api == KW_API_CreateTopics || cf_flag(args, "common") ||
+	     cf_flag(args, "illegal") || cf_flag(args, "singly") || cf_flag(args, "keep")))
+		return kt_fail(err, KT_EUSAGE, "described: needs an existing topic, and excludes the other flags");
 	return 0;
 }
 
@@ -480,6 +505,8 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		try_variants(&sweep, configs);
 	else if (cf_flag(args, "singly"))
 		try_singly(&sweep, configs);
+	else if (cf_flag(args, "described"))
+		write_back(&sweep);
 	else
 		try_legal(&sweep, configs);
 	/* Cases begin with the common configs. A broker that applies none of those fails the family "configs". */

@@ -8,10 +8,13 @@
 #include "conformance/run/verdict/stand_ins.h"
 #include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/watch.h"
+#include "conformance/suite/access.h"
 #include "conformance/target/resend.h"
 #include "lib/client/wait.h"
 
 enum { DEFAULT_MAX_MESSAGE_BYTES = 1048588, EARLIEST_TIMESTAMP = -2, TRANSACTION_KEY = 1 };
+
+#define OFFSETS_TOPIC "__consumer_offsets"
 
 /* A step and its result. `step` is NULL for the set-up. */
 struct scene {
@@ -531,6 +534,27 @@ static enum cf_obstacle find_hidden_setting(const struct cf_run *run, struct cf_
 	return CF_NO_OBSTACLE;
 }
 
+/* DescribeTransactions omits the topics that the principal may not describe, such as that of a group's offsets. */
+static enum cf_obstacle find_hidden_topic(struct cf_run *run, struct cf_judgement *j)
+{
+	json_t *response = NULL;
+
+	if (j->kind != CF_KIND_WRONG_VALUE || strcmp(j->field, "topics") != 0)
+		return CF_NO_OBSTACLE;
+	struct cf_api_set apis = cf_case_apis(run->instance->cas);
+
+	if (!apis.has[KW_API_DescribeTransactions] || !apis.has[KW_API_AddOffsetsToTxn])
+		return CF_NO_OBSTACLE;
+	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+		     json_pack("{s:[{s:s}], s:b}", "topics", "name", OFFSETS_TOPIC, "allowAutoTopicCreation", false),
+		     &response, &(struct kt_err){0});
+	bool is_denied = cf_error_code(cf_at(response, "topics[0]")) == KW_ERR_TOPIC_AUTHORIZATION_FAILED;
+
+	json_decref(response);
+	return is_denied ? because(j, CF_OBSTACLE_DENIAL, "missing ACL: Describe on Topic " OFFSETS_TOPIC)
+			 : CF_NO_OBSTACLE;
+}
+
 /* Of partition 0; -1 if it cannot be read. */
 static json_int_t log_start_offset(struct cf_run *run, const char *topic)
 {
@@ -574,6 +598,8 @@ void cf_explain_failure(struct cf_run *run, struct cf_judgement *j)
 		return;
 	enum cf_obstacle hidden = find_hidden_setting(run, j);
 
+	if (!hidden)
+		hidden = find_hidden_topic(run, j);
 	if (hidden)
 		j->obstacle = hidden;
 	else if (!j->obstacle && may_have_expired(run, j))

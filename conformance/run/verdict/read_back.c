@@ -269,7 +269,9 @@ static void note_outcome(struct reading *reading, const struct cf_outcome *out, 
 			     "Fetch returned no further records");
 }
 
-/* Asks one leader for all partitions. Those that it does not lead are left for the next round. */
+/* Asks the leader of `first` for all partitions, which saves a lookup for each. It also serves those that it only
+ * follows, but from a log that may start and end elsewhere. So an error for another partition does not count, and that
+ * partition's own leader is asked in a later round. */
 static bool fetch_round(struct reading *reading, struct cf_partition_ledger *first)
 {
 	struct cf_run *run = reading->run;
@@ -293,8 +295,9 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 		json_array_foreach (json_object_get(topic, "partitions"), k, result) {
 			struct cf_partition_ledger *entry = cf_ledger_of(run, cf_topic_named_by(run, topic),
 									 (int)cf_integer(result, "partitionIndex", 0));
+			bool is_leader = entry == first || run->target->brokers < 2;
 
-			if (entry && entry->is_reading)
+			if (entry && entry->is_reading && (is_leader || !cf_error_code(result)))
 				take_result(reading, link, entry, result);
 		}
 	}

@@ -4,6 +4,7 @@ cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 only_cases sanity/target.json configs/every.incremental.common-{illegal,singly}.json \
+	configs/every.{incremental,replace}.described.json \
 	durability/configs.every-incremental.json
 echo '{"timeoutMs": 1000}' >"$dir/quick.json"
 only() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/quick.json" --only "$@"; }
@@ -47,4 +48,17 @@ rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.config
 	"action": {"blackHoleResponse": true}}'
 expect 0 'a change that times out may take effect later' only 'durability.*@stop'
 says 'passed only when repeated'
+
+echo '{"configs": [{"name": "x.policy", "scope": "topic", "type": "STRING", "default": "none"}]}' >"$dir/vendor.json"
+start "$dir/vendor.json" --port 0 || exit 1
+expect 0 "a vendor's own config is written back" only '*.described'
+rules "$(rule x.policy '"error": "INVALID_CONFIG"')" \
+	"$(rule x.policy '"error": "INVALID_CONFIG"' | sed s/Incremental//)"
+expect 1 'a broker that rejects a config which it describes' only '*.described'
+says '^fail +configs.every.incremental.described .*INVALID_CONFIG for x.policy=none$'
+says '^fail +configs.every.replace.described .*INVALID_CONFIG for x.policy=none$'
+says '^  config-admin +limited '
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.value": "7 days"}}}'
+expect 1 'one that cannot read the values which it describes' only '*.described'
+says 'INVALID_CONFIG for .*=7 days'
 finish
