@@ -34,6 +34,7 @@
 	X(SASL, "sasl", "the run logs in with SASL, so connections without a login can be tested", NULL)            \
 	X(UNPRIVILEGED, "unprivileged", "--unprivileged-config names a principal without ACLs", NULL)                 \
 	X(GRANT_ACLS, "grant-acls", "--grant-acls lets cases create ACLs for that principal", NULL)                 \
+	X(JAVA_CLIENT, "java-client", "--java-client names the jars of Kafka's Java client", NULL)                  \
 	X(CONTROL, "control", "a fakebroker control API, which reports the observers' data", NULL)                  \
 	X(OBSERVATIONS, "observations", "a file in which the target's observer records its calls",      \
 	  "--set observer.JournalObserver.file=FILE")

@@ -61,6 +61,18 @@ const struct cf_workflow *cf_workflow_find(const char *name)
 	return NULL;
 }
 
+bool cf_workflow_sends(const struct cf_workflow *workflow, const char *api)
+{
+	/* A broker offers the groups without this API, but a member asks it where to begin. */
+	if (strcmp(api, "OffsetFetch") == 0 &&
+	    (cf_workflow_sends(workflow, "JoinGroup") || cf_workflow_sends(workflow, "ConsumerGroupHeartbeat")))
+		return true;
+	for (const char *const *sent = workflow->apis; *sent; sent++)
+		if (strcmp(*sent, api) == 0)
+			return true;
+	return false;
+}
+
 bool cf_workflow_builds_on(const char *name, const char *base)
 {
 	static const struct {

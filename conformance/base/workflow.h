@@ -4,6 +4,10 @@
 
 #include <stdbool.h>
 
+/* The real clients that do the workflows' ordinary tasks. */
+#define CF_LIBRDKAFKA "librdkafka"
+#define CF_JAVA "Java"
+
 struct cf_workflow {
 	const char *name;
 	const char *ability;	 /* completes "An application can" */
@@ -17,6 +21,8 @@ extern const struct cf_workflow cf_workflows[];
 
 /* Returns NULL for an unknown name. */
 const struct cf_workflow *cf_workflow_find(const char *name);
+/* Whether clients send this API in a workflow's ordinary task. */
+bool cf_workflow_sends(const struct cf_workflow *workflow, const char *api);
 /* Whether applications of a workflow need the one named `base` too, directly or not. */
 bool cf_workflow_builds_on(const char *name, const char *base);
 

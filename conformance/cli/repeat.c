@@ -27,6 +27,8 @@ int cf_repeat_add_target(struct kt_list *words, const struct cf_target_options *
 	if (options->unprivileged_config)
 		failed |= cf_repeat_add_path(words, "--unprivileged-config", options->unprivileged_config,
 					     storage->unprivileged);
+	if (options->java_client)
+		failed |= cf_repeat_add_path(words, "--java-client", options->java_client, storage->java_client);
 	if (options->grant_acls)
 		failed |= kt_list_add(words, "--grant-acls");
 	if (options->unprivileged_principal)

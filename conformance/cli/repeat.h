@@ -6,7 +6,7 @@
 
 /* Storage for words that the list borrows. */
 struct cf_target_words {
-	char command_config[PATH_MAX], unprivileged[PATH_MAX], factor[12];
+	char command_config[PATH_MAX], unprivileged[PATH_MAX], java_client[PATH_MAX], factor[12];
 };
 
 /* Adds an option with an absolute path, which is stored in `whole`. */

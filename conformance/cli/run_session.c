@@ -169,6 +169,11 @@ static void write_files(const struct cf_run_options *given, json_t *result, stru
 /* An error would recur at the end, and is reported then. */
 void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 {
+	static const char *const tested[CF_STAGES] = {
+		[CF_BASICS] = "only the basics",
+		[CF_WITNESSES] = "only the basics and the real clients",
+		[CF_BREADTH] = "the workflows and rules, but no variations",
+	};
 	struct cf_session *session = arg;
 
 	if (!session->given->out)
@@ -177,17 +182,15 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 	size_t i;
 
 	/* Running cases add to what the set-up has found, and none runs at the end of the basics. */
-	if (stage == CF_BASICS)
+	if (!session->early_rows)
 		session->early_rows = cf_calibration_rows(&session->setup.target, &session->given->skip);
 	json_array_append(copies, session->setup_crash);
 	add_rows_take(session, copies, json_deep_copy(session->early_rows), false);
 	json_array_foreach (rows, i, row)
 		json_array_append_new(copies, json_copy(row));
-	describe_end(
-		session, result,
-		json_sprintf("The run had not ended when this was written: it has tested %s.",
-			     stage == CF_BASICS ? "only the basics" : "the workflows and rules, but no variations"),
-		true);
+	describe_end(session, result,
+		     json_sprintf("The run had not ended when this was written: it has tested %s.", tested[stage]),
+		     true);
 	add_rows_take(session, copies, cf_invariant_rows(copies, &session->setup.profile, &session->given->skip),
 		      false);
 	judge(session, result, copies);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "conformance/client/java.h"
 #include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/runner.h"
 #include "conformance/run/session/journal.h"
@@ -135,7 +136,8 @@ int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *opt
 	else if (cf_login_load(&profile->login, options->command_config, &err) == 0 &&
 		 load_unprivileged(profile, options->unprivileged_config, &err) == 0 &&
 		 read_topic_configs(setup, &options->topic_configs, &err) == 0 &&
-		 choose_grantee(profile, options, &err) == 0)
+		 choose_grantee(profile, options, &err) == 0 &&
+		 (!options->java_client || (profile->java = cf_java_open(options->java_client, &err))))
 		return 0;
 	kt_complain(program, &err);
 	return KT_EXIT_USAGE;
@@ -363,6 +365,8 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 
 void cf_setup_fini(struct cf_setup *setup)
 {
+	cf_java_close(setup->profile.java);
+	setup->profile.java = NULL;
 	cf_target_fini(&setup->target);
 	cf_profile_fini(&setup->profile);
 	cf_suite_fini(&setup->suite);

@@ -21,6 +21,7 @@ struct cf_setup {
 /* Options that override the profile. */
 struct cf_target_options {
 	const char *command_config, *unprivileged_config, *unprivileged_principal, *control_token, *topic_prefix;
+	const char *java_client;
 	struct kt_list topic_configs;
 	int replication_factor;
 	bool cluster_wide, destructive, grant_acls;
@@ -44,6 +45,8 @@ struct cf_target_options {
 	       "let cases create and delete ACLs for that principal, on the run's own names"),                  \
 	KT_STR(0, "unprivileged-principal", "User:NAME", &(to)->unprivileged_principal,                         \
 	       "that principal's name in ACLs (default: from its PLAIN or SCRAM user name)"),                   \
+	KT_STR(0, "java-client", "PATH", &(to)->java_client,                                                    \
+	       "also test with Kafka's Java client, 3.0 or later: a folder of its jars, or a class path"),      \
 	KT_STR(0, "control-token", "TOKEN", &(to)->control_token,                                               \
 	       "token of a fakebroker's control API (default: $KASSAY_CONTROL_TOKEN)"),                         \
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \

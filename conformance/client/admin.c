@@ -6,7 +6,7 @@
 
 #include "conformance/client/app.h"
 
-enum { RETRY_MS = 100 };
+enum { RETRY_MS = 100, PARTITIONS = 3, TOPIC_SIZE = 300 };
 
 static rd_kafka_t *admin;
 static rd_kafka_queue_t *results;
@@ -78,37 +78,50 @@ static void await_partitions(const char *name, int expected)
 	cf_app_expect("the number of partitions in Metadata", expected, actual);
 }
 
+static void create_topic(const struct cf_app *app, const char *name, rd_kafka_resp_err_t expected)
+{
+	rd_kafka_NewTopic_t *topic = rd_kafka_NewTopic_new(name, PARTITIONS, app->replicas, ignored, sizeof ignored);
+	const char *config;
+	json_t *value;
+
+	json_object_foreach (app->topic_configs, config, value)
+		rd_kafka_NewTopic_set_config(topic, config, json_string_value(value));
+	rd_kafka_CreateTopics(admin, &topic, 1, NULL, results);
+	expect_topic_result(rd_kafka_CreateTopics_result_topics, expected);
+	await_partitions(name, PARTITIONS);
+}
+
 /* The topic does not exist yet. */
 void cf_app_topic_admin(struct cf_app *app)
 {
-	rd_kafka_NewTopic_t *topic = rd_kafka_NewTopic_new(app->topic, 2, app->replicas, ignored, sizeof ignored);
-	rd_kafka_NewPartitions_t *growth = rd_kafka_NewPartitions_new(app->topic, 3, ignored, sizeof ignored);
 	rd_kafka_DeleteTopic_t *deletion = rd_kafka_DeleteTopic_new(app->topic);
-	const char *name;
-	json_t *value;
+	char second[TOPIC_SIZE];
 
-	json_object_foreach (app->topic_configs, name, value)
-		rd_kafka_NewTopic_set_config(topic, name, json_string_value(value));
+	snprintf(second, sizeof second, CF_APP_SECOND_TOPIC, app->topic);
+	rd_kafka_NewPartitions_t *growth = rd_kafka_NewPartitions_new(second, PARTITIONS + 1, ignored, sizeof ignored);
+
 	start_admin();
 	cf_app_stage("create a topic");
-	rd_kafka_CreateTopics(admin, &topic, 1, NULL, results);
-	expect_topic_result(rd_kafka_CreateTopics_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
-	await_partitions(app->topic, 2);
+	create_topic(app, app->topic, RD_KAFKA_RESP_ERR_NO_ERROR);
+	if (!app->keeps_topics) {
+		cf_app_stage("delete the topic");
+		rd_kafka_DeleteTopics(admin, &deletion, 1, NULL, results);
+		expect_topic_result(rd_kafka_DeleteTopics_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
+		await_partitions(app->topic, 0);
+	}
+	cf_app_when("after a topic is deleted");
+	cf_app_stage("create a second topic");
+	create_topic(app, second, RD_KAFKA_RESP_ERR_NO_ERROR);
 	cf_app_when("when the topic exists");
 	cf_app_stage("create a topic that already exists");
-	rd_kafka_CreateTopics(admin, &topic, 1, NULL, results);
-	expect_topic_result(rd_kafka_CreateTopics_result_topics, RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS);
-	cf_app_when(NULL);
+	create_topic(app, second, RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS);
+	cf_app_when("with CreatePartitions");
 	cf_app_stage("add a partition");
 	rd_kafka_CreatePartitions(admin, &growth, 1, NULL, results);
 	expect_topic_result(rd_kafka_CreatePartitions_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
-	await_partitions(app->topic, 3);
+	await_partitions(second, PARTITIONS + 1);
 	if (app->keeps_topics)
 		cf_app_skip("cannot delete the topic, because the broker does not allow topic deletion");
-	cf_app_stage("delete the topic");
-	rd_kafka_DeleteTopics(admin, &deletion, 1, NULL, results);
-	expect_topic_result(rd_kafka_DeleteTopics_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
-	await_partitions(app->topic, 0);
 }
 
 /* ---- configs ---- */
@@ -148,6 +161,10 @@ void cf_app_config_admin(struct cf_app *app)
 	const char *actual;
 
 	start_admin();
+	cf_app_stage("describe a topic's configs");
+	describe_config(app->topic, name);
+	/* Current clients use IncrementalAlterConfigs, which librdkafka has only since 2.2. */
+	cf_app_when("with AlterConfigs");
 	cf_app_stage("change a topic's config");
 	rd_kafka_ConfigResource_set_config(change, name, value);
 	rd_kafka_AlterConfigs(admin, &change, 1, NULL, results);
@@ -213,19 +230,22 @@ void cf_app_group_admin(struct cf_app *app)
 	rd_kafka_resp_err_t code;
 
 	start_admin();
-	cf_app_stage("consume and commit in a group");
+	cf_app_stage("join a new group");
 	cf_app_log_init(&written, app->topic, app->partitions);
-	cf_app_fill(admin, &written, app->partitions);
 	struct cf_app_cursor cursor = cf_app_cursor(&written, 0);
 	rd_kafka_t *member = cf_app_subscribe(app);
 
-	cf_app_poll(app, member, &cursor, written.count);
-	cf_app_check(rd_kafka_commit(member, NULL, 0));
+	cf_app_await_balance(app, &cursor, member, NULL);
 	cf_app_stage("list the groups");
 	if (!is_listed(app->id))
 		cf_app_fail(0, "the list of groups omits a group that has a member");
 	cf_app_stage("describe the group");
 	expect_one_member(app);
+	cf_app_when("when members commit offsets");
+	cf_app_stage("consume and commit in a group");
+	cf_app_fill(admin, &written, app->partitions);
+	cf_app_poll(app, member, &cursor, written.count);
+	cf_app_check(rd_kafka_commit(member, NULL, 0));
 	cf_app_when("after a member leaves");
 	cf_app_stage("delete the empty group");
 	cf_app_check(rd_kafka_consumer_close(member));

@@ -3,6 +3,8 @@
  *
  * Records are numbered from 0. Record n goes to partition n % partitions, and its key, value, header and timestamp
  * follow from n. A reader therefore knows exactly which record must come next in each partition.
+ *
+ * An application begins with its workflow's ordinary task, on plain records. Its later stages name their condition.
  */
 #ifndef KASSAY_CONFORMANCE_APP_H
 #define KASSAY_CONFORMANCE_APP_H
@@ -12,11 +14,15 @@
 
 enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 10 };
 
+/* The name of the topic that "topic-admin" creates beside the job's own. */
+#define CF_APP_SECOND_TOPIC "%s-more"
+
 struct cf_app {
 	const char *topic, *id;
 	int partitions, replicas;
 	struct json_t *topic_configs; /* of a topic that the application creates: name -> value */
 	bool keeps_topics;	      /* the broker does not allow topic deletion */
+	bool has_groups;	      /* consumers can join a group */
 	int verified;		      /* records that were read and found right */
 };
 
@@ -24,7 +30,8 @@ struct cf_app {
 struct cf_app_log {
 	const char *topic;
 	int partitions, count, unreported;
-	int64_t epoch;			     /* the timestamp of record 0 */
+	int first_unusual; /* from this record on, values may be null, empty or large, with a header */
+	int64_t epoch;	   /* the timestamp of record 0 */
 	int64_t offsets[CF_APP_MAX_RECORDS]; /* from delivery reports; negative if unknown */
 	bool aborted[CF_APP_MAX_RECORDS];
 	int last_reported[CF_APP_MAX_PARTITIONS]; /* the number in each partition's latest delivery report */
@@ -49,6 +56,8 @@ struct cf_app_cursor {
 	X("offsets", cf_app_offsets, true, false)            \
 	X("transactions", cf_app_transactions, false, true)  \
 	X("exactly-once", cf_app_exactly_once, true, true)   \
+	X("compaction", cf_app_compaction, false, false)     \
+	X("routing", cf_app_routing, false, false)           \
 	X("topic-admin", cf_app_topic_admin, false, false)   \
 	X("config-admin", cf_app_config_admin, false, false) \
 	X("group-admin", cf_app_group_admin, true, false)
@@ -61,7 +70,7 @@ CF_APPS(CF_X)
 
 /* Begins a stage. Its name completes "failed to ...". */
 __attribute__((format(printf, 1, 2))) void cf_app_stage(const char *format, ...);
-/* Names the event or option that the following stages depend on; NULL for ordinary use. */
+/* Ends the ordinary task, and names the event or option that the following stages depend on. */
 void cf_app_when(const char *condition);
 /* The time left for the stage, at least 1 ms. */
 int cf_app_left_ms(void);
@@ -91,6 +100,8 @@ __attribute__((sentinel)) rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...);
 
 void cf_app_log_init(struct cf_app_log *log, const char *topic, int partitions);
 int64_t cf_app_timestamp(const struct cf_app_log *log, int number);
+/* Makes the records that are written from now on unusual, and names that as the condition. */
+void cf_app_use_unusual_records(struct cf_app_log *log);
 /* Writes the next `count` records and waits for their delivery reports. */
 void cf_app_write(rd_kafka_t *producer, struct cf_app_log *log, int count);
 /* The same in several batches, for a producer without idempotence in an application that is about something else. */
@@ -102,7 +113,7 @@ struct cf_app_cursor cf_app_cursor(struct cf_app_log *log, int first);
 /* The number of records that the cursor has yet to pass. */
 int cf_app_remaining(const struct cf_app_cursor *cursor);
 /* Checks that a polled message, which is taken and may be NULL, is the next record of its partition. Returns true if
- * it was a record. */
+ * it was a record. Without a cursor, it only checks for an error. */
 bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message);
 /* Fails if the stage has expired while records are missing. */
 void cf_app_check_progress(const struct cf_app_cursor *cursor);
@@ -114,8 +125,13 @@ void cf_app_read_back(struct cf_app *app, struct cf_app_log *log);
 
 /* ---- group.c ---- */
 
+/* Fails unless the group has committed this offset, or -1 for none, in every partition. `metadata` may be NULL. */
+void cf_app_expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int64_t offset, const char *metadata);
 /* A consumer of the application's group that has subscribed to the topic. */
 rd_kafka_t *cf_app_subscribe(const struct cf_app *app);
+/* Polls the members until each has an equal share and every partition has one owner. `second` may be NULL. Without a
+ * cursor, their records are not verified. */
+void cf_app_await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *first, rd_kafka_t *second);
 /* Polls a group's consumer until it has read `count` further records. */
 void cf_app_poll(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor *cursor, int count);
 

@@ -3,12 +3,13 @@
  * The child is this program, started with CF_CHILD_ARGUMENT. It reads a job from its standard input:
  *
  *	{"application", "topic", "partitions", "replicas", "id", "stageMs", "strictScram", "keepsTopics",
- *	 "tokenFile", "properties": {...}}
+ *	 "hasGroups", "tokenFile", "properties": {...}}
  *
  * `id` names its group and its transactional id. It writes one JSON object per line: {"stage": TEXT} before each stage,
  * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N,
  * "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka, or a broker
- * setting.
+ * setting. {"taskDone": true} follows the workflow's ordinary task. "release" and "versions" (API -> the newest one
+ *that the client sends) describe the client.
  */
 #ifndef KASSAY_CONFORMANCE_CHILD_H
 #define KASSAY_CONFORMANCE_CHILD_H
@@ -22,6 +23,9 @@
 /* Adds the login to the job, runs it, and returns a new object: the members of the last line, "stages" ([{"stage",
  * "ms"}]), "slowestStageMs" and "log". A hang or a crash is a "failure". NULL with err if no child can be started. */
 json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *err);
+
+/* A kc_property_fn that sets a member of the JSON object `properties`. */
+int cf_add_property(void *properties, const char *name, const char *value, struct kt_err *err);
 
 /* The child's main function. */
 int cf_child_main(void);

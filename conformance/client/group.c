@@ -45,8 +45,7 @@ static unsigned assignment(rd_kafka_t *consumer)
 	return partitions;
 }
 
-/* Polls the members until each has an equal share and every partition has one owner. `second` may be NULL. */
-static void await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *first, rd_kafka_t *second)
+void cf_app_await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *first, rd_kafka_t *second)
 {
 	const unsigned all = (1U << app->partitions) - 1;
 
@@ -78,7 +77,31 @@ static void commit(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t 
 	cf_app_check(code);
 }
 
-/* One cursor serves all members, so a record that the group reads twice or skips is a failure. */
+/* Nothing is committed, so a new owner reads its partitions again. */
+static void rebalance(struct cf_app *app)
+{
+	struct cf_app_cursor cursor = cf_app_cursor(&written, 0);
+
+	cf_app_stage("join a new group");
+	rd_kafka_t *first = cf_app_subscribe(app);
+
+	cf_app_await_balance(app, &cursor, first, NULL);
+	cf_app_stage("consume as the only member");
+	cf_app_poll(app, first, &cursor, cf_app_remaining(&cursor));
+	cf_app_stage("share the partitions with a second member");
+	rd_kafka_t *second = cf_app_subscribe(app);
+
+	cf_app_await_balance(app, NULL, first, second);
+	cf_app_stage("take over the partitions of a member that leaves");
+	cf_app_check(rd_kafka_consumer_close(first));
+	cf_app_await_balance(app, NULL, second, NULL);
+	cf_app_when("when its last member leaves");
+	cf_app_stage("leave the group");
+	cf_app_check(rd_kafka_consumer_close(second));
+}
+
+/* After the ordinary task, one cursor serves all members, so a record that the group reads twice or skips is a failure.
+ */
 void cf_app_group(struct cf_app *app)
 {
 	rd_kafka_t *producer = cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), *first, *second;
@@ -88,16 +111,18 @@ void cf_app_group(struct cf_app *app)
 
 	cf_app_stage("produce the test records");
 	cf_app_fill(producer, &written, ROUND);
-	cf_app_stage("join a new group");
+	rebalance(app);
+	cf_app_when("when members commit offsets");
+	cf_app_stage("join an empty group");
 	first = cf_app_subscribe(app);
-	await_balance(app, &cursor, first, NULL);
+	cf_app_await_balance(app, &cursor, first, NULL);
 	cf_app_stage("consume and commit as the only member");
 	cf_app_poll(app, first, &cursor, cf_app_remaining(&cursor));
 	commit(app, &cursor, first);
 
 	cf_app_stage("share the partitions with a second member");
 	second = cf_app_subscribe(app);
-	await_balance(app, &cursor, first, second);
+	cf_app_await_balance(app, &cursor, first, second);
 	cf_app_stage("consume and commit with two members");
 	cf_app_fill(producer, &written, ROUND);
 	while (cf_app_remaining(&cursor)) {
@@ -111,7 +136,7 @@ void cf_app_group(struct cf_app *app)
 	cf_app_when("after a member leaves");
 	cf_app_stage("take over the partitions of a member that leaves");
 	cf_app_check(rd_kafka_consumer_close(first));
-	await_balance(app, &cursor, second, NULL);
+	cf_app_await_balance(app, &cursor, second, NULL);
 	cf_app_stage("resume at the offsets that the other member committed");
 	cf_app_fill(producer, &written, ROUND);
 	cf_app_poll(app, second, &cursor, ROUND);
@@ -130,7 +155,7 @@ static rd_kafka_topic_partition_list_t *all_partitions(const struct cf_app *app,
 	return list;
 }
 
-static void expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int64_t offset, const char *metadata)
+void cf_app_expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int64_t offset, const char *metadata)
 {
 	rd_kafka_topic_partition_list_t *list = all_partitions(app, RD_KAFKA_OFFSET_INVALID);
 	rd_kafka_resp_err_t code;
@@ -165,16 +190,16 @@ static rd_kafka_t *standalone(const struct cf_app *app)
 
 void cf_app_offsets(struct cf_app *app)
 {
-	enum { POSITION = 7 };
+	enum { POSITION = 7, LENGTH = 20 };
 	static const char metadata[] = "checkpoint";
 	rd_kafka_topic_partition_list_t *offsets = all_partitions(app, POSITION);
 	rd_kafka_t *consumer = standalone(app);
 
 	cf_app_stage("produce the test records");
 	cf_app_log_init(&written, app->topic, app->partitions);
-	cf_app_fill(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, 20 * app->partitions);
+	cf_app_fill(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, LENGTH * app->partitions);
 	cf_app_stage("fetch the offsets of a group that has not committed any");
-	expect_committed(app, consumer, -1, NULL);
+	cf_app_expect_committed(app, consumer, -1, NULL);
 	cf_app_stage("commit offsets without joining the group");
 	for (int i = 0; i < offsets->cnt; i++) {
 		offsets->elems[i].metadata = strdup(metadata);
@@ -183,13 +208,21 @@ void cf_app_offsets(struct cf_app *app)
 	cf_app_check(rd_kafka_commit(consumer, offsets, 0));
 	cf_app_stage("fetch the committed offsets in another consumer");
 	consumer = standalone(app);
-	expect_committed(app, consumer, POSITION, NULL);
+	cf_app_expect_committed(app, consumer, POSITION, NULL);
 	cf_app_stage("resume at the committed offsets");
 	struct cf_app_cursor cursor = cf_app_cursor(&written, POSITION * app->partitions);
 
 	cf_app_check(rd_kafka_assign(consumer, all_partitions(app, RD_KAFKA_OFFSET_STORED)));
 	cf_app_poll(app, consumer, &cursor, cf_app_remaining(&cursor));
+	if (app->has_groups) {
+		cf_app_stage("resume at the committed offsets as a member");
+		cursor = cf_app_cursor(&written, POSITION * app->partitions);
+		rd_kafka_t *member = cf_app_subscribe(app);
+
+		cf_app_poll(app, member, &cursor, cf_app_remaining(&cursor));
+		cf_app_check(rd_kafka_consumer_close(member));
+	}
 	cf_app_when("when a commit carries metadata");
 	cf_app_stage("fetch the metadata of the committed offsets");
-	expect_committed(app, consumer, POSITION, metadata);
+	cf_app_expect_committed(app, consumer, POSITION, metadata);
 }

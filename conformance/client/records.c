@@ -14,7 +14,7 @@ static struct cf_app_log *writing;
 
 void cf_app_log_init(struct cf_app_log *log, const char *topic, int partitions)
 {
-	*log = (struct cf_app_log){.topic = topic, .partitions = partitions};
+	*log = (struct cf_app_log){.topic = topic, .partitions = partitions, .first_unusual = CF_APP_MAX_RECORDS};
 	log->epoch = (int64_t)time(NULL) * 1000 - (int64_t)CF_APP_MAX_RECORDS * TIMESTAMP_STEP_MS;
 }
 
@@ -23,9 +23,22 @@ int64_t cf_app_timestamp(const struct cf_app_log *log, int number)
 	return log->epoch + (int64_t)number * TIMESTAMP_STEP_MS;
 }
 
-/* Values are null, empty, small or large. Returns the size, or -1 for null. */
-static int make_value(int number, char value[LARGE_VALUE])
+void cf_app_use_unusual_records(struct cf_app_log *log)
 {
+	log->first_unusual = log->count;
+	cf_app_when("with null, empty or large values, or with headers");
+}
+
+static bool is_plain(const struct cf_app_log *log, int number)
+{
+	return number < log->first_unusual;
+}
+
+/* Returns the size, or -1 for null. */
+static int make_value(const struct cf_app_log *log, int number, char value[LARGE_VALUE])
+{
+	if (is_plain(log, number))
+		return snprintf(value, LARGE_VALUE, "the value of record %d", number);
 	int size = number % 97 == 13 ? LARGE_VALUE : number % 11 * 9;
 
 	for (int i = 0; i < size; i++)
@@ -73,7 +86,7 @@ void cf_app_write(rd_kafka_t *producer, struct cf_app_log *log, int count)
 
 	writing = log;
 	for (int end = log->count + count; log->count < end; log->count++) {
-		int number = log->count, size = make_value(number, value);
+		int number = log->count, size = make_value(log, number, value);
 		size_t key_size = make_key(number, key);
 		rd_kafka_vu_t fields[] = {
 			{.vtype = RD_KAFKA_VTYPE_TOPIC, .u.cstr = log->topic},
@@ -82,12 +95,13 @@ void cf_app_write(rd_kafka_t *producer, struct cf_app_log *log, int count)
 			{.vtype = RD_KAFKA_VTYPE_KEY, .u.mem = {key, key_size}},
 			{.vtype = RD_KAFKA_VTYPE_VALUE,
 			 .u.mem = {size < 0 ? NULL : value, size < 0 ? 0 : (size_t)size}},
-			{.vtype = RD_KAFKA_VTYPE_HEADER, .u.header = {HEADER, key, (ssize_t)key_size}},
 			{.vtype = RD_KAFKA_VTYPE_TIMESTAMP, .u.i64 = cf_app_timestamp(log, number)},
 			{.vtype = RD_KAFKA_VTYPE_OPAQUE, .u.ptr = &log->offsets[number]},
+			{.vtype = RD_KAFKA_VTYPE_HEADER, .u.header = {HEADER, key, (ssize_t)key_size}},
 		};
+		size_t nfields = sizeof fields / sizeof *fields - is_plain(log, number);
 
-		cf_app_check_error(rd_kafka_produceva(producer, fields, sizeof fields / sizeof *fields));
+		cf_app_check_error(rd_kafka_produceva(producer, fields, nfields));
 		log->unreported++;
 	}
 	if (rd_kafka_flush(producer, cf_app_left_ms()))
@@ -198,7 +212,7 @@ static void verify_record(const struct cf_app_cursor *cursor, int number, const 
 {
 	const struct cf_app_log *log = cursor->log;
 	char key[KEY_SIZE], value[LARGE_VALUE];
-	int key_size = (int)make_key(number, key), size = make_value(number, value);
+	int key_size = (int)make_key(number, key), size = make_value(log, number, value);
 	rd_kafka_timestamp_type_t type;
 	int64_t timestamp = rd_kafka_message_timestamp(message, &type);
 	rd_kafka_headers_t *headers;
@@ -209,9 +223,11 @@ static void verify_record(const struct cf_app_cursor *cursor, int number, const 
 		fail_unexpected(cursor, number, message);
 	if (!equals(message->payload, message->len, value, size))
 		cf_app_fail(0, "record %d was consumed with a value that differs from the produced value", number);
-	if (rd_kafka_message_headers(message, &headers) || rd_kafka_header_cnt(headers) != 1 ||
-	    rd_kafka_header_get_last(headers, HEADER, &header, &header_size) ||
-	    !equals(header, header_size, key, key_size))
+	size_t nheaders = rd_kafka_message_headers(message, &headers) ? 0 : rd_kafka_header_cnt(headers);
+
+	if (nheaders != !is_plain(log, number) ||
+	    (nheaders > 0 && (rd_kafka_header_get_last(headers, HEADER, &header, &header_size) ||
+			      !equals(header, header_size, key, key_size))))
 		cf_app_fail(0, "record %d was consumed with headers that differ from the produced headers", number);
 	if (type != RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME)
 		cf_app_expect("the timestamp of a record", cf_app_timestamp(log, number), timestamp);
@@ -235,18 +251,18 @@ static bool is_transient(rd_kafka_resp_err_t code, bool has_topic)
 
 bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message)
 {
-	const struct cf_app_log *log = cursor->log;
+	const struct cf_app_log *log = cursor ? cursor->log : NULL;
 
 	if (!message)
 		return false;
 	bool is_record = !message->err, is_end = message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF;
-	bool has_partition = message->partition >= 0 && message->partition < log->partitions;
+	bool has_partition = log && message->partition >= 0 && message->partition < log->partitions;
 
 	if (message->err && !is_transient(message->err, message->rkt != NULL))
 		cf_app_fail(message->err, "%s", rd_kafka_message_errstr(message));
 	if (has_partition && (is_record || is_end))
 		cursor->is_at_end[message->partition] = is_end;
-	if (is_record) {
+	if (is_record && log) {
 		if (!has_partition)
 			cf_app_fail(0,
 				    "the consumer received a record from partition %d, which the topic does not have",

@@ -3,7 +3,7 @@
 
 #include "conformance/client/app.h"
 
-enum { BATCH = 20 };
+enum { BATCH = 21 };
 
 static struct cf_app_log input, output;
 
@@ -55,8 +55,11 @@ void cf_app_transactions(struct cf_app *app)
 	rd_kafka_t *producer = transactional_producer(app);
 
 	cf_app_stage("commit a transaction");
-	begin_and_write(producer);
-	end(producer, true);
+	for (int i = 0; i < 2; i++) {
+		begin_and_write(producer);
+		end(producer, true);
+	}
+	read_output(app, false);
 	cf_app_when("when a transaction is aborted");
 	cf_app_stage("abort a transaction");
 	begin_and_write(producer);
@@ -95,23 +98,30 @@ static void copy_batch(struct cf_app *app, rd_kafka_t *consumer, rd_kafka_t *pro
 	end(producer, commit);
 }
 
-/* Partition 0 of the topic is the input. The output is the topic whose name ends in "-out". */
+/* The topic is the input. The output is the topic whose name ends in "-out", with as many partitions. */
 void cf_app_exactly_once(struct cf_app *app)
 {
 	static char output_topic[300];
 
 	snprintf(output_topic, sizeof output_topic, "%s-out", app->topic);
-	cf_app_log_init(&input, app->topic, 1);
-	cf_app_log_init(&output, output_topic, 1);
+	cf_app_log_init(&input, app->topic, app->partitions);
+	cf_app_log_init(&output, output_topic, app->partitions);
 	cf_app_stage("produce the input records");
-	cf_app_fill(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &input, 2 * BATCH);
+	rd_kafka_t *source = cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL);
+
+	cf_app_fill(source, &input, BATCH);
 	cf_app_stage("initialize transactions");
 	rd_kafka_t *producer = transactional_producer(app), *consumer = cf_app_subscribe(app);
 
 	cf_app_stage("commit a transaction with consumed offsets and output records");
 	copy_batch(app, consumer, producer, 0, true);
+	read_output(app, false);
+	cf_app_stage("fetch the committed offsets");
+	cf_app_expect_committed(app, consumer, BATCH / app->partitions, NULL);
+
 	cf_app_when("after a transaction is aborted");
 	cf_app_stage("abort a transaction with consumed offsets and output records");
+	cf_app_fill(source, &input, BATCH);
 	copy_batch(app, consumer, producer, BATCH, false);
 	cf_app_check(rd_kafka_consumer_close(consumer));
 

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
 #include "conformance/report/impact.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
 
 static bool is_client_case(const struct cf_failure *failure)
@@ -66,6 +68,20 @@ static const char *missing_check(json_t *row)
 	return json_string_value(cf_at(row, "requirements[0]"));
 }
 
+/* An exception or an error code is the same symptom in every workflow. A stall or a wrong result is not. */
+static struct cf_symptom client_symptom(const struct cf_failure *failure)
+{
+	json_t *row = failure->row, *report = cf_row_client_report(row);
+	struct cf_symptom symptom = {.kind = CF_KIND_CLIENT_FAILED, .api = cf_row_client_name(row)};
+	int code = (int)cf_integer(report, "code", 0);
+
+	if (cf_flag(report, "timedOut") || (!*cf_text(report, "exception") && code <= 0))
+		symptom.subject = failure->blamed ? failure->blamed->name : cf_text(row, "id");
+	else
+		symptom.subject = *cf_text(report, "exception") ? cf_text(report, "exception") : kw_error_name(code);
+	return symptom;
+}
+
 static void describe_symptom(struct cf_failure *failure)
 {
 	json_t *row = failure->row;
@@ -78,16 +94,16 @@ static void describe_symptom(struct cf_failure *failure)
 	else if (kind == CF_KIND_WRONG_CLAIM)
 		symptom.subject = cf_text(row, "id");
 	else if (kind == CF_KIND_CLIENT_FAILED)
-		symptom.subject = failure->blamed ? failure->blamed->name : cf_text(row, "id");
+		symptom = client_symptom(failure);
 	else if (cf_kinds[kind].harm == CF_ACCEPTED_INVALID || kind == CF_KIND_ACCEPTED)
 		symptom.subject = missing_check(row);
 	cf_symptom_key(&symptom, failure->key);
 }
 
-static struct cf_failure describe(json_t *row, json_t *apis)
+static struct cf_failure describe(json_t *row, json_t *result)
 {
 	struct cf_failure failure = {
-		.row = row, .impact = cf_row_impact(row, apis), .is_by_ledger = cf_row_is_by_ledger(row)};
+		.row = row, .impact = cf_row_impact(row, result), .is_by_ledger = cf_row_is_by_ledger(row)};
 	const char *always = cf_kinds[cf_row_kind(row)].workflow;
 
 	if (cf_row_kind(row) == CF_KIND_STATE_LOST &&
@@ -97,6 +113,8 @@ static struct cf_failure describe(json_t *row, json_t *apis)
 		always = "consume"; /* the log cannot be read back */
 	if (!always && cf_row_is_client(row))
 		always = json_string_value(cf_at(cf_row_decisive_step(row), "got.workflow"));
+	if (cf_row_fails_task(row) && cf_row_kind(row) != CF_KIND_CANNOT_CONNECT)
+		always = NULL;
 	failure.rating = cf_rating_find(cf_text(failure.impact, "grade"));
 	failure.own = cf_row_breaks_workflow(row) ? cf_workflow_find(cf_text(row, "workflow")) : NULL;
 	failure.blamed = failure.own && always ? cf_workflow_find(always) : failure.own;
@@ -132,7 +150,7 @@ static bool stays(const struct cf_failure *failure, const struct cf_workflow *ot
 {
 	enum cf_kind kind = cf_row_kind(failure->row);
 
-	if (cf_kinds[kind].workflow)
+	if (cf_kinds[kind].workflow || cf_row_fails_task(failure->row))
 		return true;
 	/* Nothing tells whether writing or reading has lost a record. */
 	if (failure->own == cf_workflow_find("produce") && cf_kinds[kind].effect == CF_EFFECT_CORRUPTS)
@@ -145,7 +163,7 @@ static bool stays(const struct cf_failure *failure, const struct cf_workflow *ot
 		return true;
 	/* The workflow cannot do without this API. */
 	return failure->rating == CF_FAILS && cf_flag(failure->row, "core") && !is_vague(kind) &&
-	       has_name(failure->own->apis, cf_row_api(failure->row));
+	       cf_workflow_sends(failure->own, cf_row_api(failure->row));
 }
 
 /* Whether a failure can explain those of other workflows. A vague symptom can only if it occurs in basic use. */
@@ -174,8 +192,29 @@ static const struct cf_workflow *find_origin(const struct cf_failures *all, cons
 
 /* ---- real clients ---- */
 
+/* Whether an outdated client has sent the version of a failure that the newest clients do not meet. */
+static bool meets_unused_version(json_t *report, const struct cf_failure *failure)
+{
+	json_t *row = failure->row;
+
+	return cf_flag(report, "outdated") && cf_flag(failure->impact, "unusedVersion") && is_ordinary(failure) &&
+	       json_equal(json_object_get(row, "version"),
+			  json_object_get(json_object_get(report, "versions"), cf_text(row, "api")));
+}
+
+static bool may_explain(const struct cf_failure *cause, const struct cf_failure *client)
+{
+	json_t *names = json_object_get(cause->impact, "clients");
+	bool is_related = cause->own == client->own || cause->own == client->blamed ||
+			  (cause->rating == CF_FAILS && cf_workflow_builds_on(client->own->name, cause->blamed->name));
+
+	return is_related && (meets_unused_version(cf_row_client_report(client->row), cause) ||
+			      (cause->rating <= client->rating &&
+			       (json_array_size(names) == 0 || cf_mentions(names, cf_row_client_name(client->row)))));
+}
+
 /* A client case tells that its application failed, but seldom why. Unless another case has its symptom, it joins the
- * worst cause that stopped a case of the workflow to blame. A milder cause does not explain it. */
+ * worst cause that would stop this client in this workflow. A witness's task still fails its own workflow. */
 static void explain_client(const struct cf_failures *all, struct cf_failure *failure)
 {
 	const struct cf_failure *best = NULL;
@@ -185,13 +224,17 @@ static void explain_client(const struct cf_failures *all, struct cf_failure *fai
 			continue;
 		if (strcmp(other->key, failure->key) == 0)
 			return;
-		if ((other->own == failure->own || other->own == failure->blamed) && other->rating <= failure->rating &&
-		    cf_failure_precedes(other, best))
+		if (may_explain(other, failure) && cf_failure_precedes(other, best))
 			best = other;
 	}
-	if (best) {
+	if (!best)
+		return;
+	memcpy(failure->key, best->key, sizeof failure->key);
+	if (!cf_row_fails_task(failure->row))
 		failure->blamed = best->blamed;
-		memcpy(failure->key, best->key, sizeof failure->key);
+	if (best->rating > failure->rating) {
+		failure->rating = best->rating;
+		json_object_update(failure->impact, best->impact);
 	}
 }
 
@@ -222,13 +265,7 @@ static bool has_other_condition(const struct cf_failures *all, const struct cf_f
 
 static bool is_offered(json_t *result, const struct cf_workflow *workflow)
 {
-	json_t *entry;
-	size_t i;
-
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		if (strcmp(cf_text(entry, "name"), workflow->name) == 0)
-			return strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) != 0;
-	return true;
+	return strcmp(cf_text(cf_workflow_entry(result, workflow->name), "status"), CF_NOT_OFFERED) != 0;
 }
 
 struct cf_failures cf_failures_blame(json_t *result)
@@ -248,7 +285,7 @@ struct cf_failures cf_failures_blame(json_t *result)
 	json_array_foreach (all.v ? all.views : NULL, i, row) {
 		struct cf_failure *failure = &all.v[all.n++];
 
-		*failure = describe(row, json_object_get(json_object_get(result, "target"), "apis"));
+		*failure = describe(row, result);
 		if (failure->blamed && !is_offered(result, failure->blamed))
 			failure->blamed = NULL;
 	}
@@ -259,7 +296,7 @@ struct cf_failures cf_failures_blame(json_t *result)
 		struct cf_failure *failure = &all.v[i];
 		size_t used = strlen(failure->key);
 
-		if (is_vague(cf_row_kind(failure->row)))
+		if (is_vague(cf_row_kind(failure->row)) && cf_row_kind(failure->row) != CF_KIND_CLIENT_FAILED)
 			snprintf(failure->key + used, sizeof failure->key - used, " %s",
 				 failure->blamed ? failure->blamed->name : cf_text(failure->row, "family"));
 	}

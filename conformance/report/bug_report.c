@@ -58,7 +58,7 @@ static const struct cf_case *find_case(const struct cf_suite *suite, json_t *row
 
 static bool affects_java(json_t *result, json_t *row)
 {
-	json_t *impact = cf_row_impact(row, cf_at(result, "target.apis")), *java = json_string("Java");
+	json_t *impact = cf_row_impact(row, result), *java = json_string("Java");
 	json_t *clients = json_object_get(impact, "clients");
 	bool affects =
 		!cf_flag(impact, "unusedVersion") && (json_array_size(clients) == 0 || cf_contains(clients, java));
@@ -307,10 +307,13 @@ static void put_table(FILE *out, const struct report *report)
 
 static void put_command(FILE *out, const struct report *report)
 {
+	bool is_java = strcmp(cf_row_client_name(report->row), CF_JAVA) == 0;
+
 	fprintf(out,
-		"This case runs an application on librdkafka. To repeat it with kassay:\n\n"
-		"```sh\nconformance run -b HOST:PORT --only %s\n```\n",
-		report->cas->id);
+		"This case runs an application on %s. To repeat it with kassay:\n\n"
+		"```sh\nconformance run -b HOST:PORT --only %s%s\n```\n",
+		is_java ? "Kafka's Java client" : CF_LIBRDKAFKA, report->cas->id,
+		is_java ? " --java-client \"$(kassay-kafka fetch)\"" : "");
 }
 
 /* Each missing check of records is a cause, but those of one family make one report. */

@@ -9,6 +9,7 @@
 #include "conformance/report/impact.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/proposals.h"
+#include "conformance/run/result/witnesses.h"
 
 enum { KEY_SIZE = CF_CAUSE_KEY_SIZE, MAX_DIFFERENCE = 180 };
 
@@ -54,6 +55,9 @@ static json_t *summarize(json_t *row)
 		return json_string(cf_text(row, "reason"));
 	if (!*difference)
 		difference = cf_text(row, "reason");
+	/* A client's own error is all that its failure tells, so it is not cut short. */
+	if (cf_row_client_report(row) && strcmp(api, "client") == 0)
+		return json_string(difference);
 	snprintf(text, sizeof text, "%s: %.*s%s", api, MAX_DIFFERENCE, difference,
 		 strlen(difference) > MAX_DIFFERENCE ? "..." : "");
 	return cf_clean_json(text);
@@ -101,7 +105,7 @@ void cf_cause_generalize(const char *text, char *key, size_t size)
 /* ---- groups ---- */
 
 /* The order in which to fix causes. A crash that no ordinary client causes comes after wrong data. */
-enum urgency { LOCKS_OUT, STOPS_CLIENTS, WRONG_DATA, CRASH, OTHER, BESIDE_HOOK };
+enum urgency { LOCKS_OUT, STOPS_WITNESS, STOPS_CLIENTS, WRONG_DATA, CRASH, OTHER, BESIDE_HOOK };
 
 static enum urgency urgency_of(const struct cf_failure *failure)
 {
@@ -134,6 +138,7 @@ struct cause {
 	struct cf_failure example; /* of a row that did not fail, only `row` is set */
 	json_t *cases, *workflows;
 	json_t *clients; /* of the failures that are as bad as the example */
+	json_t *witness; /* the row of the first witness whose task it has stopped, or NULL */
 	enum cf_section section;
 	enum cf_harm harm;
 	bool is_new; /* the baseline, if there is one, does not know all of its failures */
@@ -232,6 +237,10 @@ static void add_failure(struct causes *causes, const struct cf_failure *failure)
 		cause->harm = cf_row_harm(failure->row);
 		cause->section = section_of(failure, cause->harm);
 	}
+	if (!cause->witness && failure->rating == CF_FAILS && cf_row_fails_task(failure->row))
+		cause->witness = failure->row;
+	if (cause->witness && cause->urgency > STOPS_WITNESS)
+		cause->urgency = STOPS_WITNESS;
 	if (failure->blamed)
 		cf_append_unique(cause->workflows, json_string(failure->blamed->name));
 }
@@ -257,7 +266,8 @@ static int worst_first(const void *left, const void *right)
 		return a->section == CF_VALIDATION ? (int)a->harm - (int)b->harm
 						   : cf_harm_rank(a->harm) - cf_harm_rank(b->harm);
 	/* Workflows are listed from the most basic one on, which the most applications need. */
-	if (a->urgency == STOPS_CLIENTS && a->section == CF_APPLICATIONS && a->example.blamed != b->example.blamed)
+	if ((a->urgency == STOPS_WITNESS || a->urgency == STOPS_CLIENTS) && a->section == CF_APPLICATIONS &&
+	    a->example.blamed != b->example.blamed)
 		return a->example.blamed < b->example.blamed ? -1 : 1;
 	if (count_a != count_b)
 		return count_a > count_b ? -1 : 1;
@@ -315,6 +325,10 @@ static json_t *cause_json(json_t *result, const struct cause *cause)
 
 	if (*cf_text(row, "baseline"))
 		json_object_set_new(json, "baseline", json_string(cause->is_new ? "new" : "known"));
+	if (cause->witness && cause->witness != row)
+		json_object_set_new(json, "witness",
+				    json_sprintf("%s: %s", cf_text(cause->witness, "id"),
+						 cf_text(cf_row_decisive_step(cause->witness), "reason")));
 	if (cause->blocks)
 		json_object_set_new(json, "blocks", json_integer(cause->blocks));
 	if (cf_is_own_defect(row))

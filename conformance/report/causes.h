@@ -13,7 +13,7 @@ const char *cf_section_title(enum cf_section section);
  * (ids; the first is the example), "title" (the example's) and "workflows" (the names of those that it breaks). A
  * failure's cause also has the example's "kind", and the members of its impact (impact.h). "blocks" counts the
  * cases that it has kept from their subject. If the example's difference has not decided its case, "step" and "field"
- * say which one it is. */
+ * say which one it is. "witness" has the error of a real client that it has stopped, unless that is the example. */
 json_t *cf_causes_in(json_t *result, enum cf_section section);
 /* The causes of all failures: new before known, then those that stop ordinary clients, wrong data, crashes and the
  * rest. */

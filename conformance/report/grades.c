@@ -8,7 +8,9 @@
 #include "conformance/report/impact.h"
 #include "conformance/report/proposals.h"
 #include "conformance/run/result/cells.h"
+#include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
+#include "conformance/suite/invariant.h"
 
 struct tally {
 	int passed, judged, inconclusive, denied;
@@ -97,14 +99,6 @@ static void count_failures(struct tally *tally, const struct cf_workflow *workfl
 	tally->judged += own ? own : foreign;
 }
 
-static bool needs_api(const struct cf_workflow *workflow, const char *api)
-{
-	for (const char *const *needed = workflow->apis; *needed; needed++)
-		if (strcmp(*needed, api) == 0)
-			return true;
-	return false;
-}
-
 /* The fault that has blocked a case is an obstacle. It is the workflow's own if no client can do without that API. */
 static void note_blocker(struct tally *tally, json_t *row, const struct grading *grading,
 			 const struct cf_failure **obstacle)
@@ -115,15 +109,42 @@ static void note_blocker(struct tally *tally, json_t *row, const struct grading 
 		if (!json_equal(json_object_get(failure->row, "id"), json_object_get(row, CF_BLOCKED_BY)) ||
 		    cf_flag(failure->row, CF_FURTHER))
 			continue;
-		bool is_own = cf_flag(row, "core") && failure->rating == CF_FAILS &&
-			      json_object_get(failure->row, CF_BROKEN_API) &&
-			      !json_object_get(failure->row, CF_WORKS_UP_TO) &&
-			      needs_api(cf_workflow_find(cf_text(row, "workflow")), cf_row_broken_api(failure->row));
+		bool is_own =
+			cf_flag(row, "core") && failure->rating == CF_FAILS &&
+			json_object_get(failure->row, CF_BROKEN_API) &&
+			!json_object_get(failure->row, CF_WORKS_UP_TO) &&
+			cf_workflow_sends(cf_workflow_find(cf_text(row, "workflow")), cf_row_broken_api(failure->row));
 		const struct cf_failure **slot = is_own ? &tally->worst : obstacle;
 
 		if (cf_failure_precedes(failure, *slot))
 			*slot = failure;
 	}
+}
+
+/* An invariant is broken in the responses of many cases, but has one row. It lowers each workflow that sends its API.
+ */
+static void note_invariants(struct tally *tally, const struct cf_workflow *workflow, const struct grading *grading)
+{
+	const struct cf_failures *all = &grading->all;
+
+	for (const struct cf_failure *failure = all->v; tally->judged > 0 && failure < all->v + all->n; failure++)
+		if (strcmp(cf_text(failure->row, "family"), CF_INVARIANTS) == 0 && failure->rating == CF_FAILS &&
+		    cf_workflow_sends(workflow, cf_row_api(failure->row)) && is_met(grading, failure->impact) &&
+		    !cf_is_refuted(failure->row, grading->result, workflow->name) &&
+		    cf_failure_precedes(failure, tally->worst))
+			tally->worst = failure;
+}
+
+/* One failure proves a lower grade. `works` needs a witness that has done its task, or else the core cases stand in for
+ * it. A few passes among many inconclusive cases do not prove it, and no number of them does if a core case is missing,
+ * or the cluster denies what every application needs. */
+static bool is_shown_to_work(json_t *entry, const struct tally *tally)
+{
+	json_t *witnesses = json_object_get(entry, "witnesses");
+
+	return (json_array_size(witnesses) == 0 || cf_witnesses_count(witnesses, CF_TASK_DONE) > 0) &&
+	       tally->passed > 0 && tally->inconclusive <= tally->passed && !tally->is_core_denied &&
+	       !cf_flag(entry, "partial");
 }
 
 /* For the clients that can connect. */
@@ -144,21 +165,21 @@ static void grade(json_t *entry, const struct grading *grading)
 			note_blocker(&tally, row, grading, &obstacle);
 	}
 	count_failures(&tally, workflow, grading, &obstacle);
+	note_invariants(&tally, workflow, grading);
 	rating = tally.worst ? tally.worst->rating : CF_TOLERABLE;
-	/* One failure proves a lower grade. A few passes among many inconclusive cases do not prove `works`, and no
-	 * number of them does if a core case is missing, or the cluster denies what every application needs. */
 	if (strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0 ||
-	    (rating == CF_TOLERABLE && (tally.passed == 0 || tally.inconclusive > tally.passed ||
-					tally.is_core_denied || cf_flag(entry, "partial"))))
+	    (rating == CF_TOLERABLE && !is_shown_to_work(entry, &tally)))
 		rating = CF_UNRATED;
 	json_object_set_new(entry, "grade", rating == CF_UNRATED ? json_null() : json_string(cf_rating_words[rating]));
 	store(entry, &tally);
 	if (rating == CF_UNRATED && obstacle && !tally.worst) {
 		json_t *phrase = cf_impact_phrase(obstacle->impact);
 
-		json_object_set_new(
-			entry, "problem",
-			json_sprintf("its cases are stopped by another bug: %s", json_string_value(phrase)));
+		json_object_set_new(entry, "problem",
+				    json_sprintf("its cases are stopped by %s%s: %s",
+						 obstacle->blamed ? "a bug of " : "another bug",
+						 obstacle->blamed ? obstacle->blamed->name : "",
+						 json_string_value(phrase)));
 		json_object_set(entry, "example", json_object_get(obstacle->row, "id"));
 		json_decref(phrase);
 	}
@@ -309,6 +330,9 @@ struct cf_line cf_line_of(json_t *entry)
 		line.remark = problem;
 	else if (is_broken && json_object_get(entry, "grade") && !cf_workflow_unmet(entry))
 		line.remark = "";
+	if (!*line.remark && strcmp(line.word, CF_WORKS) == 0 && json_object_get(entry, "witnesses") &&
+	    json_array_size(json_object_get(entry, "witnesses")) == 0)
+		line.remark = "by its core cases; no real client ran";
 	if (strcmp(status, CF_NOT_OFFERED) == 0)
 		return (struct cf_line){
 			.word = CF_NOT_OFFERED, .remark = line.remark, .is_bad = cf_workflow_unmet(entry)};

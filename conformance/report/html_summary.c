@@ -183,6 +183,8 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 		fprintf(out, "<span class=\"why\">Blocks %lld more</span>", cf_integer(cause, "blocks", 0));
 	if (*cf_text(cause, "report"))
 		cf_xml_wrap(out, "<span class=\"why\">Bug report: <code>", cf_text(cause, "report"), "</code></span>");
+	if (*cf_text(cause, "witness"))
+		cf_xml_wrap(out, "<span class=\"why\">", cf_text(cause, "witness"), "</span>");
 	if (rerun)
 		cf_xml_wrap(out, "<span class=\"why\">Rerun: <code>", json_string_value(rerun), "</code></span>");
 	json_decref(rerun);
@@ -206,6 +208,15 @@ static void put_list(FILE *out, const struct column *column, const char *title, 
 	json_array_foreach (causes, i, cause)
 		put_cause(out, column, cause);
 	fputs("</ul>", out);
+}
+
+static void put_clients(FILE *out, json_t *result)
+{
+	json_t *line = cf_clients_line(result);
+
+	if (line)
+		cf_xml_wrap(out, "<p class=\"grades\">", json_string_value(line), "</p>");
+	json_decref(line);
 }
 
 static void put_priority(FILE *out, const struct column *column, json_t *cause)
@@ -470,9 +481,11 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 		put_priorities(out, &(struct column){json_array_get(results, 0), json_array_get(indexes, 0), 0});
 	put_grades_take(out, CF_VALIDATION_TITLE, validation, results, indexes, unselected);
 	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes, unselected);
+	if (json_array_size(results) == 1)
+		put_clients(out, json_array_get(results, 0));
 	put_unselected(out, unselected);
 	json_decref(unselected);
-	fputs("<p class=\"grades\"><b>fails</b>: ordinary use fails at once. <b>unsafe</b>: data is lost, "
+	fputs("<p class=\"grades\"><b>fails</b>: a mainstream client's ordinary task fails. <b>unsafe</b>: data is lost, "
 	      "duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
 	      "client, option or event. <b>24/25</b>: 24 of 25 cases pass. <b>inconclusive</b>: further cases "
 	      "that got no verdict, for example because another bug stopped them. "

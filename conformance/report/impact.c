@@ -6,6 +6,8 @@
 #include "conformance/base/vars.h"
 #include "conformance/report/proposals.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/result/witnesses.h"
+#include "conformance/run/result/workflows.h"
 
 enum { NEWEST = INT16_MAX, TEXT_SIZE = 400, NCLIENTS = 4 };
 
@@ -108,7 +110,7 @@ static json_t *clients_of(json_t *row, json_t *apis)
 	if (json_object_get(row, CF_WORKS_UP_TO))
 		return clients_above(row);
 	if (cf_row_is_client(row) && cf_kinds[cf_row_kind(row)].effect == CF_EFFECT_STOPS)
-		return json_pack("[s]", "librdkafka");
+		return json_pack("[s]", cf_row_client_name(row));
 	/* This verb tries every version by itself. */
 	if (strcmp(cf_text(cf_row_decisive_step(row), "verb"), "committed") == 0 && usage.is_newest)
 		usage = usage_of(cf_row_decisive_step(row), apis);
@@ -143,6 +145,11 @@ const char *cf_locked_out_name(json_t *name)
 bool cf_row_is_client(json_t *row)
 {
 	return strcmp(cf_text(cf_row_decisive_step(row), "verb"), "client") == 0;
+}
+
+const char *cf_row_client_name(json_t *row)
+{
+	return cf_row_client_report(row) ? cf_text(cf_row_client_report(row), "client") : CF_LIBRDKAFKA;
 }
 
 const char *cf_row_api(json_t *row)
@@ -208,6 +215,61 @@ static json_t *consequence_of(json_t *failed)
 	return cf_clean_json(text);
 }
 
+/* ---- the grade ----
+ *
+ * Cases show how a broker differs from Kafka, but only a client shows whether an application works. So `fails` takes a
+ * witness that fails its task. A case can stand in only for the clients and requests that no witness has tried: one
+ * that has done its task with the same version of the same API refutes it. */
+
+static json_t *witnesses_of(json_t *result, const char *workflow)
+{
+	return json_object_get(cf_workflow_entry(result, workflow), "witnesses");
+}
+
+/* A step takes the newest version that its case allows, so it stands for the later ones too. */
+static bool has_sent(json_t *witness, json_t *row)
+{
+	json_t *versions = json_object_get(witness, "versions"), *step = cf_row_decisive_step(row);
+
+	if (json_object_get(row, "version") &&
+	    !json_equal(json_object_get(row, "version"), json_object_get(versions, cf_text(row, "api"))))
+		return false;
+	return cf_integer(step, "version", -1) <= cf_integer(versions, cf_text(step, "api"), -1);
+}
+
+bool cf_is_refuted(json_t *row, json_t *result, const char *workflow)
+{
+	bool names_clients = json_object_get(row, "clients") || cf_kinds[cf_row_kind(row)].clients;
+	json_t *unrefuted = names_clients ? clients_of(row, cf_at(result, "target.apis")) : json_array(), *witness;
+	bool was_sent = false;
+	size_t i;
+
+	json_array_foreach (witnesses_of(result, workflow), i, witness) {
+		if (strcmp(cf_text(witness, "task"), CF_TASK_DONE) != 0 || !has_sent(witness, row))
+			continue;
+		was_sent = true;
+		cf_remove_equal(unrefuted, json_object_get(witness, "client"));
+	}
+	was_sent &= json_array_size(unrefuted) == 0;
+	json_decref(unrefuted);
+	return was_sent;
+}
+
+/* For a failure without a condition. A case that names the clients which it stops counts as a core case, and so do the
+ * rows of the basics and of the set-up. Results up to 0.8.0 list no witnesses, and keep the grades that they had. */
+static bool stops_task(json_t *row, json_t *result)
+{
+	const char *workflow = cf_text(row, "workflow");
+	bool is_core = cf_flag(row, "core") || !cf_row_is_selected(row) || json_object_get(row, "clients") ||
+		       cf_kinds[cf_row_kind(row)].clients;
+
+	if (!witnesses_of(result, workflow) || cf_row_kind(row) == CF_KIND_CANNOT_CONNECT)
+		return true;
+	if (cf_row_is_client(row))
+		return cf_row_fails_task(row);
+	return is_core && !cf_is_refuted(row, result, workflow);
+}
+
 /* Outside the workflows, cases send what no application sends, so only harm to the data or to the request counts. */
 static enum cf_rating rate(json_t *row, bool is_ordinary)
 {
@@ -219,24 +281,34 @@ static enum cf_rating rate(json_t *row, bool is_ordinary)
 		return CF_LIMITED;
 	if (is_ordinary)
 		return CF_FAILS;
-	return effect == CF_EFFECT_CORRUPTS ? CF_UNSAFE : CF_LIMITED;
+	return cf_kind_is_wrong_data(cf_row_kind(row)) ? CF_UNSAFE : CF_LIMITED;
 }
 
-json_t *cf_row_impact(json_t *row, json_t *apis)
+/* The event or option without which applications do not meet the failure; "" if their ordinary task does. */
+static const char *condition_for(json_t *row, json_t *result)
 {
-	const char *by_kind = cf_kinds[cf_row_kind(row)].when, *when = cf_text(row, "when");
+	const struct cf_kind_info *kind = &cf_kinds[cf_row_kind(row)];
+
+	if (cf_is_own_defect(row))
+		return "also without the hook";
+	if (*cf_text(row, "when") || cf_row_fails_task(row))
+		return cf_text(row, "when");
+	if (kind->when)
+		return kind->when;
+	if (*cf_text(row, "workflow") && (kind->effect < CF_EFFECT_STOPS || stops_task(row, result)))
+		return "";
+	return "with the requests of this case";
+}
+
+json_t *cf_row_impact(json_t *row, json_t *result)
+{
+	json_t *apis = cf_at(result, "target.apis");
+	const char *when = condition_for(row, result);
 	bool is_intrusion = cf_row_kind(row) == CF_KIND_UNAUTHORIZED; /* an intruder can choose any version */
 	json_t *unused = *cf_text(row, "workflow") && !is_intrusion ? find_unused_version(row, apis) : NULL;
 	char ceiling[TEXT_SIZE / 2], text[TEXT_SIZE];
-	enum cf_rating rating;
+	enum cf_rating rating = rate(row, !*when);
 
-	if (cf_is_own_defect(row))
-		when = "also without the hook";
-	else if (!*when && by_kind)
-		when = by_kind;
-	else if (!*when && !*cf_text(row, "workflow"))
-		when = "with the requests of this case";
-	rating = rate(row, !*when);
 	if (json_object_get(row, CF_WORKS_UP_TO) && !*when) {
 		snprintf(ceiling, sizeof ceiling, "with %s above v%lld", cf_text(row, CF_BROKEN_API),
 			 cf_integer(row, CF_WORKS_UP_TO, 0));

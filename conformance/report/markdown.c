@@ -172,6 +172,8 @@ static void put_priorities(FILE *out, json_t *result)
 		fprintf(out, "%s%zu. ", i == 0 ? "\n### Fix first\n\n" : "", i + 1);
 		put_text_take(out, "", cf_priority_title(cause));
 		cf_markdown_put(out, "<br>", cf_text(cause, "summary"), "");
+		if (*cf_text(cause, "witness"))
+			cf_markdown_put(out, "<br>", cf_text(cause, "witness"), "");
 		put_text_take(out, "<br>Rerun: ", cf_priority_rerun(cause, ""));
 		fputc('\n', out);
 	}
@@ -212,6 +214,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 		put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
 		put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", cf_shown_workflows(result));
 	}
+	put_quote_take(out, cf_clients_line(result));
 	put_quote_take(out, cf_coverage_warning(result));
 	cf_markdown_policy(out, json_object_get(result, "policy"));
 	put_baseline(out, result);

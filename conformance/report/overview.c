@@ -92,6 +92,28 @@ json_t *cf_coverage_warning(json_t *result)
 			    untested, partly ? ", and others were tested only in part" : "");
 }
 
+json_t *cf_clients_line(json_t *result)
+{
+	json_t *releases = json_object(), *workflow, *witness, *release;
+	char text[CF_COUNTS_SIZE] = "";
+	const char *client;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, workflow)
+		json_array_foreach (json_object_get(workflow, "witnesses"), k, witness)
+			if (*cf_text(witness, "release"))
+				json_object_set(releases, cf_text(witness, "client"),
+						json_object_get(witness, "release"));
+	json_object_foreach (releases, client, release)
+		snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s %s", *text ? " and " : "", client,
+			 json_string_value(release));
+	bool has_java = json_object_get(releases, CF_JAVA) != NULL;
+
+	json_decref(releases);
+	return *text ? json_sprintf("Real clients: %s.%s", text, has_java ? "" : " Add Java with --java-client PATH.")
+		     : NULL;
+}
+
 json_t *cf_unchecked_line(json_t *result)
 {
 	size_t not_run = json_array_size(json_object_get(result, "notRun")), unchecked = not_run, selected = not_run;

@@ -17,6 +17,8 @@ enum { CF_COUNTS_SIZE = 300 };
 const char *cf_counts_text(json_t *result, char text[CF_COUNTS_SIZE]);
 /* Returns a new sentence if most workflows were not tested; otherwise NULL. */
 json_t *cf_coverage_warning(json_t *result);
+/* Returns a new sentence that names the real clients which ran; NULL if none did. */
+json_t *cf_clients_line(json_t *result);
 /* Returns a new sentence that counts the selected cases without a verdict, or NULL if there are none. */
 json_t *cf_unchecked_line(json_t *result);
 

@@ -276,6 +276,8 @@ static void print_priority(FILE *out, json_t *cause, size_t number, const char *
 	print_line_take(out, "", cf_priority_title(cause));
 	put(out, "     ", json_string_value(json_array_get(json_object_get(cause, "cases"), 0)), ": ");
 	put(out, "", cf_text(cause, "summary"), "\n");
+	if (*cf_text(cause, "witness"))
+		put(out, "     ", cf_text(cause, "witness"), "\n");
 	print_report_path(out, "     ", cause, dir);
 	print_line_take(out, "     rerun: ", cf_priority_rerun(cause, dir));
 }
@@ -330,6 +332,7 @@ void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 	print_lines(out, CF_VALIDATION_TITLE, validation, VALIDATION_WIDTH, color);
 	if (!cf_is_about_proposals(result))
 		print_lines(out, CF_WORKFLOWS_TITLE, json_object_get(result, "workflows"), WORKFLOW_WIDTH, color);
+	print_line_take(out, "", cf_clients_line(result));
 	print_line_take(out, "", cf_coverage_warning(result));
 	print_line_take(out, "", cf_unchecked_line(result));
 	print_priorities(out, result, dir);

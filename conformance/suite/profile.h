@@ -51,6 +51,7 @@ struct cf_profile {
 	json_t *restart;                         /* words of the command that restarts the broker, or NULL */
 	json_t *crash;                           /* of the one that kills and then starts it, or NULL */
 	struct cf_launcher *launcher;            /* of the broker that the run has started, or NULL; borrowed */
+	struct cf_java *java;                    /* of --java-client, or NULL; borrowed */
 	bool tests_durability;                   /* --only or --require names it */
 	bool steered_validators;                 /* the broker's static chain is SteeredFirst, SteeredSecond */
 	struct cf_registration_layout registration;

@@ -496,6 +496,7 @@ static int probe_logins(struct cf_target *target, struct kt_err *err)
 	link.login = profile->unprivileged;
 	found(target, CF_CAN_UNPRIVILEGED, link.login, "--unprivileged-config is %sgiven", link.login ? "" : "not ");
 	found(target, CF_CAN_GRANT_ACLS, *profile->grantee, "--grant-acls is %sgiven", *profile->grantee ? "" : "not ");
+	found(target, CF_CAN_JAVA_CLIENT, profile->java, "--java-client is %sgiven", profile->java ? "" : "not ");
 	if (profile->unprivileged && cf_link_open(&link, &why))
 		kt_fail(err, why.code, "--unprivileged-config: cannot log in: %s", why.text);
 	cf_link_close(&link);

@@ -4,6 +4,7 @@
 
 #include "conformance/base/capability.h"
 #include "conformance/base/workflow.h"
+#include "conformance/run/result/witnesses.h"
 
 bool cf_row_breaks_workflow(json_t *row)
 {
@@ -34,6 +35,7 @@ static const char *const remedies[CF_NCAPABILITIES] = {
 	[CF_CAN_MV_RELAXED] = "the broker lacks the test broker config that can block a downgrade",
 	[CF_CAN_BROKERS] = "the cluster has only one broker; test a cluster of two or more",
 	[CF_CAN_UNPRIVILEGED] = "no user without ACLs is configured; give one with --unprivileged-config",
+	[CF_CAN_JAVA_CLIENT] = "the Java client did not run; give its jars with --java-client",
 	[CF_CAN_CONTROL] = "only a fakebroker can run these cases, because they use its control API",
 };
 
@@ -216,6 +218,7 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 		settle(entry, CF_UNTESTED, why_nothing_ran(rows));
 	if (json_object_size(rows) > 0 && lacks_core_case(workflow, suite, rows, cf_flag(result, "interrupted")))
 		json_object_set_new(entry, "partial", json_true());
+	json_object_set_new(entry, "witnesses", cf_witnesses_among(rows));
 	json_decref(rows);
 	return entry;
 }
@@ -232,6 +235,17 @@ json_t *cf_workflows_judge(json_t *result, const struct cf_suite *suite, json_t 
 		json_array_append_new(entries, entry);
 	}
 	return entries;
+}
+
+json_t *cf_workflow_entry(json_t *result, const char *name)
+{
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+		if (strcmp(cf_text(entry, "name"), name) == 0)
+			return entry;
+	return NULL;
 }
 
 int cf_workflows_parse(void *arg, const char *value, struct kt_err *err)

@@ -5,6 +5,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/result/cells.h"
+#include "conformance/run/result/witnesses.h"
 #include "conformance/run/verdict/known.h"
 #include "conformance/suite/invariant.h"
 
@@ -127,6 +128,13 @@ static void keep_only_lost_data(json_t *differences)
 			json_array_remove(differences, i);
 }
 
+/* Up to 0.8.0, a client had other stages and fewer reads, so the same bug may show in another one now. */
+static bool predates_witness(json_t *row, json_t *known)
+{
+	return cf_row_client_report(row) && json_array_size(known) > 0 &&
+	       !json_object_get(json_array_get(known, 0), "variation");
+}
+
 static struct comparison compare(json_t *baseline, json_t *row)
 {
 	struct comparison c = {baseline, row, cf_baseline_case(baseline, cf_text(row, "id")), cf_baseline_entry(row),
@@ -140,9 +148,12 @@ static struct comparison compare(json_t *baseline, json_t *row)
 	if (has_only_kind)
 		known = json_pack("[{s:s, s:I}]", "kind", cf_text(c.before, "kind"), "step",
 				  cf_integer(c.before, "steps", 0));
+	enum cf_known_from source = is_outdated && cf_has_failed(row) ? CF_FROM_EARLIER_RELEASE
+				    : predates_witness(row, known)    ? CF_FROM_PROFILE
+								      : CF_FROM_BASELINE;
+
 	json_array_foreach (differences_of(c.now), i, difference)
-		if (!cf_is_known(difference, known,
-				 is_outdated && cf_has_failed(row) ? CF_FROM_EARLIER_RELEASE : CF_FROM_BASELINE))
+		if (!cf_is_known(difference, known, source))
 			json_array_append(c.unknown, difference);
 	/* That release did not have the case, so it could not see what else the case finds either. */
 	if (is_outdated && !c.before &&

@@ -23,7 +23,7 @@ struct cf_selection {
 };
 
 /* What every client needs; what decides the grades, and the rules; all other cases. */
-enum cf_run_stage { CF_BASICS, CF_BREADTH, CF_DEPTH, CF_STAGES };
+enum cf_run_stage { CF_BASICS, CF_WITNESSES, CF_BREADTH, CF_DEPTH, CF_STAGES };
 
 struct cf_item {
 	struct cf_instance instance;

@@ -6,6 +6,7 @@
 
 #include "conformance/suite/access.h"
 #include "conformance/suite/globs.h"
+#include "conformance/run/result/witnesses.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/runner.h"
 #include "conformance/run/session/verb_table.h"
@@ -122,8 +123,8 @@ const char *cf_left_out_by(const struct cf_selection *selection, const struct cf
  * Restarts come after them, because a broker that does not start again ends the run. Aged data is read
  * before anything restarts the broker, which may come back empty. */
 enum turn {
-	BASICS, CORE_ALONE, CORE_EXPIRIES, CORE, EXPIRIES, RECORDS, TOGETHER, ALONE, AGED, RESTARTS, FRAMES, STOP_ALONE,
-	STOPS, KILL_ALONE, KILLS, DESTRUCTIVE, TURNS
+	BASICS, WITNESSES, CORE_ALONE, CORE_EXPIRIES, CORE, EXPIRIES, RECORDS, TOGETHER, ALONE, AGED, RESTARTS, FRAMES,
+	STOP_ALONE, STOPS, KILL_ALONE, KILLS, DESTRUCTIVE, TURNS
 };
 
 static bool is_basic(const struct cf_instance *instance)
@@ -165,6 +166,8 @@ static enum turn turn_of(const struct cf_instance *instance)
 		return cas->quiet ? KILL_ALONE : KILLS;
 	if (is_basic(instance))
 		return BASICS;
+	if (strcmp(cas->family, CF_WITNESS_FAMILY) == 0 && !cas->exclusive && !cas->quiet)
+		return WITNESSES;
 	if (cas->core && cas->quiet && !cas->exclusive)
 		return CORE_ALONE;
 	if (cas->exclusive || cas->quiet)
@@ -190,7 +193,7 @@ static struct cf_item *add(struct cf_items *items, const struct cf_instance *ins
 	item->disabled = why_not != NULL;
 	item->alone = instance->cas->destructive || instance->cas->exclusive || instance->cas->quiet ||
 		      is_opening(instance);
-	item->stage = turn == BASICS ? CF_BASICS : turn <= CORE ? CF_BREADTH : CF_DEPTH;
+	item->stage = turn == BASICS ? CF_BASICS : turn == WITNESSES ? CF_WITNESSES : turn <= CORE ? CF_BREADTH : CF_DEPTH;
 	item->staggered = turn == FRAMES;
 	item->ages = turn == AGED;
 	return item;
@@ -334,7 +337,7 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	add_sanity(suite, profile, selection, items, "");
 	chosen += add_basics(suite, profile, selection, items);
-	for (enum turn turn = CORE_ALONE; turn < TURNS; turn++)
+	for (enum turn turn = WITNESSES; turn < TURNS; turn++)
 		chosen += add_cases(suite, profile, selection, items, turn);
 	if (chosen == 0 && selection->origin)
 		return kt_fail(err, KT_EUSAGE, "no selected case matches --origin %s", selection->origin);

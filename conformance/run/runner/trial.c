@@ -4,6 +4,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/result/witnesses.h"
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/verdict/stand_ins.h"
 #include "lib/client/wait.h"
@@ -133,8 +134,8 @@ static void prepare_repeat(struct cf_trial *trial)
 }
 
 /* An unsteady symptom may end a case before the step that would show a new bug, so the case gets a second attempt if
- * that is cheap. That also confirms the early end of a sweep. The last attempt decides, so one without a failure goes
- * first. */
+ * that is cheap. That also confirms the early end of a sweep, and a witness's failure, which must recur to show that
+ * its workflow fails. The last attempt decides, so one without a failure goes first. */
 static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_trail *trail)
 {
 	const struct cf_item *item = item_of(trial);
@@ -143,9 +144,12 @@ static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_
 
 	if (trial->count > 1 || first.obstacle || cf_shows_wrong_data(&first) || !can_repeat(trial) || item->ages ||
 	    cf_instance_bounce(&item->instance) || *trial->runner->stop ||
-	    !cf_baseline_wants_repeat(trial->runner->baseline, row))
+	    !(cf_row_fails_task(row) || cf_baseline_wants_repeat(trial->runner->baseline, row)))
 		return;
 	attempt_once(trial, is_alone, trail);
+	if (cf_row_fails_task(row) && cf_flag(cf_row_client_report(trial->rows[1]), "taskDone") &&
+	    trial->attempts[1].verdict != CF_FAIL)
+		json_object_set_new(row, "when", json_string("in one of two attempts"));
 	if (trial->attempts[1].verdict == CF_FAIL ||
 	    (trial->runner->strict && trial->attempts[1].verdict == CF_PASS_LENIENT))
 		return;
@@ -202,6 +206,9 @@ bool cf_trials_are_alike(const struct cf_trial *a, const struct cf_trial *b)
 {
 	json_t *x = a->rows[a->count - 1], *y = b->rows[b->count - 1];
 
+	/* A client seldom tells which request has stalled, so each witness has a symptom of its own. */
+	if (a != b && (cf_row_client_report(x) || cf_row_client_report(y)))
+		return false;
 	return cf_trial_last(a)->obstacle == cf_trial_last(b)->obstacle &&
 	       cf_trial_last(a)->kind == cf_trial_last(b)->kind &&
 	       strcmp(cf_text(cf_row_decisive_step(x), "api"), cf_text(cf_row_decisive_step(y), "api")) == 0 &&

@@ -51,7 +51,7 @@
 	X(restart, cf_verb_restart, true, "restarts the broker with other static configs; restored after the case") \
 	X(walk, cf_verb_walk, true, "tries every metadata.version change from each level")                     \
 	X(race, cf_verb_race, true, "sends several requests concurrently")           \
-	X(client, cf_verb_client, true, "runs a librdkafka test application in a child process")                \
+	X(client, cf_verb_client, true, "runs a test application on a real client")                             \
 	X(control, cf_verb_control, true, "sends a request to the fakebroker's control API")                     \
 	X(observing, cf_verb_observing, true, "configures the observer that writes the observation file") \
 	X(observedAll, cf_verb_observed_all, false, "checks that each request of the case has reached the observer") \

@@ -1,11 +1,13 @@
-/* client: an application on librdkafka, in a child process.
+/* client: an application on librdkafka or on the Java client, in another process.
  *
  * The send guard cannot see the child's requests. The verb therefore accepts only topics of the run, and chooses the
  * group and the transactional id itself. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/client/app.h"
 #include "conformance/client/child.h"
+#include "conformance/client/java.h"
 #include "conformance/client/versions.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/trail.h"
@@ -16,7 +18,9 @@
 enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20, MAX_STAGE_MS = 3600000 };
 
 const struct cf_arg cf_args_client[] = {
-	{"application", CF_ARG_STR, true, "name of the librdkafka test application, such as \"transactions\""},
+	{"application", CF_ARG_STR, true, "name of the test application, such as \"transactions\""},
+	{"java", CF_ARG_BOOL, false, "true: use the client of --java-client instead of librdkafka"},
+	{"timestamp", CF_ARG_INT, false, "for Java's \"seek\": the timestamp of each partition's first record"},
 	{"topic", CF_ARG_STR, true, "topic name, which must begin with ${run}-"},
 	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (default: 1)"},
 	{"stageMs", CF_ARG_INT, false, "time limit of each stage (default: six times the profile's timeout)"},
@@ -30,7 +34,15 @@ static const struct application {
 #define CF_X(name, function, group, transactions) {name, group, transactions},
 	CF_APPS(CF_X)
 #undef CF_X
+	/* Only Java has these. */
+	{"group-848", true, false},
+	{"share", true, false},
 };
+
+static const char *client_of(json_t *args)
+{
+	return cf_flag(args, "java") ? CF_JAVA : CF_LIBRDKAFKA;
+}
 
 static const struct application *find_application(json_t *args)
 {
@@ -46,7 +58,7 @@ static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err
 	json_int_t partitions = cf_integer(args, "partitions", 1), stage_ms = cf_integer(args, "stageMs", 1);
 
 	if (!find_application(args))
-		return kt_fail(err, KT_EUSAGE, "application: there is no librdkafka test application named \"%s\"",
+		return kt_fail(err, KT_EUSAGE, "application: there is no test application named \"%s\"",
 			       cf_text(args, "application"));
 	if (strncmp(topic, prefix, strlen(prefix)) != 0 || topic[strlen(prefix)] != '-')
 		return kt_fail(err, KT_EUSAGE, "topic: must begin with \"${run}-\"");
@@ -55,6 +67,16 @@ static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err
 	if (stage_ms < 1 || stage_ms > MAX_STAGE_MS)
 		return kt_fail(err, KT_EUSAGE, "stageMs: must be between 1 and %d", MAX_STAGE_MS);
 	return 0;
+}
+
+/* Whether a consumer with its default session timeout can join a group. */
+static bool has_groups(const struct cf_target *target)
+{
+	char why[200];
+
+	return cf_target_has(target, "api:JoinGroup", why, sizeof why) && !target->settings_denied &&
+	       cf_target_has(target, "setting:group.min.session.timeout.ms<=45000", why, sizeof why) &&
+	       cf_target_has(target, "setting:group.max.session.timeout.ms>=45000", why, sizeof why);
 }
 
 static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
@@ -68,6 +90,7 @@ static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 				kt_address(address, sizeof address, target->host, target->port));
 
 	json_object_set_new(job, "keepsTopics", json_boolean(target->keeps_topics));
+	json_object_set_new(job, "hasGroups", json_boolean(has_groups(target)));
 	json_object_set_new(job, "topicConfigs", json_deep_copy(target->profile->topic_configs));
 	json_object_update(job, args);
 	return job;
@@ -76,6 +99,8 @@ static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 static void plan_undo(struct cf_run *run, json_t *args, json_t *id)
 {
 	cf_append_unique(run->topics, json_incref(json_object_get(args, "topic")));
+	if (strcmp(cf_text(args, "application"), "topic-admin") == 0 && !cf_flag(args, "java"))
+		cf_append_unique(run->topics, json_sprintf(CF_APP_SECOND_TOPIC, cf_text(args, "topic")));
 	if (find_application(args)->group)
 		cf_append_unique(run->groups, json_incref(id));
 	if (find_application(args)->transactions)
@@ -104,6 +129,7 @@ static int check_access(struct cf_run *run, const struct application *applicatio
 static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatch, struct kt_err *err)
 {
 	json_t *report = out->subject;
+	const char *client = cf_text(report, "client");
 	int code = (int)cf_integer(report, "code", 0);
 
 	if (json_object_get(report, "obstacle"))
@@ -114,7 +140,7 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 	}
 	if (cf_is_denial(code))
 		cf_meet(run, cf_is_topic_limit(code) ? CF_OBSTACLE_TOPIC_DENIAL : CF_OBSTACLE_DENIAL,
-			"missing ACL, or denied by a broker policy: librdkafka received %s", kw_error_name(code));
+			"missing ACL, or denied by a broker policy: %s received %s", client, kw_error_name(code));
 	else if (cf_flag(report, "timedOut") && !*mismatch)
 		out->obstacle = CF_OBSTACLE_TIMEOUT;
 	if (cf_is_topic_limit(code) || code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
@@ -125,7 +151,7 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 		return kt_fail(err, KT_ECORRUPT, "librdkafka cannot negotiate API versions with the broker: %s",
 			       mismatch);
 	if (json_object_get(report, "failure"))
-		return kt_fail(err, KT_ECORRUPT, "librdkafka failed to %s", cf_text(report, "failure"));
+		return kt_fail(err, KT_ECORRUPT, "%s failed to %s", client, cf_text(report, "failure"));
 	return 0;
 }
 
@@ -142,13 +168,31 @@ static void describe_failure(struct cf_outcome *out)
 	json_object_set(out->evidence, "api", json_object_get(out->subject, "api"));
 }
 
+/* A client sends the lower of its own newest version and the broker's. */
+static void describe_client(const struct cf_target *target, json_t *args, json_t *report)
+{
+	json_t *versions = json_object(), *newest;
+	const char *api;
+	int min, max;
+
+	json_object_foreach (json_object_get(report, "versions"), api, newest)
+		if (cf_target_lists(target->apis, kw_api_key(api), &min, &max))
+			json_object_set_new(versions, api, json_integer(MIN(json_integer_value(newest), max)));
+	json_object_set_new(report, "versions", versions);
+	json_object_set_new(report, "client", json_string(client_of(args)));
+}
+
 int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
+	const struct cf_profile *profile = run->target->profile;
+	bool is_java = cf_flag(args, "java");
 	char mismatch[200] = "";
 
 	if (check_args(run, args, err))
 		return err->code;
-	if (cf_client_fit(run->target, run->instance->cas, mismatch, sizeof mismatch) == CF_CLIENT_TOO_OLD)
+	if (is_java && !profile->java)
+		return kt_fail(err, KT_EABSENT, "the step needs --java-client");
+	if (!is_java && cf_client_fit(run->target, run->instance->cas, mismatch, sizeof mismatch) == CF_CLIENT_TOO_OLD)
 		return kt_fail(err, KT_EABSENT, "%s", mismatch);
 	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run"));
 
@@ -158,9 +202,13 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	}
 	json_t *job = make_job(run, args, id);
 
-	run->ledgers.has_other_writer = true;
-	out->subject = cf_child_run(job, &run->target->profile->login, err);
-	if (!json_object_get(out->subject, "obstacle"))
+	/* A Java task only reads a topic that its case has written. */
+	run->ledgers.has_other_writer |= !is_java || !run->ledgers.partitions;
+	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, err)
+			       : cf_child_run(job, &profile->login, err);
+	describe_client(run->target, args, out->subject);
+	/* A client that has begun a stage may have left something. */
+	if (json_array_size(json_object_get(out->subject, "stages")) > 1)
 		plan_undo(run, args, id);
 	out->evidence = json_pack("{s:O}", "request", args);
 	describe_failure(out);

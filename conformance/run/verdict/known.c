@@ -4,6 +4,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/result/witnesses.h"
 
 static bool same_text(json_t *a, json_t *b, const char *member)
 {
@@ -135,6 +136,9 @@ json_t *cf_row_identities(json_t *row)
 	}
 	json_array_foreach (strcmp(cf_text(row, "level"), "should") == 0 ? list : NULL, i, difference)
 		json_object_set(difference, "level", json_object_get(row, "level"));
+	/* The same stage of two clients is not the same symptom. */
+	json_array_foreach (cf_row_client_report(row) ? list : NULL, i, difference)
+		json_object_set(difference, "variation", json_object_get(cf_row_client_report(row), "client"));
 	if (cf_row_difference(row))
 		return list;
 	json_t *own = add_identity(list, row, NULL);

@@ -78,10 +78,19 @@ static bool has_evidence(json_t *row, const struct cf_expected_failure *failure)
 
 const struct cf_expected_failure *cf_policy_failure(json_t *row, const struct cf_profile *profile)
 {
-	for (size_t i = 0; i < profile->nfailures; i++)
-		if (names(profile->failures[i].glob, row) && has_evidence(row, &profile->failures[i]))
-			return &profile->failures[i];
-	return NULL;
+	const struct cf_expected_failure *first = NULL;
+
+	for (size_t i = 0; i < profile->nfailures; i++) {
+		const struct cf_expected_failure *failure = &profile->failures[i];
+
+		if (!names(failure->glob, row) || !has_evidence(row, failure))
+			continue;
+		/* A case may fail in one way with ZooKeeper, and in another with KRaft. */
+		if (cf_row_verdict(row) == CF_FAIL && cf_policy_is_failure(row, failure))
+			return failure;
+		first = first ? first : failure;
+	}
+	return first;
 }
 
 /* Stored profiles quote reasons as earlier releases worded them. `former` replaces the rest of the reason. */

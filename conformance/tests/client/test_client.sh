@@ -22,7 +22,7 @@ expect 1 'a broker with a bug in each workflow' run --jobs 8 --skip client.produ
 	--skip client.consume --out "$dir/out"
 says '^fail +client.transactions .*read_committed: the aborted record [0-9]+ was delivered'
 says '^fail +client.group .*was delivered again'
-says '^fail +client.exactly-once .*resume after the last committed transaction: record 0 was delivered again'
+says '^fail +client.exactly-once .*fetch the committed offsets: the committed offset: expected 7, got -1'
 says '^fail +client.offsets .*the committed offset: expected 7, got -1'
 says '^fail +client.seek .*the latest offset: expected 50, got 0'
 says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALID_REQUEST'
@@ -90,12 +90,12 @@ limit_stages produce 8000
 expect 0 'a client that hangs only once' signalled STOP
 holds "$dir/out/result.json" '.cases[1].attempts[0] | .obstacle == "timeout" and (.reason | test("process hung"))'
 
-# The first consumer is told to resume at the end of its 40 input records, in either layout of OffsetFetch.
+# The first consumer is told to resume at the end of its 21 input records, in either layout of OffsetFetch.
 limit_stages exactly-once 8000
-rules "$(rule OffsetFetch '{"set": {"topics.partitions.committedOffset": 40,
-	"groups.topics.partitions.committedOffset": 40}}' | jq '.match.times = 1')"
+rules "$(rule OffsetFetch '{"set": {"topics.partitions.committedOffset": 7,
+	"groups.topics.partitions.committedOffset": 7}}' | jq '.match.times = 1')"
 expect 1 'records that are skipped only once are no timeout' run --only client.exactly-once
-says '40 records did not arrive'
+says '21 records did not arrive'
 
 echo '{"config": {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
 	"acls": [{"principal": "User:ANONYMOUS", "resourceType": "Topic", "operations": ["All"],

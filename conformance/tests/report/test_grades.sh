@@ -122,6 +122,8 @@ holds "$result" '.causes | map(.workflows[0]) == ["seek", "transactions"] and (.
 
 rule EndTxn '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
 expect 1 'a denial of an id that was just accepted' run --only 'transactions.end.*'
+lowered 'transactions limited'
+expect 1 'only a core case can show that the workflow fails' run --only 'transactions.atomic.*'
 lowered 'transactions fails'
 rule InitProducerId '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
 expect 4 'a real denial' run --only 'transactions.end.*'

@@ -1,0 +1,113 @@
+#include "conformance/client/stages.h"
+
+#include <poll.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "conformance/base/member.h"
+#include "lib/client/client.h"
+
+/* The application reports its own timeouts with more detail, so it gets GRACE_MS longer. */
+enum { GRACE_MS = 3000, MAX_LOG_LINES = 40, LINE_SIZE = 8192 };
+
+struct follower {
+	int output;
+	char line[LINE_SIZE];
+	size_t used;
+	int64_t stage_start;
+	json_t *report;
+};
+
+static json_t *current_stage(json_t *report)
+{
+	json_t *stages = json_object_get(report, "stages");
+
+	return json_array_get(stages, json_array_size(stages) - 1);
+}
+
+static void end_stage(struct follower *follower)
+{
+	int64_t now = kc_now_ms(), elapsed = now - follower->stage_start;
+
+	json_object_set_new(current_stage(follower->report), "ms", json_integer(elapsed));
+	if (elapsed > cf_integer(follower->report, "slowestStageMs", -1))
+		json_object_set_new(follower->report, "slowestStageMs", json_integer(elapsed));
+	follower->stage_start = now;
+}
+
+/* A line that is not JSON comes from the C library or a sanitizer. */
+static void take_line(struct follower *follower, char *line)
+{
+	json_t *message = json_loads(line, 0, NULL), *log = json_object_get(follower->report, "log");
+
+	if (json_object_get(message, "stage")) {
+		end_stage(follower);
+		json_array_append(json_object_get(follower->report, "stages"), message);
+	} else if (message && !json_object_get(message, "log")) {
+		json_object_update(follower->report, message);
+	} else if (json_array_size(log) < MAX_LOG_LINES) {
+		kt_clean(line);
+		cf_append_unique(log, json_string(message ? cf_text(message, "log") : line));
+	}
+	json_decref(message);
+}
+
+/* Returns false if a stage takes too long. */
+static bool read_to_end(struct follower *follower, int64_t stage_ms)
+{
+	for (;;) {
+		struct pollfd readable = {.fd = follower->output, .events = POLLIN};
+		int64_t left = follower->stage_start + stage_ms + GRACE_MS - kc_now_ms();
+		char *end;
+
+		if (left <= 0)
+			return false;
+		if (poll(&readable, 1, (int)left) <= 0)
+			continue;
+		ssize_t count =
+			read(follower->output, follower->line + follower->used, sizeof follower->line - follower->used);
+
+		if (count <= 0)
+			return true;
+		follower->used += (size_t)count;
+		while ((end = memchr(follower->line, '\n', follower->used))) {
+			*end++ = '\0';
+			take_line(follower, follower->line);
+			follower->used -= (size_t)(end - follower->line);
+			memmove(follower->line, end, follower->used);
+		}
+		follower->used %= sizeof follower->line;
+	}
+}
+
+json_t *cf_stages_follow(int output, int64_t stage_ms, bool *hung)
+{
+	struct follower follower = {.output = output,
+				    .stage_start = kc_now_ms(),
+				    .report = json_pack("{s:[{s:s}], s:[]}", "stages", "stage", "start", "log")};
+
+	*hung = !read_to_end(&follower, stage_ms);
+	end_stage(&follower);
+	return follower.report;
+}
+
+void cf_stages_explain_end(json_t *report, const char *client, bool hung, int status)
+{
+	const char *stage = cf_text(current_stage(report), "stage");
+	json_t *failure;
+
+	if (json_object_get(report, "records") || json_object_get(report, "failure") ||
+	    json_object_get(report, "obstacle"))
+		return;
+	if (hung)
+		failure = json_sprintf("%s: the %s client process hung", stage, client);
+	else if (WIFSIGNALED(status))
+		failure = json_sprintf("%s: the %s client process crashed (%s)", stage, client,
+				       strsignal(WTERMSIG(status)));
+	else
+		failure = json_sprintf("%s: the %s client process exited with code %d", stage, client,
+				       WEXITSTATUS(status));
+	json_object_set_new(report, "failure", failure);
+	json_object_set_new(report, "timedOut", json_boolean(hung));
+}

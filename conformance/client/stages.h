@@ -1,0 +1,15 @@
+/* Follows a client's application through its stages, by the lines that child.h describes. */
+#ifndef KASSAY_CONFORMANCE_CLIENT_STAGES_H
+#define KASSAY_CONFORMANCE_CLIENT_STAGES_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Reads `output` to its end, and returns a new report: the members of its lines, "stages" ([{"stage", "ms"}]),
+ * "slowestStageMs" and "log". Gives up, and sets *hung, if a stage takes too long. */
+json_t *cf_stages_follow(int output, int64_t stage_ms, bool *hung);
+/* Makes a report without a result a "failure" of the client's process, which has hung or ended with a wait status. */
+void cf_stages_explain_end(json_t *report, const char *client, bool hung, int status);
+
+#endif
