@@ -99,12 +99,21 @@ static bool may_drop(const struct cf_port *port, const struct kw_field *field, j
 	       (port->lossy && strcmp(field->name, "validateOnly") != 0);
 }
 
+/* Clients take the zero id for none, and then name the topic. */
+static bool has_no_id(const struct cf_port *port, json_t *body)
+{
+	return port->topic_ids && json_object_size(port->topic_ids) == 0 &&
+	       strcmp(cf_text(body, "topicId"), KW_ZERO_UUID) == 0;
+}
+
 static const char *port_struct(const struct cf_port *port, const struct kw_struct *schema, json_t *body)
 {
 	const char *by_name = replaced_name(schema, port->version), *misfit = NULL;
 
 	for (size_t i = 0; !misfit && i < json_array_size(body); i++)
 		misfit = port_struct(port, schema, json_array_get(body, i));
+	if (by_name && json_object_get(body, by_name) && has_no_id(port, body))
+		return by_name;
 	if (by_name && json_object_get(body, by_name) && !json_object_get(body, "topicId") &&
 	    json_object_set(body, "topicId", json_object_get(port->topic_ids, cf_text(body, by_name))) && !port->lossy)
 		return by_name;

@@ -296,12 +296,14 @@ static size_t record_at(const struct cf_write *write, int64_t offset)
 static void report_changed(struct check *check, size_t index, const struct cf_write *assumed)
 {
 	size_t sent = record_at(assumed, check->offsets[index]);
+	char values[sizeof check->finding->text / 2];
 
+	cf_digests_show(&check->ledger->records, sent, &check->records, index, values, sizeof values);
 	check->ledger->records.v[sent].was_compared = true;
 	check->finding->part = difference(check, sent, index);
 	report(check->finding, CF_KIND_CHANGED,
-	       "the record at offset %" PRId64 " of partition %s differs from the produced record: %s",
-	       check->offsets[index], check->ledger->label, check->finding->part);
+	       "the record at offset %" PRId64 " of partition %s differs from the produced record: %s%s",
+	       check->offsets[index], check->ledger->label, check->finding->part, values);
 }
 
 /* `assumed` is the write that should be at the record's offset, or NULL. */
@@ -408,7 +410,8 @@ static void check_entry(struct check *check, const struct kw_entry *entry, bool 
 
 void cf_ledger_check(struct cf_ledger *ledger, struct cf_fetched *fetched, struct cf_finding *finding)
 {
-	struct check check = {ledger, finding, .position = fetched->from, .may_skip = fetched->may_skip};
+	struct check check = {ledger, finding, .position = fetched->from, .may_skip = fetched->may_skip,
+			      .records.keeps_excerpts = ledger->records.keeps_excerpts};
 	struct kw_set set = {.p = fetched->bytes.p, .n = fetched->bytes.n};
 	struct kw_entry entry;
 	int code;

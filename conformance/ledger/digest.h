@@ -12,8 +12,19 @@ struct cf_digest {
 	bool was_compared; /* of a sent record, with a fetched one */
 };
 
+enum { CF_EXCERPT_BYTES = 28 };
+
+/* The start of a key or a value. */
+struct cf_excerpt {
+	int32_t size; /* of the whole; negative for null */
+	uint8_t start[CF_EXCERPT_BYTES];
+};
+
 /* All zero is an empty list. */
 struct cf_digests {
+	bool keeps_excerpts;	     /* only for records that the kit has made up, because reports show them */
+	struct cf_excerpt *excerpts; /* of each record's key and value in turn */
+	size_t excerpts_capacity;
 	struct cf_digest *v;
 	size_t n, capacity;
 	uint32_t *headers;
@@ -27,5 +38,9 @@ void cf_digests_fini(struct cf_digests *list);
 /* Returns the parts in which a received record differs from a sent one, such as "key" or "value, headers"; or NULL. */
 const char *cf_digests_differ(const struct cf_digests *sent, size_t sent_index, const struct cf_digests *received,
 			      size_t received_index, bool allows_added_headers);
+/* Writes ": expected A, got B" for the key if it differs, or else the value; "" if neither does, or without excerpts.
+ */
+void cf_digests_show(const struct cf_digests *sent, size_t sent_index, const struct cf_digests *received,
+		     size_t received_index, char *text, size_t size);
 
 #endif

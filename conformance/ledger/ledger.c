@@ -217,9 +217,17 @@ static bool is_immediate_retry(const struct cf_ledger *ledger, const struct cf_w
 	return retry->state == CF_DEDUPLICATED && original->transaction == retry->transaction;
 }
 
+static bool is_taken(const struct cf_ledger *ledger, int64_t offset)
+{
+	size_t at = cf_ledger_search(ledger, offset);
+
+	return at < ledger->nplaced && ledger->writes[ledger->placed[at]].offset <= offset;
+}
+
 /* A broker recognizes a retry by its sequence alone, and returns the original's offset. With another offset, it says
  * that it has stored the batch again. That is allowed only if it may have forgotten the original. Otherwise the retry
- * explains no record, so that a second copy in the log is a duplicate. */
+ * explains no record, so that a second copy in the log is a duplicate. The offset of another batch says nothing about
+ * a second copy, so the retry stays in doubt. */
 static void acknowledge_retry(struct cf_ledger *ledger, size_t index, int64_t offset)
 {
 	struct cf_write *retry = &ledger->writes[index], *original = &ledger->writes[retry->original];
@@ -231,7 +239,7 @@ static void acknowledge_retry(struct cf_ledger *ledger, size_t index, int64_t of
 	else if (original->state == CF_ACKNOWLEDGED &&
 		 (must_recognize || offset < 0 || offset == original->acknowledged_at))
 		retry->state = CF_DEDUPLICATED;
-	else if (original->state != CF_IN_DOUBT)
+	else if (original->state != CF_IN_DOUBT && !(original->state == CF_ACKNOWLEDGED && is_taken(ledger, offset)))
 		acknowledge(ledger, index, offset);
 	if (index < ledger->first_open)
 		ledger->first_open = index;

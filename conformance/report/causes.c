@@ -38,12 +38,44 @@ static enum cf_section section_of(const struct cf_failure *example, enum cf_harm
 	return harm == CF_DIFFERENT ? CF_DIFFERENCES : CF_VALIDATION;
 }
 
+/* If nothing else tells the request apart, its version does. */
+static const char *name_request(json_t *row, char name[KEY_SIZE])
+{
+	json_t *step = cf_row_decisive_step(row);
+
+	if (*cf_text(step, "rawRequest"))
+		return cf_text(step, "rawRequest");
+	if (json_object_get(step, "response") || !json_object_get(step, "version") ||
+	    strcmp(cf_text(step, "api"), cf_row_broken_api(row)) != 0)
+		return cf_row_broken_api(row);
+	snprintf(name, KEY_SIZE, "%s v%lld", cf_text(step, "api"), cf_integer(step, "version", 0));
+	return name;
+}
+
+/* For a request without a response, appends the errors that the broker could have returned instead. */
+static void add_expected_errors(json_t *step, char text[KEY_SIZE])
+{
+	const char *joint = "; it must return ";
+	json_t *alternative;
+	size_t i;
+
+	json_array_foreach (json_object_get(step, "got") ? NULL : json_object_get(step, "expected"), i, alternative) {
+		const char *error = cf_text(alternative, "error");
+
+		if (!*error || *cf_text(alternative, "grade") || json_object_get(step, "unreadable"))
+			continue;
+		snprintf(text + strlen(text), KEY_SIZE - strlen(text), "%s%s", joint,
+			 strcmp(error, "NONE") == 0 ? "success" : error);
+		joint = " or ";
+	}
+}
+
 /* Returns the API, or else the verb, and the difference as a new string. */
 static json_t *summarize(json_t *row)
 {
 	json_t *step = cf_row_decisive_step(row);
 	const char *api = cf_row_broken_api(row), *difference = cf_text(step, "reason");
-	char text[KEY_SIZE];
+	char text[KEY_SIZE], name[KEY_SIZE];
 
 	if (cf_at(row, "finding.summary"))
 		return json_string(json_string_value(cf_at(row, "finding.summary")));
@@ -58,8 +90,9 @@ static json_t *summarize(json_t *row)
 	/* A client's own error is all that its failure tells, so it is not cut short. */
 	if (cf_row_client_report(row) && strcmp(api, "client") == 0)
 		return json_string(difference);
-	snprintf(text, sizeof text, "%s: %.*s%s", api, MAX_DIFFERENCE, difference,
+	snprintf(text, sizeof text, "%.100s: %.*s%s", name_request(row, name), MAX_DIFFERENCE, difference,
 		 strlen(difference) > MAX_DIFFERENCE ? "..." : "");
+	add_expected_errors(step, text);
 	return cf_clean_json(text);
 }
 

@@ -102,9 +102,44 @@ bool cf_step_expects_success(const struct cf_step *step)
 	return step->nalternatives > 0 || strcmp(step->verb->name, "observing") == 0;
 }
 
+static bool has_only(json_t *object, const char *const *members)
+{
+	const char *name;
+	json_t *value;
+
+	json_object_foreach (object, name, value)
+		if (!is_one_of(name, members))
+			return false;
+	return true;
+}
+
+/* Whether a step does what every application does, without an option. */
+static bool is_ordinary(const struct cf_step *step)
+{
+	static const char *const verbs[] = {"init", "write", "group", "commit", "shareJoin", NULL};
+	static const char *const plain[] = {"topic", "topics",		"partitions", "batches", "records",
+					    "keys",  "transactionalId", "join",	      "offsets", NULL};
+	json_t *members = json_object_get(step->args, "join");
+
+	return is_one_of(step->verb->name, verbs) && step->nalternatives == 0 && !step->misroute && !step->drawn &&
+	       has_only(step->args, plain) && json_object_size(members) <= 1 &&
+	       has_only(json_object_iter_value(json_object_iter(members)), plain);
+}
+
+/* A case does not say which step brings its condition about. But that cannot be a first producer, a first write, a
+ * first member or a first commit at its start, unless the case has nothing else. */
+static size_t count_preparation(const struct cf_steps *steps)
+{
+	for (size_t n = 0; n < steps->n; n++)
+		if (!is_ordinary(&steps->v[n]) ||
+		    cf_steps_have_verb(&(struct cf_steps){steps->v, n, n}, steps->v[n].verb->name))
+			return n;
+	return 0;
+}
+
 struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
 {
-	struct cf_traits traits = {.configs = json_object()};
+	struct cf_traits traits = {.configs = json_object(), .preparation = count_preparation(steps)};
 
 	add_configs(traits.configs, topics);
 	for (size_t i = 0; i < steps->n; i++) {

@@ -13,6 +13,7 @@ struct cf_traits {
 	bool observes_broker;	/* it reads the observation channel of the tested broker */
 	bool checks_replicas;	/* so that its replication factors cannot be adapted */
 	bool places_replicas;	/* on another broker, by a manual assignment that must take effect */
+	size_t preparation;	/* the number of first steps that only prepare the event which "when" names */
 	json_t *configs;	/* owned; the names of the configs that it sets or deletes, as keys */
 };
 

@@ -34,17 +34,23 @@ static bool accepts(const struct cf_link *address)
 
 /* Kafka with ZooKeeper responds a moment before it lists itself. Other errors, such as a rejected login, are left to
  * the probe. */
-static bool responds(const struct cf_link *address)
+static bool responds_in(const struct cf_link *address, int version)
 {
 	struct cf_link link = *address;
 	json_t *metadata = NULL;
-	int code = cf_link_call(&link, KW_API_Metadata, CF_LATEST, json_pack("{s:[]}", "topics"), &metadata,
+	int code = cf_link_call(&link, KW_API_Metadata, version, json_pack("{s:[]}", "topics"), &metadata,
 				&(struct kt_err){0});
 	bool lists_none = metadata && json_array_size(json_object_get(metadata, "brokers")) == 0;
 
 	json_decref(metadata);
 	cf_link_close(&link);
 	return code != KT_ENET && code != KT_ECLOSED && code != KT_ETIMEOUT && !lists_none;
+}
+
+/* A broker that serves only its oldest version is up too, and the run reports the fault. */
+static bool responds(const struct cf_link *address)
+{
+	return responds_in(address, CF_LATEST) || responds_in(address, 0);
 }
 
 /* Reads the first address of *list, and moves on. False at the end, or with `err`. */

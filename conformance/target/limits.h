@@ -33,6 +33,7 @@ struct cf_limits {
 	json_t *unreadable;		 /* API name -> {"step": the first unreadable exchange, "ceiling": a version} */
 	struct cf_defects *defects;	 /* see defects.h */
 	struct cf_broken *broken;	 /* see broken.h */
+	atomic_bool wants_plain_records; /* the broker has a fault that only null, empty or headers show */
 	atomic_bool has_failure;	 /* a case has failed for certain; only then may the run take shortcuts */
 	struct cf_proofs proofs;	 /* they have a lock, and may change at any time */
 	json_t *peers;			 /* Metadata's other brokers that were up when the run began, or NULL */

@@ -1,6 +1,7 @@
 /* The calls of link.h that behave as a client does: they choose a version, and retry. */
 #include <sys/param.h>
 
+#include "conformance/base/protocol.h"
 #include "conformance/target/link.h"
 #include "conformance/target/negotiate.h"
 #include "conformance/target/resend.h"
@@ -63,6 +64,38 @@ int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **
 	return err->code;
 }
 
+static bool is_unanswered(struct cf_link *link, int api, int max, json_t *body)
+{
+	json_t *response = NULL;
+
+	cf_link_close(link);
+	int code = cf_link_call(link, api, max, json_incref(body), &response, &(struct kt_err){0});
+
+	json_decref(response);
+	return code == KT_ECLOSED || code == KT_ENET || code == KT_ETIMEOUT;
+}
+
+/* A missing response is the version's fault only if the oldest version gets one, and this one again none. Otherwise the
+ * broker wants a login, has crashed or is still starting. */
+static void avoid_if_unanswered(struct cf_link *link, int api, json_t *body, const struct kt_err *err)
+{
+	struct kt_err ignored = {0};
+
+	if (!link->limits->learns_versions || (err->code != KT_ECLOSED && err->code != KT_ENET && err->code != KT_ETIMEOUT) ||
+	    is_unanswered(link, api, 0, body) || !link->conn)
+		return;
+	int version = cf_link_version(link, api, CF_LATEST, -1, &ignored);
+
+	if (ignored.code || !is_unanswered(link, api, version, body))
+		return;
+	json_t *step = json_pack("{s:s, s:i, s:b, s:o}", "api", kw_api_name(api), "version", version, "unanswered",
+				 true, "unreadable", cf_clean_json(err->text));
+
+	cf_link_close(link);
+	cf_limits_avoid(link->limits, step);
+	json_decref(step);
+}
+
 int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err)
 {
 	int changes;
@@ -70,7 +103,8 @@ int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **respo
 	do {
 		changes = link->limits->ceiling_changes;
 		kt_err_init(err);
-		cf_link_call(link, api, CF_LATEST, json_incref(body), response, err);
+		if (cf_link_call(link, api, CF_LATEST, json_incref(body), response, err))
+			avoid_if_unanswered(link, api, body, err);
 	} while (changes != link->limits->ceiling_changes);
 	json_decref(body);
 	return err->code;

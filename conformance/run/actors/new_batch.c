@@ -32,7 +32,8 @@ static json_t *cyclic_key(json_int_t n)
 }
 
 /* Some keys and values are null or empty, and some records have headers. Every batch has at least `size` bytes, so
- * that none slips below a size limit. */
+ * that none slips below a size limit. Once sanity.records has shown a fault with such records, they would only hide
+ * other faults. */
 static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition, bool begins_batch)
 {
 	bool needs_value = begins_batch && json_object_get(call->args, "size");
@@ -45,6 +46,8 @@ static json_t *new_record(struct cf_call *call, json_int_t nth_in_partition, boo
 	if (cf_flag(call->args, "shuffled"))
 		time += (json_int_t)(cf_random(call->run) % 200);
 	json_object_set_new(record, "timestamp", json_integer(time));
+	if (call->run->target->limits && call->run->target->limits->wants_plain_records)
+		return record;
 	if (keys <= 0 && number % 5 == 3)
 		json_object_set_new(record, "key", json_null());
 	if (!needs_value && number % 11 == 7)

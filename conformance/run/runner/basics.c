@@ -47,8 +47,8 @@ bool cf_basic_is_broken(const struct cf_ending *ending)
 
 	if (cf_row_verdict(row) != CF_FAIL)
 		return has_broken_set_up(ending);
-	return !cf_flag(row, "completed") && !rule_rejection(row) && cf_row_kind(row) != CF_KIND_TOLERATED &&
-	       cf_row_kind(row) != CF_KIND_CANNOT_CONNECT;
+	return !cf_flag(row, "completed") && !cf_is_records_basic(cf_text(row, "case")) && !rule_rejection(row) &&
+	       cf_row_kind(row) != CF_KIND_TOLERATED && cf_row_kind(row) != CF_KIND_CANNOT_CONNECT;
 }
 
 /* The request that has failed, or else the one whose response was wrong. Its API is negative if there is none. */
@@ -89,7 +89,15 @@ void cf_basic_announce(const struct cf_work *work, const struct cf_ending *endin
 
 	if (!(cf_basic_is_broken(ending) || locks_out) || ending->lost || !cf_work_goes_on(work))
 		return;
-	fprintf(stderr, "conformance run: checking a fault that would stop clients: %s: ", cf_text(ending->row, "id"));
+	json_t *clients = json_object_get(ending->row, "clients"), *name;
+	size_t i;
+
+	fputs("conformance run: checking a fault that would stop clients", stderr);
+	json_array_foreach (clients, i, name) {
+		fputs(i ? ", " : " (", stderr);
+		kt_put_clean(stderr, json_is_string(name) ? json_string_value(name) : "");
+	}
+	fprintf(stderr, "%s: %s: ", json_array_size(clients) ? ")" : "", cf_text(ending->row, "id"));
 	kt_put_clean(stderr, cf_text(ending->row, "reason"));
 	fputc('\n', stderr);
 }
@@ -321,6 +329,8 @@ static void examine(struct cf_work *work, size_t i)
 	task->is_sound = cf_row_verdict(task->ending.row) <= CF_PASS_LENIENT || cf_flag(task->ending.row, "completed");
 	if (cf_work_item(work, i)->may_fail && cf_row_verdict(task->ending.row) == CF_FAIL)
 		excuse(task->ending.row);
+	if (cf_is_records_basic(cf_text(task->ending.row, "case")) && cf_row_verdict(task->ending.row) == CF_FAIL)
+		work->runner->target->limits->wants_plain_records = true;
 	if (!cf_work_goes_on(work) || !cf_basic_is_broken(&task->ending))
 		return;
 	describe_fault(work->runner, &task->ending);

@@ -257,7 +257,9 @@ static json_t *readable_row(const struct cf_target *target, int api)
 		json_object_del(step, "responseHex");
 	json_t *row = failed_row(target, json_sprintf(CF_READABLE_ID, kw_api_name(api)),
 				 "A response has exactly the layout of its request's version",
-				 is_harmless ? CF_KIND_TRAILING_BYTES : CF_KIND_UNREADABLE,
+				 is_harmless		       ? CF_KIND_TRAILING_BYTES
+				 : cf_flag(step, "unanswered") ? CF_KIND_NO_RESPONSE
+							       : CF_KIND_UNREADABLE,
 				 cf_text(step, unreadable ? "unreadable" : "defect"), step);
 
 	if (json_object_get(unreadable, "clients"))

@@ -386,13 +386,15 @@ static void add_step(struct cf_run *run, struct cf_differences *all, struct cf_s
 static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *all, const char **when)
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
-	const char *condition = run->instance->cas->when;
+	const char *condition = NULL;
 	bool awaits_restart = cf_instance_bounce(run->instance);
 	struct cf_step_results results;
 
 	for (size_t i = 0; i < steps->n; i++) {
 		cf_trail_note_step(i + 1, steps->v[i].verb->name);
 		run_with_stand_ins(run, &steps->v[i], rows, &results);
+		if (!condition && i == run->instance->cas->traits.preparation)
+			condition = run->instance->cas->when;
 		condition = steps->v[i].when ? steps->v[i].when : condition;
 		awaits_restart &= steps->v[i].verb->run != cf_verb_bounce;
 		*when = condition && awaits_restart ? "even before a restart" : condition;

@@ -4,6 +4,7 @@
 
 #include <signal.h>
 #include <stdatomic.h>
+#include <string.h>
 
 #include "conformance/base/run_name.h"
 #include "conformance/run/result/result.h"
@@ -23,6 +24,12 @@ struct cf_selection {
 };
 
 /* What every client needs; what decides the grades, and the rules; all other cases. */
+/* The basic that writes the unusual records which the verb `write` mixes with plain ones. */
+static inline bool cf_is_records_basic(const char *case_id)
+{
+	return strcmp(case_id, "sanity.records") == 0;
+}
+
 enum cf_run_stage { CF_BASICS, CF_WITNESSES, CF_BREADTH, CF_DEPTH, CF_STAGES };
 
 struct cf_item {

@@ -225,6 +225,7 @@ static bool is_expected_to_fail(const struct cf_profile *profile, const struct c
 /* The APIs that the selected cases use, and those of the ones that the profile expects to fail. */
 struct needs {
 	struct cf_api_set used, failing;
+	bool writes, fails_writing; /* the same for the verb `write` */
 };
 
 static struct needs find_needs(const struct cf_suite *suite, const struct cf_profile *profile,
@@ -243,6 +244,10 @@ static struct needs find_needs(const struct cf_suite *suite, const struct cf_pro
 
 		if (instance->cas != last)
 			apis = cf_case_apis(last = instance->cas);
+		bool writes = cf_steps_have_verb(&instance->cas->steps, "write");
+
+		needs.writes |= writes;
+		needs.fails_writing |= writes && may_fail;
 		for (int api = 0; api < KC_API_KEYS; api++) {
 			needs.used.has[api] |= apis.has[api];
 			needs.failing.has[api] |= apis.has[api] && may_fail;
@@ -290,9 +295,10 @@ static size_t add_basics(const struct cf_suite *suite, const struct cf_profile *
 			continue;
 		const char *why_not = basic_left_out_by(suite, profile, selection, instance);
 		bool is_selected = selected(selection, instance), connects = !cf_is_sanity(instance);
+		bool is_about_records = cf_is_records_basic(instance->cas->id);
 		bool is_needed = opening && !items->v[0].disabled && !why_not &&
 				 fits_origin(selection, instance->cas) &&
-				 (connects || shares_api(instance->cas, opening, &needs.used));
+				 (connects || (is_about_records ? needs.writes : shares_api(instance->cas, opening, &needs.used)));
 
 		chosen += is_selected;
 		if (is_opening(instance) || (!connects && !opening) || (!is_selected && !is_needed))
@@ -300,7 +306,8 @@ static size_t add_basics(const struct cf_suite *suite, const struct cf_profile *
 		struct cf_item *item = add(items, instance, why_not);
 
 		item->is_implied = !is_selected;
-		item->may_fail = !connects && shares_api(instance->cas, opening, &needs.failing);
+		item->may_fail = is_about_records ? needs.fails_writing
+ : !connects && shares_api(instance->cas, opening, &needs.failing);
 	}
 	return chosen;
 }

@@ -68,6 +68,7 @@ struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, 
 		entry->partition = partition;
 		entry->ledger.is_void = cf_topic_facts(run, topic)->is_deleted;
 		entry->ledger.allows_added_headers = run->instance->cas->rule != NULL;
+		entry->ledger.records.keeps_excerpts = is_own && !run->instance->cas->rule;
 		entry->ledger.keeps_producers = keeps_producers(run);
 		entry->next = run->ledgers.partitions;
 		run->ledgers.partitions = entry;

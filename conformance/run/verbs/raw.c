@@ -47,6 +47,8 @@ int cf_read_raw(struct cf_link *link, json_t *answer, struct cf_outcome *out, st
 		return kt_fail(err, KT_EUSAGE,
 			       "answer: must name a known Kafka API, as in {\"api\": \"Metadata\", \"version\": 12}");
 	cf_run_take_answer(link, api, version, out, err);
+	if (api >= 0)
+		json_object_set_new(out->evidence, "rawRequest", json_sprintf("%s v%d", name, version));
 	if (api == KW_API_ApiVersions && !link->unasked && json_object_get(out->evidence, "unreadable") &&
 	    cf_java_can_read_versions(out->evidence, version))
 		json_object_set_new(out->evidence, "javaCanRead", json_true());

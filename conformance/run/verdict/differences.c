@@ -4,6 +4,7 @@
 
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/session/ledgers.h"
+#include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/known.h"
 #include "conformance/run/verdict/obstacles.h"
 
@@ -79,8 +80,53 @@ static bool has_seen_all(const struct cf_ledgers *ledgers)
 	return ledgers->has_acknowledged;
 }
 
+static bool is_retry(const struct cf_ledger *ledger, size_t index)
+{
+	return ledger->writes[index].original != index;
+}
+
+static bool has_just_retried(const struct cf_run *run)
+{
+	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
+		if (entry->ledger.nwrites > 0 && is_retry(&entry->ledger, entry->ledger.nwrites - 1))
+			return true;
+	return false;
+}
+
+/* Reads the log, and returns whether it rules out a second copy of a retried batch. */
+static bool has_one_copy(struct cf_run *run)
+{
+	if (!cf_read_back(run, NULL))
+		return false;
+	for (size_t i = 0; i < json_array_size(run->findings); i++)
+		if (is_by_ledger(json_array_get(run->findings, i)))
+			return false;
+	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
+		if (entry->ledger.is_shared || entry->ledger.malformed > 0)
+			return false;
+		for (size_t i = 0; i < entry->ledger.nwrites; i++)
+			if (is_retry(&entry->ledger, i) && entry->ledger.writes[i].was_seen)
+				return false;
+	}
+	return true;
+}
+
+/* A new offset in the response to a retry is only a claim that the batch was stored again. */
+static void check_retry(struct cf_run *run, const struct cf_step *step, struct cf_judgement *found)
+{
+	bool is_about_offset = step->verb->run == cf_verb_retry ? found->kind == CF_KIND_DUPLICATED
+								: strcmp(found->field, "baseOffset") == 0;
+
+	if (found->verdict != CF_FAIL || found->obstacle || !is_about_offset || found->kind == CF_KIND_ZOMBIE_WRITE ||
+	    !has_just_retried(run) || !has_one_copy(run))
+		return;
+	found->former_kind = found->kind;
+	found->kind = found->found_as = CF_KIND_RETRY_OFFSET;
+}
+
 void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, struct cf_judgement *found)
 {
+	check_retry(run, step, found);
 	bool is_deviant = found->verdict == CF_FAIL || found->verdict == CF_PASS_LENIENT;
 	/* If the records are gone, ListOffsets is right to report too low an end. */
 	bool is_short_log = found->kind == CF_KIND_WRONG_VALUE && found->former_kind == CF_KIND_LOST;

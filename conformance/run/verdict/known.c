@@ -74,7 +74,9 @@ static bool covers(json_t *known, json_t *difference, enum cf_known_from source)
 
 	switch (source) {
 	case CF_FROM_BASELINE:
-		return is_same;
+		/* Releases up to 0.8.0 took a retry's wrong offset for wrong data. */
+		return is_same || (kind == CF_KIND_RETRY_OFFSET &&
+				   (known_kind == former_kind(difference) || known_kind == CF_KIND_LOST));
 	case CF_FROM_EARLIER_STEPS:
 		return !cf_flag(known, CF_UNCONFIRMED) &&
 		       (is_same || (cf_flag(difference, "ledger") && follows_from(difference, known)));

@@ -85,8 +85,9 @@ const struct cf_expected_failure *cf_policy_failure(json_t *row, const struct cf
 
 		if (!names(failure->glob, row) || !has_evidence(row, failure))
 			continue;
-		/* A case may fail in one way with ZooKeeper, and in another with KRaft. */
-		if (cf_row_verdict(row) == CF_FAIL && cf_policy_is_failure(row, failure))
+		/* The user's entries come first. In a release, a case may fail one way with ZooKeeper and another with
+		 * KRaft. */
+		if (!failure->is_adopted || (cf_row_verdict(row) == CF_FAIL && cf_policy_is_failure(row, failure)))
 			return failure;
 		first = first ? first : failure;
 	}

@@ -10,7 +10,7 @@ void cf_policy(json_t *row, const struct cf_profile *profile, bool strict);
 /* Makes the set-up row about an API's trailing bytes an expected failure, if the profile expects them in the cases that
  * have met them, as releases up to 0.6.0 required. */
 void cf_policy_trailing_bytes(json_t *row, json_t *cases, const struct cf_profile *profile);
-/* The failure that the profile expects of the row's case: one that fits the row, or else the first. NULL for none. */
+/* The failure that the profile expects of the row's case, whatever it fails with; NULL if it expects none. */
 const struct cf_expected_failure *cf_policy_failure(json_t *row, const struct cf_profile *profile);
 /* Does the row give the reason that is expected? */
 bool cf_policy_is_failure(json_t *row, const struct cf_expected_failure *failure);

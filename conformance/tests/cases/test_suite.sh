@@ -1,6 +1,6 @@
 #!/bin/bash
-# Every case passes on the fakebroker, except those that need a login, short timers or a restart command. Other tests
-# run those.
+# Every case passes on the fakebroker, except those that need a login, Java, short timers or a restart command. Other
+# tests run those.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 
@@ -23,6 +23,6 @@ grep '^unsupported ' "$dir/output" >>"$dir/log"
 equal 'every case passes' $code 0
 holds "$dir/all/result.json" '.counts.pass > 1000 and
 	all(.cases[]; .verdict == "pass" or .verdict == "disabled" or
-		(.id | test("^auth|^aged.expiry|^sweep.*-acls|leaderless")))'
+		(.id | test("^auth|^client.java|^aged.expiry|^sweep.*-acls|leaderless")))'
 holds "$dir/all/result.json" 'all(.cases[]; .leftBehind == null)'
 finish

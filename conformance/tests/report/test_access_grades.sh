@@ -28,7 +28,7 @@ bug 'api: "ConsumerGroupHeartbeat", times: 3' 'error: "GROUP_AUTHORIZATION_FAILE
 expect 0 'an ACL that is enforced late is no wrong error' run grant.consumer-heartbeat --grant-acls --strict
 bug 'api: "Fetch"' 'error: "TOPIC_AUTHORIZATION_FAILED"'
 expect 1 'Read does not allow Fetch' run acl.revoke --grant-acls
-says '^  authorization +fails .*Fetch fails with TOPIC_AUTHORIZATION_FAILED$'
+says '^  authorization +limited .*Fetch fails with TOPIC_AUTHORIZATION_FAILED, with the requests of this case$'
 rules '{"match": {"api": "EndTxn", "principal": "User:admin"}, "action": {"error": "INVALID_TXN_STATE"}}'
 expect 1 'a broken EndTxn is no intrusion' run transaction.end
 says '^  authorization +limited'
