@@ -37,6 +37,10 @@ check-mutants: $(BUILD)/fakebroker $(BUILD)/conformance
 check-kafka-mutants: $(BUILD)/conformance
 	python3 -B fixtures/oracle/kafka-mutants/check_kafka_mutants.py $(BUILD) out/check-kafka-mutants $(OPTIONS)
 
+.PHONY: check-java-client
+check-java-client: $(BUILD)/fakebroker $(BUILD)/conformance
+	@BUILD=$(BUILD) fixtures/scripts/check/check-java-client.sh
+
 .PHONY: check-pairs
 check-pairs: $(BUILD)/fakebroker $(BUILD)/conformance
 	BUILD=$(BUILD) fixtures/scripts/check/check-pairs.sh

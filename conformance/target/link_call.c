@@ -81,15 +81,17 @@ static void avoid_if_unanswered(struct cf_link *link, int api, json_t *body, con
 {
 	struct kt_err ignored = {0};
 
-	if (!link->limits->learns_versions || (err->code != KT_ECLOSED && err->code != KT_ENET && err->code != KT_ETIMEOUT) ||
+	if (!link->limits->learns_versions ||
+	    (err->code != KT_ECLOSED && err->code != KT_ENET && err->code != KT_ETIMEOUT) ||
 	    is_unanswered(link, api, 0, body) || !link->conn)
 		return;
 	int version = cf_link_version(link, api, CF_LATEST, -1, &ignored);
 
 	if (ignored.code || !is_unanswered(link, api, version, body))
 		return;
-	json_t *step = json_pack("{s:s, s:i, s:b, s:o}", "api", kw_api_name(api), "version", version, "unanswered",
-				 true, "unreadable", cf_clean_json(err->text));
+	json_t *step =
+		json_pack("{s:s, s:i, s:b, s:s}", "api", kw_api_name(api), "version", version, "unanswered", true,
+			  "unreadable", "the broker sends no response, although it does in an older version");
 
 	cf_link_close(link);
 	cf_limits_avoid(link->limits, step);

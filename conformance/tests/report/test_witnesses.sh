@@ -1,0 +1,65 @@
+#!/bin/bash
+# A real client decides whether a workflow fails, and a core case only where no client has sent its request.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+only_cases sanity/target.json client/{produce,seek}.json produce/topics.json fetch/seek.versions.json
+start --port 0 || exit 1
+run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" "$@"; }
+seek() { run --only client.seek --only "fetch.seek.versions${1-}" "${@:2}"; }
+# rule API MATCH_MEMBERS ACTION
+rule() { rules "{\"match\": {\"api\": \"$1\"${2:+, $2}}, \"action\": $3}"; }
+seek_is() { holds "$result" ".workflows[] | select(.name == \"seek\") | [.grade, .witnesses[].task] == $1"; }
+client='"clientId": "kassay-client"' invalid='{"error": "INVALID_REQUEST"}'
+
+expect 0 'a good broker' run
+seek_is '["works", "done"]'
+says '^Real clients: librdkafka [0-9.]+\. Add Java with --java-client PATH\.$'
+holds "$result" '[.cases[1, 2].family] == ["client", "client"]'
+sent=$(jq '.workflows[] | select(.name == "seek").witnesses[0].versions.ListOffsets' "$result")
+expect 0 'without a witness' run --skip 'client.*'
+says '^  seek +works .* by its core cases; no real client ran$'
+
+rule ListOffsets "$client" '{"set": {"topics.partitions.partitionIndex": 0, "topics.partitions.offset": 7}}'
+expect 1 'a fault that only the client meets' seek
+seek_is '["fails", "failed"]'
+holds "$result" '.cases[] | select(.id == "client.seek") | .attempts | length == 1'
+
+rule ListOffsets "$client, \"times\": 1" '{"set": {"topics.partitions.offset": 7}}'
+expect 1 'one that it meets only once' seek
+seek_is '["limited", "open"]'
+says 'in one of two attempts'
+
+rule ListOffsets '' "$invalid"
+expect 1 'a fault that a core case explains' seek
+seek_is '["fails", "failed"]'
+holds "$result" '.causes[0] | .kind == "rejected" and (.witness | test("^client.seek: librdkafka failed to find"))'
+says '^     client.seek: librdkafka failed to find'
+
+rule ListOffsets '"clientId": "kassay-conformance"' "$invalid"
+expect 1 'a core case fails in a version that the witness has not sent' seek @v11
+seek_is '["fails", "done"]'
+rules "$(jq -nc --argjson max "$sent" '{match: {api: "ApiVersions"}, action: {set: {apiKeys: [
+	[0, 3, 7], [1, 4, 11], [2, 1, $max], [3, 0, 4], [18, 0, 3], [19, 2, 5], [20, 1, 5] |
+	{apiKey: .[0], minVersion: .[1], maxVersion: .[2]}]}}}')" \
+	"{\"match\": {\"api\": \"ListOffsets\", \"clientId\": \"kassay-conformance\"}, \"action\": $invalid}"
+expect 1 'the witness has sent that version with success' seek "@v$sent" --skip 'sanity.*'
+holds "$result" '.causes[0] | .grade == "limited" and .when == "with the requests of this case"'
+
+if is_true "$result" '.cases[] | select(.id == "client.seek").steps[0].got.outdated'; then
+	rule ListOffsets "\"version\": $sent" "$invalid"
+	expect 1 'a fault in a version that only an outdated witness sends' seek
+	seek_is '["limited", "failed"]'
+fi
+
+rule Produce "$client" "$invalid"
+expect 1 'a witness that cannot begin its task' run
+seek_is '[null, "open"]'
+says '^  seek +untested .*stopped by a bug of produce'
+says '^  produce +fails '
+
+expect 2 'a class path without the client, or no JDK' run --java-client "$dir"
+says '^conformance run: --java-client: .*package default-jdk-headless'
+expect 2 'a JAVA_HOME without Java' env JAVA_HOME="$dir" "$build/conformance" run -b "$bootstrap" --java-client "$dir"
+says "cannot run $dir/bin/java"
+finish
