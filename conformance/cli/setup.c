@@ -119,6 +119,15 @@ static int read_topic_configs(struct cf_setup *setup, const struct kt_list *word
 	return 0;
 }
 
+static int start_java(struct cf_profile *profile, const char *path, struct kt_err *err)
+{
+	if (path && profile->login.tls && !ks_verifies_peer(&profile->login.ssl))
+		return kt_fail(err, KT_EUSAGE, "--java-client: the Java client always verifies the broker's "
+					       "certificate, so --command-config must name a truststore");
+	profile->java = path ? cf_java_open(path, err) : NULL;
+	return err->code;
+}
+
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program)
 {
 	struct cf_profile *profile = &setup->profile;
@@ -137,7 +146,7 @@ int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *opt
 		 load_unprivileged(profile, options->unprivileged_config, &err) == 0 &&
 		 read_topic_configs(setup, &options->topic_configs, &err) == 0 &&
 		 choose_grantee(profile, options, &err) == 0 &&
-		 (!options->java_client || (profile->java = cf_java_open(options->java_client, &err))))
+		 start_java(profile, options->java_client, &err) == 0)
 		return 0;
 	kt_complain(program, &err);
 	return KT_EXIT_USAGE;

@@ -32,11 +32,9 @@ public class Witness {
     static final String CLIENT_ID = "kassay-java-", RELEASE = readRelease();
 
     public static void main(String[] args) {
-        String versions = Arrays.stream(ApiKeys.values()).map(api -> quote(api.name) + ": " + api.latestVersion())
-            .collect(Collectors.joining(", ", "{", "}"));
         System.setErr(new Log());
         System.setOut(System.err);
-        OUT.println("0 {\"release\": " + quote(RELEASE) + ", \"versions\": " + versions + "}");
+        OUT.println("0 {\"release\": " + quote(RELEASE) + "}");
         OUT.println("0 end");
         new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().map(Job::new)
             .forEach(job -> new Thread(job::supervise).start());
@@ -132,6 +130,18 @@ public class Witness {
             report("\"stage\": " + quote(name));
         }
 
+        /** Names the APIs that the task cannot be done without, with the client's newest version of each. */
+        void sends(String apis) {
+            List<String> names = List.of(("Metadata " + apis).split(" "));
+            report("\"versions\": " + Arrays.stream(ApiKeys.values()).filter(api -> names.contains(api.name))
+                .map(api -> quote(api.name) + ": " + api.latestVersion()).collect(Collectors.joining(", ", "{", "}")));
+        }
+
+        /** Names the workflow that is to blame for a failure from now on; "" for the task's own. */
+        void blame(String workflow) {
+            report("\"workflow\": " + (workflow.isEmpty() ? null : quote(workflow)));
+        }
+
         synchronized void finish(String members) {
             if (!hasResult) report(members);
             hasResult = true;
@@ -147,8 +157,6 @@ public class Witness {
             for (Throwable cause = outer; cause != null; cause = cause.getCause()) {
                 root = cause;
                 if (cause instanceof ApiException) code = Errors.forException(cause).code();
-                if (cause instanceof SslAuthenticationException)
-                    finish("\"obstacle\": " + shown("the Java client cannot set up TLS: " + cause.getCause()));
             }
             if (thrown instanceof Obstacle) finish("\"obstacle\": " + shown(thrown.getMessage()));
             if (thrown instanceof Wrong) fail(thrown.getMessage(), ", \"kind\": " + quote(((Wrong) thrown).kind));
@@ -247,8 +255,6 @@ public class Witness {
         }
 
         static void addTls(Map<String, Object> config, Map<String, String> job) throws IOException {
-            if (job.get("enable.ssl.certificate.verification").equals("false"))
-                throw new Obstacle("it always verifies the broker's certificate");
             String trusted = job.getOrDefault("ssl.ca.pem", "");
             if (job.containsKey("ssl.ca.location"))
                 for (Path file : Files.walk(Path.of(job.get("ssl.ca.location")), 1, FileVisitOption.FOLLOW_LINKS)
@@ -313,7 +319,8 @@ public class Witness {
      */
     static class Tasks {
         static final int PARTITIONS = 3, RECORDS = 4, BATCH = 2, TIMESTAMP_STEP_MS = 10;
-        static final Duration POLL = Duration.ofMillis(50);
+        static final String GROUP_APIS = "FindCoordinator JoinGroup SyncGroup OffsetFetch";
+        static final Duration POLL = Duration.ofMillis(50), NO_LIMIT = Duration.ofHours(1);
 
         final Job job;
         final String topic, id;
@@ -329,11 +336,12 @@ public class Witness {
             switch (application) {
                 case "produce": case "compaction": produce(); break;
                 case "idempotence": produce("enable.idempotence", true); break;
-                case "consume": readAll("consume the records", topic); break;
+                case "consume": job.sends("Fetch"); readAll("consume the records", topic); break;
                 case "seek": seek(); break;
-                case "group": rebalance(); break;
+                case "group": job.sends(GROUP_APIS + " Heartbeat LeaveGroup Fetch"); rebalance(); break;
                 case "group-848":
                     requireRelease(4, 0, "the consumer protocol");
+                    job.sends("FindCoordinator ConsumerGroupHeartbeat OffsetFetch Fetch");
                     rebalance("group.protocol", "consumer");
                     break;
                 case "offsets": resume(); break;
@@ -417,6 +425,13 @@ public class Witness {
             for (Future<RecordMetadata> result : results) result.get();
         }
 
+        /** Writes for a task that is about something else. */
+        void prepare(Producer<String, String> producer, int first, int count) throws Exception {
+            job.blame("produce");
+            write(producer, topic, first, count);
+            job.blame("");
+        }
+
         /** Polls until every partition has delivered exactly its records from `first` to before `end`. */
         void receive(Consumer<String, String> consumer, int first, int end) {
             int[] next = new int[PARTITIONS];
@@ -456,6 +471,7 @@ public class Witness {
         // ---- one for each workflow ----
 
         void produce(Object... settings) throws Exception {
+            job.sends("InitProducerId Produce Fetch");
             job.stage("produce with the default settings");
             Producer<String, String> producer = producer(settings);
             for (int first = 0; first < RECORDS; first += BATCH) write(producer, topic, first, BATCH);
@@ -463,6 +479,7 @@ public class Witness {
         }
 
         void seek() {
+            job.sends("ListOffsets");
             long time = Long.parseLong(job.values.get("timestamp")) + BATCH * TIMESTAMP_STEP_MS;
             job.stage("find the earliest and the latest offset");
             Consumer<String, String> consumer = consumer();
@@ -500,6 +517,7 @@ public class Witness {
         }
 
         void resume() {
+            job.sends("FindCoordinator OffsetCommit OffsetFetch");
             job.stage("fetch the offsets of a group that has not committed any");
             Consumer<String, String> standalone = consumer("group.id", id, "enable.auto.commit", false);
             expect("wrong-committed-offset", "the committed offsets", forAll(-1L), committed(standalone));
@@ -522,6 +540,7 @@ public class Witness {
         }
 
         void transact() throws Exception {
+            job.sends("FindCoordinator InitProducerId Produce EndTxn Fetch");
             Producer<String, String> producer = transactionalProducer();
             job.stage("commit a transaction");
             for (int first = 0; first < RECORDS; first += BATCH) {
@@ -533,6 +552,7 @@ public class Witness {
         }
 
         void copy() throws Exception {
+            job.sends(GROUP_APIS + " InitProducerId Produce TxnOffsetCommit EndTxn Fetch");
             job.stage("join a new group and consume");
             Consumer<String, String> member = member("enable.auto.commit", false, "isolation.level", "read_committed");
             receive(member, 0, RECORDS);
@@ -551,6 +571,7 @@ public class Witness {
 
         /** A new share group starts at the log's end, so records are written until each partition delivers one. */
         void share() throws Exception {
+            job.sends("FindCoordinator ShareGroupHeartbeat ShareFetch ShareAcknowledge");
             job.stage("join a new share group");
             AutoCloseable consumer = job.open(config -> (AutoCloseable) Class
                 .forName("org.apache.kafka.clients.consumer.KafkaShareConsumer")
@@ -563,11 +584,11 @@ public class Witness {
             int end = 0;
             for (; next.size() < PARTITIONS; end++) {
                 job.progress = (PARTITIONS - next.size()) + " partitions have delivered no record";
-                write(producer, topic, end, 1);
+                prepare(producer, end, 1);
                 pollShared(consumer, next, end + 1);
             }
             job.stage("consume and acknowledge each record once");
-            write(producer, topic, end, RECORDS);
+            prepare(producer, end, RECORDS);
             int last = end + RECORDS;
             await("the records have arrived", true, () -> {
                 pollShared(consumer, next, last);
@@ -581,6 +602,9 @@ public class Witness {
                 verify(record, next.getOrDefault(record.partition(), record.offset()).intValue(), end);
                 next.put(record.partition(), record.offset() + 1);
             }
+            var results = (Map<?, Optional<Exception>>) call(consumer, "commitSync", Duration.class, NO_LIMIT);
+            for (Optional<Exception> error : results.values())
+                if (error.isPresent() && !(error.get() instanceof RetriableException)) throw error.get();
         }
 
         static Object call(Object target, String method, Class<?> type, Object argument) throws Exception {
@@ -601,6 +625,7 @@ public class Witness {
         }
 
         void manageTopic() throws Exception {
+            job.sends("CreateTopics DeleteTopics");
             Map<String, String> configs = new HashMap<>();
             job.values.forEach((name, value) -> {
                 if (name.startsWith("topic.")) configs.put(name.substring("topic.".length()), value);
@@ -617,6 +642,7 @@ public class Witness {
         }
 
         void changeConfig() throws Exception {
+            job.sends("IncrementalAlterConfigs DescribeConfigs");
             ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
             ConfigEntry entry = new ConfigEntry("retention.ms", "86400001");
             job.stage("change a topic's config");
@@ -630,6 +656,7 @@ public class Witness {
 
         @SuppressWarnings({"deprecation", "removal"})
         void describeGroup() throws Exception {
+            job.sends(GROUP_APIS + " ListGroups DescribeGroups");
             job.stage("join a new group");
             awaitBalance(List.of(member()));
             job.stage("list the groups");
@@ -643,11 +670,15 @@ public class Witness {
         }
 
         void findLeaders() throws Exception {
+            job.sends("Produce");
             job.stage("list the topics");
             Admin admin = admin();
             await("the topic is listed", true, () -> admin.listTopics().names().get().contains(topic));
+            job.stage("find the leader of each partition");
+            await("the partitions with a leader", (long) PARTITIONS,
+                () -> describe(admin).partitions().stream().filter(it -> it.leader() != null).count());
             job.stage("reach the leader of each partition");
-            write(producer("enable.idempotence", false), topic, 0, 1);
+            prepare(producer("enable.idempotence", false), 0, 1);
         }
     }
 }

@@ -162,7 +162,9 @@ void cf_app_config_admin(struct cf_app *app)
 
 	start_admin();
 	cf_app_stage("describe a topic's configs");
-	describe_config(app->topic, name);
+	while (!*describe_config(app->topic, name))
+		if (!may_retry())
+			cf_app_fail(0, "%s has no value", name);
 	/* Current clients use IncrementalAlterConfigs, which librdkafka has only since 2.2. */
 	cf_app_when("with AlterConfigs");
 	cf_app_stage("change a topic's config");

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -28,6 +29,7 @@ static char wrong_offset[TEXT_SIZE]; /* the first that a delivery report had, or
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 /* The last warning, which is the likeliest cause of a timeout. */
 static char hint[TEXT_SIZE];
+static atomic_bool is_task_done;
 
 static void print_take(json_t *message)
 {
@@ -121,6 +123,7 @@ void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...)
 
 void cf_app_when(const char *condition)
 {
+	is_task_done = true;
 	report_take(json_pack("{s:s?, s:b}", "when", condition, "taskDone", true));
 }
 
@@ -195,14 +198,14 @@ static void skip_old_scram(void)
 		cf_app_skip("has a SCRAM bug that makes current brokers reject its login; librdkafka 2.6.1 fixes it");
 }
 
-/* librdkafka tells the versions that it has negotiated only in its debug log. */
+/* librdkafka tells the versions that it has negotiated only in its debug log. Only those of the task count. */
 static void note_request(const char *text)
 {
 	static json_t *versions;
 	const char *sent = strstr(text, ": Sent "), *end = sent ? strstr(sent, "Request (v") : NULL;
 	char api[TEXT_SIZE];
 
-	if (!end)
+	if (!end || is_task_done)
 		return;
 	sent += strlen(": Sent ");
 	snprintf(api, sizeof api, "%.*s", (int)(end - sent), sent);

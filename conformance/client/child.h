@@ -9,7 +9,7 @@
  * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N,
  * "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka, or a broker
  * setting. {"taskDone": true} follows the workflow's ordinary task. "release" and "versions" (API -> the newest one
- *that the client sends) describe the client.
+ * that the task sends) describe the client.
  */
 #ifndef KASSAY_CONFORMANCE_CHILD_H
 #define KASSAY_CONFORMANCE_CHILD_H

@@ -3,11 +3,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -21,7 +23,7 @@
 
 EMBED(cf_witness_source, "conformance/client/Witness.java");
 
-enum { START_MS = 120000, START_JOB = 0, TEXT_SIZE = 300 };
+enum { START_MS = 120000, SEND_MS = 30000, START_JOB = 0, TEXT_SIZE = 300 };
 
 /* A job that awaits its lines. The reader closes `input` after the last one. */
 struct job {
@@ -307,6 +309,22 @@ void cf_java_close(struct cf_java *java)
 
 /* ---- running a job ---- */
 
+/* A truststore can be larger than the socket's buffer. */
+static bool send_all(int socket, const char *text)
+{
+	for (size_t left = strlen(text); left > 0;) {
+		if (poll(&(struct pollfd){.fd = socket, .events = POLLOUT}, 1, SEND_MS) == 0)
+			return false;
+		ssize_t sent = send(socket, text, left, MSG_NOSIGNAL | MSG_DONTWAIT);
+
+		if (sent < 0 && errno != EAGAIN && errno != EINTR)
+			return false;
+		text += MAX(sent, 0);
+		left -= (size_t)MAX(sent, 0);
+	}
+	return true;
+}
+
 /* A JVM that still has jobs is freed by the last of them. */
 static void retire_if_ended(struct cf_java *java)
 {
@@ -324,7 +342,7 @@ static void retire_if_ended(struct cf_java *java)
 		jvm_free(jvm);
 }
 
-/* Returns the JVM that has got the job, or NULL with err. *report gets the client's release and versions. */
+/* Returns the JVM that has got the job, or NULL with err. *report gets the client's release. */
 static struct jvm *submit(struct cf_java *java, struct job *job, const char *line, json_t **report, struct kt_err *err)
 {
 	struct jvm *jvm = NULL;
@@ -336,9 +354,9 @@ static struct jvm *submit(struct cf_java *java, struct job *job, const char *lin
 		jvm = java->jvm;
 		*report = json_deep_copy(java->client);
 		snprintf(number, sizeof number, "%ld", job->number);
-		/* If the JVM has died, its reader ends the job. If it reads nothing, the job hangs. */
-		send(jvm->socket, number, strlen(number), MSG_NOSIGNAL | MSG_DONTWAIT);
-		send(jvm->socket, line, strlen(line), MSG_NOSIGNAL | MSG_DONTWAIT);
+		/* After a part of a line, the JVM can take no further job. Its reader ends those that it has. */
+		if (!send_all(jvm->socket, number) || !send_all(jvm->socket, line))
+			kill(-jvm->pid, SIGKILL);
 	}
 	pthread_mutex_unlock(&java->lock);
 	return jvm;

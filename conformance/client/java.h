@@ -6,8 +6,8 @@
  *	NUMBER NAME=BASE64...
  *
  * The JVM responds with the lines of child.h, each after the job's number, and then with "NUMBER end". Job 0 is its own
- * start, and tells the client's "release" and "versions". A JVM that has hung or died gets no further jobs. It is
- *killed when the jobs that it still runs have ended, and it halts by itself when this process is gone.
+ * start, and tells the client's "release". A JVM that has hung or died gets no further jobs. It is
+ * killed when the jobs that it still runs have ended, and it halts by itself when this process is gone.
  */
 #ifndef KASSAY_CONFORMANCE_CLIENT_JAVA_H
 #define KASSAY_CONFORMANCE_CLIENT_JAVA_H

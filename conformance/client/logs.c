@@ -1,4 +1,6 @@
 /* Applications that write and read without groups or transactions. */
+#include <poll.h>
+
 #include "conformance/client/app.h"
 
 static struct cf_app_log written;
@@ -27,9 +29,33 @@ void cf_app_compaction(struct cf_app *app)
 	cf_app_read_back(app, &written);
 }
 
+static int count_leaders(const struct rd_kafka_metadata *metadata)
+{
+	int count = 0;
+
+	for (int i = 0; metadata->topic_cnt > 0 && i < metadata->topics[0].partition_cnt; i++)
+		for (int k = 0; k < metadata->broker_cnt; k++)
+			count += metadata->topics[0].partitions[i].leader == metadata->brokers[k].id;
+	return count;
+}
+
 void cf_app_routing(struct cf_app *app)
 {
-	write_batches(app);
+	rd_kafka_t *producer = cf_app_client(RD_KAFKA_PRODUCER, NULL);
+	const struct rd_kafka_metadata *metadata;
+	int led = 0;
+
+	cf_app_stage("find the leader of each partition");
+	while (led < app->partitions && !cf_app_expired()) {
+		cf_app_check(rd_kafka_metadata(producer, 0, rd_kafka_topic_new(producer, app->topic, NULL), &metadata,
+					       cf_app_left_ms()));
+		led = count_leaders(metadata);
+		poll(NULL, 0, CF_APP_POLL_MS);
+	}
+	cf_app_expect("the partitions with a leader", app->partitions, led);
+	cf_app_stage("reach the leader of each partition");
+	cf_app_log_init(&written, app->topic, app->partitions);
+	cf_app_fill(producer, &written, app->partitions);
 }
 
 void cf_app_produce(struct cf_app *app)

@@ -192,11 +192,14 @@ static const struct cf_workflow *find_origin(const struct cf_failures *all, cons
 
 /* ---- real clients ---- */
 
-/* Whether an outdated client has sent the version of a failure that the newest clients do not meet. */
-static bool meets_unused_version(json_t *report, const struct cf_failure *failure)
+/* Whether an outdated client's task has sent a version that fails, and that the newest clients do not choose. */
+static bool meets_unused_version(json_t *client, const struct cf_failure *failure)
 {
-	json_t *row = failure->row;
+	json_t *row = failure->row, *report = cf_row_client_report(client);
 
+	if (!cf_row_fails_task(client) || cf_kinds[cf_row_kind(row)].effect < CF_EFFECT_STOPS ||
+	    cf_kind_is_wrong_data(cf_row_kind(client)))
+		return false;
 	return cf_flag(report, "outdated") && cf_flag(failure->impact, "unusedVersion") && is_ordinary(failure) &&
 	       json_equal(json_object_get(row, "version"),
 			  json_object_get(json_object_get(report, "versions"), cf_text(row, "api")));
@@ -208,7 +211,7 @@ static bool may_explain(const struct cf_failure *cause, const struct cf_failure 
 	bool is_related = cause->own == client->own || cause->own == client->blamed ||
 			  (cause->rating == CF_FAILS && cf_workflow_builds_on(client->own->name, cause->blamed->name));
 
-	return is_related && (meets_unused_version(cf_row_client_report(client->row), cause) ||
+	return is_related && (meets_unused_version(client->row, cause) ||
 			      (cause->rating <= client->rating &&
 			       (json_array_size(names) == 0 || cf_mentions(names, cf_row_client_name(client->row)))));
 }

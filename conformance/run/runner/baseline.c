@@ -128,13 +128,6 @@ static void keep_only_lost_data(json_t *differences)
 			json_array_remove(differences, i);
 }
 
-/* Up to 0.8.0, a client had other stages and fewer reads, so the same bug may show in another one now. */
-static bool predates_witness(json_t *row, json_t *known)
-{
-	return cf_row_client_report(row) && json_array_size(known) > 0 &&
-	       !json_object_get(json_array_get(known, 0), "variation");
-}
-
 static struct comparison compare(json_t *baseline, json_t *row)
 {
 	struct comparison c = {baseline, row, cf_baseline_case(baseline, cf_text(row, "id")), cf_baseline_entry(row),
@@ -148,12 +141,9 @@ static struct comparison compare(json_t *baseline, json_t *row)
 	if (has_only_kind)
 		known = json_pack("[{s:s, s:I}]", "kind", cf_text(c.before, "kind"), "step",
 				  cf_integer(c.before, "steps", 0));
-	enum cf_known_from source = is_outdated && cf_has_failed(row) ? CF_FROM_EARLIER_RELEASE
-				    : predates_witness(row, known)    ? CF_FROM_PROFILE
-								      : CF_FROM_BASELINE;
-
 	json_array_foreach (differences_of(c.now), i, difference)
-		if (!cf_is_known(difference, known, source))
+		if (!cf_is_known(difference, known,
+				 is_outdated && cf_has_failed(row) ? CF_FROM_EARLIER_RELEASE : CF_FROM_BASELINE))
 			json_array_append(c.unknown, difference);
 	/* That release did not have the case, so it could not see what else the case finds either. */
 	if (is_outdated && !c.before &&
@@ -247,10 +237,14 @@ bool cf_baseline_wants_repeat(json_t *baseline, json_t *row)
 	return cf_has_failed(row) && (is_all_unsteady || ends_early);
 }
 
-/* A basic that the baseline lacks, and a case that was blocked there, may show what other cases have shown instead. */
+/* A basic or a witness that the baseline lacks, and a case that was blocked there, may show what other cases have shown
+ * instead. */
 static bool had_no_chance(const struct comparison *c)
 {
-	return c->before ? cf_flag(c->before, "blocked") : strcmp(cf_text(c->row, "family"), "sanity") == 0;
+	const char *family = cf_text(c->row, "family");
+
+	return c->before ? cf_flag(c->before, "blocked")
+			 : strcmp(family, "sanity") == 0 || strcmp(family, CF_WITNESS_FAMILY) == 0;
 }
 
 /* The number of the baseline's cases from which a symptom may have moved to the row. */

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/result/workflows.h"
 #include "conformance/run/runner/blocking.h"
 #include "conformance/run/runner/recovery.h"
 #include "conformance/run/runner/repeats.h"
@@ -327,9 +328,10 @@ static void examine(struct cf_work *work, size_t i)
 	struct cf_task *task = &work->tasks[i];
 
 	task->is_sound = cf_row_verdict(task->ending.row) <= CF_PASS_LENIENT || cf_flag(task->ending.row, "completed");
+	/* Cases that a profile expects to fail for a fault with unusual records must go on failing. */
 	if (cf_work_item(work, i)->may_fail && cf_row_verdict(task->ending.row) == CF_FAIL)
 		excuse(task->ending.row);
-	if (cf_is_records_basic(cf_text(task->ending.row, "case")) && cf_row_verdict(task->ending.row) == CF_FAIL)
+	else if (cf_is_records_basic(cf_text(task->ending.row, "case")) && cf_row_breaks_workflow(task->ending.row))
 		work->runner->target->limits->wants_plain_records = true;
 	if (!cf_work_goes_on(work) || !cf_basic_is_broken(&task->ending))
 		return;

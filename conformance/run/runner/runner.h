@@ -23,13 +23,13 @@ struct cf_selection {
 	json_t *rerun;                       /* a result: what was not as expected in it, or not run; or NULL */
 };
 
-/* What every client needs; what decides the grades, and the rules; all other cases. */
 /* The basic that writes the unusual records which the verb `write` mixes with plain ones. */
 static inline bool cf_is_records_basic(const char *case_id)
 {
 	return strcmp(case_id, "sanity.records") == 0;
 }
 
+/* What every client needs; the real clients; the core cases and the rules; all other cases. */
 enum cf_run_stage { CF_BASICS, CF_WITNESSES, CF_BREADTH, CF_DEPTH, CF_STAGES };
 
 struct cf_item {

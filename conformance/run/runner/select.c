@@ -193,7 +193,8 @@ static struct cf_item *add(struct cf_items *items, const struct cf_instance *ins
 	item->disabled = why_not != NULL;
 	item->alone = instance->cas->destructive || instance->cas->exclusive || instance->cas->quiet ||
 		      is_opening(instance);
-	item->stage = turn == BASICS ? CF_BASICS : turn == WITNESSES ? CF_WITNESSES : turn <= CORE ? CF_BREADTH : CF_DEPTH;
+	item->stage = turn == BASICS ? CF_BASICS : turn == WITNESSES ? CF_WITNESSES
+		      : turn <= CORE ? CF_BREADTH : CF_DEPTH;
 	item->staggered = turn == FRAMES;
 	item->ages = turn == AGED;
 	return item;
@@ -298,7 +299,8 @@ static size_t add_basics(const struct cf_suite *suite, const struct cf_profile *
 		bool is_about_records = cf_is_records_basic(instance->cas->id);
 		bool is_needed = opening && !items->v[0].disabled && !why_not &&
 				 fits_origin(selection, instance->cas) &&
-				 (connects || (is_about_records ? needs.writes : shares_api(instance->cas, opening, &needs.used)));
+				 (connects || (is_about_records ? needs.writes
+								: shares_api(instance->cas, opening, &needs.used)));
 
 		chosen += is_selected;
 		if (is_opening(instance) || (!connects && !opening) || (!is_selected && !is_needed))
@@ -307,7 +309,7 @@ static size_t add_basics(const struct cf_suite *suite, const struct cf_profile *
 
 		item->is_implied = !is_selected;
 		item->may_fail = is_about_records ? needs.fails_writing
- : !connects && shares_api(instance->cas, opening, &needs.failing);
+						  : !connects && shares_api(instance->cas, opening, &needs.failing);
 	}
 	return chosen;
 }

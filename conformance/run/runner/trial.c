@@ -147,8 +147,7 @@ static void look_past_unsteady(struct cf_trial *trial, bool is_alone, struct cf_
 	    !(cf_row_fails_task(row) || cf_baseline_wants_repeat(trial->runner->baseline, row)))
 		return;
 	attempt_once(trial, is_alone, trail);
-	if (cf_row_fails_task(row) && cf_flag(cf_row_client_report(trial->rows[1]), "taskDone") &&
-	    trial->attempts[1].verdict != CF_FAIL)
+	if (cf_row_fails_task(row) && trial->attempts[1].verdict != CF_FAIL)
 		json_object_set_new(row, "when", json_string("in one of two attempts"));
 	if (trial->attempts[1].verdict == CF_FAIL ||
 	    (trial->runner->strict && trial->attempts[1].verdict == CF_PASS_LENIENT))

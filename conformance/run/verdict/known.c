@@ -4,7 +4,6 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
-#include "conformance/run/result/witnesses.h"
 
 static bool same_text(json_t *a, json_t *b, const char *member)
 {
@@ -63,6 +62,25 @@ static bool follows_from(json_t *finding, json_t *other)
 	}
 }
 
+static bool is_former_stage(json_t *known, json_t *difference)
+{
+#define CF_X(former, current) {former, current},
+	static const char *const stages[][2] = {CF_FORMER_STAGES(CF_X)};
+#undef CF_X
+
+	for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
+		if (strcmp(cf_text(known, "field"), stages[i][0]) == 0 &&
+		    strcmp(cf_text(difference, "field"), stages[i][1]) == 0)
+			return true;
+	return false;
+}
+
+bool cf_had_kind(json_t *difference, enum cf_kind kind)
+{
+	return kind == former_kind(difference) ||
+	       (cf_row_kind(difference) == CF_KIND_RETRY_OFFSET && kind == CF_KIND_LOST);
+}
+
 static bool covers(json_t *known, json_t *difference, enum cf_known_from source)
 {
 	enum cf_kind kind = cf_row_kind(difference), known_kind = cf_row_kind(known);
@@ -74,14 +92,15 @@ static bool covers(json_t *known, json_t *difference, enum cf_known_from source)
 
 	switch (source) {
 	case CF_FROM_BASELINE:
-		/* Releases up to 0.8.0 took a retry's wrong offset for wrong data. */
-		return is_same || (kind == CF_KIND_RETRY_OFFSET &&
-				   (known_kind == former_kind(difference) || known_kind == CF_KIND_LOST));
+		return is_same || (is_alike && is_former_stage(known, difference)) ||
+		       (kind == CF_KIND_RETRY_OFFSET && cf_had_kind(difference, known_kind));
 	case CF_FROM_EARLIER_STEPS:
 		return !cf_flag(known, CF_UNCONFIRMED) &&
 		       (is_same || (cf_flag(difference, "ledger") && follows_from(difference, known)));
 	case CF_FROM_OTHER_CASES:
-		return is_alike && strcmp(symptom_field(known), symptom_field(difference)) == 0 &&
+		return is_alike &&
+		       (strcmp(symptom_field(known), symptom_field(difference)) == 0 ||
+			is_former_stage(known, difference)) &&
 		       cf_integer(known, "errorCode", 0) == cf_integer(difference, "errorCode", 0);
 	case CF_FROM_PROFILE:
 		return kind == known_kind || !cf_kind_is_wrong_data(kind);
@@ -138,9 +157,6 @@ json_t *cf_row_identities(json_t *row)
 	}
 	json_array_foreach (strcmp(cf_text(row, "level"), "should") == 0 ? list : NULL, i, difference)
 		json_object_set(difference, "level", json_object_get(row, "level"));
-	/* The same stage of two clients is not the same symptom. */
-	json_array_foreach (cf_row_client_report(row) ? list : NULL, i, difference)
-		json_object_set(difference, "variation", json_object_get(cf_row_client_report(row), "client"));
 	if (cf_row_difference(row))
 		return list;
 	json_t *own = add_identity(list, row, NULL);

@@ -27,4 +27,18 @@ json_t *cf_row_identities(json_t *row);
 /* Returns a new object with only the members that make up a difference's symptom. */
 json_t *cf_symptom_of(json_t *difference);
 
+/* Whether an earlier release may have given a difference this other kind. */
+bool cf_had_kind(json_t *difference, enum cf_kind kind);
+
+/* X(former, current): a fault that stopped librdkafka in the first stage up to 0.8.0 may now stop it in the second. */
+#define CF_FORMER_STAGES(X)                                                                     \
+	X("produce with compression.type=none and acks=1", "produce with the default settings") \
+	X("produce the test records", "reach the leader of each partition")                     \
+	X("produce the test records", "produce unusual records")                                \
+	X("consume with the default limits", "consume unusual records")                         \
+	X("consume and commit as the only member", "consume as the only member")                \
+	X("consume and commit in a group", "join a new group")                                  \
+	X("resume after the last committed transaction", "fetch the committed offsets")         \
+	X("describe the changed config", "describe a topic's configs")
+
 #endif

@@ -130,6 +130,9 @@ static const struct {
 	{"further requests with", "more Fetch requests"},
 	{"the target does not answer", "the broker no longer responds"},
 	{"and no request awaits", "but no request is waiting"},
+#define CF_X(former, current) {"failed to " former, "failed to " current},
+	CF_FORMER_STAGES(CF_X)
+#undef CF_X
 };
 
 static bool has_prefix(const char *text, const char *prefix)
@@ -180,7 +183,7 @@ static long step_of(const char *reason)
 /* An earlier release may have given the same failure another kind. */
 static bool expects_former_kind(json_t *row, const struct cf_expected_failure *failure)
 {
-	return failure->kind && cf_kind_find(cf_text(row, "formerKind")) == failure->kind;
+	return failure->kind && cf_had_kind(row, failure->kind);
 }
 
 /* Releases up to 0.6.0 ended a case at the first bytes after a response, which they called unreadable. `description`

@@ -38,6 +38,8 @@ rules "$drops_empty"
 expect 1 'empty values are dropped' run --only produce.topics --only fetch.consume.tail
 holds "$result" '[.causes[] | [.kind, .grade, .when, .cases]] ==
 	[["records-lost", "unsafe", "with an empty value", ["sanity.records"]]]'
+echo '{"expectedFailures": [{"case": "sanity.records", "kind": "records-lost", "why": "known"}]}' >"$dir/profile.json"
+expect 0 'a profile expects that' run --only produce.topics --profile "$dir/profile.json"
 rules "$drops_empty" "$(rule Produce '"record": {"key": "key-2"}' '{"ackWithoutApply": true}')"
 expect 1 'that hides no loss of a plain record' run --only produce.topics
 holds "$result" '.causes[0] | .kind == "records-lost" and .grade == "fails"'

@@ -58,6 +58,17 @@ seek_is '[null, "open"]'
 says '^  seek +untested .*stopped by a bug of produce'
 says '^  produce +fails '
 
+# Release 0.8.0 met that fault in a stage of another name.
+former='produce with compression.type=none and acks=1'
+jq --arg former "$former" '(.cases[] | select(.id == "client.produce") | ., .differences[]).field = $former' "$result" \
+	>"$dir/former.json"
+expect 0 'its baseline still knows the fault' run --only client.produce --baseline "$dir/former.json"
+sed "s/$former/produce with compression.type=gzip and acks=all/" "$dir/former.json" >"$dir/later.json"
+expect 1 'but not if a later stage failed there' run --only client.produce --baseline "$dir/later.json"
+jq -n --arg message "step 1 client: librdkafka failed to $former: " \
+	'{expectedFailures: [{case: "client.produce", message: $message, why: "known"}]}' >"$dir/profile.json"
+expect 0 'and so does its profile' run --only client.produce --profile "$dir/profile.json"
+
 expect 2 'a class path without the client, or no JDK' run --java-client "$dir"
 says '^conformance run: --java-client: .*package default-jdk-headless'
 expect 2 'a JAVA_HOME without Java' env JAVA_HOME="$dir" "$build/conformance" run -b "$bootstrap" --java-client "$dir"
