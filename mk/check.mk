@@ -186,6 +186,12 @@ check-clients: all
 .PHONY: check-grades
 check-grades: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-grades.sh $(CLAIMS)
+	@BUILD=$(BUILD) fixtures/scripts/check/check-grades.sh --java $(CLAIMS)
+
+.PHONY: check-generated
+check-generated: all
+	@BUILD=$(BUILD) fixtures/scripts/check/check-grades.sh --faults
+	@BUILD=$(BUILD) fixtures/scripts/check/check-grades.sh --java --generated $(or $(SEED),$$$$) --count $(or $(COUNT),10)
 
 .PHONY: check-reactions
 check-reactions: $(BUILD)/fakebroker $(BUILD)/clients-python/installed

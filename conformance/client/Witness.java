@@ -19,6 +19,7 @@ import org.apache.kafka.common.protocol.*;
 import org.apache.kafka.common.security.auth.*;
 import org.apache.kafka.common.security.oauthbearer.*;
 import org.apache.kafka.common.serialization.*;
+import org.slf4j.LoggerFactory;
 
 /**
  * Does each workflow's ordinary task with the user's release of Kafka's Java client. java.h has the protocol.
@@ -34,6 +35,7 @@ public class Witness {
     public static void main(String[] args) {
         System.setErr(new Log());
         System.setOut(System.err);
+        LoggerFactory.getILoggerFactory(); // Without its jar, the start must fail, and not each task.
         OUT.println("0 {\"release\": " + quote(RELEASE) + "}");
         OUT.println("0 end");
         new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().map(Job::new)
@@ -159,6 +161,8 @@ public class Witness {
                 if (cause instanceof ApiException) code = Errors.forException(cause).code();
             }
             if (thrown instanceof Obstacle) finish("\"obstacle\": " + shown(thrown.getMessage()));
+            if (outer instanceof LinkageError)
+                finish("\"obstacle\": " + shown("the class path of --java-client is incomplete: " + describe(outer)));
             if (thrown instanceof Wrong) fail(thrown.getMessage(), ", \"kind\": " + quote(((Wrong) thrown).kind));
             fail(describe(outer) + (root == outer ? "" : "; caused by " + describe(root)),
                 String.format(", \"code\": %s, \"exception\": %s, \"timedOut\": %s", code,

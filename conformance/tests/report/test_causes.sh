@@ -4,8 +4,9 @@ cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 only_cases sanity/{target,records}.json produce/{topics,idempotent.first}.json records/idempotence.duplicate.json \
-	api/wait.data.json fetch/consume.tail.json routing/newer-client.json compaction/{consume,idempotent-write}.json
-start --port 0 || exit 1
+	api/wait.data.json fetch/consume.tail.json routing/newer-client.json compaction/{consume,idempotent-write}.json \
+	groups/admin.{members,type}.json api/metadata.internal.json
+start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" "$@"; }
 # rule API MATCH_MEMBERS ACTION
 rule() { echo "{\"match\": {\"api\": \"$1\"${2:+, $2}}, \"action\": $3}"; }
@@ -63,6 +64,11 @@ omits 'an event that has not happened is not named' 'compacted gaps'
 rules "$(rule Produce '"nth": 4' '{"error": "UNKNOWN_SERVER_ERROR"}')"
 expect 1 'a later step' run --skip 'sanity.*' --only compaction.consume
 says 'compacted gaps'
+
+rules "$(rule DescribeGroups '' '{"set": {"groups.members.clientHost": ""}}')" \
+	"$(rule ListGroups '' '{"set": {"groups.groupType": ""}}')" "$(rule Metadata '' '{"set": {"topics.isInternal": false}}')"
+expect 1 'blank fields that administrators read' run --only 'groups.admin.*' --only api.metadata.internal
+says ': 2 pass, 3 fail$'
 
 start --port 0 --mutant records.duplicate-unknown --mutant records.gap-taken || exit 1
 expect 1 'a retry that is stored again' run --only produce.idempotent.first
