@@ -360,6 +360,18 @@ static void check_config_source(const struct cf_sent_request *request, json_t *c
 		cf_text(config, "name"), cf_integer(config, "configType", 0));
 }
 
+/* The Java client looks its group up by id, and throws an exception if the response lacks it. */
+static void check_fetched_groups(const struct cf_sent_request *request, json_t *response, struct kt_err *why)
+{
+	static const struct item_fields groups = {"groups", "groupId", NULL};
+	json_t *requested = items_of(request->body, &groups), *returned = items_of(response, &groups);
+
+	if (names_its_items(request, &groups) && json_array_size(requested) == 1)
+		require_subset(requested, returned, "is the requested group, but the response has no such groupId", why);
+	json_decref(requested);
+	json_decref(returned);
+}
+
 /* The leader assigns partitions to the members that it gets. */
 static void check_leader(const struct cf_sent_request *request, json_t *response, struct kt_err *why)
 {
@@ -417,6 +429,8 @@ const struct cf_invariant cf_invariants[] = {
 	{"invariants.described-configs", "The configs in a DescribeConfigs response have a valid source and type",
 	 KW_API_DescribeConfigs, "results.configs", check_config_source, CF_KIND_FATAL_VALUE, "configSource",
 	 "config-admin", .client = "Java"},
+	{"invariants.fetched-groups", "An OffsetFetch response names the requested group", KW_API_OffsetFetch, "",
+	 check_fetched_groups, CF_KIND_FATAL_VALUE, "groupId", "committed-offsets", .client = "Java", .is_new = true},
 	{"invariants.leader", "The leader's JoinGroup response lists the members, including the leader",
 	 KW_API_JoinGroup, "", .check = check_leader, .field = "members", .is_new = true},
 	{"invariants.errors.Produce", "Produce returns no retriable code on which librdkafka fails", KW_API_Produce,

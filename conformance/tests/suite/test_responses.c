@@ -46,7 +46,8 @@ static bool violates(const char *name, int api, const char *response_format, con
 {
 	const struct cf_invariant *invariant = cf_invariants;
 	const struct kw_msg *message = kw_response(api);
-	struct cf_sent_request request = {api, message->versions.max, .body = parse("{'topics': [{'name': 't'}]}")};
+	struct cf_sent_request request = {api, message->versions.max,
+					  .body = parse("{'topics': [{'name': 't'}], 'groups': [{'groupId': 'g'}]}")};
 	json_t *given = parse(response_format, part), *response;
 	struct kt_err err = {0};
 	struct kw_arena arena;
@@ -106,6 +107,7 @@ static const struct {
 	 "{'results': [{'configs': [{%s}]}]}",
 	 "'configSource': 5",
 	 {"'configSource': -1", "'configSource': 5, 'configType': -1"}},
+	{"fetched-groups", KW_API_OffsetFetch, "{'groups': [{'groupId': '%s'}]}", "g", {"", "h"}},
 	{"leader",
 	 KW_API_JoinGroup,
 	 "{'leader': 'a', 'memberId': 'a', 'members': [%s]}",
