@@ -9,15 +9,18 @@
 
 static struct {
 	bool reconcile, json, all;
-	const char *alias;
+	struct lg_aliases aliases;
 } given;
 
 static const struct kt_opt options[] = {
 	KT_FLAG(0, "reconcile", &given.reconcile,
 		"compare the record counts in two files from the AuditObserver plugin, by topic and time bucket"),
-	KT_STR(0, "source-alias", "ALIAS", &given.alias,
+	KT_STR(0, "source-alias", "ALIAS", &given.aliases.source,
 	       "compare each topic of A with ALIAS.topic of B, as MirrorMaker 2 names its copies, and leave out "
-	       "MirrorMaker's own topics, B's other topics, and their copies in A"),
+	       "MirrorMaker's own topics and B's other topics"),
+	KT_STR(0, "target-alias", "ALIAS", &given.aliases.target,
+	       "in a two-way mirror, leave out A's copies from B, which are named ALIAS.topic; '' if there are none "
+	       "(default: the one prefix whose topics all have the record counts of B's own)"),
 	KT_FLAG('j', "json", &given.json, "print the result as JSON"),
 	KT_FLAG(0, "all", &given.all, "also list the time buckets whose counts are equal in both files"),
 	KT_END
@@ -48,9 +51,11 @@ static int report(const char *a, const char *b, struct kt_err *err)
 
 	if (!given.reconcile)
 		kt_fail(err, KT_EUSAGE, "no report type was given; use --reconcile");
-	else if (given.alias && !given.alias[0])
+	else if (given.aliases.source && !given.aliases.source[0])
 		kt_fail(err, KT_EUSAGE, "--source-alias needs the name that MirrorMaker 2 has for the source cluster");
-	else if (lg_reconcile(a, b, given.alias, &reconciliation, err) == 0)
+	else if (given.aliases.target && !given.aliases.source)
+		kt_fail(err, KT_EUSAGE, "--target-alias needs --source-alias");
+	else if (lg_reconcile(a, b, given.aliases.source ? &given.aliases : NULL, &reconciliation, err) == 0)
 		status = reconciliation.folded || !reconciliation.ntopics ? KT_EXIT_INCOMPLETE :
 			 reconciliation.same ? KT_EXIT_OK : KT_EXIT_VERDICT;
 	else if (err->code == KT_ENOMEM)

@@ -39,8 +39,24 @@ static bool was_copied(json_t *target, const char *prefix, const char *source_al
 	return false;
 }
 
-/* The source has ALIAS.topic for a topic of the target's own. A source topic whose name only looks like that, and that
- * was not copied at all, is mistaken for such a copy. */
+/* Whether each PREFIX.topic of the source has exactly the records of that topic in the target. Fewer would also fit a
+ * topic that only has such a name and was never copied. MirrorMaker's own topics are never at rest. */
+static bool has_only_copies(json_t *source, json_t *target, const char *prefix)
+{
+	size_t n = strlen(prefix), copies = 0;
+	const char *topic;
+	json_t *records;
+
+	json_object_foreach (source, topic, records) {
+		if (!lg_mirror_came_from(topic, prefix) || lg_is_mirror_topic(topic, prefix))
+			continue;
+		if (strncmp(topic, prefix, n) != 0 || !json_equal(records, json_object_get(target, topic + n + 1)))
+			return false;
+		copies++;
+	}
+	return copies > 0;
+}
+
 char *lg_mirror_target_alias(json_t *source, json_t *target, const char *source_alias)
 {
 	const char *topic;
@@ -61,5 +77,8 @@ char *lg_mirror_target_alias(json_t *source, json_t *target, const char *source_
 			alias = prefix;
 		}
 	}
-	return alias;
+	if (alias && has_only_copies(source, target, alias))
+		return alias;
+	free(alias);
+	return NULL;
 }

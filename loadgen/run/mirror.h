@@ -12,8 +12,8 @@ bool lg_is_mirror_topic(const char *topic, const char *alias);
 size_t lg_mirror_alias_length(const char *topic, const char *copy);
 /* Whether the topic has come from the cluster with this alias, directly or through others. */
 bool lg_mirror_came_from(const char *topic, const char *alias);
-/* The alias that a two-way mirror has for the target, as a new string; NULL if the topics, which are the keys of the
- * two objects, show none or several. */
+/* Guesses the alias that a two-way mirror has for the target, from two objects that map topics to record counts.
+ * Returns a new string, or NULL if the evidence is weak. */
 char *lg_mirror_target_alias(json_t *source, json_t *target, const char *source_alias);
 
 #endif

@@ -141,8 +141,12 @@ static char *find_target_alias(const struct lines *lines, const char *alias)
 	json_t *topics[] = {json_object(), json_object()};
 	char *target_alias;
 
-	for (size_t i = 0; i < lines->n; i++)
-		json_object_set(topics[lines->v[i].second], lines->v[i].topic, json_true());
+	for (size_t i = 0; i < lines->n; i++) {
+		const struct line *line = &lines->v[i];
+		double before = json_real_value(json_object_get(topics[line->second], line->topic));
+
+		json_object_set_new(topics[line->second], line->topic, json_real(before + (double)line->records));
+	}
 	target_alias = lg_mirror_target_alias(topics[0], topics[1], alias);
 	json_decref(topics[0]);
 	json_decref(topics[1]);
@@ -295,7 +299,8 @@ static int sum(const struct lines *lines, const char *const files[2], struct lg_
 	return 0;
 }
 
-int lg_reconcile(const char *a, const char *b, const char *alias, struct lg_reconciliation *out, struct kt_err *err)
+int lg_reconcile(const char *a, const char *b, const struct lg_aliases *aliases, struct lg_reconciliation *out,
+		 struct kt_err *err)
 {
 	const char *const files[2] = {a, b};
 	struct lines lines = {0};
@@ -305,12 +310,13 @@ int lg_reconcile(const char *a, const char *b, const char *alias, struct lg_reco
 	rc = read_file(&lines, a, false, err);
 	if (rc == 0)
 		rc = read_file(&lines, b, true, err);
-	if (rc == 0 && alias) {
-		char *target_alias = find_target_alias(&lines, alias);
+	if (rc == 0 && aliases) {
+		const char *target = aliases->target;
 
+		if (!target)
+			target = out->assumed_alias = find_target_alias(&lines, aliases->source);
 		out->left_out = json_object();
-		rc = apply_alias(&lines, alias, target_alias, out->left_out, err);
-		free(target_alias);
+		rc = apply_alias(&lines, aliases->source, target && *target ? target : NULL, out->left_out, err);
 	}
 	if (rc == 0 && lines.n > 0)
 		qsort(lines.v, lines.n, sizeof *lines.v, by_bucket);
@@ -331,6 +337,7 @@ void lg_reconciliation_fini(struct lg_reconciliation *reconciliation)
 	free(reconciliation->buckets);
 	free(reconciliation->topics);
 	json_decref(reconciliation->left_out);
+	free(reconciliation->assumed_alias);
 	*reconciliation = (struct lg_reconciliation){0};
 }
 
@@ -357,9 +364,10 @@ json_t *lg_reconciliation_json(const struct lg_reconciliation *reconciliation)
 
 	json_object_foreach(reconciliation->left_out, topic, value)
 		json_array_append_new(left_out, json_string(topic));
-	return json_pack("{s:b, s:b, s:o, s:o, s:o*}", "same", reconciliation->same, "folded", reconciliation->folded,
-			 "topics", rows_json(reconciliation->topics, reconciliation->ntopics), "buckets",
-			 rows_json(reconciliation->buckets, reconciliation->nbuckets), "leftOut", left_out);
+	return json_pack("{s:b, s:b, s:o, s:o, s:o*, s:s*}", "same", reconciliation->same, "folded",
+			 reconciliation->folded, "topics", rows_json(reconciliation->topics, reconciliation->ntopics),
+			 "buckets", rows_json(reconciliation->buckets, reconciliation->nbuckets), "leftOut", left_out,
+			 "assumedTargetAlias", reconciliation->assumed_alias);
 }
 
 static void add_time(struct kt_table *table, int64_t ms)
@@ -431,6 +439,34 @@ static void suggest_alias(const struct lg_reconciliation *reconciliation, FILE *
 	}
 }
 
+static void print_assumption(const struct lg_reconciliation *reconciliation, FILE *out)
+{
+	const char *topic;
+	json_t *value;
+	size_t n = 0;
+
+	json_object_foreach(reconciliation->left_out, topic, value)
+		n += json_integer_value(value) == FROM_TARGET;
+	lg_printf(out, "; %zu %s not compared, assuming that B's alias is %s (see --target-alias)", n,
+		  n == 1 ? "topic of A was" : "topics of A were", reconciliation->assumed_alias);
+}
+
+/* Names the option if a topic without a copy may itself be the copy of one of B's own. */
+static void suggest_target_alias(const struct lg_reconciliation *reconciliation, FILE *out)
+{
+	for (size_t i = 0; i < reconciliation->ntopics; i++) {
+		const struct lg_audit_row *row = &reconciliation->topics[i];
+		const char *source = strchr(row->topic, '.'), *original = source ? strchr(source + 1, '.') : NULL;
+
+		if (row->a == 0 || row->b > 0 || !original ||
+		    json_integer_value(json_object_get(reconciliation->left_out, original + 1)) != NO_COPY)
+			continue;
+		lg_printf(out, "; if A's %s is a copy from B, leave it out with --target-alias %.*s", source + 1,
+			  (int)(original - source - 1), source + 1);
+		return;
+	}
+}
+
 void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, bool all, FILE *out)
 {
 	size_t unequal = 0;
@@ -451,8 +487,13 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 	print_left_out(reconciliation, out);
 	if (reconciliation->folded)
 		fprintf(out, "\ninconclusive: AuditObserver reached its topic limit and counted the remaining topics "
-			"together as (other); raise the broker config observer.AuditObserver.limit\n");
+			"together as (other); raise the broker config observer.AuditObserver.limit");
 	else
-		fprintf(out, "\n%s\n", reconciliation->same ? "ok" : "the record counts differ");
+		fprintf(out, "\n%s", reconciliation->same ? "ok" : "the record counts differ");
+	if (reconciliation->assumed_alias)
+		print_assumption(reconciliation, out);
+	else
+		suggest_target_alias(reconciliation, out);
+	fputc('\n', out);
 	suggest_alias(reconciliation, out);
 }

@@ -40,17 +40,25 @@ struct lg_reconciliation {
 	bool same;                               /* every topic has as many records in either, and there is one */
 	bool folded;                             /* some records stand under "(other)": of which topics nobody knows */
 	json_t *left_out;                        /* topics that are not mirrored, as keys; NULL without an alias */
+	char *assumed_alias;                     /* the target's, if it was guessed */
+};
+
+/* MirrorMaker 2's names for the two clusters. */
+struct lg_aliases {
+	const char *source;
+	const char *target;                      /* "": the mirror is one-way; NULL: guess */
 };
 
 /* Reads and compares. KT_EFILE, KT_ESYNTAX and the other codes of json.h for a line that is not AuditObserver's;
  * KT_ECORRUPT for a row that is there twice, and for buckets of different lengths; KT_ENOMEM. Errors name file and
- * line. lg_reconciliation_fini() may be called whatever the outcome. With an alias, which may be NULL, the topics of a
+ * line. lg_reconciliation_fini() may be called whatever the outcome. With aliases, which may be NULL, the topics of a
  * get the names of their copies by MirrorMaker 2. */
-int lg_reconcile(const char *a, const char *b, const char *alias, struct lg_reconciliation *out, struct kt_err *err);
+int lg_reconcile(const char *a, const char *b, const struct lg_aliases *aliases, struct lg_reconciliation *out,
+		 struct kt_err *err);
 void lg_reconciliation_fini(struct lg_reconciliation *reconciliation);
 
 /* {"same", "folded", "topics": [ROW], "buckets": [ROW]}, ROW being {"topic", "start", "end", "a": {"records", "bytes"},
- * "b": .., "match"}, and with an alias "leftOut": [TOPIC]; a new reference. */
+ * "b": .., "match"}, with aliases "leftOut": [TOPIC], and after a guess "assumedTargetAlias"; a new reference. */
 json_t *lg_reconciliation_json(const struct lg_reconciliation *reconciliation);
 /* A table of the topics, and one of the buckets that are not equal, or of all. */
 void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, bool all, FILE *out);

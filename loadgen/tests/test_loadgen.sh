@@ -118,18 +118,29 @@ audit mirror A.orders=4 orders=1
 expect 1 'a short copy' "$loadgen" reconcile --source-alias A --json "$dir/source" "$dir/mirror"
 holds "$dir/log" '(.leftOut | length) == 3 and
 	[.topics[] | .topic, .match] == ["A.orders", "missing", "A.pay.internal", "missing"]'
-two_way() { "$loadgen" reconcile --source-alias east "$dir/source" "$dir/mirror"; }
+two_way() { "$loadgen" reconcile --source-alias east "$@" "$dir/source" "$dir/mirror"; }
 audit source orders=5 west.orders=3 west.late=1 eu.orders=2
 audit mirror orders=4 east.orders=5 east.eu.orders=2
-expect 0 'a two-way mirror' two_way
+expect 0 'a two-way mirror' two_way --target-alias west
 says '^topics of B that are not copies from A were left out: orders$'
 says '^topics of A that are named as copies from B were left out: west.(orders, west.late|late, west.orders)$'
 audit mirror orders=4 east.orders=4 east.eu.orders=2
-expect 1 'that has lost a record' two_way
+expect 1 'that has lost a record' two_way --target-alias west
 audit mirror orders=4 east.orders=5
-expect 1 'or a whole topic whose name looks like a copy' two_way
+expect 1 'or a whole topic whose name looks like a copy' two_way --target-alias west
 audit mirror orders=4 east.orders=5 east.eu.orders=2 east.new=1
-expect 1 'or has a copy without an original' two_way
+expect 1 'or has a copy without an original' two_way --target-alias west
+audit source orders=5 west.orders=4 west.heartbeats=1
+audit mirror orders=4 east.orders=5 heartbeats=2
+expect 0 "a guess at B's alias" two_way
+says "^ok; 2 topics of A were not compared, assuming that B's alias is west"
+expect 1 'that the user rules out' two_way --target-alias ''
+audit source orders=5 west.orders=4 west.late=1
+expect 1 'no guess if a topic has no original' two_way
+audit source eu.orders=4 orders=5
+audit mirror orders=9 east.orders=5
+expect 1 'or another record count' two_way
+says '^the record counts differ; .* --target-alias eu$'
 true >"$dir/empty.jsonl"
 expect 4 'audits without a row' "$loadgen" report --reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
 says '^nothing to compare: neither file contains record counts$'
