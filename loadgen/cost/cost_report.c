@@ -329,7 +329,7 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 	if (!cost->has_objection)
 		add_slowest_api(cost, text);
 	append_time_per_call(cost, text);
-	lg_append_harm(cost, text, HEADLINE_SIZE);
+	lg_append_harm(spec, cost, text, HEADLINE_SIZE);
 	return text;
 }
 

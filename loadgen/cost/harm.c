@@ -1,5 +1,6 @@
 #include "loadgen/cost/harm.h"
 
+#include <math.h>
 #include <stdarg.h>
 #include <string.h>
 
@@ -31,12 +32,35 @@ static void add_saturation(const struct lg_cost *cost, struct clauses clauses)
 		add(clauses, "; B saturates at %.10g requests/s, which A sustains", b);
 }
 
-static void add_stalls(const struct lg_cost *cost, struct clauses clauses)
+/* A quota, or the difference between two JVMs, explains a stall as well as the change does. */
+static void add_stalls(const struct lg_cost_spec *spec, const struct lg_cost *cost, struct clauses clauses)
 {
-	if (cost->objected != cost->stalls && lg_judge_stalls(cost, 0) != LG_COST_PASS)
-		add(clauses, "; B stalled the broker for up to %s (A: %s)",
-		    lg_figure((double)cost->stalls[LG_B].longest[0], LG_NANOSECONDS).text,
-		    lg_figure((double)cost->stalls[LG_A].longest[0], LG_NANOSECONDS).text);
+	enum lg_cost_verdict verdict = lg_judge_stalls(cost, fmax(spec->margin, 0));
+	double a = (double)cost->stalls[LG_A].longest[0], b = (double)cost->stalls[LG_B].longest[0];
+
+	if (cost->objected == cost->stalls || cost->throttled || cost->single_jvm_pair)
+		return;
+	if (verdict == LG_COST_FAIL)
+		add(clauses, "; B stalled the broker for up to %s (A: %s)", lg_figure(b, LG_NANOSECONDS).text,
+		    lg_figure(a, LG_NANOSECONDS).text);
+	else if (verdict == LG_COST_INCONCLUSIVE)
+		add(clauses, "; a response took %s with B (A: %s), which may be chance",
+		    lg_figure(b, LG_NANOSECONDS).text, lg_figure(a, LG_NANOSECONDS).text);
+}
+
+/* Growth per request that the table shows, but whose total is too small for a leak. */
+static void add_undecided_growth(const struct lg_cost_spec *spec, const struct lg_memory *memory,
+				 struct clauses clauses)
+{
+	const struct lg_interval *rate = &memory->gauges[LG_HEAP].retained.ns;
+	bool is_clear = rate->low > 0 && rate->at > lg_gauges[LG_HEAP].resolution_per_request;
+	bool is_beyond = spec->has_max_growth && rate->at > spec->max_growth;
+
+	if (!memory->gauges[LG_HEAP].growing && (is_clear || is_beyond))
+		add(clauses,
+		    "; B's heap grew by %.1f bytes per request%s, but the run was too short to decide whether that "
+		    "is a leak: raise --rounds",
+		    rate->at, is_beyond ? ", which exceeds --max-growth" : "");
 }
 
 static void add_growth(const struct lg_memory *memory, enum lg_gauge gauge, struct clauses clauses)
@@ -54,14 +78,15 @@ static void add_growth(const struct lg_memory *memory, enum lg_gauge gauge, stru
 		    lg_gauges[gauge].name);
 }
 
-void lg_append_harm(const struct lg_cost *cost, char *text, size_t size)
+void lg_append_harm(const struct lg_cost_spec *spec, const struct lg_cost *cost, char *text, size_t size)
 {
 	struct clauses clauses = {text, size};
 
 	if (cost->doubt && cost->doubt != cost->why)
 		add(clauses, "; %s", cost->doubt);
 	add_saturation(cost, clauses);
-	add_stalls(cost, clauses);
+	add_stalls(spec, cost, clauses);
+	add_undecided_growth(spec, &cost->memory, clauses);
 	for (enum lg_gauge gauge = 0; gauge < LG_GAUGES; gauge++)
 		if (cost->memory.gauges[gauge].growing && cost->objected != &cost->memory.gauges[gauge])
 			add_growth(&cost->memory, gauge, clauses);

@@ -6,6 +6,6 @@
 #include "loadgen/cost/cost.h"
 
 /* Appends a clause for each harm that cost->why does not name, ending with the worst. */
-void lg_append_harm(const struct lg_cost *cost, char *text, size_t size);
+void lg_append_harm(const struct lg_cost_spec *spec, const struct lg_cost *cost, char *text, size_t size);
 
 #endif

@@ -156,6 +156,8 @@ static void the_headline_names_other_harm_without_a_margin(void **state)
 	cost.stalls[LG_B].longest[0] = 9000000;
 	headline_has("stalled", false);
 	cost.stalls[LG_B].longest[0] = 800000000;
+	headline_has("; a response took 800 ms with B (A: 5.00 ms), which may be chance", true);
+	cost.stalls[LG_B].longest[LG_STALLS - 1] = 700000000;
 	headline_has("; B stalled the broker for up to 800 ms (A: 5.00 ms)", true);
 	cost.v[0].latency[1] = (struct lg_effect){.a = 1e6, .b = 5e7, .ns = {4.9e7, 4e7, 6e7}};
 	headline_has("; the p99 latency rose from 1.00 ms to 50.0 ms", true);
@@ -164,6 +166,36 @@ static void the_headline_names_other_harm_without_a_margin(void **state)
 	cost.details = json_pack("{s:{s:{s:n, s:f}}}", "sweep", "saturatesAt", "a", "b", 5000.0);
 	headline_has("; B saturates at 5000 requests/s, which A sustains", true);
 	json_decref(cost.details);
+}
+
+static void the_headline_omits_stalls_that_the_verdict_discounts(void **state)
+{
+	(void)state;
+	cost.stalls[LG_A].longest[0] = 100000000;
+	cost.stalls[LG_B].longest[0] = cost.stalls[LG_B].longest[LG_STALLS - 1] = 800000000;
+	spec.margin = 5;
+	headline_has("stall", false);
+	spec.margin = -1;
+	headline_has("stall", true);
+	cost.throttled = true;
+	headline_has("stall", false);
+	cost.throttled = false;
+	cost.single_jvm_pair = true;
+	headline_has("stall", false);
+}
+
+static void the_headline_names_growth_in_a_short_run(void **state)
+{
+	struct lg_interval *rate = &cost.memory.gauges[LG_HEAP].retained.ns;
+
+	(void)state;
+	*rate = (struct lg_interval){.at = 34.6, .low = 34.3, .high = 34.9};
+	headline_has("; B's heap grew by 34.6 bytes per request, but the run was too short to decide", true);
+	rate->low = -1;
+	headline_has("grew", false);
+	spec.has_max_growth = true;
+	spec.max_growth = 10;
+	headline_has("34.6 bytes per request, which exceeds --max-growth, but the run was too short", true);
 }
 
 /* An overloaded broker, with intervals from few rounds. */
@@ -206,6 +238,8 @@ int main(void)
 		cmocka_unit_test_setup(the_slowest_api_is_beyond_the_noise, make),
 		cmocka_unit_test_setup(the_headline_names_each_leak_once, make),
 		cmocka_unit_test_setup(the_headline_names_other_harm_without_a_margin, make),
+		cmocka_unit_test_setup(the_headline_omits_stalls_that_the_verdict_discounts, make),
+		cmocka_unit_test_setup(the_headline_names_growth_in_a_short_run, make),
 		cmocka_unit_test_setup(large_figures, make),
 		cmocka_unit_test_setup(two_brokers_of_which_one_is_cheaper, make),
 	};
