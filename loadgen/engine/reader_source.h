@@ -39,9 +39,9 @@ struct lg_reader {
 	bool started;
 	atomic_bool done;
 	_Atomic int64_t records;
-	int64_t throttled;	  /* responses */
-	_Atomic int64_t advanced; /* lg_now() of the last record or end of partition */
-	pthread_mutex_t lock;	  /* of target, position, finished and trouble of all partitions */
+	_Atomic int64_t throttled; /* responses */
+	_Atomic int64_t advanced;  /* lg_now() of the last record or end of partition */
+	pthread_mutex_t lock;	   /* of target, position, finished and trouble of all partitions */
 	struct kh_hist latency;
 	struct lg_streams streams;
 };

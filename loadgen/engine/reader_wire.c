@@ -87,11 +87,12 @@ static int open_consumer(struct lg_reader *reader, struct kt_err *err)
 static void poll_consumer(struct lg_reader *reader)
 {
 	const struct consumer *consumer = reader->source;
+	int64_t throttled = 0;
 
 	lg_fetchers_poll(consumer->fetchers, (size_t)reader->ntopics, lg_now() + WAIT);
-	reader->throttled = 0;
 	for (int t = 0; t < reader->ntopics; t++)
-		reader->throttled += consumer->fetchers[t]->throttled;
+		throttled += consumer->fetchers[t]->throttled;
+	reader->throttled = throttled;
 }
 
 static void close_consumer(struct lg_reader *reader)

@@ -22,9 +22,10 @@ struct lg_consumer_group {
 	struct lg_history history;
 	struct lg_range *target; /* LG_COPY: the partitions of the copy before the run */
 	int32_t ntarget;
-	json_t *duplicated;	 /* after the check: the ranges of the copies that a later one repeats; may be NULL */
-	_Atomic int64_t quit_at; /* when the members were told to leave; 0: not yet */
-	atomic_int changes;	 /* of members, begun so far */
+	json_t *duplicated;	   /* after the check: the ranges of the copies that a later one repeats; may be NULL */
+	_Atomic int64_t quit_at;   /* when the members were told to leave; 0: not yet */
+	atomic_int changes;	   /* of members, begun so far */
+	_Atomic int64_t throttled; /* Fetch responses to the members that have ended */
 	atomic_bool draining;
 	bool started, checked;
 	pthread_t supervisor;

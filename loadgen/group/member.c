@@ -120,6 +120,8 @@ void lg_member_free(struct lg_member *member)
 {
 	if (!member)
 		return;
+	if (member->fetcher)
+		member->group->throttled += member->fetcher->throttled;
 	lg_copier_free(member->copier);
 	lg_fetcher_free(member->fetcher);
 	kc_free(member->coordinator);

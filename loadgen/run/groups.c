@@ -144,12 +144,12 @@ static json_t *group_json(const struct lg_consumer_group *group)
 		json_object_set_new(changes, change_names[i], json_integer(history->pauses[i].changes));
 		json_object_set_new(longest, change_names[i], json_real((double)history->pauses[i].longest / 1e9));
 	}
-	return json_pack("{s:s, s:s, s:i, s:s*, s:b, s:o, s:o, s:o, s:o, s:o*, s:O, s:O*}", "id", group->id, "protocol",
-			 lg_group_protocol_names[group->spec->protocol], "members", group->spec->members, "to",
-			 group->spec->to, "complete", group->checked, "total", total, "changes", changes,
+	return json_pack("{s:s, s:s, s:i, s:s*, s:b, s:o, s:o, s:o, s:o, s:o*, s:O, s:O*, s:I}", "id", group->id,
+			 "protocol", lg_group_protocol_names[group->spec->protocol], "members", group->spec->members,
+			 "to", group->spec->to, "complete", group->checked, "total", total, "changes", changes,
 			 "longestPauseSeconds", longest, "pauseNs", lg_hist_json(&history->pause), "endToEndNs",
 			 group->role == LG_CONSUME ? lg_hist_json(&history->latency) : NULL, "errors", history->errors,
-			 "duplicatedRanges", group->duplicated);
+			 "duplicatedRanges", group->duplicated, "throttledResponses", (json_int_t)group->throttled);
 }
 
 void lg_groups_put(const struct lg_run_phase *phase, json_t *result)

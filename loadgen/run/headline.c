@@ -7,6 +7,7 @@
 #include "loadgen/run/print.h"
 #include "loadgen/run/step_effect.h"
 #include "loadgen/run/upgrade.h"
+#include "loadgen/workload/group_spec.h"
 
 static json_int_t count_throttled(const json_t *phase)
 {
@@ -94,6 +95,23 @@ static void report_quota(const json_t *phase, FILE *out)
 							 : "");
 }
 
+/* Such a quota delays the consumers, and with them the end-to-end latency. */
+static void report_consumer_quota(const json_t *result, FILE *out)
+{
+	json_int_t throttled = lg_integer(json_object_get(result, "reader"), "throttledResponses");
+	const json_t *phase;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "phases"), i, phase)
+		for (int role = 0; role < LG_GROUP_ROLES; role++)
+			throttled +=
+				lg_integer(json_object_get(phase, lg_group_role_names[role]), "throttledResponses");
+	if (throttled > 0)
+		fprintf(out,
+			"; a quota throttled %lld of the responses to consumers, which adds to the end-to-end latency",
+			throttled);
+}
+
 static void report_codec(const json_t *result, const json_t *phase, FILE *out)
 {
 	const char *name = lg_string(phase, "name"), *codec = lg_string(phase, "codec");
@@ -151,6 +169,7 @@ void lg_headline_put(json_t *result)
 		report_quota(phase, out);
 		report_codec(result, phase, out);
 	}
+	report_consumer_quota(result, out);
 	fclose(out);
 	json_object_set_new(result, "headline", json_string(text));
 	free(text);

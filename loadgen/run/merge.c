@@ -176,7 +176,7 @@ static void add_response(json_t *responses, const json_t *added)
 
 static void add_group(json_t *sum, const json_t *part, struct kt_err *err)
 {
-	static const char *const added[] = {"complete", "total", "changes"};
+	static const char *const added[] = {"complete", "total", "changes", "throttledResponses"};
 	json_t *longest = json_object_get(sum, "longestPauseSeconds"), *value;
 	const char *name;
 
@@ -236,6 +236,7 @@ static void add_result(json_t *sum, const json_t *part, struct kt_err *err)
 		return;
 	add_histogram(reader, json_object_get(part, "reader"), "endToEndNs", err);
 	add_member(reader, json_object_get(part, "reader"), "complete");
+	add_member(reader, json_object_get(part, "reader"), "throttledResponses");
 	add_member(json_object_get(sum, "finalRead"), json_object_get(part, "finalRead"), "complete");
 }
 

@@ -223,7 +223,8 @@ function renderRun(result) {
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
 			duration(p.latencyNs.response.p99)])),
 		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)),
-		...phases.filter(p => p.ramp && !p.records.throttledResponses).map(p => note(`${p.name}: the highest rate with a p99 response time within ` +
+		...phases.filter(p => p.ramp && !p.records.throttledResponses).map(p => note(
+			`${p.name}: the highest rate with a p99 response time within ` +
 			`${p.ramp.latencyLimitMs} ms was ${number(p.ramp.highestRate)} records/s`)),
 		...phases.filter(p => p.acks === 0).map(p => note(`${p.name}: with acks=0, the broker's rate was not measured, ` +
 			'and records that arrive after the final read count as lost')));

@@ -351,6 +351,7 @@ static json_t *reader_json(const struct lg_reader *reader, bool complete)
 	json_t *object = json_object(), *partitions = json_array();
 
 	put_bool(object, "complete", complete);
+	put_int(object, "throttledResponses", lg_reader_throttled(reader));
 	json_object_set_new(object, "endToEndNs", lg_hist_json(lg_reader_latency(reader)));
 	for (size_t i = 0; i < lg_reader_count(reader); i++)
 		json_array_append_new(partitions, reading_json(lg_reader_at(reader, i)));

@@ -294,9 +294,9 @@ static void finish_live_reader(struct lg_run *run)
 	if (!lg_reader_wait(run->reader, run->stopped ? STOPPED_IDLE_MS : BRIEF_IDLE_MS, !run->stopped) &&
 	    !lg_stopped() && more_ms > 0) {
 		fprintf(stderr,
-			"loadgen: the consumer that verifies records during the load is stuck; waiting up to "
+			"loadgen: the consumer that verifies records during the load is %s; waiting up to "
 			"%.0f s for it\n",
-			more_ms / 1e3);
+			lg_reader_throttled(run->reader) > 0 ? "throttled by a quota" : "stuck", more_ms / 1e3);
 		lg_reader_wait(run->reader, more_ms, true);
 	}
 	lg_reader_stop(run->reader);

@@ -57,6 +57,13 @@ says '^ok.*; a quota throttled'
 rules '{"match": {"api": "Fetch"}, "action": {"throttle": 1}}'
 expect 0 'a throttled consumer' "$build/loadgen" fetch -b "$bootstrap" -t ramp
 says 'responses were throttled by a quota$'
+for engine in rdkafka wire; do
+	expect 0 "a throttled verifier with $engine" produce -t "read-$engine" -n 10 -e $engine
+	says '^ok.*; a quota throttled [0-9]+ of the responses to consumers'
+done
+expect 0 'a throttled group' produce -t grouped -n 10 --group 1
+holds "$result" '.phases[0].group.throttledResponses as $group | (.reader.throttledResponses + $group) as $all |
+	$group > 0 and (.headline | contains("throttled \($all) of the responses to consumers"))'
 
 # All records are queued at once, and the broker needs twice their timeout for them.
 rules '{"match": {"api": "Produce"}, "action": {"delay": 100, "throttle": 100}}'
