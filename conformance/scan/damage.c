@@ -1,7 +1,6 @@
 #include "conformance/scan/damage.h"
 
 #include <inttypes.h>
-#include <sys/param.h>
 
 #include "conformance/scan/reader.h"
 
@@ -30,16 +29,18 @@ static int64_t last_offset(const struct kw_entry *entry)
 
 static int64_t count_valid(const struct cf_pass *pass)
 {
-	return pass->records - pass->invalid - pass->unchecked;
+	return pass->records - (pass->invalid - pass->invalid_batches) - pass->unchecked;
 }
 
 void cf_damage_add_batch(struct cf_scan_damage *damage, int32_t partition, const struct kw_entry *entry,
 			 const struct cf_pass *before, const struct cf_pass *after)
 {
-	if (after->corrupt_batches > before->corrupt_batches)
+	if (after->corrupt_batches > before->corrupt_batches) {
 		cf_damage_add(damage, partition, entry->offset, last_offset(entry));
-	else
-		damage->valid += MAX(count_valid(after) - count_valid(before), 0);
+		return;
+	}
+	damage->readable += after->invalid_batches - before->invalid_batches;
+	damage->valid += count_valid(after) - count_valid(before);
 }
 
 void cf_damage_merge(struct cf_scan_damage *sum, const struct cf_scan_damage *part)
@@ -47,5 +48,6 @@ void cf_damage_merge(struct cf_scan_damage *sum, const struct cf_scan_damage *pa
 	if (sum->batches == 0)
 		memcpy(sum->first, part->first, sizeof sum->first);
 	sum->batches += part->batches;
+	sum->readable += part->readable;
 	sum->valid += part->valid;
 }

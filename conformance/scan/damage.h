@@ -5,9 +5,10 @@
 #include "conformance/inspect/payloads/payloads.h"
 
 struct cf_scan_damage {
-	int64_t batches; /* each is also one of the invalid records */
-	int64_t valid;	 /* records outside them */
-	char first[100]; /* the offsets of the first one */
+	int64_t batches;  /* each is also one of the invalid records */
+	int64_t readable; /* other batches with a finding, which also count as one invalid record each */
+	int64_t valid;	  /* records outside the corrupt batches */
+	char first[100];  /* the offsets of the first one */
 };
 
 /* Adds a corrupt batch. A partition or last offset of -1 is not named. */

@@ -203,14 +203,17 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 static void print_counts(const struct cf_scan_report *report, const struct cf_scan_totals *totals)
 {
 	const struct cf_scan_damage *damage = &totals->damage;
-	int64_t records = damage->batches ? damage->valid : totals->records;
+	int64_t batches = damage->batches + damage->readable, records = batches ? damage->valid : totals->records;
 
-	printf("%s: %" PRId64 " %s%srecord%s", report->topic, records, damage->batches ? "valid " : "",
+	printf("%s: %" PRId64 " %s%srecord%s", report->topic, records, batches ? "valid " : "",
 	       report->follows_origins ? "original " : "", plural(records));
-	if (damage->batches == 0 || totals->invalid > damage->batches)
-		printf(", %" PRId64 " invalid", totals->invalid - damage->batches);
+	if (batches == 0 || totals->invalid > batches)
+		printf(", %" PRId64 " invalid", totals->invalid - batches);
 	if (totals->unchecked)
 		printf(", %" PRId64 " unchecked", totals->unchecked);
+	if (damage->readable)
+		printf("; %" PRId64 " %s a finding", damage->readable,
+		       damage->readable == 1 ? "intact batch has" : "intact batches have");
 	if (damage->batches == 1)
 		printf("; 1 corrupt batch (%s)", damage->first);
 	else if (damage->batches > 1)

@@ -16,6 +16,7 @@ struct walk {
 	int64_t offset, producer_id; /* of the batch */
 	int codec;
 	unsigned harms; /* a bit for each that the batch has been reported for */
+	bool is_corrupt;
 };
 
 static void note_found(struct cf_key_format *format, bool is_key, const struct kp_result *result)
@@ -131,6 +132,10 @@ static int visit_fault(void *arg, const struct kw_fault *fault)
 		pass->unchecked++;
 	} else if (!walk->harms) {
 		pass->invalid++;
+		pass->invalid_batches++;
+	}
+	if (ends && fault->harm != KW_HARM_UNKNOWN && !walk->is_corrupt) {
+		walk->is_corrupt = true;
 		pass->corrupt_batches++;
 	}
 	walk->harms |= 1U << fault->harm;

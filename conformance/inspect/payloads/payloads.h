@@ -97,7 +97,8 @@ struct cf_pass {
 	int64_t next_offset; /* with that: the offset after the preceding batch, or 0 if it is unknown */
 	/* Results, which add up. */
 	int64_t records, invalid, unchecked;
-	int64_t corrupt_batches; /* each is also one of `invalid` */
+	int64_t invalid_batches; /* each is also one of `invalid` */
+	int64_t corrupt_batches; /* those of them that consumers cannot read */
 	int64_t fitting;	 /* valid, neither a tombstone nor odd in its encoding */
 };
 

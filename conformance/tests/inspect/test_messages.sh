@@ -193,7 +193,7 @@ explains 4 'messages that differ only in their digits' \
 	"$(printf 'WARN InvalidReceiveException: Invalid receive (size = %s)\n' 999999999 369295616 352518912)"
 holds <(findings <"$dir/message") 'map(.cause) == ["malformed-request", "tls-on-plaintext", "wrong-protocol"]'
 
-# ---- a wrong CRC inside a compressed message ----
+# ---- the counts of scan ----
 
 start --port 0 || exit 1
 kcat -b "$bootstrap" -P -t damaged <<<first
@@ -204,6 +204,13 @@ says '^damaged: 3 valid records; 1 corrupt batch \(offsets 1 to 3\)$'
 append damaged '{"baseOffset": 6, "crc": 7, "records": [{"value": "f"}]}'
 expect 1 'and of two' scan -t damaged --from 2
 says '^damaged: 2 valid records; 2 corrupt batches \(the first: offsets 1 to 3\)$'
+kcat -b "$bootstrap" -P -t readable <<<first
+append readable '{"baseOffset": 1, "maxTimestamp": 5, "records": [{"value": "a"}, {"value": "b"}]}'
+expect 1 'scan of a batch that consumers can read' scan -t readable
+says '^readable: 3 valid records; 1 intact batch has a finding$'
+
+# ---- a wrong CRC inside a compressed message ----
+
 for format in 0:gzip 1:snappy 1:lz4; do
 	topic=old-${format/:/-}
 	kcat -b "$bootstrap" -P -t "$topic" <<<first
