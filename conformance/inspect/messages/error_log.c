@@ -125,14 +125,6 @@ static void choose_next_step(struct cf_log_finding *finding)
 					  : CF_NEXT_PROPERTIES;
 }
 
-/* The id after these words, or -1. */
-static long broker_after(const char *text, const char *words)
-{
-	const char *at = strstr(text, words);
-
-	return at ? strtol(at + strlen(words), NULL, 10) : -1;
-}
-
 /* A broker repeats a rejected registration, which is normal for some seconds after a crash. The rejection matters only
  * if no success follows. If the broker gives up, its last words are only about a cancelled wait, so the rejection
  * becomes the fatal error. Returns whether there was any. */
@@ -178,7 +170,7 @@ static void examine(void *arg, const struct cf_entry *entry)
 
 	log->unreadable += entry->is_unreadable;
 	log->has_levels |= entry->level != CF_LOG_NO_LEVEL;
-	long registered = broker_after(entry->text, "Successfully registered broker ");
+	long registered = cf_number_after(entry->text, "Successfully registered broker ");
 
 	if (registered >= 0)
 		settle_registration(log, registered, false);
@@ -198,7 +190,7 @@ static void examine(void *arg, const struct cf_entry *entry)
 	choose_next_step(&finding);
 	log->has_stopped |= finding.stops_broker;
 	finding.broker =
-		diagnosis->next == CF_NEXT_CONTROLLER ? broker_after(entry->text, "Unable to register broker ") : -1;
+		diagnosis->next == CF_NEXT_CONTROLLER ? cf_number_after(entry->text, "Unable to register broker ") : -1;
 	if (finding.stops_broker && diagnosis->error->is_guess && strstr(entry->text, "CancellationException") &&
 	    settle_registration(log, -1, true))
 		return;

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/inspect/messages/words.h"
 #include "lib/config/suggest.h"
 #include "lib/wire/error_names.h"
 #include "lib/wire/errors.h"
@@ -34,21 +35,13 @@
 	"consumer probably expects another format, class or schema: compare its deserializer with that list, " \
 	"or add --schema-registry URL."
 
-/* The number after these words, or -1. */
-static long number_after(const char *text, const char *words)
-{
-	const char *at = strstr(text, words);
-
-	return at ? strtol(at + strlen(words), NULL, 10) : -1;
-}
-
 /* Kafka words a level below its range like one above it. Releases that omit the range support every old level. */
 static bool is_below_range(const char *text)
 {
-	long level = MAX(number_after(text, "with feature level "), number_after(text, "featureLevel="));
+	long level = MAX(cf_number_after(text, "with feature level "), cf_number_after(text, "featureLevel="));
 
 	return level >= 0 &&
-	       level < MAX(number_after(text, "levels are from "), number_after(text, "only supports versions "));
+	       level < MAX(cf_number_after(text, "levels are from "), cf_number_after(text, "only supports versions "));
 }
 
 /* A specific cause comes before a general one whose text its message can contain. */

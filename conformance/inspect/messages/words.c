@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { PHRASE_SIZE = 100 };
@@ -66,4 +67,11 @@ uint64_t cf_shape_of(const char *text, uint64_t seed)
 	for (; *text; text++)
 		hash = (hash ^ (unsigned char)(*text >= '0' && *text <= '9' ? '0' : *text)) * UINT64_C(0x100000001b3);
 	return hash;
+}
+
+long cf_number_after(const char *text, const char *words)
+{
+	const char *at = strstr(text, words);
+
+	return at ? strtol(at + strlen(words), NULL, 10) : -1;
 }

@@ -21,5 +21,7 @@ bool cf_reports_failure(const char *text);
  * results are remembered by the message's shape: a hash, begun with `seed`, of its text with all digits alike. */
 enum { CF_SHAPES = 509 };
 uint64_t cf_shape_of(const char *text, uint64_t seed);
+/* The number after the first occurrence of the words, or -1 without one. */
+long cf_number_after(const char *text, const char *words);
 
 #endif
