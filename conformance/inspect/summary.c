@@ -1,5 +1,8 @@
 #include "conformance/inspect/summary.h"
 
+#include <sys/param.h>
+
+#include "lib/config/features.h"
 #include "lib/config/levels.h"
 
 enum { PROGRESS_STEP = 16 << 20 };
@@ -45,12 +48,49 @@ void cf_print_summary(const struct cf_inspector *inspector, const char *file, bo
 	putchar('\n');
 }
 
+static struct fb_range levels_of(const char *release)
+{
+	return fb_release_find(release)->supported[FB_METADATA_VERSION];
+}
+
+/* Kafka replays every level in the log. Up to 4.0 it also parses the one in bootstrap.checkpoint. */
+static void add_levels(struct cf_directory_summary *summary, const struct kw_broker *broker)
+{
+	int formatted = broker->metadata ? kw_bootstrap_level(broker->dir) : 0;
+	json_t *entry;
+	size_t i;
+
+	summary->highest = MAX(summary->highest, MIN(formatted, levels_of("4.0").max + 1));
+	json_array_foreach (json_object_get(broker->image.features, "metadata.version"), i, entry) {
+		int level = (int)json_integer_value(entry);
+
+		summary->highest = MAX(summary->highest, level);
+		summary->lowest = summary->lowest ? MIN(summary->lowest, level) : level;
+	}
+}
+
 void cf_directory_summary_add(struct cf_directory_summary *summary, const struct kw_broker *broker)
 {
+	add_levels(summary, broker);
 	if (broker->image.version <= summary->level)
 		return;
 	summary->level = broker->image.version;
 	summary->release = broker->is_release_checked ? broker->release : NULL;
+}
+
+static void print_releases(const struct cf_directory_summary *summary)
+{
+	const char *name = fb_level_name((int16_t)MAX(summary->highest, summary->level));
+
+	if (!name)
+		return;
+	printf("; the stored levels need Kafka %.*s", (int)strcspn(name, "-"), name);
+	if (summary->lowest >= levels_of("4.0").min)
+		fputs(" or later", stdout);
+	else if (summary->highest > levels_of("3.9").max)
+		fputs(" or later, but also 3.9 or earlier", stdout);
+	else if (strncmp(name, "3.9", strlen("3.9")) != 0)
+		fputs(" to 3.9", stdout);
 }
 
 /* Intact files do not mean that the node's own release can load them. */
@@ -60,7 +100,8 @@ static void print_level(const struct cf_directory_summary *summary)
 
 	printf("; metadata.version %d", summary->level);
 	if (name)
-		printf(" (%s) needs Kafka %.*s or later", name, (int)strcspn(name, "-"), name);
+		printf(" (%s)", name);
+	print_releases(summary);
 	if (summary->release)
 		printf("; checked for Kafka %s", summary->release);
 	else

@@ -11,6 +11,7 @@ void cf_print_summary(const struct cf_inspector *inspector, const char *file, bo
 struct cf_directory_summary {
 	size_t files, invalid, unreadable, damaged;
 	int level;	     /* the highest metadata.version that was found, or 0 */
+	int lowest, highest; /* of all the levels that a release must support to start */
 	const char *release; /* for which that metadata was checked, or NULL */
 };
 

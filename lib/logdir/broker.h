@@ -101,4 +101,7 @@ json_t *kw_broker_replica(const struct kw_broker *broker, const char *topic, con
 /* The value from the overrides, the topic or the dynamic broker defaults; NULL if none has it. */
 const char *kw_broker_topic_config(const struct kw_broker *broker, const char *topic, const char *name);
 
+/* The metadata.version with which a directory was formatted; 0 if unknown. */
+int kw_bootstrap_level(const char *dir);
+
 #endif

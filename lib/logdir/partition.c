@@ -121,6 +121,7 @@ static void read_name(struct kw_partition *partition)
 		*partition->topic = '\0';
 	partition->is_future = fnmatch("*.*-future", basename(path), 0) == 0;
 	partition->is_discarded = kw_is_discarded(path);
+	partition->is_deleted = fnmatch("*.*-delete", basename(path), 0) == 0;
 	partition->is_metadata = strcmp(partition->name, KW_METADATA_PARTITION) == 0;
 }
 

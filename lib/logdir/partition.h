@@ -79,6 +79,7 @@ struct kw_partition {
 	char topic_id[23]; /* according to the metadata; "" if unknown */
 	bool is_metadata, is_future;
 	bool is_discarded;	   /* Kafka loads the directory, but does not serve it */
+	bool is_deleted;	   /* discarded, and not as stray */
 	enum kw_shutdown shutdown; /* guessed from the indexes if the broker's is unknown */
 	struct kw_log_segment *segments;
 	int64_t *snapshots; /* the offsets of the producer snapshots */

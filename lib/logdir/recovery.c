@@ -204,8 +204,9 @@ void kw_step_recover(struct kw_partition *partition)
 		last = segment->removed ? last : segment;
 	partition->start = last ? partition->segments->base : 0;
 	partition->end = last ? last->scan.end : 0;
+	/* Kafka does not look for the end of a deleted log, whose preallocated segment it never trims. */
 	if (last && !kw_segment_is_sound(last) && partition->shutdown != KW_SHUTDOWN_RUNNING &&
-	    !find_end(partition, last, &partition->end))
+	    !partition->is_deleted && !find_end(partition, last, &partition->end))
 		kw_report_no_start(&partition->report, "it cannot read the end of the active segment %s",
 				   KW_SEGMENT_NAME(last));
 	if (kw_report_has(&partition->report, KW_EFFECT_NO_START))

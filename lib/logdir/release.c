@@ -40,8 +40,7 @@ static void check_feature(struct kw_broker *broker, enum fb_feature feature)
 	}
 }
 
-/* The metadata.version with which the directory was formatted; 0 if unknown. */
-static int bootstrap_level(const char *dir)
+int kw_bootstrap_level(const char *dir)
 {
 	struct kw_broker formatted = {0};
 	struct kw_replay replay = {.broker = &formatted};
@@ -61,7 +60,7 @@ static int bootstrap_level(const char *dir)
 static void check_bootstrap(struct kw_broker *broker)
 {
 	struct fb_range range = fb_release_find(broker->release)->supported[FB_METADATA_VERSION];
-	int level = bootstrap_level(broker->dir);
+	int level = kw_bootstrap_level(broker->dir);
 
 	if (level > range.max && level > broker->image.version) {
 		kw_report_no_start(&broker->report, "release %s does not support the metadata.version in " BOOTSTRAP,

@@ -16,13 +16,24 @@ by_release() {
 by_release small-segment 001111
 says 'topic ledger: Invalid value 1048575 for configuration segment.bytes'
 says 'alter the config on the old release'
-says '; metadata.version 21 \(3.9-IV0\) needs Kafka 3.9 or later; checked for Kafka 4.4$'
+says '; metadata.version 21 \(3.9-IV0\); the stored levels need Kafka 3.9 or later; checked for Kafka 4.4$'
 expect 1 'the default is the newest release' inspect --json "$dir/small-segment"
 holds "$dir/log" '.verdict // empty | .starts == false and .broker.repair.commands == []'
+# A deleted topic with preallocate=true, after a clean stop. Kafka looks for the end of a stray log only.
+discarded=$dir/small-segment/gone-0.0e9d3b1c53a745ae8766db0ce9f61187
+mkdir "$discarded-delete"
+truncate -s 1M "$discarded-delete/00000000000000000000".{log,index}
+expect 0 'zeros in a deleted log' inspect --release 3.9 "$dir/small-segment"
+mv "$discarded"-{delete,stray}
+expect 1 'and in a stray one' inspect --release 3.9 "$dir/small-segment"
+says 'cannot read the end of the active segment'
+rm -r "$discarded-stray"
 by_release level-6 011111
 says 'kafka-features.sh'
+says 'levels need Kafka 3.3 to 3.9;'
 by_release level-raised 011111
 says 'no snapshot covers the change'
+says 'levels need Kafka 3.9;'
 by_release level-snapshot 010000
 rm "$dir/level-snapshot/bootstrap.checkpoint"
 by_release level-snapshot 000000
@@ -34,6 +45,7 @@ NAAAAgEoAQwADmdyb3VwLnZlcnNpb24AAQAAQAAABAE0AQwAFHRyYW5zYWN0aW9uLnZlcnNpb24AAgAA
 AAABouH99YQAAAGi4f31hP//////////////////AAAAARoAAAAIAAAABAYAAAAA
 EOF
 by_release level-snapshot 100000
+says '\(3.9-IV0\); the stored levels need Kafka 4.0 or later;'
 rm -r "$dir"/small-segment/{__cluster_metadata-0,bootstrap.checkpoint}
 expect 4 'a release cannot be checked without the metadata' inspect --release 4.4 "$dir/small-segment"
 says 'feature levels were not checked'
