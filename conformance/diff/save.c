@@ -5,6 +5,7 @@
 #include "conformance/report/causes.h"
 #include "conformance/report/output.h"
 #include "conformance/report/overview.h"
+#include "conformance/run/result/redact.h"
 #include "conformance/run/runner/runner.h"
 
 int cf_finding_save(json_t *finding, const char *dir, const char *family, const char *name, struct kt_err *err)
@@ -20,6 +21,29 @@ int cf_finding_save(json_t *finding, const char *dir, const char *family, const 
 	return err->code;
 }
 
+static bool has_secret(json_t *finding, json_t *row, json_t *topic_configs)
+{
+	json_t *inputs = json_pack("[O, O?]", finding, topic_configs);
+	json_t *redacted = cf_redact_take(json_incref(inputs));
+	bool found = !json_equal(inputs, redacted) || cf_count_redacted(row) > 0;
+
+	json_decref(redacted);
+	json_decref(inputs);
+	return found;
+}
+
+/* The finding's words quote values, cut anywhere, so they cannot be masked reliably. The row is masked already. */
+json_t *cf_finding_shown(json_t *finding, json_t *row, json_t *topic_configs)
+{
+	json_t *description = json_pack("{s:O*}", "replay", json_object_get(finding, "replay"));
+
+	if (!has_secret(finding, row, topic_configs)) {
+		json_object_set(description, "summary", json_object_get(finding, "summary"));
+		json_object_set(description, "lines", json_object_get(finding, "lines"));
+	}
+	return description;
+}
+
 static json_t *replay(json_t *finding, const struct cf_suite *suite, const struct cf_target *target, struct kt_err *err)
 {
 	struct cf_item item = {.instance.version = -1};
@@ -33,9 +57,7 @@ static json_t *replay(json_t *finding, const struct cf_suite *suite, const struc
 	row = cf_item_run(&item, target, 0, false);
 	json_object_set_new(row, "harm",
 			    json_string(cf_harm_title((enum cf_harm)cf_integer(finding, "harm", CF_DIFFERENT))));
-	json_object_set_new(row, "finding",
-			    json_pack("{s:O, s:O, s:O*}", "summary", json_object_get(finding, "summary"), "lines",
-				      json_object_get(finding, "lines"), "replay", json_object_get(finding, "replay")));
+	json_object_set_new(row, "finding", cf_finding_shown(finding, row, target->profile->topic_configs));
 	cf_case_free(cas);
 	return row;
 }

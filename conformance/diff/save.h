@@ -10,5 +10,8 @@ int cf_finding_save(json_t *finding, const char *dir, const char *family, const 
 /* Runs the saved cases of the findings on the target, and writes DIR/NAME.html with their requests and responses. */
 int cf_findings_report(json_t *findings, const struct cf_suite *suite, const struct cf_target *target, const char *dir,
 		       const char *name, struct kt_err *err);
+/* What the page shows of a finding beside the row of its case, as a new object: "replay", and unless a secret is
+ * involved "summary" and "lines". topic_configs may be NULL. */
+json_t *cf_finding_shown(json_t *finding, json_t *row, json_t *topic_configs);
 
 #endif

@@ -99,7 +99,7 @@
     if (row.reason) body.append(element("p", red.has(row.verdict) ? "note" : "why", row.reason));
     if (row.note) body.append(element("p", "", row.note));
     for (const id of row.requirements || []) body.append(requirementOf(id) || "");
-    if (row.finding) body.append(block(row.finding.summary, row.finding.lines.join("\n")));
+    if (row.finding?.lines) body.append(block(row.finding.summary, row.finding.lines.join("\n")));
     if (row.finding?.replay) body.append(block("run it again", row.finding.replay));
     (row.steps || []).forEach((step, i) => body.append(stepOf(step, i + 1)));
     if (row.leftBehind) body.append(element("p", "note", "left behind: " + row.leftBehind));
