@@ -267,6 +267,7 @@ static void print_amount(const struct cf_search *search)
 
 static void print_gaps(const struct cf_search *search, const char *indent)
 {
+	char undeleted[PATH_MAX];
 	const char *configs;
 	json_t *why;
 
@@ -278,8 +279,9 @@ static void print_gaps(const struct cf_search *search, const char *indent)
 		printf("%s%s", json_string_value(json_array_get(search->absent, i)),
 		       i + 1 < json_array_size(search->absent) ? ", " : "\n");
 	print_counts(indent, "request sequences that ended early", search->unfinished, NULL);
-	print_counts(indent, "test resources that could not be deleted (run `conformance cleanup -b BROKER` to retry)",
-		     search->left_behind, NULL);
+	snprintf(undeleted, sizeof undeleted, "test resources that could not be deleted (run `%s` to retry)",
+		 search->targets[CF_B]->profile->cleanup);
+	print_counts(indent, undeleted, search->left_behind, NULL);
 	print_counts(indent, "differences that disappeared when retried", search->unconfirmed, search->findings);
 	print_counts(indent, "differences that came too rarely or too late to be confirmed", search->undecided,
 		     search->findings);

@@ -12,7 +12,7 @@ json_t *cf_run_note(const struct cf_runner *runner, json_t *rows, const char *se
 		if (cf_flag(row, "crashed"))
 			crashed = row;
 	if (runner->stopped[0])
-		return cf_stop_note(runner->stopped, crashed);
+		return cf_stop_note(runner->stopped, crashed, runner->target->profile->cleanup);
 	if (is_interrupted) {
 		json_t *not_run = cf_not_run(&runner->items);
 		size_t left = json_array_size(not_run);

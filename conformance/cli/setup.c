@@ -19,6 +19,7 @@
 #include "conformance/target/release.h"
 #include "lib/client/http.h"
 #include "lib/client/wait.h"
+#include "lib/text/shell.h"
 #include "lib/wire/acl.h"
 
 int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program)
@@ -27,6 +28,7 @@ int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile,
 	struct kt_err err = {0};
 
 	memset(setup, 0, sizeof *setup);
+	setup->profile_file = profile;
 	if (cf_suite_open(&setup->suite, cf_verbs, data, &err) == 0) {
 		snprintf(defaults, sizeof defaults, "%s/profiles/default.json", setup->suite.data.dir);
 		cf_profile_load(&setup->profile, defaults, profile, &err);
@@ -128,12 +130,33 @@ static int start_java(struct cf_profile *profile, const char *path, struct kt_er
 	return err->code;
 }
 
+/* A value that cannot be shown, or does not fit, is left to the user. */
+static void add_cleanup_option(struct cf_profile *profile, const char *option, const char *value)
+{
+	size_t n = strlen(profile->cleanup);
+	char word[sizeof profile->cleanup / 3];
+
+	if (value)
+		snprintf(profile->cleanup + n, sizeof profile->cleanup - n, " %s %s", option,
+			 kt_shell_is_printable(value) && *kt_shell_word(value, word, sizeof word) ? word : "FILE");
+}
+
+/* cleanup finds nothing without the run's login and prefix, which the profile may hold too. */
+static void compose_cleanup(struct cf_setup *setup, const struct cf_target_options *options)
+{
+	snprintf(setup->profile.cleanup, sizeof setup->profile.cleanup, "conformance cleanup -b BROKER");
+	add_cleanup_option(&setup->profile, "--profile", setup->profile_file);
+	add_cleanup_option(&setup->profile, "--command-config", options->command_config);
+	add_cleanup_option(&setup->profile, "--topic-prefix", options->topic_prefix);
+}
+
 int cf_setup_options(struct cf_setup *setup, const struct cf_target_options *options, const char *program)
 {
 	struct cf_profile *profile = &setup->profile;
 	struct kt_err err = {0};
 
 	kc_http_set_token(options->control_token);
+	compose_cleanup(setup, options);
 	profile->replication_factor = options->replication_factor;
 	if (options->cluster_wide || options->destructive)
 		profile->cluster_wide = CF_CLAIMS_PRESENT;
@@ -275,9 +298,8 @@ void cf_warn_of_leftovers(const struct cf_target *target, const char *program)
 
 	if (json_array_size(topics) || json_array_size(journals))
 		fprintf(stderr, "%s: warning: found %zu topic(s) and %zu cluster-wide change(s) left by other "
-					"runs that were interrupted or are still running; see `conformance cleanup "
-					"-b BROKER --dry-run`\n",
-			program, json_array_size(topics), json_array_size(journals));
+					"runs that were interrupted or are still running; see `%s --dry-run`\n",
+			program, json_array_size(topics), json_array_size(journals), target->profile->cleanup);
 	json_decref(topics);
 	json_decref(journals);
 }

@@ -13,6 +13,7 @@ struct cf_setup {
 	struct cf_suite suite;
 	struct cf_profile profile;
 	struct cf_target target;
+	const char *profile_file;     /* or NULL */
 	json_t *topic_configs;        /* that the profile borrows */
 	const struct cf_items *items; /* the selected cases, or NULL if they are not known */
 	bool tests_proposals;         /* a launcher gets the test plugins for those cases */

@@ -583,9 +583,8 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	if (sandbox->isolated)
 		cf_run_undo(&sandbox->run, failure, sizeof failure);
 	if (*failure)
-		fprintf(stderr,
-			"conformance replay: cleanup failed (run `conformance cleanup -b BROKER` to retry): %s\n",
-			failure);
+		fprintf(stderr, "conformance replay: cleanup failed (run `%s` to retry): %s\n",
+			sandbox->run.target->profile->cleanup, failure);
 	cf_run_fini(&sandbox->run);
 	json_decref(sandbox->names);
 	json_decref(sandbox->partitions);

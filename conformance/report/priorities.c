@@ -57,7 +57,7 @@ json_t *cf_priority_rerun(json_t *cause, const char *dir)
 	if (!id)
 		return json_string(json_string_value(json_object_get(cause, "replay")));
 	if (!*cf_text(cause, "report") || !cf_contains(json_object_get(cause, "cases"), id))
-		return json_sprintf("the same command with --only %s",
+		return json_sprintf("the same command with --only %s in place of any other --only",
 				    kt_shell_word(json_string_value(id), word, sizeof word));
 	snprintf(path, sizeof path, "%s%sfailures/%s/repeat.sh", dir, *dir && dir[strlen(dir) - 1] != '/' ? "/" : "",
 		 json_string_value(id));

@@ -39,6 +39,7 @@ struct cf_expected_failure {
 struct cf_profile {
 	struct kt_json doc, defaults, release;
 	const char *name, *bootstrap, *topicPrefix;
+	char cleanup[400];                       /* the command that removes a run's leftovers, for messages */
 	const char *topic_template;              /* of --policy, or NULL */
 	int partitions;                          /* of --policy, for topics that need no certain number; or 0 */
 	const char *controller;                  /* as it is written, or NULL */

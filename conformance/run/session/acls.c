@@ -307,8 +307,8 @@ void cf_acls_undo(struct cf_run *run, char *note, size_t size)
 		return;
 	cf_acl_text(json_array_get(run->acls, 0), first, sizeof first);
 	if ((cf_acls_replace(run, NULL, &rejection, &why) || run->acls_in_doubt) && !*note)
-		snprintf(note, size, "the ACL \"%s\"%s may remain until `conformance cleanup -b BROKER` succeeds: %s",
-			 first, count > 1 ? " and others" : "",
+		snprintf(note, size, "the ACL \"%s\"%s may remain until `%s` succeeds: %s", first,
+			 count > 1 ? " and others" : "", run->target->profile->cleanup,
 			 why.code ? why.text : "an unconfirmed CreateAcls may still take effect");
 }
 

@@ -166,10 +166,12 @@ int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 		remove_configs(link, id, &config_err);
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
 		run->undo_error = run->undo_error ? run->undo_error : code;
-		kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s%s", id, kw_error_name(code),
-			code == KW_ERR_NON_EMPTY_GROUP
-				? "; run `conformance cleanup -b BROKER` after its members have timed out"
-				: "");
+		if (code == KW_ERR_NON_EMPTY_GROUP)
+			kt_fail(err, KT_EPEER,
+				"group %s cannot be deleted: %s; run `%s` after its members have timed out", id,
+				kw_error_name(code), run->target->profile->cleanup);
+		else
+			kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s", id, kw_error_name(code));
 	}
 	if (config_err.code)
 		kt_fail(err, config_err.code, "%s", config_err.text);

@@ -425,8 +425,8 @@ static void end(struct trial *trial)
 	cf_run_undo(&trial->run, proof->left_behind, sizeof proof->left_behind);
 	kt_clean(proof->left_behind);
 	if (*proof->left_behind)
-		fprintf(stderr, "warning: after a trial of validateOnly, %s; run `conformance cleanup -b BROKER`\n",
-			proof->left_behind);
+		fprintf(stderr, "warning: after a trial of validateOnly, %s; run `%s`\n", proof->left_behind,
+			trial->run.target->profile->cleanup);
 	if (!trial->run.unrestored)
 		*proof->left_behind = '\0';
 	cf_run_fini(&trial->run);

@@ -148,18 +148,17 @@ void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, con
 	hint_capabilities(out, rows, target, data->fixtures);
 }
 
-json_t *cf_stop_note(const char *why, json_t *crashed)
+json_t *cf_stop_note(const char *why, json_t *crashed, const char *cleanup)
 {
 	char word[PATH_MAX];
 
 	if (!crashed)
 		return json_string(why);
 	if (cf_flag(crashed, "suspected"))
-		return json_sprintf("%s Restart the broker, run `conformance cleanup -b BROKER`, and run again with "
-				    "--jobs 1.", why);
+		return json_sprintf("%s Restart the broker, run `%s`, and run again with --jobs 1.", why, cleanup);
 	if (cf_row_kind(crashed) == CF_KIND_NO_RESTART)
 		return json_sprintf("%s To run the other cases, restart the broker, and add --skip 'durability.*%s'.",
 				    why, strchrnul(cf_text(crashed, "id"), '@'));
-	return json_sprintf("%s Restart the broker, run `conformance cleanup -b BROKER`, and run again with --skip %s.",
-			    why, kt_shell_word(cf_text(crashed, "case"), word, sizeof word));
+	return json_sprintf("%s Restart the broker, run `%s`, and run again with --skip %s.", why, cleanup,
+			    kt_shell_word(cf_text(crashed, "case"), word, sizeof word));
 }

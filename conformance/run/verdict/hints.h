@@ -15,6 +15,6 @@ void cf_hints_print(FILE *out, json_t *rows, const struct cf_target *target, con
 /* What the sanity case, which ran first and last, says of the whole run; "" if it passed. */
 const char *cf_sanity_note(json_t *rows);
 /* Returns a new string: why the run has stopped, and how to go on. `crashed` is the row that caused it, or NULL. */
-json_t *cf_stop_note(const char *why, json_t *crashed);
+json_t *cf_stop_note(const char *why, json_t *crashed, const char *cleanup);
 
 #endif

@@ -12,7 +12,8 @@ out="it's out"
 # suggested: prints each command in its input once. The Java programs of bug reports need a JDK, and are left out.
 suggested() {
 	sed -E "s/<[^>]*>/\n/g; s/&#39;|&apos;/'/g; s/&quot;/\"/g; s/&amp;/\\&/g; s/[Rr]erun: |\`/\n/g" |
-		sed -nE 's/^ *((conformance [a-z]+ |fakebroker -|sh [^ ]|the same command with ).*)/\1/p' | sort -u
+		sed -nE 's/^ *((conformance ([a-z]+ |cleanup$)|fakebroker -|sh [^ ]|the same command with ).*)/\1/p' |
+		sort -u
 }
 reports() {
 	[ ! -d "$out" ] || find "$out" -name '*.html' -exec sed '/<script/,$d' {} \; -o \
@@ -21,7 +22,9 @@ reports() {
 # follow SUGGESTION ORIGINAL...: fills in the words in capitals, and runs it. A failure must recur.
 follow() {
 	local script=$1 input=$4 statuses=1 original
-	printf -v original '%q ' "${@:2}"
+	original=$(printf '%q ' "${@:2}")
+	[[ $script != *' in place of any other --only' ]] || original=$(sed -E 's/--only [^ ]+//g' <<<"$original")
+	script=${script% in place of any other --only}
 	script=${script//HOST:PORT/$bootstrap} script=${script//BROKER/$bootstrap} script=${script//RELEASE/4.4}
 	script=${script//CAPTURE/$input} script=${script//FILE/$input}
 	case $script in
@@ -33,7 +36,9 @@ follow() {
 	'conformance report '*) statuses=0 ;;
 	esac
 	expect "$statuses" "$1" bash -c "$script"
-	[[ $1 != *--only* ]] || says "^fail +${1##*--only }"
+	[[ $1 == *--only* ]] || return 0
+	says "^fail +${script##*--only }"
+	equal 'no other case fails' "$(grep '^fail ' log | grep -cvF -- "${script##*--only }")" 0
 }
 # suggests PATTERN COMMAND...: follows all that the command suggests, which must include the pattern.
 suggests() {
@@ -50,6 +55,7 @@ suggests() {
 start --port 0 --mutant records.crc-unchecked --mutant records.acks-zero-answered || exit 1
 run=(conformance run -b "$bootstrap" --skip 'client.*')
 suggests '^the same command' "${run[@]}"
+suggests '^the same command' "${run[@]}" --only 'records.crc.*' --only 'records.acks-zero.*'
 suggests '^sh failures/' "${run[@]}" --out "$out"
 conformance report "$out/result.json" --format baseline |
 	jq '.cases["records.crc.flipped-byte"] |= {verdict: "pass", steps}' >'a baseline.json'
@@ -74,10 +80,13 @@ suggests '^conformance inspect CAPTURE' conformance replay session.pcap -b "$boo
 
 start --port 0 || exit 1
 rules '{"match": {"api": "DeleteTopics"}, "action": {"error": "POLICY_VIOLATION"}}'
-suggests '^conformance cleanup' conformance diff --b "$bootstrap" --family fetch --seed 1 --count 2
+echo 'security.protocol=PLAINTEXT' >client.properties
+suggests '^conformance cleanup .* --command-config client.properties' conformance diff --b "$bootstrap" \
+	--command-config client.properties --topic-prefix mine- --family fetch --seed 1 --count 2
+expect 0 'the topics after the cleanup' kcat -b "$bootstrap" -L
+says '^ 0 topics'
 
 start --port 0 --mutant records.crc-unchecked || exit 1
-echo 'security.protocol=PLAINTEXT' >client.properties
 suggests '^conformance replay .* --command-config .* --topic-prefix mine-' conformance diff --b "$bootstrap" \
 	--command-config client.properties --topic-prefix mine- --seed 1 --max-findings 1 --out "$out"
 finding=$(jq -r .title "$out/diff-1-1.json")
