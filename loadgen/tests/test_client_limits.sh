@@ -62,8 +62,8 @@ for engine in rdkafka wire; do
 	says '^ok.*; a quota throttled [0-9]+ of the responses to consumers'
 done
 expect 0 'a throttled group' produce -t grouped -n 10 --group 1
-holds "$result" '.phases[0].group.throttledResponses as $group | (.reader.throttledResponses + $group) as $all |
-	$group > 0 and (.headline | contains("throttled \($all) of the responses to consumers"))'
+holds "$result" '.phases[0].group.throttledResponses > 0'
+says "throttled $(jq '.reader.throttledResponses + .phases[0].group.throttledResponses' "$result") of the responses to"
 
 # All records are queued at once, and the broker needs twice their timeout for them.
 rules '{"match": {"api": "Produce"}, "action": {"delay": 100, "throttle": 100}}'
