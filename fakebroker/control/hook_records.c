@@ -107,6 +107,17 @@ static bool is_listed(const json_t *rejected, const struct batch *batch)
 	return false;
 }
 
+bool fb_has_unknown_topic_id(const json_t *held)
+{
+	struct batches at = {.topics = json_object_get(body_of(held, "request"), "topicData")};
+	struct batch batch;
+
+	while (next_batch(&at, &batch))
+		if (!*topic_of(&batch) && json_object_get(batch.topic, "topicId"))
+			return true;
+	return false;
+}
+
 json_t *fb_records_to_validate(const json_t *held, const json_t *rejected, json_t *batches, struct kt_err *err)
 {
 	struct batches at = {.topics = json_object_get(body_of(held, "request"), "topicData")};
@@ -134,7 +145,9 @@ json_t *fb_records_to_validate(const json_t *held, const json_t *rejected, json_
 
 /* ---- for observers ---- */
 
-static bool has_failed(const json_t *response, const struct batch *batch)
+enum result { NO_RESULT, SUCCEEDED, FAILED };
+
+static enum result result_of(const json_t *response, const struct batch *batch)
 {
 	const json_t *topics = json_object_get(response, "responses");
 
@@ -145,11 +158,10 @@ static bool has_failed(const json_t *response, const struct batch *batch)
 		if (!json_equal(either(topic, "name", "topicId"), either(batch->topic, "name", "topicId")))
 			continue;
 		for (size_t p = 0; p < json_array_size(results); p++)
-			if (number(json_array_get(results, p), "index") == batch->partition &&
-			    number(json_array_get(results, p), "errorCode"))
-				return true;
+			if (number(json_array_get(results, p), "index") == batch->partition)
+				return number(json_array_get(results, p), "errorCode") ? FAILED : SUCCEEDED;
 	}
-	return false;
+	return NO_RESULT;
 }
 
 static bool is_retry(struct fb_sender **senders, const struct batch *batch)
@@ -165,13 +177,18 @@ static bool is_retry(struct fb_sender **senders, const struct batch *batch)
 static void add_produced(json_t *exchange, const json_t *entry, struct fb_sender **senders, struct kt_err *err)
 {
 	struct batches at = {.topics = json_object_get(body_of(entry, "request"), "topicData")};
+	const json_t *applied = json_object_get(entry, "applied"), *results = json_object_get(entry, "results");
 	struct batch batch;
 
+	if (!results)
+		applied = results = body_of(entry, "response");
 	while (next_batch(&at, &batch)) {
-		if (has_failed(body_of(entry, "response"), &batch))
-			add_records(json_object_get(exchange, "rejected"), &batch, err);
-		else if (!is_retry(senders, &batch))
+		bool is_stored = result_of(applied, &batch) == SUCCEEDED;
+
+		if (is_stored && !is_retry(senders, &batch))
 			add_records(json_object_get(exchange, "produced"), &batch, err);
+		else if (!is_stored && result_of(results, &batch) == FAILED)
+			add_records(json_object_get(exchange, "rejected"), &batch, err);
 	}
 }
 
@@ -198,7 +215,7 @@ json_t *fb_exchange_to_observe(const json_t *entry, struct fb_sender **senders, 
 
 	if (json_object_get(entry, "responseCut"))
 		kt_fail(err, KT_ELIMIT, "the observers missed a response, because \"wholeResponses\" was switched off");
-	if (has_text(entry, "api", "Produce") && (response || has_text(entry, "fate", "silent")))
+	if (has_text(entry, "api", "Produce"))
 		add_produced(exchange, entry, senders, err);
 	else if (has_text(entry, "api", "Fetch") || has_text(entry, "api", "ShareFetch"))
 		add_consumed(exchange, entry, err);

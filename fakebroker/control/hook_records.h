@@ -14,4 +14,7 @@ json_t *fb_records_to_validate(const json_t *held, const json_t *rejected, json_
 /* What an observer gets of a completed request. Fails in err if records are missing from it. */
 json_t *fb_exchange_to_observe(const json_t *entry, struct fb_sender **senders, struct kt_err *err);
 
+/* The validators cannot be shown the batches of such a topic. */
+bool fb_has_unknown_topic_id(const json_t *held);
+
 #endif

@@ -105,19 +105,36 @@ static void forget_request(struct fb_remote_hooks *hooks)
 	hooks->batches = hooks->rejected = NULL;
 }
 
-/* The request may be gone, with its connection. */
-static void settle(struct fb_remote_hooks *hooks, const json_t *verdicts, struct kt_err *failure)
+/* The body is that of POST /v1/release. The request may be gone, with its connection. */
+static int release_take(struct fb_remote_hooks *hooks, json_t *body, struct kt_err *err)
 {
 	struct kt_obj obj;
-	json_t *release;
+
+	kt_obj_open(&obj, NULL, body, "$", err);
+	fb_holds_release(&hooks->holds, hooks->hold_id, &obj);
+	json_decref(body);
+	forget_request(hooks);
+	return err->code;
+}
+
+static void close_connection(struct fb_remote_hooks *hooks)
+{
+	release_take(hooks, json_pack("{s:{s:b}}", "action", "close", true), &(struct kt_err){0});
+}
+
+static void settle(struct fb_remote_hooks *hooks, const json_t *verdicts, struct kt_err *failure)
+{
+	struct kt_err err = {0};
+	json_t *body;
 
 	reject_batches(hooks, verdicts);
-	release = json_array_size(hooks->rejected) > 0 ? json_pack("{s:{s:O}}", "action", "reject", hooks->rejected)
-						       : json_object();
-	kt_obj_open(&obj, NULL, release, "$", failure);
-	fb_holds_release(&hooks->holds, hooks->hold_id, &obj);
-	json_decref(release);
-	forget_request(hooks);
+	body = json_array_size(hooks->rejected) > 0 ? json_pack("{s:{s:O}}", "action", "reject", hooks->rejected)
+						    : json_object();
+	if (release_take(hooks, body, &err)) {
+		kt_fail(failure, err.code, "cannot reject a Produce request, so its connection was closed: %s",
+			err.text);
+		close_connection(hooks);
+	}
 }
 
 /* NULL if the body has none. Errors are in err. */
@@ -157,17 +174,21 @@ static json_t *take_request(struct fb_cluster *cluster, struct kt_err *failure)
 	struct fb_remote_hooks *hooks = hooks_of(cluster);
 	json_t *list = fb_holds_json(&hooks->holds, NULL, &oldest), *held = json_array_get(list, 0), *records = NULL;
 
-	if (held) {
+	hooks->hold_id = (uint64_t)json_integer_value(json_object_get(held, "id"));
+	if (cluster->proxy && fb_has_unknown_topic_id(held)) { /* The upstream broker may know it by the release. */
+		release_take(hooks, json_pack("{s:{s:s}}", "action", "error", "UNKNOWN_TOPIC_ID"), failure);
+	} else if (held) {
 		json_t *rejected = json_object_get(held, "rejected");
 
-		hooks->hold_id = (uint64_t)json_integer_value(json_object_get(held, "id"));
 		hooks->rejected = rejected ? json_incref(rejected) : json_array();
 		hooks->batches = json_array();
 		records = fb_records_to_validate(held, hooks->rejected, hooks->batches, failure);
 		if (failure->code)
 			json_array_clear(records);
-		if (json_array_size(records) == 0)
-			settle(hooks, NULL, &(struct kt_err){0});
+		if (failure->code && json_array_size(hooks->batches) == 0)
+			close_connection(hooks);
+		else if (json_array_size(records) == 0)
+			settle(hooks, NULL, failure);
 	}
 	json_decref(list);
 	return records ? records : json_array();
@@ -228,6 +249,7 @@ static json_t *take_exchanges(struct fb_cluster *cluster, struct kt_err *failure
 						.node = -1,
 						.limit = FB_DEFAULT_LIMIT,
 						.whole = true,
+						.results = true,
 						.cluster = cluster};
 	uint64_t last_id = fb_recorder_last_id(cluster->recorder);
 	json_t *entries = fb_recorder_json(cluster->recorder, &unread), *exchanges = json_array();
@@ -239,6 +261,9 @@ static json_t *take_exchanges(struct fb_cluster *cluster, struct kt_err *failure
 
 		skip_to(hooks, (uint64_t)json_integer_value(json_object_get(entry, "id")) - 1, failure);
 		hooks->delivered++;
+		if (kw_str_is(kw_str(json_string_value(json_object_get(entry, "fate"))), "forwarded"))
+			kt_fail(failure, KT_ESYNTAX, "the observers missed a request that the proxy cannot decode: %s",
+				json_string_value(json_object_get(entry, "reason")));
 		if (json_object_get(entry, "api") && /* otherwise a frame that cannot be parsed */
 		    json_array_append_new(exchanges, fb_exchange_to_observe(entry, &hooks->senders, failure)) < 0)
 			kt_fail(failure, KT_ENOMEM, "out of memory");
@@ -279,6 +304,8 @@ void fb_post_hooks_sync(const struct fb_ask *ask, const char *rest, struct fb_an
 		return;
 	}
 	hooks->sync = (struct fb_sync){.stage = FB_SYNC_RECEIVING, .is_last = is_last};
+	if (is_last)
+		hooks->validates_due = hooks->has_validators;
 	fb_barrier_set(ask->cluster->server, is_last);
 	answer->json = json_object();
 }

@@ -36,6 +36,8 @@ static void mark(struct fb_conn *conn)
 
 	conn->barrier =
 		(struct fb_conn_barrier){.is_ahead = true, .end = conn->delivered + partial + unread_bytes(conn)};
+	if (conn->loop->server->barrier_hurries)
+		conn->due = conn->barrier.end;
 }
 
 static bool passes(struct fb_conn *conn, bool hurries)
@@ -44,8 +46,9 @@ static bool passes(struct fb_conn *conn, bool hurries)
 		return true;
 	if (!conn->busy) /* It does not read while its client leaves too many responses unread. */
 		return !event_pending(conn->readable, EV_READ, NULL) || unread_bytes(conn) == 0;
-	if (hurries && (conn->sleeping || !conn->barrier.was_hurried)) {
-		conn->barrier.was_hurried = !conn->sleeping && !conn->waits_briefly;
+	if (hurries && (conn->sleeping || (fb_conn_request_is_due(conn) && conn->barrier.hurried != conn->delivered))) {
+		if (!conn->sleeping && !conn->waits_briefly)
+			conn->barrier.hurried = conn->delivered;
 		event_active(conn->timer, EV_TIMEOUT, 0);
 		return false;
 	}
@@ -122,6 +125,11 @@ bool fb_barrier_passed(const struct fb_server *server)
 		if (server->loops[i].barrier_passed != server->barrier)
 			return false;
 	return true;
+}
+
+bool fb_conn_request_is_due(const struct fb_conn *conn)
+{
+	return conn->due > 0 && conn->delivered <= conn->due;
 }
 
 void fb_conn_wait_is_brief(struct fb_conn *conn)

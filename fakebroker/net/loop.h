@@ -49,7 +49,7 @@ struct fb_loop {
 /* barrier.c */
 struct fb_conn_barrier {
 	bool is_ahead;             /* the connection has not passed it */
-	bool was_hurried;
+	uint64_t hurried;          /* conn->delivered when a wait was last cut short */
 	uint64_t end;              /* the bytes that it had received when the barrier was set */
 };
 
@@ -76,6 +76,7 @@ struct fb_conn {
 	size_t nbacklog;
 	uint64_t delivered;        /* bytes of the frames that the handler has got */
 	struct fb_conn_barrier barrier;
+	uint64_t due;              /* barrier.end of the last barrier that hurried */
 	int64_t received_ns;
 	int64_t turned_ns;         /* the loop has just turned to what it does next, or 0: nobody took the time */
 
@@ -121,7 +122,7 @@ struct fb_server {
 	struct fb_server_opts opts;
 	struct fb_server_ops ops;
 	struct fb_loop *loops;
-	struct fb_listener *listeners;
+	_Atomic(struct fb_listener *) listeners; /* a proxy prepends to it while the loops run */
 	struct event *tick;        /* or NULL */
 	struct event *extra_tick;  /* fb_server_tick_in(); or NULL */
 	atomic_uint next_loop;

@@ -235,8 +235,10 @@ static enum fb_outcome send_request(struct fb_forward *fw)
 	fw->flight = (struct fb_flight){
 		.landed = on_response, .wait_ms = allowed_wait_ms(fw), .probe = is_api(fw, KW_API_ApiVersions)};
 	fb_link_send_take(link_of(req), &buf, req->frame, silent ? NULL : &fw->flight);
-	if (silent)
+	if (silent) {
+		fb_results_add(req, fw->outgoing, KW_ERR_NONE, NULL); /* for all that a proxy knows */
 		return conclude(fw);
+	}
 	fw->stage = FB_SENT;
 	/* The response to SaslHandshake decides whether the next frame is a request. */
 	fw->pipelined = !req->injection && !is_api(fw, KW_API_SaslHandshake);

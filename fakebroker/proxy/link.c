@@ -4,6 +4,7 @@
 
 #include "fakebroker/base/hash.h"
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/net/barrier.h"
 #include "fakebroker/proxy/brokers.h"
 #include "fakebroker/proxy/dial.h"
 #include "fakebroker/request/session.h"
@@ -26,8 +27,10 @@ enum fb_outcome fb_link_block(struct fb_link *link)
 
 static void unblock(struct fb_link *link)
 {
-	if (link->blocked)
+	if (link->blocked) {
 		fb_conn_wait(link->client, 0);
+		fb_conn_wait_is_brief(link->client);
+	}
 	link->blocked = false;
 }
 

@@ -4,6 +4,7 @@
  * all earlier responses and blocks later requests. This keeps responses in order and gives rules the same effect as on
  * the fake.
  */
+#include "fakebroker/net/barrier.h"
 #include "fakebroker/proxy/forward.h"
 #include "fakebroker/proxy/rewrite.h"
 #include "fakebroker/request/recorder.h"
@@ -147,11 +148,12 @@ static enum fb_outcome on_retry(void *arg, struct fb_conn *conn, void *state, bo
 	enum fb_outcome outcome;
 
 	(void)arg;
-	(void)conn;
 	(void)expired;
 	link->blocked = false;
 	req->watched = fb_node_watched(req->node);
 	outcome = fw->payload == FB_DECODED ? advance(req, link) : fb_forward(req);
+	if (outcome == FB_WAIT && link->blocked && fw->payload == FB_DECODED && req->api->key == KW_API_Produce)
+		fb_conn_wait_is_brief(conn); /* for the upstream broker */
 	outcome = fw->pipelined ? FB_SILENT : fb_request_finish(req, outcome);
 	link->busy = outcome == FB_WAIT;
 	link->blocked &= link->busy;

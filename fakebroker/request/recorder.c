@@ -46,6 +46,8 @@ void fb_recorded_fini(struct fb_recorded *r)
 	free(r->response);
 	free(r->reason);
 	free(r->principal);
+	json_decref(r->applied);
+	json_decref(r->results);
 }
 
 static size_t bytes_of(const struct fb_recorded *r)
@@ -179,12 +181,28 @@ struct fb_recorded fb_recorded_of(const struct fb_request *req, const struct kw_
 	return r;
 }
 
+static json_t *produce_results(const struct fb_recorder *recorder, const struct fb_request *req)
+{
+	if (!recorder || !recorder->keeps_whole || req->api->key != KW_API_Produce || !req->response)
+		return NULL;
+	return kw_to_json(&kw_msg_ProduceResponse, req->version, req->response, &(struct kt_err){0});
+}
+
+void fb_recorder_note_applied(struct fb_request *req)
+{
+	req->applied = produce_results(req->cluster->recorder, req);
+}
+
 void fb_recorder_add(struct fb_recorder *recorder, const struct fb_request *req, const struct kw_buf *response,
 		     const char *fate)
 {
 	struct fb_recorded r = fb_recorded_of(req, response, recorder->keeps_whole ? SIZE_MAX : FB_RECORDED_RESPONSE,
 					      fate);
 
+	if (req->injection || !response) {
+		r.applied = json_incref(req->applied);
+		r.results = produce_results(recorder, req);
+	}
 	add(recorder, &r);
 }
 
@@ -237,6 +255,8 @@ void fb_recorded_copy(struct fb_recorded *out, const struct fb_recorded *r)
 {
 	*out = *r;
 	fb_frame_ref(out->frame);
+	json_incref(out->applied);
+	json_incref(out->results);
 	out->reason = r->reason ? strdup(r->reason) : NULL;
 	out->principal = r->principal ? strdup(r->principal) : NULL;
 	out->response = r->response_n ? malloc(r->response_n) : NULL;

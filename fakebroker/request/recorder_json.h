@@ -23,6 +23,7 @@ struct fb_recorded {
 	struct fb_frame *frame;    /* of the request, without its size field */
 	uint8_t *response;         /* whole frame, size field included, or its beginning; or NULL */
 	size_t response_n;
+	json_t *applied, *results; /* Produce: its results before and after the rules; NULL if `response` has them */
 	bool response_cut;
 	bool authenticating;       /* an unparsed frame before the login, which may be a token */
 };
@@ -34,6 +35,7 @@ struct fb_record_filter {
 	bool newest;               /* of those that match, the last limit ones and not the first */
 	bool bytes;                /* hex beside the JSON */
 	bool whole;                /* every record, also of Fetch responses; the names of topics; the principal */
+	bool results;              /* "applied" and "results" */
 	struct fb_cluster *cluster;            /* with bytes or whole: knows the secrets and the topic ids */
 	const struct fb_wanted_topic *topic;   /* NULL = any; fb_recorder_count() does not look at it */
 };
@@ -41,6 +43,8 @@ struct fb_record_filter {
 /* An entry without an id, with at most max_response bytes of the response, which may be NULL. */
 struct fb_recorded fb_recorded_of(const struct fb_request *req, const struct kw_buf *response, size_t max_response,
 				  const char *fate);
+/* Keeps the backend's results of a Produce request, before rules change them. Only while whole responses are kept. */
+void fb_recorder_note_applied(struct fb_request *req);
 /* A copy with references of its own. */
 void fb_recorded_copy(struct fb_recorded *out, const struct fb_recorded *r);
 void fb_recorded_fini(struct fb_recorded *r);

@@ -61,6 +61,7 @@ struct fb_request {
 	const void *body;            /* struct kw_<Api>Request */
 	void *response;              /* struct kw_<Api>Response, at its defaults until the handler fills it */
 	const struct kw_buf *response_frame; /* while the response is reported, else NULL */
+	json_t *applied;             /* Produce: fb_recorder_note_applied(), or NULL */
 	void *kept;                  /* what a handler that waits wants to find again, in the arena; NULL at first */
 	struct kw_arena arena;
 	bool expired;                /* the time of fb_conn_wait() is over */

@@ -47,6 +47,7 @@ struct fb_injection {
 	struct fb_hold hold;
 	bool meets_later_rules; /* released by id, and not yet matched again */
 	bool passed_hooks;
+	bool acknowledges;     /* a layer has "ackWithoutApply" */
 	bool overridden;       /* a layer has an override */
 	const void *remainder; /* then the body for the backend, or NULL */
 	enum fb_outcome outcome;
@@ -135,6 +136,21 @@ static enum progress run_events(struct fb_injection *in, const struct fb_action 
 
 /* ---- remote hooks ---- */
 
+static enum progress run_error(struct fb_injection *in, const struct fb_action *action);
+
+/* A verdict is the last layer. It comes after the steps for "close" and "error", so those run here. */
+static enum progress apply_verdict_take(struct fb_injection *in, struct fb_rule *verdict, const struct fb_hit *hit)
+{
+	in->layer = in->layers->prev;
+	if (!add_layer_take(in, verdict, hit) || verdict->actions[FB_ACT_close].given)
+		return CLOSE;
+	in->layer = in->layer->next;
+	if (verdict->actions[FB_ACT_error].given)
+		run_error(in, &verdict->actions[FB_ACT_error]);
+	in->layer = in->layers;
+	return NEXT;
+}
+
 /* A hold that ends without a verdict, because the validators were removed, closes the connection. */
 static enum progress await_verdict(struct fb_injection *in)
 {
@@ -150,18 +166,18 @@ static enum progress await_verdict(struct fb_injection *in)
 		return WAIT;
 	if (!in->hold.is_released)
 		return CLOSE;
-	return !in->hold.action || add_layer_take(in, in->hold.action, &hit) ? NEXT : CLOSE;
+	return in->hold.action ? apply_verdict_take(in, in->hold.action, &hit) : NEXT;
 }
 
 static enum progress meet_hooks(struct fb_injection *in)
 {
-	bool is_applied = !in->overridden || in->remainder;
+	bool may_succeed = !in->overridden || in->remainder || in->acknowledges;
 	enum progress progress = NEXT;
 
 	if (!in->held && fb_awaits_observers(in->req)) {
 		fb_conn_sleep(in->req->conn, OBSERVERS_MS);
 		progress = WAIT;
-	} else if (in->held || (is_applied && fb_awaits_validators(in->req))) {
+	} else if (in->held || (may_succeed && fb_awaits_validators(in->req))) {
 		progress = await_verdict(in);
 	}
 	if (progress == WAIT)
@@ -218,6 +234,7 @@ static enum progress run_ack(struct fb_injection *in, const struct fb_action *ac
 {
 	if (in->req->api->key == KW_API_ShareFetch && !fb_share_fetch_acknowledges(in->req->body))
 		return NEXT;
+	in->acknowledges = true;
 	return run_error(in, action);
 }
 
@@ -281,10 +298,12 @@ static enum progress run_backend(struct fb_injection *in, const struct fb_action
 	if (in->overridden)
 		req->body = in->remainder;
 	in->outcome = in->overridden && !in->remainder ? FB_REPLY : in->backend(req);
-	if (in->outcome != FB_WAIT)
+	if (in->outcome != FB_WAIT) {
+		fb_recorder_note_applied(req);
 		override_all(in);
-	else if (req->api->key == KW_API_Produce && !req->muted) /* for a schema, or the upstream broker */
+	} else if (req->api->key == KW_API_Produce && !req->muted) { /* for a schema, or the upstream broker */
 		fb_conn_wait_is_brief(req->conn);
+	}
 	req->body = whole;
 	return in->outcome == FB_WAIT ? WAIT : NEXT;
 }

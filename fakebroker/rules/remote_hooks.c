@@ -1,5 +1,7 @@
 #include "fakebroker/rules/remote_hooks.h"
 
+#include "fakebroker/net/barrier.h"
+
 void fb_remote_hooks_init(struct fb_remote_hooks *hooks)
 {
 	static char name[] = "hooks";
@@ -28,7 +30,11 @@ bool fb_awaits_observers(const struct fb_request *req)
 	return req->cluster->recorder && fb_recorder_reader_lags(req->cluster->recorder);
 }
 
+/* A request that had arrived before the validators' end needs a verdict even afterwards, and so is never applied. */
 bool fb_awaits_validators(const struct fb_request *req)
 {
-	return req->api->key == KW_API_Produce && fb_rules_remote_hooks(req->cluster->rules)->validates;
+	const struct fb_remote_hooks *hooks = fb_rules_remote_hooks(req->cluster->rules);
+
+	return req->api->key == KW_API_Produce &&
+	       (hooks->validates || (hooks->validates_due && fb_conn_request_is_due(req->conn)));
 }

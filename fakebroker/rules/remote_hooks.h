@@ -13,7 +13,8 @@
 #include "fakebroker/rules/rule.h"
 
 struct fb_remote_hooks {
-	atomic_bool validates; /* Produce requests are held */
+	atomic_bool validates;	   /* Produce requests are held */
+	atomic_bool validates_due; /* ... or only those that had arrived at the last barrier */
 	struct fb_holds holds;
 	struct fb_rule rule; /* in no list and without actions: the rule of these holds */
 	/* Only for the control API's thread: */

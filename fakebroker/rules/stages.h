@@ -43,6 +43,7 @@ static inline void fb_request_free(struct fb_request *req)
 	for (size_t i = 0; i < req->nframes; i++)
 		fb_frame_unref(req->frames[i]);
 	free(req->frames);
+	json_decref(req->applied);
 	fb_frame_unref(req->frame);
 	kw_arena_fini(&req->arena);
 	free(req);
