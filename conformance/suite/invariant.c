@@ -367,7 +367,8 @@ static void check_fetched_groups(const struct cf_sent_request *request, json_t *
 	json_t *requested = items_of(request->body, &groups), *returned = items_of(response, &groups);
 
 	if (names_its_items(request, &groups) && json_array_size(requested) == 1)
-		require_subset(requested, returned, "is the requested group, but the response has no such groupId", why);
+		require_subset(requested, returned, "is the requested group, but the response has no such groupId",
+			       why);
 	json_decref(requested);
 	json_decref(returned);
 }

@@ -4,8 +4,8 @@ cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 only_cases sanity/{target,records}.json produce/{topics,idempotent.first}.json records/idempotence.duplicate.json \
-	api/wait.data.json fetch/consume.tail.json routing/newer-client.json compaction/{consume,idempotent-write}.json \
-	groups/admin.{members,type}.json api/metadata.internal.json
+	api/wait.data.json fetch/consume.tail.json routing/newer-client.json \
+	compaction/{consume,idempotent-write}.json groups/admin.{members,type}.json api/metadata.internal.json
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" "$@"; }
 # rule API MATCH_MEMBERS ACTION
@@ -14,12 +14,15 @@ rule() { echo "{\"match\": {\"api\": \"$1\"${2:+, $2}}, \"action\": $3}"; }
 wrong_offset='{"set": {"responses.partitionResponses.baseOffset": 3}}'
 rules "$(rule Produce '"nth": 2' "$wrong_offset")"
 expect 1 'a retry gets a wrong offset' run --skip 'sanity.*' --only produce.idempotent.first
-holds "$result" '[.causes[] | [.kind, .grade, .workflows]] == [["wrong-retry-offset", "limited", ["idempotent-produce"]]]'
+holds "$result" '[.causes[] | [.kind, .grade, .workflows]] ==
+	[["wrong-retry-offset", "limited", ["idempotent-produce"]]]'
 "$build/conformance" report "$result" --format baseline |
 	jq '.cases["produce.idempotent.first"] |= (.kind = "records-duplicated" |
-		.differences = [{kind: "records-duplicated", api: "Produce", step: .differences[0].step}])' >"$dir/old.json"
+		.differences = [{kind: "records-duplicated", api: "Produce", step: .differences[0].step}])' \
+	>"$dir/old.json"
 rules "$(rule Produce '"nth": 2' "$wrong_offset")"
-expect 0 'a baseline with its former kind' run --skip 'sanity.*' --only produce.idempotent.first --baseline "$dir/old.json"
+expect 0 'a baseline with its former kind' run --skip 'sanity.*' --only produce.idempotent.first \
+	--baseline "$dir/old.json"
 rules "$(rule Produce '"nth": 3' "$wrong_offset")"
 expect 1 "the offset of the producer's newest batch" run --skip 'sanity.*' --only records.idempotence.duplicate
 holds "$result" '[.causes[].kind] == ["wrong-retry-offset"]'
@@ -66,7 +69,8 @@ expect 1 'a later step' run --skip 'sanity.*' --only compaction.consume
 says 'compacted gaps'
 
 rules "$(rule DescribeGroups '' '{"set": {"groups.members.clientHost": ""}}')" \
-	"$(rule ListGroups '' '{"set": {"groups.groupType": ""}}')" "$(rule Metadata '' '{"set": {"topics.isInternal": false}}')"
+	"$(rule ListGroups '' '{"set": {"groups.groupType": ""}}')" \
+	"$(rule Metadata '' '{"set": {"topics.isInternal": false}}')"
 expect 1 'blank fields that administrators read' run --only 'groups.admin.*' --only api.metadata.internal
 says ': 2 pass, 3 fail$'
 
