@@ -485,8 +485,8 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 		put_clients(out, json_array_get(results, 0));
 	put_unselected(out, unselected);
 	json_decref(unselected);
-	fputs("<p class=\"grades\"><b>fails</b>: a mainstream client's ordinary task fails. <b>unsafe</b>: data is lost, "
-	      "duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
+	fputs("<p class=\"grades\"><b>fails</b>: a mainstream client's ordinary task fails. <b>unsafe</b>: data is "
+	      "lost, duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
 	      "client, option or event. <b>24/25</b>: 24 of 25 cases pass. <b>inconclusive</b>: further cases "
 	      "that got no verdict, for example because another bug stopped them. "
 	      "<b>denied</b>: further cases that the broker's settings or permissions rule out. "

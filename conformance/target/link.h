@@ -103,7 +103,7 @@ int cf_link_exchange(struct cf_link *link, int api, int version, json_t *body, j
  * if possible up to max (or CF_LATEST), drops the fields that this version lacks, and retries retriable errors for up
  * to three timeouts. Under a mutation quota, topics are created and deleted one at a time, with more patience. */
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err);
-/* Repeats such a call in older versions while its response is unreadable or missing, if link->limits learns versions. */
+/* Repeats such a call in older versions while it gets no readable response, if link->limits learns versions. */
 int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err);
 /* errorCode of an answer or a part of it; 0 if it has none. */
 int cf_error_code(json_t *answer);

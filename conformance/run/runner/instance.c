@@ -16,6 +16,7 @@
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/runner/instance.h"
+#include "conformance/run/runner/variables.h"
 #include "conformance/run/verdict/retry.h"
 #include "conformance/run/verdict/stand_ins.h"
 #include "conformance/run/verdict/acceptance.h"
@@ -24,8 +25,6 @@
 #include "conformance/run/verdict/watch.h"
 #include "conformance/suite/access.h"
 #include "lib/client/wait.h"
-#include "lib/text/base64.h"
-#include "lib/wire/varint.h"
 
 enum { SKIPPED_WAIT_MS = 1000, AGED_REREADS = 2 };
 
@@ -300,74 +299,6 @@ static void run_with_stand_ins(struct cf_run *run, const struct cf_step *step, j
 
 /* ---- one case ---- */
 
-/* A steered validator goes by its role: $validator.json is "json". */
-static void name_roles(json_t *names)
-{
-	static const char prefix[] = "validator.";
-	const char *name;
-	json_t *value;
-
-	json_object_foreach(names, name, value)
-		if (strncmp(name, prefix, strlen(prefix)) == 0)
-			json_string_set(value, name + strlen(prefix));
-}
-
-/* Returns a new value: the id of the first broker that is not the tested one, or null. */
-static json_t *other_broker(const struct cf_target *target)
-{
-	json_t *broker;
-	size_t i;
-
-	json_array_foreach(json_object_get(target->metadata, "brokers"), i, broker)
-		if (cf_integer(broker, "nodeId", -1) != target->broker_id)
-			return json_integer(cf_integer(broker, "nodeId", -1));
-	return json_null();
-}
-
-/* The ClusterId and NodeId of ApiVersions v5, as a client sends them to this broker. They are null and -1 if the
- * broker has no cluster id. */
-static json_t *cluster_and_node_hex(const struct cf_target *target)
-{
-	size_t length = target->cluster_id ? strlen(target->cluster_id) : 0;
-	struct kw_buf fields = {0};
-	json_t *hex;
-
-	kw_put_uvarint(&fields, length ? (uint32_t)length + 1 : 0);
-	kw_put(&fields, target->cluster_id, length);
-	kw_put_u32(&fields, (uint32_t)(length ? target->broker_id : -1));
-	hex = kt_hex_json(fields.p, fields.n);
-	kw_buf_fini(&fields);
-	return hex;
-}
-
-static void set_variables(struct cf_run *run)
-{
-	const struct cf_target *target = run->target;
-	json_t *names;
-
-	cf_run_set(run, "broker", json_sprintf("%d", target->broker_id));
-	cf_run_set(run, "brokerId", json_integer(target->broker_id));
-	cf_run_set(run, "otherBroker", other_broker(target));
-	cf_run_set(run, "newBroker", json_integer(1000000 + (json_int_t)(cf_random(run) % 1000000000)));
-	cf_run_set(run, "now", json_integer((json_int_t)time(NULL) * 1000));
-	cf_run_set(run, "clusterId", json_string(target->cluster_id));
-	cf_run_set(run, "clusterAndNodeHex", cluster_and_node_hex(target));
-	cf_run_set(run, "controllerId", json_integer(target->controller_id));
-	cf_run_set(run, "level", json_integer(target->level));
-	cf_run_set(run, "minLevel", json_integer(target->min_level));
-	cf_run_set(run, "maxLevel", json_integer(target->max_level));
-	cf_run_set(run, "mechanism", json_string(kc_mechanism_name(target->profile->login.mechanism)));
-	cf_run_set(run, "principal",
-		   json_sprintf("User:%s", target->profile->login.user ? target->profile->login.user : "ANONYMOUS"));
-	if (run->instance->version >= 0)
-		cf_run_set(run, "version", json_integer(run->instance->version));
-	names = json_deep_copy(target->profile->names);
-	if (target->steered)
-		name_roles(names);
-	json_object_update(run->vars, names);
-	json_decref(names);
-}
-
 static void add_step(struct cf_run *run, struct cf_differences *all, struct cf_step_results *results, json_t *rows,
 		     const char *when)
 {
@@ -539,7 +470,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	run->watcher = &watcher;
 	cf_effects_begin(run);
 	cf_trail_note_attempt();
-	set_variables(run);
+	cf_set_case_variables(run);
 	/* A change of the cluster can be undone only once it has taken effect. */
 	if (!cf_case_changes_cluster(run->instance->cas))
 		cf_limits_heed_signals(run->target->limits);

@@ -8,13 +8,10 @@
 #include "conformance/run/verdict/stand_ins.h"
 #include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/watch.h"
-#include "conformance/suite/access.h"
 #include "conformance/target/resend.h"
 #include "lib/client/wait.h"
 
-enum { DEFAULT_MAX_MESSAGE_BYTES = 1048588, EARLIEST_TIMESTAMP = -2, TRANSACTION_KEY = 1 };
-
-#define OFFSETS_TOPIC "__consumer_offsets"
+enum { DEFAULT_MAX_MESSAGE_BYTES = 1048588, TRANSACTION_KEY = 1 };
 
 /* A step and its result. `step` is NULL for the set-up. */
 struct scene {
@@ -27,9 +24,7 @@ struct scene {
 /* Returns the obstacle that it finds, or CF_NO_OBSTACLE. */
 typedef enum cf_obstacle finder_fn(const struct scene *scene);
 
-/* Gives the obstacle a reason of its own, in place of the step's. */
-static __attribute__((format(printf, 3, 4))) enum cf_obstacle because(struct cf_judgement *j, enum cf_obstacle obstacle,
-								      const char *format, ...)
+enum cf_obstacle cf_because(struct cf_judgement *j, enum cf_obstacle obstacle, const char *format, ...)
 {
 	va_list ap;
 
@@ -53,7 +48,7 @@ static int api_of(const struct cf_outcome *out)
 
 static enum cf_obstacle find_signal(const struct scene *scene)
 {
-	return kc_thread_is_cancelled() ? because(scene->j, CF_OBSTACLE_SIGNAL, "the run was interrupted")
+	return kc_thread_is_cancelled() ? cf_because(scene->j, CF_OBSTACLE_SIGNAL, "the run was interrupted")
 					: CF_NO_OBSTACLE;
 }
 
@@ -61,7 +56,7 @@ static enum cf_obstacle find_guard(const struct scene *scene)
 {
 	const struct cf_sighting *met = &scene->run->met;
 
-	return cf_is_blocked(scene->run) ? because(scene->j, met->obstacle, "%s", met->reason) : CF_NO_OBSTACLE;
+	return cf_is_blocked(scene->run) ? cf_because(scene->j, met->obstacle, "%s", met->reason) : CF_NO_OBSTACLE;
 }
 
 /* After a SASL session has expired, the broker closes the connection without reading the next request. That can cause
@@ -76,7 +71,7 @@ static enum cf_obstacle find_session_end(const struct scene *scene)
 	if (j->verdict == CF_ERROR || j->verdict == CF_UNSUPPORTED || j->kind == CF_KIND_UNREADABLE ||
 	    !(out->session_ended || (out->fate == CF_EXPIRED && !response_is_wrong)))
 		return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_SESSION_END, CF_SESSION_ENDED);
+	return cf_because(scene->j, CF_OBSTACLE_SESSION_END, CF_SESSION_ENDED);
 }
 
 /* ---- faults that another case has shown ---- */
@@ -95,8 +90,8 @@ static enum cf_obstacle find_broken_request(const struct scene *scene)
 
 	if (!broken)
 		return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_BLOCKED, "the case needs %s%s, which does not work: see %s",
-		       broken->has_one_shape ? "a kind of " : "", kw_api_name(broken->request.api), broken->cause);
+	return cf_because(scene->j, CF_OBSTACLE_BLOCKED, "the case needs %s%s, which does not work: see %s",
+			  broken->has_one_shape ? "a kind of " : "", kw_api_name(broken->request.api), broken->cause);
 }
 
 /* ---- denials, limits and quotas ---- */
@@ -110,10 +105,10 @@ static enum cf_obstacle find_stand_in(const struct scene *scene)
 {
 	if (!scene->run->stand_ins || !cf_stand_ins_explain(scene->j))
 		return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_FOREIGN_ID,
-		       "the guard replaced an id that may belong to another client, which may be why the broker "
-		       "returned %s: capture the id from a response",
-		       kw_error_name(scene->j->error));
+	return cf_because(scene->j, CF_OBSTACLE_FOREIGN_ID,
+			  "the guard replaced an id that may belong to another client, which may be why the broker "
+			  "returned %s: capture the id from a response",
+			  kw_error_name(scene->j->error));
 }
 
 /* A broker may close a connection that has been quiet for this long, even while it holds a request. Clients connect
@@ -124,9 +119,9 @@ static enum cf_obstacle find_idle_close(const struct scene *scene)
 
 	if (scene->j->verdict != CF_FAIL || limit_ms <= 0 || scene->out->idle_ms < limit_ms - limit_ms / 10)
 		return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_UNCLEAR,
-		       "the broker closed a connection that had been quiet for its connections.max.idle.ms; raise "
-		       "that setting");
+	return cf_because(scene->j, CF_OBSTACLE_UNCLEAR,
+			  "the broker closed a connection that had been quiet for its connections.max.idle.ms; raise "
+			  "that setting");
 }
 
 /* A validator may reject an invalid batch with POLICY_VIOLATION, which a lenient alternative accepts. */
@@ -140,7 +135,7 @@ static enum cf_obstacle find_denial(const struct scene *scene)
 	if (!cf_is_denied(scene->run) || j->is_unrelated || is_rejection ||
 	    (scene->step && scene->step->verb->judges_denials))
 		return CF_NO_OBSTACLE;
-	return because(scene->j, met->obstacle, "%s", met->reason);
+	return cf_because(scene->j, met->obstacle, "%s", met->reason);
 }
 
 static enum cf_obstacle find_limit(const struct scene *scene)
@@ -149,15 +144,15 @@ static enum cf_obstacle find_limit(const struct scene *scene)
 	json_t *evidence = scene->out->evidence;
 
 	if (met->obstacle == CF_OBSTACLE_LIMIT && scene->j->error)
-		return because(scene->j, met->obstacle, "%s", met->reason);
+		return cf_because(scene->j, met->obstacle, "%s", met->reason);
 	/* KIP-227 allows this, and Kafka does it when its session cache is full. */
 	if (!scene->j->error && strcmp(scene->j->field, "sessionId") == 0 &&
 	    cf_integer(json_object_get(evidence, "request"), "sessionEpoch", -1) == 0 &&
 	    cf_integer(json_object_get(evidence, "response"), "sessionId", -1) == 0)
-		return because(scene->j, CF_OBSTACLE_NO_FEATURE, "the broker declined to create a fetch session");
+		return cf_because(scene->j, CF_OBSTACLE_NO_FEATURE, "the broker declined to create a fetch session");
 	if (scene->j->error == KW_ERR_NOT_LEADER_OR_FOLLOWER && scene->step &&
 	    strcmp(cf_text(scene->step->args, "to"), "follower") == 0)
-		return because(scene->j, CF_OBSTACLE_NO_FEATURE, "the broker's followers do not serve consumers");
+		return cf_because(scene->j, CF_OBSTACLE_NO_FEATURE, "the broker's followers do not serve consumers");
 	return CF_NO_OBSTACLE;
 }
 
@@ -181,7 +176,7 @@ static enum cf_obstacle find_quota(const struct scene *scene)
 		obstacle = CF_OBSTACLE_THROTTLE;
 	else if (is_verb(scene, cf_verb_send) && cf_changes_topics(api_of(out)) && !cf_has_effect(out->body))
 		obstacle = CF_OBSTACLE_QUOTA_WAIT;
-	return because(scene->j, obstacle, CF_QUOTA_REASON);
+	return cf_because(scene->j, obstacle, CF_QUOTA_REASON);
 }
 
 static bool is_offered(const struct cf_target *target, const struct cf_workflow *workflow)
@@ -218,7 +213,8 @@ static enum cf_obstacle find_unoffered_feature(const struct scene *scene)
 	for (const char *const *api = workflow->owns; *api; api++)
 		if (strcmp(*api, cf_text(scene->out->evidence, "api")) == 0)
 			return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_NOT_OFFERED, "the broker does not offer the workflow %s", workflow->name);
+	return cf_because(scene->j, CF_OBSTACLE_NOT_OFFERED, "the broker does not offer the workflow %s",
+			  workflow->name);
 }
 
 /* ---- settings that differ from those that cases assume ---- */
@@ -303,10 +299,10 @@ static enum cf_obstacle find_topic_config(const struct scene *scene)
 
 	if (!config)
 		return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_OTHER_SETTING,
-		       "the case needs the default value of the topic config %s, but the cluster or --topic-config "
-		       "demands another",
-		       config);
+	return cf_because(scene->j, CF_OBSTACLE_OTHER_SETTING,
+			  "the case needs the default value of the topic config %s, but the cluster or --topic-config "
+			  "demands another",
+			  config);
 }
 
 /* CreateTopics leaves these fields out for a principal that may not describe the topic's configs. */
@@ -318,8 +314,8 @@ static enum cf_obstacle find_withheld_field(const struct scene *scene)
 	    (strcmp(field, "numPartitions") != 0 && strcmp(field, "replicationFactor") != 0 &&
 	     strcmp(field, "configs") != 0))
 		return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_DENIAL, "missing ACL: DescribeConfigs on Topic %s*",
-		       scene->run->target->profile->topicPrefix);
+	return cf_because(scene->j, CF_OBSTACLE_DENIAL, "missing ACL: DescribeConfigs on Topic %s*",
+			  scene->run->target->profile->topicPrefix);
 }
 
 static enum cf_obstacle find_wrong_leader(const struct scene *scene)
@@ -334,9 +330,9 @@ static enum cf_obstacle find_wrong_leader(const struct scene *scene)
 		obstacle = CF_OBSTACLE_UNCLEAR_SETTING;
 	else if (run->target->limits && cf_is_vague_denial(run->target->limits->assignment_error))
 		obstacle = CF_OBSTACLE_UNCLEAR_DENIAL;
-	return because(scene->j, obstacle,
-		       "the case needs the tested broker to lead its partitions, but the cluster refuses or ignores "
-		       "replica assignments");
+	return cf_because(scene->j, obstacle,
+			  "the case needs the tested broker to lead its partitions, but the cluster refuses or ignores "
+			  "replica assignments");
 }
 
 /* ---- passing conditions ---- */
@@ -479,7 +475,7 @@ static enum cf_obstacle find_plain_topic_denial(const struct scene *scene)
 
 	if (!cf_is_denied(run) || !run->setup_is_plain || !cf_is_topic_limit(run->setup_error))
 		return CF_NO_OBSTACLE;
-	return because(scene->j, CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL, "%s", run->met.reason);
+	return cf_because(scene->j, CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL, "%s", run->met.reason);
 }
 
 void cf_explain_set_up(const struct cf_run *run, struct cf_judgement *j)
@@ -491,117 +487,4 @@ void cf_explain_set_up(const struct cf_run *run, struct cf_judgement *j)
 
 	if (!lacks_config)
 		search(&(struct scene){run, NULL, &(struct cf_outcome){0}, j}, finders);
-}
-
-/* ---- after a step's wait ---- */
-
-/* Broker configs that can only make the broker reject a request. */
-static const struct setting_error rejecting_settings[] = {
-	{"group.min.session.timeout.ms", KW_ERR_INVALID_SESSION_TIMEOUT},
-	{"group.max.session.timeout.ms", KW_ERR_INVALID_SESSION_TIMEOUT},
-	{"group.coordinator.rebalance.protocols", KW_ERR_UNSUPPORTED_VERSION},
-};
-
-static bool may_explain(const struct cf_setting_need *need, const struct cf_judgement *j)
-{
-	if (j->kind == CF_KIND_CLIENT_FAILED) /* the client's responses are unknown */
-		return true;
-	for (size_t i = 0; i < sizeof rejecting_settings / sizeof *rejecting_settings; i++)
-		if (strcmp(need->name, rejecting_settings[i].name) == 0)
-			return j->error == rejecting_settings[i].error;
-	/* The case needs a higher limit, and a low one neither accepts nor loses anything. */
-	return need->relation != '>' || !(cf_kind_is_wrong_data(j->kind) || j->kind == CF_KIND_INVALID_CONFIG);
-}
-
-static enum cf_obstacle find_hidden_setting(const struct cf_run *run, struct cf_judgement *j)
-{
-	const struct cf_case *cas = run->instance->cas;
-	struct cf_setting_need need;
-
-	for (size_t i = 0; run->target->settings_denied && i < cas->nneeds; i++) {
-		if (!cf_need_setting(cas->needs[i], &need) || json_object_get(run->target->settings, need.name) ||
-		    !may_explain(&need, j))
-			continue;
-		if (cf_kind_is_wrong_data(j->kind))
-			return because(j, CF_OBSTACLE_UNCLEAR_SETTING,
-				       "%.160s; the broker config %.60s may explain that, but an ACL hides it",
-				       j->reason, need.name);
-		return because(j, CF_OBSTACLE_DENIAL,
-			       "missing ACL: DescribeConfigs on Cluster; the case's failure is not counted, because "
-			       "the case depends on the broker config %s, which cannot be read",
-			       need.name);
-	}
-	return CF_NO_OBSTACLE;
-}
-
-/* DescribeTransactions omits the topics that the principal may not describe, such as that of a group's offsets. */
-static enum cf_obstacle find_hidden_topic(struct cf_run *run, struct cf_judgement *j)
-{
-	json_t *response = NULL;
-
-	if (j->kind != CF_KIND_WRONG_VALUE || strcmp(j->field, "topics") != 0)
-		return CF_NO_OBSTACLE;
-	struct cf_api_set apis = cf_case_apis(run->instance->cas);
-
-	if (!apis.has[KW_API_DescribeTransactions] || !apis.has[KW_API_AddOffsetsToTxn])
-		return CF_NO_OBSTACLE;
-	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
-		     json_pack("{s:[{s:s}], s:b}", "topics", "name", OFFSETS_TOPIC, "allowAutoTopicCreation", false),
-		     &response, &(struct kt_err){0});
-	bool is_denied = cf_error_code(cf_at(response, "topics[0]")) == KW_ERR_TOPIC_AUTHORIZATION_FAILED;
-
-	json_decref(response);
-	return is_denied ? because(j, CF_OBSTACLE_DENIAL, "missing ACL: Describe on Topic " OFFSETS_TOPIC)
-			 : CF_NO_OBSTACLE;
-}
-
-/* Of partition 0; -1 if it cannot be read. */
-static json_int_t log_start_offset(struct cf_run *run, const char *topic)
-{
-	struct kt_err err = {0};
-	struct cf_link *link = cf_run_link(run, "leader", topic, &err);
-	json_t *response = NULL;
-
-	if (link)
-		cf_link_call(link, KW_API_ListOffsets, CF_LATEST,
-			     json_pack("{s:i, s:[{s:s, s:[{s:i, s:i}]}]}", "replicaId", -1, "topics", "name", topic,
-				       "partitions", "partitionIndex", 0, "timestamp", EARLIEST_TIMESTAMP),
-			     &response, &err);
-	json_int_t offset = cf_integer(cf_at(response, "topics[0].partitions[0]"), "offset", -1);
-
-	json_decref(response);
-	return offset;
-}
-
-/* If retention cannot be turned off, its periodic check may delete the records of a case that sets old timestamps.
- * That makes records go missing, but it changes none. */
-static bool may_have_expired(struct cf_run *run, const struct cf_judgement *j)
-{
-	const struct cf_traits *traits = &run->instance->cas->traits;
-	bool is_other_harm = cf_kind_is_wrong_data(j->kind) && j->kind != CF_KIND_LOST && !j->is_behind;
-	json_t *topic;
-	size_t i;
-
-	if (is_other_harm || !traits->sets_timestamps || !json_object_get(run->target->unpinned, "retention.ms"))
-		return false;
-	if (j->error == KW_ERR_OFFSET_OUT_OF_RANGE)
-		return true;
-	json_array_foreach (traits->removes_records ? NULL : run->topics, i, topic)
-		if (log_start_offset(run, json_string_value(topic)) > 0)
-			return true;
-	return false;
-}
-
-void cf_explain_failure(struct cf_run *run, struct cf_judgement *j)
-{
-	if (j->verdict != CF_FAIL || cf_obstacles[j->obstacle].verdict != CF_AS_FOUND)
-		return;
-	enum cf_obstacle hidden = find_hidden_setting(run, j);
-
-	if (!hidden)
-		hidden = find_hidden_topic(run, j);
-	if (hidden)
-		j->obstacle = hidden;
-	else if (!j->obstacle && may_have_expired(run, j))
-		j->obstacle = CF_OBSTACLE_RETENTION;
 }

@@ -18,6 +18,9 @@ void cf_explain_failure(struct cf_run *run, struct cf_judgement *j);
 /* For a case whose topics could not be created. */
 void cf_explain_set_up(const struct cf_run *run, struct cf_judgement *j);
 
+/* Gives an obstacle a reason of its own, in place of the step's, and returns it. */
+enum cf_obstacle cf_because(struct cf_judgement *j, enum cf_obstacle obstacle, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 /* Whether a quota has rejected this request, or has emptied its response. `evidence` is that of an outcome. */
 bool cf_is_throttled(json_t *evidence);
 

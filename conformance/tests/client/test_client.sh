@@ -74,10 +74,11 @@ expect '0 4' 'a version that only a current librdkafka has' run --only client.of
 says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* requires Fetch v12 or later'
 
 # signalled SIGNAL: a run whose first client gets the signal while the broker holds its Produce.
+# Each run has its own prefix, because requests of a killed client can still be in the broker's socket.
 signalled() {
 	local runner child
-	rules "$(rule Produce '{"hold": true}' | jq '.match.times = 1')"
-	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce --out "$dir/out" &
+	rules "$(rule Produce '{"hold": true}' | jq --arg topics "$1-*" '.match += {times: 1, topicPattern: $topics}')"
+	"$c" run -b "$bootstrap" --skip 'sanity.*' --only client.produce --topic-prefix "$1-" --out "$dir/out" &
 	runner=$!
 	await 'the Produce is held' has_hits 1 1
 	read -r child _ < <(cat /proc/"$runner"/task/*/children)
