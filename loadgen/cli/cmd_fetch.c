@@ -191,6 +191,16 @@ static void report_quota(int64_t throttled)
 		printf("  note: %" PRId64 " responses were throttled by a quota\n", throttled);
 }
 
+/* A failure is the last line, below any note. */
+static int conclude(int status)
+{
+	if (status == KT_EXIT_VERDICT)
+		puts("FAIL: the read met corrupt data or an error");
+	else if (status == KT_EXIT_INCOMPLETE)
+		puts("INCOMPLETE: the read stopped early, so its figures cover only a part of what was requested");
+	return status;
+}
+
 static int write_result(json_t *result, struct kt_err *err)
 {
 	int rc = given.out ? lg_result_write(result, given.out, err) : 0;
@@ -353,7 +363,7 @@ static int run(struct kt_err *err)
 	if (lg_cluster_open(&plan, err) || find_ranges(&ranges, &n, err))
 		status = lg_exit_of(err);
 	else
-		status = given.engine == LG_WIRE ? run_wire(ranges, n, err) : run_reader(ranges, n, err);
+		status = conclude(given.engine == LG_WIRE ? run_wire(ranges, n, err) : run_reader(ranges, n, err));
 	free(ranges);
 	return status;
 }

@@ -46,6 +46,7 @@ rules '{"match": {"api": "Fetch"}, "action": {"set": {"responses.partitions.reco
 for engine in wire rdkafka; do
 	expect 4 "no record is served, $engine" "$build/loadgen" fetch -b "$bootstrap" -t t -r 50 -d 0.1 -e "$engine"
 	says 'offsets follow the start'
+	says '^INCOMPLETE: the read stopped early'
 done
 rules
 expect 2 'an opposite option' "$build/loadgen" produce --valid-payload-file x

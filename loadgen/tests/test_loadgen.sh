@@ -191,6 +191,7 @@ expect 2 'results of a load into a file' produce -t plain -n 1 --out "$dir/file"
 says '/file: is a file, not a directory$'
 for engine in rdkafka wire; do
 	expect 1 "behind the end, $engine" "$loadgen" fetch -b "$at" -t plain --from 99999999 -e "$engine" -d 0.5
+	says '^FAIL: the read met corrupt data or an error$'
 	says 'OFFSET_OUT_OF_RANGE \(1\)'
 done
 expect 1 'behind the end, which is where to stop' "$loadgen" fetch -b "$at" -t plain --from 99999999
