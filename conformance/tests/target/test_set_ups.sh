@@ -15,11 +15,11 @@ echo '{"clusterWide": false}' >"$dir/profile.json"
 jq -n '{acls: [("Topic", "Group", "TransactionalId") | {principal: "User:*", operations: ["All"], resourceType: .,
 	resourceName: "kassay-", patternType: "Prefixed"}]}' >"$dir/prefix.json"
 broker() { start "$@" --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1; }
-# begin NAME OPTION...: starts a run on the last broker, in the background.
+# begin NAME OPTION...: starts a run on the last broker, in the background. Its progress lines are shown.
 declare -A runs
 begin() {
 	"$build/conformance" run -b "$bootstrap" --seed 1 --profile "$dir/profile.json" --out "$dir/$1" \
-		"${@:2}" "${selection[@]}" >"$dir/$1.txt" 2>&1 &
+		"${@:2}" "${selection[@]}" >"$dir/$1.txt" &
 	runs[$1]=$!
 }
 
