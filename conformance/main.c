@@ -36,12 +36,14 @@ static const struct kt_cli cli = {
 		 "`conformance help COMMAND` describes a command.",
 	.commands = commands,
 	.examples =
-		"  conformance run --bootstrap-server localhost:9092\n"
-		"  conformance run --bootstrap-server localhost:9092 --only 'records.*' --out out/records\n"
-		"  conformance preflight --bootstrap-server localhost:9092 --to 4.4\n"
-		"  conformance show records.crc.mismatch\n"
-		"  conformance probe --bootstrap-server localhost:9092\n"
-		"  conformance report out/kafka/result.json out/mine/result.json --out out/matrix",
+		"conformance run -b localhost:9092 --only 'records.*' --out out/records\n"
+		"conformance probe -b localhost:9092\n"
+		"conformance replay S03 -b localhost:9092\n"
+		"\n"
+		"conformance run -b localhost:9092\n"
+		"conformance preflight -b localhost:9092 --to 4.4\n"
+		"conformance show records.crc.mismatch\n"
+		"conformance report out/kafka/result.json out/mine/result.json --out out/matrix",
 	.exits = {
 		[KT_EXIT_OK] = "every case had the expected result",
 		[KT_EXIT_VERDICT] = "a case failed, or passed although it was expected to fail",

@@ -15,6 +15,7 @@
 #include "fakebroker/rules/rules.h"
 #include "fakebroker/base/thread.h"
 #include "lib/text/address.h"
+#include "lib/text/wrap.h"
 
 enum {
 	HANG_S = 5,                  /* from the signal on: that requests under way have to end */
@@ -174,6 +175,9 @@ static int run(const struct fb_settings *settings)
 	struct kt_err err = {0};
 	int status = KT_EXIT_OK;
 
+	/* Programs read the ready line and the log, and plugins may use these streams' descriptors. */
+	stdout = kt_unwrapped(stdout);
+	stderr = kt_unwrapped(stderr);
 	keep_freed_memory();
 	prepare_signals();
 	if ((settings->exit_on_eof && watch_stdin(&err) < 0) || fb_start(&process, settings, &err) < 0)

@@ -21,9 +21,10 @@ int main(int argc, char **argv)
 		.about = "Generates open-loop load on a Kafka cluster, measures latency from each record's scheduled "
 			 "send time, and reports lost, duplicated, reordered, corrupt and rejected records.",
 		.commands = commands,
-		.examples = "loadgen produce --bootstrap-server 127.0.0.1:9092 --topic t --rate 1000 --duration 10\n"
-			    "loadgen fetch --bootstrap-server 127.0.0.1:9092 --topic t\n"
-			    "loadgen run scenario.json --out out/run",
+		.examples =
+			"loadgen produce -b localhost:9092 -t load --partitions 3 --rate 1000 -d 10\n"
+			"loadgen fetch -b localhost:9092 -t load\n"
+			"loadgen run scenario.json --out out/run",
 		.exits = {"success: every record is accounted for (if verification is on)",
 			  "an expectation or the verification failed",
 			  "invalid usage, scenario, file or directory",

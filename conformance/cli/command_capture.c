@@ -41,9 +41,9 @@ static const struct kt_cli cli = {
 	.about = "Fetches batches from the leader of a partition and writes them to a file unchanged. Only batch "
 		 "lengths are parsed, so corrupt batches are saved too. Read the file with conformance inspect "
 		 "--stored.",
-	.examples = "  conformance capture --bootstrap-server localhost:9092 --topic orders --offset 42 "
-		    "--out orders-42.batches\n"
-		    "  conformance inspect --stored orders-42.batches",
+	.examples =
+		"conformance capture -b localhost:9092 -t orders --offset 42 -o 42.batches\n"
+		"conformance inspect --stored 42.batches",
 	.exits = {
 		[KT_EXIT_OK] = "the batches were written to the file",
 		[KT_EXIT_USAGE] = "invalid usage, or a file that cannot be written",

@@ -38,7 +38,9 @@ static const struct kt_cli cli = {
 		 "same --topic-prefix. They are recognized by their generated names, so your own topics and groups "
 		 "are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
 		 "killed on this machine.",
-	.examples = "  conformance cleanup --bootstrap-server localhost:9092 --dry-run",
+	.examples = "conformance cleanup -b localhost:9092 --dry-run\n"
+		    "conformance cleanup -b localhost:9092",
+	.common = "bootstrap-server command-config topic-prefix dry-run force",
 	.exits =
 		{
 			[KT_EXIT_OK] = ("all leftovers were removed, or listed with --dry-run; "

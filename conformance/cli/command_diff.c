@@ -107,9 +107,12 @@ static const struct kt_cli cli = {
 		 "the same cause, and ranked by severity. --family produce sends single requests, most of them "
 		 "malformed; the other families send request sequences. The run changes only its own topics, groups "
 		 "and transactional ids.",
-	.examples =
-		"  conformance diff --b localhost:9092 --family groups --valid-only --time-limit 60 --out out/diff\n"
-		"  conformance diff --a localhost:9092 --b localhost:9192 --family all --time-limit 300",
+	.examples = "conformance diff --b localhost:9092 --count 100\n"
+		    "conformance diff --b localhost:9092 --family groups --valid-only \\\n"
+		    "    --time-limit 60 --out out/diff\n"
+		    "\n"
+		    "conformance diff --a localhost:9092 --b localhost:9192 --family all --time-limit 300",
+	.common = "b a command-config family valid-only count out",
 	.exits =
 		{
 			[KT_EXIT_OK] = "no differences were found, other than known Kafka bugs",

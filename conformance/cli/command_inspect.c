@@ -101,16 +101,19 @@ static const struct kt_cli cli = {
 		 "Byte positions marked ~ refer to decompressed data. For a damaged log directory, the summary "
 		 "gives the cause of the damage, its effect on Kafka, and the repair. If a broker has several log "
 		 "directories, pass them all in one command.",
-	.examples = "  conformance inspect server.log\n"
-		    "  conformance inspect /var/lib/kafka --quiet\n"
-		    "  conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
-		    "  conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
-		    "  conformance inspect /var/lib/kafka/orders-0 --quiet --schemas schemas/\n"
-		    "  conformance inspect incident.json\n"
-		    "  conformance inspect out/failures/records.crc.mismatch@v9\n"
-		    "  conformance inspect orders.pcap --brief\n"
-		    "  conformance inspect orders.pcap --exchange 17\n"
-		    "  xxd -p response.bin | conformance inspect - --response Fetch:12",
+	.examples =
+		"conformance inspect server.log\n"
+		"conformance inspect /var/lib/kafka --quiet\n"
+		"conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
+		"conformance inspect orders.pcap --brief\n"
+		"\n"
+		"conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
+		"conformance inspect /var/lib/kafka/orders-0 --quiet --schemas schemas/\n"
+		"conformance inspect incident.json\n"
+		"conformance inspect out/failures/records.crc.mismatch@v9\n"
+		"conformance inspect orders.pcap --exchange 17\n"
+		"xxd -p response.bin | conformance inspect - --response Fetch:12",
+	.common = "stored produced release topic-config brief quiet json to-incident",
 	.exits = {
 		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
 		[KT_EXIT_VERDICT] = "a file or directory contains invalid data, or a capture shows that the broker "

@@ -61,7 +61,7 @@ static const struct kt_opt list_options[] = {
 static const struct kt_cli list_cli = {
 	.program = "conformance list", .about = "Lists the test cases.",
 	.options = list_options,
-	.examples = "  conformance list --only 'records.codec.*'",
+	.examples = "conformance list --only 'records.crc.*'",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no case"},
 };
 
@@ -170,7 +170,7 @@ static const struct kt_opt show_options[] = {
 static const struct kt_cli show_cli = {
 	.program = "conformance show", .args = "ID", .min_args = 1, .max_args = 1, .options = show_options,
 	.about = "Prints a case's definition and the requirements that it tests.",
-	.examples = "  conformance show records.crc.mismatch",
+	.examples = "conformance show records.crc.mismatch",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an unknown case id, or an invalid file"},
 };
 
@@ -216,7 +216,7 @@ static void print_case(const struct cf_case *cas)
 	putchar('\n');
 	kt_put_clean(stdout, cas->file);
 	putchar('\n');
-	kt_put_clean_lines(stdout, cas->doc.text);
+	kt_put_clean_lines(kt_unwrapped(stdout), cas->doc.text);
 }
 
 int cf_command_show(int argc, char **argv)

@@ -58,10 +58,13 @@ static const struct kt_cli cli = {
 		 "FAMILY is the first part of the mutant's name, such as records.",
 	.options = options,
 	.examples =
-		"  conformance mutants\n"
-		"  conformance mutants --only 'records.crc-*'\n"
-		"  conformance mutants --sample 50\n"
-		"  conformance mutants --only validators.ignored --write && git diff conformance/mutants",
+		"conformance mutants --only records.crc-unchecked --listed\n"
+		"\n"
+		"conformance mutants\n"
+		"conformance mutants --only 'records.crc-*'\n"
+		"conformance mutants --sample 50\n"
+		"conformance mutants --only validators.ignored --write && git diff conformance/mutants",
+	.common = "only listed jobs sample write",
 	.exits = {
 		[KT_EXIT_OK] = "under every mutant, exactly the expected cases fail",
 		[KT_EXIT_VERDICT] = "the failing cases or their kind are not as listed for a mutant, no case detects "

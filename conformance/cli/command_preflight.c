@@ -56,9 +56,10 @@ static const struct kt_cli cli = {
 	.about = "Reports what an upgrade to Apache Kafka 4 will do to a running cluster: nodes that will not start, "
 		 "features that will stop working and configured guarantees that will be lost, each with a remedy. "
 		 "It changes nothing, and needs only Describe and DescribeConfigs on the cluster and its topics.",
-	.examples = "  conformance preflight -b localhost:9092 --to 4.4\n"
-		    "  conformance preflight -b localhost:9092 --to 4.4 --request-log kafka-request.log \\\n"
-		    "    --properties controller.properties --out out/preflight",
+	.examples = "conformance preflight -b localhost:9092 --to 4.4\n"
+		    "conformance preflight -b localhost:9092 --to 4.4 --out out/preflight \\\n"
+		    "    --request-log kafka-request.log --properties controller.properties",
+	.common = "bootstrap-server to command-config properties request-log json out",
 	.exits =
 		{
 			[KT_EXIT_OK] = "no blocker was found",

@@ -32,8 +32,10 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM, .options = options,
 	.about = "Detects a broker's capabilities with read-only requests and prints the evidence.",
-	.examples = "  conformance probe --bootstrap-server localhost:9092\n"
-		    "  conformance probe --bootstrap-server localhost:9092 --write my-broker.json",
+	.examples =
+		"conformance probe -b localhost:9092\n"
+		"conformance probe -b localhost:9092 --write my-broker.json",
+	.common = "bootstrap-server command-config json write",
 	.exits = {
 		[KT_EXIT_OK] = "success",
 		[KT_EXIT_USAGE] = "invalid usage, an invalid profile, or a file that cannot be written",
@@ -61,7 +63,7 @@ static void print_table(const struct cf_target *target)
 		missed[i] = true;
 		uncertain += !target->can[i].present && target->can[i].uncertain;
 	}
-	kt_table_print(&table, stdout, kt_terminal_width(stdout));
+	kt_table_print(&table, stdout, 0);
 	kt_table_fini(&table);
 	cf_target_hint(target, missed, hint, sizeof hint);
 	if (*hint)

@@ -64,7 +64,7 @@ static const struct kt_opt options[] = {
 };
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "INCIDENT | FAILURE | CASE | CAPTURE... | DATA", .max_args = -1,
+	.program = PROGRAM, .args = "INCIDENT|FAILURE|CASE|CAPTURE...|DATA", .max_args = -1,
 	.options = options,
 	.about = "Sends recorded requests to a broker and checks the responses.\n\n"
 		 "INCIDENT is an incident file, or an id or name from --list. Its request is sent to a new topic, "
@@ -80,10 +80,15 @@ static const struct kt_cli cli = {
 		 "For CAPTURE and DATA, the topics are created first, unless the capture creates them. Without "
 		 "--cluster-wide, the topics get temporary names, and requests that would change the rest of the "
 		 "cluster are not sent.",
-	.examples = "  conformance replay S03 --bootstrap-server localhost:9092\n"
-		    "  conformance replay out/failures/records.crc.mismatch@v9 --bootstrap-server localhost:9092\n"
-		    "  conformance replay out/diff/diff-1-96.json --bootstrap-server localhost:9192\n"
-		    "  conformance replay session.pcap --bootstrap-server localhost:9092",
+	.examples =
+		"conformance replay --list\n"
+		"conformance replay S03 -b localhost:9092\n"
+		"conformance replay bug.json -b localhost:9092\n"
+		"conformance replay session.pcap -b localhost:9092\n"
+		"\n"
+		"conformance replay out/failures/records.crc.mismatch@v9 -b localhost:9092\n"
+		"conformance replay out/diff/diff-1-96.json -b localhost:9192",
+	.common = "bootstrap-server command-config topic-config list verbose topic",
 	.exits = {
 		[KT_EXIT_OK] = "the broker responded as expected; for CAPTURE, as recorded",
 		[KT_EXIT_VERDICT] = "the broker did not respond as expected, or rejected DATA",

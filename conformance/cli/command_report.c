@@ -35,13 +35,15 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 }
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "result.json... --out DIR | result.json... --format NAME",
+	.program = PROGRAM, .args = "result.json...",
 	.min_args = 1, .max_args = -1, .options = options,
 	.clear_output = clear_output,
 	.about = "Writes an HTML page that compares the result.json files of several runs side by side, with one "
 		 "table row for each case. With --format, prints one result in another format instead.",
-	.examples = "  conformance report out/kafka/result.json out/mine/result.json --out out/matrix\n"
-		    "  conformance report out/1/result.json out/2/result.json --format baseline >baseline.json",
+	.examples =
+		"conformance report out/run/result.json --format text\n"
+		"conformance report out/1/result.json out/2/result.json --out out/matrix\n"
+		"conformance report out/1/result.json --format baseline >baseline.json",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, an input that is not a result.json, or a report that cannot be "
 				    "written"},
 };

@@ -115,15 +115,18 @@ static const struct kt_cli cli = {
 	.options = options,
 	.clear_output = clear_output,
 	.examples =
-		"  conformance run -- kassay-kafka run\n"
-		"  conformance run --origin proposal --destructive -- ./mybroker\n"
-		"  conformance run --bootstrap-server localhost:9092 -- ./mybroker --data-dir data\n"
-		"  conformance run --bootstrap-server localhost:9092\n"
-		"  conformance run --bootstrap-server kafka:9093 --command-config client.properties --dry-run\n"
-		"  conformance run --bootstrap-server localhost:9092 --only 'configs.*' --strict\n"
-		"  conformance run --bootstrap-server localhost:9092 --out out/kafka --format tap --format junit\n"
-		"  conformance run --bootstrap-server localhost:9092 --rerun out/kafka/result.json\n"
-		"  conformance run --bootstrap-server localhost:9092 --baseline main.json --require produce,consume",
+		"conformance run -b localhost:9092 --out out/run\n"
+		"conformance run -b localhost:9092 --only 'records.*' --only 'configs.*'\n"
+		"conformance run --only 'records.*' -- fakebroker    # starts the broker\n"
+		"\n"
+		"conformance run -- kassay-kafka run\n"
+		"conformance run --origin proposal --destructive -- ./mybroker\n"
+		"conformance run -b localhost:9092 -- ./mybroker --data-dir data\n"
+		"conformance run -b kafka:9093 --command-config client.properties --dry-run\n"
+		"conformance run -b localhost:9092 --out out/kafka --format tap --format junit\n"
+		"conformance run -b localhost:9092 --rerun out/kafka/result.json\n"
+		"conformance run -b localhost:9092 --baseline main.json --require produce,consume",
+	.common = "bootstrap-server command-config java-client cluster-wide dry-run policy only baseline out",
 	.exits = {
 		[KT_EXIT_OK] = "every case had the expected result",
 		[KT_EXIT_VERDICT] = "a case failed unexpectedly, an expected failure passed, a --require workflow does "

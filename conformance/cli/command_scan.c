@@ -66,11 +66,15 @@ static const struct kt_cli cli = {
 	.options = options,
 	.about = "Reads a topic up to its current end, and reports the records that a consumer cannot "
 		 "deserialize, with the field and byte position of each error. It joins no group and commits nothing.",
-	.examples = "  conformance scan -b localhost:9092 --topic orders\n"
-		    "  conformance scan -b localhost:9092 --topic orders --group billing \\\n"
-		    "    --schema-registry http://localhost:8081 --to-incident bug.json\n"
-		    "  conformance scan -b localhost:9092 --topic orders --from 2h --schema order.proto\n"
-		    "  conformance scan -b localhost:9092 --topic orders --set record.validator.Utf8.part=headers",
+	.examples = "conformance scan -b localhost:9092 --topic orders\n"
+		    "conformance scan -b localhost:9092 --topic orders --from 2h\n"
+		    "conformance scan -b localhost:9092 --topic orders --schema order.proto \\\n"
+		    "    --to-incident bug.json\n"
+		    "\n"
+		    "conformance scan -b localhost:9092 --topic orders --group billing "
+		    "--schema-registry http://localhost:8081\n"
+		    "conformance scan -b localhost:9092 --topic orders --set record.validator.Utf8.part=headers",
+	.common = "bootstrap-server command-config topic partition from group schema-registry schema to-incident",
 	.exits =
 		{
 			[KT_EXIT_OK] = "no record is invalid",

@@ -239,12 +239,12 @@ int cf_session_tell(struct cf_session *session)
 	}
 	if (given->out && write_out(session))
 		return KT_EXIT_ENGINE;
+	if (session->lines)
+		cf_text_verdict(stdout, session->result, out, session->color);
 	if (given->out && session->lines) {
 		printf("report: ");
 		kt_put_clean(stdout, out);
 		printf("%sreport.html\n", *out && out[strlen(out) - 1] == '/' ? "" : "/");
 	}
-	if (session->lines)
-		cf_text_verdict(stdout, session->result, out, session->color);
 	return session->lost || !json_is_integer(status) ? complain_of_loss() : (int)json_integer_value(status);
 }

@@ -20,6 +20,7 @@
 #include "lib/client/http.h"
 #include "lib/client/wait.h"
 #include "lib/text/shell.h"
+#include "lib/text/wrap.h"
 #include "lib/wire/acl.h"
 
 int cf_setup_open(struct cf_setup *setup, const char *data, const char *profile, const char *program)
@@ -250,6 +251,7 @@ int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const 
 	profile->launcher = launcher;
 	if (setup->tests_proposals && cf_launcher_takes_configs(launcher))
 		load_test_plugins(setup);
+	fprintf(stderr, "%s: starting the broker\n", program);
 	return cf_launcher_start(launcher, out, &err) ? exit_code_of(&err, program) : 0;
 }
 
@@ -275,6 +277,8 @@ int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *p
 	bootstrap = choose_bootstrap(setup, bootstrap, program);
 	if (!bootstrap)
 		return KT_EXIT_USAGE;
+	if (kt_terminal_width(stderr) > 0)
+		fprintf(stderr, "%s: connecting to the broker\n", program);
 	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) || fit_profile(setup, &err))
 		return exit_code_of(&err, program);
 	warn_of_ignored_plugins(&setup->target, program);

@@ -54,8 +54,7 @@ struct cf_target_options {
 	       "replication factor of the test topics (default: 1, or what is accepted)"),                      \
 	KT_RISKY_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                   \
 		"let cases register brokers and change broker configs and feature levels; this can delete the " \
-		"records of other topics. Implied by --destructive, on a fakebroker, and if every selected "    \
-		"case is cluster-wide. A fakebroker does not imply it in a policy test")
+		"records of other topics. It is sometimes implied; --dry-run shows what would change")
 
 /* Replaces login by the settings of a --command-config file, unless file is NULL. */
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "conformance/inspect/repair.h"
+#include "lib/text/wrap.h"
 #include "lib/wire/input/log_dir.h"
 
 enum { LINES_MAX = 5 };
@@ -310,7 +311,7 @@ static void print_report(FILE *out, json_t *report, const char *shutdown)
 	else if (*text_of(repair, "withheld"))
 		fprintf(out, "           No commands are printed, because %s.\n", text_of(repair, "withheld"));
 	json_array_foreach (commands, i, command)
-		fprintf(out, "             %s\n", json_string_value(command));
+		fprintf(kt_unwrapped(out), "             %s\n", json_string_value(command));
 	if (json_object_get(report, "assumedShutdown"))
 		fprintf(out,
 			"  assumed: the last shutdown was %s (this cannot be confirmed without the log directory's "

@@ -421,7 +421,8 @@ static void add_rules(json_t *entry, const struct subject *subject, json_t *resu
 
 static json_t *validation_row(const struct subject *subject, json_t *result, const struct cf_failures *all)
 {
-	json_t *entry = json_pack("{s:s}", "name", subject->name), *row, *untested = NULL;
+	json_t *entry = json_pack("{s:s, s:s}", "name", subject->name, "family", subject->families[0]);
+	json_t *row, *untested = NULL;
 	const struct cf_failure *worst = NULL;
 	bool has_evidence = !subject->rejects;
 	json_t *lacks_control = NULL;

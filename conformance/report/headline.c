@@ -7,6 +7,7 @@
 #include "conformance/report/grades.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/proposals.h"
+#include "conformance/report/rows.h"
 #include "conformance/run/result/workflows.h"
 
 enum { TWO_LINES = 2 * 120, LONGEST_CAUSE = 150 };
@@ -55,12 +56,12 @@ static void add_kind(struct headline *headline, json_t *result, enum cf_kind kin
 		add(headline, "%s (%zu %s)", text, count, count == 1 ? "case" : "cases");
 }
 
-static size_t count_workflows(json_t *result, const char *word)
+static size_t count_workflows(json_t *workflows, const char *word)
 {
 	size_t count = 0, i;
 	json_t *entry;
 
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
+	json_array_foreach (workflows, i, entry)
 		count += strcmp(cf_word_for_others(entry), word) == 0;
 	return count;
 }
@@ -139,70 +140,61 @@ static void add_verdicts(struct headline *headline, json_t *result)
 
 static void add_workflows(struct headline *headline, json_t *result)
 {
-	size_t working = count_workflows(result, CF_WORKS), graded = count_workflows(result, CF_BROKEN);
-	size_t partly = 0, ungraded = 0, i;
+	json_t *shown = cf_shown_workflows(result);
+	size_t graded = count_workflows(shown, CF_BROKEN), partly = count_workflows(shown, CF_PARTLY_TESTED);
 	const char *clients = find_member(result, "lockedOut") ? "with other clients " : "";
-	json_t *entry;
 
+	for (size_t i = 0; i < json_array_size(shown); i++) /* for the clients that can connect */
+		partly += cf_is_partly_tested(json_array_get(shown, i));
 	for (enum cf_rating rating = CF_FAILS; rating < CF_UNRATED; rating++)
-		graded += count_workflows(result, cf_rating_words[rating]);
-	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
-		partly += strcmp(cf_word_for_others(entry), CF_WORKS) == 0 &&
-			  strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0;
-		ungraded += cf_is_partly_tested(entry);
-	}
-	if (graded + ungraded == 0)
+		graded += count_workflows(shown, cf_rating_words[rating]);
+	if (graded > 0)
+		add(headline, "%s%zu of %zu workflows work", clients, count_workflows(shown, CF_WORKS), graded);
+	else if (partly > 0)
+		add(headline, "%s%zu %s partly tested", clients, partly,
+		    partly == 1 ? "workflow was" : "workflows were");
+	else if (json_array_size(shown) > 0)
 		add(headline, "no workflow was tested");
-	else if (partly == graded)
-		add(headline, "%s%zu %s partly tested", clients, partly + ungraded,
-		    partly + ungraded == 1 ? "workflow was" : "workflows were");
-	else
-		add(headline, "%s%zu of %zu workflows work", clients, working, graded);
-	append_count(headline, partly < graded ? partly : 0, "of them only partly tested",
-		     "of them only partly tested");
-	append_count(headline, count_workflows(result, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
-	append_count(headline, count_workflows(result, cf_rating_words[CF_UNSAFE]), "is unsafe", "are unsafe");
-	append_count(headline, count_workflows(result, cf_rating_words[CF_FAILS]), "fails", "fail");
-	add_count(headline, partly < graded ? ungraded : 0, "more was partly tested", "more were partly tested");
-	add_count(headline, count_workflows(result, CF_NOT_OFFERED), "more is not offered", "more are not offered");
+	append_count(headline, count_workflows(shown, cf_rating_words[CF_LIMITED]), "is limited", "are limited");
+	append_count(headline, count_workflows(shown, cf_rating_words[CF_UNSAFE]), "is unsafe", "are unsafe");
+	append_count(headline, count_workflows(shown, cf_rating_words[CF_FAILS]), "fails", "fail");
+	add_count(headline, graded ? partly : 0, "more was partly tested", "more were partly tested");
+	add_count(headline, count_workflows(shown, CF_NOT_OFFERED), "more is not offered", "more are not offered");
+	json_decref(shown);
 }
 
-/* Grades go by the worst cause, so this tells apart brokers on which most workflows have a problem. */
-static void add_workflow_cases(struct headline *headline, json_t *result)
+static void add_proposals(struct headline *headline, json_t *subjects)
 {
-	int passed = 0, judged = 0;
-	json_t *row;
+	json_t *entry;
 	size_t i;
 
-	json_array_foreach (json_object_get(result, "cases"), i, row) {
-		if (!*cf_text(row, "workflow") || !cf_verdict_judged(cf_row_verdict(row)))
-			continue;
-		judged++;
-		passed += !cf_row_breaks_workflow(row);
-	}
-	if (passed < judged)
-		add(headline, "%d of %d workflow cases pass", passed, judged);
-}
-
-static void add_proposals(struct headline *headline, json_t *result)
-{
-	json_t *entries = cf_validation_rows(result), *entry;
-	size_t i;
-
-	json_array_foreach (entries, i, entry) {
+	json_array_foreach (subjects, i, entry) {
 		const char *status = cf_text(entry, "status"), *kip = cf_text(entry, "kip");
 
-		if (!cf_flag(entry, "selected"))
-			continue;
 		if (strcmp(cf_text(entry, "name"), CF_OWN_DEFECTS) == 0)
 			add(headline, "the broker has defects of its own");
+		else if (*kip && strcmp(status, CF_PARTLY_TESTED) == 0)
+			add(headline, "%s was partly tested (%s)", kip, cf_text(entry, "reason"));
 		else if (*kip && strcmp(status, "pass") == 0)
-			add(headline, "%s passes (%lld of %lld requirements tested)", kip,
-			    cf_integer(entry, "tested", 0), cf_integer(entry, "requirements", 0));
+			add(headline, "%s passes (all %lld requirements tested)", kip, cf_integer(entry, "tested", 0));
 		else if (*kip)
 			add(headline, "%s %s", kip, strcmp(status, "fail") == 0 ? "fails" : "is untested");
 	}
-	json_decref(entries);
+}
+
+/* A pass of all cases says little about the rules that they could not test. */
+static void add_untested_rules(struct headline *headline, json_t *subjects)
+{
+	json_int_t all = 0, tested = 0;
+	json_t *entry;
+	size_t i;
+
+	json_array_foreach (subjects, i, entry) {
+		all += cf_integer(entry, "rules", 0);
+		tested += cf_integer(entry, "testedRules", 0);
+	}
+	if (tested < all)
+		add(headline, "%lld rules for records and configs were not tested", all - tested);
 }
 
 static void add_denials(struct headline *headline, json_t *result)
@@ -243,6 +235,7 @@ static void add_repeats(struct headline *headline, json_t *result)
 json_t *cf_headline(json_t *result)
 {
 	json_int_t code = cf_integer(result, "exit", 0);
+	json_t *subjects = cf_shown_subjects(result);
 	struct headline headline = {0};
 
 	snprintf(headline.text, sizeof headline.text, "%s",
@@ -260,15 +253,15 @@ json_t *cf_headline(json_t *result)
 	if (cf_rows_show_degradation(json_object_get(result, "cases")))
 		add(&headline, "the broker degraded during the run");
 	if (cf_is_about_proposals(result))
-		add_proposals(&headline, result);
+		add_proposals(&headline, subjects);
 	add_gates(&headline, result);
 	add_verdicts(&headline, result);
 	add_repeats(&headline, result);
 	add_denials(&headline, result);
-	if (cf_shown_workflows(result))
-		add_workflows(&headline, result);
-	if (!cf_is_about_proposals(result))
-		add_workflow_cases(&headline, result);
+	add_workflows(&headline, result);
+	if (code == KT_EXIT_OK)
+		add_untested_rules(&headline, subjects);
+	json_decref(subjects);
 	/* The last clauses are the least important, and the tables repeat them. */
 	while (strlen(headline.text) > TWO_LINES && strchr(headline.text, ';'))
 		*strrchr(headline.text, ';') = '\0';

@@ -6,6 +6,7 @@
 #include "conformance/base/embed.h"
 #include "conformance/report/html_summary.h"
 #include "conformance/report/xml.h"
+#include "conformance/run/result/cells.h"
 #include "lib/wire/message.h"
 
 EMBED(cf_page_css, "conformance/report/page.css");
@@ -157,11 +158,14 @@ static void put_cell(FILE *out, const struct matrix *m, size_t r, const char *id
 		return;
 	}
 	put_cell_start(out, m, r, "");
-	fprintf(out, "<button type=\"button\" aria-haspopup=\"dialog\" class=\"v %s\" data-r=\"%zu\" "
-		"data-c=\"%zu\" data-v=\"%s\">%s", verdict, r, i, verdict, verdict);
+	fprintf(out, "<button class=\"v %s\" data-r=\"%zu\" data-c=\"%zu\" data-v=\"%s\">%s", verdict, r, i, verdict,
+		verdict);
 	if (*connection_of(row))
 		cf_xml_wrap(out, "<small>", connection_of(row), "</small>");
-	cf_xml_wrap(out, "</button><span class=\"why\">", cf_text(row, "reason"), "</span></td>");
+	fputs("</button>", out);
+	if (*cf_text(row, "reason"))
+		cf_xml_wrap(out, "<span class=\"why\">", cf_text(row, "reason"), "</span>");
+	fputs("</td>", out);
 }
 
 static void put_case_row(FILE *out, const struct matrix *m, json_t *cas)
@@ -191,8 +195,8 @@ static void put_family(FILE *out, const struct matrix *m, const char *name, json
 	json_t *family = json_object_get(m->families, name), *cases, *cas;
 	const char *requirement, *id;
 
-	cf_xml_wrap(out, "<section class=\"family\" id=\"family-", name, "\">");
-	cf_xml_wrap(out, "<h2>", family ? cf_text(family, "title") : name, "</h2>");
+	cf_xml_wrap(out, "<details class=\"family\" id=\"family-", name, "\">");
+	cf_xml_wrap(out, "<summary><h2>", family ? cf_text(family, "title") : name, "</h2><span></span></summary>");
 	cf_xml_wrap(out, "<p>", cf_text(family, "about"), "</p><table><thead><tr><th scope=\"col\">case</th>");
 	for (size_t r = 0; r < m->n; r++)
 		cf_xml_wrap(out, "<th scope=\"col\">", cf_text(json_object_get(result_at(m, r), "target"),
@@ -206,7 +210,7 @@ static void put_family(FILE *out, const struct matrix *m, const char *name, json
 			put_case_row(out, m, cas);
 		fputs("</tbody>", out);
 	}
-	fputs("</table></section>\n", out);
+	fputs("</table></details>\n", out);
 }
 
 static void put_families(FILE *out, const struct matrix *m)
@@ -235,11 +239,68 @@ static int put_script_json(const char *buffer, size_t size, void *out)
 	return 0;
 }
 
+static json_t *copy_members(json_t *object, const char *const *names)
+{
+	json_t *copy = json_object();
+
+	for (; *names; names++)
+		if (json_object_get(object, *names))
+			json_object_set(copy, *names, json_object_get(object, *names));
+	return copy;
+}
+
+/* Returns the cells of a step's grid as {rule: [[path, state, remark], ...]}. One that is wrong stays an object. */
+static json_t *script_grid(json_t *got)
+{
+	json_t *rules = json_object(), *cell;
+	size_t i;
+
+	json_array_foreach(json_object_get(got, "cells"), i, cell) {
+		const char *state = cf_text(cell, "state");
+		bool is_wrong = strcmp(state, cf_cell_words[CF_TOO_STRICT]) == 0 ||
+				strcmp(state, cf_cell_words[CF_NOT_ENFORCED]) == 0;
+
+		json_array_append_new(cf_array_member(rules, cf_text(cell, "rule")),
+				      is_wrong ? json_incref(cell)
+					       : json_pack("[s, s, O*]", cf_text(cell, "path"), state,
+							   json_object_get(cell, "remark")));
+	}
+	return json_pack("{s:s, s:o}", "title", cf_text(got, "grid"), "rules", rules);
+}
+
+/* The exchanges that went as expected are most of a result. The page has them only for cases that need attention. */
+static json_t *script_row(json_t *row)
+{
+	static const char *const members[] = {"id",      "verdict", "requirements", "reason", "note",
+					      "family",  "finding", "foundIn",      "leftBehind", NULL};
+	json_t *copy = copy_members(row, members), *step;
+	bool is_judged = cf_verdict_judged(cf_row_verdict(row));
+	size_t i;
+
+	json_array_foreach(json_object_get(row, "steps"), i, step) {
+		json_t *got = json_object_get(step, "got");
+		bool has_grid = json_object_get(got, "cells");
+		char number[sizeof "18446744073709551615"];
+
+		snprintf(number, sizeof number, "%zu", i + 1);
+		if (has_grid)
+			json_array_append_new(cf_array_member(copy, "grids"), script_grid(got));
+		if (cf_row_red(row) || (is_judged && !has_grid && cf_row_verdict(step) != CF_PASS))
+			json_object_set(cf_object_member(copy, "steps"), number, step);
+	}
+	return copy;
+}
+
 static json_t *script_result(json_t *result)
 {
-	return json_pack("{s:O, s:O, s:O*, s:O*}", "target", json_object_get(result, "target"), "cases",
-			 json_object_get(result, "cases"), "repeat", json_object_get(result, "repeat"), "launcher",
-			 json_object_get(result, "launcher"));
+	json_t *target = json_object_get(result, "target"), *rows = json_array(), *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(result, "cases"), i, row)
+		json_array_append_new(rows, script_row(row));
+	return json_pack("{s:{s:s, s:s}, s:o, s:O*, s:O*}", "target", "name", cf_text(target, "name"), "bootstrap",
+			 cf_text(target, "bootstrap"), "cases", rows, "repeat", json_object_get(result, "repeat"),
+			 "launcher", json_object_get(result, "launcher"));
 }
 
 /* The markup needs only the connection of each step, and the whole of a step that failed or has a grid. */

@@ -4,12 +4,11 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/report/causes.h"
-#include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
+#include "conformance/report/rows.h"
 #include "conformance/report/xml.h"
-#include "conformance/report/proposals.h"
 
 /* One result, which is a column of the page. */
 struct column {
@@ -93,40 +92,16 @@ static void put_cell(FILE *out, const struct column *column, json_t *entry)
 	fputs("</small></div></td>", out);
 }
 
-static bool is_never_selected(json_t *tables, const char *name)
-{
-	for (size_t r = 0; r < json_array_size(tables); r++)
-		if (!cf_is_unselected(find_entry(json_array_get(tables, r), name)))
-			return false;
-	return true;
-}
-
-static void put_unselected(FILE *out, json_t *names)
-{
-	json_t *name;
-	size_t i;
-
-	json_array_foreach (names, i, name)
-		cf_xml_wrap(out, i ? ", " : "<p class=\"grades\"><b>No case was selected for:</b> ",
-			    json_string_value(name), i + 1 == json_array_size(names) ? ".</p>" : "");
-}
-
-/* `tables` has an array of entries for each result. The names of those without a case are added to `unselected`. */
-static void put_grades_take(FILE *out, const char *title, json_t *tables, json_t *results, json_t *indexes,
-			    json_t *unselected)
+/* `tables` has an array of entries for each result. */
+static void put_grades_take(FILE *out, const char *title, json_t *tables, json_t *results, json_t *indexes)
 {
 	json_t *all = json_object(), *result, *entry;
 	const char *name;
 	size_t r, i;
 
-	for (r = 0; r < json_array_size(tables); r++) {
-		json_array_foreach (json_array_get(tables, r), i, entry) {
-			if (is_never_selected(tables, cf_text(entry, "name")))
-				cf_append_unique(unselected, json_string(cf_text(entry, "name")));
-			else
-				json_object_set(all, cf_text(entry, "name"), entry);
-		}
-	}
+	for (r = 0; r < json_array_size(tables); r++)
+		json_array_foreach (json_array_get(tables, r), i, entry)
+			json_object_set(all, cf_text(entry, "name"), entry);
 	if (json_object_size(all)) {
 		fprintf(out, "<section class=\"workflows\"><table><thead><tr><th scope=\"col\"><h2>%s</h2></th>",
 			title);
@@ -424,7 +399,8 @@ static void put_run(FILE *out, json_t *result)
 
 static void put_target(FILE *out, const struct column *column, bool is_compared)
 {
-	json_t *result = column->result, *target = json_object_get(result, "target"), *remarks = cf_remarks(result);
+	json_t *result = column->result, *target = json_object_get(result, "target");
+	json_t *remarks = cf_remarks(result, CF_WARNINGS | CF_DETAILS | CF_BOOKKEEPING);
 
 	cf_xml_wrap(out, "<section class=\"target\"><h2>", name_of(result), "</h2>");
 	put_counts(out, result);
@@ -457,15 +433,14 @@ static void put_warning(FILE *out, json_t *result, const char *text)
 
 void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 {
-	json_t *validation = json_array(), *workflows = json_array(), *unselected = json_array(), *result;
+	json_t *validation = json_array(), *workflows = json_array(), *result;
 	size_t r;
 
 	json_array_foreach (results, r, result) {
-		json_t *entries = json_object_get(result, "policy") ? NULL : json_object_get(result, "workflows");
-
 		put_headline(out, result, json_array_size(results) > 1);
-		json_array_append_new(validation, entries ? cf_validation_rows(result) : json_array());
-		json_array_append_new(workflows, cf_shown_workflows(result) ? json_incref(entries) : json_array());
+		json_array_append_new(validation,
+				      json_object_get(result, "policy") ? json_array() : cf_shown_subjects(result));
+		json_array_append_new(workflows, cf_shown_workflows(result));
 	}
 	json_array_foreach (results, r, result) {
 		const char *incomplete = cf_result_incomplete(result);
@@ -479,12 +454,10 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 	}
 	if (json_array_size(results) == 1)
 		put_priorities(out, &(struct column){json_array_get(results, 0), json_array_get(indexes, 0), 0});
-	put_grades_take(out, CF_VALIDATION_TITLE, validation, results, indexes, unselected);
-	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes, unselected);
+	put_grades_take(out, CF_VALIDATION_TITLE, validation, results, indexes);
+	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes);
 	if (json_array_size(results) == 1)
 		put_clients(out, json_array_get(results, 0));
-	put_unselected(out, unselected);
-	json_decref(unselected);
 	fputs("<p class=\"grades\"><b>fails</b>: a mainstream client's ordinary task fails. <b>unsafe</b>: data is "
 	      "lost, duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
 	      "client, option or event. <b>24/25</b>: 24 of 25 cases pass. <b>inconclusive</b>: further cases "

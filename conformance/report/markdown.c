@@ -4,14 +4,13 @@
 #include <strings.h>
 
 #include "conformance/report/causes.h"
-#include "conformance/report/grades.h"
 #include "conformance/report/markdown.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
 #include "conformance/report/report.h"
+#include "conformance/report/rows.h"
 #include "conformance/run/result/workflows.h"
-#include "conformance/report/proposals.h"
 
 enum { MAX_ITEMS = 20, MAX_UNTESTED = 5 };
 
@@ -81,7 +80,7 @@ static void put_quote_take(FILE *out, json_t *text)
 	json_decref(text);
 }
 
-static void put_table(FILE *out, const char *title, const char *columns, json_t *entries)
+static void put_table_take(FILE *out, const char *title, const char *columns, json_t *entries)
 {
 	json_t *entry;
 	size_t i;
@@ -90,12 +89,13 @@ static void put_table(FILE *out, const char *title, const char *columns, json_t 
 		struct cf_line line = cf_line_of(entry);
 
 		if (i == 0)
-			fprintf(out, "\n### %s\n\n| %s | Passed | Worst cause |\n|---|---|---|---|\n", title, columns);
+			fprintf(out, "\n### %s\n\n| %s | Passed | Details |\n|---|---|---|---|\n", title, columns);
 		cf_markdown_put(out, "| ", cf_text(entry, "name"), cf_flag(entry, "required") ? " (required)" : "");
 		cf_markdown_put(out, line.is_bad ? " | **" : " | ", line.word, line.is_bad ? "**" : "");
 		fprintf(out, " | %s", line.counts);
 		cf_markdown_put(out, " | ", line.remark, " |\n");
 	}
+	json_decref(entries);
 }
 
 static void put_changes(FILE *out, json_t *result, const struct cf_change *change)
@@ -136,10 +136,11 @@ static void put_harms(FILE *out, json_t *result)
 static void put_section(FILE *out, json_t *result, enum cf_section section)
 {
 	json_t *causes = cf_causes_in(result, section);
+	bool has_harms = section == CF_VALIDATION && cf_result_red(result);
 
-	if (json_array_size(causes) || section == CF_VALIDATION)
+	if (json_array_size(causes) || has_harms)
 		fprintf(out, "\n### %s\n\n", cf_section_title(section));
-	if (section == CF_VALIDATION)
+	if (has_harms)
 		put_harms(out, result);
 	for (size_t i = 0; i < json_array_size(causes) && i < MAX_ITEMS; i++) {
 		json_t *cause = json_array_get(causes, i), *cases = json_object_get(cause, "cases");
@@ -198,7 +199,7 @@ static void put_untested(FILE *out, json_t *result)
 bool cf_write_markdown(FILE *out, json_t *result)
 {
 	const char *incomplete = cf_result_incomplete(result);
-	json_t *remarks = cf_remarks(result), *headline = cf_headline(result), *validation = cf_validation_rows(result);
+	json_t *remarks = cf_remarks(result, CF_WARNINGS | CF_DETAILS), *headline = cf_headline(result);
 	char counts[CF_COUNTS_SIZE];
 
 	cf_markdown_put(out, "## Kafka conformance of ", cf_text(json_object_get(result, "target"), "name"), "\n\n");
@@ -211,8 +212,8 @@ bool cf_write_markdown(FILE *out, json_t *result)
 	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
 	put_priorities(out, result);
 	if (!json_object_get(result, "policy")) {
-		put_table(out, CF_VALIDATION_TITLE, "Subject | Result", validation);
-		put_table(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", cf_shown_workflows(result));
+		put_table_take(out, CF_VALIDATION_TITLE, "Subject | Result", cf_shown_subjects(result));
+		put_table_take(out, CF_WORKFLOWS_TITLE, "Workflow | Grade", cf_shown_workflows(result));
 	}
 	put_quote_take(out, cf_clients_line(result));
 	put_quote_take(out, cf_coverage_warning(result));
@@ -225,6 +226,5 @@ bool cf_write_markdown(FILE *out, json_t *result)
 		cf_markdown_put(out, "\n", json_string_value(json_array_get(remarks, i)), "\n");
 	json_decref(remarks);
 	json_decref(headline);
-	json_decref(validation);
 	return ferror(out) == 0;
 }

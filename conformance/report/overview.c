@@ -2,9 +2,10 @@
 
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/run/result/workflows.h"
-#include "conformance/report/grades.h"
 #include "conformance/report/proposals.h"
+#include "conformance/report/rows.h"
 
 const char *const cf_family_columns[] = {"pass", "lenient", "fail", "xfail", "inconclusive", "not tested", NULL};
 
@@ -62,6 +63,7 @@ size_t cf_harm_count(json_t *result, enum cf_harm harm)
 
 const char *cf_counts_text(json_t *result, char text[CF_COUNTS_SIZE])
 {
+	size_t not_run = json_array_size(json_object_get(result, "notRun"));
 	int counts[CF_NVERDICTS], used = 0;
 
 	*text = '\0';
@@ -70,6 +72,8 @@ const char *cf_counts_text(json_t *result, char text[CF_COUNTS_SIZE])
 		if (counts[verdict])
 			used += snprintf(text + used, (size_t)(CF_COUNTS_SIZE - used), "%s%d %s", used ? ", " : "",
 					 counts[verdict], cf_verdict_word(verdict));
+	if (not_run)
+		snprintf(text + used, (size_t)(CF_COUNTS_SIZE - used), "%s%zu not run", used ? ", " : "", not_run);
 	return text;
 }
 
@@ -85,7 +89,8 @@ json_t *cf_coverage_warning(json_t *result)
 		else
 			untested += is(workflow, "status", CF_UNTESTED) || is(workflow, "status", CF_NOT_OFFERED);
 	}
-	if (2 * (untested + partly) <= json_array_size(workflows) || !cf_shown_workflows(result))
+	if (2 * (untested + partly) <= json_array_size(workflows) || cf_is_selection(result) ||
+	    cf_flag(result, "interrupted") || json_object_get(result, "policy"))
 		return NULL;
 	return json_sprintf("This run does not show that applications work: %zu workflows were not tested or are not "
 			    "offered%s.",
@@ -362,16 +367,15 @@ static void add_uncompared(json_t *remarks, json_t *result)
 	}
 	if (example)
 		json_array_append_new(
-			remarks,
-			json_sprintf("acknowledged records that were not compared: %.0f of %.0f; in case %s, %s",
-				     uncompared, acknowledged, cf_text(example, "id"),
-				     cf_text(json_object_get(example, "ledger"), "why")));
+			remarks, json_sprintf("%.0f of %.0f acknowledged records could not be verified; in case %s, %s",
+					      uncompared, acknowledged, cf_text(example, "id"),
+					      cf_text(json_object_get(example, "ledger"), "why")));
 }
 
 /* The same for the effects of requests. */
 static void add_unread(json_t *remarks, json_t *result)
 {
-	double all = 0, unread = 0, overwritten = 0, most = 0;
+	double all = 0, unread = 0, most = 0;
 	json_t *example = NULL, *row;
 	size_t i;
 
@@ -382,25 +386,37 @@ static void add_unread(json_t *remarks, json_t *result)
 
 		all += own + (double)cf_integer(effects, "read", 0);
 		unread += own;
-		overwritten += met;
 		if (own - met > most) {
 			most = own - met;
 			example = row;
 		}
 	}
 	if (unread > 0)
-		json_array_append_new(
-			remarks,
-			json_sprintf(
-				"effects of requests that were not read back: %.0f of %.0f, of which %.0f met another "
-				"change first%s%s%s%s",
-				unread, all, overwritten, example ? "; in case " : "", cf_text(example, "id"),
-				example ? ", " : "", cf_text(json_object_get(example, "effects"), "why")));
+		json_array_append_new(remarks, json_sprintf("%.0f of %.0f changes could not be verified%s%s%s%s",
+							    unread, all, example ? "; in case " : "",
+							    cf_text(example, "id"), example ? ", " : "",
+							    cf_text(json_object_get(example, "effects"), "why")));
 }
 
-json_t *cf_remarks(json_t *result)
+static void add_details(json_t *remarks, json_t *result)
 {
-	json_t *remarks = json_array(), *target = json_object_get(result, "target");
+	add_remark(remarks, result, "withheld", "withheld", "for safety, kassay withheld requests of case");
+	add_remark(remarks, result, "notAged", "notAged", "kassay had to restart case");
+	add_remark(remarks, result, "notReadBack", "notReadBack", "could not read back the records of case");
+	add_remark(remarks, result, "retriedAfter", "retriedAfter",
+		   "because of a transient problem, kassay reran case");
+	add_remark(remarks, result, "unconfirmed", "unconfirmed",
+		   "a timeout, closed connection or denial did not recur when kassay repeated case");
+	add_remark(remarks, result, "idsReplaced", "idsReplaced", "kassay replaced the made-up ids of case");
+	if (!json_object_get(result, "policy") && !cf_is_selection(result) &&
+	    cf_at(result, "target.apis.StreamsGroupHeartbeat"))
+		json_array_append_new(remarks,
+				      json_string("not covered: the suite has no cases for streams groups (KIP-1071)"));
+}
+
+static void add_warnings(json_t *remarks, json_t *result)
+{
+	json_t *target = json_object_get(result, "target");
 
 	if (*cf_text(target, "releaseProfile"))
 		json_array_append_new(remarks, json_sprintf("the broker was detected as an older Kafka release, so "
@@ -409,26 +425,26 @@ json_t *cf_remarks(json_t *result)
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
 	add_known_bugs(remarks, result);
-	add_uncompared(remarks, result);
-	add_unread(remarks, result);
-	add_remark(remarks, result, "withheld", "withheld", "for safety, kassay withheld requests of case");
-	add_remark(remarks, result, "notAged", "notAged", "kassay had to restart case");
-	add_remark(remarks, result, "notReadBack", "notReadBack", "could not read back the records of case");
 	add_remark(remarks, result, "outdatedKind", "outdatedKind",
 		   "warning: the profile has an outdated kind for case");
-	add_remark(remarks, result, "retriedAfter", "retriedAfter",
-		   "because of a transient problem, kassay reran case");
-	add_remark(remarks, result, "unconfirmed", "unconfirmed",
-		   "a timeout, closed connection or denial did not recur when kassay repeated case");
-	add_remark(remarks, result, "idsReplaced", "idsReplaced", "kassay replaced the made-up ids of case");
 	add_remark(remarks, result, "leftBehind", "leftBehind", "could not delete the test resources of case");
 	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");
 	if (cf_flag(target, "keepsTopics"))
 		json_array_append_new(remarks, json_string("all test topics remain on the broker, because it does not "
 							   "allow deleting topics"));
-	if (!json_object_get(result, "policy") &&
-	    json_object_get(json_object_get(target, "apis"), "StreamsGroupHeartbeat"))
-		json_array_append_new(remarks,
-				      json_string("not covered: the suite has no cases for streams groups (KIP-1071)"));
+}
+
+json_t *cf_remarks(json_t *result, unsigned kinds)
+{
+	json_t *remarks = json_array();
+
+	if (kinds & CF_WARNINGS)
+		add_warnings(remarks, result);
+	if (kinds & CF_DETAILS)
+		add_details(remarks, result);
+	if (kinds & CF_BOOKKEEPING) {
+		add_uncompared(remarks, result);
+		add_unread(remarks, result);
+	}
 	return remarks;
 }

@@ -15,7 +15,7 @@ size_t cf_harm_count(json_t *result, enum cf_harm harm);
 enum { CF_COUNTS_SIZE = 300 };
 /* Writes "610 pass, 2 fail" and returns text. */
 const char *cf_counts_text(json_t *result, char text[CF_COUNTS_SIZE]);
-/* Returns a new sentence if most workflows were not tested; otherwise NULL. */
+/* Returns a new sentence if a whole run has not tested most workflows; otherwise NULL. */
 json_t *cf_coverage_warning(json_t *result);
 /* Returns a new sentence that names the real clients which ran; NULL if none did. */
 json_t *cf_clients_line(json_t *result);
@@ -40,7 +40,13 @@ json_t *cf_count_by_family(json_t *result);
 json_t *cf_count_by_origin(json_t *result);
 /* Returns a new array of {"verdict", "kind", "reason", "count"}, the most frequent first. */
 json_t *cf_untested(json_t *result);
-/* Returns a new array of sentences about retries, leftovers and automatically expected failures. */
-json_t *cf_remarks(json_t *result);
+
+enum cf_remark_kind {
+	CF_WARNINGS = 1,    /* leftovers, and failures that were expected automatically */
+	CF_DETAILS = 2,	    /* retries, and requests that were withheld */
+	CF_BOOKKEEPING = 4, /* counts of what could not be read back */
+};
+/* Returns a new array of sentences of these kinds. */
+json_t *cf_remarks(json_t *result, unsigned kinds);
 
 #endif

@@ -92,16 +92,21 @@
     body.replaceChildren(element("div", "top", element("div", "", title, element("div", "", subtitle)), close));
   }
 
+  const titles = new Map([...document.querySelectorAll("tr.case th")].map(({ children: [id, title] }) =>
+    [id.textContent, title.textContent]));
+
   function show(r, c) {
     const result = data.results[r];
     const row = result.cases[c];
-    beginDialog(element("span", "v " + row.verdict, row.verdict), row.id, row.title);
+    beginDialog(element("span", "v " + row.verdict, row.verdict), row.id, titles.get(row.id));
     if (row.reason) body.append(element("p", red.has(row.verdict) ? "note" : "why", row.reason));
     if (row.note) body.append(element("p", "", row.note));
     for (const id of row.requirements || []) body.append(requirementOf(id) || "");
     if (row.finding?.lines) body.append(block(row.finding.summary, row.finding.lines.join("\n")));
     if (row.finding?.replay) body.append(block("run it again", row.finding.replay));
-    (row.steps || []).forEach((step, i) => body.append(stepOf(step, i + 1)));
+    for (const [number, step] of Object.entries(row.steps || {})) body.append(stepOf(step, +number));
+    if (/^(pass|xfail)/.test(row.verdict))
+      body.append(element("p", "why", "The requests and responses that went as expected are in result.json."));
     if (row.leftBehind) body.append(element("p", "note", "left behind: " + row.leftBehind));
     if (Array.isArray(result.repeat)) body.append(block("run it again", repeatOf(result, row)));
     history.replaceState(null, "", "#" + row.id);
@@ -163,14 +168,18 @@
         ...rules.map(([rule, own]) => ruleRows(rule, own, paths)))));
   }
 
-  const ruleCells = data.results.flatMap(run => run.cases.flatMap(row => (row.steps || []).flatMap(({ got }) =>
-    got && Array.isArray(got.cells) ? got.cells.map(cell => ({ ...cell, grid: got.grid, run, row })) : [])));
+  const cellOf = cell => Array.isArray(cell) ? { path: cell[0], state: cell[1], remark: cell[2] } : cell;
+  const ruleCells = data.results.flatMap(run => run.cases.flatMap(row => (row.grids || []).flatMap(({ title, rules }) =>
+    Object.entries(rules).flatMap(([rule, own]) => own.map(cell => ({ ...cellOf(cell), rule, grid: title, run, row }))))));
   if (ruleCells.length)
     document.getElementById("rules").append(element("h2", "", "Which rules does it enforce?"),
       ...[...groupBy(ruleCells, "grid")].map(gridOf));
 
   const cells = [...document.querySelectorAll("button[data-c]")];
-  cells.forEach(cell => cell.addEventListener("click", () => show(+cell.dataset.r, +cell.dataset.c)));
+  for (const cell of cells) {
+    cell.ariaHasPopup = "dialog";
+    cell.addEventListener("click", () => show(+cell.dataset.r, +cell.dataset.c));
+  }
   dialog.addEventListener("close", () => history.replaceState(null, "", location.pathname + location.search));
   dialog.addEventListener("click", event => { if (event.target === dialog) dialog.close(); });
 
@@ -180,7 +189,7 @@
     const step = { ArrowDown: 1, ArrowUp: -1, ArrowRight: 0, ArrowLeft: 0 }[event.key];
     if (!cell || !cell.closest("tr.case") || step === undefined || dialog.open) return;
     const r = +cell.dataset.r + ({ ArrowRight: 1, ArrowLeft: -1 }[event.key] || 0);
-    const rows = [...document.querySelectorAll("tr.case:not([hidden])")];
+    const rows = [...document.querySelectorAll(".family[open] tr.case:not([hidden])")];
     const row = rows[rows.indexOf(cell.closest("tr")) + step];
     const next = row ? row.querySelector(`button[data-r="${r}"]`) : null;
     if (next) { event.preventDefault(); next.focus(); }
@@ -206,15 +215,23 @@
       }
       group.hidden = !any;
     }
-    for (const family of document.querySelectorAll(".family"))
-      family.hidden = !family.querySelector("tbody:not([hidden])");
-    document.getElementById("shown").textContent = shown + (shown === 1 ? " case shown" : " cases shown");
+    for (const family of document.querySelectorAll(".family")) {
+      const verdicts = [...family.querySelectorAll("tr.case:not([hidden]) button")].map(cell => cell.dataset);
+      family.hidden = verdicts.length === 0;
+      family.open = words.length > 0 || wanted.size < boxes.length || differ?.checked;
+      family.querySelector("summary span").replaceChildren(...[...groupBy(verdicts, "v")].map(([verdict, own]) =>
+        element("span", "v " + verdict, `${own.length} ${verdict}`)));
+    }
+    document.getElementById("shown").textContent = shown + (shown === 1 ? " case" : " cases");
   }
   find.addEventListener("input", filter);
   if (differ) differ.addEventListener("change", filter);
   boxes.forEach(box => box.addEventListener("change", filter));
   document.getElementById("filter").addEventListener("submit", event => event.preventDefault());
   filter();
+
+  for (const link of document.querySelectorAll("a[href^='#family-']"))
+    link.addEventListener("click", () => { document.getElementById(link.hash.slice(1)).open = true; });
 
   /* A link to "#case" opens its evidence: of the first target on which it did not pass, else of the first. */
   const wanted = decodeURIComponent(location.hash.slice(1));

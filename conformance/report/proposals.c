@@ -9,13 +9,6 @@ bool cf_is_about_proposals(json_t *result)
 	return strcmp(cf_text(result, "origin"), "proposal") == 0;
 }
 
-json_t *cf_shown_workflows(json_t *result)
-{
-	return json_object_get(result, "policy") || cf_is_about_proposals(result)
-		       ? NULL
-		       : json_object_get(result, "workflows");
-}
-
 bool cf_is_own_defect(json_t *row)
 {
 	return *cf_text(row, "ownDefect");

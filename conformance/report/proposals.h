@@ -8,8 +8,6 @@
 
 /* Whether the run had --origin proposal. */
 bool cf_is_about_proposals(json_t *result);
-/* The workflows for the first screen, or NULL if the run was about something else. Borrowed. */
-json_t *cf_shown_workflows(json_t *result);
 /* Whether a control has shown that the broker fails this case without the hook too. */
 bool cf_is_own_defect(json_t *row);
 /* The failure that names the row's defect: the difference of a control with other steps, or else the row. Borrowed. */

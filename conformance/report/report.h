@@ -43,10 +43,10 @@ const struct cf_format *cf_format_find(const char *name);
 
 /* One line: verdict, id, and why it is not a pass. */
 void cf_text_row(FILE *out, json_t *row, bool color);
-/* Counts, failures by cause (the worst ones, or all), changes since the baseline, and untested cases.
+/* Failures by cause (the worst ones, or all), and changes since the baseline. A terminal gets causes only with `all`.
  * dir holds the result and its bug reports; it may be "". */
 void cf_text_summary(FILE *out, json_t *result, const char *dir, bool all, bool color);
-/* The last lines: the headline, and the rows of grades.h. */
+/* The last screen: the headline, the grades, the total, untested cases, and the causes to fix first. */
 void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color);
 /* Says that --rerun finds no case to run in a result, which was read from `file`. Returns the exit code. */
 int cf_text_no_rerun(FILE *out, json_t *result, const char *file);

@@ -1,19 +1,19 @@
 #include "conformance/report/report.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/report/causes.h"
-#include "conformance/report/grades.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
 #include "conformance/report/proposals.h"
+#include "conformance/report/rows.h"
 #include "lib/text/shell.h"
 #include "lib/text/table.h"
 
 /* How many lines of each list the summary shows. */
-enum { MAX_CHANGES = 50, MAX_UNTESTED = 5 };
-enum { VALIDATION_WIDTH = 27, WORKFLOW_WIDTH = 18 };
+enum { MAX_CHANGES = 50, MAX_UNTESTED = 5, SCREEN_UNTESTED = 3, SCREEN_ROWS = 4, SCREEN_REMARK = 100 };
 static const size_t max_causes[CF_NSECTIONS] = {20, 6, 4, 4};
 
 static const char *const colors[CF_NVERDICTS] = {
@@ -27,6 +27,23 @@ static void put(FILE *out, const char *before, const char *text, const char *aft
 	fputs(before, out);
 	kt_put_clean(out, text);
 	fputs(after, out);
+}
+
+/* A terminal gets one screen. A log gets more, because it may be all that is kept of a run. */
+static bool is_screen(FILE *out)
+{
+	return kt_terminal_width(out) > 0;
+}
+
+/* On a screen, a long text is cut after a word. */
+static void put_remark(FILE *out, const char *text)
+{
+	const char *end = is_screen(out) && strlen(text) > SCREEN_REMARK ? memrchr(text, ' ', SCREEN_REMARK) : NULL;
+	char start[SCREEN_REMARK];
+
+	if (end)
+		snprintf(start, sizeof start, "%.*s", (int)(end - text), text);
+	put(out, "", end ? start : text, end ? " ..." : "");
 }
 
 static void put_word(FILE *out, const char *word)
@@ -65,24 +82,34 @@ static void print_for_others(FILE *out, json_t *entry)
 	kt_put_clean(out, problem);
 }
 
+static void start_color(FILE *out, const struct cf_line *line, bool color)
+{
+	bool is_good = strcmp(line->word, CF_WORKS) == 0 || strcmp(line->word, "pass") == 0;
+
+	if (color)
+		fprintf(out, "\033[%sm", colors[line->is_bad ? CF_FAIL : is_good ? CF_PASS : CF_PASS_LENIENT]);
+}
+
 static void print_line(FILE *out, json_t *entry, int width, bool color)
 {
 	struct cf_line line = cf_line_of(entry);
-	bool is_good = strcmp(line.word, CF_WORKS) == 0 || strcmp(line.word, "pass") == 0;
 	bool has_remark = *line.remark || line.inconclusive || line.denied;
+	bool is_partly = strcmp(line.word, CF_PARTLY_TESTED) == 0;
 	char text[200];
 
-	if (color)
-		fprintf(out, "\033[%sm", colors[line.is_bad ? CF_FAIL : is_good ? CF_PASS : CF_PASS_LENIENT]);
-	snprintf(text, sizeof text, "  %-*s  %-11s", width, cf_text(entry, "name"), line.word);
+	start_color(out, &line, color);
+	snprintf(text, sizeof text, "  %-*s  %s", width, cf_text(entry, "name"), line.word);
 	put(out, "", text, color ? "\033[m" : "");
-	if (*line.passed || has_remark)
-		fprintf(out, " %7s%s", line.passed, has_remark ? "  " : "");
+	if (is_partly || !*line.passed)
+		fputs(!has_remark ? "" : is_partly ? ": " : "  ", out);
+	else
+		fprintf(out, "%*s%s", (int)(sizeof "untested 100/100" - 1 - strlen(line.word)), line.passed,
+			has_remark ? "  " : "");
 	fputs(cf_workflow_unmet(entry) ? "REQUIRED: " : "", out);
 	if (json_object_get(entry, "otherClients"))
 		print_for_others(out, entry);
 	else
-		kt_put_clean(out, line.remark);
+		put_remark(out, line.remark);
 	if (line.inconclusive)
 		fprintf(out, "%s%lld inconclusive", *line.remark ? "; " : "", line.inconclusive);
 	if (line.denied)
@@ -90,20 +117,61 @@ static void print_line(FILE *out, json_t *entry, int width, bool color)
 	fputc('\n', out);
 }
 
-/* After --only, most rows have no case in the run; the warning covers them. */
-static void print_lines(FILE *out, const char *title, json_t *entries, int width, bool color)
+static void print_lines(FILE *out, json_t *entries, bool color)
 {
+	size_t width = 0, i;
+	json_t *entry;
+
+	json_array_foreach(entries, i, entry)
+		width = MAX(width, strlen(cf_text(entry, "name")));
+	json_array_foreach(entries, i, entry)
+		print_line(out, entry, (int)width, color);
+}
+
+/* "  works: produce, consume" */
+static void print_names(FILE *out, json_t *entries, bool color)
+{
+	struct cf_line line = cf_line_of(json_array_get(entries, 0));
 	json_t *entry;
 	size_t i;
 
+	start_color(out, &line, color);
+	put(out, "  ", line.word, color ? ":\033[m" : ":");
+	json_array_foreach(entries, i, entry)
+		put(out, i ? ", " : " ", cf_text(entry, "name"), cf_workflow_unmet(entry) ? " (REQUIRED)" : "");
+	fputc('\n', out);
+}
+
+static bool needs_explanation(json_t *entry)
+{
+	return json_object_get(entry, "problem") || cf_workflow_unmet(entry) ||
+	       strcmp(cf_text(entry, "status"), CF_PARTLY_TESTED) == 0;
+}
+
+/* A screen has room to explain a few rows of a long table. The others share one line for each grade. */
+static void print_grades_take(FILE *out, const char *title, json_t *entries, bool color)
+{
+	json_t *rows = json_array(), *by_word = json_object(), *entry;
+	bool folds = is_screen(out) && json_array_size(entries) > SCREEN_ROWS;
+	size_t problems = 0, i;
+	const char *word;
+
+	json_array_foreach(entries, i, entry)
+		problems += needs_explanation(entry);
 	json_array_foreach(entries, i, entry) {
-		if (cf_is_unselected(entry))
-			continue;
-		if (title)
-			fprintf(out, "\n%s\n", title);
-		title = NULL;
-		print_line(out, entry, width, color);
+		if (!folds || (problems <= SCREEN_ROWS && needs_explanation(entry)))
+			json_array_append(rows, entry);
+		else
+			json_array_append(cf_array_member(by_word, cf_line_of(entry).word), entry);
 	}
+	if (json_array_size(entries) > 0)
+		fprintf(out, "\n%s\n", title);
+	print_lines(out, rows, color);
+	json_object_foreach(by_word, word, entry)
+		print_names(out, entry, color);
+	json_decref(by_word);
+	json_decref(rows);
+	json_decref(entries);
 }
 
 static void print_harm(FILE *out, json_t *result, enum cf_harm harm, bool color)
@@ -209,7 +277,7 @@ static void print_baseline(FILE *out, json_t *result, bool color)
 }
 
 /* Rare reasons are only counted, unless the user can remove them with an ACL or another run. */
-static void print_untested(FILE *out, json_t *result)
+static void print_untested(FILE *out, json_t *result, size_t most)
 {
 	json_t *reasons = cf_untested(result), *entry;
 	json_int_t rest = 0;
@@ -218,24 +286,22 @@ static void print_untested(FILE *out, json_t *result)
 	json_array_foreach(reasons, i, entry) {
 		json_int_t count = cf_integer(entry, "count", 0);
 
-		if (i >= MAX_UNTESTED && cf_row_kind(entry) != CF_KIND_MISSING_ACL &&
+		if (i >= most && cf_row_kind(entry) != CF_KIND_MISSING_ACL &&
 		    strcmp(cf_text(entry, "verdict"), "not run") != 0) {
 			rest += count;
 			continue;
 		}
-		fprintf(out, "%s%s, %lld %s", i ? "" : "\nNot tested:\n", cf_text(entry, "verdict"), count,
+		fprintf(out, "%s  %s, %lld %s", i ? "" : "Not tested:\n", cf_text(entry, "verdict"), count,
 			count == 1 ? "case" : "cases");
 		put(out, ": ", cf_text(entry, "reason"), "\n");
 	}
 	if (rest)
-		fprintf(out, "cases not tested for other reasons: %lld\n", rest);
+		fprintf(out, "  for other reasons, %lld %s\n", rest, rest == 1 ? "case" : "cases");
 	json_decref(reasons);
 }
 
-static void print_remarks(FILE *out, json_t *result)
+static void print_remarks_take(FILE *out, json_t *remarks)
 {
-	json_t *remarks = cf_remarks(result);
-
 	for (size_t i = 0; i < json_array_size(remarks); i++)
 		put(out, "", json_string_value(json_array_get(remarks, i)), "\n");
 	json_decref(remarks);
@@ -243,43 +309,44 @@ static void print_remarks(FILE *out, json_t *result)
 
 void cf_text_summary(FILE *out, json_t *result, const char *dir, bool all, bool color)
 {
-	json_t *rows = json_object_get(result, "cases"), *target = json_object_get(result, "target");
-	const char *note = cf_text(result, "note");
-	size_t n = json_array_size(rows);
+	for (enum cf_section section = 0; section < CF_NSECTIONS && (all || !is_screen(out)); section++)
+		print_section(out, result, dir, section, all, color);
+	cf_text_policy(out, json_object_get(result, "policy"));
+	print_baseline(out, result, color);
+	if (all || !is_screen(out))
+		print_remarks_take(out, cf_remarks(result, all ? CF_DETAILS | CF_BOOKKEEPING : CF_DETAILS));
+}
+
+/* ---- the last screen ---- */
+
+static void print_total(FILE *out, json_t *result)
+{
+	size_t not_run = json_array_size(json_object_get(result, "notRun"));
+	size_t n = json_array_size(json_object_get(result, "cases")) + not_run;
+	json_t *target = json_object_get(result, "target");
 	char counts[CF_COUNTS_SIZE];
 
 	fprintf(out, "\n%zu %s", n, n == 1 ? "case" : "cases");
 	put(out, " on ", cf_text(target, "name"), ": ");
 	fputs(cf_counts_text(result, counts), out);
 	put(out, "\ncluster ", *cf_text(target, "clusterId") ? cf_text(target, "clusterId") : "unknown", "");
-	fprintf(out, ", metadata.version %d, %.1f s",
-		(int)json_integer_value(json_object_get(target, "metadataVersion")),
-		(double)json_integer_value(json_object_get(result, "ms")) / 1000);
+	fprintf(out, ", metadata.version %lld, %.1f s", cf_integer(target, "metadataVersion", 0),
+		(double)cf_integer(result, "ms", 0) / 1000);
 	put(out, ", seed ", cf_text(result, "seed"), "\n");
-	if (*cf_text(target, "note"))
-		put(out, "", cf_text(target, "note"), "\n");
-	if (*note)
-		put(out, "", note, "\n");
-	for (enum cf_section section = 0; section < CF_NSECTIONS; section++)
-		print_section(out, result, dir, section, all, color);
-	cf_text_policy(out, json_object_get(result, "policy"));
-	print_baseline(out, result, color);
-	print_untested(out, result);
-	print_remarks(out, result);
 }
-
-/* ---- the last screen ---- */
 
 static void print_priority(FILE *out, json_t *cause, size_t number, const char *dir)
 {
 	fprintf(out, "  %zu. ", number);
 	print_line_take(out, "", cf_priority_title(cause));
 	put(out, "     ", json_string_value(json_array_get(json_object_get(cause, "cases"), 0)), ": ");
-	put(out, "", cf_text(cause, "summary"), "\n");
-	if (*cf_text(cause, "witness"))
+	put_remark(out, cf_text(cause, "summary"));
+	fputc('\n', out);
+	if (*cf_text(cause, "witness") && !is_screen(out))
 		put(out, "     ", cf_text(cause, "witness"), "\n");
 	print_report_path(out, "     ", cause, dir);
-	print_line_take(out, "     rerun: ", cf_priority_rerun(cause, dir));
+	if (!*cf_text(cause, "report") || !is_screen(out))
+		print_line_take(out, "     rerun: ", cf_priority_rerun(cause, dir));
 }
 
 static void print_priorities(FILE *out, json_t *result, const char *dir)
@@ -296,7 +363,7 @@ static void print_priorities(FILE *out, json_t *result, const char *dir)
 		if (*dir)
 			put(out, "in ", dir, ends_in_slash(dir) ? "report.html\n" : "/report.html\n");
 		else
-			fputs("above\n", out);
+			fputs(is_screen(out) ? "in the report\n" : "above\n", out);
 	}
 	if (json_array_size(first) > 0 && !*dir)
 		fputs("To get a bug report for each, add --out DIR.\n", out);
@@ -322,22 +389,26 @@ static void print_merge_advice(FILE *out, json_t *result, const char *dir)
 
 void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 {
-	json_t *headline = cf_headline(result), *validation = cf_validation_rows(result);
+	const char *notes[] = {cf_text(json_object_get(result, "target"), "note"), cf_text(result, "note")};
+	json_t *headline = cf_headline(result);
 	json_int_t code = cf_integer(result, "exit", 0);
 
 	fputc('\n', out);
 	if (color)
 		fprintf(out, "\033[1;%sm", colors[code == KT_EXIT_OK ? CF_PASS : CF_FAIL]);
 	put(out, "", headline ? json_string_value(headline) : "", color ? "\033[m\n" : "\n");
-	print_lines(out, CF_VALIDATION_TITLE, validation, VALIDATION_WIDTH, color);
-	if (!cf_is_about_proposals(result))
-		print_lines(out, CF_WORKFLOWS_TITLE, json_object_get(result, "workflows"), WORKFLOW_WIDTH, color);
+	for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
+		put(out, "", notes[i], *notes[i] ? "\n" : "");
+	print_grades_take(out, CF_VALIDATION_TITLE, cf_shown_subjects(result), color);
+	print_grades_take(out, CF_WORKFLOWS_TITLE, cf_shown_workflows(result), color);
 	print_line_take(out, "", cf_clients_line(result));
 	print_line_take(out, "", cf_coverage_warning(result));
-	print_line_take(out, "", cf_unchecked_line(result));
+	print_total(out, result);
+	if (!is_screen(out) || code != KT_EXIT_VERDICT) /* a screen needs the room for the causes */
+		print_untested(out, result, is_screen(out) ? SCREEN_UNTESTED : MAX_UNTESTED);
+	print_remarks_take(out, cf_remarks(result, CF_WARNINGS));
 	print_priorities(out, result, dir);
 	print_merge_advice(out, result, dir);
-	json_decref(validation);
 	json_decref(headline);
 }
 

@@ -194,7 +194,7 @@ says '^unsupported +mvconfig.alter.refused  ApiVersions lists metadata.version l
 says '^pass +mvconfig.alter.no-rule$'
 demo --metadata-version 13
 expect 0 'a level that is too low for a case' run --only 'registration.*'
-says '^unsupported, [0-9]+ cases?: metadata.version is at level 13, but the case needs'
+says '^  unsupported, [0-9]+ cases?: metadata.version is at level 13, but the case needs'
 omits 'hints about the scenario, which is all there' 'start the fakebroker with'
 expect 4 'a feature that is off' "$build/conformance" replay S24 --bootstrap-server "$at"
 says '^unsupported: elr: ApiVersions lists no finalized eligible.leader.replicas.version$'

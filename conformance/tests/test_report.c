@@ -191,9 +191,6 @@ static void text_for_people(void **state)
 	assert_string_equal(text,
 		"fail          records.b  errorCode: got #2\n"
 		"\n"
-		"5 cases on my broker: 1 pass, 1 pass-lenient, 1 fail, 1 xfail, 1 unsupported\n"
-		"cluster c, metadata.version 33, 1.2 s, seed 7\n"
-		"\n"
 		"All failures by impact:\n"
 		"    0  crashed\n"
 		"    0  accepted invalid data\n"
@@ -203,10 +200,15 @@ static void text_for_people(void **state)
 		"\n"
 		"Other differences from Kafka:\n"
 		"    1  produce: errorCode: got #2\n"
-		"       in records.b (A <b>bold</b> & \"quoted\" title)\n"
-		"\n"
-		"Not tested:\n"
-		"unsupported, 1 case: no such thing\n");
+		"       in records.b (A <b>bold</b> & \"quoted\" title)\n");
+	free(text);
+	f = open_memstream(&text, &n);
+	cf_text_verdict(f, result, "", false);
+	fclose(f);
+	assert_non_null(strstr(text, "\n5 cases on my broker: 1 pass, 1 pass-lenient, 1 fail, 1 xfail, 1 unsupported\n"
+				     "cluster c, metadata.version 33, 1.2 s, seed 7\n"
+				     "Not tested:\n"
+				     "  unsupported, 1 case: no such thing\n"));
 	free(text);
 	json_decref(result);
 }

@@ -124,7 +124,7 @@ static const struct kt_opt options[] = {
 		"--describe"),
 	KT_GROUP("Lists"),
 	KT_CHOICE(0, "list", "WHAT", &given.list, lists,
-		  "print a table and exit. WHAT is apis, releases, topic-configs, validators, observers, actions (of "
+		  "print a table and exit; WHAT is apis, releases, topic-configs, validators, observers, actions (of "
 		  "fault injection rules), events (scripted changes to the cluster, such as a broker restart), "
 		  "incidents, mutants or faults (Apache Kafka bugs that fakebroker can emulate)"),
 	KT_FLAG(0, "json", &given.json, "print the output of --list or --check as JSON"),
@@ -140,15 +140,18 @@ static const struct kt_cli cli = {
 		 "(KIP-1294) and request observer plugins (KIP-388). Once it accepts connections, it prints a line "
 		 "that begins with \"ready\"; SIGTERM or SIGINT stops the cluster.",
 	.options = options,
-	.examples = "  fakebroker --nodes 3\n"
-		    "  fakebroker scenario.json --port 0 --port-file /tmp/ports.json\n"
-		    "  fakebroker --set record.validator.classes=NonEmptyValue "
-		    "--set observer.class.name=TrafficObserver\n"
-		    "  fakebroker --upstream localhost:9092 --port 19092\n"
-		    "  fakebroker scenario.json --check\n"
-		    "  fakebroker --check --release 4.3 --properties node1/server.properties "
-		    "--properties node2/server.properties\n"
-		    "  fakebroker --record session.pcap\n",
+	.examples =
+		"fakebroker --nodes 3\n"
+		"fakebroker --set record.validator.classes=JsonSyntax\n"
+		"fakebroker --set observer.class.name=TrafficObserver --control-port 8080\n"
+		"fakebroker --list validators\n"
+		"\n"
+		"fakebroker scenario.json --port 0 --port-file ports.json\n"
+		"fakebroker --upstream localhost:9092 --port 19092\n"
+		"fakebroker scenario.json --check\n"
+		"fakebroker --check --release 4.3 --properties 1/server.properties --properties 2/server.properties\n"
+		"fakebroker --record session.pcap",
+	.common = "nodes release set plugin incident port control-port upstream list",
 	.exits = {
 		[KT_EXIT_OK] = "--check found nothing invalid; or fakebroker was stopped by a signal, and each fault "
 			       "injection rule matched as many requests as its \"expect\" key requires",

@@ -9,6 +9,7 @@
 #include "lib/text/near.h"
 #include "lib/text/number.h"
 #include "lib/text/opt_help.h"
+#include "lib/text/wrap.h"
 
 enum { ROWS_MAX = 128 };
 
@@ -190,6 +191,14 @@ static bool takes_input(const struct kt_opt *opt)
 	return false;
 }
 
+/* JSON, XML and bytes must reach a terminal unchanged, as under `docker run -t`. */
+static bool asks_for_data(const struct kt_opt *opt, const char *value)
+{
+	if (!value)
+		return strcmp(opt->name, "json") == 0;
+	return strcmp(opt->name, "format") == 0 ? strcmp(value, "text") != 0 : strcmp(value, "-") == 0;
+}
+
 /* Applies one option. joined is the value in the same word, or NULL. name is how the user wrote it ("--port", "-p"). */
 static int apply(struct walk *walk, const struct kt_opt *opt, const char *name, const char *joined)
 {
@@ -204,6 +213,8 @@ static int apply(struct walk *walk, const struct kt_opt *opt, const char *name, 
 		value = next;
 		walk->at++;
 	}
+	if (asks_for_data(opt, value))
+		stdout = kt_unwrapped(stdout);
 	if (value && !opt->collects)
 		warn_if_overridden(walk, opt, value);
 	if (takes_input(opt) && note_input(walk, value) < 0)
@@ -218,15 +229,15 @@ static int apply(struct walk *walk, const struct kt_opt *opt, const char *name, 
 	return err.code;
 }
 
-/* --help and --version. */
-static int show(struct walk *walk, const struct kt_opt *own)
+/* -h, --help and --version. */
+static int show(struct walk *walk, const struct kt_opt *own, bool is_brief)
 {
 	const char *program = walk->cli->program;
 
 	if (walk->rc < 0)
 		return 0;
 	if (own->letter == 'h')
-		kt_opt_print_help(walk->cli, walk->out);
+		kt_opt_print_help(walk->cli, is_brief, walk->out);
 	else
 		fprintf(walk->out, "%.*s %s\n", (int)strcspn(program, " "), program, KASSAY_VERSION);
 	walk->shown = true;
@@ -259,7 +270,7 @@ static int long_option(struct walk *walk, const char *word)
 	if (own && joined)
 		return kt_fail(walk->err, KT_EUSAGE, "%s takes no value", name);
 	if (own)
-		return show(walk, own);
+		return show(walk, own, false);
 	if (!opt && joined && note_input(walk, joined) < 0)
 		return KT_ENOMEM;
 	return opt ? apply(walk, opt, name, joined) : unknown(walk->options, name + 2, walk->err);
@@ -278,7 +289,7 @@ static int short_options(struct walk *walk, const char *word)
 			return kt_fail(walk->err, KT_EUSAGE, "unknown option %s", name);
 		if (opt && opt->type != KT_OPT_FLAG && p[1])
 			joined = p + 1;
-		rc = own ? show(walk, own) : apply(walk, opt, name, joined);
+		rc = own ? show(walk, own, true) : apply(walk, opt, name, joined);
 		if (rc < 0 || joined)
 			return rc;
 	}
@@ -370,6 +381,7 @@ bool kt_cli_begin(const struct kt_cli *cli, int *argc, char **argv, int *status)
 		*status = KT_EXIT_ENGINE;
 		return false;
 	}
+	kt_wrap_terminal();
 	rc = kt_cli_parse(cli, argc, argv, stdout, &err);
 	if (rc < 0)
 		kt_complain(cli->program, &err);

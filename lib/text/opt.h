@@ -22,8 +22,8 @@
  *
  * Taken are --name value, --name=value, -p value, -pvalue and joined flags (-jv). `--` ends the options; options and
  * arguments mix. A value that itself begins with -- must be joined by =, so that a forgotten value is noticed. Of an
- * option given twice the last one counts, with a warning on stderr if the values differ. Every table also has -h,
- * --help and --version, and for the shells' completion scripts --complete-after=WORD.
+ * option given twice the last one counts, with a warning on stderr if the values differ. Every table also has -h (one
+ * screen), --help and --version, and for the shells' completion scripts --complete-after=WORD.
  */
 #ifndef KASSAY_TEXT_OPT_H
 #define KASSAY_TEXT_OPT_H
@@ -76,7 +76,7 @@ struct kt_opt {
 	int64_t min, max;         /* of KT_OPT_INT and KT_OPT_INT64 */
 	const char *const *names; /* of KT_OPT_CHOICE, ends with NULL; *num becomes the index */
 	kt_opt_fn *call;          /* of KT_OPT_CALL, with to.any */
-	const char *help;         /* wrapped as needed; \n breaks a line */
+	const char *help;         /* wrapped as needed; \n breaks a line; -h shows the first sentence */
 	bool collects;            /* it takes any number of values */
 	bool is_risky;            /* it permits damage or reveals secrets, so it is not suggested for an unknown one */
 };
@@ -121,10 +121,11 @@ struct kt_cli {
 	const char *program;                 /* "fakebroker"; for a command's own table "loadgen run" */
 	const char *args;                    /* arguments as the usage line shows them, or NULL */
 	int min_args, max_args;              /* how many there may be; max_args -1 = any number */
-	const char *about;                   /* what the program does */
+	const char *about;                   /* what the program does; -h shows the first sentence */
 	const struct kt_opt *options;        /* ends with KT_END; NULL = none but help and version */
 	const struct kt_command *commands;   /* or NULL; then the first argument is a command and ends the options */
-	const char *examples;                /* lines, shown as they are; or NULL */
+	const char *examples;                /* lines, shown as they are; or NULL. -h stops at the first empty line */
+	const char *common;                  /* the options that -h lists, as in "port json"; NULL = all */
 	const char *exits[KT_EXITS];         /* what each exit code means here; NULL of 0, 2 and 3: what it means
 						everywhere; of 1 and 4: there is none */
 	/* Removes an earlier run's output; may be NULL. It is called after a usage error too, with every valid option
@@ -141,7 +142,8 @@ enum { KT_CLI_SHOWN = 1 };
 int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, struct kt_err *err);
 
 /* The same for main(), before it opens anything: prints to stdout, tells what is wrong on stderr, and holds what is
- * closed of the two and stdin (kt_file_hold_std). False when the program is to exit with *status. */
+ * closed of the two and stdin (kt_file_hold_std). From then on, a terminal gets wrapped lines (wrap.h), unless --json,
+ * --format or the file name "-" asks for data. False when the program is to exit with *status. */
 bool kt_cli_begin(const struct kt_cli *cli, int *argc, char **argv, int *status);
 
 /* main() of a program with commands: reads the options before the command, finds the command and runs it. Returns the

@@ -15,7 +15,8 @@ static inline const struct kt_opt *kt_opt_resolve(const struct kt_opt *opt)
 	return opt;
 }
 
-void kt_opt_print_help(const struct kt_cli *cli, FILE *out);
+/* The brief help is that of -h. */
+void kt_opt_print_help(const struct kt_cli *cli, bool is_brief, FILE *out);
 void kt_opt_print_commands(const struct kt_cli *cli, FILE *out);
 /* Prints the words that may follow the option `previous`, which may be NULL, as lines of WORD:DESCRIPTION. */
 void kt_opt_print_completions(const struct kt_cli *cli, const struct kt_opt *previous, FILE *out);

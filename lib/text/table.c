@@ -4,7 +4,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
 #include "lib/text/array.h"
 #include "lib/text/err.h"
@@ -150,11 +149,4 @@ int kt_table_print(const struct kt_table *table, FILE *out, int width)
 		free(line);
 	}
 	return rc;
-}
-
-int kt_terminal_width(FILE *f)
-{
-	struct winsize size;
-
-	return ioctl(fileno(f), TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }

@@ -19,6 +19,8 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "lib/text/wrap.h"
+
 enum { KT_TABLE_COLUMNS = 16 };
 
 struct kt_table {
@@ -38,8 +40,5 @@ void kt_table_add(struct kt_table *table, const char *fmt, ...) __attribute__((f
 /* Prints the whole rows. A column whose cells are all numbers (dashes and empty cells aside) is set to the right. width
  * cuts every line after so many characters, the last of them an ellipsis; 0 cuts nothing. Returns 0 or KT_ENOMEM. */
 int kt_table_print(const struct kt_table *table, FILE *out, int width);
-
-/* Columns of the terminal that f is, 0 if it is none. */
-int kt_terminal_width(FILE *f);
 
 #endif

@@ -185,14 +185,17 @@ static const struct kt_cli cli = {
 		 "Afterwards the configuration is restored and the records are deleted.",
 	.options = options,
 	.clear_output = clear_output,
-	.examples = "loadgen cost --change authorizer.class.name=MyAudit --margin 10% -- kafka.sh run --jar audit.jar\n"
-		    "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --workload mixed --margin 10%\n"
-		    "loadgen cost -b 127.0.0.1:9092 --observer TrafficObserver --rate 1000,5000,20000\n"
-		    "loadgen cost -b 127.0.0.1:9092 --validator JsonSyntax --payload-file a.jsonl --out out/cost\n"
-		    "loadgen cost --scenario my-cost.json --control http://127.0.0.1:8080 "
-		    "-b 127.0.0.1:9092 --switch observer --margin 2%\n"
-		    "loadgen cost --scenario my-cost.json --a 127.0.0.1:9092 --b "
-		    "127.0.0.1:9192 --pid-a 4711 --pid-b 4712 --rate 2000",
+	.examples =
+		"loadgen cost -b localhost:9092 --observer TrafficObserver --workload mixed\n"
+		"loadgen cost -b localhost:9092 --validator NonEmptyValue --margin 10%\n"
+		"loadgen cost --change authorizer.class.name=MyAudit --margin 10% \\\n"
+		"    -- kassay-kafka run --jar audit.jar\n"
+		"\n"
+		"loadgen cost -b localhost:9092 --observer TrafficObserver --rate 1000,5000,20000\n"
+		"loadgen cost -b localhost:9092 --validator JsonSyntax --payload-file a.jsonl --out out/cost\n"
+		"loadgen cost --scenario my-cost.json -b localhost:9092 --switch observer --margin 2%\n"
+		"loadgen cost --scenario my-cost.json --a localhost:9092 --b localhost:9192 --pid-a 4711 --pid-b 4712",
+	.common = "change bootstrap-server observer validator margin profile workload out",
 	.exits = {"the overhead is within --margin with 95 % confidence, or no margin was given",
 		  "the overhead exceeds --margin, or the memory growth exceeds --max-growth",
 		  "invalid usage or scenario, a launcher that cannot be run, the topic is not empty, or --change did "

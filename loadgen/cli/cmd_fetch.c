@@ -69,9 +69,12 @@ static const struct kt_cli cli = {
 		"scheduled send time; empty responses are reported separately.",
 	.options = options,
 	.clear_output = clear_output,
-	.examples = "loadgen fetch -b 127.0.0.1:9092 -t t\n"
-		    "loadgen fetch -b 127.0.0.1:9092 -t t --from latest --duration 30\n"
-		    "loadgen fetch -b 127.0.0.1:9092 -t t -e wire --rate 500 --duration 10",
+	.examples =
+		"loadgen fetch -b localhost:9092 -t load\n"
+		"loadgen fetch -b localhost:9092 -t load -e wire --rate 500 -d 10\n"
+		"\n"
+		"loadgen fetch -b localhost:9092 -t load --from latest --duration 30",
+	.common = "bootstrap-server command-config topic from engine rate duration out",
 	.exits = {"no record is corrupt", "a record is corrupt, or the broker returned an error",
 		  "invalid usage, or the output directory cannot be used",
 		  "the cluster cannot be reached",

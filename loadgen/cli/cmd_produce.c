@@ -177,9 +177,13 @@ static const struct kt_cli cli = {
 		"record's scheduled send time.",
 	.options = options,
 	.clear_output = clear_output,
-	.examples = "loadgen produce -b 127.0.0.1:9092 -t t --rate 1000 --duration 10 --codec lz4\n"
-		    "loadgen produce -b 127.0.0.1:9092 -t t --partitions 3 --rate 100:5000 -d 30 -X linger.ms=0\n"
-		    "loadgen produce -b 127.0.0.1:9092 -t t -e wire --rate 2000 -d 5 --illegal crc=0.01 --out out/crc",
+	.examples =
+		"loadgen produce -b localhost:9092 -t load --partitions 3 --rate 1000 -d 10\n"
+		"loadgen produce -b localhost:9092 -t load --partitions 3 -e wire -r 2000 \\\n"
+		"    -d 5 --illegal crc=0.01 --out out/crc\n"
+		"\n"
+		"loadgen produce -b localhost:9092 -t load --rate 100:5000 -d 30 --codec lz4 -X linger.ms=0",
+	.common = "bootstrap-server command-config topic partitions rate duration size illegal group out",
 	.exits = {"every response was as expected, and every record is accounted for (if verification is on)",
 		  "the verification failed, or a response was unexpected",
 		  "invalid usage, or the output directory cannot be used", "the cluster cannot be reached",

@@ -35,8 +35,11 @@ static const struct kt_cli cli = {
 		 "its mirror. Each topic's total must be the same in both files. The counts per time bucket may "
 		 "differ, because a mirror lags.",
 	.options = options,
-	.examples = "loadgen reconcile primary.jsonl mirror.jsonl\n"
-		    "loadgen report --reconcile primary.jsonl mirror.jsonl --json | jq .topics",
+	.examples =
+		"loadgen reconcile primary.jsonl mirror.jsonl\n"
+		"\n"
+		"loadgen report --reconcile primary.jsonl mirror.jsonl --json | jq .topics",
+	.common = "source-alias json all",
 	.exits = {"every topic has the same record count in both files",
 		  "a topic's record count differs between the files",
 		  "invalid usage, or a file that is corrupt or not from AuditObserver", "out of memory",

@@ -8,8 +8,6 @@
 #include "loadgen/run/members.h"
 #include "loadgen/workload/clock.h"
 
-/* An API with a smaller share of the requests gets a row only if it stands out. */
-#define MINOR_SHARE 0.01
 /* Less timer work than this share of a core is not reported. */
 #define TIMER_MIN 0.001
 
@@ -30,90 +28,42 @@ struct lg_interval lg_difference(const struct lg_effect *effect)
 
 static void add_latency(struct kt_table *table, const struct lg_effect *effect)
 {
-	struct lg_interval difference = lg_difference(effect);
-
 	kt_table_add(table, "%s", lg_figure(effect->a, LG_NANOSECONDS).text);
-	kt_table_add(table, "%s", lg_interval_figure(&difference, LG_NANOSECONDS).text);
+	kt_table_add(table, "%s", lg_figure(effect->b, LG_NANOSECONDS).text);
 }
 
-static bool is_minor(const struct lg_cost *cost, const struct lg_api_latency *api)
+static bool stands_out(const struct lg_cost *cost, const struct lg_api_latency *api)
 {
-	return api->share < MINOR_SHARE && !api->has_objection &&
-	       api->p50.ns.low <= fmax(cost->v[0].latency[0].ns.high, 0);
+	return api->share > 0 && (api->has_objection || api->p50.ns.low > fmax(cost->v[0].latency[0].ns.high, 0));
 }
 
+/* The report and the JSON have every API. */
 static void print_apis(const struct lg_cost *cost, FILE *out)
 {
 	struct kt_table table;
-	int minor = 0;
 
-	kt_table_init(&table, "  latency by API", "share", "p50 A", "B - A [95 % CI]", "p99 A", "B - A [95 % CI]",
-		      NULL);
+	kt_table_init(&table, "  slowed more than the rest", "share", "p50 A", "p50 B", "p99 A", "p99 B", NULL);
 	for (int api = 0; api < LG_APIS; api++) {
-		if (cost->apis[api].share == 0)
+		if (!stands_out(cost, &cost->apis[api]))
 			continue;
-		if (is_minor(cost, &cost->apis[api])) {
-			minor++;
-			continue;
-		}
 		kt_table_add(&table, "  %s", kw_api_name(lg_api_keys[api]));
 		kt_table_add(&table, "%6s", lg_figure(cost->apis[api].share, LG_SHARE).text);
 		add_latency(&table, &cost->apis[api].p50);
 		add_latency(&table, &cost->apis[api].p99);
 	}
-	lg_print_table(&table, out);
-	if (minor > 0)
-		fprintf(out, "  and %d more below %g %% of the requests, with no latency that stands out\n", minor,
-			100 * MINOR_SHARE);
+	if (table.n > table.ncolumns)
+		lg_print_table(&table, out);
+	else
+		kt_table_fini(&table);
 }
 
-static void add_bytes(struct kt_table *table, const char *name, double a, double b,
-		      const struct lg_interval *difference)
+/* The last line of the report names any growth. */
+static void print_memory(const struct lg_memory *memory, FILE *out)
 {
-	kt_table_add(table, "  %s", name);
-	kt_table_add(table, "%s", lg_figure(a, LG_BYTES).text);
-	kt_table_add(table, "%s", lg_figure(b, LG_BYTES).text);
-	kt_table_add(table, "%s", lg_interval_figure(difference, LG_BYTES).text);
-}
+	const struct lg_growth *heap = &memory->gauges[LG_HEAP];
 
-static void print_gauges(const struct lg_memory *memory, FILE *out)
-{
-	char text[LG_GAUGES * 64] = "";
-
-	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES; gauge++) {
-		const struct lg_growth *growth = &memory->gauges[gauge];
-		bool is_bytes = gauge == LG_RESIDENT;
-		size_t n = strlen(text);
-
-		snprintf(text + n, sizeof text - n, "%s%s %.0f%s%s", n > 0 ? ", " : "", lg_gauges[gauge].name,
-			 growth->level / (is_bytes ? 1e6 : 1), is_bytes ? " MB" : "",
-			 growth->growing ? " (growing)" : "");
-	}
-	lg_print_paragraph(out, "  %s", text);
-}
-
-static void print_memory(const struct lg_cost *cost, FILE *out)
-{
-	const struct lg_memory *memory = &cost->memory;
-	const struct lg_growth *heap = &memory->gauges[LG_HEAP], *resident = &memory->gauges[LG_RESIDENT];
-	struct kt_table table;
-
-	kt_table_init(&table, "  memory", "A", "B", "B - A [95 % CI]", NULL);
-	add_bytes(&table, "heap growth per request", heap->retained.a, heap->retained.b, &heap->retained.ns);
-	if (resident->level > 0)
-		add_bytes(&table, "RSS growth per request", resident->retained.a, resident->retained.b,
-			  &resident->retained.ns);
-	lg_print_table(&table, out);
-	lg_print_paragraph(out,
-			   "  B's heap growth over A's was %s the leak threshold in the last %lld of %lld requests; "
-			   "the heap's size %s is %s",
-			   heap->growing && !heap->stopped ? "above" : "below",
-			   (long long)(heap->stopped ? memory->total_requests - heap->grew_until : memory->requests),
-			   (long long)memory->total_requests,
-			   memory->is_jvm ? "after garbage collection" : "excluding the partition logs",
-			   lg_figure(heap->level, LG_BYTES).text);
-	if (resident->level > 0)
-		print_gauges(memory, out);
+	lg_print_paragraph(out, "  heap growth per request, B - A: %s in the last %lld requests",
+			   lg_interval_figure(&heap->retained.ns, LG_BYTES).text, (long long)memory->requests);
 }
 
 static void print_sweep(const json_t *sweep, FILE *out)
@@ -182,19 +132,18 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 
 	if (spec->rate > 0)
 		fprintf(out,
-			"  noise: how far %s may differ; latency counts "
-			"from when a request was due\n"
-			"  longest response, counted from when its request was sent: A %s, B %s\n",
+			"  noise: how far %s may differ\n"
+			"  longest response: A %s, B %s\n",
 			spec->changes.n > 0 ? "identical brokers" : "two measurements of A",
 			lg_figure((double)cost->stalls[LG_A].longest[0], LG_NANOSECONDS).text,
 			lg_figure((double)cost->stalls[LG_B].longest[0], LG_NANOSECONDS).text);
 	print_starts(json_object_get(cost->details, "starts"), out);
 	if (has_timer_work(cost))
 		print_timer_work(cost, out);
+	if (cost->memory.readings)
+		print_memory(&cost->memory, out);
 	if (spec->workload.name)
 		print_apis(cost, out);
-	if (cost->memory.readings)
-		print_memory(cost, out);
 	if (sweep)
 		print_sweep(sweep, out);
 	if (cost->profile)

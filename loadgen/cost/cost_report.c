@@ -91,12 +91,10 @@ static void print_comparison(FILE *out, bool has_cpu, bool two, const struct lg_
 static void add_row(struct kt_table *table, const char *name, enum lg_unit unit, const struct lg_effect *effect,
 		    const struct lg_effect *same)
 {
-	struct lg_interval difference = lg_difference(effect);
-
 	kt_table_add(table, "  %s", name);
 	kt_table_add(table, "%s", lg_figure(effect->a, unit).text);
 	kt_table_add(table, "%s", lg_figure(effect->b, unit).text);
-	kt_table_add(table, "%s", lg_interval_figure(&difference, unit).text);
+	kt_table_add(table, "%s%s", effect->ns.at < 0 ? "" : "+", lg_figure(effect->ns.at, unit).text);
 	kt_table_add(table, "%s", lg_interval_figure(&effect->share, LG_SHARE).text);
 	kt_table_add(table, "%s", lg_figure(lg_noise(same), LG_SHARE).text);
 }
@@ -106,7 +104,7 @@ static void print_under_load(FILE *out, bool has_cpu, const struct lg_comparison
 	struct kt_table table;
 	char name[32];
 
-	kt_table_init(&table, "", "A", "B", "B - A [95 % CI]", "change [95 % CI]", "noise", NULL);
+	kt_table_init(&table, "", "A", "B", "B - A", "change [95 % CI]", "noise", NULL);
 	if (has_cpu)
 		add_row(&table, "CPU per request", LG_NANOSECONDS, &one->cpu, &one->cpu_same);
 	for (int i = 0; i < LG_PERCENTILES; i++) {

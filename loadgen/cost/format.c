@@ -52,21 +52,10 @@ struct lg_figure lg_interval_figure(const struct lg_interval *interval, enum lg_
 	return figure;
 }
 
-/* A word that is longer than a line stays whole. */
-static size_t line_length(const char *text, size_t width)
-{
-	const char *space;
-
-	if (strlen(text) <= width)
-		return strlen(text);
-	space = memrchr(text, ' ', width + 1);
-	return space ? (size_t)(space - text) : strcspn(text, " ");
-}
-
 void lg_print_paragraph(FILE *out, const char *format, ...)
 {
 	va_list arguments;
-	int indent = 0, length;
+	int length;
 	char *text;
 
 	va_start(arguments, format);
@@ -75,12 +64,7 @@ void lg_print_paragraph(FILE *out, const char *format, ...)
 	if (length < 0)
 		return;
 	kt_clean(text);
-	for (const char *line = text; *line; indent = HANGING_INDENT) {
-		size_t n = line_length(line, (size_t)(LG_REPORT_WIDTH - indent));
-
-		fprintf(out, "%*s%.*s\n", indent, "", (int)n, line);
-		line += n + strspn(line + n, " ");
-	}
+	kt_wrap_line(out, text, strlen(text), kt_text_width(out, LG_REPORT_WIDTH), HANGING_INDENT);
 	free(text);
 }
 

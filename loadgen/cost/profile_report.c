@@ -7,7 +7,7 @@
 #include "loadgen/cost/format.h"
 #include "loadgen/run/members.h"
 
-enum { TOP_SITES = 5, NAME_WIDTH = 54, FILE_WIDTH = 24 };
+enum { TOP_ROWS = 3, NAME_WIDTH = 38, FILE_WIDTH = 20 };
 
 /* Cuts a long name at the front, where its package is. */
 static struct lg_figure shorten(const char *name, size_t width)
@@ -30,7 +30,7 @@ static void print_sites(const json_t *sites, const char *title, const char *shar
 	if (json_array_size(sites) == 0)
 		return;
 	kt_table_init(&table, title, "line", share, detail, NULL);
-	for (size_t i = 0; i < json_array_size(sites) && i < TOP_SITES; i++) {
+	for (size_t i = 0; i < json_array_size(sites) && i < TOP_ROWS; i++) {
 		const json_t *site = json_array_get(sites, i);
 		const char *file = lg_string(site, "file");
 
@@ -50,13 +50,13 @@ static void print_sites(const json_t *sites, const char *title, const char *shar
 static void print_apis(const json_t *apis, FILE *out)
 {
 	struct kt_table table;
-	json_t *api;
-	size_t i;
 
 	if (json_array_size(apis) == 0)
 		return;
 	kt_table_init(&table, "  time inside the hook", "calls", "per call", "% of time", NULL);
-	json_array_foreach (apis, i, api) {
+	for (size_t i = 0; i < json_array_size(apis) && i < TOP_ROWS; i++) {
+		const json_t *api = json_array_get(apis, i);
+
 		kt_table_add(&table, "  %s", lg_string(api, "api"));
 		kt_table_add(&table, "%lld", (long long)lg_integer(api, "calls"));
 		kt_table_add(&table, "%8s", lg_figure(lg_number(api, "nsPerCall"), LG_NANOSECONDS).text);

@@ -90,8 +90,9 @@ static void add_row(struct kt_table *table, size_t number, const json_t *step)
 		else
 			kt_table_add(table, "-");
 	}
-	for (int i = 0; i < PERIODS; i++)
-		kt_table_add(table, "%lld", lg_integer(json_object_get(load, period_names[i]), "errors"));
+	kt_table_add(table, "%lld",
+		     lg_integer(json_object_get(load, period_names[DURING]), "errors") +
+			     lg_integer(json_object_get(load, period_names[AFTER]), "errors"));
 	kt_table_add(table, "%.1f", lg_number(step, "longestOutageSeconds"));
 }
 
@@ -130,8 +131,8 @@ void lg_around_print(const json_t *result, FILE *out)
 	json_t *step;
 	size_t i;
 
-	kt_table_init(&table, "step", "time, s", "p99 ms before", "during", "after", "errors before", "during", "after",
-		      "longest outage, s", NULL);
+	kt_table_init(&table, "step", "time, s", "p99 ms before", "during", "after", "errors", "longest outage, s",
+		      NULL);
 	json_array_foreach (json_object_get(result, "steps"), i, step)
 		if (json_object_get(step, "load"))
 			add_row(&table, i + 1, step);

@@ -252,9 +252,7 @@ static void report_reader(const struct lg_run *run, FILE *out)
 			lg_printf(out, "  corrupt data in partition %s-%d: %s\n",
 				  at->topic, (int)at->partition, at->damage);
 	}
-	fprintf(out,
-		"  note: loadgen consumed the records during the run to verify them, which put additional load on the "
-		"broker\n");
+	fprintf(out, "  note: reading the records back during the run added load to the broker\n");
 	if (foreign > 0)
 		fprintf(out, "  note: the partitions also contain %" PRId64 " records that do not belong to this run\n",
 			foreign);

@@ -200,8 +200,7 @@ void lg_upgrade_print(const json_t *result, FILE *out)
 
 	if (!before && !after)
 		return;
-	kt_table_init(&table, "broker", "supported metadata.version before", "after", "finalized before", "after",
-		      NULL);
+	kt_table_init(&table, "broker", "supported level before", "after", "finalized before", "after", NULL);
 	json_array_foreach (before, i, broker)
 		add_broker(&table, lg_integer(broker, "id"), before, after);
 	json_array_foreach (after, i, broker)

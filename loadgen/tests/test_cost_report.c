@@ -218,7 +218,7 @@ static void large_figures(void **state)
 		cost.apis[api] = (struct lg_api_latency){.share = 0.002, .p50 = slow, .p99 = slow};
 	cost.apis[LG_FIND_COORDINATOR].has_objection = true;
 	lg_check_achieved_rates(&cost);
-	says("30.0 ms  1.55 s  +1.52 [+0.19, +2.40] s  +5060 [+640, +16870] %", true);
+	says("30.0 ms  1.55 s  +1.52 s  +5060 [+640, +16870] %", true);
 	says("--rate 400", true);
 	says("FindCoordinator", true);
 	says("SyncGroup", false);

@@ -53,6 +53,12 @@ void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts)
 			snprintf(text + used, sizeof text - used, "%s%d %s", used ? ", " : "", count,
 				 state < CF_CELL_STATES ? cf_cell_words[state] : "need --cluster-wide");
 	}
+	int tested =
+		counts->by_state[CF_ENFORCED] + counts->by_state[CF_TOO_STRICT] + counts->by_state[CF_NOT_ENFORCED];
+
+	json_object_update_new(entry, json_pack("{s:i, s:i, s:i}", "rules",
+						tested + counts->by_state[CF_NOT_TESTED] + counts->cluster_wide,
+						"testedRules", tested, "clusterWideRules", counts->cluster_wide));
 	if (counts->example && !counts->has_crash) {
 		json_object_set(entry, "problem", json_object_get(cf_row_decisive_step(counts->example), "reason"));
 		json_object_set(entry, "example", json_object_get(counts->example, "id"));

@@ -46,7 +46,8 @@ row '.kind == "consumer-stalls" and .attempts'
 rules "$(rule Fetch '' '"error": "TOPIC_AUTHORIZATION_FAILED"')"
 expect 0 'a denial' run fetch.two
 says '^could not read back the records of case fetch.two: .*TOPIC_AUTHORIZATION_FAILED'
-says '^acknowledged records that were not compared: 2 of 2'
+omits 'the run leaves the count to its reports' 'could not be verified'
+check 'which have it' grep -q '>2 of 2 acknowledged records could not be verified' "$dir/out/report.html"
 rules "$(rule Fetch '"times": 1' '"error": "CORRUPT_MESSAGE"')"
 expect 0 'one error' run fetch.two
 row '.ledger == {acknowledged: 2, compared: 2}'

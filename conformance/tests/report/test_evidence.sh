@@ -36,7 +36,7 @@ echo '{"clusterWide": false}' >"$dir/guard.json"
 # ---- passes without a test
 start --port 0 --mutant records.crc-unchecked --mutant validators.ignored --mutant transactions.abort-untold || exit 1
 expect 4 'only the sanity cases ran' run --only 'mvconfig.upgrade.*'
-ends_with '^Not checked: ([0-9]+) of \1 selected cases'
+says '^[0-9]+ cases on .*: 2 pass, [0-9]+ unsupported'
 cp "$result" "$dir/nothing.json"
 expect 4 'a baseline does not make that a pass' run --only 'mvconfig.upgrade.*' --baseline "$dir/nothing.json"
 expect 4 'nor does --rerun' run --rerun "$dir/nothing.json"

@@ -23,14 +23,14 @@ report() { echo "$dir/out/$(jq -r '.causes[0].report' "$result")"; }
 calls() { sed -n '/void steps()/,/^    }/s/^        \([a-zA-Z]\+\).*/\1/p' "$(report)" | xargs; }
 
 expect 0 'a good broker' run
-holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 8 of 8 workflows work")'
+holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 7 of 7 workflows work; 1 more was partly tested")'
 holds "$result" '.workflows[] | select(.name == "compaction") | .grade == null and .judged == 0'
 holds "$result" '.cases[] | has("kind") == (.verdict != "pass")'
 jq '.workflows[0] += {status: "works", grade: null, inconclusive: 54}' "$result" >"$dir/open.json"
 expect 0 'a row without a grade, whose core cases passed' "$c" report "$dir/open.json" --format text
 says '^  produce +untested .*54 inconclusive'
 expect 0 'workflows that are tested in part' run --data conformance --only 'routing.*' --only produce.topics
-says '^  produce +untested +1/1  1 of its [0-9]+ cases selected$'
+says '^  produce +partly tested: 1 of its [0-9]+ cases selected$'
 says '^  routing +works .* more cases need two or more brokers$'
 
 rule ListOffsets '"fields": {"topics.partitions.timestamp": {"min": 0}}' '{"set": {"topics.partitions.offset": -1}}'
@@ -41,7 +41,7 @@ holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .w
 holds "$result" '.workflows[] | select(.name == "produce") |
 	.status == "broken" and .grade == "works" and .passed == 3'
 says '^FAIL: looking up an offset by timestamp gives a wrong result; [0-9]+ cases fail; 2 of 3 workflows work'
-says ', 1 fails; 3 of 15 workflow cases pass$'
+says ', 1 fails$'
 says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
 check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
 check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
@@ -134,7 +134,7 @@ expect 0 'set-up joins again, as clients do' run --only groups.delete.not-empty
 rule JoinGroup '"times": 1' '{"error": "MEMBER_ID_REQUIRED"}'
 expect 0 'and one case reports it' run --only groups.join.static-at-once
 says '^pass-lenient +groups.join.static-at-once'
-says '^PASS: [0-9]+ cases pass, 1 only leniently; '
+says '^PASS: [0-9]+ cases pass, 1 only leniently$'
 
 rule Fetch '"times": 1' '{"error": "NOT_LEADER_OR_FOLLOWER"}'
 expect 0 'a code that Java retries in Fetch' run --only fetch.consume.tail --skip 'sanity.*'
@@ -182,9 +182,10 @@ says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: 
 
 expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
 holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
-equal 'the terminal ends with the first screen' "$(tail -n 14 "$dir/log" | cut -c1-14 | tr -s '\n' /)" \
-	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce     /'\
-'This run does /Fix first:/  1. invalid r/     records.c/     bug repor/     rerun: sh/'
+equal 'the output ends with the first screen' \
+	"$(tail -n 17 "$dir/log" | grep -v '^cluster' | cut -c1-14 | tr -s '\n' /)" \
+	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce  wor/'\
+'6 cases on 127/Fix first:/  1. invalid r/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text

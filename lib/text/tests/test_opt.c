@@ -205,6 +205,10 @@ static void help_comes_from_the_table(void **state)
 		"\n"
 		"Does this and that.\n"
 		"\n"
+		"Examples:\n"
+		"  prog run -j a.json\n"
+		"  prog run --port 9092\n"
+		"\n"
 		"Listeners:\n"
 		"      --host ADDR       address to listen on\n"
 		"  -p, --port P          first port;\n"
@@ -224,17 +228,27 @@ static void help_comes_from_the_table(void **state)
 		"  -v, --verbose         say more\n"
 		"\n"
 		"Help:\n"
-		"  -h, --help            print this help\n"
+		"  -h, --help            print this help; -h prints only the main options\n"
 		"      --version         print the version\n"
-		"\n"
-		"Examples:\n"
-		"  prog run -j a.json\n"
-		"  prog run --port 9092\n"
 		"\n"
 		"Exit codes:\n"
 		"  0  all well\n"
 		"  2  invalid usage\n"
 		"  3  out of memory, or the output cannot be written\n");
+}
+
+static void the_short_help_has_the_first_of_everything(void **state)
+{
+	const struct kt_cli brief = {.program = "prog", .about = "Does this. And that.", .options = options,
+				     .examples = "prog -j\n\nprog -v", .common = "json port"};
+
+	(void)state;
+	assert_int_equal(parse_with(&brief, "-h", (char *)NULL), KT_CLI_SHOWN);
+	assert_string_equal(run.text,
+		"Usage: prog [OPTION]...\n\nDoes this.\n\nExamples:\n  prog -j\n\nOptions:\n"
+		"  -p, --port P            first port;\n"
+		"  -j, --json              print JSON\n"
+		"\nFor all options and the exit codes: prog --help\n");
 }
 
 static void version_names_the_program(void **state)
@@ -304,7 +318,7 @@ static void unknown_commands_are_guessed(void **state)
 static void help_lists_the_commands(void **state)
 {
 	(void)state;
-	assert_int_equal(parse_with(&many, "-h", (char *)NULL), KT_CLI_SHOWN);
+	assert_int_equal(parse_with(&many, "--help", (char *)NULL), KT_CLI_SHOWN);
 	assert_string_equal(run.text,
 		"Usage: prog [OPTION]... COMMAND [ARGUMENT]...\n"
 		"\n"
@@ -315,7 +329,7 @@ static void help_lists_the_commands(void **state)
 		"  report  make a report of results\n"
 		"\n"
 		"Help:\n"
-		"  -h, --help     print this help\n"
+		"  -h, --help     print this help; -h prints only the main options\n"
 		"      --version  print the version\n"
 		"\n"
 		"Exit codes:\n"
@@ -341,6 +355,7 @@ int main(void)
 		cmocka_unit_test(every_mistake_has_its_line),
 		cmocka_unit_test(arguments_may_be_required),
 		cmocka_unit_test(help_comes_from_the_table),
+		cmocka_unit_test(the_short_help_has_the_first_of_everything),
 		cmocka_unit_test(version_names_the_program),
 		cmocka_unit_test(commands_get_their_own_words),
 		cmocka_unit_test(unknown_commands_are_guessed),

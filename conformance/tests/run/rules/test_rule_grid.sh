@@ -21,7 +21,7 @@ deny='"error": "POLICY_VIOLATION"'
 start --port 0 || exit 1
 echo '{"clusterWide": false}' >"$dir/shared.json"
 expect 0 'a run on a shared cluster' only 'configs.rules.*' --strict --profile "$dir/shared.json"
-says 'illegal configs +pass .*rules: [0-9]+ enforced, [0-9]+ need --cluster-wide'
+says 'illegal configs +partly tested: [0-9]+ of [0-9]+ rules; add --cluster-wide'
 holds "$result" '.cases[] | select(.id == "configs.rules.broker") |
 	.verdict == "disabled" and all(.steps[0].got.cells[]; .sent == null)'
 expect 0 'moves no feature level' only 'features.*' --profile "$dir/shared.json"

@@ -17,7 +17,7 @@ own_defects() { jq -r '[.cases[] | select(.ownDefect).id] | sort | join(" ")' "$
 
 defects=(records.{future-unchecked,acks-zero-stays-open,legacy-code} configs.{resource-spreads,unknown-key-created})
 expect 1 "the broker's own defects" with "${defects[@]}"
-says '^FAIL: KIP-729 passes \([0-9] of 14 requirements tested\); KIP-388 passes .*; KIP-1294 passes .*of its own'
+says '^FAIL: KIP-729 was partly tested \([0-9] of 14 requirements\); KIP-388 was .*; KIP-1294 was .*of its own'
 says "^  the broker's own defects +fail +0/4 "
 equal 'each has a control' "$(own_defects)" \
 	'mvconfig.alter.resources-apart observer.journal-legacy validators.acks-zero validators.timestamp-first'
@@ -26,13 +26,13 @@ holds "$dir/out/result.json" '.causes[] | select(.cases == ["validators.timestam
 says '^ +1  accepted invalid data'
 check 'the KIPs lead in TAP too' grep -q '^ok 1 .*proposals.KIP-729' "$dir"/out/*.tap
 expect 1 'mistakes beside them' with "${defects[@]}" validators.before-key mvconfig.topic-unchecked
-says '^FAIL: KIP-729 fails; KIP-388 passes .*; KIP-1294 fails'
+says '^FAIL: KIP-729 fails; KIP-388 was partly tested .*; KIP-1294 fails'
 says '^  validators \(KIP-729\) +fail .*of 14 requirements tested; 2 inconclusive'
 expect 1 'a missing check says nothing of how errors are listed' with records.{null-key-taken,one-record-error}
 says '^FAIL: KIP-729 fails'
 equal 'it explains only the case that needs it' "$(own_defects)" validators.key-check-first
 expect 1 'a mistake that hides behind a defect' with records.null-key-taken validators.before-key
-says '^FAIL: KIP-729 passes \(4 of 14 requirements tested\)'
+says '^FAIL: KIP-729 was partly tested \(4 of 14 requirements\)'
 
 cp conformance/cases/validators/acks-one.json "$KASSAY_DATA/cases/validators"
 start fixtures/scenarios/demo.json --port 0 || exit 1
@@ -52,7 +52,7 @@ says '^  validators \(KIP-729\) +untested .*stopped before the controls'
 
 expect 1 'validators that reject every write' run -- "$build/fakebroker" fixtures/scenarios/demo.json \
 	--mutant validators.verdict-inverted
-says '^FAIL: KIP-729 fails; KIP-388 is untested; KIP-1294 passes'
+says '^FAIL: KIP-729 fails; KIP-388 is untested; KIP-1294 was partly tested'
 cp conformance/cases/validators/accepted.json "$KASSAY_DATA/cases/validators"
 # static NODES CASE: a broker whose static validators reject every write, without a launcher.
 static() {

@@ -49,8 +49,6 @@ says '^FAIL: OffsetCommit fails with UNKNOWN_SERVER_ERROR; '
 says '^  1\. OffsetCommit fails with UNKNOWN_SERVER_ERROR \(1 case; blocks [0-9]+ more\)'
 check 'the page lists it before any table' grep -qzP '(?s)^((?!<table).)*<h2>Fix first.*?blocks \d+ more.*?Rerun' \
 	"$dir/out/report.html"
-check 'and has one line for the rows without a case' grep -q 'No case was selected for:.* transactions,' \
-	"$dir/out/report.html"
 cp "$result" "$dir/broken.json"
 expect 1 'and another one in a version of OffsetFetch' launch \
 	"$(rule OffsetCommit "$fails" '"version": 10'),

@@ -85,7 +85,7 @@ says 'warning: only cluster-wide cases are selected'
 says '^pass +registration'
 rules '{"match": {"api": "Produce"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
 expect 4 'a denial is no lenient pass' run --only 'records.crc.mismatch@v9' --skip 'sanity.*'
-says '^unsupported, 1 case: missing ACL: Write on Topic kassay-\*$'
+says '^  unsupported, 1 case: missing ACL: Write on Topic kassay-\*$'
 rules '{"match": {"api": "CreateTopics", "every": 2}, "action": {"error": "THROTTLING_QUOTA_EXCEEDED"}}' \
 	'{"match": {"api": "Produce", "nth": 2}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
 expect 0 'retriable errors are retried' run --strict --only validators.order
@@ -162,7 +162,7 @@ echo '{"recoveryMs": 0}' >"$dir/impatient.json"
 expect 1 'a case that ends the target' "$c" "${own[@]}" --profile "$dir/impatient.json"
 says '^fail +configs.own  the target crashed'
 says '^ +1  crashed$'
-says '^not run, 1 case'
+says '^  not run, 1 case'
 
 start --port 0 --mutant api.log-start-missing || exit 1
 expect 1 'a violated invariant' run --only 'sanity.*'

@@ -165,12 +165,14 @@ equal 'fails for Produce' "$(violations)" invariants.accepted.Produce
 
 # ---- state that cannot be read ----
 
+unread='>1 of [0-9]+ changes could not be verified; in case'
 rules '{"match": {"api": "DescribeClientQuotas"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
 expect 0 'a denied read fails nothing' run --only configs.alterclientquotas
-says 'not read back: 1 of [0-9]+, .*in case configs.alterclientquotas, DescribeClientQuotas returned CLUSTER_AUTH'
+check 'but the report counts it' grep -qE "$unread configs.alterclientquotas, DescribeClientQuotas returned CLUSTER_A" \
+	"$dir/out/report.html"
 rules '{"match": {"api": "Metadata", "topicPattern": "*-absent"}, "action": {"error": "INVALID_TOPIC_EXCEPTION"}}'
 expect 0 'Metadata that may create topics' run --only configs.createtopics
-says 'not read back: .*might create one'
+check 'is not sent' grep -q 'could not be verified; .*might create one' "$dir/out/report.html"
 
 for late in subtract:compact append:delete set:delete; do
 	echo '{"id": "configs.late", "title": "t", "requirements": ["configs.describe"], "topics": {"late": {}},

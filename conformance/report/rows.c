@@ -1,0 +1,138 @@
+#include "conformance/report/rows.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+#include "conformance/report/impact.h"
+#include "conformance/report/proposals.h"
+#include "conformance/run/result/workflows.h"
+
+#define STOPPED_EARLY "the run stopped early"
+
+bool cf_is_selection(json_t *result)
+{
+	return json_array_size(json_object_get(result, "only")) > 0 || *cf_text(result, "origin");
+}
+
+/* A glob selects a whole family if it matches an id that no case has. */
+static bool selects_family(json_t *result, const char *family)
+{
+	json_t *globs = json_object_get(result, "only"), *glob;
+	char id[100];
+	size_t i;
+
+	snprintf(id, sizeof id, "%s.-", family);
+	json_array_foreach (globs, i, glob)
+		if (json_is_string(glob) && fnmatch(json_string_value(glob), id, 0) == 0)
+			return true;
+	return json_array_size(globs) == 0;
+}
+
+static bool has_unrun_case(json_t *result, const char *family)
+{
+	json_t *id;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "notRun"), i, id)
+		if (json_is_string(id) && strncmp(json_string_value(id), family, strlen(family)) == 0)
+			return true;
+	return false;
+}
+
+/* The cases that the user has turned off. Those of workflows belong to the other table, and destructive ones test
+ * whether the broker survives. */
+static json_int_t count_disabled(json_t *result, const char *family)
+{
+	json_int_t count = 0;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += cf_row_verdict(row) == CF_DISABLED && strcmp(cf_text(row, "family"), family) == 0 &&
+			 !*cf_text(row, "workflow") && !strstr(cf_text(row, "reason"), "--destructive");
+	return count;
+}
+
+/* Returns a new phrase with the part of a passing subject that was tested, or NULL if that is all of it. */
+static json_t *tested_part(json_t *result, json_t *entry)
+{
+	json_int_t rules = cf_integer(entry, "rules", 0), tested_rules = cf_integer(entry, "testedRules", 0);
+	json_int_t requirements = cf_integer(entry, "requirements", 0), tested = cf_integer(entry, "tested", 0);
+	json_int_t judged = cf_integer(entry, "judged", 0);
+	json_int_t open = cf_integer(entry, "inconclusive", 0) + cf_integer(entry, "denied", 0);
+	const char *family = cf_text(entry, "family"), *cases = judged == 1 ? "case" : "cases";
+
+	if (has_unrun_case(result, family))
+		return json_sprintf("%lld %s; " STOPPED_EARLY, judged, cases);
+	if (tested_rules < rules)
+		return json_sprintf("%lld of %lld rules%s", tested_rules, rules,
+				    cf_integer(entry, "clusterWideRules", 0) ? "; add --cluster-wide" : "");
+	if (tested < requirements)
+		return json_sprintf("%lld of %lld requirements", tested, requirements);
+	if (!selects_family(result, family))
+		return json_sprintf("%lld selected %s", judged, cases);
+	open += count_disabled(result, family);
+	return open ? json_sprintf("%lld of %lld cases", judged, judged + open) : NULL;
+}
+
+json_t *cf_shown_subjects(json_t *result)
+{
+	json_t *entries = cf_validation_rows(result), *shown = json_array(), *entry;
+	size_t i;
+
+	json_array_foreach (entries, i, entry) {
+		json_t *part = strcmp(cf_text(entry, "status"), "pass") == 0 ? tested_part(result, entry) : NULL;
+
+		if (part)
+			json_object_update_new(entry,
+					       json_pack("{s:s, s:o}", "status", CF_PARTLY_TESTED, "reason", part));
+		if (!cf_is_unselected(entry))
+			json_array_append(shown, entry);
+	}
+	json_decref(entries);
+	return shown;
+}
+
+/* The families of records and configs have a few cases of workflows, too. */
+static bool asks_for_workflows(json_t *result)
+{
+	size_t with = 0, without = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		*(*cf_text(row, "workflow") ? &with : &without) += cf_row_is_selected(row);
+	return !cf_is_selection(result) || with >= without;
+}
+
+static json_t *shown_workflow(json_t *result, json_t *entry)
+{
+	bool works = strcmp(cf_text(entry, "grade"), CF_WORKS) == 0;
+	bool has_stopped = cf_flag(result, "interrupted");
+	json_t *copy = json_copy(entry);
+
+	if (json_object_get(entry, "otherClients"))
+		return copy;
+	if (cf_is_partly_tested(entry) ||
+	    (works && (has_stopped || strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)))
+		json_object_set_new(copy, "grade", json_string(CF_PARTLY_TESTED));
+	if (has_stopped && (works || cf_is_partly_tested(entry)))
+		json_object_set_new(copy, "problem", json_string(STOPPED_EARLY));
+	return copy;
+}
+
+json_t *cf_shown_workflows(json_t *result)
+{
+	json_t *shown = json_array(), *entry;
+	bool is_asked = asks_for_workflows(result);
+	size_t i;
+
+	if (json_object_get(result, "policy") || cf_is_about_proposals(result))
+		return shown;
+	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
+		bool is_lowered = cf_rating_find(cf_text(entry, "grade")) < CF_TOLERABLE;
+
+		if (is_lowered || cf_flag(entry, "required") || (is_asked && !cf_is_unselected(entry)))
+			json_array_append_new(shown, shown_workflow(result, entry));
+	}
+	return shown;
+}

@@ -1,0 +1,48 @@
+#!/bin/bash
+# The last screen and the page show what was asked for, and say how much of it was tested.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+c=$build/conformance result=$dir/out/result.json page=$dir/out/report.html
+
+only_cases sanity/target.json 'records/crc.*' configs/{create.unknown,alter.set}.json produce/topics.json \
+	fetch/seek.versions.json topics/create.json offsets/store.none.json routing/newer-client.json
+start --port 0 || exit 1
+run() { "$c" run -b "$bootstrap" --out "$dir/out" "$@"; }
+
+expect 0 'records and configs' run --only 'records.*' --only 'configs.*'
+says '^  invalid records +pass '
+omits 'nothing about other subjects' 'KIP-|applications work|workflow'
+omits 'no bookkeeping' 'could not be verified'
+equal 'one total' "$(grep -cE 'cases on |of [0-9]+ (selected )?cases' "$dir/log")" 1
+check "the page has no passing case's bytes" awk '/requestHex":/ {exit 1}' "$page"
+check 'but result.json has them' grep -q '"requestHex"' "$result"
+
+expect 0 'a part of a family' run --only records.crc.mismatch
+says '^  invalid records +partly tested: [0-9]+ selected cases$'
+expect 0 'a skipped case' run --only 'records.*' --skip records.crc.mismatch
+says '^  invalid records +partly tested: [0-9]+ of [0-9]+ cases$'
+
+expect 0 'a whole run' run
+says '^  produce +works '
+jq '. + {interrupted: true, exit: 4, notRun: ["records.later", "configs.later"]}' "$result" >"$dir/stopped.json"
+expect 0 'the same run, interrupted' "$c" report "$dir/stopped.json" --format text
+says '^  produce +partly tested: the run stopped early'
+says '^  invalid records +partly tested: .*the run stopped early'
+says ' cases on .*, 2 not run$'
+omits 'grades nothing' '^  [a-z -]+  (pass|works) |workflows work'
+
+rules '{"match": {"api": "ListOffsets", "version": 6}, "action": {"set": {"topics.partitions.offset": 99}}}'
+if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
+	on_terminal() { script -qec "stty cols 80; NO_COLOR=1 $(printf '%q ' "$@")" /dev/null; }
+	expect 1 'a failure on a terminal' on_terminal "$c" run -b "$bootstrap"
+	says '^conformance run: connecting'
+	says '^  works: produce, '
+	says '^  seek +fails '
+	sed -i 's/\r$//; s/.*\r\x1b\[K//' "$dir/log"
+	check 'it fits 40 lines of 80 columns' awk 'length > 80 || NR > 40 {exit 1}' "$dir/log"
+	expect 0 'JSON on a terminal' on_terminal "$c" list --json
+	check 'is not wrapped' jq . "$dir/log"
+fi
+expect 1 'a failure' run --only 'fetch.*'
+check 'has its bytes on the page' grep -q '"requestHex":' "$page"
+finish
