@@ -19,6 +19,7 @@
 #include "conformance/target/release.h"
 #include "lib/client/http.h"
 #include "lib/client/wait.h"
+#include "lib/text/secret.h"
 #include "lib/text/shell.h"
 #include "lib/text/wrap.h"
 #include "lib/wire/acl.h"
@@ -277,8 +278,8 @@ int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *p
 	bootstrap = choose_bootstrap(setup, bootstrap, program);
 	if (!bootstrap)
 		return KT_EXIT_USAGE;
-	if (kt_terminal_width(stderr) > 0)
-		fprintf(stderr, "%s: connecting to the broker\n", program);
+	if (kt_terminal_width(stderr) > 0 && !setup->profile.launcher)
+		fprintf(stderr, "%s: connecting to %s\n", program, KT_MASKED_URL(bootstrap));
 	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) || fit_profile(setup, &err))
 		return exit_code_of(&err, program);
 	warn_of_ignored_plugins(&setup->target, program);

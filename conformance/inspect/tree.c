@@ -1,11 +1,14 @@
 #include "conformance/inspect/tree.h"
 
 #include <ctype.h>
+#include <limits.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "lib/text/base64.h"
 #include "lib/text/err.h"
+#include "lib/text/wrap.h"
 #include "lib/wire/java_utf8.h"
 #include "lib/wire/legacy.h"
 #include "lib/wire/message.h"
@@ -336,19 +339,22 @@ void cf_tree_bytes(struct cf_tree *tree, const struct cf_place *place, const cha
 
 /* ---- faults ---- */
 
+enum { ROW_COLUMNS = 12 + 4 * ROW };
+
 /* One row of bytes, and below those that are meant a row of marks. */
 static void print_row(struct cf_tree *tree, const struct cf_place *place, const struct kw_slice *bytes, size_t row)
 {
 	size_t end = row + ROW < bytes->n ? row + ROW : bytes->n, size = place->size ? place->size : 1;
+	int indent = MAX(0, MIN(2 * tree->depth, kt_text_width(tree->out, INT_MAX) - ROW_COLUMNS));
 
-	fprintf(tree->out, "%*s%s%08zx ", 2 * tree->depth, "", place->inflated ? "~" : " ",
+	fprintf(tree->out, "%*s%s%08zx ", indent, "", place->inflated ? "~" : " ",
 		offset_of(tree, place, row));
 	for (size_t i = row; i < end; i++)
 		fprintf(tree->out, " %02x", bytes->p[i]);
 	fprintf(tree->out, "%*s", (int)(3 * (row + ROW - end) + 2), "");
 	for (size_t i = row; i < end; i++)
 		fputc(isprint(bytes->p[i]) ? bytes->p[i] : '.', tree->out);
-	fprintf(tree->out, "\n%*s          ", 2 * tree->depth, "");
+	fprintf(tree->out, "\n%*s          ", indent, "");
 	for (size_t i = row; i < row + ROW && i < place->at + size; i++)
 		fputs(i < place->at ? "   " : i == place->at || i == row ? " ^^" : "^^^", tree->out);
 	fputc('\n', tree->out);

@@ -6,6 +6,7 @@
 #include "conformance/base/protocol.h"
 #include "conformance/run/result/result.h"
 #include "lib/text/base64.h"
+#include "lib/text/wrap.h"
 
 /* Text of a file or of the target. */
 static void put_clean(const char *before, const char *text)
@@ -25,6 +26,19 @@ static void print_bytes(const char *hex, int at, int size)
 	free(p);
 }
 
+/* The file has its own line breaks, which a terminal's would interleave with. */
+static void print_story(const char *text)
+{
+	bool joins = kt_terminal_width(stdout) > 0;
+
+	while (*text) {
+		if (*text == '\n')
+			putchar(*++text != '\n' && joins ? ' ' : '\n');
+		else
+			text += kt_put_clean_char(stdout, text);
+	}
+}
+
 void cf_replay_print_head(const struct cf_incident *incident)
 {
 	json_t *source;
@@ -35,9 +49,9 @@ void cf_replay_print_head(const struct cf_incident *incident)
 	putchar('\n');
 	json_array_foreach (incident->sources, i, source)
 		put_clean(i ? ", " : "     ", json_is_string(source) ? json_string_value(source) : "?");
-	printf("\n\n");
-	kt_put_clean_lines(stdout, incident->text);
-	printf("\n\n");
+	printf(i ? "\n\n" : "\n");
+	print_story(incident->text);
+	printf(incident->nnotes ? "\n\n" : "\n");
 	for (i = 0; i < incident->nnotes; i++) {
 		const struct cf_incident_note *note = &incident->notes[i];
 

@@ -410,7 +410,8 @@ static void put_target(FILE *out, const struct column *column, bool is_compared)
 	if (cf_result_red(result))
 		put_harms(out, result);
 	fputs("<div class=\"overview\">", out);
-	put_table_take(out, "family", cf_count_by_family(result), true);
+	if (is_compared) /* the list of cases has these counts for all results together */
+		put_table_take(out, "family", cf_count_by_family(result), true);
 	put_table_take(out, "requirements", cf_count_by_origin(result), false);
 	fputs("</div>", out);
 	for (size_t i = 0; i < json_array_size(remarks); i++)

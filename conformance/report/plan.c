@@ -7,6 +7,8 @@
 #include "conformance/suite/access.h"
 #include "lib/text/table.h"
 
+enum { SCREEN_CASES = 10 };
+
 struct plan {
 	const char *id;			    /* of the case being added */
 	json_t *operations[CF_CLUSTER + 1]; /* by resource: ACL operation -> ids of the cases that need it */
@@ -83,18 +85,43 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 						     target->profile->cluster_wide == CF_CLAIMS_PRESENT});
 }
 
-static void print_cluster_changes(FILE *out, const struct plan *plan)
+static void print_changes_by_case(FILE *out, json_t *changes)
 {
 	const char *id, *api;
 	json_t *apis, *unused;
 
-	fprintf(out, "Cluster-wide changes:%s\n", json_object_size(plan->cluster_changes) ? "" : " none");
-	json_object_foreach (plan->cluster_changes, id, apis) {
+	json_object_foreach (changes, id, apis) {
 		fprintf(out, "  %s:", id);
 		json_object_foreach (apis, api, unused)
 			fprintf(out, " %s", api);
 		fputc('\n', out);
 	}
+}
+
+static void print_changes_by_api(FILE *out, json_t *changes)
+{
+	json_t *by_api = json_object(), *apis, *ids;
+	const char *id, *api;
+
+	json_object_foreach (changes, id, apis)
+		json_object_foreach (apis, api, ids)
+			add_to_set(by_api, api, id);
+	json_object_foreach (by_api, api, ids)
+		fprintf(out, "  %s: %zu %s\n", api, json_object_size(ids),
+			json_object_size(ids) == 1 ? "case" : "cases");
+	fputs("To list the cases, pipe this command into less.\n", out);
+	json_decref(by_api);
+}
+
+static void print_cluster_changes(FILE *out, const struct plan *plan)
+{
+	size_t count = json_object_size(plan->cluster_changes);
+
+	fprintf(out, "Cluster-wide changes:%s\n", count ? "" : " none");
+	if (count > SCREEN_CASES && kt_terminal_width(out) > 0)
+		print_changes_by_api(out, plan->cluster_changes);
+	else
+		print_changes_by_case(out, plan->cluster_changes);
 	if (plan->withheld)
 		fprintf(out, "%zu more cases would run with --cluster-wide, which " CF_CLUSTER_WIDE_RISK ".\n",
 			plan->withheld);

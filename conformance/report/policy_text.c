@@ -7,8 +7,9 @@
 #include "conformance/report/markdown.h"
 #include "conformance/report/xml.h"
 #include "lib/text/err.h"
+#include "lib/text/wrap.h"
 
-enum { UNBROKEN_SHOWN = 20 };
+enum { UNBROKEN_SHOWN = 20, SCREEN_SAMPLES = 3 };
 
 struct markup {
 	const char *before, *after;
@@ -88,7 +89,8 @@ static void put_findings(FILE *out, const struct style *style, json_t *policy)
 		size_t shown;
 		void (*put_cells)(FILE *, const struct style *, json_t *);
 	} tables[] = {
-		{"samples", "Samples with a wrong verdict", SIZE_MAX, put_sample},
+		{"samples", "Samples with a wrong verdict", kt_terminal_width(out) ? SCREEN_SAMPLES : SIZE_MAX,
+		 put_sample},
 		{"stored", "Invalid records that remain in your topics", SIZE_MAX, put_stored},
 		{"unbroken", "Assertions of the schema that no derived sample breaks; add invalid samples for them",
 		 style->unbroken_shown, put_assertion},

@@ -62,8 +62,8 @@ static void print_memory(const struct lg_memory *memory, FILE *out)
 {
 	const struct lg_growth *heap = &memory->gauges[LG_HEAP];
 
-	lg_print_paragraph(out, "  heap growth per request, B - A: %s in the last %lld requests",
-			   lg_interval_figure(&heap->retained.ns, LG_BYTES).text, (long long)memory->requests);
+	lg_print_paragraph(out, "  heap growth per request, B - A: %s",
+			   lg_interval_figure(&heap->retained.ns, LG_BYTES).text);
 }
 
 static void print_sweep(const json_t *sweep, FILE *out)
