@@ -281,6 +281,7 @@ check-doses-change: all
 check-java-plugins: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-java-plugins.sh
 	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/plugins.md
+	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh README.md
 
 check-upgrade: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-upgrade.sh
