@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -27,38 +26,17 @@ int cf_add_property(void *properties, const char *name, const char *value, struc
 	return 0;
 }
 
-/* The child has its own session, so that Ctrl-C lets the case finish and clean up. Returns an errno. */
-static int spawn(int input, int output, const struct kc_login *login, pid_t *pid)
-{
-	char *argv[] = {"conformance", CF_CHILD_ARGUMENT, NULL};
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attributes;
-
-	posix_spawnattr_init(&attributes);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-	posix_spawn_file_actions_init(&files);
-	posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
-	posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-	posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-	/* The properties name the keystore by its descriptor. */
-	if (login->identity)
-		posix_spawn_file_actions_adddup2(&files, fileno(login->identity), fileno(login->identity));
-	int code = posix_spawn(pid, kt_program_to_run(), &files, &attributes, argv, environ);
-
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attributes);
-	return code;
-}
-
 /* The job has passwords, so it is passed in memory. */
 static int start(struct child *child, json_t *job, const struct kc_login *login, struct kt_err *err)
 {
+	char *argv[] = {"conformance", CF_CHILD_ARGUMENT, NULL};
+	int keystore = login->identity ? fileno(login->identity) : -1; /* the properties name it by its descriptor */
 	int input = memfd_create("job", MFD_CLOEXEC), ends[2], code;
 
 	if (input < 0 || json_dumpfd(job, input, 0) || lseek(input, 0, SEEK_SET) || pipe2(ends, O_CLOEXEC)) {
 		code = errno ? errno : EIO;
 	} else {
-		code = spawn(input, ends[1], login, &child->pid);
+		code = cf_stages_spawn(kt_program_to_run(), argv, input, ends[1], keystore, &child->pid);
 		child->output = ends[0];
 		close(ends[1]);
 		if (code)

@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -160,24 +159,6 @@ static void jvm_free(struct jvm *jvm)
 	free(jvm);
 }
 
-/* The JVM has its own session, so that Ctrl-C lets the cases finish and clean up. Returns an errno. */
-static int spawn(char *const *argv, int socket, pid_t *pid)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attributes;
-
-	posix_spawnattr_init(&attributes);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-	posix_spawn_file_actions_init(&files);
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-		posix_spawn_file_actions_adddup2(&files, socket, fd);
-	int code = posix_spawnp(pid, argv[0], &files, &attributes, argv, environ);
-
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attributes);
-	return code;
-}
-
 static int launch(struct jvm *jvm, char *class_path, char *source, struct kt_err *err)
 {
 	const char *home = getenv("JAVA_HOME");
@@ -198,7 +179,7 @@ static int launch(struct jvm *jvm, char *class_path, char *source, struct kt_err
 		snprintf(program, sizeof program, "%s/bin/java", home);
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends))
 		return kt_fail(err, KT_ESYS, "cannot start the Java client: %s", strerror(errno));
-	int code = spawn(argv, ends[1], &pid);
+	int code = cf_stages_spawn(program, argv, ends[1], ends[1], -1, &pid);
 
 	close(ends[1]);
 	if (code) {

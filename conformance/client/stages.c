@@ -1,6 +1,7 @@
 #include "conformance/client/stages.h"
 
 #include <poll.h>
+#include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,6 +19,26 @@ struct follower {
 	int64_t stage_start;
 	json_t *report;
 };
+
+int cf_stages_spawn(const char *program, char *const *argv, int input, int output, int inherited, pid_t *pid)
+{
+	posix_spawn_file_actions_t files;
+	posix_spawnattr_t attributes;
+
+	posix_spawnattr_init(&attributes);
+	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+	posix_spawn_file_actions_init(&files);
+	posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
+	posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+	posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
+	if (inherited >= 0)
+		posix_spawn_file_actions_adddup2(&files, inherited, inherited);
+	int code = posix_spawnp(pid, program, &files, &attributes, argv, environ);
+
+	posix_spawn_file_actions_destroy(&files);
+	posix_spawnattr_destroy(&attributes);
+	return code;
+}
 
 static json_t *current_stage(json_t *report)
 {

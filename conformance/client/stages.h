@@ -5,7 +5,11 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/types.h>
 
+/* Starts a client in a session of its own, so that Ctrl-C lets its case finish and clean up. `inherited` is a further
+ * descriptor for it, or -1. Returns an errno. */
+int cf_stages_spawn(const char *program, char *const *argv, int input, int output, int inherited, pid_t *pid);
 /* Reads `output` to its end, and returns a new report: the members of its lines, "stages" ([{"stage", "ms"}]),
  * "slowestStageMs" and "log". Gives up, and sets *hung, if a stage takes too long. */
 json_t *cf_stages_follow(int output, int64_t stage_ms, bool *hung);
