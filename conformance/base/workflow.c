@@ -67,6 +67,11 @@ bool cf_workflow_sends(const struct cf_workflow *workflow, const char *api)
 	if (strcmp(api, "OffsetFetch") == 0 &&
 	    (cf_workflow_sends(workflow, "JoinGroup") || cf_workflow_sends(workflow, "ConsumerGroupHeartbeat")))
 		return true;
+	if (strcmp(api, "Metadata") == 0 && cf_workflow_builds_on(workflow->name, "routing"))
+		return true;
+	/* Other workflows need it only to set up their topics. */
+	if (strcmp(api, "CreateTopics") == 0)
+		return strcmp(workflow->name, "topic-admin") == 0;
 	for (const char *const *sent = workflow->apis; *sent; sent++)
 		if (strcmp(*sent, api) == 0)
 			return true;

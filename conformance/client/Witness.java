@@ -338,9 +338,9 @@ public class Witness {
 
         void run(String application) throws Exception {
             switch (application) {
-                case "produce": case "compaction": produce(); break;
+                case "produce": produce(); break;
                 case "idempotence": produce("enable.idempotence", true); break;
-                case "consume": job.sends("Fetch"); readAll("consume the records", topic); break;
+                case "consume": case "compaction": job.sends("Fetch"); readAll("consume the records", topic); break;
                 case "seek": seek(); break;
                 case "group": job.sends(GROUP_APIS + " Heartbeat LeaveGroup Fetch"); rebalance(); break;
                 case "group-848":
@@ -679,10 +679,11 @@ public class Witness {
             Admin admin = admin();
             await("the topic is listed", true, () -> admin.listTopics().names().get().contains(topic));
             job.stage("find the leader of each partition");
+            Producer<String, String> producer = producer("enable.idempotence", false);
             await("the partitions with a leader", (long) PARTITIONS,
-                () -> describe(admin).partitions().stream().filter(it -> it.leader() != null).count());
+                () -> producer.partitionsFor(topic).stream().filter(it -> it.leader() != null).count());
             job.stage("reach the leader of each partition");
-            prepare(producer("enable.idempotence", false), 0, 1);
+            prepare(producer, 0, 1);
         }
     }
 }

@@ -10,11 +10,6 @@
 #include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
 
-static bool is_client_case(const struct cf_failure *failure)
-{
-	return cf_row_is_client(failure->row);
-}
-
 /* Its one step stands for hundreds of requests, and no program reproduces it. */
 static bool is_grid(const struct cf_failure *failure)
 {
@@ -100,10 +95,20 @@ static void describe_symptom(struct cf_failure *failure)
 	cf_symptom_key(&symptom, failure->key);
 }
 
+/* Whatever has caused it, a witness's failed task shows that its own workflow fails, unless it cannot connect. */
+static void blame(struct cf_failure *failure, const struct cf_workflow *workflow)
+{
+	if (failure->own && (!failure->fails_task || cf_row_kind(failure->row) == CF_KIND_CANNOT_CONNECT))
+		failure->blamed = workflow;
+}
+
 static struct cf_failure describe(json_t *row, json_t *result)
 {
-	struct cf_failure failure = {
-		.row = row, .impact = cf_row_impact(row, result), .is_by_ledger = cf_row_is_by_ledger(row)};
+	struct cf_failure failure = {.row = row,
+				     .impact = cf_row_impact(row, result),
+				     .is_by_ledger = cf_row_is_by_ledger(row),
+				     .fails_task = cf_row_fails_task(row),
+				     .client = cf_row_is_client(row) ? cf_row_client_name(row) : NULL};
 	const char *always = cf_kinds[cf_row_kind(row)].workflow;
 
 	if (cf_row_kind(row) == CF_KIND_STATE_LOST &&
@@ -111,13 +116,13 @@ static struct cf_failure describe(json_t *row, json_t *result)
 		always = "config-admin"; /* no restart has lost it */
 	if (failure.is_by_ledger && !cf_kind_is_wrong_data(cf_row_kind(row)))
 		always = "consume"; /* the log cannot be read back */
-	if (!always && cf_row_is_client(row))
+	if (!always && failure.client)
 		always = json_string_value(cf_at(cf_row_decisive_step(row), "got.workflow"));
-	if (cf_row_fails_task(row) && cf_row_kind(row) != CF_KIND_CANNOT_CONNECT)
-		always = NULL;
 	failure.rating = cf_rating_find(cf_text(failure.impact, "grade"));
 	failure.own = cf_row_breaks_workflow(row) ? cf_workflow_find(cf_text(row, "workflow")) : NULL;
-	failure.blamed = failure.own && always ? cf_workflow_find(always) : failure.own;
+	failure.blamed = failure.own;
+	if (always)
+		blame(&failure, cf_workflow_find(always));
 	describe_symptom(&failure);
 	return failure;
 }
@@ -150,7 +155,7 @@ static bool stays(const struct cf_failure *failure, const struct cf_workflow *ot
 {
 	enum cf_kind kind = cf_row_kind(failure->row);
 
-	if (cf_kinds[kind].workflow || cf_row_fails_task(failure->row))
+	if (cf_kinds[kind].workflow)
 		return true;
 	/* Nothing tells whether writing or reading has lost a record. */
 	if (failure->own == cf_workflow_find("produce") && cf_kinds[kind].effect == CF_EFFECT_CORRUPTS)
@@ -183,7 +188,7 @@ static const struct cf_workflow *find_origin(const struct cf_failures *all, cons
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
 		/* A workflow's worse failure is not explained by a milder one elsewhere. */
 		if (other->blamed && other->blamed == other->own && is_telling(other) &&
-		    other->rating <= failure->rating && (!is_client_case(other) || owns_api(other)) &&
+		    other->rating <= failure->rating && (!other->client || owns_api(other)) &&
 		    strcmp(other->key, failure->key) == 0 && has_better_claim(other, best))
 			best = other;
 	}
@@ -193,14 +198,14 @@ static const struct cf_workflow *find_origin(const struct cf_failures *all, cons
 /* ---- real clients ---- */
 
 /* Whether an outdated client's task has sent a version that fails, and that the newest clients do not choose. */
-static bool meets_unused_version(json_t *client, const struct cf_failure *failure)
+static bool meets_unused_version(const struct cf_failure *client, const struct cf_failure *failure)
 {
-	json_t *row = failure->row, *report = cf_row_client_report(client);
-
-	if (!cf_row_fails_task(client) || cf_kinds[cf_row_kind(row)].effect < CF_EFFECT_STOPS ||
-	    cf_kind_is_wrong_data(cf_row_kind(client)))
+	if (!client->fails_task || !cf_flag(failure->impact, "unusedVersion") || !is_ordinary(failure))
 		return false;
-	return cf_flag(report, "outdated") && cf_flag(failure->impact, "unusedVersion") && is_ordinary(failure) &&
+	json_t *row = failure->row, *report = cf_row_client_report(client->row);
+
+	return cf_flag(report, "outdated") && cf_kinds[cf_row_kind(row)].effect >= CF_EFFECT_STOPS &&
+	       !cf_kind_is_wrong_data(cf_row_kind(client->row)) &&
 	       json_equal(json_object_get(row, "version"),
 			  json_object_get(json_object_get(report, "versions"), cf_text(row, "api")));
 }
@@ -208,22 +213,22 @@ static bool meets_unused_version(json_t *client, const struct cf_failure *failur
 static bool may_explain(const struct cf_failure *cause, const struct cf_failure *client)
 {
 	json_t *names = json_object_get(cause->impact, "clients");
-	bool is_related = cause->own == client->own || cause->own == client->blamed ||
+	bool is_related = cause->own == client->own || cause->own == client->blamed || cf_failure_locks_out(cause) ||
 			  (cause->rating == CF_FAILS && cf_workflow_builds_on(client->own->name, cause->blamed->name));
 
-	return is_related && (meets_unused_version(client->row, cause) ||
+	return is_related && (meets_unused_version(client, cause) ||
 			      (cause->rating <= client->rating &&
-			       (json_array_size(names) == 0 || cf_mentions(names, cf_row_client_name(client->row)))));
+			       (json_array_size(names) == 0 || cf_mentions(names, client->client))));
 }
 
 /* A client case tells that its application failed, but seldom why. Unless another case has its symptom, it joins the
- * worst cause that would stop this client in this workflow. A witness's task still fails its own workflow. */
+ * worst cause that would stop this client in this workflow. */
 static void explain_client(const struct cf_failures *all, struct cf_failure *failure)
 {
 	const struct cf_failure *best = NULL;
 
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
-		if (!other->blamed || is_client_case(other))
+		if (!other->blamed || other->client)
 			continue;
 		if (strcmp(other->key, failure->key) == 0)
 			return;
@@ -233,8 +238,7 @@ static void explain_client(const struct cf_failures *all, struct cf_failure *fai
 	if (!best)
 		return;
 	memcpy(failure->key, best->key, sizeof failure->key);
-	if (!cf_row_fails_task(failure->row))
-		failure->blamed = best->blamed;
+	blame(failure, best->blamed);
 	if (best->rating > failure->rating) {
 		failure->rating = best->rating;
 		json_object_update(failure->impact, best->impact);
@@ -251,7 +255,7 @@ static void explain_ledger(const struct cf_failures *all, struct cf_failure *fai
 			best = other;
 	if (!best || best == failure)
 		return;
-	failure->blamed = failure->own ? best->blamed : NULL;
+	blame(failure, best->blamed);
 	memcpy(failure->key, best->key, sizeof failure->key);
 }
 
@@ -259,7 +263,7 @@ static void explain_ledger(const struct cf_failures *all, struct cf_failure *fai
 static bool has_other_condition(const struct cf_failures *all, const struct cf_failure *failure)
 {
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
-		if (other->own == failure->blamed && other->rating == failure->rating && !is_client_case(other) &&
+		if (other->own == failure->blamed && other->rating == failure->rating && !other->client &&
 		    !cf_flag(other->impact, "unusedVersion") && strcmp(other->key, failure->key) == 0 &&
 		    strcmp(cf_text(other->impact, "when"), cf_text(failure->impact, "when")) != 0)
 			return true;
@@ -294,7 +298,7 @@ struct cf_failures cf_failures_blame(json_t *result)
 	}
 	for (i = 0; i < all.n; i++)
 		if (all.v[i].blamed && cf_row_kind(all.v[i].row))
-			all.v[i].blamed = find_origin(&all, &all.v[i]);
+			blame(&all.v[i], find_origin(&all, &all.v[i]));
 	for (i = 0; i < all.n; i++) {
 		struct cf_failure *failure = &all.v[i];
 		size_t used = strlen(failure->key);
@@ -307,7 +311,7 @@ struct cf_failures cf_failures_blame(json_t *result)
 		if (all.v[i].is_by_ledger && cf_kinds[cf_row_kind(all.v[i].row)].spans_apis)
 			explain_ledger(&all, &all.v[i]);
 	for (i = 0; i < all.n; i++)
-		if (all.v[i].own && is_client_case(&all.v[i]) && cf_row_kind(all.v[i].row) != CF_KIND_CANNOT_CONNECT)
+		if (all.v[i].own && all.v[i].client && cf_row_kind(all.v[i].row) != CF_KIND_CANNOT_CONNECT)
 			explain_client(&all, &all.v[i]);
 	for (i = 0; i < all.n; i++)
 		if (all.v[i].blamed && !is_ordinary(&all.v[i]) && has_other_condition(&all, &all.v[i]))
@@ -336,8 +340,9 @@ bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)
 	const long long differences[] = {
 		!a->blamed - !b->blamed,
 		(int)a->rating - (int)b->rating,
+		cf_failure_locks_out(b) - cf_failure_locks_out(a),
 		cf_flag(a->impact, "unusedVersion") - cf_flag(b->impact, "unusedVersion"),
-		is_client_case(a) - is_client_case(b),
+		!b->client - !a->client,
 		a->is_by_ledger - b->is_by_ledger,
 		is_grid(a) - is_grid(b),
 		cf_flag(a->row, CF_FURTHER) - cf_flag(b->row, CF_FURTHER),

@@ -18,6 +18,8 @@ struct cf_failure {
 	json_t *impact; /* see impact.h */
 	enum cf_rating rating;
 	bool is_by_ledger;
+	bool fails_task;		  /* it is that of a witness in its own task */
+	const char *client;		  /* the real client of the failing step, or NULL */
 	const struct cf_workflow *own;	  /* that of its case; NULL if the failure breaks none */
 	const struct cf_workflow *blamed; /* NULL for none */
 	char key[CF_CAUSE_KEY_SIZE];	  /* equal for the failures of one cause */

@@ -87,12 +87,14 @@ static void choose_difference(struct report *report, const struct cf_suite *suit
 	json_decref(views);
 }
 
-/* The program of a case ends at its first failed step, and has no check of the ledger's. */
+/* The program of a case ends at its first failed step. Of the ledger's checks, it has only a reader's of the values. */
 static bool has_program(json_t *row)
 {
 	json_t *first = cf_at(row, "differences[0]");
+	bool is_read = strcmp(cf_text(cf_row_decisive_step(row), "verb"), "read") == 0 &&
+		       strstr(cf_text(row, "field"), "value");
 
-	return !first || (!cf_flag(first, "ledger") && cf_row_kind(first) == cf_row_kind(row) &&
+	return !first || ((is_read || !cf_flag(first, "ledger")) && cf_row_kind(first) == cf_row_kind(row) &&
 			  strcmp(cf_text(first, "field"), cf_text(row, "field")) == 0);
 }
 

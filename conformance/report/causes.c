@@ -270,7 +270,7 @@ static void add_failure(struct causes *causes, const struct cf_failure *failure)
 		cause->harm = cf_row_harm(failure->row);
 		cause->section = section_of(failure, cause->harm);
 	}
-	if (!cause->witness && failure->rating == CF_FAILS && cf_row_fails_task(failure->row))
+	if (!cause->witness && failure->rating == CF_FAILS && failure->fails_task)
 		cause->witness = failure->row;
 	if (cause->witness && cause->urgency > STOPS_WITNESS)
 		cause->urgency = STOPS_WITNESS;

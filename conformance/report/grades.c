@@ -14,6 +14,7 @@
 
 struct tally {
 	int passed, judged, inconclusive, denied;
+	int stopped; /* those of the inconclusive cases that a known fault has kept from their subject */
 	bool is_core_denied;
 	const struct cf_failure *worst;
 };
@@ -27,6 +28,7 @@ static void count_row(struct tally *tally, json_t *row, bool failed)
 	tally->denied += cf_flag(row, "denied");
 	tally->is_core_denied |= cf_flag(row, "core") && (cf_flag(row, "denied") || cf_flag(row, "mayBeDenied"));
 	tally->inconclusive += verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
+	tally->stopped += cf_row_is_blocked(row);
 }
 
 static void store(json_t *entry, const struct tally *tally)
@@ -92,6 +94,7 @@ static void count_failures(struct tally *tally, const struct cf_workflow *workfl
 			own++;
 		} else if (failure->own == workflow && !is_further) {
 			tally->inconclusive++;
+			tally->stopped++;
 			if (cf_failure_precedes(failure, *obstacle))
 				*obstacle = failure;
 		}
@@ -104,16 +107,17 @@ static void note_blocker(struct tally *tally, json_t *row, const struct grading 
 			 const struct cf_failure **obstacle)
 {
 	const struct cf_failures *all = &grading->all;
+	const char *workflow = cf_text(row, "workflow");
 
 	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++) {
 		if (!json_equal(json_object_get(failure->row, "id"), json_object_get(row, CF_BLOCKED_BY)) ||
 		    cf_flag(failure->row, CF_FURTHER))
 			continue;
-		bool is_own =
-			cf_flag(row, "core") && failure->rating == CF_FAILS &&
-			json_object_get(failure->row, CF_BROKEN_API) &&
-			!json_object_get(failure->row, CF_WORKS_UP_TO) &&
-			cf_workflow_sends(cf_workflow_find(cf_text(row, "workflow")), cf_row_broken_api(failure->row));
+		bool is_own = cf_flag(row, "core") && failure->rating == CF_FAILS &&
+			      json_object_get(failure->row, CF_BROKEN_API) &&
+			      !json_object_get(failure->row, CF_WORKS_UP_TO) &&
+			      cf_workflow_sends(cf_workflow_find(workflow), cf_row_broken_api(failure->row)) &&
+			      !cf_is_refuted(failure->row, grading->result, workflow);
 		const struct cf_failure **slot = is_own ? &tally->worst : obstacle;
 
 		if (cf_failure_precedes(failure, *slot))
@@ -135,16 +139,18 @@ static void note_invariants(struct tally *tally, const struct cf_workflow *workf
 			tally->worst = failure;
 }
 
-/* One failure proves a lower grade. `works` needs a witness that has done its task, or else the core cases stand in for
- * it. A few passes among many inconclusive cases do not prove it, and no number of them does if a core case is missing,
- * or the cluster denies what every application needs. */
+/* One failure proves a lower grade. `works` needs a witness that has done its task, and then the cases that another
+ * fault has stopped say nothing. Without a witness, the core cases stand in for it. A few passes among many
+ * inconclusive cases prove nothing, and no number of them does if a core case was omitted or denied. */
 static bool is_shown_to_work(json_t *entry, const struct tally *tally)
 {
 	json_t *witnesses = json_object_get(entry, "witnesses");
 
-	return (json_array_size(witnesses) == 0 || cf_witnesses_count(witnesses, CF_TASK_DONE) > 0) &&
-	       tally->passed > 0 && tally->inconclusive <= tally->passed && !tally->is_core_denied &&
-	       !cf_flag(entry, "partial");
+	if (tally->is_core_denied || cf_integer(entry, "coreOmitted", 0) > 0)
+		return false;
+	if (json_array_size(witnesses) == 0)
+		return tally->passed > 0 && tally->inconclusive <= tally->passed && !cf_flag(entry, "partial");
+	return cf_witnesses_count(witnesses, CF_TASK_DONE) > 0 && tally->inconclusive - tally->stopped <= tally->passed;
 }
 
 /* For the clients that can connect. */
@@ -269,7 +275,7 @@ static void apply_lockout(json_t *entry, const struct grading *grading)
 	const char *problem = cf_text(entry, "problem");
 	char names[CF_CLIENTS_SIZE];
 
-	if (!grading->lockout || cf_integer(entry, "judged", 0) == 0 ||
+	if (!grading->lockout || cf_integer(entry, "judged", 0) + cf_integer(entry, "inconclusive", 0) == 0 ||
 	    strcmp(cf_text(entry, "status"), CF_NOT_OFFERED) == 0)
 		return;
 	json_object_set_new(entry, "otherClients",

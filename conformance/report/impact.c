@@ -237,6 +237,15 @@ static bool has_sent(json_t *witness, json_t *row)
 	return cf_integer(step, "version", -1) <= cf_integer(versions, cf_text(step, "api"), -1);
 }
 
+/* Whether a row has failed in an API that the workflow's task does without, whichever client does it. */
+static bool is_beside_task(json_t *witness, json_t *row, const char *workflow)
+{
+	const char *api = cf_text(cf_row_decisive_step(row), "api");
+
+	return *api && !json_object_get(json_object_get(witness, "versions"), api) &&
+	       !cf_workflow_sends(cf_workflow_find(workflow), api);
+}
+
 bool cf_is_refuted(json_t *row, json_t *result, const char *workflow)
 {
 	bool names_clients = json_object_get(row, "clients") || cf_kinds[cf_row_kind(row)].clients;
@@ -245,7 +254,11 @@ bool cf_is_refuted(json_t *row, json_t *result, const char *workflow)
 	size_t i;
 
 	json_array_foreach (witnesses_of(result, workflow), i, witness) {
-		if (strcmp(cf_text(witness, "task"), CF_TASK_DONE) != 0 || !has_sent(witness, row))
+		if (strcmp(cf_text(witness, "task"), CF_TASK_DONE) != 0)
+			continue;
+		if (is_beside_task(witness, row, workflow))
+			json_array_clear(unrefuted);
+		else if (!has_sent(witness, row))
 			continue;
 		was_sent = true;
 		cf_remove_equal(unrefuted, json_object_get(witness, "client"));

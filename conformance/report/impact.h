@@ -8,7 +8,7 @@
 /* Returns a new object for a row that failed: {"grade", "consequence", "when", "clients"}, and "unusedVersion" if none
  * of the newest clients would meet the failure. The result's workflows must have been judged. */
 json_t *cf_row_impact(json_t *row, json_t *result);
-/* Whether the witnesses of a workflow have done their task with the request that has failed in a row. */
+/* Whether a workflow's witnesses have done their task with the request that has failed in a row, or without its API. */
 bool cf_is_refuted(json_t *row, json_t *result, const char *workflow);
 /* Returns a new array with the clients whose newest version of an API is older than `oldest`. */
 json_t *cf_clients_before(const char *api, json_int_t oldest);

@@ -504,6 +504,7 @@ static const struct translation {
 	{"deleteTopic", put_delete_topic, false, NAMES("topic")},
 	{"alter", put_alter, false, NAMES("resource", "set", "delete")},
 	{"describe", put_describe, true, NAMES("resource")},
+	{"probe", NULL, true, NAMES("on")},
 	{"pause", put_pause, false, NAMES("ms")},
 	{"send", put_send, false, NAMES("api", "version", "body", "at", "to", "groupId", "adapt")},
 	{0},
@@ -559,7 +560,7 @@ bool cf_statement_put(struct cf_program *program)
 	if (!program->is_last && (only_reads || (must_fail && program->kind != CF_KIND_INVALID_RECORDS)))
 		return true;
 	/* A step that may also fail has no one outcome for the program to go on from. */
-	if (!t->verb || step->misroute || !has_only_own_names(program) || !has_only(program->args, t->args) ||
+	if (!t->put || step->misroute || !has_only_own_names(program) || !has_only(program->args, t->args) ||
 	    (!must_fail && allows(step, KW_ERR_UNKNOWN_SERVER_ERROR)))
 		return false;
 	/* A client waits for an unknown topic, or has the broker create it. */

@@ -379,6 +379,8 @@ static void produce_to(struct cf_call *call, const struct cf_partition *partitio
 
 	if (cf_verb_write(call->run, args, call->out, call->err) == 0)
 		cf_call_reject(call, cf_error_code(call->out->subject));
+	call->kind = call->out->kind;
+	snprintf(call->field, sizeof call->field, "%s", call->out->field);
 	json_decref(args);
 }
 

@@ -18,14 +18,13 @@ json_t *cf_row_client_report(json_t *row)
 	return NULL;
 }
 
-/* A client names another workflow while it only prepares its task. */
+/* A client names another workflow while it only prepares its task. Wrong data in its log may have decided the row. */
 bool cf_row_fails_task(json_t *row)
 {
 	json_t *report = cf_row_client_report(row);
 	enum cf_verdict verdict = cf_row_verdict(row);
 
-	return is_witness(row) && (verdict == CF_FAIL || verdict == CF_XFAIL) &&
-	       report == json_object_get(cf_row_decisive_step(row), "got") && json_object_get(report, "failure") &&
+	return is_witness(row) && (verdict == CF_FAIL || verdict == CF_XFAIL) && json_object_get(report, "failure") &&
 	       !cf_flag(report, "taskDone") && !*cf_text(report, "workflow") && !*cf_text(row, "when");
 }
 

@@ -139,21 +139,27 @@ static json_t *why_untested(const struct cf_workflow *workflow, const struct cf_
 	return has_core ? NULL : json_string("the suite has no essential (core) case for this workflow");
 }
 
-/* Whether a core case was not selected, skipped, blocked, or cut off by the end of the run. */
-static bool lacks_core_case(const struct cf_workflow *workflow, const struct cf_suite *suite, json_t *rows,
-			    bool stopped)
+/* Counts the core cases that a fault has blocked, and those that were not selected, skipped, or cut off by the end of
+ * the run. */
+static void note_missing_core(json_t *entry, const struct cf_workflow *workflow, const struct cf_suite *suite,
+			      json_t *rows, bool stopped)
 {
+	int blocked = 0, omitted = 0;
+
 	for (const struct cf_instance *instance = suite->instances; instance < suite->instances + suite->ninstances;
 	     instance++) {
 		if (instance->cas->workflow != workflow || !instance->cas->core)
 			continue;
 		json_t *row = json_object_get(rows, instance->id);
 
-		if (!row || cf_row_verdict(row) == CF_DISABLED || cf_row_is_blocked(row) ||
-		    (stopped && cf_row_verdict(row) == CF_INCONCLUSIVE))
-			return true;
+		if (cf_row_is_blocked(row))
+			blocked++;
+		else if (!row || cf_row_verdict(row) == CF_DISABLED ||
+			 (stopped && cf_row_verdict(row) == CF_INCONCLUSIVE))
+			omitted++;
 	}
-	return false;
+	if (blocked + omitted > 0)
+		json_object_update_new(entry, json_pack("{s:b, s:i}", "partial", true, "coreOmitted", omitted));
 }
 
 /* If every case is unsupported for the same reason, that reason is clearer without a case's id. */
@@ -216,8 +222,8 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 		settle(entry, CF_WORKS, why_mostly_untested(rows));
 	if (strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)
 		settle(entry, CF_UNTESTED, why_nothing_ran(rows));
-	if (json_object_size(rows) > 0 && lacks_core_case(workflow, suite, rows, cf_flag(result, "interrupted")))
-		json_object_set_new(entry, "partial", json_true());
+	if (json_object_size(rows) > 0)
+		note_missing_core(entry, workflow, suite, rows, cf_flag(result, "interrupted"));
 	json_object_set_new(entry, "witnesses", cf_witnesses_among(rows));
 	json_decref(rows);
 	return entry;

@@ -224,6 +224,8 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 	const char *bound = isolation_arg(rest->args) ? "lastStableOffset" : "highWatermark";
 	json_int_t end = json_integer_value(json_object_get(rest->out->subject, bound)), from = -1;
 
+	if (end < next) /* the response itself refutes that end */
+		end = INT64_MAX;
 	while (next > from && next < end && err->code == KT_OK) {
 		struct cf_outcome more = {0};
 		json_t *partition;

@@ -216,6 +216,14 @@ static bool is_replaceable(const struct cf_judgement *j, enum cf_kind consequenc
 	return is_vague || consequence == CF_KIND_CANNOT_CONNECT;
 }
 
+/* A step without an expectation is checked by its actor, which names lost or exposed data itself. So a wrong field that
+ * it finds, such as the end of a log that it has read, does not show the harm that the case is about. */
+static bool is_beside_subject(const struct cf_step *step, const struct cf_judgement *j, enum cf_kind consequence)
+{
+	return step->nalternatives == 0 && j->kind == CF_KIND_WRONG_VALUE && consequence != CF_KIND_CHANGED &&
+	       (cf_kind_is_wrong_data(consequence) || consequence == CF_KIND_FATAL_VALUE);
+}
+
 void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struct cf_judgement *j)
 {
 	const struct cf_case *cas = run->instance->cas;
@@ -226,7 +234,10 @@ void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struc
 		snprintf(j->when, sizeof j->when, "when a config is illegal at that metadata.version");
 	}
 	j->found_as = j->kind;
-	if (consequence && is_replaceable(j, consequence))
+	/* Release 0.8.0 gave these the case's kind too. */
+	if (is_beside_subject(step, j, consequence))
+		j->former_kind = consequence;
+	else if (consequence && is_replaceable(j, consequence))
 		j->kind = consequence;
 	/* Where a broker may differ from Kafka, only the ledger can tell that data is wrong. */
 	if (cf_case_level(cas) >= CF_MAY && cf_kind_is_wrong_data(j->kind) && step->verb->need_expect)

@@ -69,6 +69,11 @@ equal 'the program has the changes and the failing read' "$(calls)" \
 	'setUp var write endTransaction write var write endTransaction read'
 equal 'and only the helpers that it uses' "$(grep -c 'void read(\|void joinGroup(' "$(report)")" 1
 
+rule Fetch '' '{"set": {"responses.partitions.lastStableOffset": 0}}'
+echo '{"timeoutMs": 500}' >"$dir/impatient.json"
+expect 1 'a wrong end is not a zombie write' run --only transactions.recovery.restart@v5 --profile "$dir/impatient.json"
+lowered 'transactions limited'
+
 rule Produce '' '{"ackWithoutApply": true}'
 expect 1 'a broker that drops every record' run --only produce.topics
 lowered 'produce fails'

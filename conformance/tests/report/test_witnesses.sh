@@ -69,6 +69,26 @@ jq -n --arg message "step 1 client: librdkafka failed to $former: " \
 	'{expectedFailures: [{case: "client.produce", message: $message, why: "known"}]}' >"$dir/profile.json"
 expect 0 'and so does its profile' run --only client.produce --profile "$dir/profile.json"
 
+only_cases sanity/target.json client/{seek,topic-admin}.json topics/delete-one.json share/delivery.defaults.json
+rule Produce '' "$invalid"
+expect 1 'a fault of another workflow blocks a core case' run --only client.topic-admin --only 'topics.*'
+holds "$result" '.workflows[] | select(.name == "topic-admin") | .grade == "works" and .status == "untested"'
+expect 1 'which must still be selected' run --only client.topic-admin
+holds "$result" '.workflows[] | select(.name == "topic-admin") | .grade == null'
+check 'the basic that shows it has a program' grep -q 'produce("none"' "$dir/out/failures/sanity.target/report.md"
+
+rule Metadata '' '{"set": {"topics.partitions.leaderId": 0}}'
+echo '{"timeoutMs": 500}' >"$dir/impatient.json"
+expect 1 'share consumers need Metadata too' run --only 'share.*' --profile "$dir/impatient.json"
+says '^  share-group +fails '
+
+jq '.topics.other = {} | .steps = [{as: "p", write: {topic: "$other"}}] + .steps' conformance/cases/client/seek.json \
+	>"$KASSAY_DATA/cases/client/seek.json"
+rules "{\"match\": {\"api\": \"ListOffsets\", $client}, \"action\": $invalid}" \
+	'{"match": {"api": "Produce", "topic": "*-other"}, "action": {"ackWithoutApply": true}}'
+expect 1 "the final read finds wrong data after a witness's failure" run --only client.seek
+seek_is '["fails", "failed"]'
+
 expect 2 'a class path without the client, or no JDK' run --java-client "$dir"
 says '^conformance run: --java-client: .*package default-jdk-headless'
 expect 2 'a JAVA_HOME without Java' env JAVA_HOME="$dir" "$build/conformance" run -b "$bootstrap" --java-client "$dir"

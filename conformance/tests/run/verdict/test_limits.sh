@@ -25,7 +25,7 @@ for error in POLICY_VIOLATION INVALID_REPLICATION_FACTOR; do
 	denied api.topics.create topics.assignments
 	says "^unsupported +topics.assignments .*$error: house rule"
 	says "^PASS: .* cases could not run under the cluster's limits"
-	says '^  topic-admin .* 1 denied'
+	says '^  topic-admin .* 7 denied'
 	expect 0 'diff uses that factor too' compare
 	says 'not compared.*manual assignments'
 done
