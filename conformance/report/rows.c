@@ -86,7 +86,11 @@ json_t *cf_shown_subjects(json_t *result)
 		if (part)
 			json_object_update_new(entry,
 					       json_pack("{s:s, s:o}", "status", CF_PARTLY_TESTED, "reason", part));
-		if (!cf_is_unselected(entry))
+		bool is_unreached = cf_is_unselected(entry) && has_unrun_case(result, cf_text(entry, "family"));
+
+		if (is_unreached)
+			json_object_set_new(entry, "reason", json_string(STOPPED_EARLY));
+		if (is_unreached || !cf_is_unselected(entry))
 			json_array_append(shown, entry);
 	}
 	json_decref(entries);

@@ -24,12 +24,13 @@ says '^  invalid records +partly tested: [0-9]+ of [0-9]+ cases$'
 
 expect 0 'a whole run' run
 says '^  produce +works '
-jq '. + {interrupted: true, exit: 4, notRun: ["records.later", "configs.later"]}' "$result" >"$dir/stopped.json"
+jq '. + {interrupted: true, exit: 4, notRun: ["records.later", "observer.later"]}' "$result" >"$dir/stopped.json"
 expect 0 'the same run, interrupted' "$c" report "$dir/stopped.json" --format text
 says '^  produce +partly tested: the run stopped early'
 says '^  invalid records +partly tested: .*the run stopped early'
+says '^  observers .* untested +the run stopped early'
 says ' cases on .*, 2 not run$'
-omits 'grades nothing' '^  [a-z -]+  (pass|works) |workflows work'
+omits 'grades no workflow' '^  [a-z-]+ +works |workflows work'
 
 rules '{"match": {"api": "ListOffsets", "version": 6}, "action": {"set": {"topics.partitions.offset": 99}}}'
 if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
