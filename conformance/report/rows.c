@@ -111,16 +111,20 @@ static bool asks_for_workflows(json_t *result)
 static json_t *shown_workflow(json_t *result, json_t *entry)
 {
 	bool works = strcmp(cf_text(entry, "grade"), CF_WORKS) == 0;
-	bool has_stopped = cf_flag(result, "interrupted");
-	json_t *copy = json_copy(entry);
+	json_int_t judged = cf_integer(entry, "judged", 0), open = cf_integer(entry, "inconclusive", 0);
+	const char *remark = cf_line_of(entry).remark;
+	json_t *copy = json_copy(entry), *part = NULL;
 
-	if (json_object_get(entry, "otherClients"))
+	if (json_object_get(entry, "otherClients") || !(works || cf_is_partly_tested(entry)))
 		return copy;
-	if (cf_is_partly_tested(entry) ||
-	    (works && (has_stopped || strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)))
-		json_object_set_new(copy, "grade", json_string(CF_PARTLY_TESTED));
-	if (has_stopped && (works || cf_is_partly_tested(entry)))
-		json_object_set_new(copy, "problem", json_string(STOPPED_EARLY));
+	if (cf_flag(result, "interrupted"))
+		part = json_string(STOPPED_EARLY);
+	else if (!works || strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)
+		part = json_string(remark);
+	else if (open > 0)
+		part = json_sprintf("%lld of %lld cases%s%s", judged, judged + open, *remark ? "; " : "", remark);
+	if (part)
+		json_object_update_new(copy, json_pack("{s:s, s:o}", "grade", CF_PARTLY_TESTED, "problem", part));
 	return copy;
 }
 

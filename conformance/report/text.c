@@ -342,7 +342,7 @@ static void print_priority(FILE *out, json_t *cause, size_t number, const char *
 	put(out, "     ", json_string_value(json_array_get(json_object_get(cause, "cases"), 0)), ": ");
 	put_remark(out, cf_text(cause, "summary"));
 	fputc('\n', out);
-	if (*cf_text(cause, "witness") && !is_screen(out))
+	if (*cf_text(cause, "witness"))
 		put(out, "     ", cf_text(cause, "witness"), "\n");
 	print_report_path(out, "     ", cause, dir);
 	if (!*cf_text(cause, "report") || !is_screen(out))

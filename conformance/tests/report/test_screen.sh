@@ -24,6 +24,9 @@ says '^  invalid records +partly tested: [0-9]+ of [0-9]+ cases$'
 
 expect 0 'a whole run' run
 says '^  produce +works '
+jq '.workflows[0] += {judged: 7, inconclusive: 2}' "$result" >"$dir/open.json"
+expect 0 'a workflow with inconclusive cases' "$c" report "$dir/open.json" --format text
+says '^  produce +partly tested: 7 of 9 cases'
 jq '. + {interrupted: true, exit: 4, notRun: ["records.later", "observer.later"]}' "$result" >"$dir/stopped.json"
 expect 0 'the same run, interrupted' "$c" report "$dir/stopped.json" --format text
 says '^  produce +partly tested: the run stopped early'
