@@ -115,7 +115,8 @@ static const char *port_struct(const struct cf_port *port, const struct kw_struc
 	if (by_name && json_object_get(body, by_name) && has_no_id(port, body))
 		return by_name;
 	if (by_name && json_object_get(body, by_name) && !json_object_get(body, "topicId") &&
-	    json_object_set(body, "topicId", json_object_get(port->topic_ids, cf_text(body, by_name))) && !port->lossy)
+	    json_object_set(body, "topicId", json_object_get(port->topic_ids, cf_text(body, by_name))) &&
+	    (!port->lossy || port->needs_ids))
 		return by_name;
 	for (uint32_t i = 0; !misfit && i < schema->nfields; i++) {
 		const struct kw_field *field = &schema->fields[i];

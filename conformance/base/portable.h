@@ -13,6 +13,7 @@ struct cf_port {
 	int api, version;
 	json_t *topic_ids; /* name -> id; may be NULL */
 	bool lossy;	   /* drop every field that the version lacks, except validateOnly */
+	bool needs_ids;	   /* even if it is lossy, a version with topic ids does not fit a topic that has none */
 	bool batched;	   /* out: a single value was moved into a batch */
 };
 

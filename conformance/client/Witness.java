@@ -204,7 +204,7 @@ public class Witness {
             try {
                 Tasks tasks = new Tasks(this);
                 tasks.run(values.get("application"));
-                finish("\"taskDone\": true, \"records\": " + tasks.verified);
+                finish("\"taskDone\": true, \"records\": " + tasks.verified / tasks.partitionCount);
             } catch (Throwable thrown) {
                 fail(thrown);
             }
@@ -322,18 +322,20 @@ public class Witness {
      * has written RECORDS of them to each partition, TIMESTAMP_STEP_MS apart.
      */
     static class Tasks {
-        static final int PARTITIONS = 3, RECORDS = 4, BATCH = 2, TIMESTAMP_STEP_MS = 10;
+        static final int RECORDS = 4, BATCH = 2, TIMESTAMP_STEP_MS = 10;
         static final String GROUP_APIS = "FindCoordinator JoinGroup SyncGroup OffsetFetch";
         static final Duration POLL = Duration.ofMillis(50), NO_LIMIT = Duration.ofHours(1);
 
         final Job job;
         final String topic, id;
+        final int partitionCount;
         int verified;
 
         Tasks(Job job) {
             this.job = job;
             topic = job.values.get("topic");
             id = job.values.get("id");
+            partitionCount = Integer.parseInt(job.values.get("partitions"));
         }
 
         void run(String application) throws Exception {
@@ -392,8 +394,8 @@ public class Witness {
             return member;
         }
 
-        static List<TopicPartition> partitions(String topic) {
-            return IntStream.range(0, PARTITIONS).mapToObj(p -> new TopicPartition(topic, p))
+        List<TopicPartition> partitions(String topic) {
+            return IntStream.range(0, partitionCount).mapToObj(p -> new TopicPartition(topic, p))
                 .collect(Collectors.toList());
         }
 
@@ -423,7 +425,7 @@ public class Witness {
         void write(Producer<String, String> producer, String topic, int first, int count) throws Exception {
             List<Future<RecordMetadata>> results = new ArrayList<>();
             for (int k = first; k < first + count; k++)
-                for (int p = 0; p < PARTITIONS; p++)
+                for (int p = 0; p < partitionCount; p++)
                     results.add(producer.send(
                         new ProducerRecord<>(topic, p, "key-" + p + "-" + k, "value-" + p + "-" + k)));
             for (Future<RecordMetadata> result : results) result.get();
@@ -438,9 +440,9 @@ public class Witness {
 
         /** Polls until every partition has delivered exactly its records from `first` to before `end`. */
         void receive(Consumer<String, String> consumer, int first, int end) {
-            int[] next = new int[PARTITIONS];
+            int[] next = new int[partitionCount];
             Arrays.fill(next, first);
-            for (int missing = (end - first) * PARTITIONS; missing > 0;) {
+            for (int missing = (end - first) * partitionCount; missing > 0;) {
                 job.progress = missing + " records have not arrived";
                 for (ConsumerRecord<String, String> record : consumer.poll(POLL)) {
                     verify(record, next[record.partition()]++, end);
@@ -511,12 +513,13 @@ public class Witness {
         }
 
         void awaitBalance(List<Consumer<String, String>> members) throws Exception {
-            await("the assigned partitions", "[0, 1, 2], some for each member", () -> {
+            var all = IntStream.range(0, partitionCount).boxed().collect(Collectors.toList());
+            int owners = Math.min(members.size(), partitionCount);
+            await("the assigned partitions", all + ", with " + owners + " owners", () -> {
                 members.forEach(member -> member.poll(POLL));
                 return members.stream().flatMap(member -> member.assignment().stream()).map(TopicPartition::partition)
                     .sorted().collect(Collectors.toList())
-                    + (members.stream().anyMatch(member -> member.assignment().isEmpty())
-                        ? ", none for one member" : ", some for each member");
+                    + ", with " + members.stream().filter(member -> !member.assignment().isEmpty()).count() + " owners";
             });
         }
 
@@ -586,8 +589,8 @@ public class Witness {
             Producer<String, String> producer = producer("enable.idempotence", false);
             Map<Integer, Long> next = new HashMap<>();
             int end = 0;
-            for (; next.size() < PARTITIONS; end++) {
-                job.progress = (PARTITIONS - next.size()) + " partitions have delivered no record";
+            for (; next.size() < partitionCount; end++) {
+                job.progress = (partitionCount - next.size()) + " partitions have delivered no record";
                 prepare(producer, end, 1);
                 pollShared(consumer, next, end + 1);
             }
@@ -636,9 +639,9 @@ public class Witness {
             });
             job.stage("create a topic");
             Admin admin = admin();
-            admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, Short.parseShort(job.values.get("replicas")))
+            admin.createTopics(List.of(new NewTopic(topic, partitionCount, Short.parseShort(job.values.get("replicas")))
                 .configs(configs))).all().get();
-            await("the number of partitions", PARTITIONS, () -> describe(admin).partitions().size());
+            await("the number of partitions", partitionCount, () -> describe(admin).partitions().size());
             if (Boolean.parseBoolean(job.values.get("keepsTopics"))) return;
             job.stage("delete the topic");
             admin.deleteTopics(List.of(topic)).all().get();
@@ -668,7 +671,7 @@ public class Witness {
             await("the group is listed", true,
                 () -> admin.listConsumerGroups().all().get().stream().anyMatch(group -> group.groupId().equals(id)));
             job.stage("describe the group");
-            await("the members' numbers of partitions", List.of(PARTITIONS),
+            await("the members' numbers of partitions", List.of(partitionCount),
                 () -> admin.describeConsumerGroups(List.of(id)).all().get().get(id).members().stream()
                     .map(member -> member.assignment().topicPartitions().size()).collect(Collectors.toList()));
         }
@@ -680,7 +683,7 @@ public class Witness {
             await("the topic is listed", true, () -> admin.listTopics().names().get().contains(topic));
             job.stage("find the leader of each partition");
             Producer<String, String> producer = producer("enable.idempotence", false);
-            await("the partitions with a leader", (long) PARTITIONS,
+            await("the partitions with a leader", (long) partitionCount,
                 () -> producer.partitionsFor(topic).stream().filter(it -> it.leader() != null).count());
             job.stage("reach the leader of each partition");
             prepare(producer, 0, 1);

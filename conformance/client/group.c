@@ -1,5 +1,6 @@
 /* Applications with consumer groups and committed offsets. */
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "conformance/client/app.h"
@@ -51,8 +52,9 @@ void cf_app_await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 
 	for (;;) {
 		unsigned a = assignment(first), b = second ? assignment(second) : 0;
+		bool is_even = abs(__builtin_popcount(a) - __builtin_popcount(b)) <= 1;
 
-		if ((a | b) == all && !(a & b) && (!second || __builtin_popcount(a) == app->partitions / 2))
+		if ((a | b) == all && !(a & b) && (!second || is_even))
 			return;
 		if (cf_app_expired())
 			cf_app_fail(a & b ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT,
@@ -112,6 +114,8 @@ void cf_app_group(struct cf_app *app)
 	cf_app_stage("produce the test records");
 	cf_app_fill(producer, &written, ROUND);
 	rebalance(app);
+	if (app->partitions == 1) /* nothing would show when a second member has joined */
+		return;
 	cf_app_when("when members commit offsets");
 	cf_app_stage("join an empty group");
 	first = cf_app_subscribe(app);

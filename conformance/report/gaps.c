@@ -60,6 +60,7 @@ static const struct feature {
 	{"topic-admin", "CreateTopics", 4, CF_LIMITED, NULL,
 	 "a topic cannot take the default number of partitions or replicas"},
 	{"config-admin", "DescribeConfigs", 1, CF_FAILS, "Java", TOO_OLD},
+	{"routing", "Metadata", 1, CF_FAILS, "Java", TOO_OLD},
 	{"group-admin", "OffsetFetch", 2, CF_FAILS, NULL, "the offsets of a group cannot be listed"},
 	{"group-admin", "LeaveGroup", 3, CF_LIMITED, NULL, STATIC_MEMBERS "be removed"},
 	{"group-admin", "ListGroups", 4, CF_LIMITED, NULL, "groups cannot be listed by state"},

@@ -442,6 +442,7 @@ static void sweep_versions(struct sweep *sweep)
 		struct cf_link *link = cf_run_step_link(call->run, call->args, NULL, call->err);
 		struct cf_port port = {.api = sweep->api, .lossy = true, .topic_ids = call->run->topic_ids};
 
+		port.needs_ids = json_array_size(call->run->topics) > 0 && json_object_size(port.topic_ids) == 0;
 		sweep->valid = link ? cf_negotiate(link->conn, &port, versions, json_object_get(call->args, "body"),
 						   sweep->requests ? &(struct kt_err){0} : call->err)
 				    : NULL;

@@ -102,7 +102,12 @@ static json_t *request_creation(struct cf_run *run, const char *name, struct kt_
 	return response;
 }
 
-/* For a target without CreateTopics. */
+int cf_topic_partitions(const struct cf_run *run, const char *name, int wanted)
+{
+	return MIN(wanted, (int)cf_integer(run->vars, name, wanted));
+}
+
+/* For a target without CreateTopics. The topic's name becomes a variable with its number of partitions. */
 static int auto_create(struct cf_run *run, const char *name, json_t *configs, int partitions, struct kt_err *err)
 {
 	const struct cf_break *broken = cf_break_find(run->target->limits, KW_API_CreateTopics, -1);
@@ -114,7 +119,10 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 		return kt_fail(err, KT_EABSENT,
 			       "the case needs a topic with configs, but the broker does not support CreateTopics");
 	response = request_creation(run, name, err);
-	if (response && (int)json_array_size(cf_at(response, "topics[0].partitions")) < partitions)
+	int count = (int)json_array_size(cf_at(response, "topics[0].partitions"));
+
+	cf_run_set(run, name, json_integer(count));
+	if (response && count < partitions)
 		kt_fail(err, KT_EABSENT, "the broker does not support CreateTopics, and its auto-created topics have "
 					 "too few partitions for this case");
 	cf_append_unique(run->topics, json_string(name));

@@ -14,6 +14,8 @@ void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id);
 json_t *cf_topic_metadata(struct cf_run *run, const char *name, struct kt_err *err);
 /* Waits until the topics of the case are served again. */
 int cf_topics_await(struct cf_run *run, struct kt_err *err);
+/* The lower of `wanted` and the number of partitions of a topic that the broker has auto-created for the case. */
+int cf_topic_partitions(const struct cf_run *run, const char *name, int wanted);
 /* The case's "topics" for its row, as a new object. */
 json_t *cf_topics_describe(const struct cf_run *run);
 /* Whether the target described its topic defaults, and this config is not among them. */

@@ -15,14 +15,14 @@
 
 /* A stage may take this many timeouts of the profile. Brokers of metadata.version 3.8-IV0 and later check the SCRAM
  * nonce strictly. */
-enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20, MAX_STAGE_MS = 3600000 };
+enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20, MAX_STAGE_MS = 3600000, JAVA_PARTITIONS = 3 };
 
 const struct cf_arg cf_args_client[] = {
 	{"application", CF_ARG_STR, true, "name of the test application, such as \"transactions\""},
 	{"java", CF_ARG_BOOL, false, "true: use the client of --java-client instead of librdkafka"},
 	{"timestamp", CF_ARG_INT, false, "for Java's \"seek\": the timestamp of each partition's first record"},
 	{"topic", CF_ARG_STR, true, "topic name, which must begin with ${run}-"},
-	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (default: 1)"},
+	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (default: 1, or 3 for Java)"},
 	{"stageMs", CF_ARG_INT, false, "time limit of each stage (default: six times the profile's timeout)"},
 	{0},
 };
@@ -79,6 +79,16 @@ static bool has_groups(const struct cf_target *target)
 	       cf_target_has(target, "setting:group.max.session.timeout.ms>=45000", why, sizeof why);
 }
 
+static int wanted_partitions(json_t *args)
+{
+	return (int)cf_integer(args, "partitions", cf_flag(args, "java") ? JAVA_PARTITIONS : 1);
+}
+
+static int count_partitions(const struct cf_run *run, json_t *args)
+{
+	return cf_topic_partitions(run, cf_text(args, "topic"), wanted_partitions(args));
+}
+
 static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 {
 	const struct cf_target *target = run->target;
@@ -93,6 +103,7 @@ static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 	json_object_set_new(job, "hasGroups", json_boolean(has_groups(target)));
 	json_object_set_new(job, "topicConfigs", json_deep_copy(target->profile->topic_configs));
 	json_object_update(job, args);
+	json_object_set_new(job, "partitions", json_integer(count_partitions(run, args)));
 	return job;
 }
 
@@ -207,6 +218,8 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, err)
 			       : cf_child_run(job, &profile->login, err);
 	describe_client(run->target, args, out->subject);
+	json_object_set_new(out->subject, "hasFewerPartitions",
+			    json_boolean(count_partitions(run, args) < wanted_partitions(args)));
 	/* A client that has begun a stage may have left something. */
 	if (json_array_size(json_object_get(out->subject, "stages")) > 1)
 		plan_undo(run, args, id);

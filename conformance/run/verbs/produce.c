@@ -6,6 +6,7 @@ enum { ACKS_ALL = -1 };
 const struct cf_arg cf_args_produce[] = {
 	{"topic", CF_ARG_STR, true, "name of the topic"},
 	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
+	{"ifPresent", CF_ARG_BOOL, false, "true: skip the step if an auto-created topic lacks the partition"},
 	{"batches", CF_ARG_ARRAY, true, "valid or invalid batches, as described in docs/reference/records.md"},
 	{"acks", CF_ARG_INT, false, "acks of the request (default: -1); with 0, no response is read"},
 	{"transactionalId", CF_ARG_STR, false, "transactional id of the request (default: null)"},
@@ -18,9 +19,13 @@ const struct cf_arg cf_args_produce[] = {
 
 int cf_verb_produce(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_request request = {.link = cf_run_step_link(run, args, "leader", err), .port.api = KW_API_Produce};
 	json_int_t partition = cf_integer(args, "partition", 0), acks = cf_integer(args, "acks", ACKS_ALL);
 	const char *topic = cf_text(args, "topic");
+
+	run->skipped = cf_flag(args, "ifPresent") && cf_topic_partitions(run, topic, INT32_MAX) <= partition;
+	if (run->skipped)
+		return 0;
+	struct cf_request request = {.link = cf_run_step_link(run, args, "leader", err), .port.api = KW_API_Produce};
 
 	if (!request.link)
 		return err->code;

@@ -29,7 +29,8 @@ holds "$result" '[.causes[].kind] == ["wrong-retry-offset"]'
 
 no_id='{"set": {"topics.topicId": "AAAAAAAAAAAAAAAAAAAAAA"}}'
 rules "$(rule Metadata '' "$no_id")" "$(rule CreateTopics '' "$no_id")"
-expect 0 'a broker without topic ids is asked by name' run --only api.wait.data
+expect 0 'a broker without topic ids is asked by name' run --data conformance --only api.wait.data --only sweep.fetch \
+	--skip 'sanity.*'
 
 batch='responses[0].partitions[0].records[0]'
 rules "$(rule Fetch '' '{"edits": [{"edit": "flip-bit", "at": "'"$batch"'.records[1].key", "bit": 9},

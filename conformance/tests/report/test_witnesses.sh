@@ -89,6 +89,16 @@ rules "{\"match\": {\"api\": \"ListOffsets\", $client}, \"action\": $invalid}" \
 expect 1 "the final read finds wrong data after a witness's failure" run --only client.seek
 seek_is '["fails", "failed"]'
 
+only_cases sanity/target.json client/{produce,consume,seek,group,offsets,routing}.json
+start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
+run --only sanity.target >/dev/null
+rules "$(jq -c '{match: {api: "ApiVersions"}, action: {set: {apiKeys: [.target.apis as $apis |
+	{Produce: 0, Fetch: 1, ListOffsets: 2, Metadata: 3, OffsetCommit: 8, OffsetFetch: 9, FindCoordinator: 10,
+	 JoinGroup: 11, Heartbeat: 12, LeaveGroup: 13, SyncGroup: 14, ApiVersions: 18} | to_entries[] |
+	{apiKey: .value, minVersion: $apis[.key][0], maxVersion: $apis[.key][1]}]}}}' "$result")"
+expect 0 'without CreateTopics, the witnesses use topics of one partition' run
+holds "$result" '[.workflows[].witnesses[] | select(.task == "done")] | length == 6'
+
 expect 2 'a class path without the client, or no JDK' run --java-client "$dir"
 says '^conformance run: --java-client: .*package default-jdk-headless'
 expect 2 'a JAVA_HOME without Java' env JAVA_HOME="$dir" "$build/conformance" run -b "$bootstrap" --java-client "$dir"
