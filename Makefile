@@ -260,6 +260,7 @@ $(OBJ)/lib/wire/tests/test_no_memory: override LDFLAGS += -Wl,--wrap=inflate
 
 $(OBJ)/conformance/tests/diff/test_reduce: override LDFLAGS += -Wl,--wrap=kc_now_ms,--wrap=cf_play_reproduce,--wrap=cf_play_free
 $(OBJ)/conformance/tests/inspect/test_paste: $(OBJ)/lib/wire/tests/random_message.o
+$(OBJ)/conformance/tests/run/runner/test_simulation: $(OBJ)/conformance/tests/run/runner/simulator.o
 
 # libavro is a second opinion in tests.
 $(OBJ)/lib/payload/tests/test_avro $(OBJ)/lib/payload/fuzz/fuzz_avro: private LIB_LIBS += $(AVRO_LIBS)

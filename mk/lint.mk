@@ -7,8 +7,9 @@ changed = $(shell git diff --name-only $(SINCE) -- 2>/dev/null || echo %)
 FILES ?= $(filter $(if $(SINCE),$(changed),%),$(call linted,*.c))
 
 .PHONY: lint format tidy lint-python
-lint:
+lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c))
 	@fixtures/scripts/lint.sh
+	@fixtures/scripts/lint/runner.sh $^
 	@clang-format --dry-run --Werror $(call linted,*.[ch])
 
 format:

@@ -19,6 +19,7 @@
 #include "conformance/run/result/redact.h"
 #include "conformance/report/report.h"
 #include "conformance/run/runner/pace.h"
+#include "conformance/run/runner/rows.h"
 #include "conformance/run/result/workflows.h"
 #include "conformance/base/seed.h"
 #include "lib/text/file.h"
@@ -196,7 +197,8 @@ static void check_setup(struct cf_session *session, struct cf_runner *runner)
 
 	if (!session->setup_crash)
 		return;
-	cf_session_on_row(session, session->setup_crash, 0, 0);
+	cf_row_name_rule(session->setup_crash);
+	cf_session_on_row(session, session->setup_crash);
 	if (cf_recover(runner->target, &cf_interrupted, &err))
 		snprintf(runner->stopped, sizeof runner->stopped, "%s The run stopped: %s.", session->setup_note,
 			 err.text);

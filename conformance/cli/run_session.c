@@ -14,6 +14,7 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/claims.h"
+#include "conformance/run/runner/rows.h"
 #include "conformance/run/verdict/hints.h"
 
 enum { KEPT_BYTES = 2048 };
@@ -66,11 +67,10 @@ void cf_session_report_row(struct cf_session *session, json_t *row)
 	cf_row_trim(row, KEPT_BYTES);
 }
 
-void cf_session_on_row(void *arg, json_t *row, size_t done, size_t of)
+void cf_session_on_row(void *arg, json_t *row)
 {
 	struct cf_session *session = arg;
 
-	(void)of;
 	cf_progress_hide(&session->progress);
 	if (cf_flag(row, "crashed") && session->launcher.last_words)
 		json_object_set_new(row, "brokerLog", json_string(session->launcher.last_words));
@@ -78,7 +78,7 @@ void cf_session_on_row(void *arg, json_t *row, size_t done, size_t of)
 		json_array_append(session->awaiting_pass, row);
 	else
 		cf_session_report_row(session, row);
-	cf_progress_show(&session->progress, done);
+	cf_progress_show(&session->progress);
 }
 
 /* ---- the result ---- */
@@ -90,6 +90,7 @@ static void add_rows_take(const struct cf_session *session, json_t *rows, json_t
 
 	json_array_foreach (more, i, row) {
 		cf_row_settle_kind(row);
+		cf_row_name_rule(row);
 		if (is_final)
 			show_row(session, row);
 		else

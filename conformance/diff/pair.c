@@ -72,7 +72,7 @@ void cf_pair_fini(struct cf_pair *pair)
 		json_decref(owned[i]);
 }
 
-static void end(struct cf_pair *pair, enum cf_ending ending, int side, const char *reason)
+static void end(struct cf_pair *pair, enum cf_exchange_end ending, int side, const char *reason)
 {
 	if (pair->ending != CF_RUNNING)
 		return;

@@ -32,7 +32,7 @@ struct cf_pair_setup {
 };
 
 /* Why a sequence takes no further steps. */
-enum cf_ending {
+enum cf_exchange_end {
 	CF_RUNNING,
 	CF_DIVERGED,  /* the brokers' states differ */
 	CF_CHOSE,     /* they made different legal choices */
@@ -52,7 +52,7 @@ struct cf_pair {
 	json_t *ids;	     /* the brokers' ids so far, which views replace by variables */
 	json_t *blocked;     /* actor -> {"api", "scope"} of its blocked request */
 	json_t *responses;   /* actor -> the view of the body of a response to a blocked request */
-	enum cf_ending ending;
+	enum cf_exchange_end ending;
 	char reason[400];      /* of CF_DENIED, CF_CUT_OFF and CF_BROKE_OFF */
 	char left_behind[400]; /* what cf_pair_undo() could not delete, or "" */
 };

@@ -43,9 +43,18 @@ static unsigned count_restarts(const struct cf_items *items)
 static const struct cf_item *first_open(const struct cf_items *items)
 {
 	for (size_t i = 0; i < items->n; i++)
-		if (!items->v[i].is_reported)
+		if (!items->v[i].has_ended)
 			return &items->v[i];
 	return NULL;
+}
+
+static size_t count_ended(const struct cf_items *items)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < items->n; i++)
+		count += items->v[i].has_ended;
+	return count;
 }
 
 static void print(const struct cf_progress *progress)
@@ -55,7 +64,7 @@ static void print(const struct cf_progress *progress)
 	unsigned done = cf_bounce_count(progress->bounces);
 	unsigned restarts = next && progress->restarts > done ? progress->restarts - done : 0;
 
-	fprintf(stderr, "%zu of %zu cases in %lld s", progress->done, items->n,
+	fprintf(stderr, "%zu of %zu cases in %lld s", count_ended(items), items->n,
 		(long long)((kc_now_ms() - progress->started_at) / 1000));
 	if (next)
 		fprintf(stderr, ", testing %s", next->instance.cas->family);
@@ -106,9 +115,8 @@ void cf_progress_hide(struct cf_progress *progress)
 		fputs(ERASE_LINE, stderr);
 }
 
-void cf_progress_show(struct cf_progress *progress, size_t done)
+void cf_progress_show(struct cf_progress *progress)
 {
-	progress->done = done;
 	progress->shown_at = kc_now_ms();
 	if (progress->on_terminal)
 		print(progress);

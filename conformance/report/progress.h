@@ -19,7 +19,6 @@ struct cf_progress {
 	pthread_cond_t stopped;
 	pthread_t thread;
 	bool ticks;
-	size_t done;
 	int64_t shown_at;
 	unsigned restarts; /* that the selected cases need */
 };
@@ -27,7 +26,7 @@ struct cf_progress {
 void cf_progress_start(struct cf_progress *progress);
 /* Other output goes between these two. */
 void cf_progress_hide(struct cf_progress *progress);
-void cf_progress_show(struct cf_progress *progress, size_t done);
+void cf_progress_show(struct cf_progress *progress);
 void cf_progress_stop(struct cf_progress *progress);
 
 #endif

@@ -400,6 +400,15 @@ struct cf_api_set cf_case_apis(const struct cf_case *cas)
 	return set;
 }
 
+struct cf_api_set cf_case_step_apis(const struct cf_case *cas)
+{
+	struct cf_api_set set = {0};
+
+	for (size_t i = 0; i < cas->steps.n; i++)
+		step_access(&cas->steps.v[i], add_api, &set);
+	return set;
+}
+
 static void find_cluster_write(void *found, const struct cf_access *access)
 {
 	*(bool *)found |= access->writes && access->resource == CF_CLUSTER;

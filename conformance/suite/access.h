@@ -36,6 +36,8 @@ struct cf_api_set {
 	bool has[KC_API_KEYS];
 };
 struct cf_api_set cf_case_apis(const struct cf_case *cas);
+/* The same without the set-up and the clean-up. */
+struct cf_api_set cf_case_step_apis(const struct cf_case *cas);
 
 /* Kafka's name of the ACL resource type. */
 const char *cf_resource_name(enum cf_resource resource);

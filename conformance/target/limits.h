@@ -14,6 +14,8 @@
 
 /* The default timeout times this is the request.timeout.ms of Java and librdkafka. */
 enum { CF_CLIENT_PATIENCE = 6 };
+/* More than a whole run creates, unless it repeats many cases. */
+enum { CF_MAX_KEPT_TOPICS = 4000 };
 
 /* What the cases have learned from reading effects back (run/verdict/effects.h). The arrays are by API key. */
 enum { CF_WRITES_UNBLAMED, CF_WRITES_SUSPECTED, CF_WRITES_BLAMED };
@@ -25,7 +27,7 @@ struct cf_effect_record {
 };
 
 struct cf_limits {
-	bool patient;			 /* new links wait CF_CLIENT_PATIENCE timeouts for a response */
+	bool is_slow;			 /* every new link waits CF_CLIENT_PATIENCE timeouts for a response */
 	int factor_error;		 /* of CreateTopics with one replica, or 0 */
 	int assignment_error;		 /* with a manual assignment */
 	atomic_bool ignores_assignments; /* CreateTopics accepts one, but creates other partitions or replicas */
@@ -35,6 +37,8 @@ struct cf_limits {
 	struct cf_broken *broken;	 /* see broken.h */
 	atomic_bool wants_plain_records; /* the broker has a fault that only null, empty or headers show */
 	atomic_bool has_failure;	 /* a case has failed for certain; only then may the run take shortcuts */
+	atomic_bool postpones_deletions; /* to the final sweep, because they may hang the broker */
+	atomic_int kept_topics;		 /* that were to be left to it */
 	struct cf_proofs proofs;	 /* they have a lock, and may change at any time */
 	json_t *peers;			 /* Metadata's other brokers that were up when the run began, or NULL */
 	bool learns_versions;		 /* an unreadable response lowers the ceiling of its API */

@@ -292,7 +292,7 @@ static int read_frame(struct cf_link *link, json_t *evidence, struct kw_slice *f
 	/* A coordinator may hold a JoinGroup for up to its rebalance timeout. */
 	int64_t held = link->request.api == KW_API_JoinGroup ? cf_integer(link->request.body, "rebalanceTimeoutMs", 0)
 							     : 0;
-	int64_t deadline = kc_now_ms() + link->timeout + (held > 0 ? held : 0);
+	int64_t deadline = cf_trail_wait_start(link->sent_at) + link->timeout + (held > 0 ? held : 0);
 	int notice_ms = cf_trail_notice_ms() < link->timeout ? cf_trail_notice_ms() : 0;
 
 	if (kc_read_frame(link->conn, notice_ms ? kc_now_ms() + notice_ms : deadline, &frame->p, &frame->n, err) ==
@@ -501,9 +501,9 @@ static bool send_probe(struct cf_link *link, int32_t *correlation)
  * other frame is one too many, and one behind it as well. */
 static enum cf_fate await(struct cf_link *link, const int32_t *probe, json_t *evidence)
 {
-	/* A request that has had a client's patience in vain does not get it twice. */
-	bool has_waited = probe && link->limits && link->limits->patient && link->due.n > 1 &&
-			  link->quiet_ms >= link->timeout;
+	/* A request that has had a client's patience in vain does not get it twice, nor any on a faulty broker. */
+	bool has_waited = probe && link->limits && (cf_trail_is_patient(link->limits) || link->limits->has_failure) &&
+			  link->due.n > 1 && link->quiet_ms >= link->timeout;
 	int64_t deadline = kc_now_ms() + (has_waited ? link->timeout / CF_CLIENT_PATIENCE : link->timeout);
 	struct kt_err err = {0};
 	bool answered = false;

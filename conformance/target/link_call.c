@@ -5,13 +5,14 @@
 #include "conformance/target/link.h"
 #include "conformance/target/negotiate.h"
 #include "conformance/target/resend.h"
+#include "conformance/target/trail.h"
 
 /* Requests that wait for a mutation quota side by side all wake up together, and the same one can lose every time. */
 static void ask_in_turn(struct cf_link *link, const struct cf_port *port, json_t *body, json_t **response,
 			struct kt_err *err)
 {
 	struct cf_limits *limits = link->limits;
-	int64_t wait_ms = limits->quota_wait_ms * (limits->patient ? 2 : 1), start;
+	int64_t wait_ms = limits->quota_wait_ms * (cf_trail_is_patient(limits) ? 2 : 1), start;
 
 	pthread_mutex_lock(&limits->quota_queue);
 	start = kc_now_ms();

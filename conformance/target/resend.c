@@ -44,7 +44,7 @@ bool cf_retry_until(int64_t deadline)
 {
 	if (kc_now_ms() >= deadline || kc_wait_is_cancelled(0) || cf_trail_is_futile())
 		return false;
-	cf_trail_note_waiting();
+	cf_trail_note_retry(PAUSE_MS);
 	poll(NULL, 0, PAUSE_MS);
 	return true;
 }

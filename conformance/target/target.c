@@ -10,6 +10,7 @@
 #include "conformance/base/member.h"
 #include "conformance/base/vars.h"
 #include "conformance/target/bounce.h"
+#include "conformance/target/trail.h"
 #include "lib/text/address.h"
 
 int cf_node_address(json_t *node, char host[KT_HOST_MAX], int *port, struct kt_err *err)
@@ -44,7 +45,7 @@ static int response_timeout(const struct cf_target *target)
 {
 	const struct cf_profile *profile = target->profile;
 
-	return MAX(profile->timeout, target->limits && target->limits->patient ? cf_client_patience_ms(profile) : 0);
+	return MAX(profile->timeout, cf_trail_is_patient(target->limits) ? cf_client_patience_ms(profile) : 0);
 }
 
 struct cf_link cf_target_broker(const struct cf_target *target)

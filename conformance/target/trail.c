@@ -12,7 +12,7 @@ static _Thread_local struct cf_trail *current;
 
 void cf_trail_begin(struct cf_trail *trail, const struct cf_target *target)
 {
-	*trail = (struct cf_trail){.target = target, .began_at = kc_now_ms()};
+	*trail = (struct cf_trail){.target = target, .began_at = kc_now_ms(), .capped_api = -1};
 	kw_buf_init(&trail->request, 0);
 	current = trail;
 }
@@ -27,6 +27,22 @@ void cf_trail_end(struct cf_trail *trail)
 const char *cf_trail_case(void)
 {
 	return current ? current->case_id : NULL;
+}
+
+bool cf_trail_is_patient(const struct cf_limits *limits)
+{
+	return limits && (limits->is_slow || (current && current->is_patient));
+}
+
+bool cf_trail_keeps_topic(struct cf_limits *limits)
+{
+	return limits && (limits->postpones_deletions || (current && current->keeps_topics)) &&
+	       limits->kept_topics++ < CF_MAX_KEPT_TOPICS;
+}
+
+int64_t cf_trail_wait_start(int64_t sent_at)
+{
+	return current && current->failures.has_timed_out ? sent_at : kc_now_ms();
 }
 
 /* ---- broken requests ---- */
@@ -50,6 +66,8 @@ int cf_trail_ceiling(const struct cf_limits *limits, int api)
 {
 	struct cf_ceiling ceiling = cf_broken_ceiling(limits, api);
 
+	if (current && current->capped_api == api)
+		return current->ceiling;
 	return ceiling.is_optional && current && current->has_passed_before ? INT16_MAX : ceiling.version;
 }
 
@@ -178,6 +196,13 @@ void cf_trail_note_waiting(void)
 		failed.outcome == CF_GOT_SILENCE ? "" : kw_error_name(failed.outcome));
 }
 
+void cf_trail_note_retry(int pause_ms)
+{
+	if (current && !current->cleaning_up)
+		current->retry_ms += pause_ms;
+	cf_trail_note_waiting();
+}
+
 /* ---- crashes and obstacles ---- */
 
 void cf_trail_note_request(const void *frame, size_t size)
@@ -233,11 +258,13 @@ void cf_trail_note_wait(const struct cf_link *link, int code)
 	if (is_closed && current->failures.unanswered.outcome)
 		current->failures.unanswered.outcome = CF_GOT_CLOSE;
 	current->is_unlikely |= code == KT_OK && !current->silent_port;
-	current->closed_late |= is_closed && current->cleaning_up;
+	current->closed_late |= is_closed && current->cleaning_up && link->request.api != current->closed_api;
+	current->failures.has_timed_out |= code == KT_ETIMEOUT;
 	if (current->cleaning_up)
 		return;
 	current->timed_out |= code == KT_ETIMEOUT;
 	current->was_closed |= is_closed;
+	current->closed_api = is_closed ? link->request.api : current->closed_api;
 	current->was_slow |= code == KT_OK && kc_now_ms() - link->sent_at > current->target->profile->timeout;
 }
 
@@ -271,7 +298,7 @@ void cf_trail_note_attempt(void)
 	if (!current)
 		return;
 	current->cleaning_up = current->closed_late = current->timed_out = current->was_closed = false;
-	current->topic_error = 0;
+	current->topic_error = current->retry_ms = 0;
 	current->step[0] = '\0';
 	current->stuck = (struct cf_failed_request){0};
 	current->failures = (struct cf_step_failures){0};

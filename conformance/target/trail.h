@@ -12,6 +12,7 @@ struct cf_step_failures {
 	struct cf_failed_request unanswered, rejected;
 	struct cf_failed_request encoded; /* the last request that was admitted */
 	const struct cf_break *withheld;  /* has kept a request from being sent; or NULL */
+	bool has_timed_out;		  /* a wait for any response has */
 	bool is_futile;			  /* the last response had the error of a broken request */
 };
 
@@ -27,11 +28,13 @@ struct cf_trail {
 	int silent_port;  /* of the node that has not responded since that request; otherwise 0 */
 	bool refused;	  /* the target's broker refused a connection; later requests are not recorded */
 	bool peer_down;	  /* the same for one of limits->peers */
-	bool closed_late; /* like was_closed, but after the case had its verdict */
+	bool closed_late; /* after the case had its verdict, a connection was closed at another API than closed_api */
 	bool cleaning_up; /* the case has its verdict, so the members below no longer change */
 	bool timed_out;	  /* the kit gave up waiting for a response */
 	bool was_closed;  /* the peer closed a connection, or one could not be opened */
 	bool was_slow;	  /* a response took longer than the profile's timeout */
+	int closed_api;	  /* of the last request at which that happened */
+	int retry_ms;	  /* of the pauses between retries */
 	int topic_error;  /* the last error of CreateTopics, CreatePartitions or a mutation quota, or 0 */
 
 	struct cf_step_failures failures;
@@ -41,6 +44,11 @@ struct cf_trail {
 	int64_t began_at;
 	bool tests_hook;	/* which may be what breaks the request, so the case judges the failure */
 	bool has_passed_before; /* the case, in the baseline */
+
+	/* The terms of this attempt. */
+	bool is_patient;	 /* new links wait CF_CLIENT_PATIENCE timeouts for a response */
+	bool keeps_topics;	 /* until the end of the run */
+	int capped_api, ceiling; /* the newest version to send of one API; that is negative for none */
 
 	char step[64];		/* how a reason names the current step, or "" */
 	json_t *trailing_bytes; /* API name -> the description of its first response with such bytes; or NULL */
@@ -55,6 +63,14 @@ void cf_trail_end(struct cf_trail *trail);
 json_t *cf_trail_request(const struct cf_trail *trail);
 /* The id of the case that the calling thread runs, or NULL. */
 const char *cf_trail_case(void);
+
+/* Whether the calling thread's attempt, or the whole run, has a client's patience. `limits` may be NULL. */
+bool cf_trail_is_patient(const struct cf_limits *limits);
+/* Whether a topic is left to the final sweep, instead of being deleted now. It is then counted. */
+bool cf_trail_keeps_topic(struct cf_limits *limits);
+/* When the wait for a response to a request that was sent then begins. Once a step has waited in vain on one
+ * connection, the requests on its others have had that time too. */
+int64_t cf_trail_wait_start(int64_t sent_at);
 
 /* Fails with KT_EABSENT if the request must not be sent (broken.h). */
 int cf_trail_admit(const struct cf_limits *limits, int api, int version, json_t *body, struct kt_err *err);
@@ -73,6 +89,7 @@ int cf_trail_notice_ms(void);
 /* These do nothing in a thread without a trail. */
 void cf_trail_note_request(const void *frame, size_t size);
 void cf_trail_note_waiting(void);
+void cf_trail_note_retry(int pause_ms);
 void cf_trail_note_refusal(const char *host, int port);
 /* After the kit itself has restarted the broker, they are no sign of a crash. */
 void cf_trail_forget_refusals(void);

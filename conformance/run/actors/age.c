@@ -32,19 +32,26 @@ static bool must_end(const struct cf_run *run)
 	return (stop && *stop) || (current_gate && current_gate->is_abandoned);
 }
 
+static bool is_at_closed_gate(void)
+{
+	return current_gate && !current_gate->is_open;
+}
+
 int cf_verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	int64_t until = kc_now_ms() + aged_ms(run->target);
+	bool is_hurried = current_gate && current_gate->is_hurried;
 
 	(void)args;
 	/* Idle connections would count against the broker's limits, and it may close them. */
 	cf_run_disconnect_all(run);
-	run->has_fresh_data |= !current_gate || current_gate->is_open;
-	run->has_aged_data = !run->has_fresh_data;
-	if (current_gate)
-		current_gate->is_reached = true;
-	while (!must_end(run) && (kc_now_ms() < until || (current_gate && !current_gate->is_open)))
+	run->has_fresh_data |= !is_at_closed_gate();
+	if (is_at_closed_gate())
+		current_gate->on_arrival(current_gate->arg);
+	while (!must_end(run) && (is_at_closed_gate() || (kc_now_ms() < until && !is_hurried)))
 		kc_wait(-1, 0, kc_now_ms() + POLL_MS);
+	run->has_fresh_data |= kc_now_ms() < until;
+	run->has_aged_data = !run->has_fresh_data;
 	if (must_end(run)) {
 		cf_ledgers_give_up(run);
 		return kt_fail(err, KT_ETIMEOUT, "the run was interrupted");

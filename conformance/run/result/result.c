@@ -39,14 +39,6 @@ void cf_row_settle_kind(json_t *row)
 		cf_row_set_kind(row, implied[cf_row_verdict(row)]);
 }
 
-void cf_row_leave_open(json_t *row)
-{
-	if (cf_row_verdict(row) != CF_FAIL)
-		return;
-	json_object_set_new(row, "verdict", json_string(cf_verdict_word(CF_INCONCLUSIVE)));
-	cf_row_set_kind(row, CF_KIND_NOT_REACHED);
-}
-
 bool cf_row_red(json_t *row)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);

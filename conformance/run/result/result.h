@@ -12,6 +12,7 @@
  *	            "firstFailedStep" (if more steps have run), "notReadBack" (the final read of its logs failed),
  *	            "ledger": {"acknowledged", "compared", "why"}, "tolerated" (differences only with --strict),
  *	            "effects": {"read", "unread", "overwritten", "why"} (verdict/effects.h),
+ *	            "decidedBy": {"rule", "case"} (runner/conclude.h; unless it passed its first attempt),
  *	            "attempts": [{"verdict", "reason", "obstacle", "alone"}] (those that did not decide),
  *	            "alternative", "ms", "steps": [{"verb", "path", "verdict", "reason", "alternative", "grade",
  *	            "connection", "ms", "expected", "got", "api", "version", "request", "response", "requestHex",
@@ -79,8 +80,6 @@ static inline bool cf_row_is_blocked(json_t *row)
 {
 	return json_object_get(row, CF_BLOCKED_BY) != NULL;
 }
-/* Makes a failure that cannot be confirmed inconclusive. */
-void cf_row_leave_open(json_t *row);
 /* How a row counts for the exit code, JUnit and TAP: its verdict, unless a baseline changes that (baseline.h). */
 enum cf_verdict cf_row_outcome(json_t *row);
 /* The step that gave the row its verdict; NULL if it has no steps. Borrowed. */

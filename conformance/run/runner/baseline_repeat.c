@@ -12,7 +12,8 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/runner/baseline.h"
-#include "conformance/run/runner/trial.h"
+#include "conformance/run/runner/nature.h"
+#include "conformance/run/runner/rows.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/target/launcher.h"
 
@@ -32,7 +33,8 @@ static json_t *find_row(json_t *rows, const char *id)
 /* A crash is repeated only on a broker that the run has started. */
 static bool is_due(const struct cf_runner *runner, const struct cf_item *item, json_t *row)
 {
-	return row && !cf_has_passed_repeat(row) && cf_can_repeat(item, row) &&
+	return row && !cf_has_passed_repeat(row) && cf_case_can_repeat(item->instance.cas) &&
+	       !cf_flag(row, "unrestored") &&
 	       (!cf_flag(row, "crashed") || runner->target->profile->launcher);
 }
 

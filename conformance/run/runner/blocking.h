@@ -1,20 +1,21 @@
-/* Keeps one confirmed fault from failing, or delaying, every case that needs the same request. Such a case is
- * inconclusive, and its row names the fault's row. */
+/* Keeps one confirmed fault from failing, or delaying, every case that needs the same thing. */
 #ifndef KASSAY_CONFORMANCE_BLOCKING_H
 #define KASSAY_CONFORMANCE_BLOCKING_H
 
-#include "conformance/run/runner/work.h"
+#include "conformance/run/runner/facts.h"
 
-/* An entry for target/broken.h whose cause is this row. */
-struct cf_break cf_break_for(const struct cf_runner *runner, json_t *row, struct cf_failed_request request);
-/* The item has crashed the broker, or got no response although it ran alone. Its request is no longer sent. Depending
- * on what the broker has served, that holds for its API, its version or its shape. No case may be running. */
-void cf_withhold_request(struct cf_work *work, size_t i);
+struct cf_block {
+	enum cf_hindrance hindrance;
+	size_t cause;
+};
 
-/* Returns a new row if the item must not run, or NULL: other versions of its case have crashed the broker, or it needs
- * a restart, which loses records or does not end in time. */
-json_t *cf_row_if_blocked(const struct cf_work *work, size_t i);
-/* Counts the item under a failed basic if it has shown that basic's symptom, and nothing else. */
-void cf_block_if_same_as_basic(struct cf_work *work, size_t i);
+/* Why a task that has no attempt so far must not run. */
+struct cf_block cf_block_of(const struct cf_facts *facts, size_t task);
+
+/* Orders that later cases learn of a request that does not work. No attempt may be running. */
+void cf_break_order(struct cf_facts *facts, size_t cause, struct cf_break request, int lowest_version);
+/* The ending has crashed the broker, or got no response although it ran alone. If `cause` fails for that, its request
+ * is no longer sent. Depending on what the broker has served, that holds for its API, its version or its shape. */
+void cf_withhold_request(struct cf_facts *facts, size_t cause, const struct cf_ending *ending);
 
 #endif

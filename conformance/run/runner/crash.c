@@ -12,8 +12,17 @@
 /* The flags of cf_trail_request() that speak against a request, the strongest first. */
 static const char *const excuses[] = {"unlikely", "familiar", "held"};
 
+unsigned cf_request_excuses(json_t *request)
+{
+	unsigned weight = 0;
+
+	for (size_t i = 0; i < sizeof excuses / sizeof *excuses; i++)
+		weight = 2 * weight + cf_flag(request, excuses[i]);
+	return weight;
+}
+
 /* Whether a request of the case went out on a connection that then ended or fell silent. */
-static bool lost_connection(json_t *row)
+bool cf_row_lost_connection(json_t *row)
 {
 	json_t *step;
 	size_t i;
@@ -22,12 +31,6 @@ static bool lost_connection(json_t *row)
 		if (json_object_get(step, "requestHex") && strcmp(cf_text(step, "connection"), "kept") != 0)
 			return true;
 	return false;
-}
-
-static void set_verdict(json_t *row, enum cf_verdict verdict, const char *reason)
-{
-	json_object_set_new(row, "verdict", json_string(cf_verdict_word(verdict)));
-	json_object_set_new(row, "reason", json_string(reason));
 }
 
 static void list_ids(json_t *rows, char *note, size_t size)
@@ -52,7 +55,7 @@ static void list_unanswered(json_t *rows, char *note, size_t size)
 	size_t i, count = 0;
 
 	json_array_foreach (rows, i, row) {
-		json_t *step = json_object_get(row, CF_LAST_REQUEST);
+		json_t *step = json_object_get(row, "request");
 
 		snprintf(request, sizeof request, "%s %lld", cf_text(step, "api"), cf_integer(step, "version", 0));
 		if (*cf_text(step, "api") && !cf_flag(step, "unlikely"))
@@ -68,16 +71,6 @@ static void list_unanswered(json_t *rows, char *note, size_t size)
 	if (count > 0)
 		snprintf(note + strlen(note), size - strlen(note), ".");
 	json_decref(cases);
-}
-
-void cf_acquit(json_t *row)
-{
-	set_verdict(row, CF_INCONCLUSIVE,
-		    "a broker went down or stopped responding while this case was running, but nothing shows that the "
-		    "case caused it");
-	cf_row_set_kind(row, CF_KIND_NOT_REACHED);
-	json_object_del(row, "crashed");
-	json_object_del(row, "suspected");
 }
 
 /* Once the broker is gone, any request goes without a response. */
@@ -96,113 +89,74 @@ static void drop_consequences(json_t *row)
 	json_decref(kept);
 }
 
-/* Fails the row and makes the request of its trail a step. `after` gets ", after ListOffsets 3", or "". */
-static void convict(json_t *row, const char *when, bool is_guess, char *after, size_t size)
+/* Writes ", after ListOffsets 3", or "", and returns `after`. */
+static const char *name_request(json_t *request, char *after, size_t size)
 {
-	json_t *step = json_object_get(row, CF_LAST_REQUEST);
-	char reason[300];
+	if (*cf_text(request, "api"))
+		snprintf(after, size, ", after %s %lld (API and version of the last request)", cf_text(request, "api"),
+			 cf_integer(request, "version", 0));
+	else
+		snprintf(after, size, "%s", request ? ", after receiving bytes that are not a recognized request" : "");
+	return after;
+}
 
-	*after = '\0';
-	if (*cf_text(step, "api"))
-		snprintf(after, size, ", after %s %lld (API and version of the last request)", cf_text(step, "api"),
-			 cf_integer(step, "version", 0));
-	else if (step)
-		snprintf(after, size, ", after receiving bytes that are not a recognized request");
-	snprintf(reason, sizeof reason, "the target crashed or stopped responding during %s%s%s", when, after,
-		 is_guess ? "; that request is a guess" : "");
-	set_verdict(row, CF_FAIL, reason);
-	cf_row_set_kind(row, CF_KIND_CRASHED);
+void cf_row_describe_crash(json_t *row, json_t *request, const char *when, bool is_guess)
+{
+	json_t *step = json_copy(request);
+	char after[100];
+
+	json_object_set_new(row, "reason",
+			    json_sprintf("the target crashed or stopped responding during %s%s%s", when,
+					 name_request(request, after, sizeof after),
+					 is_guess ? "; that request is a guess" : ""));
 	drop_consequences(row);
 	json_object_set_new(row, "crashed", json_true());
-	set_verdict(step, CF_FAIL, "the broker stopped responding after this request");
+	if (is_guess)
+		json_object_set_new(row, "suspected", json_true());
 	json_object_del(step, "sentAt");
 	for (size_t i = 0; i < sizeof excuses / sizeof *excuses; i++)
 		json_object_del(step, excuses[i]);
-	json_object_set_new(step, "verb", json_string("crash"));
-	json_array_append(json_object_get(row, "steps"), step);
+	json_object_update_new(step, json_pack("{s:s, s:s, s:s}", "verdict", "fail", "reason",
+					       "the broker stopped responding after this request", "verb", "crash"));
+	json_array_append_new(json_object_get(row, "steps"), step);
 }
 
-bool cf_was_sent_before(json_t *x, json_t *y)
+/* A broker that did not start again was not brought down by a request. The profile's restart command has failed if it
+ * has left the broker down even with its original configuration. */
+enum cf_restart_fault cf_row_restart_fault(json_t *row)
 {
-	for (size_t i = 0; i < sizeof excuses / sizeof *excuses; i++)
-		if (cf_flag(x, excuses[i]) != cf_flag(y, excuses[i]))
-			return x && cf_flag(y, excuses[i]);
-	return cf_integer(x, "sentAt", INT64_MAX) < cf_integer(y, "sentAt", INT64_MAX);
-}
-
-/* A broker that did not start again was not brought down by a request. The first case that waited for it reports it. */
-static bool blame_restart(json_t *suspects, size_t *culprit, char *note, size_t size)
-{
-	json_t *row, *failed = NULL;
+	json_t *step;
 	size_t i;
 
-	json_array_foreach (suspects, i, row) {
-		if (!failed && cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_NO_RESTART) {
-			failed = row;
-			*culprit = i;
-		}
-	}
-	if (!failed)
-		return false;
-	json_array_foreach (suspects, i, row)
-		if (row != failed && cf_row_verdict(row) != CF_PASS)
-			cf_acquit(row);
-	json_object_set_new(failed, "crashed", json_true());
-	snprintf(note, size, "The broker did not start again during %s.", cf_text(failed, "id"));
-	return true;
-}
-
-/* Whether the profile's restart command has left the broker down, even with its original configuration. */
-static bool is_restart_broken(json_t *row)
-{
-	json_t *steps = json_object_get(row, "steps"), *step;
-	size_t i;
-
-	json_array_foreach (steps, i, step)
+	if (cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == CF_KIND_NO_RESTART)
+		return CF_BROKER_DID_NOT_START;
+	json_array_foreach (json_object_get(row, "steps"), i, step)
 		if (strcmp(cf_text(step, "verb"), "restart") == 0 &&
 		    (cf_row_verdict(step) == CF_INCONCLUSIVE ||
 		     (cf_row_verdict(row) == CF_PASS && cf_flag(row, "unrestored"))))
-			return true;
-	return false;
+			return CF_RESTART_COMMAND_FAILED;
+	return CF_RESTART_WORKED;
 }
 
-/* Of staggered cases the last is the culprit: the target had survived the earlier ones when it started. */
-size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size)
+void cf_note_culprit(json_t *row, json_t *request, char *note, size_t size)
 {
-	size_t candidates = 0, culprit = 0, i;
+	enum cf_restart_fault fault = cf_row_restart_fault(row);
 	char after[100];
-	json_t *row;
-	bool certain;
 
-	if (blame_restart(suspects, &culprit, note, size))
-		return culprit;
-	if (is_restart_broken(json_array_get(suspects, 0))) {
-		snprintf(note, size, "The restart command left the broker down during %s.",
-			 cf_text(json_array_get(suspects, 0), "id"));
-		return 0;
-	}
-	json_array_foreach (suspects, i, row) {
-		bool is_earlier =
-			cf_was_sent_before(json_object_get(row, CF_LAST_REQUEST),
-					   json_object_get(json_array_get(suspects, culprit), CF_LAST_REQUEST));
+	if (fault == CF_BROKER_DID_NOT_START)
+		snprintf(note, size, "The broker did not start again during %s.", cf_text(row, "id"));
+	else if (fault == CF_RESTART_COMMAND_FAILED)
+		snprintf(note, size, "The restart command left the broker down during %s.", cf_text(row, "id"));
+	else
+		snprintf(note, size, "The broker stopped responding during %s%s.", cf_text(row, "id"),
+			 name_request(request, after, sizeof after));
+}
 
-		if (staggered ? lost_connection(row) : is_earlier)
-			culprit = i;
-		candidates += lost_connection(row);
-		if (cf_row_verdict(row) != CF_PASS)
-			cf_acquit(row);
-	}
-	certain = json_array_size(suspects) == 1 || (staggered && candidates > 0);
+void cf_note_suspects(json_t *suspects, char *note, size_t size)
+{
 	snprintf(note, size, "The broker stopped responding during one of these cases (--jobs 1 shows which): ");
 	list_ids(suspects, note, size);
 	list_unanswered(suspects, note, size);
-	row = json_array_get(suspects, culprit);
-	convict(row, certain ? "this case" : "this case or a concurrent one", !certain, after, sizeof after);
-	if (certain)
-		snprintf(note, size, "The broker stopped responding during %s%s.", cf_text(row, "id"), after);
-	else
-		json_object_set_new(row, "suspected", json_true());
-	return culprit;
 }
 
 json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size)
@@ -211,13 +165,16 @@ json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size)
 
 	if (trail->request.n == 0 || (!trail->refused && cf_target_is_alive(trail->target)))
 		return NULL;
-	json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:i, s:[], s:o}", "id", CF_SETUP ".target", "family",
+	json_t *request = cf_trail_request(trail);
+	json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:[]}", "id", CF_SETUP ".target", "family",
 				CF_SETUP, "title", "The broker stays up during the set-up requests of a run", "level",
-				"must", "alternative", "", "ms", 0, "steps", CF_LAST_REQUEST, cf_trail_request(trail));
+				"must", "verdict", "fail", "alternative", "", "ms", 0, "steps");
 
-	convict(row, "set-up", false, after, sizeof after);
-	json_object_del(row, CF_LAST_REQUEST);
-	snprintf(note, size, "The broker stopped responding during set-up%s.", after);
+	cf_row_set_kind(row, CF_KIND_CRASHED);
+	cf_row_describe_crash(row, request, "set-up", false);
+	snprintf(note, size, "The broker stopped responding during set-up%s.",
+		 name_request(request, after, sizeof after));
+	json_decref(request);
 	return cf_redact_take(row);
 }
 

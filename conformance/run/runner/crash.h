@@ -1,26 +1,23 @@
-/* Attributes the loss of a target to the cases that were running, and brings the target back. */
+/* Describes the loss of a target, and brings the target back. loss.c decides who is to blame. */
 #ifndef KASSAY_CONFORMANCE_CRASH_H
 #define KASSAY_CONFORMANCE_CRASH_H
 
 #include <signal.h>
 #include <stdatomic.h>
 
+#include "conformance/run/runner/ending.h"
 #include "conformance/target/trail.h"
 
-/* The member in which a suspect's row holds cf_trail_request() until the culprit is known. */
-#define CF_LAST_REQUEST "lastRequest"
+/* For struct cf_ending. A `request` is one of cf_trail_request(), or NULL. */
+unsigned cf_request_excuses(json_t *request);
+bool cf_row_lost_connection(json_t *row);
+enum cf_restart_fault cf_row_restart_fault(json_t *row);
 
-/* suspects are the rows of those cases, in the order of their start. The likeliest one fails with "crashed": true and
- * gets its unanswered request as a further step, and "suspected": true if that is a guess. The others become
- * inconclusive unless they passed. note gets the explanation. Returns the index of the culprit. */
-size_t cf_blame_crash(json_t *suspects, bool staggered, char *note, size_t size);
-
-/* Whether the first of two such requests is the likelier cause. Of those that nothing speaks against, that is the one
- * that was sent earlier. */
-bool cf_was_sent_before(json_t *x, json_t *y);
-
-/* Makes the row of a case that was running, but is not the culprit, inconclusive. */
-void cf_acquit(json_t *row);
+/* Gives the row of a crash "crashed": true, its reason, and the request as a further step. `when` follows "during". */
+void cf_row_describe_crash(json_t *row, json_t *request, const char *when, bool is_guess);
+/* Both write the sentences with which a run stops. Each suspect is {"id", "request"}. */
+void cf_note_culprit(json_t *row, json_t *request, char *note, size_t size);
+void cf_note_suspects(json_t *suspects, char *note, size_t size);
 
 /* Returns the row "setup.target", new, if the target was lost while the trail was recorded; otherwise NULL. */
 json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size);

@@ -1,228 +1,383 @@
+/* On a broker that hangs, every case times out, and none is to blame. So a task that has gone wrong stays unchecked
+ * until the basics have worked again. They run as probes beside the other cases: after every few such tasks, at once if
+ * a request that has worked falls silent, and before and after each round of confirmations.
+ *
+ * A basic that fails makes the broker ailing. The run lets all attempts end, and tries that basic again, with a
+ * client's patience if this is the first hang. If it fails again, the unchecked attempts are void, and the broker is
+ * restarted. The two likeliest of those cases then run alone, each followed by the basic. As with a crash (loss.c), one
+ * is convicted only if it was the first after a restart. Otherwise the hang gets a row of its own.
+ *
+ * A hang lasts if the broker cannot be restarted, a restart does not cure it, or hangs have spent their budget. The
+ * basic then gets a detour, or its request blocks the cases that need it. */
 #include "conformance/run/runner/health.h"
 
-#include <stdio.h>
 #include <sys/param.h>
 
-#include "conformance/run/runner/basics.h"
-#include "conformance/run/runner/blocking.h"
-#include "conformance/run/runner/crash.h"
-#include "conformance/run/runner/recovery.h"
-#include "conformance/suite/access.h"
+#include "conformance/run/runner/budget.h"
+#include "conformance/run/runner/conclude.h"
+#include "conformance/run/runner/detour.h"
+#include "conformance/run/runner/loss.h"
+#include "conformance/run/runner/sequel.h"
 
-/* The basics run again after so many cases have gone wrong. Each false alarm doubles that. */
-enum { CASES_PER_CHECK = 8, MAX_DOUBLINGS = 8 };
-/* After the first hangs that no case explains, a restart must have been worth so many cases to be tried again. */
-enum { FREE_RESTARTS = 2, CASES_PER_RESTART = 48 };
+/* The basics run again after so many tasks have gone wrong. Each false alarm doubles that. */
+enum { TASKS_PER_CHECK = 8, MAX_DOUBLINGS = 8 };
 enum { SUSPECTS_TRIED = 2 };
+/* The remedies of cf_note_unexplained(). Each is worth a restart, whatever hangs have cost. */
+enum { REMEDIES = 2 };
+/* The rank of a task that the hang has voided, until it has been tried. */
+enum { UNTRIED = -1 };
 
-/* A basic is of interest if it is the first, or uses an API at which a case has stopped since the last check. */
-static bool is_of_interest(const struct cf_work *work, size_t basic)
+/* ---- checks ---- */
+
+static void probe(struct cf_facts *facts, size_t basic, bool is_patient)
 {
-	struct cf_api_set used = cf_case_apis(cf_work_item(work, basic)->instance.cas);
+	bool follows_restart = facts->health.phase >= CF_CURING;
 
-	for (size_t i = 0; basic > 0 && i < work->next; i++) {
-		const struct cf_task *task = &work->tasks[i];
+	facts->health.probe =
+		cf_probe_add(facts, basic, (struct cf_mode){.is_patient = is_patient, .keeps_topics = follows_restart});
+}
 
-		if (task->is_unchecked && task->ending.stuck.outcome && task->ending.stuck.api < KC_API_KEYS &&
-		    (used.has[task->ending.stuck.api] ||
-		     (used.has[KW_API_JoinGroup] && cf_row_kind(task->ending.row) == CF_KIND_GROUP_STALLS)))
+static bool is_broken(const struct cf_facts *facts, size_t probe)
+{
+	struct cf_conclusion conclusion = cf_conclude(facts, probe);
+
+	return cf_is_broken(&conclusion);
+}
+
+static void mark_checked(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	for (size_t i = 0; health->unchecked > 0 && i < facts->items; i++)
+		facts->tasks[i].is_unchecked = false;
+	health->phase = CF_HEALTHY;
+	health->on_trial = CF_NO_TASK;
+	health->unchecked = 0;
+	health->suspicious = (struct cf_api_set){0};
+	health->is_urgent = false;
+}
+
+/* The set-up of the run creates and deletes a topic, so that may have hung the broker before the first case. */
+static bool has_hung_at_start(const struct cf_facts *facts)
+{
+	const struct cf_task *opening = &facts->tasks[0];
+
+	return opening->nature->is_opening && opening->state == CF_IS_UNCONFIRMED && facts->terms.can_restart &&
+	       facts->health.hangs == 0 && opening->last->stuck.api == KW_API_CreateTopics &&
+	       opening->last->stuck.outcome == CF_GOT_SILENCE && opening->last->was_version_served;
+}
+
+/* A basic is of interest if it is the first, or uses an API at which an unchecked task has stopped. */
+static bool is_of_interest(const struct cf_facts *facts, size_t basic)
+{
+	const struct cf_task *task = &facts->tasks[basic];
+
+	for (int api = 0; task->is_sound && api < KC_API_KEYS; api++)
+		if (basic == 0 || (task->nature->apis.has[api] && facts->health.suspicious.has[api]))
 			return true;
-	}
-	return basic == 0;
+	return false;
 }
 
-static json_t *report_hang(struct cf_work *work, size_t basic, struct cf_ending *broken)
+static void check_from(struct cf_facts *facts, size_t basic)
 {
-	char suffix[CF_CAUSE_SIZE];
-
-	json_object_set_new(broken->row, "when", json_string("after the broker has served it earlier in the run"));
-	snprintf(suffix, sizeof suffix, CF_LATER ".%s",
-		 broken->stuck.outcome ? kw_api_name(broken->stuck.api) : "data");
-	return cf_basic_report(work, basic, broken, suffix);
-}
-
-/* Returns the ending of the first basic that is broken now, or one without a row. *basic gets its index. */
-static struct cf_ending find_broken(struct cf_work *work, bool is_patient, size_t *basic)
-{
-	for (*basic = 0; *basic < work->runner->items.n && cf_work_item(work, *basic)->stage == CF_BASICS; ++*basic) {
-		pthread_mutex_lock(&work->lock);
-		bool is_due = work->tasks[*basic].is_sound && is_of_interest(work, *basic);
-
-		pthread_mutex_unlock(&work->lock);
-		if (!is_due || *work->runner->stop)
+	for (; basic < facts->items && facts->tasks[basic].nature->stage == CF_BASICS; basic++) {
+		if (!is_of_interest(facts, basic))
 			continue;
-		struct cf_ending ending = cf_basic_try(work, *basic, is_patient);
-
-		/* Wrong data counts, whatever a repeat shows. */
-		pthread_mutex_lock(&work->lock);
-		if (cf_shows_wrong_data(&ending.last) && !ending.lost && !ending.down && !work->lost)
-			report_hang(work, *basic, &ending);
-		pthread_mutex_unlock(&work->lock);
-		if (cf_basic_is_broken(&ending) && !*work->runner->stop)
-			return ending;
-		cf_ending_fini(&ending);
-	}
-	return (struct cf_ending){0};
-}
-
-static void note_health(struct cf_work *work)
-{
-	for (size_t i = 0; i < work->next; i++)
-		work->tasks[i].is_unchecked = false;
-	work->unchecked = 0;
-}
-
-/* A basic would disturb the restarts that cases share, and the blame for a frame's crash. */
-void cf_health_watch(struct cf_work *work, size_t i)
-{
-	const struct cf_item *item = cf_work_item(work, i);
-	size_t basic;
-
-	pthread_mutex_lock(&work->lock);
-	bool is_due = work->unchecked >= (size_t)CASES_PER_CHECK << MIN(work->false_alarms, MAX_DOUBLINGS) &&
-		      work->stage > CF_BASICS && !work->is_checking && !work->is_ailing && !work->lost &&
-		      !item->staggered && !cf_instance_bounce(&item->instance);
-
-	work->is_checking |= is_due;
-	pthread_mutex_unlock(&work->lock);
-	if (!is_due)
+		facts->health.phase = CF_CHECKING;
+		probe(facts, basic, false);
 		return;
-	struct cf_ending broken = find_broken(work, false, &basic);
+	}
+	mark_checked(facts);
+}
 
-	if (broken.row && work->hangs == 0)
-		cf_basic_announce(work, &broken);
-	pthread_mutex_lock(&work->lock);
-	work->is_checking = false;
-	work->is_ailing = broken.row != NULL;
-	if (!broken.row)
-		note_health(work);
-	pthread_mutex_unlock(&work->lock);
-	cf_ending_fini(&broken);
+static void report(struct cf_facts *facts, size_t probe)
+{
+	size_t finding = cf_finding_add(facts, probe, CF_ROLE_HANG);
+	struct cf_task *task = &facts->tasks[finding];
+
+	if (finding != probe)
+		return;
+	task->broken_api = cf_culprit(task->last).api;
+	task->state = CF_IS_ENDED;
+	facts->has_failure = true;
+}
+
+/* Wrong data counts, whatever a repeat shows. A crash is not a hang, and loss.c has reported it. */
+static void judge_check(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+	const struct cf_task *task = &facts->tasks[health->probe];
+
+	if (task->wrong_data && !task->blame && !facts->tasks[task->item].wrong_data)
+		report(facts, health->probe);
+	if (task->blame || !is_broken(facts, health->probe)) {
+		check_from(facts, task->item + 1);
+		return;
+	}
+	health->phase = CF_AILING;
+	health->began_at = task->begun_at - task->last->ms;
+	if (health->hangs == 0)
+		cf_errand_add(facts, (struct cf_order){.command = CF_DO_ANNOUNCE, .task = health->probe});
+}
+
+void cf_health_watch(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+	size_t threshold = (size_t)TASKS_PER_CHECK << MIN(health->false_alarms, MAX_DOUBLINGS);
+
+	if (facts->is_stopped || facts->loss.phase != CF_BROKER_UP || facts->detour.phase != CF_NO_DETOUR ||
+	    facts->is_confirming)
+		return;
+	if (health->phase == CF_CHECKING && facts->tasks[health->probe].state == CF_IS_ENDED)
+		judge_check(facts);
+	else if (health->phase == CF_HEALTHY && (health->is_urgent || health->unchecked >= threshold) &&
+		 facts->tasks[0].state >= CF_IS_ENDED)
+		check_from(facts, 0);
+}
+
+bool cf_health_check(struct cf_facts *facts)
+{
+	if (facts->health.unchecked == 0)
+		return false;
+	if (has_hung_at_start(facts)) {
+		facts->health.phase = CF_RECHECKING;
+		facts->health.began_at = facts->tasks[0].begun_at;
+		probe(facts, 0, true);
+	} else {
+		check_from(facts, 0);
+	}
+	return true;
 }
 
 /* ---- a hang ---- */
 
-static bool is_worth_a_restart(const struct cf_work *work)
+/* What the hang has made of a case is no evidence, unless its row is out already. */
+static void void_unchecked(struct cf_facts *facts)
 {
-	return !work->is_incurable && cf_can_restart_hung(work->runner->target) &&
-	       (work->hangs - work->explained_hangs <= FREE_RESTARTS ||
-		work->next - work->next_at_hang >= CASES_PER_RESTART);
-}
+	for (size_t i = facts->first_open; i < facts->items; i++) {
+		struct cf_task *task = &facts->tasks[i];
 
-static bool restart(struct cf_work *work)
-{
-	struct kt_err err = {0};
-
-	work->runner->crashes++;
-	if (cf_restart_hung(work->runner->target, &err) && !*work->runner->stop)
-		snprintf(work->runner->stopped, sizeof work->runner->stopped,
-			 "The broker no longer served basic requests, and could not be restarted: %s.", err.text);
-	return err.code == KT_OK;
-}
-
-/* A broker may need time to load its state. If that state is the fault, no further restart is tried. */
-static bool is_cured_by_restart(struct cf_work *work, size_t basic)
-{
-	if (!restart(work))
-		return false;
-	struct cf_ending ending = cf_basic_try(work, basic, true);
-
-	work->is_incurable = cf_basic_is_broken(&ending);
-	cf_ending_fini(&ending);
-	return !work->is_incurable;
-}
-
-/* What the hang has made of a case is no evidence, unless the row is out already. */
-static void mark_suspects(struct cf_work *work)
-{
-	for (size_t i = 0; i < work->next; i++) {
-		struct cf_task *task = &work->tasks[i];
-
-		task->is_suspect = task->is_unchecked && !cf_work_item(work, i)->is_reported &&
-				   !cf_shows_wrong_data(&task->ending.last);
-		if (task->is_suspect)
-			task->is_example = false;
-	}
-}
-
-/* Runs the likeliest suspects alone. Returns whether one of them has made the broker hang again. */
-static bool find_culprit(struct cf_work *work, size_t basic)
-{
-	size_t i;
-
-	for (int tries = 0; tries < SUSPECTS_TRIED && cf_work_goes_on(work) && cf_recovery_likeliest(work, &i);
-	     tries++) {
-		cf_trial_forget(&work->tasks[i].trial);
-		cf_work_run_item(work, i, false);
-		if (work->lost)
-			return false;
-		struct cf_ending after = cf_basic_try(work, basic, false);
-		bool hangs = cf_basic_is_broken(&after) && cf_work_goes_on(work);
-
-		cf_ending_fini(&after);
-		if (!hangs)
+		if (!task->is_unchecked || task->state == CF_IS_REPORTED || task->state == CF_IS_AGING ||
+		    task->wrong_data || task->blame || task->hindrance)
 			continue;
-		work->tasks[i].ending.lost = true;
-		work->tasks[i].awaits_repeat = false;
-		cf_recovery_convict(&work->tasks[i].ending);
-		cf_withhold_request(work, i);
-		is_cured_by_restart(work, basic);
-		return true;
+		task->count = 0;
+		task->is_example = task->was_retried = false;
+		task->rests_on = CF_NO_TASK;
+		cf_task_requeue(facts, i, CF_AIM_RESULT);
+		task->rank = UNTRIED;
 	}
-	return false;
+	for (int cause = 0; cause < CF_CAUSES; cause++)
+		if (facts->budget.of[cause].example == CF_NO_TASK)
+			facts->budget.of[cause] = (struct cf_cost){.example = CF_NO_TASK};
 }
 
-static void handle_hang(struct cf_work *work, size_t basic, struct cf_ending *broken)
+static int64_t elapsed_ms(const struct cf_facts *facts)
 {
-	work->hangs++;
-	mark_suspects(work);
-	if (!is_worth_a_restart(work) || !is_cured_by_restart(work, basic)) {
-		struct cf_ending other = cf_basic_work_around(work, basic, broken, report_hang(work, basic, broken));
+	return facts->now - facts->health.began_at;
+}
 
-		work->tasks[basic].is_sound = other.row && !cf_basic_is_broken(&other);
-		cf_ending_fini(&other);
-	} else if (find_culprit(work, basic)) {
-		work->explained_hangs++;
+static bool is_worth_a_restart(const struct cf_facts *facts)
+{
+	const struct cf_cost *outages = &facts->budget.outages;
+
+	return facts->terms.can_restart && !facts->health.is_incurable &&
+	       (facts->remedies < REMEDIES || outages->is_known ||
+		outages->ms + (double)elapsed_ms(facts) < CF_BUDGET_MS);
+}
+
+static void restart(struct cf_facts *facts)
+{
+	facts->postpones_deletions |= facts->terms.has_launcher;
+	facts->health.phase = CF_CURING;
+	cf_errand_add(facts, (struct cf_order){.command = CF_DO_RESTART});
+}
+
+/* A broker may need time to load its state, so it gets patience. */
+void cf_health_note_restart(struct cf_facts *facts, bool is_back)
+{
+	cf_begin_life(facts);
+	facts->is_stopped |= !is_back;
+	if (is_back)
+		probe(facts, facts->tasks[facts->health.hang].item, true);
+}
+
+static void endure(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+	size_t finding = cf_finding_add(facts, health->hang, CF_ROLE_HANG);
+
+	if (facts->tasks[finding].last->stuck.outcome == CF_GOT_SILENCE && cf_is_in_set_up(facts->tasks[finding].last))
+		health->lasting_hang = finding;
+	mark_checked(facts);
+	cf_detour_begin(facts, finding);
+}
+
+static void handle_hang(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	health->hang = health->probe;
+	/* Each workflow's plainest case runs before a second culprit is sought. */
+	health->trials = health->hangs++ == 0 || facts->first_uncalled >= facts->items ||
+					 facts->tasks[facts->first_uncalled].nature->stage == CF_DEPTH
+				 ? SUSPECTS_TRIED
+				 : 0;
+	void_unchecked(facts);
+	if (is_worth_a_restart(facts))
+		restart(facts);
+	else
+		endure(facts);
+}
+
+static void leave_unexplained(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	report(facts, health->hang);
+	cf_note_unexplained(facts, cf_finding_add(facts, health->hang, CF_ROLE_HANG), elapsed_ms(facts));
+	facts->has_deleted_in_life = false;
+	mark_checked(facts);
+}
+
+/* A case that hung in its set-up had not sent a request of its own. One that deletes topics does no more than every
+ * clean-up. */
+static size_t likeliest_untried(const struct cf_facts *facts)
+{
+	size_t best = CF_NO_TASK;
+
+	for (size_t i = facts->first_open; i < facts->items; i++) {
+		const struct cf_task *task = &facts->tasks[i];
+
+		if (task->state == CF_IS_DUE && task->rank == UNTRIED && task->nature->can_repeat &&
+		    !cf_is_in_set_up(task->last) && !task->nature->apis.has[KW_API_DeleteTopics] &&
+		    (best == CF_NO_TASK || cf_is_likelier(task->last, facts->tasks[best].last)))
+			best = i;
+	}
+	return best;
+}
+
+static void try_next_suspect(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	if (health->on_trial == CF_NO_TASK && health->trials-- > 0)
+		health->on_trial = likeliest_untried(facts);
+	if (health->on_trial == CF_NO_TASK) {
+		leave_unexplained(facts);
+		return;
+	}
+	health->phase = CF_TRYING;
+	cf_task_queue(&facts->tasks[health->on_trial], CF_AIM_BLAME);
+}
+
+static void judge_cure(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	health->is_incurable = is_broken(facts, health->probe);
+	if (health->is_incurable)
+		endure(facts);
+	else if (health->on_trial != CF_NO_TASK && facts->tasks[health->on_trial].blame)
+		mark_checked(facts);
+	else
+		try_next_suspect(facts);
+}
+
+static void judge_trial(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+	struct cf_task *task = &facts->tasks[health->on_trial];
+
+	if (!is_broken(facts, health->probe)) {
+		if (task->state == CF_IS_HELD)
+			cf_task_release(facts, health->on_trial);
+		health->on_trial = CF_NO_TASK;
+		try_next_suspect(facts);
+		return;
+	}
+	if (task->state == CF_IS_HELD && facts->attempts_in_life == 1) {
+		cf_blame_outage(facts, health->on_trial, CF_CONVICTED, elapsed_ms(facts));
+	} else if (task->state == CF_IS_HELD) {
+		task->count = 0;
+		cf_task_requeue(facts, health->on_trial, CF_AIM_RESULT);
+	}
+	if (!task->blame && task->state != CF_IS_DUE)
+		health->on_trial = CF_NO_TASK;
+	restart(facts);
+}
+
+/* A hang that has the symptom of an earlier one needs no confirmation. */
+static bool is_known_hang(const struct cf_facts *facts)
+{
+	const struct cf_health *health = &facts->health;
+	struct cf_failed_request now = facts->tasks[health->probe].last->stuck;
+
+	return health->hangs > 0 && now.outcome == CF_GOT_SILENCE && facts->terms.can_restart &&
+	       facts->tasks[health->hang].last->stuck.api == now.api &&
+	       facts->tasks[health->hang].last->stuck.outcome == now.outcome;
+}
+
+static void recheck(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	if (is_known_hang(facts)) {
+		handle_hang(facts);
+		return;
+	}
+	health->phase = CF_RECHECKING;
+	probe(facts, facts->tasks[health->probe].item, health->hangs == 0);
+}
+
+static void judge_recheck(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+	const struct cf_task *task = &facts->tasks[health->probe];
+
+	if (task->blame || !is_broken(facts, health->probe)) {
+		health->false_alarms++;
+		check_from(facts, task->item + 1);
+		return;
+	}
+	/* The budget does not count a confirmation. */
+	if (task->mode.is_patient)
+		health->began_at += facts->now - task->begun_at;
+	handle_hang(facts);
+}
+
+static void abandon(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	if (health->phase >= CF_CURING && (health->on_trial == CF_NO_TASK || !facts->tasks[health->on_trial].blame))
+		report(facts, health->hang);
+	mark_checked(facts);
+}
+
+bool cf_health_step(struct cf_facts *facts)
+{
+	struct cf_health *health = &facts->health;
+
+	if (health->phase == CF_HEALTHY)
+		return false;
+	if (facts->is_stopped) {
+		abandon(facts);
+	} else if (health->phase == CF_CHECKING) {
+		judge_check(facts);
+	} else if (health->phase == CF_AILING) {
+		recheck(facts);
+	} else if (health->phase == CF_RECHECKING) {
+		judge_recheck(facts);
+	} else if (health->phase == CF_CURING) {
+		judge_cure(facts);
+	} else if (health->phase == CF_JUDGING) {
+		judge_trial(facts);
+	} else if (facts->tasks[health->on_trial].blame) {
+		mark_checked(facts); /* it has crashed the broker instead */
 	} else {
-		report_hang(work, basic, broken);
+		health->phase = CF_JUDGING;
+		/* Only the first attempt after a restart can be convicted, and that needs patience. */
+		probe(facts, facts->tasks[health->hang].item, facts->attempts_in_life == 1);
 	}
-	work->next_at_hang = work->next;
-	for (size_t i = 0; i < work->next && !work->lost; i++) {
-		struct cf_task *task = &work->tasks[i];
-
-		if (!task->is_suspect)
-			continue;
-		cf_trial_forget(&task->trial);
-		task->is_suspect = task->awaits_repeat = false;
-		task->is_queued = true;
-	}
-}
-
-/* A basic must fail twice. The first hang is confirmed with a client's patience, and later ones without. */
-bool cf_health_restore(struct cf_work *work)
-{
-	bool was_ailing = work->is_ailing, held_rows = work->holds_rows;
-	size_t basic;
-
-	work->is_ailing = false;
-	if (work->unchecked == 0 || work->stage == CF_BASICS || !cf_work_goes_on(work))
-		return false;
-	struct cf_ending broken = was_ailing ? (struct cf_ending){0} : find_broken(work, false, &basic);
-
-	if (broken.row && work->hangs == 0)
-		cf_basic_announce(work, &broken);
-	if (was_ailing || broken.row) {
-		cf_ending_fini(&broken);
-		broken = find_broken(work, work->hangs == 0, &basic);
-	}
-	bool hangs = broken.row != NULL;
-
-	work->false_alarms += was_ailing && !hangs;
-	work->holds_rows = true;
-	if (hangs)
-		handle_hang(work, basic, &broken);
-	work->holds_rows = held_rows;
-	note_health(work);
-	cf_ending_fini(&broken);
-	return hangs;
+	return true;
 }

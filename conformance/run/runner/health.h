@@ -1,14 +1,18 @@
-/* Notices a broker that still responds to a handshake, but no longer serves the basics. It runs them again whenever
- * several cases have gone wrong. */
+/* Notices a broker that still responds to a handshake, but no longer serves the basics. */
 #ifndef KASSAY_CONFORMANCE_HEALTH_H
 #define KASSAY_CONFORMANCE_HEALTH_H
 
-#include "conformance/run/runner/work.h"
+#include "conformance/run/runner/facts.h"
 
-/* For the thread that has just run item i. It may set work->is_ailing. */
-void cf_health_watch(struct cf_work *work, size_t i);
-/* No case may be running. If the broker hangs, this reports it and restarts the broker, or else blocks what needs the
- * broken request. The cases that the hang has stopped then run again. Returns whether that has happened. */
-bool cf_health_restore(struct cf_work *work);
+/* After each fact. It begins and continues the checks that run beside other attempts. */
+void cf_health_watch(struct cf_facts *facts);
+void cf_health_note_restart(struct cf_facts *facts, bool is_back);
+
+/* Nothing may be running for these two. */
+
+/* Begins a check, unless every task that has gone wrong is checked already. Returns whether it has changed anything. */
+bool cf_health_check(struct cf_facts *facts);
+/* Takes the next step, if there is one. */
+bool cf_health_step(struct cf_facts *facts);
 
 #endif

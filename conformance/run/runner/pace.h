@@ -2,9 +2,8 @@
 #ifndef KASSAY_CONFORMANCE_PACE_H
 #define KASSAY_CONFORMANCE_PACE_H
 
+#include "conformance/run/runner/facts.h"
 #include "conformance/run/runner/runner.h"
-
-enum { CF_NEAR_JOBS = 16, CF_MAX_JOBS = 64 };
 
 /* The default number of concurrent cases. */
 int cf_pace_jobs(const struct cf_target *target);

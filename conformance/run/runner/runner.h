@@ -8,6 +8,7 @@
 
 #include "conformance/base/run_name.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/runner/ending.h"
 #include "conformance/run/runner/instance.h"
 #include "conformance/run/verdict/policy.h"
 #include "lib/text/opt.h"
@@ -29,9 +30,6 @@ static inline bool cf_is_records_basic(const char *case_id)
 	return strcmp(case_id, "sanity.records") == 0;
 }
 
-/* What every client needs; the real clients; the core cases and the rules; all other cases. */
-enum cf_run_stage { CF_BASICS, CF_WITNESSES, CF_BREADTH, CF_DEPTH, CF_STAGES };
-
 struct cf_item {
 	struct cf_instance instance;
 	enum cf_run_stage stage;
@@ -42,6 +40,7 @@ struct cf_item {
 	bool staggered;                      /* starts when the one before has ended or stalled */
 	bool ages;                           /* starts first, and waits at its `age` step for its turn */
 	const char *disabled_by;             /* why: cf_left_out_by() */
+	atomic_bool has_ended;               /* its row may still wait for earlier ones */
 	atomic_bool is_reported;             /* on_row has had its row */
 };
 
@@ -71,8 +70,8 @@ bool cf_names_family(const struct cf_selection *selection, const char *family);
 bool cf_selects_only_cluster_wide(const struct cf_items *items);
 
 /* Is told of every row in order, as soon as it and those before it are there. A row that awaits a repeat comes
- * later. Called from one thread at a time. */
-typedef void cf_row_fn(void *arg, json_t *row, size_t done, size_t of);
+ * later. Called from the thread of cf_runner_run(). */
+typedef void cf_row_fn(void *arg, json_t *row);
 
 /* Is told that a stage other than the last has ended, and gets the rows so far. Called like cf_row_fn. */
 typedef void cf_stage_fn(void *arg, enum cf_run_stage stage, json_t *rows);
@@ -95,7 +94,6 @@ struct cf_runner {
 	bool repeats_passes;                 /* every item has passed in a baseline */
 	bool unordered;                      /* on_row does not wait for earlier rows */
 	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */
-	json_t *further_rows;                /* while it runs: failures of basics that have a row already */
 	char name[CF_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
 	int crashes;                         /* out: how often the target was lost */
 	char stopped[2400];                  /* out: why a supervised run stopped, or "" */

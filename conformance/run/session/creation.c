@@ -72,11 +72,13 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 	if (response)
 		cf_error_text(cf_at(response, "topics[0]"), trials->error_text, sizeof trials->error_text);
 	if (response && kc_now_ms() - trials->link.sent_at > target->profile->timeout)
-		target->limits->patient = true;
+		target->limits->is_slow = true;
 	/* The name is unique, so an existing topic comes from an attempt that timed out. */
 	if (error == KW_ERR_TOPIC_ALREADY_EXISTS)
 		error = 0;
-	if (!error || error == NO_RESPONSE || error == KW_ERR_REQUEST_TIMED_OUT)
+	/* A deletion may hang a young broker, which only a case can report. If the run has started the broker, the final
+	 * sweep takes these topics too. */
+	if ((!error || error == NO_RESPONSE || error == KW_ERR_REQUEST_TIMED_OUT) && !target->profile->launcher)
 		cf_leftover_delete_topic(target, name, &undeleted);
 	if (undeleted.code)
 		fprintf(stderr, "conformance: warning: %s\n", undeleted.text);

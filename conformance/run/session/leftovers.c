@@ -140,25 +140,39 @@ int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struc
 	return failure.code;
 }
 
+/* A broker that the run has started has no other runs. */
+static bool is_swept(const struct cf_target *target, json_t *name, const char *run_name)
+{
+	char text[NAME_SIZE];
+
+	return !*cf_leftover_text(name, text, sizeof text) || target->profile->launcher ||
+	       cf_has_run_name(text, target->profile->topicPrefix, run_name);
+}
+
 bool cf_leftovers_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err)
 {
-	struct kt_err unlisted = {0};
+	struct kt_err unlisted = {0}, first = {0};
 	json_t *names = target->keeps_topics ? NULL : cf_leftovers_find(target, CF_LEFT_TOPIC, &unlisted), *name;
-	char text[NAME_SIZE];
-	size_t i;
+	size_t left = 0, i;
 
 	cf_acls_sweep(target, run_name, err);
 	cf_cleanup_renew(target->limits);
 	json_array_foreach (names, i, name) {
 		int64_t start = kc_now_ms();
 
-		if (cf_cleanup_is_futile(target->limits, CF_CLEAN_TOPIC))
-			break;
-		if (!*cf_leftover_text(name, text, sizeof text) ||
-		    cf_has_run_name(text, target->profile->topicPrefix, run_name))
-			cf_cleanup_note(target->limits, CF_CLEAN_TOPIC, start,
-					cf_leftover_delete_topic(target, name, err) != KT_OK);
+		if (!is_swept(target, name, run_name))
+			continue;
+		bool is_futile = cf_cleanup_is_futile(target->limits, CF_CLEAN_TOPIC);
+		bool has_failed = is_futile || cf_leftover_delete_topic(target, name, &first) != KT_OK;
+
+		left += has_failed;
+		cf_cleanup_note(target->limits, CF_CLEAN_TOPIC, start, has_failed);
 	}
+	if (left > 1)
+		kt_fail(err, first.code, "%zu topics are left, which `%s --dry-run` lists: %s", left,
+			target->profile->cleanup, first.text);
+	else if (left > 0)
+		kt_fail(err, first.code, "%s", first.text);
 	json_decref(names);
 	return !target->keeps_topics && !unlisted.code && !err->code;
 }

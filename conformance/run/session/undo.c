@@ -264,7 +264,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 		    run->target->can[CF_CAN_MV_TOPIC_CONFIG].present)
 			clear_configs(run, item);
 	json_array_foreach(run->topics, i, item)
-		if (!run->target->keeps_topics)
+		if (!run->target->keeps_topics && !cf_trail_keeps_topic(run->target->limits))
 			delete_topic(run, json_string_value(item), own, sizeof own);
 	restore_points(run, note, size);
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */

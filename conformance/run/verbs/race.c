@@ -15,18 +15,16 @@ static json_t *answer_of(struct cf_request *request, struct cf_outcome *out, str
 {
 	static const char *const ways[] = {"requestHex", "responseHex"};
 	struct cf_outcome one = {0};
-	enum cf_fate fate;
 	json_t *answer;
 
 	cf_request_receive(request, &one, err);
-	fate = cf_link_fate(request->link, one.evidence);
+	if (out->fate == CF_KEPT)
+		out->fate = cf_link_fate(request->link, one.evidence);
 	for (size_t i = 0; i < sizeof ways / sizeof *ways; i++)
 		json_array_extend(json_object_get(out->evidence, ways[i]), json_object_get(one.evidence, ways[i]));
 	json_object_set(out->evidence, "unreadable", json_object_get(one.evidence, "unreadable"));
 	out->answered = out->answered || one.answered;
 	out->session_ended = out->session_ended || one.session_ended;
-	if (out->fate == CF_KEPT)
-		out->fate = fate;
 	answer = one.body ? json_incref(one.body) : json_null();
 	cf_outcome_fini(&one);
 	return answer;

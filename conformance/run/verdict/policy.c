@@ -45,14 +45,14 @@ static void lighten(json_t *row, enum cf_verdict verdict)
 	set(row, verdict, reason);
 }
 
-/* How much does it matter? Wrong data fails at any level. Else the level of the requirement comes first, then whether
- * the user is strict. A missing check of a batch or a config is never lenient. */
+/* How much does it matter? Wrong data and crashes fail at any level. Else the level of the requirement comes first,
+ * then whether the user is strict. A missing check of a batch or a config is never lenient. */
 static void weigh(json_t *row, bool strict)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);
 	char reason[1200];
 
-	if (verdict == CF_FAIL && cf_kind_is_wrong_data(cf_row_kind(row)))
+	if (verdict == CF_FAIL && (cf_kind_is_wrong_data(cf_row_kind(row)) || cf_row_kind(row) == CF_KIND_CRASHED))
 		return;
 	if (!can_be_red(row)) {
 		if (verdict == CF_FAIL)

@@ -317,7 +317,7 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 
 static bool is_futile(struct cf_limits *limits)
 {
-	return limits && !limits->patient && limits->silent_reads >= SILENT_READS &&
+	return limits && !cf_trail_is_patient(limits) && limits->silent_reads >= SILENT_READS &&
 	       limits->silent_reads++ % SILENT_READS != 0;
 }
 

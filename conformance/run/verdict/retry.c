@@ -36,7 +36,7 @@ static bool awaits_metadata(const struct cf_step *step)
 static int patience_ms(const struct cf_target *target, const struct cf_step *step, const struct cf_judgement *j)
 {
 	const struct cf_profile *profile = target->profile;
-	bool is_slow = target->distance_ms || (target->limits && target->limits->patient);
+	bool is_slow = target->distance_ms || cf_trail_is_patient(target->limits);
 	bool is_replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 	bool is_throttled = j->is_throttled || j->obstacle == CF_OBSTACLE_THROTTLE;
 	bool may_lag = cf_step_reads_log(step) && (is_throttled || (is_replicated && (j->is_behind || j->error)));

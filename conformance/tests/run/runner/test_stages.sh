@@ -81,10 +81,10 @@ expect 1 'a basic that crashes the broker' launch "$(rule ListOffsets "$crashes"
 causes sanity.target
 blocked fetch.seek.versions@v7 sanity.target
 passes offsets.store.none
-check 'is not sent again' test "$(grep -c 'starting it again' "$dir/log")" -le 4
+check 'is not sent again' test "$(grep -c 'starting it again' "$dir/log")" -le 5
 expect 1 'another request that does' launch "$(rule ListGroups "$crashes")" --jobs 1
 holds "$result" '[.causes[].kind] | sort == ["crashed", "invalid-records-accepted"]'
-equal 'is given up after two versions' "$(grep -c 'starting it again' "$dir/log")" 2
+equal 'is given up after two versions, each tried twice' "$(grep -c 'starting it again' "$dir/log")" 4
 expect 1 'a request that does so only in one form' launch \
 	"$(rule OffsetFetch '{"throttle": 0}' '"topicPattern": "*"'),$(rule OffsetFetch "$crashes")" --jobs 1 \
 	--only 'offsets.*' --only 'records.*' --only groups.classic.separate --skip sanity.commit

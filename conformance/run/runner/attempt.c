@@ -1,0 +1,315 @@
+#include "conformance/run/runner/attempt.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/result/redact.h"
+#include "conformance/run/result/row_view.h"
+#include "conformance/run/result/witnesses.h"
+#include "conformance/run/runner/baseline.h"
+#include "conformance/run/runner/crash.h"
+#include "conformance/run/runner/nature.h"
+#include "conformance/run/verdict/differences.h"
+#include "conformance/run/verdict/stand_ins.h"
+#include "conformance/target/bounce.h"
+#include "conformance/target/defects.h"
+#include "conformance/target/negotiate.h"
+#include "lib/client/wait.h"
+
+/* A case that has retried for this long has waited for the broker. */
+enum { LONG_RETRY_MS = 1000 };
+
+static const struct cf_item *item_of(const struct cf_attempt_order *order)
+{
+	return &order->runner->items.v[order->item];
+}
+
+/* ---- what the row shows ---- */
+
+/* An earlier release's baseline also excuses other failures, which it does not confirm. */
+static bool has_confirmed(json_t *earlier, json_t *row)
+{
+	json_t *before = cf_baseline_case(earlier, cf_text(row, "id"));
+
+	return before && cf_baseline_knows(earlier, row) &&
+	       (!cf_baseline_is_outdated(earlier) || cf_row_kind(before) == cf_row_kind(row));
+}
+
+static void weigh(const struct cf_runner *runner, struct cf_attempt_log *log)
+{
+	struct cf_ending *ending = &log->ending;
+	json_t *weighed = json_copy(log->row);
+
+	cf_policy(weighed, runner->target->profile, runner->strict);
+	ending->weighed = cf_row_verdict(weighed);
+	ending->attempt.is_tolerated =
+		ending->attempt.obstacle && (ending->weighed <= CF_PASS_LENIENT || ending->weighed == CF_XFAIL ||
+					     has_confirmed(runner->baseline, weighed) ||
+					     has_confirmed(runner->rerun, weighed));
+	json_decref(weighed);
+}
+
+static enum cf_kind firm_kind(json_t *row)
+{
+	json_t *difference;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "differences"), i, difference)
+		if (!cf_flag(difference, CF_UNCONFIRMED))
+			return cf_row_kind(difference);
+	return CF_KIND_NONE;
+}
+
+static bool wants_second_look(const struct cf_attempt_order *order, const struct cf_attempt_log *log)
+{
+	const struct cf_item *item = item_of(order);
+	const struct cf_attempt *attempt = &log->ending.attempt;
+
+	return !order->is_repeat && order->mode.aim != CF_AIM_PROBE && !attempt->obstacle &&
+	       !cf_shows_wrong_data(attempt) && !item->ages && !cf_instance_bounce(&item->instance) &&
+	       (cf_row_fails_task(log->row) || cf_baseline_wants_repeat(order->runner->baseline, log->row));
+}
+
+static void read_row(const struct cf_attempt_order *order, struct cf_attempt_log *log)
+{
+	struct cf_ending *ending = &log->ending;
+	json_t *row = log->row, *step = cf_row_decisive_step(row);
+
+	weigh(order->runner, log);
+	ending->firm_kind = firm_kind(row);
+	ending->ms = cf_integer(row, "ms", 0);
+	ending->api = kw_api_key(cf_text(step, "api"));
+	ending->version = (int)cf_integer(step, "version", 0);
+	ending->error = (int)cf_integer(row, "errorCode", 0);
+	ending->is_completed = cf_flag(row, "completed");
+	ending->is_unrestored = cf_flag(row, "unrestored");
+	ending->is_blocked = cf_row_is_blocked(row);
+	ending->is_cut_off = *order->runner->stop && ending->attempt.verdict == CF_INCONCLUSIVE;
+	ending->has_own_symptom = cf_row_client_report(row) != NULL;
+	ending->wants_second_look = wants_second_look(order, log);
+	ending->like_basic = CF_NO_TASK;
+	/* The restarting step compares the log before and after. What another step misses may never have been stored. */
+	ending->loses_records = ending->weighed == CF_FAIL && ending->attempt.kind == CF_KIND_LOST &&
+				strcmp(cf_text(step, "verb"), "bounce") == 0;
+}
+
+json_t *cf_rule_rejection(json_t *row)
+{
+	json_t *step = cf_row_decisive_step(row), *got = json_object_get(step, "got");
+	int error = cf_error_code(got);
+
+	if (kw_api_key(cf_text(step, "api")) != KW_API_Produce)
+		return NULL;
+	return error == KW_ERR_INVALID_RECORD || error == KW_ERR_POLICY_VIOLATION ? got : NULL;
+}
+
+/* The test validators must accept the sanity case's record, so their cases go on to judge a rejection. */
+static void read_basic(const struct cf_attempt_order *order, struct cf_attempt_log *log)
+{
+	struct cf_ending *ending = &log->ending;
+	const struct cf_attempt *attempt = &ending->attempt;
+	const struct cf_instance *instance = &item_of(order)->instance;
+	bool is_rejected = cf_rule_rejection(log->row) != NULL;
+	int outcome = ending->stuck.outcome;
+
+	ending->stops_clients = attempt->verdict == CF_FAIL && !ending->is_completed && !is_rejected &&
+				!cf_is_records_basic(instance->cas->id) && attempt->kind != CF_KIND_TOLERATED &&
+				attempt->kind != CF_KIND_CANNOT_CONNECT;
+	ending->has_broken_set_up = attempt->verdict == CF_INCONCLUSIVE && attempt->step == 0 && outcome &&
+				    cf_obstacles[attempt->obstacle].verdict == CF_AS_FOUND &&
+				    !cf_is_topic_limit(outcome) && !cf_is_denial(outcome) &&
+				    outcome != KW_ERR_THROTTLING_QUOTA_EXCEEDED;
+	ending->is_rule_rejection =
+		is_rejected && !order->runner->target->steered && strcmp(instance->id, CF_SANITY_CASE) == 0;
+}
+
+/* ---- what the trail shows ---- */
+
+/* A crash looks like a closed connection, which is what many frame cases expect, so those are checked too. */
+static bool target_is_lost(const struct cf_attempt_order *order, const struct cf_attempt_log *log)
+{
+	const struct cf_item *item = item_of(order);
+	enum cf_verdict verdict = log->ending.attempt.verdict;
+
+	if (verdict == CF_UNSUPPORTED || verdict == CF_DISABLED)
+		return false;
+	return (verdict != CF_PASS || item->staggered || item->alone || order->mode.aim == CF_AIM_BLAME ||
+		json_object_get(log->row, "leftBehind")) &&
+	       !cf_target_is_alive(order->runner->target);
+}
+
+static json_t *redacted_request(const struct cf_trail *trail)
+{
+	json_t *holder = cf_redact_take(json_pack("{s:o*}", "request", cf_trail_request(trail)));
+	json_t *request = json_incref(json_object_get(holder, "request"));
+
+	json_decref(holder);
+	return request;
+}
+
+static void check_target(const struct cf_attempt_order *order, const struct cf_trail *trail, struct cf_attempt_log *log)
+{
+	struct cf_ending *ending = &log->ending;
+
+	ending->is_lost = target_is_lost(order, log);
+	/* A case that changes the cluster may stop the broker on purpose. */
+	ending->is_down = (cf_lost_peer(log->row, trail) || trail->refused) &&
+			  !cf_case_changes_cluster(item_of(order)->instance.cas);
+	ending->is_refused = ending->is_down && trail->refused;
+	if (!ending->is_lost && !ending->is_down && ending->attempt.verdict == CF_PASS && order->mode.aim != CF_AIM_BLAME)
+		return;
+	log->request = redacted_request(trail);
+	ending->has_request = log->request != NULL;
+	ending->excuses = cf_request_excuses(log->request);
+	ending->sent_at = trail->sent_at;
+	ending->has_lost_connection = cf_row_lost_connection(log->row);
+	ending->restart_fault = cf_row_restart_fault(log->row);
+}
+
+static void read_trail(const struct cf_target *target, const struct cf_trail *trail, struct cf_attempt_log *log)
+{
+	struct cf_ending *ending = &log->ending;
+	struct cf_failed_request stuck = ending->is_lost || ending->is_down ? trail->recorded : trail->stuck;
+	int oldest = INT16_MAX, newest;
+
+	ending->stuck = stuck;
+	ending->was_api_served = cf_was_served(target->limits, stuck.api, -1);
+	ending->was_version_served = cf_was_served(target->limits, stuck.api, stuck.version);
+	ending->was_shape_survived = cf_has_survived(target->limits, stuck.shape);
+	ending->has_waited = trail->timed_out || trail->retry_ms >= LONG_RETRY_MS ||
+			     ending->attempt.kind == CF_KIND_CONSUMER_STALLS;
+	ending->was_slow = trail->was_slow;
+	ending->has_quota = target->limits->has_quota;
+	log->topic_error = trail->topic_error;
+	if (cf_culprit(ending).api < 0)
+		return;
+	cf_target_lists(target->apis, cf_culprit(ending).api, &oldest, &newest);
+	ending->oldest_version = MAX(oldest, cf_oldest_usable_version(cf_culprit(ending).api));
+}
+
+/* ---- the attempt ---- */
+
+static json_t *disabled_row(const struct cf_item *item)
+{
+	char reason[200];
+
+	if (strcmp(item->disabled_by, CF_NOT_DESTRUCTIVE) == 0)
+		snprintf(reason, sizeof reason, "%s", item->disabled_by);
+	else
+		snprintf(reason, sizeof reason, "skipped by the pattern \"%.140s\" in --skip or in the profile",
+			 item->disabled_by);
+	return json_pack("{s:s, s:s, s:o, s:s, s:i, s:[]}", "id", item->instance.id, "verdict", "disabled", "reason",
+			 cf_clean_json(reason), "alternative", "", "ms", 0, "steps");
+}
+
+/* Steps are not idempotent, so each attempt has names of its own. */
+static void run_case(const struct cf_attempt_order *order, int pass, struct cf_trail *trail, struct cf_attempt_log *log)
+{
+	const struct cf_runner *runner = order->runner;
+	const struct cf_item *item = item_of(order);
+	char name[CF_RUN_NAME_SIZE + 50];
+	struct cf_run run;
+
+	snprintf(name, sizeof name,
+		 pass		 ? "%s-retry%zu-%d"
+		 : order->number ? "%s-retry%zu"
+				 : "%s",
+		 runner->name, order->number, pass);
+	cf_run_init(&run, runner->target, name, order->item);
+	run.instance = &item->instance;
+	run.trail = trail;
+	run.stand_ins = log->stand_ins;
+	run.is_repeat = order->is_repeat;
+	run.misses_aged_data = log->misses_aged_data;
+	log->ending.attempt = (struct cf_attempt){.verdict = CF_DISABLED, .was_alone = order->mode.aim == CF_AIM_CONFIRM};
+	json_decref(log->row);
+	log->row = item->disabled ? disabled_row(item) : cf_instance_run(&run, runner->seed, &log->ending.attempt);
+	log->misses_aged_data = run.misses_aged_data;
+	cf_run_fini(&run);
+	cf_row_describe(log->row, &item->instance);
+	json_object_set(log->row, "trailingBytes", trail->trailing_bytes);
+}
+
+/* The opening case is the first to produce and fetch, so it completes the set-up's search for readable versions. */
+static void learn_versions(const struct cf_attempt_order *order, struct cf_trail *trail, struct cf_attempt_log *log)
+{
+	struct cf_limits *limits = order->runner->target->limits;
+	int changes, pass = 0;
+
+	do {
+		changes = limits->ceiling_changes;
+		run_case(order, pass++, trail, log);
+		weigh(order->runner, log);
+		json_t *step = cf_row_decisive_step(log->row);
+
+		if (changes == limits->ceiling_changes && json_object_get(step, "unreadable"))
+			cf_limits_avoid(limits, step);
+		else if (cf_has_gone_wrong(&log->ending))
+			cf_defects_suspect(limits);
+	} while (changes != limits->ceiling_changes && !trail->refused);
+	if (cf_has_gone_wrong(&log->ending))
+		limits->defects->are_suspect = false; /* avoiding them has not helped */
+}
+
+static void take_over(const struct cf_attempt_order *order, struct cf_attempt_log *log)
+{
+	const struct cf_attempt_log *earlier = log->earlier;
+
+	if (!earlier)
+		return;
+	log->misses_aged_data = earlier->misses_aged_data;
+	log->stand_ins = json_incref(earlier->stand_ins);
+	if (!log->stand_ins && earlier->ending.attempt.obstacle == CF_OBSTACLE_FOREIGN_ID)
+		log->stand_ins = cf_stand_ins_choose(item_of(order)->instance.cas);
+}
+
+static void begin_trail(const struct cf_attempt_order *order, struct cf_trail *trail)
+{
+	const struct cf_runner *runner = order->runner;
+	const struct cf_item *item = item_of(order);
+
+	cf_trail_begin(trail, runner->target);
+	trail->case_id = item->instance.id;
+	trail->has_passed_before = cf_has_passed_before(runner, item);
+	trail->tests_hook = cf_case_tests_hook(item->instance.cas);
+	trail->announces_waits = runner->supervised && item->stage == CF_BASICS && order->number == 0;
+	trail->is_patient = order->mode.is_patient;
+	trail->keeps_topics = order->mode.keeps_topics;
+	trail->capped_api = order->mode.has_ceiling ? order->mode.api : -1;
+	trail->ceiling = order->mode.ceiling;
+}
+
+void cf_attempt_make(const struct cf_attempt_order *order, struct cf_attempt_log *log)
+{
+	const struct cf_runner *runner = order->runner;
+	const struct cf_item *item = item_of(order);
+	bool is_basic = runner->supervised && item->stage == CF_BASICS;
+	struct cf_trail trail;
+
+	take_over(order, log);
+	cf_bounce_enter(runner->target->bounces);
+	if (order->pause_ms)
+		kc_wait(-1, 0, kc_now_ms() + order->pause_ms);
+	begin_trail(order, &trail);
+	if (is_basic && order->mode.aim == CF_AIM_RESULT && strcmp(item->instance.id, CF_SANITY_CASE) == 0)
+		learn_versions(order, &trail, log);
+	else
+		run_case(order, 0, &trail, log);
+	read_row(order, log);
+	if (runner->supervised && !cf_bounce_was_cut_short(runner->target->bounces))
+		check_target(order, &trail, log);
+	read_trail(runner->target, &trail, log);
+	if (is_basic)
+		read_basic(order, log);
+	cf_trail_end(&trail);
+	cf_bounce_leave(runner->target->bounces);
+}
+
+void cf_attempt_log_fini(struct cf_attempt_log *log)
+{
+	json_decref(log->row);
+	json_decref(log->request);
+	json_decref(log->stand_ins);
+}

@@ -1,0 +1,221 @@
+/* A verdict is a function of the facts. The first rule of the table below that applies says what was found. Levels and
+ * the profile then weigh that, and one of the last four rules takes its place if they change the verdict.
+ *
+ * A new way to reach a verdict is a row of the table, and a scenario in tests/run/runner/test_conclude.c. Nothing
+ * changes a verdict afterwards: a baseline only changes how a row counts for the exit code. */
+#include "conformance/run/runner/conclude.h"
+
+/* A task, and what its attempts alone would decide. */
+struct cf_hearing {
+	const struct cf_facts *facts;
+	const struct cf_task *task;
+	struct cf_decision decision;
+	const struct cf_ending *ending; /* that decides; NULL if none counts */
+};
+
+static bool is_convicted(const struct cf_hearing *h)
+{
+	return h->task->blame == CF_CONVICTED;
+}
+
+static bool is_blamed(const struct cf_hearing *h)
+{
+	return h->task->blame != CF_UNBLAMED;
+}
+
+static bool shows_wrong_data(const struct cf_hearing *h)
+{
+	return h->task->wrong_data != NULL;
+}
+
+static bool is_over_budget(const struct cf_hearing *h)
+{
+	return h->task->hindrance == CF_OVER_BUDGET;
+}
+
+/* A fault that the baseline knows blocks no case that has passed there. */
+static bool is_like_basic(const struct cf_hearing *h)
+{
+	if (!h->ending || h->ending->like_basic == CF_NO_TASK || h->task->nature->keeps_failure ||
+	    h->ending->weighed != CF_FAIL || h->ending->is_completed || h->decision.doubt)
+		return false;
+	return !h->task->nature->has_passed_before || !cf_conclude(h->facts, h->ending->like_basic).is_known;
+}
+
+static bool is_blocked(const struct cf_hearing *h)
+{
+	return h->task->hindrance != CF_UNHINDERED || (h->ending && h->ending->is_blocked) || is_like_basic(h);
+}
+
+static bool has_no_attempt_left(const struct cf_hearing *h)
+{
+	return !h->ending;
+}
+
+static bool is_rule_rejection(const struct cf_hearing *h)
+{
+	return h->task->role == CF_ROLE_CASE && h->ending->is_rule_rejection && h->ending->weighed == CF_FAIL;
+}
+
+/* A probe is not confirmed alone: whoever has asked for it decides on its patience. */
+static bool awaits_repeat(const struct cf_hearing *h)
+{
+	return h->decision.action != CF_DONE && h->task->role == CF_ROLE_CASE && h->task->rests_on == CF_NO_TASK;
+}
+
+static bool has_broken_set_up(const struct cf_hearing *h)
+{
+	return h->ending->has_broken_set_up && !awaits_repeat(h);
+}
+
+static bool is_unconfirmed(const struct cf_hearing *h)
+{
+	return awaits_repeat(h) && h->ending->attempt.obstacle && h->ending->weighed == CF_FAIL;
+}
+
+static bool has_other_difference(const struct cf_hearing *h)
+{
+	return h->decision.doubt && h->ending->firm_kind;
+}
+
+static bool is_in_doubt(const struct cf_hearing *h)
+{
+	return h->decision.doubt != NULL;
+}
+
+static bool has_example(const struct cf_hearing *h)
+{
+	return h->task->rests_on != CF_NO_TASK;
+}
+
+static bool has_obstacle(const struct cf_hearing *h)
+{
+	return h->ending->attempt.obstacle != CF_NO_OBSTACLE;
+}
+
+static bool is_unsteady(const struct cf_hearing *h)
+{
+	return cf_task_is_unsteady(h->facts, h->task);
+}
+
+static bool was_repeated(const struct cf_hearing *h)
+{
+	return h->task->count > 1 || h->task->voids > 0;
+}
+
+static bool always(const struct cf_hearing *h)
+{
+	(void)h;
+	return true;
+}
+
+const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES] = {
+	[CF_BY_CRASH] = {"crash", is_convicted, CF_FAIL, "The case crashed or hung the broker again, alone and after a fresh start"},
+	[CF_BY_SUSPECTED_CRASH] = {"suspected-crash", is_blamed, CF_FAIL, "The broker crashed, and the run could not or must not test that again"},
+	[CF_BY_WRONG_DATA] = {"wrong-data", shows_wrong_data, CF_FAIL, "An attempt showed wrong data, whatever the others show"},
+	[CF_BY_BUDGET] = {"budget", is_over_budget, CF_INCONCLUSIVE, "A fault that may stall the case has already cost the run its share of time"},
+	[CF_BY_BLOCKED] = {"blocked", is_blocked, CF_INCONCLUSIVE, "The case needs something that another row shows not to work"},
+	[CF_BY_LOST_BROKER] = {"lost-broker", has_no_attempt_left, CF_INCONCLUSIVE, "A broker went down or hung, and the case could not be run again"},
+	[CF_BY_RULE_REJECTION] = {"plain-record", is_rule_rejection, CF_INCONCLUSIVE, "A rule of the broker rejects the sanity case's record, so nothing can be tested"},
+	[CF_BY_SET_UP] = {"set-up", has_broken_set_up, CF_FAIL, "A basic got no topic, and no limit of the cluster explains that"},
+	[CF_BY_UNCONFIRMED] = {"unconfirmed", is_unconfirmed, CF_INCONCLUSIVE, "An obstacle may explain the failure, and the run ended before the repeat"},
+	[CF_BY_OTHER_DIFFERENCE] = {"other-difference", has_other_difference, CF_FAIL, "An obstacle came and went, but it does not explain another difference"},
+	[CF_BY_UNSTEADY_OBSTACLE] = {"unsteady-obstacle", is_in_doubt, CF_INCONCLUSIVE, "Every attempt met an obstacle, but not the same one at the same step"},
+	[CF_BY_SAME_SYMPTOM] = {"same-symptom", has_example, CF_AS_FOUND, "Another case had the same obstacle, and it persisted when that case ran alone"},
+	[CF_BY_OBSTACLE] = {"obstacle", has_obstacle, CF_AS_FOUND, "An obstacle persisted, such as a timeout, a quota or a missing ACL"},
+	[CF_BY_ONE_OF_TWO] = {"one-of-two", is_unsteady, CF_AS_FOUND, "The case failed, and passed a second attempt"},
+	[CF_BY_REPEAT] = {"repeat", was_repeated, CF_AS_FOUND, "The case was repeated, and its last attempt decides"},
+	[CF_BY_RESULT] = {"result", always, CF_AS_FOUND, "The only attempt decides"},
+
+	[CF_BY_NEEDED_TO_FAIL] = {"needed-to-fail", NULL, CF_XFAIL, "A basic failed, and the profile expects cases that need it to fail"},
+	[CF_BY_PROFILE] = {"profile", NULL, CF_AS_FOUND, "The profile expects a failure: `xfail`, or `xpass`"},
+	[CF_BY_STRICT] = {"strict", NULL, CF_FAIL, "The response is only tolerated, and the run has `--strict`"},
+	[CF_BY_LEVEL] = {"level", NULL, CF_AS_FOUND, "The requirement is no `must`: `pass-lenient` for a `should`, and otherwise `pass`"},
+};
+
+static enum cf_verdict_rule weighing_rule(enum cf_verdict weighed)
+{
+	if (weighed == CF_XFAIL || weighed == CF_XPASS)
+		return CF_BY_PROFILE;
+	return weighed == CF_FAIL ? CF_BY_STRICT : CF_BY_LEVEL;
+}
+
+/* Gives the conclusion the evidence and the kind that go with its rule. */
+static void describe(struct cf_conclusion *c, const struct cf_hearing *h)
+{
+	const struct cf_task *task = h->task;
+
+	if (is_blamed(h)) {
+		bool did_not_start = task->crash->restart_fault == CF_BROKER_DID_NOT_START;
+
+		c->evidence = task->wrong_data && !did_not_start ? task->wrong_data : task->crash;
+		c->kind = did_not_start ? CF_KIND_NO_RESTART : CF_KIND_CRASHED;
+	} else if (c->rule == CF_BY_WRONG_DATA) {
+		c->evidence = task->wrong_data;
+		c->kind = task->wrong_data->attempt.kind;
+	} else if (c->rule == CF_BY_BLOCKED && is_like_basic(h) && !task->hindrance) {
+		c->rests_on = h->ending->like_basic;
+	} else if (c->rule == CF_BY_LOST_BROKER) {
+		c->evidence = task->last;
+	} else if (c->rule == CF_BY_SET_UP) {
+		int outcome = h->ending->stuck.outcome;
+
+		c->kind = outcome == CF_GOT_SILENCE || outcome == CF_GOT_CLOSE ? CF_KIND_NO_RESPONSE : CF_KIND_REJECTED;
+	} else if (c->rule == CF_BY_OTHER_DIFFERENCE) {
+		c->kind = h->ending->firm_kind;
+	}
+	if (cf_verdict_rules[c->rule].verdict == CF_INCONCLUSIVE)
+		c->kind = CF_KIND_NOT_REACHED;
+}
+
+static struct cf_conclusion find(const struct cf_facts *facts, const struct cf_task *task)
+{
+	struct cf_hearing h = {.facts = facts, .task = task};
+	enum cf_verdict_rule rule = 0;
+
+	if (task->count > 0) {
+		h.decision = cf_task_decision(facts, task);
+		h.ending = task->endings[h.decision.attempt];
+	}
+	while (!cf_verdict_rules[rule].applies(&h))
+		rule++;
+	enum cf_verdict verdict = cf_verdict_rules[rule].verdict;
+	struct cf_conclusion c = {.verdict = verdict == CF_AS_FOUND ? h.decision.verdict : verdict,
+				  .rule = rule,
+				  .found_by = rule,
+				  .kind = h.decision.kind,
+				  .evidence = h.ending,
+				  .rests_on = task->rests_on,
+				  .doubt = h.decision.doubt};
+
+	describe(&c, &h);
+	return c;
+}
+
+struct cf_conclusion cf_conclude(const struct cf_facts *facts, size_t task)
+{
+	const struct cf_task *own = &facts->tasks[task];
+	struct cf_conclusion c = find(facts, own);
+	enum cf_verdict weighed = facts->terms.weigh(facts->terms.arg, task, &c, &c.is_known);
+
+	if (weighed == CF_FAIL && own->nature->may_fail && own->role == CF_ROLE_CASE && c.rule != CF_BY_SET_UP) {
+		c.verdict = CF_XFAIL;
+		c.rule = CF_BY_NEEDED_TO_FAIL;
+	} else if (weighed != c.verdict) {
+		c.verdict = weighed;
+		c.rule = weighing_rule(weighed);
+	}
+	return c;
+}
+
+bool cf_is_broken(const struct cf_conclusion *c)
+{
+	return c->verdict == CF_FAIL &&
+	       (c->kind == CF_KIND_CRASHED || c->found_by == CF_BY_SET_UP || c->evidence->stops_clients);
+}
+
+bool cf_has_got_through(const struct cf_conclusion *c)
+{
+	return c->verdict <= CF_PASS_LENIENT ||
+	       (c->evidence && c->evidence->is_completed && c->kind != CF_KIND_CRASHED);
+}

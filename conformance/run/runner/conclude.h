@@ -1,0 +1,63 @@
+/* The one place that decides a verdict. */
+#ifndef KASSAY_CONFORMANCE_CONCLUDE_H
+#define KASSAY_CONFORMANCE_CONCLUDE_H
+
+#include "conformance/run/runner/facts.h"
+
+/* In the order in which they apply. */
+enum cf_verdict_rule {
+	CF_BY_CRASH,
+	CF_BY_SUSPECTED_CRASH,
+	CF_BY_WRONG_DATA,
+	CF_BY_BUDGET,
+	CF_BY_BLOCKED,
+	CF_BY_LOST_BROKER,
+	CF_BY_RULE_REJECTION,
+	CF_BY_SET_UP,
+	CF_BY_UNCONFIRMED,
+	CF_BY_OTHER_DIFFERENCE,
+	CF_BY_UNSTEADY_OBSTACLE,
+	CF_BY_SAME_SYMPTOM,
+	CF_BY_OBSTACLE,
+	CF_BY_ONE_OF_TWO,
+	CF_BY_REPEAT,
+	CF_BY_RESULT,
+	/* These weigh what one of the above has found. */
+	CF_BY_NEEDED_TO_FAIL,
+	CF_BY_PROFILE,
+	CF_BY_STRICT,
+	CF_BY_LEVEL,
+	CF_VERDICT_RULES
+};
+
+struct cf_conclusion {
+	enum cf_verdict verdict;
+	enum cf_verdict_rule rule;     /* that has given the verdict */
+	enum cf_verdict_rule found_by; /* the same before levels and the profile */
+	enum cf_kind kind;
+	const struct cf_ending *evidence; /* the attempt that the row shows, or NULL */
+	size_t rests_on;		  /* another task, or CF_NO_TASK */
+	const char *doubt;		  /* of cf_next() */
+	bool is_known;			  /* to the baseline */
+};
+
+/* The task must have an ending or a hindrance. Before it has ended, this is what holds if the run stops now. */
+struct cf_conclusion cf_conclude(const struct cf_facts *facts, size_t task);
+
+/* Whether the conclusion about a basic shows a fault that stops clients, and not a limit of the cluster. */
+bool cf_is_broken(const struct cf_conclusion *conclusion);
+/* Whether the basic has got through its steps. */
+bool cf_has_got_through(const struct cf_conclusion *conclusion);
+
+struct cf_hearing;
+
+struct cf_verdict_rule_info {
+	const char *name; /* in "decidedBy" */
+	bool (*applies)(const struct cf_hearing *hearing); /* NULL for a rule that weighs */
+	enum cf_verdict verdict; /* CF_AS_FOUND: that of the attempt, or of the profile or the level */
+	const char *condition;
+};
+
+extern const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES];
+
+#endif

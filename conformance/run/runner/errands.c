@@ -1,0 +1,176 @@
+#include "conformance/run/runner/errands.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "conformance/base/vars.h"
+#include "conformance/run/runner/attempt.h"
+#include "conformance/run/runner/baseline.h"
+#include "conformance/run/runner/crash.h"
+
+/* A broker that the run has not started may have other users. */
+enum { MAX_CRASHES = 25 };
+
+/* ---- the broker ---- */
+
+static bool revive(struct cf_runner *runner)
+{
+	struct kt_err err = {0};
+
+	if (++runner->crashes >= MAX_CRASHES && !runner->target->profile->launcher)
+		kt_fail(&err, KT_ELIMIT, "the broker has crashed or stopped responding %d times", runner->crashes);
+	else
+		cf_recover(runner->target, runner->stop, &err);
+	if (err.code)
+		snprintf(runner->stopped, sizeof runner->stopped, "The run stopped: %s.", err.text);
+	cf_cleanup_renew(runner->target->limits);
+	return err.code == KT_OK;
+}
+
+static bool restart(struct cf_runner *runner)
+{
+	struct kt_err err = {0};
+
+	runner->crashes++;
+	if (cf_restart_hung(runner->target, &err) && !*runner->stop)
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "The broker no longer served basic requests, and could not be restarted: %s.", err.text);
+	return err.code == KT_OK;
+}
+
+void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_facts *facts)
+{
+	json_t *suspects = json_array(), *why = json_string(runner->stopped);
+	const struct cf_attempt_log *culprit = NULL;
+
+	for (const struct cf_task *task = facts->tasks; task < facts->tasks + facts->count; task++) {
+		const struct cf_attempt_log *log = cf_log_of(task->last);
+
+		if (!log || task->life + 1 != facts->life || task->role >= CF_ROLE_CRASH ||
+		    !(log->ending.is_lost || log->ending.is_down))
+			continue;
+		json_array_append_new(suspects, json_pack("{s:s, s:O*}", "id", cf_text(log->row, "id"), "request",
+							  log->request));
+		if (task->blame >= CF_ONLY_SUSPECT || log->ending.restart_fault)
+			culprit = log;
+	}
+	if (culprit)
+		cf_note_culprit(culprit->row, culprit->request, runner->stopped, sizeof runner->stopped);
+	else
+		cf_note_suspects(suspects, runner->stopped, sizeof runner->stopped);
+	size_t used = strlen(runner->stopped);
+
+	snprintf(runner->stopped + used, sizeof runner->stopped - used, " %s", json_string_value(why));
+	json_decref(suspects);
+	json_decref(why);
+}
+
+/* ---- requests that do not work ---- */
+
+static struct cf_break complete_break(const struct cf_runner *runner, struct cf_rows *rows,
+				      const struct cf_order *order)
+{
+	struct cf_break entry = order->request;
+
+	cf_rows_id(rows, order->task, entry.cause);
+	entry.is_known = cf_conclude(rows->facts, order->task).is_known;
+	entry.baseline_has_way = json_object_get(cf_baseline_case(runner->baseline, entry.cause), CF_BROKEN_API);
+	return entry;
+}
+
+static void add_break(const struct cf_runner *runner, struct cf_rows *rows, const struct cf_order *order)
+{
+	struct cf_break entry = complete_break(runner, rows, order);
+
+	for (; entry.request.version >= order->lowest_version; entry.request.version--)
+		cf_break_add(runner->target->limits, &entry);
+}
+
+static void set_ceiling(const struct cf_runner *runner, struct cf_rows *rows, const struct cf_order *order)
+{
+	struct cf_break entry = complete_break(runner, rows, order);
+
+	cf_broken_set_ceiling(runner->target->limits, entry.request.api,
+			      (struct cf_ceiling){entry.request.version, entry.is_known && !entry.baseline_has_way});
+}
+
+/* ---- the user ---- */
+
+static void announce(json_t *row)
+{
+	json_t *clients = json_object_get(row, "clients"), *name;
+	size_t i;
+
+	fputs("conformance run: checking a fault that would stop clients", stderr);
+	json_array_foreach (clients, i, name) {
+		fputs(i ? ", " : " (", stderr);
+		kt_put_clean(stderr, json_is_string(name) ? json_string_value(name) : "");
+	}
+	fprintf(stderr, "%s: %s: ", json_array_size(clients) ? ")" : "", cf_text(row, "id"));
+	kt_put_clean(stderr, cf_text(row, "reason"));
+	fputc('\n', stderr);
+}
+
+static void give_up(struct cf_runner *runner, const struct cf_attempt_log *log)
+{
+	json_t *row = log->row, *rejection = cf_rule_rejection(row);
+	char error[400];
+
+	if (log->ending.is_rule_rejection) {
+		const char *detail = cf_text(cf_at(rejection, "recordErrors[0]"), "batchIndexErrorMessage");
+
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "Nothing can be tested: the broker rejects a plain text record with %s%s%.300s. If a record "
+			 "validator does that, exempt the topics %s* from it, or test the validator with --policy.",
+			 cf_error_text(rejection, error, sizeof error), *detail ? "; " : "", detail,
+			 runner->target->profile->topicPrefix);
+	} else if (cf_is_topic_limit(log->topic_error) && cf_row_verdict(row) == CF_INCONCLUSIVE) {
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "Nothing can be tested, because no topic can be created (%s). Meet the cluster's rule with "
+			 "--topic-config, --topic-prefix or --replication-factor.",
+			 cf_text(row, "reason"));
+	} else if (cf_row_kind(row) == CF_KIND_MISSING_ACL) {
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "Nothing can be tested: %s. Set --topic-prefix to a prefix that your ACLs allow, or grant "
+			 "the ACLs that --dry-run lists.",
+			 cf_text(row, "reason"));
+	} else {
+		snprintf(runner->stopped, sizeof runner->stopped,
+			 "The initial sanity check (create, write and read a topic) could not run, so the run stopped; "
+			 "use --skip 'sanity.*' to run the other cases.");
+	}
+	kt_clean(runner->stopped);
+}
+
+bool cf_errand_run(struct cf_runner *runner, struct cf_rows *rows, const struct cf_order *order)
+{
+	const struct cf_attempt_log *log = cf_log_of(rows->facts->tasks[order->task].last);
+
+	switch (order->command) {
+	case CF_DO_PING:
+		return cf_target_is_alive(runner->target);
+	case CF_DO_REVIVE:
+		return revive(runner);
+	case CF_DO_RESTART:
+		return restart(runner);
+	case CF_DO_ADD_BREAK:
+		add_break(runner, rows, order);
+		break;
+	case CF_DO_SET_CEILING:
+		set_ceiling(runner, rows, order);
+		break;
+	case CF_DO_RECALIBRATE:
+		if (runner->on_other_way)
+			runner->on_other_way(runner->arg);
+		break;
+	case CF_DO_ANNOUNCE:
+		announce(log->row);
+		break;
+	case CF_DO_GIVE_UP:
+		give_up(runner, log);
+		break;
+	default:
+		break;
+	}
+	return true;
+}

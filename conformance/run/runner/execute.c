@@ -1,0 +1,382 @@
+/* The executor owns the threads, the clock and the broker, and decides nothing. The calling thread asks the plan for an
+ * order, carries it out, and hands the result back as a fact. Each attempt is a job with a thread of its own, which
+ * touches nothing of the plan: it fills its log, and then sets a flag under the lock.
+ *
+ * News from the jobs is taken before a new attempt begins, so that none is sent to a broker that is known to be lost.
+ * Reviving the broker and writing reports block the loop, while the jobs go on. */
+#include "conformance/run/runner/execute.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "conformance/run/actors/age.h"
+#include "conformance/run/result/workflows.h"
+#include "conformance/run/runner/attempt.h"
+#include "conformance/run/runner/baseline_file.h"
+#include "conformance/run/runner/crash.h"
+#include "conformance/run/runner/errands.h"
+#include "conformance/run/runner/nature.h"
+#include "conformance/run/runner/pace.h"
+#include "conformance/run/runner/plan.h"
+#include "conformance/run/verdict/known.h"
+
+/* A signal handler cannot wake the loop. */
+enum { SIGNAL_POLL_MS = 100 };
+
+struct job {
+	struct execution *execution;
+	size_t task;
+	struct cf_attempt_order order;
+	struct cf_attempt_log log;
+	struct cf_gate gate;
+	pthread_t thread;
+	bool has_reached_gate, has_ended; /* news; guarded by the lock */
+	struct job *next;
+};
+
+struct progress {
+	size_t attempts; /* including those of its probes */
+	json_t *row;	 /* once it is reported */
+};
+
+struct execution {
+	struct cf_runner *runner;
+	struct cf_facts facts;
+	struct cf_rows rows;
+	struct progress *items;
+	json_t *findings; /* their rows */
+	enum cf_run_stage stage; /* the first that has not ended */
+	struct job *live, *ended;
+	pthread_mutex_t lock;
+	pthread_cond_t has_news;
+};
+
+/* ---- jobs ---- */
+
+static void post(struct job *job, bool *news)
+{
+	pthread_mutex_lock(&job->execution->lock);
+	*news = true;
+	pthread_cond_signal(&job->execution->has_news);
+	pthread_mutex_unlock(&job->execution->lock);
+}
+
+static void post_arrival(void *arg)
+{
+	struct job *job = arg;
+
+	post(job, &job->has_reached_gate);
+}
+
+static void *work(void *arg)
+{
+	struct job *job = arg;
+
+	cf_age_at_gate(&job->gate);
+	cf_attempt_make(&job->order, &job->log);
+	post(job, &job->has_ended);
+	return NULL;
+}
+
+static bool start_job(struct execution *execution, const struct cf_order *order)
+{
+	const struct cf_task *task = &execution->facts.tasks[order->task];
+	struct cf_runner *runner = execution->runner;
+	struct job *job = calloc(1, sizeof *job);
+
+	/* The opening case runs alone, so no other thread reads this while it changes. */
+	if (!task->nature->is_opening && runner->supervised && runner->target->limits->learns_versions)
+		runner->target->limits->learns_versions = false;
+	if (job) {
+		*job = (struct job){.execution = execution, .task = order->task, .next = execution->live};
+		job->order = (struct cf_attempt_order){.runner = runner,
+						       .item = task->item,
+						       .number = execution->items[task->item].attempts++,
+						       .mode = order->mode,
+						       .pause_ms = order->pause_ms,
+						       .is_repeat = task->count > 0};
+		job->log.earlier = cf_log_of(task->last);
+		job->gate.is_open = !order->mode.is_ahead;
+		job->gate.is_hurried = order->mode.is_hurried;
+		job->gate.on_arrival = post_arrival;
+		job->gate.arg = job;
+	}
+	if (job && pthread_create(&job->thread, NULL, work, job) == 0) {
+		execution->live = job;
+		return true;
+	}
+	free(job);
+	snprintf(runner->stopped, sizeof runner->stopped,
+		 "The run stopped, because it could not start a thread for a case. Run it with fewer --jobs.");
+	return false;
+}
+
+static struct cf_gate *gate_of(const struct execution *execution, size_t task)
+{
+	struct job *job = execution->live;
+
+	while (job->task != task)
+		job = job->next;
+	return &job->gate;
+}
+
+/* Returns the link to a job that has news, or NULL if none has by `until`. */
+static struct job **await_news(struct execution *execution, int64_t until, bool *is_arrival)
+{
+	int64_t wait_ms = MIN(until - kc_now_ms(), SIGNAL_POLL_MS);
+	struct job **link = NULL;
+	struct timespec deadline;
+
+	clock_gettime(CLOCK_MONOTONIC, &deadline);
+	deadline.tv_nsec += MAX(wait_ms, 0) * 1000000;
+	deadline.tv_sec += deadline.tv_nsec / 1000000000;
+	deadline.tv_nsec %= 1000000000;
+	pthread_mutex_lock(&execution->lock);
+	do {
+		for (struct job **at = &execution->live; *at; at = &(*at)->next)
+			if ((*at)->has_reached_gate || (*at)->has_ended)
+				link = at;
+	} while (!link && wait_ms > 0 && pthread_cond_timedwait(&execution->has_news, &execution->lock, &deadline) == 0);
+	if (link) {
+		*is_arrival = (*link)->has_reached_gate;
+		(*link)->has_reached_gate = false;
+	}
+	pthread_mutex_unlock(&execution->lock);
+	return link;
+}
+
+/* ---- facts ---- */
+
+/* Attempts read these while they run, and so do the clean-up and the controls afterwards. */
+static void share_lessons(struct execution *execution, int former_jobs)
+{
+	const struct cf_facts *facts = &execution->facts;
+	struct cf_limits *limits = execution->runner->target->limits;
+
+	if (facts->has_failure)
+		limits->has_failure = true;
+	if (facts->postpones_deletions && !atomic_exchange(&limits->postpones_deletions, true))
+		fprintf(stderr, "conformance run: deleting topics may be the cause, so up to %d are kept until the end\n",
+			CF_MAX_KEPT_TOPICS);
+	if (facts->remedies > 0 && facts->jobs < former_jobs - 1)
+		fprintf(stderr, "conformance run: load may be the cause, so the run goes on with --jobs %d\n",
+			facts->jobs);
+}
+
+static void note(struct execution *execution, struct cf_fact fact)
+{
+	int jobs = execution->facts.jobs;
+
+	fact.at = kc_now_ms();
+	cf_plan_note(&execution->facts, &fact);
+	share_lessons(execution, jobs);
+}
+
+static bool has_only_symptoms_of(json_t *row, json_t *basic)
+{
+	json_t *own = cf_row_identities(row), *known = cf_row_identities(basic), *difference;
+	bool has_other = false;
+	size_t i;
+
+	json_array_foreach (own, i, difference)
+		has_other |= !cf_is_known(difference, known, CF_FROM_OTHER_CASES);
+	json_decref(own);
+	json_decref(known);
+	return !has_other;
+}
+
+static size_t find_like_basic(const struct execution *execution, json_t *row)
+{
+	const struct cf_facts *facts = &execution->facts;
+
+	for (size_t i = 0; i < facts->items && facts->tasks[i].nature->stage == CF_BASICS; i++)
+		if (json_object_get(execution->items[i].row, CF_BROKEN_API) && !facts->tasks[i].is_sound &&
+		    has_only_symptoms_of(row, execution->items[i].row))
+			return i;
+	return CF_NO_TASK;
+}
+
+static bool take_news(struct execution *execution, int64_t until)
+{
+	bool is_arrival = false;
+	struct job **link = await_news(execution, until, &is_arrival), *job = link ? *link : NULL;
+
+	if (!job)
+		return false;
+	if (is_arrival) {
+		note(execution, (struct cf_fact){.event = CF_GATE_REACHED, .order.task = job->task});
+		return true;
+	}
+	pthread_join(job->thread, NULL);
+	*link = job->next;
+	job->next = execution->ended;
+	execution->ended = job;
+	if (job->log.ending.weighed == CF_FAIL)
+		job->log.ending.like_basic = find_like_basic(execution, job->log.row);
+	note(execution, (struct cf_fact){.event = CF_ATTEMPT_ENDED, .order.task = job->task, .ending = &job->log.ending});
+	if (job->task < execution->facts.items && execution->facts.tasks[job->task].state >= CF_IS_ENDED)
+		execution->runner->items.v[job->task].has_ended = true;
+	return true;
+}
+
+/* ---- rows ---- */
+
+static bool is_shown(const struct cf_item *item, json_t *row)
+{
+	return !item->is_implied || cf_has_failed(row) || json_object_get(row, "violations");
+}
+
+static json_t *reported_rows(const struct execution *execution)
+{
+	const struct cf_items *items = &execution->runner->items;
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < items->n; i++)
+		if (execution->items[i].row && is_shown(&items->v[i], execution->items[i].row))
+			json_array_append(rows, execution->items[i].row);
+	json_array_extend(rows, execution->findings);
+	return rows;
+}
+
+static void report_stage(struct execution *execution)
+{
+	const struct cf_runner *runner = execution->runner;
+	const struct cf_facts *facts = &execution->facts;
+	enum cf_run_stage open =
+		facts->first_open < facts->items ? facts->tasks[facts->first_open].nature->stage : CF_STAGES;
+
+	if (open > execution->stage && open < CF_STAGES && runner->on_stage && !facts->is_stopped) {
+		json_t *rows = reported_rows(execution);
+
+		runner->on_stage(runner->arg, open - 1, rows);
+		json_decref(rows);
+	}
+	execution->stage = open;
+}
+
+static void report(struct execution *execution, size_t task)
+{
+	struct cf_runner *runner = execution->runner;
+	struct cf_item *item = task < runner->items.n ? &runner->items.v[task] : NULL;
+	json_t *row = cf_rows_conclude(&execution->rows, task);
+
+	if (*runner->stop && cf_row_verdict(row) == CF_INCONCLUSIVE)
+		json_object_set_new(row, CF_CUT_OFF_FLAG, json_true());
+	if (item) {
+		execution->items[task].row = row;
+		item->has_ended = item->is_reported = true;
+	} else {
+		json_array_append_new(execution->findings, row);
+	}
+	/* Cases that a profile expects to fail for a fault with unusual records must go on failing. */
+	if (item && runner->supervised && cf_is_records_basic(item->instance.cas->id) && !item->may_fail &&
+	    cf_row_breaks_workflow(row))
+		runner->target->limits->wants_plain_records = true;
+	if (runner->on_row && (!item || is_shown(item, row)))
+		runner->on_row(runner->arg, row);
+}
+
+/* ---- the loop ---- */
+
+static void carry_out(struct execution *execution, const struct cf_order *order)
+{
+	bool has_worked = true;
+
+	if (order->command == CF_DO_RUN) {
+		has_worked = start_job(execution, order);
+	} else if (order->command == CF_DO_OPEN_GATE) {
+		gate_of(execution, order->task)->is_open = true;
+	} else if (order->command == CF_DO_ABANDON) {
+		gate_of(execution, order->task)->is_abandoned = true;
+	} else if (order->command == CF_DO_REPORT) {
+		report(execution, order->task);
+	} else {
+		has_worked = cf_errand_run(execution->runner, &execution->rows, order);
+	}
+	note(execution, (struct cf_fact){.event = has_worked ? CF_ORDER_DONE : CF_ORDER_FAILED, .order = *order});
+	if (order->command == CF_DO_REVIVE && !has_worked)
+		cf_explain_lost_broker(execution->runner, &execution->facts);
+	if (order->command == CF_DO_REPORT)
+		report_stage(execution);
+}
+
+static void loop(struct execution *execution)
+{
+	const struct cf_runner *runner = execution->runner;
+	const struct cf_facts *facts = &execution->facts;
+
+	for (;;) {
+		if ((*runner->stop || *runner->stopped) && !facts->is_stopped && facts->nerrands == 0)
+			note(execution, (struct cf_fact){.event = CF_RUN_INTERRUPTED});
+		struct cf_order order = cf_plan_next(facts, kc_now_ms(), cf_pace_is_creation_slow());
+
+		if (order.command == CF_DO_END)
+			return;
+		if (order.command == CF_DO_WAIT)
+			take_news(execution, order.until);
+		else if (order.command != CF_DO_RUN || !take_news(execution, 0))
+			carry_out(execution, &order);
+	}
+}
+
+static bool begin(struct execution *execution, const struct cf_nature *natures)
+{
+	struct cf_runner *runner = execution->runner;
+	const struct cf_target *target = runner->target;
+	const struct cf_terms terms = {
+		.jobs = runner->jobs,
+		.is_paced = runner->paced,
+		.is_supervised = runner->supervised,
+		.is_unordered = runner->unordered,
+		.is_strict = runner->strict,
+		.is_distant = target->distance_ms > 0,
+		.has_launcher = target->profile->launcher != NULL,
+		.can_restart = runner->supervised && cf_can_restart_hung(target),
+		.weigh = cf_rows_weigh,
+		.arg = &execution->rows,
+	};
+
+	if (!natures || !execution->items || !cf_facts_init(&execution->facts, &terms, natures, runner->items.n))
+		return false;
+	execution->facts.is_slow = target->limits->is_slow;
+	execution->facts.has_failure = target->limits->has_failure;
+	execution->facts.has_quota = target->limits->has_quota;
+	execution->rows = (struct cf_rows){.runner = runner, .facts = &execution->facts};
+	return true;
+}
+
+json_t *cf_execute(struct cf_runner *runner)
+{
+	struct execution execution = {.runner = runner,
+				      .items = calloc(runner->items.n + 1, sizeof *execution.items),
+				      .findings = json_array(),
+				      .lock = PTHREAD_MUTEX_INITIALIZER};
+	struct cf_nature *natures = cf_natures_new(runner);
+	pthread_condattr_t monotonic;
+	bool has_begun = begin(&execution, natures);
+
+	pthread_condattr_init(&monotonic);
+	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
+	pthread_cond_init(&execution.has_news, &monotonic);
+	pthread_condattr_destroy(&monotonic);
+	if (has_begun)
+		loop(&execution);
+	json_t *rows = has_begun ? reported_rows(&execution) : json_array();
+
+	runner->target->limits->is_slow |= execution.facts.is_slow;
+	for (struct job *job; (job = execution.ended); free(job)) {
+		execution.ended = job->next;
+		cf_attempt_log_fini(&job->log);
+	}
+	for (size_t i = 0; has_begun && i < runner->items.n; i++)
+		json_decref(execution.items[i].row);
+	json_decref(execution.rows.draft);
+	json_decref(execution.findings);
+	pthread_cond_destroy(&execution.has_news);
+	cf_facts_fini(&execution.facts);
+	free(execution.items);
+	free(natures);
+	return rows;
+}

@@ -1,0 +1,91 @@
+#include "conformance/run/runner/nature.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "conformance/run/runner/baseline.h"
+
+/* The bits of cf_nature.family. Further families share the last. */
+enum { FAMILIES = 64 };
+
+bool cf_case_tests_hook(const struct cf_case *cas)
+{
+	static const char *const families[] = {"validators", "observer", "mvconfig", "config"};
+
+	for (size_t i = 0; i < sizeof families / sizeof *families; i++)
+		if (strcmp(cas->family, families[i]) == 0)
+			return true;
+	return false;
+}
+
+/* A repeat on a user's own topic would store more invalid samples there than the report lists. */
+bool cf_case_can_repeat(const struct cf_case *cas)
+{
+	return !cas->destructive && !cas->named_topic;
+}
+
+bool cf_has_passed_before(const struct cf_runner *runner, const struct cf_item *item)
+{
+	return runner->repeats_passes || cf_baseline_has_passed(runner->baseline, item->instance.id);
+}
+
+/* `seen` has the families so far, and then NULL. */
+static uint64_t family_bit(const char **seen, const char *family)
+{
+	int i = 0;
+
+	while (i < FAMILIES - 1 && seen[i] && strcmp(seen[i], family) != 0)
+		i++;
+	seen[i] = family;
+	return UINT64_C(1) << i;
+}
+
+/* The plain core cases keep their failures: a lost record does not tell whether writing or reading is broken, and they
+ * decide the grades. */
+static struct cf_nature nature_of(const struct cf_runner *runner, const struct cf_item *item)
+{
+	const struct cf_instance *instance = &item->instance;
+	const struct cf_case *cas = instance->cas;
+	enum cf_bounce bounce = cf_instance_bounce(instance);
+
+	return (struct cf_nature){
+		.stage = item->stage,
+		.cas = cas,
+		.bounce = bounce,
+		.is_alone = item->alone,
+		.is_staggered = item->staggered,
+		.ages = cf_steps_have_verb(&cas->steps, "age"),
+		.is_risky = item->staggered || bounce || cas->destructive || cas->traits.restarts_node,
+		.can_run = !item->disabled && runner->supervised &&
+			   cf_instance_can_run(instance, runner->target, &(struct cf_judgement){0}),
+		.can_repeat = cf_case_can_repeat(cas),
+		.is_opening = strcmp(instance->id, CF_SANITY_CASE) == 0,
+		.is_essential = item->stage <= CF_WITNESSES || cf_is_sanity(instance),
+		.is_version = instance->version >= 0,
+		.is_restart_basic = bounce && cas->core && cas->quiet,
+		.writes = cf_steps_have_verb(&cas->steps, "write"),
+		.keeps_failure =
+			item->stage == CF_BASICS || cf_case_tests_hook(cas) || (cas->core && instance->version < 0),
+		.may_fail = item->may_fail,
+		.has_passed_before = cf_has_passed_before(runner, item),
+		.has_failed_before = cf_has_failed(cf_baseline_case(runner->baseline, instance->id)) ||
+				     cf_has_failed(cf_baseline_case(runner->rerun, instance->id)),
+	};
+}
+
+struct cf_nature *cf_natures_new(const struct cf_runner *runner)
+{
+	struct cf_nature *natures = calloc(runner->items.n + 1, sizeof *natures);
+	const char *families[FAMILIES] = {0};
+
+	for (size_t i = 0; natures && i < runner->items.n; i++) {
+		const struct cf_case *cas = runner->items.v[i].instance.cas;
+
+		natures[i] = nature_of(runner, &runner->items.v[i]);
+		natures[i].family = family_bit(families, cas->family);
+		natures[i].apis = i > 0 && natures[i - 1].cas == cas ? natures[i - 1].apis : cf_case_step_apis(cas);
+		natures[i].apis.has[KW_API_CreateTopics] |= json_object_size(cas->topics) > 0;
+	}
+	return natures;
+}

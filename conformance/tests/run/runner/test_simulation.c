@@ -1,0 +1,289 @@
+/* Whole runs of random suites on scripted brokers. SEED=N makes only that run of each test and prints its facts, and
+ * RUNS=N makes so many. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "conformance/tests/run/runner/simulator.h"
+#include "lib/text/random.h"
+
+enum { RUNS = 10000, LARGE_ONE_IN = 500, LARGE = 2000, FAMILIES = 8, MAX_ADDED_MS = 75000 };
+/* A fresh broker survives a basic, any one case and another basic. */
+enum { FEWEST_REQUESTS = 20 };
+
+/* The basics use the first four. */
+static const int apis[] = {KW_API_Produce,	  KW_API_Fetch,	     KW_API_JoinGroup,	   KW_API_OffsetCommit,
+			   KW_API_InitProducerId, KW_API_ListGroups, KW_API_DeleteRecords, KW_API_DescribeConfigs};
+
+struct draw {
+	uint64_t random;
+	struct sim_case cases[LARGE];
+	struct cf_nature natures[LARGE];
+	struct sim_script script;
+};
+
+static struct draw draw;
+
+static int below(int bound)
+{
+	return (int)(kt_random(&draw.random) % (uint64_t)bound);
+}
+
+static int any_api(void)
+{
+	return apis[below(sizeof apis / sizeof *apis)];
+}
+
+/* ---- suites and brokers ---- */
+
+static struct cf_nature *add_case(enum cf_run_stage stage, struct sim_case cas)
+{
+	size_t i = draw.script.ncases++;
+	struct cf_nature *nature = &draw.natures[i];
+
+	cas.request_ms = 5 + below(100);
+	draw.cases[i] = cas;
+	*nature = (struct cf_nature){.stage = stage,
+				     .cas = &draw.cases[i],
+				     .family = UINT64_C(1) << below(FAMILIES),
+				     .can_run = true,
+				     .can_repeat = true,
+				     .is_essential = stage <= CF_WITNESSES};
+	nature->apis.has[KW_API_CreateTopics] = true;
+	for (int step = 0; step < cas.steps; step++)
+		nature->apis.has[cas.apis[step]] = true;
+	return nature;
+}
+
+static struct cf_nature *add_any_case(enum cf_run_stage stage, bool has_wrong_data)
+{
+	struct sim_case cas = {.steps = 1 + below(SIM_MAX_STEPS), .is_unusual = below(3) == 0};
+
+	for (int step = 0; step < cas.steps; step++)
+		cas.apis[step] = below(20) == 0 ? KW_API_DeleteTopics : any_api();
+	cas.is_witness = stage == CF_WITNESSES;
+	if (has_wrong_data && below(10) == 0)
+		cas.wrong_data_until = below(2) ? 1 : CF_MAX_ATTEMPTS;
+	return add_case(stage, cas);
+}
+
+/* It has the order of select.c. */
+static void draw_suite(uint64_t seed, bool has_wrong_data)
+{
+	const struct sim_case sanity = {.apis = {KW_API_Produce, KW_API_Fetch}, .steps = 2};
+	struct cf_nature *nature;
+
+	draw.random = seed;
+	draw.script = (struct sim_script){.seed = seed, .cases = draw.cases, .natures = draw.natures};
+	int size = seed % LARGE_ONE_IN == 0 ? LARGE - 50 : 10 + below(50);
+
+	nature = add_case(CF_BASICS, sanity);
+	nature->is_opening = nature->is_alone = true;
+	add_case(CF_BASICS, (struct sim_case){.apis = {KW_API_JoinGroup}, .steps = 1});
+	add_case(CF_BASICS, (struct sim_case){.apis = {KW_API_OffsetCommit}, .steps = 1});
+	for (int i = below(4); i > 0; i--)
+		add_any_case(CF_WITNESSES, has_wrong_data);
+	for (int i = 0; i < size; i++)
+		add_any_case(i < size / 4 ? CF_BREADTH : CF_DEPTH, has_wrong_data);
+	for (int i = below(10); i > 0; i--)
+		add_any_case(CF_DEPTH, has_wrong_data)->is_alone = true;
+	for (int i = below(3); i > 0; i--)
+		add_any_case(CF_DEPTH, has_wrong_data)->ages = true;
+	for (int i = below(8); i > 0; i--) {
+		nature = add_any_case(CF_DEPTH, has_wrong_data);
+		nature->is_staggered = nature->is_risky = true;
+		nature->family = UINT64_C(1) << FAMILIES;
+	}
+	nature = add_case(CF_DEPTH, sanity);
+	nature->is_alone = nature->is_essential = true;
+	draw.script.is_traced = getenv("SEED") != NULL;
+	draw.script.has_launcher = below(4) > 0;
+	draw.script.start_ms = 200 + below(3000);
+}
+
+static void add_fault(enum sim_fault_kind kind)
+{
+	struct sim_fault fault = {.kind = kind, .api = any_api(), .needs_unusual = below(2)};
+
+	fault.from_version = below(4) == 0 ? 1 + below(3) : 0;
+	if (kind == SIM_CRASH_AFTER_REQUESTS || kind == SIM_HANG_AFTER_REQUESTS)
+		fault.number = FEWEST_REQUESTS + below(4 * (int)draw.script.ncases);
+	else if (kind == SIM_HANG_AFTER_DELETION)
+		fault.number = below(2) ? 0 : below(1000);
+	else if (kind == SIM_SLOW_START || kind == SIM_SLOWNESS)
+		fault.number = 5500 + below(20000);
+	draw.script.faults[draw.script.nfaults++] = fault;
+	if (draw.script.is_traced)
+		print_message("fault %d: API %d from version %d, unusual %d, number %d\n", kind, fault.api,
+			      fault.from_version, fault.needs_unusual, fault.number);
+}
+
+/* ---- properties ---- */
+
+#define REQUIRE(condition, what)                                                                           \
+	do {                                                                                               \
+		if (!(condition))                                                                          \
+			fail_msg("SEED=%llu, case %zu: %s", (unsigned long long)draw.script.seed, i, what); \
+	} while (0)
+
+static bool triggers_any(size_t i, bool must_bring_down)
+{
+	for (int k = 0; k < draw.script.nfaults; k++) {
+		const struct sim_fault *fault = &draw.script.faults[k];
+
+		if (sim_triggers(fault, &draw.cases[i]) && (!must_bring_down || fault->kind >= SIM_CRASH))
+			return true;
+	}
+	return false;
+}
+
+static bool has_fault(enum sim_fault_kind kind)
+{
+	for (int k = 0; k < draw.script.nfaults; k++)
+		if (draw.script.faults[k].kind == kind)
+			return true;
+	return false;
+}
+
+/* A hang shows only in a basic that has worked. A slow response looks like the silence of another case at that API. */
+static bool cannot_be_told_from_fault(const struct sim_result *result, size_t i)
+{
+	if (result->rows[i].conclusion.rule == CF_BY_SAME_SYMPTOM && has_fault(SIM_SLOWNESS))
+		return true;
+	return (has_fault(SIM_POISON) || has_fault(SIM_HANG_AFTER_REQUESTS) || has_fault(SIM_HANG_AFTER_DELETION)) &&
+	       (draw.natures[i].stage == CF_BASICS || result->rows[0].conclusion.verdict != CF_PASS);
+}
+
+static void check_row(const struct sim_result *result, size_t i)
+{
+	const struct sim_row *row = &result->rows[i];
+	const struct cf_conclusion *c = &row->conclusion;
+
+	REQUIRE(row->times_reported == 1 || (result->is_stopped && row->times_reported == 0), "not reported once");
+	REQUIRE(!row->has_shown_wrong_data || (row->times_reported && c->verdict == CF_FAIL), "wrong data is excused");
+	if (!row->times_reported || c->verdict != CF_FAIL)
+		return;
+	if (c->rule == CF_BY_CRASH)
+		REQUIRE(triggers_any(i, true), "an innocent case is convicted");
+	else if (c->rule == CF_BY_SUSPECTED_CRASH)
+		REQUIRE(!draw.script.has_launcher || draw.script.stays_down, "a guess stands that could be tested");
+	else
+		REQUIRE(row->has_shown_wrong_data || triggers_any(i, false) || cannot_be_told_from_fault(result, i),
+			"an innocent case fails");
+}
+
+static struct sim_result run_and_check(void)
+{
+	struct sim_result result = sim_run(&draw.script);
+	bool has_open_row = false;
+	size_t i = 0;
+
+	REQUIRE(!result.violation, result.violation);
+	for (i = 0; i < draw.script.ncases; i++) {
+		check_row(&result, i);
+		has_open_row |= result.rows[i].conclusion.verdict != CF_PASS;
+	}
+	REQUIRE(result.is_stopped || !result.has_met_fault || result.failures > 0 || has_open_row, "a fault is hidden");
+	return result;
+}
+
+static void for_each_seed(int runs, void (*run)(uint64_t seed))
+{
+	const char *only = getenv("SEED"), *given = getenv("RUNS");
+	uint64_t first = only ? strtoull(only, NULL, 10) : 1;
+	uint64_t count = given ? strtoul(given, NULL, 10) : (uint64_t)(only ? 1 : runs);
+
+	for (uint64_t seed = first; seed < first + count; seed++)
+		run(seed);
+}
+
+/* ---- tests ---- */
+
+static void run_any_broker(uint64_t seed)
+{
+	draw_suite(seed, true);
+	for (int i = 1 + below(SIM_MAX_FAULTS); i > 0; i--)
+		add_fault((enum sim_fault_kind)below(SIM_FAULT_KINDS));
+	draw.script.stays_down = below(20) == 0;
+	draw.script.jobs = below(5) == 0 ? 1 + below(8) : 0;
+	draw.script.interrupt_at = below(10) == 0 ? 1 + below(60000) : 0;
+	free(run_and_check().rows);
+}
+
+static void test_every_run_ends_with_fair_verdicts(void **state)
+{
+	(void)state;
+	for_each_seed(RUNS, run_any_broker);
+}
+
+static void run_sound_broker(uint64_t seed)
+{
+	bool is_slow = seed % 4 > 0;
+
+	draw_suite(seed, false);
+	if (is_slow)
+		add_fault(SIM_SLOWNESS);
+	struct sim_result result = run_and_check();
+
+	for (size_t i = 0; i < draw.script.ncases; i++) {
+		REQUIRE(result.rows[i].times_reported && result.rows[i].conclusion.verdict == CF_PASS, "it is lost");
+		REQUIRE(is_slow || result.rows[i].attempts == 1, "it is repeated");
+		REQUIRE(result.failures == 0, "the broker is blamed");
+	}
+	free(result.rows);
+}
+
+static void test_a_slow_broker_loses_no_case(void **state)
+{
+	(void)state;
+	for_each_seed(RUNS / 5, run_sound_broker);
+}
+
+/* Each witness must fail twice by itself, and waits as long as its client does. That comes on top of the budget, so here
+ * they are ordinary cases. A request that hangs the broker needs patience twice: for the hang, and for its culprit. */
+static void run_against_the_clock(uint64_t seed)
+{
+	size_t i;
+
+	draw_suite(seed, false);
+	for (i = 0; i < draw.script.ncases; i++) {
+		draw.natures[i].is_essential &= !draw.cases[i].is_witness;
+		draw.cases[i].is_witness = false;
+	}
+	struct sim_result healthy = run_and_check();
+	int64_t limit_ms = healthy.ms;
+
+	for (int faults = 1 + (below(4) == 0); faults > 0; faults--) {
+		add_fault((enum sim_fault_kind)below(SIM_SLOWNESS));
+		limit_ms += draw.script.faults[draw.script.nfaults - 1].kind == SIM_POISON ? 2 * MAX_ADDED_MS : MAX_ADDED_MS;
+	}
+	struct sim_result faulty = run_and_check();
+
+	if (getenv("SHOW"))
+		print_message("T %llu %d %d %lld %zu %d\n", (unsigned long long)seed, draw.script.nfaults, draw.script.faults[0].kind, (long long)(faulty.ms - healthy.ms), draw.script.ncases, faulty.ms > limit_ms);
+	else
+	REQUIRE(faulty.ms <= limit_ms, "the faults cost too much time");
+	free(healthy.rows);
+	free(faulty.rows);
+}
+
+static void test_each_fault_adds_at_most_75_seconds(void **state)
+{
+	(void)state;
+	for_each_seed(RUNS / 2, run_against_the_clock);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_every_run_ends_with_fair_verdicts),
+		cmocka_unit_test(test_a_slow_broker_loses_no_case),
+		cmocka_unit_test(test_each_fault_adds_at_most_75_seconds),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
