@@ -7,6 +7,7 @@
 #include "conformance/run/session/acls.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/leftovers.h"
+#include "conformance/run/session/restore_points.h"
 
 #define PROGRAM "conformance cleanup"
 
@@ -167,26 +168,24 @@ static void remove_acls(struct cleanup *cleanup)
 
 static void print_changes(const struct cf_run *run)
 {
-	const char *resource, *name;
-	json_t *saved, *value;
+	json_t *value;
 	char text[400];
 	size_t i;
 
 	json_array_foreach (run->brokers, i, value)
 		printf("%-12s %lld, to be unregistered\n", "broker", json_integer_value(value));
-	json_object_foreach (run->configs, resource, saved) {
-		json_object_foreach (saved, name, value) {
-			snprintf(text, sizeof text, "%s (%s%s), to be restored", name,
-				 *resource ? "broker " : "cluster-wide default", resource);
-			print_line("config", text);
-		}
-	}
 	json_array_foreach (run->restore_points, i, value) {
-		snprintf(text, sizeof text, "%s, to be restored if it has changed", cf_text(value, "what"));
-		print_line("validation", text);
+		const char *what = cf_text(value, "what");
+
+		if (cf_is_point_for(value, CF_LEVEL_CHANGE))
+			snprintf(text, sizeof text, "metadata.version, to be restored to level %lld",
+				 cf_integer(value, "value", 0));
+		else if (cf_is_point_for(value, CF_CONFIG_CHANGE))
+			snprintf(text, sizeof text, "%s, to be restored", what + strlen(CF_CONFIG_WHAT));
+		else
+			snprintf(text, sizeof text, "%s, to be restored if it has changed", what);
+		print_line(cf_is_point_for(value, CF_VALIDATION) ? "validation" : cf_text(value, "change"), text);
 	}
-	if (run->level >= 0)
-		printf("%-12s metadata.version, to be restored to level %d\n", "feature", run->level);
 }
 
 static void revert_journals(struct cleanup *cleanup)
@@ -199,10 +198,7 @@ static void revert_journals(struct cleanup *cleanup)
 		struct cf_run run;
 
 		cf_run_init(&run, cleanup->target, "", 0);
-		json_array_extend(run.brokers, json_object_get(entry, "brokers"));
-		json_object_update(run.configs, json_object_get(entry, "configs"));
-		json_array_extend(run.restore_points, json_object_get(entry, "restorePoints"));
-		run.level = (int)cf_integer(entry, "level", -1);
+		cf_journal_load(&run, entry);
 		print_line("journal", path);
 		print_changes(&run);
 		if (json_object_get(entry, "restarted")) {

@@ -192,7 +192,7 @@ static void set_view(struct exchange *x, int side, json_t *view)
 /* The target may fail in a way that leaves the verb no outcome. */
 static bool is_violation(struct exchange *x, int side, const struct kt_err *err)
 {
-	if (side != CF_B || err->code != KT_ECORRUPT)
+	if (side != CF_B || !cf_is_broker_fault(err->code))
 		return false;
 	set_view(x, side, json_pack("{s:o}", "violation", cf_clean_json(err->text)));
 	return true;

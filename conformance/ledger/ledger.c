@@ -179,7 +179,7 @@ static bool leaves_doubt(int error)
 {
 	if (error == KW_ERR_NOT_ENOUGH_REPLICAS)
 		return false;
-	return cf_is_retriable(error) || error == KW_ERR_UNKNOWN_SERVER_ERROR || error == KW_ERR_KAFKA_STORAGE_ERROR ||
+	return cf_is_undecided(error) || error == KW_ERR_KAFKA_STORAGE_ERROR ||
 	       error == KW_ERR_DUPLICATE_SEQUENCE_NUMBER;
 }
 

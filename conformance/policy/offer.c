@@ -511,7 +511,7 @@ static int report(const struct violation *found, struct cf_outcome *out, struct 
 		out->kind = found->kind;
 		out->obstacle = found->obstacle;
 	}
-	return kt_fail(err, KT_ECORRUPT, "%s", found->text);
+	return kt_fail(err, KT_EWRONG, "%s", found->text);
 }
 
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err)

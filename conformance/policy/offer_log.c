@@ -30,7 +30,7 @@ static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log
 
 	for (int attempt = 1;; attempt++) {
 		verb(run, args, &out, &last);
-		bool is_unreadable = last.code == KT_ECORRUPT || json_object_get(out.evidence, "unreadable");
+		bool is_unreadable = cf_is_broker_fault(last.code) || json_object_get(out.evidence, "unreadable");
 		bool may_pass = out.obstacle ||
 				(!is_unreadable && (!out.subject || cf_is_retriable(cf_error_code(out.subject))));
 

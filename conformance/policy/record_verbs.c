@@ -180,7 +180,7 @@ static int offer_alone(struct cf_offer *offer, json_t *args, struct cf_outcome *
 	enum cf_kind kind = out->kind;
 	int accepted = offer->accepted;
 
-	if (cf_offer_run(offer, args, out, err) != KT_ECORRUPT || !offer->invalid->is_tolerated ||
+	if (!cf_is_broker_fault(cf_offer_run(offer, args, out, err)) || !offer->invalid->is_tolerated ||
 	    offer->accepted == accepted || json_array_size(json_object_get(out->subject, "stored")) == stored)
 		return err->code;
 	out->kind = kind;
@@ -212,7 +212,7 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 		size_t stored = json_array_size(json_object_get(out->subject, "stored"));
 
 		*(are_valid ? &offer.valid : &offer.invalid) = &samples->v[i];
-		if (offer_alone(&offer, alone, out, &last) != KT_ECORRUPT)
+		if (!cf_is_broker_fault(offer_alone(&offer, alone, out, &last)))
 			continue;
 		json_array_append_new(wrong, cf_clean_json(last.text));
 		note_kind(cf_array_member(out->subject, "wrongKinds"), &samples->v[i],
@@ -225,7 +225,7 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 	json_object_update_new(out->subject,
 			       json_pack("{s:i, s:i}", "accepted", offer.accepted, "rejected", offer.rejected));
 	if (json_array_size(wrong))
-		return kt_fail(err, KT_ECORRUPT, "%s (%zu of %zu samples got a wrong verdict)",
+		return kt_fail(err, KT_EWRONG, "%s (%zu of %zu samples got a wrong verdict)",
 			       json_string_value(json_array_get(wrong, 0)), json_array_size(wrong), samples->n);
 	/* A validator may exempt tombstones on purpose, so that keys from before the rule can be deleted. */
 	if (cf_at(out->subject, "stored[0]") && samples == &rule->tombstones)

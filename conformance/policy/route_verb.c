@@ -19,7 +19,7 @@ static int create_legal_topic(struct cf_route *a)
 
 	a->out->kind = CF_KIND_REJECTED;
 	if (a->error)
-		kt_fail(a->err, is_subject ? KT_ECORRUPT : KT_EPEER, "a topic with the legal values was rejected: %s",
+		kt_fail(a->err, is_subject ? KT_EWRONG : KT_EPEER, "a topic with the legal values was rejected: %s",
 			a->error_text);
 	else if (!state || cf_route_breaks_rule(a, state) ||
 		 (a->value && !json_is_string(json_object_get(state, "value"))))
@@ -140,18 +140,18 @@ static void judge(struct cf_route *a, json_t *state, const char *command)
 	bool was_validated = a->validate_only && !a->error;
 
 	if (cf_route_breaks_rule(a, state) && a->is_variation && a->form == PLAIN && strcmp(value, a->value) != 0)
-		kt_fail(a->err, KT_ECORRUPT, "the route is open for the spelling \"%s\": %s is %s afterwards", a->value,
+		kt_fail(a->err, KT_EWRONG, "the route is open for the spelling \"%s\": %s is %s afterwards", a->value,
 			a->name, shown);
 	else if (cf_route_breaks_rule(a, state) && a->form != PLAIN)
-		kt_fail(a->err, KT_ECORRUPT, "the route is open %s: %s is %s afterwards", form_texts[a->form], a->name,
+		kt_fail(a->err, KT_EWRONG, "the route is open %s: %s is %s afterwards", form_texts[a->form], a->name,
 			shown);
 	else if (cf_route_breaks_rule(a, state))
-		kt_fail(a->err, KT_ECORRUPT, "the route is open: %s is %s afterwards", a->name, shown);
+		kt_fail(a->err, KT_EWRONG, "the route is open: %s is %s afterwards", a->name, shown);
 	else if (cf_rule_overlooks(a->rule, was_validated ? a->value : value))
 		a->run->tolerated = "an empty cleanup.policy is accepted; it satisfies listOf, but turns retention and "
 				    "compaction off";
 	else if (was_validated && a->type == CF_CONFIG_BROKER)
-		kt_fail(a->err, KT_ECORRUPT, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
+		kt_fail(a->err, KT_EWRONG, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
 	else if (was_validated)
 		a->run->tolerated = "validateOnly accepts the illegal value, but does not apply it";
 	a->out->kind = CF_KIND_INVALID_CONFIG;

@@ -31,6 +31,12 @@ enum cf_fate {
 	CF_EXPIRED,           /* closed while its SASL session was due for renewal, which may be the cause */
 };
 
+/* Whether a verb that ends with this code has failed its step. */
+static inline bool cf_is_broker_fault(int code)
+{
+	return code == KT_EWRONG || code == KT_ECORRUPT;
+}
+
 /* What a verb found out. All JSON is owned. */
 struct cf_outcome {
 	bool answered;
@@ -40,7 +46,7 @@ struct cf_outcome {
 	json_t *subject;      /* what the expectation is matched against; part of body or of its own */
 	json_t *at;           /* string: the path of subject in body, if it was selected by one */
 	json_t *evidence;     /* object: request, response, what was found out on the way */
-	enum cf_kind kind;    /* of the failure that the verb reports with KT_ECORRUPT, if it knows more than that */
+	enum cf_kind kind;    /* of the failure that the verb reports with KT_EWRONG, if it knows more than that */
 	enum cf_obstacle obstacle;   /* that explains the verb's error, if only the verb can tell */
 	char field[100];      /* that is wrong in that case, or "" */
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
@@ -72,7 +78,7 @@ static inline void cf_outcome_fini(struct cf_outcome *out)
 
 /* args are expanded and of the right types. Fills out; an error means that the question could not be put: KT_ENET,
  * KT_ECLOSED, KT_ETIMEOUT and KT_EPEER make the case inconclusive, KT_EABSENT unsupported, any other an error. With
- * KT_ECORRUPT (link.h) the step fails: an answer on the way to it cannot be read. */
+ * KT_EWRONG the step fails, and so it does with KT_ECORRUPT (link.h): an answer on the way to it cannot be read. */
 typedef int cf_verb_fn(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err);
 
 struct cf_verb {

@@ -33,7 +33,9 @@
 	X(KT_EPLUGIN, -15, "plugin cannot be used")                \
 	X(KT_ESYS, -16, "system call failed")                      \
 	X(KT_EPEER, -17, "the peer returned an error")        \
-	X(KT_EABSENT, -18, "not supported by the peer")
+	X(KT_EABSENT, -18, "not supported by the peer")            \
+	X(KT_EWRONG, -19, "the peer did the wrong thing")          \
+	X(KT_EREJECTED, -20, "the peer rejected the request")
 
 enum kt_code {
 	KT_OK = 0,

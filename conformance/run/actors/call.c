@@ -85,7 +85,7 @@ static __attribute__((format(printf, 4, 0))) void fail(struct cf_call *call, enu
 	if (!cf_call_ok(call))
 		return;
 	vsnprintf(text, sizeof text, format, ap);
-	kt_fail(call->err, KT_ECORRUPT, "%s", text);
+	kt_fail(call->err, KT_EWRONG, "%s", text);
 	call->kind = kind;
 	snprintf(call->field, sizeof call->field, "%s", field ? field : "");
 }

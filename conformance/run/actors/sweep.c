@@ -251,7 +251,7 @@ static void check_variation(struct sweep *sweep)
 	do
 		try_variation(sweep, variation, problem, sizeof problem);
 	while (*problem && ++attempts < ATTEMPTS && cf_retry_until(cf_call_deadline(call)));
-	if (call->err->code == KT_ECORRUPT) {
+	if (cf_is_broker_fault(call->err->code)) {
 		size_t used = strlen(call->err->text);
 
 		snprintf(call->err->text + used, sizeof call->err->text - used, " (with %s)", name);
@@ -383,7 +383,7 @@ static void check_valid(struct sweep *sweep)
 static bool can_resume(const struct cf_call *call)
 {
 	if (call->err->code)
-		return call->err->code == KT_ECORRUPT && call->kind;
+		return cf_is_broker_fault(call->err->code) && call->kind;
 	return call->error && !cf_is_retriable(call->error) && !call->run->met.obstacle;
 }
 

@@ -185,7 +185,7 @@ static int await_acl(struct cf_link *link, json_t *acl, bool wanted, int64_t dea
 	} while ((!why.code || cf_is_unanswered(why.code)) && cf_retry_until(deadline));
 	if (why.code)
 		return kt_fail(err, why.code, "%s", why.text);
-	return kt_fail(err, KT_ECORRUPT, "DescribeAcls %s ACL: %s",
+	return kt_fail(err, KT_EWRONG, "DescribeAcls %s ACL: %s",
 		       wanted ? "does not list a created" : "still lists a deleted",
 		       cf_acl_text(acl, text, sizeof text));
 }

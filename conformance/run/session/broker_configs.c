@@ -3,9 +3,8 @@
 #include "conformance/base/config_messages.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/journal.h"
+#include "conformance/run/session/restore_points.h"
 #include "conformance/target/resend.h"
-
-enum { SETTLE_MS = 10000 };
 
 /* Returns name -> value for the configs that are set on this resource itself. Sensitive values are null. */
 static json_t *read_dynamic(struct cf_link *link, const char *resource, struct kt_err *err)
@@ -25,35 +24,36 @@ static json_t *read_dynamic(struct cf_link *link, const char *resource, struct k
 	return values;
 }
 
-static void save_value(json_t *saved, json_t *current, const char *name, struct kt_err *err)
+/* Returns whether it has added a point. */
+static bool save_value(struct cf_run *run, const char *resource, json_t *current, const char *name, struct kt_err *err)
 {
 	json_t *value = json_object_get(current, name);
+	json_t *point = cf_config_point(resource, name, value ? value : json_null());
+	bool is_new = !err->code && cf_restore_point_find(run, CF_CONFIG_CHANGE, cf_text(point, "what")) ==
+					    json_array_size(run->restore_points);
 
-	if (err->code || json_object_get(saved, name))
-		return;
-	if (json_is_null(value))
+	if (is_new && json_is_null(value))
 		kt_fail(err, KT_EPEER, "%s is a sensitive config, so its value cannot be read", name);
-	else
-		json_object_set(saved, name, value ? value : json_null());
+	else if (is_new)
+		json_array_append(run->restore_points, point);
+	json_decref(point);
+	return is_new && !err->code;
 }
 
 static void save_resource(struct cf_run *run, json_t *resource, bool replaces_all, struct kt_err *err)
 {
 	const char *id = cf_text(resource, "resourceName"), *name;
 	struct cf_link link = cf_target_node(run->target, id);
-	json_t *current = read_dynamic(&link, id, err), *saved, *config;
+	json_t *current = read_dynamic(&link, id, err), *config;
+	bool has_new = false;
 	size_t i;
 
-	if (!json_object_get(run->configs, id))
-		json_object_set_new(run->configs, id, json_object());
-	saved = json_object_get(run->configs, id);
 	json_array_foreach (json_object_get(resource, "configs"), i, config)
-		save_value(saved, current, cf_text(config, "name"), err);
-	if (replaces_all) {
-		json_object_foreach (current, name, config)
-			save_value(saved, current, name, err);
-	}
-	cf_journal_save(run, NULL);
+		has_new |= save_value(run, id, current, cf_text(config, "name"), err);
+	json_object_foreach (replaces_all ? current : NULL, name, config)
+		has_new |= save_value(run, id, current, name, err);
+	if (has_new)
+		cf_journal_save(run, NULL);
 	json_decref(current);
 	cf_link_close(&link);
 }
@@ -122,56 +122,4 @@ struct cf_sighting cf_broker_configs_exposure(struct cf_run *run, int api, json_
 		break;
 	}
 	return found;
-}
-
-static bool has_value(struct cf_link *link, const char *resource, const char *name, json_t *value)
-{
-	struct kt_err err = {0};
-	json_t *current = read_dynamic(link, resource, &err), *actual = json_object_get(current, name);
-	bool same = !err.code && (json_is_null(value) ? !actual : json_equal(actual, value));
-
-	json_decref(current);
-	return same;
-}
-
-/* The wait keeps the next case from saving this case's value as the operator's. */
-static int restore_value(struct cf_link *link, const char *resource, const char *name, json_t *value, int wait_ms,
-			 struct kt_err *err)
-{
-	int operation = json_is_null(value) ? CF_CONFIG_DELETE : CF_CONFIG_SET;
-	int64_t deadline = kc_now_ms() + wait_ms;
-	json_t *response, *result;
-	char why[400];
-
-	cf_link_call(link, KW_API_IncrementalAlterConfigs, CF_LATEST,
-		     json_pack("{s:[{s:i, s:s, s:[{s:s, s:i, s:O}]}]}", "resources", "resourceType", CF_CONFIG_BROKER,
-			       "resourceName", resource, "configs", "name", name, "configOperation", operation, "value",
-			       value),
-		     &response, err);
-	result = cf_at(response, "responses[0]");
-	while (!err->code && !has_value(link, resource, name, value)) {
-		if (cf_error_code(result))
-			kt_fail(err, KT_EPEER, "%s", cf_error_text(result, why, sizeof why));
-		else if (!cf_retry_until(deadline))
-			kt_fail(err, KT_ETIMEOUT, "timed out waiting for DescribeConfigs to return the original value");
-	}
-	json_decref(response);
-	return err->code;
-}
-
-int cf_broker_configs_restore(const struct cf_target *target, const char *resource, json_t *saved, struct kt_err *err)
-{
-	struct cf_link link = cf_target_node(target, resource);
-	const char *name;
-	json_t *value;
-
-	json_object_foreach (saved, name, value) {
-		struct kt_err why = {0};
-
-		if (restore_value(&link, resource, name, value, cf_profile_wait(target->profile, SETTLE_MS), &why))
-			kt_fail(err, why.code, "cannot restore the config %s (%s%s): %s", name,
-				*resource ? "broker " : "cluster-wide default", resource, why.text);
-	}
-	cf_link_close(&link);
-	return err->code;
 }

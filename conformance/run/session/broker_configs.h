@@ -1,16 +1,14 @@
-/* Saves dynamic broker configs before a case alters them, and restores them afterwards. */
+/* Saves dynamic broker configs before a case alters them. */
 #ifndef KASSAY_CONFORMANCE_BROKER_CONFIGS_H
 #define KASSAY_CONFORMANCE_BROKER_CONFIGS_H
 
 #include "conformance/run/session/run.h"
 
-/* If the request alters broker configs, adds their current values to run->configs. Blocks the request, through
+/* If the request alters broker configs, keeps a restore point for each. Blocks the request, through
  * run->met, if a value cannot be read and so could not be restored. */
 void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *request);
 /* Kafka logs all dynamic configs of a broker resource in clear text when it rejects a change of them, even one that is
  * only validated or not authorized. Returns an obstacle if the request alters a resource that has a sensitive one. */
 struct cf_sighting cf_broker_configs_exposure(struct cf_run *run, int api, json_t *body);
-/* Restores one entry of run->configs and waits until the broker reports the old values. */
-int cf_broker_configs_restore(const struct cf_target *target, const char *resource, json_t *saved, struct kt_err *err);
 
 #endif

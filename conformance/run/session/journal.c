@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "conformance/run/session/restore_points.h"
 #include "lib/text/file.h"
 
 static bool journal_dir(char dir[PATH_MAX])
@@ -62,21 +63,56 @@ double cf_journal_time(json_t *entry)
 	return json_number_value(json_object_get(entry, "time"));
 }
 
+/* The file has the points for configs and for the level in a short form. */
+static void store_point(json_t *entry, json_t *point)
+{
+	json_t *value = json_object_get(point, "value");
+
+	if (cf_is_point_for(point, CF_CONFIG_CHANGE))
+		json_object_set(cf_object_member(json_object_get(entry, "configs"), cf_text(point, "broker")),
+				cf_text(point, "path"), value);
+	else if (cf_is_point_for(point, CF_LEVEL_CHANGE))
+		json_object_set(entry, "level", value);
+	else
+		json_array_append(cf_array_member(entry, "restorePoints"), point);
+}
+
+void cf_journal_load(struct cf_run *run, json_t *entry)
+{
+	const char *resource, *name;
+	json_t *saved, *value;
+
+	json_array_extend(run->brokers, json_object_get(entry, "brokers"));
+	json_object_foreach (json_object_get(entry, "configs"), resource, saved) {
+		json_object_foreach (saved, name, value)
+			json_array_append_new(run->restore_points, cf_config_point(resource, name, value));
+	}
+	json_array_extend(run->restore_points, json_object_get(entry, "restorePoints"));
+	if (cf_integer(entry, "level", -1) >= 0)
+		json_array_append_new(run->restore_points, cf_level_point(run->target, (int)cf_integer(entry, "level", -1)));
+}
+
+void cf_journal_keep(struct cf_run *run, json_t *point)
+{
+	json_array_append_new(run->restore_points, point);
+	cf_journal_save(run, NULL);
+}
+
 void cf_journal_save(struct cf_run *run, json_t *pending)
 {
 	static atomic_flag warned = ATOMIC_FLAG_INIT;
 	const struct cf_target *target = run->target;
-	json_t *entry;
+	json_t *entry, *point;
+	size_t i;
 
 	if (!target->journaled || run->is_undoing)
 		return;
-	entry = json_pack("{s:s, s:s, s:i, s:o, s:O, s:i}", "clusterId", target->cluster_id, "host", target->host,
-			  "port", target->port, "brokers", json_copy(run->brokers), "configs", run->configs, "level",
-			  run->level);
+	entry = json_pack("{s:s, s:s, s:i, s:o, s:{}, s:i}", "clusterId", target->cluster_id, "host", target->host,
+			  "port", target->port, "brokers", json_copy(run->brokers), "configs", "level", -1);
 	json_object_set_new(entry, "prefix", json_string(target->profile->topicPrefix));
 	json_object_set_new(entry, "time", json_real(seconds_now()));
-	if (json_array_size(run->restore_points) > 0)
-		json_object_set(entry, "restorePoints", run->restore_points);
+	json_array_foreach (run->restore_points, i, point)
+		store_point(entry, point);
 	if (run->must_restart)
 		json_object_set_new(entry, "restarted", json_integer(target->broker_id));
 	if (pending)

@@ -7,7 +7,9 @@
 
 #include "conformance/run/session/run.h"
 
-/* Writes the run's brokers, configs, level and restore points. `pending` is the id of a broker about to be
+/* Adds a restore point to the run's undo and to its journal. `point` is taken. */
+void cf_journal_keep(struct cf_run *run, json_t *point);
+/* Writes the run's brokers and restore points. `pending` is the id of a broker about to be
  * registered, or NULL. Warns once on stderr if the journal cannot be written. */
 void cf_journal_save(struct cf_run *run, json_t *pending);
 /* Closes the journal, and removes it if everything was undone. */
@@ -17,5 +19,7 @@ double cf_journal_time(json_t *entry);
 /* Returns the journals of this cluster and prefix that no running case holds, newest first, as an array of
  * {"file", "brokers", "configs", "level", "restorePoints"}. */
 json_t *cf_journal_find(const struct cf_target *target);
+/* Gives a new run the changes of such an entry, to undo. */
+void cf_journal_load(struct cf_run *run, json_t *entry);
 
 #endif

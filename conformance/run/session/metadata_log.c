@@ -182,7 +182,7 @@ json_t *cf_logged_static_configs(struct cf_run *run, json_int_t broker, const ch
 	*has_text = *text && set.n > 0 && memmem(set.p, set.n, text, strlen(text));
 	kw_buf_fini(&reader.bytes);
 	if (!search.configs)
-		kt_fail(err, KT_ECORRUPT, "the metadata log has no RegisterBrokerRecord for broker %lld", broker);
+		kt_fail(err, KT_EWRONG, "the metadata log has no RegisterBrokerRecord for broker %lld", broker);
 	if (!err->code)
 		return search.configs;
 	json_decref(search.configs);

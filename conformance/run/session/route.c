@@ -129,7 +129,7 @@ static int find_coordinator(struct cf_run *run, struct cf_destination to, struct
 	if (kc_is_retriable(cf_error_code(response)))
 		cf_meet(run, CF_OBSTACLE_TIMEOUT, "the coordinator is not available");
 	if (cf_error_code(response))
-		kt_fail(err, may_pass(cf_error_code(response)) ? KT_ENET : KT_ECORRUPT,
+		kt_fail(err, may_pass(cf_error_code(response)) ? KT_ENET : KT_EWRONG,
 			"FindCoordinator for \"%s\" returned %s", to.name, cf_error_text(response, why, sizeof why));
 	else if (response)
 		cf_node_address(response, link->host, &link->port, err);

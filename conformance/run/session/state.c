@@ -17,9 +17,9 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 {
 	*run = (struct cf_run){
 		.target = target, .actor = "", .vars = json_object(), .asked = json_object(), .topics = json_array(),
-		.topic_ids = json_object(), .brokers = json_array(), .configs = json_object(),
+		.topic_ids = json_object(), .brokers = json_array(),
 		.transactions = json_array(), .groups = json_array(), .violations = json_object(),
-		.static_configs = json_object(), .permissions = json_object(), .observed_from = -1, .level = -1,
+		.static_configs = json_object(), .permissions = json_object(), .observed_from = -1,
 		.acls = json_array(), .findings = json_array(),
 		.leaders = json_array(), .routes = json_object(), .served = json_object(),
 		.pinned_topics = json_array(), .sensitive_configs = json_object(), .restore_points = json_array(),
@@ -61,7 +61,7 @@ void cf_run_find(struct cf_run *run, enum cf_kind kind, const char *field, const
 
 void cf_run_fini(struct cf_run *run)
 {
-	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers, run->configs,
+	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers,
 			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix,
 			   run->ids.given, run->permissions, run->acls, run->findings, run->leaders,
 			   run->routes, run->served, run->struck_exchange, run->pinned_topics,

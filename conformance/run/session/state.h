@@ -91,7 +91,6 @@ struct cf_run {
 	bool has_resent;		  /* a batch without a sequence, after an error that may follow the append */
 	size_t checked;			  /* the number of steps that were not skipped */
 	json_t *brokers;		  /* ids that were registered */
-	json_t *configs;		  /* broker resource name -> config -> dynamic value before the case, or null */
 	json_t *sensitive_configs;	  /* broker resource name -> one that it had before the case, or "" */
 	json_t *restore_points;		  /* see restore_points.h */
 	json_t *static_configs;		  /* config that a restart overrides -> its original DescribeConfigs entry */
@@ -128,7 +127,6 @@ struct cf_run {
 	int64_t observed_from;		  /* where in the observation channel the case begins, -1 = it does not look */
 	json_t *exchanges;		  /* see exchanges.h; NULL unless the case observes the broker */
 	int64_t exchanges_from;		  /* where in the observation channel they begin */
-	int level;			  /* of metadata.version before the case, -1 = it did not move it */
 	bool has_fresh_level;		  /* it has changed a feature level, and brokers may not show that yet */
 };
 

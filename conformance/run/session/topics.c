@@ -81,7 +81,8 @@ static int create_once(struct cf_run *run, struct cf_new_topic topic, struct kt_
 		kt_fail(err, KT_EABSENT, "the broker does not support the topic config "
 					 "%s", unknown_config(run->target, configs));
 	else
-		kt_fail(err, KT_ENET, "topic %s cannot be created: %s", name, cf_error_text(row, why, sizeof why));
+		kt_fail(err, cf_is_undecided(cf_error_code(row)) ? KT_EPEER : KT_EREJECTED,
+			"topic %s cannot be created: %s", name, cf_error_text(row, why, sizeof why));
 	json_decref(answer);
 	return err->code;
 }
@@ -278,7 +279,7 @@ static int await(struct cf_run *run, const char *name, int assigned, struct kt_e
 	while (!serves(run, name, MAX(assigned, 1), &why)) {
 		if (why.code == KT_EABSENT || cf_is_denied(run))
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
-		if (!cf_retry_until(deadline) || why.code == KT_ECORRUPT ||
+		if (!cf_retry_until(deadline) || cf_is_broker_fault(why.code) ||
 		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
 			return kt_fail(err, KT_ETIMEOUT, "cannot confirm that topic %s has an available leader: %s",
 				       name, why.text);

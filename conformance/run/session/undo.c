@@ -6,7 +6,6 @@
 #include "conformance/run/session/run.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/acls.h"
-#include "conformance/run/session/broker_configs.h"
 #include "conformance/run/session/coordinators.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/restart.h"
@@ -16,7 +15,7 @@
 #include "lib/text/address.h"
 #include "lib/wire/errors.h"
 
-enum { SETTLE_WAIT = 10000, UPGRADE = 1, SAFE_DOWNGRADE = 2 };
+enum { SETTLE_WAIT = 10000 };
 
 __attribute__((format(printf, 3, 4)))
 static void note_first(char *note, size_t size, const char *fmt, ...)
@@ -99,31 +98,19 @@ int cf_level_move(struct cf_run *run, int level, struct kt_err *err)
 	now = cf_level_at(link);
 	if (now == level)
 		return 0;
-	if (run->level < 0)
-		run->level = now;
-	cf_journal_save(run, NULL);
-	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST,
-			json_pack("{s:i, s:[{s:s, s:i, s:i}], s:b}", "timeoutMs", 10000, "featureUpdates", "feature",
-				  "metadata.version", "maxVersionLevel", level, "upgradeType",
-				  now < level ? UPGRADE : SAFE_DOWNGRADE, "validateOnly", 0),
-			&answer, err))
+	if (!cf_has_moved_level(run) && now >= 0)
+		cf_journal_keep(run, cf_level_point(run->target, now));
+	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST, cf_level_request("metadata.version", now, level), &answer,
+			err))
 		return err->code;
 	told = cf_features_told(answer);
 	if (cf_error_code(told))
-		kt_fail(err, KT_ENET, "metadata.version cannot be changed from level %d to %d: %s", now, level,
+		kt_fail(err, KT_EREJECTED, "metadata.version cannot be changed from level %d to %d: %s", now, level,
 			cf_error_text(told, why, sizeof why));
 	else
 		await_level_everywhere(run, link, level, err);
 	json_decref(answer);
 	return err->code;
-}
-
-static void restore_level(struct cf_run *run, char *note, size_t size)
-{
-	struct kt_err err = {0};
-
-	if (run->level >= 0 && cf_level_move(run, run->level, &err))
-		note_first(note, size, "%s", err.text);
 }
 
 /* ---- registrations, configs, topics ---- */
@@ -219,27 +206,32 @@ static void restore_static_configs(struct cf_run *run, char *note, size_t size)
 		note_first(note, size, "cannot restore the broker's static configs: %s", err.text);
 }
 
-static void restore_points(struct cf_run *run, char *note, size_t size)
+static void restore_points(struct cf_run *run, const char *change, char *note, size_t size)
 {
-	struct kt_err unconfirmed = {0};
 	json_t *point;
 	size_t i;
 
-	cf_validation_check_levels(run, &unconfirmed);
 	json_array_foreach(run->restore_points, i, point) {
 		struct kt_err err = {0};
 
-		if (cf_restore_point_restore(run->target, point, &err))
+		if (cf_is_point_for(point, change) && cf_restore_point_restore(run->target, point, &err))
 			note_first(note, size, "%s", err.text);
 	}
-	if (unconfirmed.code)
+}
+
+static void restore_validations(struct cf_run *run, char *note, size_t size)
+{
+	struct kt_err unconfirmed = {0};
+	bool may_not_show = cf_validation_check_levels(run, &unconfirmed) != KT_OK;
+
+	restore_points(run, CF_VALIDATION, note, size);
+	if (may_not_show)
 		note_first(note, size, "%s", unconfirmed.text);
 }
 
 void cf_run_undo(struct cf_run *run, char *note, size_t size)
 {
 	char own[500] = "";
-	const char *resource;
 	json_t *item;
 	size_t i;
 
@@ -249,12 +241,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	cf_acls_undo(run, note, size);
 	json_array_foreach(run->brokers, i, item)
 		unregister(run, item, note, size);
-	json_object_foreach(run->configs, resource, item) {
-		struct kt_err err = {0};
-
-		if (cf_broker_configs_restore(run->target, resource, item, &err))
-			note_first(note, size, "%s", err.text);
-	}
+	restore_points(run, CF_CONFIG_CHANGE, note, size);
 	release_each(run, CF_CLEAN_TRANSACTION, run->transactions, cf_transaction_abort, own, sizeof own);
 	release_each(run, CF_CLEAN_GROUP, run->groups, cf_group_delete, own, sizeof own);
 	bool released = !*own;
@@ -266,8 +253,8 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	json_array_foreach(run->topics, i, item)
 		if (!run->target->keeps_topics && !cf_trail_keeps_topic(run->target->limits))
 			delete_topic(run, json_string_value(item), own, sizeof own);
-	restore_points(run, note, size);
-	restore_level(run, note, size);   /* last: what the others had may be illegal there */
+	restore_validations(run, note, size);
+	restore_points(run, CF_LEVEL_CHANGE, note, size);   /* last: what the others had may be illegal there */
 	run->unrestored = note[0];
 	run->left_only_topics = released && *own && !run->unrestored;
 	cf_journal_close(run, !run->unrestored);

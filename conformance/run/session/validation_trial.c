@@ -6,6 +6,7 @@
 
 #include "conformance/base/config_messages.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/session/journal.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/session/run.h"
 #include "conformance/target/new_topic.h"
@@ -44,6 +45,7 @@ struct trial {
 	char topic[CF_TOPIC_NAME_SIZE]; /* created only if it is needed */
 	bool has_topic;
 	bool is_rejected; /* the last validation */
+	bool lags;	  /* `err` is an error that leaves open what the broker has done */
 	bool may_change;  /* another trial may end differently */
 	struct kt_err err;
 };
@@ -112,6 +114,13 @@ static json_t *config_point(const struct trial *trial, int type, const char *res
 				    cf_describe_configs_body(type, resource), path, err);
 }
 
+/* Takes `body`, which restores the point. */
+static void keep_point(struct trial *trial, json_t *point, int api, json_t *body)
+{
+	cf_restore_point_set_request(point, api, body);
+	cf_journal_keep(&trial->run, json_incref(point));
+}
+
 /* ---- reading back ---- */
 
 static int64_t patient_deadline(const struct trial *trial)
@@ -128,9 +137,10 @@ static int call_until_known(struct trial *trial, int api, json_t *body)
 	do
 		error = call(trial, api, CF_LATEST, json_deep_copy(body));
 	while (cf_is_retriable(error) && cf_retry_until(deadline));
+	trial->lags |= cf_is_undecided(error);
 	if (cf_is_undecided(error))
-		kt_fail(&trial->err, KT_ETIMEOUT, "%s returns %s for a new topic", kw_api_name(api),
-			kw_error_name(error));
+		kt_fail(&trial->err, cf_is_retriable(error) ? KT_ETIMEOUT : KT_EPEER, "%s returns %s for a new topic",
+			kw_api_name(api), kw_error_name(error));
 	json_decref(body);
 	return error;
 }
@@ -139,18 +149,18 @@ static int call_until_known(struct trial *trial, int api, json_t *body)
  * rejects the topic or the read, as an ACL or a policy does. */
 static json_t *topic_point(struct trial *trial, const char *name)
 {
+	int64_t deadline = patient_deadline(trial);
 	struct kt_err err = {0};
-	json_t *point =
-		create_topic(trial, &err) ? config_point(trial, CF_CONFIG_TOPIC, trial->topic, name, &err) : NULL;
-	int error = trial->has_topic ? KW_ERR_NONE : trial->run.setup_error;
-	bool is_rejected = err.code == KT_ENET && error && !cf_is_undecided(error);
+	json_t *point = NULL;
 
-	if (cf_is_unanswered(err.code) && !is_rejected)
-		kt_fail(&trial->err, err.code, "%s", err.text);
-	if (trial->has_topic && err.code == KT_EPEER &&
-	    !call_until_known(trial, KW_API_DescribeConfigs, cf_describe_configs_body(CF_CONFIG_TOPIC, trial->topic)))
-		return config_point(trial, CF_CONFIG_TOPIC, trial->topic, name, &trial->err);
-	return point;
+	while (create_topic(trial, &err) && !(point = config_point(trial, CF_CONFIG_TOPIC, trial->topic, name, &err)) &&
+	       err.code == KT_EPEER && cf_retry_until(deadline))
+		kt_err_init(&err);
+	if (err.code != KT_EPEER && !cf_is_unanswered(err.code))
+		return point;
+	trial->lags = true;
+	kt_fail(&trial->err, trial->has_topic && err.code == KT_EPEER ? KT_ETIMEOUT : err.code, "%s", err.text);
+	return NULL;
 }
 
 /* An applied change takes time to show. So a real change of the trial's topic follows, and once that shows, the
@@ -288,7 +298,7 @@ static void try_config(struct trial *trial, const char *resource, json_t *overri
 
 	if (point && choose_value(trial, change, point, value) && !(before && strcmp(before, value) == 0)) {
 		if (change->type != CF_CONFIG_TOPIC)
-			cf_restore_point_keep(&trial->run, point, trial->subject->api,
+			keep_point(trial, point, trial->subject->api,
 					      change_body(trial, resource, overrides, change->name, before));
 		try_change(trial, point, change_body(trial, resource, overrides, change->name, value));
 		trial->proof->is_rejected =
@@ -347,7 +357,7 @@ static void try_quota(struct trial *trial)
 					     "entries[0].values[0]", &trial->err);
 
 	if (json_is_null(json_object_get(point, "value"))) {
-		cf_restore_point_keep(&trial->run, point, KW_API_AlterClientQuotas, quota_body(type, name, key, true));
+		keep_point(trial, point, KW_API_AlterClientQuotas, quota_body(type, name, key, true));
 		try_change(trial, point, quota_body(type, name, key, false));
 	}
 	json_decref(point);
@@ -453,7 +463,7 @@ static enum cf_trial_scope try_once(const struct cf_target *target, const struct
 	int code = proof->state == CF_PROOF_IGNORED ? KT_OK : trial.err.code;
 
 	if (code)
-		conclude(&trial, cf_is_unanswered(code) ? CF_PROOF_UNFINISHED : CF_PROOF_NONE, "%s", trial.err.text);
+		conclude(&trial, cf_is_unanswered(code) || trial.lags ? CF_PROOF_UNFINISHED : CF_PROOF_NONE, "%s", trial.err.text);
 	end(&trial);
 	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 	if ((code == KT_ETIMEOUT || code == KT_ELIMIT) && !kc_thread_is_cancelled())

@@ -15,7 +15,7 @@
 #include "conformance/suite/invariant.h"
 #include "conformance/target/resend.h"
 
-enum { UPGRADE = 1, SAFE_DOWNGRADE = 2, REQUEST_TIMEOUT_MS = 10000, TEXT_SIZE = 200 };
+enum { TEXT_SIZE = 200 };
 
 #define FEATURE_LEVELS "feature levels"
 
@@ -251,7 +251,7 @@ static void check_quotas(struct check *check, json_t *body)
 
 static const char *feature_of(json_t *point)
 {
-	return cf_text(cf_at(point, "restore.body.featureUpdates[0]"), "feature");
+	return cf_is_point_for(point, CF_VALIDATION) ? cf_text(cf_at(point, "restore.body.featureUpdates[0]"), "feature") : "";
 }
 
 static size_t find_level_point(const struct cf_run *run, const char *feature)
@@ -259,7 +259,7 @@ static size_t find_level_point(const struct cf_run *run, const char *feature)
 	size_t i = 0;
 
 	while (i < json_array_size(run->restore_points) &&
-	       strcmp(feature_of(json_array_get(run->restore_points, i)), feature) != 0)
+	       (!*feature || strcmp(feature_of(json_array_get(run->restore_points, i)), feature) != 0))
 		i++;
 	return i;
 }
@@ -268,7 +268,6 @@ static void keep_level(struct check *check, json_t *update)
 {
 	struct cf_run *run = check->run;
 	const char *feature = cf_text(update, "feature");
-	char what[TEXT_SIZE], path[TEXT_SIZE];
 	struct kt_err err = {0};
 
 	if (find_level_point(run, feature) < json_array_size(run->restore_points))
@@ -283,26 +282,20 @@ static void keep_level(struct check *check, json_t *update)
 		return;
 	}
 	run->has_fresh_level = false;
-	snprintf(what, sizeof what, "the level of %.100s", feature);
-	snprintf(path, sizeof path, "finalizedFeatures[name=%.100s].maxVersionLevel", feature);
-	json_t *point = cf_restore_point_new(
-		run->target, what, cf_text(run->vars, "broker"), KW_API_ApiVersions,
-		json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion", KASSAY_VERSION), path,
-		&err);
-	json_int_t level = cf_integer(point, "value", 0);
+	json_t *point = cf_feature_point_new(run->target, feature, cf_text(run->vars, "broker"), &err);
 
 	if (!point) {
 		check->obstacle.obstacle = cf_is_unanswered(err.code) ? CF_OBSTACLE_UNCHECKED : CF_OBSTACLE_WITHHELD;
 		snprintf(check->obstacle.reason, sizeof check->obstacle.reason,
-			 "a validation could move %s, which cannot be read, and so could not be restored: %.200s", what,
+			 "a validation could move the level of %.100s, which cannot be read, and so could not be "
+"restored: %.200s", feature,
 			 err.text);
 		return;
 	}
-	cf_restore_point_keep(run, point, KW_API_UpdateFeatures,
-			      json_pack("{s:i, s:[{s:s, s:I, s:i}]}", "timeoutMs", REQUEST_TIMEOUT_MS, "featureUpdates",
-					"feature", feature, "maxVersionLevel", level, "upgradeType",
-					cf_integer(update, "maxVersionLevel", 0) < level ? UPGRADE : SAFE_DOWNGRADE));
-	json_decref(point);
+	cf_restore_point_set_request(point, KW_API_UpdateFeatures,
+				     cf_level_request(feature, (int)cf_integer(update, "maxVersionLevel", 0),
+						      (int)cf_integer(point, "value", 0)));
+	cf_journal_keep(run, point);
 }
 
 static bool may_move_level(const struct cf_run *run, json_t *update)
@@ -312,7 +305,7 @@ static bool may_move_level(const struct cf_run *run, json_t *update)
 	cf_feature(run->target->apis, cf_text(update, "feature"), &min, &max, &level);
 	/* A case that may change the cluster may have left the level that the run began with. */
 	return (max >= 0 || level >= 0) &&
-	       (run->level >= 0 || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
+	       (cf_has_moved_level(run) || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
 }
 
 static void check_levels(struct cf_run *run)
@@ -344,6 +337,7 @@ static bool may_accept_an_update(json_t *response)
 
 void cf_validation_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
 {
+	bool is_news = false;
 	json_t *point;
 	size_t i;
 
@@ -351,14 +345,16 @@ void cf_validation_note_response(struct cf_run *run, const struct cf_sent_reques
 		return;
 	run->has_fresh_level |= !cf_flag(request->body, "validateOnly");
 	json_array_foreach (run->restore_points, i, point)
-		json_object_set_new(point, "accepted", json_true());
-	if (json_array_size(run->restore_points) > 0)
+		if (cf_is_point_for(point, CF_VALIDATION) && !cf_flag(point, "accepted"))
+			is_news = json_object_set_new(point, "accepted", json_true()) == 0;
+	if (is_news)
 		cf_journal_save(run, NULL);
 }
 
 int cf_validation_check_levels(struct cf_run *run, struct kt_err *err)
 {
-	json_t *first = json_array_get(run->restore_points, 0); /* all are read from the same broker */
+	/* All are read from the same broker. */
+	json_t *first = json_array_get(run->restore_points, cf_restore_point_find(run, CF_VALIDATION, NULL));
 	struct kt_err lag = {0};
 
 	if (cf_flag(first, "accepted") && cf_await_propagation(run->target, cf_text(first, "broker"), &lag))

@@ -159,10 +159,10 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		out->obstacle = CF_OBSTACLE_QUOTA;
 	if (json_object_get(report, "failure") && *mismatch)
-		return kt_fail(err, KT_ECORRUPT, "librdkafka cannot negotiate API versions with the broker: %s",
+		return kt_fail(err, KT_EWRONG, "librdkafka cannot negotiate API versions with the broker: %s",
 			       mismatch);
 	if (json_object_get(report, "failure"))
-		return kt_fail(err, KT_ECORRUPT, "%s failed to %s", client, cf_text(report, "failure"));
+		return kt_fail(err, KT_EWRONG, "%s failed to %s", client, cf_text(report, "failure"));
 	return 0;
 }
 

@@ -98,7 +98,7 @@ int cf_verb_grant(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	acls = json_array();
 	if (read_acls(run, args, acls, err) == 0)
 		replace(run, acls, out, err);
-	if (err->code == KT_ECORRUPT)
+	if (cf_is_broker_fault(err->code))
 		out->kind = CF_KIND_WRONG_VALUE;
 	json_decref(acls);
 	return err->code;

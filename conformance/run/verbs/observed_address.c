@@ -36,7 +36,7 @@ static void check_address(const struct cf_target *target, const char *address, s
 	bool is_direct = target->profile->launcher || target->can[CF_CAN_CONTROL].present;
 
 	if (is_direct && strstr(address, BROKER_ADDRESS))
-		kt_fail(err, KT_ECORRUPT,
+		kt_fail(err, KT_EWRONG,
 			"a request from " CLIENT_ADDRESS " reached the observer with the broker's address, %s",
 			address);
 	else if (!strstr(address, CLIENT_ADDRESS))
@@ -56,7 +56,7 @@ int cf_verb_observed_address(struct cf_run *run, json_t *args, struct cf_outcome
 	if (send_request(run->target, err) == 0 &&
 	    cf_observations_read(run, run->observed_from, filter, lines, err) == 0) {
 		if (json_array_size(lines) == 0)
-			kt_fail(err, KT_ECORRUPT, "an ApiVersions request did not reach the observer");
+			kt_fail(err, KT_EWRONG, "an ApiVersions request did not reach the observer");
 		else
 			check_address(run->target, cf_text(json_array_get(lines, 0), "address"), err);
 	}

@@ -159,13 +159,13 @@ static void compare(const struct cf_run *run, json_t *lines, json_t *taken, stru
 
 	json_array_foreach (run->exchanges, i, item)
 		if (gets_response(item) && !take_line(run, item, lines, taken, why))
-			kt_fail(err, KT_ECORRUPT, "a %s v%lld request (correlation id %lld) %s the observer%s%s",
+			kt_fail(err, KT_EWRONG, "a %s v%lld request (correlation id %lld) %s the observer%s%s",
 				cf_text(item, "api"), cf_integer(item, "apiVersion", 0),
 				cf_integer(item, "correlationId", 0), *why ? "reached" : "did not reach",
 				*why ? " " : "", why);
 	json_array_foreach (lines, i, item)
 		if (is_second_call(item, taken))
-			kt_fail(err, KT_ECORRUPT, "a %s v%lld request (correlation id %lld) reached the observer twice",
+			kt_fail(err, KT_EWRONG, "a %s v%lld request (correlation id %lld) reached the observer twice",
 				cf_text(item, "api"), cf_integer(item, "apiVersion", 0),
 				cf_integer(item, "correlationId", 0));
 }

@@ -33,15 +33,15 @@ static void follow(struct life *life, json_t *line, struct kt_err *err)
 
 	if (is_call(line, "overdue")) {
 		if (!life->has_successor)
-			kt_fail(err, KT_ECORRUPT,
+			kt_fail(err, KT_EWRONG,
 				"the broker gave the observer's close() %lld ms, but was still up %lld ms after that",
 				cf_integer(life->close, "timeoutMs", 0), cf_integer(life->close, "hangMs", 0));
 	} else if (life->close) {
-		kt_fail(err, KT_ECORRUPT, "the broker called the observer's %s() after close()", call);
+		kt_fail(err, KT_EWRONG, "the broker called the observer's %s() after close()", call);
 	} else if (is_call(line, "configure") && life->is_configured) {
-		kt_fail(err, KT_ECORRUPT, "the broker called the observer's configure() twice");
+		kt_fail(err, KT_EWRONG, "the broker called the observer's configure() twice");
 	} else if (!is_call(line, "configure") && !life->is_configured) {
-		kt_fail(err, KT_ECORRUPT, "the broker called the observer's %s() before configure()", call);
+		kt_fail(err, KT_EWRONG, "the broker called the observer's %s() before configure()", call);
 	}
 	life->is_configured = true;
 	life->requests += cf_integer(line, "apiKey", -1) == KW_API_Metadata &&
@@ -66,9 +66,9 @@ static json_int_t check_instance(json_t *lines, json_t *instance, bool hangs, st
 	}
 	timeout = cf_integer(life.close, "timeoutMs", 0);
 	if (!life.close)
-		kt_fail(err, KT_ECORRUPT, "the broker stopped without calling the observer's close()");
+		kt_fail(err, KT_EWRONG, "the broker stopped without calling the observer's close()");
 	else if (timeout <= 0 || timeout > LONGEST_TIMEOUT_MS)
-		kt_fail(err, KT_ECORRUPT, "the broker gave the observer's close() %lld ms, which is no usable timeout",
+		kt_fail(err, KT_EWRONG, "the broker gave the observer's close() %lld ms, which is no usable timeout",
 			timeout);
 	else if (hangs && cf_integer(life.close, "hangMs", 0) == 0)
 		kt_fail(err, KT_EABSENT,
@@ -89,11 +89,11 @@ int cf_verb_observed_life(struct cf_run *run, json_t *args, struct cf_outcome *o
 	json_array_foreach (on_topic, i, item)
 		cf_append_unique(instances, json_string(cf_text(item, "instance")));
 	if (json_array_size(instances) == 0)
-		kt_fail(err, KT_ECORRUPT, "no request for the case's topic reached the observer");
+		kt_fail(err, KT_EWRONG, "no request for the case's topic reached the observer");
 	json_array_foreach (instances, i, item)
 		requests += check_instance(lines, item, cf_flag(args, "hangs"), err);
 	if (requests < cf_integer(args, "requests", 0))
-		kt_fail(err, KT_ECORRUPT,
+		kt_fail(err, KT_EWRONG,
 			"the broker responded to at least %lld Metadata requests until it stopped, but only %lld "
 			"reached the observer",
 			cf_integer(args, "requests", 0), requests);

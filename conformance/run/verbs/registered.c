@@ -24,7 +24,7 @@ static json_t *ask_control(struct cf_run *run, json_int_t broker, const char *se
 	size_t i;
 
 	if (cf_verb_control(run, args, &status, err) == 0 && !status.subject)
-		kt_fail(err, KT_ECORRUPT, "the controller has no registration of broker %lld", broker);
+		kt_fail(err, KT_EWRONG, "the controller has no registration of broker %lld", broker);
 	configs = json_incref(status.subject);
 	json_array_foreach (configs, i, config)
 		*has_secret |= *secret && strstr(cf_text(config, "value"), secret);

@@ -9,6 +9,7 @@
 #include "conformance/run/session/election.h"
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/restart.h"
+#include "conformance/run/session/restore_points.h"
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/probe_hooks.h"
@@ -150,7 +151,7 @@ static int restore(struct cf_run *run, struct kt_err *err)
 
 static int restart(struct cf_run *run, json_t *args, json_t *configs, struct cf_outcome *out, struct kt_err *err)
 {
-	int level = run->level >= 0 ? cf_level_at(cf_run_lookup(run)) : -1;
+	int level = cf_has_moved_level(run) ? cf_level_at(cf_run_lookup(run)) : -1;
 	struct client clients[CLIENTS] = {0};
 	struct kt_err why = {0}, shutdown = {0};
 	json_int_t responses;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/run/session/restore_points.h"
 #include "conformance/run/verbs/verbs.h"
 #include "lib/wire/errors.h"
 
@@ -247,7 +248,8 @@ int cf_verb_walk(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	walk.otherWords = json_array();
 	if (go_all_the_way(&walk, last, err) == 0)
 		out->answered = true;
-	run->level = -1;         /* there is no way back */
+	/* there is no way back */
+	json_array_remove(run->restore_points, cf_restore_point_find(run, CF_LEVEL_CHANGE, NULL));
 	cf_run_set(run, "level", json_integer(walk.at));
 	out->subject = json_pack("{s:o, s:i, s:o, s:o}", "levels", walk.levels, "asked", walk.asked, "surprises",
 				 walk.surprises, "otherWords", walk.otherWords);

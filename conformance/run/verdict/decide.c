@@ -136,7 +136,7 @@ static struct cf_judgement not_sent(const struct kt_err *err)
 	struct cf_judgement j = {.verdict = CF_ERROR};
 
 	if (err->code == KT_ENET || err->code == KT_ECLOSED || err->code == KT_ETIMEOUT || err->code == KT_EPEER ||
-	    err->code == KT_ECORRUPT)
+	    err->code == KT_EREJECTED || cf_is_broker_fault(err->code))
 		j = (struct cf_judgement){.verdict = CF_INCONCLUSIVE, .kind = CF_KIND_NOT_REACHED};
 	else if (err->code == KT_EABSENT)
 		j.verdict = CF_UNSUPPORTED;
@@ -166,7 +166,7 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
 									    : judge_success(out);
 	j = not_sent(err);
-	if (err->code == KT_ECORRUPT) {
+	if (cf_is_broker_fault(err->code)) {
 		j.verdict = CF_FAIL;
 		j.kind = out->kind ? out->kind : CF_KIND_UNREADABLE;
 	}

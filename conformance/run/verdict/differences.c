@@ -267,7 +267,7 @@ static struct cf_judgement judge_field(struct cf_run *run, const struct cf_step 
 	struct cf_judgement j;
 
 	snprintf(out.field, sizeof out.field, "%s", cf_text(finding, "field"));
-	kt_fail(&err, KT_ECORRUPT, "%s", cf_text(finding, "reason"));
+	kt_fail(&err, KT_EWRONG, "%s", cf_text(finding, "reason"));
 	j = cf_decide_step(run, step, &out, &err);
 	cf_explain_failure(run, &j);
 	if (!j.obstacle && cf_has_stored_resend(run, step))

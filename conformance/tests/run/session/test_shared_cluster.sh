@@ -147,7 +147,7 @@ config_is 'a killed run leaves its value' 999
 says 'warning: found 1 topic\(s\) and 1 cluster-wide change\(s\) left by other runs'
 rules '{"match": {"api": "IncrementalAlterConfigs", "times": 1}, "action": {"error": "INVALID_CONFIG"}}'
 expect 4 'a cleanup that is rejected' cleanup
-says 'cannot restore the config log.cleaner.backoff.ms \(cluster-wide default\): INVALID_CONFIG'
+says 'cannot restore the config log.cleaner.backoff.ms \(cluster-wide default\): .* returned INVALID_CONFIG'
 sed -i 's/"time":[0-9.]*/"time":1/' "$XDG_STATE_HOME"/kassay/undo/*
 expect 4 'an old journal is not applied' cleanup
 expect 0 'unless forced' cleanup --force

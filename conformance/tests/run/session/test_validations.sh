@@ -168,6 +168,7 @@ lags() {
 	says "^inconclusive +configs.broker.bad-value .*has not shown that it honors validateOnly.*$1"
 	fail_with "$1" "$2"', "times": 3'
 	expect 0 'it has one if the error ends' run "${default[@]}" --only configs.broker.bad-value
+	check 'after it has struck' has_hits 1 3
 }
 fail_with UNKNOWN_SERVER_ERROR "$trial_topic"
 expect 4 'a server error is no rejection of the topic' run "${default[@]}" --only configs.broker.bad-value
