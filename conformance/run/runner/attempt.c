@@ -45,9 +45,9 @@ static void weigh(const struct cf_runner *runner, struct cf_attempt_log *log)
 	cf_policy(weighed, runner->target->profile, runner->strict);
 	ending->weighed = cf_row_verdict(weighed);
 	ending->attempt.is_tolerated =
-		ending->attempt.obstacle && (ending->weighed <= CF_PASS_LENIENT || ending->weighed == CF_XFAIL ||
-					     has_confirmed(runner->baseline, weighed) ||
-					     has_confirmed(runner->rerun, weighed));
+		ending->attempt.obstacle &&
+		(ending->weighed <= CF_PASS_LENIENT || ending->weighed == CF_XFAIL ||
+		 has_confirmed(runner->baseline, weighed) || has_confirmed(runner->rerun, weighed));
 	json_decref(weighed);
 }
 
@@ -90,7 +90,8 @@ static void read_row(const struct cf_attempt_order *order, struct cf_attempt_log
 	ending->has_own_symptom = cf_row_client_report(row) != NULL;
 	ending->wants_second_look = wants_second_look(order, log);
 	ending->like_basic = CF_NO_TASK;
-	/* The restarting step compares the log before and after. What another step misses may never have been stored. */
+	/* The restarting step compares the log before and after. What another step misses may never have been stored.
+	 */
 	ending->loses_records = ending->weighed == CF_FAIL && ending->attempt.kind == CF_KIND_LOST &&
 				strcmp(cf_text(step, "verb"), "bounce") == 0;
 }
@@ -158,7 +159,8 @@ static void check_target(const struct cf_attempt_order *order, const struct cf_t
 	ending->is_down = (cf_lost_peer(log->row, trail) || trail->refused) &&
 			  !cf_case_changes_cluster(item_of(order)->instance.cas);
 	ending->is_refused = ending->is_down && trail->refused;
-	if (!ending->is_lost && !ending->is_down && ending->attempt.verdict == CF_PASS && order->mode.aim != CF_AIM_BLAME)
+	if (!ending->is_lost && !ending->is_down && ending->attempt.verdict == CF_PASS &&
+	    order->mode.aim != CF_AIM_BLAME)
 		return;
 	log->request = redacted_request(trail);
 	ending->has_request = log->request != NULL;
@@ -178,8 +180,8 @@ static void read_trail(const struct cf_target *target, const struct cf_trail *tr
 	ending->was_api_served = cf_was_served(target->limits, stuck.api, -1);
 	ending->was_version_served = cf_was_served(target->limits, stuck.api, stuck.version);
 	ending->was_shape_survived = cf_has_survived(target->limits, stuck.shape);
-	ending->has_waited = trail->timed_out || trail->retry_ms >= LONG_RETRY_MS ||
-			     ending->attempt.kind == CF_KIND_CONSUMER_STALLS;
+	ending->has_waited =
+		trail->timed_out || trail->retry_ms >= LONG_RETRY_MS || ending->attempt.kind == CF_KIND_CONSUMER_STALLS;
 	ending->was_slow = trail->was_slow;
 	ending->has_quota = target->limits->has_quota;
 	log->topic_error = trail->topic_error;
@@ -223,7 +225,8 @@ static void run_case(const struct cf_attempt_order *order, int pass, struct cf_t
 	run.stand_ins = log->stand_ins;
 	run.is_repeat = order->is_repeat;
 	run.misses_aged_data = log->misses_aged_data;
-	log->ending.attempt = (struct cf_attempt){.verdict = CF_DISABLED, .was_alone = order->mode.aim == CF_AIM_CONFIRM};
+	log->ending.attempt =
+		(struct cf_attempt){.verdict = CF_DISABLED, .was_alone = order->mode.aim == CF_AIM_CONFIRM};
 	json_decref(log->row);
 	log->row = item->disabled ? disabled_row(item) : cf_instance_run(&run, runner->seed, &log->ending.attempt);
 	log->misses_aged_data = run.misses_aged_data;

@@ -52,7 +52,7 @@ bool cf_has_got_through(const struct cf_conclusion *conclusion);
 struct cf_hearing;
 
 struct cf_verdict_rule_info {
-	const char *name; /* in "decidedBy" */
+	const char *name;				   /* in "decidedBy" */
 	bool (*applies)(const struct cf_hearing *hearing); /* NULL for a rule that weighs */
 	enum cf_verdict verdict; /* CF_AS_FOUND: that of the attempt, or of the profile or the level */
 	const char *condition;

@@ -69,9 +69,8 @@ bool cf_confirm_is_due(const struct cf_facts *facts)
 		const struct cf_task *task = &facts->tasks[i];
 
 		if (task->state == CF_IS_UNCONFIRMED &&
-		    (cf_is_costly(facts, task) ||
-		     (facts->first_uncalled < facts->items &&
-		      must_precede(facts, task, &facts->tasks[facts->first_uncalled]))))
+		    (cf_is_costly(facts, task) || (facts->first_uncalled < facts->items &&
+						   must_precede(facts, task, &facts->tasks[facts->first_uncalled]))))
 			return true;
 	}
 	return false;
@@ -94,8 +93,8 @@ static bool stands_for(const struct cf_task *chosen, const struct cf_task *other
  * when the one before has ended, or has run so long that it must be waiting. */
 static bool may_join(const struct cf_facts *facts, const struct cf_task *first, const struct cf_task *task)
 {
-	return facts->terms.is_paced && !facts->has_quota &&
-	       alone_rule(first) == CF_ALONE_EXAMPLE && alone_rule(task) == CF_ALONE_EXAMPLE;
+	return facts->terms.is_paced && !facts->has_quota && alone_rule(first) == CF_ALONE_EXAMPLE &&
+	       alone_rule(task) == CF_ALONE_EXAMPLE;
 }
 
 static bool begin_round(struct cf_facts *facts)

@@ -98,8 +98,8 @@ static struct cf_break break_of(const struct cf_facts *facts, bool has_all_versi
 				 .is_withheld = is_costly && (facts->health.hangs > 0 || !ending->was_version_served)};
 }
 
-/* Topics can be created automatically, and Metadata can tell that they are ready. A broker whose hang lasts gets no more
- * topics: they could not be deleted either. */
+/* Topics can be created automatically, and Metadata can tell that they are ready. A broker whose hang lasts gets no
+ * more topics: they could not be deleted either. */
 static bool may_try_without(const struct cf_facts *facts)
 {
 	return cf_is_in_set_up(broken_ending(facts)) && facts->health.lasting_hang != facts->detour.fault;
@@ -203,7 +203,8 @@ static bool gets_past(const struct cf_facts *facts, size_t probe)
 		ending->attempt.step >= broken->attempt.step);
 }
 
-/* No other case may ever send a version that crashes the broker here. It stops no basic, as clients choose newer ones. */
+/* No other case may ever send a version that crashes the broker here. It stops no basic, as clients choose newer ones.
+ */
 static void judge_older_version(struct cf_facts *facts)
 {
 	struct cf_detour *detour = &facts->detour;

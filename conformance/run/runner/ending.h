@@ -32,8 +32,8 @@ struct cf_nature {
 	bool is_version;       /* one of several versions of its case */
 	bool is_restart_basic; /* durability.basic */
 	bool writes;
-	bool keeps_failure; /* even if a basic has the same symptom */
-	bool may_fail;	    /* a basic: the profile expects cases that need it to fail */
+	bool keeps_failure;			   /* even if a basic has the same symptom */
+	bool may_fail;				   /* a basic: the profile expects cases that need it to fail */
 	bool has_passed_before, has_failed_before; /* in the baseline; there or in the result of --rerun */
 };
 
@@ -53,10 +53,10 @@ struct cf_ending {
 	bool was_api_served, was_version_served, was_shape_survived;
 	int oldest_version; /* that is worth trying in place of cf_culprit() */
 
-	bool is_lost;		/* the tested broker no longer responds */
-	bool is_down;		/* a broker has refused a connection, so it crashed even if it is back */
-	bool is_refused;	/* that was the tested one */
-	bool has_request;	/* the case has reached the broker; the next three describe its last request */
+	bool is_lost;	  /* the tested broker no longer responds */
+	bool is_down;	  /* a broker has refused a connection, so it crashed even if it is back */
+	bool is_refused;  /* that was the tested one */
+	bool has_request; /* the case has reached the broker; the next three describe its last request */
 	bool has_lost_connection;
 	unsigned excuses; /* higher if more speaks against it as the cause of a crash */
 	int64_t sent_at;

@@ -49,8 +49,8 @@ void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_facts *fac
 		if (!log || task->life + 1 != facts->life || task->role >= CF_ROLE_CRASH ||
 		    !(log->ending.is_lost || log->ending.is_down))
 			continue;
-		json_array_append_new(suspects, json_pack("{s:s, s:O*}", "id", cf_text(log->row, "id"), "request",
-							  log->request));
+		json_array_append_new(suspects,
+				      json_pack("{s:s, s:O*}", "id", cf_text(log->row, "id"), "request", log->request));
 		if (task->blame >= CF_ONLY_SUSPECT || log->ending.restart_fault)
 			culprit = log;
 	}

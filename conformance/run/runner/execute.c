@@ -46,7 +46,7 @@ struct execution {
 	struct cf_facts facts;
 	struct cf_rows rows;
 	struct progress *items;
-	json_t *findings; /* their rows */
+	json_t *findings;	 /* their rows */
 	enum cf_run_stage stage; /* the first that has not ended */
 	struct job *live, *ended;
 	pthread_mutex_t lock;
@@ -138,7 +138,8 @@ static struct job **await_news(struct execution *execution, int64_t until, bool 
 		for (struct job **at = &execution->live; *at; at = &(*at)->next)
 			if ((*at)->has_reached_gate || (*at)->has_ended)
 				link = at;
-	} while (!link && wait_ms > 0 && pthread_cond_timedwait(&execution->has_news, &execution->lock, &deadline) == 0);
+	} while (!link && wait_ms > 0 &&
+		 pthread_cond_timedwait(&execution->has_news, &execution->lock, &deadline) == 0);
 	if (link) {
 		*is_arrival = (*link)->has_reached_gate;
 		(*link)->has_reached_gate = false;
@@ -158,7 +159,8 @@ static void share_lessons(struct execution *execution, int former_jobs)
 	if (facts->has_failure)
 		limits->has_failure = true;
 	if (facts->postpones_deletions && !atomic_exchange(&limits->postpones_deletions, true))
-		fprintf(stderr, "conformance run: deleting topics may be the cause, so up to %d are kept until the end\n",
+		fprintf(stderr,
+			"conformance run: deleting topics may be the cause, so up to %d are kept until the end\n",
 			CF_MAX_KEPT_TOPICS);
 	if (facts->remedies > 0 && facts->jobs < former_jobs - 1)
 		fprintf(stderr, "conformance run: load may be the cause, so the run goes on with --jobs %d\n",
@@ -215,7 +217,8 @@ static bool take_news(struct execution *execution, int64_t until)
 	execution->ended = job;
 	if (job->log.ending.weighed == CF_FAIL)
 		job->log.ending.like_basic = find_like_basic(execution, job->log.row);
-	note(execution, (struct cf_fact){.event = CF_ATTEMPT_ENDED, .order.task = job->task, .ending = &job->log.ending});
+	note(execution,
+	     (struct cf_fact){.event = CF_ATTEMPT_ENDED, .order.task = job->task, .ending = &job->log.ending});
 	if (job->task < execution->facts.items && execution->facts.tasks[job->task].state >= CF_IS_ENDED)
 		execution->runner->items.v[job->task].has_ended = true;
 	return true;

@@ -95,8 +95,8 @@ enum cf_task_state {
 
 enum cf_task_role {
 	CF_ROLE_CASE,
-	CF_ROLE_PROBE,		 /* it has no row, unless it becomes one of the following */
-	CF_ROLE_FURTHER_FAULT,	 /* of a basic, behind the one that its own row reports */
+	CF_ROLE_PROBE,		  /* it has no row, unless it becomes one of the following */
+	CF_ROLE_FURTHER_FAULT,	  /* of a basic, behind the one that its own row reports */
 	CF_ROLE_CRASHING_VERSION, /* an older version that a detour has tried */
 	CF_ROLE_HANG,
 	CF_ROLE_CRASH,	    /* that no case explains */
@@ -134,20 +134,20 @@ struct cf_task {
 	size_t rests_on; /* the cause of its hindrance, or the example that confirms it; or CF_NO_TASK */
 
 	int64_t begun_at;
-	double cost_ms; /* of the current attempt (budget.c) */
-	unsigned life;	/* of the broker when that began */
-	int rank;	/* of two due tasks, the lower goes first */
-	int voids;	/* how often a crash or a hang has cost it an attempt */
+	double cost_ms;	 /* of the current attempt (budget.c) */
+	unsigned life;	 /* of the broker when that began */
+	int rank;	 /* of two due tasks, the lower goes first */
+	int voids;	 /* how often a crash or a hang has cost it an attempt */
 	size_t stand_in; /* in a round of confirmations: the task that runs in its place */
 	bool is_called;	 /* its turn has come */
 	bool has_lent_job, is_abandoned;
-	bool is_unchecked; /* it has gone wrong since the basics last worked */
-	bool is_example;   /* its obstacle persisted when it ran alone */
+	bool is_unchecked;   /* it has gone wrong since the basics last worked */
+	bool is_example;     /* its obstacle persisted when it ran alone */
 	bool is_symptom_new; /* no example so far confirms it */
 	bool was_retried;
 
 	/* Of a basic, or a finding. */
-	bool is_sound;		      /* it works, at least on a detour */
+	bool is_sound;		     /* it works, at least on a detour */
 	int broken_api, works_up_to; /* negative for none */
 };
 
@@ -226,16 +226,16 @@ struct cf_facts {
 	size_t items, count, capacity; /* of tasks; the items come first */
 	size_t *running, nrunning;     /* in the order of their start */
 	size_t nrepeating;
-	size_t first_open, first_uncalled; /* of the items */
+	size_t first_open, first_uncalled;	 /* of the items */
 	struct cf_order errands[CF_MAX_ERRANDS]; /* they come before any other order */
 	size_t nerrands;
 	int64_t now;
 
 	int jobs;
-	unsigned life;	       /* how often the broker has been revived or restarted */
-	size_t attempts_in_life; /* without probes */
+	unsigned life;		  /* how often the broker has been revived or restarted */
+	size_t attempts_in_life;  /* without probes */
 	bool has_deleted_in_life; /* a case has, with a request of its own */
-	int remedies;		 /* outages that have made the run more careful */
+	int remedies;		  /* outages that have made the run more careful */
 	bool is_stopped;
 	bool is_slow;	  /* patience was all that a case needed, so every attempt gets it */
 	bool has_failure; /* for certain; only then does the run take shortcuts */

@@ -78,9 +78,8 @@ static bool is_likelier_suspect(const struct cf_facts *facts, const struct cf_ta
 		return a->last->has_lost_connection;
 	if (!a->nature->is_staggered && has_crashed_before(facts, a->last) != has_crashed_before(facts, b->last))
 		return has_crashed_before(facts, a->last);
-	if (a->nature->is_staggered ||
-	    (a->mode.aim == CF_AIM_BLAME && a->last->has_request && b->last->has_request &&
-	     a->last->excuses == b->last->excuses))
+	if (a->nature->is_staggered || (a->mode.aim == CF_AIM_BLAME && a->last->has_request && b->last->has_request &&
+					a->last->excuses == b->last->excuses))
 		return a->begun_at > b->begun_at;
 	return cf_is_likelier(a->last, b->last);
 }
@@ -175,8 +174,10 @@ void cf_note_unexplained(struct cf_facts *facts, size_t finding, int64_t ms)
 	}
 	if (facts->remedies++ == 0)
 		return;
-	facts->jobs = MAX(facts->jobs / JOBS_DIVISOR, 1);
-	if (facts->terms.has_launcher && facts->has_deleted_in_life)
+	bool may_be_deletion = facts->terms.has_launcher && facts->has_deleted_in_life && deletions->ms < CF_BUDGET_MS;
+
+	facts->jobs = MAX(facts->jobs / (may_be_deletion ? 2 : JOBS_DIVISOR), 1);
+	if (may_be_deletion)
 		deletions->ms = CF_BUDGET_MS;
 }
 
@@ -238,7 +239,8 @@ static bool settle_on(struct cf_facts *facts, size_t task, bool is_back, bool wa
 	bool may_repeat = own->nature->can_repeat && !own->last->is_unrestored &&
 			  (facts->terms.has_launcher || !is_only || !loss->is_of_tested_broker || loss->guess);
 	/* The first crash of a cause is its confirmation, which the budget does not count. */
-	int64_t ms = cf_cause_of(facts, own->last)->times > 0 || own->nature->is_staggered ? facts->now - loss->began_at : 0;
+	int64_t ms =
+		cf_cause_of(facts, own->last)->times > 0 || own->nature->is_staggered ? facts->now - loss->began_at : 0;
 
 	if (own->last->restart_fault == CF_RESTART_COMMAND_FAILED) {
 		cf_task_count_attempt(facts, task);

@@ -25,7 +25,8 @@ static size_t first_due(const struct cf_facts *facts, enum cf_aim aim, enum cf_r
 	bool is_probe = aim == CF_AIM_PROBE;
 	size_t best = CF_NO_TASK;
 
-	for (size_t i = is_probe ? facts->items : facts->first_open; i < (is_probe ? facts->count : facts->items); i++) {
+	for (size_t i = is_probe ? facts->items : facts->first_open; i < (is_probe ? facts->count : facts->items);
+	     i++) {
 		const struct cf_task *task = &facts->tasks[i];
 
 		if (task->state == CF_IS_DUE && task->mode.aim == aim && task->nature->stage <= last_stage &&
@@ -65,9 +66,9 @@ static size_t first_new(const struct cf_facts *facts, const struct cf_task *basi
 
 		if (basic && (task->nature->stage != CF_BASICS || (basic->nature->is_opening && task != basic)))
 			break;
-		if (task != first && (task->nature->stage != first->nature->stage ||
-				      task->nature->ages != first->nature->ages || task->nature->is_alone ||
-				      first->nature->is_alone || !cf_tasks_fit(task, first)))
+		if (task != first &&
+		    (task->nature->stage != first->nature->stage || task->nature->ages != first->nature->ages ||
+		     task->nature->is_alone || first->nature->is_alone || !cf_tasks_fit(task, first)))
 			break;
 		if (task->is_called || (task->state != CF_IS_NEW && task->state != CF_IS_AGING))
 			continue;

@@ -136,8 +136,8 @@ static void retire_surplus_job(struct cf_facts *facts, const struct cf_task *tas
 
 static bool would_stop_clients(const struct cf_ending *ending)
 {
-	return ending->has_broken_set_up ||
-	       (ending->weighed == CF_FAIL && (ending->stops_clients || ending->attempt.kind == CF_KIND_CANNOT_CONNECT));
+	return ending->has_broken_set_up || (ending->weighed == CF_FAIL &&
+					     (ending->stops_clients || ending->attempt.kind == CF_KIND_CANNOT_CONNECT));
 }
 
 static void note_ending(struct cf_facts *facts, size_t task, const struct cf_ending *ending)

@@ -12,7 +12,7 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/crash.h"
 
-#define LOST_BROKER                                                                                               \
+#define LOST_BROKER                                                                                              \
 	"a broker went down or stopped responding while this case was running, but nothing shows that the case " \
 	"caused it"
 
@@ -230,7 +230,8 @@ static json_t *begin_row(const struct cf_rows *rows, size_t task, const struct c
 	if (c->evidence && !is_outage) {
 		row = copy_evidence(c);
 	} else {
-		row = json_pack("{s:s, s:s, s:s, s:i, s:[]}", "id", "", "reason", "", "alternative", "", "ms", 0, "steps");
+		row = json_pack("{s:s, s:s, s:s, s:i, s:[]}", "id", "", "reason", "", "alternative", "", "ms", 0,
+				"steps");
 		cf_row_describe(row, instance);
 	}
 	json_object_set_new(row, "id", json_string(cf_rows_id(rows, task, id)));

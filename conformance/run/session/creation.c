@@ -76,8 +76,8 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 	/* The name is unique, so an existing topic comes from an attempt that timed out. */
 	if (error == KW_ERR_TOPIC_ALREADY_EXISTS)
 		error = 0;
-	/* A deletion may hang a young broker, which only a case can report. If the run has started the broker, the final
-	 * sweep takes these topics too. */
+	/* A deletion may hang a young broker, which only a case can report. If the run has started the broker, the
+	 * final sweep takes these topics too. */
 	if ((!error || error == NO_RESPONSE || error == KW_ERR_REQUEST_TIMED_OUT) && !target->profile->launcher)
 		cf_leftover_delete_topic(target, name, &undeleted);
 	if (undeleted.code)

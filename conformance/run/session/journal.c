@@ -89,7 +89,8 @@ void cf_journal_load(struct cf_run *run, json_t *entry)
 	}
 	json_array_extend(run->restore_points, json_object_get(entry, "restorePoints"));
 	if (cf_integer(entry, "level", -1) >= 0)
-		json_array_append_new(run->restore_points, cf_level_point(run->target, (int)cf_integer(entry, "level", -1)));
+		json_array_append_new(run->restore_points,
+				      cf_level_point(run->target, (int)cf_integer(entry, "level", -1)));
 }
 
 void cf_journal_keep(struct cf_run *run, json_t *point)

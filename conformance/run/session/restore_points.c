@@ -90,9 +90,9 @@ static json_t *feature_point(const char *feature, const char *broker)
 
 	snprintf(what, sizeof what, "the level of %.100s", feature);
 	snprintf(path, sizeof path, "finalizedFeatures[name=%.100s].maxVersionLevel", feature);
-	return point_of(what, broker, KW_API_ApiVersions,
-			json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion", KASSAY_VERSION),
-			path);
+	return point_of(
+		what, broker, KW_API_ApiVersions,
+		json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion", KASSAY_VERSION), path);
 }
 
 /* Takes the point. */
@@ -123,7 +123,8 @@ void cf_restore_point_set_request(json_t *point, int restore_api, json_t *body)
 
 json_t *cf_config_point(const char *resource, const char *name, json_t *value)
 {
-	json_t *what = json_sprintf(CF_CONFIG_WHAT "%s (%s%s)", name, *resource ? "broker " : "cluster-wide default", resource);
+	json_t *what = json_sprintf(CF_CONFIG_WHAT "%s (%s%s)", name, *resource ? "broker " : "cluster-wide default",
+				    resource);
 	json_t *point = point_of(json_string_value(what), resource, KW_API_DescribeConfigs,
 				 cf_describe_configs_body(CF_CONFIG_BROKER, resource), name);
 	json_t *change = json_pack("[{s:s, s:i, s:O}]", "name", name, "configOperation",
@@ -189,9 +190,9 @@ static bool needs_request(const struct cf_target *target, json_t *point)
 	bool differs = !json_equal(now, saved);
 
 	if (cf_is_point_for(point, CF_LEVEL_CHANGE))
-		cf_restore_point_set_request(
-			point, KW_API_UpdateFeatures,
-			cf_level_request(METADATA_VERSION, (int)json_integer_value(now), (int)json_integer_value(saved)));
+		cf_restore_point_set_request(point, KW_API_UpdateFeatures,
+					     cf_level_request(METADATA_VERSION, (int)json_integer_value(now),
+							      (int)json_integer_value(saved)));
 	json_decref(now);
 	return differs;
 }

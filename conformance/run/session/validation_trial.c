@@ -299,7 +299,7 @@ static void try_config(struct trial *trial, const char *resource, json_t *overri
 	if (point && choose_value(trial, change, point, value) && !(before && strcmp(before, value) == 0)) {
 		if (change->type != CF_CONFIG_TOPIC)
 			keep_point(trial, point, trial->subject->api,
-					      change_body(trial, resource, overrides, change->name, before));
+				   change_body(trial, resource, overrides, change->name, before));
 		try_change(trial, point, change_body(trial, resource, overrides, change->name, value));
 		trial->proof->is_rejected =
 			change->value && trial->is_rejected && !trial->err.code && trial->proof->state == CF_PROOF_NONE;
@@ -463,7 +463,8 @@ static enum cf_trial_scope try_once(const struct cf_target *target, const struct
 	int code = proof->state == CF_PROOF_IGNORED ? KT_OK : trial.err.code;
 
 	if (code)
-		conclude(&trial, cf_is_unanswered(code) || trial.lags ? CF_PROOF_UNFINISHED : CF_PROOF_NONE, "%s", trial.err.text);
+		conclude(&trial, cf_is_unanswered(code) || trial.lags ? CF_PROOF_UNFINISHED : CF_PROOF_NONE, "%s",
+			 trial.err.text);
 	end(&trial);
 	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 	if ((code == KT_ETIMEOUT || code == KT_ELIMIT) && !kc_thread_is_cancelled())

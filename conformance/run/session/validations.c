@@ -251,7 +251,9 @@ static void check_quotas(struct check *check, json_t *body)
 
 static const char *feature_of(json_t *point)
 {
-	return cf_is_point_for(point, CF_VALIDATION) ? cf_text(cf_at(point, "restore.body.featureUpdates[0]"), "feature") : "";
+	return cf_is_point_for(point, CF_VALIDATION)
+		       ? cf_text(cf_at(point, "restore.body.featureUpdates[0]"), "feature")
+		       : "";
 }
 
 static size_t find_level_point(const struct cf_run *run, const char *feature)
@@ -288,8 +290,8 @@ static void keep_level(struct check *check, json_t *update)
 		check->obstacle.obstacle = cf_is_unanswered(err.code) ? CF_OBSTACLE_UNCHECKED : CF_OBSTACLE_WITHHELD;
 		snprintf(check->obstacle.reason, sizeof check->obstacle.reason,
 			 "a validation could move the level of %.100s, which cannot be read, and so could not be "
-"restored: %.200s", feature,
-			 err.text);
+			 "restored: %.200s",
+			 feature, err.text);
 		return;
 	}
 	cf_restore_point_set_request(point, KW_API_UpdateFeatures,

@@ -152,7 +152,8 @@ static void send_request(struct simulator *sim, struct attempt *attempt)
 	struct cf_failed_request request = {.api = api_at(cas, attempt->position), .outcome = CF_GOT_SILENCE};
 	const struct cf_mode *mode = &attempt->mode;
 
-	request.version = mode->has_ceiling && mode->api == request.api ? mode->ceiling : NEWEST - sim->lowered[request.api];
+	request.version =
+		mode->has_ceiling && mode->api == request.api ? mode->ceiling : NEWEST - sim->lowered[request.api];
 	request.shape = (uint32_t)(2 * (request.api * (NEWEST + 1) + request.version) + is_unusual + 1);
 	const struct cf_break *broken = is_own && cas->is_witness ? NULL : find_break(sim, request);
 

@@ -59,8 +59,8 @@ struct sim_result {
 	struct sim_row *rows; /* of the cases; the caller frees it */
 	int64_t ms;
 	bool is_stopped;
-	bool has_met_fault; /* other than slowness */
-	int failures;	    /* rows of cases and findings */
+	bool has_met_fault;    /* other than slowness */
+	int failures;	       /* rows of cases and findings */
 	const char *violation; /* of what the executor may rely on, or NULL */
 };
 

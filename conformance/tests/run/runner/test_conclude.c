@@ -8,10 +8,10 @@
 
 #include "conformance/run/runner/conclude.h"
 
-#define ENDING(as, what, by, ...)                                                                                \
-	{                                                                                                        \
-		.attempt = {CF_##as, CF_KIND_##what, CF_##by, .step = 1}, .weighed = CF_##as, .like_basic = CF_NO_TASK, \
-		__VA_ARGS__                                                                                      \
+#define ENDING(as, what, by, ...)                                                             \
+	{                                                                                     \
+		.attempt = {CF_##as, CF_KIND_##what, CF_##by, .step = 1}, .weighed = CF_##as, \
+		.like_basic = CF_NO_TASK, __VA_ARGS__                                         \
 	}
 
 static const struct cf_ending passed = ENDING(PASS, NONE, NO_OBSTACLE);
@@ -28,10 +28,10 @@ static const struct cf_ending like_basic = {
 	.attempt = {CF_FAIL, CF_KIND_REJECTED, .step = 1}, .weighed = CF_FAIL, .like_basic = 0};
 
 /* A retriable error that strikes each attempt at another step. */
-#define STRUCK(at, firm)                                                                                   \
-	{                                                                                                  \
+#define STRUCK(at, firm)                                                                                       \
+	{                                                                                                      \
 		.attempt = {CF_FAIL, CF_KIND_REJECTED, CF_OBSTACLE_RETRIABLE, .step = at}, .weighed = CF_FAIL, \
-		.firm_kind = CF_KIND_##firm, .like_basic = CF_NO_TASK                                      \
+		.firm_kind = CF_KIND_##firm, .like_basic = CF_NO_TASK                                          \
 	}
 static const struct cf_ending struck[] = {STRUCK(1, NONE), STRUCK(2, NONE), STRUCK(3, NONE), STRUCK(3, WRONG_VALUE)};
 
@@ -88,8 +88,9 @@ static enum cf_verdict weigh(void *arg, size_t task, const struct cf_conclusion 
 
 static struct cf_conclusion conclude(struct scenario scenario)
 {
-	const struct cf_nature natures[TASKS] = {
-		[CASE] = {.can_repeat = true, .may_fail = scenario.may_fail, .has_passed_before = scenario.has_passed_before}};
+	const struct cf_nature natures[TASKS] = {[CASE] = {.can_repeat = true,
+							   .may_fail = scenario.may_fail,
+							   .has_passed_before = scenario.has_passed_before}};
 	const struct cf_terms terms = {.jobs = 1, .weigh = weigh, .arg = &scenario};
 	struct cf_facts facts;
 

@@ -134,6 +134,12 @@ holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.verdict !
 says '^fail +configs.extra  the target crashed .* during this case, after ListTransactions [0-9]+ \(API .*\)$'
 check 'its bytes are saved' test -s "$out/failures/configs.extra/2-crash.request"
 
+jq '.expectedFailures = [{case: "configs.extra", kind: "crashed", why: "a known bug"}]' "$dir/restart.json" \
+	>"$dir/expects.json"
+rules "$(crashes ListTransactions)"
+expect 0 'a profile can expect a crash' run --profile "$dir/expects.json"
+holds "$out/result.json" '.cases[] | select(.crashed) | [.verdict, .decidedBy.rule] == ["xfail", "profile"]'
+
 rules "$(crashes ListTransactions)"
 mkfifo "$dir/warnings"
 "$c" run -b "$bootstrap" --jobs 1 --out "$out" >"$dir/log" 2>"$dir/warnings" &

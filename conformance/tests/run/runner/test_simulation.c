@@ -124,9 +124,9 @@ static void add_fault(enum sim_fault_kind kind)
 
 /* ---- properties ---- */
 
-#define REQUIRE(condition, what)                                                                           \
-	do {                                                                                               \
-		if (!(condition))                                                                          \
+#define REQUIRE(condition, what)                                                                            \
+	do {                                                                                                \
+		if (!(condition))                                                                           \
 			fail_msg("SEED=%llu, case %zu: %s", (unsigned long long)draw.script.seed, i, what); \
 	} while (0)
 
@@ -243,8 +243,9 @@ static void test_a_slow_broker_loses_no_case(void **state)
 	for_each_seed(RUNS / 5, run_sound_broker);
 }
 
-/* Each witness must fail twice by itself, and waits as long as its client does. That comes on top of the budget, so here
- * they are ordinary cases. A request that hangs the broker needs patience twice: for the hang, and for its culprit. */
+/* Each witness must fail twice by itself, and waits as long as its client does. That comes on top of the budget, so
+ * here they are ordinary cases. A request that hangs the broker needs patience twice: for the hang, and for its
+ * culprit. */
 static void run_against_the_clock(uint64_t seed)
 {
 	size_t i;
@@ -259,13 +260,11 @@ static void run_against_the_clock(uint64_t seed)
 
 	for (int faults = 1 + (below(4) == 0); faults > 0; faults--) {
 		add_fault((enum sim_fault_kind)below(SIM_SLOWNESS));
-		limit_ms += draw.script.faults[draw.script.nfaults - 1].kind == SIM_POISON ? 2 * MAX_ADDED_MS : MAX_ADDED_MS;
+		limit_ms += draw.script.faults[draw.script.nfaults - 1].kind == SIM_POISON ? 2 * MAX_ADDED_MS
+											   : MAX_ADDED_MS;
 	}
 	struct sim_result faulty = run_and_check();
 
-	if (getenv("SHOW"))
-		print_message("T %llu %d %d %lld %zu %d\n", (unsigned long long)seed, draw.script.nfaults, draw.script.faults[0].kind, (long long)(faulty.ms - healthy.ms), draw.script.ncases, faulty.ms > limit_ms);
-	else
 	REQUIRE(faulty.ms <= limit_ms, "the faults cost too much time");
 	free(healthy.rows);
 	free(faulty.rows);

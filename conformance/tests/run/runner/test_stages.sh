@@ -6,7 +6,7 @@ c=$build/conformance result=$dir/out/result.json
 
 only_cases sanity routing/newer-client.json records/crc.flipped-byte.json produce/topics.json \
 	fetch/{seek.versions,consume.tail,consume.versions}.json offsets/store.{none,groups,versions}.json \
-	groups/{classic.separate,admin.list,delete.not-empty}.json configs/create.unknown.json
+	groups/{classic.separate,admin.list,admin.describe,delete.not-empty}.json configs/create.unknown.json
 echo '{"timeoutMs": 500}' >"$dir/hasty.json"
 broker=("$build/fakebroker" --set group.initial.rebalance.delay.ms=0 --mutant records.crc-unchecked)
 
@@ -91,6 +91,25 @@ expect 1 'a request that does so only in one form' launch \
 holds "$result" '[.causes[].kind] | sort == ["crashed", "invalid-records-accepted"]'
 says '^inconclusive +offsets.store.versions@v10 .*the case needs a kind of OffsetFetch'
 passes groups.classic.separate
+
+expect 1 'a close that one case confirms for others' launch "$(rule ListGroups '{"close": true}')" \
+	--only 'groups.admin.list@v[01]'
+holds "$result" '[.cases[].decidedBy // empty] ==
+	[{rule: "obstacle"}, {rule: "same-symptom", case: "groups.admin.list@v0"}]'
+expect 1 'it is repeated even if it strikes the clean-up too' launch "$(rule DescribeGroups '{"close": true}')" \
+	--only groups.admin.describe@v5
+holds "$result" '[.cases[] | select(.verdict == "fail") | .attempts[].obstacle] == ["closed-connection"]'
+
+expect 1 'a crash that no case reproduces' launch "$(rule DeleteTopics "$crashes" '"nth": 12')"
+causes sanity.target@later.crash
+holds "$result" '[.cases[] | select(.verdict != "pass").id] ==
+	["records.crc.flipped-byte", "sanity.target@later.crash"]'
+expect 1 'a deletion that hangs the broker' launch \
+	"$(rule DeleteTopics '{"eventsAfter": [{"stopNode": {"node": 1000}}]}')" --profile "$dir/hasty.json" \
+	--only 'records.*' --only produce.topics
+causes sanity.target@later.CreateTopics
+passes produce.topics
+says 'deleting topics may be the cause, so up to [0-9]+ are kept until the end'
 
 degrades="$(rule CreateTopics '{"delay": 1}' '"times": 30'),$(rule CreateTopics "$fails")"
 expect 1 'a basic that breaks during the run' launch "$degrades"
