@@ -258,13 +258,14 @@ void cf_trail_note_wait(const struct cf_link *link, int code)
 	if (is_closed && current->failures.unanswered.outcome)
 		current->failures.unanswered.outcome = CF_GOT_CLOSE;
 	current->is_unlikely |= code == KT_OK && !current->silent_port;
-	current->closed_late |= is_closed && current->cleaning_up && link->request.api != current->closed_api;
+	current->closed_late |=
+		is_closed && current->cleaning_up && current->failures.encoded.api != current->closed_api;
 	current->failures.has_timed_out |= code == KT_ETIMEOUT;
 	if (current->cleaning_up)
 		return;
 	current->timed_out |= code == KT_ETIMEOUT;
 	current->was_closed |= is_closed;
-	current->closed_api = is_closed ? link->request.api : current->closed_api;
+	current->closed_api = is_closed ? current->failures.encoded.api : current->closed_api;
 	current->was_slow |= code == KT_OK && kc_now_ms() - link->sent_at > current->target->profile->timeout;
 }
 

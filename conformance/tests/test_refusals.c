@@ -105,7 +105,7 @@ static void a_level_that_stays(void **state)
 	(void)state;
 	start("UpdateFeatures", 2, 2,
 	      "{\"throttleTimeMs\": 0, \"errorCode\": 95, \"errorMessage\": \"Unsupported metadata.version.\"}");
-	assert_int_equal(cf_level_move(&run, 7, &err), KT_ENET);
+	assert_int_equal(cf_level_move(&run, 7, &err), KT_EREJECTED);
 	assert_string_equal(err.text, "metadata.version cannot be changed from level 20 to 7: "
 				      "INVALID_UPDATE_VERSION (95): "
 				      "Unsupported metadata.version.");
@@ -119,7 +119,7 @@ static void a_feature_that_stays(void **state)
 	start("UpdateFeatures", 1, 2,
 	      "{\"throttleTimeMs\": 0, \"errorCode\": 0, \"errorMessage\": null, \"results\": [{\"feature\": "
 	      "\"metadata.version\", \"errorCode\": 95, \"errorMessage\": \"Would lose metadata.\"}]}");
-	assert_int_equal(cf_level_move(&run, 7, &err), KT_ENET);
+	assert_int_equal(cf_level_move(&run, 7, &err), KT_EREJECTED);
 	assert_string_equal(err.text,
 			    "metadata.version cannot be changed from level 20 to 7: INVALID_UPDATE_VERSION (95): "
 			    "Would lose "
