@@ -39,5 +39,8 @@ json_t *cf_not_run(const struct cf_items *items)
 
 bool cf_all_have_run(const struct cf_items *items)
 {
-	return items->n == 0 || items->v[items->n - 1].is_reported;
+	for (size_t i = 0; i < items->n; i++)
+		if (!items->v[i].is_reported)
+			return false;
+	return true;
 }

@@ -35,7 +35,7 @@ struct cf_offer {
 /* args are those of the verb `offer`. Each request maps logs to batches, in which "v" is a valid record, "V" many of
  * them, "i" an invalid one and "t" a tombstone. It may also have `codec`, `snappyFraming`, `acks`, `sequence`,
  * `duplicate`, `otherFirst`, a `key` for a rule that has none, and an additional `header`.
- * A violation is KT_ECORRUPT, with out->kind and out->obstacle. Stored invalid records are added to "stored" in
+ * A violation is KT_EWRONG, with out->kind and out->obstacle. Stored invalid records are added to "stored" in
  * out->subject.
  * An expiry is not a violation, so the caller must not pass the step if offer->has_expired is set. */
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);

@@ -77,8 +77,9 @@ static inline void cf_outcome_fini(struct cf_outcome *out)
 }
 
 /* args are expanded and of the right types. Fills out; an error means that the question could not be put: KT_ENET,
- * KT_ECLOSED, KT_ETIMEOUT and KT_EPEER make the case inconclusive, KT_EABSENT unsupported, any other an error. With
- * KT_EWRONG the step fails, and so it does with KT_ECORRUPT (link.h): an answer on the way to it cannot be read. */
+ * KT_ECLOSED, KT_ETIMEOUT, KT_EPEER and KT_EREJECTED make the case inconclusive, KT_EABSENT unsupported, any other an
+ * error. With KT_EWRONG the step fails, and so it does with KT_ECORRUPT (link.h): an answer on the way to it cannot be
+ * read. */
 typedef int cf_verb_fn(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err);
 
 struct cf_verb {

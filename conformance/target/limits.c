@@ -18,6 +18,7 @@ struct cf_limits *cf_limits_new(void)
 	if (!limits)
 		return NULL;
 	limits->unreadable = json_object();
+	limits->trial_runs = json_array();
 	limits->defects = cf_defects_new();
 	limits->broken = cf_broken_new();
 	pthread_mutex_init(&limits->quota_queue, NULL);
@@ -36,6 +37,7 @@ void cf_limits_free(struct cf_limits *limits)
 	json_decref(limits->unreadable);
 	cf_defects_free(limits->defects);
 	cf_broken_free(limits->broken);
+	json_decref(limits->trial_runs);
 	json_decref(limits->peers);
 	for (struct cf_proof *proof = limits->proofs.first, *next; proof; proof = next) {
 		next = proof->next;

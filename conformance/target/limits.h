@@ -27,7 +27,7 @@ struct cf_effect_record {
 };
 
 struct cf_limits {
-	bool is_slow;			 /* every new link waits CF_CLIENT_PATIENCE timeouts for a response */
+	atomic_bool is_slow;		 /* every new link waits CF_CLIENT_PATIENCE timeouts for a response */
 	int factor_error;		 /* of CreateTopics with one replica, or 0 */
 	int assignment_error;		 /* with a manual assignment */
 	atomic_bool ignores_assignments; /* CreateTopics accepts one, but creates other partitions or replicas */
@@ -39,6 +39,7 @@ struct cf_limits {
 	atomic_bool has_failure;	 /* a case has failed for certain; only then may the run take shortcuts */
 	atomic_bool postpones_deletions; /* to the final sweep, because they may hang the broker */
 	atomic_int kept_topics;		 /* that were to be left to it */
+	json_t *trial_runs;		 /* the run names of the set-up's trial topics, if those are left to it too */
 	struct cf_proofs proofs;	 /* they have a lock, and may change at any time */
 	json_t *peers;			 /* Metadata's other brokers that were up when the run began, or NULL */
 	bool learns_versions;		 /* an unreadable response lowers the ceiling of its API */

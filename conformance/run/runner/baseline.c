@@ -388,7 +388,8 @@ static bool may_be_older_finding(const struct comparison *c)
 /* Earlier releases noticed a hang only at the end of the run. */
 static bool is_known_hang(const struct comparison *c)
 {
-	return !c->before && fnmatch("sanity.*@" CF_LATER ".*", cf_text(c->row, "id"), 0) == 0 &&
+	return !c->before && !cf_flag(c->row, "crashed") &&
+	       fnmatch("sanity.*@" CF_LATER ".*", cf_text(c->row, "id"), 0) == 0 &&
 	       cf_row_red(cf_baseline_case(c->baseline, CF_SANITY_CASE CF_AT_END)) &&
 	       !cf_row_red(cf_baseline_case(c->baseline, CF_SANITY_CASE));
 }

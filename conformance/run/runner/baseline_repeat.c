@@ -79,7 +79,8 @@ static void run_round(struct cf_runner *runner, struct cf_items due, int round, 
 	json_t *repeats = cf_runner_run(&again);
 
 	cf_runner_sweep(&again, repeats);
-	json_array_foreach (repeats, i, repeat)
+	/* A case that crashes the broker now and then may have passed after its revival. */
+	json_array_foreach (cf_rows_have_outage(repeats) ? NULL : repeats, i, repeat)
 		cf_row_add_repeat(find_row(rows, cf_text(repeat, "id")), repeat);
 	json_decref(repeats);
 	runner->crashes = again.crashes;

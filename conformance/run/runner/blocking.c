@@ -46,7 +46,7 @@ static size_t crashing_version(const struct cf_facts *facts, const struct cf_tas
 	for (size_t i = 0; facts->life > 0 && task->nature->is_version && i < facts->items; i++) {
 		const struct cf_task *other = &facts->tasks[i];
 
-		if (other->blame < CF_ONLY_SUSPECT || other->nature->cas != task->nature->cas ||
+		if (!cf_is_sole_cause(other) || other->nature->cas != task->nature->cas ||
 		    cf_conclude(facts, i).verdict != CF_FAIL)
 			continue;
 		cause = i;

@@ -38,7 +38,6 @@ static size_t example_for(const struct cf_facts *facts, const struct cf_task *ta
 	return CF_NO_TASK;
 }
 
-/* A new symptom of a cause that has spent its budget is not worth a round. */
 void cf_confirm_by_examples(struct cf_facts *facts)
 {
 	for (size_t i = facts->first_open; !facts->is_confirming && i < facts->items; i++) {
@@ -56,6 +55,9 @@ void cf_confirm_by_examples(struct cf_facts *facts)
 static bool must_precede(const struct cf_facts *facts, const struct cf_task *task, const struct cf_task *next)
 {
 	if (task->nature->stage < next->nature->stage || (task->nature->is_opening && facts->terms.is_supervised))
+		return true;
+	/* The closing sanity case must see what the repeats do to the broker. */
+	if (next->nature->is_essential && next->nature->stage == CF_DEPTH)
 		return true;
 	/* Its data must age while the other cases run. */
 	if (!task->is_called)
@@ -97,6 +99,7 @@ static bool may_join(const struct cf_facts *facts, const struct cf_task *first, 
 	       alone_rule(task) == CF_ALONE_EXAMPLE;
 }
 
+/* A new symptom of a cause that has spent its budget is not worth a round. */
 static bool begin_round(struct cf_facts *facts)
 {
 	size_t chosen[CF_MAX_JOBS], count = 0;

@@ -76,7 +76,7 @@ static json_t *run_document(const struct cf_runner *parent, json_t *document, in
 		json_t *rows = cf_runner_run(&runner);
 
 		cf_runner_sweep(&runner, rows);
-		row = json_incref(json_array_get(rows, 0));
+		row = cf_rows_have_outage(rows) ? NULL : json_incref(json_array_get(rows, 0));
 		json_decref(rows);
 	} else {
 		kt_complain("conformance run: cannot load a control", &err);

@@ -46,12 +46,12 @@ void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_facts *fac
 	for (const struct cf_task *task = facts->tasks; task < facts->tasks + facts->count; task++) {
 		const struct cf_attempt_log *log = cf_log_of(task->last);
 
-		if (!log || task->life + 1 != facts->life || task->role >= CF_ROLE_CRASH ||
+		if (!log || task->life + 1 != facts->life || cf_is_crash_finding(task) ||
 		    !(log->ending.is_lost || log->ending.is_down))
 			continue;
 		json_array_append_new(suspects,
 				      json_pack("{s:s, s:O*}", "id", cf_text(log->row, "id"), "request", log->request));
-		if (task->blame >= CF_ONLY_SUSPECT || log->ending.restart_fault)
+		if (cf_is_sole_cause(task) || log->ending.restart_fault)
 			culprit = log;
 	}
 	if (culprit)

@@ -1,8 +1,8 @@
-/* The executor owns the threads, the clock and the broker, and decides nothing. The calling thread asks the plan for an
- * order, carries it out, and hands the result back as a fact. Each attempt is a job with a thread of its own, which
- * touches nothing of the plan: it fills its log, and then sets a flag under the lock.
+/* The executor owns the threads, the clock and the broker, and decides no order and no verdict. The calling thread asks
+ * the plan for an order, carries it out, and hands the result back as a fact. Each attempt is a job with a thread of
+ * its own, which touches nothing of the plan: it fills its log, and then sets a flag under the lock.
  *
- * News from the jobs is taken before a new attempt begins, so that none is sent to a broker that is known to be lost.
+ * News from the jobs is taken before a new attempt begins, so that no new case is sent to a lost broker.
  * Reviving the broker and writing reports block the loop, while the jobs go on. */
 #include "conformance/run/runner/execute.h"
 
@@ -151,29 +151,31 @@ static struct job **await_news(struct execution *execution, int64_t until, bool 
 /* ---- facts ---- */
 
 /* Attempts read these while they run, and so do the clean-up and the controls afterwards. */
-static void share_lessons(struct execution *execution, int former_jobs)
+static void share_lessons(struct execution *execution, int former_jobs, int former_remedies)
 {
 	const struct cf_facts *facts = &execution->facts;
 	struct cf_limits *limits = execution->runner->target->limits;
 
+	if (facts->is_slow)
+		limits->is_slow = true;
 	if (facts->has_failure)
 		limits->has_failure = true;
 	if (facts->postpones_deletions && !atomic_exchange(&limits->postpones_deletions, true))
 		fprintf(stderr,
 			"conformance run: deleting topics may be the cause, so up to %d are kept until the end\n",
 			CF_MAX_KEPT_TOPICS);
-	if (facts->remedies > 0 && facts->jobs < former_jobs - 1)
+	if (facts->remedies > former_remedies && facts->jobs < former_jobs)
 		fprintf(stderr, "conformance run: load may be the cause, so the run goes on with --jobs %d\n",
 			facts->jobs);
 }
 
 static void note(struct execution *execution, struct cf_fact fact)
 {
-	int jobs = execution->facts.jobs;
+	int jobs = execution->facts.jobs, remedies = execution->facts.remedies;
 
 	fact.at = kc_now_ms();
 	cf_plan_note(&execution->facts, &fact);
-	share_lessons(execution, jobs);
+	share_lessons(execution, jobs, remedies);
 }
 
 static bool has_only_symptoms_of(json_t *row, json_t *basic)
@@ -368,7 +370,6 @@ json_t *cf_execute(struct cf_runner *runner)
 		loop(&execution);
 	json_t *rows = has_begun ? reported_rows(&execution) : json_array();
 
-	runner->target->limits->is_slow |= execution.facts.is_slow;
 	for (struct job *job; (job = execution.ended); free(job)) {
 		execution.ended = job->next;
 		cf_attempt_log_fini(&job->log);

@@ -112,6 +112,7 @@ void cf_task_queue(struct cf_task *task, enum cf_aim aim)
 {
 	task->state = CF_IS_DUE;
 	task->rank = 0;
+	task->is_untried = false;
 	task->mode = (struct cf_mode){.aim = aim,
 				      .is_patient = aim == CF_AIM_RETRY || aim == CF_AIM_CONFIRM,
 				      .keeps_topics = aim == CF_AIM_BLAME};

@@ -79,6 +79,7 @@ struct cf_fact {
 
 /* ---- tasks ---- */
 
+/* The last two are final. */
 enum cf_task_state {
 	CF_IS_NEW,
 	CF_IS_DUE, /* for an attempt in its mode */
@@ -144,12 +145,29 @@ struct cf_task {
 	bool is_unchecked;   /* it has gone wrong since the basics last worked */
 	bool is_example;     /* its obstacle persisted when it ran alone */
 	bool is_symptom_new; /* no example so far confirms it */
+	bool is_untried;     /* a hang has voided it, and it may be the cause */
 	bool was_retried;
 
 	/* Of a basic, or a finding. */
 	bool is_sound;		     /* it works, at least on a detour */
 	int broken_api, works_up_to; /* negative for none */
 };
+
+static inline bool cf_is_finding(const struct cf_task *task)
+{
+	return task->role != CF_ROLE_CASE && task->role != CF_ROLE_PROBE;
+}
+
+/* Such a finding has no attempt of its own, only that of the likeliest suspect. */
+static inline bool cf_is_crash_finding(const struct cf_task *task)
+{
+	return task->role == CF_ROLE_CRASH || task->role == CF_ROLE_PEER_CRASH;
+}
+
+static inline bool cf_is_sole_cause(const struct cf_task *task)
+{
+	return task->blame == CF_ONLY_SUSPECT || task->blame == CF_CONVICTED;
+}
 
 /* ---- the mechanisms; each has a file that describes it ---- */
 

@@ -24,24 +24,19 @@ enum { TASKS_PER_CHECK = 8, MAX_DOUBLINGS = 8 };
 enum { SUSPECTS_TRIED = 2 };
 /* The remedies of cf_note_unexplained(). Each is worth a restart, whatever hangs have cost. */
 enum { REMEDIES = 2 };
-/* The rank of a task that the hang has voided, until it has been tried. */
-enum { UNTRIED = -1 };
 
 /* ---- checks ---- */
 
-static void probe(struct cf_facts *facts, size_t basic, bool is_patient)
+static bool follows_restart(const struct cf_health *health)
 {
-	bool follows_restart = facts->health.phase >= CF_CURING;
-
-	facts->health.probe =
-		cf_probe_add(facts, basic, (struct cf_mode){.is_patient = is_patient, .keeps_topics = follows_restart});
+	return health->phase == CF_CURING || health->phase == CF_TRYING || health->phase == CF_JUDGING;
 }
 
-static bool is_broken(const struct cf_facts *facts, size_t probe)
+static void probe(struct cf_facts *facts, size_t basic, bool is_patient)
 {
-	struct cf_conclusion conclusion = cf_conclude(facts, probe);
-
-	return cf_is_broken(&conclusion);
+	facts->health.probe = cf_probe_add(
+		facts, basic,
+		(struct cf_mode){.is_patient = is_patient, .keeps_topics = follows_restart(&facts->health)});
 }
 
 static void mark_checked(struct cf_facts *facts)
@@ -102,15 +97,26 @@ static void report(struct cf_facts *facts, size_t probe)
 	facts->has_failure = true;
 }
 
-/* Wrong data counts, whatever a repeat shows. A crash is not a hang, and loss.c has reported it. */
+/* Returns whether the probe's basic is broken. Its wrong data counts, whatever a repeat shows. */
+static bool take_probe(struct cf_facts *facts)
+{
+	size_t probe = facts->health.probe;
+	const struct cf_task *task = &facts->tasks[probe];
+
+	if (task->wrong_data && !task->blame && !facts->tasks[task->item].wrong_data)
+		report(facts, probe);
+	struct cf_conclusion conclusion = cf_conclude(facts, probe);
+
+	return cf_is_broken(&conclusion);
+}
+
+/* A crash is not a hang, and loss.c has reported it. */
 static void judge_check(struct cf_facts *facts)
 {
 	struct cf_health *health = &facts->health;
 	const struct cf_task *task = &facts->tasks[health->probe];
 
-	if (task->wrong_data && !task->blame && !facts->tasks[task->item].wrong_data)
-		report(facts, health->probe);
-	if (task->blame || !is_broken(facts, health->probe)) {
+	if (task->blame || !take_probe(facts)) {
 		check_from(facts, task->item + 1);
 		return;
 	}
@@ -164,7 +170,7 @@ static void void_unchecked(struct cf_facts *facts)
 		task->is_example = task->was_retried = false;
 		task->rests_on = CF_NO_TASK;
 		cf_task_requeue(facts, i, CF_AIM_RESULT);
-		task->rank = UNTRIED;
+		task->is_untried = true;
 	}
 	for (int cause = 0; cause < CF_CAUSES; cause++)
 		if (facts->budget.of[cause].example == CF_NO_TASK)
@@ -181,7 +187,7 @@ static bool is_worth_a_restart(const struct cf_facts *facts)
 	const struct cf_cost *outages = &facts->budget.outages;
 
 	return facts->terms.can_restart && !facts->health.is_incurable &&
-	       (facts->remedies < REMEDIES || outages->is_known ||
+	       (facts->remedies < REMEDIES || (outages->is_known && facts->terms.has_launcher) ||
 		outages->ms + (double)elapsed_ms(facts) < CF_BUDGET_MS);
 }
 
@@ -248,7 +254,7 @@ static size_t likeliest_untried(const struct cf_facts *facts)
 	for (size_t i = facts->first_open; i < facts->items; i++) {
 		const struct cf_task *task = &facts->tasks[i];
 
-		if (task->state == CF_IS_DUE && task->rank == UNTRIED && task->nature->can_repeat &&
+		if (task->state == CF_IS_DUE && task->is_untried && task->nature->can_repeat &&
 		    !cf_is_in_set_up(task->last) && !task->nature->apis.has[KW_API_DeleteTopics] &&
 		    (best == CF_NO_TASK || cf_is_likelier(task->last, facts->tasks[best].last)))
 			best = i;
@@ -274,7 +280,7 @@ static void judge_cure(struct cf_facts *facts)
 {
 	struct cf_health *health = &facts->health;
 
-	health->is_incurable = is_broken(facts, health->probe);
+	health->is_incurable = take_probe(facts);
 	if (health->is_incurable)
 		endure(facts);
 	else if (health->on_trial != CF_NO_TASK && facts->tasks[health->on_trial].blame)
@@ -283,20 +289,27 @@ static void judge_cure(struct cf_facts *facts)
 		try_next_suspect(facts);
 }
 
+/* Only a broker that the run has started is hung once more, so that a later suspect can be the first. */
+static bool can_convict(const struct cf_facts *facts)
+{
+	return facts->attempts_in_life == 1 || !facts->terms.has_launcher;
+}
+
 static void judge_trial(struct cf_facts *facts)
 {
 	struct cf_health *health = &facts->health;
 	struct cf_task *task = &facts->tasks[health->on_trial];
 
-	if (!is_broken(facts, health->probe)) {
+	if (!take_probe(facts)) {
 		if (task->state == CF_IS_HELD)
 			cf_task_release(facts, health->on_trial);
 		health->on_trial = CF_NO_TASK;
 		try_next_suspect(facts);
 		return;
 	}
-	if (task->state == CF_IS_HELD && facts->attempts_in_life == 1) {
-		cf_blame_outage(facts, health->on_trial, CF_CONVICTED, elapsed_ms(facts));
+	if (task->state == CF_IS_HELD && can_convict(facts)) {
+		cf_blame_outage(facts, health->on_trial, facts->attempts_in_life == 1 ? CF_CONVICTED : CF_ONLY_SUSPECT,
+				elapsed_ms(facts));
 	} else if (task->state == CF_IS_HELD) {
 		task->count = 0;
 		cf_task_requeue(facts, health->on_trial, CF_AIM_RESULT);
@@ -334,7 +347,7 @@ static void judge_recheck(struct cf_facts *facts)
 	struct cf_health *health = &facts->health;
 	const struct cf_task *task = &facts->tasks[health->probe];
 
-	if (task->blame || !is_broken(facts, health->probe)) {
+	if (task->blame || !take_probe(facts)) {
 		health->false_alarms++;
 		check_from(facts, task->item + 1);
 		return;
@@ -349,7 +362,7 @@ static void abandon(struct cf_facts *facts)
 {
 	struct cf_health *health = &facts->health;
 
-	if (health->phase >= CF_CURING && (health->on_trial == CF_NO_TASK || !facts->tasks[health->on_trial].blame))
+	if (follows_restart(health) && (health->on_trial == CF_NO_TASK || !facts->tasks[health->on_trial].blame))
 		report(facts, health->hang);
 	mark_checked(facts);
 }
@@ -376,8 +389,7 @@ bool cf_health_step(struct cf_facts *facts)
 		mark_checked(facts); /* it has crashed the broker instead */
 	} else {
 		health->phase = CF_JUDGING;
-		/* Only the first attempt after a restart can be convicted, and that needs patience. */
-		probe(facts, facts->tasks[health->hang].item, facts->attempts_in_life == 1);
+		probe(facts, facts->tasks[health->hang].item, can_convict(facts));
 	}
 	return true;
 }

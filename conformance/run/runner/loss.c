@@ -140,6 +140,8 @@ void cf_begin_life(struct cf_facts *facts)
 {
 	facts->life++;
 	facts->attempts_in_life = 0;
+	if (!facts->health.is_incurable)
+		facts->health.lasting_hang = CF_NO_TASK;
 }
 
 void cf_blame_outage(struct cf_facts *facts, size_t task, enum cf_blame blame, int64_t ms)
@@ -237,7 +239,7 @@ static bool settle_on(struct cf_facts *facts, size_t task, bool is_back, bool wa
 	const struct cf_loss *loss = &facts->loss;
 	bool is_only = is_only_suspect(facts, task);
 	bool may_repeat = own->nature->can_repeat && !own->last->is_unrestored &&
-			  (facts->terms.has_launcher || !is_only || !loss->is_of_tested_broker || loss->guess);
+			  (facts->terms.has_launcher || !is_only || !loss->is_of_tested_broker);
 	/* The first crash of a cause is its confirmation, which the budget does not count. */
 	int64_t ms =
 		cf_cause_of(facts, own->last)->times > 0 || own->nature->is_staggered ? facts->now - loss->began_at : 0;

@@ -117,9 +117,9 @@ size_t cf_pick(const struct cf_facts *facts)
 	if (facts->loss.phase == CF_SEEKING_CULPRIT || health->phase == CF_TRYING)
 		return first_due(facts, CF_AIM_BLAME, CF_DEPTH);
 	size_t probe = first_due(facts, CF_AIM_PROBE, CF_DEPTH);
+	bool allows_cases = health->phase == CF_HEALTHY || (health->phase == CF_CHECKING && !health->is_urgent);
 
-	if (probe != CF_NO_TASK || facts->detour.phase != CF_NO_DETOUR || health->phase > CF_CHECKING ||
-	    (health->phase == CF_CHECKING && health->is_urgent))
+	if (probe != CF_NO_TASK || facts->detour.phase != CF_NO_DETOUR || !allows_cases)
 		return probe;
 	return facts->is_confirming ? first_due(facts, CF_AIM_CONFIRM, CF_DEPTH) : pick_case(facts);
 }

@@ -44,7 +44,7 @@ const char *cf_rows_id(const struct cf_rows *rows, size_t task, char id[CF_CAUSE
 		snprintf(id, CF_CAUSE_SIZE, "%.80s@%s.v%d", item, api, request.version);
 	else if (own->role == CF_ROLE_HANG)
 		snprintf(id, CF_CAUSE_SIZE, "%.80s@" CF_LATER ".%s", item, request.outcome ? api : "data");
-	else if (own->role == CF_ROLE_CRASH || own->role == CF_ROLE_PEER_CRASH)
+	else if (cf_is_crash_finding(own))
 		snprintf(id, CF_CAUSE_SIZE, "%.80s@" CF_LATER ".%s", item,
 			 own->role == CF_ROLE_CRASH ? "crash" : "other-broker");
 	else
@@ -221,8 +221,8 @@ static json_t *copy_evidence(const struct cf_conclusion *c)
 
 static json_t *begin_row(const struct cf_rows *rows, size_t task, const struct cf_conclusion *c)
 {
-	enum cf_task_role role = rows->facts->tasks[task].role;
-	bool is_outage = role == CF_ROLE_CRASH || role == CF_ROLE_PEER_CRASH;
+	const struct cf_task *own = &rows->facts->tasks[task];
+	bool is_outage = cf_is_crash_finding(own);
 	const struct cf_instance *instance = instance_of(rows, task);
 	char id[CF_CAUSE_SIZE];
 	json_t *row;
@@ -235,11 +235,13 @@ static json_t *begin_row(const struct cf_rows *rows, size_t task, const struct c
 		cf_row_describe(row, instance);
 	}
 	json_object_set_new(row, "id", json_string(cf_rows_id(rows, task, id)));
-	if (role > CF_ROLE_PROBE)
+	if (cf_is_finding(own))
 		json_object_set_new(row, "foundIn", json_string(instance->id));
-	if (is_outage)
+	if (is_outage) {
 		json_object_set_new(row, "title", json_string("The brokers stay up during the run"));
-	if (role == CF_ROLE_HANG)
+		json_object_del(row, "case"); /* what a profile expects of that case does not cover a crash */
+	}
+	if (own->role == CF_ROLE_HANG)
 		json_object_set_new(row, "when", json_string("after the broker has served it earlier in the run"));
 	write_verdict(row, c->verdict);
 	if (is_outage || !c->evidence || c->verdict != c->evidence->attempt.verdict ||
@@ -256,7 +258,7 @@ enum cf_verdict cf_rows_weigh(void *arg, size_t task, const struct cf_conclusion
 	json_t *row = begin_row(rows, task, found);
 
 	word(rows, row, own, found);
-	if (own->role != CF_ROLE_CRASH && own->role != CF_ROLE_PEER_CRASH)
+	if (!cf_is_crash_finding(own))
 		add_other_attempts(row, own, found->evidence);
 	cf_policy(row, runner->target->profile, runner->strict);
 	*is_known = cf_row_red(row) && cf_baseline_excuses(runner->baseline, row);

@@ -36,6 +36,17 @@ json_t *cf_runner_run(struct cf_runner *runner)
 	return rows;
 }
 
+bool cf_rows_have_outage(json_t *rows)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+		if (json_object_get(row, "foundIn") && cf_row_red(row))
+			return true;
+	return false;
+}
+
 json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, uint64_t seed, bool strict)
 {
 	static const atomic_int never;
@@ -52,9 +63,13 @@ void cf_runner_sweep(const struct cf_runner *runner, json_t *rows)
 {
 	struct kt_err err = {0};
 	bool is_clean = cf_leftovers_sweep(runner->target, runner->name, &err);
-	json_t *row;
+	json_t *row, *trial_run;
 	size_t i;
 
+	json_array_foreach(runner->target->limits->trial_runs, i, trial_run)
+		if (!err.code)
+			cf_leftovers_sweep(runner->target, json_string_value(trial_run), &err);
+	json_array_clear(runner->target->limits->trial_runs);
 	json_array_foreach(rows, i, row)
 		if (json_object_del(row, CF_LEFT_ONLY_TOPICS) == 0 && is_clean)
 			json_object_del(row, "leftBehind");

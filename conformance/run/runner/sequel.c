@@ -41,7 +41,7 @@ void cf_task_requeue(struct cf_facts *facts, size_t task, enum cf_aim aim)
 {
 	struct cf_task *own = &facts->tasks[task];
 
-	if (++own->voids < MAX_VOIDS && own->role == CF_ROLE_CASE)
+	if (++own->voids < MAX_VOIDS && own->nature->can_repeat && !own->last->is_unrestored)
 		cf_task_queue(own, aim);
 	else
 		cf_task_end(facts, task);
@@ -83,7 +83,8 @@ static bool blame_lasting_hang(struct cf_facts *facts, size_t task)
 	struct cf_cost *cause = cf_cause_of(facts, own->last);
 
 	if (hang == CF_NO_TASK || own->role != CF_ROLE_CASE || own->wrong_data ||
-	    own->last->attempt.obstacle != CF_OBSTACLE_TIMEOUT)
+	    own->last->attempt.obstacle != CF_OBSTACLE_TIMEOUT ||
+	    (own->nature->has_passed_before && cf_conclude(facts, hang).is_known))
 		return false;
 	cf_cause_confirm(facts, cause, hang);
 	cf_cause_charge(facts, cause, own, CF_BUDGET_MS);

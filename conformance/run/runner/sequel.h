@@ -11,7 +11,7 @@ void cf_task_release(struct cf_facts *facts, size_t task);
 /* It gets no further attempt. */
 void cf_task_end(struct cf_facts *facts, size_t task);
 void cf_task_block(struct cf_facts *facts, size_t task, struct cf_block block);
-/* A crash or a hang has cost it an attempt. It gets another, unless that has happened too often. */
+/* A crash or a hang has cost it an attempt. It gets another, if it can be repeated and that is not too often. */
 void cf_task_requeue(struct cf_facts *facts, size_t task, enum cf_aim aim);
 
 #endif

@@ -52,6 +52,7 @@ struct trials {
 	struct cf_link link;
 	char run_name[CF_RUN_NAME_SIZE];
 	int count;
+	bool keeps_topics;		 /* until the final sweep */
 	char error_text[CF_DENIAL_SIZE]; /* of the last response */
 };
 
@@ -76,9 +77,7 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 	/* The name is unique, so an existing topic comes from an attempt that timed out. */
 	if (error == KW_ERR_TOPIC_ALREADY_EXISTS)
 		error = 0;
-	/* A deletion may hang a young broker, which only a case can report. If the run has started the broker, the
-	 * final sweep takes these topics too. */
-	if ((!error || error == NO_RESPONSE || error == KW_ERR_REQUEST_TIMED_OUT) && !target->profile->launcher)
+	if ((!error || error == NO_RESPONSE || error == KW_ERR_REQUEST_TIMED_OUT) && !trials->keeps_topics)
 		cf_leftover_delete_topic(target, name, &undeleted);
 	if (undeleted.code)
 		fprintf(stderr, "conformance: warning: %s\n", undeleted.text);
@@ -171,6 +170,10 @@ void cf_creation_learn(struct cf_target *target, struct cf_profile *profile)
 	struct trials trials = {.target = target, .link = cf_target_patient_broker(target)};
 
 	cf_run_name_new(trials.run_name);
+	/* A deletion may hang a young broker. That must not happen before the set-up knows that it creates topics. */
+	trials.keeps_topics = profile->launcher != NULL;
+	if (trials.keeps_topics)
+		json_array_append_new(target->limits->trial_runs, json_string(trials.run_name));
 	if (learn_factor(&trials, profile))
 		learn_denials(&trials, cf_target_factor(target));
 	cf_link_close(&trials.link);

@@ -140,12 +140,11 @@ int cf_leftover_delete_topic(const struct cf_target *target, json_t *name, struc
 	return failure.code;
 }
 
-/* A broker that the run has started has no other runs. */
 static bool is_swept(const struct cf_target *target, json_t *name, const char *run_name)
 {
 	char text[NAME_SIZE];
 
-	return !*cf_leftover_text(name, text, sizeof text) || target->profile->launcher ||
+	return !*cf_leftover_text(name, text, sizeof text) ||
 	       cf_has_run_name(text, target->profile->topicPrefix, run_name);
 }
 
@@ -173,6 +172,9 @@ bool cf_leftovers_sweep(const struct cf_target *target, const char *run_name, st
 			target->profile->cleanup, first.text);
 	else if (left > 0)
 		kt_fail(err, first.code, "%s", first.text);
+	else if (unlisted.code && target->limits && target->limits->kept_topics > 0)
+		kt_fail(err, unlisted.code, "%d topics may be left, which `%s --dry-run` lists: %s",
+			target->limits->kept_topics, target->profile->cleanup, unlisted.text);
 	json_decref(names);
 	return !target->keeps_topics && !unlisted.code && !err->code;
 }

@@ -63,7 +63,8 @@ static json_t *read_value(const struct cf_target *target, json_t *point, struct 
 		json_t *set = is_config ? cf_described_values(response, source_of(cf_text(point, "broker"))) : NULL;
 
 		value = set ? json_object_get(set, cf_text(point, "path")) : cf_at(response, cf_text(point, "path"));
-		value = value ? json_incref(value) : json_null();
+		/* A sensitive config that is set has no value, but must differ from one that is not set. */
+		value = !value ? json_null() : set && json_is_null(value) ? json_true() : json_incref(value);
 		json_decref(set);
 	}
 	json_decref(response);
@@ -208,11 +209,13 @@ int cf_restore_point_restore(const struct cf_target *target, json_t *point, stru
 	json_t *response = ask(target, point, "restore", &why);
 	int64_t deadline = cf_resend_deadline(target->profile->timeout);
 
-	while (!why.code && !cf_restore_point_holds(target, point, &why) && !why.code) {
+	for (struct kt_err unread = {0}; !why.code && !cf_restore_point_holds(target, point, &unread);
+	     kt_err_init(&unread)) {
 		if (cf_first_error(response))
 			fail_with_error(point, "restore", response, &why);
 		else if (!cf_retry_until(deadline))
-			kt_fail(&why, KT_ETIMEOUT, "the broker still reports another value");
+			kt_fail(&why, KT_ETIMEOUT, "%s",
+				unread.code ? unread.text : "the broker still reports another value");
 	}
 	json_decref(response);
 	return why.code ? kt_fail(err, why.code, "cannot restore %s: %s", cf_text(point, "what"), why.text) : 0;

@@ -229,6 +229,17 @@ static void restore_validations(struct cf_run *run, char *note, size_t size)
 		note_first(note, size, "%s", unconfirmed.text);
 }
 
+/* The next case may ask the controller, too. */
+static void restore_level(struct cf_run *run, char *note, size_t size)
+{
+	json_t *point = json_array_get(run->restore_points, cf_restore_point_find(run, CF_LEVEL_CHANGE, NULL));
+	struct kt_err err = {0};
+
+	if (point && (cf_restore_point_restore(run->target, point, &err) ||
+		      cf_level_await(run, (int)cf_integer(point, "value", 0), &err)))
+		note_first(note, size, "%s", err.text);
+}
+
 void cf_run_undo(struct cf_run *run, char *note, size_t size)
 {
 	char own[500] = "";
@@ -254,7 +265,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 		if (!run->target->keeps_topics && !cf_trail_keeps_topic(run->target->limits))
 			delete_topic(run, json_string_value(item), own, sizeof own);
 	restore_validations(run, note, size);
-	restore_points(run, CF_LEVEL_CHANGE, note, size);   /* last: what the others had may be illegal there */
+	restore_level(run, note, size);   /* last: what the others had may be illegal there */
 	run->unrestored = note[0];
 	run->left_only_topics = released && *own && !run->unrestored;
 	cf_journal_close(run, !run->unrestored);
