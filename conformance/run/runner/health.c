@@ -27,16 +27,12 @@ enum { REMEDIES = 2 };
 
 /* ---- checks ---- */
 
-static bool follows_restart(const struct cf_health *health)
-{
-	return health->phase == CF_CURING || health->phase == CF_TRYING || health->phase == CF_JUDGING;
-}
-
+/* Once a hang is suspected, a deletion would only wait in vain, or cause the next one. */
 static void probe(struct cf_facts *facts, size_t basic, bool is_patient)
 {
 	facts->health.probe = cf_probe_add(
 		facts, basic,
-		(struct cf_mode){.is_patient = is_patient, .keeps_topics = follows_restart(&facts->health)});
+		(struct cf_mode){.is_patient = is_patient, .keeps_topics = facts->health.phase != CF_CHECKING});
 }
 
 static void mark_checked(struct cf_facts *facts)
@@ -361,8 +357,9 @@ static void judge_recheck(struct cf_facts *facts)
 static void abandon(struct cf_facts *facts)
 {
 	struct cf_health *health = &facts->health;
+	bool is_confirmed = health->phase == CF_CURING || health->phase == CF_TRYING || health->phase == CF_JUDGING;
 
-	if (follows_restart(health) && (health->on_trial == CF_NO_TASK || !facts->tasks[health->on_trial].blame))
+	if (is_confirmed && (health->on_trial == CF_NO_TASK || !facts->tasks[health->on_trial].blame))
 		report(facts, health->hang);
 	mark_checked(facts);
 }

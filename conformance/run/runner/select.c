@@ -143,15 +143,21 @@ static bool fills_grid(const struct cf_case *cas)
 	       cf_steps_have_verb(&cas->steps, "requestRules");
 }
 
-/* A member's session can last 45 s, and a broker may hold each JoinGroup of a sweep for seconds. Such a case starts
- * early, so that the others run while it waits. */
+/* A member's session can last 45 s, a broker may hold each JoinGroup of a sweep for seconds, and some cases pause until
+ * a transaction or a lock has timed out. Such a case starts early, so that the others run while it waits. */
 static bool awaits_expiry(const struct cf_case *cas)
 {
-	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++)
+	enum { LONG_PAUSE_MS = 3000 };
+	json_int_t pause_ms = 0;
+
+	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++) {
 		if ((step->verb->run == cf_verb_group || step->verb->run == cf_verb_share_close) &&
 		    (json_object_get(step->args, "kill") || json_object_get(step->args, "close")))
 			return true;
-	return cf_steps_have_verb(&cas->steps, "sweep") && cf_case_apis(cas).has[KW_API_JoinGroup];
+		if (step->verb->run == cf_verb_pause)
+			pause_ms += cf_integer(step->args, "ms", 0);
+	}
+	return pause_ms >= LONG_PAUSE_MS || (cf_steps_have_verb(&cas->steps, "sweep") && cf_case_apis(cas).has[KW_API_JoinGroup]);
 }
 
 static enum turn turn_of(const struct cf_instance *instance)
