@@ -81,6 +81,14 @@ bool cf_had_kind(json_t *difference, enum cf_kind kind)
 	       (cf_row_kind(difference) == CF_KIND_RETRY_OFFSET && kind == CF_KIND_LOST);
 }
 
+/* Release 0.8.0 gave some wrong fields the kind of their case. */
+static bool is_renamed_value(json_t *known, json_t *difference)
+{
+	return cf_row_kind(difference) == CF_KIND_WRONG_VALUE && former_kind(difference) &&
+	       former_kind(difference) == cf_row_kind(known) && same_text(known, difference, "api") &&
+	       same_text(known, difference, "field");
+}
+
 static bool covers(json_t *known, json_t *difference, enum cf_known_from source)
 {
 	enum cf_kind kind = cf_row_kind(difference), known_kind = cf_row_kind(known);
@@ -93,6 +101,7 @@ static bool covers(json_t *known, json_t *difference, enum cf_known_from source)
 	switch (source) {
 	case CF_FROM_BASELINE:
 		return is_same || (is_alike && is_former_stage(known, difference)) ||
+		       is_renamed_value(known, difference) ||
 		       (kind == CF_KIND_RETRY_OFFSET && cf_had_kind(difference, known_kind));
 	case CF_FROM_EARLIER_STEPS:
 		return !cf_flag(known, CF_UNCONFIRMED) &&

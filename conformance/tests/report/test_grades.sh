@@ -73,6 +73,9 @@ rule Fetch '' '{"set": {"responses.partitions.lastStableOffset": 0}}'
 echo '{"timeoutMs": 500}' >"$dir/impatient.json"
 expect 1 'a wrong end is not a zombie write' run --only transactions.recovery.restart@v5 --profile "$dir/impatient.json"
 lowered 'transactions limited'
+sed 's/"kind": *"wrong-value"/"kind": "zombie-write"/g' "$result" >"$dir/former.json"
+expect 0 'a baseline that calls it one still knows it' run --only transactions.recovery.restart@v5 \
+	--profile "$dir/impatient.json" --baseline "$dir/former.json"
 
 rule Produce '' '{"ackWithoutApply": true}'
 expect 1 'a broker that drops every record' run --only produce.topics
