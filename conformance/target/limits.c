@@ -19,6 +19,8 @@ struct cf_limits *cf_limits_new(void)
 		return NULL;
 	limits->unreadable = json_object();
 	limits->trial_runs = json_array();
+	limits->deletion_batch = json_array();
+	pthread_mutex_init(&limits->batch_lock, NULL);
 	limits->defects = cf_defects_new();
 	limits->broken = cf_broken_new();
 	pthread_mutex_init(&limits->quota_queue, NULL);
@@ -38,6 +40,8 @@ void cf_limits_free(struct cf_limits *limits)
 	cf_defects_free(limits->defects);
 	cf_broken_free(limits->broken);
 	json_decref(limits->trial_runs);
+	json_decref(limits->deletion_batch);
+	pthread_mutex_destroy(&limits->batch_lock);
 	json_decref(limits->peers);
 	for (struct cf_proof *proof = limits->proofs.first, *next; proof; proof = next) {
 		next = proof->next;

@@ -40,12 +40,14 @@ struct cf_limits {
 	atomic_bool postpones_deletions; /* to the final sweep, because they may hang the broker */
 	atomic_int kept_topics;		 /* that were to be left to it */
 	json_t *trial_runs;		 /* the run names of the set-up's trial topics, if those are left to it too */
-	struct cf_proofs proofs;	 /* they have a lock, and may change at any time */
-	json_t *peers;			 /* Metadata's other brokers that were up when the run began, or NULL */
-	bool learns_versions;		 /* an unreadable response lowers the ceiling of its API */
-	int ceiling_changes;		 /* set-up is repeated until this stops growing */
-	pthread_mutex_t quota_queue;	 /* held while a topic is created or deleted, if has_quota */
-	atomic_bool has_quota;		 /* a mutation quota has rejected a request */
+	json_t *deletion_batch;		 /* see run/session/deletions.h */
+	pthread_mutex_t batch_lock;
+	struct cf_proofs proofs;     /* they have a lock, and may change at any time */
+	json_t *peers;		     /* Metadata's other brokers that were up when the run began, or NULL */
+	bool learns_versions;	     /* an unreadable response lowers the ceiling of its API */
+	int ceiling_changes;	     /* set-up is repeated until this stops growing */
+	pthread_mutex_t quota_queue; /* held while a topic is created or deleted, if has_quota */
+	atomic_bool has_quota;	     /* a mutation quota has rejected a request */
 	atomic_llong futile_ms[3]; /* of each API with a quota: the longest wait in vain since a request last passed */
 	int64_t quota_wait_ms;	   /* for which set-up and undo wait in that queue; twice as long if patient */
 	atomic_int silent_reads;   /* read-backs in a row that got no response */

@@ -11,6 +11,7 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/nature.h"
+#include "conformance/run/session/deletions.h"
 #include "conformance/run/verdict/differences.h"
 #include "conformance/run/verdict/stand_ins.h"
 #include "conformance/target/bounce.h"
@@ -206,6 +207,22 @@ static json_t *disabled_row(const struct cf_item *item)
 			 cf_clean_json(reason), "alternative", "", "ms", 0, "steps");
 }
 
+/* A case that runs alone or again may need the room of earlier topics, or may change what their configs mean. */
+static bool wants_no_other_topics(const struct cf_attempt_order *order)
+{
+	return (item_of(order)->alone && !order->mode.is_ahead && order->mode.aim == CF_AIM_RESULT) ||
+	       order->mode.aim == CF_AIM_CONFIRM;
+}
+
+/* The basics show whether a deletion works. */
+static bool batches_deletions(const struct cf_attempt_order *order)
+{
+	const struct cf_target *target = order->runner->target;
+
+	return order->runner->supervised && target->profile->launcher && !target->limits->has_quota &&
+	       order->mode.aim == CF_AIM_RESULT && item_of(order)->stage != CF_BASICS && !item_of(order)->alone;
+}
+
 /* Steps are not idempotent, so each attempt has names of its own. */
 static void run_case(const struct cf_attempt_order *order, int pass, struct cf_trail *trail, struct cf_attempt_log *log)
 {
@@ -224,6 +241,7 @@ static void run_case(const struct cf_attempt_order *order, int pass, struct cf_t
 	run.trail = trail;
 	run.stand_ins = log->stand_ins;
 	run.is_repeat = order->is_repeat;
+	run.batches_deletions = batches_deletions(order);
 	run.misses_aged_data = log->misses_aged_data;
 	log->ending.attempt =
 		(struct cf_attempt){.verdict = CF_DISABLED, .was_alone = order->mode.aim == CF_AIM_CONFIRM};
@@ -295,6 +313,8 @@ void cf_attempt_make(const struct cf_attempt_order *order, struct cf_attempt_log
 	cf_bounce_enter(runner->target->bounces);
 	if (order->pause_ms)
 		kc_wait(-1, 0, kc_now_ms() + order->pause_ms);
+	if (wants_no_other_topics(order))
+		cf_deletions_flush(runner->target);
 	begin_trail(order, &trail);
 	if (is_basic && order->mode.aim == CF_AIM_RESULT && strcmp(item->instance.id, CF_SANITY_CASE) == 0)
 		learn_versions(order, &trail, log);

@@ -5,6 +5,7 @@
 
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/execute.h"
+#include "conformance/run/session/deletions.h"
 #include "conformance/run/session/leftovers.h"
 
 /* A request can bring down a broker that no later case needs. */
@@ -62,6 +63,8 @@ json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, 
 void cf_runner_sweep(const struct cf_runner *runner, json_t *rows)
 {
 	struct kt_err err = {0};
+
+	cf_deletions_flush(runner->target);
 	bool is_clean = cf_leftovers_sweep(runner->target, runner->name, &err);
 	json_t *row, *trial_run;
 	size_t i;

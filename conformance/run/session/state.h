@@ -111,6 +111,7 @@ struct cf_run {
 	bool has_aged_data;		  /* it has */
 	bool misses_aged_data;		  /* this attempt or an earlier one failed on that data */
 	bool is_repeat;			  /* the case has had an earlier attempt */
+	bool batches_deletions;		  /* see deletions.h */
 	bool is_undoing;		  /* cf_run_undo() has begun */
 	bool unrestored;		  /* undo could not revert a cluster-wide change */
 	bool left_only_topics;		  /* all that undo could not do was to delete a topic */

@@ -7,6 +7,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/session/acls.h"
 #include "conformance/run/session/coordinators.h"
+#include "conformance/run/session/deletions.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/session/restore_points.h"
@@ -261,9 +262,14 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 		if (run->instance && run->instance->cas->min_level >= 0 &&
 		    run->target->can[CF_CAN_MV_TOPIC_CONFIG].present)
 			clear_configs(run, item);
-	json_array_foreach(run->topics, i, item)
-		if (!run->target->keeps_topics && !cf_trail_keeps_topic(run->target->limits))
+	json_array_foreach(run->topics, i, item) {
+		if (run->target->keeps_topics || cf_trail_keeps_topic(run->target->limits))
+			continue;
+		if (run->batches_deletions)
+			cf_deletions_add(run->target, json_string_value(item));
+		else
 			delete_topic(run, json_string_value(item), own, sizeof own);
+	}
 	restore_validations(run, note, size);
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */
 	run->unrestored = note[0];
