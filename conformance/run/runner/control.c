@@ -18,6 +18,7 @@
 #include "conformance/base/embed.h"
 #include "conformance/base/match.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/runner/budget.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/session/verb_table.h"
 #include "conformance/suite/globs.h"
@@ -51,6 +52,7 @@ struct controls {
 	json_t *plugins;	 /* the configs with which a launcher ran the cases, or NULL */
 	const struct hook *hook; /* of the last case */
 	bool keeps_plugin;	 /* that hook's static plugin cannot be unloaded */
+	int64_t stalled_ms;	 /* what the controls of cases that had stalled have cost */
 	struct cf_run unloading; /* the restart without a plugin, to be undone */
 };
 
@@ -371,6 +373,21 @@ static bool has_stopped(const struct cf_runner *runner)
 	return *runner->stop || *runner->stopped;
 }
 
+/* The control of a case that has waited in vain may wait as long, so those share one budget. */
+static void attribute_within_budget(struct controls *controls, const struct cf_instance *instance, json_t *row)
+{
+	enum cf_kind kind = cf_row_kind(row);
+	bool is_stall = kind == CF_KIND_NO_RESPONSE || kind == CF_KIND_CONSUMER_STALLS || kind == CF_KIND_GROUP_STALLS;
+	int64_t start = kc_now_ms();
+
+	if (is_stall && controls->stalled_ms >= CF_BUDGET_MS)
+		leave_open(row, "the controls of other cases that stalled have already cost the run too much time");
+	else
+		attribute(controls, instance, row);
+	if (is_stall)
+		controls->stalled_ms += kc_now_ms() - start;
+}
+
 static void attribute_all(struct controls *controls, json_t *rows, const struct hook *hook)
 {
 	const struct cf_runner *runner = controls->runner;
@@ -384,7 +401,7 @@ static void attribute_all(struct controls *controls, json_t *rows, const struct 
 			if (!needs_control(runner, &item->instance, row) || hook_of(item->instance.cas) != hook)
 				continue;
 			if (!has_stopped(runner))
-				attribute(controls, &item->instance, row);
+				attribute_within_budget(controls, &item->instance, row);
 			if (has_stopped(runner) && !cf_flag(row, "crashed") && !json_object_get(row, "ownDefect"))
 				leave_open(row, "the run stopped before the controls of its failed cases");
 		}
