@@ -70,7 +70,8 @@ static bool has_broken_set_up(const struct cf_hearing *h)
 
 static bool is_unconfirmed(const struct cf_hearing *h)
 {
-	return awaits_repeat(h) && h->ending->attempt.obstacle && h->ending->weighed == CF_FAIL;
+	return h->ending->is_cut_off ||
+	       (awaits_repeat(h) && h->ending->attempt.obstacle && cf_has_gone_wrong(h->ending));
 }
 
 static bool has_other_difference(const struct cf_hearing *h)
@@ -112,8 +113,9 @@ static bool always(const struct cf_hearing *h)
 const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES] = {
 	[CF_BY_CRASH] = {"crash", is_convicted, CF_FAIL,
 			 "The case crashed or hung the broker again, alone and after a fresh start"},
-	[CF_BY_SUSPECTED_CRASH] = {"suspected-crash", is_blamed, CF_FAIL,
-				   "The broker crashed, and the run could not or must not test that again"},
+	[CF_BY_SUSPECTED_CRASH] =
+		{"suspected-crash", is_blamed, CF_FAIL,
+		 "The broker crashed, and no repeat could show the cause. A case gets this only if it ran alone"},
 	[CF_BY_WRONG_DATA] = {"wrong-data", shows_wrong_data, CF_FAIL,
 			      "An attempt showed wrong data, whatever the others show"},
 	[CF_BY_BUDGET] = {"budget", is_over_budget, CF_INCONCLUSIVE,
@@ -127,7 +129,7 @@ const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES] = {
 	[CF_BY_SET_UP] = {"set-up", has_broken_set_up, CF_FAIL,
 			  "A basic got no topic, and no limit of the cluster explains that"},
 	[CF_BY_UNCONFIRMED] = {"unconfirmed", is_unconfirmed, CF_INCONCLUSIVE,
-			       "An obstacle may explain the failure, and the run ended before the repeat"},
+			       "The run ended during the case, or before the repeat that its obstacle needs"},
 	[CF_BY_OTHER_DIFFERENCE] = {"other-difference", has_other_difference, CF_FAIL,
 				    "An obstacle came and went, but it does not explain another difference"},
 	[CF_BY_UNSTEADY_OBSTACLE] = {"unsteady-obstacle", is_in_doubt, CF_INCONCLUSIVE,

@@ -116,7 +116,12 @@ enum cf_hindrance {
 };
 
 /* How much speaks for a task as the cause of a crash. */
-enum cf_blame { CF_UNBLAMED, CF_LIKELIEST_SUSPECT, CF_ONLY_SUSPECT, CF_CONVICTED };
+enum cf_blame {
+	CF_UNBLAMED,
+	CF_GUESSED, /* a finding, which names the likeliest request */
+	CF_ONLY_SUSPECT,
+	CF_CONVICTED,
+};
 
 struct cf_task {
 	const struct cf_nature *nature;
@@ -135,12 +140,13 @@ struct cf_task {
 	size_t rests_on; /* the cause of its hindrance, or the example that confirms it; or CF_NO_TASK */
 
 	int64_t begun_at;
-	double cost_ms;	 /* of the current attempt (budget.c) */
-	unsigned life;	 /* of the broker when that began */
-	int rank;	 /* of two due tasks, the lower goes first */
-	int voids;	 /* how often a crash or a hang has cost it an attempt */
-	size_t stand_in; /* in a round of confirmations: the task that runs in its place */
-	bool is_called;	 /* its turn has come */
+	double cost_ms;	  /* of the current attempt (budget.c) */
+	unsigned life;	  /* of the broker when that began */
+	int rank;	  /* of two due tasks, the lower goes first */
+	int voids;	  /* how often a crash or a hang has cost it an attempt */
+	size_t stand_in;  /* in a round of confirmations: the task that runs in its place */
+	bool is_called;	  /* its turn has come */
+	bool had_company; /* another attempt has run beside its last one */
 	bool has_lent_job, is_abandoned;
 	bool is_unchecked;   /* it has gone wrong since the basics last worked */
 	bool is_example;     /* its obstacle persisted when it ran alone */
@@ -191,7 +197,7 @@ struct cf_budget {
 
 struct cf_loss {
 	enum { CF_BROKER_UP, CF_BROKER_SILENT, CF_BROKER_LOST, CF_SEEKING_CULPRIT } phase;
-	bool is_of_tested_broker;
+	bool is_failure;	       /* the tested broker was lost, or another one stays down */
 	const struct cf_ending *guess; /* NULL unless a search is open */
 	int64_t began_at;
 	int rounds;

@@ -7,8 +7,8 @@
  * crash during the search begins a new round, with longer head starts. If the broker survives all suspects, the crash
  * gets a row of its own, and the run becomes more careful: first it postpones deletions, then it lowers its jobs.
  *
- * Without a second try, a guess has to stand: if the broker stays down, if the case cannot be repeated, or if it was
- * the only suspect on a broker that the run has not started, and which may have other users. */
+ * A case that ran alone fails without a second try if the broker stays down, if the case cannot be repeated, or if the
+ * run has not started the broker, which may have other users. */
 #include "conformance/run/runner/loss.h"
 
 #include <sys/param.h>
@@ -26,7 +26,7 @@ void cf_loss_note_suspect(struct cf_facts *facts, size_t task)
 	if (loss->phase == CF_BROKER_UP)
 		*loss = (struct cf_loss){.began_at = MAX(facts->tasks[task].begun_at, ending->sent_at)};
 	loss->phase = ending->is_down || loss->phase == CF_BROKER_LOST ? CF_BROKER_LOST : CF_BROKER_SILENT;
-	loss->is_of_tested_broker |= ending->is_lost || ending->is_refused;
+	loss->is_failure |= ending->is_lost || ending->is_refused;
 	facts->tasks[task].state = CF_IS_SUSPECT;
 }
 
@@ -95,13 +95,10 @@ static size_t likeliest_suspect(const struct cf_facts *facts)
 	return best;
 }
 
-/* A case that began after the crash does not count. */
-static bool is_only_suspect(const struct cf_facts *facts, size_t task)
+/* Other cases may not have noticed a broker that came back at once. Staggered ones have ended their requests. */
+static bool is_only_suspect(const struct cf_task *task)
 {
-	for (size_t i = facts->first_open; i < facts->items; i++)
-		if (i != task && facts->tasks[i].state == CF_IS_SUSPECT && facts->tasks[i].last->has_request)
-			return facts->tasks[task].nature->is_staggered && facts->tasks[task].last->has_lost_connection;
-	return true;
+	return !task->had_company || (task->nature->is_staggered && task->last->has_lost_connection);
 }
 
 static void queue_suspects(struct cf_facts *facts, enum cf_aim aim)
@@ -183,10 +180,10 @@ void cf_note_unexplained(struct cf_facts *facts, size_t finding, int64_t ms)
 		deletions->ms = CF_BUDGET_MS;
 }
 
-/* Another broker may have been restarted on purpose, so its loss is no failure. */
+/* Another broker may have been restarted on purpose, so its loss is no failure if it comes back. */
 static size_t report_crash(struct cf_facts *facts, const struct cf_ending *ending)
 {
-	enum cf_task_role role = facts->loss.is_of_tested_broker ? CF_ROLE_CRASH : CF_ROLE_PEER_CRASH;
+	enum cf_task_role role = facts->loss.is_failure ? CF_ROLE_CRASH : CF_ROLE_PEER_CRASH;
 
 	for (size_t i = facts->items; i < facts->count; i++)
 		if (facts->tasks[i].role == role)
@@ -196,7 +193,7 @@ static size_t report_crash(struct cf_facts *facts, const struct cf_ending *endin
 	if (finding == CF_NO_TASK)
 		return finding;
 	facts->tasks[finding].last = facts->tasks[finding].crash = ending;
-	facts->tasks[finding].blame = role == CF_ROLE_CRASH ? CF_LIKELIEST_SUSPECT : CF_UNBLAMED;
+	facts->tasks[finding].blame = role == CF_ROLE_CRASH ? CF_GUESSED : CF_UNBLAMED;
 	cf_task_end(facts, finding);
 	return finding;
 }
@@ -212,7 +209,7 @@ static void give_up_search(struct cf_facts *facts)
 {
 	size_t finding = report_crash(facts, facts->loss.guess);
 
-	if (finding != CF_NO_TASK && facts->loss.is_of_tested_broker)
+	if (finding != CF_NO_TASK && facts->loss.is_failure && !facts->is_stopped)
 		cf_note_unexplained(facts, finding, facts->now - facts->loss.began_at);
 	close_search(facts);
 }
@@ -237,9 +234,8 @@ static bool settle_on(struct cf_facts *facts, size_t task, bool is_back, bool wa
 {
 	const struct cf_task *own = &facts->tasks[task];
 	const struct cf_loss *loss = &facts->loss;
-	bool is_only = is_only_suspect(facts, task);
 	bool may_repeat = own->nature->can_repeat && !own->last->is_unrestored &&
-			  (facts->terms.has_launcher || !is_only || !loss->is_of_tested_broker);
+			  (facts->terms.has_launcher || !loss->is_failure);
 	/* The first crash of a cause is its confirmation, which the budget does not count. */
 	int64_t ms =
 		cf_cause_of(facts, own->last)->times > 0 || own->nature->is_staggered ? facts->now - loss->began_at : 0;
@@ -253,8 +249,8 @@ static bool settle_on(struct cf_facts *facts, size_t task, bool is_back, bool wa
 			blame_set_up(facts, task);
 		else
 			cf_blame_outage(facts, task, CF_CONVICTED, ms);
-	} else if (!is_back || !may_repeat) {
-		cf_blame_outage(facts, task, is_only ? CF_ONLY_SUSPECT : CF_LIKELIEST_SUSPECT, ms);
+	} else if (is_only_suspect(own) && (!is_back || !may_repeat)) {
+		cf_blame_outage(facts, task, CF_ONLY_SUSPECT, ms);
 	} else {
 		return false;
 	}
@@ -271,6 +267,7 @@ void cf_loss_note_revival(struct cf_facts *facts, bool is_back)
 
 	cf_begin_life(facts);
 	facts->is_stopped |= !is_back;
+	loss->is_failure |= !is_back;
 	if (task == CF_NO_TASK ? is_probes_crash : settle_on(facts, task, is_back, was_first)) {
 		close_search(facts);
 		return;

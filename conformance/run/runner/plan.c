@@ -77,6 +77,9 @@ static void start_running(struct cf_facts *facts, size_t task)
 	own->state = CF_IS_RUNNING;
 	own->begun_at = facts->now;
 	own->cost_ms = 0;
+	own->had_company = facts->nrunning > 0;
+	for (size_t k = 0; k < facts->nrunning; k++)
+		facts->tasks[facts->running[k]].had_company = true;
 	facts->running[facts->nrunning++] = task;
 }
 
@@ -212,7 +215,8 @@ static void note_order(struct cf_facts *facts, const struct cf_order *order, boo
 
 /* ---- steps ---- */
 
-/* A run that stops reports each task that has had an attempt, with what is known of it. */
+/* A run that stops reports each task that has had an attempt, with what is known of it. A confirmation does not
+ * count if the basics could not be checked after it. */
 static bool wind_up(struct cf_facts *facts)
 {
 	bool has_ended_any = false;
@@ -222,6 +226,9 @@ static bool wind_up(struct cf_facts *facts)
 
 		if (task->state >= CF_IS_ENDED || !task->last)
 			continue;
+		if (task->state == CF_IS_HELD && task->mode.aim == CF_AIM_CONFIRM && task->count > 1 &&
+		    task->last == task->endings[task->count - 1] && task->last->attempt.obstacle)
+			task->count--;
 		cf_task_end(facts, i);
 		has_ended_any = true;
 	}

@@ -159,18 +159,15 @@ static void word_set_up(json_t *row, const struct cf_conclusion *c)
 static void word_crash(json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
 {
 	const struct cf_attempt_log *log = cf_log_of(task->crash);
-	bool is_guess = task->blame == CF_LIKELIEST_SUSPECT;
+	bool is_guess = task->blame == CF_GUESSED;
 	char when[CF_CAUSE_SIZE + 80];
 
 	if (c->kind == CF_KIND_NO_RESTART) {
 		json_object_set_new(row, "crashed", json_true());
 		return;
 	}
-	if (task->role == CF_ROLE_CRASH)
-		snprintf(when, sizeof when, "%s, but no case's own requests reproduce that", cf_text(log->row, "id"));
-	else
-		snprintf(when, sizeof when, "%s", is_guess ? "this case or a concurrent one" : "this case");
-	cf_row_describe_crash(row, log->request, when, is_guess);
+	snprintf(when, sizeof when, "%s or another case", cf_text(log->row, "id"));
+	cf_row_describe_crash(row, log->request, is_guess ? when : "this case", is_guess);
 }
 
 static void word(const struct cf_rows *rows, json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
@@ -239,6 +236,7 @@ static json_t *begin_row(const struct cf_rows *rows, size_t task, const struct c
 		json_object_set_new(row, "foundIn", json_string(instance->id));
 	if (is_outage) {
 		json_object_set_new(row, "title", json_string("The brokers stay up during the run"));
+		json_object_del(row, "workflow");
 		json_object_del(row, "case"); /* what a profile expects of that case does not cover a crash */
 	}
 	if (own->role == CF_ROLE_HANG)

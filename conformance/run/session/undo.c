@@ -236,8 +236,10 @@ static void restore_level(struct cf_run *run, char *note, size_t size)
 	json_t *point = json_array_get(run->restore_points, cf_restore_point_find(run, CF_LEVEL_CHANGE, NULL));
 	struct kt_err err = {0};
 
-	if (point && (cf_restore_point_restore(run->target, point, &err) ||
-		      cf_level_await(run, (int)cf_integer(point, "value", 0), &err)))
+	if (!point || cf_restore_point_holds(run->target, point, &(struct kt_err){0}))
+		return;
+	if (cf_restore_point_restore(run->target, point, &err) ||
+	    cf_level_await(run, (int)cf_integer(point, "value", 0), &err))
 		note_first(note, size, "%s", err.text);
 }
 

@@ -48,7 +48,7 @@ static const struct scenario {
 	bool is_weighed; /* levels or the profile give the verdict */
 } scenarios[] = {
 	{CF_BY_CRASH, CF_FAIL, {&passed}, .is_void = true, .blame = CF_CONVICTED},
-	{CF_BY_SUSPECTED_CRASH, CF_FAIL, {&passed}, .is_void = true, .blame = CF_LIKELIEST_SUSPECT},
+	{CF_BY_SUSPECTED_CRASH, CF_FAIL, {&passed}, .is_void = true, .blame = CF_GUESSED},
 	{CF_BY_WRONG_DATA, CF_FAIL, {&lost, &passed}, .is_void = false},
 	{CF_BY_WRONG_DATA, CF_FAIL, {&lost}, .is_void = true, .hindrance = CF_OVER_BUDGET},
 	{CF_BY_BUDGET, CF_INCONCLUSIVE, .hindrance = CF_OVER_BUDGET, .rests_on_basic = true, .names_basic = true},

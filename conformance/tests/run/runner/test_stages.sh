@@ -100,7 +100,7 @@ expect 1 'it is repeated even if it strikes the clean-up too' launch "$(rule Des
 	--only groups.admin.describe@v5
 holds "$result" '[.cases[] | select(.verdict == "fail") | .attempts[].obstacle] == ["closed-connection"]'
 
-expect 1 'a crash that no case reproduces' launch "$(rule DeleteTopics "$crashes" '"nth": 12')"
+expect 1 'a crash that no case reproduces' launch "$(rule CreateTopics "$crashes" '"nth": 50')"
 causes sanity.target@later.crash
 holds "$result" '[.cases[] | select(.verdict != "pass").id] ==
 	["records.crc.flipped-byte", "sanity.target@later.crash"]'

@@ -111,7 +111,8 @@ await 'one case waits for a response' has_hits 1 1
 await 'and another' has_hits 2 1
 stop "$pid"
 wait $runner
-says '^fail .*that request is a guess'
+says '^fail +sanity.target@later.crash .*that request is a guess'
+holds "$result" '.counts.fail == 1 and all(.workflows[]; .grade != "fails")'
 says 'may be the cause:.* CreatePartitions 3 \(topics.grow@v3\)'
 says 'may be the cause:.* OffsetFetch [0-9]+ \(offsets.store.none\)'
 
