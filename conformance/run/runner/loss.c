@@ -239,21 +239,18 @@ static bool settle_on(struct cf_facts *facts, size_t task, bool is_back, bool wa
 	/* The first crash of a cause is its confirmation, which the budget does not count. */
 	int64_t ms =
 		cf_cause_of(facts, own->last)->times > 0 || own->nature->is_staggered ? facts->now - loss->began_at : 0;
+	bool is_reproduced = was_first && own->mode.aim == CF_AIM_BLAME && !own->last->restart_fault;
 
-	if (own->last->restart_fault == CF_RESTART_COMMAND_FAILED) {
+	if (own->last->restart_fault == CF_RESTART_COMMAND_FAILED)
 		cf_task_count_attempt(facts, task);
-	} else if (own->last->restart_fault) {
+	else if (is_reproduced && cf_is_in_set_up(own->last) && own->nature->stage != CF_BASICS)
+		blame_set_up(facts, task);
+	else if (is_reproduced)
+		cf_blame_outage(facts, task, CF_CONVICTED, ms);
+	else if (own->last->restart_fault || (is_only_suspect(own) && (!is_back || !may_repeat)))
 		cf_blame_outage(facts, task, CF_ONLY_SUSPECT, ms);
-	} else if (was_first && own->mode.aim == CF_AIM_BLAME) {
-		if (cf_is_in_set_up(own->last) && own->nature->stage != CF_BASICS)
-			blame_set_up(facts, task);
-		else
-			cf_blame_outage(facts, task, CF_CONVICTED, ms);
-	} else if (is_only_suspect(own) && (!is_back || !may_repeat)) {
-		cf_blame_outage(facts, task, CF_ONLY_SUSPECT, ms);
-	} else {
+	else
 		return false;
-	}
 	return true;
 }
 
