@@ -157,7 +157,8 @@ static bool awaits_expiry(const struct cf_case *cas)
 		if (step->verb->run == cf_verb_pause)
 			pause_ms += cf_integer(step->args, "ms", 0);
 	}
-	return pause_ms >= LONG_PAUSE_MS || (cf_steps_have_verb(&cas->steps, "sweep") && cf_case_apis(cas).has[KW_API_JoinGroup]);
+	return pause_ms >= LONG_PAUSE_MS ||
+	       (cf_steps_have_verb(&cas->steps, "sweep") && cf_case_apis(cas).has[KW_API_JoinGroup]);
 }
 
 static enum turn turn_of(const struct cf_instance *instance)
