@@ -96,6 +96,8 @@ void kt_wrap_line(FILE *out, const char *line, size_t n, int width, int hang)
 	for (const char *word = first; wraps && word < end; word = skip_blanks(at, end)) {
 		bool continues = is_command, begins_clause = word == first || word - at > 1 || at[-1] == ':';
 
+		if (continues && *word == '#')
+			break; /* a shell would run the second line of a command's comment */
 		is_command |= *word == '`' || (begins_clause && begins_command(word, end));
 		const char *next = piece_end(word, end, is_command, width - hang);
 

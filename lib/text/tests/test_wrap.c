@@ -44,6 +44,8 @@ static void commands_can_still_be_pasted(void **state)
 			    "next: conformance scan -t \\\n  'a b c d' --json\n");
 	assert_string_equal(wrapped("loadgen run: cannot read a/b or -c", 25),
 			    "loadgen run: cannot read\n  a/b or -c\n");
+	assert_string_equal(wrapped("sed -i 's/a/b/' server.properties # on broker 1", 26),
+			    "sed -i 's/a/b/' \\\n  server.properties # on broker 1\n");
 	assert_string_equal(wrapped("first run `a --b` now", 15), "first run\n  `a --b` now\n");
 	assert_string_equal(wrapped("  # keep it, or rm this", 16), "  # keep it, or\n  # rm this\n");
 	assert_string_equal(wrapped("# later: kafka-features.sh upgrade --feature a=1", 30),
