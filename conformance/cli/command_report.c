@@ -9,6 +9,7 @@
 #include "conformance/run/runner/baseline_file.h"
 #include "lib/text/file.h"
 #include "lib/text/outdir.h"
+#include "lib/text/wrap.h"
 
 #define PROGRAM "conformance report"
 
@@ -121,6 +122,8 @@ int cf_command_report(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
+	if (format >= 0 && format != TEXT)
+		stdout = kt_unwrapped(stdout);
 	if (format == BASELINE && !out_dir)
 		return print_baseline(argc - 1, argv + 1);
 	if (format >= 0)

@@ -24,6 +24,7 @@
 #include "conformance/base/seed.h"
 #include "lib/text/file.h"
 #include "lib/text/shell.h"
+#include "lib/text/wrap.h"
 
 #define PROGRAM CF_RUN_PROGRAM
 
@@ -380,6 +381,8 @@ int cf_command_run(int argc, char **argv)
 		given.seed = cf_random_seed();
 	snprintf(session.seed, sizeof session.seed, "%lld", (long long)given.seed);
 	session.lines = given.out || given.formats.n == 0;
+	if (!session.lines)
+		stdout = kt_unwrapped(stdout);
 	session.color = isatty(STDOUT_FILENO) && !getenv("NO_COLOR");
 	session.brief = isatty(STDERR_FILENO) && isatty(STDOUT_FILENO);
 	if (given.time_limit)

@@ -191,12 +191,11 @@ static bool takes_input(const struct kt_opt *opt)
 	return false;
 }
 
-/* JSON, XML and bytes must reach a terminal unchanged, as under `docker run -t`. */
+/* JSON, XML and bytes must reach a terminal unchanged, as under `docker run -t`. A command with --format
+ * unwraps stdout itself, because the data may go to a file. */
 static bool asks_for_data(const struct kt_opt *opt, const char *value)
 {
-	if (!value)
-		return strcmp(opt->name, "json") == 0;
-	return strcmp(opt->name, "format") == 0 ? strcmp(value, "text") != 0 : strcmp(value, "-") == 0;
+	return value ? strcmp(value, "-") == 0 : strcmp(opt->name, "json") == 0;
 }
 
 /* Applies one option. joined is the value in the same word, or NULL. name is how the user wrote it ("--port", "-p"). */

@@ -48,6 +48,8 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	check 'stay under their row' grep -qzP '\n *0000\w{4}( +\w\w){16}  .{16}\r\n +\^\^' "$dir/log"
 	expect 0 'JSON on a terminal' on_terminal "$c" list --json
 	check 'is not wrapped' jq . "$dir/log"
+	expect 0 'a format for a file' on_terminal "$c" run -b "$bootstrap" --only 'records.*' -o "$dir/xml" --format junit
+	omits 'leaves the summary wrapped' '^[0-9]+ cases on .{75}|^cluster .{74}|^PASS.{78}'
 fi
 expect 1 'a failure' run --only 'fetch.*'
 check 'has its bytes on the page' grep -q '"requestHex":' "$page"
