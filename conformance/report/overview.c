@@ -400,9 +400,7 @@ static void add_unread(json_t *remarks, json_t *result)
 
 static void add_details(json_t *remarks, json_t *result)
 {
-	add_remark(remarks, result, "withheld", "withheld", "for safety, kassay withheld requests of case");
 	add_remark(remarks, result, "notAged", "notAged", "kassay had to restart case");
-	add_remark(remarks, result, "notReadBack", "notReadBack", "could not read back the records of case");
 	add_remark(remarks, result, "retriedAfter", "retriedAfter",
 		   "because of a transient problem, kassay reran case");
 	add_remark(remarks, result, "unconfirmed", "unconfirmed",
@@ -425,6 +423,8 @@ static void add_warnings(json_t *remarks, json_t *result)
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
 	add_known_bugs(remarks, result);
+	add_remark(remarks, result, "withheld", "withheld", "for safety, kassay withheld requests of case");
+	add_remark(remarks, result, "notReadBack", "notReadBack", "could not read back the records of case");
 	add_remark(remarks, result, "outdatedKind", "outdatedKind",
 		   "warning: the profile has an outdated kind for case");
 	add_remark(remarks, result, "leftBehind", "leftBehind", "could not delete the test resources of case");

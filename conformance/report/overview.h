@@ -42,8 +42,8 @@ json_t *cf_count_by_origin(json_t *result);
 json_t *cf_untested(json_t *result);
 
 enum cf_remark_kind {
-	CF_WARNINGS = 1,    /* leftovers, and failures that were expected automatically */
-	CF_DETAILS = 2,	    /* retries, and requests that were withheld */
+	CF_WARNINGS = 1,    /* leftovers, checks that were left out, and failures that were expected automatically */
+	CF_DETAILS = 2,	    /* retries and replaced ids */
 	CF_BOOKKEEPING = 4, /* counts of what could not be read back */
 };
 /* Returns a new array of sentences of these kinds. */

@@ -44,6 +44,11 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	says '^  seek +fails '
 	sed -i 's/\r$//; s/.*\r\x1b\[K//' "$dir/log"
 	check 'it fits 40 lines of 80 columns' awk 'length > 80 || NR > 40 {exit 1}' "$dir/log"
+	shown() { jq "$1" "$result" >"$dir/edited.json" && on_terminal "$c" report "$dir/edited.json" --format text; }
+	last_screen() { shown "$1" | sed -nE '/^(PASS|FAIL|INCOMPLETE)/,$p'; }
+	expect 0 'unread records' last_screen '.cases[0] += {notReadBack: "denied", withheld: "unsafe"}'
+	says '^could not read back the records'
+	says '^for safety, kassay withheld'
 	expect 1 'marks under bytes' on_terminal "$c" inspect docs/examples/malformed.hex
 	check 'stay under their row' grep -qzP '\n *0000\w{4}( +\w\w){16}  .{16}\r\n +\^\^' "$dir/log"
 	expect 0 'JSON on a terminal' on_terminal "$c" list --json
