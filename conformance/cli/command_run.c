@@ -186,6 +186,8 @@ static bool describe_run(struct cf_session *session)
 					    cf_words_json(&given.skip));
 	if (cf_launcher_takes_configs(&session->launcher))
 		json_object_set_new(session->result, "launcher", json_true());
+	if (given.rerun)
+		json_object_set_new(session->result, "rerun", json_true());
 	if (session->selection.origin)
 		json_object_set_new(session->result, "origin", json_string(session->selection.origin));
 	return session->result != NULL;

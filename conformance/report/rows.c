@@ -11,7 +11,8 @@
 
 bool cf_is_selection(json_t *result)
 {
-	return json_array_size(json_object_get(result, "only")) > 0 || *cf_text(result, "origin");
+	return json_array_size(json_object_get(result, "only")) > 0 || *cf_text(result, "origin") ||
+	       cf_flag(result, "rerun");
 }
 
 /* A glob selects a whole family if it matches an id that no case has. */
@@ -26,6 +27,15 @@ static bool selects_family(json_t *result, const char *family)
 		if (json_is_string(glob) && fnmatch(json_string_value(glob), id, 0) == 0)
 			return true;
 	return json_array_size(globs) == 0;
+}
+
+/* A KIP and the kit's rules for it each have one origin. The other subjects have cases of several. */
+static bool selects_subject(json_t *result, json_t *entry)
+{
+	bool has_one_origin = *cf_text(entry, "kip") || strstr(cf_text(entry, "name"), "(kit rules)");
+
+	return !cf_flag(result, "rerun") && (has_one_origin || !*cf_text(result, "origin")) &&
+	       selects_family(result, cf_text(entry, "family"));
 }
 
 static bool has_unrun_case(json_t *result, const char *family)
@@ -69,7 +79,7 @@ static json_t *tested_part(json_t *result, json_t *entry)
 				    cf_integer(entry, "clusterWideRules", 0) ? "; add --cluster-wide" : "");
 	if (tested < requirements)
 		return json_sprintf("%lld of %lld requirements", tested, requirements);
-	if (!selects_family(result, family))
+	if (!selects_subject(result, entry))
 		return json_sprintf("%lld selected %s", judged, cases);
 	open += count_disabled(result, family);
 	return open ? json_sprintf("%lld of %lld cases", judged, judged + open) : NULL;

@@ -12,7 +12,7 @@
 json_t *cf_shown_subjects(json_t *result);
 /* The same for "workflows", whose grade changes. It is empty if the run was about something else. */
 json_t *cf_shown_workflows(json_t *result);
-/* Whether --only or --origin left cases out. */
+/* Whether --only, --origin or --rerun left cases out. */
 bool cf_is_selection(json_t *result);
 
 #endif

@@ -19,6 +19,11 @@ check 'but result.json has them' grep -q '"requestHex"' "$result"
 
 expect 0 'a part of a family' run --only records.crc.mismatch
 says '^  invalid records +partly tested: [0-9]+ selected cases$'
+jq '. + {notRun: ["records.crc.mismatch"]}' "$result" >"$dir/earlier.json"
+expect 0 'a rerun' run --rerun "$dir/earlier.json"
+says '^  invalid records +partly tested: [0-9]+ selected cases$'
+expect 0 'one origin' run --only 'records.*' --origin kafka
+says '^  invalid records +partly tested: [0-9]+ selected cases$'
 expect 0 'a skipped case' run --only 'records.*' --skip records.crc.mismatch
 says '^  invalid records +partly tested: [0-9]+ of [0-9]+ cases$'
 
