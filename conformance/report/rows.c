@@ -49,18 +49,26 @@ static bool has_unrun_case(json_t *result, const char *family)
 	return false;
 }
 
-/* The cases that the user has turned off. Those of workflows belong to the other table, and destructive ones test
- * whether the broker survives. */
-static json_int_t count_disabled(json_t *result, const char *family)
+/* The cases of a workflow, or else of a family, that the user has turned off. Destructive ones do not count, because
+ * they test whether the broker survives. */
+static json_int_t count_disabled(json_t *result, const char *workflow, const char *family)
 {
 	json_int_t count = 0;
 	json_t *row;
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
-		count += cf_row_verdict(row) == CF_DISABLED && strcmp(cf_text(row, "family"), family) == 0 &&
-			 !*cf_text(row, "workflow") && !strstr(cf_text(row, "reason"), "--destructive");
+		count += cf_row_verdict(row) == CF_DISABLED && strcmp(cf_text(row, "workflow"), workflow) == 0 &&
+			 (*workflow || strcmp(cf_text(row, "family"), family) == 0) &&
+			 !strstr(cf_text(row, "reason"), "--destructive");
 	return count;
+}
+
+/* The cases of a row of either table that could have had a verdict, but have none. */
+static json_int_t count_open(json_t *result, json_t *entry, const char *workflow)
+{
+	return cf_integer(entry, "inconclusive", 0) + cf_integer(entry, "denied", 0) +
+	       count_disabled(result, workflow, cf_text(entry, "family"));
 }
 
 /* Returns a new phrase with the part of a passing subject that was tested, or NULL if that is all of it. */
@@ -68,8 +76,7 @@ static json_t *tested_part(json_t *result, json_t *entry)
 {
 	json_int_t rules = cf_integer(entry, "rules", 0), tested_rules = cf_integer(entry, "testedRules", 0);
 	json_int_t requirements = cf_integer(entry, "requirements", 0), tested = cf_integer(entry, "tested", 0);
-	json_int_t judged = cf_integer(entry, "judged", 0);
-	json_int_t open = cf_integer(entry, "inconclusive", 0) + cf_integer(entry, "denied", 0);
+	json_int_t judged = cf_integer(entry, "judged", 0), open = count_open(result, entry, "");
 	const char *family = cf_text(entry, "family"), *cases = judged == 1 ? "case" : "cases";
 
 	if (has_unrun_case(result, family))
@@ -81,7 +88,6 @@ static json_t *tested_part(json_t *result, json_t *entry)
 		return json_sprintf("%lld of %lld requirements", tested, requirements);
 	if (!selects_subject(result, entry))
 		return json_sprintf("%lld selected %s", judged, cases);
-	open += count_disabled(result, family);
 	return open ? json_sprintf("%lld of %lld cases", judged, judged + open) : NULL;
 }
 
@@ -121,7 +127,7 @@ static bool asks_for_workflows(json_t *result)
 static json_t *shown_workflow(json_t *result, json_t *entry)
 {
 	bool works = strcmp(cf_text(entry, "grade"), CF_WORKS) == 0;
-	json_int_t judged = cf_integer(entry, "judged", 0), open = cf_integer(entry, "inconclusive", 0);
+	json_int_t judged = cf_integer(entry, "judged", 0), open = count_open(result, entry, cf_text(entry, "name"));
 	const char *remark = cf_line_of(entry).remark;
 	json_t *copy = json_copy(entry), *part = NULL;
 

@@ -32,6 +32,10 @@ says '^  produce +works '
 jq '.workflows[0] += {judged: 7, inconclusive: 2}' "$result" >"$dir/open.json"
 expect 0 'a workflow with inconclusive cases' "$c" report "$dir/open.json" --format text
 says '^  produce +partly tested: 7 of 9 cases'
+jq '.workflows[0] += {judged: 7, denied: 1} | .cases += [.cases[0] + {workflow: "produce", verdict: "disabled"}]' \
+	"$result" >"$dir/open.json"
+expect 0 'or with denied and skipped ones' "$c" report "$dir/open.json" --format text
+says '^  produce +partly tested: 7 of 9 cases.*1 denied'
 jq '. + {interrupted: true, exit: 4, notRun: ["records.later", "observer.later"]}' "$result" >"$dir/stopped.json"
 expect 0 'the same run, interrupted' "$c" report "$dir/stopped.json" --format text
 says '^  produce +partly tested: the run stopped early'
