@@ -128,15 +128,18 @@ static void print_lines(FILE *out, json_t *entries, bool color)
 		print_line(out, entry, (int)width, color);
 }
 
-/* "  works: produce, consume" */
-static void print_names(FILE *out, json_t *entries, bool color)
+/* "  works (no real client ran): produce, consume" */
+static void print_names(FILE *out, const char *remark, json_t *entries, bool color)
 {
 	struct cf_line line = cf_line_of(json_array_get(entries, 0));
 	json_t *entry;
 	size_t i;
 
 	start_color(out, &line, color);
-	put(out, "  ", line.word, color ? ":\033[m" : ":");
+	put(out, "  ", line.word, color ? "\033[m" : "");
+	fputs(*remark ? " (" : "", out);
+	put_remark(out, remark);
+	fputs(*remark ? "):" : ":", out);
 	json_array_foreach(entries, i, entry)
 		put(out, i ? ", " : " ", cf_text(entry, "name"), cf_workflow_unmet(entry) ? " (REQUIRED)" : "");
 	fputc('\n', out);
@@ -144,33 +147,64 @@ static void print_names(FILE *out, json_t *entries, bool color)
 
 static bool needs_explanation(json_t *entry)
 {
-	return json_object_get(entry, "problem") || cf_workflow_unmet(entry) ||
-	       strcmp(cf_text(entry, "status"), CF_PARTLY_TESTED) == 0;
+	return json_object_get(entry, "problem") || cf_workflow_unmet(entry);
 }
 
-/* A screen has room to explain a few rows of a long table. The others share one line for each grade. */
-static void print_grades_take(FILE *out, const char *title, json_t *entries, bool color)
+/* Adds an entry to `folded`: grade -> remark -> entries. A new remark takes one row of `*room`, and is dropped if there
+ * is none. `works` always keeps its remark, which limits the claim, and `not offered` needs none. */
+static void fold(json_t *folded, json_t *entry, size_t *room)
 {
-	json_t *rows = json_array(), *by_word = json_object(), *entry;
-	bool folds = is_screen(out) && json_array_size(entries) > SCREEN_ROWS;
-	size_t problems = 0, i;
-	const char *word;
+	struct cf_line line = cf_line_of(entry);
+	const char *remark = strcmp(line.word, CF_NOT_OFFERED) == 0 ? "" : line.remark;
+
+	if (!json_object_get(folded, line.word))
+		json_object_set_new(folded, line.word, json_object());
+	json_t *by_remark = json_object_get(folded, line.word);
+
+	if (*remark && strcmp(line.word, CF_WORKS) != 0 && !json_object_get(by_remark, remark)) {
+		if (*room > 0)
+			--*room;
+		else
+			remark = "";
+	}
+	json_array_append(cf_array_member(by_remark, remark), entry);
+}
+
+/* A screen has room to explain a few rows of a long table, problems first. The others share one line for each grade
+ * and remark. */
+static void print_folded(FILE *out, json_t *entries, bool color)
+{
+	json_t *rows = json_array(), *folded = json_object(), *entry, *by_remark;
+	const char *word, *remark;
+	size_t i, shown = 0;
 
 	json_array_foreach(entries, i, entry)
-		problems += needs_explanation(entry);
-	json_array_foreach(entries, i, entry) {
-		if (!folds || (problems <= SCREEN_ROWS && needs_explanation(entry)))
+		if (needs_explanation(entry) && json_array_size(rows) < SCREEN_ROWS)
 			json_array_append(rows, entry);
+	size_t room = SCREEN_ROWS - json_array_size(rows);
+
+	json_array_foreach(entries, i, entry) {
+		if (entry == json_array_get(rows, shown))
+			shown++;
 		else
-			json_array_append(cf_array_member(by_word, cf_line_of(entry).word), entry);
+			fold(folded, entry, &room);
 	}
+	print_lines(out, rows, color);
+	json_object_foreach(folded, word, by_remark)
+		json_object_foreach(by_remark, remark, entry)
+			print_names(out, remark, entry, color);
+	json_decref(folded);
+	json_decref(rows);
+}
+
+static void print_grades_take(FILE *out, const char *title, json_t *entries, bool may_fold, bool color)
+{
 	if (json_array_size(entries) > 0)
 		fprintf(out, "\n%s\n", title);
-	print_lines(out, rows, color);
-	json_object_foreach(by_word, word, entry)
-		print_names(out, entry, color);
-	json_decref(by_word);
-	json_decref(rows);
+	if (may_fold && json_array_size(entries) > SCREEN_ROWS)
+		print_folded(out, entries, color);
+	else
+		print_lines(out, entries, color);
 	json_decref(entries);
 }
 
@@ -399,8 +433,8 @@ void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 	put(out, "", headline ? json_string_value(headline) : "", color ? "\033[m\n" : "\n");
 	for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
 		put(out, "", notes[i], *notes[i] ? "\n" : "");
-	print_grades_take(out, CF_VALIDATION_TITLE, cf_shown_subjects(result), color);
-	print_grades_take(out, CF_WORKFLOWS_TITLE, cf_shown_workflows(result), color);
+	print_grades_take(out, CF_VALIDATION_TITLE, cf_shown_subjects(result), false, color);
+	print_grades_take(out, CF_WORKFLOWS_TITLE, cf_shown_workflows(result), is_screen(out), color);
 	print_line_take(out, "", cf_clients_line(result));
 	print_line_take(out, "", cf_coverage_warning(result));
 	print_total(out, result);

@@ -49,7 +49,7 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	on_terminal() { script -qec "stty cols 80; NO_COLOR=1 $(printf '%q ' "$@")" /dev/null; }
 	expect 1 'a failure on a terminal' on_terminal "$c" run -b "$bootstrap"
 	says '^conformance run: connecting'
-	says '^  works: produce, '
+	says '^  works \(by its core cases; no real client ran\): produce, '
 	says '^  seek +fails '
 	sed -i 's/\r$//; s/.*\r\x1b\[K//' "$dir/log"
 	check 'it fits 40 lines of 80 columns' awk 'length > 80 || NR > 40 {exit 1}' "$dir/log"
@@ -58,6 +58,9 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	expect 0 'unread records' last_screen '.cases[0] += {notReadBack: "denied", withheld: "unsafe"}'
 	says '^could not read back the records'
 	says '^for safety, kassay withheld'
+	expect 0 'many problems' last_screen '.workflows[] += {grade: "works", status: "works", judged: 7, inconclusive: 2}'
+	says '^  produce +partly tested: 7 of 9 cases'
+	says '^  partly tested: '
 	expect 1 'marks under bytes' on_terminal "$c" inspect docs/examples/malformed.hex
 	check 'stay under their row' grep -qzP '\n *0000\w{4}( +\w\w){16}  .{16}\r\n +\^\^' "$dir/log"
 	expect 0 'JSON on a terminal' on_terminal "$c" list --json
