@@ -113,15 +113,33 @@ json_t *cf_shown_subjects(json_t *result)
 	return shown;
 }
 
-/* The families of records and configs have a few cases of workflows, too. */
-static bool asks_for_workflows(json_t *result)
+/* The families of records and configs have cases of workflows, too, but whoever selects all of one asks about its
+ * subject. */
+static bool asks_for_its_workflow(json_t *result, json_t *row)
 {
-	size_t with = 0, without = 0, i;
-	json_t *row;
+	const char *family = cf_text(row, "family");
+	bool is_subject = strcmp(family, "records") == 0 || strcmp(family, "configs") == 0;
 
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		*(*cf_text(row, "workflow") ? &with : &without) += cf_row_is_selected(row);
-	return !cf_is_selection(result) || with >= without;
+	return *cf_text(row, "workflow") && cf_row_is_selected(row) && !(is_subject && selects_family(result, family));
+}
+
+/* The sanity cases, which every run has, count for their workflows unless the selection is about something else. */
+static bool asks_for_workflow(json_t *result, const char *name)
+{
+	bool has_selected = false, asks_for_any = false, has_sanity = false;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		bool is_own = strcmp(cf_text(row, "workflow"), name) == 0, asks = asks_for_its_workflow(result, row);
+
+		if (is_own && (asks || !cf_is_selection(result)))
+			return true;
+		has_selected |= cf_row_is_selected(row);
+		asks_for_any |= asks;
+		has_sanity |= is_own && !cf_row_is_selected(row);
+	}
+	return has_sanity && (asks_for_any || !has_selected);
 }
 
 static json_t *shown_workflow(json_t *result, json_t *entry)
@@ -147,7 +165,6 @@ static json_t *shown_workflow(json_t *result, json_t *entry)
 json_t *cf_shown_workflows(json_t *result)
 {
 	json_t *shown = json_array(), *entry;
-	bool is_asked = asks_for_workflows(result);
 	size_t i;
 
 	if (json_object_get(result, "policy") || cf_is_about_proposals(result))
@@ -155,7 +172,7 @@ json_t *cf_shown_workflows(json_t *result)
 	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
 		bool is_lowered = cf_rating_find(cf_text(entry, "grade")) < CF_TOLERABLE;
 
-		if (is_lowered || cf_flag(entry, "required") || (is_asked && !cf_is_unselected(entry)))
+		if (is_lowered || cf_flag(entry, "required") || asks_for_workflow(result, cf_text(entry, "name")))
 			json_array_append_new(shown, shown_workflow(result, entry));
 	}
 	return shown;

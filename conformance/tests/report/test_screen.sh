@@ -17,6 +17,10 @@ equal 'one total' "$(grep -cE 'cases on |of [0-9]+ (selected )?cases' "$dir/log"
 check "the page has no passing case's bytes" awk '/requestHex":/ {exit 1}' "$page"
 check 'but result.json has them' grep -q '"requestHex"' "$result"
 
+expect 0 'a few cases of a workflow among many others' run --only 'records.*' --only 'configs.*' --only produce.topics
+says '^  produce  '
+omits 'only that workflow' '^  config-admin '
+
 expect 0 'a part of a family' run --only records.crc.mismatch
 says '^  invalid records +partly tested: [0-9]+ selected cases$'
 jq '. + {notRun: ["records.crc.mismatch"]}' "$result" >"$dir/earlier.json"
