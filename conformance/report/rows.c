@@ -162,6 +162,15 @@ static json_t *shown_workflow(json_t *result, json_t *entry)
 	return copy;
 }
 
+static json_t *unreached_workflow(json_t *entry)
+{
+	json_t *copy = json_copy(entry);
+
+	if (strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)
+		json_object_set_new(copy, "reason", json_string(STOPPED_EARLY));
+	return copy;
+}
+
 json_t *cf_shown_workflows(json_t *result)
 {
 	json_t *shown = json_array(), *entry;
@@ -174,6 +183,8 @@ json_t *cf_shown_workflows(json_t *result)
 
 		if (is_lowered || cf_flag(entry, "required") || asks_for_workflow(result, cf_text(entry, "name")))
 			json_array_append_new(shown, shown_workflow(result, entry));
+		else if (cf_flag(result, "interrupted") && !cf_is_selection(result))
+			json_array_append_new(shown, unreached_workflow(entry));
 	}
 	return shown;
 }

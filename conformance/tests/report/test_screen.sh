@@ -45,6 +45,7 @@ expect 0 'the same run, interrupted' "$c" report "$dir/stopped.json" --format te
 says '^  produce +partly tested: the run stopped early'
 says '^  invalid records +partly tested: .*the run stopped early'
 says '^  observers .* untested +the run stopped early'
+says '^  transactions +untested +the run stopped early'
 says ' cases on .*, 2 not run$'
 omits 'grades no workflow' '^  [a-z-]+ +works |workflows work'
 
