@@ -310,12 +310,13 @@ static void print_baseline(FILE *out, json_t *result, bool color)
 	}
 }
 
-/* Rare reasons are only counted, unless the user can remove them with an ACL or another run. */
+/* Rare reasons are only counted, unless the user can remove them with an ACL or another run. Without any
+ * reason, the list would only repeat the total. */
 static void print_untested(FILE *out, json_t *result, size_t most)
 {
 	json_t *reasons = cf_untested(result), *entry;
 	json_int_t rest = 0;
-	size_t i;
+	size_t i, shown = 0;
 
 	json_array_foreach(reasons, i, entry) {
 		json_int_t count = cf_integer(entry, "count", 0);
@@ -325,11 +326,11 @@ static void print_untested(FILE *out, json_t *result, size_t most)
 			rest += count;
 			continue;
 		}
-		fprintf(out, "%s  %s, %lld %s", i ? "" : "Not tested:\n", cf_text(entry, "verdict"), count,
+		fprintf(out, "%s  %s, %lld %s", shown++ ? "" : "Not tested:\n", cf_text(entry, "verdict"), count,
 			count == 1 ? "case" : "cases");
 		put(out, ": ", cf_text(entry, "reason"), "\n");
 	}
-	if (rest)
+	if (rest && shown)
 		fprintf(out, "  for other reasons, %lld %s\n", rest, rest == 1 ? "case" : "cases");
 	json_decref(reasons);
 }
@@ -438,8 +439,8 @@ void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 	print_line_take(out, "", cf_clients_line(result));
 	print_line_take(out, "", cf_coverage_warning(result));
 	print_total(out, result);
-	if (!is_screen(out) || code != KT_EXIT_VERDICT) /* a screen needs the room for the causes */
-		print_untested(out, result, is_screen(out) ? SCREEN_UNTESTED : MAX_UNTESTED);
+	/* The screen of a failing run needs the room for the causes. */
+	print_untested(out, result, !is_screen(out) ? MAX_UNTESTED : code == KT_EXIT_VERDICT ? 0 : SCREEN_UNTESTED);
 	print_remarks_take(out, cf_remarks(result, CF_WARNINGS));
 	print_priorities(out, result, dir);
 	print_merge_advice(out, result, dir);
