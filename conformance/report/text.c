@@ -13,7 +13,8 @@
 #include "lib/text/table.h"
 
 /* How many lines of each list the summary shows. */
-enum { MAX_CHANGES = 50, MAX_UNTESTED = 5, SCREEN_UNTESTED = 3, SCREEN_ROWS = 4, SCREEN_REMARK = 100 };
+enum { MAX_CHANGES = 50, MAX_UNTESTED = 5 };
+enum { SCREEN_UNTESTED = 3, SCREEN_UNJUDGED = 2, SCREEN_ROWS = 4, SCREEN_REMARK = 100 };
 static const size_t max_causes[CF_NSECTIONS] = {20, 6, 4, 4};
 
 static const char *const colors[CF_NVERDICTS] = {
@@ -384,22 +385,53 @@ static void print_priority(FILE *out, json_t *cause, size_t number, const char *
 		print_line_take(out, "     rerun: ", cf_priority_rerun(cause, dir));
 }
 
+static void print_other_causes(FILE *out, size_t count, const char *dir)
+{
+	if (count == 0)
+		return;
+	fprintf(out, count == 1 ? "%zu more cause is " : "%zu more causes are ", count);
+	if (*dir)
+		put(out, "listed in ", dir, ends_in_slash(dir) ? "report.html\n" : "/report.html\n");
+	else
+		fputs(is_screen(out) ? "not shown; --out DIR writes a report with all\n" : "listed above\n", out);
+}
+
+/* A screen has no sections, so it needs these causes when no failure explains the exit code. */
+static void print_unjudged(FILE *out, json_t *result, const char *dir)
+{
+	json_t *causes = cf_causes_in(result, CF_UNJUDGED);
+	size_t count = MIN(json_array_size(causes), SCREEN_UNJUDGED);
+
+	if (count)
+		fprintf(out, "\n%s:\n", cf_section_title(CF_UNJUDGED));
+	for (size_t i = 0; i < count; i++) {
+		json_t *cause = json_array_get(causes, i), *cases = json_object_get(cause, "cases");
+
+		put(out, "  ", json_string_value(json_array_get(cases, 0)), "");
+		if (json_array_size(cases) > 1)
+			fprintf(out, " and %zu more", json_array_size(cases) - 1);
+		fputs(": ", out);
+		put_remark(out, cf_text(cause, "summary"));
+		fputc('\n', out);
+	}
+	print_other_causes(out, json_array_size(causes) - count, dir);
+	json_decref(causes);
+}
+
 static void print_priorities(FILE *out, json_t *result, const char *dir)
 {
 	json_t *causes = cf_causes(result), *first = cf_priorities(causes), *cause;
 	size_t others = json_array_size(causes) - json_array_size(first), i;
+	json_int_t code = cf_integer(result, "exit", 0);
 
+	if (is_screen(out) && code != KT_EXIT_OK && (code != KT_EXIT_VERDICT || json_array_size(first) == 0))
+		print_unjudged(out, result, dir);
 	if (json_array_size(first) > 0)
 		fputs("\nFix first:\n", out);
 	json_array_foreach(first, i, cause)
 		print_priority(out, cause, i + 1, dir);
-	if (json_array_size(first) > 0 && others > 0) {
-		fprintf(out, others == 1 ? "%zu more cause is listed " : "%zu more causes are listed ", others);
-		if (*dir)
-			put(out, "in ", dir, ends_in_slash(dir) ? "report.html\n" : "/report.html\n");
-		else
-			fputs(is_screen(out) ? "in the report\n" : "above\n", out);
-	}
+	if (json_array_size(first) > 0)
+		print_other_causes(out, others, dir);
 	if (json_array_size(first) > 0 && !*dir)
 		fputs("To get a bug report for each, add --out DIR.\n", out);
 	json_decref(first);

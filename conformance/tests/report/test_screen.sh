@@ -68,6 +68,8 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	says '^  partly tested: '
 	expect 0 'a failing run with unreached cases' last_screen '.exit = 1 | .notRun = ["records.later"]'
 	says '^  not run, 1 case: '
+	expect 0 'an incomplete run' last_screen '.exit = 4 | .cases[1] += {verdict: "inconclusive", reason: "no leader"}'
+	says '^  [a-z.-]+: no leader'
 	expect 1 'marks under bytes' on_terminal "$c" inspect docs/examples/malformed.hex
 	check 'stay under their row' grep -qzP '\n *0000\w{4}( +\w\w){16}  .{16}\r\n +\^\^' "$dir/log"
 	expect 0 'JSON on a terminal' on_terminal "$c" list --json
