@@ -129,20 +129,27 @@ static void print_lines(FILE *out, json_t *entries, bool color)
 		print_line(out, entry, (int)width, color);
 }
 
-/* "  works (no real client ran): produce, consume" */
+static void put_aside(FILE *out, const char *remark)
+{
+	fputs(*remark ? " (" : "", out);
+	put_remark(out, remark);
+	fputs(*remark ? ")" : "", out);
+}
+
+/* "  works (no real client ran): produce, consume", or "  untested: durability (the broker cannot be restarted)" */
 static void print_names(FILE *out, const char *remark, json_t *entries, bool color)
 {
 	struct cf_line line = cf_line_of(json_array_get(entries, 0));
+	bool is_shared = json_array_size(entries) > 1;
 	json_t *entry;
 	size_t i;
 
 	start_color(out, &line, color);
 	put(out, "  ", line.word, color ? "\033[m" : "");
-	fputs(*remark ? " (" : "", out);
-	put_remark(out, remark);
-	fputs(*remark ? "):" : ":", out);
+	put_aside(out, is_shared ? remark : "");
 	json_array_foreach(entries, i, entry)
-		put(out, i ? ", " : " ", cf_text(entry, "name"), cf_workflow_unmet(entry) ? " (REQUIRED)" : "");
+		put(out, i ? ", " : ": ", cf_text(entry, "name"), cf_workflow_unmet(entry) ? " (REQUIRED)" : "");
+	put_aside(out, is_shared ? "" : remark);
 	fputc('\n', out);
 }
 
@@ -172,8 +179,8 @@ static void fold(json_t *folded, json_t *entry, size_t *room)
 }
 
 /* A screen has room to explain a few rows of a long table, problems first. The others share one line for each grade
- * and remark. */
-static void print_folded(FILE *out, json_t *entries, bool color)
+ * and remark. A failing run needs the room of those remarks for its causes. */
+static void print_folded(FILE *out, json_t *entries, bool is_failing, bool color)
 {
 	json_t *rows = json_array(), *folded = json_object(), *entry, *by_remark;
 	const char *word, *remark;
@@ -182,7 +189,7 @@ static void print_folded(FILE *out, json_t *entries, bool color)
 	json_array_foreach(entries, i, entry)
 		if (needs_explanation(entry) && json_array_size(rows) < SCREEN_ROWS)
 			json_array_append(rows, entry);
-	size_t room = SCREEN_ROWS - json_array_size(rows);
+	size_t room = is_failing ? 0 : SCREEN_ROWS - json_array_size(rows);
 
 	json_array_foreach(entries, i, entry) {
 		if (entry == json_array_get(rows, shown))
@@ -198,15 +205,21 @@ static void print_folded(FILE *out, json_t *entries, bool color)
 	json_decref(rows);
 }
 
-static void print_grades_take(FILE *out, const char *title, json_t *entries, bool may_fold, bool color)
+static void print_grades(FILE *out, json_t *result, bool color)
 {
-	if (json_array_size(entries) > 0)
-		fprintf(out, "\n%s\n", title);
-	if (may_fold && json_array_size(entries) > SCREEN_ROWS)
-		print_folded(out, entries, color);
+	json_t *subjects = cf_shown_subjects(result), *workflows = cf_shown_workflows(result);
+
+	if (json_array_size(subjects) > 0)
+		fputs("\n" CF_VALIDATION_TITLE "\n", out);
+	print_lines(out, subjects, color);
+	if (json_array_size(workflows) > 0)
+		fputs("\n" CF_WORKFLOWS_TITLE "\n", out);
+	if (is_screen(out) && json_array_size(workflows) > SCREEN_ROWS)
+		print_folded(out, workflows, cf_integer(result, "exit", 0) == KT_EXIT_VERDICT, color);
 	else
-		print_lines(out, entries, color);
-	json_decref(entries);
+		print_lines(out, workflows, color);
+	json_decref(subjects);
+	json_decref(workflows);
 }
 
 static void print_harm(FILE *out, json_t *result, enum cf_harm harm, bool color)
@@ -466,8 +479,7 @@ void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 	put(out, "", headline ? json_string_value(headline) : "", color ? "\033[m\n" : "\n");
 	for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
 		put(out, "", notes[i], *notes[i] ? "\n" : "");
-	print_grades_take(out, CF_VALIDATION_TITLE, cf_shown_subjects(result), false, color);
-	print_grades_take(out, CF_WORKFLOWS_TITLE, cf_shown_workflows(result), is_screen(out), color);
+	print_grades(out, result, color);
 	print_line_take(out, "", cf_clients_line(result));
 	print_line_take(out, "", cf_coverage_warning(result));
 	print_total(out, result);

@@ -23,7 +23,7 @@ omits 'only that workflow' '^  config-admin '
 
 expect 0 'a part of a family' run --only records.crc.mismatch
 says '^  invalid records +partly tested: [0-9]+ selected cases$'
-jq '. + {notRun: ["records.crc.mismatch"]}' "$result" >"$dir/earlier.json"
+jq '. + {notRun: [.cases[].id | select(startswith("records.crc.mismatch"))]}' "$result" >"$dir/earlier.json"
 expect 0 'a rerun' run --rerun "$dir/earlier.json"
 says '^  invalid records +partly tested: [0-9]+ selected cases$'
 expect 0 'one origin' run --only 'records.*' --origin kafka
@@ -69,7 +69,7 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	expect 0 'a failing run with unreached cases' last_screen '.exit = 1 | .notRun = ["records.later"]'
 	says '^  not run, 1 case: '
 	expect 0 'an incomplete run' last_screen '.exit = 4 | .cases[1] += {verdict: "inconclusive", reason: "no leader"}'
-	says '^  [a-z.-]+: no leader'
+	says '^  [a-z.-]+: inconclusive: no leader'
 	expect 1 'marks under bytes' on_terminal "$c" inspect docs/examples/malformed.hex
 	check 'stay under their row' grep -qzP '\n *0000\w{4}( +\w\w){16}  .{16}\r\n +\^\^' "$dir/log"
 	expect 0 'JSON on a terminal' on_terminal "$c" list --json
