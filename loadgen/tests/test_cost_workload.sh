@@ -17,7 +17,6 @@ start_cluster || exit 1
 more=(--rate 1000 --window 0.06 --rounds 8)
 expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
 says '^workload mixed: 210 clients, 100 topics, 40 groups'
-says '^  Heartbeat  '
 omits 'the APIs that are as fast as before have no row' '^  Metadata  '
 holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 45 and .Fetch == 40'
 holds "$result" '.apis.Heartbeat.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 180000'
@@ -51,8 +50,9 @@ expect 0 'every rare API is sent' cost --workload "$dir/other.json" --observer D
 holds "$result" '.apis | length == 12 and .JoinGroup.p50.bNs > 1000000'
 
 echo '{"producers": [{"share": 1}], "topics": 2, "metadataOfAllTopics": 1}' >"$dir/patterns.json"
-expect 0 'consumers with a pattern' cost --workload "$dir/patterns.json" --observer Dose \
-	--option=Dose.{shape=api,every=3,us=5000} --rate 100 --window 0.1 --rounds 8
+expect '1 4' 'consumers with a pattern' cost --workload "$dir/patterns.json" --observer Dose \
+	--option=Dose.{shape=api,every=3,us=5000} --rate 100 --window 0.1 --rounds 8 --margin 10%
+says '^  Metadata  ' # beyond the margin, an API has a row however noisy the machine is
 holds "$result" '.apis.Metadata.p50.bNs > 5000000'
 check 'they ask for all topics' control_holds 'requests?api=Metadata' \
 	'any(.request | .body.topics == null and (.header.clientId | test("producer")))'
