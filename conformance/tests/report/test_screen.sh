@@ -63,18 +63,21 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	expect 0 'unread records' last_screen '.cases[0] += {notReadBack: "denied", withheld: "unsafe"}'
 	says '^could not read back the records'
 	says '^for safety, kassay withheld'
-	expect 0 'many problems' last_screen '.workflows[] += {grade: "works", status: "works", judged: 7, inconclusive: 2}'
+	expect 0 'many problems' last_screen \
+		'.workflows[] += {grade: "works", status: "works", judged: 7, inconclusive: 2}'
 	says '^  produce +partly tested: 7 of 9 cases'
 	says '^  partly tested: '
 	expect 0 'a failing run with unreached cases' last_screen '.exit = 1 | .notRun = ["records.later"]'
 	says '^  not run, 1 case: '
-	expect 0 'an incomplete run' last_screen '.exit = 4 | .cases[1] += {verdict: "inconclusive", reason: "no leader"}'
+	expect 0 'an incomplete run' last_screen \
+		'.exit = 4 | .cases[1] += {verdict: "inconclusive", reason: "no leader"}'
 	says '^  [a-z.-]+: inconclusive: no leader'
 	expect 1 'marks under bytes' on_terminal "$c" inspect docs/examples/malformed.hex
 	check 'stay under their row' grep -qzP '\n *0000\w{4}( +\w\w){16}  .{16}\r\n +\^\^' "$dir/log"
 	expect 0 'JSON on a terminal' on_terminal "$c" list --json
 	check 'is not wrapped' jq . "$dir/log"
-	expect 0 'a format for a file' on_terminal "$c" run -b "$bootstrap" --only 'records.*' -o "$dir/xml" --format junit
+	expect 0 'a format for a file' on_terminal "$c" run -b "$bootstrap" \
+		--only 'records.*' -o "$dir/xml" --format junit
 	omits 'leaves the summary wrapped' '^[0-9]+ cases on .{75}|^cluster .{74}|^PASS.{78}'
 fi
 expect 1 'a failure' run --only 'fetch.*'

@@ -18,7 +18,7 @@ says '^Real clients: librdkafka [0-9.]+\. Add Java with --java-client PATH\.$'
 holds "$result" '[.cases[1, 2].family] == ["client", "client"]'
 sent=$(jq '.workflows[] | select(.name == "seek").witnesses[0].versions.ListOffsets' "$result")
 expect 0 'without a witness' run --skip 'client.*'
-says '^  seek +works .* by its core cases; no real client ran$'
+says '^  seek +partly tested: [0-9]+ of [0-9]+ cases; by its core cases; no real client ran$'
 
 rule ListOffsets "$client" '{"set": {"topics.partitions.partitionIndex": 0, "topics.partitions.offset": 7}}'
 expect 1 'a fault that only the client meets' seek
