@@ -237,11 +237,14 @@ static bool has_sent(json_t *witness, json_t *row)
 	return cf_integer(step, "version", -1) <= cf_integer(versions, cf_text(step, "api"), -1);
 }
 
-/* Whether a row has failed in an API that the workflow's task does without, whichever client does it. */
+/* Whether a row has failed in an API that the workflow's task does without. A witness may only read what its case has
+ * written, but an application would write that too. */
 static bool is_beside_task(json_t *witness, json_t *row, const char *workflow)
 {
 	const char *api = cf_text(cf_row_decisive_step(row), "api");
 
+	if (strcmp(api, "Produce") == 0 && cf_workflow_builds_on(workflow, "produce"))
+		return false;
 	return *api && !json_object_get(json_object_get(witness, "versions"), api) &&
 	       !cf_workflow_sends(cf_workflow_find(workflow), api);
 }
@@ -256,10 +259,13 @@ bool cf_is_refuted(json_t *row, json_t *result, const char *workflow)
 	json_array_foreach (witnesses_of(result, workflow), i, witness) {
 		if (strcmp(cf_text(witness, "task"), CF_TASK_DONE) != 0)
 			continue;
-		if (is_beside_task(witness, row, workflow))
-			json_array_clear(unrefuted);
-		else if (!has_sent(witness, row))
+		bool is_beside = is_beside_task(witness, row, workflow);
+
+		if (!is_beside && !has_sent(witness, row))
 			continue;
+		/* That holds for other clients too, unless the case knows which of them need the API. */
+		if (is_beside && !json_object_get(row, "clients"))
+			json_array_clear(unrefuted);
 		was_sent = true;
 		cf_remove_equal(unrefuted, json_object_get(witness, "client"));
 	}

@@ -99,6 +99,11 @@ rules "$(jq -c '{match: {api: "ApiVersions"}, action: {set: {apiKeys: [.target.a
 expect 0 'without CreateTopics, the witnesses use topics of one partition' run
 holds "$result" '[.workflows[].witnesses[] | select(.task == "done")] | length == 6'
 
+only_cases sanity/target.json client/topic-admin.json topics/describe.json
+rule DescribeTopicPartitions '' '{"set": {"topics.partitions.eligibleLeaderReplicas": null}}'
+expect 1 'a witness that does without an API says nothing of a client that needs it' run
+says '^  topic-admin +fails '
+
 expect 2 'a class path without the client, or no JDK' run --java-client "$dir"
 says '^conformance run: --java-client: .*package default-jdk-headless'
 expect 2 'a JAVA_HOME without Java' env JAVA_HOME="$dir" "$build/conformance" run -b "$bootstrap" --java-client "$dir"
