@@ -86,7 +86,8 @@ static bool is_renamed_value(json_t *known, json_t *difference)
 {
 	return cf_row_kind(difference) == CF_KIND_WRONG_VALUE && former_kind(difference) &&
 	       former_kind(difference) == cf_row_kind(known) && same_text(known, difference, "api") &&
-	       same_text(known, difference, "field");
+	       same_text(known, difference, "field") && same_text(known, difference, "variation") &&
+	       (cf_kinds[cf_row_kind(known)].spans_apis || same_number(known, difference, "version"));
 }
 
 static bool covers(json_t *known, json_t *difference, enum cf_known_from source)
