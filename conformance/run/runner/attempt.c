@@ -313,8 +313,8 @@ void cf_attempt_make(const struct cf_attempt_order *order, struct cf_attempt_log
 	cf_bounce_enter(runner->target->bounces);
 	if (order->pause_ms)
 		kc_wait(-1, 0, kc_now_ms() + order->pause_ms);
-	if (wants_no_other_topics(order))
-		cf_deletions_flush(runner->target);
+	bool follows_failure = wants_no_other_topics(order) && !cf_deletions_flush(runner->target);
+
 	begin_trail(order, &trail);
 	if (is_basic && order->mode.aim == CF_AIM_RESULT && strcmp(item->instance.id, CF_SANITY_CASE) == 0)
 		learn_versions(order, &trail, log);
@@ -324,6 +324,7 @@ void cf_attempt_make(const struct cf_attempt_order *order, struct cf_attempt_log
 	if (runner->supervised && !cf_bounce_was_cut_short(runner->target->bounces))
 		check_target(order, &trail, log);
 	read_trail(runner->target, &trail, log);
+	log->ending.follows_failed_deletion = follows_failure;
 	if (is_basic)
 		read_basic(order, log);
 	cf_trail_end(&trail);

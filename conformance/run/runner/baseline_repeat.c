@@ -30,20 +30,22 @@ static json_t *find_row(json_t *rows, const char *id)
 	return NULL;
 }
 
-/* A crash is repeated only on a broker that the run has started. */
-static bool is_due(const struct cf_runner *runner, const struct cf_item *item, json_t *row)
+/* A crash is repeated only on a broker that the run has started. Any other failure stays new once a repeat has had an
+ * outage, which a later pass would hide. */
+static bool is_due(const struct cf_runner *runner, const struct cf_item *item, json_t *row, bool had_outage)
 {
 	return row && !cf_has_passed_repeat(row) && cf_case_can_repeat(item->instance.cas) &&
-	       !cf_flag(row, "unrestored") && (!cf_flag(row, "crashed") || runner->target->profile->launcher);
+	       !cf_flag(row, "unrestored") &&
+	       (cf_flag(row, "crashed") ? runner->target->profile->launcher != NULL : !had_outage);
 }
 
 /* The caller frees the list. */
-static struct cf_items select_due(const struct cf_runner *runner, json_t *rows)
+static struct cf_items select_due(const struct cf_runner *runner, json_t *rows, bool had_outage)
 {
 	struct cf_items due = {calloc(json_array_size(rows) + 1, sizeof *due.v), 0};
 
 	for (size_t i = 0; due.v && i < runner->items.n && due.n < json_array_size(rows); i++)
-		if (is_due(runner, &runner->items.v[i], find_row(rows, runner->items.v[i].instance.id)))
+		if (is_due(runner, &runner->items.v[i], find_row(rows, runner->items.v[i].instance.id), had_outage))
 			due.v[due.n++] = runner->items.v[i];
 	for (size_t i = 0; i < due.n; i++) {
 		due.v[i].stage = CF_DEPTH;
@@ -64,7 +66,9 @@ static void restart_launcher(struct cf_runner *runner)
 		snprintf(runner->stopped, sizeof runner->stopped, "The broker could not be restarted: %s.", err.text);
 }
 
-static void run_round(struct cf_runner *runner, struct cf_items due, int round, json_t *rows)
+/* A case that crashes the broker now and then may have passed after its revival, so a round with an outage shows no
+ * pass. Returns whether it had one. */
+static bool run_round(struct cf_runner *runner, struct cf_items due, int round, json_t *rows)
 {
 	struct cf_runner again = *runner;
 	json_t *repeat;
@@ -79,23 +83,28 @@ static void run_round(struct cf_runner *runner, struct cf_items due, int round, 
 	json_t *repeats = cf_runner_run(&again);
 
 	cf_runner_sweep(&again, repeats);
-	/* A case that crashes the broker now and then may have passed after its revival. */
-	json_array_foreach (cf_rows_have_outage(repeats) ? NULL : repeats, i, repeat)
-		cf_row_add_repeat(find_row(rows, cf_text(repeat, "id")), repeat);
+	json_t *outage = cf_rows_find_outage(repeats);
+	bool has_outage = outage != NULL;
+
+	json_array_foreach (repeats, i, repeat)
+		cf_row_add_repeat(find_row(rows, cf_text(repeat, "id")), repeat, has_outage ? outage : repeat);
 	json_decref(repeats);
 	runner->crashes = again.crashes;
 	memcpy(runner->stopped, again.stopped, sizeof runner->stopped);
+	return has_outage;
 }
 
 void cf_baseline_repeat(struct cf_runner *runner, json_t *rows)
 {
+	bool had_outage = false;
+
 	for (int round = 1; round <= ROUNDS && !*runner->stop && !*runner->stopped; round++) {
-		struct cf_items due = select_due(runner, rows);
+		struct cf_items due = select_due(runner, rows, had_outage);
 
 		if (due.n > 0 && round == ROUNDS)
 			restart_launcher(runner);
 		if (due.n > 0 && !*runner->stopped)
-			run_round(runner, due, round, rows);
+			had_outage |= run_round(runner, due, round, rows);
 		free(due.v);
 	}
 }

@@ -56,7 +56,9 @@ struct controls {
 	struct cf_run unloading; /* the restart without a plugin, to be undone */
 };
 
-/* Returns a new row, or NULL. */
+#define HAD_OUTAGE "hadOutage"
+
+/* Returns a new row, or NULL. After an outage that no case explains, the row has only HAD_OUTAGE. */
 static json_t *run_document(const struct cf_runner *parent, json_t *document, int version)
 {
 	char *text = json_dumps(document, 0);
@@ -78,7 +80,8 @@ static json_t *run_document(const struct cf_runner *parent, json_t *document, in
 		json_t *rows = cf_runner_run(&runner);
 
 		cf_runner_sweep(&runner, rows);
-		row = cf_rows_have_outage(rows) ? NULL : json_incref(json_array_get(rows, 0));
+		row = cf_rows_find_outage(rows) ? json_pack("{s:b}", HAD_OUTAGE, true)
+						: json_incref(json_array_get(rows, 0));
 		json_decref(rows);
 	} else {
 		kt_complain("conformance run: cannot load a control", &err);
@@ -353,7 +356,7 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 		leave_open(row, "a control fails too, but the static plugin could not be unloaded; give `-- LAUNCHER`");
 	else if (why)
 		json_object_update(row, why);
-	else if (plain && cf_row_verdict(plain) == CF_INCONCLUSIVE)
+	else if (plain && (cf_flag(plain, HAD_OUTAGE) || cf_row_verdict(plain) == CF_INCONCLUSIVE))
 		leave_open(row, "the control of a failed case was inconclusive");
 	json_decref(why);
 	json_decref(plain);

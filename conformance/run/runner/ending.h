@@ -60,6 +60,7 @@ struct cf_ending {
 	bool has_lost_connection;
 	unsigned excuses; /* higher if more speaks against it as the cause of a crash */
 	int64_t sent_at;
+	bool follows_failed_deletion; /* of other cases' topics, just before it began */
 	enum cf_restart_fault restart_fault;
 
 	bool has_waited;	/* in vain, for a response or a state */

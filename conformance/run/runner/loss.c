@@ -98,6 +98,8 @@ static size_t likeliest_suspect(const struct cf_facts *facts)
 /* Other cases may not have noticed a broker that came back at once. Staggered ones have ended their requests. */
 static bool is_only_suspect(const struct cf_task *task)
 {
+	if (task->last->follows_failed_deletion)
+		return false;
 	return !task->had_company || (task->nature->is_staggered && task->last->has_lost_connection);
 }
 

@@ -80,10 +80,10 @@ static void list_attempt(json_t *row, const struct cf_attempt *attempt, json_t *
 					attempt->was_alone));
 }
 
-void cf_row_add_repeat(json_t *row, json_t *repeat)
+void cf_row_add_repeat(json_t *row, json_t *repeat, json_t *outcome)
 {
 	carry_over(row, repeat);
-	list_attempt(row, &(struct cf_attempt){.verdict = cf_row_verdict(repeat)}, json_object_get(repeat, "reason"));
+	list_attempt(row, &(struct cf_attempt){.verdict = cf_row_verdict(outcome)}, json_object_get(outcome, "reason"));
 }
 
 /* Lists an attempt that did not decide, and names its reason in the member for its kind of repeat. */

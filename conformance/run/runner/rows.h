@@ -18,8 +18,9 @@ json_t *cf_rows_conclude(struct cf_rows *rows, size_t task);
 /* Writes the id of a task's row, and returns `id`. */
 const char *cf_rows_id(const struct cf_rows *rows, size_t task, char id[CF_CAUSE_SIZE]);
 
-/* Lists a later run of the row's case among its "attempts". What that run has left behind counts too. */
-void cf_row_add_repeat(json_t *row, json_t *repeat);
+/* Lists a later run of the row's case among its "attempts", with the verdict and the reason of the row `outcome`. What
+ * that run has left behind counts too. */
+void cf_row_add_repeat(json_t *row, json_t *repeat, json_t *outcome);
 /* Gives "decidedBy" to a row that is no case, and so has had neither attempts nor a conclusion. */
 void cf_row_name_rule(json_t *row);
 

@@ -37,15 +37,15 @@ json_t *cf_runner_run(struct cf_runner *runner)
 	return rows;
 }
 
-bool cf_rows_have_outage(json_t *rows)
+json_t *cf_rows_find_outage(json_t *rows)
 {
 	json_t *row;
 	size_t i;
 
 	json_array_foreach(rows, i, row)
 		if (json_object_get(row, "foundIn") && cf_row_red(row))
-			return true;
-	return false;
+			return row;
+	return NULL;
 }
 
 json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, uint64_t seed, bool strict)
@@ -60,22 +60,32 @@ json_t *cf_item_run(const struct cf_item *item, const struct cf_target *target, 
 	return row;
 }
 
-void cf_runner_sweep(const struct cf_runner *runner, json_t *rows)
+/* Returns whether no topic of that run is left. `warned` has the last warning, which is not repeated. */
+static bool sweep_run(const struct cf_target *target, const char *run_name, struct kt_err *warned)
 {
 	struct kt_err err = {0};
+	bool is_clean = cf_leftovers_sweep(target, run_name, &err);
+
+	if (err.code && strcmp(err.text, warned->text) != 0) {
+		fprintf(stderr, "conformance run: warning: %s\n", err.text);
+		*warned = err;
+	}
+	return is_clean;
+}
+
+void cf_runner_sweep(const struct cf_runner *runner, json_t *rows)
+{
+	struct kt_err warned = {0};
 
 	cf_deletions_flush(runner->target);
-	bool is_clean = cf_leftovers_sweep(runner->target, runner->name, &err);
+	bool is_clean = sweep_run(runner->target, runner->name, &warned);
 	json_t *row, *trial_run;
 	size_t i;
 
 	json_array_foreach(runner->target->limits->trial_runs, i, trial_run)
-		if (!err.code)
-			cf_leftovers_sweep(runner->target, json_string_value(trial_run), &err);
+		sweep_run(runner->target, json_string_value(trial_run), &warned);
 	json_array_clear(runner->target->limits->trial_runs);
 	json_array_foreach(rows, i, row)
 		if (json_object_del(row, CF_LEFT_ONLY_TOPICS) == 0 && is_clean)
 			json_object_del(row, "leftBehind");
-	if (err.code)
-		fprintf(stderr, "conformance run: warning: %s\n", err.text);
 }

@@ -101,8 +101,8 @@ struct cf_runner {
 
 /* The rows of result.json, without those that were not begun when it had to stop; a new array. */
 json_t *cf_runner_run(struct cf_runner *runner);
-/* Whether those rows report a crash or a hang that no case explains. */
-bool cf_rows_have_outage(json_t *rows);
+/* The first of those rows that reports a crash or a hang which no case explains, or NULL. */
+json_t *cf_rows_find_outage(json_t *rows);
 /* Deletes what the cases have left, and withdraws the warnings in `rows` that this makes untrue. */
 void cf_runner_sweep(const struct cf_runner *runner, json_t *rows);
 

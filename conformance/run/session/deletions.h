@@ -10,7 +10,7 @@
 
 /* Adds a topic to the batch, and sends that if it is full. */
 void cf_deletions_add(const struct cf_target *target, const char *topic);
-/* Sends the batch now, unless it is empty or deletions are postponed. */
-void cf_deletions_flush(const struct cf_target *target);
+/* Sends the batch now, unless it is empty or deletions are postponed. Returns false if that got no response. */
+bool cf_deletions_flush(const struct cf_target *target);
 
 #endif

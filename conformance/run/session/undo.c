@@ -267,7 +267,7 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	json_array_foreach(run->topics, i, item) {
 		if (run->target->keeps_topics || cf_trail_keeps_topic(run->target->limits))
 			continue;
-		if (run->batches_deletions)
+		if (run->batches_deletions && !run->target->limits->postpones_deletions)
 			cf_deletions_add(run->target, json_string_value(item));
 		else
 			delete_topic(run, json_string_value(item), own, sizeof own);

@@ -173,6 +173,8 @@ launch() {
 expect 0 'a bug that is decided at startup' launch "$(strike groups.own-1)" ''
 says '1 with an unsteady symptom'
 expect 1 'unless it outlasts the restart' launch "$(strike groups.own-1)" "$(strike groups.own-1)"
+expect 1 'a pass after a crash in a repeat shows nothing' launch "$(limited 1 "$(strike groups.own-1)"),$(
+	rule Produce '"record": {"value": "groups.own-1"}' '"events": [{"stopNode": {"node": 1}}], "close": true')" ''
 
 rules "$(limited 1 "$(strike records.own-3)")"
 expect 0 'one that does not recur' gate records.own-3

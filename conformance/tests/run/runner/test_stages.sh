@@ -110,6 +110,12 @@ expect 1 'a deletion that hangs the broker' launch \
 causes sanity.target@later.CreateTopics
 passes produce.topics
 says 'deleting topics may be the cause, so up to [0-9]+ are kept until the end'
+in_batch=$(rule DeleteTopics "$crashes" '"fields": {"topics.name": "*-two"}')
+echo "{\"rules\": [$in_batch]}" >"$dir/scenario.json"
+expect 1 'a batch of deletions that ends the broker' "$c" run --out "$dir/out" --only produce.topics -- \
+	bash -c 'mkdir "$0" && exec "$@"' "$dir/started" "${broker[@]}" "$dir/scenario.json"
+holds "$result" '[.cases[] | select(.verdict == "fail").id] == ["sanity.target@later.crash"]'
+says '[0-9]+ topics may be left'
 
 degrades="$(rule CreateTopics '{"delay": 1}' '"times": 30'),$(rule CreateTopics "$fails")"
 expect 1 'a basic that breaks during the run' launch "$degrades"
