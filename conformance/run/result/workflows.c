@@ -113,6 +113,8 @@ static json_t *why_case_untested(const struct cf_suite *suite, const struct cf_c
 			unsupported = row;
 		else if (cf_verdict_judged(verdict))
 			judged = true;
+		else if (verdict == CF_UNSUPPORTED)
+			return json_sprintf("case %s is unsupported: %s", id, cf_row_why_untested(row));
 		else
 			return json_sprintf("case %s has the verdict '%s': %s", id, cf_verdict_word(verdict),
 					    cf_text(row, "reason"));
