@@ -1,7 +1,19 @@
 #include "conformance/cli/run_note.h"
 
+#include <sys/param.h>
+
 #include "conformance/cli/setup.h"
 #include "conformance/run/verdict/hints.h"
+
+static json_t *outage_note(const struct cf_runner *runner)
+{
+	bool suspects_deletions = runner->target->limits->postpones_deletions;
+	int times = MAX(runner->crashes, 1);
+
+	return json_sprintf("The broker crashed or stopped responding %d %s, and the run continued.%s", times,
+			    times == 1 ? "time" : "times",
+			    suspects_deletions ? " Deleting topics may be the cause, so the run postponed that." : "");
+}
 
 json_t *cf_run_note(const struct cf_runner *runner, json_t *rows, const char *setup_crash, bool is_interrupted)
 {
@@ -24,7 +36,7 @@ json_t *cf_run_note(const struct cf_runner *runner, json_t *rows, const char *se
 	}
 	if (setup_crash)
 		return json_sprintf("%s The broker came back, and the run continued.", setup_crash);
-	return json_string(crashed ? "The target crashed and came back, and the run continued." : cf_sanity_note(rows));
+	return crashed ? outage_note(runner) : json_string(cf_sanity_note(rows));
 }
 
 json_t *cf_not_run(const struct cf_items *items)

@@ -4,10 +4,9 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/run/session/verb_table.h"
 #include "conformance/target/bounce.h"
-
-#define ERASE_LINE "\r\033[K"
 
 enum { DISTANT_SILENCE_MS = 5000, NEAR_SILENCE_MS = 20000 };
 
@@ -48,23 +47,20 @@ static const struct cf_item *first_open(const struct cf_items *items)
 	return NULL;
 }
 
-static size_t count_ended(const struct cf_items *items)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < items->n; i++)
-		count += items->v[i].has_ended;
-	return count;
-}
-
 static void print(const struct cf_progress *progress)
 {
 	const struct cf_items *items = progress->items;
 	const struct cf_item *next = first_open(items);
 	unsigned done = cf_bounce_count(progress->bounces);
 	unsigned restarts = next && progress->restarts > done ? progress->restarts - done : 0;
+	size_t ended = 0, total = 0;
 
-	fprintf(stderr, "%zu of %zu cases in %lld s", count_ended(items), items->n,
+	/* The summary does not count the basics that were not selected either. */
+	for (const struct cf_item *item = items->v; item < items->v + items->n; item++) {
+		total += !item->is_implied;
+		ended += !item->is_implied && item->has_ended;
+	}
+	fprintf(stderr, "%zu of %zu cases in %lld s", ended, total,
 		(long long)((kc_now_ms() - progress->started_at) / 1000));
 	if (next)
 		fprintf(stderr, ", testing %s", next->instance.cas->family);
@@ -85,7 +81,7 @@ static void *tick(void *arg)
 		if (pthread_cond_timedwait(&progress->stopped, &progress->lock, &next) == 0)
 			continue;
 		if (progress->on_terminal) {
-			fputs(ERASE_LINE, stderr);
+			fputs(CF_ERASE_LINE, stderr);
 			print(progress);
 		} else if (kc_now_ms() - progress->shown_at >= silence_ms) {
 			print(progress);
@@ -112,7 +108,7 @@ void cf_progress_hide(struct cf_progress *progress)
 {
 	pthread_mutex_lock(&progress->lock);
 	if (progress->on_terminal)
-		fputs(ERASE_LINE, stderr);
+		fputs(CF_ERASE_LINE, stderr);
 }
 
 void cf_progress_show(struct cf_progress *progress)
@@ -133,7 +129,7 @@ void cf_progress_stop(struct cf_progress *progress)
 		pthread_join(progress->thread, NULL);
 	}
 	if (progress->on_terminal)
-		fputs(ERASE_LINE, stderr);
+		fputs(CF_ERASE_LINE, stderr);
 	pthread_cond_destroy(&progress->stopped);
 	pthread_mutex_destroy(&progress->lock);
 }

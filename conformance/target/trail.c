@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/member.h"
+#include "conformance/base/notice.h"
 #include "lib/text/base64.h"
 
 enum { NOTICE_TIMEOUTS = 3, HELD_MS = 1000 };
@@ -190,7 +191,7 @@ void cf_trail_note_waiting(void)
 	if (!failed.outcome || failed.outcome == CF_GOT_CLOSE)
 		return;
 	current->announces_waits = false;
-	fprintf(stderr, "conformance run: still waiting after %lld s, as a client would: %s %s%s\n",
+	fprintf(cf_notice(), "conformance run: still waiting after %lld s, as a client would: %s %s%s\n",
 		(long long)((kc_now_ms() - current->began_at) / 1000), kw_api_name(failed.api),
 		failed.outcome == CF_GOT_SILENCE ? "gets no response" : "returns ",
 		failed.outcome == CF_GOT_SILENCE ? "" : kw_error_name(failed.outcome));

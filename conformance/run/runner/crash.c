@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/result/result.h"
@@ -222,7 +223,7 @@ int cf_restart_hung(const struct cf_target *target, struct kt_err *err)
 {
 	if (target->profile->launcher)
 		cf_launcher_note_crash(target->profile->launcher);
-	fputs("conformance run: the broker no longer serves basic requests; restarting it\n", stderr);
+	fputs("conformance run: the broker no longer serves basic requests; restarting it\n", cf_notice());
 	cf_cleanup_renew(target->limits);
 	return start_again(target, err);
 }
@@ -281,8 +282,8 @@ int cf_await_peers(const struct cf_target *target, const atomic_int *stop, struc
 
 		if (peer_listens(target, peer))
 			continue;
-		fprintf(stderr, "conformance run: broker %lld is down; waiting up to %d s for it to come back\n", id,
-			target->profile->recovery_ms / 1000);
+		fprintf(cf_notice(), "conformance run: broker %lld is down; waiting up to %d s for it to come back\n",
+			id, target->profile->recovery_ms / 1000);
 		while (!peer_listens(target, peer))
 			if (*stop || !cf_retry_until(deadline))
 				return kt_fail(err, KT_ETIMEOUT, "broker %lld did not come back", id);
@@ -296,16 +297,16 @@ static int recover_tested(const struct cf_target *target, const atomic_int *stop
 		return 0;
 	if (!*stop && target->profile->launcher) {
 		cf_launcher_note_crash(target->profile->launcher);
-		fputs("conformance run: the broker stopped responding; starting it again\n", stderr);
+		fputs("conformance run: the broker stopped responding; starting it again\n", cf_notice());
 		if (start_again(target, err))
 			return err->code;
 	} else if (!*stop && may_restart(target)) {
 		fputs("conformance run: the broker stopped responding; running the profile's restart command\n",
-		      stderr);
+		      cf_notice());
 		if (cf_revive(target, err))
 			return err->code;
 	} else if (!*stop && target->profile->recovery_ms > 0) {
-		fprintf(stderr,
+		fprintf(cf_notice(),
 			"conformance run: the broker stopped responding; waiting up to %d s for it to come back\n",
 			target->profile->recovery_ms / 1000);
 	}

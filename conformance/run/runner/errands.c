@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/runner/attempt.h"
 #include "conformance/run/runner/baseline.h"
@@ -101,7 +102,7 @@ static void announce(json_t *row)
 	json_t *clients = json_object_get(row, "clients"), *name;
 	size_t i;
 
-	fputs("conformance run: checking a fault that would stop clients", stderr);
+	fputs("conformance run: checking a fault that would stop clients", cf_notice());
 	json_array_foreach (clients, i, name) {
 		fputs(i ? ", " : " (", stderr);
 		kt_put_clean(stderr, json_is_string(name) ? json_string_value(name) : "");

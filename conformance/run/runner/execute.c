@@ -11,6 +11,7 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/run/actors/age.h"
 #include "conformance/run/result/workflows.h"
 #include "conformance/run/runner/attempt.h"
@@ -161,11 +162,11 @@ static void share_lessons(struct execution *execution, int former_jobs, int form
 	if (facts->has_failure)
 		limits->has_failure = true;
 	if (facts->postpones_deletions && !atomic_exchange(&limits->postpones_deletions, true))
-		fprintf(stderr,
+		fprintf(cf_notice(),
 			"conformance run: deleting topics may be the cause, so up to %d are kept until the end\n",
 			CF_MAX_KEPT_TOPICS);
 	if (facts->remedies > former_remedies && facts->jobs < former_jobs)
-		fprintf(stderr, "conformance run: load may be the cause, so the run goes on with --jobs %d\n",
+		fprintf(cf_notice(), "conformance run: load may be the cause, so the run goes on with --jobs %d\n",
 			facts->jobs);
 }
 

@@ -30,6 +30,7 @@ says '[0-9]+ of [0-9]+ cases'
 total=$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | head -n 1)
 equal 'the counter counts up to the last case' \
 	"$(grep -aoP "[1-9]\d*(?= of $total cases)" "$dir/log" | uniq | paste -sd ' ')" "$(seq -s ' ' "$total")"
+says "(^|[^0-9])$total cases on "
 check 'each counter is erased' \
 	test "$(grep -acP 'of \d+ cases in \d+ s(, testing \w+)?+(?!\r\x1b\[K)' "$dir/log")" = 0
 says 'fail.* +records\.crc\.flipped-byte'
