@@ -48,8 +48,10 @@ holds "$result" '.causes[0] | .grade == "limited" and .when == "with the request
 
 if is_true "$result" '.cases[] | select(.id == "client.seek").steps[0].got.outdated'; then
 	rule ListOffsets "\"version\": $sent" "$invalid"
-	expect 1 'a fault in a version that only an outdated witness sends' seek
-	seek_is '["limited", "failed"]'
+	expect 1 'a fault in the version that an outdated witness sends' seek
+	oldest_of_current_clients=6
+	if ((sent < oldest_of_current_clients)); then grade=limited; else grade=fails; fi
+	seek_is "[\"$grade\", \"failed\"]"
 fi
 
 rule Produce "$client" "$invalid"
