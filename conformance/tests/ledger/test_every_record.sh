@@ -3,7 +3,7 @@
 # a fetched record. unnoticed.txt lists the exceptions. SAMPLE is the number of cases (0: all), and SEED draws them.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
-sample=${SAMPLE:-40} exceptions=conformance/tests/ledger/unnoticed.txt
+sample=${SAMPLE:-40} exceptions=conformance/tests/ledger/unnoticed.txt max_rounds=10
 
 # The order is that of a hash, so that new cases hardly change a sample. It leaves out the cases that wait for timers.
 mapfile -t only < <("$build/conformance" list --json | jq -r --argjson n "$sample" --argjson seed "${SEED:-1}" '
@@ -34,11 +34,28 @@ jq '.cases | to_entries | map(select(.value.ledger) | {id: .value.id, topics: "k
 	[.value.steps[] | select(.api == "Produce" or .verb == "write") | (.got.errorCode? // 0) == 0]
 	| index(true) // 0)})' "$dir/healthy.json" >"$dir/writers.json" || exit 1
 
+# run_blocked NAME RULE...: hundreds of faults exhaust a run's budget for waiting, so the cases that it has blocked get
+# further runs. Their rows replace those in $dir/NAME.json.
+run_blocked() {
+	local skip round
+	for ((round = 0; round < max_rounds; round++)); do
+		is_true "$dir/$1.json" 'any(.cases[]; .blockedBy)' || return 0
+		mapfile -t skip < <(jq -r '.cases[] | select(.blockedBy | not) | "--skip=" + (.id | rtrimstr("@end"))' \
+			"$dir/$1.json")
+		rm -f "$dir/blocked.journal"
+		run blocked "${@:2}"
+		jq --slurpfile again "$dir/blocked.json" 'INDEX($again[0].cases[]; .id) as $rows |
+			.cases |= map(if .blockedBy then $rows[.id] else . end)' "$dir/$1.json" >"$dir/merged.json" || exit 1
+		mv "$dir/merged.json" "$dir/$1.json"
+	done
+}
+
 # inject FAULT RULE: the rule is a jq filter over an element of writers.json.
 inject() {
 	local list
 	mapfile -t list < <(jq -c ".[] | $2" "$dir/writers.json")
 	run "$1" "${list[@]}"
+	run_blocked "$1" "${list[@]}"
 	holds "$dir/$1.json" "[.cases[] | select(.case and .verdict != \"disabled\")] | length == ${#list[@]}"
 	# A dropped write may end its case before the commit, and the ledger does not demand an uncommitted record.
 	jq -r '.cases[] | select(.verdict != "disabled" and .case and (.verdict != "fail" or
