@@ -102,6 +102,7 @@ holds "$result" '[.cases[] | select(.verdict == "fail") | .attempts[].obstacle] 
 
 expect 1 'a crash that no case reproduces' launch "$(rule CreateTopics "$crashes" '"nth": 50')"
 causes sanity.target@later.crash
+says '^The broker crashed or stopped responding [0-9]+ times?, and the run continued. Deleting topics may be'
 holds "$result" '[.cases[] | select(.verdict != "pass").id] ==
 	["records.crc.flipped-byte", "sanity.target@later.crash"]'
 expect 1 'a deletion that hangs the broker' launch \
@@ -110,7 +111,6 @@ expect 1 'a deletion that hangs the broker' launch \
 causes sanity.target@later.CreateTopics
 passes produce.topics
 says 'deleting topics may be the cause, so up to [0-9]+ are kept until the end'
-says '^The broker crashed or stopped responding [0-9]+ times?, and the run continued. Deleting topics may be'
 in_batch=$(rule DeleteTopics "$crashes" '"fields": {"topics.name": "*-two"}')
 echo "{\"rules\": [$in_batch]}" >"$dir/scenario.json"
 expect 1 'a batch of deletions that ends the broker' "$c" run --out "$dir/out" --only produce.topics -- \
