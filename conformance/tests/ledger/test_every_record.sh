@@ -45,7 +45,8 @@ run_blocked() {
 		rm -f "$dir/blocked.journal"
 		run blocked "${@:2}"
 		jq --slurpfile again "$dir/blocked.json" 'INDEX($again[0].cases[]; .id) as $rows |
-			.cases |= map(if .blockedBy then $rows[.id] else . end)' "$dir/$1.json" >"$dir/merged.json" || exit 1
+			.cases |= map(if .blockedBy then $rows[.id] else . end)' "$dir/$1.json" \
+			>"$dir/merged.json" || exit 1
 		mv "$dir/merged.json" "$dir/$1.json"
 	done
 }
