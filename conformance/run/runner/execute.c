@@ -300,6 +300,9 @@ static void carry_out(struct execution *execution, const struct cf_order *order)
 		report(execution, order->task);
 	} else {
 		has_worked = cf_errand_run(execution->runner, &execution->rows, order);
+		/* The plan must know that this may be why the errand has failed. */
+		if (!has_worked && *execution->runner->stop)
+			note(execution, (struct cf_fact){.event = CF_RUN_INTERRUPTED});
 	}
 	note(execution, (struct cf_fact){.event = has_worked ? CF_ORDER_DONE : CF_ORDER_FAILED, .order = *order});
 	if (order->command == CF_DO_REVIVE && !has_worked)

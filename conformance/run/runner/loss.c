@@ -263,11 +263,13 @@ void cf_loss_note_revival(struct cf_facts *facts, bool is_back)
 	size_t task = likeliest_suspect(facts);
 	bool was_first = facts->attempts_in_life == 1;
 	bool is_probes_crash = facts->detour.phase != CF_NO_DETOUR || facts->health.phase == CF_JUDGING;
+	/* A run that is interrupted does not wait for another broker, so it cannot know that this one stays down. */
+	bool is_undecided = !is_back && facts->is_stopped && !loss->is_failure;
 
 	cf_begin_life(facts);
 	facts->is_stopped |= !is_back;
 	loss->is_failure |= !is_back;
-	if (task == CF_NO_TASK ? is_probes_crash : settle_on(facts, task, is_back, was_first)) {
+	if (is_undecided || (task == CF_NO_TASK ? is_probes_crash : settle_on(facts, task, is_back, was_first))) {
 		close_search(facts);
 		return;
 	}

@@ -124,6 +124,15 @@ says '^fail +routing.hint.produce .*crashed .*after Produce'
 says 'broker 2 did not come back'
 
 start --port 0 --nodes 2 || exit 1
+rules '{"match": {"api": "Produce", "node": 2}, "action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
+"$build/conformance" run -b "$bootstrap" --out "$dir/out" >"$dir/interrupted.log" 2>&1 &
+runner=$!
+await 'the run waits for broker 2' grep -q 'broker 2 is down' "$dir/interrupted.log"
+kill -TERM $runner
+wait $runner
+holds "$result" '.interrupted and .counts.fail == 0 and .counts.inconclusive == 1'
+
+start --port 0 --nodes 2 || exit 1
 rules '{"match": {"api": "Produce", "node": 2, "times": 1},
 	"action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
 run >"$dir/restart.log" 2>&1 &
