@@ -54,7 +54,7 @@ const char *cf_excerpt_extent(const struct cf_excerpt *excerpt, char text[CF_EXT
 		last = MAX(last, stretch->v[i].last);
 	}
 	if (excerpt->frame_bytes.n || excerpt->role != KW_STORED || last < 0) {
-		append(text, "kept only one %s, and left out any other data",
+		append(text, "kept only one %s, even if the input has more",
 		       excerpt->frame_bytes.n	    ? "frame"
 		       : excerpt->role == KW_STORED ? "damaged place"
 						    : "write of a producer");
