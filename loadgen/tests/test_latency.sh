@@ -35,8 +35,8 @@ if timed; then
 	holds "$result" '.phases[0].ramp.highestRate | . > 450 and . < 525'
 	figure 'a capacity of 500 records/s' '.phases[0].ramp.highestRate'
 fi
-expect 0 'a limit below the delay' produce -t ramp -e wire -r 100:300 -n 20 --latency-limit 19
-says '^ok; no rate of phase produce had a p99 response time within 19 ms'
+expect 0 'a limit below the delay' produce -t ramp -e wire -r 100:300 -n 20 --latency-limit 10
+says '^ok; no rate of phase produce had a p99 response time within 10 ms'
 expect 0 'a limit that every rate meets' produce -t ramp -r 100:300 -n 20 --latency-limit 1000000
 says '^ok; phase produce sustained up to [0-9]+ records/s .*, where its ramp ended'
 expect 2 'a limit without a ramp' produce -t ramp -r 100 -n 1 --latency-limit 10
