@@ -205,10 +205,12 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 
 # ---- tests -----------------------------------------------------------------------------------------------------------
 
-# Until the runner has recorded durations, it starts these tests first.
-LONGEST   := $(foreach name,python suite fakebroker manual user_rules baselines limits stages excuses restarts \
-	wrong_data launcher validations compatibility cost cost_workload groups loadgen transactions,%/test_$(name).sh)
-ALL_TESTS := $(filter $(LONGEST),$(SH_TESTS)) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
+# Until the runner has recorded durations, it starts these tests first, in this order.
+LONGEST   := $(foreach name,stages compatibility witnesses validations baselines suite python python_helper excuses \
+	fakebroker restarts user_rules grades limits client lost_records cost_load loadgen wrong_data launcher manual \
+	user_rules_kinds user_rules_mutants tolerated_defects differences groups cost_workload diff_families \
+	every_record access_grades retries,$(filter %/test_$(name).sh,$(SH_TESTS)))
+ALL_TESTS := $(LONGEST) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
 # ONLY_TESTS and SKIP_TESTS have names and patterns, such as test_gates.sh or lib/%.
 tests_named = $(filter $(1) $(addprefix $(OBJ)/,$(1)) $(addprefix %/,$(1)),$(ALL_TESTS))
 SELECTED  := $(filter-out $(call tests_named,$(SKIP_TESTS)),$(call tests_named,$(or $(ONLY_TESTS),%)))
