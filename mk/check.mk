@@ -354,8 +354,8 @@ check-arm64:
 NO_RACES := lib/wire/% lib/%.sh conformance/tests/inspect/test_damage% \
 	$(foreach name,api_topics faults faulty metadata_bounds mv_property paste,%/test_$(name)) \
 	$(foreach name,cost_ruler cost_topic end_to_end group_sessions install manual runs versions access_grades \
-		compatibility cost diff_families exits fakebroker grades grants inspect python reports sasl_expiry suite \
-		verdicts,%/test_$(name).sh)
+		compatibility cost diff_families exits fakebroker grades grants inspect python python_helper reports \
+		sasl_expiry suite verdicts,%/test_$(name).sh)
 .PHONY: check-races
 check-races:
 	$(MAKE) check-thread CC=$(CLANG) WERROR=1 SKIP_TESTS='$(NO_RACES)'

@@ -10,7 +10,7 @@ static json_t *outage_note(const struct cf_runner *runner)
 	bool suspects_deletions = runner->target->limits->postpones_deletions;
 	int times = MAX(runner->crashes, 1);
 
-	return json_sprintf("The broker crashed or stopped responding %d %s, and the run continued.%s", times,
+	return json_sprintf("A broker crashed or stopped responding %d %s, and the run continued.%s", times,
 			    times == 1 ? "time" : "times",
 			    suspects_deletions ? " Deleting topics may be the cause, so the run postponed that." : "");
 }

@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 
+#include "conformance/base/notice.h"
+
 enum { CREATE_TIMEOUT_MS = 10000 };
 
 int cf_target_factor(const struct cf_target *target)
@@ -22,7 +24,7 @@ bool cf_target_assigns(const struct cf_target *target)
 void cf_target_stop_assigning(const struct cf_target *target, const char *what)
 {
 	if (target->limits && !atomic_exchange(&target->limits->ignores_assignments, true))
-		fprintf(stderr,
+		fprintf(cf_notice(),
 			"conformance: a test topic did not get the requested %s, so set-up assigns no replicas\n",
 			what);
 }

@@ -14,15 +14,16 @@ enum { MAX_CRASHES = 25 };
 
 /* ---- the broker ---- */
 
-static bool revive(struct cf_runner *runner)
+static bool revive(struct cf_runner *runner, const struct cf_order *order)
 {
 	struct kt_err err = {0};
 
 	if (++runner->crashes >= MAX_CRASHES && !runner->target->profile->launcher)
-		kt_fail(&err, KT_ELIMIT, "the broker has crashed or stopped responding %d times", runner->crashes);
+		kt_fail(&err, KT_ELIMIT, "a broker has crashed or stopped responding %d times", runner->crashes);
 	else
 		cf_recover(runner->target, runner->stop, &err);
-	if (err.code)
+	/* An interrupt cuts the wait short, which says nothing about another broker. */
+	if (err.code && !(order->is_for_peer && *runner->stop))
 		snprintf(runner->stopped, sizeof runner->stopped, "The run stopped: %s.", err.text);
 	cf_cleanup_renew(runner->target->limits);
 	return err.code == KT_OK;
@@ -151,7 +152,7 @@ bool cf_errand_run(struct cf_runner *runner, struct cf_rows *rows, const struct 
 	case CF_DO_PING:
 		return cf_target_is_alive(runner->target);
 	case CF_DO_REVIVE:
-		return revive(runner);
+		return revive(runner, order);
 	case CF_DO_RESTART:
 		return restart(runner);
 	case CF_DO_ADD_BREAK:

@@ -305,7 +305,7 @@ static void carry_out(struct execution *execution, const struct cf_order *order)
 			note(execution, (struct cf_fact){.event = CF_RUN_INTERRUPTED});
 	}
 	note(execution, (struct cf_fact){.event = has_worked ? CF_ORDER_DONE : CF_ORDER_FAILED, .order = *order});
-	if (order->command == CF_DO_REVIVE && !has_worked)
+	if (order->command == CF_DO_REVIVE && !has_worked && *execution->runner->stopped)
 		cf_explain_lost_broker(execution->runner, &execution->facts);
 	if (order->command == CF_DO_REPORT)
 		report_stage(execution);

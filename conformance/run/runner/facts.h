@@ -64,6 +64,7 @@ struct cf_order {
 	int64_t until;
 	struct cf_break request; /* without what the executor adds: the cause's id, and what the baseline says */
 	int lowest_version;
+	bool is_for_peer; /* a revival of another broker than the tested one */
 };
 
 /* ---- facts ---- */

@@ -265,11 +265,14 @@ void cf_loss_note_revival(struct cf_facts *facts, bool is_back)
 	bool is_probes_crash = facts->detour.phase != CF_NO_DETOUR || facts->health.phase == CF_JUDGING;
 	/* A run that is interrupted does not wait for another broker, so it cannot know that this one stays down. */
 	bool is_undecided = !is_back && facts->is_stopped && !loss->is_failure;
+	bool stays_down = !is_back && !is_undecided;
 
 	cf_begin_life(facts);
 	facts->is_stopped |= !is_back;
-	loss->is_failure |= !is_back;
-	if (is_undecided || (task == CF_NO_TASK ? is_probes_crash : settle_on(facts, task, is_back, was_first))) {
+	loss->is_failure |= stays_down;
+	bool is_settled = task == CF_NO_TASK ? is_probes_crash : settle_on(facts, task, !stays_down, was_first);
+
+	if (is_settled || is_undecided) {
 		close_search(facts);
 		return;
 	}
@@ -288,7 +291,8 @@ bool cf_loss_step(struct cf_facts *facts)
 	if (facts->loss.phase == CF_BROKER_SILENT)
 		cf_errand_add(facts, (struct cf_order){.command = CF_DO_PING});
 	else if (facts->loss.phase == CF_BROKER_LOST)
-		cf_errand_add(facts, (struct cf_order){.command = CF_DO_REVIVE});
+		cf_errand_add(facts,
+			      (struct cf_order){.command = CF_DO_REVIVE, .is_for_peer = !facts->loss.is_failure});
 	else if (facts->loss.phase == CF_SEEKING_CULPRIT)
 		give_up_search(facts);
 	else

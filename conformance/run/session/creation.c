@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/base/protocol.h"
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
@@ -80,7 +81,7 @@ static int try_topic(struct trials *trials, struct cf_new_topic topic)
 	if ((!error || error == NO_RESPONSE || error == KW_ERR_REQUEST_TIMED_OUT) && !trials->keeps_topics)
 		cf_leftover_delete_topic(target, name, &undeleted);
 	if (undeleted.code)
-		fprintf(stderr, "conformance: warning: %s\n", undeleted.text);
+		fprintf(cf_notice(), "conformance: warning: %s\n", undeleted.text);
 	json_decref(response);
 	json_decref(name);
 	json_decref(own);

@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/run/session/restore_points.h"
 #include "lib/text/file.h"
 
@@ -121,7 +122,7 @@ void cf_journal_save(struct cf_run *run, json_t *pending)
 	if (!append(run, entry) && !atomic_flag_test_and_set(&warned))
 		fputs("warning: cannot record this run's cluster changes in the journal file, so `conformance "
 		      "cleanup` will be unable to revert them; set XDG_STATE_HOME to a writable directory\n",
-		      stderr);
+		      cf_notice());
 	json_decref(entry);
 }
 

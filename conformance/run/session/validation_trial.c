@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/base/config_messages.h"
+#include "conformance/base/notice.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/restore_points.h"
@@ -435,7 +436,7 @@ static void end(struct trial *trial)
 	cf_run_undo(&trial->run, proof->left_behind, sizeof proof->left_behind);
 	kt_clean(proof->left_behind);
 	if (*proof->left_behind)
-		fprintf(stderr, "warning: after a trial of validateOnly, %s; run `%s`\n", proof->left_behind,
+		fprintf(cf_notice(), "warning: after a trial of validateOnly, %s; run `%s`\n", proof->left_behind,
 			trial->run.target->profile->cleanup);
 	if (!trial->run.unrestored)
 		*proof->left_behind = '\0';

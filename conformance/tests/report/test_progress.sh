@@ -25,7 +25,8 @@ if [ -z "${CI:-}" ] && ! script -qec true /dev/null </dev/null; then
 	finish
 	exit
 fi
-expect 1 'a run on a terminal' script -qec "$(printf '%q ' "${run[@]}")" /dev/null </dev/null
+on_terminal() { script -qec "$(printf '%q ' "${run[@]}" "$@")" /dev/null </dev/null; }
+expect 1 'a run on a terminal' on_terminal
 says '[0-9]+ of [0-9]+ cases'
 total=$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | head -n 1)
 equal 'the counter counts up to the last case' \
@@ -35,4 +36,14 @@ check 'each counter is erased' \
 	test "$(grep -acP 'of \d+ cases in \d+ s(, testing \w+)?+(?!\r\x1b\[K)' "$dir/log")" = 0
 says 'fail.* +records\.crc\.flipped-byte'
 omits 'passing cases have no line' 'pass.* +produce\.topics'
+
+only_cases sanity/{target,records}.json produce/codec.lz4.json
+expect 0 'a selection that implies a basic' on_terminal --only produce.codec.lz4
+equal "the counter's total is the summary's" "$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | uniq)" \
+	"$(grep -aoP '\d+(?= cases on )' "$dir/log")"
+
+rules '{"match": {"api": "Produce"}, "action": {"events": [{"stopNode": {"node": 1}}], "close": true}}'
+echo '{"recoveryMs": 1}' >"$dir/impatient.json"
+expect 1 'a crash' on_terminal --profile "$dir/impatient.json"
+check 'its message erases the counter' grep -qaP '\r\x1b\[Kconformance run: the broker stopped' "$dir/log"
 finish

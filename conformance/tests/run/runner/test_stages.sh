@@ -102,7 +102,7 @@ holds "$result" '[.cases[] | select(.verdict == "fail") | .attempts[].obstacle] 
 
 expect 1 'a crash that no case reproduces' launch "$(rule CreateTopics "$crashes" '"nth": 50')"
 causes sanity.target@later.crash
-says '^The broker crashed or stopped responding [0-9]+ times?, and the run continued. Deleting topics may be'
+says '^A broker crashed or stopped responding [0-9]+ times?, and the run continued. Deleting topics may be'
 holds "$result" '[.cases[] | select(.verdict != "pass").id] ==
 	["records.crc.flipped-byte", "sanity.target@later.crash"]'
 expect 1 'a deletion that hangs the broker' launch \

@@ -131,6 +131,19 @@ await 'the run waits for broker 2' grep -q 'broker 2 is down' "$dir/interrupted.
 kill -TERM $runner
 wait $runner
 holds "$result" '.interrupted and .counts.fail == 0 and .counts.inconclusive == 1'
+holds "$result" '.note | startswith("The run was interrupted")'
+
+start --port 0 --nodes 2 || exit 1
+rules '{"match": {"api": "Produce", "node": 2}, "action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
+"$build/conformance" run -b "$bootstrap" --out "$dir/out" >"$dir/reproduced.log" 2>&1 &
+runner=$!
+has_waited() { [ "$(grep -c 'broker 2 is down' "$dir/reproduced.log")" -ge "$1" ]; }
+await 'the run waits for broker 2' has_waited 1
+check 'which is restarted' curl -fsS -o /dev/null -X POST "$control/v1/nodes/2/start"
+await 'and crashes again' has_waited 2
+kill -TERM $runner
+wait $runner
+holds "$result" '.interrupted and [.cases[] | select(.verdict == "fail").id] == ["routing.hint.produce"]'
 
 start --port 0 --nodes 2 || exit 1
 rules '{"match": {"api": "Produce", "node": 2, "times": 1},
