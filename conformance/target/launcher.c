@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "conformance/base/data.h"
+#include "conformance/base/notice.h"
 #include "conformance/target/link.h"
 #include "conformance/target/resend.h"
 #include "lib/process/output.h"
@@ -87,7 +88,7 @@ static bool await(struct cf_launcher *launcher, bool (*is_ready)(const struct cf
 							   (int64_t)CF_CLIENT_PATIENCE * launcher->timeout_ms));
 		if (!launcher->has_announced_wait && kc_now_ms() - began >= SILENT_MS) {
 			launcher->has_announced_wait = true;
-			fprintf(stderr, "%s: waiting up to %d s for the broker to respond on port %d of %s\n",
+			fprintf(cf_notice(), "%s: waiting up to %d s for the broker to respond on port %d of %s\n",
 				launcher->program, wait_ms / 1000, address->port, address->host);
 		}
 		if (kx_supervisor_has_ended(&launcher->supervisor))
@@ -179,7 +180,7 @@ static int start_launcher(struct cf_launcher *launcher, json_t *configs, struct 
 			return kt_fail(err, KT_ETIMEOUT, "the run was interrupted while the broker was starting");
 		if (launcher->starts == 1 && !launcher->has_announced_wait && kc_now_ms() - began >= SILENT_MS) {
 			launcher->has_announced_wait = true;
-			fprintf(stderr,
+			fprintf(cf_notice(),
 				"%s: waiting up to %d s for the launcher to print \"" KX_READY
 				"HOST:PORT\"; a command that prints no such line needs --bootstrap-server\n",
 				launcher->program, wait_ms / 1000);
@@ -236,7 +237,7 @@ static void stop_cleanly(struct cf_launcher *launcher)
 	if (!was_running || !fault || launcher->has_warned_of_crash)
 		return;
 	launcher->has_warned_of_crash = true;
-	fprintf(stderr, "%s: warning: the broker crashed with SIG%s while it was shutting down after SIGTERM\n",
+	fprintf(cf_notice(), "%s: warning: the broker crashed with SIG%s while it was shutting down after SIGTERM\n",
 		launcher->program, sigabbrev_np(fault));
 	print_output(launcher);
 }
@@ -337,7 +338,7 @@ static void stop_and_check(struct cf_launcher *launcher, struct kt_err *shutdown
 		kt_fail(shutdown, KT_EPEER, "the broker exited with code %d after SIGTERM, but with %d without plugins",
 			exit_code, launcher->plain_exit_code);
 	if (!launcher->has_warned_of_crash)
-		fprintf(stderr, "%s: warning: %s; its output ends with:\n%s", launcher->program, shutdown->text,
+		fprintf(cf_notice(), "%s: warning: %s; its output ends with:\n%s", launcher->program, shutdown->text,
 			launcher->last_words ? launcher->last_words : "");
 	launcher->has_warned_of_crash = true;
 }
@@ -394,7 +395,7 @@ static void stop_for_good(struct cf_launcher *launcher, bool keeps_logs)
 	else
 		stop_cleanly(launcher);
 	if (is_open(launcher, &(struct kt_err){0}))
-		fprintf(stderr,
+		fprintf(cf_notice(),
 			"%s: warning: %s is still open after the command was stopped; stop the broker yourself\n",
 			launcher->program, launcher->bootstrap);
 	mark_log(launcher);

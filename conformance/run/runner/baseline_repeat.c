@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/nature.h"
@@ -61,7 +62,8 @@ static void restart_launcher(struct cf_runner *runner)
 
 	if (!launcher || !cf_launcher_keeps_address(launcher))
 		return;
-	fputs("conformance run: restarting the broker, to see whether failures with known symptoms recur\n", stderr);
+	fputs("conformance run: restarting the broker, to see whether failures with known symptoms recur\n",
+	      cf_notice());
 	if (cf_bounce_broker(runner->target, false, &err) && err.code != KT_ELIMIT)
 		snprintf(runner->stopped, sizeof runner->stopped, "The broker could not be restarted: %s.", err.text);
 }

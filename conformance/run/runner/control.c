@@ -17,6 +17,7 @@
 
 #include "conformance/base/embed.h"
 #include "conformance/base/match.h"
+#include "conformance/base/notice.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/runner/budget.h"
 #include "conformance/run/session/restart.h"
@@ -428,7 +429,7 @@ void cf_controls_run(const struct cf_runner *runner, json_t *rows)
 	if (controls.unloading.must_restart)
 		cf_run_undo(&controls.unloading, failure, sizeof failure);
 	if (*failure)
-		fprintf(stderr, "conformance run: warning: %s\n", failure);
+		fprintf(cf_notice(), "conformance run: warning: %s\n", failure);
 	cf_run_fini(&controls.unloading);
 	json_decref(controls.table);
 	json_decref(controls.rows);

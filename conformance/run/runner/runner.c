@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "conformance/base/notice.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/execute.h"
 #include "conformance/run/session/deletions.h"
@@ -67,7 +68,7 @@ static bool sweep_run(const struct cf_target *target, const char *run_name, stru
 	bool is_clean = cf_leftovers_sweep(target, run_name, &err);
 
 	if (err.code && strcmp(err.text, warned->text) != 0) {
-		fprintf(stderr, "conformance run: warning: %s\n", err.text);
+		fprintf(cf_notice(), "conformance run: warning: %s\n", err.text);
 		*warned = err;
 	}
 	return is_clean;

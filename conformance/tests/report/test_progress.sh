@@ -26,12 +26,16 @@ if [ -z "${CI:-}" ] && ! script -qec true /dev/null </dev/null; then
 	exit
 fi
 on_terminal() { script -qec "$(printf '%q ' "${run[@]}" "$@")" /dev/null </dev/null; }
+# Sets total to the counter's total, which must be constant and equal to the summary's.
+check_total() {
+	says '[0-9]+ of [0-9]+ cases'
+	total=$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | uniq)
+	equal "the counter's total is the summary's" "$total" "$(grep -aoP '\d+(?= cases on )' "$dir/log")"
+}
 expect 1 'a run on a terminal' on_terminal
-says '[0-9]+ of [0-9]+ cases'
-total=$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | head -n 1)
+check_total
 equal 'the counter counts up to the last case' \
 	"$(grep -aoP "[1-9]\d*(?= of $total cases)" "$dir/log" | uniq | paste -sd ' ')" "$(seq -s ' ' "$total")"
-says "(^|[^0-9])$total cases on "
 check 'each counter is erased' \
 	test "$(grep -acP 'of \d+ cases in \d+ s(, testing \w+)?+(?!\r\x1b\[K)' "$dir/log")" = 0
 says 'fail.* +records\.crc\.flipped-byte'
@@ -39,8 +43,7 @@ omits 'passing cases have no line' 'pass.* +produce\.topics'
 
 only_cases sanity/{target,records}.json produce/codec.lz4.json
 expect 0 'a selection that implies a basic' on_terminal --only produce.codec.lz4
-equal "the counter's total is the summary's" "$(grep -aoP '\d+ of \K\d+(?= cases)' "$dir/log" | uniq)" \
-	"$(grep -aoP '\d+(?= cases on )' "$dir/log")"
+check_total
 
 rules '{"match": {"api": "Produce"}, "action": {"events": [{"stopNode": {"node": 1}}], "close": true}}'
 echo '{"recoveryMs": 1}' >"$dir/impatient.json"

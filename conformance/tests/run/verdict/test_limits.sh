@@ -116,15 +116,18 @@ holds "$result" '.counts.fail == 1 and all(.workflows[]; .grade != "fails")'
 says 'may be the cause:.* CreatePartitions 3 \(topics.grow@v3\)'
 says 'may be the cause:.* OffsetFetch [0-9]+ \(offsets.store.none\)'
 
-start --port 0 --nodes 2 || exit 1
+start_with_crashing_peer() {
+	start --port 0 --nodes 2 || exit 1
+	rules '{"match": {"api": "Produce", "node": 2},
+		"action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
+}
+start_with_crashing_peer
 only_cases sanity/target.json routing/hint.produce.json
-rules '{"match": {"api": "Produce", "node": 2}, "action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
 expect 1 'a crash of another broker' run --profile "$dir/no-recovery.json"
 says '^fail +routing.hint.produce .*crashed .*after Produce'
 says 'broker 2 did not come back'
 
-start --port 0 --nodes 2 || exit 1
-rules '{"match": {"api": "Produce", "node": 2}, "action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
+start_with_crashing_peer
 "$build/conformance" run -b "$bootstrap" --out "$dir/out" >"$dir/interrupted.log" 2>&1 &
 runner=$!
 await 'the run waits for broker 2' grep -q 'broker 2 is down' "$dir/interrupted.log"
@@ -133,8 +136,7 @@ wait $runner
 holds "$result" '.interrupted and .counts.fail == 0 and .counts.inconclusive == 1'
 holds "$result" '.note | startswith("The run was interrupted")'
 
-start --port 0 --nodes 2 || exit 1
-rules '{"match": {"api": "Produce", "node": 2}, "action": {"events": [{"stopNode": {"node": 2}}], "close": true}}'
+start_with_crashing_peer
 "$build/conformance" run -b "$bootstrap" --out "$dir/out" >"$dir/reproduced.log" 2>&1 &
 runner=$!
 has_waited() { [ "$(grep -c 'broker 2 is down' "$dir/reproduced.log")" -ge "$1" ]; }
