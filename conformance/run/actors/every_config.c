@@ -215,8 +215,26 @@ static void poll_values(struct sweep *sweep, json_t *expected, bool only_set, in
 		continue;
 }
 
-/* Many brokers accept and ignore the rare configs, so only a common one counts as lost. */
-static __attribute__((format(printf, 2, 3))) void report_wrong_values(struct sweep *sweep, const char *format, ...)
+/* Whether the last response has the expected values, whatever their source. A null stands for the default. */
+static bool are_in_effect(const struct sweep *sweep, json_t *expected)
+{
+	json_t *described = cf_described_values(sweep->call.out->body, CF_ANY_SOURCE), *value;
+	bool are_all = true;
+	const char *name;
+
+	json_object_foreach (expected, name, value) {
+		json_t *wanted = json_is_null(value) ? value_in(sweep->call.run->target->settings, name) : value;
+
+		are_all &= is_same_value(wanted, value_in(described, name));
+	}
+	json_decref(described);
+	return are_all;
+}
+
+/* Many brokers accept and ignore the rare configs, so only a common one counts as lost. Nothing is lost if only the
+ * source of the values is wrong. */
+static __attribute__((format(printf, 3, 4))) void report_wrong_values(struct sweep *sweep, json_t *expected,
+								      const char *format, ...)
 {
 	struct cf_call *call = &sweep->call;
 	char text[sizeof call->err->text];
@@ -225,10 +243,14 @@ static __attribute__((format(printf, 2, 3))) void report_wrong_values(struct swe
 	va_start(ap, format);
 	vsnprintf(text, sizeof text, format, ap);
 	va_end(ap);
-	if (cf_flag(call->args, "common"))
-		cf_call_lost_state(call, "configs", "%s", text);
-	else
+	if (!cf_flag(call->args, "common")) {
 		cf_call_violation(call, CF_KIND_WRONG_STATE, "%s", text);
+	} else if (are_in_effect(sweep, expected)) {
+		cf_call_wrong_value(call, "configs", "%s", text);
+		call->former_kind = CF_KIND_STATE_LOST;
+	} else {
+		cf_call_lost_state(call, "configs", "%s", text);
+	}
 }
 
 static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)
@@ -237,7 +259,7 @@ static void await_values(struct sweep *sweep, json_t *expected, bool only_set, c
 
 	poll_values(sweep, expected, only_set, change_deadline(&sweep->call));
 	if (list_wrong(sweep, list))
-		report_wrong_values(sweep, "after %s, DescribeConfigs returns %s", change, list);
+		report_wrong_values(sweep, expected, "after %s, DescribeConfigs returns %s", change, list);
 }
 
 static void reset(struct sweep *sweep, json_t *legal)
@@ -332,7 +354,7 @@ static void change_singly(struct sweep *sweep, json_t *expected, const char *nam
 		if (cf_call_ok(call) && !is_same_value(own, value_in(described, other)))
 			note_wrong(sweep, other, value_in(described, other));
 	if (list_wrong(sweep, list))
-		report_wrong_values(sweep, "after only %s was %s, the topic has the wrong overrides %s", name,
+		report_wrong_values(sweep, expected, "after only %s was %s, the topic has the wrong overrides %s", name,
 				    json_is_null(value) ? "deleted" : "set", list);
 	json_decref(described);
 }

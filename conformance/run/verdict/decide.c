@@ -169,6 +169,7 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 	if (cf_is_broker_fault(err->code)) {
 		j.verdict = CF_FAIL;
 		j.kind = out->kind ? out->kind : CF_KIND_UNREADABLE;
+		j.former_kind = out->former_kind;
 	}
 	if (j.verdict == CF_FAIL || j.verdict == CF_UNSUPPORTED)
 		snprintf(j.field, sizeof j.field, "%s", out->field);

@@ -77,7 +77,9 @@ static bool is_former_stage(json_t *known, json_t *difference)
 
 bool cf_had_kind(json_t *difference, enum cf_kind kind)
 {
+	/* Before 0.7.0, a config that was lost without a restart had the kind wrong-state. */
 	return kind == former_kind(difference) ||
+	       (former_kind(difference) == CF_KIND_STATE_LOST && kind == CF_KIND_WRONG_STATE) ||
 	       (cf_row_kind(difference) == CF_KIND_RETRY_OFFSET && kind == CF_KIND_LOST);
 }
 

@@ -3,7 +3,7 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
-only_cases sanity/target.json configs/every.incremental.common-{illegal,singly}.json \
+only_cases sanity/target.json configs/every.incremental.common-{illegal,legal,singly}.json \
 	configs/every.{incremental,replace}.described.json \
 	durability/configs.every-incremental.json
 echo '{"timeoutMs": 1000}' >"$dir/quick.json"
@@ -13,6 +13,11 @@ rule() {
 	echo '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.name": "'"$1"'"}},
 		"action": {'"$2"'}}'
 }
+# source_rule SOURCE: every config is described with this source.
+source_rule() {
+	echo '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.configSource": '"$1"'}}}'
+}
+fails_as() { holds "$result" '[.cases[] | select(.verdict == "fail").kind] | unique == ["'"$1"'"]'; }
 accept='"set": {"responses.errorCode": 0}'
 
 start --port 0 --mutant durability.configs-lost || exit 1
@@ -32,7 +37,7 @@ holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
 rules "$(rule flush.ms '"ackWithoutApply": true')"
 expect 1 'neither do rare configs that are all ignored' only 'durability.*@stop'
 holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
-rules '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.configSource": 5}}}'
+rules "$(source_rule 5)"
 expect 1 'nor overrides that are reported as defaults' only 'durability.*@stop'
 holds "$result" '[.cases[] | select(.verdict == "fail").kind] == ["state-lost"]'
 rules "$(rule '*' '"ackWithoutApply": true')"
@@ -42,6 +47,30 @@ rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.config
 	"action": {"error": "INVALID_REQUEST"}}'
 expect 1 'an override that cannot be deleted' only '*-singly'
 says INVALID_REQUEST
+
+rules "$(source_rule 1)"
+expect 1 'defaults that are reported as overrides lose nothing' only '*-singly' --only '*.common-legal'
+fails_as wrong-value
+says '^  config-admin +limited '
+if thorough; then
+	for source in 1 5; do
+		rules "$(source_rule $source)" "$(rule cleanup.policy '"ackWithoutApply": true')"
+		expect 1 "source $source hides no dropped change" only '*-singly'
+		fails_as state-lost
+	done
+	rules "$(source_rule 5)"
+	expect 1 'overrides that are reported as defaults lose nothing' only '*-singly'
+	fails_as wrong-value
+	"$build/conformance" report "$result" --format baseline |
+		jq 'walk(if . == "wrong-value" then "state-lost" else . end)' >"$dir/former.json"
+	expect 0 'a baseline with the former kind covers that' only '*-singly' --baseline "$dir/former.json"
+	for kind in state-lost wrong-state; do
+		jq --arg kind $kind '.expectedFailures = [{case: "*-singly", kind: $kind, why: "known"}]' \
+			"$dir/quick.json" >"$dir/former.json"
+		expect 0 "so does a profile with the kind $kind" \
+			"$build/conformance" run -b "$bootstrap" --profile "$dir/former.json" --only '*-singly'
+	done
+fi
 
 start --port 0 || exit 1
 rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.name": "flush.ms"}, "times": 1},
