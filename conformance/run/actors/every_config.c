@@ -34,13 +34,15 @@ struct sweep {
 	enum fb_scope scope;
 	int api;
 	const char *stem;
+	json_t *configs;       /* name -> its legal and illegal values; borrowed */
 	char name[CF_ID_SIZE]; /* of the resource of the last request */
 	int created;
-	bool has_ignored;  /* a kept value has not shown in time, so later ones are not waited for */
-	int rejection;	   /* the last error that offer() returned, or 0 */
-	json_t *wrong;	   /* "config=value" for each wrong result */
-	json_t *reported;  /* the names of the configs in the failure, which a baseline compares */
-	bool is_undecided; /* the response to an illegal value had no result */
+	bool has_ignored;      /* a kept value has not shown in time, so later ones are not waited for */
+	int rejection;	       /* the last error that offer() returned, or 0 */
+	json_t *wrong;	       /* "config=value" for each wrong result */
+	json_t *reported;      /* the names of the configs in the failure, which a baseline compares */
+	bool is_undecided;     /* the response to an illegal value had no result */
+	bool has_wrong_source; /* configSource does not show the overrides, so only the values are compared */
 	struct cf_problems problems;
 };
 
@@ -215,24 +217,33 @@ static void poll_values(struct sweep *sweep, json_t *expected, bool only_set, in
 		continue;
 }
 
-/* Whether the last response has the expected values, whatever their source. A null stands for the default. */
-static bool are_in_effect(const struct sweep *sweep, json_t *expected)
+/* The value that is in effect with this override. JSON null stands for no override. */
+static json_t *effect_of(const struct sweep *sweep, const char *name, json_t *override)
+{
+	return json_is_null(override) ? value_in(sweep->call.run->target->settings, name) : override;
+}
+
+/* Whether the last response shows that the changes took effect, although it has the wrong overrides. A config whose
+ * legal value is the default proves nothing, because it has that value after a lost change too. */
+static bool has_only_wrong_source(const struct sweep *sweep, json_t *expected)
 {
 	json_t *described = cf_described_values(sweep->call.out->body, CF_ANY_SOURCE), *value;
-	bool are_all = true;
+	bool are_in_effect = true, has_changed = false;
 	const char *name;
 
 	json_object_foreach (expected, name, value) {
-		json_t *wanted = json_is_null(value) ? value_in(sweep->call.run->target->settings, name) : value;
+		json_t *legal = json_object_get(json_object_get(sweep->configs, name), "legal");
 
-		are_all &= is_same_value(wanted, value_in(described, name));
+		are_in_effect &= is_same_value(effect_of(sweep, name, value), value_in(described, name));
+		has_changed |= cf_mentions(sweep->reported, name) &&
+			       !is_same_value(legal, effect_of(sweep, name, json_null()));
 	}
 	json_decref(described);
-	return are_all;
+	return are_in_effect && has_changed;
 }
 
-/* Many brokers accept and ignore the rare configs, so only a common one counts as lost. Nothing is lost if only the
- * source of the values is wrong. */
+/* Many brokers accept and ignore the rare configs, so only a common one counts as lost. A wrong source loses nothing,
+ * and is set aside so that it hides no loss. */
 static __attribute__((format(printf, 3, 4))) void report_wrong_values(struct sweep *sweep, json_t *expected,
 								      const char *format, ...)
 {
@@ -245,12 +256,24 @@ static __attribute__((format(printf, 3, 4))) void report_wrong_values(struct swe
 	va_end(ap);
 	if (!cf_flag(call->args, "common")) {
 		cf_call_violation(call, CF_KIND_WRONG_STATE, "%s", text);
-	} else if (are_in_effect(sweep, expected)) {
-		cf_call_wrong_value(call, "configs", "%s", text);
-		call->former_kind = CF_KIND_STATE_LOST;
+	} else if (has_only_wrong_source(sweep, expected)) {
+		sweep->has_wrong_source = true;
+		cf_problems_add(&sweep->problems, call,
+				(struct cf_problem){
+					.kind = CF_KIND_WRONG_VALUE, .reason = text, .evidence = call->out->evidence});
 	} else {
 		cf_call_lost_state(call, "configs", "%s", text);
 	}
+}
+
+static void report_wrong_source(struct sweep *sweep)
+{
+	struct cf_call *call = &sweep->call;
+
+	cf_problems_fail_call(&sweep->problems, call, "%s; the values are in effect, but their configSource is wrong",
+			      cf_text(sweep->problems.worst, "reason"));
+	snprintf(call->field, sizeof call->field, "configs");
+	call->former_kind = CF_KIND_STATE_LOST;
 }
 
 static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)
@@ -330,6 +353,12 @@ static void set_and_keep(struct sweep *sweep, json_t *values)
 		sweep->call.run->history->has_kept_config = true;
 }
 
+static bool shows_override(const struct sweep *sweep, json_t *described, const char *name, json_t *override)
+{
+	return is_same_value(sweep->has_wrong_source ? effect_of(sweep, name, override) : override,
+			     value_in(described, name));
+}
+
 /* Sets or deletes one config. If the broker accepts that, `expected` changes too, and must be the topic's overrides. */
 static void change_singly(struct sweep *sweep, json_t *expected, const char *name, json_t *value)
 {
@@ -348,10 +377,11 @@ static void change_singly(struct sweep *sweep, json_t *expected, const char *nam
 	json_object_set(expected, name, value);
 	do {
 		json_decref(described);
-		described = describe(sweep, true);
-	} while (cf_call_ok(call) && !is_same_value(value, value_in(described, name)) && cf_retry_until(deadline));
+		described = describe(sweep, !sweep->has_wrong_source);
+	} while (cf_call_ok(call) && !shows_override(sweep, described, name, value) && cf_retry_until(deadline));
+	json_array_clear(sweep->wrong);
 	json_object_foreach (expected, other, own)
-		if (cf_call_ok(call) && !is_same_value(own, value_in(described, other)))
+		if (cf_call_ok(call) && !shows_override(sweep, described, other, own))
 			note_wrong(sweep, other, value_in(described, other));
 	if (list_wrong(sweep, list))
 		report_wrong_values(sweep, expected, "after only %s was %s, the topic has the wrong overrides %s", name,
@@ -517,6 +547,7 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	json_t *configs = cf_config_values(sweep.scope, cf_flag(args, "common"));
 	json_t *subject = json_pack("{s:I}", "configs", (json_int_t)json_object_size(configs));
 
+	sweep.configs = configs;
 	sweep.wrong = json_array();
 	sweep.reported = json_array();
 	if (!configs)
@@ -531,6 +562,8 @@ int cf_verb_every_config(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		write_back(&sweep);
 	else
 		try_legal(&sweep, configs);
+	if (sweep.has_wrong_source && cf_call_ok(&sweep.call))
+		report_wrong_source(&sweep);
 	/* Cases begin with the common configs. A broker that applies none of those fails the family "configs". */
 	if (cf_flag(args, "keep") && cf_call_ok(&sweep.call) && !run->history->has_kept_config)
 		kt_fail(err, KT_EABSENT, "the broker rejects or ignores all of these topic configs");

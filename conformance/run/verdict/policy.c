@@ -130,6 +130,7 @@ static const struct {
 	{"further requests with", "more Fetch requests"},
 	{"the target does not answer", "the broker no longer responds"},
 	{"and no request awaits", "but no request is waiting"},
+	{"\"only the metadata is new\"", "\"new\""},
 #define CF_X(former, current) {"failed to " former, "failed to " current},
 	CF_FORMER_STAGES(CF_X)
 #undef CF_X

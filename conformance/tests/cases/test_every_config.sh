@@ -52,12 +52,16 @@ rules "$(source_rule 1)"
 expect 1 'defaults that are reported as overrides lose nothing' only '*-singly' --only '*.common-legal'
 fails_as wrong-value
 says '^  config-admin +limited '
+says 'their configSource is wrong'
 if thorough; then
 	for source in 1 5; do
-		rules "$(source_rule $source)" "$(rule cleanup.policy '"ackWithoutApply": true')"
+		rules "$(source_rule $source)" "$(rule retention.ms '"ackWithoutApply": true')"
 		expect 1 "source $source hides no dropped change" only '*-singly'
 		fails_as state-lost
 	done
+	rules "$(rule min.insync.replicas '"ackWithoutApply": true')"
+	expect 1 'a dropped value that equals the default is lost' only '*-singly'
+	fails_as state-lost
 	rules "$(source_rule 5)"
 	expect 1 'overrides that are reported as defaults lose nothing' only '*-singly'
 	fails_as wrong-value
