@@ -358,6 +358,8 @@ static void step_access(const struct cf_step *step, cf_access_fn *visit, void *a
 		every_config_access(args, visit, arg);
 	else if (strcmp(verb, "shareJoin") == 0)
 		share_join_access(args, visit, arg);
+	else if (strcmp(verb, "shareFetch") == 0 && cf_flag(args, "starting"))
+		visit(arg, &(struct cf_access){KW_API_Produce, CF_TOPIC, "$run", "Write", true});
 	else if (strcmp(verb, "group") == 0 || strcmp(verb, "commit") == 0)
 		visit(arg,
 		      &(struct cf_access){*verb == 'g' ? KW_API_JoinGroup : KW_API_OffsetCommit, CF_GROUP,

@@ -44,6 +44,7 @@ holds "$dir/prefix/result.json" '.cases[] | select(.id == "transactions.state.pa
 # An auto-created topic has the broker's defaults, and a compacted one rejects records without a key.
 broker --set auto.create.topics.enable=true --set log.cleanup.policy=compact --set offset.metadata.max.bytes=16
 expect 0 'compaction by default, and little room for metadata' "$build/conformance" run -b "$bootstrap" --seed 1 \
-	--only 'produce.*auto*' --only durability.topics.auto-created@stop --only offsets.store.overwrite
+	--only 'produce.*auto*' --only durability.topics.auto-created@stop --only offsets.store.overwrite \
+	--only share.limits.wait --only share.errors.fenced
 omits 'each of these cases runs' '^unsupported'
 finish
