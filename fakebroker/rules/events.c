@@ -320,6 +320,26 @@ static void apply_feature(struct event *e, const struct fb_features_change *chan
 	kw_arena_fini(&arena);
 }
 
+/* The controller would reject this too, but a test could take that for the rejection that it expects of a rule. */
+static bool check_not_lower(struct event *e, const struct fb_feature_update *update)
+{
+	int feature = fb_feature_find(update->feature);
+	int16_t level = 0;
+
+	if (feature < 0 || update->upgradeType != FB_UPGRADE)
+		return true;
+	pthread_rwlock_rdlock(&e->cluster->lock);
+	level = e->cluster->levels.v[feature];
+	pthread_rwlock_unlock(&e->cluster->lock);
+	if (update->maxVersionLevel < level)
+		kt_fail(&e->err, KT_EUSAGE,
+			"cannot upgrade %s to level %d, because it is already at level %d; start at a lower level%s, "
+			"or use the event \"downgrade\"",
+			fb_feature_name((enum fb_feature)feature), update->maxVersionLevel, level,
+			feature == FB_METADATA_VERSION ? " with --metadata-version" : "");
+	return !e->err.code;
+}
+
 static void update_feature(struct event *e, enum fb_upgrade_type default_type)
 {
 	static const char *const types[] = {"upgrade", "safe", "unsafe", NULL}; /* from FB_UPGRADE on */
@@ -334,7 +354,7 @@ static void update_feature(struct event *e, enum fb_upgrade_type default_type)
 	if (kt_obj_enum(&e->obj, "type", types, &type))
 		update.upgradeType = (int8_t)(FB_UPGRADE + type);
 	kt_obj_bool(&e->obj, "validateOnly", &change.validate_only);
-	if (is_ready(e))
+	if (is_ready(e) && check_not_lower(e, &update))
 		apply_feature(e, &change);
 }
 
