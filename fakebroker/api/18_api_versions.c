@@ -114,6 +114,7 @@ static enum fb_outcome wrong_version(struct fb_request *req)
 
 enum fb_outcome fb_api_versions(struct fb_request *req)
 {
+	const struct kw_ApiVersionsRequest *body = req->body;
 	struct kw_ApiVersionsResponse *response = req->response;
 	struct fb_session *session = req->session;
 	bool ok;
@@ -123,6 +124,9 @@ enum fb_outcome fb_api_versions(struct fb_request *req)
 	response->errorCode = judge(req);
 	if (response->errorCode)
 		return FB_REPLY;
+	if (req->version >= 3 &&
+	    !fb_session_set_software(session, body->clientSoftwareName, body->clientSoftwareVersion))
+		return FB_CLOSE;
 	if (session->state == FB_AUTH_FIRST)
 		session->state = FB_AUTH_HANDSHAKE;
 	pthread_rwlock_rdlock(&req->cluster->lock);

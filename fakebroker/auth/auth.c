@@ -9,6 +9,7 @@
 #include "lib/text/textfile.h"
 #include "lib/wire/arena.h"
 
+const char *const fb_protocol_names[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
 const char *const fb_mechanism_names[FB_NMECHANISMS] = {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"};
 
 enum fb_mechanism fb_mechanism_find(struct kw_str name)
@@ -116,7 +117,7 @@ static int read_name(struct fb_auth *auth, const struct fb_configs *configs, int
 static int read_protocol(struct fb_auth *auth, const struct fb_configs *configs, int32_t node, struct kw_arena *arena,
 			 struct kt_err *err)
 {
-	static const char *const names[] = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"};
+	const char *const *names = fb_protocol_names;
 	struct kw_str map = value_of(configs, node, "listener.security.protocol.map", arena), entry;
 	int32_t n = (int32_t)strlen(auth->name);
 

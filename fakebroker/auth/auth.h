@@ -17,6 +17,8 @@
 /* SecurityProtocol's ids, as brokers register them. */
 enum fb_protocol { FB_PLAINTEXT, FB_SSL, FB_SASL_PLAINTEXT, FB_SASL_SSL };
 
+extern const char *const fb_protocol_names[FB_SASL_SSL + 1];
+
 /* The SCRAM mechanisms have the values of enum ks_scram_hash. */
 enum fb_mechanism { FB_PLAIN, FB_SCRAM_SHA_256, FB_SCRAM_SHA_512, FB_NMECHANISMS };
 

@@ -48,9 +48,10 @@ static int switch_over(struct fb_broker_process *process, struct fb_cluster *nex
 	fb_server_stop(process->server);
 	for (size_t i = 0; i < old->nnodes; i++)
 		fb_server_retag(process->server, &old->nodes[i], &next->nodes[i]);
-	fb_recorder_clear(process->recorder);
 	fb_recorder_keep_whole(process->recorder, false);
+	fb_recorder_keep_frames(process->recorder, false);
 	fb_recorder_set_reader(process->recorder, FB_NO_READER);
+	fb_recorder_clear(process->recorder);
 	process->cluster = next;
 	fb_control_switch(process->control, next);
 	fb_server_restart(process->server, next, err);

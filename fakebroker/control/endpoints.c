@@ -402,6 +402,7 @@ static const struct endpoint {
 	{"POST",   "/v1/hooks/validators", fb_post_remote_validators, {NULL}, false, NULL},
 	{"PUT",    "/v1/hooks/observers", fb_put_remote_observers, {NULL}, false, NULL},
 	{"POST",   "/v1/hooks/observers", fb_post_remote_observers, {NULL}, false, NULL},
+	{"PUT",    "/v1/hooks/frames", fb_put_hook_frames, {NULL}, false, NULL},
 	{"POST",   "/v1/hooks/sync",  fb_post_hooks_sync, {NULL}, false, NULL},
 	{"DELETE", "/v1/hooks",       fb_delete_hooks, {NULL}, false, NULL},
 	{"POST",   "/v1/wait",        post_wait,      {NULL}, false, NULL},

@@ -86,7 +86,7 @@ fb_endpoint_fn fb_get_rules, fb_put_rule, fb_delete_rule, fb_delete_rules, fb_po
 fb_endpoint_fn fb_get_requests, fb_put_requests, fb_delete_requests;
 /* remote_hooks.c */
 fb_endpoint_fn fb_put_remote_validators, fb_post_remote_validators, fb_put_remote_observers, fb_post_remote_observers,
-	fb_post_hooks_sync, fb_delete_hooks;
+	fb_put_hook_frames, fb_post_hooks_sync, fb_delete_hooks;
 /* Is the last POST /v1/hooks/sync complete? */
 bool fb_remote_hooks_synced(struct fb_cluster *cluster);
 /* nodes.c: /v1/advertised-listeners */

@@ -174,6 +174,30 @@ static bool is_retry(struct fb_sender **senders, const struct batch *batch)
 	       fb_senders_add(senders, kw_str(topic_of(batch)), (int32_t)batch->partition, &header);
 }
 
+/* Appends to a list in the exchange's frames, if it has any. */
+static void add_to_frames_take(json_t *exchange, const char *list, json_t *element)
+{
+	json_t *frames = json_object_get(exchange, "frames");
+
+	if (!json_object_get(frames, list))
+		json_object_set_new(frames, list, json_array());
+	json_array_append_new(json_object_get(frames, list), element);
+}
+
+/* The results of a Produce request that got no response. */
+static void add_error_codes(json_t *exchange, const json_t *results)
+{
+	const json_t *topics = json_object_get(results, "responses");
+
+	for (size_t t = 0; t < json_array_size(topics); t++) {
+		const json_t *partitions = json_object_get(json_array_get(topics, t), "partitionResponses");
+
+		for (size_t p = 0; p < json_array_size(partitions); p++)
+			add_to_frames_take(exchange, "errorCodes",
+					   json_integer(number(json_array_get(partitions, p), "errorCode")));
+	}
+}
+
 static void add_produced(json_t *exchange, const json_t *entry, struct fb_sender **senders, struct kt_err *err)
 {
 	struct batches at = {.topics = json_object_get(body_of(entry, "request"), "topicData")};
@@ -182,12 +206,18 @@ static void add_produced(json_t *exchange, const json_t *entry, struct fb_sender
 
 	if (!results)
 		applied = results = body_of(entry, "response");
+	if (!json_object_get(entry, "response"))
+		add_error_codes(exchange, results);
 	while (next_batch(&at, &batch)) {
 		bool is_stored = result_of(applied, &batch) == SUCCEEDED;
 
 		if (is_stored && !is_retry(senders, &batch))
 			add_records(json_object_get(exchange, "produced"), &batch, err);
-		else if (!is_stored && result_of(results, &batch) == FAILED)
+		else if (is_stored)
+			add_to_frames_take(
+				exchange, "duplicates",
+				json_pack("{s:s, s:I}", "topic", topic_of(&batch), "partition", batch.partition));
+		else if (result_of(results, &batch) == FAILED)
 			add_records(json_object_get(exchange, "rejected"), &batch, err);
 	}
 }
@@ -213,6 +243,8 @@ json_t *fb_exchange_to_observe(const json_t *entry, struct fb_sender **senders, 
 				     request ? json_incref(request) : json_object(), "response", response, "produced",
 				     "rejected", "consumed");
 
+	if (json_object_get(entry, "frames"))
+		json_object_set(exchange, "frames", json_object_get(entry, "frames"));
 	if (json_object_get(entry, "responseCut"))
 		kt_fail(err, KT_ELIMIT, "the observers missed a response, because \"wholeResponses\" was switched off");
 	if (has_text(entry, "api", "Produce"))

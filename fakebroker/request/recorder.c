@@ -2,7 +2,9 @@
 
 #include <malloc.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "fakebroker/request/frames_json.h"
 #include "fakebroker/request/recorder_json.h"
 
 /* Of frames in one answer, whose JSON is several times as large: while it is made, the control API answers nobody
@@ -17,7 +19,8 @@ struct fb_recorder {
 	size_t cap, first, n;
 	size_t bytes, max_bytes;
 	uint64_t next_id;
-	atomic_bool keeps_whole;
+	uint64_t cleared;          /* the last id at fb_recorder_clear() */
+	atomic_bool keeps_whole, keeps_frames;
 	uint64_t read;             /* fb_recorder_set_reader() */
 	atomic_bool reader_lags;
 };
@@ -48,11 +51,12 @@ void fb_recorded_fini(struct fb_recorded *r)
 	free(r->principal);
 	json_decref(r->applied);
 	json_decref(r->results);
+	json_decref(r->frames);
 }
 
 static size_t bytes_of(const struct fb_recorded *r)
 {
-	return r->frame->n + r->response_n;
+	return (r->frame->n + r->response_n) * (r->frames ? 3 : 1); /* which has them again, in hex */
 }
 
 static void drop_oldest(struct fb_recorder *recorder)
@@ -178,6 +182,8 @@ struct fb_recorded fb_recorded_of(const struct fb_request *req, const struct kw_
 		r.principal = strdup(req->session->principal.data);
 	if (response)
 		copy_response(&r, response, max_response);
+	if (req->cluster->recorder && req->cluster->recorder->keeps_frames)
+		r.frames = fb_frames_json(req);
 	return r;
 }
 
@@ -246,6 +252,11 @@ static size_t place_after(const struct fb_recorder *recorder, uint64_t id)
 	return id - first < recorder->n ? (size_t)(id - first) : recorder->n;
 }
 
+static size_t first_place(const struct fb_recorder *recorder, const struct fb_record_filter *filter)
+{
+	return place_after(recorder, filter->for_hooks ? filter->after : MAX(filter->after, recorder->cleared));
+}
+
 static const struct fb_recorded *at(const struct fb_recorder *recorder, size_t i)
 {
 	return &recorder->ring[(recorder->first + i) % recorder->cap];
@@ -257,6 +268,7 @@ void fb_recorded_copy(struct fb_recorded *out, const struct fb_recorded *r)
 	fb_frame_ref(out->frame);
 	json_incref(out->applied);
 	json_incref(out->results);
+	json_incref(out->frames);
 	out->reason = r->reason ? strdup(r->reason) : NULL;
 	out->principal = r->principal ? strdup(r->principal) : NULL;
 	out->response = r->response_n ? malloc(r->response_n) : NULL;
@@ -271,7 +283,7 @@ static bool next(struct fb_recorder *recorder, struct fb_record_filter *filter, 
 	bool found = false;
 
 	pthread_mutex_lock(&recorder->lock);
-	for (size_t i = place_after(recorder, filter->after); i < recorder->n && !found; i++) {
+	for (size_t i = first_place(recorder, filter); i < recorder->n && !found; i++) {
 		const struct fb_recorded *r = at(recorder, i);
 
 		filter->after = r->id;
@@ -290,7 +302,8 @@ static bool previous(struct fb_recorder *recorder, const struct fb_record_filter
 	bool found = false;
 
 	pthread_mutex_lock(&recorder->lock);
-	for (size_t i = place_after(recorder, *before - 1); i > 0 && !found; i--) {
+	for (size_t i = place_after(recorder, *before - 1); i > place_after(recorder, recorder->cleared) && !found;
+	     i--) {
 		const struct fb_recorded *r = at(recorder, i - 1);
 
 		*before = r->id;
@@ -340,6 +353,11 @@ uint64_t fb_recorder_keep_whole(struct fb_recorder *recorder, bool whole)
 	return last;
 }
 
+void fb_recorder_keep_frames(struct fb_recorder *recorder, bool frames)
+{
+	recorder->keeps_frames = frames;
+}
+
 uint64_t fb_recorder_last_id(struct fb_recorder *recorder)
 {
 	uint64_t last;
@@ -366,8 +384,9 @@ bool fb_recorder_reader_lags(struct fb_recorder *recorder)
 void fb_recorder_clear(struct fb_recorder *recorder)
 {
 	pthread_mutex_lock(&recorder->lock);
-	while (recorder->n)
+	while (recorder->n && at(recorder, 0)->id <= recorder->read)
 		drop_oldest(recorder);
+	recorder->cleared = recorder->next_id;
 	pthread_mutex_unlock(&recorder->lock);
 }
 
@@ -376,7 +395,7 @@ size_t fb_recorder_count(struct fb_recorder *recorder, struct fb_record_filter *
 	size_t n = 0;
 
 	pthread_mutex_lock(&recorder->lock);
-	for (size_t i = place_after(recorder, filter->after); i < recorder->n; i++)
+	for (size_t i = first_place(recorder, filter); i < recorder->n; i++)
 		n += fb_recorded_matches(at(recorder, i), filter);
 	if (filter->after < recorder->next_id)
 		filter->after = recorder->next_id;

@@ -107,7 +107,9 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 				    decode(&kw_msg_ResponseHeader,
 					   kw_response_header_version(r->api, r->response_version), kw_response(r->api),
 					   r->response_version, r->response + 4, r->response_n - 4, filter));
-	if (filter->results && r->results) {
+	if (filter->for_hooks && r->frames)
+		json_object_set_new(json, "frames", json_deep_copy(r->frames));
+	if (filter->for_hooks && r->results) {
 		json_object_set_new(json, "applied", json_deep_copy(r->applied ? r->applied : r->results));
 		json_object_set_new(json, "results", json_deep_copy(r->results));
 	}

@@ -24,6 +24,7 @@ struct fb_recorded {
 	uint8_t *response;         /* whole frame, size field included, or its beginning; or NULL */
 	size_t response_n;
 	json_t *applied, *results; /* Produce: its results before and after the rules; NULL if `response` has them */
+	json_t *frames;            /* fb_frames_json(), while fb_recorder_keep_frames(); else NULL */
 	bool response_cut;
 	bool authenticating;       /* an unparsed frame before the login, which may be a token */
 };
@@ -35,7 +36,7 @@ struct fb_record_filter {
 	bool newest;               /* of those that match, the last limit ones and not the first */
 	bool bytes;                /* hex beside the JSON */
 	bool whole;                /* every record, also of Fetch responses; the names of topics; the principal */
-	bool results;              /* "applied" and "results" */
+	bool for_hooks;            /* with "applied", "results" and "frames"; also unread ones that were cleared */
 	struct fb_cluster *cluster;            /* with bytes or whole: knows the secrets and the topic ids */
 	const struct fb_wanted_topic *topic;   /* NULL = any; fb_recorder_count() does not look at it */
 };
@@ -59,13 +60,15 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_filter *filter);
 /* Whether later responses are kept beyond FB_RECORDED_RESPONSE bytes. Returns the id of the last request so far. */
 uint64_t fb_recorder_keep_whole(struct fb_recorder *recorder, bool whole);
+/* Whether later entries, also those of held requests, get their `frames`. */
+void fb_recorder_keep_frames(struct fb_recorder *recorder, bool frames);
 uint64_t fb_recorder_last_id(struct fb_recorder *recorder);
 /* Somebody must see every request, and has read those up to this id. The limit of bytes drops no later one. */
 #define FB_NO_READER UINT64_MAX
 void fb_recorder_set_reader(struct fb_recorder *recorder, uint64_t read);
 /* Is that reader so far behind that new requests must wait for it? Cheap. */
 bool fb_recorder_reader_lags(struct fb_recorder *recorder);
-/* Forgets all that are kept; ids go on. */
+/* Forgets all that are kept, but the reader still gets those that it has not read; ids go on. */
 void fb_recorder_clear(struct fb_recorder *recorder);
 /* Number of requests kept that the filter lets through; its limit is not looked at. Moves filter->after up to the last
  * request recorded, so that the next call counts later ones. */

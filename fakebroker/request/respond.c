@@ -37,9 +37,9 @@ void fb_request_report(struct fb_request *req, const struct kw_buf *frame, const
 	req->reported = true;
 	req->response_frame = frame;
 	fb_request_observe(req, frame != NULL, frame ? kw_buf_len(frame) : 0);
-	req->response_frame = NULL;
 	if (req->cluster->recorder)
 		fb_recorder_add(req->cluster->recorder, req, frame, fate);
+	req->response_frame = NULL;
 }
 
 /* For mutants: a second copy of the response, which is not reported. */

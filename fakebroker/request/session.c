@@ -79,8 +79,19 @@ void fb_session_ended(void *arg, struct fb_conn *conn)
 	free(session->share_group);
 	free(session->scram);
 	free(session->user);
+	free(session->software_name);
+	free(session->software_version);
 	free(session);
 	fb_conn_set_session(conn, NULL);
+}
+
+bool fb_session_set_software(struct fb_session *session, struct kw_str name, struct kw_str version)
+{
+	free(session->software_name);
+	free(session->software_version);
+	session->software_name = strndup(name.s, (size_t)name.n);
+	session->software_version = strndup(version.s, (size_t)version.n);
+	return session->software_name && session->software_version;
 }
 
 bool fb_session_set_share_group(struct fb_session *session, struct kw_str id)

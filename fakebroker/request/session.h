@@ -20,6 +20,7 @@ struct fb_session {
 	char *user;                  /* the principal of one that has logged in, else NULL */
 	struct fb_relay *relay;      /* in proxy mode, else NULL */
 	char *share_group;           /* of the last share session that the connection opened, else NULL */
+	char *software_name, *software_version; /* of the client, from ApiVersions; else NULL */
 };
 
 /* fb_server_ops.began, .secured and .ended. A connection has its session in fb_conn_session(). */
@@ -32,6 +33,8 @@ int64_t fb_session_max_idle(struct fb_cluster *cluster, struct fb_node *node);
 
 /* The client is known from now on. Returns 0 or KT_ENOMEM. */
 int fb_session_log_in(struct fb_session *session, const char *user);
+/* False without memory. */
+bool fb_session_set_software(struct fb_session *session, struct kw_str name, struct kw_str version);
 /* False without memory. */
 bool fb_session_set_share_group(struct fb_session *session, struct kw_str id);
 

@@ -7,14 +7,14 @@ void fb_remote_hooks_init(struct fb_remote_hooks *hooks)
 	static char name[] = "hooks";
 
 	pthread_mutex_init(&hooks->holds.lock, NULL);
+	hooks->taken = json_array();
 	hooks->rule.name = name;
 	hooks->rule.refs = 1; /* never given back */
 }
 
 void fb_remote_hooks_fini(struct fb_remote_hooks *hooks)
 {
-	json_decref(hooks->batches);
-	json_decref(hooks->rejected);
+	json_decref(hooks->taken);
 	fb_senders_free(hooks->senders);
 	pthread_mutex_destroy(&hooks->holds.lock);
 }

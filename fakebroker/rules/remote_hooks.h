@@ -19,9 +19,9 @@ struct fb_remote_hooks {
 	struct fb_rule rule; /* in no list and without actions: the rule of these holds */
 	/* Only for the control API's thread: */
 	bool has_validators, has_observers;
-	json_t *batches;	   /* of the request that the validators have now, or NULL */
-	json_t *rejected;	   /* its partitions that fail, in the form of the action "reject" */
-	uint64_t hold_id;	   /* its id */
+	/* The requests that the validators have now, oldest first: {"id", "batches", "rejected"}. "rejected" has the
+	 * partitions that fail, in the form of the action "reject". */
+	json_t *taken;
 	uint64_t delivered;	   /* the id of the last request that the observers have got */
 	uint64_t observed;	   /* ... and have finished */
 	struct fb_sender *senders; /* of the batches that they have got */

@@ -50,6 +50,9 @@ sampled holds "$dir/recording" '.notes | length == 1 and (.[0] | test("^stripped
 sampled holds "$dir/recording" '[.stacks[].frames[] | select(.own).name] | unique == ["[stripped.so]"]'
 record "$dir/symbols.so" even
 sampled holds "$dir/recording" '.notes[0] | test("^symbols.so has no debug information")'
+call PUT profile -d '{"hook": "observer", "classes": "TrafficObserver,Dos"}' >/dev/null
+kcat -L -m 60 -b "$bootstrap" >/dev/null
+equal 'a profile leaves out other classes' "$(call DELETE profile | jq -c '.apis + .stacks')" '[]'
 equal 'a profile is returned once' "$(call DELETE profile | jq -c '[.[][]]')" '[]'
 has_no_timer() { ! grep -qs ID "/proc/$pid/timers"; }
 check 'no timer stays' has_no_timer

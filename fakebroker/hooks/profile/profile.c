@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "fakebroker/hooks/profile/symbols.h"
 #include "kw_messages.h"
@@ -16,9 +17,11 @@ static struct {
 
 static atomic_uint generation; /* counts the profiles, so that a thread joins each once */
 static _Thread_local unsigned joined_generation;
+static _Thread_local char joined_classes[FB_PROFILE_CLASSES_MAX]; /* a copy, so that calls need no lock */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards the sampler, the symbols and the following */
 static bool sampling;
+static char profiled_classes[FB_PROFILE_CLASSES_MAX]; /* empty: all */
 static int64_t deadline;
 static struct kt_err sampler_error;
 
@@ -31,7 +34,7 @@ static void stop(void)
 	fb_sampler_stop();
 }
 
-int fb_profile_start(enum fb_hook_kind kind, bool with_stacks, int seconds, struct kt_err *err)
+int fb_profile_start(enum fb_hook_kind kind, const char *classes, bool with_stacks, int seconds, struct kt_err *err)
 {
 	size_t discarded;
 	int rc;
@@ -45,6 +48,7 @@ int fb_profile_start(enum fb_hook_kind kind, bool with_stacks, int seconds, stru
 	rc = with_stacks ? fb_sampler_start(err) : 0;
 	if (rc == 0) {
 		sampling = with_stacks;
+		snprintf(profiled_classes, sizeof profiled_classes, "%s", classes ? classes : "");
 		deadline = fb_hook_deadline(fb_hook_now(), (int64_t)seconds * MS_PER_SECOND);
 		generation++;
 		fb_profiled_kinds[kind] = true;
@@ -65,17 +69,29 @@ void fb_profile_expire(void)
 
 /* ---- calls ---- */
 
-/* Returns the time at which the call begins. */
-static int64_t begin_call(void)
+/* An entry of the list is a class's name, alone or after its file and '#'. */
+static bool is_listed(const char *list, const char *name)
+{
+	size_t n = strlen(name);
+
+	for (const char *at = strstr(list, name); at && n > 0; at = strstr(at + 1, name))
+		if ((at == list || strchr(", #", at[-1])) && strchr(", ", at[n]))
+			return true;
+	return false;
+}
+
+/* Whether the profile covers a class. A thread's first call joins the profile. */
+static bool covers(const char *name)
 {
 	if (joined_generation != generation) {
 		pthread_mutex_lock(&lock);
 		if (sampling)
 			fb_sampler_add_thread(&sampler_error);
 		joined_generation = generation;
+		memcpy(joined_classes, profiled_classes, sizeof joined_classes);
 		pthread_mutex_unlock(&lock);
 	}
-	return fb_hook_now();
+	return !*joined_classes || is_listed(joined_classes, name);
 }
 
 static void end_call(int key, int calls, int64_t began)
@@ -91,9 +107,12 @@ int fb_profile_observer(const struct kassay_observer_class *class, void *instanc
 {
 	int (*hook)(void *, const struct kassay_exchange *, struct kassay_text *) =
 		produce ? class->observe_produce : class->record;
-	int64_t began = begin_call();
+	int64_t began;
 	int rc;
 
+	if (!covers(class->name))
+		return hook(instance, exchange, why);
+	began = fb_hook_now();
 	fb_sampled_call.frame = (uintptr_t)__builtin_frame_address(0);
 	fb_sampled_call.hook = (uintptr_t)hook;
 	rc = hook(instance, exchange, why);
@@ -105,9 +124,12 @@ int fb_profile_observer(const struct kassay_observer_class *class, void *instanc
 int fb_profile_validator(const struct kassay_validator_class *class, void *instance, const struct kassay_record *record,
 			 struct kassay_verdict *verdict)
 {
-	int64_t began = begin_call();
+	int64_t began;
 	int rc;
 
+	if (!covers(class->name))
+		return class->validate(instance, record, verdict);
+	began = fb_hook_now();
 	fb_sampled_call.frame = (uintptr_t)__builtin_frame_address(0);
 	fb_sampled_call.hook = (uintptr_t)(class->validate);
 	rc = class->validate(instance, record, verdict);

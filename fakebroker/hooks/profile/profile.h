@@ -7,9 +7,11 @@
 
 #include "fakebroker/hooks/plugin.h"
 
-/* Replaces the current profile. It stops by itself after `seconds`, in case its client has gone. Returns 0 or
- * KT_ENOMEM. */
-int fb_profile_start(enum fb_hook_kind kind, bool with_stacks, int seconds, struct kt_err *err);
+enum { FB_PROFILE_CLASSES_MAX = 1024 }; /* bytes of a list of classes, with its NUL */
+
+/* Replaces the current profile. It covers the classes in a list as that of record.validator.classes, or with NULL all
+ * of the kind. It stops by itself after `seconds`, in case its client has gone. Returns 0 or KT_ENOMEM. */
+int fb_profile_start(enum fb_hook_kind kind, const char *classes, bool with_stacks, int seconds, struct kt_err *err);
 /* Stops a profile whose time is over. To be called periodically. */
 void fb_profile_expire(void);
 /* Ends the profile and returns it as a new reference (docs/reference/fakebroker.md); it is empty if none was started.
