@@ -278,9 +278,10 @@ check-doses-change: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh change
 	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-measure-overhead.md
 
-check-java-plugins: $(BUILD)/loadgen
+check-java-plugins: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-java-plugins.sh
-	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/plugins.md
+	@BUILD=$(BUILD) fixtures/scripts/check/check-same-on-kafka.sh
+	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh docs/howto-write-a-java-plugin.md
 	DOWNLOADS=1 BUILD=$(BUILD) fixtures/tests/run_examples.sh README.md
 
 check-upgrade: all

@@ -41,17 +41,22 @@ static json_t *call_agent(struct lg_ruler *ruler, const char *command, struct kt
 static int start_profiler(struct lg_ruler *ruler, bool with_stacks, struct kt_err *err)
 {
 	const char *hook = ruler->target->what == LG_SWITCH_OBSERVER ? "observer" : "validator";
+	const char *classes = ruler->spec->b.classes; /* The broker may run other plugins, in A too. */
 
 	if (ruler->target->control) {
-		json_t *body = json_pack("{s:s, s:b}", "hook", hook, "stacks", with_stacks);
+		json_t *body = json_pack("{s:s, s:s, s:b}", "hook", hook, "classes", classes, "stacks", with_stacks);
 
 		json_decref(lg_control_call(ruler->target->control, "PUT", "/v1/profile", body, err));
 		json_decref(body);
 	} else {
-		char command[64];
+		json_t *command =
+			json_sprintf("kit.agent.profile.%s.%s:%s", hook, with_stacks ? "stacks" : "calls", classes);
 
-		snprintf(command, sizeof command, "kit.agent.profile.%s.%s", hook, with_stacks ? "stacks" : "calls");
-		json_decref(call_agent(ruler, command, err));
+		if (command)
+			json_decref(call_agent(ruler, json_string_value(command), err));
+		else
+			kt_fail(err, KT_ENOMEM, "out of memory");
+		json_decref(command);
 	}
 	return err->code;
 }

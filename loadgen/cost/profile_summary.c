@@ -181,10 +181,11 @@ static json_t *notes_json(const json_t *timed, const json_t *sampled, double sam
 							  "raise --rounds if the plugin's %s per call matter",
 							  lg_figure(per_call, LG_NANOSECONDS).text));
 	if (samples > 0 && sampled_ns < COVERAGE_MIN * hook_ns)
-		json_array_append_new(notes,
-				      json_sprintf("the samples cover only %.0f %% of the time inside the hook, "
-						   "so a hot spot may be missing; see docs/howto-measure-overhead.md",
-						   100 * sampled_ns / hook_ns));
+		json_array_append_new(
+			notes, json_sprintf("the samples cover only %.0f %% of the time inside the hook, "
+					    "so a hot spot may be missing; samples are lost on an overloaded "
+					    "machine, and while a JVM does work of its own, such as clearing an array",
+					    100 * sampled_ns / hook_ns));
 	return notes;
 }
 
