@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,7 +17,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.network.Request;
 
-/** Adds up the acknowledged bytes of each topic, and writes the totals to the file audit.file when it is closed. */
+/** Adds up the acknowledged bytes of each topic, and appends the totals to audit.file when it is closed. */
 public final class ByteAudit implements Observer {
     private final Map<String, Long> bytes = new ConcurrentHashMap<>();
     private int node;
@@ -49,7 +50,8 @@ public final class ByteAudit implements Observer {
     @Override
     public void close(long timeout, TimeUnit unit) {
         try {
-            Files.write(file, totals().entrySet().stream().map(Object::toString).toList());
+            Files.write(file, totals().entrySet().stream().map(Object::toString).toList(),
+                    StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
