@@ -1,3 +1,4 @@
+#include "lib/text/memory.h"
 #include "lib/text/opt.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/cli/commands.h"
@@ -32,6 +33,7 @@ int main(int argc, char **argv)
 			  "interrupted, incomplete or inconclusive"},
 	};
 
+	kt_exit_without_memory();
 	lg_stop_on_signals();
 	return kt_cli_run(&cli, argc, argv);
 }

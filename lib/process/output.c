@@ -25,7 +25,7 @@ void kx_output_put_tail(FILE *to, int output, const char *indent)
 	if (from > 0)
 		strsep(&rest, "\n");
 	if (n > 0 && (!rest || !*rest))
-		fprintf(to, "%s(a line that is too long to mask; see broker.log)\n", indent);
+		fprintf(to, "%s(a line that is too long to show; see broker.log)\n", indent);
 	if (rest)
 		kt_mask_output(rest, CONTEXT_SIZE + KX_TAIL_SIZE - (size_t)(rest - text));
 	for (const char *end = rest ? strchr(rest, '\0') : NULL; rest && (line = strtok_r(rest, "\n", &rest));) {

@@ -131,6 +131,22 @@ int kt_file_make_wait(int fd)
 	return flags < 0 || fcntl(fd, F_SETFL, flags & ~O_NONBLOCK) < 0 ? -1 : 0;
 }
 
+int kt_file_create_private(const char *file, int flags)
+{
+	int fd = open(file, O_WRONLY | O_CREAT | O_CLOEXEC | flags, S_IRUSR | S_IWUSR);
+	struct stat st;
+
+	if (fd < 0 || fstat(fd, &st) || !S_ISREG(st.st_mode))
+		return fd;
+	if (st.st_size == 0) {
+		fchmod(fd, S_IRUSR | S_IWUSR);
+		return fd;
+	}
+	close(fd);
+	errno = EEXIST;
+	return -1;
+}
+
 int kt_file_append(const char *file, struct kt_err *err)
 {
 	int fd = open(file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0666);

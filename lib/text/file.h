@@ -28,6 +28,10 @@ int kt_file_make_wait(int fd);
  * Returns the descriptor, or KT_EFILE. */
 int kt_file_append(const char *file, struct kt_err *err);
 
+/* Opens a file for data that cannot be made again and may be private. `flags` are added to those of open(). A regular
+ * file gets mode 0600, and one that has content is never replaced. Returns the descriptor, or -1 with errno. */
+int kt_file_create_private(const char *file, int flags);
+
 /* Makes a directory, and those above it, as far as they are not there, and sees to it that files can be made in it.
  * KT_EFILE, also when a file has its name. */
 int kt_file_make_dir(const char *path, struct kt_err *err);

@@ -1,6 +1,7 @@
 #include "lib/text/json.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -163,15 +164,21 @@ static bool is_special(const char *file)
 	return lstat(file, &st) == 0 && !S_ISREG(st.st_mode);
 }
 
-static bool write_line(const char *file, const json_t *json, size_t flags)
+static bool write_line(const char *file, const json_t *json, size_t flags, mode_t mode)
 {
-	FILE *out = fopen(file, "w");
+	int fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+	FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
 	bool written = out && json_dumpf(json, out, flags) == 0 && putc('\n', out) != EOF;
 
 	return out && fclose(out) == 0 && written;
 }
 
 int kt_json_write(const char *file, const json_t *json, size_t flags, struct kt_err *err)
+{
+	return kt_json_write_mode(file, json, flags, DEFFILEMODE, err);
+}
+
+int kt_json_write_mode(const char *file, const json_t *json, size_t flags, mode_t mode, struct kt_err *err)
 {
 	char part[PATH_MAX];
 	bool direct = is_special(file), written;
@@ -181,7 +188,7 @@ int kt_json_write(const char *file, const json_t *json, size_t flags, struct kt_
 	if (!direct && snprintf(part, sizeof part, "%s.part", file) >= (int)sizeof part)
 		return kt_fail(err, KT_EFILE, "%s cannot be written: the name is too long", file);
 	errno = 0;
-	written = write_line(direct ? file : part, json, flags);
+	written = write_line(direct ? file : part, json, flags, mode);
 	if (written && (direct || rename(part, file) == 0))
 		return 0;
 	kt_fail(err, KT_EFILE, "%s cannot be written: %s", file, errno ? strerror(errno) : "not UTF-8");

@@ -55,6 +55,8 @@ void kt_json_fini(struct kt_json *doc);
  * What is no regular file, as a pipe, a device or a symbolic link, is written to. json may be NULL, for one that could
  * not be made. Errors: KT_EFILE. */
 int kt_json_write(const char *file, const json_t *json, size_t flags, struct kt_err *err);
+/* The same with the mode of open(). */
+int kt_json_write_mode(const char *file, const json_t *json, size_t flags, mode_t mode, struct kt_err *err);
 
 /* Paths are "$", "$.nodes[0].id", "$.configs["log.dirs"]": a name that is no identifier is a JSON string in
  * brackets. */

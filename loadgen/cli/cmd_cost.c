@@ -30,7 +30,7 @@ static struct {
 	int nrates;
 	double rates[LG_RATES_MAX], max_growth;
 	double margin, window, slice, warm_up;
-	bool json, profile;
+	bool json, profile, shares_topic;
 	struct kt_list options, changes;
 	char **launcher;
 	int nwords;   /* of the launcher */
@@ -132,6 +132,7 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Records"),
 	KT_STR('t', "topic", "NAME", &given.topic,
 	       "topic to write to; it must be new or empty, because its records are deleted (default: cost)"),
+	LG_OPT_SHARED_TOPIC(&given.shares_topic),
 	KT_INT(0, "batch", "N", &given.batch, 1, 10000, "records per request (default 1)"),
 	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "size of a record value in bytes (default 100)"),
 	LG_OPT_RECORDS(given.records),
@@ -255,6 +256,7 @@ static void take_load(struct lg_cost_spec *spec)
 	spec->slice = given.slice > 0 ? given.slice : spec->slice;
 	spec->warm_up_seconds = given.warm_up >= 0 ? given.warm_up : spec->warm_up_seconds;
 	spec->requests.topic = given.topic ? given.topic : spec->requests.topic;
+	spec->requests.shares_topic = given.shares_topic;
 	spec->requests.records = given.batch ? given.batch : spec->requests.records;
 	spec->requests.size = given.size ? given.size : spec->requests.size;
 	spec->profile = given.profile;

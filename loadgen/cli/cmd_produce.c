@@ -98,6 +98,7 @@ static const struct kt_opt options[] = {
 	       "replication factor of the topic that --partitions creates (default 1)"),
 	KT_LIST(0, "config", "NAME=VALUE", &given.configs,
 		"set a config on the topic that --partitions creates; may be repeated"),
+	LG_OPT_SHARED_TOPIC(&plan.shares_topics),
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
 		"records per second; R:R2 ramps linearly from R to R2; if 0 or omitted, send as fast as possible"),

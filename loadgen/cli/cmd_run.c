@@ -17,6 +17,7 @@ static const struct kt_opt options[] = {
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and histogram logs to this directory"),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,
+	LG_OPT_SHARED_TOPIC(&plan.shares_topics),
 	KT_RISKY_FLAG(0, "allow-exec", &given.allow_exec,
 		"let the scenario run the commands of its \"exec\" steps and \"faultCommands\""),
 	KT_GROUP("Options for all phases, in addition to the scenario's settings"),

@@ -28,6 +28,11 @@ kt_opt_fn lg_option_worker, lg_option_start_at, lg_option_control_token;
 	KT_CALL(0, "control-token", "TOKEN", lg_option_control_token, NULL, \
 		"token of a fakebroker's control API (default: $KASSAY_CONTROL_TOKEN)")
 
+#define LG_OPT_SHARED_TOPIC(flag) \
+	KT_RISKY_FLAG(0, "shared-topic", flag, \
+		      "write to a topic even if it has others' records or groups. Their consumers then get test " \
+		      "records, and compaction or retention can remove their records")
+
 #define LG_OPT_ALLOW_ERRORS(list) \
 	KT_STR(0, "allow-errors", "LIST", list, \
 	       "errors to tolerate: retriable, or a list of error names. Data loss still fails the run")

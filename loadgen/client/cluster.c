@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/client/login.h"
+#include "lib/client/others.h"
 #include "lib/config/parse.h"
 #include "lib/wire/errors.h"
 #include "loadgen/workload/clock.h"
@@ -59,6 +60,39 @@ int lg_cluster_open(struct lg_plan *plan, struct kt_err *err)
 }
 
 /* ---- topics ---- */
+
+int lg_cluster_check_topic(struct kc_cluster *cluster, const char *topic, struct kt_err *err)
+{
+	struct kt_err why = {0};
+
+	if (kc_find_others(cluster, topic, NULL, &why) == 0)
+		return 0;
+	return kt_fail(err, why.code, "nothing was written to topic %s: %s%s", topic, why.text,
+		       why.code == KT_EUSAGE ? "; use a topic of your own, or give --shared-topic" : "");
+}
+
+int lg_cluster_check_topics(const struct lg_plan *plan, struct kt_err *err)
+{
+	json_t *topics = json_object(), *unused;
+	struct kc_cluster *cluster = NULL;
+	const char *topic;
+
+	for (int i = 0; i < plan->nphases && !plan->shares_topics; i++) {
+		const struct lg_group_spec *copy = &plan->phases[i].groups[LG_COPY];
+
+		json_object_set_new_nocheck(topics, plan->phases[i].topic, json_null());
+		if (copy->members > 0)
+			json_object_set_new_nocheck(topics, copy->to, json_null());
+	}
+	json_object_foreach(topics, topic, unused)
+		if ((!cluster &&
+		     kc_cluster_open(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, soon(), &cluster, err)) ||
+		    lg_cluster_check_topic(cluster, topic, err))
+			break;
+	kc_cluster_free(cluster);
+	json_decref(topics);
+	return err->code;
+}
 
 /* NULL unless the topic exists and has partitions. */
 static const struct kw_MetadataResponse_MetadataResponseTopic *describe(struct kc_cluster *cluster, const char *topic,

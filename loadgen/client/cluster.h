@@ -11,6 +11,10 @@ struct lg_range {
 
 /* Sets the plan's login and brokers, for the calls below; KT_EUSAGE, KT_ENET when nobody listens there. */
 int lg_cluster_open(struct lg_plan *plan, struct kt_err *err);
+/* KT_EUSAGE if the topic has, or may have, others' records or groups. */
+int lg_cluster_check_topic(struct kc_cluster *cluster, const char *topic, struct kt_err *err);
+/* The same for every topic that the plan writes to, unless it shares them. */
+int lg_cluster_check_topics(const struct lg_plan *plan, struct kt_err *err);
 /* Creates the topic unless it exists: then it is left as it is. */
 int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, struct kt_err *err);
 /* The ranges of all *n partitions, up to the last stable offset. The caller frees *ranges, also after a failure.

@@ -2,59 +2,27 @@
 
 #include <stdlib.h>
 
-#include "lib/client/cluster.h"
+#include "lib/client/configs.h"
 #include "lib/client/http.h"
-#include "lib/client/silence.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
 
-enum { HTTP_OK = 200, SHARE_MS = 2000 };
-
-#define CONTROL_URL "kit.control.url"
-
-/* Only a broker itself describes its configs. */
-static void describe_any_broker(struct kc_cluster *cluster, struct kw_arena *arena, struct lg_properties *configs,
-				struct kt_err *err)
-{
-	const struct kc_node *nodes;
-	size_t n = kc_cluster_nodes(cluster, &nodes);
-	struct kt_err why = {0};
-
-	for (size_t i = 0; i < n; i++) {
-		bool is_last = i + 1 == n;
-		struct kc_conn *conn;
-		char id[16];
-
-		kt_err_init(&why);
-		snprintf(id, sizeof id, "%d", (int)nodes[i].id);
-		if (!is_last && kc_liveness_of(nodes[i].host, nodes[i].port).silent_at)
-			continue;
-		if (kc_cluster_node(cluster, nodes[i].id, kc_now_ms() + (is_last ? LG_ADMIN_MS : SHARE_MS), &conn,
-				    &why))
-			continue;
-		lg_configs_describe(conn, (struct lg_resource){LG_RESOURCE_BROKER, id}, CONTROL_URL,
-				    LG_CONFIG_EFFECTIVE, arena, configs, &why);
-		break;
-	}
-	if (why.code)
-		kt_fail(err, why.code, "%s", why.text);
-}
+enum { HTTP_OK = 200 };
 
 int lg_control_find(const char *bootstrap, const struct kc_login *login, struct kw_arena *arena, const char **url,
 		    struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
-	struct lg_properties configs = {0};
 	struct kc_cluster *cluster;
+	int code;
 
 	if (kc_cluster_open(bootstrap, LG_CLIENT_ID, login, deadline, &cluster, err))
 		return err->code;
-	describe_any_broker(cluster, arena, &configs, err);
-	*url = lg_config_value(&configs, CONTROL_URL);
-	if (!*url || !**url)
+	*url = kc_control_url(cluster, arena, &code, err);
+	if (!*url)
 		kt_fail(err, KT_EVERSION,
 			"the broker does not offer fakebroker's HTTP control API: its "
-			"DescribeConfigs response does not list " CONTROL_URL);
+			"DescribeConfigs response does not list " KC_CONTROL_URL);
 	else
 		kc_control_verify(*url, kc_cluster_id(cluster), err);
 	kc_cluster_free(cluster);

@@ -23,6 +23,7 @@ struct lg_requests {
 	int block;                   /* requests */
 	struct lg_shape shape;       /* keys, headers and payloads */
 	const struct kc_login *login;
+	bool shares_topic;           /* others' groups may use it */
 };
 
 struct lg_traffic;

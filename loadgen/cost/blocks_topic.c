@@ -7,6 +7,7 @@
 #include "loadgen/cost/blocks.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/client/admin.h"
+#include "loadgen/client/cluster.h"
 #include "loadgen/client/dial.h"
 
 static int64_t soon(void)
@@ -176,8 +177,9 @@ int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin,
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (make_topic(blocks, twin, err) == 0 &&
 	    kc_cluster_leader(blocks->cluster, blocks->topic, 0, soon(), soon(), &blocks->conn, err) == 0 &&
-	    find_empty(blocks, 0, err) == 0 && find_replicas(blocks, err) == 0)
-		lg_blocks_check_empty(blocks, err);
+	    find_empty(blocks, 0, err) == 0 && find_replicas(blocks, err) == 0 &&
+	    lg_blocks_check_empty(blocks, err) == 0 && !twin && !blocks->requests->shares_topic)
+		lg_cluster_check_topic(blocks->cluster, blocks->topic, err);
 	return err->code;
 }
 

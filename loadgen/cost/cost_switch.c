@@ -1,8 +1,11 @@
 /* Putting the variants into force, and restoring what was in force before. */
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "lib/text/secret.h"
+#include "lib/validators/options.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
 #include "loadgen/cost/cost.h"
@@ -10,6 +13,7 @@
 #include "loadgen/workload/clock.h"
 
 #define VALIDATORS "record.validator.classes"
+#define MANDATORY "record.validator.mandatory"
 #define OBSERVERS "observer.class.name"
 #define KEEP "observer.keep"
 #define AGENT_STATUS "kit.agent.status"
@@ -302,6 +306,32 @@ int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant
 	return lg_check_validators(blocks, variant, err);
 }
 
+/* An entry is CLASS or CLASS#NAME, and a broker runs one validator of each name. */
+static const char *name_of(const char *entry)
+{
+	return strrchr(entry, '#') ? strrchr(entry, '#') + 1 : entry;
+}
+
+/* A topic cannot switch the broker's own validators off. */
+static int check_not_on_broker(struct lg_switcher *switcher, const struct lg_variant *b, struct kt_err *err)
+{
+	struct kt_err unread = {0};
+	const char *mandatory = describe(switcher->blocks, broker_of(switcher), MANDATORY, &unread);
+	const char *own = mandatory && strcasecmp(mandatory, "false") == 0
+				  ? NULL
+				  : describe(switcher->blocks, broker_of(switcher), VALIDATORS, &unread);
+	char of_broker[PATH_MAX], of_b[PATH_MAX];
+
+	while (kv_list_next(&own, of_broker, sizeof of_broker) > 0)
+		for (const char *list = b->classes; kv_list_next(&list, of_b, sizeof of_b) > 0;)
+			if (*of_b && strcmp(name_of(of_b), name_of(of_broker)) == 0)
+				return kt_fail(err, KT_EUSAGE,
+					       "--validator: the broker runs %s on every topic, so A would run it too; "
+					       "remove it from the broker's " VALIDATORS,
+					       of_b);
+	return 0;
+}
+
 /* ---- saving and restoring ---- */
 
 static struct lg_resource altered_resource(const struct lg_switcher *switcher)
@@ -330,6 +360,8 @@ int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *
 	*switcher = (struct lg_switcher){.target = target, .blocks = blocks};
 	snprintf(switcher->broker, sizeof switcher->broker, "%d", (int)blocks->leader.id);
 	kw_arena_init(&switcher->arena, 16 << 20);
+	if (target->what == LG_SWITCH_VALIDATOR && check_not_on_broker(switcher, b, err))
+		return err->code;
 	if (target->what == LG_SWITCH_VALIDATOR)
 		validator_configs(b, &switcher->arena, &switcher->saved, err);
 	else if (target->control)

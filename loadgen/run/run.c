@@ -54,12 +54,13 @@ static int look_at_topic(const struct lg_plan *plan, struct lg_run_topic *topic,
 
 static int prepare_topics(struct lg_run *run, struct kt_err *err)
 {
-	int rc = 0;
+	int rc;
 
 	run->topics = calloc((size_t)run->plan->nphases, sizeof *run->topics);
 	if (!run->topics)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	list_topics(run);
+	rc = lg_cluster_check_topics(run->plan, err);
 	for (int i = 0; i < run->plan->ntopics && rc == 0; i++)
 		rc = lg_cluster_create(run->plan, &run->plan->topics[i], err);
 	for (int t = 0; t < run->ntopics && rc == 0; t++)

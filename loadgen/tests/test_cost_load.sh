@@ -58,6 +58,11 @@ expect 4 'a validator that is never called' cost --validator JsonSyntax --option
 says 'checked 0 records'
 expect 4 'a validator that accepts an invalid payload' cost --validator AllowAll "${short[@]}" \
 	--invalid-payload-file "$dir/bad"
+validators() { curl -fsS -X PUT "$control/v1/validators" -d "{\"configs\": {\"record.validator.classes\": $1}}"; }
+validators '"Utf8,AllowAll"' >/dev/null
+expect 2 "a validator of the broker's own chain" cost --validator AllowAll "${short[@]}"
+says 'so A would run it too'
+validators null >/dev/null
 
 # One connection to this baseline carries at most 200 requests a second.
 echo '{"a": {"classes": "Dose", "options": {"Dose.shape": "sleep", "Dose.us": "5000"}}}' >"$dir/slow.json"

@@ -48,6 +48,7 @@ static void plan_for(struct lg_plan *plan, struct lg_phase *phase, int64_t recor
 	phase->rate.count = records;
 	phase->properties = (struct lg_properties){2, quick};
 	plan->bootstrap = rd_kafka_mock_cluster_bootstraps(cluster);
+	plan->shares_topics = true; /* the mock cannot list its groups */
 	plan->phases = phase;
 	plan->nphases = 1;
 }

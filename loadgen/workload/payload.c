@@ -15,7 +15,7 @@ enum {
 	P_INTENDED = 40, P_SEED = 48, P_LENGTH = 56, P_CRC = 60, P_FLAGS = 5, P_DIGEST = 28,
 };
 
-#define MAGIC 0x6b734c47u
+#define MAGIC kw_rd32((const uint8_t *)KC_STAMP_MAGIC)
 #define VERSION 2
 
 uint32_t lg_topic_id(const char *name)

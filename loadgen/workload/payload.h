@@ -23,11 +23,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "lib/client/others.h"
+
 #define LG_STAMP_SIZE 64
 /* Record header that carries a stamp (64 bytes, no body) when the value cannot. */
-#define LG_STAMP_HEADER "kassay"
+#define LG_STAMP_HEADER KC_STAMP_HEADER
 /* Last header of a record that a run copied to another topic; see loadgen/group/copier.h. */
-#define LG_COPY_HEADER "kassay-copy"
+#define LG_COPY_HEADER KC_COPY_HEADER
 
 /* Flags: the parts of the record that the stamp vouches for, besides its own bytes. */
 enum {

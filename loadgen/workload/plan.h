@@ -123,6 +123,7 @@ struct lg_plan {
 	const char *bootstrap;       /* host:port[,host:port...]; NULL: not given yet */
 	uint64_t seed;
 	bool verify;
+	bool shares_topics;          /* it may write to topics that have others' data */
 	double verify_at;            /* seconds after the start before which the final read does not begin */
 	double verify_timeout;       /* seconds that the final read waits for an unavailable partition */
 	struct lg_worker worker;
