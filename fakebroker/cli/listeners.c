@@ -3,6 +3,8 @@
 #include "fakebroker/auth/credentials.h"
 #include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/log_line.h"
+#include "fakebroker/proxy/proxy.h"
+#include "lib/text/address.h"
 #include "lib/text/textfile.h"
 
 static int read_listeners(const struct fb_cluster *cluster, struct fb_node *node, struct kt_err *err)
@@ -168,9 +170,63 @@ int fb_add_scram_users(struct fb_cluster *cluster, const struct fb_settings *set
 
 /* ---- ports ---- */
 
+/* Without a truststore, a certificate of any public CA would be accepted. */
+static bool authenticates(const struct fb_auth *listener)
+{
+	return fb_auth_has_sasl(listener) || (listener->needs_certificate && listener->has_truststore);
+}
+
+/* NULL if every client must log in. */
+static const struct fb_auth *find_open_listener(const struct fb_cluster *cluster)
+{
+	for (const struct fb_node *node = cluster->nodes; !node->controller && !node->vacant; node++)
+		for (size_t i = 0; i < node->nlisteners; i++)
+			if (!authenticates(&node->listeners[i]))
+				return &node->listeners[i];
+	return NULL;
+}
+
+/* A port that asks for no login is open to other hosts only if a broker's port is, too. */
+static const char *host_without_login(const struct fb_cluster *cluster, const struct fb_settings *settings)
+{
+	return kt_is_loopback(settings->host) || find_open_listener(cluster) ? settings->host : "127.0.0.1";
+}
+
+const char *fb_control_host(const struct fb_cluster *cluster, const struct fb_settings *settings)
+{
+	if (settings->control_host)
+		return settings->control_host;
+	return settings->control_token ? settings->host : host_without_login(cluster, settings);
+}
+
+int fb_check_exposure(const struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
+{
+	const char *control_host = fb_control_host(cluster, settings);
+	const struct fb_auth *open = find_open_listener(cluster);
+
+	if (open && cluster->proxy && fb_proxy_has_credentials(cluster->proxy) && !kt_is_loopback(settings->host))
+		return kt_fail(err, KT_EUSAGE,
+			       "--host %s would let anyone use the credentials in %s: listen on a loopback address, or "
+			       "make listener %s authenticate clients with SASL or with client certificates and a "
+			       "truststore",
+			       settings->host, settings->command_config, open->name);
+	if ((cluster->proxy || !open) && !kt_is_loopback(control_host) && !settings->control_token)
+		return kt_fail(err, KT_EUSAGE,
+			       "the control API on %s would let anyone read and alter the cluster's traffic: set "
+			       "--control-token, or --control-host 127.0.0.1",
+			       control_host);
+	if (!settings->control_host && control_host != settings->host)
+		fb_log_line(KASSAY_WARN,
+			    "clients must log in, so the control API listens only on %s; set --control-token to "
+			    "open it on %s",
+			    control_host, settings->host);
+	return 0;
+}
+
 static int open_first(struct fb_cluster *cluster, struct fb_node *node, const struct fb_settings *settings,
 		      struct kt_err *err)
 {
+	const char *host = node->controller ? host_without_login(cluster, settings) : settings->host;
 	int index = (int)(node - cluster->nodes);
 	int port = node->controller ? settings->controller_port : settings->port ? settings->port + index : 0;
 	int rc;
@@ -178,8 +234,8 @@ static int open_first(struct fb_cluster *cluster, struct fb_node *node, const st
 	if (port > UINT16_MAX)
 		return kt_fail(err, KT_ERANGE, "--port %d is too high: the port of broker %d would exceed 65535",
 			       settings->port, node->id);
-	snprintf(node->host, sizeof node->host, "%s", settings->advertise);
-	rc = fb_server_listen(cluster->server, settings->host, port, node, &node->port, err);
+	snprintf(node->host, sizeof node->host, "%s", host == settings->host ? settings->advertise : host);
+	rc = fb_server_listen(cluster->server, host, port, node, &node->port, err);
 	node->listeners[0].port = node->port;
 	return rc;
 }

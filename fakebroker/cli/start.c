@@ -106,9 +106,9 @@ int fb_set_control_url(struct fb_cluster *cluster, const char *url, struct kt_er
 
 static int open_control(struct fb_broker_process *process, const struct fb_settings *settings, struct kt_err *err)
 {
-	const char *host = settings->control_host;
-	const struct fb_guard guard = {host ? host : settings->host,
-				       host && !fb_is_any_address(host) ? host : settings->advertise,
+	const char *host = fb_control_host(process->cluster, settings);
+	const struct fb_guard guard = {host,
+				       host != settings->host && !fb_is_any_address(host) ? host : settings->advertise,
 				       settings->control_token};
 	char url[330], address[KT_ADDRESS_MAX];
 	int code = fb_control_new(process->cluster, &guard, settings->control_port, &process->control,
@@ -385,13 +385,17 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 		code = fb_read_listeners(process->cluster, err);
 	if (!code && !settings->check)
 		code = fb_read_advertised(process->cluster, &process->properties, settings, err);
-	if (!code && settings->upstream)
-		code = fb_upstream_check_exposure(process->cluster, settings, err);
+	if (!code && !settings->check)
+		code = fb_check_exposure(process->cluster, settings, err);
 	if (!code)
 		code = open_all_ports(process, settings, err);
 	if (!code)
 		code = fb_bring_up(process, err);
-	return code || !settings->upstream ? code : fb_proxy_discover(process->cluster->proxy, err);
+	if (!code && settings->upstream)
+		code = fb_proxy_discover(process->cluster->proxy, err);
+	if (code)
+		fb_capture_discard(process->capture);
+	return code;
 }
 
 int fb_serve(struct fb_broker_process *process, struct kt_err *err)

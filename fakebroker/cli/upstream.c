@@ -2,7 +2,6 @@
 
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/proxy/proxy.h"
-#include "lib/text/address.h"
 
 enum { DEFAULT_TIMEOUT_MS = 10000 };
 
@@ -105,31 +104,4 @@ int fb_upstream_attach(struct fb_cluster *cluster, const struct fb_settings *set
 		return err->code;
 	warn_of_ignored_configs(&settings->set);
 	return fb_proxy_attach(cluster, &opts, err);
-}
-
-/* Without a truststore, a certificate of any public CA would be accepted. */
-static bool authenticates(const struct fb_auth *listener)
-{
-	return fb_auth_has_sasl(listener) || (listener->needs_certificate && listener->has_truststore);
-}
-
-int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb_settings *settings, struct kt_err *err)
-{
-	const char *control_host = settings->control_host ? settings->control_host : settings->host;
-	const struct fb_node *node = &cluster->nodes[0];
-	bool exposed = fb_proxy_has_credentials(cluster->proxy) && !kt_is_loopback(settings->host);
-
-	for (size_t i = 0; exposed && i < node->nlisteners; i++)
-		if (!authenticates(&node->listeners[i]))
-			return kt_fail(err, KT_EUSAGE,
-				       "--host %s would let anyone use the credentials in %s: listen on a loopback "
-				       "address, or make listener %s authenticate clients with SASL or with client "
-				       "certificates and a truststore",
-				       settings->host, settings->command_config, node->listeners[i].name);
-	if (!kt_is_loopback(control_host) && !settings->control_token)
-		return kt_fail(err, KT_EUSAGE,
-			       "the control API on %s would let anyone read and alter the cluster's traffic: set "
-			       "--control-token, or --control-host 127.0.0.1",
-			       control_host);
-	return 0;
 }

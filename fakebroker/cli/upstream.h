@@ -9,9 +9,5 @@ int fb_upstream_check_options(const struct fb_settings *settings, struct kt_err 
 /* Turns a new cluster into a proxy. */
 int fb_upstream_attach(struct fb_cluster *cluster, const struct fb_settings *settings,
 		       const struct fb_scenario *scenario, struct kt_err *err);
-/* Fails if other hosts could use the proxy's credentials or control API anonymously. Call it before any port is opened.
- */
-int fb_upstream_check_exposure(const struct fb_cluster *cluster, const struct fb_settings *settings,
-			       struct kt_err *err);
 
 #endif

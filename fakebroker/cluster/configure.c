@@ -129,24 +129,30 @@ static const char *broker_config(void *arg, const char *name)
 	return text;
 }
 
-static bool is_mandatory(const struct fb_cluster *cluster, int32_t node)
-{
-	return fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, node, FB_VALIDATOR_PREFIX "mandatory", false);
-}
-
-/* A topic has one chain on all brokers, so a mandatory one must win: else a replica assignment would escape it. */
-static int32_t chain_node(const struct fb_cluster *cluster, int32_t first_replica)
-{
-	for (size_t i = 0; i + 1 < cluster->nnodes; i++)
-		if (!cluster->nodes[i].vacant && is_mandatory(cluster, cluster->nodes[i].id))
-			return cluster->nodes[i].id;
-	return first_replica;
-}
-
 /* The validators that a topic cannot remove; "" if there are none, NULL without memory. */
 static const char *mandatory_classes(struct lookup *lookup)
 {
-	return is_mandatory(lookup->cluster, lookup->node) ? broker_config(lookup, classes_name) : "";
+	bool is_mandatory = fb_configs_long(lookup->cluster->configs, FB_BROKER, KW_NULL_STR, lookup->node,
+					    FB_VALIDATOR_PREFIX "mandatory", true);
+
+	return is_mandatory ? broker_config(lookup, classes_name) : "";
+}
+
+/* A topic has one chain on all brokers, so a mandatory one must win: else that broker's partitions would escape it. */
+static int32_t chain_node(struct fb_cluster *cluster, const struct fb_topic *topic)
+{
+	for (int32_t i = 0; i < topic->npartitions; i++) {
+		struct lookup lookup;
+
+		lookup_init(&lookup, cluster, KW_NULL_STR, topic->partitions[i]->replicas.v[0]);
+		const char *classes = mandatory_classes(&lookup);
+		bool has_chain = !classes || *classes;
+
+		kw_arena_fini(&lookup.arena);
+		if (has_chain)
+			return lookup.node;
+	}
+	return topic->partitions[0]->replicas.v[0];
 }
 
 struct key {
@@ -337,7 +343,7 @@ static int work_out(struct fb_cluster *cluster, struct fb_topic *topic, bool ane
 	read_retention(&lookup, &outcome->retention);
 	read_compaction(&lookup, &outcome->conf, &outcome->compaction);
 	outcome->segmentMs = read_segment_ms(&lookup, outcome->compaction.compacts);
-	lookup.node = chain_node(cluster, lookup.node);
+	lookup.node = chain_node(cluster, topic);
 	code = make_chain(&lookup, outcome, anew, err);
 	kw_arena_fini(&lookup.arena);
 	return code;

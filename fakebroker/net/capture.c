@@ -71,17 +71,13 @@ static void put_packet(struct fb_capture *capture, const struct kw_segment *segm
 /* A pipe without a reader is waited for, in open(). */
 static int open_file(const char *file, void (*waits)(const char *file))
 {
-	enum { FLAGS = O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC };
-	int fd = open(file, FLAGS | O_NONBLOCK, 0600), fault;
+	int fd = kt_file_create_private(file, O_NONBLOCK), fault;
 	struct stat stat_of;
 
 	if (fd < 0 && errno == ENXIO && stat(file, &stat_of) == 0 && S_ISFIFO(stat_of.st_mode)) {
 		waits(file);
-		return open(file, FLAGS, 0600);
+		return kt_file_create_private(file, 0);
 	}
-	/* A recording holds passwords, and an existing file would keep its mode. */
-	if (fd >= 0 && fstat(fd, &stat_of) == 0 && S_ISREG(stat_of.st_mode))
-		fchmod(fd, 0600);
 	if (fd < 0 || kt_file_make_wait(fd) == 0)
 		return fd;
 	fault = errno;
@@ -107,13 +103,23 @@ int fb_capture_new(const char *file, void (*waits)(const char *file), void (*fai
 	capture->file = open_file(file, waits);
 	kw_pcap_head(head);
 	if (capture->file < 0 || kt_file_write(capture->file, &iov, 1) < 0) {
-		kt_fail(err, KT_EFILE, "%s: %s", file, strerror(errno));
+		kt_fail(err, KT_EFILE, "%s: %s", file,
+			errno == EEXIST ? "a recording never replaces a file; remove it, or choose another name"
+					: strerror(errno));
 		fb_capture_free(capture);
 		return KT_EFILE;
 	}
 	capture->size = KW_PCAP_HEAD;
 	*out = capture;
 	return 0;
+}
+
+void fb_capture_discard(struct fb_capture *capture)
+{
+	struct stat st;
+
+	if (capture && ftruncate(capture->file, 0) == 0 && lstat(capture->name, &st) == 0 && S_ISREG(st.st_mode))
+		unlink(capture->name);
 }
 
 void fb_capture_free(struct fb_capture *capture)

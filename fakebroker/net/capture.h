@@ -30,6 +30,8 @@ struct fb_captured {
 int fb_capture_new(const char *file, void (*waits)(const char *file), void (*failed)(const char *text),
 		   struct fb_capture **out, struct kt_err *err);
 /* NULL is allowed. */
+/* Removes the file of a broker that could not start, so that the next start can use its name. Accepts NULL. */
+void fb_capture_discard(struct fb_capture *capture);
 void fb_capture_free(struct fb_capture *capture);
 
 /* A connection begins; fd says who its ends are. */

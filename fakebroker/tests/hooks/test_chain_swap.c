@@ -213,6 +213,7 @@ static void a_refused_start_changes_nothing(void **state)
 	put_chain("{\"topic\": \"t\", \"configs\": {\"record.validator.classes\": \"NonEmptyValue\"}}");
 	pthread_rwlock_wrlock(&cluster->lock);
 	chain = fb_topic_find(cluster, kw_str("t"))->chain;
+	fb_cluster_set_static(cluster, 1, kw_str("record.validator.mandatory"), kw_str("false"), NULL, NULL);
 	assert_int_equal(fb_cluster_set_static(cluster, 1, kw_str("record.validator.classes"), kw_str("NoSuch"), NULL,
 					       NULL), 0);
 	assert_true(fb_topics_reconfigure(cluster, true, &err) < 0);

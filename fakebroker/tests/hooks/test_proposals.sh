@@ -47,7 +47,7 @@ for mode in inline queued; do
 	holds "$dir/messages.json" '[.ProduceRequest, .FetchResponse | .letters | scan("payload")] | length == 200'
 done
 
-start "$dir/scenario.json" --port 0 --set record.validator.mandatory=true \
+start "$dir/scenario.json" --port 0 \
 	--set record.validator.classes=KeyPattern --set 'record.validator.KeyPattern.pattern=^k' || exit 1
 for escape in 'classes": "' 'classes": "AllowAll' 'classes": "AllowAll, KeyPattern' 'KeyPattern.pattern": ".' \
 	'KeyPattern.topics": "other'; do
@@ -101,7 +101,10 @@ says "'a-b' in R is not a valid name"
 rm "$dir/schemas/2.avsc" && echo 'not json' >"$dir/schemas/1.json"
 expect 2 'a malformed JSON schema' "${payload[@]}"
 
-start --port 0 --nodes 2 --node-set 2:record.validator.mandatory=true \
-	--node-set 2:record.validator.classes=RejectAll || exit 1
-expect 0 'no escape by a replica assignment' steps "$(produce '{"key": "k"}' INVALID_RECORD)"
+echo '{"topics": [{"name": "t", "partitions": 2}]}' >"$dir/both.json"
+start "$dir/both.json" --port 0 --nodes 2 --node-set 2:record.validator.classes=RejectAll || exit 1
+for partition in 0 1; do
+	expect 1 "no partition escapes the validator of one of its topic's leaders" \
+		kcat -b "$bootstrap" -P -t t -p $partition "$dir/both.json"
+done
 finish

@@ -331,8 +331,8 @@ static void chains_are_exchanged(void **state)
 	json = http_json(&run, 200, "PUT", "/v1/validators",
 			 "{\"configs\": {\"record.validator.classes\": \"RejectAll\", "
 			 "\"record.validator.RejectAll.text\": \"all\"}}");
-	/* A topic's own goes before. */
-	assert_string_equal(str_at(json, "t.classes"), "RequiredHeader,NonEmptyValue");
+	/* A topic's own follow. */
+	assert_string_equal(str_at(json, "t.classes"), "RejectAll,RequiredHeader,NonEmptyValue");
 	json_decref(json);
 	make_topic(&run, "w");
 	assert_int_equal(send_records(conn, "w", "{'value': 'v'}"), 87);
