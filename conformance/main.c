@@ -3,6 +3,7 @@
 
 #include "conformance/cli/command.h"
 #include "conformance/client/child.h"
+#include "lib/text/memory.h"
 
 static const struct kt_command commands[] = {
 	{.name = "Commands that test a broker"},
@@ -55,6 +56,7 @@ static const struct kt_cli cli = {
 
 int main(int argc, char **argv)
 {
+	kt_exit_without_memory();
 	if (argc == 2 && strcmp(argv[1], CF_CHILD_ARGUMENT) == 0)
 		return cf_child_main();
 	return kt_cli_run(&cli, argc, argv);

@@ -1,5 +1,6 @@
 #include "conformance/base/run_name.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,18 +10,36 @@
 #define MARK "kassay"
 
 enum { STEM_SIZE = sizeof MARK + CF_RUN_NAME_SIZE - 1, INDEX_DIGITS_MAX = 6, HASH_LETTERS = 5, LETTERS = 26 };
-enum { DIGITS = 6, MASK = 0xffffff, LENGTH = CF_RUN_NAME_SIZE - 1 };
+enum { DIGITS = 6, MASK = 0xffffff, LENGTH = CF_RUN_NAME_SIZE - 1, NUMBERS_PER_PROCESS = 1024 };
 
-static void format(char name[CF_RUN_NAME_SIZE], uint32_t number)
+const char *cf_run_name_of(char name[CF_RUN_NAME_SIZE], uint32_t number)
 {
 	uint32_t check = ((number & MASK) + 1) * 0x9e3779b1U >> 8;
 
 	snprintf(name, CF_RUN_NAME_SIZE, "%06x%06x", number & MASK, check);
+	return name;
+}
+
+uint32_t cf_first_run_number(void)
+{
+	static atomic_long first = -1;
+	long unset = -1;
+
+	if (first < 0)
+		atomic_compare_exchange_strong(&first, &unset, cf_random_seed() & MASK);
+	return (uint32_t)first;
 }
 
 void cf_run_name_new(char name[CF_RUN_NAME_SIZE])
 {
-	format(name, (uint32_t)cf_random_seed());
+	static atomic_uint count;
+
+	cf_run_name_of(name, cf_first_run_number() + 1 + count++ % (NUMBERS_PER_PROCESS - 1));
+}
+
+bool cf_run_number_follows(uint32_t number, uint32_t first)
+{
+	return ((number - first) & MASK) < NUMBERS_PER_PROCESS;
 }
 
 /* FNV-1a */
@@ -66,18 +85,22 @@ static bool completes_id(const char *text)
 	       strspn(text + digits + 1, "abcdefghijklmnopqrstuvwxyz") >= HASH_LETTERS;
 }
 
-static bool has_id(const char *name, const char *prefix)
+static bool has_id(const char *name, const char *prefix, struct cf_run_id *id)
 {
 	char expected[STEM_SIZE];
 
 	for (; (name = strstr(name, MARK)) && strlen(name) >= STEM_SIZE - 1; name++) {
-		uint32_t number = 0;
-
+		*id = (struct cf_run_id){0};
 		for (size_t i = 0; i < DIGITS; i++)
-			number = number * 16 + (uint32_t)(name[strlen(MARK) + i] - 'a');
-		format_stem(expected, prefix, number);
-		if (strncmp(name, expected, strlen(expected)) == 0 && completes_id(name + strlen(expected)))
-			return true;
+			id->number = id->number * 16 + (uint32_t)(name[strlen(MARK) + i] - 'a');
+		format_stem(expected, prefix, id->number);
+		const char *index = name + strlen(expected);
+
+		if (strncmp(name, expected, strlen(expected)) != 0 || !completes_id(index))
+			continue;
+		for (size_t i = 0; i < INDEX_DIGITS_MAX && index[i] != 'z'; i++)
+			id->index = id->index * 10 + (index[i] - 'a');
+		return true;
 	}
 	return false;
 }
@@ -127,16 +150,24 @@ const char *cf_skip_underscores(const char *name, const char *prefix)
 	return found > own ? name + found - own : name;
 }
 
-bool cf_created_by_run(const char *name, const char *prefix)
+bool cf_run_id_of(const char *name, const char *prefix, struct cf_run_id *id)
 {
 	char expected[CF_RUN_NAME_SIZE];
 
-	if (has_id(name, prefix))
+	if (has_id(name, prefix, id))
 		return true;
 	name = cf_skip_underscores(name, prefix);
 	if (strncmp(name, prefix, strlen(prefix)) != 0)
 		return false;
 	name += strlen(prefix);
-	format(expected, number_of(name));
-	return strncmp(name, expected, LENGTH) == 0 && name[LENGTH] == '-';
+	id->number = number_of(name);
+	if (strncmp(name, cf_run_name_of(expected, id->number), LENGTH) != 0 || name[LENGTH] != '-')
+		return false;
+	id->index = (int)strtol(name + LENGTH + 1, NULL, 10);
+	return true;
+}
+
+bool cf_created_by_run(const char *name, const char *prefix)
+{
+	return cf_run_id_of(name, prefix, &(struct cf_run_id){0});
 }

@@ -9,6 +9,7 @@
 #include "conformance/cli/setup.h"
 #include "conformance/scan/reader.h"
 #include "lib/client/login.h"
+#include "lib/text/file.h"
 #include "lib/wire/errors.h"
 
 #define PROGRAM "conformance capture"
@@ -32,7 +33,7 @@ static const struct kt_opt options[] = {
 		 "is the log start offset"),
 	KT_INT(0, "batches", "K", &given.batches, 1, INT32_MAX, "number of batches to capture (default: 1)"),
 	KT_FLAG(0, "to-end", &given.to_end, "instead of --batches, read up to the partition's current end"),
-	KT_STR('o', "out", "FILE", &given.out, "file to write, - for standard output (required)"),
+	KT_STR('o', "out", "FILE", &given.out, "new file to write, - for standard output (required)"),
 	KT_END
 };
 
@@ -46,19 +47,22 @@ static const struct kt_cli cli = {
 		"conformance inspect --stored 42.batches",
 	.exits = {
 		[KT_EXIT_OK] = "the batches were written to the file",
-		[KT_EXIT_USAGE] = "invalid usage, or a file that cannot be written",
+		[KT_EXIT_USAGE] = "invalid usage, or a file that exists or cannot be written",
 		[KT_EXIT_ENGINE] = "the broker cannot be reached, or rejects the request",
 		[KT_EXIT_INCOMPLETE] = "the partition has fewer batches than requested, or could not be read to its "
 				       "end",
 	},
 };
 
-/* The file is made when there is something to write. An older file cannot be told from a broker's segment and may be
- * the only copy, so a capture that fails early leaves it alone, and says so. */
+/* The file is made when there is something to write. */
 static int open_out(FILE **f, struct kt_err *err)
 {
-	if (!*f)
-		*f = strcmp(given.out, "-") == 0 ? stdout : fopen(given.out, "wb");
+	if (!*f && strcmp(given.out, "-") == 0)
+		*f = stdout;
+	int fd = *f ? -1 : kt_file_create_private(given.out, 0);
+
+	if (fd >= 0)
+		*f = fdopen(fd, "wb");
 	return *f ? 0 : kt_fail(err, KT_EFILE, "%s: %s", given.out, strerror(errno));
 }
 
@@ -154,9 +158,10 @@ static int capture(struct kc_cluster *cluster, FILE **f, struct kt_err *err)
 		int64_t from = offset;
 
 		got = 0;
-		if (ask(cluster, leader, &cf_fetch_query, &fetch, err) == 0 && fetch.data && open_out(f, err) == 0) {
+		if (ask(cluster, leader, &cf_fetch_query, &fetch, err) == 0 && fetch.data) {
 			end = given.to_end && end == INT64_MAX ? fetch.data->highWatermark : end;
-			got = write_set(&fetch.data->records, *f, &left, &offset, end);
+			if ((fetch.data->records.n > 0 || given.to_end) && open_out(f, err) == 0)
+				got = write_set(&fetch.data->records, *f, &left, &offset, end);
 		}
 		free(fetch.data);
 		if (err->code)
@@ -173,7 +178,6 @@ static int capture_to_file(struct kt_err *err)
 	struct kc_login login = {0};
 	struct kc_cluster *cluster = NULL;
 	int status = KT_EXIT_ENGINE;
-	struct stat older;
 	FILE *f = NULL;
 
 	if (cf_login_load(&login, given.command_config, err))
@@ -186,12 +190,6 @@ static int capture_to_file(struct kt_err *err)
 	if (f && (fflush(f) || ferror(f))) {
 		kt_fail(err, KT_EFILE, "%s: %s", given.out, strerror(errno));
 		status = KT_EXIT_USAGE;
-	}
-	if (!f && strcmp(given.out, "-") != 0 && stat(given.out, &older) == 0 && S_ISREG(older.st_mode)) {
-		struct kt_err note = {0};
-
-		kt_fail(&note, KT_EFILE, "nothing was captured; %s was left unchanged", given.out);
-		kt_complain(PROGRAM, &note);
 	}
 	if (f && f != stdout)
 		fclose(f);
@@ -224,12 +222,14 @@ int cf_command_capture(int argc, char **argv)
 				"limit of %d bytes\n", PROGRAM, TOPIC_MAX);
 		return KT_EXIT_USAGE;
 	}
-	if (stat(given.out, &st) == 0 && S_ISDIR(st.st_mode)) {
+	bool exists = strcmp(given.out, "-") != 0 && stat(given.out, &st) == 0;
+
+	if (exists && S_ISDIR(st.st_mode))
 		kt_fail(&err, KT_EFILE, "%s: is a directory, not a file", given.out);
-		status = KT_EXIT_USAGE;
-	} else {
-		status = capture_to_file(&err);
-	}
+	else if (exists && S_ISREG(st.st_mode) && st.st_size > 0)
+		kt_fail(&err, KT_EFILE, "%s: a capture never replaces a file; remove it, or choose another name",
+			given.out);
+	status = err.code ? KT_EXIT_USAGE : capture_to_file(&err);
 	if (err.code)
 		kt_complain(PROGRAM, &err);
 	return status;

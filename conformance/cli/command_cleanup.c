@@ -3,6 +3,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "conformance/base/run_name.h"
 #include "conformance/cli/setup.h"
 #include "conformance/run/session/acls.h"
 #include "conformance/run/session/journal.h"
@@ -11,7 +12,7 @@
 
 #define PROGRAM "conformance cleanup"
 
-enum { REMOVAL_POLL_MS = 200, WATCH_MS = 1000, STALE_SECONDS = 3600 };
+enum { REMOVAL_POLL_MS = 200, STALE_SECONDS = 3600 };
 
 static struct {
 	const char *bootstrap, *profile, *data;
@@ -26,8 +27,9 @@ static const struct kt_opt options[] = {
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "dry-run", &given.dry_run,
 		"list the leftover ACLs, topics, groups and transactions without removing them"),
-	KT_RISKY_FLAG(0, "force", &given.force,
-		      "clean up even if a run seems active, and revert cluster changes recorded more than an hour ago"),
+	KT_RISKY_FLAG(
+		0, "force", &given.force,
+		"also clean up after runs that may be alive, and revert cluster changes that are over an hour old"),
 	CF_DATA_OPTION(&given.data),
 	KT_END,
 };
@@ -35,7 +37,7 @@ static const struct kt_opt options[] = {
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
-	.about = "Aborts the transactions and deletes the ACLs, groups and topics left behind by runs with the "
+	.about = "Aborts the transactions and deletes the ACLs, groups and topics left behind by dead runs with the "
 		 "same --topic-prefix. They are recognized by their generated names, so your own topics and groups "
 		 "are kept even if they have that prefix. Also reverts the cluster-wide changes of runs that were "
 		 "killed on this machine.",
@@ -48,13 +50,15 @@ static const struct kt_cli cli = {
 					"ACLs that cannot be listed get only a note"),
 			[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 			[KT_EXIT_ENGINE] = "the broker cannot be reached",
-			[KT_EXIT_INCOMPLETE] = "some leftovers could not be listed or removed",
+			[KT_EXIT_INCOMPLETE] =
+				"some leftovers could not be listed or removed, or their run may be alive",
 		},
 };
 
 struct cleanup {
 	const struct cf_target *target;
-	size_t found, failed;
+	json_t *leases;
+	size_t found, failed, kept;
 	struct kt_err acls_unlisted; /* no failure, because only runs with --grant-acls create ACLs */
 };
 
@@ -63,6 +67,16 @@ static void print_line(const char *label, const char *text)
 	printf("%-12s ", label);
 	kt_put_clean(stdout, text);
 	putchar('\n');
+}
+
+/* Counts and prints a leftover that stays because its run may be alive. */
+static bool is_kept(struct cleanup *cleanup, const char *name)
+{
+	if (cf_leases_show_death(cleanup->leases, cleanup->target, name) || given.force)
+		return false;
+	print_line("kept", name);
+	cleanup->kept++;
+	return true;
 }
 
 /* Undoes and finishes the run. Returns true if the leftover is gone. */
@@ -135,9 +149,14 @@ static void await_removal(struct cleanup *cleanup, enum cf_leftover kind, json_t
 static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 {
 	struct kt_err err = {0};
-	json_t *names = cf_leftovers_find(cleanup->target, kind, &err), *name;
+	json_t *all = cf_leftovers_find(cleanup->target, kind, &err), *names = json_array(), *name;
+	char text[CF_TOPIC_NAME_SIZE];
 	size_t i;
 
+	json_array_foreach (all, i, name)
+		if (!is_kept(cleanup, cf_leftover_text(name, text, sizeof text)))
+			json_array_append(names, name);
+	json_decref(all);
 	json_array_foreach (names, i, name)
 		remove_one(cleanup, kind, name);
 	if ((kind == CF_LEFT_TOPIC || kind == CF_LEFT_GROUP) && !given.dry_run && !cleanup->failed &&
@@ -158,6 +177,8 @@ static void remove_acls(struct cleanup *cleanup)
 	size_t i;
 
 	json_array_foreach (acls, i, acl) {
+		if (is_kept(cleanup, cf_text(acl, "resourceName")))
+			continue;
 		print_line("ACL", cf_acl_text(acl, text, sizeof text));
 		cf_run_init(&run, cleanup->target, "", 0);
 		json_array_append(run.acls, acl);
@@ -221,23 +242,6 @@ static void revert_journals(struct cleanup *cleanup)
 	json_decref(journals);
 }
 
-/* A run in progress keeps creating topics, unless all of its cases are waiting. */
-static bool run_is_active(const struct cf_target *target)
-{
-	struct kt_err ignored = {0};
-	json_t *before = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored), *after, *name;
-	bool active = false;
-	size_t i;
-
-	poll(NULL, 0, json_array_size(before) ? WATCH_MS : 0);
-	after = cf_leftovers_find(target, CF_LEFT_TOPIC, &ignored);
-	json_array_foreach (after, i, name)
-		active |= !cf_contains(before, name);
-	json_decref(before);
-	json_decref(after);
-	return active;
-}
-
 static void print_unlisted(const struct cf_target *target, const char *resources, int creating_api, int listing_api)
 {
 	int min, max;
@@ -249,17 +253,10 @@ static void print_unlisted(const struct cf_target *target, const char *resources
 
 static int clean(const struct cf_target *target)
 {
-	struct cleanup cleanup = {.target = target};
+	json_t *topics = cf_leftovers_find(target, CF_LEFT_TOPIC, &(struct kt_err){0});
+	struct cleanup cleanup = {.target = target, .leases = cf_leases_find(target, topics)};
 
-	/* Twice, because the last requests of a killed run may still take effect. */
-	for (int seen = 0; !given.dry_run && !given.force && run_is_active(target);) {
-		if (++seen == 2) {
-			fputs(PROGRAM ": nothing was removed, because a conformance run with the same topic prefix "
-				      "is in progress; wait for it to end, or use --force\n",
-			      stderr);
-			return KT_EXIT_INCOMPLETE;
-		}
-	}
+	json_decref(topics);
 	remove_acls(&cleanup);
 	for (enum cf_leftover kind = 0; kind < CF_LEFTOVER_KINDS; kind++)
 		remove_all(&cleanup, kind);
@@ -274,8 +271,15 @@ static int clean(const struct cf_target *target)
 	if (cleanup.acls_unlisted.code)
 		printf("\nACLs were not checked, so those of a run with --grant-acls may remain: %s",
 		       cleanup.acls_unlisted.text);
+	if (cleanup.kept)
+		printf("\n%zu more were kept, because their run may be alive. A run of another machine counts as dead "
+		       "%d minutes after it was killed; --force removes them now",
+		       cleanup.kept, CF_LEASE_MINUTES + 1);
 	putchar('\n');
-	return cleanup.failed ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+	if (!cleanup.failed && !given.dry_run)
+		cf_leases_forget(cleanup.leases);
+	json_decref(cleanup.leases);
+	return cleanup.failed || (cleanup.kept && !given.dry_run) ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
 int cf_command_cleanup(int argc, char **argv)

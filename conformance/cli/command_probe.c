@@ -1,10 +1,12 @@
 /* probe: what a target can do. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "conformance/cli/command.h"
 #include "conformance/report/report.h"
 #include "conformance/cli/setup.h"
+#include "lib/text/outdir.h"
 #include "lib/text/table.h"
 
 #define PROGRAM "conformance probe"
@@ -24,7 +26,8 @@ static const struct kt_opt options[] = {
 	CF_PREFIX_OPTION(&given.target),
 	KT_FLAG(0, "json", &given.json, "print all probe results as JSON, including API versions and features"),
 	KT_STR(0, "write", "FILE", &given.write,
-	       "save the detected capabilities as a profile, a JSON file for --profile"),
+	       "save the detected capabilities as a profile: a new file, or the one of --profile, whose other members "
+	       "stay"),
 	CF_DATA_OPTION(&given.data),
 	KT_END
 };
@@ -72,12 +75,29 @@ static void print_table(const struct cf_target *target)
 		printf("Not checked: %d of %d capabilities, marked with \"?\".\n", uncertain, CF_NCAPABILITIES);
 }
 
-/* Declares no absence, because an edit of the profile or a test plugin can add the capability. */
-static int write_profile(const struct cf_target *target, const char *bootstrap)
+/* Returns a new copy of the profile that --write replaces, so that what the user wrote stays; or NULL with err. */
+static json_t *earlier_profile(const struct cf_setup *setup, struct kt_err *err)
 {
-	json_t *profile = json_pack("{s:s}", "bootstrap", bootstrap), *claims = json_object();
-	struct kt_err err = {0};
+	struct stat st;
 
+	if (given.profile && kt_same_file(given.profile, given.write))
+		return json_deep_copy(setup->profile.doc.root);
+	if (stat(given.write, &st) || !S_ISREG(st.st_mode) || st.st_size == 0)
+		return json_object();
+	kt_fail(err, KT_EFILE, "%s exists; to update it, give it with --profile too", given.write);
+	return NULL;
+}
+
+/* Declares no absence, because an edit of the profile or a test plugin can add the capability. */
+static int write_profile(const struct cf_setup *setup, const char *bootstrap)
+{
+	const struct cf_target *target = &setup->target;
+	struct kt_err err = {0};
+	json_t *profile = earlier_profile(setup, &err), *claims = json_object();
+	struct stat st = {.st_mode = DEFFILEMODE};
+
+	stat(given.write, &st); /* it may hold a password */
+	json_object_set_new(profile, "bootstrap", json_string(bootstrap));
 	for (int i = 0; i < CF_NCAPABILITIES; i++)
 		if (target->can[i].present)
 			json_object_set_new(claims, cf_capability_name((enum cf_capability)i), json_true());
@@ -87,8 +107,8 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 	json_object_del(claims, cf_capability_name(CF_CAN_SASL));
 	json_object_del(claims, cf_capability_name(CF_CAN_UNPRIVILEGED));
 	json_object_del(claims, cf_capability_name(CF_CAN_GRANT_ACLS));
-	json_object_set_new(profile, "capabilities", claims);
-	if (kt_json_write(given.write, profile, JSON_INDENT(1), &err)) {
+	json_object_update_missing(cf_object_member(profile, "capabilities"), claims);
+	if (err.code || kt_json_write_mode(given.write, profile, JSON_INDENT(1), st.st_mode & DEFFILEMODE, &err)) {
 		kt_complain(PROGRAM, &err);
 	} else {
 		kt_put_clean(stderr, given.write);
@@ -98,6 +118,7 @@ static int write_profile(const struct cf_target *target, const char *bootstrap)
 		kt_put_clean(stderr, given.write);
 		fputc('\n', stderr);
 	}
+	json_decref(claims);
 	json_decref(profile);
 	return err.code ? KT_EXIT_USAGE : KT_EXIT_OK;
 }
@@ -132,7 +153,7 @@ int cf_command_probe(int argc, char **argv)
 	if (status == 0)
 		status = print(&setup.target);
 	if (status == 0 && given.write)
-		status = write_profile(&setup.target, given.bootstrap ? given.bootstrap : setup.profile.bootstrap);
+		status = write_profile(&setup, given.bootstrap ? given.bootstrap : setup.profile.bootstrap);
 	cf_setup_fini(&setup);
 	return status;
 }

@@ -100,10 +100,14 @@ static const struct kt_cli cli = {
 };
 
 /* Returns 0 or the exit code. */
-static int reach_target(struct cf_setup *setup)
+static int reach_target(struct cf_setup *setup, const struct cf_case *cas)
 {
 	int status = cf_setup_target(setup, given.bootstrap, PROGRAM);
 
+	if (status == 0 && cf_case_lacks_permission(cas, &setup->target)) {
+		fputs(PROGRAM ": the case needs " CF_NEEDS_CLUSTER_WIDE "\n", stderr);
+		return KT_EXIT_USAGE;
+	}
 	if (status == 0 && setup->target.note[0])
 		fprintf(stderr, "%s: %s\n", PROGRAM, setup->target.note);
 	if (status == 0)
@@ -129,27 +133,8 @@ static int status_of(json_t *row)
 
 /* ---- incidents ---- */
 
-/* Only the kit's own cases and incidents imply --cluster-wide: a file from a bug report can send anything. */
-static bool is_shipped(const struct cf_suite *suite, json_t *document)
-{
-	char file[PATH_MAX];
-	json_t *incident;
-	bool same;
-
-	for (size_t i = 0; i < suite->ncases; i++)
-		if (json_equal(suite->cases[i]->doc.root, document))
-			return true;
-	if (kw_incident_find(given.data, cf_text(document, "id"), file, NULL))
-		return false;
-	incident = json_load_file(file, 0, NULL);
-	same = json_equal(incident, document);
-	json_decref(incident);
-	return same;
-}
-
-/* As `run` would. document is the file that the case comes from. */
-static int replay(struct cf_setup *setup, const struct cf_case *cas, json_t *document, const char *id, int version,
-		  json_t **row)
+/* As `run` would. */
+static int replay(struct cf_setup *setup, const struct cf_case *cas, const char *id, int version, json_t **row)
 {
 	static const struct kt_list all;
 	struct cf_selection selection = {.only = &all, .skip = &all, .destructive = given.target.destructive};
@@ -158,8 +143,6 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, json_t *doc
 	snprintf(item.instance.id, sizeof item.instance.id, "%.119s", id);
 	item.disabled_by = cf_left_out_by(&selection, &setup->profile, &item.instance);
 	item.disabled = item.disabled_by != NULL;
-	if (!item.disabled && cf_case_declares_cluster_wide(cas) && is_shipped(&setup->suite, document))
-		cf_setup_imply_cluster_wide(setup, PROGRAM);
 	*row = cf_item_run(&item, &setup->target, (uint64_t)given.seed, given.strict);
 	return status_of(*row);
 }
@@ -170,10 +153,10 @@ static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incid
 	int status = KT_EXIT_OK, log = KT_EXIT_OK;
 
 	if (incident->cas)
-		status = replay(setup, incident->cas, incident->doc.root, incident->id, -1, &row);
+		status = replay(setup, incident->cas, incident->id, -1, &row);
 	cf_replay_print_head(incident);
 	if (incident->log_case)
-		log = replay(setup, incident->log_case, incident->doc.root, incident->id, -1, &log_row);
+		log = replay(setup, incident->log_case, incident->id, -1, &log_row);
 	bool log_decides = !incident->cas || (!status && log && cf_row_verdict(log_row) != CF_UNSUPPORTED);
 
 	cf_replay_print_outcome(incident, row, log_row, log_decides);
@@ -196,7 +179,7 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 		kt_complain(PROGRAM, &err);
 		status = KT_EXIT_USAGE;
 	} else {
-		status = reach_target(setup);
+		status = reach_target(setup, incident.cas ? incident.cas : incident.log_case);
 		if (status == 0)
 			status = replay_loaded(setup, &incident);
 	}
@@ -268,9 +251,9 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 	}
 	id = cf_text(doc.root, "id");
 	at = strstr(id, "@v");
-	status = reach_target(setup);
+	status = reach_target(setup, cas);
 	if (status == 0)
-		status = replay(setup, cas, cas->doc.root, id, at ? (int)strtol(at + 2, NULL, 10) : -1, &row);
+		status = replay(setup, cas, id, at ? (int)strtol(at + 2, NULL, 10) : -1, &row);
 	if (row) {
 		int counts[CF_NVERDICTS] = {0};
 
@@ -302,7 +285,7 @@ static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
 	for (size_t i = 0; i < n && !cf_interrupted; i++) {
 		json_t *row = NULL;
 
-		replay(setup, cas, cas->doc.root, instances[i].id, instances[i].version, &row);
+		replay(setup, cas, instances[i].id, instances[i].version, &row);
 		print_case(setup, row, counts);
 		json_decref(row);
 	}
@@ -320,7 +303,7 @@ static int replay_case(struct cf_setup *setup, const char *file)
 	if (cf_case_load_foreign(file, &setup->suite, &cas, &err))
 		kt_complain(PROGRAM, &err);
 	else
-		status = reach_target(setup);
+		status = reach_target(setup, cas);
 	if (status == 0)
 		status = replay_instances(setup, cas);
 	cf_case_free(cas);
@@ -425,6 +408,9 @@ static int replay_recorded(struct cf_setup *setup, const char *path, struct cf_i
 	if (status)
 		return status;
 	cf_catch_signals();
+	cf_lease_take(&setup->lease, &setup->target);
+	if (!setup->target.cluster_wide)
+		cf_lease_publish(&setup->lease);
 	cf_sandbox_init(&sandbox, &setup->target, &cf_interrupted);
 	status = is_capture ? replay_capture(setup, input, &sandbox, &err) : replay_data(path, input, &sandbox, &err);
 	if (sandbox.has_conflict)

@@ -52,6 +52,9 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Cases"),
 	KT_STR(0, "policy", "FILE", &given.policy,
 	       "test your own rules for records and configs, from this JSON file, instead of Kafka's"),
+	KT_RISKY_FLAG(0, "shared-topic", &given.target.shared_topic,
+		"let --policy write to a named topic that has others' records; compaction or retention can then remove "
+		"them"),
 	KT_LIST(0, "only", "GLOB", &given.only,
 		"run only cases whose id matches, such as records.codec.* or *@v9; may be repeated"),
 	KT_LIST(0, "skip", "GLOB", &given.skip, "skip cases whose id matches this glob; they are reported as disabled"),
@@ -110,7 +113,7 @@ static const struct kt_cli cli = {
 		 "(such as produce or consume) work. By default it changes only its own topics, groups and "
 		 "transactions, and removes them again.\n\n"
 		 "With a COMMAND, it starts and stops the broker itself, and restarts it with SIGTERM and with SIGKILL "
-		 "to test durability. It also runs storm.*, whose load reaches any cluster behind COMMAND. "
+		 "to test durability. "
 		 "Without an address, COMMAND is a launcher: it uses $KASSAY_BROKER_PORT and "
 		 "$KASSAY_BROKER_DIR, accepts --set NAME=VALUE, and prints \"ready bootstrap=HOST:PORT\". With "
 		 "--origin proposal, a launcher also gets the configs that load the test plugins.",
@@ -133,7 +136,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_OK] = "every case had the expected result",
 		[KT_EXIT_VERDICT] = "a case failed unexpectedly, an expected failure passed, a --require workflow does "
 				    "not work, or a case in the --baseline file is no longer tested",
-		[KT_EXIT_USAGE] = "invalid usage, an invalid file, or a glob that matches no case",
+		[KT_EXIT_USAGE] = "invalid usage, an invalid file, a glob that matches no case, or a run that would "
+				  "change others' data",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
 		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none of the selected cases could be run, or the run "
 				       "was interrupted or reached its time limit",
@@ -202,7 +206,7 @@ static void check_setup(struct cf_session *session, struct cf_runner *runner)
 		return;
 	cf_row_name_rule(session->setup_crash);
 	cf_session_on_row(session, session->setup_crash);
-	if (cf_recover(runner->target, &cf_interrupted, &err))
+	if (cf_recover(runner->target, &cf_interrupted, &err) || cf_may_risk_crash(runner->target, &err))
 		snprintf(runner->stopped, sizeof runner->stopped, "%s The run stopped: %s.", session->setup_note,
 			 err.text);
 }
@@ -249,6 +253,8 @@ static void run_cases(struct cf_session *session)
 	cf_session_complete(session, rows,
 			    cf_run_note(&runner, rows, session->setup_crash ? session->setup_note : NULL, interrupted),
 			    interrupted || session->lost);
+	if (runner.is_exhausted)
+		json_object_set_new(session->result, "exit", json_integer(KT_EXIT_ENGINE));
 	json_decref(rows);
 }
 
@@ -283,10 +289,10 @@ static int reach_target(struct cf_session *session)
 	cf_trail_begin(&trail, &setup->target);
 	trail.announces_waits = true;
 	status = cf_setup_target(setup, given.command ? session->launcher.bootstrap : given.bootstrap, PROGRAM);
-	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, &err))
+	if (status == 0 && !given.dry_run && cf_items_lack_permission(&session->items, &setup->target))
+		kt_fail(&err, KT_EUSAGE, "the selected cases need " CF_NEEDS_CLUSTER_WIDE);
+	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, given.target.shared_topic, &err))
 		status = KT_EXIT_USAGE;
-	if (status == 0 && given.only.n > 0 && cf_selects_only_cluster_wide(&session->items))
-		cf_setup_imply_cluster_wide(setup, PROGRAM);
 	if (status == 0 && !given.dry_run) {
 		cf_warn_of_leftovers(&setup->target, PROGRAM);
 		cf_setup_begin(setup, PROGRAM);
@@ -404,6 +410,7 @@ int cf_command_run(int argc, char **argv)
 		run_cases(&session);
 		status = cf_session_tell(&session);
 	}
+	cf_lease_release(&session.setup.lease);
 	session.launcher.is_in_a_hurry = cf_interrupted == CF_TIME_IS_UP;
 	cf_launcher_fini(&session.launcher, status != 0);
 	json_decref(session.result);

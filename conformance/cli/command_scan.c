@@ -172,7 +172,8 @@ static int write_incident(const struct cf_scan *scan, struct kt_err *err)
 	    cf_excerpt_finish(scan->excerpt, "cannot write the incident file", err) == 0)
 		incident = cf_excerpt_to_incident(scan->excerpt, &asked, &no_configs, masking, err);
 	/* A script that has saved an invalid record finds the kept offsets in the file. */
-	if (incident && kt_json_write(given.incident, incident, JSON_INDENT(2), err) == 0 &&
+	if (incident &&
+	    kt_json_write_mode(given.incident, incident, JSON_INDENT(2), cf_incident_mode(masking), err) == 0 &&
 	    (!given.json || scan->excerpt->offset >= 0))
 		notes = cf_incident_notes(scan->excerpt, incident, masking, given.incident);
 	json_array_foreach (notes, i, note)

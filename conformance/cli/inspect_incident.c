@@ -89,7 +89,7 @@ static int save(const struct cf_incident_request *request, int status, struct kt
 
 	if (!incident)
 		return KT_EXIT_USAGE;
-	if (cf_incident_write(request->file, incident, err) == 0 && !is_rejection(request) &&
+	if (cf_incident_write(request->file, incident, request->masking, err) == 0 && !is_rejection(request) &&
 	    strcmp(request->file, "-") != 0) {
 		if (request->excerpt->offset >= 0)
 			print_notes(position_notes(request->excerpt));

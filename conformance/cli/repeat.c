@@ -21,6 +21,8 @@ int cf_repeat_add_target(struct kt_list *words, const struct cf_target_options *
 		failed |= kt_list_add(words, "--destructive");
 	if (options->cluster_wide)
 		failed |= kt_list_add(words, "--cluster-wide");
+	if (options->shared_topic)
+		failed |= kt_list_add(words, "--shared-topic");
 	if (options->command_config)
 		failed |=
 			cf_repeat_add_path(words, "--command-config", options->command_config, storage->command_config);

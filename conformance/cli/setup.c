@@ -15,6 +15,7 @@
 #include "conformance/run/runner/unprivileged.h"
 #include "conformance/run/session/run.h"
 #include "conformance/suite/globs.h"
+#include "conformance/target/others.h"
 #include "conformance/target/probe_hooks.h"
 #include "conformance/target/release.h"
 #include "lib/client/http.h"
@@ -283,17 +284,8 @@ int cf_setup_target(struct cf_setup *setup, const char *bootstrap, const char *p
 	if (cf_target_probe(&setup->target, bootstrap, &setup->profile, &err) || fit_profile(setup, &err))
 		return exit_code_of(&err, program);
 	warn_of_ignored_plugins(&setup->target, program);
+	setup->target.is_own = cf_target_is_own(&setup->target);
 	return 0;
-}
-
-void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program)
-{
-	if (setup->target.cluster_wide || setup->profile.cluster_wide == CF_CLAIMS_ABSENT)
-		return;
-	setup->target.cluster_wide = setup->target.own_names_only = true;
-	fprintf(stderr,
-		"%s: warning: only cluster-wide cases are selected, so they run as if --cluster-wide were given; "
-		"they can affect other users of the cluster\n", program);
 }
 
 void cf_warn_of_leftovers(const struct cf_target *target, const char *program)
@@ -378,10 +370,13 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 	setup->target.limits->stop = &cf_interrupted;
 	setup->target.journaled = true;
 	return_large_blocks();
+	cf_lease_take(&setup->lease, &setup->target);
 	if (cf_calibrate(&setup->target, &setup->profile, &err))
 		fprintf(stderr, "%s: warning: cannot read the broker's default topic configs (%s); cases may fail if "
 				"they differ from Kafka's defaults\n",
 			program, err.text);
+	if (!err.code)
+		cf_lease_publish(&setup->lease);
 	if (setup->profile.replication_factor > 1 && setup->profile.replication_factor != given_factor)
 		fprintf(stderr, "%s: the cluster demands replicated topics, so the replication factor is %d\n", program,
 			setup->profile.replication_factor);
@@ -401,6 +396,7 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 
 void cf_setup_fini(struct cf_setup *setup)
 {
+	cf_lease_release(&setup->lease);
 	cf_java_close(setup->profile.java);
 	setup->profile.java = NULL;
 	cf_target_fini(&setup->target);

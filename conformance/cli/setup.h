@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/run/session/lease.h"
 #include "conformance/target/launcher.h"
 #include "conformance/target/target.h"
 
@@ -13,6 +14,7 @@ struct cf_setup {
 	struct cf_suite suite;
 	struct cf_profile profile;
 	struct cf_target target;
+	struct cf_lease lease;
 	const char *profile_file;     /* or NULL */
 	json_t *topic_configs;        /* that the profile borrows */
 	const struct cf_items *items; /* the selected cases, or NULL if they are not known */
@@ -25,7 +27,7 @@ struct cf_target_options {
 	const char *java_client;
 	struct kt_list topic_configs;
 	int replication_factor;
-	bool cluster_wide, destructive, grant_acls;
+	bool cluster_wide, destructive, grant_acls, shared_topic;
 };
 
 #define CF_PREFIX_OPTION(to) \
@@ -53,8 +55,11 @@ struct cf_target_options {
 	KT_INT(0, "replication-factor", "N", &(to)->replication_factor, 1, INT16_MAX,                           \
 	       "replication factor of the test topics (default: 1, or what is accepted)"),                      \
 	KT_RISKY_FLAG(0, "cluster-wide", &(to)->cluster_wide,                                                   \
-		"let cases register brokers and change broker configs and feature levels; this can delete the " \
-		"records of other topics. It is sometimes implied; --dry-run shows what would change")
+		"let cases register brokers, change broker configs and feature levels, and go on after a "      \
+		"crash; this can delete the records of other topics. --dry-run shows what would change")
+
+/* Completes "the case needs" or "the cases need". */
+#define CF_NEEDS_CLUSTER_WIDE "--cluster-wide, which " CF_CLUSTER_WIDE_RISK "; nothing was written"
 
 /* Replaces login by the settings of a --command-config file, unless file is NULL. */
 int cf_login_load(struct kc_login *login, const char *file, struct kt_err *err);
@@ -74,11 +79,9 @@ char **cf_take_command(int *argc, char **argv);
  * goes to broker.log in `out`, unless that is NULL. 0 or the exit code. */
 int cf_setup_launch(struct cf_setup *setup, struct cf_launcher *launcher, const char *bootstrap, char **command,
 		    const char *out, const char *program);
-/* Allows cluster-wide changes, with a warning, because the user has asked for such cases by name. */
-void cf_setup_imply_cluster_wide(struct cf_setup *setup, const char *program);
 /* Warns of the topics and cluster-wide changes that other runs have left. */
 void cf_warn_of_leftovers(const struct cf_target *target, const char *program);
-/* Prepares to run cases: catches signals, starts the undo journal and calibrates the target. */
+/* Prepares to run cases: catches signals, takes a lease, starts the undo journal and calibrates the target. */
 void cf_setup_begin(struct cf_setup *setup, const char *program);
 /* Set by SIGINT, SIGTERM, SIGHUP and SIGPIPE after cf_catch_signals(). Running cases end and clean up. */
 extern atomic_int cf_interrupted;

@@ -47,10 +47,10 @@ static int start(struct child *child, json_t *job, const struct kc_login *login,
 	return code ? kt_fail(err, KT_ESYS, "cannot start the librdkafka client process: %s", strerror(code)) : 0;
 }
 
-static json_t *follow(const struct child *child, int64_t stage_ms)
+static json_t *follow(const struct child *child, int64_t stage_ms, const atomic_int *stop)
 {
 	bool hung;
-	json_t *report = cf_stages_follow(child->output, stage_ms, &hung);
+	json_t *report = cf_stages_follow(child->output, stage_ms, stop, &hung);
 	int status = 0;
 
 	if (hung)
@@ -62,7 +62,7 @@ static json_t *follow(const struct child *child, int64_t stage_ms)
 	return report;
 }
 
-json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *err)
+json_t *cf_child_run(json_t *job, const struct kc_login *login, const atomic_int *stop, struct kt_err *err)
 {
 	struct child child = {0};
 	struct kt_err unusable = {0};
@@ -72,5 +72,5 @@ json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *e
 	if (login->sasl && login->mechanism == KC_OAUTHBEARER)
 		json_object_set(job, "oauth", login->oauth_settings);
 	json_object_set_new(job, "lacksRoot", json_boolean(kc_login_lacks_root(login)));
-	return start(&child, job, login, err) ? NULL : follow(&child, cf_integer(job, "stageMs", 0));
+	return start(&child, job, login, err) ? NULL : follow(&child, cf_integer(job, "stageMs", 0), stop);
 }

@@ -15,6 +15,7 @@
 #define KASSAY_CONFORMANCE_CHILD_H
 
 #include <jansson.h>
+#include <stdatomic.h>
 
 #include "lib/client/login.h"
 
@@ -22,7 +23,7 @@
 
 /* Adds the login to the job, runs it, and returns a new object: the members of the last line, "stages" ([{"stage",
  * "ms"}]), "slowestStageMs" and "log". A hang or a crash is a "failure". NULL with err if no child can be started. */
-json_t *cf_child_run(json_t *job, const struct kc_login *login, struct kt_err *err);
+json_t *cf_child_run(json_t *job, const struct kc_login *login, const atomic_int *stop, struct kt_err *err);
 
 /* A kc_property_fn that sets a member of the JSON object `properties`. */
 int cf_add_property(void *properties, const char *name, const char *value, struct kt_err *err);

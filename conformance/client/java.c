@@ -220,7 +220,7 @@ static void await_start(struct cf_java *java, struct jvm *jvm, const struct job 
 	bool hung;
 
 	json_decref(java->client);
-	java->client = cf_stages_follow(start->output, START_MS, &hung);
+	java->client = cf_stages_follow(start->output, START_MS, NULL, &hung);
 	if (json_object_get(java->client, "release"))
 		return;
 	pthread_mutex_lock(&jvm->lock);
@@ -356,7 +356,8 @@ static void conclude(struct cf_java *java, struct jvm *jvm, struct job *job, jso
 	pthread_mutex_unlock(&java->lock);
 }
 
-json_t *cf_java_run(struct cf_java *java, json_t *job, const struct kc_login *login, struct kt_err *err)
+json_t *cf_java_run(struct cf_java *java, json_t *job, const struct kc_login *login, const atomic_int *stop,
+		    struct kt_err *err)
 {
 	struct kt_err unusable = {0};
 	char *line = cf_java_job_line(job, login, &unusable);
@@ -371,7 +372,7 @@ json_t *cf_java_run(struct cf_java *java, json_t *job, const struct kc_login *lo
 	free(line);
 	if (!jvm)
 		return NULL;
-	json_object_update_new(report, cf_stages_follow(running.output, cf_integer(job, "stageMs", 0), &hung));
+	json_object_update_new(report, cf_stages_follow(running.output, cf_integer(job, "stageMs", 0), stop, &hung));
 	conclude(java, jvm, &running, report, hung);
 	return report;
 }

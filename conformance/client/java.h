@@ -13,6 +13,7 @@
 #define KASSAY_CONFORMANCE_CLIENT_JAVA_H
 
 #include <jansson.h>
+#include <stdatomic.h>
 
 #include "lib/client/login.h"
 
@@ -24,6 +25,7 @@ struct cf_java *cf_java_open(const char *path, struct kt_err *err);
 void cf_java_close(struct cf_java *java);
 
 /* As cf_child_run(). Threads may share `java`. */
-json_t *cf_java_run(struct cf_java *java, json_t *job, const struct kc_login *login, struct kt_err *err);
+json_t *cf_java_run(struct cf_java *java, json_t *job, const struct kc_login *login, const atomic_int *stop,
+		    struct kt_err *err);
 
 #endif

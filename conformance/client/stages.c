@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <spawn.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -10,10 +11,11 @@
 #include "lib/client/client.h"
 
 /* The application reports its own timeouts with more detail, so it gets GRACE_MS longer. */
-enum { GRACE_MS = 3000, MAX_LOG_LINES = 40, LINE_SIZE = 8192 };
+enum { GRACE_MS = 3000, MAX_LOG_LINES = 40, LINE_SIZE = 8192, STOP_POLL_MS = 100 };
 
 struct follower {
 	int output;
+	const atomic_int *stop;
 	char line[LINE_SIZE];
 	size_t used;
 	int64_t stage_start;
@@ -74,7 +76,7 @@ static void take_line(struct follower *follower, char *line)
 	json_decref(message);
 }
 
-/* Returns false if a stage takes too long. */
+/* Returns false if a stage takes too long, or the run is stopped. */
 static bool read_to_end(struct follower *follower, int64_t stage_ms)
 {
 	for (;;) {
@@ -82,9 +84,9 @@ static bool read_to_end(struct follower *follower, int64_t stage_ms)
 		int64_t left = follower->stage_start + stage_ms + GRACE_MS - kc_now_ms();
 		char *end;
 
-		if (left <= 0)
+		if (left <= 0 || (follower->stop && *follower->stop))
 			return false;
-		if (poll(&readable, 1, (int)left) <= 0)
+		if (poll(&readable, 1, (int)MIN(left, STOP_POLL_MS)) <= 0)
 			continue;
 		ssize_t count =
 			read(follower->output, follower->line + follower->used, sizeof follower->line - follower->used);
@@ -102,14 +104,19 @@ static bool read_to_end(struct follower *follower, int64_t stage_ms)
 	}
 }
 
-json_t *cf_stages_follow(int output, int64_t stage_ms, bool *hung)
+json_t *cf_stages_follow(int output, int64_t stage_ms, const atomic_int *stop, bool *hung)
 {
 	struct follower follower = {.output = output,
+				    .stop = stop,
 				    .stage_start = kc_now_ms(),
 				    .report = json_pack("{s:[{s:s}], s:[]}", "stages", "stage", "start", "log")};
 
 	*hung = !read_to_end(&follower, stage_ms);
 	end_stage(&follower);
+	if (stop && *stop && !json_object_get(follower.report, "records"))
+		json_object_update_missing_new(follower.report,
+					       json_pack("{s:b, s:s}", "abandoned", true, "failure",
+							 "the run was stopped before the client ended"));
 	return follower.report;
 }
 

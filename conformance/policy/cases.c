@@ -14,8 +14,8 @@ EMBED(cf_policy_templates, "conformance/policy/cases.json");
 
 static struct cf_verb *all_verbs(void)
 {
-	const struct cf_verb own[] = {cf_use_topic_verb, cf_enable_verb, cf_samples_verb,
-				      cf_offer_verb,	 cf_route_verb,	 {0}};
+	const struct cf_verb own[] = {
+		cf_use_topic_verb, cf_enable_verb, cf_disable_verb, cf_samples_verb, cf_offer_verb, cf_route_verb, {0}};
 	struct cf_verb *verbs;
 	size_t n = 0;
 
@@ -40,6 +40,8 @@ static bool applies(const char *group, const struct cf_rule *rule)
 		{"derived", rule->derived.n > 0},
 		{"records", rule->kind == CF_RULE_RECORDS},
 		{"ownTopic", rule->kind == CF_RULE_RECORDS && !rule->topic},
+		{"brokerWide", rule->kind == CF_RULE_RECORDS && !rule->topic && !json_object_size(rule->topic_config) &&
+				       !json_object_get(rule->all->legal_configs, CF_VALIDATOR_CLASSES)},
 		{"tombstones", rule->tombstones.n > 0 && !rule->topic}, /* they could delete a key of a named topic */
 		{"topicConfig", json_object_size(rule->topic_config) > 0},
 		{"creation", rule->kind != CF_RULE_RECORDS && rule->kind != CF_RULE_NAME},
@@ -144,10 +146,10 @@ int cf_rules_install(struct cf_rules *rules, const char *file, struct cf_suite *
 	while (suite->ncases > 0)
 		cf_case_free(suite->cases[--suite->ncases]);
 	suite->ninstances = 0;
+	json_object_update_missing(rules->legal_configs, profile->topic_configs);
 	for (size_t i = 0; i < rules->n; i++)
 		add_cases(suite, &rules->v[i], groups, err);
 	json_decref(groups);
-	json_object_update_missing(rules->legal_configs, profile->topic_configs);
 	profile->topic_configs = rules->legal_configs;
 	profile->topic_template = rules->topic_template;
 	profile->partitions = rules->partitions;

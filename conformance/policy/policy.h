@@ -12,8 +12,9 @@
  * borrow from the rules. */
 int cf_rules_install(struct cf_rules *rules, const char *file, struct cf_suite *suite, struct cf_profile *profile,
 		     struct kt_err *err);
-/* Fails unless each named topic exists and no group uses it. It only reads. */
-int cf_rules_check_topics(const struct cf_rules *rules, const struct cf_target *target, struct kt_err *err);
+/* Fails unless each named topic exists and no group uses it. Only a shared one may have others' records. */
+int cf_rules_check_topics(const struct cf_rules *rules, const struct cf_target *target, bool are_shared,
+			  struct kt_err *err);
 /* Fails if the cluster rejects the run's topics for a reason that the rules do not test. Call it after calibration. */
 int cf_rules_check_creation(const struct cf_rules *rules, struct cf_target *target, struct kt_err *err);
 /* Adds the member "policy" to a result that has its cases, unless there are no rules. */

@@ -1,4 +1,4 @@
-/* useTopic, enable, samples and offer: they choose the partitions and the samples for offer.c. */
+/* useTopic, enable, disable, samples and offer: they choose the partitions and the samples for offer.c. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -146,6 +146,24 @@ static int enable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out,
 		kt_fail(err, KT_EABSENT, "topicConfig cannot be set on an existing topic: %s",
 			kw_error_name(cf_error_code(out->subject)));
 	json_decref(change);
+	return err->code;
+}
+
+/* A policy that rejects such a topic closes the route, so the case goes on with the topic that it has. */
+static int disable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+{
+	const char *topic = CF_TOPIC_NAME(run->target, cf_text(args, "topic"));
+	json_t *configs = json_pack("{s:s}", CF_VALIDATOR_CLASSES, "");
+
+	out->fate = CF_NO_CONNECTION;
+	if (create_on(run, run->target->broker_id, topic, configs, err) == 0) {
+		cf_run_set(run, "topic", json_string(topic));
+	} else if (run->setup_error == KW_ERR_POLICY_VIOLATION || run->setup_error == KW_ERR_INVALID_CONFIG) {
+		run->setup_error = 0;
+		run->met.obstacle = CF_NO_OBSTACLE;
+		kt_err_init(err);
+	}
+	json_decref(configs);
 	return err->code;
 }
 
@@ -306,6 +324,10 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		kt_fail(err, KT_EABSENT, "the case needs two partitions with the same leader");
 	if (!err->code)
 		cf_offer_run(&offer, args, out, err);
+	if (cf_flag(args, "switchedOff") && cf_at(out->subject, "stored[0]"))
+		snprintf(err->text, sizeof err->text,
+			 "an invalid record is stored on a topic with an empty " CF_VALIDATOR_CLASSES "; set "
+			 "record.validator.mandatory=true on the brokers, or let a policy reject that topic config");
 	return end_offer(&offer, out, err);
 }
 
@@ -315,6 +337,7 @@ static const struct cf_arg offer_args[] = {
 	{"requests", CF_ARG_ARRAY, true, "see offer.h; the first request names every log that the step uses"},
 	{"pipelined", CF_ARG_BOOL, false, "true: send all requests before reading a response"},
 	{"eachBroker", CF_ARG_BOOL, false, "true: repeat the requests on each broker"},
+	{"switchedOff", CF_ARG_BOOL, false, "true: the topic's validators were removed, which a failure names"},
 	{"producerId", CF_ARG_INT, false, "producer id of the batches"},
 	{"producerEpoch", CF_ARG_INT, false, "producer epoch of the batches"},
 	{"transactionalId", CF_ARG_STR, false, "transactional id of the requests"},
@@ -325,6 +348,8 @@ static const struct cf_arg offer_args[] = {
 const struct cf_verb cf_use_topic_verb = {"useTopic", topic_args, use_topic, false, "finds or creates the topic", true};
 const struct cf_verb cf_enable_verb = {
 	"enable", topic_args, enable_rule, false, "creates a topic, then sets topicConfig", false};
+const struct cf_verb cf_disable_verb = {
+	"disable", topic_args, disable_rule, false, "creates a topic without validators", false};
 const struct cf_verb cf_samples_verb = {"samples", samples_args, send_samples, false, "sends each sample alone", true};
 const struct cf_verb cf_offer_verb = {"offer", offer_args, send_requests, false, "sends samples and reads them back",
 				      true};

@@ -7,7 +7,8 @@
 /* Of the topics for a record rule, unless another rule gives the number. */
 enum { CF_RECORD_PARTITIONS = 2 };
 
-extern const struct cf_verb cf_use_topic_verb, cf_enable_verb, cf_samples_verb, cf_offer_verb, cf_route_verb;
+extern const struct cf_verb cf_use_topic_verb, cf_enable_verb, cf_disable_verb, cf_samples_verb, cf_offer_verb,
+	cf_route_verb;
 
 static inline json_t *cf_topic_metadata_request(const char *topic, bool creates)
 {

@@ -215,7 +215,14 @@ bool cf_preflight_write_html(FILE *out, json_t *result)
 	if (json_is_object(json_object_get(result, "rollback"))) {
 		fputs("<h2>Finalizing and rollback</h2>\n<div class=\"target\"><p>", out);
 		put_finalizing(out, result);
-		cf_xml_wrap(out, "</p><pre>", finalize_command(result), "</pre></div>\n");
+		bool is_held = *finalize_command(result) && !cf_flag(json_object_get(result, "finalize"), "ready");
+
+		if (is_held)
+			fputs("</p><p><b>The cluster is not ready to finalize.</b> That cannot be undone, so first "
+			      "upgrade every node and fix the findings, and then run preflight again.",
+			      out);
+		cf_xml_wrap(out, is_held ? "</p><pre># not ready: " : "</p><pre>", finalize_command(result),
+			    "</pre></div>\n");
 	}
 	fputs("<h2>Not checked</h2>\n<ul>\n", out);
 	json_array_foreach (json_object_get(result, "notChecked"), i, item) {

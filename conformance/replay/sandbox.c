@@ -582,6 +582,7 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 
 	if (sandbox->isolated)
 		cf_run_undo(&sandbox->run, failure, sizeof failure);
+	sandbox->run.target->limits->has_leftovers |= *failure != '\0';
 	if (*failure)
 		fprintf(stderr, "conformance replay: cleanup failed (run `%s` to retry): %s\n",
 			sandbox->run.target->profile->cleanup, failure);

@@ -141,7 +141,7 @@ static void put_headline(FILE *out, json_t *result, bool named)
 static void put_cause(FILE *out, const struct column *column, json_t *cause)
 {
 	json_t *cases = json_object_get(cause, "cases"), *verdict = cf_cause_verdict(cause);
-	json_t *rerun = cf_priority_rerun(cause, "");
+	json_t *rerun = cf_priority_rerun(column->result, cause, "");
 
 	fprintf(out, "<li><b>%zu</b><div>", json_array_size(cases));
 	if (verdict) {
@@ -196,7 +196,7 @@ static void put_clients(FILE *out, json_t *result)
 
 static void put_priority(FILE *out, const struct column *column, json_t *cause)
 {
-	json_t *title = cf_priority_title(cause), *rerun = cf_priority_rerun(cause, "");
+	json_t *title = cf_priority_title(cause), *rerun = cf_priority_rerun(column->result, cause, "");
 
 	cf_xml_wrap(out, "<li><strong data-grade=\"", cf_text(cause, "grade"), "\">");
 	cf_xml_wrap(out, "", title ? json_string_value(title) : "", "</strong><span class=\"why\">");

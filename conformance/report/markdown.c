@@ -175,7 +175,7 @@ static void put_priorities(FILE *out, json_t *result)
 		cf_markdown_put(out, "<br>", cf_text(cause, "summary"), "");
 		if (*cf_text(cause, "witness"))
 			cf_markdown_put(out, "<br>", cf_text(cause, "witness"), "");
-		put_text_take(out, "<br>Rerun: ", cf_priority_rerun(cause, ""));
+		put_text_take(out, "<br>Rerun: ", cf_priority_rerun(result, cause, ""));
 		fputc('\n', out);
 	}
 	json_decref(first);

@@ -44,16 +44,6 @@ static void add_access(void *arg, const struct cf_access *access)
 		plan->topics++;
 }
 
-/* Without --cluster-wide, such a case only lists its rules. */
-static bool tries_shared_configs(const struct cf_case *cas)
-{
-	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++)
-		if (strcmp(step->verb->name, "configRules") == 0 &&
-		    cf_config_type_is_shared(cf_text(step->args, "type")))
-			return true;
-	return false;
-}
-
 static void add_item(struct plan *plan, const struct cf_item *item, const struct cf_target *target)
 {
 	struct cf_judgement why_not;
@@ -65,7 +55,7 @@ static void add_item(struct plan *plan, const struct cf_item *item, const struct
 		return;
 	}
 	plan->id = item->instance.id;
-	if (tries_shared_configs(item->instance.cas)) {
+	if (cf_case_tries_shared_configs(item->instance.cas)) {
 		plan->withheld += !target->cluster_wide;
 		if (!target->cluster_wide)
 			return;

@@ -49,7 +49,7 @@ json_t *cf_priority_title(json_t *cause)
 }
 
 /* A run that has written a bug report has also written a script for each failed case. */
-json_t *cf_priority_rerun(json_t *cause, const char *dir)
+json_t *cf_priority_rerun(json_t *result, json_t *cause, const char *dir)
 {
 	json_t *id = json_object_get(cause, "only");
 	char path[PATH_MAX], word[PATH_MAX];
@@ -61,5 +61,6 @@ json_t *cf_priority_rerun(json_t *cause, const char *dir)
 				    kt_shell_word(json_string_value(id), word, sizeof word));
 	snprintf(path, sizeof path, "%s%sfailures/%s/repeat.sh", dir, *dir && dir[strlen(dir) - 1] != '/' ? "/" : "",
 		 json_string_value(id));
-	return json_sprintf("sh %s", kt_shell_word(path, word, sizeof word));
+	return json_sprintf("sh %s%s", kt_shell_word(path, word, sizeof word),
+			    cf_mentions(json_object_get(result, "repeat"), "--") ? " -- COMMAND" : "");
 }

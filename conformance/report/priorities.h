@@ -11,6 +11,6 @@ json_t *cf_priorities(json_t *causes);
 /* Return new strings: the consequence and the number of cases; how to run the example again, or NULL. `dir` is the
  * run's output directory, or "" for a path within it. */
 json_t *cf_priority_title(json_t *cause);
-json_t *cf_priority_rerun(json_t *cause, const char *dir);
+json_t *cf_priority_rerun(json_t *result, json_t *cause, const char *dir);
 
 #endif

@@ -384,7 +384,7 @@ static void print_total(FILE *out, json_t *result)
 	put(out, ", seed ", cf_text(result, "seed"), "\n");
 }
 
-static void print_priority(FILE *out, json_t *cause, size_t number, const char *dir)
+static void print_priority(FILE *out, json_t *result, json_t *cause, size_t number, const char *dir)
 {
 	fprintf(out, "  %zu. ", number);
 	print_line_take(out, "", cf_priority_title(cause));
@@ -395,7 +395,7 @@ static void print_priority(FILE *out, json_t *cause, size_t number, const char *
 		put(out, "     ", cf_text(cause, "witness"), "\n");
 	print_report_path(out, "     ", cause, dir);
 	if (!*cf_text(cause, "report") || !is_screen(out))
-		print_line_take(out, "     rerun: ", cf_priority_rerun(cause, dir));
+		print_line_take(out, "     rerun: ", cf_priority_rerun(result, cause, dir));
 }
 
 static void print_other_causes(FILE *out, size_t count, const char *dir)
@@ -442,7 +442,7 @@ static void print_priorities(FILE *out, json_t *result, const char *dir)
 	if (json_array_size(first) > 0)
 		fputs("\nFix first:\n", out);
 	json_array_foreach(first, i, cause)
-		print_priority(out, cause, i + 1, dir);
+		print_priority(out, result, cause, i + 1, dir);
 	if (json_array_size(first) > 0)
 		print_other_causes(out, others, dir);
 	if (json_array_size(first) > 0 && !*dir)

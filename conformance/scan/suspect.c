@@ -11,7 +11,7 @@
 /* A stuck partition falls behind the others, so those with the most records left are compared. */
 enum { PARTITIONS_MAX = 8, LOOKBACK = 100, PREDECESSORS_MIN = 2 };
 enum { HEADERS_SHOWN = 20, NAME_SHOWN = 100, DATA_SHOWN = 400, LINE_SIZE = 4096 };
-enum { VALUE_SHOWN = 200, BASIC_NAMES_MAX = 4 };
+enum { BASIC_NAMES_MAX = 4 };
 
 struct suspect {
 	struct cf_reader reader;
@@ -39,29 +39,14 @@ static void read_around(struct cf_scan *scan, struct cf_reader *reader, int32_t 
 
 /* ---- showing the record ---- */
 
-/* Scans run on a schedule and write to logs, so valid records are private. The exception is a record that the user has
- * selected by partition and offset when nothing is invalid: the start of its value and a few names are shown. */
+/* Scans run on a schedule and write to logs, so valid records are private. Of a record that the user has selected by
+ * partition and offset when nothing is invalid, a few names are shown. */
 static bool is_selected(const struct suspect *suspect)
 {
 	const struct cf_scan *scan = suspect->scan;
 
 	return scan->offset > 0 && suspect->offset == scan->offset && scan->totals.invalid == 0 &&
 	       (scan->partition >= 0 || scan->topic.npartitions == 1);
-}
-
-static void show_value_start(const struct suspect *suspect, struct kw_bytes value)
-{
-	char text[LINE_SIZE];
-
-	if (value.n < 0)
-		snprintf(text, sizeof text, "a null value");
-	else if (value.n > 0 && kp_is_text(value.p, (size_t)value.n))
-		snprintf(text, sizeof text, "the value %.*s%s", MIN(value.n, VALUE_SHOWN), (const char *)value.p,
-			 value.n > VALUE_SHOWN ? "..." : "");
-	else
-		snprintf(text, sizeof text, "a binary value of %d bytes", (int)value.n);
-	kt_mask_output(text, sizeof text);
-	cf_scan_report_note(suspect->scan->report, "the record at offset %" PRId64 " has %s", suspect->offset, text);
 }
 
 /* `label` is such as "the key ". Takes `decoded`, which is shown if the data is no text. */
@@ -88,11 +73,8 @@ static void show_record(const struct suspect *suspect, const struct cf_record *r
 	const struct cf_scan *scan = suspect->scan;
 	char time[CF_TIME_SIZE], label[sizeof "the header =" + NAME_SHOWN];
 
-	if (!scan->shows_records) {
-		if (is_selected(suspect))
-			show_value_start(suspect, item->value);
+	if (!scan->shows_records)
 		return;
-	}
 	cf_scan_report_note(scan->report,
 			    "in partition %d, the first record to read is at offset %" PRId64
 			    ", with the timestamp %s and %d header%s, in a batch of %zu bytes",

@@ -436,11 +436,3 @@ bool cf_case_changes_only_levels(const struct cf_case *cas)
 	cf_case_access(cas, find_other_write, &found);
 	return !found;
 }
-
-bool cf_case_declares_cluster_wide(const struct cf_case *cas)
-{
-	for (size_t i = 0; i < cas->nneeds; i++)
-		if (strcmp(cas->needs[i], "registration") == 0 || strcmp(cas->needs[i], "controller") == 0)
-			return true;
-	return cas->exclusive || cas->destructive;
-}

@@ -50,7 +50,5 @@ bool cf_is_config_type(json_int_t type);
 bool cf_case_changes_cluster(const struct cf_case *cas);
 /* Whether feature levels are all that such a case changes. */
 bool cf_case_changes_only_levels(const struct cf_case *cas);
-/* Whether the case announces such changes: it is exclusive or destructive, or needs the controller. */
-bool cf_case_declares_cluster_wide(const struct cf_case *cas);
 
 #endif

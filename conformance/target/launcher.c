@@ -13,7 +13,9 @@
 #include "conformance/target/link.h"
 #include "conformance/target/resend.h"
 #include "lib/process/output.h"
+#include "lib/text/file.h"
 #include "lib/text/opt.h"
+#include "lib/text/secret.h"
 
 /* The command may have to build or download the broker first. */
 enum { LISTEN_MS = 300000 };
@@ -242,32 +244,32 @@ static void stop_cleanly(struct cf_launcher *launcher)
 	print_output(launcher);
 }
 
-/* A command that writes to /dev/stderr opens the file again, which truncates it. */
-static void mark_log(const struct cf_launcher *launcher)
+static int open_log(struct cf_launcher *launcher, const char *dir, struct kt_err *err)
 {
-	if (launcher->has_log && !has_text_at(fileno(launcher->output), 0, CF_BROKER_LOG_MARK))
-		dprintf(fileno(launcher->output), CF_BROKER_LOG_MARK "\n");
+	char path[PATH_MAX];
+	int fd = cf_path(path, sizeof path, "%s/broker.log", dir) ? kt_file_create_private(path, 0) : -1;
+
+	launcher->log = fd < 0 ? NULL : fdopen(fd, "w");
+	if (!launcher->log)
+		return kt_fail(err, KT_EFILE, "cannot write the broker's output to %s: %s", path, strerror(errno));
+	dprintf(fd, CF_BROKER_LOG_MARK "\n");
+	return 0;
 }
 
 int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_err *err)
 {
-	char path[PATH_MAX] = "a temporary file";
-
 	if (is_open(launcher, err))
 		kt_fail(err, KT_EUSAGE,
 			"%s accepts connections before the broker is started; stop what listens there, or leave out "
 			"`-- COMMAND` to test it",
 			launcher->bootstrap);
-	if (err->code)
+	if (err->code || (dir && open_log(launcher, dir, err)))
 		return err->code;
-	if (dir)
-		cf_path(path, sizeof path, "%s/broker.log", dir);
-	launcher->output = dir ? fopen(path, "a+xe") : tmpfile();
+	launcher->output = tmpfile();
 	if (!launcher->output)
-		return kt_fail(err, KT_EFILE, "cannot write the broker's output to %s: %s", path, strerror(errno));
+		return kt_fail(err, KT_EFILE, "cannot write the broker's output to a temporary file: %s",
+			       strerror(errno));
 	fcntl(fileno(launcher->output), F_SETFL, O_APPEND);
-	launcher->has_log = dir != NULL;
-	mark_log(launcher);
 	if (launch(launcher, launcher->plugins, RESPOND_MS, err))
 		print_output(launcher);
 	return err->code;
@@ -367,11 +369,11 @@ void cf_launcher_note_crash(struct cf_launcher *launcher)
 	launcher->last_words = kx_output_tail(fileno(launcher->output), "    ");
 }
 
-/* The directory goes with the run. The logs join broker.log, which users know to be unmasked. */
+/* The directory goes with the run, so its logs join broker.log. */
 static void keep_logs(const struct cf_launcher *launcher)
 {
 	static const char *const names[] = {"earlier.log", "kafka.log"};
-	char path[PATH_MAX], block[BUFSIZ];
+	char path[PATH_MAX];
 
 	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
 		cf_path(path, sizeof path, "%s/broker/%s", launcher->workspace.root, names[i]);
@@ -379,9 +381,8 @@ static void keep_logs(const struct cf_launcher *launcher)
 
 		if (!log)
 			continue;
-		fprintf(launcher->output, "\n# $" KX_DIR_VARIABLE "/%s\n", names[i]);
-		for (size_t n; (n = fread(block, 1, sizeof block, log)) > 0;)
-			fwrite(block, 1, n, launcher->output);
+		fprintf(launcher->log, "\n# $" KX_DIR_VARIABLE "/%s\n", names[i]);
+		kt_mask_stream(log, launcher->log);
 		fclose(log);
 	}
 }
@@ -398,8 +399,10 @@ static void stop_for_good(struct cf_launcher *launcher, bool keeps_logs)
 		fprintf(cf_notice(),
 			"%s: warning: %s is still open after the command was stopped; stop the broker yourself\n",
 			launcher->program, launcher->bootstrap);
-	mark_log(launcher);
-	if (keeps_logs && launcher->has_log && launcher->workspace.root)
+	rewind(launcher->output);
+	if (launcher->log)
+		kt_mask_stream(launcher->output, launcher->log);
+	if (keeps_logs && launcher->log && launcher->workspace.root)
 		keep_logs(launcher);
 	fclose(launcher->output);
 }
@@ -408,6 +411,8 @@ void cf_launcher_fini(struct cf_launcher *launcher, bool keeps_logs)
 {
 	if (launcher->output)
 		stop_for_good(launcher, keeps_logs);
+	if (launcher->log)
+		fclose(launcher->log);
 	kx_workspace_remove(&launcher->workspace);
 	json_decref(launcher->plugins);
 	free(launcher->last_words);

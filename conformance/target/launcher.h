@@ -30,20 +30,21 @@ struct cf_launcher {
 	struct kx_workspace workspace; /* of a launcher; owned */
 
 	struct kx_supervisor supervisor;
-	FILE *output;
+	FILE *output;	       /* a temporary file */
+	FILE *log;	       /* broker.log, or NULL */
 	struct kx_ready ready; /* of a launcher's first start */
 	int starts;
 	bool has_plain_exit_code;
 	int plain_exit_code; /* after SIGTERM, without any config from the run */
-	bool has_log;	     /* `output` is broker.log */
 	bool is_in_a_hurry;  /* cf_launcher_fini() waits only briefly for a clean stop */
 	bool has_warned_of_crash, has_announced_wait;
 	char *last_words; /* the end of the output at the last crash, indented for Markdown; or NULL */
 };
 
-/* Starts the command and waits until every address responds. Its output goes to broker.log in `dir`, or to a temporary
- * file if that is NULL. An existing broker.log is not replaced. KT_EUSAGE if an address is open already or the command
- * cannot be run, KT_EFILE, or KT_EPEER if the broker does not come up. The end of the output is then printed. */
+/* Starts the command and waits until every address responds. cf_launcher_fini() writes its masked output to broker.log
+ * in `dir`, unless that is NULL. An existing broker.log is not replaced. KT_EUSAGE if an address is open already or the
+ * command cannot be run, KT_EFILE, or KT_EPEER if the broker does not come up. The end of the output is then printed.
+ */
 int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_err *err);
 /* Stops the command with SIGTERM or SIGKILL, and starts it again. KT_EPEER: the broker did not come up. KT_ENET: it
  * did not stop. KT_ETIMEOUT: the run was interrupted. KT_ELIMIT: it is up again, but may not have stopped cleanly. */

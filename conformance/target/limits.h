@@ -39,6 +39,7 @@ struct cf_limits {
 	atomic_bool has_failure;	 /* a case has failed for certain; only then may the run take shortcuts */
 	atomic_bool postpones_deletions; /* to the final sweep, because they may hang the broker */
 	atomic_int kept_topics;		 /* that were to be left to it */
+	atomic_bool has_leftovers;	 /* something of the run could not be removed */
 	json_t *trial_runs;		 /* the run names of the set-up's trial topics, if those are left to it too */
 	json_t *deletion_batch;		 /* see run/session/deletions.h */
 	pthread_mutex_t batch_lock;

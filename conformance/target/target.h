@@ -33,7 +33,7 @@ struct cf_target {
 	char observations[512];          /* file of the observation channel, or "" */
 	struct cf_ability can[CF_NCAPABILITIES];
 	bool cluster_wide;               /* cases may change more than their own topics, groups and transactions */
-	bool own_names_only;             /* even so, the topics, groups and transactions of others are protected */
+	bool is_own;                     /* the run has started the broker, and nobody else uses it */
 	bool journaled;                  /* cluster-wide changes are written to the undo journal */
 	bool steered;                    /* topic names choose the validators, not topic configs */
 	struct kc_login anonymous;       /* the profile's login without SASL; it borrows the TLS settings */

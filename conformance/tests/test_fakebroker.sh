@@ -97,6 +97,11 @@ equal 'ends with that failure' "$(tail -n 1 "$dir/log")" 'fail: see the log chec
 rules
 expect 2 'an incident that there is not' "$build/conformance" replay S99 --bootstrap-server "$at"
 expect 0 'probe' "$build/conformance" probe --bootstrap-server "$at" --write "$dir/probed.json"
+expect 2 'probe into a profile that it was not given' "$build/conformance" probe -b "$at" --write "$dir/probed.json"
+(umask 077 && echo '{"disabled": ["sanity.*"], "capabilities": {"observer": false}}' >"$dir/mine.json")
+expect 0 'probe into its own' "$build/conformance" probe -b "$at" --profile "$dir/mine.json" --write "$dir/mine.json"
+holds "$dir/mine.json" '.disabled == ["sanity.*"] and .capabilities.observer == false and .capabilities.validators'
+equal 'which stays private' "$(stat -c %a "$dir/mine.json")" 600
 ln -s linked.json "$dir/link.json"
 expect 0 'probe through a link' "$build/conformance" probe --bootstrap-server "$at" --write "$dir/link.json"
 there "$dir/linked.json"
@@ -161,15 +166,17 @@ says 'unknown mutant "validators.reverse"; did you mean "validators.reversed"'
 kill -0 "$pid" || bad 'the broker is gone'
 capture() { "$build/conformance" capture -b "$at" --topic orders "$@"; }
 echo precious >"$dir/kept"
-expect 3 'capture beyond the end' capture --offset 99999999 --out "$dir/kept"
+expect 3 'capture beyond the end' capture --offset 99999999 --out "$dir/new"
 says 'orders-0 at offset 99999999: Fetch failed with OFFSET_OUT_OF_RANGE'
-equal 'and the older file' "$(cat "$dir/kept")" precious
+check 'leaves no file' test ! -e "$dir/new"
+expect 2 'capture into a file that exists' capture --offset 0 --out "$dir/kept"
+equal 'leaves that file' "$(cat "$dir/kept")" precious
 expect 3 'capture of a topic that is not there' "$build/conformance" capture -b "$at" --topic nosuch --offset 0 \
-	--out "$dir/kept"
+	--out "$dir/new"
 says 'cannot find the leader of partition nosuch-0: UNKNOWN_TOPIC_OR_PARTITION'
-expect 2 'capture of a name that no topic has' capture --topic "$(printf 'x%.0s' {1..250})" --offset 0 --out "$dir/kept"
+expect 2 'capture of a name that no topic has' capture --topic "$(printf 'x%.0s' {1..250})" --offset 0 --out "$dir/new"
 expect 2 'capture from what is no address' "$build/conformance" capture -b 127.0.0.1:99999 --topic t --offset 0 \
-	--out "$dir/kept"
+	--out "$dir/new"
 
 expect 4 'what is destructive waits to be asked for' run --only '*.walk'
 says '^disabled +features.walk  destructive: runs only with --destructive$'

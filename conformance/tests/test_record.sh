@@ -146,6 +146,7 @@ rules '{"match": {"api": "Fetch"}, "action": {"close": true}}'
 send "$bootstrap" "$fetch"
 stop "$pid"
 expect 4 'a Fetch that was never served' conformance inspect --quiet "$dir/rejected.pcap"
+rm "$dir/rejected.pcap"
 start --port 0 --record "$dir/rejected.pcap"
 rules '{"match": {"api": "Fetch", "nth": 2}, "action": {"close": true}}'
 send "$bootstrap" "$fetch $fetch"

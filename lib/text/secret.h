@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdio.h>
 
 /* Replaces a secret, as in Kafka's logs. */
 #define KT_HIDDEN "[hidden]"
@@ -39,11 +40,11 @@ void kt_mask_message(char *text, size_t size);
 /* The same for another program's output or argument, in any notation. It hides PEM blocks, and after a secret's name
  * the rest of the line. The lines that continue such a line are dropped. Returns whether it hid anything. */
 bool kt_mask_output(char *text, size_t size);
+/* The same for all that is left of a file. */
+void kt_mask_stream(FILE *in, FILE *out);
 /* The same for a message or record that the user asked to have explained. There, a word such as "password" is a name
  * only before '=' or ':', or as an option. */
 void kt_mask_quote(char *text, size_t size);
-/* True if a line or argument ends with a secret's name, so that the next one has the value. */
-bool kt_awaits_secret(const char *text);
 
 /* Returns a server's message, or KT_HIDDEN if it quotes the secret that was sent or an HTTP Authorization header.
  * Either may be NULL. A secret of a few characters is ignored, because it occurs in ordinary text. */

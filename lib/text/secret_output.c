@@ -52,7 +52,7 @@ static const char *find_secret(const char *line, bool is_prose)
 	return NULL;
 }
 
-bool kt_awaits_secret(const char *text)
+static bool awaits_secret(const char *text)
 {
 	const char *last_word = strrchr(text, ' '), *rest = find_secret(text, false);
 
@@ -60,7 +60,7 @@ bool kt_awaits_secret(const char *text)
 		return true;
 	while (rest && *rest && !isalnum((unsigned char)*rest))
 		rest++;
-	return rest && (!*rest || (last_word && kt_awaits_secret(last_word + 1)));
+	return rest && (!*rest || (last_word && awaits_secret(last_word + 1)));
 }
 
 /* What the lines of a secret have left open. */
@@ -92,7 +92,7 @@ static void follow(struct secret *secret, char *line)
 			secret->in_pem = strncmp(at, PEM_BEGIN, strlen(PEM_BEGIN)) == 0;
 	}
 	if (*line)
-		secret->needs_line = strchr("\\,[{(:", line[strlen(line) - 1]) || kt_awaits_secret(line);
+		secret->needs_line = strchr("\\,[{(:", line[strlen(line) - 1]) || awaits_secret(line);
 	else
 		secret->quote = '\0';
 }
@@ -116,6 +116,21 @@ static bool put_line(FILE *out, const char *line, bool is_prose)
 	return has_secret;
 }
 
+/* `end` follows the line, unless it is dropped. */
+static bool mask_line(FILE *out, struct secret *secret, char *line, const char *end, bool is_prose)
+{
+	bool has_secret = *line != '\0';
+
+	if (!continues(secret, line)) {
+		has_secret = put_line(out, line, is_prose);
+		fputs(end, out);
+		*secret = (struct secret){.has_begun = find_secret(line, is_prose), .indent = strspn(line, BLANKS)};
+	}
+	if (secret->has_begun)
+		follow(secret, line);
+	return has_secret;
+}
+
 static bool mask(char *text, size_t size, bool is_prose)
 {
 	struct secret secret = {0};
@@ -125,23 +140,27 @@ static bool mask(char *text, size_t size, bool is_prose)
 	FILE *out = open_memstream(&masked, &length);
 
 	kt_text_clean_pasted(text, strlen(text));
-	for (char *rest = text, *line; out && (line = strsep(&rest, "\n"));) {
-		if (continues(&secret, line)) {
-			has_secret |= *line != '\0';
-		} else {
-			has_secret |= put_line(out, line, is_prose);
-			fputs(rest ? "\n" : "", out);
-			secret = (struct secret){.has_begun = find_secret(line, is_prose),
-						 .indent = strspn(line, BLANKS)};
-		}
-		if (secret.has_begun)
-			follow(&secret, line);
-	}
+	for (char *rest = text, *line; out && (line = strsep(&rest, "\n"));)
+		has_secret |= mask_line(out, &secret, line, rest ? "\n" : "", is_prose);
 	bool has_failed = !out || fclose(out) != 0;
 
 	snprintf(text, size, "%s", has_failed ? KT_HIDDEN : masked);
 	free(masked);
 	return has_secret || has_failed;
+}
+
+void kt_mask_stream(FILE *in, FILE *out)
+{
+	struct secret secret = {0};
+	char *line = NULL;
+	size_t size = 0;
+
+	for (ssize_t n; (n = getline(&line, &size, in)) > 0;) {
+		kt_text_clean_pasted(line, (size_t)n);
+		line[strcspn(line, "\n")] = '\0';
+		mask_line(out, &secret, line, "\n", false);
+	}
+	free(line);
 }
 
 bool kt_mask_output(char *text, size_t size)

@@ -6,6 +6,8 @@
 
 #include <limits.h>
 
+#include <sys/stat.h>
+
 #include "conformance/inspect/inspect.h"
 #include "conformance/inspect/position/stretch.h"
 
@@ -69,8 +71,14 @@ static inline enum cf_masking cf_masking_of(bool no_mask, bool keep_names)
 json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
 			       const struct kt_list *topic_configs, enum cf_masking masking, struct kt_err *err);
 
+/* Only its owner can read a file with unmasked records. */
+static inline mode_t cf_incident_mode(enum cf_masking masking)
+{
+	return masking == CF_UNMASKED ? S_IRUSR | S_IWUSR : DEFFILEMODE;
+}
+
 /* Writes it to a file and says so, or to standard output for "-". */
-int cf_incident_write(const char *file, json_t *incident, struct kt_err *err);
+int cf_incident_write(const char *file, json_t *incident, enum cf_masking masking, struct kt_err *err);
 /* KT_EUSAGE if the file exists and is not an incident that was written in this way. */
 int cf_incident_may_overwrite(const char *file, struct kt_err *err);
 

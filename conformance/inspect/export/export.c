@@ -463,14 +463,14 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	return NULL;
 }
 
-int cf_incident_write(const char *file, json_t *incident, struct kt_err *err)
+int cf_incident_write(const char *file, json_t *incident, enum cf_masking masking, struct kt_err *err)
 {
 	const char *assumption = strstr(cf_text(incident, "text"), CF_ASSUMED);
 
 	if (strcmp(file, "-") == 0) {
 		json_dumpf(incident, stdout, JSON_INDENT(2));
 		putchar('\n');
-	} else if (kt_json_write(file, incident, JSON_INDENT(2), err) == 0) {
+	} else if (kt_json_write_mode(file, incident, JSON_INDENT(2), cf_incident_mode(masking), err) == 0) {
 		printf("wrote %s: %s\n", file, cf_text(incident, "title"));
 		if (assumption)
 			puts(assumption);

@@ -131,42 +131,37 @@ static int write_repeat(const char *dir, const struct cf_case *cas, const char *
 {
 	const char *end = strstr(id, CF_AT_END);
 	FILE *f = create(dir, "repeat.sh", "", err);
-	char only[NAME_MAX], cwd[PATH_MAX];
-	size_t i = 0, command = 0;
+	char only[NAME_MAX];
+	size_t command = 0;
 
 	if (!f)
 		return err->code;
 	fputs("#!/bin/sh\n# ", f);
 	kt_put_clean(f, cas->title);
 	if (bootstrap) {
-		fputs("\n[ $# -gt 0 ] || set -- ", f);
+		fputs("\naddress=", f);
 		kt_shell_put_word(f, bootstrap);
+		fputs("\ncase ${1:---} in --) ;; *) address=$1 && shift ;; esac", f);
 	}
-	/* The broker's command may have relative paths. */
+	/* The broker's command may hold secrets in any notation, so the caller gives it again. */
 	while (command < repeat->n && strcmp(repeat->v[command], "--") != 0)
 		command++;
-	if (command < repeat->n && getcwd(cwd, sizeof cwd)) {
-		fputs("\ncd ", f);
-		kt_shell_put_word(f, cwd);
-		fputs(" || exit 2", f);
-	}
+	if (command < repeat->n)
+		fprintf(f,
+			"\n[ \"${1-}\" = -- ] ||\n"
+			"\t{ echo \"usage: $0 %s-- COMMAND, the one that starts the broker\" >&2; exit 2; }",
+			bootstrap ? "[ADDRESS] " : "");
 	fputs("\nexec ", f);
 	kt_shell_put_word(f, own_path());
 	fputs(" run", f);
-	for (; i < command; i++) {
+	for (size_t i = 0; i < command; i++) {
 		fputc(' ', f);
 		cf_redact_put_word(f, repeat->v[i]);
 	}
 	snprintf(only, sizeof only, "%.*s", end ? (int)(end - id) : (int)strlen(id), id);
-	fputs(bootstrap ? " --bootstrap-server \"$1\" --only " : " --only ", f);
+	fputs(bootstrap ? " --bootstrap-server \"$address\" --only " : " --only ", f);
 	kt_shell_put_word(f, only);
-	if (i < repeat->n)
-		fputs(" --", f);
-	for (i++; i < repeat->n; i++) {
-		fputc(' ', f);
-		cf_redact_put_argument(f, repeat->v[i - 1], repeat->v[i], i - command);
-	}
-	fputc('\n', f);
+	fputs(" \"$@\"\n", f);
 	fchmod(fileno(f), 0755);
 	return finish(f, dir, err);
 }
@@ -200,7 +195,7 @@ int cf_evidence_clear(const char *out, const struct kt_list *inputs, struct kt_e
 		{"result.json", "\"verdict\""},
 		{CF_BUG_REPORT_FILE, CF_BUG_REPORT_TITLE},
 		{"report-[0-9]*.md", CF_BUG_REPORT_TITLE},
-		{"repeat.sh", " --bootstrap-server \"$1\" --only "},
+		{"repeat.sh", " --only "},
 		{"[0-9]*-*.request", NULL},
 		{"[0-9]*-*.request*.hex", NULL},
 		{"[0-9]*-*.request*[0-9]", NULL},

@@ -37,6 +37,20 @@ static bool has_secret_url(const json_t *value)
 	return kt_has_secret_url(json_string_value(value), json_string_length(value));
 }
 
+static void find_secret_headers(json_t *json, json_t *masks)
+{
+	const char *name = cf_text(json, "key");
+	json_t *child;
+	size_t i;
+
+	if (!json_object_get(json, "headers") && kt_is_secret_name(name, strlen(name)))
+		add_secret(masks, json_object_get(json, "value"));
+	json_array_foreach (json, i, child)
+		find_secret_headers(child, masks);
+	json_object_foreach (json, name, child)
+		find_secret_headers(child, masks);
+}
+
 static void find_secrets(json_t *json, json_t *masks)
 {
 	const char *name;
@@ -49,8 +63,10 @@ static void find_secrets(json_t *json, json_t *masks)
 	json_array_foreach (json, i, child)
 		find_secrets(child, masks);
 	json_object_foreach (json, name, child) {
-		if (strcmp(name, "records") == 0) /* they hold no configs, whatever they look like */
+		if (strcmp(name, "records") == 0) { /* they hold no configs, whatever they look like */
+			find_secret_headers(child, masks);
 			continue;
+		}
 		if (is_secret_name(name) || (strchr(name, '.') && has_secret_url(child)))
 			add_secret(masks, child);
 		find_secrets(child, masks);
@@ -159,19 +175,4 @@ void cf_redact_put_word(FILE *out, const char *word)
 	for (const char *c = name; c[1]; c++)
 		fputc(isalnum((unsigned char)*c) ? toupper((unsigned char)*c) : '_', out);
 	fputs(":?set this variable to the secret value of the config}\"", out);
-}
-
-void cf_redact_put_argument(FILE *out, const char *previous, const char *word, size_t position)
-{
-	static const char name_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-	char *masked = strdup(word);
-	bool is_assignment = secret_at(word) == strspn(word, name_characters) + 1;
-
-	if (masked && !kt_awaits_secret(previous) && (is_assignment || !kt_mask_output(masked, strlen(word) + 1)))
-		cf_redact_put_word(out, word);
-	else
-		fprintf(out,
-			"\"${KASSAY_ARGUMENT_%zu:?set this variable to word %zu of the command, which has a secret}\"",
-			position, position);
-	free(masked);
 }

@@ -15,8 +15,5 @@ size_t cf_count_redacted(json_t *json);
 json_t *cf_redact_word(const char *word);
 /* Writes such a word for a shell script, which takes a secret value from an environment variable named after NAME. */
 void cf_redact_put_word(FILE *out, const char *word);
-/* The same for the broker's command, whose notation is unknown. `previous` is the word before, and `position` names
- * the variable of a secret word. */
-void cf_redact_put_argument(FILE *out, const char *previous, const char *word, size_t position);
 
 #endif

@@ -58,9 +58,17 @@ static const struct resource_type *find_type(const char *word)
 	return type;
 }
 
-bool cf_config_type_is_shared(const char *word)
+static bool is_shared_type(const char *word)
 {
 	return find_type(word)->is_shared;
+}
+
+bool cf_case_tries_shared_configs(const struct cf_case *cas)
+{
+	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++)
+		if (strcmp(step->verb->name, "configRules") == 0 && is_shared_type(cf_text(step->args, "type")))
+			return true;
+	return false;
 }
 
 static const struct config_path {
@@ -433,7 +441,7 @@ static void fill_grid(struct config_grid *configs)
 		if (configs->path->is_older && !grid->main_cells)
 			grid->main_cells = json_array_size(grid->cells);
 		if ((configs->path->scopes & configs->type->scope) &&
-		    (!configs->path->is_real || grid->call.run->target->profile->launcher))
+		    (!configs->path->is_real || grid->call.run->target->is_own))
 			(configs->path->is_older ? try_older_path : try_path)(configs);
 	}
 	cf_grid_end(grid);

@@ -5,9 +5,9 @@
 #ifndef KASSAY_CONFORMANCE_RULES_CONFIGS_H
 #define KASSAY_CONFORMANCE_RULES_CONFIGS_H
 
-#include <stdbool.h>
+#include "conformance/suite/case.h"
 
-/* Whether the verb needs --cluster-wide for this "type". */
-bool cf_config_type_is_shared(const char *word);
+/* Without --cluster-wide, such a case only lists its rules. */
+bool cf_case_tries_shared_configs(const struct cf_case *cas);
 
 #endif

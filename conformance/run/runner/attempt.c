@@ -219,7 +219,7 @@ static bool batches_deletions(const struct cf_attempt_order *order)
 {
 	const struct cf_target *target = order->runner->target;
 
-	return order->runner->supervised && target->profile->launcher && !target->limits->has_quota &&
+	return order->runner->supervised && target->is_own && !target->limits->has_quota &&
 	       order->mode.aim == CF_AIM_RESULT && item_of(order)->stage != CF_BASICS && !item_of(order)->alone;
 }
 

@@ -36,8 +36,7 @@ static json_t *find_row(json_t *rows, const char *id)
 static bool is_due(const struct cf_runner *runner, const struct cf_item *item, json_t *row, bool had_outage)
 {
 	return row && !cf_has_passed_repeat(row) && cf_case_can_repeat(item->instance.cas) &&
-	       !cf_flag(row, "unrestored") &&
-	       (cf_flag(row, "crashed") ? runner->target->profile->launcher != NULL : !had_outage);
+	       !cf_flag(row, "unrestored") && (cf_flag(row, "crashed") ? runner->target->is_own : !had_outage);
 }
 
 /* The caller frees the list. */

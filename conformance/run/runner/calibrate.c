@@ -8,6 +8,7 @@
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/session/creation.h"
 #include "conformance/run/session/leftovers.h"
+#include "conformance/run/result/others_names.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/session/run.h"
@@ -239,7 +240,7 @@ static json_t *failed_row(const struct cf_target *target, json_t *id, const char
 	if (kind == CF_KIND_TRAILING_BYTES)
 		json_object_set_new(row, "formerKind", json_string(cf_kinds[CF_KIND_UNREADABLE].code));
 	cf_policy(row, target->profile, false);
-	return cf_redact_take(row);
+	return cf_redact_take(cf_hide_others_take(row, target));
 }
 
 /* Returns the failure of an API whose responses were unreadable or had a tolerated defect, or NULL. */

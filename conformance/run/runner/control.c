@@ -369,7 +369,7 @@ static bool needs_control(const struct cf_runner *runner, const struct cf_instan
 	const struct cf_requirement *requirement = cf_case_heaviest(instance->cas);
 
 	return requirement && requirement->origin == CF_PROPOSAL && strcmp(cf_text(row, "id"), instance->id) == 0 &&
-	       (!cf_flag(row, "crashed") || runner->target->profile->launcher);
+	       (!cf_flag(row, "crashed") || runner->target->is_own);
 }
 
 static bool has_stopped(const struct cf_runner *runner)

@@ -8,6 +8,7 @@
 #include "conformance/run/session/restart.h"
 #include "conformance/run/result/result.h"
 #include "conformance/target/launcher.h"
+#include "conformance/target/others.h"
 #include "conformance/target/resend.h"
 
 /* The flags of cf_trail_request() that speak against a request, the strongest first. */
@@ -322,4 +323,14 @@ static int recover_tested(const struct cf_target *target, const atomic_int *stop
 int cf_recover(const struct cf_target *target, const atomic_int *stop, struct kt_err *err)
 {
 	return recover_tested(target, stop, err) ? err->code : cf_await_peers(target, stop, err);
+}
+
+int cf_may_risk_crash(const struct cf_target *target, struct kt_err *err)
+{
+	struct kt_err why = {0};
+
+	if (target->is_own || target->cluster_wide || cf_target_find_others(target, &why) == 0)
+		return 0;
+	return kt_fail(err, KT_ELIMIT,
+		       "another crash could harm the cluster's users, because %s; --cluster-wide goes on", why.text);
 }

@@ -9,7 +9,7 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/crash.h"
 
-/* A broker that the run has not started may have other users. */
+/* On a broker that the run has not started. */
 enum { MAX_CRASHES = 25 };
 
 /* ---- the broker ---- */
@@ -18,10 +18,10 @@ static bool revive(struct cf_runner *runner, const struct cf_order *order)
 {
 	struct kt_err err = {0};
 
-	if (++runner->crashes >= MAX_CRASHES && !runner->target->profile->launcher)
+	if (++runner->crashes >= MAX_CRASHES && !runner->target->is_own)
 		kt_fail(&err, KT_ELIMIT, "a broker has crashed or stopped responding %d times", runner->crashes);
-	else
-		cf_recover(runner->target, runner->stop, &err);
+	else if (cf_recover(runner->target, runner->stop, &err) == 0)
+		cf_may_risk_crash(runner->target, &err);
 	/* An interrupt cuts the wait short, which says nothing about another broker. */
 	if (err.code && !(order->is_for_peer && *runner->stop))
 		snprintf(runner->stopped, sizeof runner->stopped, "The run stopped: %s.", err.text);

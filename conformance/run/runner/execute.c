@@ -109,8 +109,9 @@ static bool start_job(struct execution *execution, const struct cf_order *order)
 		return true;
 	}
 	free(job);
+	runner->is_exhausted = true;
 	snprintf(runner->stopped, sizeof runner->stopped,
-		 "The run stopped, because it could not start a thread for a case. Run it with fewer --jobs.");
+		 "The run stopped, because it is out of memory or threads for a case. Run it with fewer --jobs.");
 	return false;
 }
 

@@ -13,6 +13,7 @@
 #include "conformance/run/verdict/decide.h"
 #include "conformance/run/verdict/obstacles.h"
 #include "conformance/run/runner/pace.h"
+#include "conformance/run/result/others_names.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/runner/instance.h"
@@ -529,5 +530,5 @@ json_t *cf_instance_run(struct cf_run *run, uint64_t seed, struct cf_attempt *at
 	json_object_set(result, "withheld", cf_at(json_array_get(rows, 0), "got.withheld"));
 	json_object_set_new(result, "rejections", json_integer(count_rejections(rows)));
 	json_object_set_new(result, "steps", rows);
-	return cf_redact_take(result);
+	return cf_redact_take(cf_hide_others_take(result, run->target));
 }

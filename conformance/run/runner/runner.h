@@ -66,8 +66,9 @@ bool cf_origin_leaves_out(const struct cf_suite *suite, const struct cf_selectio
 /* Whether a glob of --only begins with the family's name. */
 bool cf_names_family(const struct cf_selection *selection, const char *family);
 
-/* Whether the items have cases that change the cluster, and none that does not announce it. */
-bool cf_selects_only_cluster_wide(const struct cf_items *items);
+/* Whether the case, or every selected one, needs --cluster-wide, which was not given. */
+bool cf_case_lacks_permission(const struct cf_case *cas, const struct cf_target *target);
+bool cf_items_lack_permission(const struct cf_items *items, const struct cf_target *target);
 
 /* Is told of every row in order, as soon as it and those before it are there. A row that awaits a repeat comes
  * later. Called from the thread of cf_runner_run(). */
@@ -96,6 +97,7 @@ struct cf_runner {
 	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */
 	char name[CF_RUN_NAME_SIZE];         /* out: of this run, in the names of its topics */
 	int crashes;                         /* out: how often the target was lost */
+	bool is_exhausted;                   /* out: it stopped for lack of memory or threads */
 	char stopped[2400];                  /* out: why a supervised run stopped, or "" */
 };
 

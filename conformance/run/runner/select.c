@@ -7,9 +7,11 @@
 #include "conformance/suite/access.h"
 #include "conformance/suite/globs.h"
 #include "conformance/run/result/witnesses.h"
+#include "conformance/run/rules/configs.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/runner.h"
 #include "conformance/run/session/verb_table.h"
+#include "conformance/run/verdict/decide.h"
 
 /* Is a row's id the instance's, at the start or at the end of the run? */
 static bool is_of(const char *id, const struct cf_instance *instance)
@@ -368,19 +370,24 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 	return 0;
 }
 
-bool cf_selects_only_cluster_wide(const struct cf_items *items)
+bool cf_case_lacks_permission(const struct cf_case *cas, const struct cf_target *target)
 {
-	for (size_t i = 0; i < items->n; i++) {
-		const struct cf_case *cas = items->v[i].instance.cas;
+	return cf_storm_is_withheld(cas, target) ||
+	       (!target->cluster_wide && (cf_case_changes_cluster(cas) || cf_case_tries_shared_configs(cas)));
+}
 
-		if (!cf_is_sanity(&items->v[i].instance) && !items->v[i].is_implied &&
-		    !cf_case_declares_cluster_wide(cas))
-			return false;
+bool cf_items_lack_permission(const struct cf_items *items, const struct cf_target *target)
+{
+	bool lacks = false;
+
+	for (const struct cf_item *item = items->v; item < items->v + items->n; item++) {
+		if (item->disabled || item->is_implied || cf_is_sanity(&item->instance))
+			continue;
+		lacks = cf_case_lacks_permission(item->instance.cas, target);
+		if (!lacks)
+			break;
 	}
-	for (size_t i = 0; i < items->n; i++)
-		if (!items->v[i].disabled && cf_case_declares_cluster_wide(items->v[i].instance.cas))
-			return true;
-	return false;
+	return lacks;
 }
 
 bool cf_names_family(const struct cf_selection *selection, const char *family)

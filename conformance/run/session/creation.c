@@ -172,7 +172,7 @@ void cf_creation_learn(struct cf_target *target, struct cf_profile *profile)
 
 	cf_run_name_new(trials.run_name);
 	/* A deletion may hang a young broker. That must not happen before the set-up knows that it creates topics. */
-	trials.keeps_topics = profile->launcher != NULL;
+	trials.keeps_topics = target->is_own;
 	if (trials.keeps_topics)
 		json_array_append_new(target->limits->trial_runs, json_string(trials.run_name));
 	if (learn_factor(&trials, profile))

@@ -11,13 +11,13 @@
 #include "conformance/run/session/restore_points.h"
 #include "lib/text/file.h"
 
-static bool journal_dir(char dir[PATH_MAX])
+bool cf_state_dir(char dir[PATH_MAX], const char *name)
 {
 	const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
 
 	if (state && *state)
-		return cf_path(dir, PATH_MAX, "%s/kassay/undo", state);
-	return home && cf_path(dir, PATH_MAX, "%s/.local/state/kassay/undo", home);
+		return cf_path(dir, PATH_MAX, "%s/kassay/%s", state, name);
+	return home && cf_path(dir, PATH_MAX, "%s/.local/state/kassay/%s", home, name);
 }
 
 static bool journal_path(const struct cf_run *run, char path[PATH_MAX])
@@ -25,7 +25,7 @@ static bool journal_path(const struct cf_run *run, char path[PATH_MAX])
 	struct kt_err err = {0};
 	char dir[PATH_MAX];
 
-	return journal_dir(dir) && kt_file_make_dir(dir, &err) == 0 &&
+	return cf_state_dir(dir, "undo") && kt_file_make_dir(dir, &err) == 0 &&
 	       cf_path(path, PATH_MAX, "%s/%s.json", dir, cf_text(run->vars, "run"));
 }
 
@@ -175,7 +175,7 @@ json_t *cf_journal_find(const struct cf_target *target)
 	struct kt_err ignored = {0};
 	char dir[PATH_MAX];
 
-	if (journal_dir(dir))
+	if (cf_state_dir(dir, "undo"))
 		cf_files_find(&files, dir, &ignored);
 	for (size_t i = 0; i < files.n; i++) {
 		json_t *entry = read_abandoned(files.v[i]);

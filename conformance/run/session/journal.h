@@ -7,6 +7,9 @@
 
 #include "conformance/run/session/run.h"
 
+/* A folder of $XDG_STATE_HOME/kassay. False if there is no such place. */
+bool cf_state_dir(char dir[PATH_MAX], const char *name);
+
 /* Adds a restore point to the run's undo and to its journal. `point` is taken. */
 void cf_journal_keep(struct cf_run *run, json_t *point);
 /* Writes the run's brokers and restore points. `pending` is the id of a broker about to be

@@ -176,5 +176,7 @@ bool cf_leftovers_sweep(const struct cf_target *target, const char *run_name, st
 		kt_fail(err, unlisted.code, "%d topics may be left, which `%s --dry-run` lists: %s",
 			target->limits->kept_topics, target->profile->cleanup, unlisted.text);
 	json_decref(names);
+	if (target->limits && (target->keeps_topics || err->code))
+		target->limits->has_leftovers = true;
 	return !target->keeps_topics && !unlisted.code && !err->code;
 }

@@ -276,6 +276,8 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */
 	run->unrestored = note[0];
 	run->left_only_topics = released && *own && !run->unrestored;
+	if (run->target->limits && (run->unrestored || !released))
+		run->target->limits->has_leftovers = true;
 	cf_journal_close(run, !run->unrestored);
 	note_first(note, size, "%s", own);
 }

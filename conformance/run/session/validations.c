@@ -134,7 +134,7 @@ static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *
 
 static bool may_change(const struct cf_target *target, enum owner owner)
 {
-	return target->cluster_wide && (owner == THE_CLUSTER || (owner == OTHER_USERS && !target->own_names_only));
+	return target->cluster_wide && (owner == THE_CLUSTER || owner == OTHER_USERS);
 }
 
 static void decide(struct check *check, const struct cf_proof *proof, enum owner owner)

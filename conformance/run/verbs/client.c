@@ -215,13 +215,13 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 
 	/* A Java task only reads a topic that its case has written. */
 	run->ledgers.has_other_writer |= !is_java || !run->ledgers.partitions;
-	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, err)
-			       : cf_child_run(job, &profile->login, err);
+	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, run->target->limits->stop, err)
+			       : cf_child_run(job, &profile->login, run->target->limits->stop, err);
 	describe_client(run->target, args, out->subject);
 	json_object_set_new(out->subject, "hasFewerPartitions",
 			    json_boolean(count_partitions(run, args) < wanted_partitions(args)));
-	/* A client that has begun a stage may have left something. */
-	if (json_array_size(json_object_get(out->subject, "stages")) > 1)
+	/* A client that has begun a stage, or was stopped before it could say so, may have left something. */
+	if (json_array_size(json_object_get(out->subject, "stages")) > 1 || cf_flag(out->subject, "abandoned"))
 		plan_undo(run, args, id);
 	out->evidence = json_pack("{s:O}", "request", args);
 	describe_failure(out);

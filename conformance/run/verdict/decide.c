@@ -79,6 +79,11 @@ static bool may_shorten_retention(const struct cf_case *cas, const struct cf_tar
 	return false;
 }
 
+bool cf_storm_is_withheld(const struct cf_case *cas, const struct cf_target *target)
+{
+	return !target->cluster_wide && !target->is_own && cf_steps_have_verb(&cas->steps, "storm");
+}
+
 static struct cf_judgement check_needs(const struct cf_instance *instance, const struct cf_target *target)
 {
 	const struct cf_case *cas = instance->cas;
@@ -105,15 +110,16 @@ static struct cf_judgement check_needs(const struct cf_instance *instance, const
 			 missing.name);
 		return cf_judgement_of(CF_UNSUPPORTED, CF_KIND_MISSING_CAPABILITY, why);
 	}
-	/* A broker that the run has started has no other users. */
-	if (!target->cluster_wide && !target->profile->launcher && cf_steps_have_verb(&cas->steps, "storm"))
-		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED,
-				       "its load would slow down other users, so it runs only with -- COMMAND, or with "
-				       "--cluster-wide, which " CF_CLUSTER_WIDE_RISK);
-	if (!target->profile->launcher && may_shorten_retention(cas, target))
+	if (cf_storm_is_withheld(cas, target))
+		return cf_judgement_of(
+			CF_DISABLED, CF_KIND_SKIPPED,
+			"its load would slow down other users, so it runs only on a broker that -- COMMAND "
+			"starts for it, or with --cluster-wide, which " CF_CLUSTER_WIDE_RISK);
+	if (!target->is_own && may_shorten_retention(cas, target))
 		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED,
 				       "a broker with KAFKA-17584 would delete other topics' records that are older "
-				       "than seven days, so with a longer retention it runs only with -- COMMAND");
+				       "than seven days, so with a longer retention it runs only on a broker that "
+				       "-- COMMAND starts for it");
 	if (!target->cluster_wide && cf_case_changes_cluster(cas))
 		return cf_judgement_of(CF_DISABLED, CF_KIND_SKIPPED,
 				       cf_case_changes_only_levels(cas)

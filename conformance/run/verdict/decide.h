@@ -6,6 +6,8 @@
 #include "conformance/run/session/run.h"
 #include "conformance/run/verdict/judge.h"
 
+/* Whether the case loads the cluster, which may have other users. */
+bool cf_storm_is_withheld(const struct cf_case *cas, const struct cf_target *target);
 /* Whether the target has and allows everything that the instance needs. If not, *j gets the verdict. */
 bool cf_instance_can_run(const struct cf_instance *instance, const struct cf_target *target, struct cf_judgement *j);
 

@@ -118,8 +118,7 @@ static void record_access(void *arg, const struct cf_access *access)
 /* Nobody has read the requests that a sweep generates. */
 static bool is_guarded(const struct cf_run *run)
 {
-	return !run->target->cluster_wide || run->target->own_names_only ||
-	       (run->step && strcmp(run->step->verb->name, "sweep") == 0);
+	return !run->target->cluster_wide || (run->step && strcmp(run->step->verb->name, "sweep") == 0);
 }
 
 int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err)

@@ -239,7 +239,7 @@ typed types shop.Bid '{"id":6}'
 expect 0 'a member of another type is a hint' scan -t types --partition 0 --from 3
 says 'unlike the 3 records before it, that record lacks a number in the member "id", has a string'
 expect 4 'a missing type header' scan -t types --partition 0 --from 4
-says 'the record at offset 4 has the value \{"id":5\}'
+omits 'and not its value' '"id":5'
 says 'that record lacks the header __TypeId__\. '
 expect 4 'another type' scan -t types --partition 0 --from 5
 says 'has the header __TypeId__=shop.Bid'

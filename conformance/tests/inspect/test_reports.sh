@@ -239,7 +239,7 @@ expect 4 'a capture on a shared cluster' replay --verbose --profile "$dir/shared
 says 'Produce +7  same$'
 says 'not sent: .*blocked IncrementalAlterConfigs on Cluster'
 expect 0 'a request there' replay --profile "$dir/shared.json" "$dir/request"
-expect 4 'nor may an incident register a broker' replay --profile "$dir/shared.json" several-log-dirs
+expect 2 'nor may an incident register a broker' replay --profile "$dir/shared.json" several-log-dirs
 equal 'neither leaves a trace' "$(topics) $(offsets parcels)" '["parcels"] 2 '
 
 finish

@@ -248,4 +248,15 @@ check 'a KIP-848 consumer subscribes' request 44 01 \
 	"\x07modern$member\x00\x00\x00\x01\x00\x00\x02\x07modern\x00\x00\x01\x00"
 refused records "$json, \"topic\": \"modern\"" 'the group modern uses it'
 policy 0 'groups on other topics' records "$json, \"topic\": \"idle\"" --only '*.valid'
+
+start --port 0 --set record.validator.classes=JsonSyntax || exit 1
+policy 0 "a topic cannot switch the broker's validator off" records "$json" --only '*.switched-off.*'
+holds "$result" '[.cases[] | select(.id | test("switched-off")).verdict] == ["pass", "pass"]'
+start --port 0 --set record.validator.classes=JsonSyntax --set record.validator.mandatory=false || exit 1
+policy 1 'unless it is not mandatory' records "$json" --only '*.switched-off.*'
+for route in create set; do says "^fail .*switched-off.$route .*set record.validator.mandatory=true"; done
+rules '{"match": {"api": "CreateTopics", "topicPattern": "*-off"}, "action": {"error": "POLICY_VIOLATION"}}' \
+	'{"match": {"api": "IncrementalAlterConfigs"}, "action": {"error": "POLICY_VIOLATION"}}'
+policy 0 'or a policy rejects the config' records "$json" --only '*.switched-off.*'
+holds "$result" '[.cases[] | select(.id | test("switched-off")).verdict] == ["pass", "pass"]'
 finish

@@ -140,6 +140,7 @@ owner=$(kcat -L -J -b "$bootstrap" | jq '.topics[] | select(.topic == "t").parti
 retired=$((owner % 3 + 1))
 preflight 0 'every node runs the new release'
 holds "$result" '.finalize.ready and (.notChecked | tostring | contains("retired") | not)'
+check 'the page offers the command' grep -q '<pre>kafka-features.sh' "$dir/out/report.html"
 rules '{"match": {"api": "DescribeCluster", "node": 1000}, "action": {"set": {"brokers[0].brokerId": 77}}}'
 preflight 4 'a controller that has left the quorum'
 holds "$result" '.finalize.ready == false and
@@ -151,6 +152,7 @@ rules
 for id in "$owner" $retired; do curl -fsS -X POST "$control/v1/nodes/$id/stop" >/dev/null; done
 preflight 4 'two brokers are offline, and one has no replica'
 holds "$result" '.finalize.ready == false'
+check 'the page holds the command back' grep -q '<pre># not ready: kafka-features.sh' "$dir/out/report.html"
 says "^Inconclusive.*broker $retired is registered but offline"
 holds "$result" ".findings[0] | .id == \"retired-broker\" and .resources == [\"broker $retired\"]"
 says "^    # only if it will never return: kafka-cluster.sh unregister --bootstrap-server .* --id $retired$"

@@ -86,6 +86,7 @@ rules '{"match": {"api": "Heartbeat"}, "action": {"error": "GROUP_AUTHORIZATION_
 send "$heartbeat"
 printf '%0300d\n' 0 | kcat -b "$bootstrap" -P -t small 2>/dev/null
 expect 0 'a rejected batch after a denial' inspect "$pcap" --to-incident "$dir/large.json" --no-mask
+equal 'only its owner reads unmasked records' "$(stat -c %a "$dir/large.json")" 600
 says '^The export has assumed max.message.bytes=.*--topic-config'
 expect 0 'with the real limit' inspect "$pcap" --to-incident "$dir/large.json" --no-mask \
 	--topic-config max.message.bytes=200

@@ -45,7 +45,8 @@ expect 1 'a crash in close()' proposals --only observer.restart-failing -- "$dir
 says 'exited with code 2 after SIGTERM, but with 0 without plugins'
 says '^  observers \(KIP-388\) +fail .*crashes or hangs at shutdown'
 check 'one that fails keeps it' grep -q 'from its own log' "$dir/out/broker.log"
-expect 1 'repeat.sh needs no address' "$dir/out/failures/observer.restart-failing/repeat.sh"
+expect 1 'repeat.sh needs no address' "$dir/out/failures/observer.restart-failing/repeat.sh" -- \
+	"$dir/launcher" Failing 'exit 2'
 expect 0 'a broker that always exits with 2' proposals --only observer.restart-lifecycle -- "$dir/launcher" ^ 'exit 2'
 start --port 0 || exit 1
 expect 4 'a launcher with its own port' proposals --only observer.restart-lifecycle -- \
@@ -70,9 +71,8 @@ EOF
 expect 4 'a launcher with secrets' proposals --only observer.restart-lifecycle -- sh "$dir/leaky" \
 	--set ssl.key.password S3CRET -storepass S3CRET --password -S3CRET 'db.password=a S3CRET' --last
 omits 'does not print them' S3CRET
-expect 1 'nor store them' grep -r S3CRET "$dir/out" --exclude broker.log
+expect 1 'nor store them' grep -r S3CRET "$dir/out"
 check 'the result has the rest' grep -q 'cannot start: <password' "$dir/out/result.json"
-check 'and so has repeat.sh' grep -rq -- '-storepass "${KASSAY_ARGUMENT_7.* --last$' "$dir/out/failures"
 silent=(sh -c "touch \$KASSAY_BROKER_DIR/data; echo \$\$ >>'$dir/processes'; exec tail -f /dev/null")
 if thorough; then
 	echo '{"timeoutMs": 100}' >"$dir/quick.json"

@@ -52,10 +52,12 @@ says "add --skip 'durability\.\*@stop'"
 says '^  bad snapshot$'
 has '[.cases[] | select(.verdict == "fail") | .kind] == ["no-restart"]'
 check "the bug report has the broker's output" grep -qx '    bad snapshot' "$dir"/out/failures/*/report.md
-check 'repeat.sh starts the broker' \
-	grep -q -- "--only .* -- $dir/broker.sh --set " "$dir"/out/failures/*ids@stop/repeat.sh
-equal 'only broker.log has a secret' "$(grep -rl sesame "$dir/out")" "$dir/out/broker.log"
-check 'in the directory of the run' grep -q '^cd ' "$dir"/out/failures/*ids@stop/repeat.sh
+equal 'no file has a secret' "$(grep -rl sesame "$dir/out")" ''
+equal 'only its owner reads broker.log' "$(stat -c %a "$dir/out/broker.log")" 600
+check 'which has the rest' grep -qx 'bad snapshot' "$dir/out/broker.log"
+check 'the rerun line asks for the command' grep -q 'repeat.sh -- COMMAND' "$dir/out/report.html"
+expect 2 'and so does repeat.sh' sh "$dir"/out/failures/*ids@stop/repeat.sh
+says 'usage: .* \[ADDRESS\] -- COMMAND'
 rm "$dir/only-once"
 
 "$build/conformance" run -b "$address" --out "$dir/out" --only 'durability.[pt]*@stop' -- sh -c \

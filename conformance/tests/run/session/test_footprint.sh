@@ -80,8 +80,8 @@ mkdir -p "$out/failures/a"
 echo mine | tee "$out"/{junit.xml,summary.md,report.html,result.json,failures/a/{case.json,case.json.bak}} >/dev/null
 expect 3 "a directory with another program's reports" "$c" run -b 127.0.0.1:1 "${all[@]}"
 equal 'keeps them' "$(find "$out" -type f | wc -l)" 6
-expect 3 'a capture that fails' "$c" capture -b 127.0.0.1:1 --topic t --to-end --out "$out/summary.md"
-says 'nothing was captured; .*summary.md was left unchanged'
+expect 2 'a capture into such a file' "$c" capture -b 127.0.0.1:1 --topic t --to-end --out "$out/summary.md"
+says 'summary.md: a capture never replaces a file'
 rm -r "$out"
 
 small_disk() { (trap '' XFSZ && ulimit -f 8 && exec "$c" "$@"); }

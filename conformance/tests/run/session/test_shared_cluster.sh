@@ -53,12 +53,7 @@ blocked 'an undecodable request' "$(raw '0014 0001 00000001 ffff 00000001')"
 write_case "$(send DeleteTopics 5 '{"topicNames": ["kassay-orders"]}')"
 jq '.exclusive = true' "$dir/own/cases/configs/own.json" >"$dir/exclusive.json"
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
-expect 4 'a foreign file does not imply --cluster-wide' "$c" replay -b "$bootstrap" "$dir/exclusive.json"
-check 'and gets no such warning' awk '/as if --cluster-wide were given/ { exit 1 }' "$dir/log"
-cp "$dir/exclusive.json" "$dir/own/cases/configs/own.json"
-expect 4 'an implied --cluster-wide still guards topics' "$c" replay -b "$bootstrap" --data "$dir/own" \
-	"$dir/exclusive.json"
-says 'as if --cluster-wide were given'
+expect 4 'an exclusive case is guarded too' "$c" replay -b "$bootstrap" "$dir/exclusive.json"
 rules
 check 'the foreign topic is still there' curl -fs "$control/v1/partitions/kassay-orders/0"
 
@@ -80,8 +75,9 @@ expect 0 'a dead first address' "$c" probe --data "$dir/own" -b "127.0.0.1:1, PL
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "CLUSTER_AUTHORIZATION_FAILED"}}'
 expect 0 'an unknown target' run --only registration.heartbeat.session --only 'records.crc.mismatch@v9'
 says '^disabled +registration.* cluster-wide'
-expect 0 'only cluster-wide cases' run --only registration.heartbeat.session
-says 'warning: only cluster-wide cases are selected'
+expect 2 'only cluster-wide cases' run --only registration.heartbeat.session
+says 'the selected cases need --cluster-wide'
+expect 0 'with the option' run --only registration.heartbeat.session --cluster-wide
 says '^pass +registration'
 rules '{"match": {"api": "Produce"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
 expect 4 'a denial is no lenient pass' run --only 'records.crc.mismatch@v9' --skip 'sanity.*'
@@ -112,7 +108,7 @@ config_is() {
 		"expect": {"body": {"configs": [{"value": "'"$2"'"}]}}}'
 	expect 0 "$1" "$c" "${own[@]}"
 }
-has_open_transaction() { [[ $(cleanup --dry-run) = transaction* ]]; }
+has_open_transaction() { [[ $(cleanup --dry-run --force) = transaction* ]]; }
 # hold STEPS: starts a run that takes these steps, opens a transaction, and then waits until the rules are cleared.
 hold() {
 	write_case "$1,$(jq -c '.steps[:2][]' conformance/cases/transactions/produce.ended.json | paste -sd,),"'
