@@ -236,7 +236,7 @@ incidents: $(BUILD)/fakebroker $(BUILD)/clients-python/installed $(addprefix $(I
 $(BUILD)/clients-python/installed: fixtures/clients/requirements.txt
 	python3 -m venv $(@D)
 	$(@D)/bin/pip install --quiet -r $< 'confluent-kafka[json,protobuf]' \
-		lz4==4.4.5 python-snappy==0.7.3 xxhash==4.1.0 zstandard==0.26.0
+		pydantic==2.13.4 lz4==4.4.5 python-snappy==0.7.3 xxhash==4.1.0 zstandard==0.26.0
 	@touch $@
 $(INCIDENT_CLIENTS)/Incident.class: fixtures/clients/Incident.java
 	javac -proc:none -cp "$$(fixtures/launchers/kafka.sh fetch)/*" -d $(@D) $<
@@ -323,8 +323,10 @@ $(PEERS)/serdes/fetched: fixtures/oracle/deserializers/pom.xml
 	@touch $@
 $(PEERS)/srfake: $(wildcard fixtures/clients/srfake/*)
 	cd fixtures/clients/srfake && $(GO) build -o $(abspath $@) .
+$(PEERS)/typed: fixtures/clients/typed/main.go
+	$(GO) build -o $@ $<
 
-.PHONY: check-payloads check-apicurio check-poison check-deserializers
+.PHONY: check-payloads check-apicurio check-poison check-deserializers check-masking
 check-payloads: $(PAYLOAD_TOOLS) $(PEERS)/jars/fetched $(PEERS)/srfake $(PEER_CLIENTS)
 	@fixtures/packages/install.sh --ask protobuf-compiler
 	@$(check_payloads) java resolution srfake
@@ -332,6 +334,8 @@ check-apicurio: $(PEERS)/apicurio/fetched $(PEER_CLIENTS)
 	@$(check_payloads) apicurio
 check-deserializers: $(PEERS)/serdes/fetched $(PEERS)/srfake $(PEER_CLIENTS)
 	@$(check_payloads) deserializers
+check-masking: $(PEERS)/jars/fetched $(PEERS)/typed $(PEER_CLIENTS)
+	@$(check_payloads) masking
 check-poison: $(PEERS)/srfake $(PEER_CLIENTS)
 	@$(check_payloads) kafka
 

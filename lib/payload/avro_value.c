@@ -31,6 +31,11 @@ struct walk {
 static const uint8_t *check_value(struct walk *walk, const struct kp_avro *type, const struct kp_path *path,
 				  const uint8_t *p);
 
+static bool skims(const struct walk *walk)
+{
+	return walk->visitor && walk->visitor->skims;
+}
+
 /* ---- scalars ---- */
 
 static inline const uint8_t *read_long(struct walk *walk, const struct kp_path *path, const uint8_t *p, int64_t *v)
@@ -63,7 +68,8 @@ static const uint8_t *check_integer(struct walk *walk, bool is_int, const struct
 	if (!next)
 		return NULL;
 	/* Java reads five bytes, and drops the bits that do not fit. */
-	if (is_int && (next - p > KW_VARINT_MAX || (!walk->tolerant && (v < INT32_MIN || v > INT32_MAX))))
+	if (is_int &&
+	    (next - p > KW_VARINT_MAX || ((v < INT32_MIN || v > INT32_MAX) && !walk->tolerant && !skims(walk))))
 		return FAIL_AS(next - p > KW_VARINT_MAX ? KP_UNREADABLE : KP_ODD, walk, path, p,
 			       "the value does not fit into a 32-bit Avro int");
 	EMIT(walk, path, .kind = KP_VARINT, .p = p, .n = (size_t)(next - p), .integer = v);
@@ -86,7 +92,7 @@ static const uint8_t *check_fixed(struct walk *walk, enum kp_avro_kind kind, int
 {
 	if (n > walk->end - p)
 		return FAIL(walk, path, p, "the data ends after %td of %" PRId64 " bytes", walk->end - p, n);
-	if (kind == KP_AVRO_BOOLEAN && *p > 1 && !walk->tolerant)
+	if (kind == KP_AVRO_BOOLEAN && *p > 1 && !walk->tolerant && !skims(walk))
 		return FAIL_AS(KP_ODD, walk, path, p, "a boolean is 0x%02x, but must be 0 or 1", *p);
 	if (walk->visitor)
 		emit_fixed(walk, kind, path, p, (size_t)n);
@@ -106,7 +112,7 @@ static const uint8_t *check_bytes(struct walk *walk, enum kp_event_kind kind, co
 		return FAIL(walk, path, p, "the length %" PRId64 " is negative", n);
 	if (n > walk->end - data)
 		return FAIL(walk, path, p, "the data ends after %td of %" PRId64 " bytes", walk->end - data, n);
-	if (kind != KP_BYTES && (good = kp_utf8_valid(data, (size_t)n)) < (size_t)n) {
+	if (kind != KP_BYTES && (good = kp_utf8_valid(data, (size_t)n)) < (size_t)n && !skims(walk)) {
 		EMIT(walk, path, .kind = kind, .p = data, .n = good);
 		return FAIL(walk, path, data + good, "the string is not UTF-8");
 	}
@@ -121,7 +127,7 @@ static const uint8_t *check_enum(struct walk *walk, const struct kp_avro *type, 
 	const uint8_t *next = read_index(walk, type, path, p, &symbol);
 
 	if (!next)
-		return NULL;
+		return skims(walk) ? read_long(walk, path, p, &symbol) : NULL;
 	if (type->members[symbol].type)
 		return check_value(walk, type->members[symbol].type, path, p);
 	EMIT(walk, path, .kind = KP_SYMBOL, .symbol = type->members[symbol].name);

@@ -56,6 +56,7 @@ enum kp_event_kind {
 	KP_STRING,
 	KP_BYTES,
 	KP_SYMBOL,
+	KP_UNPARSED, /* the rest of a damaged Protobuf field, for a visitor that skims */
 };
 
 struct kp_event {
@@ -66,6 +67,7 @@ struct kp_event {
 	size_t n;
 	int64_t integer;
 	bool is_unsigned;
+	bool is_enum; /* a number that has no symbol */
 	double real;
 	const char *symbol;
 };
@@ -73,6 +75,7 @@ struct kp_event {
 /* Receives the parts of a binary payload in wire order, up to the first fault. */
 struct kp_visitor {
 	void (*visit)(struct kp_visitor *self, const struct kp_event *event);
+	bool skims; /* the walk goes on after a fault in a field whose end is known */
 };
 
 /* A little-endian integer of 4 or 8 bytes, and the same bytes as a float or double. */

@@ -39,4 +39,12 @@ int kp_json_schema_check_intent(const struct kp_json_schema *schema, bool shared
 /* Checks the syntax too. */
 bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p, size_t n, struct kp_fault *fault);
 
+enum kp_json_role {
+	KP_JSON_MAP_KEY = 1, /* a name whose value patternProperties or additionalProperties describes */
+	KP_JSON_UNLISTED,    /* the value that the check rejects for its enum or const */
+};
+/* Returns a hash of all failed assertions, also those behind the first, for comparing contents of the same buffer.
+ * `roles` is NULL or has n zeroed bytes, and gets the role of each token at the offset of its content. */
+uint32_t kp_json_schema_survey(const struct kp_json_schema *schema, const uint8_t *p, size_t n, uint8_t *roles);
+
 #endif

@@ -6,17 +6,9 @@
  */
 #include "lib/payload/json_schema_tree.h"
 
-#include <inttypes.h>
+#include "lib/wire/batch.h"
 
-enum { SHORT_STRING = 128, SHOWN = 80, LEAST_STEPS = 20000, BASE_STEPS_PER_BYTE = 1000 };
-
-struct failure {
-	const struct kp_token *token; /* in the payload */
-	const struct kp_node *node;   /* whose type does not fit, if there is no rule */
-	const struct kp_rule *rule;
-	const struct kp_token *name; /* in the schema: a required name that is missing */
-	uint64_t count;
-};
+enum { SHORT_STRING = 128, LEAST_STEPS = 20000, BASE_STEPS_PER_BYTE = 1000 };
 
 /* The resources that were entered, innermost first. */
 struct scope {
@@ -25,7 +17,7 @@ struct scope {
 };
 
 struct run {
-	struct failure failure;
+	struct kp_failure failure;
 	const struct scope *scope;
 	int64_t steps;
 	int depth;
@@ -33,14 +25,33 @@ struct run {
 	const struct kp_token *limit_token;
 	struct kp_pattern_scratch *scratch;
 	const struct kp_token *waived; /* the assertion that may fail, or NULL */
+	struct survey *survey;	       /* NULL in a check */
+};
+
+/* In a survey no failure ends the run, so every assertion is evaluated, in every alternative. */
+struct survey {
+	const uint8_t *start;
+	uint8_t *roles;
+	uint32_t failures;
 };
 
 static bool apply(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen);
 
+/* Returns whether the run goes on. */
+static bool note_failure(struct run *run, struct kp_failure failure)
+{
+	run->failure = failure;
+	if (run->survey) {
+		const void *identity[] = {failure.token->p, failure.node, failure.rule, failure.name};
+
+		run->survey->failures = kw_crc32c(run->survey->failures, identity, sizeof identity);
+	}
+	return run->survey;
+}
+
 static bool fail(struct run *run, const struct kp_rule *rule, const struct kp_token *token, uint64_t count)
 {
-	run->failure = (struct failure){.token = token, .rule = rule, .count = count};
-	return false;
+	return note_failure(run, (struct kp_failure){.token = token, .rule = rule, .count = count});
 }
 
 static bool give_up(struct run *run, const struct kp_token *token, const char *why)
@@ -176,13 +187,17 @@ static bool has_member(struct run *run, const struct kp_token *object, const str
 static bool has_all(struct run *run, const struct kp_rule *rule, const struct kp_token *object,
 		    const struct kp_token *names)
 {
-	KP_EACH_ITEM (name, names) {
-		if (!has_member(run, object, name) && name != run->waived) {
-			run->failure = (struct failure){.token = object, .rule = rule, .name = name};
+	KP_EACH_ITEM (name, names)
+		if (!has_member(run, object, name) && name != run->waived &&
+		    !note_failure(run, (struct kp_failure){.token = object, .rule = rule, .name = name}))
 			return false;
-		}
-	}
 	return true;
+}
+
+/* The schemas `true` and `false` only allow or forbid further members. */
+static bool describes_values(const struct kp_node *node)
+{
+	return node && node->json->type == KP_JSON_OBJECT && kp_json_size(node->json) > 0;
 }
 
 static bool apply_members(struct run *run, const struct kp_rule *rule, const struct kp_token *object, bool *seen)
@@ -209,6 +224,8 @@ static bool apply_members(struct run *run, const struct kp_rule *rule, const str
 		}
 		if (!known && rule->node && !apply(run, rule->node, name + 1, NULL))
 			return rule->node->types ? false : fail(run, rule, name, 0);
+		if (run->survey && run->survey->roles && !property->node && (known || describes_values(rule->node)))
+			run->survey->roles[name->p - run->survey->start] = KP_JSON_MAP_KEY;
 		if (seen && (known || rule->node))
 			seen[index] = true;
 		index++;
@@ -268,7 +285,7 @@ static bool try(struct run *run, const struct kp_node *node, const struct kp_tok
 }
 
 /* How well a failed alternative fits: the further it came, the more likely it is the one that the producer meant. */
-static uintptr_t progress(const struct failure *failure)
+static uintptr_t progress(const struct kp_failure *failure)
 {
 	const struct kp_token *reached = failure->name ? kp_json_end(failure->token) - 1 : failure->token;
 	bool selects = !failure->rule || failure->rule->kind == KP_RULE_CONST || failure->rule->kind == KP_RULE_ENUM;
@@ -278,14 +295,14 @@ static uintptr_t progress(const struct failure *failure)
 
 static bool apply_alternatives(struct run *run, const struct kp_rule *rule, const struct kp_token *token, bool *seen)
 {
-	struct failure best = {.token = token, .rule = rule};
+	struct kp_failure best = {.token = token, .rule = rule};
 	uintptr_t furthest = (uintptr_t)token;
 	uint64_t passed = 0;
 
 	for (size_t i = 0; i < rule->n && !run->limit; i++) {
 		if (try(run, rule->nodes[i], token, seen)) {
 			passed++;
-			if (rule->kind == KP_RULE_ANY_OF && !seen)
+			if (rule->kind == KP_RULE_ANY_OF && !seen && !run->survey)
 				break;
 		} else if (!run->limit && progress(&run->failure) > furthest) {
 			best = run->failure;
@@ -378,6 +395,8 @@ static inline bool apply_rule(struct run *run, const struct kp_rule *rule, const
 		return !apply(run, rule->node, token, NULL) || fail(run, rule, token, 0);
 	case KP_RULE_IF:
 		branch = rule->nodes[!try(run, rule->node, token, seen)];
+		if (run->survey && rule->nodes[1])
+			apply(run, rule->nodes[1], token, seen);
 		return !branch || apply(run, branch, token, seen);
 	case KP_RULE_MINIMUM:
 	case KP_RULE_MAXIMUM:
@@ -436,10 +455,8 @@ static inline bool apply(struct run *run, const struct kp_node *node, const stru
 		return give_up(run, token, "validation stopped: the value takes too many steps to check");
 	if (!(node->types >> token->type & 1) &&
 	    !(token->type == KP_JSON_NUMBER && node->types & KP_INTEGERS && (token->plain || is_whole(node, token))) &&
-	    node->json != run->waived) {
-		run->failure = (struct failure){.token = token, .node = node};
-		return false;
-	}
+	    node->json != run->waived)
+		return note_failure(run, (struct kp_failure){.token = token, .node = node});
 	if (!node->rules)
 		return true;
 	if (node->has_unevaluated && token->type >= KP_JSON_ARRAY)
@@ -447,77 +464,11 @@ static inline bool apply(struct run *run, const struct kp_node *node, const stru
 	return apply_rules(run, node, token, seen);
 }
 
-/* ---- the reason ---- */
-
-static void describe_type(const struct failure *failure, char *out, size_t size)
-{
-	static const char *const names[] = {"null",	"a boolean", "a number",  "a string",
-					    "an array", "an object", "an integer"};
-	size_t n = 0;
-
-	for (unsigned i = 0; i < sizeof names / sizeof *names; i++)
-		if (failure->node->types >> i & 1)
-			n += (size_t)snprintf(out + n, size - n, "%s%s", n ? " or " : "expected ", names[i]);
-	if (n)
-		snprintf(out + n, size - n, ", found %s", names[failure->token->type]);
-	else
-		snprintf(out, size, "the schema forbids any value here");
-}
-
-static void describe_pattern(const struct kp_token *pattern, char *out, size_t size)
-{
-	uint8_t *text = malloc(pattern->n + 1);
-	size_t n = text ? kp_json_decode(pattern, text) : 0;
-
-	snprintf(out, size, "the string does not match the pattern %.*s", n < SHOWN ? (int)n : SHOWN,
-		 text ? (const char *)text : "");
-	free(text);
-}
-
-static void describe_rule(const struct failure *failure, char *out, size_t size)
-{
-	const struct kp_rule *rule = failure->rule;
-	int n = rule->value->n < SHOWN ? (int)rule->value->n : SHOWN;
-	const char *value = (const char *)rule->value->p;
-
-	if (failure->name && rule->kind == KP_RULE_DEPENDENCY)
-		snprintf(out, size, "the property is required when '%.*s' is present", n, value);
-	else if (failure->name)
-		snprintf(out, size, "the required property is missing");
-	else if (rule->kind == KP_RULE_MEMBERS)
-		snprintf(out, size, "the schema's additionalProperties forbids this property");
-	else if (rule->kind == KP_RULE_UNEVALUATED || rule->kind == KP_RULE_PROPERTY_NAMES)
-		snprintf(out, size, "the schema's %s forbids this %s", rule->keyword,
-			 rule->kind == KP_RULE_PROPERTY_NAMES ? "property name"
-			 : rule->types == KP_ARRAYS	      ? "array item"
-							      : "property");
-	else if (rule->kind == KP_RULE_UNIQUE)
-		snprintf(out, size, "the item is a duplicate, but uniqueItems is set");
-	else if (rule->kind == KP_RULE_ENUM)
-		snprintf(out, size, "the value is not one of the schema's enum values");
-	else if (rule->kind == KP_RULE_CONST)
-		snprintf(out, size, "the value differs from the schema's const value");
-	else if (rule->kind == KP_RULE_NOT)
-		snprintf(out, size, "the value matches the schema under 'not', which is forbidden");
-	else if (rule->kind == KP_RULE_ANY_OF || rule->kind == KP_RULE_ONE_OF)
-		snprintf(out, size, "the value matches %" PRIu64 " of the schemas in '%s', but must match %s one",
-			 failure->count, rule->keyword, rule->kind == KP_RULE_ONE_OF ? "exactly" : "at least");
-	else if (rule->kind == KP_RULE_CONTAINS)
-		snprintf(out, size, "too %s array items match the schema under 'contains'",
-			 failure->count < rule->min ? "few" : "many");
-	else if (rule->kind == KP_RULE_PATTERN)
-		describe_pattern(rule->value, out, size);
-	else if (rule->kind == KP_RULE_MIN_SIZE || rule->kind == KP_RULE_MAX_SIZE)
-		snprintf(out, size, "the %s (%" PRIu64 ") violates the schema's '%s' of %.*s",
-			 failure->token->type == KP_JSON_OBJECT ? "number of properties" : "length", failure->count,
-			 rule->keyword, n, value);
-	else
-		snprintf(out, size, "the number violates the schema's '%s' of %.*s", rule->keyword, n, value);
-}
+/* ---- the result ---- */
 
 static void report(const struct run *run, const struct kp_token *root, const uint8_t *p, struct kp_fault *fault)
 {
-	const struct failure *failure = &run->failure;
+	const struct kp_failure *failure = &run->failure;
 	const struct kp_token *token = run->limit ? run->limit_token : failure->token;
 	/* Most parsers keep only the last member of a name, so theirs may be another verdict. */
 	bool repeats = !kp_json_has_unique_names(root, p, fault);
@@ -527,7 +478,7 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 	if (run->limit)
 		snprintf(text, sizeof text, "%s", run->limit);
 	else
-		(failure->rule ? describe_rule : describe_type)(failure, text, sizeof text);
+		kp_failure_describe(failure, text, sizeof text);
 	kp_fail(fault, NULL, (size_t)(token->p - p) - (token->type == KP_JSON_STRING), "%s%s", text,
 		repeats ? "; the JSON text has a duplicate property name, which may be the cause" : "");
 	fault->cause = run->limit || repeats ? KP_UNDECIDED : KP_UNREADABLE;
@@ -539,15 +490,19 @@ static void report(const struct run *run, const struct kp_token *root, const uin
 	kt_clean(fault->path);
 }
 
+/* Nested alternatives can take exponential time, so a run has a budget of steps that grows with the payload. A batch
+ * can have many small records, so those below about 1 KB do not get the whole fixed part. */
+static int64_t budget(const struct kp_json_schema *schema, size_t n)
+{
+	int64_t base = LEAST_STEPS + (int64_t)schema->size + (int64_t)n * BASE_STEPS_PER_BYTE;
+
+	return (base < KP_JSON_SCHEMA_STEPS ? base : KP_JSON_SCHEMA_STEPS) + (int64_t)n * KP_JSON_SCHEMA_STEPS_PER_BYTE;
+}
+
 bool kp_json_schema_check_waiving(const struct kp_json_schema *schema, const struct kp_token *waived, const uint8_t *p,
 				  size_t n, struct kp_fault *fault)
 {
-	/* Nested alternatives can take exponential time, so a check has a budget of steps that grows with the payload.
-	 * A batch can have many small records, so those below about 1 KB do not get the whole fixed part. */
-	int64_t base = LEAST_STEPS + (int64_t)schema->size + (int64_t)n * BASE_STEPS_PER_BYTE;
-	struct run run = {.steps = (base < KP_JSON_SCHEMA_STEPS ? base : KP_JSON_SCHEMA_STEPS) +
-				   (int64_t)n * KP_JSON_SCHEMA_STEPS_PER_BYTE,
-			  .waived = waived};
+	struct run run = {.steps = budget(schema, n), .waived = waived};
 	struct kp_tape tape;
 	bool ok = kp_json_parse(p, n, &tape, fault);
 
@@ -567,4 +522,23 @@ bool kp_json_schema_check_waiving(const struct kp_json_schema *schema, const str
 bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p, size_t n, struct kp_fault *fault)
 {
 	return kp_json_schema_check_waiving(schema, NULL, p, n, fault);
+}
+
+uint32_t kp_json_schema_survey(const struct kp_json_schema *schema, const uint8_t *p, size_t n, uint8_t *roles)
+{
+	struct survey survey = {p, roles, 0};
+	struct run run = {.steps = budget(schema, n)};
+	const struct kp_failure *first = &run.failure;
+	struct kp_tape tape;
+
+	if (kp_json_parse(p, n, &tape, &(struct kp_fault){0})) {
+		if (roles && !apply(&run, schema->root, tape.v, NULL) && !run.limit && first->rule &&
+		    (first->rule->kind == KP_RULE_ENUM || first->rule->kind == KP_RULE_CONST))
+			roles[first->token->p - p] = KP_JSON_UNLISTED;
+		run = (struct run){.steps = budget(schema, n), .scratch = run.scratch, .survey = &survey};
+		apply(&run, schema->root, tape.v, NULL);
+	}
+	kp_pattern_scratch_free(run.scratch);
+	kp_tape_fini(&tape);
+	return survey.failures;
 }

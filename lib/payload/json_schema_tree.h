@@ -168,4 +168,14 @@ bool kp_compile_keywords(struct kp_compiler *compiler, struct kp_node *node);
 bool kp_has_unknown_keyword(const struct kp_token *object);
 extern const char *const kp_draft_names[];
 
+struct kp_failure {
+	const struct kp_token *token; /* in the payload */
+	const struct kp_node *node;   /* whose type does not fit, if there is no rule */
+	const struct kp_rule *rule;
+	const struct kp_token *name; /* in the schema: a required name that is missing */
+	uint64_t count;
+};
+
+void kp_failure_describe(const struct kp_failure *failure, char *out, size_t size);
+
 #endif

@@ -5,10 +5,14 @@
 
 #include "lib/payload/form.h"
 #include "lib/payload/json.h"
+#include "lib/payload/json_schema.h"
 #include "lib/text/array.h"
 
 /* A fault is decided by its first bytes. */
 enum { FAULT_BYTES = 12, WORK_MAX = 1 << 30, CHECK_COST = 256, CONTROL_STANDIN = 1 };
+
+/* Longer words, and those with more digits, are rather identifiers than members of an enum. */
+enum { SYMBOL_MAX = 40, SYMBOL_DIGITS_MAX = 2 };
 
 enum kind { TEXT, JSON_TEXT, DIGITS, ZEROS, VARINT, OPAQUE, HEADER, NAME, JSON_NAME };
 
@@ -28,10 +32,20 @@ static void add(struct kp_masker *masker, enum kind kind, const uint8_t *p, size
 
 /* ---- finding the values ---- */
 
+static void add_opaque(struct kp_masker *masker, const uint8_t *p, const uint8_t *end)
+{
+	size_t head = end - p < FAULT_BYTES ? (size_t)(end - p) : FAULT_BYTES;
+
+	add(masker, OPAQUE, p, head);
+	add(masker, OPAQUE, p + head, (size_t)(end - p) - head);
+	masker->has_opaque |= p < end;
+}
+
 struct collector {
 	struct kp_visitor visitor;
 	struct kp_masker *masker;
 	const uint8_t *reached;
+	const uint8_t *out_of_range; /* an Avro number that its logical type rejects, or NULL */
 };
 
 static void collect(struct kp_visitor *visitor, const struct kp_event *event)
@@ -41,51 +55,109 @@ static void collect(struct kp_visitor *visitor, const struct kp_event *event)
 
 	if (!event->p || event->kind == KP_BOOLEAN)
 		return;
-	add(collector->masker, is_text ? TEXT : event->kind == KP_VARINT ? VARINT : ZEROS, event->p, event->n);
+	if (event->kind == KP_UNPARSED)
+		add_opaque(collector->masker, event->p > collector->reached ? event->p : collector->reached,
+			   event->p + event->n);
+	else if (event->kind == KP_VARINT && event->p == collector->out_of_range)
+		collector->masker->kept++;
+	else if (!event->is_enum)
+		add(collector->masker, is_text ? TEXT : event->kind == KP_VARINT ? VARINT : ZEROS, event->p, event->n);
 	collector->reached = event->p + event->n;
 }
 
-static void add_opaque(struct kp_masker *masker, const uint8_t *p, const uint8_t *end)
-{
-	size_t head = end - p < FAULT_BYTES ? (size_t)(end - p) : FAULT_BYTES;
-
-	add(masker, OPAQUE, p, head);
-	add(masker, OPAQUE, p + head, (size_t)(end - p) - head);
-}
-
+/* A consumer that has been fixed reads on behind the fault, so the fields there must stay intact. */
 static void add_binary(struct kp_masker *masker, const struct kp_type *type, const uint8_t *p, size_t n)
 {
-	struct collector collector = {{collect}, masker, p};
+	struct collector collector = {{collect, true}, masker, p, NULL};
+	struct kp_type lenient = *type;
 	struct kp_fault fault;
 
-	if (!kp_type_check(type, p, n, &collector.visitor, &fault))
+	if (type->schema->avro && !kp_type_check(type, p, n, NULL, &fault))
+		collector.out_of_range = p + fault.at;
+	lenient.logical = lenient.strict = false;
+	if (!kp_type_check(&lenient, p, n, &collector.visitor, &fault))
 		add_opaque(masker, p + fault.at > collector.reached ? p + fault.at : collector.reached, p + n);
 }
 
-/* Whether a text of the schema has the quoted name. Other names are data, such as the keys of a map. */
-static bool is_declared(const struct kp_schema *schema, const uint8_t *name, size_t n)
+/* A JSON text that is being split into values. */
+struct json_text {
+	const struct kp_schema *schema; /* may be NULL */
+	const uint8_t *start;
+	uint8_t *roles;	   /* enum kp_json_role, by offset; NULL without a schema */
+	bool is_described; /* the schema has the name of the member that is being read */
+};
+
+static enum kp_json_role role_of(const struct json_text *text, const uint8_t *p)
 {
-	for (const struct kp_source *source = schema->sources.first; source; source = source->next)
-		if (memmem(source->text, source->n, name - 1, n + 2))
+	return text->roles ? text->roles[p - text->start] : 0;
+}
+
+/* Whether a text of the schema has the quoted string, such as a name or a member of an enum. */
+static bool is_declared(const struct kp_schema *schema, const uint8_t *string, size_t n)
+{
+	for (const struct kp_source *source = schema ? schema->sources.first : NULL; source; source = source->next)
+		if (memmem(source->text, source->n, string - 1, n + 2))
 			return true;
 	return false;
 }
 
-static const uint8_t *add_json_string(struct kp_masker *masker, const struct kp_schema *schema, const uint8_t *p,
+/* Whether a value looks like a member of an enum, such as IN_PROGRESS. */
+static bool is_symbol(const uint8_t *p, size_t n, bool any_case)
+{
+	size_t digits = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		if (!isupper(p[i]) && !isdigit(p[i]) && p[i] != '_' && !(any_case && (islower(p[i]) || p[i] == '-')))
+			return false;
+		digits += isdigit(p[i]) != 0;
+	}
+	return n > 0 && n <= SYMBOL_MAX && digits <= SYMBOL_DIGITS_MAX && (any_case || isupper(*p));
+}
+
+static void add_json_name(struct kp_masker *masker, struct json_text *text, const uint8_t *p, size_t n)
+{
+	bool is_map_key = role_of(text, p) == KP_JSON_MAP_KEY;
+
+	text->is_described = is_map_key;
+	if (is_declared(text->schema, p, n))
+		text->is_described = true;
+	else if (masker->aliases)
+		add(masker, JSON_NAME, p, n);
+	else if (is_map_key)
+		add(masker, JSON_TEXT, p, n);
+	else
+		masker->kept_names = true;
+}
+
+/* A typed consumer needs its enums. The schema lists them, except for the new member that a fix will add. Where no
+ * schema says anything, a word in capitals is taken for one, which misses other spellings and keeps some names. */
+static void add_json_value(struct kp_masker *masker, const struct json_text *text, const uint8_t *p, size_t n)
+{
+	bool is_unlisted = role_of(text, p) == KP_JSON_UNLISTED;
+
+	if (!masker->aliases && (is_unlisted || !text->is_described) && is_symbol(p, n, is_unlisted))
+		return;
+	add(masker, JSON_TEXT, p, n);
+	masker->has_undescribed |= !text->is_described;
+}
+
+static const uint8_t *add_json_string(struct kp_masker *masker, struct json_text *text, const uint8_t *p,
 				      const uint8_t *end)
 {
 	const uint8_t *start = p, *next;
 
 	while (p < end && *p != '"')
 		p += *p == '\\' && end - p > 1 ? 2 : 1;
-	for (next = p + (p < end); next < end && isspace(*next);)
-		next++;
-	if (next == end || *next != ':')
+	if (p == end) {
 		add(masker, JSON_TEXT, start, (size_t)(p - start));
-	else if (schema ? !is_declared(schema, start, (size_t)(p - start)) : masker->aliases != NULL)
-		add(masker, masker->aliases ? JSON_NAME : JSON_TEXT, start, (size_t)(p - start));
-	else
-		masker->kept_names |= !schema;
+		return end;
+	}
+	for (next = p + 1; next < end && isspace(*next);)
+		next++;
+	if (next < end && *next == ':')
+		add_json_name(masker, text, start, (size_t)(p - start));
+	else if (!is_declared(text->schema, start, (size_t)(p - start)))
+		add_json_value(masker, text, start, (size_t)(p - start));
 	return next;
 }
 
@@ -103,6 +175,11 @@ static bool is_literal(const uint8_t *p, size_t n)
 /* Goes by characters and not by the grammar, so that invalid JSON is masked too. */
 static void add_json(struct kp_masker *masker, const struct kp_schema *schema, const uint8_t *p, const uint8_t *end)
 {
+	struct json_text text = {schema, p, schema && p < end ? calloc((size_t)(end - p), 1) : NULL, false};
+
+	masker->failed |= schema && p < end && !text.roles;
+	if (text.roles)
+		kp_json_schema_survey(schema->json, p, (size_t)(end - p), text.roles);
 	while (p < end) {
 		size_t n = 0;
 
@@ -112,10 +189,11 @@ static void add_json(struct kp_masker *masker, const struct kp_schema *schema, c
 
 		while (numeric < n && p[numeric] && strchr("0123456789+-.eE", p[numeric]))
 			numeric++;
-		if (!is_literal(p, n))
+		if (!is_literal(p, n) && !(role_of(&text, p) == KP_JSON_UNLISTED && is_symbol(p, n, true)))
 			add(masker, numeric == n ? DIGITS : TEXT, p, n);
-		p = n > 0 ? p + n : *p == '"' ? add_json_string(masker, schema, p + 1, end) : p + 1;
+		p = n > 0 ? p + n : *p == '"' ? add_json_string(masker, &text, p + 1, end) : p + 1;
 	}
+	free(text.roles);
 }
 
 /* The schema in Kafka Connect's envelope stays with the names, since JsonConverter could not read the record without
@@ -167,25 +245,47 @@ void kp_mask_add_name(struct kp_masker *masker, uint8_t *p, size_t n)
 
 /* ---- masking one value ---- */
 
-/* Digits become 1. Zero stays zero, and an integer that overflows 32 or 64 bits still does. */
+/* An integer that overflows a common type becomes the smallest that does, so it still fits the wider ones. */
+static void mask_digits(uint8_t *p, size_t n, const char *const *overflows)
+{
+	const char *standin = NULL;
+	bool is_zero = true;
+
+	for (; overflows && *overflows; overflows++)
+		if (n == strlen(*overflows) && memcmp(p, *overflows, n) >= 0)
+			standin = *overflows;
+	for (size_t i = 0; i < n; i++)
+		is_zero &= p[i] == '0';
+	if (standin)
+		memcpy(p, standin, n);
+	else if (!is_zero)
+		memset(p, '1', n);
+}
+
+/* The digits before and after the point become 1, unless all are 0. The exponent stays. */
 static void mask_number(uint8_t *p, size_t n)
 {
-	static const char *const limits[] = {"2147483647", "9223372036854775807"};
+	static const char *const positive[] = {"128",
+					       "256",
+					       "32768",
+					       "65536",
+					       "2147483648",
+					       "4294967296",
+					       "9223372036854775808",
+					       "18446744073709551616",
+					       NULL};
+	static const char *const negative[] = {"129", "32769", "2147483649", "9223372036854775809", NULL};
 	size_t sign = *p == '-';
-	uint8_t digit = '0';
 
-	for (size_t i = 0; i < n; i++)
-		if (isdigit(p[i]) && p[i] != '0')
-			digit = '1';
-	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
-		if (n - sign == strlen(limits[i]) && !memchr(p, '.', n) && memcmp(p + sign, limits[i], n - sign) > 0)
-			digit = '9';
-	for (size_t i = 0; i < n; i++)
-		p[i] = isdigit(p[i]) ? digit : p[i];
+	for (size_t at = sign, size; at < n && p[at] != 'e' && p[at] != 'E'; at += size ? size : 1) {
+		for (size = 0; at + size < n && isdigit(p[at + size]);)
+			size++;
+		mask_digits(p + at, size, at > sign ? NULL : sign ? negative : positive);
+	}
 }
 
 /* Returns how many bytes it has masked. */
-static size_t mask_known_form(uint8_t *p, size_t n)
+static size_t mask_known_form(enum kind kind, uint8_t *p, size_t n)
 {
 	enum kp_form form = kp_form_of(p, n);
 	const char *standin = form == KP_FORM_UUID		? "00000000-0000-4000-8000-000000000000"
@@ -194,7 +294,7 @@ static size_t mask_known_form(uint8_t *p, size_t n)
 								: "";
 	size_t i = strlen(standin);
 
-	if (form == KP_FORM_NUMBER) {
+	if (form == KP_FORM_NUMBER || (kind == DIGITS && kp_json_check(p, n, NULL))) {
 		mask_number(p, n);
 		return n;
 	}
@@ -294,15 +394,36 @@ static void spell_alias(const struct kp_masked *name, size_t alias)
 	}
 }
 
+/* Consumers parse addresses, times and URLs in JSON strings, so their punctuation stays, and digits stay digits. */
+static void mask_keeping_shape(const struct kp_masked *value, size_t at)
+{
+	static const char *const schemes[] = {"http://", "https://"};
+
+	for (size_t i = 0; at == 0 && i < sizeof schemes / sizeof *schemes; i++)
+		if (value->n >= strlen(schemes[i]) && memcmp(value->p, schemes[i], strlen(schemes[i])) == 0)
+			at = strlen(schemes[i]);
+	while (at < value->n) {
+		uint8_t c = value->p[at];
+
+		if (isdigit(c))
+			value->p[at++] = '1';
+		else
+			at += c && strchr("@.:/+-=", c) ? 1 : mask_unit(value, at);
+	}
+}
+
 static void mask_value(struct kp_masker *masker, const struct kp_masked *value)
 {
 	size_t alias = value->kind == NAME || value->kind == JSON_NAME ? alias_of(masker, value) : 0;
 	size_t at = value->kind == TEXT || value->kind == JSON_TEXT || value->kind == DIGITS
-			    ? mask_known_form(value->p, value->n)
+			    ? mask_known_form(value->kind, value->p, value->n)
 			    : 0;
 
-	while (at < value->n)
-		at += mask_unit(value, at);
+	if (value->kind == JSON_TEXT && !masker->aliases)
+		mask_keeping_shape(value, at);
+	else
+		while (at < value->n)
+			at += mask_unit(value, at);
 	if (alias > 0)
 		spell_alias(value, alias);
 }
@@ -377,11 +498,8 @@ bool kp_mask_apply(struct kp_masker *masker, size_t size)
 		mask_carefully(&attempt, originals);
 	free(originals);
 	free(masker->values);
-	*masker = (struct kp_masker){.unchanged = masker->unchanged,
-				     .arg = masker->arg,
-				     .aliases = masker->aliases,
-				     .kept = masker->kept,
-				     .kept_names = masker->kept_names,
-				     .kept_envelopes = masker->kept_envelopes};
+	masker->values = NULL;
+	masker->n = masker->capacity = 0;
+	masker->failed = false;
 	return ok && attempt.checks > 0;
 }

@@ -14,18 +14,20 @@
 struct kp_masker {
 	bool (*unchanged)(void *arg); /* whether the verdict is still the original one */
 	void *arg;
-	json_t *aliases;     /* NULL keeps names; otherwise the caller's object, which is empty at first */
-	size_t kept;	     /* values of which a part had to stay; adds up over records */
-	bool kept_names;     /* JSON without a schema had member names, which may be data */
-	bool kept_envelopes; /* the schemas in Kafka Connect's envelopes, with their default values */
+	json_t *aliases;      /* NULL keeps names; otherwise the caller's object, which is empty at first */
+	size_t kept;	      /* values of which a part had to stay; adds up over records */
+	bool kept_names;      /* JSON had member names that no schema has, which may be data */
+	bool kept_envelopes;  /* the schemas in Kafka Connect's envelopes, with their default values */
+	bool has_opaque;      /* bytes that could not be parsed were masked, and with them any structure */
+	bool has_undescribed; /* JSON strings that no schema describes were masked, and may have been enums */
 	/* Zeroed at first. */
 	struct kp_masked *values;
 	size_t n, capacity;
 	bool failed;
 };
 
-/* Adds a payload. type may be NULL. The structure of JSON stays, and so do the member names that its schema has,
- * or all without a schema and without aliases. */
+/* Adds a payload. type may be NULL. The structure of JSON stays, and so do the strings that its schema has.
+ * Without aliases, all member names stay but the keys of a map, and so do words that are probably enums. */
 void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n);
 /* Masks what was added, and forgets it. False without memory, or if it would take too many checks of `size` bytes. */
 bool kp_mask_apply(struct kp_masker *masker, size_t size);

@@ -110,6 +110,7 @@ static void emit_number(struct walk *walk, const struct cursor *cursor, int wire
 	else
 		bits = kp_fixed_at(p, n);
 	event.integer = (int64_t)bits;
+	event.is_enum = type == KP_PROTO_ENUM;
 	event.is_unsigned = type == KP_PROTO_UINT64 || type == KP_PROTO_FIXED64;
 	if (type == KP_PROTO_INT32 || type == KP_PROTO_SFIXED32 || type == KP_PROTO_ENUM)
 		event.integer = (int32_t)bits;
@@ -176,6 +177,17 @@ static const uint8_t *check_nested(struct walk *walk, const struct cursor *curso
 	return p;
 }
 
+/* After a fault in a field that ends at `end`. */
+static const uint8_t *skim(struct walk *walk, const struct cursor *cursor, const uint8_t *end)
+{
+	const uint8_t *at = walk->start + walk->fault->at;
+
+	if (!walk->visitor || !walk->visitor->skims || walk->fault->cause == KP_UNDECIDED)
+		return NULL;
+	emit(walk, cursor, (struct kp_event){.kind = KP_UNPARSED, .p = at, .n = (size_t)(end - at)});
+	return end;
+}
+
 static inline const uint8_t *check_delimited(struct walk *walk, const struct cursor *cursor, const uint8_t *p)
 {
 	const struct kp_proto_field *field = cursor->field;
@@ -190,13 +202,13 @@ static inline const uint8_t *check_delimited(struct walk *walk, const struct cur
 		return FAIL(walk, &cursor->path, p, "the data ends after %td of %zu bytes", cursor->end - data, n);
 	end = data + n;
 	if (field && field->message)
-		return check_nested(walk, cursor, 0, data, end);
+		return check_nested(walk, cursor, 0, data, end) ? end : skim(walk, cursor, end);
 	if (field && field->wire != KP_WIRE_LEN) {
 		while (data && data < end)
 			data = check_number(walk, cursor, field->wire, data, end);
-		return data;
+		return data ? data : skim(walk, cursor, end);
 	}
-	if (is_string && field->proto3)
+	if (is_string && field->proto3 && !(walk->visitor && walk->visitor->skims))
 		good = kp_utf8_valid(data, n);
 	if (walk->visitor)
 		emit(walk, cursor, (struct kp_event){.kind = is_string ? KP_STRING : KP_BYTES, .p = data, .n = good});

@@ -77,7 +77,9 @@ static void mask_entry(struct writer *writer, const struct kw_buf *original, str
 	if (payloads &&
 	    (payloads->failed ||
 	     cf_findings_hash(payloads, bytes) != cf_findings_hash(payloads, (struct kw_slice){masked->p, masked->n})))
-		refuse_masking(writer);
+		kt_fail(writer->err, KT_EUSAGE,
+			"cannot write the incident file: after masking, a record would no longer have its original's "
+			"verdict and reason; use --no-mask to write the original bytes");
 }
 
 /* Concatenates entries [from, to) in out, and returns them in the form of "batches". */
@@ -350,7 +352,8 @@ static json_t *masking_text(const struct writer *writer)
 		"or preserve the defect.%s%s",
 		cf_payloads_active(writer->payloads.payloads) ? "The topic name, schemas" : "Schemas", writer->kept,
 		writer->payloads.masker.kept_names
-			? " In JSON without a schema, member names are not masked and may contain sensitive data."
+			? " Where no schema describes JSON, member names and words in capitals are not masked, and may "
+			  "contain sensitive data."
 			: "",
 		writer->payloads.masker.kept_envelopes
 			? " The schemas in Kafka Connect's envelopes, with their default values, are not masked."
@@ -419,6 +422,20 @@ static json_t *members_of(struct writer *writer)
 	return members;
 }
 
+/* The checks give the same verdict on these records, but a consumer knows more about them than the checks do. */
+static void warn_of_limits(const struct kp_masker *masker)
+{
+	if (masker->has_undescribed)
+		fputs("conformance: note: JSON strings that no schema describes are masked, except for words in "
+		      "capitals; if the consumer reads one as an enum, list its members in --schema, or give "
+		      "--no-mask\n",
+		      stderr);
+	if (masker->has_opaque)
+		fputs("conformance: note: bytes that could not be parsed are masked; to test a fix that decodes them, "
+		      "give --no-mask\n",
+		      stderr);
+}
+
 json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf_asked *asked,
 			       const struct kt_list *topic_configs, enum cf_masking masking, struct kt_err *err)
 {
@@ -444,6 +461,8 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
 		      "contain sensitive data\n",
 		      stderr);
+	if (!err->code && !writer.payloads.masker.aliases)
+		warn_of_limits(&writer.payloads.masker);
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
 			     *writer.result.first ? writer.result.first : "Valid batches", "source", "text",

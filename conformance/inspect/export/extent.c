@@ -54,10 +54,10 @@ const char *cf_excerpt_extent(const struct cf_excerpt *excerpt, char text[CF_EXT
 		last = MAX(last, stretch->v[i].last);
 	}
 	if (excerpt->frame_bytes.n || excerpt->role != KW_STORED || last < 0) {
-		append(text, "kept only one %s, even if the input has more",
+		append(text, "kept one %s",
 		       excerpt->frame_bytes.n	    ? "frame"
-		       : excerpt->role == KW_STORED ? "damaged place"
-						    : "write of a producer");
+		       : excerpt->role == KW_STORED ? "damaged part of the log"
+						    : "produced batch");
 		return text;
 	}
 	append(text, "kept %s", KW_OFFSETS(first, last));

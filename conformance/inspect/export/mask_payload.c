@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/payload/json.h"
+#include "lib/payload/json_schema.h"
 
 struct hasher {
 	struct cf_reporter reporter;
@@ -49,11 +50,16 @@ uint32_t cf_findings_hash(struct cf_payload_mask *mask, struct kw_slice bytes)
 
 /* ---- masking ---- */
 
+struct json_payload {
+	const struct kp_json_schema *schema; /* NULL if the part has none */
+	struct kw_slice text;
+};
+
 struct original {
 	struct cf_payloads *payloads;
 	const struct cf_record *record;
 	uint32_t findings;
-	struct kw_slice text; /* the value's payload, if it has a JSON Schema */
+	struct json_payload json[2]; /* CF_VALUES and CF_KEYS */
 };
 
 static uint32_t findings_of(const struct original *original)
@@ -61,9 +67,18 @@ static uint32_t findings_of(const struct original *original)
 	struct hasher hasher = {.reporter.found = hash_finding};
 
 	cf_payloads_check(original->payloads, original->record, &hasher.reporter, &(struct cf_pass){0});
-	/* A consumer decodes text before it parses it, and would fail in another way. */
-	if (hasher.hash && original->text.n > 0)
-		hasher.hash ^= kt_utf8_valid(original->text.p, original->text.n) == original->text.n ? 2 : 0;
+	for (const struct json_payload *json = original->json; hasher.hash && json <= original->json + CF_KEYS;
+	     json++) {
+		/* A consumer decodes text before it parses it, and would fail in another way. Once it has been fixed,
+		 * it meets the assertions behind the first one that fails. */
+		uint32_t further[2];
+
+		if (!json->schema)
+			continue;
+		further[0] = kt_utf8_valid(json->text.p, json->text.n) == json->text.n;
+		further[1] = kp_json_schema_survey(json->schema, json->text.p, json->text.n, NULL);
+		hasher.hash = kw_crc32c(hasher.hash, further, sizeof further) | 1;
+	}
 	return hasher.hash;
 }
 
@@ -74,14 +89,15 @@ static bool is_unchanged(void *arg)
 	return findings_of(original) == original->findings;
 }
 
-static struct kw_slice json_payload(const struct cf_payload_mask *mask, const struct cf_record *record)
+static struct json_payload json_payload(const struct cf_payload_mask *mask, const struct cf_record *record, bool is_key)
 {
 	struct kp_result result;
-	struct kp_part part = cf_payloads_resolve(mask->payloads, record, false, &result);
+	struct kp_part part = cf_payloads_resolve(mask->payloads, record, is_key, &result);
 
-	if (part.data.n <= 0 || !result.type.schema || !result.type.schema->json)
-		return (struct kw_slice){0};
-	return (struct kw_slice){part.data.p + result.payload_at, (size_t)part.data.n - result.payload_at};
+	if (part.data.n <= 0 || !result.type.schema)
+		return (struct json_payload){0};
+	return (struct json_payload){result.type.schema->json,
+				     {part.data.p + result.payload_at, (size_t)part.data.n - result.payload_at}};
 }
 
 static void add_part(struct cf_payload_mask *mask, const struct original *original, bool is_key)
@@ -183,7 +199,8 @@ void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_field
 			kp_mask_add_header(&mask->masker, (uint8_t *)header->value.p, (size_t)header->value.n);
 	}
 	cf_record_init(&record, &item, mask->origin);
-	original.text = json_payload(mask, &record);
+	for (int which = CF_VALUES; which <= CF_KEYS; which++)
+		original.json[which] = json_payload(mask, &record, which == CF_KEYS);
 	original.findings = findings_of(&original);
 	add_part(mask, &original, true);
 	add_part(mask, &original, false);
