@@ -151,7 +151,7 @@ static int capture(struct kc_cluster *cluster, FILE **f, struct kt_err *err)
 
 	if (find_leader(cluster, &leader, err) ||
 	    (offset < 0 && ask(cluster, leader, &cf_list_offsets_query, &start, err)))
-		return KT_EXIT_ENGINE;
+		return kt_exit_of(err);
 	offset = offset < 0 ? start.offset : offset;
 	while (left > 0 && got > 0 && offset < end) {
 		struct cf_query fetch = {.partition = given.partition, .at = offset};
@@ -165,7 +165,7 @@ static int capture(struct kc_cluster *cluster, FILE **f, struct kt_err *err)
 		}
 		free(fetch.data);
 		if (err->code)
-			return err->code == KT_EFILE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+			return kt_exit_of(err);
 		/* A broken last offset must not send us round in circles. */
 		if (offset <= from && left > 0)
 			break;
@@ -177,7 +177,7 @@ static int capture_to_file(struct kt_err *err)
 {
 	struct kc_login login = {0};
 	struct kc_cluster *cluster = NULL;
-	int status = KT_EXIT_ENGINE;
+	int status;
 	FILE *f = NULL;
 
 	if (cf_login_load(&login, given.command_config, err))
@@ -185,10 +185,10 @@ static int capture_to_file(struct kt_err *err)
 	else if (kc_cluster_open(given.bootstrap, "kassay-conformance", &login, kc_now_ms() + KC_BOOTSTRAP_MS,
 				 &cluster, err) == 0)
 		status = capture(cluster, &f, err);
-	else if (err->code == KT_ESYNTAX)
-		status = KT_EXIT_USAGE;
+	else
+		status = kt_exit_of(err);
 	if (f && (fflush(f) || ferror(f))) {
-		kt_fail(err, KT_EFILE, "%s: %s", given.out, strerror(errno));
+		kt_fail(err, kt_write_failure(), "%s: %s", given.out, strerror(errno));
 		status = KT_EXIT_USAGE;
 	}
 	if (f && f != stdout)

@@ -139,11 +139,7 @@ struct session {
 static int complain(const struct kt_err *err)
 {
 	kt_complain(PROGRAM, err);
-	if (err->code == KT_EABSENT)
-		return KT_EXIT_INCOMPLETE;
-	return err->code == KT_EUSAGE || err->code == KT_EFILE || err->code == KT_ESYNTAX || err->code == KT_ERANGE
-		       ? KT_EXIT_USAGE
-		       : KT_EXIT_ENGINE;
+	return err->code == KT_EABSENT ? KT_EXIT_INCOMPLETE : (int)kt_exit_of(err);
 }
 
 /* ---- findings ---- */

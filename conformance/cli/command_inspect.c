@@ -14,6 +14,7 @@
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/poison.h"
 #include "conformance/inspect/summary.h"
+#include "conformance/inspect/value.h"
 #include "conformance/inspect/verdict.h"
 #include "conformance/pcap/related.h"
 
@@ -57,7 +58,8 @@ static const struct kt_opt options[] = {
 	       "Kafka release, 3.9 to 4.4 (default: 4.4). With --release or --topic-config, the full Produce response "
 	       "is predicted for every batch. Without them, only the error code is predicted, and batches from a "
 	       "broker's log get no prediction. With --release, a request version that the release has removed is "
-	       "an error. A log directory's stored configs and feature levels are checked for this release"),
+	       "an error. A log directory's stored configs and feature levels are checked for this release, "
+	       "which may then be as old as 3.0"),
 	KT_LIST(0, "topic-config", "NAME=VALUE", &given.configs, "a topic config, such as cleanup.policy=compact; may "
 		"be repeated"),
 	KT_INT64(0, "now", "MS", &given.now, 0, INT64_MAX,
@@ -95,12 +97,11 @@ static const struct kt_cli cli = {
 	.about = "Decodes Kafka data, shows each field with its byte position, and finds the first invalid byte. "
 		 "For a log or an error message, it quotes each cause and prints the next command. "
 		 "FILE can also be a broker's log directory or any file in it; a pcap or pcapng capture, also in "
-		 "rotated files; batches, "
-		 "requests or responses, in binary or as text such as a hex dump; kafka-dump-log output; an incident "
-		 "or test case file; or a failure folder from `conformance run --out`. Use - for standard input. "
-		 "Byte positions marked ~ refer to decompressed data. For a damaged log directory, the summary "
-		 "gives the cause of the damage, its effect on Kafka, and the repair. If a broker has several log "
-		 "directories, pass them all in one command.",
+		 "rotated files; batches, requests or responses, in binary or as text such as a hex dump; with a "
+		 "schema option, one record value; kafka-dump-log output; an incident or test case file; or a failure "
+		 "folder from `conformance run --out`. Use - for standard input. Byte positions marked ~ refer to "
+		 "decompressed data. For a damaged log directory, the summary gives the cause, its effect on Kafka, "
+		 "and the repair. If a broker has several log directories, pass them all in one command.",
 	.examples =
 		"conformance inspect server.log\n"
 		"conformance inspect /var/lib/kafka --quiet\n"
@@ -219,7 +220,7 @@ static bool has_vanished(const struct cf_verdict *verdict, const char *path)
 /* Returns false if the input had nothing to check. */
 static bool count_evidence(const struct cf_inspector *inspector, const struct cf_input *input)
 {
-	bool has_data = inspector->batches || inspector->frames || inspector->incomplete ||
+	bool has_data = inspector->batches || inspector->nrecords || inspector->frames || inspector->incomplete ||
 			(input->kind == CF_IN_BESIDE && input->stream.window.n);
 
 	has_data &= input->kind != CF_IN_ERRORS;
@@ -253,6 +254,8 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 		cf_input_fini(&input);
 		return KT_EXIT_OK;
 	}
+	if (!given.reading.hint.kind && !given.incident)
+		cf_input_try_value(&input, &inspector, &err);
 	if (!is_listed)
 		inspector.tree.out = cf_deferred_open(&deferred);
 	if (err.code || check_options(&input, &err))
@@ -411,7 +414,7 @@ static struct cf_verdict new_verdict(void)
 {
 	return (struct cf_verdict){.broker = {.now = given.asked.now, .overrides = &given.configs,
 					      .log_dirs = given.log_dirs, .checks_access = true,
-					      .release = given.asked.release->name},
+					      .release = given.asked.node_release},
 				   .needs_metadata = given.release != NULL,
 				   .file_faults = json_object()};
 }
@@ -520,8 +523,11 @@ static int require_evidence(void)
 	return KT_EXIT_INCOMPLETE;
 }
 
-static int resolve_options(struct kt_err *err)
+static int resolve_options(char **paths, int n, struct kt_err *err)
 {
+	for (int i = 0; i < n && cf_is_early_release(given.release); i++)
+		if (!kw_is_dir(paths[i]) || cf_is_failure_folder(paths[i]) || given.incident)
+			return kt_fail(err, KT_EUSAGE, "--release: before 3.9, only log directories can be checked");
 	given.pcap.filter.brief = given.brief && !given.incident;
 	if (cf_filter_resolve(&given.pcap, err))
 		return err->code;
@@ -568,7 +574,7 @@ int cf_command_inspect(int argc, char **argv)
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	if (resolve_options(&err)) {
+	if (resolve_options(argv + 1, argc - 1, &err)) {
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
 	}

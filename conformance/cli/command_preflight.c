@@ -66,7 +66,8 @@ static const struct kt_cli cli = {
 			[KT_EXIT_VERDICT] = "there is a blocker or, with --strict, a change to review",
 			[KT_EXIT_USAGE] = "invalid usage, an invalid file, or the cluster is not Apache Kafka",
 			[KT_EXIT_ENGINE] = "the cluster cannot be reached",
-			[KT_EXIT_INCOMPLETE] = "no blocker was found, but a broker, topic or log could not be read",
+			[KT_EXIT_INCOMPLETE] = ("no blocker was found, but harm is likely, or a node, topic or log "
+						"could not be read"),
 		},
 };
 
@@ -150,7 +151,7 @@ static int collect(struct cf_collector *collector, struct kt_err *err)
 	if (kc_cluster_open(given.bootstrap, CF_PREFLIGHT_CLIENT_ID, collector->login, kc_now_ms() + KC_BOOTSTRAP_MS,
 			    &collector->cluster, err) ||
 	    cf_collect_brokers(collector, err) || cf_collect_topics(collector, err))
-		return err->code == KT_EABSENT || err->code == KT_ESYNTAX ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+		return kt_exit_of(err);
 	cf_collect_retired_brokers(collector);
 	cf_collect_controllers(collector);
 	for (size_t i = 0; i < given.properties.n; i++)

@@ -34,7 +34,8 @@ static const struct kt_opt options[] = {
 	       "where to start: an offset, a time such as 2026-01-31T09:30:00Z, or a duration before now such as "
 	       "90s, 15m, 2h or 7d. Notes describe the log at an offset, and compare its first record with "
 	       "those before it; for one partition, they quote the start of its value"),
-	KT_FLAG(0, "allow-empty", &given.allow_empty, "accept a quiet topic: exit with 0 if no record follows --from"),
+	KT_FLAG(0, "allow-empty", &given.allow_empty,
+		"accept a quiet topic: exit with 0 if there is no record to check"),
 	KT_STR(0, "group", "NAME", &given.group,
 	       "start at this group's committed offsets as with --from, and print a kafka-consumer-groups.sh "
 	       "command that moves the group past the first invalid records"),
@@ -83,7 +84,8 @@ static const struct kt_cli cli = {
 				"invalid usage, an unknown topic, an invalid schema, or an unwritable incident file",
 			[KT_EXIT_ENGINE] = "the cluster cannot be reached, or denies access",
 			[KT_EXIT_INCOMPLETE] =
-				"no record is known to be invalid, but some were not checked, or none follows --from",
+				("no record is known to be invalid, but some were not checked or were probably "
+				 "converted to text, or there is none to check"),
 		},
 };
 
@@ -256,7 +258,7 @@ int cf_command_scan(int argc, char **argv)
 	else if (kc_cluster_open(given.bootstrap, CF_SCAN_CLIENT_ID, &login, kc_now_ms() + KC_BOOTSTRAP_MS,
 				 &scan.topic.cluster, &err) ||
 		 cf_scan_open(&scan, &err))
-		status = err.code == KT_EABSENT || err.code == KT_ESYNTAX ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+		status = kt_exit_of(&err);
 	else
 		status = run(&scan, &err);
 	if (err.code)

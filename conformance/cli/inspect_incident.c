@@ -96,7 +96,7 @@ static int save(const struct cf_incident_request *request, int status, struct kt
 		print_notes(cf_incident_notes(request->excerpt, incident, request->masking, request->file));
 	}
 	json_decref(incident);
-	return err->code ? KT_EXIT_ENGINE : KT_EXIT_OK;
+	return kt_exit_of(err);
 }
 
 int cf_inspect_report_excerpt(const struct cf_incident_request *request, int status, struct kt_err *err)

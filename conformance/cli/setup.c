@@ -201,8 +201,7 @@ static const char *choose_bootstrap(const struct cf_setup *setup, const char *gi
 static int exit_code_of(const struct kt_err *err, const char *program)
 {
 	kt_complain(program, err);
-	return err->code == KT_EUSAGE || err->code == KT_ESYNTAX || err->code == KT_ERANGE || err->code == KT_EFILE
-	       ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+	return kt_exit_of(err);
 }
 
 char **cf_take_command(int *argc, char **argv)

@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include "conformance/inspect/inspect.h"
+#include "lib/config/levels.h"
 #include "lib/config/suggest.h"
 #include "lib/wire/input/log_dir.h"
 
@@ -48,11 +49,21 @@ static int set_config(struct cf_asked *asked, const char *setting, struct kt_err
 	return 0;
 }
 
+bool cf_is_early_release(const char *name)
+{
+	int level = name ? fb_level_of_release(name) : -1;
+
+	return level > 0 && level < fb_level_of_release(kw_releases[0].name);
+}
+
 static int find_release(struct cf_asked *asked, const char *name, struct kt_err *err)
 {
 	char known[100] = "";
 
 	asked->release = name ? kw_release_find(name) : &kw_releases[kw_nreleases - 1];
+	asked->node_release = asked->release ? asked->release->name : name;
+	if (cf_is_early_release(name))
+		asked->release = &kw_releases[0];
 	if (asked->release)
 		return 0;
 	for (size_t i = 0; i < kw_nreleases; i++)

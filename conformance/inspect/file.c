@@ -3,6 +3,7 @@
 #include "conformance/inspect/indexes.h"
 #include "conformance/inspect/recovery.h"
 #include "conformance/inspect/rejections.h"
+#include "conformance/inspect/value.h"
 #include "kw_messages.h"
 #include "lib/logdir/partition.h"
 #include "lib/logdir/snapshot.h"
@@ -335,7 +336,8 @@ bool cf_inspect_objects(struct cf_inspector *inspector, const struct kw_objects 
 static void open_root(struct cf_inspector *inspector, const struct cf_input *input)
 {
 	static const char *const inputs[] = {"log segment",	"network capture",    "requests, responses or batches",
-					     "kassay document", "log directory file", "error messages"};
+					     "kassay document", "log directory file", "error messages",
+					     "record value"};
 	static const char *const kinds[] = {"", "record batches", "request", "response"};
 	const struct kw_objects *objects = &input->objects;
 	size_t size = input->stream.at_end ? input->stream.window.n : input->stream.size;
@@ -343,6 +345,8 @@ static void open_root(struct cf_inspector *inspector, const struct cf_input *inp
 
 	if (input->kind == CF_IN_OBJECTS || input->kind == CF_IN_DOCUMENT || input->kind == CF_IN_ERRORS)
 		size = objects->n == 1 ? objects->v->bytes.n : 0;
+	if (input->kind == CF_IN_VALUE)
+		size = input->value.n;
 	snprintf(text, sizeof text, "%s%s%s", objects->n == 1 ? kinds[objects->v->as.kind] : inputs[input->kind],
 		 objects->notation ? ", as " : "", objects->notation ? objects->notation : "");
 	cf_tree_open(&inspector->tree, &(struct cf_place){.size = size, .none = size == 0}, input->path, text);
@@ -373,6 +377,9 @@ int cf_inspect_input(struct cf_inspector *inspector, struct cf_input *input, con
 		break;
 	case CF_IN_BESIDE:
 		cf_inspect_alone(inspector, input->path, &bytes, input->name.base_offset);
+		break;
+	case CF_IN_VALUE:
+		cf_inspect_value(inspector, input->value);
 		break;
 	case CF_IN_ERRORS:
 		cf_error_log_show(&input->errors, &inspector->tree);

@@ -16,6 +16,7 @@ enum cf_input_kind {
 	CF_IN_DOCUMENT,
 	CF_IN_BESIDE,   /* another file of a log directory, whole in the stream's window */
 	CF_IN_ERRORS,   /* a log or an exception with known error messages, already read */
+	CF_IN_VALUE,    /* one record value; see value.h */
 };
 
 struct cf_input {
@@ -24,6 +25,7 @@ struct cf_input {
 	enum cf_input_kind kind;
 	struct kw_stream stream;
 	struct kw_objects objects;
+	struct kw_slice value;
 	struct kt_json document;
 	struct cf_error_log errors;
 	bool is_unknown_text; /* opening has failed, but `errors` has next steps for it */

@@ -13,6 +13,7 @@
 /* The leader whose answer to a producer is shown. */
 struct cf_asked {
 	const struct kw_release *release;
+	const char *node_release; /* for log directories; it can be older than all of kw_releases */
 	struct kw_topic_conf conf;
 	bool any_release;        /* none was chosen, so a request is judged by one that serves its version */
 	bool configured;         /* not all of conf is the release's default */
@@ -24,6 +25,8 @@ struct cf_asked {
 				    produced ones only */
 };
 
+/* Whether it is a release of which only the levels of metadata.version are known. name may be NULL. */
+bool cf_is_early_release(const char *name);
 /* release NULL: the newest. configs: NAME=VALUE. now -1: the present. KT_EUSAGE, KT_EUNKNOWN, KT_ERANGE, ... */
 int cf_asked_init(struct cf_asked *asked, const char *release, const struct kt_list *configs, int64_t now,
 		  struct kt_err *err);

@@ -88,7 +88,7 @@ static void note_caveats(struct cf_inspector *inspector)
 	for (enum cf_caveat caveat = 0; caveat < CF_CAVEATS; caveat++) {
 		if (!cf_payloads_caveat(inspector->payloads, inspector->origin.topic, caveat, text, sizeof text))
 			continue;
-		inspector->incomplete |= caveat == CF_KEYS_UNDECIDED;
+		inspector->incomplete |= cf_caveat_is_doubt(caveat);
 		add_note(inspector, text);
 	}
 	inspector->payloads->hazard[0] = '\0';
@@ -113,7 +113,7 @@ static void note_untagged(struct cf_inspector *inspector)
 
 void cf_poison_note_outliers(struct cf_inspector *inspector)
 {
-	if (inspector->batches)
+	if (inspector->batches || inspector->nrecords)
 		note_caveats(inspector);
 	note_untagged(inspector);
 	add_note(inspector, inspector->payloads->times.note);

@@ -39,26 +39,12 @@ int cf_rule_count(const char *value)
 	return fb_parse_long(kw_str(value), 1, CF_MAX_COUNT, &count) ? (int)count : 0;
 }
 
-/* Kafka treats every negative retention as unlimited, except for the -2 with which a local retention is inherited. */
 static bool is_unlimited(const struct cf_rule *rule, const char *value)
 {
 	int64_t number;
 
-	if (!fb_parse_long(fb_trim(kw_str(value)), INT64_MIN, -1, &number))
-		return false;
-	if (strcmp(rule->def.name, "retention.ms") == 0 || strcmp(rule->def.name, "retention.bytes") == 0)
-		return true;
-	return number == -1 && strncmp(rule->def.name, "local.retention.", strlen("local.retention.")) == 0;
-}
-
-/* Unlimited is above every bound, unless the rule itself says otherwise by a negative minimum or value. */
-static bool allows_unlimited(const struct cf_rule *rule)
-{
-	const struct fb_validator *holds = &rule->def.validator;
-
-	if (is_unlimited(rule, rule->legal) || (holds->has_min && holds->lmin < 0))
-		return true;
-	return !holds->has_max && !is_unlimited(rule, rule->illegal);
+	return fb_parse_long(fb_trim(kw_str(value)), INT64_MIN, INT64_MAX, &number) &&
+	       fb_is_unlimited(rule->def.name, number);
 }
 
 bool cf_rule_allows(const struct cf_rule *rule, const char *value)
@@ -69,8 +55,10 @@ bool cf_rule_allows(const struct cf_rule *rule, const char *value)
 
 	if (!rule->legal)
 		return false;
-	if ((rule->def.validator.has_min || rule->def.validator.has_max) && is_unlimited(rule, value))
-		return allows_unlimited(rule);
+	/* The rule's own examples go before its range. */
+	if ((rule->def.validator.has_min || rule->def.validator.has_max) && is_unlimited(rule, value) &&
+	    (is_unlimited(rule, rule->legal) || is_unlimited(rule, rule->illegal)))
+		return is_unlimited(rule, rule->legal);
 	kw_arena_init(&arena, KP_SAMPLES_MAX);
 	allows = fb_config_parse_check(&rule->def, kw_str(value), &arena, &message);
 	if (allows && rule->def.validator.kind == FB_V_NONE)

@@ -58,8 +58,8 @@ static int assign(struct cf_collector *collector, int32_t id, const struct file 
 	const struct kt_props *props = &loaded->props;
 	const char *file = loaded->path;
 	const char *roles = property(props, "process.roles");
-	bool is_broker = !*roles || cf_value_lists(roles, kw_str("broker"));
-	bool is_controller = cf_value_lists(roles, kw_str("controller"));
+	bool is_broker = !*roles || fb_list_has(roles, kw_str("broker"));
+	bool is_controller = fb_list_has(roles, kw_str("controller"));
 	int32_t own_id = parse_id(kw_str(property(props, kt_props_find(props, "node.id") ? "node.id" : "broker.id")));
 	int matches = 0;
 

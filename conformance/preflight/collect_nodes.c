@@ -163,7 +163,7 @@ static int read_broker(struct cf_collector *collector, struct cf_server *node, s
 	if (kc_cluster_node(collector->cluster, node->id, kc_now_ms() + REQUEST_MS, &conn, &failure) == 0) {
 		read_node(collector, node, conn, &failure);
 		if (!is_apache_kafka(collector, node, conn, &failure))
-			return kt_fail(err, KT_EABSENT,
+			return kt_fail(err, KT_EUSAGE,
 				       "broker %d is not Apache Kafka 2.8 or later, judging by its configs and APIs. "
 				       "preflight knows only Apache Kafka's releases; use the vendor's upgrade notes",
 				       node->id);
@@ -179,8 +179,8 @@ static int read_broker(struct cf_collector *collector, struct cf_server *node, s
 		node->failure = cf_snapshot_text(snapshot, "%s", failure.text);
 	const char *roles = cf_node_resolve(snapshot, node, "process.roles").value;
 
-	node->is_controller = cf_value_lists(roles, kw_str("controller"));
-	if (cf_layer_find(&node->properties, "zookeeper.connect") && !cf_value_lists(roles, kw_str("broker")))
+	node->is_controller = fb_list_has(roles, kw_str("controller"));
+	if (cf_layer_find(&node->properties, "zookeeper.connect") && !fb_list_has(roles, kw_str("broker")))
 		snapshot->uses_zookeeper = true;
 	kw_arena_reset(&collector->responses);
 	return 0;

@@ -30,13 +30,13 @@ cf_condition cf_if_min_isr_falls, cf_if_min_isr_may_fall, cf_if_min_isr_rises, c
 	cf_if_elr_is_enabled;
 
 /* if_security.c */
-cf_condition cf_if_removed_oauth_class, cf_if_oauth_url, cf_if_scram_login_fails, cf_if_scram_login_may_fail;
-cf_condition cf_if_unverified_claim; /* CONFIG is unset, and so is the waiver ARGUMENT */
-cf_condition cf_if_sasl_mechanism;   /* a listener has a mechanism of the list ARGUMENT */
+cf_condition cf_if_scram_login_fails, cf_if_scram_login_may_fail;
+cf_condition cf_if_sasl_mechanism; /* a listener has a mechanism of the list ARGUMENT */
 
 /* if_nodes.c */
-cf_condition cf_if_value;   /* CONFIG is ARGUMENT or lists it */
-cf_condition cf_if_renamed; /* CONFIG is set, but not its successor ARGUMENT */
+cf_condition cf_if_node_hazard; /* the condition of the row in lib/config/hazards.def */
+cf_condition cf_if_value;	/* CONFIG is ARGUMENT or lists it */
+cf_condition cf_if_renamed;	/* CONFIG is set, but not its successor ARGUMENT */
 cf_condition cf_if_unset, cf_if_empty_or_repeating, cf_if_byte_order_mark;
 cf_condition cf_if_jmx_reporter_missing, cf_if_commit_acks_changed, cf_if_pool_size_inherited,
 	cf_if_controller_default_differs;

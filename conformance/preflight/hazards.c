@@ -10,11 +10,16 @@ static const struct cf_hazard hazards[] = {
 	{"zookeeper", cf_if_zookeeper, "zookeeper.connect", .severity = CF_BLOCKER,
 	 .effect = "The brokers will not start, because Kafka 4 has no ZooKeeper mode.",
 	 .remedy = "Migrate first: upgrade to 3.9, migrate to KRaft, and run preflight again."},
-	{"zookeeper-authorizer", cf_if_value, "authorizer.class.name", "kafka.security.authorizer.AclAuthorizer",
-	 SINCE(4, 0), .severity = CF_BLOCKER,
-	 .effect = "The node will not start, because this authorizer, which keeps its ACLs in ZooKeeper, was removed.",
-	 .remedy = "Change to org.apache.kafka.metadata.authorizer.StandardAuthorizer when you migrate the "
-		   "ACLs to KRaft."},
+#define FB_HAZARD(symbol, name, major, minor, likely, test, subject, detail, ...) \
+	{name,                                                                    \
+	 cf_if_node_hazard,                                                       \
+	 SINCE(major, minor),                                                     \
+	 .severity = (likely) ? CF_REVIEW : CF_BLOCKER,                           \
+	 .is_likely = (likely),                                                   \
+	 .of_node = &fb_hazards[FB_HAZARD_##symbol],                              \
+	 __VA_ARGS__},
+#include "lib/config/hazards.def"
+#undef FB_HAZARD
 	{"old-metadata-version", cf_if_old_metadata_version, "metadata.version", .severity = CF_BLOCKER,
 	 .effect = "No node will start, because the new release cannot read this metadata.version.",
 	 .remedy = "Raise it, and wait until every node has written a metadata snapshot (hourly from 3.4 on). "
@@ -33,17 +38,6 @@ static const struct cf_hazard hazards[] = {
 	{"invalid-topic-config", cf_if_invalid_topic_config, .severity = CF_BLOCKER,
 	 .effect = "No broker will start, because the new release rejects this value of a topic.",
 	 .remedy = "Alter the topics before the first restart."},
-	{"removed-oauth-class", cf_if_removed_oauth_class, SINCE(4, 0), .severity = CF_BLOCKER,
-	 .effect = "The node will not start, because this class was removed.",
-	 .remedy = "Use the class outside the package `secured`, which exists from 3.4 on."},
-	{"unverified-audience", cf_if_unverified_claim, "sasl.oauthbearer.expected.audience",
-	 "sasl.oauthbearer.allow.unverified.audience", SINCE(4, 4), .severity = CF_BLOCKER,
-	 .effect = "The node will not start, because it validates OAuth tokens without an expected audience.",
-	 .remedy = "Set this config to your tokens' audience, or keep accepting any audience:"},
-	{"unverified-issuer", cf_if_unverified_claim, "sasl.oauthbearer.expected.issuer",
-	 "sasl.oauthbearer.allow.unverified.issuer", SINCE(4, 4), .severity = CF_BLOCKER,
-	 .effect = "The node will not start, because it validates OAuth tokens without an expected issuer.",
-	 .remedy = "Set this config to your tokens' issuer, or keep accepting any issuer:"},
 
 	/* A configured guarantee is lost. */
 	{"timestamp-limit-lost", cf_if_timestamp_limit_lost, SINCE(4, 0), .severity = CF_BLOCKER,
@@ -101,10 +95,6 @@ static const struct cf_hazard hazards[] = {
 	 .effect = "Kafka ignores this config, because the file starts with a byte order mark, which becomes part of "
 		   "its name. If the config is required, the node will not start.",
 	 .remedy = "Remove the mark."},
-	{"oauth-url", cf_if_oauth_url, SINCE(4, 0), .severity = CF_REVIEW, .is_likely = true,
-	 .effect = "The node will not start unless a Java system property allows this URL.",
-	 .remedy = "Add -Dorg.apache.kafka.sasl.oauthbearer.allowed.urls= to KAFKA_OPTS once, with all such URLs "
-		   "in full and separated by commas."},
 	{"scram-login-likely", cf_if_scram_login_may_fail, "SCRAM", SINCE(4, 0), .severity = CF_REVIEW,
 	 .is_likely = true,
 	 .effect = "These clients will fail to log in if they use SCRAM, which their listener offers, because Kafka 4 "

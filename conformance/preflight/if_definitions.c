@@ -198,7 +198,7 @@ static bool comes_with_kraft(const struct cf_server *node, const char *name)
 	const struct cf_setting *roles = cf_layer_find(&node->properties, "process.roles");
 
 	return (!roles || (roles->value && !*roles->value)) &&
-	       cf_value_lists("process.roles,node.id,controller.listener.names,controller.quorum.voters", kw_str(name));
+	       fb_list_has("process.roles,node.id,controller.listener.names,controller.quorum.voters", kw_str(name));
 }
 
 static bool look_up(void *arg, const char *name, struct kw_str *value)

@@ -1,6 +1,7 @@
 /* Conditions on one or two configs of a node. */
 #include "conformance/preflight/conditions.h"
 #include "lib/config/parse.h"
+#include "lib/text/secret.h"
 
 #define JMX_REPORTER "org.apache.kafka.common.metrics.JmxReporter"
 
@@ -11,12 +12,47 @@ static struct cf_resolved subject(const struct cf_upgrade *upgrade, const struct
 
 static bool has(const struct cf_upgrade *upgrade, const struct cf_server *node, const char *name, const char *value)
 {
-	return cf_value_lists(cf_node_resolve(upgrade->snapshot, node, name).value, kw_str(value));
+	return fb_list_has(cf_node_resolve(upgrade->snapshot, node, name).value, kw_str(value));
 }
 
 static bool is_unset_on_broker(const struct cf_upgrade *upgrade, const struct cf_server *node)
 {
 	return node->is_broker && node->is_known && !subject(upgrade, node).layer;
+}
+
+struct node_search {
+	struct cf_upgrade *upgrade;
+	const struct cf_server *node;
+};
+
+static void found_in_node(const struct fb_hazard_search *search, const struct fb_hazard_finding *finding)
+{
+	const struct node_search *at = search->arg;
+	struct cf_upgrade *upgrade = at->upgrade;
+	const struct fb_node_setting *setting = finding->setting;
+	bool is_url = search->hazard == &fb_hazards[FB_HAZARD_OAUTH_URL];
+	const struct cf_layer *layer = setting && !is_url ? setting->origin : &at->node->properties;
+
+	if (setting && !is_url)
+		cf_found_setting(upgrade, layer, setting->name);
+	else
+		cf_found(upgrade, finding->config, layer->resource, NULL);
+	/* The remedy needs the URLs of all nodes and listeners. */
+	if (is_url && setting && setting->value && upgrade->finding)
+		cf_add_to_set(upgrade, upgrade->finding->cautions,
+			      cf_scratch_text(upgrade, "URL to allow: %s", KT_MASKED_URL(setting->value)));
+	if (finding->set_name)
+		cf_remedy_set(upgrade, layer, finding->set_name, finding->set_value);
+}
+
+void cf_if_node_hazard(struct cf_upgrade *upgrade)
+{
+	CF_EACH (node, upgrade->snapshot->nodes) {
+		struct fb_node_configs configs = cf_node_configs(upgrade->snapshot, node);
+
+		fb_hazard_search(&(struct fb_hazard_search){upgrade->hazard->of_node, &configs, upgrade->target,
+							    found_in_node, &(struct node_search){upgrade, node}});
+	}
 }
 
 void cf_if_value(struct cf_upgrade *upgrade)
@@ -41,7 +77,7 @@ static const char *without_repeats(struct cf_snapshot *snapshot, const char *lis
 	const char *unique = "";
 
 	for (size_t i = 0; entries && i < n; i++)
-		if (!cf_value_lists(unique, entries[i]))
+		if (!fb_list_has(unique, entries[i]))
 			unique = cf_snapshot_text(snapshot, "%s%s%.*s", unique, kept++ ? "," : "", FB_STR(entries[i]));
 	return kept < n ? unique : NULL;
 }
@@ -118,8 +154,8 @@ const char *cf_inherited_pool_size(const struct cf_upgrade *upgrade, const struc
 {
 	enum { INHERITED = -1 };
 
-	if (!cf_value_lists("remote.log.manager.copier.thread.pool.size,remote.log.manager.expiration.thread.pool.size",
-			    kw_str(name)) ||
+	if (!fb_list_has("remote.log.manager.copier.thread.pool.size,remote.log.manager.expiration.thread.pool.size",
+			 kw_str(name)) ||
 	    cf_value_number(cf_node_resolve(upgrade->snapshot, node, name).value, INHERITED) != INHERITED)
 		return NULL;
 	return cf_node_resolve(upgrade->snapshot, node, "remote.log.manager.thread.pool.size").value;

@@ -107,7 +107,7 @@ bool cf_lacks_successors(const struct cf_upgrade *upgrade, const char *name)
 static bool validates_timestamps(const struct logs *logs)
 {
 	return logs->node->is_broker && logs->node->is_known &&
-	       !cf_value_lists(resolve(logs, &type).value, kw_str("LogAppendTime"));
+	       !fb_list_has(resolve(logs, &type).value, kw_str("LogAppendTime"));
 }
 
 static bool has_timestamp_config(const struct cf_layer *layer)

@@ -61,10 +61,22 @@ static bool can_roll_back(const struct cf_upgrade *upgrade)
 	return cf_oldest_usable_release(upgrade->snapshot) < upgrade->version;
 }
 
+static bool is_in_doubt(const struct cf_upgrade *upgrade, const struct counts *counts)
+{
+	return json_object_size(upgrade->snapshot->gaps) || counts->likely || counts->unknown_controllers;
+}
+
+static int exit_code(const struct cf_upgrade *upgrade, const struct counts *counts, bool is_strict)
+{
+	if (counts->findings[CF_BLOCKER] || (is_strict && counts->findings[CF_REVIEW] > counts->advice))
+		return KT_EXIT_VERDICT;
+	return is_in_doubt(upgrade, counts) ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+}
+
 static const char *headline(const struct cf_upgrade *upgrade, const struct counts *counts)
 {
 	struct cf_snapshot *snapshot = upgrade->snapshot;
-	const char *text = json_object_size(snapshot->gaps) ? "Inconclusive" : "No blocker found", *gap;
+	const char *text = is_in_doubt(upgrade, counts) ? "Inconclusive" : "No blocker found", *gap;
 	json_t *unused;
 
 	if (counts->findings[CF_BLOCKER])
@@ -82,15 +94,6 @@ static const char *headline(const struct cf_upgrade *upgrade, const struct count
 		return text;
 	return cf_snapshot_text(snapshot, "%s; %s", text,
 				can_roll_back(upgrade) ? "rollback is still possible" : "finalized, so no rollback");
-}
-
-static int exit_code(const struct cf_upgrade *upgrade, const struct counts *counts, bool is_strict)
-{
-	if (counts->findings[CF_BLOCKER])
-		return KT_EXIT_VERDICT;
-	if (json_object_size(upgrade->snapshot->gaps))
-		return KT_EXIT_INCOMPLETE;
-	return is_strict && counts->findings[CF_REVIEW] > counts->advice ? KT_EXIT_VERDICT : KT_EXIT_OK;
 }
 
 /* A shell script: the advice and cautions as comments, then a command on each line. */

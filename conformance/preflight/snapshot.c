@@ -1,11 +1,7 @@
 #include "conformance/preflight/snapshot.h"
 
-#include <strings.h>
-
 #include "lib/config/message.h"
 #include "lib/config/parse.h"
-
-#define LISTENER_PREFIX "listener.name."
 
 void cf_snapshot_init(struct cf_snapshot *snapshot)
 {
@@ -169,14 +165,20 @@ enum fb_scope cf_layer_scope(const struct cf_layer *layer)
 
 bool cf_layer_is_used(const struct cf_snapshot *snapshot, const struct cf_layer *layer, const char *name)
 {
-	if (!layer->node || strncmp(name, LISTENER_PREFIX, strlen(LISTENER_PREFIX)) != 0)
-		return true;
-	const char *rest = name + strlen(LISTENER_PREFIX);
-	const char *listeners = cf_node_resolve(snapshot, layer->node, "listeners").value;
-	struct kw_str listener = {rest, (int32_t)strcspn(rest, ".")};
+	return !layer->node ||
+	       fb_listeners_read(cf_node_resolve(snapshot, layer->node, "listeners").value,
+				 cf_node_resolve(snapshot, layer->node, "controller.listener.names").value, name);
+}
 
-	return !listeners || cf_value_lists(listeners, listener) ||
-	       cf_value_lists(cf_node_resolve(snapshot, layer->node, "controller.listener.names").value, listener);
+struct fb_node_configs cf_node_configs(struct cf_snapshot *snapshot, const struct cf_server *node)
+{
+	const struct cf_layer *layers[] = {&node->dynamic, &snapshot->cluster, &node->properties};
+	struct fb_node_configs configs = {.arena = &snapshot->arena, .is_partial = !node->is_known};
+
+	for (size_t i = 0; i < sizeof layers / sizeof *layers; i++)
+		CF_EACH (setting, layers[i]->settings)
+			fb_node_add(&configs, kw_str(setting->name), kw_str(setting->value), layers[i]);
+	return configs;
 }
 
 struct cf_resolved cf_node_resolve(const struct cf_snapshot *snapshot, const struct cf_server *node, const char *name)
@@ -207,16 +209,6 @@ int64_t cf_value_number(const char *value, int64_t fallback)
 	int64_t number;
 
 	return value && fb_parse_long(kw_str(value), INT64_MIN, INT64_MAX, &number) ? number : fallback;
-}
-
-bool cf_value_lists(const char *value, struct kw_str entry)
-{
-	for (; value; value = strchr(value, ',')) {
-		value += strspn(value, ", \t");
-		if (strncasecmp(value, entry.s, (size_t)entry.n) == 0 && strchr(",: \t", value[entry.n]))
-			return true;
-	}
-	return false;
 }
 
 int cf_kafka_version(const char *text)

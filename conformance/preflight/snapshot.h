@@ -6,6 +6,7 @@
 
 #include "lib/config/configdef.h"
 #include "lib/config/features.h"
+#include "lib/config/node_configs.h"
 
 /* A Kafka version as one number, for comparisons. */
 #define CF_KAFKA(major, minor, patch) ((major)*10000 + (minor)*100 + (patch))
@@ -112,14 +113,14 @@ bool cf_layer_is_used(const struct cf_snapshot *snapshot, const struct cf_layer 
 
 /* The strongest setting of a broker config on a node; built-in defaults do not count. */
 struct cf_resolved cf_node_resolve(const struct cf_snapshot *snapshot, const struct cf_server *node, const char *name);
+/* All those settings, each with its layer as the origin. */
+struct fb_node_configs cf_node_configs(struct cf_snapshot *snapshot, const struct cf_server *node);
 /* The same for a topic config that inherits the broker config `synonym`. A NULL topic has no configs of its own. */
 struct cf_resolved cf_topic_resolve(const struct cf_snapshot *snapshot, const struct cf_known_topic *topic,
 				    const struct cf_server *node, const char *name, const char *synonym);
 
 /* `fallback` if the value is NULL or no integer. */
 int64_t cf_value_number(const char *value, int64_t fallback);
-/* Whether a comma-separated list, which may be NULL, has the entry or one that begins with "ENTRY:". Ignores case. */
-bool cf_value_lists(const char *value, struct kw_str entry);
 /* Reads "3.9", "3.9.1" or "3.9-IV0". Returns 0 for any other text. */
 int cf_kafka_version(const char *text);
 /* "3.9" */

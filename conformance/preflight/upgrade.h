@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_PREFLIGHT_UPGRADE_H
 
 #include "conformance/preflight/traffic.h"
+#include "lib/config/hazards.h"
 
 enum cf_severity { CF_BLOCKER, CF_REVIEW, CF_NOTE, CF_SEVERITIES };
 
@@ -20,6 +21,7 @@ struct cf_hazard {
 	bool at_finalize; /* the effect begins when features are finalized, not when a node restarts */
 	bool is_likely;	  /* a change to review that does harm unless something that preflight cannot see prevents it */
 	bool is_advice;	  /* a change to review that following preflight's own advice avoids, so --strict ignores it */
+	const struct fb_hazard *of_node; /* the row of lib/config/hazards.def that this one stands for, or NULL */
 	const char *effect, *remedy;
 };
 

@@ -232,14 +232,11 @@ int cf_sender_send(struct cf_sender *sender, struct cf_input *input, struct cf_i
 
 int cf_sender_finish(struct cf_sender *sender)
 {
-	int code;
-
 	cf_link_close(&sender->link);
 	if (sender->accepted + sender->rejected + sender->not_sent == 0)
 		kt_fail(sender->err, KT_ETYPE, "contains no request and no data batch to send");
-	code = sender->err->code;
-	if (code)
-		return code == KT_ETYPE || code == KT_EFILE || code == KT_EUSAGE ? KT_EXIT_USAGE : KT_EXIT_ENGINE;
+	if (sender->err->code)
+		return kt_exit_of(sender->err);
 	printf("%zu accepted, %zu rejected, %zu not sent", sender->accepted, sender->rejected, sender->not_sent);
 	if (sender->markers)
 		printf("; %zu control or empty batches skipped, because producers cannot send them", sender->markers);

@@ -261,7 +261,7 @@ static void check_configs(struct cf_sandbox *sandbox, const char *topic, struct 
 		if (err->code || (actual && fb_same_topic_value(name, actual, json_string_value(value))))
 			continue;
 		sandbox->has_conflict = true;
-		kt_fail(err, KT_EPEER,
+		kt_fail(err, KT_EUSAGE,
 			"--topic-config %s cannot be applied: topic %s exists, and does not report that value; "
 			"alter the topic, or replay to a new one",
 			name, topic);

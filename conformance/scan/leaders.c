@@ -291,7 +291,7 @@ static void refresh(struct operation *operation)
 	int rc = cf_topic_describe(topic, 0, NULL);
 
 	operation->refresh_failed = rc != 0;
-	operation->absent_rounds = rc == KT_EABSENT ? operation->absent_rounds + 1 : 0;
+	operation->absent_rounds = rc == KT_EUNKNOWN ? operation->absent_rounds + 1 : 0;
 	for (int32_t i = 0; operation->absent_rounds >= ABSENT_ROUNDS && i < topic->npartitions; i++)
 		topic->partitions[i].failure = "the topic was deleted during the scan";
 }

@@ -46,7 +46,7 @@ void cf_scan_note_nothing_checked(struct cf_scan *scan, int64_t records)
 							: "there are none");
 	if (is_empty && has_start && !has_reached_start(scan))
 		scan->totals.incomplete = true;
-	if (is_empty && has_start && !scan->allows_empty && !scan->totals.incomplete) {
+	if (is_empty && !scan->allows_empty && !scan->totals.incomplete) {
 		cf_scan_report_note(scan->report, "if the topic may be quiet, --allow-empty accepts that");
 		scan->totals.incomplete = true;
 	}
@@ -81,7 +81,7 @@ void cf_scan_note_caveats(struct cf_scan *scan)
 	for (enum cf_caveat caveat = 0; caveat < CF_CAVEATS; caveat++) {
 		if (cf_payloads_caveat(scan->payloads, scan->topic.name, caveat, text, sizeof text)) {
 			cf_scan_report_note(scan->report, "%s", text);
-			scan->totals.incomplete |= caveat == CF_KEYS_UNDECIDED;
+			scan->totals.incomplete |= cf_caveat_is_doubt(caveat);
 			scan->totals.has_hints |=
 				caveat == CF_JSON_HAZARD || caveat == CF_MIXED_FORMATS || caveat == CF_MIXED_MESSAGES;
 		}

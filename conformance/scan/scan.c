@@ -66,7 +66,7 @@ int cf_scan_open(struct cf_scan *scan, struct kt_err *err)
 		return err->code;
 	n = scan->topic.npartitions;
 	if (scan->partition >= n)
-		return kt_fail(err, KT_EABSENT, "topic '%s' has no partition %d; its partitions are 0 to %d",
+		return kt_fail(err, KT_EUNKNOWN, "topic '%s' has no partition %d; its partitions are 0 to %d",
 			       scan->topic.name, (int)scan->partition, (int)n - 1);
 	scan->plan = (struct cf_read_plan){.leaders = scan->leaders,
 					   .topic = &scan->topic,

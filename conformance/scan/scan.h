@@ -63,7 +63,7 @@ struct cf_scan {
 	int64_t offsets, offsets_done, progress_ms;
 };
 
-/* Finds the partitions and the group's offsets. KT_EABSENT if there is no such topic or partition. */
+/* Finds the partitions and the group's offsets. KT_EUNKNOWN if there is no such topic or partition. */
 int cf_scan_open(struct cf_scan *scan, struct kt_err *err);
 /* Reads up to where each partition ends when the scan begins. Failures become notes and make it incomplete. */
 void cf_scan_run(struct cf_scan *scan);

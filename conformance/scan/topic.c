@@ -84,8 +84,8 @@ int cf_topic_describe(struct cf_topic *topic, int64_t retry_until, struct kt_err
 	else if (described && kc_cluster_set_brokers(topic->cluster, response, &why) == 0)
 		set_leaders(topic, described, &why);
 	kw_arena_fini(&arena);
-	if (code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_INVALID_TOPIC_EXCEPTION)
-		return kt_fail(err, KT_EABSENT, "the cluster has no topic '%s'%s", topic->name,
+	if (kc_topic_failure(code) == KT_EUNKNOWN)
+		return kt_fail(err, KT_EUNKNOWN, "the cluster has no topic '%s'%s", topic->name,
 			       described ? "" : " that you may describe");
 	return why.code ? kt_fail(err, why.code, "cannot describe topic '%s': %s", topic->name, why.text) : 0;
 }

@@ -23,7 +23,7 @@ struct cf_topic {
 	int32_t npartitions; /* in the first description */
 };
 
-/* Finds the partitions, or updates their leaders. Retries until that time. KT_EABSENT if there is no such topic. */
+/* Finds the partitions, or updates their leaders. Retries until that time. KT_EUNKNOWN if there is no such topic. */
 int cf_topic_describe(struct cf_topic *topic, int64_t retry_until, struct kt_err *err);
 /* A group's committed offset for each partition; -1 where it has none. */
 int cf_topic_committed(struct cf_topic *topic, const char *group, int64_t *offsets, struct kt_err *err);

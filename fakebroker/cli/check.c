@@ -141,7 +141,7 @@ static int check_node(const struct gather *g, const struct fb_given *given, stru
 		       given->node);
 }
 
-static int add_unchecked(struct gather *g, const struct place *place, const char *reason)
+int fb_check_add_unchecked(struct gather *g, const struct place *place, const char *reason)
 {
 	if (add_unjudged(g, place->scope, place->resource, place->isStatic, place->name) < 0)
 		return KT_ENOMEM;
@@ -153,7 +153,7 @@ static int note_classes(struct gather *g, const struct place *place)
 {
 	if (place->hidden || !fb_names_class(g->cluster->defs, place->scope, place->name, place->value, g->by_files))
 		return 0;
-	return add_unchecked(g, place, "its value names a Java class, which fakebroker cannot load");
+	return fb_check_add_unchecked(g, place, "its value names a Java class, which fakebroker cannot load");
 }
 
 /* Plugins read broker configs that Kafka does not define, so of those only an outdated or misspelt name is listed. */
@@ -168,7 +168,7 @@ static int note_unknown(struct gather *g, const struct place *place)
 	if (place->scope == FB_BROKER && !fb_is_kafka_config(place->name) &&
 	    (place->value.n <= 0 || !fb_configdef_near(defs, FB_BROKER, place->name)))
 		return 0;
-	return add_unchecked(g, place, "the emulated Kafka release (see --release) has no such config");
+	return fb_check_add_unchecked(g, place, "the emulated Kafka release (see --release) has no such config");
 }
 
 static int require_configs(struct gather *g, const struct fb_properties *file)
@@ -201,7 +201,7 @@ static int take(void *arg, const struct fb_given *given, struct kt_err *err)
 	if (added && (note_classes(g, added) < 0 || note_unknown(g, added) < 0))
 		return KT_ENOMEM;
 	if (added && kw_str_is(added->name, "process.roles") && value.n == 0 &&
-	    add_unchecked(g, added, "it is empty; a KRaft node without a role serves nothing") < 0)
+	    fb_check_add_unchecked(g, added, "it is empty; a KRaft node without a role serves nothing") < 0)
 		return KT_ENOMEM;
 	return added ? set_static(g, given->node, added, value) : no_memory(g);
 }
@@ -534,6 +534,24 @@ static int find_unjudged(struct gather *g)
 	return code;
 }
 
+/* A class that cannot be loaded here may still be known to stop the node. */
+static void drop_judged(struct fb_check *check)
+{
+	size_t kept = 0;
+
+	for (size_t k = 0; k < check->nunjudged; k++) {
+		const struct fb_unjudged *at = &check->unjudged[k];
+		bool is_judged = false;
+
+		for (size_t i = 0; at->reason && i < check->noffenders; i++)
+			is_judged |= kw_str_eq(check->offenders[i].violation.name, at->name) &&
+				     strcmp(check->offenders[i].violation.where, at->where) == 0;
+		if (!is_judged)
+			check->unjudged[kept++] = *at;
+	}
+	check->nunjudged = kept;
+}
+
 /* ---- the whole ---- */
 
 int fb_check(struct fb_check *check, const struct fb_settings *settings, struct kt_err *err)
@@ -564,7 +582,10 @@ int fb_check(struct fb_check *check, const struct fb_settings *settings, struct 
 		return err->code;
 	if (fb_load(g.cluster, settings, err) < 0 || fb_add_scram_users(g.cluster, settings, err) < 0)
 		return err->code;
-	return find_offenders(&g) < 0 || fb_check_described_values(&g) < 0 || find_unjudged(&g) < 0 ? err->code : 0;
+	if (find_offenders(&g) < 0 || fb_check_described_values(&g) < 0 || find_unjudged(&g) < 0)
+		return err->code;
+	drop_judged(check);
+	return 0;
 }
 
 void fb_check_fini(struct fb_check *check)

@@ -60,7 +60,10 @@ int fb_check_add(struct gather *g, const struct fb_offender *offender);
 /* Makes the value an offender, unless it already is one. */
 int fb_check_reject(struct gather *g, const struct place *place, const char *message);
 
-/* Applies Kafka's startup rules to the values that files and options give a node. */
+/* Lists a visible value as not checked. */
+int fb_check_add_unchecked(struct gather *g, const struct place *place, const char *reason);
+
+/* Applies Kafka's startup rules and the known hazards to the values that files and options give a node. */
 int fb_check_startup_values(struct gather *g, struct kw_str node, bool fragment);
 
 /* Checks the dynamic and inherited values of descriptions. */

@@ -35,7 +35,9 @@ static json_t *place_json(const struct fb_offender *offender)
 
 static int exit_code(const struct fb_check *check)
 {
-	return check->noffenders ? KT_EXIT_VERDICT : check->is_inconclusive ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+	if (check->noffenders)
+		return KT_EXIT_VERDICT;
+	return check->is_inconclusive || check->nunjudged ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
 /* The limits of a pass. A scenario alone describes no real cluster. */
@@ -132,12 +134,12 @@ static void print_text(const struct fb_check *check)
 {
 	for (size_t i = 0; i < check->noffenders; i++)
 		print_offender(&check->offenders[i]);
-	if (exit_code(check) == KT_EXIT_INCOMPLETE)
-		printf("inconclusive: the files have no value that can be checked\n");
-	else if (!check->noffenders && check->nunjudged)
-		printf("incomplete: no invalid value found; %zu item(s) not checked\n", check->nunjudged);
-	else if (!check->noffenders)
+	if (exit_code(check) == KT_EXIT_OK)
 		printf("ok\n");
+	else if (exit_code(check) == KT_EXIT_INCOMPLETE && check->is_inconclusive)
+		printf("inconclusive: the files have no value that can be checked\n");
+	else if (exit_code(check) == KT_EXIT_INCOMPLETE)
+		printf("incomplete: no invalid value found; %zu item(s) not checked\n", check->nunjudged);
 	fflush(stdout);   /* what is said of it on stderr comes behind it, in one pipe, too */
 	print_notes(check);
 	for (size_t i = 0; i < check->nunjudged; i++)

@@ -51,6 +51,21 @@ static bool is_kafka_provider(struct kw_str name)
 	       kw_str_is(name, PACKAGE "EnvVarConfigProvider");
 }
 
+/* Every release has these. */
+static bool is_kafka_class(struct kw_str name, struct kw_str value)
+{
+	static const char *const classes[][2] = {
+		{"authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
+		{"metric.reporters", "org.apache.kafka.common.metrics.JmxReporter"},
+		{"replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector"},
+	};
+
+	for (size_t i = 0; i < sizeof classes / sizeof *classes; i++)
+		if (kw_str_is(name, classes[i][0]) && kw_str_is(value, classes[i][1]))
+			return true;
+	return false;
+}
+
 bool fb_names_class(const struct fb_configdefs *defs, enum fb_scope scope, struct kw_str name, struct kw_str value,
 		    bool hooks)
 {
@@ -58,7 +73,7 @@ bool fb_names_class(const struct fb_configdefs *defs, enum fb_scope scope, struc
 
 	if (fb_is_provider_setting(name))
 		return !is_kafka_provider(value);
-	if (!def || kw_str_eq(value, kw_str(def->def)))
+	if (!def || value.n == 0 || kw_str_eq(value, kw_str(def->def)) || is_kafka_class(name, value))
 		return false;
 	if (def->origin == FB_FROM_KAFKA || (hooks && def->origin == FB_FROM_KIT))
 		return fb_configdef_names_class(def);

@@ -1,6 +1,7 @@
 /* --check: Kafka's own rules for the values of one node or resource. */
 #include "fakebroker/cli/check_gather.h"
 #include "fakebroker/config/mutant_values.h"
+#include "lib/config/hazards.h"
 #include "lib/config/startup_rules.h"
 #include "lib/config/twins.h"
 
@@ -69,9 +70,45 @@ static int check_layer(struct layer *layer, bool fragment)
 	return fb_startup_check(&config) < 0 ? kt_fail(g->err, KT_ENOMEM, "out of memory") : 0;
 }
 
+/* A likely hazard depends on something that the files do not show. */
+static void found_hazard(const struct fb_hazard_search *search, const struct fb_hazard_finding *finding)
+{
+	struct layer *layer = search->arg;
+	const struct fb_hazard *hazard = search->hazard;
+	const struct place *place = finding->setting ? finding->setting->origin : NULL;
+	const char *text = fb_node_text(search->node, "%s %s", hazard->effect, hazard->remedy);
+
+	if (finding->set_name && !place)
+		text = fb_node_text(search->node, "%s %s=%s", text, finding->set_name, finding->set_value);
+	if (hazard->is_likely)
+		fb_check_add_unchecked(layer->g, place, fb_node_text(search->node, "it depends on the JVM. %s", text));
+	else if (place)
+		fb_check_reject(layer->g, place, text);
+	else if (!search->node->is_partial)
+		reject(layer, finding->config, text);
+}
+
+static void check_hazards(struct layer *layer, bool fragment)
+{
+	struct gather *g = layer->g;
+	struct fb_node_configs node = {.arena = g->arena, .is_partial = fragment};
+
+	for (const struct place *place = layer->places; place; place = place->next)
+		if (find(layer, place->name) == place)
+			fb_node_add(&node, place->name, place->hidden ? KW_NULL_STR : place->value, place);
+	for (const struct fb_hazard *hazard = fb_hazards; hazard < fb_hazards + FB_HAZARDS; hazard++)
+		if (!hazard->major ||
+		    !fb_configdefs_before(g->cluster->defs, fb_node_text(&node, "%d.%d", hazard->major, hazard->minor)))
+			fb_hazard_search(
+				&(struct fb_hazard_search){hazard, &node, g->cluster->defs, found_hazard, layer});
+}
+
 int fb_check_startup_values(struct gather *g, struct kw_str node, bool fragment)
 {
-	return check_layer(&(struct layer){g, FB_BROKER, node, true, g->places}, fragment);
+	struct layer layer = {g, FB_BROKER, node, true, g->places};
+
+	check_hazards(&layer, fragment);
+	return g->arena->failed ? kt_fail(g->err, KT_ENOMEM, "out of memory") : check_layer(&layer, fragment);
 }
 
 /* A resource that is described several times counts with its last values. */

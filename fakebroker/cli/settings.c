@@ -154,7 +154,7 @@ static const struct kt_cli cli = {
 		"fakebroker --record session.pcap",
 	.common = "nodes release set plugin incident port control-port upstream list",
 	.exits = {
-		[KT_EXIT_OK] = "--check found nothing invalid; or fakebroker was stopped by a signal, and each fault "
+		[KT_EXIT_OK] = "--check found everything valid; or fakebroker was stopped by a signal, and each fault "
 			       "injection rule matched as many requests as its \"expect\" key requires",
 		[KT_EXIT_VERDICT] = "a fault injection rule matched more or fewer requests than its \"expect\" key "
 				    "requires; a scripted event (such as a leader change or broker restart) failed; "
@@ -164,7 +164,7 @@ static const struct kt_cli cli = {
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; fakebroker ran out of memory or "
 				   "threads; the output cannot be written; or shutdown was blocked by a record "
 				   "validator, a request observer or a write to the --record pipe",
-		[KT_EXIT_INCOMPLETE] = "the files given to --check have no value that can be checked",
+		[KT_EXIT_INCOMPLETE] = "--check found nothing invalid, but could not check everything",
 	},
 };
 

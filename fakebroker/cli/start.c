@@ -316,8 +316,18 @@ int fb_check_classes(struct fb_broker_process *process, struct kt_err *err)
 	return err->code;
 }
 
-/* The brokers join and get what they are configured with. Without observers they serve all the same, but who asks is
- * told. */
+/* An observer that fails is replaced, but a name that means nothing is the user's mistake. */
+static int start_observers(struct fb_broker_process *process, struct kt_err *err)
+{
+	int32_t node;
+
+	if (fb_cluster_find_observers(process->cluster, &node, err) == 0)
+		return fb_cluster_observe(process->cluster, NULL, NULL, NULL, false, err);
+	blame_classes(process, node, "observer.class.name", err);
+	return err->code;
+}
+
+/* The brokers join and get what they are configured with. */
 int fb_bring_up(struct fb_broker_process *process, struct kt_err *err)
 {
 	const struct fb_settings *settings = &process->settings;
@@ -340,8 +350,7 @@ int fb_bring_up(struct fb_broker_process *process, struct kt_err *err)
 		return err->code;
 	if (fb_load(cluster, settings, err) < 0)
 		return err->code;
-	return settings->check ? fb_check_classes(process, err) :
-				 fb_cluster_observe(cluster, NULL, NULL, NULL, false, err);
+	return settings->check ? fb_check_classes(process, err) : start_observers(process, err);
 }
 
 /* Nobody shall have a mutant, or a store that takes anything, without knowing. */
@@ -387,8 +396,8 @@ int fb_start(struct fb_broker_process *process, const struct fb_settings *settin
 		code = fb_read_advertised(process->cluster, &process->properties, settings, err);
 	if (!code && !settings->check)
 		code = fb_check_exposure(process->cluster, settings, err);
-	if (!code)
-		code = open_all_ports(process, settings, err);
+	if (!code && (code = open_all_ports(process, settings, err)) == KT_ENET)
+		code = err->code = KT_EUSAGE;   /* the address is the user's choice */
 	if (!code)
 		code = fb_bring_up(process, err);
 	if (!code && settings->upstream)

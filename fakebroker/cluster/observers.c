@@ -104,6 +104,23 @@ int fb_cluster_observe_check(struct fb_cluster *cluster, const char *classes, in
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 }
 
+int fb_cluster_find_observers(struct fb_cluster *cluster, int32_t *node, struct kt_err *err)
+{
+	for (size_t i = 0; i + 1 < cluster->nnodes && !err->code; i++) {
+		struct lookup lookup = {.cluster = cluster, .node = cluster->nodes[i].id};
+		const struct fb_hook_env env = {config, NULL, &lookup, cluster->plugins};
+		const char *classes;
+
+		*node = lookup.node;
+		kw_arena_init(&lookup.arena, 0);
+		classes = config(&lookup, "observer.class.name");
+		if (classes)
+			fb_observer_find_classes(classes, &env, err);
+		kw_arena_fini(&lookup.arena);
+	}
+	return err->code;
+}
+
 static int64_t shutdown_timeout(const struct fb_cluster *cluster, const struct fb_node *node)
 {
 	return fb_configs_long(cluster->configs, FB_BROKER, KW_NULL_STR, node->id, "observer.shutdown.timeout",

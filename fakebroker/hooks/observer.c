@@ -181,6 +181,19 @@ static bool is_idle(const struct fb_observer *observer)
 	return true;
 }
 
+int fb_observer_find_classes(const char *classes, const struct fb_hook_env *env, struct kt_err *err)
+{
+	char entry[4096];
+
+	for (int more; !err->code && (more = kv_list_next(&classes, entry, sizeof entry)) != 0;) {
+		struct fb_class_ref ref = {0};
+
+		if (more > 0 && *entry && fb_class_find(FB_HOOK_OBSERVER, entry, env, &ref, err) == 0)
+			fb_class_release(&ref);
+	}
+	return err->code;
+}
+
 int fb_observer_new(const char *classes, const struct fb_hook_env *env, struct fb_observer **out, struct kt_err *err)
 {
 	const char *list = classes;

@@ -36,6 +36,8 @@ struct fb_observer;
  * too, with an observer that works. What cannot be put up with is told in err instead: KT_ENOMEM, KT_ERANGE (of
  * observer.queue.entries), KT_ESYS (no thread for a queue). *out has one reference. */
 int fb_observer_new(const char *classes, const struct fb_hook_env *env, struct fb_observer **out, struct kt_err *err);
+/* Whether every entry of such a list names a class, without creating one. Fails as fb_class_find() does. */
+int fb_observer_find_classes(const char *classes, const struct fb_hook_env *env, struct kt_err *err);
 
 /* Where the observer that is in force is found: a pointer with a reference, replaced under a lock of its owner's. */
 typedef _Atomic(struct fb_observer *) fb_observer_place;

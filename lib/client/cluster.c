@@ -349,7 +349,7 @@ int kc_cluster_node(struct kc_cluster *cluster, int32_t id, int64_t deadline, st
 		node = kc_cluster_find(cluster, id);
 	}
 	if (!node)
-		return kt_fail(err, KT_EUNKNOWN, "the cluster's metadata lists no broker with id %d", (int)id);
+		return kt_fail(err, KT_EPEER, "the cluster's metadata lists no broker with id %d", (int)id);
 	return connect_node(cluster, node, deadline, conn, err);
 }
 

@@ -47,9 +47,11 @@ const char *kc_cluster_id(const struct kc_cluster *cluster);
 
 /* Any broker that responds; one with an open connection if there is one. Brokers that were silent come last. */
 int kc_cluster_any(struct kc_cluster *cluster, int64_t deadline, struct kc_conn **conn, struct kt_err *err);
-/* A broker by its id. KT_EUNKNOWN if the cluster has none, even after asking again. */
+/* A broker by its id. KT_EPEER if the cluster has none, even after asking again. */
 int kc_cluster_node(struct kc_cluster *cluster, int32_t id, int64_t deadline, struct kc_conn **conn,
 		    struct kt_err *err);
+/* The failure for a topic's error code: KT_EUNKNOWN if the name is wrong, else KT_EPEER. */
+enum kt_code kc_topic_failure(int code);
 /* The leader of a partition as of now. Waits until `appears` for a topic to appear and for a leader to be elected; each
  * answer may take until the deadline. */
 int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t partition, int64_t appears,

@@ -113,6 +113,12 @@ int kc_cluster_locate(struct kc_cluster *cluster, struct kc_route route, int64_t
 	return why.code ? kt_fail(err, why.code, "%s", why.text) : 0;
 }
 
+enum kt_code kc_topic_failure(int code)
+{
+	return code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || code == KW_ERR_INVALID_TOPIC_EXCEPTION ? KT_EUNKNOWN
+												   : KT_EPEER;
+}
+
 int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t partition, int64_t appears,
 		      int64_t deadline, struct kc_conn **conn, struct kt_err *err)
 {
@@ -126,7 +132,7 @@ int kc_cluster_leader(struct kc_cluster *cluster, const char *topic, int32_t par
 			return kc_cluster_node(cluster, id, deadline, conn, err);
 		if ((code != KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && code != KW_ERR_LEADER_NOT_AVAILABLE) ||
 		    kc_now_ms() + BACKOFF_MS >= appears || kc_wait_is_cancelled(since))
-			return kt_fail(err, why.code, "%s", why.text);
+			return kt_fail(err, code ? kc_topic_failure(code) : why.code, "%s", why.text);
 	}
 }
 

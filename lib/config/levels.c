@@ -40,6 +40,19 @@ int16_t fb_level_find(const char *text)
 	return found;
 }
 
+int16_t fb_level_of_release(const char *release)
+{
+	int16_t found = -1;
+
+	for (size_t i = 0; i < NLEVELS; i++) {
+		size_t n = strcspn(levels[i].name, "-");
+
+		if (strncmp(release, levels[i].name, n) == 0 && (!release[n] || release[n] == '.'))
+			found = levels[i].level;
+	}
+	return found;
+}
+
 bool fb_level_changes_metadata(int16_t from, int16_t to)
 {
 	for (size_t i = 0; i < NLEVELS; i++) {

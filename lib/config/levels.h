@@ -17,6 +17,8 @@ enum {
 const char *fb_level_name(int16_t level);
 /* The level of "21", "3.9-IV0" or "3.9" (the last of that line); -1 if there is none. */
 int16_t fb_level_find(const char *text);
+/* The last level of a release such as "3.7" or "3.7.2"; -1 if there is none. */
+int16_t fb_level_of_release(const char *release);
 /* Does any level above `from`, up to `to`, change the metadata records? Then there is no way back over it. */
 bool fb_level_changes_metadata(int16_t from, int16_t to);
 

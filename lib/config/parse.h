@@ -34,6 +34,10 @@ struct kw_str fb_canonical(const struct fb_configdef *def, struct kw_str text, s
  * release does not define must be equal. */
 bool fb_same_topic_value(const char *name, const char *a, const char *b);
 
+/* Whether a value of a topic or broker config means "no limit". Kafka reads every negative retention so, except for the
+ * -2 with which a local retention is inherited. */
+bool fb_is_unlimited(const char *config, int64_t value);
+
 /* Runs one validator on a parsed value of def. A list loses its duplicates where Kafka's validator drops them. */
 bool fb_validate(const struct fb_configdef *def, const struct fb_validator *validator, struct fb_value *value,
 		 struct kw_arena *arena, const char **message);

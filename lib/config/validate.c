@@ -70,12 +70,26 @@ static bool above(const struct call *call)
 	return v->has_max && (call->def->type == FB_DOUBLE ? call->value->d > v->dmax : call->value->l > v->lmax);
 }
 
+bool fb_is_unlimited(const char *config, int64_t value)
+{
+	const char *name = config + (strncmp(config, "log.", strlen("log.")) == 0 ? strlen("log.") : 0);
+
+	if (strcmp(name, "local.retention.ms") == 0 || strcmp(name, "local.retention.bytes") == 0)
+		return value == -1;
+	return value < 0 && (strcmp(name, "retention.ms") == 0 || strcmp(name, "retention.bytes") == 0 ||
+			     strcmp(name, "retention.minutes") == 0 || strcmp(name, "retention.hours") == 0);
+}
+
+/* Unlimited is above every bound, unless the range itself allows it with a negative minimum. */
 static bool check_range(const struct call *call)
 {
 	const struct fb_validator *v = call->validator;
 
 	if (call->value->null)
 		return refuse(call, KW_NULL_STR, "Value must be non-null");
+	if (fb_is_unlimited(call->def->name, call->value->l) && !(v->has_min && v->lmin < 0))
+		return !v->has_max || refuse(call, shown(call), "Value means unlimited, but must be no more than %s",
+					     bound(call, v->lmax, v->dmax));
 	if (below(call))
 		return refuse(call, shown(call), "Value must be at least %s", bound(call, v->lmin, v->dmin));
 	if (above(call))

@@ -9,6 +9,7 @@
 #include "lib/hist/hist.h"
 #include "lib/hist/layout.h"
 #include "lib/text/base64.h"
+#include "lib/text/file.h"
 
 /* The low nibble of the second byte is the word size of the counts: 1 stands for LEB128. */
 #define COOKIE_V2 0x1c849313u
@@ -179,7 +180,9 @@ int kh_log_begin(FILE *out, int64_t start_ms, struct kt_err *err)
 	fprintf(out, "#[StartTime: %lld.%03d (seconds since epoch), %s]\n", (long long)s, (int)(start_ms % 1000), when);
 	fprintf(out, "#[BaseTime: %lld.%03d (seconds since epoch)]\n", (long long)s, (int)(start_ms % 1000));
 	fprintf(out, "\"StartTimestamp\",\"Interval_Length\",\"Interval_Max\",\"Interval_Compressed_Histogram\"\n");
-	return ferror(out) ? kt_fail(err, KT_EFILE, "cannot write the histogram log: %s", strerror(errno)) : 0;
+	if (!ferror(out))
+		return 0;
+	return kt_fail(err, kt_write_failure(), "cannot write the histogram log: %s", strerror(errno));
 }
 
 int kh_log_interval(FILE *out, const char *tag, double start_s, double length_s, const struct kh_hist *hist,
@@ -193,5 +196,7 @@ int kh_log_interval(FILE *out, const char *tag, double start_s, double length_s,
 		fprintf(out, "Tag=%s,", tag);
 	fprintf(out, "%.3f,%.3f,%.3f,%s\n", start_s, length_s, (double)kh_max(hist) / 1e6, text);
 	free(text);
-	return ferror(out) ? kt_fail(err, KT_EFILE, "cannot write the histogram log: %s", strerror(errno)) : 0;
+	if (!ferror(out))
+		return 0;
+	return kt_fail(err, kt_write_failure(), "cannot write the histogram log: %s", strerror(errno));
 }

@@ -7,6 +7,23 @@
 
 #define BOOTSTRAP "bootstrap.checkpoint"
 
+/* A release before the oldest known one counts as that, without the later levels of metadata.version. */
+static const struct fb_release *known_release(const struct kw_broker *broker)
+{
+	const struct fb_release *release = fb_release_find(broker->release);
+
+	return release ? release : fb_release_at(0);
+}
+
+static struct fb_range supported(const struct kw_broker *broker, enum fb_feature feature)
+{
+	struct fb_range range = known_release(broker)->supported[feature];
+
+	if (feature == FB_METADATA_VERSION && !fb_release_find(broker->release))
+		range.max = fb_level_of_release(broker->release);
+	return range;
+}
+
 static void report_level(struct kw_broker *broker, enum fb_feature feature, int16_t level, struct fb_range range,
 			 bool is_current)
 {
@@ -26,7 +43,7 @@ static void report_level(struct kw_broker *broker, enum fb_feature feature, int1
 /* Kafka fails on every record that it replays, even if a later one replaces it. */
 static void check_feature(struct kw_broker *broker, enum fb_feature feature)
 {
-	struct fb_range range = fb_release_find(broker->release)->supported[feature];
+	struct fb_range range = supported(broker, feature);
 	json_t *levels = json_object_get(broker->image.features, fb_feature_name(feature));
 	size_t n = json_array_size(levels);
 
@@ -59,7 +76,7 @@ int kw_bootstrap_level(const char *dir)
 /* Kafka up to 4.0.0 parses this level at every start, although only a new cluster needs it. */
 static void check_bootstrap(struct kw_broker *broker)
 {
-	struct fb_range range = fb_release_find(broker->release)->supported[FB_METADATA_VERSION];
+	struct fb_range range = supported(broker, FB_METADATA_VERSION);
 	int level = kw_bootstrap_level(broker->dir);
 
 	if (level > range.max && level > broker->image.version) {
@@ -112,7 +129,7 @@ static bool has_broker_role(const struct kw_broker *broker)
 /* A broker's LogManager parses the configs of all topics, including those of which it has no replica. */
 static void check_topics(struct kw_broker *broker)
 {
-	struct fb_configdefs *defs = fb_configdefs_new_as_of(broker->release);
+	struct fb_configdefs *defs = fb_configdefs_new_as_of(known_release(broker)->name);
 	const char *name;
 	json_t *topic;
 

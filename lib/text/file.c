@@ -212,3 +212,8 @@ int kt_file_hold_std(struct kt_err *err)
 	}
 	return 0;
 }
+
+enum kt_code kt_write_failure(void)
+{
+	return errno == ENOSPC || errno == EDQUOT || errno == EIO ? KT_ESYS : KT_EFILE;
+}

@@ -41,4 +41,7 @@ int kt_file_make_dir(const char *path, struct kt_err *err);
  * KT_ESYS. */
 int kt_file_hold_std(struct kt_err *err);
 
+/* The code for a write that has set errno: KT_ESYS if the disk is the cause, else KT_EFILE. */
+enum kt_code kt_write_failure(void);
+
 #endif

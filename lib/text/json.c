@@ -191,7 +191,7 @@ int kt_json_write_mode(const char *file, const json_t *json, size_t flags, mode_
 	written = write_line(direct ? file : part, json, flags, mode);
 	if (written && (direct || rename(part, file) == 0))
 		return 0;
-	kt_fail(err, KT_EFILE, "%s cannot be written: %s", file, errno ? strerror(errno) : "not UTF-8");
+	kt_fail(err, kt_write_failure(), "%s cannot be written: %s", file, errno ? strerror(errno) : "not UTF-8");
 	if (!direct)
 		unlink(part);
 	return KT_EFILE;

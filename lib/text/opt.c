@@ -30,14 +30,14 @@ void kt_list_fini(struct kt_list *list)
 	*list = (struct kt_list){0};
 }
 
-static _Atomic bool ran_out_of_memory;
+static _Atomic bool environment_has_failed;
 
 void kt_complain(const char *program, const struct kt_err *err)
 {
 	char line[1280];
 
-	if (err->code == KT_ENOMEM)
-		ran_out_of_memory = true;
+	if (err->code == KT_ENOMEM || err->code == KT_ESYS || err->code == KT_ENET || err->code == KT_EPEER)
+		environment_has_failed = true;
 	fflush(stdout);
 	fprintf(stderr, "%s: %s\n", program, kt_err_line(err, line, sizeof line));
 }
@@ -355,11 +355,28 @@ int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, st
 	return rc;
 }
 
+enum kt_exit kt_exit_of(const struct kt_err *err)
+{
+	switch (err->code) {
+	case KT_OK:
+		return KT_EXIT_OK;
+	case KT_EUSAGE:
+	case KT_EFILE:
+	case KT_ESYNTAX:
+	case KT_EUNKNOWN:
+	case KT_ETYPE:
+	case KT_ERANGE:
+		return KT_EXIT_USAGE;
+	default:
+		return KT_EXIT_ENGINE;
+	}
+}
+
 int kt_finish_stdout(const char *program, int status)
 {
 	struct kt_err err = {0};
 
-	if (status == KT_EXIT_USAGE && ran_out_of_memory)
+	if (status == KT_EXIT_USAGE && environment_has_failed)
 		status = KT_EXIT_ENGINE;
 	if (fflush(stdout) == 0 && !ferror(stdout))
 		return status;

@@ -34,15 +34,18 @@
 
 #include "lib/text/err.h"
 
-/* What programs of the kit exit with. */
+/* The exit codes of every command. */
 enum kt_exit {
-	KT_EXIT_OK = 0,           /* as expected */
-	KT_EXIT_VERDICT = 1,      /* a verdict, expectation or margin failed */
-	KT_EXIT_USAGE = 2,        /* wrong usage, file, port or plugin */
-	KT_EXIT_ENGINE = 3,       /* target unreachable, or the program itself failed */
-	KT_EXIT_INCOMPLETE = 4,   /* incomplete or inconclusive */
+	KT_EXIT_OK = 0,           /* what was asked for was checked, and no fault was seen */
+	KT_EXIT_VERDICT = 1,      /* a fault was seen */
+	KT_EXIT_USAGE = 2,        /* wrong input: an option, file, name, port or plugin */
+	KT_EXIT_ENGINE = 3,       /* the environment failed: a broker, the network or memory */
+	KT_EXIT_INCOMPLETE = 4,   /* something could not be read or checked */
 	KT_EXITS
 };
+
+/* The exit code of a command that ends with this error; KT_EXIT_OK without one. */
+enum kt_exit kt_exit_of(const struct kt_err *err);
 
 enum kt_opt_type {
 	KT_OPT_END, KT_OPT_GROUP, KT_OPT_FLAG, KT_OPT_STR, KT_OPT_INT, KT_OPT_INT64, KT_OPT_REAL, KT_OPT_CHOICE,
@@ -152,7 +155,8 @@ int kt_cli_run(const struct kt_cli *cli, int argc, char **argv);
 
 /* The last thing that a program does with its output: status, or KT_EXIT_ENGINE with a line on stderr when not all of
  * it could be written. A closed pipe is no failure. kt_cli_run() and kt_cli_begin() do it themselves.
- * KT_EXIT_USAGE becomes KT_EXIT_ENGINE, too, if kt_complain() reported that memory ran out. */
+ * KT_EXIT_USAGE becomes KT_EXIT_ENGINE, too, if kt_complain() reported a failure of the system or a peer, as
+ * can happen while the input is loaded. */
 int kt_finish_stdout(const char *program, int status);
 
 /* Prints "program: " and the error as one line on stderr, behind what was printed on stdout. */

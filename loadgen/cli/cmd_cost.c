@@ -102,7 +102,7 @@ static const struct kt_opt options[] = {
 		"maximum acceptable increase in CPU time and elapsed time per request, in percent; required for a "
 		"pass or fail verdict"),
 	KT_REAL(0, "max-growth", "BYTES", &given.max_growth, 0, 1e9,
-		"fail if the observer or validator leaks more than this many bytes per request"),
+		"allow the observer or validator to retain this many bytes per request (default: none)"),
 	KT_FLAG(0, "profile", &given.profile,
 		"after the measurement, find the plugin's hottest functions and its time for each API; with --out, "
 		"also write a flame graph and " LG_FOLDED_FILE " (docs/howto-measure-overhead.md)"),
@@ -197,14 +197,14 @@ static const struct kt_cli cli = {
 		"loadgen cost --scenario my-cost.json -b localhost:9092 --switch observer --margin 2%\n"
 		"loadgen cost --scenario my-cost.json --a localhost:9092 --b localhost:9192 --pid-a 4711 --pid-b 4712",
 	.common = "change bootstrap-server observer validator margin profile workload out",
-	.exits = {"the overhead is within --margin with 95 % confidence, or no margin was given",
-		  "the overhead exceeds --margin, or the memory growth exceeds --max-growth",
+	.exits = {"no leak was seen, and the overhead is within --margin, if given, with 95 % confidence",
+		  "the overhead exceeds --margin, or the change leaks memory, threads or file descriptors",
 		  "invalid usage or scenario, a launcher that cannot be run, the topic is not empty, or --change did "
 		  "not take effect",
 		  "a broker cannot be started or reached, does not respond, rejects requests, or fails to install the "
 		  "observer or validator",
-		  "inconclusive: the measurement was too noisy or was interrupted, the broker's memory use was still "
-		  "growing, the observer or validator failed, --change is not confirmed, or --a and --b may be JVMs"},
+		  "inconclusive: the measurement was too noisy or was interrupted, a leak cannot be ruled "
+		  "out, the observer or validator failed, --change is not confirmed, or --a and --b may be JVMs"},
 };
 
 static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)

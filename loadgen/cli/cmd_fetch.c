@@ -75,11 +75,11 @@ static const struct kt_cli cli = {
 		"\n"
 		"loadgen fetch -b localhost:9092 -t load --from latest --duration 30",
 	.common = "bootstrap-server command-config topic from engine rate duration out",
-	.exits = {"no record is corrupt", "a record is corrupt, or the broker returned an error",
-		  "invalid usage, or the output directory cannot be used",
+	.exits = {"no record is corrupt, missing or duplicated", "a record is corrupt, or the broker returned an error",
+		  "invalid usage, an unknown topic, or the output directory cannot be used",
 		  "the cluster cannot be reached",
-		  "the run was interrupted, a partition was not read to its end, a request was not sent, or no record "
-		  "arrived from a topic that is not empty"},
+		  "records are missing or duplicated, no record was read, the run was interrupted, a partition was "
+		  "not read to its end, or a request was not sent"},
 };
 
 /* ---- where to begin and to end ---- */
@@ -194,14 +194,16 @@ static void report_quota(int64_t throttled)
 		printf("  note: %" PRId64 " responses were throttled by a quota\n", throttled);
 }
 
-/* A failure is the last line, below any note. */
-static int conclude(int status)
+/* Prints the verdict as the last line, and returns its exit code. `doubt` may be NULL. */
+static int conclude(bool has_failed, bool complete, const char *doubt)
 {
-	if (status == KT_EXIT_VERDICT)
+	if (has_failed)
 		puts("FAIL: the read met corrupt data or an error");
-	else if (status == KT_EXIT_INCOMPLETE)
+	else if (!complete)
 		puts("INCOMPLETE: the read stopped early, so its figures cover only a part of what was requested");
-	return status;
+	else if (doubt)
+		printf("inconclusive: %s\n", doubt);
+	return has_failed ? KT_EXIT_VERDICT : !complete || doubt ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
 static int write_result(json_t *result, struct kt_err *err)
@@ -212,21 +214,26 @@ static int write_result(json_t *result, struct kt_err *err)
 	return rc;
 }
 
-/* A quiet topic is no fault, and fetching from one is a load of its own. Returns false if the topic is not quiet, but
- * nothing was read. */
-static bool has_evidence(int64_t records, const struct lg_range *ranges, int32_t n)
+static bool has_offsets(const struct lg_range *ranges, int32_t n)
 {
-	int64_t offsets = 0;
-
-	if (records > 0)
-		return true;
 	for (int32_t p = 0; p < n; p++)
-		offsets += ranges[p].end > ranges[p].begin ? ranges[p].end - ranges[p].begin : 0;
-	if (offsets > 0)
-		printf("inconclusive: 0 records were read, although %" PRId64 " offsets follow the start\n", offsets);
-	else
-		puts("  note: 0 records were read, so none was checked");
-	return offsets == 0;
+		if (ranges[p].end > ranges[p].begin)
+			return true;
+	return false;
+}
+
+static const char *nothing_read(const struct lg_range *ranges, int32_t n)
+{
+	return has_offsets(ranges, n) ? "0 records were read, although offsets follow the start"
+				      : "0 records were read, so none was checked";
+}
+
+/* Only the run that wrote the records knows which of them were acknowledged. */
+static const char *sequence_doubt(const struct lg_streams *streams)
+{
+	if (streams->skipped > 0)
+		return "records are missing: they were lost, rejected, aborted or compacted";
+	return streams->duplicated > 0 ? "records are duplicated, by the broker or by a producer's retries" : NULL;
 }
 
 static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_t n, struct kt_err *err)
@@ -237,24 +244,22 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	double seconds;
 
 	if (add_partitions(reader, ranges, n, err) || lg_reader_start(reader, err))
-		return lg_exit_of(err);
+		return kt_exit_of(err);
 	start = lg_now();
 	complete = read_all(reader, start);
 	seconds = (double)(lg_now() - start) / 1e9;
 	lg_reader_stop(reader);
 	totals = sum_up(reader);
 	report(reader, &totals, seconds);
-	complete &= has_evidence(totals.records, ranges, n);
 	if (totals.foreign > 0)
 		printf("  note: the contents of %" PRId64 " records of other producers were not checked\n",
 		       totals.foreign);
 	report_quota(lg_reader_throttled(reader));
 	complete = complete && !totals.trouble;
-	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete), err))
+	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete && totals.records > 0), err))
 		return KT_EXIT_USAGE;
-	if (totals.corrupt + totals.bad_batches > 0 || totals.out_of_range)
-		return KT_EXIT_VERDICT;
-	return complete ? KT_EXIT_OK : KT_EXIT_INCOMPLETE;
+	return conclude(totals.corrupt + totals.bad_batches > 0 || totals.out_of_range, complete,
+			totals.records == 0 ? nothing_read(ranges, n) : sequence_doubt(lg_reader_streams(reader)));
 }
 
 static int run_reader(const struct lg_range *ranges, int32_t n, struct kt_err *err)
@@ -265,7 +270,7 @@ static int run_reader(const struct lg_range *ranges, int32_t n, struct kt_err *e
 
 	if (lg_choose_engine(&plan, given.engine == LG_RDKAFKA, given.duration, &opts.engine, err) ||
 	    lg_reader_new(&opts, NULL, NULL, &reader, err))
-		status = lg_exit_of(err);
+		status = kt_exit_of(err);
 	else
 		status = fetch(reader, ranges, n, err);
 	lg_reader_free(reader);
@@ -317,7 +322,7 @@ static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err
 	};
 	int64_t *begins = calloc((size_t)n, sizeof *begins);
 	struct lg_fetch_stats stats;
-	int status = KT_EXIT_OK;
+	int status;
 
 	for (int32_t p = 0; begins && p < n; p++)
 		begins[p] = ranges[p].begin;
@@ -325,17 +330,16 @@ static int run_wire(const struct lg_range *ranges, int32_t n, struct kt_err *err
 	if (!begins)
 		kt_fail(err, KT_ENOMEM, "out of memory for %d partitions", (int)n);
 	if (lg_fetch_stats_init(&stats, err) || !begins || lg_wire_fetch(&opts, &stats, err)) {
-		status = lg_exit_of(err);
+		status = kt_exit_of(err);
 	} else {
 		report_wire(&stats);
-		if (!has_evidence(stats.records, ranges, n))
-			status = KT_EXIT_INCOMPLETE;
+		/* Empty responses of a quiet topic are a load of their own, whose latency is measured. */
 		if (write_result(lg_wire_fetch_json(&stats, plan.bootstrap), err))
 			status = KT_EXIT_USAGE;
-		else if (stats.corrupt + stats.outcomes.unexpected > 0)
-			status = KT_EXIT_VERDICT;
-		else if (lg_stopped() || stats.not_sent > 0 || stats.unanswered > 0)
-			status = KT_EXIT_INCOMPLETE;
+		else
+			status = conclude(stats.corrupt + stats.outcomes.unexpected > 0,
+					  !lg_stopped() && stats.not_sent == 0 && stats.unanswered == 0,
+					  !stats.records && has_offsets(ranges, n) ? nothing_read(ranges, n) : NULL);
 	}
 	lg_fetch_stats_fini(&stats);
 	free(begins);
@@ -364,9 +368,9 @@ static int run(struct kt_err *err)
 	if (check(err))
 		return KT_EXIT_USAGE;
 	if (lg_cluster_open(&plan, err) || find_ranges(&ranges, &n, err))
-		status = lg_exit_of(err);
+		status = kt_exit_of(err);
 	else
-		status = conclude(given.engine == LG_WIRE ? run_wire(ranges, n, err) : run_reader(ranges, n, err));
+		status = given.engine == LG_WIRE ? run_wire(ranges, n, err) : run_reader(ranges, n, err);
 	free(ranges);
 	return status;
 }

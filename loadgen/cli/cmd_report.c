@@ -43,8 +43,8 @@ static const struct kt_cli cli = {
 	.exits = {"every topic has the same record count in both files",
 		  "a topic's record count differs between the files",
 		  "invalid usage, or a file that is corrupt or not from AuditObserver", "out of memory",
-		  "inconclusive: both files are empty, or AuditObserver reached its topic limit and counted the "
-		  "remaining topics together as \"(other)\""},
+		  "inconclusive: both files are empty, topics were left out under a guessed --target-alias, or "
+		  "AuditObserver reached its topic limit and counted the remaining topics together as \"(other)\""},
 };
 
 static int report(const char *a, const char *b, struct kt_err *err)
@@ -59,8 +59,7 @@ static int report(const char *a, const char *b, struct kt_err *err)
 	else if (given.aliases.target && !given.aliases.source)
 		kt_fail(err, KT_EUSAGE, "--target-alias needs --source-alias");
 	else if (lg_reconcile(a, b, given.aliases.source ? &given.aliases : NULL, &reconciliation, err) == 0)
-		status = reconciliation.folded || !reconciliation.ntopics ? KT_EXIT_INCOMPLETE :
-			 reconciliation.same ? KT_EXIT_OK : KT_EXIT_VERDICT;
+		status = lg_reconciliation_exit(&reconciliation);
 	else if (err->code == KT_ENOMEM)
 		status = KT_EXIT_ENGINE;
 	if (err->code == 0 && given.json) {

@@ -46,7 +46,7 @@ int lg_execute(const char *program, struct lg_plan *plan, const char *out, bool 
 	}
 	if (lg_plan_divide(plan, &err) || (out && make_place(plan, out, &err)) || lg_run(&run, plan, &opts, &err)) {
 		kt_complain(program, &err);
-		status = lg_exit_of(&err);
+		status = kt_exit_of(&err);
 	} else {
 		lg_report(&run, stdout);
 		status = lg_run_exit(&run);

@@ -106,7 +106,7 @@ static const struct kw_MetadataResponse_MetadataResponseTopic *describe(struct k
 	code = metadata->topics.n == 1 ? metadata->topics.v->errorCode : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	if (code == KW_ERR_NONE && metadata->topics.v->partitions.n > 0)
 		return metadata->topics.v;
-	kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s (%s)", topic,
+	kt_fail(err, kc_topic_failure(code), "cannot get the metadata of topic %s: %s (%s)", topic,
 		code == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ? "the topic does not exist" :
 			code ? "the broker returned an error" : "the broker returned no partitions",
 		kw_error_name(code));

@@ -99,7 +99,9 @@ static int take_lookup(struct lg_routes *routes, struct kt_err *err)
 	if (!metadata)
 		return kt_fail(err, routes->lookup->err.code, "%s", routes->lookup->err.text);
 	if (metadata->topics.n != 1 || metadata->topics.v[0].errorCode)
-		return kt_fail(err, KT_EUNKNOWN, "cannot get the metadata of topic %s: %s", routes->topic,
+		return kt_fail(err,
+			       metadata->topics.n == 1 ? kc_topic_failure(metadata->topics.v->errorCode) : KT_EPEER,
+			       "cannot get the metadata of topic %s: %s", routes->topic,
 			       metadata->topics.n == 1 ? kw_error_name(metadata->topics.v[0].errorCode) :
 			       "the Metadata response does not list the topic");
 	if (metadata->brokers.n > LG_LANES_MAX)

@@ -223,6 +223,9 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (cost->single_jvm_pair)
 		json_array_append_new(cost->notes, json_string("the intervals leave out that two JVMs differ even with "
 			"equal settings; `loadgen cost --change NAME=VALUE -- kafka.sh run` compares several pairs"));
+	if (!cost->has_cpu && ruler->target->b && ruler->spec->changes.n == 0)
+		json_array_append_new(cost->notes, json_string("CPU time was not measured: --pid-a and --pid-b name "
+			"the brokers' processes. A proxy's own CPU time is never counted"));
 	if (!workload->name)
 		json_array_append_new(cost->notes,
 				      json_sprintf("only one kind of request was measured; use --workload mixed to "
@@ -347,6 +350,6 @@ int lg_cost_exit(const struct lg_cost *cost, const struct kt_err *err)
 	};
 
 	if (err->code)
-		return cost->cannot_tell || err->code == KT_EPLUGIN ? KT_EXIT_INCOMPLETE : lg_exit_of(err);
+		return cost->cannot_tell || err->code == KT_EPLUGIN ? KT_EXIT_INCOMPLETE : (int)kt_exit_of(err);
 	return exits[cost->verdict];
 }

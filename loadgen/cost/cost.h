@@ -107,6 +107,8 @@ struct lg_growth {
 	int64_t grew_until;          /* requests of B when growth was last seen; 0: never */
 	bool growing;                /* it is not known to have levelled off */
 	bool stopped;                /* growth has stopped, but too recently to rule out an array that doubles */
+	bool undecided;              /* it grew with each request, but too little in total to count as growing */
+	bool on_timer;               /* it grew under A too, while B had threads of its own */
 };
 
 struct lg_memory {

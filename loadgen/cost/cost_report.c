@@ -223,13 +223,17 @@ static const char *reason(const struct lg_cost_target *target, const struct lg_c
 	return text;
 }
 
+static bool is_within_noise(const struct lg_effect *effect, const struct lg_effect *same)
+{
+	return fabs(effect->share.at) < lg_noise(same) || (effect->share.low < 0 && effect->share.high > 0);
+}
+
 static bool is_noise(const struct lg_cost *cost)
 {
 	const struct lg_comparison *one = &cost->v[0];
-	const struct lg_interval *shown = cost->has_cpu ? &one->cpu.share : &one->wall.share;
 
-	return fabs(shown->at) < lg_noise(cost->has_cpu ? &one->cpu_same : &one->wall_same) ||
-	       (shown->low < 0 && shown->high > 0);
+	return cost->has_cpu ? is_within_noise(&one->cpu, &one->cpu_same)
+			     : is_within_noise(&one->wall, &one->wall_same);
 }
 
 /* Without a margin, nothing else says that a hook which blocks costs far more than its CPU. */
@@ -300,6 +304,30 @@ static void append_time_per_call(const struct lg_cost *cost, char text[HEADLINE_
 			 lg_figure(ns / calls, LG_NANOSECONDS).text);
 }
 
+static const char *describe_change(const struct lg_effect *effect, char *text, size_t size)
+{
+	snprintf(text, size, "%+.2f [%+.2f, %+.2f] us, or %+.2f %%", effect->ns.at / 1e3, effect->ns.low / 1e3,
+		 effect->ns.high / 1e3, effect->share.at * 100);
+	return text;
+}
+
+/* Without CPU time, latency shows the overhead. Pipelining hides a proxy's delay from the maximum throughput, which
+ * matters only because a margin applies to it. */
+static void describe_latency(const struct lg_cost_spec *spec, const struct lg_cost *cost, const char *why,
+			     char text[HEADLINE_SIZE])
+{
+	const struct lg_comparison *one = &cost->v[0];
+	char change[160], throughput[80] = "";
+
+	if (spec->margin >= 0)
+		snprintf(throughput, sizeof throughput, ", and max requests/s by %+.1f %% (margin %.2f %%)",
+			 one->throughput.share.at * 100, spec->margin * 100);
+	snprintf(text, HEADLINE_SIZE, "%s: p50 latency changed by %s%s%s; %s", verdicts[cost->verdict],
+		 describe_change(&one->latency[P50], change, sizeof change),
+		 is_within_noise(&one->latency[P50], &one->latency_same[P50]) ? " (within the noise)" : "", throughput,
+		 *why ? why : "CPU time was not measured");
+}
+
 /* The verdict with its measure, figure and limit. An objection has these already. */
 static const char *headline(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 			    const struct lg_cost *cost, char text[HEADLINE_SIZE])
@@ -309,13 +337,14 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 	char buffer[160], qualifier[160], change[160];
 	const char *why = reason(target, cost, buffer, sizeof buffer);
 
-	snprintf(change, sizeof change, "%+.2f [%+.2f, %+.2f] us, or %+.2f %%", effect->ns.at / 1e3,
-		 effect->ns.low / 1e3, effect->ns.high / 1e3, effect->share.at * 100);
+	describe_change(effect, change, sizeof change);
 	if (spec->ndoses > 0)
 		snprintf(text, HEADLINE_SIZE, "%s: measured overhead must be within 10 %% of the added delay%s%s",
 			 verdict, *why ? ": " : "", why);
 	else if (cost->has_objection)
 		snprintf(text, HEADLINE_SIZE, "%s: %s", verdict, why);
+	else if (!cost->has_cpu && spec->rate > 0)
+		describe_latency(spec, cost, why, text);
 	else if (spec->margin < 0)
 		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %s%s%s; %s", verdict, measure,
 			 change, is_noise(cost) ? " (within the noise)" : "",

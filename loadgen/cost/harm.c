@@ -48,21 +48,6 @@ static void add_stalls(const struct lg_cost_spec *spec, const struct lg_cost *co
 		    lg_figure(b, LG_NANOSECONDS).text, lg_figure(a, LG_NANOSECONDS).text);
 }
 
-/* Growth per request that the table shows, but whose total is too small for a leak. */
-static void add_undecided_growth(const struct lg_cost_spec *spec, const struct lg_memory *memory,
-				 struct clauses clauses)
-{
-	const struct lg_interval *rate = &memory->gauges[LG_HEAP].retained.ns;
-	bool is_clear = rate->low > 0 && rate->at > lg_gauges[LG_HEAP].resolution_per_request;
-	bool is_beyond = spec->has_max_growth && rate->at > spec->max_growth;
-
-	if (!memory->gauges[LG_HEAP].growing && (is_clear || is_beyond))
-		add(clauses,
-		    "; B's heap grew by %.1f bytes per request%s, but the run was too short to decide whether that "
-		    "is a leak: raise --rounds",
-		    rate->at, is_beyond ? ", which exceeds --max-growth" : "");
-}
-
 static void add_growth(const struct lg_memory *memory, enum lg_gauge gauge, struct clauses clauses)
 {
 	const struct lg_growth *growth = &memory->gauges[gauge];
@@ -86,7 +71,6 @@ void lg_append_harm(const struct lg_cost_spec *spec, const struct lg_cost *cost,
 		add(clauses, "; %s", cost->doubt);
 	add_saturation(cost, clauses);
 	add_stalls(spec, cost, clauses);
-	add_undecided_growth(spec, &cost->memory, clauses);
 	for (enum lg_gauge gauge = 0; gauge < LG_GAUGES; gauge++)
 		if (cost->memory.gauges[gauge].growing && cost->objected != &cost->memory.gauges[gauge])
 			add_growth(&cost->memory, gauge, clauses);

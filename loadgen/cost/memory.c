@@ -37,6 +37,9 @@ enum { GROWTH_MAX = 256 << 20 };
 
 /* No further pass begins after this multiple of --rounds times --window: about half a minute by default. */
 #define TIME_BUDGET 1.75
+/* Growth fails a run, so short options must not turn a warm-up into a leak. For the passes after the first, --rounds
+ * times --window counts as at least so many seconds. */
+enum { SPAN_MIN = 1, JVM_SPAN_MIN = 16 };
 /* A window at full speed should end at its number of requests, not at its time limit. The limit is therefore longer in
  * the first pass, which is usually the only one, and in the later passes of a JVM, which is slower. */
 #define FIRST_PASS_STRETCH 2
@@ -166,14 +169,29 @@ static bool is_steady(const struct stage *stage, int gauge, int side)
 }
 
 /* The total must have grown too. Otherwise what is only released during A's windows would count. */
+static double growth_per_request(const struct stage *stage, int gauge)
+{
+	const struct lg_effect *retained = &stage->result->gauges[gauge].retained;
+
+	return fmin(retained->ns.at, retained->a / stage->b_to_a + retained->b);
+}
+
 static bool has_grown(const struct stage *stage, int gauge)
 {
 	const struct lg_effect *retained = &stage->result->gauges[gauge].retained;
 
 	if (gauge == LG_RESIDENT && retained->b < RESIDENT_FACTOR * retained->a)
 		return false;
-	return is_steady(stage, gauge, LG_B) &&
-	       is_growth(stage->result, gauge, fmin(retained->ns.at, retained->a / stage->b_to_a + retained->b));
+	return is_steady(stage, gauge, LG_B) && is_growth(stage->result, gauge, growth_per_request(stage, gauge));
+}
+
+/* A pass with few requests can show a small leak clearly, although its total is below the heap's resolution. */
+static bool is_heap_undecided(const struct stage *stage)
+{
+	const struct lg_growth *heap = &stage->result->gauges[LG_HEAP];
+
+	return !heap->growing && heap->retained.ns.low > 0 &&
+	       growth_per_request(stage, LG_HEAP) > lg_gauges[LG_HEAP].resolution_per_request;
 }
 
 static bool has_room(const struct stage *stage)
@@ -230,6 +248,7 @@ static int evaluate_pass(const struct stage *stage, int64_t before, struct kt_er
 			growth->growing = growth->stopped = true;
 		growth->stopped &= growth->growing;
 	}
+	memory->gauges[LG_HEAP].undecided = is_heap_undecided(stage);
 	/* Growth of the heap is resident too. */
 	if (memory->gauges[LG_HEAP].growing &&
 	    memory->gauges[LG_RESIDENT].retained.ns.low < RESIDENT_FACTOR * memory->gauges[LG_HEAP].retained.ns.high)
@@ -248,21 +267,25 @@ bool lg_memory_is_growing(const struct lg_memory *memory)
 }
 
 /* A thread that retains something on a timer does so in A's windows too. */
-static void check_timers(const struct stage *stage, struct lg_cost *cost)
+static void check_timers(const struct stage *stage)
 {
 	for (int gauge = 0; gauge < LG_GAUGES; gauge++) {
-		const struct lg_effect *retained = &cost->memory.gauges[gauge].retained;
+		struct lg_growth *growth = &stage->result->gauges[gauge];
 
-		if (!is_steady(stage, gauge, LG_A) || !is_steady(stage, gauge, LG_B) ||
-		    !is_growth(&cost->memory, gauge, fmin(retained->a, retained->b)))
-			continue;
-		cost->doubt = "the broker's resource usage grew under both the baseline (A) and the change (B), so a "
-			      "background thread of B may be leaking";
-		json_array_append_new(cost->notes,
-				      json_sprintf("the broker's use of %s grew even while the baseline (A) was "
-						   "active, so a background thread of B may be leaking",
-						   lg_gauges[gauge].name));
+		growth->on_timer = is_steady(stage, gauge, LG_A) && is_steady(stage, gauge, LG_B) &&
+				   is_growth(stage->result, gauge, fmin(growth->retained.a, growth->retained.b));
 	}
+}
+
+static bool needs_another_pass(const struct stage *stage)
+{
+	for (int gauge = 0; gauge < LG_GAUGES; gauge++) {
+		const struct lg_growth *growth = &stage->result->gauges[gauge];
+
+		if (growth->growing || growth->undecided || growth->on_timer)
+			return true;
+	}
+	return false;
 }
 
 /* Each window of B ends after its share of the requests that B has seen, or after `seconds`. */
@@ -283,7 +306,26 @@ static int run_pass(struct stage *stage, double seconds, struct kt_err *err)
 		if (i + 1 >= ROUNDS_MIN && !has_room(stage))
 			stage->n = i + 1;
 	}
-	return evaluate_pass(stage, before, err);
+	if (evaluate_pass(stage, before, err) == 0 && !ruler->target->b && ruler->sides[LG_B].threads.n > 0)
+		check_timers(stage);
+	return err->code;
+}
+
+/* A paced pass, with its two windows a round, lasts --rounds times --window. */
+static int run_passes(struct stage *stage, struct kt_err *err)
+{
+	bool is_jvm = stage->result->is_jvm;
+	double span = stage->ruler->spec->window * stage->ruler->spec->rounds, windows = 2 * (double)stage->n;
+	double later_span = fmax(span, is_jvm ? JVM_SPAN_MIN : SPAN_MIN);
+	int64_t deadline = lg_now() + llround(TIME_BUDGET * later_span * 1e9);
+
+	run_pass(stage, (stage->paced ? 1 : FIRST_PASS_STRETCH) * span / windows, err);
+	for (int pass = 1; !err->code && needs_another_pass(stage) && has_room(stage); pass++) {
+		if (pass > 1 && lg_now() >= deadline)
+			break;
+		run_pass(stage, (stage->paced || !is_jvm ? 1 : JVM_PASS_STRETCH) * later_span / windows, err);
+	}
+	return err->code;
 }
 
 int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, struct kt_err *err)
@@ -294,9 +336,6 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 			      .paced = paced,
 			      .n = MIN((size_t)spec->rounds, (size_t)PASS_ROUNDS),
 			      .random = (uint64_t)spec->seed};
-	int64_t deadline = lg_now() + llround(TIME_BUDGET * spec->rounds * spec->window * 1e9);
-	/* A paced pass, with its two windows a round, lasts --rounds times --window. */
-	double seconds = spec->window * spec->rounds / (double)stage.n / 2;
 	struct kt_err why = {0};
 
 	if (spec->changes.n > 0)
@@ -308,16 +347,12 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 	cost->memory.is_jvm = stage.last[LG_A].v[ALLOCATED] > 0;
 	stage.first = *last_of_b(&stage);
 	stage.b_to_a = cost->memory.is_jvm ? JVM_B_TO_A : 1;
-	run_pass(&stage, paced ? seconds : FIRST_PASS_STRETCH * seconds, err);
-	while (!err->code && lg_memory_is_growing(&cost->memory) && lg_now() < deadline && has_room(&stage))
-		run_pass(&stage, paced || !cost->memory.is_jvm ? seconds : JVM_PASS_STRETCH * seconds, err);
+	run_passes(&stage, err);
 	ruler->short_of_memory = lg_memory_is_growing(&cost->memory) && !has_room(&stage);
 	if (ruler->short_of_memory)
 		json_array_append_new(cost->notes,
 				      json_string("because the broker was running low on memory, the maximum "
 						  "throughput was measured with very few requests, and the latency "
 						  "at the other rates in --rate was not measured"));
-	if (!lg_memory_is_growing(&cost->memory) && !ruler->target->b && ruler->sides[LG_B].threads.n > 0)
-		check_timers(&stage, cost);
 	return err->code;
 }

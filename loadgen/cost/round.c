@@ -61,12 +61,13 @@ static int run_windows(struct lg_ruler *ruler, struct lg_window *windows, int sl
 	return err->code ? err->code : lg_ruler_trim(ruler, err);
 }
 
-int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, int slices, uint64_t *random, struct kt_err *err)
+int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, double seconds, int slices, uint64_t *random,
+		       struct kt_err *err)
 {
 	for (int role = 0; role < LG_ROLES; role++) {
 		kh_init_latency(&round->latency[role], err);
-		round->paced[role] = (struct lg_window){
-			.rate = ruler->rate, .seconds = ruler->spec->window, .latency = &round->latency[role]};
+		round->paced[role] =
+			(struct lg_window){.rate = ruler->rate, .seconds = seconds, .latency = &round->latency[role]};
 		for (int api = 0; api < LG_APIS && ruler->spec->workload.name; api++) {
 			kh_init(&round->by_api[role][api], KH_LATENCY_LOWEST, KH_LATENCY_HIGHEST, API_DIGITS, err);
 			round->paced[role].by_api = round->by_api[role];

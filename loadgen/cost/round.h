@@ -23,7 +23,7 @@ static inline int lg_side_of(int role)
 /* The number of slices that the options allow for a paced window; at least 1. */
 int lg_round_slices(const struct lg_ruler *ruler);
 /* These fail as lg_ruler_measure() does, and with KT_ETIMEOUT if the user stops the run. */
-int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, int slices, uint64_t *random,
+int lg_round_run_paced(struct lg_round *round, struct lg_ruler *ruler, double seconds, int slices, uint64_t *random,
 		       struct kt_err *err);
 int lg_round_run_saturated(struct lg_round *round, struct lg_ruler *ruler, uint64_t *random, struct kt_err *err);
 void lg_round_fini(struct lg_round *round);

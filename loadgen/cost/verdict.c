@@ -175,15 +175,20 @@ static void judge_stalls(double margin, struct lg_cost *cost)
 }
 
 /* --max-growth is in bytes, so it allows no growth of the other gauges. */
+static double allowed_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge)
+{
+	return spec->has_max_growth && gauge <= LG_RESIDENT ? spec->max_growth : 0;
+}
+
 static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, struct lg_cost *cost)
 {
 	const struct lg_growth *growth = &cost->memory.gauges[gauge];
 	const struct lg_interval *rate = &growth->retained.ns;
 	long long requests = cost->memory.total_requests;
-	bool beyond = spec->has_max_growth && rate->low > spec->max_growth;
+	enum lg_cost_verdict verdict = rate->low > allowed_growth(spec, gauge) ? LG_COST_FAIL : LG_COST_INCONCLUSIVE;
 	char limit[64] = "";
 
-	if (beyond)
+	if (spec->has_max_growth)
 		snprintf(limit, sizeof limit, " (--max-growth is %.10g)", spec->max_growth);
 	if (growth->stopped)
 		object(cost, growth, LG_COST_INCONCLUSIVE,
@@ -192,7 +197,7 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 		       gauge <= LG_RESIDENT ? "memory" : lg_gauges[gauge].name, (long long)growth->grew_until,
 		       requests);
 	else if (gauge > LG_RESIDENT)
-		object(cost, growth, spec->has_max_growth && rate->low > 0 ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
+		object(cost, growth, verdict,
 		       "the change (B) leaks %s: their number rises by %.5g per 1000 requests, and was still growing "
 		       "after %lld requests",
 		       lg_gauges[gauge].name, 1000 * rate->at, requests);
@@ -203,7 +208,7 @@ static void judge_growth(const struct lg_cost_spec *spec, enum lg_gauge gauge, s
 		       "--rounds",
 		       rate->at, requests);
 	else
-		object(cost, growth, beyond ? LG_COST_FAIL : LG_COST_INCONCLUSIVE,
+		object(cost, growth, verdict,
 		       "the change (B) retains %.0f bytes per request%s%s, and memory usage was still growing "
 		       "after %lld requests; if a large bounded buffer is the cause, raise --rounds to let it fill",
 		       rate->at, gauge == LG_RESIDENT ? " outside the heap" : "", limit, requests);
@@ -215,9 +220,24 @@ static void judge_memory(const struct lg_cost_spec *spec, struct lg_cost *cost)
 		object(cost, NULL, LG_COST_INCONCLUSIVE,
 		       "--max-growth needs a broker that reports its heap size (a "
 		       "fakebroker, or Kafka with kassay's Java agent)");
-	for (int gauge = 0; gauge < LG_GAUGES; gauge++)
-		if (cost->memory.gauges[gauge].growing)
-			judge_growth(spec, (enum lg_gauge)gauge, cost);
+	for (enum lg_gauge gauge = 0; gauge < LG_GAUGES; gauge++) {
+		const struct lg_growth *growth = &cost->memory.gauges[gauge];
+		double allowed = allowed_growth(spec, gauge);
+		bool is_allowed = allowed > 0 && growth->retained.ns.high <= allowed;
+
+		if (growth->growing && !is_allowed)
+			judge_growth(spec, gauge, cost);
+		else if (growth->undecided && !is_allowed)
+			object(cost, growth, LG_COST_INCONCLUSIVE,
+			       "B's heap grew by %.1f bytes per request, but the run was too short to decide whether "
+			       "that is a leak: raise --rounds",
+			       growth->retained.ns.at);
+		else if (growth->on_timer && growth->retained.b > allowed)
+			object(cost, NULL, LG_COST_INCONCLUSIVE,
+			       "the broker's use of %s grew under both the baseline (A) and the change (B), so a "
+			       "background thread of B may be leaking",
+			       lg_gauges[gauge].name);
+	}
 }
 
 /* With two brokers, a slow timer's burst at the very beginning of the load can be subtracted although it was not
@@ -240,8 +260,7 @@ static void judge_comparison(const struct lg_cost_spec *spec, struct lg_cost *co
 			 cost->has_cpu ? "a single pair of JVMs gets no pass or fail: use `loadgen cost --change`"
 				       : "these brokers may be JVMs, of which a single pair gets no pass or fail: give "
 					 "--pid-a and --pid-b if they are not, or use `loadgen cost --change`");
-	if (spec->margin >= 0 || spec->has_max_growth)
-		judge_memory(spec, cost);
+	judge_memory(spec, cost);
 	if (spec->margin < 0 || cost->single_jvm_pair)
 		return;
 	judge_timer(spec->margin, cost);

@@ -21,8 +21,8 @@
 /* Two readings of the baseline's CPU time per request that differ by this factor cast doubt on the result. */
 #define BASELINE_DRIFT 1.5
 
-/* The slice that is suggested for a plugin that defers its work. */
-enum { LONG_SLICE_SECONDS = 5 };
+/* A plugin that defers its work gets few rounds of whole windows, so many times as long, up to a limit. */
+enum { LONG_WINDOW_FACTOR = 5, LONG_WINDOW_SECONDS = 5, LONG_ROUNDS = 6 };
 
 const char *const lg_percentile_names[LG_PERCENTILES] = {"p50", "p99", "p99.9"};
 
@@ -31,7 +31,8 @@ struct experiment {
 	struct lg_cost *cost;
 	struct lg_round *rounds, *spare; /* n of each; the latter are not in the result */
 	size_t n;
-	int slices; /* of a paced window */
+	double window; /* seconds, of a paced one */
+	int slices;    /* of such a window */
 	uint64_t random;
 	int64_t began;
 	double trial_cpu; /* if the rate was lowered: A's CPU per request at the rate of ruler->baseline */
@@ -104,6 +105,14 @@ static void charge_threads(struct experiment *experiment, int side)
 	}
 }
 
+/* Replaces what the round has measured before. */
+static int run_round(struct experiment *experiment, struct lg_round *round, int slices, struct kt_err *err)
+{
+	lg_round_fini(round);
+	*round = (struct lg_round){0};
+	return lg_round_run_paced(round, experiment->ruler, experiment->window, slices, &experiment->random, err);
+}
+
 static void use_whole_windows(struct experiment *experiment)
 {
 	struct lg_round *sliced = experiment->rounds;
@@ -121,7 +130,7 @@ static void use_whole_windows(struct experiment *experiment)
  * of the requests that they send to it, counts for the slice in which it happens, and so partly for A. The pilot
  * rounds are often too noisy to show that, while the threads' own CPU time outside B's slices is plain to see. A whole
  * window is one slice, and can be too short as well. */
-static void check_late_work(const struct experiment *experiment)
+static bool has_late_work(const struct experiment *experiment)
 {
 	const double late_share = 0.15, negligible = 0.02;
 	struct lg_ruler *ruler = experiment->ruler;
@@ -129,28 +138,39 @@ static void check_late_work(const struct experiment *experiment)
 	double in_slices = (double)b->used.threads_cpu;
 	double all = (double)(lg_ruler_own_cpu(ruler, LG_B) - b->own_cpu_before);
 
-	if (ruler->target->b || !ruler->has_cpu || ruler->spec->window / experiment->slices >= LONG_SLICE_SECONDS ||
-	    all - in_slices < late_share * all || all - in_slices <= negligible * (double)b->used.cpu)
-		return;
+	return !ruler->target->b && ruler->has_cpu && experiment->window / experiment->slices < LONG_WINDOW_SECONDS &&
+	       all - in_slices >= late_share * all && all - in_slices > negligible * (double)b->used.cpu;
+}
+
+/* Discards the paced rounds so far, and measures long windows instead. */
+static int repeat_in_long_windows(struct experiment *experiment, struct kt_err *err)
+{
+	struct lg_ruler *ruler = experiment->ruler;
+
+	experiment->window =
+		fmax(experiment->window, fmin(LONG_WINDOW_FACTOR * experiment->window, LONG_WINDOW_SECONDS));
+	experiment->n = MIN(experiment->n, (size_t)LONG_ROUNDS);
+	experiment->slices = 1;
+	ruler->progress.planned[LG_STAGE_PACED] = (double)experiment->n * ruler->roles * experiment->window;
 	json_array_append_new(
 		experiment->cost->notes,
-		json_sprintf("the plugin's work outlasts a slice: its threads did %.0f %% of it outside B's "
-			     "slices. That is counted, but any work that they cause in the broker is "
-			     "understated; compare with --slice %d --window %d --rounds 6",
-			     100 * (all - in_slices) / all, LONG_SLICE_SECONDS, LONG_SLICE_SECONDS));
+		json_sprintf("the plugin's work outlasts a slice, so CPU and latency were measured in %zu "
+			     "rounds of whole windows of %.3g s",
+			     experiment->n, experiment->window));
+	lg_ruler_reset(ruler, err);
+	for (size_t i = 0; i < experiment->n && !err->code; i++) {
+		lg_progress_round(&ruler->progress, LG_STAGE_PACED, i, experiment->n);
+		run_round(experiment, &experiment->rounds[i], 1, err);
+	}
+	return err->code;
 }
 
 /* Two brokers are charged for all rounds since the reset, so the rejected slices must fall before it. */
 static int repeat_pilot(struct experiment *experiment, size_t pilot, struct kt_err *err)
 {
 	lg_ruler_reset(experiment->ruler, err);
-	for (size_t i = 0; i < 2 * pilot && !err->code; i++) {
-		struct lg_round *round = i < pilot ? &experiment->spare[i] : &experiment->rounds[i - pilot];
-
-		lg_round_fini(round);
-		*round = (struct lg_round){0};
-		lg_round_run_paced(round, experiment->ruler, 1, &experiment->random, err);
-	}
+	for (size_t i = 0; i < 2 * pilot && !err->code; i++)
+		run_round(experiment, i < pilot ? &experiment->spare[i] : &experiment->rounds[i - pilot], 1, err);
 	return err->code;
 }
 
@@ -163,10 +183,16 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 	for (size_t i = 0; i < experiment->n; i++) {
 		lg_progress_round(&experiment->ruler->progress, LG_STAGE_PACED, i + MIN(i, pilot),
 				  experiment->n + pilot);
-		if (i < pilot && lg_round_run_paced(&experiment->spare[i], ruler, 1, &experiment->random, err))
+		if (i < pilot && run_round(experiment, &experiment->spare[i], 1, err))
 			return err->code;
-		if (lg_round_run_paced(&experiment->rounds[i], ruler, experiment->slices, &experiment->random, err))
+		if (run_round(experiment, &experiment->rounds[i], experiment->slices, err))
 			return err->code;
+		if (i + 1 >= LG_ROUNDS_MIN && has_late_work(experiment)) {
+			ended_cpu = lg_ended_threads_cpu(ruler);
+			if (repeat_in_long_windows(experiment, err))
+				return err->code;
+			break;
+		}
 		if (i + 1 == pilot && lg_slices_distort(experiment->rounds, experiment->spare, pilot)) {
 			use_whole_windows(experiment);
 			if (ruler->target->b && repeat_pilot(experiment, pilot, err))
@@ -174,7 +200,6 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 		}
 	}
 	lg_check_unseen_cpu(ruler, ended_cpu, experiment->cost);
-	check_late_work(experiment);
 	lg_measure_idle(ruler);
 	charge_threads(experiment, LG_A);
 	charge_threads(experiment, LG_B);
@@ -447,8 +472,8 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 		}
 	}
 	return json_pack("{s:f, s:i, s:i, s:f, s:o, s:{s:o, s:o}}", "rate", experiment->ruler->rate, "connections",
-			 spec->connections, "rounds", spec->rounds, "window", spec->window, "windows", windows,
-			 "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
+			 spec->connections, "rounds", (int)experiment->n, "window", experiment->window, "windows",
+			 windows, "latencyNs", "a", latency_json(experiment, LG_A, err), "b",
 			 latency_json(experiment, LG_B, err));
 }
 
@@ -457,6 +482,7 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 	struct experiment experiment = {.ruler = ruler,
 					.cost = cost,
 					.n = (size_t)ruler->spec->rounds,
+					.window = ruler->spec->window,
 					.slices = lg_round_slices(ruler),
 					.random = (uint64_t)ruler->spec->seed,
 					.began = lg_now()};
@@ -488,7 +514,7 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 			lg_sweep_rates(ruler, cost, err);
 	}
 	cost->cannot_tell = lg_stopped();
-	for (size_t i = 0; i < 2 * experiment.n; i++)
+	for (int i = 0; i < 2 * ruler->spec->rounds; i++)
 		lg_round_fini(&all[i]);
 	free(all);
 	return err->code;

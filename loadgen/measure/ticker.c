@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/text/file.h"
 #include "loadgen/workload/clock.h"
 #include "loadgen/measure/hist_json.h"
 
@@ -15,7 +16,7 @@ struct lg_ticker {
 	FILE *log;
 	bool progress;
 	int64_t start, logged;        /* lg_now() */
-	int64_t acked, errors;        /* at the last tick */
+	int64_t acked, rejected, errors;   /* at the last tick */
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t wake;
@@ -40,12 +41,16 @@ static void add_to_timeline(struct lg_ticker *ticker, double length, const struc
 {
 	const struct lg_counters *counters = &ticker->load->counters;
 	json_int_t acked = counters->acked, errors = counters->failed + counters->unknown + counters->not_sent;
-	json_t *entry = json_pack("{s:f, s:f, s:I, s:I}", "at", (double)(ticker->logged - ticker->load->origin) / 1e9,
-				  "seconds", length, "acked", acked - ticker->acked, "errors", errors - ticker->errors);
+	json_int_t rejected = counters->refused + counters->refused_with_batch;
+	json_t *entry = json_pack("{s:f, s:f, s:I, s:I, s:I}", "at",
+				  (double)(ticker->logged - ticker->load->origin) / 1e9, "seconds", length, "acked",
+				  acked - ticker->acked, "rejected", rejected - ticker->rejected, "errors",
+				  errors - ticker->errors);
 
 	lg_hist_put_percentiles(entry, response);
 	json_array_append_new(ticker->load->timeline, entry);
 	ticker->acked = acked;
+	ticker->rejected = rejected;
 	ticker->errors = errors;
 }
 
@@ -94,7 +99,7 @@ static FILE *open_log(const struct lg_phase *phase, const char *out, const char 
 	snprintf(path, PATH_MAX, "%s/%s.hlog", out, phase->name);
 	log = fopen(path, mode);
 	if (!log)
-		kt_fail(err, KT_EFILE, "cannot write %s: %s", path, strerror(errno));
+		kt_fail(err, kt_write_failure(), "cannot write %s: %s", path, strerror(errno));
 	return log;
 }
 
@@ -167,7 +172,7 @@ int lg_ticker_stop(struct lg_ticker *ticker, struct kt_err *err)
 	if (ticker->progress)
 		fprintf(stderr, "\r\033[K");
 	if (ticker->log && fclose(ticker->log))
-		kt_fail(&ticker->err, KT_EFILE, "cannot write the histogram log: %s", strerror(errno));
+		kt_fail(&ticker->err, kt_write_failure(), "cannot write the histogram log: %s", strerror(errno));
 	pthread_cond_destroy(&ticker->wake);
 	pthread_mutex_destroy(&ticker->lock);
 	failed = ticker->err;

@@ -39,6 +39,20 @@ void lg_evidence_check_steps(struct lg_run *run)
 	check_effects(run);
 }
 
+/* A ramp is meant to outrun the broker, and steps are meant to disturb it. */
+static void check_rate(struct lg_run *run, const struct lg_load *load)
+{
+	const struct lg_phase *phase = load->phase;
+	const struct lg_counters *counters = &load->counters;
+	double reached = lg_load_rate(load, counters->acked + counters->refused + counters->refused_with_batch,
+				      lg_load_end(load));
+
+	if (run->plan->nsteps == 0 && phase->rate.from == phase->rate.to && lg_load_missed_rate(load) &&
+	    reached < phase->rate.from / 2)
+		lg_run_doubt(run, "phase %s missed the requested rate by more than half: %.0f of %.0f records/s",
+			     phase->name, reached, phase->rate.from);
+}
+
 static void check_load(struct lg_run *run, const struct lg_load *load)
 {
 	const struct lg_phase *phase = load->phase;
@@ -101,6 +115,7 @@ void lg_evidence_check_phases(struct lg_run *run)
 		struct lg_tally tally;
 
 		check_load(run, &run->phases[i].load);
+		check_rate(run, &run->phases[i].load);
 		lg_run_tally(run, i, -1, &tally);
 		if (phase->abort_share > 0 && tally.fates[LG_ABORTED] == 0)
 			lg_run_doubt(run,

@@ -30,7 +30,6 @@ static void report_ramp(const char *name, const json_t *ramp, FILE *out)
 static void report_rate(const json_t *phase, FILE *out)
 {
 	const json_t *rates = json_object_get(phase, "perSecond"), *ramp = json_object_get(phase, "ramp");
-	json_int_t backlogged = lg_integer(json_object_get(phase, "records"), "timedOutInBacklog");
 	const char *name = lg_string(phase, "name");
 
 	/* A quota allows a burst before it throttles, so a ramp passes rates that it could not keep. */
@@ -40,9 +39,15 @@ static void report_rate(const json_t *phase, FILE *out)
 		lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f records/s were %s", name,
 			  lg_number(rates, "acked"), (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2,
 			  lg_integer(phase, "acks") != 0 ? "acknowledged" : "written");
+}
+
+static void report_backlog(const json_t *phase, FILE *out)
+{
+	json_int_t backlogged = lg_integer(json_object_get(phase, "records"), "timedOutInBacklog");
+
 	if (backlogged > 0)
 		lg_printf(out, "; %lld records of phase %s timed out while they waited behind earlier ones", backlogged,
-			  name);
+			  lg_string(phase, "name"));
 }
 
 /* The connection's buffers accept records long before the broker does, so the rate says little about the broker. */
@@ -166,6 +171,7 @@ void lg_headline_put(json_t *result)
 		report_ok(result, out);
 	/* These distort the figures, whatever the verdict. */
 	json_array_foreach (json_object_get(result, "phases"), i, phase) {
+		report_backlog(phase, out);
 		report_quota(phase, out);
 		report_codec(result, phase, out);
 	}

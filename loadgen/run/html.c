@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "loadgen/run/embed.h"
+#include "lib/text/file.h"
 #include "loadgen/run/report.h"
 
 LG_EMBED(lg_page_css, "loadgen/run/page.css");
@@ -30,7 +31,7 @@ int lg_html_write(const json_t *result, const char *directory, struct kt_err *er
 	snprintf(path, sizeof path, "%s/report.html", directory);
 	out = fopen(path, "w");
 	if (!out)
-		return kt_fail(err, KT_EFILE, "cannot write %s: %s", path, strerror(errno));
+		return kt_fail(err, kt_write_failure(), "cannot write %s: %s", path, strerror(errno));
 	fprintf(out,
 		"<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
 		"<meta name=\"viewport\" content=\"width=device-width\">\n<title>loadgen report</title>\n"
@@ -41,6 +42,6 @@ int lg_html_write(const json_t *result, const char *directory, struct kt_err *er
 	fprintf(out, "</script>\n<script>\n%s</script>\n</body>\n</html>\n", lg_page_js);
 	failed = ferror(out);
 	if (fclose(out) || failed)
-		return kt_fail(err, KT_EFILE, "cannot write %s: %s", path, strerror(errno));
+		return kt_fail(err, kt_write_failure(), "cannot write %s: %s", path, strerror(errno));
 	return 0;
 }

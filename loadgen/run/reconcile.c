@@ -467,8 +467,19 @@ static void suggest_target_alias(const struct lg_reconciliation *reconciliation,
 	}
 }
 
+enum kt_exit lg_reconciliation_exit(const struct lg_reconciliation *reconciliation)
+{
+	if (reconciliation->folded || reconciliation->ntopics == 0)
+		return KT_EXIT_INCOMPLETE;
+	if (!reconciliation->same)
+		return KT_EXIT_VERDICT;
+	return reconciliation->assumed_alias ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+}
+
 void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, bool all, FILE *out)
 {
+	static const char *const verdicts[] = {[KT_EXIT_OK] = "ok", [KT_EXIT_VERDICT] = "the record counts differ",
+					       [KT_EXIT_INCOMPLETE] = "inconclusive: the compared counts are equal"};
 	size_t unequal = 0;
 
 	for (size_t i = 0; i < reconciliation->nbuckets; i++)
@@ -489,7 +500,7 @@ void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, boo
 		fprintf(out, "\ninconclusive: AuditObserver reached its topic limit and counted the remaining topics "
 			"together as (other); raise the broker config observer.AuditObserver.limit");
 	else
-		fprintf(out, "\n%s", reconciliation->same ? "ok" : "the record counts differ");
+		fprintf(out, "\n%s", verdicts[lg_reconciliation_exit(reconciliation)]);
 	if (reconciliation->assumed_alias)
 		print_assumption(reconciliation, out);
 	else

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "lib/text/err.h"
+#include "lib/text/opt.h"
 
 /* X(symbol, name, meaning) */
 #define LG_MATCHES(X)                                                                                          \
@@ -60,6 +60,7 @@ void lg_reconciliation_fini(struct lg_reconciliation *reconciliation);
 /* {"same", "folded", "topics": [ROW], "buckets": [ROW]}, ROW being {"topic", "start", "end", "a": {"records", "bytes"},
  * "b": .., "match"}, with aliases "leftOut": [TOPIC], and after a guess "assumedTargetAlias"; a new reference. */
 json_t *lg_reconciliation_json(const struct lg_reconciliation *reconciliation);
+enum kt_exit lg_reconciliation_exit(const struct lg_reconciliation *reconciliation);
 /* A table of the topics, and one of the buckets that are not equal, or of all. */
 void lg_reconciliation_print(const struct lg_reconciliation *reconciliation, bool all, FILE *out);
 

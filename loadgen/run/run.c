@@ -400,16 +400,3 @@ int lg_run_exit(const struct lg_run *run)
 		return KT_EXIT_VERDICT;
 	return run->doubt[0] ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
-
-int lg_exit_of(const struct kt_err *err)
-{
-	switch (err->code) {
-	case KT_EUSAGE:
-	case KT_EFILE:
-	case KT_ESYNTAX:
-	case KT_ERANGE:
-		return KT_EXIT_USAGE;
-	default:
-		return KT_EXIT_ENGINE;
-	}
-}

@@ -106,7 +106,5 @@ void lg_run_tally(const struct lg_run *run, int phase, int32_t partition, struct
 int64_t lg_run_violations(const struct lg_run *run);
 /* The exit code of the program: violations come before doubts. */
 int lg_run_exit(const struct lg_run *run);
-/* Exit code of an error that kept a run from starting. */
-int lg_exit_of(const struct kt_err *err);
 
 #endif

@@ -34,11 +34,9 @@ holds "$result" '[.windows[] | select(.cpu)] | length == 12 and all(.requests <=
 holds "$result" '([.windows[] | select(.cpu and .variant == "B").requests] | add) == .latencyNs.b.count'
 holds "$result" '.comparisons[0].cpu.bNs > 100000'
 omits 'no warning without a thread' 'outlasts a slice'
-for slice in 0.02 5; do # the second gives whole windows
-	expect 0 "a thread that always works, with --slice $slice" cost --observer Dose "${short[@]}" --rate 500 \
-		--option=Dose.{shape=ticker,every=100,us=1000} --window 0.13 --slice $slice
-	holds "$result" 'any(.notes[]; test("outlasts a slice.*--slice 5"))'
-done
+expect 0 'a thread that always works gets longer windows' cost --observer Dose "${short[@]}" --rate 500 \
+	--option=Dose.{shape=ticker,every=100,us=1000} --window 0.05
+holds "$result" 'any(.notes[]; test("outlasts a slice")) and .window == 0.25 and all(.windows[]; .slices <= 1)'
 
 expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shape=late --option Dose.every=25 \
 	--option Dose.us=8000 "${short[@]}" --margin 1000%

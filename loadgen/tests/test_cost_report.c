@@ -136,8 +136,7 @@ static void the_headline_names_each_leak_once(void **state)
 	headline_has("leak", false);
 	cost.memory.gauges[LG_HEAP] = (struct lg_growth){.retained.ns.at = 208, .growing = true};
 	cost.memory.gauges[LG_THREADS] = (struct lg_growth){.retained.ns.at = 0.002, .growing = true};
-	headline_has("; B keeps 208 bytes per request: probably a leak; B keeps 2 threads per 1000 requests", true);
-	assert_int_equal(cost.verdict, LG_COST_MEASURED);
+	headline_has("let it fill; B keeps 2 threads per 1000 requests: probably a leak", true);
 	spec.margin = 0.05;
 	headline_has("inconclusive: the change (B) retains 208 bytes", true);
 	headline_has("keeps 208", false);
@@ -184,18 +183,17 @@ static void the_headline_omits_stalls_that_the_verdict_discounts(void **state)
 	headline_has("stall", false);
 }
 
-static void the_headline_names_growth_in_a_short_run(void **state)
+static void without_cpu_the_headline_has_the_latency(void **state)
 {
-	struct lg_interval *rate = &cost.memory.gauges[LG_HEAP].retained.ns;
-
 	(void)state;
-	*rate = (struct lg_interval){.at = 34.6, .low = 34.3, .high = 34.9};
-	headline_has("; B's heap grew by 34.6 bytes per request, but the run was too short to decide", true);
-	rate->low = -1;
-	headline_has("grew", false);
-	spec.has_max_growth = true;
-	spec.max_growth = 10;
-	headline_has("34.6 bytes per request, which exceeds --max-growth, but the run was too short", true);
+	spec.margin = -1;
+	spec.rate = 1000;
+	cost.v[0].latency[0] = (struct lg_effect){.ns = {129000, 120000, 140000}, .share = {1.5, 1.4, 1.6}};
+	headline_has("measured: p50 latency changed by +129.00 [+120.00, +140.00] us, or +150.00 %; CPU time was not",
+		     true);
+	spec.margin = 0.05;
+	cost.v[0].throughput.share.at = -0.02;
+	headline_has("or +150.00 %, and max requests/s by -2.0 % (margin 5.00 %);", true);
 }
 
 /* An overloaded broker, with intervals from few rounds. */
@@ -239,7 +237,7 @@ int main(void)
 		cmocka_unit_test_setup(the_headline_names_each_leak_once, make),
 		cmocka_unit_test_setup(the_headline_names_other_harm_without_a_margin, make),
 		cmocka_unit_test_setup(the_headline_omits_stalls_that_the_verdict_discounts, make),
-		cmocka_unit_test_setup(the_headline_names_growth_in_a_short_run, make),
+		cmocka_unit_test_setup(without_cpu_the_headline_has_the_latency, make),
 		cmocka_unit_test_setup(large_figures, make),
 		cmocka_unit_test_setup(two_brokers_of_which_one_is_cheaper, make),
 	};

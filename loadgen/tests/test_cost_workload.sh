@@ -25,8 +25,10 @@ more=(--max-growth 1000)
 expect 1 'a leak beyond --max-growth' dose shape=leak bytes=7000
 says '^fail: the change \(B\) retains [0-9]+ bytes per request'
 holds "$result" '.memory | .growing and (.retained.differenceBytes.at | 5600 < . and . < 8400)'
-more=(--margin 1000%)
-expect '1 4' 'a leak does not pass' dose shape=leak bytes=7000
+more=()
+expect 1 'a leak fails by default' dose shape=leak bytes=7000
+more=(--max-growth 100000)
+expect 0 'unless it is allowed' dose shape=leak bytes=7000
 holds "$result" .memory.growing
 more=(--max-growth 1000)
 # The leak must exceed what a sanitizer's allocator releases at once.

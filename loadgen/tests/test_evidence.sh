@@ -12,10 +12,9 @@ inconclusive() {
 	says "^inconclusive: .*$2"
 }
 inconclusive 'rate: {from: 0, to: 0.001}, duration: 0.01, arrival: "poisson"' 'sent 0 records'
-for engine in wire rdkafka; do
-	expect 0 "a quiet topic, $engine" "$build/loadgen" fetch -b "$bootstrap" -t t -n 1 -e "$engine"
-	says '0 records were read'
-done
+expect 0 'empty fetches are a load' "$build/loadgen" fetch -b "$bootstrap" -t t -n 1 -e wire
+expect 4 'a quiet topic has nothing to check' "$build/loadgen" fetch -b "$bootstrap" -t t -n 1
+says '0 records were read'
 inconclusive 'records: 10, acks: 0, maxUnavailable: 60' 'acks=0'
 # Without acknowledged offsets, the readers have nowhere to seek to.
 inconclusive 'records: 10, illegal: [{name: "crc", share: 1}], randomReaders: 1' '0 fetches'
@@ -45,8 +44,7 @@ says 'other producers were not checked'
 rules '{"match": {"api": "Fetch"}, "action": {"set": {"responses.partitions.records": null}}}'
 for engine in wire rdkafka; do
 	expect 4 "no record is served, $engine" "$build/loadgen" fetch -b "$bootstrap" -t t -r 50 -d 0.1 -e "$engine"
-	says 'offsets follow the start'
-	says '^INCOMPLETE: the read stopped early'
+	says '^inconclusive: 0 records were read, although offsets follow the start'
 done
 rules
 expect 2 'an opposite option' "$build/loadgen" produce --valid-payload-file x

@@ -132,8 +132,8 @@ audit mirror orders=4 east.orders=5 east.eu.orders=2 east.new=1
 expect 1 'or has a copy without an original' two_way --target-alias west
 audit source orders=5 west.orders=4 west.heartbeats=1
 audit mirror orders=4 east.orders=5 heartbeats=2
-expect 0 "a guess at B's alias" two_way
-says "^ok; 2 topics of A were not compared, assuming that B's alias is west"
+expect 4 "a guess at B's alias" two_way
+says "^inconclusive: .*; 2 topics of A were not compared, assuming that B's alias is west"
 expect 1 'that the user rules out' two_way --target-alias ''
 audit source orders=5 west.orders=4 west.late=1
 expect 1 'no guess if a topic has no original' two_way
@@ -165,14 +165,15 @@ holds "$dir/validators/result.json" '.phases[0] | .records.refused > 0 and .reco
 expect 0 'the same through librdkafka' produce -t orders -H trace-id=x -n 500 -r 2000 -i empty-value=0.02
 expect 1 'a tombstone, which is accepted' produce -t orders -H trace-id=x -e wire -n 100 -r 5000 -i null-value=1
 says 'UNEXPECTED'
-expect 1 'legal records that a validator refuses' produce -t orders -n 1
+expect 1 'legal records that a validator refuses' produce -t orders -n 1 --out "$dir/rejected"
 says 'valid +1  INVALID_RECORD \(87\)  UNEXPECTED'
+holds "$dir/rejected/result.json" '[.phases[0].timeline[].rejected] | add == 1'
 expect 0 'the list of kinds' "$loadgen" produce --list-illegal
 says '^empty-value +record +87'
 
 # ---- fetch ----------------------------------------------------------------------------------------------------------
 
-expect 0 'reading a topic' "$loadgen" fetch -b "$at" -t made --out "$dir/fetch"
+expect 4 'reading a topic in which rejected records left gaps' "$loadgen" fetch -b "$at" -t made --out "$dir/fetch"
 says 'corrupt 0, not written by loadgen 0'
 holds "$dir/fetch/result.json" '.reader.complete and (.reader.partitions | length) == 2'
 expect 0 'Fetch requests at a rate' "$loadgen" fetch -b "$at" -t plain -e wire -r 500 -n 100
@@ -180,7 +181,7 @@ says 'sent 100 requests in .* 100 responses with records, 0 without, 0 unanswere
 says 'corrupt 0'
 expect 0 'ten records, and no more' "$loadgen" fetch -b "$at" -t plain -n 10
 says '^read 10 records'
-expect 0 'as many as there are' "$loadgen" fetch -b "$at" -t made -n 1000000
+expect 4 'as many as there are' "$loadgen" fetch -b "$at" -t made -n 1000000
 says "^read $(jq '[.reader.partitions[].records] | add' "$dir/fetch/result.json") records"
 expect 1 'so many from behind the end' "$loadgen" fetch -b "$at" -t plain -n 10 --from 99999999
 says 'plain-0: OFFSET_OUT_OF_RANGE \(1\) at offset 99999999$'
@@ -296,7 +297,7 @@ says 'did you mean'
 expect 2 'a property of an option of its own' produce -t plain -n 1 -X acks=1
 expect 2 'no broker' "$loadgen" produce -t plain -n 1
 expect 3 'a broker that is not there' "$loadgen" produce -b 127.0.0.1:1 -t plain -n 1
-expect 3 'a topic that is not there' produce -t nowhere -n 1
+expect 2 'a topic that is not there' produce -t nowhere -n 1
 says 'UNKNOWN_TOPIC_OR_PARTITION\); to create the topic, give --partitions N'
 module=org.apache.kafka.common.security.plain.PlainLoginModule
 start --port 0 --set listeners=SASL_PLAINTEXT://:9092 --set sasl.enabled.mechanisms=PLAIN \
@@ -332,8 +333,8 @@ equal 'stopped by the user' $? 4
 # ---- the slow broker of the beginning --------------------------------------------------------------------------------
 
 wait "$slow_produce"
-equal 'exit code where two records find no room behind acknowledged ones' $? 0
-check 'and that is said' grep -q '^ok .*missed the requested rate.*; 2 records of phase produce timed out while' \
+equal 'exit code where two records find no room behind acknowledged ones' $? 4
+check 'and that is said' grep -q '^inconclusive: .*missed the requested rate.*; 2 records of phase produce timed' \
 	"$dir/slow.produced"
 holds "$dir/slow.produce/result.json" '.phases[0].records | .sent == 2 and .acked == 2 and .notSent == 2'
 wait "$slow_fetch"

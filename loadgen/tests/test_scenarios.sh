@@ -91,8 +91,8 @@ says 'duplicated records 0, missing 0'
 
 # The client's queue takes the whole run, so every send is on time. The backlog of 3 s is far above the threshold.
 rules '{"match": {"api": "Produce"}, "action": {"delay": 25}}'
-expect 0 'a broker that falls behind' produce -t behind -r 1000 -n 120 -a 1 -X batch.num.messages=1
-says '^ok; phase .* missed the requested rate: [0-9]+ of 1000 records/s were acknowledged$'
+expect 4 'a broker that falls behind' produce -t behind -r 1000 -n 120 -a 1 -X batch.num.messages=1
+says '^inconclusive: phase .* missed the requested rate by more than half: [0-9]+ of 1000 records/s$'
 holds "$result" '.phases[0].rateMissed'
 rules '{"match": {"api": "Produce"}, "action": {"delayResponse": 600}}'
 expect 0 'a long round trip' produce -t behind -r 1000 -n 1 -e wire --batch 1

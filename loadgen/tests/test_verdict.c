@@ -103,13 +103,32 @@ static void growth(void **state)
 	for (int gauge = 0; gauge < LG_GAUGES; gauge++) {
 		free_observer(state);
 		cost.memory.gauges[gauge] = (struct lg_growth){.retained.ns = {700, 650, 750}, .growing = true};
-		expect(LG_COST_INCONCLUSIVE, reasons[gauge]);
+		expect(LG_COST_FAIL, reasons[gauge]);
+		spec.margin = -1;
+		expect(LG_COST_FAIL, reasons[gauge]);
 		spec.has_max_growth = true;
+		spec.max_growth = 750;
+		expect(gauge <= LG_RESIDENT ? LG_COST_MEASURED : LG_COST_FAIL, "");
+		spec.max_growth = 700;
+		expect(gauge <= LG_RESIDENT ? LG_COST_INCONCLUSIVE : LG_COST_FAIL, reasons[gauge]);
 		spec.max_growth = 100;
 		expect(LG_COST_FAIL, reasons[gauge]);
 		cost.memory.gauges[gauge].stopped = true;
 		expect(LG_COST_INCONCLUSIVE, "stopped growing");
 	}
+}
+
+static void growth_that_may_be_a_leak(void **state)
+{
+	(void)state;
+	spec.margin = -1;
+	cost.memory.gauges[LG_HEAP] = (struct lg_growth){.retained.ns = {34.6, 34.3, 34.9}, .undecided = true};
+	expect(LG_COST_INCONCLUSIVE, "grew by 34.6 bytes per request, but the run was too short to decide");
+	cost.memory.gauges[LG_HEAP] = (struct lg_growth){.retained = {.a = 50, .b = 50}, .on_timer = true};
+	expect(LG_COST_INCONCLUSIVE, "a background thread of B may be leaking");
+	spec.has_max_growth = true;
+	spec.max_growth = 100;
+	expect(LG_COST_MEASURED, "");
 }
 
 static void a_reserved_buffer_is_no_leak(void **state)
@@ -219,6 +238,7 @@ int main(void)
 		cmocka_unit_test(each_pair_of_brokers_is_one_observation),
 		cmocka_unit_test_setup(a_single_pair_of_jvms_fails_only_for_a_leak, free_observer),
 		cmocka_unit_test_setup(a_reserved_buffer_is_no_leak, free_observer),
+		cmocka_unit_test_setup(growth_that_may_be_a_leak, free_observer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

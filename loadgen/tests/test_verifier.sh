@@ -81,7 +81,7 @@ for topic in "${!wanted[@]}"; do
 	truncate) says "the end offset went back from 40 to $first, although" ;;
 	header | crc) expect 1 "fetch finds $topic" "$build/loadgen" fetch -b "127.0.0.1:$port" -t "$topic" ;;
 	duplicate | swallow)
-		expect 0 "fetch reads $topic" "$build/loadgen" fetch -b "$bootstrap" -t "$topic"
+		expect 4 "fetch reads $topic" "$build/loadgen" fetch -b "$bootstrap" -t "$topic"
 		if [ "$name" = swallow ]; then says "records 0, missing $n"; else says "records $n, missing 0"; fi
 		;;
 	esac

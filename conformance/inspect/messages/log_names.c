@@ -17,14 +17,15 @@
 #define QUOTE "[\"'`]"
 #define IS QUOTE "?[ =:]+" QUOTE "?"
 #define IS_EXACTLY QUOTE "?( ?[=:] ?[[\"'`]?| [[\"'`])"
+#define TOPIC_FIELD "[Tt]opics?" IS_EXACTLY NAME
 #define PATH "(/[^][ \t\n,:;()\"'`]*[^][ \t\n,:;()\"'`.])"
 
 enum { GROUPS = 6 };
 
-enum kind { TOPIC, OFFSET, GROUP, DIRECTORY, PROPERTIES, KINDS };
+enum kind { TOPIC, PARTITION, OFFSET, GROUP, DIRECTORY, PROPERTIES, KINDS };
 _Static_assert((int)KINDS == (int)CF_NAME_KINDS, "the finder has room for each kind");
 
-/* The first pattern of each kind that matches gives the name. */
+/* The first pattern of each kind that matches gives the name. A partition counts only beside its topic. */
 static const struct pattern {
 	enum kind kind;
 	int name, partition; /* groups; 0 if there is none */
@@ -41,11 +42,12 @@ static const struct pattern {
 	{TOPIC, 1, 2, "\\[" NAME "," NUMBER "\\]"}, /* Kafka before 1.0 */
 	{TOPIC, 1, 2, " " NAME " \\[" NUMBER "\\]: offset"},
 	{TOPIC, 2, 3, "(subscription|writing) to " NAME "/" NUMBER},
-	{TOPIC, 2, 0, "[Tt]opics?" IS_EXACTLY NAME},
+	{TOPIC, 2, 0, TOPIC_FIELD},
 	{TOPIC, 1, 0, "topic not available: " NAME},
 	{TOPIC, 1, 0, "\\{" NAME "=[A-Z]+_[A-Z_]+[,}]"}, /* Java's errors in Metadata */
 	{TOPIC, 1, 0, "[Tt]opic " NAME " (not present|not found|does not exist|doesn't exist)"},
 	{TOPIC, 1, 0, "[Tt]opic ([A-Za-z0-9]+[._-][A-Za-z0-9._-]*[A-Za-z0-9])"},
+	{PARTITION, 2, 0, "[Pp]artition" IS_EXACTLY NUMBER},
 	{OFFSET, 3, 0, "((^|[^A-Za-z])[Oo]ffset" IS "|[-:][0-9]+@)([0-9]{1,18})"},
 	{GROUP, 3, 0, "[Gg]roup([ ._]?[Ii][Dd])?" IS_EXACTLY NAME},
 	{DIRECTORY, 1, 0, "dir=(/[^]\n]*)\\]"},
@@ -93,20 +95,85 @@ static const char *copy_name(const char *text, regmatch_t name, char *out, size_
 	return out;
 }
 
+static bool has_before(const char *text, const char *at, const char *word)
+{
+	return (size_t)(at - text) >= strlen(word) && strncasecmp(at - strlen(word), word, strlen(word)) == 0;
+}
+
+/* As in "high_offset=9" and "log end offset 9". `at` is the character before the word "offset". */
+static bool is_other_offset(const char *text, const char *at)
+{
+	static const char *const words[] = {"high",   "low", "watermark", "end",       "start", "earliest",
+					    "latest", "max", "min",	  "committed", "byte"};
+
+	for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+		const char *start = at - MIN(strlen(words[i]), (size_t)(at - text));
+
+		if (has_before(text, at, words[i]) && (start == text || !isalpha((unsigned char)start[-1])))
+			return strchr(" ._-", *at) && !isdigit((unsigned char)at[1]);
+	}
+	return false;
+}
+
+static void mention(struct cf_name_places *places, enum kind kind, regmatch_t place)
+{
+	for (int i = 0; i < MIN(places->nmentions, CF_MENTIONS_MAX); i++)
+		if (places->mentions[i].place.rm_so == place.rm_so)
+			return;
+	if (places->nmentions < CF_MENTIONS_MAX)
+		places->mentions[places->nmentions] = (struct cf_mention){(int)kind, place};
+	places->nmentions = MIN(places->nmentions + 1, CF_MENTIONS_MAX + 1);
+}
+
+/* Finds the next match at or behind groups[0].rm_eo. */
+static bool find_next(const regex_t *regex, const char *text, regmatch_t groups[GROUPS])
+{
+	groups[0] = (regmatch_t){groups[0].rm_eo, (regoff_t)strlen(text)};
+	return regexec(regex, text, GROUPS, groups, REG_STARTEND) == 0;
+}
+
+static void add_match(struct cf_name_places *places, const struct pattern *pattern, const regmatch_t groups[GROUPS])
+{
+	if (pattern->kind != PARTITION && !places->names[pattern->kind].rm_eo) {
+		places->names[pattern->kind] = groups[pattern->name];
+		if (pattern->partition)
+			places->names[PARTITION] = groups[pattern->partition];
+	}
+	if (pattern->partition)
+		mention(places, PARTITION, groups[pattern->partition]);
+	if (pattern->kind == TOPIC || pattern->kind == PARTITION || pattern->kind == OFFSET)
+		mention(places, pattern->kind, groups[pattern->name]);
+}
+
+/* Once the topic is known, only a labelled field can name another, because the later patterns are looser. */
 static void find_places(const struct cf_name_finder *finder, const char *text, struct cf_name_places *places)
 {
 	for (int i = 0; i < finder->n; i++) {
 		const struct pattern *pattern = &patterns[i];
-		regmatch_t groups[GROUPS];
+		regmatch_t groups[GROUPS] = {0};
 		char name[CF_NAME_SIZE];
 
-		if (places->names[pattern->kind].rm_eo || regexec(&finder->patterns[i], text, GROUPS, groups, 0) != 0 ||
-		    is_no_name(copy_name(text, groups[pattern->name], name, sizeof name)))
+		if (places->names[pattern->kind].rm_eo && pattern->kind != PARTITION &&
+		    strcmp(pattern->regex, TOPIC_FIELD) != 0)
 			continue;
-		places->names[pattern->kind] = groups[pattern->name];
-		if (pattern->partition)
-			places->partition = groups[pattern->partition];
+		for (int n = 0; n <= CF_MENTIONS_MAX && find_next(&finder->patterns[i], text, groups); n++)
+			if (!is_no_name(copy_name(text, groups[pattern->name], name, sizeof name)) &&
+			    !(pattern->kind == OFFSET && is_other_offset(text, text + groups[0].rm_so)))
+				add_match(places, pattern, groups);
 	}
+}
+
+/* Texts of one shape differ in their digits, so this cannot be remembered. */
+static bool has_one_position(const char *text, const struct cf_name_places *places)
+{
+	for (int i = 0; i < MIN(places->nmentions, CF_MENTIONS_MAX); i++) {
+		regmatch_t other = places->mentions[i].place, first = places->names[places->mentions[i].kind];
+
+		if (other.rm_eo - other.rm_so != first.rm_eo - first.rm_so ||
+		    memcmp(text + other.rm_so, text + first.rm_so, (size_t)(first.rm_eo - first.rm_so)) != 0)
+			return false;
+	}
+	return places->nmentions <= CF_MENTIONS_MAX;
 }
 
 void cf_find_names(struct cf_name_finder *finder, const char *text, struct cf_log_names *names)
@@ -125,10 +192,10 @@ void cf_find_names(struct cf_name_finder *finder, const char *text, struct cf_lo
 	copy_name(text, places->names[GROUP], names->group, sizeof names->group);
 	copy_name(text, places->names[DIRECTORY], names->directory, sizeof names->directory);
 	copy_name(text, places->names[PROPERTIES], names->properties, sizeof names->properties);
-	if (places->partition.rm_eo)
-		names->partition = strtoll(text + places->partition.rm_so, NULL, 10);
+	if (places->names[PARTITION].rm_eo)
+		names->partition = strtoll(text + places->names[PARTITION].rm_so, NULL, 10);
 	/* Without a partition, it may be a position in a value or a file. */
-	if (*offset && names->partition >= 0)
+	if (*offset && names->partition >= 0 && has_one_position(text, places))
 		names->offset = strtoll(offset, NULL, 10);
 }
 
@@ -138,11 +205,6 @@ struct token {
 	const char *text, *start, *end;
 	bool in_brackets;
 };
-
-static bool has_before(const char *text, const char *at, const char *word)
-{
-	return (size_t)(at - text) >= strlen(word) && strncasecmp(at - strlen(word), word, strlen(word)) == 0;
-}
 
 static bool token_is(const struct token *token, const char *name)
 {

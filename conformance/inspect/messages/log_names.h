@@ -8,9 +8,9 @@
 
 #include "conformance/inspect/messages/words.h"
 
-enum { CF_NAME_SIZE = 250, CF_PATH_SIZE = 1024, CF_NAME_PATTERNS_MAX = 32, CF_NAME_KINDS = 5 };
+enum { CF_NAME_SIZE = 250, CF_PATH_SIZE = 1024, CF_NAME_PATTERNS_MAX = 32, CF_NAME_KINDS = 6, CF_MENTIONS_MAX = 12 };
 
-/* A text is "" and a number -1 if the message does not have it. */
+/* A text is "" and a number -1 if the message does not have it. It has no offset if it names several positions. */
 struct cf_log_names {
 	char topic[CF_NAME_SIZE], group[CF_NAME_SIZE];
 	int64_t partition, offset;
@@ -23,7 +23,13 @@ struct cf_name_finder {
 	int n;
 	struct cf_name_places {
 		uint64_t shape;
-		regmatch_t names[CF_NAME_KINDS], partition; /* empty if there is none */
+		regmatch_t names[CF_NAME_KINDS]; /* empty if there is none */
+		/* The topics, partitions and offsets in the text; one more than there is room for if it has more. */
+		int nmentions;
+		struct cf_mention {
+			int kind;
+			regmatch_t place;
+		} mentions[CF_MENTIONS_MAX];
 	} memory[CF_SHAPES];
 };
 

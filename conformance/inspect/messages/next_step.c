@@ -33,8 +33,7 @@ static const struct {
 		 "If the files are intact, the broker has already rebuilt them, or the cause is outside them: "
 		 "check the disk's space, the permissions, the limit of open files and other processes."},
 	[CF_NEXT_RELEASE] = {"conformance inspect --quiet --release RELEASE %d",
-			     "RELEASE is the one that failed to start. If it is older than 3.9, give 3.9 and read the "
-			     "last line, which names the oldest release that can load the directory."},
+			     "RELEASE is the one that failed to start."},
 	[CF_NEXT_PROPERTIES] = {"fakebroker --check --properties %f",
 				"If the file passes, add the broker's --release. Otherwise the value comes from an "
 				"environment variable, an override or a dynamic config, or the config is a client's."},

@@ -42,6 +42,11 @@ bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, e
 			 "record keys were not checked: they may contain schema ids, but those schemas could not be "
 			 "loaded from the schema registry");
 		return format && format->unchecked && skips_keys(payloads, topic);
+	case CF_WAS_TEXT:
+		return describe_oddities(&payloads->oddities[CF_TEXT_ODDITIES],
+					 "keys or values were probably converted to text on their way, and now hold "
+					 "wrong data",
+					 text, size);
 	case CF_ODD_DATA:
 		return describe_oddities(&payloads->oddities[CF_DATA_ODDITIES],
 					 "keys or values deviate from Avro's encoding", text, size);

@@ -1,6 +1,7 @@
 #include "conformance/inspect/payloads/payloads.h"
 
 #include "lib/payload/decode.h"
+#include "lib/payload/lossy.h"
 #include "lib/wire/errors.h"
 
 static void append(char *text, size_t size, const char *more)
@@ -169,20 +170,50 @@ static int compare_with_baseline(const struct cf_payloads *payloads, const struc
 	return result;
 }
 
+static void add_oddity(struct cf_oddities *oddities, const struct cf_record *record, const char *reason)
+{
+	if (oddities->count++ > 0)
+		return;
+	snprintf(oddities->first, sizeof oddities->first, "partition %d, offset %lld: %s",
+		 (int)record->origin->partition, (long long)record->item->offset, reason);
+	kt_clean(oddities->first);
+}
+
+/* `part` is as in a finding. */
+static bool was_text(const struct cf_payloads *payloads, const struct cf_record *record, const char *part)
+{
+	bool is_key = strcmp(part, "key") == 0;
+	struct kp_part data = kv_record_part(&record->view, is_key);
+	struct kw_slice bytes = {data.data.p, data.data.n > 0 ? (size_t)data.data.n : 0};
+	struct kp_result result;
+	struct kp_tag tag;
+
+	if (!payloads->checks.catalog || (!is_key && strcmp(part, "value") != 0) || !kp_has_replacement(bytes))
+		return false;
+	cf_payloads_resolve(payloads, record, is_key, &result);
+	if (!result.type.schema && kp_tag_read(&data, &tag, NULL, 0) && !tag.in_header)
+		result.payload_at = bytes.n - tag.rest.n;
+	return kp_was_text(&result.type, bytes, result.payload_at);
+}
+
+static void note_text(struct cf_payloads *payloads, const struct cf_record *record)
+{
+	if (was_text(payloads, record, "value"))
+		add_oddity(&payloads->oddities[CF_TEXT_ODDITIES], record, "the value has U+FFFD outside its strings");
+	else if (was_text(payloads, record, "key"))
+		add_oddity(&payloads->oddities[CF_TEXT_ODDITIES], record, "the key has U+FFFD outside its strings");
+}
+
 /* Returns whether it is the data that is odd, and not its subject. */
 static bool note_oddity(struct cf_payloads *payloads, const struct cf_record *record, const struct kv_verdict *verdict,
 			bool counts)
 {
-	struct cf_oddities *oddities;
 	struct kp_result result;
 
 	cf_payloads_resolve(payloads, record, strcmp(verdict->part, "key") == 0, &result);
-	oddities = &payloads->oddities[result.odd_subject ? CF_SUBJECT_ODDITIES : CF_DATA_ODDITIES];
-	if (counts && oddities->count++ == 0) {
-		snprintf(oddities->first, sizeof oddities->first, "partition %d, offset %lld: %s",
-			 (int)record->origin->partition, (long long)record->item->offset, verdict->verdict.why.text);
-		kt_clean(oddities->first);
-	}
+	if (counts)
+		add_oddity(&payloads->oddities[result.odd_subject ? CF_SUBJECT_ODDITIES : CF_DATA_ODDITIES], record,
+			   verdict->verdict.why.text);
 	return !result.odd_subject;
 }
 
@@ -194,6 +225,24 @@ static bool doubts_catalog(const struct cf_payloads *payloads, const struct cf_r
 
 	return (verdict->cause == KP_UNKNOWN_ID || verdict->cause == KP_FOREIGN_FRAMING) &&
 	       !(format && format->ids[strcmp(verdict->part, "key") == 0].found);
+}
+
+/* Appends the probable cause to a validator's reason. Returns whether that cause is outside the record. */
+static bool add_cause(const struct cf_payloads *payloads, const struct cf_record *record,
+		      const struct kv_verdict *verdict, char *reason, size_t size)
+{
+	if (was_text(payloads, record, verdict->part)) {
+		append(reason, size,
+		       "; it has U+FFFD outside its strings, so it was probably converted to text on its way");
+		return false;
+	}
+	if (!doubts_catalog(payloads, record, verdict))
+		return false;
+	if (verdict->cause == KP_UNKNOWN_ID)
+		append(reason, size,
+		       "; no schema id in a sample of the topic was found, so check the registry's URL and the user's "
+		       "permissions, or the schema folder");
+	return true;
 }
 
 static bool is_outnumbered(const struct cf_id_search *sample, enum kp_framing framing)
@@ -292,11 +341,7 @@ int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *reco
 		}
 		if (!*text)
 			snprintf(text, sizeof text, "rejected by %s", check->class->name);
-		unchecked = doubts_catalog(payloads, record, &verdict);
-		if (unchecked && verdict.cause == KP_UNKNOWN_ID)
-			append(text, sizeof text,
-			       "; no schema id in a sample of the topic was found, so check the "
-			       "registry's URL and the user's permissions, or the schema folder");
+		unchecked = add_cause(payloads, record, &verdict, text, sizeof text);
 		unchecked |= rc != KASSAY_REFUSE || verdict.cause == KP_UNDECIDED;
 		if (!unchecked)
 			blamed[nblamed++] = verdict.part;
@@ -307,6 +352,8 @@ int cf_payloads_check(struct cf_payloads *payloads, const struct cf_record *reco
 		if (report_odd_framing(payloads, record, which == CF_KEYS, reporter) ||
 		    report_odd_format(payloads, record, which == CF_KEYS, reporter))
 			result = KASSAY_REFUSE;
+	if (result == KASSAY_OK && pass->census == payloads->census)
+		note_text(payloads, record);
 	if (result == KASSAY_OK && reporter->passed)
 		reporter->passed(reporter);
 	pass->fitting += result == KASSAY_OK && !odd && record->item->value.n >= 0;

@@ -41,13 +41,13 @@ struct cf_reporter {
 
 enum { CF_VALUES, CF_KEYS };
 
-/* Keys and values that a validator rejects, but a deserializer reads. */
+/* Keys and values that a deserializer reads, although something is wrong with them. */
 struct cf_oddities {
 	int64_t count;
 	char first[500];
 };
 
-enum { CF_SUBJECT_ODDITIES, CF_DATA_ODDITIES };
+enum { CF_SUBJECT_ODDITIES, CF_DATA_ODDITIES, CF_TEXT_ODDITIES, CF_ODDITY_KINDS };
 
 /* The Protobuf messages of a topic's values. The names belong to the catalog. */
 struct cf_message_types {
@@ -63,8 +63,8 @@ struct cf_payloads {
 	struct kp_census census[2];	  /* CF_VALUES and CF_KEYS */
 	const struct kp_census *baseline; /* two more, from which records must not differ; or NULL */
 	struct cf_key_format *key_formats;
-	unsigned json_caveats;		    /* enum kp_json_caveat, of the JSON Schemas that were used */
-	struct cf_oddities oddities[2];	    /* of the subject, and of the data */
+	unsigned json_caveats; /* enum kp_json_caveat, of the JSON Schemas that were used */
+	struct cf_oddities oddities[CF_ODDITY_KINDS];
 	const struct kp_schema *first_avro; /* of the values */
 	bool has_several_avro;
 	bool has_validated; /* a check has applied to a record */
@@ -114,6 +114,7 @@ bool cf_payloads_checks_keys(const struct cf_payloads *payloads, const char *top
 
 enum cf_caveat {
 	CF_KEYS_UNDECIDED,
+	CF_WAS_TEXT,
 	CF_ODD_DATA,
 	CF_ODD_SUBJECT,
 	CF_ANY_JSON,
@@ -130,8 +131,13 @@ enum cf_caveat {
 	CF_CAVEATS
 };
 
-/* If the checks of a topic's records have this limit, says so in `text` and returns true. CF_KEYS_UNDECIDED makes
- * the result incomplete. */
+/* Whether it makes the result incomplete. */
+static inline bool cf_caveat_is_doubt(enum cf_caveat caveat)
+{
+	return caveat == CF_KEYS_UNDECIDED || caveat == CF_WAS_TEXT;
+}
+
+/* If the checks of a topic's records have this limit, says so in `text` and returns true. */
 bool cf_payloads_caveat(const struct cf_payloads *payloads, const char *topic, enum cf_caveat caveat, char *text,
 			size_t size);
 

@@ -17,6 +17,10 @@ by_release small-segment 001111
 says 'topic ledger: Invalid value 1048575 for configuration segment.bytes'
 says 'alter the config on the old release'
 says '; metadata.version 21 \(3.9-IV0\); the stored levels need Kafka 3.9 or later; checked for Kafka 4.4$'
+expect 1 'a node that is older than the levels' inspect --release 3.7.2 "$dir/small-segment"
+says 'release 3.7.2 does not support metadata.version 21'
+expect 0 'and one that is not' inspect --release 3.7 "$dir/level-6"
+expect 2 'such a release predicts no response' inspect --release 3.7 "$dir/old-admin.pcap"
 expect 1 'the default is the newest release' inspect --json "$dir/small-segment"
 holds "$dir/log" '.verdict // empty | .starts == false and .broker.repair.commands == []'
 # A deleted topic with preallocate=true, after a clean stop. Kafka looks for the end of a stray log only.

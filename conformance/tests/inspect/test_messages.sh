@@ -32,6 +32,22 @@ printf 'Error deserializing \xff\xfe for partition a-0 at offset 1\n' >"$dir/raw
 expect 4 'a log that quotes raw bytes' inspect "$dir/raw.log"
 says 'scan -b BROKER -t a --partition 0 --from 1$'
 
+# next TEXT OPTIONS: the scan that is printed for a line.
+next() {
+	expect 4 "$1" inspect <(echo "$1")
+	says "scan -b BROKER $2\$"
+}
+failure='failed to deserialize message'
+next "ERROR $failure topic=t partition=0 high_offset=990 offset=812" '-t t --partition 0 --from 812'
+next "ERROR $failure topic=t partition=0 log end offset=990" '-t t --partition 0'
+next "ERROR $failure topic=t partition=0 seen_offset=990 offset=812" '-t t --partition 0'
+next "ERROR $failure topic=t partition=0 kafka_offset=812 offset=812" '-t t --partition 0 --from 812'
+next "ERROR $failure topic=t partition=0, then partition=1 offset=812" '-t t --partition 0'
+record="\"level\": \"error\", \"msg\": \"$failure\", \"first\": {\"topic\": \"a\", \"partition\": 1"
+next "{$record}, \"last\": {\"offset\": 5, \"partition\": 2, \"topic\": \"b\"}}" '-t a --partition 1'
+next "{$record}, \"log\": {\"offset\": 5}}" '-t a --partition 1'
+next "{$record, \"log\": {\"offset\": 5}, \"offset\": 7}}" '-t a --partition 1 --from 7'
+
 for level in 29 04; do
 	echo 'ERROR kafka.Kafka$ - Exiting Kafka due to fatal exception'
 	echo "java.lang.IllegalArgumentException: No MetadataVersion with feature level $level." \

@@ -46,7 +46,7 @@ expect 1 'the same for a named node' env -C "$dir" "$build/conformance" prefligh
 says ' 1 controller,'
 says "^    sed -i .* ./-any.properties[)]"
 printf '\357\273\277%s\n' node.id=2 >"$dir/marked.properties"
-preflight 0 'a byte order mark before a config' --properties "$dir/marked.properties"
+preflight 4 'a byte order mark before a config' --properties "$dir/marked.properties"
 says '^LIKELY HARM at restart: node.id \(broker 2\)'
 bash -c "$(jq -r '.findings[0].remedy' "$result")"
 equal 'the remedy removes it' "$(<"$dir/marked.properties")" node.id=2
@@ -68,7 +68,7 @@ rules '{"match": {"api": "DescribeConfigs", "node": 2, "fields": {"resources.res
 preflight 4 'a broker that denies access'
 says 'broker 2: .*CLUSTER_AUTHORIZATION_FAILED'
 rules '{"match": {"api": "DescribeConfigs", "node": 1000}, "action": {"close": true}}'
-preflight 0 'an unreachable controller' --properties <(echo min.insync.replicas=2)
+preflight 4 'an unreachable controller' --properties <(echo min.insync.replicas=2)
 holds "$result" '.headline | test("1 likely harm to rule out .min.insync.replicas.;.*1 controller not read")'
 holds "$result" '.findings[0] | .id == "min-isr-may-change" and .likely'
 printf '%s\n' process.roles=controller node.id=1000 listeners=C://a:1 controller.listener.names=C \

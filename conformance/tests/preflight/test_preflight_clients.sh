@@ -64,8 +64,8 @@ preflight 2 'a directory' --request-log "$dir"
 
 preflight 1 'an old librdkafka on a SCRAM listener' --request-log $log --properties <(offering SCRAM-SHA-512)
 names scram-login '[["rdkafka", "127.0.0.1", "User:alice"]]'
-preflight 0 'the listener also offers PLAIN' --request-log <(tail -1 $log) --properties <(offering PLAIN,SCRAM-SHA-512)
-says '^No blocker found for 4.4; 1 likely harm to rule out \(SCRAM\)'
+preflight 4 'the listener also offers PLAIN' --request-log <(tail -1 $log) --properties <(offering PLAIN,SCRAM-SHA-512)
+says '^Inconclusive for 4.4; 1 likely harm to rule out \(SCRAM\)'
 for version in 2.3.0-rdkafka-2.6.0:1 2.6.0-rdkafka-2.6.1:0 2.10.0-rdkafka-2.10.0:0 \
 	v2.4.0-rdkafka-ruby-v0.15.1-librdkafka-v2.3.0:1 v2.5.0-rdkafka-ruby-v0.22.0-librdkafka-v2.8.0:0; do
 	preflight "${version#*:}" "a binding of version ${version%:*}" --properties <(offering SCRAM-SHA-256) \

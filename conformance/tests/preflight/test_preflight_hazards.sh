@@ -113,6 +113,10 @@ echo '{"configs": [{"name": "retention.ms", "scope": "topic", "mvValidators": {"
 options=(--rules "$dir/rules.json")
 finds user-rule log.retention.hours=1
 finds '' log.retention.hours=2
+finds '' log.retention.hours=-1
+sed -i s/atLeast/atMost/ "$dir/rules.json"
+finds '' log.retention.hours=2
+finds user-rule log.retention.hours=-1
 options=()
 
 cluster '"segment.bytes": "65536", "message.format.version": "3.0"'

@@ -29,6 +29,36 @@ described() {
 properties 1 'pin=\[hidden\]: Invalid value \[hidden\]' pin=swordfish
 run --json --properties "$dir/server.properties" >"$dir/result.json"
 holds "$dir/result.json" '.offenders[0].value == "[hidden]"'
+
+# The hazards that preflight knows too.
+zookeeper=authorizer.class.name=kafka.security.authorizer.AclAuthorizer
+properties 1 ':6: .*keeps its ACLs in ZooKeeper.*Change to .*StandardAuthorizer' $zookeeper
+omits 'a judged class is not also unchecked' 'was not checked'
+expect 1 'that authorizer on 3.9 without ZooKeeper' run --release 3.9 --properties "$dir/server.properties"
+printf '%s\n' broker.id=1 zookeeper.connect=a:2181 $zookeeper >"$dir/zookeeper.properties"
+expect 4 'and with ZooKeeper' run --release 3.9 --properties "$dir/zookeeper.properties"
+properties 0 '^ok' authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+properties 4 '^incomplete' authorizer.class.name=com.example.Authorizer
+package=org.apache.kafka.common.security.oauthbearer
+handler=listener.name.sasl_ssl.oauthbearer.sasl.server.callback.handler.class
+oauth=('listener.security.protocol.map=CONTROLLER:SSL,SASL_SSL:SASL_SSL'
+	listeners=SASL_SSL://:9092 inter.broker.listener.name=SASL_SSL sasl.enabled.mechanisms=OAUTHBEARER
+	sasl.mechanism.inter.broker.protocol=OAUTHBEARER sasl.oauthbearer.jwks.endpoint.url=file:///keys
+	"$handler=$package.OAuthBearerValidatorCallbackHandler" sasl.oauthbearer.expected.issuer=i)
+properties 1 'without an expected audience.*sasl_ssl.sasl.oauthbearer.allow.unverified.audience=true' "${oauth[@]}"
+expect 4 'which 4.3 does not need' run --release 4.3 --properties "$dir/server.properties"
+properties 4 'allowed.urls' "${oauth[@]}" sasl.oauthbearer.expected.audience=a
+properties 1 'this class was removed' "${oauth[@]}" sasl.oauthbearer.expected.audience=a \
+	"$handler=$package.secured.OAuthBearerValidatorCallbackHandler"
+
+# Unlimited is above every bound.
+retention() { "$build/fakebroker" --check --config-rules "topic:retention.ms={\"4.4\":$1}" --set "$2"; }
+expect 1 'unlimited and an upper bound' retention '{"atMost":864000000}' log.retention.ms=-1
+says 'Value means unlimited, but must be no more than 864000000'
+expect 1 'in another unit' retention '{"between":[1,864000000]}' log.retention.hours=-1
+expect 0 'unlimited and a lower bound' retention '{"atLeast":1000}' log.retention.ms=-1
+expect 0 'a range that includes it' retention '{"between":[-1,864000000]}' log.retention.ms=-1
+
 properties 1 'controller role may auto-join' controller.quorum.auto.join.enable=true
 properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=10.0.0.0/8:100
 properties 1 'Expected HOST:COUNT' max.connections.per.ip.overrides=2001:db8::/32:100
@@ -68,9 +98,9 @@ run --properties "$dir/glued.properties" >"$dir/log" 2>&1
 omits 'a password without its separator is not printed' hunter2
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
 properties 1 'Could not load' "${provider[0]}" "${provider[1]} "
-properties 0 '^incomplete' "${provider[0]}" config.providers.f.class=com.example.Vault
-properties 0 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
-properties 0 '^incomplete.* 2 item' record.validator.classes=NoSuch observer.class.name=NoSuch
+properties 4 '^incomplete' "${provider[0]}" config.providers.f.class=com.example.Vault
+properties 4 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
+properties 4 '^incomplete.* 2 item' record.validator.classes=NoSuch observer.class.name=NoSuch
 properties 0 '^ok' "${provider[@]}"
 
 topic='All configs for topic t'
@@ -94,8 +124,8 @@ done <<-'ROWS'
 	metadata.log.segment.bytes=1048576|001111
 	remote.log.manager.copier.thread.pool.size=-1|011111
 	process.roles=broker,broker|111000
-	control.plane.listener.name=SSL|100000
-	share.coordinator.snapshot.update.records.per.snapshot=501|011111
+	control.plane.listener.name=SSL|144444
+	share.coordinator.snapshot.update.records.per.snapshot=501|411111
 	controller.quorum.voters=1@0.0.0.0:9093|111111
 	listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSLSSL:SSL|111111
 	log.dirs=|111111
@@ -126,12 +156,12 @@ for text in KAFKA_NODE_ID=1 'FROM apache/kafka' '# empty'; do
 	expect 2 "a file with '$text'" run --json --properties "$dir/other"
 	says 'server.properties that the image generates'
 done
-properties 0 '^incomplete' log.message.format.version=3.0
-properties 0 '^incomplete' log.retension.ms=1
+properties 4 '^incomplete' log.message.format.version=3.0
+properties 4 '^incomplete' log.retension.ms=1
 echo 'Dynamic configs for topic t are:' >"$dir/described"
 expect 0 'a topic without overrides' run --describe-output "$dir/described"
 described 4 '^inconclusive' 'Dynamic configs for topic t' message.format.version=3.0 ''
-described 0 'difference.max.ms was not checked' 'Default configs for brokers in the cluster' \
+described 4 'difference.max.ms was not checked' 'Default configs for brokers in the cluster' \
 	log.message.timestamp.difference.max.ms=5 '' log.roll.ms=5 ''
 
 # A suggestion keeps the meaning.

@@ -195,7 +195,7 @@ wrong=fakebroker/tests/scenarios/unknown-top.json
 refused "$wrong:3: \$.topcis: unknown member \"topcis\"; did you mean \"topics\"?" "$wrong" --check
 refused "no observer 'Nope'" --check --set observer.class.name=Nope
 "$fb" --check --set num.partition=1 >"$dir/out" 2>"$dir/err"
-equal 'exit code with an unknown name' $? 0
+equal 'exit code with an unknown name' $? 4
 unknown='there is no broker configuration num.partition; did you mean num.partitions'
 warnings() { sed -n 's/^[^ ]* WARN //p' "$1"; }
 equal 'an unknown name is told' "$(warnings "$dir/err")" "--set num.partition=1: $unknown"
@@ -412,8 +412,10 @@ if [ -e "$plugins/slow_requests.so" ]; then
 	stopped TERM 0
 fi
 
-start --nodes 3 --port 0 --set observer.class.name=Nope
-check 'an observer that is not there' grep -q "ERROR cannot create observer 'Nope'" "$err"
+refused "no observer 'AuditObsrver', did you mean 'AuditObserver'" \
+	--nodes 3 --port 0 --set observer.class.name=TrafficObserver,AuditObsrver
+start --nodes 3 --port 0 --set observer.class.name=SlowObserver --set observer.SlowObserver.close.us=soon
+check 'an observer that fails is replaced' grep -q "ERROR cannot create observer 'SlowObserver'" "$err"
 stopped TERM 0
 start --nodes 3 --port 0 --set observer.class.name=SlowObserver --set observer.SlowObserver.close.us=60000000 \
 	--set observer.shutdown.timeout=100

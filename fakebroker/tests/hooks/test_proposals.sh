@@ -71,7 +71,7 @@ for entry in 'banana:' 'banana:DYNAMIC_TOPIC_CONFIG:segment.bytes=2000000' \
 	says 'Invalid value banana|differs from the first entry in its synonyms'
 done
 printf 'Dynamic configs for topic t are:\n  gone=1 sensitive=false synonyms={}\n' >"$dir/described.txt"
-expect 0 'classes and unknown names' "$build/fakebroker" --check --set principal.builder.class=no.Such \
+expect 4 'classes and unknown names' "$build/fakebroker" --check --set principal.builder.class=no.Such \
 	--set group.consumer.assignors=sticky --describe-output "$dir/described.txt"
 says '^incomplete.* 3 item.s. not checked'
 echo group.coordinator.rebalance.protocols=consumer >"$dir/server.properties"

@@ -154,7 +154,7 @@ static void an_unknown_node_is_asked_for_again(void **state)
 	say_metadata(&answers[1], 0, 1);
 	fill_in(one);
 	open_cluster(first, nobody);
-	assert_int_equal(kc_cluster_node(cluster, 7, kc_now_ms() + PATIENCE, &conn, &err), KT_EUNKNOWN);
+	assert_int_equal(kc_cluster_node(cluster, 7, kc_now_ms() + PATIENCE, &conn, &err), KT_EPEER);
 	assert_string_equal(err.text, "the cluster's metadata lists no broker with id 7");
 	finish();
 }

@@ -143,6 +143,7 @@ struct members {
 	struct kw_log_buffer *message, *details;
 	char *level;
 	char place[4 * PREFIX_MAX]; /* the members topic, partition and offset, as text */
+	int depth, place_depth; /* of objects; the latter is that of the first topic, or -1 once its object has ended */
 	uint32_t source;
 	bool has_message, is_object;
 	bool lacks_text; /* a message is there, but not as a string */
@@ -173,7 +174,10 @@ static void add_member(struct members *all, const char *name, const char *p, con
 {
 	size_t n = (size_t)(end - p), at = strlen(all->place);
 
-	if (!strcasecmp(name, "topic") || (at && (!strcasecmp(name, "partition") || !strcasecmp(name, "offset")))) {
+	/* An offset in another object is that of something else. */
+	if (!strcasecmp(name, "topic") || (at && !strcasecmp(name, "partition")) ||
+	    (at && all->depth == all->place_depth && !strcasecmp(name, "offset"))) {
+		all->place_depth = at ? all->place_depth : all->depth;
 		snprintf(all->place + at, sizeof all->place - at, " %s=%.*s", name, (int)MIN(n, PREFIX_MAX), p);
 	} else if (p[-1] != '"') {
 		return;
@@ -209,13 +213,24 @@ static void add_unquoted_message(struct members *all, const char *value)
 	}
 }
 
+/* Returns the next string or number. */
+static const char *skip_punctuation(struct members *all, const char *p)
+{
+	for (; *p && !strchr("\"0123456789", *p); p++) {
+		all->depth += (*p == '{') - (*p == '}');
+		if (all->depth < all->place_depth)
+			all->place_depth = -1;
+	}
+	return p;
+}
+
 /* Leaves the record's lines in all->message. */
 static void read_members(struct members *all, const char *p)
 {
 	char name[NAME_SIZE] = "";
 
 	all->is_object = p[strspn(p, " \t[")] == '{';
-	while (*(p += strcspn(p, "\"0123456789"))) {
+	while (*(p = skip_punctuation(all, p))) {
 		const char *start = p + (*p == '"'), *end = *p == '"' ? string_end(start) : p + strspn(p, "0123456789");
 
 		p = end + (*p == '"' && *end);

@@ -25,6 +25,15 @@ struct kw_notation {
 	bool joins_lines;   /* the scanner handles line breaks itself */
 };
 
+extern const struct kw_notation kw_notations[];
+extern const size_t kw_nnotations;
+
+/* Characters around a dump that stands alone, as in "<Buffer >". */
+enum { KW_DECORATION_MAX = 12 };
+
+/* Counts the characters that are no white space. */
+size_t kw_count_characters(const char *from, const char *to);
+
 struct kw_scan {
 	const struct kw_notation *notation;
 	struct kw_buf bytes; /* of the current run */

@@ -35,6 +35,15 @@ bool kw_is_text(struct kw_slice bytes);
 int kw_objects_read(struct kw_objects *objects, struct kw_slice content, const struct kw_reading *hint,
 		    struct kt_err *err);
 
+struct kw_bytes_test {
+	bool (*passes)(void *arg, struct kw_slice bytes);
+	void *arg;
+};
+
+/* The bytes that the whole content stands for in some notation, or else the content itself. If it is valid in several,
+ * such as "10 20", the test chooses. `objects` owns the result and names the notation, but gets no object. */
+struct kw_slice kw_read_whole(struct kw_objects *objects, struct kw_slice content, const struct kw_bytes_test *test);
+
 /* Rebuilds the batches that kafka-dump-log describes. Adds nothing if the text is not its output. */
 int kw_objects_from_dump_log(struct kw_objects *objects, const char *text, struct kt_err *err);
 

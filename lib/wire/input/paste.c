@@ -22,7 +22,6 @@ enum {
 	PREFIX_SEARCH_MAX = 4 << 20, /* characters */
 	RUN_MIN = 8,		     /* bytes of a run among other text */
 	SKIPPED_MIN = 24,	     /* shorter runs may be ids or hashes */
-	DECORATION_MAX = 12,	     /* characters around a dump that stands alone, as in "<Buffer >" */
 };
 
 /* The score of a character. A wrong layout produces faults, but hardly with lengths that add up. So such a fault
@@ -35,7 +34,7 @@ enum { FORCED = 2, DOUBTFUL = 16, TRUNCATED = 32, AMBIGUOUS = 33, FRAMED = 44, V
 	}
 
 /* The first wins a tie. */
-static const struct kw_notation notations[] = {
+const struct kw_notation kw_notations[] = {
 	DUMP("hex dump", 16, 16, false),
 	DUMP("hex dump of little-endian words", 16, 16, true),
 	DUMP("hex dump with decimal offsets", 16, 10, false),
@@ -62,6 +61,8 @@ static const struct kw_notation notations[] = {
 	{.name = "base64", .scan = kw_scan_block, .radix = 64, .joins_lines = true},
 	{.name = "little-endian hex words", .scan = kw_scan_hex_groups, .radix = 16, .little_endian = true},
 };
+enum { NOTATIONS = sizeof kw_notations / sizeof *kw_notations };
+const size_t kw_nnotations = NOTATIONS;
 
 /* One notation on one layout. */
 struct attempt {
@@ -85,11 +86,11 @@ struct search {
 	struct kt_err damage; /* of the dump notation that read furthest */
 	size_t undamaged;
 	const struct kw_notation *chosen;
-	struct kw_buf whole[sizeof notations / sizeof *notations]; /* the first complete object in each notation */
-	uint32_t unidentified[CACHE_SIZE];			   /* hashes of runs, which recur in many attempts */
+	struct kw_buf whole[NOTATIONS];	   /* the first complete object in each notation */
+	uint32_t unidentified[CACHE_SIZE]; /* hashes of runs, which recur in many attempts */
 };
 
-static size_t count_characters(const char *from, const char *to)
+size_t kw_count_characters(const char *from, const char *to)
 {
 	size_t n = 0;
 
@@ -103,7 +104,7 @@ static size_t count_characters(const char *from, const char *to)
 
 static bool stands_alone(const struct search *search, size_t characters)
 {
-	return characters + DECORATION_MAX >= search->characters;
+	return characters + KW_DECORATION_MAX >= search->characters;
 }
 
 /* A lost digit shifts everything after it, and leaves an invalid batch or an object that lacks only its last byte. */
@@ -348,7 +349,7 @@ static void add_segment(struct attempt *attempt, const struct kw_segment *segmen
 static void on_run(void *arg, const struct kw_run *run)
 {
 	struct attempt *attempt = arg;
-	size_t characters = count_characters(run->from, run->to);
+	size_t characters = kw_count_characters(run->from, run->to);
 	bool requested = attempt->search->hint->kind && stands_alone(attempt->search, characters) &&
 			 characters * 2 > attempt->search->characters;
 	struct kw_segment segment;
@@ -367,7 +368,7 @@ static void on_run(void *arg, const struct kw_run *run)
 
 static void remember_whole(struct search *search, const struct kw_notation *notation, const struct kw_objects *objects)
 {
-	struct kw_buf *whole = &search->whole[notation - notations];
+	struct kw_buf *whole = &search->whole[notation - kw_notations];
 
 	for (size_t i = 0; i < objects->n && whole->n == 0; i++) {
 		const struct kw_object *object = &objects->v[i];
@@ -382,9 +383,9 @@ static void remember_whole(struct search *search, const struct kw_notation *nota
 /* Objects in a second notation are not read, but must not vanish. Frees what remember_whole() kept. */
 static void count_other_notations(struct search *search, struct kw_objects *objects)
 {
-	for (size_t i = 0; i < sizeof notations / sizeof *notations; i++) {
+	for (size_t i = 0; i < NOTATIONS; i++) {
 		struct kw_buf *whole = &search->whole[i];
-		bool seen = whole->n == 0 || !search->chosen || notations[i].scan == search->chosen->scan ||
+		bool seen = whole->n == 0 || !search->chosen || kw_notations[i].scan == search->chosen->scan ||
 			    stands_alone(search, search->best.intact);
 
 		for (size_t k = 0; k < objects->n && !seen; k++)
@@ -441,10 +442,9 @@ static void try_layouts(struct search *search, const char *text, char *joined)
 
 		kw_text_join(text, joins[k], joined);
 		hash = kw_crc32c(1, joined, strlen(joined));
-		for (size_t i = 0; i < sizeof notations / sizeof *notations && hash != previous && !is_settled(search);
-		     i++)
-			if (k == 0 || !notations[i].joins_lines)
-				try_notation(search, &notations[i], notations[i].joins_lines ? text : joined);
+		for (size_t i = 0; i < NOTATIONS && hash != previous && !is_settled(search); i++)
+			if (k == 0 || !kw_notations[i].joins_lines)
+				try_notation(search, &kw_notations[i], kw_notations[i].joins_lines ? text : joined);
 		previous = hash;
 	}
 }
@@ -465,7 +465,7 @@ static int run_search(struct search *search, char *text, struct kt_err *err)
 	variant = joined + n + 1;
 	if (n > LONG_TEXT)
 		kw_text_drop_prose(text, text);
-	search->characters = count_characters(text, strchr(text, '\0'));
+	search->characters = kw_count_characters(text, strchr(text, '\0'));
 	try_layouts(search, text, joined);
 	if (is_open(search) && kw_text_dedent(text, variant))
 		try_layouts(search, variant, joined);
@@ -500,9 +500,9 @@ static int search_text(struct search *search, char *text, const char *unreplaced
 {
 	if (run_search(search, text, err))
 		return err->code;
-	for (size_t i = 0; unreplaced && i < sizeof notations / sizeof *notations; i++)
-		if (notations[i].scan == kw_scan_strings)
-			try_notation(search, &notations[i], unreplaced);
+	for (size_t i = 0; unreplaced && i < NOTATIONS; i++)
+		if (kw_notations[i].scan == kw_scan_strings)
+			try_notation(search, &kw_notations[i], unreplaced);
 	return 0;
 }
 
