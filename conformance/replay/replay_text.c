@@ -143,7 +143,7 @@ static const char *word_of(const struct cf_step *step)
 /* The log is served by a fakebroker, or not at all. */
 static void print_log(const struct cf_incident *incident, json_t *row)
 {
-	printf("\nlog check  Fetch must return the incident's %zu bytes of log data unchanged", incident->log.n);
+	printf("\nlog check  if a log already holds these %zu bytes, Fetch returns them unchanged", incident->log.n);
 	if (cf_row_verdict(row) == CF_UNSUPPORTED)
 		printf(" (skipped: only a fakebroker can store raw log data)");
 	else if (cf_row_verdict(row) <= CF_PASS_LENIENT)

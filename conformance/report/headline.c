@@ -8,6 +8,7 @@
 #include "conformance/report/policy_text.h"
 #include "conformance/report/proposals.h"
 #include "conformance/report/rows.h"
+#include "conformance/run/result/cells.h"
 #include "conformance/run/result/workflows.h"
 
 enum { TWO_LINES = 2 * 120, LONGEST_CAUSE = 150 };
@@ -183,18 +184,16 @@ static void add_proposals(struct headline *headline, json_t *subjects)
 }
 
 /* A pass of all cases says little about the rules that they could not test. */
-static void add_untested_rules(struct headline *headline, json_t *subjects)
+static void add_untested_rules(struct headline *headline, json_t *result)
 {
-	json_int_t all = 0, tested = 0;
-	json_t *entry;
+	struct cf_rule_counts counts = {0};
+	json_t *row;
 	size_t i;
 
-	json_array_foreach (subjects, i, entry) {
-		all += cf_integer(entry, "rules", 0);
-		tested += cf_integer(entry, "testedRules", 0);
-	}
-	if (tested < all)
-		add(headline, "%lld rules for records and configs were not tested", all - tested);
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		cf_count_rules(row, &counts);
+	add_count(headline, (size_t)counts.by_state[CF_NOT_TESTED] + (size_t)counts.cluster_wide, "rule was not tested",
+		  "rules were not tested");
 }
 
 static void add_denials(struct headline *headline, json_t *result)
@@ -260,7 +259,7 @@ json_t *cf_headline(json_t *result)
 	add_denials(&headline, result);
 	add_workflows(&headline, result);
 	if (code == KT_EXIT_OK)
-		add_untested_rules(&headline, subjects);
+		add_untested_rules(&headline, result);
 	json_decref(subjects);
 	/* The last clauses are the least important, and the tables repeat them. */
 	while (strlen(headline.text) > TWO_LINES && strchr(headline.text, ';'))

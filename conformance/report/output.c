@@ -7,6 +7,7 @@
 
 #include "conformance/run/result/evidence.h"
 #include "conformance/target/launcher.h"
+#include "lib/text/file.h"
 #include "lib/text/outdir.h"
 
 static bool write_to(const char *path, cf_write_fn *write, json_t *document)
@@ -30,7 +31,7 @@ int cf_output_write(const char *dir, const char *name, cf_write_fn *write, json_
 	errno = 0;
 	if (write_to(direct ? path : part, write, document) && (direct || rename(part, path) == 0))
 		return 0;
-	kt_fail(err, KT_EFILE, "%s cannot be written: %s", path,
+	kt_fail(err, kt_write_failure(), "%s cannot be written: %s", path,
 		errno ? strerror(errno) : "the content is not valid UTF-8");
 	if (!direct)
 		unlink(part);

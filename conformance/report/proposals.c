@@ -43,16 +43,20 @@ void cf_describe_coverage(json_t *entry, const char *kip, json_t *result)
 	const char *member = json_object_get(entry, "problem") ? "problem" : "reason", *remark = cf_text(entry, member),
 		   *id;
 	int all = 0, tested = 0;
-	json_t *requirement;
+	json_t *requirement, *untested = json_array();
 
 	json_object_foreach (json_object_get(result, "requirements"), id, requirement) {
 		if (strcmp(cf_text(requirement, "origin"), "proposal") != 0 ||
 		    strncmp(cf_text(requirement, "source"), kip, strlen(kip)) != 0)
 			continue;
 		all++;
-		tested += is_tested(result, id);
+		if (is_tested(result, id))
+			tested++;
+		else
+			json_array_append_new(untested, json_string(id));
 	}
-	json_object_update_new(entry, json_pack("{s:s, s:i, s:i}", "kip", kip, "requirements", all, "tested", tested));
+	json_object_update_new(entry, json_pack("{s:s, s:i, s:i, s:o}", "kip", kip, "requirements", all, "tested",
+						tested, "untested", untested));
 	if (tested > 0)
 		json_object_set_new(
 			entry, member,

@@ -91,6 +91,17 @@ static void start_color(FILE *out, const struct cf_line *line, bool color)
 		fprintf(out, "\033[%sm", colors[line->is_bad ? CF_FAIL : is_good ? CF_PASS : CF_PASS_LENIENT]);
 }
 
+static void print_untested_requirements(FILE *out, json_t *ids)
+{
+	enum { SHOWN = 3 };
+	size_t n = json_array_size(ids);
+
+	for (size_t i = 0; i < n && i < SHOWN; i++)
+		put(out, i ? ", " : "; missing: ", json_string_value(json_array_get(ids, i)), "");
+	if (n > SHOWN)
+		fprintf(out, " and %zu more", n - SHOWN);
+}
+
 static void print_line(FILE *out, json_t *entry, int width, bool color)
 {
 	struct cf_line line = cf_line_of(entry);
@@ -111,6 +122,8 @@ static void print_line(FILE *out, json_t *entry, int width, bool color)
 		print_for_others(out, entry);
 	else
 		put_remark(out, line.remark);
+	if (is_partly)
+		print_untested_requirements(out, json_object_get(entry, "untested"));
 	if (line.inconclusive)
 		fprintf(out, "%s%lld inconclusive", *line.remark ? "; " : "", line.inconclusive);
 	if (line.denied)

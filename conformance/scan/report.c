@@ -252,7 +252,7 @@ static void end_text(const struct cf_scan_report *report, const struct cf_scan_t
 	if (totals->is_outside && !totals->invalid)
 		fputs(", but the position is outside the log; see the notes", stdout);
 	else if (totals->unusual && !totals->invalid)
-		printf(", but %" PRId64 " unusual at the start; see the notes", totals->unusual);
+		printf(", but %" PRId64 " unusual at the start: %s", totals->unusual, totals->difference);
 	else if (totals->has_hints && !totals->invalid)
 		fputs(", but some are unusual; see the notes", stdout);
 	puts(totals->incomplete || totals->unchecked ? "; the scan is incomplete" : "");

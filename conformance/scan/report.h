@@ -10,11 +10,12 @@ struct cf_scan_totals {
 	int64_t records, invalid, unchecked;
 	struct cf_scan_damage damage;
 	int64_t aborted, aborted_invalid;
-	int64_t unusual;     /* first records that differ from those before them */
-	bool has_hints;	     /* a note names valid data that may cause a failure */
-	bool is_outside;     /* the consumer's position in some partition is not in the log */
-	bool is_limited;     /* on request, later records were not read */
-	bool lacks_position; /* neither a group nor a start was given */
+	int64_t unusual;      /* first records that differ from those before them */
+	char difference[240]; /* of the first of them, as in "offset 7 of partition 0 has ..." */
+	bool has_hints;	      /* a note names valid data that may cause a failure */
+	bool is_outside;      /* the consumer's position in some partition is not in the log */
+	bool is_limited;      /* on request, later records were not read */
+	bool lacks_position;  /* neither a group nor a start was given */
 	bool incomplete;
 };
 

@@ -162,6 +162,11 @@ static bool report_differences(const struct suspect *suspect)
 						       "consumer can show whether it reads the record"
 						     : "");
 		scan->totals.incomplete |= contrast.of_type && scan->totals.invalid == 0;
+		if (!*scan->totals.difference)
+			snprintf(scan->totals.difference, sizeof scan->totals.difference,
+				 "the record at offset %" PRId64 " of partition %d %.170s", suspect->offset,
+				 (int)suspect->origin.partition, contrast.text);
+		kt_clean(scan->totals.difference);
 		differs = true;
 		data_differs |= part != CF_PART_TIMESTAMP && part != CF_PART_BATCH;
 	}

@@ -6,7 +6,7 @@
 
 /* Reads a worker's result, of any size, and condenses it. kt_json_fini() may be called whatever the outcome. */
 int lg_merge_load(struct kt_json *result, const char *path, struct kt_err *err);
-/* Turns each timeline into {"at": of its first entry, "seconds": [...], "acked": [...], "errors": [...]}. The functions
+/* Turns each timeline into {"at": of its first entry, and an array for each of its counts}. The functions
  * below take results in this form. */
 int lg_merge_condense(json_t *result, struct kt_err *err);
 /* Merges n results in any order into a new one, except for the timelines. Fails unless they are exactly the workers of

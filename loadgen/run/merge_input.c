@@ -32,10 +32,11 @@ int lg_merge_condense(json_t *result, struct kt_err *err)
 
 		if (json_is_object(phase) &&
 		    json_object_set_new(phase, "timeline",
-					json_pack("{s:f, s:o, s:o, s:o}", "at",
+					json_pack("{s:f, s:o, s:o, s:o, s:o}", "at",
 						  lg_number(json_array_get(timeline, 0), "at"), "seconds",
 						  column_of(timeline, "seconds"), "acked", column_of(timeline, "acked"),
-						  "errors", column_of(timeline, "errors"))))
+						  "rejected", column_of(timeline, "rejected"), "errors",
+						  column_of(timeline, "errors"))))
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	return 0;

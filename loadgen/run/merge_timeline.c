@@ -59,17 +59,18 @@ static const json_t *value_at(const struct source *source, const char *column, s
 static json_t *sum_counts(const struct merger *merger, size_t second)
 {
 	double seconds = second + 1 < merger->seconds ? 1 : 0;
-	uint64_t acked = 0, errors = 0;
+	uint64_t acked = 0, rejected = 0, errors = 0;
 
 	for (size_t i = 0; i < merger->n; i++) {
 		const struct source *source = &merger->sources[i];
 
 		seconds = fmax(seconds, json_number_value(value_at(source, "seconds", second)));
 		acked += (uint64_t)json_integer_value(value_at(source, "acked", second));
+		rejected += (uint64_t)json_integer_value(value_at(source, "rejected", second));
 		errors += (uint64_t)json_integer_value(value_at(source, "errors", second));
 	}
-	return json_pack("{s:f, s:f, s:I, s:I}", "at", fmax(merger->start, 0) + (double)second, "seconds", seconds,
-			 "acked", (json_int_t)acked, "errors", (json_int_t)errors);
+	return json_pack("{s:f, s:f, s:I, s:I, s:I}", "at", fmax(merger->start, 0) + (double)second, "seconds", seconds,
+			 "acked", (json_int_t)acked, "rejected", (json_int_t)rejected, "errors", (json_int_t)errors);
 }
 
 static void align(struct merger *merger)

@@ -106,7 +106,7 @@ function chart(series, {xFormat, yFormat, xScale = linearScale, yScale = linearS
 }
 
 function spectrum(histograms) {
-	const series = histograms.map(([name, h]) => ({name, points: h.spectrum.map((ns, i) => [10 ** (i / 10), ns])}));
+	const series = histograms.filter(([, h]) => h.count).map(([name, h]) => ({name, points: h.spectrum.map((ns, i) => [10 ** (i / 10), ns])}));
 	return chart(series, {xScale: logScale, yScale: logScale, yFormat: duration,
 		xFormat: oneIn => 'p' + Number((100 - 100 / oneIn).toFixed(8))});
 }
@@ -185,7 +185,8 @@ function renderTimeline({phases, steps}) {
 		.filter(s => s.load).concat(phases.flatMap(p => p.outages).map(o => ({...o, color: '#d52b00', title: 'unavailable'})));
 	const axes = {bands, xFormat: s => count(s) + ' s'};
 	section('Throughput, records per second', note(bands.length ? 'Grey: scenario steps. Red: writes unavailable.' : ''),
-		chart([over(whole, 'acknowledged', s => s.acked / s.seconds), over(whole, 'errors', s => s.errors / s.seconds)],
+		chart([over(whole, 'acknowledged', s => s.acked / s.seconds), over(whole, 'errors', s => s.errors / s.seconds),
+			over(whole, 'rejected', s => (s.rejected ?? 0) / s.seconds)],
 			{...axes, yFormat: count}));
 	section('Response time', chart(['p50', 'p99', 'p99.9', 'max'].map(name => over(seconds, name, s => s[name])),
 		{...axes, yScale: logScale, yFormat: duration}));
@@ -216,12 +217,15 @@ function renderRun(result) {
 	heading(result.name || 'loadgen run', `${result.target}, ${new Date(result.beganMs).toISOString()}` +
 		(result.workers ? `, ${result.workers} workers` : ''), kind, result.headline,
 		[...result.findings.slice(0, 20), violations && doubt]);
-	const outcomes = phases.some(p => p.total.fates?.aborted) ? ['aborted'] : [];
-	document.body.append(table(['phase', 'acked', 'acked/s', ...outcomes, ...findings, 'unavailable', 'p99'],
-		phases.map(p => [`${p.name} (${p.engine})`, count(p.records.acked), number(p.perSecond.acked),
-			...outcomes.map(name => count(p.total.fates[name])),
+	const outcomes = Object.entries({rejected: p => p.records.refused + p.records.refusedWithBatch,
+		failed: p => p.records.failed + p.records.unknown, aborted: p => p.total.fates?.aborted})
+		.filter(([, of]) => phases.some(of));
+	document.body.append(table(['phase', 'sent', 'acked', 'acked/s', ...outcomes.map(([name]) => name), ...findings,
+		'unavailable', 'p99'],
+		phases.map(p => [`${p.name} (${p.engine})`, count(p.records.sent), count(p.records.acked), number(p.perSecond.acked),
+			...outcomes.map(([, of]) => count(of(p))),
 			...findings.map(name => count(p.total[name])), number(p.unavailableSeconds) + ' s',
-			duration(p.latencyNs.response.p99)])),
+			p.latencyNs.response.count ? duration(p.latencyNs.response.p99) : '-'])),
 		...phases.filter(p => p.limit).map(p => note(`${p.name}: ${p.limit}`)),
 		...phases.filter(p => p.ramp && !p.records.throttledResponses).map(p => note(
 			`${p.name}: the highest rate with a p99 response time within ` +
