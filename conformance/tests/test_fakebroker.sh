@@ -171,7 +171,7 @@ says 'orders-0 at offset 99999999: Fetch failed with OFFSET_OUT_OF_RANGE'
 check 'leaves no file' test ! -e "$dir/new"
 expect 2 'capture into a file that exists' capture --offset 0 --out "$dir/kept"
 equal 'leaves that file' "$(cat "$dir/kept")" precious
-expect 3 'capture of a topic that is not there' "$build/conformance" capture -b "$at" --topic nosuch --offset 0 \
+expect 2 'capture of a topic that is not there' "$build/conformance" capture -b "$at" --topic nosuch --offset 0 \
 	--out "$dir/new"
 says 'cannot find the leader of partition nosuch-0: UNKNOWN_TOPIC_OR_PARTITION'
 expect 2 'capture of a name that no topic has' capture --topic "$(printf 'x%.0s' {1..250})" --offset 0 --out "$dir/new"
