@@ -120,6 +120,7 @@ holds "$result" '[.cases[].steps[].got.cells[]? | .state, .sent] == ["not tested
 start --port 0 --metadata-version 21 || exit 1
 expect 0 'the rules that need a lower level' only features.rules.update --strict
 cells_are 'not tested' '["kraft.version is not lowered", "UpdateFeatures"]'
+holds "$result" '.headline | test("; [0-9]+ rules? (was|were) not tested")'
 
 start --port 0 --mutant records.count-code || exit 1
 expect 1 'a code that makes clients retry in vain' only records.rules.format
