@@ -4,7 +4,7 @@ GO ?= go
 
 RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-old-releases check-proposals \
 	check-pairs check-many-faults 'check-policy SEED=1' check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle \
-	check-debian check-races \
+	check-debian check-races check-others \
 	'check-address THOROUGH=1' 'check-kafka SKIP_HANGS=1 DIFF_SEEDS=1 KAFKA_VERSIONS=4.4.0' check-schema \
 	'fuzz-smoke SEED=1' tidy
 
@@ -40,6 +40,10 @@ check-kafka-mutants: $(BUILD)/conformance
 .PHONY: check-java-client
 check-java-client: $(BUILD)/fakebroker $(BUILD)/conformance
 	@BUILD=$(BUILD) fixtures/scripts/check/check-java-client.sh
+
+.PHONY: check-others
+check-others: $(BUILD)/fakebroker $(BUILD)/conformance $(BUILD)/loadgen
+	BUILD=$(BUILD) WHOLE=1 fixtures/tests/test_others_data.sh
 
 .PHONY: check-pairs
 check-pairs: $(BUILD)/fakebroker $(BUILD)/conformance

@@ -151,14 +151,18 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 	struct kt_err err = {0};
 	json_t *all = cf_leftovers_find(cleanup->target, kind, &err), *names = json_array(), *name;
 	char text[CF_TOPIC_NAME_SIZE];
-	size_t i;
+	size_t before_leases = 0, i;
 
 	json_array_foreach (all, i, name)
 		if (!is_kept(cleanup, cf_leftover_text(name, text, sizeof text)))
-			json_array_append(names, name);
+			json_array_insert(names,
+					  cf_is_lease(cleanup->target, text) ? json_array_size(names) : before_leases++,
+					  name);
 	json_decref(all);
+	/* A lease stays while anything is left, to show the next cleanup that its run is dead. */
 	json_array_foreach (names, i, name)
-		remove_one(cleanup, kind, name);
+		if (i < before_leases || !cleanup->failed)
+			remove_one(cleanup, kind, name);
 	if ((kind == CF_LEFT_TOPIC || kind == CF_LEFT_GROUP) && !given.dry_run && !cleanup->failed &&
 	    json_array_size(names) > 0)
 		await_removal(cleanup, kind, names);
@@ -272,8 +276,8 @@ static int clean(const struct cf_target *target)
 		printf("\nACLs were not checked, so those of a run with --grant-acls may remain: %s",
 		       cleanup.acls_unlisted.text);
 	if (cleanup.kept)
-		printf("\n%zu more were kept, because their run may be alive. A run of another machine counts as dead "
-		       "%d minutes after it was killed; --force removes them now",
+		printf("\n%zu more were kept, because their run is not known to be dead. A run's lease expires %d "
+		       "minutes after its end; --force removes them now, also those without a lease",
 		       cleanup.kept, CF_LEASE_MINUTES + 1);
 	putchar('\n');
 	if (!cleanup.failed && !given.dry_run)

@@ -363,8 +363,23 @@ int cf_launcher_reconfigure(struct cf_launcher *launcher, json_t *configs, struc
 	return err->code;
 }
 
+/* Writes all of the output again, because a secret may continue from one part into the next. */
+static void save_log(const struct cf_launcher *launcher)
+{
+	if (!launcher->log)
+		return;
+	rewind(launcher->log);
+	rewind(launcher->output);
+	fputs(CF_BROKER_LOG_MARK "\n", launcher->log);
+	kt_mask_stream(launcher->output, launcher->log);
+	fflush(launcher->log);
+	if (ftruncate(fileno(launcher->log), ftello(launcher->log)))
+		fprintf(cf_notice(), "%s: warning: cannot write broker.log: %s\n", launcher->program, strerror(errno));
+}
+
 void cf_launcher_note_crash(struct cf_launcher *launcher)
 {
+	save_log(launcher);
 	free(launcher->last_words);
 	launcher->last_words = kx_output_tail(fileno(launcher->output), "    ");
 }
@@ -399,9 +414,7 @@ static void stop_for_good(struct cf_launcher *launcher, bool keeps_logs)
 		fprintf(cf_notice(),
 			"%s: warning: %s is still open after the command was stopped; stop the broker yourself\n",
 			launcher->program, launcher->bootstrap);
-	rewind(launcher->output);
-	if (launcher->log)
-		kt_mask_stream(launcher->output, launcher->log);
+	save_log(launcher);
 	if (keeps_logs && launcher->log && launcher->workspace.root)
 		keep_logs(launcher);
 	fclose(launcher->output);

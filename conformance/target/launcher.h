@@ -57,7 +57,7 @@ bool cf_launcher_keeps_address(const struct cf_launcher *launcher);
  * are those of cf_launcher_restart(). *shutdown gets an error if the broker crashed or hung when it was stopped, and
  * does not do so without configs from the run. */
 int cf_launcher_reconfigure(struct cf_launcher *launcher, json_t *configs, struct kt_err *shutdown, struct kt_err *err);
-/* Keeps the end of the output in last_words. */
+/* Keeps the end of the output in last_words, and brings broker.log up to date. */
 void cf_launcher_note_crash(struct cf_launcher *launcher);
 /* Stops the command and removes its directory. It accepts a launcher that is all zero.
  * With keeps_logs, it first appends the logs in a launcher's directory to broker.log. */

@@ -25,13 +25,14 @@ struct fb_captured {
 	bool client_done;             /* the client's FIN is in the file */
 };
 
-/* Makes the file, or empties it. Of a pipe that nobody reads yet waits() is told, and then a reader awaited. failed()
- * comes at most once, when something cannot be written; its text says which file and why. KT_EFILE, KT_ENOMEM. */
+/* Makes the file, or takes an empty one. Of a pipe that nobody reads yet waits() is told, and then a reader awaited.
+ * failed() comes at most once, when something cannot be written; its text says which file and why. KT_EFILE,
+ * KT_ENOMEM. */
 int fb_capture_new(const char *file, void (*waits)(const char *file), void (*failed)(const char *text),
 		   struct fb_capture **out, struct kt_err *err);
-/* NULL is allowed. */
 /* Removes the file of a broker that could not start, so that the next start can use its name. Accepts NULL. */
 void fb_capture_discard(struct fb_capture *capture);
+/* NULL is allowed. */
 void fb_capture_free(struct fb_capture *capture);
 
 /* A connection begins; fd says who its ends are. */

@@ -3,6 +3,7 @@
 #include "lib/client/configs.h"
 #include "lib/client/others/search.h"
 #include "lib/client/retry.h"
+#include "lib/client/wait.h"
 #include "lib/wire/errors.h"
 
 enum { RESPONSE_MS = 30000, RETRY_MS = 10000 };
@@ -12,6 +13,8 @@ const void *kc_search_ask(struct kc_search *search, struct kc_request request)
 	struct kt_err why = {0};
 	int code = KW_ERR_NONE;
 
+	if (kc_hurried_at() != INT64_MAX)
+		kt_fail(search->err, KT_ETIMEOUT, "the check for others' data was interrupted");
 	if (search->err->code)
 		return NULL;
 	request.code = &code;
@@ -21,7 +24,11 @@ const void *kc_search_ask(struct kc_search *search, struct kc_request request)
 		kc_cluster_call(search->cluster, &request, kc_now_ms() + RESPONSE_MS, &search->arena, &why);
 
 	/* A group may have been deleted since it was listed. */
-	if (response && (!code || code == KW_ERR_GROUP_ID_NOT_FOUND))
+	if (response && code)
+		code = kc_first_error_but(request.api, response, KW_ERR_GROUP_ID_NOT_FOUND,
+					  kc_search_is_settled(search) ? KW_ERR_GROUP_AUTHORIZATION_FAILED
+								       : KW_ERR_NONE);
+	if (response && !code)
 		return response;
 	if (code)
 		kt_fail(&why, KT_EPEER, "%s returned %s", kw_api_name(request.api), kw_error_name(code));

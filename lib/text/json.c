@@ -167,6 +167,11 @@ static bool is_special(const char *file)
 static bool write_line(const char *file, const json_t *json, size_t flags, mode_t mode)
 {
 	int fd = open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+	struct stat st;
+
+	/* An existing file, as behind a link, would keep its mode. */
+	if (fd >= 0 && mode != DEFFILEMODE && fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+		fchmod(fd, st.st_mode & mode);
 	FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
 	bool written = out && json_dumpf(json, out, flags) == 0 && putc('\n', out) != EOF;
 

@@ -1,5 +1,5 @@
-/* Others' names are in the responses to requests that ask for everything. If a request names something of the run, a
- * strange name in its response is the broker's mistake, which the result must show. */
+/* A name in a response is another user's unless it has a run's checksum, is internal, or was in the request. That also
+ * hides a name which the broker has garbled. */
 #include "conformance/run/result/others_names.h"
 
 #include <ctype.h>
@@ -23,20 +23,6 @@ static bool is_among(const char *word, const char *const *words)
 	return *words != NULL;
 }
 
-static bool names_the_run(json_t *json, const char *prefix)
-{
-	bool found = json_is_string(json) && cf_created_by_run(json_string_value(json), prefix);
-	const char *key;
-	json_t *child;
-	size_t i;
-
-	json_array_foreach (json, i, child)
-		found = found || names_the_run(child, prefix);
-	json_object_foreach (json, key, child)
-		found = found || names_the_run(child, prefix);
-	return found;
-}
-
 /* `list` is the key of the array that `json` is in. Returns whether there is such a name. */
 static bool find_names(const struct search *search, json_t *request, json_t *json, const char *list)
 {
@@ -56,30 +42,37 @@ static bool find_names(const struct search *search, json_t *request, json_t *jso
 
 		if (!name)
 			found |= find_names(search, request, child, key);
-		else if (is_name && *name && !cf_flag(json, "isInternal") && !cf_created_by_run(name, search->prefix) &&
-			 !cf_mentions(request, name))
+		else if (is_name && *name && !cf_flag(json, "isInternal") && strncmp(name, "__", 2) != 0 &&
+			 !cf_created_by_run(name, search->prefix) && !cf_mentions(request, name))
 			found |= json_object_set_new(search->names, name, json_true()) == 0;
 	}
 	return found;
 }
 
-/* With `drops`, it also removes the bytes of the responses that have such names. */
-static void search_exchanges(const struct search *search, json_t *json, bool drops)
+/* Whether the response may have such names although it cannot be decoded. */
+static bool is_unread_list(json_t *exchange)
 {
-	json_t *request = json_object_get(json, "request"), *child;
+	return json_object_get(exchange, "responseHex") && !json_object_get(exchange, "response") &&
+	       (is_among(cf_text(exchange, "api"), (const char *const[]){"ListGroups", "ListTransactions", NULL}) ||
+		json_is_null(cf_at(exchange, "request.topics")));
+}
+
+/* Returns whether a response has such names. With `drops`, it also removes the bytes of those responses. */
+static bool search_exchanges(const struct search *search, json_t *json, bool drops)
+{
+	json_t *request = json_object_get(json, "request"), *response = json_object_get(json, "response"), *child;
+	bool found = is_unread_list(json) || (response && find_names(search, request, response, ""));
 	const char *key;
 	size_t i;
 
-	if (json_object_get(json, "response")) {
-		if (!names_the_run(request, search->prefix) &&
-		    find_names(search, request, json_object_get(json, "response"), "") && drops)
-			json_object_del(json, "responseHex");
-	}
+	if (found && drops)
+		json_object_del(json, "responseHex");
 	json_array_foreach (json, i, child)
-		search_exchanges(search, child, drops);
+		found |= search_exchanges(search, child, drops);
 	json_object_foreach (json, key, child)
 		if (!is_among(key, (const char *const[]){"request", "response", "expected", NULL}))
-			search_exchanges(search, child, drops);
+			found |= search_exchanges(search, child, drops);
+	return found;
 }
 
 static bool continues_name(char c)
@@ -125,9 +118,7 @@ json_t *cf_hide_others_take(json_t *row, const struct cf_target *target)
 	struct search search = {target->profile->topicPrefix, json_object()};
 	json_t *hidden = row;
 
-	if (!target->is_own && !target->can[CF_CAN_CONTROL].present)
-		search_exchanges(&search, row, false);
-	if (json_object_size(search.names) > 0) {
+	if (!target->is_own && !target->can[CF_CAN_CONTROL].present && search_exchanges(&search, row, false)) {
 		hidden = json_deep_copy(row);
 		json_decref(row);
 		search_exchanges(&search, hidden, true);

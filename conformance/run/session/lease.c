@@ -128,6 +128,13 @@ void cf_lease_release(struct cf_lease *lease)
 
 /* ---- the leases of other runs ---- */
 
+bool cf_is_lease(const struct cf_target *target, const char *topic)
+{
+	struct cf_run_id id;
+
+	return cf_run_id_of(topic, target->profile->topicPrefix, &id) && id.index >= FIRST_INDEX;
+}
+
 static void add_files(json_t *leases)
 {
 	char dir[PATH_MAX], pattern[PATH_MAX];

@@ -31,6 +31,7 @@ void cf_lease_take(struct cf_lease *lease, const struct cf_target *target);
 void cf_lease_publish(struct cf_lease *lease);
 void cf_lease_release(struct cf_lease *lease);
 
+bool cf_is_lease(const struct cf_target *target, const char *topic);
 /* Returns a new array of the leases on this machine and among `topics`. */
 json_t *cf_leases_find(const struct cf_target *target, json_t *topics);
 /* Whether the run that has created this topic, group or transactional id is known to be dead. */

@@ -198,8 +198,8 @@ static void search_broker(struct kc_search *search, int32_t broker)
 {
 	if (version_at(search, broker, KW_API_OffsetCommit) < 0)
 		return; /* it has no groups */
-	if (search->topic && search->own && !search->is_unclaimed && version_at(search, broker, KW_API_ListGroups) < 0)
-		return; /* it cannot list them, but the topic is new or the kit's */
+	if (kc_search_is_settled(search) && version_at(search, broker, KW_API_ListGroups) < 0)
+		return;
 	const struct kw_ListGroupsResponse *listed =
 		ask(search, broker, KW_API_ListGroups, -1, &(struct kw_ListGroupsRequest){0});
 

@@ -2,14 +2,14 @@
  *
  * An earlier load may have left gigabytes, so of a large topic only both ends of each partition are read. That misses a
  * record which another producer has written in the middle of a load. On a compacted topic the next load could replace
- * such a record, so that topic is read whole. */
+ * such a record, so that topic is read whole, or refused if it is too large for that. */
 #include <string.h>
 #include <sys/param.h>
 
 #include "lib/client/configs.h"
 #include "lib/client/others/search.h"
 
-enum { TOPIC_END_BYTES = 32 << 20, LEAST_END_BYTES = 64 << 10, FETCH_BYTES = 1 << 20 };
+enum { TOPIC_END_BYTES = 32 << 20, LEAST_END_BYTES = 64 << 10, FETCH_BYTES = 1 << 20, MAX_READ_BYTES = 1 << 30 };
 enum { LATEST = -1, EARLIEST = -2, LIST_OFFSETS_VERSION = 3, FIRST_FETCH_VERSION = 4, LAST_FETCH_VERSION = 12 };
 
 struct reader {
@@ -17,6 +17,7 @@ struct reader {
 	const struct kw_MetadataResponse_MetadataResponseTopic *topic;
 	int64_t *starts, *ends; /* of each partition; -1 until they are listed */
 	int64_t end_bytes;	/* to read at each end of a partition */
+	int64_t read_bytes;
 	int32_t partition;
 	int64_t position;
 };
@@ -123,6 +124,9 @@ static int64_t fetch(struct reader *reader)
 		check_batches(reader, &response->responses.v->partitions.v->records);
 		bytes = response->responses.v->partitions.v->records.n;
 	}
+	reader->read_bytes += bytes;
+	if (reader->end_bytes == INT64_MAX && reader->read_bytes > MAX_READ_BYTES)
+		kt_fail(search.err, KT_EUSAGE, "it is compacted, and too large to check for others' records");
 	if (response && reader->position == from && response->throttleTimeMs <= 0)
 		kt_fail(search.err, KT_EUSAGE, "it has unreadable records at offset %lld of partition %d",
 			(long long)from, (int)reader->partition);
@@ -143,11 +147,11 @@ static void read_partition(struct reader *reader, int64_t start, int64_t end)
 		fetch(reader);
 }
 
-static bool may_be_compacted(struct kc_search *search)
+static bool is_compacted(struct kc_search *search)
 {
 	const char *policy = kc_topic_config(search->cluster, search->topic, "cleanup.policy", &search->arena);
 
-	return !policy || strstr(policy, "compact");
+	return policy && strstr(policy, "compact");
 }
 
 void kc_search_records(struct kc_search *search, const struct kw_MetadataResponse_MetadataResponseTopic *topic)
@@ -165,7 +169,7 @@ void kc_search_records(struct kc_search *search, const struct kw_MetadataRespons
 	}
 	memset(reader.starts, -1, 2 * (size_t)n * sizeof *reader.starts);
 	reader.ends = reader.starts + n;
-	reader.end_bytes = may_be_compacted(search) ? INT64_MAX : MAX(TOPIC_END_BYTES / n, LEAST_END_BYTES);
+	reader.end_bytes = is_compacted(search) ? INT64_MAX : MAX(TOPIC_END_BYTES / n, LEAST_END_BYTES);
 	for (int32_t i = 0; i < n && !search->err->code; i++) {
 		int32_t p = reader.partition = topic->partitions.v[i].partitionIndex;
 

@@ -14,6 +14,12 @@ struct kc_search {
 	struct kt_err *err;
 };
 
+/* Whether the topic is new or has the kit's records, so that groups which cannot be seen are no reason to refuse it. */
+static inline bool kc_search_is_settled(const struct kc_search *search)
+{
+	return search->topic && search->own && !search->is_unclaimed;
+}
+
 /* Returns a response without an error, in the arena; or NULL. After any error, it sends nothing. */
 const void *kc_search_ask(struct kc_search *search, struct kc_request request);
 bool kc_search_owns_name(struct kc_search *search, struct kw_str name);
