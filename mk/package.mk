@@ -24,6 +24,7 @@ install: $(BINS) $(LIB_A) $(MANPAGES)
 	install -m 644 $(LIB_A) $(DESTDIR)$(PREFIX)/lib/
 	for pc in kassay kassay-wire; do sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' \
 		-e 's|@LIBS@|$(LIB_LIBS)|' fixtures/packages/$$pc.pc.in > $(DESTDIR)$(PREFIX)/lib/pkgconfig/$$pc.pc || exit; done
+	rm -rf $(DESTDIR)$(PREFIX)/share/kassay/java/kassay # the agent is compiled from all that is there
 	cp -r $(DATA_DIRS) $(DESTDIR)$(PREFIX)/share/kassay/
 	sed -i 's|"fixtures/|"$(PREFIX)/share/kassay/|' $(DESTDIR)$(PREFIX)/share/kassay/scenarios/*.json
 	install -D -t $(DESTDIR)$(PREFIX)/share/kassay/scripts fixtures/scripts/certificates.sh

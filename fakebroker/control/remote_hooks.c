@@ -371,13 +371,14 @@ void fb_post_hooks_sync(const struct fb_ask *ask, const char *rest, struct fb_an
 	struct fb_remote_hooks *hooks = hooks_of(ask->cluster);
 	struct kt_err err = {0};
 	struct kt_obj obj;
-	bool is_last = false;
+	bool is_last = false, hurries = false;
 
 	(void)rest;
 	if (!require(hooks->has_validators || hooks->has_observers, "hooks", answer) ||
 	    !fb_open_body(ask, &obj, &err, answer))
 		return;
 	kt_obj_bool(&obj, "last", &is_last);
+	kt_obj_bool(&obj, "hurry", &hurries);
 	if (kt_obj_done(&obj)) {
 		fb_answer_err(answer, &err);
 		return;
@@ -385,7 +386,7 @@ void fb_post_hooks_sync(const struct fb_ask *ask, const char *rest, struct fb_an
 	hooks->sync = (struct fb_sync){.stage = FB_SYNC_RECEIVING, .is_last = is_last};
 	if (is_last)
 		hooks->validates_due = hooks->has_validators;
-	fb_barrier_set(ask->cluster->server, is_last);
+	fb_barrier_set(ask->cluster->server, is_last || hurries);
 	answer->json = json_object();
 }
 

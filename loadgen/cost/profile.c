@@ -1,4 +1,5 @@
 /* The calls are timed first and sampled afterwards, because sampling slows them. */
+#include "lib/validators/options.h"
 #include "loadgen/cost/profile.h"
 
 #include <math.h>
@@ -38,10 +39,32 @@ static json_t *call_agent(struct lg_ruler *ruler, const char *command, struct kt
 	return response;
 }
 
+/* The broker may run other plugins, and so may A. Returns those that only B has, or else all of B's. */
+static const char *measured_classes(const struct lg_cost_spec *spec, struct kw_buf *only_b)
+{
+	char of_a[PATH_MAX], of_b[PATH_MAX];
+
+	for (const char *b = spec->b.classes; kv_list_next(&b, of_b, sizeof of_b) > 0;) {
+		bool is_in_a = false;
+
+		for (const char *a = spec->a.classes; !is_in_a && kv_list_next(&a, of_a, sizeof of_a) > 0;)
+			is_in_a = strcmp(of_a, of_b) == 0;
+		if (!is_in_a) {
+			kw_put(only_b, of_b, strlen(of_b));
+			kw_put_u8(only_b, ',');
+		}
+	}
+	if (only_b->n == 0 || only_b->failed)
+		return spec->b.classes;
+	only_b->p[only_b->n - 1] = '\0';
+	return (const char *)only_b->p;
+}
+
 static int start_profiler(struct lg_ruler *ruler, bool with_stacks, struct kt_err *err)
 {
 	const char *hook = ruler->target->what == LG_SWITCH_OBSERVER ? "observer" : "validator";
-	const char *classes = ruler->spec->b.classes; /* The broker may run other plugins, in A too. */
+	struct kw_buf only_b = {0};
+	const char *classes = measured_classes(ruler->spec, &only_b);
 
 	if (ruler->target->control) {
 		json_t *body = json_pack("{s:s, s:s, s:b}", "hook", hook, "classes", classes, "stacks", with_stacks);
@@ -58,6 +81,7 @@ static int start_profiler(struct lg_ruler *ruler, bool with_stacks, struct kt_er
 			kt_fail(err, KT_ENOMEM, "out of memory");
 		json_decref(command);
 	}
+	kw_buf_fini(&only_b);
 	return err->code;
 }
 

@@ -10,6 +10,9 @@
     <dependency>
       <groupId>kassay</groupId><artifactId>kassay-plugin-api</artifactId><version>0.9.0</version><scope>provided</scope>
     </dependency>
+    <dependency><!-- The helper has its own Gson, so your project may have any version, or none. -->
+      <groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.8.9</version><scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>kassay</groupId><artifactId>fakebroker-junit</artifactId><version>0.9.0</version><scope>test</scope>
     </dependency>
