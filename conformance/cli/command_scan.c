@@ -58,7 +58,7 @@ static const struct kt_opt options[] = {
 	       "start, as an incident file for 'fakebroker --incident'"),
 	KT_RISKY_FLAG(0, "keep-names", &given.keep_names,
 		      "do not mask the names of the topic, JSON members and headers, or type headers, in an incident "
-		      "of valid records"),
+		      "of valid records; nor JSON words in capitals, which may be enums"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
 

@@ -1,5 +1,7 @@
 #include "conformance/inspect/value.h"
 
+#include <string.h>
+
 #include "lib/payload/json.h"
 
 struct outcome {
@@ -43,6 +45,17 @@ static bool is_plain_json(const struct kp_catalog *catalog, struct kw_slice text
 	       (*text.p == '{' || kp_json_check(text.p, text.n, NULL));
 }
 
+/* Whether it has one of the members in which the kit's files hold records or frames. */
+static bool mentions_bytes(struct kw_slice text)
+{
+	static const char *const members[] = {"\"batches\"", "\"hex\"", "\"requestHex\""};
+
+	for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+		if (memmem(text.p, text.n, members[i], strlen(members[i])))
+			return true;
+	return false;
+}
+
 static int has_batch(void *arg, int32_t partition, struct kw_slice records)
 {
 	(void)arg;
@@ -66,8 +79,16 @@ void cf_input_try_value(struct cf_input *input, struct cf_inspector *inspector, 
 	struct kw_objects read = {0};
 	struct kp_result result;
 
-	if (!catalog || input->kind != CF_IN_OBJECTS || !input->stream.at_end || value.n == 0 || value.n > INT32_MAX ||
-	    input->errors.has_levels || (err->code && !is_unidentified) || has_records(&input->objects))
+	if (!catalog || !input->stream.at_end || value.n == 0 || value.n > INT32_MAX)
+		return;
+	/* A value may have a member such as "title", which makes it look like one of the kit's files, or a damaged one.
+	 */
+	bool is_lookalike = (input->kind == CF_IN_DOCUMENT || err->code == KT_ESYNTAX) &&
+			    is_plain_json(catalog, value) && !mentions_bytes(value);
+
+	is_unidentified |= is_lookalike;
+	if ((input->kind != CF_IN_OBJECTS && !is_lookalike) || input->errors.has_levels ||
+	    (err->code && !is_unidentified) || has_records(&input->objects))
 		return;
 	if (!is_plain_json(catalog, value))
 		value = kw_read_whole(&read, value, &(struct kw_bytes_test){is_valid, inspector});

@@ -59,7 +59,8 @@ json_t *cf_offer_record(const struct cf_offer *offer, char letter)
 			 "headers", headers, "repeat", copies(offer, letter));
 }
 
-/* A rule on keys or headers decides which ones a record may have, so a request must not add its own. */
+/* A rule on keys or headers decides which ones a record may have, so a request must not add its own to a record
+ * that they make valid or invalid. */
 static bool has_rule_on(const struct cf_rule *rule, const char *part)
 {
 	for (size_t i = 0; i < rule->invalid.n; i++)
@@ -86,7 +87,7 @@ static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *re
 
 		if (!rule->key && !has_rule_on(rule, "key"))
 			json_object_set(record, "key", json_object_get(request, "key"));
-		if (!has_rule_on(rule, "headers"))
+		if (*letters == 'i' ? !json_object_get(offer->invalid->with, "headers") : !has_rule_on(rule, "headers"))
 			json_array_append(json_object_get(record, "headers"), json_object_get(request, "header"));
 		json_array_append_new(cf_array_member(batch, "records"), record);
 	}

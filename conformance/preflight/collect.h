@@ -23,7 +23,7 @@ bool cf_collect_knows(const struct cf_collector *collector, struct kw_str name);
 
 /* The steps, in their order. A node or topic that cannot be read is recorded in the snapshot, and is no error. */
 
-/* KT_EABSENT if the brokers are not Apache Kafka. */
+/* KT_EUSAGE if the brokers are not Apache Kafka. */
 int cf_collect_brokers(struct cf_collector *collector, struct kt_err *err);
 /* Fails only if the cluster does not list its topics. */
 int cf_collect_topics(struct cf_collector *collector, struct kt_err *err);

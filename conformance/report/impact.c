@@ -190,7 +190,9 @@ static json_t *consequence_of(json_t *failed)
 	const char *api = row == failed ? cf_row_api(row) : cf_text(row, "api");
 	const char *const placeholders[][2] = {
 		{"{api}", kw_api_key(api) >= 0 ? api : "the request"},
-		{"{error}", kw_error_name((int)cf_integer(row, "errorCode", 0))},
+		{"{error}", cf_integer(row, "errorCode", 0) || cf_row_kind(row) != CF_KIND_REJECTED
+				    ? kw_error_name((int)cf_integer(row, "errorCode", 0))
+				    : "an error"},
 		{"{field}", *cf_text(row, "field") ? cf_text(row, "field") : "its result"},
 	};
 	char text[TEXT_SIZE] = "";

@@ -91,6 +91,17 @@ static int port_of(struct kw_str entry)
 	return fb_parse_long(text, 0, UINT16_MAX, &port) ? (int)port : 0;
 }
 
+static bool names_loopback(const char *address, struct kw_str entry)
+{
+	const char *end = memrchr(entry.s, ':', (size_t)entry.n);
+	bool has_brackets = end > address && *address == '[';
+	char host[KT_HOST_MAX];
+
+	snprintf(host, sizeof host, "%.*s", end > address ? (int)(end - address) - 2 * has_brackets : 0,
+		 address + has_brackets);
+	return kt_is_loopback(host);
+}
+
 static int read_name(struct fb_auth *auth, const struct fb_configs *configs, int32_t node, size_t index,
 		     struct kw_arena *arena, struct kt_err *err)
 {
@@ -108,6 +119,7 @@ static int read_name(struct fb_auth *auth, const struct fb_configs *configs, int
 				       "listeners: each entry must be NAME://HOST:PORT, where NAME has 1 to %d bytes",
 				       (int)sizeof auth->name - 1);
 		auth->port = port_of(entry);
+		auth->names_loopback = names_loopback(end + strlen("://"), entry);
 		snprintf(auth->name, sizeof auth->name, "%.*s", name.n, name.s);
 		return 0;
 	}

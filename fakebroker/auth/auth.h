@@ -38,6 +38,7 @@ struct fb_advertised {
 struct fb_auth {
 	char name[64];               /* of the listener */
 	int port;                    /* as configured, then as bound */
+	bool names_loopback;         /* as the host of its entry */
 	struct fb_advertised advertised; /* guarded by the cluster's lock */
 	enum fb_protocol protocol;
 	SSL_CTX *tls;                /* or NULL */

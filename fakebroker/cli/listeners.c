@@ -176,12 +176,18 @@ static bool authenticates(const struct fb_auth *listener)
 	return fb_auth_has_sasl(listener) || (listener->needs_certificate && listener->has_truststore);
 }
 
-/* NULL if every client must log in. */
+/* Listeners follow --host. But a common layout has a login for other hosts, and a port without one for this host. */
+static bool stays_on_loopback(const struct fb_node *node, const struct fb_auth *listener)
+{
+	return listener->names_loopback && !authenticates(listener) && authenticates(&node->listeners[0]);
+}
+
+/* NULL if every client of another host must log in. */
 static const struct fb_auth *find_open_listener(const struct fb_cluster *cluster)
 {
 	for (const struct fb_node *node = cluster->nodes; !node->controller && !node->vacant; node++)
 		for (size_t i = 0; i < node->nlisteners; i++)
-			if (!authenticates(&node->listeners[i]))
+			if (!authenticates(&node->listeners[i]) && !stays_on_loopback(node, &node->listeners[i]))
 				return &node->listeners[i];
 	return NULL;
 }
@@ -244,12 +250,16 @@ static int open_first(struct fb_cluster *cluster, struct fb_node *node, const st
 static int open_further(struct fb_cluster *cluster, struct fb_node *node, struct fb_auth *listener,
 			const struct fb_settings *settings, struct kt_err *err)
 {
+	bool is_local = stays_on_loopback(node, listener) && !kt_is_loopback(settings->host);
+	const char *host = is_local ? "127.0.0.1" : settings->host;
 	int port = settings->port ? listener->port : 0, rc;
 
+	if (is_local && !*listener->advertised.host)
+		snprintf(listener->advertised.host, sizeof listener->advertised.host, "%s", host);
 	if (port && port != settings->control_port &&
-	    fb_server_listen(cluster->server, settings->host, port, node, &listener->port, NULL) == 0)
+	    fb_server_listen(cluster->server, host, port, node, &listener->port, NULL) == 0)
 		return 0;
-	rc = fb_server_listen(cluster->server, settings->host, 0, node, &listener->port, err);
+	rc = fb_server_listen(cluster->server, host, 0, node, &listener->port, err);
 	if (rc == 0 && port)
 		fb_log_line(KASSAY_WARN,
 			    "node %d: port %d is in use or unavailable, so listener %s uses port %d instead", node->id,

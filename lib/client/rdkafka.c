@@ -48,7 +48,8 @@ rd_kafka_t *kc_rd_new(rd_kafka_type_t type, rd_kafka_conf_t *conf, struct kt_err
 
 	if (!rk) {
 		rd_kafka_conf_destroy(conf);
-		kt_fail(err, KT_EUSAGE, "librdkafka: %s", text);
+		kt_fail(err, rd_kafka_last_error() == RD_KAFKA_RESP_ERR__CRIT_SYS_RESOURCE ? KT_ESYS : KT_EUSAGE,
+			"librdkafka: %s", text);
 		return NULL;
 	}
 	/* Fails, harmlessly, for a client without a token to refresh. */

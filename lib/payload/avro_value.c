@@ -16,6 +16,7 @@ struct walk {
 	struct kp_visitor *visitor;
 	struct kp_fault *fault;
 	bool logical, tolerant;
+	int passed; /* invalid enums and booleans */
 };
 
 #define FAIL(walk, path, p, ...) (kp_fail((walk)->fault, path, (size_t)((p) - (walk)->start), __VA_ARGS__), NULL)
@@ -34,6 +35,11 @@ static const uint8_t *check_value(struct walk *walk, const struct kp_avro *type,
 static bool skims(const struct walk *walk)
 {
 	return walk->visitor && walk->visitor->skims;
+}
+
+static bool passes_fault(struct walk *walk)
+{
+	return skims(walk) && walk->passed++ < KP_MAX_SKIMS;
 }
 
 /* ---- scalars ---- */
@@ -92,7 +98,7 @@ static const uint8_t *check_fixed(struct walk *walk, enum kp_avro_kind kind, int
 {
 	if (n > walk->end - p)
 		return FAIL(walk, path, p, "the data ends after %td of %" PRId64 " bytes", walk->end - p, n);
-	if (kind == KP_AVRO_BOOLEAN && *p > 1 && !walk->tolerant && !skims(walk))
+	if (kind == KP_AVRO_BOOLEAN && *p > 1 && !walk->tolerant && !passes_fault(walk))
 		return FAIL_AS(KP_ODD, walk, path, p, "a boolean is 0x%02x, but must be 0 or 1", *p);
 	if (walk->visitor)
 		emit_fixed(walk, kind, path, p, (size_t)n);
@@ -127,7 +133,7 @@ static const uint8_t *check_enum(struct walk *walk, const struct kp_avro *type, 
 	const uint8_t *next = read_index(walk, type, path, p, &symbol);
 
 	if (!next)
-		return skims(walk) ? read_long(walk, path, p, &symbol) : NULL;
+		return p < walk->end && *p < 0x80 && passes_fault(walk) ? p + 1 : NULL;
 	if (type->members[symbol].type)
 		return check_value(walk, type->members[symbol].type, path, p);
 	EMIT(walk, path, .kind = KP_SYMBOL, .symbol = type->members[symbol].name);

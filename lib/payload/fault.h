@@ -72,6 +72,10 @@ struct kp_event {
 	const char *symbol;
 };
 
+/* Of the invalid enums and booleans that a walk passes. More show data of another type, which must not stay unmasked.
+ */
+enum { KP_MAX_SKIMS = 2 };
+
 /* Receives the parts of a binary payload in wire order, up to the first fault. */
 struct kp_visitor {
 	void (*visit)(struct kp_visitor *self, const struct kp_event *event);

@@ -46,21 +46,28 @@ struct collector {
 	struct kp_masker *masker;
 	const uint8_t *reached;
 	const uint8_t *out_of_range; /* an Avro number that its logical type rejects, or NULL */
+	int kept_enums;
 };
+
+/* A fix may add the member of an enum that the schema lacks. Many or large numbers are rather data of another type. */
+static bool keeps_enum(struct collector *collector, const struct kp_event *event)
+{
+	return event->is_enum && !collector->masker->aliases && event->n == 1 && collector->kept_enums++ < KP_MAX_SKIMS;
+}
 
 static void collect(struct kp_visitor *visitor, const struct kp_event *event)
 {
 	struct collector *collector = (struct collector *)visitor;
 	bool is_text = event->kind == KP_STRING || event->kind == KP_MAP_KEY;
 
-	if (!event->p || event->kind == KP_BOOLEAN)
+	if (!event->p || (event->kind == KP_BOOLEAN && *event->p <= 1))
 		return;
 	if (event->kind == KP_UNPARSED)
 		add_opaque(collector->masker, event->p > collector->reached ? event->p : collector->reached,
 			   event->p + event->n);
 	else if (event->kind == KP_VARINT && event->p == collector->out_of_range)
 		collector->masker->kept++;
-	else if (!event->is_enum)
+	else if (!keeps_enum(collector, event))
 		add(collector->masker, is_text ? TEXT : event->kind == KP_VARINT ? VARINT : ZEROS, event->p, event->n);
 	collector->reached = event->p + event->n;
 }
@@ -68,7 +75,7 @@ static void collect(struct kp_visitor *visitor, const struct kp_event *event)
 /* A consumer that has been fixed reads on behind the fault, so the fields there must stay intact. */
 static void add_binary(struct kp_masker *masker, const struct kp_type *type, const uint8_t *p, size_t n)
 {
-	struct collector collector = {{collect, true}, masker, p, NULL};
+	struct collector collector = {{collect, true}, masker, p, NULL, 0};
 	struct kp_type lenient = *type;
 	struct kp_fault fault;
 
@@ -84,6 +91,7 @@ struct json_text {
 	const struct kp_schema *schema; /* may be NULL */
 	const uint8_t *start;
 	uint8_t *roles;	   /* enum kp_json_role, by offset; NULL without a schema */
+	bool hides_keys;   /* the schema may have maps, but the text cannot be parsed to find their keys */
 	bool is_described; /* the schema has the name of the member that is being read */
 };
 
@@ -116,7 +124,10 @@ static bool is_symbol(const uint8_t *p, size_t n, bool any_case)
 
 static void add_json_name(struct kp_masker *masker, struct json_text *text, const uint8_t *p, size_t n)
 {
-	bool is_map_key = role_of(text, p) == KP_JSON_MAP_KEY;
+	size_t sign = n > 0 && (*p == '@' || *p == '$');
+	/* An undeclared name may be a field of the consumer's class, if it looks like one. */
+	bool is_map_key = role_of(text, p) == KP_JSON_MAP_KEY || text->hides_keys ||
+			  (text->schema && !is_symbol(p + sign, n - sign, true));
 
 	text->is_described = is_map_key;
 	if (is_declared(text->schema, p, n))
@@ -130,12 +141,14 @@ static void add_json_name(struct kp_masker *masker, struct json_text *text, cons
 }
 
 /* A typed consumer needs its enums. The schema lists them, except for the new member that a fix will add. Where no
- * schema says anything, a word in capitals is taken for one, which misses other spellings and keeps some names. */
+ * schema says anything, a word in capitals may be one, but also a surname or a password, so the user must ask for it.
+ */
 static void add_json_value(struct kp_masker *masker, const struct json_text *text, const uint8_t *p, size_t n)
 {
 	bool is_unlisted = role_of(text, p) == KP_JSON_UNLISTED;
+	bool may_be_enum = (is_unlisted || !text->is_described) && is_symbol(p, n, is_unlisted);
 
-	if (!masker->aliases && (is_unlisted || !text->is_described) && is_symbol(p, n, is_unlisted))
+	if (may_be_enum && !masker->aliases && (is_unlisted || masker->keeps_capitals))
 		return;
 	add(masker, JSON_TEXT, p, n);
 	masker->has_undescribed |= !text->is_described;
@@ -172,10 +185,21 @@ static bool is_literal(const uint8_t *p, size_t n)
 	return false;
 }
 
+static bool may_have_maps(const struct kp_schema *schema)
+{
+	static const char *const keywords[] = {"\"additionalProperties\"", "\"patternProperties\""};
+
+	for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++)
+		if (is_declared(schema, (const uint8_t *)keywords[i] + 1, strlen(keywords[i]) - 2))
+			return true;
+	return false;
+}
+
 /* Goes by characters and not by the grammar, so that invalid JSON is masked too. */
 static void add_json(struct kp_masker *masker, const struct kp_schema *schema, const uint8_t *p, const uint8_t *end)
 {
-	struct json_text text = {schema, p, schema && p < end ? calloc((size_t)(end - p), 1) : NULL, false};
+	struct json_text text = {schema, p, schema && p < end ? calloc((size_t)(end - p), 1) : NULL,
+				 may_have_maps(schema) && !kp_json_check(p, (size_t)(end - p), NULL), false};
 
 	masker->failed |= schema && p < end && !text.roles;
 	if (text.roles)

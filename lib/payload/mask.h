@@ -15,6 +15,7 @@ struct kp_masker {
 	bool (*unchanged)(void *arg); /* whether the verdict is still the original one */
 	void *arg;
 	json_t *aliases;      /* NULL keeps names; otherwise the caller's object, which is empty at first */
+	bool keeps_capitals;  /* JSON words in capitals that no schema describes */
 	size_t kept;	      /* values of which a part had to stay; adds up over records */
 	bool kept_names;      /* JSON had member names that no schema has, which may be data */
 	bool kept_envelopes;  /* the schemas in Kafka Connect's envelopes, with their default values */
@@ -27,7 +28,7 @@ struct kp_masker {
 };
 
 /* Adds a payload. type may be NULL. The structure of JSON stays, and so do the strings that its schema has.
- * Without aliases, all member names stay but the keys of a map, and so do words that are probably enums. */
+ * Without aliases, all member names stay but the keys of a map, and so does the value that an enum rejects. */
 void kp_mask_add(struct kp_masker *masker, const struct kp_type *type, uint8_t *p, size_t n);
 /* Masks what was added, and forgets it. False without memory, or if it would take too many checks of `size` bytes. */
 bool kp_mask_apply(struct kp_masker *masker, size_t size);

@@ -75,11 +75,12 @@ static const struct kt_cli cli = {
 		"\n"
 		"loadgen fetch -b localhost:9092 -t load --from latest --duration 30",
 	.common = "bootstrap-server command-config topic from engine rate duration out",
-	.exits = {"no record is corrupt, missing or duplicated", "a record is corrupt, or the broker returned an error",
+	.exits = {"no record is corrupt; with the rdkafka engine, none is missing or duplicated either",
+		  "a record is corrupt, or the broker returned an error",
 		  "invalid usage, an unknown topic, or the output directory cannot be used",
 		  "the cluster cannot be reached",
-		  "records are missing or duplicated, no record was read, the run was interrupted, a partition was "
-		  "not read to its end, or a request was not sent"},
+		  "records are missing or duplicated, none of loadgen's was read, the run was interrupted, a partition "
+		  "was not read to its end, or a request was not sent"},
 };
 
 /* ---- where to begin and to end ---- */
@@ -256,10 +257,14 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 		       totals.foreign);
 	report_quota(lg_reader_throttled(reader));
 	complete = complete && !totals.trouble;
-	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete && totals.records > 0), err))
-		return KT_EXIT_USAGE;
+	bool has_checked = totals.records > totals.foreign;
+
+	if (write_result(lg_fetch_json(reader, plan.bootstrap, seconds, complete && has_checked), err))
+		return kt_exit_of(err);
 	return conclude(totals.corrupt + totals.bad_batches > 0 || totals.out_of_range, complete,
-			totals.records == 0 ? nothing_read(ranges, n) : sequence_doubt(lg_reader_streams(reader)));
+			totals.records == 0 ? nothing_read(ranges, n)
+			: !has_checked      ? "no record is loadgen's, so none was checked"
+					    : sequence_doubt(lg_reader_streams(reader)));
 }
 
 static int run_reader(const struct lg_range *ranges, int32_t n, struct kt_err *err)

@@ -7,7 +7,7 @@
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
 
-enum { HTTP_OK = 200 };
+enum { HTTP_OK = 200, HTTP_BAD_REQUEST = 400 };
 
 int lg_control_find(const char *bootstrap, const struct kc_login *login, struct kw_arena *arena, const char **url,
 		    struct kt_err *err)
@@ -45,7 +45,8 @@ json_t *lg_control_call(const char *control, const char *method, const char *pat
 	if (json && status == HTTP_OK)
 		return json;
 	why = json_string_value(json_object_get(json, "error"));
-	kt_fail(err, KT_EPEER, "the control API returned HTTP status %d for %s %s: %s", status, method, path,
+	kt_fail(err, status == HTTP_BAD_REQUEST ? KT_EUSAGE : KT_EPEER,
+		"the control API returned HTTP status %d for %s %s: %s", status, method, path,
 		why ? why : "no reason given");
 	json_decref(json);
 	return NULL;

@@ -192,7 +192,6 @@ struct lg_switcher {
 	const struct lg_cost_target *target;
 	struct lg_blocks *blocks;    /* whose leader and topic are changed */
 	char broker[16];             /* the leader's id */
-	bool skips_metrics;          /* in the calls to a fakebroker's control API */
 	bool changed;
 	struct lg_in_force before;   /* of a fakebroker; the options of an earlier PUT cannot be read */
 	struct lg_properties saved;  /* the configs that are altered, with their earlier values */

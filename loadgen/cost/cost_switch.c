@@ -6,6 +6,7 @@
 
 #include "lib/text/secret.h"
 #include "lib/validators/options.h"
+#include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
 #include "loadgen/cost/cost.h"
@@ -17,6 +18,7 @@
 #define OBSERVERS "observer.class.name"
 #define KEEP "observer.keep"
 #define AGENT_STATUS "kit.agent.status"
+/* Collecting an observer's metrics after every slice would take the broker longer than the slice does. */
 #define WITHOUT_METRICS "/v1/observer?metrics=0"
 
 /* ---- observers ---- */
@@ -88,8 +90,7 @@ static int take_observers(json_t *brokers, struct lg_in_force *state, struct kt_
 static int call_observer(const struct lg_switcher *switcher, const json_t *body, struct lg_in_force *now,
 			 struct kt_err *err)
 {
-	const char *path = switcher->skips_metrics ? WITHOUT_METRICS : "/v1/observer";
-	json_t *brokers = lg_control_call(switcher->target->control, body ? "PUT" : "GET", path, body, err);
+	json_t *brokers = lg_control_call(switcher->target->control, body ? "PUT" : "GET", WITHOUT_METRICS, body, err);
 
 	if (brokers)
 		take_observers(brokers, now, err);
@@ -135,6 +136,8 @@ static int alter(struct lg_blocks *blocks, struct lg_resource resource, struct l
 		return err->code;
 	snprintf(what, sizeof what, "%s=%s", changes.v->name, changes.v->value ? changes.v->value : "");
 	lg_rejected(what, alteration.code, alteration.message, err);
+	if (alteration.code == KW_ERR_INVALID_CONFIG)
+		err->code = KT_EUSAGE;
 	lg_hide_secrets(err->text, sizeof err->text, &changes);
 	return err->code;
 }
@@ -339,18 +342,6 @@ static struct lg_resource altered_resource(const struct lg_switcher *switcher)
 	return switcher->target->what == LG_SWITCH_VALIDATOR ? topic_of(switcher->blocks) : broker_of(switcher);
 }
 
-/* Collecting an observer's metrics after every slice would take the broker longer than the slice does. A fakebroker
- * before 0.4.0 rejects the parameter that prevents it. */
-static int save_fakebroker_observer(struct lg_switcher *switcher, struct kt_err *err)
-{
-	switcher->skips_metrics = true;
-	if (call_observer(switcher, NULL, &switcher->before, err) != KT_EPEER)
-		return err->code;
-	kt_err_init(err);
-	switcher->skips_metrics = false;
-	return call_observer(switcher, NULL, &switcher->before, err);
-}
-
 int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *target, struct lg_blocks *blocks,
 		     const struct lg_variant *b, struct kt_err *err)
 {
@@ -365,7 +356,7 @@ int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *
 	if (target->what == LG_SWITCH_VALIDATOR)
 		validator_configs(b, &switcher->arena, &switcher->saved, err);
 	else if (target->control)
-		save_fakebroker_observer(switcher, err);
+		call_observer(switcher, NULL, &switcher->before, err);
 	else if (read_agent(switcher, &switcher->before, err) == 0)
 		lg_properties_cut(&switcher->arena, of_agent, 2, &switcher->saved, err);
 	if (err->code || switcher->saved.n == 0)

@@ -9,7 +9,7 @@ static const char *kind_of(const struct lg_ruler *ruler)
 	return ruler->target->what == LG_SWITCH_OBSERVER ? "observer" : "validator";
 }
 
-static void ask_agent(struct lg_ruler *ruler, int code, struct kt_err *cause)
+static void ask_agent(struct lg_ruler *ruler, struct kt_err *cause)
 {
 	json_t *status = lg_agent_status(&ruler->switcher, &(struct kt_err){0});
 	const json_t *errors = json_object_get(status, "pluginErrors");
@@ -20,7 +20,7 @@ static void ask_agent(struct lg_ruler *ruler, int code, struct kt_err *cause)
 		kt_fail(cause, KT_EPLUGIN, "no verdict: the %s failed: %s; the stack trace is in %s", kind_of(ruler),
 			lg_string(errors, "last"), *log ? log : "the broker's log");
 	else if (is_new)
-		kt_fail(cause, code, "cannot install the %s: %s", kind_of(ruler), lg_string(errors, "last"));
+		kt_fail(cause, KT_EUSAGE, "cannot install the %s: %s", kind_of(ruler), lg_string(errors, "last"));
 	json_decref(status);
 }
 
@@ -63,11 +63,11 @@ void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err)
 	if (ruler->target->control && call_failed)
 		ask_fakebroker(ruler, &cause);
 	if (!ruler->target->control && (call_failed || ruler->sides[LG_B].requests == 0))
-		ask_agent(ruler, err->code, &cause);
+		ask_agent(ruler, &cause);
 	if (rejected)
 		kt_fail(&cause, err->code,
 			"%s; give records that the validator accepts, "
-			"with --payload-file, --key or --header",
+			"with --payload-file, --key-file or --header",
 			err->text);
 	if (cause.code)
 		*err = cause;

@@ -351,10 +351,12 @@ static json_t *masking_text(const struct writer *writer)
 		"partly unmasked, to satisfy a schema "
 		"or preserve the defect.%s%s",
 		cf_payloads_active(writer->payloads.payloads) ? "The topic name, schemas" : "Schemas", writer->kept,
-		writer->payloads.masker.kept_names
+		!writer->payloads.masker.kept_names ? ""
+		: writer->payloads.masker.keeps_capitals
 			? " Where no schema describes JSON, member names and words in capitals are not masked, and may "
 			  "contain sensitive data."
-			: "",
+			: " Where no schema describes JSON, member names are not masked and may contain sensitive "
+			  "data.",
 		writer->payloads.masker.kept_envelopes
 			? " The schemas in Kafka Connect's envelopes, with their default values, are not masked."
 			: "");
@@ -394,6 +396,7 @@ static void choose_masking(struct writer *writer, enum cf_masking masking)
 	bool keeps_topic;
 
 	*payloads = (struct cf_payload_mask){.origin = &excerpt->origin,
+					     .masker.keeps_capitals = masking == CF_KEEP_NAMES,
 					     .has_poison = has_poison(excerpt),
 					     .has_ids = collect_schemas(excerpt, NULL)};
 	if (is_checked ||
@@ -426,10 +429,11 @@ static json_t *members_of(struct writer *writer)
 static void warn_of_limits(const struct kp_masker *masker)
 {
 	if (masker->has_undescribed)
-		fputs("conformance: note: JSON strings that no schema describes are masked, except for words in "
-		      "capitals; if the consumer reads one as an enum, list its members in --schema, or give "
-		      "--no-mask\n",
-		      stderr);
+		fprintf(stderr,
+			"conformance: note: JSON strings that no schema describes are masked%s; if the consumer reads "
+			"one as an enum, list its members in --schema, or give %s\n",
+			masker->keeps_capitals ? ", except for words in capitals" : "",
+			masker->keeps_capitals ? "--no-mask" : "--keep-names for words in capitals");
 	if (masker->has_opaque)
 		fputs("conformance: note: bytes that could not be parsed are masked; to test a fix that decodes them, "
 		      "give --no-mask\n",
@@ -457,7 +461,7 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	if (excerpt->offset >= 0 && (writer.result.faults == 0 || !excerpt->is_invalid))
 		snprintf(writer.result.first, sizeof writer.result.first, "%s around offset %lld",
 			 writer.result.faults ? "Batches" : "Valid batches", (long long)excerpt->offset);
-	if (!err->code && writer.payloads.masker.kept_names && !cf_payloads_active(excerpt->payloads))
+	if (!err->code && writer.payloads.masker.kept_names)
 		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
 		      "contain sensitive data\n",
 		      stderr);

@@ -31,6 +31,9 @@ value 1 '{"id": "1"}' --schema "$json"
 says 'id: expected an integer'
 value 1 '{"id": 1' --schema "$json"
 says 'the text ends'
+value 0 '{"id": 1, "title": "a", "steps": []}' --schema "$json"
+echo '{"id": 1, "title": "a' >"$dir/value.json"
+expect 1 'a cut value in a .json file' "$build/conformance" inspect "$dir/value.json" --schema "$json"
 
 converted='probably converted to text'
 value 0 06efbfbd02 --schema "$avro"

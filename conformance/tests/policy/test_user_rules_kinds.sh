@@ -163,6 +163,11 @@ header='"record.validator.classes": "HeaderPattern", "record.validator.HeaderPat
 	"record.validator.HeaderPattern.pattern": "^v$"'
 policy 0 'a rule on a header' '"records": [{'"$keyed"', "topicConfig": {'"$header"'},
 	"invalidWith": [{"headers": {"h": "other"}}]}]' --only='*.'{invalid,valid,position,key-and-header} --strict
+echo '{' >"$dir/cut.txt"
+policy 1 'an invalid value beside it' '"records": [{'"$keyed"', "topicConfig": {'"$header"'}, "invalid": "cut.txt",
+	"invalidWith": [{"headers": {"h": "other"}}]}]' --only '*.key-and-header'
+check 'also gets a further header' control_holds 'requests?api=Produce&limit=20' \
+	'any(.. | .headers? | arrays; map(.key) == ["h", "kassay"])'
 policy 1 'rules that are not enforced' '"records": [{'"$keyed"',
 	"invalidWith": [{"key": null}, {"headers": {}}, {"headers": {"h": null}}]}]' --only '*.invalid'
 holds "$result" '.policy.samples | length == 3 and all(test("invalidWith [123]. is stored"))'

@@ -30,5 +30,8 @@ open_ports() {
 }
 equal 'without a login, all ports follow --host' "$(open_ports)" '1 2 3'
 equal "with one, only the broker's does" "$(open_ports "${login[@]}")" 1
-equal 'and the control API, if it has a token' "$(open_ports "${login[@]}" --control-token t)" '1 3'
+mixed=listeners=SASL_PLAINTEXT://:1,PLAINTEXT:/
+equal 'not one without a login that names loopback' "$(open_ports "${login[@]}" --set $mixed/127.0.0.1:4)" 1
+equal 'but one that does not opens all' "$(open_ports "${login[@]}" --set $mixed/:4)" '1 2 3 4'
+equal 'the control API opens with a token' "$(open_ports "${login[@]}" --control-token t)" '1 3'
 finish

@@ -76,7 +76,7 @@ static int check_record(void *arg, int32_t index, const struct kw_item *record)
 	    (own->has_record && own->has_record(own->arg, record)))
 		return 0;
 	return kt_fail(reader->search->err, KT_EUSAGE,
-		       "it has records that the kit did not write, such as offset %lld of partition %d",
+		       "it has another producer's records, such as offset %lld of partition %d",
 		       (long long)record->offset, (int)reader->partition);
 }
 

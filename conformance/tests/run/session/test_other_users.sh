@@ -63,7 +63,7 @@ start --port 0 --upstream "$real" || exit 1
 for _ in 1 2; do expect 1 'a topic with the samples of earlier runs' "$c" "${policy[@]}" -b "$bootstrap"; done
 echo 'k:{"a": 2}' | kcat -b "$real" -P -t samples -K:
 expect 2 "and with a user's record" "$c" "${policy[@]}" -b "$bootstrap"
-says 'records that the kit did not write.*--shared-topic'
+says "another producer's records.*--shared-topic"
 expect 1 'which the option permits' "$c" "${policy[@]}" -b "$bootstrap" --shared-topic
 
 # ---- a broker that the run starts ----
