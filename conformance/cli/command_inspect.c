@@ -86,7 +86,7 @@ static const struct kt_opt options[] = {
 		 "describe what a consumer fetches at this offset; --to-incident then saves that instead"),
 	KT_INT(0, "partition", "N", &given.excerpt.only_partition, 0, INT32_MAX, "partition of the batch at --offset"),
 	KT_RISKY_FLAG(0, "keep-names", &given.keep_names,
-		"do not mask type headers, words in capitals, or the names of JSON members and headers, in an incident"),
+		"do not mask type headers, words in capitals, or names of JSON members and headers, in an incident"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask,
 		"write the original bytes to the incident file, instead of masking user data such as keys and values"),
 	KT_END
