@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/security/scram.h"
+#include "lib/text/base64.h"
 
 static struct ks_scram client, server;
 
@@ -38,6 +39,51 @@ static void both_sides_verify_each_other(void **state)
 	}
 }
 
+#define CLIENT_NONCE "rOprNGfwEbeRWgbNEkqO"
+#define SERVER_NONCE "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0"
+#define SALT "W22ZaJ0SNY7soEsUEjb6gQ=="
+
+/* The example of RFC 7677, section 3. */
+static void the_messages_are_those_of_the_rfc(void **state)
+{
+	struct ks_scram_credential *stored = &server.credential;
+
+	(void)state;
+	client = (struct ks_scram){.credential.hash = KS_SHA_256, .nonce = CLIENT_NONCE};
+	server = (struct ks_scram){.credential = {KS_SHA_256, 4096}, .nonce = SERVER_NONCE};
+	stored->nsalt = (size_t)kt_base64_decode(SALT, strlen(SALT), stored->salt);
+	ks_scram_set_password(stored, "pencil");
+	assert_int_equal(ks_scram_client_first(&client, "user", "", NULL), 0);
+	assert_string_equal(client.out, "n,,n=user,r=" CLIENT_NONCE);
+	assert_int_equal(ks_scram_server_user(&server, client.out, NULL), 0);
+	assert_int_equal(ks_scram_server_first(&server, NULL), 0);
+	assert_string_equal(server.out, "r=" CLIENT_NONCE SERVER_NONCE ",s=" SALT ",i=4096");
+	assert_int_equal(ks_scram_client_final(&client, server.out, "pencil", NULL), 0);
+	assert_string_equal(client.out,
+			    "c=biws,r=" CLIENT_NONCE SERVER_NONCE ",p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=");
+	assert_int_equal(ks_scram_server_final(&server, client.out, NULL), 0);
+	assert_string_equal(server.out, "v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=");
+	assert_int_equal(ks_scram_client_verify(&client, server.out, NULL), 0);
+}
+
+/* The proof is right, so only the comparison of the nonces can reject it. */
+static void the_server_rejects_another_nonce(void **state)
+{
+	(void)state;
+	prove(KS_SHA_256, "user", "pencil");
+	server.nonce[strlen(server.nonce) - 1] ^= 1;
+	assert_int_equal(ks_scram_server_final(&server, client.out, NULL), KT_EPEER);
+}
+
+static void the_server_rejects_a_login_for_another_user(void **state)
+{
+	(void)state;
+	assert_int_equal(ks_scram_init(&server, KS_SHA_256, NULL), 0);
+	assert_int_equal(ks_scram_server_user(&server, "n,a=admin,n=user,r=ours", NULL), KT_EPEER);
+	assert_int_equal(ks_scram_init(&server, KS_SHA_256, NULL), 0);
+	assert_int_equal(ks_scram_server_user(&server, "n,a=user,n=user,r=ours", NULL), 0);
+}
+
 static void a_proof_cannot_be_replayed(void **state)
 {
 	struct ks_scram earlier;
@@ -65,6 +111,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(both_sides_verify_each_other),
+		cmocka_unit_test(the_messages_are_those_of_the_rfc),
+		cmocka_unit_test(the_server_rejects_another_nonce),
+		cmocka_unit_test(the_server_rejects_a_login_for_another_user),
 		cmocka_unit_test(a_proof_cannot_be_replayed),
 		cmocka_unit_test(the_client_rejects_weak_challenges),
 	};
