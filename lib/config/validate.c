@@ -76,6 +76,8 @@ bool fb_is_unlimited(const char *config, int64_t value)
 
 	if (strcmp(name, "local.retention.ms") == 0 || strcmp(name, "local.retention.bytes") == 0)
 		return value == -1;
+	if (strncmp(name, "metadata.max.", strlen("metadata.max.")) == 0)
+		name += strlen("metadata.max.");
 	return value < 0 && (strcmp(name, "retention.ms") == 0 || strcmp(name, "retention.bytes") == 0 ||
 			     strcmp(name, "retention.minutes") == 0 || strcmp(name, "retention.hours") == 0);
 }

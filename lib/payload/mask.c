@@ -127,7 +127,7 @@ static void add_json_name(struct kp_masker *masker, struct json_text *text, cons
 	size_t sign = n > 0 && (*p == '@' || *p == '$');
 	/* An undeclared name may be a field of the consumer's class, if it looks like one. */
 	bool is_map_key = role_of(text, p) == KP_JSON_MAP_KEY || text->hides_keys ||
-			  (text->schema && !is_symbol(p + sign, n - sign, true));
+			  (!masker->keeps_capitals && !is_symbol(p + sign, n - sign, true));
 
 	text->is_described = is_map_key;
 	if (is_declared(text->schema, p, n))
@@ -148,9 +148,12 @@ static void add_json_value(struct kp_masker *masker, const struct json_text *tex
 	bool is_unlisted = role_of(text, p) == KP_JSON_UNLISTED;
 	bool may_be_enum = (is_unlisted || !text->is_described) && is_symbol(p, n, is_unlisted);
 
-	if (may_be_enum && !masker->aliases && (is_unlisted || masker->keeps_capitals))
+	if (may_be_enum && !masker->aliases && (is_unlisted || masker->keeps_capitals)) {
+		masker->kept_unlisted |= is_unlisted;
 		return;
+	}
 	add(masker, JSON_TEXT, p, n);
+	masker->has_opaque |= memchr(p, '"', n) != NULL; /* as in JSON that was encoded twice */
 	masker->has_undescribed |= !text->is_described;
 }
 
@@ -213,8 +216,10 @@ static void add_json(struct kp_masker *masker, const struct kp_schema *schema, c
 
 		while (numeric < n && p[numeric] && strchr("0123456789+-.eE", p[numeric]))
 			numeric++;
-		if (!is_literal(p, n) && !(role_of(&text, p) == KP_JSON_UNLISTED && is_symbol(p, n, true)))
+		if (!is_literal(p, n) && !(role_of(&text, p) == KP_JSON_UNLISTED && is_symbol(p, n, true))) {
 			add(masker, numeric == n ? DIGITS : TEXT, p, n);
+			masker->has_opaque |= numeric < n;
+		}
 		p = n > 0 ? p + n : *p == '"' ? add_json_string(masker, &text, p + 1, end) : p + 1;
 	}
 	free(text.roles);
@@ -418,6 +423,18 @@ static void spell_alias(const struct kp_masked *name, size_t alias)
 	}
 }
 
+/* Of ISO 8601, such as PT30M. */
+static bool is_duration(const uint8_t *p, size_t n)
+{
+	size_t at = n > 0 && *p == '-';
+
+	if (n < at + 3 || p[at] != 'P' || (!isdigit(p[at + 1]) && !isdigit(p[at + 2])) || isdigit(p[n - 1]))
+		return false;
+	while (++at < n && p[at] && strchr("0123456789.YMWDTHS", p[at]))
+		continue;
+	return at == n;
+}
+
 /* Consumers parse addresses, times and URLs in JSON strings, so their punctuation stays, and digits stay digits. */
 static void mask_keeping_shape(const struct kp_masked *value, size_t at)
 {
@@ -426,13 +443,13 @@ static void mask_keeping_shape(const struct kp_masked *value, size_t at)
 	for (size_t i = 0; at == 0 && i < sizeof schemes / sizeof *schemes; i++)
 		if (value->n >= strlen(schemes[i]) && memcmp(value->p, schemes[i], strlen(schemes[i])) == 0)
 			at = strlen(schemes[i]);
-	while (at < value->n) {
+	for (bool keeps_letters = is_duration(value->p, value->n); at < value->n;) {
 		uint8_t c = value->p[at];
 
 		if (isdigit(c))
 			value->p[at++] = '1';
 		else
-			at += c && strchr("@.:/+-=", c) ? 1 : mask_unit(value, at);
+			at += keeps_letters || (c && strchr("@.:/+-=", c)) ? 1 : mask_unit(value, at);
 	}
 }
 

@@ -18,6 +18,7 @@ struct kp_masker {
 	bool keeps_capitals;  /* JSON words in capitals that no schema describes */
 	size_t kept;	      /* values of which a part had to stay; adds up over records */
 	bool kept_names;      /* JSON had member names that no schema has, which may be data */
+	bool kept_unlisted;   /* a JSON word that its enum rejects */
 	bool kept_envelopes;  /* the schemas in Kafka Connect's envelopes, with their default values */
 	bool has_opaque;      /* bytes that could not be parsed were masked, and with them any structure */
 	bool has_undescribed; /* JSON strings that no schema describes were masked, and may have been enums */

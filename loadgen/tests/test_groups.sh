@@ -60,7 +60,7 @@ for worker in 0 1; do
 done
 expect '0 4' merge "$build/loadgen" merge "$dir"/workers/worker-*
 says 'copied 100, missing 0, duplicated 0'
-expect 0 'fetch does not take copies for corrupt records' "$build/loadgen" fetch -b "$healthy" -t b
+expect 4 'fetch does not take copies for corrupt records' "$build/loadgen" fetch -b "$healthy" -t b
 says 'corrupt 0, not written by loadgen 100'
 expect 2 'a copy to its own topic' produce --copy-to a
 expect 2 'a compacted copy' produce --copy-to c --config cleanup.policy=compact

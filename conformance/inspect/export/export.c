@@ -434,6 +434,10 @@ static void warn_of_limits(const struct kp_masker *masker)
 			"one as an enum, list its members in --schema, or give %s\n",
 			masker->keeps_capitals ? ", except for words in capitals" : "",
 			masker->keeps_capitals ? "--no-mask" : "--keep-names for words in capitals");
+	if (masker->kept_unlisted)
+		fputs("conformance: warning: a word that an enum rejects is not masked, so that a fix can accept it; "
+		      "`conformance inspect` shows it in the incident file\n",
+		      stderr);
 	if (masker->has_opaque)
 		fputs("conformance: note: bytes that could not be parsed are masked; to test a fix that decodes them, "
 		      "give --no-mask\n",
