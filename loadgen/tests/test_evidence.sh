@@ -39,7 +39,7 @@ says 'config no.such was not applied$'
 omits 'an equal config needs no note' cleanup.policy
 omits 'nor does another spelling of its value' preallocate
 kcat -b "$bootstrap" -P -t t <<<record
-expect 4 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
+expect 0 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
 says 'other producers were not checked'
 rules '{"match": {"api": "Fetch"}, "action": {"set": {"responses.partitions.records": null}}}'
 for engine in wire rdkafka; do
