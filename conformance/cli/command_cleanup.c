@@ -276,8 +276,8 @@ static int clean(const struct cf_target *target)
 		printf("\nACLs were not checked, so those of a run with --grant-acls may remain: %s",
 		       cleanup.acls_unlisted.text);
 	if (cleanup.kept)
-		printf("\n%zu more were kept, because their run is not known to be dead. A run's lease expires %d "
-		       "minutes after its end; --force removes them now, also those without a lease",
+		printf("\n%zu more were kept, because their run is not known to be dead. The lease of a killed run "
+		       "expires after %d minutes; --force removes them now, also those without a lease",
 		       cleanup.kept, CF_LEASE_MINUTES + 1);
 	putchar('\n');
 	if (!cleanup.failed && !given.dry_run)

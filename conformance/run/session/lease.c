@@ -116,7 +116,7 @@ void cf_lease_release(struct cf_lease *lease)
 	}
 	bool stays = lease->target->limits->has_leftovers && !lease->target->is_own;
 
-	if (!stays && lease->topic && cf_leftover_delete_topic(lease->target, lease->topic, &err))
+	if (lease->topic && cf_leftover_delete_topic(lease->target, lease->topic, &err))
 		fprintf(cf_notice(), "conformance: warning: %s\n", err.text);
 	if (lease->file && !stays && !err.code)
 		unlink(lease->path);

@@ -38,6 +38,12 @@ expect 1 'so nothing is left' has_topic kassay-
 expect 0 'a run that ends' "$c" run -b "$proxy" --only offsets.store.none
 expect 1 'takes its lease away' has_topic kassay-
 equal 'and its file' "$(ls "$XDG_STATE_HOME/kassay/runs")" ''
+rules '{"match": {"api": "DeleteGroups"}, "action": {"error": "GROUP_AUTHORIZATION_FAILED"}}'
+expect '0 4' 'a run that cannot delete its group' "$c" run -b "$proxy" --only offsets.store.overwrite
+expect 1 'leaves no lease on the cluster' has_topic kassay-
+rules
+expect 0 'but its machine knows that it has ended' cleanup
+says '^group +kassay-'
 
 for topic in "$(lease 10000 -2)" "kassay-$(run_name 10003)-1" "$(lease 20000 10)" "kassay-$(run_name 20003)-1" \
 	"kassay-$(run_name 30003)-1"; do
