@@ -300,7 +300,8 @@ bool kp_avro_check(const struct kp_avro *type, unsigned flags, const uint8_t *p,
 			    visitor,
 			    fault,
 			    flags & KP_AVRO_LOGICAL,
-			    flags & KP_AVRO_TOLERANT};
+			    flags & KP_AVRO_TOLERANT,
+			    0};
 	const uint8_t *end = check_value(&walk, type, &(struct kp_path){.index = -1}, p);
 
 	if (!end || end == walk.end || walk.tolerant)

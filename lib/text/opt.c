@@ -355,7 +355,7 @@ int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, st
 	return rc;
 }
 
-enum kt_exit kt_exit_of(const struct kt_err *err)
+int kt_exit_of(const struct kt_err *err)
 {
 	switch (err->code) {
 	case KT_OK:

@@ -45,7 +45,7 @@ enum kt_exit {
 };
 
 /* The exit code of a command that ends with this error; KT_EXIT_OK without one. */
-enum kt_exit kt_exit_of(const struct kt_err *err);
+int kt_exit_of(const struct kt_err *err);
 
 enum kt_opt_type {
 	KT_OPT_END, KT_OPT_GROUP, KT_OPT_FLAG, KT_OPT_STR, KT_OPT_INT, KT_OPT_INT64, KT_OPT_REAL, KT_OPT_CHOICE,

@@ -50,7 +50,7 @@ static void the_messages_are_those_of_the_rfc(void **state)
 
 	(void)state;
 	client = (struct ks_scram){.credential.hash = KS_SHA_256, .nonce = CLIENT_NONCE};
-	server = (struct ks_scram){.credential = {KS_SHA_256, 4096}, .nonce = SERVER_NONCE};
+	server = (struct ks_scram){.credential = {.hash = KS_SHA_256, .iterations = 4096}, .nonce = SERVER_NONCE};
 	stored->nsalt = (size_t)kt_base64_decode(SALT, strlen(SALT), stored->salt);
 	ks_scram_set_password(stored, "pencil");
 	assert_int_equal(ks_scram_client_first(&client, "user", "", NULL), 0);
