@@ -2,9 +2,9 @@
 
 GO ?= go
 
-RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-old-releases check-proposals \
+RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check-old-releases check-proposals check-others \
 	check-pairs check-many-faults 'check-policy SEED=1' check-upgrade 'check-restarts SEED=1' check-captures check-next-steps check-bundle \
-	check-debian check-races check-others \
+	check-debian check-races \
 	'check-address THOROUGH=1' 'check-kafka SKIP_HANGS=1 DIFF_SEEDS=1 KAFKA_VERSIONS=4.4.0' check-schema \
 	'fuzz-smoke SEED=1' tidy
 

@@ -97,7 +97,7 @@ in_force observer "$traffic"
 measures 'doses, put back' cost --scenario "$dir/dose.json" "${one[@]}" --switch observer
 in_force observer "$traffic"
 echo '{"topic": "back", "b": {"classes": "SlowObserver", "options": {"SlowObserver.us": "x"}}}' >"$dir/option.json"
-expect 3 'an error' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
+expect 2 'an error' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
 in_force observer "$traffic"
 "$build/loadgen" cost --scenario "$dir/slow.json" "${one[@]}" --quads 100000 --switch observer --margin 2% >"$dir/log" \
 	2>&1 &
@@ -170,19 +170,19 @@ echo '{"topic": "x", "quad": 5}' >"$dir/wrong.json"
 expect 2 'a misspelt member' cost --scenario "$dir/wrong.json" "${one[@]}" --switch observer --margin 2%
 says 'quads'
 echo '{"b": {"classes": "NoSuchObserver"}}' >"$dir/none.json"
-expect 3 'an observer that is not there' cost --scenario "$dir/none.json" "${one[@]}" --switch observer --margin 2%
+expect 2 'an observer that is not there' cost --scenario "$dir/none.json" "${one[@]}" --switch observer --margin 2%
 says 'the control API returned HTTP status 400 for PUT /v1/observer\?metrics=0: .*NoSuchObserver'
 echo '{"b": {"classes": "SlowObserver", "options": {"SlowObserver.usec": "5"}}}' >"$dir/option.json"
-expect 3 'a misspelt option' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
+expect 2 'a misspelt option' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
 says "'SlowObserver.usec' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"
 echo '{"b": {"classes": "SlowObserver", "options": {"us": "100"}}}' >"$dir/option.json"
-expect 3 'an option without its observer' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
+expect 2 'an option without its observer' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
 says "'us' is not an option of 'SlowObserver', did you mean 'SlowObserver.us'"
 echo '{"b": {"classes": "RequiredHeader", "mode": "queued"}}' >"$dir/option.json"
 expect 2 'a mode of a validator' cost --scenario "$dir/option.json" "${one[@]}" --switch validator --margin 2%
 says 'can be set only for observers'
 echo '{"b": {"classes": "TrafficObserver"}}' >"$dir/observer.json"
-expect 3 'an observer among the validators' cost --scenario "$dir/observer.json" "${one[@]}" --switch validator \
+expect 2 'an observer among the validators' cost --scenario "$dir/observer.json" "${one[@]}" --switch validator \
 	--margin 2%
 says "record.validator.classes=TrafficObserver: INVALID_CONFIG \\(40\\): no validator 'TrafficObserver'"
 says 'that class is an observer'
