@@ -90,7 +90,7 @@ static void levels_change_as_by_update_features(void **state)
 	post("/v1/events", "{'upgrade': {'level': '4.2-IV0', 'validateOnly': true}}");
 	assert_int_equal(get_num("/v1/status", "metadataVersion"), 27);
 	post("/v1/events", "{'upgrade': {'level': 28}}");
-	json = control(400, "POST", "/v1/events", "{'upgrade': {'level': 27}}");
+	json = control(409, "POST", "/v1/events", "{'upgrade': {'level': 27}}");
 	assert_non_null(strstr(str_at(json, "error"), "already at level 28"));
 	post("/v1/events", "{'downgrade': {'level': '4.1'}}");
 	assert_int_equal(get_num("/v1/status", "metadataVersion"), 27);
