@@ -4,9 +4,6 @@
 
 #include <stdbool.h>
 
-/* As `api`: what clients do in most APIs. Releases up to 0.6.0 went by that alone. */
-enum { CF_ANY_API = -1 };
-
 /* Whether clients retry, rejoin their group or give up after the code `got`, as they would after the right one. */
 bool cf_clients_react_alike(int api, int right, int got);
 /* The client that fails on this code in this API, although the code is retriable in others; or NULL. */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "conformance/base/clients.h"
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
 #include "conformance/report/proposals.h"
@@ -9,28 +10,7 @@
 #include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
 
-enum { NEWEST = INT16_MAX, TEXT_SIZE = 400, NCLIENTS = 4 };
-
-static const char *const clients[NCLIENTS] = {"Java", "franz-go", "librdkafka", "Sarama"};
-
-/* The newest version that each of `clients` sends with its defaults: Java 4.4, franz-go 1.22, librdkafka 2.16 and
- * Sarama 1.62. A client chooses the lower of this and the broker's newest. Other APIs count as used in every version.
- */
-static const struct {
-	int api, newest[NCLIENTS];
-} preferences[] = {
-	{KW_API_Produce, {NEWEST, NEWEST, 10, 9}},	  {KW_API_Fetch, {NEWEST, NEWEST, 16, 12}},
-	{KW_API_ListOffsets, {NEWEST, NEWEST, 7, 6}},	  {KW_API_Metadata, {NEWEST, NEWEST, 13, 11}},
-	{KW_API_OffsetCommit, {NEWEST, NEWEST, 9, 8}},	  {KW_API_OffsetFetch, {NEWEST, NEWEST, 9, 7}},
-	{KW_API_FindCoordinator, {NEWEST, NEWEST, 2, 3}}, {KW_API_JoinGroup, {NEWEST, NEWEST, 5, 7}},
-	{KW_API_Heartbeat, {NEWEST, NEWEST, 3, 4}},	  {KW_API_LeaveGroup, {NEWEST, NEWEST, 1, 4}},
-	{KW_API_SyncGroup, {NEWEST, NEWEST, 3, 5}},	  {KW_API_DescribeGroups, {NEWEST, NEWEST, 4, 5}},
-	{KW_API_ListGroups, {NEWEST, NEWEST, 5, 4}},	  {KW_API_CreateTopics, {NEWEST, NEWEST, 4, 7}},
-	{KW_API_DeleteTopics, {NEWEST, NEWEST, 1, 6}},	  {KW_API_InitProducerId, {NEWEST, NEWEST, 4, 4}},
-	{KW_API_AddPartitionsToTxn, {3, 3, 0, 3}},	  {KW_API_AddOffsetsToTxn, {NEWEST, NEWEST, 0, 3}},
-	{KW_API_EndTxn, {NEWEST, NEWEST, 1, 3}},	  {KW_API_TxnOffsetCommit, {NEWEST, NEWEST, 3, 3}},
-	{KW_API_DescribeConfigs, {NEWEST, NEWEST, 1, 4}},
-};
+enum { TEXT_SIZE = 400, NCLIENTS = CF_KNOWN_CLIENTS };
 
 /* How the clients stand to the version in a row or a step. */
 struct usage {
@@ -46,17 +26,17 @@ static struct usage usage_of(json_t *exchange, json_t *apis)
 	json_int_t offered = json_integer_value(json_array_get(json_object_get(apis, api), 1));
 	struct usage usage = {.is_newest = true};
 
-	for (size_t i = 0; version >= 0 && i < sizeof preferences / sizeof *preferences; i++) {
-		if (preferences[i].api != kw_api_key(api))
-			continue;
-		if (offered > kw_request(preferences[i].api)->versions.max)
-			offered = kw_request(preferences[i].api)->versions.max;
-		usage.is_newest = version >= offered || version >= preferences[i].newest[0];
-		usage.is_outdated = !usage.is_newest;
-		for (unsigned k = 0; k < NCLIENTS; k++) {
-			usage.choosers |= version == preferences[i].newest[k] ? 1U << k : 0;
-			usage.is_outdated &= version < preferences[i].newest[k];
-		}
+	int key = kw_api_key(api);
+
+	if (version < 0 || cf_client_version(CF_CLIENT_JAVA, key, 0) < 0)
+		return usage;
+	if (offered > kw_request(key)->versions.max)
+		offered = kw_request(key)->versions.max;
+	usage.is_newest = version >= offered || version >= cf_client_version(CF_CLIENT_JAVA, key, 0);
+	usage.is_outdated = !usage.is_newest;
+	for (unsigned k = 0; k < NCLIENTS; k++) {
+		usage.choosers |= version == cf_client_version(k, key, 0) ? 1U << k : 0;
+		usage.is_outdated &= version < cf_client_version(k, key, 0);
 	}
 	return usage;
 }
@@ -93,8 +73,8 @@ static json_t *clients_above(json_t *row)
 	json_t *names = json_array();
 
 	for (int k = 0; json_array_size(spared) > 0 && k < NCLIENTS; k++)
-		if (!cf_mentions(spared, clients[k]))
-			json_array_append_new(names, json_string(clients[k]));
+		if (!cf_mentions(spared, cf_client_names[k]))
+			json_array_append_new(names, json_string(cf_client_names[k]));
 	json_decref(spared);
 	return names;
 }
@@ -116,8 +96,9 @@ static json_t *clients_of(json_t *row, json_t *apis)
 		usage = usage_of(cf_row_decisive_step(row), apis);
 	names = json_array();
 	for (unsigned k = 0; k < NCLIENTS; k++)
-		if (by_kind ? strstr(by_kind, clients[k]) != NULL : !usage.is_newest && (usage.choosers & 1U << k))
-			json_array_append_new(names, json_string(clients[k]));
+		if (by_kind ? strstr(by_kind, cf_client_names[k]) != NULL
+			    : !usage.is_newest && (usage.choosers & 1U << k))
+			json_array_append_new(names, json_string(cf_client_names[k]));
 	return names;
 }
 
@@ -125,10 +106,9 @@ json_t *cf_clients_before(const char *api, json_int_t oldest)
 {
 	json_t *names = json_array();
 
-	for (size_t i = 0; i < sizeof preferences / sizeof *preferences; i++)
-		for (int k = 0; k < NCLIENTS; k++)
-			if (preferences[i].api == kw_api_key(api) && preferences[i].newest[k] < oldest)
-				json_array_append_new(names, json_string(clients[k]));
+	for (int k = 0; k < NCLIENTS; k++)
+		if (cf_client_version(k, kw_api_key(api), 0) >= 0 && cf_client_version(k, kw_api_key(api), 0) < oldest)
+			json_array_append_new(names, json_string(cf_client_names[k]));
 	return names;
 }
 

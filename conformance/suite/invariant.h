@@ -27,7 +27,6 @@ struct cf_invariant {
 	enum cf_kind kind;	       /* of a violation; CF_KIND_NONE for a wrong value */
 	const char *field;	       /* that is wrong, if it is always the same; or NULL */
 	const char *workflow, *client; /* that a violation breaks, or NULL */
-	bool is_new;		       /* releases up to 0.6.0 did not check it */
 	void (*check_fetch)(const struct cf_fetch *fetch, struct kt_err *why); /* in place of `check` */
 };
 

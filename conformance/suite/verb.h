@@ -47,7 +47,6 @@ struct cf_outcome {
 	json_t *at;           /* string: the path of subject in body, if it was selected by one */
 	json_t *evidence;     /* object: request, response, what was found out on the way */
 	enum cf_kind kind;    /* of the failure that the verb reports with KT_EWRONG, if it knows more than that */
-	enum cf_kind former_kind;    /* that an earlier release gave to that failure, if it differs */
 	enum cf_obstacle obstacle;   /* that explains the verb's error, if only the verb can tell */
 	char field[100];      /* that is wrong in that case, or "" */
 	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */

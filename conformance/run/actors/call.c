@@ -51,7 +51,6 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 	json_decref(out->subject);
 	out->subject = subject;
 	out->kind = call->kind;
-	out->former_kind = call->former_kind;
 	out->obstacle = call->obstacle;
 	snprintf(out->field, sizeof out->field, "%s", call->field);
 	out->answered = true;

@@ -26,7 +26,6 @@ struct cf_call {
 	bool is_misled;		   /* the last response came from the wrong broker, with an error that is no redirect */
 	bool has_timed_out;	   /* the last request got no response, and its connection stayed open */
 	enum cf_kind kind;	   /* of the violation that ended the step */
-	enum cf_kind former_kind;  /* that an earlier release gave to it, if it differs */
 	enum cf_obstacle obstacle; /* that explains why the step has ended, if only the actor can tell */
 	char field[sizeof((struct cf_outcome *)0)->field]; /* a copy, because the name may belong to a response */
 };

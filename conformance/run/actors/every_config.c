@@ -273,7 +273,6 @@ static void report_wrong_source(struct sweep *sweep)
 	cf_problems_fail_call(&sweep->problems, call, "%s; the values are in effect, but their configSource is wrong",
 			      cf_text(sweep->problems.worst, "reason"));
 	snprintf(call->field, sizeof call->field, "configs");
-	call->former_kind = CF_KIND_STATE_LOST;
 }
 
 static void await_values(struct sweep *sweep, json_t *expected, bool only_set, const char *change)

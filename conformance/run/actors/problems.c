@@ -32,7 +32,7 @@ void cf_problems_resume(struct cf_call *call)
 {
 	kt_err_init(call->err);
 	call->error = 0;
-	call->kind = call->former_kind = CF_KIND_NONE;
+	call->kind = CF_KIND_NONE;
 }
 
 json_t *cf_problems_add(struct cf_problems *problems, const struct cf_call *call, struct cf_problem problem)

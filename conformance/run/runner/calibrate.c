@@ -237,8 +237,6 @@ static json_t *failed_row(const struct cf_target *target, json_t *id, const char
 						       cf_clean_json(reason)));
 	json_decref(step);
 	cf_row_set_kind(row, kind);
-	if (kind == CF_KIND_TRAILING_BYTES)
-		json_object_set_new(row, "formerKind", json_string(cf_kinds[CF_KIND_UNREADABLE].code));
 	cf_policy(row, target->profile, false);
 	return cf_redact_take(cf_hide_others_take(row, target));
 }

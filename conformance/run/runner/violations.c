@@ -89,8 +89,6 @@ static void add_failure(const struct listing *listing, const struct cf_invariant
 					      : invariant->field ? invariant->field
 								 : invariant->id + strlen(CF_INVARIANTS "."),
 					      "workflow", invariant->workflow));
-	if (invariant->is_new)
-		json_object_set_new(row, "formerKind", json_string(cf_kinds[CF_KIND_TOLERATED].code));
 	if (invariant->client)
 		json_object_set_new(row, "clients", json_pack("[s]", invariant->client));
 	cf_policy(row, listing->profile, false);

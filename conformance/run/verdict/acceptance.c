@@ -74,9 +74,6 @@ void cf_qualify_acceptance(struct cf_run *run, const struct cf_outcome *out, str
 	const struct cf_case *cas = run->instance->cas;
 	json_t *named = json_object_get(out->subject, "wrongKinds");
 
-	/* Up to 0.6.0, no run failed for a grid of rules, or for a row of the table of offsets. */
-	if (j->verdict == CF_FAIL && (json_object_get(out->subject, "cells") || strstr(cas->id, "offsets.invalid.")))
-		j->former_kind = CF_KIND_TOLERATED;
 	if (j->verdict != CF_FAIL || cf_case_level(cas) != CF_SHOULD || !is_acceptance(cas->family, j->kind))
 		return;
 	if (cf_traits_set_config(&cas->traits, "compression.type") &&

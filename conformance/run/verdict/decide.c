@@ -175,7 +175,6 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 	if (cf_is_broker_fault(err->code)) {
 		j.verdict = CF_FAIL;
 		j.kind = out->kind ? out->kind : CF_KIND_UNREADABLE;
-		j.former_kind = out->former_kind;
 	}
 	if (j.verdict == CF_FAIL || j.verdict == CF_UNSUPPORTED)
 		snprintf(j.field, sizeof j.field, "%s", out->field);
@@ -241,20 +240,13 @@ void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struc
 		snprintf(j->when, sizeof j->when, "when a config is illegal at that metadata.version");
 	}
 	j->found_as = j->kind;
-	/* Release 0.8.0 gave these the case's kind too. */
-	if (is_beside_subject(step, j, consequence))
-		j->former_kind = consequence;
-	else if (consequence && is_replaceable(j, consequence))
+	if (consequence && !is_beside_subject(step, j, consequence) && is_replaceable(j, consequence))
 		j->kind = consequence;
 	/* Where a broker may differ from Kafka, only the ledger can tell that data is wrong. */
 	if (cf_case_level(cas) >= CF_MAY && cf_kind_is_wrong_data(j->kind) && step->verb->need_expect)
 		j->kind = j->kind == CF_KIND_INVALID_RECORDS && strcmp(j->field, "errorCode") == 0
 				  ? CF_KIND_ACCEPTED
 				  : CF_KIND_WRONG_VALUE;
-	if (j->found_as == CF_KIND_INVALID_RECORDS && !cf_kind_is_wrong_data(j->kind))
-		j->former_kind = j->found_as;
-	if (j->kind == CF_KIND_STATE_LOST && !cf_instance_bounce(run->instance))
-		j->former_kind = CF_KIND_WRONG_STATE;
 	/* A resource that the broker has not served shows no data. */
 	if (j->resource_error && cf_kind_is_wrong_data(j->kind)) {
 		j->kind = j->found_as = CF_KIND_REJECTED;
@@ -331,8 +323,6 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "errorCode", json_integer(j->error));
 	if (cf_shows_damaged_records(j))
 		json_object_set_new(result, "damagedRecords", json_true());
-	if (j->former_kind && j->former_kind != j->kind)
-		json_object_set_new(result, "formerKind", json_string(cf_kinds[j->former_kind].code));
 	if (j->completed && j->verdict == CF_FAIL)
 		json_object_set_new(result, "completed", json_true());
 	if (*j->when)

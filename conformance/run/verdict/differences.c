@@ -61,23 +61,12 @@ static void blame_loss(struct cf_run *run, struct cf_judgement *j)
 	json_array_foreach (run->findings, i, finding) {
 		if (cf_row_kind(finding) != CF_KIND_LOST)
 			continue;
-		if (j->kind == CF_KIND_INVALID_RECORDS && !j->former_kind)
-			j->former_kind = j->kind;
 		j->verdict = CF_FAIL;
 		j->kind = j->found_as = CF_KIND_LOST;
 		j->obstacle = CF_NO_OBSTACLE;
 		snprintf(j->reason + used, sizeof j->reason - used, "%s%s", used ? "; " : "",
 			 cf_text(finding, "reason"));
 	}
-}
-
-static bool has_seen_all(const struct cf_ledgers *ledgers)
-{
-	for (const struct cf_partition_ledger *entry = ledgers->partitions; entry; entry = entry->next)
-		for (size_t i = 0; i < entry->ledger.nwrites; i++)
-			if (entry->ledger.writes[i].state == CF_ACKNOWLEDGED && !entry->ledger.writes[i].was_seen)
-				return false;
-	return ledgers->has_acknowledged;
 }
 
 static bool is_retry(const struct cf_ledger *ledger, size_t index)
@@ -120,7 +109,6 @@ static void check_retry(struct cf_run *run, const struct cf_step *step, struct c
 	if (found->verdict != CF_FAIL || found->obstacle || !is_about_offset || found->kind == CF_KIND_ZOMBIE_WRITE ||
 	    !has_just_retried(run) || !has_one_copy(run))
 		return;
-	found->former_kind = found->kind;
 	found->kind = found->found_as = CF_KIND_RETRY_OFFSET;
 }
 
@@ -129,14 +117,11 @@ void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, struct cf
 	check_retry(run, step, found);
 	bool is_deviant = found->verdict == CF_FAIL || found->verdict == CF_PASS_LENIENT;
 	/* If the records are gone, ListOffsets is right to report too low an end. */
-	bool is_short_log = found->kind == CF_KIND_WRONG_VALUE && found->former_kind == CF_KIND_LOST;
+	bool is_short_log = found->kind == CF_KIND_WRONG_VALUE && found->is_short_log;
 
 	if (is_short_log || (is_deviant && step->verb->need_expect && run->ledgers.has_acknowledged &&
 			     found->kind != CF_KIND_UNAUTHORIZED))
 		blame_loss(run, found);
-	/* Earlier releases could tell a dropped batch by the log's end, also where the ledger cannot. */
-	if (found->kind == CF_KIND_INVALID_RECORDS && !found->former_kind && !has_seen_all(&run->ledgers))
-		found->former_kind = CF_KIND_LOST;
 	/* The case's expectations do not allow for that copy, but the ledger does, and still finds wrong data. */
 	if (found->verdict == CF_FAIL && !found->obstacle && cf_has_stored_resend(run, step))
 		found->obstacle = CF_OBSTACLE_RESEND;
@@ -285,9 +270,6 @@ static void add_ledger_findings(struct cf_step_results *results, const struct cf
 
 		j.found_as = j.kind;
 		j.by_ledger = true;
-		/* Release 0.6.0 reported a wrongly accepted batch as lost if it could not verify its CRC. */
-		if (j.kind == CF_KIND_WRONG_CRC && results->n > 0 && results->v[0].j.verdict != CF_PASS)
-			j.former_kind = CF_KIND_LOST;
 		snprintf(j.field, sizeof j.field, "%s", cf_text(finding, "field"));
 		if (is_by_ledger(finding))
 			add_result(results,

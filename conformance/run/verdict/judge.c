@@ -264,12 +264,7 @@ static void classify(struct cf_judgement *j, const struct cf_step *step, const s
 	} else {
 		j->kind = kind_of_value(step, expanded, out, why);
 	}
-	/* Releases up to 0.7.0 took that for a loss. */
-	if (is_short_log(step, expanded, out, why))
-		j->former_kind = CF_KIND_LOST;
-	/* Release 0.4.0 did not look into the elements of a list that lacks an expected one. */
-	if (why->is_error && why->field && !strstr(why->path, why->field))
-		j->former_kind = CF_KIND_WRONG_VALUE;
+	j->is_short_log = is_short_log(step, expanded, out, why);
 }
 
 /* A lenient alternative for "any other code" also fits the right code with a wrong field. Its name would mislead, so
@@ -326,8 +321,6 @@ static struct cf_judgement compare(const struct cf_step *step, json_t *expected,
 			snprintf(j.reason + strlen(j.reason), sizeof j.reason - strlen(j.reason),
 				 ", which makes clients %s rather than %s", cf_client_reaction(api, j.error),
 				 cf_client_reaction(api, right));
-			if (!code_with_other_reaction(alt, alternatives, out, CF_ANY_API))
-				j.former_kind = CF_KIND_TOLERATED;
 			continue;
 		}
 		if (frame && connection) {

@@ -10,7 +10,7 @@ struct cf_judgement {
 	char reason[1000];        /* why it is not a pass, else "" */
 	enum cf_kind kind;
 	enum cf_kind found_as;    /* the kind before the consequence that the case names has replaced it */
-	enum cf_kind former_kind; /* that an earlier release gave to the same failure, if it differs */
+	bool is_short_log; /* ListOffsets reports too low an end */
 	char field[100];          /* name of the response field that differs, without its path, or "" */
 	int error;                /* the unexpected error code, or 0 */
 	int resource_error;       /* a retriable error or a denial of the resource that differs, or 0 */

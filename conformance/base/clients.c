@@ -1,0 +1,36 @@
+#include "conformance/base/clients.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "conformance/base/protocol.h"
+
+enum { NEWEST = INT16_MAX };
+
+const char *const cf_client_names[CF_KNOWN_CLIENTS] = {"Java", "franz-go", "librdkafka", "Sarama"};
+
+/* Java 4.4, franz-go 1.22, librdkafka 2.16 and Sarama 1.62. */
+static const struct {
+	int api, newest[CF_KNOWN_CLIENTS];
+} preferences[] = {
+	{KW_API_Produce, {NEWEST, NEWEST, 10, 9}},	  {KW_API_Fetch, {NEWEST, NEWEST, 16, 12}},
+	{KW_API_ListOffsets, {NEWEST, NEWEST, 7, 6}},	  {KW_API_Metadata, {NEWEST, NEWEST, 13, 11}},
+	{KW_API_OffsetCommit, {NEWEST, NEWEST, 9, 8}},	  {KW_API_OffsetFetch, {NEWEST, NEWEST, 9, 7}},
+	{KW_API_FindCoordinator, {NEWEST, NEWEST, 2, 3}}, {KW_API_JoinGroup, {NEWEST, NEWEST, 5, 7}},
+	{KW_API_Heartbeat, {NEWEST, NEWEST, 3, 4}},	  {KW_API_LeaveGroup, {NEWEST, NEWEST, 1, 4}},
+	{KW_API_SyncGroup, {NEWEST, NEWEST, 3, 5}},	  {KW_API_DescribeGroups, {NEWEST, NEWEST, 4, 5}},
+	{KW_API_ListGroups, {NEWEST, NEWEST, 5, 4}},	  {KW_API_CreateTopics, {NEWEST, NEWEST, 4, 7}},
+	{KW_API_DeleteTopics, {NEWEST, NEWEST, 1, 6}},	  {KW_API_InitProducerId, {NEWEST, NEWEST, 4, 4}},
+	{KW_API_AddPartitionsToTxn, {3, 3, 0, 3}},	  {KW_API_AddOffsetsToTxn, {NEWEST, NEWEST, 0, 3}},
+	{KW_API_EndTxn, {NEWEST, NEWEST, 1, 3}},	  {KW_API_TxnOffsetCommit, {NEWEST, NEWEST, 3, 3}},
+	{KW_API_DescribeConfigs, {NEWEST, NEWEST, 1, 4}},
+};
+
+int cf_client_version(enum cf_known_client client, int api, int transaction_level)
+{
+	(void)transaction_level;
+	for (size_t i = 0; i < sizeof preferences / sizeof *preferences; i++)
+		if (preferences[i].api == api)
+			return preferences[i].newest[client];
+	return -1;
+}
