@@ -328,6 +328,7 @@ static void blame_element(json_t *patterns, json_t *got, struct cf_mismatch *why
 		why->is_error = inner.is_error;
 		why->wants_success = inner.wants_success;
 		why->error = inner.error;
+		why->wanted = inner.wanted;
 		return;
 	}
 }
@@ -464,6 +465,7 @@ bool cf_match_member(json_t *pattern, json_t *object, const char *name, struct c
 		why->is_error = fnmatch("*[eE]rrorCode", name, 0) == 0;
 		why->wants_success = cf_match(pattern, success, NULL);
 		why->error = (int)json_integer_value(got);
+		why->wanted = (int)json_integer_value(pattern);
 		json_decref(success);
 	}
 	return below(why, name);

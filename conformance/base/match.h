@@ -33,6 +33,7 @@ struct cf_mismatch {
 	bool is_error;        /* that member is an error code */
 	bool wants_success;   /* and 0 would have matched */
 	int error;            /* and this is its value; 0 if it is missing */
+	int wanted;           /* and this is the only code that would have matched, or 0 */
 };
 
 /* In what is matched, an object with this member fits any pattern. No response has it. */

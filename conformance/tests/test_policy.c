@@ -24,6 +24,7 @@ static void check(const char *verdict, const char *level, const char *id, const 
 	json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "id", id, "case", id, "verdict", verdict, "level",
 				level, "reason", reason, "alternative", "other way");
 
+	json_object_set_new(row, "harmless", json_boolean(strcmp(level, "should") == 0));
 	cf_policy(row, &profile, strict);
 	assert_string_equal(cf_text(row, "verdict"), wanted);
 	assert_string_equal(cf_text(row, "reason"), wanted_reason);

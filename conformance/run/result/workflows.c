@@ -12,8 +12,9 @@ bool cf_row_breaks_workflow(json_t *row)
 
 	if (!*cf_text(row, "workflow") || (verdict != CF_FAIL && verdict != CF_XFAIL))
 		return false;
-	return cf_flag(row, "crashed") || (strcmp(cf_text(row, "level"), "must") == 0 &&
-					   cf_row_verdict(cf_row_decisive_step(row)) != CF_PASS_LENIENT);
+	return cf_flag(row, "crashed") ||
+	       (strcmp(cf_text(row, "level"), "may") != 0 && strcmp(cf_text(row, "level"), "observe") != 0 &&
+		!cf_flag(row, "harmless") && cf_row_verdict(cf_row_decisive_step(row)) != CF_PASS_LENIENT);
 }
 
 #define NO_VALIDATORS "no support for record validator plugins (a proposed feature) was detected"

@@ -147,7 +147,7 @@ const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES] = {
 	[CF_BY_PROFILE] = {"profile", NULL, CF_AS_FOUND, "The profile expects a failure: `xfail`, or `xpass`"},
 	[CF_BY_STRICT] = {"strict", NULL, CF_FAIL, "The response is only tolerated, and the run has `--strict`"},
 	[CF_BY_LEVEL] = {"level", NULL, CF_AS_FOUND,
-			 "The requirement is no `must`: `pass-lenient` for a `should`, and otherwise `pass`"},
+			 "`pass-lenient` for a `should` whose failure is `harmless`, and `pass` for a lower level"},
 };
 
 static enum cf_verdict_rule weighing_rule(enum cf_verdict weighed)

@@ -268,7 +268,7 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 		capture(run, step, &out, &found);
 	if (!step->minor)
 		cf_explain_failure(run, &found);
-	cf_qualify_acceptance(run, &out, &found);
+	cf_weigh_effect(run, &out, &found);
 	j = cf_settle(found);
 	j.is_side_check |= found.verdict == CF_PASS_LENIENT && cf_is_denied(run) && !step->capture;
 	run->checked += !run->skipped && j.verdict != CF_UNSUPPORTED;

@@ -9,12 +9,6 @@
 #include "conformance/run/session/verb_table.h"
 #include "lib/wire/batch.h"
 
-static bool is_acceptance(const char *family, enum cf_kind kind)
-{
-	return (strcmp(family, "records") == 0 || strcmp(family, "configs") == 0) &&
-	       (kind == CF_KIND_ACCEPTED || kind == CF_KIND_INVALID_CONFIG);
-}
-
 static bool lists_any(struct cf_run *run, enum cf_config_resource type, const char *resource, json_t *configs)
 {
 	json_t *response = NULL, *names, *name;
@@ -69,30 +63,32 @@ bool cf_has_kept_codec(struct cf_run *run, json_t *topic)
 	return (attributes & KW_A_CODEC) != 0;
 }
 
-void cf_qualify_acceptance(struct cf_run *run, const struct cf_outcome *out, struct cf_judgement *j)
+/* Whether the failure concerns only configs that the broker does not have. */
+static bool is_unimplemented(struct cf_run *run, const struct cf_outcome *out, enum cf_kind kind)
 {
 	const struct cf_case *cas = run->instance->cas;
 	json_t *named = json_object_get(out->subject, "wrongKinds");
 
-	if (j->verdict != CF_FAIL || cf_case_level(cas) != CF_SHOULD || !is_acceptance(cas->family, j->kind))
-		return;
+	if ((strcmp(cas->family, "records") != 0 && strcmp(cas->family, "configs") != 0) ||
+	    (kind != CF_KIND_ACCEPTED && kind != CF_KIND_INVALID_CONFIG && kind != CF_KIND_REJECTED))
+		return false;
 	if (cf_traits_set_config(&cas->traits, "compression.type") &&
 	    cf_has_kept_codec(run, json_array_get(run->topics, 0)))
-		j->is_unimplemented = true;
-	else if (json_array_size(named) > 0)
-		j->is_unimplemented = !has_any(run, out, named);
-	else if (json_object_size(cas->traits.configs) > 0)
-		j->is_unimplemented = !has_any(run, out, cas->traits.configs);
+		return kind != CF_KIND_REJECTED;
+	if (json_array_size(named) > 0)
+		return !has_any(run, out, named);
+	return json_object_size(cas->traits.configs) > 0 && !has_any(run, out, cas->traits.configs);
 }
 
-bool cf_row_shows_missing_check(json_t *row)
+void cf_weigh_effect(struct cf_run *run, const struct cf_outcome *out, struct cf_judgement *j)
 {
-	json_t *difference;
-	size_t i;
+	const struct cf_case *cas = run->instance->cas;
 
-	json_array_foreach (json_object_get(row, "differences"), i, difference)
-		if (is_acceptance(cf_text(row, "family"), cf_row_kind(difference)) &&
-		    !cf_flag(difference, "notImplemented"))
-			return true;
-	return false;
+	if (j->verdict != CF_FAIL || cf_case_level(cas) != CF_SHOULD || cf_kind_is_wrong_data(j->kind)) {
+		j->is_harmless = false;
+		return;
+	}
+	j->is_unimplemented = is_unimplemented(run, out, j->kind);
+	j->is_harmless = (j->is_harmless && j->kind == j->found_as) || j->is_unimplemented ||
+			 (cf_case_heaviest(cas)->origin == CF_KIT && j->kind != CF_KIND_NO_RESPONSE);
 }

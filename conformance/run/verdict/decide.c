@@ -317,6 +317,8 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, CF_NOT_OFFERED_FLAG, json_true());
 	if (j->is_unimplemented)
 		json_object_set_new(result, "notImplemented", json_true());
+	if (j->is_harmless)
+		json_object_set_new(result, "harmless", json_true());
 	if (*j->field)
 		json_object_set_new(result, j->verdict == CF_UNSUPPORTED ? "lacks" : "field", cf_clean_json(j->field));
 	if (j->error)

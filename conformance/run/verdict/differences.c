@@ -5,6 +5,7 @@
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/verb_table.h"
+#include "conformance/run/verdict/acceptance.h"
 #include "conformance/run/verdict/known.h"
 #include "conformance/run/verdict/obstacles.h"
 
@@ -40,6 +41,8 @@ static bool outweighs(const struct cf_judgement *later, const struct cf_judgemen
 		return weight_of(later) > weight_of(earlier);
 	if (later->verdict != CF_FAIL)
 		return false;
+	if (later->is_harmless != earlier->is_harmless)
+		return earlier->is_harmless;
 	return earlier->is_side_check ||
 	       (weight_of(later) == FAILURE && cf_kinds[later->kind].effect > cf_kinds[earlier->kind].effect);
 }
@@ -219,7 +222,7 @@ static void add_result(struct cf_step_results *results, struct cf_step_result re
 }
 
 /* A comparison stops at the first field that differs, so it is repeated without that field. */
-static void add_other_fields(struct cf_step_results *results, const struct cf_run *run, const struct cf_step *step,
+static void add_other_fields(struct cf_step_results *results, struct cf_run *run, const struct cf_step *step,
 			     const struct cf_outcome *out, struct cf_judgement j)
 {
 	json_t *ignored = json_array();
@@ -235,6 +238,7 @@ static void add_other_fields(struct cf_step_results *results, const struct cf_ru
 		if (j.verdict != CF_FAIL || j.resource_error || j.is_behind || strcmp(j.field, field) == 0)
 			break;
 		cf_name_failure(run, step, &j);
+		cf_weigh_effect(run, out, &j);
 		results->goes_on = leaves_state_usable(step, out, &j);
 		add_result(results, (struct cf_step_result){.j = j});
 	}
@@ -255,6 +259,7 @@ static struct cf_judgement judge_field(struct cf_run *run, const struct cf_step 
 	kt_fail(&err, KT_EWRONG, "%s", cf_text(finding, "reason"));
 	j = cf_decide_step(run, step, &out, &err);
 	cf_explain_failure(run, &j);
+	cf_weigh_effect(run, &out, &j);
 	if (!j.obstacle && cf_has_stored_resend(run, step))
 		j.obstacle = CF_OBSTACLE_RESEND;
 	return cf_settle(j);

@@ -9,6 +9,7 @@
 #include "conformance/base/spelling.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/verdict/excused.h"
+#include "conformance/suite/access.h"
 #include "conformance/suite/traits.h"
 #include "conformance/target/link.h"
 
@@ -267,6 +268,44 @@ static void classify(struct cf_judgement *j, const struct cf_step *step, const s
 	j->is_short_log = is_short_log(step, expanded, out, why);
 }
 
+/* Whether the response that the alternative expects says that the request is one that no client sends. */
+static bool expects_malformed(const struct cf_alternative *alt, int right)
+{
+	return alt->connection == CF_WANT_CLOSED || right == KW_ERR_INVALID_REQUEST ||
+	       right == KW_ERR_UNKNOWN_SERVER_ERROR || right == KW_ERR_UNSUPPORTED_VERSION ||
+	       right == KW_ERR_INVALID_TOPIC_EXCEPTION || right == KW_ERR_INVALID_GROUP_ID;
+}
+
+/* Clients treat two rejections alike if they react alike to the codes, whatever the other fields have, and they
+ * reconnect by themselves. They never meet the response to a malformed request, so that matters only if the request
+ * may have changed something. */
+static bool clients_treat_alike(const struct cf_judgement *j, const struct cf_alternative *alt,
+				const struct cf_outcome *out, const struct cf_mismatch *why)
+{
+	int api = kw_api_key(cf_text(out->evidence, "api")), right = why->is_error ? why->wanted : 0;
+	const char *dot = strrchr(why->path, '.');
+	char parent[sizeof why->path];
+
+	snprintf(parent, sizeof parent, "%.*s", dot ? (int)(dot - why->path) : 0, why->path);
+	if (!right && json_is_string(alt->error))
+		kw_error_code(json_string_value(alt->error), &right);
+	switch (j->kind) {
+	case CF_KIND_WRONG_ERROR:
+		if (right && cf_clients_react_alike(api, right, j->error))
+			return true;
+		/* fall through */
+	case CF_KIND_ACCEPTED:
+		return expects_malformed(alt, right) && cf_api_is_read_only(api);
+	case CF_KIND_WRONG_CONNECTION:
+		return out->answered || expects_malformed(alt, right);
+	case CF_KIND_WRONG_VALUE:
+		return cf_error_code(out->subject) || cf_error_code(cf_at(out->subject, parent)) ||
+		       strcmp(j->field, "errorMessage") == 0;
+	default:
+		return false;
+	}
+}
+
 /* A lenient alternative for "any other code" also fits the right code with a wrong field. Its name would mislead, so
  * the difference from the first alternative is reported. */
 static bool hides_difference(const struct cf_alternative *alt, const struct cf_alternative *first,
@@ -347,6 +386,7 @@ static struct cf_judgement compare(const struct cf_step *step, json_t *expected,
 			name_field(&j, out, &why);
 			classify(&j, step, alt, json_array_get(expected, i), out, &why);
 		}
+		j.is_harmless = clients_treat_alike(&j, alt, out, &why);
 	}
 	return j;
 }

@@ -21,6 +21,7 @@ struct cf_judgement {
 	char excuse[500];         /* the reason if that obstacle decides; "" if it is the same */
 	bool is_limited;          /* unsupported because of a setting of the cluster */
 	bool is_unimplemented;    /* what was accepted concerns only configs that the broker does not have */
+	bool is_harmless;         /* the failure makes no difference to a client (acceptance.h) */
 	bool by_ledger;           /* the ledger has found it, and not the case's own check */
 	bool is_side_check;       /* of a step that failed: the case can go on */
 	bool completed;           /* of a case: it ran to its end */

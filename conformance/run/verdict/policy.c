@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "conformance/run/verdict/policy.h"
-#include "conformance/run/verdict/acceptance.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/verdict/known.h"
@@ -46,7 +45,7 @@ static void lighten(json_t *row, enum cf_verdict verdict)
 }
 
 /* How much does it matter? Wrong data and crashes fail at any level. Else the level of the requirement comes first,
- * then whether the user is strict. A missing check of a batch or a config is never lenient. */
+ * then whether the user is strict. Only a harmless failure is lenient (acceptance.h). */
 static void weigh(json_t *row, bool strict)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);
@@ -60,8 +59,7 @@ static void weigh(json_t *row, bool strict)
 	} else if (strict) {
 		if (verdict == CF_PASS_LENIENT)
 			set(row, CF_FAIL, only_allowed(row, reason, sizeof reason));
-	} else if (verdict == CF_FAIL && strcmp(cf_text(row, "level"), "should") == 0 &&
-		   !cf_row_shows_missing_check(row)) {
+	} else if (verdict == CF_FAIL && cf_flag(row, "harmless")) {
 		lighten(row, CF_PASS_LENIENT);
 	}
 }

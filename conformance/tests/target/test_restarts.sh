@@ -192,7 +192,7 @@ start --port 0 --mutant durability.tail-lost --mutant durability.cluster-id-lost
 address=$bootstrap
 expect 1 'a restart that loses records' run --profile "$dir/patient.json" --cluster-wide --only 'durability.*@stop'
 has '.cases[] | select(.id == "durability.records.many@stop") | .blockedBy == "durability.basic@stop"'
-equal 'hides no other fault of a restart' "$(verdict_of durability.cluster-id@stop)" pass-lenient
+equal 'hides no other fault of a restart' "$(verdict_of durability.cluster-id@stop)" fail
 start --port 0 || exit 1
 address=$bootstrap
 rules '{"match": {"api": "Produce", "nth": 1}, "action": {"ackWithoutApply": true}}'

@@ -3,7 +3,7 @@
 cd "$(dirname "$0")/../../../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity/target.json records/{accept.create-time,crc.mismatch,varint.six-bytes,apart.crc,field.cut}.json \
-	fetch/seek.versions.json \
+	fetch/{seek.versions,isolation.unknown,session.topic-ids}.json \
 	groups/{consumer.fenced-instance,classic.membership}.json configs/every.incremental.common-legal.json \
 	api/wait.empty.json produce/pipelined.json transactions/atomic.fetch.json crossed.table.json
 result=$dir/out/result.json
@@ -33,6 +33,12 @@ expect 0 'and a profile' run --only records.apart.crc --profile "$dir/profile.js
 says 'KNOWN BUG, not counted as a failure, in case records.apart.crc: KAFKA-1; fixed in Kafka 9.9'
 
 start --port 0 || exit 1
+rules '{"match": {"api": "Fetch"}, "action": {"error": "INVALID_REQUEST"}}'
+expect 0 'another response to a request that no client sends is lenient' run --only fetch.isolation.unknown
+row '.verdict == "pass-lenient" and .harmless'
+expect 1 'but a legal request that is rejected fails a should' run --only fetch.session.topic-ids
+row '.level == "should" and .kind == "rejected"'
+
 rules '{"match": {"api": "Produce"}, "action": {"ackWithoutApply": true}}'
 echo '{"baselineFormat": 1, "cases": {"records.field.cut": {"verdict": "fail", "steps": 1, "kind": "records-lost"}}}' \
 	>"$dir/old.json"
