@@ -43,6 +43,12 @@ static void add_configs(json_t *names, json_t *json)
 	}
 }
 
+bool cf_steps_fill_grid(const struct cf_steps *steps)
+{
+	return cf_steps_have_verb(steps, "batchRules") || cf_steps_have_verb(steps, "configRules") ||
+	       cf_steps_have_verb(steps, "requestRules");
+}
+
 bool cf_control_writes(json_t *args)
 {
 	return json_object_get(args, "method") && strcmp(cf_text(args, "method"), "GET") != 0;

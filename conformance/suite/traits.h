@@ -26,6 +26,8 @@ static inline bool cf_traits_set_config(const struct cf_traits *traits, const ch
 }
 
 bool cf_steps_have_verb(const struct cf_steps *steps, const char *verb);
+/* Whether one of them tries a grid of rules by paths. */
+bool cf_steps_fill_grid(const struct cf_steps *steps);
 /* Whether a `control` step with these arguments does more than read. */
 bool cf_control_writes(json_t *args);
 /* Whether the step changes the broker by other means than the case's own requests. */

@@ -19,7 +19,8 @@ void cf_break_order(struct cf_facts *facts, size_t cause, struct cf_break reques
 }
 
 /* A malformed frame says nothing about the API's valid requests. A first crash may be due to the request's contents, so
- * only a second one stands for a version that has never been served, or for all if none has. */
+ * only a second one stands for a version that has never been served, or for all if none has. The cases on rules
+ * differ only in their contents, so budget.c decides which of them a crash stands for. */
 void cf_withhold_request(struct cf_facts *facts, size_t cause, const struct cf_ending *ending)
 {
 	const struct cf_task *task = &facts->tasks[cause];
@@ -28,7 +29,8 @@ void cf_withhold_request(struct cf_facts *facts, size_t cause, const struct cf_e
 	int api = entry.request.api;
 
 	if (entry.request.outcome != CF_GOT_SILENCE || task->nature->is_staggered || api == KW_API_ApiVersions ||
-	    api >= KC_API_KEYS || (task->role == CF_ROLE_CASE && task->nature->stage == CF_BASICS) ||
+	    api >= KC_API_KEYS || (is_crash && task->nature->tests_rules) ||
+	    (task->role == CF_ROLE_CASE && task->nature->stage == CF_BASICS) ||
 	    cf_conclude(facts, cause).verdict != CF_FAIL)
 		return;
 	entry.has_one_shape = ending->was_version_served || (is_crash && !facts->has_break.has[api]);

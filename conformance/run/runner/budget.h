@@ -11,7 +11,7 @@ enum { CF_BUDGET_MS = 30000 };
 void cf_budget_tick(struct cf_facts *facts, int64_t now);
 /* For a task whose attempt has just ended. */
 void cf_budget_note_attempt(struct cf_facts *facts, size_t task);
-/* For a task that has ended. If it has failed by a stall, it confirms its cause. */
+/* For a task that has ended. If it has failed by a stall, it confirms its cause; otherwise it counts as spared. */
 void cf_budget_note_end(struct cf_facts *facts, size_t task);
 
 /* The cause under which an ending is counted. */
@@ -22,6 +22,10 @@ void cf_cause_charge(const struct cf_facts *facts, struct cf_cost *cause, const 
 void cf_cause_confirm(struct cf_facts *facts, struct cf_cost *cause, size_t task);
 /* Whether the cause of an unconfirmed task has cost so much that its confirmation should not wait. */
 bool cf_is_costly(const struct cf_facts *facts, const struct cf_task *task);
+
+/* What the outages that no case explains may have cost by now, before the cases on rules, or the others, are stopped.
+ */
+int cf_outage_budget_ms(const struct cf_facts *facts, bool for_rules);
 
 /* 0 if no confirmed cause can stall the task; higher the likelier that is. */
 int cf_exposure(const struct cf_facts *facts, const struct cf_task *task);

@@ -13,12 +13,17 @@
 /* What every client needs; the real clients; the core cases and the rules; all other cases. */
 enum cf_run_stage { CF_BASICS, CF_WITNESSES, CF_BREADTH, CF_DEPTH, CF_STAGES };
 
+/* Cases are alike if they share a mark: a rule that they test, or a path that their requests take. */
+enum { CF_MARKS = 512, CF_MARKS_OF_A_CASE = 12 };
+
 struct cf_nature {
 	enum cf_run_stage stage;
 	const void *cas;	/* the same for all versions of a case */
 	uint64_t family;	/* one bit */
 	struct cf_api_set apis; /* that its steps are known to use, and CreateTopics for its set-up */
 	enum cf_bounce bounce;
+	uint16_t marks[CF_MARKS_OF_A_CASE]; /* each below CF_MARKS */
+	int nmarks;
 
 	bool is_alone;	   /* it runs beside no other case */
 	bool is_staggered; /* it begins when the one before has ended or stalled */
@@ -29,6 +34,7 @@ struct cf_nature {
 
 	bool is_opening;       /* the sanity case, at the start of the run */
 	bool is_essential;     /* a basic, a witness or the closing sanity case: it runs whatever it costs */
+	bool tests_rules;      /* for records or configs, which is the first question of a run */
 	bool is_version;       /* one of several versions of its case */
 	bool is_restart_basic; /* durability.basic */
 	bool writes;

@@ -188,12 +188,20 @@ struct cf_cost {
 	uint64_t families;  /* that have met it */
 	uint64_t hidden_in; /* those that did so in a case which is not known to use the API */
 	int times;
+	uint8_t met_by[CF_MARKS]; /* how often cases with each mark have met it */
+	int unlike[2];		  /* of those cases, the ones unlike all before them; by cf_nature.tests_rules */
+	bool is_outage;		  /* it has crashed or hung the broker */
+	bool is_general;	  /* it is known to strike any request of its API */
+	bool is_lasting;	  /* the broker hangs at that API, and does not come back */
 };
 
 struct cf_budget {
 	struct cf_cost of[CF_CAUSES];
 	int confirmed[CF_CAUSES], nconfirmed; /* the causes with an example */
 	struct cf_cost outages;		      /* that no case explains */
+	int spared;			      /* cases that have run to their verdict without meeting any cause */
+	int spared_rules[CF_CAUSES];	      /* those of them that test rules, by the APIs that they use */
+	uint16_t spared_with[CF_MARKS];	      /* those of them with each mark */
 };
 
 struct cf_loss {
@@ -210,6 +218,7 @@ struct cf_health {
 	struct cf_api_set suspicious; /* at which unchecked tasks have stopped */
 	size_t unchecked;
 	bool is_urgent, is_incurable;
+	bool restarts_for_rules; /* hangs have spent their budget, and only the cases on rules still run */
 	int false_alarms, hangs, trials;
 	int64_t began_at;
 	size_t lasting_hang; /* the finding of a hang that the run cannot end, or CF_NO_TASK */

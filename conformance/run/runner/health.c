@@ -178,13 +178,31 @@ static int64_t elapsed_ms(const struct cf_facts *facts)
 	return facts->now - facts->health.began_at;
 }
 
-static bool is_worth_a_restart(const struct cf_facts *facts)
+static bool has_open_rules(const struct cf_facts *facts)
 {
-	const struct cf_cost *outages = &facts->budget.outages;
+	for (const struct cf_task *task = facts->tasks; task < facts->tasks + facts->items; task++)
+		if (task->nature->tests_rules && task->nature->can_run && task->state < CF_IS_ENDED)
+			return true;
+	return false;
+}
 
-	return facts->terms.can_restart && !facts->health.is_incurable &&
-	       (facts->remedies < REMEDIES || (outages->is_known && facts->terms.has_launcher) ||
-		outages->ms + (double)elapsed_ms(facts) < CF_BUDGET_MS);
+static bool is_within_budget(const struct cf_facts *facts, bool for_rules)
+{
+	return facts->budget.outages.ms + (double)elapsed_ms(facts) < cf_outage_budget_ms(facts, for_rules);
+}
+
+/* The cases on rules need only what the first basic does. */
+static bool decide_on_restart(struct cf_facts *facts)
+{
+	if (!facts->terms.can_restart || facts->health.is_incurable)
+		return false;
+	if (facts->remedies < REMEDIES || (facts->budget.outages.is_known && facts->terms.has_launcher) ||
+	    is_within_budget(facts, false))
+		return true;
+	if (facts->tasks[facts->health.hang].item != 0 || !has_open_rules(facts) || !is_within_budget(facts, true))
+		return false;
+	facts->health.restarts_for_rules = true;
+	return true;
 }
 
 static void restart(struct cf_facts *facts)
@@ -225,7 +243,7 @@ static void handle_hang(struct cf_facts *facts)
 				 ? SUSPECTS_TRIED
 				 : 0;
 	void_unchecked(facts);
-	if (is_worth_a_restart(facts))
+	if (decide_on_restart(facts))
 		restart(facts);
 	else
 		endure(facts);

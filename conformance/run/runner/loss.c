@@ -153,6 +153,12 @@ void cf_blame_outage(struct cf_facts *facts, size_t task, enum cf_blame blame, i
 	own->crash = own->last;
 	own->is_unchecked = false;
 	cf_task_end(facts, task);
+	/* Each culprit ends, so the run does too, however many attempts they cost the other cases. */
+	for (size_t i = facts->first_open; i < facts->items; i++)
+		facts->tasks[i].voids = MIN(facts->tasks[i].voids, 1);
+	/* A case on rules hides well among its like, so it has probably caused the unexplained outages too. */
+	if (own->nature->tests_rules)
+		facts->budget.outages.ms = facts->budget.of[KW_API_DeleteTopics].ms = 0;
 	cf_cause_charge(facts, cause, own, (double)ms);
 	cf_cause_confirm(facts, cause, task);
 	if (!facts->is_stopped)
@@ -172,6 +178,7 @@ void cf_note_unexplained(struct cf_facts *facts, size_t finding, int64_t ms)
 		facts->postpones_deletions = true;
 		cf_cause_confirm(facts, deletions, finding);
 		deletions->times++;
+		deletions->is_general = true;
 	}
 	if (facts->remedies++ == 0)
 		return;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/base/member.h"
 #include "conformance/run/runner/baseline.h"
 
 /* The bits of cf_nature.family. Further families share the last. */
@@ -41,6 +42,39 @@ static uint64_t family_bit(const char **seen, const char *family)
 	return UINT64_C(1) << i;
 }
 
+/* `numbers` has the marks so far. If there are too many, the latest share those of the earliest. */
+static void add_mark(struct cf_nature *nature, json_t *numbers, const char *name)
+{
+	json_int_t number = cf_integer(numbers, name, (json_int_t)(json_object_size(numbers) % CF_MARKS));
+
+	json_object_set_new(numbers, name, json_integer(number));
+	for (int k = 0; k < nature->nmarks; k++)
+		if (nature->marks[k] == number)
+			return;
+	if (nature->nmarks < CF_MARKS_OF_A_CASE)
+		nature->marks[nature->nmarks++] = (uint16_t)number;
+}
+
+/* A case's rules are its requirements, but all grids have the same one. Its path is given by its topics' configs. */
+static void add_marks(struct cf_nature *nature, json_t *numbers, const struct cf_instance *instance)
+{
+	const struct cf_case *cas = instance->cas;
+	const char *variable, *config;
+	json_t *topic, *value;
+
+	if (cf_steps_fill_grid(&cas->steps))
+		add_mark(nature, numbers, cas->id);
+	else
+		for (size_t i = 0; i < cas->nrequirements; i++)
+			add_mark(nature, numbers, cas->requirements[i]->id);
+	json_object_foreach (cas->topics, variable, topic) {
+		json_object_foreach (json_object_get(topic, "configs"), config, value)
+			add_mark(nature, numbers, config);
+		json_object_foreach (json_object_get(topic, "optionalConfigs"), config, value)
+			add_mark(nature, numbers, config);
+	}
+}
+
 /* The plain core cases keep their failures: a lost record does not tell whether writing or reading is broken, and they
  * decide the grades. */
 static struct cf_nature nature_of(const struct cf_runner *runner, const struct cf_item *item)
@@ -62,6 +96,7 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 		.can_repeat = cf_case_can_repeat(cas),
 		.is_opening = strcmp(instance->id, CF_SANITY_CASE) == 0,
 		.is_essential = item->stage <= CF_WITNESSES || cf_is_sanity(instance),
+		.tests_rules = strcmp(cas->family, "records") == 0 || strcmp(cas->family, "configs") == 0,
 		.is_version = instance->version >= 0,
 		.is_restart_basic = bounce && cas->core && cas->quiet,
 		.writes = cf_steps_have_verb(&cas->steps, "write"),
@@ -78,6 +113,7 @@ struct cf_nature *cf_natures_new(const struct cf_runner *runner)
 {
 	struct cf_nature *natures = calloc(runner->items.n + 1, sizeof *natures);
 	const char *families[FAMILIES] = {0};
+	json_t *marks = json_object();
 
 	for (size_t i = 0; natures && i < runner->items.n; i++) {
 		const struct cf_case *cas = runner->items.v[i].instance.cas;
@@ -86,6 +122,8 @@ struct cf_nature *cf_natures_new(const struct cf_runner *runner)
 		natures[i].family = family_bit(families, cas->family);
 		natures[i].apis = i > 0 && natures[i - 1].cas == cas ? natures[i - 1].apis : cf_case_step_apis(cas);
 		natures[i].apis.has[KW_API_CreateTopics] |= json_object_size(cas->topics) > 0;
+		add_marks(&natures[i], marks, &runner->items.v[i].instance);
 	}
+	json_decref(marks);
 	return natures;
 }

@@ -139,12 +139,6 @@ static bool is_opening(const struct cf_instance *instance)
 	return strcmp(instance->cas->id, CF_SANITY_CASE) == 0;
 }
 
-static bool fills_grid(const struct cf_case *cas)
-{
-	return cf_steps_have_verb(&cas->steps, "batchRules") || cf_steps_have_verb(&cas->steps, "configRules") ||
-	       cf_steps_have_verb(&cas->steps, "requestRules");
-}
-
 /* A member's session can last 45 s, a broker may hold each JoinGroup of a sweep for seconds, and some cases pause until
  * a transaction or a lock has timed out. Such a case starts early, so that the others run while it waits. */
 static bool awaits_expiry(const struct cf_case *cas)
@@ -183,7 +177,7 @@ static enum turn turn_of(const struct cf_instance *instance)
 		return cas->traits.restarts_node ? RESTARTS : ALONE;
 	if (cf_steps_have_verb(&cas->steps, "age"))
 		return AGED;
-	if (cas->core || fills_grid(cas))
+	if (cas->core || cf_steps_fill_grid(&cas->steps))
 		return awaits_expiry(cas) ? CORE_EXPIRIES : CORE;
 	if (strcmp(cas->family, "records") == 0)
 		return RECORDS;

@@ -23,9 +23,9 @@ void cf_task_end(struct cf_facts *facts, size_t task)
 
 	own->state = is_basic && own->state != CF_IS_UNEXAMINED && !facts->is_stopped ? CF_IS_UNEXAMINED : CF_IS_ENDED;
 	own->is_called = true;
-	if (own->role == CF_ROLE_PROBE || !facts->terms.is_supervised || !may_fail)
+	if (own->role == CF_ROLE_PROBE || !facts->terms.is_supervised)
 		return;
-	if (!facts->has_failure)
+	if (may_fail && !facts->has_failure)
 		facts->has_failure = cf_conclude(facts, task).verdict == CF_FAIL;
 	cf_budget_note_end(facts, task);
 }
@@ -86,6 +86,7 @@ static bool blame_lasting_hang(struct cf_facts *facts, size_t task)
 	    own->last->attempt.obstacle != CF_OBSTACLE_TIMEOUT ||
 	    (own->nature->has_passed_before && cf_conclude(facts, hang).is_known))
 		return false;
+	cause->is_lasting = true;
 	cf_cause_confirm(facts, cause, hang);
 	cf_cause_charge(facts, cause, own, CF_BUDGET_MS);
 	cf_task_block(facts, task, (struct cf_block){CF_BROKER_HANGS, hang});

@@ -42,16 +42,16 @@ struct simulator {
 
 /* ---- the broker ---- */
 
-static bool matches(const struct sim_fault *fault, int api, int version, bool is_unusual)
+static bool matches(const struct sim_fault *fault, int api, int version, bool is_unusual, int trigger)
 {
 	return fault->kind <= SIM_POISON && fault->api == api && version >= fault->from_version &&
-	       (is_unusual || !fault->needs_unusual);
+	       (is_unusual || !fault->needs_unusual) && (!fault->trigger || fault->trigger == trigger);
 }
 
 bool sim_triggers(const struct sim_fault *fault, const struct sim_case *cas)
 {
 	for (int step = 0; step < cas->steps; step++)
-		if (matches(fault, cas->apis[step], NEWEST, cas->is_unusual) ||
+		if (matches(fault, cas->apis[step], NEWEST, cas->is_unusual, cas->trigger) ||
 		    (fault->kind == SIM_HANG_AFTER_DELETION && cas->apis[step] == KW_API_DeleteTopics))
 			return true;
 	return false;
@@ -74,7 +74,7 @@ static int64_t serve(struct simulator *sim, struct cf_failed_request request, co
 	sim->requests++;
 	for (int i = 0; i < sim->script->nfaults && !sim->is_down && sim->now < sim->hangs_at; i++) {
 		const struct sim_fault *fault = &sim->script->faults[i];
-		bool is_hit = matches(fault, request.api, request.version, is_unusual);
+		bool is_hit = matches(fault, request.api, request.version, is_unusual, cas->trigger);
 		bool is_due = sim->requests == fault->number;
 
 		sim->result.has_met_fault |= is_hit;

@@ -11,6 +11,7 @@ struct sim_case {
 	int apis[SIM_MAX_STEPS], steps;
 	int request_ms;
 	bool is_unusual;      /* some faults need its form of a request */
+	int trigger;	      /* what its requests contain: a kind of batch, config or topic; or 0 */
 	bool is_witness;      /* a real client: it is patient, and the kit can neither see nor withhold its requests */
 	int wrong_data_until; /* so many of its attempts show wrong data, if they get that far */
 };
@@ -32,7 +33,8 @@ struct sim_fault {
 	enum sim_fault_kind kind;
 	int api, from_version;
 	bool needs_unusual;
-	int number; /* of requests; or the delay in milliseconds */
+	int trigger; /* that it needs, which no shape shows; or 0 */
+	int number;  /* of requests; or the delay in milliseconds */
 };
 
 struct sim_script {

@@ -71,20 +71,33 @@ static struct cf_nature *add_any_case(enum cf_run_stage stage, bool has_wrong_da
 	return add_case(stage, cas);
 }
 
+static const struct sim_case sanity = {.apis = {KW_API_Produce, KW_API_Fetch}, .steps = 2};
+
+static void begin_draw(uint64_t seed)
+{
+	draw.random = seed;
+	draw.script = (struct sim_script){
+		.seed = seed, .cases = draw.cases, .natures = draw.natures, .is_traced = getenv("SEED") != NULL};
+}
+
+static void add_basics(void)
+{
+	struct cf_nature *opening = add_case(CF_BASICS, sanity);
+
+	opening->is_opening = opening->is_alone = true;
+	add_case(CF_BASICS, (struct sim_case){.apis = {KW_API_JoinGroup}, .steps = 1});
+	add_case(CF_BASICS, (struct sim_case){.apis = {KW_API_OffsetCommit}, .steps = 1});
+}
+
 /* It has the order of select.c. */
 static void draw_suite(uint64_t seed, bool has_wrong_data)
 {
-	const struct sim_case sanity = {.apis = {KW_API_Produce, KW_API_Fetch}, .steps = 2};
 	struct cf_nature *nature;
 
-	draw.random = seed;
-	draw.script = (struct sim_script){.seed = seed, .cases = draw.cases, .natures = draw.natures};
+	begin_draw(seed);
 	int size = seed % LARGE_ONE_IN == 0 ? LARGE - 50 : 10 + below(50);
 
-	nature = add_case(CF_BASICS, sanity);
-	nature->is_opening = nature->is_alone = true;
-	add_case(CF_BASICS, (struct sim_case){.apis = {KW_API_JoinGroup}, .steps = 1});
-	add_case(CF_BASICS, (struct sim_case){.apis = {KW_API_OffsetCommit}, .steps = 1});
+	add_basics();
 	for (int i = below(4); i > 0; i--)
 		add_any_case(CF_WITNESSES, has_wrong_data);
 	for (int i = 0; i < size; i++)
@@ -100,7 +113,6 @@ static void draw_suite(uint64_t seed, bool has_wrong_data)
 	}
 	nature = add_case(CF_DEPTH, sanity);
 	nature->is_alone = nature->is_essential = true;
-	draw.script.is_traced = getenv("SEED") != NULL;
 	draw.script.has_launcher = below(4) > 0;
 	draw.script.start_ms = 200 + below(3000);
 }
@@ -276,12 +288,86 @@ static void test_each_fault_adds_at_most_75_seconds(void **state)
 	for_each_seed(RUNS / 2, run_against_the_clock);
 }
 
+/* ---- the cases on rules, on a fragile broker ---- */
+
+enum { RULE_CASES = 300, CASES_PER_RULE = 6, PATH_ONE_IN = 12, PATH_MARK = CF_MARKS - 1, TRIGGER = 1 };
+enum fragility { ON_TOPIC_KIND, ON_BATCH_KIND, ON_CONFIG, HANGS_NOW_AND_THEN, CRASHES_NOW_AND_THEN, FRAGILITIES };
+
+/* Two thirds are on records. The first few cases are grids, which try every rule of their API, on every path. */
+static void add_rule_case(int number, enum fragility fragility, int bad_rule)
+{
+	bool is_grid = number < 8, is_on_records = is_grid ? number % 2 : number < RULE_CASES * 2 / 3;
+	bool has_path = is_on_records && (is_grid || below(PATH_ONE_IN) == 0);
+	int rule = is_grid ? RULE_CASES / CASES_PER_RULE + number : number / CASES_PER_RULE;
+	bool is_hit = fragility == ON_TOPIC_KIND ? has_path : is_grid || rule == bad_rule;
+	struct sim_case cas = {.apis = {is_on_records ? KW_API_Produce : KW_API_IncrementalAlterConfigs,
+					is_on_records ? KW_API_Fetch : KW_API_DescribeConfigs},
+			       .steps = 2,
+			       .is_unusual = below(2),
+			       .trigger = is_hit ? TRIGGER : 0};
+	struct cf_nature *nature = add_case(is_grid ? CF_BREADTH : CF_DEPTH, cas);
+
+	nature->tests_rules = true;
+	nature->family = UINT64_C(1) << (FAMILIES + is_on_records);
+	nature->marks[nature->nmarks++] = (uint16_t)rule;
+	if (has_path)
+		nature->marks[nature->nmarks++] = PATH_MARK;
+}
+
+static struct sim_fault fault_of(enum fragility fragility)
+{
+	if (fragility >= HANGS_NOW_AND_THEN)
+		return (struct sim_fault){.kind = fragility == HANGS_NOW_AND_THEN ? SIM_HANG_AFTER_REQUESTS
+										  : SIM_CRASH_AFTER_REQUESTS,
+					  .number = 2 * FEWEST_REQUESTS + below(400)};
+	return (struct sim_fault){.kind = below(3) ? SIM_CRASH : SIM_POISON,
+				  .api = fragility == ON_CONFIG ? KW_API_IncrementalAlterConfigs : KW_API_Produce,
+				  .trigger = TRIGGER};
+}
+
+static void run_fragile_broker(uint64_t seed)
+{
+	enum fragility fragility = seed % FRAGILITIES;
+	size_t i = 0, innocent = 0, judged = 0;
+
+	begin_draw(seed);
+	add_basics();
+	int bad_rule = fragility == ON_CONFIG ? 35 + below(15) : 2 + below(30);
+
+	for (int number = 0; number < RULE_CASES; number++)
+		add_rule_case(number, fragility, bad_rule);
+	for (int number = 0; fragility < HANGS_NOW_AND_THEN && number < RULE_CASES; number++)
+		add_any_case(CF_DEPTH, false);
+	draw.script.has_launcher = true;
+	draw.script.start_ms = 200 + below(10000);
+	draw.script.faults[draw.script.nfaults++] = fault_of(fragility);
+	struct sim_result result = run_and_check();
+
+	for (i = 0; i < draw.script.ncases; i++) {
+		const struct cf_conclusion *c = &result.rows[i].conclusion;
+
+		REQUIRE(fragility < HANGS_NOW_AND_THEN || c->rule != CF_BY_BUDGET, "an unknown cause withholds a rule");
+		innocent += !triggers_any(i, true);
+		judged += !triggers_any(i, true) && c->verdict == CF_PASS;
+	}
+	REQUIRE(result.failures > 0, "the fault is not reported");
+	REQUIRE(10 * judged >= 9 * innocent, "cases that do not meet the fault have no verdict");
+	free(result.rows);
+}
+
+static void test_a_fragile_broker_still_gets_its_rules_tested(void **state)
+{
+	(void)state;
+	for_each_seed(RUNS / 100, run_fragile_broker);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_run_ends_with_fair_verdicts),
 		cmocka_unit_test(test_a_slow_broker_loses_no_case),
 		cmocka_unit_test(test_each_fault_adds_at_most_75_seconds),
+		cmocka_unit_test(test_a_fragile_broker_still_gets_its_rules_tested),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
