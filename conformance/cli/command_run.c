@@ -223,7 +223,8 @@ static void run_cases(struct cf_session *session)
 {
 	struct cf_runner runner = {
 		.suite = &session->setup.suite, .target = &session->setup.target, .items = session->items,
-		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target), .paced = !given.jobs,
+		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target),
+		.paced = !given.jobs && !session->setup.target.limits->max_connections,
 		.seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
 		.on_row = cf_session_on_row, .on_stage = cf_session_on_stage, .on_other_way = calibrate_again,
 		.arg = session, .supervised = true, .baseline = session->baseline, .rerun = session->rerun_baseline,

@@ -1,6 +1,7 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.*;
+import java.lang.reflect.*;
 import java.nio.file.*;
 import java.time.Duration;
 import java.util.*;
@@ -16,10 +17,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.*;
 import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.protocol.*;
+import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.*;
 import org.apache.kafka.common.security.oauthbearer.*;
 import org.apache.kafka.common.serialization.*;
-import org.slf4j.LoggerFactory;
+import org.slf4j.*;
+import org.slf4j.helpers.*;
 
 /**
  * Does each workflow's ordinary task with the user's release of Kafka's Java client. java.h has the protocol.
@@ -32,10 +35,10 @@ public class Witness {
     static final Map<String, Job> JOBS = new ConcurrentHashMap<>();
     static final String CLIENT_ID = "kassay-java-", RELEASE = readRelease();
 
-    public static void main(String[] args) {
-        System.setErr(new Log());
+    public static void main(String[] args) throws Exception {
+        Log.install();
+        System.setErr(new PrintStream(OutputStream.nullOutputStream()));
         System.setOut(System.err);
-        LoggerFactory.getILoggerFactory(); // Without its jar, the start must fail, and not each task.
         OUT.println("0 {\"release\": " + quote(RELEASE) + "}");
         OUT.println("0 end");
         new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().map(Job::new)
@@ -57,20 +60,47 @@ public class Witness {
         return '"' + text.replaceAll("\\p{Cntrl}+", " ").replaceAll("[\"\\\\]", "\\\\$0") + '"';
     }
 
-    /** Gives each warning of the client to the job that it names. The last one is the likeliest cause of a stall. */
-    static class Log extends PrintStream {
-        static final Pattern WARNING =
-            Pattern.compile("(?:WARN|ERROR) .*?clientId=" + CLIENT_ID + "(\\d+).*?\\] (.*)");
+    /**
+     * The client's only logger. It gives each warning to the job that it names; the last one is the likeliest cause of
+     * a stall. The debug messages are the only place where the client shows the versions that it has negotiated.
+     */
+    static class Log implements InvocationHandler {
+        static final Pattern JOB = Pattern.compile("clientId=" + CLIENT_ID + "(\\d+).*?\\] (.*)");
 
-        Log() {
-            super(OutputStream.nullOutputStream());
+        /** While slf4j initializes, it returns substitutes. Keeping it in that state works with any binding, or none. */
+        static void install() throws ReflectiveOperationException {
+            field(LoggerFactory.class, "INITIALIZATION_STATE").set(null, field(LoggerFactory.class,
+                "ONGOING_INITIALIZATION").get(null));
+            SubstituteLogger logger = (SubstituteLogger) LoggerFactory.getLogger("");
+            logger.setDelegate(
+                (Logger) Proxy.newProxyInstance(Log.class.getClassLoader(), new Class<?>[] {Logger.class}, new Log()));
+            field(SubstituteLoggerFactory.class, "loggers").set(LoggerFactory.getILoggerFactory(),
+                new ConcurrentHashMap<String, Logger>() {
+                    @Override
+                    public Logger get(Object name) { return logger; }
+                });
+        }
+
+        static Field field(Class<?> type, String name) throws NoSuchFieldException {
+            Field field = type.getDeclaredField(name);
+            field.setAccessible(true);
+            return field;
         }
 
         @Override
-        public void println(String line) {
-            Matcher warning = WARNING.matcher(String.valueOf(line));
-            Job job = warning.find() ? JOBS.get(warning.group(1)) : null;
-            if (job != null) job.warn(warning.group(2));
+        public Object invoke(Object proxy, Method method, Object[] args) {
+            if (method.getReturnType() == boolean.class) return !method.getName().equals("isTraceEnabled");
+            if (args == null || !(args[0] instanceof String)) return null;
+            Object[] values = args.length == 2 && args[1] instanceof Object[] ? (Object[]) args[1]
+                : Arrays.copyOfRange(args, 1, args.length);
+            Matcher named = JOB.matcher((String) args[0]);
+            Job job = named.find() ? JOBS.get(named.group(1)) : null;
+            if (job == null) return null;
+            if (method.getName().equals("warn") || method.getName().equals("error"))
+                job.warn(MessageFormatter.arrayFormat(named.group(2), values).getMessage());
+            for (Object value : values)
+                if (value instanceof RequestHeader) job.noteSent((RequestHeader) value);
+            return null;
         }
     }
 
@@ -98,6 +128,8 @@ public class Witness {
         final String number;
         final Map<String, String> values = new HashMap<>();
         final Deque<AutoCloseable> clients = new ArrayDeque<>();
+        final Map<String, Short> versions = new TreeMap<>();
+        volatile List<String> neededApis = List.of();
         volatile String stage = "start", warning = "", progress = "";
         volatile long stageStart = System.nanoTime();
         boolean hasResult;
@@ -132,11 +164,18 @@ public class Witness {
             report("\"stage\": " + quote(name));
         }
 
-        /** Names the APIs that the task cannot be done without, with the client's newest version of each. */
+        /** Names the APIs that the task cannot be done without. Its success says nothing about the others. */
         void sends(String apis) {
-            List<String> names = List.of(("Metadata " + apis).split(" "));
-            report("\"versions\": " + Arrays.stream(ApiKeys.values()).filter(api -> names.contains(api.name))
-                .map(api -> quote(api.name) + ": " + api.latestVersion()).collect(Collectors.joining(", ", "{", "}")));
+            neededApis = List.of(("Metadata " + apis).split(" "));
+        }
+
+        synchronized void noteSent(RequestHeader header) {
+            String api = header.apiKey().name;
+            if (hasResult || !neededApis.contains(api) || versions.getOrDefault(api, (short) -1) >= header.apiVersion())
+                return;
+            versions.put(api, header.apiVersion());
+            report("\"versions\": " + versions.entrySet().stream().map(it -> quote(it.getKey()) + ": " + it.getValue())
+                .collect(Collectors.joining(", ", "{", "}")));
         }
 
         /** Names the workflow that is to blame for a failure from now on; "" for the task's own. */
@@ -260,10 +299,14 @@ public class Witness {
 
         static void addTls(Map<String, Object> config, Map<String, String> job) throws IOException {
             String trusted = job.getOrDefault("ssl.ca.pem", "");
-            if (job.containsKey("ssl.ca.location"))
-                for (Path file : Files.walk(Path.of(job.get("ssl.ca.location")), 1, FileVisitOption.FOLLOW_LINKS)
-                        .filter(Files::isRegularFile).collect(Collectors.toList()))
-                    trusted += new String(Files.readAllBytes(file), UTF_8) + "\n";
+            Set<Path> seen = new HashSet<>();
+            for (String place : job.containsKey("ssl.ca.location") ? new String[] {job.get("ssl.ca.location")}
+                    : job.getOrDefault("systemCas", "").split(":")) {
+                if (place.isEmpty() || !Files.exists(Path.of(place))) continue;
+                for (Path file : Files.walk(Path.of(place), 1, FileVisitOption.FOLLOW_LINKS)
+                        .filter(it -> Files.isRegularFile(it) && Files.isReadable(it)).collect(Collectors.toList()))
+                    if (seen.add(file.toRealPath())) trusted += new String(Files.readAllBytes(file), UTF_8) + "\n";
+            }
             if (!trusted.isEmpty())
                 config.putAll(Map.of("ssl.truststore.type", "PEM", "ssl.truststore.certificates", trusted));
             if (job.containsKey("identity"))
@@ -346,14 +389,14 @@ public class Witness {
                 case "seek": seek(); break;
                 case "group": job.sends(GROUP_APIS + " Heartbeat LeaveGroup Fetch"); rebalance(); break;
                 case "group-848":
-                    requireRelease(4, 0, "the consumer protocol");
+                    requireApi("ConsumerGroupHeartbeat", "the consumer protocol of Kafka 4.0");
                     job.sends("FindCoordinator ConsumerGroupHeartbeat OffsetFetch Fetch");
                     rebalance("group.protocol", "consumer");
                     break;
                 case "offsets": resume(); break;
                 case "transactions": transact(); break;
                 case "exactly-once": copy(); break;
-                case "share": requireRelease(4, 1, "share consumers"); share(); break;
+                case "share": requireApi("ShareFetch", "the share consumer of Kafka 4.1"); share(); break;
                 case "topic-admin": manageTopic(); break;
                 case "config-admin": changeConfig(); break;
                 case "group-admin": describeGroup(); break;
@@ -362,11 +405,10 @@ public class Witness {
             }
         }
 
-        static void requireRelease(int major, int minor, String feature) {
-            Matcher release = Pattern.compile("(\\d+)\\.(\\d+)").matcher(RELEASE);
-            if (release.lookingAt() && Arrays.compare(new int[] {major, minor},
-                    new int[] {Integer.parseInt(release.group(1)), Integer.parseInt(release.group(2))}) > 0)
-                throw new Obstacle("the Java client needs release " + major + "." + minor + " or later for " + feature);
+        /** Version 0 of these APIs was a preview. Vendors number their releases in their own ways. */
+        static void requireApi(String name, String feature) {
+            if (Arrays.stream(ApiKeys.values()).noneMatch(api -> api.name.equals(name) && api.latestVersion() > 0))
+                throw new Obstacle("the Java client " + RELEASE + " lacks " + feature);
         }
 
         // ---- clients and checks ----
@@ -617,7 +659,7 @@ public class Witness {
         static Object call(Object target, String method, Class<?> type, Object argument) throws Exception {
             try {
                 return target.getClass().getMethod(method, type).invoke(target, argument);
-            } catch (java.lang.reflect.InvocationTargetException e) {
+            } catch (InvocationTargetException e) {
                 throw new ExecutionException(e.getCause());
             }
         }

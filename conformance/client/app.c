@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "conformance/base/member.h"
+#include "conformance/base/protocol.h"
 #include "conformance/client/child.h"
 #include "conformance/client/versions.h"
 
@@ -213,7 +214,7 @@ static void note_request(const char *text)
 
 	pthread_mutex_lock(&lock);
 	versions = versions ? versions : json_object();
-	if (version > cf_integer(versions, api, -1)) {
+	if (kw_api_key(api) >= 0 && version > cf_integer(versions, api, -1)) {
 		json_object_set_new(versions, api, json_integer(version));
 		print_take(json_pack("{s:O}", "versions", versions));
 	}

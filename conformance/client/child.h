@@ -9,7 +9,7 @@
  * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N,
  * "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka, or a broker
  * setting. {"taskDone": true} follows the workflow's ordinary task. "release" and "versions" (API -> the newest one
- * that the task sends) describe the client.
+ * that the task has sent) describe the client.
  */
 #ifndef KASSAY_CONFORMANCE_CHILD_H
 #define KASSAY_CONFORMANCE_CHILD_H
@@ -22,7 +22,8 @@
 #define CF_CHILD_ARGUMENT "--librdkafka-child"
 
 /* Adds the login to the job, runs it, and returns a new object: the members of the last line, "stages" ([{"stage",
- * "ms"}]), "slowestStageMs" and "log". A hang or a crash is a "failure". NULL with err if no child can be started. */
+ * "ms"}]), "slowestStageMs" and "log". A hang or a crash is a "failure". It is "abandoned" too if the child was killed
+ * from outside. NULL with err if no child can be started. */
 json_t *cf_child_run(json_t *job, const struct kc_login *login, const atomic_int *stop, struct kt_err *err);
 
 /* A kc_property_fn that sets a member of the JSON object `properties`. */

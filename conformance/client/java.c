@@ -39,7 +39,7 @@ struct jvm {
 	struct job *jobs;
 	bool has_ended;
 	int status;		   /* of wait(), once it has ended */
-	char complaint[TEXT_SIZE]; /* its first line about an error that belongs to no job */
+	char complaint[TEXT_SIZE]; /* its first lines that belong to no job */
 };
 
 struct cf_java {
@@ -65,8 +65,11 @@ static void dispatch(struct jvm *jvm, const char *line)
 	long number = strtol(line, &rest, 10);
 
 	if (rest == line || *rest++ != ' ') {
-		if (!strcasestr(jvm->complaint, "error"))
-			snprintf(jvm->complaint, sizeof jvm->complaint, "%.*s", (int)strcspn(line, "\n"), line);
+		size_t used = strlen(jvm->complaint);
+
+		if (!strstr(line, "Picked up ")) /* the JVM echoes its options, which may have a password */
+			snprintf(jvm->complaint + used, sizeof jvm->complaint - used, "%s%.*s", used ? "; " : "",
+				 (int)strcspn(line, "\n"), line);
 		return;
 	}
 	for (struct job *job = jvm->jobs; job; job = job->next) {
@@ -163,15 +166,7 @@ static int launch(struct jvm *jvm, char *class_path, char *source, struct kt_err
 {
 	const char *home = getenv("JAVA_HOME");
 	char program[PATH_MAX] = "java";
-	char *argv[] = {program,
-			"-XX:TieredStopAtLevel=1",
-			"-XX:+UseSerialGC",
-			"-Xmx512m",
-			"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-			"-cp",
-			class_path,
-			source,
-			NULL};
+	char *argv[] = {program, "-XX:TieredStopAtLevel=1", "-Xmx512m", "-cp", class_path, source, NULL};
 	int ends[2];
 	pid_t pid;
 
@@ -224,14 +219,14 @@ static void await_start(struct cf_java *java, struct jvm *jvm, const struct job 
 	if (json_object_get(java->client, "release"))
 		return;
 	pthread_mutex_lock(&jvm->lock);
-	const char *error = strcasestr(jvm->complaint, "error: ");
+	const char *error = strstr(jvm->complaint, ": error: "); /* of the compiler, after a file's name */
 
 	kt_fail(err, KT_EUSAGE,
 		"--java-client: the Java client did not start (%s). It needs a JDK 11 or later (package "
 		"default-jdk-headless), and the jars of kafka-clients 3.0 or later and slf4j-api; "
 		"`kassay-kafka fetch` prints a folder that has them",
 		hung	? "it timed out"
-		: error ? error + strlen("error: ")
+		: error ? error + strlen(": error: ")
 			: jvm->complaint);
 	pthread_mutex_unlock(&jvm->lock);
 }

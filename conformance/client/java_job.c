@@ -1,5 +1,6 @@
 #include "conformance/client/java_job.h"
 
+#include <openssl/x509.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -35,6 +36,17 @@ static void add_token(json_t *job, json_t *values, struct kc_oauth *oauth, struc
 		cf_add_property(cf_object_member(job, "extensions"), extensions[i], extensions[i + 1], err);
 }
 
+/* Without a truststore, Java would trust its own CAs, and not those that OpenSSL finds for the kit and librdkafka. */
+static void add_system_cas(json_t *values)
+{
+	const char *file = getenv(X509_get_default_cert_file_env()), *dir = getenv(X509_get_default_cert_dir_env());
+
+	if (!json_object_get(values, "ssl.ca.pem") && !json_object_get(values, "ssl.ca.location"))
+		json_object_set_new(values, "systemCas",
+				    json_sprintf("%s:%s", file ? file : X509_get_default_cert_file(),
+						 dir ? dir : X509_get_default_cert_dir()));
+}
+
 /* The login has librdkafka's names, whichever notation the user wrote it in. Unlike librdkafka, Java has delegation
  * tokens. */
 static int add_login(json_t *job, const struct kc_login *login, struct kt_err *err)
@@ -45,6 +57,8 @@ static int add_login(json_t *job, const struct kc_login *login, struct kt_err *e
 	plain.delegation_token = false;
 	if (kc_login_export(&plain, cf_add_property, values, err))
 		return err->code;
+	if (login->tls)
+		add_system_cas(values);
 	if (login->delegation_token)
 		json_object_set_new(values, "tokenauth", json_true());
 	if (login->identity)

@@ -1,6 +1,7 @@
 #include "conformance/client/stages.h"
 
 #include <poll.h>
+#include <signal.h>
 #include <spawn.h>
 #include <string.h>
 #include <sys/param.h>
@@ -120,6 +121,15 @@ json_t *cf_stages_follow(int output, int64_t stage_ms, const atomic_int *stop, b
 	return follower.report;
 }
 
+/* No response makes a client send itself one of these signals. A JVM exits with 128 plus the number, as a shell does.
+ */
+static bool was_killed(int status)
+{
+	int signal = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status) - 128;
+
+	return signal == SIGKILL || signal == SIGTERM || signal == SIGINT || signal == SIGHUP;
+}
+
 void cf_stages_explain_end(json_t *report, const char *client, bool hung, int status)
 {
 	const char *stage = cf_text(current_stage(report), "stage");
@@ -130,6 +140,8 @@ void cf_stages_explain_end(json_t *report, const char *client, bool hung, int st
 		return;
 	if (hung)
 		failure = json_sprintf("%s: the %s client process hung", stage, client);
+	else if (was_killed(status))
+		failure = json_sprintf("%s: the %s client process was killed from outside", stage, client);
 	else if (WIFSIGNALED(status))
 		failure = json_sprintf("%s: the %s client process crashed (%s)", stage, client,
 				       strsignal(WTERMSIG(status)));
@@ -138,4 +150,6 @@ void cf_stages_explain_end(json_t *report, const char *client, bool hung, int st
 				       WEXITSTATUS(status));
 	json_object_set_new(report, "failure", failure);
 	json_object_set_new(report, "timedOut", json_boolean(hung));
+	if (!hung && was_killed(status))
+		json_object_set_new(report, "abandoned", json_true());
 }

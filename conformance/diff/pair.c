@@ -13,10 +13,11 @@
 #include "conformance/run/verdict/watch.h"
 #include "conformance/suite/access.h"
 #include "conformance/run/verdict/obstacles.h"
+#include "conformance/target/settings.h"
 #include "lib/client/retry.h"
 #include "lib/client/wait.h"
 
-enum { POLL_MS = 2, RETRY_MS = 15, KAFKA_INITIAL_DELAY_MS = 3000 };
+enum { POLL_MS = 2, RETRY_MS = 15 };
 
 /* One step while it runs. */
 struct exchange {
@@ -225,11 +226,10 @@ static bool is_ready(const struct cf_run *run, const char *actor)
 
 static int wait_ms(const struct exchange *x, int side)
 {
-	const char *delay = cf_text(x->pair->setup.targets[side]->settings, "group.initial.rebalance.delay.ms");
 	int ms = x->pair->setup.pace.patience_ms;
 
 	if (strcmp(x->api, "JoinGroup") == 0 && x->step)
-		ms += *delay ? (int)strtol(delay, NULL, 10) : KAFKA_INITIAL_DELAY_MS;
+		ms += cf_group_delay_ms(x->pair->setup.targets[side]);
 	return ms;
 }
 

@@ -28,6 +28,8 @@ struct cf_effect_record {
 
 struct cf_limits {
 	atomic_bool is_slow;		 /* every new link waits CF_CLIENT_PATIENCE timeouts for a response */
+	int max_connections;		 /* if the broker reports a limit that a run can reach; else 0 */
+	const char *connection_setting;	 /* the name of that limit */
 	int factor_error;		 /* of CreateTopics with one replica, or 0 */
 	int assignment_error;		 /* with a manual assignment */
 	atomic_bool ignores_assignments; /* CreateTopics accepts one, but creates other partitions or replicas */

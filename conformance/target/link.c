@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "conformance/target/defects.h"
+#include "conformance/target/resend.h"
 #include "conformance/target/trail.h"
 #include "lib/client/cluster.h"
 #include "lib/client/wait.h"
@@ -60,6 +61,24 @@ static int renew_session(struct cf_link *link, struct kt_err *err)
 	return err->code;
 }
 
+/* A broker that is at its limit closes a new connection. Like a client, the link tries again until one is free. */
+static int dial(struct cf_link *link, int64_t deadline, struct kt_err *err)
+{
+	const struct cf_limits *limits = link->limits;
+
+	while (kc_dial(link->host, link->port, CF_CLIENT_ID, link->login, deadline, &link->conn, err)) {
+		link->was_refused = errno == ECONNREFUSED;
+		if (link->was_refused || !limits || !limits->max_connections ||
+		    (err->code != KT_ECLOSED && err->code != KT_ENET))
+			break;
+		kt_err_init(err);
+		if (!cf_retry_until(deadline - link->timeout / 2))
+			return kt_fail(err, KT_ECLOSED, "%s:%d closed a new connection; its %s is %d", link->host,
+				       link->port, limits->connection_setting, limits->max_connections);
+	}
+	return err->code;
+}
+
 int cf_link_open(struct cf_link *link, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + link->timeout;
@@ -68,8 +87,7 @@ int cf_link_open(struct cf_link *link, struct kt_err *err)
 		return renew_session(link, err);
 	cf_link_close(link);
 	link->sent_at = kc_now_ms();
-	if (kc_dial(link->host, link->port, CF_CLIENT_ID, link->login, deadline, &link->conn, err)) {
-		link->was_refused = errno == ECONNREFUSED;
+	if (dial(link, deadline, err)) {
 		if (link->was_refused)
 			cf_trail_note_refusal(link->host, link->port);
 		blame(API_VERSIONS, -1, err);

@@ -10,6 +10,7 @@
 #include "conformance/base/member.h"
 #include "conformance/base/vars.h"
 #include "conformance/target/bounce.h"
+#include "conformance/target/settings.h"
 #include "conformance/target/trail.h"
 #include "lib/text/address.h"
 
@@ -135,6 +136,7 @@ void cf_target_add_settings(struct cf_target *target, json_t *described)
 		if (json_is_string(value) && !cf_flag(config, "isSensitive"))
 			json_object_set(target->settings, cf_text(config, "name"), value);
 	}
+	cf_note_connection_limit(target);
 }
 
 bool cf_target_lists(json_t *apis, int api, int *min, int *max)

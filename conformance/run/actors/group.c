@@ -8,10 +8,11 @@
 #include <sys/param.h>
 
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/settings.h"
 #include "lib/client/wait.h"
 
 /* Kafka's defaults, for a broker that does not describe its own. */
-enum { SESSION_MS = 45000, MIN_SESSION_MS = 6000, INITIAL_DELAY_MS = 3000, REBALANCE_MS = 60000 };
+enum { SESSION_MS = 45000, MIN_SESSION_MS = 6000, REBALANCE_MS = 60000 };
 /* A shorter session could expire on a busy machine. */
 enum { SHORT_SESSION_MS = 2000, TICK_MS = 5 };
 
@@ -52,13 +53,6 @@ const struct cf_arg cf_args_group[] = {
 	{0},
 };
 
-static int setting(const struct cf_group *group, const char *name, int fallback)
-{
-	const char *text = cf_text(group->call->run->target->settings, name);
-
-	return *text ? (int)strtol(text, NULL, 10) : fallback;
-}
-
 static const struct cf_member_protocol *protocol_of(const struct cf_actor *actor)
 {
 	return actor->member.protocol == CF_CONSUMER ? &cf_consumer_member : &cf_classic_member;
@@ -68,12 +62,13 @@ static const struct cf_member_protocol *protocol_of(const struct cf_actor *actor
 
 static int session_ms(const struct cf_group *group, const struct cf_member *member)
 {
-	int shortest = setting(group, "group.min.session.timeout.ms", MIN_SESSION_MS);
+	int shortest = cf_setting(group->call->run->target, "group.min.session.timeout.ms", MIN_SESSION_MS);
 	int wanted = member->settings.short_session ? SHORT_SESSION_MS : SESSION_MS;
 
 	if (member->protocol == CF_CONSUMER)
-		return setting(group, "group.consumer.session.timeout.ms", SESSION_MS);
-	return MIN(MAX(wanted, shortest), setting(group, "group.max.session.timeout.ms", SESSION_MS));
+		return cf_setting(group->call->run->target, "group.consumer.session.timeout.ms", SESSION_MS);
+	return MIN(MAX(wanted, shortest),
+		   cf_setting(group->call->run->target, "group.max.session.timeout.ms", SESSION_MS));
 }
 
 /* Replaces the member's settings, protocol and rebalance timeout. */
@@ -419,7 +414,7 @@ static bool awaits_first_join(const struct cf_group *group)
 static int64_t allow_for_slow_joins(const struct cf_group *group, int64_t deadline)
 {
 	int64_t extended = deadline + JOINS_PER_STEP * group->call->run->history->slow_join_ms;
-	int session = MIN(SESSION_MS, setting(group, "group.max.session.timeout.ms", SESSION_MS));
+	int session = MIN(SESSION_MS, cf_setting(group->call->run->target, "group.max.session.timeout.ms", SESSION_MS));
 
 	if (json_object_get(group->call->args, endings[CF_LEAVES]))
 		extended = MIN(extended, group->call->started_at + session - MIN_SESSION_MS);
@@ -534,8 +529,7 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	group.until = read_stage(args, err);
 	group.assignments = json_object();
 	group.log = json_array();
-	extra += apply_changes(&group) +
-		 2 * (int64_t)setting(&group, "group.initial.rebalance.delay.ms", INITIAL_DELAY_MS);
+	extra += apply_changes(&group) + cf_group_delay_ms(run->target);
 	gather_members(&group);
 	copy_ownership(&group, owned);
 	extra += (int64_t)group.n * ROUND_TRIPS_PER_MEMBER * run->target->distance_ms;

@@ -223,19 +223,13 @@ static void check_heartbeat(struct cf_call *call, const struct cf_share_member *
 				interval);
 }
 
-/* Members send no heartbeats during the steps of other actors, and an operator may allow only small groups. */
+/* Members send no heartbeats during the steps of other actors. */
 static void excuse_rejection(struct cf_call *call, const struct cf_share_member *member)
 {
-	const struct cf_history *history = call->run->history;
-	int max_size = number(call->run->target->settings, "group.share.max.size", 1), size = 0;
 	int session_ms = member->group->session_ms > 0 ? member->group->session_ms : KAFKA_MIN_SESSION_MS;
 
-	for (size_t i = 0; i < history->nactors; i++)
-		size += is_in(&history->actors[i], member->group);
-	if (call->error == KW_ERR_GROUP_MAX_SIZE_REACHED && size > max_size)
-		kt_fail(call->err, KT_EABSENT, "the case needs more members than group.share.max.size allows");
-	else if (call->error == KW_ERR_UNKNOWN_MEMBER_ID && member->epoch != JOIN_EPOCH &&
-		 kc_now_ms() >= member->heartbeat_at + session_ms)
+	if (call->error == KW_ERR_UNKNOWN_MEMBER_ID && member->epoch != JOIN_EPOCH &&
+	    kc_now_ms() >= member->heartbeat_at + session_ms)
 		cf_share_too_slow(call, "the session of a member has expired");
 }
 

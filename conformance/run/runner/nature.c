@@ -6,6 +6,7 @@
 
 #include "conformance/base/member.h"
 #include "conformance/run/runner/baseline.h"
+#include "conformance/run/runner/pace.h"
 
 /* The bits of cf_nature.family. Further families share the last. */
 enum { FAMILIES = 64 };
@@ -87,7 +88,7 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 		.stage = item->stage,
 		.cas = cas,
 		.bounce = bounce,
-		.is_alone = item->alone,
+		.is_alone = item->alone || cf_pace_needs_room(runner->target, cas),
 		.is_staggered = item->staggered,
 		.ages = cf_steps_have_verb(&cas->steps, "age"),
 		.is_risky = item->staggered || bounce || cas->destructive || cas->traits.restarts_node,

@@ -4,13 +4,30 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { MANY_STEPS = 25 };
+#include "conformance/base/notice.h"
+
+enum { MANY_STEPS = 25, CONNECTIONS_PER_JOB = 6 };
 
 /* With one job for each millisecond of the round trip, a distant cluster gets about 1,000 requests a second, which is
  * less than a near one gets. It does hold more topics at a time. */
 int cf_pace_jobs(const struct cf_target *target)
 {
-	return MIN(MAX(target->distance_ms, CF_NEAR_JOBS), CF_MAX_JOBS);
+	int jobs = MIN(MAX(target->distance_ms, CF_NEAR_JOBS), CF_MAX_JOBS), limit = target->limits->max_connections;
+
+	if (!limit || limit / CONNECTIONS_PER_JOB >= jobs)
+		return jobs;
+	jobs = MAX(limit / CONNECTIONS_PER_JOB, 1);
+	fprintf(cf_notice(), "conformance run: the broker's %s is %d, so the run uses --jobs %d\n",
+		target->limits->connection_setting, limit, jobs);
+	return jobs;
+}
+
+/* An application has up to a dozen clients, each with several connections. */
+bool cf_pace_needs_room(const struct cf_target *target, const struct cf_case *cas)
+{
+	int limit = target->limits ? target->limits->max_connections : 0;
+
+	return limit && limit < CF_NEAR_JOBS * CONNECTIONS_PER_JOB && cf_steps_have_verb(&cas->steps, "client");
 }
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

@@ -4,10 +4,22 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/target/settings.h"
 #include "lib/client/retry.h"
 
 enum { KEY_GROUP, KEY_TRANSACTION };
 enum { ROUTE_KEY_SIZE = 400 };
+
+static void check_connection_limit(struct cf_run *run)
+{
+	struct cf_demand demand = {.connections = 1 + (run->lookup.conn != NULL)};
+	char why[300];
+
+	for (size_t i = 0; i < run->nlinks; i++)
+		demand.connections += run->links[i].link.conn != NULL;
+	if (cf_limit_explains(run->target, KW_ERR_NETWORK_EXCEPTION, demand, why, sizeof why))
+		cf_meet(run, CF_OBSTACLE_LIMIT, "%s", why);
+}
 
 static struct cf_link *keep_link(struct cf_run *run, const char *actor, const struct cf_link *wanted,
 				 struct kt_err *err)
@@ -30,9 +42,10 @@ static struct cf_link *keep_link(struct cf_run *run, const char *actor, const st
 	kept->link.watcher = run->watcher;
 	run->used = &kept->link;
 	/* Even if the broker has closed it: the responses that are due cannot arrive on a new connection. */
-	if (kept->link.due.n > 0)
+	if (kept->link.due.n > 0 || cf_link_open(&kept->link, err) == 0)
 		return &kept->link;
-	return cf_link_open(&kept->link, err) ? NULL : &kept->link;
+	check_connection_limit(run);
+	return NULL;
 }
 
 void cf_run_disconnect(struct cf_run *run, const char *actor)

@@ -89,6 +89,7 @@ struct cf_run {
 	struct cf_fetches fetches;
 	json_t *findings;		  /* of the current step; see cf_run_find() */
 	bool has_resent;		  /* a batch without a sequence, after an error that may follow the append */
+	int joins;			  /* the number of requests that were to add a member to a group */
 	size_t checked;			  /* the number of steps that were not skipped */
 	json_t *brokers;		  /* ids that were registered */
 	json_t *sensitive_configs;	  /* broker resource name -> one that it had before the case, or "" */

@@ -3,13 +3,13 @@
  * The send guard cannot see the child's requests. The verb therefore accepts only topics of the run, and chooses the
  * group and the transactional id itself. */
 #include <string.h>
-#include <sys/param.h>
 
 #include "conformance/client/app.h"
 #include "conformance/client/child.h"
 #include "conformance/client/java.h"
 #include "conformance/client/versions.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/settings.h"
 #include "conformance/target/trail.h"
 #include "lib/text/address.h"
 
@@ -23,7 +23,8 @@ const struct cf_arg cf_args_client[] = {
 	{"timestamp", CF_ARG_INT, false, "for Java's \"seek\": the timestamp of each partition's first record"},
 	{"topic", CF_ARG_STR, true, "topic name, which must begin with ${run}-"},
 	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (default: 1, or 3 for Java)"},
-	{"stageMs", CF_ARG_INT, false, "time limit of each stage (default: six times the profile's timeout)"},
+	{"stageMs", CF_ARG_INT, false,
+	 "time limit of each stage (default: six times the profile's timeout, and a new group's delay)"},
 	{0},
 };
 
@@ -89,15 +90,20 @@ static int count_partitions(const struct cf_run *run, json_t *args)
 	return cf_topic_partitions(run, cf_text(args, "topic"), wanted_partitions(args));
 }
 
+static int delay_ms(const struct cf_target *target, json_t *args)
+{
+	return find_application(args)->group ? cf_group_delay_ms(target) : 0;
+}
+
 static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
 {
 	const struct cf_target *target = run->target;
 	int replicas = target->profile->replication_factor;
 	char address[KT_ADDRESS_MAX];
 	json_t *job = json_pack("{s:O, s:i, s:i, s:b, s:{s:s}}", "id", id, "replicas", replicas ? replicas : 1,
-				"stageMs", STAGE_TIMEOUTS * target->profile->timeout, "strictScram",
-				target->max_level >= STRICT_SCRAM_LEVEL, "properties", "bootstrap.servers",
-				kt_address(address, sizeof address, target->host, target->port));
+				"stageMs", STAGE_TIMEOUTS * target->profile->timeout + delay_ms(target, args),
+				"strictScram", target->max_level >= STRICT_SCRAM_LEVEL, "properties",
+				"bootstrap.servers", kt_address(address, sizeof address, target->host, target->port));
 
 	json_object_set_new(job, "keepsTopics", json_boolean(target->keeps_topics));
 	json_object_set_new(job, "hasGroups", json_boolean(has_groups(target)));
@@ -136,13 +142,31 @@ static int check_access(struct cf_run *run, const struct application *applicatio
 	return 0;
 }
 
+/* The applications use the clients' default timeouts, and have up to two members. */
+static bool meets_limit(const struct cf_target *target, json_t *args, int code, char *why, size_t size)
+{
+	const char *name = cf_text(args, "application");
+	struct cf_demand demand = {strcmp(name, "group-848") ? KW_API_JoinGroup : KW_API_ConsumerGroupHeartbeat,
+				   json_pack("{s:i, s:i}", "sessionTimeoutMs", 45000, "transactionTimeoutMs", 60000),
+				   .members = 2};
+	bool is_met = cf_limit_explains(target, code, demand, why, size);
+
+	json_decref(demand.request);
+	return is_met;
+}
+
 /* `mismatch` is "", or the versions that explain a failure. */
 static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatch, struct kt_err *err)
 {
 	json_t *report = out->subject;
 	const char *client = cf_text(report, "client");
 	int code = (int)cf_integer(report, "code", 0);
+	char why[300];
 
+	if (meets_limit(run->target, json_object_get(out->evidence, "request"), code, why, sizeof why)) {
+		out->obstacle = CF_OBSTACLE_LIMIT;
+		return kt_fail(err, KT_EABSENT, "%s", why);
+	}
 	if (json_object_get(report, "obstacle"))
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
 	if (cf_flag(report, "abandoned")) {
@@ -179,20 +203,6 @@ static void describe_failure(struct cf_outcome *out)
 	json_object_set(out->evidence, "api", json_object_get(out->subject, "api"));
 }
 
-/* A client sends the lower of its own newest version and the broker's. */
-static void describe_client(const struct cf_target *target, json_t *args, json_t *report)
-{
-	json_t *versions = json_object(), *newest;
-	const char *api;
-	int min, max;
-
-	json_object_foreach (json_object_get(report, "versions"), api, newest)
-		if (cf_target_lists(target->apis, kw_api_key(api), &min, &max))
-			json_object_set_new(versions, api, json_integer(MIN(json_integer_value(newest), max)));
-	json_object_set_new(report, "versions", versions);
-	json_object_set_new(report, "client", json_string(client_of(args)));
-}
-
 int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const struct cf_profile *profile = run->target->profile;
@@ -217,7 +227,10 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	run->ledgers.has_other_writer |= !is_java || !run->ledgers.partitions;
 	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, run->target->limits->stop, err)
 			       : cf_child_run(job, &profile->login, run->target->limits->stop, err);
-	describe_client(run->target, args, out->subject);
+	json_object_set_new(out->subject, "client", json_string(client_of(args)));
+	json_int_t slowest_ms = cf_integer(out->subject, "slowestStageMs", 0) - delay_ms(run->target, args);
+
+	json_object_set_new(out->subject, "slowestStageMs", json_integer(slowest_ms > 0 ? slowest_ms : 0));
 	json_object_set_new(out->subject, "hasFewerPartitions",
 			    json_boolean(count_partitions(run, args) < wanted_partitions(args)));
 	/* A client that has begun a stage, or was stopped before it could say so, may have left something. */

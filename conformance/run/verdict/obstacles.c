@@ -143,7 +143,7 @@ static enum cf_obstacle find_limit(const struct scene *scene)
 	const struct cf_sighting *met = &scene->run->met;
 	json_t *evidence = scene->out->evidence;
 
-	if (met->obstacle == CF_OBSTACLE_LIMIT && scene->j->error)
+	if (met->obstacle == CF_OBSTACLE_LIMIT && (scene->j->error || scene->j->kind == CF_KIND_NOT_REACHED))
 		return cf_because(scene->j, met->obstacle, "%s", met->reason);
 	/* KIP-227 allows this, and Kafka does it when its session cache is full. */
 	if (!scene->j->error && strcmp(scene->j->field, "sessionId") == 0 &&

@@ -14,6 +14,7 @@
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
 #include "conformance/target/new_topic.h"
+#include "conformance/target/settings.h"
 
 enum { PERMISSION_SIZE = 400 };
 
@@ -152,6 +153,14 @@ static void protect_secrets(struct cf_run *run, const struct cf_sent_request *re
 		cf_meet(run, exposure.obstacle, "%s", exposure.reason);
 }
 
+static bool adds_member(const struct cf_sent_request *request)
+{
+	if (request->api == KW_API_JoinGroup)
+		return !*cf_text(request->body, "memberId");
+	return (request->api == KW_API_ConsumerGroupHeartbeat || request->api == KW_API_ShareGroupHeartbeat) &&
+	       cf_integer(request->body, "memberEpoch", -1) == 0;
+}
+
 static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)
 {
 	struct cf_run *run = arg;
@@ -165,6 +174,7 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 	if (cf_is_blocked(run))
 		return kt_fail(err, KT_EUSAGE, "%s", run->met.reason);
 	cf_request_access(link->request.api, link->request.body, record_access, run);
+	run->joins += adds_member(&link->request);
 	cf_effects_note_request(run, link);
 	cf_ledgers_note_request(run, link);
 	cf_exchanges_note_request(run, link);
@@ -286,33 +296,13 @@ static void describe_missing_acl(struct cf_run *run, const struct cf_sent_reques
 		pattern);
 }
 
-/* Limits that an operator may set below the ordinary values which cases use. */
-static const struct {
-	int error;
-	const char *field, *condition;
-} limits[] = {
-	{KW_ERR_INVALID_TRANSACTION_TIMEOUT, "transactionTimeoutMs", "transaction.max.timeout.ms>="},
-	{KW_ERR_INVALID_SESSION_TIMEOUT, "sessionTimeoutMs", "group.max.session.timeout.ms>="},
-	{KW_ERR_INVALID_SESSION_TIMEOUT, "sessionTimeoutMs", "group.min.session.timeout.ms<="},
-};
-
-static void check_limits(struct cf_run *run, json_t *request, json_t *response)
+static void check_limits(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
 {
-	char need[100], why[300];
+	struct cf_demand demand = {request->api, request->body, .members = run->joins};
+	char why[300];
 
-	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
-		if (limits[i].error != cf_error_code(response))
-			continue;
-		snprintf(need, sizeof need, "setting:%s%lld", limits[i].condition,
-			 cf_integer(request, limits[i].field, 0));
-		if (run->target->settings_denied)
-			cf_meet(run, CF_OBSTACLE_LIMIT,
-				"missing ACL: DescribeConfigs on Cluster; the broker returned %s, and its limit cannot "
-				"be read",
-				kw_error_name(limits[i].error));
-		else if (!cf_target_has(run->target, need, why, sizeof why))
-			cf_meet(run, CF_OBSTACLE_LIMIT, "%s", why);
-	}
+	if (cf_limit_explains(run->target, cf_error_code(response), demand, why, sizeof why))
+		cf_meet(run, CF_OBSTACLE_LIMIT, "%s", why);
 }
 
 static void note_violation(struct cf_run *run, const char *id, const char *reason,
@@ -418,7 +408,7 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	struct cf_run *run = arg;
 	int denial = find_denial(run, &link->request, response);
 
-	check_limits(run, link->request.body, response);
+	check_limits(run, &link->request, response);
 	cf_exchanges_note_response(run, link, response);
 	cf_validation_note_response(run, &link->request, response);
 	if (link->stranger)

@@ -85,8 +85,10 @@ signalled() {
 	kill "-$1" "$child"
 	wait "$runner"
 }
-expect 1 'a client that dies' signalled KILL
-says '^fail +client.produce .*client process crashed \(Killed\)'
+expect 1 'a client that crashes' signalled ABRT
+says '^fail +client.produce .*client process crashed \(Aborted\)'
+expect 0 'one that is killed from outside' signalled KILL
+holds "$dir/out/result.json" '.cases[1] | .verdict == "pass" and (.attempts[0].reason | test("killed from outside"))'
 limit_stages produce 8000
 expect 0 'a client that hangs only once' signalled STOP
 holds "$dir/out/result.json" '.cases[1].attempts[0] | .obstacle == "timeout" and (.reason | test("process hung"))'
@@ -106,4 +108,12 @@ start "$dir/topics-only.json" --port 0 || exit 1
 expect 0 'a principal without group ACLs' run --only client.offsets --only client.transactions --only client.produce
 says '^unsupported +client.offsets .*missing ACL: Describe on Group'
 says '^unsupported +client.transactions .*missing ACL: Describe on TransactionalId'
+
+only_cases sanity/target.json client/group.json groups/classic.large.json
+start --port 0 --set group.max.size=10 --set max.connections.per.ip=30 || exit 1
+expect 0 'limits that the broker reports' run --only groups.classic.large --only client.group
+says 'max.connections.per.ip is 30, so the run uses --jobs 5'
+says '^unsupported +groups.classic.large .*group.max.size is 10, but the case needs at least'
+rules '{"match": {"api": "JoinGroup"}, "action": {"error": "GROUP_MAX_SIZE_REACHED"}}'
+expect 1 'the same error below the limit' run --only client.group
 finish
