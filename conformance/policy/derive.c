@@ -5,6 +5,7 @@
  * valid, as a doubled Protobuf message is, so it is kept only if lib/payload rejects it. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/policy/rules.h"
 #include "lib/payload/folder.h"
@@ -85,6 +86,8 @@ static bool splice_in(const struct source *source, const char *change, size_t fr
 	memcpy(p, old.p, from);
 	memcpy(p + from, with, n);
 	memcpy(p + from + n, old.p + to, tail);
+	while (variant.changed_at < MIN(size, (size_t)old.n) && p[variant.changed_at] == old.p[variant.changed_at])
+		variant.changed_at++;
 	if (size == 0 && source->allows_empty)
 		return false;
 	if (from < source->prefix)

@@ -1,6 +1,8 @@
 #include "conformance/policy/offer_log.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/run/result/result.h"
@@ -16,6 +18,25 @@ json_t *cf_sample_json(const struct cf_sample *sample)
 	json_t *text = memchr(sample->value.p, 0, n) ? NULL : json_stringn((const char *)sample->value.p, n);
 
 	return text ? text : json_pack("{s:o}", "hex", kt_hex_json(sample->value.p, n));
+}
+
+const char *cf_sample_text(const struct cf_sample *sample, char text[CF_SAMPLE_TEXT_SIZE])
+{
+	enum { SHOWN = 120, BEFORE_CHANGE = 40, ESCAPED = sizeof "\\xff" - 1 };
+	size_t size = (size_t)MAX(sample->value.n, 0);
+	size_t at = size > SHOWN && sample->changed_at > BEFORE_CHANGE ? sample->changed_at - BEFORE_CHANGE : 0;
+	const char *start = sample->value.n < 0 ? "a null value" : size == 0 ? "an empty value" : at > 0 ? "..." : "";
+	char *with = json_dumps(sample->with, JSON_COMPACT), shown[SHOWN + ESCAPED + 1] = "";
+
+	for (size_t used = 0; at < size && used < SHOWN; at++, used = strlen(shown)) {
+		uint8_t byte = sample->value.p[at];
+
+		snprintf(shown + used, sizeof shown - used, byte >= ' ' && byte <= '~' ? "%c" : "\\x%02x", byte);
+	}
+	snprintf(text, CF_SAMPLE_TEXT_SIZE, "%s%s%s%s%.200s", start, shown, at < size ? "..." : "",
+		 with ? " with " : "", with ? with : "");
+	free(with);
+	return text;
 }
 
 /* Runs `fetch` or `endOffset` as a consumer would, and returns its subject as a new reference. NULL with err. */

@@ -10,6 +10,11 @@ enum { CF_OFFER_TRIES = 3 };
 /* Returns a sample's value in the form in which the verb `fetch` returns values. */
 json_t *cf_sample_json(const struct cf_sample *sample);
 
+enum { CF_SAMPLE_TEXT_SIZE = 400 };
+/* Writes the value for people, with \xNN for bytes that are not printable ASCII, and the key or headers that make it
+ * invalid. Of a long value, it shows the part around its change. Returns `text`. */
+const char *cf_sample_text(const struct cf_sample *sample, char text[CF_SAMPLE_TEXT_SIZE]);
+
 /* Sets log->start. If ListOffsets reports too low an end, earlier records would pass for the offer's, so this reads
  * past them. A failed read is left to the one after the requests. */
 void cf_offer_find_start(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err);

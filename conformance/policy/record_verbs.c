@@ -4,6 +4,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/policy/offer.h"
+#include "conformance/policy/offer_log.h"
 #include "conformance/policy/verbs.h"
 #include "conformance/run/result/result.h"
 #include "conformance/run/verbs/verbs.h"
@@ -95,9 +96,24 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
 }
 
+/* Lists a sample with its value, for the summary. A stored one reads the same on every way in, so it is shown once. */
+static void note_wrong(struct cf_outcome *out, const struct cf_sample *sample, bool is_stored, const char *problem)
+{
+	char value[CF_SAMPLE_TEXT_SIZE], text[2 * CF_SAMPLE_TEXT_SIZE + sizeof(struct kt_err)];
+
+	if (is_stored)
+		snprintf(text, sizeof text, "invalid sample %.300s is stored: %s", sample->origin,
+			 cf_sample_text(sample, value));
+	else
+		snprintf(text, sizeof text, "%s; the value is %s", problem, cf_sample_text(sample, value));
+	json_array_append_new(cf_array_member(out->subject, "wrong"), cf_clean_json(text));
+}
+
 /* An expiry is reported only at the end, so that the remaining samples and brokers are still tested. */
 static int end_offer(const struct cf_offer *offer, struct cf_outcome *out, struct kt_err *err)
 {
+	if (err->code && cf_at(out->subject, "stored[0]"))
+		note_wrong(out, offer->invalid, true, NULL);
 	return !err->code && offer->has_expired ? cf_outcome_expire(out, err) : err->code;
 }
 
@@ -224,7 +240,7 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 	struct cf_offer offer = begin_offer(run, out);
 	json_t *alone = json_pack("{s:[{s:s}]}", "requests", "main", are_valid ? "v" : "i");
 	json_t *wrong = cf_array_member(out->subject, "wrong");
-	struct kt_err last = {0};
+	struct kt_err first = {0}, last = {0};
 
 	for (size_t i = 0; i < samples->n && !last.code && out->kind != CF_KIND_NO_RESPONSE; i++) {
 		size_t stored = json_array_size(json_object_get(out->subject, "stored"));
@@ -232,9 +248,11 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 		*(are_valid ? &offer.valid : &offer.invalid) = &samples->v[i];
 		if (!cf_is_broker_fault(offer_alone(&offer, alone, out, &last)))
 			continue;
-		json_array_append_new(wrong, cf_clean_json(last.text));
-		note_kind(cf_array_member(out->subject, "wrongKinds"), &samples->v[i],
-			  json_array_size(json_object_get(out->subject, "stored")) > stored);
+		bool is_stored = json_array_size(json_object_get(out->subject, "stored")) > stored;
+
+		first = first.code ? first : last;
+		note_wrong(out, &samples->v[i], is_stored && !are_valid, last.text);
+		note_kind(cf_array_member(out->subject, "wrongKinds"), &samples->v[i], is_stored);
 		kt_err_init(&last);
 		if (are_valid && out->kind == CF_KIND_LOST)
 			break; /* each further loss would take a client's patience to confirm */
@@ -243,8 +261,8 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 	json_object_update_new(out->subject,
 			       json_pack("{s:i, s:i}", "accepted", offer.accepted, "rejected", offer.rejected));
 	if (json_array_size(wrong))
-		return kt_fail(err, KT_EWRONG, "%s (%zu of %zu samples got a wrong verdict)",
-			       json_string_value(json_array_get(wrong, 0)), json_array_size(wrong), samples->n);
+		return kt_fail(err, KT_EWRONG, "%s (%zu of %zu samples got a wrong verdict)", first.text,
+			       json_array_size(wrong), samples->n);
 	/* A validator may exempt tombstones on purpose, so that keys from before the rule can be deleted. */
 	if (cf_at(out->subject, "stored[0]") && samples == &rule->tombstones)
 		run->tolerated = "a tombstone is stored although its key or headers break the rule, so such a "

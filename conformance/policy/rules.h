@@ -14,6 +14,7 @@ struct cf_sample {
 	struct kw_bytes value; /* null in a tombstone */
 	const char *origin;    /* "valid.txt:3" */
 	const char *change;    /* of a derived sample, such as "last byte cut"; else NULL */
+	size_t changed_at;     /* the first byte in which a derived sample differs from its source */
 	bool is_tolerated; /* it is invalid, but may be stored: common deserializers read it, or it is a tombstone */
 	json_t *with;	   /* an entry of invalidWith, whose "key" and "headers" replace the rule's; or NULL */
 };

@@ -42,9 +42,11 @@ static void add_samples(json_t *policy, json_t *row)
 	size_t i;
 
 	json_array_foreach (json_object_get(row, "steps"), i, step) {
-		json_t *got = json_object_get(step, "got");
+		json_t *got = json_object_get(step, "got"), *sample;
+		size_t k;
 
-		json_array_extend(json_object_get(policy, "samples"), json_object_get(got, "wrong"));
+		json_array_foreach (json_object_get(got, "wrong"), k, sample)
+			cf_append_unique(json_object_get(policy, "samples"), json_incref(sample));
 		if (is_named)
 			json_array_extend(json_object_get(policy, "stored"), json_object_get(got, "stored"));
 	}

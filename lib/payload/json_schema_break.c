@@ -22,7 +22,7 @@ enum {
 };
 
 static const char *const way_texts[KP_BREAK_WAYS] = {
-	"", " by null", " by another case", " by a prefix", " by a suffix", " in the last item"};
+	"", " by null", " by another case", " by a prefix", " by a suffix", " in the last item", " by a fraction"};
 
 /* Of a node or an assertion. A node's own token also stands for its `type`. */
 struct mark {
@@ -199,6 +199,19 @@ static void break_number(struct kp_breaker *breaker, struct assertion assertion,
 		TRY(breaker, assertion, site, kp_json_source(rule->value, &breaker->scratch),
 		    number_text(breaker, bound + outward), number_text(breaker, bound + outward * step),
 		    number_text(breaker, bound * 2));
+}
+
+/* Most validators compare doubles, so a fraction that a double cannot hold beside the bound is no fair test. */
+static void break_by_fraction(struct kp_breaker *breaker, struct assertion assertion, const struct kp_rule *rule,
+			      struct site site)
+{
+	const long double fraction = 0.001L, largest_bound = 1e11L;
+	long double bound = kp_json_real(rule->value), outward = rule->kind == KP_RULE_MINIMUM ? -1 : 1;
+	long double step = kp_json_real(kp_json_member(assertion.node->json, "multipleOf"));
+
+	if ((rule->kind == KP_RULE_MINIMUM || rule->kind == KP_RULE_MAXIMUM) && bound < largest_bound &&
+	    bound > -largest_bound && step < 1)
+		TRY(breaker, assertion, site, number_text(breaker, bound + outward * (step > 0 ? step : fraction)));
 }
 
 /* For assertions that allow few values. The first guesses keep the value's type and size, which others may assert. */
@@ -450,6 +463,8 @@ static void walk(struct kp_breaker *breaker, const struct kp_node *node, struct 
 			walk_rule(breaker, node, rule, site);
 		else if (is_unbroken(breaker, rule->value) && takes_any_value(breaker))
 			break_rule(breaker, node, rule, site);
+		else if (is_unbroken(breaker, rule->value) && breaker->way == KP_BY_FRACTION)
+			break_by_fraction(breaker, (struct assertion){node, rule->value}, rule, site);
 		else if (is_unbroken(breaker, rule->value) && site.value->type == KP_JSON_STRING)
 			break_nearly(breaker, (struct assertion){node, rule->value}, rule, site);
 	}

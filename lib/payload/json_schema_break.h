@@ -16,6 +16,7 @@ enum kp_break_way {
 	KP_BY_PREFIX,	  /* of a string that matches a pattern */
 	KP_BY_SUFFIX,
 	KP_IN_LAST_ITEM, /* of an array that has several */
+	KP_BY_FRACTION,	 /* just beyond a bound, which rounding would hide */
 	KP_BREAK_WAYS
 };
 

@@ -123,6 +123,11 @@ static void breaks_by_values_that_are_nearly_right(void **state)
 	check_way(KP_BY_PREFIX, "{\"pattern\":\"^a\"}", "\"a\"", "pattern by a prefix;\"! a\";");
 	check_way(KP_BY_SUFFIX, "{\"pattern\":\"^a\",\"maxLength\":1}", "\"a\"", "");
 	check_way(KP_BY_SUFFIX, "{\"pattern\":\"a$\",\"maxLength\":2}", "\"a\"", "pattern by a suffix;\"a!\";");
+	check_way(KP_BY_FRACTION, "{\"minimum\":0,\"maximum\":9}", "1",
+		  "minimum by a fraction;-0.001;maximum by a fraction;9.001;");
+	check_way(KP_BY_FRACTION, "{\"minimum\":0,\"multipleOf\":0.25}", "1", "minimum by a fraction;-0.25;");
+	check_way(KP_BY_FRACTION, "{\"type\":\"integer\",\"minimum\":0}", "1", "");
+	check_way(KP_BY_FRACTION, "{\"maximum\":1e18}", "1", "");
 }
 
 static void breaks_the_last_item(void **state)
