@@ -400,6 +400,7 @@ public class Witness {
                 case "topic-admin": manageTopic(); break;
                 case "config-admin": changeConfig(); break;
                 case "group-admin": describeGroup(); break;
+                case "read-behind": readBehind(); break;
                 case "routing": findLeaders(); break;
                 default: throw new Obstacle("the Java client has no task " + application);
             }
@@ -716,6 +717,21 @@ public class Witness {
             await("the members' numbers of partitions", List.of(partitionCount),
                 () -> admin.describeConsumerGroups(List.of(id)).all().get().get(id).members().stream()
                     .map(member -> member.assignment().topicPartitions().size()).collect(Collectors.toList()));
+        }
+
+        /** Reads one partition from its start, until the plain record behind an invalid batch. */
+        void readBehind() {
+            job.stage("read");
+            int futile = Integer.parseInt(job.values.get("futileFetches"));
+            Consumer<String, String> consumer = consumer();
+            consumer.assign(List.of(new TopicPartition(topic, Integer.parseInt(job.values.get("partition")))));
+            consumer.seekToBeginning(consumer.assignment());
+            while (consumer.metrics().values().stream().noneMatch(
+                    it -> it.metricName().name().equals("fetch-total") && (double) it.metricValue() > futile))
+                for (ConsumerRecord<String, String> record : consumer.poll(POLL))
+                    if (job.values.get("plainValue").equals(record.value())) return;
+            job.fail("no progress after " + futile + " Fetch requests" + (job.warning.isEmpty() ? "" : "; ")
+                + job.warning, ", \"exception\": \"\"");
         }
 
         void findLeaders() throws Exception {

@@ -31,6 +31,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 /* The last warning, which is the likeliest cause of a timeout. */
 static char hint[TEXT_SIZE];
 static atomic_bool is_task_done;
+static atomic_int fetches;
 
 static void print_take(json_t *message)
 {
@@ -78,6 +79,11 @@ int cf_app_left_ms(void)
 bool cf_app_expired(void)
 {
 	return kc_now_ms() >= deadline;
+}
+
+int cf_app_fetches(void)
+{
+	return fetches;
 }
 
 /* A client that never gets metadata fails the first stage of every application, which says nothing about their
@@ -210,6 +216,7 @@ static void note_request(const char *text)
 		return;
 	sent += strlen(": Sent ");
 	snprintf(api, sizeof api, "%.*s", (int)(end - sent), sent);
+	fetches += kw_api_key(api) == KW_API_Fetch;
 	long version = strtol(end + strlen("Request (v"), NULL, 10);
 
 	pthread_mutex_lock(&lock);
@@ -309,6 +316,7 @@ int cf_child_main(void)
 		.topic = cf_text(job, "topic"),
 		.id = cf_text(job, "id"),
 		.partitions = (int)cf_integer(job, "partitions", 1),
+		.partition = (int)cf_integer(job, "partition", 0),
 		.replicas = (int)cf_integer(job, "replicas", 1),
 		.topic_configs = json_object_get(job, "topicConfigs"),
 		.keeps_topics = cf_flag(job, "keepsTopics"),

@@ -17,9 +17,17 @@ enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 10
 /* The name of the topic that "topic-admin" creates beside the job's own. */
 #define CF_APP_SECOND_TOPIC "%s-more"
 
+/* The application that reads behind an invalid batch, its only stage, and the value of the record that it seeks. */
+#define CF_APP_READ_BEHIND "read-behind"
+#define CF_APP_READ_STAGE "read"
+#define CF_APP_PLAIN_VALUE "a plain record of kassay"
+/* A consumer needs fewer Fetch requests than this for the few batches of such a partition. */
+enum { CF_APP_FUTILE_FETCHES = 6 };
+
 struct cf_app {
 	const char *topic, *id;
 	int partitions, replicas;
+	int partition;		      /* the only one that is read, where the application says so */
 	struct json_t *topic_configs; /* of a topic that the application creates: name -> value */
 	bool keeps_topics;	      /* the broker does not allow topic deletion */
 	bool has_groups;	      /* consumers can join a group */
@@ -47,19 +55,20 @@ struct cf_app_cursor {
 };
 
 /* X(name, function, whether it has a group, whether it has a transactional id) */
-#define CF_APPS(X)                                           \
-	X("produce", cf_app_produce, false, false)           \
-	X("idempotence", cf_app_idempotence, false, false)   \
-	X("consume", cf_app_consume, false, false)           \
-	X("seek", cf_app_seek, false, false)                 \
-	X("group", cf_app_group, true, false)                \
-	X("offsets", cf_app_offsets, true, false)            \
-	X("transactions", cf_app_transactions, false, true)  \
-	X("exactly-once", cf_app_exactly_once, true, true)   \
-	X("compaction", cf_app_compaction, false, false)     \
-	X("routing", cf_app_routing, false, false)           \
-	X("topic-admin", cf_app_topic_admin, false, false)   \
-	X("config-admin", cf_app_config_admin, false, false) \
+#define CF_APPS(X)                                              \
+	X("produce", cf_app_produce, false, false)              \
+	X("idempotence", cf_app_idempotence, false, false)      \
+	X("consume", cf_app_consume, false, false)              \
+	X("seek", cf_app_seek, false, false)                    \
+	X("group", cf_app_group, true, false)                   \
+	X("offsets", cf_app_offsets, true, false)               \
+	X("transactions", cf_app_transactions, false, true)     \
+	X("exactly-once", cf_app_exactly_once, true, true)      \
+	X("compaction", cf_app_compaction, false, false)        \
+	X(CF_APP_READ_BEHIND, cf_app_read_behind, false, false) \
+	X("routing", cf_app_routing, false, false)              \
+	X("topic-admin", cf_app_topic_admin, false, false)      \
+	X("config-admin", cf_app_config_admin, false, false)    \
 	X("group-admin", cf_app_group_admin, true, false)
 
 #define CF_X(name, function, group, transactions) void function(struct cf_app *app);
@@ -75,6 +84,8 @@ void cf_app_when(const char *condition);
 /* The time left for the stage, at least 1 ms. */
 int cf_app_left_ms(void);
 bool cf_app_expired(void);
+/* The number of Fetch requests that the clients have sent. */
+int cf_app_fetches(void);
 /* code is the error that librdkafka returned, or 0. */
 __attribute__((format(printf, 2, 3))) _Noreturn void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...);
 /* Sets the kind of the failure that follows, if it is more than an error of the client. `api` is the one

@@ -1,5 +1,7 @@
 /* batchRules: the rules for record batches. Kafka reads records in three ways, each with code of its own, and a broker
  * may branch on the kind of producer or on the codec too. */
+#include "conformance/run/rules/batches.h"
+
 #include <string.h>
 
 #include "conformance/base/vars.h"
@@ -28,11 +30,17 @@ enum storage { UNCOMPRESSED, COMPRESSED, CONVERTED, STORAGES };
 static const char *const producer_names[PRODUCERS] = {"plain", "idempotent", "transactional"};
 static const char *const storage_names[STORAGES] = {"uncompressed", "compressed", "converted"};
 
+/* Each kind of producer with each storage, and then the plain one with the other codecs. */
+enum { MAIN_PATHS = PRODUCERS * STORAGES, PATHS = MAIN_PATHS + KW_ZSTD - KW_GZIP };
+
 struct batch_grid {
 	struct cf_grid grid; /* first, for offer_batch() */
 	enum producer producer;
+	enum storage storage;
 	json_t *topic;
-	char name[64]; /* of the path */
+	int partition;
+	json_t *accepted; /* see batches.h */
+	char name[64];	  /* of the path */
 	struct cf_batch_path path;
 	struct cf_versions versions;
 	bool has_producer; /* whose next sequence number is known */
@@ -65,8 +73,11 @@ static bool start_producer(struct batch_grid *batches)
 	batches->path.producer_id = call->actor->producer.id;
 	batches->path.epoch = call->actor->producer.epoch;
 	batches->path.sequence = 0;
+	json_t *only = json_pack("[i]", batches->partition);
+
 	if (id)
-		batches->versions = cf_transaction_add_partitions(call, cf_call_partitions(call, batches->topic, NULL));
+		batches->versions = cf_transaction_add_partitions(call, cf_call_partitions(call, batches->topic, only));
+	json_decref(only);
 	return cf_call_ok(call);
 }
 
@@ -74,12 +85,13 @@ static int produce(struct batch_grid *batches, json_t *list)
 {
 	json_t *id =
 		batches->path.is_transactional ? json_object_get(batches->grid.call.args, "transactionalId") : NULL;
-	struct cf_destination leader = {.role = CF_TO_LEADER, .name = json_string_value(batches->topic)};
+	struct cf_destination leader = {
+		.role = CF_TO_LEADER, .name = json_string_value(batches->topic), .partition = batches->partition};
 
 	return cf_grid_ask(&batches->grid, leader, KW_API_Produce, batches->versions,
 			   json_pack("{s:O?, s:i, s:i, s:[{s:O, s:[{s:i, s:{s:o}}]}]}", "transactionalId", id, "acks",
 				     ACKS_ALL, "timeoutMs", PRODUCE_TIMEOUT_MS, "topicData", "name", batches->topic,
-				     "partitionData", "index", 0, "records", "batches", list));
+				     "partitionData", "index", batches->partition, "records", "batches", list));
 }
 
 /* A valid batch shows that the path works. In Kafka, it also completes the verification of a transaction, which would
@@ -101,6 +113,15 @@ static bool open_path(struct batch_grid *batches)
 	return batches->has_producer;
 }
 
+static void note_accepted(struct batch_grid *batches, const struct cf_rule *rule, json_t *value)
+{
+	json_array_append_new(batches->accepted,
+			      json_pack("{s:s, s:s, s:s, s:O, s:O, s:o*}", "rule", rule->name, "check",
+					cf_rule_check(rule), "path", batches->name, "topic", batches->topic, "batch",
+					value, "sent",
+					cf_shortened_hex(cf_at(batches->grid.call.out->evidence, "requestHex[0]"))));
+}
+
 static int offer_batch(struct cf_grid *grid, const struct cf_rule *rule, json_t *value, bool is_legal)
 {
 	struct batch_grid *batches = (struct batch_grid *)grid;
@@ -108,7 +129,6 @@ static int offer_batch(struct cf_grid *grid, const struct cf_rule *rule, json_t 
 	/* After another batch, a sequence number of its own would also be out of order. */
 	bool is_first = batches->producer == IDEMPOTENT && json_object_get(value, "baseSequence");
 
-	(void)rule;
 	if (!open_path(batches) || (is_first && !start_producer(batches)))
 		return cf_grid_decline(grid, NO_VALID_BATCH);
 	json_t *list = cf_batches_of_value(value, &batches->path);
@@ -117,6 +137,8 @@ static int offer_batch(struct cf_grid *grid, const struct cf_rule *rule, json_t 
 		return cf_grid_decline(grid, "no batch has exactly this size");
 	int error = produce(batches, list);
 
+	if (!error && !is_legal && rule)
+		note_accepted(batches, rule, value);
 	/* A malformed batch may have used up any number of sequence numbers. */
 	if (!error && !is_legal)
 		batches->has_producer = false;
@@ -141,26 +163,42 @@ static const char *missing_feature(const struct batch_grid *batches)
 	return NULL;
 }
 
-static void try_path(struct batch_grid *batches, enum storage storage, enum kw_codec codec)
+static void choose_path(struct batch_grid *batches, int number)
 {
-	struct cf_grid *grid = &batches->grid;
-	const char *name = batches->name;
-	bool has_begun = false;
+	bool is_main = number < MAIN_PATHS;
+	enum storage storage = is_main ? number % STORAGES : COMPRESSED;
+	enum kw_codec codec = storage == UNCOMPRESSED ? KW_NONE : is_main ? KW_GZIP : KW_SNAPPY + number - MAIN_PATHS;
 
+	batches->producer = is_main ? number / STORAGES : PLAIN;
+	batches->storage = storage;
 	snprintf(batches->name, sizeof batches->name, "%s%s%s %s", producer_names[batches->producer],
-		 codec > KW_GZIP ? " " : "", codec > KW_GZIP ? kw_codec_name((int)codec) : "", storage_names[storage]);
-	batches->topic = json_object_get(grid->call.args, storage == CONVERTED ? "convertingTopic" : "topic");
+		 is_main ? "" : " ", is_main ? "" : kw_codec_name((int)codec), storage_names[storage]);
 	batches->has_producer = batches->is_closed = false;
 	batches->path = (struct cf_batch_path){.codec = codec,
 					       .is_converted = storage == CONVERTED,
 					       .is_transactional = batches->producer == TRANSACTIONAL,
 					       .producer_id = -1};
+}
+
+static void end_path(struct cf_grid *grid)
+{
+	if (grid->call.actor->producer.transaction && cf_call_ok(&grid->call))
+		run_verb(grid, cf_verb_end, json_pack("{s:s}", "outcome", "commit"));
+}
+
+static void try_path(struct batch_grid *batches)
+{
+	struct cf_grid *grid = &batches->grid;
+	const char *name = batches->name;
+	bool has_begun = false;
+
+	batches->topic = json_object_get(grid->call.args, batches->storage == CONVERTED ? "convertingTopic" : "topic");
 	const char *missing = missing_feature(batches);
 
 	for (const struct cf_rule *rule = grid->rules; rule < grid->rules + grid->nrules; rule++) {
 		if (!cf_rule_has_path(rule, name, false))
 			continue;
-		if (!has_begun && !missing && open_path(batches) && storage == CONVERTED &&
+		if (!has_begun && !missing && open_path(batches) && batches->storage == CONVERTED &&
 		    cf_has_kept_codec(grid->call.run, batches->topic))
 			missing = "the broker does not convert batches to the topic's compression.type";
 		has_begun = true;
@@ -173,8 +211,7 @@ static void try_path(struct batch_grid *batches, enum storage storage, enum kw_c
 		else
 			cf_grid_try(grid, rule, name);
 	}
-	if (grid->call.actor->producer.transaction && cf_call_ok(&grid->call))
-		run_verb(grid, cf_verb_end, json_pack("{s:s}", "outcome", "commit"));
+	end_path(grid);
 }
 
 int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -187,12 +224,40 @@ int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out
 		return err->code;
 	for (size_t i = 0; i < grid->nrules; i++)
 		grid->rules[i].is_required = true;
-	for (batches.producer = PLAIN; batches.producer < PRODUCERS; batches.producer++)
-		for (enum storage storage = UNCOMPRESSED; storage < STORAGES; storage++)
-			try_path(&batches, storage, storage == UNCOMPRESSED ? KW_NONE : KW_GZIP);
-	batches.producer = PLAIN;
-	grid->main_cells = json_array_size(grid->cells);
-	for (enum kw_codec codec = KW_SNAPPY; codec <= KW_ZSTD; codec++)
-		try_path(&batches, COMPRESSED, codec);
-	return cf_grid_end(grid);
+	batches.accepted = json_array();
+	for (int number = 0; number < PATHS; number++) {
+		if (number == MAIN_PATHS)
+			grid->main_cells = json_array_size(grid->cells);
+		choose_path(&batches, number);
+		try_path(&batches);
+	}
+	cf_grid_end(grid);
+	if (json_array_size(batches.accepted) > 0)
+		json_object_set(out->subject, CF_ACCEPTED_BATCHES, batches.accepted);
+	json_decref(batches.accepted);
+	return err->code;
+}
+
+int cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int partition, struct kt_err *err)
+{
+	json_t *args = json_pack("{s:s, s:O}", "topic", topic, "transactionalId", run->prefix);
+	struct batch_grid batches = {.topic = json_object_get(args, "topic"), .partition = partition};
+	struct cf_outcome out = {0};
+
+	for (int number = 0; number < PATHS && strcmp(batches.name, cf_text(accepted, "path")) != 0; number++)
+		choose_path(&batches, number);
+	if (cf_call_begin(&batches.grid.call, run, args, &out, err)) {
+		/* The path has shown that it works, so it needs no valid batch first. */
+		batches.has_producer = start_producer(&batches);
+		batches.is_closed = !batches.has_producer;
+		int error = offer_batch(&batches.grid, NULL, json_object_get(accepted, "batch"), false);
+
+		end_path(&batches.grid);
+		if (error)
+			kt_fail(err, KT_EPEER, "the broker did not accept the batch again: %s",
+				error == CF_DECLINED ? batches.grid.declined : kw_error_name(error));
+	}
+	cf_outcome_fini(&out);
+	json_decref(args);
+	return err->code;
 }

@@ -241,10 +241,9 @@ static void weigh(struct cf_grid *grid, const struct cf_rule *rule, bool is_lega
 
 static void note_failure(struct cf_grid *grid, const struct cf_rule *rule, const char *path, const struct trial *trial)
 {
-	const char *check = rule->requirement ? rule->requirement : rule->name;
 	struct cf_problem problem = {.kind = trial->kind,
 				     .error = trial->error,
-				     .name = trial->error ? NULL : check,
+				     .name = trial->error ? NULL : cf_rule_check(rule),
 				     .evidence = trial->evidence};
 
 	cf_append_unique(grid->failed_cells, json_sprintf("%s (%s)%s%s", rule->name, path, trial->error ? ": " : "",
@@ -305,7 +304,7 @@ void cf_grid_skip(struct cf_grid *grid, const struct cf_rule *rule, const char *
 	add_cell(grid, rule, path, state, why);
 }
 
-static json_t *shortened_hex(json_t *hex)
+json_t *cf_shortened_hex(json_t *hex)
 {
 	size_t digits = json_string_length(hex);
 
@@ -322,8 +321,8 @@ static void record(struct cf_grid *grid, const struct cf_rule *rule, const char 
 		return;
 	json_object_update_new(cell, json_pack("{s:s, s:s, s:o*, s:o*}", "value", trial->value, "result",
 					       kw_error_name(trial->error), "sent",
-					       shortened_hex(cf_at(trial->evidence, "requestHex[0]")), "received",
-					       shortened_hex(cf_at(trial->evidence, "responseHex[0]"))));
+					       cf_shortened_hex(cf_at(trial->evidence, "requestHex[0]")), "received",
+					       cf_shortened_hex(cf_at(trial->evidence, "responseHex[0]"))));
 	if (cf_flag(json_object_get(trial->evidence, "request"), "validateOnly") && !*trial->remark)
 		json_object_set_new(cell, "remark", json_string("tested only with validateOnly"));
 	if (trial->kind != CF_KIND_TOLERATED)

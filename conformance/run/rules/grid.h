@@ -21,6 +21,12 @@ struct cf_rule {
 	bool is_required, is_only_validated;
 };
 
+/* Names the check that a broker lacks if it does not enforce the rule. Several rules may share one. */
+static inline const char *cf_rule_check(const struct cf_rule *rule)
+{
+	return rule->requirement ? rule->requirement : rule->name;
+}
+
 struct cf_grid;
 
 enum { CF_DECLINED = INT32_MIN };
@@ -68,6 +74,8 @@ int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct 
 /* Whether the broker has shown that it only validates a request like `body`, which is taken. If not, grid->withheld
  * has the reason. */
 bool cf_grid_may_validate(struct cf_grid *grid, int api, json_t *body);
+/* Returns a new text with at most the first few hundred bytes; NULL for NULL. */
+json_t *cf_shortened_hex(json_t *hex);
 /* Returns CF_DECLINED. */
 int cf_grid_decline(struct cf_grid *grid, const char *why);
 /* Keeps a denial that the step has met from excusing what it finds later. */

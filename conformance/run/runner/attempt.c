@@ -239,6 +239,7 @@ static void run_case(const struct cf_attempt_order *order, int pass, struct cf_t
 	cf_run_init(&run, runner->target, name, order->item);
 	run.instance = &item->instance;
 	run.trail = trail;
+	run.readers = runner->readers;
 	run.stand_ins = log->stand_ins;
 	run.is_repeat = order->is_repeat;
 	run.batches_deletions = batches_deletions(order);

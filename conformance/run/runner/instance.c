@@ -16,6 +16,7 @@
 #include "conformance/run/result/others_names.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/rules/accepted.h"
 #include "conformance/run/runner/instance.h"
 #include "conformance/run/runner/variables.h"
 #include "conformance/run/verdict/retry.h"
@@ -486,6 +487,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
 	cf_trail_note_cleanup();
 	attempt->has_cleared = run->is_repeat && cf_retry_struck_request(run, &j);
+	cf_try_accepted_batches(run, rows, json_object_get(result, "differences"));
 	run_cleanup(run, result, cf_is_denied(run) || j.kind == CF_KIND_MISSING_ACL);
 	run->watcher = NULL;
 	if (json_object_size(run->violations))

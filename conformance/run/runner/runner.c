@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "conformance/base/notice.h"
+#include "conformance/run/rules/readers.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/execute.h"
 #include "conformance/run/session/deletions.h"
@@ -31,8 +32,11 @@ json_t *cf_runner_run(struct cf_runner *runner)
 		runner->items.v[i].has_ended = runner->items.v[i].is_reported = false;
 	if (watches_peers(runner))
 		cf_watch_peers(runner->target);
+	runner->readers = runner->supervised ? cf_readers_new(runner->jobs) : NULL;
 	json_t *rows = cf_execute(runner);
 
+	cf_readers_free(runner->readers);
+	runner->readers = NULL;
 	if (watches_peers(runner))
 		check_peers(runner);
 	return rows;

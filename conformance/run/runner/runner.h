@@ -92,6 +92,7 @@ struct cf_runner {
 	cf_stage_fn *on_stage;               /* may be NULL */
 	void (*on_other_way)(void *arg);     /* topics are now set up in another way; may be NULL */
 	void *arg;
+	struct cf_readers *readers;          /* run/rules/readers.h; set while a supervised run lasts */
 	bool repeats_passes;                 /* every item has passed in a baseline */
 	bool unordered;                      /* on_row does not wait for earlier rows */
 	bool supervised;                     /* handle a lost target; stop if the sanity case cannot run */

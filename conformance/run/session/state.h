@@ -103,6 +103,7 @@ struct cf_run {
 	json_t *violations;		  /* invariant id -> the first exchange that broke it */
 	const struct cf_watcher *watcher; /* of all links, or NULL */
 	const struct cf_trail *trail;	  /* of the thread, if the run is an instance's */
+	struct cf_readers *readers;	  /* rules/readers.h; NULL if no consumer is to try accepted batches */
 	struct cf_sighting met;		  /* see cf_meet() */
 	const char *tolerated;		  /* what the step has put up with, as clients do; or NULL */
 	struct cf_link *struck;		  /* on which a request of the step got a retriable error, or NULL */

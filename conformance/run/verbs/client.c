@@ -95,7 +95,7 @@ static int delay_ms(const struct cf_target *target, json_t *args)
 	return find_application(args)->group ? cf_group_delay_ms(target) : 0;
 }
 
-static json_t *make_job(const struct cf_run *run, json_t *args, json_t *id)
+json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id)
 {
 	const struct cf_target *target = run->target;
 	int replicas = target->profile->replication_factor;
@@ -221,7 +221,7 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 		json_decref(id);
 		return err->code;
 	}
-	json_t *job = make_job(run, args, id);
+	json_t *job = cf_client_job(run, args, id);
 
 	/* A Java task only reads a topic that its case has written. */
 	run->ledgers.has_other_writer |= !is_java || !run->ledgers.partitions;

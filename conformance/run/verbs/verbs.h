@@ -18,6 +18,9 @@ int cf_send(struct cf_run *run, json_t *args, struct cf_request *request, struct
  * batch; -1 if there is none, or one that cannot be read. */
 json_int_t cf_records_decode(json_t *partition, json_t *subject);
 
+/* Returns a new job (client/child.h) for the arguments of `client`. */
+json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id);
+
 /* The traffic of `restart` has a version of Metadata that the kit does not use otherwise. */
 enum { CF_TRAFFIC_VERSION = 2 };
 

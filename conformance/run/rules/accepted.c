@@ -1,0 +1,175 @@
+/* A trial is a partition with one invalid batch, and a plain record behind it. An ordinary case ends at the first
+ * invalid batch that is accepted, so its own partitions will do. A grid has written all its batches to one partition,
+ * so each is sent again, to a partition of a new topic with the same configs.
+ *
+ * The trials have a session of their own. No ledger or invariant sees their requests, so they change no verdict. */
+#include "conformance/run/rules/accepted.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "conformance/run/result/consumers.h"
+#include "conformance/run/result/row_view.h"
+#include "conformance/run/rules/batches.h"
+#include "conformance/run/rules/readers.h"
+#include "conformance/run/session/ledgers.h"
+#include "conformance/run/session/run.h"
+
+enum { PARTITIONS_PER_TOPIC = 32, NAME_SIZE = 250 };
+
+/* Takes `err`'s text as the trial's obstacle, if it has failed. */
+static json_t *new_trial(struct cf_run *session, const char *topic, int partition, struct kt_err *err)
+{
+	if (err->code || *cf_write_plain_record(session, topic, partition, err))
+		return json_pack("{s:o}", "obstacle", cf_clean_json(err->text));
+	return json_pack("{s:s, s:i}", "topic", topic, "partition", partition);
+}
+
+/* ---- an ordinary case ---- */
+
+/* A request may have valid batches for other partitions, which consumers read in any event. */
+static void try_request(struct cf_run *run, struct cf_run *session, json_t *step, json_t *difference)
+{
+	json_t *trials = json_array(), *topic, *item;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(json_object_get(step, "request"), "topicData"), i, topic) {
+		const char *name = cf_topic_named_by(run, topic);
+
+		json_array_foreach (cf_mentions(run->topics, name) ? json_object_get(topic, "partitionData") : NULL, k,
+				    item)
+			json_array_append_new(trials, new_trial(session, name, (int)cf_integer(item, "index", 0),
+								&(struct kt_err){0}));
+	}
+	if (json_array_size(trials) > 0)
+		cf_readers_try(run->readers, session, trials);
+	json_array_foreach (trials, i, item)
+		cf_consumers_merge(difference, item);
+	json_decref(trials);
+}
+
+/* ---- a grid ---- */
+
+/* Adds trials for as many of the batches that went to the case's topic `variable` as one new topic takes. */
+static void resend_some(struct cf_run *run, struct cf_run *session, const char *variable, json_t *batches,
+			json_t *trials)
+{
+	json_t *spec = json_copy(json_object_get(run->instance->cas->topics, variable));
+	size_t first = json_array_size(trials);
+	int count = (int)MIN(json_array_size(batches) - first, PARTITIONS_PER_TOPIC);
+	struct kt_err set_up = {0};
+	char topic[NAME_SIZE];
+
+	snprintf(topic, sizeof topic, "%s-again-%zu-%s", json_string_value(session->prefix), first, variable);
+	json_object_set_new(spec, "partitions", json_integer(count));
+	cf_topic_create(session, topic, spec, run->target->pins, &set_up);
+	for (int partition = 0; partition < count; partition++) {
+		struct kt_err err = set_up;
+
+		if (!err.code)
+			cf_batch_resend(session, json_array_get(batches, first + (size_t)partition), topic, partition,
+					&err);
+		json_array_append_new(trials, new_trial(session, topic, partition, &err));
+		/* Each further request would wait as long. */
+		if (err.code == KT_ETIMEOUT || err.code == KT_ENET)
+			set_up = err;
+	}
+	json_decref(spec);
+}
+
+static void try_batches(struct cf_run *run, struct cf_run *session, json_t *accepted)
+{
+	json_t *order = json_array(), *all = json_array(), *spec, *batch;
+	const char *variable;
+	size_t i;
+
+	json_object_foreach (run->instance->cas->topics, variable, spec) {
+		json_t *batches = json_array(), *trials = json_array();
+
+		json_array_foreach (accepted, i, batch)
+			if (json_equal(json_object_get(batch, "topic"), json_object_get(run->vars, variable)))
+				json_array_append(batches, batch);
+		while (json_array_size(trials) < json_array_size(batches))
+			resend_some(run, session, variable, batches, trials);
+		json_array_extend(order, batches);
+		json_array_extend(all, trials);
+		json_decref(batches);
+		json_decref(trials);
+	}
+	cf_readers_try(run->readers, session, all);
+	json_array_foreach (order, i, batch)
+		cf_consumers_merge(batch, json_array_get(all, i));
+	json_decref(order);
+	json_decref(all);
+}
+
+static bool has_same(json_t *a, const char *member_of_a, json_t *b, const char *member_of_b)
+{
+	return strcmp(cf_text(a, member_of_a), cf_text(b, member_of_b)) == 0;
+}
+
+static void try_grid(struct cf_run *run, struct cf_run *session, json_t *got, json_t *difference)
+{
+	json_t *accepted = json_object_get(got, CF_ACCEPTED_BATCHES), *batch, *item;
+	size_t i, k;
+
+	try_batches(run, session, accepted);
+	json_array_foreach (accepted, i, batch) {
+		cf_consumers_merge(difference, batch);
+		json_array_foreach (json_object_get(got, "cells"), k, item)
+			if (has_same(item, "rule", batch, "rule") && has_same(item, "path", batch, "path"))
+				cf_consumers_merge(item, batch);
+		json_array_foreach (json_object_get(got, CF_FINDINGS), k, item)
+			if (cf_row_kind(item) == CF_KIND_INVALID_RECORDS && has_same(item, "field", batch, "check"))
+				cf_consumers_merge(item, batch);
+	}
+}
+
+/* ---- a case ---- */
+
+/* What a validator or a user's own rule rejects is well-formed, and such a case may write to a user's topic. */
+static bool is_accepted_batch(const struct cf_case *cas, json_t *difference)
+{
+	enum cf_kind kind = cf_row_kind(difference);
+
+	return !cas->rule && !cas->named_topic && strcmp(cas->family, "validators") != 0 &&
+	       kw_api_key(cf_text(difference, "api")) == KW_API_Produce &&
+	       (kind == CF_KIND_INVALID_RECORDS || (kind == CF_KIND_ACCEPTED && strcmp(cas->family, "records") == 0));
+}
+
+/* The case's own clean-up removes what the session has created. */
+static void try_difference(struct cf_run *run, json_t *step, json_t *difference)
+{
+	json_t *got = json_object_get(step, "got");
+	struct cf_run session;
+
+	cf_run_init(&session, run->target, "", 0);
+	json_string_set(session.prefix, json_string_value(run->prefix));
+	session.ids.prefix = json_string_value(session.prefix);
+	session.actor = "producer";
+	json_object_update(session.vars, run->vars);
+	json_object_update(session.topic_ids, run->topic_ids);
+	if (json_object_get(got, "cells"))
+		try_grid(run, &session, got, difference);
+	else
+		try_request(run, &session, step, difference);
+	json_array_extend(run->topics, session.topics);
+	json_object_update(run->topic_ids, session.topic_ids);
+	for (size_t i = 0; i < json_array_size(session.transactions); i++)
+		cf_append_unique(run->transactions, json_incref(json_array_get(session.transactions, i)));
+	cf_run_fini(&session);
+}
+
+void cf_try_accepted_batches(struct cf_run *run, json_t *steps, json_t *differences)
+{
+	json_t *difference;
+	size_t i;
+
+	json_array_foreach (run->readers ? differences : NULL, i, difference) {
+		if (is_accepted_batch(run->instance->cas, difference)) {
+			try_difference(run, json_array_get(steps, (size_t)cf_integer(difference, "step", 0) - 1),
+				       difference);
+			return;
+		}
+	}
+}

@@ -1,0 +1,21 @@
+/* Lets the run's real clients read partitions, each from its start up to a plain record. */
+#ifndef KASSAY_CONFORMANCE_RULES_READERS_H
+#define KASSAY_CONFORMANCE_RULES_READERS_H
+
+#include "conformance/run/session/state.h"
+
+/* What the cases of a run share: the limit on concurrent clients, and whether each client reads a clean topic. */
+struct cf_readers;
+
+/* Returns NULL if there is no memory. */
+struct cf_readers *cf_readers_new(int jobs);
+void cf_readers_free(struct cf_readers *readers);
+
+/* Returns "", or why the plain record could not be written. */
+const char *cf_write_plain_record(struct cf_run *run, const char *topic, int partition, struct kt_err *err);
+
+/* Each of `trials` is an object with "topic" and "partition", or with "obstacle" if it could not be prepared. It gets
+ * "consumers": the name of each client -> {"outcome", "error"}. May create a topic in `run`. */
+void cf_readers_try(struct cf_readers *readers, struct cf_run *run, json_t *trials);
+
+#endif

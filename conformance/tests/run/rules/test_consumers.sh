@@ -1,0 +1,35 @@
+#!/bin/bash
+# Real consumers read behind each invalid batch that a broker accepts.
+cd "$(dirname "$0")/../../../.." || exit 2
+. fixtures/tests/checks.sh
+result=$dir/out/result.json
+only_cases sanity/target.json records/{codec.unknown-5,base-offset.positive,apart.codec,rules.key}.json
+run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" "$@"; }
+# outcomes_are JSON: those of librdkafka, by case.
+outcomes_are() {
+	holds "$result" '[.cases[] | {(.id): .differences[]?.consumers.librdkafka.outcome}] | add == '"$1"
+}
+has_served_reader() {
+	control_holds 'requests?api=Fetch&limit=1000' 'any(.. | strings; . == "kassay-client") == '"$1"
+}
+
+start --port 0 || exit 1
+expect 0 'a broker that rejects every invalid batch' run
+check 'starts no client' has_served_reader false
+
+start --port 0 --lax || exit 1
+expect 1 'a broker that accepts them' run
+check 'starts clients' has_served_reader true
+outcomes_are '{"records.codec.unknown-5": "stops", "records.apart.codec": "stops",
+	"records.base-offset.positive": "reads", "records.rules.key": "reads"}'
+holds "$result" '[.cases[].steps[].got.acceptedBatches[]?.consumers.librdkafka.outcome] == [range(18) | "reads"]'
+
+rules '{"match": {"api": "Fetch", "clientId": "kassay-client"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
+expect 1 'a client that reads no clean topic does not count' run --only records.codec.unknown-5
+outcomes_are '{"records.codec.unknown-5": "untested"}'
+
+rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "topicPattern": "*-topic"},
+	"action": {"set": {"responses.partitions.records": {"batches": []}}}}'
+expect 1 'a client that makes no progress' run --only records.base-offset.positive
+outcomes_are '{"records.base-offset.positive": "stops"}'
+finish
