@@ -65,10 +65,9 @@ obj_of   = $(patsubst %.c,$(OBJ)/%.o,$(call src_of,$(1)))
 BINS     := $(foreach p,$(PROGRAMS),$(if $(wildcard $(p)/main.c),$(BUILD)/$(p)))
 HOOKS    := $(wildcard fakebroker/hooks/kassay_*.h)
 # What a program that links libkassay.a may include; the other headers of lib/wire are its own.
-LIB_HEADERS := lib/text/base64.h lib/text/err.h lib/text/json.h lib/text/members.h lib/wire/errors.def lib/wire/rules.def \
-	$(addprefix lib/wire/,arena.h batch.h buf.h check.h compress.h control.h convert.h edit.h entry.h errors.h \
-	index_file.h java_utf8.h legacy.h map.h message.h next_batch.h packet.h produce_release.h record_time.h \
-	rules.h set.h tally.h tcp.h types.h varint.h verdict.h verdict_steps.h walk.h)
+LIB_HEADERS := $(addprefix lib/text/,base64.h err.h json.h members.h) \
+	$(addprefix lib/wire/,arena.h batch.h buf.h check.h compress.h control.h convert.h edit.h entry.h legacy.h map.h \
+	message.h rules.def rules.h set.h types.h walk.h)
 PLUGINS  := $(patsubst fixtures/plugins/%.c,$(BUILD)/plugins/%.so,$(wildcard fixtures/plugins/*.c))
 
 LIB_TESTS  := $(patsubst %.c,$(OBJ)/%,$(wildcard lib/*/tests/test_*.c))

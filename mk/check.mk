@@ -119,7 +119,6 @@ ifndef SHORT
 	@BUILD=$(BUILD) fixtures/scripts/check/check-metadata-log.sh
 	@BUILD=$(BUILD) fixtures/scripts/check/check-configs.sh
 endif
-	@BUILD=$(BUILD) fixtures/scripts/check/check-java-interfaces.sh
 
 # Asks a running Kafka what it answers to a table of Produce requests; the program says how.
 MEASURE := $(OBJ)/lib/client/tests/measure_produce

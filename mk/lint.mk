@@ -1,13 +1,13 @@
 # The formatter and the linters. They check the files that fixtures/scripts/lint/exempt.txt does not list.
 
-linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' ! -path '*/compat/*' | \
+linted = $(shell find lib $(PROGRAMS) fixtures docs -name '$(1)' | \
 	grep -vxFf fixtures/scripts/lint/exempt.txt | sort)
 # The files for clang-tidy. With SINCE=COMMIT, only those that differ from it, or all if git does not know it.
 changed = $(shell git diff --name-only $(SINCE) -- 2>/dev/null || echo %)
 FILES ?= $(filter $(if $(SINCE),$(changed),%),$(call linted,*.c))
 
 .PHONY: lint format tidy lint-python
-lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c))
+lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c) conformance/base/difference.c)
 	@fixtures/scripts/lint.sh
 	@fixtures/scripts/lint/runner.sh $^
 	@clang-format --dry-run --Werror $(call linted,*.[ch])

@@ -1,7 +1,6 @@
 #include "conformance/base/ids.h"
 
 #include <ctype.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -127,9 +126,6 @@ static bool is_unused(const struct cf_ids *ids, const struct id *id)
 		return strcmp(id->text, KW_ZERO_UUID) == 0 ||
 		       strncmp(id->text, CF_UNUSED_TOPIC_PREFIX, strlen(CF_UNUSED_TOPIC_PREFIX)) == 0;
 	default:
-		if (ids->made_up_members &&
-		    (strcmp(id->text, "stranger") == 0 || fnmatch("member-[a-z][0-9]*", id->text, 0) == 0))
-			return true;
 		return !*id->text || cf_ids_is_own_name(ids, id->text);
 	}
 }

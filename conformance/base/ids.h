@@ -30,7 +30,6 @@ struct cf_ids {
 	json_t *given; /* "KIND ID" -> the topic's name for a topic id, else "" */
 	const char *prefix;
 	char topic_tag[CF_TOPIC_ID_MAX + 1]; /* is in the names of topics that follow a template; else "" */
-	bool made_up_members; /* also accept the member ids in the findings that `diff` saved in earlier releases */
 };
 
 /* The kind of id that a field holds. Producer ids in record batches are not recognized. */

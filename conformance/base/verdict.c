@@ -12,6 +12,8 @@ static const struct {
 #undef CF_X
 };
 
+const char *const cf_change_words[CF_CHANGES] = {"", "new", "untested", "fixed", "known"};
+
 const char *cf_verdict_word(enum cf_verdict verdict)
 {
 	return rows[verdict].word;
@@ -35,11 +37,6 @@ enum cf_verdict cf_verdict_find(const char *word)
 		if (strcmp(rows[verdict].word, word) == 0)
 			break;
 	return verdict;
-}
-
-bool cf_verdict_judged(enum cf_verdict verdict)
-{
-	return verdict <= CF_XPASS;
 }
 
 int cf_exit_code(const int counts[CF_NVERDICTS])

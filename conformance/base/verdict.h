@@ -36,7 +36,34 @@ enum cf_tap cf_verdict_tap(enum cf_verdict verdict);
 /* CF_NVERDICTS for a word that is none. */
 enum cf_verdict cf_verdict_find(const char *word);
 /* Was the target asked? False for unsupported, disabled, inconclusive and error. */
-bool cf_verdict_judged(enum cf_verdict verdict);
+static inline bool cf_verdict_judged(enum cf_verdict verdict)
+{
+	return verdict <= CF_XPASS;
+}
+
+/* Whether that was expected or not. */
+static inline bool cf_verdict_failed(enum cf_verdict verdict)
+{
+	return verdict == CF_FAIL || verdict == CF_XFAIL;
+}
+
+/* Is it what nobody wants to see? */
+static inline bool cf_verdict_red(enum cf_verdict verdict)
+{
+	return verdict == CF_FAIL || verdict == CF_XPASS || verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
+}
+
+/* How a row differs from its case in a baseline. */
+enum cf_baseline_change {
+	CF_CHANGE_NONE,
+	CF_CHANGE_NEW,	    /* it fails, and did not before, or not as early, or not with one of these differences */
+	CF_CHANGE_UNTESTED, /* it was judged before, and is not now */
+	CF_CHANGE_FIXED,
+	CF_CHANGE_KNOWN, /* it fails, or cannot be judged, as before or with an unsteady symptom */
+	CF_CHANGES
+};
+
+extern const char *const cf_change_words[CF_CHANGES];
 
 /* Exit code of a run with so many cases of each verdict: the engine's faults before failures before what is incomplete.
  * A run in which no case was judged is incomplete. */

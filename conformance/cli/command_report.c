@@ -78,16 +78,17 @@ static int print_baseline(int count, char **files)
 	json_t *merged = NULL;
 
 	for (int i = 0; i < count && !err.code; i++) {
-		json_t *baseline = cf_baseline_load(files[i], &(struct kt_err){0}, &err);
+		struct cf_baseline baseline = {0};
+		struct kt_err warning = {0};
+		json_t *json = cf_baseline_load(&baseline, files[i], &warning, &err);
 
-		if (merged && baseline && cf_baseline_is_outdated(merged) != cf_baseline_is_outdated(baseline))
-			kt_fail(&err, KT_EUSAGE, "cannot merge %s with %s: different releases of kassay wrote them",
-				files[i], files[0]);
-		else if (merged && baseline)
-			cf_baseline_merge(merged, baseline);
-		else if (baseline)
-			merged = json_incref(baseline);
-		json_decref(baseline);
+		if (warning.code)
+			kt_complain(PROGRAM, &warning);
+		if (merged && json)
+			cf_baseline_merge(merged, json);
+		else if (json)
+			merged = json_incref(json);
+		cf_store_fini(&baseline.store);
 	}
 	if (!err.code && (!cf_baseline_write(stdout, merged) || fflush(stdout)))
 		kt_fail(&err, KT_EFILE, "cannot write the baseline to standard output");

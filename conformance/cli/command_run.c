@@ -10,7 +10,7 @@
 #include "conformance/cli/run_session.h"
 #include "conformance/report/output.h"
 #include "conformance/report/plan.h"
-#include "conformance/run/runner/baseline.h"
+#include "conformance/run/runner/baseline_file.h"
 #include "conformance/run/runner/baseline_repeat.h"
 #include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/control.h"
@@ -204,7 +204,6 @@ static void check_setup(struct cf_session *session, struct cf_runner *runner)
 
 	if (!session->setup_crash)
 		return;
-	cf_row_name_rule(session->setup_crash);
 	cf_session_on_row(session, session->setup_crash);
 	if (cf_recover(runner->target, &cf_interrupted, &err) || cf_may_risk_crash(runner->target, &err))
 		snprintf(runner->stopped, sizeof runner->stopped, "%s The run stopped: %s.", session->setup_note,
@@ -227,7 +226,8 @@ static void run_cases(struct cf_session *session)
 		.paced = !given.jobs && !session->setup.target.limits->max_connections,
 		.seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
 		.on_row = cf_session_on_row, .on_stage = cf_session_on_stage, .on_other_way = calibrate_again,
-		.arg = session, .supervised = true, .baseline = session->baseline, .rerun = session->rerun_baseline,
+		.arg = session, .supervised = true, .baseline = session->marks.baseline,
+		.rerun = &session->rerun_baseline,
 		.unordered = session->brief || session->setup.target.distance_ms > 0,
 	};
 	json_t *rows;
@@ -305,6 +305,8 @@ static int reach_target(struct cf_session *session)
 	if (status != KT_EXIT_USAGE && !given.dry_run)
 		session->setup_crash = cf_setup_crash(&trail, session->setup_note, sizeof session->setup_note);
 	cf_trail_end(&trail);
+	if (session->setup_crash)
+		cf_row_conclude(session->setup_crash, &setup->profile);
 	if (status && session->setup_crash) {
 		fprintf(stderr, "%s\n", session->setup_note);
 		if (given.out)
@@ -327,11 +329,11 @@ static int prepare(struct cf_session *session)
 		selection.rerun = session->rerun = cf_result_load(given.rerun, &err);
 	session->selection = selection;
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
-	session->rerun_baseline = cf_baseline_of(session->rerun);
-	session->moved = json_object();
+	if (session->rerun)
+		cf_baseline_read(&session->rerun_baseline, session->rerun, &(bool){false});
 	session->awaiting_pass = json_array();
-	if (given.baseline && err.code == KT_OK)
-		session->baseline = cf_baseline_load(given.baseline, &warning, &err);
+	if (given.baseline && err.code == KT_OK && cf_baseline_load(&session->baseline, given.baseline, &warning, &err))
+		session->marks.baseline = &session->baseline;
 	if (warning.code)
 		kt_complain(PROGRAM, &warning);
 	status = (given.policy ? cf_setup_open : cf_setup_load)(&session->setup, given.data, given.profile, PROGRAM);
@@ -367,7 +369,7 @@ static int prepare(struct cf_session *session)
 		if (cf_origin_leaves_out(&session->setup.suite, &selection, selection.only->v[i]))
 			fprintf(stderr, PROGRAM ": warning: --only \"%s\" selects no case of --origin %s\n",
 				selection.only->v[i], selection.origin);
-	if (session->baseline && !cf_baseline_covers(session->baseline, &session->items))
+	if (given.baseline && !cf_baseline_covers(&session->baseline, &session->items))
 		fputs(PROGRAM ": warning: the baseline has none of the selected cases, so nothing is compared\n",
 		      stderr);
 	session->setup.items = &session->items;
@@ -416,9 +418,9 @@ int cf_command_run(int argc, char **argv)
 	cf_launcher_fini(&session.launcher, status != 0);
 	json_decref(session.result);
 	json_decref(session.rerun);
-	json_decref(session.baseline);
-	json_decref(session.rerun_baseline);
-	json_decref(session.moved);
+	cf_store_fini(&session.baseline.store);
+	cf_store_fini(&session.rerun_baseline.store);
+	cf_store_fini(&session.marks.store);
 	json_decref(session.awaiting_pass);
 	json_decref(session.setup_crash);
 	json_decref(session.early_rows);

@@ -3,7 +3,7 @@
 #include <sys/param.h>
 
 #include "conformance/cli/setup.h"
-#include "conformance/run/verdict/hints.h"
+#include "conformance/run/runner/hints.h"
 
 static json_t *outage_note(const struct cf_runner *runner)
 {
@@ -21,7 +21,7 @@ json_t *cf_run_note(const struct cf_runner *runner, json_t *rows, const char *se
 	size_t i;
 
 	json_array_foreach (rows, i, row)
-		if (cf_flag(row, "crashed"))
+		if (cf_row_is_crash(row))
 			crashed = row;
 	if (runner->stopped[0])
 		return cf_stop_note(runner->stopped, crashed, runner->target->profile->cleanup);

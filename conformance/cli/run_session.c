@@ -11,11 +11,10 @@
 #include "conformance/report/report.h"
 #include "conformance/run/result/evidence.h"
 #include "conformance/run/result/workflows.h"
-#include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/claims.h"
 #include "conformance/run/runner/rows.h"
-#include "conformance/run/verdict/hints.h"
+#include "conformance/run/runner/hints.h"
 
 enum { KEPT_BYTES = 2048 };
 
@@ -31,9 +30,9 @@ static const struct cf_case *case_of(const struct cf_session *session, json_t *r
 	return NULL;
 }
 
-static void show_row(const struct cf_session *session, json_t *row)
+static void show_row(struct cf_session *session, json_t *row)
 {
-	cf_baseline_mark(session->baseline, session->moved, row);
+	cf_marks_add(&session->marks, row);
 	if (session->lines && (!session->brief || (cf_row_red(row) && !cf_row_is_blocked(row))))
 		cf_text_row(stdout, row, session->color);
 	fflush(stdout);
@@ -47,7 +46,8 @@ static void write_evidence(struct cf_session *session, json_t *row)
 	char baseline[PATH_MAX];
 	int failed = 0;
 
-	if (strcmp(cf_text(row, "baseline"), "new") == 0 && cf_baseline_case(session->baseline, cf_text(row, "id")))
+	if (strcmp(cf_text(row, "baseline"), "new") == 0 &&
+	    cf_baseline_case(&session->baseline, cf_text(row, "id"))->id)
 		failed = cf_repeat_add_path(&repeat, "--baseline", session->given->baseline, baseline);
 	for (size_t i = 0; i < session->repeat.n; i++)
 		failed |= kt_list_add(&repeat, session->repeat.v[i]);
@@ -72,9 +72,9 @@ void cf_session_on_row(void *arg, json_t *row)
 	struct cf_session *session = arg;
 
 	cf_progress_hide(&session->progress);
-	if (cf_flag(row, "crashed") && session->launcher.last_words)
+	if (cf_row_is_crash(row) && session->launcher.last_words)
 		json_object_set_new(row, "brokerLog", json_string(session->launcher.last_words));
-	if (cf_baseline_awaits_pass(session->baseline, session->moved, row))
+	if (cf_marks_await_pass(&session->marks, row))
 		json_array_append(session->awaiting_pass, row);
 	else
 		cf_session_report_row(session, row);
@@ -83,18 +83,17 @@ void cf_session_on_row(void *arg, json_t *row)
 
 /* ---- the result ---- */
 
-static void add_rows_take(const struct cf_session *session, json_t *rows, json_t *more, bool is_final)
+static void add_rows_take(struct cf_session *session, json_t *rows, json_t *more, bool is_final)
 {
 	json_t *row;
 	size_t i;
 
 	json_array_foreach (more, i, row) {
-		cf_row_settle_kind(row);
-		cf_row_name_rule(row);
+		cf_row_conclude(row, &session->setup.profile);
 		if (is_final)
 			show_row(session, row);
 		else
-			cf_baseline_mark(session->baseline, NULL, row);
+			cf_marks_add(&session->marks, row);
 	}
 	json_array_extend(rows, more);
 	json_decref(more);
@@ -106,12 +105,10 @@ static void add_set_up_rows(struct cf_session *session, json_t *rows)
 	json_t *setup_rows = cf_calibration_rows(&session->setup.target, &given->skip), *row;
 	size_t i;
 
-	json_array_foreach (setup_rows, i, row) {
-		cf_policy_trailing_bytes(row, rows, &session->setup.profile);
-		if (given->out)
-			cf_evidence_write(given->out, row, NULL, NULL, NULL, &session->err);
-	}
-	add_rows_take(session, rows, setup_rows, true);
+	add_rows_take(session, rows, json_incref(setup_rows), true);
+	json_array_foreach (given->out ? setup_rows : NULL, i, row)
+		cf_evidence_write(given->out, row, NULL, NULL, NULL, &session->err);
+	json_decref(setup_rows);
 }
 
 static void judge(struct cf_session *session, json_t *result, json_t *rows)
@@ -124,7 +121,7 @@ static void judge(struct cf_session *session, json_t *result, json_t *rows)
 	cf_workflows_grade(result);
 	json_object_set_new(result, "causes", cf_causes(result));
 	if (session->given->baseline)
-		json_object_set_new(result, "baseline", cf_baseline_summary(rows, session->given->baseline));
+		json_object_set_new(result, "baseline", cf_marks_summary(rows, session->given->baseline));
 	cf_result_finish(result, &session->setup.suite.reg);
 	json_object_set_new(result, "headline", cf_headline(result));
 }
@@ -146,8 +143,8 @@ void cf_session_complete(struct cf_session *session, json_t *rows, json_t *note,
 	json_array_insert(rows, 0, session->setup_crash);
 	add_set_up_rows(session, rows);
 	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given->skip), true);
-	add_rows_take(session, rows, cf_baseline_missing(session->baseline, &session->setup.suite, &session->selection),
-		      true);
+	add_rows_take(session, rows,
+		      cf_baseline_missing(&session->baseline, &session->setup.suite, &session->selection), true);
 	if (session->setup.target.metadata)
 		add_rows_take(session, rows, cf_claim_rows(&session->setup.target, &session->items, rows), true);
 	judge(session, session->result, rows);

@@ -6,7 +6,7 @@
 #include "conformance/cli/setup.h"
 #include "conformance/policy/policy.h"
 #include "conformance/report/progress.h"
-#include "conformance/run/runner/runner.h"
+#include "conformance/run/runner/baseline_marks.h"
 
 #define CF_RUN_PROGRAM "conformance run"
 
@@ -28,7 +28,9 @@ struct cf_session {
 	struct cf_rules rules;
 	struct cf_selection selection;
 	struct cf_items items;
-	json_t *result, *rerun, *baseline, *rerun_baseline, *moved;
+	json_t *result, *rerun;
+	struct cf_baseline baseline, rerun_baseline;
+	struct cf_marks marks;
 	json_t *awaiting_pass; /* rows that are reported after cf_baseline_repeat() */
 	json_t *setup_crash;   /* the row for a target that was lost before the first case, or NULL */
 	json_t *early_rows;    /* those of the set-up after the basics, or NULL */

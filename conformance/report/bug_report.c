@@ -108,7 +108,7 @@ static void choose_case(struct report *report, const struct cf_suite *suite)
 		json_t *row = find_row(report->result, id);
 		const struct cf_case *cas = find_case(suite, row);
 
-		if (cas && !cf_flag(row, "crashed") && cf_row_kind(row) == cf_row_kind(report->cause) &&
+		if (cas && !cf_row_is_crash(row) && cf_row_kind(row) == cf_row_kind(report->cause) &&
 		    affects_java(report->result, row) && has_program(row))
 			report->program = cf_program_new(cas, row);
 		if (i == 0 || report->program) {

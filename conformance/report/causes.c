@@ -83,7 +83,7 @@ static json_t *summarize(json_t *row)
 		return json_string(cf_text(row, "ownDefect"));
 	if (cf_row_verdict(row) != CF_FAIL && (cf_row_verdict(row) == CF_XPASS || !*difference))
 		return json_sprintf("%s: %s", cf_text(row, "verdict"), cf_text(row, "reason"));
-	if (cf_flag(row, "crashed") || !*api)
+	if (cf_row_is_crash(row) || !*api)
 		return json_string(cf_text(row, "reason"));
 	if (!*difference)
 		difference = cf_text(row, "reason");

@@ -444,8 +444,7 @@ static json_t *validation_row(const struct subject *subject, json_t *result, con
 		if (subject_of(result, row) != subject)
 			continue;
 		count_row(&tally, row, cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL);
-		/* Earlier releases did not count rejections. */
-		has_evidence |= cf_verdict_judged(cf_row_verdict(row)) && cf_integer(row, "rejections", 1) > 0;
+		has_evidence |= cf_verdict_judged(cf_row_verdict(row)) && cf_integer(row, "rejections", 0) > 0;
 		untested = untested ? untested : row;
 	}
 	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++)

@@ -207,17 +207,12 @@ static void add_denials(struct headline *headline, json_t *result)
 		  "cases could not run under the cluster's limits");
 }
 
-/* Results of earlier releases list no attempts. */
 static bool passed_when_repeated(json_t *row)
 {
-	bool has_met_obstacle = json_object_get(row, "unconfirmed") != NULL;
-	json_t *attempt;
-	size_t i;
+	json_t *attempt = cf_row_retried_attempt(row);
 
-	json_array_foreach (json_object_get(row, "attempts"), i, attempt)
-		has_met_obstacle |=
-			json_object_get(row, "retriedAfter") && cf_row_verdict(attempt) != cf_row_verdict(row);
-	return has_met_obstacle && cf_row_verdict(row) <= CF_PASS_LENIENT;
+	return cf_row_verdict(row) <= CF_PASS_LENIENT &&
+	       (json_object_get(row, "unconfirmed") || (attempt && cf_row_verdict(attempt) != cf_row_verdict(row)));
 }
 
 /* The broker may have a fault that strikes too rarely to recur in a repeat. */

@@ -251,7 +251,7 @@ static void put_baseline(FILE *out, const struct column *column)
 	if (!line)
 		return;
 	cf_xml_wrap(out, "<h3>Changes since the baseline</h3><p>", json_string_value(line), "</p>");
-	for (const struct cf_change *change = cf_changes; change->word; change++) {
+	for (const struct cf_listed_change *change = cf_changes; change->word; change++) {
 		json_t *ids = json_object_get(json_object_get(column->result, "baseline"), change->word);
 
 		if (json_array_size(ids) == 0)

@@ -16,7 +16,7 @@ enum { TEXT_SIZE = 400, NCLIENTS = CF_KNOWN_CLIENTS };
 struct usage {
 	unsigned choosers; /* a bit for each client that chooses it */
 	bool is_newest;
-	bool is_outdated; /* every client chooses a newer one */
+	bool is_obsolete; /* every client chooses a newer one */
 };
 
 static struct usage usage_of(json_t *exchange, json_t *apis)
@@ -33,10 +33,10 @@ static struct usage usage_of(json_t *exchange, json_t *apis)
 	if (offered > kw_request(key)->versions.max)
 		offered = kw_request(key)->versions.max;
 	usage.is_newest = version >= offered || version >= cf_client_version(CF_CLIENT_JAVA, key, 0);
-	usage.is_outdated = !usage.is_newest;
+	usage.is_obsolete = !usage.is_newest;
 	for (unsigned k = 0; k < NCLIENTS; k++) {
 		usage.choosers |= version == cf_client_version(k, key, 0) ? 1U << k : 0;
-		usage.is_outdated &= version < cf_client_version(k, key, 0);
+		usage.is_obsolete &= version < cf_client_version(k, key, 0);
 	}
 	return usage;
 }
@@ -53,7 +53,7 @@ static json_t *find_unused_version(json_t *row, json_t *apis)
 		usage.is_newest = true;
 	if (!usage.is_newest && !usage.choosers)
 		return row;
-	return usage_of(step, apis).is_outdated ? step : NULL;
+	return usage_of(step, apis).is_obsolete ? step : NULL;
 }
 
 static json_t *named_clients(json_t *row)
@@ -257,14 +257,14 @@ bool cf_is_refuted(json_t *row, json_t *result, const char *workflow)
 }
 
 /* For a failure without a condition. A case that names the clients which it stops counts as a core case, and so do the
- * rows of the basics and of the set-up. Results up to 0.8.0 list no witnesses, and keep the grades that they had. */
+ * rows of the basics and of the set-up. */
 static bool stops_task(json_t *row, json_t *result)
 {
 	const char *workflow = cf_text(row, "workflow");
 	bool is_core = cf_flag(row, "core") || !cf_row_is_selected(row) || json_object_get(row, "clients") ||
 		       cf_kinds[cf_row_kind(row)].clients;
 
-	if (!witnesses_of(result, workflow) || cf_row_kind(row) == CF_KIND_CANNOT_CONNECT)
+	if (cf_row_kind(row) == CF_KIND_CANNOT_CONNECT)
 		return true;
 	if (cf_row_is_client(row))
 		return cf_row_fails_task(row);

@@ -98,7 +98,7 @@ static void put_table_take(FILE *out, const char *title, const char *columns, js
 	json_decref(entries);
 }
 
-static void put_changes(FILE *out, json_t *result, const struct cf_change *change)
+static void put_changes(FILE *out, json_t *result, const struct cf_listed_change *change)
 {
 	json_t *rows = cf_changed_rows(result, change);
 
@@ -121,7 +121,7 @@ static void put_baseline(FILE *out, json_t *result)
 	if (!line)
 		return;
 	cf_markdown_put(out, "\n### Changes since the baseline\n\n", json_string_value(line), "\n");
-	for (const struct cf_change *change = cf_changes; change->word; change++)
+	for (const struct cf_listed_change *change = cf_changes; change->word; change++)
 		put_changes(out, result, change);
 	json_decref(line);
 }

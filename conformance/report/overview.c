@@ -43,7 +43,7 @@ enum cf_harm cf_row_harm(json_t *row)
 {
 	if (cf_row_verdict(row) != CF_FAIL)
 		return CF_HARM_NONE;
-	if (cf_flag(row, "crashed"))
+	if (cf_row_is_crash(row))
 		return CF_CRASHED;
 	for (enum cf_harm harm = CF_CRASHED; harm < CF_HARM_NONE; harm++) /* `diff` knows the harm */
 		if (is(row, "harm", cf_harm_title(harm)))
@@ -145,10 +145,10 @@ json_t *cf_unchecked_line(json_t *result)
 			 : NULL;
 }
 
-const struct cf_change cf_changes[] = {
+const struct cf_listed_change cf_changes[] = {
 	{"new", "New failures"}, {"untested", "No longer tested"}, {"fixed", "Fixed"}, {0}};
 
-json_t *cf_changed_rows(json_t *result, const struct cf_change *change)
+json_t *cf_changed_rows(json_t *result, const struct cf_listed_change *change)
 {
 	json_t *rows = json_array(), *row;
 	size_t i;
@@ -305,27 +305,31 @@ json_t *cf_untested(json_t *result)
 	return list;
 }
 
-/* A change that was not reverted has a remark of its own. */
-static bool has_remark(json_t *row, const char *member)
+/* Returns the text of the row's remark of this name, or NULL. A change that was not reverted has one of its own. */
+static json_t *remark_of(json_t *row, const char *name)
 {
-	return json_object_get(row, member) && !(strcmp(member, "leftBehind") == 0 && cf_flag(row, "unrestored"));
+	if (strcmp(name, "resentAfter") == 0 && cf_row_retried_attempt(row))
+		return json_object_get(cf_row_retried_attempt(row), "reason");
+	if (cf_flag(row, "unrestored") && (strcmp(name, "leftBehind") == 0 || strcmp(name, "unrestored") == 0))
+		return strcmp(name, "unrestored") == 0 ? json_object_get(row, "leftBehind") : NULL;
+	return json_object_get(row, name);
 }
 
-/* Summarizes the rows that have `member` by their number and the first one's `text`. */
-static void add_remark(json_t *remarks, json_t *result, const char *member, const char *text, const char *title)
+/* Summarizes the rows that have a remark by their number and the first one's text. */
+static void add_remark(json_t *remarks, json_t *result, const char *name, const char *title)
 {
 	json_t *first = NULL, *row;
 	size_t count = 0, i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row)
-		if (has_remark(row, member) && count++ == 0)
+		if (json_is_string(remark_of(row, name)) && count++ == 0)
 			first = row;
+	const char *id = cf_text(first, "id"), *text = json_string_value(remark_of(first, name));
+
 	if (count == 1)
-		json_array_append_new(remarks,
-				      json_sprintf("%s %s: %s", title, cf_text(first, "id"), cf_text(first, text)));
+		json_array_append_new(remarks, json_sprintf("%s %s: %s", title, id, text));
 	else if (count > 1)
-		json_array_append_new(remarks, json_sprintf("%s %s and %zu more: %s", title, cf_text(first, "id"),
-							    count - 1, cf_text(first, text)));
+		json_array_append_new(remarks, json_sprintf("%s %s and %zu more: %s", title, id, count - 1, text));
 }
 
 /* Names each bug once, with its first case. */
@@ -400,12 +404,11 @@ static void add_unread(json_t *remarks, json_t *result)
 
 static void add_details(json_t *remarks, json_t *result)
 {
-	add_remark(remarks, result, "notAged", "notAged", "kassay had to restart case");
-	add_remark(remarks, result, "retriedAfter", "retriedAfter",
-		   "because of a transient problem, kassay reran case");
-	add_remark(remarks, result, "unconfirmed", "unconfirmed",
+	add_remark(remarks, result, "notAged", "kassay had to restart case");
+	add_remark(remarks, result, "resentAfter", "because of a transient problem, kassay reran case");
+	add_remark(remarks, result, "unconfirmed",
 		   "a timeout, closed connection or denial did not recur when kassay repeated case");
-	add_remark(remarks, result, "idsReplaced", "idsReplaced", "kassay replaced the made-up ids of case");
+	add_remark(remarks, result, "idsReplaced", "kassay replaced the made-up ids of case");
 	if (!json_object_get(result, "policy") && !cf_is_selection(result) &&
 	    cf_at(result, "target.apis.StreamsGroupHeartbeat"))
 		json_array_append_new(remarks,
@@ -423,12 +426,10 @@ static void add_warnings(json_t *remarks, json_t *result)
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
 	add_known_bugs(remarks, result);
-	add_remark(remarks, result, "withheld", "withheld", "for safety, kassay withheld requests of case");
-	add_remark(remarks, result, "notReadBack", "notReadBack", "could not read back the records of case");
-	add_remark(remarks, result, "outdatedKind", "outdatedKind",
-		   "warning: the profile has an outdated kind for case");
-	add_remark(remarks, result, "leftBehind", "leftBehind", "could not delete the test resources of case");
-	add_remark(remarks, result, "unrestored", "leftBehind", "CLUSTER CHANGE NOT REVERTED after case");
+	add_remark(remarks, result, "withheld", "for safety, kassay withheld requests of case");
+	add_remark(remarks, result, "notReadBack", "could not read back the records of case");
+	add_remark(remarks, result, "leftBehind", "could not delete the test resources of case");
+	add_remark(remarks, result, "unrestored", "CLUSTER CHANGE NOT REVERTED after case");
 	if (cf_flag(target, "keepsTopics"))
 		json_array_append_new(remarks, json_string("all test topics remain on the broker, because it does not "
 							   "allow deleting topics"));

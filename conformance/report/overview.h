@@ -23,11 +23,11 @@ json_t *cf_clients_line(json_t *result);
 json_t *cf_unchecked_line(json_t *result);
 
 /* The changes since a baseline that reports list. Ends with a NULL word. */
-extern const struct cf_change {
+extern const struct cf_listed_change {
 	const char *word, *title;
 } cf_changes[];
 /* Returns a new array of the rows with that change. */
-json_t *cf_changed_rows(json_t *result, const struct cf_change *change);
+json_t *cf_changed_rows(json_t *result, const struct cf_listed_change *change);
 /* Returns a new line with the numbers of changes; NULL if the run had no baseline. */
 json_t *cf_baseline_line(json_t *result);
 

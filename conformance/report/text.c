@@ -323,7 +323,7 @@ static void print_section(FILE *out, json_t *result, const char *dir, enum cf_se
 static void print_baseline(FILE *out, json_t *result, bool color)
 {
 	print_line_take(out, "\n", cf_baseline_line(result));
-	for (const struct cf_change *change = cf_changes; change->word; change++) {
+	for (const struct cf_listed_change *change = cf_changes; change->word; change++) {
 		json_t *rows = cf_changed_rows(result, change);
 		size_t count = json_array_size(rows);
 

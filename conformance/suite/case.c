@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/suite/migrate.h"
 #include "conformance/base/capability.h"
 #include "conformance/base/vars.h"
 #include "conformance/base/member.h"
@@ -295,6 +296,7 @@ static int load(const char *name, const char *text, const struct lookup *lookup,
 	}
 	if ((text ? kt_json_parse(&cas->doc, name, text, strlen(text), err)
 		  : kt_json_load(&cas->doc, name, err)) == 0) {
+		cf_migrate_case(cas->doc.root);
 		kt_obj_root(&obj, &cas->doc, err);
 		if (read_case(cas, &obj, lookup) == 0)
 			check_variables(cas, err);

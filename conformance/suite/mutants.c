@@ -162,9 +162,7 @@ static size_t check_list(const struct cf_mutant_book *book, const struct cf_muta
 		fn(arg, book->files[list->file].name, text);
 		found++;
 	}
-	/* The data of earlier releases has no kinds at all. */
-	if (json_object_size(book->kinds) && !cf_mutant_kind(book, list->mutant) &&
-	    strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
+	if (!cf_mutant_kind(book, list->mutant) && strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
 		snprintf(text, sizeof text, "%s: add this mutant's kind of failure to mutants/kinds.json",
 			 list->mutant);
 		fn(arg, book->files[list->file].name, text);

@@ -5,6 +5,7 @@
 
 #include "conformance/base/data.h"
 #include "conformance/base/member.h"
+#include "conformance/suite/migrate.h"
 #include "lib/client/client.h"
 #include "lib/config/features.h"
 
@@ -67,25 +68,29 @@ static int read_failures(struct cf_profile *profile, struct kt_obj *obj)
 
 	if (!kt_obj_array(obj, "expectedFailures", &arr))
 		return obj->err->code;
-	grown = realloc(profile->failures, (profile->nfailures + arr.n + 1) * sizeof *grown);
-	if (!grown)
-		return kt_obj_fail(obj, NULL, KT_ENOMEM, "out of memory");
+	grown = CF_NEW(&profile->store, struct cf_expected_failure, profile->nfailures + arr.n);
+	for (size_t i = 0; i < profile->nfailures; i++)
+		grown[i] = profile->failures[i];
 	profile->failures = grown;
 	while (kt_arr_object(&arr, &row)) {
 		struct cf_expected_failure *failure = &profile->failures[profile->nfailures++];
 		const char *kind, *since;
 
-		*failure = (struct cf_expected_failure){.message = ""};
-		if (!kt_obj_str(&row, "kind", &kind))
-			kt_obj_need(&row, "message", NULL);
-		else if (!(failure->kind = cf_kind_find(kind)))
+		if (kt_obj_str(&row, "kind", &kind) && !(failure->kind = cf_kind_find(kind)))
 			return kt_obj_fail(&row, "kind", KT_EUNKNOWN, "unknown kind of failure \"%s\"", kind);
+		if (failure->kind)
+			failure->pattern.kinds = CF_KIND_BIT(failure->kind);
+		else
+			kt_obj_need(&row, "message", NULL);
 		kt_obj_need(&row, "case", "why", NULL);
 		kt_obj_str(&row, "case", &failure->glob);
-		kt_obj_str(&row, "message", &failure->message);
+		kt_obj_str(&row, "message", &failure->pattern.message);
+		kt_obj_int(&row, "step", 1, INT32_MAX, &failure->pattern.step);
+		kt_obj_str(&row, "field", &failure->pattern.field);
 		kt_obj_str(&row, "why", &failure->why);
 		kt_obj_str(&row, "fixedIn", &failure->fixed_in);
 		kt_obj_bool(&row, "knownBug", &failure->known_bug);
+		failure->may_pass = failure->known_bug;
 		kt_obj_str(&row, "evidence", &failure->evidence);
 		if (kt_obj_str(&row, "since", &since)) {
 			if (!fb_release_find(since))
@@ -197,6 +202,8 @@ int cf_profile_load(struct cf_profile *profile, const char *defaults, const char
 		return err->code;
 	if (file && kt_json_load(&profile->doc, file, err) == 0)
 		read_profile(profile, &profile->doc, true, err);
+	if (err->code == KT_OK)
+		cf_migrate_profile(profile);
 	return err->code;
 }
 
@@ -238,7 +245,7 @@ void cf_profile_adopt_release(struct cf_profile *profile, const char *dir, int n
 	kt_obj_root(&obj, &profile->release, &err);
 	read_failures(profile, &obj);
 	for (size_t i = kept; i < profile->nfailures && !err.code; i++) {
-		profile->failures[i].is_adopted = true;
+		profile->failures[i].is_adopted = profile->failures[i].may_pass = true;
 		if (profile->failures[i].first_level <= newest_level)
 			profile->failures[kept++] = profile->failures[i];
 	}
@@ -261,7 +268,7 @@ void cf_profile_fini(struct cf_profile *profile)
 	free(profile->unprivileged);
 	json_decref(profile->names);
 	free(profile->disabled);
-	free(profile->failures);
+	cf_store_fini(&profile->store);
 	kt_json_fini(&profile->defaults);
 	kt_json_fini(&profile->doc);
 	kt_json_fini(&profile->release);

@@ -4,7 +4,7 @@
  *	 "timeoutMs": 5000, "login": {"username": "alice", "password": "wonder"},
  *	 "observations": "/tmp/observed.jsonl", "capabilities": {"validators": true},
  *	 "names": {"validator.even": "com.example.Even"}, "disabled": ["frames.size.*"],
- *	 "expectedFailures": [{"case": "records.crc.*", "message": "step 1", "why": "https://issues.example/7"}]}
+ *	 "expectedFailures": [{"case": "records.crc.*", "step": 1, "why": "https://issues.example/7"}]}
  *
  * Every member is optional. The names of profiles/default.json hold where a profile gives none; null says that the
  * target has nothing of the kind.
@@ -12,7 +12,7 @@
 #ifndef KASSAY_CONFORMANCE_PROFILE_H
 #define KASSAY_CONFORMANCE_PROFILE_H
 
-#include "conformance/base/kind.h"
+#include "conformance/base/difference.h"
 #include "conformance/base/capability.h"
 #include "conformance/base/registration_layout.h"
 #include "lib/client/login.h"
@@ -23,18 +23,6 @@
 #define CF_CLUSTER_WIDE_RISK "can delete other topics' records"
 
 enum cf_claim { CF_CLAIMS_NOTHING, CF_CLAIMS_PRESENT, CF_CLAIMS_ABSENT };
-
-struct cf_expected_failure {
-	const char *glob;        /* of the instance's id, or of the case's */
-	const char *message;     /* the reason begins with it */
-	enum cf_kind kind;       /* CF_KIND_NONE for any */
-	const char *why;
-	const char *fixed_in;    /* the Kafka release, if this is a bug of an older one; or NULL */
-	const char *evidence;    /* a flag that the failing step's subject must have, or NULL */
-	int first_level;         /* the newest metadata.version of the first release with this failure, or 0 */
-	bool known_bug;          /* it harms applications, so reports name it */
-	bool is_adopted;         /* from the profile of the target's release, so passing is no surprise */
-};
 
 struct cf_profile {
 	struct kt_json doc, defaults, release;
@@ -72,6 +60,7 @@ struct cf_profile {
 	size_t ndisabled;
 	struct cf_expected_failure *failures;
 	size_t nfailures;
+	struct cf_store store;                   /* of `failures` */
 };
 
 /* defaults is a profile file whose names hold unless `file`, which may be NULL, gives others. cf_profile_fini() may be

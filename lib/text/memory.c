@@ -10,7 +10,7 @@
 
 #include "lib/text/opt.h"
 
-static void *allocate(size_t size)
+void *kt_allocate(size_t size)
 {
 	void *block = malloc(size);
 
@@ -26,7 +26,7 @@ void kt_exit_without_memory(void)
 {
 	struct rlimit limit;
 
-	json_set_alloc_funcs(allocate, free);
+	json_set_alloc_funcs(kt_allocate, free);
 	/* glibc reserves 64 MB for the heap of each thread. */
 	if (getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
 		mallopt(M_ARENA_MAX, 1);

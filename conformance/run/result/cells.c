@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/difference.h"
 #include "conformance/run/result/row_view.h"
 
 const char *const cf_cell_words[CF_CELL_STATES] = {"not implemented", "enforced", "not tested", "too strict",
@@ -36,7 +37,7 @@ void cf_count_rules(json_t *row, struct cf_rule_counts *counts)
 	}
 	if (cf_row_verdict(row) == CF_FAIL && count_failed_cells(row) > count_failed_cells(counts->example))
 		counts->example = row;
-	counts->has_crash |= cf_flag(row, "crashed");
+	counts->has_crash |= cf_row_is_crash(row);
 	json_decref(worst);
 	json_decref(cells);
 }
@@ -69,7 +70,7 @@ void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts)
 		json_object_set_new(entry, member, json_sprintf("%s%srules: %s", before, *before ? "; " : "", text));
 }
 
-void cf_name_new_cells(json_t *row, json_t *known)
+void cf_name_new_cells(json_t *row, const char *const *known)
 {
 	enum { NAMED = 2 };
 	json_t *step = cf_row_decisive_step(row), *got = json_object_get(step, "got"), *cell;
@@ -79,7 +80,7 @@ void cf_name_new_cells(json_t *row, json_t *known)
 	if (!json_object_get(got, "cells"))
 		return;
 	json_array_foreach (json_object_get(got, "wrongKinds"), i, cell)
-		if (json_is_string(cell) && !cf_contains(known, cell) && count++ < NAMED)
+		if (json_is_string(cell) && !cf_has_text(known, json_string_value(cell)) && count++ < NAMED)
 			snprintf(text + strlen(text), sizeof text - strlen(text), "%s %s", count > 1 ? "," : ":",
 				 json_string_value(cell));
 	if (count > NAMED)

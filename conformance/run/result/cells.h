@@ -22,6 +22,6 @@ void cf_count_rules(json_t *row, struct cf_rule_counts *counts);
 /* Puts the counts, and what the example has accepted, into an entry of cf_validation_rows(). */
 void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts);
 /* Makes the failure of a grid name the cells that are not among the `known` ones of a baseline. */
-void cf_name_new_cells(json_t *row, json_t *known);
+void cf_name_new_cells(json_t *row, const char *const *known);
 
 #endif

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/attempts.h"
 #include "conformance/base/protocol.h"
-
-enum { FORMAT = 1 };
+#include "conformance/suite/migrate.h"
 
 enum cf_verdict cf_row_verdict(json_t *row)
 {
@@ -41,9 +41,7 @@ void cf_row_settle_kind(json_t *row)
 
 bool cf_row_red(json_t *row)
 {
-	enum cf_verdict verdict = cf_row_verdict(row);
-
-	return verdict == CF_FAIL || verdict == CF_XPASS || verdict == CF_INCONCLUSIVE || verdict == CF_ERROR;
+	return cf_verdict_red(cf_row_verdict(row));
 }
 
 enum cf_verdict cf_row_outcome(json_t *row)
@@ -56,6 +54,30 @@ enum cf_verdict cf_row_outcome(json_t *row)
 	if (strcmp(change, "untested") == 0)
 		return CF_FAIL;
 	return strcmp(change, "fixed") == 0 ? CF_PASS : verdict;
+}
+
+bool cf_row_has_passed_repeat(json_t *row)
+{
+	json_t *attempt;
+	size_t i;
+
+	json_array_foreach(json_object_get(row, "attempts"), i, attempt)
+		if (cf_row_verdict(attempt) <= CF_PASS_LENIENT)
+			return true;
+	return false;
+}
+
+json_t *cf_row_retried_attempt(json_t *row)
+{
+	json_t *attempt, *last = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(row, "attempts"), i, attempt)
+		for (enum cf_obstacle obstacle = 0; obstacle < CF_NOBSTACLES; obstacle++)
+			if (cf_obstacles[obstacle].repeats > 0 && obstacle != CF_OBSTACLE_FOREIGN_ID &&
+			    strcmp(cf_text(attempt, "obstacle"), cf_obstacles[obstacle].code) == 0)
+				last = attempt;
+	return last;
 }
 
 json_t *cf_row_decisive_step(json_t *row)
@@ -96,6 +118,24 @@ bool cf_result_again(json_t *result)
 }
 
 /* ---- rows ---- */
+
+json_t *cf_row_new(const char *id, const char *title, enum cf_kind kind, const char *reason)
+{
+	json_t *row = json_pack("{s:s, s:s%, s:s, s:s, s:o, s:s, s:i, s:[]}", "id", id, "family", id, strcspn(id, "."),
+				"title", title, "level", "must", "reason", cf_clean_json(reason), "alternative", "",
+				"ms", 0, "steps");
+
+	cf_row_set_kind(row, kind);
+	return row;
+}
+
+json_t *cf_failed_step(const char *verb, const char *reason, json_t *exchange)
+{
+	json_t *step = json_pack("{s:s, s:s, s:o}", "verb", verb, "verdict", "fail", "reason", cf_clean_json(reason));
+
+	json_object_update_missing(step, exchange);
+	return step;
+}
 
 void cf_row_describe(json_t *row, const struct cf_instance *instance)
 {
@@ -263,8 +303,8 @@ void cf_result_finish(json_t *result, const struct cf_register *reg)
 	json_object_set_new(result, "families", families_json(reg));
 	json_object_set_new(result, "requirements", requirements_json(reg));
 	json_object_set_new(result, "kassay", json_string(KASSAY_VERSION));
-	json_object_set_new(result, CF_HAS_IDENTITIES, json_true());
-	json_object_set_new(result, "format", json_integer(FORMAT));
+	json_object_set_new(result, "identities", json_true());
+	json_object_set_new(result, "format", json_integer(CF_RESULT_FORMAT));
 }
 
 /* ---- files ---- */
@@ -283,41 +323,27 @@ int cf_result_check(struct kt_json *doc, struct kt_err *err)
 {
 	struct kt_obj obj, row;
 	struct kt_arr rows;
-	int format = FORMAT;
+	int format;
 
 	kt_obj_root(&obj, doc, err);
 	kt_obj_need(&obj, "format", "target", "cases", "families", "requirements", NULL);
-	kt_obj_int(&obj, "format", FORMAT, FORMAT, &format);
+	kt_obj_int(&obj, "format", 1, CF_RESULT_FORMAT, &format);
 	kt_obj_array(&obj, "cases", &rows);
 	while (kt_arr_object(&rows, &row))
 		if (check_row(&row))
 			break;
+	if (err->code == KT_OK)
+		cf_migrate_file(doc->root);
 	return err->code;
 }
 
 /* Takes doc. */
-/* Earlier releases recorded no kinds, but the harm of each cause. */
-static void adopt_harms(json_t *result)
-{
-	json_t *harms = json_object(), *cause, *item;
-	size_t i, k;
-
-	json_array_foreach(json_object_get(result, "causes"), i, cause)
-		json_array_foreach(json_object_get(cause, "cases"), k, item)
-			json_object_set(harms, json_string_value(item), json_object_get(cause, "harm"));
-	json_array_foreach(json_object_get(result, "cases"), i, item)
-		if (!cf_row_kind(item))
-			json_object_set(item, "harm", json_object_get(harms, cf_text(item, "id")));
-	json_decref(harms);
-}
-
 static json_t *checked(struct kt_json *doc, struct kt_err *err)
 {
 	json_t *result = NULL;
 
 	if (err->code == KT_OK && cf_result_check(doc, err) == 0)
 		result = json_incref(doc->root);
-	adopt_harms(result);
 	kt_json_fini(doc);
 	return result;
 }

@@ -1,6 +1,6 @@
 /* result.json: what a run found out, whole. Every report is drawn from it, and from nothing else.
  *
- *	{"kassay": "0.1.0", "format": 1, "repeat": ["--strict", ..], "target": {...},
+ *	{"kassay": "0.1.0", "format": 2, "repeat": ["--strict", ..], "target": {...},
  *	 "started": "2026-11-29T12:00:00Z", "ms": 3100, "seed": "..",
  *	 "strict": false, "only": [..], "skip": [..], "counts": {"pass": 150, ...}, "exit": 0, "note": "",
  *	 "interrupted": false, "notRun": ["records.crc@v9"], "families": [{"family", "title", "about"}],
@@ -45,8 +45,6 @@
 
 /* The reason of a row, from a step's number, verb and reason. */
 #define CF_STEP_REASON "step %zu %s: %.900s"
-/* Marks a row that is unsupported, because its request was for a feature that the broker does not offer. */
-#define CF_NOT_OFFERED_FLAG "notOffered"
 /* Of an inconclusive row: the id of the row whose fault has kept the case from its subject. */
 #define CF_BLOCKED_BY "blockedBy"
 /* Marks an inconclusive row whose case the end of the run has cut off. */
@@ -57,12 +55,13 @@
 /* Marks a view (row_view.h) of a difference that has not decided its row. */
 #define CF_FURTHER "further"
 
-/* Marks a result whose differences have their whole identity (verdict/known.h). Releases up to 0.6.0 lack it. */
-#define CF_HAS_IDENTITIES "identities"
-
 /* Marks a row whose "leftBehind" no longer holds once the final sweep has succeeded. */
 #define CF_LEFT_ONLY_TOPICS "leftOnlyTopics"
 
+/* Returns a new row without steps that is no case, for cf_row_conclude(). Its kind says what was found. */
+json_t *cf_row_new(const char *id, const char *title, enum cf_kind kind, const char *reason);
+/* Returns a new step that has failed, with the other members of `exchange`, which may be NULL. */
+json_t *cf_failed_step(const char *verb, const char *reason, json_t *exchange);
 /* Adds to a row what the case says of itself. */
 void cf_row_describe(json_t *row, const struct cf_instance *instance);
 /* Cuts hex of more than max bytes, and says so in the row. */
@@ -70,18 +69,30 @@ void cf_row_trim(json_t *row, size_t max);
 
 /* Of a row of "cases". */
 enum cf_verdict cf_row_verdict(json_t *row);
-/* CF_KIND_NONE for a pass, and for a row of a release that recorded no kinds. */
+/* CF_KIND_NONE for a pass. */
 enum cf_kind cf_row_kind(json_t *row);
 /* CF_KIND_NONE removes it. */
 void cf_row_set_kind(json_t *row, enum cf_kind kind);
 /* Gives a row without a kind the one that its verdict implies, and removes the kind of a pass. */
 void cf_row_settle_kind(json_t *row);
+static inline bool cf_has_failed(json_t *row)
+{
+	return cf_verdict_failed(cf_row_verdict(row));
+}
+static inline bool cf_row_is_crash(json_t *row)
+{
+	return cf_kinds[cf_row_kind(row)].harm == CF_CRASHED;
+}
 static inline bool cf_row_is_blocked(json_t *row)
 {
 	return json_object_get(row, CF_BLOCKED_BY) != NULL;
 }
 /* How a row counts for the exit code, JUnit and TAP: its verdict, unless a baseline changes that (baseline.h). */
 enum cf_verdict cf_row_outcome(json_t *row);
+/* Whether one of the row's other attempts has passed. */
+bool cf_row_has_passed_repeat(json_t *row);
+/* The last of them that was repeated at once because of a transient problem, or NULL. */
+json_t *cf_row_retried_attempt(json_t *row);
 /* The step that gave the row its verdict; NULL if it has no steps. Borrowed. */
 json_t *cf_row_decisive_step(json_t *row);
 /* Whether a step's row, or one of its expectations, has "connection": "closed". */
@@ -105,9 +116,9 @@ const char *cf_result_incomplete(json_t *result);
 void cf_result_finish(json_t *result, const struct cf_register *reg);
 void cf_result_count(json_t *result, int counts[CF_NVERDICTS]);
 
-/* Reads a result.json and checks what the reports rely on. A new value, NULL with err. */
+/* Reads a result.json, checks what the reports rely on, and migrates it. A new value, NULL with err. */
 json_t *cf_result_load(const char *file, struct kt_err *err);
-/* Only the check. */
+/* Only the check and the migration. */
 int cf_result_check(struct kt_json *doc, struct kt_err *err);
 /* As cf_result_load(), of its text. */
 json_t *cf_result_parse(const char *text, size_t n, struct kt_err *err);

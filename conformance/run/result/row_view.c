@@ -11,10 +11,9 @@ static json_t *steps_until(json_t *row, json_t *difference)
 	json_array_foreach (json_object_get(row, "steps"), i, step)
 		if (i < last)
 			json_array_append(steps, step);
-	step = json_copy(json_array_get(json_object_get(row, "steps"), last));
+	step = json_array_get(json_object_get(row, "steps"), last);
+	step = cf_failed_step(cf_text(step, "verb"), cf_text(difference, "reason"), step);
 	json_object_del(step, "outweighed");
-	json_object_set_new(step, "verdict", json_string(cf_verdict_word(CF_FAIL)));
-	json_object_set(step, "reason", json_object_get(difference, "reason"));
 	if (json_object_get(difference, "version")) {
 		json_object_set(step, "api", json_object_get(difference, "api"));
 		json_object_set(step, "version", json_object_get(difference, "version"));
@@ -25,8 +24,8 @@ static json_t *steps_until(json_t *row, json_t *difference)
 
 static json_t *view_of(json_t *row, json_t *difference)
 {
-	static const char *const members[] = {"kind",	 "field",      "errorCode",	 "when",    "symptom",
-					      "clients", "formerKind", "damagedRecords", "harmless"};
+	static const char *const members[] = {"kind",	 "field",   "errorCode",      "when",
+					      "symptom", "clients", "damagedRecords", "harmless"};
 	json_t *view = json_copy(row), *steps = steps_until(row, difference);
 	size_t number = json_array_size(steps);
 
@@ -39,7 +38,6 @@ static json_t *view_of(json_t *row, json_t *difference)
 					 cf_text(difference, "reason")));
 	json_object_set_new(view, "steps", steps);
 	json_object_set_new(view, CF_FURTHER, json_true());
-	json_object_del(view, "crashed");
 	return view;
 }
 
@@ -66,7 +64,7 @@ static void add_own_views(json_t *views, json_t *row, json_t *own)
 	json_t *findings = json_object_get(json_object_get(cf_row_decisive_step(row), "got"), CF_FINDINGS), *finding;
 	size_t i;
 
-	if (json_array_size(findings) == 0 || cf_flag(row, "crashed") ||
+	if (json_array_size(findings) == 0 || cf_row_is_crash(row) ||
 	    cf_row_kind(json_array_get(findings, 0)) != cf_row_kind(row)) {
 		json_array_append(views, row);
 		return;

@@ -11,7 +11,7 @@
 #define CF_TASK_FAILED "failed"
 #define CF_TASK_OPEN "open" /* the client could not begin it, or the attempts disagree */
 
-/* The report of the client that a row has run (client/child.h), or NULL. Rows of releases up to 0.8.0 have none. */
+/* The report of the client that a row has run (client/child.h), or NULL. */
 json_t *cf_row_client_report(json_t *row);
 /* Whether a row or a view is that of a witness which has failed its own task. */
 bool cf_row_fails_task(json_t *row);

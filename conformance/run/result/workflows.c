@@ -12,7 +12,7 @@ bool cf_row_breaks_workflow(json_t *row)
 
 	if (!*cf_text(row, "workflow") || (verdict != CF_FAIL && verdict != CF_XFAIL))
 		return false;
-	return cf_flag(row, "crashed") ||
+	return cf_row_is_crash(row) ||
 	       (strcmp(cf_text(row, "level"), "may") != 0 && strcmp(cf_text(row, "level"), "observe") != 0 &&
 		!cf_flag(row, "harmless") && cf_row_verdict(cf_row_decisive_step(row)) != CF_PASS_LENIENT);
 }

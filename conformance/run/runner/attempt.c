@@ -11,6 +11,7 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/nature.h"
+#include "conformance/run/runner/rows.h"
 #include "conformance/run/session/deletions.h"
 #include "conformance/run/verdict/differences.h"
 #include "conformance/run/verdict/stand_ins.h"
@@ -29,27 +30,19 @@ static const struct cf_item *item_of(const struct cf_attempt_order *order)
 
 /* ---- what the row shows ---- */
 
-/* An earlier release's baseline also excuses other failures, which it does not confirm. */
-static bool has_confirmed(json_t *earlier, json_t *row)
+static void weigh(const struct cf_attempt_order *order, struct cf_attempt_log *log)
 {
-	json_t *before = cf_baseline_case(earlier, cf_text(row, "id"));
-
-	return before && cf_baseline_knows(earlier, row) &&
-	       (!cf_baseline_is_outdated(earlier) || cf_row_kind(before) == cf_row_kind(row));
-}
-
-static void weigh(const struct cf_runner *runner, struct cf_attempt_log *log)
-{
+	const struct cf_runner *runner = order->runner;
 	struct cf_ending *ending = &log->ending;
-	json_t *weighed = json_copy(log->row);
 
-	cf_policy(weighed, runner->target->profile, runner->strict);
-	ending->weighed = cf_row_verdict(weighed);
+	cf_rows_read(log, runner->strict);
+	struct cf_row row = *ending->rows[CF_WHOLE];
+
+	row.verdict = ending->weighed = cf_weigh(&row, runner->target->profile, runner->strict).verdict;
 	ending->attempt.is_tolerated =
 		ending->attempt.obstacle &&
 		(ending->weighed <= CF_PASS_LENIENT || ending->weighed == CF_XFAIL ||
-		 has_confirmed(runner->baseline, weighed) || has_confirmed(runner->rerun, weighed));
-	json_decref(weighed);
+		 cf_baseline_confirms(runner->baseline, &row) || cf_baseline_confirms(runner->rerun, &row));
 }
 
 static enum cf_kind firm_kind(json_t *row)
@@ -70,7 +63,8 @@ static bool wants_second_look(const struct cf_attempt_order *order, const struct
 
 	return !order->is_repeat && order->mode.aim != CF_AIM_PROBE && !attempt->obstacle &&
 	       !cf_shows_wrong_data(attempt) && !item->ages && !cf_instance_bounce(&item->instance) &&
-	       (cf_row_fails_task(log->row) || cf_baseline_wants_repeat(order->runner->baseline, log->row));
+	       (cf_row_fails_task(log->row) ||
+		cf_baseline_wants_repeat(order->runner->baseline, log->ending.rows[CF_WHOLE]));
 }
 
 static void read_row(const struct cf_attempt_order *order, struct cf_attempt_log *log)
@@ -78,7 +72,7 @@ static void read_row(const struct cf_attempt_order *order, struct cf_attempt_log
 	struct cf_ending *ending = &log->ending;
 	json_t *row = log->row, *step = cf_row_decisive_step(row);
 
-	weigh(order->runner, log);
+	weigh(order, log);
 	ending->firm_kind = firm_kind(row);
 	ending->ms = cf_integer(row, "ms", 0);
 	ending->api = kw_api_key(cf_text(step, "api"));
@@ -203,8 +197,10 @@ static json_t *disabled_row(const struct cf_item *item)
 	else
 		snprintf(reason, sizeof reason, "skipped by the pattern \"%.140s\" in --skip or in the profile",
 			 item->disabled_by);
-	return json_pack("{s:s, s:s, s:o, s:s, s:i, s:[]}", "id", item->instance.id, "verdict", "disabled", "reason",
-			 cf_clean_json(reason), "alternative", "", "ms", 0, "steps");
+	json_t *row = cf_row_new(item->instance.id, "", CF_KIND_SKIPPED, reason);
+
+	cf_row_conclude(row, NULL);
+	return row;
 }
 
 /* A case that runs alone or again may need the room of earlier topics, or may change what their configs mean. */
@@ -263,7 +259,7 @@ static void learn_versions(const struct cf_attempt_order *order, struct cf_trail
 	do {
 		changes = limits->ceiling_changes;
 		run_case(order, pass++, trail, log);
-		weigh(order->runner, log);
+		weigh(order, log);
 		json_t *step = cf_row_decisive_step(log->row);
 
 		if (changes == limits->ceiling_changes && json_object_get(step, "unreadable"))
@@ -328,6 +324,7 @@ void cf_attempt_make(const struct cf_attempt_order *order, struct cf_attempt_log
 	log->ending.follows_failed_deletion = follows_failure;
 	if (is_basic)
 		read_basic(order, log);
+	cf_rows_read_faults(log, &item->instance);
 	cf_trail_end(&trail);
 	cf_bounce_leave(runner->target->bounces);
 }
@@ -335,6 +332,7 @@ void cf_attempt_make(const struct cf_attempt_order *order, struct cf_attempt_log
 void cf_attempt_log_fini(struct cf_attempt_log *log)
 {
 	json_decref(log->row);
+	cf_store_fini(&log->store);
 	json_decref(log->request);
 	json_decref(log->stand_ins);
 }

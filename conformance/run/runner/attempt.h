@@ -8,6 +8,7 @@
 struct cf_attempt_log {
 	struct cf_ending ending;	      /* first, for cf_log_of() */
 	json_t *row;			      /* before levels and the profile apply */
+	struct cf_store store;		      /* of the ending's rows */
 	json_t *request;		      /* cf_trail_request(), unless the case has passed */
 	json_t *stand_ins;		      /* see stand_ins.h; NULL until the guard has blocked an id */
 	bool misses_aged_data;		      /* see struct cf_run */

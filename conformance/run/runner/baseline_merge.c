@@ -3,7 +3,7 @@
 #include <sys/param.h>
 
 #include "conformance/run/runner/baseline_file.h"
-#include "conformance/run/verdict/known.h"
+#include "conformance/run/result/entry.h"
 
 static json_t *differences_of(json_t *entry)
 {
@@ -17,7 +17,7 @@ static json_int_t last_step(json_t *entry)
 
 static void add_symptom(json_t *unsteady, json_t *difference)
 {
-	if (!cf_is_known(difference, unsteady, CF_FROM_OTHER_CASES))
+	if (!cf_is_known(difference, unsteady, CF_SAME_SYMPTOM))
 		json_array_append_new(unsteady, cf_symptom_of(difference));
 }
 
@@ -31,7 +31,7 @@ static void find_unsteady(json_t *unsteady, json_t *entry, json_t *other)
 		bool has_reached =
 			differences_of(other) && last_step(other) >= cf_integer(difference, "step", last_step(entry));
 
-		if (has_passed || (has_reached && !cf_is_known(difference, differences_of(other), CF_FROM_OTHER_CASES)))
+		if (has_passed || (has_reached && !cf_is_known(difference, differences_of(other), CF_SAME_SYMPTOM)))
 			add_symptom(unsteady, difference);
 	}
 }
@@ -52,13 +52,11 @@ static void absorb(json_t *entry, json_t *other)
 	size_t i;
 
 	json_array_foreach (differences_of(other), i, item)
-		if (!cf_is_known(item, differences_of(entry), CF_FROM_BASELINE) ||
-		    !cf_is_known(item, differences_of(entry), CF_FROM_OTHER_CASES))
+		if (!cf_is_known(item, differences_of(entry), CF_SAME_IDENTITY) ||
+		    !cf_is_known(item, differences_of(entry), CF_SAME_SYMPTOM))
 			json_array_append(cf_array_member(entry, "differences"), item);
 	json_array_foreach (json_object_get(other, "samples"), i, item)
 		cf_append_unique(cf_array_member(entry, "samples"), json_incref(item));
-	if (cf_flag(other, "crashed"))
-		json_object_set_new(entry, "crashed", json_true());
 	if (cf_flag(other, "sometimesUntested") ||
 	    cf_verdict_judged(cf_row_verdict(entry)) != cf_verdict_judged(cf_row_verdict(other)))
 		json_object_set_new(entry, "sometimesUntested", json_true());
@@ -105,7 +103,4 @@ void cf_baseline_merge(json_t *baseline, json_t *other)
 	json_object_set_new(baseline, "notRun",
 			    json_integer(MAX(cf_integer(baseline, "notRun", 0), cf_integer(other, "notRun", 0))));
 	json_object_set(baseline, "incomplete", json_object_get(other, "incomplete"));
-	json_object_set(baseline, CF_READS_EFFECTS, json_object_get(other, CF_READS_EFFECTS));
-	if (cf_baseline_is_outdated(other))
-		json_object_set(baseline, CF_BASELINE_FORMAT, json_object_get(other, CF_BASELINE_FORMAT));
 }

@@ -35,8 +35,8 @@ static json_t *find_row(json_t *rows, const char *id)
  * outage, which a later pass would hide. */
 static bool is_due(const struct cf_runner *runner, const struct cf_item *item, json_t *row, bool had_outage)
 {
-	return row && !cf_has_passed_repeat(row) && cf_case_can_repeat(item->instance.cas) &&
-	       !cf_flag(row, "unrestored") && (cf_flag(row, "crashed") ? runner->target->is_own : !had_outage);
+	return row && !cf_row_has_passed_repeat(row) && cf_case_can_repeat(item->instance.cas) &&
+	       !cf_flag(row, "unrestored") && (cf_row_is_crash(row) ? runner->target->is_own : !had_outage);
 }
 
 /* The caller frees the list. */

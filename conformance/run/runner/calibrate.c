@@ -229,15 +229,12 @@ static json_t *failed_row(const struct cf_target *target, json_t *id, const char
 {
 	bool stops_clients = kind != CF_KIND_TRAILING_BYTES && kind != CF_KIND_VALIDATION_APPLIED;
 	const char *workflow = stops_clients ? cf_set_up_workflow(kw_api_key(cf_text(step, "api"))) : NULL;
-	json_t *row = json_pack("{s:o, s:s, s:s, s:s, s:s*, s:s, s:o, s:s, s:i, s:[O]}", "id", id, "family", CF_SETUP,
-				"title", title, "level", "must", "workflow", workflow, "verdict", "fail", "reason",
-				cf_clean_json(reason), "alternative", "", "ms", 0, "steps", step);
+	json_t *row = cf_row_new(json_string_value(id), title, kind, reason);
 
-	json_object_update_missing_new(step, json_pack("{s:s, s:s, s:o}", "verb", "topics", "verdict", "fail", "reason",
-						       cf_clean_json(reason)));
+	json_object_update_new(
+		row, json_pack("{s:s*, s:[o]}", "workflow", workflow, "steps", cf_failed_step("topics", reason, step)));
+	json_decref(id);
 	json_decref(step);
-	cf_row_set_kind(row, kind);
-	cf_policy(row, target->profile, false);
 	return cf_redact_take(cf_hide_others_take(row, target));
 }
 

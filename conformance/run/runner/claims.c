@@ -28,11 +28,13 @@ static json_t *claim_row(const struct cf_target *target, enum cf_capability capa
 {
 	const struct cf_ability *ability = &target->can[capability];
 	bool borne_out = is_present == claimed;
-	json_t *row = json_pack("{s:s++, s:s, s:s, s:s, s:s, s:s, s:o, s:i, s:[]}", "id", CF_CLAIMS, ".",
-				cf_capability_name(capability), "family", CF_CLAIMS, "title",
-				cf_capability_meaning(capability), "verdict", borne_out ? "pass" : "fail", "reason", "",
-				"alternative", "", "file", cf_clean_json(target->profile->doc.name), "ms", 0, "steps");
+	char id[CF_CAUSE_SIZE];
 
+	snprintf(id, sizeof id, CF_CLAIMS ".%s", cf_capability_name(capability));
+	json_t *row =
+		cf_row_new(id, cf_capability_meaning(capability), borne_out ? CF_KIND_NONE : CF_KIND_WRONG_CLAIM, "");
+
+	json_object_set_new(row, "file", cf_clean_json(target->profile->doc.name));
 	if (!borne_out)
 		json_object_set_new(
 			row, "reason",
@@ -40,7 +42,6 @@ static json_t *claim_row(const struct cf_target *target, enum cf_capability capa
 				     "or remove that entry under \"capabilities\"",
 				     cf_capability_name(capability), claimed ? "true" : "false",
 				     claimed ? "absent" : "present", ability->evidence));
-	cf_row_set_kind(row, borne_out ? CF_KIND_NONE : CF_KIND_WRONG_CLAIM);
 	return row;
 }
 

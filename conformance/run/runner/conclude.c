@@ -5,6 +5,10 @@
  * changes a verdict afterwards: a baseline only changes how a row counts for the exit code. */
 #include "conformance/run/runner/conclude.h"
 
+#include <stdio.h>
+
+#include "conformance/run/runner/baseline.h"
+
 /* A task, and what its attempts alone would decide. */
 struct cf_hearing {
 	const struct cf_facts *facts;
@@ -175,14 +179,26 @@ static void describe(struct cf_conclusion *c, const struct cf_hearing *h)
 	} else if (c->rule == CF_BY_LOST_BROKER) {
 		c->evidence = task->last;
 	} else if (c->rule == CF_BY_SET_UP) {
-		int outcome = h->ending->stuck.outcome;
-
-		c->kind = outcome == CF_GOT_SILENCE || outcome == CF_GOT_CLOSE ? CF_KIND_NO_RESPONSE : CF_KIND_REJECTED;
+		c->kind = cf_set_up_kind(h->ending);
 	} else if (c->rule == CF_BY_OTHER_DIFFERENCE) {
 		c->kind = h->ending->firm_kind;
 	}
 	if (cf_verdict_rules[c->rule].verdict == CF_INCONCLUSIVE)
 		c->kind = CF_KIND_NOT_REACHED;
+}
+
+/* Beside wrong data, an obstacle gets no repeat, and so stays unconfirmed. */
+static enum cf_reading reading_of(const struct cf_conclusion *c, const struct cf_task *task)
+{
+	const struct cf_attempt *attempt = &c->evidence->attempt;
+
+	if (cf_is_crash_finding(task))
+		return CF_AS_OUTAGE;
+	if (c->kind == CF_KIND_CRASHED)
+		return CF_AS_CRASH;
+	if (c->rule == CF_BY_SET_UP)
+		return CF_AS_SET_UP;
+	return (attempt->obstacle ? !c->doubt : !cf_kind_is_wrong_data(attempt->kind)) ? CF_WHOLE : CF_FIRM_PART;
 }
 
 static struct cf_conclusion find(const struct cf_facts *facts, const struct cf_task *task)
@@ -206,14 +222,57 @@ static struct cf_conclusion find(const struct cf_facts *facts, const struct cf_t
 				  .doubt = h.decision.doubt};
 
 	describe(&c, &h);
+	c.found = c.verdict;
+	c.reading = c.evidence ? reading_of(&c, task) : CF_WHOLE;
 	return c;
+}
+
+const char *cf_task_id(const struct cf_facts *facts, size_t task, char id[CF_CAUSE_SIZE])
+{
+	const struct cf_task *own = &facts->tasks[task];
+	struct cf_failed_request request = own->last ? cf_culprit(own->last) : (struct cf_failed_request){0};
+	const char *item = own->nature->id, *api = kw_api_name(request.api);
+
+	if (own->role == CF_ROLE_FURTHER_FAULT)
+		snprintf(id, CF_CAUSE_SIZE, "%.80s@%s", item, api);
+	else if (own->role == CF_ROLE_CRASHING_VERSION)
+		snprintf(id, CF_CAUSE_SIZE, "%.80s@%s.v%d", item, api, request.version);
+	else if (own->role == CF_ROLE_HANG)
+		snprintf(id, CF_CAUSE_SIZE, "%.80s@" CF_LATER ".%s", item, request.outcome ? api : "data");
+	else if (cf_is_crash_finding(own))
+		snprintf(id, CF_CAUSE_SIZE, "%.80s@" CF_LATER ".%s", item,
+			 own->role == CF_ROLE_CRASH ? "crash" : "other-broker");
+	else
+		snprintf(id, CF_CAUSE_SIZE, "%s", item);
+	return id;
+}
+
+/* Returns the verdict after levels and the profile, and asks the baseline about a failure. */
+static enum cf_verdict weigh(const struct cf_facts *facts, size_t task, struct cf_conclusion *c)
+{
+	const struct cf_row *found = c->evidence ? c->evidence->rows[c->reading] : NULL;
+	char id[CF_CAUSE_SIZE];
+
+	if (!found || !cf_verdict_judged(c->verdict))
+		return c->verdict;
+	struct cf_row row = *found;
+
+	row.id = cf_task_id(facts, task, id);
+	row.verdict = c->verdict;
+	struct cf_weight weight = cf_weigh(&row, facts->terms.profile, facts->terms.is_strict);
+
+	c->expected = weight.expected;
+	row.verdict = weight.verdict;
+	c->is_known = row.verdict == CF_FAIL &&
+		      cf_baseline_compare(facts->terms.baseline, NULL, &row).change == CF_CHANGE_KNOWN;
+	return weight.verdict;
 }
 
 struct cf_conclusion cf_conclude(const struct cf_facts *facts, size_t task)
 {
 	const struct cf_task *own = &facts->tasks[task];
 	struct cf_conclusion c = find(facts, own);
-	enum cf_verdict weighed = facts->terms.weigh(facts->terms.arg, task, &c, &c.is_known);
+	enum cf_verdict weighed = weigh(facts, task, &c);
 
 	if (weighed == CF_FAIL && own->nature->may_fail && own->role == CF_ROLE_CASE && c.rule != CF_BY_SET_UP) {
 		c.verdict = CF_XFAIL;

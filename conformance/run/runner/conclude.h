@@ -3,6 +3,7 @@
 #define KASSAY_CONFORMANCE_CONCLUDE_H
 
 #include "conformance/run/runner/facts.h"
+#include "conformance/run/runner/weigh.h"
 
 /* In the order in which they apply. */
 enum cf_verdict_rule {
@@ -31,18 +32,23 @@ enum cf_verdict_rule {
 };
 
 struct cf_conclusion {
-	enum cf_verdict verdict;
-	enum cf_verdict_rule rule;     /* that has given the verdict */
-	enum cf_verdict_rule found_by; /* the same before levels and the profile */
+	enum cf_verdict verdict, found; /* after and before levels and the profile */
+	enum cf_verdict_rule rule;	/* that has given the verdict */
+	enum cf_verdict_rule found_by;	/* the same before levels and the profile */
 	enum cf_kind kind;
 	const struct cf_ending *evidence; /* the attempt that the row shows, or NULL */
-	size_t rests_on;		  /* another task, or CF_NO_TASK */
-	const char *doubt;		  /* of cf_next() */
-	bool is_known;			  /* to the baseline */
+	enum cf_reading reading;
+	const struct cf_expected_failure *expected; /* see struct cf_weight */
+	size_t rests_on;			    /* another task, or CF_NO_TASK */
+	const char *doubt;			    /* of cf_next() */
+	bool is_known;				    /* it is a failure that the baseline knows */
 };
 
 /* The task must have an ending or a hindrance. Before it has ended, this is what holds if the run stops now. */
 struct cf_conclusion cf_conclude(const struct cf_facts *facts, size_t task);
+
+/* Writes the id of a task's row, and returns `id`. */
+const char *cf_task_id(const struct cf_facts *facts, size_t task, char id[CF_CAUSE_SIZE]);
 
 /* Whether the conclusion about a basic shows a fault that stops clients, and not a limit of the cluster. */
 bool cf_is_broken(const struct cf_conclusion *conclusion);

@@ -342,9 +342,9 @@ static void attribute(struct controls *controls, const struct cf_instance *insta
 			controls->unloading.must_restart && cf_mentions(instance->cas->doc.root, "restart");
 		plain = run_without_plugin(controls->runner, instance, hook);
 	}
-	if (cf_flag(row, "crashed") && cf_flag(plain, "crashed"))
+	if (cf_row_is_crash(row) && cf_row_is_crash(plain))
 		why = json_pack("{s:s}", "ownDefect", same);
-	json_array_foreach (cf_flag(row, "crashed") ? NULL : json_object_get(row, "differences"), i, difference) {
+	json_array_foreach (cf_row_is_crash(row) ? NULL : json_object_get(row, "differences"), i, difference) {
 		json_decref(why);
 		why = recurs(difference, plain) ? json_pack("{s:s}", "ownDefect", same)
 						: explain_by_table(controls, instance, row, difference);
@@ -369,7 +369,7 @@ static bool needs_control(const struct cf_runner *runner, const struct cf_instan
 	const struct cf_requirement *requirement = cf_case_heaviest(instance->cas);
 
 	return requirement && requirement->origin == CF_PROPOSAL && strcmp(cf_text(row, "id"), instance->id) == 0 &&
-	       (!cf_flag(row, "crashed") || runner->target->is_own);
+	       (!cf_row_is_crash(row) || runner->target->is_own);
 }
 
 static bool has_stopped(const struct cf_runner *runner)
@@ -406,7 +406,7 @@ static void attribute_all(struct controls *controls, json_t *rows, const struct 
 				continue;
 			if (!has_stopped(runner))
 				attribute_within_budget(controls, &item->instance, row);
-			if (has_stopped(runner) && !cf_flag(row, "crashed") && !json_object_get(row, "ownDefect"))
+			if (has_stopped(runner) && !cf_row_is_crash(row) && !json_object_get(row, "ownDefect"))
 				leave_open(row, "the run stopped before the controls of its failed cases");
 		}
 	}

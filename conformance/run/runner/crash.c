@@ -104,7 +104,7 @@ static const char *name_request(json_t *request, char *after, size_t size)
 
 void cf_row_describe_crash(json_t *row, json_t *request, const char *when, bool is_guess)
 {
-	json_t *step = json_copy(request);
+	json_t *step = cf_failed_step("crash", "the broker stopped responding after this request", request);
 	char after[100];
 
 	json_object_set_new(row, "reason",
@@ -112,14 +112,12 @@ void cf_row_describe_crash(json_t *row, json_t *request, const char *when, bool 
 					 name_request(request, after, sizeof after),
 					 is_guess ? "; that request is a guess" : ""));
 	drop_consequences(row);
-	json_object_set_new(row, "crashed", json_true());
+	cf_row_set_kind(row, CF_KIND_CRASHED);
 	if (is_guess)
 		json_object_set_new(row, "suspected", json_true());
 	json_object_del(step, "sentAt");
 	for (size_t i = 0; i < sizeof excuses / sizeof *excuses; i++)
 		json_object_del(step, excuses[i]);
-	json_object_update_new(step, json_pack("{s:s, s:s, s:s}", "verdict", "fail", "reason",
-					       "the broker stopped responding after this request", "verb", "crash"));
 	json_array_append_new(json_object_get(row, "steps"), step);
 }
 
@@ -168,11 +166,9 @@ json_t *cf_setup_crash(const struct cf_trail *trail, char *note, size_t size)
 	if (trail->request.n == 0 || (!trail->refused && cf_target_is_alive(trail->target)))
 		return NULL;
 	json_t *request = cf_trail_request(trail);
-	json_t *row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:i, s:[]}", "id", CF_SETUP ".target", "family",
-				CF_SETUP, "title", "The broker stays up during the set-up requests of a run", "level",
-				"must", "verdict", "fail", "alternative", "", "ms", 0, "steps");
+	json_t *row = cf_row_new(CF_SETUP ".target", "The broker stays up during the set-up requests of a run",
+				 CF_KIND_CRASHED, "");
 
-	cf_row_set_kind(row, CF_KIND_CRASHED);
 	cf_row_describe_crash(row, request, "set-up", false);
 	snprintf(note, size, "The broker stopped responding during set-up%s.",
 		 name_request(request, after, sizeof after));

@@ -4,6 +4,7 @@
 #define KASSAY_CONFORMANCE_ENDING_H
 
 #include "conformance/base/attempts.h"
+#include "conformance/run/result/row.h"
 #include "conformance/suite/access.h"
 #include "conformance/target/broken.h"
 
@@ -17,6 +18,7 @@ enum cf_run_stage { CF_BASICS, CF_WITNESSES, CF_BREADTH, CF_DEPTH, CF_STAGES };
 enum { CF_MARKS = 512, CF_MARKS_OF_A_CASE = 12 };
 
 struct cf_nature {
+	const char *id;
 	enum cf_run_stage stage;
 	const void *cas;	/* the same for all versions of a case */
 	uint64_t family;	/* one bit */
@@ -46,10 +48,22 @@ struct cf_nature {
 /* A restart of the case's own that has left the broker down. */
 enum cf_restart_fault { CF_RESTART_WORKED, CF_BROKER_DID_NOT_START, CF_RESTART_COMMAND_FAILED };
 
+/* The ways in which a conclusion can read an attempt. */
+enum cf_reading {
+	CF_WHOLE,
+	CF_FIRM_PART, /* without the differences that an obstacle may explain */
+	CF_AS_SET_UP,
+	CF_AS_CRASH,
+	CF_AS_OUTAGE, /* a crash for which its request is only a guess */
+	CF_READINGS
+};
+
 struct cf_ending {
 	struct cf_attempt attempt;
-	enum cf_verdict weighed; /* the attempt's verdict after levels and the profile */
-	enum cf_kind firm_kind;	 /* of the first difference that needs no confirmation, or CF_KIND_NONE */
+	const struct cf_row
+		*rows[CF_READINGS]; /* before levels and the profile; NULL for a reading that cannot apply */
+	enum cf_verdict weighed;    /* the attempt's verdict after levels and the profile */
+	enum cf_kind firm_kind;	    /* of the first difference that needs no confirmation, or CF_KIND_NONE */
 	int64_t ms;
 
 	/* The request of the decisive step; its API is negative if there is none. */
@@ -93,6 +107,14 @@ static inline struct cf_failed_request cf_culprit(const struct cf_ending *ending
 	if (ending->stuck.outcome)
 		return ending->stuck;
 	return (struct cf_failed_request){.api = ending->api, .version = ending->version};
+}
+
+/* The kind of a failure of the set-up. */
+static inline enum cf_kind cf_set_up_kind(const struct cf_ending *ending)
+{
+	int outcome = ending->stuck.outcome;
+
+	return outcome == CF_GOT_SILENCE || outcome == CF_GOT_CLOSE ? CF_KIND_NO_RESPONSE : CF_KIND_REJECTED;
 }
 
 static inline bool cf_has_gone_wrong(const struct cf_ending *ending)

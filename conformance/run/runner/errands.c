@@ -69,28 +69,28 @@ void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_facts *fac
 
 /* ---- requests that do not work ---- */
 
-static struct cf_break complete_break(const struct cf_runner *runner, struct cf_rows *rows,
+static struct cf_break complete_break(const struct cf_runner *runner, const struct cf_facts *facts,
 				      const struct cf_order *order)
 {
 	struct cf_break entry = order->request;
 
-	cf_rows_id(rows, order->task, entry.cause);
-	entry.is_known = cf_conclude(rows->facts, order->task).is_known;
-	entry.baseline_has_way = json_object_get(cf_baseline_case(runner->baseline, entry.cause), CF_BROKEN_API);
+	cf_task_id(facts, order->task, entry.cause);
+	entry.is_known = cf_conclude(facts, order->task).is_known;
+	entry.baseline_has_way = cf_baseline_case(runner->baseline, entry.cause)->has_broken_api;
 	return entry;
 }
 
-static void add_break(const struct cf_runner *runner, struct cf_rows *rows, const struct cf_order *order)
+static void add_break(const struct cf_runner *runner, const struct cf_facts *facts, const struct cf_order *order)
 {
-	struct cf_break entry = complete_break(runner, rows, order);
+	struct cf_break entry = complete_break(runner, facts, order);
 
 	for (; entry.request.version >= order->lowest_version; entry.request.version--)
 		cf_break_add(runner->target->limits, &entry);
 }
 
-static void set_ceiling(const struct cf_runner *runner, struct cf_rows *rows, const struct cf_order *order)
+static void set_ceiling(const struct cf_runner *runner, const struct cf_facts *facts, const struct cf_order *order)
 {
-	struct cf_break entry = complete_break(runner, rows, order);
+	struct cf_break entry = complete_break(runner, facts, order);
 
 	cf_broken_set_ceiling(runner->target->limits, entry.request.api,
 			      (struct cf_ceiling){entry.request.version, entry.is_known && !entry.baseline_has_way});
@@ -144,9 +144,9 @@ static void give_up(struct cf_runner *runner, const struct cf_attempt_log *log)
 	kt_clean(runner->stopped);
 }
 
-bool cf_errand_run(struct cf_runner *runner, struct cf_rows *rows, const struct cf_order *order)
+bool cf_errand_run(struct cf_runner *runner, const struct cf_facts *facts, const struct cf_order *order)
 {
-	const struct cf_attempt_log *log = cf_log_of(rows->facts->tasks[order->task].last);
+	const struct cf_attempt_log *log = cf_log_of(facts->tasks[order->task].last);
 
 	switch (order->command) {
 	case CF_DO_PING:
@@ -156,10 +156,10 @@ bool cf_errand_run(struct cf_runner *runner, struct cf_rows *rows, const struct 
 	case CF_DO_RESTART:
 		return restart(runner);
 	case CF_DO_ADD_BREAK:
-		add_break(runner, rows, order);
+		add_break(runner, facts, order);
 		break;
 	case CF_DO_SET_CEILING:
-		set_ceiling(runner, rows, order);
+		set_ceiling(runner, facts, order);
 		break;
 	case CF_DO_RECALIBRATE:
 		if (runner->on_other_way)

@@ -15,13 +15,12 @@
 #include "conformance/run/actors/age.h"
 #include "conformance/run/result/workflows.h"
 #include "conformance/run/runner/attempt.h"
-#include "conformance/run/runner/baseline_file.h"
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/errands.h"
 #include "conformance/run/runner/nature.h"
 #include "conformance/run/runner/pace.h"
 #include "conformance/run/runner/plan.h"
-#include "conformance/run/verdict/known.h"
+#include "conformance/run/result/entry.h"
 
 /* A signal handler cannot wake the loop. */
 enum { SIGNAL_POLL_MS = 100 };
@@ -45,7 +44,6 @@ struct progress {
 struct execution {
 	struct cf_runner *runner;
 	struct cf_facts facts;
-	struct cf_rows rows;
 	struct progress *items;
 	json_t *findings;	 /* their rows */
 	enum cf_run_stage stage; /* the first that has not ended */
@@ -187,7 +185,7 @@ static bool has_only_symptoms_of(json_t *row, json_t *basic)
 	size_t i;
 
 	json_array_foreach (own, i, difference)
-		has_other |= !cf_is_known(difference, known, CF_FROM_OTHER_CASES);
+		has_other |= !cf_is_known(difference, known, CF_SAME_SYMPTOM);
 	json_decref(own);
 	json_decref(known);
 	return !has_other;
@@ -267,7 +265,7 @@ static void report(struct execution *execution, size_t task)
 {
 	struct cf_runner *runner = execution->runner;
 	struct cf_item *item = task < runner->items.n ? &runner->items.v[task] : NULL;
-	json_t *row = cf_rows_conclude(&execution->rows, task);
+	json_t *row = cf_rows_conclude(runner, &execution->facts, task);
 
 	if (*runner->stop && cf_row_verdict(row) == CF_INCONCLUSIVE)
 		json_object_set_new(row, CF_CUT_OFF_FLAG, json_true());
@@ -300,7 +298,7 @@ static void carry_out(struct execution *execution, const struct cf_order *order)
 	} else if (order->command == CF_DO_REPORT) {
 		report(execution, order->task);
 	} else {
-		has_worked = cf_errand_run(execution->runner, &execution->rows, order);
+		has_worked = cf_errand_run(execution->runner, &execution->facts, order);
 		/* The plan must know that this may be why the errand has failed. */
 		if (!has_worked && *execution->runner->stop)
 			note(execution, (struct cf_fact){.event = CF_RUN_INTERRUPTED});
@@ -344,8 +342,8 @@ static bool begin(struct execution *execution, const struct cf_nature *natures)
 		.is_distant = target->distance_ms > 0,
 		.has_launcher = target->profile->launcher != NULL,
 		.can_restart = runner->supervised && cf_can_restart_hung(target),
-		.weigh = cf_rows_weigh,
-		.arg = &execution->rows,
+		.profile = target->profile,
+		.baseline = runner->baseline,
 	};
 
 	if (!natures || !execution->items || !cf_facts_init(&execution->facts, &terms, natures, runner->items.n))
@@ -353,7 +351,6 @@ static bool begin(struct execution *execution, const struct cf_nature *natures)
 	execution->facts.is_slow = target->limits->is_slow;
 	execution->facts.has_failure = target->limits->has_failure;
 	execution->facts.has_quota = target->limits->has_quota;
-	execution->rows = (struct cf_rows){.runner = runner, .facts = &execution->facts};
 	return true;
 }
 
@@ -381,7 +378,6 @@ json_t *cf_execute(struct cf_runner *runner)
 	}
 	for (size_t i = 0; has_begun && i < runner->items.n; i++)
 		json_decref(execution.items[i].row);
-	json_decref(execution.rows.draft);
 	json_decref(execution.findings);
 	pthread_cond_destroy(&execution.has_news);
 	cf_facts_fini(&execution.facts);

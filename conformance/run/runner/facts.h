@@ -233,13 +233,6 @@ struct cf_detour {
 
 /* ---- all of it ---- */
 
-struct cf_conclusion;
-struct cf_facts;
-
-/* Applies levels and the profile to a conclusion, and returns the verdict. *is_known gets whether the baseline has that
- * failure. The result must depend on nothing but the facts. */
-typedef enum cf_verdict cf_weigh_fn(void *arg, size_t task, const struct cf_conclusion *found, bool *is_known);
-
 struct cf_terms {
 	int jobs;
 	bool is_paced;	    /* the user has not chosen `jobs` */
@@ -247,9 +240,9 @@ struct cf_terms {
 	bool is_unordered;  /* a row need not wait for earlier ones */
 	bool is_strict, is_distant;
 	bool has_launcher;
-	bool can_restart; /* a broker that hangs */
-	cf_weigh_fn *weigh;
-	void *arg;
+	bool can_restart;		    /* a broker that hangs */
+	const struct cf_profile *profile;   /* or NULL */
+	const struct cf_baseline *baseline; /* or NULL */
 };
 
 enum { CF_MAX_ERRANDS = 8 };

@@ -483,7 +483,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	if (j.verdict != CF_PASS && run->instance->cas->topics)
 		json_object_set_new(result, "topics", cf_topics_describe(run));
 	if (run->resent_after)
-		json_object_set_new(result, "retriedAfter",
+		json_object_set_new(result, "resentAfter",
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
 	cf_trail_note_cleanup();
 	attempt->has_cleared = run->is_repeat && cf_retry_struck_request(run, &j);

@@ -29,7 +29,7 @@ bool cf_case_can_repeat(const struct cf_case *cas)
 
 bool cf_has_passed_before(const struct cf_runner *runner, const struct cf_item *item)
 {
-	return runner->repeats_passes || cf_baseline_has_passed(runner->baseline, item->instance.id);
+	return runner->repeats_passes || cf_entry_has_passed(cf_baseline_case(runner->baseline, item->instance.id));
 }
 
 /* `seen` has the families so far, and then NULL. */
@@ -85,6 +85,7 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 	enum cf_bounce bounce = cf_instance_bounce(instance);
 
 	return (struct cf_nature){
+		.id = instance->id,
 		.stage = item->stage,
 		.cas = cas,
 		.bounce = bounce,
@@ -105,8 +106,8 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 			item->stage == CF_BASICS || cf_case_tests_hook(cas) || (cas->core && instance->version < 0),
 		.may_fail = item->may_fail,
 		.has_passed_before = cf_has_passed_before(runner, item),
-		.has_failed_before = cf_has_failed(cf_baseline_case(runner->baseline, instance->id)) ||
-				     cf_has_failed(cf_baseline_case(runner->rerun, instance->id)),
+		.has_failed_before = cf_verdict_failed(cf_baseline_case(runner->baseline, instance->id)->verdict) ||
+				     cf_verdict_failed(cf_baseline_case(runner->rerun, instance->id)->verdict),
 	};
 }
 

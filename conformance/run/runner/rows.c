@@ -1,6 +1,5 @@
-/* A row begins as a copy of the attempt that its conclusion names. It then gets the reason that goes with the rule, and
- * what the other attempts have left behind. cf_policy() weighs that draft for cf_conclude(), because a profile quotes
- * reasons. write_verdict() is the only function that gives a case's row its verdict; `make lint` checks that. */
+/* A row begins as a draft of the attempt that its conclusion names. It then gets the reason that goes with the rule,
+ * and what the other attempts have left behind. Only this file gives a row its verdict; `make lint` checks that. */
 #include "conformance/run/runner/rows.h"
 
 #include <stdio.h>
@@ -8,8 +7,6 @@
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
-#include "conformance/run/runner/attempt.h"
-#include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/crash.h"
 
 #define LOST_BROKER                                                                                              \
@@ -25,31 +22,6 @@ static void write_verdict(json_t *row, enum cf_verdict verdict)
 static void set_reason(json_t *row, json_t *reason)
 {
 	json_object_set_new(row, "reason", reason);
-}
-
-static const struct cf_instance *instance_of(const struct cf_rows *rows, size_t task)
-{
-	return &rows->runner->items.v[rows->facts->tasks[task].item].instance;
-}
-
-const char *cf_rows_id(const struct cf_rows *rows, size_t task, char id[CF_CAUSE_SIZE])
-{
-	const struct cf_task *own = &rows->facts->tasks[task];
-	struct cf_failed_request request = own->last ? cf_culprit(own->last) : (struct cf_failed_request){0};
-	const char *item = instance_of(rows, task)->id, *api = kw_api_name(request.api);
-
-	if (own->role == CF_ROLE_FURTHER_FAULT)
-		snprintf(id, CF_CAUSE_SIZE, "%.80s@%s", item, api);
-	else if (own->role == CF_ROLE_CRASHING_VERSION)
-		snprintf(id, CF_CAUSE_SIZE, "%.80s@%s.v%d", item, api, request.version);
-	else if (own->role == CF_ROLE_HANG)
-		snprintf(id, CF_CAUSE_SIZE, "%.80s@" CF_LATER ".%s", item, request.outcome ? api : "data");
-	else if (cf_is_crash_finding(own))
-		snprintf(id, CF_CAUSE_SIZE, "%.80s@" CF_LATER ".%s", item,
-			 own->role == CF_ROLE_CRASH ? "crash" : "other-broker");
-	else
-		snprintf(id, CF_CAUSE_SIZE, "%s", item);
-	return id;
 }
 
 /* ---- other attempts ---- */
@@ -96,9 +68,8 @@ static void describe_attempt(json_t *row, const struct cf_task *task, const stru
 	if (attempt->obstacle == CF_OBSTACLE_FOREIGN_ID) {
 		if (cf_log_of(task->last)->stand_ins && !json_object_get(row, "idsReplaced"))
 			json_object_set(row, "idsReplaced", reason);
-	} else if (cf_obstacles[attempt->obstacle].repeats > 0) {
-		json_object_set(row, "retriedAfter", reason);
-	} else if (attempt->obstacle && attempt->verdict != cf_row_verdict(row)) {
+	} else if (attempt->obstacle && cf_obstacles[attempt->obstacle].repeats == 0 &&
+		   attempt->verdict != cf_row_verdict(row)) {
 		json_object_set(row, "unconfirmed", reason);
 	}
 }
@@ -115,7 +86,7 @@ static void add_other_attempts(json_t *row, const struct cf_task *task, const st
 
 /* ---- the wording of each rule ---- */
 
-static void word_block(const struct cf_rows *rows, json_t *row, const struct cf_task *task,
+static void word_block(const struct cf_facts *facts, json_t *row, const struct cf_task *task,
 		       const struct cf_conclusion *c)
 {
 	static const char *const because[] = {
@@ -129,7 +100,7 @@ static void word_block(const struct cf_rows *rows, json_t *row, const struct cf_
 
 	if (c->rests_on == CF_NO_TASK)
 		return;
-	cf_rows_id(rows, c->rests_on, cause);
+	cf_task_id(facts, c->rests_on, cause);
 	if (c->evidence && task->hindrance != CF_SET_UP_CRASHES)
 		set_reason(row, json_sprintf("stopped by the fault that %s shows: %s", cause, cf_text(row, "reason")));
 	else
@@ -140,46 +111,12 @@ static void word_block(const struct cf_rows *rows, json_t *row, const struct cf_
 		json_object_set_new(row, CF_BLOCKED_BY, json_string(cause));
 }
 
-static void word_set_up(json_t *row, const struct cf_conclusion *c)
-{
-	struct cf_failed_request request = c->evidence->stuck;
-	json_t *sent = cf_log_of(c->evidence)->request;
-	json_t *step = json_pack("{s:s, s:s, s:s, s:s, s:i}", "verb", "topics", "verdict", "fail", "reason",
-				 cf_text(row, "reason"), "api", kw_api_name(request.api), "version", request.version);
-
-	if (kw_api_key(cf_text(sent, "api")) == request.api) {
-		json_object_set(step, "request", json_object_get(sent, "request"));
-		json_object_set(step, "requestHex", json_object_get(sent, "requestHex"));
-	}
-	json_object_set_new(row, "steps", json_pack("[o]", step));
-	if (c->kind == CF_KIND_REJECTED)
-		json_object_set_new(row, "errorCode", json_integer(request.outcome));
-}
-
-static void word_crash(json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
-{
-	const struct cf_attempt_log *log = cf_log_of(task->crash);
-	bool is_guess = task->blame == CF_GUESSED;
-	char when[CF_CAUSE_SIZE + 80];
-
-	if (c->kind == CF_KIND_NO_RESTART) {
-		json_object_set_new(row, "crashed", json_true());
-		return;
-	}
-	snprintf(when, sizeof when, "%s or another case", cf_text(log->row, "id"));
-	cf_row_describe_crash(row, log->request, is_guess ? when : "this case", is_guess);
-}
-
-static void word(const struct cf_rows *rows, json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
+static void word(const struct cf_facts *facts, json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
 {
 	switch (c->found_by) {
-	case CF_BY_CRASH:
-	case CF_BY_SUSPECTED_CRASH:
-		word_crash(row, task, c);
-		break;
 	case CF_BY_BUDGET:
 	case CF_BY_BLOCKED:
-		word_block(rows, row, task, c);
+		word_block(facts, row, task, c);
 		break;
 	case CF_BY_LOST_BROKER:
 		json_object_del(row, "differences");
@@ -187,9 +124,6 @@ static void word(const struct cf_rows *rows, json_t *row, const struct cf_task *
 					? json_string(LOST_BROKER)
 					: json_sprintf("another broker went down during %s, but that did not recur",
 						       cf_text(cf_log_of(task->last)->row, "id")));
-		break;
-	case CF_BY_SET_UP:
-		word_set_up(row, c);
 		break;
 	case CF_BY_UNSTEADY_OBSTACLE:
 		set_reason(row, json_sprintf("%s: %s", c->doubt, cf_text(row, "reason")));
@@ -203,66 +137,168 @@ static void word(const struct cf_rows *rows, json_t *row, const struct cf_task *
 	}
 }
 
-/* ---- the row ---- */
-
-/* Beside wrong data, an obstacle gets no repeat. */
-static json_t *copy_evidence(const struct cf_conclusion *c)
+static void word_other_failure(json_t *row, const struct cf_expected_failure *expected)
 {
-	const struct cf_attempt *attempt = &c->evidence->attempt;
-	json_t *row = json_copy(cf_log_of(c->evidence)->row);
+	const char *reason = cf_text(row, "reason");
 
-	/* A crash adds a step. */
-	json_object_set_new(row, "steps", json_copy(json_object_get(row, "steps")));
-	return cf_row_confirm(row, attempt->obstacle ? !c->doubt : !cf_kind_is_wrong_data(attempt->kind));
+	if (expected->kind && expected->kind != cf_row_kind(row))
+		set_reason(row, json_sprintf("%s; the profile expects a failure of the kind \"%s\", not \"%s\"", reason,
+					     cf_kinds[expected->kind].code, cf_text(row, "kind")));
+	else if (expected->pattern.message)
+		set_reason(row, json_sprintf("%s; the profile expects \"%s\" as the failure reason", reason,
+					     expected->pattern.message));
+	else
+		set_reason(row, json_sprintf("%s; the profile expects another failure (%s)", reason, expected->why));
 }
 
-static json_t *begin_row(const struct cf_rows *rows, size_t task, const struct cf_conclusion *c)
+/* The reason says what levels, --strict and the profile have made of the finding. */
+static void word_weight(json_t *row, const struct cf_conclusion *c)
 {
-	const struct cf_task *own = &rows->facts->tasks[task];
-	bool is_outage = cf_is_crash_finding(own);
-	const struct cf_instance *instance = instance_of(rows, task);
-	char id[CF_CAUSE_SIZE];
-	json_t *row;
+	const struct cf_expected_failure *expected = c->expected;
+	char strict[CF_STRICT_REASON_SIZE];
 
-	if (c->evidence && !is_outage) {
-		row = copy_evidence(c);
-	} else {
-		row = json_pack("{s:s, s:s, s:s, s:i, s:[]}", "id", "", "reason", "", "alternative", "", "ms", 0,
-				"steps");
-		cf_row_describe(row, instance);
-	}
-	json_object_set_new(row, "id", json_string(cf_rows_id(rows, task, id)));
-	if (cf_is_finding(own))
-		json_object_set_new(row, "foundIn", json_string(instance->id));
-	if (is_outage) {
-		json_object_set_new(row, "title", json_string("The brokers stay up during the run"));
-		json_object_del(row, "workflow");
-		json_object_del(row, "case"); /* what a profile expects of that case does not cover a crash */
-	}
-	if (own->role == CF_ROLE_HANG)
-		json_object_set_new(row, "when", json_string("after the broker has served it earlier in the run"));
-	write_verdict(row, c->verdict);
-	if (is_outage || !c->evidence || c->verdict != c->evidence->attempt.verdict ||
-	    c->kind != c->evidence->attempt.kind)
-		cf_row_set_kind(row, c->kind);
+	if (c->found == CF_PASS_LENIENT && cf_verdict_failed(c->verdict))
+		set_reason(row, cf_clean_json(cf_strict_reason(c->evidence->rows[c->reading], strict)));
+	if (c->found == CF_FAIL && expected && c->rule != CF_BY_PROFILE)
+		word_other_failure(row, expected);
+	if (c->rule == CF_BY_LEVEL)
+		set_reason(row, json_sprintf("%s: %s", cf_text(row, "level"), cf_text(row, "reason")));
+	if (c->rule == CF_BY_NEEDED_TO_FAIL)
+		set_reason(row, json_sprintf("%s (the profile expects cases that need this request to fail)",
+					     cf_text(row, "reason")));
+	if (c->rule != CF_BY_PROFILE || !expected)
+		return;
+	set_reason(row, json_sprintf("%s (%s)",
+				     c->verdict == CF_XPASS ? "the case passed, but the profile expects it to fail"
+							    : cf_text(row, "reason"),
+				     expected->why));
+	if (c->verdict == CF_XFAIL && expected->fixed_in)
+		json_object_set_new(row, "fixedBug",
+				    json_sprintf("%s; fixed in Kafka %s", expected->why, expected->fixed_in));
+	if (c->verdict == CF_XFAIL && expected->known_bug)
+		json_object_set_new(row, "knownBug", json_string(expected->why));
+}
+
+/* ---- drafts ---- */
+
+static json_t *blank_row(const struct cf_instance *instance)
+{
+	json_t *row = cf_row_new(instance->id, "", CF_KIND_NOT_REACHED, "");
+
+	cf_row_describe(row, instance);
 	return row;
 }
 
-enum cf_verdict cf_rows_weigh(void *arg, size_t task, const struct cf_conclusion *found, bool *is_known)
+static void describe_set_up(json_t *row, const struct cf_attempt_log *log)
 {
-	struct cf_rows *rows = arg;
-	const struct cf_runner *runner = rows->runner;
-	const struct cf_task *own = &rows->facts->tasks[task];
-	json_t *row = begin_row(rows, task, found);
+	struct cf_failed_request request = log->ending.stuck;
+	json_t *step = cf_failed_step("topics", cf_text(row, "reason"), NULL);
 
-	word(rows, row, own, found);
-	if (!cf_is_crash_finding(own))
-		add_other_attempts(row, own, found->evidence);
-	cf_policy(row, runner->target->profile, runner->strict);
-	*is_known = cf_row_red(row) && cf_baseline_excuses(runner->baseline, row);
-	json_decref(rows->draft);
-	rows->draft = row;
-	return cf_row_verdict(row);
+	json_object_update_new(step,
+			       json_pack("{s:s, s:i}", "api", kw_api_name(request.api), "version", request.version));
+	if (kw_api_key(cf_text(log->request, "api")) == request.api) {
+		json_object_set(step, "request", json_object_get(log->request, "request"));
+		json_object_set(step, "requestHex", json_object_get(log->request, "requestHex"));
+	}
+	json_object_set_new(row, "steps", json_pack("[o]", step));
+	cf_row_set_kind(row, cf_set_up_kind(&log->ending));
+	if (cf_row_kind(row) == CF_KIND_REJECTED)
+		json_object_set_new(row, "errorCode", json_integer(request.outcome));
+}
+
+static json_t *outage_row(const struct cf_attempt_log *log, const struct cf_instance *instance)
+{
+	json_t *row = blank_row(instance);
+	char when[CF_CAUSE_SIZE + 80];
+
+	json_object_set_new(row, "title", json_string("The brokers stay up during the run"));
+	json_object_del(row, "workflow");
+	json_object_del(row, "case"); /* what a profile expects of that case does not cover a crash */
+	snprintf(when, sizeof when, "%s or another case", cf_text(log ? log->row : NULL, "id"));
+	if (log)
+		cf_row_describe_crash(row, log->request, when, true);
+	return row;
+}
+
+/* Returns a new row for one reading of an attempt. `crash` is the attempt in which the broker was lost. */
+static json_t *draft(const struct cf_attempt_log *log, enum cf_reading reading, const struct cf_attempt_log *crash)
+{
+	bool is_whole = reading == CF_AS_CRASH ? !cf_shows_wrong_data(&log->ending.attempt) : reading != CF_FIRM_PART;
+	json_t *row = json_copy(log->row);
+
+	/* A crash adds a step. */
+	json_object_set_new(row, "steps", json_copy(json_object_get(row, "steps")));
+	row = cf_row_confirm(row, is_whole);
+	if (reading == CF_AS_SET_UP)
+		describe_set_up(row, log);
+	if (reading == CF_AS_CRASH)
+		cf_row_describe_crash(row, crash->request, "this case", false);
+	return row;
+}
+
+/* With --strict, they are differences too. The row may share its list with another copy of itself. */
+static void count_tolerated(json_t *row)
+{
+	json_t *all = json_object_get(row, "tolerated") ? json_array() : NULL;
+
+	json_array_extend(all, json_object_get(row, "differences"));
+	json_array_extend(all, json_object_get(row, "tolerated"));
+	json_object_set_new(row, "differences", all);
+	json_object_del(row, "tolerated");
+}
+
+/* Takes the row. */
+static void add_reading(struct cf_attempt_log *log, enum cf_reading reading, json_t *row, bool is_strict)
+{
+	if (is_strict)
+		count_tolerated(row);
+	if (reading > CF_FIRM_PART)
+		write_verdict(row, CF_FAIL);
+	cf_row_settle_kind(row);
+	log->ending.rows[reading] = cf_row_read(&log->store, row);
+	json_decref(row);
+}
+
+void cf_rows_read(struct cf_attempt_log *log, bool is_strict)
+{
+	add_reading(log, CF_WHOLE, draft(log, CF_WHOLE, NULL), is_strict);
+	if (log->ending.attempt.verdict == CF_FAIL)
+		add_reading(log, CF_FIRM_PART, draft(log, CF_FIRM_PART, NULL), is_strict);
+}
+
+void cf_rows_read_faults(struct cf_attempt_log *log, const struct cf_instance *instance)
+{
+	const struct cf_ending *ending = &log->ending;
+
+	if (ending->has_broken_set_up)
+		add_reading(log, CF_AS_SET_UP, draft(log, CF_AS_SET_UP, NULL), false);
+	if (!cf_verdict_red(ending->attempt.verdict) && !log->request && !ending->is_lost && !ending->is_down)
+		return;
+	add_reading(log, CF_AS_CRASH, draft(log, CF_AS_CRASH, log), false);
+	add_reading(log, CF_AS_OUTAGE, outage_row(log, instance), false);
+}
+
+/* ---- the row ---- */
+
+static json_t *begin_row(const struct cf_facts *facts, size_t task, const struct cf_instance *instance,
+			 const struct cf_conclusion *c)
+{
+	const struct cf_task *own = &facts->tasks[task];
+	const struct cf_attempt_log *crash = own->blame ? cf_log_of(own->crash) : NULL;
+	json_t *row = cf_is_crash_finding(own) ? outage_row(crash, instance)
+		      : c->evidence	       ? draft(cf_log_of(c->evidence), c->reading, crash)
+					       : blank_row(instance);
+	char id[CF_CAUSE_SIZE];
+
+	json_object_set_new(row, "id", json_string(cf_task_id(facts, task, id)));
+	if (cf_is_finding(own))
+		json_object_set_new(row, "foundIn", json_string(instance->id));
+	if (own->role == CF_ROLE_HANG)
+		json_object_set_new(row, "when", json_string("after the broker has served it earlier in the run"));
+	write_verdict(row, c->found);
+	if (c->evidence && (c->found != c->evidence->attempt.verdict || c->kind != c->evidence->attempt.kind))
+		cf_row_set_kind(row, c->kind);
+	return row;
 }
 
 static const struct cf_workflow *owner_of(int api)
@@ -295,39 +331,61 @@ static void describe_fault(json_t *row, const struct cf_task *task, const struct
 		json_object_set_new(row, "workflow", json_string(owner_of(request.api)->name));
 }
 
-static void name_rule(json_t *row, enum cf_verdict_rule rule, const char *other)
+/* `other` is the id of the row that the conclusion rests on, or NULL. */
+static void end_row(json_t *row, const struct cf_conclusion *c, const char *other)
 {
-	if (rule != CF_BY_RESULT || cf_row_verdict(row) != CF_PASS)
+	word_weight(row, c);
+	write_verdict(row, c->verdict);
+	cf_row_settle_kind(row);
+	if (c->rule != CF_BY_RESULT || c->verdict != CF_PASS)
 		json_object_set_new(row, "decidedBy",
-				    json_pack("{s:s, s:s*}", "rule", cf_verdict_rules[rule].name, "case", other));
+				    json_pack("{s:s, s:s*}", "rule", cf_verdict_rules[c->rule].name, "case", other));
 }
 
-json_t *cf_rows_conclude(struct cf_rows *rows, size_t task)
+json_t *cf_rows_conclude(const struct cf_runner *runner, const struct cf_facts *facts, size_t task)
 {
-	const struct cf_task *own = &rows->facts->tasks[task];
-	struct cf_conclusion c = cf_conclude(rows->facts, task);
-	json_t *row = json_incref(rows->draft);
+	const struct cf_task *own = &facts->tasks[task];
+	struct cf_conclusion c = cf_conclude(facts, task);
+	json_t *row = begin_row(facts, task, &runner->items.v[own->item].instance, &c);
 	char other[CF_CAUSE_SIZE];
 
-	write_verdict(row, c.verdict);
-	if (c.rule == CF_BY_NEEDED_TO_FAIL)
-		set_reason(row, json_sprintf("%s (the profile expects cases that need this request to fail)",
-					     cf_text(row, "reason")));
-	if (rows->runner->supervised && own->nature->stage == CF_BASICS && own->role != CF_ROLE_CRASH &&
+	word(facts, row, own, &c);
+	if (!cf_is_crash_finding(own))
+		add_other_attempts(row, own, c.evidence);
+	if (runner->strict && c.verdict == CF_FAIL)
+		count_tolerated(row);
+	if (runner->supervised && own->nature->stage == CF_BASICS && own->role != CF_ROLE_CRASH &&
 	    (own->broken_api >= 0 || cf_is_broken(&c)))
 		describe_fault(row, own, &c);
-	name_rule(row, c.rule,
-		  c.rests_on == CF_NO_TASK ? json_string_value(json_object_get(row, CF_BLOCKED_BY))
-					   : cf_rows_id(rows, c.rests_on, other));
+	end_row(row, &c,
+		c.rests_on == CF_NO_TASK ? json_string_value(json_object_get(row, CF_BLOCKED_BY))
+					 : cf_task_id(facts, c.rests_on, other));
 	return row;
 }
 
-void cf_row_name_rule(json_t *row)
+void cf_row_conclude(json_t *row, const struct cf_profile *profile)
 {
-	enum cf_verdict verdict = cf_row_verdict(row);
+	static const enum cf_verdict unjudged[CF_NKINDS] = {
+		[CF_KIND_SKIPPED] = CF_DISABLED, [CF_KIND_MISSING_VERSION] = CF_UNSUPPORTED};
+	enum cf_kind kind = cf_row_kind(row);
+	struct cf_ending ending = {.attempt = {unjudged[kind] ? unjudged[kind]
+					       : kind	      ? CF_FAIL
+							      : CF_PASS,
+					       kind},
+				   .like_basic = CF_NO_TASK};
+	struct cf_task task = {.nature = &(struct cf_nature){.id = cf_text(row, "id")},
+			       .endings = {&ending},
+			       .count = 1,
+			       .crash = &ending,
+			       .blame = kind == CF_KIND_CRASHED ? CF_ONLY_SUSPECT : CF_UNBLAMED,
+			       .rests_on = CF_NO_TASK};
+	struct cf_store store = {0};
 
-	if (cf_flag(row, "crashed"))
-		name_rule(row, CF_BY_SUSPECTED_CRASH, NULL);
-	else
-		name_rule(row, verdict == CF_XFAIL || verdict == CF_XPASS ? CF_BY_PROFILE : CF_BY_RESULT, NULL);
+	write_verdict(row, ending.attempt.verdict);
+	for (enum cf_reading reading = 0; reading < CF_READINGS; reading++)
+		ending.rows[reading] = reading ? ending.rows[0] : cf_row_read(&store, row);
+	struct cf_conclusion c = cf_conclude(&(struct cf_facts){.terms.profile = profile, .tasks = &task}, 0);
+
+	end_row(row, &c, NULL);
+	cf_store_fini(&store);
 }

@@ -10,7 +10,6 @@
 #include "conformance/run/result/result.h"
 #include "conformance/run/runner/ending.h"
 #include "conformance/run/runner/instance.h"
-#include "conformance/run/verdict/policy.h"
 #include "lib/text/opt.h"
 
 /* The reason of a row that only --destructive runs. */
@@ -85,8 +84,8 @@ struct cf_runner {
 	bool paced;                          /* cf_pace_jobs() chose `jobs`, so the run may lower it */
 	uint64_t seed;
 	bool strict;
-	json_t *baseline;                    /* of baseline.h, or NULL */
-	json_t *rerun;                       /* the result of --rerun as a baseline, or NULL */
+	const struct cf_baseline *baseline;  /* or NULL */
+	const struct cf_baseline *rerun;     /* the result of --rerun as a baseline, or NULL */
 	const atomic_int *stop;              /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;                   /* may be NULL */
 	cf_stage_fn *on_stage;               /* may be NULL */

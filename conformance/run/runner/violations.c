@@ -42,14 +42,15 @@ static void drop_exchange(json_t *row, const struct cf_invariant *invariant)
 
 static json_t *failure_row(const struct cf_invariant *invariant, json_t *first, size_t count)
 {
-	json_t *step = json_pack("{s:s, s:s}", "verb", "invariant", "verdict", "fail"), *reason;
+	json_t *violation = violation_in(first, invariant),
+	       *row = cf_row_new(invariant->id, invariant->title, CF_KIND_NONE, "");
+	json_t *reason = json_sprintf("%s: %s (in %zu %s %s)", cf_text(violation, "api"), cf_text(violation, "reason"),
+				      count, count == 1 ? "case," : "cases, first in", cf_text(first, "id"));
 
-	json_object_update(step, violation_in(first, invariant));
-	reason = json_sprintf("%s: %s (in %zu %s %s)", cf_text(step, "api"), cf_text(step, "reason"), count,
-			      count == 1 ? "case," : "cases, first in", cf_text(first, "id"));
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:o, s:s, s:s, s:i, s:[o]}", "id", invariant->id, "family",
-			 CF_INVARIANTS, "title", invariant->title, "level", "must", "verdict", "fail", "reason", reason,
-			 "alternative", "", "foundIn", cf_text(first, "id"), "ms", 0, "steps", step);
+	json_object_update_new(row, json_pack("{s:o, s:s, s:[o]}", "reason", reason, "foundIn", cf_text(first, "id"),
+					      "steps",
+					      cf_failed_step("invariant", cf_text(violation, "reason"), violation)));
+	return row;
 }
 
 struct listing {
@@ -62,9 +63,8 @@ struct listing {
 static bool counts(json_t *row, const struct cf_invariant *invariant)
 {
 	json_t *violation = violation_in(row, invariant);
-	bool has_failed = cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL;
 
-	return violation && !(has_failed && json_object_get(violation, "kind"));
+	return violation && !(cf_has_failed(row) && json_object_get(violation, "kind"));
 }
 
 static void add_failure(const struct listing *listing, const struct cf_invariant *invariant)
@@ -91,7 +91,6 @@ static void add_failure(const struct listing *listing, const struct cf_invariant
 					      "workflow", invariant->workflow));
 	if (invariant->client)
 		json_object_set_new(row, "clients", json_pack("[s]", invariant->client));
-	cf_policy(row, listing->profile, false);
 	json_array_append_new(listing->failures, row);
 }
 

@@ -313,8 +313,6 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "mayBeDenied", json_true());
 	if (j->obstacle == CF_OBSTACLE_WITHHELD || j->obstacle == CF_OBSTACLE_UNCHECKED)
 		json_object_set_new(result, "withheld", cf_clean_json(j->reason));
-	if (j->obstacle == CF_OBSTACLE_NOT_OFFERED)
-		json_object_set_new(result, CF_NOT_OFFERED_FLAG, json_true());
 	if (j->is_unimplemented)
 		json_object_set_new(result, "notImplemented", json_true());
 	if (j->is_harmless)

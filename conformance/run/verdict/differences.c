@@ -6,7 +6,7 @@
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/acceptance.h"
-#include "conformance/run/verdict/known.h"
+#include "conformance/run/result/entry.h"
 #include "conformance/run/verdict/obstacles.h"
 
 /* ---- ranking ---- */
@@ -370,7 +370,7 @@ static void list_results(struct cf_differences *all, const struct cf_step_result
 								     "version", results->version));
 		if (result->variations)
 			list_variations(all, difference, result->variations);
-		else if (result->j.verdict == CF_FAIL && !cf_is_known(difference, all->list, CF_FROM_EARLIER_STEPS))
+		else if (result->j.verdict == CF_FAIL && !cf_is_known(difference, all->list, CF_SAME_DAMAGE))
 			json_array_append(all->list, difference);
 		json_decref(difference);
 	}

@@ -129,8 +129,7 @@ int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err)
 	return cf_is_blocked(run) ? kt_fail(err, KT_EUSAGE, "%s", run->met.reason) : 0;
 }
 
-/* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. The findings
- * that `diff` saved in earlier releases hold ids that it made up. */
+/* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. */
 static void adapt(void *arg, uint8_t *frame, size_t size)
 {
 	struct cf_run *run = arg;
@@ -138,7 +137,6 @@ static void adapt(void *arg, uint8_t *frame, size_t size)
 
 	if (!cas || !is_guarded(run))
 		return;
-	run->ids.made_up_members = strcmp(cas->family, "diff") == 0;
 	if (cas->recorded || fnmatch("records.diff-*", cas->id, 0) == 0)
 		cf_ids_replace(&run->ids, frame, size);
 }

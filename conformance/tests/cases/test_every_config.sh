@@ -66,10 +66,10 @@ if thorough; then
 	expect 1 'overrides that are reported as defaults lose nothing' only '*-singly'
 	fails_as wrong-value
 	"$build/conformance" report "$result" --format baseline |
-		jq 'walk(if . == "wrong-value" then "state-lost" else . end)' >"$dir/former.json"
+		jq '.baselineFormat = 2 | walk(if . == "wrong-value" then "state-lost" else . end)' >"$dir/former.json"
 	expect 0 'a baseline with the former kind covers that' only '*-singly' --baseline "$dir/former.json"
 	for kind in state-lost wrong-state; do
-		jq --arg kind $kind '.expectedFailures = [{case: "*-singly", kind: $kind, why: "known"}]' \
+		jq --arg kind $kind '.expectedFailures = [{case: "configs.*-singly", kind: $kind, why: "known"}]' \
 			"$dir/quick.json" >"$dir/former.json"
 		expect 0 "so does a profile with the kind $kind" \
 			"$build/conformance" run -b "$bootstrap" --profile "$dir/former.json" --only '*-singly'

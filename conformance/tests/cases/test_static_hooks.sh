@@ -96,7 +96,7 @@ expect 1 'a broker that responds only without it' restart hanging '"timeoutMs": 
 holds "$dir/out/result.json" '.cases[1].attempts[0].obstacle == "timeout"'
 expect 4 'a command that only stops the broker' restart broken
 says 'The restart command left the broker down'
-holds "$dir/out/result.json" 'all(.cases[]; .crashed | not)'
+holds "$dir/out/result.json" 'all(.cases[]; .kind != "crashed")'
 broker
 cat >"$dir/unclean" <<-'SCRIPT'
 	#!/bin/bash

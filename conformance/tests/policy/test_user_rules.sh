@@ -92,7 +92,7 @@ for action in '"error": "NOT_LEADER_OR_FOLLOWER"' '"close": true'; do
 	rules '{"match": {"api": "Fetch", "topic": "orders", "nth": 2}, "action": {'"$action"'}}'
 	policy 1 "a read fails once with $action" records "$named" --only '*.acks-one'
 	check 'the read failed' has_hits 1 1
-	holds "$result" '(.policy.stored | map(.unread)) == [null] and .cases[-1].retriedAfter == null'
+	holds "$result" '(.policy.stored | map(.unread)) == [null] and .cases[-1].attempts == null'
 done
 rules '{"match": {"api": "Fetch", "topic": "orders"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
 policy 4 'an unreadable log' records "$named" --only '*.acks-one'
@@ -187,7 +187,7 @@ if thorough; then
 	policy 1 'a lost tombstone after a retriable rejection' records "$json, \"invalid\": \"invalid.txt\"" \
 		--only '*.tombstone' --profile "$dir/profile.json"
 	says '5 valid record.* reads 4'
-	holds "$result" '.cases[-1] | .retriedAfter == null and .ms >= 6 * 2000'
+	holds "$result" '.cases[-1] | .attempts == null and .ms >= 6 * 2000'
 	rules '{"match": {"api": "Produce", "fields": {"acks": 0}}, "action": {"ackWithoutApply": true}}'
 	policy 1 'a later record proves a loss with acks=0' records "$json, $enforced" \
 		--only '*.topics-acks-zero' --profile "$dir/profile.json"
@@ -199,7 +199,7 @@ if thorough; then
 	rules '{"match": {"api": "Produce", "fields": {"acks": 0}, "nth": 2}, "action": {"close": true}}'
 	policy 0 'one closed connection is no loss' records "$json, $enforced" \
 		--only '*.acks-zero' --profile "$dir/profile.json"
-	holds "$result" '.cases[-1].retriedAfter'
+	holds "$result" '.cases[-1].attempts'
 	check 'create slow' kcat -b "$bootstrap" -P -t slow -p 0 "$dir/valid.txt"
 	rules '{"match": {"api": "Produce", "topic": "slow"}, "action": {"delay": 2500}}'
 	policy 0 'a late response on a named topic' records "$json, \"topic\": \"slow\"" \

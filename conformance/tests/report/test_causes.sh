@@ -17,12 +17,16 @@ expect 1 'a retry gets a wrong offset' run --skip 'sanity.*' --only produce.idem
 holds "$result" '[.causes[] | [.kind, .grade, .workflows]] ==
 	[["wrong-retry-offset", "limited", ["idempotent-produce"]]]'
 "$build/conformance" report "$result" --format baseline |
-	jq '.cases["produce.idempotent.first"] |= (.kind = "records-duplicated" |
+	jq '.baselineFormat = 2 | .cases["produce.idempotent.first"] |= (.kind = "records-duplicated" |
 		.differences = [{kind: "records-duplicated", api: "Produce", step: .differences[0].step}])' \
 	>"$dir/old.json"
 rules "$(rule Produce '"nth": 2' "$wrong_offset")"
 expect 0 'a baseline with its former kind' run --skip 'sanity.*' --only produce.idempotent.first \
 	--baseline "$dir/old.json"
+"$build/conformance" report "$dir/old.json" --format baseline >"$dir/saved.json"
+rules "$(rule Produce '"nth": 2' "$wrong_offset")"
+expect 1 'but not one that this release has saved' run --skip 'sanity.*' --only produce.idempotent.first \
+	--baseline "$dir/saved.json"
 rules "$(rule Produce '"nth": 3' "$wrong_offset")"
 expect 1 "the offset of the producer's newest batch" run --skip 'sanity.*' --only records.idempotence.duplicate
 holds "$result" '[.causes[].kind] == ["wrong-retry-offset"]'

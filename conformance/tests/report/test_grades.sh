@@ -73,7 +73,7 @@ rule Fetch '' '{"set": {"responses.partitions.lastStableOffset": 0}}'
 echo '{"timeoutMs": 500}' >"$dir/impatient.json"
 expect 1 'a wrong end is not a zombie write' run --only transactions.recovery.restart@v5 --profile "$dir/impatient.json"
 lowered 'transactions limited'
-sed 's/"kind": *"wrong-value"/"kind": "zombie-write"/g' "$result" >"$dir/former.json"
+sed 's/"kind": *"wrong-value"/"kind": "zombie-write"/g; s/^ "format": 2/ "format": 1/' "$result" >"$dir/former.json"
 expect 0 'a baseline that calls it one still knows it' run --only transactions.recovery.restart@v5 \
 	--profile "$dir/impatient.json" --baseline "$dir/former.json"
 
@@ -195,7 +195,7 @@ equal 'the output ends with the first screen' \
 	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce  wor/'\
 '6 cases on 127/Fix first:/  1. invalid r/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
-jq 'del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
+jq '.format = 1 | del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
 says '^ +1  accepted invalid data$'
 
@@ -225,7 +225,7 @@ cp conformance/cases/produce/{concurrent,idempotent.window}.json "$KASSAY_DATA/c
 rule Produce '"every": 7' '{"error": "NOT_LEADER_OR_FOLLOWER"}'
 expect 0 'requests in flight are sent again' run --skip 'sanity.*' --only produce.concurrent \
 	--only produce.idempotent.window@v9
-holds "$result" '.cases[] | select(.family == "produce") | .retriedAfter == "Produce returned NOT_LEADER_OR_FOLLOWER"'
+holds "$result" '.cases[] | select(.family == "produce") | .resentAfter == "Produce returned NOT_LEADER_OR_FOLLOWER"'
 moved='{"match": {"api": "Produce", "nth": 10}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
 rules "$moved" '{"match": {"api": "Produce", "nth": 100}, "action": {"ackWithoutApply": true}}'
 expect 1 'a resend excuses no lost batch' run --only produce.concurrent

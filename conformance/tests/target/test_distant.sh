@@ -33,7 +33,7 @@ rules "$(on Fetch '"nth": 4' '{"error": "NOT_LEADER_OR_FOLLOWER"}')" \
 	"$(on ListOffsets '"nth": 20' '{"error": "NOT_LEADER_OR_FOLLOWER"}')" \
 	"$(on OffsetFetch '"nth": 3' '{"error": "NOT_COORDINATOR"}')"
 expect 0 'retriable errors in the middle of each pipeline' run --only fetch.distant
-holds "$result" '.cases[] | select(.id == "fetch.distant") | .retriedAfter == null and .steps[1].got.records == 30'
+holds "$result" '.cases[] | select(.id == "fetch.distant") | .attempts == null and .steps[1].got.records == 30'
 rules "$(on OffsetFetch '"version": 4' '{"set": {"topics.partitions.committedOffset": 2}}')"
 expect 1 'a wrong value in the middle of a pipeline' run --only fetch.distant
 says 'OffsetFetch v4 .* returned offsets that the newest'

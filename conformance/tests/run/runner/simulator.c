@@ -407,15 +407,6 @@ static bool carry_out(struct simulator *sim, const struct cf_order *order)
 	}
 }
 
-/* There is no profile, and every requirement is a must. */
-static enum cf_verdict weigh(void *arg, size_t task, const struct cf_conclusion *found, bool *is_known)
-{
-	(void)arg;
-	(void)task;
-	*is_known = false;
-	return found->verdict;
-}
-
 static void loop(struct simulator *sim)
 {
 	int64_t interrupt_at = sim->script->interrupt_at ? sim->script->interrupt_at : INT64_MAX;
@@ -453,8 +444,7 @@ struct sim_result sim_run(const struct sim_script *script)
 				       .is_paced = !script->jobs,
 				       .is_supervised = true,
 				       .has_launcher = script->has_launcher,
-				       .can_restart = script->has_launcher,
-				       .weigh = weigh};
+				       .can_restart = script->has_launcher};
 	struct simulator sim = {.script = script, .random = script->seed, .hangs_at = INT64_MAX};
 
 	sim.result.rows = calloc(script->ncases, sizeof *sim.result.rows);

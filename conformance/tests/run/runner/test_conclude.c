@@ -14,9 +14,18 @@
 		.like_basic = CF_NO_TASK, __VA_ARGS__                                         \
 	}
 
-static const struct cf_ending passed = ENDING(PASS, NONE, NO_OBSTACLE);
-static const struct cf_ending lenient = ENDING(PASS_LENIENT, TOLERATED, NO_OBSTACLE);
-static const struct cf_ending failed = ENDING(FAIL, WRONG_VALUE, NO_OBSTACLE);
+/* Only the attempts that are weighed have rows. */
+#define ROW(...)                                                                              \
+	&(const struct cf_row)                                                                \
+	{                                                                                     \
+		.case_id = "", .family = "", .alternative = "", .own.reason = "", __VA_ARGS__ \
+	}
+
+static const struct cf_ending passed =
+	ENDING(PASS, NONE, NO_OBSTACLE, .rows = {[CF_WHOLE] = ROW(), [CF_AS_CRASH] = ROW()});
+static const struct cf_ending lenient = ENDING(PASS_LENIENT, TOLERATED, NO_OBSTACLE, .rows = {ROW()});
+static const struct cf_ending failed = ENDING(FAIL, WRONG_VALUE, NO_OBSTACLE, .rows = {ROW()});
+static const struct cf_ending harmless = ENDING(FAIL, WRONG_VALUE, NO_OBSTACLE, .rows = {ROW(.is_harmless = true)});
 static const struct cf_ending lost = ENDING(FAIL, LOST, NO_OBSTACLE);
 static const struct cf_ending timed_out = ENDING(FAIL, NO_RESPONSE, OBSTACLE_TIMEOUT);
 static const struct cf_ending denied = ENDING(UNSUPPORTED, MISSING_ACL, OBSTACLE_DENIAL);
@@ -45,7 +54,7 @@ static const struct scenario {
 	enum cf_blame blame;
 	enum cf_hindrance hindrance;
 	bool rests_on_basic, names_basic, may_fail, has_passed_before;
-	bool is_weighed; /* levels or the profile give the verdict */
+	bool is_expected, is_strict;
 } scenarios[] = {
 	{CF_BY_CRASH, CF_FAIL, {&passed}, .is_void = true, .blame = CF_CONVICTED},
 	{CF_BY_SUSPECTED_CRASH, CF_FAIL, {&passed}, .is_void = true, .blame = CF_GUESSED},
@@ -68,30 +77,29 @@ static const struct scenario {
 	{CF_BY_REPEAT, CF_PASS, .endings = {&timed_out, &passed}},
 	{CF_BY_RESULT, CF_FAIL, .endings = {&failed}},
 	{CF_BY_NEEDED_TO_FAIL, CF_XFAIL, {&failed}, .may_fail = true},
-	{CF_BY_PROFILE, CF_XFAIL, {&failed}, .is_weighed = true},
-	{CF_BY_PROFILE, CF_XFAIL, {&passed}, .is_void = true, .blame = CF_CONVICTED, .is_weighed = true},
-	{CF_BY_PROFILE, CF_XPASS, {&passed}, .is_weighed = true},
-	{CF_BY_STRICT, CF_FAIL, {&lenient}, .is_weighed = true},
-	{CF_BY_LEVEL, CF_PASS_LENIENT, {&failed}, .is_weighed = true},
+	{CF_BY_PROFILE, CF_XFAIL, {&failed}, .is_expected = true},
+	{CF_BY_PROFILE, CF_XFAIL, {&passed}, .is_void = true, .blame = CF_CONVICTED, .is_expected = true},
+	{CF_BY_PROFILE, CF_XPASS, {&passed}, .is_expected = true},
+	{CF_BY_STRICT, CF_FAIL, {&lenient}, .is_strict = true},
+	{CF_BY_LEVEL, CF_PASS_LENIENT, .endings = {&harmless}},
 };
 
 enum { SCENARIOS = sizeof scenarios / sizeof *scenarios };
 
-/* The baseline knows the basic's failure. */
-static enum cf_verdict weigh(void *arg, size_t task, const struct cf_conclusion *found, bool *is_known)
-{
-	const struct scenario *scenario = arg;
-
-	*is_known = task == BASIC;
-	return task == CASE && scenario->is_weighed ? scenario->verdict : found->verdict;
-}
-
+/* A failure without differences is known to any baseline, and so is the basic's. */
 static struct cf_conclusion conclude(struct scenario scenario)
 {
-	const struct cf_nature natures[TASKS] = {[CASE] = {.can_repeat = true,
+	const struct cf_nature natures[TASKS] = {[BASIC] = {.id = "basic"},
+						 [CASE] = {.id = "case",
+							   .can_repeat = true,
 							   .may_fail = scenario.may_fail,
 							   .has_passed_before = scenario.has_passed_before}};
-	const struct cf_terms terms = {.jobs = 1, .weigh = weigh, .arg = &scenario};
+	const struct cf_profile profile = {.failures = &(struct cf_expected_failure){.glob = "case"},
+					   .nfailures = scenario.is_expected};
+	const struct cf_terms terms = {.jobs = 1,
+				       .is_strict = scenario.is_strict,
+				       .profile = &profile,
+				       .baseline = &(struct cf_baseline){.runs = 1}};
 	struct cf_facts facts;
 
 	assert_true(cf_facts_init(&facts, &terms, natures, TASKS));

@@ -138,7 +138,7 @@ jq '.expectedFailures = [{case: "configs.extra", kind: "crashed", why: "a known 
 	>"$dir/expects.json"
 rules "$(crashes ListTransactions)"
 expect 0 'a profile can expect a crash' run --profile "$dir/expects.json"
-holds "$out/result.json" '.cases[] | select(.crashed) | [.verdict, .decidedBy.rule] == ["xfail", "profile"]'
+holds "$out/result.json" '.cases[] | select(.kind == "crashed") | [.verdict, .decidedBy.rule] == ["xfail", "profile"]'
 
 rules "$(crashes ListTransactions)"
 mkfifo "$dir/warnings"
@@ -147,7 +147,7 @@ pids+=($!)
 while read -r warning; do [[ $warning != *'waiting up to'* ]] || revive; done <"$dir/warnings"
 wait "${pids[-1]}"
 equal 'a broker that comes back by itself' $? 1
-holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.crashed).id] == ["configs.extra"]'
+holds "$out/result.json" '(.interrupted | not) and [.cases[] | select(.kind == "crashed").id] == ["configs.extra"]'
 
 unused_ports 1
 rules '{"match": {"api": "Metadata"}, "action": {"set": {"brokers.port": '"${ports[0]}"'}}}'

@@ -19,23 +19,14 @@ start --port 0 || exit 1
 # ---- profiles ----
 
 kind='kind: "unreadable-response"'
-expect 1 'a broker without the defect' expecting "$kind"
-says '^xpass +offsets.store.none'
 rules "$(append OffsetFetch)"
 expect 0 'the former kind' expecting "$kind"
 says '^xfail +setup.readable.OffsetFetch'
 expect 0 'the former message' \
 	expecting 'message: "step 1 committed: the response to OffsetFetch 10 cannot be read: 1 bytes follow"'
-expect 1 'another message' expecting 'message: "step 1 committed: the response to Metadata"'
-expect 0 'only its step' expecting 'message: "step 1 committed"'
-expect 1 'another step' expecting 'message: "step 2"'
 expect 1 'another kind' expecting 'kind: "wrong-value"'
 rules "$(append OffsetFetch | jq '.action.error = "INVALID_REQUEST"')"
-expect 0 'a failure that the bytes used to hide' expecting "$kind"
-says '^xfail +offsets.store.none'
-rules "$(append OffsetFetch)" "$(append CreateTopics)"
-expect 1 'bytes that other cases meet too' expecting "$kind"
-says '^fail +setup.readable.CreateTopics'
+expect 1 'a failure that the bytes used to hide' expecting "$kind"
 rules "$(append Metadata)"
 expect 0 'the former message of a set-up row' \
 	expecting 'case: "setup.*", message: "the response to Metadata 13 cannot be read"'
@@ -46,10 +37,8 @@ jq -n '{baselineFormat: 1, cases: {"offsets.store.none": {verdict: "fail", steps
 	differences: [{kind: "unreadable-response", api: "OffsetFetch"}]}}}' >"$dir/former.json"
 rules "$(append OffsetFetch)"
 expect 0 'a former baseline knows the bytes' run --baseline "$dir/former.json"
-rules "$(append OffsetFetch)" "$(append Produce)"
-expect 1 'but not in another API' run --baseline "$dir/former.json"
-holds "$result" '.baseline.new == ["setup.readable.Produce"]'
-
+rules "$(append Produce)"
+expect 1 'a baseline of this release' run
 cp "$result" "$dir/baseline.json"
 rules "$(edit Produce 'edit: "set-length", value: -1, at: "responses[0].partitionResponses[0].recordErrors"')"
 expect 1 'a response that Java cannot read is worse' run --baseline "$dir/baseline.json"

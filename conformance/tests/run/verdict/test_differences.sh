@@ -59,7 +59,7 @@ rules "$(edit_fetch "$early")"
 expect 1 'a wrong timestamp' run "${create_time[@]}"
 row 'all(.differences[]; .kind == "wrong-value")'
 cp "$result" "$dir/baseline.json"
-jq 'del(.identities, .cases[].differences)
+jq '.format = 1 | del(.identities, .cases[].differences)
 	| .cases[1] |= (.steps = .steps[:.firstFailedStep] | del(.firstFailedStep))' \
 	"$result" >"$dir/old.json"
 profile '{expectedFailures: [{case: "records.accept.create-time", kind: "wrong-value", why: "known"}]}'
@@ -160,7 +160,7 @@ expect 0 'no static members, and no transactions' \
 	run --only groups.classic.membership@v4 --only transactions.atomic.fetch@v12
 says '^  consumer-group +limited .* without JoinGroup v5, static members'
 says '^  transactions +not-offered'
-holds "$result" '.causes == [] and any(.cases[]; .notOffered)'
+holds "$result" '.causes == [] and any(.cases[]; .verdict == "unsupported")'
 
 start --port 0 --mutant api.never-waits || exit 1
 expect 1 'a Fetch that never waits' run --only api.wait.empty

@@ -162,7 +162,7 @@ save_baseline "$dir/closes.json"
 start --port 0 --mutant records.crc-unchecked --mutant produce.size-error-hidden || exit 1
 expect 1 'and then stores it' only records.crc.mismatch@v9 --baseline "$dir/closes.json"
 says '^FAIL: 1 new failure'
-jq 'del(.cases[] | .kind, .differences)' "$dir/closes.json" >"$dir/old.json"
+jq '.baselineFormat = 1 | del(.cases[] | .kind, .differences)' "$dir/closes.json" >"$dir/old.json"
 expect 0 'a baseline without kinds' only records.crc.mismatch@v9 --baseline "$dir/old.json"
 says 'warning: .* save the baseline again'
 
@@ -189,8 +189,8 @@ expect 4 'a missing ACL is none' only records.crc.mismatch@v9
 rules
 echo '{"timeoutMs": 1000, "expectedFailures": [
 	{"case": "records.size.above-the-limit", "kind": "invalid-records-accepted", "why": "w"}]}' >"$dir/quick.json"
-expect 0 'a profile with the former kind of a dropped batch' only records.size.above-the-limit --skip 'invariants.*'
-says 'warning: the profile has an outdated kind .*"records-lost"'
+expect 1 'a profile that expects an accepted batch covers no loss' only records.size.above-the-limit --skip 'invariants.*'
+says 'expects a failure of the kind "invalid-records-accepted", not "records-lost"'
 
 # ---- a name that stays taken for longer than its step waits
 mkdir "$KASSAY_DATA/cases/api"

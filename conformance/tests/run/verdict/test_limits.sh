@@ -239,7 +239,7 @@ expect 1 'one wrong offset under retention' with_retention
 rules '{"match": {"api": "Fetch", "times": 1}, "action": {"set": {"responses.partitions.records": ""}}}' \
 	'{"match": {"api": "ListOffsets"}, "action": {"set": {"topics.partitions.offset": 2}}}'
 expect 0 'records that have expired' with_retention
-holds "$result" 'any(.cases[]; .retriedAfter)'
+holds "$result" 'any(.cases[]; .attempts // .resentAfter)'
 
 # shellcheck disable=SC2016 # variables of the case
 echo '{"id": "records.spread", "title": "T", "requirements": ["records.accept"],

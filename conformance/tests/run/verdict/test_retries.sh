@@ -21,7 +21,7 @@ holds "$result" '.cases[0].unconfirmed'
 rules "$(rule OffsetCommit '"partition": 0, "times": 1' "$timed_out")"
 expect 0 'a retriable error in its first response' run $race
 says '1 case passed only when repeated'
-holds "$result" '.cases[0].retriedAfter'
+holds "$result" '.cases[0] | .attempts // .resentAfter'
 rules "$(rule OffsetCommit '"partition": 0, "times": 1' "$timed_out")" \
 	"$(rule OffsetCommit '"partition": 2, "times": 1' '{"error": "ILLEGAL_GENERATION"}')"
 expect 1 'does not excuse a wrong one beside it' run $race
@@ -41,10 +41,10 @@ expect 1 'a request that keeps getting the error' run $race
 # ---- acks=0
 rules "$(rule Produce '"fields": {"acks": 0}, "nth": 1' '{"error": "NOT_LEADER_OR_FOLLOWER"}')"
 expect 0 'one closed connection' run produce.pipelined
-holds "$result" '.cases[0].retriedAfter'
+holds "$result" '.cases[0] | .attempts // .resentAfter'
 rules "$(rule Produce '"fields": {"acks": 0}, "nth": 1' '{"error": "NOT_LEADER_OR_FOLLOWER"}')"
 expect 0 'also in a produce step' run records.acks-zero.accepted --strict
-holds "$result" 'any(.cases[]; .retriedAfter)'
+holds "$result" 'any(.cases[]; .attempts // .resentAfter)'
 rules "$(rule Produce '"fields": {"acks": 0}' '{"close": true}')"
 expect 1 'a connection that is always closed' run produce.pipelined
 
@@ -103,7 +103,7 @@ says '^pass-lenient .*evicted the session'
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
 expect 4 'is awaited once beside other cases, and once alone' run 'topics.grow@v[0-3]' --jobs 1 \
 	--profile "$dir/quick.json"
-holds "$result" '[.cases[] | select(.verdict == "inconclusive" and .retriedAfter == null)] | length == 4'
+holds "$result" '[.cases[] | select(.verdict == "inconclusive" and all(.attempts[]?; .obstacle == "quota"))] | length == 4'
 check 'not for each case' control_holds rules/1 '.hits < 500' # 9 s, with pauses of 20 ms
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
 echo '{"timeoutMs": 600000}' >"$dir/endless.json"

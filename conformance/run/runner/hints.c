@@ -1,10 +1,10 @@
-#include "conformance/run/verdict/hints.h"
+#include "conformance/run/runner/hints.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "conformance/run/result/result.h"
-#include "conformance/run/verdict/policy.h"
+#include "conformance/run/runner/weigh.h"
 #include "lib/text/shell.h"
 
 /* Fewer may well be the broker's fault. */
@@ -12,9 +12,11 @@ enum { CLOCK_FAILURES = 5 };
 
 static bool expects(const struct cf_profile *profile, json_t *row)
 {
-	const struct cf_expected_failure *failure = cf_policy_failure(row, profile);
+	struct cf_store store = {0};
+	bool is_expected = cf_weigh(cf_row_read(&store, row), profile, false).verdict == CF_XFAIL;
 
-	return failure && cf_policy_is_failure(row, failure);
+	cf_store_fini(&store);
+	return is_expected;
 }
 
 static size_t count_failures(json_t *rows, const struct cf_profile *profile, int error)

@@ -1,0 +1,350 @@
+/* A migration cannot know what an old run would have seen. So it widens an old entry, by the tables below, to what the
+ * same fault may be called today. A fault that only this release finds fails until the baseline is saved again.
+ *
+ * To change a kind, a reason or a case id, add a row. Rows go by the format of short baselines: 1 up to 0.6.0, and 2 up
+ * to 0.9.0. Results had the format 1 throughout. */
+#include "conformance/suite/migrate.h"
+
+#include <fnmatch.h>
+#include <string.h>
+
+#include "conformance/base/member.h"
+
+#define COUNT(table) (sizeof(table) / sizeof *(table))
+#define K(name) CF_KIND_BIT(CF_KIND_##name)
+
+/* ---- the tables ---- */
+
+/* The kinds of format 2 that say that data is wrong, and those that do not. */
+#define WRONG_DATA                                                                                               \
+	(K(INVALID_RECORDS) | K(UNAUTHORIZED) | K(LOST) | K(CHANGED) | K(DUPLICATED) | K(REORDERED) |            \
+	 K(CORRUPT_BATCH) | K(WRONG_CRC) | K(UNCOMMITTED) | K(ZOMBIE_WRITE) | K(UNSTABLE_OFFSET) |               \
+	 K(COMMITTED_OFFSET) | K(ZOMBIE_COMMIT) | K(TWO_OWNERS) | K(SHARE_REDELIVERED) | K(SHARE_LOCK_IGNORED) | \
+	 K(SHARE_UNCOMMITTED) | K(NO_RESTART) | K(NOTHING_KEPT) | K(STATE_LOST))
+#define MILD (~(WRONG_DATA | K(INVALID_CONFIG) | K(CRASHED)))
+/* Among the former kinds: a lenient pass. Among today's: the former kind, in any request and field. */
+#define LENIENT K(TOLERATED)
+#define SAME K(NONE)
+
+static const struct former_kind {
+	int format; /* the newest that has it */
+	const char *cases;
+	uint64_t former, current;
+} former_kinds[] = {
+	/* A case ended at its first difference, which had no identity, or not even a kind. */
+	{1, "*", ~LENIENT, SAME | MILD},
+	{1, "*", K(NONE), ~K(CRASHED)},
+	{1, "*", LENIENT, K(WRONG_ERROR) | K(ACCEPTED) | K(INVALID_CONFIG)},
+	{1, "*", K(LOST), K(INVALID_RECORDS) | K(WRONG_CRC)},
+	/* A wrong field got the kind of the harm that its case was about. */
+	{2, "*", (WRONG_DATA & ~K(INVALID_RECORDS)) | K(FATAL_VALUE), K(WRONG_VALUE) | K(RETRY_OFFSET)},
+	{2, "*.idempoten*", K(WRONG_VALUE), K(RETRY_OFFSET)},
+	{2, "records.apart.*", K(WRONG_VALUE), K(INVALID_RECORDS)},
+	{2, "configs.*", K(WRONG_STATE), K(STATE_LOST) | K(WRONG_VALUE)},
+};
+
+/* The stage in which a fault stops librdkafka is the field of its failure, and part of the reason. */
+static const char *const former_stages[][2] = {
+	{"produce with compression.type=none and acks=1", "produce with the default settings"},
+	{"produce the test records", "reach the leader of each partition"},
+	{"produce the test records", "produce unusual records"},
+	{"consume with the default limits", "consume unusual records"},
+	{"consume and commit as the only member", "consume as the only member"},
+	{"consume and commit in a group", "join a new group"},
+	{"resume after the last committed transaction", "fetch the committed offsets"},
+	{"describe the changed config", "describe a topic's configs"},
+};
+
+/* Parts of the reasons that profiles quote. What follows them has changed too, and is not compared. */
+static const char *const former_wordings[][2] = {
+	{"expected an answer", "expected a response, but"},
+	{"expected no answer", "expected no response"},
+	{"only allowed", "--strict rejects a response that is only tolerated"},
+	{"sent a frame size of", "sent an invalid frame size of"},
+	{"announced a frame of", "announced a response frame of"},
+	{"a successful write has", "the Produce response reports success, but has"},
+	{"are not in order", "are not in ascending order"},
+	{"begins before offset", "is out of order"},
+	{"ListOffsets: offset ", "ListOffsets: the lookup succeeded"},
+	{"Metadata: partition ", "Metadata: the partition indexes"},
+	{"is not a replica", "is not in its replica list"},
+	{"cases, first ", "cases, first "},
+	{"crc says ", "the stored crc is "},
+	{"records.length", "records.bytes"},
+	{": 1 bytes", ": 1 byte"},
+	{"the answer to ", "the response to "},
+	{"on: no answer", "on: no response"},
+	{"the answer does not tell", "the Fetch response omits"},
+	{"further requests with", "more Fetch requests"},
+	{"the target does not answer", "the broker no longer responds"},
+	{"and no request awaits", "but no request is waiting"},
+	{"\"only the metadata is new\"", "\"new\""},
+};
+
+/* Reasons of failures that are none today. */
+static const char *const former_demands[] = {"errorMessage: expected a text like \"rejected\"",
+					     "is reported, but without an error message", " bytes follow"};
+
+/* Cases that have been split into instances, ID@*. */
+static const char *const split_cases[] = {"*.rules.*"};
+
+/* Rows that now report a fault of an API, which failed each case that met it. */
+static const struct new_row {
+	int format;
+	enum cf_kind former;
+	const char *prefix; /* of the id, before the API */
+	enum cf_kind kind;
+} new_rows[] = {
+	{1, CF_KIND_UNREADABLE, "setup.readable.", CF_KIND_TRAILING_BYTES},
+};
+
+/* Results up to 0.3.0 have no kinds, but each cause has a harm. */
+static const struct {
+	const char *harm;
+	enum cf_kind kind;
+} harms[] = {
+	{"accepted invalid data", CF_KIND_INVALID_RECORDS},
+	{"lost or changed data", CF_KIND_LOST},
+	{"rejected valid data", CF_KIND_REJECTED},
+	{"different code or field", CF_KIND_WRONG_VALUE},
+};
+
+/* Returns the kinds that a former one may be today, in this case. */
+static uint64_t current_kinds(enum cf_kind kind, const char *id, int format)
+{
+	uint64_t kinds = 0;
+
+	for (const struct former_kind *row = former_kinds; row < former_kinds + COUNT(former_kinds); row++)
+		if (format <= row->format && row->former & CF_KIND_BIT(kind) && fnmatch(row->cases, id, 0) == 0)
+			kinds |= row->current;
+	return kinds & SAME ? kinds | CF_KIND_BIT(kind) : kinds;
+}
+
+static bool was_split(const char *id)
+{
+	bool is_listed = false;
+
+	for (size_t i = 0; i < COUNT(split_cases); i++)
+		is_listed |= fnmatch(split_cases[i], id, 0) == 0;
+	return is_listed && !strchr(id, '@');
+}
+
+/* ---- the members of files ---- */
+
+static void set_kind(json_t *row, enum cf_kind kind)
+{
+	json_object_update_missing_new(row, json_pack("{s:s}", "kind", cf_kinds[kind].code));
+}
+
+/* With "harm", the reports group a row by its reason. */
+static void adopt_harm(json_t *row, json_t *causes)
+{
+	json_t *cause;
+	size_t i;
+
+	json_array_foreach (json_object_get(row, "kind") ? NULL : causes, i, cause)
+		if (cf_contains(json_object_get(cause, "cases"), json_object_get(row, "id")))
+			json_object_set(row, "harm", json_object_get(cause, "harm"));
+	if (strcmp(cf_text(row, "harm"), harms[0].harm) == 0 && strstr(cf_text(row, "family"), "config"))
+		set_kind(row, CF_KIND_INVALID_CONFIG);
+	for (i = 0; i < COUNT(harms); i++)
+		if (strcmp(cf_text(row, "harm"), harms[i].harm) == 0)
+			set_kind(row, harms[i].kind);
+}
+
+static void migrate_row(json_t *row, json_t *causes)
+{
+	if (cf_flag(row, "crashed") && cf_kinds[cf_kind_find(cf_text(row, "kind"))].harm != CF_CRASHED)
+		json_object_set_new(row, "kind", json_string(cf_kinds[CF_KIND_CRASHED].code));
+	adopt_harm(row, causes);
+	json_object_update_missing_new(row, json_pack("{s:i}", "rejections", 1));
+	if (!json_object_get(row, "attempts"))
+		json_object_set(row, "resentAfter", json_object_get(row, "retriedAfter"));
+}
+
+/* An entry of a short baseline had only a kind, if that. */
+static void add_difference(json_t *entry)
+{
+	enum cf_verdict verdict = cf_verdict_find(cf_text(entry, "verdict"));
+	const char *kind = cf_flag(entry, "crashed") ? cf_kinds[CF_KIND_CRASHED].code : cf_text(entry, "kind");
+
+	if ((verdict == CF_FAIL || verdict == CF_XFAIL) &&
+	    (!json_object_get(entry, "differences") || cf_flag(entry, "crashed")))
+		json_array_append_new(cf_array_member(entry, "differences"), json_pack("{s:s}", "kind", kind));
+	json_object_del(entry, "crashed");
+}
+
+static int format_of(json_t *file)
+{
+	if (cf_integer(file, "format", 0) == CF_RESULT_FORMAT)
+		return CF_BASELINE_FORMAT;
+	return (int)cf_integer(file, "baselineFormat", cf_flag(file, "identities") ? 2 : 1);
+}
+
+void cf_migrate_file(json_t *file)
+{
+	json_t *cases = format_of(file) < CF_BASELINE_FORMAT ? json_object_get(file, "cases") : NULL, *row;
+	const char *id;
+	size_t i;
+
+	json_array_foreach (cases, i, row)
+		migrate_row(row, json_object_get(file, "causes"));
+	json_object_foreach (cases, id, row)
+		add_difference(row);
+	json_object_del(file, "readsEffects");
+}
+
+/* ---- the entries of baselines ---- */
+
+static void widen(struct cf_baseline_entry *entry, uint64_t kinds, const char *field)
+{
+	if (kinds)
+		entry->widened[entry->nwidened++] = (struct cf_pattern){.kinds = kinds, .field = field};
+}
+
+static void migrate_entry(struct cf_store *store, struct cf_baseline_entry *entry, int format)
+{
+	uint64_t kinds = entry->verdict == CF_PASS_LENIENT ? current_kinds(CF_KIND_TOLERATED, entry->id, format) : 0;
+
+	entry->widened = CF_NEW(store, struct cf_pattern, entry->ndifferences * COUNT(former_stages) + 1);
+	for (size_t i = 0; i < entry->ndifferences && cf_verdict_judged(entry->verdict); i++) {
+		const struct cf_difference *known = &entry->differences[i];
+
+		kinds |=
+			current_kinds(known->kind, entry->id, format) | (entry->is_glob ? CF_KIND_BIT(known->kind) : 0);
+		for (size_t k = 0; k < COUNT(former_stages); k++)
+			if (strcmp(known->field, former_stages[k][0]) == 0)
+				widen(entry, CF_KIND_BIT(known->kind), former_stages[k][1]);
+	}
+	widen(entry, kinds, NULL);
+	if (format == 1)
+		entry->stopped_at = INT16_MAX;
+}
+
+static void add_glob(struct cf_baseline *baseline, struct cf_baseline_entry entry, const char *glob, int format)
+{
+	entry.id = glob;
+	entry.origin = "";
+	entry.is_glob = entry.is_sometimes_untested = true;
+	migrate_entry(&baseline->store, &entry, format);
+	baseline->entries[baseline->nentries++] = entry;
+}
+
+static void add_new_rows(struct cf_baseline *baseline, const struct cf_difference *former, int format)
+{
+	for (const struct new_row *row = new_rows; row < new_rows + COUNT(new_rows); row++) {
+		if (format > row->format || former->kind != row->former)
+			continue;
+		struct cf_baseline_entry entry = {.verdict = CF_FAIL,
+						  .differences = CF_NEW(&baseline->store, struct cf_difference, 1),
+						  .ndifferences = 1};
+
+		*entry.differences = (struct cf_difference){.kind = row->kind, .api = "", .field = "", .variation = ""};
+		add_glob(baseline, entry,
+			 cf_store_printf(&baseline->store, "%s%s", row->prefix, *former->api ? former->api : "*"),
+			 CF_BASELINE_FORMAT);
+	}
+}
+
+bool cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
+{
+	struct cf_store *store = &baseline->store;
+	size_t count = baseline->nentries, most = 2 * count;
+	int format = format_of(file);
+
+	if (format == CF_BASELINE_FORMAT)
+		return false;
+	for (size_t i = 0; i < count; i++)
+		most += baseline->entries[i].ndifferences * COUNT(new_rows);
+	baseline->entries = memcpy(CF_NEW(store, struct cf_baseline_entry, most), baseline->entries,
+				   count * sizeof *baseline->entries);
+	for (struct cf_baseline_entry *entry = baseline->entries; entry < baseline->entries + count; entry++) {
+		if (was_split(entry->id))
+			add_glob(baseline, *entry, cf_store_printf(store, "%s@*", entry->id), format);
+		migrate_entry(store, entry, format);
+		for (size_t i = 0; i < entry->ndifferences; i++)
+			add_new_rows(baseline, &entry->differences[i], format);
+	}
+	return true;
+}
+
+/* ---- profiles ---- */
+
+/* Adds a copy of an entry that quotes today's wording. */
+static void reword(struct cf_profile *profile, struct cf_expected_failure failure, const char *const wording[2])
+{
+	const char *message = failure.pattern.message, *at = message ? strstr(message, wording[0]) : NULL;
+
+	if (!at)
+		return;
+	failure.pattern.message = cf_store_printf(&profile->store, "%.*s%s", (int)(at - message), message, wording[1]);
+	profile->failures[profile->nfailures++] = failure;
+}
+
+/* An entry with a step or a field is of this release. */
+static void migrate_failure(struct cf_profile *profile, struct cf_expected_failure *failure)
+{
+	const char *message = failure->pattern.message ? failure->pattern.message : "";
+	enum cf_kind kind = strstr(message, " cannot be read") ? CF_KIND_UNREADABLE : failure->kind;
+
+	if (failure->pattern.step || failure->pattern.field)
+		return;
+	if (failure->kind)
+		failure->pattern.kinds |= current_kinds(failure->kind, failure->glob, CF_BASELINE_FORMAT - 1);
+	failure->may_pass |= was_split(failure->glob);
+	for (size_t i = 0; i < COUNT(former_demands); i++)
+		failure->may_pass |= strstr(message, former_demands[i]) != NULL;
+	for (const struct new_row *row = new_rows; row < new_rows + COUNT(new_rows); row++) {
+		if (row->former != kind)
+			continue;
+		failure->may_pass = true;
+		profile->failures[profile->nfailures++] =
+			(struct cf_expected_failure){.glob = cf_store_printf(&profile->store, "%s*", row->prefix),
+						     .pattern.kinds = CF_KIND_BIT(row->kind),
+						     .why = failure->why,
+						     .may_pass = true};
+	}
+	for (size_t i = 0; i < COUNT(former_wordings); i++)
+		reword(profile, *failure, former_wordings[i]);
+	for (size_t i = 0; i < COUNT(former_stages); i++)
+		reword(profile, *failure, former_stages[i]);
+}
+
+void cf_migrate_profile(struct cf_profile *profile)
+{
+	const size_t count = profile->nfailures,
+		     most = 1 + COUNT(new_rows) + COUNT(former_wordings) + COUNT(former_stages);
+
+	if (count > 0)
+		profile->failures = memcpy(CF_NEW(&profile->store, struct cf_expected_failure, count * most),
+					   profile->failures, count * sizeof *profile->failures);
+	for (size_t i = 0; i < count; i++)
+		migrate_failure(profile, &profile->failures[i]);
+}
+
+/* ---- cases ---- */
+
+/* The findings of `diff` had member ids without the run's name, which the guard blocks. */
+static void rename_members(json_t *json)
+{
+	const char *text = json_string_value(json), *name;
+	json_t *child;
+	size_t i;
+
+	if (text && (strcmp(text, "stranger") == 0 || fnmatch("member-[a-z][0-9]*", text, 0) == 0)) {
+		child = json_sprintf("${run}-%s", text);
+		json_string_set(json, json_string_value(child));
+		json_decref(child);
+	}
+	json_array_foreach (json, i, child)
+		rename_members(child);
+	json_object_foreach (json, name, child)
+		if (!json_is_string(child) || strcmp(name, "as") != 0)
+			rename_members(child);
+}
+
+void cf_migrate_case(json_t *cas)
+{
+	if (fnmatch("diff.*", cf_text(cas, "id"), 0) == 0)
+		rename_members(json_object_get(cas, "steps"));
+}

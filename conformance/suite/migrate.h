@@ -1,0 +1,19 @@
+/* The one door for files of earlier releases. No other code knows of those. */
+#ifndef KASSAY_CONFORMANCE_SUITE_MIGRATE_H
+#define KASSAY_CONFORMANCE_SUITE_MIGRATE_H
+
+#include "conformance/suite/profile.h"
+
+/* The formats that this release writes. Raise both if a kind, a field or a case id changes. */
+enum { CF_RESULT_FORMAT = 2, CF_BASELINE_FORMAT = 3 };
+
+/* Gives a result or a short baseline the members of today's format. Its format number stays. */
+void cf_migrate_file(json_t *file);
+/* Widens the entries of a baseline that was read from `file`, a result or a short baseline. Returns whether that file
+ * is of an earlier release. */
+bool cf_migrate_baseline(struct cf_baseline *baseline, json_t *file);
+/* These two have no format number, so every file is treated as an old one. */
+void cf_migrate_profile(struct cf_profile *profile);
+void cf_migrate_case(json_t *cas);
+
+#endif
