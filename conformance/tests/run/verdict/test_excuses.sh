@@ -189,7 +189,8 @@ expect 4 'a missing ACL is none' only records.crc.mismatch@v9
 rules
 echo '{"timeoutMs": 1000, "expectedFailures": [
 	{"case": "records.size.above-the-limit", "kind": "invalid-records-accepted", "why": "w"}]}' >"$dir/quick.json"
-expect 1 'a profile that expects an accepted batch covers no loss' only records.size.above-the-limit --skip 'invariants.*'
+expect 1 'a profile that expects an accepted batch covers no loss' only records.size.above-the-limit \
+	--skip 'invariants.*'
 says 'expects a failure of the kind "invalid-records-accepted", not "records-lost"'
 
 # ---- a name that stays taken for longer than its step waits

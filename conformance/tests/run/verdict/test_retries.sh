@@ -103,7 +103,7 @@ says '^pass-lenient .*evicted the session'
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
 expect 4 'is awaited once beside other cases, and once alone' run 'topics.grow@v[0-3]' --jobs 1 \
 	--profile "$dir/quick.json"
-holds "$result" '[.cases[] | select(.verdict == "inconclusive" and all(.attempts[]?; .obstacle == "quota"))] | length == 4'
+holds "$result" '.counts.inconclusive == 4 and all(.cases[].attempts[]?; .obstacle == "quota-wait")'
 check 'not for each case' control_holds rules/1 '.hits < 500' # 9 s, with pauses of 20 ms
 rules "$(rule CreatePartitions '"clientId": "*"' '{"error": "THROTTLING_QUOTA_EXCEEDED"}')"
 echo '{"timeoutMs": 600000}' >"$dir/endless.json"
