@@ -25,6 +25,8 @@ struct cf_limits *cf_limits_new(void)
 	limits->broken = cf_broken_new();
 	pthread_mutex_init(&limits->quota_queue, NULL);
 	pthread_mutex_init(&limits->proofs.lock, NULL);
+	for (int i = 0; i < CF_TRIAL_LOCKS; i++)
+		pthread_mutex_init(&limits->proofs.trial_locks[i], NULL);
 	if (!limits->defects || !limits->broken) {
 		cf_limits_free(limits);
 		return NULL;
@@ -49,6 +51,8 @@ void cf_limits_free(struct cf_limits *limits)
 		free(proof);
 	}
 	pthread_mutex_destroy(&limits->proofs.lock);
+	for (int i = 0; i < CF_TRIAL_LOCKS; i++)
+		pthread_mutex_destroy(&limits->proofs.trial_locks[i]);
 	pthread_mutex_destroy(&limits->quota_queue);
 	free(limits);
 }

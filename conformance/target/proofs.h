@@ -28,8 +28,12 @@ struct cf_proof {
 	json_t *request;       /* the trial's validation; owned, may be NULL */
 };
 
+enum { CF_TRIAL_LOCKS = 8 };
+
 struct cf_proofs {
-	pthread_mutex_t lock; /* held during a trial */
+	/* One for each type of config resource, held during a trial. Trials on different types share no resource. */
+	pthread_mutex_t trial_locks[CF_TRIAL_LOCKS];
+	pthread_mutex_t lock; /* guards the list */
 	struct cf_proof *first;
 };
 

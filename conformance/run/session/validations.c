@@ -104,8 +104,10 @@ static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *
 	struct cf_proofs *proofs = &run->target->limits->proofs;
 	struct cf_proof proof = {.api = subject->api, .version = subject->version};
 	struct cf_proof for_api = {.api = subject->api}; /* without a subject */
+	pthread_mutex_t *trial_lock = &proofs->trial_locks[ffs(subject->type) % CF_TRIAL_LOCKS];
 
 	name_subject(subject, proof.subject, sizeof proof.subject);
+	pthread_mutex_lock(trial_lock);
 	pthread_mutex_lock(&proofs->lock);
 	const struct cf_proof *known = find_proof(run, &proof);
 	const struct cf_proof *futile = find_proof(run, &for_api);
@@ -116,8 +118,10 @@ static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *
 		proof.state = futile->state;
 		memcpy(proof.why, futile->why, sizeof proof.why);
 	} else {
+		pthread_mutex_unlock(&proofs->lock);
 		enum cf_trial_scope scope = cf_validation_trial(run->target, subject, &proof);
 
+		pthread_mutex_lock(&proofs->lock);
 		if (scope == CF_FOR_CASE)
 			snprintf(proof.only_for, sizeof proof.only_for, "%s", json_string_value(run->prefix));
 		add_proof(run, &proof);
@@ -129,6 +133,7 @@ static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *
 			report_missing_effect(run, &proof);
 	}
 	pthread_mutex_unlock(&proofs->lock);
+	pthread_mutex_unlock(trial_lock);
 	return proof;
 }
 
