@@ -199,17 +199,6 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 
 /* ---- the end ---- */
 
-static int write_out(struct cf_session *session)
-{
-	struct kt_err err = session->err;
-
-	write_files(session->given, session->result, &err);
-	if (err.code == KT_OK && session->report_err.code == KT_OK)
-		return 0;
-	kt_complain(CF_RUN_PROGRAM, err.code ? &err : &session->report_err);
-	return KT_EXIT_ENGINE;
-}
-
 /* What is not whole is no result, whatever it says. */
 static int complain_of_loss(void)
 {
@@ -225,6 +214,7 @@ int cf_session_tell(struct cf_session *session)
 	const struct cf_run_options *given = session->given;
 	json_t *status = json_object_get(session->result, "exit");
 	const char *out = given->out ? given->out : "";
+	struct kt_err err = session->err;
 
 	if (!session->result)
 		return complain_of_loss();
@@ -235,10 +225,16 @@ int cf_session_tell(struct cf_session *session)
 	} else {
 		cf_format_find(given->formats.v[0])->write(stdout, session->result);
 	}
-	if (given->out && write_out(session))
-		return KT_EXIT_ENGINE;
+	if (given->out)
+		write_files(given, session->result, &err);
+	err = err.code ? err : session->report_err;
 	if (session->lines)
-		cf_text_verdict(stdout, session->result, out, session->color);
+		cf_text_verdict(stdout, session->result, err.code ? "" : out, session->color);
+	if (err.code) {
+		fflush(stdout);
+		kt_complain(CF_RUN_PROGRAM, &err);
+		return KT_EXIT_ENGINE;
+	}
 	if (given->out && session->lines) {
 		printf("report: ");
 		kt_put_clean(stdout, out);

@@ -87,6 +87,7 @@ rm -r "$out"
 small_disk() { (trap '' XFSZ && ulimit -f 8 && exec "$c" "$@"); }
 expect 3 'a full disk' small_disk run -b "$bootstrap" "${all[@]}" --only 'sanity.*'
 says 'result.json cannot be written: File too large'
+says '^PASS'
 expect 2 'also for report' small_disk report "$dir/result.json" --out "$out"
 says 'report.html cannot be written: File too large'
 equal 'leaves no partial file' "$(files)" ''
