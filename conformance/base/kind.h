@@ -107,6 +107,12 @@ static inline bool cf_kind_is_wrong_data(enum cf_kind kind)
 	return cf_kinds[kind].effect == CF_EFFECT_CORRUPTS || cf_kinds[kind].harm == CF_LOST_DATA;
 }
 
+/* Whether only a finding of the ledger (ledger/ledger.h) may have this kind. `make lint` keeps it so. */
+static inline bool cf_kind_needs_ledger(enum cf_kind kind)
+{
+	return kind == CF_KIND_LOST || kind == CF_KIND_CHANGED || kind == CF_KIND_DUPLICATED;
+}
+
 /* Returns CF_KIND_NONE for an unknown code. */
 enum cf_kind cf_kind_find(const char *code);
 

@@ -175,7 +175,39 @@ bool cf_ledger_check_complete(const struct cf_ledger *ledger, int64_t start, int
 	return checks_only_end && end < least_end;
 }
 
+void cf_ledger_check_passed(const struct cf_ledger *ledger, int64_t offset, struct cf_finding *finding)
+{
+	size_t at = cf_ledger_search(ledger, offset);
+	const struct cf_write *write = at < ledger->nplaced ? &ledger->writes[ledger->placed[at]] : NULL;
+
+	if (!ledger->is_void && write && write->offset <= offset && write->state == CF_ACKNOWLEDGED)
+		report(finding, CF_KIND_LOST, "the broker had acknowledged a record at offset %" PRId64, offset);
+}
+
+void cf_ledger_check_one_way(const struct cf_ledger *ledger, struct cf_finding *finding)
+{
+	bool is_passed = false;
+
+	for (size_t i = ledger->nwrites; !ledger->is_void && !ledger->may_compact && i-- > 0;) {
+		if (is_passed && ledger->writes[i].is_one_way && !ledger->writes[i].was_seen)
+			report(finding, CF_KIND_LOST, "partition %s lacks a batch that had acks=0", ledger->label);
+		is_passed |= ledger->writes[i].was_seen;
+	}
+}
+
 /* ---- present records ---- */
+
+void cf_ledger_check_retries(const struct cf_ledger *ledger, struct cf_finding *finding)
+{
+	for (const struct cf_write *retry = ledger->writes; retry < ledger->writes + ledger->nwrites; retry++) {
+		const struct cf_write *original = &ledger->writes[retry->original];
+
+		if (retry != original && retry->was_seen && original->was_seen)
+			report(finding, CF_KIND_DUPLICATED,
+			       "the batch at offset %" PRId64 " of partition %s is stored again at offset %" PRId64,
+			       original->offset, ledger->label, retry->offset);
+	}
+}
 
 static const char *difference(const struct check *check, size_t sent_index, size_t index)
 {

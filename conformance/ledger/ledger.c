@@ -166,6 +166,8 @@ size_t cf_ledger_send(struct cf_ledger *ledger, struct kw_slice records)
 	write.original = find_original(ledger, &write);
 	if (write.original < ledger->nwrites && have_same_records(ledger, &ledger->writes[write.original], &write))
 		write.state = CF_DEDUPLICATED;
+	else if (ledger->shares_producer_id)
+		write.original = ledger->nwrites;
 	ledger->malformed += write.is_malformed;
 	ledger->writes[ledger->nwrites] = write;
 	return ledger->nwrites++;

@@ -38,6 +38,10 @@ static const struct former_kind {
 	{1, "*", K(LOST), K(INVALID_RECORDS) | K(WRONG_CRC)},
 	/* A wrong field got the kind of the harm that its case was about. */
 	{2, "*", (WRONG_DATA & ~K(INVALID_RECORDS)) | K(FATAL_VALUE), K(WRONG_VALUE) | K(RETRY_OFFSET)},
+	/* Damage to records was inferred from a response, without the ledger. */
+	{2, "*", K(LOST), K(CONSUMER_STALLS) | K(OFFSET_LOOKUP) | K(STATE_LOST) | K(ACCEPTED)},
+	{2, "*", K(CHANGED), K(LOST) | K(DUPLICATED)},
+	{2, "groups.kip848.sticky", K(WRONG_VALUE), K(TOLERATED)},
 	{2, "*.idempoten*", K(WRONG_VALUE), K(RETRY_OFFSET)},
 	{2, "records.apart.*", K(WRONG_VALUE), K(INVALID_RECORDS)},
 	{2, "configs.*", K(WRONG_STATE), K(STATE_LOST) | K(WRONG_VALUE)},

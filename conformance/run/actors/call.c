@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/session/ledgers.h"
 
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
@@ -115,6 +116,23 @@ void cf_call_wrong_value(struct cf_call *call, const char *field, const char *fo
 	va_start(ap, format);
 	fail(call, CF_KIND_WRONG_VALUE, field, format, ap);
 	va_end(ap);
+}
+
+void cf_call_suspect(struct cf_call *call, const char *field, const char *format, ...)
+{
+	va_list ap;
+
+	call->run->ledgers.suspicion.is_raised |= cf_call_ok(call);
+	va_start(ap, format);
+	fail(call, CF_KIND_WRONG_VALUE, field, format, ap);
+	va_end(ap);
+}
+
+void cf_call_note_miss(struct cf_call *call, const struct cf_partition *partition, json_int_t offset)
+{
+	if (cf_call_ok(call) && call->run->instance)
+		call->run->ledgers.suspicion = (struct cf_suspicion){
+			true, cf_ledger_of(call->run, partition->topic, partition->index), offset};
 }
 
 /* A step that is repeated, or whose failure is only lenient, needs a single result. */

@@ -52,6 +52,11 @@ __attribute__((format(printf, 3, 4))) void cf_call_lost_state(struct cf_call *ca
 /* The same for a wrong value of a response's field that does not stop a client. */
 __attribute__((format(printf, 3, 4))) void cf_call_wrong_value(struct cf_call *call, const char *field,
 							       const char *format, ...);
+/* The same for a value that suggests lost, changed or duplicated records. The ledger reads the log, and decides. */
+__attribute__((format(printf, 3, 4))) void cf_call_suspect(struct cf_call *call, const char *field, const char *format,
+							   ...);
+/* Tells the ledger that the failure which follows is about a record that the consumer was owed, and has passed. */
+void cf_call_note_miss(struct cf_call *call, const struct cf_partition *partition, json_int_t offset);
 /* The same for one on which the rest of the step does not depend, so that the step and its case go on. */
 __attribute__((format(printf, 3, 4))) void cf_call_differs(struct cf_call *call, const char *field, const char *format,
 							   ...);

@@ -1,5 +1,6 @@
 #include "conformance/run/actors/delivery.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "conformance/run/verbs/consumed.h"
@@ -11,6 +12,7 @@ enum { VALIDATES_SINCE = 3 };
 
 struct delivery {
 	struct cf_call *call;
+	const struct cf_partition *partition;
 	const char *label;
 	const struct cf_log *log;
 	size_t readable; /* entries of the log that the consumer may reach */
@@ -56,14 +58,14 @@ static void skip_to(struct delivery *d, json_int_t offset)
 		if ((d->committed_only && is_aborted(entry)) ||
 		    (cf_flag(d->call->args, "compacted") && cf_log_is_obsolete(d->log, i)))
 			continue;
-		cf_call_violation(d->call, CF_KIND_LOST,
-				  "the consumer never received the record at offset %lld of partition %s%s",
-				  (long long)entry->offset, d->label,
-				  is_aborted(entry)
-					  ? "; read_uncommitted must also return the records of aborted transactions"
-				  : cf_state_of(entry->transaction) == CF_TXN_OPEN ? ", whose transaction is still open"
-				  : entry->transaction				   ? ", whose transaction was committed"
-						       : ", which the broker had acknowledged");
+		cf_call_note_miss(d->call, d->partition, entry->offset);
+		cf_call_suspect(
+			d->call, "records", "the consumer never received the record at offset %lld of partition %s%s",
+			(long long)entry->offset, d->label,
+			is_aborted(entry) ? "; read_uncommitted must also return the records of aborted transactions"
+			: cf_state_of(entry->transaction) == CF_TXN_OPEN ? ", whose transaction is still open"
+			: entry->transaction				 ? ", whose transaction was committed"
+									 : ", which the broker had acknowledged");
 	}
 	if (offset > d->position)
 		d->position = offset;
@@ -73,7 +75,23 @@ void cf_delivery_check_time(struct cf_call *call, const char *label, const struc
 			    bool broker_time)
 {
 	json_int_t sent = cf_integer(entry->record, "timestamp", -1), received = cf_integer(record, "timestamp", -1);
+	json_int_t claimed = cf_integer(entry->record, CF_CLAIMED_TIME, -1);
 
+	if (broker_time && claimed > 0 && claimed != received) {
+		json_t *produce = json_pack("{s:s}", "api", "Produce");
+		char text[400];
+
+		snprintf(text, sizeof text,
+			 "Produce returned the append time %lld, but offset %lld of partition %.200s has %lld", claimed,
+			 entry->offset, label, received);
+		cf_run_find(call->run, CF_KIND_WRONG_VALUE, "logAppendTimeMs", text, produce);
+		json_decref(produce);
+	}
+	json_object_del(entry->record, CF_CLAIMED_TIME);
+	if (broker_time)
+		json_object_set_new(entry->record, "timestamp", json_integer(received));
+	else if (claimed > 0)
+		sent = claimed;
 	if (!broker_time && received != sent)
 		cf_call_differs(call, "timestamp",
 				"the record at offset %lld of partition %.300s differs from the produced record: "
@@ -93,10 +111,10 @@ static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
 	d->position = offset + 1;
 	d->delivered++;
 	if (!entry || entry->offset != offset)
-		cf_call_violation(d->call, CF_KIND_DUPLICATED,
-				  "the consumer received a record at offset %lld of partition %s, but no Produce was "
-				  "acknowledged at that offset",
-				  (long long)offset, d->label);
+		cf_call_suspect(d->call, "records",
+				"the consumer received a record at offset %lld of partition %s, but no Produce was "
+				"acknowledged at that offset",
+				(long long)offset, d->label);
 	else if (d->committed_only && (index >= d->readable || is_aborted(entry)))
 		cf_call_violation(d->call, CF_KIND_UNCOMMITTED,
 				  "a read_committed consumer received offset %lld of partition %s, which is %s",
@@ -127,6 +145,7 @@ json_int_t cf_deliver(struct cf_call *call, const struct cf_partition *partition
 		      struct cf_cursor *cursor, bool committed_only)
 {
 	struct delivery d = {.call = call,
+			     .partition = partition,
 			     .label = partition->label,
 			     .log = cf_log_of(call->run->history, partition),
 			     .committed_only = committed_only,

@@ -19,6 +19,9 @@ struct cf_transaction {
 	struct cf_transaction *next;
 };
 
+/* In a record of a topic with LogAppendTime, until a Fetch has shown its "timestamp": that of the Produce response. */
+#define CF_CLAIMED_TIME "claimedTime"
+
 /* An acknowledged record. */
 struct cf_entry {
 	json_int_t offset;

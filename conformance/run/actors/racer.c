@@ -38,7 +38,7 @@ static const struct read {
 	int timestamp;
 	bool committed_only;
 } reads[NREADS] = {
-	[EARLIEST] = {"earliest offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_LOST,
+	[EARLIEST] = {"earliest offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_OFFSET_LOOKUP,
 		      CF_EARLIEST_OFFSET, false},
 	[LATEST] = {"latest offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_OFFSET_LOOKUP,
 		    CF_LATEST_OFFSET, false},

@@ -227,7 +227,7 @@ static const struct cf_partition *unfinished(const struct reader *r)
 }
 
 /* A consumer that has every record does not depend on the end that Fetch reports. One that has reached the high
- * watermark will never get the rest, whereas a last stable offset may only be stuck. */
+ * watermark may have lost the rest, whereas a last stable offset may only be stuck. */
 static void report_stall(struct reader *r, const struct cf_partition *partition)
 {
 	bool committed = cf_integer(r->call->args, "isolationLevel", 0) == 1;
@@ -240,8 +240,9 @@ static void report_stall(struct reader *r, const struct cf_partition *partition)
 				    "Fetch reports %s %lld for partition %s, but its batches end at offset %lld", bound,
 				    end, partition->label, position);
 	r->is_marker_skipped = committed && cf_call_ok(r->call) && cf_marker_was_skipped(r->call, partition, end);
+	r->call->run->ledgers.suspicion.is_raised |= !committed && position == end;
 	cf_call_violation(
-		r->call, !committed && position == end ? CF_KIND_LOST : CF_KIND_CONSUMER_STALLS,
+		r->call, CF_KIND_CONSUMER_STALLS,
 		"the consumer did not reach the end of partition %s: it is stuck at offset %lld, the produced records "
 		"end at %lld, and Fetch reports %s %lld%s",
 		partition->label, position, goal, bound, end,
@@ -391,9 +392,9 @@ static struct cf_partitions partitions_to_read(struct cf_call *call)
 	if (missing && call->error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && call->run->step->nalternatives == 0)
 		call->error = 0;
 	if (missing)
-		cf_call_violation(call, CF_KIND_LOST,
-				  "Metadata no longer lists partition %s, which has acknowledged records",
-				  missing->label);
+		cf_call_lost_state(call, "partitions",
+				   "Metadata no longer lists partition %s, which has acknowledged records",
+				   missing->label);
 	return listed.n > 0 || !cf_call_ok(call) ? listed : cf_call_step_partitions(call);
 }
 

@@ -35,6 +35,15 @@ static bool has_transactions(const struct cf_log *log)
 	return false;
 }
 
+/* The history has no markers, and knows an append time only once a Fetch has shown it. */
+static bool knows_times(const struct cf_log *log)
+{
+	for (size_t i = 0; i < log->n; i++)
+		if (log->entries[i].transaction || json_object_get(log->entries[i].record, CF_CLAIMED_TIME))
+			return false;
+	return true;
+}
+
 /* The history has no markers, so in a log with transactions it gives only a lower bound for the end. */
 static void check_latest(struct cf_call *call, const struct cf_partition *partition, const struct cf_log *log,
 			 json_int_t got)
@@ -104,7 +113,7 @@ static void look_up(struct cf_call *call, struct cf_partitions partitions, json_
 					  partition->label);
 		else if (time == CF_LATEST_OFFSET)
 			check_latest(call, partition, log, cf_integer(result, "offset", -1));
-		else if (time != CF_EARLIEST_OFFSET && !has_transactions(log))
+		else if (time != CF_EARLIEST_OFFSET && knows_times(log))
 			check_time(call, partition, log, time, result);
 		else if (time == CF_EARLIEST_OFFSET && cf_integer(result, "offset", -1) != start_of(call, partition))
 			cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
@@ -119,7 +128,7 @@ static void look_up(struct cf_call *call, struct cf_partitions partitions, json_
 static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions)
 {
 	const struct cf_log *log = cf_log_of(call->run->history, partitions.v[0]);
-	size_t n = has_transactions(log) ? 0 : log->n;
+	size_t n = knows_times(log) ? log->n : 0;
 	json_int_t times[3 + 2 * SAMPLES] = {CF_EARLIEST_OFFSET, CF_LATEST_OFFSET};
 	size_t ntimes = 2;
 

@@ -357,8 +357,10 @@ static void report_missing(struct consumer *c, const struct cf_share_ledger *led
 		return;
 	lag = reported_lag(c, ledger->partition);
 	lost = lag >= 0 && lag < due;
-	cf_call_violation(&c->call, lost ? CF_KIND_LOST : CF_KIND_CONSUMER_STALLS,
-			  "offset %lld of partition %s was not delivered%s%s", first, ledger->partition->label,
+	if (lost)
+		cf_call_note_miss(&c->call, ledger->partition, first);
+	cf_call_violation(&c->call, CF_KIND_CONSUMER_STALLS, "offset %lld of partition %s was not delivered%s%s", first,
+			  ledger->partition->label,
 			  first < ledger->n && ledger->records[first].deliveries > 0 ? " again" : "",
 			  lost ? ", and the group's lag does not count it" : "");
 }

@@ -115,16 +115,18 @@ static void check_record(struct cf_call *call, const struct cf_share_ledger *led
 	bool written = cf_log_offset(log, index) == offset;
 	const char *label = ledger->partition->label;
 
-	if (!received && written && is_promised(call, ledger, log, index))
-		cf_call_violation(call, CF_KIND_LOST,
-				  "offset %lld of partition %s was acquired without its record, so clients "
-				  "acknowledge it as a gap",
-				  offset, label);
-	else if (received && !written)
-		cf_call_violation(call, CF_KIND_DUPLICATED,
-				  "the share consumer received a record at offset %lld of partition %s, but no Produce "
-				  "was acknowledged at that offset",
-				  offset, label);
+	if (!received && written && is_promised(call, ledger, log, index)) {
+		cf_call_note_miss(call, ledger->partition, offset);
+		cf_call_suspect(call, "records",
+				"offset %lld of partition %s was acquired without its record, so clients "
+				"acknowledge it as a gap",
+				offset, label);
+	}
+	if (received && !written)
+		cf_call_suspect(call, "records",
+				"the share consumer received a record at offset %lld of partition %s, but no Produce "
+				"was acknowledged at that offset",
+				offset, label);
 	else if (received && is_hidden(call->actor->share->group, log, index))
 		cf_call_violation(
 			call, CF_KIND_SHARE_UNCOMMITTED,
@@ -166,12 +168,16 @@ static void deliver_range(struct cf_call *call, struct cf_share_ledger *ledger, 
 /* Clients walk the ranges and the records together, so they miss the records of a range that comes too late. */
 static void check_order(struct cf_call *call, const struct cf_share_ledger *ledger, json_t *ranges)
 {
-	for (size_t i = 1; i < json_array_size(ranges); i++)
-		if (cf_integer(json_array_get(ranges, i), "firstOffset", 0) <
-		    cf_integer(json_array_get(ranges, i - 1), "firstOffset", 0))
-			cf_call_violation(call, CF_KIND_LOST,
-					  "the acquired ranges of partition %s are not in ascending order",
-					  ledger->partition->label);
+	for (size_t i = 1; i < json_array_size(ranges); i++) {
+		json_int_t first = cf_integer(json_array_get(ranges, i), "firstOffset", 0);
+
+		if (first >= cf_integer(json_array_get(ranges, i - 1), "firstOffset", 0))
+			continue;
+		cf_call_note_miss(call, ledger->partition, first);
+		cf_call_suspect(call, "acquiredRecords",
+				"the acquired ranges of partition %s are not in ascending order",
+				ledger->partition->label);
+	}
 }
 
 json_int_t cf_share_deliver(struct cf_call *call, struct cf_share_ledger *ledger, json_t *fetched, int64_t sent_at)

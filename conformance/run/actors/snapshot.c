@@ -206,15 +206,15 @@ static void compare_partition(struct cf_call *call, const char *label, json_t *b
 			"so offsets are used twice",
 			label, old_end, end);
 	else if (end < old_end)
-		cf_call_violation(call, CF_KIND_LOST, "%s ends at offset %lld after the restart, but ended at %lld",
-				  label, end, old_end);
+		cf_call_suspect(call, "offset", "%s ends at offset %lld after the restart, but ended at %lld", label,
+				end, old_end);
 	if (start > old_start)
-		cf_call_violation(call, CF_KIND_LOST, "%s starts at offset %lld after the restart, but started at %lld",
-				  label, start, old_start);
+		cf_call_suspect(call, "offset", "%s starts at offset %lld after the restart, but started at %lld",
+				label, start, old_start);
 	if (end > old_end && !may_grow)
-		cf_call_violation(call, CF_KIND_CHANGED,
-				  "%s ends at offset %lld after the restart, but only %lld records were acknowledged",
-				  label, end, old_end);
+		cf_call_suspect(call, "offset",
+				"%s ends at offset %lld after the restart, but only %lld records were acknowledged",
+				label, end, old_end);
 	if (start < old_start && !cf_flag(call->args, "startMayReturn"))
 		cf_call_lost_state(
 			call, "log start offsets",

@@ -169,10 +169,10 @@ static void succeed(struct cf_call *call, json_int_t id, json_int_t epoch)
 			*other->transactional_id && strcmp(other->transactional_id, producer->transactional_id) == 0;
 
 		if (other->id == id && !same) {
-			cf_call_violation(call, CF_KIND_LOST,
-					  "InitProducerId gave two unrelated producers the same producer id");
-			/* No loss has been seen, but baselines know this failure by that kind. */
-			call->out->when = "if the broker deduplicates the batches of two producers with one id";
+			/* The case goes on, so that the ledger can see what that does to their records. */
+			cf_call_differs(call, "producerId",
+					"InitProducerId gave two unrelated producers the same producer id");
+			call->run->ledgers.shares_producer_id = true;
 		} else if (other->id == id && epoch <= other->epoch) {
 			cf_call_violation(call, CF_KIND_ZOMBIE_WRITE,
 					  "InitProducerId did not bump the producer epoch, so the old "

@@ -8,7 +8,6 @@
 #include "conformance/run/actors/new_batch.h"
 #include "conformance/run/actors/transaction.h"
 #include "conformance/run/verbs/verbs.h"
-#include "conformance/run/verdict/read_back.h"
 #include "lib/client/login.h"
 
 enum { IN_FLIGHT_MAX = 16, COUNT_MAX = 10000, SIZE_MAX_BYTES = 8 << 20 };
@@ -80,29 +79,6 @@ static json_t *result_of(struct cf_call *call, json_t *response, const struct cf
 	return result;
 }
 
-/* A wrong offset misleads only the producer if the batch was stored all the same. The log's end tells, if a
- * consumer finds nothing behind it. */
-static void check_stored(struct cf_call *call, const struct cf_partition *partition, json_int_t expected_end)
-{
-	struct kt_err ignored = {0};
-	struct cf_link *link = cf_run_route(call->run, "#reader", cf_leader_of(partition), &ignored);
-	json_t *response = NULL;
-	json_int_t end;
-
-	if (link)
-		cf_link_call(link, KW_API_ListOffsets, CF_LATEST, cf_lookup_body(partition, CF_LATEST_OFFSET),
-			     &response, &ignored);
-	end = cf_integer(cf_partition_result(response, "topics", "name", "partitions", "partitionIndex", partition),
-			 "offset", -1);
-	if (end >= 0 && end < expected_end && !cf_first_error(response) &&
-	    cf_consumer_finds_nothing(call->run, link, partition->topic, partition->index, end))
-		cf_call_violation(call, CF_KIND_LOST,
-				  "Produce acknowledged a batch without storing it: "
-				  "partition %s ends at offset %lld instead of %lld",
-				  partition->label, (long long)end, (long long)expected_end);
-	json_decref(response);
-}
-
 /* Only requests on different connections may overtake each other. A resent one may get its original offset. */
 static void acknowledge(struct cf_call *call, struct cf_batch *batch, json_int_t offset)
 {
@@ -112,15 +88,12 @@ static void acknowledge(struct cf_call *call, struct cf_batch *batch, json_int_t
 	bool may_fill_gap = cf_flag(call->args, "parallel") || call->run->resent_after;
 	size_t at = cf_log_search(log, offset), i;
 
-	if (offset < 0 || (at < log->n &&
-			   (!may_fill_gap || cf_log_offset(log, at) < offset + (json_int_t)json_array_size(records)))) {
-		if (cf_call_ok(call))
-			check_stored(call, partition, (json_int_t)log->n + (json_int_t)json_array_size(records));
-		cf_call_wrong_value(call, "baseOffset", "Produce to partition %s returned base offset %lld, which %s",
-				    partition->label, (long long)offset,
-				    offset < 0 ? "is not a valid offset"
-					       : "is not higher than the offsets of previously acknowledged records");
-	}
+	if (offset < 0 ||
+	    (at < log->n && (!may_fill_gap || cf_log_offset(log, at) < offset + (json_int_t)json_array_size(records))))
+		cf_call_suspect(call, "baseOffset", "Produce to partition %s returned base offset %lld, which %s",
+				partition->label, (long long)offset,
+				offset < 0 ? "is not a valid offset"
+					   : "is not higher than the offsets of previously acknowledged records");
 	batch->is_acknowledged = true;
 	batch->offset = offset;
 	json_array_foreach (records, i, record) {
@@ -143,8 +116,8 @@ static void take_append_time(struct cf_call *call, struct cf_batch *batch, json_
 		cf_call_differs(call, "logAppendTimeMs",
 				"Produce returned %s append time for partition %s, whose topic uses %s",
 				expected ? "no" : "an", partition->label, expected ? "LogAppendTime" : "CreateTime");
-	json_array_foreach (expected &&time > 0 ? batch->records : NULL, i, record)
-		json_object_set_new(record, "timestamp", json_integer(time));
+	json_array_foreach (expected ? batch->records : NULL, i, record)
+		json_object_set_new(record, CF_CLAIMED_TIME, json_integer(time));
 }
 
 /* Without a response, the records are expected at the end of the log. A broker that does not lead their partition can
@@ -458,7 +431,7 @@ static void check_duplicates(struct cf_call *call, struct cf_batches originals, 
 		if (cf_error_code(result) != KW_ERR_DUPLICATE_SEQUENCE_NUMBER)
 			cf_call_reject(call, cf_error_code(result));
 		if (!cf_error_code(result) && offset >= 0 && offset != originals.v[i].offset)
-			cf_call_violation(call, CF_KIND_DUPLICATED,
+			cf_call_violation(call, CF_KIND_RETRY_OFFSET,
 					  "a retried batch for partition %s got offset %lld, but the original got "
 					  "%lld; the broker must deduplicate the retry and return the original "
 					  "offset",

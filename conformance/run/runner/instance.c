@@ -51,6 +51,7 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	run->struck = NULL;
 	json_object_clear(run->asked);
 	run->ledgers.has_acknowledged = false;
+	run->ledgers.suspicion = (struct cf_suspicion){0};
 	run->step = step;
 	run->skipped = false;
 	run->actor = step->actor;
@@ -264,7 +265,7 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 			(cf_misses_aged_data(run, step, &j) && rereads++ < AGED_REREADS);
 		run->has_resent |= again && kw_api_key(cf_text(out.evidence, "api")) == KW_API_Produce;
 	}
-	cf_consult_ledger(run, step, &found);
+	cf_consult_ledger(run, step, &out, &found);
 	if (cf_settle(found).verdict <= CF_FAIL && !run->skipped)
 		capture(run, step, &out, &found);
 	if (!step->minor)
@@ -294,7 +295,9 @@ static void run_with_stand_ins(struct cf_run *run, const struct cf_step *step, j
 	struct cf_step copy;
 	bool is_copy = run->stand_ins && cf_stand_ins_apply(run->stand_ins, step, &copy);
 
+	run->ledgers.step = step;
 	run_step(run, is_copy ? &copy : step, rows, results);
+	run->ledgers.step = NULL;
 	if (is_copy)
 		cf_stand_ins_release(&copy);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/run/session/topic_facts.h"
 #include "lib/text/array.h"
 #include "lib/text/base64.h"
@@ -41,13 +42,34 @@ static bool keeps_producers(const struct cf_run *run)
 	       !cf_steps_have_verb(&cas->steps, "age") && !cf_steps_have_verb(&cas->steps, "pause");
 }
 
+bool cf_step_concerns(const struct cf_run *run, const struct cf_step *step, const char *topic)
+{
+	json_t *args = cf_expand(step->args, run->vars, &(struct kt_err){0}), *name;
+	bool names_any = false, names_topic = cf_mentions(args, topic);
+	size_t i;
+
+	json_array_foreach (run->topics, i, name)
+		names_any |= cf_mentions(args, json_string_value(name));
+	json_decref(args);
+	return names_topic || !names_any;
+}
+
+/* A step whose consequence is a loss knows that neither its request nor retention may delete its topic's records. */
+static bool must_keep(const struct cf_run *run, const char *topic)
+{
+	const struct cf_step *step = run->ledgers.step;
+
+	return step && step->consequence == CF_KIND_LOST && cf_step_concerns(run, step, topic);
+}
+
 static void update_facts(struct cf_run *run, struct cf_partition_ledger *entry, bool is_own)
 {
 	struct cf_ledger *ledger = &entry->ledger;
 
 	ledger->is_shared = !is_own || run->ledgers.has_other_writer;
 	ledger->may_compact = !is_own || cf_topic_may_compact(run, entry->topic);
-	ledger->may_expire = !is_own || cf_topic_may_expire(run, entry->topic);
+	ledger->may_expire = !is_own || (cf_topic_may_expire(run, entry->topic) && !must_keep(run, entry->topic));
+	ledger->shares_producer_id = run->ledgers.shares_producer_id || run->instance->cas->consequence == CF_KIND_LOST;
 	ledger->is_void |= run->ledgers.has_given_up;
 }
 
@@ -206,8 +228,10 @@ static void note_writes(struct cf_run *run, struct cf_awaited *awaited)
 			struct kw_slice records = decode_records(&entry->ledger, data);
 			size_t index = cf_ledger_send(&entry->ledger, records);
 
-			if (!entry->ledger.is_void)
+			if (!entry->ledger.is_void) {
 				entry->ledger.writes[index].may_be_truncated = may_be_truncated;
+				entry->ledger.writes[index].is_one_way = cf_integer(request, "acks", -1) == 0;
+			}
 			add_change(awaited, (struct change){.entry = entry, .write = index});
 			free((void *)records.p);
 		}
@@ -225,7 +249,7 @@ static void note_deleted_records(struct cf_run *run, struct cf_awaited *awaited)
 				cf_ledger_of(run, cf_text(topic, "name"), (int)cf_integer(data, "partitionIndex", 0));
 			json_int_t offset = cf_integer(data, "offset", -1);
 
-			if (!entry)
+			if (!entry || must_keep(run, entry->topic))
 				continue;
 			/* A negative offset stands for the high watermark. */
 			cf_topic_facts(run, entry->topic)->sets_retention |= offset < 0;

@@ -53,7 +53,14 @@ struct cf_ledgers {
 	struct cf_topic_facts *topics; /* see topic_facts.h */
 	bool has_other_writer;	       /* a real client, or a request that cannot be decoded */
 	bool has_given_up;
-	bool has_acknowledged; /* a write of the current step */
+	bool shares_producer_id;    /* see struct cf_ledger */
+	bool has_acknowledged;	    /* a write of the current step */
+	const struct cf_step *step; /* the current one, also while it is judged */
+	struct cf_suspicion {
+		bool is_raised;			    /* the step's failure may come from lost or surplus records */
+		struct cf_partition_ledger *missed; /* where a consumer has passed a record, or NULL */
+		int64_t offset;			    /* of that record */
+	} suspicion;
 };
 
 struct cf_run {

@@ -216,7 +216,7 @@ static bool is_replaceable(const struct cf_judgement *j, enum cf_kind consequenc
 {
 	bool is_vague = (j->kind == CF_KIND_WRONG_VALUE && !is_side_field(j->field, consequence)) ||
 			j->kind == CF_KIND_ACCEPTED || j->kind == CF_KIND_INVALID_RECORDS ||
-			j->kind == CF_KIND_INVALID_CONFIG || j->kind == CF_KIND_CHANGED;
+			j->kind == CF_KIND_INVALID_CONFIG;
 
 	/* However the first request of a connection fails, the client cannot connect. */
 	return is_vague || consequence == CF_KIND_CANNOT_CONNECT;
@@ -226,7 +226,7 @@ static bool is_replaceable(const struct cf_judgement *j, enum cf_kind consequenc
  * it finds, such as the end of a log that it has read, does not show the harm that the case is about. */
 static bool is_beside_subject(const struct cf_step *step, const struct cf_judgement *j, enum cf_kind consequence)
 {
-	return step->nalternatives == 0 && j->kind == CF_KIND_WRONG_VALUE && consequence != CF_KIND_CHANGED &&
+	return step->nalternatives == 0 && j->kind == CF_KIND_WRONG_VALUE &&
 	       (cf_kind_is_wrong_data(consequence) || consequence == CF_KIND_FATAL_VALUE);
 }
 
@@ -240,6 +240,11 @@ void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struc
 		snprintf(j->when, sizeof j->when, "when a config is illegal at that metadata.version");
 	}
 	j->found_as = j->kind;
+	j->is_about_records |= run->ledgers.suspicion.is_raised;
+	if (cf_kind_needs_ledger(consequence)) {
+		j->is_about_records |= is_replaceable(j, consequence) && !is_beside_subject(step, j, consequence);
+		consequence = CF_KIND_NONE;
+	}
 	if (consequence && !is_beside_subject(step, j, consequence) && is_replaceable(j, consequence))
 		j->kind = consequence;
 	/* Where a broker may differ from Kafka, only the ledger can tell that data is wrong. */
@@ -248,7 +253,8 @@ void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struc
 				  ? CF_KIND_ACCEPTED
 				  : CF_KIND_WRONG_VALUE;
 	/* A resource that the broker has not served shows no data. */
-	if (j->resource_error && cf_kind_is_wrong_data(j->kind)) {
+	if (j->resource_error && (cf_kind_is_wrong_data(j->kind) || j->is_about_records)) {
+		j->is_about_records = false;
 		j->kind = j->found_as = CF_KIND_REJECTED;
 		j->error = j->resource_error;
 	}

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/verb_table.h"
@@ -54,77 +55,108 @@ static bool is_by_ledger(json_t *finding)
 	return cf_kind_is_wrong_data(cf_row_kind(finding));
 }
 
-/* An error code does not tell whether an invalid batch was stored: a broker may acknowledge it and drop it. */
-static void blame_loss(struct cf_run *run, struct cf_judgement *j)
-{
-	size_t used = strlen(j->reason), i;
-	json_t *finding;
-
-	cf_read_back(run, NULL);
-	json_array_foreach (run->findings, i, finding) {
-		if (cf_row_kind(finding) != CF_KIND_LOST)
-			continue;
-		j->verdict = CF_FAIL;
-		j->kind = j->found_as = CF_KIND_LOST;
-		j->obstacle = CF_NO_OBSTACLE;
-		snprintf(j->reason + used, sizeof j->reason - used, "%s%s", used ? "; " : "",
-			 cf_text(finding, "reason"));
-	}
-}
-
-static bool is_retry(const struct cf_ledger *ledger, size_t index)
-{
-	return ledger->writes[index].original != index;
-}
-
 static bool has_just_retried(const struct cf_run *run)
 {
 	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
-		if (entry->ledger.nwrites > 0 && is_retry(&entry->ledger, entry->ledger.nwrites - 1))
+		if (entry->ledger.nwrites > 0 &&
+		    entry->ledger.writes[entry->ledger.nwrites - 1].original != entry->ledger.nwrites - 1)
 			return true;
 	return false;
 }
 
-/* Reads the log, and returns whether it rules out a second copy of a retried batch. */
-static bool has_one_copy(struct cf_run *run)
+/* The first record that a `fetch` step expects, and that the batches of its response have passed. */
+static struct cf_suspicion find_miss(struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out)
 {
-	if (!cf_read_back(run, NULL))
-		return false;
-	for (size_t i = 0; i < json_array_size(run->findings); i++)
-		if (is_by_ledger(json_array_get(run->findings, i)))
-			return false;
-	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
-		if (entry->ledger.is_shared || entry->ledger.malformed > 0)
-			return false;
-		for (size_t i = 0; i < entry->ledger.nwrites; i++)
-			if (is_retry(&entry->ledger, i) && entry->ledger.writes[i].was_seen)
-				return false;
+	json_t *expected = cf_expand(step->alternatives->json, run->vars, &(struct kt_err){0}), *record;
+	json_t *offsets = cf_collect(out->subject, "records.offset"),
+	       *topic = cf_at(out->evidence, "request.topics[0]");
+	json_t *batches = json_object_get(out->subject, "batches");
+	json_t *last = json_array_get(batches, json_array_size(batches) - 1);
+	struct cf_suspicion miss = {0};
+	size_t i;
+
+	json_array_foreach (cf_at(expected, "body.records"), i, record) {
+		json_t *offset = json_object_get(record, "offset");
+
+		if (!miss.missed && json_is_integer(offset) && !cf_contains(offsets, offset) &&
+		    json_integer_value(offset) <=
+			    cf_integer(last, "baseOffset", -1) + cf_integer(last, "lastOffsetDelta", 0))
+			miss = (struct cf_suspicion){
+				true,
+				cf_ledger_of(run, cf_topic_named_by(run, topic),
+					     (int)cf_integer(cf_at(topic, "partitions[0]"), "partition", 0)),
+				json_integer_value(offset)};
 	}
-	return true;
+	json_decref(expected);
+	json_decref(offsets);
+	return miss;
 }
 
-/* A new offset in the response to a retry is only a claim that the batch was stored again. */
-static void check_retry(struct cf_run *run, const struct cf_step *step, struct cf_judgement *found)
+/* The ledger's finding that explains the step's own failure. A loss explains any: even an invalid batch may have been
+ * acknowledged and dropped. */
+static struct cf_finding find_damage(struct cf_run *run, const struct cf_judgement *j, struct cf_suspicion miss)
 {
-	bool is_about_offset = step->verb->run == cf_verb_retry ? found->kind == CF_KIND_DUPLICATED
-								: strcmp(found->field, "baseOffset") == 0;
+	struct cf_finding damage = {0};
+	json_t *finding;
+	size_t i;
 
-	if (found->verdict != CF_FAIL || found->obstacle || !is_about_offset || found->kind == CF_KIND_ZOMBIE_WRITE ||
-	    !has_just_retried(run) || !has_one_copy(run))
+	json_array_foreach (run->findings, i, finding) {
+		enum cf_kind kind = cf_row_kind(finding);
+		bool is_related = j->kind == CF_KIND_RETRY_OFFSET ? kind == CF_KIND_DUPLICATED : j->is_about_records;
+
+		if (kind == CF_KIND_LOST || (!damage.kind && cf_kind_needs_ledger(kind) && is_related)) {
+			damage.kind = kind;
+			snprintf(damage.text, sizeof damage.text, "%s", cf_text(finding, "reason"));
+		}
+	}
+	if (miss.missed)
+		cf_ledger_check_passed(&miss.missed->ledger, miss.offset, &damage);
+	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
+		if (j->kind == CF_KIND_RETRY_OFFSET && cf_case_level(run->instance->cas) < CF_MAY)
+			cf_ledger_check_retries(&entry->ledger, &damage);
+		else if (run->ledgers.suspicion.is_raised && !j->obstacle && !run->has_resent)
+			cf_ledger_check_one_way(&entry->ledger, &damage);
+	}
+	return damage;
+}
+
+/* A failure begins as the difference that was seen. This is the only way in which it becomes damage to records. */
+static void read_damage(struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
+			struct cf_judgement *j)
+{
+	bool expects_records = j->is_about_records && step->verb->run == cf_verb_fetch && step->nalternatives &&
+			       cf_case_level(run->instance->cas) < CF_MAY;
+	struct cf_suspicion miss = expects_records ? find_miss(run, step, out) : run->ledgers.suspicion;
+	size_t used = strlen(j->reason);
+
+	cf_read_back(run, NULL);
+	struct cf_finding damage = find_damage(run, j, miss);
+
+	/* A kind that the case has named for other records, such as uncommitted ones, says more. */
+	if (!damage.kind || (j->is_about_records && j->kind != j->found_as && cf_kind_is_wrong_data(j->kind)))
 		return;
-	found->kind = found->found_as = CF_KIND_RETRY_OFFSET;
+	j->verdict = CF_FAIL;
+	j->kind = j->found_as = damage.kind;
+	j->obstacle = CF_NO_OBSTACLE;
+	if (!step->verb->need_expect)
+		j->field[0] = '\0';
+	if (!run->ledgers.suspicion.missed)
+		snprintf(j->reason + used, sizeof j->reason - used, "%s%s", used ? "; " : "", damage.text);
 }
 
-void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, struct cf_judgement *found)
+void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
+		       struct cf_judgement *found)
 {
-	check_retry(run, step, found);
 	bool is_deviant = found->verdict == CF_FAIL || found->verdict == CF_PASS_LENIENT;
-	/* If the records are gone, ListOffsets is right to report too low an end. */
-	bool is_short_log = found->kind == CF_KIND_WRONG_VALUE && found->is_short_log;
 
-	if (is_short_log || (is_deviant && step->verb->need_expect && run->ledgers.has_acknowledged &&
-			     found->kind != CF_KIND_UNAUTHORIZED))
-		blame_loss(run, found);
+	/* A new offset in the response to a retry is only a claim that the batch was stored again. */
+	if (found->verdict == CF_FAIL && !found->obstacle && strcmp(found->field, "baseOffset") == 0 &&
+	    found->kind != CF_KIND_ZOMBIE_WRITE && has_just_retried(run))
+		found->kind = found->found_as = CF_KIND_RETRY_OFFSET;
+	if (is_deviant && found->kind != CF_KIND_UNAUTHORIZED &&
+	    (found->is_about_records || found->kind == CF_KIND_RETRY_OFFSET ||
+	     (step->verb->need_expect && run->ledgers.has_acknowledged)))
+		read_damage(run, step, out, found);
 	/* The case's expectations do not allow for that copy, but the ledger does, and still finds wrong data. */
 	if (found->verdict == CF_FAIL && !found->obstacle && cf_has_stored_resend(run, step))
 		found->obstacle = CF_OBSTACLE_RESEND;

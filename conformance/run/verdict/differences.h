@@ -29,9 +29,10 @@ struct cf_differences {
 	json_t *tolerated; /* its "tolerated", which become differences with --strict */
 };
 
-/* Makes `found`, the step's own result, a loss if the log lacks the batch that it shows as accepted, or explains it by
- * a resend. It may read the log. */
-void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, struct cf_judgement *found);
+/* Makes `found`, the step's own result, damage to records if the ledger finds some that explains it, or explains it
+ * by a resend. It may read the log. */
+void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
+		       struct cf_judgement *found);
 /* Gathers the step's own result, which is settled, the other fields that differ in its response, and run->findings. */
 void cf_step_results_gather(struct cf_step_results *results, struct cf_run *run, const struct cf_step *step,
 			    const struct cf_outcome *out, const struct cf_judgement *own);

@@ -182,6 +182,12 @@ static bool is_short_log(const struct cf_step *step, json_t *expanded, const str
 	       cf_integer(out->subject, "offset", 0) <= json_integer_value(cf_at(expanded, "body.offset"));
 }
 
+static bool has_other_records(const struct cf_step *step, const struct cf_mismatch *why)
+{
+	return strcmp(step->verb->name, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0 &&
+	       !(why->field && strcmp(why->field, "timestamp") == 0);
+}
+
 /* The subjects of some verbs show what became of the data. */
 static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, const struct cf_outcome *out,
 				  const struct cf_mismatch *why)
@@ -193,9 +199,6 @@ static enum cf_kind kind_of_value(const struct cf_step *step, json_t *expanded, 
 		return CF_KIND_WRONG_TIMING;
 	if (strcmp(verb, "endOffset") == 0 && is_offset)
 		return is_short_log(step, expanded, out, why) ? CF_KIND_WRONG_VALUE : CF_KIND_INVALID_RECORDS;
-	if (strcmp(verb, "fetch") == 0 && strncmp(why->path, "records", strlen("records")) == 0 &&
-	    strcmp(field, "timestamp") != 0)
-		return CF_KIND_CHANGED;
 	if (strcmp(field, "crcIsRight") == 0)
 		return CF_KIND_WRONG_CRC;
 	if (strcmp(verb, "fetch") == 0 && strcmp(field, "abortedTransactions") == 0 &&
@@ -265,7 +268,8 @@ static void classify(struct cf_judgement *j, const struct cf_step *step, const s
 	} else {
 		j->kind = kind_of_value(step, expanded, out, why);
 	}
-	j->is_short_log = is_short_log(step, expanded, out, why);
+	j->is_about_records = j->kind == CF_KIND_WRONG_VALUE &&
+			      (is_short_log(step, expanded, out, why) || has_other_records(step, why));
 }
 
 /* Whether the response that the alternative expects says that the request is one that no client sends. */

@@ -10,7 +10,6 @@ struct cf_judgement {
 	char reason[1000];        /* why it is not a pass, else "" */
 	enum cf_kind kind;
 	enum cf_kind found_as;    /* the kind before the consequence that the case names has replaced it */
-	bool is_short_log; /* ListOffsets reports too low an end */
 	char field[100];          /* name of the response field that differs, without its path, or "" */
 	int error;                /* the unexpected error code, or 0 */
 	int resource_error;       /* a retriable error or a denial of the resource that differs, or 0 */
@@ -22,6 +21,7 @@ struct cf_judgement {
 	bool is_limited;          /* unsupported because of a setting of the cluster */
 	bool is_unimplemented;    /* what was accepted concerns only configs that the broker does not have */
 	bool is_harmless;         /* the failure makes no difference to a client (acceptance.h) */
+	bool is_about_records;    /* it suggests damaged records, which the ledger has yet to confirm */
 	bool by_ledger;           /* the ledger has found it, and not the case's own check */
 	bool is_side_check;       /* of a step that failed: the case can go on */
 	bool completed;           /* of a case: it ran to its end */
@@ -34,8 +34,7 @@ struct cf_judgement {
 static inline bool cf_shows_damaged_records(const struct cf_judgement *j)
 {
 	return j->verdict == CF_FAIL && !j->obstacle && j->kind == j->found_as &&
-	       (j->kind == CF_KIND_LOST || j->kind == CF_KIND_CHANGED || j->kind == CF_KIND_DUPLICATED ||
-		j->kind == CF_KIND_REORDERED);
+	       (cf_kind_needs_ledger(j->kind) || j->kind == CF_KIND_REORDERED);
 }
 
 /* The first alternative that fits in frame and connection decides; if none does, the verdict is fail, and the reason is

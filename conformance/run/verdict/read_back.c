@@ -139,15 +139,15 @@ static void fetch(struct cf_run *run, struct cf_link *link, json_t *topics, int 
 	cf_request_receive(&request, out, err);
 }
 
-/* Returns the exchange as a new reference if the Fetch gets no records, and no error or quota explains that. */
-static json_t *empty_fetch(struct cf_run *run, struct cf_link *link, const char *topic, int partition, int64_t offset,
-			   int wait_ms)
+/* Returns the exchange as a new reference if a Fetch that does not wait gets no records, and no error or
+ * quota explains that. */
+static json_t *empty_fetch(struct cf_run *run, struct cf_link *link, const char *topic, int partition, int64_t offset)
 {
 	struct cf_outcome out = {0};
 
 	fetch(run, link,
-	      json_pack("[{s:s, s:[o]}]", "topic", topic, "partitions", partition_body(partition, offset, wait_ms)),
-	      wait_ms, &out, &(struct kt_err){0});
+	      json_pack("[{s:s, s:[o]}]", "topic", topic, "partitions", partition_body(partition, offset, 0)), 0, &out,
+	      &(struct kt_err){0});
 	json_t *result = cf_at(out.body, "responses[0].partitions[0]");
 	bool is_empty =
 		result && !cf_error_code(result) && !*cf_text(result, "records") && !cf_is_throttled(out.evidence);
@@ -157,16 +157,6 @@ static json_t *empty_fetch(struct cf_run *run, struct cf_link *link, const char 
 		cf_link_close(link);
 	cf_outcome_fini(&out);
 	return exchange;
-}
-
-bool cf_consumer_finds_nothing(struct cf_run *run, struct cf_link *link, const char *topic, int partition,
-			       int64_t offset)
-{
-	json_t *exchange = empty_fetch(run, link, topic, partition, offset, cf_consumer_wait_ms(link));
-	bool is_empty = exchange != NULL;
-
-	json_decref(exchange);
-	return is_empty;
 }
 
 static json_t *unread_topics(const struct cf_partition_ledger *first, int wait_ms)
@@ -358,7 +348,7 @@ static void check_stall(const struct reading *reading, json_t *violations)
 	bool has_passed = entry && entry->position > reading->stalled_at;
 	struct cf_link *link = has_passed ? leader_link(reading->run, entry) : NULL;
 	json_t *exchange =
-		link ? empty_fetch(reading->run, link, entry->topic, entry->partition, reading->stalled_at, 0) : NULL;
+		link ? empty_fetch(reading->run, link, entry->topic, entry->partition, reading->stalled_at) : NULL;
 
 	if (!exchange)
 		return;
@@ -420,26 +410,13 @@ void cf_read_before_removal(struct cf_run *run, const struct cf_step *step)
 		cf_read_back(run, NULL);
 }
 
-/* A step that names no topic, such as a share consumer's, may concern any. */
-static bool concerns(const struct cf_run *run, const struct cf_step *step, const char *topic)
-{
-	json_t *args = cf_expand(step->args, run->vars, &(struct kt_err){0}), *name;
-	bool names_any = false, names_topic = cf_mentions(args, topic);
-	size_t i;
-
-	json_array_foreach (run->topics, i, name)
-		names_any |= cf_mentions(args, json_string_value(name));
-	json_decref(args);
-	return names_topic || !names_any;
-}
-
 bool cf_has_stored_resend(struct cf_run *run, const struct cf_step *step)
 {
 	if (!run->has_resent)
 		return false;
 	cf_read_back(run, NULL);
 	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
-		if (cf_ledger_has_surplus(&entry->ledger) && concerns(run, step, entry->topic))
+		if (cf_ledger_has_surplus(&entry->ledger) && cf_step_concerns(run, step, entry->topic))
 			return true;
 	return false;
 }

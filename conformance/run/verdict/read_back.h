@@ -27,8 +27,5 @@ bool cf_has_stored_resend(struct cf_run *run, const struct cf_step *step);
 
 /* The maxWaitMs of a default consumer, or less if the link's timeout requires that. */
 int cf_consumer_wait_ms(const struct cf_link *link);
-/* Whether a default consumer's Fetch at this offset gets neither records nor an error. */
-bool cf_consumer_finds_nothing(struct cf_run *run, struct cf_link *link, const char *topic, int partition,
-			       int64_t offset);
 
 #endif

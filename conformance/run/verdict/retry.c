@@ -40,7 +40,8 @@ static int patience_ms(const struct cf_target *target, const struct cf_step *ste
 	bool is_replicated = profile->replication_factor > 1 || profile->replication_factor < 0;
 	bool is_throttled = j->is_throttled || j->obstacle == CF_OBSTACLE_THROTTLE;
 	bool may_lag = cf_step_reads_log(step) && (is_throttled || (is_replicated && (j->is_behind || j->error)));
-	bool may_be_loss = cf_kind_is_wrong_data(j->kind) || step->verb->run == cf_verb_end_offset;
+	bool may_be_loss =
+		cf_kind_is_wrong_data(j->kind) || j->is_about_records || step->verb->run == cf_verb_end_offset;
 
 	if ((may_lag && may_be_loss) || (is_slow && awaits_metadata(step)))
 		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));
@@ -53,8 +54,8 @@ static bool has_read_wrong_data(const struct cf_run *run, const struct cf_step *
 	bool may_shrink = run->instance->cas->traits.removes_records && j->found_as != CF_KIND_WRONG_CRC &&
 			  strcmp(j->field, "value") != 0;
 
-	return cf_step_reads_log(step) && j->verdict == CF_FAIL && cf_kind_is_wrong_data(j->found_as) &&
-	       !j->is_behind && !may_shrink;
+	return cf_step_reads_log(step) && j->verdict == CF_FAIL &&
+	       (cf_kind_is_wrong_data(j->found_as) || j->is_about_records) && !j->is_behind && !may_shrink;
 }
 
 /* Each successful Produce or InitProducerId moves an offset or an epoch. A repeat would report a value that the step

@@ -2,7 +2,7 @@
 # The ledger stays on, or says that it did not: in a storm, without topic configs, and when a log cannot be read.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity/target.json storm {aged,sweep}.table.json validators/retry.json fetch/seek.versions.json
+only_cases sanity/target.json storm {aged,sweep}.table.json validators/retry.json fetch/seek.{versions,append-time}.json
 result=$dir/out/result.json
 # Only a run that must wait in vain gets a short $timeout_ms.
 run() {
@@ -82,6 +82,22 @@ only_cause wrong-value '.causes[0].consequence | endswith(" offset")'
 rules "$(rule ListOffsets '' '"error": "UNKNOWN_SERVER_ERROR"')"
 timeout_ms=500 expect 1 'an error in place of the end offset' run fetch.end
 only_cause rejected '.causes[0].consequence == "ListOffsets fails with UNKNOWN_SERVER_ERROR"'
+
+jq -n '{id: "fetch.retry", title: "T", requirements: ["storm.survives"], topics: {topic: {}}, steps: [
+	{as: "p", init: {}}, {as: "p", write: {topic: "$topic"}}, {as: "p", retry: {}}]}' \
+	>"$KASSAY_DATA/cases/fetch/retry.json"
+rules "$(rule Produce '"nth": 2' '"set": {"responses.partitionResponses.baseOffset": 3}')" \
+	"$(rule Fetch '' '"error": "UNKNOWN_SERVER_ERROR"')"
+timeout_ms=500 expect 1 'a new offset for a retry, in a log that cannot be read' run fetch.retry
+row '.kind == "wrong-retry-offset"'
+
+no_time=$(rule Produce '' '"set": {"responses.partitionResponses.logAppendTimeMs": -1}')
+rules "$no_time"
+expect 1 'a missing append time is no fault of ListOffsets' run fetch.seek.append-time
+row '[.differences[].api] == ["Produce"]'
+rules "$no_time" "$(rule ListOffsets '' '"set": {"topics.partitions.timestamp": 7}')"
+timeout_ms=500 expect 1 'and hides none' run fetch.seek.append-time
+row '[.differences[].api] == ["Produce", "ListOffsets"]'
 
 # ---- aged data ----
 

@@ -39,7 +39,7 @@ expect 0 'not in the middle of a read either' only records.two
 check 'the read was throttled' control_holds rules/1 '.hits == 1'
 rules "$lost" "${midway[@]}"
 expect 1 'where it hides no loss' only records.two
-kinds records-changed
+kinds records-lost
 batch='responses[0].partitions[0].records[0]'
 rules "$(rule '"api": "Fetch", "times": 1' '"edits": [{"edit": "set", "at": "'"$batch"'.baseTimestamp", "value": 5},
 	{"edit": "crc", "at": "'"$batch"'", "value": "fix"}]')"
@@ -88,7 +88,7 @@ holds "$result" '[.cases[].attempts[]?.obstacle] == ["resend"]'
 rules "$resent" "$(rule '"api": "Produce", "topicPattern": "*-b", "times": 1' \
 	'"set": {"responses.partitionResponses.baseOffset": 1}')"
 expect 1 'excuses none in another partition' only records.one
-kinds records-duplicated
+kinds wrong-value
 
 # ---- a partition that vanishes
 # shellcheck disable=SC2016 # variables of the case
