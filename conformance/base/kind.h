@@ -71,12 +71,14 @@ enum cf_kind {
 	CF_KIND_NOTHING_KEPT,
 	CF_KIND_STATE_LOST,
 	CF_KIND_CLIENT_FAILED,
+	CF_KIND_MISSING_API,
 	CF_KIND_TOLERATED,
 	CF_KIND_WRONG_CLAIM,
 	CF_KIND_UNEXPECTED_PASS,
 	/* Cases that were not judged */
 	CF_KIND_MISSING_ACL,
 	CF_KIND_MISSING_VERSION,
+	CF_KIND_MISSING_FEATURE,
 	CF_KIND_MISSING_CAPABILITY,
 	CF_KIND_SKIPPED,
 	CF_KIND_FOREIGN_ID,
@@ -111,6 +113,12 @@ static inline bool cf_kind_is_wrong_data(enum cf_kind kind)
 static inline bool cf_kind_needs_ledger(enum cf_kind kind)
 {
 	return kind == CF_KIND_LOST || kind == CF_KIND_CHANGED || kind == CF_KIND_DUPLICATED;
+}
+
+/* Whether it is that of a gap in the API versions, which stops or limits a workflow (suite/gaps.h). */
+static inline bool cf_kind_is_gap(enum cf_kind kind)
+{
+	return kind == CF_KIND_MISSING_API || kind == CF_KIND_MISSING_FEATURE;
 }
 
 /* Returns CF_KIND_NONE for an unknown code. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "conformance/cli/command.h"
+#include "conformance/report/assess.h"
 #include "conformance/report/output.h"
 #include "conformance/run/runner/baseline_file.h"
 #include "lib/text/file.h"
@@ -106,7 +107,7 @@ static int print_result(int count, const char *file)
 	if (count != 1 || out_dir)
 		kt_fail(&err, KT_EUSAGE, "--format prints one result: give exactly one result.json, and no --out");
 	else
-		result = cf_result_load(file, &err);
+		result = cf_assess(cf_result_load(file, &err));
 	if (result && (!write_format(result, file) || fflush(stdout)))
 		kt_fail(&err, KT_EFILE, "cannot write the report to standard output");
 	json_decref(result);
@@ -133,7 +134,7 @@ int cf_command_report(int argc, char **argv)
 	if (!out_dir)
 		kt_fail(&err, KT_EUSAGE, "no output directory: give --out DIR");
 	for (int i = 1; i < argc && err.code == KT_OK; i++) {
-		json_t *result = cf_result_load(argv[i], &err);
+		json_t *result = cf_assess(cf_result_load(argv[i], &err));
 
 		if (result && json_array_append_new(results, cf_html_condense_take(result)))
 			kt_fail(&err, KT_ENOMEM, "out of memory");

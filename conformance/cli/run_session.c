@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/vars.h"
 #include "conformance/cli/run_note.h"
+#include "conformance/report/assess.h"
 #include "conformance/report/bug_report.h"
-#include "conformance/report/causes.h"
-#include "conformance/report/grades.h"
 #include "conformance/report/output.h"
 #include "conformance/report/report.h"
 #include "conformance/run/result/evidence.h"
@@ -15,6 +15,7 @@
 #include "conformance/run/runner/claims.h"
 #include "conformance/run/runner/rows.h"
 #include "conformance/run/runner/hints.h"
+#include "conformance/suite/gaps.h"
 
 enum { KEPT_BYTES = 2048 };
 
@@ -118,12 +119,10 @@ static void judge(struct cf_session *session, json_t *result, json_t *rows)
 	cf_rules_summarize(&session->rules, result);
 	json_object_set_new(result, "workflows",
 			    cf_workflows_judge(result, &session->setup.suite, session->given->required));
-	cf_workflows_grade(result);
-	json_object_set_new(result, "causes", cf_causes(result));
 	if (session->given->baseline)
 		json_object_set_new(result, "baseline", cf_marks_summary(rows, session->given->baseline));
 	cf_result_finish(result, &session->setup.suite.reg);
-	json_object_set_new(result, "headline", cf_headline(result));
+	cf_assess(result);
 }
 
 static void describe_end(const struct cf_session *session, json_t *result, json_t *note, bool is_interrupted)
@@ -143,6 +142,7 @@ void cf_session_complete(struct cf_session *session, json_t *rows, json_t *note,
 	json_array_insert(rows, 0, session->setup_crash);
 	add_set_up_rows(session, rows);
 	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given->skip), true);
+	add_rows_take(session, rows, cf_gap_rows(rows, cf_at(session->result, "target.apis")), true);
 	add_rows_take(session, rows,
 		      cf_baseline_missing(&session->baseline, &session->setup.suite, &session->selection), true);
 	if (session->setup.target.metadata)
@@ -191,6 +191,7 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 		     true);
 	add_rows_take(session, copies, cf_invariant_rows(copies, &session->setup.profile, &session->given->skip),
 		      false);
+	add_rows_take(session, copies, cf_gap_rows(copies, cf_at(result, "target.apis")), false);
 	judge(session, result, copies);
 	write_files(session->given, result, &(struct kt_err){0});
 	json_decref(copies);

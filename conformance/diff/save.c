@@ -2,7 +2,7 @@
 
 #include <time.h>
 
-#include "conformance/report/causes.h"
+#include "conformance/report/assess.h"
 #include "conformance/report/output.h"
 #include "conformance/report/overview.h"
 #include "conformance/run/result/redact.h"
@@ -80,8 +80,8 @@ int cf_findings_report(json_t *findings, const struct cf_suite *suite, const str
 			   (json_int_t)(kc_now_ms() - start), "note",
 			   json_sprintf("Differences found by `conformance diff` (%s), saved as test cases.", name),
 			   "cases", rows);
-	json_object_set_new(result, "causes", cf_causes(result));
 	cf_result_finish(result, &suite->reg);
+	cf_assess(result);
 	snprintf(file, sizeof file, "%s.html", name);
 	if (!err->code)
 		cf_output_write(dir, file, cf_write_html, result, err);

@@ -1,5 +1,6 @@
 /* A result that a stranger wrote: refused with a reason, or each report of it is text that drives no terminal, and as
  * JSON it is the same. */
+#include "conformance/report/assess.h"
 #include "conformance/report/report.h"
 #include "lib/text/fuzz/fuzz.h"
 
@@ -79,7 +80,7 @@ static void check_lines(json_t *result)
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	struct kt_err err = {0};
-	json_t *result = cf_result_parse((const char *)p, n, &err);
+	json_t *result = cf_assess(cf_result_parse((const char *)p, n, &err));
 
 	FUZZ_CHECK(!result == !!err.code);
 	FUZZ_CHECK(!err.code || err.text[0]);

@@ -86,7 +86,7 @@ static void describe_symptom(struct cf_failure *failure)
 
 	if (kind == CF_KIND_TOLERATED)
 		symptom.subject = cf_text(row, "alternative");
-	else if (kind == CF_KIND_WRONG_CLAIM)
+	else if (kind == CF_KIND_WRONG_CLAIM || cf_kind_is_gap(kind))
 		symptom.subject = cf_text(row, "id");
 	else if (kind == CF_KIND_CLIENT_FAILED)
 		symptom = client_symptom(failure);
@@ -282,8 +282,7 @@ struct cf_failures cf_failures_blame(json_t *result)
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
-		json_t *views =
-			cf_row_verdict(row) == CF_FAIL || cf_row_verdict(row) == CF_XFAIL ? cf_row_views(row) : NULL;
+		json_t *views = cf_has_failed(row) || cf_kind_is_gap(cf_row_kind(row)) ? cf_row_views(row) : NULL;
 
 		json_array_extend(all.views, views);
 		json_decref(views);
@@ -340,6 +339,7 @@ bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)
 	const long long differences[] = {
 		!a->blamed - !b->blamed,
 		(int)a->rating - (int)b->rating,
+		cf_kind_is_gap(cf_row_kind(a->row)) - cf_kind_is_gap(cf_row_kind(b->row)),
 		cf_failure_locks_out(b) - cf_failure_locks_out(a),
 		cf_flag(a->impact, "unusedVersion") - cf_flag(b->impact, "unusedVersion"),
 		!b->client - !a->client,

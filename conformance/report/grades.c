@@ -4,7 +4,6 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/report/blame.h"
-#include "conformance/report/gaps.h"
 #include "conformance/report/impact.h"
 #include "conformance/report/proposals.h"
 #include "conformance/run/result/cells.h"
@@ -41,6 +40,8 @@ static void store(json_t *entry, const struct tally *tally)
 		return;
 	json_object_set_new(entry, "problem", cf_impact_phrase(tally->worst->impact));
 	json_object_set(entry, "example", json_object_get(tally->worst->row, "id"));
+	if (cf_kind_is_gap(cf_row_kind(tally->worst->row)))
+		json_object_set(entry, "lacks", json_object_get(tally->worst->row, "lacks"));
 }
 
 /* ---- workflows ---- */
@@ -81,7 +82,8 @@ static void count_failures(struct tally *tally, const struct cf_workflow *workfl
 	int own = 0, foreign = 0;
 
 	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++) {
-		bool is_further = cf_flag(failure->row, CF_FURTHER); /* its case is counted with another difference */
+		bool is_further = cf_flag(failure->row, CF_FURTHER) || /* its case is counted with another difference */
+				  cf_kind_is_gap(cf_row_kind(failure->row));
 
 		if (failure->blamed == workflow) {
 			*(failure->own == workflow ? &own : &foreign) += !is_further || failure->own != workflow;
@@ -159,10 +161,14 @@ static void grade(json_t *entry, const struct grading *grading)
 	const struct cf_workflow *workflow = cf_workflow_find(cf_text(entry, "name"));
 	const struct cf_failure *obstacle = NULL;
 	struct tally tally = {0};
+	static const char *const derived[] = {"denied",	     "problem",	     "example",	 "lacks",
+					      "brokenBases", "otherClients", "lockedOut"};
 	enum cf_rating rating;
 	json_t *row;
 	size_t i;
 
+	for (i = 0; i < sizeof derived / sizeof *derived; i++)
+		json_object_del(entry, derived[i]);
 	json_array_foreach (json_object_get(grading->result, "cases"), i, row) {
 		if (strcmp(cf_text(row, "workflow"), workflow->name) != 0 || cf_row_breaks_workflow(row))
 			continue;
@@ -201,25 +207,6 @@ bool cf_is_unselected(json_t *entry)
 {
 	return json_array_size(json_object_get(entry, "cases")) == 0 && !cf_flag(entry, "selected") &&
 	       !cf_flag(entry, "required") && !*cf_text(entry, "grade");
-}
-
-static void apply_gaps(json_t *entry, const struct grading *grading)
-{
-	json_t *gaps = cf_gaps_of(cf_workflow_find(cf_text(entry, "name")), cf_at(grading->result, "target.apis")),
-	       *gap;
-	size_t i;
-
-	json_array_foreach (gaps, i, gap) {
-		enum cf_rating rating = cf_rating_find(cf_text(entry, "grade"));
-
-		if ((rating == CF_UNRATED && !cf_is_partly_tested(entry)) ||
-		    rating <= cf_rating_find(cf_text(gap, "grade")) || !is_met(grading, gap))
-			continue;
-		json_object_del(entry, "example");
-		json_object_update_new(entry, json_pack("{s:s, s:o, s:s}", "grade", cf_text(gap, "grade"), "problem",
-							cf_impact_phrase(gap), "lacks", cf_text(gap, "lacks")));
-	}
-	json_decref(gaps);
 }
 
 /* A cause lowers only the workflow that is to blame, but applications of those that build on it are affected too. */
@@ -310,10 +297,8 @@ void cf_workflows_grade(json_t *result)
 	for (i = 0; i < grading.all.n; i++)
 		if (cf_failure_locks_out(&grading.all.v[i]))
 			note_lockout(&grading, &grading.all.v[i]);
-	json_array_foreach (json_object_get(result, "workflows"), i, entry) {
+	json_array_foreach (json_object_get(result, "workflows"), i, entry)
 		grade(entry, &grading);
-		apply_gaps(entry, &grading);
-	}
 	json_array_foreach (json_object_get(result, "workflows"), i, entry)
 		name_broken_bases(entry, json_object_get(result, "workflows"));
 	json_array_foreach (json_object_get(result, "workflows"), i, entry)

@@ -85,7 +85,7 @@ static json_t *clients_of(json_t *row, json_t *apis)
 	struct usage usage = usage_of(row, apis);
 	json_t *names;
 
-	if (json_is_array(json_object_get(row, "clients")))
+	if (json_array_size(json_object_get(row, "clients")) > 0)
 		return named_clients(row);
 	if (json_object_get(row, CF_WORKS_UP_TO))
 		return clients_above(row);
@@ -233,7 +233,7 @@ static bool is_beside_task(json_t *witness, json_t *row, const char *workflow)
 
 bool cf_is_refuted(json_t *row, json_t *result, const char *workflow)
 {
-	bool names_clients = json_object_get(row, "clients") || cf_kinds[cf_row_kind(row)].clients;
+	bool names_clients = cf_at(row, "clients[0]") || cf_kinds[cf_row_kind(row)].clients;
 	json_t *unrefuted = names_clients ? clients_of(row, cf_at(result, "target.apis")) : json_array(), *witness;
 	bool was_sent = false;
 	size_t i;
@@ -246,7 +246,7 @@ bool cf_is_refuted(json_t *row, json_t *result, const char *workflow)
 		if (!is_beside && !has_sent(witness, row))
 			continue;
 		/* That holds for other clients too, unless the case knows which of them need the API. */
-		if (is_beside && !json_object_get(row, "clients"))
+		if (is_beside && !cf_at(row, "clients[0]"))
 			json_array_clear(unrefuted);
 		was_sent = true;
 		cf_remove_equal(unrefuted, json_object_get(witness, "client"));

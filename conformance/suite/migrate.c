@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "conformance/base/member.h"
+#include "conformance/suite/gaps.h"
 
 #define COUNT(table) (sizeof(table) / sizeof *(table))
 #define K(name) CF_KIND_BIT(CF_KIND_##name)
@@ -178,6 +179,23 @@ static void add_difference(json_t *entry)
 	json_object_del(entry, "crashed");
 }
 
+/* A gap in the API versions had no row. A run with a baseline did not fail for it. */
+static void add_gaps(json_t *result, json_t *rows)
+{
+	json_t *gaps = cf_gap_rows(rows, json_object_get(json_object_get(result, "target"), "apis")), *row;
+	size_t i;
+
+	json_array_foreach (gaps, i, row) {
+		bool fails = cf_kind_find(cf_text(row, "kind")) == CF_KIND_MISSING_API;
+
+		json_object_update_new(row, json_pack("{s:s, s:s*}", "verdict",
+						      cf_verdict_word(fails ? CF_FAIL : CF_UNSUPPORTED), "baseline",
+						      fails && json_object_get(result, "baseline") ? "known" : NULL));
+		json_array_append(rows, row);
+	}
+	json_decref(gaps);
+}
+
 static int format_of(json_t *file)
 {
 	if (cf_integer(file, "format", 0) == CF_RESULT_FORMAT)
@@ -195,6 +213,7 @@ void cf_migrate_file(json_t *file)
 		migrate_row(row, json_object_get(file, "causes"));
 	json_object_foreach (cases, id, row)
 		add_difference(row);
+	add_gaps(file, cases);
 	json_object_del(file, "readsEffects");
 }
 
@@ -234,26 +253,30 @@ static void add_glob(struct cf_baseline *baseline, struct cf_baseline_entry entr
 	baseline->entries[baseline->nentries++] = entry;
 }
 
+/* Adds an entry for the rows of a glob that fail with this kind. */
+static void add_row(struct cf_baseline *baseline, const char *glob, enum cf_kind kind)
+{
+	struct cf_difference *known = CF_NEW(&baseline->store, struct cf_difference, 1);
+
+	*known = (struct cf_difference){.kind = kind, .api = "", .field = "", .variation = ""};
+	add_glob(baseline, (struct cf_baseline_entry){.verdict = CF_FAIL, .differences = known, .ndifferences = 1},
+		 glob, CF_BASELINE_FORMAT);
+}
+
 static void add_new_rows(struct cf_baseline *baseline, const struct cf_difference *former, int format)
 {
-	for (const struct new_row *row = new_rows; row < new_rows + COUNT(new_rows); row++) {
-		if (format > row->format || former->kind != row->former)
-			continue;
-		struct cf_baseline_entry entry = {.verdict = CF_FAIL,
-						  .differences = CF_NEW(&baseline->store, struct cf_difference, 1),
-						  .ndifferences = 1};
-
-		*entry.differences = (struct cf_difference){.kind = row->kind, .api = "", .field = "", .variation = ""};
-		add_glob(baseline, entry,
-			 cf_store_printf(&baseline->store, "%s%s", row->prefix, *former->api ? former->api : "*"),
-			 CF_BASELINE_FORMAT);
-	}
+	for (const struct new_row *row = new_rows; row < new_rows + COUNT(new_rows); row++)
+		if (format <= row->format && former->kind == row->former)
+			add_row(baseline,
+				cf_store_printf(&baseline->store, "%s%s", row->prefix,
+						*former->api ? former->api : "*"),
+				row->kind);
 }
 
 bool cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 {
 	struct cf_store *store = &baseline->store;
-	size_t count = baseline->nentries, most = 2 * count;
+	size_t count = baseline->nentries, most = 2 * count + 1;
 	int format = format_of(file);
 
 	if (format == CF_BASELINE_FORMAT)
@@ -269,6 +292,8 @@ bool cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 		for (size_t i = 0; i < entry->ndifferences; i++)
 			add_new_rows(baseline, &entry->differences[i], format);
 	}
+	if (!json_object_get(file, "target")) /* a short baseline does not say which versions the broker had */
+		add_row(baseline, CF_GAP_PREFIX "*", CF_KIND_MISSING_API);
 	return true;
 }
 

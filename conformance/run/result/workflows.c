@@ -10,7 +10,7 @@ bool cf_row_breaks_workflow(json_t *row)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);
 
-	if (!*cf_text(row, "workflow") || (verdict != CF_FAIL && verdict != CF_XFAIL))
+	if (!*cf_text(row, "workflow") || !(cf_verdict_failed(verdict) || cf_kind_is_gap(cf_row_kind(row))))
 		return false;
 	return cf_row_is_crash(row) ||
 	       (strcmp(cf_text(row, "level"), "may") != 0 && strcmp(cf_text(row, "level"), "observe") != 0 &&
@@ -211,7 +211,7 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
-		if (strcmp(cf_text(row, "workflow"), workflow->name) != 0)
+		if (strcmp(cf_text(row, "workflow"), workflow->name) != 0 || cf_kind_is_gap(cf_row_kind(row)))
 			continue;
 		json_object_set(rows, cf_text(row, "id"), row);
 		json_array_append(json_object_get(entry, "cases"), json_object_get(row, "id"));

@@ -365,8 +365,9 @@ json_t *cf_rows_conclude(const struct cf_runner *runner, const struct cf_facts *
 
 void cf_row_conclude(json_t *row, const struct cf_profile *profile)
 {
-	static const enum cf_verdict unjudged[CF_NKINDS] = {
-		[CF_KIND_SKIPPED] = CF_DISABLED, [CF_KIND_MISSING_VERSION] = CF_UNSUPPORTED};
+	static const enum cf_verdict unjudged[CF_NKINDS] = {[CF_KIND_SKIPPED] = CF_DISABLED,
+							    [CF_KIND_MISSING_VERSION] = CF_UNSUPPORTED,
+							    [CF_KIND_MISSING_FEATURE] = CF_UNSUPPORTED};
 	enum cf_kind kind = cf_row_kind(row);
 	struct cf_ending ending = {.attempt = {unjudged[kind] ? unjudged[kind]
 					       : kind	      ? CF_FAIL

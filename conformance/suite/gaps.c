@@ -1,8 +1,13 @@
-#include "conformance/report/gaps.h"
+#include "conformance/suite/gaps.h"
 
 #include <string.h>
 
-#include "conformance/report/impact.h"
+#include "conformance/base/clients.h"
+#include "conformance/base/kind.h"
+#include "conformance/base/member.h"
+#include "conformance/base/protocol.h"
+#include "conformance/base/verdict.h"
+#include "conformance/base/workflow.h"
 
 /* APIs that a workflow uses, although a broker offers it without them. */
 static const struct extra {
@@ -66,55 +71,102 @@ static const struct feature {
 	{"group-admin", "ListGroups", 4, CF_LIMITED, NULL, "groups cannot be listed by state"},
 };
 
-static void add_take(json_t *gaps, const char *api, enum cf_rating rating, json_t *consequence, json_t *clients)
+struct listing {
+	json_t *apis;
+	const struct cf_workflow *workflow;
+	json_t *rows; /* of its gaps, by API */
+};
+
+static json_int_t version_at(json_t *apis, const char *api, size_t end)
 {
-	json_array_append_new(gaps, json_pack("{s:s, s:s, s:o, s:o}", "lacks", api, "grade", cf_rating_words[rating],
-					      "consequence", consequence, "clients", clients));
+	json_t *version = json_array_get(json_object_get(apis, api), end);
+
+	return version ? json_integer_value(version) : -1;
 }
 
-static void check_versions(json_t *gaps, const char *api, enum cf_rating rating, json_t *apis)
+/* The tables have the worse gap of an API first. */
+static void add_take(struct listing *listing, const char *api, enum cf_rating rating, json_t *symptom, json_t *clients)
 {
-	json_int_t oldest = json_integer_value(json_array_get(json_object_get(apis, api), 0));
-	json_t *clients = cf_clients_before(api, oldest);
+	const char *name = listing->workflow->name;
+	enum cf_kind kind = rating == CF_FAILS ? CF_KIND_MISSING_API : CF_KIND_MISSING_FEATURE;
+	json_t *row = json_pack("{s:o, s:s, s:s, s:s, s:s, s:s, s:s, s:O, s:O, s:o, s:s, s:i, s:[{s:s, s:s, s:o}]}",
+				"id", json_sprintf(CF_GAP_PREFIX "%s.%s", name, api), "family", "setup", "title",
+				"The broker lists the API versions that clients need", "level", "must", "workflow",
+				name, "kind", cf_kinds[kind].code, "lacks", api, "reason", symptom, "symptom", symptom,
+				"clients", clients, "alternative", "", "ms", 0, "steps", "verb", "versions", "api", api,
+				"reason", symptom);
 
+	json_object_update_missing_new(listing->rows, json_pack("{s:o}", api, row));
+}
+
+static void check_oldest(struct listing *listing, const char *api, enum cf_rating rating)
+{
+	json_int_t oldest = version_at(listing->apis, api, 0);
+	json_t *clients = json_array();
+
+	for (unsigned k = 0; k < CF_KNOWN_CLIENTS; k++)
+		if (cf_client_version(k, kw_api_key(api), 0) >= 0 && cf_client_version(k, kw_api_key(api), 0) < oldest)
+			json_array_append_new(clients, json_string(cf_client_names[k]));
 	if (json_array_size(clients) > 0)
-		add_take(gaps, api, rating,
+		add_take(listing, api, rating,
 			 json_sprintf("the broker requires %s v%lld, which the client cannot send", api, oldest),
 			 json_incref(clients));
 	json_decref(clients);
 }
 
-static void check_features(json_t *gaps, const struct cf_workflow *workflow, json_t *apis)
+static void find_gaps(struct listing *listing)
 {
-	for (const struct feature *it = features; it < features + sizeof features / sizeof *features; it++) {
-		json_t *newest = json_array_get(json_object_get(apis, it->api), 1);
+	const char *name = listing->workflow->name;
 
-		if (strcmp(it->workflow, workflow->name) == 0 && newest && json_integer_value(newest) >= 0 &&
-		    json_integer_value(newest) < it->since)
-			add_take(gaps, it->api, it->rating,
+	for (const char *const *api = listing->workflow->apis; *api; api++)
+		check_oldest(listing, *api, CF_FAILS);
+	for (const struct extra *it = extras; it < extras + sizeof extras / sizeof *extras; it++) {
+		if (strcmp(it->workflow, name) != 0)
+			continue;
+		if (version_at(listing->apis, it->api, 1) >= 0)
+			check_oldest(listing, it->api, it->rating);
+		else
+			add_take(listing, it->api, it->rating, json_sprintf("without %s, %s", it->api, it->consequence),
+				 json_pack("[s*]", it->client));
+	}
+	for (const struct feature *it = features; it < features + sizeof features / sizeof *features; it++) {
+		json_int_t newest = version_at(listing->apis, it->api, 1);
+
+		if (strcmp(it->workflow, name) == 0 && newest >= 0 && newest < it->since)
+			add_take(listing, it->api, it->rating,
 				 json_sprintf("without %s v%d, %s", it->api, it->since, it->consequence),
 				 json_pack("[s*]", it->client));
 	}
 }
 
-json_t *cf_gaps_of(const struct cf_workflow *workflow, json_t *apis)
+static bool is_tested(const struct cf_workflow *workflow, json_t *rows, json_t *apis)
 {
-	json_t *gaps = json_array();
+	json_t *row;
+	size_t i;
 
 	for (const char *const *api = workflow->apis; *api; api++)
-		check_versions(gaps, *api, CF_FAILS, apis);
-	for (const struct extra *extra = extras; extra < extras + sizeof extras / sizeof *extras; extra++) {
-		json_t *newest = json_array_get(json_object_get(apis, extra->api), 1);
+		if (version_at(apis, *api, 1) < 0)
+			return false;
+	json_array_foreach (rows, i, row)
+		if (strcmp(cf_text(row, "workflow"), workflow->name) == 0 &&
+		    cf_verdict_judged(cf_verdict_find(cf_text(row, "verdict"))))
+			return true;
+	return false;
+}
 
-		if (strcmp(extra->workflow, workflow->name) != 0)
-			continue;
-		if (newest && json_integer_value(newest) >= 0)
-			check_versions(gaps, extra->api, extra->rating, apis);
-		else
-			add_take(gaps, extra->api, extra->rating,
-				 json_sprintf("without %s, %s", extra->api, extra->consequence),
-				 json_pack("[s*]", extra->client));
+json_t *cf_gap_rows(json_t *rows, json_t *apis)
+{
+	json_t *gaps = json_array(), *row;
+	const char *api;
+
+	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++) {
+		struct listing listing = {apis, workflow, json_object()};
+
+		if (is_tested(workflow, rows, apis))
+			find_gaps(&listing);
+		json_object_foreach (listing.rows, api, row)
+			json_array_append(gaps, row);
+		json_decref(listing.rows);
 	}
-	check_features(gaps, workflow, apis);
 	return gaps;
 }
