@@ -7,9 +7,13 @@ changed = $(shell git diff --name-only $(SINCE) -- 2>/dev/null || echo %)
 FILES ?= $(filter $(if $(SINCE),$(changed),%),$(call linted,*.c))
 
 .PHONY: lint format tidy lint-python
-lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c) conformance/base/difference.c)
+assessors = $(patsubst %,$(OBJ)/conformance/report/%.o,blame impact causes grades)
+
+lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c) conformance/base/difference.c) $(assessors)
 	@fixtures/scripts/lint.sh
-	@fixtures/scripts/lint/runner.sh $^
+	@fixtures/scripts/lint/runner.sh $(filter-out $(assessors),$^)
+	@! nm --print-file-name --undefined-only $(assessors) | grep -E ' (json_.*|cf_(text|flag|integer|at|collect))$$' || \
+		{ echo 'lint: these files must read struct cf_result, and no JSON'; exit 1; }
 	@clang-format --dry-run --Werror $(call linted,*.[ch])
 
 format:

@@ -2,6 +2,16 @@
 
 #include <string.h>
 
+const char *const cf_harm_titles[] = {"crashed",
+				      "accepted invalid data",
+				      "lost or changed data",
+				      "rejected valid data",
+				      "different code or field",
+				      "inconclusive, error or unexpected pass"};
+
+const int cf_harm_ranks[] = {[CF_CRASHED] = 0,		[CF_LOST_DATA] = 1, [CF_REJECTED_VALID] = 2,
+			     [CF_ACCEPTED_INVALID] = 3, [CF_DIFFERENT] = 4, [CF_HARM_NONE] = 5};
+
 const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 	[CF_KIND_NONE] = {"", CF_DIFFERENT, CF_EFFECT_MISLEADS, .consequence = "", .about_request = true},
 	[CF_KIND_CRASHED] = {"crashed", CF_CRASHED, CF_EFFECT_STOPS,

@@ -8,6 +8,11 @@
 /* Worst first. CF_HARM_NONE is for rows that did not fail. */
 enum cf_harm { CF_CRASHED, CF_ACCEPTED_INVALID, CF_LOST_DATA, CF_REJECTED_VALID, CF_DIFFERENT, CF_HARM_NONE };
 
+/* The values of "harm". */
+extern const char *const cf_harm_titles[CF_HARM_NONE + 1];
+/* The order of causes: valid requests that go wrong come before invalid ones that are accepted. */
+extern const int cf_harm_ranks[CF_HARM_NONE + 1];
+
 /* The worst that a kind can do to an application. */
 enum cf_effect {
 	CF_EFFECT_NONE,

@@ -6,7 +6,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/diff/view.h"
 #include "conformance/report/blame.h"
-#include "conformance/report/causes.h"
+#include "conformance/report/wording.h"
 #include "conformance/report/overview.h"
 #include "conformance/run/actors/call.h"
 

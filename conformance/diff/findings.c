@@ -117,7 +117,7 @@ static enum cf_harm harm_of(json_t *finding)
 static bool comes_before(json_t *left, json_t *right)
 {
 	if (harm_of(left) != harm_of(right))
-		return cf_harm_rank(harm_of(left)) < cf_harm_rank(harm_of(right));
+		return cf_harm_ranks[harm_of(left)] < cf_harm_ranks[harm_of(right)];
 	if (cf_integer(left, "count", 0) != cf_integer(right, "count", 0))
 		return cf_integer(left, "count", 0) > cf_integer(right, "count", 0);
 	return strcmp(cf_text(left, "cause"), cf_text(right, "cause")) < 0;

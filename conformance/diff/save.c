@@ -55,8 +55,7 @@ static json_t *replay(json_t *finding, const struct cf_suite *suite, const struc
 	item.instance.cas = cas;
 	snprintf(item.instance.id, sizeof item.instance.id, "%s", cas->id);
 	row = cf_item_run(&item, target, 0, false);
-	json_object_set_new(row, "harm",
-			    json_string(cf_harm_title((enum cf_harm)cf_integer(finding, "harm", CF_DIFFERENT))));
+	json_object_set_new(row, "harm", json_string(cf_harm_titles[cf_integer(finding, "harm", CF_DIFFERENT)]));
 	json_object_set_new(row, "finding", cf_finding_shown(finding, row, target->profile->topic_configs));
 	cf_case_free(cas);
 	return row;

@@ -8,7 +8,7 @@
 #include "conformance/diff/findings.h"
 #include "conformance/diff/play.h"
 #include "conformance/diff/reduce.h"
-#include "conformance/report/causes.h"
+#include "conformance/report/wording.h"
 #include "conformance/report/overview.h"
 #include "conformance/run/actors/call.h"
 #include "conformance/run/session/leftovers.h"

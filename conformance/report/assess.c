@@ -1,16 +1,192 @@
 #include "conformance/report/assess.h"
 
-#include "conformance/report/causes.h"
-#include "conformance/report/grades.h"
+#include <string.h>
 
-json_t *cf_assess(json_t *result)
+#include "conformance/base/vars.h"
+#include "conformance/report/headline.h"
+#include "conformance/report/overview.h"
+#include "conformance/report/rows.h"
+#include "conformance/report/subjects.h"
+#include "conformance/report/wording.h"
+
+/* ---- workflows ---- */
+
+/* Takes the phrase. */
+static void set_problem(json_t *entry, json_t *phrase, const struct cf_failure *example)
 {
-	if (!result)
-		return NULL;
-	cf_workflows_grade(result);
-	json_object_set_new(result, "causes", cf_causes(result));
-	json_object_set_new(result, "unjudged", cf_causes_in(result, CF_UNJUDGED));
-	json_object_set_new(result, "subjects", cf_validation_rows(result));
-	json_object_set_new(result, "headline", cf_headline(result));
-	return result;
+	json_object_update_new(entry, json_pack("{s:o, s:s}", "problem", phrase, "example", example->row->id));
+}
+
+static json_t *phrase_of(const struct cf_failure *failure)
+{
+	json_t *impact = cf_impact_json(&failure->impact), *phrase = cf_impact_phrase(impact);
+
+	json_decref(impact);
+	return phrase;
+}
+
+static void write_grade(const struct cf_judgement *grade)
+{
+	static const char *const optional[] = {"denied",      "problem",      "example",  "lacks",
+					       "brokenBases", "otherClients", "lockedOut"};
+	const struct cf_failure *worst = grade->worst, *obstacle = grade->obstacle;
+	json_t *entry = grade->coverage->json;
+
+	for (size_t i = 0; i < sizeof optional / sizeof *optional; i++)
+		json_object_del(entry, optional[i]);
+	json_object_update_new(entry, json_pack("{s:s?}", "grade", cf_rating_words[grade->rating]));
+	cf_tally_write(entry, &grade->tally);
+	if (worst) {
+		set_problem(entry, phrase_of(worst), worst);
+		if (cf_kind_is_gap(worst->row->own.kind))
+			json_object_set_new(entry, "lacks", json_string(worst->row->step_api));
+	} else if (grade->rating == CF_UNRATED && obstacle) {
+		json_t *phrase = phrase_of(obstacle);
+
+		set_problem(entry,
+			    json_sprintf("its cases are stopped by %s%s: %s",
+					 obstacle->blamed ? "a bug of " : "another bug",
+					 obstacle->blamed ? obstacle->blamed->name : "", json_string_value(phrase)),
+			    obstacle);
+		json_decref(phrase);
+	}
+}
+
+/* A cause lowers only the workflow that is to blame, but applications of those that build on it are affected too. */
+static void name_broken_bases(const struct cf_judgement *grade, const struct cf_grades *grades)
+{
+	json_t *entry = grade->coverage->json;
+
+	if (grade->rating == CF_UNRATED && !cf_is_partly_tested(entry))
+		return;
+	for (const struct cf_judgement *base = grades->v; base < grades->v + grades->n; base++) {
+		const char *name = base->coverage->workflow->name, *remark = cf_line_of(entry).remark;
+		const char *joint = json_object_get(entry, "brokenBases") ? ", and on"
+				    : *remark				  ? "; builds on"
+									  : "builds on";
+
+		if (base->rating > CF_UNSAFE || !cf_workflow_builds_on(grade->coverage->workflow->name, name))
+			continue;
+		json_object_set_new(entry, "problem",
+				    json_sprintf("%s%s %s, which %s", remark, joint, name,
+						 base->rating == CF_FAILS ? "fails" : "is unsafe"));
+		json_array_append_new(cf_array_member(entry, "brokenBases"), json_string(name));
+	}
+}
+
+static void write_lockout(json_t *entry, const struct cf_grades *grades)
+{
+	json_t *clients = cf_names_json(&grades->locked_out);
+	const char *problem = cf_text(entry, "problem");
+	char names[CF_CLIENTS_SIZE];
+
+	json_object_set_new(entry, "otherClients",
+			    json_pack("{s:O, s:O*, s:O*}", "grade", json_object_get(entry, "grade"), "problem",
+				      json_object_get(entry, "problem"), "example", json_object_get(entry, "example")));
+	set_problem(entry,
+		    json_sprintf("%s cannot connect; for others: %s%s%s", cf_clients_text(clients, names),
+				 cf_word_for_others(entry), *problem ? ": " : "", problem),
+		    grades->lockout);
+	json_object_update_new(entry,
+			       json_pack("{s:s, s:o}", "grade", cf_rating_words[CF_FAILS], "lockedOut", clients));
+}
+
+/* ---- causes ---- */
+
+/* Only the run knows which bug reports it has written. */
+static json_t *stored_report(json_t *result, json_t *cause)
+{
+	static const char *const identity[] = {"cases", "step", "kind", "field"};
+	json_t *stored;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, "causes"), i, stored) {
+		bool is_same = true;
+
+		for (size_t k = 0; k < sizeof identity / sizeof *identity; k++) {
+			json_t *old = json_object_get(stored, identity[k]), *own = json_object_get(cause, identity[k]);
+
+			is_same &= old == own || json_equal(old, own);
+		}
+		if (is_same)
+			return json_object_get(stored, "report");
+	}
+	return NULL;
+}
+
+/* Says how to see the example again. */
+static void add_rerun(json_t *cause, json_t *row)
+{
+	const char *id = cf_text(row, *cf_text(row, "foundIn") ? "foundIn" : "id"), *end = strstr(id, CF_AT_END);
+
+	if (json_object_get(row, "finding"))
+		json_object_set(cause, "replay", cf_at(row, "finding.replay"));
+	else if (json_object_get(row, "foundIn") || json_object_get(row, "case"))
+		json_object_set_new(cause, "only", json_stringn(id, end ? (size_t)(end - id) : strlen(id)));
+	else if (strcmp(cf_text(row, "family"), CF_SETUP) == 0)
+		json_object_set_new(cause, "only", json_string(CF_SANITY_CASE));
+}
+
+static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *grades, json_t *result)
+{
+	const struct cf_row *row = cause->example->row;
+	struct cf_names workflows = cause->workflows;
+	json_t *cases = json_array();
+
+	for (size_t i = 0; i < cause->ncases; i++)
+		json_array_append_new(cases, json_string(cause->cases[i]));
+	for (size_t i = 0; cf_failure_locks_out(cause->example) && i < grades->n; i++)
+		if (grades->v[i].is_locked_out)
+			cf_names_add(&workflows, grades->v[i].coverage->workflow->name);
+	json_t *json = json_pack("{s:o, s:o, s:s, s:o, s:s, s:s}", "summary", cf_row_summary(row->json), "cases", cases,
+				 "harm", cf_harm_titles[row->harm], "workflows", cf_names_json(&workflows), "title",
+				 cf_text(row->json, "title"), "section", cf_sections[cause->section].word);
+
+	if (*cf_text(row->json, "baseline"))
+		json_object_set_new(json, "baseline", json_string(cause->is_new ? "new" : "known"));
+	if (cause->witness && cause->witness != row)
+		json_object_set_new(json, "witness",
+				    json_sprintf("%s: %s", cause->witness->id,
+						 cf_text(cf_row_decisive_step(cause->witness->json), "reason")));
+	if (cause->blocks)
+		json_object_set_new(json, "blocks", json_integer(cause->blocks));
+	if (*row->own_defect)
+		json_object_set_new(json, "ownDefect", json_true());
+	add_rerun(json, row->json);
+	if (row->is_further)
+		json_object_update_new(json, json_pack("{s:i, s:s}", "step", row->nsteps, "field", row->own.field));
+	if (cause->example->impact.row && row->own.kind) {
+		json_object_set_new(json, "kind", json_string(cf_kinds[row->own.kind].code));
+		json_object_update_new(json, cf_impact_json(&cause->example->impact));
+		json_object_set_new(json, "clients", cf_names_json(&cause->clients));
+		json_object_set(json, "report", stored_report(result, json));
+	}
+	return json;
+}
+
+/* ---- the whole ---- */
+
+json_t *cf_assess(json_t *json)
+{
+	struct cf_result result = cf_result_read(json);
+	const struct cf_failures failures = cf_failures_blame(&result);
+	const struct cf_causes causes = cf_causes_rank(&result, &failures);
+	const struct cf_grades grades = cf_grades_give(&result, &failures);
+	json_t *failed = json_array(), *unjudged = json_array();
+
+	for (const struct cf_judgement *grade = grades.v; grade < grades.v + grades.n; grade++) {
+		write_grade(grade);
+		name_broken_bases(grade, &grades);
+		if (grade->is_locked_out)
+			write_lockout(grade->coverage->json, &grades);
+	}
+	for (const struct cf_cause *cause = causes.v; cause < causes.v + causes.n; cause++)
+		json_array_append_new(cause->section == CF_UNJUDGED ? unjudged : failed,
+				      cause_json(cause, &grades, json));
+	json_object_set_new(json, "causes", failed);
+	json_object_set_new(json, "unjudged", unjudged);
+	json_object_set_new(json, "subjects", cf_subjects_judge(&result, &failures));
+	json_object_set_new(json, "headline", cf_headline(json));
+	cf_store_fini(&result.store);
+	return json;
 }

@@ -9,17 +9,13 @@
 #ifndef KASSAY_CONFORMANCE_BLAME_H
 #define KASSAY_CONFORMANCE_BLAME_H
 
-#include "conformance/run/result/result.h"
+#include "conformance/report/impact.h"
 
 enum { CF_CAUSE_KEY_SIZE = 400 };
 
 struct cf_failure {
-	json_t *row;
-	json_t *impact; /* see impact.h */
-	enum cf_rating rating;
-	bool is_by_ledger;
-	bool fails_task;		  /* it is that of a witness in its own task */
-	const char *client;		  /* the real client of the failing step, or NULL */
+	const struct cf_row *row; /* a case has a view for each of its differences */
+	struct cf_impact impact;
 	const struct cf_workflow *own;	  /* that of its case; NULL if the failure breaks none */
 	const struct cf_workflow *blamed; /* NULL for none */
 	char key[CF_CAUSE_KEY_SIZE];	  /* equal for the failures of one cause */
@@ -28,7 +24,6 @@ struct cf_failure {
 struct cf_failures {
 	struct cf_failure *v;
 	size_t n;
-	json_t *views; /* owns their rows, of which a case has one for each difference (row_view.h) */
 };
 
 /* What tells the failures of one cause from others, for `run` and `diff` alike. */
@@ -41,9 +36,8 @@ struct cf_symptom {
 
 void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE]);
 
-/* The rows of a result that failed, whether that was expected or not. Empty without memory. */
-struct cf_failures cf_failures_blame(json_t *result);
-void cf_failures_fini(struct cf_failures *failures);
+/* The failures of a result, whether they were expected or not. */
+struct cf_failures cf_failures_blame(struct cf_result *result);
 /* Whether it keeps a mainstream client with its defaults from connecting, and so from every workflow. */
 bool cf_failure_locks_out(const struct cf_failure *failure);
 /* Whether `a` is the better example: it is worse for applications, or else simpler. `b` may be NULL. */

@@ -7,14 +7,14 @@
 
 #include "conformance/base/match.h"
 #include "conformance/base/vars.h"
-#include "conformance/report/impact.h"
 #include "conformance/report/markdown.h"
 #include "conformance/report/priorities.h"
 #include "conformance/report/program.h"
 #include "conformance/run/result/evidence.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/row_view.h"
-#include "conformance/report/proposals.h"
+#include "conformance/run/result/witnesses.h"
+#include "conformance/report/wording.h"
 #include "lib/text/file.h"
 
 enum { MAX_TABLE_ROWS = 40, CELL_SIZE = 700 };
@@ -58,13 +58,13 @@ static const struct cf_case *find_case(const struct cf_suite *suite, json_t *row
 
 static bool affects_java(json_t *result, json_t *row)
 {
-	json_t *impact = cf_row_impact(row, result), *java = json_string("Java");
-	json_t *clients = json_object_get(impact, "clients");
-	bool affects =
-		!cf_flag(impact, "unusedVersion") && (json_array_size(clients) == 0 || cf_contains(clients, java));
+	struct cf_result versions = {0};
 
-	json_decref(impact);
-	json_decref(java);
+	versions.offered = cf_api_list_read(&versions.store, cf_at(result, "target.apis"));
+	struct cf_impact impact = cf_row_impact(cf_row_read(&versions.store, row), &versions);
+	bool affects = !impact.is_unused_version && (impact.clients.n == 0 || cf_names_have(&impact.clients, CF_JAVA));
+
+	cf_store_fini(&versions.store);
 	return affects;
 }
 
@@ -309,7 +309,7 @@ static void put_table(FILE *out, const struct report *report)
 
 static void put_command(FILE *out, const struct report *report)
 {
-	bool is_java = strcmp(cf_row_client_name(report->row), CF_JAVA) == 0;
+	bool is_java = strcmp(cf_text(cf_row_client_report(report->row), "client"), CF_JAVA) == 0;
 
 	fprintf(out,
 		"This case runs an application on %s. To repeat it with kassay:\n\n"
@@ -360,7 +360,7 @@ static void write_report(const char *dir, const struct report *report, struct kt
 		fputs("## How to reproduce it\n\n", out);
 		if (report->program)
 			put_program(out, report->result, report->program);
-		else if (report->cas && cf_row_is_client(report->row))
+		else if (report->cas && strcmp(cf_text(cf_row_decisive_step(report->row), "verb"), "client") == 0)
 			put_command(out, report);
 		else
 			put_table(out, report);

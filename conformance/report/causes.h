@@ -2,25 +2,42 @@
 #ifndef KASSAY_CONFORMANCE_CAUSES_H
 #define KASSAY_CONFORMANCE_CAUSES_H
 
-#include "conformance/run/result/result.h"
+#include "conformance/report/blame.h"
 
 /* The sections of a report, worst first. CF_UNJUDGED has the unexpected verdicts that are not failures. */
 enum cf_section { CF_APPLICATIONS, CF_VALIDATION, CF_DIFFERENCES, CF_UNJUDGED, CF_NSECTIONS };
 
-const char *cf_section_title(enum cf_section section);
+/* The order in which to fix causes. A crash that no ordinary client causes comes after wrong data. */
+enum cf_urgency {
+	CF_LOCKS_OUT,
+	CF_STOPS_WITNESS,
+	CF_STOPS_CLIENTS,
+	CF_WRONG_DATA,
+	CF_CRASH,
+	CF_OTHER_HARM,
+	CF_BESIDE_HOOK
+};
 
-/* Returns a new array with the causes of one section, worst first. Each has "summary", "section", "harm", "cases"
- * (ids; the first is the example), "title" (the example's) and "workflows" (the names of those that it breaks). A
- * failure's cause also has the example's "kind", and the members of its impact (impact.h). "blocks" counts the
- * cases that it has kept from their subject. If the example's difference has not decided its case, "step" and "field"
- * say which one it is. "witness" has the error of a real client that it has stopped, unless that is the example. */
-json_t *cf_causes_in(json_t *result, enum cf_section section);
-/* The causes of all failures: new before known, then those that stop ordinary clients, wrong data, crashes and the
- * rest. */
-json_t *cf_causes(json_t *result);
-/* Appends text to key, and masks what varies within one cause: words with digits, quoted texts, and brackets. */
-void cf_cause_generalize(const char *text, char *key, size_t size);
-/* Returns a new line with the workflows, the grade and the consequence; NULL if the cause breaks no workflow. */
-json_t *cf_cause_verdict(json_t *cause);
+struct cf_cause {
+	const struct cf_failure *example; /* of a row that did not fail, only `row` is set */
+	const char **cases;		  /* the example's id first */
+	size_t ncases;
+	struct cf_names workflows;    /* that it lowers */
+	struct cf_names clients;      /* of the failures that are as bad as the example; none for all */
+	const struct cf_row *witness; /* the first whose task it has stopped, or NULL */
+	enum cf_section section;
+	enum cf_urgency urgency;
+	bool is_new; /* the baseline, if there is one, does not know all of its failures */
+	int blocks;  /* the number of cases that it has kept from their subject */
+	size_t order;
+};
+
+struct cf_causes {
+	struct cf_cause *v;
+	size_t n;
+};
+
+/* New before known, then those that stop ordinary clients, wrong data, crashes and the rest. */
+struct cf_causes cf_causes_rank(struct cf_result *result, const struct cf_failures *failures);
 
 #endif

@@ -1,13 +1,13 @@
-/* The first sentence of a report. */
+#include "conformance/report/headline.h"
+
 #include <stdarg.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/report/blame.h"
-#include "conformance/report/grades.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/proposals.h"
 #include "conformance/report/rows.h"
+#include "conformance/report/wording.h"
 #include "conformance/run/result/cells.h"
 #include "conformance/run/result/workflows.h"
 

@@ -3,11 +3,11 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/report/causes.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
 #include "conformance/report/rows.h"
+#include "conformance/report/wording.h"
 #include "conformance/report/xml.h"
 
 /* One result, which is a column of the page. */
@@ -127,13 +127,10 @@ static void put_grades_take(FILE *out, const char *title, json_t *tables, json_t
 
 static void put_headline(FILE *out, json_t *result, bool named)
 {
-	json_t *headline = cf_headline(result);
-
 	fprintf(out, "<p class=\"headline\" data-exit=\"%lld\">", cf_integer(result, "exit", 0));
 	if (named)
 		cf_xml_wrap(out, "<span>", name_of(result), "</span> ");
-	cf_xml_wrap(out, "", headline ? json_string_value(headline) : "", "</p>");
-	json_decref(headline);
+	cf_xml_wrap(out, "", cf_text(result, "headline"), "</p>");
 }
 
 /* ---- failures ---- */
@@ -212,7 +209,7 @@ static void put_priority(FILE *out, const struct column *column, json_t *cause)
 /* The author's list of work comes before any table. The full entries of these causes follow in their sections. */
 static void put_priorities(FILE *out, const struct column *column)
 {
-	json_t *all = cf_causes(column->result), *first = cf_priorities(all), *cause;
+	json_t *all = json_object_get(column->result, "causes"), *first = cf_priorities(all), *cause;
 	size_t i;
 
 	json_array_foreach (first, i, cause) {
@@ -221,13 +218,13 @@ static void put_priorities(FILE *out, const struct column *column)
 		fputs(i + 1 == json_array_size(first) ? "</ol></section>" : "", out);
 	}
 	json_decref(first);
-	json_decref(all);
 }
 
 /* In a comparison, each column begins with its causes to fix first, which are not listed again in their sections. */
 static void put_causes(FILE *out, const struct column *column, bool is_compared)
 {
-	json_t *all = is_compared ? cf_causes(column->result) : NULL, *first = cf_priorities(all), *cause;
+	json_t *all = is_compared ? json_object_get(column->result, "causes") : NULL, *first = cf_priorities(all),
+	       *cause;
 	size_t i;
 
 	put_list(out, column, "Fix first", first);
@@ -236,11 +233,10 @@ static void put_causes(FILE *out, const struct column *column, bool is_compared)
 
 		json_array_foreach (first, i, cause)
 			cf_remove_equal(causes, cause);
-		put_list(out, column, cf_section_title(section), causes);
+		put_list(out, column, cf_sections[section].title, causes);
 		json_decref(causes);
 	}
 	json_decref(first);
-	json_decref(all);
 }
 
 static void put_baseline(FILE *out, const struct column *column)

@@ -3,27 +3,25 @@
 #ifndef KASSAY_CONFORMANCE_IMPACT_H
 #define KASSAY_CONFORMANCE_IMPACT_H
 
-#include "conformance/run/result/result.h"
+#include "conformance/run/result/row.h"
 
-/* Returns a new object for a row that failed: {"grade", "consequence", "when", "clients"}, and "unusedVersion" if none
- * of the newest clients would meet the failure. The result's workflows must have been judged. */
-json_t *cf_row_impact(json_t *row, json_t *result);
+struct cf_impact {
+	const struct cf_row *row; /* whose consequence it has */
+	enum cf_rating rating;
+	const char *when;	 /* "" for ordinary use */
+	struct cf_names clients; /* none for all */
+	bool is_unused_version;	 /* none of the newest clients would meet the failure */
+	bool when_varies;	 /* the condition is only an example */
+};
+
+struct cf_impact cf_row_impact(const struct cf_row *row, struct cf_result *result);
 /* Whether a workflow's witnesses have done their task with the request that has failed in a row, or without its API. */
-bool cf_is_refuted(json_t *row, json_t *result, const char *workflow);
-/* Returns a new array with the clients whose newest version of an API is older than `oldest`. */
-json_t *cf_clients_before(const char *api, json_int_t oldest);
-/* The name of a client that cannot connect, with its release if older ones may connect. */
-const char *cf_locked_out_name(json_t *name);
-/* Whether the failing step ran a real client. */
-bool cf_row_is_client(json_t *row);
-/* The name of that client. */
-const char *cf_row_client_name(json_t *row);
+bool cf_is_refuted(const struct cf_row *row, const struct cf_result *result, const struct cf_workflow *workflow);
+
 /* The API of the failing step, or else its verb. */
-const char *cf_row_api(json_t *row);
-/* The same, unless the row is that of a basic which has stopped at another API. */
-const char *cf_row_broken_api(json_t *row);
-/* Returns those members of an impact or a cause as a new string: "CONSEQUENCE, WHEN (CLIENTS)". With
- * "whenVaries", the condition is given as an example. */
-json_t *cf_impact_phrase(json_t *impact);
+static inline const char *cf_failed_api(const struct cf_row *row)
+{
+	return *row->step_api ? row->step_api : row->verb;
+}
 
 #endif

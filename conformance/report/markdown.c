@@ -3,13 +3,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include "conformance/report/causes.h"
 #include "conformance/report/markdown.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
 #include "conformance/report/report.h"
 #include "conformance/report/rows.h"
+#include "conformance/report/wording.h"
 #include "conformance/run/result/workflows.h"
 
 enum { MAX_ITEMS = 20, MAX_UNTESTED = 5 };
@@ -139,7 +139,7 @@ static void put_section(FILE *out, json_t *result, enum cf_section section)
 	bool has_harms = section == CF_VALIDATION && cf_result_red(result);
 
 	if (json_array_size(causes) || has_harms)
-		fprintf(out, "\n### %s\n\n", cf_section_title(section));
+		fprintf(out, "\n### %s\n\n", cf_sections[section].title);
 	if (has_harms)
 		put_harms(out, result);
 	for (size_t i = 0; i < json_array_size(causes) && i < MAX_ITEMS; i++) {
@@ -166,7 +166,7 @@ static void put_text_take(FILE *out, const char *before, json_t *text)
 
 static void put_priorities(FILE *out, json_t *result)
 {
-	json_t *causes = cf_causes(result), *first = cf_priorities(causes), *cause;
+	json_t *causes = json_object_get(result, "causes"), *first = cf_priorities(causes), *cause;
 	size_t i;
 
 	json_array_foreach (first, i, cause) {
@@ -179,7 +179,6 @@ static void put_priorities(FILE *out, json_t *result)
 		fputc('\n', out);
 	}
 	json_decref(first);
-	json_decref(causes);
 }
 
 static void put_untested(FILE *out, json_t *result)
@@ -199,11 +198,11 @@ static void put_untested(FILE *out, json_t *result)
 bool cf_write_markdown(FILE *out, json_t *result)
 {
 	const char *incomplete = cf_result_incomplete(result);
-	json_t *remarks = cf_remarks(result, CF_WARNINGS | CF_DETAILS), *headline = cf_headline(result);
+	json_t *remarks = cf_remarks(result, CF_WARNINGS | CF_DETAILS);
 	char counts[CF_COUNTS_SIZE];
 
 	cf_markdown_put(out, "## Kafka conformance of ", cf_text(json_object_get(result, "target"), "name"), "\n\n");
-	cf_markdown_put(out, "**", headline ? json_string_value(headline) : "", "**\n\n");
+	cf_markdown_put(out, "**", cf_text(result, "headline"), "**\n\n");
 	fprintf(out, "%s (exit code %lld): %s.\n",
 		incomplete			? "**Incomplete**"
 		: cf_integer(result, "exit", 0) ? "**Failed**"
@@ -225,6 +224,5 @@ bool cf_write_markdown(FILE *out, json_t *result)
 	for (size_t i = 0; i < json_array_size(remarks); i++)
 		cf_markdown_put(out, "\n", json_string_value(json_array_get(remarks, i)), "\n");
 	json_decref(remarks);
-	json_decref(headline);
 	return ferror(out) == 0;
 }

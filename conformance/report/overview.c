@@ -9,29 +9,16 @@
 
 const char *const cf_family_columns[] = {"pass", "lenient", "fail", "xfail", "inconclusive", "not tested", NULL};
 
-const char *cf_harm_title(enum cf_harm harm)
-{
-	static const char *const titles[] = {"crashed",
-					     "accepted invalid data",
-					     "lost or changed data",
-					     "rejected valid data",
-					     "different code or field",
-					     "inconclusive, error or unexpected pass"};
-
-	return titles[harm];
-}
+const struct cf_section_info cf_sections[CF_NSECTIONS] = {
+	{"applications", "Failures that break applications"},
+	{"validation", "Data validation and integrity failures"},
+	{"differences", "Other differences from Kafka"},
+	{"unjudged", "Inconclusive cases, errors and unexpected passes"},
+};
 
 const char *cf_harm_label(enum cf_harm harm)
 {
-	return harm == CF_DIFFERENT ? "returned an unexpected error code or field value" : cf_harm_title(harm);
-}
-
-int cf_harm_rank(enum cf_harm harm)
-{
-	static const int ranks[] = {[CF_CRASHED] = 0,	       [CF_LOST_DATA] = 1, [CF_REJECTED_VALID] = 2,
-				    [CF_ACCEPTED_INVALID] = 3, [CF_DIFFERENT] = 4, [CF_HARM_NONE] = 5};
-
-	return ranks[harm];
+	return harm == CF_DIFFERENT ? "returned an unexpected error code or field value" : cf_harm_titles[harm];
 }
 
 static bool is(json_t *object, const char *name, const char *value)
@@ -39,16 +26,15 @@ static bool is(json_t *object, const char *name, const char *value)
 	return strcmp(cf_text(object, name), value) == 0;
 }
 
-enum cf_harm cf_row_harm(json_t *row)
+json_t *cf_causes_in(json_t *result, enum cf_section section)
 {
-	if (cf_row_verdict(row) != CF_FAIL)
-		return CF_HARM_NONE;
-	if (cf_row_is_crash(row))
-		return CF_CRASHED;
-	for (enum cf_harm harm = CF_CRASHED; harm < CF_HARM_NONE; harm++) /* `diff` knows the harm */
-		if (is(row, "harm", cf_harm_title(harm)))
-			return harm;
-	return cf_kinds[cf_row_kind(cf_row_defect(row))].harm;
+	json_t *causes = json_array(), *cause;
+	size_t i;
+
+	json_array_foreach (json_object_get(result, section == CF_UNJUDGED ? "unjudged" : "causes"), i, cause)
+		if (is(cause, "section", cf_sections[section].word))
+			json_array_append(causes, cause);
+	return causes;
 }
 
 size_t cf_harm_count(json_t *result, enum cf_harm harm)

@@ -2,14 +2,15 @@
 #ifndef KASSAY_CONFORMANCE_OVERVIEW_H
 #define KASSAY_CONFORMANCE_OVERVIEW_H
 
-#include "conformance/run/result/result.h"
+#include "conformance/report/causes.h"
 
-const char *cf_harm_title(enum cf_harm harm);
-const char *cf_harm_label(enum cf_harm harm); /* for display; the title is the value in JSON */
-/* The order of causes: valid requests that go wrong come before invalid ones that are accepted. */
-int cf_harm_rank(enum cf_harm harm);
-/* That of the row's kind. */
-enum cf_harm cf_row_harm(json_t *row);
+extern const struct cf_section_info {
+	const char *word, *title;
+} cf_sections[CF_NSECTIONS];
+/* Returns a new array with the causes of one section, worst first. */
+json_t *cf_causes_in(json_t *result, enum cf_section section);
+
+const char *cf_harm_label(enum cf_harm harm); /* for display */
 size_t cf_harm_count(json_t *result, enum cf_harm harm);
 
 enum { CF_COUNTS_SIZE = 300 };

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "conformance/report/impact.h"
+#include "conformance/report/wording.h"
 #include "conformance/run/result/result.h"
 #include "lib/text/shell.h"
 

@@ -9,18 +9,6 @@ bool cf_is_about_proposals(json_t *result)
 	return strcmp(cf_text(result, "origin"), "proposal") == 0;
 }
 
-bool cf_is_own_defect(json_t *row)
-{
-	return *cf_text(row, "ownDefect");
-}
-
-json_t *cf_row_defect(json_t *row)
-{
-	json_t *difference = json_object_get(row, "controlDifference");
-
-	return difference ? difference : row;
-}
-
 /* A mistake in the hook can hide in any case that has no verdict on it, even if the requirement's other cases pass. */
 static bool is_tested(json_t *result, const char *requirement)
 {

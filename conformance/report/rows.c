@@ -3,11 +3,66 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#include "conformance/report/impact.h"
 #include "conformance/report/proposals.h"
 #include "conformance/run/result/workflows.h"
 
 #define STOPPED_EARLY "the run stopped early"
+
+const char *cf_word_for_others(json_t *entry)
+{
+	json_t *others = json_object_get(entry, "otherClients");
+
+	if (!others)
+		return cf_line_of(entry).word;
+	return *cf_text(others, "grade") ? cf_text(others, "grade") : CF_UNTESTED;
+}
+
+bool cf_is_partly_tested(json_t *entry)
+{
+	return cf_flag(entry, "partial") && cf_integer(entry, "passed", 0) > 0 &&
+	       strcmp(cf_word_for_others(entry), CF_UNTESTED) == 0;
+}
+
+/* Whether the run has no case for an entry of either table, and does not require it. */
+static bool is_unselected(json_t *entry)
+{
+	return json_array_size(json_object_get(entry, "cases")) == 0 && !cf_flag(entry, "selected") &&
+	       !cf_flag(entry, "required") && !*cf_text(entry, "grade");
+}
+
+struct cf_line cf_line_of(json_t *entry)
+{
+	const char *status = cf_text(entry, "status"), *problem = cf_text(entry, "problem");
+	struct cf_line line = {.word = cf_text(entry, "grade"), .remark = cf_text(entry, "reason")};
+	bool is_broken = strcmp(status, CF_BROKEN) == 0;
+	json_int_t inconclusive = cf_integer(entry, "inconclusive", 0);
+
+	if (!*line.word)
+		line.word = json_object_get(entry, "grade") ? CF_UNTESTED : status;
+	if (*problem && strcmp(status, CF_NOT_OFFERED) != 0)
+		line.remark = problem;
+	else if (is_broken && json_object_get(entry, "grade") && !cf_workflow_unmet(entry))
+		line.remark = "";
+	if (!*line.remark && strcmp(line.word, CF_WORKS) == 0 && json_object_get(entry, "witnesses") &&
+	    json_array_size(json_object_get(entry, "witnesses")) == 0)
+		line.remark = "by its core cases; no real client ran";
+	if (strcmp(status, CF_NOT_OFFERED) == 0)
+		return (struct cf_line){
+			.word = CF_NOT_OFFERED, .remark = line.remark, .is_bad = cf_workflow_unmet(entry)};
+	line.inconclusive = inconclusive;
+	if (cf_integer(entry, "judged", 0) > 0 || inconclusive > 0)
+		snprintf(line.passed, sizeof line.passed, "%lld/%lld", cf_integer(entry, "passed", 0),
+			 cf_integer(entry, "judged", 0));
+	snprintf(line.counts, sizeof line.counts, inconclusive ? "%s, %lld inconclusive" : "%s", line.passed,
+		 inconclusive);
+	line.denied = cf_integer(entry, "denied", 0);
+	if (line.denied)
+		snprintf(line.counts + strlen(line.counts), sizeof line.counts - strlen(line.counts), "%s%lld denied",
+			 *line.counts ? ", " : "", line.denied);
+	line.is_bad = cf_rating_find(line.word) <= CF_UNSAFE || strcmp(line.word, CF_BROKEN) == 0 ||
+		      strcmp(line.word, "fail") == 0 || cf_workflow_unmet(entry);
+	return line;
+}
 
 bool cf_is_selection(json_t *result)
 {
@@ -93,7 +148,7 @@ static json_t *tested_part(json_t *result, json_t *entry)
 
 json_t *cf_shown_subjects(json_t *result)
 {
-	json_t *entries = cf_validation_rows(result), *shown = json_array(), *entry;
+	json_t *entries = json_deep_copy(json_object_get(result, "subjects")), *shown = json_array(), *entry;
 	size_t i;
 
 	json_array_foreach (entries, i, entry) {
@@ -102,11 +157,11 @@ json_t *cf_shown_subjects(json_t *result)
 		if (part)
 			json_object_update_new(entry,
 					       json_pack("{s:s, s:o}", "status", CF_PARTLY_TESTED, "reason", part));
-		bool is_unreached = cf_is_unselected(entry) && has_unrun_case(result, cf_text(entry, "family"));
+		bool is_unreached = is_unselected(entry) && has_unrun_case(result, cf_text(entry, "family"));
 
 		if (is_unreached)
 			json_object_set_new(entry, "reason", json_string(STOPPED_EARLY));
-		if (is_unreached || !cf_is_unselected(entry))
+		if (is_unreached || !is_unselected(entry))
 			json_array_append(shown, entry);
 	}
 	json_decref(entries);

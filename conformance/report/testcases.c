@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "conformance/report/grades.h"
 #include "conformance/report/proposals.h"
+#include "conformance/report/rows.h"
 
 static json_t *test_row(const char *id, enum cf_verdict verdict, const char *title, const char *reason)
 {
@@ -45,10 +45,10 @@ static json_t *required_row(json_t *workflow)
 static void add_proposals(json_t *rows, json_t *result)
 {
 	enum cf_verdict failure = cf_integer(result, "exit", 0) == KT_EXIT_VERDICT ? CF_FAIL : CF_XFAIL;
-	json_t *entries = cf_validation_rows(result), *entry;
+	json_t *entry;
 	size_t i;
 
-	json_array_foreach (entries, i, entry) {
+	json_array_foreach (json_object_get(result, "subjects"), i, entry) {
 		struct cf_line line = cf_line_of(entry);
 		enum cf_verdict verdict = strcmp(line.word, "pass") == 0 ? CF_PASS : CF_UNSUPPORTED;
 		char id[100];
@@ -58,7 +58,6 @@ static void add_proposals(json_t *rows, json_t *result)
 			json_array_append_new(rows, test_row(id, line.is_bad ? failure : verdict,
 							     cf_text(entry, "name"), line.remark));
 	}
-	json_decref(entries);
 }
 
 json_t *cf_testcases(json_t *result)

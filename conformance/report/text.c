@@ -3,12 +3,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "conformance/report/causes.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
 #include "conformance/report/proposals.h"
 #include "conformance/report/rows.h"
+#include "conformance/report/wording.h"
 #include "lib/text/shell.h"
 #include "lib/text/table.h"
 
@@ -300,7 +300,7 @@ static void print_section(FILE *out, json_t *result, const char *dir, enum cf_se
 	size_t most = all ? count : max_causes[section];
 
 	if (count)
-		fprintf(out, "\n%s:\n", cf_section_title(section));
+		fprintf(out, "\n%s:\n", cf_sections[section].title);
 	for (size_t i = 0; i < count && i < most; i++)
 		print_cause(out, json_array_get(causes, i), dir);
 	if (count > most) {
@@ -429,7 +429,7 @@ static void print_unjudged(FILE *out, json_t *result, const char *dir)
 	size_t count = MIN(json_array_size(causes), SCREEN_UNJUDGED);
 
 	if (count)
-		fprintf(out, "\n%s:\n", cf_section_title(CF_UNJUDGED));
+		fprintf(out, "\n%s:\n", cf_sections[CF_UNJUDGED].title);
 	for (size_t i = 0; i < count; i++) {
 		json_t *cause = json_array_get(causes, i), *cases = json_object_get(cause, "cases");
 
@@ -446,7 +446,7 @@ static void print_unjudged(FILE *out, json_t *result, const char *dir)
 
 static void print_priorities(FILE *out, json_t *result, const char *dir)
 {
-	json_t *causes = cf_causes(result), *first = cf_priorities(causes), *cause;
+	json_t *causes = json_object_get(result, "causes"), *first = cf_priorities(causes), *cause;
 	size_t others = json_array_size(causes) - json_array_size(first), i;
 	json_int_t code = cf_integer(result, "exit", 0);
 
@@ -461,7 +461,6 @@ static void print_priorities(FILE *out, json_t *result, const char *dir)
 	if (json_array_size(first) > 0 && !*dir)
 		fputs("To get a bug report for each, add --out DIR.\n", out);
 	json_decref(first);
-	json_decref(causes);
 }
 
 static void print_merge_advice(FILE *out, json_t *result, const char *dir)
@@ -483,13 +482,12 @@ static void print_merge_advice(FILE *out, json_t *result, const char *dir)
 void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 {
 	const char *notes[] = {cf_text(json_object_get(result, "target"), "note"), cf_text(result, "note")};
-	json_t *headline = cf_headline(result);
 	json_int_t code = cf_integer(result, "exit", 0);
 
 	fputc('\n', out);
 	if (color)
 		fprintf(out, "\033[1;%sm", colors[code == KT_EXIT_OK ? CF_PASS : CF_FAIL]);
-	put(out, "", headline ? json_string_value(headline) : "", color ? "\033[m\n" : "\n");
+	put(out, "", cf_text(result, "headline"), color ? "\033[m\n" : "\n");
 	for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
 		put(out, "", notes[i], *notes[i] ? "\n" : "");
 	print_grades(out, result, color);
@@ -501,7 +499,6 @@ void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color)
 	print_remarks_take(out, cf_remarks(result, CF_WARNINGS));
 	print_priorities(out, result, dir);
 	print_merge_advice(out, result, dir);
-	json_decref(headline);
 }
 
 int cf_text_no_rerun(FILE *out, json_t *result, const char *file)

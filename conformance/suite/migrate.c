@@ -104,15 +104,8 @@ static const struct new_row {
 };
 
 /* Results up to 0.3.0 have no kinds, but each cause has a harm. */
-static const struct {
-	const char *harm;
-	enum cf_kind kind;
-} harms[] = {
-	{"accepted invalid data", CF_KIND_INVALID_RECORDS},
-	{"lost or changed data", CF_KIND_LOST},
-	{"rejected valid data", CF_KIND_REJECTED},
-	{"different code or field", CF_KIND_WRONG_VALUE},
-};
+static const enum cf_kind harms[CF_HARM_NONE] = {CF_KIND_CRASHED, CF_KIND_INVALID_RECORDS, CF_KIND_LOST,
+						 CF_KIND_REJECTED, CF_KIND_WRONG_VALUE};
 
 /* Returns the kinds that a former one may be today, in this case. */
 static uint64_t current_kinds(enum cf_kind kind, const char *id, int format)
@@ -150,11 +143,12 @@ static void adopt_harm(json_t *row, json_t *causes)
 	json_array_foreach (json_object_get(row, "kind") ? NULL : causes, i, cause)
 		if (cf_contains(json_object_get(cause, "cases"), json_object_get(row, "id")))
 			json_object_set(row, "harm", json_object_get(cause, "harm"));
-	if (strcmp(cf_text(row, "harm"), harms[0].harm) == 0 && strstr(cf_text(row, "family"), "config"))
+	if (strcmp(cf_text(row, "harm"), cf_harm_titles[CF_ACCEPTED_INVALID]) == 0 &&
+	    strstr(cf_text(row, "family"), "config"))
 		set_kind(row, CF_KIND_INVALID_CONFIG);
 	for (i = 0; i < COUNT(harms); i++)
-		if (strcmp(cf_text(row, "harm"), harms[i].harm) == 0)
-			set_kind(row, harms[i].kind);
+		if (strcmp(cf_text(row, "harm"), cf_harm_titles[i]) == 0)
+			set_kind(row, harms[i]);
 }
 
 static void migrate_row(json_t *row, json_t *causes)

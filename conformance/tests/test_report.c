@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/report/assess.h"
 #include "conformance/report/report.h"
 
 static json_t *row(const char *id, const char *verdict, const char *reason)
@@ -45,7 +46,7 @@ static char *render(cf_write_fn *write, json_t *result)
 
 static void tap(void **state)
 {
-	json_t *result = make_result();
+	json_t *result = cf_assess(make_result());
 	char *text = render(cf_write_tap, result);
 
 	(void)state;
@@ -80,7 +81,7 @@ static void tap(void **state)
 
 static void junit(void **state)
 {
-	json_t *result = make_result();
+	json_t *result = cf_assess(make_result());
 	char *text = render(cf_write_junit, result);
 
 	(void)state;
@@ -155,7 +156,7 @@ static void check_nesting(const char *html)
 
 static void html(void **state)
 {
-	json_t *result = make_result(), *results = json_pack("[O, o]", result, cf_html_condense_take(make_result()));
+	json_t *result = cf_assess(make_result()), *results = json_pack("[O, o]", result, cf_html_condense_take(cf_assess(make_result())));
 	char *text = NULL;
 	size_t n = 0;
 	FILE *f = open_memstream(&text, &n);
@@ -179,7 +180,7 @@ static void html(void **state)
 
 static void text_for_people(void **state)
 {
-	json_t *result = make_result();
+	json_t *result = cf_assess(make_result());
 	char *text = NULL;
 	size_t n = 0;
 	FILE *f = open_memstream(&text, &n);
@@ -216,7 +217,7 @@ static void text_for_people(void **state)
 static void results_are_read_back(void **state)
 {
 	char file[] = "/tmp/test_report.XXXXXX";
-	json_t *result = make_result(), *again;
+	json_t *result = cf_assess(make_result()), *again;
 	struct kt_err err = {0};
 	int fd = mkstemp(file), counts[CF_NVERDICTS];
 
@@ -315,7 +316,7 @@ static void check_only_in_code(const char *text, const char *what)
 
 static void strangers_are_not_trusted(void **state)
 {
-	json_t *result = make_evil(), *again;
+	json_t *result = cf_assess(make_evil()), *again;
 	char *text = NULL;
 	size_t n = 0;
 	FILE *f;

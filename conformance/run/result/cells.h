@@ -19,7 +19,7 @@ struct cf_rule_counts {
 
 /* Adds the rules of a row. */
 void cf_count_rules(json_t *row, struct cf_rule_counts *counts);
-/* Puts the counts, and what the example has accepted, into an entry of cf_validation_rows(). */
+/* Puts the counts, and what the example has accepted, into an entry of "subjects". */
 void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts);
 /* Makes the failure of a grid name the cells that are not among the `known` ones of a baseline. */
 void cf_name_new_cells(json_t *row, const char *const *known);

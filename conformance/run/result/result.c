@@ -96,6 +96,37 @@ json_t *cf_row_decisive_step(json_t *row)
 	return failed ? failed : lenient ? lenient : json_array_get(steps, json_array_size(steps) - 1);
 }
 
+const char *cf_row_api(json_t *row)
+{
+	json_t *step = cf_row_decisive_step(row);
+
+	return *cf_text(step, "api") ? cf_text(step, "api") : cf_text(step, "verb");
+}
+
+bool cf_is_own_defect(json_t *row)
+{
+	return *cf_text(row, "ownDefect");
+}
+
+json_t *cf_row_defect(json_t *row)
+{
+	json_t *difference = json_object_get(row, "controlDifference");
+
+	return difference ? difference : row;
+}
+
+enum cf_harm cf_row_harm(json_t *row)
+{
+	if (cf_row_verdict(row) != CF_FAIL)
+		return CF_HARM_NONE;
+	if (cf_row_is_crash(row))
+		return CF_CRASHED;
+	for (enum cf_harm harm = CF_CRASHED; harm < CF_HARM_NONE; harm++) /* `diff` knows the harm */
+		if (strcmp(cf_text(row, "harm"), cf_harm_titles[harm]) == 0)
+			return harm;
+	return cf_kinds[cf_row_kind(cf_row_defect(row))].harm;
+}
+
 bool cf_step_is_closed(json_t *step)
 {
 	return strcmp(cf_text(step, "connection"), cf_fate_words[CF_CLOSED]) == 0;

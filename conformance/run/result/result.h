@@ -95,6 +95,14 @@ bool cf_row_has_passed_repeat(json_t *row);
 json_t *cf_row_retried_attempt(json_t *row);
 /* The step that gave the row its verdict; NULL if it has no steps. Borrowed. */
 json_t *cf_row_decisive_step(json_t *row);
+/* The API of that step, or else its verb. */
+const char *cf_row_api(json_t *row);
+/* Whether a control has shown that the broker fails this case without the hook too. */
+bool cf_is_own_defect(json_t *row);
+/* The failure that names the row's defect: the difference of a control with other steps, or else the row. Borrowed. */
+json_t *cf_row_defect(json_t *row);
+/* That of the defect's kind, if the row has failed. */
+enum cf_harm cf_row_harm(json_t *row);
 /* Whether a step's row, or one of its expectations, has "connection": "closed". */
 bool cf_step_is_closed(json_t *step);
 /* Whether --require names this entry of "workflows" and it does not work. */

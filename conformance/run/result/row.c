@@ -3,8 +3,32 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "conformance/base/protocol.h"
+#include "conformance/base/vars.h"
 #include "conformance/run/result/entry.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/result/witnesses.h"
+#include "conformance/run/result/workflows.h"
+
+const struct cf_api_list *cf_api_list_read(struct cf_store *store, json_t *apis)
+{
+	struct cf_api_list *versions = memset(CF_NEW(store, struct cf_api_list, 1), -1, sizeof *versions);
+	const char *api;
+	json_t *value;
+
+	json_object_foreach (apis, api, value)
+		if (kw_api_key(api) >= 0)
+			versions->of[kw_api_key(api)] =
+				(int16_t)json_integer_value(json_is_array(value) ? json_array_get(value, 1) : value);
+	return versions;
+}
+
+int cf_version_of(const struct cf_api_list *versions, const char *api)
+{
+	return versions && kw_api_key(api) >= 0 ? versions->of[kw_api_key(api)] : -1;
+}
+
+/* ---- rows ---- */
 
 static enum cf_level read_level(json_t *json)
 {
@@ -26,53 +50,183 @@ static const char **read_flags(struct cf_store *store, json_t *object)
 	return flags;
 }
 
-static void read_steps(struct cf_row *row, json_t *json)
+/* Each requirement is a check that a broker can lack by itself, but a proposal adds one check to an API. */
+static const char *read_check(const struct cf_row *row, json_t *got)
 {
-	json_t *decisive = cf_row_decisive_step(json), *item;
-	size_t i;
+	const char *family = row->family;
 
-	json_array_foreach (json_object_get(json, "steps"), i, item) {
-		if (item == decisive)
-			row->own.step = (int)i + 1;
-		row->is_up_to_chance |=
-			json_object_get(item, "drawn") ||
-			(strcmp(cf_text(item, "verb"), "bounce") == 0 && fnmatch("*@kill", row->id, 0) == 0);
-	}
+	/* Each route to each of the user's configs is a check of its own. */
+	if (strcmp(family, "policy") == 0 && row->own.kind == CF_KIND_INVALID_CONFIG)
+		return row->id;
+	if (strcmp(family, "mvconfig") == 0 || strcmp(family, "config") == 0 || strcmp(family, "validators") == 0)
+		return cf_row_api(row->json);
+	if (json_object_get(got, CF_FINDINGS) && row->is_further)
+		return row->own.field;
+	/* A step that tries many rules or configs goes by the first that is not enforced. */
+	if (*cf_text(got, "missingCheck"))
+		return cf_text(got, "missingCheck");
+	if (strcmp(family, "configs") == 0 && cf_at(got, "wrongKinds[0]"))
+		return json_string_value(cf_at(got, "wrongKinds[0]"));
+	return json_string_value(cf_at(row->json, "requirements[0]"));
 }
 
-static struct cf_row read_view(struct cf_store *store, json_t *json)
+static void read_client(struct cf_store *store, struct cf_row *row, json_t *got)
 {
-	struct cf_row row = {.json = json,
-			     .id = cf_text(json, "id"),
-			     .case_id = cf_text(json, "case"),
-			     .family = cf_text(json, "family"),
-			     .alternative = cf_text(json, "alternative"),
-			     .verdict = cf_row_verdict(json),
-			     .level = read_level(json),
-			     .own = cf_difference_read(json),
-			     .evidence = read_flags(store, json_object_get(cf_row_decisive_step(json), "got")),
-			     .has_passed_repeat = cf_row_has_passed_repeat(json),
-			     .is_harmless = cf_flag(json, "harmless"),
-			     .is_cut_off = cf_flag(json, CF_CUT_OFF_FLAG),
-			     .is_withheld = json_object_get(json, "withheld") != NULL};
+	json_t *report = cf_row_client_report(row->json);
+	int code = (int)cf_integer(report, "code", 0);
 
-	row.own.is_by_ledger = cf_row_is_by_ledger(json);
-	read_steps(&row, json);
-	return row;
+	if (strcmp(row->verb, "client") == 0) {
+		row->client.name = report ? cf_text(report, "client") : CF_LIBRDKAFKA;
+		row->client.prepares = json_string_value(json_object_get(got, "workflow"));
+	}
+	if (!report)
+		return;
+	if (!cf_flag(report, "timedOut") && (*cf_text(report, "exception") || code > 0))
+		row->client.error = *cf_text(report, "exception") ? cf_text(report, "exception") : kw_error_name(code);
+	row->client.sent = cf_api_list_read(store, json_object_get(report, "versions"));
+	row->client.is_old_release = cf_flag(report, "outdated");
+	row->client.fails_task = cf_row_fails_task(row->json);
+}
+
+static void read_steps(struct cf_store *store, struct cf_row *row)
+{
+	json_t *steps = json_object_get(row->json, "steps"), *decisive = cf_row_decisive_step(row->json), *step;
+	json_t *got = json_object_get(decisive, "got");
+	size_t i;
+
+	json_array_foreach (steps, i, step) {
+		if (step == decisive)
+			row->own.step = (int)i + 1;
+		row->is_up_to_chance |=
+			json_object_get(step, "drawn") ||
+			(strcmp(cf_text(step, "verb"), "bounce") == 0 && fnmatch("*@kill", row->id, 0) == 0);
+	}
+	row->nsteps = (int)json_array_size(steps);
+	row->is_grid = cf_at(row->json, "steps[0].got.cells") != NULL;
+	row->verb = cf_text(decisive, "verb");
+	row->step_api = cf_text(decisive, "api");
+	row->step_version = (int)cf_integer(decisive, "version", -1);
+	row->evidence = read_flags(store, got);
+	row->check = read_check(row, got);
+	if (cf_flag(decisive, "javaCanRead") && row->clients.n > 1 && strcmp(row->clients.v[0], CF_JAVA) == 0)
+		memmove(row->clients.v, row->clients.v + 1, --row->clients.n * sizeof *row->clients.v);
+	read_client(store, row, got);
+}
+
+/* A case that is new because of one difference may also have known ones. */
+static bool is_new(const struct cf_row *view)
+{
+	json_t *unknown = json_object_get(view->json, "newDifferences"), *difference;
+	size_t i;
+
+	json_array_foreach (unknown, i, difference)
+		if (cf_row_kind(difference) == view->own.kind &&
+		    strcmp(cf_text(difference, "field"), view->own.field) == 0)
+			return true;
+	return !unknown && strcmp(cf_text(view->json, "baseline"), "known") != 0;
+}
+
+static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
+{
+	*row = (struct cf_row){.json = json,
+			       .id = cf_text(json, "id"),
+			       .case_id = cf_text(json, "case"),
+			       .family = cf_text(json, "family"),
+			       .alternative = cf_text(json, "alternative"),
+			       .workflow = cf_workflow_find(cf_text(json, "workflow")),
+			       .verdict = cf_row_verdict(json),
+			       .level = read_level(json),
+			       .harm = cf_row_harm(json),
+			       .own = cf_difference_read(json),
+			       .when = cf_text(json, "when"),
+			       .clients = cf_names_read(json_object_get(json, "clients")),
+			       .blocked_by = cf_text(json, CF_BLOCKED_BY),
+			       .broken_api = cf_text(json, CF_BROKEN_API),
+			       .works_up_to = (int)cf_integer(json, CF_WORKS_UP_TO, -1),
+			       .own_defect = cf_text(json, "ownDefect"),
+			       .is_core = cf_flag(json, "core"),
+			       .is_selected = cf_row_is_selected(json),
+			       .is_completed = cf_flag(json, "completed"),
+			       .breaks_workflow = cf_row_breaks_workflow(json),
+			       .is_further = cf_flag(json, CF_FURTHER),
+			       .is_denied = cf_flag(json, "denied"),
+			       .may_be_denied = cf_flag(json, "mayBeDenied"),
+			       .is_suspected = cf_flag(json, "suspected"),
+			       .goes_by_reason = !cf_row_kind(json) || json_object_get(json, "harm"),
+			       .has_own_control = cf_row_defect(json) != json,
+			       .is_harmless = cf_flag(json, "harmless"),
+			       .has_passed_repeat = cf_row_has_passed_repeat(json),
+			       .is_cut_off = cf_flag(json, CF_CUT_OFF_FLAG),
+			       .is_withheld = json_object_get(json, "withheld") != NULL};
+	row->own.is_by_ledger = cf_row_is_by_ledger(json);
+	row->is_new = is_new(row);
+	read_steps(store, row);
+}
+
+static void read_row(struct cf_store *store, struct cf_row *row, json_t *json)
+{
+	bool has_views = cf_has_failed(json) || cf_kind_is_gap(cf_row_kind(json));
+	json_t *views = has_views ? cf_store_keep(store, cf_row_views(json)) : NULL;
+
+	read_view(store, row, cf_store_keep(store, json_incref(json)));
+	row->views = CF_NEW(store, struct cf_row, json_array_size(views));
+	for (; row->nviews < json_array_size(views); row->nviews++)
+		read_view(store, &row->views[row->nviews], json_array_get(views, row->nviews));
 }
 
 struct cf_row *cf_row_read(struct cf_store *store, json_t *json)
 {
 	struct cf_row *row = CF_NEW(store, struct cf_row, 1);
+	json_t *entry = cf_entry_json(json, cf_row_verdict(json) != CF_PASS);
 
-	*row = read_view(store, cf_store_keep(store, json_incref(json)));
-	json_t *entry = cf_entry_json(json, row->verdict != CF_PASS);
-	json_t *views = cf_verdict_failed(row->verdict) ? cf_store_keep(store, cf_row_views(json)) : NULL;
-
+	read_row(store, row, json);
 	row->entry = cf_entry_read(store, row->id, entry);
 	json_decref(entry);
-	row->views = CF_NEW(store, struct cf_row, json_array_size(views));
-	for (; row->nviews < json_array_size(views); row->nviews++)
-		row->views[row->nviews] = read_view(store, json_array_get(views, row->nviews));
 	return row;
+}
+
+/* ---- the whole ---- */
+
+static struct cf_coverage read_coverage(struct cf_store *store, json_t *json)
+{
+	json_t *witnesses = json_object_get(json, "witnesses"), *witness;
+	struct cf_coverage coverage = {.json = json,
+				       .workflow = cf_workflow_find(cf_text(json, "name")),
+				       .witnesses = CF_NEW(store, struct cf_witness, json_array_size(witnesses)),
+				       .nwitnesses = json_array_size(witnesses),
+				       .is_offered = strcmp(cf_text(json, "status"), CF_NOT_OFFERED) != 0,
+				       .omits_core = cf_integer(json, "coreOmitted", 0) > 0,
+				       .is_partial = cf_flag(json, "partial")};
+	size_t i;
+
+	json_array_foreach (witnesses, i, witness)
+		coverage.witnesses[i] = (struct cf_witness){
+			cf_text(witness, "client"), cf_api_list_read(store, json_object_get(witness, "versions")),
+			strcmp(cf_text(witness, "task"), CF_TASK_DONE) == 0};
+	return coverage;
+}
+
+struct cf_result cf_result_read(json_t *json)
+{
+	json_t *rows = json_object_get(json, "cases"), *workflows = json_object_get(json, "workflows"), *item;
+	struct cf_result result = {.json = json, .nrows = json_array_size(rows)};
+	size_t i;
+
+	result.offered = cf_api_list_read(&result.store, cf_at(json, "target.apis"));
+	result.rows = CF_NEW(&result.store, struct cf_row, result.nrows);
+	json_array_foreach (rows, i, item)
+		read_row(&result.store, &result.rows[i], item);
+	result.workflows = CF_NEW(&result.store, struct cf_coverage, json_array_size(workflows));
+	json_array_foreach (workflows, i, item)
+		if (cf_workflow_find(cf_text(item, "name")))
+			result.workflows[result.nworkflows++] = read_coverage(&result.store, item);
+	return result;
+}
+
+const struct cf_coverage *cf_coverage_of(const struct cf_result *result, const struct cf_workflow *workflow)
+{
+	for (size_t i = 0; i < result->nworkflows; i++)
+		if (result->workflows[i].workflow == workflow)
+			return &result->workflows[i];
+	return NULL;
 }

@@ -1,24 +1,69 @@
-/* A row of result.json as a struct, for the code that decides. That code reads no JSON; `make lint` checks it. */
+/* A result and its rows as structs, for the code that decides. That code reads no JSON; `make lint` checks it. */
 #ifndef KASSAY_CONFORMANCE_RESULT_ROW_H
 #define KASSAY_CONFORMANCE_RESULT_ROW_H
 
 #include "conformance/base/difference.h"
+#include "conformance/base/names.h"
 #include "conformance/run/result/result.h"
+#include "lib/client/response.h"
 
-/* No text is NULL. */
+/* The newest version of each API that a broker lists, or that a client has sent; negative for none. */
+struct cf_api_list {
+	int16_t of[KC_API_KEYS];
+};
+
+/* Reads an object with a version, or a range, for each API. */
+const struct cf_api_list *cf_api_list_read(struct cf_store *store, json_t *apis);
+/* `versions` may be NULL. */
+int cf_version_of(const struct cf_api_list *versions, const char *api);
+
+/* The run of a real client in a row's failing step. */
+struct cf_client_run {
+	const char *name;     /* NULL if that step ran none */
+	const char *error;    /* its exception or error code; NULL for a stall or a wrong result */
+	const char *prepares; /* the workflow in which it failed while it only prepared its task, or NULL */
+	const struct cf_api_list *sent;
+	bool is_old_release;
+	bool fails_task; /* it is a witness, and has failed its own task */
+};
+
+/* No text is NULL, unless its comment says so. */
 struct cf_row {
 	json_t *json; /* has the evidence, for those who print it */
 	const char *id, *case_id, *family, *alternative;
+	const struct cf_workflow *workflow; /* or NULL */
 	enum cf_verdict verdict;
 	enum cf_level level;
+	enum cf_harm harm;
 	struct cf_difference own; /* that has decided it. Its API and version are the case's, if that has several */
-	const char **evidence;	  /* the flags of the decisive step's subject, and then NULL */
 	struct cf_baseline_entry entry;
+	const char *when;	 /* the event or option that its failure takes */
+	struct cf_names clients; /* that the failure stops, if the case knows them */
+	const char *blocked_by;	 /* the id of the failure that has kept the case from its subject */
+	const char *broken_api;	 /* of a basic: the API that it has stopped at */
+	int works_up_to;	 /* and an older version of it that works; negative for none */
+	const char *own_defect;	 /* why a hook's case shows a fault of the broker's own */
+
+	/* The decisive step. */
+	const char *verb, *step_api;
+	int step_version, nsteps;
+	const char **evidence; /* the flags of its subject, and then NULL */
+	const char *check;     /* that a broker lacks if it accepts the request; or NULL */
+	struct cf_client_run client;
 
 	/* Of a failure: the row as it would be if each of its differences had decided it (row_view.h). */
 	struct cf_row *views;
 	size_t nviews;
 
+	bool is_core, is_selected, is_completed, breaks_workflow;
+	bool is_further;      /* it is a view of a difference that has not decided its row */
+	bool is_new;	      /* no baseline knows its difference */
+	bool is_denied;	      /* an ACL or a limit has kept the case from running */
+	bool may_be_denied;   /* an ACL may have done so */
+	bool is_suspected;    /* the case of a crash is a guess */
+	bool is_grid;	      /* its one step stands for hundreds of requests */
+	bool goes_by_reason;  /* its kind does not tell its cause from others */
+	bool has_own_control; /* its defect is the difference of a control with other steps */
 	bool is_harmless;     /* its failure breaks only a "should", and clients get over it (verdict/acceptance.h) */
 	bool is_up_to_chance; /* the seed, or the moment of a SIGKILL, decides where a bug shows in its case */
 	bool has_passed_repeat;
@@ -27,5 +72,37 @@ struct cf_row {
 
 /* The store keeps the JSON value, which must not change while the row is in use. */
 struct cf_row *cf_row_read(struct cf_store *store, json_t *json);
+
+struct cf_witness {
+	const char *client;
+	const struct cf_api_list *sent;
+	bool is_done;
+};
+
+/* How much of a workflow a run has tested (workflows.h). */
+struct cf_coverage {
+	json_t *json;
+	const struct cf_workflow *workflow;
+	struct cf_witness *witnesses;
+	size_t nwitnesses;
+	bool is_offered;
+	bool omits_core; /* a core case was not selected, skipped, or cut off */
+	bool is_partial; /* or a fault has blocked one */
+};
+
+struct cf_result {
+	json_t *json;
+	struct cf_store store;
+	struct cf_row *rows;
+	size_t nrows;
+	struct cf_coverage *workflows;
+	size_t nworkflows;
+	const struct cf_api_list *offered;
+};
+
+/* Free its store afterwards. */
+struct cf_result cf_result_read(json_t *json);
+/* Returns NULL if the result lacks the workflow. */
+const struct cf_coverage *cf_coverage_of(const struct cf_result *result, const struct cf_workflow *workflow);
 
 #endif

@@ -49,13 +49,3 @@ json_t *cf_witnesses_among(json_t *rows)
 	}
 	return witnesses;
 }
-
-size_t cf_witnesses_count(json_t *witnesses, const char *task)
-{
-	size_t count = 0, i;
-	json_t *witness;
-
-	json_array_foreach (witnesses, i, witness)
-		count += strcmp(cf_text(witness, "task"), task) == 0;
-	return count;
-}

@@ -19,7 +19,5 @@ bool cf_row_fails_task(json_t *row);
 /* Returns a new array for the rows of one workflow, by id: {"case", "task", "client", "release", "versions"} for each
  * witness that was to run. The last three are missing if its case ended before the client started. */
 json_t *cf_witnesses_among(json_t *rows);
-/* The number of witnesses whose task has had this end. */
-size_t cf_witnesses_count(json_t *witnesses, const char *task);
 
 #endif

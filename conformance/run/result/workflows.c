@@ -246,17 +246,6 @@ json_t *cf_workflows_judge(json_t *result, const struct cf_suite *suite, json_t 
 	return entries;
 }
 
-json_t *cf_workflow_entry(json_t *result, const char *name)
-{
-	json_t *entry;
-	size_t i;
-
-	json_array_foreach (json_object_get(result, "workflows"), i, entry)
-		if (strcmp(cf_text(entry, "name"), name) == 0)
-			return entry;
-	return NULL;
-}
-
 int cf_workflows_parse(void *arg, const char *value, struct kt_err *err)
 {
 	json_t **required = arg;

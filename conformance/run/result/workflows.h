@@ -8,8 +8,6 @@
  * "reason", "cases", "failed"}. The suite says which core cases exist. Workflows named in `required`, an array, get
  * "required": true. */
 json_t *cf_workflows_judge(json_t *result, const struct cf_suite *suite, json_t *required);
-/* The entry of a workflow in a result, or NULL. */
-json_t *cf_workflow_entry(json_t *result, const char *name);
 
 /* Whether a row's failure breaks its workflow. A failure that only --strict reports does not. */
 bool cf_row_breaks_workflow(json_t *row);

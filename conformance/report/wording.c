@@ -1,0 +1,260 @@
+#include "conformance/report/wording.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#include "conformance/base/protocol.h"
+#include "conformance/base/vars.h"
+#include "conformance/run/result/witnesses.h"
+
+enum { TEXT_SIZE = 400, MAX_DIFFERENCE = 180 };
+
+/* ---- the summary ---- */
+
+static const char *broken_api(json_t *row)
+{
+	return *cf_text(row, CF_BROKEN_API) ? cf_text(row, CF_BROKEN_API) : cf_row_api(row);
+}
+
+/* If nothing else tells the request apart, its version does. */
+static const char *name_request(json_t *row, char name[TEXT_SIZE])
+{
+	json_t *step = cf_row_decisive_step(row);
+
+	if (*cf_text(step, "rawRequest"))
+		return cf_text(step, "rawRequest");
+	if (json_object_get(step, "response") || !json_object_get(step, "version") ||
+	    strcmp(cf_text(step, "api"), broken_api(row)) != 0)
+		return broken_api(row);
+	snprintf(name, TEXT_SIZE, "%s v%lld", cf_text(step, "api"), cf_integer(step, "version", 0));
+	return name;
+}
+
+/* For a request without a response, appends the errors that the broker could have returned instead. */
+static void add_expected_errors(json_t *step, char text[TEXT_SIZE])
+{
+	const char *joint = "; it must return ";
+	json_t *alternative;
+	size_t i;
+
+	json_array_foreach (json_object_get(step, "got") ? NULL : json_object_get(step, "expected"), i, alternative) {
+		const char *error = cf_text(alternative, "error");
+
+		if (!*error || *cf_text(alternative, "grade") || json_object_get(step, "unreadable"))
+			continue;
+		snprintf(text + strlen(text), TEXT_SIZE - strlen(text), "%s%s", joint,
+			 strcmp(error, "NONE") == 0 ? "success" : error);
+		joint = " or ";
+	}
+}
+
+json_t *cf_row_summary(json_t *row)
+{
+	json_t *step = cf_row_decisive_step(row);
+	const char *api = broken_api(row), *difference = cf_text(step, "reason");
+	char text[TEXT_SIZE], name[TEXT_SIZE];
+
+	if (cf_at(row, "finding.summary"))
+		return json_string(json_string_value(cf_at(row, "finding.summary")));
+	if (cf_row_defect(row) != row)
+		return json_string(cf_text(row, "ownDefect"));
+	if (cf_row_verdict(row) != CF_FAIL && (cf_row_verdict(row) == CF_XPASS || !*difference))
+		return json_sprintf("%s: %s", cf_text(row, "verdict"), cf_text(row, "reason"));
+	if (cf_row_is_crash(row) || !*api)
+		return json_string(cf_text(row, "reason"));
+	if (!*difference)
+		difference = cf_text(row, "reason");
+	/* A client's own error is all that its failure tells, so it is not cut short. */
+	if (cf_row_client_report(row) && strcmp(api, "client") == 0)
+		return json_string(difference);
+	snprintf(text, sizeof text, "%.100s: %.*s%s", name_request(row, name), MAX_DIFFERENCE, difference,
+		 strlen(difference) > MAX_DIFFERENCE ? "..." : "");
+	add_expected_errors(step, text);
+	return cf_clean_json(text);
+}
+
+/* Returns the end of the quoted text, or of the bracketed index or value, that begins at text. */
+static const char *skip_enclosed(const char *text)
+{
+	bool quoted = false;
+	int depth = 0;
+
+	do {
+		if (*text == '\\' && text[1])
+			text++;
+		else if (*text == '"')
+			quoted = !quoted;
+		else if (!quoted)
+			depth += (*text == '[' || *text == '{') - (*text == ']' || *text == '}');
+		text++;
+	} while (*text && (quoted || depth > 0));
+	return text;
+}
+
+void cf_cause_generalize(const char *text, char *key, size_t size)
+{
+	size_t used = strlen(key);
+
+	while (*text && used + 1 < size) {
+		size_t word = strcspn(text, " \"[{,:");
+
+		if (strchr("\"[{", *text)) {
+			key[used++] = '#';
+			text = skip_enclosed(text);
+		} else if (strcspn(text, "0123456789") < word) {
+			key[used++] = '#';
+			text += word;
+		} else {
+			key[used++] = isascii((unsigned char)*text) ? *text : '#';
+			text++;
+		}
+	}
+	key[used] = '\0';
+}
+
+void cf_row_generalize(const struct cf_row *row, char *key, size_t size)
+{
+	json_t *summary = cf_row_summary(row->json);
+
+	cf_cause_generalize(summary ? json_string_value(summary) : "", key, size);
+	json_decref(summary);
+}
+
+/* ---- the consequence ---- */
+
+/* These verbs send no request, so the phrases for a wrong response do not describe their failures. */
+static const char *symptom_of_verb(json_t *row)
+{
+	json_t *step = cf_row_decisive_step(row), *got = json_object_get(step, "got");
+
+	if (cf_row_kind(row) != CF_KIND_WRONG_VALUE)
+		return NULL;
+	if (strcmp(cf_text(step, "verb"), "restart") == 0 && strcmp(cf_text(row, "field"), "shutdown") == 0)
+		return "the broker crashes or hangs at shutdown with the case's plugin";
+	if (strcmp(cf_text(step, "verb"), "restart") == 0)
+		return *cf_text(got, "failure") ? "the broker does not restart with the case's plugin or config"
+						: "the broker starts with a config that must keep it from starting";
+	if (strcmp(cf_text(step, "verb"), "observed") != 0)
+		return NULL;
+	if (cf_integer(got, "n", 0) == 0)
+		return "the observer is not called";
+	return strcmp(cf_text(row, "field"), "n") == 0 ? "the observer is called too often or too rarely"
+						       : "the observer gets wrong data, or its calls in a wrong order";
+}
+
+json_t *cf_row_consequence(json_t *failed)
+{
+	json_t *row = cf_row_defect(failed);
+	const char *api = row == failed ? cf_row_api(row) : cf_text(row, "api");
+	const char *const placeholders[][2] = {
+		{"{api}", kw_api_key(api) >= 0 ? api : "the request"},
+		{"{error}", cf_integer(row, "errorCode", 0) || cf_row_kind(row) != CF_KIND_REJECTED
+				    ? kw_error_name((int)cf_integer(row, "errorCode", 0))
+				    : "an error"},
+		{"{field}", *cf_text(row, "field") ? cf_text(row, "field") : "its result"},
+	};
+	char text[TEXT_SIZE] = "";
+
+	if (symptom_of_verb(row))
+		return json_string(symptom_of_verb(row));
+	if (*cf_text(row, "symptom"))
+		return cf_clean_json(cf_text(row, "symptom"));
+	for (const char *at = cf_kinds[cf_row_kind(row)].consequence; *at;) {
+		size_t length = strcspn(at + 1, "{") + 1, used = strlen(text);
+		const char *value = NULL;
+
+		for (size_t i = 0; i < sizeof placeholders / sizeof *placeholders; i++)
+			if (strncmp(at, placeholders[i][0], strlen(placeholders[i][0])) == 0) {
+				value = placeholders[i][1];
+				length = strlen(placeholders[i][0]);
+			}
+		snprintf(text + used, sizeof text - used, "%.*s", (int)(value ? strlen(value) : length),
+			 value ? value : at);
+		at += length;
+	}
+	return cf_clean_json(text);
+}
+
+json_t *cf_impact_json(const struct cf_impact *impact)
+{
+	return json_pack("{s:s, s:o, s:o, s:o, s:o*, s:o*}", "grade", cf_rating_words[impact->rating], "consequence",
+			 cf_row_consequence(impact->row->json), "when", cf_clean_json(impact->when), "clients",
+			 cf_names_json(&impact->clients), "unusedVersion",
+			 impact->is_unused_version ? json_true() : NULL, "whenVaries",
+			 impact->when_varies ? json_true() : NULL);
+}
+
+/* These two open a connection with a newer ApiVersions than their earlier releases. */
+static const char *locked_out_name(json_t *name)
+{
+	const char *text = json_is_string(name) ? json_string_value(name) : "";
+
+	if (strcmp(text, "Java") == 0)
+		return "Java 4.4";
+	return strcmp(text, "franz-go") == 0 ? "franz-go 1.22" : text;
+}
+
+const char *cf_clients_text(json_t *names, char text[CF_CLIENTS_SIZE])
+{
+	json_t *name;
+	size_t i, used = 0;
+
+	snprintf(text, CF_CLIENTS_SIZE, "clients");
+	json_array_foreach (names, i, name) {
+		const char *joint = i + 1 < json_array_size(names) ? ", " : " and ";
+
+		snprintf(text + used, CF_CLIENTS_SIZE - used, "%s%s", i ? joint : "", locked_out_name(name));
+		used = strlen(text);
+	}
+	return text;
+}
+
+/* A condition such as "with DeleteRecords" adds nothing to a consequence that names this API. */
+static const char *condition_of(json_t *impact)
+{
+	static const char with[] = "with ";
+	const char *when = cf_text(impact, "when");
+
+	if (strncmp(when, with, strlen(with)) == 0 && strstr(cf_text(impact, "consequence"), when + strlen(with)))
+		return "";
+	return when;
+}
+
+json_t *cf_impact_phrase(json_t *impact)
+{
+	json_t *names = json_object_get(impact, "clients"), *name;
+	const char *joint = cf_flag(impact, "whenVaries") ? ", for example " : ", ";
+	const char *when = condition_of(impact);
+	bool locks_out = cf_row_kind(impact) == CF_KIND_CANNOT_CONNECT;
+	char text[2 * TEXT_SIZE];
+	size_t i;
+
+	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *when ? joint : "", when);
+	json_array_foreach (names, i, name) {
+		size_t used = strlen(text);
+
+		snprintf(text + used, sizeof text - used, "%s%s%s", i ? ", " : " (",
+			 locks_out || !json_is_string(name) ? locked_out_name(name) : json_string_value(name),
+			 i + 1 == json_array_size(names) ? ")" : "");
+	}
+	return cf_clean_json(text);
+}
+
+json_t *cf_cause_verdict(json_t *cause)
+{
+	json_t *phrase = cf_impact_phrase(cause), *name, *verdict = NULL;
+	char names[TEXT_SIZE] = "";
+	size_t i;
+
+	json_array_foreach (json_object_get(cause, "workflows"), i, name) {
+		size_t used = strlen(names);
+
+		snprintf(names + used, sizeof names - used, "%s%s", i ? ", " : "", json_string_value(name));
+	}
+	if (*names && *cf_text(cause, "grade"))
+		verdict = json_sprintf("%s (%s): %s", cf_text(cause, "grade"), names, json_string_value(phrase));
+	else if (*names)
+		verdict = json_sprintf("breaks %s", names);
+	json_decref(phrase);
+	return verdict;
+}

@@ -1,0 +1,27 @@
+/* The sentences that describe a failure, made from its evidence. The functions return new values. */
+#ifndef KASSAY_CONFORMANCE_REPORT_WORDING_H
+#define KASSAY_CONFORMANCE_REPORT_WORDING_H
+
+#include "conformance/report/impact.h"
+
+/* The API, or else the verb, and the difference. */
+json_t *cf_row_summary(json_t *row);
+/* What an application sees. */
+json_t *cf_row_consequence(json_t *row);
+/* The members that a cause has from its impact. */
+json_t *cf_impact_json(const struct cf_impact *impact);
+/* Those members as "CONSEQUENCE, WHEN (CLIENTS)". */
+json_t *cf_impact_phrase(json_t *impact);
+/* A line with the workflows, the grade and the consequence; NULL if the cause breaks no workflow. */
+json_t *cf_cause_verdict(json_t *cause);
+
+enum { CF_CLIENTS_SIZE = 200 };
+/* Writes the clients that cannot connect as "A, B and C". Returns text. */
+const char *cf_clients_text(json_t *names, char text[CF_CLIENTS_SIZE]);
+
+/* Appends text to key, and masks what varies within one cause: words with digits, quoted texts, and brackets. */
+void cf_cause_generalize(const char *text, char *key, size_t size);
+/* The same for a row's summary. */
+void cf_row_generalize(const struct cf_row *row, char *key, size_t size);
+
+#endif
