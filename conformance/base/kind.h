@@ -103,6 +103,7 @@ struct cf_kind_info {
 	const char *workflow; /* that is to blame in any case; "" for none; NULL if that depends on the case */
 	const char *field;    /* of the response that is wrong, if it is always the same */
 	bool about_request;   /* it describes a request, and not only what an application sees */
+	bool is_rebalance;    /* the protocol of the group is to blame */
 	bool spans_apis;      /* its failures have one cause, whichever APIs show them */
 };
 

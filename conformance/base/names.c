@@ -16,6 +16,16 @@ void cf_names_add(struct cf_names *names, const char *name)
 		names->v[names->n++] = name;
 }
 
+void cf_names_remove(struct cf_names *names, const char *name)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < names->n; i++)
+		if (strcmp(names->v[i], name) != 0)
+			names->v[kept++] = names->v[i];
+	names->n = kept;
+}
+
 struct cf_names cf_names_read(json_t *array)
 {
 	struct cf_names names = {0};

@@ -15,6 +15,7 @@ struct cf_names {
 bool cf_names_have(const struct cf_names *names, const char *name);
 /* A full list stays as it is. */
 void cf_names_add(struct cf_names *names, const char *name);
+void cf_names_remove(struct cf_names *names, const char *name);
 struct cf_names cf_names_read(json_t *array);
 /* Returns a new array. */
 json_t *cf_names_json(const struct cf_names *names);

@@ -61,6 +61,15 @@ const struct cf_workflow *cf_workflow_find(const char *name)
 	return NULL;
 }
 
+const struct cf_workflow *cf_workflow_owner(const char *api)
+{
+	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++)
+		for (const char *const *owned = workflow->owns; *owned; owned++)
+			if (strcmp(*owned, api) == 0)
+				return workflow;
+	return strcmp(api, "Metadata") == 0 || strcmp(api, "FindCoordinator") == 0 ? cf_workflow_find("routing") : NULL;
+}
+
 bool cf_workflow_sends(const struct cf_workflow *workflow, const char *api)
 {
 	/* A broker offers the groups without this API, but a member asks it where to begin. */

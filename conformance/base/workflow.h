@@ -21,6 +21,8 @@ extern const struct cf_workflow cf_workflows[];
 
 /* Returns NULL for an unknown name. */
 const struct cf_workflow *cf_workflow_find(const char *name);
+/* The one that is to blame for the bugs of an API, or NULL. */
+const struct cf_workflow *cf_workflow_owner(const char *api);
 /* Whether clients send this API in a workflow's ordinary task. */
 bool cf_workflow_sends(const struct cf_workflow *workflow, const char *api);
 /* Whether applications of a workflow need the one named `base` too, directly or not. */

@@ -19,7 +19,7 @@
 #include "conformance/report/report.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/session/run.h"
-#include "conformance/run/runner/runner.h"
+#include "conformance/run/runner/rows.h"
 #include "conformance/cli/setup.h"
 #include "lib/logdir/partition.h"
 #include "lib/text/table.h"
@@ -199,6 +199,8 @@ static void print_case(const struct cf_setup *setup, json_t *row, int counts[CF_
 	if (json_object_get(row, "idsReplaced"))
 		puts("the case's made-up ids were replaced, because they may belong to another client");
 	cf_replay_print_steps(row);
+	json_array_foreach(violations, i, row)
+		cf_row_conclude(row, &setup->profile);
 	json_array_extend(rows, violations);
 	json_array_foreach(rows, i, row) {
 		cf_text_row(stdout, row, false);

@@ -139,7 +139,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, a glob that matches no case, or a run that would "
 				  "change others' data",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
-		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, none of the selected cases could be run, or the run "
+		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, the basic check or all selected cases could not be "
+				       "run, a selected workflow lacks an ACL, or the run "
 				       "was interrupted or reached its time limit",
 	},
 };
@@ -251,16 +252,16 @@ static void run_cases(struct cf_session *session)
 	session->lost = !interrupted && !cf_all_have_run(&session->items);
 	cf_runner_sweep(&runner, rows);
 	cf_controls_run(&runner, rows);
+	if (runner.is_exhausted)
+		json_object_set_new(session->result, CF_RUN_ABORTED, json_true());
 	cf_session_complete(session, rows,
 			    cf_run_note(&runner, rows, session->setup_crash ? session->setup_note : NULL, interrupted),
 			    interrupted || session->lost);
-	if (runner.is_exhausted)
-		json_object_set_new(session->result, "exit", json_integer(KT_EXIT_ENGINE));
 	json_decref(rows);
 }
 
 /* No case can run, but the broker's author needs the bytes. */
-static void report_unreadable_handshake(struct cf_session *session, int status)
+static void report_unreadable_handshake(struct cf_session *session)
 {
 	const struct cf_target *target = &session->setup.target;
 
@@ -269,11 +270,11 @@ static void report_unreadable_handshake(struct cf_session *session, int status)
 		return;
 	json_t *rows = json_array();
 
+	json_object_set_new(session->result, CF_RUN_ABORTED, json_true());
 	cf_session_complete(session, rows,
 			    json_string("Nothing can be tested: a response that every client needs cannot be decoded."),
 			    true);
 	json_decref(rows);
-	json_object_set_new(session->result, "exit", json_integer(status));
 	cf_session_tell(session);
 }
 
@@ -312,7 +313,7 @@ static int reach_target(struct cf_session *session)
 		if (given.out)
 			cf_evidence_write(given.out, session->setup_crash, NULL, NULL, NULL, &session->err);
 	} else if (status == KT_EXIT_ENGINE && !given.dry_run) {
-		report_unreadable_handshake(session, status);
+		report_unreadable_handshake(session);
 	}
 	return status;
 }

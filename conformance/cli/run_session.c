@@ -112,13 +112,24 @@ static void add_set_up_rows(struct cf_session *session, json_t *rows)
 	json_decref(setup_rows);
 }
 
+static json_t *gap_rows(const struct cf_session *session, json_t *rows)
+{
+	json_t *gaps = cf_gap_rows(rows, cf_at(session->result, "target.apis"));
+
+	for (size_t i = json_array_size(gaps); i-- > 0;)
+		if (cf_is_skipped(cf_text(json_array_get(gaps, i), "id"), &session->setup.profile,
+				  &session->given->skip))
+			json_array_remove(gaps, i);
+	return gaps;
+}
+
 static void judge(struct cf_session *session, json_t *result, json_t *rows)
 {
 	json_object_set_new(result, "ms", json_integer(kc_now_ms() - session->start));
 	json_object_set(result, "cases", rows);
 	cf_rules_summarize(&session->rules, result);
 	json_object_set_new(result, "workflows",
-			    cf_workflows_judge(result, &session->setup.suite, session->given->required));
+			    cf_workflows_cover(result, &session->setup.suite, session->given->required));
 	if (session->given->baseline)
 		json_object_set_new(result, "baseline", cf_marks_summary(rows, session->given->baseline));
 	cf_result_finish(result, &session->setup.suite.reg);
@@ -142,7 +153,7 @@ void cf_session_complete(struct cf_session *session, json_t *rows, json_t *note,
 	json_array_insert(rows, 0, session->setup_crash);
 	add_set_up_rows(session, rows);
 	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given->skip), true);
-	add_rows_take(session, rows, cf_gap_rows(rows, cf_at(session->result, "target.apis")), true);
+	add_rows_take(session, rows, gap_rows(session, rows), true);
 	add_rows_take(session, rows,
 		      cf_baseline_missing(&session->baseline, &session->setup.suite, &session->selection), true);
 	if (session->setup.target.metadata)
@@ -191,7 +202,7 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 		     true);
 	add_rows_take(session, copies, cf_invariant_rows(copies, &session->setup.profile, &session->given->skip),
 		      false);
-	add_rows_take(session, copies, cf_gap_rows(copies, cf_at(result, "target.apis")), false);
+	add_rows_take(session, copies, gap_rows(session, copies), false);
 	judge(session, result, copies);
 	write_files(session->given, result, &(struct kt_err){0});
 	json_decref(copies);

@@ -34,7 +34,8 @@ static void write_grade(const struct cf_judgement *grade)
 
 	for (size_t i = 0; i < sizeof optional / sizeof *optional; i++)
 		json_object_del(entry, optional[i]);
-	json_object_update_new(entry, json_pack("{s:s?}", "grade", cf_rating_words[grade->rating]));
+	json_object_update_new(entry, json_pack("{s:s, s:s, s:s?}", "status", grade->status, "reason", grade->reason,
+						"grade", cf_rating_words[grade->rating]));
 	cf_tally_write(entry, &grade->tally);
 	if (worst) {
 		set_problem(entry, phrase_of(worst), worst);
@@ -166,6 +167,21 @@ static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *
 
 /* ---- the whole ---- */
 
+/* Each row and each workflow counts as a verdict. */
+static int exit_code(const struct cf_result *result, const struct cf_grades *grades)
+{
+	int outcomes[CF_NVERDICTS + 1] = {0};
+
+	if (cf_flag(result->json, CF_RUN_ABORTED))
+		return KT_EXIT_ENGINE;
+	for (size_t i = 0; i < result->nrows; i++)
+		outcomes[result->rows[i].outcome]++;
+	for (size_t i = 0; i < grades->n; i++)
+		outcomes[grades->v[i].outcome]++;
+	outcomes[CF_INCONCLUSIVE] += cf_result_incomplete(result->json) != NULL;
+	return cf_exit_code(outcomes);
+}
+
 json_t *cf_assess(json_t *json)
 {
 	struct cf_result result = cf_result_read(json);
@@ -186,7 +202,8 @@ json_t *cf_assess(json_t *json)
 	json_object_set_new(json, "causes", failed);
 	json_object_set_new(json, "unjudged", unjudged);
 	json_object_set_new(json, "subjects", cf_subjects_judge(&result, &failures));
-	json_object_set_new(json, "headline", cf_headline(json));
+	json_object_set_new(json, "exit", json_integer(exit_code(&result, &grades)));
+	json_object_set_new(json, "headline", cf_headline(json, &grades));
 	cf_store_fini(&result.store);
 	return json;
 }

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-/* Gives a result, which may be NULL, its "causes", "unjudged", "subjects" and "headline", and the grades of its
+/* Gives a result, which may be NULL, its "causes", "unjudged", "subjects", "exit" and "headline", and judges its
  * "workflows"; docs/reference/result-files.md describes them. Returns the result. */
 json_t *cf_assess(json_t *result);
 

@@ -63,6 +63,13 @@ static void blame(struct cf_failure *failure, const struct cf_workflow *workflow
 		failure->blamed = workflow;
 }
 
+static bool is_group_protocol(const struct cf_workflow *workflow)
+{
+	return workflow &&
+	       (cf_has_text(workflow->owns, "JoinGroup") || cf_has_text(workflow->owns, "ConsumerGroupHeartbeat") ||
+		cf_has_text(workflow->owns, "ShareGroupHeartbeat"));
+}
+
 static struct cf_failure describe(const struct cf_row *row, struct cf_result *result)
 {
 	const struct cf_workflow *own = row->breaks_workflow ? row->workflow : NULL;
@@ -73,6 +80,9 @@ static struct cf_failure describe(const struct cf_row *row, struct cf_result *re
 		always = "config-admin"; /* no restart has lost it */
 	if (row->own.is_by_ledger && !cf_kind_is_wrong_data(row->own.kind))
 		always = "consume"; /* the log cannot be read back */
+	if (cf_kinds[row->own.kind].is_rebalance && !is_group_protocol(own) &&
+	    is_group_protocol(cf_workflow_owner(row->step_api)))
+		always = cf_workflow_owner(row->step_api)->name; /* the case only needed a group */
 	if (always || row->client.prepares)
 		blame(&failure, cf_workflow_find(always ? always : row->client.prepares));
 	describe_symptom(&failure);

@@ -1,4 +1,4 @@
-/* The judgement of each workflow. */
+/* One judgement for each workflow gives its grade, its status, and its part in the exit code. */
 #ifndef KASSAY_CONFORMANCE_GRADES_H
 #define KASSAY_CONFORMANCE_GRADES_H
 
@@ -15,10 +15,17 @@ void cf_tally_add(struct cf_tally *tally, const struct cf_row *row, bool has_fai
 struct cf_judgement {
 	const struct cf_coverage *coverage;
 	struct cf_tally tally;
-	enum cf_rating rating;		   /* for the clients that can connect */
-	const struct cf_failure *worst;	   /* that lowers it, or NULL */
+	const struct cf_failure *worst;	  /* that lowers its grade, or NULL */
+	const struct cf_failure *breaker; /* the same, apart from Kafka's known bugs and options that are not offered */
 	const struct cf_failure *obstacle; /* the fault of another workflow that has stopped its cases, or NULL */
-	bool is_locked_out;		   /* connecting is part of every workflow */
+	const struct cf_row *stopped_core; /* a core case among those, or NULL */
+	bool is_locked_out;		   /* a mainstream client cannot connect */
+	bool lacks_acl;			   /* for a selected core case, and no baseline has accepted that */
+
+	/* The first rule that applies gives these. */
+	enum cf_rating rating; /* for the clients that can connect */
+	const char *status, *reason;
+	enum cf_verdict outcome; /* how it counts for the exit code */
 };
 
 struct cf_grades {

@@ -108,6 +108,37 @@ static void add_worst_cause(struct headline *headline, json_t *result)
 	add(headline, "%.*s", LONGEST_CAUSE, cf_text(cause, "consequence"));
 }
 
+/* Names what keeps a broken workflow from failing the run. Each kind of excuse has one clause. */
+static void add_excuses(struct headline *headline, const struct cf_grades *grades)
+{
+	struct cf_names named = {0};
+
+	for (const struct cf_judgement *grade = grades->v; grade < grades->v + grades->n; grade++) {
+		if (grade->rating > CF_UNSAFE && !grade->is_locked_out)
+			continue;
+		const struct cf_row *row = (grade->is_locked_out ? grades->lockout : grade->worst)->row;
+		const char *excuse = row->is_kafka_bug		? "a known bug of Kafka"
+				     : row->verdict == CF_XFAIL ? "expected by the profile"
+								: "known to the baseline";
+
+		if (!cf_names_have(&named, excuse))
+			add(headline, "%s %s (%s: %.60s)", grade->coverage->workflow->name,
+			    grade->rating == CF_UNSAFE && !grade->is_locked_out ? "is unsafe" : "fails", excuse,
+			    row->id);
+		cf_names_add(&named, excuse);
+	}
+}
+
+static void add_missing_acls(struct headline *headline, const struct cf_grades *grades)
+{
+	size_t count = 0;
+
+	for (const struct cf_judgement *grade = grades->v; grade < grades->v + grades->n; grade++)
+		count += grade->outcome == CF_INCONCLUSIVE;
+	add_count(headline, count, "workflow is untested for lack of an ACL",
+		  "workflows are untested for lack of ACLs");
+}
+
 static void add_verdicts(struct headline *headline, json_t *result)
 {
 	int counts[CF_NVERDICTS];
@@ -135,14 +166,12 @@ static void add_verdicts(struct headline *headline, json_t *result)
 		append_count(headline, (size_t)counts[CF_PASS_LENIENT], "only leniently", "only leniently");
 	}
 	add_count(headline, (size_t)counts[CF_XFAIL], "expected failure", "expected failures");
-	if (counts[CF_FAIL] == 0 && find_member(result, "lacks"))
-		add(headline, "lacks API versions that clients need");
 }
 
 static void add_workflows(struct headline *headline, json_t *result)
 {
 	json_t *shown = cf_shown_workflows(result);
-	size_t graded = count_workflows(shown, CF_BROKEN), partly = count_workflows(shown, CF_PARTLY_TESTED);
+	size_t graded = 0, partly = count_workflows(shown, CF_PARTLY_TESTED);
 	const char *clients = find_member(result, "lockedOut") ? "with other clients " : "";
 
 	for (size_t i = 0; i < json_array_size(shown); i++) /* for the clients that can connect */
@@ -226,7 +255,7 @@ static void add_repeats(struct headline *headline, json_t *result)
 	add_count(headline, count, "case passed only when repeated", "cases passed only when repeated");
 }
 
-json_t *cf_headline(json_t *result)
+json_t *cf_headline(json_t *result, const struct cf_grades *grades)
 {
 	json_int_t code = cf_integer(result, "exit", 0);
 	json_t *subjects = cf_shown_subjects(result);
@@ -249,6 +278,9 @@ json_t *cf_headline(json_t *result)
 	if (cf_is_about_proposals(result))
 		add_proposals(&headline, subjects);
 	add_gates(&headline, result);
+	add_missing_acls(&headline, grades);
+	if (code == KT_EXIT_OK)
+		add_excuses(&headline, grades);
 	add_verdicts(&headline, result);
 	add_repeats(&headline, result);
 	add_denials(&headline, result);

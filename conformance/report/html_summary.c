@@ -64,8 +64,6 @@ static void put_cell(FILE *out, const struct column *column, json_t *entry)
 	struct cf_line line = cf_line_of(entry);
 	char names[CF_CLIENTS_SIZE];
 
-	if (!json_object_get(entry, "grade") && !example)
-		example = json_array_get(json_object_get(entry, "failed"), 0);
 	if (!entry) {
 		fputs("<td class=\"none\">not in this result</td>", out);
 		return;

@@ -1,9 +1,11 @@
 #include "conformance/report/impact.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/base/clients.h"
 #include "conformance/base/protocol.h"
+#include "conformance/suite/invariant.h"
 
 /* ---- the clients ---- */
 
@@ -14,26 +16,32 @@ struct request {
 
 /* How the clients stand to the version of a request. */
 struct usage {
-	struct cf_names choosers;
+	struct cf_names senders;
 	bool is_newest;
 	bool is_obsolete; /* every client chooses a newer one */
 };
+
+static int choice_of(enum cf_known_client client, const char *api, const struct cf_result *result)
+{
+	return cf_client_version(client, kw_api_key(api), result->transaction_level);
+}
 
 static struct usage usage_of(struct request request, const struct cf_result *result)
 {
 	int key = kw_api_key(request.api), offered = cf_version_of(result->offered, request.api);
 	struct usage usage = {.is_newest = true};
 
-	if (request.version < 0 || cf_client_version(CF_CLIENT_JAVA, key, 0) < 0)
+	if (request.version < 0 || choice_of(CF_CLIENT_JAVA, request.api, result) < 0)
 		return usage;
 	if (offered > kw_request(key)->versions.max)
 		offered = kw_request(key)->versions.max;
-	usage.is_newest = request.version >= offered || request.version >= cf_client_version(CF_CLIENT_JAVA, key, 0);
+	usage.is_newest =
+		request.version >= offered || request.version >= choice_of(CF_CLIENT_JAVA, request.api, result);
 	usage.is_obsolete = !usage.is_newest;
 	for (unsigned k = 0; k < CF_KNOWN_CLIENTS; k++) {
-		if (request.version == cf_client_version(k, key, 0))
-			cf_names_add(&usage.choosers, cf_client_names[k]);
-		usage.is_obsolete &= request.version < cf_client_version(k, key, 0);
+		if (request.version == MIN(offered, choice_of(k, request.api, result)))
+			cf_names_add(&usage.senders, cf_client_names[k]);
+		usage.is_obsolete &= request.version < choice_of(k, request.api, result);
 	}
 	return usage;
 }
@@ -48,20 +56,27 @@ static struct request find_unused_version(const struct cf_row *row, const struct
 	/* The ledger's finding depends only on the versions of Produce and of its own Fetch. */
 	if (row->own.is_by_ledger && strcmp(swept.api, "Produce") != 0)
 		usage.is_newest = true;
-	if (!usage.is_newest && usage.choosers.n == 0)
+	if (!usage.is_newest && usage.senders.n == 0)
 		return swept;
 	return usage_of(sent, result).is_obsolete ? sent : (struct request){0};
 }
 
 /* The clients that choose a version of a basic's API above the one that works; none if all do. */
-static struct cf_names clients_above(const struct cf_row *row)
+static struct cf_names clients_above(const struct cf_row *row, const struct cf_result *result)
 {
 	struct cf_names names = {0};
 
 	for (unsigned k = 0; k < CF_KNOWN_CLIENTS; k++)
-		if (cf_client_version(k, kw_api_key(row->broken_api), 0) > row->works_up_to)
+		if (choice_of(k, row->broken_api, result) > row->works_up_to)
 			cf_names_add(&names, cf_client_names[k]);
 	return names.n < CF_KNOWN_CLIENTS ? names : (struct cf_names){0};
+}
+
+/* A case stands for the versions around its own, but an invariant is checked in all, and names the one that breaks it.
+ */
+static bool has_one_version(const struct cf_row *row)
+{
+	return strcmp(row->family, CF_INVARIANTS) == 0 && row->own.kind == CF_KIND_FATAL_VALUE;
 }
 
 static struct cf_names clients_of(const struct cf_row *row, const struct cf_result *result)
@@ -73,7 +88,7 @@ static struct cf_names clients_of(const struct cf_row *row, const struct cf_resu
 	if (row->clients.n > 0)
 		return row->clients;
 	if (row->works_up_to >= 0)
-		return clients_above(row);
+		return clients_above(row, result);
 	if (row->client.name && kind->effect == CF_EFFECT_STOPS)
 		return (struct cf_names){1, {row->client.name}};
 	for (unsigned k = 0; kind->clients && k < CF_KNOWN_CLIENTS; k++)
@@ -82,7 +97,7 @@ static struct cf_names clients_of(const struct cf_row *row, const struct cf_resu
 	/* This verb tries every version by itself. */
 	if (strcmp(row->verb, "committed") == 0 && usage.is_newest)
 		usage = usage_of((struct request){row->step_api, row->step_version}, result);
-	return kind->clients || usage.is_newest ? names : usage.choosers;
+	return kind->clients || (usage.is_newest && !has_one_version(row)) ? names : usage.senders;
 }
 
 /* ---- the grade ----
@@ -107,28 +122,32 @@ static bool is_beside_task(const struct cf_witness *witness, const char *api, co
 	return *api && cf_version_of(witness->sent, api) < 0 && !cf_workflow_sends(workflow, api);
 }
 
-bool cf_is_refuted(const struct cf_row *row, const struct cf_result *result, const struct cf_workflow *workflow)
+/* Removes from `stopped` the clients whose witnesses refute the failure. Returns whether any witness does. */
+static bool spare(struct cf_names *stopped, const struct cf_row *row, const struct cf_coverage *coverage)
 {
-	const struct cf_coverage *coverage = cf_coverage_of(result, workflow);
-	struct cf_names stopped = {0}, spared = {0};
+	bool is_refuted = false;
 
-	if (row->clients.n > 0 || cf_kinds[row->own.kind].clients)
-		stopped = clients_of(row, result);
 	for (size_t i = 0; coverage && i < coverage->nwitnesses; i++) {
 		const struct cf_witness *witness = &coverage->witnesses[i];
-		bool is_beside = is_beside_task(witness, row->step_api, workflow);
+		bool is_beside = is_beside_task(witness, row->step_api, coverage->workflow);
 
 		if (!witness->is_done || !(is_beside || has_sent(witness, row)))
 			continue;
 		/* That holds for other clients too, unless the case knows which of them need the API. */
 		if (is_beside && row->clients.n == 0)
-			return true;
-		cf_names_add(&spared, witness->client);
+			stopped->n = 0;
+		cf_names_remove(stopped, witness->client);
+		is_refuted = true;
 	}
-	for (size_t i = 0; i < stopped.n; i++)
-		if (!cf_names_have(&spared, stopped.v[i]))
-			return false;
-	return spared.n > 0;
+	return is_refuted;
+}
+
+bool cf_is_refuted(const struct cf_row *row, const struct cf_result *result, const struct cf_workflow *workflow)
+{
+	bool names_clients = row->clients.n > 0 || cf_kinds[row->own.kind].clients || has_one_version(row);
+	struct cf_names stopped = names_clients ? clients_of(row, result) : (struct cf_names){0};
+
+	return spare(&stopped, row, cf_coverage_of(result, workflow)) && stopped.n == 0;
 }
 
 /* For a failure without a condition. A case that names the clients which it stops counts as a core case, and so do the
@@ -192,5 +211,7 @@ struct cf_impact cf_row_impact(const struct cf_row *row, struct cf_result *resul
 	impact.is_unused_version = unused.api != NULL;
 	if (!unused.api)
 		impact.clients = clients_of(row, result);
+	if (impact.rating == CF_FAILS && has_one_version(row))
+		spare(&impact.clients, row, cf_coverage_of(result, row->workflow));
 	return impact;
 }

@@ -34,15 +34,12 @@ struct cf_line cf_line_of(json_t *entry)
 {
 	const char *status = cf_text(entry, "status"), *problem = cf_text(entry, "problem");
 	struct cf_line line = {.word = cf_text(entry, "grade"), .remark = cf_text(entry, "reason")};
-	bool is_broken = strcmp(status, CF_BROKEN) == 0;
 	json_int_t inconclusive = cf_integer(entry, "inconclusive", 0);
 
 	if (!*line.word)
 		line.word = json_object_get(entry, "grade") ? CF_UNTESTED : status;
 	if (*problem && strcmp(status, CF_NOT_OFFERED) != 0)
 		line.remark = problem;
-	else if (is_broken && json_object_get(entry, "grade") && !cf_workflow_unmet(entry))
-		line.remark = "";
 	if (!*line.remark && strcmp(line.word, CF_WORKS) == 0 && json_object_get(entry, "witnesses") &&
 	    json_array_size(json_object_get(entry, "witnesses")) == 0)
 		line.remark = "by its core cases; no real client ran";
@@ -59,8 +56,8 @@ struct cf_line cf_line_of(json_t *entry)
 	if (line.denied)
 		snprintf(line.counts + strlen(line.counts), sizeof line.counts - strlen(line.counts), "%s%lld denied",
 			 *line.counts ? ", " : "", line.denied);
-	line.is_bad = cf_rating_find(line.word) <= CF_UNSAFE || strcmp(line.word, CF_BROKEN) == 0 ||
-		      strcmp(line.word, "fail") == 0 || cf_workflow_unmet(entry);
+	line.is_bad =
+		cf_rating_find(line.word) <= CF_UNSAFE || strcmp(line.word, "fail") == 0 || cf_workflow_unmet(entry);
 	return line;
 }
 

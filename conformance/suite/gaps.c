@@ -74,7 +74,8 @@ static const struct feature {
 struct listing {
 	json_t *apis;
 	const struct cf_workflow *workflow;
-	json_t *rows; /* of its gaps, by API */
+	const char *found_in; /* a case of it that has a verdict */
+	json_t *rows;	      /* of its gaps, by API */
 };
 
 static json_int_t version_at(json_t *apis, const char *api, size_t end)
@@ -96,6 +97,7 @@ static void add_take(struct listing *listing, const char *api, enum cf_rating ra
 				"clients", clients, "alternative", "", "ms", 0, "steps", "verb", "versions", "api", api,
 				"reason", symptom);
 
+	json_object_set_new(row, "foundIn", json_string(listing->found_in));
 	json_object_update_missing_new(listing->rows, json_pack("{s:o}", api, row));
 }
 
@@ -139,19 +141,20 @@ static void find_gaps(struct listing *listing)
 	}
 }
 
-static bool is_tested(const struct cf_workflow *workflow, json_t *rows, json_t *apis)
+/* Returns NULL if the workflow is not offered, or has none. */
+static const char *judged_case(const struct cf_workflow *workflow, json_t *rows, json_t *apis)
 {
 	json_t *row;
 	size_t i;
 
 	for (const char *const *api = workflow->apis; *api; api++)
 		if (version_at(apis, *api, 1) < 0)
-			return false;
+			return NULL;
 	json_array_foreach (rows, i, row)
-		if (strcmp(cf_text(row, "workflow"), workflow->name) == 0 &&
+		if (strcmp(cf_text(row, "workflow"), workflow->name) == 0 && !json_object_get(row, "foundIn") &&
 		    cf_verdict_judged(cf_verdict_find(cf_text(row, "verdict"))))
-			return true;
-	return false;
+			return cf_text(row, "id");
+	return NULL;
 }
 
 json_t *cf_gap_rows(json_t *rows, json_t *apis)
@@ -160,9 +163,9 @@ json_t *cf_gap_rows(json_t *rows, json_t *apis)
 	const char *api;
 
 	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++) {
-		struct listing listing = {apis, workflow, json_object()};
+		struct listing listing = {apis, workflow, judged_case(workflow, rows, apis), json_object()};
 
-		if (is_tested(workflow, rows, apis))
+		if (listing.found_in)
 			find_gaps(&listing);
 		json_object_foreach (listing.rows, api, row)
 			json_array_append(gaps, row);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/suite/gaps.h"
 #include "conformance/suite/invariant.h"
 #include "lib/client/effects.h"
 #include "lib/client/response.h"
@@ -24,29 +25,39 @@ bool cf_globs_fit(const struct kt_list *globs, const struct cf_instance *instanc
 	return false;
 }
 
-static bool fits_set_up(const char *glob, const char *api)
+static bool fits_id(const char *glob, const char *prefix, const char *joint, const char *api)
 {
-	char readable[ID_MAX], validate_only[ID_MAX], accepted[ID_MAX], rejected[ID_MAX];
+	char id[ID_MAX];
 
-	snprintf(readable, sizeof readable, CF_READABLE_ID, api);
-	snprintf(validate_only, sizeof validate_only, CF_VALIDATE_ONLY_ID, api);
-	snprintf(accepted, sizeof accepted, CF_ACCEPTED_ID "%s", api);
-	snprintf(rejected, sizeof rejected, CF_REJECTED_ID "%s", api);
-	if (kc_has_effects(kw_api_key(api)) && (fnmatch(glob, accepted, 0) == 0 || fnmatch(glob, rejected, 0) == 0))
-		return true;
-	return fnmatch(glob, readable, 0) == 0 || fnmatch(glob, validate_only, 0) == 0;
+	snprintf(id, sizeof id, "%s%s%s", prefix, joint, api);
+	return fnmatch(glob, id, 0) == 0;
+}
+
+/* The rows that are no cases, but may report a fault of an API. */
+static bool fits_api_row(const char *glob, const char *api)
+{
+	bool fits = fits_id(glob, CF_READABLE_ID, "", api) || fits_id(glob, CF_VALIDATE_ONLY_ID, "", api) ||
+		    (kc_has_effects(kw_api_key(api)) &&
+		     (fits_id(glob, CF_ACCEPTED_ID, "", api) || fits_id(glob, CF_REJECTED_ID, "", api)));
+	char prefix[ID_MAX / 2];
+
+	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++)
+		fits |= fnmatch(glob, invariant->id, 0) == 0 ||
+			(invariant->api < 0 && fits_id(glob, invariant->id, "@", api));
+	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++) {
+		snprintf(prefix, sizeof prefix, CF_GAP_PREFIX "%s", workflow->name);
+		fits |= fits_id(glob, prefix, ".", api);
+	}
+	return fits;
 }
 
 static bool fits_any(const char *glob, const struct cf_suite *suite)
 {
-	for (int api = 0; api < KC_API_KEYS; api++)
-		if (kw_api_name(api) && fits_set_up(glob, kw_api_name(api)))
-			return true;
-	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++)
-		if (fnmatch(glob, invariant->id, 0) == 0)
-			return true;
 	for (size_t i = 0; i < suite->ninstances; i++)
 		if (cf_glob_fits(glob, &suite->instances[i]))
+			return true;
+	for (int api = 0; api < KC_API_KEYS; api++)
+		if (kw_api_name(api) && fits_api_row(glob, kw_api_name(api)))
 			return true;
 	return false;
 }

@@ -398,7 +398,7 @@ static void check_error_code(const struct cf_sent_request *request, json_t *part
 
 const struct cf_invariant cf_invariants[] = {
 	{"invariants.complete", "A response has results for exactly the requested items", ANY_API, "",
-	 .check = check_complete},
+	 .check = check_complete, .kind = CF_KIND_FATAL_VALUE},
 	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", .check = check_throttle},
 	{"invariants.produce", "A successful write has an offset and no record errors", KW_API_Produce,
 	 "responses.partitionResponses", .check = check_produce},

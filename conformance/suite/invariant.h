@@ -9,10 +9,10 @@
 #include "conformance/base/protocol.h"
 #include "conformance/suite/fetches.h"
 
-/* The id of the row for an API whose responses are malformed. */
-#define CF_READABLE_ID "setup.readable.%s"
+/* With the name of an API, the id of the row for one whose responses are malformed. */
+#define CF_READABLE_ID "setup.readable."
 /* The same for an API that ignores validateOnly. */
-#define CF_VALIDATE_ONLY_ID "setup.validate-only.%s"
+#define CF_VALIDATE_ONLY_ID "setup.validate-only."
 
 #define CF_INVARIANTS "invariants"
 /* With the name of an API, the ids of the rows for its effects (run/verdict/effects.h). */

@@ -10,6 +10,7 @@
 
 #include "conformance/base/member.h"
 #include "conformance/suite/gaps.h"
+#include "conformance/suite/invariant.h"
 
 #define COUNT(table) (sizeof(table) / sizeof *(table))
 #define K(name) CF_KIND_BIT(CF_KIND_##name)
@@ -45,6 +46,7 @@ static const struct former_kind {
 	{2, "groups.kip848.sticky", K(WRONG_VALUE), K(TOLERATED)},
 	{2, "*.idempoten*", K(WRONG_VALUE), K(RETRY_OFFSET)},
 	{2, "records.apart.*", K(WRONG_VALUE), K(INVALID_RECORDS)},
+	{2, "invariants.complete*", K(WRONG_VALUE), K(FATAL_VALUE)},
 	{2, "configs.*", K(WRONG_STATE), K(STATE_LOST) | K(WRONG_VALUE)},
 };
 
@@ -73,7 +75,7 @@ static const char *const former_wordings[][2] = {
 	{"ListOffsets: offset ", "ListOffsets: the lookup succeeded"},
 	{"Metadata: partition ", "Metadata: the partition indexes"},
 	{"is not a replica", "is not in its replica list"},
-	{"cases, first ", "cases, first "},
+	{"cases, first ", "cases, such as "},
 	{"crc says ", "the stored crc is "},
 	{"records.length", "records.bytes"},
 	{": 1 bytes", ": 1 byte"},
@@ -91,7 +93,7 @@ static const char *const former_demands[] = {"errorMessage: expected a text like
 					     "is reported, but without an error message", " bytes follow"};
 
 /* Cases that have been split into instances, ID@*. */
-static const char *const split_cases[] = {"*.rules.*"};
+static const char *const split_cases[] = {"invariants.complete", "invariants.throttle", "*.rules.*"};
 
 /* Rows that now report a fault of an API, which failed each case that met it. */
 static const struct new_row {
@@ -100,7 +102,7 @@ static const struct new_row {
 	const char *prefix; /* of the id, before the API */
 	enum cf_kind kind;
 } new_rows[] = {
-	{1, CF_KIND_UNREADABLE, "setup.readable.", CF_KIND_TRAILING_BYTES},
+	{1, CF_KIND_UNREADABLE, CF_READABLE_ID, CF_KIND_TRAILING_BYTES},
 };
 
 /* Results up to 0.3.0 have no kinds, but each cause has a harm. */
@@ -161,6 +163,18 @@ static void migrate_row(json_t *row, json_t *causes)
 		json_object_set(row, "resentAfter", json_object_get(row, "retriedAfter"));
 }
 
+/* The status also said how much of a workflow was tested, unless a case had failed. */
+static void add_coverage(json_t *workflow)
+{
+	const char *status = cf_text(workflow, "status");
+	bool is_offered = strcmp(status, "not-offered") != 0;
+
+	json_object_set_new(workflow, "coverage",
+			    json_pack("{s:b, s:b, s:s}", "offered", is_offered, "complete",
+				      is_offered && strcmp(status, "untested") != 0, "remark",
+				      strcmp(status, "broken") == 0 ? "" : cf_text(workflow, "reason")));
+}
+
 /* An entry of a short baseline had only a kind, if that. */
 static void add_difference(json_t *entry)
 {
@@ -207,6 +221,10 @@ void cf_migrate_file(json_t *file)
 		migrate_row(row, json_object_get(file, "causes"));
 	json_object_foreach (cases, id, row)
 		add_difference(row);
+	json_array_foreach (cases ? json_object_get(file, "workflows") : NULL, i, row)
+		add_coverage(row);
+	if (cases && cf_integer(file, "exit", 0) == KT_EXIT_ENGINE)
+		json_object_set_new(file, "aborted", json_true());
 	add_gaps(file, cases);
 	json_object_del(file, "readsEffects");
 }

@@ -156,7 +156,8 @@ static void check_nesting(const char *html)
 
 static void html(void **state)
 {
-	json_t *result = cf_assess(make_result()), *results = json_pack("[O, o]", result, cf_html_condense_take(cf_assess(make_result())));
+	json_t *result = cf_assess(make_result());
+	json_t *results = json_pack("[O, o]", result, cf_html_condense_take(cf_assess(make_result())));
 	char *text = NULL;
 	size_t n = 0;
 	FILE *f = open_memstream(&text, &n);

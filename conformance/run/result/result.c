@@ -277,7 +277,13 @@ const char *cf_result_incomplete(json_t *result)
 	}
 	if (judged && selected && !tested)
 		return "None of the selected cases could be tested.";
-	return judged ? NULL : "No case could be tested.";
+	if (!judged)
+		return "No case could be tested.";
+	row = json_array_get(json_object_get(result, "cases"), 0);
+	return strcmp(cf_text(row, "id"), CF_SANITY_CASE) == 0 && cf_row_verdict(row) == CF_UNSUPPORTED &&
+			       !json_object_get(result, "baseline")
+		       ? "The basic check (create a topic, produce, fetch) could not run."
+		       : NULL;
 }
 
 static json_t *families_json(const struct cf_register *reg)
@@ -307,20 +313,6 @@ bool cf_workflow_unmet(json_t *workflow)
 	return cf_flag(workflow, "required") && strcmp(cf_text(workflow, "status"), CF_WORKS) != 0;
 }
 
-static int exit_code(json_t *result)
-{
-	int outcomes[CF_NVERDICTS + 1] = {0}, code;
-	json_t *item;
-	size_t i;
-
-	json_array_foreach(json_object_get(result, "cases"), i, item)
-		outcomes[cf_row_outcome(item)]++;
-	json_array_foreach(json_object_get(result, "workflows"), i, item)
-		outcomes[CF_FAIL] += cf_workflow_unmet(item);
-	code = cf_exit_code(outcomes);
-	return code == KT_EXIT_OK && cf_result_incomplete(result) ? KT_EXIT_INCOMPLETE : code;
-}
-
 void cf_result_finish(json_t *result, const struct cf_register *reg)
 {
 	int counts[CF_NVERDICTS];
@@ -330,7 +322,6 @@ void cf_result_finish(json_t *result, const struct cf_register *reg)
 	for (int v = 0; v < CF_NVERDICTS; v++)
 		json_object_set_new(object, cf_verdict_word((enum cf_verdict)v), json_integer(counts[v]));
 	json_object_set_new(result, "counts", object);
-	json_object_set_new(result, "exit", json_integer(exit_code(result)));
 	json_object_set_new(result, "families", families_json(reg));
 	json_object_set_new(result, "requirements", requirements_json(reg));
 	json_object_set_new(result, "kassay", json_string(KASSAY_VERSION));

@@ -55,6 +55,9 @@
 /* Marks a view (row_view.h) of a difference that has not decided its row. */
 #define CF_FURTHER "further"
 
+/* Marks a result whose run could not go on for a reason that is no verdict, so that it exits with 3. */
+#define CF_RUN_ABORTED "aborted"
+
 /* Marks a row whose "leftBehind" no longer holds once the final sweep has succeeded. */
 #define CF_LEFT_ONLY_TOPICS "leftOnlyTopics"
 
@@ -120,7 +123,7 @@ bool cf_rows_show_degradation(json_t *rows);
 /* Why the result cannot count as a pass, whatever its verdicts are, as a sentence; NULL if the run is complete. */
 const char *cf_result_incomplete(json_t *result);
 
-/* Puts register and counts of all rows into a result, and the exit code. */
+/* Puts register and counts of all rows into a result. */
 void cf_result_finish(json_t *result, const struct cf_register *reg);
 void cf_result_count(json_t *result, int counts[CF_NVERDICTS]);
 

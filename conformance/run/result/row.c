@@ -108,8 +108,8 @@ static void read_steps(struct cf_store *store, struct cf_row *row)
 	row->step_version = (int)cf_integer(decisive, "version", -1);
 	row->evidence = read_flags(store, got);
 	row->check = read_check(row, got);
-	if (cf_flag(decisive, "javaCanRead") && row->clients.n > 1 && strcmp(row->clients.v[0], CF_JAVA) == 0)
-		memmove(row->clients.v, row->clients.v + 1, --row->clients.n * sizeof *row->clients.v);
+	if (cf_flag(decisive, "javaCanRead") && row->clients.n > 1)
+		cf_names_remove(&row->clients, CF_JAVA);
 	read_client(store, row, got);
 }
 
@@ -135,6 +135,7 @@ static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
 			       .alternative = cf_text(json, "alternative"),
 			       .workflow = cf_workflow_find(cf_text(json, "workflow")),
 			       .verdict = cf_row_verdict(json),
+			       .outcome = cf_row_outcome(json),
 			       .level = read_level(json),
 			       .harm = cf_row_harm(json),
 			       .own = cf_difference_read(json),
@@ -150,6 +151,8 @@ static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
 			       .breaks_workflow = cf_row_breaks_workflow(json),
 			       .is_further = cf_flag(json, CF_FURTHER),
 			       .is_denied = cf_flag(json, "denied"),
+			       .lacks_acl = cf_flag(json, "lacksAcl"),
+			       .is_kafka_bug = *cf_text(json, "knownBug"),
 			       .may_be_denied = cf_flag(json, "mayBeDenied"),
 			       .is_suspected = cf_flag(json, "suspected"),
 			       .goes_by_reason = !cf_row_kind(json) || json_object_get(json, "harm"),
@@ -189,12 +192,15 @@ struct cf_row *cf_row_read(struct cf_store *store, json_t *json)
 
 static struct cf_coverage read_coverage(struct cf_store *store, json_t *json)
 {
-	json_t *witnesses = json_object_get(json, "witnesses"), *witness;
+	json_t *extent = json_object_get(json, "coverage"), *witnesses = json_object_get(json, "witnesses"), *witness;
 	struct cf_coverage coverage = {.json = json,
 				       .workflow = cf_workflow_find(cf_text(json, "name")),
 				       .witnesses = CF_NEW(store, struct cf_witness, json_array_size(witnesses)),
 				       .nwitnesses = json_array_size(witnesses),
-				       .is_offered = strcmp(cf_text(json, "status"), CF_NOT_OFFERED) != 0,
+				       .remark = cf_text(extent, "remark"),
+				       .is_offered = cf_flag(extent, "offered"),
+				       .is_required = cf_flag(json, "required"),
+				       .is_complete = cf_flag(extent, "complete"),
 				       .omits_core = cf_integer(json, "coreOmitted", 0) > 0,
 				       .is_partial = cf_flag(json, "partial")};
 	size_t i;
@@ -209,7 +215,11 @@ static struct cf_coverage read_coverage(struct cf_store *store, json_t *json)
 struct cf_result cf_result_read(json_t *json)
 {
 	json_t *rows = json_object_get(json, "cases"), *workflows = json_object_get(json, "workflows"), *item;
-	struct cf_result result = {.json = json, .nrows = json_array_size(rows)};
+	json_t *transactions = json_object_get(cf_at(json, "target.features"), "transaction.version");
+	struct cf_result result = {.json = json,
+				   .nrows = json_array_size(rows),
+				   .transaction_level = (int)cf_integer(transactions, "finalized", 0),
+				   .has_baseline = json_object_get(json, "baseline") != NULL};
 	size_t i;
 
 	result.offered = cf_api_list_read(&result.store, cf_at(json, "target.apis"));

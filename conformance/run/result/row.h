@@ -33,6 +33,7 @@ struct cf_row {
 	const char *id, *case_id, *family, *alternative;
 	const struct cf_workflow *workflow; /* or NULL */
 	enum cf_verdict verdict;
+	enum cf_verdict outcome; /* how it counts for the exit code: a baseline may change that */
 	enum cf_level level;
 	enum cf_harm harm;
 	struct cf_difference own; /* that has decided it. Its API and version are the case's, if that has several */
@@ -59,6 +60,8 @@ struct cf_row {
 	bool is_further;      /* it is a view of a difference that has not decided its row */
 	bool is_new;	      /* no baseline knows its difference */
 	bool is_denied;	      /* an ACL or a limit has kept the case from running */
+	bool lacks_acl;	      /* of these, an ACL */
+	bool is_kafka_bug;    /* the profile knows the failure as a bug of Kafka */
 	bool may_be_denied;   /* an ACL may have done so */
 	bool is_suspected;    /* the case of a crash is a guess */
 	bool is_grid;	      /* its one step stands for hundreds of requests */
@@ -85,9 +88,11 @@ struct cf_coverage {
 	const struct cf_workflow *workflow;
 	struct cf_witness *witnesses;
 	size_t nwitnesses;
-	bool is_offered;
-	bool omits_core; /* a core case was not selected, skipped, or cut off */
-	bool is_partial; /* or a fault has blocked one */
+	const char *remark; /* why it is not offered or not complete, or what else limits it */
+	bool is_offered, is_required;
+	bool is_complete; /* each core case has a verdict */
+	bool omits_core;  /* a core case was not selected, skipped, or cut off */
+	bool is_partial;  /* or a fault has blocked one */
 };
 
 struct cf_result {
@@ -98,6 +103,8 @@ struct cf_result {
 	struct cf_coverage *workflows;
 	size_t nworkflows;
 	const struct cf_api_list *offered;
+	int transaction_level; /* the broker's transaction.version */
+	bool has_baseline;
 };
 
 /* Free its store afterwards. */

@@ -62,17 +62,7 @@ static size_t count_cases(const struct cf_suite *suite, const struct cf_workflow
 	return count;
 }
 
-/* The following functions return the reason for a status as a new string, or NULL if the status does not apply. */
-
-static json_t *why_broken(json_t *entry)
-{
-	json_t *failed = json_object_get(entry, "failed");
-	const char *first = json_string_value(json_array_get(failed, 0));
-
-	if (json_array_size(failed) > 1)
-		return json_sprintf("%zu cases failed, such as %s", json_array_size(failed), first);
-	return first ? json_sprintf("%s failed", first) : NULL;
-}
+/* The following functions return a reason as a new string, or NULL if there is none. */
 
 static json_t *why_not_offered(const struct cf_workflow *workflow, json_t *apis)
 {
@@ -180,7 +170,7 @@ static json_t *why_nothing_ran(json_t *rows)
 	return last ? json_string(cf_row_why_untested(last)) : NULL;
 }
 
-/* Core cases decide the status, but most of a workflow such as routing may need a second broker. */
+/* Core cases decide the coverage, but most of a workflow such as routing may need a second broker. */
 static json_t *why_mostly_untested(json_t *rows)
 {
 	size_t count = 0;
@@ -194,20 +184,27 @@ static json_t *why_mostly_untested(json_t *rows)
 	return json_sprintf("%zu more cases need two or more brokers", count);
 }
 
-static bool settle(json_t *entry, const char *status, json_t *reason)
+/* Takes the reasons. */
+static json_t *coverage_json(json_t *not_offered, json_t *untested, json_t *rows)
 {
-	if (!reason)
-		return false;
-	json_object_set_new(entry, "status", json_string(status));
-	json_object_set_new(entry, "reason", reason);
-	return true;
+	json_t *remark = not_offered ? json_incref(not_offered)
+			 : untested  ? why_nothing_ran(rows)
+				     : why_mostly_untested(rows);
+	json_t *coverage = json_pack("{s:b, s:b, s:O*}", "offered", !not_offered, "complete", !not_offered && !untested,
+				     "remark", remark ? remark : untested);
+
+	json_decref(remark);
+	json_decref(untested);
+	json_decref(not_offered);
+	return coverage;
 }
 
-static json_t *judge(const struct cf_workflow *workflow, json_t *result, const struct cf_suite *suite)
+static json_t *cover(const struct cf_workflow *workflow, json_t *result, const struct cf_suite *suite)
 {
-	json_t *entry = json_pack("{s:s, s:s, s:s, s:s, s:[], s:[]}", "name", workflow->name, "ability",
-				  workflow->ability, "status", CF_WORKS, "reason", "", "cases", "failed");
+	json_t *entry = json_pack("{s:s, s:s, s:[], s:[]}", "name", workflow->name, "ability", workflow->ability,
+				  "cases", "failed");
 	json_t *apis = json_object_get(json_object_get(result, "target"), "apis"), *rows = json_object(), *row;
+	bool has_stopped = cf_flag(result, "interrupted");
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
@@ -218,26 +215,22 @@ static json_t *judge(const struct cf_workflow *workflow, json_t *result, const s
 		if (cf_row_breaks_workflow(row) && !json_object_get(row, "knownBug"))
 			json_array_append(json_object_get(entry, "failed"), json_object_get(row, "id"));
 	}
-	if (!settle(entry, CF_NOT_OFFERED, why_not_offered(workflow, apis)) &&
-	    !settle(entry, CF_BROKEN, why_broken(entry)))
-		settle(entry, CF_UNTESTED, why_untested(workflow, suite, rows, cf_flag(result, "interrupted")));
-	if (strcmp(cf_text(entry, "status"), CF_WORKS) == 0)
-		settle(entry, CF_WORKS, why_mostly_untested(rows));
-	if (strcmp(cf_text(entry, "status"), CF_UNTESTED) == 0)
-		settle(entry, CF_UNTESTED, why_nothing_ran(rows));
+	json_object_set_new(
+		entry, "coverage",
+		coverage_json(why_not_offered(workflow, apis), why_untested(workflow, suite, rows, has_stopped), rows));
 	if (json_object_size(rows) > 0)
-		note_missing_core(entry, workflow, suite, rows, cf_flag(result, "interrupted"));
+		note_missing_core(entry, workflow, suite, rows, has_stopped);
 	json_object_set_new(entry, "witnesses", cf_witnesses_among(rows));
 	json_decref(rows);
 	return entry;
 }
 
-json_t *cf_workflows_judge(json_t *result, const struct cf_suite *suite, json_t *required)
+json_t *cf_workflows_cover(json_t *result, const struct cf_suite *suite, json_t *required)
 {
 	json_t *entries = json_array();
 
 	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++) {
-		json_t *entry = judge(workflow, result, suite);
+		json_t *entry = cover(workflow, result, suite);
 
 		if (cf_contains(required, json_object_get(entry, "name")))
 			json_object_set_new(entry, "required", json_true());

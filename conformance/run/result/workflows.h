@@ -1,13 +1,13 @@
-/* The status of each workflow, derived from the rows of a run. */
+/* How much of each workflow a run has tested. report/grades.h judges it. */
 #ifndef KASSAY_CONFORMANCE_WORKFLOWS_H
 #define KASSAY_CONFORMANCE_WORKFLOWS_H
 
 #include "conformance/run/result/result.h"
 
-/* Returns the "workflows" of a result that has "target" and "cases": a new array of {"name", "ability", "status",
- * "reason", "cases", "failed"}. The suite says which core cases exist. Workflows named in `required`, an array, get
- * "required": true. */
-json_t *cf_workflows_judge(json_t *result, const struct cf_suite *suite, json_t *required);
+/* Returns the "workflows" of a result that has "target" and "cases": a new array of {"name", "ability", "cases",
+ * "failed", "coverage", "witnesses"}. The suite says which core cases exist. Workflows named in `required`, an array,
+ * get "required": true. */
+json_t *cf_workflows_cover(json_t *result, const struct cf_suite *suite, json_t *required);
 
 /* Whether a row's failure breaks its workflow. A failure that only --strict reports does not. */
 bool cf_row_breaks_workflow(json_t *row);

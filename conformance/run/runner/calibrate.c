@@ -251,7 +251,7 @@ static json_t *readable_row(const struct cf_target *target, int api)
 	/* A response that may have been misread cannot be redacted. */
 	if (api == KW_API_DescribeConfigs)
 		json_object_del(step, "responseHex");
-	json_t *row = failed_row(target, json_sprintf(CF_READABLE_ID, kw_api_name(api)),
+	json_t *row = failed_row(target, json_sprintf(CF_READABLE_ID "%s", kw_api_name(api)),
 				 "A response has exactly the layout of its request's version",
 				 is_harmless		       ? CF_KIND_TRAILING_BYTES
 				 : cf_flag(step, "unanswered") ? CF_KIND_NO_RESPONSE
@@ -283,7 +283,7 @@ static json_t *validate_only_row(const struct cf_target *target, int api)
 		json_object_update_new(step, json_pack("{s:i, s:o}", "version", ignored->version, "request",
 						       json_deep_copy(ignored->request)));
 	json_t *row =
-		failed_row(target, json_sprintf(CF_VALIDATE_ONLY_ID, kw_api_name(api)),
+		failed_row(target, json_sprintf(CF_VALIDATE_ONLY_ID "%s", kw_api_name(api)),
 			   "A request with validateOnly changes nothing", CF_KIND_VALIDATION_APPLIED, reason, step);
 
 	json_object_set_new(row, "foundIn", json_string(ignored->found_in));

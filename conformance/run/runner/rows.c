@@ -301,15 +301,6 @@ static json_t *begin_row(const struct cf_facts *facts, size_t task, const struct
 	return row;
 }
 
-static const struct cf_workflow *owner_of(int api)
-{
-	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++)
-		for (const char *const *owned = workflow->owns; *owned; owned++)
-			if (kw_api_key(*owned) == api)
-				return workflow;
-	return cf_workflow_find("routing");
-}
-
 /* Makes the row of a broken basic a failure of the workflow that owns the broken request. */
 static void describe_fault(json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
 {
@@ -328,7 +319,8 @@ static void describe_fault(json_t *row, const struct cf_task *task, const struct
 		json_object_set_new(row, "symptom",
 				    json_sprintf("%s keeps failing with %s", api, kw_error_name(request.outcome)));
 	if (!*cf_text(row, "workflow") || c->evidence->attempt.step == 0)
-		json_object_set_new(row, "workflow", json_string(owner_of(request.api)->name));
+		json_object_set_new(row, "workflow",
+				    json_string(cf_workflow_owner(api) ? cf_workflow_owner(api)->name : "routing"));
 }
 
 /* `other` is the id of the row that the conclusion rests on, or NULL. */

@@ -75,7 +75,7 @@ says 'v2 with topics=unknown-first returned UNSUPPORTED_VERSION, but v[0-9]+ ret
 for api in WriteTxnMarkers:markers AlterReplicaLogDirs:results AlterUserScramCredentials:results; do
 	rules '{"match": {"api": "'"${api%:*}"'"}, "action": {"set": {"'"${api#*:}"'": []}}}'
 	expect 1 "$api is empty" run --only sweep.write-txn-markers --only 'sweep.alter-[ru]*'
-	says "^fail +invariants.complete +${api%:*}: .* was requested but has no result"
+	says "^fail +invariants.complete@${api%:*} +${api%:*}: .* was requested but has no result"
 done
 wrong_end='"action": {"set": {"topics.partitions.endOffset": 77}}'
 rules '{"match": {"api": "OffsetForLeaderEpoch", "fields": {"topics.partitions.partition": 999}}, '"$wrong_end}"

@@ -26,7 +26,8 @@ expect 0 'a good broker' run
 holds "$result" '.headline | test("^PASS: [0-9]+ cases pass; 7 of 7 workflows work; 1 more was partly tested")'
 holds "$result" '.workflows[] | select(.name == "compaction") | .grade == null and .judged == 0'
 holds "$result" '.cases[] | has("kind") == (.verdict != "pass")'
-jq '.workflows[0] += {status: "works", grade: null, inconclusive: 54}' "$result" >"$dir/open.json"
+jq '.cases += [range(54) as $i | .cases[1] + {workflow: "produce", core: false, verdict: "inconclusive"}]' "$result" \
+	>"$dir/open.json"
 expect 0 'a row without a grade, whose core cases passed' "$c" report "$dir/open.json" --format text
 says '^  produce +untested .*54 inconclusive'
 expect 0 'workflows that are tested in part' run --data conformance --only 'routing.*' --only produce.topics
@@ -39,7 +40,7 @@ lowered 'seek fails'
 holds "$result" '.causes | length == 1 and (.[0] | .workflows == ["seek"] and .when == "" and .clients == [] and
 	(.cases[0] | startswith("fetch.seek.versions")) and any(.cases[]; . == "produce.timestamp-types"))'
 holds "$result" '.workflows[] | select(.name == "produce") |
-	.status == "broken" and .grade == "works" and .passed == 3'
+	.status == "works" and .grade == "works" and .passed == 3'
 says '^FAIL: looking up an offset by timestamp gives a wrong result; [0-9]+ cases fail; 2 of 3 workflows work'
 says ', 1 fails$'
 says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
@@ -203,11 +204,35 @@ rule ApiVersions '' '{"set": {"apiKeys": [{"apiKey": 0, "minVersion": 3, "maxVer
 	{"apiKey": 1, "minVersion": 4, "maxVersion": 12}, {"apiKey": 3, "maxVersion": 9},
 	{"apiKey": 18, "maxVersion": 3}, {"apiKey": 19, "minVersion": 2, "maxVersion": 5},
 	{"apiKey": 20, "minVersion": 1, "maxVersion": 5}, {"apiKey": 10, "minVersion": 3, "maxVersion": 3}]}}'
-expect 0 'a broker without the versions that clients need' run --only produce.topics --only fetch.consume.tail \
-	--only 'topics.*'
+gaps=(--only produce.topics --only fetch.consume.tail --only 'topics.*')
+expect 1 'a broker without the versions that clients need' run "${gaps[@]}"
 lowered 'produce fails,consume fails,topic-admin limited'
-says '^PASS: .*; lacks API versions that clients need; '
 says 'requires FindCoordinator v3, which the client cannot send \(librdkafka\)'
+holds "$result" '[.causes[].cases[0]] ==
+	["setup.offered.produce.InitProducerId", "setup.offered.consume.FindCoordinator"]'
+cp "$result" "$dir/gaps.json"
+jq '.format = 1 | del(.cases[] | select(.lacks and .foundIn))' "$result" >"$dir/no-rows.json"
+for baseline in gaps no-rows; do
+	expect 0 "which a baseline covers: $baseline" run "${gaps[@]}" --baseline "$dir/$baseline.json"
+	says '^PASS: no new failures; produce fails \(known to the baseline: setup.offered.produce.InitProducerId\)'
+done
+echo '{"expectedFailures": [{"case": "setup.offered.*", "kind": "missing-api", "why": "later"}]}' >"$dir/gaps.json"
+expect 0 'and so does a profile' run "${gaps[@]}" --profile "$dir/gaps.json"
+says '^PASS: produce fails \(expected by the profile: '
+expect 1 'but not for --require' run "${gaps[@]}" --profile "$dir/gaps.json" --require produce
+says '^FAIL: the required workflow produce is broken'
+
+rule OffsetCommit '' '{"set": {"topics.topicId": "AAAAAAAAAAAAAAAAAAAAAA"}}'
+expect 1 'a broken invariant is a cause like any other' run --only offsets.store.none
+lowered 'committed-offsets fails'
+holds "$result" '.causes[0] | .cases == ["invariants.complete@OffsetCommit"] and .clients == ["Java", "franz-go"]'
+jq '(.cases[] | select(.id == "invariants.complete@OffsetCommit")) += {id: "groups.admin.x", family: "groups",
+	workflow: "group-admin", kind: "two-owners", symptom: "",
+	steps: [{verb: "group", verdict: "fail", api: "SyncGroup"}]}' \
+	"$result" >"$dir/owners.json"
+expect 0 'a rebalance that goes wrong in a case of another workflow' "$c" report "$dir/owners.json" --format text
+says '^ +unsafe \(consumer-group\): two members consume the same partition'
+omits 'lowers only the protocol of the group' '^  group-admin +unsafe'
 
 cp conformance/cases/offsets/member.kip848.json "$KASSAY_DATA/cases/offsets"
 rule OffsetFetch '' '{"set": {"groups.topics.partitions.metadata": ""}}'

@@ -33,14 +33,16 @@ says '^  invalid records +partly tested: [0-9]+ of [0-9]+ cases$'
 
 expect 0 'a whole run' run
 says '^  produce +works '
-jq '.workflows[0] += {judged: 7, inconclusive: 2}' "$result" >"$dir/open.json"
+# more(ROW): a further case of produce.
+more='def more(row): .cases += [.cases[1] + {workflow: "produce", core: false} + row]; '
+jq "$more"'more({verdict: "inconclusive"})' "$result" >"$dir/open.json"
 expect 0 'a workflow with inconclusive cases' "$c" report "$dir/open.json" --format text
-says '^  produce +partly tested: 7 of 9 cases'
-jq '.workflows[0] += {judged: 7, denied: 1} | .cases += [.cases[0] + {workflow: "produce", verdict: "disabled"}]' \
-	"$result" >"$dir/open.json"
+judged=$(jq '.workflows[0].judged' "$result")
+says "^  produce +partly tested: $judged of $((judged + 1)) cases"
+jq "$more"'more({verdict: "unsupported", denied: true}) | more({verdict: "disabled"})' "$result" >"$dir/open.json"
 expect 0 'or with denied and skipped ones' "$c" report "$dir/open.json" --format text
-says '^  produce +partly tested: 7 of 9 cases.*1 denied'
-jq '. + {interrupted: true, exit: 4, notRun: ["records.later", "observer.later"]}' "$result" >"$dir/stopped.json"
+says "^  produce +partly tested: $judged of $((judged + 2)) cases.*1 denied"
+jq '. + {interrupted: true, notRun: ["records.later", "observer.later"]}' "$result" >"$dir/stopped.json"
 expect 0 'the same run, interrupted' "$c" report "$dir/stopped.json" --format text
 says '^  produce +partly tested: the run stopped early'
 says '^  invalid records +partly tested: .*the run stopped early'
@@ -64,13 +66,13 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	says '^could not read back the records'
 	says '^for safety, kassay withheld'
 	expect 0 'many problems' last_screen \
-		'.workflows[] += {grade: "works", status: "works", judged: 7, inconclusive: 2}'
-	says '^  produce +partly tested: 7 of 9 cases'
+		'.cases += [.cases[1] + (.workflows[] | {workflow: .name, core: false, verdict: "disabled"})]'
+	says '^  produce +partly tested: [0-9]+ of [0-9]+ cases'
 	says '^  partly tested: '
-	expect 0 'a failing run with unreached cases' last_screen '.exit = 1 | .notRun = ["records.later"]'
+	expect 0 'a failing run with unreached cases' last_screen '.notRun = ["records.later"]'
 	says '^  not run, 1 case: '
 	expect 0 'an incomplete run' last_screen \
-		'.exit = 4 | .cases[1] += {verdict: "inconclusive", reason: "no leader"}'
+		'.cases[1] += {verdict: "inconclusive", reason: "no leader"}'
 	says '^  [a-z.-]+: inconclusive: no leader'
 	expect 1 'marks under bytes' on_terminal "$c" inspect docs/examples/malformed.hex
 	check 'stay under their row' grep -qzP '\n *0000\w{4}( +\w\w){16}  .{16}\r\n +\^\^' "$dir/log"

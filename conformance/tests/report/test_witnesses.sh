@@ -98,8 +98,9 @@ rules "$(jq -c '{match: {api: "ApiVersions"}, action: {set: {apiKeys: [.target.a
 	{Produce: 0, Fetch: 1, ListOffsets: 2, Metadata: 3, OffsetCommit: 8, OffsetFetch: 9, FindCoordinator: 10,
 	 JoinGroup: 11, Heartbeat: 12, LeaveGroup: 13, SyncGroup: 14, ApiVersions: 18} | to_entries[] |
 	{apiKey: .value, minVersion: $apis[.key][0], maxVersion: $apis[.key][1]}]}}}' "$result")"
-expect 0 'without CreateTopics, the witnesses use topics of one partition' run
+expect 1 'without CreateTopics, the witnesses use topics of one partition' run
 holds "$result" '[.workflows[].witnesses[] | select(.task == "done")] | length == 6'
+holds "$result" '[.causes[].cases[]] == ["setup.offered.produce.InitProducerId"]'
 
 only_cases sanity/target.json client/topic-admin.json topics/describe.json
 rule DescribeTopicPartitions '' '{"set": {"topics.partitions.eligibleLeaderReplicas": null}}'

@@ -162,6 +162,6 @@ says '^  not run, 1 case'
 
 start --port 0 --mutant api.log-start-missing || exit 1
 expect 1 'a violated invariant' run --only 'sanity.*'
-says '^fail +invariants.watermarks  Fetch: logStartOffset -1, .* \(in 2 cases, first in sanity.target\)$'
+says '^fail +invariants.watermarks  Fetch: logStartOffset -1, .* \(in 2 cases, such as sanity.target\)$'
 expect 0 'can be skipped' run --only 'sanity.*' --skip invariants.watermarks
 finish

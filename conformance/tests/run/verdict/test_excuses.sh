@@ -119,12 +119,15 @@ says 'Metadata no longer lists partition .*, which has acknowledged records'
 rules "$(rule '"api": "EndTxn"' '"error": "POLICY_VIOLATION"')"
 expect 4 'a coordinator has no policies' only 'transactions.*'
 rules "$(rule '"api": "OffsetCommit"' '"error": "GROUP_AUTHORIZATION_FAILED"')"
-expect 0 'a missing ACL is a limit' only 'offsets.*' --only 'records.accept.*'
+expect 4 'a missing ACL leaves a doubt' only 'offsets.*' --only 'records.accept.*'
+says '^INCOMPLETE: 1 workflow is untested for lack of an ACL'
 says '^  committed-offsets +untested'
 jq '.id = "offsets.extra" | .core = false | .steps = [{send: {api: "ListGroups", body: {}}, expect: {error: "NONE"}}]' \
 	"$KASSAY_DATA/cases/offsets/store.none.json" >"$KASSAY_DATA/cases/offsets/extra.json"
-expect 0 'also beside a case that passes' only 'offsets.*'
+expect 4 'also beside a case that passes' only 'offsets.*'
 says '^  committed-offsets +untested'
+cp "$result" "$dir/denied.json"
+expect 0 'unless a baseline has the same' only 'offsets.*' --baseline "$dir/denied.json"
 
 # ---- policies
 echo '{"a":1}' >"$dir/valid.txt"

@@ -16,6 +16,7 @@ expect 1 'the new leader omits aborted transactions from every fetch' run
 rules '{"match": {"api": "Fetch", "fields": {"topics.partitions.currentLeaderEpoch": {"min": 1},
 	"topics.partitions.partitionMaxBytes": 35000}}, '"$hide}"
 expect 0 'only from small fetches, as Kafka does' run
+says '^PASS: transactions is unsafe \(a known bug of Kafka: routing.move.aborted\)'
 says '^KNOWN BUG, not counted as a failure, in case routing.move.aborted: read_committed consumers'
 expect 0 'also with a profile' run --profile "$dir/profile.json"
 holds "$dir/out/result.json" '.workflows[] | select(.name == "transactions") | .grade == "unsafe" and .failed == []'
