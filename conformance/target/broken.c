@@ -72,14 +72,6 @@ const struct cf_break *cf_break_find(const struct cf_limits *limits, int api, in
 	return NULL;
 }
 
-bool cf_has_break(const struct cf_limits *limits, int api)
-{
-	for (const struct cf_break *entry = limits ? limits->broken->latest : NULL; entry; entry = entry->next)
-		if (entry->request.api == api)
-			return true;
-	return false;
-}
-
 const struct cf_break *cf_break_find_shape(const struct cf_limits *limits, uint32_t shape)
 {
 	for (const struct cf_break *entry = limits ? limits->broken->latest : NULL; entry; entry = entry->next)

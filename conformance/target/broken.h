@@ -38,7 +38,6 @@ void cf_broken_free(struct cf_broken *broken);
 struct cf_break *cf_break_add(const struct cf_limits *limits, const struct cf_break *entry);
 /* The latest entry for this version of an API, or NULL. With a negative version, only an entry for all versions. */
 const struct cf_break *cf_break_find(const struct cf_limits *limits, int api, int version);
-bool cf_has_break(const struct cf_limits *limits, int api);
 const struct cf_break *cf_break_find_shape(const struct cf_limits *limits, uint32_t shape);
 
 /* What crashes a broker is seldom a name or an offset, and often a null, an empty list or a negative number. A
