@@ -36,7 +36,7 @@ static struct usage usage_of(struct request request, const struct cf_result *res
 	if (offered > kw_request(key)->versions.max)
 		offered = kw_request(key)->versions.max;
 	usage.is_newest =
-		request.version >= offered || request.version >= choice_of(CF_CLIENT_JAVA, request.api, result);
+		request.version >= offered || request.version >= cf_client_version(CF_CLIENT_JAVA, key, INT16_MAX);
 	usage.is_obsolete = !usage.is_newest;
 	for (unsigned k = 0; k < CF_KNOWN_CLIENTS; k++) {
 		if (request.version == MIN(offered, choice_of(k, request.api, result)))

@@ -273,4 +273,9 @@ own_case foreign-name '{"createTopic": {"topic": "orders", "count": 1}}'
 own_case secret '{"alter": {"resource": "topic:${topic}", "set": {"ssl.key.password": "swordfish1"}},
 	"expect": {"error": "NONE"}}'
 expect 1 'and no file has the secret' grep -rl swordfish1 "$dir/out"
+
+start --port 0 --metadata-version 3.9 || exit 1
+rule EndTxn '"version": 4' '{"error": "UNKNOWN_SERVER_ERROR"}'
+expect 1 'the version that clients choose without transaction.version 2' run --only transactions.atomic.versions@v4
+holds "$result" '.causes[0] | .grade == "fails" and .clients == ["Java", "franz-go"]'
 finish
