@@ -1,6 +1,7 @@
 #include "conformance/suite/case.h"
 
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -177,6 +178,35 @@ static int read_bounces(struct cf_case *cas, struct kt_obj *obj)
 	return obj->err->code;
 }
 
+/* {"create": ["*CreateTopics"], "change": []}: the part without globs has all other paths. */
+static int read_split(struct cf_case *cas, struct kt_obj *obj)
+{
+	enum { PART_NAME_MAX = 16 };
+	const char *name, *glob;
+	struct kt_obj parts;
+	struct kt_arr globs;
+	int rests = 0;
+
+	if (!kt_obj_object(obj, "split", &parts))
+		return obj->err->code;
+	cas->split = parts.json;
+	while (kt_obj_each(&parts, &name) && kt_obj_array(&parts, name, &globs)) {
+		rests += globs.n == 0;
+		while (kt_arr_str(&globs, &glob))
+			continue;
+		if (!*name || name[strspn(name, "abcdefghijklmnopqrstuvwxyz-")] || strlen(name) > PART_NAME_MAX ||
+		    *name == 'v' || find_bounce(name) || strcmp(name, "end") == 0)
+			kt_obj_fail(&parts, name, KT_ESYNTAX,
+				    "must be a word of at most %d letters, unlike that of a version or a restart",
+				    PART_NAME_MAX);
+	}
+	if (rests != 1)
+		kt_obj_fail(obj, "split", KT_EUSAGE, "needs exactly one part with an empty list, for all other paths");
+	if (cas->nversions || json_object_get(obj->json, "bounces"))
+		kt_obj_fail(obj, "split", KT_EUSAGE, "cannot be combined with \"versions\" or \"bounces\"");
+	return obj->err->code;
+}
+
 static int read_topics(struct cf_case *cas, struct kt_obj *obj)
 {
 	struct kt_obj topics, topic, configs;
@@ -249,7 +279,7 @@ static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct looku
 	kt_obj_need(obj, "id", "title", "steps", NULL);
 	if (read_id(cas, obj) || read_requirements(cas, obj, lookup) || read_needs(cas, obj) ||
 	    read_versions(cas, obj) || read_bounces(cas, obj) || read_topics(cas, obj) || read_levels(cas, obj) ||
-	    read_workflow(cas, obj))
+	    read_workflow(cas, obj) || read_split(cas, obj))
 		return obj->err->code;
 	kt_obj_str(obj, "title", &cas->title);
 	kt_obj_str(obj, "note", &cas->note);
@@ -369,8 +399,10 @@ static void make_instance(struct cf_instance *instance, const struct cf_case *ca
 
 int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t *n)
 {
-	struct cf_instance *grown = realloc(*v, (*n + cas->nversions + CF_NBOUNCES) * sizeof *grown);
-	size_t before = *n;
+	size_t before = *n, most = cas->nversions + CF_NBOUNCES + json_object_size(cas->split);
+	struct cf_instance *grown = realloc(*v, (*n + most) * sizeof *grown);
+	const char *part;
+	json_t *globs;
 
 	if (!grown)
 		return KT_ENOMEM;
@@ -383,6 +415,10 @@ int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t 
 		make_instance(&grown[*n], cas, -1);
 		snprintf(grown[(*n)++].id, sizeof grown->id, "%s@%s", cas->id, bounce_words[bounce]);
 	}
+	json_object_foreach(cas->split, part, globs) {
+		make_instance(&grown[*n], cas, -1);
+		snprintf(grown[(*n)++].id, sizeof grown->id, "%s@%s", cas->id, part);
+	}
 	if (*n == before)
 		make_instance(&grown[(*n)++], cas, -1);
 	return 0;
@@ -393,6 +429,26 @@ enum cf_bounce cf_instance_bounce(const struct cf_instance *instance)
 	const char *at = strrchr(instance->id, '@');
 
 	return at ? find_bounce(at + 1) : CF_NO_BOUNCE;
+}
+
+const char *cf_instance_part(const struct cf_instance *instance)
+{
+	const char *at = strrchr(instance->id, '@');
+
+	return at && json_object_get(instance->cas->split, at + 1) ? at + 1 : NULL;
+}
+
+bool cf_instance_has_path(const struct cf_instance *instance, const char *path)
+{
+	const char *own = cf_instance_part(instance), *part;
+	json_t *globs, *glob;
+	size_t i;
+
+	json_object_foreach(own ? instance->cas->split : NULL, part, globs)
+		json_array_foreach(globs, i, glob)
+			if (fnmatch(json_string_value(glob), path, 0) == 0)
+				return strcmp(part, own) == 0;
+	return !own || json_array_size(json_object_get(instance->cas->split, own)) == 0;
 }
 
 /* ---- the suite ---- */

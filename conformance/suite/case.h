@@ -1,7 +1,7 @@
 /* A case: a JSON file that proves one behaviour of a broker.
  *
  * The format is described member by member in docs/reference/cases.md. A case gives one instance, or one for each
- * API version that it lists; instances are what runs and what has a verdict.
+ * API version, restart or part that it lists; instances are what runs and what has a verdict.
  */
 #ifndef KASSAY_CONFORMANCE_CASE_H
 #define KASSAY_CONFORMANCE_CASE_H
@@ -34,6 +34,7 @@ struct cf_case {
 	int *versions;
 	size_t nversions;
 	bool bounces[CF_NBOUNCES];   /* those that it lists */
+	json_t *split;           /* name of a part -> globs of its grid's paths; or NULL */
 	bool lockstep;           /* other APIs use the version nearest to the instance's, not their newest */
 	json_t *topics;          /* variable -> {partitions, configs}, or NULL */
 	int min_level, max_level;   /* of metadata.version, or -1 */
@@ -86,6 +87,11 @@ int cf_suite_count_cases(const struct cf_suite *suite, const struct cf_requireme
 bool cf_is_sanity(const struct cf_instance *instance);
 
 enum cf_bounce cf_instance_bounce(const struct cf_instance *instance);
+
+/* The name of its part of a split grid, or NULL. */
+const char *cf_instance_part(const struct cf_instance *instance);
+/* Whether it is to try this path of its grid. Exactly one instance of a case is. */
+bool cf_instance_has_path(const struct cf_instance *instance, const char *path);
 
 /* Appends the instances of a case to a growing array. */
 int cf_case_instances(const struct cf_case *cas, struct cf_instance **v, size_t *n);

@@ -229,7 +229,8 @@ int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out
 		if (number == MAIN_PATHS)
 			grid->main_cells = json_array_size(grid->cells);
 		choose_path(&batches, number);
-		try_path(&batches);
+		if (cf_instance_has_path(run->instance, batches.name))
+			try_path(&batches);
 	}
 	cf_grid_end(grid);
 	if (json_array_size(batches.accepted) > 0)

@@ -441,6 +441,7 @@ static void fill_grid(struct config_grid *configs)
 		if (configs->path->is_older && !grid->main_cells)
 			grid->main_cells = json_array_size(grid->cells);
 		if ((configs->path->scopes & configs->type->scope) &&
+		    cf_instance_has_path(grid->call.run->instance, configs->path->name) &&
 		    (!configs->path->is_real || grid->call.run->target->is_own))
 			(configs->path->is_older ? try_older_path : try_path)(configs);
 	}

@@ -56,13 +56,19 @@ static void add_mark(struct cf_nature *nature, json_t *numbers, const char *name
 		nature->marks[nature->nmarks++] = (uint16_t)number;
 }
 
-/* A case's rules are its requirements, but all grids have the same one. Its path is given by its topics' configs. */
+/* A case's rules are its requirements, but all grids have the same one. Its path is given by its topics' configs,
+ * unless it is a part of a grid, which has the topics of all parts. */
 static void add_marks(struct cf_nature *nature, json_t *numbers, const struct cf_instance *instance)
 {
 	const struct cf_case *cas = instance->cas;
 	const char *variable, *config;
 	json_t *topic, *value;
 
+	if (cf_instance_part(instance)) {
+		add_mark(nature, numbers, cas->id);
+		add_mark(nature, numbers, cf_instance_part(instance));
+		return;
+	}
 	if (cf_steps_fill_grid(&cas->steps))
 		add_mark(nature, numbers, cas->id);
 	else

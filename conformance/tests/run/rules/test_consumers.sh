@@ -21,7 +21,7 @@ start --port 0 --lax || exit 1
 expect 1 'a broker that accepts them' run
 check 'starts clients' has_served_reader true
 outcomes_are '{"records.codec.unknown-5": "stops", "records.apart.codec": "stops",
-	"records.base-offset.positive": "reads", "records.rules.key": "reads"}'
+	"records.base-offset.positive": "reads", "records.rules.key@as-sent": "reads"}'
 holds "$result" '[.cases[].steps[].got.acceptedBatches[]?.consumers.librdkafka.outcome] == [range(18) | "reads"]'
 
 rules '{"match": {"api": "Fetch", "clientId": "kassay-client"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'

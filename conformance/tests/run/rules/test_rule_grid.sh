@@ -22,26 +22,29 @@ start --port 0 || exit 1
 echo '{"clusterWide": false}' >"$dir/shared.json"
 expect 0 'a run on a shared cluster' only 'configs.rules.*' --strict --profile "$dir/shared.json"
 says 'illegal configs +partly tested: [0-9]+ of [0-9]+ rules; add --cluster-wide'
-holds "$result" '.cases[] | select(.id == "configs.rules.broker") |
-	.verdict == "disabled" and all(.steps[0].got.cells[]; .sent == null)'
+holds "$result" '[.cases[] | select(.case == "configs.rules.broker") | .verdict, .steps[0].got.cells[].sent] |
+	unique == [null, "disabled"]'
 expect 0 'moves no feature level' only 'features.*' --profile "$dir/shared.json"
 holds "$result" '[.cases[] | select(.family == "features" and .verdict != "disabled").id] == ["features.same-level"]'
 expect 0 'the plan for a shared cluster' only 'configs.rules.*' --dry-run --profile "$dir/shared.json"
-says '^2 more cases would run with --cluster-wide'
+says '^4 more cases would run with --cluster-wide'
 expect 0 'and with the flag' only 'configs.rules.*' --dry-run --cluster-wide
 says '^  configs.rules.client-metrics: AlterConfigs IncrementalAlterConfigs'
 
 rules "$(on_set flush.ms -1 "$accept")" "$(on_set segment.ms '?' "$deny")" "$(on_set segment.ms abc "$deny")"
 expect 1 'a policy for one config does not hide a missing check of another' only configs.rules.topic --only '*-illegal'
-says 'illegal configs +fail +0/2 +the broker accepted flush.ms=-1 \(SET\)'
-cells_are 'not enforced' '["flush.ms", "SET", "flush.ms", "validateOnly", "flush.ms", "older SET"]'
+says 'illegal configs +fail +2/5 +the broker accepted flush.ms=-1 \(SET\); .* 1 not tested, 1 not enforced'
+cells_are 'not enforced' '["flush.ms", "SET", "flush.ms", "older SET", "flush.ms", "validateOnly"]'
 cells_are 'not tested' '["segment.ms", "SET", "segment.ms", "validateOnly"]'
-holds "$result" '[.causes[].cases | length] == [2]'
+holds "$result" '[.causes[].cases | length] == [3]'
 "$build/conformance" report "$result" --format baseline >"$dir/baseline.json"
 expect 0 'the same cells are known' only configs.rules.topic --baseline "$dir/baseline.json"
 rules "$(on_set flush.ms -1 "$accept")" "$(rule AlterConfigs '"resources.configs.name": "flush.ms"' "$accept")"
 expect 1 'another path is new' only configs.rules.topic --baseline "$dir/baseline.json"
-says 'now fails: flush.ms \(AlterConfigs\)'
+says ' 1 newly failing'
+rules "$(on_set flush.ms -1 "$accept")" "$(on_set segment.ms 0 "$accept")"
+expect 1 'so is another rule' only configs.rules.topic@incremental --baseline "$dir/baseline.json"
+says 'now fails: segment.ms \(SET\)'
 rules "$(on_set flush.ms -1 "$accept")" "$(rule IncrementalAlterConfigs '"resources.configs.value": "1",
 	"resources.configs.name": "no.such.config", "validateOnly": true' '"close": true')"
 expect 1 'so is an early end after them' only configs.rules.topic --baseline "$dir/baseline.json"
@@ -63,7 +66,7 @@ expect 1 'a common config is off by one' only configs.rules.topic
 cells_are 'too strict' '["segment.ms", "SET", "segment.ms", "validateOnly"]'
 rules "$(on_set segment.ms '?' "$reject")" "$(on_set flush.messages 1 "$reject")"
 expect 0 'a narrower limit, and a rare config that is off by one' only configs.rules.topic
-holds "$result" '.counts["pass-lenient"] == 1'
+holds "$result" '.counts["pass-lenient"] == 2'
 
 rules "$(on_set flush.ms '*' "$accept")" \
 	'{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs": []}}}'
@@ -100,7 +103,8 @@ check 'the broker has not seen such a name' control_holds 'requests?api=CreateTo
 
 rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STATE"')"
 expect 1 'a path that rejects every batch is too strict, and enforces nothing' only records.rules.key
-holds "$result" '[.cases[].steps[].got.cells[]? | .state][6:12] == [range(3) | "too strict", "not tested"]'
+holds "$result" '[.cases[].steps[].got.cells[]? | select(.path | startswith("transactional")).state] ==
+	[range(3) | "too strict", "not tested"]'
 
 no_result=$(on_set '*' '*' '"set": {"responses": [], "throttleTimeMs": 1}')
 rules "$no_result" "$(rule AlterConfigs '"resources.configs.name": "flush.ms"' "$accept")"
@@ -128,7 +132,8 @@ holds "$result" '[.causes[].kind] == ["wrong-error"]'
 
 start --port 0 --mutant records.crc-unchecked || exit 1
 expect 1 'one missing check on twelve paths' only records.rules.format --only records.crc.mismatch@v13
-holds "$result" '[.causes[].cases] == [["records.crc.mismatch@v13", "records.rules.format"]] and
+holds "$result" '[.causes[].cases] ==
+	[["records.crc.mismatch@v13", "records.rules.format@as-sent", "records.rules.format@converted"]] and
 	[.cases[].steps[].got.cells[]? | select(.state != "enforced").rule] == [range(12) | "CRC is correct"]'
 holds "$result" '[.cases[].steps[].got.wrongKinds[]?] | length == 9'
 finish
