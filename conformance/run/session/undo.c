@@ -217,6 +217,9 @@ static void restore_points(struct cf_run *run, const char *change, char *note, s
 
 		if (cf_is_point_for(point, change) && cf_restore_point_restore(run->target, point, &err))
 			note_first(note, size, "%s", err.text);
+		/* On a broker that hangs, each further point would wait as long. The journal keeps them. */
+		if (cf_is_unanswered(err.code) && !cf_target_is_alive(run->target))
+			return;
 	}
 }
 
