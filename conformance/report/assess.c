@@ -8,6 +8,7 @@
 #include "conformance/report/rows.h"
 #include "conformance/report/subjects.h"
 #include "conformance/report/wording.h"
+#include "conformance/run/result/consumers.h"
 
 /* ---- workflows ---- */
 
@@ -128,6 +129,30 @@ static void add_rerun(json_t *cause, json_t *row)
 		json_object_set_new(cause, "only", json_string(CF_SANITY_CASE));
 }
 
+/* The errors are those of the example, as far as it stops the same clients. */
+static void add_consumers(json_t *json, const struct cf_cause *cause)
+{
+	json_t *example = cause->example->row->json, *phrase = cf_batch_phrase(example);
+
+	cf_consumers_merge(json, cf_row_worst_batch(example));
+	for (const struct cf_row_list *batch = cause->batches; batch; batch = batch->next)
+		cf_consumers_merge(json, cf_row_consumers(batch->row->json));
+	if (phrase)
+		json_object_update_new(
+			json, json_pack("{s:O, s:o, s:s}", "summary", phrase, "consequence", phrase, "when", ""));
+}
+
+/* The policy's own table lists each sample with its value. */
+static void count_samples(json_t *json, const struct cf_row *row)
+{
+	size_t count = json_array_size(cf_at(cf_row_decisive_step(row->json), "got.wrong"));
+
+	if (count > 0 && strcmp(row->family, "policy") == 0)
+		json_object_set_new(
+			json, "summary",
+			json_sprintf("%zu %s a wrong verdict", count, count == 1 ? "sample has" : "samples have"));
+}
+
 static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *grades, json_t *result)
 {
 	const struct cf_row *row = cause->example->row;
@@ -162,6 +187,8 @@ static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *
 		json_object_set_new(json, "clients", cf_names_json(&cause->clients));
 		json_object_set(json, "report", stored_report(result, json));
 	}
+	add_consumers(json, cause);
+	count_samples(json, row);
 	return json;
 }
 
@@ -201,7 +228,7 @@ json_t *cf_assess(json_t *json)
 				      cause_json(cause, &grades, json));
 	json_object_set_new(json, "causes", failed);
 	json_object_set_new(json, "unjudged", unjudged);
-	json_object_set_new(json, "subjects", cf_subjects_judge(&result, &failures));
+	json_object_set_new(json, "subjects", cf_subjects_judge(&result, &failures, &causes));
 	json_object_set_new(json, "exit", json_integer(exit_code(&result, &grades)));
 	json_object_set_new(json, "headline", cf_headline(json, &grades));
 	cf_store_fini(&result.store);

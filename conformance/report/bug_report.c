@@ -10,6 +10,7 @@
 #include "conformance/report/markdown.h"
 #include "conformance/report/priorities.h"
 #include "conformance/report/program.h"
+#include "conformance/run/result/consumers.h"
 #include "conformance/run/result/evidence.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/result/row_view.h"
@@ -98,7 +99,8 @@ static bool has_program(json_t *row)
 			  strcmp(cf_text(first, "field"), cf_text(row, "field")) == 0);
 }
 
-/* Describes the first case of the cause that has a program, or else the example. */
+/* Describes the first case of the cause that has a program, or else the example. The outcomes of consumers hold
+ * only for the example's batch. */
 static void choose_case(struct report *report, const struct cf_suite *suite)
 {
 	json_t *id;
@@ -116,7 +118,7 @@ static void choose_case(struct report *report, const struct cf_suite *suite)
 			report->row = json_incref(row);
 			report->cas = cas;
 		}
-		if (report->program)
+		if (report->program || json_object_get(report->cause, CF_CONSUMERS))
 			return;
 	}
 }
@@ -208,11 +210,17 @@ static void put_requirements(FILE *out, const struct report *report)
 	}
 }
 
+static bool is_of_policy(const struct report *report)
+{
+	return strcmp(cf_text(report->row, "family"), "policy") == 0;
+}
+
 static void put_description(FILE *out, const struct report *report)
 {
 	json_t *phrase = cf_impact_phrase(report->cause), *step = cf_row_decisive_step(report->row);
 
-	cf_markdown_put(out, CF_BUG_REPORT_TITLE, cf_text(report->cause, "consequence"), "\n\n");
+	cf_markdown_put(out, is_of_policy(report) ? CF_POLICY_REPORT_TITLE : CF_BUG_REPORT_TITLE,
+			cf_text(report->cause, "consequence"), "\n\n");
 	cf_markdown_put(out, "On ", cf_text(json_object_get(report->result, "target"), "name"), ", ");
 	cf_markdown_put(out, "", phrase ? json_string_value(phrase) : "", ". ");
 	if (cf_rating_find(cf_text(report->cause, "grade")) == CF_FAILS)
@@ -222,7 +230,10 @@ static void put_description(FILE *out, const struct report *report)
 		cf_markdown_put(out, " at ", cf_text(step, "api"), "");
 		fprintf(out, " v%lld", cf_integer(step, "version", 0));
 	}
-	cf_markdown_put(out, ": ", cf_text(*cf_text(step, "reason") ? step : report->row, "reason"), ".\n\n");
+	cf_markdown_put(out, ": ",
+			is_of_policy(report) ? cf_text(report->cause, "summary")
+					     : cf_text(*cf_text(step, "reason") ? step : report->row, "reason"),
+			".\n\n");
 	if (cf_flag(report->row, "suspected"))
 		fputs("Other cases were running too, so another request may have caused the crash.\n\n", out);
 	if (*cf_text(report->row, "brokerLog"))
@@ -318,34 +329,47 @@ static void put_command(FILE *out, const struct report *report)
 		is_java ? " --java-client \"$(kassay-kafka fetch)\"" : "");
 }
 
-/* Each missing check of records is a cause, but those of one family make one report. */
-static bool shares_report(const struct report *report, json_t *cause)
+static void put_consumers(FILE *out, const struct report *report)
 {
-	return cause != report->cause && cf_row_kind(cause) == CF_KIND_INVALID_RECORDS &&
-	       cf_row_kind(report->cause) == CF_KIND_INVALID_RECORDS &&
-	       cf_rating_find(cf_text(cause, "grade")) <= CF_UNSAFE && !json_object_get(cause, "report") &&
-	       !json_object_get(report->result, "policy") &&
-	       strcmp(cf_text(find_row(report->result, cf_at(cause, "cases[0]")), "family"),
-		      cf_text(report->row, "family")) == 0;
+	json_t *batch = cf_row_worst_batch(report->row), *value = json_object_get(batch, "batch"), *entry;
+	char text[CELL_SIZE];
+	const char *client;
+
+	if (!batch)
+		return;
+	fputs("## What consumers do\n\n", out);
+	if (value) {
+		cf_markdown_put(out, "The batch violates the rule ", cf_text(batch, "rule"), "");
+		cf_markdown_put(out, " on the path ", cf_text(batch, "path"), "");
+		cf_markdown_put(out, ". It is a valid batch, except for ", cf_brief(value, text, sizeof text), ".\n");
+		cf_markdown_put(out, "The request was ", cf_text(batch, "sent"), ".\n\n");
+	} else if ((value = cf_at(cf_row_decisive_step(report->row), "request.topicData"))) {
+		cf_markdown_put(out, "The request had ", cf_brief(value, text, sizeof text), ".\n\n");
+	}
+	fputs("A plain record was written behind the batch. Each client then read the partition from its start.\n\n",
+	      out);
+	json_object_foreach (json_object_get(batch, CF_CONSUMERS), client, entry) {
+		static const char *const outcomes[CF_CONSUMER_OUTCOMES] = {" was not tried", " gets the plain record",
+									   " never gets the plain record"};
+
+		fputs("- ", out);
+		put_prose(out, client, outcomes[cf_consumer_outcome(entry)]);
+		if (*cf_text(entry, "error"))
+			cf_markdown_put(out, ": ", cf_text(entry, "error"), "");
+		fputs(".\n", out);
+	}
+	fputs("\n", out);
 }
 
-/* Lists the causes that share the report, and points them to it. */
-static void merge_causes(FILE *out, const struct report *report)
+static void put_samples(FILE *out, const struct report *report)
 {
-	const char *heading = "\n## Other missing checks\n\nThe broker also accepts the records of these cases. "
-			      "Each has a folder beside this one, with the exact bytes.\n\n";
-	json_t *cause;
+	json_t *samples = cf_at(cf_row_decisive_step(report->row), "got.wrong"), *sample;
 	size_t i;
 
-	json_array_foreach (json_object_get(report->result, "causes"), i, cause) {
-		if (!shares_report(report, cause))
-			continue;
-		fputs(heading, out);
-		heading = "";
-		cf_markdown_put(out, "- ", json_string_value(cf_at(cause, "cases[0]")), ", which expects: ");
-		put_prose(out, cf_text(cause, "title"), ".\n");
-		json_object_set(cause, "report", json_object_get(report->cause, "report"));
-	}
+	json_array_foreach (samples, i, sample)
+		cf_markdown_put(out, i ? "- " : "## Samples with a wrong verdict\n\n- ",
+				json_is_string(sample) ? json_string_value(sample) : "",
+				i + 1 < json_array_size(samples) ? "\n" : "\n\n");
 }
 
 static void write_report(const char *dir, const struct report *report, struct kt_err *err)
@@ -357,6 +381,9 @@ static void write_report(const char *dir, const struct report *report, struct kt
 	out = fopen(path, "w");
 	if (out) {
 		put_description(out, report);
+		put_consumers(out, report);
+		if (is_of_policy(report))
+			put_samples(out, report);
 		fputs("## How to reproduce it\n\n", out);
 		if (report->program)
 			put_program(out, report->result, report->program);
@@ -364,7 +391,6 @@ static void write_report(const char *dir, const struct report *report, struct kt
 			put_command(out, report);
 		else
 			put_table(out, report);
-		merge_causes(out, report);
 	}
 	if (!out || fclose(out))
 		kt_fail(err, KT_EFILE, "%s cannot be written: %s", path, strerror(errno));
@@ -377,8 +403,8 @@ int cf_bug_reports_write(const char *out, json_t *result, const struct cf_suite 
 
 	json_array_foreach (json_object_get(result, "causes"), i, cause) {
 		struct report report = {.result = result, .cause = cause, .file = CF_BUG_REPORT_FILE};
-		bool is_serious =
-			cf_rating_find(cf_text(cause, "grade")) <= CF_UNSAFE || cf_row_kind(cause) == CF_KIND_CRASHED;
+		bool is_serious = cf_rating_find(cf_text(cause, "grade")) <= CF_UNSAFE ||
+				  cf_row_kind(cause) == CF_KIND_CRASHED || json_object_get(cause, CF_CONSUMERS);
 		char dir[PATH_MAX];
 
 		if (err->code || json_object_get(cause, "report") || (!is_serious && !cf_contains(priorities, cause)))

@@ -100,9 +100,9 @@ static enum cf_urgency urgency_of(const struct cf_failure *failure)
 	if ((failure->blamed && failure->impact.rating == CF_FAILS && !failure->impact.is_unused_version) ||
 	    *failure->row->broken_api)
 		return CF_STOPS_CLIENTS;
-	return cf_kind_is_wrong_data(kind)	   ? CF_WRONG_DATA
-	       : cf_kinds[kind].harm == CF_CRASHED ? CF_CRASH
-						   : CF_OTHER_HARM;
+	return cf_kind_is_wrong_data(kind) || failure->row->stops ? CF_WRONG_DATA
+	       : cf_kinds[kind].harm == CF_CRASHED		  ? CF_CRASH
+								  : CF_OTHER_HARM;
 }
 
 static void add_clients(struct cf_cause *cause, const struct cf_failure *failure)
@@ -138,13 +138,25 @@ static void add_case(struct cf_store *store, struct cf_cause *cause, const char 
 	cause->cases[is_example ? 0 : at] = id;
 }
 
+static bool is_better_example(const struct cf_failure *failure, const struct cf_cause *cause)
+{
+	const struct cf_row *row = failure->row, *example = cause->example->row;
+
+	if (row->is_new != cause->is_new)
+		return row->is_new;
+	if (row->stops != example->stops)
+		return row->stops > example->stops;
+	if (row->names_batch != example->names_batch)
+		return row->names_batch;
+	return cf_failure_precedes(failure, cause->example);
+}
+
 static void add_failure(struct grouping *grouping, const struct cf_failure *failure)
 {
 	struct cf_cause *cause = find_or_add(grouping, failure);
 	struct cf_result *result = grouping->result;
 	const struct cf_row *row = failure->row;
-	bool is_example = !cause->example ||
-			  (row->is_new == cause->is_new ? cf_failure_precedes(failure, cause->example) : row->is_new);
+	bool is_example = !cause->example || is_better_example(failure, cause);
 
 	add_clients(cause, failure);
 	add_case(&result->store, cause, row->id, is_example);
@@ -162,6 +174,12 @@ static void add_failure(struct grouping *grouping, const struct cf_failure *fail
 		cause->urgency = CF_STOPS_WITNESS;
 	if (failure->blamed)
 		cf_names_add(&cause->workflows, failure->blamed->name);
+	if (row->has_consumers) {
+		struct cf_row_list *batch = CF_NEW(&result->store, struct cf_row_list, 1);
+
+		*batch = (struct cf_row_list){row, cause->batches};
+		cause->batches = batch;
+	}
 }
 
 /* ---- the ranking ---- */
@@ -181,6 +199,8 @@ static int worst_first(const void *left, const void *right)
 	const long differences[] = {
 		b->is_new - a->is_new,
 		(int)a->urgency - (int)b->urgency,
+		b->example->row->stops - a->example->row->stops,
+		a->example->row->stops ? b->example->row->names_batch - a->example->row->names_batch : 0,
 		(int)a->section - (int)b->section,
 		are_graded ? (int)a->example->impact.rating - (int)b->example->impact.rating : 0,
 		b->blocks - a->blocks,

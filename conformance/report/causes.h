@@ -18,6 +18,11 @@ enum cf_urgency {
 	CF_BESIDE_HOOK
 };
 
+struct cf_row_list {
+	const struct cf_row *row;
+	struct cf_row_list *next;
+};
+
 struct cf_cause {
 	const struct cf_failure *example; /* of a row that did not fail, only `row` is set */
 	const char **cases;		  /* the example's id first */
@@ -25,6 +30,7 @@ struct cf_cause {
 	struct cf_names workflows;    /* that it lowers */
 	struct cf_names clients;      /* of the failures that are as bad as the example; none for all */
 	const struct cf_row *witness; /* the first whose task it has stopped, or NULL */
+	struct cf_row_list *batches;  /* its failures that have consumers */
 	enum cf_section section;
 	enum cf_urgency urgency;
 	bool is_new; /* the baseline, if there is one, does not know all of its failures */
@@ -37,7 +43,8 @@ struct cf_causes {
 	size_t n;
 };
 
-/* New before known, then those that stop ordinary clients, wrong data, crashes and the rest. */
+/* New before known, then those that stop ordinary clients, wrong data, crashes and the rest. Of wrong
+ * data, the batches that stop consumers are first. */
 struct cf_causes cf_causes_rank(struct cf_result *result, const struct cf_failures *failures);
 
 #endif

@@ -215,12 +215,8 @@ static void add_proposals(struct headline *headline, json_t *subjects)
 /* A pass of all cases says little about the rules that they could not test. */
 static void add_untested_rules(struct headline *headline, json_t *result)
 {
-	struct cf_rule_counts counts = {0};
-	json_t *row;
-	size_t i;
+	struct cf_rule_counts counts = cf_count_rules(json_object_get(result, "cases"));
 
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		cf_count_rules(row, &counts);
 	add_count(headline, (size_t)counts.by_state[CF_NOT_TESTED] + (size_t)counts.cluster_wide, "rule was not tested",
 		  "rules were not tested");
 }

@@ -9,6 +9,7 @@
 #include "conformance/report/rows.h"
 #include "conformance/report/wording.h"
 #include "conformance/report/xml.h"
+#include "conformance/run/result/consumers.h"
 
 /* One result, which is a column of the page. */
 struct column {
@@ -136,7 +137,8 @@ static void put_headline(FILE *out, json_t *result, bool named)
 static void put_cause(FILE *out, const struct column *column, json_t *cause)
 {
 	json_t *cases = json_object_get(cause, "cases"), *verdict = cf_cause_verdict(cause);
-	json_t *rerun = cf_priority_rerun(column->result, cause, "");
+	json_t *rerun = cf_priority_rerun(column->result, cause, ""), *entry;
+	const char *client;
 
 	fprintf(out, "<li><b>%zu</b><div>", json_array_size(cases));
 	if (verdict) {
@@ -149,6 +151,12 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 	cf_xml_wrap(out, "", cf_text(cause, "summary"), "<span class=\"why\">");
 	put_case_link(out, column, json_array_get(cases, 0));
 	cf_xml_wrap(out, "", cf_text(cause, "title"), "</span>");
+	json_object_foreach (json_object_get(cause, CF_CONSUMERS), client, entry) {
+		if (!*cf_text(entry, "error"))
+			continue;
+		cf_xml_wrap(out, "<span class=\"why\"><b>", client, "</b>: ");
+		cf_xml_wrap(out, "", cf_text(entry, "error"), "</span>");
+	}
 	if (cf_integer(cause, "blocks", 0) > 0)
 		fprintf(out, "<span class=\"why\">Blocks %lld more</span>", cf_integer(cause, "blocks", 0));
 	if (*cf_text(cause, "report"))
@@ -196,7 +204,7 @@ static void put_priority(FILE *out, const struct column *column, json_t *cause)
 	cf_xml_wrap(out, "<li><strong data-grade=\"", cf_text(cause, "grade"), "\">");
 	cf_xml_wrap(out, "", title ? json_string_value(title) : "", "</strong><span class=\"why\">");
 	put_case_link(out, column, cf_at(cause, "cases[0]"));
-	cf_xml_wrap(out, "", cf_text(cause, "summary"), "</span>");
+	cf_xml_wrap(out, "", cf_priority_detail(cause), "</span>");
 	if (rerun)
 		cf_xml_wrap(out, "<span class=\"why\">Rerun: <code>", json_string_value(rerun), "</code></span>");
 	fputs("</li>\n", out);
@@ -429,9 +437,11 @@ static void put_warning(FILE *out, json_t *result, const char *text)
 void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 {
 	json_t *validation = json_array(), *workflows = json_array(), *result;
+	bool has_grades = false;
 	size_t r;
 
 	json_array_foreach (results, r, result) {
+		has_grades |= !json_object_get(result, "policy");
 		put_headline(out, result, json_array_size(results) > 1);
 		json_array_append_new(validation,
 				      json_object_get(result, "policy") ? json_array() : cf_shown_subjects(result));
@@ -453,13 +463,15 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes);
 	if (json_array_size(results) == 1)
 		put_clients(out, json_array_get(results, 0));
-	fputs("<p class=\"grades\"><b>fails</b>: a mainstream client's ordinary task fails. <b>unsafe</b>: data is "
-	      "lost, duplicated or exposed after the named event. <b>limited</b>: an error or a stall with the named "
-	      "client, option or event. <b>24/25</b>: 24 of 25 cases pass. <b>inconclusive</b>: further cases "
-	      "that got no verdict, for example because another bug stopped them. "
-	      "<b>denied</b>: further cases that the broker's settings or permissions rule out. "
-	      "Parentheses name the affected clients.</p><section id=\"rules\"></section><div class=\"targets\">",
-	      out);
+	if (has_grades)
+		fputs("<p class=\"grades\"><b>fails</b>: a mainstream client's ordinary task fails. <b>unsafe</b>: "
+		      "data is lost, duplicated or exposed after the named event. <b>limited</b>: an error or a stall "
+		      "with the named client, option or event. <b>24/25</b>: 24 of 25 cases pass. "
+		      "<b>inconclusive</b>: further cases that got no verdict, for example because another bug "
+		      "stopped them. <b>denied</b>: further cases that the broker's settings or permissions rule out. "
+		      "Parentheses name the affected clients.</p>",
+		      out);
+	fputs("<section id=\"rules\"></section><div class=\"targets\">", out);
 	json_array_foreach (results, r, result)
 		put_target(out, &(struct column){result, json_array_get(indexes, r), r}, json_array_size(results) > 1);
 	fputs("</div>\n", out);

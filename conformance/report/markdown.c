@@ -172,7 +172,7 @@ static void put_priorities(FILE *out, json_t *result)
 	json_array_foreach (first, i, cause) {
 		fprintf(out, "%s%zu. ", i == 0 ? "\n### Fix first\n\n" : "", i + 1);
 		put_text_take(out, "", cf_priority_title(cause));
-		cf_markdown_put(out, "<br>", cf_text(cause, "summary"), "");
+		cf_markdown_put(out, "<br>", cf_priority_detail(cause), "");
 		if (*cf_text(cause, "witness"))
 			cf_markdown_put(out, "<br>", cf_text(cause, "witness"), "");
 		put_text_take(out, "<br>Rerun: ", cf_priority_rerun(result, cause, ""));

@@ -117,6 +117,7 @@
   /* The states of a rule on a path, worst first, with the verdicts whose colors they have. */
   const states = new Map([["not enforced", "fail"], ["too strict", "pass-lenient"], ["not tested", "disabled"],
     ["enforced", "pass"], ["not implemented", "xfail"]]);
+  const stops = cell => Object.values(cell.consumers || {}).some(client => client.outcome === "stops");
   const rankOf = cells => [...states.keys()].findIndex(state => cells.some(cell => cell.state === state));
   const badgeOf = (name, state, text) => element(name, "v " + states.get(state), text || state);
 
@@ -129,6 +130,10 @@
   function showRule(cell) {
     beginDialog(badgeOf("span", cell.state), cell.rule, `${cell.path} \u00b7 ${cell.run.target.name}`);
     if (cell.remark) body.append(element("p", "", cell.remark));
+    for (const [client, { outcome, error }] of Object.entries(cell.consumers || {}))
+      body.append(element("p", outcome === "stops" ? "note" : "", element("b", "", client),
+        { stops: " cannot read past the batch", reads: " reads past the batch" }[outcome] || " was not tried",
+        error ? ": " + error : null));
     if (cell.sent)
       body.append(element("div", "pair", block("value", cell.value),
         block("result", cell.result === "NONE" ? "accepted" : "rejected with " + cell.result),
@@ -138,7 +143,8 @@
   }
 
   function ruleButton(cell) {
-    const button = badgeOf("button", cell.state);
+    const button = badgeOf("button", cell.state, stops(cell) ? "stops a consumer" : null);
+    button.classList.toggle("stops", stops(cell));
     button.addEventListener("click", () => showRule(cell));
     return button;
   }
@@ -151,16 +157,20 @@
   }
 
   function ruleCounts(run, cells) {
-    const ranks = [...groupBy(cells, "rule").values()].map(rankOf);
+    const rules = [...groupBy(cells, "rule").values()];
+    const ranks = rules.map(rankOf);
+    const stopping = rules.filter(own => own.some(stops)).length;
     const badges = [...states.keys()].map((state, rank) =>
       ranks.includes(rank) ? badgeOf("span", state, `${ranks.filter(own => own === rank).length} ${state}`) : null);
+    if (stopping)
+      badges.splice(1, 0, element("span", "v fail stops", `${stopping} of them stop${stopping > 1 ? "" : "s"} a consumer`));
     return element("span", "tally", data.results.length > 1 ? run.target.name : null, ...badges);
   }
 
   function gridOf([title, cells]) {
     const paths = [...groupBy(cells, "path").keys()];
     const columns = ["rule", ...data.results.length > 1 ? ["broker"] : [], ...paths];
-    const rules = [...groupBy(cells, "rule")].sort(([, a], [, b]) => rankOf(a) - rankOf(b));
+    const rules = [...groupBy(cells, "rule")].sort(([, a], [, b]) => b.some(stops) - a.some(stops) || rankOf(a) - rankOf(b));
     return element("details", "",
       element("summary", "", element("b", "", title), ...[...groupBy(cells, "run")].map(own => ruleCounts(...own))),
       element("div", "", element("table", "",

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "conformance/report/wording.h"
+#include "conformance/run/result/consumers.h"
 #include "conformance/run/result/result.h"
 #include "lib/text/shell.h"
 
@@ -24,13 +25,33 @@ static bool repeats(json_t *chosen, json_t *cause)
 json_t *cf_priorities(json_t *causes)
 {
 	json_t *chosen = json_array(), *cause;
+	bool has_stopper = false;
 	size_t i;
 
-	json_array_foreach (causes, i, cause)
-		if (json_array_size(chosen) < CF_PRIORITIES && strcmp(cf_text(cause, "baseline"), "known") != 0 &&
-		    !repeats(chosen, cause))
+	json_array_foreach (causes, i, cause) {
+		if (strcmp(cf_text(cause, "baseline"), "known") == 0)
+			continue;
+		/* The worst cause that stops a consumer always has a place. */
+		if (!has_stopper && cf_consumers_stopped(cause)) {
+			has_stopper = true;
+			json_array_remove(chosen, CF_PRIORITIES - 1);
 			json_array_append(chosen, cause);
+		} else if (json_array_size(chosen) < CF_PRIORITIES && !repeats(chosen, cause)) {
+			json_array_append(chosen, cause);
+		}
+	}
 	return chosen;
+}
+
+const char *cf_priority_detail(json_t *cause)
+{
+	const char *client;
+	json_t *entry;
+
+	json_object_foreach (json_object_get(cause, CF_CONSUMERS), client, entry)
+		if (cf_consumer_outcome(entry) == CF_CONSUMER_STOPS)
+			return cf_text(entry, "error");
+	return cf_text(cause, json_object_get(cause, CF_CONSUMERS) ? "title" : "summary");
 }
 
 json_t *cf_priority_title(json_t *cause)

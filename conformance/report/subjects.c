@@ -85,11 +85,12 @@ struct survey {
 static struct survey survey_of(const struct subject *subject, const struct cf_result *result)
 {
 	struct survey survey = {0};
+	json_t *rows = json_array();
 
 	for (const struct cf_row *row = result->rows; row < result->rows + result->nrows; row++) {
 		if (subject_of(result->json, row->json) == subject) {
 			cf_tally_add(&survey.tally, row, cf_verdict_failed(row->verdict));
-			cf_count_rules(row->json, &survey.rules);
+			json_array_append(rows, row->json);
 			survey.has_rejection |=
 				cf_verdict_judged(row->verdict) && cf_integer(row->json, "rejections", 0) > 0;
 			survey.untested = survey.untested ? survey.untested : row->json;
@@ -100,21 +101,38 @@ static struct survey survey_of(const struct subject *subject, const struct cf_re
 			survey.untested = row->json;
 		}
 	}
+	survey.rules = cf_count_rules(rows);
+	json_decref(rows);
 	return survey;
 }
 
+/* The subject's worst accepted batch, if it stops a consumer; else NULL. */
+static const struct cf_row *worst_stopper(const struct subject *subject, json_t *result, const struct cf_causes *causes)
+{
+	for (const struct cf_cause *cause = causes->v; cause < causes->v + causes->n; cause++)
+		if (cause->example->row->stops && subject_of(result, cause->example->row->json) == subject)
+			return cause->example->row;
+	return NULL;
+}
+
 static json_t *subject_entry(const struct subject *subject, const struct cf_result *result,
-			     const struct cf_failures *all)
+			     const struct cf_failures *all, const struct cf_causes *causes)
 {
 	json_t *entry = json_pack("{s:s, s:s}", "name", subject->name, "family", subject->families[0]);
 	const struct cf_row *worst = worst_row(subject, result->json, all);
-	const struct survey survey = survey_of(subject, result);
+	const struct cf_row *stopper = worst_stopper(subject, result->json, causes);
+	struct survey survey = survey_of(subject, result);
 	const struct cf_tally *tally = &survey.tally;
 	bool has_evidence = !subject->rejects || survey.has_rejection;
 	bool passes = has_evidence && !survey.lacks_control && tally->judged > tally->inconclusive + tally->denied;
 
 	cf_tally_write(entry, tally);
-	if (worst)
+	if (stopper)
+		survey.rules.example = NULL;
+	if (stopper && !survey.rules.has_crash)
+		json_object_update_new(entry, json_pack("{s:o, s:s}", "problem", cf_batch_phrase(stopper->json),
+							"example", stopper->id));
+	else if (worst)
 		json_object_update_new(entry, json_pack("{s:o, s:s}", "problem",
 							worst->own.kind ? cf_row_consequence(worst->json)
 									: json_string(worst->own.reason),
@@ -137,12 +155,13 @@ static json_t *subject_entry(const struct subject *subject, const struct cf_resu
 	return entry;
 }
 
-json_t *cf_subjects_judge(const struct cf_result *result, const struct cf_failures *failures)
+json_t *cf_subjects_judge(const struct cf_result *result, const struct cf_failures *failures,
+			  const struct cf_causes *causes)
 {
 	json_t *entries = json_array();
 
 	for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++) {
-		json_t *entry = subject_entry(&subjects[i], result, failures);
+		json_t *entry = subject_entry(&subjects[i], result, failures, causes);
 
 		if (subjects[i].kip || (subjects[i].scope == ANY_ORIGIN && !cf_is_about_proposals(result->json)) ||
 		    cf_integer(entry, "judged", 0) > 0)

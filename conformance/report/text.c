@@ -402,7 +402,7 @@ static void print_priority(FILE *out, json_t *result, json_t *cause, size_t numb
 	fprintf(out, "  %zu. ", number);
 	print_line_take(out, "", cf_priority_title(cause));
 	put(out, "     ", json_string_value(json_array_get(json_object_get(cause, "cases"), 0)), ": ");
-	put_remark(out, cf_text(cause, "summary"));
+	put_remark(out, cf_priority_detail(cause));
 	fputc('\n', out);
 	if (*cf_text(cause, "witness"))
 		put(out, "     ", cf_text(cause, "witness"), "\n");

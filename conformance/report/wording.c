@@ -5,6 +5,7 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/result/consumers.h"
 #include "conformance/run/result/witnesses.h"
 
 enum { TEXT_SIZE = 400, MAX_DIFFERENCE = 180 };
@@ -172,6 +173,56 @@ json_t *cf_row_consequence(json_t *failed)
 			 value ? value : at);
 		at += length;
 	}
+	return cf_clean_json(text);
+}
+
+/* Returns how many clients have this outcome. */
+static size_t name_consumers(json_t *batch, enum cf_consumer_outcome outcome, char text[CF_CLIENTS_SIZE])
+{
+	const char *client;
+	size_t count = 0;
+	json_t *entry;
+
+	*text = '\0';
+	json_object_foreach (json_object_get(batch, CF_CONSUMERS), client, entry)
+		if (cf_consumer_outcome(entry) == outcome)
+			snprintf(text + strlen(text), CF_CLIENTS_SIZE - strlen(text), "%s%s", count++ ? " and " : "",
+				 client);
+	return count;
+}
+
+static void name_batch(json_t *row, json_t *batch, char text[TEXT_SIZE])
+{
+	/* A title may go on to say how the batch is rejected. */
+	static const char *const ends[] = {" as corrupt", ", and ", " and reports ", ", because "};
+	const char *thing = cf_row_rejected_thing(row);
+
+	if (*cf_text(batch, "rule"))
+		snprintf(text, TEXT_SIZE, "a violation of \"%s\" (%s)", cf_text(batch, "rule"), cf_text(batch, "path"));
+	else if (thing)
+		snprintf(text, TEXT_SIZE, "%s", thing);
+	else
+		snprintf(text, TEXT_SIZE, "the invalid batch of %s", cf_text(row, "id"));
+	for (size_t i = 0; !*cf_text(batch, "rule") && i < sizeof ends / sizeof *ends; i++)
+		if (strstr(text, ends[i]))
+			*strstr(text, ends[i]) = '\0';
+}
+
+json_t *cf_batch_phrase(json_t *row)
+{
+	json_t *batch = cf_row_worst_batch(row);
+	char thing[TEXT_SIZE], clients[CF_CLIENTS_SIZE], text[2 * TEXT_SIZE];
+	const char *effect = "no consumer could be tried";
+	size_t readers;
+
+	if (!batch || cf_row_is_crash(row))
+		return NULL;
+	name_batch(row, batch, thing);
+	if (name_consumers(batch, CF_CONSUMER_STOPS, clients))
+		effect = " then cannot read past it";
+	else if ((readers = name_consumers(batch, CF_CONSUMER_READS, clients)))
+		effect = readers == 1 ? " reads past it" : " read past it";
+	snprintf(text, sizeof text, "the broker accepts %s; %s%s", thing, clients, effect);
 	return cf_clean_json(text);
 }
 

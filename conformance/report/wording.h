@@ -7,7 +7,9 @@
 /* The API, or else the verb, and the difference. */
 json_t *cf_row_summary(json_t *row);
 /* What an application sees. */
-json_t *cf_row_consequence(json_t *row);
+json_t *cf_row_consequence(json_t *failed);
+/* Names the invalid batch that a row shows to be accepted, and what consumers then do. NULL for any other row. */
+json_t *cf_batch_phrase(json_t *row);
 /* The members that a cause has from its impact. */
 json_t *cf_impact_json(const struct cf_impact *impact);
 /* Those members as "CONSEQUENCE, WHEN (CLIENTS)". */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/difference.h"
+#include "conformance/run/result/consumers.h"
 #include "conformance/run/result/row_view.h"
 
 const char *const cf_cell_words[CF_CELL_STATES] = {"not implemented", "enforced", "not tested", "too strict",
@@ -16,30 +17,50 @@ static size_t count_failed_cells(json_t *row)
 	return *cf_text(got, "missingCheck") ? json_array_size(json_object_get(got, "wrongKinds")) : 0;
 }
 
-void cf_count_rules(json_t *row, struct cf_rule_counts *counts)
+/* `rules` maps the case and the name of each rule to {state, stops, clusterWide}. */
+static void add_cells(json_t *rules, json_t *row)
 {
-	json_t *cells = cf_collect(row, "steps.got.cells"), *worst = json_object(), *item;
-	const char *rule;
+	json_t *cells = cf_collect(row, "steps.got.cells"), *cell;
+	char key[400];
 	size_t i;
 
-	json_array_foreach (cells, i, item) {
-		rule = cf_text(item, "rule");
-		for (json_int_t state = cf_integer(worst, rule, 0); state < CF_CELL_STATES; state++)
-			if (strcmp(cf_text(item, "state"), cf_cell_words[state]) == 0)
-				json_object_set_new(worst, rule, json_integer(state));
+	json_array_foreach (cells, i, cell) {
+		snprintf(key, sizeof key, "%s %s", cf_text(row, "case"), cf_text(cell, "rule"));
+		json_t *rule = cf_object_member(rules, key);
+
+		for (json_int_t state = cf_integer(rule, "state", 0); state < CF_CELL_STATES; state++)
+			if (strcmp(cf_text(cell, "state"), cf_cell_words[state]) == 0)
+				json_object_set_new(rule, "state", json_integer(state));
+		if (cf_consumers_stopped(cell))
+			json_object_set_new(rule, "stops", json_true());
+		if (cf_row_verdict(row) == CF_DISABLED && !json_object_get(row, "withheld"))
+			json_object_set_new(rule, "clusterWide", json_true());
 	}
-	json_object_foreach (worst, rule, item) {
-		if (cf_row_verdict(row) == CF_DISABLED && !json_object_get(row, "withheld") &&
-		    json_integer_value(item) == CF_NOT_TESTED)
-			counts->cluster_wide++;
-		else
-			counts->by_state[json_integer_value(item)]++;
-	}
-	if (cf_row_verdict(row) == CF_FAIL && count_failed_cells(row) > count_failed_cells(counts->example))
-		counts->example = row;
-	counts->has_crash |= cf_row_is_crash(row);
-	json_decref(worst);
 	json_decref(cells);
+}
+
+struct cf_rule_counts cf_count_rules(json_t *rows)
+{
+	struct cf_rule_counts counts = {0};
+	json_t *rules = json_object(), *row, *rule;
+	const char *key;
+	size_t i;
+
+	json_array_foreach (rows, i, row) {
+		add_cells(rules, row);
+		if (cf_row_verdict(row) == CF_FAIL && count_failed_cells(row) > count_failed_cells(counts.example))
+			counts.example = row;
+		counts.has_crash |= cf_row_is_crash(row);
+	}
+	json_object_foreach (rules, key, rule) {
+		if (cf_flag(rule, "clusterWide") && cf_integer(rule, "state", 0) == CF_NOT_TESTED)
+			counts.cluster_wide++;
+		else
+			counts.by_state[cf_integer(rule, "state", 0)]++;
+		counts.stopping += cf_flag(rule, "stops");
+	}
+	json_decref(rules);
+	return counts;
 }
 
 void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts)
@@ -53,6 +74,10 @@ void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts)
 		if (count > 0)
 			snprintf(text + used, sizeof text - used, "%s%d %s", used ? ", " : "", count,
 				 state < CF_CELL_STATES ? cf_cell_words[state] : "need --cluster-wide");
+		used = strlen(text);
+		if (state == CF_NOT_ENFORCED && counts->stopping)
+			snprintf(text + used, sizeof text - used, " (%d %s a consumer)", counts->stopping,
+				 counts->stopping == 1 ? "stops" : "stop");
 	}
 	int tested =
 		counts->by_state[CF_ENFORCED] + counts->by_state[CF_TOO_STRICT] + counts->by_state[CF_NOT_ENFORCED];

@@ -13,12 +13,13 @@ extern const char *const cf_cell_words[CF_CELL_STATES];
 struct cf_rule_counts {
 	int by_state[CF_CELL_STATES];
 	int cluster_wide; /* the rules that need --cluster-wide, which are not counted by state */
+	int stopping;	  /* the rules that are not enforced, and whose violation stops a consumer */
 	json_t *example;  /* the failed row with the most cells that are not enforced; borrowed */
 	bool has_crash;	  /* which is worse than the example */
 };
 
-/* Adds the rules of a row. */
-void cf_count_rules(json_t *row, struct cf_rule_counts *counts);
+/* A rule counts once, however many parts of its case have tried it. */
+struct cf_rule_counts cf_count_rules(json_t *rows);
 /* Puts the counts, and what the example has accepted, into an entry of "subjects". */
 void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts);
 /* Makes the failure of a grid name the cells that are not among the `known` ones of a baseline. */

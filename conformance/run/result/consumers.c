@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/member.h"
+#include "conformance/run/result/row_view.h"
 
 static const char *const words[CF_CONSUMER_OUTCOMES] = {"untested", "reads", "stops"};
 
@@ -21,14 +22,14 @@ enum cf_consumer_outcome cf_consumer_outcome(json_t *entry)
 	return CF_CONSUMER_UNTESTED;
 }
 
-int cf_consumers_count(json_t *owner, enum cf_consumer_outcome outcome)
+int cf_consumers_stopped(json_t *owner)
 {
 	const char *client;
 	json_t *entry;
 	int count = 0;
 
 	json_object_foreach (json_object_get(owner, CF_CONSUMERS), client, entry)
-		count += cf_consumer_outcome(entry) == outcome;
+		count += cf_consumer_outcome(entry) == CF_CONSUMER_STOPS;
 	return count;
 }
 
@@ -47,4 +48,32 @@ bool cf_consumers_merge(json_t *owner, json_t *other)
 		has_changed = true;
 	}
 	return has_changed;
+}
+
+json_t *cf_row_consumers(json_t *row)
+{
+	json_t *owner = json_object_get(row, CF_CONSUMERS) ? row : cf_row_difference(row);
+
+	return json_object_get(owner, CF_CONSUMERS) ? owner : NULL;
+}
+
+json_t *cf_row_worst_batch(json_t *row)
+{
+	json_t *got = json_object_get(cf_row_decisive_step(row), "got"), *worst = NULL, *batch;
+	const char *check = *cf_text(row, "field") ? cf_text(row, "field") : cf_text(got, "missingCheck");
+	size_t i;
+
+	json_array_foreach (cf_row_consumers(row) ? json_object_get(got, CF_ACCEPTED_BATCHES) : NULL, i, batch)
+		if (strcmp(cf_text(batch, "check"), check) == 0 &&
+		    (!worst || cf_consumers_stopped(batch) > cf_consumers_stopped(worst)))
+			worst = batch;
+	return worst ? worst : cf_row_consumers(row);
+}
+
+const char *cf_row_rejected_thing(json_t *row)
+{
+	static const char start[] = "Produce rejects ";
+	const char *title = cf_text(row, "title");
+
+	return strncmp(title, start, strlen(start)) == 0 ? title + strlen(start) : NULL;
 }

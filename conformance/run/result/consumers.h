@@ -7,6 +7,7 @@
 #include <stdbool.h>
 
 #define CF_CONSUMERS "consumers"
+#define CF_ACCEPTED_BATCHES "acceptedBatches" /* see rules/batches.h */
 
 enum { CF_CONSUMER_ERROR_SIZE = 400 };
 
@@ -17,9 +18,16 @@ enum cf_consumer_outcome { CF_CONSUMER_UNTESTED, CF_CONSUMER_READS, CF_CONSUMER_
 void cf_consumers_set(json_t *owner, const char *client, enum cf_consumer_outcome outcome, const char *error);
 /* Of one client's entry. */
 enum cf_consumer_outcome cf_consumer_outcome(json_t *entry);
-/* The number of clients that have this outcome in the owner's "consumers". */
-int cf_consumers_count(json_t *owner, enum cf_consumer_outcome outcome);
 /* Gives `owner` the outcomes of `other` that are higher than its own. Returns whether there were any. */
 bool cf_consumers_merge(json_t *owner, json_t *other);
+/* The number of clients that the owner's batches stop. */
+int cf_consumers_stopped(json_t *owner);
+
+/* The owner of "consumers" for a row or a view (row_view.h), or NULL. */
+json_t *cf_row_consumers(json_t *row);
+/* For a grid, the accepted batch that stops most clients, of those for the row's check. Otherwise the same as above. */
+json_t *cf_row_worst_batch(json_t *row);
+/* What a case's title says that Produce rejects, and whatever follows that in the title; or NULL. */
+const char *cf_row_rejected_thing(json_t *row);
 
 #endif

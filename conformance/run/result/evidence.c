@@ -195,6 +195,8 @@ int cf_evidence_clear(const char *out, const struct kt_list *inputs, struct kt_e
 		{"result.json", "\"verdict\""},
 		{CF_BUG_REPORT_FILE, CF_BUG_REPORT_TITLE},
 		{"report-[0-9]*.md", CF_BUG_REPORT_TITLE},
+		{CF_BUG_REPORT_FILE, CF_POLICY_REPORT_TITLE},
+		{"report-[0-9]*.md", CF_POLICY_REPORT_TITLE},
 		{"repeat.sh", " --only "},
 		{"[0-9]*-*.request", NULL},
 		{"[0-9]*-*.request*.hex", NULL},

@@ -16,6 +16,7 @@
 #define CF_BUG_REPORT_FILE "report.md"
 #define CF_FURTHER_REPORT_FILE "report-%zu.md" /* for another difference of the same case */
 #define CF_BUG_REPORT_TITLE "# Kafka protocol bug: "
+#define CF_POLICY_REPORT_TITLE "# Policy failure: "
 
 /* Makes DIR = out/failures/ID. `repeat` has the options of the run, but for the address and the cases. */
 int cf_evidence_write(const char *out, json_t *row, const struct cf_case *cas, const struct kt_list *repeat,

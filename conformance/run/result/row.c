@@ -5,6 +5,7 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/result/consumers.h"
 #include "conformance/run/result/entry.h"
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/result/witnesses.h"
@@ -111,6 +112,9 @@ static void read_steps(struct cf_store *store, struct cf_row *row)
 	if (cf_flag(decisive, "javaCanRead") && row->clients.n > 1)
 		cf_names_remove(&row->clients, CF_JAVA);
 	read_client(store, row, got);
+	row->has_consumers = cf_row_consumers(row->json) != NULL;
+	row->names_batch = row->has_consumers && (row->is_grid || cf_row_rejected_thing(row->json));
+	row->stops = cf_consumers_stopped(cf_row_worst_batch(row->json));
 }
 
 /* A case that is new because of one difference may also have known ones. */

@@ -52,6 +52,11 @@ struct cf_row {
 	const char *check;     /* that a broker lacks if it accepts the request; or NULL */
 	struct cf_client_run client;
 
+	/* Of an invalid batch that the broker has accepted (consumers.h). */
+	bool has_consumers;
+	bool names_batch; /* its title or its rule tells what is wrong with the batch */
+	int stops;	  /* the number of real clients that cannot read past it */
+
 	/* Of a failure: the row as it would be if each of its differences had decided it (row_view.h). */
 	struct cf_row *views;
 	size_t nviews;

@@ -6,6 +6,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/actors/transaction.h"
+#include "conformance/run/result/consumers.h"
 #include "conformance/run/rules/batch_value.h"
 #include "conformance/run/rules/grid.h"
 #include "conformance/run/verbs/verbs.h"

@@ -1,11 +1,9 @@
-/* The invalid batches that a grid's step has seen accepted. */
+/* The invalid batches that a grid's step has seen accepted. Its subject lists them in CF_ACCEPTED_BATCHES, with
+ * "rule", "check", "path", "topic", "batch" and "sent". */
 #ifndef KASSAY_CONFORMANCE_RULES_BATCHES_H
 #define KASSAY_CONFORMANCE_RULES_BATCHES_H
 
 #include "conformance/run/session/state.h"
-
-/* The member of the step's subject that lists them: "rule", "check", "path", "topic", "batch" and "sent". */
-#define CF_ACCEPTED_BATCHES "acceptedBatches"
 
 /* Sends one of them again, on the same path, to another partition. Fails unless the broker accepts it. */
 int cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int partition, struct kt_err *err);

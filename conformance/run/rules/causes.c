@@ -5,7 +5,8 @@
 #include "conformance/base/reaction.h"
 #include "conformance/run/result/row_view.h"
 
-/* A broker that fails more checks of one grid than this lacks their common validation, which is one thing to fix. */
+/* A broker that fails more checks of one grid than this lacks their common validation, which is one thing to fix.
+ * The checks of batches stay apart, because they differ in what consumers then do. */
 enum { SEPARATE_CAUSES_MAX = 8 };
 
 /* The value of a config names its rule. */
@@ -59,7 +60,8 @@ static json_t *list_findings(const struct cf_problems *problems, json_t *accepte
 			if (rank == CF_WORST_RANK)
 				json_object_update(accepted, json_object_get(problem, "values"));
 		}
-		if (rank == CF_WORST_RANK && json_array_size(findings) > SEPARATE_CAUSES_MAX) {
+		if (rank == CF_WORST_RANK && json_array_size(findings) > SEPARATE_CAUSES_MAX &&
+		    cf_row_kind(problems->worst) != CF_KIND_INVALID_RECORDS) {
 			json_array_clear(findings);
 			json_array_append_new(findings, finding_of(problems->worst, accepted));
 		}

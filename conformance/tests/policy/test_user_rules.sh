@@ -37,7 +37,8 @@ policy 0 'an enforced rule' records "$json, $enforced, \"key\": \"k\", \"headers
 holds "$result" '.counts.pass == (.cases | length)'
 policy 0 '--topic-config' records "$json" --topic-config record.validator.classes=JsonSyntax --only '*.derived'
 policy 1 'a sample is accepted' records "$json, $enforced, \"invalid\": \"invalid.txt\"" --only '*.invalid'
-says 'invalid.txt:3 is stored'
+says 'invalid.txt:3 is stored: \[\]$'
+check 'the bug report does not blame the protocol' grep -q '^# Policy failure' "$dir"/out/failures/*/report.md
 policy 1 'a schema is not enforced' records \
 	"$enforced"', "valid": "valid.txt", "schema": "schema.json"' --only '*.derived'
 says 'breaks properties.id.type'

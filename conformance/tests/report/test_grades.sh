@@ -194,7 +194,7 @@ holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 wo
 equal 'the output ends with the first screen' \
 	"$(tail -n 17 "$dir/log" | grep -v '^cluster' | cut -c1-14 | tr -s '\n' /)" \
 	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce  wor/'\
-'6 cases on 127/Fix first:/  1. invalid r/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
+'6 cases on 127/Fix first:/  1. the broke/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq '.format = 1 | del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text

@@ -25,8 +25,7 @@ expect 1 'a condition that repeats the API' run --only topics.delete-records
 says 'DeleteRecords fails with INVALID_REQUEST$'
 
 expect 1 'two missing checks' run --only 'records.crc.*' --only 'records.control*'
-holds "$result" '[.causes[].report | values] | length > 1 and (unique | length) == 1'
-check 'share one report' grep -q '^- .*records\..*, which expects' "$dir"/out/failures/*/report.md
+holds "$result" '[.causes[].report | values] | length > 1 and length == (unique | length)'
 
 rule OffsetFetch '{"error": "INVALID_REQUEST"}'
 expect 1 'a rejected request' run --only offsets.store.none

@@ -23,6 +23,13 @@ check 'starts clients' has_served_reader true
 outcomes_are '{"records.codec.unknown-5": "stops", "records.apart.codec": "stops",
 	"records.base-offset.positive": "reads", "records.rules.key@as-sent": "reads"}'
 holds "$result" '[.cases[].steps[].got.acceptedBatches[]?.consumers.librdkafka.outcome] == [range(18) | "reads"]'
+says '^  1\. the broker accepts the unknown compression codec 5; librdkafka then cannot read past it'
+holds "$result" '[.causes[] | .consumers.librdkafka.outcome] == ["stops", "stops", "reads", "reads"] and
+	([.causes[].report] | unique | length) == 4'
+check "the bug report has the client's error" grep -q '^- librdkafka never gets the plain record: .' \
+	"$dir/out/failures/records.codec.unknown-5/report.md"
+expect 1 'a grid' run --only records.rules.unreadable --data conformance
+says 'invalid records +fail .* cannot read past it; rules: [0-9]+ not enforced \([0-9]+ stops? a consumer\)'
 
 rules '{"match": {"api": "Fetch", "clientId": "kassay-client"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
 expect 1 'a client that reads no clean topic does not count' run --only records.codec.unknown-5
