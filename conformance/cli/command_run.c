@@ -139,9 +139,9 @@ static const struct kt_cli cli = {
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, a glob that matches no case, or a run that would "
 				  "change others' data",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
-		[KT_EXIT_INCOMPLETE] = "a case was inconclusive, the basic check or all selected cases could not be "
-				       "run, a selected workflow lacks an ACL, or the run "
-				       "was interrupted or reached its time limit",
+		[KT_EXIT_INCOMPLETE] = "the run was interrupted or reached its time limit, a case was inconclusive, "
+				       "the basic check or all selected cases could not be run, or a selected "
+				       "workflow lacks an ACL",
 	},
 };
 

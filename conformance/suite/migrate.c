@@ -98,11 +98,13 @@ static const char *const split_cases[] = {"invariants.complete", "invariants.thr
 /* Rows that now report a fault of an API, which failed each case that met it. */
 static const struct new_row {
 	int format;
-	enum cf_kind former;
+	uint64_t former;
 	const char *prefix; /* of the id, before the API */
 	enum cf_kind kind;
 } new_rows[] = {
-	{1, CF_KIND_UNREADABLE, CF_READABLE_ID, CF_KIND_TRAILING_BYTES},
+	{1, K(UNREADABLE), CF_READABLE_ID, CF_KIND_TRAILING_BYTES},
+	{1, ~K(CRASHED), CF_ACCEPTED_ID, CF_KIND_WRONG_STATE},
+	{1, ~K(CRASHED), CF_REJECTED_ID, CF_KIND_REJECTION_APPLIED},
 };
 
 /* Results up to 0.3.0 have no kinds, but each cause has a harm. */
@@ -278,7 +280,7 @@ static void add_row(struct cf_baseline *baseline, const char *glob, enum cf_kind
 static void add_new_rows(struct cf_baseline *baseline, const struct cf_difference *former, int format)
 {
 	for (const struct new_row *row = new_rows; row < new_rows + COUNT(new_rows); row++)
-		if (format <= row->format && former->kind == row->former)
+		if (format <= row->format && row->former & CF_KIND_BIT(former->kind))
 			add_row(baseline,
 				cf_store_printf(&baseline->store, "%s%s", row->prefix,
 						*former->api ? former->api : "*"),
@@ -335,13 +337,11 @@ static void migrate_failure(struct cf_profile *profile, struct cf_expected_failu
 	failure->may_pass |= was_split(failure->glob);
 	for (size_t i = 0; i < COUNT(former_demands); i++)
 		failure->may_pass |= strstr(message, former_demands[i]) != NULL;
-	for (const struct new_row *row = new_rows; row < new_rows + COUNT(new_rows); row++) {
-		if (row->former != kind)
-			continue;
+	if (kind == CF_KIND_UNREADABLE) { /* trailing bytes were among those failures */
 		failure->may_pass = true;
 		profile->failures[profile->nfailures++] =
-			(struct cf_expected_failure){.glob = cf_store_printf(&profile->store, "%s*", row->prefix),
-						     .pattern.kinds = CF_KIND_BIT(row->kind),
+			(struct cf_expected_failure){.glob = CF_READABLE_ID "*",
+						     .pattern.kinds = K(TRAILING_BYTES),
 						     .why = failure->why,
 						     .may_pass = true};
 	}
@@ -353,8 +353,7 @@ static void migrate_failure(struct cf_profile *profile, struct cf_expected_failu
 
 void cf_migrate_profile(struct cf_profile *profile)
 {
-	const size_t count = profile->nfailures,
-		     most = 1 + COUNT(new_rows) + COUNT(former_wordings) + COUNT(former_stages);
+	const size_t count = profile->nfailures, most = 2 + COUNT(former_wordings) + COUNT(former_stages);
 
 	if (count > 0)
 		profile->failures = memcpy(CF_NEW(&profile->store, struct cf_expected_failure, count * most),

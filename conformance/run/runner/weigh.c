@@ -65,7 +65,8 @@ struct cf_weight cf_weigh(const struct cf_row *row, const struct cf_profile *pro
 	for (size_t i = 0; profile && row->verdict <= CF_FAIL && i < profile->nfailures; i++) {
 		const struct cf_expected_failure *expected = &profile->failures[i];
 
-		if (!is_for(expected, row))
+		/* The user's entry for a case replaces that of the broker's release. */
+		if (!is_for(expected, row) || (expected->is_adopted && missed && !missed->is_adopted))
 			continue;
 		if (is_expected(expected, row))
 			return (struct cf_weight){row->verdict == CF_FAIL || is_strict ? CF_XFAIL : CF_PASS_LENIENT,

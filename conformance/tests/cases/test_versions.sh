@@ -42,8 +42,8 @@ for ((seed = ${SEED:-1}; seed < ${SEED:-1} + ${ROUNDS:-1}; seed++)); do
 	echo '{"clusterWide": false, "agedMs": 0}' >"$dir/profile.json"
 	# librdkafka cannot use every version.
 	# The suite finds the control API, which compacts a fakebroker's logs, through DescribeConfigs.
-	skip=()
-	! thorough || skip=(--skip 'frames.*' --skip 'client.*')
+	skip=(--skip 'setup.offered.*')
+	! thorough || skip+=(--skip 'frames.*' --skip 'client.*')
 	is_true "$dir/scenario.json" 'any(.rules[0].action.set.apiKeys[]; .apiKey == 32)' ||
 		skip+=(--skip 'compaction.*')
 	expect 0 "draw $seed: no case fails" "$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" \

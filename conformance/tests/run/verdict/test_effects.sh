@@ -154,9 +154,10 @@ rm "$KASSAY_DATA/cases/configs/race.json"
 faults '"errorAfterApply": "INVALID_REQUEST"'
 one=(--only configs.offsetcommit)
 expect 1 'such a fault is new to a baseline' run "${one[@]}" --baseline "$dir/baseline.json"
-jq 'del(.cases[].effects)' "$dir/baseline.json" >"$dir/older.json"
+jq '.format = 1 | del(.identities, .cases[].effects)' "$dir/baseline.json" >"$dir/older.json"
 expect 1 'and to one of an earlier release without failures' run "${one[@]}" --baseline "$dir/older.json"
-jq '(.cases[] | select(.id == "configs.endtxn").verdict) = "fail"' "$dir/older.json" >"$dir/failed.json"
+jq '(.cases[] | select(.id == "configs.endtxn")) += {verdict: "fail", steps: [{api: "OffsetCommit"}]}' \
+	"$dir/older.json" >"$dir/failed.json"
 expect 0 'but that release may have seen it in a case that failed' run "${one[@]}" --baseline "$dir/failed.json"
 
 rules '{"match": {"api": "DescribeProducers"}, "action": {"set": {"topics.partitions.activeProducers": []}}}'
