@@ -134,8 +134,9 @@ static const struct kt_cli cli = {
 	.common = "bootstrap-server command-config java-client cluster-wide dry-run policy only baseline out",
 	.exits = {
 		[KT_EXIT_OK] = "every case had the expected result",
-		[KT_EXIT_VERDICT] = "a case failed unexpectedly, an expected failure passed, a --require workflow does "
-				    "not work, or a case in the --baseline file is no longer tested",
+		[KT_EXIT_VERDICT] = "a case failed unexpectedly, clients lack an API version, an expected failure "
+				    "passed, a --require workflow does not work, or a case in the --baseline file is "
+				    "no longer tested",
 		[KT_EXIT_USAGE] = "invalid usage, an invalid file, a glob that matches no case, or a run that would "
 				  "change others' data",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
@@ -331,7 +332,7 @@ static int prepare(struct cf_session *session)
 	session->selection = selection;
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
 	if (session->rerun)
-		cf_baseline_read(&session->rerun_baseline, session->rerun, &(bool){false});
+		cf_baseline_read(&session->rerun_baseline, session->rerun);
 	session->awaiting_pass = json_array();
 	if (given.baseline && err.code == KT_OK && cf_baseline_load(&session->baseline, given.baseline, &warning, &err))
 		session->marks.baseline = &session->baseline;

@@ -84,13 +84,20 @@ void cf_session_on_row(void *arg, json_t *row)
 
 /* ---- the result ---- */
 
+/* A gap that the user skips is excused, but still lowers its grade. */
 static void add_rows_take(struct cf_session *session, json_t *rows, json_t *more, bool is_final)
 {
+	const struct cf_profile *profile = &session->setup.profile;
+	const struct cf_profile skipping = {.failures = &(struct cf_expected_failure){.glob = "*", .why = "skipped"},
+					    .nfailures = 1};
 	json_t *row;
 	size_t i;
 
 	json_array_foreach (more, i, row) {
-		cf_row_conclude(row, &session->setup.profile);
+		bool is_skipped = cf_kind_is_gap(cf_row_kind(row)) &&
+				  cf_is_skipped(cf_text(row, "id"), profile, &session->given->skip);
+
+		cf_row_conclude(row, is_skipped ? &skipping : profile);
 		if (is_final)
 			show_row(session, row);
 		else
@@ -110,17 +117,6 @@ static void add_set_up_rows(struct cf_session *session, json_t *rows)
 	json_array_foreach (given->out ? setup_rows : NULL, i, row)
 		cf_evidence_write(given->out, row, NULL, NULL, NULL, &session->err);
 	json_decref(setup_rows);
-}
-
-static json_t *gap_rows(const struct cf_session *session, json_t *rows)
-{
-	json_t *gaps = cf_gap_rows(rows, cf_at(session->result, "target.apis"));
-
-	for (size_t i = json_array_size(gaps); i-- > 0;)
-		if (cf_is_skipped(cf_text(json_array_get(gaps, i), "id"), &session->setup.profile,
-				  &session->given->skip))
-			json_array_remove(gaps, i);
-	return gaps;
 }
 
 static void judge(struct cf_session *session, json_t *result, json_t *rows)
@@ -153,7 +149,7 @@ void cf_session_complete(struct cf_session *session, json_t *rows, json_t *note,
 	json_array_insert(rows, 0, session->setup_crash);
 	add_set_up_rows(session, rows);
 	add_rows_take(session, rows, cf_invariant_rows(rows, &session->setup.profile, &given->skip), true);
-	add_rows_take(session, rows, gap_rows(session, rows), true);
+	add_rows_take(session, rows, cf_gap_rows(rows, cf_at(session->result, "target.apis")), true);
 	add_rows_take(session, rows,
 		      cf_baseline_missing(&session->baseline, &session->setup.suite, &session->selection), true);
 	if (session->setup.target.metadata)
@@ -202,7 +198,7 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 		     true);
 	add_rows_take(session, copies, cf_invariant_rows(copies, &session->setup.profile, &session->given->skip),
 		      false);
-	add_rows_take(session, copies, gap_rows(session, copies), false);
+	add_rows_take(session, copies, cf_gap_rows(copies, cf_at(result, "target.apis")), false);
 	judge(session, result, copies);
 	write_files(session->given, result, &(struct kt_err){0});
 	json_decref(copies);

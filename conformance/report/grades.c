@@ -209,7 +209,7 @@ static struct cf_judgement gather(const struct cf_coverage *coverage, const stru
 		if (row->workflow != coverage->workflow || row->breaks_workflow)
 			continue;
 		cf_tally_add(&grade.tally, row, false);
-		grade.lacks_acl |= row->lacks_acl && row->is_core && row->is_selected && !result->has_baseline;
+		grade.lacks_acl |= row->lacks_acl && row->is_core && row->is_selected && !row->was_untested;
 		if (*row->blocked_by)
 			note_blocker(&grade, row, grading);
 	}

@@ -37,12 +37,15 @@ static const struct former_kind {
 	{1, "*", ~LENIENT, SAME | MILD},
 	{1, "*", K(NONE), ~K(CRASHED)},
 	{1, "*", LENIENT, K(WRONG_ERROR) | K(ACCEPTED) | K(INVALID_CONFIG)},
-	{1, "*", K(LOST), K(INVALID_RECORDS) | K(WRONG_CRC)},
+	{1, "*", K(LOST), K(INVALID_RECORDS) | K(WRONG_CRC) | K(CHANGED) | K(DUPLICATED)},
 	/* A wrong field got the kind of the harm that its case was about. */
 	{2, "*", (WRONG_DATA & ~K(INVALID_RECORDS)) | K(FATAL_VALUE), K(WRONG_VALUE) | K(RETRY_OFFSET)},
 	/* Damage to records was inferred from a response, without the ledger. */
 	{2, "*", K(LOST), K(CONSUMER_STALLS) | K(OFFSET_LOOKUP) | K(STATE_LOST) | K(ACCEPTED)},
 	{2, "*", K(CHANGED), K(LOST) | K(DUPLICATED)},
+	{2, "setup.*", K(UNREADABLE), K(TRAILING_BYTES)},
+	{2, "compaction.*", K(LOST), K(CHANGED)},
+	{2, "*.append-time", K(TIME_LOOKUP), K(WRONG_VALUE)},
 	{2, "groups.kip848.sticky", K(WRONG_VALUE), K(TOLERATED)},
 	{2, "*.idempoten*", K(WRONG_VALUE), K(RETRY_OFFSET)},
 	{2, "records.apart.*", K(WRONG_VALUE), K(INVALID_RECORDS)},
@@ -76,6 +79,8 @@ static const char *const former_wordings[][2] = {
 	{"Metadata: partition ", "Metadata: the partition indexes"},
 	{"is not a replica", "is not in its replica list"},
 	{"cases, first ", "cases, such as "},
+	{"Produce acknowledged a batch without storing it", ""},
+	{" cannot be read", " is malformed"},
 	{"crc says ", "the stored crc is "},
 	{"records.length", "records.bytes"},
 	{": 1 bytes", ": 1 byte"},
@@ -233,27 +238,30 @@ void cf_migrate_file(json_t *file)
 
 /* ---- the entries of baselines ---- */
 
-static void widen(struct cf_baseline_entry *entry, uint64_t kinds, const char *field)
+static void widen(struct cf_baseline_entry *entry, struct cf_pattern pattern)
 {
-	if (kinds)
-		entry->widened[entry->nwidened++] = (struct cf_pattern){.kinds = kinds, .field = field};
+	if (pattern.kinds)
+		entry->widened[entry->nwidened++] = pattern;
 }
 
+/* Other wrong data is covered only in the same step, if the format has steps that can be compared. */
 static void migrate_entry(struct cf_store *store, struct cf_baseline_entry *entry, int format)
 {
 	uint64_t kinds = entry->verdict == CF_PASS_LENIENT ? current_kinds(CF_KIND_TOLERATED, entry->id, format) : 0;
+	const uint64_t grave = format > 1 ? WRONG_DATA : 0;
 
-	entry->widened = CF_NEW(store, struct cf_pattern, entry->ndifferences * COUNT(former_stages) + 1);
+	entry->widened = CF_NEW(store, struct cf_pattern, entry->ndifferences * (COUNT(former_stages) + 1) + 1);
 	for (size_t i = 0; i < entry->ndifferences && cf_verdict_judged(entry->verdict); i++) {
 		const struct cf_difference *known = &entry->differences[i];
+		uint64_t own = CF_KIND_BIT(known->kind), current = current_kinds(known->kind, entry->id, format);
 
-		kinds |=
-			current_kinds(known->kind, entry->id, format) | (entry->is_glob ? CF_KIND_BIT(known->kind) : 0);
+		kinds |= (current & ~grave) | (entry->is_glob ? own : 0);
+		widen(entry, (struct cf_pattern){.kinds = current & grave, .step = known->step});
 		for (size_t k = 0; k < COUNT(former_stages); k++)
 			if (strcmp(known->field, former_stages[k][0]) == 0)
-				widen(entry, CF_KIND_BIT(known->kind), former_stages[k][1]);
+				widen(entry, (struct cf_pattern){.kinds = own, .field = former_stages[k][1]});
 	}
-	widen(entry, kinds, NULL);
+	widen(entry, (struct cf_pattern){.kinds = kinds});
 	if (format == 1)
 		entry->stopped_at = INT16_MAX;
 }
@@ -287,14 +295,14 @@ static void add_new_rows(struct cf_baseline *baseline, const struct cf_differenc
 				row->kind);
 }
 
-bool cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
+int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 {
 	struct cf_store *store = &baseline->store;
 	size_t count = baseline->nentries, most = 2 * count + 1;
 	int format = format_of(file);
 
 	if (format == CF_BASELINE_FORMAT)
-		return false;
+		return format;
 	for (size_t i = 0; i < count; i++)
 		most += baseline->entries[i].ndifferences * COUNT(new_rows);
 	baseline->entries = memcpy(CF_NEW(store, struct cf_baseline_entry, most), baseline->entries,
@@ -308,7 +316,7 @@ bool cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 	}
 	if (!json_object_get(file, "target")) /* a short baseline does not say which versions the broker had */
 		add_row(baseline, CF_GAP_PREFIX "*", CF_KIND_MISSING_API);
-	return true;
+	return format;
 }
 
 /* ---- profiles ---- */
@@ -324,27 +332,20 @@ static void reword(struct cf_profile *profile, struct cf_expected_failure failur
 	profile->failures[profile->nfailures++] = failure;
 }
 
-/* An entry with a step or a field is of this release. */
+/* Profiles have no format. An entry with a step or a field is of this release, and any other may be, so it never
+ * covers more damage to data than it names. */
 static void migrate_failure(struct cf_profile *profile, struct cf_expected_failure *failure)
 {
 	const char *message = failure->pattern.message ? failure->pattern.message : "";
-	enum cf_kind kind = strstr(message, " cannot be read") ? CF_KIND_UNREADABLE : failure->kind;
 
 	if (failure->pattern.step || failure->pattern.field)
 		return;
 	if (failure->kind)
-		failure->pattern.kinds |= current_kinds(failure->kind, failure->glob, CF_BASELINE_FORMAT - 1);
+		failure->pattern.kinds |= current_kinds(failure->kind, failure->glob, CF_BASELINE_FORMAT - 1) &
+					  (~WRONG_DATA | K(INVALID_RECORDS));
 	failure->may_pass |= was_split(failure->glob);
 	for (size_t i = 0; i < COUNT(former_demands); i++)
 		failure->may_pass |= strstr(message, former_demands[i]) != NULL;
-	if (kind == CF_KIND_UNREADABLE) { /* trailing bytes were among those failures */
-		failure->may_pass = true;
-		profile->failures[profile->nfailures++] =
-			(struct cf_expected_failure){.glob = CF_READABLE_ID "*",
-						     .pattern.kinds = K(TRAILING_BYTES),
-						     .why = failure->why,
-						     .may_pass = true};
-	}
 	for (size_t i = 0; i < COUNT(former_wordings); i++)
 		reword(profile, *failure, former_wordings[i]);
 	for (size_t i = 0; i < COUNT(former_stages); i++)
@@ -353,7 +354,7 @@ static void migrate_failure(struct cf_profile *profile, struct cf_expected_failu
 
 void cf_migrate_profile(struct cf_profile *profile)
 {
-	const size_t count = profile->nfailures, most = 2 + COUNT(former_wordings) + COUNT(former_stages);
+	const size_t count = profile->nfailures, most = 1 + COUNT(former_wordings) + COUNT(former_stages);
 
 	if (count > 0)
 		profile->failures = memcpy(CF_NEW(&profile->store, struct cf_expected_failure, count * most),

@@ -9,9 +9,9 @@ enum { CF_RESULT_FORMAT = 2, CF_BASELINE_FORMAT = 3 };
 
 /* Gives a result or a short baseline the members of today's format. Its format number stays. */
 void cf_migrate_file(json_t *file);
-/* Widens the entries of a baseline that was read from `file`, a result or a short baseline. Returns whether that file
- * is of an earlier release. */
-bool cf_migrate_baseline(struct cf_baseline *baseline, json_t *file);
+/* Widens the entries of a baseline that was read from `file`, a result or a short baseline. Returns the format that
+ * they need as a short baseline. */
+int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file);
 /* These two have no format number, so every file is treated as an old one. */
 void cf_migrate_profile(struct cf_profile *profile);
 void cf_migrate_case(json_t *cas);

@@ -3,14 +3,8 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "conformance/base/difference.h"
 #include "conformance/base/protocol.h"
-
-static bool is_one_of(const char *word, const char *const *words)
-{
-	while (*words && strcmp(word, *words) != 0)
-		words++;
-	return *words != NULL;
-}
 
 /* Configs are given as an object, as an array of names, or as an array of {"name"}. */
 static void add_names(json_t *names, json_t *configs)
@@ -36,7 +30,7 @@ static void add_configs(json_t *names, json_t *json)
 	json_array_foreach (json, i, child)
 		add_configs(names, child);
 	json_object_foreach (json, member, child) {
-		if (is_one_of(member, lists))
+		if (cf_has_text(lists, member))
 			add_names(names, child);
 		else
 			add_configs(names, child);
@@ -69,7 +63,7 @@ bool cf_step_hides_changes(const struct cf_step *step)
 {
 	static const char *const verbs[] = {"age", "bounce", "client", "restart", NULL};
 
-	return is_one_of(step->verb->name, verbs) || controls_broker(step);
+	return cf_has_text(verbs, step->verb->name) || controls_broker(step);
 }
 
 bool cf_step_removes_records(const struct cf_step *step)
@@ -77,7 +71,7 @@ bool cf_step_removes_records(const struct cf_step *step)
 	static const char *const verbs[] = {"trim", "compact", "deleteTopic", "restart", NULL};
 	int api = kw_api_key(cf_text(step->args, "api"));
 
-	return is_one_of(step->verb->name, verbs) || controls_broker(step) || api == KW_API_DeleteRecords ||
+	return cf_has_text(verbs, step->verb->name) || controls_broker(step) || api == KW_API_DeleteRecords ||
 	       api == KW_API_DeleteTopics;
 }
 
@@ -114,7 +108,7 @@ static bool has_only(json_t *object, const char *const *members)
 	json_t *value;
 
 	json_object_foreach (object, name, value)
-		if (!is_one_of(name, members))
+		if (!cf_has_text(members, name))
 			return false;
 	return true;
 }
@@ -127,7 +121,7 @@ static bool is_ordinary(const struct cf_step *step)
 					    "keys",  "transactionalId", "join",	      "offsets", NULL};
 	json_t *members = json_object_get(step->args, "join");
 
-	return is_one_of(step->verb->name, verbs) && step->nalternatives == 0 && !step->misroute && !step->drawn &&
+	return cf_has_text(verbs, step->verb->name) && step->nalternatives == 0 && !step->misroute && !step->drawn &&
 	       has_only(step->args, plain) && json_object_size(members) <= 1 &&
 	       has_only(json_object_iter_value(json_object_iter(members)), plain);
 }

@@ -281,7 +281,7 @@ const char *cf_result_incomplete(json_t *result)
 		return "No case could be tested.";
 	row = json_array_get(json_object_get(result, "cases"), 0);
 	return strcmp(cf_text(row, "id"), CF_SANITY_CASE) == 0 && cf_row_verdict(row) == CF_UNSUPPORTED &&
-			       !json_object_get(result, "baseline")
+			       !cf_flag(row, CF_WAS_UNTESTED)
 		       ? "The basic check (create a topic, produce, fetch) could not run."
 		       : NULL;
 }
@@ -325,7 +325,6 @@ void cf_result_finish(json_t *result, const struct cf_register *reg)
 	json_object_set_new(result, "families", families_json(reg));
 	json_object_set_new(result, "requirements", requirements_json(reg));
 	json_object_set_new(result, "kassay", json_string(KASSAY_VERSION));
-	json_object_set_new(result, "identities", json_true());
 	json_object_set_new(result, "format", json_integer(CF_RESULT_FORMAT));
 }
 

@@ -55,6 +55,8 @@
 /* Marks a view (row_view.h) of a difference that has not decided its row. */
 #define CF_FURTHER "further"
 
+/* Marks an unsupported row whose case had no verdict in the baseline either. */
+#define CF_WAS_UNTESTED "wasUntested"
 /* Marks a result whose run could not go on for a reason that is no verdict, so that it exits with 3. */
 #define CF_RUN_ABORTED "aborted"
 

@@ -3,6 +3,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "conformance/base/capability.h"
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/result/consumers.h"
@@ -156,6 +157,8 @@ static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
 			       .is_further = cf_flag(json, CF_FURTHER),
 			       .is_denied = cf_flag(json, "denied"),
 			       .lacks_acl = cf_flag(json, "lacksAcl"),
+			       .lacks_capability = cf_capability_find(cf_text(json, "lacks")) < CF_NCAPABILITIES,
+			       .was_untested = cf_flag(json, CF_WAS_UNTESTED),
 			       .is_kafka_bug = *cf_text(json, "knownBug"),
 			       .may_be_denied = cf_flag(json, "mayBeDenied"),
 			       .is_suspected = cf_flag(json, "suspected"),
@@ -222,8 +225,7 @@ struct cf_result cf_result_read(json_t *json)
 	json_t *transactions = json_object_get(cf_at(json, "target.features"), "transaction.version");
 	struct cf_result result = {.json = json,
 				   .nrows = json_array_size(rows),
-				   .transaction_level = (int)cf_integer(transactions, "finalized", 0),
-				   .has_baseline = json_object_get(json, "baseline") != NULL};
+				   .transaction_level = (int)cf_integer(transactions, "finalized", 0)};
 	size_t i;
 
 	result.offered = cf_api_list_read(&result.store, cf_at(json, "target.apis"));

@@ -62,18 +62,20 @@ struct cf_row {
 	size_t nviews;
 
 	bool is_core, is_selected, is_completed, breaks_workflow;
-	bool is_further;      /* it is a view of a difference that has not decided its row */
-	bool is_new;	      /* no baseline knows its difference */
-	bool is_denied;	      /* an ACL or a limit has kept the case from running */
-	bool lacks_acl;	      /* of these, an ACL */
-	bool is_kafka_bug;    /* the profile knows the failure as a bug of Kafka */
-	bool may_be_denied;   /* an ACL may have done so */
-	bool is_suspected;    /* the case of a crash is a guess */
-	bool is_grid;	      /* its one step stands for hundreds of requests */
-	bool goes_by_reason;  /* its kind does not tell its cause from others */
-	bool has_own_control; /* its defect is the difference of a control with other steps */
-	bool is_harmless;     /* its failure breaks only a "should", and clients get over it (verdict/acceptance.h) */
-	bool is_up_to_chance; /* the seed, or the moment of a SIGKILL, decides where a bug shows in its case */
+	bool is_further;       /* it is a view of a difference that has not decided its row */
+	bool is_new;	       /* no baseline knows its difference */
+	bool is_denied;	       /* an ACL or a limit has kept the case from running */
+	bool lacks_acl;	       /* of these, an ACL */
+	bool lacks_capability; /* such as a second broker, or the Java client */
+	bool was_untested;     /* it is unsupported, and had no verdict in the baseline either */
+	bool is_kafka_bug;     /* the profile knows the failure as a bug of Kafka */
+	bool may_be_denied;    /* an ACL may have done so */
+	bool is_suspected;     /* the case of a crash is a guess */
+	bool is_grid;	       /* its one step stands for hundreds of requests */
+	bool goes_by_reason;   /* its kind does not tell its cause from others */
+	bool has_own_control;  /* its defect is the difference of a control with other steps */
+	bool is_harmless;      /* its failure breaks only a "should", and clients get over it (verdict/acceptance.h) */
+	bool is_up_to_chance;  /* the seed, or the moment of a SIGKILL, decides where a bug shows in its case */
 	bool has_passed_repeat;
 	bool is_cut_off, is_withheld;
 };
@@ -109,7 +111,6 @@ struct cf_result {
 	size_t nworkflows;
 	const struct cf_api_list *offered;
 	int transaction_level; /* the broker's transaction.version */
-	bool has_baseline;
 };
 
 /* Free its store afterwards. */

@@ -208,8 +208,18 @@ static void read_clean_topic(struct cf_run *run, int client, struct clean_read *
 
 static struct clean_read check_client(struct cf_readers *readers, struct cf_run *run, int client)
 {
-	struct clean_read *clean = &readers->clean[client];
+	static const int needed[] = {KW_API_ListOffsets, KW_API_Fetch};
+	struct clean_read *clean = &readers->clean[client], spared = {0};
 
+	for (size_t i = 0; i < sizeof needed / sizeof *needed; i++) {
+		const struct cf_break *broken = cf_break_find(run->target->limits, needed[i], -1);
+
+		if (!broken)
+			continue;
+		snprintf(spared.error, sizeof spared.error, "it needs %s, which does not work: see %s",
+			 kw_api_name(needed[i]), broken->cause);
+		return spared;
+	}
 	pthread_mutex_lock(&readers->lock);
 	if (!clean->has_worked && clean->failures < CLEAN_TRIES)
 		read_clean_topic(run, client, clean);

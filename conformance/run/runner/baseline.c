@@ -140,18 +140,28 @@ static bool had_no_chance(const struct pair *p)
 			     : strcmp(p->row->family, "sanity") == 0 || strcmp(p->row->family, CF_WITNESS_FAMILY) == 0;
 }
 
-/* The number of the baseline's cases from which a symptom may have moved to the row. */
+static bool has_request(const struct cf_baseline_entry *entry, const struct cf_difference *difference)
+{
+	for (size_t i = 0; *difference->api && i < entry->ndifferences; i++)
+		if (strcmp(entry->differences[i].api, difference->api) == 0 &&
+		    entry->differences[i].version == difference->version)
+			return true;
+	return false;
+}
+
+/* The number of the baseline's cases from which a symptom may have moved to the row. A case that was blocked there may
+ * see a broken request in a way of its own. */
 static size_t count_sources(const struct pair *p, const struct cf_difference *difference)
 {
-	bool stays_in_family =
-		(cf_kind_is_wrong_data(difference->kind) || difference->kind == CF_KIND_CRASHED) && !had_no_chance(p);
-	size_t family_length = stays_in_family ? strcspn(p->row->id, ".") + 1 : 0, count = 0;
+	bool is_grave = cf_kind_is_wrong_data(difference->kind) || difference->kind == CF_KIND_CRASHED;
+	size_t family_length = is_grave && !had_no_chance(p) ? strcspn(p->row->id, ".") + 1 : 0, count = 0;
 
 	for (size_t i = 0; i < p->baseline->nentries; i++) {
 		const struct cf_baseline_entry *entry = &p->baseline->entries[i];
 
 		count += strncmp(entry->id, p->row->id, family_length) == 0 &&
-			 is_among(difference, entry->differences, entry->ndifferences, CF_SAME_SYMPTOM);
+			 (is_among(difference, entry->differences, entry->ndifferences, CF_SAME_SYMPTOM) ||
+			  (p->before->is_blocked && !is_grave && has_request(entry, difference)));
 	}
 	return count;
 }
@@ -221,7 +231,7 @@ static bool is_fixed(const struct pair *p)
 	       (unsteady == 0 || unsteady < p->before->ndifferences);
 }
 
-/* A case that has failed has protected nothing, so it may become unsupported. */
+/* A case that has failed may become unsupported, unless the run lacks what the baseline's had. */
 static enum cf_baseline_change change_of(const struct pair *p)
 {
 	enum cf_verdict was = p->before->verdict, is = p->row->verdict;
@@ -232,7 +242,8 @@ static enum cf_baseline_change change_of(const struct pair *p)
 	if (p->now->is_blocked && !cf_entry_has_passed(p->before))
 		return CF_CHANGE_KNOWN;
 	if (p->row->is_cut_off || (is == CF_DISABLED && p->row->is_withheld) || is == CF_XFAIL ||
-	    (is == CF_UNSUPPORTED && (cf_verdict_failed(was) || p->before->is_sometimes_untested)))
+	    (is == CF_UNSUPPORTED && ((cf_verdict_failed(was) && !p->row->lacks_acl && !p->row->lacks_capability) ||
+				      p->before->is_sometimes_untested)))
 		return CF_CHANGE_NONE;
 	if (cf_verdict_judged(is))
 		return is_fixed(p) || is == CF_XPASS ? CF_CHANGE_FIXED : CF_CHANGE_NONE;

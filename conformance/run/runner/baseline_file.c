@@ -5,8 +5,6 @@
 
 #include "conformance/suite/migrate.h"
 
-#define FORMAT_MEMBER "baselineFormat"
-
 /* As cf_case_heaviest(): of the first requirement that has the row's level. NULL for a row that is not a case. */
 static json_t *origin_of(json_t *result, json_t *row)
 {
@@ -34,16 +32,16 @@ static json_t *short_form(json_t *result)
 			json_object_set(entry, "origin", origin_of(result, row));
 		json_object_set_new(cases, cf_text(row, "id"), entry);
 	}
-	return json_pack("{s:i, s:I, s:s*, s:o}", FORMAT_MEMBER, CF_BASELINE_FORMAT, "notRun",
+	return json_pack("{s:i, s:I, s:s*, s:o}", CF_BASELINE_MARK, CF_BASELINE_FORMAT, "notRun",
 			 (json_int_t)json_array_size(json_object_get(result, "notRun")), "incomplete",
 			 cf_result_incomplete(result), "cases", cases);
 }
 
-json_t *cf_baseline_read(struct cf_baseline *baseline, json_t *file, bool *is_old)
+json_t *cf_baseline_read(struct cf_baseline *baseline, json_t *file)
 {
 	struct cf_store *store = &baseline->store;
 	json_t *json =
-		cf_store_keep(store, json_object_get(file, FORMAT_MEMBER) ? json_incref(file) : short_form(file));
+		cf_store_keep(store, json_object_get(file, CF_BASELINE_MARK) ? json_incref(file) : short_form(file));
 	json_t *cases = json_object_get(json, "cases"), *entry;
 	const char *id;
 
@@ -52,8 +50,7 @@ json_t *cf_baseline_read(struct cf_baseline *baseline, json_t *file, bool *is_ol
 	baseline->entries = CF_NEW(store, struct cf_baseline_entry, json_object_size(cases));
 	json_object_foreach (cases, id, entry)
 		baseline->entries[baseline->nentries++] = cf_entry_read(store, id, entry);
-	*is_old = cf_migrate_baseline(baseline, file);
-	json_object_set_new(json, FORMAT_MEMBER, json_integer(CF_BASELINE_FORMAT));
+	json_object_set_new(json, CF_BASELINE_MARK, json_integer(cf_migrate_baseline(baseline, file)));
 	return json;
 }
 
@@ -109,7 +106,7 @@ static int check_condensed(struct kt_json *doc, struct kt_err *err)
 	const char *id;
 
 	kt_obj_root(&root, doc, err);
-	kt_obj_int(&root, FORMAT_MEMBER, 1, CF_BASELINE_FORMAT, &format);
+	kt_obj_int(&root, CF_BASELINE_MARK, 1, CF_BASELINE_FORMAT, &format);
 	kt_obj_int(&root, "runs", 1, INT32_MAX, &runs);
 	if (json_object_size(cases) == 0)
 		return kt_obj_fail(&root, "cases", KT_ETYPE, "must be an object with a member for each case");
@@ -125,11 +122,10 @@ json_t *cf_baseline_load(struct cf_baseline *baseline, const char *file, struct 
 {
 	json_t *json = NULL;
 	struct kt_json doc;
-	bool is_old = false;
 
 	if (kt_json_load_with_nul(&doc, file, err) == 0 &&
-	    (json_object_get(doc.root, FORMAT_MEMBER) ? check_condensed : cf_result_check)(&doc, err) == 0)
-		json = cf_baseline_read(baseline, doc.root, &is_old);
+	    (json_object_get(doc.root, CF_BASELINE_MARK) ? check_condensed : cf_result_check)(&doc, err) == 0)
+		json = cf_baseline_read(baseline, doc.root);
 	kt_json_fini(&doc);
 	if (cf_integer(json, "notRun", 0) > 0)
 		kt_fail(warning, KT_EUSAGE,
@@ -139,7 +135,7 @@ json_t *cf_baseline_load(struct cf_baseline *baseline, const char *file, struct 
 	else if (*cf_text(json, "incomplete"))
 		kt_fail(warning, KT_EUSAGE, "warning: the baseline %s is incomplete. %s", file,
 			cf_text(json, "incomplete"));
-	else if (is_old)
+	else if (cf_integer(json, CF_BASELINE_MARK, CF_BASELINE_FORMAT) < CF_BASELINE_FORMAT)
 		kt_fail(warning, KT_EUSAGE,
 			"warning: the baseline %s is of an earlier release, which told fewer failures apart; "
 			"save the baseline again",

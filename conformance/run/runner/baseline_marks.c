@@ -53,6 +53,8 @@ void cf_marks_add(struct cf_marks *marks, json_t *json)
 
 	if (c.change)
 		json_object_set_new(json, "baseline", json_string(cf_change_words[c.change]));
+	if (row->verdict == CF_UNSUPPORTED && before->id && !cf_verdict_judged(before->verdict))
+		json_object_set_new(json, CF_WAS_UNTESTED, json_true());
 	if (c.change == CF_CHANGE_NEW && cf_verdict_failed(before->verdict))
 		list_new_differences(json, row, before);
 	if (c.change == CF_CHANGE_NEW && c.has_new_sample)

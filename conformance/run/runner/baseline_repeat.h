@@ -4,7 +4,7 @@
 
 #include "conformance/run/runner/runner.h"
 
-/* Repeats the cases of `rows`, for which cf_baseline_awaits_pass() was true, and adds each repeat to its row's
+/* Repeats the cases of `rows`, for which cf_marks_await_pass() was true, and adds each repeat to its row's
  * "attempts". Call it after the last case: it may restart a launcher's broker. If the broker is lost for good,
  * runner->stopped says so. */
 void cf_baseline_repeat(struct cf_runner *runner, json_t *rows);

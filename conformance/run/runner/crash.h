@@ -13,7 +13,7 @@ unsigned cf_request_excuses(json_t *request);
 bool cf_row_lost_connection(json_t *row);
 enum cf_restart_fault cf_row_restart_fault(json_t *row);
 
-/* Gives the row of a crash "crashed": true, its reason, and the request as a further step. `when` follows "during". */
+/* Gives the row of a crash its kind, its reason, and the request as a further step. `when` follows "during". */
 void cf_row_describe_crash(json_t *row, json_t *request, const char *when, bool is_guess);
 /* Both write the sentences with which a run stops. Each suspect is {"id", "request"}. */
 void cf_note_culprit(json_t *row, json_t *request, char *note, size_t size);

@@ -90,5 +90,5 @@ void cf_weigh_effect(struct cf_run *run, const struct cf_outcome *out, struct cf
 	}
 	j->is_unimplemented = is_unimplemented(run, out, j->kind);
 	j->is_harmless = (j->is_harmless && j->kind == j->found_as) || j->is_unimplemented ||
-			 (cf_case_heaviest(cas)->origin == CF_KIT && j->kind != CF_KIND_NO_RESPONSE);
+			 (cf_case_heaviest(cas)->origin == CF_KIT && cf_kinds[j->kind].harm != CF_REJECTED_VALID);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "conformance/base/difference.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/session/ledgers.h"
@@ -164,13 +165,6 @@ void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, const str
 
 /* ---- going on ---- */
 
-static bool is_one_of(const char *word, const char *const *words)
-{
-	while (*words && strcmp(word, *words) != 0)
-		words++;
-	return *words != NULL;
-}
-
 /* Whether the step expects an error code within a member of this name. */
 static bool hides_error(json_t *pattern, const char *field)
 {
@@ -236,7 +230,7 @@ static bool leaves_state_usable(const struct cf_step *step, const struct cf_outc
 		return !step->capture;
 	if (j->found_as != CF_KIND_WRONG_VALUE && j->found_as != CF_KIND_WRONG_TIMING)
 		return false;
-	return !is_one_of(j->field, assumed) && !captures(step, j->field) && *cf_text(out->evidence, "api") &&
+	return !cf_has_text(assumed, j->field) && !captures(step, j->field) && *cf_text(out->evidence, "api") &&
 	       !hides_error(step->alternatives ? step->alternatives->json : NULL, j->field);
 }
 

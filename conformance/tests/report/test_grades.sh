@@ -219,6 +219,8 @@ done
 echo '{"expectedFailures": [{"case": "setup.offered.*", "kind": "missing-api", "why": "later"}]}' >"$dir/gaps.json"
 expect 0 'and so does a profile' run "${gaps[@]}" --profile "$dir/gaps.json"
 says '^PASS: produce fails \(expected by the profile: '
+expect 0 'a skipped gap' run "${gaps[@]}" --skip 'setup.*'
+lowered 'produce fails,consume fails,topic-admin limited'
 expect 1 'but not for --require' run "${gaps[@]}" --profile "$dir/gaps.json" --require produce
 says '^FAIL: the required workflow produce is broken'
 

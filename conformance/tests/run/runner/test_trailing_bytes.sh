@@ -20,13 +20,14 @@ start --port 0 || exit 1
 
 kind='kind: "unreadable-response"'
 rules "$(append OffsetFetch)"
-expect 0 'the former kind' expecting "$kind"
+expect 1 'an entry for a case does not cover them' expecting "$kind"
+says '^xpass +offsets.store.none'
+expect 0 'an entry for their row does' expecting 'case: "setup.readable.OffsetFetch", kind: "trailing-bytes"'
 says '^xfail +setup.readable.OffsetFetch'
-expect 0 'the former message' \
-	expecting 'message: "step 1 committed: the response to OffsetFetch 10 cannot be read: 1 bytes follow"'
-expect 1 'another kind' expecting 'kind: "wrong-value"'
-rules "$(append OffsetFetch | jq '.action.error = "INVALID_REQUEST"')"
-expect 1 'a failure that the bytes used to hide' expecting "$kind"
+expect 0 'also with the former kind' expecting "case: \"setup.readable.OffsetFetch\", $kind"
+rules "$(append OffsetFetch)" "$(append CreateTopics)"
+expect 1 'but not in another API' expecting "case: \"setup.readable.OffsetFetch\", $kind"
+says '^fail +setup.readable.CreateTopics'
 rules "$(append Metadata)"
 expect 0 'the former message of a set-up row' \
 	expecting 'case: "setup.*", message: "the response to Metadata 13 cannot be read"'
@@ -37,8 +38,10 @@ jq -n '{baselineFormat: 1, cases: {"offsets.store.none": {verdict: "fail", steps
 	differences: [{kind: "unreadable-response", api: "OffsetFetch"}]}}}' >"$dir/former.json"
 rules "$(append OffsetFetch)"
 expect 0 'a former baseline knows the bytes' run --baseline "$dir/former.json"
-rules "$(append Produce)"
-expect 1 'a baseline of this release' run
+rules "$(append OffsetFetch)" "$(append Produce)"
+expect 1 'but not in another API' run --baseline "$dir/former.json"
+holds "$result" '.baseline.new == ["setup.readable.Produce"]'
+
 cp "$result" "$dir/baseline.json"
 rules "$(edit Produce 'edit: "set-length", value: -1, at: "responses[0].partitionResponses[0].recordErrors"')"
 expect 1 'a response that Java cannot read is worse' run --baseline "$dir/baseline.json"

@@ -160,7 +160,7 @@ expect 0 'no static members, and no transactions' \
 	run --only groups.classic.membership@v4 --only transactions.atomic.fetch@v12
 says '^  consumer-group +limited .* without JoinGroup v5, static members'
 says '^  transactions +not-offered'
-holds "$result" '.causes == [] and any(.cases[]; .verdict == "unsupported")'
+holds "$result" '.causes == [] and any(.cases[]; .id == "transactions.atomic.fetch@v12" and .verdict == "unsupported")'
 
 start --port 0 --mutant api.never-waits || exit 1
 expect 1 'a Fetch that never waits' run --only api.wait.empty

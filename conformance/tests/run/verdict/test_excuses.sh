@@ -128,6 +128,8 @@ expect 4 'also beside a case that passes' only 'offsets.*'
 says '^  committed-offsets +untested'
 cp "$result" "$dir/denied.json"
 expect 0 'unless a baseline has the same' only 'offsets.*' --baseline "$dir/denied.json"
+jq 'del(.cases[] | select(.denied))' "$dir/denied.json" >"$dir/other.json"
+expect 4 'any other baseline does not' only 'offsets.*' --baseline "$dir/other.json"
 
 # ---- policies
 echo '{"a":1}' >"$dir/valid.txt"
