@@ -42,5 +42,7 @@ void cf_app_read_behind(struct cf_app *app)
 		if (message)
 			rd_kafka_message_destroy(message);
 	}
+	if (cf_app_fetches() == 0)
+		cf_app_skip("the consumer did not get as far as its first Fetch");
 	cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT, "timed out");
 }

@@ -98,7 +98,8 @@ static const char *const former_demands[] = {"errorMessage: expected a text like
 					     "is reported, but without an error message", " bytes follow"};
 
 /* Cases that have been split into instances, ID@*. */
-static const char *const split_cases[] = {"invariants.complete", "invariants.throttle", "*.rules.*"};
+static const char *const split_cases[] = {"invariants.complete", "invariants.throttle", "configs.rules.topic",
+					  "configs.rules.broker", "records.rules.*"};
 
 /* Rows that now report a fault of an API, which failed each case that met it. */
 static const struct new_row {
@@ -270,7 +271,7 @@ static void add_glob(struct cf_baseline *baseline, struct cf_baseline_entry entr
 {
 	entry.id = glob;
 	entry.origin = "";
-	entry.is_glob = entry.is_sometimes_untested = true;
+	entry.is_glob = true;
 	migrate_entry(&baseline->store, &entry, format);
 	baseline->entries[baseline->nentries++] = entry;
 }

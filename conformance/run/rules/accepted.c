@@ -2,7 +2,8 @@
  * invalid batch that is accepted, so its own partitions will do. A grid has written all its batches to one partition,
  * so each is sent again, to a partition of a new topic with the same configs.
  *
- * The trials have a session of their own. No ledger or invariant sees their requests, so they change no verdict. */
+ * The trials have a session of their own. No ledger or invariant sees their requests, so they change no verdict,
+ * unless they crash the broker. */
 #include "conformance/run/rules/accepted.h"
 
 #include <string.h>
@@ -12,8 +13,10 @@
 #include "conformance/run/result/row_view.h"
 #include "conformance/run/rules/batches.h"
 #include "conformance/run/rules/readers.h"
+#include "conformance/run/session/coordinators.h"
 #include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/run.h"
+#include "conformance/target/new_topic.h"
 
 enum { PARTITIONS_PER_TOPIC = 32, NAME_SIZE = 250 };
 
@@ -27,10 +30,12 @@ static json_t *new_trial(struct cf_run *session, const char *topic, int partitio
 
 /* ---- an ordinary case ---- */
 
-/* A request may have valid batches for other partitions, which consumers read in any event. */
+/* A request may have valid batches for other partitions, which consumers read in any event. So a client reads past the
+ * request only if it was tried on all of them. */
 static void try_request(struct cf_run *run, struct cf_run *session, json_t *step, json_t *difference)
 {
-	json_t *trials = json_array(), *topic, *item;
+	json_t *trials = json_array(), *topic, *item, *entry;
+	const char *client;
 	size_t i, k;
 
 	json_array_foreach (json_object_get(json_object_get(step, "request"), "topicData"), i, topic) {
@@ -45,6 +50,12 @@ static void try_request(struct cf_run *run, struct cf_run *session, json_t *step
 		cf_readers_try(run->readers, session, trials);
 	json_array_foreach (trials, i, item)
 		cf_consumers_merge(difference, item);
+	json_array_foreach (trials, i, item)
+		json_object_foreach (json_object_get(item, CF_CONSUMERS), client, entry)
+			if (cf_consumer_outcome(entry) == CF_CONSUMER_UNTESTED &&
+			    cf_consumer_outcome(json_object_get(json_object_get(difference, CF_CONSUMERS), client)) ==
+				    CF_CONSUMER_READS)
+				cf_consumers_set(difference, client, CF_CONSUMER_UNTESTED, cf_text(entry, "error"));
 	json_decref(trials);
 }
 
@@ -58,9 +69,11 @@ static void resend_some(struct cf_run *run, struct cf_run *session, const char *
 	size_t first = json_array_size(trials);
 	int count = (int)MIN(json_array_size(batches) - first, PARTITIONS_PER_TOPIC);
 	struct kt_err set_up = {0};
-	char topic[NAME_SIZE];
+	char name[NAME_SIZE];
 
-	snprintf(topic, sizeof topic, "%s-again-%zu-%s", json_string_value(session->prefix), first, variable);
+	snprintf(name, sizeof name, "%s-again-%zu-%s", json_string_value(session->prefix), first, variable);
+	const char *topic = CF_TOPIC_NAME(run->target, name);
+
 	json_object_set_new(spec, "partitions", json_integer(count));
 	cf_topic_create(session, topic, spec, run->target->pins, &set_up);
 	for (int partition = 0; partition < count; partition++) {
@@ -149,6 +162,10 @@ static void try_difference(struct cf_run *run, json_t *step, json_t *difference)
 	session.actor = "producer";
 	json_object_update(session.vars, run->vars);
 	json_object_update(session.topic_ids, run->topic_ids);
+	/* A consumer may wait for the end of the case's own transactions. */
+	for (size_t i = 0; i < json_array_size(run->transactions); i++)
+		cf_transaction_abort(&session, json_string_value(json_array_get(run->transactions, i)),
+				     &(struct kt_err){0});
 	if (json_object_get(got, "cells"))
 		try_grid(run, &session, got, difference);
 	else
@@ -162,10 +179,11 @@ static void try_difference(struct cf_run *run, json_t *step, json_t *difference)
 
 void cf_try_accepted_batches(struct cf_run *run, json_t *steps, json_t *differences)
 {
+	const atomic_int *stop = run->readers ? run->target->limits->stop : NULL;
 	json_t *difference;
 	size_t i;
 
-	json_array_foreach (run->readers ? differences : NULL, i, difference) {
+	json_array_foreach (run->readers && !(stop && *stop) ? differences : NULL, i, difference) {
 		if (is_accepted_batch(run->instance->cas, difference)) {
 			try_difference(run, json_array_get(steps, (size_t)cf_integer(difference, "step", 0) - 1),
 				       difference);

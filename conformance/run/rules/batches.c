@@ -258,6 +258,8 @@ int cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int
 		if (error)
 			kt_fail(err, KT_EPEER, "the broker did not accept the batch again: %s",
 				error == CF_DECLINED ? batches.grid.declined : kw_error_name(error));
+		else if (!cf_call_ok(&batches.grid.call))
+			kt_fail(err, KT_EPEER, "its transaction could not be committed");
 	}
 	cf_outcome_fini(&out);
 	json_decref(args);

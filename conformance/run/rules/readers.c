@@ -17,6 +17,7 @@
 #include "conformance/run/actors/call.h"
 #include "conformance/run/result/consumers.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/target/new_topic.h"
 
 enum { JAVA, LIBRDKAFKA, CLIENTS };
 enum { READS_PER_JOB = 4, MAX_THREADS = 32, CLEAN_TRIES = 2, ACKS_ALL = -1, PRODUCE_TIMEOUT_MS = 5000 };
@@ -189,8 +190,10 @@ static bool is_in_run(const struct cf_target *target, int client)
 /* A broker that is down shows nothing about the client. */
 static void read_clean_topic(struct cf_run *run, int client, struct clean_read *clean)
 {
-	json_t *trial =
-		json_pack("{s:o}", "topic", json_sprintf("%s-clean-%d", json_string_value(run->prefix), client));
+	char name[CF_TOPIC_NAME_SIZE];
+
+	snprintf(name, sizeof name, "%s-clean-%d", json_string_value(run->prefix), client);
+	json_t *trial = json_pack("{s:s}", "topic", CF_TOPIC_NAME(run->target, name));
 	struct read read = new_read(run, client, trial);
 	struct kt_err err = {0};
 

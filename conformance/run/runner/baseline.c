@@ -243,7 +243,7 @@ static enum cf_baseline_change change_of(const struct pair *p)
 		return CF_CHANGE_KNOWN;
 	if (p->row->is_cut_off || (is == CF_DISABLED && p->row->is_withheld) || is == CF_XFAIL ||
 	    (is == CF_UNSUPPORTED && ((cf_verdict_failed(was) && !p->row->lacks_acl && !p->row->lacks_capability) ||
-				      p->before->is_sometimes_untested)))
+				      p->before->is_sometimes_untested || p->before->is_glob)))
 		return CF_CHANGE_NONE;
 	if (cf_verdict_judged(is))
 		return is_fixed(p) || is == CF_XPASS ? CF_CHANGE_FIXED : CF_CHANGE_NONE;

@@ -217,8 +217,8 @@ static void restore_points(struct cf_run *run, const char *change, char *note, s
 
 		if (cf_is_point_for(point, change) && cf_restore_point_restore(run->target, point, &err))
 			note_first(note, size, "%s", err.text);
-		/* On a broker that hangs, each further point would wait as long. The journal keeps them. */
-		if (cf_is_unanswered(err.code) && !cf_target_is_alive(run->target))
+		/* If the run's own broker hangs, each further point would wait as long. The journal keeps them. */
+		if (run->target->is_own && cf_is_unanswered(err.code) && !cf_target_is_alive(run->target))
 			return;
 	}
 }

@@ -30,6 +30,15 @@ check "the bug report has the client's error" grep -q '^- librdkafka never gets 
 	"$dir/out/failures/records.codec.unknown-5/report.md"
 expect 1 'a grid' run --only records.rules.unreadable --data conformance
 says 'invalid records +fail .* cannot read past it; rules: [0-9]+ not enforced \([0-9]+ stops? a consumer\)'
+jq '(.cases[] | select(.case == "records.rules.unreadable")).id = "records.rules.unreadable"' "$result" \
+	>"$dir/whole.json"
+expect 1 'whose id without a part is run again' run --rerun "$dir/whole.json" --data conformance
+says '^fail +records.rules.unreadable@'
+
+rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "topicPattern": "*-bad"},
+	"action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
+expect 1 'a valid batch in the same request proves nothing' run --only records.apart.codec
+outcomes_are '{"records.apart.codec": "untested"}'
 
 rules '{"match": {"api": "Fetch", "clientId": "kassay-client"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
 expect 1 'a client that reads no clean topic does not count' run --only records.codec.unknown-5
