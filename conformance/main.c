@@ -5,7 +5,9 @@
 #include "conformance/client/child.h"
 #include "lib/text/memory.h"
 
-static const struct kt_command commands[] = {
+#define DEVELOPER_COMMANDS "Commands that develop the suite"
+
+static struct kt_command commands[] = {
 	{.name = "Commands that test a broker"},
 	{"run", "run the suite against a broker", cf_command_run},
 	{"preflight", "report what an upgrade to Kafka 4 will do to a running cluster", cf_command_preflight},
@@ -18,10 +20,11 @@ static const struct kt_command commands[] = {
 	{"inspect", "decode segments, batches or frames and locate invalid bytes", cf_command_inspect},
 	{"capture", "save a live broker's batches to a file, unchanged", cf_command_capture},
 	{"replay", "replay an incident, a test case or a network capture against a broker", cf_command_replay},
-	{.name = "Commands that browse and develop the suite"},
+	{.name = "Commands that browse the suite"},
 	{"list", "list the cases", cf_command_list},
 	{"show", "print a case with its requirements", cf_command_show},
 	{"requirements", "list the requirements and their cases", cf_command_requirements},
+	{.name = DEVELOPER_COMMANDS},
 	{"lint", "validate the case and requirement files", cf_command_lint},
 	{"mutants", "check that the suite detects deliberate bugs in the fakebroker", cf_command_mutants},
 	{0},
@@ -54,10 +57,22 @@ static const struct kt_cli cli = {
 	},
 };
 
+/* Ends the table at that heading. Only for a command line that prints the short list, and runs no command. */
+static void hide_developer_commands(void)
+{
+	struct kt_command *command = commands;
+
+	while (strcmp(command->name, DEVELOPER_COMMANDS) != 0)
+		command++;
+	command->name = NULL;
+}
+
 int main(int argc, char **argv)
 {
 	kt_exit_without_memory();
 	if (argc == 2 && strcmp(argv[1], CF_CHILD_ARGUMENT) == 0)
 		return cf_child_main();
+	if (argc == 1 || strcmp(argv[1], "-h") == 0)
+		hide_developer_commands();
 	return kt_cli_run(&cli, argc, argv);
 }
