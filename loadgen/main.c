@@ -8,7 +8,7 @@ int main(int argc, char **argv)
 	static const struct kt_command commands[] = {
 		{"produce", "send records at a set rate, then read them back and verify them", lg_cmd_produce},
 		{"fetch", "read a topic and check the records that loadgen wrote to it", lg_cmd_fetch},
-		{"run", "run a scenario: phases of load, with concurrent changes to the cluster", lg_cmd_run},
+		{"run", "run a loadgen scenario: phases of load, with concurrent changes to the cluster", lg_cmd_run},
 		{"cost", "measure the overhead of a request observer, a record validator or a broker setting",
 		 lg_cmd_cost},
 		{"merge", "combine the results of several loadgen processes (--worker)", lg_cmd_merge},

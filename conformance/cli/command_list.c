@@ -256,8 +256,9 @@ static const struct kt_cli requirements_cli = {
 	.program = "conformance requirements",
 	.options = requirements_options,
 	.about = "Lists each requirement with its level, origin and number of cases. The origin is \"proposal\" (the "
-		 "text of a KIP), \"kafka\" (Apache Kafka's behaviour) or \"kit\" (kassay's own rule, for example "
-		 "where a KIP leaves the behaviour open). Statements that no case can test follow, with the reason.",
+		 "text of a KIP), \"kafka\" (Apache Kafka's behaviour) or \"kit\" (kassay's own requirement, for "
+		 "example where a KIP leaves the behaviour open). Statements that no case can test follow, with the "
+		 "reason.",
 	.exits = {[KT_EXIT_USAGE] = "invalid usage, or a file is invalid"},
 };
 

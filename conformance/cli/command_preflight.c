@@ -33,7 +33,8 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "request-log", "FILE", &given.request_logs,
 		"a broker's kafka-request.log, which names old clients also behind TLS; may be gzipped, exported by a "
 		"log collector, - for standard input, and repeated"),
-	KT_STR(0, "rules", "FILE", &given.rules, "a fakebroker scenario whose mvValidators the configs must satisfy"),
+	KT_STR(0, "rules", "FILE", &given.rules,
+	       "also check the config rules (mvValidators) of this fakebroker scenario"),
 	KT_GROUP("Output"),
 	KT_FLAG(0, "strict", &given.strict, "also exit with 1 if there is a change to review"),
 	KT_FLAG(0, "json", &given.json, "print one JSON document with every finding and remedy"),

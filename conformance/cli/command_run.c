@@ -60,7 +60,7 @@ static const struct kt_opt options[] = {
 	KT_LIST(0, "skip", "GLOB", &given.skip, "skip cases whose id matches this glob; they are reported as disabled"),
 	KT_CHOICE(0, "origin", "ORIGIN", &given.origin, cf_origin_words,
 		  "run only cases with this origin, as shown by `conformance list`: proposal (a KIP), kafka (Apache "
-		  "Kafka's behaviour) or kit (kassay's own rules)"),
+		  "Kafka's behaviour) or kit (kassay's own requirements)"),
 	KT_STR(0, "rerun", "result.json", &given.rerun,
 	       "read this earlier result.json and run only the cases that had an unexpected result or were not "
 	       "reached"),

@@ -177,7 +177,7 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 	static const char *const tested[CF_STAGES] = {
 		[CF_BASICS] = "only the basics",
 		[CF_WITNESSES] = "only the basics and the real clients",
-		[CF_BREADTH] = "the workflows and rules, but no variations",
+		[CF_BREADTH] = "the workflows and Kafka's rules, but no variations",
 	};
 	struct cf_session *session = arg;
 

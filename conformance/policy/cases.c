@@ -184,7 +184,7 @@ int cf_rules_check_creation(const struct cf_rules *rules, struct cf_target *targ
 	return kt_fail(
 		err, KT_EUSAGE,
 		"--policy: nothing can be tested, because the cluster rejects the run's topics: %.200s. Add what "
-		"it demands to the policy: a name template as names.legal, a rule for \"partitions\" or "
+		"it demands to the policy: a name template as names.legal, an entry for \"partitions\" or "
 		"\"replication.factor\", or a config's legal value (or use --topic-config)",
 		why);
 }

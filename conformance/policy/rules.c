@@ -139,7 +139,7 @@ static int check_replacement(const struct cf_rule *rule, struct kt_obj *with)
 				 !json_equal(headers, rule->headers);
 
 	if (!has_other_key && !has_other_headers)
-		return kt_obj_fail(with, NULL, KT_EUSAGE, "must differ from the rule's own \"key\" or \"headers\"");
+		return kt_obj_fail(with, NULL, KT_EUSAGE, "must differ from the entry's own \"key\" or \"headers\"");
 	return 0;
 }
 
@@ -202,7 +202,7 @@ static int read_records(struct cf_rules *rules, struct cf_rule *rule, struct kt_
 		return obj->err->code;
 	if (rule->invalid.n == 0 && (rule->derived.n == 0 || cf_typical_sample(&rule->derived)->is_tolerated))
 		return kt_obj_fail(obj, NULL, KT_EUSAGE,
-				   "the rule has no invalid sample; add \"invalid\", \"invalidWith\", "
+				   "the entry has no invalid sample; add \"invalid\", \"invalidWith\", "
 				   "\"format\" or \"schema\"");
 	return 0;
 }
@@ -258,7 +258,7 @@ static int name_config(struct cf_rules *rules, struct cf_rule *rule, struct kt_o
 		*c = (char)(*c == '_' ? '-' : tolower((unsigned char)*c));
 	for (const struct cf_rule *other = rules->v; other < rule; other++)
 		if (other->id && strcmp(other->id, id) == 0)
-			return kt_obj_fail(obj, "name", KT_EUSAGE, "an earlier rule has the same name");
+			return kt_obj_fail(obj, "name", KT_EUSAGE, "an earlier entry has the same name");
 	rule->id = id;
 	return 0;
 }
@@ -370,7 +370,7 @@ int cf_rules_load(struct cf_rules *rules, const char *file, struct kt_err *err)
 
 	if (count == 0 || count > CF_MAX_RULES)
 		return kt_obj_fail(&root, NULL, KT_EUSAGE,
-				   "a policy needs 1 to %d rules under \"records\", \"configs\" and \"names.illegal\"",
+				   "a policy needs 1 to %d entries in \"records\", \"configs\" and \"names.illegal\"",
 				   CF_MAX_RULES);
 	while (kt_arr_object(&records, &obj))
 		read_records(rules, add_rule(rules), &obj, file);

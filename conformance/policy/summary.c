@@ -100,7 +100,7 @@ void cf_rules_summarize(const struct cf_rules *rules, json_t *result)
 		if (mistake)
 			json_object_set_new(
 				policy, "warning",
-				json_sprintf("the rule or the samples of %s are probably set up wrongly, because %s",
+				json_sprintf("your rule or the samples of %s are probably set up wrongly, because %s",
 					     rules->v[i].id, mistake));
 	}
 	json_object_set_new(result, "policy", policy);

@@ -51,7 +51,7 @@ static const struct cf_hazard hazards[] = {
 		   "which replaces the brokers' values with a single cluster-wide value.",
 	 .remedy = "Set the cluster's value yourself."},
 	{"user-rule", cf_if_user_rule_fails, .severity = CF_BLOCKER, .at_finalize = true,
-	 .effect = "This value breaks a rule of --rules at the new metadata.version. Kafka does not enforce the rule.",
+	 .effect = "This value breaks a config rule of --rules at the new metadata.version. Kafka does not enforce it.",
 	 .remedy = "Set a value that the rule allows before you finalize."},
 
 	/* Something stops working. */

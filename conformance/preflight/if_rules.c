@@ -37,8 +37,8 @@ static void check_settings(struct cf_upgrade *upgrade)
 				check_value(upgrade, def, layer, setting->name, setting->value);
 			else
 				cf_snapshot_miss(snapshot,
-						 cf_snapshot_text(snapshot, "the rule for %s on %s", setting->name,
-								  layer->resource),
+						 cf_snapshot_text(snapshot, "the config rule for %s on %s",
+								  setting->name, layer->resource),
 						 "Kafka hides the value; --properties shows a static one");
 		}
 }
@@ -96,11 +96,12 @@ void cf_if_user_rule_fails(struct cf_upgrade *upgrade)
 			if (def->scope == FB_BROKER || def->scope == FB_TOPIC)
 				check_defaults(upgrade, def);
 			else
-				cf_snapshot_miss(snapshot, cf_snapshot_text(snapshot, "the rule for %s", def->name),
+				cf_snapshot_miss(snapshot,
+						 cf_snapshot_text(snapshot, "the config rule for %s", def->name),
 						 "preflight reads only the configs of nodes and topics");
 		}
 	if (rules == 0)
 		cf_snapshot_skip(
-			snapshot, "the rules of --rules",
+			snapshot, "the config rules of --rules",
 			cf_snapshot_text(snapshot, "none applies at %s", fb_level_name(upgrade->release->level)));
 }

@@ -85,8 +85,8 @@ static void warn_once(void)
 
 	if (!atomic_flag_test_and_set(&warned))
 		fb_log_line(KASSAY_WARN,
-			    "fakebroker stores quotas but does not enforce them; to slow a client down, add a rule "
-			    "with the actions \"throttle\" and \"delay\" (docs/cookbook.md, recipe 11)");
+			    "fakebroker stores quotas but does not enforce them; to slow a client down, add a fault "
+			    "rule with the actions \"throttle\" and \"delay\" (docs/cookbook.md, recipe 11)");
 }
 
 static int16_t alter(struct fb_request *req, const alteration *entry, struct kw_str *message)

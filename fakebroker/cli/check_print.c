@@ -54,7 +54,7 @@ static json_t *notes_json(const struct fb_check *check)
 	if (settings->release && strcmp(settings->release, release->name) != 0 &&
 	    strcmp(settings->release, release->imported) != 0)
 		json_array_append_new(notes, json_sprintf(
-			"the rules are those of Kafka %s, with the known differences of %s; that patch release was "
+			"the checks are those of Kafka %s, with the known differences of %s; that patch release was "
 			"not compared in full", release->imported, settings->release));
 	if (!check->noffenders &&
 	    (settings->properties.n || settings->described.n || settings->release || settings->metadata_version))

@@ -61,7 +61,7 @@ static bool admit_opaque(struct fb_request *req, const struct kt_err *err)
 	if (!fb_sasl_authenticated(req) || (req->api && fb_rewrite_required(req->api->key)))
 		return reject(req, reason);
 	fb_log_repeated(KASSAY_WARN,
-			"a request cannot be decoded, so it is forwarded without applying rules or "
+			"a request cannot be decoded, so it is forwarded without applying fault rules or "
 			"observers: %s",
 			reason);
 	fb_recorder_add_opaque(req->cluster->recorder, req, reason);

@@ -347,7 +347,8 @@ static enum progress run_edits(struct fb_injection *in, const struct fb_action *
 		in->layer->changed = true;
 		return NEXT;
 	}
-	fb_log_repeated(KASSAY_WARN, "rule \"%s\": cannot apply the edits, so the response is left unchanged: %s: %s",
+	fb_log_repeated(KASSAY_WARN,
+			"fault rule \"%s\": cannot apply the edits, so the response is left unchanged: %s: %s",
 			in->layer->rule->name, err.path, err.text);
 	in->editing.ncuts = 0;
 	return run_encode(in, NULL);

@@ -15,7 +15,8 @@ enum { TOPIC_MAX = 249 };
 
 static void warn(const struct fb_rule *rule, const char *condition, const char *value, const char *problem)
 {
-	fb_log_line(KASSAY_WARN, "rule \"%.100s\": match.%s \"%.100s\" %s", rule->name, condition, value, problem);
+	fb_log_line(KASSAY_WARN, "fault rule \"%.100s\": match.%s \"%.100s\" %s", rule->name, condition, value,
+		    problem);
 }
 
 /* The end of the character class that begins at `open`, or NULL if none does. */
@@ -172,7 +173,7 @@ static void lint_field(const struct fb_rule *rule, const struct fb_field *condit
 	if (most && (field->type == KW_UINT16 ? condition->min > UINT16_MAX || condition->max < 0
 					      : condition->min > most || condition->max < -most - 1))
 		fb_log_line(KASSAY_WARN,
-			    "rule \"%.100s\": match.%s never matches, because the field cannot have a "
+			    "fault rule \"%.100s\": match.%s never matches, because the field cannot have a "
 			    "value in the given range",
 			    rule->name, name);
 	if (!text || text->n <= 0 || snprintf(glob, sizeof glob, "%.*s", text->n, text->s) >= (int)sizeof glob)
@@ -203,6 +204,6 @@ void fb_rule_lint(const struct fb_rule *rule)
 	lint_glob(rule, "record.value", rule->record.value);
 	if (rule->nth && rule->every && rule->nth % rule->every != 0)
 		fb_log_line(KASSAY_WARN,
-			    "rule \"%.100s\": never matches, because match.nth is not a multiple of match.every",
+			    "fault rule \"%.100s\": never matches, because match.nth is not a multiple of match.every",
 			    rule->name);
 }

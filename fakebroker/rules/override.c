@@ -132,7 +132,7 @@ static void add_record_errors(struct fb_request *req, const struct fb_rule *rule
 {
 	int32_t indexes[RECORD_ERRORS_MAX], n = fb_rule_find_records(rule, records, indexes, RECORD_ERRORS_MAX);
 
-	result->errorMessage = kw_str(kw_sprintf(&req->arena, "Rejected by rule %.100s", rule->name));
+	result->errorMessage = kw_str(kw_sprintf(&req->arena, "Rejected by fault rule %.100s", rule->name));
 	if (!FB_RESPONSE_ARRAY(req, result->recordErrors, kw_ProduceResponse_BatchIndexAndErrorMessage_struct, n))
 		return;
 	for (int32_t i = 0; i < n; i++) {

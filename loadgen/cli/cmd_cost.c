@@ -137,7 +137,7 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "batch", "N", &given.batch, 1, 10000, "records per request (default 1)"),
 	KT_INT('s', "size", "N", &given.size, 1, 1 << 20, "size of a record value in bytes (default 100)"),
 	LG_OPT_RECORDS(given.records),
-	KT_GROUP("Scenario files (docs/reference/load-files.md); command-line options override their settings"),
+	KT_GROUP("Cost scenarios (docs/reference/load-files.md); command-line options override their settings"),
 	KT_STR(0, "scenario", "FILE", &given.scenario,
 	       "JSON file that describes the requests, the baseline (A) and the change (B); without a request rate, "
 	       "the requests are sent in short pipelined bursts (see --quads)"),

@@ -129,7 +129,7 @@ const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES] = {
 	[CF_BY_LOST_BROKER] = {"lost-broker", has_no_attempt_left, CF_INCONCLUSIVE,
 			       "A broker went down or hung, and the case could not be run again"},
 	[CF_BY_RULE_REJECTION] = {"plain-record", is_rule_rejection, CF_INCONCLUSIVE,
-				  "A rule of the broker rejects the sanity case's record, so nothing can be tested"},
+				  "The broker's validation rejects the sanity case's record, so nothing can be tested"},
 	[CF_BY_SET_UP] = {"set-up", has_broken_set_up, CF_FAIL,
 			  "A basic got no topic, and no limit of the cluster explains that"},
 	[CF_BY_UNCONFIRMED] = {"unconfirmed", is_unconfirmed, CF_INCONCLUSIVE,

@@ -128,8 +128,8 @@ static void give_up(struct cf_runner *runner, const struct cf_attempt_log *log)
 			 runner->target->profile->topicPrefix);
 	} else if (cf_is_topic_limit(log->topic_error) && cf_row_verdict(row) == CF_INCONCLUSIVE) {
 		snprintf(runner->stopped, sizeof runner->stopped,
-			 "Nothing can be tested, because no topic can be created (%s). Meet the cluster's rule with "
-			 "--topic-config, --topic-prefix or --replication-factor.",
+			 "Nothing can be tested, because no topic can be created (%s). Meet the cluster's topic policy "
+			 "with --topic-config, --topic-prefix or --replication-factor.",
 			 cf_text(row, "reason"));
 	} else if (cf_row_kind(row) == CF_KIND_MISSING_ACL) {
 		snprintf(runner->stopped, sizeof runner->stopped,

@@ -139,7 +139,7 @@ says 'cannot use the nonroutable meta-address'
 expect 0 'in 3.9.1' any_address 3.9.1
 omits 'which was compared' 'patch release'
 expect 0 'in a patch release that was not' any_address 4.1.0
-says 'the rules are those of Kafka 4.1.1'
+says 'the checks are those of Kafka 4.1.1'
 expect 1 'a version that 3.9 knows only as unstable' "$build/fakebroker" --check --release 3.9 \
 	--properties <(echo inter.broker.protocol.version=4.0)
 says 'Version 4.0 is not a valid version'

@@ -17,7 +17,7 @@ suspect=('{"topic": "orders*"}' '{"topic": "orders,payments"}' '{"topic": "order
 	'{"api": "Produce", "fields": {"acks": {"min": 40000}}}')
 rules "${suspect[@]}"
 expect 0 'suspect rules are accepted' "$build/fakebroker" "$dir/rules.json" --check
-for i in "${!suspect[@]}"; do says "WARN rule \"rule-$((i + 1))\": "; done
+for i in "${!suspect[@]}"; do says "WARN fault rule \"rule-$((i + 1))\": "; done
 says 'use match.topicPattern for a glob'
 
 rules '{"api": "Fetch", "topic": "a.b_c-1"}' '{"topicPattern": "orders-[!a-c]?\\.*"}' '{"principal": "*alice"}' \

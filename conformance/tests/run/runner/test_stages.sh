@@ -151,7 +151,7 @@ start "${broker[@]:1}" --port 0 || exit 1
 rules "$(rule CreateTopics '{"hold": true}' '"fields": {"topics.configs.name": "no.such*"}')"
 "$c" run -b "$bootstrap" --out "$dir/out" --jobs 1 >/dev/null 2>&1 &
 pids+=($!)
-await 'the breadth stage has been written' is_true "$result" '.note | contains("the workflows and rules")'
+await 'the breadth stage has been written' is_true "$result" '.note | contains("the workflows and Kafka")'
 holds "$result" '.interrupted and .exit == 4 and (.notRun | index("records.crc.flipped-byte"))'
 graded consume '"works"'
 expect 0 'that result can be read' "$c" report "$result" --format text
