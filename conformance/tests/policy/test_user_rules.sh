@@ -46,7 +46,7 @@ holds "$result" '(.policy.samples | length) == 6 and .policy.unbroken == []'
 mkdir "$dir/avro" && printf '\0\0\0\0\1\2a' >"$dir/avro/framed" && echo '{"type": "string"}' >"$dir/text.avsc"
 policy 1 'no rule' records '"valid": "avro", "schema": "text.avsc"' --only '*.derived'
 says 'framed .wrong magic byte'
-says '^FAIL: the rule .* set up wrongly, because no invalid sample was rejected'
+says '^FAIL: your rule .* set up wrongly, because no invalid sample was rejected'
 policy 1 'the wrong rule' records "$enforced"', "valid": "avro", "schema": "text.avsc"' --only '*.valid'
 says 'no valid sample was accepted'
 rules '{"match": {"api": "Produce"}, "action": {"close": true}}'
