@@ -23,7 +23,9 @@ holds "$result" '[.causes[] | [.kind, .grade, .workflows]] ==
 rules "$(rule Produce '"nth": 2' "$wrong_offset")"
 expect 0 'a baseline with its former kind' run --skip 'sanity.*' --only produce.idempotent.first \
 	--baseline "$dir/old.json"
-"$build/conformance" report "$dir/old.json" --format baseline >"$dir/saved.json"
+"$build/conformance" report "$dir/old.json" --format baseline >"$dir/shortened.json"
+holds "$dir/shortened.json" '.baselineFormat == 2'
+jq '.baselineFormat = 3' "$dir/old.json" >"$dir/saved.json"
 rules "$(rule Produce '"nth": 2' "$wrong_offset")"
 expect 1 'but not one that this release has saved' run --skip 'sanity.*' --only produce.idempotent.first \
 	--baseline "$dir/saved.json"

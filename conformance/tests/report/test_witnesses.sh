@@ -62,7 +62,7 @@ says '^  produce +fails '
 
 # Release 0.8.0 met that fault in a stage of another name.
 former='produce with compression.type=none and acks=1'
-jq --arg former "$former" '.format = 1 |
+jq --arg former "$former" '.format = 1 | .identities = true |
 	(.cases[] | select(.id == "client.produce") | ., .differences[]).field = $former' "$result" >"$dir/former.json"
 expect 0 'its baseline still knows the fault' run --only client.produce --baseline "$dir/former.json"
 sed "s/$former/produce with compression.type=gzip and acks=all/" "$dir/former.json" >"$dir/later.json"
