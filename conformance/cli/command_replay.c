@@ -431,6 +431,11 @@ static int replay_file(struct cf_setup *setup, const char *file)
 
 	if (cf_input_open(&input, file, &given.reading.hint, &err) == 0 && input.kind != CF_IN_PCAP)
 		cf_filter_refuse(&given.filter, &err);
+	/* A damaged case or incident names errors too. */
+	if (input.kind == CF_IN_ERRORS && cf_is_named_json(file)) {
+		kt_json_fini(&input.document);
+		kt_json_load(&input.document, file, &err);
+	}
 	if (input.kind == CF_IN_ERRORS)
 		kt_fail(&err, KT_ETYPE,
 			"has error messages, but nothing to replay; `conformance inspect FILE` explains them");

@@ -42,11 +42,17 @@ static bool is_document(json_t *json)
 	return false;
 }
 
+bool cf_is_named_json(const char *path)
+{
+	const char *suffix = strrchr(path, '.');
+
+	return suffix && strcmp(suffix, ".json") == 0;
+}
+
 static int read_text(struct cf_input *input, const struct kw_reading *hint, struct kt_err *err)
 {
 	struct kw_slice text = kw_stream_window(&input->stream);
-	const char *suffix = strrchr(input->path, '.');
-	bool named_json = suffix && strcmp(suffix, ".json") == 0;
+	bool named_json = cf_is_named_json(input->path);
 	struct kt_err syntax = {0};
 
 	kt_json_parse(&input->document, input->path, (const char *)text.p, text.n, &syntax);
@@ -203,7 +209,7 @@ static int identify(struct cf_input *input, const struct kw_reading *hint, struc
 		return err->code;
 	if (stream->window.n == 0 && !hint->kind)
 		return kt_fail(err, KT_ETYPE, "is empty");
-	if (!kw_is_text(kw_stream_window(stream)))
+	if (!kw_is_text(kw_stream_window(stream)) && !cf_is_named_json(input->path))
 		return is_log_with_raw_bytes(input, hint) && input->kind == CF_IN_ERRORS
 			       ? 0 : read_binary(input, hint, err);
 	/* Text has overwritten a segment. */

@@ -41,6 +41,7 @@ void cf_input_fini(struct cf_input *input);
 /* An input of the kind CF_IN_PCAP, for cf_pcap_read(). */
 struct cf_pcap_file cf_input_capture(struct cf_input *input);
 
+bool cf_is_named_json(const char *path);
 bool cf_is_failure_folder(const char *path);
 /* Whether the file has a name that Kafka gives to something in a log directory. */
 bool cf_is_broker_file(const char *path);
