@@ -12,7 +12,7 @@ ask_libs = for module in $(1); do $(PKG_CONFIG) --libs $$module 2>/dev/null || e
 # The compiler does not warn about system headers.
 ask_cflags = for module in $(1); do $(PKG_CONFIG) --cflags $$module 2>/dev/null; done | sed -E 's/(^| )-I/ -isystem/g'
 
-LIB_MODULES   := jansson zlib liblz4 libzstd snappy libisal libpcre2-8 libssl libcrypto
+LIB_MODULES   := jansson zlib liblz4 libzstd snappy libisal libpcre2-8 libssl libcrypto libxxhash libunistring
 EVENT_MODULES := libevent_core libevent_extra libevent_pthreads
 # libcurl and libdw are loaded at run time, so only their headers are needed.
 C_MODULES     := $(LIB_MODULES) $(EVENT_MODULES) rdkafka libpcap libcurl libdw cmocka avro-c

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <uthash.h>
 
 #include "conformance/base/seed.h"
 
@@ -42,13 +43,12 @@ bool cf_run_number_follows(uint32_t number, uint32_t first)
 	return ((number - first) & MASK) < NUMBERS_PER_PROCESS;
 }
 
-/* FNV-1a */
+/* FNV-1a. Names that runs left on a cluster have this hash. */
 static uint32_t hash(const char *text)
 {
-	uint32_t value = 2166136261U;
+	uint32_t value;
 
-	for (; *text; text++)
-		value = (value ^ (uint8_t)*text) * 16777619U;
+	HASH_FNV(text, strlen(text), value);
 	return value;
 }
 

@@ -53,28 +53,35 @@ static json_t *command_for(const struct cf_skips *skips, const struct cf_skip_ru
 
 /* ---- the run of a partition ---- */
 
+static bool is_json_in(const char *encoding, const uint8_t *p, size_t n)
+{
+	struct kt_decoded decoded;
+	struct kp_fault fault = {0};
+	int rc = kt_text_decode(encoding, p, n, &decoded, &(struct kt_err){0});
+	bool may_be = rc != 0 && rc != KT_ESYNTAX;
+
+	if (rc == 0 && decoded.used == n) {
+		size_t mark = strncmp(decoded.text, KT_UTF8_MARK, strlen(KT_UTF8_MARK)) == 0 ? strlen(KT_UTF8_MARK) : 0;
+
+		may_be = kp_json_check((const uint8_t *)decoded.text + mark, decoded.n - mark, &fault) ||
+			 fault.cause != KP_UNREADABLE;
+	}
+	free(decoded.text);
+	return may_be;
+}
+
 /* JSON with a byte order mark, or in UTF-16 or UTF-32. Jackson and Python's json detect the encoding and read it. */
 static bool is_json_in_other_encoding(const uint8_t *p, size_t n)
 {
+	static const char *const encodings[] = {"UTF-8", "UTF-16LE", "UTF-16BE", "UCS-4LE", "UCS-4BE"};
 	enum { WIDTH = 4, LOWEST_MARK_BYTE = 0xef };
-	/* kt_text_normalize() recognizes UTF-32 only by its mark. */
-	size_t mark = n >= WIDTH && !p[1] && !p[2] && !p[0] != !p[3] ? WIDTH : 0, size = mark + n;
-	struct kp_fault fault = {0};
-	char *text;
-	bool is_json;
-	int rc;
 
 	if (n == 0 || (*p < LOWEST_MARK_BYTE && !memchr(p, 0, MIN(n, WIDTH))))
 		return false;
-	text = calloc(size + 1, 1);
-	if (!text)
-		return true;
-	memcpy(text, *p ? "\xff\xfe\0\0" : "\0\0\xfe\xff", mark);
-	memcpy(text + mark, p, n);
-	rc = kt_text_normalize(&text, &size, &(struct kt_err){0});
-	is_json = rc == 0 && (kp_json_check((const uint8_t *)text, size, &fault) || fault.cause != KP_UNREADABLE);
-	free(text);
-	return is_json || rc == KT_ENOMEM;
+	for (size_t i = 0; i < sizeof encodings / sizeof *encodings; i++)
+		if (is_json_in(encodings[i], p, n))
+			return true;
+	return false;
 }
 
 /* Deserializers must decode a payload, but many apply no further checks to it. */

@@ -4,7 +4,9 @@
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
+#include <xxhash.h>
 
 #include "fakebroker/hooks/env.h"
 #include "lib/text/err.h"
@@ -50,16 +52,6 @@ static struct repeat {
 } repeats[TEXTS];
 static uint64_t others;            /* lines left out whose texts had no place */
 
-/* FNV-1a, and never 0. */
-static uint64_t hash_of(const char *text)
-{
-	uint64_t hash = 14695981039346656037u;
-
-	for (; *text; text++)
-		hash = (hash ^ (unsigned char)*text) * 1099511628211u;
-	return hash ? hash : 1;
-}
-
 /* The text's place, or else one that is free or has had its second; NULL if all are younger. */
 static struct repeat *place_of(uint64_t hash, int64_t now_ns)
 {
@@ -84,7 +76,7 @@ bool fb_log_is_due(const char *text, int64_t now_ns, struct fb_left_out *left_ou
 	bool due = false;
 
 	pthread_mutex_lock(&repeats_lock);
-	repeat = place_of(hash_of(text), now_ns);
+	repeat = place_of(XXH3_64bits(text, strlen(text)) | 1, now_ns);
 	if (!repeat) {
 		others++;
 	} else if (now_ns < repeat->next_ns) {

@@ -160,13 +160,6 @@ static void warn_of_document(const char *path, const char *text, size_t n, const
 #undef BY_LINE
 }
 
-/* A byte order mark, or the NUL of UTF-16 and UTF-32. */
-static bool has_other_encoding(const char *text, size_t n)
-{
-	return strlen(text) != n || strncmp(text, "\xef\xbb\xbf", 3) == 0 || strncmp(text, "\xff\xfe", 2) == 0 ||
-	       strncmp(text, "\xfe\xff", 2) == 0;
-}
-
 static bool has_control_byte(const char *text)
 {
 	for (; *text; text++)
@@ -193,7 +186,7 @@ static int load_lines(struct kp_samples *samples, const char *path, struct kw_ar
 
 	if (kt_file_read(path, KP_SAMPLES_MAX, &text, &n, err))
 		return err->code;
-	samples->was_converted = has_other_encoding(text, n);
+	samples->was_converted = kt_text_encoding(text, n) || strncmp(text, KT_UTF8_MARK, strlen(KT_UTF8_MARK)) == 0;
 	if (kt_text_normalize(&text, &n, err)) {
 		snprintf(err->file, sizeof err->file, "%s", path);
 		free(text);

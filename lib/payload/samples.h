@@ -18,7 +18,7 @@ struct kp_samples {
 	const char *path;
 	const char *text;   /* that the samples point into, if they are lines; else NULL */
 	const char **files; /* of each sample, if they come from a directory; else NULL */
-	bool was_converted; /* the lines had a byte order mark, or were in UTF-16 or UTF-32 */
+	bool was_converted; /* the lines had a byte order mark */
 };
 
 /* Loads at least one sample into the arena. A directory yields one binary sample per file, in name order, without

@@ -1,10 +1,8 @@
 #include "lib/text/base64.h"
 
+#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
-
-static const char standard[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-static const char url_safe[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 size_t kt_base64_len(size_t n, bool url)
 {
@@ -13,27 +11,16 @@ size_t kt_base64_len(size_t n, bool url)
 
 void kt_base64_encode(const uint8_t *p, size_t n, bool url, char *out)
 {
-	const char *abc = url ? url_safe : standard;
+	size_t size = kt_base64_len(n, url), whole = n / 3;
+	unsigned char last[5] = ""; /* has room for the padding, which `out` may lack */
 
-	for (; n >= 3; n -= 3, p += 3) {
-		*out++ = abc[p[0] >> 2];
-		*out++ = abc[(p[0] & 3) << 4 | p[1] >> 4];
-		*out++ = abc[(p[1] & 15) << 2 | p[2] >> 6];
-		*out++ = abc[p[2] & 63];
-	}
-	if (n) {
-		uint8_t second = n == 2 ? p[1] : 0;
-
-		*out++ = abc[p[0] >> 2];
-		*out++ = abc[(p[0] & 3) << 4 | second >> 4];
-		if (n == 2)
-			*out++ = abc[(second & 15) << 2];
-		else if (!url)
-			*out++ = '=';
-		if (!url)
-			*out++ = '=';
-	}
-	*out = '\0';
+	EVP_EncodeBlock((unsigned char *)out, p, (int)(whole * 3));
+	if (n % 3)
+		EVP_EncodeBlock(last, p + whole * 3, (int)(n % 3));
+	memcpy(out + whole * 4, last, size - whole * 4);
+	out[size] = '\0';
+	while (url && (out = strpbrk(out, "+/")))
+		*out = *out == '+' ? '-' : '_';
 }
 
 static int value(char c)

@@ -1,6 +1,7 @@
 #include "lib/text/err.h"
 
 #include <string.h>
+#include <unistr.h>
 
 #include "lib/text/message.h"
 
@@ -15,52 +16,24 @@ const char *kt_strerror(int code)
 	}
 }
 
-/* Bytes of the UTF-8 sequence that c begins, and the least and greatest that its second byte can be: not overlong, no
- * surrogate, nothing above U+10FFFF. 0 for a byte that begins none. */
-static size_t sequence(unsigned char c, unsigned char *least, unsigned char *greatest)
-{
-	*least = c == 0xe0 ? 0xa0 : c == 0xf0 ? 0x90 : 0x80;
-	*greatest = c == 0xed ? 0x9f : c == 0xf4 ? 0x8f : 0xbf;
-	if (c < 0x80)
-		return 1;
-	return c < 0xc2 || c > 0xf4 ? 0 : c >= 0xf0 ? 4 : c >= 0xe0 ? 3 : 2;
-}
-
-/* How many of a sequence's n bytes are there. */
-static size_t begun(const char *s, size_t n, unsigned char least, unsigned char greatest)
-{
-	size_t i = 1;
-
-	while (i < n && (unsigned char)s[i] >= least && (unsigned char)s[i] <= greatest) {
-		least = 0x80;
-		greatest = 0xbf;
-		i++;
-	}
-	return i;
-}
-
 size_t kt_utf8(const char *s)
 {
-	unsigned char least, greatest;
-	size_t n = *s ? sequence((unsigned char)*s, &least, &greatest) : 0;
+	int n = u8_strmblen((const uint8_t *)s);
 
-	return n > 0 && begun(s, n, least, greatest) == n ? n : 0;
+	return n > 0 ? (size_t)n : 0;
 }
 
 bool kt_is_utf8(const char *s)
 {
-	for (size_t n = 1; *s && n; s += n)
-		n = kt_utf8(s);
-	return *s == '\0';
+	return !u8_check((const uint8_t *)s, strlen(s));
 }
 
 /* Is s the beginning of a sequence, cut off by the end? */
 static bool is_cut_off(const char *s)
 {
-	unsigned char least, greatest;
-	size_t n = sequence((unsigned char)*s, &least, &greatest), there = n ? begun(s, n, least, greatest) : 0;
+	ucs4_t c;
 
-	return there < n && s[there] == '\0';
+	return u8_mbtoucr(&c, (const uint8_t *)s, strnlen(s, 4)) == -2;
 }
 
 size_t kt_control(const char *s, unsigned *character)

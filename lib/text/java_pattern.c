@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistr.h>
 
 #include "lib/text/utf8.h"
 
@@ -73,13 +74,9 @@ static unsigned read_digits(struct translator *t, int base, size_t min, size_t m
 
 static unsigned read_utf8(struct translator *t)
 {
-	unsigned c = (unsigned char)*t->at++;
+	ucs4_t c;
 
-	if (c < ASCII_END)
-		return c;
-	c &= 0x7fU >> kt_utf8(t->at - 1);
-	while ((*t->at & 0xc0) == 0x80)
-		c = c << 6 | ((unsigned char)*t->at++ & 0x3fU);
+	t->at += u8_mbtouc(&c, (const uint8_t *)t->at, strnlen(t->at, 4) + 1);
 	return c;
 }
 

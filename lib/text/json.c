@@ -85,7 +85,7 @@ static int parse(struct kt_json *doc, size_t max_values, size_t flags, struct kt
 	struct kt_err why = {0};
 	json_error_t at = {0};
 
-	if (kt_text_normalize(&doc->text, &doc->n, &why))
+	if (kt_text_normalize(&doc->text, &doc->n, &why) || kt_text_refuse_nul(doc->text, doc->n, &why))
 		return kt_json_fail(doc, "", err, why.code, "%s", why.text);
 	if (check_limits(doc, max_values, err))
 		return KT_ELIMIT;

@@ -8,6 +8,7 @@
 
 #include "lib/text/array.h"
 #include "lib/text/file.h"
+#include "lib/text/textfile.h"
 #include "lib/text/utf8.h"
 
 enum { LARGEST = 16 << 20 };
@@ -231,7 +232,7 @@ int kt_props_parse(struct kt_props *props, const char *file, const char *text, s
 		rc = kt_fail(err, KT_ELIMIT, "larger than the limit of %d bytes", LARGEST);
 		goto out;
 	}
-	if (n >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)) {
+	if (kt_text_encoding(text, n)) {
 		rc = kt_fail(err, KT_ESYNTAX, "the file is UTF-16, which Kafka does not read; save it as ASCII");
 		in.first = 1;
 		goto out;

@@ -1,92 +1,70 @@
 #include "lib/text/textfile.h"
 
 #include <ctype.h>
+#include <errno.h>
+#include <iconv.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "lib/text/file.h"
-#include "lib/text/utf8.h"
 
 #define STARTS_WITH(text, n, mark) ((n) >= sizeof(mark) - 1 && memcmp(text, mark, sizeof(mark) - 1) == 0)
 
-/* NULL for UTF-8 and single-byte encodings. UTF-16 without a mark is recognized by two leading ASCII characters. */
-static const char *wide_encoding(const char *s, size_t n)
+const char *kt_text_encoding(const void *p, size_t n)
 {
-	if (STARTS_WITH(s, n, "\xff\xfe\0\0"))
-		return "UTF-32LE";
-	if (STARTS_WITH(s, n, "\0\0\xfe\xff"))
-		return "UTF-32BE";
-	if (STARTS_WITH(s, n, "\xff\xfe") || (n >= 4 && s[0] && !s[1] && s[2] && !s[3]))
-		return "UTF-16LE";
-	if (STARTS_WITH(s, n, "\xfe\xff") || (n >= 4 && !s[0] && s[1] && !s[2] && s[3]))
-		return "UTF-16BE";
-	return NULL;
+	return STARTS_WITH(p, n, "\xff\xfe") ? "UTF-16LE" : STARTS_WITH(p, n, "\xfe\xff") ? "UTF-16BE" : NULL;
 }
 
-static uint32_t unit_at(const char *p, size_t width, bool little_endian)
+int kt_text_decode(const char *encoding, const void *p, size_t n, struct kt_decoded *decoded, struct kt_err *err)
 {
-	uint32_t unit = 0;
+	iconv_t converter = iconv_open("UTF-8", encoding);
+	size_t room = 2 * n, left = n;
+	char *in = (char *)p, *out;
+	bool is_invalid;
 
-	for (size_t i = 0; i < width; i++)
-		unit = unit << 8 | (unsigned char)p[little_endian ? width - 1 - i : i];
-	return unit;
-}
-
-/* Decodes one character and returns its size, or 0 if it is invalid. */
-static size_t decode(const char *encoding, const char *p, size_t n, uint32_t *c)
-{
-	enum { HIGH = 0xd800, LOW = 0xdc00, BITS = 10, PLANE = 0x10000, LAST = 0x10ffff };
-	size_t width = strstr(encoding, "16") ? 2 : 4;
-	bool little_endian = strstr(encoding, "LE");
-
-	if (n < width)
-		return 0;
-	*c = unit_at(p, width, little_endian);
-	if (width == 2 && n >= 4 && *c - HIGH < 1 << BITS) {
-		uint32_t low = unit_at(p + 2, 2, little_endian) - LOW;
-
-		*c = PLANE + ((*c - HIGH) << BITS) + low;
-		return low < 1 << BITS ? 4 : 0;
-	}
-	return *c > LAST || *c - HIGH < 2 << BITS ? 0 : width;
-}
-
-/* iconv() would need modules of the system's C library, which a bundle cannot rely on. */
-static int to_utf8(const char *encoding, char **text, size_t *n, struct kt_err *err)
-{
-	char *utf8 = malloc(*n / 2 * 3 + 1), *out = utf8;
-
-	if (!utf8)
+	*decoded = (struct kt_decoded){0};
+	if ((intptr_t)converter == -1)
+		return kt_fail(err, KT_ESYS, "cannot convert %s: %s; save the file as UTF-8", encoding,
+			       strerror(errno));
+	out = decoded->text = malloc(room + 1);
+	is_invalid = out && iconv(converter, &in, &left, &out, &room) == (size_t)-1 && errno != EINVAL;
+	iconv_close(converter);
+	if (!out)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	for (size_t at = 0; at < *n;) {
-		uint32_t c;
-		size_t size = decode(encoding, *text + at, *n - at, &c);
+	*out = '\0';
+	decoded->n = (size_t)(out - decoded->text);
+	decoded->used = n - left;
+	return is_invalid ? kt_fail(err, KT_ESYNTAX, "the text is not valid %s", encoding) : 0;
+}
 
-		if (size == 0) {
-			free(utf8);
-			return kt_fail(err, KT_ESYNTAX, "invalid %s at byte %zu", encoding, at);
-		}
-		out = kt_utf8_put(out, c);
-		at += size;
+static int replace_with_utf8(const char *encoding, char **text, size_t *n, struct kt_err *err)
+{
+	struct kt_decoded decoded;
+	int rc = kt_text_decode(encoding, *text, *n, &decoded, err);
+
+	if (rc == 0 && decoded.used < *n)
+		rc = kt_fail(err, KT_ESYNTAX, "the text ends inside a character of %s", encoding);
+	if (rc) {
+		free(decoded.text);
+		return rc;
 	}
 	free(*text);
-	*out = '\0';
-	*text = utf8;
-	*n = (size_t)(out - utf8);
+	*text = decoded.text;
+	*n = decoded.n;
 	return 0;
 }
 
 int kt_text_normalize(char **text, size_t *n, struct kt_err *err)
 {
-	const char *encoding = wide_encoding(*text, *n);
-	int rc = encoding ? to_utf8(encoding, text, n, err) : 0;
+	const char *encoding = kt_text_encoding(*text, *n);
+	int rc = encoding ? replace_with_utf8(encoding, text, n, err) : 0;
 	char *s = *text;
 	size_t kept = 0;
 
 	if (rc)
 		return rc;
-	for (size_t i = STARTS_WITH(s, *n, "\xef\xbb\xbf") ? 3 : 0; i < *n; i++) {
+	for (size_t i = STARTS_WITH(s, *n, KT_UTF8_MARK) ? strlen(KT_UTF8_MARK) : 0; i < *n; i++) {
 		if (s[i] != '\r')
 			s[kept++] = s[i];
 		else if (s[i + 1] != '\n')
@@ -97,6 +75,14 @@ int kt_text_normalize(char **text, size_t *n, struct kt_err *err)
 	return 0;
 }
 
+int kt_text_refuse_nul(const char *text, size_t n, struct kt_err *err)
+{
+	if (!memchr(text, '\0', n))
+		return 0;
+	return kt_fail(err, KT_ESYNTAX,
+		       "the text has a NUL byte; save it as UTF-8, or as UTF-16 with a byte order mark");
+}
+
 int kt_text_read(const char *file, size_t max, char **text, size_t *n, struct kt_err *err)
 {
 	int rc = kt_file_read(file, max, text, n, err);
@@ -104,6 +90,8 @@ int kt_text_read(const char *file, size_t max, char **text, size_t *n, struct kt
 	if (rc)
 		return rc;
 	rc = kt_text_normalize(text, n, err);
+	if (rc == 0)
+		rc = kt_text_refuse_nul(*text, *n, err);
 	if (rc) {
 		free(*text);
 		*text = NULL;

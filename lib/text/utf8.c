@@ -1,18 +1,7 @@
 #include "lib/text/utf8.h"
 
 #include <string.h>
-
-#include "lib/text/err.h"
-
-/* Length of the well-formed character at p, 0 if there is none. n is at least 1. */
-static size_t character(const uint8_t *p, size_t n)
-{
-	char last[4] = "";
-
-	if (*p < 0x80)
-		return 1;
-	return kt_utf8(n >= sizeof last ? (const void *)p : memcpy(last, p, n));
-}
+#include <unistr.h>
 
 /* Most text is ASCII: how many of the n bytes can be skipped eight at a time. */
 static size_t ascii(const uint8_t *p, size_t n)
@@ -30,14 +19,10 @@ static size_t ascii(const uint8_t *p, size_t n)
 
 size_t kt_utf8_valid(const uint8_t *p, size_t n)
 {
-	size_t at = 0, length = 1;
+	size_t at = ascii(p, n);
+	const uint8_t *invalid = at < n ? u8_check(p + at, n - at) : NULL;
 
-	while (at < n && length > 0) {
-		at += ascii(p + at, n - at);
-		length = at < n ? character(p + at, n - at) : 0;
-		at += length;
-	}
-	return at;
+	return invalid ? (size_t)(invalid - p) : n;
 }
 
 char *kt_utf8_put(char *out, uint32_t c)

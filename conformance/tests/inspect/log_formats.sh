@@ -29,7 +29,7 @@ log_as() {
 		;;
 	gzip) gzip ;;
 	utf-16) sed 's/$/\r/' | iconv -f UTF-8 -t UTF-16 ;;
-	utf-16be) iconv -f UTF-8 -t UTF-16BE | gzip ;;
+	utf-16be) { printf '\xfe\xff' && iconv -f UTF-8 -t UTF-16BE; } | gzip ;;
 	truncated) head -c 2000000 /dev/zero && cat ;;
 	esac
 }

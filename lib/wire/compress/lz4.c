@@ -4,6 +4,7 @@
 #include <lz4.h>
 #include <lz4frame.h>
 #include <lz4hc.h>
+#include <xxhash.h>
 
 #include "lib/wire/compress/codec.h"
 
@@ -11,34 +12,6 @@ enum { MAGIC = 0x184d2204, SMALLEST_HEADER = 7, RAW_BLOCK = INT32_MIN, BLOCK = 6
 /* Bits of the two descriptor bytes. */
 enum { F_RESERVED = 3, F_CONTENT_CHECKSUM = 4, F_CONTENT_SIZE = 8, F_BLOCK_CHECKSUM = 16, F_INDEPENDENT = 32 };
 enum { B_RESERVED = 0x8f };
-
-static uint32_t rotl(uint32_t v, int by)
-{
-	return v << by | v >> (32 - by);
-}
-
-/* XXH32 with seed 0. */
-static uint32_t xxh32(const uint8_t *p, size_t n)
-{
-	const uint32_t prime1 = 2654435761u, prime2 = 2246822519u, prime3 = 3266489917u, prime4 = 668265263u,
-		       prime5 = 374761393u;
-	uint32_t lane[4] = {prime1 + prime2, prime2, 0, 0 - prime1}, hash = prime5;
-	size_t left = n;
-
-	for (; left >= 16; left -= 16, p += 16)
-		for (int i = 0; i < 4; i++)
-			lane[i] = rotl(lane[i] + kw_little32(p + 4 * i) * prime2, 13) * prime1;
-	if (n >= 16)
-		hash = rotl(lane[0], 1) + rotl(lane[1], 7) + rotl(lane[2], 12) + rotl(lane[3], 18);
-	hash += (uint32_t)n;
-	for (; left >= 4; left -= 4, p += 4)
-		hash = rotl(hash + kw_little32(p) * prime3, 17) * prime4;
-	for (; left > 0; left--, p++)
-		hash = rotl(hash + *p * prime5, 11) * prime1;
-	hash = (hash ^ hash >> 15) * prime2;
-	hash = (hash ^ hash >> 13) * prime3;
-	return hash ^ hash >> 16;
-}
 
 /* Without content size, so that the header has its smallest size. */
 static int deflate_fast(const uint8_t *p, size_t n, struct kw_buf *out, struct kt_err *err)
@@ -82,7 +55,7 @@ static int deflate_slow(const uint8_t *p, size_t n, int level, struct kw_buf *ou
 {
 	uint8_t head[SMALLEST_HEADER] = {0x04, 0x22, 0x4d, 0x18, 1 << 6 | F_INDEPENDENT, 4 << 4};
 
-	head[SMALLEST_HEADER - 1] = (uint8_t)(xxh32(head + 4, 2) >> 8);
+	head[SMALLEST_HEADER - 1] = (uint8_t)(XXH32(head + 4, 2, 0) >> 8);
 	kw_put(out, head, sizeof head);
 	for (; n > 0; p += n < BLOCK ? n : BLOCK, n -= n < BLOCK ? n : BLOCK)
 		put_block(p, n < BLOCK ? (int)n : BLOCK, level, out);
@@ -97,7 +70,7 @@ int kw_lz4_deflate(const uint8_t *p, size_t n, int level, struct kw_buf *out, st
 
 void kw_lz4_set_historic(uint8_t *frame)
 {
-	frame[SMALLEST_HEADER - 1] = (uint8_t)(xxh32(frame, SMALLEST_HEADER - 1) >> 8);
+	frame[SMALLEST_HEADER - 1] = (uint8_t)(XXH32(frame, SMALLEST_HEADER - 1, 0) >> 8);
 }
 
 struct frame {
@@ -137,7 +110,7 @@ static int read_header(struct frame *frame)
 		size += 8;
 	if (frame->n < size)
 		return cut(frame);
-	if (!frame->sink->lz4_any_checksum && p[size - 1] != (xxh32(p + 4, size - 5) >> 8 & 0xff))
+	if (!frame->sink->lz4_any_checksum && p[size - 1] != (XXH32(p + 4, size - 5, 0) >> 8 & 0xff))
 		return kt_fail(err, KT_ECORRUPT, "lz4: Stream frame descriptor corrupted");
 	frame->p += size;
 	frame->n -= size;
@@ -161,7 +134,7 @@ static int inflate_block(struct frame *frame, int32_t size, bool raw)
 		len = LZ4_decompress_safe((const char *)frame->p, (char *)room, size, want);
 	if (len < 0)
 		return kt_fail(frame->sink->err, KT_ECORRUPT, "lz4: Malformed input");
-	if (frame->flags & F_BLOCK_CHECKSUM && xxh32(frame->p, (size_t)size) != kw_little32(frame->p + size))
+	if (frame->flags & F_BLOCK_CHECKSUM && XXH32(frame->p, (size_t)size, 0) != kw_little32(frame->p + size))
 		return kt_fail(frame->sink->err, KT_ECORRUPT, "lz4: Block checksum mismatch");
 	return kw_sink_add(frame->sink, (size_t)len);
 }

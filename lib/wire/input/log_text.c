@@ -7,16 +7,14 @@
 #include <sys/param.h>
 #include <zlib.h>
 
-#include "lib/text/utf8.h"
+#include "lib/text/textfile.h"
+#include "lib/wire/buf.h"
 #include "lib/wire/input/log_wrappers.h"
 
-enum { BLOCK = 64 << 10, GZIP_WINDOW = 16 + MAX_WBITS, SNIFFED = 16, TEXT_SNIFFED = 4096, TEXT_MIN = 32, UTF8_MAX = 4 };
-enum { TAR_MAGIC_AT = 257, SURROGATES = 0xd800, SURROGATE_MASK = 0xf800, BYTE_ORDER_MARK = 0xfeff };
+enum { BLOCK = 64 << 10, GZIP_WINDOW = 16 + MAX_WBITS, TEXT_SNIFFED = 4096, TEXT_MIN = 32 };
+enum { TAR_MAGIC_AT = 257, UTF16_MARK_SIZE = 2 };
 
 #define GZIP_MAGIC "\x1f\x8b\x08"
-#define UTF8_MARK "\xef\xbb\xbf"
-
-enum encoding { UNDECIDED, BYTES, UTF16_LE, UTF16_BE };
 
 /* An export can have all its records in one line, so a line of JSON also ends between the elements of an array. */
 struct json_scanner {
@@ -26,8 +24,9 @@ struct json_scanner {
 };
 
 struct reader {
-	enum encoding encoding;
-	int pending; /* the first byte of a UTF-16 unit, or -1 */
+	bool has_begun;
+	const char *encoding;	 /* NULL: the bytes are not converted */
+	struct kw_buf undecoded; /* a character that the last block cut off */
 	bool after_cr;
 	uint64_t number;
 	struct json_scanner json;
@@ -125,58 +124,45 @@ static void split(struct reader *reader, const char *p, size_t n)
 
 /* ---- encodings ---- */
 
-/* Without a mark, UTF-16 shows in the zero bytes of its ASCII characters. */
-static enum encoding encoding_of(struct kw_slice head)
-{
-	size_t zeros[2] = {0}, n = MIN(head.n, SNIFFED);
-
-	for (size_t i = 0; i < n; i++)
-		zeros[i % 2] += head.p[i] == 0;
-	if (begins_with(head, "\xff\xfe") || (zeros[1] == SNIFFED / 2 && !zeros[0]))
-		return UTF16_LE;
-	return begins_with(head, "\xfe\xff") || (zeros[0] == SNIFFED / 2 && !zeros[1]) ? UTF16_BE : BYTES;
-}
-
 static void decode_utf16(struct reader *reader, struct kw_slice bytes)
 {
-	char text[TEXT_SNIFFED], *end = text;
+	struct kw_buf *in = &reader->undecoded;
+	struct kt_decoded decoded = {0};
 
-	for (size_t i = 0; i < bytes.n; i++) {
-		if (reader->pending < 0) {
-			reader->pending = bytes.p[i];
-			continue;
-		}
-		uint32_t unit = reader->encoding == UTF16_LE ? (uint32_t)(bytes.p[i] << 8 | reader->pending)
-							     : (uint32_t)(reader->pending << 8 | bytes.p[i]);
-
-		reader->pending = -1;
-		if (unit != BYTE_ORDER_MARK)
-			end = kt_utf8_put(end, (unit & SURROGATE_MASK) == SURROGATES ? '?' : unit);
-		if (end > text + sizeof text - UTF8_MAX) {
-			split(reader, text, (size_t)(end - text));
-			end = text;
-		}
+	kw_put(in, bytes.p, bytes.n);
+	if (in->failed)
+		kt_fail(reader->err, KT_ENOMEM, "out of memory");
+	else
+		kt_text_decode(reader->encoding, in->p, in->n, &decoded, reader->err);
+	if (decoded.used > 0) {
+		split(reader, decoded.text, decoded.n);
+		in->n -= decoded.used;
+		memmove(in->p, in->p + decoded.used, in->n);
 	}
-	split(reader, text, (size_t)(end - text));
+	free(decoded.text);
 }
 
 static void decode(struct reader *reader, struct kw_slice bytes)
 {
-	if (reader->encoding == UNDECIDED && bytes.n > 0) {
+	if (!reader->has_begun && bytes.n > 0) {
 		const char *format = is_capture(bytes) ? "compressed pcap" : foreign_format(bytes);
 
 		if (format) {
 			kt_fail(reader->err, KT_ETYPE, "is a %s file; unpack it first", format);
 			return;
 		}
-		reader->encoding = encoding_of(bytes);
-		if (begins_with(bytes, UTF8_MARK))
-			bytes = (struct kw_slice){bytes.p + strlen(UTF8_MARK), bytes.n - strlen(UTF8_MARK)};
+		reader->has_begun = true;
+		reader->encoding = kt_text_encoding(bytes.p, bytes.n);
+		size_t mark = reader->encoding			 ? UTF16_MARK_SIZE
+			      : begins_with(bytes, KT_UTF8_MARK) ? strlen(KT_UTF8_MARK)
+								 : 0;
+
+		bytes = (struct kw_slice){bytes.p + mark, bytes.n - mark};
 	}
-	if (reader->encoding == BYTES)
-		split(reader, (const char *)bytes.p, bytes.n);
-	else
+	if (reader->encoding)
 		decode_utf16(reader, bytes);
+	else
+		split(reader, (const char *)bytes.p, bytes.n);
 }
 
 /* ---- files ---- */
@@ -217,7 +203,6 @@ int kw_log_text_read(FILE *file, kw_log_line_fn *fn, void *arg, struct kt_err *e
 	reader->unwrapper.fn = fn;
 	reader->unwrapper.arg = arg;
 	reader->err = err;
-	reader->pending = -1;
 	reader->number = 1;
 	n = fread(reader->in, 1, BLOCK, file);
 	if (begins_with((struct kw_slice){reader->in, n}, GZIP_MAGIC))
@@ -229,6 +214,7 @@ int kw_log_text_read(FILE *file, kw_log_line_fn *fn, void *arg, struct kt_err *e
 		kt_fail(err, KT_EFILE, "cannot be read: %s", strerror(errno));
 	kw_log_unwrap(&reader->unwrapper, &reader->record, reader->number);
 	kw_log_unwrapper_fini(&reader->unwrapper);
+	kw_buf_fini(&reader->undecoded);
 	free(reader);
 	return err->code;
 }

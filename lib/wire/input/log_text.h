@@ -28,7 +28,7 @@ struct kw_log_line {
 typedef void kw_log_line_fn(void *arg, const struct kw_log_line *line);
 
 /* Reads to the end. KT_EFILE, KT_ECORRUPT for damaged gzip data, KT_ETYPE for another compression or an archive, and
- * KT_ENOMEM. The lines before an error have been given. */
+ * the errors of kt_text_decode(). The lines before an error have been given. */
 int kw_log_text_read(FILE *file, kw_log_line_fn *fn, void *arg, struct kt_err *err);
 
 /* Whether a file that begins with these bytes is compressed, or text after NUL bytes, and so can only be read as a log.

@@ -17,7 +17,6 @@ enum {
 	CACHE_SIZE = 4096,
 	LONG_TEXT = 32 << 10,
 	GUESSED_MIN = 64,
-	SNIFF_SIZE = 4096,
 	PREFIX_WORDS_MAX = 12,
 	PREFIX_SEARCH_MAX = 4 << 20, /* characters */
 	RUN_MIN = 8,		     /* bytes of a run among other text */
@@ -543,22 +542,13 @@ static bool is_control(uint8_t c)
 
 bool kw_is_text(struct kw_slice bytes)
 {
-	size_t n = bytes.n < SNIFF_SIZE ? bytes.n : SNIFF_SIZE, controls[2] = {0}, zeros[2] = {0};
-
-	if (n >= 2 && (kw_rd16(bytes.p) == 0xfffe || kw_rd16(bytes.p) == 0xfeff))
-		return true;
-	for (size_t i = 0; i < n; i++) {
-		controls[i % 2] += is_control(bytes.p[i]) || bytes.p[i] == UINT8_MAX;
-		zeros[i % 2] += bytes.p[i] == 0;
-	}
-	/* In UTF-16 every other byte is zero. */
-	if (n >= SKIPPED_MIN && ((zeros[0] >= n / 2 && !controls[1]) || (zeros[1] >= n / 2 && !controls[0])))
+	if (kt_text_encoding(bytes.p, bytes.n))
 		return true;
 	/* kafka-dump-log prints binary payloads as they are, so only the beginning decides. */
-	for (size_t i = 0; i < n && i < SKIPPED_MIN; i++)
+	for (size_t i = 0; i < bytes.n && i < SKIPPED_MIN; i++)
 		if (is_control(bytes.p[i]) || bytes.p[i] == UINT8_MAX)
 			return false;
-	return n > 0;
+	return bytes.n > 0;
 }
 
 int kw_objects_read(struct kw_objects *objects, struct kw_slice content, const struct kw_reading *hint,
