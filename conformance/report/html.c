@@ -15,7 +15,7 @@ EMBED(cf_page_js, "conformance/report/page.js");
 enum { ERROR_MIN = -1, ERROR_MAX = 200 };
 
 struct matrix {
-	json_t *given;                     /* results, some of them condensed: [result, data for the script] */
+	json_t *given;                     /* results, some of them condensed: [result, its rows for the script] */
 	json_t *results;
 	size_t n;
 	json_t *families, *requirements;   /* of all results */
@@ -291,18 +291,6 @@ static json_t *script_row(json_t *row)
 	return copy;
 }
 
-static json_t *script_result(json_t *result)
-{
-	json_t *target = json_object_get(result, "target"), *rows = json_array(), *row;
-	size_t i;
-
-	json_array_foreach(json_object_get(result, "cases"), i, row)
-		json_array_append_new(rows, script_row(row));
-	return json_pack("{s:{s:s, s:s}, s:o, s:O*, s:O*}", "target", "name", cf_text(target, "name"), "bootstrap",
-			 cf_text(target, "bootstrap"), "cases", rows, "repeat", json_object_get(result, "repeat"),
-			 "launcher", json_object_get(result, "launcher"));
-}
-
 /* The markup needs only the connection of each step, and the whole of a step that failed or has a grid. */
 static void drop_evidence(json_t *row)
 {
@@ -315,20 +303,25 @@ static void drop_evidence(json_t *row)
 	json_object_del(row, "cleanup");
 }
 
+/* Row by row, so that each text reuses the memory of earlier evidence. */
 json_t *cf_html_condense_take(json_t *result)
 {
-	json_t *data = script_result(result), *row, *condensed;
-	char *text = json_dumps(data, JSON_COMPACT);
+	json_t *texts = json_array(), *row;
 	size_t i;
 
-	json_decref(data);
-	json_array_foreach(json_object_get(result, "cases"), i, row)
+	json_array_foreach(json_object_get(result, "cases"), i, row) {
+		json_t *data = script_row(row);
+		char *text = json_dumps(data, JSON_COMPACT);
+
+		json_decref(data);
 		drop_evidence(row);
-	condensed = text ? json_pack("[o, o]", result, json_string_nocheck(text)) : NULL;
-	if (!text)
-		json_decref(result);
-	free(text);
-	return condensed;
+		if (json_array_append_new(texts, json_string_nocheck(text))) {
+			json_decref(texts);
+			texts = NULL;
+		}
+		free(text);
+	}
+	return json_pack("[o, o]", result, texts);
 }
 
 /* Error number, as text, to its name. */
@@ -353,6 +346,31 @@ static void put_json_take(FILE *out, const char *before, json_t *json)
 	json_decref(json);
 }
 
+/* `texts` has the rows of a condensed result, and is otherwise NULL. */
+static void put_result(FILE *out, json_t *result, json_t *texts)
+{
+	json_t *target = json_object_get(result, "target"), *row;
+	json_t *head = json_pack("{s:{s:s, s:s}, s:O*, s:O*}", "target", "name", cf_text(target, "name"), "bootstrap",
+				 cf_text(target, "bootstrap"), "repeat", json_object_get(result, "repeat"), "launcher",
+				 json_object_get(result, "launcher"));
+	size_t i;
+
+	fputc('{', out);
+	json_dump_callback(head, put_script_json, out, JSON_COMPACT | JSON_EMBED);
+	json_decref(head);
+	fputs(",\"cases\":[", out);
+	json_array_foreach(json_object_get(result, "cases"), i, row) {
+		json_t *text = json_array_get(texts, i);
+
+		fputs(i ? "," : "", out);
+		if (text)
+			put_script_json(json_string_value(text), json_string_length(text), out);
+		else
+			put_json_take(out, "", script_row(row));
+	}
+	fputs("]}", out);
+}
+
 static void put_data(FILE *out, const struct matrix *m)
 {
 	fputs("<script type=\"application/json\" id=\"data\">", out);
@@ -360,13 +378,8 @@ static void put_data(FILE *out, const struct matrix *m)
 	put_json_take(out, ",\"errors\":", error_names());
 	fputs(",\"results\":[", out);
 	for (size_t r = 0; r < m->n; r++) {
-		json_t *text = json_array_get(json_array_get(m->given, r), 1);
-
 		fputs(r ? "," : "", out);
-		if (text)
-			put_script_json(json_string_value(text), json_string_length(text), out);
-		else
-			put_json_take(out, "", script_result(result_at(m, r)));
+		put_result(out, result_at(m, r), json_array_get(json_array_get(m->given, r), 1));
 	}
 	fputs("]}</script>\n", out);
 }
