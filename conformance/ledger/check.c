@@ -83,10 +83,25 @@ static enum cf_gap excuse_for(const struct cf_ledger *ledger, const struct cf_wr
 											       : CF_GAP_NONE;
 }
 
+/* A retry cannot be stored before its original. So what was taken for it is the original, with a wrong offset in its
+ * acknowledgement. */
+static bool was_seen_as_retry(const struct cf_ledger *ledger, const struct cf_write *write, size_t nth)
+{
+	for (const struct cf_write *retry = write + 1; !write->was_seen && retry < ledger->writes + ledger->nwrites;
+	     retry++)
+		if (&ledger->writes[retry->original] == write && retry->was_seen &&
+		    retry->offset < write->acknowledged_at &&
+		    !cf_digests_differ(&ledger->records, write->first + nth, &ledger->records, retry->first + nth,
+				       false))
+			return true;
+	return false;
+}
+
 static bool is_owed(const struct cf_ledger *ledger, const struct cf_write *write, size_t nth, int64_t start,
 		    int64_t end)
 {
-	return write->state == CF_ACKNOWLEDGED && excuse_for(ledger, write, nth, start, end) == CF_GAP_NONE;
+	return write->state == CF_ACKNOWLEDGED && excuse_for(ledger, write, nth, start, end) == CF_GAP_NONE &&
+	       !was_seen_as_retry(ledger, write, nth);
 }
 
 static enum cf_gap gap_of(const struct cf_ledger *ledger, const struct cf_write *write, size_t nth, int64_t start)

@@ -3,8 +3,8 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
-only_cases sanity/{target,records}.json produce/{topics,idempotent.first}.json records/idempotence.duplicate.json \
-	api/wait.data.json fetch/consume.tail.json routing/newer-client.json \
+only_cases sanity/{target,records}.json produce/{topics,idempotent.{first,broker-rewrites}}.json \
+	records/idempotence.duplicate.json api/wait.data.json fetch/consume.tail.json routing/newer-client.json \
 	compaction/{consume,idempotent-write}.json groups/admin.{members,type}.json api/metadata.internal.json
 start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" "$@"; }
@@ -84,4 +84,8 @@ says ': 2 pass, 3 fail$'
 start --port 0 --mutant records.duplicate-unknown --mutant records.gap-taken || exit 1
 expect 1 'a retry that is stored again' run --only produce.idempotent.first
 holds "$result" '.causes[0] | .kind == "records-duplicated" and .grade == "unsafe"'
+
+start --port 0 --mutant records.last-offset-told || exit 1
+expect 1 'a wrong offset for the original loses no record' run --only produce.idempotent.broker-rewrites
+holds "$result" 'all(.cases[].differences[]?; .kind != "records-lost")'
 finish
