@@ -228,6 +228,13 @@ static void note_request(const char *text)
 	pthread_mutex_unlock(&lock);
 }
 
+static atomic_bool has_failed_request;
+
+bool cf_app_has_failed_request(void)
+{
+	return has_failed_request;
+}
+
 static void on_log(const rd_kafka_t *rk, int level, const char *facility, const char *text)
 {
 	char line[TEXT_SIZE];
@@ -235,6 +242,8 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 	(void)rk;
 	if (strcmp(facility, "SEND") == 0)
 		note_request(text);
+	if (strcmp(facility, "REQERR") == 0)
+		has_failed_request = true;
 	if (level > LOG_WARNING || strcmp(facility, "CONFWARN") == 0)
 		return;
 	snprintf(line, sizeof line, "%s: %s", facility, text);
@@ -271,7 +280,7 @@ rd_kafka_t *cf_app_client(rd_kafka_type_t type, ...)
 	va_list ap;
 
 	kc_rd_set(conf, "client.id", "kassay-client", &err);
-	kc_rd_set(conf, "debug", "protocol", &err);
+	kc_rd_set(conf, "debug", "protocol,broker", &err);
 	kc_rd_set(conf, "allow.auto.create.topics", "false", &err);
 	kc_rd_set(conf, "socket.nagle.disable", "true", &err);
 	if (type == RD_KAFKA_CONSUMER)

@@ -75,6 +75,11 @@ void cf_app_on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void 
 	}
 	if (number < *last && !is_idempotent(rk))
 		cf_app_abandon("librdkafka reordered its records when it retried a request");
+	int64_t previous = number < writing->partitions ? -1 : writing->offsets[number - writing->partitions];
+
+	/* The offsets in between may hold a first copy. */
+	if (message->offset > previous + 1 && !is_idempotent(rk) && cf_app_has_failed_request())
+		cf_app_abandon("librdkafka may have stored its records twice when it retried a request");
 	*last = number;
 	*offset = message->offset;
 	writing->unreported--;

@@ -71,6 +71,10 @@ jq -n --arg message "step 1 client: librdkafka failed to $former: " \
 	'{expectedFailures: [{case: "client.produce", message: $message, why: "known"}]}' >"$dir/profile.json"
 expect 0 'and so does its profile' run --only client.produce --profile "$dir/profile.json"
 
+rule Produce "$client, \"nth\": 1" '{"errorAfterApply": "REQUEST_TIMED_OUT"}'
+expect '0 4' "the copies from a witness's own retry are no fault" run --only client.seek
+holds "$result" '[.cases[] | select(.id == "client.seek") | .reason, .attempts[]?.reason] | any(test("retried")?)'
+
 only_cases sanity/target.json client/{seek,topic-admin}.json topics/delete-one.json share/delivery.defaults.json
 rule Produce '' "$invalid"
 expect 1 'a fault of another workflow blocks a core case' run --only client.topic-admin --only 'topics.*'
