@@ -108,24 +108,40 @@ static void add_worst_cause(struct headline *headline, json_t *result)
 	add(headline, "%.*s", LONGEST_CAUSE, cf_text(cause, "consequence"));
 }
 
-/* Names what keeps a broken workflow from failing the run. Each kind of excuse has one clause. */
+/* The row that makes a workflow fail or unsafe, or NULL. */
+static const struct cf_row *breaking_row(const struct cf_grades *grades, const struct cf_judgement *grade)
+{
+	return grade->is_locked_out ? grades->lockout->row : grade->rating <= CF_UNSAFE ? grade->worst->row : NULL;
+}
+
+static const char *excuse_of(const struct cf_row *row)
+{
+	return row->is_kafka_bug	  ? "a known bug of Kafka"
+	       : row->verdict == CF_XFAIL ? "expected by the profile"
+					  : "known to the baseline";
+}
+
+/* Names what keeps the broken workflows from failing the run. Each kind of excuse has one clause. */
 static void add_excuses(struct headline *headline, const struct cf_grades *grades)
 {
+	const struct cf_judgement *end = grades->v + grades->n;
 	struct cf_names named = {0};
 
-	for (const struct cf_judgement *grade = grades->v; grade < grades->v + grades->n; grade++) {
-		if (grade->rating > CF_UNSAFE && !grade->is_locked_out)
-			continue;
-		const struct cf_row *row = (grade->is_locked_out ? grades->lockout : grade->worst)->row;
-		const char *excuse = row->is_kafka_bug		? "a known bug of Kafka"
-				     : row->verdict == CF_XFAIL ? "expected by the profile"
-								: "known to the baseline";
+	for (const struct cf_judgement *grade = grades->v; grade < end; grade++) {
+		const struct cf_row *row = breaking_row(grades, grade);
+		size_t others = 0;
 
-		if (!cf_names_have(&named, excuse))
-			add(headline, "%s %s (%s: %.60s)", grade->coverage->workflow->name,
-			    grade->rating == CF_UNSAFE && !grade->is_locked_out ? "is unsafe" : "fails", excuse,
-			    row->id);
-		cf_names_add(&named, excuse);
+		if (!row || cf_names_have(&named, excuse_of(row)))
+			continue;
+		for (const struct cf_judgement *other = grade + 1; other < end; other++)
+			others += breaking_row(grades, other) &&
+				  strcmp(excuse_of(breaking_row(grades, other)), excuse_of(row)) == 0;
+		add(headline, "%s %s (%s: %.60s)", grade->coverage->workflow->name,
+		    grade->rating == CF_UNSAFE && !grade->is_locked_out ? "is unsafe" : "fails", excuse_of(row),
+		    row->id);
+		append_count(headline, others, "more broken workflow has that excuse",
+			     "more broken workflows have that excuse");
+		cf_names_add(&named, excuse_of(row));
 	}
 }
 

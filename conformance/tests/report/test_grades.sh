@@ -215,6 +215,7 @@ jq '.format = 1 | del(.cases[] | select(.lacks and .foundIn))' "$result" >"$dir/
 for baseline in gaps no-rows; do
 	expect 0 "which a baseline covers: $baseline" run "${gaps[@]}" --baseline "$dir/$baseline.json"
 	says '^PASS: no new failures; produce fails \(known to the baseline: setup.offered.produce.InitProducerId\)'
+	says '^PASS: .*, 1 more broken workflow has that excuse'
 done
 echo '{"expectedFailures": [{"case": "setup.offered.*", "kind": "missing-api", "why": "later"}]}' >"$dir/gaps.json"
 expect 0 'and so does a profile' run "${gaps[@]}" --profile "$dir/gaps.json"
