@@ -24,6 +24,7 @@ const struct cf_obstacle_info cf_obstacles[CF_NOBSTACLES] = {
 	[CF_OBSTACLE_OTHER_SETTING] = {"other-setting", UNSUPPORTED(ACL), .explains_data = true},
 	[CF_OBSTACLE_UNCLEAR_SETTING] = {"unclear-setting", INCONCLUSIVE, .explains_data = true},
 	[CF_OBSTACLE_DENIAL] = {"denial", UNSUPPORTED(ACL), .repeats = 0},
+	[CF_OBSTACLE_POLICY] = {"policy", UNSUPPORTED(ACL), .repeats = 0},
 	[CF_OBSTACLE_UNCLEAR_DENIAL] = {"unclear-denial", INCONCLUSIVE, .repeats = 0},
 	[CF_OBSTACLE_TOPIC_DENIAL] = {"topic-denial", UNSUPPORTED(ACL), .alone = CF_ALONE_EACH},
 	[CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL] = {"unclear-topic-denial", INCONCLUSIVE, .alone = CF_ALONE_EACH},

@@ -18,7 +18,8 @@ enum cf_obstacle {
 	CF_OBSTACLE_LIMIT,	   /* a broker config rules out the request */
 	CF_OBSTACLE_OTHER_SETTING, /* a config differs from the one that the case assumes */
 	CF_OBSTACLE_UNCLEAR_SETTING,
-	CF_OBSTACLE_DENIAL, /* by an ACL or a policy */
+	CF_OBSTACLE_DENIAL, /* for lack of an ACL */
+	CF_OBSTACLE_POLICY, /* a denial that no ACL would lift */
 	CF_OBSTACLE_UNCLEAR_DENIAL,
 	CF_OBSTACLE_TOPIC_DENIAL, /* the same for a new topic, whose room other cases may have taken */
 	CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL,

@@ -154,8 +154,8 @@ static inline bool cf_is_denied(const struct cf_run *run)
 {
 	enum cf_obstacle met = run->met.obstacle;
 
-	return met == CF_OBSTACLE_DENIAL || met == CF_OBSTACLE_UNCLEAR_DENIAL || met == CF_OBSTACLE_TOPIC_DENIAL ||
-	       met == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL;
+	return met == CF_OBSTACLE_DENIAL || met == CF_OBSTACLE_POLICY || met == CF_OBSTACLE_UNCLEAR_DENIAL ||
+	       met == CF_OBSTACLE_TOPIC_DENIAL || met == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL;
 }
 
 /* Notes an obstacle. One of the guard keeps the step's requests from being sent, and stays. */

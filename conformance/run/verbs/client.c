@@ -174,7 +174,10 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 		return kt_fail(err, KT_EPEER, "%s", cf_text(report, "failure"));
 	}
 	if (cf_is_denial(code))
-		cf_meet(run, cf_is_topic_limit(code) ? CF_OBSTACLE_TOPIC_DENIAL : CF_OBSTACLE_DENIAL,
+		cf_meet(run,
+			cf_is_topic_limit(code)			 ? CF_OBSTACLE_TOPIC_DENIAL
+			: code == KW_ERR_TOPIC_DELETION_DISABLED ? CF_OBSTACLE_POLICY
+								 : CF_OBSTACLE_DENIAL,
 			"missing ACL, or denied by a broker policy: %s received %s", client, kw_error_name(code));
 	else if (cf_flag(report, "timedOut") && !*mismatch)
 		out->obstacle = CF_OBSTACLE_TIMEOUT;

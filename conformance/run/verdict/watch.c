@@ -257,7 +257,7 @@ static bool is_beyond_policies(int api)
 static void describe_policy(struct cf_run *run, int api, json_t *response, int code)
 {
 	bool is_vague = cf_is_vague_denial(code) || is_beyond_policies(api);
-	enum cf_obstacle obstacle = is_vague ? CF_OBSTACLE_UNCLEAR_DENIAL : CF_OBSTACLE_DENIAL;
+	enum cf_obstacle obstacle = is_vague ? CF_OBSTACLE_UNCLEAR_DENIAL : CF_OBSTACLE_POLICY;
 	const char *message = cf_text(response, "errorMessage");
 	json_t *result;
 	size_t i;

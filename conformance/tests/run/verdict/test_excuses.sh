@@ -4,8 +4,8 @@ cd "$(dirname "$0")/../../../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 only_cases sanity/target.json records/{accept.create-time,apart.crc,crc.mismatch,size.above-the-limit}.json \
-	transactions/atomic.open.json offsets/store.{none,overwrite}.json topics/several.json \
-	durability/basic.json
+	transactions/atomic.open.json offsets/store.{none,overwrite}.json topics/{several,delete-one}.json \
+	durability/basic.json client/topic-admin.json
 echo '{"timeoutMs": 1000}' >"$dir/quick.json"
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/${profile:-quick}.json" "$@"; }
 only() { run --skip 'sanity.*' --only "$@"; }
@@ -118,6 +118,9 @@ says 'Metadata no longer lists partition .*, which has acknowledged records'
 # ---- workflows whose basic cases are denied
 rules "$(rule '"api": "EndTxn"' '"error": "POLICY_VIOLATION"')"
 expect 4 'a coordinator has no policies' only 'transactions.*'
+rules "$(rule '"api": "DeleteTopics"' '"error": "TOPIC_DELETION_DISABLED"')"
+expect 0 'a policy is no missing ACL' only topics.delete-one --only client.topic-admin --only 'records.accept.*'
+says "^PASS: .*could not run under the cluster's limits"
 rules "$(rule '"api": "OffsetCommit"' '"error": "GROUP_AUTHORIZATION_FAILED"')"
 expect 4 'a missing ACL leaves a doubt' only 'offsets.*' --only 'records.accept.*'
 says '^INCOMPLETE: 1 workflow is untested for lack of an ACL'
