@@ -719,7 +719,7 @@ public class Witness {
                     .map(member -> member.assignment().topicPartitions().size()).collect(Collectors.toList()));
         }
 
-        /** Reads one partition from its start, until the plain record behind an invalid batch. */
+        /** Reads one partition from its start, until a plain record behind an invalid batch. */
         void readBehind() {
             job.stage("read");
             int futile = Integer.parseInt(job.values.get("futileFetches"));
@@ -729,7 +729,10 @@ public class Witness {
             while (consumer.metrics().values().stream().noneMatch(
                     it -> it.metricName().name().equals("fetch-total") && (double) it.metricValue() > futile))
                 for (ConsumerRecord<String, String> record : consumer.poll(POLL))
-                    if (job.values.get("plainValue").equals(record.value())) return;
+                    if (job.values.get("plainValue").equals(record.value())) {
+                        verified = Integer.parseInt(record.key()) * partitionCount;
+                        return;
+                    }
             job.fail("no progress after " + futile + " Fetch requests" + (job.warning.isEmpty() ? "" : "; ")
                 + job.warning, ", \"exception\": \"\"");
         }

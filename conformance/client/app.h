@@ -17,10 +17,12 @@ enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 10
 /* The name of the topic that "topic-admin" creates beside the job's own. */
 #define CF_APP_SECOND_TOPIC "%s-more"
 
-/* The application that reads behind an invalid batch, its only stage, and the value of the record that it seeks. */
+/* The application that reads behind an invalid batch, its only stage, and the value of the records that it seeks.
+ * Their keys count down from CF_APP_PLAIN_RECORDS. It reports the first key that it gets as its number of records. */
 #define CF_APP_READ_BEHIND "read-behind"
 #define CF_APP_READ_STAGE "read"
 #define CF_APP_PLAIN_VALUE "a plain record of kassay"
+enum { CF_APP_PLAIN_RECORDS = 8 };
 /* A consumer needs fewer Fetch requests than this for the few batches of such a partition. */
 enum { CF_APP_FUTILE_FETCHES = 6 };
 

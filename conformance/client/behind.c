@@ -1,4 +1,4 @@
-/* Reads a partition from its start, with default settings, until the plain record behind an invalid batch. */
+/* Reads a partition from its start, with default settings, until a plain record behind an invalid batch. */
 #include <string.h>
 #include <sys/prctl.h>
 #include <time.h>
@@ -12,7 +12,7 @@ enum { LOOPING_CPU_SECONDS = 1 };
 static bool is_plain(const rd_kafka_message_t *message)
 {
 	return message->len == strlen(CF_APP_PLAIN_VALUE) && message->payload &&
-	       memcmp(message->payload, CF_APP_PLAIN_VALUE, message->len) == 0;
+	       memcmp(message->payload, CF_APP_PLAIN_VALUE, message->len) == 0 && message->key_len == 1;
 }
 
 void cf_app_read_behind(struct cf_app *app)
@@ -31,8 +31,10 @@ void cf_app_read_behind(struct cf_app *app)
 
 		if (message && message->err && message->err != RD_KAFKA_RESP_ERR__PARTITION_EOF)
 			cf_app_fail(message->err, "%s", rd_kafka_message_errstr(message));
-		if (message && !message->err && is_plain(message))
+		if (message && !message->err && is_plain(message)) {
+			app->verified = *(const char *)message->key - '0';
 			return;
+		}
 		if (!message && is_stuck)
 			cf_app_fail(0, "no progress after %d Fetch requests", CF_APP_FUTILE_FETCHES);
 		if (cf_app_fetches() == 0)

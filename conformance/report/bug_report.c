@@ -346,11 +346,12 @@ static void put_consumers(FILE *out, const struct report *report)
 	} else if ((value = cf_at(cf_row_decisive_step(report->row), "request.topicData"))) {
 		cf_markdown_put(out, "The request had ", cf_brief(value, text, sizeof text), ".\n\n");
 	}
-	fputs("A plain record was written behind the batch. Each client then read the partition from its start.\n\n",
+	fputs("Plain records were written behind the batch. Each client then read the partition from its start.\n\n",
 	      out);
 	json_object_foreach (json_object_get(batch, CF_CONSUMERS), client, entry) {
-		static const char *const outcomes[CF_CONSUMER_OUTCOMES] = {" was not tried", " gets the plain record",
-									   " never gets the plain record"};
+		static const char *const outcomes[CF_CONSUMER_OUTCOMES] = {" was not tried", " gets the plain records",
+									   " silently skips some of the plain records",
+									   " never gets a plain record"};
 
 		fputs("- ", out);
 		put_prose(out, client, outcomes[cf_consumer_outcome(entry)]);

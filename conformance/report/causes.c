@@ -100,9 +100,9 @@ static enum cf_urgency urgency_of(const struct cf_failure *failure)
 	if ((failure->blamed && failure->impact.rating == CF_FAILS && !failure->impact.is_unused_version) ||
 	    *failure->row->broken_api)
 		return CF_STOPS_CLIENTS;
-	return cf_kind_is_wrong_data(kind) || failure->row->stops ? CF_WRONG_DATA
-	       : cf_kinds[kind].harm == CF_CRASHED		  ? CF_CRASH
-								  : CF_OTHER_HARM;
+	return cf_kind_is_wrong_data(kind) || failure->row->consumer_harm ? CF_WRONG_DATA
+	       : cf_kinds[kind].harm == CF_CRASHED			  ? CF_CRASH
+									  : CF_OTHER_HARM;
 }
 
 static void add_clients(struct cf_cause *cause, const struct cf_failure *failure)
@@ -144,8 +144,8 @@ static bool is_better_example(const struct cf_failure *failure, const struct cf_
 
 	if (row->is_new != cause->is_new)
 		return row->is_new;
-	if (row->stops != example->stops)
-		return row->stops > example->stops;
+	if (row->consumer_harm != example->consumer_harm)
+		return row->consumer_harm > example->consumer_harm;
 	if (row->names_batch != example->names_batch)
 		return row->names_batch;
 	return cf_failure_precedes(failure, cause->example);
@@ -199,8 +199,8 @@ static int worst_first(const void *left, const void *right)
 	const long differences[] = {
 		b->is_new - a->is_new,
 		(int)a->urgency - (int)b->urgency,
-		b->example->row->stops - a->example->row->stops,
-		a->example->row->stops ? b->example->row->names_batch - a->example->row->names_batch : 0,
+		b->example->row->consumer_harm - a->example->row->consumer_harm,
+		a->example->row->consumer_harm ? b->example->row->names_batch - a->example->row->names_batch : 0,
 		(int)a->section - (int)b->section,
 		are_graded ? (int)a->example->impact.rating - (int)b->example->impact.rating : 0,
 		b->blocks - a->blocks,

@@ -132,7 +132,8 @@
     if (cell.remark) body.append(element("p", "", cell.remark));
     for (const [client, { outcome, error }] of Object.entries(cell.consumers || {}))
       body.append(element("p", outcome === "stops" ? "note" : "", element("b", "", client),
-        { stops: " cannot read past the batch", reads: " reads past the batch" }[outcome] || " was not tried",
+        { stops: " cannot read past the batch", skips: " silently skips valid records behind the batch",
+          reads: " reads past the batch" }[outcome] || " was not tried",
         error ? ": " + error : null));
     if (cell.sent)
       body.append(element("div", "pair", block("value", cell.value),

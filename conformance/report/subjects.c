@@ -106,11 +106,11 @@ static struct survey survey_of(const struct subject *subject, const struct cf_re
 	return survey;
 }
 
-/* The subject's worst accepted batch, if it stops a consumer; else NULL. */
+/* The subject's worst accepted batch, if it harms a consumer; else NULL. */
 static const struct cf_row *worst_stopper(const struct subject *subject, json_t *result, const struct cf_causes *causes)
 {
 	for (const struct cf_cause *cause = causes->v; cause < causes->v + causes->n; cause++)
-		if (cause->example->row->stops && subject_of(result, cause->example->row->json) == subject)
+		if (cause->example->row->consumer_harm && subject_of(result, cause->example->row->json) == subject)
 			return cause->example->row;
 	return NULL;
 }

@@ -220,6 +220,8 @@ json_t *cf_batch_phrase(json_t *row)
 	name_batch(row, batch, thing);
 	if (name_consumers(batch, CF_CONSUMER_STOPS, clients))
 		effect = " then cannot read past it";
+	else if ((readers = name_consumers(batch, CF_CONSUMER_SKIPS, clients)))
+		effect = readers == 1 ? " then silently skips valid records" : " then silently skip valid records";
 	else if ((readers = name_consumers(batch, CF_CONSUMER_READS, clients)))
 		effect = readers == 1 ? " reads past it" : " read past it";
 	snprintf(text, sizeof text, "the broker accepts %s; %s%s", thing, clients, effect);

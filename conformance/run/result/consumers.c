@@ -5,7 +5,7 @@
 #include "conformance/base/member.h"
 #include "conformance/run/result/row_view.h"
 
-static const char *const words[CF_CONSUMER_OUTCOMES] = {"untested", "reads", "stops"};
+static const char *const words[CF_CONSUMER_OUTCOMES] = {"untested", "reads", "skips", "stops"};
 
 void cf_consumers_set(json_t *owner, const char *client, enum cf_consumer_outcome outcome, const char *error)
 {
@@ -22,15 +22,27 @@ enum cf_consumer_outcome cf_consumer_outcome(json_t *entry)
 	return CF_CONSUMER_UNTESTED;
 }
 
-int cf_consumers_stopped(json_t *owner)
+static int count_clients(json_t *owner, enum cf_consumer_outcome outcome)
 {
 	const char *client;
 	json_t *entry;
 	int count = 0;
 
 	json_object_foreach (json_object_get(owner, CF_CONSUMERS), client, entry)
-		count += cf_consumer_outcome(entry) == CF_CONSUMER_STOPS;
+		count += cf_consumer_outcome(entry) == outcome;
 	return count;
+}
+
+int cf_consumers_stopped(json_t *owner)
+{
+	return count_clients(owner, CF_CONSUMER_STOPS);
+}
+
+int cf_consumers_harm(json_t *owner)
+{
+	enum { STOP_WEIGHT = 3 }; /* more than all clients that skip */
+
+	return STOP_WEIGHT * cf_consumers_stopped(owner) + count_clients(owner, CF_CONSUMER_SKIPS);
 }
 
 bool cf_consumers_merge(json_t *owner, json_t *other)
@@ -65,7 +77,7 @@ json_t *cf_row_worst_batch(json_t *row)
 
 	json_array_foreach (cf_row_consumers(row) ? json_object_get(got, CF_ACCEPTED_BATCHES) : NULL, i, batch)
 		if (strcmp(cf_text(batch, "check"), check) == 0 &&
-		    (!worst || cf_consumers_stopped(batch) > cf_consumers_stopped(worst)))
+		    (!worst || cf_consumers_harm(batch) > cf_consumers_harm(worst)))
 			worst = batch;
 	return worst ? worst : cf_row_consumers(row);
 }

@@ -115,7 +115,7 @@ static void read_steps(struct cf_store *store, struct cf_row *row)
 	read_client(store, row, got);
 	row->has_consumers = cf_row_consumers(row->json) != NULL;
 	row->names_batch = row->has_consumers && (row->is_grid || cf_row_rejected_thing(row->json));
-	row->stops = cf_consumers_stopped(cf_row_worst_batch(row->json));
+	row->consumer_harm = cf_consumers_harm(cf_row_worst_batch(row->json));
 }
 
 /* A case that is new because of one difference may also have known ones. */

@@ -54,8 +54,8 @@ struct cf_row {
 
 	/* Of an invalid batch that the broker has accepted (consumers.h). */
 	bool has_consumers;
-	bool names_batch; /* its title or its rule tells what is wrong with the batch */
-	int stops;	  /* the number of real clients that cannot read past it */
+	bool names_batch;  /* its title or its rule tells what is wrong with the batch */
+	int consumer_harm; /* cf_consumers_harm() of its worst accepted batch */
 
 	/* Of a failure: the row as it would be if each of its differences had decided it (row_view.h). */
 	struct cf_row *views;

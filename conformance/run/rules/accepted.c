@@ -1,4 +1,4 @@
-/* A trial is a partition with one invalid batch, and a plain record behind it. An ordinary case ends at the first
+/* A trial is a partition with one invalid batch, and plain records behind it. An ordinary case ends at the first
  * invalid batch that is accepted, so its own partitions will do. A grid has written all its batches to one partition,
  * so each is sent again, to a partition of a new topic with the same configs.
  *
@@ -23,7 +23,7 @@ enum { PARTITIONS_PER_TOPIC = 32, NAME_SIZE = 250 };
 /* Takes `err`'s text as the trial's obstacle, if it has failed. */
 static json_t *new_trial(struct cf_run *session, const char *topic, int partition, struct kt_err *err)
 {
-	if (err->code || *cf_write_plain_record(session, topic, partition, err))
+	if (err->code || *cf_write_plain_records(session, topic, partition, err))
 		return json_pack("{s:o}", "obstacle", cf_clean_json(err->text));
 	return json_pack("{s:s, s:i}", "topic", topic, "partition", partition);
 }

@@ -72,7 +72,18 @@ void cf_readers_free(struct cf_readers *readers)
 	free(readers);
 }
 
-const char *cf_write_plain_record(struct cf_run *run, const char *topic, int partition, struct kt_err *err)
+/* With one record, a client that skips it would look like one that has stopped. */
+static json_t *plain_records(void)
+{
+	json_t *records = json_array();
+
+	for (int left = CF_APP_PLAIN_RECORDS; left > 0; left--)
+		json_array_append_new(
+			records, json_pack("{s:o, s:s}", "key", json_sprintf("%d", left), "value", CF_APP_PLAIN_VALUE));
+	return records;
+}
+
+const char *cf_write_plain_records(struct cf_run *run, const char *topic, int partition, struct kt_err *err)
 {
 	struct cf_destination leader = {.role = CF_TO_LEADER, .name = topic, .partition = partition};
 	struct cf_outcome out = {0};
@@ -81,12 +92,11 @@ const char *cf_write_plain_record(struct cf_run *run, const char *topic, int par
 
 	if (cf_call_begin(&call, run, NULL, &out, &why))
 		cf_call_ask(&call, leader, KW_API_Produce, CF_ANY_VERSION,
-			    json_pack("{s:i, s:i, s:[{s:s, s:[{s:i, s:{s:[{s:[{s:s, s:s}]}]}}]}]}", "acks", ACKS_ALL,
-				      "timeoutMs", PRODUCE_TIMEOUT_MS, "topicData", "name", topic, "partitionData",
-				      "index", partition, "records", "batches", "records", "key", "plain", "value",
-				      CF_APP_PLAIN_VALUE));
+			    json_pack("{s:i, s:i, s:[{s:s, s:[{s:i, s:{s:[{s:o}]}}]}]}", "acks", ACKS_ALL, "timeoutMs",
+				      PRODUCE_TIMEOUT_MS, "topicData", "name", topic, "partitionData", "index",
+				      partition, "records", "batches", "records", plain_records()));
 	if (!cf_call_ok(&call))
-		kt_fail(err, KT_EPEER, "a plain record could not be written: %s", call.error ? call.message : why.text);
+		kt_fail(err, KT_EPEER, "plain records could not be written: %s", call.error ? call.message : why.text);
 	cf_outcome_fini(&out);
 	return err->text;
 }
@@ -173,7 +183,7 @@ static const char *error_of(json_t *report)
 static enum cf_consumer_outcome outcome_of(json_t *report)
 {
 	if (json_object_get(report, "records"))
-		return CF_CONSUMER_READS;
+		return cf_integer(report, "records", 0) < CF_APP_PLAIN_RECORDS ? CF_CONSUMER_SKIPS : CF_CONSUMER_READS;
 	if (json_object_get(report, "obstacle") || cf_flag(report, "abandoned") ||
 	    cf_is_denial((int)cf_integer(report, "code", 0)))
 		return CF_CONSUMER_UNTESTED;
@@ -198,9 +208,9 @@ static void read_clean_topic(struct cf_run *run, int client, struct clean_read *
 	struct kt_err err = {0};
 
 	if (cf_topic_create(run, cf_text(trial, "topic"), NULL, run->target->pins, &err) == 0 &&
-	    !*cf_write_plain_record(run, cf_text(trial, "topic"), 0, &err))
+	    !*cf_write_plain_records(run, cf_text(trial, "topic"), 0, &err))
 		run_client(run->target, &read);
-	clean->has_worked = json_object_get(read.report, "records") != NULL;
+	clean->has_worked = outcome_of(read.report) == CF_CONSUMER_READS;
 	clean->failures += !clean->has_worked && cf_target_is_alive(run->target);
 	snprintf(clean->error, sizeof clean->error, "it does not read a clean topic: %.300s",
 		 err.code ? err.text : error_of(read.report));

@@ -11,8 +11,8 @@ struct cf_readers;
 struct cf_readers *cf_readers_new(int jobs);
 void cf_readers_free(struct cf_readers *readers);
 
-/* Returns "", or why the plain record could not be written. */
-const char *cf_write_plain_record(struct cf_run *run, const char *topic, int partition, struct kt_err *err);
+/* Returns "", or why the plain records could not be written. */
+const char *cf_write_plain_records(struct cf_run *run, const char *topic, int partition, struct kt_err *err);
 
 /* Each of `trials` is an object with "topic" and "partition", or with "obstacle" if it could not be prepared. It gets
  * "consumers": the name of each client -> {"outcome", "error"}. May create a topic in `run`. */

@@ -26,7 +26,7 @@ holds "$result" '[.cases[].steps[].got.acceptedBatches[]?.consumers.librdkafka.o
 says '^  1\. the broker accepts the unknown compression codec 5; librdkafka then cannot read past it'
 holds "$result" '[.causes[] | .consumers.librdkafka.outcome] == ["stops", "stops", "reads", "reads"] and
 	([.causes[].report] | unique | length) == 4'
-check "the bug report has the client's error" grep -q '^- librdkafka never gets the plain record: .' \
+check "the bug report has the client's error" grep -q '^- librdkafka never gets a plain record: .' \
 	"$dir/out/failures/records.codec.unknown-5/report.md"
 expect 1 'a grid' run --only records.rules.unreadable --data conformance
 says 'invalid records +fail .* cannot read past it; rules: [0-9]+ not enforced \([0-9]+ stops? a consumer\)'
@@ -48,4 +48,11 @@ rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "topicPattern": "
 	"action": {"set": {"responses.partitions.records": {"batches": []}}}}'
 expect 1 'a client that makes no progress' run --only records.base-offset.positive
 outcomes_are '{"records.base-offset.positive": "stops"}'
+
+rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "topicPattern": "*-topic"},
+	"action": {"set": {"responses.partitions.records": {"batches": [{"records":
+		[{"key": "6", "value": "a plain record of kassay"}]}]}}}}'
+expect 1 'a client that gets only later records has not stopped' run --only records.base-offset.positive
+outcomes_are '{"records.base-offset.positive": "skips"}'
+says 'librdkafka then silently skips valid records'
 finish
