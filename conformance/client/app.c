@@ -242,7 +242,7 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 	(void)rk;
 	if (strcmp(facility, "SEND") == 0)
 		note_request(text);
-	if (strcmp(facility, "REQERR") == 0)
+	if (strcmp(facility, "REQERR") == 0 && strstr(text, "ProduceRequest"))
 		has_failed_request = true;
 	if (level > LOG_WARNING || strcmp(facility, "CONFWARN") == 0)
 		return;

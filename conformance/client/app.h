@@ -88,7 +88,7 @@ int cf_app_left_ms(void);
 bool cf_app_expired(void);
 /* The number of Fetch requests that the clients have sent. */
 int cf_app_fetches(void);
-/* Whether any request has failed, even if librdkafka has then retried it. */
+/* Whether a Produce request has failed, even if librdkafka has then retried it. */
 bool cf_app_has_failed_request(void);
 /* code is the error that librdkafka returned, or 0. */
 __attribute__((format(printf, 2, 3))) _Noreturn void cf_app_fail(rd_kafka_resp_err_t code, const char *format, ...);

@@ -31,8 +31,8 @@ json_t *cf_priorities(json_t *causes)
 	json_array_foreach (causes, i, cause) {
 		if (strcmp(cf_text(cause, "baseline"), "known") == 0)
 			continue;
-		/* The worst cause that stops a consumer always has a place. */
-		if (!has_stopper && cf_consumers_stopped(cause)) {
+		/* The worst cause that harms a consumer always has a place. */
+		if (!has_stopper && cf_consumers_harm(cause)) {
 			has_stopper = true;
 			json_array_remove(chosen, CF_PRIORITIES - 1);
 			json_array_append(chosen, cause);

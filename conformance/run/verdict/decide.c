@@ -315,7 +315,7 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		cf_row_set_kind(result, j->kind);
 	if (j->verdict == CF_UNSUPPORTED && (j->kind == CF_KIND_MISSING_ACL || j->is_limited))
 		json_object_set_new(result, "denied", json_true());
-	if (j->obstacle == CF_OBSTACLE_DENIAL)
+	if (j->obstacle == CF_OBSTACLE_DENIAL || j->obstacle == CF_OBSTACLE_TOPIC_DENIAL)
 		json_object_set_new(result, "lacksAcl", json_true());
 	if (j->obstacle == CF_OBSTACLE_UNCLEAR_DENIAL || j->obstacle == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL)
 		json_object_set_new(result, "mayBeDenied", json_true());

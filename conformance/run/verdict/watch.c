@@ -256,7 +256,8 @@ static bool is_beyond_policies(int api)
 /* The broker's own message says what the policy demands. */
 static void describe_policy(struct cf_run *run, int api, json_t *response, int code)
 {
-	bool is_vague = cf_is_vague_denial(code) || is_beyond_policies(api);
+	bool is_vague = cf_is_vague_denial(code) || is_beyond_policies(api) ||
+			(code == KW_ERR_TOPIC_DELETION_DISABLED && api != KW_API_DeleteTopics);
 	enum cf_obstacle obstacle = is_vague ? CF_OBSTACLE_UNCLEAR_DENIAL : CF_OBSTACLE_POLICY;
 	const char *message = cf_text(response, "errorMessage");
 	json_t *result;
