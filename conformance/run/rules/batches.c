@@ -167,10 +167,11 @@ static const char *missing_feature(const struct batch_grid *batches)
 static void choose_path(struct batch_grid *batches, int number)
 {
 	bool is_main = number < MAIN_PATHS;
-	enum storage storage = is_main ? number % STORAGES : COMPRESSED;
-	enum kw_codec codec = storage == UNCOMPRESSED ? KW_NONE : is_main ? KW_GZIP : KW_SNAPPY + number - MAIN_PATHS;
+	enum storage storage = is_main ? (enum storage)(number % STORAGES) : COMPRESSED;
+	enum kw_codec compressor = is_main ? KW_GZIP : (enum kw_codec)(KW_SNAPPY + number - MAIN_PATHS);
+	enum kw_codec codec = storage == UNCOMPRESSED ? KW_NONE : compressor;
 
-	batches->producer = is_main ? number / STORAGES : PLAIN;
+	batches->producer = is_main ? (enum producer)(number / STORAGES) : PLAIN;
 	batches->storage = storage;
 	snprintf(batches->name, sizeof batches->name, "%s%s%s %s", producer_names[batches->producer],
 		 is_main ? "" : " ", is_main ? "" : kw_codec_name((int)codec), storage_names[storage]);

@@ -361,10 +361,8 @@ void cf_row_conclude(json_t *row, const struct cf_profile *profile)
 							    [CF_KIND_MISSING_VERSION] = CF_UNSUPPORTED,
 							    [CF_KIND_MISSING_FEATURE] = CF_UNSUPPORTED};
 	enum cf_kind kind = cf_row_kind(row);
-	struct cf_ending ending = {.attempt = {unjudged[kind] ? unjudged[kind]
-					       : kind	      ? CF_FAIL
-							      : CF_PASS,
-					       kind},
+	enum cf_verdict judged = kind ? CF_FAIL : CF_PASS;
+	struct cf_ending ending = {.attempt = {.verdict = unjudged[kind] ? unjudged[kind] : judged, .kind = kind},
 				   .like_basic = CF_NO_TASK};
 	struct cf_task task = {.nature = &(struct cf_nature){.id = cf_text(row, "id")},
 			       .endings = {&ending},
