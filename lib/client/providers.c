@@ -105,12 +105,15 @@ static int from_file(const struct reference *ref)
 {
 	struct kt_props props = {0};
 	const struct kt_prop *prop = NULL;
+	struct kt_err why = {0};
 	char *text = NULL;
 	size_t n = 0;
 	int rc = *ref->path ? read_allowed(ref, ref->path, &text, &n)
 			    : kt_fail(ref->err, KT_EUSAGE, "expected ${%s:FILE:KEY}", ref->provider);
 
-	if (rc == 0 && (kt_text_normalize(&text, &n, NULL) || kt_props_parse(&props, ref->path, text, n, NULL)))
+	if (rc == 0 && (kt_text_normalize(&text, &n, &why) || kt_text_refuse_nul(text, n, &why)))
+		rc = kt_fail(ref->err, KT_EUSAGE, "%s: %s", ref->path, why.text);
+	if (rc == 0 && kt_props_parse(&props, ref->path, text, n, NULL))
 		rc = kt_fail(ref->err, KT_EUSAGE, "%s is not a properties file", ref->path);
 	if (rc == 0 && !(prop = kt_props_find(&props, ref->key)))
 		rc = kt_fail(ref->err, KT_EUSAGE, "%s has no property %s", ref->path, ref->key);

@@ -83,6 +83,8 @@ static void providers(void **state)
 	assert_has(load(PROVIDERS PLAIN "config.providers.file.param.allowed.paths=lib/text\n"
 					"sasl.password=${file:lib/text/../../Makefile:VERSION}"),
 		   "allowed.paths");
+	assert_int_equal(pwrite(secrets, "k\0e\0y\0", 6, 0), 6); /* UTF-16 without a mark */
+	assert_has(load(PROVIDERS PLAIN "sasl.password=${file:/dev/fd/%d:key}", secrets), "save it as UTF-8");
 	close(secrets);
 }
 
