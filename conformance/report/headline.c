@@ -114,34 +114,36 @@ static const struct cf_row *breaking_row(const struct cf_grades *grades, const s
 	return grade->is_locked_out ? grades->lockout->row : grade->rating <= CF_UNSAFE ? grade->worst->row : NULL;
 }
 
-static const char *excuse_of(const struct cf_row *row)
+enum excuse { NO_EXCUSE, KAFKA_BUG, PROFILE, BASELINE, EXCUSES };
+
+static enum excuse excuse_of(const struct cf_row *row)
 {
-	return row->is_kafka_bug	  ? "a known bug of Kafka"
-	       : row->verdict == CF_XFAIL ? "expected by the profile"
-					  : "known to the baseline";
+	return !row ? NO_EXCUSE : row->is_kafka_bug ? KAFKA_BUG : row->verdict == CF_XFAIL ? PROFILE : BASELINE;
 }
 
 /* Names what keeps the broken workflows from failing the run. Each kind of excuse has one clause. */
 static void add_excuses(struct headline *headline, const struct cf_grades *grades)
 {
+	static const char *const words[EXCUSES] = {[KAFKA_BUG] = "a known bug of Kafka",
+						   [PROFILE] = "expected by the profile",
+						   [BASELINE] = "known to the baseline"};
 	const struct cf_judgement *end = grades->v + grades->n;
-	struct cf_names named = {0};
+	size_t unnamed[EXCUSES] = {0};
 
+	for (const struct cf_judgement *grade = grades->v; grade < end; grade++)
+		unnamed[excuse_of(breaking_row(grades, grade))]++;
 	for (const struct cf_judgement *grade = grades->v; grade < end; grade++) {
 		const struct cf_row *row = breaking_row(grades, grade);
-		size_t others = 0;
+		enum excuse excuse = excuse_of(row);
 
-		if (!row || cf_names_have(&named, excuse_of(row)))
+		if (!row || unnamed[excuse] == 0)
 			continue;
-		for (const struct cf_judgement *other = grade + 1; other < end; other++)
-			others += breaking_row(grades, other) &&
-				  strcmp(excuse_of(breaking_row(grades, other)), excuse_of(row)) == 0;
 		add(headline, "%s %s (%s: %.60s)", grade->coverage->workflow->name,
-		    grade->rating == CF_UNSAFE && !grade->is_locked_out ? "is unsafe" : "fails", excuse_of(row),
+		    grade->rating == CF_UNSAFE && !grade->is_locked_out ? "is unsafe" : "fails", words[excuse],
 		    row->id);
-		append_count(headline, others, "more broken workflow has that excuse",
+		append_count(headline, unnamed[excuse] - 1, "more broken workflow has that excuse",
 			     "more broken workflows have that excuse");
-		cf_names_add(&named, excuse_of(row));
+		unnamed[excuse] = 0;
 	}
 }
 
