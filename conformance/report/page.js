@@ -117,7 +117,8 @@
   /* The states of a rule on a path, worst first, with the verdicts whose colors they have. */
   const states = new Map([["not enforced", "fail"], ["too strict", "pass-lenient"], ["not tested", "disabled"],
     ["enforced", "pass"], ["not implemented", "xfail"]]);
-  const stops = cell => Object.values(cell.consumers || {}).some(client => client.outcome === "stops");
+  const has = (cell, outcome) => Object.values(cell.consumers || {}).some(client => client.outcome === outcome);
+  const stops = cell => has(cell, "stops");
   const rankOf = cells => [...states.keys()].findIndex(state => cells.some(cell => cell.state === state));
   const badgeOf = (name, state, text) => element(name, "v " + states.get(state), text || state);
 
@@ -144,7 +145,8 @@
   }
 
   function ruleButton(cell) {
-    const button = badgeOf("button", cell.state, stops(cell) ? "stops a consumer" : null);
+    const harm = stops(cell) ? "stops a consumer" : has(cell, "skips") ? "a consumer skips" : null;
+    const button = badgeOf("button", cell.state, harm);
     button.classList.toggle("stops", stops(cell));
     button.addEventListener("click", () => showRule(cell));
     return button;
