@@ -85,21 +85,28 @@ static void note_error(struct reading *reading, int error)
 	reading->problem.error = error;
 }
 
+/* Whether an acknowledged record is unread, and no malformed batch explains that. */
+static bool owes_records(const struct cf_partition_ledger *entry)
+{
+	struct cf_account account = {0};
+
+	cf_ledger_count(&entry->ledger, entry->start, &account);
+	return account.compared + account.gaps[CF_GAP_MALFORMED] != account.acknowledged;
+}
+
 /* Gives a partition up. The first one that fails the case is reported, or else the last one. */
 static void abandon(struct reading *reading, struct cf_partition_ledger *entry)
 {
 	struct cf_unread *unread = &reading->unread;
-	struct cf_account account = {0};
 
 	entry->is_reading = false;
 	if (unread->j.verdict == CF_FAIL)
 		return;
-	cf_ledger_count(&entry->ledger, entry->start, &account);
 	json_decref(unread->evidence);
 	*unread = (struct cf_unread){reading->problem, json_incref(reading->evidence)};
 	snprintf(unread->j.reason, sizeof unread->j.reason, "partition %s cannot be read from offset %lld: %.500s",
 		 entry->ledger.label, (long long)entry->position, reading->problem.reason);
-	if (account.compared + account.gaps[CF_GAP_MALFORMED] == account.acknowledged || kc_thread_is_cancelled())
+	if (!owes_records(entry) || kc_thread_is_cancelled())
 		unread->j.verdict = CF_PASS;
 }
 
@@ -227,12 +234,16 @@ static void take_result(struct reading *reading, struct cf_link *link, struct cf
 		abandon(reading, entry);
 	if (error)
 		return;
-	reading->has_advanced |= entry->position > entry->checked;
+	bool has_bytes = *cf_text(result, "records"), has_advanced = entry->position > entry->checked;
+
+	reading->has_advanced |= has_advanced;
 	entry->checked = entry->position;
 	/* A high watermark that is too low must not make the rest of the log look lost. */
-	if (*cf_text(result, "records") ? entry->position == cf_integer(result, "highWatermark", 0)
-					: entry->position >= cf_integer(result, "highWatermark", 0))
+	if (has_bytes ? entry->position == cf_integer(result, "highWatermark", 0)
+		      : entry->position >= cf_integer(result, "highWatermark", 0))
 		conclude(reading, entry);
+	else if (has_bytes && !has_advanced && entry->ledger.malformed && !owes_records(entry))
+		abandon(reading, entry); /* the batch is there, and waiting will not make it readable */
 }
 
 /* Notes what keeps the read from going on, in case this round turns out to be the last. */

@@ -35,6 +35,11 @@ jq '(.cases[] | select(.case == "records.rules.unreadable")).id = "records.rules
 expect 1 'whose id without a part is run again' run --rerun "$dir/whole.json" --data conformance
 says '^fail +records.rules.unreadable@'
 
+curl -fsS -X DELETE "$control/v1/requests" >/dev/null
+expect 1 'a stored batch that cannot be read' run --only records.count.zero --data conformance
+check 'is not fetched again and again' control_holds 'requests?api=Fetch&limit=1000' \
+	'map(select(any(.. | strings; . == "kassay-conformance"))) | length | 0 < . and . < 20'
+
 rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "topicPattern": "*-bad"},
 	"action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
 expect 1 'a valid batch in the same request proves nothing' run --only records.apart.codec
