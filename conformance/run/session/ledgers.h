@@ -12,7 +12,7 @@ struct cf_partition_ledger {
 	struct cf_partition_ledger *next;
 	/* For verdict/read_back.c. */
 	bool is_reading;
-	int errors;			  /* permanent ones, in this read */
+	int errors;			  /* permanent ones and unreadable batches, in this read */
 	int64_t start, position, checked; /* where the read began; the next offset; that of the last round */
 };
 

@@ -85,28 +85,21 @@ static void note_error(struct reading *reading, int error)
 	reading->problem.error = error;
 }
 
-/* Whether an acknowledged record is unread, and no malformed batch explains that. */
-static bool owes_records(const struct cf_partition_ledger *entry)
-{
-	struct cf_account account = {0};
-
-	cf_ledger_count(&entry->ledger, entry->start, &account);
-	return account.compared + account.gaps[CF_GAP_MALFORMED] != account.acknowledged;
-}
-
 /* Gives a partition up. The first one that fails the case is reported, or else the last one. */
 static void abandon(struct reading *reading, struct cf_partition_ledger *entry)
 {
 	struct cf_unread *unread = &reading->unread;
+	struct cf_account account = {0};
 
 	entry->is_reading = false;
 	if (unread->j.verdict == CF_FAIL)
 		return;
+	cf_ledger_count(&entry->ledger, entry->start, &account);
 	json_decref(unread->evidence);
 	*unread = (struct cf_unread){reading->problem, json_incref(reading->evidence)};
 	snprintf(unread->j.reason, sizeof unread->j.reason, "partition %s cannot be read from offset %lld: %.500s",
 		 entry->ledger.label, (long long)entry->position, reading->problem.reason);
-	if (!owes_records(entry) || kc_thread_is_cancelled())
+	if (account.compared + account.gaps[CF_GAP_MALFORMED] == account.acknowledged || kc_thread_is_cancelled())
 		unread->j.verdict = CF_PASS;
 }
 
@@ -216,6 +209,16 @@ static void conclude(struct reading *reading, struct cf_partition_ledger *entry)
 		cf_run_find(reading->run, finding.kind, "", finding.text, reading->evidence);
 }
 
+/* Waiting does not make a stored batch readable. The round's problem stays that of the other partitions. */
+static void abandon_at_malformed(struct reading *reading, struct cf_partition_ledger *entry)
+{
+	const struct cf_judgement of_round = reading->problem;
+
+	note_problem(reading, CF_KIND_NONE, CF_NO_OBSTACLE, "Fetch returns a batch that cannot be read past");
+	abandon(reading, entry);
+	reading->problem = of_round;
+}
+
 /* The ledger has already moved the position past the response's records. A case may have written to an unknown
  * partition in order to see that rejected. */
 static void take_result(struct reading *reading, struct cf_link *link, struct cf_partition_ledger *entry,
@@ -242,8 +245,8 @@ static void take_result(struct reading *reading, struct cf_link *link, struct cf
 	if (has_bytes ? entry->position == cf_integer(result, "highWatermark", 0)
 		      : entry->position >= cf_integer(result, "highWatermark", 0))
 		conclude(reading, entry);
-	else if (has_bytes && !has_advanced && entry->ledger.malformed && !owes_records(entry))
-		abandon(reading, entry); /* the batch is there, and waiting will not make it readable */
+	else if (has_bytes && !has_advanced && entry->ledger.malformed && ++entry->errors >= MAX_FAILED_ROUNDS)
+		abandon_at_malformed(reading, entry);
 }
 
 /* Notes what keeps the read from going on, in case this round turns out to be the last. */

@@ -37,6 +37,7 @@ says '^fail +records.rules.unreadable@'
 
 curl -fsS -X DELETE "$control/v1/requests" >/dev/null
 expect 1 'a stored batch that cannot be read' run --only records.count.zero --data conformance
+says 'Fetch returns a batch that cannot be read past'
 check 'is not fetched again and again' control_holds 'requests?api=Fetch&limit=1000' \
 	'map(select(any(.. | strings; . == "kassay-conformance"))) | length | 0 < . and . < 20'
 
