@@ -128,8 +128,10 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 
 	cf_request_skip(&flight->request, call->out);
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
-	if (fate == CF_CLOSED && call->run->step->misroute)
+	if (fate == CF_CLOSED && call->run->step->misroute) {
+		call->run->has_resent = true; /* without a response, the ledger cannot tell which copy is stored */
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
+	}
 	if (fate == CF_CLOSED || fate == CF_EXPIRED)
 		json_object_set_new(call->out->evidence, "connection", json_string(cf_fate_words[fate]));
 	if (fate == CF_EXPIRED)

@@ -2,7 +2,8 @@
 # The ledger stays on, or says that it did not: in a storm, without topic configs, and when a log cannot be read.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity/target.json storm {aged,sweep}.table.json validators/retry.json fetch/seek.{versions,append-time}.json
+only_cases sanity/target.json storm {aged,sweep}.table.json validators/retry.json fetch/seek.{versions,append-time}.json \
+	routing/wrong-leader-acks-zero.json
 result=$dir/out/result.json
 # Only a run that must wait in vain gets a short $timeout_ms.
 run() {
@@ -119,4 +120,8 @@ says '^kassay had to restart case aged.records.batches'
 start fixtures/scenarios/demo.json --port 0 --lax --set "observer.JournalObserver.file=$dir/journal" || exit 1
 expect 1 'a retry that is stored again' run validators.retry
 row '.kind == "records-duplicated"'
+
+start --port 0 --nodes 2 --mutant api.base-offset-zero || exit 1
+expect 1 'a batch with acks=0 that a close has rejected is not lost' run routing.wrong-leader-acks-zero
+row '.kind == "wrong-value"'
 finish
