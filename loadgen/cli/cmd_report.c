@@ -59,7 +59,7 @@ static int report(const char *a, const char *b, struct kt_err *err)
 	else if (given.aliases.target && !given.aliases.source)
 		kt_fail(err, KT_EUSAGE, "--target-alias needs --source-alias");
 	else if (lg_reconcile(a, b, given.aliases.source ? &given.aliases : NULL, &reconciliation, err) == 0)
-		status = lg_reconciliation_exit(&reconciliation);
+		status = (int)lg_reconciliation_exit(&reconciliation);
 	else if (err->code == KT_ENOMEM)
 		status = KT_EXIT_ENGINE;
 	if (err->code == 0 && given.json) {
