@@ -34,8 +34,9 @@ holds "$result" '[.windows[] | select(.cpu)] | length == 12 and all(.requests <=
 holds "$result" '([.windows[] | select(.cpu and .variant == "B").requests] | add) == .latencyNs.b.count'
 holds "$result" '.comparisons[0].cpu.bNs > 100000'
 omits 'no warning without a thread' 'outlasts a slice'
+# A sanitizer's allocator grows under A and B alike, which would cast suspicion on the thread.
 expect 0 'a thread that always works gets longer windows' cost --observer Dose "${short[@]}" --rate 500 \
-	--option=Dose.{shape=ticker,every=100,us=1000} --window 0.05
+	--option=Dose.{shape=ticker,every=100,us=1000} --window 0.05 --max-growth 100000
 holds "$result" 'any(.notes[]; test("outlasts a slice")) and .window == 0.25 and all(.windows[]; .slices <= 1)'
 
 expect '1 4' 'a thread that starts late' cost --observer Dose --option Dose.shape=late --option Dose.every=25 \
