@@ -51,7 +51,7 @@ expect 0 'an idempotent producer, Poisson arrivals, a ramp' \
 	produce -t plain -r 500:3000 -n 500 --poisson -X enable.idempotence=true
 says 'guarantee +every acknowledged record exactly once, in order'
 for codec in none gzip snappy lz4 zstd; do
-	expect 0 "wire with $codec" produce -t plain -e wire -n 500 -r 5000 -c $codec -s 64:400
+	expect 0 "wire with $codec" produce -t plain -e wire -n 500 -c $codec -s 64:400
 done
 says 'verified +read 500, lost 0, duplicated 0, reordered 0, corrupt 0'
 expect 0 'without acknowledgements' produce -t plain -e wire -n 200 -r 5000 -a 0
