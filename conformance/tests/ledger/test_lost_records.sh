@@ -2,8 +2,8 @@
 # The ledger stays on, or says that it did not: in a storm, without topic configs, and when a log cannot be read.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity/target.json storm {aged,sweep}.table.json validators/retry.json fetch/seek.{versions,append-time}.json \
-	routing/wrong-leader-acks-zero.json
+only_cases sanity/target.json storm {aged,sweep}.table.json validators/retry.json \
+	fetch/seek.{versions,append-time}.json routing/wrong-leader-acks-zero.json
 result=$dir/out/result.json
 # Only a run that must wait in vain gets a short $timeout_ms.
 run() {
