@@ -86,7 +86,7 @@ static void note_error(struct reading *reading, int error)
 }
 
 /* Gives a partition up. The first one that fails the case is reported, or else the last one. */
-static void abandon(struct reading *reading, struct cf_partition_ledger *entry)
+static void abandon(struct reading *reading, struct cf_partition_ledger *entry, const struct cf_judgement *problem)
 {
 	struct cf_unread *unread = &reading->unread;
 	struct cf_account account = {0};
@@ -96,9 +96,9 @@ static void abandon(struct reading *reading, struct cf_partition_ledger *entry)
 		return;
 	cf_ledger_count(&entry->ledger, entry->start, &account);
 	json_decref(unread->evidence);
-	*unread = (struct cf_unread){reading->problem, json_incref(reading->evidence)};
+	*unread = (struct cf_unread){*problem, json_incref(reading->evidence)};
 	snprintf(unread->j.reason, sizeof unread->j.reason, "partition %s cannot be read from offset %lld: %.500s",
-		 entry->ledger.label, (long long)entry->position, reading->problem.reason);
+		 entry->ledger.label, (long long)entry->position, problem->reason);
 	if (account.compared + account.gaps[CF_GAP_MALFORMED] == account.acknowledged || kc_thread_is_cancelled())
 		unread->j.verdict = CF_PASS;
 }
@@ -209,15 +209,9 @@ static void conclude(struct reading *reading, struct cf_partition_ledger *entry)
 		cf_run_find(reading->run, finding.kind, "", finding.text, reading->evidence);
 }
 
-/* Waiting does not make a stored batch readable. The round's problem stays that of the other partitions. */
-static void abandon_at_malformed(struct reading *reading, struct cf_partition_ledger *entry)
-{
-	const struct cf_judgement of_round = reading->problem;
-
-	note_problem(reading, CF_KIND_NONE, CF_NO_OBSTACLE, "Fetch returns a batch that cannot be read past");
-	abandon(reading, entry);
-	reading->problem = of_round;
-}
+/* Waiting does not make a stored batch readable. */
+static const struct cf_judgement malformed_batch = {
+	.verdict = CF_PASS, .by_ledger = true, .reason = "Fetch returns a batch that cannot be read past"};
 
 /* The ledger has already moved the position past the response's records. A case may have written to an unknown
  * partition in order to see that rejected. */
@@ -234,7 +228,7 @@ static void take_result(struct reading *reading, struct cf_link *link, struct cf
 		 !has_acknowledged(&entry->ledger))
 		entry->is_reading = false;
 	else if (error && !cf_is_retriable(error) && ++entry->errors >= MAX_FAILED_ROUNDS)
-		abandon(reading, entry);
+		abandon(reading, entry, &reading->problem);
 	if (error)
 		return;
 	bool has_bytes = *cf_text(result, "records"), has_advanced = entry->position > entry->checked;
@@ -246,7 +240,7 @@ static void take_result(struct reading *reading, struct cf_link *link, struct cf
 		      : entry->position >= cf_integer(result, "highWatermark", 0))
 		conclude(reading, entry);
 	else if (has_bytes && !has_advanced && entry->ledger.malformed && ++entry->errors >= MAX_FAILED_ROUNDS)
-		abandon_at_malformed(reading, entry);
+		abandon(reading, entry, &malformed_batch);
 }
 
 /* Notes what keeps the read from going on, in case this round turns out to be the last. */
@@ -352,7 +346,7 @@ static void read_all(struct reading *reading)
 		}
 	}
 	while ((first = first_unread(run)))
-		abandon(reading, first);
+		abandon(reading, first, &reading->problem);
 }
 
 /* If fetches that wait got past a stall, the records may only have arrived late. The first Fetch, sent again, tells. */
