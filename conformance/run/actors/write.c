@@ -7,6 +7,7 @@
 
 #include "conformance/run/actors/new_batch.h"
 #include "conformance/run/actors/transaction.h"
+#include "conformance/run/session/ledgers.h"
 #include "conformance/run/verbs/verbs.h"
 #include "lib/client/login.h"
 
@@ -129,7 +130,7 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 	cf_request_skip(&flight->request, call->out);
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
 	if (fate == CF_CLOSED && call->run->step->misroute) {
-		call->run->has_resent = true; /* without a response, the ledger cannot tell which copy is stored */
+		cf_ledgers_note_close(call->run, flight->request.link);
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	}
 	if (fate == CF_CLOSED || fate == CF_EXPIRED)

@@ -470,6 +470,20 @@ void cf_ledgers_note_response(struct cf_run *run, const struct cf_link *link, in
 	free_awaited(awaited);
 }
 
+void cf_ledgers_note_close(struct cf_run *run, const struct cf_link *link)
+{
+	const struct cf_awaited *last = run->ledgers.awaited;
+
+	while (last && last->link != link)
+		last = last->next;
+	for (size_t i = 0; last && last->api == KW_API_Produce && i < last->nchanges; i++) {
+		struct cf_ledger *ledger = &last->changes[i].entry->ledger;
+
+		if (!ledger->is_void)
+			ledger->writes[last->changes[i].write].is_one_way = false;
+	}
+}
+
 /* ---- the account ---- */
 
 struct cf_account cf_ledgers_count(const struct cf_run *run)

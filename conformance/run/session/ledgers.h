@@ -23,6 +23,8 @@ struct cf_sent_request cf_ledgers_awaited(const struct cf_run *run, const struct
 /* Notes the response to the request with this correlation id. Wrong records become findings (cf_run_find()). */
 void cf_ledgers_note_response(struct cf_run *run, const struct cf_link *link, int32_t correlation, int api,
 			      json_t *response);
+/* Notes that the broker has rightly closed the link, which rejects its last Produce with acks=0. */
+void cf_ledgers_note_close(struct cf_run *run, const struct cf_link *link);
 /* After something that may have changed any log in any way. */
 void cf_ledgers_give_up(struct cf_run *run);
 /* After something that may have emptied any log. Partitions that get their first write later are still checked. */

@@ -124,4 +124,7 @@ row '.kind == "records-duplicated"'
 start --port 0 --nodes 2 --mutant api.base-offset-zero || exit 1
 expect 1 'a batch with acks=0 that a close has rejected is not lost' run routing.wrong-leader-acks-zero
 row '.kind == "wrong-value"'
+start --port 0 --nodes 2 --mutant records.acks-zero-dropped || exit 1
+expect 1 'but the copy that the leader had to store is' run routing.wrong-leader-acks-zero
+row '.kind == "records-lost"'
 finish
