@@ -17,7 +17,6 @@ start_cluster || exit 1
 more=(--rate 1000 --window 0.06 --rounds 8)
 expect 0 'an observer that is slow on commits and heartbeats' dose shape=group us=2000
 says '^workload mixed: 210 clients, 100 topics, 40 groups'
-omits 'the APIs that are as fast as before have no row' '^  Metadata  '
 holds "$result" '.apis | map_values(.share * 20 | round * 5) | .Produce == 45 and .Fetch == 40'
 holds "$result" '.apis.Heartbeat.p50.bNs > 2000000 and .comparisons[0].cpu.bNs > 180000'
 

@@ -94,7 +94,7 @@ crash() {
 	done
 }
 start "$dir/samples.json" --port 0 || exit 1
-expect 1 "a crash beside others' topics" crash
+expect 1 "a crash beside others' topics" crash --jobs 1
 says "another crash could harm the cluster's users, because it has others' topics; --cluster-wide"
 check 'is the only one' control_holds rules/1 '.hits == 1'
 expect 1 'with --cluster-wide' crash --cluster-wide
