@@ -6,18 +6,19 @@
 
 int cf_find_error(json_t *response, bool (*wanted)(int code))
 {
-	int code = (int)cf_integer(response, "errorCode", cf_integer(response, "partitionErrorCode", 0));
 	const char *name;
 	json_t *child;
+	int code = 0;
 
-	if (code && wanted(code))
-		return code;
-	code = 0;
-	for (size_t i = 0; !code && i < json_array_size(response); i++)
-		code = cf_find_error(json_array_get(response, i), wanted);
-	json_object_foreach (response, name, child)
-		if (!code)
-			code = cf_find_error(child, wanted);
+	if (json_is_array(response)) {
+		for (size_t i = 0; !code && i < json_array_size(response); i++)
+			code = cf_find_error(json_array_get(response, i), wanted);
+	} else if (json_is_object(response)) {
+		code = (int)cf_integer(response, "errorCode", cf_integer(response, "partitionErrorCode", 0));
+		code = code && wanted(code) ? code : 0;
+		json_object_foreach (response, name, child)
+			code = code ? code : cf_find_error(child, wanted);
+	}
 	return code;
 }
 

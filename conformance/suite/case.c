@@ -453,30 +453,23 @@ bool cf_instance_has_path(const struct cf_instance *instance, const char *path)
 
 /* ---- the suite ---- */
 
-static const struct cf_case *find_case(const struct cf_suite *suite, const char *id)
-{
-	for (size_t i = 0; i < suite->ncases; i++)
-		if (strcmp(suite->cases[i]->id, id) == 0)
-			return suite->cases[i];
-	return NULL;
-}
-
 /* Takes the case. */
 static int add_case(struct cf_suite *suite, struct cf_case *cas, struct kt_err *err)
 {
-	const struct cf_case *other = find_case(suite, cas->id);
+	const char *other = json_string_value(json_object_get(suite->files, cas->id));
 	struct cf_case **grown = other ? NULL : realloc(suite->cases, (suite->ncases + 1) * sizeof(struct cf_case *));
 
 	if (other)
 		kt_json_fail(&cas->doc, "$.id", err, KT_EUSAGE, "duplicate case id: %s also has the id \"%s\"",
-			     other->file, cas->id);
+			     other, cas->id);
 	if (!grown) {
 		cf_case_free(cas);
 		return other ? err->code : kt_fail(err, KT_ENOMEM, "out of memory");
 	}
 	suite->cases = grown;
 	suite->cases[suite->ncases++] = cas;
-	if (cf_case_instances(cas, &suite->instances, &suite->ninstances))
+	if (json_object_set_new(suite->files, cas->id, json_string_nocheck(cas->file)) ||
+	    cf_case_instances(cas, &suite->instances, &suite->ninstances))
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	return 0;
 }
@@ -539,6 +532,7 @@ int cf_suite_open(struct cf_suite *suite, const struct cf_verb *verbs, const cha
 
 	memset(suite, 0, sizeof *suite);
 	suite->verbs = verbs;
+	suite->files = json_object();
 	if (cf_data_find(&suite->data, data_option, err))
 		return err->code;
 	snprintf(dir, sizeof dir, "%s/requirements", suite->data.dir);
@@ -551,6 +545,7 @@ void cf_suite_fini(struct cf_suite *suite)
 		cf_case_free(suite->cases[i]);
 	free(suite->cases);
 	free(suite->instances);
+	json_decref(suite->files);
 	cf_register_fini(&suite->reg);
 	memset(suite, 0, sizeof *suite);
 }

@@ -61,6 +61,7 @@ struct cf_suite {
 	struct cf_register reg;
 	struct cf_case **cases;
 	size_t ncases;
+	json_t *files;                   /* of the cases, by id */
 	struct cf_instance *instances;   /* sorted by id of the case, then version */
 	size_t ninstances;
 };

@@ -23,15 +23,18 @@ void kt_base64_encode(const uint8_t *p, size_t n, bool url, char *out)
 		*out = *out == '+' ? '-' : '_';
 }
 
-static int value(char c)
+/* The value of each digit of both alphabets, or -1. Branches on the digits would be mispredicted. */
+static int8_t values[UINT8_MAX + 1];
+
+static __attribute__((constructor)) void fill_values(void)
 {
-	if (c >= 'A' && c <= 'Z')
-		return c - 'A';
-	if (c >= 'a' && c <= 'z')
-		return c - 'a' + 26;
-	if (c >= '0' && c <= '9')
-		return c - '0' + 52;
-	return c == '+' || c == '-' ? 62 : c == '/' || c == '_' ? 63 : -1;
+	static const uint8_t digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+	memset(values, -1, sizeof values);
+	for (int8_t i = 0; digits[i]; i++)
+		values[digits[i]] = i;
+	values['-'] = values['+'];
+	values['_'] = values['/'];
 }
 
 long kt_base64_decode(const char *s, size_t n, uint8_t *out)
@@ -46,7 +49,7 @@ long kt_base64_decode(const char *s, size_t n, uint8_t *out)
 	if (n % 4 == 1)
 		return -1;
 	for (size_t i = 0; i < n; i++) {
-		int v = value(s[i]);
+		int v = values[(uint8_t)s[i]];
 
 		if (v < 0)
 			return -1;

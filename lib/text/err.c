@@ -96,13 +96,15 @@ void kt_put_escaped(FILE *f, const char *s)
 {
 	unsigned character;
 
+	flockfile(f);
 	for (size_t n; *s; s += n ? n : 1) {
 		n = kt_control(s, &character);
 		if (n)
 			fprintf(f, "\\u%04x", character);
 		else
-			fputc(*s, f);
+			putc_unlocked(*s, f);
 	}
+	funlockfile(f);
 }
 
 void kt_clean(char *s)

@@ -75,7 +75,7 @@ int kw_api_key(const char *name)
 {
 	size_t n = strlen(name);
 
-	for (size_t i = 0; i < kw_all_messages_n; i++) {
+	for (size_t i = 0; n && i < kw_all_messages_n; i++) {
 		const struct kw_msg *msg = kw_all_messages[i];
 
 		if (msg->kind != KW_REQUEST)
