@@ -270,10 +270,11 @@ static bool overlaps_seen(const struct cf_ledger *ledger, int64_t offset, size_t
 }
 
 /* Finds a write that has not been seen and has the record. Of several with the same content, the best one is not
- * assumed elsewhere, is as long as the batch, and had to be stored, because a copy in doubt need not appear. */
+ * assumed elsewhere, is as long as the batch, and was acknowledged or else had acks=0, because any other copy in
+ * doubt need not appear. */
 static struct cf_write *find_unseen(const struct check *check, size_t index, int64_t *offset)
 {
-	enum { UNPLACED = 4, WHOLE = 2, OWED = 1 };
+	enum { UNPLACED = 8, WHOLE = 4, OWED = 2, ONE_WAY = 1 };
 	struct cf_ledger *ledger = check->ledger;
 	struct cf_write *best = NULL;
 	int best_score = -1;
@@ -282,7 +283,7 @@ static struct cf_write *find_unseen(const struct check *check, size_t index, int
 		struct cf_write *write = &ledger->writes[i];
 		bool is_open = cf_may_be_stored(write) && !write->was_seen;
 		int score = (write->offset < 0 ? UNPLACED : 0) + (write->count == check->records.n ? WHOLE : 0) +
-			    (write->state == CF_ACKNOWLEDGED || write->is_one_way ? OWED : 0);
+			    (write->state == CF_ACKNOWLEDGED ? OWED : 0) + (write->is_one_way ? ONE_WAY : 0);
 		int64_t at = is_open && score > best_score ? locate(check, write, index) : -1;
 
 		ledger->first_open += !is_open && i == ledger->first_open;

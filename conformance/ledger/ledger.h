@@ -28,7 +28,7 @@ struct cf_write {
 	int64_t least_offsets;		 /* that it takes if it is stored */
 	int64_t acknowledged_at, offset; /* the base offset in the response; where it is assumed or was seen; or -1 */
 	bool was_seen;
-	bool is_one_way;       /* acks=0, and not rejected by a close */
+	bool is_one_way;       /* acks=0, unless a wrong leader has rejected it by a close */
 	bool was_overwritten;  /* a later write was acknowledged at one of its offsets */
 	bool may_be_truncated; /* at a leader change, because it was acknowledged before it was replicated */
 	int64_t producer_id;

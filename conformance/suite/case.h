@@ -61,7 +61,7 @@ struct cf_suite {
 	struct cf_register reg;
 	struct cf_case **cases;
 	size_t ncases;
-	json_t *files;                   /* of the cases, by id */
+	json_t *files;                   /* maps each id to its file, to find duplicates while loading */
 	struct cf_instance *instances;   /* sorted by id of the case, then version */
 	size_t ninstances;
 };

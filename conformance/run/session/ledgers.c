@@ -476,12 +476,15 @@ void cf_ledgers_note_close(struct cf_run *run, const struct cf_link *link)
 
 	while (last && last->link != link)
 		last = last->next;
-	for (size_t i = 0; last && last->api == KW_API_Produce && i < last->nchanges; i++) {
+	if (!last || last->api != KW_API_Produce)
+		return;
+	for (size_t i = 0; i < last->nchanges; i++) {
 		struct cf_ledger *ledger = &last->changes[i].entry->ledger;
 
 		if (!ledger->is_void)
 			ledger->writes[last->changes[i].write].is_one_way = false;
 	}
+	free_awaited(take_awaited(run, link, last->correlation));
 }
 
 /* ---- the account ---- */

@@ -12,7 +12,7 @@ struct cf_partition_ledger {
 	struct cf_partition_ledger *next;
 	/* For verdict/read_back.c. */
 	bool is_reading;
-	int errors;			  /* permanent ones and unreadable batches, in this read */
+	int errors;			  /* permanent ones and unreadable batches, since the read last advanced */
 	int64_t start, position, checked; /* where the read began; the next offset; that of the last round */
 };
 
@@ -23,7 +23,7 @@ struct cf_sent_request cf_ledgers_awaited(const struct cf_run *run, const struct
 /* Notes the response to the request with this correlation id. Wrong records become findings (cf_run_find()). */
 void cf_ledgers_note_response(struct cf_run *run, const struct cf_link *link, int32_t correlation, int api,
 			      json_t *response);
-/* Notes that the broker has rightly closed the link, which rejects its last Produce with acks=0. */
+/* Notes that a close has rejected one more of the link's Produce requests with acks=0, counted from the last. */
 void cf_ledgers_note_close(struct cf_run *run, const struct cf_link *link);
 /* After something that may have changed any log in any way. */
 void cf_ledgers_give_up(struct cf_run *run);

@@ -15,8 +15,8 @@ enum { FETCH_BYTES = 16 << 20, EARLIEST_TIMESTAMP = -2, MAX_PARTITIONS = 200, FE
 enum { CONSUMER_WAIT_MS = 500, CONSUMER_PARTITION_BYTES = 1 << 20 };
 /* A broker that never responds to this Fetch would cost every case a timeout. Then only every tenth case tries. */
 enum { SILENT_READS = 10 };
-/* A lost response, or one with a permanent error, is asked for once more. The limit on rounds is for a broker whose log
- * never ends. */
+/* A lost response, or one with a permanent error or an unreadable batch, is asked for once more. The limit on rounds is
+ * for a broker whose log never ends. */
 enum { MAX_FAILED_ROUNDS = 2, MAX_ROUNDS = 5000 };
 
 struct reading {
@@ -235,6 +235,8 @@ static void take_result(struct reading *reading, struct cf_link *link, struct cf
 
 	reading->has_advanced |= has_advanced;
 	entry->checked = entry->position;
+	if (has_advanced)
+		entry->errors = 0;
 	/* A high watermark that is too low must not make the rest of the log look lost. */
 	if (has_bytes ? entry->position == cf_integer(result, "highWatermark", 0)
 		      : entry->position >= cf_integer(result, "highWatermark", 0))
