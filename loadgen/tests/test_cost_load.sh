@@ -94,8 +94,10 @@ equal 'a restart ends it' $? 3
 equal 'no temporary topic stays' "$(kcat -L -m 60 -J -b "$bootstrap" | jq -c '[.topics[].topic]')" '["cost"]'
 equal 'nor a validator' "$(curl -s "$control/v1/validators" | jq .cost)" null
 
-# The thread catches up every 700 ms, so mostly outside B's windows.
+# A is new too. Beside a broker whose sanitizer has filled its quarantine, B's would look like a leak.
+start --nodes 2 --port 0 || exit 1
 a=$bootstrap pid_a=$pid
+# The thread catches up every 700 ms, so mostly outside B's windows.
 start --port 0 --plugin "$build/plugins/doses.so" --set observer.class.name=Dose --set observer.Dose.shape=background \
 	--set observer.Dose.us=500 || exit 1
 expect 0 'a background thread of a second broker' "$build/loadgen" cost --a "$a" --b "$bootstrap" --pid-a "$pid_a" \
