@@ -318,6 +318,17 @@ static void add_step(struct cf_run *run, struct cf_differences *all, struct cf_s
 		json_object_set_new(row, "outweighed", json_true());
 }
 
+/* A violation has the condition of the step that first showed it. */
+static void add_condition_to_violations(struct cf_run *run, const char *when)
+{
+	const char *id;
+	json_t *violation;
+
+	json_object_foreach (run->violations, id, violation)
+		if (!json_object_get(violation, "when"))
+			json_object_set_new(violation, "when", cf_clean_json(when ? when : ""));
+}
+
 /* *when gets the condition of the last step that ran. */
 static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *all, const char **when)
 {
@@ -335,6 +346,7 @@ static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *a
 		awaits_restart &= steps->v[i].verb->run != cf_verb_bounce;
 		*when = condition && awaits_restart ? "even before a restart" : condition;
 		add_step(run, all, &results, rows, *when);
+		add_condition_to_violations(run, *when);
 		if (!results.goes_on) {
 			cf_trail_note_stop();
 			return;

@@ -237,6 +237,13 @@ expect 0 'a rebalance that goes wrong in a case of another workflow' "$c" report
 says '^ +unsafe \(consumer-group\): two members consume the same partition'
 omits 'lowers only the protocol of the group' '^  group-admin +unsafe'
 
+cp conformance/cases/fetch/consume.oversized.json "$KASSAY_DATA/cases/fetch"
+rule Fetch '"fields": {"maxBytes": 1000}' '{"set": {"responses": []}}'
+expect 1 'an invariant that breaks only under a condition' run --only fetch.consume.oversized
+holds "$result" '.cases[] | select(.id == "invariants.complete@Fetch").when == "when a response reaches its size limit"'
+lowered 'consume limited'
+rm "$KASSAY_DATA/cases/fetch/consume.oversized.json"
+
 cp conformance/cases/offsets/member.kip848.json "$KASSAY_DATA/cases/offsets"
 rule OffsetFetch '' '{"set": {"groups.topics.partitions.metadata": ""}}'
 expect 1 'lost metadata is no overwritten offset' run --only offsets.member.kip848
