@@ -102,7 +102,7 @@ static json_t *failure_row(const struct cf_invariant *invariant, const char *id,
 		json_object_set_new(row, "symptom", json_sprintf("%s breaks the rule \"%s\"", api, invariant->title));
 	if (invariant->client)
 		json_object_set_new(row, "clients", json_pack("[s]", invariant->client));
-	else if (use_of(example, invariant) == CONDITIONAL)
+	if (use_of(example, invariant) == CONDITIONAL)
 		json_object_set(row, "when", json_object_get(violation, "when"));
 	else if (use_of(example, invariant) == UNUSUAL)
 		json_object_set_new(row, "when", json_sprintf("with the requests of %s", cf_text(example, "case")));

@@ -242,6 +242,10 @@ rule Fetch '"fields": {"maxBytes": 1000}' '{"set": {"responses": []}}'
 expect 1 'an invariant that breaks only under a condition' run --only fetch.consume.oversized
 holds "$result" '.cases[] | select(.id == "invariants.complete@Fetch").when == "when a response reaches its size limit"'
 lowered 'consume limited'
+rule Fetch '"fields": {"maxBytes": 1000}' '{"error": "NOT_COORDINATOR"}'
+expect 1 'also if it names a client' run --only fetch.consume.oversized
+holds "$result" '.cases[] | select(.id == "invariants.errors.Fetch") | .when and .clients == ["Java"]'
+lowered 'consume limited'
 rm "$KASSAY_DATA/cases/fetch/consume.oversized.json"
 
 cp conformance/cases/offsets/member.kip848.json "$KASSAY_DATA/cases/offsets"
