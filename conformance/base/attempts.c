@@ -47,6 +47,7 @@ const struct cf_obstacle_info cf_obstacles[CF_NOBSTACLES] = {
 	[CF_OBSTACLE_RETENTION] = {"retention", INCONCLUSIVE, .repeats = REPEATS, .explains_data = true},
 	[CF_OBSTACLE_RESEND] = {"resend", INCONCLUSIVE, .repeats = REPEATS, .explains_data = true},
 	[CF_OBSTACLE_SLOW_STOP] = {"slow-stop", INCONCLUSIVE, .repeats = 1},
+	[CF_OBSTACLE_SHARED_STATE] = {"shared-state", INCONCLUSIVE, .repeats = 1},
 };
 
 bool cf_shows_wrong_data(const struct cf_attempt *attempt)

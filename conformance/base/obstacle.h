@@ -38,6 +38,7 @@ enum cf_obstacle {
 	CF_OBSTACLE_RETENTION,	   /* records with old timestamps were deleted */
 	CF_OBSTACLE_RESEND,	   /* a producer without idempotence retried a batch */
 	CF_OBSTACLE_SLOW_STOP,	   /* the broker had to be killed, although the case needs a clean stop */
+	CF_OBSTACLE_SHARED_STATE,  /* another client may have changed the cluster's state */
 	CF_NOBSTACLES
 };
 

@@ -356,6 +356,9 @@ static void step_access(const struct cf_step *step, cf_access_fn *visit, void *a
 		config_verb_access(KW_API_DescribeConfigs, args, visit, arg);
 	else if (strcmp(verb, "everyConfig") == 0)
 		every_config_access(args, visit, arg);
+	else if (strcmp(verb, "configRules") == 0 && strcmp(cf_text(args, "type"), "topic") != 0 &&
+		 strcmp(cf_text(args, "type"), "group") != 0)
+		visit(arg, &(struct cf_access){KW_API_IncrementalAlterConfigs, CF_CLUSTER, "", "AlterConfigs", false});
 	else if (strcmp(verb, "shareJoin") == 0)
 		share_join_access(args, visit, arg);
 	else if (strcmp(verb, "shareFetch") == 0 && cf_flag(args, "starting"))

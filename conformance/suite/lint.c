@@ -87,17 +87,6 @@ static bool has_question(const struct cf_steps *steps)
 	return false;
 }
 
-/* A case that moves what others see has to run alone. */
-static bool disturbs(const struct cf_step *step)
-{
-	const char *resource = json_string_value(json_object_get(step->args, "resource"));
-
-	if (strcmp(step->verb->name, "level") == 0 || strcmp(step->verb->name, "restart") == 0)
-		return true;
-	return strcmp(step->verb->name, "alter") == 0 && resource && strncmp(resource, "broker:", 7) == 0 &&
-	       !json_is_true(json_object_get(step->args, "validateOnly")) && json_object_get(step->args, "set");
-}
-
 static int note_variable(void *arg, const char *name)
 {
 	(void)name;
@@ -328,10 +317,6 @@ static void check_steps(struct lint *lint)
 		snprintf(path, sizeof path, "%s.%s", step->path, step->verb->name);
 		check_batches(lint, step->args, path);
 		check_requests(lint, step);
-		if (disturbs(step) && !cas->exclusive)
-			find(lint, cas->file,
-			     "%s: the step affects other cases, so the case must be marked \"exclusive\" to run alone",
-			     step->path);
 	}
 }
 

@@ -239,12 +239,16 @@ static void run_case(const struct cf_attempt_order *order, int pass, struct cf_t
 	run.stand_ins = log->stand_ins;
 	run.is_repeat = order->is_repeat;
 	run.batches_deletions = batches_deletions(order);
+	run.keeps_to_own_names = runner->items.n > 1 && !item->alone && item->footprint == CF_OWN_NAMES;
+	run.shared_change = json_incref(log->earlier ? log->earlier->shared_change : NULL);
 	run.misses_aged_data = log->misses_aged_data;
 	log->ending.attempt =
 		(struct cf_attempt){.verdict = CF_DISABLED, .was_alone = order->mode.aim == CF_AIM_CONFIRM};
 	json_decref(log->row);
 	log->row = item->disabled ? disabled_row(item) : cf_instance_run(&run, runner->seed, &log->ending.attempt);
 	log->misses_aged_data = run.misses_aged_data;
+	json_decref(log->shared_change);
+	log->shared_change = json_incref(run.shared_change);
 	cf_run_fini(&run);
 	cf_row_describe(log->row, &item->instance);
 	json_object_set(log->row, "trailingBytes", trail->trailing_bytes);
@@ -335,4 +339,5 @@ void cf_attempt_log_fini(struct cf_attempt_log *log)
 	cf_store_fini(&log->store);
 	json_decref(log->request);
 	json_decref(log->stand_ins);
+	json_decref(log->shared_change);
 }

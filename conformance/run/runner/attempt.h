@@ -12,6 +12,7 @@ struct cf_attempt_log {
 	json_t *request;		      /* cf_trail_request(), unless the case has passed */
 	json_t *stand_ins;		      /* see stand_ins.h; NULL until the guard has blocked an id */
 	bool misses_aged_data;		      /* see struct cf_run */
+	json_t *shared_change;		      /* the same */
 	int topic_error;		      /* of the trail */
 	const struct cf_attempt_log *earlier; /* of the same task, or NULL */
 };

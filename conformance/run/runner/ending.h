@@ -28,6 +28,7 @@ struct cf_nature {
 	int nmarks;
 
 	bool is_alone;	   /* it runs beside no other case */
+	bool uses_settings; /* of the cluster, so it runs beside no other such case (footprint.h) */
 	bool is_staggered; /* it begins when the one before has ended or stalled */
 	bool ages;	   /* it begins early, and waits at its `age` step for its turn */
 	bool is_risky;	   /* the broker may not survive it */

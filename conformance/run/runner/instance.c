@@ -493,7 +493,7 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 		cf_limits_heed_signals(run->target->limits);
 	j = cf_pace_create_topics(run, &err) ? not_set_up(run, &err, rows)
 					     : run_case(run, result, rows, &attempt->step);
-	json_object_set_new(result, "effects", cf_effects_end(run, j.verdict == CF_FAIL));
+	json_object_set_new(result, "effects", cf_effects_end(run, &j));
 	kc_cancel_waits_if(NULL, NULL);
 	if (j.verdict != CF_PASS && run->instance->cas->topics)
 		json_object_set_new(result, "topics", cf_topics_describe(run));

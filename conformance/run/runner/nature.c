@@ -96,6 +96,7 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 		.cas = cas,
 		.bounce = bounce,
 		.is_alone = item->alone || cf_pace_needs_room(runner->target, cas),
+		.uses_settings = item->footprint != CF_OWN_NAMES,
 		.is_staggered = item->staggered,
 		.ages = cf_steps_have_verb(&cas->steps, "age"),
 		.is_risky = item->staggered || bounce || cas->destructive || cas->traits.restarts_node,

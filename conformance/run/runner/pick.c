@@ -1,6 +1,7 @@
 /* At any time, attempts begin for only one aim: a search for a crash's culprit keeps a round of confirmations waiting,
  * and that keeps the other cases waiting. Tasks that are due again go before new ones. New ones come in the order of
- * select.c, except that those which a confirmed cause may stall go last among their like.
+ * select.c, except that those which a confirmed cause may stall go last among their like, and that one which needs
+ * the cluster's settings lets others pass while they are in use.
  *
  * The chosen task then waits until it fits beside all running attempts, and for a job. On a faulty broker many cases
  * fail only after they have waited in vain, and would occupy all jobs meanwhile. So a slow attempt lends its job to the
@@ -56,14 +57,32 @@ static const struct cf_task *open_basic(const struct cf_facts *facts)
 	return NULL;
 }
 
+static bool awaits_settings(const struct cf_facts *facts, const struct cf_task *task)
+{
+	for (size_t k = 0; task->nature->uses_settings && k < facts->nrunning; k++)
+		if (facts->tasks[facts->running[k]].nature->uses_settings)
+			return true;
+	return false;
+}
+
+/* A task that runs alone or in a staggered turn holds up the later ones. */
+static bool lets_others_pass(const struct cf_facts *facts, const struct cf_task *task)
+{
+	return !task->nature->is_alone && !task->nature->is_risky && awaits_settings(facts, task);
+}
+
 static size_t first_new(const struct cf_facts *facts, const struct cf_task *basic)
 {
+	const struct cf_task *first = NULL;
 	size_t best = CF_NO_TASK;
 	int lowest = INT_MAX;
 
 	for (size_t i = facts->first_uncalled; lowest > 0 && i < facts->items; i++) {
-		const struct cf_task *task = &facts->tasks[i], *first = &facts->tasks[facts->first_uncalled];
+		const struct cf_task *task = &facts->tasks[i];
 
+		if ((!first && task->is_called) || lets_others_pass(facts, task))
+			continue;
+		first = first ? first : task;
 		if (basic && (task->nature->stage != CF_BASICS || (basic->nature->is_opening && task != basic)))
 			break;
 		if (task != first &&
@@ -202,6 +221,8 @@ struct cf_order cf_pick_order(const struct cf_facts *facts, size_t task, int64_t
 	    cf_block_of(facts, task).hindrance)
 		return (struct cf_order){.command = CF_DO_SKIP, .task = task};
 	own.is_called |= own.state != CF_IS_DUE;
+	if (awaits_settings(facts, &own))
+		return wait_until(INT64_MAX);
 	for (size_t k = 0; k < facts->nrunning; k++) {
 		if (!cf_tasks_fit(&own, &facts->tasks[facts->running[k]]))
 			return wait_until(INT64_MAX);

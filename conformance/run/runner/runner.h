@@ -10,6 +10,7 @@
 #include "conformance/run/result/result.h"
 #include "conformance/run/runner/ending.h"
 #include "conformance/run/runner/instance.h"
+#include "conformance/suite/footprint.h"
 #include "lib/text/opt.h"
 
 /* The reason of a row that only --destructive runs. */
@@ -32,6 +33,8 @@ static inline bool cf_is_records_basic(const char *case_id)
 struct cf_item {
 	struct cf_instance instance;
 	enum cf_run_stage stage;
+	enum cf_footprint footprint;
+	uint64_t rank;                       /* by its turn, and then by its place in the suite */
 	bool is_implied;                     /* a basic that was not selected; only its failure gets a row */
 	bool may_fail;                       /* a basic: the profile expects cases that need it to fail */
 	bool disabled;

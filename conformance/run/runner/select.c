@@ -127,7 +127,7 @@ const char *cf_left_out_by(const struct cf_selection *selection, const struct cf
  * before anything restarts the broker, which may come back empty. */
 enum turn {
 	BASICS, WITNESSES, CORE_ALONE, CORE_EXPIRIES, CORE, EXPIRIES, RECORDS, TOGETHER, ALONE, AGED, RESTARTS, FRAMES,
-	STOP_ALONE, STOPS, KILL_ALONE, KILLS, DESTRUCTIVE, TURNS
+	STOP_ALONE, STOPS, KILL_ALONE, KILLS, DESTRUCTIVE
 };
 
 static bool is_basic(const struct cf_instance *instance)
@@ -158,9 +158,10 @@ static bool awaits_expiry(const struct cf_case *cas)
 	       (cf_steps_have_verb(&cas->steps, "sweep") && cf_case_apis(cas).has[KW_API_JoinGroup]);
 }
 
-static enum turn turn_of(const struct cf_instance *instance)
+static enum turn turn_of(const struct cf_instance *instance, enum cf_footprint footprint)
 {
 	const struct cf_case *cas = instance->cas;
+	bool is_exclusive = footprint == CF_WHOLE_CLUSTER;
 
 	if (cas->destructive)
 		return DESTRUCTIVE;
@@ -170,14 +171,14 @@ static enum turn turn_of(const struct cf_instance *instance)
 		return cas->quiet ? KILL_ALONE : KILLS;
 	if (is_basic(instance))
 		return BASICS;
-	if (strcmp(cas->family, CF_WITNESS_FAMILY) == 0 && !cas->exclusive && !cas->quiet)
+	if (strcmp(cas->family, CF_WITNESS_FAMILY) == 0 && !is_exclusive && !cas->quiet)
 		return WITNESSES;
-	if (cas->core && cas->quiet && !cas->exclusive)
+	if (cas->core && cas->quiet && !is_exclusive)
 		return CORE_ALONE;
-	if (cas->exclusive || cas->quiet)
-		return cas->traits.restarts_node ? RESTARTS : ALONE;
 	if (cf_steps_have_verb(&cas->steps, "age"))
 		return AGED;
+	if (is_exclusive || cas->quiet)
+		return cas->traits.restarts_node ? RESTARTS : ALONE;
 	if (cas->core || cf_steps_fill_grid(&cas->steps))
 		return awaits_expiry(cas) ? CORE_EXPIRIES : CORE;
 	if (strcmp(cas->family, "records") == 0)
@@ -190,13 +191,15 @@ static enum turn turn_of(const struct cf_instance *instance)
 static struct cf_item *add(struct cf_items *items, const struct cf_instance *instance, const char *why_not)
 {
 	struct cf_item *item = &items->v[items->n++];
-	enum turn turn = turn_of(instance);
+	enum cf_footprint footprint = cf_case_footprint(instance->cas);
+	enum turn turn = turn_of(instance, footprint);
 
 	item->instance = *instance;
+	item->footprint = footprint;
+	item->rank = (uint64_t)turn << 32 | items->n;
 	item->disabled_by = why_not;
 	item->disabled = why_not != NULL;
-	item->alone = instance->cas->destructive || instance->cas->exclusive || instance->cas->quiet ||
-		      is_opening(instance);
+	item->alone = footprint == CF_WHOLE_CLUSTER || instance->cas->quiet || is_opening(instance);
 	item->stage = turn == BASICS ? CF_BASICS : turn == WITNESSES ? CF_WITNESSES
 		      : turn <= CORE ? CF_BREADTH : CF_DEPTH;
 	item->staggered = turn == FRAMES;
@@ -296,7 +299,7 @@ static size_t add_basics(const struct cf_suite *suite, const struct cf_profile *
 
 	for (const struct cf_instance *instance = suite->instances; instance < suite->instances + suite->ninstances;
 	     instance++) {
-		if (turn_of(instance) != BASICS)
+		if (!is_basic(instance))
 			continue;
 		const char *why_not = basic_left_out_by(suite, profile, selection, instance);
 		bool is_selected = selected(selection, instance), connects = !cf_is_sanity(instance);
@@ -318,21 +321,25 @@ static size_t add_basics(const struct cf_suite *suite, const struct cf_profile *
 	return chosen;
 }
 
-/* Adds the cases of one turn; returns their number. */
-static size_t add_cases(const struct cf_suite *suite, const struct cf_profile *profile,
-			const struct cf_selection *selection, struct cf_items *items, enum turn turn)
+static int compare_ranks(const void *left, const void *right)
 {
-	size_t chosen = 0;
+	const struct cf_item *a = left, *b = right;
 
-	for (size_t i = 0; i < suite->ninstances; i++) {
-		const struct cf_instance *instance = &suite->instances[i];
+	return (a->rank > b->rank) - (a->rank < b->rank);
+}
 
-		if (turn_of(instance) != turn || !selected(selection, instance))
-			continue;
-		chosen++;
-		add(items, instance, cf_left_out_by(selection, profile, instance));
-	}
-	return chosen;
+/* Adds the cases that are no basics; returns their number. */
+static size_t add_cases(const struct cf_suite *suite, const struct cf_profile *profile,
+			const struct cf_selection *selection, struct cf_items *items)
+{
+	size_t first = items->n;
+
+	for (const struct cf_instance *instance = suite->instances; instance < suite->instances + suite->ninstances;
+	     instance++)
+		if (!is_basic(instance) && selected(selection, instance))
+			add(items, instance, cf_left_out_by(selection, profile, instance));
+	qsort(items->v + first, items->n - first, sizeof *items->v, compare_ranks);
+	return items->n - first;
 }
 
 int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, const struct cf_selection *selection,
@@ -350,8 +357,7 @@ int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, co
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	add_sanity(suite, profile, selection, items, "");
 	chosen += add_basics(suite, profile, selection, items);
-	for (enum turn turn = WITNESSES; turn < TURNS; turn++)
-		chosen += add_cases(suite, profile, selection, items, turn);
+	chosen += add_cases(suite, profile, selection, items);
 	if (chosen == 0 && selection->origin)
 		return kt_fail(err, KT_EUSAGE, "no selected case matches --origin %s", selection->origin);
 	if (chosen == 0 && !selection->rerun)

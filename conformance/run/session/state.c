@@ -65,7 +65,7 @@ void cf_run_fini(struct cf_run *run)
 			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix,
 			   run->ids.given, run->permissions, run->acls, run->findings, run->leaders,
 			   run->routes, run->served, run->struck_exchange, run->pinned_topics,
-			   run->sensitive_configs, run->restore_points};
+			   run->sensitive_configs, run->restore_points, run->shared_change};
 
 	if (run->history)
 		run->free_history(run->history);

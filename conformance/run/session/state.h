@@ -119,6 +119,8 @@ struct cf_run {
 	bool has_fresh_data;		  /* its `age` step has not spanned the other cases */
 	bool has_aged_data;		  /* it has */
 	bool misses_aged_data;		  /* this attempt or an earlier one failed on that data */
+	bool keeps_to_own_names;	  /* other cases run beside it, and rely on that (footprint.h) */
+	json_t *shared_change;		  /* a change of the cluster's state that an attempt has seen; see effects.h */
 	bool is_repeat;			  /* the case has had an earlier attempt */
 	bool batches_deletions;		  /* see deletions.h */
 	bool is_undoing;		  /* cf_run_undo() has begun */

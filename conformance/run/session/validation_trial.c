@@ -290,6 +290,20 @@ static bool choose_value(const struct trial *trial, const struct harmless_change
 	return true;
 }
 
+/* If the config has changed to another value than the validated one, that was another client, whose change stays. */
+static void check_author(struct trial *trial, const char *resource, const struct harmless_change *change,
+			 const char *value)
+{
+	json_t *now = config_point(trial, change->type, resource, change->name, &(struct kt_err){0});
+
+	if (now && strcmp(cf_text(json_object_get(now, "value"), "value"), value) != 0) {
+		conclude(trial, CF_PROOF_UNFINISHED, "another client changed %s meanwhile", change->name);
+		trial->may_change = true;
+		json_array_clear(trial->run.restore_points);
+	}
+	json_decref(now);
+}
+
 static void try_config(struct trial *trial, const char *resource, json_t *overrides,
 		       const struct harmless_change *change)
 {
@@ -302,6 +316,8 @@ static void try_config(struct trial *trial, const char *resource, json_t *overri
 			keep_point(trial, point, trial->subject->api,
 				   change_body(trial, resource, overrides, change->name, before));
 		try_change(trial, point, change_body(trial, resource, overrides, change->name, value));
+		if (change->type == CF_CONFIG_BROKER && trial->proof->state == CF_PROOF_IGNORED)
+			check_author(trial, resource, change, value);
 		trial->proof->is_rejected =
 			change->value && trial->is_rejected && !trial->err.code && trial->proof->state == CF_PROOF_NONE;
 	}
@@ -477,10 +493,9 @@ enum cf_trial_scope cf_validation_trial(const struct cf_target *target, const st
 					struct cf_proof *proof)
 {
 	enum cf_trial_scope scope = try_once(target, subject, proof);
-	bool creates = subject->api == KW_API_CreateTopics || subject->api == KW_API_CreatePartitions;
 
-	/* A retry of the real request finds a duplicate too. */
-	return creates && proof->state == CF_PROOF_IGNORED ? try_once(target, subject, proof) : scope;
+	/* Another client may have made the change, and a retry of a real creation finds a duplicate too. */
+	return proof->state == CF_PROOF_IGNORED && !*proof->left_behind ? try_once(target, subject, proof) : scope;
 }
 
 int cf_await_propagation(const struct cf_target *target, const char *broker, struct kt_err *err)

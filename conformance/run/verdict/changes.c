@@ -15,7 +15,7 @@ enum { CORRELATION_AT = 4, MAX_CHECKS = 300 };
 
 /* ---- resources ---- */
 
-static bool is_about_cluster(const struct kc_claim *claim)
+bool cf_claim_is_about_cluster(const struct kc_claim *claim)
 {
 	if (claim->state == KC_STATE_CONFIG)
 		return claim->resource_type != FB_TOPIC && claim->resource_type != FB_GROUP;
@@ -25,7 +25,7 @@ static bool is_about_cluster(const struct kc_claim *claim)
 
 static const char *resource_of(const struct kc_claim *claim)
 {
-	return is_about_cluster(claim) ? THE_CLUSTER : claim->name;
+	return cf_claim_is_about_cluster(claim) ? THE_CLUSTER : claim->name;
 }
 
 /* The key is a topic's name where the state ends with that topic. */
@@ -60,7 +60,7 @@ static bool is_in_scope(struct cf_run *run, const struct kc_claim *claim)
 {
 	bool is_topic = claim->state == KC_STATE_PARTITIONS || claim->resource_type == FB_TOPIC;
 
-	if (is_about_cluster(claim))
+	if (cf_claim_is_about_cluster(claim))
 		return true;
 	if (!cf_ids_is_own_name(&run->ids, claim->name) || (is_topic && !cf_is_legal_topic_name(claim->name)))
 		return false;

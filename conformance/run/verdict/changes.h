@@ -43,6 +43,9 @@ struct cf_changes {
 	char why_unread[200];	 /* for one of the others */
 };
 
+/* Whether the state is one that any client of the cluster may change. */
+bool cf_claim_is_about_cluster(const struct kc_claim *claim);
+
 /* Returns the change that link->request is, or NULL. Its checks are those that are known without a response. */
 struct cf_change *cf_change_new(struct cf_changes *changes, const struct cf_link *link);
 /* Whether its resources are free of other changes that are in flight or may yet propagate. */

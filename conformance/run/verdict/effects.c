@@ -7,6 +7,7 @@
 
 #include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/changes.h"
+#include "conformance/run/verdict/decide.h"
 #include "conformance/suite/invariant.h"
 #include "lib/client/wait.h"
 
@@ -16,6 +17,8 @@ struct cf_effects {
 	struct cf_changes changes;
 	struct cf_state_reader reader;
 	json_t *suspected;  /* the violations by accepted requests of the current step */
+	bool was_suspect;   /* an earlier attempt has seen a change of the cluster's state */
+	bool has_attributed; /* this one has shown that the broker made it */
 	bool has_lagged;    /* a wait has been in vain */
 	bool has_changed;   /* the step has sent a request that changes state */
 	bool is_validating; /* the step has sent only validations since the last reading */
@@ -160,6 +163,15 @@ static const char *confirm(struct cf_effects *effects, const struct cf_change *c
 	}
 }
 
+/* Another client may change the cluster's state at any time. So a change counts only if a second attempt sees one too,
+ * and, unless the run has the broker to itself, only if it is the change that the request has asked for. */
+static bool is_attributable(const struct cf_effects *effects, const struct kc_claim *claim,
+			    const struct kc_reading *reading)
+{
+	return !cf_claim_is_about_cluster(claim) ||
+	       (effects->was_suspect && (reading->holds || effects->changes.run->target->is_own));
+}
+
 static const char *rule_out(struct cf_effects *effects, const struct cf_change *change, struct cf_check *check)
 {
 	const struct kc_claim *claim = &check->effect.claim;
@@ -172,14 +184,22 @@ static const char *rule_out(struct cf_effects *effects, const struct cf_change *
 		return NULL;
 	if (may_have_expired(&effects->changes, claim))
 		return "a timeout or a later event may have changed the state";
-	note_violation(effects->changes.run->violations, CF_REJECTED_ID, change,
+	struct cf_run *run = effects->changes.run;
+	json_t *reason = json_sprintf("the request %s%s, but the broker then reports %s",
+				      is_validation ? "had validateOnly" : "was rejected with ",
+				      is_validation ? "" : kw_error_name(check->effect.error),
+				      contrast(effects, check, reading.value, check->before.value));
+
+	if (!is_attributable(effects, claim, &reading)) {
+		json_decref(run->shared_change);
+		run->shared_change = reason;
+		return NULL;
+	}
+	effects->has_attributed |= cf_claim_is_about_cluster(claim);
+	note_violation(run->violations, CF_REJECTED_ID, change,
 		       json_pack("{s:s, s:i, s:O, s:O}", "api", kw_api_name(change->sent.api), "version",
 				 change->sent.version, "request", change->sent.body, "response", change->response),
-		       is_validation ? CF_KIND_VALIDATION_APPLIED : CF_KIND_REJECTION_APPLIED,
-		       json_sprintf("the request %s%s, but the broker then reports %s",
-				    is_validation ? "had validateOnly" : "was rejected with ",
-				    is_validation ? "" : kw_error_name(check->effect.error),
-				    contrast(effects, check, reading.value, check->before.value)));
+		       is_validation ? CF_KIND_VALIDATION_APPLIED : CF_KIND_REJECTION_APPLIED, reason);
 	return NULL;
 }
 
@@ -317,7 +337,8 @@ void cf_effects_begin(struct cf_run *run)
 	if (run->effects)
 		*run->effects = (struct cf_effects){.changes = {.run = run, .unsettled = json_object()},
 						    .reader.run = run,
-						    .suspected = json_object()};
+						    .suspected = json_object(),
+						    .was_suspect = run->shared_change != NULL};
 }
 
 /* The run will fail for these APIs, so other cases need not wait for their effects. */
@@ -331,7 +352,17 @@ static void blame_apis(const struct cf_run *run)
 			run->target->limits->effects.writes[kw_api_key(id + strlen(CF_ACCEPTED_ID))] = CF_WRITES_BLAMED;
 }
 
-json_t *cf_effects_end(struct cf_run *run, bool has_failed)
+static void doubt_shared_change(const struct cf_run *run, struct cf_judgement *j)
+{
+	if (!run->shared_change || run->effects->has_attributed || j->verdict > CF_PASS_LENIENT)
+		return;
+	*j = cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, "");
+	j->obstacle = CF_OBSTACLE_SHARED_STATE;
+	snprintf(j->reason, sizeof j->reason, "another client may have changed the cluster meanwhile: %s",
+		 json_string_value(run->shared_change));
+}
+
+json_t *cf_effects_end(struct cf_run *run, struct cf_judgement *j)
 {
 	struct cf_effects *effects = run->effects;
 
@@ -340,7 +371,8 @@ json_t *cf_effects_end(struct cf_run *run, bool has_failed)
 	struct cf_changes *changes = &effects->changes;
 
 	read_checks(effects, find_hindrance(run, NULL), "the case ended early", true);
-	if (!has_failed)
+	doubt_shared_change(run, j);
+	if (j->verdict != CF_FAIL)
 		blame_apis(run);
 	json_t *account = json_pack("{s:I, s:I, s:I, s:o*}", "read", changes->read, "unread", changes->unread,
 				    "overwritten", changes->overwritten, "why",

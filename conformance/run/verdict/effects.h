@@ -12,6 +12,7 @@
 #define KASSAY_CONFORMANCE_VERDICT_EFFECTS_H
 
 #include "conformance/run/session/state.h"
+#include "conformance/run/verdict/judge.h"
 
 /* The other functions do nothing for a run that has not begun with this one. */
 void cf_effects_begin(struct cf_run *run);
@@ -22,7 +23,8 @@ void cf_effects_note_response(struct cf_run *run, const struct cf_link *link, in
 /* After the set-up, for which `step` is NULL, and after each step. Unless the step has passed, the broker may have
  * accepted an invalid request, which has no defined effect. */
 void cf_effects_read(struct cf_run *run, const struct cf_step *step, bool has_passed);
-/* Returns the row's "effects" as a new object; NULL if the run has not begun. */
-json_t *cf_effects_end(struct cf_run *run, bool has_failed);
+/* Returns the row's "effects" as a new object; NULL if the run has not begun. If a change of the cluster's state may be
+ * another client's, it sets run->shared_change for the next attempt, and makes a pass in *j inconclusive. */
+json_t *cf_effects_end(struct cf_run *run, struct cf_judgement *j);
 
 #endif

@@ -73,6 +73,14 @@ static void guard_access(void *arg, const struct cf_access *access)
 			cf_resource_name(access->resource), *access->name ? " " : "", access->name);
 }
 
+static void guard_footprint(void *arg, const struct cf_access *access)
+{
+	if (access->writes && access->resource == CF_CLUSTER)
+		cf_meet(arg, CF_OBSTACLE_GUARD,
+			"blocked %s, which would change the cluster while other cases run; mark the case \"exclusive\"",
+			kw_api_name(access->api));
+}
+
 /* The effect of a frame that cannot be decoded is unknown. It may be sent if the listener does not serve it, if it is
  * a read, or if it is a malformed Produce, which the suite exists to send. */
 static bool may_send_malformed(const struct cf_link *link)
@@ -165,6 +173,8 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 
 	if (is_guarded(run))
 		guard(run, link);
+	if (run->keeps_to_own_names && link->request.body)
+		cf_request_access(link->request.api, link->request.body, guard_footprint, run);
 	if (!cf_is_blocked(run))
 		protect_secrets(run, &link->request);
 	if (!cf_is_blocked(run) && cf_validation_guard(run, &link->request))

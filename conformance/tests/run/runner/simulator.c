@@ -313,7 +313,10 @@ static bool is_alone(const struct simulator *sim, const struct attempt *attempt)
 
 static bool may_overlap(const struct simulator *sim, const struct attempt *a, const struct attempt *b)
 {
+	const struct cf_nature *natures = sim->script->natures;
+
 	return !is_alone(sim, a) && !is_alone(sim, b) &&
+	       !(natures[a->item].uses_settings && natures[b->item].uses_settings) &&
 	       (a->mode.aim == CF_AIM_CONFIRM) == (b->mode.aim == CF_AIM_CONFIRM);
 }
 
