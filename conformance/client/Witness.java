@@ -2,6 +2,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.*;
 import java.lang.reflect.*;
+import java.nio.channels.Selector;
 import java.nio.file.*;
 import java.time.Duration;
 import java.util.*;
@@ -17,6 +18,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.*;
 import org.apache.kafka.common.errors.*;
 import org.apache.kafka.common.protocol.*;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.*;
 import org.apache.kafka.common.security.oauthbearer.*;
@@ -98,8 +100,10 @@ public class Witness {
             if (job == null) return null;
             if (method.getName().equals("warn") || method.getName().equals("error"))
                 job.warn(MessageFormatter.arrayFormat(named.group(2), values).getMessage());
-            for (Object value : values)
+            for (Object value : values) {
                 if (value instanceof RequestHeader) job.noteSent((RequestHeader) value);
+                if (value instanceof FetchResponse) job.noteFetched((FetchResponse) value);
+            }
             return null;
         }
     }
@@ -132,6 +136,8 @@ public class Witness {
         volatile List<String> neededApis = List.of();
         volatile String stage = "start", warning = "", progress = "";
         volatile long stageStart = System.nanoTime();
+        /** The Fetch responses without an error since the last one that had an error, and those with one. */
+        volatile int servedFetches, failedFetches;
         boolean hasResult;
 
         Job(String line) {
@@ -178,6 +184,12 @@ public class Witness {
                 .collect(Collectors.joining(", ", "{", "}")));
         }
 
+        synchronized void noteFetched(FetchResponse response) {
+            boolean isServed = response.errorCounts().keySet().stream().allMatch(it -> it == Errors.NONE);
+            servedFetches = isServed ? servedFetches + 1 : 0;
+            failedFetches += isServed ? 0 : 1;
+        }
+
         /** Names the workflow that is to blame for a failure from now on; "" for the task's own. */
         void blame(String workflow) {
             report("\"workflow\": " + (workflow.isEmpty() ? null : quote(workflow)));
@@ -188,7 +200,20 @@ public class Witness {
             hasResult = true;
         }
 
+        /** Why the system denies this process the descriptors or the thread of one more client, or null. */
+        static String findShortage() {
+            try {
+                Selector.open().close();
+                new Thread().start();
+                return null;
+            } catch (IOException | OutOfMemoryError | LinkageError e) {
+                return describe(e);
+            }
+        }
+
         void fail(String text, String members) {
+            String shortage = findShortage();
+            if (shortage != null) finish("\"starved\": true, \"obstacle\": " + shown(shortage));
             finish("\"failure\": " + shown(stage + ": " + text) + members);
         }
 
@@ -719,20 +744,29 @@ public class Witness {
                     .map(member -> member.assignment().topicPartitions().size()).collect(Collectors.toList()));
         }
 
-        /** Reads one partition from its start, until a plain record behind an invalid batch. */
+        /** Reads one partition from its start, until a plain record behind an invalid batch; see behind.c. */
         void readBehind() {
             job.stage("read");
-            int futile = Integer.parseInt(job.values.get("futileFetches"));
+            int futile = Integer.parseInt(job.values.get("futileFetches")), exceptions = 0;
+            long patience = Duration.ofMillis(Long.parseLong(job.values.get("stageMs"))).toNanos() * 9 / 10;
             Consumer<String, String> consumer = consumer();
             consumer.assign(List.of(new TopicPartition(topic, Integer.parseInt(job.values.get("partition")))));
             consumer.seekToBeginning(consumer.assignment());
-            while (consumer.metrics().values().stream().noneMatch(
-                    it -> it.metricName().name().equals("fetch-total") && (double) it.metricValue() > futile))
-                for (ConsumerRecord<String, String> record : consumer.poll(POLL))
-                    if (job.values.get("plainValue").equals(record.value())) {
-                        verified = Integer.parseInt(record.key()) * partitionCount;
-                        return;
-                    }
+            while (job.servedFetches <= futile) {
+                if (job.failedFetches > Integer.parseInt(job.values.get("unservedFetches"))
+                    || System.nanoTime() - job.stageStart > patience)
+                    throw new Obstacle("Java did not get its Fetch requests served");
+                try {
+                    for (ConsumerRecord<String, String> record : consumer.poll(POLL))
+                        if (job.values.get("plainValue").equals(record.value())) {
+                            verified = Integer.parseInt(record.key()) * partitionCount;
+                            return;
+                        }
+                } catch (RuntimeException e) {
+                    if (e instanceof AuthorizationException || (job.servedFetches > 0 && ++exceptions > futile)) throw e;
+                    job.report("\"lastError\": " + job.shown(Job.describe(e)));
+                }
+            }
             job.fail("no progress after " + futile + " Fetch requests" + (job.warning.isEmpty() ? "" : "; ")
                 + job.warning, ", \"exception\": \"\"");
         }

@@ -1,6 +1,7 @@
 /* The child's side of child.h: the job, stages, failures, and clients with the job's properties. */
 #include "conformance/client/app.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -48,10 +49,37 @@ static void report_take(json_t *message)
 	pthread_mutex_unlock(&lock);
 }
 
+static void *do_nothing(void *arg)
+{
+	return arg;
+}
+
+/* Returns the error with which the system denies this process the descriptors or the thread of one more connection, or
+ * 0. librdkafka reports such a shortage as a failure of the broker. */
+static int find_shortage(void)
+{
+	int ends[2], spare;
+	pthread_t thread;
+
+	if (pipe(ends))
+		return errno;
+	int code = (spare = dup(ends[0])) < 0 ? errno : pthread_create(&thread, NULL, do_nothing, NULL);
+
+	if (!code)
+		pthread_join(thread, NULL);
+	if (spare >= 0)
+		close(spare);
+	close(ends[0]);
+	close(ends[1]);
+	return code;
+}
+
 static _Noreturn void end_take(json_t *message)
 {
 	pthread_mutex_lock(&lock);
-	print_take(message);
+	int shortage = json_object_get(message, "records") ? 0 : find_shortage();
+
+	print_take(shortage ? json_pack("{s:s, s:b}", "obstacle", strerror(shortage), "starved", true) : message);
 	_exit(0);
 }
 
@@ -163,6 +191,16 @@ static void check_delivery_reports(void)
 	cf_app_fail(0, "%s", wrong_offset);
 }
 
+void cf_app_note_error(const char *text)
+{
+	static char last[TEXT_SIZE];
+
+	if (strncmp(last, text, sizeof last - 1) == 0)
+		return;
+	snprintf(last, sizeof last, "%s", text);
+	report_take(json_pack("{s:o}", "lastError", cf_clean_json(last)));
+}
+
 void cf_app_abandon(const char *event)
 {
 	end_take(json_pack("{s:s, s:b}", "failure", event, "abandoned", true));
@@ -251,7 +289,11 @@ static void on_log(const rd_kafka_t *rk, int level, const char *facility, const 
 	pthread_mutex_lock(&lock);
 	print_take(json_pack("{s:s}", "log", line));
 	memcpy(hint, line, sizeof hint);
+	bool is_starved = find_shortage() != 0;
+
 	pthread_mutex_unlock(&lock);
+	if (is_starved)
+		cf_app_abandon(line);
 	if (cf_flag(job, "lacksRoot") && strstr(text, "certificate verify failed"))
 		cf_app_skip("cannot verify the broker's certificate; add the root CA to the truststore set in "
 			    "--command-config");

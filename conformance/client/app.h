@@ -25,6 +25,8 @@ enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 10
 enum { CF_APP_PLAIN_RECORDS = 8 };
 /* A consumer needs fewer Fetch requests than this for the few batches of such a partition. */
 enum { CF_APP_FUTILE_FETCHES = 6 };
+/* It gives up once this many have failed, which takes librdkafka ten seconds. */
+enum { CF_APP_UNSERVED_FETCHES = 100 };
 
 struct cf_app {
 	const char *topic, *id;
@@ -99,6 +101,8 @@ void cf_app_diagnose(enum cf_kind kind, const char *api);
 void cf_app_blame(const char *workflow);
 /* Notes a wrong offset in a delivery report. Applications run all the same, so it fails only at the end. */
 void cf_app_note_offset(int number, int64_t reported, int64_t actual);
+/* Reports an error after which the application goes on, unless it repeats the last one. */
+void cf_app_note_error(const char *text);
 /* Ends the application without a verdict, because of a legal event that it cannot verify. */
 _Noreturn void cf_app_abandon(const char *event);
 _Noreturn void cf_app_skip(const char *obstacle);

@@ -350,7 +350,7 @@ static void put_consumers(FILE *out, const struct report *report)
 	      out);
 	json_object_foreach (json_object_get(batch, CF_CONSUMERS), client, entry) {
 		static const char *const outcomes[CF_CONSUMER_OUTCOMES] = {" was not tried", " gets the plain records",
-									   " silently skips some of the plain records",
+									   " skips some of the plain records",
 									   " never gets a plain record"};
 
 		fputs("- ", out);

@@ -208,23 +208,42 @@ static void name_batch(json_t *row, json_t *batch, char text[TEXT_SIZE])
 			*strstr(text, ends[i]) = '\0';
 }
 
+static bool has_reported_error(json_t *batch, enum cf_consumer_outcome outcome)
+{
+	const char *client;
+	json_t *entry;
+
+	json_object_foreach (json_object_get(batch, CF_CONSUMERS), client, entry)
+		if (cf_consumer_outcome(entry) == outcome && *cf_text(entry, "error"))
+			return true;
+	return false;
+}
+
 json_t *cf_batch_phrase(json_t *row)
 {
+	static const char *const effects[CF_CONSUMER_OUTCOMES][2] = {
+		[CF_CONSUMER_UNTESTED] = {"its effect on consumers is unknown"},
+		[CF_CONSUMER_READS] = {" reads past it", " read past it"},
+		[CF_CONSUMER_SKIPS] = {" skips valid records", " skip valid records"},
+		[CF_CONSUMER_STOPS] = {" then cannot read past it", " then cannot read past it"},
+	};
 	json_t *batch = cf_row_worst_batch(row);
 	char thing[TEXT_SIZE], clients[CF_CLIENTS_SIZE], text[2 * TEXT_SIZE];
-	const char *effect = "no consumer could be tried";
-	size_t readers;
+	enum cf_consumer_outcome outcome = CF_CONSUMER_STOPS;
+	size_t readers = 0;
 
 	if (!batch || cf_row_is_crash(row))
 		return NULL;
 	name_batch(row, batch, thing);
-	if (name_consumers(batch, CF_CONSUMER_STOPS, clients))
-		effect = " then cannot read past it";
-	else if ((readers = name_consumers(batch, CF_CONSUMER_SKIPS, clients)))
-		effect = readers == 1 ? " then silently skips valid records" : " then silently skip valid records";
-	else if ((readers = name_consumers(batch, CF_CONSUMER_READS, clients)))
-		effect = readers == 1 ? " reads past it" : " read past it";
-	snprintf(text, sizeof text, "the broker accepts %s; %s%s", thing, clients, effect);
+	while (outcome > CF_CONSUMER_UNTESTED && !(readers = name_consumers(batch, outcome, clients)))
+		outcome--;
+	bool has_error = outcome != CF_CONSUMER_STOPS && readers && has_reported_error(batch, outcome);
+
+	snprintf(text, sizeof text, "the broker accepts %s; %s%s%s%s", thing, clients,
+		 outcome != CF_CONSUMER_SKIPS ? ""
+		 : has_error		      ? " then"
+					      : " then silently",
+		 effects[outcome][readers > 1], has_error ? " after an error" : "");
 	return cf_clean_json(text);
 }
 

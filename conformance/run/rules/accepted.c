@@ -2,7 +2,7 @@
  * invalid batch that is accepted, so its own partitions will do. A grid has written all its batches to one partition,
  * so each is sent again, to a partition of a new topic with the same configs.
  *
- * The trials have a session of their own. No ledger or invariant sees their requests, so they change no verdict,
+ * The trials have a session of their own. No ledger or invariant sees their requests, so they change no case's verdict,
  * unless they crash the broker. */
 #include "conformance/run/rules/accepted.h"
 
@@ -11,6 +11,7 @@
 
 #include "conformance/run/result/consumers.h"
 #include "conformance/run/result/row_view.h"
+#include "conformance/run/rules/batch_shape.h"
 #include "conformance/run/rules/batches.h"
 #include "conformance/run/rules/readers.h"
 #include "conformance/run/session/coordinators.h"
@@ -20,12 +21,15 @@
 
 enum { PARTITIONS_PER_TOPIC = 32, NAME_SIZE = 250 };
 
-/* Takes `err`'s text as the trial's obstacle, if it has failed. */
-static json_t *new_trial(struct cf_run *session, const char *topic, int partition, struct kt_err *err)
+/* `exchange` has the batch. Takes `err`'s text as the trial's obstacle, if it has failed. */
+static json_t *new_trial(struct cf_run *session, const char *topic, int partition, json_t *exchange, struct kt_err *err)
 {
 	if (err->code || *cf_write_plain_records(session, topic, partition, err))
 		return json_pack("{s:o}", "obstacle", cf_clean_json(err->text));
-	return json_pack("{s:s, s:i}", "topic", topic, "partition", partition);
+	json_t *trial = json_pack("{s:s, s:i}", "topic", topic, "partition", partition);
+
+	cf_batch_shape_note(trial, exchange);
+	return trial;
 }
 
 /* ---- an ordinary case ---- */
@@ -43,7 +47,7 @@ static void try_request(struct cf_run *run, struct cf_run *session, json_t *step
 
 		json_array_foreach (cf_mentions(run->topics, name) ? json_object_get(topic, "partitionData") : NULL, k,
 				    item)
-			json_array_append_new(trials, new_trial(session, name, (int)cf_integer(item, "index", 0),
+			json_array_append_new(trials, new_trial(session, name, (int)cf_integer(item, "index", 0), step,
 								&(struct kt_err){0}));
 	}
 	if (json_array_size(trials) > 0)
@@ -78,11 +82,11 @@ static void resend_some(struct cf_run *run, struct cf_run *session, const char *
 	cf_topic_create(session, topic, spec, run->target->pins, &set_up);
 	for (int partition = 0; partition < count; partition++) {
 		struct kt_err err = set_up;
+		json_t *batch = json_array_get(batches, first + (size_t)partition);
+		json_t *exchange = err.code ? NULL : cf_batch_resend(session, batch, topic, partition, &err);
 
-		if (!err.code)
-			cf_batch_resend(session, json_array_get(batches, first + (size_t)partition), topic, partition,
-					&err);
-		json_array_append_new(trials, new_trial(session, topic, partition, &err));
+		json_array_append_new(trials, new_trial(session, topic, partition, exchange, &err));
+		json_decref(exchange);
 		/* Each further request would wait as long. */
 		if (err.code == KT_ETIMEOUT || err.code == KT_ENET)
 			set_up = err;
@@ -170,6 +174,7 @@ static void try_difference(struct cf_run *run, json_t *step, json_t *difference)
 		try_grid(run, &session, got, difference);
 	else
 		try_request(run, &session, step, difference);
+	json_object_update_missing(run->violations, session.violations);
 	json_array_extend(run->topics, session.topics);
 	json_object_update(run->topic_ids, session.topic_ids);
 	for (size_t i = 0; i < json_array_size(session.transactions); i++)

@@ -241,11 +241,12 @@ int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out
 	return err->code;
 }
 
-int cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int partition, struct kt_err *err)
+json_t *cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int partition, struct kt_err *err)
 {
 	json_t *args = json_pack("{s:s, s:O}", "topic", topic, "transactionalId", run->prefix);
 	struct batch_grid batches = {.topic = json_object_get(args, "topic"), .partition = partition};
 	struct cf_outcome out = {0};
+	json_t *exchange = NULL;
 
 	for (int number = 0; number < PATHS && strcmp(batches.name, cf_text(accepted, "path")) != 0; number++)
 		choose_path(&batches, number);
@@ -255,6 +256,7 @@ int cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int
 		batches.is_closed = !batches.has_producer;
 		int error = offer_batch(&batches.grid, NULL, json_object_get(accepted, "batch"), false);
 
+		exchange = json_incref(out.evidence);
 		end_path(&batches.grid);
 		if (error)
 			kt_fail(err, KT_EPEER, "the broker did not accept the batch again: %s",
@@ -264,5 +266,5 @@ int cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int
 	}
 	cf_outcome_fini(&out);
 	json_decref(args);
-	return err->code;
+	return exchange;
 }

@@ -5,7 +5,8 @@
 
 #include "conformance/run/session/state.h"
 
-/* Sends one of them again, on the same path, to another partition. Fails unless the broker accepts it. */
-int cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int partition, struct kt_err *err);
+/* Sends one of them again, on the same path, to another partition. Sets `err` unless the broker accepts it.
+ * Returns the evidence of that request as a new reference, or NULL. */
+json_t *cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int partition, struct kt_err *err);
 
 #endif

@@ -2,7 +2,8 @@
  * stuck once several of its Fetch requests have brought it no further, which does not depend on the machine's load.
  * That takes seconds of waiting, so many clients read at once.
  *
- * A failure says something about a batch only if the client reads a clean topic, and the broker is still there. */
+ * A failure says something about a batch only if the broker is still there, and the client reads a clean topic and the
+ * nearest legal batch, which has the same codec and about the same size. */
 #include "conformance/run/rules/readers.h"
 
 #include <pthread.h>
@@ -16,7 +17,9 @@
 #include "conformance/client/java.h"
 #include "conformance/run/actors/call.h"
 #include "conformance/run/result/consumers.h"
+#include "conformance/run/rules/batch_shape.h"
 #include "conformance/run/verbs/verbs.h"
+#include "conformance/suite/invariant.h"
 #include "conformance/target/new_topic.h"
 
 enum { JAVA, LIBRDKAFKA, CLIENTS };
@@ -24,15 +27,22 @@ enum { READS_PER_JOB = 4, MAX_THREADS = 32, CLEAN_TRIES = 2, ACKS_ALL = -1, PROD
 
 static const char *const client_names[CLIENTS] = {CF_JAVA, CF_LIBRDKAFKA};
 
+/* What a client has made of a topic with one legal batch. */
+struct clean_read {
+	struct clean_read *next;
+	int client;
+	struct cf_batch_shape shape;
+	bool has_worked;
+	int failures, stops;
+	char error[CF_CONSUMER_ERROR_SIZE];
+};
+
 struct cf_readers {
 	sem_t vacancies;
 	pthread_mutex_t repeat_lock;
-	pthread_mutex_t lock; /* guards `clean`, and is held while a clean topic is read */
-	struct clean_read {
-		bool has_worked;
-		int failures;
-		char error[CF_CONSUMER_ERROR_SIZE];
-	} clean[CLIENTS];
+	pthread_mutex_t lock; /* guards the members below, and is held while a clean topic is read */
+	struct clean_read *clean;
+	int clean_topics;
 };
 
 struct read {
@@ -69,6 +79,10 @@ void cf_readers_free(struct cf_readers *readers)
 	sem_destroy(&readers->vacancies);
 	pthread_mutex_destroy(&readers->repeat_lock);
 	pthread_mutex_destroy(&readers->lock);
+	for (struct clean_read *next; readers->clean; readers->clean = next) {
+		next = readers->clean->next;
+		free(readers->clean);
+	}
 	free(readers);
 }
 
@@ -83,7 +97,9 @@ static json_t *plain_records(void)
 	return records;
 }
 
-const char *cf_write_plain_records(struct cf_run *run, const char *topic, int partition, struct kt_err *err)
+/* Takes the batches. */
+static const char *write_batches(struct cf_run *run, const char *topic, int partition, json_t *batches,
+				 struct kt_err *err)
 {
 	struct cf_destination leader = {.role = CF_TO_LEADER, .name = topic, .partition = partition};
 	struct cf_outcome out = {0};
@@ -92,22 +108,28 @@ const char *cf_write_plain_records(struct cf_run *run, const char *topic, int pa
 
 	if (cf_call_begin(&call, run, NULL, &out, &why))
 		cf_call_ask(&call, leader, KW_API_Produce, CF_ANY_VERSION,
-			    json_pack("{s:i, s:i, s:[{s:s, s:[{s:i, s:{s:[{s:o}]}}]}]}", "acks", ACKS_ALL, "timeoutMs",
+			    json_pack("{s:i, s:i, s:[{s:s, s:[{s:i, s:{s:O}}]}]}", "acks", ACKS_ALL, "timeoutMs",
 				      PRODUCE_TIMEOUT_MS, "topicData", "name", topic, "partitionData", "index",
-				      partition, "records", "batches", "records", plain_records()));
+				      partition, "records", "batches", batches));
 	if (!cf_call_ok(&call))
 		kt_fail(err, KT_EPEER, "plain records could not be written: %s", call.error ? call.message : why.text);
 	cf_outcome_fini(&out);
+	json_decref(batches);
 	return err->text;
+}
+
+const char *cf_write_plain_records(struct cf_run *run, const char *topic, int partition, struct kt_err *err)
+{
+	return write_batches(run, topic, partition, json_pack("[{s:o}]", "records", plain_records()), err);
 }
 
 /* ---- one read ---- */
 
 static struct read new_read(const struct cf_run *run, int client, json_t *trial)
 {
-	json_t *args = json_pack("{s:s, s:s, s:I, s:s, s:i}", "application", CF_APP_READ_BEHIND, "topic",
+	json_t *args = json_pack("{s:s, s:s, s:I, s:s, s:i, s:i}", "application", CF_APP_READ_BEHIND, "topic",
 				 cf_text(trial, "topic"), "partition", cf_integer(trial, "partition", 0), "plainValue",
-				 CF_APP_PLAIN_VALUE, "futileFetches", CF_APP_FUTILE_FETCHES);
+				 CF_APP_PLAIN_VALUE, "futileFetches", CF_APP_FUTILE_FETCHES, "unservedFetches", CF_APP_UNSERVED_FETCHES);
 	struct read read = {.client = client, .trial = trial, .job = cf_client_job(run, args, run->prefix)};
 
 	json_decref(args);
@@ -171,13 +193,16 @@ static void run_all(struct pool *pool)
 		pthread_join(threads[--started], NULL);
 }
 
-/* Without the name of the application's only stage. */
-static const char *error_of(json_t *report)
+/* Writes how the client has ended, without the name of the application's only stage, and its last error. */
+static const char *error_of(json_t *report, char error[CF_CONSUMER_ERROR_SIZE])
 {
 	static const char stage[] = CF_APP_READ_STAGE ": ";
-	const char *text = cf_text(report, json_object_get(report, "obstacle") ? "obstacle" : "failure");
+	const char *end = cf_text(report, json_object_get(report, "obstacle") ? "obstacle" : "failure");
+	const char *last = strstr(end, cf_text(report, "lastError")) ? "" : cf_text(report, "lastError");
 
-	return strncmp(text, stage, strlen(stage)) == 0 ? text + strlen(stage) : text;
+	end += strncmp(end, stage, strlen(stage)) == 0 ? strlen(stage) : 0;
+	snprintf(error, CF_CONSUMER_ERROR_SIZE, "%s%s%s", last, *last && *end ? "; " : "", end);
+	return error;
 }
 
 static enum cf_consumer_outcome outcome_of(json_t *report)
@@ -198,31 +223,67 @@ static bool is_in_run(const struct cf_target *target, int client)
 }
 
 /* A broker that is down shows nothing about the client. */
-static void read_clean_topic(struct cf_run *run, int client, struct clean_read *clean)
+static void read_clean_topic(struct cf_readers *readers, struct cf_run *run, struct clean_read *clean)
 {
-	char name[CF_TOPIC_NAME_SIZE];
+	char name[CF_TOPIC_NAME_SIZE], error[CF_CONSUMER_ERROR_SIZE], batch[CF_SHAPE_TEXT_SIZE];
+	bool is_plain = !clean->shape.codec && !clean->shape.size;
 
-	snprintf(name, sizeof name, "%s-clean-%d", json_string_value(run->prefix), client);
+	snprintf(name, sizeof name, "%s-clean-%d", json_string_value(run->prefix), readers->clean_topics++);
 	json_t *trial = json_pack("{s:s}", "topic", CF_TOPIC_NAME(run->target, name));
-	struct read read = new_read(run, client, trial);
+	const char *topic = cf_text(trial, "topic");
+	struct read read = new_read(run, clean->client, trial);
 	struct kt_err err = {0};
 
-	if (cf_topic_create(run, cf_text(trial, "topic"), NULL, run->target->pins, &err) == 0 &&
-	    !*cf_write_plain_records(run, cf_text(trial, "topic"), 0, &err))
+	if (cf_topic_create(run, topic, NULL, run->target->pins, &err) == 0 && !is_plain)
+		write_batches(run, topic, 0, cf_batches_of_shape(clean->shape), &err);
+	if (!err.code && !*cf_write_plain_records(run, topic, 0, &err))
 		run_client(run->target, &read);
 	clean->has_worked = outcome_of(read.report) == CF_CONSUMER_READS;
-	clean->failures += !clean->has_worked && cf_target_is_alive(run->target);
-	snprintf(clean->error, sizeof clean->error, "it does not read a clean topic: %.300s",
-		 err.code ? err.text : error_of(read.report));
+	bool has_failed = !clean->has_worked && cf_target_is_alive(run->target);
+
+	clean->failures += has_failed;
+	clean->stops += has_failed && !err.code && outcome_of(read.report) == CF_CONSUMER_STOPS;
+	snprintf(clean->error, sizeof clean->error, "it does not read %s: %.300s",
+		 is_plain ? "a clean topic" : cf_batch_shape_text(clean->shape, batch),
+		 err.code ? err.text : error_of(read.report, error));
 	json_decref(read.job);
 	json_decref(read.report);
 	json_decref(trial);
 }
 
+/* Call with the lock held. Returns NULL if there is no memory. */
+static struct clean_read *find_clean_read(struct cf_readers *readers, int client, struct cf_batch_shape shape)
+{
+	struct clean_read *clean = readers->clean;
+
+	while (clean && (clean->client != client || clean->shape.codec != shape.codec || clean->shape.size != shape.size))
+		clean = clean->next;
+	if (!clean && (clean = malloc(sizeof *clean))) {
+		*clean = (struct clean_read){.next = readers->clean, .client = client, .shape = shape};
+		readers->clean = clean;
+	}
+	return clean;
+}
+
+/* Each call makes at most one try. */
+static struct clean_read try_legal_batch(struct cf_readers *readers, struct cf_run *run, int client,
+					 struct cf_batch_shape shape)
+{
+	pthread_mutex_lock(&readers->lock);
+	struct clean_read *clean = find_clean_read(readers, client, shape);
+
+	if (clean && !clean->has_worked && clean->failures < CLEAN_TRIES)
+		read_clean_topic(readers, run, clean);
+	struct clean_read result = clean ? *clean : (struct clean_read){.error = "out of memory"};
+
+	pthread_mutex_unlock(&readers->lock);
+	return result;
+}
+
 static struct clean_read check_client(struct cf_readers *readers, struct cf_run *run, int client)
 {
 	static const int needed[] = {KW_API_ListOffsets, KW_API_Fetch};
-	struct clean_read *clean = &readers->clean[client], spared = {0};
+	struct clean_read spared = {0};
 
 	for (size_t i = 0; i < sizeof needed / sizeof *needed; i++) {
 		const struct cf_break *broken = cf_break_find(run->target->limits, needed[i], -1);
@@ -233,13 +294,7 @@ static struct clean_read check_client(struct cf_readers *readers, struct cf_run 
 			 kw_api_name(needed[i]), broken->cause);
 		return spared;
 	}
-	pthread_mutex_lock(&readers->lock);
-	if (!clean->has_worked && clean->failures < CLEAN_TRIES)
-		read_clean_topic(run, client, clean);
-	struct clean_read result = *clean;
-
-	pthread_mutex_unlock(&readers->lock);
-	return result;
+	return try_legal_batch(readers, run, client, (struct cf_batch_shape){0});
 }
 
 /* ---- the trials of a case ---- */
@@ -259,6 +314,32 @@ static void add_reads(struct pool *pool, struct cf_run *run, json_t *trials, int
 	}
 }
 
+static void report_unreadable_size(struct cf_run *run, const struct clean_read *legal)
+{
+	json_object_set_new(run->violations, CF_LARGE_RECORDS_ID,
+			    json_pack("{s:s, s:s, s:o}", "api", "Fetch", "symptom", "large records cannot be read",
+				      "reason",
+				      json_sprintf("%s reads small records, but %s", client_names[legal->client],
+						   legal->error)));
+}
+
+/* The outcome of a read that has ended without a plain record. */
+static void judge_stop(struct cf_readers *readers, struct cf_run *run, const struct read *read)
+{
+	struct cf_batch_shape shape = cf_batch_shape_of(read->trial, run->target);
+	struct clean_read legal = try_legal_batch(readers, run, read->client, shape);
+	char error[CF_CONSUMER_ERROR_SIZE];
+
+	if (!legal.has_worked)
+		legal = try_legal_batch(readers, run, read->client, shape);
+	if (legal.stops == CLEAN_TRIES && shape.size &&
+	    try_legal_batch(readers, run, read->client, (struct cf_batch_shape){.codec = shape.codec}).has_worked)
+		report_unreadable_size(run, &legal);
+	cf_consumers_set(read->trial, client_names[read->client],
+			 legal.has_worked ? CF_CONSUMER_STOPS : CF_CONSUMER_UNTESTED,
+			 legal.has_worked ? error_of(read->report, error) : legal.error);
+}
+
 void cf_readers_try(struct cf_readers *readers, struct cf_run *run, json_t *trials)
 {
 	struct pool pool = {.readers = readers,
@@ -273,12 +354,15 @@ void cf_readers_try(struct cf_readers *readers, struct cf_run *run, json_t *tria
 
 	for (struct read *read = pool.reads; read && read < pool.reads + pool.count; read++) {
 		enum cf_consumer_outcome outcome = outcome_of(read->report);
+		char error[CF_CONSUMER_ERROR_SIZE];
 
 		if (outcome == CF_CONSUMER_STOPS && is_broker_lost)
 			cf_consumers_set(read->trial, client_names[read->client], CF_CONSUMER_UNTESTED,
 					 "the broker stopped responding while the client was reading");
+		else if (outcome == CF_CONSUMER_STOPS)
+			judge_stop(readers, run, read);
 		else
-			cf_consumers_set(read->trial, client_names[read->client], outcome, error_of(read->report));
+			cf_consumers_set(read->trial, client_names[read->client], outcome, error_of(read->report, error));
 		json_decref(read->job);
 		json_decref(read->report);
 	}

@@ -14,8 +14,9 @@ void cf_readers_free(struct cf_readers *readers);
 /* Returns "", or why the plain records could not be written. */
 const char *cf_write_plain_records(struct cf_run *run, const char *topic, int partition, struct kt_err *err);
 
-/* Each of `trials` is an object with "topic" and "partition", or with "obstacle" if it could not be prepared. It gets
- * "consumers": the name of each client -> {"outcome", "error"}. May create a topic in `run`. */
+/* Each of `trials` is an object with "topic", "partition" and the members of batch_shape.h, or with "obstacle" if it
+ * could not be prepared. It gets "consumers": the name of each client -> {"outcome", "error"}. May add topics and
+ * violations to `run`. */
 void cf_readers_try(struct cf_readers *readers, struct cf_run *run, json_t *trials);
 
 #endif

@@ -100,6 +100,7 @@ static json_t *failure_row(const struct cf_invariant *invariant, const char *id,
 					 "steps", cf_failed_step("invariant", reason, violation)));
 	if (!own && !invariant->field && invariant->kind != CF_KIND_CORRUPT_BATCH)
 		json_object_set_new(row, "symptom", json_sprintf("%s breaks the rule \"%s\"", api, invariant->title));
+	json_object_set(row, "symptom", json_object_get(violation, "symptom"));
 	if (invariant->client)
 		json_object_set_new(row, "clients", json_pack("[s]", invariant->client));
 	if (use_of(example, invariant) == CONDITIONAL)

@@ -167,6 +167,9 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 		out->obstacle = CF_OBSTACLE_LIMIT;
 		return kt_fail(err, KT_EABSENT, "%s", why);
 	}
+	if (cf_flag(report, "starved"))
+		return kt_fail(err, KT_ESYS, "the %s client lacks file descriptors or threads: %s", client,
+			       cf_text(report, "obstacle"));
 	if (json_object_get(report, "obstacle"))
 		return kt_fail(err, KT_EABSENT, "%s", cf_text(report, "obstacle"));
 	if (cf_flag(report, "abandoned")) {
