@@ -14,6 +14,7 @@ const struct cf_obstacle_info cf_obstacles[CF_NOBSTACLES] = {
 	[CF_OBSTACLE_WITHHELD] = {"withheld", CF_DISABLED, CF_KIND_SKIPPED, .repeats = 0},
 	[CF_OBSTACLE_UNCHECKED] = {"unchecked", INCONCLUSIVE, .repeats = 1},
 	[CF_OBSTACLE_FOREIGN_ID] = {"foreign-id", CF_INCONCLUSIVE, CF_KIND_FOREIGN_ID, .repeats = 1},
+	[CF_OBSTACLE_NO_JOURNAL] = {"no-journal", CF_ERROR, CF_KIND_KIT_ERROR, .repeats = 0},
 	[CF_OBSTACLE_LATE_CLIENT] = {"late-client", INCONCLUSIVE, .repeats = REPEATS},
 	[CF_OBSTACLE_SIGNAL] = {"signal", INCONCLUSIVE, .explains_data = true},
 	[CF_OBSTACLE_BLOCKED] = {"blocked", INCONCLUSIVE, .repeats = 0},

@@ -9,6 +9,7 @@ enum cf_obstacle {
 	CF_OBSTACLE_WITHHELD,	 /* it could make this broker apply a validation, or log a secret */
 	CF_OBSTACLE_UNCHECKED,	 /* the check for that got no response */
 	CF_OBSTACLE_FOREIGN_ID,	 /* it has an id that may belong to another client */
+	CF_OBSTACLE_NO_JOURNAL,	 /* it would change the cluster, and the undo journal cannot be written */
 	CF_OBSTACLE_LATE_CLIENT, /* the kit's client missed a deadline of the protocol, or reordered its records */
 	CF_OBSTACLE_SIGNAL,	 /* the run was interrupted */
 	CF_OBSTACLE_BLOCKED,	 /* another case has shown that the request does not work (target/broken.h) */

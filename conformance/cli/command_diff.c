@@ -31,7 +31,7 @@ static struct {
 	struct cf_target_options target;
 	int64_t seed;
 	int count, family, seconds, jobs, max_findings;
-	bool valid_only;
+	bool valid_only, has_no_users;
 } given = {.seed = -1, .jobs = 16, .max_findings = 20};
 
 static const struct kt_opt options[] = {
@@ -47,6 +47,8 @@ static const struct kt_opt options[] = {
 	       "client properties for --b, if they differ from --command-config"),
 	CF_PREFIX_OPTION(&given.target),
 	CF_TOPIC_CONFIG_OPTION(&given.target),
+	KT_RISKY_FLAG(0, "cluster-wide", &given.has_no_users,
+		      "go on after a crash if the broker comes back; only for clusters without other users"),
 	KT_STR(0, "fakebroker", "PATH", &given.fakebroker,
 	       "path of the fakebroker program (default: next to the conformance program)"),
 	KT_GROUP("Requests"),
@@ -447,6 +449,8 @@ static int compare_brokers(struct session *session)
 	if (plan(session))
 		return complain(&session->err);
 	run_searches(session, &err);
+	for (int side = 0; side < CF_SIDES; side++)
+		cf_setup_end_watch(&session->setups[side]);
 	if (session->searched == 0)
 		return complain(&err);
 	last = &session->searches[session->searched - 1];
@@ -486,6 +490,8 @@ static int reach(struct session *session, int side)
 
 	if (status == 0)
 		cf_setup_begin(&session->setups[side], PROGRAM);
+	if (given.has_no_users)
+		cf_setup_end_watch(&session->setups[side]);
 	return status;
 }
 

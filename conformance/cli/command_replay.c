@@ -413,6 +413,7 @@ static int replay_recorded(struct cf_setup *setup, const char *path, struct cf_i
 	cf_lease_take(&setup->lease, &setup->target);
 	if (!setup->target.cluster_wide)
 		cf_lease_publish(&setup->lease);
+	cf_setup_watch(setup);
 	cf_sandbox_init(&sandbox, &setup->target, &cf_interrupted);
 	status = is_capture ? replay_capture(setup, input, &sandbox, &err) : replay_data(path, input, &sandbox, &err);
 	if (sandbox.has_conflict)
@@ -529,6 +530,10 @@ int cf_command_replay(int argc, char **argv)
 		status = cf_setup_options(&setup, &given.target, PROGRAM);
 	if (status == 0)
 		status = given.list ? list_incidents() : replay_named(&setup, argc > 1 ? argv[1] : NULL);
+	if (cf_setup_end_watch(&setup) == CF_TESTED_CRASHED) {
+		puts("fail: the broker went down during the replay");
+		status = KT_EXIT_VERDICT;
+	}
 	cf_setup_fini(&setup);
 	return status;
 }

@@ -253,6 +253,7 @@ static void run_cases(struct cf_session *session)
 	session->lost = !interrupted && !cf_all_have_run(&session->items);
 	cf_runner_sweep(&runner, rows);
 	cf_controls_run(&runner, rows);
+	cf_setup_end_watch(&session->setup);
 	if (runner.is_exhausted)
 		json_object_set_new(session->result, CF_RUN_ABORTED, json_true());
 	cf_session_complete(session, rows,

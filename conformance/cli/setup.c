@@ -359,6 +359,23 @@ static void return_large_blocks(void)
 #endif
 }
 
+void cf_setup_watch(struct cf_setup *setup)
+{
+	if (cf_target_is_shared(&setup->target))
+		setup->target.limits->crash_watch = cf_crash_watch_new(&setup->target, &cf_interrupted);
+}
+
+enum cf_crashed cf_setup_end_watch(struct cf_setup *setup)
+{
+	struct cf_limits *limits = setup->target.limits;
+
+	if (limits) {
+		cf_crash_watch_pause(limits->crash_watch);
+		cf_crash_watch_clear_stop(limits->crash_watch);
+	}
+	return cf_limits_crashed(limits);
+}
+
 void cf_setup_begin(struct cf_setup *setup, const char *program)
 {
 	struct kt_err err = {0};
@@ -391,10 +408,12 @@ void cf_setup_begin(struct cf_setup *setup, const char *program)
 		obstacle = cf_unprivileged_check(&setup->target);
 	if (obstacle)
 		fprintf(stderr, "%s: warning: %s\n", program, obstacle);
+	cf_setup_watch(setup);
 }
 
 void cf_setup_fini(struct cf_setup *setup)
 {
+	cf_setup_end_watch(setup);
 	cf_lease_release(&setup->lease);
 	cf_java_close(setup->profile.java);
 	setup->profile.java = NULL;

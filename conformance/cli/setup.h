@@ -86,6 +86,11 @@ void cf_setup_begin(struct cf_setup *setup, const char *program);
 /* Set by SIGINT, SIGTERM, SIGHUP and SIGPIPE after cf_catch_signals(). Running cases end and clean up. */
 extern atomic_int cf_interrupted;
 void cf_catch_signals(void);
+/* On a shared cluster, makes a crash set cf_interrupted (target/crash_watch.h). cf_setup_begin() calls it. */
+void cf_setup_watch(struct cf_setup *setup);
+/* Ends that, and takes the crash back from cf_interrupted. Returns what the watch has seen. */
+enum cf_crashed cf_setup_end_watch(struct cf_setup *setup);
+
 /* Sets cf_interrupted to CF_TIME_IS_UP after that time. */
 enum { CF_TIME_IS_UP = 2 };
 void cf_limit_time(int seconds);

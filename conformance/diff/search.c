@@ -217,13 +217,18 @@ static void drop_known(struct cf_known *known, const struct cf_pair *pair)
 	}
 }
 
+static bool has_crashed(const struct cf_search *search, int side)
+{
+	return cf_limits_crashed(search->targets[side]->limits) != CF_NONE_CRASHED;
+}
+
 static void account(struct cf_search *search, struct cf_play *play, int number)
 {
 	const struct cf_pair *pair = &play->seq.pair;
 	bool troubled = pair->ending == CF_BROKE_OFF || pair->ending == CF_DIVERGED, lost[CF_SIDES];
 
 	for (int side = 0; side < CF_SIDES; side++)
-		lost[side] = troubled && !cf_target_is_alive(search->targets[side]);
+		lost[side] = troubled && (has_crashed(search, side) || !cf_target_is_alive(search->targets[side]));
 	pthread_mutex_lock(&search->lock);
 	for (int side = 0; side < CF_SIDES; side++)
 		search->lost[side] |= lost[side];
@@ -402,8 +407,10 @@ int cf_search_run(struct cf_search *search, struct kt_err *err)
 	for (int side = 0; side < CF_SIDES; side++) {
 		struct kt_err unswept = {0};
 
-		if (!search->lost[side] && !cf_leftovers_sweep(search->targets[side], search->name, &unswept) &&
-		    unswept.code)
+		search->lost[side] |= has_crashed(search, side);
+		if (search->lost[side] && !cf_target_is_alive(search->targets[side]))
+			search->targets[side]->limits->has_leftovers = true;
+		else if (!cf_leftovers_sweep(search->targets[side], search->name, &unswept) && unswept.code)
 			tally(search->left_behind, unswept.text);
 	}
 	pthread_mutex_destroy(&search->lock);

@@ -54,6 +54,7 @@ void cf_limits_free(struct cf_limits *limits)
 	for (int i = 0; i < CF_TRIAL_LOCKS; i++)
 		pthread_mutex_destroy(&limits->proofs.trial_locks[i]);
 	pthread_mutex_destroy(&limits->quota_queue);
+	cf_crash_watch_free(limits->crash_watch);
 	free(limits);
 }
 

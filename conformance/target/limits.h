@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "conformance/target/crash_watch.h"
 #include "conformance/target/proofs.h"
 #include "lib/client/response.h"
 
@@ -55,13 +56,19 @@ struct cf_limits {
 	int64_t quota_wait_ms;	   /* for which set-up and undo wait in that queue; twice as long if patient */
 	atomic_int silent_reads;   /* read-backs in a row that got no response */
 	struct cf_effect_record effects;
-	const atomic_int *stop;	 /* set by a signal handler; may be NULL */
+	struct cf_crash_watch *crash_watch; /* NULL unless the cluster is shared */
+	const atomic_int *stop;	 /* set by a signal handler, or by that watch; may be NULL */
 	atomic_llong stopped_at; /* kc_now_ms() when a wait first noticed that, or 0 */
 };
 
 /* Returns NULL if there is no memory. */
 struct cf_limits *cf_limits_new(void);
 void cf_limits_free(struct cf_limits *limits);
+
+static inline enum cf_crashed cf_limits_crashed(const struct cf_limits *limits)
+{
+	return cf_crash_watch_result(limits ? limits->crash_watch : NULL);
+}
 
 /* Makes the calling thread's waits end shortly after a signal, until kc_cancel_waits_if(NULL, NULL). */
 void cf_limits_heed_signals(struct cf_limits *limits);

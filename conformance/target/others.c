@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "conformance/base/run_name.h"
 #include "conformance/target/launcher.h"
 #include "lib/process/sockets.h"
 
@@ -14,22 +13,6 @@ int cf_target_open_cluster(const struct cf_target *target, struct kc_cluster **c
 	snprintf(address, sizeof address, strchr(target->host, ':') ? "[%s]:%d" : "%s:%d", target->host, target->port);
 	return kc_cluster_open(address, CF_CLIENT_ID, &target->profile->login, kc_now_ms() + KC_BOOTSTRAP_MS, cluster,
 			       err);
-}
-
-static bool is_of_a_run(const void *prefix, const char *name)
-{
-	return cf_created_by_run(name, prefix);
-}
-
-int cf_target_find_others(const struct cf_target *target, struct kt_err *err)
-{
-	struct kc_own own = {.has_name = is_of_a_run, .arg = target->profile->topicPrefix};
-	struct kc_cluster *cluster;
-
-	if (cf_target_open_cluster(target, &cluster, err) == 0)
-		kc_find_others(cluster, NULL, &own, err);
-	kc_cluster_free(cluster);
-	return err->code;
 }
 
 /* A proxy may close its connection to the cluster with the client's, so one stays open. */
@@ -48,6 +31,11 @@ static bool is_self_contained(const struct cf_target *target)
 
 bool cf_target_is_own(const struct cf_target *target)
 {
-	return target->profile->launcher &&
-	       (is_self_contained(target) || cf_target_find_others(target, &(struct kt_err){0}) == 0);
+	return target->profile->launcher && is_self_contained(target);
+}
+
+bool cf_target_is_shared(const struct cf_target *target)
+{
+	return !target->is_own && !target->can[CF_CAN_CONTROL].present &&
+	       target->profile->cluster_wide != CF_CLAIMS_PRESENT;
 }

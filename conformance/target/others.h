@@ -1,4 +1,5 @@
-/* Whether a target has other users, whom a run must spare. Errors are those of lib/client/others.h. */
+/* Whether a target has other users, whom a run must spare. ACLs can hide their topics and groups without an error, so
+ * a cluster is shared unless the kit knows better. */
 #ifndef KASSAY_CONFORMANCE_TARGET_OTHERS_H
 #define KASSAY_CONFORMANCE_TARGET_OTHERS_H
 
@@ -7,9 +8,9 @@
 
 /* Connects as the run does. The caller frees *cluster. */
 int cf_target_open_cluster(const struct cf_target *target, struct kc_cluster **cluster, struct kt_err *err);
-/* Looks for topics and groups that no run has created. */
-int cf_target_find_others(const struct cf_target *target, struct kt_err *err);
-/* Whether the run has started the broker, and it is no proxy for others' data. */
+/* Whether the run has started the broker, and its processes connect only to each other. */
 bool cf_target_is_own(const struct cf_target *target);
+/* False for such a broker, for a fakebroker that is no proxy, and with --cluster-wide. */
+bool cf_target_is_shared(const struct cf_target *target);
 
 #endif

@@ -246,6 +246,8 @@ void cf_trail_note_wait(const struct cf_link *link, int code)
 {
 	bool is_closed = code == KT_ECLOSED || code == KT_ENET;
 
+	if (is_closed && link->limits)
+		cf_crash_watch_note_close(link->limits->crash_watch);
 	if (!current)
 		return;
 	if (code != KT_OK && !current->silent_port) {

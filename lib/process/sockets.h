@@ -1,4 +1,4 @@
-/* The TCP sockets of a supervised command, from /proc. */
+/* The sockets of a supervised command, from /proc. */
 #ifndef KASSAY_PROCESS_SOCKETS_H
 #define KASSAY_PROCESS_SOCKETS_H
 

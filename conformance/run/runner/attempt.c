@@ -150,10 +150,13 @@ static void check_target(const struct cf_attempt_order *order, const struct cf_t
 	struct cf_ending *ending = &log->ending;
 
 	ending->is_lost = target_is_lost(order, log);
+	enum cf_crashed watched = cf_limits_crashed(order->runner->target->limits);
+	bool has_met_crash = watched && (ending->attempt.verdict != CF_PASS || trail->was_closed);
+
 	/* A case that changes the cluster may stop the broker on purpose. */
-	ending->is_down = (cf_lost_peer(log->row, trail) || trail->refused) &&
+	ending->is_down = (cf_lost_peer(log->row, trail) || trail->refused || has_met_crash) &&
 			  !cf_case_changes_cluster(item_of(order)->instance.cas);
-	ending->is_refused = ending->is_down && trail->refused;
+	ending->is_refused = ending->is_down && (trail->refused || watched == CF_TESTED_CRASHED);
 	if (!ending->is_lost && !ending->is_down && ending->attempt.verdict == CF_PASS &&
 	    order->mode.aim != CF_AIM_BLAME)
 		return;

@@ -323,10 +323,8 @@ int cf_recover(const struct cf_target *target, const atomic_int *stop, struct kt
 
 int cf_may_risk_crash(const struct cf_target *target, struct kt_err *err)
 {
-	struct kt_err why = {0};
-
-	if (target->is_own || target->cluster_wide || cf_target_find_others(target, &why) == 0)
+	if (!cf_target_is_shared(target))
 		return 0;
 	return kt_fail(err, KT_ELIMIT,
-		       "another crash could harm the cluster's users, because %s; --cluster-wide goes on", why.text);
+		       "another crash could harm the cluster's other users; if it has none, --cluster-wide goes on");
 }

@@ -29,7 +29,7 @@ int cf_recover(const struct cf_target *target, const atomic_int *stop, struct kt
 /* For a broker that still responds to a handshake: whether the run can and may restart it, and the restart. */
 bool cf_can_restart_hung(const struct cf_target *target);
 int cf_restart_hung(const struct cf_target *target, struct kt_err *err);
-/* After a crash: KT_ELIMIT if the run must stop, because the cluster has other users. */
+/* After a crash: KT_ELIMIT if the run must stop, because the cluster is shared. */
 int cf_may_risk_crash(const struct cf_target *target, struct kt_err *err);
 
 /* Notes the cluster's other brokers that are up. cf_recover() then waits for them too. */

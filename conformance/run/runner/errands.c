@@ -18,6 +18,7 @@ static bool revive(struct cf_runner *runner, const struct cf_order *order)
 {
 	struct kt_err err = {0};
 
+	cf_crash_watch_clear_stop(runner->target->limits->crash_watch);
 	if (++runner->crashes >= MAX_CRASHES && !runner->target->is_own)
 		kt_fail(&err, KT_ELIMIT, "a broker has crashed or stopped responding %d times", runner->crashes);
 	else if (cf_recover(runner->target, runner->stop, &err) == 0)

@@ -20,6 +20,18 @@ static void check_peers(struct cf_runner *runner)
 			 "Another broker went down during the run, and no case shows why: %.60s.", err.text);
 }
 
+/* No case was running, or none has noticed the crash. */
+static void stop_for_crash(struct cf_runner *runner)
+{
+	struct kt_err err = {0};
+
+	cf_crash_watch_clear_stop(runner->target->limits->crash_watch);
+	if (cf_recover(runner->target, runner->stop, &err) == 0)
+		cf_may_risk_crash(runner->target, &err);
+	snprintf(runner->stopped, sizeof runner->stopped,
+		 "A broker went down during the run, and no case shows why. The run stopped: %s.", err.text);
+}
+
 static bool watches_peers(const struct cf_runner *runner)
 {
 	return runner->supervised && !*runner->stop && !runner->stopped[0];
@@ -37,6 +49,8 @@ json_t *cf_runner_run(struct cf_runner *runner)
 
 	cf_readers_free(runner->readers);
 	runner->readers = NULL;
+	if (runner->supervised && !runner->stopped[0] && cf_limits_crashed(runner->target->limits))
+		stop_for_crash(runner);
 	if (watches_peers(runner))
 		check_peers(runner);
 	return rows;

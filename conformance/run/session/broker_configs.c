@@ -45,15 +45,16 @@ static void save_resource(struct cf_run *run, json_t *resource, bool replaces_al
 	const char *id = cf_text(resource, "resourceName"), *name;
 	struct cf_link link = cf_target_node(run->target, id);
 	json_t *current = read_dynamic(&link, id, err), *config;
+	size_t known = json_array_size(run->restore_points), i;
 	bool has_new = false;
-	size_t i;
 
 	json_array_foreach (json_object_get(resource, "configs"), i, config)
 		has_new |= save_value(run, id, current, cf_text(config, "name"), err);
 	json_object_foreach (replaces_all ? current : NULL, name, config)
 		has_new |= save_value(run, id, current, name, err);
-	if (has_new)
-		cf_journal_save(run, NULL);
+	if (has_new && !cf_journal_save(run, NULL))
+		while (json_array_remove(run->restore_points, known) == 0)
+			continue;
 	json_decref(current);
 	cf_link_close(&link);
 }

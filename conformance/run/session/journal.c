@@ -1,5 +1,6 @@
 #include "conformance/run/session/journal.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +8,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "conformance/base/notice.h"
 #include "conformance/run/session/restore_points.h"
 #include "lib/text/file.h"
 
@@ -46,7 +46,8 @@ static bool append(struct cf_run *run, json_t *entry)
 
 	if (!run->journal && journal_path(run, path))
 		run->journal = create_private(path);
-	return run->journal && flock(fileno(run->journal), LOCK_EX) == 0 &&
+	/* A reader stops at a line that was cut short, so none may follow it. */
+	return run->journal && !ferror(run->journal) && flock(fileno(run->journal), LOCK_EX) == 0 &&
 	       json_dumpf(entry, run->journal, JSON_COMPACT) == 0 && fputc('\n', run->journal) != EOF &&
 	       fflush(run->journal) == 0;
 }
@@ -94,21 +95,23 @@ void cf_journal_load(struct cf_run *run, json_t *entry)
 				      cf_level_point(run->target, (int)cf_integer(entry, "level", -1)));
 }
 
-void cf_journal_keep(struct cf_run *run, json_t *point)
+bool cf_journal_keep(struct cf_run *run, json_t *point)
 {
 	json_array_append_new(run->restore_points, point);
-	cf_journal_save(run, NULL);
+	if (cf_journal_save(run, NULL))
+		return true;
+	json_array_remove(run->restore_points, json_array_size(run->restore_points) - 1);
+	return false;
 }
 
-void cf_journal_save(struct cf_run *run, json_t *pending)
+bool cf_journal_save(struct cf_run *run, json_t *pending)
 {
-	static atomic_flag warned = ATOMIC_FLAG_INIT;
 	const struct cf_target *target = run->target;
 	json_t *entry, *point;
 	size_t i;
 
 	if (!target->journaled || run->is_undoing)
-		return;
+		return true;
 	entry = json_pack("{s:s, s:s, s:i, s:o, s:{}, s:i}", "clusterId", target->cluster_id, "host", target->host,
 			  "port", target->port, "brokers", json_copy(run->brokers), "configs", "level", -1);
 	json_object_set_new(entry, "prefix", json_string(target->profile->topicPrefix));
@@ -119,11 +122,16 @@ void cf_journal_save(struct cf_run *run, json_t *pending)
 		json_object_set_new(entry, "restarted", json_integer(target->broker_id));
 	if (pending)
 		cf_append_unique(json_object_get(entry, "brokers"), json_incref(pending));
-	if (!append(run, entry) && !atomic_flag_test_and_set(&warned))
-		fputs("warning: cannot record this run's cluster changes in the journal file, so `conformance "
-		      "cleanup` will be unable to revert them; set XDG_STATE_HOME to a writable directory\n",
-		      cf_notice());
+	errno = ENOENT; /* if there is no home directory */
+	bool may_change = append(run, entry) || target->is_own;
+
+	if (!may_change)
+		cf_meet(run, CF_OBSTACLE_NO_JOURNAL,
+			"the cluster was not changed, because the journal for undoing that cannot be written (%s); set "
+			"XDG_STATE_HOME to a writable directory",
+			strerror(errno));
 	json_decref(entry);
+	return may_change;
 }
 
 void cf_journal_close(struct cf_run *run, bool undone)

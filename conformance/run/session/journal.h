@@ -10,11 +10,12 @@
 /* A folder of $XDG_STATE_HOME/kassay. False if there is no such place. */
 bool cf_state_dir(char dir[PATH_MAX], const char *name);
 
-/* Adds a restore point to the run's undo and to its journal. `point` is taken. */
-void cf_journal_keep(struct cf_run *run, json_t *point);
-/* Writes the run's brokers and restore points. `pending` is the id of a broker about to be
- * registered, or NULL. Warns once on stderr if the journal cannot be written. */
-void cf_journal_save(struct cf_run *run, json_t *pending);
+/* Writes the run's brokers and restore points. `pending` is the id of a broker about to be registered, or NULL.
+ * Returns whether the change may be made: without a journal, only on a broker that the run has started for itself.
+ * Otherwise the step meets an obstacle that blocks its requests. */
+bool cf_journal_save(struct cf_run *run, json_t *pending);
+/* The same after adding a restore point, which is taken, to the run's undo. On a failure it is not added. */
+bool cf_journal_keep(struct cf_run *run, json_t *point);
 /* Closes the journal, and removes it if everything was undone. */
 void cf_journal_close(struct cf_run *run, bool undone);
 /* The time of an entry, in seconds since 1970. */

@@ -47,12 +47,12 @@ void cf_lease_take(struct cf_lease *lease, const struct cf_target *target)
 }
 
 /* Returns the new topic's name, or NULL if it was rejected. */
-static json_t *create_topic(const struct cf_target *target)
+static json_t *create_topic(const struct cf_target *target, int minutes_left)
 {
 	char run_name[CF_RUN_NAME_SIZE];
 	json_t *own = json_sprintf("%s%s-%ld-lease", target->profile->topicPrefix,
 				   cf_run_name_of(run_name, cf_first_run_number()),
-				   FIRST_INDEX + (minute_now() + CF_LEASE_MINUTES) % MINUTES_PER_CYCLE);
+				   FIRST_INDEX + (minute_now() + minutes_left) % MINUTES_PER_CYCLE);
 	json_t *name = own ? json_string(CF_TOPIC_NAME(target, json_string_value(own))) : NULL, *response = NULL;
 	struct cf_link link = cf_target_broker(target);
 
@@ -80,7 +80,7 @@ static void *renew(void *arg)
 	sigfillset(&all);
 	pthread_sigmask(SIG_BLOCK, &all, NULL);
 	while (sem_timedwait(&lease->ended, &(struct timespec){.tv_sec = time(NULL) + RENEWAL_SECONDS}) != 0) {
-		json_t *topic = create_topic(lease->target), *old = lease->topic;
+		json_t *topic = create_topic(lease->target, CF_LEASE_MINUTES), *old = lease->topic;
 
 		if (!topic || json_equal(topic, old)) {
 			json_decref(topic);
@@ -97,9 +97,9 @@ void cf_lease_publish(struct cf_lease *lease)
 {
 	const struct cf_target *target = lease->target;
 
-	if (target->is_own || target->can[CF_CAN_CONTROL].present || target->keeps_topics || *target->create_failure)
+	if (target->is_own || target->keeps_topics || *target->create_failure)
 		return;
-	lease->topic = create_topic(target);
+	lease->topic = create_topic(target, CF_LEASE_MINUTES);
 	lease->is_renewed = lease->topic && sem_init(&lease->ended, 0, 0) == 0 &&
 			    pthread_create(&lease->renewer, NULL, renew, lease) == 0;
 }
@@ -115,14 +115,17 @@ void cf_lease_release(struct cf_lease *lease)
 		pthread_join(lease->renewer, NULL);
 	}
 	bool stays = lease->target->limits->has_leftovers && !lease->target->is_own;
+	/* An expired lease tells other machines that the leftovers are those of a dead run. */
+	json_t *expired = lease->topic && stays ? create_topic(lease->target, -MINUTES_AHEAD) : NULL;
 
-	if (lease->topic && cf_leftover_delete_topic(lease->target, lease->topic, &err))
+	if (lease->topic && (!stays || expired) && cf_leftover_delete_topic(lease->target, lease->topic, &err))
 		fprintf(cf_notice(), "conformance: warning: %s\n", err.text);
 	if (lease->file && !stays && !err.code)
 		unlink(lease->path);
 	if (lease->file)
 		fclose(lease->file);
 	json_decref(lease->topic);
+	json_decref(expired);
 	*lease = (struct cf_lease){0};
 }
 
@@ -191,7 +194,7 @@ json_t *cf_leases_find(const struct cf_target *target, json_t *topics)
 
 bool cf_leases_show_death(json_t *leases, const struct cf_target *target, const char *name)
 {
-	bool is_dead = target->can[CF_CAN_CONTROL].present; /* it holds only test data, so its runs publish nothing */
+	bool is_dead = false;
 	struct cf_run_id id;
 	json_t *lease;
 	size_t i;

@@ -205,10 +205,15 @@ static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *shu
 {
 	struct cf_link old = cf_target_broker(run->target);
 	struct kt_err ignored = {0};
+	bool was_changed = run->must_restart;
 
-	cf_link_open(&old, &ignored);
 	run->must_restart |= json_object_size(changes) > 0;
-	cf_journal_save(run, NULL);
+	if (!cf_journal_save(run, NULL)) {
+		run->must_restart = was_changed;
+		kt_fail(err, KT_ESYS, "%s", run->met.reason);
+		return;
+	}
+	cf_link_open(&old, &ignored);
 	if (run->target->profile->restart)
 		run_command(run->target, run->target->profile->restart, changes, err);
 	else if (cf_restarts_by_launcher(run->target))
@@ -233,8 +238,10 @@ int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *shutdown, s
 	cf_link_close(&run->lookup);
 	for (size_t i = 0; i < run->nlinks; i++)
 		cf_link_close(&run->links[i].link);
+	cf_crash_watch_pause(run->target->limits->crash_watch);
 	if (!err->code)
 		restart_with(run, changes, shutdown, err);
+	cf_crash_watch_resume(run->target->limits->crash_watch);
 	json_decref(changes);
 	return err->code;
 }
@@ -245,12 +252,15 @@ int cf_revive(const struct cf_target *target, struct kt_err *err)
 {
 	const struct cf_profile *profile = target->profile;
 
-	if (profile->launcher)
-		return cf_launcher_restart(profile->launcher, true, err);
-	return run_command(target, profile->restart, NULL, err);
+	cf_crash_watch_pause(target->limits->crash_watch);
+	int code = profile->launcher ? cf_launcher_restart(profile->launcher, true, err)
+				     : run_command(target, profile->restart, NULL, err);
+
+	cf_crash_watch_resume(target->limits->crash_watch);
+	return code;
 }
 
-int cf_bounce_broker(const struct cf_target *target, bool kill, struct kt_err *err)
+static int bounce(const struct cf_target *target, bool kill, struct kt_err *err)
 {
 	const struct cf_profile *profile = target->profile;
 	struct cf_link old = cf_target_broker(target);
@@ -274,4 +284,13 @@ int cf_bounce_broker(const struct cf_target *target, bool kill, struct kt_err *e
 	}
 	cf_link_close(&old);
 	return err->code ? err->code : await_broker(target, err);
+}
+
+int cf_bounce_broker(const struct cf_target *target, bool kill, struct kt_err *err)
+{
+	cf_crash_watch_pause(target->limits->crash_watch);
+	int code = bounce(target, kill, err);
+
+	cf_crash_watch_resume(target->limits->crash_watch);
+	return code;
 }

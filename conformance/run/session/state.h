@@ -148,7 +148,7 @@ static inline bool cf_is_blocked(const struct cf_run *run)
 	enum cf_obstacle met = run->met.obstacle;
 
 	return met == CF_OBSTACLE_GUARD || met == CF_OBSTACLE_WITHHELD || met == CF_OBSTACLE_UNCHECKED ||
-	       met == CF_OBSTACLE_FOREIGN_ID;
+	       met == CF_OBSTACLE_FOREIGN_ID || met == CF_OBSTACLE_NO_JOURNAL;
 }
 
 /* Whether an ACL or a policy has denied one. */

@@ -115,11 +115,14 @@ static json_t *config_point(const struct trial *trial, int type, const char *res
 				    cf_describe_configs_body(type, resource), path, err);
 }
 
-/* Takes `body`, which restores the point. */
-static void keep_point(struct trial *trial, json_t *point, int api, json_t *body)
+/* Takes `body`, which restores the point. Returns whether the trial may go on. */
+static bool keep_point(struct trial *trial, json_t *point, int api, json_t *body)
 {
 	cf_restore_point_set_request(point, api, body);
-	cf_journal_keep(&trial->run, json_incref(point));
+	if (!cf_journal_keep(&trial->run, json_incref(point)))
+		kt_fail(&trial->err, KT_ESYS, "no trial was made, because the undo journal cannot be written; set "
+					      "XDG_STATE_HOME to a writable directory");
+	return !trial->err.code;
 }
 
 /* ---- reading back ---- */
@@ -312,10 +315,10 @@ static void try_config(struct trial *trial, const char *resource, json_t *overri
 	char value[TEXT_SIZE];
 
 	if (point && choose_value(trial, change, point, value) && !(before && strcmp(before, value) == 0)) {
-		if (change->type != CF_CONFIG_TOPIC)
-			keep_point(trial, point, trial->subject->api,
-				   change_body(trial, resource, overrides, change->name, before));
-		try_change(trial, point, change_body(trial, resource, overrides, change->name, value));
+		if (change->type == CF_CONFIG_TOPIC ||
+		    keep_point(trial, point, trial->subject->api,
+			       change_body(trial, resource, overrides, change->name, before)))
+			try_change(trial, point, change_body(trial, resource, overrides, change->name, value));
 		if (change->type == CF_CONFIG_BROKER && trial->proof->state == CF_PROOF_IGNORED)
 			check_author(trial, resource, change, value);
 		trial->proof->is_rejected =
@@ -373,10 +376,9 @@ static void try_quota(struct trial *trial)
 						       "matchType", MATCH_EXACT, "match", name, "strict", true),
 					     "entries[0].values[0]", &trial->err);
 
-	if (json_is_null(json_object_get(point, "value"))) {
-		keep_point(trial, point, KW_API_AlterClientQuotas, quota_body(type, name, key, true));
+	if (json_is_null(json_object_get(point, "value")) &&
+	    keep_point(trial, point, KW_API_AlterClientQuotas, quota_body(type, name, key, true)))
 		try_change(trial, point, quota_body(type, name, key, false));
-	}
 	json_decref(point);
 }
 

@@ -171,6 +171,8 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 {
 	struct cf_run *run = arg;
 
+	if (cf_limits_crashed(run->target->limits))
+		return kt_fail(err, KT_EPEER, "the request was not sent, because a broker has gone down");
 	if (is_guarded(run))
 		guard(run, link);
 	if (run->keeps_to_own_names && link->request.body)
