@@ -4,6 +4,7 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
+#include "conformance/policy/offer.h"
 #include "conformance/policy/policy.h"
 #include "conformance/policy/verbs.h"
 #include "conformance/target/others.h"
@@ -27,10 +28,13 @@ static bool is_among(const struct cf_rule *rule, const struct cf_samples *sample
 	return false;
 }
 
-static bool is_sample(const void *arg, const struct kw_item *record)
+/* A broker may rewrite timestamps, so a record that equals a present sample counts too. */
+static bool is_sample(const void *arg, const struct kw_item *record, int64_t created)
 {
 	const struct cf_rules *rules = arg;
 
+	if (created == cf_sample_timestamp(created))
+		return true;
 	for (const struct cf_rule *rule = rules->v; rule < rules->v + rules->n; rule++)
 		if (is_among(rule, &rule->valid, record) || is_among(rule, &rule->invalid, record) ||
 		    is_among(rule, &rule->derived, record))
@@ -60,10 +64,10 @@ static int check_topic(const struct cf_rules *rules, const struct cf_target *tar
 	struct kt_err why = {0};
 
 	if (check_exists(target, topic, &why) || cf_target_open_cluster(target, &cluster, &why) ||
-	    kc_find_consumers(cluster, topic, &why))
+	    kc_find_consumers(cluster, topic, &own, &why))
 		kt_fail(err, KT_EUSAGE, "--policy: %s must be an existing topic without consumers, but %s", topic,
 			why.text);
-	else if (!is_shared && kc_find_others(cluster, topic, &own, &why))
+	else if (!is_shared && kc_find_others_records(cluster, topic, &own, &why))
 		kt_fail(err, KT_EUSAGE,
 			"--policy: nothing was written to topic %s: %s; use a topic of your own, or give "
 			"--shared-topic",

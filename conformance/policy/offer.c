@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
@@ -69,6 +70,16 @@ static bool has_rule_on(const struct cf_rule *rule, const char *part)
 	return false;
 }
 
+/* A later run must tell these records from others' in a named topic, whatever its own samples are. A mark in the key,
+ * value or headers could change the rule's verdict, so the mark is the remainder of the timestamp. It makes a batch up
+ * to five seconds older, and one in 4096 of other producers' batches has it by chance. No round time has it. */
+int64_t cf_sample_timestamp(int64_t now)
+{
+	enum { PERIOD_MS = 4096, REMAINDER = 2749 };
+
+	return now < REMAINDER ? REMAINDER : now - (now - REMAINDER) % PERIOD_MS;
+}
+
 static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *request, const char *letters)
 {
 	const struct cf_rule *rule = offer->run->instance->cas->rule;
@@ -77,6 +88,8 @@ static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *re
 			  json_object_get(request, "sequence"), "producerId", json_object_get(args, "producerId"),
 			  "producerEpoch", json_object_get(args, "producerEpoch"));
 
+	if (rule->topic)
+		json_object_set_new(batch, "baseTimestamp", json_integer(cf_sample_timestamp(time(NULL) * 1000)));
 	if (json_object_get(args, "transactionalId"))
 		json_object_set_new(
 			batch, "attributes",

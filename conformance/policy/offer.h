@@ -41,5 +41,7 @@ struct cf_offer {
 int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, struct kt_err *err);
 /* Returns a new record for one of those letters, in the form that the verb `produce` takes. */
 json_t *cf_offer_record(const struct cf_offer *offer, char letter);
+/* The latest time up to `now` that marks a batch as one of samples. */
+int64_t cf_sample_timestamp(int64_t now);
 
 #endif

@@ -35,7 +35,7 @@ static const char *describe(struct kc_cluster *cluster, struct query *query, str
 	for (int32_t i = 0; response && response->results.n == 1 && i < response->results.v->configs.n; i++) {
 		struct kw_str value = response->results.v->configs.v[i].value;
 
-		if (kw_str_eq(response->results.v->configs.v[i].name, name) && value.n > 0)
+		if (kw_str_eq(response->results.v->configs.v[i].name, name) && value.n >= 0)
 			return kw_strndup(arena, value.s, (size_t)value.n);
 	}
 	return NULL;
@@ -69,5 +69,5 @@ const char *kc_control_url(struct kc_cluster *cluster, struct kw_arena *arena, i
 	const char *url = describe(cluster, &query, arena, err);
 
 	*code = query.code;
-	return url;
+	return url && *url ? url : NULL;
 }

@@ -47,7 +47,7 @@ bool kc_is_connection_error(int code)
 	return code == KT_ENET || code == KT_ECLOSED;
 }
 
-static int first_error(const struct kw_struct *st, const char *data, const int ignored[2])
+static int first_error(const struct kw_struct *st, const char *data, bool (*ignores)(int code))
 {
 	const struct kw_field *own = kw_field_find(st, "errorCode");
 	int code;
@@ -55,7 +55,7 @@ static int first_error(const struct kw_struct *st, const char *data, const int i
 	if (!own)
 		own = kw_field_find(st, "partitionErrorCode"); /* of AddPartitionsToTxn */
 	code = own && own->type == KW_INT16 ? *(const int16_t *)kw_field_at(own, data) : KW_ERR_NONE;
-	if (code == ignored[0] || code == ignored[1])
+	if (code && ignores && ignores(code))
 		code = KW_ERR_NONE;
 	for (const struct kw_field *field = st->fields; !code && field < st->fields + st->nfields; field++) {
 		const struct kw_arr *array = kw_field_at(field, data);
@@ -64,7 +64,7 @@ static int first_error(const struct kw_struct *st, const char *data, const int i
 			continue;
 		for (int32_t i = 0; (!code || code == KW_ERR_OPERATION_NOT_ATTEMPTED) && i < array->n; i++) {
 			int inner =
-				first_error(field->sub, (const char *)array->v + (size_t)i * field->sub->size, ignored);
+				first_error(field->sub, (const char *)array->v + (size_t)i * field->sub->size, ignores);
 
 			code = inner ? inner : code;
 		}
@@ -74,12 +74,12 @@ static int first_error(const struct kw_struct *st, const char *data, const int i
 
 int kc_first_error(int api_key, const void *response)
 {
-	return kc_first_error_but(api_key, response, KW_ERR_NONE, KW_ERR_NONE);
+	return kc_first_error_but(api_key, response, NULL);
 }
 
-int kc_first_error_but(int api_key, const void *response, int one, int other)
+int kc_first_error_but(int api_key, const void *response, bool (*ignores)(int code))
 {
-	return first_error(kw_response(api_key)->root, response, (const int[]){one, other});
+	return first_error(kw_response(api_key)->root, response, ignores);
 }
 
 int32_t kc_throttle_ms(int api_key, const void *response)

@@ -22,8 +22,8 @@ bool kc_is_connection_error(int code);
 /* The first errorCode other than NONE at any depth of a decoded response, or NONE. OPERATION_NOT_ATTEMPTED gives way
  * to a later error, which is its cause. */
 int kc_first_error(int api_key, const void *response);
-/* The same without two codes. */
-int kc_first_error_but(int api_key, const void *response, int one, int other);
+/* The same without the codes for which `ignores` is true. It may be NULL. */
+int kc_first_error_but(int api_key, const void *response, bool (*ignores)(int code));
 
 /* The throttleTimeMs of a decoded response (KIP-219); 0 if it has none. */
 int32_t kc_throttle_ms(int api_key, const void *response);

@@ -174,7 +174,7 @@ static int exchange(struct call *call, struct kc_conn *conn, int64_t deadline)
 	rc = kc_call(conn, request->api, version, request->body, deadline, call->arena, &call->response, &call->err);
 	if (rc == 0)
 		call->code = request->error_of ? request->error_of(call->response)
-					       : kc_first_error(request->api, call->response);
+					       : kc_first_error_but(request->api, call->response, request->ignores);
 	kc_cluster_note_call(call->cluster, conn, rc, since);
 	return rc;
 }

@@ -38,6 +38,7 @@ struct kc_request {
 	void (*adapt)(void *body, int version); /* sets the fields that depend on the version; may be NULL */
 	int (*error_of)(
 		const void *response); /* the code that decides about a retry; NULL for the first at any depth */
+	bool (*ignores)(int code);     /* without error_of: the codes that do not count; may be NULL */
 	/* Until then, a lost connection or a retriable error is followed by another attempt. With 0, only a silent
 	 * broker is. */
 	int64_t retry_until;

@@ -65,7 +65,7 @@ int lg_cluster_check_topic(struct kc_cluster *cluster, const char *topic, struct
 {
 	struct kt_err why = {0};
 
-	if (kc_find_others(cluster, topic, NULL, &why) == 0)
+	if (kc_find_others(cluster, topic, &why) == 0)
 		return 0;
 	return kt_fail(err, why.code, "nothing was written to topic %s: %s%s", topic, why.text,
 		       why.code == KT_EUSAGE ? "; use a topic of your own, or give --shared-topic" : "");

@@ -4,23 +4,78 @@
 #include <strings.h>
 
 #include "lib/client/others/search.h"
+#include "lib/client/retry.h"
+#include "lib/client/wait.h"
+#include "lib/wire/acl.h"
+#include "lib/wire/errors.h"
 
 /* OffsetFetch asks for all topics from version 2 on, and for several groups from 8. Version 10 has no topic names. */
 enum { ALL_TOPICS_VERSION = 2, SEVERAL_GROUPS_VERSION = 8, LAST_VERSION_WITH_NAMES = 9 };
+/* The versions of Metadata that return the caller's rights on the cluster. */
+enum { FIRST_RIGHTS_VERSION = 8, LAST_RIGHTS_VERSION = 10 };
+/* By default, a new group waits 3 s for further members, and members learn of a rebalance within 3 s. */
+enum { REBALANCE_MS = 5000, POLL_MS = 200 };
 
-enum group_type { CLASSIC, CONSUMER, SHARE, GROUP_TYPES };
+enum group_type { CLASSIC, CONSUMER, SHARE, STREAMS, GROUP_TYPES };
 
 struct ids {
 	struct kw_str *v;
 	int32_t n;
 };
 
-static const void *ask(struct kc_search *search, int32_t broker, int api, int max_version, const void *body)
+/* The groups of one type on one broker. */
+struct group_set {
+	int32_t broker;
+	enum group_type type;
+	struct ids ids;
+	struct ids rebalancing; /* those whose subscriptions the last response did not show; it has room for all */
+};
+
+/* Kafka denies the description of a group for any topic of it that the caller may not describe. */
+static bool is_denial(int code)
 {
-	return kc_search_ask(search, (struct kc_request){.route = {.role = KC_BROKER, .index = broker},
-							 .api = api,
-							 .max_version = max_version,
-							 .body = body});
+	return code == KW_ERR_GROUP_AUTHORIZATION_FAILED || code == KW_ERR_TOPIC_AUTHORIZATION_FAILED ||
+	       code == KW_ERR_CLUSTER_AUTHORIZATION_FAILED;
+}
+
+static bool is_no_denial(int code)
+{
+	return !is_denial(code);
+}
+
+/* A group may have been deleted since it was listed. */
+static bool is_gone_or_denied(int code)
+{
+	return code == KW_ERR_GROUP_ID_NOT_FOUND || is_denial(code);
+}
+
+static bool is_lasting(int code)
+{
+	return !kc_is_retriable(code);
+}
+
+/* The lasting error of one group does not keep the others in the response from being searched. */
+static const void *ask_from(struct kc_search *search, int32_t broker, int api, int min_version, int max_version,
+			    const void *body)
+{
+	struct kc_request request = {.route = {.role = KC_BROKER, .index = broker},
+				     .api = api,
+				     .min_version = min_version,
+				     .max_version = max_version,
+				     .body = body,
+				     .ignores = is_lasting};
+	const void *response = kc_search_ask(search, request, &search->arena, &search->doubt);
+	int code = response ? kc_first_error_but(api, response, is_gone_or_denied) : KW_ERR_NONE;
+
+	if (code)
+		kt_fail(&search->doubt, KT_EUSAGE, "%s returned %s", kw_api_name(api), kw_error_name(code));
+	search->has_denied_groups |= response && kc_first_error_but(api, response, is_no_denial);
+	return response;
+}
+
+static const void *ask(struct kc_search *search, int32_t broker, int api, const void *body)
+{
+	return ask_from(search, broker, api, 0, -1, body);
 }
 
 static int version_at(struct kc_search *search, int32_t broker, int api)
@@ -40,36 +95,58 @@ static void note_use(struct kc_search *search, struct kw_str group, struct kw_st
 
 /* ---- members ---- */
 
-/* A classic subscription has each name after its length. */
-static void search_subscription(struct kc_search *search, struct kw_str group, struct kw_bytes subscription)
+static void note_rebalance(struct group_set *set, struct kw_str group)
 {
-	int32_t length = (int32_t)strlen(search->topic);
-
-	for (int32_t at = sizeof(int16_t); at + length <= subscription.n; at++)
-		if (kw_rd16(subscription.p + at - sizeof(int16_t)) == length)
-			note_use(search, group, (struct kw_str){(const char *)subscription.p + at, length});
+	if (set->rebalancing.n < set->ids.n)
+		set->rebalancing.v[set->rebalancing.n++] = group;
 }
 
-static void search_classic_members(struct kc_search *search, int32_t broker, struct ids ids)
+/* Every version of a consumer's subscription begins with the version and the array of topics. */
+static void search_subscription(struct kc_search *search, struct kw_str group, struct kw_bytes subscription)
 {
-	struct kw_DescribeGroupsRequest request = {.groups = {ids.v, ids.n}};
-	const struct kw_DescribeGroupsResponse *response = ask(search, broker, KW_API_DescribeGroups, -1, &request);
+	int32_t at = sizeof(int16_t) + sizeof(int32_t);
+	uint32_t topics = subscription.n >= at ? kw_rd32(subscription.p + sizeof(int16_t)) : 0;
 
-	for (int32_t g = 0; response && g < response->groups.n; g++)
-		for (int32_t m = 0; m < response->groups.v[g].members.n; m++)
-			search_subscription(search, response->groups.v[g].groupId,
-					    response->groups.v[g].members.v[m].memberMetadata);
+	for (; topics > 0 && subscription.n - at >= (int32_t)sizeof(int16_t); topics--) {
+		int32_t length = kw_rd16(subscription.p + at);
+
+		at += (int32_t)sizeof(int16_t);
+		if (length > subscription.n - at)
+			return;
+		note_use(search, group, (struct kw_str){(const char *)subscription.p + at, length});
+		at += length;
+	}
+}
+
+/* Only a stable group shows its subscriptions. The members of other protocols, such as Connect's, have none. */
+static void search_classic_members(struct kc_search *search, struct group_set *set)
+{
+	struct kw_DescribeGroupsRequest request = {.groups = {set->ids.v, set->ids.n}};
+	const struct kw_DescribeGroupsResponse *response = ask(search, set->broker, KW_API_DescribeGroups, &request);
+
+	for (int32_t g = 0; response && g < response->groups.n; g++) {
+		const struct kw_DescribeGroupsResponse_DescribedGroup *group = &response->groups.v[g];
+
+		if (!kw_str_is(group->protocolType, "consumer"))
+			continue;
+		if (kw_str_is(group->groupState, "PreparingRebalance") ||
+		    kw_str_is(group->groupState, "CompletingRebalance"))
+			note_rebalance(set, group->groupId);
+		for (int32_t m = 0; m < group->members.n; m++)
+			search_subscription(search, group->groupId, group->members.v[m].memberMetadata);
+	}
 }
 
 /* A subscription precedes the assignment, but only the assignment shows the topics of a regular expression. */
-static void search_consumer_members(struct kc_search *search, int32_t broker, struct ids ids)
+static void search_consumer_members(struct kc_search *search, struct group_set *set)
 {
-	struct kw_ConsumerGroupDescribeRequest request = {.groupIds = {ids.v, ids.n}};
+	struct kw_ConsumerGroupDescribeRequest request = {.groupIds = {set->ids.v, set->ids.n}};
 	const struct kw_ConsumerGroupDescribeResponse *response =
-		ask(search, broker, KW_API_ConsumerGroupDescribe, -1, &request);
+		ask(search, set->broker, KW_API_ConsumerGroupDescribe, &request);
 
 	for (int32_t g = 0; response && g < response->groups.n; g++) {
 		const struct kw_ConsumerGroupDescribeResponse_DescribedGroup *group = &response->groups.v[g];
+		bool awaits_assignment = false;
 
 		for (int32_t m = 0; m < group->members.n; m++) {
 			const struct kw_ConsumerGroupDescribeResponse_Member *member = &group->members.v[m];
@@ -79,15 +156,19 @@ static void search_consumer_members(struct kc_search *search, int32_t broker, st
 			for (int32_t t = 0; t < member->targetAssignment.topicPartitions.n; t++)
 				note_use(search, group->groupId,
 					 member->targetAssignment.topicPartitions.v[t].topicName);
+			awaits_assignment |=
+				member->subscribedTopicRegex.n > 0 && group->assignmentEpoch < group->groupEpoch;
 		}
+		if (awaits_assignment)
+			note_rebalance(set, group->groupId);
 	}
 }
 
-static void search_share_members(struct kc_search *search, int32_t broker, struct ids ids)
+static void search_share_members(struct kc_search *search, struct group_set *set)
 {
-	struct kw_ShareGroupDescribeRequest request = {.groupIds = {ids.v, ids.n}};
+	struct kw_ShareGroupDescribeRequest request = {.groupIds = {set->ids.v, set->ids.n}};
 	const struct kw_ShareGroupDescribeResponse *response =
-		ask(search, broker, KW_API_ShareGroupDescribe, -1, &request);
+		ask(search, set->broker, KW_API_ShareGroupDescribe, &request);
 
 	for (int32_t g = 0; response && g < response->groups.n; g++) {
 		const struct kw_ShareGroupDescribeResponse_DescribedGroup *group = &response->groups.v[g];
@@ -98,6 +179,36 @@ static void search_share_members(struct kc_search *search, int32_t broker, struc
 	}
 }
 
+/* An application also reads its repartition topics, and restores its state from its changelogs. */
+static void search_subtopology(struct kc_search *search, struct kw_str group,
+			       const struct kw_StreamsGroupDescribeResponse_Subtopology *part)
+{
+	for (int32_t t = 0; t < part->sourceTopics.n; t++)
+		note_use(search, group, part->sourceTopics.v[t]);
+	for (int32_t t = 0; t < part->repartitionSourceTopics.n; t++)
+		note_use(search, group, part->repartitionSourceTopics.v[t].name);
+	for (int32_t t = 0; t < part->stateChangelogTopics.n; t++)
+		note_use(search, group, part->stateChangelogTopics.v[t].name);
+}
+
+static void search_streams_members(struct kc_search *search, struct group_set *set)
+{
+	struct kw_StreamsGroupDescribeRequest request = {.groupIds = {set->ids.v, set->ids.n}};
+	const struct kw_StreamsGroupDescribeResponse *response =
+		ask(search, set->broker, KW_API_StreamsGroupDescribe, &request);
+
+	for (int32_t g = 0; response && g < response->groups.n; g++) {
+		const struct kw_StreamsGroupDescribeResponse_DescribedGroup *group = &response->groups.v[g];
+
+		if (group->members.n <= 0)
+			continue;
+		if (!group->topology || group->topology->subtopologies.n < 0)
+			note_rebalance(set, group->groupId);
+		for (int32_t i = 0; group->topology && i < group->topology->subtopologies.n; i++)
+			search_subtopology(search, group->groupId, &group->topology->subtopologies.v[i]);
+	}
+}
+
 /* ---- offsets ---- */
 
 static void search_offsets_in_turn(struct kc_search *search, int32_t broker, struct ids ids)
@@ -105,11 +216,7 @@ static void search_offsets_in_turn(struct kc_search *search, int32_t broker, str
 	for (int32_t g = 0; g < ids.n; g++) {
 		struct kw_OffsetFetchRequest body = {.groupId = ids.v[g], .topics.n = -1};
 		const struct kw_OffsetFetchResponse *response =
-			kc_search_ask(search, (struct kc_request){.route = {.role = KC_BROKER, .index = broker},
-								  .api = KW_API_OffsetFetch,
-								  .min_version = ALL_TOPICS_VERSION,
-								  .max_version = -1,
-								  .body = &body});
+			ask_from(search, broker, KW_API_OffsetFetch, ALL_TOPICS_VERSION, -1, &body);
 
 		for (int32_t t = 0; response && t < response->topics.n; t++)
 			note_use(search, ids.v[g], response->topics.v[t].name);
@@ -133,7 +240,7 @@ static void search_offsets(struct kc_search *search, int32_t broker, struct ids 
 		request.groups.v[request.groups.n].topics.n = -1;
 	}
 	const struct kw_OffsetFetchResponse *response =
-		ask(search, broker, KW_API_OffsetFetch, LAST_VERSION_WITH_NAMES, &request);
+		ask_from(search, broker, KW_API_OffsetFetch, SEVERAL_GROUPS_VERSION, LAST_VERSION_WITH_NAMES, &request);
 
 	for (int32_t g = 0; response && g < response->groups.n; g++)
 		for (int32_t t = 0; t < response->groups.v[g].topics.n; t++)
@@ -152,7 +259,7 @@ static void search_share_offsets(struct kc_search *search, int32_t broker, struc
 		request.groups.v[request.groups.n].topics.n = -1;
 	}
 	const struct kw_DescribeShareGroupOffsetsResponse *response =
-		ask(search, broker, KW_API_DescribeShareGroupOffsets, -1, &request);
+		ask(search, broker, KW_API_DescribeShareGroupOffsets, &request);
 
 	for (int32_t g = 0; response && g < response->groups.n; g++)
 		for (int32_t t = 0; t < response->groups.v[g].topics.n; t++)
@@ -161,21 +268,21 @@ static void search_share_offsets(struct kc_search *search, int32_t broker, struc
 
 /* ---- groups ---- */
 
-typedef void search_fn(struct kc_search *search, int32_t broker, struct ids ids);
-
 static const struct {
 	const char *name;
-	search_fn *members, *offsets;
+	void (*members)(struct kc_search *search, struct group_set *set);
+	void (*offsets)(struct kc_search *search, int32_t broker, struct ids ids);
 } types[GROUP_TYPES] = {
 	[CLASSIC] = {"classic", search_classic_members, search_offsets},
 	[CONSUMER] = {"consumer", search_consumer_members, search_offsets},
 	[SHARE] = {"share", search_share_members, search_share_offsets},
+	[STREAMS] = {"streams", search_streams_members, search_offsets},
 };
 
-/* Older brokers name no type. A streams group has offsets as a classic one does. */
+/* Older brokers name no type. */
 static enum group_type type_of(struct kw_str name)
 {
-	enum group_type type = SHARE;
+	enum group_type type = GROUP_TYPES - 1;
 
 	while (type > CLASSIC && ((size_t)name.n != strlen(types[type].name) ||
 				  strncasecmp(name.s, types[type].name, (size_t)name.n) != 0))
@@ -194,40 +301,78 @@ static bool is_loadgens(struct kc_search *search, struct kw_str id)
 	       role[-RUN_DIGITS - 1] == '-' && strspn(role - RUN_DIGITS, "0123456789abcdef") == RUN_DIGITS;
 }
 
-static void search_broker(struct kc_search *search, int32_t broker)
+/* Asks again about the groups that rebalance, until none does or the deadline has passed. */
+static void search_members(struct kc_search *search, struct group_set *set, int64_t deadline)
+{
+	for (;;) {
+		struct ids asked = set->ids;
+
+		types[set->type].members(search, set);
+		if (set->rebalancing.n == 0 || search->err->code)
+			return;
+		if (kc_now_ms() >= deadline)
+			break;
+		set->ids = set->rebalancing;
+		set->rebalancing = (struct ids){asked.v, 0};
+		kc_wait(-1, 0, kc_now_ms() + POLL_MS);
+	}
+	kt_fail(&search->doubt, KT_EUSAGE, "the group %.*s is rebalancing", (int)set->rebalancing.v->n,
+		set->rebalancing.v->s);
+}
+
+static void search_broker(struct kc_search *search, int32_t broker, int64_t deadline)
 {
 	if (version_at(search, broker, KW_API_OffsetCommit) < 0)
 		return; /* it has no groups */
-	if (kc_search_is_settled(search) && version_at(search, broker, KW_API_ListGroups) < 0)
-		return;
 	const struct kw_ListGroupsResponse *listed =
-		ask(search, broker, KW_API_ListGroups, -1, &(struct kw_ListGroupsRequest){0});
+		ask(search, broker, KW_API_ListGroups, &(struct kw_ListGroupsRequest){0});
 
 	for (enum group_type type = CLASSIC; listed && listed->groups.n > 0 && type < GROUP_TYPES; type++) {
-		struct ids ids = {kw_alloc(&search->arena, (size_t)listed->groups.n * sizeof *ids.v), 0};
+		struct kw_str *ids = kw_alloc(&search->arena, 2 * (size_t)listed->groups.n * sizeof *ids);
 
-		if (!ids.v)
+		if (!ids) {
 			kt_fail(search->err, KT_ENOMEM, "out of memory");
-		for (int32_t i = 0; ids.v && i < listed->groups.n; i++) {
+			return;
+		}
+		struct group_set set = {broker, type, .ids.v = ids, .rebalancing.v = ids + listed->groups.n};
+
+		for (int32_t i = 0; i < listed->groups.n; i++) {
 			struct kw_str id = listed->groups.v[i].groupId;
 
 			if (type_of(listed->groups.v[i].groupType) == type &&
-			    !(search->own && (is_loadgens(search, id) || kc_search_owns_name(search, id))))
-				ids.v[ids.n++] = id;
+			    (search->is_for_consumers || !is_loadgens(search, id)))
+				ids[set.ids.n++] = id;
 		}
-		if (ids.n > 0 && !search->topic) {
-			kt_fail(search->err, KT_EUSAGE, "it has others' groups");
-		} else if (ids.n > 0) {
-			types[type].offsets(search, broker, ids);
-			types[type].members(search, broker, ids);
+		if (set.ids.n > 0) {
+			types[type].offsets(search, broker, set.ids);
+			search_members(search, &set, deadline);
 		}
 	}
 }
 
+/* Without the right to describe the cluster, ListGroups omits the groups that the caller may not describe, and returns
+ * no error. */
+static bool may_hide_groups(struct kc_search *search)
+{
+	struct kw_MetadataRequest body = {.includeClusterAuthorizedOperations = true};
+	struct kc_request request = {.api = KW_API_Metadata,
+				     .min_version = FIRST_RIGHTS_VERSION,
+				     .max_version = LAST_RIGHTS_VERSION,
+				     .body = &body,
+				     .error_of = kc_search_no_error};
+	const struct kw_MetadataResponse *response =
+		kc_search_ask(search, request, &search->arena, &(struct kt_err){0});
+
+	return response && response->clusterAuthorizedOperations >= 0 &&
+	       !(response->clusterAuthorizedOperations & 1 << KW_ACL_DESCRIBE);
+}
+
 void kc_search_groups(struct kc_search *search)
 {
+	int64_t deadline = kc_now_ms() + REBALANCE_MS;
 	const struct kc_node *nodes;
 
+	search->has_denied_groups = may_hide_groups(search);
 	for (size_t i = 0; !search->err->code && i < kc_cluster_nodes(search->cluster, &nodes); i++)
-		search_broker(search, nodes[i].id);
+		search_broker(search, nodes[i].id, deadline);
 }

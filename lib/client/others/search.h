@@ -1,4 +1,4 @@
-/* The parts of kc_find_others(). Errors are as in others.h. */
+/* The parts of a search for others' data. Errors are as in others.h. */
 #ifndef KASSAY_CLIENT_OTHERS_SEARCH_H
 #define KASSAY_CLIENT_OTHERS_SEARCH_H
 
@@ -7,24 +7,25 @@
 
 struct kc_search {
 	struct kc_cluster *cluster;
-	const char *topic;	  /* NULL for the whole cluster */
-	const struct kc_own *own; /* NULL if every group counts */
-	bool is_unclaimed;	  /* the topic exists, and no record shows that it is the kit's */
+	const char *topic;
+	const struct kc_own *own; /* may be NULL */
+	bool is_for_consumers;	  /* every group counts, and no record does */
 	struct kw_arena arena;
 	struct kt_err *err;
+	/* Findings that are no error by themselves. */
+	bool topic_exists, has_own_record; /* set by kc_search_records() */
+	bool has_denied_groups;		   /* ACLs deny some groups, or may hide them */
+	struct kt_err doubt;		   /* why some other group could not be checked */
 };
 
-/* Whether the topic is new or has the kit's records, so that groups which cannot be seen are no reason to refuse it. */
-static inline bool kc_search_is_settled(const struct kc_search *search)
-{
-	return search->topic && search->own && !search->is_unclaimed;
-}
-
-/* Returns a response without an error, in the arena; or NULL. After any error, it sends nothing. */
-const void *kc_search_ask(struct kc_search *search, struct kc_request request);
-bool kc_search_owns_name(struct kc_search *search, struct kw_str name);
+/* Returns a response in the arena, without an error other than those that the request ignores; or NULL. After an error
+ * of the search, it sends nothing. A failure that will not pass goes to `doubt` instead, unless that is NULL. */
+const void *kc_search_ask(struct kc_search *search, struct kc_request request, struct kw_arena *arena,
+			  struct kt_err *doubt);
+/* An error_of for a request whose errors the caller handles. */
+int kc_search_no_error(const void *response);
 
 void kc_search_groups(struct kc_search *search);
-void kc_search_records(struct kc_search *search, const struct kw_MetadataResponse_MetadataResponseTopic *topic);
+void kc_search_records(struct kc_search *search);
 
 #endif
