@@ -91,6 +91,7 @@ static void resolve(struct fb_request *req, struct fb_produce_item *item)
 {
 	struct fb_topic *topic = req->version >= 13 ? fb_topic_find_id(req->cluster, item->topic->topicId)
 						    : fb_topic_find(req->cluster, item->topic->name);
+	const struct fb_topic_settings *settings;
 
 	item->partition = topic ? fb_topic_partition(topic, item->data->index) : NULL;
 	if (!item->partition) {
@@ -98,13 +99,14 @@ static void resolve(struct fb_request *req, struct fb_produce_item *item)
 								  : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION, NULL);
 		return;
 	}
+	settings = fb_topic_settings(topic, req->node->id);
 	item->ref = fb_topic_ref(topic);
 	item->leader = item->partition->leader;
 	item->leaderEpoch = item->partition->leaderEpoch;
-	item->underMinIsr = item->partition->isr.n < topic->minInsyncReplicas &&
+	item->underMinIsr = item->partition->isr.n < settings->minInsyncReplicas &&
 			    item->partition->isr.n < item->partition->replicas.n;
-	item->conf = topic->conf;
-	item->chain = topic->chain ? fb_chain_ref(topic->chain) : NULL;
+	item->conf = settings->conf;
+	item->chain = settings->chain ? fb_chain_ref(settings->chain) : NULL;
 }
 
 static void judge_place(struct fb_produce_items *all, struct fb_produce_item *item)

@@ -14,7 +14,9 @@ static int16_t judge(const struct fb_request *req, const struct fb_topic *topic,
 		return KW_ERR_INVALID_TOPIC_EXCEPTION;
 	if (partition->leader != req->node->id)
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
-	return topic->retention.deletes || fb_mutant(FB_M_TRIM_COMPACTED) ? 0 : KW_ERR_POLICY_VIOLATION;
+	if (fb_partition_settings(partition)->retention.deletes || fb_mutant(FB_M_TRIM_COMPACTED))
+		return 0;
+	return KW_ERR_POLICY_VIOLATION;
 }
 
 static void trim(struct fb_partition *partition, int64_t offset,

@@ -18,9 +18,10 @@ static int16_t mark(struct fb_request *req, struct fb_topic *topic, int32_t inde
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	if (marker->producerId == -1 || marker->producerEpoch == -1)   /* Kafka's builder of markers throws */
 		return KW_ERR_UNKNOWN_SERVER_ERROR;
-	if (topic->conf.maxMessageBytes < FB_MARKER_BYTES && !fb_mutant(FB_M_MARKER_ANY_SIZE))
+	if (fb_partition_settings(partition)->conf.maxMessageBytes < FB_MARKER_BYTES &&
+	    !fb_mutant(FB_M_MARKER_ANY_SIZE))
 		return KW_ERR_MESSAGE_TOO_LARGE;
-	marker->logAppendTime = topic->conf.logAppendTime;
+	marker->logAppendTime = fb_partition_settings(partition)->conf.logAppendTime;
 	pthread_mutex_lock(&partition->lock);
 	error = fb_txns_mark(&partition->txns, &partition->log, &partition->producers, marker, partition->leaderEpoch);
 	pthread_mutex_unlock(&partition->lock);

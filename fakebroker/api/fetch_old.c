@@ -11,7 +11,7 @@ int16_t fb_fetch_old_refuses(const struct fb_request *req, const struct fb_topic
 {
 	if (!fb_release_before(req->node->release, "4.0"))
 		return 0;
-	if (req->version < KNOWS_ZSTD && topic->conf.compression == KW_ZSTD)
+	if (req->version < KNOWS_ZSTD && fb_topic_settings(topic, req->node->id)->conf.compression == KW_ZSTD)
 		return KW_ERR_UNSUPPORTED_COMPRESSION_TYPE;
 	if (req->version <= FB_FETCH_LAST_OLD &&
 	    !fb_configs_bool(req->cluster->configs, FB_TOPIC, kw_str(topic->name), req->node->id,

@@ -96,9 +96,11 @@ static void find_chain(struct fb_request *req, const topic_data *data, struct fb
 	pthread_rwlock_rdlock(&req->cluster->lock);
 	topic = req->version >= PRODUCE_BY_ID ? fb_topic_find_id(req->cluster, data->topicId)
 					      : fb_topic_find(req->cluster, data->name);
-	if (topic && fb_chain_uses_registry(topic->chain) &&
+	struct fb_chain *own = topic ? fb_topic_settings(topic, req->node->id)->chain : NULL;
+
+	if (topic && fb_chain_uses_registry(own) &&
 	    (!name || (*name = kw_strndup(&req->arena, topic->name, strlen(topic->name)))))
-		*chain = fb_chain_ref(topic->chain);
+		*chain = fb_chain_ref(own);
 	pthread_rwlock_unlock(&req->cluster->lock);
 }
 

@@ -103,6 +103,18 @@ struct fb_partition {
 	int32_t ids[];               /* storage of replicas, isr and elr; each has room for all brokers */
 };
 
+/* What a topic's configuration comes to on a broker, with the values that it inherits there. */
+struct fb_topic_settings {
+	int32_t node;
+	struct kw_topic_conf conf;
+	int32_t minInsyncReplicas;
+	struct fb_retention retention;
+	struct fb_compaction compaction;
+	int64_t segmentMs;
+	struct fb_chain *chain;      /* NULL: no validators. Brokers with the same chain_key share it */
+	char *chain_key;             /* what the chain was made of: class list and options */
+};
+
 struct fb_topic {
 	atomic_uint refs;
 	char *name;
@@ -113,13 +125,9 @@ struct fb_topic {
 	struct fb_partition **partitions;
 	int32_t initial_partitions;  /* at creation; coordinators are hashed over these */
 	atomic_llong producers_seen_ms; /* when it was last looked which producers are too old; at first: made */
-	/* What the topic's configuration comes to; guarded by the cluster's lock. */
-	struct kw_topic_conf conf;
-	int32_t minInsyncReplicas;
-	struct fb_retention retention;
-	struct fb_compaction compaction;
-	struct fb_chain *chain;      /* NULL: no validators */
-	char *chain_key;             /* what the chain was made of: class list and options */
+	/* Guarded by the cluster's lock. The first entry also serves every broker that has no entry of its own. */
+	struct fb_topic_settings *settings;
+	size_t nsettings;
 };
 
 struct fb_cluster;
@@ -389,6 +397,14 @@ int fb_cluster_configure(struct fb_cluster *cluster, const struct fb_change *cha
 /* Would fb_cluster_configure() fail? For validateOnly. */
 int fb_cluster_configure_check(struct fb_cluster *cluster, const struct fb_change *changes, size_t n,
 			       struct kt_err *err);
+/* The topic's settings on a broker; and those on a partition's leader, or without one on its preferred leader. */
+struct fb_topic_settings *fb_topic_settings(const struct fb_topic *topic, int32_t node);
+const struct fb_topic_settings *fb_partition_settings(const struct fb_partition *partition);
+/* Gives the log the segment limits of those settings. The caller holds the partition's lock. */
+void fb_partition_set_segments(struct fb_partition *partition);
+void fb_topic_settings_free(struct fb_topic_settings *settings, size_t n);
+/* Returns the number of the topic's different validator chains. */
+size_t fb_topic_chains(const struct fb_topic *topic, const struct fb_chain *chains[FB_MAX_NODES]);
 /* Reads a topic's configuration anew. */
 int fb_topic_configure(struct fb_cluster *cluster, struct fb_topic *topic, struct kt_err *err);
 /* Reads all topics' configuration anew, after static values changed; with `validators` their chains are made anew, too.

@@ -7,9 +7,8 @@
 #include "fakebroker/base/mutants.h"
 #include "lib/wire/produce_release.h"
 
-/* Configuration as the validators of a topic see it: the topic's own value, then that of a broker. In Kafka each
- * partition follows the static values of the broker that leads it. Here a topic has one configuration and one chain of
- * validators for all of its partitions, after the preferred leader of the first, whoever leads now. */
+/* Configuration as the validators of a topic see it: the topic's own value, then that of a broker. As in Kafka, each
+ * partition follows the values of the broker that leads it. */
 struct lookup {
 	struct fb_cluster *cluster;
 	struct kw_str topic;       /* null: one that has no values of its own */
@@ -138,23 +137,6 @@ static const char *mandatory_classes(struct lookup *lookup)
 	return is_mandatory ? broker_config(lookup, classes_name) : "";
 }
 
-/* A topic has one chain on all brokers, so a mandatory one must win: else that broker's partitions would escape it. */
-static int32_t chain_node(struct fb_cluster *cluster, const struct fb_topic *topic)
-{
-	for (int32_t i = 0; i < topic->npartitions; i++) {
-		struct lookup lookup;
-
-		lookup_init(&lookup, cluster, KW_NULL_STR, topic->partitions[i]->replicas.v[0]);
-		const char *classes = mandatory_classes(&lookup);
-		bool has_chain = !classes || *classes;
-
-		kw_arena_fini(&lookup.arena);
-		if (has_chain)
-			return lookup.node;
-	}
-	return topic->partitions[0]->replicas.v[0];
-}
-
 struct key {
 	struct kw_buf text;
 };
@@ -177,8 +159,8 @@ static bool add_option(void *arg, const struct fb_change *v)
 	if (!is_option(v))
 		return true;
 	kw_put_u8(&key->text, (uint8_t)v->resourceType);
-	kw_put(&key->text, v->resourceName.s, (size_t)v->resourceName.n);
-	kw_put_u8(&key->text, '/');
+	/* Static, the cluster's default, or dynamic; without the broker's id, so that equal brokers share a chain. */
+	kw_put_u8(&key->text, v->resourceName.n < 0 ? 's' : v->resourceName.n == 0 ? 'c' : 'd');
 	kw_put(&key->text, v->name.s, (size_t)v->name.n);
 	kw_put_u8(&key->text, '=');
 	if (v->value.n > 0)
@@ -187,7 +169,19 @@ static bool add_option(void *arg, const struct fb_change *v)
 	return true;
 }
 
-/* A text that differs whenever the chain would: the class list and every dynamic option. NULL without memory. */
+/* The key has the effect of record.validator.mandatory already. */
+static bool add_own_option(void *arg, const struct fb_change *v)
+{
+	return kw_str_is(v->name, FB_VALIDATOR_PREFIX "mandatory") || add_option(arg, v);
+}
+
+static bool add_common_option(void *arg, const struct fb_change *v)
+{
+	return (v->resourceType == FB_BROKER && v->resourceName.n > 0) || add_option(arg, v);
+}
+
+/* A text that differs whenever the chain would: the class list, every dynamic option, and the broker's own static
+ * ones. NULL without memory. */
 static char *chain_key(const struct lookup *lookup, const char *mandatory, const char *classes)
 {
 	struct key key;
@@ -198,7 +192,8 @@ static char *chain_key(const struct lookup *lookup, const char *mandatory, const
 	kw_put_u8(&key.text, '\n');
 	kw_put(&key.text, classes, strlen(classes));
 	kw_put_u8(&key.text, '\n');
-	fb_configs_each_for_topic(lookup->cluster->configs, lookup->topic, add_option, &key);
+	fb_configs_each_for_topic(lookup->cluster->configs, lookup->topic, add_common_option, &key);
+	fb_configs_each_own(lookup->cluster->configs, lookup->node, add_own_option, &key);
 	kw_put_u8(&key.text, '\0');
 	text = key.text.failed ? NULL : strdup((char *)key.text.p);
 	kw_buf_fini(&key.text);
@@ -240,112 +235,159 @@ static int check_options(const struct lookup *lookup, const struct fb_chain *cha
 /* What a topic's configuration comes to, before the topic has it. */
 struct outcome {
 	struct fb_topic *topic;
-	struct kw_topic_conf conf;
-	struct fb_retention retention;
-	struct fb_compaction compaction;
-	int64_t segmentMs;
-	int32_t minInsyncReplicas;
-	struct fb_chain *chain;
-	char *key;                 /* NULL: the topic has that chain already, and keeps it */
+	struct fb_topic_settings *settings;
+	size_t n;
 };
 
 static void discard(struct outcome *outcome)
 {
-	fb_chain_unref(outcome->chain);
-	free(outcome->key);
-}
-
-static void install_segments(const struct outcome *outcome)
-{
-	for (int32_t i = 0; i < outcome->topic->npartitions; i++) {
-		struct fb_partition *partition = outcome->topic->partitions[i];
-
-		pthread_mutex_lock(&partition->lock);
-		partition->log.segmentBytes = (size_t)outcome->conf.segmentBytes;
-		partition->log.segmentMs = outcome->segmentMs;
-		pthread_mutex_unlock(&partition->lock);
-	}
+	fb_topic_settings_free(outcome->settings, outcome->n);
 }
 
 static void install(struct outcome *outcome)
 {
 	struct fb_topic *topic = outcome->topic;
 
-	topic->conf = outcome->conf;
-	topic->minInsyncReplicas = outcome->minInsyncReplicas;
-	topic->retention = outcome->retention;
-	topic->compaction = outcome->compaction;
-	install_segments(outcome);
-	if (!outcome->key)
-		return;
-	fb_chain_unref(topic->chain);
-	free(topic->chain_key);
-	topic->chain = outcome->chain;
-	topic->chain_key = outcome->key;
+	fb_topic_settings_free(topic->settings, topic->nsettings);
+	topic->settings = outcome->settings;
+	topic->nsettings = outcome->n;
+	for (int32_t i = 0; i < topic->npartitions; i++) {
+		pthread_mutex_lock(&topic->partitions[i]->lock);
+		fb_partition_set_segments(topic->partitions[i]);
+		pthread_mutex_unlock(&topic->partitions[i]->lock);
+	}
 }
 
 /* Does a mutant keep the topic's present validators, whatever the list is now? */
 static bool keeps_chain(const struct fb_topic *topic, const char *classes)
 {
-	return topic->chain_key &&
+	return topic->settings &&
 	       (fb_mutant(FB_M_LIST_FIXED) || (fb_mutant(FB_M_LIST_STAYS) && (!classes || !*classes)));
 }
 
-/* anew: also where the key says that it would be the same, which does not tell static options. */
+/* Takes the chain of one of these settings, if it was made of the same. */
+static bool share_chain(struct fb_topic_settings *settings, const struct fb_topic_settings *others, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (strcmp(others[i].chain_key, settings->chain_key) == 0) {
+			settings->chain = others[i].chain ? fb_chain_ref(others[i].chain) : NULL;
+			return true;
+		}
+	}
+	return false;
+}
+
+/* For the outcome's last settings. anew: also if the topic has a chain with that key, which does not tell the static
+ * options of all nodes. */
 static int make_chain(struct lookup *lookup, struct outcome *outcome, bool anew, struct kt_err *err)
 {
 	struct fb_hook_env env = {config, fb_hook_line, lookup, lookup->cluster->plugins};
 	struct fb_hook_env broker = {broker_config, fb_hook_line, lookup, lookup->cluster->plugins};
 	const char *classes = config(lookup, classes_name), *mandatory = mandatory_classes(lookup);
-	const char *present = outcome->topic->chain_key;
-	bool stays;
-	int code = 0;
+	struct fb_topic_settings *settings = &outcome->settings[outcome->n - 1];
+	struct fb_topic *topic = outcome->topic;
+	int code;
 
-	if (keeps_chain(outcome->topic, classes) && !anew)
-		return 0;
-	outcome->key = mandatory ? chain_key(lookup, mandatory, classes ? classes : "") : NULL;
-	if (!outcome->key)
+	if (keeps_chain(topic, classes) && !anew)
+		settings->chain_key = strdup(fb_topic_settings(topic, lookup->node)->chain_key);
+	else if (mandatory)
+		settings->chain_key = chain_key(lookup, mandatory, classes ? classes : "");
+	if (!settings->chain_key)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
-	stays = !anew && present && strcmp(outcome->key, present) == 0;
-	if (!stays) {
-		code = fb_chain_new_mandatory(mandatory, &broker, classes ? classes : "", &env, &outcome->chain, err);
-		if (!code)
-			code = check_options(lookup, outcome->chain, err);
-	}
+	if (share_chain(settings, outcome->settings, outcome->n - 1) ||
+	    (!anew && share_chain(settings, topic->settings, topic->nsettings)))
+		return 0;
+	code = fb_chain_new_mandatory(mandatory, &broker, classes ? classes : "", &env, &settings->chain, err);
+	if (!code)
+		code = check_options(lookup, settings->chain, err);
 	if (code) {
-		fb_chain_unref(outcome->chain);
-		outcome->chain = NULL;
+		fb_chain_unref(settings->chain);
+		settings->chain = NULL;
 	}
 	if (code == KT_EUNKNOWN && fb_mutant(FB_M_UNKNOWN_VALIDATOR_TAKEN))
 		return 0;
-	if (code && fb_mutant(FB_M_REFUSED_LIST_CLEARS)) {
-		fb_chain_unref(outcome->topic->chain);
-		outcome->topic->chain = NULL;
-	}
-	if (code || stays) {
-		free(outcome->key);
-		outcome->key = NULL;
+	for (size_t i = 0; code && fb_mutant(FB_M_REFUSED_LIST_CLEARS) && i < topic->nsettings; i++) {
+		fb_chain_unref(topic->settings[i].chain);
+		topic->settings[i].chain = NULL;
 	}
 	return code;
+}
+
+static int add_settings(struct fb_cluster *cluster, struct outcome *outcome, int32_t node, bool anew,
+			struct kt_err *err)
+{
+	struct fb_topic_settings *settings = &outcome->settings[outcome->n++];
+	struct lookup lookup;
+	int code;
+
+	lookup_init(&lookup, cluster, kw_str(outcome->topic->name), node);
+	settings->node = node;
+	read_conf(&lookup, &settings->conf);
+	settings->minInsyncReplicas = (int32_t)number(&lookup, "min.insync.replicas", 1);
+	read_retention(&lookup, &settings->retention);
+	read_compaction(&lookup, &settings->conf, &settings->compaction);
+	settings->segmentMs = read_segment_ms(&lookup, settings->compaction.compacts);
+	code = make_chain(&lookup, outcome, anew, err);
+	kw_arena_fini(&lookup.arena);
+	return code;
+}
+
+struct inheritance {
+	const struct fb_configs *configs;
+	bool is_found;
+};
+
+static bool find_inherited(void *arg, const struct fb_change *v)
+{
+	struct inheritance *search = arg;
+
+	if (kw_str_is(v->name, "node.id") || kw_str_is(v->name, "broker.id"))
+		return true; /* every node has these, and the lookup is slow */
+	search->is_found = is_of_validators(v->name) || fb_configs_is_inherited(search->configs, v->name);
+	return !search->is_found;
+}
+
+/* The brokers whose settings must be worked out: one for all without values of their own that topics inherit, and then
+ * each of the others. A broker that failed to start is left out, because its values may be the cause. */
+static size_t list_distinct_brokers(const struct fb_cluster *cluster, int32_t ids[FB_MAX_NODES])
+{
+	bool has_plain = false;
+	size_t n = 0;
+
+	for (const struct fb_node *node = cluster->nodes; !node->controller; node++) {
+		struct inheritance search = {.configs = cluster->configs};
+
+		if (node->stopped && node->whyStopped)
+			continue;
+		fb_configs_each_own(cluster->configs, node->id, find_inherited, &search);
+		if (search.is_found) {
+			ids[n++] = node->id;
+		} else if (!has_plain) {
+			has_plain = true;
+			memmove(ids + 1, ids, n++ * sizeof *ids);
+			ids[0] = node->id;
+		}
+	}
+	if (n == 0)
+		ids[n++] = cluster->nodes->id;
+	return n;
 }
 
 /* On failure there is nothing to discard. */
 static int work_out(struct fb_cluster *cluster, struct fb_topic *topic, bool anew, struct outcome *outcome,
 		    struct kt_err *err)
 {
-	struct lookup lookup;
-	int code;
+	int32_t ids[FB_MAX_NODES];
+	size_t n = list_distinct_brokers(cluster, ids);
+	int code = 0;
 
-	*outcome = (struct outcome){.topic = topic};
-	lookup_init(&lookup, cluster, kw_str(topic->name), topic->partitions[0]->replicas.v[0]);
-	read_conf(&lookup, &outcome->conf);
-	outcome->minInsyncReplicas = (int32_t)number(&lookup, "min.insync.replicas", 1);
-	read_retention(&lookup, &outcome->retention);
-	read_compaction(&lookup, &outcome->conf, &outcome->compaction);
-	outcome->segmentMs = read_segment_ms(&lookup, outcome->compaction.compacts);
-	lookup.node = chain_node(cluster, topic);
-	code = make_chain(&lookup, outcome, anew, err);
-	kw_arena_fini(&lookup.arena);
+	*outcome = (struct outcome){.topic = topic, .settings = calloc(n, sizeof *outcome->settings)};
+	if (!outcome->settings)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	while (!code && outcome->n < n)
+		code = add_settings(cluster, outcome, ids[outcome->n], anew, err);
+	if (code)
+		discard(outcome);
 	return code;
 }
 

@@ -85,6 +85,7 @@ static void begin_epoch(const struct fb_cluster *cluster, struct fb_partition *p
 	partition->leader = leader;
 	partition->leaderEpoch++;
 	change->leader = true;
+	fb_partition_set_segments(partition);
 	if (cluster->events)
 		cluster->events->leader_changed(cluster, partition);
 	if (fb_epochs_begin(&partition->epochs, partition->leaderEpoch, partition->log.logEndOffset) < 0)

@@ -9,7 +9,7 @@ enum { CLOSED_EARLY_MS = 300 };
 
 bool fb_mutant_rejects_marker(const struct fb_topic *topic)
 {
-	return fb_mutant(FB_M_CHAIN_ON_MARKERS) && topic->chain;
+	return fb_mutant(FB_M_CHAIN_ON_MARKERS) && topic->settings->chain;
 }
 
 static bool has_validators(const struct fb_cluster *cluster, int32_t node)

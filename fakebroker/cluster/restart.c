@@ -122,7 +122,8 @@ static int readmit(struct fb_cluster *cluster, struct fb_node *node, const struc
 	if (fb_node_join(cluster, node, &why) < 0) {
 		node->incarnationId = former;   /* that of the registration, which is ours still */
 		code = KT_EPEER;
-	} else if (n == 0 || fb_topics_reconfigure(cluster, has_validators(changes, n), &why) == 0) {
+	} else if ((n == 0 && !node->whyStopped) ||
+		   fb_topics_reconfigure(cluster, has_validators(changes, n), &why) == 0) {
 		return 0;
 	}
 	retire(cluster, node);

@@ -31,7 +31,8 @@ static size_t retain(struct fb_topic *topic, int64_t now)
 		size_t n;
 
 		pthread_mutex_lock(&partition->lock);
-		struct fb_retention retention = fb_mutant_retention(&partition->log, topic->retention, now);
+		struct fb_retention retention =
+			fb_mutant_retention(&partition->log, fb_partition_settings(partition)->retention, now);
 
 		n = fb_log_retain(&partition->log, &retention, now);
 		start = partition->log.logStartOffset;

@@ -27,8 +27,7 @@ void fb_topic_unref(struct fb_topic *topic)
 		return;
 	for (int32_t i = 0; i < topic->npartitions; i++)
 		partition_free(topic->partitions[i]);
-	fb_chain_unref(topic->chain);
-	free(topic->chain_key);
+	fb_topic_settings_free(topic->settings, topic->nsettings);
 	free(topic->partitions);
 	free(topic->name);
 	free(topic);
@@ -107,10 +106,6 @@ static struct fb_partition *partition_new(const struct fb_cluster *cluster, stru
 	pthread_mutex_init(&partition->lock, NULL);
 	fb_log_init(&partition->log, log_max);
 	fb_producers_init(&partition->producers);
-	if (index > 0) {
-		partition->log.segmentBytes = topic->partitions[0]->log.segmentBytes;
-		partition->log.segmentMs = topic->partitions[0]->log.segmentMs;
-	}
 	return partition;
 }
 
@@ -136,6 +131,8 @@ int fb_topic_grow(struct fb_cluster *cluster, struct fb_topic *topic, int32_t np
 			v[i]->replicas.v[v[i]->replicas.n++] = *replicas++;
 		assign(cluster, &tiers, cluster->ntopics + (size_t)i, rf, &v[i]->replicas);
 		fb_partition_begin(cluster, v[i]);
+		if (topic->settings)
+			fb_partition_set_segments(v[i]);
 	}
 	topic->npartitions = npartitions;
 	cluster->topics_version++;

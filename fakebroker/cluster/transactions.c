@@ -156,7 +156,7 @@ static int16_t mark(struct fb_cluster *cluster, const struct fb_txn_partition *a
 
 	if (fb_mutant_rejects_marker(at->topic))
 		return 0;
-	marker.logAppendTime = at->topic->conf.logAppendTime;
+	marker.logAppendTime = fb_partition_settings(partition)->conf.logAppendTime;
 	pthread_mutex_lock(&partition->lock);
 	producer = fb_producers_find(&partition->producers, marker.producerId);
 	if (producer && producer->coordinatorEpoch > marker.coordinatorEpoch)

@@ -201,3 +201,16 @@ bool fb_configs_bool(const struct fb_configs *configs, enum fb_scope type, struc
 {
 	return fb_configs_long(configs, type, resourceName, node, name, fallback) != 0;
 }
+
+bool fb_configs_is_inherited(const struct fb_configs *configs, struct kw_str name)
+{
+	const struct fb_configdef *def = NULL;
+	struct fb_names names;
+
+	fb_broker_names(name, &names);
+	while ((def = fb_configdef_next(configs->defs, FB_TOPIC, def)))
+		for (size_t i = 0; i < names.n; i++)
+			if (kw_str_is(names.name[i], def->synonym ? def->synonym : def->name))
+				return true;
+	return false;
+}

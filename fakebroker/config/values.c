@@ -318,6 +318,21 @@ void fb_configs_each(const struct fb_configs *configs, bool (*each)(void *arg, c
 			return;
 }
 
+void fb_configs_each_own(const struct fb_configs *configs, int32_t node,
+			 bool (*each)(void *arg, const struct fb_change *value), void *arg)
+{
+	const struct fb_kvs *statics = node_find(configs, node);
+	const struct fb_resource *dynamic;
+	struct fb_id_text id;
+
+	if (statics && !each_of(&(struct fb_resource){FB_BROKER, KW_NULL_STR, *statics}, each, arg))
+		return;
+	fb_id_text(&id, node);
+	dynamic = fb_resource_find(configs, FB_BROKER, id.str);
+	if (dynamic)
+		each_of(dynamic, each, arg);
+}
+
 void fb_configs_each_for_topic(const struct fb_configs *configs, struct kw_str topic,
 			       bool (*each)(void *arg, const struct fb_change *value), void *arg)
 {

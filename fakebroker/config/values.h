@@ -73,6 +73,10 @@ struct kw_str fb_configs_dynamic(const struct fb_configs *configs, enum fb_scope
 /* Calls each() for all dynamic values, ordered by type, resource and name, until it returns false. */
 void fb_configs_each(const struct fb_configs *configs, bool (*each)(void *arg, const struct fb_change *value),
 		     void *arg);
+/* The same for the values that are set for this broker alone: the static ones, whose resourceName is null, and then the
+ * dynamic ones. */
+void fb_configs_each_own(const struct fb_configs *configs, int32_t node,
+			 bool (*each)(void *arg, const struct fb_change *value), void *arg);
 /* The same for the values of one topic, which may be null, and those of the brokers. */
 void fb_configs_each_for_topic(const struct fb_configs *configs, struct kw_str topic,
 			       bool (*each)(void *arg, const struct fb_change *value), void *arg);
@@ -113,6 +117,8 @@ int64_t fb_configs_kept_long(const struct fb_configs *configs, int32_t node, con
 /* The same as fb_configs_long as true or false. */
 bool fb_configs_bool(const struct fb_configs *configs, enum fb_scope type, struct kw_str resourceName, int32_t node,
 		     const char *name, bool fallback);
+/* Whether some topic config inherits from this broker config. */
+bool fb_configs_is_inherited(const struct fb_configs *configs, struct kw_str name);
 
 struct fb_synonym {
 	const char *name;

@@ -83,7 +83,8 @@ static struct fb_partition *find(struct fb_cluster *cluster, const char *name, i
 	partition = topic ? fb_topic_partition(topic, index) : NULL;
 	if (partition) {
 		fb_topic_ref(topic);
-		*rules = (struct rules){topic->compaction, topic->retention};
+		*rules = (struct rules){fb_partition_settings(partition)->compaction,
+					fb_partition_settings(partition)->retention};
 	}
 	pthread_rwlock_unlock(&cluster->lock);
 	return partition;

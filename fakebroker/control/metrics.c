@@ -43,34 +43,37 @@ static void put_meters(struct fb_cluster *cluster, struct kw_buf *buf)
 		    rows[i].name, rows[i].help, rows[i].name, rows[i].name, (unsigned long long)rows[i].v);
 }
 
-/* Every validator of every chain, to fn. */
-static void each_validator(struct fb_cluster *cluster, struct kw_buf *buf,
-			   void (*fn)(struct kw_buf *buf, const char *topic, const struct fb_validator_stats *stats))
+struct topic_metrics {
+	struct kw_buf *buf;
+	const char *topic;
+};
+
+/* Every validator of every topic, to fn, whose argument is a struct topic_metrics. */
+static void each_validator(struct fb_cluster *cluster, struct kw_buf *buf, fb_validator_fn *fn)
 {
 	for (size_t i = 0; i < cluster->ntopics; i++) {
-		const struct fb_topic *topic = cluster->topics[i];
+		const struct fb_chain *chains[FB_MAX_NODES];
+		size_t n = fb_topic_chains(cluster->topics[i], chains);
 
-		for (size_t k = 0; k < fb_chain_size(topic->chain); k++) {
-			struct fb_validator_stats stats;
-
-			fb_chain_stats(topic->chain, k, &stats);
-			fn(buf, topic->name, &stats);
-		}
+		fb_chains_each(chains, n, fn, &(struct topic_metrics){buf, cluster->topics[i]->name});
 	}
 }
 
-static void put_validator_records(struct kw_buf *buf, const char *topic, const struct fb_validator_stats *s)
+static void put_validator_records(void *arg, const struct fb_validator_stats *s)
 {
+	const struct topic_metrics *out = arg;
 	const char *fmt = "kassay_validator_records_total{topic=\"%s\",validator=\"%s\",result=\"%s\"} %llu\n";
 
-	put(buf, fmt, topic, s->name, "accepted", (unsigned long long)(s->seen - s->refused - s->failed));
-	put(buf, fmt, topic, s->name, "refused", (unsigned long long)s->refused);
-	put(buf, fmt, topic, s->name, "failed", (unsigned long long)s->failed);
+	put(out->buf, fmt, out->topic, s->name, "accepted", (unsigned long long)(s->seen - s->refused - s->failed));
+	put(out->buf, fmt, out->topic, s->name, "refused", (unsigned long long)s->refused);
+	put(out->buf, fmt, out->topic, s->name, "failed", (unsigned long long)s->failed);
 }
 
-static void put_validator_seconds(struct kw_buf *buf, const char *topic, const struct fb_validator_stats *s)
+static void put_validator_seconds(void *arg, const struct fb_validator_stats *s)
 {
-	put(buf, "kassay_validator_seconds_total{topic=\"%s\",validator=\"%s\"} %.9f\n", topic, s->name,
+	const struct topic_metrics *out = arg;
+
+	put(out->buf, "kassay_validator_seconds_total{topic=\"%s\",validator=\"%s\"} %.9f\n", out->topic, s->name,
 	    (double)s->nanoseconds / 1e9);
 }
 

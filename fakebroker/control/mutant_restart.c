@@ -53,8 +53,8 @@ static void damage_topic(struct fb_cluster *cluster, struct fb_topic *topic)
 		fb_configs_forget(cluster->configs, FB_TOPIC, kw_str(topic->name));
 		fb_topic_configure(cluster, topic, &(struct kt_err){0});
 	}
-	if (fb_mutant(FB_M_RESTART_LIMIT_IGNORED))
-		topic->conf.maxMessageBytes = INT32_MAX;
+	for (size_t i = 0; fb_mutant(FB_M_RESTART_LIMIT_IGNORED) && i < topic->nsettings; i++)
+		topic->settings[i].conf.maxMessageBytes = INT32_MAX;
 	if (fb_mutant(FB_M_RESTART_TOPIC_ID_LOST)) {
 		fb_topic_index_remove(cluster, topic);
 		kw_uuid_random(&topic->id);

@@ -45,14 +45,16 @@ static json_t *broker_json(const struct fb_broker *broker)
 static json_t *topic_json(const struct fb_topic *topic)
 {
 	json_t *leaders = json_array();
+	const struct fb_chain *chains[FB_MAX_NODES];
+	size_t nchains = fb_topic_chains(topic, chains);
 	char id[23];
 
 	kw_uuid_text(topic->id, id);
 	for (int32_t i = 0; i < topic->npartitions; i++)
 		json_array_append_new(leaders, json_integer(topic->partitions[i]->leader));
-	return json_pack("{s:s, s:s, s:i, s:i, s:o, s:s}", "name", topic->name, "topicId", id, "partitions",
+	return json_pack("{s:s, s:s, s:i, s:i, s:o, s:o}", "name", topic->name, "topicId", id, "partitions",
 			 topic->npartitions, "replicationFactor", topic->partitions[0]->replicas.n, "leaders", leaders,
-			 "validators", topic->chain ? fb_chain_classes(topic->chain) : "");
+			 "validators", fb_chains_classes(chains, nchains));
 }
 
 static json_t *features_json(const struct fb_cluster *cluster)

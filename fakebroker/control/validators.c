@@ -15,11 +15,13 @@ json_t *fb_validators_json(struct fb_cluster *cluster)
 	pthread_rwlock_rdlock(&cluster->lock);
 	for (size_t i = 0; i < cluster->ntopics; i++) {
 		struct fb_topic *topic = cluster->topics[i];
+		const struct fb_chain *chains[FB_MAX_NODES];
+		size_t n = fb_topic_chains(topic, chains);
 
-		if (topic->chain)
+		if (n > 0)
 			json_object_set_new(json, topic->name,
-					    json_pack("{s:s, s:o}", "classes", fb_chain_classes(topic->chain),
-						      "validators", fb_chain_json(topic->chain)));
+					    json_pack("{s:o, s:o}", "classes", fb_chains_classes(chains, n),
+						      "validators", fb_chains_json(chains, n)));
 	}
 	pthread_rwlock_unlock(&cluster->lock);
 	return json;

@@ -7,7 +7,7 @@
 #include "fakebroker/cluster/cluster.h"
 #include "lib/text/json.h"
 
-/* {TOPIC: {"classes": LIST, "validators": [as fb_chain_json()]}} of the topics that have a chain. */
+/* {TOPIC: {"classes": LIST, "validators": [as fb_chains_json()]}} of the topics that have a chain. */
 json_t *fb_validators_json(struct fb_cluster *cluster);
 /* Alters configurations that begin with record.validator, as IncrementalAlterConfigs would: the body is {"topic": NAME,
  * "configs": {NAME: VALUE or null}}, null deletes, and without a topic they are those of all brokers. 0 or the code in

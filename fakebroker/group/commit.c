@@ -100,7 +100,7 @@ static int64_t utf16_length(struct kw_str s)
 static int16_t check_sizes(const struct fb_group_call *call, const struct fb_commit *commit)
 {
 	enum { RECORD_OVERHEAD = 59 };
-	const struct fb_topic *topic = fb_group_partition(call->groups->cluster, commit->group_id)->topic;
+	const struct fb_partition *offsets = fb_group_partition(call->groups->cluster, commit->group_id);
 	int64_t limit = fb_group_config(call, "offset.metadata.max.bytes", 0), size = KW_B_RECORDS;
 
 	for (const struct fb_commit_item *item = commit->items; item; item = item->next) {
@@ -110,7 +110,7 @@ static int16_t check_sizes(const struct fb_group_call *call, const struct fb_com
 			size += RECORD_OVERHEAD + commit->group_id.n + kw_str(item->partition->topic->name).n +
 				item->value.metadata.n;
 	}
-	return size > topic->conf.maxMessageBytes ? KW_ERR_UNKNOWN_SERVER_ERROR : 0;
+	return size > fb_partition_settings(offsets)->conf.maxMessageBytes ? KW_ERR_UNKNOWN_SERVER_ERROR : 0;
 }
 
 void fb_commit_apply(const struct fb_group_call *call, const struct fb_commit *commit)

@@ -73,7 +73,7 @@ struct fb_rejection {
  * With `record.validator.timeout.ms` above 0, validators run on workers (workers.h), on a copy of the record, and have
  * so much time for a whole batch. The record at which it is over is refused as if the validator that has it had failed,
  * and the others of the batch are not shown. That validator's worker is retired; with FB_MOST_RETIRED of them the
- * validator fails every record without being called, which is said in the log and by fb_chain_json(). */
+ * validator fails every record without being called, which is said in the log and by fb_chains_json(). */
 int fb_chain_validate(struct fb_chain *chain, struct fb_batch_place *place, int32_t index,
 		      const struct kw_record *record, struct fb_rejection *out);
 
@@ -97,9 +97,14 @@ size_t fb_chain_size(const struct fb_chain *chain);
 /* Counters of validator i. They are read one by one, so they may be some records apart, but seen is never less than
  * refused + failed. */
 void fb_chain_stats(const struct fb_chain *chain, size_t i, struct fb_validator_stats *out);
-/* [{"name", "seen", "refused", "failed", "nanoseconds", "retiredWorkers", "firstFailure" (if there was one)}],
- * new reference; [] for NULL. */
-json_t *fb_chain_json(const struct fb_chain *chain);
+/* Calls each() for every validator of these chains. Those with the same name are added up. */
+typedef void fb_validator_fn(void *arg, const struct fb_validator_stats *stats);
+void fb_chains_each(const struct fb_chain *const *chains, size_t n, fb_validator_fn *each, void *arg);
+/* The same as [{"name", "seen", "refused", "failed", "nanoseconds", "retiredWorkers", "firstFailure" (if there was
+ * one)}]; a new reference. */
+json_t *fb_chains_json(const struct fb_chain *const *chains, size_t n);
+/* Their different lists of classes, joined by commas; a new reference. */
+json_t *fb_chains_classes(const struct fb_chain *const *chains, size_t n);
 
 /* Is `config`, a whole name that starts with FB_VALIDATOR_PREFIX, misspelt? KT_EUNKNOWN with the nearest name in err if
  * a class in the chain, a built-in one or one of the plugins (as in fb_hook_env) has that NAME and no such OPTION.

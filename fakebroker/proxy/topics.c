@@ -137,8 +137,10 @@ const struct kw_MetadataRequest *fb_topics_lookup(struct fb_request *req)
 
 bool fb_topics_have_validators(const struct fb_cluster *cluster, struct kw_arena *arena)
 {
+	const struct fb_chain *chains[FB_MAX_NODES];
+
 	for (size_t i = 0; i < cluster->ntopics; i++)
-		if (cluster->topics[i]->chain)
+		if (fb_topic_chains(cluster->topics[i], chains) > 0)
 			return true;
 	return fb_configs_get(cluster->configs, FB_BROKER, KW_NULL_STR, FB_BOOTSTRAP_ID, FB_VALIDATOR_PREFIX "classes",
 			      arena, NULL)
@@ -162,9 +164,11 @@ int16_t fb_topics_chain(struct fb_request *req, const struct kw_ProduceRequest_T
 	}
 	if (!topic && fb_topics_have_validators(cluster, &req->arena))
 		error = by_id ? KW_ERR_UNKNOWN_TOPIC_ID : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
+	struct fb_chain *own = topic ? fb_topic_settings(topic, req->node->id)->chain : NULL;
+
 	if (name)
-		*name = topic && topic->chain ? kw_strndup(&req->arena, topic->name, strlen(topic->name)) : NULL;
-	*chain = topic && topic->chain && (!name || *name) ? fb_chain_ref(topic->chain) : NULL;
+		*name = own ? kw_strndup(&req->arena, topic->name, strlen(topic->name)) : NULL;
+	*chain = own && (!name || *name) ? fb_chain_ref(own) : NULL;
 	pthread_rwlock_unlock(&cluster->lock);
 	return error;
 }

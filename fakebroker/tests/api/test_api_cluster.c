@@ -480,13 +480,13 @@ static void trying_changes_nothing(void **state)
 	make_topic(&run, "try");
 	topic = fb_topic_find(run.process.cluster, kw_str("try"));
 	assert_int_equal(alter(conn, 2, "try", "record.validator.classes", "AllowAll", "false"), 0);
-	chain = topic->chain;
+	chain = topic->settings->chain;
 	assert_int_equal(alter(conn, 2, "try", "record.validator.classes", "NonEmptyValue", "true"), 0);
 	assert_int_equal(alter(conn, 2, "try", "record.validator.classes", "Nope", "true"), 40);
 	assert_int_equal(alter(conn, 2, "try", "record.validator.classes", "Nope", "false"), 40);
 	assert_int_equal(alter(conn, 2, "try", "max.message.bytes", "1000", "true"), 0);
-	assert_ptr_equal(topic->chain, chain);   /* not even its counters */
-	assert_int_equal(topic->conf.maxMessageBytes, 1048588);
+	assert_ptr_equal(topic->settings->chain, chain);   /* not even its counters */
+	assert_int_equal(topic->settings->conf.maxMessageBytes, 1048588);
 	/* a broker's default that one topic cannot have is no topic's */
 	make_topic(&run, "try2");
 	assert_int_equal(alter(conn, 2, "try", "record.validator.classes", "RequiredHeader", "false"), 40);
@@ -494,13 +494,13 @@ static void trying_changes_nothing(void **state)
 	assert_int_equal(alter(conn, 4, "", "record.validator.RejectAll.txet", "no", "false"), 40);
 	assert_int_equal(alter(conn, 2, "try", "record.validator.RejectAll.txet", "no", "false"), 40);
 	assert_int_equal(alter(conn, 2, "try", "record.validator.RejectAll.text", "no", "false"), 0);
-	chain = topic->chain;
-	assert_null(fb_topic_find(run.process.cluster, kw_str("try2"))->chain);
-	assert_ptr_equal(topic->chain, chain);
+	chain = topic->settings->chain;
+	assert_null(fb_topic_find(run.process.cluster, kw_str("try2"))->settings->chain);
+	assert_ptr_equal(topic->settings->chain, chain);
 	assert_int_equal(alter(conn, 4, "", "record.validator.classes", "NonEmptyValue", "false"), 0);
-	assert_string_equal(fb_chain_classes(fb_topic_find(run.process.cluster, kw_str("try2"))->chain),
+	assert_string_equal(fb_chain_classes(fb_topic_find(run.process.cluster, kw_str("try2"))->settings->chain),
 			    "NonEmptyValue");
-	assert_non_null(strstr(fb_chain_classes(topic->chain), "NonEmptyValue"));
+	assert_non_null(strstr(fb_chain_classes(topic->settings->chain), "NonEmptyValue"));
 }
 
 int main(void)

@@ -494,7 +494,7 @@ static void a_new_topic_has_nothing_of_the_old(void **state)
 	json_decref(talk(&run, conn, "DeleteTopics", 5, "{'topicNames': ['again'], 'timeoutMs': 5000}"));
 	json_decref(talk(&run, conn, "CreateTopics", 7, "{'topics': [" TOPIC("again") "]}"));
 	assert_false(kw_uuid_eq(fb_topic_find(cluster, kw_str("again"))->id, id));
-	assert_false(fb_topic_find(cluster, kw_str("again"))->conf.compact);
+	assert_false(fb_topic_find(cluster, kw_str("again"))->settings->conf.compact);
 	assert_int_equal(fb_topic_find(cluster, kw_str("again"))->partitions[0]->log.logEndOffset, 0);
 }
 

@@ -61,11 +61,11 @@ static void replacing_all_by_nothing(void **state)
 		assert_int_equal(answer->responses.v[0].errorCode, 0);
 		assert_value("retention.ms", "77777");
 		assert_value("cleanup.policy", "compact");
-		assert_true(fb_topic_find(run.process.cluster, kw_str("t"))->conf.compact);
+		assert_true(fb_topic_find(run.process.cluster, kw_str("t"))->settings->conf.compact);
 	}
 	ask(conn, 33, 2, RESOURCE("2", "t", "}]}"));
 	assert_value("retention.ms", NULL);
-	assert_false(fb_topic_find(run.process.cluster, kw_str("t"))->conf.compact);
+	assert_false(fb_topic_find(run.process.cluster, kw_str("t"))->settings->conf.compact);
 	kc_free(conn);
 }
 

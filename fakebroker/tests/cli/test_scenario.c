@@ -94,10 +94,10 @@ static void members_take_effect(void **state)
 	payments = fb_topic_find(cluster, kw_str("payments"));
 	assert_int_equal(orders->npartitions, 3);
 	assert_int_equal(orders->partitions[0]->replicas.n, 2);
-	assert_true(orders->conf.compact);
-	assert_null(orders->chain);
+	assert_true(orders->settings->conf.compact);
+	assert_null(orders->settings->chain);
 	assert_int_equal(payments->npartitions, 1);
-	assert_string_equal(fb_chain_classes(payments->chain), "NonEmptyValue");
+	assert_string_equal(fb_chain_classes(payments->settings->chain), "NonEmptyValue");
 	slow = fb_rules_get(cluster->rules, "slow");
 	assert_int_equal(json_integer_value(json_object_get(json_object_get(slow, "action"), "delay")), 20);
 	json_decref(slow);

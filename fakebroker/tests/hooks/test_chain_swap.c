@@ -212,16 +212,16 @@ static void a_refused_start_changes_nothing(void **state)
 	(void)state;
 	put_chain("{\"topic\": \"t\", \"configs\": {\"record.validator.classes\": \"NonEmptyValue\"}}");
 	pthread_rwlock_wrlock(&cluster->lock);
-	chain = fb_topic_find(cluster, kw_str("t"))->chain;
+	chain = fb_topic_find(cluster, kw_str("t"))->settings->chain;
 	fb_cluster_set_static(cluster, 1, kw_str("record.validator.mandatory"), kw_str("false"), NULL, NULL);
 	assert_int_equal(fb_cluster_set_static(cluster, 1, kw_str("record.validator.classes"), kw_str("NoSuch"), NULL,
 					       NULL), 0);
 	assert_true(fb_topics_reconfigure(cluster, true, &err) < 0);
 	assert_int_equal(fb_cluster_configure(cluster, &unrelated, 1, NULL), 0);
-	assert_ptr_equal(fb_topic_find(cluster, kw_str("t"))->chain, chain);
+	assert_ptr_equal(fb_topic_find(cluster, kw_str("t"))->settings->chain, chain);
 	fb_configs_unset_static(cluster->configs, 1, kw_str("record.validator.classes"));
 	assert_int_equal(fb_topics_reconfigure(cluster, true, &err), 0);
-	assert_ptr_not_equal(fb_topic_find(cluster, kw_str("t"))->chain, chain);
+	assert_ptr_not_equal(fb_topic_find(cluster, kw_str("t"))->settings->chain, chain);
 	fb_metadata_close(&cluster->metadata, 0);
 	pthread_rwlock_unlock(&cluster->lock);
 }

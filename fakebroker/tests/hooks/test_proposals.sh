@@ -101,10 +101,26 @@ says "'a-b' in R is not a valid name"
 rm "$dir/schemas/2.avsc" && echo 'not json' >"$dir/schemas/1.json"
 expect 2 'a malformed JSON schema' "${payload[@]}"
 
-echo '{"topics": [{"name": "t", "partitions": 2}]}' >"$dir/both.json"
-start "$dir/both.json" --port 0 --nodes 2 --node-set 2:record.validator.classes=RejectAll || exit 1
-for partition in 0 1; do
-	expect 1 "no partition escapes the validator of one of its topic's leaders" \
-		kcat -b "$bootstrap" -P -t t -p $partition "$dir/both.json"
-done
+echo '{"topics": [{"name": "t", "replicationFactor": 3}]}' >"$dir/three.json"
+start "$dir/three.json" --port 0 --nodes 3 --node-set 2:record.validator.classes=JsonSyntax \
+	--node-set 3:record.validator.classes=JsonSyntax,NonEmptyValue --node-set 3:message.max.bytes=100 || exit 1
+# produce LEADER VALUE
+produce() {
+	curl -fsS "$control/v1/events" -d "{\"moveLeader\": {\"topic\": \"t\", \"partition\": 0, \"node\": $1}}" &&
+		kcat -b "$bootstrap" -P -t t <<<"$2"
+}
+expect 1 "the leader's validators run" produce 2 invalid
+says 'failed to validate'
+expect 0 "and no other broker's" produce 1 invalid
+expect 1 'each broker has its own' produce 3 invalid
+expect 0 'and its own limits' produce 2 "[$(seq -s, 100)]"
+expect 1 'which follow the leader too' produce 3 "[$(seq -s, 100)]"
+says 'too large'
+check 'the counters add up' control_holds validators \
+	'.t.validators | map([.name, .refused]) == [["JsonSyntax", 2], ["NonEmptyValue", 0]]'
+event() { curl -fsS "$control/v1/events" -d "$1"; }
+check 'a broker stops' event '{"stopNode": {"node": 3}}'
+expect 22 'and fails to start' event '{"startNode": {"node": 3, "config": {"record.validator.classes": "NoSuch"}}}'
+expect 0 'which harms no other broker' event '{"createTopic": {"topic": "u"}}'
+expect 22 'it fails again' event '{"startNode": {"node": 3}}'
 finish

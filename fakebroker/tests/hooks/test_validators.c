@@ -15,7 +15,7 @@ static void test_empty_list_is_stock_kafka(void **state)
 	assert_int_equal(fb_chain_validate(chain, &orders, 0, &record, &rejection), 0);
 	assert_int_equal(fb_chain_size(chain), 0);
 	assert_string_equal(fb_chain_classes(chain), "");
-	json = fb_chain_json(chain);
+	json = fb_chains_json(&(const struct fb_chain *){chain}, 1);
 	assert_int_equal(json_array_size(json), 0);
 	json_decref(json);
 	assert_null(fb_chain_ref(chain));
@@ -187,7 +187,7 @@ static void test_json(void **state)
 
 	(void)state;
 	fb_chain_validate(chain, &orders, 0, &record, &rejection);
-	json = fb_chain_json(chain);
+	json = fb_chains_json(&(const struct fb_chain *){chain}, 1);
 	assert_int_equal(json_unpack(json, "[{s:s, s:I, s:I, s:I, s:I, s:i !}!]", "name", &name, "seen", &seen,
 				     "refused", &refused, "failed", &failed, "nanoseconds", &ns, "retiredWorkers",
 				     &retired), 0);
