@@ -4,6 +4,14 @@
 #include "fakebroker/rules/rule.h"
 #include "fakebroker/rules/scheduler.h"
 
+enum { UNMET_SIZE = 2048 };
+
+/* Expectations that were not met. */
+struct unmet {
+	size_t n;
+	char text[UNMET_SIZE];
+};
+
 struct fb_rules {
 	struct fb_cluster *cluster;
 	pthread_mutex_t lock;
@@ -12,6 +20,7 @@ struct fb_rules {
 	uint64_t random;
 	unsigned serial;           /* for rules without a name */
 	int64_t inserted;          /* counts the rules that were put */
+	struct unmet removed;      /* of the rules that were replaced or deleted one by one */
 	struct fb_holds holds;
 	struct fb_remote_hooks hooks;
 	atomic_size_t reported;    /* failed events that fb_rules_newly_unmet() has returned */
@@ -68,8 +77,23 @@ static struct fb_rule *find(const struct fb_rules *rules, const char *name)
 	return rule;
 }
 
+static void check_expectation(const struct fb_rule *rule, struct unmet *unmet)
+{
+	bool exact = rule->expect_hits >= 0 && rule->hits != rule->expect_hits;
+	bool few = rule->expect_at_least >= 0 && rule->hits < rule->expect_at_least;
+	size_t at = strlen(unmet->text);
+
+	if (!exact && !few)
+		return;
+	unmet->n++;
+	snprintf(unmet->text + at, sizeof unmet->text - at, "%s%s: %lld hits, expected %s%lld", at ? "; " : "",
+		 rule->name, (long long)rule->hits, exact ? "" : "at least ",
+		 (long long)(exact ? rule->expect_hits : rule->expect_at_least));
+}
+
 static void take_out(struct fb_rules *rules, struct fb_rule *rule)
 {
+	check_expectation(rule, &rules->removed);
 	HASH_DEL(rules->by_name, rule);
 	DL_DELETE(rules->first, rule);
 }
@@ -165,6 +189,7 @@ void fb_rules_clear(struct fb_rules *rules)
 		take_out(rules, rule);
 		retire(rules, rule);
 	}
+	rules->removed = (struct unmet){0};
 	pthread_mutex_unlock(&rules->lock);
 }
 
@@ -343,25 +368,15 @@ void fb_rules_match_later(struct fb_rules *rules, const struct fb_rule *after, s
 
 static size_t unmet_hits(struct fb_rules *rules, char *text, size_t size)
 {
-	size_t n = 0, at = 0;
-
-	text[0] = '\0';
 	pthread_mutex_lock(&rules->lock);
-	for (struct fb_rule *rule = rules->first; rule; rule = rule->next) {
-		bool exact = rule->expect_hits >= 0 && rule->hits != rule->expect_hits;
-		bool few = rule->expect_at_least >= 0 && rule->hits < rule->expect_at_least;
+	struct unmet all = rules->removed;
 
-		if (!exact && !few)
-			continue;
-		n++;
-		if (at < size)
-			at += (size_t)snprintf(text + at, size - at, "%s%s: %lld hits, expected %s%lld", at ? "; " : "",
-					       rule->name, (long long)rule->hits, exact ? "" : "at least ",
-					       (long long)(exact ? rule->expect_hits : rule->expect_at_least));
-	}
+	for (const struct fb_rule *rule = rules->first; rule; rule = rule->next)
+		check_expectation(rule, &all);
 	pthread_mutex_unlock(&rules->lock);
+	snprintf(text, size, "%s", all.text);
 	kt_clean(text);
-	return n;
+	return all.n;
 }
 
 static size_t unmet(struct fb_rules *rules, bool only_new, char *text, size_t size)

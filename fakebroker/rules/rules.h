@@ -34,7 +34,8 @@ void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hi
 /* Lets the oldest `count` requests that the rule matched so far pass its hold. False if there is no such rule. */
 bool fb_rules_release(struct fb_rules *rules, const char *name, int64_t count);
 void fb_rules_clear(struct fb_rules *rules);
-/* Rules whose "expect" was not met, and a failed event: number, and their names and counts in text. */
+/* Rules whose "expect" was not met, also those replaced or deleted since fb_rules_clear(), and a failed event: number,
+ * and their names and counts in text. */
 size_t fb_rules_unmet(struct fb_rules *rules, char *text, size_t size);
 /* The same, but a failed event, which outlasts the rules, is returned only once. */
 size_t fb_rules_newly_unmet(struct fb_rules *rules, char *text, size_t size);

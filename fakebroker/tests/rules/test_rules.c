@@ -453,6 +453,7 @@ static void expectations_are_judged(void **state)
 	char text[200];
 
 	(void)state;
+	fb_rules_clear(rules);
 	json_decref(put(&run, "none",
 			"{'match': {'api': 'DescribeCluster'}, 'action': {'delay': 0}, 'expect': {'hits': 0}}"));
 	assert_int_equal(fb_rules_unmet(rules, text, sizeof text), 0);
@@ -465,8 +466,10 @@ static void expectations_are_judged(void **state)
 	json_decref(talk(&run, conn, "DescribeQuorum", 0, "{}"));
 	json_decref(talk(&run, conn, "DescribeQuorum", 0, "{}"));
 	json_decref(talk(&run, conn, "DescribeQuorum", 0, "{}"));
+	assert_int_equal(fb_rules_unmet(rules, text, sizeof text), 1);
+	assert_string_equal(text, "none: 1 hits, expected 0");
+	fb_rules_clear(rules);
 	assert_int_equal(fb_rules_unmet(rules, text, sizeof text), 0);
-	delete("some");
 	kc_free(conn);
 }
 
