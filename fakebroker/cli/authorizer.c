@@ -4,17 +4,6 @@
 #include "fakebroker/cluster/log_line.h"
 #include "lib/config/parse.h"
 
-/* The strongest value comes last. */
-static int note_file(void *arg, const struct fb_given *given, struct kt_err *err)
-{
-	const char **file = arg;
-
-	(void)err;
-	if (kw_str_is(given->name, FB_AUTHORIZER_CLASS))
-		*file = *given->value ? given->file : NULL;
-	return 0;
-}
-
 static int check_super_users(const char *users, struct kt_err *err)
 {
 	for (const char *rest = users; *rest; rest += strspn(rest, ";")) {
@@ -52,22 +41,17 @@ int fb_read_authorizer(struct fb_broker_process *process, struct kt_err *err)
 	json_t *scenario = process->scenario.doc.root;
 	bool has_acls = json_object_get(scenario, "acls"), serves = !process->settings.check;
 	struct fb_cluster *cluster = process->cluster;
-	const char *file = NULL;
+	struct kw_str class = fb_authorizer_class(cluster);
 
-	if (fb_given_each(&process->properties, &process->settings, note_file, &file, err))
-		return err->code;
-	if (file && !has_acls && !cluster->proxy &&
-	    !json_object_get(json_object_get(scenario, "config"), FB_AUTHORIZER_CLASS)) {
-		if (serves)
-			fb_log_line(KASSAY_WARN,
-				    "%s: " FB_AUTHORIZER_CLASS " is ignored, because without ACLs it would lock "
-				    "clients out; to enforce ACLs, use --set " FB_AUTHORIZER_CLASS
-				    "=" FB_STANDARD_AUTHORIZER " or a scenario with \"acls\"",
-				    file);
-		return 0;
-	}
 	if (fb_attach_checked_authorizer(cluster, json_object_get(scenario, "acls"), serves, err))
 		return err->code;
+	if (serves && class.n > 0 && !cluster->authorizer)
+		return kt_fail(err, KT_EUSAGE,
+			       "cannot enforce " FB_AUTHORIZER_CLASS "=%.*s: %s; to serve without ACLs, give "
+			       "--set " FB_AUTHORIZER_CLASS "=",
+			       FB_STR(class),
+			       cluster->proxy ? "a proxy leaves authorization to the upstream cluster"
+					      : "fakebroker emulates only " FB_STANDARD_AUTHORIZER);
 	if (serves && !has_acls && cluster->authorizer && !cluster->authorizer->allows_without_acl)
 		fb_log_line(KASSAY_WARN,
 			    "the authorizer has no ACLs yet, so it denies everyone except " FB_SUPER_USERS

@@ -1,6 +1,7 @@
 #include "fakebroker/cli/listeners.h"
 
 #include "fakebroker/auth/credentials.h"
+#include "fakebroker/cluster/acls.h"
 #include "fakebroker/cluster/advertised.h"
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/proxy/proxy.h"
@@ -192,10 +193,16 @@ static const struct fb_auth *find_open_listener(const struct fb_cluster *cluster
 	return NULL;
 }
 
-/* A port that asks for no login is open to other hosts only if a broker's port is, too. */
+/* An authorizer restricts clients as a login does. */
+static bool restricts_clients(const struct fb_cluster *cluster)
+{
+	return !find_open_listener(cluster) || fb_authorizer_class(cluster).n > 0;
+}
+
+/* A port that lets anyone do anything is open to other hosts only if a broker's port does so, too. */
 static const char *host_without_login(const struct fb_cluster *cluster, const struct fb_settings *settings)
 {
-	return kt_is_loopback(settings->host) || find_open_listener(cluster) ? settings->host : "127.0.0.1";
+	return kt_is_loopback(settings->host) || !restricts_clients(cluster) ? settings->host : "127.0.0.1";
 }
 
 const char *fb_control_host(const struct fb_cluster *cluster, const struct fb_settings *settings)
@@ -216,15 +223,15 @@ int fb_check_exposure(const struct fb_cluster *cluster, const struct fb_settings
 			       "make listener %s authenticate clients with SASL or with client certificates and a "
 			       "truststore",
 			       settings->host, settings->command_config, open->name);
-	if ((cluster->proxy || !open) && !kt_is_loopback(control_host) && !settings->control_token)
+	if ((cluster->proxy || restricts_clients(cluster)) && !kt_is_loopback(control_host) && !settings->control_token)
 		return kt_fail(err, KT_EUSAGE,
 			       "the control API on %s would let anyone read and alter the cluster's traffic: set "
 			       "--control-token, or --control-host 127.0.0.1",
 			       control_host);
 	if (!settings->control_host && control_host != settings->host)
 		fb_log_line(KASSAY_WARN,
-			    "clients must log in, so the control API listens only on %s; set --control-token to "
-			    "open it on %s",
+			    "clients need a login or ACLs, so the control API listens only on %s; set --control-token "
+			    "to open it on %s",
 			    control_host, settings->host);
 	return 0;
 }

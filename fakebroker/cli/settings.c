@@ -73,8 +73,8 @@ static const struct kt_opt options[] = {
 		"allow clients to use plugin, schema and output files under DIR when they configure record validators "
 		"or request observers at run time"),
 	KT_STR(0, "control-host", "ADDR", &given.control_host,
-	       "listen address of the control API (default: the --host address; 127.0.0.1 if clients must log in and "
-	       "there is no token)"),
+	       "listen address of the control API (default: the --host address; 127.0.0.1 if clients need a login or "
+	       "ACLs, and there is no token)"),
 	KT_STR(0, "control-token", "T", &given.control_token,
 	       "bearer token that the control API requires (default: $KASSAY_CONTROL_TOKEN, or none)"),
 	KT_RISKY_FLAG(0, "show-secrets", &given.show_secrets,

@@ -34,20 +34,17 @@ static void warn_unless_default(const struct fb_cluster *cluster, const char *na
 			    name);
 }
 
+struct kw_str fb_authorizer_class(const struct fb_cluster *cluster)
+{
+	return setting(cluster, FB_AUTHORIZER_CLASS);
+}
+
 int fb_authorizer_attach(struct fb_cluster *cluster, struct kt_err *err)
 {
-	struct kw_str class = setting(cluster, FB_AUTHORIZER_CLASS), users = setting(cluster, FB_SUPER_USERS);
-	struct kw_str allows = setting(cluster, FB_ALLOW_WITHOUT_ACL);
+	struct kw_str users = setting(cluster, FB_SUPER_USERS), allows = setting(cluster, FB_ALLOW_WITHOUT_ACL);
 
-	if (class.n == 0)
+	if (cluster->proxy || !kw_str_is(fb_authorizer_class(cluster), FB_STANDARD_AUTHORIZER))
 		return 0;
-	if (cluster->proxy || !kw_str_is(class, FB_STANDARD_AUTHORIZER)) {
-		fb_log_line(KASSAY_WARN, FB_AUTHORIZER_CLASS "=%.*s is ignored, and fakebroker checks no ACLs: %s",
-			    FB_STR(class),
-			    cluster->proxy ? "a proxy leaves that to the upstream cluster"
-					   : "it emulates only " FB_STANDARD_AUTHORIZER);
-		return 0;
-	}
 	warn_unless_default(cluster, "ssl.principal.mapping.rules", "DEFAULT");
 	warn_unless_default(cluster, "principal.builder.class",
 			    "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder");

@@ -14,7 +14,9 @@
 
 enum { FB_MAX_ACLS = 10000, FB_MAX_ACL_BYTES = 4096 /* name, principal and host together */ };
 
-/* Sets cluster->authorizer if the static configuration asks for one. */
+/* The class that the static configuration of any node names; empty if none does. */
+struct kw_str fb_authorizer_class(const struct fb_cluster *cluster);
+/* Sets cluster->authorizer if that is the standard one, and the cluster is no proxy. */
 int fb_authorizer_attach(struct fb_cluster *cluster, struct kt_err *err);
 void fb_authorizer_free(struct fb_authorizer *authorizer);
 

@@ -7,7 +7,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fakebroker/hooks/outputs.h"
 #include "lib/config/parse.h"
+#include "lib/text/file.h"
+
+#define NOT_NEW "exists, and a client may name only a new output file"
 
 enum use { LOAD = 1, READ = 2, WRITE = 4, REQUEST = 8 };
 
@@ -114,6 +118,8 @@ static const char *local_objection(const char *path, enum use use)
 		return NULL;
 	if (stat(path, &st) != 0 || !(S_ISREG(st.st_mode) || (use == READ && S_ISDIR(st.st_mode))))
 		return "is not a regular file";
+	if (use == WRITE)
+		return fb_outputs_has(path) ? NULL : NOT_NEW;
 	if (!is_ours(&st))
 		return "belongs to another user";
 	if ((st.st_mode & S_IWOTH) || ((st.st_mode & S_IWGRP) && st.st_gid != getegid()))
@@ -291,6 +297,17 @@ static bool may_quote(void)
 
 const struct kp_files fb_paths_policy = {allow_read, may_quote};
 
+/* A file that was new when a client named it may have been created by somebody else since. */
+int fb_paths_open_output(const char *file, struct kt_err *err)
+{
+	struct stat st;
+
+	fb_outputs_create(file);
+	if (sealed && stat(file, &st) == 0 && S_ISREG(st.st_mode) && !fb_outputs_has(file) && !is_granted(file, WRITE))
+		return kt_fail(err, KT_EFILE, "%s " NOT_NEW, file);
+	return kt_file_append(file, err);
+}
+
 /* ---- startup ---- */
 
 int fb_paths_allow_tree(const char *directory, struct kt_err *err)
@@ -318,5 +335,6 @@ void fb_paths_reset(void)
 		free(grants);
 		grants = next;
 	}
+	fb_outputs_reset();
 	sealed = false;
 }

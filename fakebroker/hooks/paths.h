@@ -14,7 +14,7 @@
 
 enum fb_trust {
 	FB_TRUST_NONE,	  /* may name only what was allowed at startup */
-	FB_TRUST_LOCAL,	  /* a loopback peer: may also name files that only the broker's user or root can write */
+	FB_TRUST_LOCAL,	  /* a loopback peer: may also name new output files, and inputs that others cannot write */
 	FB_TRUST_STARTUP, /* the command line and its files: what they name becomes allowed */
 };
 
@@ -30,6 +30,8 @@ int fb_paths_check_json(enum fb_trust trust, json_t *json, struct kt_err *err);
 /* A second check, for files that a directory, a list or a schema names, and for those that have changed. Once the
  * policy is sealed an error may go to a client, so it must not quote a file. */
 extern const struct kp_files fb_paths_policy;
+/* Opens an observer's output file to append to it. Returns the descriptor, or KT_EFILE. */
+int fb_paths_open_output(const char *file, struct kt_err *err);
 
 void fb_paths_seal(void);
 void fb_paths_reset(void);

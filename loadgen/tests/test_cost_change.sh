@@ -50,7 +50,7 @@ expect 2 'a config that A has too' cost "${change[@]}" "${launcher[@]}" --set nu
 says 'changes nothing'
 expect 2 'a plugin that A loads by default' cost --change observer.class.name=NoOpObserver "${launcher[@]}"
 says 'loads that plugin by default'
-expect 2 'a Java class on a fakebroker' cost --change authorizer.class.name=com.example.Audit "${launcher[@]}"
+expect 2 'a Java class on a fakebroker' cost --change metric.reporters=com.example.Audit "${launcher[@]}"
 says 'loads no Java classes'
 expect 2 'a launcher that drops its arguments' cost "${change[@]}" -- bash -c "'$dir/launcher' env"
 says 'did not take effect'

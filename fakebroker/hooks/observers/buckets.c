@@ -13,6 +13,7 @@
 
 #include "fakebroker/base/thread.h"
 #include "fakebroker/hooks/observer.h"
+#include "fakebroker/hooks/paths.h"
 #include "lib/text/file.h"
 
 /* What may wait to be written when the disk is slow or nobody reads the pipe: so much memory, but some buckets. */
@@ -266,7 +267,7 @@ int fb_observer_file(const struct kassay_host *host, const char *file, struct ka
 	bool trial = host->config(host, FB_OBSERVER_TRIAL) != NULL;
 	struct kt_err err = {0};
 	int fd = trial && !is_writable(file) ? kt_fail(&err, KT_EFILE, "%s: %s", file, strerror(errno))
-					     : kt_file_append(trial ? "/dev/null" : file, &err);
+					     : fb_paths_open_output(trial ? "/dev/null" : file, &err);
 
 	if (fd < 0)
 		snprintf(why->text, why->size, "%s", err.text);

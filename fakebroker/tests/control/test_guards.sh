@@ -20,6 +20,12 @@ http 401 "no token" /v1/status
 http 401 "wrong token" /metrics --oauth2-bearer s33
 http 200 "right token" /v1/status --oauth2-bearer s3
 
+acls=(--port 0 --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer)
+start "${acls[@]}" --host 0.0.0.0 --advertise 127.0.0.2 || exit 1
+equal 'an authorizer keeps the other ports on loopback' "${control%:*} ${controller%:*}" 'http://127.0.0.1 127.0.0.1'
+stop "$pid"
+expect 2 'or needs a token' timeout 60 "$build/fakebroker" "${acls[@]}" --control-host 0.0.0.0
+
 mkdir "$dir/allowed" "$dir/allowed-not"
 echo 1 | tee "$dir"/{mine,shared,allowed/shared,allowed-not/shared} >/dev/null
 chmod 644 "$dir/mine"
@@ -46,6 +52,19 @@ ln -s pipe "$dir/allowed/1.avsc"
 http 400 "a pipe in a schema directory" /v1/validators -X PUT -d "$(jq -n --arg dir "$dir/allowed" \
 	'{configs: {"record.validator.classes": "PayloadSchema", "record.validator.PayloadSchema.schemas": $dir}}')"
 journal 200 new
+journal 200 allowed/text
+journal 200 new
+journal 400 mine
+says 'mine exists, and a client may name only a new output file'
+echo 1 >"$dir/other" && mv "$dir/other" "$dir/new"
+journal 400 new
+http 200 'a stop' /v1/nodes/1/stop -X POST
+http 200 'a file that is new when it is named' /v1/nodes/1/start -d "$(jq -n --arg file "$dir/later" \
+	'{config: {"observer.AuditObserver.file": $file}}')"
+echo 1 >"$dir/later"
+curl -s "$control/v1/observer" -X PUT -d '{"classes": "AuditObserver"}' >"$dir/log"
+check 'is not opened once it exists' grep -q 'later exists' "$err" "$dir/log"
+equal 'those files are unchanged' "$(cat "$dir"/{mine,new,later})" $'1\n1\n1'
 journal 400 shared
 journal 400 'allowed '
 journal 400 allowed/dangling
