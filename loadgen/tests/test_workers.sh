@@ -84,6 +84,19 @@ holds "$dir/run/result.json" '.phases[0].timeline | (.[:48] | map(.acked) | add)
 for wrong in 3/3 1 auto; do
 	expect 2 "--worker $wrong" "${load[@]}" --worker $wrong
 done
+# array CODE VARIABLE=VALUE...: a task of a Slurm job array, whose variables begin with SLURM_ARRAY_TASK_.
+array() {
+	local variables=("${@:2}")
+	expect "$1" "a job array, ${*:2}" env SLURM_PROCID=0 SLURM_NTASKS="${tasks:-1}" \
+		"${variables[@]/#/SLURM_ARRAY_TASK_}" "${load[@]/%1000/30}" --worker auto
+}
+rm -r "$dir/run"
+array 0 ID=1 COUNT=3 MIN=0 MAX=2 STEP=1
+array 0 ID=7 COUNT=3 MIN=3 MAX=7 STEP=2
+equal 'its tasks are the workers' "$(cd "$dir/run" && echo *)" 'worker-1 worker-2'
+array 2 ID=1
+array 2 ID=2 COUNT=3 MIN=1 MAX=7 STEP=1
+tasks=2 array 2 ID=1 COUNT=3
 expect 4 'a start time in the past' "${load[@]}" --start-at 2020-01-01T00:00:00+01:00
 holds "$dir/run/result.json" '.startAtMs == 1577833200000'
 
