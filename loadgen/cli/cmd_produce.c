@@ -257,7 +257,9 @@ static int make_plan(struct kt_err *err)
 	if (!topic.has_replication_factor)
 		topic.replication_factor = 1;
 	else if (!topic.has_partitions)
-		fputs("loadgen: note: --replication-factor is not applied without --partitions\n", stderr);
+		return kt_fail(err, KT_EUSAGE,
+			       "--replication-factor needs --partitions, because it is set only when loadgen creates "
+			       "the topic");
 	if (plan.ntopics == 0 && given.configs.n > 0)
 		return kt_fail(err, KT_EUSAGE,
 			       "--config needs --partitions, because topic configs are set only when loadgen creates "

@@ -218,39 +218,50 @@ static int create_topic(struct kc_cluster *cluster, const struct lg_topic *topic
 	return kt_fail(err, KT_EPEER, "cannot create topic %s: %s", topic->name, why);
 }
 
-static void note_number(const char *topic, const char *what, int actual, int wanted)
-{
-	if (actual != wanted)
-		fprintf(stderr, "loadgen: note: topic %s exists, so its %s stays %d instead of %d\n", topic, what,
-			actual, wanted);
-}
+#define DIFFERS "topic %s exists, and loadgen does not change it: "
+#define DIFFERS_HINT "; use another topic, or omit that setting"
 
-/* Names the settings that an existing topic lacks. Config values are not printed, because they may be secrets. */
-static void note_differences(const struct lg_plan *plan, struct kc_cluster *cluster, const struct lg_topic *topic,
-			     struct kw_arena *arena)
+/* Config values are not printed, because they may be secrets. */
+static int check_configs(const struct lg_plan *plan, const struct lg_topic *topic, struct kw_arena *arena,
+			 struct kt_err *err)
 {
-	const struct kw_MetadataResponse_MetadataResponseTopic *actual =
-		describe(cluster, topic->name, arena, &(struct kt_err){0});
 	struct lg_properties configs = {0};
 	struct kc_conn *conn = NULL;
 	struct kt_err why = {0};
 
-	if (actual && topic->has_partitions)
-		note_number(topic->name, "number of partitions", actual->partitions.n, topic->partitions);
-	if (actual && topic->has_replication_factor)
-		note_number(topic->name, "replication factor", actual->partitions.v->replicaNodes.n,
-			    topic->replication_factor);
-	if (topic->configs.n > 0 && lg_dial(lg_plan_brokers(plan), &plan->login, soon(), &conn, &why) == 0)
-		lg_configs_describe(conn, (struct lg_resource){LG_RESOURCE_TOPIC, topic->name}, NULL,
-				    LG_CONFIG_EFFECTIVE, arena, &configs, &why);
+	if (lg_dial(lg_plan_brokers(plan), &plan->login, soon(), &conn, err) == 0 &&
+	    lg_configs_describe(conn, (struct lg_resource){LG_RESOURCE_TOPIC, topic->name}, NULL, LG_CONFIG_EFFECTIVE,
+				arena, &configs, &why))
+		kt_fail(err, why.code == KT_EPEER || why.code == KT_EVERSION ? KT_EUSAGE : why.code,
+			DIFFERS "its configs cannot be read (%s)" DIFFERS_HINT, topic->name, why.text);
 	kc_free(conn);
-	for (int i = 0; i < topic->configs.n; i++) {
-		const char *value = lg_config_value(&configs, topic->configs.v[i].name);
+	for (int i = 0; i < topic->configs.n && !err->code; i++) {
+		const char *name = topic->configs.v[i].name, *value = lg_config_value(&configs, name);
 
-		if (!value || !fb_same_topic_value(topic->configs.v[i].name, value, topic->configs.v[i].value))
-			fprintf(stderr, "loadgen: note: topic %s exists, so the config %s was not applied%s\n",
-				topic->name, topic->configs.v[i].name, value ? "; the topic has another value" : "");
+		if (!value || !fb_same_topic_value(name, value, topic->configs.v[i].value))
+			kt_fail(err, KT_EUSAGE, DIFFERS "it has %s value for %s" DIFFERS_HINT, topic->name,
+				value ? "another" : "no", name);
 	}
+	return err->code;
+}
+
+/* A load on a topic without the settings that the user has given would not be the test that was asked for. */
+static int check_settings(const struct lg_plan *plan, struct kc_cluster *cluster, const struct lg_topic *topic,
+			  struct kw_arena *arena, struct kt_err *err)
+{
+	const struct kw_MetadataResponse_MetadataResponseTopic *actual = describe(cluster, topic->name, arena, err);
+
+	if (!actual)
+		return err->code;
+	if (topic->has_partitions && actual->partitions.n != topic->partitions)
+		return kt_fail(err, KT_EUSAGE, DIFFERS "its number of partitions is %d, not %d" DIFFERS_HINT,
+			       topic->name, (int)actual->partitions.n, topic->partitions);
+	for (int32_t i = 0; topic->has_replication_factor && i < actual->partitions.n; i++)
+		if (actual->partitions.v[i].replicaNodes.n != topic->replication_factor)
+			return kt_fail(err, KT_EUSAGE, DIFFERS "its replication factor is %d, not %d" DIFFERS_HINT,
+				       topic->name, (int)actual->partitions.v[i].replicaNodes.n,
+				       topic->replication_factor);
+	return topic->configs.n > 0 ? check_configs(plan, topic, arena, err) : 0;
 }
 
 int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, struct kt_err *err)
@@ -263,7 +274,7 @@ int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, 
 	if (kc_cluster_new(lg_plan_brokers(plan), LG_CLIENT_ID, &plan->login, &cluster, err) == 0 &&
 	    create_topic(cluster, topic, &existed, &arena, err) == 0 &&
 	    await_topic(plan, cluster, topic->name, &arena, err) == 0 && existed)
-		note_differences(plan, cluster, topic, &arena);
+		check_settings(plan, cluster, topic, &arena, err);
 	kc_cluster_free(cluster);
 	kw_arena_fini(&arena);
 	return err->code;

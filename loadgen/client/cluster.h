@@ -15,7 +15,7 @@ int lg_cluster_open(struct lg_plan *plan, struct kt_err *err);
 int lg_cluster_check_topic(struct kc_cluster *cluster, const char *topic, struct kt_err *err);
 /* The same for every topic that the plan writes to, unless it shares them. */
 int lg_cluster_check_topics(const struct lg_plan *plan, struct kt_err *err);
-/* Creates the topic unless it exists: then it is left as it is. */
+/* Creates the topic. One that exists is left as it is, and gives KT_EUSAGE if it lacks a setting that was given. */
 int lg_cluster_create(const struct lg_plan *plan, const struct lg_topic *topic, struct kt_err *err);
 /* The ranges of all *n partitions, up to the last stable offset. The caller frees *ranges, also after a failure.
  * KT_EUNKNOWN when there is no such topic. */

@@ -29,15 +29,26 @@ holds "$dir/churn/result.json" '(.exit == 4) == ([.phases[0].group.changes[]] | 
 rejected='records: 10, illegal: [{name: "crc", share: 1}]'
 inconclusive "$rejected, group: {members: 1}" 'processed 0 records'
 inconclusive "$rejected, copy: {members: 1, to: \"u\"}" 'copied 0 records'
-expect 0 'settings for an existing topic' "$build/loadgen" produce -b "$bootstrap" -t u -e wire -n 1 --partitions 6 \
-	--replication-factor 2 --config cleanup.policy=delete --config retention.ms=1 --config no.such=1 \
-	--config preallocate=FALSE
-says 'topic u exists, so its number of partitions stays 1 instead of 6'
-says 'replication factor stays 1 instead of 2'
-says 'config retention.ms was not applied; the topic has another value'
-says 'config no.such was not applied$'
-omits 'an equal config needs no note' cleanup.policy
-omits 'nor does another spelling of its value' preallocate
+# existing CODE OPTION...
+existing() { expect "$1" "an existing topic, ${*:2}" "$build/loadgen" produce -b "$bootstrap" -t u -e wire -n 1 "${@:2}"; }
+existing 0 --partitions 1 --replication-factor 1 --config cleanup.policy=delete --config preallocate=FALSE
+existing 2 --partitions 6
+says 'topic u exists, .* number of partitions is 1, not 6'
+existing 2 --partitions 1 --replication-factor 2
+says 'replication factor is 1, not 2'
+existing 2 --replication-factor 2
+existing 2 --partitions 1 --config retention.ms=1
+says 'another value for retention.ms'
+existing 2 --partitions 1 --config no.such=1
+says 'no value for no.such'
+rules '{"match": {"api": "DescribeConfigs"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
+existing 2 --partitions 1 --config cleanup.policy=delete --shared-topic
+says 'its configs cannot be read'
+rules
+echo '{"topics": [{"name": "u", "replicationFactor": 3}], "phases": [{"name": "p", "topic": "u", "records": 1}]}' \
+	>"$dir/s.json"
+expect 2 "a scenario's topic" "$build/loadgen" run "$dir/s.json" -b "$bootstrap"
+says 'replication factor is 1, not 3'
 kcat -b "$bootstrap" -P -t t <<<record
 expect 0 "another producer's record" "$build/loadgen" fetch -b "$bootstrap" -t t
 says 'other producers were not checked'

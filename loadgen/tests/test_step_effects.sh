@@ -7,7 +7,7 @@ result=$dir/out/result.json
 # steps PATIENCE STEPS [PHASE]: the last two are jq. No record is verified, so the patience is only that of the steps.
 steps() {
 	jq -n "def on(type; name): {resource: {type: type, name: name}};
-		{verify: false, verifyTimeout: $1, topics: [{name: \"t\", replicationFactor: 3}],
+		{verify: false, verifyTimeout: $1,
 		phases: [{name: \"p\", topic: \"t\", engine: \"wire\", records: 1,
 			allowErrors: [\"retriable\"]} + {${3-}}],
 		steps: [$2 | .after = 0]}" >"$dir/scenario.json"
@@ -21,6 +21,7 @@ fails() {
 rule() { rules "{\"match\": {\"api\": \"$1\"}, \"action\": {$2}}"; }
 event() { curl -fsSo /dev/null "$control/v1/events" -d "$1"; }
 start --port 0 --nodes 3 --metadata-version 27 || exit 1
+event '{"createTopic": {"topic": "t", "replicationFactor": 3}}' || exit 1
 
 # ---- a correct broker ----
 
