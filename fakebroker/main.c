@@ -13,6 +13,7 @@
 #include "fakebroker/cluster/log_line.h"
 #include "fakebroker/control/endpoints.h"
 #include "fakebroker/rules/rules.h"
+#include "fakebroker/base/disk.h"
 #include "fakebroker/base/thread.h"
 #include "lib/text/address.h"
 #include "lib/text/wrap.h"
@@ -207,7 +208,7 @@ fail:
 out:
 	json_decref(addresses);
 	fb_stop(&process);
-	return status;
+	return status == KT_EXIT_OK && fb_has_disk_failed() ? KT_EXIT_ENGINE : status;
 }
 
 static int check(const struct fb_settings *settings)

@@ -162,7 +162,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_USAGE] = "an option, scenario, configuration or plugin is invalid, or a port is already in "
 				  "use",
 		[KT_EXIT_ENGINE] = "the upstream cluster is unreachable at startup; fakebroker ran out of memory or "
-				   "threads; the output cannot be written; or shutdown was blocked by a record "
+				   "threads; the output cannot be written, or the disk is full; or shutdown was "
+				   "blocked by a record "
 				   "validator, a request observer or a write to the --record pipe",
 		[KT_EXIT_INCOMPLETE] = "--check found nothing invalid, but could not check everything",
 	},

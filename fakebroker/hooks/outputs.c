@@ -6,6 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fakebroker/base/disk.h"
+
 /* A new file often gets the inode number of a deleted one, but not its time of birth. */
 struct output {
 	struct output *next;
@@ -29,6 +31,8 @@ void fb_outputs_create(const char *path)
 	pthread_mutex_lock(&lock);
 	int fd = added ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DEFFILEMODE) : -1;
 
+	if (fd < 0)
+		fb_note_write_failure();
 	if (fd >= 0 && statx(fd, "", AT_EMPTY_PATH, STATX_INO | STATX_BTIME, &added->status) == 0) {
 		added->next = outputs;
 		outputs = added;

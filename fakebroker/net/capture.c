@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fakebroker/base/disk.h"
 #include "lib/text/file.h"
 
 enum { RUNS = 64 };   /* of a packet's payload */
@@ -41,6 +42,7 @@ static void give_up(struct fb_capture *capture)
 {
 	char text[600];
 
+	fb_note_write_failure();
 	snprintf(text, sizeof text, "%.300s: %s: recording has stopped", capture->name, strerror(errno));
 	atomic_store(&capture->ended, true);
 	if (ftruncate(capture->file, capture->size) == 0)
@@ -103,11 +105,13 @@ int fb_capture_new(const char *file, void (*waits)(const char *file), void (*fai
 	capture->file = open_file(file, waits);
 	kw_pcap_head(head);
 	if (capture->file < 0 || kt_file_write(capture->file, &iov, 1) < 0) {
-		kt_fail(err, KT_EFILE, "%s: %s", file,
-			errno == EEXIST ? "a recording never replaces a file; remove it, or choose another name"
-					: strerror(errno));
+		int code = kt_fail(err, kt_write_failure(), "%s: %s", file,
+				   errno != EEXIST ? strerror(errno)
+						   : "a recording never replaces a file; remove it, or choose another "
+						     "name");
+
 		fb_capture_free(capture);
-		return KT_EFILE;
+		return code;
 	}
 	capture->size = KW_PCAP_HEAD;
 	*out = capture;

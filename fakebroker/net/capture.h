@@ -27,7 +27,7 @@ struct fb_captured {
 
 /* Makes the file, or takes an empty one. Of a pipe that nobody reads yet waits() is told, and then a reader awaited.
  * failed() comes at most once, when something cannot be written; its text says which file and why. KT_EFILE,
- * KT_ENOMEM. */
+ * KT_ESYS, KT_ENOMEM. */
 int fb_capture_new(const char *file, void (*waits)(const char *file), void (*failed)(const char *text),
 		   struct fb_capture **out, struct kt_err *err);
 /* Removes the file of a broker that could not start, so that the next start can use its name. Accepts NULL. */

@@ -169,7 +169,7 @@ static int make_one(const char *path, struct kt_err *err)
 		return 0;
 	if (errno == EEXIST && stat(path, &st) == 0)
 		return S_ISDIR(st.st_mode) ? 0 : kt_fail(err, KT_EFILE, "%s: is a file, not a directory", path);
-	return kt_fail(err, KT_EFILE, "%s: %s", path, strerror(errno));
+	return kt_fail(err, kt_write_failure(), "%s: %s", path, strerror(errno));
 }
 
 int kt_file_make_dir(const char *path, struct kt_err *err)

@@ -33,7 +33,7 @@ int kt_file_append(const char *file, struct kt_err *err);
 int kt_file_create_private(const char *file, int flags);
 
 /* Makes a directory, and those above it, as far as they are not there, and sees to it that files can be made in it.
- * KT_EFILE, also when a file has its name. */
+ * KT_EFILE, also when a file has its name. On a full disk, err gets KT_ESYS. */
 int kt_file_make_dir(const char *path, struct kt_err *err);
 
 /* Occupies those of the descriptors 0, 1 and 2 that the process was started without, so that no file or socket gets one

@@ -46,7 +46,7 @@ static const struct kt_cli cli = {
 	.common = "bootstrap-server out command-config allow-exec allow-errors",
 	.exits = {"every expectation was met, and every record is accounted for (if verification is on)",
 		  "an expectation or the verification failed",
-		  "invalid usage, scenario or output directory", "the cluster cannot be reached",
+		  "invalid usage, scenario or output directory", "the cluster cannot be reached, or the disk is full",
 		  "interrupted, the verification is incomplete, or a fault or another part of the test had no effect"},
 };
 

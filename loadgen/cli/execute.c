@@ -50,7 +50,7 @@ int lg_execute(const char *program, struct lg_plan *plan, const char *out, bool 
 	} else {
 		lg_report(&run, stdout);
 		status = lg_run_exit(&run);
-		if (write_result(program, &run, out) && status == KT_EXIT_OK)
+		if (write_result(program, &run, out) && (status == KT_EXIT_OK || status == KT_EXIT_INCOMPLETE))
 			status = KT_EXIT_USAGE;
 	}
 	lg_run_fini(&run);

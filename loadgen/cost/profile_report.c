@@ -4,6 +4,8 @@
 #include <limits.h>
 #include <string.h>
 
+#include "lib/text/file.h"
+
 #include "loadgen/cost/format.h"
 #include "loadgen/run/members.h"
 
@@ -93,11 +95,11 @@ int lg_profile_write_folded(const json_t *profile, const char *directory, struct
 	snprintf(path, sizeof path, "%s/" LG_FOLDED_FILE, directory);
 	out = fopen(path, "w");
 	if (!out)
-		return kt_fail(err, KT_EFILE, "cannot write %s: %s", path, strerror(errno));
+		return kt_fail(err, kt_write_failure(), "cannot write %s: %s", path, strerror(errno));
 	json_object_foreach (stacks, stack, microseconds)
 		fprintf(out, "%s %.0f\n", stack, json_number_value(microseconds));
 	failed = ferror(out);
 	if (fclose(out) || failed)
-		return kt_fail(err, KT_EFILE, "cannot write %s: %s", path, strerror(errno));
+		return kt_fail(err, kt_write_failure(), "cannot write %s: %s", path, strerror(errno));
 	return 0;
 }

@@ -398,5 +398,8 @@ int lg_run_exit(const struct lg_run *run)
 {
 	if (lg_run_violations(run) > 0)
 		return KT_EXIT_VERDICT;
+	for (int i = 0; i < run->plan->nphases; i++)
+		if (run->phases[i].err.code == KT_ESYS || run->phases[i].err.code == KT_ENOMEM)
+			return KT_EXIT_ENGINE;
 	return run->doubt[0] ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fakebroker/base/disk.h"
 #include "fakebroker/base/thread.h"
 #include "fakebroker/hooks/observer.h"
 #include "fakebroker/hooks/paths.h"
@@ -114,6 +115,7 @@ static void write_bucket(struct fb_buckets *buckets, const struct fb_bucket *buc
 	char line[160];
 
 	if (rows && !good) {
+		fb_note_write_failure();
 		snprintf(line, sizeof line, "%lld output rows are lost: %s", (long long)rows,
 			 text ? strerror(errno) : "out of memory");
 		buckets->host->log(buckets->host, KASSAY_ERROR, line);

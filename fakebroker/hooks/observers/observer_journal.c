@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "fakebroker/base/disk.h"
 #include "fakebroker/hooks/observers/buckets.h"
 #include "fakebroker/hooks/observers/builtin_observers.h"
 #include "fakebroker/hooks/utf8.h"
@@ -61,6 +62,8 @@ static int end(struct journal *self, FILE *out, char **text, const size_t *size,
 		code = kt_file_append_whole(self->fd, NULL, line, 2);
 		pthread_mutex_unlock(&self->lock);
 	}
+	if (code < 0)
+		fb_note_write_failure();
 	if (code < 0 && why)
 		snprintf(why->text, why->size, "cannot write a line to the journal file: %s", strerror(errno));
 	free(*text);
