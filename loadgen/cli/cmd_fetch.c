@@ -10,6 +10,7 @@
 #include "loadgen/client/fallback.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/run/report.h"
+#include "loadgen/engine/aborts.h"
 #include "loadgen/engine/wire_fetch.h"
 #include "loadgen/cli/options.h"
 #include "loadgen/cli/output.h"
@@ -78,7 +79,7 @@ static const struct kt_cli cli = {
 	.exits = {"no record is corrupt; with the rdkafka engine, none is missing or duplicated either",
 		  "a record is corrupt, or the broker returned an error",
 		  "invalid usage, an unknown topic, or the output directory cannot be used",
-		  "the cluster cannot be reached",
+		  "the cluster cannot be reached, or the disk is full",
 		  "records are missing or duplicated, none of loadgen's was read, the run was interrupted, a partition "
 		  "was not read to its end, or a request was not sent"},
 };
@@ -162,7 +163,7 @@ static struct totals sum_up(const struct lg_reader *reader)
 	return totals;
 }
 
-static void report(const struct lg_reader *reader, const struct totals *totals, double seconds)
+static void report(struct lg_reader *reader, const struct totals *totals, double seconds)
 {
 	const struct kh_hist *latency = lg_reader_latency(reader);
 
@@ -173,6 +174,8 @@ static void report(const struct lg_reader *reader, const struct totals *totals, 
 	printf("  duplicated records %" PRId64 ", missing %" PRId64 " (according to the sequence numbers that "
 	       "loadgen wrote into the records)\n",
 	       lg_reader_streams(reader)->duplicated, lg_reader_streams(reader)->skipped);
+	if (lg_reader_streams(reader)->aborted > 0)
+		printf("  not missing, but in aborted transactions %" PRId64 "\n", lg_reader_streams(reader)->aborted);
 	if (latency->total > 0)
 		printf("  latency from scheduled send time to consumption, ms: p50 %.3f, p90 %.3f, p99 %.3f, p99.9 "
 		       "%.3f, max %.3f\n",
@@ -233,8 +236,16 @@ static const char *nothing_read(const struct lg_range *ranges, int32_t n)
 static const char *sequence_doubt(const struct lg_streams *streams)
 {
 	if (streams->skipped > 0)
-		return "records are missing: they were lost, rejected, aborted or compacted";
+		return "records are missing: they were lost, rejected or compacted";
 	return streams->duplicated > 0 ? "records are duplicated, by the broker or by a producer's retries" : NULL;
+}
+
+static void explain_gaps(struct lg_streams *streams)
+{
+	struct kt_err why = {0};
+
+	if (streams->skipped > 0 && lg_find_aborts(&plan, given.topic, streams, &why))
+		fprintf(stderr, "loadgen: note: cannot tell whether the missing records were aborted: %s\n", why.text);
 }
 
 static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_t n, struct kt_err *err)
@@ -250,6 +261,7 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	complete = read_all(reader, start);
 	seconds = (double)(lg_now() - start) / 1e9;
 	lg_reader_stop(reader);
+	explain_gaps(lg_reader_streams(reader));
 	totals = sum_up(reader);
 	report(reader, &totals, seconds);
 	if (totals.foreign > 0)

@@ -16,7 +16,7 @@ static int visit_record(void *arg, int32_t index, const struct kw_record *record
 		return kw_control_read_key(record->key, NULL, &cursor->control_type, NULL);
 	if (offset < cursor->position) /* as a consumer does */
 		return 0;
-	int rc = cursor->record(cursor->arg, offset, cursor->batch, record);
+	int rc = (cursor->is_aborted ? cursor->aborted : cursor->record)(cursor->arg, offset, cursor->batch, record);
 
 	if (rc != LG_CURSOR_FULL)
 		cursor->position = offset + 1;
@@ -47,7 +47,8 @@ static int read_batch(struct lg_cursor *cursor, const struct kw_FetchResponse_Pa
 	}
 	cursor->batch = batch;
 	cursor->control_type = -1;
-	if (!aborted || (batch->attributes & KW_A_CONTROL))
+	cursor->is_aborted = aborted;
+	if (!aborted || cursor->aborted || (batch->attributes & KW_A_CONTROL))
 		rc = kw_batch_walk(batch, NULL, visit_record, cursor, &walk, NULL);
 	if (rc == LG_CURSOR_FULL)
 		return rc;

@@ -14,12 +14,15 @@ struct lg_cursor {
 	void *arg;
 	/* Returns 0, KT_ENOMEM, or LG_CURSOR_FULL to leave this record and the rest of the response unread. */
 	int (*record)(void *arg, int64_t offset, const struct kw_batch *batch, const struct kw_record *record);
+	/* The same for the records of aborted transactions; may be NULL. */
+	int (*aborted)(void *arg, int64_t offset, const struct kw_batch *batch, const struct kw_record *record);
 	/* Called for each offset of a batch that cannot be trusted. */
 	void (*damaged)(void *arg, int64_t offset, const char *why);
 	int64_t bytes, records; /* of the batches that were read, including markers and aborted ones */
 
 	/* private */
 	const struct kw_batch *batch;
+	bool is_aborted;
 	int control_type;
 };
 

@@ -106,7 +106,7 @@ static void judge(struct lg_reader *reader, struct lg_reader_partition *partitio
 	kh_record(&reader->latency, lg_wall() - stamp.intended);
 	if (ledger)
 		lg_ledger_see(ledger, LG_LIVE, partition->partition, stamp.sequence, offset);
-	else if (!lg_streams_see(&reader->streams, &stamp))
+	else if (!lg_streams_see(&reader->streams, &stamp, lg_source_offset(received->record, offset)))
 		lg_reader_trouble(reader, partition, "out of memory");
 }
 
@@ -293,7 +293,7 @@ int64_t lg_reader_throttled(const struct lg_reader *reader)
 	return reader->throttled;
 }
 
-const struct lg_streams *lg_reader_streams(const struct lg_reader *reader)
+struct lg_streams *lg_reader_streams(struct lg_reader *reader)
 {
 	return &reader->streams;
 }

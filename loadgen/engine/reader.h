@@ -65,7 +65,7 @@ int64_t lg_reader_records(const struct lg_reader *reader);
 /* Responses with a throttle time. */
 int64_t lg_reader_throttled(const struct lg_reader *reader);
 /* Only of a reader without ledgers. */
-const struct lg_streams *lg_reader_streams(const struct lg_reader *reader);
+struct lg_streams *lg_reader_streams(struct lg_reader *reader);
 /* From the intended time in the stamp to the moment of reading, in ns: both clocks must be of one machine. */
 const struct kh_hist *lg_reader_latency(const struct lg_reader *reader);
 

@@ -91,7 +91,7 @@ static int locate(struct scanner *scanner, struct kt_err *err)
 	if (!scanner->grace_end)
 		scanner->grace_end = lg_now() + scan->grace;
 	if (!scanner->located) {
-		scan->cursor.log_end = end;
+		scan->cursor.log_end = scan->until > 0 ? MIN(end, scan->until) : end;
 		scan->cursor.position = scan->from <= end ? scan->from : 0;
 		scanner->located = end >= scan->expected_end || lg_now() >= scanner->grace_end;
 	}

@@ -13,6 +13,7 @@ struct lg_scan {
 	const char *topic;
 	int32_t partition;
 	int64_t from;	      /* reading starts here, or at the log start if this is outside the log */
+	int64_t until;	      /* if not 0, the scan may end at this offset */
 	int64_t expected_end; /* the high watermark gets `grace` ns to reach this */
 	int64_t grace;
 	int64_t patience;	 /* ns without progress after which the scan fails */

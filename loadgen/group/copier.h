@@ -7,9 +7,6 @@
 
 #include "loadgen/group/member.h"
 
-/* The value of LG_COPY_HEADER, big-endian: the group's tag, and the partition and offset of the source. */
-enum { LG_COPY_TAG = 0, LG_COPY_PARTITION = 8, LG_COPY_OFFSET = 12, LG_COPY_SIZE = 20 };
-
 /* NULL when out of memory. */
 struct lg_copier *lg_copier_new(struct lg_member *member);
 void lg_copier_free(struct lg_copier *copier);

@@ -3,6 +3,7 @@
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "loadgen/measure/ledger.h"
 
@@ -10,6 +11,8 @@
 struct stream {
 	uint64_t key[3];
 	struct lg_extents seen;
+	int64_t skipped;
+	struct lg_gap_range range;
 };
 
 static int compare_streams(const void *left, const void *right)
@@ -19,9 +22,15 @@ static int compare_streams(const void *left, const void *right)
 	return memcmp(a->key, b->key, sizeof a->key);
 }
 
+static struct stream stream_for(const struct lg_stamp *stamp)
+{
+	return (struct stream){.key = {stamp->run, stamp->producer, (uint64_t)stamp->partition},
+			       .range = {stamp->topic, stamp->partition, INT64_MAX, 0}};
+}
+
 static struct stream *stream_of(struct lg_streams *streams, const struct lg_stamp *stamp)
 {
-	struct stream wanted = {.key = {stamp->run, stamp->producer, (uint64_t)stamp->partition}}, *added;
+	struct stream wanted = stream_for(stamp), *added;
 	struct stream **found = tfind(&wanted, &streams->tree, compare_streams);
 
 	if (found)
@@ -41,7 +50,7 @@ static int64_t width(const struct lg_extents *seen)
 	return seen->n > 0 ? seen->v[seen->n - 1].sequence + seen->v[seen->n - 1].count - seen->v[0].sequence : 0;
 }
 
-bool lg_streams_see(struct lg_streams *streams, const struct lg_stamp *stamp)
+bool lg_streams_see(struct lg_streams *streams, const struct lg_stamp *stamp, int64_t offset)
 {
 	struct lg_extent one = {.sequence = stamp->sequence, .offset = stamp->sequence, .count = 1};
 	struct stream *stream = stream_of(streams, stamp);
@@ -56,8 +65,53 @@ bool lg_streams_see(struct lg_streams *streams, const struct lg_stamp *stamp)
 	before = width(&stream->seen);
 	if (!lg_extents_add(&stream->seen, &one))
 		return false;
+	stream->skipped += width(&stream->seen) - before - 1;
 	streams->skipped += width(&stream->seen) - before - 1;
+	stream->range.first = MIN(stream->range.first, offset);
+	stream->range.last = MAX(stream->range.last, offset);
 	return true;
+}
+
+bool lg_streams_see_aborted(struct lg_streams *streams, const struct lg_stamp *stamp)
+{
+	struct stream wanted = stream_for(stamp), **found = tfind(&wanted, &streams->tree, compare_streams);
+	struct lg_extents *seen = found ? &(*found)->seen : NULL;
+
+	if (!seen || seen->n == 0 || stamp->sequence < seen->v[0].sequence ||
+	    stamp->sequence >= seen->v[0].sequence + width(seen) || lg_extents_find(seen, stamp->sequence))
+		return true;
+	streams->aborted++;
+	return lg_streams_see(streams, stamp, (*found)->range.first);
+}
+
+struct range_list {
+	struct lg_gap_range *v; /* NULL while they are counted */
+	size_t n;
+};
+
+static void list_range(const void *node, VISIT visit, void *arg)
+{
+	const struct stream *stream = *(const struct stream *const *)node;
+	struct range_list *list = arg;
+
+	if ((visit != postorder && visit != leaf) || stream->skipped == 0)
+		return;
+	if (list->v)
+		list->v[list->n] = stream->range;
+	list->n++;
+}
+
+bool lg_streams_gap_ranges(const struct lg_streams *streams, struct lg_gap_range **ranges, size_t *n)
+{
+	struct range_list list = {0};
+
+	twalk_r(streams->tree, list_range, &list);
+	list = (struct range_list){calloc(list.n + 1, sizeof *list.v), 0};
+	if (list.v)
+		twalk_r(streams->tree, list_range, &list);
+	*ranges = list.v;
+	*n = list.n;
+	return list.v;
 }
 
 static void free_stream(void *stream)

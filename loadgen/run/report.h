@@ -25,7 +25,7 @@ void lg_report_latencies(const struct lg_meter *meter, FILE *out);
 /* A new reference; NULL when memory is exhausted. docs/reference/result-files.md describes the members. */
 json_t *lg_result_json(const struct lg_run *run);
 /* The same of a reader alone. */
-json_t *lg_fetch_json(const struct lg_reader *reader, const char *target, double seconds, bool complete);
+json_t *lg_fetch_json(struct lg_reader *reader, const char *target, double seconds, bool complete);
 /* The same of Fetch requests. */
 json_t *lg_wire_fetch_json(const struct lg_fetch_stats *stats, const char *target);
 /* Writes directory/result.json. KT_EFILE, KT_ENOMEM. */

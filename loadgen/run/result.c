@@ -432,13 +432,14 @@ json_t *lg_result_json(const struct lg_run *run)
 	return object;
 }
 
-json_t *lg_fetch_json(const struct lg_reader *reader, const char *target, double seconds, bool complete)
+json_t *lg_fetch_json(struct lg_reader *reader, const char *target, double seconds, bool complete)
 {
 	json_t *object = new_result(target);
 
 	put_real(object, "seconds", seconds);
 	put_int(object, "duplicated", lg_reader_streams(reader)->duplicated);
 	put_int(object, "skipped", lg_reader_streams(reader)->skipped);
+	put_int(object, "aborted", lg_reader_streams(reader)->aborted);
 	put_int(object, "throttledResponses", lg_reader_throttled(reader));
 	json_object_set_new(object, "reader", reader_json(reader, complete));
 	return object;

@@ -60,8 +60,16 @@ for worker in 0 1; do
 done
 expect '0 4' merge "$build/loadgen" merge "$dir"/workers/worker-*
 says 'copied 100, missing 0, duplicated 0'
-expect 4 'fetch does not take copies for corrupt records' "$build/loadgen" fetch -b "$healthy" -t b
-says 'corrupt 0, not written by loadgen 100'
+expect 0 'fetch checks copies' "$build/loadgen" fetch -b "$healthy" -t b
+says 'intact 100, corrupt 0, not written by loadgen 0'
+expect 0 'a source with aborts' produce --transaction 2 --abort-share 0.5 --copy-to d -H a=b -k sequence
+for topic in a d; do
+	expect 0 "leaves nothing missing in $topic" "$build/loadgen" fetch -b "$healthy" -t $topic
+	says 'in aborted transactions [1-9]'
+done
+kcat -b "$healthy" -C -t b -p 0 -c 1 -q -D '' >"$dir/value"
+kcat -b "$healthy" -P -t b -p 0 -H kassay-copy=01234567890123456789 "$dir/value"
+expect 1 'a copy that names another source' "$build/loadgen" fetch -b "$healthy" -t b
 expect 2 'a copy to its own topic' produce --copy-to a
 expect 2 'a compacted copy' produce --copy-to c --config cleanup.policy=compact
 expect 2 'a group without verification' produce --group 1 --no-verify

@@ -123,19 +123,36 @@ void lg_draft_stamp_header(struct lg_draft *draft)
 	lg_draft_seal(draft);
 }
 
-/* How a record contradicts its intact stamp; NULL if it does not. */
+/* The value of a copy's last header; NULL for another record. */
+static const uint8_t *copy_source(const struct kw_record *record)
+{
+	const struct kw_header *last = record->nheaders > 0 ? &record->headers[record->nheaders - 1] : NULL;
+
+	return last && kw_str_is(last->key, LG_COPY_HEADER) && last->value.n == LG_COPY_SIZE ? last->value.p : NULL;
+}
+
+int64_t lg_source_offset(const struct kw_record *record, int64_t offset)
+{
+	const uint8_t *source = copy_source(record);
+
+	return source ? (int64_t)kw_rd64(source + LG_COPY_OFFSET) : offset;
+}
+
+/* How a record contradicts its intact stamp; NULL if it does not. A copy has another topic and timestamp. */
 static const char *contradiction(const struct lg_received *received, const struct lg_stamp *stamp, bool in_header)
 {
 	const struct kw_record *record = received->record;
 	const struct kw_bytes *value = in_header ? &record->value : NULL;
+	const uint8_t *source = copy_source(record);
 
-	if (stamp->topic != received->topic || stamp->partition != received->partition)
+	if (source ? stamp->partition != (int32_t)kw_rd32(source + LG_COPY_PARTITION)
+		   : stamp->topic != received->topic || stamp->partition != received->partition)
 		return "the record was found in a different partition than it was sent to";
 	if ((stamp->flags & LG_STAMP_DIGEST) &&
-	    stamp->digest != digest_of(record->key, record->headers, record->nheaders, value))
+	    stamp->digest != digest_of(record->key, record->headers, record->nheaders - (source ? 1 : 0), value))
 		return in_header ? "the key, value or headers differ from what was sent" :
 				   "the key or headers differ from what was sent";
-	if ((stamp->flags & LG_STAMP_TIMESTAMP) && received->has_create_time &&
+	if ((stamp->flags & LG_STAMP_TIMESTAMP) && received->has_create_time && !source &&
 	    received->timestamp != stamp->intended / 1000000)
 		return "the timestamp differs from what was sent";
 	return NULL;
@@ -150,7 +167,7 @@ enum lg_payload_state lg_record_check(const struct lg_received *received, uint64
 	const char *why;
 	size_t wrong;
 
-	if (record->nheaders > 0 && kw_str_is(record->headers[record->nheaders - 1].key, LG_COPY_HEADER))
+	if (run && copy_source(record))
 		return LG_PAYLOAD_FOREIGN;
 	for (int32_t i = 0; i < record->nheaders; i++)
 		if (kw_str_is(record->headers[i].key, LG_STAMP_HEADER))
