@@ -96,19 +96,33 @@ static void allow_methods(struct evhttp *http)
 	evhttp_set_allowed_methods(http, (ev_uint16_t)all);
 }
 
+static int append_text(const char *text, size_t n, void *out)
+{
+	return evbuffer_add(out, text, n);
+}
+
+/* False if there is no text, or no memory for it. */
+static bool put_text(struct evbuffer *out, const struct fb_answer *answer)
+{
+	if (!answer->json)
+		return answer->text && evbuffer_add(out, answer->text, strlen(answer->text)) == 0;
+	if (json_dump_callback(answer->json, append_text, out, answer->is_compact ? JSON_COMPACT : JSON_INDENT(2)) == 0)
+		return evbuffer_add(out, "\n", 1) == 0;
+	evbuffer_drain(out, evbuffer_get_length(out));
+	return false;
+}
+
 static void send_answer(struct evhttp_request *http, struct fb_answer *answer)
 {
 	struct evbuffer *out = evbuffer_new();
-	char *text = answer->json ? json_dumps(answer->json, JSON_INDENT(2)) : answer->text;
+	bool has_text = out && put_text(out, answer);
 	struct evkeyvalq *headers = evhttp_request_get_output_headers(http);
 	const char *type = answer->json ? "application/json" : "text/plain; version=0.0.4; charset=utf-8";
 	char disposition[80];
 	bool whole;
 
-	if (out && text) {
-		evbuffer_add_printf(out, "%s%s", text, answer->json ? "\n" : "");
+	if (has_text)
 		evhttp_add_header(headers, "Content-Type", type);
-	}
 	if (out && answer->bytes.n) {
 		evbuffer_add(out, answer->bytes.p, answer->bytes.n);
 		evhttp_add_header(headers, "Content-Type", "application/octet-stream");
@@ -118,12 +132,10 @@ static void send_answer(struct evhttp_request *http, struct fb_answer *answer)
 	if (answer->allow[0])
 		evhttp_add_header(headers, "Allow", answer->allow);
 	/* A 200 that is neither text nor a file is one for which there was no memory. */
-	whole = out && (text || answer->file[0] || answer->status != 200);
+	whole = out && (has_text || answer->file[0] || answer->status != 200);
 	evhttp_send_reply(http, whole ? answer->status : 500, NULL, out);
 	if (out)
 		evbuffer_free(out);
-	if (answer->json)
-		free(text);
 	fb_answer_drop(answer);
 }
 

@@ -30,6 +30,7 @@ struct fb_ask {
 struct fb_answer {
 	int status;                /* HTTP's */
 	json_t *json;              /* or NULL and text, or bytes */
+	bool is_compact;           /* the JSON is not indented */
 	char *text;
 	struct kw_buf bytes;
 	char file[40];             /* what a browser would call the bytes */

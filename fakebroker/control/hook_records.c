@@ -36,6 +36,12 @@ static json_t *body_of(const json_t *entry, const char *message)
 	return json_object_get(json_object_get(entry, message), "body");
 }
 
+static void check_size(const json_t *entry, const char *message, struct kt_err *err)
+{
+	if (json_object_get(json_object_get(entry, message), "bodyCut"))
+		kt_fail(err, KT_ELIMIT, "a %s is too large for a hook", message);
+}
+
 static bool next_batch(struct batches *at, struct batch *out)
 {
 	for (; (out->topic = json_array_get(at->topics, at->topic)); at->topic++, at->partition = 0) {
@@ -124,6 +130,7 @@ json_t *fb_records_to_validate(const json_t *held, const json_t *rejected, json_
 	json_t *records = json_array();
 	struct batch batch;
 
+	check_size(held, "request", err);
 	if (!at.topics)
 		kt_fail(err, KT_ESYNTAX, "a Produce request cannot be decoded for the validators");
 	while (next_batch(&at, &batch)) {
@@ -245,6 +252,8 @@ json_t *fb_exchange_to_observe(const json_t *entry, struct fb_sender **senders, 
 
 	if (json_object_get(entry, "frames"))
 		json_object_set(exchange, "frames", json_object_get(entry, "frames"));
+	check_size(entry, "request", err);
+	check_size(entry, "response", err);
 	if (json_object_get(entry, "responseCut"))
 		kt_fail(err, KT_ELIMIT, "the observers missed a response, because \"wholeResponses\" was switched off");
 	if (has_text(entry, "api", "Produce"))

@@ -41,6 +41,7 @@ static bool is_vacant(bool is_attached, const char *kind, struct fb_answer *answ
 static void deliver_take(const char *name, json_t *list, const struct kt_err *failure, struct fb_answer *answer)
 {
 	answer->timeout_ms = POLL_MS;
+	answer->is_compact = true;
 	answer->repeat = json_array_size(list) == 0 && !failure->code;
 	answer->json = json_pack("{s:o}", name, list);
 	if (failure->code) {

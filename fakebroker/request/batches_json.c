@@ -1,6 +1,7 @@
 #include "fakebroker/request/batches_json.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "fakebroker/request/targets.h"
 #include "lib/text/base64.h"
@@ -8,11 +9,12 @@
 #include "lib/wire/set.h"
 
 /* Inflated bytes of one batch that are looked at. */
-enum { INFLATED = 8 * 1024 * 1024 };
+enum { INFLATED = 8 * 1024 * 1024, WHOLE_INFLATED = FB_WHOLE_BYTES / 3 };
 
-/* Even whole records have a limit, because a small compressed batch can inflate to more JSON than fits in memory. A
- * record or header costs about this much besides its bytes. */
-enum { WHOLE_BYTES = 512 << 20, JSON_BYTES = 1024 };
+/* Even whole records have a limit, because a small compressed batch can inflate to more JSON than fits in memory. Their
+ * cost is estimated: as objects and as text, a record or header takes about RECORD_COST besides its bytes. Those are
+ * held once as a string and twice as text. */
+enum { RECORD_COST = 2200, HEADER_COST = 800 };
 
 /* For all batches of a message. */
 struct showing {
@@ -22,6 +24,19 @@ struct showing {
 	bool cut;
 };
 
+/* A control character takes six bytes of text, and other bytes take two if they are escaped or need hex. */
+static int64_t cost_of(const uint8_t *p, int32_t n)
+{
+	int64_t text = n;
+	bool is_ascii = true;
+
+	for (int32_t i = 0; i < n; i++) {
+		text += p[i] < ' ' ? 5 : p[i] == '"' || p[i] == '\\';
+		is_ascii &= p[i] <= INT8_MAX;
+	}
+	return is_ascii ? n + 2 * text : 2 * (n + MAX(text, 2 * (int64_t)n));
+}
+
 /* Text if it can be, else {"hex"}, or {"size"} of what is long. */
 static json_t *bytes(struct showing *showing, const void *p, int32_t n)
 {
@@ -30,8 +45,8 @@ static json_t *bytes(struct showing *showing, const void *p, int32_t n)
 	if (n < 0)
 		return json_null();
 	if (showing->whole)
-		showing->left -= n;
-	else if (n > FB_SHOWN_BYTES)
+		showing->left -= cost_of(p, n);
+	if (showing->whole ? showing->left <= 0 : n > FB_SHOWN_BYTES)
 		return json_pack("{s:i}", "size", (int)n);
 	text = n ? json_stringn(p, (size_t)n) : json_string("");
 	return text ? text : json_pack("{s:o}", "hex", kt_hex_json(p, (size_t)n));
@@ -44,7 +59,7 @@ static json_t *headers(struct showing *showing, const struct kw_record *record)
 	for (int32_t i = 0; i < record->nheaders && (showing->whole ? showing->left > 0 : i < FB_SHOWN_RECORDS); i++) {
 		const struct kw_header *header = &record->headers[i];
 
-		showing->left -= showing->whole ? JSON_BYTES : 0;
+		showing->left -= showing->whole ? HEADER_COST : 0;
 		json_array_append_new(list, json_pack("{s:o, s:o}", "key", bytes(showing, header->key.s, header->key.n),
 						      "value", bytes(showing, header->value.p, header->value.n)));
 	}
@@ -59,7 +74,7 @@ static int add(struct showing *showing, json_t *record)
 		json_decref(record);
 		return 1;
 	}
-	showing->left -= showing->whole ? JSON_BYTES : 1;
+	showing->left -= showing->whole ? RECORD_COST : 1;
 	json_array_append_new(showing->records, record);
 	return 0;
 }
@@ -111,13 +126,14 @@ static void set_error(json_t *json, const struct kt_err *err)
 
 static json_t *entry_json(const struct kw_entry *entry, struct showing *showing)
 {
-	struct kw_walk_opts opts = {.inflate_max = showing->whole ? 0 : INFLATED};
+	struct kw_walk_opts opts = {.inflate_max = showing->whole ? WHOLE_INFLATED : INFLATED};
 	struct kw_batch batch;
 	struct kt_err err = {0};
 	enum kw_walk why;
 	json_t *json;
 	int code;
 
+	showing->left -= showing->whole ? RECORD_COST : 0;
 	showing->records = json_array();
 	showing->cut = false;
 	if (entry->magic == 2 && kw_batch_parse(entry->p, entry->size, &batch, NULL) == 0) {
@@ -130,7 +146,7 @@ static json_t *entry_json(const struct kw_entry *entry, struct showing *showing)
 	if (code < 0)
 		set_error(json, &err);
 	json_object_set_new(json, "records", showing->records);
-	if (showing->cut)
+	if (showing->cut || (showing->whole && code == KT_ELIMIT))
 		json_object_set_new(json, "recordsCut", json_true());
 	return json;
 }
@@ -212,7 +228,11 @@ static bool add_whole(json_t *json, const struct kw_struct *st, const void *valu
 	return has_records;
 }
 
-void fb_add_whole_batches(json_t *json, const struct kw_msg *msg, const void *body, struct fb_cluster *cluster)
+void fb_add_whole_batches(json_t *json, const struct kw_msg *msg, const void *body, struct fb_cluster *cluster,
+			  int64_t *left)
 {
-	add_whole(json, msg->root, body, &(struct showing){.whole = true, .left = WHOLE_BYTES}, cluster);
+	struct showing showing = {.whole = true, .left = *left};
+
+	add_whole(json, msg->root, body, &showing, cluster);
+	*left = showing.left;
 }

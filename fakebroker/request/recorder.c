@@ -320,18 +320,20 @@ json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_fi
 	struct fb_record_filter left = *filter;
 	uint64_t before = UINT64_MAX;
 	json_t *out = json_array();
-	size_t n = 0, bytes = 0, most = filter->whole ? FB_WHOLE_LIST_BYTES : ANSWER_BYTES;
+	size_t n = 0, bytes = 0;
+	int64_t memory = 0;
 	bool failed = !out;
 	struct fb_recorded r;
 
-	while (!failed && n < filter->limit && bytes <= most &&
+	while (!failed && n < filter->limit && bytes <= ANSWER_BYTES &&
+	       (!filter->whole || memory <= FB_WHOLE_LIST_BYTES) &&
 	       (filter->newest ? previous(recorder, filter, &before, &r) : next(recorder, &left, &r))) {
 		bool wanted = !filter->topic || fb_recorded_mentions(&r, filter->topic);
 
 		bytes += wanted ? bytes_of(&r) : 0;
-		if (wanted && (n == 0 || bytes <= most)) {
+		if (wanted && (n == 0 || bytes <= ANSWER_BYTES)) {
 			failed = json_array_insert_new(out, filter->newest ? 0 : n,
-						       fb_recorded_json(&r, filter)) < 0;
+						       fb_recorded_json(&r, filter, &memory)) < 0;
 			n++;
 		}
 		fb_recorded_fini(&r);

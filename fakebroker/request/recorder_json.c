@@ -6,9 +6,13 @@
 #include "fakebroker/request/batches_json.h"
 #include "lib/text/base64.h"
 
-/* Header and body of one frame under the names "header" and "body"; what cannot be decoded is told under "error". */
+/* A frame is held twice as bytes, and its records twice as base64. */
+enum { FRAME_COPIES = 5 };
+
+/* Header and body of one frame under the names "header" and "body"; what cannot be decoded is told under "error". With
+ * whole records, *left is as in fb_add_whole_batches(). */
 static json_t *decode(const struct kw_msg *header, int header_version, const struct kw_msg *msg, int version,
-		      const uint8_t *p, size_t n, const struct fb_record_filter *filter)
+		      const uint8_t *p, size_t n, const struct fb_record_filter *filter, int64_t *left)
 {
 	json_t *json = json_object();
 	struct kw_arena arena;
@@ -20,10 +24,13 @@ static json_t *decode(const struct kw_msg *header, int header_version, const str
 	kw_arena_init(&arena, 0);
 	if (kw_decode(header, header_version, p, n, &arena, &out, &used, &err) == 0)
 		json_object_set_new(json, "header", kw_to_json(header, header_version, out, &err));
-	if (!err.code && kw_decode(msg, version, p + used, n - used, &arena, &out, NULL, &err) == 0) {
+	*left -= FRAME_COPIES * (int64_t)n;
+	if (filter->whole && *left <= 0) {
+		json_object_set_new(json, "bodyCut", json_true());
+	} else if (!err.code && kw_decode(msg, version, p + used, n - used, &arena, &out, NULL, &err) == 0) {
 		json_object_set_new(json, "body", kw_to_json(msg, version, out, &err));
 		if (filter->whole)
-			fb_add_whole_batches(json_object_get(json, "body"), msg, out, filter->cluster);
+			fb_add_whole_batches(json_object_get(json, "body"), msg, out, filter->cluster, left);
 		else if (msg == &kw_msg_ProduceRequest)
 			fb_add_batches(json_object_get(json, "body"), out);
 	}
@@ -82,8 +89,9 @@ static void add_bytes(json_t *json, const struct fb_recorded *r, const struct fb
 		json_object_set_new(json, "responseBytes", kt_hex_json(r->response, r->response_n));
 }
 
-json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_filter *filter)
+json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_filter *filter, int64_t *memory)
 {
+	int64_t left = FB_WHOLE_BYTES;
 	json_t *json = json_pack("{s:I, s:I, s:i, s:I, s:s, s:i, s:s}", "id", (json_int_t)r->id, "time",
 				 (json_int_t)r->time_ms, "node", r->node, "connection", (json_int_t)r->connection,
 				 "address", r->address, "port", r->port, "fate", r->fate);
@@ -99,14 +107,14 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 	if (r->api >= 0)
 		json_object_set_new(json, "request",
 				    decode(&kw_msg_RequestHeader, kw_request_header_version(r->api, r->version),
-					   kw_request(r->api), r->version, r->frame->p, r->frame->n, filter));
+					   kw_request(r->api), r->version, r->frame->p, r->frame->n, filter, &left));
 	if (r->response_cut)
 		json_object_set_new(json, "responseCut", json_true());
 	else if (r->response_n > 4)
 		json_object_set_new(json, "response",
 				    decode(&kw_msg_ResponseHeader,
 					   kw_response_header_version(r->api, r->response_version), kw_response(r->api),
-					   r->response_version, r->response + 4, r->response_n - 4, filter));
+					   r->response_version, r->response + 4, r->response_n - 4, filter, &left));
 	if (filter->for_hooks && r->frames)
 		json_object_set_new(json, "frames", json_deep_copy(r->frames));
 	if (filter->for_hooks && r->results) {
@@ -115,5 +123,6 @@ json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_fil
 	}
 	if (filter->bytes)
 		add_bytes(json, r, filter->cluster);
+	*memory += FB_WHOLE_BYTES - left;
 	return json;
 }

@@ -6,8 +6,8 @@
 #include "fakebroker/request/recorder.h"
 
 enum { FB_RECORDED_RESPONSE = 64 * 1024 };
-/* Of frames in one list with whole records, whose JSON can be a hundred times as large. */
-enum { FB_WHOLE_LIST_BYTES = 1 << 20 };
+/* A list with whole records ends with the entry that takes its memory beyond this. */
+enum { FB_WHOLE_LIST_BYTES = 16 << 20 };
 
 struct fb_recorded {
 	uint64_t id;               /* counts from 1 */
@@ -53,8 +53,9 @@ void fb_recorded_fini(struct fb_recorded *r);
 bool fb_recorded_matches(const struct fb_recorded *r, const struct fb_record_filter *filter);
 /* Does the request name the topic? */
 bool fb_recorded_mentions(const struct fb_recorded *r, const struct fb_wanted_topic *want);
-/* The request and its answer as JSON: decoded now, from the bytes. New reference. */
-json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_filter *filter);
+/* The request and its answer as JSON: decoded now, from the bytes. New reference. Adds the memory that it takes,
+ * roughly, to *memory. */
+json_t *fb_recorded_json(const struct fb_recorded *r, const struct fb_record_filter *filter, int64_t *memory);
 /* Those that the filter lets through, oldest first, and not more than make 16 MiB of frames, or one. New reference,
  * or NULL without memory. Requests go on being recorded meanwhile. */
 json_t *fb_recorder_json(struct fb_recorder *recorder, const struct fb_record_filter *filter);

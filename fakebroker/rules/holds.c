@@ -121,16 +121,15 @@ json_t *fb_holds_json(struct fb_holds *holds, const char *rule, const struct fb_
 	struct fb_record_filter left = *filter;
 	json_t *list = json_array(), *members;
 	struct fb_recorded entry;
-	size_t bytes = 0;
+	int64_t memory = 0;
 
-	while (list && json_array_size(list) < filter->limit && bytes <= FB_WHOLE_LIST_BYTES &&
+	while (list && json_array_size(list) < filter->limit && memory <= FB_WHOLE_LIST_BYTES &&
 	       (members = next(holds, rule, &left, &entry))) {
 		if (!filter->topic || fb_recorded_mentions(&entry, filter->topic)) {
-			json_t *json = fb_recorded_json(&entry, filter);
+			json_t *json = fb_recorded_json(&entry, filter, &memory);
 
 			json_object_update(json, members);
 			json_array_append_new(list, json);
-			bytes += entry.frame->n + entry.response_n;
 		}
 		json_decref(members);
 		fb_recorded_fini(&entry);

@@ -30,6 +30,24 @@ bool fb_awaits_observers(const struct fb_request *req)
 	return req->cluster->recorder && fb_recorder_reader_lags(req->cluster->recorder);
 }
 
+/* Observers get a response whole, and its records take about 40 times their size as JSON, or far more if they are
+ * compressed. A broker may return less than a consumer asks for, so the request's limit is lowered. From version 3 on,
+ * a Fetch still gets a first batch that exceeds it. */
+void fb_limit_fetch_for_observers(struct fb_request *req)
+{
+	enum { FETCH_BYTES = 32 << 10, FIRST_SOFT_LIMIT = 3 };
+	int32_t *limit = NULL;
+
+	if (req->api->key == KW_API_Fetch && req->version >= FIRST_SOFT_LIMIT)
+		limit = &((struct kw_FetchRequest *)req->body)->maxBytes;
+	else if (req->api->key == KW_API_ShareFetch)
+		limit = &((struct kw_ShareFetchRequest *)req->body)->maxBytes;
+	if (!limit || *limit <= FETCH_BYTES || !fb_rules_remote_hooks(req->cluster->rules)->has_observers)
+		return;
+	*limit = FETCH_BYTES;
+	req->edited = true;
+}
+
 /* A request that had arrived before the validators' end needs a verdict even afterwards, and so is never applied. */
 bool fb_awaits_validators(const struct fb_request *req)
 {

@@ -15,10 +15,11 @@
 struct fb_remote_hooks {
 	atomic_bool validates;	   /* Produce requests are held */
 	atomic_bool validates_due; /* ... or only those that had arrived at the last barrier */
+	atomic_bool has_observers;
 	struct fb_holds holds;
 	struct fb_rule rule; /* in no list and without actions: the rule of these holds */
 	/* Only for the control API's thread: */
-	bool has_validators, has_observers;
+	bool has_validators;
 	/* The requests that the validators have now, oldest first: {"id", "batches", "rejected"}. "rejected" has the
 	 * partitions that fail, in the form of the action "reject". */
 	json_t *taken;
@@ -41,6 +42,7 @@ void fb_remote_hooks_fini(struct fb_remote_hooks *hooks);
 /* A hit for a request that must wait for the hooks. It takes no reference. */
 struct fb_hit fb_remote_hooks_hit(struct fb_remote_hooks *hooks);
 
+void fb_limit_fetch_for_observers(struct fb_request *req);
 bool fb_awaits_observers(const struct fb_request *req);
 bool fb_awaits_validators(const struct fb_request *req);
 

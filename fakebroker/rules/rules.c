@@ -350,6 +350,7 @@ void fb_rules_match(struct fb_rules *rules, struct fb_request *req, struct fb_hi
 		if (matches(rules, rule, req))
 			take_hit(rules, rule, hit);
 	pthread_mutex_unlock(&rules->lock);
+	fb_limit_fetch_for_observers(req);
 	if (!hit->rule && !hit->ends_session && (fb_awaits_validators(req) || fb_awaits_observers(req))) {
 		*hit = fb_remote_hooks_hit(&rules->hooks);
 		hit->rule->refs++;
