@@ -18,13 +18,14 @@ enum {
 	RECENT = 20,		  /* offsets before the start, which show the format that the consumer reads now */
 	SKIPPED_BEFORE = 3,	  /* invalid records that a group may have got past, */
 	FITTING_PER_SKIPPED = 10, /* or more, if there are this many good ones for each */
+	FIELDS_LOOKBACK = 100,	  /* offsets before the start, which show the fields of JSON records */
 	SAMPLED_PARTITIONS = 8,
 	SAMPLED_BYTES = 1 << 20,
 	TERMINAL_PROGRESS_MS = 200,
 	LOG_PROGRESS_MS = 5000
 };
 
-enum purpose { SAMPLE, LEARN, TRY_RECENT, TRY_CONSUMED, COLLECT, COUNT, CHECK, COUNT_AND_CHECK };
+enum purpose { SAMPLE, SAMPLE_FIELDS, LEARN, TRY_RECENT, TRY_CONSUMED, COLLECT, COUNT, CHECK, COUNT_AND_CHECK };
 
 static const struct {
 	bool reads_all; /* the whole span, with progress and totals */
@@ -33,6 +34,7 @@ static const struct {
 	bool tries;	/* the checks on records that the group has consumed */
 } purposes[] = {
 	[SAMPLE] = {0},
+	[SAMPLE_FIELDS] = {0},
 	[LEARN] = {0},
 	[TRY_RECENT] = {.tries = true},
 	[TRY_CONSUMED] = {.tries = true},
@@ -192,6 +194,9 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 		cf_dead_letters_add(&scan->letters, entry, pass->live.from, pass->live.to);
 	if (pass->purpose == SAMPLE)
 		cf_payloads_sample(scan->payloads, entry, &pass->source.origin, pass->live.from, pass->live.to);
+	else if (pass->purpose == SAMPLE_FIELDS)
+		cf_sample_add(&scan->excerpt->sample, &pass->source.origin, (struct kw_slice){entry->p, entry->size},
+			      true);
 	else if (pass->purpose != COLLECT)
 		cf_payloads_pass(scan->payloads, entry, aborted ? &pass->aborted : &pass->live);
 	if (purposes[pass->purpose].reports && scan->excerpt && !aborted)
@@ -336,7 +341,7 @@ static void look_around(struct cf_scan *scan, enum purpose purpose, int64_t back
 
 		if (scan->plan.n >= SAMPLED_PARTITIONS && span->scanned.invalid == 0)
 			continue;
-		if (!span->committed && !span->origins && purpose != SAMPLE && (purpose != LEARN || scan->group))
+		if (!span->committed && !span->origins && purpose != SAMPLE && purpose != SAMPLE_FIELDS && (purpose != LEARN || scan->group))
 			continue;
 		if (back)
 			plan_read(scan, i, start - MIN(start - span->first, back), start);
@@ -524,7 +529,7 @@ void cf_scan_collect_origins(struct cf_scan *scan)
 }
 
 /* The excerpt has seen only what was scanned. */
-static void set_excerpt_source(const struct cf_scan *scan)
+static void complete_excerpt(struct cf_scan *scan)
 {
 	struct cf_excerpt *excerpt = scan->excerpt;
 	const struct cf_scan_span *span = &scan->spans[excerpt->origin.partition];
@@ -533,6 +538,8 @@ static void set_excerpt_source(const struct cf_scan *scan)
 					     .last = span->high_watermark - 1,
 					     .has_others = scan->topic.npartitions > 1,
 					     .has_aborted = excerpt->stretch.position < 0 && scan->totals.aborted > 0};
+	if (excerpt->is_invalid)
+		look_around(scan, SAMPLE_FIELDS, FIELDS_LOOKBACK);
 }
 
 void cf_scan_run(struct cf_scan *scan)
@@ -579,6 +586,6 @@ void cf_scan_run(struct cf_scan *scan)
 				    "this looks like a dead letter topic; --follow-origin checks the original records");
 	cf_scan_compare_first(scan);
 	if (scan->excerpt && scan->excerpt->found)
-		set_excerpt_source(scan);
+		complete_excerpt(scan);
 	finish(scan);
 }

@@ -8,6 +8,7 @@
 #define KASSAY_PAYLOAD_JSON_SCHEMA_H
 
 #include "lib/payload/fault.h"
+#include "lib/payload/json_pattern.h"
 #include "lib/payload/sources.h"
 
 /* A check may apply KP_JSON_SCHEMA_DEPTH schemas inside each other, and take up to KP_JSON_SCHEMA_STEPS steps plus
@@ -46,5 +47,20 @@ enum kp_json_role {
 /* Returns a hash of all failed assertions, also those behind the first, for comparing contents of the same buffer.
  * `roles` is NULL or has n zeroed bytes, and gets the role of each token at the offset of its content. */
 uint32_t kp_json_schema_survey(const struct kp_json_schema *schema, const uint8_t *p, size_t n, uint8_t *roles);
+
+/* An assertion about the content of one string, name or number, such as a pattern or a maximum. */
+struct kp_assertion {
+	const struct kp_rule *rule;
+	bool is_of_number;
+};
+
+/* p and n are the token's content. */
+typedef void kp_assertion_fn(void *arg, const uint8_t *p, size_t n, struct kp_assertion assertion);
+/* Reports each such assertion that applies to a token of the text, in any alternative. */
+void kp_json_schema_list_assertions(const struct kp_json_schema *schema, const uint8_t *p, size_t n,
+				    kp_assertion_fn *on_assertion, void *arg);
+/* Equal for contents, without escapes, that the assertion treats alike. It tells the members of an enum apart. */
+uint32_t kp_assertion_outcome(struct kp_assertion assertion, const uint8_t *p, size_t n,
+			      struct kp_pattern_scratch **scratch);
 
 #endif

@@ -9,6 +9,11 @@
 #include "lib/wire/batch.h"
 
 enum { SHORT_STRING = 128, LEAST_STEPS = 20000, BASE_STEPS_PER_BYTE = 1000 };
+enum {
+	LIST_RULES = 1 << KP_RULE_CONST | 1 << KP_RULE_ENUM,
+	CONTENT_RULES = LIST_RULES | 1 << KP_RULE_MINIMUM | 1 << KP_RULE_MAXIMUM | 1 << KP_RULE_MULTIPLE_OF |
+			1 << KP_RULE_PATTERN,
+};
 
 /* The resources that were entered, innermost first. */
 struct scope {
@@ -33,6 +38,8 @@ struct survey {
 	const uint8_t *start;
 	uint8_t *roles;
 	uint32_t failures;
+	kp_assertion_fn *report; /* may be NULL */
+	void *arg;
 };
 
 static bool apply(struct run *run, const struct kp_node *node, const struct kp_token *token, bool *seen);
@@ -52,6 +59,14 @@ static bool note_failure(struct run *run, struct kp_failure failure)
 static bool fail(struct run *run, const struct kp_rule *rule, const struct kp_token *token, uint64_t count)
 {
 	return note_failure(run, (struct kp_failure){.token = token, .rule = rule, .count = count});
+}
+
+static void report_assertion(const struct run *run, const struct kp_rule *rule, const struct kp_token *token)
+{
+	bool is_of_number = token->type == KP_JSON_NUMBER;
+
+	if (run->survey && run->survey->report && (is_of_number || token->type == KP_JSON_STRING))
+		run->survey->report(run->survey->arg, token->p, token->n, (struct kp_assertion){rule, is_of_number});
 }
 
 static bool give_up(struct run *run, const struct kp_token *token, const char *why)
@@ -213,6 +228,7 @@ static bool apply_members(struct run *run, const struct kp_rule *rule, const str
 
 		run->steps--;
 		present |= property->required_bit;
+		report_assertion(run, rule, name);
 		if (known && !apply(run, property->node, name + 1, NULL))
 			return false;
 		for (size_t i = 0; i < members->npatterns && !run->limit; i++) {
@@ -374,6 +390,8 @@ static inline bool apply_rule(struct run *run, const struct kp_rule *rule, const
 {
 	const struct kp_node *branch;
 
+	if (CONTENT_RULES >> rule->kind & 1)
+		report_assertion(run, rule, token);
 	switch (rule->kind) {
 	case KP_RULE_REF:
 		return apply(run, rule->node, token, seen);
@@ -526,7 +544,7 @@ bool kp_json_schema_check(const struct kp_json_schema *schema, const uint8_t *p,
 
 uint32_t kp_json_schema_survey(const struct kp_json_schema *schema, const uint8_t *p, size_t n, uint8_t *roles)
 {
-	struct survey survey = {p, roles, 0};
+	struct survey survey = {.start = p, .roles = roles};
 	struct run run = {.steps = budget(schema, n)};
 	const struct kp_failure *first = &run.failure;
 	struct kp_tape tape;
@@ -541,4 +559,39 @@ uint32_t kp_json_schema_survey(const struct kp_json_schema *schema, const uint8_
 	kp_pattern_scratch_free(run.scratch);
 	kp_tape_fini(&tape);
 	return survey.failures;
+}
+
+void kp_json_schema_list_assertions(const struct kp_json_schema *schema, const uint8_t *p, size_t n,
+				    kp_assertion_fn *on_assertion, void *arg)
+{
+	struct run run = {.steps = budget(schema, n), .survey = &(struct survey){.report = on_assertion, .arg = arg}};
+	struct kp_tape tape;
+
+	if (kp_json_parse(p, n, &tape, &(struct kp_fault){0}))
+		apply(&run, schema->root, tape.v, NULL);
+	kp_pattern_scratch_free(run.scratch);
+	kp_tape_fini(&tape);
+}
+
+uint32_t kp_assertion_outcome(struct kp_assertion assertion, const uint8_t *p, size_t n,
+			      struct kp_pattern_scratch **scratch)
+{
+	struct run run = {.steps = KP_JSON_SCHEMA_STEPS + (int64_t)n * KP_JSON_SCHEMA_STEPS_PER_BYTE,
+			  .scratch = *scratch};
+	struct kp_token token = {p, (uint32_t)n, assertion.is_of_number ? KP_JSON_NUMBER : KP_JSON_STRING, true, 1};
+	const struct kp_rule *rule = assertion.rule;
+	uint32_t outcome;
+
+	if (kp_utf8_valid(p, n) < n)
+		return 0;
+	token.plain = !assertion.is_of_number || !memchr(p, '.', n);
+	if (rule->kind == KP_RULE_MEMBERS) {
+		outcome = kp_property_slot(rule->members, p, n)->name != NULL;
+		for (size_t i = 0; i < rule->members->npatterns; i++)
+			outcome = 3 * outcome + matches(&run, rule->members->patterns[i].pattern, &token);
+	} else {
+		outcome = apply_rule(&run, rule, &token, NULL);
+	}
+	*scratch = run.scratch;
+	return outcome && LIST_RULES >> rule->kind & 1 ? kw_crc32c(0, p, n) | 1 : outcome;
 }

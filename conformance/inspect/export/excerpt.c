@@ -118,6 +118,8 @@ static void on_entry(void *arg, const struct cf_inspector *inspector, struct kw_
 
 	if (inspector->role == KW_STORED)
 		note_offsets(excerpt, inspector->partition, bytes);
+	if (!excerpt->found || strcmp(inspector->origin.topic, excerpt->origin.topic) == 0)
+		cf_sample_add(&excerpt->sample, &inspector->origin, bytes, excerpt->found);
 	if (excerpt->frame_bytes.n > 0 || !is_selected(excerpt, inspector))
 		return;
 	if (inspector->partition != excerpt->lead_in_partition)
@@ -234,6 +236,7 @@ void cf_excerpt_fini(struct cf_excerpt *excerpt)
 {
 	cf_stretch_fini(&excerpt->stretch);
 	cf_lead_in_fini(&excerpt->lead_in);
+	cf_sample_fini(&excerpt->sample);
 	json_decref(excerpt->first_offsets);
 	kw_buf_fini(&excerpt->frame_bytes);
 }

@@ -8,6 +8,7 @@
 
 #include <sys/stat.h>
 
+#include "conformance/inspect/export/sample.h"
 #include "conformance/inspect/inspect.h"
 #include "conformance/inspect/position/stretch.h"
 
@@ -34,6 +35,7 @@ struct cf_excerpt {
 	/* Zeroed at first. */
 	struct cf_stretch stretch;
 	struct cf_source source;
+	struct cf_sample sample;
 	bool found;
 	bool is_invalid;   /* the batch in focus */
 	int fit;	   /* how well the batch fits `offset` */

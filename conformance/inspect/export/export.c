@@ -13,7 +13,7 @@
 #define TOPIC "incident"
 #define RELATIVE_MAX_MS INT64_C(1000000000000)
 
-enum { PRODUCE_VERSION = 9, LAST_PRODUCE_BY_NAME = 12, BODY_AT = 8 };
+enum { PRODUCE_VERSION = 9, LAST_PRODUCE_BY_NAME = 12, BODY_AT = 8, MASKING_PASSES = 4 };
 
 struct writer {
 	const struct cf_excerpt *excerpt;
@@ -22,7 +22,6 @@ struct writer {
 	struct cf_inspector result; /* has judged the bytes that were written */
 	struct kt_err *err;
 	struct cf_payload_mask payloads; /* its own `payloads` is NULL unless records were checked */
-	size_t kept;			 /* values that could not be masked completely */
 	size_t produced;		 /* the index of the request's last batch */
 };
 
@@ -62,24 +61,47 @@ static uint32_t diagnosis(const struct kw_buf *bytes, enum kw_role role)
 
 static void mask_entry(struct writer *writer, const struct kw_buf *original, struct kw_buf *masked)
 {
-	struct cf_payload_mask *payloads = writer->payloads.payloads ? &writer->payloads : NULL;
+	struct cf_payload_mask *payloads = &writer->payloads;
 	struct kw_slice bytes = {original->p, original->n};
 
 	cf_mask_entry(bytes, payloads, masked);
-	if (payloads && payloads->has_compressed)
+	if (payloads->has_compressed)
 		kt_fail(writer->err, KT_EUSAGE,
 			"cannot mask records that AWS Glue's serializer has "
 			"compressed; give --no-mask to write the original bytes");
-	if (payloads && payloads->lacks_schema)
+	if (payloads->lacks_schema)
 		kt_fail(writer->err, KT_EUSAGE,
 			"cannot mask the records without their schemas, because valid records would become invalid; "
 			"give --schema-registry or --schemas, or --no-mask to write the original bytes");
-	if (payloads &&
-	    (payloads->failed ||
-	     cf_findings_hash(payloads, bytes) != cf_findings_hash(payloads, (struct kw_slice){masked->p, masked->n})))
+	if (payloads->masker.failed_size)
+		kt_fail(writer->err, KT_ELIMIT,
+			"cannot write the incident file: masking %zu bytes of a record takes too many checks or too "
+			"much memory",
+			payloads->masker.failed_size);
+	if (payloads->payloads &&
+	    cf_findings_hash(payloads, bytes) != cf_findings_hash(payloads, (struct kw_slice){masked->p, masked->n}))
 		kt_fail(writer->err, KT_EUSAGE,
 			"cannot write the incident file: after masking, a record would no longer have its original's "
 			"verdict and reason; use --no-mask to write the original bytes");
+}
+
+/* The first pass collects the values. The next ones revise replacements until all records accept them. */
+static void choose_replacements(struct writer *writer)
+{
+	const struct cf_excerpt *excerpt = writer->excerpt;
+	struct kp_masker *masker = &writer->payloads.masker;
+	int passes = 0;
+
+	if (masker->names != KP_NO_NAMES)
+		cf_sample_find_fields(&excerpt->sample, excerpt->origin.topic, &masker->fields);
+	do {
+		for (size_t i = 0; i < excerpt->stretch.n; i++) {
+			struct kw_buf unused = {0};
+
+			cf_mask_entry(cf_stretch_bytes(&excerpt->stretch, i), &writer->payloads, &unused);
+			kw_buf_fini(&unused);
+		}
+	} while (kp_mask_end_pass(masker) && ++passes < MASKING_PASSES);
 }
 
 /* Concatenates entries [from, to) in out, and returns them in the form of "batches". */
@@ -194,9 +216,11 @@ static json_t *batch_members(struct writer *writer)
 {
 	const struct cf_excerpt *excerpt = writer->excerpt;
 	struct kw_buf log = {0};
-	json_t *batches = put_entries(writer, 0, excerpt->stretch.n, writer->mask, &log);
+	json_t *batches;
 
-	writer->kept = writer->payloads.masker.kept;
+	if (writer->mask)
+		choose_replacements(writer);
+	batches = put_entries(writer, 0, excerpt->stretch.n, writer->mask, &log);
 	writer->result.payloads = writer->payloads.payloads;
 	writer->result.origin = excerpt->origin;
 	writer->result.repeats = true;
@@ -336,28 +360,30 @@ static json_t *schemas_member(struct writer *writer)
 
 static json_t *masking_text(const struct writer *writer)
 {
+	const struct kp_masker *masker = &writer->payloads.masker;
+	size_t kept = kp_values_count_partly_kept(&masker->values);
+
 	if (!writer->mask)
 		return json_string("The bytes are original and unmasked.");
 	if (!writer->payloads.payloads)
 		return json_string("Keys, values, headers and names are masked.");
-	if (writer->payloads.masker.aliases)
+	if (masker->names == KP_NO_NAMES)
 		return json_sprintf("Strings, numbers, bytes and the names of the topic, headers and JSON members are "
 				    "masked. Booleans are not, nor are schemas with their names and enums. %zu of the "
 				    "values had to stay partly unmasked, to satisfy a schema or a validator.",
-				    writer->kept);
+				    kept);
 	return json_sprintf(
 		"Strings, numbers and bytes are masked. %s, field names, header names, headers "
 		"that choose a type, booleans and enums are not masked. %zu of the values had to stay "
 		"partly unmasked, to satisfy a schema "
 		"or preserve the defect.%s%s",
-		cf_payloads_active(writer->payloads.payloads) ? "The topic name, schemas" : "Schemas", writer->kept,
-		!writer->payloads.masker.kept_names ? ""
-		: writer->payloads.masker.keeps_capitals
+		cf_payloads_active(writer->payloads.payloads) ? "The topic name, schemas" : "Schemas", kept,
+		masker->names == KP_ALL_NAMES && (masker->kept_names || masker->kept_fields)
 			? " Where no schema describes JSON, member names and words in capitals are not masked, and may "
 			  "contain sensitive data."
-			: " Where no schema describes JSON, member names are not masked and may contain sensitive "
-			  "data.",
-		writer->payloads.masker.kept_envelopes
+		: masker->kept_fields ? " A JSON name counts as a field if many of the topic's records have it."
+				      : "",
+		masker->kept_envelopes
 			? " The schemas in Kafka Connect's envelopes, with their default values, are not masked."
 			: "");
 }
@@ -396,16 +422,16 @@ static void choose_masking(struct writer *writer, enum cf_masking masking)
 	bool keeps_topic;
 
 	*payloads = (struct cf_payload_mask){.origin = &excerpt->origin,
-					     .masker.keeps_capitals = masking == CF_KEEP_NAMES,
 					     .has_poison = has_poison(excerpt),
 					     .has_ids = collect_schemas(excerpt, NULL)};
 	if (is_checked ||
 	    (!excerpt->frame_bytes.n && !payloads->has_ids && (!excerpt->is_invalid || masking == CF_KEEP_NAMES)))
 		payloads->payloads = excerpt->payloads;
-	if (masking == CF_MASK_ALL && !payloads->has_poison && !(payloads->masker.aliases = json_object()))
-		kt_fail(writer->err, KT_ENOMEM, "out of memory");
+	payloads->masker.names = masking != CF_MASK_ALL ? KP_ALL_NAMES
+				 : payloads->has_poison ? KP_FIELD_NAMES
+							: KP_NO_NAMES;
 	/* Kafka's messages name the topic. A consumer of schemas needs its real name, from which subjects derive. */
-	keeps_topic = masking == CF_UNMASKED || (is_checked && !payloads->masker.aliases);
+	keeps_topic = masking == CF_UNMASKED || (is_checked && payloads->masker.names != KP_NO_NAMES);
 	snprintf(writer->asked.topic, sizeof writer->asked.topic, "%s",
 		 keeps_topic && is_topic_name(excerpt->origin.topic) ? excerpt->origin.topic : TOPIC);
 }
@@ -413,7 +439,7 @@ static void choose_masking(struct writer *writer, enum cf_masking masking)
 /* The topic's usual format can depend on names, as that of Kafka Connect does, and must not bring them back. */
 static json_t *members_of(struct writer *writer)
 {
-	struct cf_payloads *payloads = writer->payloads.masker.aliases ? writer->payloads.payloads : NULL;
+	struct cf_payloads *payloads = writer->payloads.masker.names == KP_NO_NAMES ? writer->payloads.payloads : NULL;
 	const struct kp_census *baseline = payloads ? payloads->baseline : NULL;
 	json_t *members;
 
@@ -428,12 +454,22 @@ static json_t *members_of(struct writer *writer)
 /* The checks give the same verdict on these records, but a consumer knows more about them than the checks do. */
 static void warn_of_limits(const struct kp_masker *masker)
 {
+	if (masker->kept_names)
+		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
+		      "contain sensitive data\n",
+		      stderr);
+	if (masker->masked_names)
+		fprintf(stderr,
+			"conformance: note: JSON names are masked unless a schema lists them, or at least %d records "
+			"show them to be fields and not the keys of a map; if the consumer needs the others, give "
+			"--keep-names\n",
+			KP_FIELDS_RECORDS_MIN);
 	if (masker->has_undescribed)
 		fprintf(stderr,
 			"conformance: note: JSON strings that no schema describes are masked%s; if the consumer reads "
 			"one as an enum, list its members in --schema, or give %s\n",
-			masker->keeps_capitals ? ", except for words in capitals" : "",
-			masker->keeps_capitals ? "--no-mask" : "--keep-names for words in capitals");
+			masker->names == KP_ALL_NAMES ? ", except for words in capitals" : "",
+			masker->names == KP_ALL_NAMES ? "--no-mask" : "--keep-names for words in capitals");
 	if (masker->kept_unlisted)
 		fputs("conformance: warning: a word that an enum rejects is not masked, so that a fix can accept it; "
 		      "`conformance inspect` shows it in the incident file\n",
@@ -465,11 +501,7 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 	if (excerpt->offset >= 0 && (writer.result.faults == 0 || !excerpt->is_invalid))
 		snprintf(writer.result.first, sizeof writer.result.first, "%s around offset %lld",
 			 writer.result.faults ? "Batches" : "Valid batches", (long long)excerpt->offset);
-	if (!err->code && writer.payloads.masker.kept_names)
-		fputs("conformance: warning: the names of JSON members are not masked in the incident file, and may "
-		      "contain sensitive data\n",
-		      stderr);
-	if (!err->code && !writer.payloads.masker.aliases)
+	if (!err->code && writer.payloads.masker.names != KP_NO_NAMES)
 		warn_of_limits(&writer.payloads.masker);
 	kt_clean(writer.result.first);
 	incident = json_pack("{s:s, s:s, s:[], s:o, s:o, s:o*}", "id", "incident", "title",
@@ -483,7 +515,7 @@ json_t *cf_excerpt_to_incident(const struct cf_excerpt *excerpt, const struct cf
 		json_object_set_new(incident, "logStartOffset", json_integer(excerpt->stretch.position));
 	if (json_object_update_new(incident, members) != 0)
 		kt_fail(err, KT_ENOMEM, "out of memory");
-	json_decref(writer.payloads.masker.aliases);
+	kp_mask_fini(&writer.payloads.masker);
 	if (!err->code)
 		return incident;
 	json_decref(incident);

@@ -1,6 +1,7 @@
 #include "conformance/inspect/export/mask.h"
 
 #include <ctype.h>
+#include <sys/param.h>
 
 #include "conformance/inspect/export/recompress.h"
 #include "conformance/inspect/record_cursor.h"
@@ -40,14 +41,8 @@ static void mask_records(const uint8_t *p, size_t n, bool control, struct cf_pay
 		/* In a damaged record, what reads as the lengths of many headers is really payload. */
 		if (!record.whole && record.nheaders > HEADERS_PLAUSIBLE)
 			record.nheaders = 0;
-		for (int64_t i = 0; i / 2 < record.nheaders && !record.headers.failed; i++) {
-			struct cf_record_field field = cf_cursor_field(&record.headers);
-
-			if (record.whole && field.bytes.n > 0)
-				kp_mask_bytes((uint8_t *)field.bytes.p, (size_t)field.bytes.n);
-			else
-				wipe_field(field);
-		}
+		for (int64_t i = 0; i / 2 < record.nheaders && !record.headers.failed; i++)
+			wipe_field(cf_cursor_field(&record.headers));
 	} while (record.whole);
 	wipe(record.headers.p, cursor.end);
 }
@@ -93,14 +88,16 @@ static const uint8_t *message_key(const uint8_t *p, size_t n)
 
 static void mask_message(const uint8_t *p, size_t n, struct cf_payload_mask *payloads)
 {
+	const uint8_t *key = message_key(p, n);
 	struct kw_legacy message;
 
-	if (payloads && !payloads->has_poison && kw_legacy_parse(p, n, &message, NULL) == 0 && message.value.n > 0 &&
-	    message.value.p + message.value.n == p + n)
-		cf_mask_payloads(payloads,
-				 &(struct cf_record_fields){.key.bytes = message.key, .value.bytes = message.value}, n);
-	else
-		wipe(mask_message_field(mask_message_field(message_key(p, n), p + n), p + n), p + n);
+	if (!payloads || kw_legacy_parse(p, n, &message, NULL) != 0) {
+		wipe(mask_message_field(mask_message_field(key, p + n), p + n), p + n);
+		return;
+	}
+	cf_mask_payloads(payloads, &(struct cf_record_fields){.key.bytes = message.key, .value.bytes = message.value},
+			 n);
+	wipe(key + LENGTH_SIZE + MAX(message.key.n, 0) + LENGTH_SIZE + MAX(message.value.n, 0), p + n);
 }
 
 /* XORs the CRC field with the CRC of the content. Doing so before and after a change keeps the field's error. */
@@ -236,9 +233,13 @@ static void mask_entry(struct kw_slice bytes, bool may_resize, struct cf_payload
 	if (copy.failed) {
 		out->failed = copy.failed;
 	} else if (found > 0) {
+		bool is_damaged = kw_entry_check(&entry, NULL) != 0;
+
+		if (payloads)
+			payloads->in_damaged_entry = is_damaged;
 		toggle_crc(copy.p, copy.n);
-		mask_content(&copy, may_resize, kw_entry_check(&entry, NULL) ? NULL : payloads);
-		if (kw_entry_check(&entry, NULL))
+		mask_content(&copy, may_resize, payloads);
+		if (is_damaged)
 			mask_damaged_header(copy.p, copy.n);
 		toggle_crc(copy.p, copy.n);
 	} else if (found == KT_ETRUNC && entry.magic >= 0 && kw_rd16(bytes.p) == 0) {

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "conformance/inspect/export/sample.h"
 #include "lib/payload/json.h"
 #include "lib/payload/json_schema.h"
 
@@ -10,21 +11,23 @@ struct hasher {
 	uint32_t hash;
 };
 
-/* The path in a JSON Schema's reason may have names that are masked. The byte offset identifies the place. */
+/* A reason ends with "PATH: TEXT (at byte N)". The path may have names that are masked; the byte gives the place. */
 static const char *without_path(const char *reason)
 {
-	const char *schema = strstr(reason, "(JSON Schema"), *fault = schema ? strstr(schema, "): ") : NULL;
-	const char *text = fault ? strstr(fault + strlen("): "), ": ") : NULL;
+	const char *end = strstr(reason, " (at byte "), *text = reason;
 
-	return text ? text : reason;
+	for (const char *colon = reason; end && (colon = strstr(colon, ": ")) && colon < end; colon++)
+		text = colon;
+	return text;
 }
 
 static void hash_finding(struct cf_reporter *reporter, const struct cf_finding *finding)
 {
 	struct hasher *hasher = (struct hasher *)reporter;
 	const char *reason = without_path(finding->reason);
+	int64_t identity[] = {finding->offset, finding->cause, finding->unchecked, *finding->part};
 
-	hasher->hash = kw_crc32c(hasher->hash, &finding->offset, sizeof finding->offset);
+	hasher->hash = kw_crc32c(hasher->hash, identity, sizeof identity);
 	hasher->hash = kw_crc32c(hasher->hash, reason, strlen(reason)) | 1;
 }
 
@@ -56,6 +59,7 @@ struct json_payload {
 };
 
 struct original {
+	struct kp_verdict_check check;
 	struct cf_payloads *payloads;
 	const struct cf_record *record;
 	uint32_t findings;
@@ -82,9 +86,9 @@ static uint32_t findings_of(const struct original *original)
 	return hasher.hash;
 }
 
-static bool is_unchanged(void *arg)
+static bool is_unchanged(struct kp_verdict_check *check)
 {
-	const struct original *original = arg;
+	const struct original *original = (struct original *)check;
 
 	return findings_of(original) == original->findings;
 }
@@ -108,14 +112,14 @@ static void add_part(struct cf_payload_mask *mask, const struct original *origin
 	size_t n;
 
 	/* Binary data can begin like a schema id. */
-	if (!result.type.schema && !mask->has_poison && (is_key ? mask->masker.aliases != NULL : !mask->has_ids))
+	if (!result.type.schema && !mask->has_poison && (is_key ? mask->masker.names == KP_NO_NAMES : !mask->has_ids))
 		result = (struct kp_result){0};
 	payload = part.data.n > 0 ? part.data.p + result.payload_at : NULL;
 	n = payload ? (size_t)part.data.n - result.payload_at : 0;
 	mask->has_compressed |= result.compressed;
 	mask->lacks_schema |= !is_key && result.tagged && !result.type.schema && !original->findings && n > 0 &&
 			      !kp_json_check(payload, n, NULL);
-	kp_mask_add(&mask->masker, &result.type, (uint8_t *)payload, n);
+	kp_mask_add(&mask->masker, cf_payload_part(is_key), &result.type, (uint8_t *)payload, n);
 }
 
 static bool is_among(struct kw_str header, const char *const *names, size_t n)
@@ -171,32 +175,65 @@ bool cf_header_chooses_type(struct kw_str header)
 /* A schema that the incident carries is useless without the header that refers to it. */
 static bool keeps_header(const struct cf_payload_mask *mask, struct kw_str name)
 {
-	if (!mask->masker.aliases)
+	if (mask->masker.names != KP_NO_NAMES)
 		return cf_header_chooses_type(name);
 	return mask->payloads->checks.catalog && header_names_schema(name);
 }
 
+static size_t size_of(struct kw_bytes bytes)
+{
+	return bytes.n > 0 ? (size_t)bytes.n : 0;
+}
+
+static void add_header(struct cf_payload_mask *mask, const struct kw_header *header)
+{
+	uint8_t *value = (uint8_t *)header->value.p;
+	size_t n = size_of(header->value);
+
+	if (keeps_header(mask, header->key))
+		return;
+	if (mask->masker.names == KP_NO_NAMES && header->key.n > 0)
+		kp_mask_add_text(&mask->masker, (uint8_t *)header->key.s, (size_t)header->key.n);
+	if (n > 0 && kt_utf8_valid(value, n) == n)
+		kp_mask_add(&mask->masker, cf_header_part(header->key), NULL, value, n);
+	else
+		kp_mask_add_text(&mask->masker, value, n);
+}
+
+static void mask_opaque_record(struct kp_masker *masker, const struct cf_record_fields *fields, size_t size)
+{
+	struct cf_cursor cursor = fields->headers;
+
+	kp_mask_add_opaque(masker, (uint8_t *)fields->key.bytes.p, size_of(fields->key.bytes));
+	kp_mask_add_opaque(masker, (uint8_t *)fields->value.bytes.p, size_of(fields->value.bytes));
+	for (int64_t i = 0; i / 2 < fields->nheaders; i++) {
+		struct kw_bytes field = cf_cursor_field(&cursor).bytes;
+
+		kp_mask_add_text(masker, (uint8_t *)field.p, size_of(field));
+	}
+	kp_mask_end_record(masker, size, NULL);
+}
+
 void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_fields *fields, size_t size)
 {
-	struct kw_header *headers = calloc(fields->nheaders > 0 ? (size_t)fields->nheaders : 1, sizeof *headers);
-	struct kw_item item = {
-		.key = fields->key.bytes, .value = fields->value.bytes, .headers = headers, .size = size};
+	struct kw_item item = {.key = fields->key.bytes, .value = fields->value.bytes, .size = size};
 	struct cf_cursor cursor = fields->headers;
 	struct cf_record record;
-	struct original original = {.payloads = mask->payloads, .record = &record};
+	struct original original = {{is_unchanged}, mask->payloads, .record = &record};
+	struct kw_header *headers = NULL;
 
-	mask->failed |= !headers;
-	for (; headers && item.nheaders < fields->nheaders; item.nheaders++) {
+	if (mask->payloads && !mask->in_damaged_entry)
+		item.headers = headers = calloc(fields->nheaders > 0 ? (size_t)fields->nheaders : 1, sizeof *headers);
+	if (!headers) {
+		mask_opaque_record(&mask->masker, fields, size);
+		return;
+	}
+	for (; item.nheaders < fields->nheaders; item.nheaders++) {
 		struct kw_bytes name = cf_cursor_field(&cursor).bytes;
-		struct kw_header *header = &headers[item.nheaders];
 
-		*header = (struct kw_header){{(const char *)name.p, name.n}, cf_cursor_field(&cursor).bytes};
-		if (keeps_header(mask, header->key))
-			continue;
-		if (mask->masker.aliases && name.n > 0)
-			kp_mask_add_name(&mask->masker, (uint8_t *)name.p, (size_t)name.n);
-		if (header->value.n > 0)
-			kp_mask_add_header(&mask->masker, (uint8_t *)header->value.p, (size_t)header->value.n);
+		headers[item.nheaders] =
+			(struct kw_header){{(const char *)name.p, name.n}, cf_cursor_field(&cursor).bytes};
+		add_header(mask, &headers[item.nheaders]);
 	}
 	cf_record_init(&record, &item, mask->origin);
 	for (int which = CF_VALUES; which <= CF_KEYS; which++)
@@ -204,9 +241,7 @@ void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_field
 	original.findings = findings_of(&original);
 	add_part(mask, &original, true);
 	add_part(mask, &original, false);
-	mask->masker.unchanged = is_unchanged;
-	mask->masker.arg = &original;
-	mask->failed |= !kp_mask_apply(&mask->masker, size);
+	kp_mask_end_record(&mask->masker, size, &original.check);
 	free(headers);
 }
 

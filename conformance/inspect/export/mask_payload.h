@@ -4,21 +4,21 @@
 
 #include "conformance/inspect/payloads/payloads.h"
 #include "conformance/inspect/record_cursor.h"
-#include "lib/payload/mask.h"
+#include "lib/payload/mask/mask.h"
 
-/* Zeroed except for the first four members, and the masker's aliases if names are masked. */
+/* Zeroed except for the first four members, and the masker's names. */
 struct cf_payload_mask {
-	struct cf_payloads *payloads;
+	struct cf_payloads *payloads; /* NULL: keys and values are opaque */
 	const struct cf_partition_name *origin;
 	bool has_poison; /* the incident is about an invalid record */
 	bool has_ids;	 /* the values begin with a schema id, and do not just look so */
 	struct kp_masker masker;
+	bool in_damaged_entry; /* whose keys and values are opaque too */
 	bool lacks_schema;   /* a value with a schema id had no findings, but masking has made it undecodable */
 	bool has_compressed; /* a payload, which cannot be masked in place */
-	bool failed;
 };
 
-/* Masks a whole record in place. */
+/* Gives a whole record to the masker, which masks it in place after its first pass. */
 void cf_mask_payloads(struct cf_payload_mask *mask, const struct cf_record_fields *fields, size_t size);
 /* Equal for entries whose records have the same findings. */
 uint32_t cf_findings_hash(struct cf_payload_mask *mask, struct kw_slice entry);

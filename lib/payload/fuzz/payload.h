@@ -4,22 +4,23 @@
 
 #include "lib/payload/catalog.h"
 #include "lib/payload/decode.h"
-#include "lib/payload/mask.h"
+#include "lib/payload/mask/mask.h"
 #include "lib/payload/shape.h"
 #include "lib/text/fuzz/fuzz.h"
 
 enum { FUZZ_MASKED_MAX = 128 };
 
 struct fuzz_value {
+	struct kp_verdict_check check;
 	struct kp_type type;
 	uint8_t *p;
 	size_t n;
 	bool valid;
 };
 
-static inline bool fuzz_is_unchanged(void *arg)
+static inline bool fuzz_is_unchanged(struct kp_verdict_check *check)
 {
-	const struct fuzz_value *value = arg;
+	const struct fuzz_value *value = (struct fuzz_value *)check;
 
 	return kp_type_check(&value->type, value->p, value->n, NULL, &(struct kp_fault){0}) == value->valid;
 }
@@ -27,8 +28,8 @@ static inline bool fuzz_is_unchanged(void *arg)
 /* Any bytes decode, and masking keeps their verdict. */
 static inline void fuzz_value(struct kp_schema *schema, const uint8_t *p, size_t n)
 {
-	struct fuzz_value value = {kp_type_of(schema), (uint8_t *)fuzz_text(p, n), n, false};
-	struct kp_masker masker = {.unchanged = fuzz_is_unchanged, .arg = &value};
+	struct fuzz_value value = {{fuzz_is_unchanged}, kp_type_of(schema), (uint8_t *)fuzz_text(p, n), n, false};
+	struct kp_masker masker = {.names = n % 2 ? KP_FIELD_NAMES : KP_NO_NAMES};
 	struct kp_catalog catalog = {.folder = {.v = &(struct kp_folder_entry){{.number = 1}, schema}, .n = 1},
 				     .apicurio = true};
 	struct kp_part part = {.data = {p, (int32_t)n}, .header.n = -1};
@@ -42,10 +43,13 @@ static inline void fuzz_value(struct kp_schema *schema, const uint8_t *p, size_t
 	FUZZ_CHECK(kp_catalog_check(&catalog, "t", &part, &result) == KP_VALID || kt_is_utf8(result.reason));
 	kp_census_add(&census, &part, 0, 0);
 	kp_census_differs(&census, &part, &(struct kp_difference){0});
-	if (n <= FUZZ_MASKED_MAX) {
-		kp_mask_add(&masker, &value.type, value.p, n);
-		FUZZ_CHECK(kp_mask_apply(&masker, n) && fuzz_is_unchanged(&value));
+	for (int pass = 0; n <= FUZZ_MASKED_MAX && pass < 2; pass++) {
+		kp_mask_add(&masker, (struct kp_part_id){"", 0}, &value.type, value.p, n);
+		kp_mask_end_record(&masker, n, &value.check);
+		kp_mask_end_pass(&masker);
+		FUZZ_CHECK(!masker.failed_size && fuzz_is_unchanged(&value.check));
 	}
+	kp_mask_fini(&masker);
 	json_decref(json);
 	free(value.p);
 }
