@@ -14,8 +14,8 @@ struct cf_payload_mask {
 	bool has_ids;	 /* the values begin with a schema id, and do not just look so */
 	struct kp_masker masker;
 	bool in_damaged_entry; /* whose keys and values are opaque too */
-	bool lacks_schema;   /* a value with a schema id had no findings, but masking has made it undecodable */
-	bool has_compressed; /* a payload, which cannot be masked in place */
+	bool lacks_schema;     /* a value with a schema id had no findings, but masking has made it undecodable */
+	bool has_compressed;   /* a payload, which cannot be masked in place */
 };
 
 /* Gives a whole record to the masker, which masks it in place after its first pass. */

@@ -18,9 +18,9 @@ static struct kp_lexeme lex_string(const uint8_t **next, const uint8_t *start, c
 	*next = p < end ? p + 1 : end;
 	for (after = *next; after < end && isspace(*after);)
 		after++;
-	return (struct kp_lexeme){p == end			  ? KP_LEX_CUT_STRING
+	return (struct kp_lexeme){p == end			 ? KP_LEX_CUT_STRING
 				  : after < end && *after == ':' ? KP_LEX_NAME
-								  : KP_LEX_STRING,
+								 : KP_LEX_STRING,
 				  start, (size_t)(p - start)};
 }
 

@@ -87,7 +87,8 @@ static void mask_by_halves(struct record *record, struct kp_site *first, struct 
 
 static bool mask_record(struct kp_masker *masker, size_t size, struct kp_verdict_check *check)
 {
-	struct record record = {{try_replacement}, masker, check, .checks = WORK_MAX / (int64_t)(size + CHECK_COST) + 2};
+	struct record record = {
+		{try_replacement}, masker, check, .checks = WORK_MAX / (int64_t)(size + CHECK_COST) + 2};
 	struct kp_site *end = masker->sites + masker->nsites;
 	size_t total = 0;
 

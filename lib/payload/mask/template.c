@@ -22,6 +22,7 @@ enum alphabet {
 	NEVER_UTF8,
 	HIGH_BYTE,
 	ANY_BYTE,
+	SAME_SCRIPT, /* the last byte of a character in UTF-8 */
 	LETTER_OF_2_BYTES,
 	LETTER_OF_3_BYTES,
 	LETTER_OF_4_BYTES,
@@ -49,6 +50,7 @@ static const struct {
 	[NEVER_UTF8] = {.first = 0xf5, .last = 0xff, .wider = HIGH_BYTE},
 	[HIGH_BYTE] = {.first = 0x80, .last = 0xff},
 	[ANY_BYTE] = {.first = 0, .last = 0xff},
+	[SAME_SCRIPT] = {.first = 0x80, .last = 0xbf},
 	[LETTER_OF_2_BYTES] = {.first = 0x100, .last = 0x2af},
 	[LETTER_OF_3_BYTES] = {.first = 0x4e00, .last = 0x9fa5},
 	[LETTER_OF_4_BYTES] = {.first = 0x20000, .last = 0x2a6d6},
@@ -62,6 +64,11 @@ enum { DOUBLE_DIGITS = 15, UUID_NODE_AT = 24, SURROGATE_SIZE = 3 };
 bool kp_unit_varies(const struct kp_unit *unit)
 {
 	return unit->alphabet != FIXED;
+}
+
+bool kp_unit_has_own_alphabet(const struct kp_unit *unit)
+{
+	return unit->size == 1 && unit->own_alphabet != FIXED;
 }
 
 void kp_unit_fix(struct kp_unit *unit)
@@ -86,6 +93,10 @@ static void put_first(enum alphabet alphabet, uint8_t *p, size_t size)
 bool kp_unit_use_own_alphabet(struct kp_unit *unit, uint8_t *text)
 {
 	unit->alphabet = unit->own_alphabet;
+	if (unit->alphabet == SAME_SCRIPT) {
+		unit->at += unit->size - 1U;
+		unit->size = 1;
+	}
 	if (kp_unit_varies(unit))
 		put_first(unit->alphabet, text + unit->at, unit->size);
 	return kp_unit_varies(unit);
@@ -171,6 +182,9 @@ static void round_number(uint8_t *p, size_t n)
 	round_digits(p + sign + zero, whole - zero, zero ? NULL : sign ? negative : positive);
 	if (point < n)
 		round_digits(p + point + 1, n - point - 1 - (p[n - 1] == '0'), NULL);
+	/* Longer fractions would otherwise become the same double. */
+	if (point < DOUBLE_DIGITS && DOUBLE_DIGITS < n && p[DOUBLE_DIGITS] != '0')
+		p[DOUBLE_DIGITS] = (uint8_t)('1' + n % ('9' - '0'));
 }
 
 bool kp_template_covers_number(const struct kp_template *template, uint8_t *p, size_t n)
@@ -256,6 +270,7 @@ static size_t put_non_ascii(struct kp_template *template, size_t at, size_t n)
 	if (size > 1) {
 		unit.size = (uint8_t)size;
 		unit.alphabet = (uint8_t)(LETTER_OF_2_BYTES + size - 2);
+		unit.own_alphabet = SAME_SCRIPT;
 		put_first(unit.alphabet, p, unit.size);
 	} else if (n - at >= SURROGATE_SIZE && p[0] == 0xed && (p[1] & 0xe0) == 0xa0 && (p[2] & 0xc0) == 0x80) {
 		unit.size = SURROGATE_SIZE;

@@ -37,10 +37,12 @@ bool kp_template_covers_number(const struct kp_template *template, uint8_t *p, s
 
 /* Whether the unit has an alphabet. */
 bool kp_unit_varies(const struct kp_unit *unit);
+/* Whether the original is an ASCII letter or digit, or a byte of binary data. */
+bool kp_unit_has_own_alphabet(const struct kp_unit *unit);
 void kp_unit_fix(struct kp_unit *unit);
 /* Adds punctuation, or other bytes, to an alphabet of letters. */
 void kp_unit_widen(struct kp_unit *unit);
-/* Sets the unit in `text` to the first character of its own alphabet, and uses that alphabet. False if it has none. */
+/* Narrows the unit to one byte with its own alphabet, and sets that in `text` to the first one. False without any. */
 bool kp_unit_use_own_alphabet(struct kp_unit *unit, uint8_t *text);
 /* Sets the unit in `text` to the next character of its alphabet. The first one follows the last. */
 void kp_unit_advance(const struct kp_unit *unit, uint8_t *text);

@@ -114,11 +114,11 @@ static void copy_units(uint8_t *to, const uint8_t *from, const struct kp_unit *f
 /* Takes the first accepted character of the unit's own alphabet. The unit varies if there is a second one. */
 static void fit_unit(struct search *search, struct kp_unit *unit)
 {
-	uint8_t *c = search->text + unit->at, start, chosen = 0;
+	bool has_alphabet = kp_unit_use_own_alphabet(unit, search->text);
+	uint8_t *c = search->text + unit->at, start = *c, chosen = 0;
 	int accepted = 0;
 
-	if (kp_unit_use_own_alphabet(unit, search->text)) {
-		start = *c;
+	if (has_alphabet) {
 		do {
 			if (is_accepted(search) && accepted++ == 0)
 				chosen = *c;
@@ -134,16 +134,16 @@ static void fit_unit(struct search *search, struct kp_unit *unit)
 		*c = chosen;
 }
 
+/* The candidate has the stand-ins of these units. */
 static bool fit_own_alphabets(struct search *search, struct kp_unit *first, struct kp_unit *last)
 {
-	copy_units(search->text, search->value->text, first, last);
 	for (const struct kp_unit *unit = first; unit <= last; unit++)
-		if (!kp_unit_use_own_alphabet((struct kp_unit[]){*unit}, search->text))
-			copy_units(search->text, search->template.standin, unit, unit);
+		if (kp_unit_has_own_alphabet(unit))
+			kp_unit_use_own_alphabet((struct kp_unit[]){*unit}, search->text);
 	if (!is_accepted(search))
 		return false;
 	for (struct kp_unit *unit = first; unit <= last; unit++)
-		if (kp_unit_use_own_alphabet((struct kp_unit[]){*unit}, search->text))
+		if (kp_unit_has_own_alphabet(unit))
 			kp_unit_use_own_alphabet(unit, search->text);
 	return true;
 }
@@ -335,22 +335,22 @@ void kp_values_revise(struct kp_values *values, struct kp_value *value, struct k
 		value = replace_one(values, value, trial);
 }
 
-enum rank { PUBLIC, ASSERTED, BOUNDED, FREE };
-
-static enum rank rank_of(const struct kp_value *value)
+/* Values with fewer choices go first. The sort is stable. */
+static int by_choices(const struct kp_value *a, const struct kp_value *b)
 {
-	if (value->is_public)
-		return PUBLIC;
-	return value->nconditions > 0 ? ASSERTED : value->largest < UINT64_MAX ? BOUNDED : FREE;
+	if (a->is_public != b->is_public)
+		return a->is_public ? -1 : 1;
+	if (a->nconditions != b->nconditions)
+		return a->nconditions > b->nconditions ? -1 : 1;
+	return (a->largest > b->largest) - (a->largest < b->largest);
 }
 
-/* Values with fewer choices go first. */
 void kp_values_replace(struct kp_values *values)
 {
-	for (enum rank rank = PUBLIC; rank <= FREE; rank++)
-		for (struct kp_value *value = values->by_text; value; value = value->by_text.next)
-			if (!value->is_replaced && rank_of(value) == rank)
-				kp_values_revise(values, value, NULL);
+	HASH_SRT(by_text, values->by_text, by_choices);
+	for (struct kp_value *value = values->by_text; value; value = value->by_text.next)
+		if (!value->is_replaced)
+			kp_values_revise(values, value, NULL);
 }
 
 size_t kp_values_count_partly_kept(const struct kp_values *values)
