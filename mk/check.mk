@@ -160,7 +160,7 @@ check-preflight: all
 	@/usr/bin/python3 -B fixtures/oracle/upgrades/check_upgrades.py $(BUILD) out/check-preflight \
 		--seed $(SEED) --draws $(or $(DRAWS),30) --cases '$(or $(CASES),.*)'
 
-# preflight's advice on clients, remedies, retired brokers and quorums, in real upgrades. STEPS selects some.
+# preflight's advice on clients, remedies, retired brokers, quorums and replicas, in real upgrades. STEPS selects some.
 .PHONY: check-upgrade-steps
 check-upgrade-steps: all
 	@fixtures/packages/install.sh --ask python3-kafka

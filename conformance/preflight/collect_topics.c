@@ -1,3 +1,6 @@
+#include <stdlib.h>
+#include <sys/param.h>
+
 #include "conformance/base/protocol.h"
 #include "conformance/preflight/collect.h"
 #include "lib/client/retry.h"
@@ -40,6 +43,56 @@ static void add_replicas(struct cf_snapshot *snapshot, const struct kw_MetadataR
 		}
 }
 
+static bool is_offline(const struct kw_MetadataResponse_MetadataResponsePartition *partition, int32_t broker)
+{
+	for (int32_t i = 0; i < partition->offlineReplicas.n; i++)
+		if (partition->offlineReplicas.v[i] == broker)
+			return true;
+	return false;
+}
+
+static struct cf_known_partition state_of(struct cf_snapshot *snapshot,
+					  const struct kw_MetadataResponse_MetadataResponsePartition *listed)
+{
+	size_t ids = (size_t)MAX(listed->replicaNodes.n, 0) + (size_t)MAX(listed->isrNodes.n, 0);
+	struct cf_known_partition state = {.index = listed->partitionIndex,
+					   .has_leader = listed->leaderId >= 0 && !is_offline(listed, listed->leaderId),
+					   .assignment = kw_alloc(&snapshot->arena, (ids + 1) * sizeof(int32_t))};
+
+	if (!state.assignment)
+		return state;
+	for (; state.replicas < listed->replicaNodes.n; state.replicas++)
+		state.assignment[state.replicas] = listed->replicaNodes.v[state.replicas];
+	state.isr = state.assignment + state.replicas;
+	for (int32_t i = 0; i < listed->isrNodes.n; i++)
+		if (!is_offline(listed, listed->isrNodes.v[i]))
+			state.isr[state.in_sync++] = listed->isrNodes.v[i];
+	return state;
+}
+
+static int by_index(const void *a, const void *b)
+{
+	const struct cf_known_partition *x = a, *y = b;
+
+	return (x->index > y->index) - (x->index < y->index);
+}
+
+static void add_states(struct cf_snapshot *snapshot, struct cf_known_topic *topic,
+		       const struct kw_MetadataResponse_MetadataResponseTopic *listed)
+{
+	if (topic->partitions <= 0) {
+		cf_snapshot_miss(snapshot, cf_snapshot_text(snapshot, "the partitions of %s", topic->configs.resource),
+				 cf_snapshot_text(snapshot, "Metadata returned none, with the error code %s",
+						  kw_error_name(listed->errorCode)));
+		return;
+	}
+	topic->states = kw_alloc(&snapshot->arena, (size_t)topic->partitions * sizeof *topic->states);
+	for (int32_t i = 0; topic->states && i < topic->partitions; i++)
+		topic->states[i] = state_of(snapshot, &listed->partitions.v[i]);
+	if (topic->states)
+		qsort(topic->states, (size_t)topic->partitions, sizeof *topic->states, by_index);
+}
+
 static int list_topics(struct reader *reader, struct kt_err *err)
 {
 	struct kw_MetadataRequest all = {.topics.n = -1};
@@ -63,6 +116,7 @@ static int list_topics(struct reader *reader, struct kt_err *err)
 		topic->partitions = listed->partitions.n;
 		topic->replicas = listed->partitions.n > 0 ? listed->partitions.v->replicaNodes.n : 0;
 		add_replicas(reader->collector->snapshot, listed);
+		add_states(reader->collector->snapshot, topic, listed);
 	}
 	return 0;
 }

@@ -29,6 +29,10 @@ bool cf_lacks_successors(const struct cf_upgrade *upgrade, const char *name);
 cf_condition cf_if_min_isr_falls, cf_if_min_isr_may_fall, cf_if_min_isr_rises, cf_if_min_isr_above_one,
 	cf_if_elr_is_enabled;
 
+/* if_replicas.c */
+cf_condition cf_if_partition_has_no_leader, cf_if_one_replica_is_in_sync, cf_if_isr_is_below_minimum,
+	cf_if_isr_is_at_minimum, cf_if_min_isr_needs_all_replicas, cf_if_topic_is_not_replicated;
+
 /* if_security.c */
 cf_condition cf_if_scram_login_fails, cf_if_scram_login_may_fail;
 cf_condition cf_if_sasl_mechanism; /* a listener has a mechanism of the list ARGUMENT */

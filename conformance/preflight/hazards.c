@@ -1,5 +1,6 @@
 /* What upgrades of Apache Kafka do to a running cluster. The sources are Kafka's upgrade notes, the differences between
- * the releases' definitions, and real upgrades: `make check-preflight` has a case for each blocker. */
+ * the releases' definitions, and real upgrades: `make check-preflight` or `make check-upgrade-steps` has a case for
+ * each blocker. */
 #include "conformance/preflight/conditions.h"
 
 #define SINCE(major, minor) .since = CF_KAFKA(major, minor, 0)
@@ -90,6 +91,24 @@ static const struct cf_hazard hazards[] = {
 	 .effect = "A producer will get INVALID_TIMESTAMP, because its records are stamped more than one hour ahead.",
 	 .remedy = "Correct the producer's timestamps, or keep today's limit:"},
 
+	/* A partition is unavailable, or will be while one broker restarts. */
+	{"offline-partition", cf_if_partition_has_no_leader, "leader", .severity = CF_BLOCKER,
+	 .effect = "These partitions are already offline, because they have no leader.",
+	 .remedy = "Start the brokers that have their replicas before you restart another."},
+	{"last-in-sync-replica", cf_if_one_replica_is_in_sync, "ISR", .severity = CF_BLOCKER,
+	 .effect = "These partitions will be offline while the broker with their only in-sync replica restarts.",
+	 .remedy = "Repair the other replicas, and wait until they are in sync."},
+	{"below-min-isr", cf_if_isr_is_below_minimum, "ISR", .severity = CF_BLOCKER,
+	 .effect = "These partitions already reject writes with acks=all, because too few replicas are in sync.",
+	 .remedy = "Repair the other replicas, and wait until they are in sync."},
+	{"at-min-isr", cf_if_isr_is_at_minimum, "ISR", .severity = CF_BLOCKER,
+	 .effect = "These partitions will reject writes with acks=all while a broker with an in-sync replica restarts.",
+	 .remedy = "Repair the other replicas, and wait until they are in sync."},
+	{"no-spare-replica", cf_if_min_isr_needs_all_replicas, "min.insync.replicas", .severity = CF_BLOCKER,
+	 .effect = "These partitions will reject writes with acks=all while any of their brokers restarts, because "
+		   "min.insync.replicas needs all their replicas.",
+	 .remedy = "Add a replica with kafka-reassign-partitions.sh, or lower min.insync.replicas."},
+
 	/* The harm is likely, but preflight cannot confirm it. */
 	{"byte-order-mark", cf_if_byte_order_mark, .severity = CF_REVIEW, .is_likely = true,
 	 .effect = "Kafka ignores this config, because the file starts with a byte order mark, which becomes part of "
@@ -119,6 +138,9 @@ static const struct cf_hazard hazards[] = {
 	 .remedy = "Set the cluster's value yourself."},
 
 	/* The harm depends on clients, operations, monitoring or the JVM. */
+	{"single-replica", cf_if_topic_is_not_replicated, "replication factor", .severity = CF_REVIEW,
+	 .effect = "These partitions will be offline while their broker restarts, because they have only one replica.",
+	 .remedy = "If they must stay available, add replicas with kafka-reassign-partitions.sh."},
 	{"timestamp-limit-added", cf_if_timestamp_limit_added, "message.timestamp.after.max.ms", SINCE(4, 0),
 	 .severity = CF_REVIEW,
 	 .effect = "Records stamped more than one hour ahead will get INVALID_TIMESTAMP, because the default changes.",

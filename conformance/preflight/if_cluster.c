@@ -68,10 +68,7 @@ void cf_if_early_jbod(struct cf_upgrade *upgrade)
 
 void cf_if_transactions_span_brokers(struct cf_upgrade *upgrade)
 {
-	int brokers = 0;
-
-	CF_EACH (node, upgrade->snapshot->nodes)
-		brokers += node->is_broker;
-	if (brokers > 1 && cf_snapshot_find_topic(upgrade->snapshot, "__transaction_state"))
+	if (cf_snapshot_count_brokers(upgrade->snapshot) > 1 &&
+	    cf_snapshot_find_topic(upgrade->snapshot, "__transaction_state"))
 		found_in_cluster(upgrade, NULL);
 }

@@ -104,6 +104,15 @@ struct cf_server *cf_snapshot_add_node(struct cf_snapshot *snapshot, int32_t id,
 	return node;
 }
 
+int cf_snapshot_count_brokers(const struct cf_snapshot *snapshot)
+{
+	int brokers = 0;
+
+	CF_EACH (node, snapshot->nodes)
+		brokers += node->is_broker;
+	return brokers;
+}
+
 const struct cf_known_topic *cf_snapshot_find_topic(const struct cf_snapshot *snapshot, const char *name)
 {
 	CF_EACH (topic, snapshot->topics)

@@ -52,9 +52,17 @@ struct cf_retired_node {
 	struct cf_retired_node *next;
 };
 
+struct cf_known_partition {
+	int32_t index;
+	bool has_leader;
+	int32_t replicas, in_sync; /* the sizes of the two lists of brokers; an offline replica is not in sync */
+	int32_t *assignment, *isr;
+};
+
 struct cf_known_topic {
 	struct cf_layer configs;
-	int32_t partitions, replicas; /* 0 if Metadata does not list the topic */
+	int32_t partitions, replicas;	   /* 0 if Metadata does not list the topic */
+	struct cf_known_partition *states; /* of the partitions; may be NULL */
 	bool is_internal, is_read;
 	struct cf_known_topic *next;
 };
@@ -100,6 +108,7 @@ void cf_snapshot_miss_as(struct cf_snapshot *snapshot, const char *gap, const ch
 struct cf_server *cf_snapshot_find_node(const struct cf_snapshot *snapshot, int32_t id);
 /* Gives a node the broker or the controller role, and adds the node if it is new. NULL without memory. */
 struct cf_server *cf_snapshot_add_node(struct cf_snapshot *snapshot, int32_t id, bool as_broker);
+int cf_snapshot_count_brokers(const struct cf_snapshot *snapshot);
 const struct cf_known_topic *cf_snapshot_find_topic(const struct cf_snapshot *snapshot, const char *name);
 /* NULL without memory. */
 struct cf_known_topic *cf_snapshot_add_topic(struct cf_snapshot *snapshot, struct kw_str name);

@@ -11,7 +11,7 @@ preflight() { expect "$1" "$2" "$build/conformance" preflight -b "$bootstrap" --
 start --port 0 --release 3.9 --nodes 2 --set ssl.key.password=hunter22 --set message.max.bytes=5000 \
 	--set sasl.oauthbearer.token.endpoint.url=https://app:hunter22@localhost/ \
 	<(echo '{"topics": [{"name": "orders", "partitions": 3, "replicationFactor": 2,
-		"config": {"retention.ms": "5000"}}]}') || exit 1
+		"config": {"min.insync.replicas": "1"}}]}') || exit 1
 preflight 0 'a healthy cluster'
 holds "$result" '.headline == "No blocker found for 4.4; 2 changes to review; rollback is still possible"'
 holds "$result" '.from == "3.9" and .to == "4.4" and .rollback == {possible: true, oldestRelease: "3.9"}'
@@ -26,7 +26,7 @@ holds "$result" 'any(.notChecked[]; .what == "clients")'
 check 'it only describes' control_holds requests \
 	'[.[].api] | unique == ["ApiVersions", "DescribeCluster", "DescribeConfigs", "DescribeQuorum", "Metadata"]'
 holds "$dir/out/scenario.json" '.nodes[1] == {id: 2, config: {"message.max.bytes": "5000"}} and
-	.topics == [{name: "orders", partitions: 3, replicationFactor: 2, config: {"retention.ms": "5000"}}]'
+	.topics == [{name: "orders", partitions: 3, replicationFactor: 2, config: {"min.insync.replicas": "1"}}]'
 check 'the page has the headline' grep -q 'No blocker found for 4.4' "$dir/out/report.html"
 expect 1 'no output has a secret' grep -r hunter22 "$dir/out"
 preflight 1 '--strict fails on a change to review' --strict
@@ -81,7 +81,8 @@ preflight 2 "another vendor's broker"
 says 'not Apache Kafka'
 rules
 curl -fsS -X POST "$control/v1/nodes/2/stop" >/dev/null
-preflight 4 'a broker that is down'
+preflight 1 'a broker that is down'
+says '^  broker 2: it has replicas, but is offline'
 stop "$pid"
 preflight 3 'a cluster that is down'
 
@@ -150,11 +151,12 @@ preflight 0 'the registered controllers cannot be listed'
 says '^  retired controllers, which can prevent finalizing: '
 rules
 for id in "$owner" $retired; do curl -fsS -X POST "$control/v1/nodes/$id/stop" >/dev/null; done
-preflight 4 'two brokers are offline, and one has no replica'
+preflight 1 'two brokers are offline, and one has no replica'
 holds "$result" '.finalize.ready == false'
 check 'the page holds the command back' grep -q '<pre># not ready: kafka-features.sh' "$dir/out/report.html"
-says "^Inconclusive.*broker $retired is registered but offline"
-holds "$result" ".findings[0] | .id == \"retired-broker\" and .resources == [\"broker $retired\"]"
+says "^1 blocker.*broker $retired is registered but offline"
+holds "$result" '.findings[0] | .id == "offline-partition" and .resources == ["topic t"]'
+holds "$result" ".findings[1] | .id == \"retired-broker\" and .resources == [\"broker $retired\"]"
 says "^    # only if it will never return: kafka-cluster.sh unregister --bootstrap-server .* --id $retired$"
 
 start --port 0 --release 3.9 --nodes 3 || exit 1

@@ -141,8 +141,28 @@ cluster '' --set zookeeper.connect=localhost:2181 --set log.segment.bytes=1000
 finds 'zookeeper invalid-static'
 finds 'zookeeper invalid-static startup-rule' group.share.partition.max.record.locks=5000
 cluster '' --nodes 2 --node-set 1:min.insync.replicas=3
-finds min-isr-falls
+finds 'min-isr-falls single-replica'
 advises '# the brokers differ'
+
+start --port 0 --release 3.9 --nodes 4 --set log.message.timestamp.after.max.ms=3600000 \
+	<(echo '{"topics": [{"name": "t", "partitions": 1, "replicationFactor": 4}]}') || exit 1
+event() { curl -fsS "$control/v1/events" -d "$1" >/dev/null; }
+in_sync() { event '{"setIsr": {"topic": "t", "isr": ['"$1"']}}'; }
+to=4.0
+finds '' min.insync.replicas=3
+finds no-spare-replica min.insync.replicas=5
+advises '# if fewer copies are enough: kafka-configs.sh'
+event '{"moveLeader": {"topic": "t", "partition": 0, "node": 1}}'
+in_sync 1,2
+finds ''
+finds at-min-isr min.insync.replicas=2
+finds below-min-isr min.insync.replicas=3
+in_sync 1
+finds last-in-sync-replica
+holds "$result" '.exitCode == 1 and .findings[0].detail == "topic t: partition 0 has 1 of 4 replicas in sync, on broker 1"'
+event '{"moveLeader": {"topic": "t", "partition": 0, "node": null}}'
+finds offline-partition
+to=4.4
 
 cluster ''
 curl -fsS "$control/v1/events" -d '{"seedConfigs": {"config": {"log.segment.bytes": 900000}}}' >/dev/null
