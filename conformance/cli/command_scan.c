@@ -12,7 +12,7 @@
 
 #define PROGRAM "conformance scan"
 
-enum { MS = 1000, READ_COMMITTED = 1 };
+enum { MS = 1000, NO_ISOLATION = -1, READ_UNCOMMITTED = 0 };
 
 static const char *const isolation_levels[] = {"read_uncommitted", "read_committed", NULL};
 
@@ -21,7 +21,7 @@ static struct {
 	int partition, isolation;
 	bool json, no_mask, keep_names, show_records, follow_origin, allow_empty, one_fetch;
 	struct cf_schema_options schemas;
-} given = {.partition = -1, .isolation = READ_COMMITTED};
+} given = {.partition = -1, .isolation = NO_ISOLATION};
 
 static const struct kt_opt options[] = {
 	KT_GROUP("What to read"),
@@ -46,7 +46,8 @@ static const struct kt_opt options[] = {
 		"the topic has dead letters of Kafka Connect, Kafka Streams, a share group or Spring; check the "
 		"original records that their headers point to"),
 	KT_CHOICE(0, "isolation-level", "LEVEL", &given.isolation, isolation_levels,
-		  "read_uncommitted also reads aborted and open transactions (default: read_committed)"),
+		  "that of the consumers: read_committed ignores aborted transactions, and read_uncommitted also reads "
+		  "open ones (default: check aborted transactions, and stop at an open one)"),
 	KT_GROUP("Checks (by default, each record must have the topic's most common serialization format)"),
 	CF_SCHEMA_OPTIONS(&given.schemas),
 	KT_GROUP("Output"),
@@ -245,7 +246,8 @@ int cf_command_scan(int argc, char **argv)
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
 	scan.topic.name = given.topic;
-	scan.read_committed = given.isolation == READ_COMMITTED;
+	scan.read_committed = given.isolation != READ_UNCOMMITTED;
+	scan.checks_aborted = given.isolation == NO_ISOLATION;
 	scan.partition = given.partition;
 	scan.allows_empty = given.allow_empty;
 	scan.reads_one_fetch = given.one_fetch;

@@ -69,9 +69,8 @@ static void range_ended(struct cf_ranges *ranges, const struct cf_range *range)
 		report->hidden++;
 }
 
-static void found(struct cf_reporter *reporter, const struct cf_finding *finding)
+void cf_scan_report_list(struct cf_scan_report *report, const struct cf_finding *finding)
 {
-	struct cf_scan_report *report = report_of(reporter);
 	json_t *json = report->json && !finding->unchecked ? with_topic(report, cf_finding_json(finding)) : NULL;
 
 	if (json) {
@@ -79,8 +78,13 @@ static void found(struct cf_reporter *reporter, const struct cf_finding *finding
 		json_dumpf(json, stdout, 0);
 		json_decref(json);
 	}
-	cf_skips_found(&report->skips, finding);
 	report->ranges.reporter.found(&report->ranges.reporter, finding);
+}
+
+static void found(struct cf_reporter *reporter, const struct cf_finding *finding)
+{
+	cf_skips_found(&report_of(reporter)->skips, finding);
+	cf_scan_report_list(report_of(reporter), finding);
 }
 
 static void passed(struct cf_reporter *reporter)

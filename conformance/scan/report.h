@@ -36,6 +36,8 @@ struct cf_scan_report {
 
 void cf_scan_report_begin(struct cf_scan_report *report, const struct cf_payloads *payloads, const char *topic,
 			  struct cf_scan_group group, bool json);
+/* Like the reporter, but no command skips this finding. */
+void cf_scan_report_list(struct cf_scan_report *report, const struct cf_finding *finding);
 void cf_scan_report_end_partition(struct cf_scan_report *report);
 /* A partition could not be read from that offset. cf_scan_report_end_topic() makes one note for each cause. */
 void cf_scan_report_unread(struct cf_scan_report *report, int32_t partition, int64_t offset, const char *cause);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "conformance/base/member.h"
+#include "conformance/scan/aborted.h"
 #include "conformance/scan/suspect.h"
 
 /* scan cannot see the consumer's deserializer, so it infers the format from the records before the start: LOOKBACK
@@ -114,15 +115,6 @@ static void show_progress(const struct pass *pass)
 		scan->offsets, (int)pass->reader.partition, terminal ? "\r" : "\n");
 }
 
-static void note_aborted(struct cf_reporter *reporter, const struct cf_finding *finding)
-{
-	struct cf_scan *scan = ((struct scan_reporter *)reporter)->scan;
-
-	if (!finding->unchecked && !*scan->first_aborted)
-		snprintf(scan->first_aborted, sizeof scan->first_aborted, "partition %d, offset %" PRId64,
-			 (int)finding->partition, finding->offset);
-}
-
 static void drop_origins_before(struct pass *pass, int64_t offset)
 {
 	while (pass->origin < pass->origins_end && pass->origin->offset < offset)
@@ -187,6 +179,7 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 	struct pass *pass = (struct pass *)reader;
 	struct cf_scan *scan = pass->scan;
 	const struct cf_pass before = pass->live;
+	int64_t aborted_before = pass->aborted.invalid;
 
 	pass->live.next_offset = pass->aborted.next_offset = reader->next_offset;
 	/* In other passes, the first records show whether this is a dead letter topic. */
@@ -199,10 +192,12 @@ static bool on_batch(struct cf_reader *reader, const struct kw_entry *entry, boo
 			      true);
 	else if (pass->purpose != COLLECT)
 		cf_payloads_pass(scan->payloads, entry, aborted ? &pass->aborted : &pass->live);
-	if (purposes[pass->purpose].reports && scan->excerpt && !aborted)
+	bool has_aborted_poison = scan->checks_aborted && pass->aborted.invalid > aborted_before;
+
+	if (purposes[pass->purpose].reports && scan->excerpt && (!aborted || has_aborted_poison))
 		cf_excerpt_visitor(scan->excerpt, false)
 			.entry(scan->excerpt, &pass->source, (struct kw_slice){entry->p, entry->size},
-			       pass->live.invalid > before.invalid);
+			       pass->live.invalid > before.invalid || has_aborted_poison);
 	if (purposes[pass->purpose].reads_all)
 		cf_damage_add_batch(&scan->totals.damage, partition_to_name(pass), entry, &before, &pass->live);
 	if (pass->origin && pass->purpose != LEARN)
@@ -235,7 +230,7 @@ static void add_totals(const struct pass *pass, const struct kt_err *err)
 		cf_damage_add(&totals->damage, partition_to_name(pass), reader->position, -1);
 	totals->incomplete |= reader->deleted > 0;
 	totals->unchecked += pass->live.unchecked;
-	totals->aborted_invalid += pass->aborted.invalid;
+	cf_aborted_add_findings(scan, &pass->aborted);
 	if (reader->corrupt && pass->live.reporter)
 		pass->live.reporter->found(pass->live.reporter,
 					   &(struct cf_finding){NULL, reader->partition, reader->position, -1, -1,
@@ -274,7 +269,7 @@ static void read_partition(struct cf_scan *scan, struct cf_planned_read *read, e
 		.purpose = purpose,
 		.source = {.role = KW_STORED, .partition = (uint32_t)partition, .origin.partition = partition},
 	};
-	struct scan_reporter aborted = {{.found = note_aborted}, scan};
+	struct cf_aborted_reporter aborted = cf_aborted_reporter(scan);
 	struct scan_reporter consumed = {{.found = note_consumed}, scan};
 	struct kt_err err = {0};
 
@@ -341,7 +336,8 @@ static void look_around(struct cf_scan *scan, enum purpose purpose, int64_t back
 
 		if (scan->plan.n >= SAMPLED_PARTITIONS && span->scanned.invalid == 0)
 			continue;
-		if (!span->committed && !span->origins && purpose != SAMPLE && purpose != SAMPLE_FIELDS && (purpose != LEARN || scan->group))
+		if (!span->committed && !span->origins && purpose != SAMPLE && purpose != SAMPLE_FIELDS &&
+		    (purpose != LEARN || scan->group))
 			continue;
 		if (back)
 			plan_read(scan, i, start - MIN(start - span->first, back), start);
@@ -423,9 +419,10 @@ static void compare_formats(struct cf_scan *scan)
 		read_all(scan, COUNT);
 		note_format_change(scan);
 		payloads->baseline = payloads->census;
-		if (!*scan->interrupted && (scan->totals.invalid || scan->totals.unchecked ||
-					    kp_census_has_outliers(&payloads->census[CF_VALUES]) ||
-					    kp_census_has_outliers(&payloads->census[CF_KEYS]))) {
+		if (!*scan->interrupted &&
+		    (scan->totals.invalid || scan->totals.unchecked || (scan->checks_aborted && scan->totals.aborted) ||
+		     kp_census_has_outliers(&payloads->census[CF_VALUES]) ||
+		     kp_census_has_outliers(&payloads->census[CF_KEYS]))) {
 			scan->totals.invalid = scan->totals.unchecked = scan->totals.aborted_invalid = 0;
 			scan->totals.damage = (struct cf_scan_damage){0};
 			read_all(scan, CHECK);
@@ -568,18 +565,7 @@ void cf_scan_run(struct cf_scan *scan)
 	verify_skips(scan);
 	check_topic_id(scan);
 	cf_scan_note_nothing_checked(scan, totals->records);
-	if (totals->aborted)
-		cf_scan_report_note(scan->report, "%" PRId64 " record%s of aborted transactions %s skipped",
-				    totals->aborted, totals->aborted == 1 ? "" : "s",
-				    totals->aborted == 1 ? "was" : "were");
-	if (totals->aborted_invalid)
-		cf_scan_report_note(scan->report,
-				    "aborted transactions contain invalid records (%" PRId64 " in total, the first "
-				    "at %s). Java consumers read aborted records by default; to list the invalid "
-				    "ones, scan with --isolation-level read_uncommitted",
-				    totals->aborted_invalid, scan->first_aborted);
-	/* Whether such a record stops the group depends on its isolation level, which the broker does not know. */
-	totals->incomplete |= scan->group && totals->aborted_invalid;
+	cf_aborted_note(scan);
 	cf_scan_note_caveats(scan);
 	if (scan->letters.n > 0 && !scan->origins)
 		cf_scan_report_note(scan->report,

@@ -37,6 +37,7 @@ struct cf_scan {
 	struct cf_topic topic;
 	struct cf_leaders *leaders;
 	bool read_committed;
+	bool checks_aborted;	 /* with read_committed: invalid records of aborted transactions count too */
 	bool allows_empty;	 /* no record needs to follow the start */
 	bool reads_one_fetch;	 /* of each partition */
 	bool shows_records;	 /* the first one to read, even if it is valid */
