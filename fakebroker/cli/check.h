@@ -24,6 +24,7 @@ struct fb_unjudged {
 	const char *where;           /* as in fb_violation */
 	struct kw_str name;          /* null: all of it, no server.properties and no description with --all is there */
 	const char *reason;          /* if the value is visible; else NULL */
+	bool is_note;                /* no check of a file could judge it, and no rule names it, so it is no doubt */
 };
 
 struct fb_check {
@@ -33,6 +34,7 @@ struct fb_check {
 	size_t noffenders;
 	struct fb_unjudged *unjudged;
 	size_t nunjudged;
+	size_t nnotes;               /* of them */
 	size_t nchecked;             /* values of files and options that were validated */
 	bool is_inconclusive;        /* files were given, but nothing in them could be validated */
 	bool needs_dynamic_quorum;   /* a controller has no static voters */

@@ -37,7 +37,7 @@ static int exit_code(const struct fb_check *check)
 {
 	if (check->noffenders)
 		return KT_EXIT_VERDICT;
-	return check->is_inconclusive || check->nunjudged ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
+	return check->is_inconclusive || check->nunjudged > check->nnotes ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
 /* The limits of a pass. A scenario alone describes no real cluster. */

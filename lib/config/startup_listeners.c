@@ -271,6 +271,94 @@ static void check_voter_hosts(struct node *node)
 			reject(node, VOTERS, VOTER_NOT_ROUTABLE);
 }
 
+/* Names of one address, as far as a file shows that. */
+static bool is_same_host(struct kw_str a, struct kw_str b)
+{
+	bool is_local = same_name(a, kw_str("localhost")) || same_name(b, kw_str("localhost"));
+
+	return same_name(a, b) || (is_local && (kw_str_is(a, "127.0.0.1") || kw_str_is(b, "127.0.0.1")));
+}
+
+static bool is_loopback(struct kw_str host)
+{
+	return same_name(host, kw_str("localhost")) || kw_str_is(host, "::1") ||
+	       (is_address(AF_INET, host) && kw_str_is(before(host, '.'), "127"));
+}
+
+/* What the node's listeners show about an address. */
+struct reach {
+	bool is_own_host, reaches_controller;
+	struct kw_str broker_listener; /* that has the address, or empty */
+};
+
+static void add_reach(const struct node *node, const struct list *list, const struct endpoint *address, bool is_own_id,
+		      struct reach *reach)
+{
+	for (size_t i = 0; i < list->n; i++) {
+		struct endpoint listener;
+
+		if (!parse_endpoint(list->v[i], &listener))
+			continue;
+		bool is_everywhere =
+			listener.host.n == 0 || is_wildcard(listener.host) || kw_str_is(listener.host, "::");
+		bool has_host = is_everywhere ? is_own_id || is_loopback(address->host)
+					      : is_same_host(listener.host, address->host);
+
+		/* An advertised host may forward other ports too. */
+		reach->is_own_host |= list == &node->listeners && is_same_host(listener.host, address->host);
+		if (find_name(&node->controllers, listener.name))
+			reach->reaches_controller |=
+				(has_host || is_own_id) && (listener.port == address->port || listener.port == 0);
+		else if (has_host && listener.port == address->port)
+			reach->broker_listener = listener.name;
+	}
+}
+
+/* Kafka accepts such an address, but the node exits when it cannot register with the quorum. `entry` is
+ * [ID@]HOST:PORT. */
+static void check_controller_address(struct node *node, const char *config, struct kw_str entry, int64_t own_id)
+{
+	struct kw_str text = memchr(entry.s, '@', (size_t)entry.n) ? after_last(entry, '@') : entry;
+	const char *url = kw_sprintf(node->config->arena, "://%.*s", FB_STR(text));
+	struct endpoint address;
+	struct reach reach = {0};
+	int64_t id;
+	bool is_own_id = fb_parse_long(before(entry, '@'), 0, INT32_MAX, &id) && id == own_id;
+
+	if (!url || !parse_endpoint(kw_str(url), &address) || address.port == 0)
+		return;
+	add_reach(node, &node->listeners, &address, is_own_id, &reach);
+	add_reach(node, &node->advertised, &address, is_own_id, &reach);
+	if (reach.reaches_controller)
+		return;
+	if (reach.broker_listener.n > 0)
+		reject(node, config,
+		       "%.*s is the address of this node's listener %.*s, which is not in " CONTROLLER_NAMES,
+		       FB_STR(entry), FB_STR(reach.broker_listener));
+	else if (is_own_id && contains(&node->roles, kw_str("controller")) &&
+		 (reach.is_own_host || is_loopback(address.host)))
+		reject(node, config, "%.*s is this node, but none of its controller listeners has that port",
+		       FB_STR(entry));
+}
+
+static void check_controller_addresses(struct node *node)
+{
+	struct list voters = get_list(node, VOTERS), servers = get_list(node, BOOTSTRAP);
+	int64_t id = -1;
+
+	if (!node->listeners.known || !node->advertised.known || node->controllers.n == 0 || node->roles.n == 0)
+		return;
+	/* The missing listener has its own message. */
+	if (contains(&node->roles, kw_str("controller")) && lacks_name(&node->listeners, node->controllers.v[0]))
+		return;
+	get_number(node, is_set(node, "node.id") ? "node.id" : "broker.id", &id);
+	for (size_t i = 0; i < voters.n; i++)
+		check_controller_address(node, VOTERS, voters.v[i], id);
+	/* A controller may find the quorum in its own log. */
+	for (size_t i = 0; !contains(&node->roles, kw_str("controller")) && i < servers.n; i++)
+		check_controller_address(node, BOOTSTRAP, servers.v[i], id);
+}
+
 /* Before 4.2, these lists had no validator that trims entries, drops duplicates or rejects an empty value. */
 static void check_old_lists(struct node *node)
 {
@@ -367,6 +455,7 @@ void fb_startup_check_listeners(struct node *node)
 	check_advertised(node);
 	check_roles(node);
 	check_voter_hosts(node);
+	check_controller_addresses(node);
 	check_inter_broker(node);
 	check_early_start(node);
 }

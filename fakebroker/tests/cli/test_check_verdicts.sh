@@ -38,7 +38,7 @@ expect 1 'that authorizer on 3.9 without ZooKeeper' run --release 3.9 --properti
 printf '%s\n' broker.id=1 zookeeper.connect=a:2181 $zookeeper >"$dir/zookeeper.properties"
 expect 4 'and with ZooKeeper' run --release 3.9 --properties "$dir/zookeeper.properties"
 properties 0 '^ok' authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
-properties 4 '^incomplete' authorizer.class.name=com.example.Authorizer
+properties 0 'authorizer.class.name was not checked' authorizer.class.name=com.example.Authorizer
 package=org.apache.kafka.common.security.oauthbearer
 handler=listener.name.sasl_ssl.oauthbearer.sasl.server.callback.handler.class
 oauth=('listener.security.protocol.map=CONTROLLER:SSL,SASL_SSL:SASL_SSL'
@@ -98,10 +98,24 @@ run --properties "$dir/glued.properties" >"$dir/log" 2>&1
 omits 'a password without its separator is not printed' hunter2
 provider=(config.providers=f config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider)
 properties 1 'Could not load' "${provider[0]}" "${provider[1]} "
-properties 4 '^incomplete' "${provider[0]}" config.providers.f.class=com.example.Vault
-properties 4 '^incomplete' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
-properties 4 '^incomplete.* 2 item' record.validator.classes=NoSuch observer.class.name=NoSuch
+# What no check of a file can see is a note, unless a config rule names it.
+properties 0 'f.class was not checked' "${provider[0]}" config.providers.f.class=com.example.Vault
+properties 0 'rsm.config.key was not checked' "${provider[@]}" 'rsm.config.key=${f:/missing:k}'
+properties 0 'observer.class.name was not checked' record.validator.classes=NoSuch observer.class.name=NoSuch
+properties 0 'metric.reporters was not checked' metric.reporters=com.example.Reporter example.metrics.topic=m
+properties 4 '^incomplete' "${provider[@]}" 'num.network.threads=${f:/missing:k}'
 properties 0 '^ok' "${provider[@]}"
+
+# A voter's address must be a controller listener, as far as the file shows that.
+combined=('process.roles=broker,controller' 'listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093')
+properties 1 'voters.*listener PLAINTEXT' "${combined[@]}" controller.quorum.voters=4@localhost:9092
+properties 1 'none of its controller listeners' "${combined[@]}" controller.quorum.voters=4@127.0.0.1:9094
+properties 0 '^ok' "${combined[@]}" controller.quorum.voters=4@127.0.0.1:9093,5@127.0.0.2:9092,6@b:9092
+properties 0 '^ok' "${combined[@]}" controller.quorum.voters=4@gateway:19093
+properties 1 'voters.*listener PLAINTEXT' controller.quorum.voters=1@localhost:9092
+properties 1 'bootstrap.servers.*listener PLAINTEXT' advertised.listeners=PLAINTEXT://b:9092 \
+	controller.quorum.bootstrap.servers=b:9092
+properties 0 '^ok' controller.quorum.voters=1@a:9092
 
 topic='All configs for topic t'
 described 1 'topic t default .*=1024' "$topic" segment.bytes=1024 DYNAMIC_BROKER_CONFIG:log.segment.bytes=1024
