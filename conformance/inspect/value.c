@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/payload/form.h"
 #include "lib/payload/json.h"
 
 struct outcome {
@@ -38,11 +39,26 @@ static bool is_valid(void *inspector, struct kw_slice value)
 	return !*resolve(inspector, value).reason;
 }
 
+/* Node's form of bytes, or a record as kcat -J, a REST proxy or a console prints it. */
+static bool is_wrapper(struct kw_slice text)
+{
+	struct kp_tape tape;
+	bool is_json = kp_json_parse(text.p, text.n, &tape, &(struct kp_fault){0});
+	const struct kp_token *root = is_json ? tape.v : NULL;
+	bool wraps = (kp_json_text_is(kp_json_member(root, "type"), "Buffer") && kp_json_member(root, "data")) ||
+		     (kp_json_member(root, "offset") &&
+		      (kp_json_member(root, "topic") || kp_json_member(root, "partition")) &&
+		      (kp_json_member(root, "value") || kp_json_member(root, "payload")));
+
+	kp_tape_fini(&tape);
+	return wraps;
+}
+
 /* JSON is pasted as it is, although a part of it can be read as a string literal or a list of numbers. */
 static bool is_plain_json(const struct kp_catalog *catalog, struct kw_slice text)
 {
 	return catalog->untagged.schema && catalog->untagged.schema->json &&
-	       (*text.p == '{' || kp_json_check(text.p, text.n, NULL));
+	       (*text.p == '{' || kp_json_check(text.p, text.n, NULL)) && !is_wrapper(text);
 }
 
 /* Whether it has one of the members in which the kit's files hold records or frames. */
@@ -71,30 +87,55 @@ static bool has_records(const struct kw_objects *objects)
 	return false;
 }
 
+/* A value may have a member such as "title", which makes it look like one of the kit's files, or a damaged one. */
+static bool is_lookalike(const struct cf_input *input, const struct kp_catalog *catalog, const struct kt_err *err)
+{
+	struct kw_slice content = kw_stream_window(&input->stream);
+
+	return (input->kind == CF_IN_DOCUMENT || err->code == KT_ESYNTAX) && is_plain_json(catalog, content) &&
+	       !mentions_bytes(content);
+}
+
+/* A value may have any words. Protobuf often begins with a line feed. */
+static bool is_log_or_message(const struct cf_input *input)
+{
+	struct kw_slice content = kw_stream_window(&input->stream);
+
+	if (content.n == 0 || !kw_is_text(content) || *content.p == '\n')
+		return input->kind == CF_IN_ERRORS;
+	return input->kind == CF_IN_ERRORS || input->errors.has_levels ||
+	       (input->errors.has_failure && kp_json_start(content.p, content.n) == content.n);
+}
+
 void cf_input_try_value(struct cf_input *input, struct cf_inspector *inspector, struct kt_err *err)
 {
 	const struct kp_catalog *catalog = inspector->payloads->checks.catalog;
 	struct kw_slice value = kw_stream_window(&input->stream);
-	bool is_unidentified = err->code == KT_ETYPE || err->code == KT_EUSAGE;
+	bool is_log = is_log_or_message(input);
+	/* A dump without Kafka data gets the error of a notation that does not fit it. */
+	bool is_unidentified = err->code == KT_ETYPE || err->code == KT_EUSAGE || is_log ||
+			       (err->code == KT_ESYNTAX && !cf_is_named_json(input->path));
 	struct kw_objects read = {0};
+	struct kt_err why = {0};
 	struct kp_result result;
 
 	if (!catalog || !input->stream.at_end || value.n == 0 || value.n > INT32_MAX)
 		return;
-	/* A value may have a member such as "title", which makes it look like one of the kit's files, or a damaged one.
-	 */
-	bool is_lookalike = (input->kind == CF_IN_DOCUMENT || err->code == KT_ESYNTAX) &&
-			    is_plain_json(catalog, value) && !mentions_bytes(value);
-
-	is_unidentified |= is_lookalike;
-	if ((input->kind != CF_IN_OBJECTS && !is_lookalike) || input->errors.has_levels ||
-	    (err->code && !is_unidentified) || has_records(&input->objects))
+	if (is_lookalike(input, catalog, err))
+		is_unidentified = true;
+	else if ((input->kind != CF_IN_OBJECTS && !is_log) || (err->code && !is_unidentified) ||
+		 has_records(&input->objects))
 		return;
-	if (!is_plain_json(catalog, value))
-		value = kw_read_whole(&read, value, &(struct kw_bytes_test){is_valid, inspector});
+	if (is_log || !is_plain_json(catalog, value))
+		kw_read_whole(&read, &value, &(struct kw_bytes_test){is_valid, inspector}, &why);
+	if (why.code && is_unidentified && !is_log) {
+		*err = why;
+		input->is_unknown_text = false;
+	}
 	result = resolve(inspector, value);
 	/* The zeros before a schema id also pass for the beginning of a batch or a frame. */
-	if (!is_unidentified && *result.reason && !(result.tagged && result.type.schema)) {
+	if (why.code || (is_log && !read.notation) ||
+	    (!is_unidentified && *result.reason && !(result.tagged && result.type.schema))) {
 		kw_objects_fini(&read);
 		return;
 	}

@@ -42,6 +42,25 @@ const char *kp_fault_line(const struct kp_fault *fault, size_t base, char *out, 
 	return out;
 }
 
+void kp_blame_line_ending(const uint8_t *p, size_t n, kp_payload_test *is_valid, const void *arg,
+			  struct kp_fault *fault)
+{
+	static const char *const endings[] = {"\n", "\r\n"};
+	enum kp_cause cause = fault->cause;
+
+	for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
+		size_t size = strlen(endings[i]);
+
+		if (n <= size || memcmp(p + n - size, endings[i], size) != 0 || !is_valid(arg, p, n - size))
+			continue;
+		(void)KP_FAIL_AS(
+			cause, fault, NULL, n - size,
+			"the data is valid without the line ending after it, which a console tool or an editor "
+			"may have added");
+		return;
+	}
+}
+
 uint64_t kp_fixed_at(const uint8_t *p, size_t n)
 {
 	uint64_t value = 0;

@@ -43,6 +43,11 @@ bool kp_fail(struct kp_fault *fault, const struct kp_path *path, size_t at, cons
 /* Writes "path: text (at byte N)", where N counts from `base`. Returns out. */
 const char *kp_fault_line(const struct kp_fault *fault, size_t base, char *out, size_t size);
 
+typedef bool kp_payload_test(const void *arg, const uint8_t *p, size_t n);
+/* If invalid data is valid without its final LF or CRLF, makes that the fault's text and place. */
+void kp_blame_line_ending(const uint8_t *p, size_t n, kp_payload_test *is_valid, const void *arg,
+			  struct kp_fault *fault);
+
 enum kp_event_kind {
 	KP_BEGIN_OBJECT,
 	KP_BEGIN_ARRAY,

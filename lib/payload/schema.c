@@ -98,6 +98,11 @@ static bool has_structure(struct kp_type type, const uint8_t *p, size_t n)
 	return type.schema->json ? kp_json_check(p, n, NULL) : kp_type_check(&type, p, n, NULL, &(struct kp_fault){0});
 }
 
+static bool is_of_type(const void *type, const uint8_t *p, size_t n)
+{
+	return kp_type_check(type, p, n, NULL, &(struct kp_fault){0});
+}
+
 bool kp_type_diagnose(const struct kp_type *type, const uint8_t *p, size_t n, struct kp_fault *fault)
 {
 	struct kp_type lenient;
@@ -111,5 +116,7 @@ bool kp_type_diagnose(const struct kp_type *type, const uint8_t *p, size_t n, st
 		kp_type_check(&lenient, p, n, NULL, fault);
 	if (fault->cause == KP_UNREADABLE && type->schema->transforms_fields && has_structure(lenient, p, n))
 		fault->cause = KP_UNDECIDED;
+	if (!type->schema->json)
+		kp_blame_line_ending(p, n, is_of_type, type, fault);
 	return false;
 }

@@ -274,15 +274,23 @@ const struct kp_group *kp_census_change(const struct kp_census *census, const st
 	return largest;
 }
 
+static bool is_protobuf(const void *is_indexed, const uint8_t *p, size_t n)
+{
+	return check_protobuf((struct kw_slice){p, n}, *(const bool *)is_indexed, &(struct kp_fault){0});
+}
+
 /* Why a payload lacks the shape; false if there is nothing to add. */
 static bool find_fault(const struct kp_group *group, enum kp_shape wanted, struct kw_slice data, struct kp_fault *fault)
 {
 	size_t good = kt_utf8_valid(data.p, data.n);
+	bool is_indexed = group->tagged && !group->in_header;
 
 	if (is_json_shape(wanted))
 		return !kp_json_check(data.p, data.n, fault);
-	if (wanted == KP_SHAPE_PROTOBUF)
-		return !check_protobuf(data, group->tagged && !group->in_header, fault);
+	if (wanted == KP_SHAPE_PROTOBUF && !check_protobuf(data, is_indexed, fault)) {
+		kp_blame_line_ending(data.p, data.n, is_protobuf, &is_indexed, fault);
+		return true;
+	}
 	return wanted == KP_SHAPE_TEXT && good < data.n && !kp_fail(fault, NULL, good, "the data is not UTF-8");
 }
 

@@ -35,6 +35,46 @@ value 0 '{"id": 1, "title": "a", "steps": []}' --schema "$json"
 echo '{"id": 1, "title": "a' >"$dir/value.json"
 expect 1 'a cut value in a .json file' "$build/conformance" inspect "$dir/value.json" --schema "$json"
 
+# Dumps of several rows, and text around a value. Without its last byte, each must be invalid.
+printf '\50twenty letters long.\2' >"$dir/whole"
+head -c 21 "$dir/whole" >"$dir/cut"
+quotations() {
+	local list
+	list=$(od -An -v -tu1 "$1" | xargs | tr ' ' ,)
+	texts=("$(od -A x -t x1z "$1")" "$(od -x "$1")"
+		"{\"topic\":\"t\",\"offset\":3,\"key\":\"a2V5LTEyMzQ1Njc4OQ==\",\"value\":\"$(base64 "$1")\"}"
+		"$(od -An -tx1 "$1")" "$(od -A x -t x1 "$1" | sed 's/^/12:00:00 DEBUG /')"
+		"$(jq -n "{type: \"Buffer\", data: [$list]}")"
+		"{\"key\":{\"type\":\"Buffer\",\"data\":[4,104,105,2]},\"value\":{\"type\":\"Buffer\",\"data\":[$list]}}"
+		"2026-03-01 12:00:00 ERROR Error deserializing the payload: $(basenc --base16 "$1")")
+}
+quotations "$dir/whole"
+for text in "${texts[@]}"; do
+	value 0 "$text" --schema "$avro"
+	says '"s": "twenty letters long.", "n": 1'
+done
+quotations "$dir/cut"
+for text in "${texts[@]}"; do
+	value 1 "$text" --schema "$avro"
+	says 'n: the data ends'
+done
+value 2 "$(od -A x -t x1 -w4 "$dir/whole" | sed 3d)" --schema "$avro"
+says 'begins at offset 0xc'
+value 2 'got <Buffer 28 74 77 65 6e 74 79 20 6c 65 ... 12 more bytes>' --schema "$avro"
+value 2 'before [4, 104, 105, 2] and after [4, 104, 105, 4]' --schema "$avro"
+value 2 '{"topic": "t", "offset": 3, "value": {"s": "hi", "n": 1}}' --schema "$avro"
+value 2 'ConsumerRecord(topic = t, offset = 3, value = [B@6d06d69c)' --schema "$avro"
+value 1 '{"s": "hi", "n": 1}' --schema "$proto"
+value 1 '{"topic": "t", "offset": 3, "payload": "{\"id\": \"1\"}"}' --schema "$json"
+says 'id: expected an integer'
+
+for ending in 0a 0d0a; do
+	value 1 0a026869$ending --schema "$proto"
+	says 'valid without the line ending after it.*at byte 4'
+done
+value 1 0a0468690a --schema "$proto"
+omits 'a cut value that ends with one' 'line ending'
+
 converted='probably converted to text'
 value 0 06efbfbd02 --schema "$avro"
 value 1 06efbfbd --schema "$avro"

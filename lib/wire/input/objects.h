@@ -40,9 +40,11 @@ struct kw_bytes_test {
 	void *arg;
 };
 
-/* The bytes that the whole content stands for in some notation, or else the content itself. If it is valid in several,
- * such as "10 20", the test chooses. `objects` owns the result and names the notation, but gets no object. */
-struct kw_slice kw_read_whole(struct kw_objects *objects, struct kw_slice content, const struct kw_bytes_test *test);
+/* Replaces a file's content in *value by the bytes that it quotes in some notation, if it does. If it is valid in
+ * several, such as "10 20", the test chooses. `objects` owns the result and names the notation, but gets no object.
+ * KT_ESYNTAX for a damaged dump, and KT_EUSAGE if the text seems to quote bytes, but it is unclear which. */
+int kw_read_whole(struct kw_objects *objects, struct kw_slice *value, const struct kw_bytes_test *test,
+		  struct kt_err *err);
 
 /* Rebuilds the batches that kafka-dump-log describes. Adds nothing if the text is not its output. */
 int kw_objects_from_dump_log(struct kw_objects *objects, const char *text, struct kt_err *err);
