@@ -26,6 +26,7 @@ struct source {
 	uint32_t id;
 	char time[TIME_SIZE]; /* of its last message */
 	int64_t ascents;      /* of the time, less its descents */
+	size_t frame_indent;  /* of the frame of a Python traceback that is being read, or 0 */
 	struct cf_entry entry;
 	struct cf_entry head; /* the entry before a further line of the file joined it */
 	size_t n, head_n;     /* bytes of text */
@@ -192,6 +193,18 @@ static bool remove_frames(char *line)
 	return from != line;
 }
 
+/* Python prints `File "app.py", line 7, in main`, and below it source code, whose words are not those of the error. */
+static bool is_python_frame(struct source *source, const char *line)
+{
+	size_t indent = strspn(line, " ");
+
+	if (indent > 0 && strncmp(line + indent, "File \"", strlen("File \"")) == 0 && strstr(line, "\", line "))
+		source->frame_indent = indent;
+	else if (indent <= source->frame_indent)
+		source->frame_indent = 0;
+	return source->frame_indent > 0;
+}
+
 static bool ends_with(const char *text, const char *end, const char *suffix)
 {
 	return (size_t)(end - text) > strlen(suffix) && memcmp(end - strlen(suffix), suffix, strlen(suffix)) == 0;
@@ -324,7 +337,7 @@ static void add_line(void *arg, const struct kw_log_line *line)
 	if (line->is_unreadable) {
 		end_entry(reader);
 		reader->fn(reader->arg, &(struct cf_entry){.text = "", .is_unreadable = true});
-	} else if (*text && !add_request(reader, line)) {
+	} else if (*text && !is_python_frame(reader->source, text) && !add_request(reader, line)) {
 		if (!remove_frames(text) || cf_reports_failure(text))
 			add_message_line(reader, line);
 		reader->source->entry.in_client |= in_client;

@@ -20,6 +20,7 @@ struct examiner {
 	struct cf_diagnoser diagnoser;
 	struct cf_name_finder finder;
 	uint64_t unknown;
+	bool has_given_up;	   /* a broker, on its registration */
 	char words[CF_ENTRY_SIZE]; /* the current entry without its names */
 };
 
@@ -67,8 +68,9 @@ static void add_finding(struct cf_table *findings, struct cf_log_finding *new, c
 	char key[CF_PATH_SIZE];
 
 	snprintf(key, sizeof key, "%p %d %" PRIu32 " %d %d %s %s %" PRId64 " %s %s %ld", (const void *)diagnosis->error,
-		 new->is_fatal + new->stops_broker, diagnosis->error->is_guess && new->is_severe ? new->wording : 0,
-		 diagnosis->next, diagnosis->code, diagnosis->config, names->topic, names->partition,
+		 new->is_trouble + new->is_fatal + new->stops_broker,
+		 diagnosis->error->is_guess && new->is_severe ? new->wording : 0, diagnosis->next, diagnosis->code,
+		 diagnosis->config, names->topic, names->partition,
 		 diagnosis->next == CF_NEXT_GROUP ? names->group : "", entry->client, new->broker);
 	if (findings->n >= CF_LOG_FINDINGS_MAX && !cf_table_find(findings, key)) {
 		snprintf(key, sizeof key, "%p %d", (const void *)diagnosis->error, new->is_fatal + new->stops_broker);
@@ -88,6 +90,11 @@ static void add_finding(struct cf_table *findings, struct cf_log_finding *new, c
 	finding->count++;
 }
 
+static bool gives_up_registration(const struct cf_log_finding *finding)
+{
+	return strcmp(finding->diagnosis.error->id, "no-controller") == 0;
+}
+
 /* Kafka logs its last words at level ERROR, so the text must say that they are. A TLS alert is fatal only to its
  * connection, and "a fatal error" of a client says nothing about the broker. */
 static void note_fatality(struct cf_log_finding *finding, const struct cf_entry *entry, const char *words)
@@ -101,6 +108,8 @@ static void note_fatality(struct cf_log_finding *finding, const struct cf_entry 
 		finding->is_fatal &&
 		(entry->in_broker || cf_has_phrase(words, CF_TEXTS("Exiting Kafka", "kafka.Kafka$", "fatal fault",
 								   "Shutdown broker", "Prepare to shutdown")));
+	if (gives_up_registration(finding))
+		finding->is_fatal = finding->stops_broker = true;
 	finding->is_severe |= finding->is_fatal;
 }
 
@@ -110,8 +119,9 @@ static void choose_next_step(struct cf_log_finding *finding)
 	bool reads_records = diagnosis->next == CF_NEXT_SCAN || diagnosis->next == CF_NEXT_SCAN_SCHEMAS;
 	bool is_about_log = reads_records || diagnosis->next == CF_NEXT_OFFSETS || diagnosis->next == CF_NEXT_FILES;
 
-	/* A record's position says more than a single word. */
-	if (diagnosis->error->is_guess && finding->names.offset >= 0 && !is_about_log)
+	/* A record's position says more than a single word, and routine messages have the same words. */
+	if ((diagnosis->error->is_guess && finding->names.offset >= 0 && !is_about_log) ||
+	    (diagnosis->error->words && !finding->is_trouble))
 		diagnosis->error = &cf_unknown_error;
 	if (diagnosis->error == &cf_unknown_error)
 		diagnosis->next = cf_next_step_by_names(&finding->names, diagnosis->config);
@@ -148,6 +158,19 @@ static bool settle_registration(struct cf_error_log *log, long broker, bool has_
 	return was_rejected;
 }
 
+/* A broker that cannot register logs that it gives up, and then a cancelled wait. Only the first cause counts. */
+static bool follows_from_registration(struct examiner *examiner, const struct cf_log_finding *finding,
+				      const struct cf_entry *entry)
+{
+	if (gives_up_registration(finding)) {
+		examiner->has_given_up = true;
+		return settle_registration(examiner->log, -1, true);
+	}
+	return finding->stops_broker && finding->diagnosis.error->is_guess &&
+	       strstr(entry->text, "CancellationException") &&
+	       (settle_registration(examiner->log, -1, true) || examiner->has_given_up);
+}
+
 /* Among lines that have a level, one without it that reports no failure is a banner or other output. */
 static void add_unknown(struct examiner *examiner, struct cf_log_finding *finding, const struct cf_entry *entry)
 {
@@ -155,8 +178,10 @@ static void add_unknown(struct examiner *examiner, struct cf_log_finding *findin
 	bool is_failure = entry->level >= CF_LOG_WARNING || finding->is_fatal || cf_reports_failure(examiner->words);
 
 	log->has_failure |= is_failure;
-	if (is_failure || (!log->has_levels && (finding->diagnosis.next != CF_NEXT_ANY || *finding->names.topic)))
+	if (is_failure || (!log->has_levels && (finding->diagnosis.next != CF_NEXT_ANY || *finding->names.topic))) {
+		log->has_trouble |= finding->is_trouble;
 		add_finding(&log->unknown, finding, entry);
+	}
 }
 
 static void examine(void *arg, const struct cf_entry *entry)
@@ -187,12 +212,14 @@ static void examine(void *arg, const struct cf_entry *entry)
 		return;
 	finding.wording = wording_of(entry, text.words);
 	note_fatality(&finding, entry, text.words);
+	finding.is_trouble = entry->level >= CF_LOG_WARNING || entry->has_exception || finding.is_fatal ||
+			     (!diagnosis->error->is_guess && !diagnosis->error->words) ||
+			     cf_suggests_trouble(text.words);
 	choose_next_step(&finding);
 	log->has_stopped |= finding.stops_broker;
 	finding.broker =
 		diagnosis->next == CF_NEXT_CONTROLLER ? cf_number_after(entry->text, "Unable to register broker ") : -1;
-	if (finding.stops_broker && diagnosis->error->is_guess && strstr(entry->text, "CancellationException") &&
-	    settle_registration(log, -1, true))
+	if (follows_from_registration(examiner, &finding, entry))
 		return;
 	log->messages += !diagnosis->error->is_guess;
 	if (diagnosis->error->is_guess)

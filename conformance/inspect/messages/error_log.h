@@ -17,6 +17,7 @@ struct cf_log_finding {
 	uint32_t wording;	   /* a hash of the quote without its names and numbers */
 	uint64_t count, line;	   /* the count is 0 once the finding is withdrawn */
 	long broker;		   /* whose registration was rejected; otherwise -1 */
+	bool is_trouble;	   /* by its level or its words; otherwise it may be routine */
 	bool is_severe;		   /* at level ERROR or FATAL */
 	bool is_fatal;		   /* it has ended its program, */
 	bool stops_broker;	   /* which was a broker */
@@ -31,6 +32,7 @@ struct cf_error_log {
 	bool has_stopped;		/* a broker, with a fatal error */
 	bool has_levels;		/* such as INFO, so the text is a log */
 	bool has_failure;		/* a word such as "error", so the text is a message */
+	bool has_trouble;		/* a finding that is not routine */
 	struct fb_configdefs *defs;
 };
 

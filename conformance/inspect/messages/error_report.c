@@ -151,10 +151,10 @@ static bool is_same_cause(const struct cf_log_finding *a, const struct cf_log_fi
 	return a->diagnosis.error == b->diagnosis.error || (a->stops_broker && !is_explained(a) && !is_explained(b));
 }
 
-/* Beside known or fatal messages, only severe unknown ones matter. */
+/* Beside known or fatal messages, only severe unknown ones matter. Beside any trouble, routine ones do not. */
 static bool is_shown(const struct cf_error_log *log, const struct cf_log_finding *it)
 {
-	if (it->count == 0)
+	if (it->count == 0 || (log->has_trouble && !it->is_trouble))
 		return false;
 	return !it->diagnosis.error->is_guess || (log->messages == 0 && !log->has_stopped) || it->is_severe;
 }
@@ -232,6 +232,14 @@ static void show_unreadable(const struct cf_error_log *log, struct cf_tree *tree
 			log->unreadable);
 }
 
+static const struct cf_log_finding *first_shown(const struct cf_error_log *log)
+{
+	for (size_t i = 0; i < log->unknown.n; i++)
+		if (is_shown(log, log->unknown.v[i].value))
+			return log->unknown.v[i].value;
+	return &nothing_named;
+}
+
 void cf_error_log_show(const struct cf_error_log *log, struct cf_tree *tree)
 {
 	bool has_lead = log->messages > 0 || log->has_stopped;
@@ -253,7 +261,7 @@ void cf_error_log_show(const struct cf_error_log *log, struct cf_tree *tree)
 	/* A guess may be wrong, so the usual first steps follow it. */
 	if (!has_lead && !(steps & 1U << CF_NEXT_ANY)) {
 		fputs(steps ? "If that does not fit:\n" : "The text has no known message.\n", tree->out);
-		print_first_steps(steps ? log->unknown.v[0].value : &nothing_named, tree->out);
+		print_first_steps(first_shown(log), tree->out);
 		fprintf(tree->out, "  %s\n\n", cf_next_if_clean(CF_NEXT_ANY));
 	}
 	if (!has_lead || steps & (1U << CF_NEXT_RECORD | 1U << CF_NEXT_CONFIGS | 1U << CF_NEXT_ANY))

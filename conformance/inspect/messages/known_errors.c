@@ -51,6 +51,13 @@ static const struct cf_known_error known_errors[] = {
 	 PHRASES("Unable to register broker", "registerBroker: event failed", "registerBroker: failed"),
 	 /* A controller logs these in healthy restarts too. */
 	 UNLESS("DuplicateBrokerRegistrationException", "NotControllerException")},
+	{"no-controller", CF_NEXT_PROPERTIES,
+	 "The broker could not register with the controllers in time. Check that controller.quorum.voters, or "
+	 "controller.quorum.bootstrap.servers, has the addresses of their controller listeners.",
+	 PHRASES("unable to register with the controller quorum"),
+	 .if_clean =
+		 "If the file passes, check that a majority of the controllers runs, that this host reaches them, and "
+		 "that their listener has the same security protocol and login."},
 	{"feature-level", CF_NEXT_RELEASE,
 	 "A stored feature level, such as metadata.version, is below the range that the node's release supports. "
 	 "Raise it on the previous release before you upgrade.",

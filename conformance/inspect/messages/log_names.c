@@ -17,7 +17,11 @@
 #define QUOTE "[\"'`]"
 #define IS QUOTE "?[ =:]+" QUOTE "?"
 #define IS_EXACTLY QUOTE "?( ?[=:] ?[[\"'`]?| [[\"'`])"
-#define TOPIC_FIELD "[Tt]opics?" IS_EXACTLY NAME
+/* The keys of structured logs, such as "topicName", "kafka.partition_id" and OpenTelemetry's. Each is one group. */
+#define TOPIC_KEY "([Tt]opics?|TOPIC|[Tt]opic[._-]?[Nn]ame|TOPIC_NAME|messaging[._]destination[._]name)"
+#define PARTITION_KEY "([Pp]artition|PARTITION|[Pp]artition[._-]?[Ii][Dd]|[Pp]artition[._-]?[Ii]ndex)"
+#define TOPIC_FIELD TOPIC_KEY IS_EXACTLY NAME
+#define BEFORE_OFFSET "[]),:;]* ?([(@]|at |with )?[Oo]ffset"
 #define PATH "(/[^][ \t\n,:;()\"'`]*[^][ \t\n,:;()\"'`.])"
 
 enum { GROUPS = 6 };
@@ -25,7 +29,8 @@ enum { GROUPS = 6 };
 enum kind { TOPIC, PARTITION, OFFSET, GROUP, DIRECTORY, PROPERTIES, KINDS };
 _Static_assert((int)KINDS == (int)CF_NAME_KINDS, "the finder has room for each kind");
 
-/* The first pattern of each kind that matches gives the name. A partition counts only beside its topic. */
+/* The first pattern of each kind that matches gives the name. A partition counts beside its topic, or if the text
+ * labels only one. */
 static const struct pattern {
 	enum kind kind;
 	int name, partition; /* groups; 0 if there is none */
@@ -38,17 +43,17 @@ static const struct pattern {
 	{TOPIC, 1, 3, "[Tt]opic" IS NAME QUOTE "?[,;]? *(and |at |on |in )?" QUOTE "?[Pp]artition" IS NUMBER},
 	{TOPIC, 1, 2, "/" NAME "-" NUMBER "/[0-9]{20}\\."}, /* a file */
 	{TOPIC, 2, 3, "([Pp]artitions?:? [[{]?|record\\(s\\) for |for partitions: \\{)" NAME "-" NUMBER END},
-	{TOPIC, 1, 2, NAME "[-:]" NUMBER "@[0-9]"},
+	{TOPIC, 1, 3, NAME "([-:/]| ?\\[)" NUMBER "\\]? ?@ ?[0-9]"},
 	{TOPIC, 1, 2, "\\[" NAME "," NUMBER "\\]"}, /* Kafka before 1.0 */
-	{TOPIC, 1, 2, " " NAME " \\[" NUMBER "\\]: offset"},
+	{TOPIC, 1, 3, NAME "([-:/]| ?\\[)" NUMBER BEFORE_OFFSET},
 	{TOPIC, 2, 3, "(subscription|writing) to " NAME "/" NUMBER},
-	{TOPIC, 2, 0, TOPIC_FIELD},
+	{TOPIC, 3, 0, TOPIC_FIELD},
 	{TOPIC, 1, 0, "topic not available: " NAME},
 	{TOPIC, 1, 0, "\\{" NAME "=[A-Z]+_[A-Z_]+[,}]"}, /* Java's errors in Metadata */
 	{TOPIC, 1, 0, "[Tt]opic " NAME " (not present|not found|does not exist|doesn't exist)"},
 	{TOPIC, 1, 0, "[Tt]opic ([A-Za-z0-9]+[._-][A-Za-z0-9._-]*[A-Za-z0-9])"},
-	{PARTITION, 2, 0, "[Pp]artition" IS_EXACTLY NUMBER},
-	{OFFSET, 3, 0, "((^|[^A-Za-z])[Oo]ffset" IS "|[-:][0-9]+@)([0-9]{1,18})"},
+	{PARTITION, 3, 0, PARTITION_KEY IS_EXACTLY NUMBER},
+	{OFFSET, 3, 0, "((^|[^A-Za-z])[Oo]ffset" IS "|OFFSET=|[-:/[][0-9]+\\]? ?@ ?)([0-9]{1,18})"},
 	{GROUP, 3, 0, "[Gg]roup([ ._]?[Ii][Dd])?" IS_EXACTLY NAME},
 	{DIRECTORY, 1, 0, "dir=(/[^]\n]*)\\]"},
 	{DIRECTORY, 1, 0, PATH "/[A-Za-z0-9._-]+-[0-9]+/([0-9]{20}\\.|leader-epoch-checkpoint|partition\\.metadata)"},
@@ -134,8 +139,9 @@ static bool find_next(const regex_t *regex, const char *text, regmatch_t groups[
 
 static void add_match(struct cf_name_places *places, const struct pattern *pattern, const regmatch_t groups[GROUPS])
 {
-	if (pattern->kind != PARTITION && !places->names[pattern->kind].rm_eo) {
+	if (!places->names[pattern->kind].rm_eo && (pattern->kind != PARTITION || places->names[TOPIC].rm_eo)) {
 		places->names[pattern->kind] = groups[pattern->name];
+		places->is_partition_apart |= pattern->kind == PARTITION;
 		if (pattern->partition)
 			places->names[PARTITION] = groups[pattern->partition];
 	}
@@ -192,7 +198,7 @@ void cf_find_names(struct cf_name_finder *finder, const char *text, struct cf_lo
 	copy_name(text, places->names[GROUP], names->group, sizeof names->group);
 	copy_name(text, places->names[DIRECTORY], names->directory, sizeof names->directory);
 	copy_name(text, places->names[PROPERTIES], names->properties, sizeof names->properties);
-	if (places->names[PARTITION].rm_eo)
+	if (places->names[PARTITION].rm_eo && (!places->is_partition_apart || has_one_position(text, places)))
 		names->partition = strtoll(text + places->names[PARTITION].rm_so, NULL, 10);
 	/* Without a partition, it may be a position in a value or a file. */
 	if (*offset && names->partition >= 0 && has_one_position(text, places))

@@ -24,6 +24,7 @@ struct cf_name_finder {
 	struct cf_name_places {
 		uint64_t shape;
 		regmatch_t names[CF_NAME_KINDS]; /* empty if there is none */
+		bool is_partition_apart;	 /* from its topic */
 		/* The topics, partitions and offsets in the text; one more than there is room for if it has more. */
 		int nmentions;
 		struct cf_mention {

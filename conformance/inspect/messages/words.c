@@ -59,6 +59,17 @@ bool cf_reports_failure(const char *text)
 				    "can't", "could not", "unable", "invalid", "unknown", "refused", "timed out"));
 }
 
+bool cf_suggests_trouble(const char *text)
+{
+	return cf_reports_failure(text) ||
+	       cf_has_word(text, CF_TEXTS("no", "not", "couldn't", "doesn't", "never", "out of", "too", "bad", "wrong",
+					  "lost", "missing", "broken", "reset by", "denied", "reject*", "corrupt*",
+					  "malformed", "mismatch*", "illegal*", "expir*", "exceed*", "unexpected*",
+					  "unsupported", "unreachable", "unavailable", "unauthorized", "disconnected",
+					  "ECONN*", "ENOTFOUND", "ETIMEDOUT", "EOF", "i/o timeout", "timeout after",
+					  "timeout waiting", "request timeout", "connection timeout", "exiting"));
+}
+
 /* FNV-1a. */
 uint64_t cf_shape_of(const char *text, uint64_t seed)
 {

@@ -16,6 +16,8 @@ bool cf_has_word(const char *text, const char *const *words);
 
 /* Whether it has a word such as "error" or "cannot". */
 bool cf_reports_failure(const char *text);
+/* The same, or a weaker word such as "lost" or "no", which routine messages rarely have. */
+bool cf_suggests_trouble(const char *text);
 
 /* A log repeats a few messages with other times, offsets and ids, and searching one for hundreds of words is slow. So
  * results are remembered by the message's shape: a hash, begun with `seed`, of its text with all digits alike. */

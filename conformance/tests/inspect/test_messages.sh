@@ -38,6 +38,24 @@ next() {
 	says "scan -b BROKER $2\$"
 }
 failure='failed to deserialize message'
+for fields in '"topic_name":"pay","partition":2,"offset":812' '"offset":812,"partitionId":2,"topicName":"pay"' \
+	'"messaging.destination.name":"pay","messaging.destination.partition.id":"2","messaging.kafka.offset":812'; do
+	next "{\"level\":\"error\",\"msg\":\"$failure\",$fields}" '-t pay --partition 2 --from 812'
+done
+traceback=$'Traceback (most recent call last):\n  File "a.py", line 7, in book\n    ledger.append(sum)\nKeyError: 7'
+for place in 'pay [0] at offset 214' 'pay[0]@214' 'pay-0 offset=214' 'pay/0, offset 214'; do
+	expect 2 "a consumer's own error" inspect <(echo "ERROR cannot book $place"$'\n'"$traceback")
+	says 'next: conformance scan -b BROKER -t pay --partition 0 --from 214$'
+done
+expect 2 'the code in a traceback' inspect <(echo "$traceback")
+omits 'suggests no cause' suggest
+printf '2026/03/01 12:00:00 %s\n' 'client/brokers registered new broker #1 at 127.0.0.1:9092' \
+	'Successful SASL handshake' 'consumer/broker/1 added subscription to pay/0' >"$dir/routine.log"
+expect 2 'routine lines without a level' inspect "$dir/routine.log"
+omits 'get no cause' suggest
+expect 2 'an error after them' inspect <(cat "$dir/routine.log" && echo '2026/03/01 12:00:01 write tcp: broken pipe')
+says 'suggest a broker that cannot be reached'
+omits 'is shown alone' 'registered|subscription'
 next "ERROR $failure topic=t partition=0 high_offset=990 offset=812" '-t t --partition 0 --from 812'
 next "ERROR $failure topic=t partition=0 log end offset=990" '-t t --partition 0'
 next "ERROR $failure topic=t partition=0 seen_offset=990 offset=812" '-t t --partition 0'
@@ -190,6 +208,13 @@ explains '2 4' 'an invalid JAAS config' "IllegalArgumentException: Value not spe
 omits 'is not quoted either' hunter2
 explains '2 4' 'a credential of two words' 'a.KafkaException: rejected X-Auth-Token=Bearer hunter2'
 omits 'is masked whole' hunter2
+
+printf '%s\n' 'ERROR [BrokerLifecycleManager id=1] Shutting down because we were unable to register with the controller quorum.' \
+	'ERROR [BrokerServer id=1] Fatal error during broker startup. Prepare to shutdown' \
+	'java.util.concurrent.CancellationException' >"$dir/server.log"
+expect 4 'a broker that reaches no controller' inspect "$dir/server.log"
+says '^A broker stopped.*controller.quorum.voters'
+omits 'the cancelled wait is no cause' Cancellation
 
 denial='INFO [BrokerLifecycleManager id=1] Unable to register broker 1 because the controller returned error'
 for code in BROKER_ID_NOT_REGISTERED INVALID_REGISTRATION UNSUPPORTED_VERSION INCONSISTENT_CLUSTER_ID INVALID_CONFIG; do

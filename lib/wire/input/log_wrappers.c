@@ -3,6 +3,7 @@
  * and the others that may describe an error follow it, as a stack trace would. */
 #include "lib/wire/input/log_wrappers.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -139,11 +140,32 @@ static bool is_detail(const char *name)
 	return is_message(name);
 }
 
+/* "topic", "partition" or "offset" for a key such as "kafka.topic_name", "partitionId" or OpenTelemetry's; or NULL. */
+static const char *part_of_place(const char *name)
+{
+	static const char *const prefixes[] = {"messaging", "kafka", "received", "destination",
+					       "message",   "msg",   "record"};
+	static const char *const topics[] = {"topic", "topicname", NULL}, *const offsets[] = {"offset", NULL};
+	static const char *const partitions[] = {"partition", "partitionid", "partitionindex", "partitionnumber", NULL};
+	char letters[NAME_SIZE] = "";
+	const char *rest = letters;
+
+	for (char *to = letters; *name && to < letters + sizeof letters - 1; name++)
+		if (isalnum((unsigned char)*name))
+			*to++ = *name;
+	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+		rest += strncasecmp(rest, prefixes[i], strlen(prefixes[i])) == 0 ? strlen(prefixes[i]) : 0;
+	if (is_one_of(rest, topics) || strcasecmp(letters, "messagingdestinationname") == 0)
+		return "topic";
+	return is_one_of(rest, partitions) ? "partition" : is_one_of(rest, offsets) ? "offset" : NULL;
+}
+
 struct members {
 	struct kw_log_buffer *message, *details;
 	char *level;
 	char place[4 * PREFIX_MAX]; /* the members topic, partition and offset, as text */
-	int depth, place_depth; /* of objects; the latter is that of the first topic, or -1 once its object has ended */
+	bool has_topic;
+	int depth, place_depth; /* of objects; the latter is that of the place, or -1 once its object has ended */
 	uint32_t source;
 	bool has_message, is_object;
 	bool lacks_text; /* a message is there, but not as a string */
@@ -170,15 +192,28 @@ static bool may_describe_error(const struct members *all, const char *name, cons
 	       count_words(p, n) >= (all->is_object ? 2 : SENTENCE_WORDS);
 }
 
+/* An offset in another object than the first topic's is that of something else. */
+static void add_to_place(struct members *all, const char *part, const char *p, size_t n)
+{
+	size_t at;
+
+	if (!all->has_topic && all->place_depth != all->depth) {
+		*all->place = '\0';
+		all->place_depth = all->depth;
+	}
+	all->has_topic |= strcmp(part, "topic") == 0;
+	at = strlen(all->place);
+	if (all->depth == all->place_depth || strcmp(part, "offset") != 0)
+		snprintf(all->place + at, sizeof all->place - at, " %s=%.*s", part, (int)MIN(n, PREFIX_MAX), p);
+}
+
 static void add_member(struct members *all, const char *name, const char *p, const char *end)
 {
-	size_t n = (size_t)(end - p), at = strlen(all->place);
+	const char *part = part_of_place(name);
+	size_t n = (size_t)(end - p);
 
-	/* An offset in another object is that of something else. */
-	if (!strcasecmp(name, "topic") || (at && !strcasecmp(name, "partition")) ||
-	    (at && all->depth == all->place_depth && !strcasecmp(name, "offset"))) {
-		all->place_depth = at ? all->place_depth : all->depth;
-		snprintf(all->place + at, sizeof all->place - at, " %s=%.*s", name, (int)MIN(n, PREFIX_MAX), p);
+	if (part) {
+		add_to_place(all, part, p, n);
 	} else if (p[-1] != '"') {
 		return;
 	} else if (is_source(name)) {
@@ -243,6 +278,8 @@ static void read_members(struct members *all, const char *p)
 			*name = '\0';
 		}
 	}
+	if (!all->has_topic)
+		*all->place = '\0';
 	if (all->message->n > 0 && all->message->text[all->message->n - 1] == '\n' && (*all->place || all->details->n))
 		all->message->n--;
 	if (all->is_object)
