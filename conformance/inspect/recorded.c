@@ -4,6 +4,7 @@
 
 #include "conformance/inspect/rejections.h"
 #include "conformance/pcap/request.h"
+#include "conformance/pcap/repeated.h"
 #include "conformance/pcap/traffic.h"
 
 enum { MS_US = 1000, REJECTIONS_SHOWN = 20 };
@@ -143,6 +144,15 @@ static void keep_first(struct cf_recorded *recorded, const struct cf_exchange *x
 	note_batches(recorded, request, is_better ? rejected : NULL);
 }
 
+static void count_repeat(struct cf_repeats *repeats, const struct cf_exchange *exchange,
+			 const struct cf_message *response)
+{
+	struct cf_repeats first = {1, exchange->number, exchange->api, ""};
+
+	if (cf_find_repeated_topic(exchange, response, first.topic, sizeof first.topic) && repeats->count++ == 0)
+		*repeats = first;
+}
+
 void cf_recorded_add(struct cf_recorded *recorded, const struct cf_exchange *exchange, bool is_selected)
 {
 	struct cf_message request = {0}, response;
@@ -166,6 +176,8 @@ void cf_recorded_add(struct cf_recorded *recorded, const struct cf_exchange *exc
 		cf_lasting_add(&recorded->lasting, exchange, response.results, is_selected);
 		rejected = is_selected ? count_rejections(recorded, exchange) : NULL;
 	}
+	if (is_selected)
+		count_repeat(&recorded->repeats, exchange, &response);
 	if (recorded->keeps_first)
 		keep_first(recorded, exchange, &request, rejected);
 	cf_message_fini(&request);
@@ -236,12 +248,32 @@ static void count_lasting(struct cf_inspector *inspector)
 	}
 }
 
+static void note_repeats(struct cf_inspector *inspector)
+{
+	const struct cf_repeats *repeats = &inspector->recorded->repeats;
+	const char *name = json_string_value(json_object_get(inspector->recorded->topics.names, repeats->topic));
+	size_t n = strlen(inspector->note);
+	char text[sizeof inspector->note / 2];
+
+	if (repeats->count == 0)
+		return;
+	snprintf(text, sizeof text,
+		 "%" PRIu64 " response(s) list a topic more often than the request, and some clients keep only its "
+		 "last entry (first: %s in exchange %" PRIu64 ", topic %.200s)",
+		 repeats->count, kw_api_name(repeats->api), repeats->exchange, name ? name : repeats->topic);
+	kt_clean(text);
+	snprintf(inspector->note + n, sizeof inspector->note - n, "%s%s", n ? "; " : "", text);
+	if (inspector->tree.json)
+		cf_tree_note(&inspector->tree, "repeatedTopic", "%s", text);
+}
+
 void cf_recorded_show(struct cf_inspector *inspector)
 {
 	const struct cf_recorded *recorded = inspector->recorded;
 	size_t n;
 
 	count_lasting(inspector);
+	note_repeats(inspector);
 	n = recorded->rejections.n;
 	for (size_t i = 0; i < n && (i < REJECTIONS_SHOWN || inspector->tree.json); i++)
 		show_rejection(&inspector->tree, recorded->rejections.v[i].value, recorded->topics.names);

@@ -31,6 +31,14 @@ struct cf_rejected_content {
 	bool lacks_key, is_compressed;
 };
 
+/* The responses that list a topic more often than their request. */
+struct cf_repeats {
+	uint64_t count;
+	uint64_t exchange; /* of the first, with its API and topic */
+	int api;
+	char topic[256];
+};
+
 /* Zeroed at first, except for keeps_first. */
 struct cf_recorded {
 	bool keeps_first;
@@ -38,6 +46,7 @@ struct cf_recorded {
 	bool has_rejection; /* also one without an error code of its own, such as a disconnect */
 	struct cf_seen_topics topics;
 	struct cf_lasting lasting;
+	struct cf_repeats repeats;
 	struct cf_table rejections, last_batches;
 	json_t *results;		     /* of the current exchange, or NULL */
 	struct cf_rejected_content rejected; /* of that exchange */

@@ -154,4 +154,9 @@ expect 0 'a capture that begins during a rebalance' replay conformance/tests/dat
 says 'its rebalance began before the capture'
 expect 4 'a transaction that timed out' replay conformance/tests/data/captures/transaction-timeout.pcap
 says '^not checked: EndTxn: .*transaction.timeout.ms'
+record repeated <(echo '{"topics": [{"name": "t"}], "rules": [{"match": {"api": "Metadata"}, "action": {"edits": [
+	{"edit": "duplicate", "at": "topics[0]"}, {"edit": "set-length", "at": "topics", "value": 2}]}}]}')
+send "$metadata"
+expect 0 'a response that repeats a topic' inspect --quiet "$pcap"
+says '1 response.s. list a topic more often than the request.*Metadata in exchange 1, topic t'
 finish
