@@ -149,22 +149,11 @@ int fb_check_add_unchecked(struct gather *g, const struct place *place, const ch
 	return 0;
 }
 
-/* Turns the last unjudged value into a note, if it is in a properties file and no config rule names it. */
-static int excuse(struct gather *g, const struct place *place)
-{
-	const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
-
-	g->check->unjudged[g->check->nunjudged - 1].is_note = place->given && place->file && !(def && def->nmv);
-	return 0;
-}
-
 static int note_classes(struct gather *g, const struct place *place)
 {
 	if (place->hidden || !fb_names_class(g->cluster->defs, place->scope, place->name, place->value, g->by_files))
 		return 0;
-	if (fb_check_add_unchecked(g, place, "its value names a Java class, which fakebroker cannot load") < 0)
-		return KT_ENOMEM;
-	return excuse(g, place);
+	return fb_check_add_unseen(g, place, "its value names a Java class, which fakebroker cannot load");
 }
 
 /* Plugins read broker configs that Kafka does not define, so of those only an outdated or misspelt name is listed. */
@@ -539,10 +528,8 @@ static int find_unjudged(struct gather *g)
 		const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
 
 		if (place->hidden && (place->given || (def && def->nmv)) &&
-		    find_place(g, place->scope, place->resource, place->isStatic, place->name) == place) {
-			code = add_unjudged(g, place->scope, place->resource, place->isStatic, place->name);
-			code = code ? code : excuse(g, place);
-		}
+		    find_place(g, place->scope, place->resource, place->isStatic, place->name) == place)
+			code = fb_check_add_unseen(g, place, NULL);
 	}
 	return code;
 }

@@ -71,3 +71,13 @@ int fb_check_reject(struct gather *g, const struct place *place, const char *mes
 	}
 	return fb_check_add(g, &offender);
 }
+
+int fb_check_add_unseen(struct gather *g, const struct place *place, const char *reason)
+{
+	const struct fb_configdef *def = fb_configdef_find(g->cluster->defs, place->scope, place->name);
+
+	if (fb_check_add_unchecked(g, place, reason) < 0)
+		return KT_ENOMEM;
+	g->check->unjudged[g->check->nunjudged - 1].is_note = place->given && place->file && !(def && def->nmv);
+	return 0;
+}

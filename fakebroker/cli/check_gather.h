@@ -62,6 +62,9 @@ int fb_check_reject(struct gather *g, const struct place *place, const char *mes
 
 /* Lists a visible value as not checked. */
 int fb_check_add_unchecked(struct gather *g, const struct place *place, const char *reason);
+/* The same for a value that no check of a file can see. In a properties file it is only a note, unless a config rule
+ * names it. */
+int fb_check_add_unseen(struct gather *g, const struct place *place, const char *reason);
 
 /* Applies Kafka's startup rules and the known hazards to the values that files and options give a node. */
 int fb_check_startup_values(struct gather *g, struct kw_str node, bool fragment);

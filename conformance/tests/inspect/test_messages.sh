@@ -209,7 +209,7 @@ omits 'is not quoted either' hunter2
 explains '2 4' 'a credential of two words' 'a.KafkaException: rejected X-Auth-Token=Bearer hunter2'
 omits 'is masked whole' hunter2
 
-printf '%s\n' 'ERROR [BrokerLifecycleManager id=1] Shutting down because we were unable to register with the controller quorum.' \
+printf '%s\n' 'ERROR Shutting down because we were unable to register with the controller quorum.' \
 	'ERROR [BrokerServer id=1] Fatal error during broker startup. Prepare to shutdown' \
 	'java.util.concurrent.CancellationException' >"$dir/server.log"
 expect 4 'a broker that reaches no controller' inspect "$dir/server.log"

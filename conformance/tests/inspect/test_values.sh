@@ -45,7 +45,7 @@ quotations() {
 		"{\"topic\":\"t\",\"offset\":3,\"key\":\"a2V5LTEyMzQ1Njc4OQ==\",\"value\":\"$(base64 "$1")\"}"
 		"$(od -An -tx1 "$1")" "$(od -A x -t x1 "$1" | sed 's/^/12:00:00 DEBUG /')"
 		"$(jq -n "{type: \"Buffer\", data: [$list]}")"
-		"{\"key\":{\"type\":\"Buffer\",\"data\":[4,104,105,2]},\"value\":{\"type\":\"Buffer\",\"data\":[$list]}}"
+		"$(jq -nc "{key: [4, 104, 105, 2], value: [$list]} | map_values({type: \"Buffer\", data: .})")"
 		"2026-03-01 12:00:00 ERROR Error deserializing the payload: $(basenc --base16 "$1")")
 }
 quotations "$dir/whole"

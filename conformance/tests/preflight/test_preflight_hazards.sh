@@ -159,7 +159,8 @@ finds at-min-isr min.insync.replicas=2
 finds below-min-isr min.insync.replicas=3
 in_sync 1
 finds last-in-sync-replica
-holds "$result" '.exitCode == 1 and .findings[0].detail == "topic t: partition 0 has 1 of 4 replicas in sync, on broker 1"'
+holds "$result" '.exitCode == 1 and
+	.findings[0].detail == "topic t: partition 0 has 1 of 4 replicas in sync, on broker 1"'
 event '{"moveLeader": {"topic": "t", "partition": 0, "node": null}}'
 finds offline-partition
 to=4.4
