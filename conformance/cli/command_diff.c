@@ -48,7 +48,7 @@ static const struct kt_opt options[] = {
 	CF_PREFIX_OPTION(&given.target),
 	CF_TOPIC_CONFIG_OPTION(&given.target),
 	KT_RISKY_FLAG(0, "cluster-wide", &given.has_no_users,
-		      "go on after a crash if the broker comes back; only for clusters without other users"),
+		      "do not stop at a crash if the broker is back at once; only for a cluster without other users"),
 	KT_STR(0, "fakebroker", "PATH", &given.fakebroker,
 	       "path of the fakebroker program (default: next to the conformance program)"),
 	KT_GROUP("Requests"),
@@ -89,7 +89,7 @@ static const char *stem(char text[NAME_SIZE])
 }
 
 /* The findings of other seeds and families stay, so that a loop can collect them. */
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
 	char name[NAME_SIZE], cases[2 * NAME_SIZE], page[2 * NAME_SIZE];
 	const struct kt_output outputs[] = {
@@ -97,13 +97,14 @@ static int clear_output(const struct kt_list *inputs, struct kt_err *err)
 
 	snprintf(cases, sizeof cases, "%s-*[0-9].json", stem(name));
 	snprintf(page, sizeof page, "%s.html", name);
-	return given.out ? kt_outdir_clear(given.out, outputs, inputs, err) : 0;
+	return kt_outdir_clear(dir, outputs, how, err);
 }
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
 	.clear_output = clear_output,
+	.out = &given.out,
 	.about = "Sends the same generated requests to a reference broker and to the broker under test, and compares "
 		 "the response fields that clients rely on. Each difference is minimized, merged with differences of "
 		 "the same cause, and ranked by severity. --family produce sends single requests, most of them "

@@ -42,18 +42,19 @@ static const struct kt_opt options[] = {
 	       "write result.json, report.html and scenario.json, which copies the cluster for a fakebroker"),
 	KT_END};
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
 	static const struct kt_output outputs[] = {
 		KT_OUTPUT_RESULTS, KT_OUTPUT_PAGES, {SCENARIO, CF_SCENARIO_MARK}, {0}};
 
-	return given.out ? kt_outdir_clear(given.out, outputs, inputs, err) : 0;
+	return kt_outdir_clear(dir, outputs, how, err);
 }
 
 static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.options = options,
 	.clear_output = clear_output,
+	.out = &given.out,
 	.about = "Reports what an upgrade to Apache Kafka 4 will do to a running cluster: nodes that will not start, "
 		 "features that will stop working and configured guarantees that will be lost, each with a remedy. "
 		 "It changes nothing, and needs only Describe and DescribeConfigs on the cluster and its topics.",

@@ -29,17 +29,18 @@ static const struct kt_opt options[] = {
 	KT_END
 };
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
 	static const struct kt_output pages[] = {KT_OUTPUT_PAGES, {0}};
 
-	return out_dir && format < 0 ? kt_outdir_clear(out_dir, pages, inputs, err) : 0;
+	return format < 0 ? kt_outdir_clear(dir, pages, how, err) : 0;
 }
 
 static const struct kt_cli cli = {
 	.program = PROGRAM, .args = "result.json...",
 	.min_args = 1, .max_args = -1, .options = options,
 	.clear_output = clear_output,
+	.out = &out_dir,
 	.about = "Writes an HTML page that compares the result.json files of several runs side by side, with one "
 		 "table row for each case. With --format, prints one result in another format instead.",
 	.examples =

@@ -23,6 +23,7 @@
 #include "conformance/run/result/workflows.h"
 #include "conformance/base/seed.h"
 #include "lib/text/file.h"
+#include "lib/text/outdir.h"
 #include "lib/text/shell.h"
 #include "lib/text/wrap.h"
 
@@ -94,16 +95,26 @@ static const struct kt_opt options[] = {
 	KT_END
 };
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
-{
-	struct kt_err ignored = {0}; /* prepare() reports it */
-	json_t *rerun = given.out && given.rerun && cf_output_holds(given.out, given.rerun)
-				? cf_result_load(given.rerun, &ignored) : NULL;
-	/* With nothing to repeat, the earlier result and its reports remain the current ones. */
-	bool current = rerun && !cf_result_again(rerun);
+/* The result of --rerun, if that is the one in --out. It is read before it is set aside. */
+static json_t *own_rerun;
 
-	json_decref(rerun);
-	return given.out && !given.dry_run && !current ? cf_output_clear(given.out, inputs, err) : 0;
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
+{
+	struct kt_list inputs = {0};
+	struct kt_clearing own = {&inputs, how->out};
+
+	if (how->out && given.rerun && cf_output_holds(dir, given.rerun) && !given.dry_run)
+		own_rerun = cf_result_load(given.rerun, &(struct kt_err){0}); /* prepare() reports an error */
+	/* With nothing to repeat, the earlier result and its reports remain the current ones. */
+	if (given.dry_run || (own_rerun && !cf_result_again(own_rerun)))
+		return 0;
+	for (size_t i = 0; i < how->inputs->n; i++)
+		if (!(own_rerun && how->inputs->v[i] == given.rerun) && kt_list_add(&inputs, how->inputs->v[i]))
+			kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!err->code)
+		cf_output_clear(dir, &own, err);
+	kt_list_fini(&inputs);
+	return err->code;
 }
 
 static const struct kt_cli cli = {
@@ -119,6 +130,7 @@ static const struct kt_cli cli = {
 		 "--origin proposal, a launcher also gets the configs that load the test plugins.",
 	.options = options,
 	.clear_output = clear_output,
+	.out = &given.out,
 	.examples =
 		"conformance run -b localhost:9092 --out out/run\n"
 		"conformance run -b localhost:9092 --only 'records.*' --only 'configs.*'\n"
@@ -329,7 +341,7 @@ static int prepare(struct cf_session *session)
 	int status;
 
 	if (given.rerun)
-		selection.rerun = session->rerun = cf_result_load(given.rerun, &err);
+		selection.rerun = session->rerun = own_rerun ? json_incref(own_rerun) : cf_result_load(given.rerun, &err);
 	session->selection = selection;
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
 	if (session->rerun)

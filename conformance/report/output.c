@@ -38,7 +38,7 @@ int cf_output_write(const char *dir, const char *name, cf_write_fn *write, json_
 	return KT_EFILE;
 }
 
-int cf_output_clear(const char *dir, const struct kt_list *inputs, struct kt_err *err)
+int cf_output_clear(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
 	static const struct kt_output reports[] = {
 		KT_OUTPUT_RESULTS,
@@ -49,9 +49,15 @@ int cf_output_clear(const char *dir, const struct kt_list *inputs, struct kt_err
 		{"summary.md", "## Kafka conformance of "},
 		{0},
 	};
+	struct kt_clearing own = *how;
+	char previous[PATH_MAX];
 
-	kt_outdir_clear(dir, reports, inputs, err);
-	return cf_evidence_clear(dir, inputs, err);
+	/* The broker.log of a run that never began must not replace that of the last result. */
+	if (cf_path(previous, sizeof previous, "%s/" KT_PREVIOUS, dir) && kt_outdir_has_result(previous) &&
+	    !kt_outdir_has_result(dir))
+		own.out = NULL;
+	kt_outdir_clear(dir, reports, &own, err);
+	return cf_evidence_clear(dir, &own, err);
 }
 
 bool cf_output_holds(const char *dir, const char *file)

@@ -136,6 +136,7 @@ static const struct kt_cli cli = {
 	.program = "fakebroker",
 	.args = "[SCENARIO.json]",
 	.max_args = 1,
+	.last_value_counts = true, /* `conformance run` and the launchers append options */
 	.about = "Starts a scriptable Kafka cluster in one process. It responds as Apache Kafka 4.4 does, and "
 		 "implements record validators (KIP-729), configuration rules that depend on metadata.version "
 		 "(KIP-1294) and request observer plugins (KIP-388). Once it accepts connections, it prints a line "

@@ -9,6 +9,7 @@
 #include "lib/text/near.h"
 #include "lib/text/number.h"
 #include "lib/text/opt_help.h"
+#include "lib/text/outdir.h"
 #include "lib/text/wrap.h"
 
 enum { ROWS_MAX = 128 };
@@ -162,16 +163,20 @@ struct walk {
 };
 
 /* The values are not printed, because they may be secrets. */
-static void warn_if_overridden(struct walk *walk, const struct kt_opt *opt, const char *value)
+static int check_repetition(struct walk *walk, const struct kt_opt *opt, const char *value)
 {
 	struct given *given = &walk->given[opt - walk->options];
+	bool differs = given->value && strcmp(given->value, value) != 0;
 
-	if (given->value && !given->warned && strcmp(given->value, value) != 0) {
+	if (differs && !walk->cli->last_value_counts)
+		return kt_fail(walk->err, KT_EUSAGE, "--%s takes one value, but is given twice with different values",
+			       opt->name);
+	if (differs && !given->warned)
 		fprintf(stderr, "%s: warning: --%s is given more than once; only its last value is used\n",
 			walk->cli->program, opt->name);
-		given->warned = true;
-	}
+	given->warned |= differs;
 	given->value = value;
+	return 0;
 }
 
 static int note_input(struct walk *walk, const char *word)
@@ -214,10 +219,10 @@ static int apply(struct walk *walk, const struct kt_opt *opt, const char *name, 
 	}
 	if (asks_for_data(opt, value))
 		stdout = kt_unwrapped(stdout);
-	if (value && !opt->collects)
-		warn_if_overridden(walk, opt, value);
 	if (takes_input(opt) && note_input(walk, value) < 0)
 		return KT_ENOMEM;
+	if (value && !opt->collects && check_repetition(walk, opt, value) < 0)
+		return KT_EUSAGE;
 	if (store(opt, value, &err) == 0)
 		return 0;
 	if (walk->err && walk->err->code == KT_OK) {
@@ -332,6 +337,21 @@ static void read_words(struct walk *walk)
 	}
 }
 
+/* The command whose earlier results have been set aside, and the words that may name its inputs. */
+static const struct kt_cli *clearing_cli;
+static struct kt_list clearing_inputs;
+
+/* A command that ends with 4 may have been interrupted before it had anything to write. */
+static void discard_earlier_results(int status)
+{
+	const struct kt_cli *cli = clearing_cli;
+
+	if (cli && (status <= KT_EXIT_VERDICT || (status == KT_EXIT_INCOMPLETE && kt_outdir_has_result(*cli->out))))
+		kt_outdir_discard(cli, &clearing_inputs);
+	clearing_cli = NULL;
+	kt_list_fini(&clearing_inputs);
+}
+
 int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, struct kt_err *err)
 {
 	static const struct kt_opt none[] = {KT_END};
@@ -343,13 +363,15 @@ int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, st
 	read_words(&walk);
 	rc = walk.shown ? KT_CLI_SHOWN : walk.rc ? walk.rc : count_arguments(&walk);
 	/* Without memory the list of inputs may be incomplete. */
-	if (cli->clear_output && !walk.shown && rc != KT_ENOMEM) {
+	if (cli->clear_output && *cli->out && **cli->out && !walk.shown && rc != KT_ENOMEM) {
 		struct kt_err why = {0};
 
-		if (cli->clear_output(&walk.inputs, &why) < 0 && rc == 0)
+		if (kt_outdir_set_aside(cli, &walk.inputs, &why) < 0 && rc == 0)
 			rc = kt_fail(err, why.code, "%s", why.text);
+		clearing_cli = cli;
 	}
-	kt_list_fini(&walk.inputs);
+	kt_list_fini(&clearing_inputs);
+	clearing_inputs = walk.inputs;
 	if (rc == 0)
 		*argc = walk.kept;
 	return rc;
@@ -447,8 +469,11 @@ int kt_cli_run(const struct kt_cli *cli, int argc, char **argv)
 		return kt_cli_run(cli, 3, words);
 	}
 	command = find_command(cli->commands, argv[1], &err);
-	if (command)
-		return kt_finish_stdout(cli->program, command->run(argc - 1, argv + 1));
-	kt_complain(cli->program, &err);
-	return KT_EXIT_USAGE;
+	if (!command) {
+		kt_complain(cli->program, &err);
+		return KT_EXIT_USAGE;
+	}
+	status = command->run(argc - 1, argv + 1);
+	discard_earlier_results(status);
+	return kt_finish_stdout(cli->program, status);
 }

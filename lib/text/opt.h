@@ -21,8 +21,8 @@
  *			return status;
  *
  * Taken are --name value, --name=value, -p value, -pvalue and joined flags (-jv). `--` ends the options; options and
- * arguments mix. A value that itself begins with -- must be joined by =, so that a forgotten value is noticed. Of an
- * option given twice the last one counts, with a warning on stderr if the values differ. Every table also has -h (one
+ * arguments mix. A value that itself begins with -- must be joined by =, so that a forgotten value is noticed. An
+ * option that takes one value must not be given again with another. Every table also has -h (one
  * screen), --help and --version, and for the shells' completion scripts --complete-after=WORD.
  */
 #ifndef KASSAY_TEXT_OPT_H
@@ -120,6 +120,8 @@ struct kt_command {
 	int (*run)(int argc, char **argv);
 };
 
+struct kt_clearing;
+
 struct kt_cli {
 	const char *program;                 /* "fakebroker"; for a command's own table "loadgen run" */
 	const char *args;                    /* arguments as the usage line shows them, or NULL */
@@ -131,10 +133,12 @@ struct kt_cli {
 	const char *common;                  /* the options that -h lists, as in "port json"; NULL = all */
 	const char *exits[KT_EXITS];         /* what each exit code means here; NULL of 0, 2 and 3: what it means
 						everywhere; of 1 and 4: there is none */
-	/* Removes an earlier run's output; may be NULL. It is called after a usage error too, with every valid option
-	 * stored. `inputs` has the words that may name a file to read: the arguments, the values of unknown options,
-	 * and those of options other than --out that take a FILE, PATH, DIR or *.json. */
-	int (*clear_output)(const struct kt_list *inputs, struct kt_err *err);
+	/* Passes an earlier run's files in `dir` to kt_outdir_clear(); may be NULL. It is called for *out before the
+	 * command, even after a usage error, with every valid option stored. It is called for the folder to which that
+	 * has moved them once the command has a result. */
+	int (*clear_output)(const char *dir, const struct kt_clearing *how, struct kt_err *err);
+	const char *const *out;              /* where --out is stored, if there is such a function */
+	bool last_value_counts;              /* of an option that is repeated with another value; else that is an error */
 };
 
 enum { KT_CLI_SHOWN = 1 };

@@ -10,6 +10,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/text/file.h"
+
+static bool join(char path[PATH_MAX], const char *dir, const char *name)
+{
+	return snprintf(path, PATH_MAX, "%s/%s", dir, name) < PATH_MAX;
+}
+
 bool kt_same_file(const char *a, const char *b)
 {
 	struct stat first, second;
@@ -50,24 +57,60 @@ static bool is_output(const char *path, const char *name, const struct kt_output
 	return false;
 }
 
-int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const struct kt_list *inputs, struct kt_err *err)
+/* Workers that share the directory clear it at the same time, so the file may be gone already. */
+static int clear_file(const char *dir, const char *name, const struct kt_output *outputs, const struct kt_clearing *how,
+		      struct kt_err *err)
+{
+	char path[PATH_MAX], folder[PATH_MAX], kept[PATH_MAX];
+
+	if (!join(path, dir, name) || !is_output(path, name, outputs) || kt_input_at(how->inputs, path))
+		return 0;
+	if (!how->out) {
+		unlink(path);
+		return 0;
+	}
+	if (snprintf(folder, sizeof folder, "%s/" KT_PREVIOUS "%s", how->out, dir + strlen(how->out)) >= PATH_MAX ||
+	    !join(kept, folder, name))
+		return kt_fail(err, KT_EFILE, "cannot keep %s, left by a previous run: the path is too long", path);
+	if (access(kept, F_OK) == 0 && (!is_output(kept, name, outputs) || kt_input_at(how->inputs, kept)))
+		return kt_fail(err, KT_EFILE, "cannot keep %s, left by a previous run: it would replace %s", path, kept);
+	if (kt_file_make_dir(folder, err) == 0 && rename(path, kept) && errno != ENOENT)
+		kt_fail(err, kt_write_failure(), "cannot move %s, left by a previous run, to %s: %s", path, folder,
+			strerror(errno));
+	return err->code;
+}
+
+int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const struct kt_clearing *how, struct kt_err *err)
 {
 	DIR *listing = opendir(dir);
-	int rc = 0;
 
 	if (!listing)
 		return 0;
-	for (const struct dirent *entry; (entry = readdir(listing));) {
-		char path[PATH_MAX];
-
-		if (snprintf(path, sizeof path, "%s/%s", dir, entry->d_name) >= (int)sizeof path ||
-		    !is_output(path, entry->d_name, outputs) || kt_input_at(inputs, path))
-			continue;
-		/* Workers that share the directory clear it at the same time. */
-		if (unlink(path) && errno != ENOENT)
-			rc = kt_fail(err, KT_EFILE, "cannot remove %s, left by a previous run: %s", path,
-				     strerror(errno));
-	}
+	for (const struct dirent *entry; !err->code && (entry = readdir(listing));)
+		clear_file(dir, entry->d_name, outputs, how, err);
 	closedir(listing);
-	return rc;
+	return err->code;
+}
+
+int kt_outdir_set_aside(const struct kt_cli *cli, const struct kt_list *inputs, struct kt_err *err)
+{
+	return cli->clear_output(*cli->out, &(struct kt_clearing){inputs, *cli->out}, err);
+}
+
+void kt_outdir_discard(const struct kt_cli *cli, const struct kt_list *inputs)
+{
+	char previous[PATH_MAX];
+	struct stat folder;
+
+	if (!join(previous, *cli->out, KT_PREVIOUS) || lstat(previous, &folder) || !S_ISDIR(folder.st_mode))
+		return;
+	cli->clear_output(previous, &(struct kt_clearing){.inputs = inputs}, &(struct kt_err){0});
+	rmdir(previous);
+}
+
+bool kt_outdir_has_result(const char *dir)
+{
+	char path[PATH_MAX];
+
+	return join(path, dir, "result.json") && access(path, F_OK) == 0;
 }

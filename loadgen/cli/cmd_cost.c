@@ -171,9 +171,9 @@ static const struct kt_opt options[] = {
 	KT_END
 };
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
-	return lg_output_clear(given.out, &(struct lg_worker){0}, inputs, err);
+	return lg_output_clear(dir, &(struct lg_worker){0}, how, err);
 }
 
 static const struct kt_cli cli = {
@@ -187,6 +187,7 @@ static const struct kt_cli cli = {
 		 "Afterwards the configuration is restored and the records are deleted.",
 	.options = options,
 	.clear_output = clear_output,
+	.out = &given.out,
 	.examples =
 		"loadgen cost -b localhost:9092 --observer TrafficObserver --workload mixed\n"
 		"loadgen cost -b localhost:9092 --validator NonEmptyValue --margin 10%\n"

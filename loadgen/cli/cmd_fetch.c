@@ -55,9 +55,9 @@ static const struct kt_opt options[] = {
 	KT_END
 };
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
-	return lg_output_clear(given.out, &(struct lg_worker){0}, inputs, err);
+	return lg_output_clear(dir, &(struct lg_worker){0}, how, err);
 }
 
 static const struct kt_cli cli = {
@@ -70,6 +70,7 @@ static const struct kt_cli cli = {
 		"scheduled send time; empty responses are reported separately.",
 	.options = options,
 	.clear_output = clear_output,
+	.out = &given.out,
 	.examples =
 		"loadgen fetch -b localhost:9092 -t load\n"
 		"loadgen fetch -b localhost:9092 -t load -e wire --rate 500 -d 10\n"

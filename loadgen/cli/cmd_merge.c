@@ -22,9 +22,9 @@ static const struct kt_opt options[] = {
 	KT_END,
 };
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
-	return lg_output_clear(out, NULL, inputs, err);
+	return lg_output_clear(dir, NULL, how, err);
 }
 
 static const struct kt_cli cli = {
@@ -37,6 +37,7 @@ static const struct kt_cli cli = {
 		 "the result.json in it.",
 	.options = options,
 	.clear_output = clear_output,
+	.out = &out,
 	.examples = "loadgen merge out/run/worker-* --out out/run",
 	.exits = {"no worker found a violation", "a worker found a violation, such as lost or duplicated records",
 		  "invalid usage, a corrupt file, or a result that is missing, given twice or from another run", NULL,

@@ -167,9 +167,9 @@ static const struct kt_opt options[] = {
 	KT_END
 };
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
-	return given.list ? 0 : lg_output_clear(given.out, &plan.worker, inputs, err);
+	return given.list ? 0 : lg_output_clear(dir, &plan.worker, how, err);
 }
 
 static const struct kt_cli cli = {
@@ -178,6 +178,7 @@ static const struct kt_cli cli = {
 		"record's scheduled send time.",
 	.options = options,
 	.clear_output = clear_output,
+	.out = &given.out,
 	.examples =
 		"loadgen produce -b localhost:9092 -t load --partitions 3 --rate 1000 -d 10\n"
 		"loadgen produce -b localhost:9092 -t load --partitions 3 -e wire -r 2000 \\\n"

@@ -27,9 +27,9 @@ static const struct kt_opt options[] = {
 	KT_END
 };
 
-static int clear_output(const struct kt_list *inputs, struct kt_err *err)
+static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
-	return lg_output_clear(given.out, &plan.worker, inputs, err);
+	return lg_output_clear(dir, &plan.worker, how, err);
 }
 
 static const struct kt_cli cli = {
@@ -42,6 +42,7 @@ static const struct kt_cli cli = {
 		"read back and verified.",
 	.options = options,
 	.clear_output = clear_output,
+	.out = &given.out,
 	.examples = "loadgen run upgrade.json -b localhost:9092 --out out/upgrade",
 	.common = "bootstrap-server out command-config allow-exec allow-errors",
 	.exits = {"every expectation was met, and every record is accounted for (if verification is on)",

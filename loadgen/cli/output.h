@@ -1,13 +1,13 @@
-/* The --out directory, which never keeps the files of an earlier run. */
+/* The --out directory, which never mixes the files of two runs. */
 #ifndef KASSAY_LOADGEN_OUTPUT_H
 #define KASSAY_LOADGEN_OUTPUT_H
 
-#include "lib/text/opt.h"
+#include "lib/text/outdir.h"
 #include "loadgen/workload/worker.h"
 
-/* Removes the result, the report and the histogram logs from `out`, which may be NULL. Unless `worker` is NULL, it also
+/* As kt_outdir_clear(), for the result, the report and the histogram logs in `out`. Unless `worker` is NULL, it also
  * clears the directories of earlier workers, except those of this worker's peers. KT_EUSAGE if the run would overwrite
  * one of its inputs; KT_EFILE. */
-int lg_output_clear(const char *out, const struct lg_worker *worker, const struct kt_list *inputs, struct kt_err *err);
+int lg_output_clear(const char *out, const struct lg_worker *worker, const struct kt_clearing *how, struct kt_err *err);
 
 #endif

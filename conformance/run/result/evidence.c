@@ -188,7 +188,7 @@ int cf_evidence_write(const char *out, json_t *row, const struct cf_case *cas, c
 
 /* ---- removal ---- */
 
-int cf_evidence_clear(const char *out, const struct kt_list *inputs, struct kt_err *err)
+int cf_evidence_clear(const char *out, const struct kt_clearing *how, struct kt_err *err)
 {
 	static const struct kt_output evidence[] = {
 		{"case.json", "\"steps\""},
@@ -219,7 +219,7 @@ int cf_evidence_clear(const char *out, const struct kt_list *inputs, struct kt_e
 		/* Links are not followed, and a folder stays if it has other files. */
 		cf_path(folder, sizeof folder, "%s/%s", path, entry->d_name);
 		if (entry->d_name[0] != '.' && lstat(folder, &status) == 0 && S_ISDIR(status.st_mode)) {
-			kt_outdir_clear(folder, evidence, inputs, err);
+			kt_outdir_clear(folder, evidence, how, err);
 			rmdir(folder);
 		}
 	}

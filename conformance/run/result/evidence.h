@@ -22,8 +22,8 @@
 int cf_evidence_write(const char *out, json_t *row, const struct cf_case *cas, const struct kt_list *repeat,
 		      const char *bootstrap, struct kt_err *err);
 
-/* Removes the files that cf_evidence_write() has written below `out`, except `inputs`, and the folders that are then
- * empty. */
-int cf_evidence_clear(const char *out, const struct kt_list *inputs, struct kt_err *err);
+/* As kt_outdir_clear(), for the files that cf_evidence_write() has written below `out`. Removes the folders that are
+ * then empty. */
+int cf_evidence_clear(const char *out, const struct kt_clearing *how, struct kt_err *err);
 
 #endif
