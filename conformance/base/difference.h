@@ -73,6 +73,7 @@ struct cf_baseline_entry {
 	const char **samples; /* that the broker got wrong, and then NULL; or NULL if the case has none */
 	bool is_blocked, is_sometimes_untested;
 	bool has_broken_api;
+	int format; /* of the baseline that a merge has taken it from, if that is older; else 0 */
 
 	/* Only a migration (suite/migrate.h) sets these, and no file keeps them. */
 	struct cf_pattern *widened; /* further differences that it covers */

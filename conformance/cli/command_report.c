@@ -86,10 +86,7 @@ static int print_baseline(int count, char **files)
 
 		if (warning.code)
 			kt_complain(PROGRAM, &warning);
-		if (merged && json && cf_integer(merged, CF_BASELINE_MARK, 0) != cf_integer(json, CF_BASELINE_MARK, 0))
-			kt_fail(&err, KT_EUSAGE, "cannot merge %s with %s: different releases of kassay wrote them",
-				files[i], files[0]);
-		else if (merged && json)
+		if (merged && json)
 			cf_baseline_merge(merged, json);
 		else if (json)
 			merged = json_incref(json);

@@ -126,6 +126,7 @@ static void judge(struct cf_session *session, json_t *result, json_t *rows)
 	cf_rules_summarize(&session->rules, result);
 	json_object_set_new(result, "workflows",
 			    cf_workflows_cover(result, &session->setup.suite, session->given->required));
+	cf_marks_add_split_cases(&session->marks, rows, &session->setup.suite);
 	if (session->given->baseline)
 		json_object_set_new(result, "baseline", cf_marks_summary(rows, session->given->baseline));
 	cf_result_finish(result, &session->setup.suite.reg);

@@ -6,6 +6,7 @@
 #include "conformance/suite/migrate.h"
 
 #include <fnmatch.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "conformance/base/member.h"
@@ -14,6 +15,8 @@
 
 #define COUNT(table) (sizeof(table) / sizeof *(table))
 #define K(name) CF_KIND_BIT(CF_KIND_##name)
+
+enum { ID_SIZE = 160 };
 
 /* ---- the tables ---- */
 
@@ -128,13 +131,20 @@ static uint64_t current_kinds(enum cf_kind kind, const char *id, int format)
 	return kinds & SAME ? kinds | CF_KIND_BIT(kind) : kinds;
 }
 
+static bool is_of_split_case(const char *id)
+{
+	char whole[ID_SIZE];
+
+	snprintf(whole, sizeof whole, "%.*s", (int)strcspn(id, "@"), id);
+	for (size_t i = 0; i < COUNT(split_cases); i++)
+		if (fnmatch(split_cases[i], whole, 0) == 0)
+			return true;
+	return false;
+}
+
 static bool was_split(const char *id)
 {
-	bool is_listed = false;
-
-	for (size_t i = 0; i < COUNT(split_cases); i++)
-		is_listed |= fnmatch(split_cases[i], id, 0) == 0;
-	return is_listed && !strchr(id, '@');
+	return is_of_split_case(id) && !strchr(id, '@');
 }
 
 /* ---- the members of files ---- */
@@ -300,24 +310,69 @@ int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 {
 	struct cf_store *store = &baseline->store;
 	size_t count = baseline->nentries, most = 2 * count + 1;
-	int format = format_of(file);
+	int file_format = format_of(file);
+	bool has_current = false;
 
-	if (format == CF_BASELINE_FORMAT)
-		return format;
+	if (file_format == CF_BASELINE_FORMAT)
+		return file_format;
 	for (size_t i = 0; i < count; i++)
 		most += baseline->entries[i].ndifferences * COUNT(new_rows);
 	baseline->entries = memcpy(CF_NEW(store, struct cf_baseline_entry, most), baseline->entries,
 				   count * sizeof *baseline->entries);
 	for (struct cf_baseline_entry *entry = baseline->entries; entry < baseline->entries + count; entry++) {
+		int format = entry->format ? entry->format : file_format;
+
+		has_current |= format >= CF_BASELINE_FORMAT;
+		if (format >= CF_BASELINE_FORMAT)
+			continue;
+		entry->is_glob = is_of_split_case(entry->id) && !was_split(entry->id); /* see spread_wholes() */
 		if (was_split(entry->id))
 			add_glob(baseline, *entry, cf_store_printf(store, "%s@*", entry->id), format);
 		migrate_entry(store, entry, format);
 		for (size_t i = 0; i < entry->ndifferences; i++)
 			add_new_rows(baseline, &entry->differences[i], format);
 	}
-	if (!json_object_get(file, "target")) /* a short baseline does not say which versions the broker had */
+	/* An old short baseline does not say which versions the broker had. */
+	if (!json_object_get(file, "target") && !has_current)
 		add_row(baseline, CF_GAP_PREFIX "*", CF_KIND_MISSING_API);
-	return format;
+	return file_format;
+}
+
+/* ---- merges ---- */
+
+static void mark_entries(json_t *baseline)
+{
+	int format = format_of(baseline);
+	const char *id;
+	json_t *entry;
+
+	json_object_foreach (format < CF_BASELINE_FORMAT ? json_object_get(baseline, "cases") : NULL, id, entry)
+		json_object_set_new(entry, "format", json_integer(format));
+	json_object_set_new(baseline, "baselineFormat", json_integer(CF_MIXED_BASELINE_FORMAT));
+}
+
+/* Copies the entry of a case that has since been split to each of the parts that the other baseline has. */
+static void spread_wholes(json_t *cases, json_t *other_cases)
+{
+	const char *id;
+	json_t *part;
+
+	json_object_foreach (other_cases, id, part) {
+		json_t *whole = is_of_split_case(id) ? json_object_getn(cases, id, strcspn(id, "@")) : NULL;
+
+		if (json_object_get(whole, "format") && !json_object_get(cases, id))
+			json_object_set_new(cases, id, json_deep_copy(whole));
+	}
+}
+
+void cf_migrate_for_merge(json_t *baseline, json_t *other)
+{
+	if (format_of(baseline) == format_of(other) && format_of(other) != CF_MIXED_BASELINE_FORMAT)
+		return;
+	mark_entries(baseline);
+	mark_entries(other);
+	spread_wholes(json_object_get(baseline, "cases"), json_object_get(other, "cases"));
+	spread_wholes(json_object_get(other, "cases"), json_object_get(baseline, "cases"));
 }
 
 /* ---- profiles ---- */

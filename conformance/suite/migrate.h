@@ -6,12 +6,16 @@
 
 /* The formats that this release writes. Raise both if a kind, a field or a case id changes. */
 enum { CF_RESULT_FORMAT = 2, CF_BASELINE_FORMAT = 3 };
+/* A short baseline that was merged from several formats. Each entry of an earlier one names its "format". */
+enum { CF_MIXED_BASELINE_FORMAT = 4 };
 
 /* Gives a result or a short baseline the members of today's format. Its format number stays. */
 void cf_migrate_file(json_t *file);
 /* Widens the entries of a baseline that was read from `file`, a result or a short baseline. Returns the format that
  * they need as a short baseline. */
 int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file);
+/* Prepares two short baselines for a merge. If their formats differ, both get the mixed one. */
+void cf_migrate_for_merge(json_t *baseline, json_t *other);
 /* These two have no format number, so every file is treated as an old one. */
 void cf_migrate_profile(struct cf_profile *profile);
 void cf_migrate_case(json_t *cas);

@@ -35,6 +35,7 @@ struct cf_baseline_entry cf_entry_read(struct cf_store *store, const char *id, j
 					  .steps = (int)cf_integer(json, "steps", 0),
 					  .stopped_at = (int)cf_integer(json, "stoppedAtVersion", -1),
 					  .samples = samples ? cf_store_texts(store, samples) : NULL,
+					  .format = (int)cf_integer(json, "format", 0),
 					  .is_blocked = cf_flag(json, "blocked"),
 					  .is_sometimes_untested = cf_flag(json, "sometimesUntested"),
 					  .has_broken_api = json_object_get(json, CF_BROKEN_API) != NULL};

@@ -227,8 +227,7 @@ static bool is_fixed(const struct pair *p)
 {
 	size_t unsteady = count_unsteady(p->baseline, p->before);
 
-	return cf_verdict_failed(p->before->verdict) && !p->before->is_glob &&
-	       (unsteady == 0 || unsteady < p->before->ndifferences);
+	return cf_verdict_failed(p->before->verdict) && (unsteady == 0 || unsteady < p->before->ndifferences);
 }
 
 /* A case that has failed may become unsupported, unless the run lacks what the baseline's had. */
@@ -246,7 +245,7 @@ static enum cf_baseline_change change_of(const struct pair *p)
 				      p->before->is_sometimes_untested || p->before->is_glob)))
 		return CF_CHANGE_NONE;
 	if (cf_verdict_judged(is))
-		return is_fixed(p) || is == CF_XPASS ? CF_CHANGE_FIXED : CF_CHANGE_NONE;
+		return (is_fixed(p) && !p->before->is_glob) || is == CF_XPASS ? CF_CHANGE_FIXED : CF_CHANGE_NONE;
 	if (is == CF_INCONCLUSIVE && (p->before->is_sometimes_untested || is_excused))
 		return CF_CHANGE_KNOWN;
 	if (cf_verdict_judged(was))
@@ -264,6 +263,7 @@ struct cf_comparison cf_baseline_compare(const struct cf_baseline *baseline, con
 	struct cf_comparison c = {
 		.change = change_of(&p), .has_unknown = p.unknown > 0, .has_new_sample = has_new_sample(&p)};
 
+	c.is_part_fixed = p.before->is_glob && is_fixed(&p) && row->verdict <= CF_PASS_LENIENT;
 	c.awaits_pass = row->verdict != CF_XFAIL && lacks_pass(&p) && has_known_symptoms(&p);
 	p.moved = NULL;
 	if (c.change == CF_CHANGE_KNOWN)

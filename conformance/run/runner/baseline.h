@@ -16,6 +16,7 @@ struct cf_comparison {
 	bool has_unknown;	 /* a difference that its own entry does not cover */
 	bool has_new_sample;	 /* that the broker gets wrong */
 	bool awaits_pass;	 /* it is known if, and only if, its case passes a repeat (baseline_repeat.h) */
+	bool is_part_fixed;	 /* it passes, and is a part of a case that failed as a whole */
 	bool is_unsteady;	 /* it is known, and comes and goes */
 	bool is_known_elsewhere; /* it is new, but a merged baseline might know it */
 };

@@ -106,7 +106,7 @@ static int check_condensed(struct kt_json *doc, struct kt_err *err)
 	const char *id;
 
 	kt_obj_root(&root, doc, err);
-	kt_obj_int(&root, CF_BASELINE_MARK, 1, CF_BASELINE_FORMAT, &format);
+	kt_obj_int(&root, CF_BASELINE_MARK, 1, CF_MIXED_BASELINE_FORMAT, &format);
 	kt_obj_int(&root, "runs", 1, INT32_MAX, &runs);
 	if (json_object_size(cases) == 0)
 		return kt_obj_fail(&root, "cases", KT_ETYPE, "must be an object with a member for each case");
@@ -138,7 +138,7 @@ json_t *cf_baseline_load(struct cf_baseline *baseline, const char *file, struct 
 	else if (cf_integer(json, CF_BASELINE_MARK, CF_BASELINE_FORMAT) < CF_BASELINE_FORMAT)
 		kt_fail(warning, KT_EUSAGE,
 			"warning: the baseline %s is of an earlier release, which told fewer failures apart; "
-			"save the baseline again",
+			"save the baseline again, or merge it with a new result",
 			file);
 	return json;
 }

@@ -65,6 +65,47 @@ void cf_marks_add(struct cf_marks *marks, json_t *json)
 		json_object_set_new(json, c.is_unsteady ? "unsteady" : "knownElsewhere", json_true());
 }
 
+static json_t *find_row(json_t *rows, const char *id)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (rows, i, row)
+		if (strcmp(cf_text(row, "id"), id) == 0)
+			return row;
+	return NULL;
+}
+
+/* The parts of a case are neighbours among the instances. One that the broker does not support cannot fail. */
+static void mark_fixed_parts(struct cf_marks *marks, json_t *rows, const struct cf_instance *first,
+			     const struct cf_instance *end)
+{
+	json_t *fixed = json_array(), *row;
+	size_t i;
+
+	for (const struct cf_instance *part = first; part < end && part->cas == first->cas; part++) {
+		row = find_row(rows, part->id);
+		if (row && cf_baseline_compare(marks->baseline, NULL, read_copy(marks, row)).is_part_fixed) {
+			json_array_append(fixed, row);
+		} else if (!row || cf_row_verdict(row) != CF_UNSUPPORTED) {
+			json_array_clear(fixed);
+			break;
+		}
+	}
+	json_array_foreach (fixed, i, row)
+		json_object_set_new(row, "baseline", json_string(cf_change_words[CF_CHANGE_FIXED]));
+	json_decref(fixed);
+}
+
+void cf_marks_add_split_cases(struct cf_marks *marks, json_t *rows, const struct cf_suite *suite)
+{
+	const struct cf_instance *all = suite->instances;
+
+	for (size_t i = 0; marks->baseline && i < suite->ninstances; i++)
+		if (all[i].cas->split && (i == 0 || all[i - 1].cas != all[i].cas))
+			mark_fixed_parts(marks, rows, &all[i], all + suite->ninstances);
+}
+
 json_t *cf_marks_summary(json_t *rows, const char *file)
 {
 	json_t *summary = json_pack("{s:o, s:[], s:[], s:[], s:[]}", "file", cf_clean_json(file), "new", "untested",

@@ -25,5 +25,8 @@ json_t *cf_baseline_missing(const struct cf_baseline *baseline, const struct cf_
 			    const struct cf_selection *selection);
 /* Whether the baseline has any of the selected cases, apart from the basic checks that every run has. */
 bool cf_baseline_covers(const struct cf_baseline *baseline, const struct cf_items *items);
+/* An old baseline does not tell which part of a split case has failed. So this marks the parts as fixed once all of
+ * them have passed. */
+void cf_marks_add_split_cases(struct cf_marks *marks, json_t *rows, const struct cf_suite *suite);
 
 #endif

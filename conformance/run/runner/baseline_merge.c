@@ -4,6 +4,7 @@
 
 #include "conformance/run/runner/baseline_file.h"
 #include "conformance/run/result/entry.h"
+#include "conformance/suite/migrate.h"
 
 static json_t *differences_of(json_t *entry)
 {
@@ -21,15 +22,22 @@ static void add_symptom(json_t *unsteady, json_t *difference)
 		json_array_append_new(unsteady, cf_symptom_of(difference));
 }
 
+static json_int_t format_of(json_t *entry)
+{
+	return cf_integer(entry, "format", CF_BASELINE_FORMAT);
+}
+
+/* An earlier release may have missed a symptom, or given it another name. */
 static void find_unsteady(json_t *unsteady, json_t *entry, json_t *other)
 {
-	bool has_passed = cf_verdict_judged(cf_row_verdict(other)) && !cf_has_failed(other);
+	bool has_passed = cf_verdict_judged(cf_row_verdict(other)) && !cf_has_failed(other) &&
+			  format_of(other) >= format_of(entry);
 	json_t *difference;
 	size_t i;
 
 	json_array_foreach (differences_of(entry), i, difference) {
-		bool has_reached =
-			differences_of(other) && last_step(other) >= cf_integer(difference, "step", last_step(entry));
+		bool has_reached = differences_of(other) && format_of(other) == format_of(entry) &&
+				   last_step(other) >= cf_integer(difference, "step", last_step(entry));
 
 		if (has_passed || (has_reached && !cf_is_known(difference, differences_of(other), CF_SAME_SYMPTOM)))
 			add_symptom(unsteady, difference);
@@ -62,6 +70,8 @@ static void absorb(json_t *entry, json_t *other)
 		json_object_set_new(entry, "sometimesUntested", json_true());
 	if (!cf_has_failed(other))
 		return;
+	if (format_of(other) < format_of(entry))
+		json_object_set(entry, "format", json_object_get(other, "format"));
 	json_int_t last = MAX(last_step(entry), last_step(other));
 
 	/* If the runs fail at different steps, no step is too early. So it is with the end of a sweep. */
@@ -76,7 +86,7 @@ static void absorb(json_t *entry, json_t *other)
 /* Returns one of the two. A run that has not selected the case says nothing about it. */
 static json_t *merge_entries(json_t *unsteady, json_t *a, json_t *b)
 {
-	json_t *higher = rank_of(b) > rank_of(a) ? b : a;
+	json_t *higher = rank_of(b) > rank_of(a) || (rank_of(b) == rank_of(a) && format_of(b) > format_of(a)) ? b : a;
 
 	if (!a || cf_row_verdict(a) == CF_DISABLED)
 		return b;
@@ -94,6 +104,7 @@ void cf_baseline_merge(json_t *baseline, json_t *other)
 	const char *id;
 	size_t i;
 
+	cf_migrate_for_merge(baseline, other);
 	json_array_foreach (json_object_get(other, "unsteady"), i, item)
 		add_symptom(unsteady, item);
 	json_object_foreach (json_object_get(other, "cases"), id, item)
