@@ -414,7 +414,8 @@ const struct cf_invariant cf_invariants[] = {
 	/* run/verdict/read_back.c checks this one. */
 	{"invariants.fetch-at-once", "A Fetch that does not wait returns the records that are there", KW_API_Fetch, "",
 	 .field = "records"},
-	{CF_LARGE_RECORDS_ID, "A consumer that reads small records also reads large ones", KW_API_Fetch, "",
+	/* run/rules/readers.c checks this one. */
+	{"invariants.large-records", "A consumer that reads small records also reads large ones", KW_API_Fetch, "",
 	 .field = "records"},
 	{"invariants.offsets", "ListOffsets returns an offset, or -1 for both offset and timestamp", KW_API_ListOffsets,
 	 "topics.partitions", .check = check_offset, .field = "offset"},

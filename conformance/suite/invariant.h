@@ -18,8 +18,6 @@
 /* With the name of an API, the ids of the rows for its effects (run/verdict/effects.h). */
 #define CF_ACCEPTED_ID CF_INVARIANTS ".accepted."
 #define CF_REJECTED_ID CF_INVARIANTS ".rejected."
-/* run/rules/readers.c checks this one. */
-#define CF_LARGE_RECORDS_ID CF_INVARIANTS ".large-records"
 
 struct cf_invariant {
 	const char *id, *title;

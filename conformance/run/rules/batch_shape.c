@@ -13,7 +13,8 @@ enum { SMALL_BYTES = 1024, DEFAULT_MAX_BYTES = 1048588, CODEC_BITS = 7 };
 /* The codec with which the batch was compressed, or else a known one that it claims. */
 static enum kw_codec codec_of(json_t *batch)
 {
-	int used = kw_codec_find(cf_text(batch, "codec")), claimed = (int)cf_integer(batch, "attributes", 0) & CODEC_BITS;
+	int used = kw_codec_find(cf_text(batch, "codec")),
+	    claimed = (int)cf_integer(batch, "attributes", 0) & CODEC_BITS;
 
 	return (enum kw_codec)(used > KW_NONE ? used : claimed <= KW_ZSTD ? claimed : KW_NONE);
 }
@@ -33,9 +34,11 @@ void cf_batch_shape_note(json_t *trial, json_t *exchange)
 struct cf_batch_shape cf_batch_shape_of(json_t *trial, const struct cf_target *target)
 {
 	json_int_t limit = strtoll(cf_text(target->settings, "message.max.bytes"), NULL, 10);
-	json_int_t size = MIN(cf_integer(trial, "size", 0), limit > 0 ? MIN(limit, DEFAULT_MAX_BYTES) : DEFAULT_MAX_BYTES);
+	json_int_t size =
+		MIN(cf_integer(trial, "size", 0), limit > 0 ? MIN(limit, DEFAULT_MAX_BYTES) : DEFAULT_MAX_BYTES);
 
-	return (struct cf_batch_shape){(enum kw_codec)cf_integer(trial, "codec", KW_NONE), size > SMALL_BYTES ? size : 0};
+	return (struct cf_batch_shape){(enum kw_codec)cf_integer(trial, "codec", KW_NONE),
+				       size > SMALL_BYTES ? size : 0};
 }
 
 json_t *cf_batches_of_shape(struct cf_batch_shape shape)
@@ -55,7 +58,8 @@ json_t *cf_batches_of_shape(struct cf_batch_shape shape)
 
 const char *cf_batch_shape_text(struct cf_batch_shape shape, char text[CF_SHAPE_TEXT_SIZE])
 {
-	snprintf(text, CF_SHAPE_TEXT_SIZE, "a legal %s batch", shape.codec ? kw_codec_name((int)shape.codec) : "uncompressed");
+	snprintf(text, CF_SHAPE_TEXT_SIZE, "a legal %s batch",
+		 shape.codec ? kw_codec_name((int)shape.codec) : "uncompressed");
 	if (shape.size)
 		snprintf(text + strlen(text), CF_SHAPE_TEXT_SIZE - strlen(text), " of %lld bytes", shape.size);
 	return text;

@@ -1,4 +1,5 @@
-/* The legal batch that is nearest to an invalid one: it has the same codec, and the same size as far as that is legal. */
+/* The legal batch that is nearest to an invalid one: it has the same codec, and the same size as far as that is legal.
+ */
 #ifndef KASSAY_CONFORMANCE_RULES_BATCH_SHAPE_H
 #define KASSAY_CONFORMANCE_RULES_BATCH_SHAPE_H
 

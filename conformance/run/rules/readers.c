@@ -129,7 +129,8 @@ static struct read new_read(const struct cf_run *run, int client, json_t *trial)
 {
 	json_t *args = json_pack("{s:s, s:s, s:I, s:s, s:i, s:i}", "application", CF_APP_READ_BEHIND, "topic",
 				 cf_text(trial, "topic"), "partition", cf_integer(trial, "partition", 0), "plainValue",
-				 CF_APP_PLAIN_VALUE, "futileFetches", CF_APP_FUTILE_FETCHES, "unservedFetches", CF_APP_UNSERVED_FETCHES);
+				 CF_APP_PLAIN_VALUE, "futileFetches", CF_APP_FUTILE_FETCHES, "unservedFetches",
+				 CF_APP_UNSERVED_FETCHES);
 	struct read read = {.client = client, .trial = trial, .job = cf_client_job(run, args, run->prefix)};
 
 	json_decref(args);
@@ -256,7 +257,8 @@ static struct clean_read *find_clean_read(struct cf_readers *readers, int client
 {
 	struct clean_read *clean = readers->clean;
 
-	while (clean && (clean->client != client || clean->shape.codec != shape.codec || clean->shape.size != shape.size))
+	while (clean &&
+	       (clean->client != client || clean->shape.codec != shape.codec || clean->shape.size != shape.size))
 		clean = clean->next;
 	if (!clean && (clean = malloc(sizeof *clean))) {
 		*clean = (struct clean_read){.next = readers->clean, .client = client, .shape = shape};
@@ -316,11 +318,10 @@ static void add_reads(struct pool *pool, struct cf_run *run, json_t *trials, int
 
 static void report_unreadable_size(struct cf_run *run, const struct clean_read *legal)
 {
-	json_object_set_new(run->violations, CF_LARGE_RECORDS_ID,
-			    json_pack("{s:s, s:s, s:o}", "api", "Fetch", "symptom", "large records cannot be read",
-				      "reason",
-				      json_sprintf("%s reads small records, but %s", client_names[legal->client],
-						   legal->error)));
+	json_object_set_new(
+		run->violations, CF_INVARIANTS ".large-records",
+		json_pack("{s:s, s:s, s:o}", "api", "Fetch", "symptom", "large records cannot be read", "reason",
+			  json_sprintf("%s reads small records, but %s", client_names[legal->client], legal->error)));
 }
 
 /* The outcome of a read that has ended without a plain record. */
@@ -362,7 +363,8 @@ void cf_readers_try(struct cf_readers *readers, struct cf_run *run, json_t *tria
 		else if (outcome == CF_CONSUMER_STOPS)
 			judge_stop(readers, run, read);
 		else
-			cf_consumers_set(read->trial, client_names[read->client], outcome, error_of(read->report, error));
+			cf_consumers_set(read->trial, client_names[read->client], outcome,
+					 error_of(read->report, error));
 		json_decref(read->job);
 		json_decref(read->report);
 	}

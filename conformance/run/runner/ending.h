@@ -27,12 +27,12 @@ struct cf_nature {
 	uint16_t marks[CF_MARKS_OF_A_CASE]; /* each below CF_MARKS */
 	int nmarks;
 
-	bool is_alone;	   /* it runs beside no other case */
+	bool is_alone;	    /* it runs beside no other case */
 	bool uses_settings; /* of the cluster, so it runs beside no other such case (footprint.h) */
-	bool is_staggered; /* it begins when the one before has ended or stalled */
-	bool ages;	   /* it begins early, and waits at its `age` step for its turn */
-	bool is_risky;	   /* the broker may not survive it */
-	bool can_run;	   /* it is neither disabled nor unsupported */
+	bool is_staggered;  /* it begins when the one before has ended or stalled */
+	bool ages;	    /* it begins early, and waits at its `age` step for its turn */
+	bool is_risky;	    /* the broker may not survive it */
+	bool can_run;	    /* it is neither disabled nor unsupported */
 	bool can_repeat;
 
 	bool is_opening;       /* the sanity case, at the start of the run */

@@ -15,9 +15,11 @@
 #include "conformance/run/session/leftovers.h"
 #include "conformance/target/broken.h"
 #include "conformance/target/new_topic.h"
+#include "conformance/target/resend.h"
+#include "lib/client/wait.h"
 #include "lib/text/file.h"
 
-enum { RENEWAL_SECONDS = 300 };
+enum { RENEWAL_SECONDS = 300, REMOVAL_MS = 1000 };
 /* Under a name template, only six digits of an index fit into a topic's name. So the lease's topic has an index that no
  * case reaches, plus the last digits of the minute in which it expires. The clocks of two machines may differ a bit. */
 enum { FIRST_INDEX = 900000, MINUTES_PER_CYCLE = 100000, MINUTES_AHEAD = 1440 };
@@ -99,9 +101,26 @@ void cf_lease_publish(struct cf_lease *lease)
 
 	if (target->is_own || target->keeps_topics || *target->create_failure)
 		return;
-	lease->topic = create_topic(target, CF_LEASE_MINUTES);
+	cf_limits_heed_signals(target->limits);
+	lease->topic = target->limits->stop && *target->limits->stop ? NULL : create_topic(target, CF_LEASE_MINUTES);
+	kc_cancel_waits_if(NULL, NULL);
 	lease->is_renewed = lease->topic && sem_init(&lease->ended, 0, 0) == 0 &&
 			    pthread_create(&lease->renewer, NULL, renew, lease) == 0;
+}
+
+/* A broker that acknowledges a deletion without applying it has kept the run's other topics too. */
+static bool stays_listed(const struct cf_lease *lease)
+{
+	int64_t deadline = kc_now_ms() + cf_profile_wait(lease->target->profile, REMOVAL_MS);
+	bool is_listed;
+
+	do {
+		json_t *topics = cf_leftovers_find(lease->target, CF_LEFT_TOPIC, &(struct kt_err){0});
+
+		is_listed = cf_contains(topics, lease->topic);
+		json_decref(topics);
+	} while (is_listed && cf_retry_until(deadline));
+	return is_listed;
 }
 
 void cf_lease_release(struct cf_lease *lease)
@@ -120,7 +139,7 @@ void cf_lease_release(struct cf_lease *lease)
 
 	if (lease->topic && (!stays || expired) && cf_leftover_delete_topic(lease->target, lease->topic, &err))
 		fprintf(cf_notice(), "conformance: warning: %s\n", err.text);
-	if (lease->file && !stays && !err.code)
+	if (lease->file && !stays && !err.code && !(lease->topic && stays_listed(lease)))
 		unlink(lease->path);
 	if (lease->file)
 		fclose(lease->file);

@@ -2,7 +2,8 @@
  *
  * On its machine, a run locks a file in $XDG_STATE_HOME/kassay/runs, so its death is known there at once. For other
  * machines it keeps a topic on the cluster, whose name says when it expires, and replaces that topic every few minutes.
- * The file and an expired topic stay if the run may have left something behind. A run without either sign is not known to be dead. */
+ * The file and an expired topic stay if the run may have left something behind. A run without either sign is not known
+ * to be dead. */
 #ifndef KASSAY_CONFORMANCE_LEASE_H
 #define KASSAY_CONFORMANCE_LEASE_H
 

@@ -120,8 +120,9 @@ static bool keep_point(struct trial *trial, json_t *point, int api, json_t *body
 {
 	cf_restore_point_set_request(point, api, body);
 	if (!cf_journal_keep(&trial->run, json_incref(point)))
-		kt_fail(&trial->err, KT_ESYS, "no trial was made, because the undo journal cannot be written; set "
-					      "XDG_STATE_HOME to a writable directory");
+		kt_fail(&trial->err, KT_ESYS,
+			"no trial was made, because the undo journal cannot be written; set "
+			"XDG_STATE_HOME to a writable directory");
 	return !trial->err.code;
 }
 

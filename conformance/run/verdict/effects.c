@@ -9,6 +9,7 @@
 #include "conformance/run/verdict/changes.h"
 #include "conformance/run/verdict/decide.h"
 #include "conformance/suite/invariant.h"
+#include "conformance/target/others.h"
 #include "lib/client/wait.h"
 
 enum { FIRST_PAUSE_MS = 2, LONGEST_PAUSE_MS = 100, SHORT_WAIT_MS = 1000, ID_SIZE = 80 };
@@ -16,12 +17,12 @@ enum { FIRST_PAUSE_MS = 2, LONGEST_PAUSE_MS = 100, SHORT_WAIT_MS = 1000, ID_SIZE
 struct cf_effects {
 	struct cf_changes changes;
 	struct cf_state_reader reader;
-	json_t *suspected;  /* the violations by accepted requests of the current step */
-	bool was_suspect;   /* an earlier attempt has seen a change of the cluster's state */
+	json_t *suspected;   /* the violations by accepted requests of the current step */
+	bool was_suspect;    /* an earlier attempt has seen a change of the cluster's state */
 	bool has_attributed; /* this one has shown that the broker made it */
-	bool has_lagged;    /* a wait has been in vain */
-	bool has_changed;   /* the step has sent a request that changes state */
-	bool is_validating; /* the step has sent only validations since the last reading */
+	bool has_lagged;     /* a wait has been in vain */
+	bool has_changed;    /* the step has sent a request that changes state */
+	bool is_validating;  /* the step has sent only validations since the last reading */
 };
 
 /* ---- when to read ---- */
@@ -172,6 +173,22 @@ static bool is_attributable(const struct cf_effects *effects, const struct kc_cl
 	       (effects->was_suspect && (reading->holds || effects->changes.run->target->is_own));
 }
 
+static const char *subject_of(struct cf_effects *effects, const struct kc_claim *claim)
+{
+	const char *subject = kc_claim_subject(claim, &effects->reader.arena);
+
+	return subject ? subject : "";
+}
+
+/* A second attempt cannot see a change again that is still there. Only a shared cluster leaves a doubt about it. */
+static bool has_lasted(struct cf_effects *effects, const struct kc_claim *claim, const struct kc_reading *reading)
+{
+	const struct cf_run *run = effects->changes.run;
+
+	return effects->was_suspect && reading->holds && !cf_target_is_shared(run->target) &&
+	       strcmp(cf_text(run->shared_change, "subject"), subject_of(effects, claim)) == 0;
+}
+
 static const char *rule_out(struct cf_effects *effects, const struct cf_change *change, struct cf_check *check)
 {
 	const struct kc_claim *claim = &check->effect.claim;
@@ -180,19 +197,23 @@ static const char *rule_out(struct cf_effects *effects, const struct cf_change *
 
 	if (!read_state(effects, change, check, &reading))
 		return "the read failed";
-	if (!kc_claim_has_changed(claim, &check->before, &reading))
+	bool has_changed = kc_claim_has_changed(claim, &check->before, &reading);
+
+	if (!has_changed && !has_lasted(effects, claim, &reading))
 		return NULL;
 	if (may_have_expired(&effects->changes, claim))
 		return "a timeout or a later event may have changed the state";
 	struct cf_run *run = effects->changes.run;
-	json_t *reason = json_sprintf("the request %s%s, but the broker then reports %s",
-				      is_validation ? "had validateOnly" : "was rejected with ",
-				      is_validation ? "" : kw_error_name(check->effect.error),
-				      contrast(effects, check, reading.value, check->before.value));
+	json_t *reason = has_changed ? json_sprintf("the request %s%s, but the broker then reports %s",
+						    is_validation ? "had validateOnly" : "was rejected with ",
+						    is_validation ? "" : kw_error_name(check->effect.error),
+						    contrast(effects, check, reading.value, check->before.value))
+				     : json_string(cf_text(run->shared_change, "reason"));
 
 	if (!is_attributable(effects, claim, &reading)) {
 		json_decref(run->shared_change);
-		run->shared_change = reason;
+		run->shared_change = json_pack("{s:o, s:s*}", "reason", reason, "subject",
+					       reading.holds ? subject_of(effects, claim) : NULL);
 		return NULL;
 	}
 	effects->has_attributed |= cf_claim_is_about_cluster(claim);
@@ -359,7 +380,7 @@ static void doubt_shared_change(const struct cf_run *run, struct cf_judgement *j
 	*j = cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, "");
 	j->obstacle = CF_OBSTACLE_SHARED_STATE;
 	snprintf(j->reason, sizeof j->reason, "another client may have changed the cluster meanwhile: %s",
-		 json_string_value(run->shared_change));
+		 cf_text(run->shared_change, "reason"));
 }
 
 json_t *cf_effects_end(struct cf_run *run, struct cf_judgement *j)

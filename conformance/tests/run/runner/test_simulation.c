@@ -101,7 +101,7 @@ static void draw_suite(uint64_t seed, bool has_wrong_data)
 	for (int i = below(4); i > 0; i--)
 		add_any_case(CF_WITNESSES, has_wrong_data);
 	for (int i = 0; i < size; i++)
-		add_any_case(i < size / 4 ? CF_BREADTH : CF_DEPTH, has_wrong_data)->uses_settings = i % 7 < 2;
+		add_any_case(i < size / 4 ? CF_BREADTH : CF_DEPTH, has_wrong_data);
 	for (int i = below(10); i > 0; i--)
 		add_any_case(CF_DEPTH, has_wrong_data)->is_alone = true;
 	for (int i = below(3); i > 0; i--)
