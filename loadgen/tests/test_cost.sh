@@ -24,7 +24,7 @@ for api in produce fetch; do
 done
 curl -s "$control/metrics" >"$dir/log"
 says '^kassay_observer_exchanges_total\{.*TrafficObserver|^kassay_observer_exchanges_total\{.*NoOpObserver'
-measures 'the text' cost --scenario "$dir/produce.json" "${one[@]}" --control "$control/" \
+measures 'the text' cost --scenario "$dir/produce.json" "${one[@]:2}" --control "$control/" \
 	--switch observer --margin 50%
 says '^Produce, 2 partitions, 10 records of 100 bytes, compression lz4$'
 says '^  bursts of 20 .*, 20 comparisons .*, seed 1$'
@@ -99,8 +99,8 @@ in_force observer "$traffic"
 echo '{"topic": "back", "b": {"classes": "SlowObserver", "options": {"SlowObserver.us": "x"}}}' >"$dir/option.json"
 expect 2 'an error' cost --scenario "$dir/option.json" "${one[@]}" --switch observer --margin 2%
 in_force observer "$traffic"
-"$build/loadgen" cost --scenario "$dir/slow.json" "${one[@]}" --quads 100000 --switch observer --margin 2% >"$dir/log" \
-	2>&1 &
+"$build/loadgen" cost --scenario "$dir/slow.json" "${one[@]::4}" --quads 100000 --switch observer --margin 2% \
+	>"$dir/log" 2>&1 &
 running=$!
 await 'it switches' control_holds observer "$is_slow"
 mv "$dir/log" "$dir/first"
@@ -115,7 +115,7 @@ in_force observer "$traffic"
 # somebody_switches SCENARIO BODY WORDS: while that is measured somebody else puts that again and again.
 somebody_switches() {
 	put observer '{"classes": "NoOpObserver"}'
-	"$build/loadgen" cost --scenario "$1" "${one[@]}" --quads 100000 --switch observer --margin 2% >"$dir/log" \
+	"$build/loadgen" cost --scenario "$1" "${one[@]::4}" --quads 100000 --switch observer --margin 2% >"$dir/log" \
 		2>&1 &
 	running=$!
 	await 'it switches' control_holds observer "$is_slow"

@@ -88,7 +88,7 @@ check 'no broker is left' none_is_left
 endless() {
 	: >"$dir/brokers"
 	: >"$dir/log"
-	"$build/loadgen" cost "${short[@]}" --warm-up 3600 "${change[@]}" -- "$dir/launcher" "$1" >"$dir/log" 2>&1 &
+	"$build/loadgen" cost "${short[@]::8}" --warm-up 3600 "${change[@]}" -- "$dir/launcher" "$1" >"$dir/log" 2>&1 &
 	running=$!
 	pids+=("$running")
 	await 'the load runs' grep -F '(warm-up)' "$dir/log"

@@ -28,14 +28,15 @@ holds "$result" '.comparisons[0] | [.p50, .p99, .["p99.9"], .throughput, .p99Sam
 check 'the report' [ -s "$dir/out/report.html" ]
 
 # The check of the slices may go either way.
-expect 0 'windows of several slices' cost --observer Dose --option Dose.us=100 "${short[@]}" --window 0.13 --rate 500
+expect 0 'windows of several slices' cost --observer Dose --option Dose.us=100 --rate 500 --rounds 4 \
+	--window 0.13 --warm-up 0
 holds "$result" 'any(.windows[]; .slices == 2) != any(.notes[]; test("whole windows"))'
 holds "$result" '[.windows[] | select(.cpu)] | length == 12 and all(.requests <= 79)'
 holds "$result" '([.windows[] | select(.cpu and .variant == "B").requests] | add) == .latencyNs.b.count'
 holds "$result" '.comparisons[0].cpu.bNs > 100000'
 omits 'no warning without a thread' 'outlasts a slice'
 # A sanitizer's allocator grows under A and B alike, which would cast suspicion on the thread.
-expect 0 'a thread that always works gets longer windows' cost --observer Dose "${short[@]}" --rate 500 \
+expect 0 'a thread that always works gets longer windows' cost --observer Dose --rate 500 --rounds 4 --warm-up 0 \
 	--option=Dose.{shape=ticker,every=100,us=1000} --window 0.05 --max-growth 100000
 holds "$result" 'any(.notes[]; test("outlasts a slice")) and .window == 0.25 and all(.windows[]; .slices <= 1)'
 
@@ -46,7 +47,7 @@ says 'started threads after the first measurement window'
 expect 4 'an observer that fails' cost --observer FailingObserver "${short[@]}" --margin 1000%
 says 'no verdict: observer "FailingObserver" failed: .'
 await 'the broker logs the failure' grep 'FailingObserver failed' "$err"
-equal 'and leaves no earlier result' "$(ls "$dir/out")" ''
+equal 'and leaves no earlier result' "$(ls "$dir/out")" previous
 
 printf '{"a": 1}\n[2]\n' >"$dir/good"
 echo '{' >"$dir/bad"
@@ -75,7 +76,7 @@ holds "$result" '.rate == 500 and .achievedRate.a <= 200 and (.warning | test("^
 endless() {
 	local end=$control/v1/partitions/cost/0 before
 	before=$(curl -s "$end" | jq .logEndOffset)
-	env --default-signal=HUP "$build/loadgen" cost -b "$bootstrap" "${short[@]}" --rounds 300 "$@" \
+	env --default-signal=HUP "$build/loadgen" cost -b "$bootstrap" --rate 1000 "${short[@]:4}" --rounds 300 "$@" \
 		>"$dir/log" 2>&1 &
 	running=$!
 	await 'B is under load' control_holds partitions/cost/0 ".logEndOffset > $before + 100"

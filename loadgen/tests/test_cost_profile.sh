@@ -39,7 +39,8 @@ sampled holds "$result" '.profile.frames | map(.share) | (add - 1 | fabs) < 1e-6
 holds "$result" '.profile.apis | map(.api) == ["Produce"] and .[0].nsPerCall > 1400000'
 sampled check 'the collapsed stacks have static functions' grep -qE 'burn;now.* [0-9]+$' "$dir/out/profile.folded"
 expect 2 'bursts cannot be profiled' cost --validator Dose --profile --quads 20
-equal 'no earlier profile stays' "$(ls "$dir/out")" ''
+equal 'no earlier profile stays' "$(cd "$dir/out" && echo * previous/*)" \
+	'previous previous/profile.folded previous/report.html previous/result.json'
 
 record "$plugin" even
 sampled holds "$dir/recording" "any(.stacks[].frames[]; .name == \"burn\" and .own and .line == $line_of_burn)"

@@ -38,7 +38,8 @@ done
 partition precious 0 '.logStartOffset == 0 and .logEndOffset == 5'
 
 # Those that are written meanwhile stay as well: where the next batch was due is the first one of them.
-"$build/loadgen" cost --scenario "$(scenario shared produce 1)" "${one[@]}" --quads 100000 >"$dir/log" 2>&1 &
+"$build/loadgen" cost --scenario "$(scenario shared produce 1)" "${one[@]::4}" --quads 100000 "${one[@]:6}" \
+	>"$dir/log" 2>&1 &
 running=$!
 await 'it writes' control_holds partitions/shared/0 '.logEndOffset > 100'
 "$build/loadgen" produce -b "$bootstrap" -t shared -n 1 >/dev/null 2>&1 || bad 'nothing is written meanwhile'

@@ -4,7 +4,8 @@
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
 cost() {
-	"$build/loadgen" cost -b "$bootstrap" --out "$dir/out" --rounds 4 --window 0.02 --warm-up 0 --rate 2000 "$@"
+	with_defaults '--rounds 4 --window 0.02 --warm-up 0 --rate 2000' \
+		"$build/loadgen" cost -b "$bootstrap" --out "$dir/out" "$@"
 }
 dose() { cost --workload mixed --observer Dose "${@/#/--option=Dose.}" "${more[@]}"; }
 result=$dir/out/result.json

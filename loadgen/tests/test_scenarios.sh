@@ -48,26 +48,29 @@ expect 2 'a property without "="' produce -t pretty -X acks=1 -X sasl.password:p
 says 'argument number 2 does not$'
 omits 'it is not echoed' planted
 expect 1 'an invalid value that is accepted' produce -t lax -n 5 --invalid-payload-file "$dir/bad" -i invalid-payload=1
-json=(-t json-wire -n 1000 --payload-file "$dir/good" --invalid-payload-file "$dir/bad")
+produce_json() {
+	with_defaults "-t json-wire -n 1000 --payload-file $dir/good --invalid-payload-file $dir/bad" \
+		"$build/loadgen" produce -b "$bootstrap" --partitions 1 --out "$dir/out" "$@"
+}
 printf '{\n[]\n' >"$dir/mixed"
-expect 1 'an invalid value among the valid ones' produce "${json[@]}" --payload-file "$dir/mixed"
+expect 1 'an invalid value among the valid ones' produce_json --payload-file "$dir/mixed"
 for line in $(seq 5); do
 	seq 5 | sed "${line}s/.*/{/" >"$dir/one-bad"
-	expect 1 "an invalid line $line, which a trial may displace" produce "${json[@]}" \
+	expect 1 "an invalid line $line, which a trial may displace" produce_json \
 		--payload-file "$dir/one-bad" -n 200 -i invalid-payload=0.5
 done
-expect 1 'a valid value among the invalid ones' produce "${json[@]}" --invalid-payload-file "$dir/mixed"
+expect 1 'a valid value among the invalid ones' produce_json --invalid-payload-file "$dir/mixed"
 says 'invalid \(invalid-payload\) records?: NONE'
 printf '{\n \n[]\n' >"$dir/mixed"
 for engine in wire rdkafka; do
-	expect 1 "the accepted value is named, $engine" produce "${json[@]}" -e $engine -n 8 --batch 1 \
+	expect 1 "the accepted value is named, $engine" produce_json -e $engine -n 8 --batch 1 \
 		-X batch.num.messages=1 --invalid-payload-file "$dir/mixed" -i invalid-payload=1
 	equal 'and no other' "$(sed -n 's/.*accepted the invalid payload //p' "$dir/log" | sort -u)" "$dir/mixed:3"
 	says 'mixed has only white space in line 2'
-	expect 4 "no invalid value was sent, $engine" produce "${json[@]}" -t lax -e $engine -n 10
+	expect 4 "no invalid value was sent, $engine" produce_json -t lax -e $engine -n 10
 	says 'did not test the invalid record kind "invalid-payload";'
 done
-expect 4 'only some were' produce "${json[@]}" -e wire -n 1 -i invalid-payload=1
+expect 4 'only some were' produce_json -e wire -n 1 -i invalid-payload=1
 says 'every payload of the invalid record kind "invalid-payload"'
 expect 0 'Avro through its validator' produce -t avro -e wire -n 20 --config record.validator.classes=AvroSchema \
 	--config record.validator.AvroSchema.schemas=fixtures/schemas/payment.avsc --payload-format binary \
@@ -75,7 +78,7 @@ expect 0 'Avro through its validator' produce -t avro -e wire -n 20 --config rec
 expect 0 'a path relative to the scenario' run \
 	'{phases: [{name: "p", topic: "json-wire", records: 4, engine: "wire", payloadFile: "good"}]}'
 expect 2 'a run that does not begin' produce -t lax -n 1 -X no.such.property=1
-equal 'leaves no earlier result' "$(ls "$dir/out")" ''
+equal 'leaves no earlier result' "$(ls "$dir/out")" previous
 printf '8=FIX.4.4\0019=5\001\n8=FIX.4.4\0019=6\001' >"$dir/fix"
 expect 0 'lines with control bytes, and no final newline' produce -t lax -n 2 --payload-file "$dir/fix"
 says 'has control bytes, but is read as lines'

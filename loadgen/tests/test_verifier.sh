@@ -24,8 +24,9 @@ fault() {
 	for engine in ${engines:-wire rdkafka}; do
 		topic=$1.$first.$n.$engine.${#wanted[@]}
 		wanted[$topic]=$(jq -nc --argjson first $first --argjson n $n "{$2}")
-		"$build/loadgen" produce -b "127.0.0.1:$port" -t "$topic" --partitions 2 -e "$engine" -n 40 -k 1 \
-			-H h=v --batch 1 -X batch.num.messages=1 -X retries=0 --out "$dir/$topic" "${@:3}" \
+		with_defaults '--partitions 2 -k 1' "$build/loadgen" produce -b "127.0.0.1:$port" -t "$topic" \
+			-e "$engine" -n 40 -H h=v --batch 1 -X batch.num.messages=1 -X retries=0 \
+			--out "$dir/$topic" "${@:3}" \
 			>"$dir/$topic.txt" 2>&1 &
 		running+=($!)
 		# More runs at once would starve the broker on a busy machine, and their requests would time out.

@@ -55,17 +55,18 @@ leaves() {
 	equal "leaves $wanted" "$(cd "$dir/o" && find . -type f | cut -d/ -f2 | sort -u | paste -sd' ')" "$wanted"
 }
 workers='worker-0 worker-1 worker-2'
-for command in produce fetch run cost; do leaves "mine.hlog $workers" $command --bogus; done
-leaves "mine.hlog $workers" produce --worker 3/3
-leaves "mine.hlog $workers" produce -b "$bootstrap" -t t -n 1 --payload-file "$dir/missing"
-leaves 'mine.hlog worker-0' produce --worker 1/2 -n many
-leaves "mine.hlog $workers" merge
-leaves "mine.hlog result.json $workers" produce -b "$bootstrap" -t t -n 1 --payload-file "$dir/o/result.json"
+for command in produce fetch run cost; do leaves "mine.hlog previous $workers" $command --bogus; done
+leaves "mine.hlog previous $workers" produce --worker 3/3
+leaves "mine.hlog previous $workers" produce -b "$bootstrap" -t t -n 1 --payload-file "$dir/missing"
+leaves 'mine.hlog previous worker-0' produce --worker 1/2 -n many
+leaves "mine.hlog previous $workers" merge
+leaves "mine.hlog previous result.json $workers" produce -b "$bootstrap" -t t -n 1 --payload-file "$dir/o/result.json"
 says 'result.json, which is an input'
 
 expect 2 'a missing worker' merge "$dir"/run/worker-{0,1} --out "$dir/run"
 says 'worker 2 of 3 is missing'
 check 'leaves no earlier result' [ ! -e "$dir/run/result.json" ]
+check 'but keeps it' [ -s "$dir/run/previous/result.json" ]
 expect 2 'a worker twice' merge "$dir"/run/worker-{0,1,1,2}
 expect 2 'an output that is an input' merge "$dir"/run/worker-* --out "$dir/run/worker-0"
 cp -r "$dir/run/worker-1" "$dir/changed"
@@ -77,6 +78,7 @@ expect 2 'a worker of another run' changed '.startAtMs += 1'
 expect 2 'a damaged histogram' changed '.phases[0].latencyNs.lag.histogram |= .[:40]'
 expect 1 'a violation of one worker' changed '.violations = 2 | .findings = ["2 records lost"]'
 says 'worker 1: 2 records lost'
+check 'is a result, which replaces the earlier one' [ ! -e "$dir/run/previous" ]
 expect 4 'a doubt of one worker' changed '.doubt = "stopped"'
 expect 4 'a worker that ran after the others' changed '.startMs += 50000'
 says 'start times for phase "produce" differ by up to [0-9.]+ s'

@@ -3,7 +3,7 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity/target.json
-diff_broker() { "$build/conformance" diff --b "${bootstrap%%,*}" --seed 1 --jobs 6 "$@"; }
+diff_broker() { with_defaults '--seed 1 --jobs 6' "$build/conformance" diff --b "${bootstrap%%,*}" "$@"; }
 quick=(--port 0 --set group.initial.rebalance.delay.ms=0)
 
 start "${quick[@]}" --nodes 3 --set offset.metadata.max.bytes=2 --set log.cleanup.policy=compact || exit 1

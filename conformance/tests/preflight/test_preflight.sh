@@ -6,7 +6,10 @@ cd "$(dirname "$0")/../../.." || exit 2
 result=$dir/out/result.json
 
 # preflight CODE WHAT OPTION...
-preflight() { expect "$1" "$2" "$build/conformance" preflight -b "$bootstrap" --to 4.4 --out "$dir/out" "${@:3}"; }
+preflight() {
+	expect "$1" "$2" with_defaults '--to 4.4' "$build/conformance" preflight -b "$bootstrap" --out "$dir/out" \
+		"${@:3}"
+}
 
 start --port 0 --release 3.9 --nodes 2 --set ssl.key.password=hunter22 --set message.max.bytes=5000 \
 	--set sasl.oauthbearer.token.endpoint.url=https://app:hunter22@localhost/ \

@@ -119,7 +119,8 @@ static void reads_every_type_of_option(void **state)
 static void reads_short_options(void **state)
 {
 	(void)state;
-	assert_int_equal(parse("-p", "1", "-jp2", "-vp", "3"), 0);
+	assert_int_equal(parse("-p", "1", "-jp2"), KT_EUSAGE);
+	assert_int_equal(parse("-p", "3", "-jp3", "-vp", "3"), 0);
 	assert_int_equal(given.port, 3);
 	assert_true(given.json && given.verbose);
 }
@@ -142,7 +143,7 @@ static void arguments_mix_with_options(void **state)
 static void values_may_be_empty_or_negative(void **state)
 {
 	(void)state;
-	assert_int_equal(parse("--host=", "--host", "-1"), 0);
+	assert_int_equal(parse("--host", "-1"), 0);
 	assert_string_equal(given.host, "-1");
 	assert_int_equal(parse("--host="), 0);
 	assert_string_equal(given.host, "");

@@ -61,4 +61,25 @@ rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "topicPattern": "
 expect 1 'a client that gets only later records has not stopped' run --only records.base-offset.positive
 outcomes_are '{"records.base-offset.positive": "skips"}'
 says 'librdkafka then silently skips valid records'
+
+rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "topicPattern": "*-topic", "times": 8},
+	"action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+expect 1 "a passing error is not the batch's" run --only records.base-offset.positive
+outcomes_are '{"records.base-offset.positive": "reads"}'
+
+rules
+expect 1 'a client that goes on after an error' run --only records.magic.three --data conformance
+says 'librdkafka reads past it after an error'
+
+start --port 0 --mutant records.size-unchecked || exit 1
+rules '{"match": {"api": "Fetch"}, "action": {"edits": [{"edit": "truncate", "at": 70000}]}}'
+expect 1 'a client that stops at the nearest legal batch too' run --only records.size.default-limit --data conformance
+outcomes_are '{"records.size.default-limit": "untested"}'
+says '^  [0-9]\. large records cannot be read'
+
+start --port 0 || exit 1
+starved() { (ulimit -n 30 && run --only client.produce --data conformance); }
+expect 3 "a client's lack of file descriptors is not the broker's fault" starved
+says 'the librdkafka client lacks file descriptors'
+says '^  produce +untested'
 finish

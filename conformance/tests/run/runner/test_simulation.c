@@ -255,6 +255,23 @@ static void test_a_slow_broker_loses_no_case(void **state)
 	for_each_seed(RUNS / 5, run_sound_broker);
 }
 
+/* The simulator reports an overlap as a violation. */
+static void run_with_shared_settings(uint64_t seed)
+{
+	draw_suite(seed, true);
+	for (size_t i = 0; i < draw.script.ncases; i++)
+		draw.natures[i].uses_settings = draw.natures[i].stage >= CF_BREADTH && below(4) == 0;
+	for (int i = below(3); i > 0; i--)
+		add_fault((enum sim_fault_kind)below(SIM_FAULT_KINDS));
+	free(run_and_check().rows);
+}
+
+static void test_cases_that_use_settings_never_overlap(void **state)
+{
+	(void)state;
+	for_each_seed(RUNS / 10, run_with_shared_settings);
+}
+
 /* Each witness must fail twice by itself, and waits as long as its client does. That comes on top of the budget, so
  * here they are ordinary cases. A request that hangs the broker needs patience twice: for the hang, and for its
  * culprit. */
@@ -366,6 +383,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_run_ends_with_fair_verdicts),
 		cmocka_unit_test(test_a_slow_broker_loses_no_case),
+		cmocka_unit_test(test_cases_that_use_settings_never_overlap),
 		cmocka_unit_test(test_each_fault_adds_at_most_75_seconds),
 		cmocka_unit_test(test_a_fragile_broker_still_gets_its_rules_tested),
 	};

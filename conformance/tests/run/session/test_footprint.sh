@@ -48,9 +48,22 @@ equal 'no case names a topic outside the prefix' "$(jq -r '.id as $id | .steps |
 # ---- the output directory ----
 
 out=$dir/out all=(--out "$dir/out" --format junit --format tap)
-files() { (cd "$out" && find . -mindepth 1 -maxdepth 2 | sort | paste -sd' '); }
+# files [FOLDER]: those of --out, without its earlier results.
+files() { (cd "$out/${1-}" && find . -mindepth 1 -maxdepth 2 ! -path './previous*' | sort | paste -sd' '); }
 start --port 0 --lax || exit 1
 expect 1 'a failing run' run "${all[@]}" --only records.crc.mismatch@v9
+expect 2 'a mistyped selection' run --only typo --out "$out"
+earlier='./failures ./failures/records.crc.mismatch@v9 ./junit.xml ./report.html ./result.json ./result.tap'
+equal 'sets the results aside' "$(files)|$(files previous)" "|$earlier"
+expect 3 'a broker that does not start' "$c" run --out "$out" -- false
+expect 3 'twice' "$c" run --out "$out" -- false
+equal 'loses none of them' "$(files previous)" "$earlier"
+expect 1 'a new result' run --rerun "$out/previous/result.json" --out "$dir/elsewhere"
+expect 1 'in the same directory' run "${all[@]}" --only records.crc.mismatch@v9
+check 'replaces them' [ ! -e "$out/previous" ]
+expect 3 'a rerun on an unreachable target' "$c" run -b 127.0.0.1:1 --rerun "$out/result.json" --out "$out"
+equal 'keeps the file that it has read' "$(files)|$(files previous)" "|$earlier"
+mv "$out"/previous/* "$out"
 expect 1 'a rerun into the same directory' run --rerun "$out/result.json" --out "$out"
 equal 'keeps no other format' "$(files)" './failures ./failures/records.crc.mismatch@v9 ./report.html ./result.json'
 expect 0 'a passing run' run "${all[@]}" --only 'sanity.*'
@@ -79,7 +92,7 @@ equal 'keeps the file that it names' "$(files)" './result.json'
 mkdir -p "$out/failures/a"
 echo mine | tee "$out"/{junit.xml,summary.md,report.html,result.json,failures/a/{case.json,case.json.bak}} >/dev/null
 expect 3 "a directory with another program's reports" "$c" run -b 127.0.0.1:1 "${all[@]}"
-equal 'keeps them' "$(find "$out" -type f | wc -l)" 6
+equal 'keeps them' "$(find "$out" -type f ! -path '*/previous/*' | wc -l)" 6
 expect 2 'a capture into such a file' "$c" capture -b 127.0.0.1:1 --topic t --to-end --out "$out/summary.md"
 says 'summary.md: a capture never replaces a file'
 rm -r "$out"

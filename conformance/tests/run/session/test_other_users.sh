@@ -29,6 +29,7 @@ await 'the run waits' has_hits 1 1
 expect 4 'cleanup beside a live run' cleanup
 says '^kept +kassay-.*-lease$'
 expect 4 'and from another machine' elsewhere cleanup
+expect 4 'also where the cluster is a fakebroker' elsewhere "$c" cleanup -b "$real"
 { kill -KILL $runner && wait $runner; } 2>/dev/null
 rules
 expect 4 'which cannot know yet that it was killed' elsewhere cleanup
@@ -40,10 +41,10 @@ expect 1 'takes its lease away' has_topic kassay-
 equal 'and its file' "$(ls "$XDG_STATE_HOME/kassay/runs")" ''
 rules '{"match": {"api": "DeleteGroups"}, "action": {"error": "GROUP_AUTHORIZATION_FAILED"}}'
 expect '0 4' 'a run that cannot delete its group' "$c" run -b "$proxy" --only offsets.store.overwrite
-expect 1 'leaves no lease on the cluster' has_topic kassay-
 rules
-expect 0 'but its machine knows that it has ended' cleanup
+expect 0 'leaves a lease that shows other machines that it has ended' elsewhere cleanup
 says '^group +kassay-'
+expect 1 'and goes with the rest' has_topic kassay-
 
 for topic in "$(lease 10000 -2)" "kassay-$(run_name 10003)-1" "$(lease 20000 10)" "kassay-$(run_name 20003)-1" \
 	"kassay-$(run_name 30003)-1"; do
@@ -80,6 +81,21 @@ expect 0 'its topics are no obstacle' plan "$dir/samples.json"
 says storm.mixed
 expect 0 'unless it is a proxy' plan --upstream "$real"
 omits 'which gets no storm' storm.mixed
+start --port 0 || exit 1
+expect 0 'even if no other topic shows' plan --upstream "$bootstrap"
+omits 'because ACLs may hide them' storm.mixed
+# The command inherits one end of a Unix connection, and a process outside it keeps the other.
+python3 -c 'import os, socket, sys
+with socket.socket(socket.AF_UNIX) as server:
+	server.bind(sys.argv[1] + ".new"); server.listen(); os.rename(sys.argv[1] + ".new", sys.argv[1])
+	server.accept()[0].recv(1)' "$dir/unix" &
+pids+=($!)
+await 'a Unix socket listens' test -S "$dir/unix"
+expect 0 'a command that connects to it' "$c" run --dry-run --only 'storm.*' --profile "$dir/shared.json" -- \
+	python3 -c 'import os, socket, sys
+upstream = socket.socket(socket.AF_UNIX); upstream.connect(sys.argv[1]); upstream.set_inheritable(True)
+os.execv(sys.argv[2], sys.argv[2:])' "$dir/unix" "$build/fakebroker"
+omits 'gets no storm either' storm.mixed
 
 # ---- crashes ----
 
@@ -93,15 +109,30 @@ crash() {
 		echo "$line"
 	done
 }
-start "$dir/samples.json" --port 0 || exit 1
-expect 1 "a crash beside others' topics" crash --jobs 1
-says "another crash could harm the cluster's users, because it has others' topics; --cluster-wide"
+start --port 0 || exit 1
+expect 1 'a crash of a cluster that may be shared' crash --jobs 1
+says "another crash could harm the cluster's other users; if it has none, --cluster-wide"
 check 'is the only one' control_holds rules/1 '.hits == 1'
 expect 1 'with --cluster-wide' crash --cluster-wide
 omits 'the run goes on' 'The run stopped'
-start --port 0 || exit 1
-expect 1 'on a cluster without others' crash
-omits 'it goes on too' 'The run stopped'
+
+# behind_proxy WORD...: no port closes, and the broker is back as soon as the command has noticed the crash.
+behind_proxy() {
+	rules '{"match": {"api": "OffsetCommit"}, "action": {"events": [{"stopNode": {"node": 1}}], "close": true}}'
+	"$c" "$@" -b "$proxy" 2>&1 | while IFS= read -r line; do
+		[[ $line != *'is down; stopping'* ]] || curl -fsS -X POST "$control/v1/nodes/1/start" >/dev/null
+		echo "$line"
+	done
+}
+real_control=$control
+start --port 0 --upstream "$bootstrap" || exit 1
+proxy=$bootstrap control=$real_control
+for words in 'run --only offsets.store.overwrite' 'diff --family groups --valid-only --seed 1 --jobs 1' \
+	'replay conformance/cases/offsets/store.overwrite.json'; do
+	# shellcheck disable=SC2086 # words
+	expect 1 "$words, behind a proxy" behind_proxy $words
+	check 'crashes it once' control_holds rules/1 '.hits == 1'
+done
 
 # ---- stopping ----
 

@@ -125,9 +125,9 @@ end_held() { kill "-$1" "$held"; rules; wait "$held"; } 2>/dev/null
 hold "$(alter 777)"',{"alter": {"resource": "group:${run}", "set": {"share.auto.offset.reset": "earliest"}},
 	"expect": {"error": "NONE"}}'
 end_held KILL
-rm -r "$XDG_STATE_HOME"
+rm -r "$XDG_STATE_HOME/kassay/undo"
 expect 0 'cleanup without a journal' cleanup
-says '^leftovers with prefix "kassay-": 3 found, all removed$'
+says '^leftovers with prefix "kassay-": 4 found, all removed$'
 says '^group +kassay-'
 
 hold "$(alter 888)"
@@ -140,7 +140,7 @@ config_is "undo restores the operator's value" 777
 hold "$(alter 999)"', {"register": {}, "expect": {"error": "NONE"}}'
 end_held KILL
 config_is 'a killed run leaves its value' 999
-says 'warning: found 1 topic\(s\) and 1 cluster-wide change\(s\) left by other runs'
+says 'warning: found 2 topic\(s\) and 1 cluster-wide change\(s\) left by other runs'
 rules '{"match": {"api": "IncrementalAlterConfigs", "times": 1}, "action": {"error": "INVALID_CONFIG"}}'
 expect 4 'a cleanup that is rejected' cleanup
 says 'cannot restore the config log.cleaner.backoff.ms \(cluster-wide default\): .* returned INVALID_CONFIG'
@@ -150,6 +150,12 @@ expect 0 'unless forced' cleanup --force
 says '^broker +[0-9]+, to be unregistered$'
 config_is "cleanup restores the operator's value" 777
 check 'and spares other topics under the prefix' curl -fs "$control/v1/partitions/kassay-orders/0"
+
+write_case "$(alter 555)"
+touch "$dir/no-folder"
+expect 3 'a change without a journal' env XDG_STATE_HOME="$dir/no-folder" "$c" "${own[@]}"
+says 'the cluster was not changed, because the journal .* cannot be written'
+config_is 'is not made' 777
 
 # ---- a target that is lost, and one that breaks an invariant ----
 

@@ -149,6 +149,29 @@ check 'have no read between them' control_holds requests \
 	'map(.api) | indices("IncrementalAlterConfigs") as $at | .[$at[-2]:$at[-1]] | index("DescribeConfigs") | not'
 rm "$KASSAY_DATA/cases/configs/race.json"
 
+# ---- state that other cases and clients may change ----
+
+# validation NAME: a case that only validates a change of a broker config.
+validation() {
+	echo '{"id": "configs.'"$1"'", "title": "t", "requirements": ["configs.describe"], "steps": [
+		{"as": "a", "alter": {"resource": "broker:", "set": {"log.cleaner.threads": "2"}, "validateOnly": true},
+			"expect": {"error": "NONE"}},
+		{"as": "a", "describe": {"resource": "broker:", "keys": ["log.retention.bytes"]},
+			"expect": {"error": "NONE"}}]}' >"$KASSAY_DATA/cases/configs/$1.json"
+}
+for n in 1 2 3; do validation "shared$n"; done
+rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"delay": 20}}'
+curl -fsS -X DELETE "$control/v1/requests" >/dev/null
+expect 0 'cases that use broker configs' run --only 'configs.shared*'
+check 'never overlap' control_holds 'requests?limit=1000' '[.[].request.body.resources[0]? |
+	.configs[0].name // .configurationKeys[0] | select(IN("log.cleaner.threads", "log.retention.bytes"))] |
+	. as $all | indices("log.retention.bytes") | length == 3 and all(. as $at | $all[$at - 1] == "log.cleaner.threads")'
+rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.name": "log.cleaner.threads"},
+	"times": 1}, "action": {"events": [{"seedConfigs": {"config": {"log.cleaner.threads": 3}}}]}}'
+expect 4 "another client's change is not the broker's fault" run --only configs.shared1
+says 'another client may have changed the cluster meanwhile'
+rm "$KASSAY_DATA"/cases/configs/shared*
+
 # ---- baselines ----
 
 faults '"errorAfterApply": "INVALID_REQUEST"'
