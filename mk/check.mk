@@ -10,7 +10,7 @@ RELEASE_CHECKS = 'check-mutants MUTANTS=0 LISTED=1' 'check-cluster SEED=1' check
 
 # Every check of this file, except those that CI runs whole and those that take an argument here.
 CHECKS = $(filter-out check-long check-release,$(filter check-%,$(shell grep '^.PHONY:' mk/check.mk)))
-LONG_CHECKS = $(filter-out check-clients check-damage check-json-schema check-races,$(CHECKS)) \
+LONG_CHECKS = $(filter-out check-clients check-damage check-json-schema,$(CHECKS)) \
 	'check-damage DRAWS=20' $(if $(SUITE),check-json-schema) 'check-address THOROUGH=1' check-thread fuzz-smoke tidy soak cov
 
 # The variables of make's command line, except the lists of checks.
@@ -365,8 +365,9 @@ NO_RACES := lib/wire/% lib/%.sh conformance/tests/inspect/test_damage% \
 		compatibility cost diff_families exits fakebroker grades grants inspect python python_helper reports \
 		sasl_expiry suite verdicts,%/test_$(name).sh)
 .PHONY: check-races
-check-races:
+check-races: all
 	$(MAKE) check-thread CC=$(CLANG) WERROR=1 SKIP_TESTS='$(NO_RACES)'
+	@BUILD=$(BUILD) fixtures/scripts/check/check-busy.sh
 
 .PHONY: check-bundle check-image check-workflow
 check-bundle: bundle $(PLUGINS)

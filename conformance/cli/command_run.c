@@ -341,7 +341,7 @@ static int prepare(struct cf_session *session)
 	int status;
 
 	if (given.rerun)
-		selection.rerun = session->rerun = own_rerun ? json_incref(own_rerun) : cf_result_load(given.rerun, &err);
+		selection.rerun = session->rerun = own_rerun ? own_rerun : cf_result_load(given.rerun, &err);
 	session->selection = selection;
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
 	if (session->rerun)

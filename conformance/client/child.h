@@ -9,8 +9,8 @@
  * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N,
  * "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka, or a broker
  * setting; with "starved", it is the system's error for a lack of descriptors or threads. {"lastError": TEXT} is an
- * error after which the application goes on. {"taskDone": true} follows the workflow's ordinary task. "release" and "versions" (API -> the newest one
- * that the task has sent) describe the client.
+ * error after which the application goes on. {"taskDone": true} follows the workflow's ordinary task. "release" and
+ *"versions" (API -> the newest one that the task has sent) describe the client.
  */
 #ifndef KASSAY_CONFORMANCE_CHILD_H
 #define KASSAY_CONFORMANCE_CHILD_H

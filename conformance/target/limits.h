@@ -57,8 +57,8 @@ struct cf_limits {
 	atomic_int silent_reads;   /* read-backs in a row that got no response */
 	struct cf_effect_record effects;
 	struct cf_crash_watch *crash_watch; /* NULL unless the cluster is shared */
-	const atomic_int *stop;	 /* set by a signal handler, or by that watch; may be NULL */
-	atomic_llong stopped_at; /* kc_now_ms() when a wait first noticed that, or 0 */
+	const atomic_int *stop;		    /* set by a signal handler, or by that watch; may be NULL */
+	atomic_llong stopped_at;	    /* kc_now_ms() when a wait first noticed that, or 0 */
 };
 
 /* Returns NULL if there is no memory. */

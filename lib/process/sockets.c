@@ -110,7 +110,8 @@ static long find_unix_peer(int diag, ino_t inode)
 	if (send(diag, &request, sizeof request, 0) < 0 || recv(diag, &response, sizeof response, 0) < 0 ||
 	    response.header.nlmsg_type != SOCK_DIAG_BY_FAMILY)
 		return -1;
-	return response.body.udiag_type != SOCK_DGRAM && response.attribute.rta_type == UNIX_DIAG_PEER ? response.peer : 0;
+	return response.body.udiag_type != SOCK_DGRAM && response.attribute.rta_type == UNIX_DIAG_PEER ? response.peer
+												       : 0;
 }
 
 /* The sockets of this process do not count: it supervises the command, which may inherit its standard streams. */
@@ -159,7 +160,8 @@ bool kx_is_self_contained(const struct kx_supervisor *supervisor, int port)
 	read_table(sockets, "/proc/net/tcp6");
 	read_table(sockets, "/proc/net/udp");
 	read_table(sockets, "/proc/net/udp6");
-	bool is_contained = sockets->n < MAX_SOCKETS && sockets->listens[(uint16_t)port] && !has_outer_unix_peer(sockets);
+	bool is_contained =
+		sockets->n < MAX_SOCKETS && sockets->listens[(uint16_t)port] && !has_outer_unix_peer(sockets);
 
 	for (size_t i = 0; i < sockets->n && is_contained; i++)
 		is_contained = sockets->v[i].state != TCP_ESTABLISHED || sockets->listens[sockets->v[i].port] ||

@@ -138,7 +138,7 @@ struct kt_cli {
 	 * has moved them once the command has a result. */
 	int (*clear_output)(const char *dir, const struct kt_clearing *how, struct kt_err *err);
 	const char *const *out;              /* where --out is stored, if there is such a function */
-	bool last_value_counts;              /* of an option that is repeated with another value; else that is an error */
+	bool last_value_counts;              /* if an option is repeated with another value; else an error */
 };
 
 enum { KT_CLI_SHOWN = 1 };

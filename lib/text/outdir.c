@@ -73,7 +73,8 @@ static int clear_file(const char *dir, const char *name, const struct kt_output 
 	    !join(kept, folder, name))
 		return kt_fail(err, KT_EFILE, "cannot keep %s, left by a previous run: the path is too long", path);
 	if (access(kept, F_OK) == 0 && (!is_output(kept, name, outputs) || kt_input_at(how->inputs, kept)))
-		return kt_fail(err, KT_EFILE, "cannot keep %s, left by a previous run: it would replace %s", path, kept);
+		return kt_fail(err, KT_EFILE, "cannot keep %s, left by a previous run: it would replace %s", path,
+			       kept);
 	if (kt_file_make_dir(folder, err) == 0 && rename(path, kept) && errno != ENOENT)
 		kt_fail(err, kt_write_failure(), "cannot move %s, left by a previous run, to %s: %s", path, folder,
 			strerror(errno));
