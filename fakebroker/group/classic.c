@@ -204,7 +204,8 @@ static bool fits_one_record(const struct fb_group *group)
 	FB_HASH_EACH (member, group->members)
 		size += (int64_t)member->id.n + member->assignment.n +
 			fb_member_protocol(member, group->protocol)->metadata.n;
-	return size <= fb_partition_settings(fb_group_partition(group->groups->cluster, group->id))->conf.maxMessageBytes;
+	return size <=
+	       fb_partition_settings(fb_group_partition(group->groups->cluster, group->id))->conf.maxMessageBytes;
 }
 
 static bool store_assignments(struct fb_group *group, const struct kw_SyncGroupRequest *request)

@@ -47,11 +47,10 @@ void fb_chains_each(const struct fb_chain *const *chains, size_t n, fb_validator
 
 static void append_json(void *list, const struct fb_validator_stats *stats)
 {
-	json_array_append_new(list,
-			      json_pack("{s:s, s:I, s:I, s:I, s:I, s:i, s:s*}", "name", stats->name, "seen",
-					(json_int_t)stats->seen, "refused", (json_int_t)stats->refused, "failed",
-					(json_int_t)stats->failed, "nanoseconds", (json_int_t)stats->nanoseconds,
-					"retiredWorkers", stats->retired, "firstFailure", stats->first_failure));
+	json_array_append_new(list, json_pack("{s:s, s:I, s:I, s:I, s:I, s:i, s:s*}", "name", stats->name, "seen",
+					      (json_int_t)stats->seen, "refused", (json_int_t)stats->refused, "failed",
+					      (json_int_t)stats->failed, "nanoseconds", (json_int_t)stats->nanoseconds,
+					      "retiredWorkers", stats->retired, "firstFailure", stats->first_failure));
 }
 
 json_t *fb_chains_json(const struct fb_chain *const *chains, size_t n)

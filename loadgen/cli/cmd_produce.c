@@ -188,7 +188,8 @@ static const struct kt_cli cli = {
 	.common = "bootstrap-server command-config topic partitions rate duration size illegal group out",
 	.exits = {"every response was as expected, and every record is accounted for (if verification is on)",
 		  "the verification failed, or a response was unexpected",
-		  "invalid usage, or the output directory cannot be used", "the cluster cannot be reached, or the disk is full",
+		  "invalid usage, or the output directory cannot be used",
+		  "the cluster cannot be reached, or the disk is full",
 		  "interrupted, or the verification is incomplete"},
 };
 

@@ -30,7 +30,9 @@ rejected='records: 10, illegal: [{name: "crc", share: 1}]'
 inconclusive "$rejected, group: {members: 1}" 'processed 0 records'
 inconclusive "$rejected, copy: {members: 1, to: \"u\"}" 'copied 0 records'
 # existing CODE OPTION...
-existing() { expect "$1" "an existing topic, ${*:2}" "$build/loadgen" produce -b "$bootstrap" -t u -e wire -n 1 "${@:2}"; }
+existing() {
+	expect "$1" "an existing topic, ${*:2}" "$build/loadgen" produce -b "$bootstrap" -t u -e wire -n 1 "${@:2}"
+}
 existing 0 --partitions 1 --replication-factor 1 --config cleanup.policy=delete --config preallocate=FALSE
 existing 2 --partitions 6
 says 'topic u exists, .* number of partitions is 1, not 6'

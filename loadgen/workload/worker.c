@@ -88,9 +88,10 @@ static int from_environment(struct lg_worker *worker, const char *count, struct 
 	const struct launcher *processes = find_launcher(process_launchers), *jobs = find_launcher(job_launchers);
 
 	if (!processes && !jobs)
-		return kt_fail(err, KT_EUSAGE,
-			       "cannot determine the worker index: none of the environment variables "
-			       "OMPI_COMM_WORLD_RANK, SLURM_PROCID, SLURM_ARRAY_TASK_ID and JOB_COMPLETION_INDEX is set");
+		return kt_fail(
+			err, KT_EUSAGE,
+			"cannot determine the worker index: none of the environment variables "
+			"OMPI_COMM_WORLD_RANK, SLURM_PROCID, SLURM_ARRAY_TASK_ID and JOB_COMPLETION_INDEX is set");
 	if (!jobs || (processes && variable(jobs->count, 0) == 1))
 		return from_launcher(worker, processes, count, err);
 	if (processes && (variable(processes->count, 1) > 1 || variable(processes->index, 0) > 0))

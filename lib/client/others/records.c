@@ -230,7 +230,8 @@ static void fetch(struct reader *reader, int32_t first)
 	kw_set_defaults(&kw_FetchRequest_struct, &body);
 	body.topics.v = &topic;
 	body.topics.n = 1;
-	topic.partitions.v = kw_new_array(&kw_FetchRequest_FetchPartition_struct, FETCH_BYTES / LEAST_END_BYTES, &arena);
+	topic.partitions.v =
+		kw_new_array(&kw_FetchRequest_FetchPartition_struct, FETCH_BYTES / LEAST_END_BYTES, &arena);
 	if (topic.partitions.v)
 		add_partitions(reader, first, &topic);
 	else
@@ -314,7 +315,8 @@ void kc_search_records(struct kc_search *search)
 							  .fetch_bytes = MIN(end_bytes, PARTITION_FETCH_BYTES)};
 	for (int32_t i = 0; i < reader.n; i++)
 		if (partition_at(&reader, topic->partitions.v[i].partitionIndex))
-			reader.partitions[topic->partitions.v[i].partitionIndex].leader = topic->partitions.v[i].leaderId;
+			reader.partitions[topic->partitions.v[i].partitionIndex].leader =
+				topic->partitions.v[i].leaderId;
 	for (int32_t i = 0; i < reader.n && !has_ended(&reader); i++) {
 		while (reader.partitions[i].start < 0 && !has_ended(&reader))
 			list_offsets(&reader, i, EARLIEST);
