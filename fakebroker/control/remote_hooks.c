@@ -420,7 +420,8 @@ void fb_delete_hooks(const struct fb_ask *ask, const char *rest, struct fb_answe
 		fb_recorder_keep_whole(ask->cluster->recorder, false);
 		fb_recorder_set_reader(ask->cluster->recorder, FB_NO_READER);
 	}
-	hooks->validates = hooks->has_validators = hooks->has_observers = false;
+	hooks->validates = hooks->has_validators = false;
+	hooks->has_observers = false;
 	hooks->sync.stage = FB_SYNC_DONE;
 	hooks->rule.removed = true;
 	fb_server_wake(ask->cluster->server, &hooks->rule);
