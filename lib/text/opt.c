@@ -348,6 +348,8 @@ static void discard_earlier_results(int status)
 
 	if (cli && (status <= KT_EXIT_VERDICT || (status == KT_EXIT_INCOMPLETE && kt_outdir_has_result(*cli->out))))
 		kt_outdir_discard(cli, &clearing_inputs);
+	else if (cli)
+		kt_outdir_mention_previous(cli);
 	clearing_cli = NULL;
 	kt_list_fini(&clearing_inputs);
 }

@@ -109,6 +109,17 @@ void kt_outdir_discard(const struct kt_cli *cli, const struct kt_list *inputs)
 	rmdir(previous);
 }
 
+void kt_outdir_mention_previous(const struct kt_cli *cli)
+{
+	char previous[PATH_MAX];
+	struct kt_err note = {0};
+
+	if (!join(previous, *cli->out, KT_PREVIOUS) || !kt_outdir_has_result(previous))
+		return;
+	kt_fail(&note, KT_EUSAGE, "the earlier results are in %s", previous);
+	kt_complain(cli->program, &note);
+}
+
 bool kt_outdir_has_result(const char *dir)
 {
 	char path[PATH_MAX];

@@ -34,6 +34,8 @@ int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const stru
 /* The two calls of cli->clear_output. */
 int kt_outdir_set_aside(const struct kt_cli *cli, const struct kt_list *inputs, struct kt_err *err);
 void kt_outdir_discard(const struct kt_cli *cli, const struct kt_list *inputs);
+/* Tells the user where the earlier results are, if the command has ended without new ones. */
+void kt_outdir_mention_previous(const struct kt_cli *cli);
 
 /* Whether the directory has a result.json. */
 bool kt_outdir_has_result(const char *dir);

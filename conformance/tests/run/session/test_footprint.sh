@@ -53,6 +53,7 @@ files() { (cd "$out/${1-}" && find . -mindepth 1 -maxdepth 2 ! -path './previous
 start --port 0 --lax || exit 1
 expect 1 'a failing run' run "${all[@]}" --only records.crc.mismatch@v9
 expect 2 'a mistyped selection' run --only typo --out "$out"
+says "the earlier results are in $out/previous"
 earlier='./failures ./failures/records.crc.mismatch@v9 ./junit.xml ./report.html ./result.json ./result.tap'
 equal 'sets the results aside' "$(files)|$(files previous)" "|$earlier"
 expect 3 'a broker that does not start' "$c" run --out "$out" -- false

@@ -165,7 +165,8 @@ curl -fsS -X DELETE "$control/v1/requests" >/dev/null
 expect 0 'cases that use broker configs' run --only 'configs.shared*'
 check 'never overlap' control_holds 'requests?limit=1000' '[.[].request.body.resources[0]? |
 	.configs[0].name // .configurationKeys[0] | select(IN("log.cleaner.threads", "log.retention.bytes"))] |
-	. as $all | indices("log.retention.bytes") | length == 3 and all(. as $at | $all[$at - 1] == "log.cleaner.threads")'
+	. as $all | indices("log.retention.bytes") | length == 3 and
+	all(. as $at | $all[$at - 1] == "log.cleaner.threads")'
 rules '{"match": {"api": "IncrementalAlterConfigs", "fields": {"resources.configs.name": "log.cleaner.threads"},
 	"times": 1}, "action": {"events": [{"seedConfigs": {"config": {"log.cleaner.threads": 3}}}]}}'
 expect 4 "another client's change is not the broker's fault" run --only configs.shared1
