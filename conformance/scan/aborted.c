@@ -36,6 +36,7 @@ void cf_aborted_add_findings(struct cf_scan *scan, const struct cf_pass *pass)
 	scan->totals.aborted_invalid += pass->invalid;
 	if (!scan->checks_aborted)
 		return;
+	scan->totals.counts_aborted |= pass->invalid > 0;
 	scan->totals.invalid += pass->invalid;
 	scan->totals.unchecked += pass->unchecked;
 }

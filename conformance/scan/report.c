@@ -207,7 +207,8 @@ static void end_json(const struct cf_scan_report *report, const struct cf_scan_t
 static void print_counts(const struct cf_scan_report *report, const struct cf_scan_totals *totals)
 {
 	const struct cf_scan_damage *damage = &totals->damage;
-	int64_t batches = damage->batches + damage->readable, records = batches ? damage->valid : totals->records;
+	int64_t batches = damage->batches + damage->readable;
+	int64_t records = batches ? damage->valid : totals->records + (totals->counts_aborted ? totals->aborted : 0);
 
 	printf("%s: %" PRId64 " %s%srecord%s", report->topic, records, batches ? "valid " : "",
 	       report->follows_origins ? "original " : "", plural(records));

@@ -10,6 +10,7 @@ struct cf_scan_totals {
 	int64_t records, invalid, unchecked;
 	struct cf_scan_damage damage;
 	int64_t aborted, aborted_invalid;
+	bool counts_aborted;  /* `invalid` includes aborted records */
 	int64_t unusual;      /* first records that differ from those before them */
 	char difference[240]; /* of the first of them, as in "offset 7 of partition 0 has ..." */
 	bool has_hints;	      /* a note names valid data that may cause a failure */

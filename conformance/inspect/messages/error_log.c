@@ -212,7 +212,7 @@ static void examine(void *arg, const struct cf_entry *entry)
 		return;
 	finding.wording = wording_of(entry, text.words);
 	note_fatality(&finding, entry, text.words);
-	finding.is_trouble = entry->level >= CF_LOG_WARNING || entry->has_exception || finding.is_fatal ||
+	finding.is_trouble = finding.is_severe || entry->has_exception ||
 			     (!diagnosis->error->is_guess && !diagnosis->error->words) ||
 			     cf_suggests_trouble(text.words);
 	choose_next_step(&finding);

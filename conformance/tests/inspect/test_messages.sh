@@ -53,6 +53,9 @@ printf '2026/03/01 12:00:00 %s\n' 'client/brokers registered new broker #1 at 12
 	'Successful SASL handshake' 'consumer/broker/1 added subscription to pay/0' >"$dir/routine.log"
 expect 2 'routine lines without a level' inspect "$dir/routine.log"
 omits 'get no cause' suggest
+expect 2 "a healthy Kafka's warning" inspect <(echo 'WARN Performing controller activation. The metadata log appears' \
+	'to be empty. Appending 6 bootstrap record(s). Setting the min.insync.replicas to 1.')
+omits 'gets none either' suggest
 expect 2 'an error after them' inspect <(cat "$dir/routine.log" && echo '2026/03/01 12:00:01 write tcp: broken pipe')
 says 'suggest a broker that cannot be reached'
 omits 'is shown alone' 'registered|subscription'
