@@ -57,9 +57,10 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "also save the first invalid record with adjacent ones, or else what a consumer fetches at the "
 	       "start, as an incident file for 'fakebroker --incident'"),
-	KT_RISKY_FLAG(0, "keep-names", &given.keep_names,
-		      "do not mask the names of the topic, JSON members and headers, or type headers, in an incident "
-		      "of valid records; nor JSON words in capitals, which may be enums"),
+	KT_RISKY_FLAG(
+		0, "keep-names", &given.keep_names,
+		"do not mask JSON names, which may be the keys of a map, or JSON words in capitals, which may be "
+		"enums; nor, in an incident of valid records, the names of the topic and headers, or type headers"),
 	KT_RISKY_FLAG(0, "no-mask", &given.no_mask, "do not mask keys, values and headers in the incident file"),
 	KT_END};
 
