@@ -530,7 +530,7 @@ int cf_command_replay(int argc, char **argv)
 		status = cf_setup_options(&setup, &given.target, PROGRAM);
 	if (status == 0)
 		status = given.list ? list_incidents() : replay_named(&setup, argc > 1 ? argv[1] : NULL);
-	if (cf_setup_end_watch(&setup) == CF_TESTED_CRASHED) {
+	if (cf_setup_end_watch(&setup) == CF_TESTED_CRASHED && status != KT_EXIT_USAGE) {
 		puts("fail: the broker went down during the replay");
 		status = KT_EXIT_VERDICT;
 	}

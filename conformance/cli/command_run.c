@@ -95,26 +95,49 @@ static const struct kt_opt options[] = {
 	KT_END
 };
 
-/* The result of --rerun, if that is the one in --out. It is read before it is set aside. */
-static json_t *own_rerun;
+/* Whether --rerun names the result in --out, and that has nothing to repeat. It then remains the current one. */
+static bool is_current(const char *dir)
+{
+	json_t *rerun = given.rerun && cf_output_holds(dir, given.rerun)
+				? cf_result_load(given.rerun, &(struct kt_err){0}) /* prepare() reports an error */
+				: NULL;
+	bool is_done = rerun && !cf_result_again(rerun);
+
+	json_decref(rerun);
+	return is_done;
+}
+
+/* If --rerun or --baseline names the result in --out, it follows that file to its new place. */
+static int set_aside(const char *dir, const struct kt_clearing *how, struct kt_err *err)
+{
+	static char kept[PATH_MAX];
+	bool is_rerun = given.rerun && cf_output_holds(dir, given.rerun);
+	bool is_baseline = given.baseline && cf_output_holds(dir, given.baseline);
+	struct kt_list inputs = {0};
+
+	for (const char *const *word = how->inputs->v; word < how->inputs->v + how->inputs->n; word++)
+		if (!(is_rerun && *word == given.rerun) && !(is_baseline && *word == given.baseline) &&
+		    kt_list_add(&inputs, *word))
+			kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!err->code && !cf_output_clear(dir, &(struct kt_clearing){&inputs, dir}, err) &&
+	    !kt_outdir_has_result(dir) && cf_path(kept, sizeof kept, "%s/" KT_PREVIOUS "/result.json", dir)) {
+		given.rerun = is_rerun ? kept : given.rerun;
+		given.baseline = is_baseline ? kept : given.baseline;
+		given.replaces_baseline = is_baseline;
+	}
+	kt_list_fini(&inputs);
+	return err->code;
+}
 
 static int clear_output(const char *dir, const struct kt_clearing *how, struct kt_err *err)
 {
-	struct kt_list inputs = {0};
-	struct kt_clearing own = {&inputs, how->out};
+	static bool keeps_results;
 
-	if (how->out && given.rerun && cf_output_holds(dir, given.rerun) && !given.dry_run)
-		own_rerun = cf_result_load(given.rerun, &(struct kt_err){0}); /* prepare() reports an error */
-	/* With nothing to repeat, the earlier result and its reports remain the current ones. */
-	if (given.dry_run || (own_rerun && !cf_result_again(own_rerun)))
+	if (how->out)
+		keeps_results = given.dry_run || is_current(dir);
+	if (keeps_results)
 		return 0;
-	for (size_t i = 0; i < how->inputs->n; i++)
-		if (!(own_rerun && how->inputs->v[i] == given.rerun) && kt_list_add(&inputs, how->inputs->v[i]))
-			kt_fail(err, KT_ENOMEM, "out of memory");
-	if (!err->code)
-		cf_output_clear(dir, &own, err);
-	kt_list_fini(&inputs);
-	return err->code;
+	return how->out ? set_aside(dir, how, err) : cf_output_clear(dir, how, err);
 }
 
 static const struct kt_cli cli = {
@@ -265,7 +288,10 @@ static void run_cases(struct cf_session *session)
 	session->lost = !interrupted && !cf_all_have_run(&session->items);
 	cf_runner_sweep(&runner, rows);
 	cf_controls_run(&runner, rows);
-	cf_setup_end_watch(&session->setup);
+	if (cf_setup_end_watch(&session->setup) && !runner.stopped[0]) {
+		snprintf(runner.stopped, sizeof runner.stopped, "A broker went down after the last case.");
+		interrupted = true;
+	}
 	if (runner.is_exhausted)
 		json_object_set_new(session->result, CF_RUN_ABORTED, json_true());
 	cf_session_complete(session, rows,
@@ -341,7 +367,7 @@ static int prepare(struct cf_session *session)
 	int status;
 
 	if (given.rerun)
-		selection.rerun = session->rerun = own_rerun ? own_rerun : cf_result_load(given.rerun, &err);
+		selection.rerun = session->rerun = cf_result_load(given.rerun, &err);
 	session->selection = selection;
 	session->nothing = selection.rerun && !cf_result_again(selection.rerun);
 	if (session->rerun)
@@ -364,9 +390,6 @@ static int prepare(struct cf_session *session)
 		kt_fail(&err, KT_EUSAGE, "--format can be repeated only together with --out DIR");
 	if (given.name && !kt_is_utf8(given.name))
 		kt_fail(&err, KT_EUSAGE, "--name: the name is not valid UTF-8");
-	if (given.out && given.baseline && cf_output_holds(given.out, given.baseline))
-		kt_fail(&err, KT_EUSAGE, "--baseline: this run would overwrite the baseline file; copy it out of the "
-					 "--out directory first");
 	if (session->nothing && given.required)
 		kt_fail(&err, KT_EUSAGE, "--require cannot be checked: no case would run, because every case in the "
 					 "--rerun file had the expected result");

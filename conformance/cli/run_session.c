@@ -47,7 +47,7 @@ static void write_evidence(struct cf_session *session, json_t *row)
 	char baseline[PATH_MAX];
 	int failed = 0;
 
-	if (strcmp(cf_text(row, "baseline"), "new") == 0 &&
+	if (strcmp(cf_text(row, "baseline"), "new") == 0 && !session->given->replaces_baseline &&
 	    cf_baseline_case(&session->baseline, cf_text(row, "id"))->id)
 		failed = cf_repeat_add_path(&repeat, "--baseline", session->given->baseline, baseline);
 	for (size_t i = 0; i < session->repeat.n; i++)

@@ -28,18 +28,23 @@ static bool is_among(const struct cf_rule *rule, const struct cf_samples *sample
 	return false;
 }
 
-/* A broker may rewrite timestamps, so a record that equals a present sample counts too. */
-static bool is_sample(const void *arg, const struct kw_item *record, int64_t created)
+static bool equals_sample(const void *arg, const struct kw_item *record, int64_t created)
 {
 	const struct cf_rules *rules = arg;
 
-	if (created == cf_sample_timestamp(created))
-		return true;
+	(void)created;
 	for (const struct cf_rule *rule = rules->v; rule < rules->v + rules->n; rule++)
 		if (is_among(rule, &rule->valid, record) || is_among(rule, &rule->invalid, record) ||
 		    is_among(rule, &rule->derived, record))
 			return true;
 	return false;
+}
+
+/* The timestamp marks the samples that have since been edited. A few records of any large topic have that mark by
+ * chance, so it can excuse a record, but never shows that a topic is the kit's. */
+static bool may_be_sample(const void *arg, const struct kw_item *record, int64_t created)
+{
+	return created == cf_sample_timestamp(created) || equals_sample(arg, record, created);
 }
 
 static int check_exists(const struct cf_target *target, const char *topic, struct kt_err *err)
@@ -59,15 +64,16 @@ static int check_exists(const struct cf_target *target, const char *topic, struc
 static int check_topic(const struct cf_rules *rules, const struct cf_target *target, const char *topic, bool is_shared,
 		       struct kt_err *err)
 {
-	struct kc_own own = {.has_record = is_sample, .arg = rules};
 	struct kc_cluster *cluster = NULL;
 	struct kt_err why = {0};
 
 	if (check_exists(target, topic, &why) || cf_target_open_cluster(target, &cluster, &why) ||
-	    kc_find_consumers(cluster, topic, &own, &why))
+	    kc_find_consumers(cluster, topic, &(struct kc_own){.has_record = equals_sample, .arg = rules}, &why))
 		kt_fail(err, KT_EUSAGE, "--policy: %s must be an existing topic without consumers, but %s", topic,
 			why.text);
-	else if (!is_shared && kc_find_others_records(cluster, topic, &own, &why))
+	else if (!is_shared &&
+		 kc_find_others_records(cluster, topic, &(struct kc_own){.has_record = may_be_sample, .arg = rules},
+					&why))
 		kt_fail(err, KT_EUSAGE,
 			"--policy: nothing was written to topic %s: %s; use a topic of your own, or give "
 			"--shared-topic",

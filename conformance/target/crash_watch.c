@@ -1,5 +1,6 @@
 #include "conformance/target/crash_watch.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -14,6 +15,8 @@
 
 /* A broker may close some connections at random, but hardly this many new ones in a row. */
 enum { PROBES = 4 };
+/* After a timeout, a link is opened again this much later. */
+enum { REOPEN_MS = 500 };
 
 struct cf_crash_watch {
 	const struct cf_target *target;
@@ -23,7 +26,8 @@ struct cf_crash_watch {
 	bool has_thread;
 	pthread_t thread;
 	size_t count;
-	struct cf_link *links; /* one for each broker, the tested one first; a closed one is not watched */
+	struct cf_link *links; /* one for each broker, the tested one first */
+	bool *is_watched;      /* for each: it was up when the watch began */
 	struct pollfd *fds;    /* theirs, and then the event that wakes the thread */
 	int event;
 };
@@ -41,6 +45,18 @@ static int ask(struct cf_link *link)
 	return err.code;
 }
 
+/* A name that does not resolve, or a network that is unreachable, says nothing about the broker. */
+static bool is_reachable(const struct cf_link *link)
+{
+	struct kc_conn *conn = NULL;
+	bool has_answered =
+		kc_connect(link->host, link->port, "", kc_now_ms() + link->timeout, &conn, &(struct kt_err){0}) == 0 ||
+		errno == ECONNREFUSED || errno == ECONNRESET;
+
+	kc_free(conn);
+	return has_answered;
+}
+
 static bool is_cut(int code)
 {
 	return code == KT_ECLOSED || code == KT_ENET;
@@ -52,7 +68,7 @@ static bool is_down(struct cf_link *link)
 	for (int i = 0; i <= PROBES; i++)
 		if (!is_cut(ask(link)))
 			return false;
-	return true;
+	return is_reachable(link);
 }
 
 static void report(struct cf_crash_watch *watch, const struct cf_link *link)
@@ -81,16 +97,22 @@ static void *run(void *arg)
 	pthread_sigmask(SIG_BLOCK, &all, NULL);
 	kc_cancel_waits_if(must_end, watch);
 	for (size_t i = 1; i < watch->count; i++)
-		ask(&watch->links[i]);
+		watch->is_watched[i] = !is_cut(ask(&watch->links[i]));
 	*event = (struct pollfd){.fd = watch->event, .events = POLLIN};
 	while (!watch->must_end && !watch->result) {
-		for (size_t i = 0; i < watch->count; i++)
-			watch->fds[i] = (struct pollfd){.fd = watch->links[i].conn ? kc_fd(watch->links[i].conn) : -1,
-							.events = POLLRDHUP};
-		poll(watch->fds, watch->count + 1, -1);
+		int timeout_ms = -1;
+
+		for (size_t i = 0; i < watch->count; i++) {
+			struct kc_conn *conn = watch->links[i].conn;
+
+			watch->fds[i] = (struct pollfd){.fd = conn ? kc_fd(conn) : -1, .events = POLLRDHUP};
+			timeout_ms = watch->is_watched[i] && !conn ? REOPEN_MS : timeout_ms;
+		}
+		poll(watch->fds, watch->count + 1, timeout_ms);
 		eventfd_read(watch->event, &ignored);
 		for (size_t i = 0; i < watch->count && !watch->must_end && !watch->result; i++)
-			if (watch->links[i].conn && (event->revents || watch->fds[i].revents) &&
+			if (watch->is_watched[i] &&
+			    (event->revents || watch->fds[i].revents || !watch->links[i].conn) &&
 			    is_down(&watch->links[i]) && !watch->must_end)
 				report(watch, &watch->links[i]);
 	}
@@ -117,9 +139,10 @@ struct cf_crash_watch *cf_crash_watch_new(const struct cf_target *target, atomic
 	*watch = (struct cf_crash_watch){.target = target,
 					 .stop = stop,
 					 .links = calloc(most, sizeof *watch->links),
+					 .is_watched = calloc(most, sizeof *watch->is_watched),
 					 .fds = calloc(most + 1, sizeof *watch->fds),
 					 .event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
-	if (!watch->links || !watch->fds || watch->event < 0) {
+	if (!watch->links || !watch->is_watched || !watch->fds || watch->event < 0) {
 		cf_crash_watch_free(watch);
 		return NULL;
 	}
@@ -138,6 +161,7 @@ void cf_crash_watch_free(struct cf_crash_watch *watch)
 	if (watch->event >= 0)
 		close(watch->event);
 	free(watch->links);
+	free(watch->is_watched);
 	free(watch->fds);
 	free(watch);
 }
@@ -160,7 +184,7 @@ void cf_crash_watch_resume(struct cf_crash_watch *watch)
 	if (!watch || watch->result)
 		return;
 	watch->must_end = false;
-	ask(&watch->links[0]);
+	watch->is_watched[0] = !is_cut(ask(&watch->links[0]));
 	watch->has_thread = pthread_create(&watch->thread, NULL, run, watch) == 0;
 }
 

@@ -95,6 +95,11 @@ int kt_outdir_clear(const char *dir, const struct kt_output *outputs, const stru
 
 int kt_outdir_set_aside(const struct kt_cli *cli, const struct kt_list *inputs, struct kt_err *err)
 {
+	char previous[PATH_MAX];
+
+	/* A run that was killed or aborted has left a newer result, which must not be mixed with the kept one. */
+	if (kt_outdir_has_result(*cli->out) && join(previous, *cli->out, KT_PREVIOUS) && kt_outdir_has_result(previous))
+		kt_outdir_discard(cli, inputs);
 	return cli->clear_output(*cli->out, &(struct kt_clearing){inputs, *cli->out}, err);
 }
 

@@ -79,7 +79,7 @@ cp "$out/result.json" "$dir/bad.json"
 expect 0 'known failures pass with a baseline' run --baseline "$dir/bad.json"
 status 'but stay visible' group-admin broken
 check 'JUnit passes too' grep -q '^<testsuites .* failures="0" errors="0"' "$out/junit.xml"
-expect 2 'a run does not replace its baseline' run --baseline "$out/result.json"
+expect 0 'a run reads the last result before it replaces it' run --baseline "$out/result.json"
 cp "$out/result.json" "$dir/next.json"
 expect 0 'that result is a baseline too' run --baseline "$dir/next.json"
 expect 1 'a baseline does not excuse --require' run --baseline "$dir/bad.json" --require group-admin

@@ -67,6 +67,9 @@ equal 'keeps the file that it has read' "$(files)|$(files previous)" "|$earlier"
 mv "$out"/previous/* "$out"
 expect 1 'a rerun into the same directory' run --rerun "$out/result.json" --out "$out"
 equal 'keeps no other format' "$(files)" './failures ./failures/records.crc.mismatch@v9 ./report.html ./result.json'
+check 'and nothing earlier' [ ! -e "$out/previous" ]
+expect 0 'a baseline there is read first' run --only records.crc.mismatch@v9 --baseline "$out/result.json" --out "$out"
+says '0 newly failing, .* 1 known'
 expect 0 'a passing run' run "${all[@]}" --only 'sanity.*'
 equal 'keeps no failure' "$(files)" './junit.xml ./report.html ./result.json ./result.tap'
 expect 0 'nothing to rerun' run --rerun "$out/result.json" --out "$out"
