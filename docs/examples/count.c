@@ -1,4 +1,4 @@
-/* An observer that counts the records that are produced and fetched. */
+/* An observer that counts the records that clients produce and fetch. */
 #include <stdatomic.h>
 #include <stdlib.h>
 #include "kassay_observer.h"
@@ -13,8 +13,12 @@ static int create(const struct kassay_host *host, void **instance, struct kassay
 static int record(void *instance, const struct kassay_exchange *exchange, struct kassay_text *why)
 {
 	(void)why;
-	for (int32_t i = 0; i < exchange->partition_count; i++)
-		atomic_fetch_add((atomic_llong *)instance, exchange->partition(exchange, i)->records);
+	for (int32_t i = 0; i < exchange->partition_count; i++) {
+		const struct kassay_partition *partition = exchange->partition(exchange, i);
+
+		if (partition->direction != KASSAY_REPLICATED)
+			atomic_fetch_add((atomic_llong *)instance, partition->records);
+	}
 	return 0;
 }
 

@@ -20,9 +20,7 @@ static bool is_transactional(struct fb_request *req)
 
 static bool is_follower(struct fb_request *req)
 {
-	const struct kw_FetchRequest *body = req->body;
-
-	return body->replicaId >= 0 || body->replicaState.replicaId >= 0;
+	return fb_fetch_is_from_follower(req->body);
 }
 
 static bool is_consumer(struct fb_request *req)

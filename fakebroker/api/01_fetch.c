@@ -8,7 +8,7 @@
 #include "lib/wire/errors.h"
 
 enum { READ_UNCOMMITTED = 0, READ_COMMITTED = 1, NS_PER_MS = 1000000 };
-enum { FIRST_BY_ID = 13, FIRST_WITH_REPLICA_STATE = 15, FIRST_WITH_LEADER = 16, FIRST_WITH_RACK = 11 };
+enum { FIRST_BY_ID = 13, FIRST_WITH_LEADER = 16, FIRST_WITH_RACK = 11 };
 
 struct fetch {
 	struct fb_request *req;
@@ -25,11 +25,6 @@ struct fetch {
 static bool by_id(const struct fetch *f)
 {
 	return f->req->version >= FIRST_BY_ID;
-}
-
-static int32_t replica_id(const struct fetch *f)
-{
-	return f->req->version >= FIRST_WITH_REPLICA_STATE ? f->body->replicaState.replicaId : f->body->replicaId;
 }
 
 /* KIP-392: consumers may read from followers. */
@@ -64,7 +59,7 @@ static struct fb_partition *find(const struct fetch *f, const struct fb_fetch_wa
 	}
 	if (!partition)
 		*error = by_id(f) && !t ? KW_ERR_UNKNOWN_TOPIC_ID : KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
-	else if (!may_read(f, partition) || replica_id(f) >= 0)   /* no replica of ours fetches */
+	else if (!may_read(f, partition) || fb_fetch_is_from_follower(f->body))   /* no replica of ours fetches */
 		*error = KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	return partition;
 }
@@ -273,7 +268,7 @@ static FB_OBSERVING void show_consumed(const struct fetch *f, const struct fb_fe
 	fb_partition_init(shown);
 	shown->topic = fb_hook_str(name);
 	shown->partition = want->data.partition;
-	shown->direction = KASSAY_CONSUMED;
+	shown->direction = fb_request_direction(f->req);
 	shown->bytes = read->records.n;
 	shown->records = read->count;
 	shown->control_records = read->control;
@@ -461,7 +456,7 @@ static void set_bounds(struct fetch *f)
 /* Done once, however often a waiting request looks again. */
 static int16_t begin(struct fetch *f)
 {
-	struct fb_fetcher fetcher = {.by_id = by_id(f), .replica = replica_id(f) >= 0};
+	struct fb_fetcher fetcher = {.by_id = by_id(f), .replica = fb_fetch_is_from_follower(f->body)};
 	struct fb_request *req = f->req;
 
 	f->context = req->kept;

@@ -229,6 +229,14 @@ static void add_produced(json_t *exchange, const json_t *entry, struct fb_sender
 	}
 }
 
+static bool is_from_follower(const json_t *fetch)
+{
+	const json_t *state = json_object_get(fetch, "replicaState");
+	const json_t *id = json_object_get(state ? state : fetch, "replicaId");
+
+	return id && json_integer_value(id) >= 0;
+}
+
 static void add_consumed(json_t *exchange, const json_t *entry, struct kt_err *err)
 {
 	struct batches at = {.topics = json_object_get(body_of(entry, "response"), "responses")};
@@ -258,7 +266,8 @@ json_t *fb_exchange_to_observe(const json_t *entry, struct fb_sender **senders, 
 		kt_fail(err, KT_ELIMIT, "the observers missed a response, because \"wholeResponses\" was switched off");
 	if (has_text(entry, "api", "Produce"))
 		add_produced(exchange, entry, senders, err);
-	else if (has_text(entry, "api", "Fetch") || has_text(entry, "api", "ShareFetch"))
+	else if ((has_text(entry, "api", "Fetch") && !is_from_follower(request)) ||
+		 has_text(entry, "api", "ShareFetch"))
 		add_consumed(exchange, entry, err);
 	return exchange;
 }

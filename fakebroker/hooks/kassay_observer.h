@@ -112,6 +112,7 @@ enum kassay_direction {
 	KASSAY_NO_RECORDS,            /* neither: the partition of a request that carries no records */
 	KASSAY_PRODUCED,              /* from a client into the broker: Produce */
 	KASSAY_CONSUMED,              /* from the broker to a client: Fetch, ShareFetch */
+	KASSAY_REPLICATED,            /* from the broker to a follower: a Fetch with a replica id of 0 or more */
 };
 
 enum {
@@ -136,7 +137,7 @@ struct kassay_partition {
 	/* What the response says about the partition, or would have said had the client wanted one (acks=0). For
 	 * KASSAY_PRODUCED, 0 means that the records were accepted; always 0 in observe_produce(). */
 	int16_t error;
-	/* Added after 0.7.0: check struct_size. How many of the consumed `records` are transaction markers or other
+	/* Added after 0.7.0: check struct_size. How many of the fetched `records` are transaction markers or other
 	 * control records, which no application receives. */
 	int64_t control_records;
 };

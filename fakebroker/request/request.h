@@ -139,6 +139,22 @@ static inline struct kassay_partition *fb_request_partitions(struct fb_request *
 }
 /* Lists the partitions of a watched Produce or Fetch from its messages, in place of those before (traffic.c). */
 void fb_request_list_traffic(struct fb_request *req);
+
+/* Version 15 moved the replica id into replicaState. The field that a version lacks is -1. */
+static inline bool fb_fetch_is_from_follower(const struct kw_FetchRequest *body)
+{
+	return body->replicaId >= 0 || body->replicaState.replicaId >= 0;
+}
+
+/* The direction of the records of a Produce, Fetch or ShareFetch request. */
+static inline enum kassay_direction fb_request_direction(const struct fb_request *req)
+{
+	if (req->api->key == KW_API_Produce)
+		return KASSAY_PRODUCED;
+	if (req->api->key == KW_API_Fetch && fb_fetch_is_from_follower(req->body))
+		return KASSAY_REPLICATED;
+	return KASSAY_CONSUMED;
+}
 /* Adds the records of messages of magic 0 and 1 to partition->records, and sets its codec: they have no header that
  * counts them, so each is looked at, and compressed ones are inflated, which is flagged. Returns where the last one
  * ends that is whole. */

@@ -32,10 +32,10 @@ static void count_records(const struct kw_records *records, struct kassay_partit
 		if (at == 0)
 			shown->codec = batch.attributes & KW_A_CODEC;
 		shown->records += count;
-		if (shown->direction == KASSAY_CONSUMED && (batch.attributes & KW_A_CONTROL))
+		if (shown->direction != KASSAY_PRODUCED && (batch.attributes & KW_A_CONTROL))
 			shown->control_records += count;
 	}
-	if (at < (size_t)records->n && shown->direction == KASSAY_CONSUMED)
+	if (at < (size_t)records->n && shown->direction != KASSAY_PRODUCED)
 		shown->flags |= KASSAY_PARTIAL;
 }
 
@@ -49,7 +49,7 @@ static void add(struct fb_request *req, struct kw_str topic, int32_t index, cons
 	shown->topic = fb_hook_str(topic);
 	shown->partition = index;
 	shown->error = error;
-	shown->direction = req->api->key == KW_API_Produce ? KASSAY_PRODUCED : KASSAY_CONSUMED;
+	shown->direction = fb_request_direction(req);
 	count_records(&flat, shown);
 }
 

@@ -52,11 +52,13 @@ static void audit_row(FILE *out, const struct fb_bucket *bucket, const struct fb
 	fb_put_json_string(out, row->names);
 	fprintf(out, ",\"requests\":%lld,\"produced\":{\"records\":%lld,\"bytes\":%lld},"
 		"\"duplicate\":{\"records\":%lld,\"bytes\":%lld},\"refused\":{\"records\":%lld,\"bytes\":%lld},"
-		"\"consumed\":{\"records\":%lld,\"bytes\":%lld}}\n", (long long)totals->requests,
+		"\"consumed\":{\"records\":%lld,\"bytes\":%lld},\"replicated\":{\"records\":%lld,\"bytes\":%lld}}\n",
+		(long long)totals->requests,
 		(long long)totals->records[FB_FLOW_ACCEPTED], (long long)totals->bytes[FB_FLOW_ACCEPTED],
 		(long long)totals->records[FB_FLOW_DUPLICATE], (long long)totals->bytes[FB_FLOW_DUPLICATE],
 		(long long)totals->records[FB_FLOW_REFUSED], (long long)totals->bytes[FB_FLOW_REFUSED],
-		(long long)totals->records[FB_FLOW_CONSUMED], (long long)totals->bytes[FB_FLOW_CONSUMED]);
+		(long long)totals->records[FB_FLOW_CONSUMED], (long long)totals->bytes[FB_FLOW_CONSUMED],
+		(long long)totals->records[FB_FLOW_REPLICATED], (long long)totals->bytes[FB_FLOW_REPLICATED]);
 }
 
 int fb_audit_create(const struct kassay_host *host, void **instance, struct kassay_text *why)

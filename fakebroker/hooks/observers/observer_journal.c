@@ -92,6 +92,7 @@ static void put_partition(FILE *out, const struct kassay_partition *partition, b
 	static const char *const codecs[] = {"none", "gzip", "snappy", "lz4", "zstd"};
 	static const char *const directions[] = {
 		[KASSAY_NO_RECORDS] = "none", [KASSAY_PRODUCED] = "produced", [KASSAY_CONSUMED] = "consumed",
+		[KASSAY_REPLICATED] = "replicated",
 	};
 	bool known = partition->codec >= 0 && partition->codec < (int32_t)(sizeof codecs / sizeof *codecs);
 

@@ -26,7 +26,8 @@ struct fb_traffic_key {
 	X(FB_FLOW_ACCEPTED, "produced", "accepted")                                \
 	X(FB_FLOW_REFUSED, "produced", "refused")       /* the partition's error */ \
 	X(FB_FLOW_DUPLICATE, "produced", "duplicate")   /* answered as a success */ \
-	X(FB_FLOW_CONSUMED, "consumed", NULL)
+	X(FB_FLOW_CONSUMED, "consumed", NULL)                                      \
+	X(FB_FLOW_REPLICATED, "replicated", NULL)
 
 enum fb_traffic_flow {
 #define FB_X(sym, direction, outcome) sym,
@@ -40,6 +41,8 @@ static inline enum fb_traffic_flow fb_traffic_flow_of(const struct kassay_partit
 {
 	if (partition->direction == KASSAY_CONSUMED)
 		return FB_FLOW_CONSUMED;
+	if (partition->direction == KASSAY_REPLICATED)
+		return FB_FLOW_REPLICATED;
 	if (partition->error != 0)
 		return FB_FLOW_REFUSED;
 	return partition->flags & KASSAY_DUPLICATE ? FB_FLOW_DUPLICATE : FB_FLOW_ACCEPTED;
