@@ -54,11 +54,16 @@ static bool is_wrapper(struct kw_slice text)
 	return wraps;
 }
 
+/* A schema id before a value makes any format binary. */
+static bool is_binary(const struct kp_catalog *catalog)
+{
+	return !catalog->untagged.schema || !catalog->untagged.schema->json;
+}
+
 /* JSON is pasted as it is, although a part of it can be read as a string literal or a list of numbers. */
 static bool is_plain_json(const struct kp_catalog *catalog, struct kw_slice text)
 {
-	return catalog->untagged.schema && catalog->untagged.schema->json &&
-	       (*text.p == '{' || kp_json_check(text.p, text.n, NULL)) && !is_wrapper(text);
+	return !is_binary(catalog) && (*text.p == '{' || kp_json_check(text.p, text.n, NULL)) && !is_wrapper(text);
 }
 
 /* Whether it has one of the members in which the kit's files hold records or frames. */
@@ -127,7 +132,7 @@ void cf_input_try_value(struct cf_input *input, struct cf_inspector *inspector, 
 		 has_records(&input->objects))
 		return;
 	if (is_log || !is_plain_json(catalog, value))
-		kw_read_whole(&read, &value, &(struct kw_bytes_test){is_valid, inspector}, &why);
+		kw_read_whole(&read, &value, &(struct kw_bytes_test){is_valid, inspector, is_binary(catalog)}, &why);
 	if (why.code && is_unidentified && !is_log) {
 		*err = why;
 		input->is_unknown_text = false;

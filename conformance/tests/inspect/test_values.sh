@@ -12,7 +12,7 @@ echo 'syntax = "proto3"; message M { string s = 1; int64 n = 2; bytes b = 3; }' 
 # value CODE TEXT OPTION...
 value() { expect "$1" "$2" "$build/conformance" inspect <(echo "$2") "${@:3}"; }
 for text in 04686902 '04 68 69 02' '<Buffer 04 68 69 02>' '[4, 104, 105, 2]' "b'\\x04hi\\x02'" BGhpAg== \
-	'00000000: 0468 6902  .hi.'; do
+	'"BGhpAg=="' '\x04686902' '"\\x04686902"' '00000000: 0468 6902  .hi.'; do
 	value 0 "$text" --schema "$avro"
 	says '"s": "hi", "n": 1'
 done
@@ -64,7 +64,22 @@ value 2 'got <Buffer 28 74 77 65 6e 74 79 20 6c 65 ... 12 more bytes>' --schema 
 value 2 'before [4, 104, 105, 2] and after [4, 104, 105, 4]' --schema "$avro"
 value 2 '{"topic": "t", "offset": 3, "value": {"s": "hi", "n": 1}}' --schema "$avro"
 value 2 'ConsumerRecord(topic = t, offset = 3, value = [B@6d06d69c)' --schema "$avro"
-value 1 '{"s": "hi", "n": 1}' --schema "$proto"
+for text in '"CGhpAg=="' '\x08686902'; do
+	value 1 "$text" --schema "$avro"
+	says 's: the data ends after 3 of 4 bytes'
+done
+
+# A rendering gets no verdict, even if it or one of its fields happens to be valid. Its bytes do get one.
+echo '{"type": "record", "name": "L", "fields": [{"name": "a", "type": "long"}, {"name": "s", "type": "string"}]}' \
+	>"$dir/long.avsc"
+for schema in "$avro" "$proto" "$dir/long.avsc"; do
+	for text in '{"s": "hi", "n": 1}' '{"a":1,"s":"abcd"}' '{"name": "x", "list": [1, 2, 3, 4]}' \
+		'Struct{s=hi,n=x}'; do
+		value 2 "$text" --schema "$schema"
+		says 'seems to be a rendering'
+	done
+done
+value 1 "$(printf '{"s": "hi", "n": 1}' | base64)" --schema "$proto"
 value 1 '{"topic": "t", "offset": 3, "payload": "{\"id\": \"1\"}"}' --schema "$json"
 says 'id: expected an integer'
 

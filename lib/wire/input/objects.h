@@ -38,11 +38,13 @@ int kw_objects_read(struct kw_objects *objects, struct kw_slice content, const s
 struct kw_bytes_test {
 	bool (*passes)(void *arg, struct kw_slice bytes);
 	void *arg;
+	bool is_binary; /* the format that it tests for */
 };
 
 /* Replaces a file's content in *value by the bytes that it quotes in some notation, if it does. If it is valid in
  * several, such as "10 20", the test chooses. `objects` owns the result and names the notation, but gets no object.
- * KT_ESYNTAX for a damaged dump, and KT_EUSAGE if the text seems to quote bytes, but it is unclear which. */
+ * KT_ESYNTAX for a damaged dump, and KT_EUSAGE if the text seems to quote bytes, but it is unclear which, or if
+ * it is rather a rendering of a binary value than the value itself. */
 int kw_read_whole(struct kw_objects *objects, struct kw_slice *value, const struct kw_bytes_test *test,
 		  struct kt_err *err);
 

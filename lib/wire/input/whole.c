@@ -10,12 +10,14 @@
 
 #include "lib/text/base64.h"
 #include "lib/text/textfile.h"
+#include "lib/text/utf8.h"
 #include "lib/wire/input/layout.h"
 #include "lib/wire/input/notation.h"
 #include "lib/wire/input/objects.h"
 
 #define DIGITS "0123456789"
 #define HEX_DIGITS DIGITS "abcdefABCDEF"
+#define SPACE " \t\r\n"
 
 enum {
 	LIST_MIN = 4,
@@ -26,6 +28,8 @@ enum {
 	PREFIX_WORDS_MAX = 12,
 	MISREAD_ROW_MAX = 24
 };
+
+static const char *const value_labels[] = {"value", "payload", NULL};
 
 enum strength { NO_VALUE, LONG_WORD, UNMISTAKABLE, LABELLED, WHOLE_TEXT };
 
@@ -155,7 +159,7 @@ static bool misreads_dump(const struct kw_notation *notation, const struct kw_ru
 
 static enum strength strength_of(const struct search *search, const struct kw_run *run, size_t covered)
 {
-	static const char *const values[] = {"value", "payload", NULL}, *const others[] = {"key", "id", NULL};
+	static const char *const others[] = {"key", "id", NULL};
 
 	if (misreads_dump(search->notation, run))
 		return NO_VALUE;
@@ -166,7 +170,7 @@ static enum strength strength_of(const struct search *search, const struct kw_ru
 
 	if (!is_word && !is_clear && !is_enclosed(search, run))
 		return NO_VALUE;
-	if (has_label(search, run, values))
+	if (has_label(search, run, value_labels))
 		return LABELLED;
 	if (has_label(search, run, others))
 		return NO_VALUE;
@@ -310,6 +314,45 @@ static struct kw_slice read_short_base64(struct kw_objects *objects, const char 
 	return kw_objects_keep(objects, (struct kw_slice){bytes, (size_t)size});
 }
 
+/* Copies the only word of a text without its quotes, or a word of hex without the "\x" before it, which also reads as
+ * the first escape of a literal. False if the text is no such word. */
+static bool unwrap_word(const char *text, char *out)
+{
+	const char *start = text + strspn(text, SPACE), *word = start + strspn(start, "\"'");
+	size_t escapes = strspn(word, "\\"), n;
+
+	if (escapes && word[escapes] == 'x')
+		word += escapes + 1;
+	n = escapes ? strspn(word, HEX_DIGITS) : strcspn(word, SPACE "\"'\\");
+	if (word == start || (escapes && n % 2) || word[n + strspn(word + n, SPACE "\"'")])
+		return false;
+	*stpncpy(out, word, n) = '\0';
+	return true;
+}
+
+static bool is_json_object(const char *text)
+{
+	text += strspn(text, SPACE);
+	return *text == '{' && text[1 + strspn(text + 1, SPACE)] == '"' && strchr(text, '}');
+}
+
+/* Whether the text shows a binary value in some other way than by the best run. A binary value can be printable, but
+ * hardly JSON; and of other plain text that fails the test, nothing says that it is the value. The fields of a value
+ * that is rendered as JSON can pass for runs. */
+static bool is_rendering(const struct search *search, const char *text, struct kw_slice value)
+{
+	const struct kw_bytes_test *test = search->test;
+
+	if (!test->is_binary)
+		return false;
+	if (!search->chosen)
+		return is_json_object(text) ||
+		       ((kt_text_encoding(value.p, value.n) || kt_utf8_valid(value.p, value.n) == value.n) &&
+			!test->passes(test->arg, value));
+	return is_json_object(text) && !strstr(text, "\"Buffer\"") && !has_label(search, &search->best, value_labels) &&
+	       (!search->has_passed || search->best.bytes.n < LIST_MIN);
+}
+
 /* Why the best run cannot be taken for the value, or NULL. */
 static const char *doubt_about(const struct search *search, const char *text)
 {
@@ -349,6 +392,10 @@ static int conclude(const struct search *search, const char *text, struct kw_sli
 		err->line = search->damage.line;
 		return kt_fail(err, search->damage.code, "%s", search->damage.text);
 	}
+	if (is_rendering(search, text, *value))
+		return kt_fail(err, KT_EUSAGE,
+			       "the schema's format is binary, but the input is plain text, which seems to be a "
+			       "rendering of a value or an unknown notation; give the value's bytes in hex or base64");
 	if (search->strength <= LONG_WORD && !has_unread && search->test->passes(search->test->arg, *value))
 		return 0;
 	if (search->chosen)
@@ -367,14 +414,19 @@ static int read_value(struct search *search, const char *text, struct kw_slice *
 {
 	struct kw_slice bytes = read_plain_literal(search->objects, text);
 	size_t size = strlen(text) + 1;
-	char *copies = malloc(3 * size);
+	char *copies = malloc(4 * size);
 
 	if (!copies)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	if (!bytes.p)
 		try_notations(search, memcpy(copies, text, size));
+	if (!bytes.p && !search->has_passed && unwrap_word(text, copies + 3 * size)) {
+		text = copies + 3 * size;
+		*search = (struct search){.objects = search->objects, .test = search->test};
+		try_notations(search, memcpy(copies, text, strlen(text) + 1));
+	}
 	if (!bytes.p && (search->damage.code || search->strength < LABELLED))
-		try_without_prefixes(search, memcpy(copies + size, text, size), copies + 2 * size);
+		try_without_prefixes(search, memcpy(copies + size, text, strlen(text) + 1), copies + 2 * size);
 	if (!bytes.p && !search->chosen)
 		bytes = read_short_base64(search->objects, text, search->test);
 	if (bytes.p)
