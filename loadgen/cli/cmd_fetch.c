@@ -63,9 +63,10 @@ static int clear_output(const char *dir, const struct kt_clearing *how, struct k
 static const struct kt_cli cli = {
 	.program = "loadgen fetch",
 	.about = "Reads a topic and checks that every record written by loadgen has the right checksum and contents, "
-		"and is in the topic and partition that it was sent to.\n\nThe rdkafka engine reads without a "
-		"consumer group, as fast as possible or up to --rate. It measures latency from the scheduled send "
-		"time stored in each record, so the latency is valid only on the machine that produced the records. "
+		"and is in the partition that it was sent to, unless it is a copy from another topic.\n\n"
+		"The rdkafka engine reads without a consumer group, as fast as possible or up to --rate. It measures "
+		"latency from the scheduled send time stored in each record, so the latency is valid only on the "
+		"machine that produced the records. "
 		"The wire engine sends Fetch requests at a set rate and measures latency from each request's "
 		"scheduled send time; empty responses are reported separately.",
 	.options = options,
@@ -140,7 +141,7 @@ static bool read_all(struct lg_reader *reader, int64_t start)
 }
 
 struct totals {
-	int64_t records, bytes, foreign, corrupt, bad_batches;
+	int64_t records, bytes, foreign, copies, corrupt, bad_batches;
 	const char *trouble;
 	bool out_of_range;
 };
@@ -155,6 +156,7 @@ static struct totals sum_up(const struct lg_reader *reader)
 		totals.records += at->records;
 		totals.bytes += at->bytes;
 		totals.foreign += at->foreign;
+		totals.copies += at->copies;
 		totals.corrupt += at->corrupt;
 		totals.bad_batches += at->bad_batches;
 		if (at->trouble[0])
@@ -191,6 +193,13 @@ static void report(struct lg_reader *reader, const struct totals *totals, double
 		if (at->trouble[0])
 			printf("  %s-%d: %s\n", at->topic, (int)at->partition, at->trouble);
 	}
+}
+
+static void report_copies(int64_t copies)
+{
+	if (copies > 0)
+		printf("  note: %" PRId64 " records were sent to another topic, so they were checked as copies\n",
+		       copies);
 }
 
 static void report_quota(int64_t throttled)
@@ -268,6 +277,7 @@ static int fetch(struct lg_reader *reader, const struct lg_range *ranges, int32_
 	if (totals.foreign > 0)
 		printf("  note: the contents of %" PRId64 " records of other producers were not checked\n",
 		       totals.foreign);
+	report_copies(totals.copies);
 	report_quota(lg_reader_throttled(reader));
 	complete = complete && !totals.trouble;
 	bool has_checked = totals.records > totals.foreign;
@@ -328,6 +338,7 @@ static void report_wire(const struct lg_fetch_stats *stats)
 	if (stats->held > 0)
 		printf("  note: %" PRId64 " requests were delayed because their connection had "
 					  "reached the --in-flight limit\n", stats->held);
+	report_copies(stats->copies);
 	report_quota(stats->throttled);
 }
 

@@ -103,6 +103,7 @@ static void judge(struct lg_reader *reader, struct lg_reader_partition *partitio
 			lg_ledger_see_corrupt(ledger, LG_LIVE, partition->partition, -1);
 		return;
 	}
+	partition->copies += stamp.topic != received->topic;
 	kh_record(&reader->latency, lg_wall() - stamp.intended);
 	if (ledger)
 		lg_ledger_see(ledger, LG_LIVE, partition->partition, stamp.sequence, offset);

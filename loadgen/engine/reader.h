@@ -19,6 +19,7 @@ struct lg_reader_partition {
 	int32_t partition;
 	int64_t begin, position, target;  /* first offset, next offset, where to stop (-1: not known yet) */
 	int64_t records, bytes;           /* bytes of keys and values */
+	int64_t copies;                   /* intact records that were sent to another topic */
 	int64_t foreign;                  /* records that are not of this run */
 	int64_t corrupt, stray;           /* stray: corrupt ones that no ledger has been told of */
 	bool finished, given_up;

@@ -180,6 +180,7 @@ static int judge_record(void *arg, int32_t index, const struct kw_record *record
 		return 0;
 	case LG_PAYLOAD_INTACT:
 		stats->intact++;
+		stats->copies += stamp.topic != received.topic;
 		return 0;
 	case LG_PAYLOAD_CORRUPT:
 		break;

@@ -32,6 +32,7 @@ struct lg_fetch_stats {
 	char not_sent_why[160];        /* of the last one */
 	int64_t records, bytes;        /* bytes of record batches */
 	int64_t intact, corrupt, foreign;
+	int64_t copies;                   /* intact records that were sent to another topic */
 	int64_t started, last;         /* ns of lg_now(): start, last answer */
 	char damage[160];              /* the first corrupt record, "" if none */
 };

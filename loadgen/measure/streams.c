@@ -24,8 +24,9 @@ static int compare_streams(const void *left, const void *right)
 
 static struct stream stream_for(const struct lg_stamp *stamp)
 {
-	return (struct stream){.key = {stamp->run, stamp->producer, (uint64_t)stamp->partition},
-			       .range = {stamp->topic, stamp->partition, INT64_MAX, 0}};
+	return (struct stream){
+		.key = {stamp->run, stamp->producer, (uint64_t)stamp->topic << 32 | (uint32_t)stamp->partition},
+		.range = {stamp->topic, stamp->partition, INT64_MAX, 0}};
 }
 
 static struct stream *stream_of(struct lg_streams *streams, const struct lg_stamp *stamp)

@@ -70,6 +70,22 @@ done
 kcat -b "$healthy" -C -t b -p 0 -c 1 -q -D '' >"$dir/value"
 kcat -b "$healthy" -P -t b -p 0 -H kassay-copy=01234567890123456789 "$dir/value"
 expect 1 'a copy that names another source' "$build/loadgen" fetch -b "$healthy" -t b
+
+# A mirror adds no header. kcat cannot keep the timestamp, so that only a copy can be intact.
+"$build/loadgen" produce -b "$healthy" -t source --partitions 2 -n 2 >/dev/null
+kcat -b "$healthy" -C -t source -p 0 -c 1 -q -D '' >"$dir/value"
+kcat -b "$healthy" -P -t east.source -p 0 "$dir/value"
+for engine in rdkafka wire; do
+	expect 0 "a mirrored record, $engine" "$build/loadgen" fetch -b "$healthy" -t east.source -e $engine -n 1
+	says 'note: 1 records were sent to another topic'
+done
+kcat -b "$healthy" -P -t east.source -p 0 -k changed "$dir/value"
+expect 1 'a mirrored record that was changed' "$build/loadgen" fetch -b "$healthy" -t east.source
+says 'the key or headers differ'
+kcat -b "$healthy" -P -t source -p 1 "$dir/value"
+expect 1 'a record in another partition of its topic' "$build/loadgen" fetch -b "$healthy" -t source
+says 'found in a different partition'
+
 expect 2 'a copy to its own topic' produce --copy-to a
 expect 2 'a compacted copy' produce --copy-to c --config cleanup.policy=compact
 expect 2 'a group without verification' produce --group 1 --no-verify

@@ -138,21 +138,23 @@ int64_t lg_source_offset(const struct kw_record *record, int64_t offset)
 	return source ? (int64_t)kw_rd64(source + LG_COPY_OFFSET) : offset;
 }
 
-/* How a record contradicts its intact stamp; NULL if it does not. A copy has another topic and timestamp. */
-static const char *contradiction(const struct lg_received *received, const struct lg_stamp *stamp, bool in_header)
+/* How a record contradicts its intact stamp; NULL if it does not. A copy has another topic and timestamp. One that a
+ * mirror has made does not name its source, and may be in any partition. */
+static const char *contradiction(const struct lg_received *received, const struct lg_stamp *stamp, bool in_header,
+				 bool is_mirrored)
 {
 	const struct kw_record *record = received->record;
 	const struct kw_bytes *value = in_header ? &record->value : NULL;
 	const uint8_t *source = copy_source(record);
 
 	if (source ? stamp->partition != (int32_t)kw_rd32(source + LG_COPY_PARTITION)
-		   : stamp->topic != received->topic || stamp->partition != received->partition)
+		   : !is_mirrored && (stamp->topic != received->topic || stamp->partition != received->partition))
 		return "the record was found in a different partition than it was sent to";
 	if ((stamp->flags & LG_STAMP_DIGEST) &&
 	    stamp->digest != digest_of(record->key, record->headers, record->nheaders - (source ? 1 : 0), value))
 		return in_header ? "the key, value or headers differ from what was sent" :
 				   "the key or headers differ from what was sent";
-	if ((stamp->flags & LG_STAMP_TIMESTAMP) && received->has_create_time && !source &&
+	if ((stamp->flags & LG_STAMP_TIMESTAMP) && received->has_create_time && !source && !is_mirrored &&
 	    received->timestamp != stamp->intended / 1000000)
 		return "the timestamp differs from what was sent";
 	return NULL;
@@ -181,7 +183,7 @@ enum lg_payload_state lg_record_check(const struct lg_received *received, uint64
 		return state;
 	if (run && stamp->run != run)
 		return LG_PAYLOAD_FOREIGN;
-	why = contradiction(received, stamp, bytes != &record->value);
+	why = contradiction(received, stamp, bytes != &record->value, !run && stamp->topic != received->topic);
 	if (why)
 		snprintf(damage, LG_DAMAGE_TEXT, "%s", why);
 	return why ? LG_PAYLOAD_CORRUPT : LG_PAYLOAD_INTACT;

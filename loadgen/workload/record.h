@@ -78,7 +78,8 @@ static inline struct lg_received lg_received_in(uint32_t topic, int32_t partitio
 enum { LG_DAMAGE_TEXT = 100 };
 
 /* Checks a record against its own stamp. If it is corrupt, damage describes how. With a non-zero run, an intact stamp
- * of another run makes the record foreign, and so is a copy. Otherwise a copy is checked as its source would be. */
+ * of another run makes the record foreign, and so is a copy. Otherwise a copy is checked as its source would be,
+ * and any record of another topic counts as one. */
 enum lg_payload_state lg_record_check(const struct lg_received *received, uint64_t run, struct lg_stamp *stamp,
 				      char damage[LG_DAMAGE_TEXT]);
 /* The offset of a copy's source; for any other record, its own `offset`. */
