@@ -44,6 +44,13 @@ static bool is_below_range(const char *text)
 	       level < MAX(cf_number_after(text, "levels are from "), cf_number_after(text, "only supports versions "));
 }
 
+/* Words such as "Unauthorized" can also be a record's content, which a parser quotes. */
+static bool shows_registry_call(const char *text)
+{
+	return cf_has_word(text, CF_TEXTS("registry", "schemaregistry", "RestClient*", "Error retrieving", "java.net",
+					  "javax.net", "ConnectException", "UnknownHost*", "PKIX"));
+}
+
 /* A specific cause comes before a general one whose text its message can contain. */
 static const struct cf_known_error known_errors[] = {
 	{"registration", CF_NEXT_CONTROLLER,
@@ -119,6 +126,14 @@ static const struct cf_known_error known_errors[] = {
 	       "not enabled at build time"),
 	 CONTEXT("codec", "compression", "decompression", "snappy", "lz4", "zstd", "gzip"),
 	 .if_clean = "Expect no invalid record: scan only shows which codecs the topic has."},
+	/* The consumer wraps these in the same exceptions as the errors of bad data. */
+	{"client-runtime", CF_NEXT_RUNTIME,
+	 "A consumer's own JVM has run out of memory, or cannot load a class or native library. The record may be "
+	 "valid.",
+	 PHRASES("java.lang.OutOfMemoryError", "java.lang.NoClassDefFoundError", "java.lang.UnsatisfiedLinkError",
+		 "java.lang.NoSuchMethodError", "java.lang.NoSuchFieldError", "java.lang.ExceptionInInitializerError",
+		 "java.lang.UnsupportedClassVersionError"),
+	 CONTEXT("when fetching", "deseriali*", "converting message", "Connect data")},
 	{"missing-key", CF_NEXT_RECORD, "A producer sent a record without a key to a compacted topic.",
 	 PHRASES("Compacted topic cannot accept message without key")},
 	{"invalid-timestamp", CF_NEXT_CONFIGS,
@@ -187,6 +202,7 @@ static const struct cf_known_error known_errors[] = {
 	 "A deserializer probably cannot reach the schema registry or log in to it. The record may be valid.",
 	 PHRASES("Error deserializing", "Error retrieving", "RecordDeserializationException"),
 	 CONTEXT("Connection refused", "Unauthorized", "Forbidden", "timed out", "UnknownHost*", "PKIX"),
+	 .holds = shows_registry_call,
 	 .if_clean = "If the registry responds, the consumer has another URL or login, or the outage is over."},
 	{"poison-record", CF_NEXT_SCAN, "A consumer's deserializer cannot read the key or value of a record.",
 	 PHRASES("RecordDeserializationException", "Error deserializing", "Unknown magic byte", "unknown magic byte",

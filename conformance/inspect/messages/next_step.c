@@ -40,6 +40,9 @@ static const struct {
 	[CF_NEXT_CLIENT] =
 		{"grep -rni %c APPLICATION_DIR",
 		 "Change it there. If nothing sets it, an environment variable or the client's default applies."},
+	[CF_NEXT_RUNTIME] = {"",
+			     "Check the client's memory limits, class path or native libraries, as the quoted cause "
+			     "suggests."},
 	[CF_NEXT_REGISTRY] = {"curl URL/subjects/%t-value/versions/latest",
 			      "If the registry has the expected schema, the value does not fit it, or the producer has "
 			      "another URL, login or subject name strategy."},

@@ -18,6 +18,7 @@ enum cf_next_step {
 	CF_NEXT_RELEASE,      /* and check its metadata for the node's release */
 	CF_NEXT_PROPERTIES,   /* check the broker's configuration */
 	CF_NEXT_CLIENT,	      /* find a setting of the client */
+	CF_NEXT_RUNTIME,      /* none: the client's JVM has failed */
 	CF_NEXT_REGISTRY,
 	CF_NEXT_CONNECT,
 	CF_NEXT_LOGIN,
