@@ -55,8 +55,8 @@ static const struct kt_opt options[] = {
 	KT_RISKY_FLAG(0, "show-records", &given.show_records,
 		      "print the key, value and headers of the record at the start offset, even if it is valid"),
 	KT_STR(0, "to-incident", "FILE", &given.incident,
-	       "also save the first invalid record with adjacent ones, or else what a consumer fetches at the "
-	       "start, as an incident file for 'fakebroker --incident'"),
+	       "also save the first invalid record with adjacent ones, or else what a consumer fetches at "
+	       "--from or --group, as an incident file for 'fakebroker --incident'"),
 	KT_RISKY_FLAG(
 		0, "keep-names", &given.keep_names,
 		"do not mask JSON names, which may be the keys of a map, or JSON words in capitals, which may be "

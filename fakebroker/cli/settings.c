@@ -166,7 +166,8 @@ static const struct kt_cli cli = {
 				   "threads; the output cannot be written, or the disk is full; or shutdown was "
 				   "blocked by a record "
 				   "validator, a request observer or a write to the --record pipe",
-		[KT_EXIT_INCOMPLETE] = "--check found nothing invalid, but could not check everything",
+		[KT_EXIT_INCOMPLETE] = "--check found nothing invalid, but could not check everything. A file's "
+				       "secrets, provider values and plugins count only if a config rule names them",
 	},
 };
 
