@@ -63,9 +63,14 @@ static bool is_cut(int code)
 }
 
 /* Leaves the link open if the broker serves it. */
-static bool is_down(struct cf_link *link)
+static bool is_down(struct cf_link *link, bool was_dropped)
 {
-	for (int i = 0; i <= PROBES; i++)
+	/* A close while no request is under way is no such accident, so one probe decides, before a restart ends. */
+	int requests = was_dropped ? 1 : 1 + PROBES;
+
+	if (was_dropped)
+		cf_link_close(link);
+	for (int i = 0; i < requests; i++)
 		if (!is_cut(ask(link)))
 			return false;
 	return is_reachable(link);
@@ -113,7 +118,7 @@ static void *run(void *arg)
 		for (size_t i = 0; i < watch->count && !watch->must_end && !watch->result; i++)
 			if (watch->is_watched[i] &&
 			    (event->revents || watch->fds[i].revents || !watch->links[i].conn) &&
-			    is_down(&watch->links[i]) && !watch->must_end)
+			    is_down(&watch->links[i], watch->fds[i].revents != 0) && !watch->must_end)
 				report(watch, &watch->links[i]);
 	}
 	return NULL;
