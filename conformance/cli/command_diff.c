@@ -538,9 +538,9 @@ int cf_command_diff(int argc, char **argv)
 	}
 	json_decref(session.findings);
 	cf_known_free(&session.known);
-	if (session.fake.supervisor.pid)
-		cf_fake_stop(&session.fake, NULL);
 	for (int side = 0; side < CF_SIDES; side++)
 		cf_setup_fini(&session.setups[side]);
+	if (session.fake.supervisor.pid)
+		cf_fake_stop(&session.fake, NULL);
 	return status;
 }

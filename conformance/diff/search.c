@@ -262,6 +262,15 @@ static void account(struct cf_search *search, struct cf_play *play, int number)
 		json_array_clear(pair->differences);
 }
 
+/* The watch may report a crash only after the sequence that has met it was accounted for. */
+static void note_late_crash(struct cf_search *search, struct cf_play *play, int number)
+{
+	pthread_mutex_lock(&search->lock);
+	if (has_crashed(search, CF_B))
+		note_crash(search, play, number);
+	pthread_mutex_unlock(&search->lock);
+}
+
 /* Keeps the requests that a difference has cut off, so that a new topic gets them. */
 static void keep_untried(struct cf_actions *actions, const struct cf_sequence *seq)
 {
@@ -304,6 +313,7 @@ static void *work(void *arg)
 			if (cf_play_difference(play, cf_text(difference, "cause")) == difference &&
 			    claim(search, difference, number))
 				investigate(search, play, actions, cf_text(difference, "cause"));
+		note_late_crash(search, play, number);
 		keep_untried(&actions, &play->seq);
 		cf_play_free(play);
 	}
