@@ -44,7 +44,7 @@ public class Witness {
         OUT.println("0 {\"release\": " + quote(RELEASE) + "}");
         OUT.println("0 end");
         new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().map(Job::new)
-            .forEach(job -> new Thread(job::supervise).start());
+            .forEach(job -> job.start(new Thread(job::supervise)));
         Runtime.getRuntime().halt(0);
     }
 
@@ -211,9 +211,35 @@ public class Witness {
             }
         }
 
+        static boolean isDeniedThread(Throwable thrown) {
+            return thrown instanceof OutOfMemoryError && Arrays.stream(thrown.getStackTrace()).limit(1)
+                .anyMatch(it -> it.getClassName().equals(Thread.class.getName()));
+        }
+
+        void starve(String shortage) {
+            finish("\"starved\": true, \"obstacle\": " + shown(shortage));
+        }
+
+        /** Ends the job if the system denies it the thread. */
+        boolean start(Thread thread) {
+            try {
+                thread.start();
+                return true;
+            } catch (OutOfMemoryError e) {
+                starve(describe(e));
+                end();
+                return false;
+            }
+        }
+
+        void end() {
+            JOBS.remove(number);
+            OUT.println(number + " end");
+        }
+
         void fail(String text, String members) {
             String shortage = findShortage();
-            if (shortage != null) finish("\"starved\": true, \"obstacle\": " + shown(shortage));
+            if (shortage != null) starve(shortage);
             finish("\"failure\": " + shown(stage + ": " + text) + members);
         }
 
@@ -224,6 +250,7 @@ public class Witness {
                 root = cause;
                 if (cause instanceof ApiException) code = Errors.forException(cause).code();
             }
+            if (isDeniedThread(root)) starve(describe(root));
             if (thrown instanceof Obstacle) finish("\"obstacle\": " + shown(thrown.getMessage()));
             if (outer instanceof LinkageError)
                 finish("\"obstacle\": " + shown("the class path of --java-client is incomplete: " + describe(outer)));
@@ -249,7 +276,7 @@ public class Witness {
             long limit = Duration.ofMillis(Long.parseLong(values.get("stageMs"))).toNanos();
             Thread worker = new Thread(this::work);
             JOBS.put(number, this);
-            worker.start();
+            if (!start(worker)) return;
             try {
                 for (long left; worker.isAlive() && (left = stageStart + limit - System.nanoTime()) > 0;)
                     TimeUnit.NANOSECONDS.timedJoin(worker, left);
@@ -260,8 +287,7 @@ public class Witness {
             } catch (InterruptedException e) {
                 fail(e);
             }
-            JOBS.remove(number);
-            OUT.println(number + " end");
+            end();
         }
 
         void work() {
@@ -295,6 +321,7 @@ public class Witness {
             } catch (Exception e) {
                 Throwable root = e;
                 while (root.getCause() != null) root = root.getCause();
+                if (isDeniedThread(root)) throw (OutOfMemoryError) root;
                 throw new Obstacle("the Java client cannot use these settings: " + root.getMessage());
             }
         }
