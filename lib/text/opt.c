@@ -157,6 +157,7 @@ struct walk {
 	struct kt_list inputs;
 	struct kt_err *err;
 	struct given {
+		struct kt_list settings;
 		const char *value;
 		bool warned;
 	} given[ROWS_MAX]; /* by row of options */
@@ -177,6 +178,21 @@ static int check_repetition(struct walk *walk, const struct kt_opt *opt, const c
 	given->warned |= differs;
 	given->value = value;
 	return 0;
+}
+
+/* The same for each name of an option that collects NAME=VALUE. */
+static int check_setting(struct walk *walk, const struct kt_opt *opt, const char *value)
+{
+	struct kt_list *earlier = &walk->given[opt - walk->options].settings;
+	size_t length = strcspn(value, "=");
+
+	if (strncmp(opt->arg, "NAME", 4) != 0 || !strchr(opt->arg, '=') || walk->cli->last_value_counts)
+		return 0;
+	for (size_t i = 0; i < earlier->n; i++)
+		if (strncmp(earlier->v[i], value, length + 1) == 0 && strcmp(earlier->v[i], value) != 0)
+			return kt_fail(walk->err, KT_EUSAGE, "--%s sets %.*s twice, to different values", opt->name,
+				       (int)length, value);
+	return kt_list_add(earlier, value) < 0 ? kt_fail(walk->err, KT_ENOMEM, "out of memory") : 0;
 }
 
 static int note_input(struct walk *walk, const char *word)
@@ -221,7 +237,7 @@ static int apply(struct walk *walk, const struct kt_opt *opt, const char *name, 
 		stdout = kt_unwrapped(stdout);
 	if (takes_input(opt) && note_input(walk, value) < 0)
 		return KT_ENOMEM;
-	if (value && !opt->collects && check_repetition(walk, opt, value) < 0)
+	if (value && (opt->collects ? check_setting(walk, opt, value) : check_repetition(walk, opt, value)) < 0)
 		return KT_EUSAGE;
 	if (store(opt, value, &err) == 0)
 		return 0;
@@ -363,6 +379,8 @@ int kt_cli_parse(const struct kt_cli *cli, int *argc, char **argv, FILE *out, st
 
 	assert(is_sound(walk.options));
 	read_words(&walk);
+	for (size_t row = 0; row < ROWS_MAX; row++)
+		kt_list_fini(&walk.given[row].settings);
 	rc = walk.shown ? KT_CLI_SHOWN : walk.rc ? walk.rc : count_arguments(&walk);
 	/* Without memory the list of inputs may be incomplete. */
 	if (cli->clear_output && *cli->out && **cli->out && !walk.shown && rc != KT_ENOMEM) {

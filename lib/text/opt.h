@@ -80,7 +80,7 @@ struct kt_opt {
 	const char *const *names; /* of KT_OPT_CHOICE, ends with NULL; *num becomes the index */
 	kt_opt_fn *call;          /* of KT_OPT_CALL, with to.any */
 	const char *help;         /* wrapped as needed; \n breaks a line; -h shows the first sentence */
-	bool collects;            /* it takes any number of values */
+	bool collects;            /* it takes any number of values; if `arg` is NAME=..., one for each name */
 	bool is_risky;            /* it permits damage or reveals secrets, so it is not suggested for an unknown one */
 };
 

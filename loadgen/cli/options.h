@@ -40,7 +40,7 @@ kt_opt_fn lg_option_worker, lg_option_start_at, lg_option_control_token;
 #define LG_OPT_RECORDS(given) \
 	KT_STR('k', "key", "none|sequence|N", &(given).key, "record keys: none (default), one per record, or N keys"), \
 	KT_STR(0, "key-file", "FILE", &(given).files.keys, "file of record keys to choose from, one per line"), \
-	KT_LIST('H', "header", "NAME=VALUE", &(given).headers, "header to add to every record; may be repeated"), \
+	KT_LIST('H', "header", "KEY=VALUE", &(given).headers, "header to add to every record; may be repeated"), \
 	KT_STR(0, "payload-file", "PATH", &(given).files.values, \
 	       "values to send in turn: a file with one per line, or a directory with one per file"), \
 	KT_STR(0, "invalid-payload-file", "PATH", &(given).files.invalid, "values that the broker must reject"), \
