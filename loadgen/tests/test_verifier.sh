@@ -25,7 +25,7 @@ fault() {
 		topic=$1.$first.$n.$engine.${#wanted[@]}
 		wanted[$topic]=$(jq -nc --argjson first $first --argjson n $n "{$2}")
 		with_defaults '--partitions 2 -k 1' "$build/loadgen" produce -b "127.0.0.1:$port" -t "$topic" \
-			-e "$engine" -n 40 -H h=v --batch 1 -X batch.num.messages=1 -X retries=0 \
+			-e "$engine" -n 40 -H h=v --batch 1 -X batch.num.messages=1 -X "retries=${retries:-0}" \
 			--out "$dir/$topic" "${@:3}" \
 			>"$dir/$topic.txt" 2>&1 &
 		running+=($!)
@@ -49,9 +49,9 @@ done
 fault truncate 'exit: 1, lost: (40 - $first), back: 1'
 fault swallow 'exit: 1, lost: $n, reused: $n'
 fault duplicate 'exit: 1, duplicated: $n'
-engines=rdkafka fault duplicate 'exit: 1, duplicated: $n' -X retries=9 # none was resent
+engines=rdkafka retries=9 fault duplicate 'exit: 1, duplicated: $n' # none was resent
 fault reorder 'exit: 1, reordered: 1'
-engines=rdkafka fault reorder 'exit: 1, reordered: 1' -X retries=9
+engines=rdkafka retries=9 fault reorder 'exit: 1, reordered: 1'
 fault other-partition 'exit: 1, lost: $n, corrupt: $n, reused: $n'
 fault zero-offset 'exit: 1, misplaced: $n, reused: $n'
 fault negative-offset 'exit: 1, misplaced: $n'
@@ -68,8 +68,8 @@ fault lose-head 'exit: 4, expired: $first' --config retention.bytes=1000000000 -
 fault drop 'compacted: $n' --config cleanup.policy=compact
 fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --partitions 1 -k sequence
 fault drop 'exit: 1, lost: $n' --config cleanup.policy=compact --config min.compaction.lag.ms=3600000
-engines=rdkafka fault none '' --transaction 2 --abort-share 0.5 -X retries=9
-engines=rdkafka fault show-aborted 'exit: 1, abortedButVisible: 40' --transaction 10 --abort-share 1 -X retries=9
+engines=rdkafka retries=9 fault none '' --transaction 2 --abort-share 0.5
+engines=rdkafka retries=9 fault show-aborted 'exit: 1, abortedButVisible: 40' --transaction 10 --abort-share 1
 wait "${running[@]}"
 
 for topic in "${!wanted[@]}"; do
