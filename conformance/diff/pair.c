@@ -57,6 +57,7 @@ void cf_pair_undo(struct cf_pair *pair)
 	for (int side = CF_SIDES; side-- > 0;) {
 		char note[sizeof pair->left_behind] = "";
 
+		pair->runs[side].was_denied = pair->ending == CF_DENIED;
 		cf_run_undo(&pair->runs[side], note, sizeof note);
 		if (!*pair->left_behind)
 			memcpy(pair->left_behind, note, sizeof note);

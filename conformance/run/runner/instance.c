@@ -439,10 +439,9 @@ static void run_cleanup(struct cf_run *run, json_t *result, bool denied)
 	if (steps->n)
 		json_object_set(result, "cleanup", rows);
 	json_decref(rows);
+	run->was_denied = denied;
 	cf_run_undo(run, note, sizeof note);
-	/* A case that was denied access has not created what it is now denied to delete. */
-	if (run->unrestored || (note[0] && !(denied && cf_is_denial(run->undo_error) &&
-					     run->undo_error != KW_ERR_TOPIC_DELETION_DISABLED)))
+	if (note[0])
 		json_object_set_new(result, "leftBehind", cf_clean_json(note));
 	if (run->left_only_topics)
 		json_object_set_new(result, CF_LEFT_ONLY_TOPICS, json_true());

@@ -124,6 +124,7 @@ struct cf_run {
 	bool is_repeat;			  /* the case has had an earlier attempt */
 	bool batches_deletions;		  /* see deletions.h */
 	bool is_undoing;		  /* cf_run_undo() has begun */
+	bool was_denied;		  /* for undo: the run has ended for lack of access */
 	bool unrestored;		  /* undo could not revert a cluster-wide change */
 	bool left_only_topics;		  /* all that undo could not do was to delete a topic */
 	int undo_error;			  /* the first error code that undo got, or 0 */

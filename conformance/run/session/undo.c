@@ -279,7 +279,10 @@ void cf_run_undo(struct cf_run *run, char *note, size_t size)
 	restore_level(run, note, size);   /* last: what the others had may be illegal there */
 	run->unrestored = note[0];
 	run->left_only_topics = released && *own && !run->unrestored;
-	if (run->target->limits && (run->unrestored || !released))
+	/* A run that was denied access has not created what it is now denied to delete. */
+	if (run->was_denied && cf_is_denial(run->undo_error) && run->undo_error != KW_ERR_TOPIC_DELETION_DISABLED)
+		*own = '\0';
+	if (run->target->limits && (run->unrestored || (*own && !released)))
 		run->target->limits->has_leftovers = true;
 	cf_journal_close(run, !run->unrestored);
 	note_first(note, size, "%s", own);

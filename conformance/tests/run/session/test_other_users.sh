@@ -39,7 +39,11 @@ expect 1 'so nothing is left' has_topic kassay-
 expect 0 'a run that ends' "$c" run -b "$proxy" --only offsets.store.none
 expect 1 'takes its lease away' has_topic kassay-
 equal 'and its file' "$(ls "$XDG_STATE_HOME/kassay/runs")" ''
-rules '{"match": {"api": "DeleteGroups"}, "action": {"error": "GROUP_AUTHORIZATION_FAILED"}}'
+denied() { printf '{"match": {"api": "%s"}, "action": {"error": "GROUP_AUTHORIZATION_FAILED"}}' "$1"; }
+rules "$(denied OffsetCommit)" "$(denied DeleteGroups)"
+expect 4 'a run that may not use groups' "$c" run -b "$proxy" --only offsets.store.overwrite
+expect 1 'takes it away too' has_topic kassay-
+rules "$(denied DeleteGroups)"
 expect '0 4' 'a run that cannot delete its group' "$c" run -b "$proxy" --only offsets.store.overwrite
 rules
 expect 0 'leaves a lease that shows other machines that it has ended' elsewhere cleanup
