@@ -268,7 +268,7 @@ static FB_OBSERVING void show_consumed(const struct fetch *f, const struct fb_fe
 	fb_partition_init(shown);
 	shown->topic = fb_hook_str(name);
 	shown->partition = want->data.partition;
-	shown->direction = fb_request_direction(f->req);
+	shown->direction = (int32_t)fb_request_direction(f->req);
 	shown->bytes = read->records.n;
 	shown->records = read->count;
 	shown->control_records = read->control;

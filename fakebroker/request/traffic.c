@@ -49,7 +49,7 @@ static void add(struct fb_request *req, struct kw_str topic, int32_t index, cons
 	shown->topic = fb_hook_str(topic);
 	shown->partition = index;
 	shown->error = error;
-	shown->direction = fb_request_direction(req);
+	shown->direction = (int32_t)fb_request_direction(req);
 	count_records(&flat, shown);
 }
 
