@@ -7,6 +7,8 @@
 /* The real clients that do the workflows' ordinary tasks. */
 #define CF_LIBRDKAFKA "librdkafka"
 #define CF_JAVA "Java"
+/* The name of the task that needs no special event or option. Each workflow has one. */
+#define CF_ORDINARY_TASK "ordinary"
 
 struct cf_workflow {
 	const char *name;

@@ -261,6 +261,8 @@ static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
 		return kt_obj_fail(obj, "workflow", KT_EUNKNOWN, "unknown workflow \"%s\"", name);
 	if (kt_obj_bool(obj, "core", &cas->core) && !cas->workflow)
 		return kt_obj_fail(obj, "core", KT_EUSAGE, "needs \"workflow\"");
+	if (kt_obj_str(obj, "task", &cas->task) && !cas->workflow)
+		return kt_obj_fail(obj, "task", KT_EUSAGE, "needs \"workflow\"");
 	kt_obj_str(obj, "when", &cas->when);
 	kt_obj_str(obj, "symptom", &cas->symptom);
 	if (cf_consequence_read(obj, &cas->consequence))
@@ -378,6 +380,14 @@ const struct cf_requirement *cf_case_heaviest(const struct cf_case *cas)
 		if (!heaviest || cas->requirements[i]->level < heaviest->level)
 			heaviest = cas->requirements[i];
 	return heaviest;
+}
+
+const char *cf_case_client(const struct cf_case *cas)
+{
+	for (size_t i = 0; i < cas->nneeds; i++)
+		if (cf_capability_find(cas->needs[i]) == CF_CAN_JAVA_CLIENT)
+			return CF_JAVA;
+	return CF_LIBRDKAFKA;
 }
 
 int cf_case_level(const struct cf_case *cas)

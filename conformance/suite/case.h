@@ -24,6 +24,7 @@ struct cf_case {
 	bool unregistered;       /* it names others, too, or none */
 	const struct cf_workflow *workflow;   /* NULL unless applications depend on what it checks */
 	bool core;               /* the workflow is untested unless this case ran */
+	const char *task;        /* the name of the task that a real client does in its workflow, or NULL */
 	const char *symptom;     /* replaces the generated phrase for a wrong value or error code; or NULL */
 	const char *when;        /* the event or option that the case needs; NULL for ordinary use */
 	json_t *clients;         /* names of the clients that are affected; NULL for all */
@@ -80,6 +81,9 @@ const struct cf_requirement *cf_case_heaviest(const struct cf_case *cas);
 /* How much a failure matters: the level of that requirement (enum cf_level). A must, where the register does not say
  * that it is less. */
 int cf_case_level(const struct cf_case *cas);
+
+/* The real client that does the task of a case. */
+const char *cf_case_client(const struct cf_case *cas);
 
 /* The number of cases for a requirement. With `portable`, only those that need no extension of the kit. */
 int cf_suite_count_cases(const struct cf_suite *suite, const struct cf_requirement *requirement, bool portable);

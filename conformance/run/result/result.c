@@ -186,6 +186,8 @@ void cf_row_describe(json_t *row, const struct cf_instance *instance)
 		json_object_set_new(row, "workflow", json_string(cas->workflow->name));
 	if (cas->core)
 		json_object_set_new(row, "core", json_true());
+	if (cas->task)
+		json_object_update_new(row, json_pack("{s:s, s:s}", "task", cas->task, "client", cf_case_client(cas)));
 	if (instance->version >= 0) {
 		json_object_set_new(row, "api", json_string(kw_api_name(cas->api)));
 		json_object_set_new(row, "version", json_integer(instance->version));
