@@ -36,6 +36,21 @@ static bool is_secret(const char *name, size_t n)
 	return strncmp(name, "user_", strlen("user_")) == 0 && name[n + strspn(name + n, BLANKS)] == '=';
 }
 
+/* Brokers log the number of a request's API as apiKey or api_key. */
+static bool is_api_number(const char *name, size_t n, const char *value)
+{
+	enum { MAX_DIGITS = 3 };
+	bool is_key = ends_with(name, n, "apikey") || ends_with(name, n, "api_key") || ends_with(name, n, "api.key") ||
+		      ends_with(name, n, "api-key");
+
+	value += strspn(value, "\\\"'" BLANKS);
+	size_t digits = strspn(value, "0123456789");
+	const char *rest = value + digits + (value[digits] == '.' || value[digits] == ':');
+
+	return is_key && !is_secret(name, n - strlen("key")) && digits > 0 && digits <= MAX_DIGITS &&
+	       strchr(",;)]}\\\"'" BLANKS, *rest);
+}
+
 /* Where the hidden part of a line begins, or NULL. A directory is no secret's name. */
 static const char *find_secret(const char *line, bool is_prose)
 {
@@ -43,11 +58,13 @@ static const char *find_secret(const char *line, bool is_prose)
 		n = strspn(line, NAME_CHARACTERS);
 		const char *next = line + n + strspn(line + n, "\\\"'" BLANKS);
 		bool is_assigned = *next == '=' || *next == ':';
+		const char *value = is_assigned ? next + 1 : line + n;
 
 		if (memmem(line, n, PEM_BEGIN, strlen(PEM_BEGIN)))
 			return line;
-		if (line[n] != '/' && (is_assigned || !is_prose || *line == '-') && is_secret(line, n))
-			return is_assigned ? next + 1 : line + n;
+		if (line[n] != '/' && (is_assigned || !is_prose || *line == '-') && is_secret(line, n) &&
+		    !is_api_number(line, n, value))
+			return value;
 	}
 	return NULL;
 }

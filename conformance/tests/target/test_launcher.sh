@@ -89,4 +89,15 @@ check 'no process or directory is left' is_tidy
 await 'the launcher runs' test -s "$dir/processes"
 { kill -KILL $! && wait $!; } 2>/dev/null
 await 'a killed run has left nothing either' is_tidy
+
+cat >"$dir/logs" <<EOF
+printf '%s\n' 'apiKey=18 failed: version 5' '{"api_key": 3, "error": "EOF"}' 'apiKey=18 password=sesame' \
+	'apiKey=1234 sesame' 'apiKey=18sesame' 'api.key=18-sesame' 'apiKey=18.sesame' 'secret.api.key=777' 'token=777'
+exec "$build/fakebroker" "\$@"
+EOF
+expect 0 'a broker that logs the numbers of APIs' run --only sanity.target -- sh "$dir/logs"
+equal 'they are no secrets' "$(sed -n '/^apiKey=18 failed/,+2p' "$dir/out/broker.log")" 'apiKey=18 failed: version 5
+{"api_key": 3, "error": "EOF"}
+apiKey=18 password=[hidden]'
+expect 1 'any other value is' grep -E 'sesame|=1234|=777' "$dir/out/broker.log"
 finish
