@@ -116,7 +116,7 @@
 
   /* The states of a rule on a path, worst first, with the verdicts whose colors they have. */
   const states = new Map([["not enforced", "fail"], ["too strict", "pass-lenient"], ["not tested", "disabled"],
-    ["enforced", "pass"], ["not implemented", "xfail"]]);
+    ["enforced", "pass"], ["not tried", "disabled"], ["not implemented", "xfail"]]);
   const has = (cell, outcome) => Object.values(cell.consumers || {}).some(client => client.outcome === outcome);
   const stops = cell => has(cell, "stops");
   const rankOf = cells => [...states.keys()].findIndex(state => cells.some(cell => cell.state === state));

@@ -151,6 +151,12 @@ json_t *cf_shown_subjects(json_t *result)
 	json_array_foreach (entries, i, entry) {
 		json_t *part = strcmp(cf_text(entry, "status"), "pass") == 0 ? tested_part(result, entry) : NULL;
 
+		if (part && json_object_get(entry, "notTried")) {
+			json_t *both = json_sprintf("%s; %s", json_string_value(part), cf_text(entry, "notTried"));
+
+			json_decref(part);
+			part = both;
+		}
 		if (part)
 			json_object_update_new(entry,
 					       json_pack("{s:s, s:o}", "status", CF_PARTLY_TESTED, "reason", part));

@@ -18,16 +18,17 @@ static const struct subject {
 	enum cf_kind kind; /* counts here in a case of any family */
 	bool rejects;	   /* a pass needs a request that the broker rejected */
 	const char *kip;
+	const char *item; /* if only the handling of such an item can fail the subject */
 } subjects[] = {
-	{"invalid records", {"records", ""}, ANY_ORIGIN, CF_KIND_INVALID_RECORDS, true, NULL},
-	{"illegal configs", {"configs", ""}, ANY_ORIGIN, CF_KIND_INVALID_CONFIG, true, NULL},
-	{"validators (KIP-729)", {"validators", ""}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-729"},
-	{"validators (kit rules)", {"validators", ""}, KIT_ONLY, CF_NKINDS, false, NULL},
-	{"observers (KIP-388)", {"observer", ""}, PROPOSAL_ONLY, CF_NKINDS, false, "KIP-388"},
-	{"observers (kit rules)", {"observer", ""}, KIT_ONLY, CF_NKINDS, false, NULL},
-	{"upgrade checks (KIP-1294)", {"mvconfig", "config"}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-1294"},
-	{"upgrade checks (kit rules)", {"mvconfig", "config"}, KIT_ONLY, CF_NKINDS, false, NULL},
-	{CF_OWN_DEFECTS, {"", ""}, OWN_DEFECTS, CF_NKINDS, false, NULL},
+	{"invalid records", {"records", ""}, ANY_ORIGIN, CF_KIND_INVALID_RECORDS, true, NULL, "invalid record"},
+	{"illegal configs", {"configs", ""}, ANY_ORIGIN, CF_KIND_INVALID_CONFIG, true, NULL, "illegal config"},
+	{"validators (KIP-729)", {"validators", ""}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-729", NULL},
+	{"validators (kit rules)", {"validators", ""}, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
+	{"observers (KIP-388)", {"observer", ""}, PROPOSAL_ONLY, CF_NKINDS, false, "KIP-388", NULL},
+	{"observers (kit rules)", {"observer", ""}, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
+	{"upgrade checks (KIP-1294)", {"mvconfig", "config"}, PROPOSAL_ONLY, CF_NKINDS, true, "KIP-1294", NULL},
+	{"upgrade checks (kit rules)", {"mvconfig", "config"}, KIT_ONLY, CF_NKINDS, false, NULL, NULL},
+	{CF_OWN_DEFECTS, {"", ""}, OWN_DEFECTS, CF_NKINDS, false, NULL, NULL},
 };
 
 /* A case has the origin of its first requirement. */
@@ -61,13 +62,18 @@ static const struct subject *subject_of(json_t *result, json_t *row)
 	return cf_is_own_defect(row) ? &subjects[sizeof subjects / sizeof *subjects - 1] : subject_of_case(result, row);
 }
 
+static bool fails_subject(const struct subject *subject, json_t *row)
+{
+	return !subject->item || !cf_fails_valid_request(row);
+}
+
 /* The worst failure of a subject, or NULL. */
 static const struct cf_row *worst_row(const struct subject *subject, json_t *result, const struct cf_failures *all)
 {
 	const struct cf_row *worst = NULL;
 
 	for (const struct cf_failure *failure = all->v; failure < all->v + all->n; failure++)
-		if (subject_of(result, failure->row->json) == subject &&
+		if (subject_of(result, failure->row->json) == subject && fails_subject(subject, failure->row->json) &&
 		    (!worst || cf_kinds[failure->row->own.kind].harm < cf_kinds[worst->own.kind].harm))
 			worst = failure->row;
 	return worst;
@@ -79,6 +85,8 @@ struct survey {
 	struct cf_rule_counts rules;
 	json_t *untested; /* the row that may tell why nothing was judged */
 	json_t *lacks_control;
+	json_t *untried; /* owned; see cf_untried_paths() */
+	int hindered;	 /* the cases that have failed at a valid request, other than grids */
 	bool has_rejection;
 };
 
@@ -93,6 +101,8 @@ static struct survey survey_of(const struct subject *subject, const struct cf_re
 			json_array_append(rows, row->json);
 			survey.has_rejection |=
 				cf_verdict_judged(row->verdict) && cf_integer(row->json, "rejections", 0) > 0;
+			survey.hindered +=
+				cf_verdict_failed(row->verdict) && !row->is_grid && !fails_subject(subject, row->json);
 			survey.untested = survey.untested ? survey.untested : row->json;
 		} else if (subject_of_case(result->json, row->json) == subject) {
 			if (!survey.lacks_control)
@@ -102,6 +112,7 @@ static struct survey survey_of(const struct subject *subject, const struct cf_re
 		}
 	}
 	survey.rules = cf_count_rules(rows);
+	survey.untried = cf_untried_paths(rows);
 	json_decref(rows);
 	return survey;
 }
@@ -115,6 +126,19 @@ static const struct cf_row *worst_stopper(const struct subject *subject, json_t 
 	return NULL;
 }
 
+/* Returns a new phrase for a subject that has not failed, if valid requests have; else NULL. */
+static json_t *limits_of(const struct subject *subject, const struct survey *survey)
+{
+	if (!subject->item)
+		return NULL;
+	if (survey->untried)
+		return json_sprintf("no %s was accepted; %s", subject->item, json_string_value(survey->untried));
+	if (survey->hindered)
+		return json_sprintf("no %s was accepted; %d %s at a valid request", subject->item, survey->hindered,
+				    survey->hindered == 1 ? "case fails" : "cases fail");
+	return NULL;
+}
+
 static json_t *subject_entry(const struct subject *subject, const struct cf_result *result,
 			     const struct cf_failures *all, const struct cf_causes *causes)
 {
@@ -124,7 +148,9 @@ static json_t *subject_entry(const struct subject *subject, const struct cf_resu
 	struct survey survey = survey_of(subject, result);
 	const struct cf_tally *tally = &survey.tally;
 	bool has_evidence = !subject->rejects || survey.has_rejection;
-	bool passes = has_evidence && !survey.lacks_control && tally->judged > tally->inconclusive + tally->denied;
+	bool passes = has_evidence && !survey.lacks_control &&
+		      tally->judged - survey.hindered > tally->inconclusive + tally->denied + survey.hindered;
+	json_t *limits = worst ? NULL : limits_of(subject, &survey);
 
 	cf_tally_write(entry, tally);
 	if (stopper)
@@ -137,6 +163,8 @@ static json_t *subject_entry(const struct subject *subject, const struct cf_resu
 							worst->own.kind ? cf_row_consequence(worst->json)
 									: json_string(worst->own.reason),
 							"example", worst->id));
+	else if (limits)
+		json_object_update_new(entry, json_pack("{s:O, s:O}", "reason", limits, "notTried", limits));
 	else if (survey.lacks_control)
 		json_object_set(entry, "reason", survey.lacks_control);
 	else if (tally->judged == 0 && !cf_is_own_defect(survey.untested))
@@ -152,6 +180,8 @@ static json_t *subject_entry(const struct subject *subject, const struct cf_resu
 		cf_describe_coverage(entry, subject->kip, result->json);
 	if (worst && subject->scope == OWN_DEFECTS)
 		json_object_set_new(entry, "problem", json_sprintf("%s: %s", worst->id, worst->own_defect));
+	json_decref(limits);
+	json_decref(survey.untried);
 	return entry;
 }
 

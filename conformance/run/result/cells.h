@@ -6,7 +6,18 @@
 #include <stdbool.h>
 
 /* Of the states of its cells, a rule has the last. */
-enum cf_cell_state { CF_NOT_IMPLEMENTED, CF_ENFORCED, CF_NOT_TESTED, CF_TOO_STRICT, CF_NOT_ENFORCED, CF_CELL_STATES };
+enum cf_cell_state {
+	CF_NOT_IMPLEMENTED,
+	CF_NOT_TRIED, /* its path takes no valid request */
+	CF_ENFORCED,
+	CF_NOT_TESTED,
+	CF_TOO_STRICT,
+	CF_NOT_ENFORCED,
+	CF_CELL_STATES
+};
+
+/* Marks a grid that has ended early at the valid request with which a path begins. */
+#define CF_ENDED_AT_VALID "endedAtValidRequest"
 
 extern const char *const cf_cell_words[CF_CELL_STATES];
 
@@ -20,6 +31,11 @@ struct cf_rule_counts {
 
 /* A rule counts once, however many parts of its case have tried it. */
 struct cf_rule_counts cf_count_rules(json_t *rows);
+/* Whether a failure concerns only valid requests, and so does not show that the broker accepts or mishandles an invalid
+ * one. A legal value at a rule's limit is part of that rule. */
+bool cf_fails_valid_request(json_t *row);
+/* Returns a new phrase that names the paths of these rows which could not be tried, or NULL if there are none. */
+json_t *cf_untried_paths(json_t *rows);
 /* Puts the counts, and what the example has accepted, into an entry of "subjects". */
 void cf_describe_rules(json_t *entry, const struct cf_rule_counts *counts);
 /* Makes the failure of a grid name the cells that are not among the `known` ones of a baseline. */

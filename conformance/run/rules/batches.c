@@ -103,11 +103,13 @@ static bool open_path(struct batch_grid *batches)
 		return true;
 	if (batches->is_closed)
 		return false;
+	bool was_going = cf_call_ok(&batches->grid.call);
 	int error = start_producer(batches) ? produce(batches, cf_batches_of_value(NULL, &batches->path)) : CF_DECLINED;
 
 	/* Other cases judge whether the broker has each codec. */
 	if (error && error != CF_DECLINED && batches->path.codec <= KW_GZIP)
 		cf_grid_fail_path(&batches->grid, "a valid batch", batches->name, error);
+	batches->grid.has_ended_at_valid |= was_going && !cf_call_ok(&batches->grid.call);
 	batches->has_producer = !error;
 	batches->is_closed = error != 0;
 	batches->path.sequence++;
@@ -188,6 +190,12 @@ static void end_path(struct cf_grid *grid)
 		run_verb(grid, cf_verb_end, json_pack("{s:s}", "outcome", "commit"));
 }
 
+/* After an early end at a rule's value, no path gets its valid batch. That says nothing about those paths. */
+static enum cf_cell_state closed_state(struct cf_grid *grid)
+{
+	return cf_call_ok(&grid->call) || grid->has_ended_at_valid ? CF_NOT_TRIED : CF_NOT_TESTED;
+}
+
 static void try_path(struct batch_grid *batches)
 {
 	struct cf_grid *grid = &batches->grid;
@@ -209,7 +217,7 @@ static void try_path(struct batch_grid *batches)
 		else if (rule->config && cf_lacks_topic_config(grid->call.run->target, rule->config))
 			cf_grid_skip(grid, rule, name, CF_NOT_IMPLEMENTED, "DescribeConfigs does not list the config");
 		else if (batches->is_closed)
-			cf_grid_skip(grid, rule, name, CF_NOT_TESTED, NO_VALID_BATCH);
+			cf_grid_skip(grid, rule, name, closed_state(grid), NO_VALID_BATCH);
 		else
 			cf_grid_try(grid, rule, name);
 	}

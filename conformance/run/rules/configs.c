@@ -21,7 +21,7 @@ enum { OLDER_RULES = 12, FIRST_CREATE_WITH_DEFAULTS = 4 };
 #define REAL "real "
 /* A broker that applies an illegal value of these configs still serves the other cases. */
 #define SAFE_TO_BREAK "log.cleaner."
-#define NO_VALID_CHANGE "a valid change was not accepted on this path"
+static const char no_valid_change[] = "a valid change was not accepted on this path";
 
 const struct cf_arg cf_args_configRules[] = {
 	{"type", CF_ARG_STR, true,
@@ -342,7 +342,12 @@ static const char *open_path(struct config_grid *configs)
 	/* Other cases judge whether each version works. */
 	if (error && error != KW_ERR_UNSUPPORTED_VERSION && !path->is_older)
 		cf_grid_fail_path(&configs->grid, "a valid change", path->name, error);
-	return error ? NO_VALID_CHANGE : NULL;
+	return error ? no_valid_change : NULL;
+}
+
+static enum cf_cell_state state_behind(const char *obstacle)
+{
+	return obstacle == no_valid_change ? CF_NOT_TRIED : CF_NOT_TESTED;
 }
 
 /* Chooses the version for the rule with this number on an older path. False if the API has no older version. */
@@ -378,7 +383,7 @@ static void try_older_path(struct config_grid *configs)
 		const char *obstacle = open_path(configs);
 
 		if (obstacle)
-			cf_grid_skip(grid, rule, path->name, CF_NOT_TESTED, obstacle);
+			cf_grid_skip(grid, rule, path->name, state_behind(obstacle), obstacle);
 		else
 			cf_grid_try(grid, rule, path->name);
 	}
@@ -406,7 +411,7 @@ static void try_path(struct config_grid *configs)
 			cf_grid_skip(grid, rule, path->name, CF_NOT_IMPLEMENTED,
 				     "DescribeConfigs does not list the config");
 		} else if (obstacle) {
-			cf_grid_skip(grid, rule, path->name, CF_NOT_TESTED, obstacle);
+			cf_grid_skip(grid, rule, path->name, state_behind(obstacle), obstacle);
 		} else if (has_nothing_to_omit(configs, rule)) {
 			cf_grid_skip(grid, rule, path->name, CF_NOT_TESTED, "the config is not set for the cluster");
 		} else {

@@ -389,7 +389,7 @@ void cf_grid_fail_path(struct cf_grid *grid, const char *name, const char *path,
 {
 	const struct cf_rule rule = {.name = name};
 	struct trial trial = {
-		.kind = CF_KIND_REJECTED, .state = CF_TOO_STRICT, .error = error, .evidence = grid->call.out->evidence};
+		.kind = CF_KIND_REJECTED, .state = CF_NOT_TRIED, .error = error, .evidence = grid->call.out->evidence};
 
 	snprintf(trial.value, sizeof trial.value, "%s", name);
 	note_failure(grid, &rule, path, &trial);
@@ -427,6 +427,8 @@ int cf_grid_end(struct cf_grid *grid)
 		report_untested(grid);
 	else if (cf_call_ok(call) && grid->withheld.obstacle == CF_OBSTACLE_UNCHECKED)
 		call->run->met = grid->withheld;
+	if (grid->has_ended_at_valid)
+		json_object_set_new(subject, CF_ENDED_AT_VALID, json_true());
 	if (grid->withheld.obstacle)
 		json_object_set_new(subject, "withheld", cf_clean_json(grid->withheld.reason));
 	if (grid->last_rejection)

@@ -49,6 +49,7 @@ struct cf_grid {
 	const char *declined;	     /* why the last value was not sent */
 	struct cf_sighting denial;   /* the last one */
 	struct cf_sighting withheld; /* see cf_grid_may_validate() */
+	bool has_ended_at_valid;     /* request, with which a path begins */
 	int denial_error, last_rejection;
 };
 

@@ -63,6 +63,8 @@ static int offer_request(struct cf_grid *grid, const struct cf_rule *rule, json_
 	return cf_grid_ask(grid, (struct cf_destination){0}, api, CF_ANY_VERSION, body);
 }
 
+static const char no_valid_request[] = "the broker did not accept a valid request";
+
 /* Returns why no rule can be tested, or NULL. */
 static const char *open_path(struct cf_grid *grid, const char *api, json_t *body)
 {
@@ -72,7 +74,7 @@ static const char *open_path(struct cf_grid *grid, const char *api, json_t *body
 
 	if (error && error != CF_DECLINED && error != KW_ERR_UNSUPPORTED_VERSION)
 		cf_grid_fail_path(grid, "a valid request", api, error);
-	return error ? "the broker did not accept a valid request" : NULL;
+	return error ? no_valid_request : NULL;
 }
 
 int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -91,7 +93,8 @@ int cf_verb_request_rules(struct cf_run *run, json_t *args, struct cf_outcome *o
 	obstacle = open_path(&grid, api, body);
 	for (const struct cf_rule *rule = grid.rules; rule < grid.rules + grid.nrules; rule++) {
 		if (obstacle)
-			cf_grid_skip(&grid, rule, api, CF_NOT_TESTED, obstacle);
+			cf_grid_skip(&grid, rule, api, obstacle == no_valid_request ? CF_NOT_TRIED : CF_NOT_TESTED,
+				     obstacle);
 		else
 			cf_grid_try(&grid, rule, api);
 	}

@@ -76,7 +76,7 @@ holds "$result" '[.cases[].steps[].got.cells[]? | select(.rule == "flush.ms").st
 
 rules "$(rule IncrementalAlterConfigs '"resources.resourceType": 32, "validateOnly": false' "$reject")"
 expect 1 'a path that rejects every real change' only configs.rules.group
-cells_are 'too strict' '["a valid change", "SET"]'
+says 'no illegal config was accepted; the SET and older SET paths could not be tried'
 holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "enforced") | [.path, .remark]] | unique |
 	all(.[0] != "SET") and index([["validateOnly", "tested only with validateOnly"]])'
 rules "$(rule AlterConfigs '"resources.resourceType": 16' '"error": "UNKNOWN_SERVER_ERROR"')"
@@ -102,9 +102,14 @@ check 'the broker has not seen such a name' control_holds 'requests?api=CreateTo
 	'all(.[].request.body.topics[].name; test("^kassay-.{1,100}$"))'
 
 rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STATE"')"
-expect 1 'a path that rejects every batch is too strict, and enforces nothing' only records.rules.key
+expect 1 'a path that rejects every batch fails its case, but not the first table' only records.rules.key
 holds "$result" '[.cases[].steps[].got.cells[]? | select(.path | startswith("transactional")).state] ==
-	[range(3) | "too strict", "not tested"]'
+	[range(6) | "not tried"]'
+says 'invalid records .*no invalid record was accepted; the transactional path could not be tried'
+holds "$result" '.subjects[0] | .status == "pass" and (.reason | endswith("; rules: 1 enforced"))'
+rules "$(rule Produce '"transactionalId": "kassay-*"' '"close": true')"
+expect 1 'so does a path without a response' only records.rules.key@as-sent
+holds "$result" '.subjects[0] | .status == "pass" and (.reason | test("transactional.* could not be tried"))'
 
 no_result=$(on_set '*' '*' '"set": {"responses": [], "throttleTimeMs": 1}')
 rules "$no_result" "$(rule AlterConfigs '"resources.configs.name": "flush.ms"' "$accept")"
@@ -136,4 +141,7 @@ holds "$result" '[.causes[].cases] ==
 	[["records.crc.mismatch@v13", "records.rules.format@as-sent", "records.rules.format@converted"]] and
 	[.cases[].steps[].got.cells[]? | select(.state != "enforced").rule] == [range(12) | "CRC is correct"]'
 holds "$result" '[.cases[].steps[].got.wrongKinds[]?] | length == 9'
+rules "$(rule Produce '"transactionalId": "kassay-*"' '"error": "INVALID_TXN_STATE"')"
+expect 1 'a path that cannot be tried hides no accepted batch' only records.rules.format
+holds "$result" '.subjects[0] | .status == "fail" and (.problem | test("CRC"))'
 finish
