@@ -300,22 +300,29 @@ static void run_cases(struct cf_session *session)
 	json_decref(rows);
 }
 
-/* No case can run, but the broker's author needs the bytes. */
-static void report_unreadable_handshake(struct cf_session *session)
+/* No case can run, but the broker's author needs the request and the response. A crash is a verdict; without one, the
+ * target is out of any client's reach. Returns the exit code. */
+static int report_failed_handshake(struct cf_session *session)
 {
 	const struct cf_target *target = &session->setup.target;
+	bool is_unreadable = !target->metadata && target->limits && json_object_size(target->limits->unreadable) > 0;
 
-	if (target->metadata || !target->limits || !json_object_size(target->limits->unreadable) ||
-	    !describe_run(session))
-		return;
+	if ((!session->setup_crash && !is_unreadable) || !describe_run(session))
+		return KT_EXIT_ENGINE;
 	json_t *rows = json_array();
 
-	json_object_set_new(session->result, CF_RUN_ABORTED, json_true());
-	cf_session_complete(session, rows,
-			    json_string("Nothing can be tested: a response that every client needs cannot be decoded."),
-			    true);
+	if (session->setup_crash)
+		cf_session_on_row(session, session->setup_crash);
+	else
+		json_object_set_new(session->result, CF_RUN_ABORTED, json_true());
+	cf_session_complete(
+		session, rows,
+		session->setup_crash
+			? json_sprintf("%s The run stopped.", session->setup_note)
+			: json_string("Nothing can be tested: a response that every client needs cannot be decoded."),
+		true);
 	json_decref(rows);
-	cf_session_tell(session);
+	return cf_session_tell(session);
 }
 
 /* Probes and calibrates the target. Returns 0 or the exit code. */
@@ -348,14 +355,7 @@ static int reach_target(struct cf_session *session)
 	cf_trail_end(&trail);
 	if (session->setup_crash)
 		cf_row_conclude(session->setup_crash, &setup->profile);
-	if (status && session->setup_crash) {
-		fprintf(stderr, "%s\n", session->setup_note);
-		if (given.out)
-			cf_evidence_write(given.out, session->setup_crash, NULL, NULL, NULL, &session->err);
-	} else if (status == KT_EXIT_ENGINE && !given.dry_run) {
-		report_unreadable_handshake(session);
-	}
-	return status;
+	return status == KT_EXIT_ENGINE && !given.dry_run ? report_failed_handshake(session) : status;
 }
 
 static int prepare(struct cf_session *session)

@@ -31,14 +31,15 @@ static const char *name_request(json_t *row, char name[TEXT_SIZE])
 	return name;
 }
 
-/* For a request without a response, appends the errors that the broker could have returned instead. */
+/* For a request without a response, or a raw one with an error, appends the errors that it could have got instead. */
 static void add_expected_errors(json_t *step, char text[TEXT_SIZE])
 {
 	const char *joint = "; it must return ";
-	json_t *alternative;
+	json_t *got = json_object_get(step, "got"), *alternative;
+	bool is_wanted = !got || (*cf_text(step, "rawRequest") && cf_integer(got, "errorCode", 0));
 	size_t i;
 
-	json_array_foreach (json_object_get(step, "got") ? NULL : json_object_get(step, "expected"), i, alternative) {
+	json_array_foreach (is_wanted ? json_object_get(step, "expected") : NULL, i, alternative) {
 		const char *error = cf_text(alternative, "error");
 
 		if (!*error || *cf_text(alternative, "grade") || json_object_get(step, "unreadable"))

@@ -12,6 +12,7 @@
 #include "conformance/base/notice.h"
 #include "conformance/target/link.h"
 #include "conformance/target/resend.h"
+#include "conformance/target/trail.h"
 #include "lib/process/output.h"
 #include "lib/text/file.h"
 #include "lib/text/opt.h"
@@ -47,13 +48,18 @@ static bool responds_in(const struct cf_link *address, int version)
 
 	json_decref(metadata);
 	cf_link_close(&link);
-	return code != KT_ENET && code != KT_ECLOSED && code != KT_ETIMEOUT && !lists_none;
+	return !cf_is_unanswered(code) && !lists_none;
 }
 
-/* A broker that serves only its oldest version is up too, and the run reports the fault. */
+/* A broker that serves only some versions is up too, and the run reports the fault. Those of kcat come first, because
+ * the newest are the likeliest to crash it. */
 static bool responds(const struct cf_link *address)
 {
-	return responds_in(address, CF_LATEST) || responds_in(address, 0);
+	enum { KCAT_METADATA = 4 };
+	struct cf_link cautious = *address;
+
+	cautious.is_cautious = true;
+	return responds_in(&cautious, KCAT_METADATA) || responds_in(address, CF_LATEST) || responds_in(&cautious, 0);
 }
 
 /* Reads the first address of *list, and moves on. False at the end, or with `err`. */
@@ -305,6 +311,16 @@ int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *
 		kt_fail(err, KT_ELIMIT, "the broker did not exit within %d s of SIGTERM, so it may have been killed",
 			CLEAN_STOP_MS / 1000);
 	return err->code;
+}
+
+void cf_launcher_revive(struct cf_launcher *launcher, const struct cf_link *link)
+{
+	if (!launcher || *launcher->stop || is_open(launcher, &(struct kt_err){0}))
+		return;
+	cf_trail_note_refusal(link->host, link->port);
+	cf_launcher_note_crash(launcher);
+	fprintf(cf_notice(), "%s: the broker stopped responding; starting it again\n", launcher->program);
+	cf_launcher_restart(launcher, true, &(struct kt_err){0});
 }
 
 static int stop_seconds(const struct cf_launcher *launcher)

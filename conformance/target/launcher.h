@@ -18,6 +18,8 @@
 #define CF_BROKER_LOG_MARK "# The output of the broker that conformance run started"
 #define CF_IGNORES_PORT "the launcher cannot be restarted, because it does not listen on $" KX_PORT_VARIABLE
 
+struct cf_link;
+
 /* The caller sets the first group of members, and zeroes the rest. */
 struct cf_launcher {
 	const char *const *command;
@@ -49,6 +51,8 @@ int cf_launcher_start(struct cf_launcher *launcher, const char *dir, struct kt_e
 /* Stops the command with SIGTERM or SIGKILL, and starts it again. KT_EPEER: the broker did not come up. KT_ENET: it
  * did not stop. KT_ETIMEOUT: the run was interrupted. KT_ELIMIT: it is up again, but may not have stopped cleanly. */
 int cf_launcher_restart(struct cf_launcher *launcher, bool kill, struct kt_err *err);
+/* Starts the broker again if the last request of `link` has crashed it. `launcher` may be NULL. */
+void cf_launcher_revive(struct cf_launcher *launcher, const struct cf_link *link);
 /* Whether the command is a launcher. Accepts NULL. */
 bool cf_launcher_takes_configs(const struct cf_launcher *launcher);
 /* Whether the broker has the same address after a restart. */

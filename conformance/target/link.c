@@ -65,8 +65,9 @@ static int renew_session(struct cf_link *link, struct kt_err *err)
 static int dial(struct cf_link *link, int64_t deadline, struct kt_err *err)
 {
 	const struct cf_limits *limits = link->limits;
+	int newest = link->is_cautious ? KC_LIBRDKAFKA_API_VERSIONS : cf_limits_ceiling(limits, API_VERSIONS);
 
-	while (kc_dial(link->host, link->port, CF_CLIENT_ID, link->login, deadline, &link->conn, err)) {
+	while (kc_dial_up_to(newest, link->host, link->port, CF_CLIENT_ID, link->login, deadline, &link->conn, err)) {
 		link->was_refused = errno == ECONNREFUSED;
 		if (link->was_refused || !limits || !limits->max_connections ||
 		    (err->code != KT_ECLOSED && err->code != KT_ENET))

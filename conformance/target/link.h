@@ -29,6 +29,8 @@ struct cf_watcher {
 	void *arg;
 };
 
+struct cf_launcher;
+
 struct cf_link {
 	char host[256];
 	int port;
@@ -40,6 +42,8 @@ struct cf_link {
 				    which the answer cannot be read */
 	struct kc_conn *conn;    /* NULL while there is none */
 	struct cf_due due;       /* what is still to come on it */
+	struct cf_launcher *launcher;   /* or NULL; starts the broker again if a search for a version crashes it */
+	bool is_cautious;        /* it opens with librdkafka's version of ApiVersions, and not with the newest */
 	bool stranger;           /* its requests are meant to be denied */
 	bool before_login;       /* the broker awaits a SASL exchange, so no request can test the connection */
 	bool seeks_controller;   /* cf_link_call() returns NOT_CONTROLLER at once */

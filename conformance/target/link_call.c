@@ -2,6 +2,7 @@
 #include <sys/param.h>
 
 #include "conformance/base/protocol.h"
+#include "conformance/target/launcher.h"
 #include "conformance/target/link.h"
 #include "conformance/target/negotiate.h"
 #include "conformance/target/resend.h"
@@ -73,7 +74,8 @@ static bool is_unanswered(struct cf_link *link, int api, int max, json_t *body)
 	int code = cf_link_call(link, api, max, json_incref(body), &response, &(struct kt_err){0});
 
 	json_decref(response);
-	return code == KT_ECLOSED || code == KT_ENET || code == KT_ETIMEOUT;
+	cf_launcher_revive(link->launcher, link);
+	return cf_is_unanswered(code);
 }
 
 /* A missing response is the version's fault only if the oldest version gets one, and this one again none. Otherwise the
@@ -82,9 +84,10 @@ static void avoid_if_unanswered(struct cf_link *link, int api, json_t *body, con
 {
 	struct kt_err ignored = {0};
 
-	if (!link->limits->learns_versions ||
-	    (err->code != KT_ECLOSED && err->code != KT_ENET && err->code != KT_ETIMEOUT) ||
-	    is_unanswered(link, api, 0, body) || !link->conn)
+	if (!link->limits->learns_versions || !cf_is_unanswered(err->code))
+		return;
+	cf_launcher_revive(link->launcher, link);
+	if (is_unanswered(link, api, 0, body) || !link->conn)
 		return;
 	int version = cf_link_version(link, api, CF_LATEST, -1, &ignored);
 

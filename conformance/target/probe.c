@@ -116,6 +116,7 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 {
 	struct cf_link link = cf_target_broker(target);
 
+	link.launcher = target->profile->launcher;
 	cf_handshake_connect(&link, bootstrap, err);
 	memcpy(target->host, link.host, sizeof target->host);
 	target->port = link.port;
@@ -128,6 +129,10 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 	if (link.conn && kc_versions_fallback(link.conn) >= 0)
 		cf_target_note(target, KC_VERSIONS_FALLBACK, kc_versions_fallback_cause(link.conn),
 			       kc_versions_fallback(link.conn));
+	else if (cf_broken_ceiling(target->limits, KW_API_ApiVersions).version < INT16_MAX)
+		cf_target_note(target, KC_VERSIONS_FALLBACK,
+			       "The broker did not respond to a newer ApiVersions request",
+			       cf_broken_ceiling(target->limits, KW_API_ApiVersions).version);
 	target->distance_ms = cf_link_distance(&link);
 	target->cluster_id = cf_text(target->metadata, "clusterId");
 	cf_feature(target->apis, "metadata.version", &target->min_level, &target->max_level, &target->level);

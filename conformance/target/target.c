@@ -76,6 +76,8 @@ struct cf_link cf_target_controller(const struct cf_target *target)
 	struct cf_link link = {.port = target->controller_port, .timeout = response_timeout(target),
 			       .login = kc_login_for_controller(&target->profile->login)};
 
+	/* The controller may be the same process as the broker. */
+	link.is_cautious = cf_broken_ceiling(target->limits, KW_API_ApiVersions).version < INT16_MAX;
 	if (target->profile->registration.nfields)
 		link.layout = &target->profile->registration;
 	memcpy(link.host, target->controller_host, sizeof link.host);

@@ -10,7 +10,7 @@
 #include "kw_messages.h"
 
 enum { API_VERSIONS = 18, THROTTLE_MAX_MS = 30000 };
-enum { LIBRDKAFKA_API_VERSIONS = 3, QUOTED_BYTES = 64 };
+enum { QUOTED_BYTES = 64 };
 
 /* ---- frames ---- */
 
@@ -178,6 +178,16 @@ static void suggest_tls(struct kt_err *err)
 		 "; if the listener uses TLS, set security.protocol to SSL or SASL_SSL");
 }
 
+/* A broker must list its APIs, or reject the version with UNSUPPORTED_VERSION. */
+static enum kc_versions_fault fault_of(const struct kw_ApiVersionsResponse *response)
+{
+	if (!response)
+		return KC_VERSIONS_UNREADABLE;
+	if (response->errorCode == KW_ERR_NONE)
+		return response->apiKeys.n > 0 ? KC_VERSIONS_WORKED : KC_VERSIONS_EMPTY;
+	return response->errorCode == KW_ERR_UNSUPPORTED_VERSION ? KC_VERSIONS_WORKED : KC_VERSIONS_WRONG_ERROR;
+}
+
 int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 {
 	const struct kw_ApiVersionsResponse *response = NULL;
@@ -193,10 +203,10 @@ int kc_negotiate(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 			suggest_tls(err);
 		if (rc < 0)
 			return rc;
-		if (!response) {
-			version = version > LIBRDKAFKA_API_VERSIONS ? LIBRDKAFKA_API_VERSIONS : 0;
+		if (version > 0 && fault_of(response)) {
+			version = version > KC_LIBRDKAFKA_API_VERSIONS ? KC_LIBRDKAFKA_API_VERSIONS : 0;
 			conn->versions_below = version + 1;
-			conn->unreadable_versions = true;
+			conn->versions_fault = fault_of(response);
 			continue;
 		}
 		if (response->errorCode != KW_ERR_UNSUPPORTED_VERSION || version == 0)
@@ -220,19 +230,27 @@ int kc_negotiated_with(const struct kc_conn *conn)
 
 int kc_versions_fallback(const struct kc_conn *conn)
 {
-	return conn->versions_below - 1;
+	return conn->versions_fault ? conn->versions_below - 1 : -1;
 }
 
 const char *kc_versions_fallback_cause(const struct kc_conn *conn)
 {
-	return conn->unreadable_versions
-		       ? "The broker's response to a newer ApiVersions request cannot be decoded"
-		       : "The broker closed the connection on a newer ApiVersions request instead of rejecting it";
+	static const char *const causes[] = {
+		[KC_VERSIONS_WORKED] = "",
+		[KC_VERSIONS_CLOSED] =
+			"The broker closed the connection on a newer ApiVersions request instead of rejecting it",
+		[KC_VERSIONS_UNREADABLE] = "The broker's response to a newer ApiVersions request cannot be decoded",
+		[KC_VERSIONS_WRONG_ERROR] =
+			"The broker rejected a newer ApiVersions request with another error than UNSUPPORTED_VERSION",
+		[KC_VERSIONS_EMPTY] = "The broker's response to a newer ApiVersions request lists no API",
+	};
+
+	return causes[conn->versions_fault];
 }
 
 bool kc_versions_were_unreadable(const struct kc_conn *conn)
 {
-	return conn->unreadable_versions;
+	return conn->versions_fault == KC_VERSIONS_UNREADABLE;
 }
 
 const void *kc_api_versions(const struct kc_conn *conn)

@@ -36,6 +36,9 @@ enum kc_fate kc_fate(const struct kc_conn *conn);
  * more than a greatest frame has arrived unread. With a deadline that has passed it takes a look and returns. */
 enum kc_fate kc_wait_close(struct kc_conn *conn, int64_t deadline);
 
+/* The version of ApiVersions with which librdkafka opens a connection. */
+enum { KC_LIBRDKAFKA_API_VERSIONS = 3 };
+
 /* Asks ApiVersions and keeps the answer: our highest version first, on UNSUPPORTED_VERSION the highest that the answer
  * offers, then 0 (KIP-511). A second call asks again. At its end the first call logs in, if the connection has a
  * login (login.h). */

@@ -43,29 +43,39 @@ static int fail_memory(struct kt_err *err)
 
 /* ---- connections ---- */
 
+static enum kc_versions_fault fault_of(int code)
+{
+	if (kc_is_connection_error(code))
+		return KC_VERSIONS_CLOSED;
+	return code == KT_ETIMEOUT || code == KT_ENOMEM || code == KT_EPEER ? KC_VERSIONS_WORKED
+									    : KC_VERSIONS_UNREADABLE;
+}
+
 /* Some brokers close the connection on a version of ApiVersions that they do not know. librdkafka asks in version 3,
  * and then in version 0. A single close may have any cause, so the newest version gets two tries. */
-int kc_dial(const char *host, int port, const char *client_id, const struct kc_login *login, int64_t deadline,
-	    struct kc_conn **out, struct kt_err *err)
+int kc_dial_up_to(int newest, const char *host, int port, const char *client_id, const struct kc_login *login,
+		  int64_t deadline, struct kc_conn **out, struct kt_err *err)
 {
-	static const int versions[] = {-1, -1, 3, 0};
+	newest = MIN(newest, kw_request(KW_API_ApiVersions)->versions.max);
+	const int versions[] = {newest, newest, MIN(newest, KC_LIBRDKAFKA_API_VERSIONS), 0};
+	enum kc_versions_fault fault = KC_VERSIONS_WORKED;
 	struct kt_err first = {0}, later = {0};
-	bool was_closed = true;
 
-	for (size_t i = 0; was_closed && i < sizeof versions / sizeof *versions; i++) {
+	for (size_t i = 0; (i == 0 || fault) && i < sizeof versions / sizeof *versions; i++) {
 		int rc = kc_connect(host, port, client_id, deadline, out, err);
 
 		if (rc)
 			return rc;
 		kc_use_login(*out, login);
 		(*out)->versions_below = versions[i] + 1;
+		(*out)->versions_fault = versions[i] < newest ? fault : KC_VERSIONS_WORKED;
 		kt_err_init(&later);
 		rc = kc_negotiate(*out, deadline, &later);
 		if (rc == 0)
 			return 0;
 		if (!first.code || kc_api_versions(*out))
 			first = later;
-		was_closed = kc_is_connection_error(rc) && !kc_api_versions(*out);
+		fault = kc_api_versions(*out) ? KC_VERSIONS_WORKED : fault_of(rc);
 		kc_free(*out);
 		*out = NULL;
 	}
@@ -73,6 +83,12 @@ int kc_dial(const char *host, int port, const char *client_id, const struct kc_l
 		*err = first;
 	errno = 0;
 	return first.code;
+}
+
+int kc_dial(const char *host, int port, const char *client_id, const struct kc_login *login, int64_t deadline,
+	    struct kc_conn **out, struct kt_err *err)
+{
+	return kc_dial_up_to(INT16_MAX, host, port, client_id, login, deadline, out, err);
 }
 
 /* The link to an address, a new one if need be; NULL when memory runs out. */

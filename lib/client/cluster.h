@@ -26,6 +26,9 @@ struct kw_MetadataResponse;
 /* Connects to one address, negotiates versions and logs in. *out is NULL on failure. */
 int kc_dial(const char *host, int port, const char *client_id, const struct kc_login *login, int64_t deadline,
 	    struct kc_conn **out, struct kt_err *err);
+/* The same with no version of ApiVersions above `newest`. */
+int kc_dial_up_to(int newest, const char *host, int port, const char *client_id, const struct kc_login *login,
+		  int64_t deadline, struct kc_conn **out, struct kt_err *err);
 
 /* Connects to the first of the comma-separated addresses that answers and asks it for the brokers. login (login.h) is
  * of all connections and may be NULL; it outlives the cluster. *out is NULL on failure. */

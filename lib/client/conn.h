@@ -11,6 +11,15 @@
 struct kw_ApiVersionsResponse;
 struct kc_login;
 
+/* What became of a newer ApiVersions request than the one that succeeded. */
+enum kc_versions_fault {
+	KC_VERSIONS_WORKED,
+	KC_VERSIONS_CLOSED,
+	KC_VERSIONS_UNREADABLE,
+	KC_VERSIONS_WRONG_ERROR,
+	KC_VERSIONS_EMPTY,
+};
+
 struct kc_conn {
 	struct ks_transport transport;
 	enum kc_fate fate;
@@ -23,7 +32,7 @@ struct kc_conn {
 	int64_t session_ms;          /* see kc_session_ms() */
 	int64_t reauth_at;           /* when the SASL session must be renewed; 0 = never */
 	int64_t throttled_until;     /* kc_call() sends nothing before this time */
-	bool unreadable_versions;    /* see kc_versions_were_unreadable() */
+	enum kc_versions_fault versions_fault;
 	int versions_version;        /* the version of the ApiVersions request that succeeded */
 	int versions_below;          /* ApiVersions is asked in a version below this one; 0 = in the newest */
 	bool answered;               /* since ApiVersions, anything */

@@ -192,15 +192,16 @@ static void other_errors_are_named(void **state)
 {
 	static const struct peer_step script[] = {
 		{PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES(INVALID)},
-		{PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES(VERSIONS_5)}, {0},
+		{PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES(INVALID)},
+		{PEER_READ, 0, 0}, {PEER_ANSWER, PEER_BYTES("\0\x2a\0\0\0\0")}, {0},
 	};
 
 	(void)state;
 	begin(script);
 	assert_int_equal(negotiate(), KT_EPEER);
-	assert_non_null(strstr(err.text, "responded to ApiVersions v5 with INVALID_REQUEST (42)"));
-	assert_int_equal(negotiate(), 0);
+	assert_non_null(strstr(err.text, "responded to ApiVersions v0 with INVALID_REQUEST (42)"));
 	end();
+	assert_int_equal(asked_version(1), KC_LIBRDKAFKA_API_VERSIONS);
 	peer_fini(&peer);
 }
 
