@@ -7,7 +7,7 @@ changed = $(shell git diff --name-only $(SINCE) -- 2>/dev/null || echo %)
 FILES ?= $(filter $(if $(SINCE),$(changed),%),$(call linted,*.c))
 
 .PHONY: lint format tidy lint-python
-assessors = $(patsubst %,$(OBJ)/conformance/report/%.o,blame impact causes grades)
+assessors = $(patsubst %,$(OBJ)/conformance/report/%.o,blame impact stand_in validation causes grades)
 
 lint: $(patsubst %.c,$(OBJ)/%.o,$(wildcard conformance/run/runner/*.c) conformance/base/difference.c) $(assessors)
 	@fixtures/scripts/lint.sh

@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/param.h>
 
 #include "conformance/base/protocol.h"
 
@@ -17,6 +18,7 @@ static const struct {
 } preferences[] = {
 	{KW_API_EndTxn, {4, 4, 1, 3}, 2},
 	{KW_API_TxnOffsetCommit, {4, 4, 3, 3}, 2},
+	{KW_API_ApiVersions, {NEWEST, NEWEST, 3, 3}, 0},
 	{KW_API_Produce, {NEWEST, NEWEST, 10, 9}, 0},
 	{KW_API_Fetch, {NEWEST, NEWEST, 16, 12}, 0},
 	{KW_API_ListOffsets, {NEWEST, NEWEST, 7, 6}, 0},
@@ -47,4 +49,16 @@ int cf_client_version(enum cf_known_client client, int api, int transaction_leve
 		    (!preferences[i].below_level || transaction_level < preferences[i].below_level))
 			return preferences[i].newest[client];
 	return -1;
+}
+
+bool cf_client_sends(enum cf_known_client client, int api, int version, int offered, int transaction_level)
+{
+	/* The last version with topic names, which Java's consumer sends in a classic group. */
+	enum { WITH_TOPIC_NAMES = 9 };
+	int newest = MIN(cf_client_version(client, api, transaction_level), kw_request(api)->versions.max);
+
+	if (client == CF_CLIENT_JAVA && (api == KW_API_OffsetCommit || api == KW_API_OffsetFetch) &&
+	    version == WITH_TOPIC_NAMES)
+		return true;
+	return newest >= 0 && version == (api == KW_API_ApiVersions ? newest : MIN(newest, offered));
 }

@@ -98,8 +98,6 @@ struct cf_kind_info {
 	enum cf_effect effect;
 	/* What an application sees. {api}, {error} and {field} stand for those of the failing step. */
 	const char *consequence;
-	const char *when;     /* the event that it always takes, or NULL */
-	const char *clients;  /* separated by ", "; NULL for all */
 	const char *workflow; /* that is to blame in any case; "" for none; NULL if that depends on the case */
 	const char *field;    /* of the response that is wrong, if it is always the same */
 	bool about_request;   /* it describes a request, and not only what an application sees */

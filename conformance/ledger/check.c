@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "conformance/base/protocol.h"
@@ -35,6 +36,20 @@ static __attribute__((format(printf, 3, 4))) void report(struct cf_finding *find
 	va_start(ap, format);
 	vsnprintf(finding->text, sizeof finding->text, format, ap);
 	va_end(ap);
+}
+
+/* Adds to a finding how its records were sent, unless that was in a plain batch. */
+static void name_write(struct cf_finding *finding, const struct cf_write *write)
+{
+	const char *producer = write->transaction	 ? " in a transaction"
+			       : write->producer_id >= 0 ? " by an idempotent producer"
+							 : "";
+	const char *codec = write->codec ? kw_codec_name(write->codec) : NULL;
+	size_t used = strlen(finding->text);
+
+	if (*producer || codec)
+		snprintf(finding->text + used, sizeof finding->text - used, " (sent%s%s%s)", producer,
+			 codec ? " with " : "", codec ? codec : "");
 }
 
 /* ---- missing records ---- */
@@ -152,6 +167,8 @@ static void skip_to(struct check *check, int64_t offset)
 				       "the consumer never received the record at offset %" PRId64
 				       " of partition %s, which the broker had acknowledged",
 				       skipped, ledger->label);
+		if (check->finding->kind)
+			name_write(check->finding, write);
 	}
 }
 
@@ -169,6 +186,8 @@ bool cf_ledger_check_complete(const struct cf_ledger *ledger, int64_t start, int
 			if ((write->was_seen && offset >= start && offset < end) ||
 			    !is_owed(ledger, write, i, start, end))
 				continue;
+			if (finding->kind)
+				return offset >= end;
 			if (offset >= end)
 				report(finding, CF_KIND_LOST,
 				       "the batch was acknowledged, but the log of partition %s still ends at offset "
@@ -180,6 +199,7 @@ bool cf_ledger_check_complete(const struct cf_ledger *ledger, int64_t start, int
 				       " of partition %s is not in "
 				       "the log, which has the offsets from %" PRId64 " to %" PRId64,
 				       offset, ledger->label, start, end - 1);
+			name_write(finding, write);
 			return offset >= end;
 		}
 	}
@@ -352,6 +372,7 @@ static void report_changed(struct check *check, size_t index, const struct cf_wr
 	report(check->finding, CF_KIND_CHANGED,
 	       "the record at offset %" PRId64 " of partition %s differs from the produced record: %s%s",
 	       check->offsets[index], check->ledger->label, check->finding->part, values);
+	name_write(check->finding, assumed);
 }
 
 /* `assumed` is the write that should be at the record's offset, or NULL. */

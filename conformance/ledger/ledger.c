@@ -104,6 +104,7 @@ static bool take_entry(struct cf_ledger *ledger, struct cf_write *write, const s
 			write->producer_id = batch.producerId;
 			write->epoch = batch.producerEpoch;
 			write->sequence = batch.baseSequence;
+			write->codec = (int8_t)(batch.attributes & KW_A_CODEC);
 			write->transaction =
 				batch.attributes & KW_A_TRANSACTIONAL ? CF_UNCOMMITTED : write->transaction;
 		}

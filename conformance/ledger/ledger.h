@@ -34,6 +34,7 @@ struct cf_write {
 	int64_t producer_id;
 	int32_t sequence;
 	int16_t epoch;
+	int8_t codec;
 	enum { CF_OUTSIDE_TRANSACTION, CF_UNCOMMITTED, CF_COMMITTED, CF_ABORTED } transaction;
 	size_t original; /* the write that it retries, or its own index */
 };

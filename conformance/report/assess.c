@@ -7,6 +7,7 @@
 #include "conformance/report/overview.h"
 #include "conformance/report/rows.h"
 #include "conformance/report/subjects.h"
+#include "conformance/report/validation.h"
 #include "conformance/report/wording.h"
 #include "conformance/run/result/consumers.h"
 
@@ -20,7 +21,8 @@ static void set_problem(json_t *entry, json_t *phrase, const struct cf_failure *
 
 static json_t *phrase_of(const struct cf_failure *failure)
 {
-	json_t *impact = cf_impact_json(&failure->impact), *phrase = cf_impact_phrase(impact);
+	json_t *impact = cf_impact_json(failure->row, failure->event, &failure->impact.clients);
+	json_t *phrase = cf_impact_phrase(impact);
 
 	json_decref(impact);
 	return phrase;
@@ -38,8 +40,17 @@ static void write_grade(const struct cf_judgement *grade)
 	json_object_update_new(entry, json_pack("{s:s, s:s, s:s?}", "status", grade->status, "reason", grade->reason,
 						"grade", cf_rating_words[grade->rating]));
 	cf_tally_write(entry, &grade->tally);
+	json_object_set_new(entry, "differences", json_integer(grade->differences));
+	if (grade->rating == CF_UNRATED && grade->done_tasks > 0)
+		json_object_set_new(entry, "partial", json_true());
 	if (worst) {
-		set_problem(entry, phrase_of(worst), worst);
+		json_t *phrase = phrase_of(worst);
+		bool is_by_core = worst->impact.rank != CF_RANK_WRONG_DATA && !worst->impact.stands_in &&
+				  !cf_shows_crash(worst->row) && cf_is_judged_by_core(grade->coverage);
+
+		set_problem(entry, json_sprintf("%s%s", json_string_value(phrase), is_by_core ? "; by its core cases" : ""),
+			    worst);
+		json_decref(phrase);
 		if (cf_kind_is_gap(worst->row->own.kind))
 			json_object_set_new(entry, "lacks", json_string(worst->row->step_api));
 	} else if (grade->rating == CF_UNRATED && obstacle) {
@@ -137,9 +148,9 @@ static void add_consumers(json_t *json, const struct cf_cause *cause)
 	cf_consumers_merge(json, cf_row_worst_batch(example));
 	for (const struct cf_row_list *batch = cause->batches; batch; batch = batch->next)
 		cf_consumers_merge(json, cf_row_consumers(batch->row->json));
-	if (phrase)
-		json_object_update_new(
-			json, json_pack("{s:O, s:o, s:s}", "summary", phrase, "consequence", phrase, "when", ""));
+	json_object_set_new(json, "summary", phrase);
+	if (cf_missing_stage(cause->example->row))
+		json_object_set_new(json, "rules", cf_cause_rules(cause));
 }
 
 /* The policy's own table lists each sample with its value. */
@@ -166,14 +177,14 @@ static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *
 			cf_names_add(&workflows, grades->v[i].coverage->workflow->name);
 	json_t *json = json_pack("{s:o, s:o, s:s, s:o, s:s, s:s}", "summary", cf_row_summary(row->json), "cases", cases,
 				 "harm", cf_harm_titles[row->harm], "workflows", cf_names_json(&workflows), "title",
-				 cf_text(row->json, "title"), "section", cf_sections[cause->section].word);
+				 cf_text(row->json, "title"), "section", cf_sections[cf_cause_section(cause)].word);
 
 	if (*cf_text(row->json, "baseline"))
 		json_object_set_new(json, "baseline", json_string(cause->is_new ? "new" : "known"));
 	if (cause->witness && cause->witness != row)
 		json_object_set_new(json, "witness",
-				    json_sprintf("%s: %s", cause->witness->id,
-						 cf_text(cf_row_decisive_step(cause->witness->json), "reason")));
+				    json_sprintf("%s: %s failed to %s", cause->witness->id, cause->witness->client.name,
+						 cf_text(cf_row_client_report(cause->witness->json), "failure")));
 	if (cause->blocks)
 		json_object_set_new(json, "blocks", json_integer(cause->blocks));
 	if (*row->own_defect)
@@ -181,10 +192,11 @@ static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *
 	add_rerun(json, row->json);
 	if (row->is_further)
 		json_object_update_new(json, json_pack("{s:i, s:s}", "step", row->nsteps, "field", row->own.field));
-	if (cause->example->impact.row && row->own.kind) {
-		json_object_set_new(json, "kind", json_string(cf_kinds[row->own.kind].code));
-		json_object_update_new(json, cf_impact_json(&cause->example->impact));
-		json_object_set_new(json, "clients", cf_names_json(&cause->clients));
+	if (row->verdict == CF_FAIL && row->own.kind) {
+		json_object_update_new(json, json_pack("{s:s, s:s, s:s?}", "kind", cf_kinds[row->own.kind].code, "rank",
+						       cf_rank_words[cause->rank], "grade",
+						       cf_rating_words[cause->rating]));
+		json_object_update_new(json, cf_impact_json(row, cause->event, &cause->clients));
 		json_object_set(json, "report", stored_report(result, json));
 	}
 	add_consumers(json, cause);
@@ -212,6 +224,10 @@ static int exit_code(const struct cf_result *result, const struct cf_grades *gra
 json_t *cf_assess(json_t *json)
 {
 	struct cf_result result = cf_result_read(json);
+	bool has_stored_grades = cf_flag(json, CF_STORED_GRADES);
+
+	if (has_stored_grades)
+		result.nworkflows = 0;
 	const struct cf_failures failures = cf_failures_blame(&result);
 	const struct cf_causes causes = cf_causes_rank(&result, &failures);
 	const struct cf_grades grades = cf_grades_give(&result, &failures);
@@ -224,12 +240,13 @@ json_t *cf_assess(json_t *json)
 			write_lockout(grade->coverage->json, &grades);
 	}
 	for (const struct cf_cause *cause = causes.v; cause < causes.v + causes.n; cause++)
-		json_array_append_new(cause->section == CF_UNJUDGED ? unjudged : failed,
+		json_array_append_new(cf_cause_section(cause) == CF_UNJUDGED ? unjudged : failed,
 				      cause_json(cause, &grades, json));
 	json_object_set_new(json, "causes", failed);
 	json_object_set_new(json, "unjudged", unjudged);
 	json_object_set_new(json, "subjects", cf_subjects_judge(&result, &failures, &causes));
-	json_object_set_new(json, "exit", json_integer(exit_code(&result, &grades)));
+	if (!has_stored_grades || !json_object_get(json, "exit"))
+		json_object_set_new(json, "exit", json_integer(exit_code(&result, &grades)));
 	json_object_set_new(json, "headline", cf_headline(json, &grades));
 	cf_store_fini(&result.store);
 	return json;

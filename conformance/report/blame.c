@@ -2,22 +2,21 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
+
+#include "conformance/report/validation.h"
 
 static enum cf_kind kind_of(const struct cf_failure *failure)
 {
 	return failure->row->own.kind;
 }
 
-static bool is_ordinary(const struct cf_failure *failure)
+static bool has_same_key(const struct cf_failure *a, const struct cf_failure *b)
 {
-	return !*failure->row->when;
+	return strcmp(a->key, b->key) == 0;
 }
 
-/* A kind that describes what an application sees, such as lost records, says little about the request behind it. */
-static bool is_vague(enum cf_kind kind)
-{
-	return !cf_kinds[kind].about_request && !cf_kinds[kind].workflow;
-}
+/* ---- symptoms ---- */
 
 void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE])
 {
@@ -40,28 +39,26 @@ static void describe_symptom(struct cf_failure *failure)
 	enum cf_kind kind = row->own.kind;
 	struct cf_symptom symptom = {kind, cf_failed_api(row), row->own.field, row->own.error, NULL};
 
-	if (kind == CF_KIND_TOLERATED) {
+	if (cf_missing_stage(row)) {
+		symptom = (struct cf_symptom){.kind = CF_KIND_INVALID_RECORDS, .subject = cf_missing_stage(row)};
+	} else if (kind == CF_KIND_TOLERATED) {
 		symptom.subject = row->alternative;
 	} else if (kind == CF_KIND_WRONG_CLAIM || cf_kind_is_gap(kind)) {
 		symptom.subject = row->id;
+	} else if (kind == CF_KIND_CLIENT_FAILED && row->client.error) {
+		symptom = (struct cf_symptom){CF_KIND_REJECTED, row->client.last_api, .error = row->client.error};
 	} else if (kind == CF_KIND_CLIENT_FAILED) {
-		/* A client's error is the same symptom in every workflow. A stall or a wrong result is not. */
-		symptom.api = row->client.name ? row->client.name : CF_LIBRDKAFKA;
-		symptom.subject = row->client.error ? row->client.error
-				  : failure->blamed ? failure->blamed->name
-						    : row->id;
+		symptom.api = row->client.prepares ? row->client.prepares->name : row->workflow ? row->workflow->name : "";
+		symptom.subject = row->client.prepares ? CF_ORDINARY_TASK : *row->task ? row->task : row->id;
+	} else if (kind == CF_KIND_CHANGED && strcmp(row->changed_part, "headers") == 0) {
+		symptom.subject = row->changed_part;
 	} else if (cf_kinds[kind].harm == CF_ACCEPTED_INVALID || kind == CF_KIND_ACCEPTED) {
 		symptom.subject = row->check;
 	}
 	cf_symptom_key(&symptom, failure->key);
 }
 
-/* Whatever has caused it, a witness's failed task shows that its own workflow fails, unless it cannot connect. */
-static void blame(struct cf_failure *failure, const struct cf_workflow *workflow)
-{
-	if (failure->own && (!failure->row->client.fails_task || kind_of(failure) == CF_KIND_CANNOT_CONNECT))
-		failure->blamed = workflow;
-}
+/* ---- the promise that wrong data breaks ---- */
 
 static bool is_group_protocol(const struct cf_workflow *workflow)
 {
@@ -70,155 +67,205 @@ static bool is_group_protocol(const struct cf_workflow *workflow)
 		cf_has_text(workflow->owns, "ShareGroupHeartbeat"));
 }
 
-static struct cf_failure describe(const struct cf_row *row, struct cf_result *result)
+static const struct cf_workflow *owner_of(const struct cf_row *row)
 {
-	const struct cf_workflow *own = row->breaks_workflow ? row->workflow : NULL;
-	struct cf_failure failure = {.row = row, .impact = cf_row_impact(row, result), .own = own, .blamed = own};
-	const char *always = cf_kinds[row->own.kind].workflow;
+	const struct cf_workflow *owner = cf_workflow_owner(row->client.name ? row->client.last_api : row->step_api);
+
+	return owner ? owner : cf_workflow_owner(row->verb);
+}
+
+/* The way of reading that has missed records which another read finds intact. */
+static const struct cf_workflow *reader_of(const struct cf_row *row)
+{
+	if (is_group_protocol(owner_of(row)))
+		return owner_of(row);
+	return cf_workflow_find(row->reads_committed ? "transactions" : "consume");
+}
+
+/* Returns NULL for a failure that is about a request, and not about what an application gets. */
+static const struct cf_workflow *promise_of(const struct cf_row *row)
+{
+	const struct cf_kind_info *kind = &cf_kinds[row->own.kind];
 
 	if (row->own.kind == CF_KIND_STATE_LOST && strcmp(row->verb, "everyConfig") == 0)
-		always = "config-admin"; /* no restart has lost it */
-	if (row->own.is_by_ledger && !cf_kind_is_wrong_data(row->own.kind))
-		always = "consume"; /* the log cannot be read back */
-	if (cf_kinds[row->own.kind].is_rebalance && !is_group_protocol(own) &&
-	    is_group_protocol(cf_workflow_owner(row->step_api)))
-		always = cf_workflow_owner(row->step_api)->name; /* the case only needed a group */
-	if (always || row->client.prepares)
-		blame(&failure, cf_workflow_find(always ? always : row->client.prepares));
-	describe_symptom(&failure);
-	const struct cf_coverage *coverage = cf_coverage_of(result, failure.blamed);
+		return cf_workflow_find("config-admin"); /* no restart has lost it */
+	if (kind->workflow)
+		return cf_workflow_find(kind->workflow);
+	if (row->client.name)
+		return row->client.prepares ? row->client.prepares : row->workflow;
+	if (kind->is_rebalance)
+		return is_group_protocol(owner_of(row)) ? owner_of(row) : row->workflow;
+	switch (row->own.kind) {
+	case CF_KIND_LOST:
+	case CF_KIND_CHANGED:
+		return row->is_log_intact ? reader_of(row) : cf_workflow_find("produce");
+	case CF_KIND_DUPLICATED:
+	case CF_KIND_REORDERED:
+		return cf_workflow_find(row->is_idempotent ? "idempotent-produce" : "produce");
+	case CF_KIND_ZOMBIE_COMMIT:
+		return owner_of(row) ? owner_of(row) : row->workflow;
+	case CF_KIND_UNAUTHORIZED:
+		return row->workflow ? row->workflow : cf_workflow_find("authorization");
+	default:
+		return row->own.is_by_ledger ? cf_workflow_find("consume") : NULL; /* the log cannot be read back */
+	}
+}
 
-	if (coverage && !coverage->is_offered)
-		failure.blamed = NULL;
-	return failure;
+/* ---- events ---- */
+
+/* The records and other state of a case are read back before each event, so harm that is found afterwards has come
+ * with it. Any other check must have been made without the event, as the core cases of its workflow do. Either way,
+ * the symptom must not occur without an event. */
+static bool needs_event(const struct cf_failure *failure, const struct cf_failures *all, const struct cf_result *result)
+{
+	const struct cf_row *row = failure->row;
+	enum cf_kind kind = row->own.kind;
+	const struct cf_coverage *coverage = cf_coverage_of(result, promise_of(row) ? promise_of(row) : owner_of(row));
+	bool was_read = cf_kind_needs_ledger(kind) || kind == CF_KIND_COMMITTED_OFFSET || kind == CF_KIND_STATE_LOST ||
+			kind == CF_KIND_NOTHING_KEPT || (row->own.is_by_ledger && cf_kind_is_wrong_data(kind));
+
+	if (!row->event || !(was_read || (coverage && coverage->is_complete)))
+		return false;
+	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
+		if (!other->row->event && !other->row->client.name && has_same_key(other, failure))
+			return false;
+	return true;
 }
 
 /* ---- one symptom in several workflows ---- */
 
 static bool owns_api(const struct cf_failure *failure)
 {
-	return failure->blamed && (cf_has_text(failure->blamed->owns, cf_failed_api(failure->row)) ||
-				   cf_has_text(failure->blamed->owns, failure->row->verb));
+	return failure->own && failure->own == owner_of(failure->row);
 }
 
-/* Workflows are listed from the most basic one on. */
-static bool has_better_claim(const struct cf_failure *a, const struct cf_failure *b)
+/* Whether a failure of another workflow explains this one. A stall says little about the request behind it, so only a
+ * workflow that this one builds on can explain it. */
+static bool explains(const struct cf_failure *other, const struct cf_failure *failure)
 {
-	return !b || (owns_api(a) != owns_api(b) ? owns_api(a) : a->blamed < b->blamed);
-}
-
-/* Whether a failure shows a problem of its own workflow, even though `other` has the same symptom. */
-static bool stays(const struct cf_failure *failure, const struct cf_workflow *other)
-{
-	enum cf_kind kind = kind_of(failure);
-
-	if (cf_kinds[kind].workflow)
-		return true;
-	/* Nothing tells whether writing or reading has lost a record. */
-	if (failure->own == cf_workflow_find("produce") && cf_kinds[kind].effect == CF_EFFECT_CORRUPTS)
-		return true;
-	/* The two group protocols share no code. */
-	if (failure->own == cf_workflow_find("consumer-group-848") && other == cf_workflow_find("consumer-group"))
-		return is_vague(kind);
-	/* Share groups have their own APIs and state. */
-	if (failure->own == cf_workflow_find("share-group") && owns_api(failure))
-		return true;
-	/* The workflow cannot do without this API. */
-	return failure->impact.rating == CF_FAILS && failure->row->is_core && !is_vague(kind) &&
-	       cf_workflow_sends(failure->own, cf_failed_api(failure->row));
-}
-
-/* Whether a failure can explain those of other workflows. A vague symptom can only if it occurs in basic use. */
-static bool is_telling(const struct cf_failure *failure)
-{
-	return is_ordinary(failure) || !is_vague(kind_of(failure)) ||
-	       (kind_of(failure) == CF_KIND_GROUP_STALLS && failure->row->is_core &&
-		failure->own == cf_workflow_find("consumer-group"));
+	if (!other->own || other->row->client.name || !has_same_key(other, failure))
+		return false;
+	return cf_kinds[kind_of(failure)].about_request ? owns_api(other) && !owns_api(failure)
+							: cf_workflow_builds_on(failure->own->name, other->own->name);
 }
 
 static const struct cf_workflow *find_origin(const struct cf_failures *all, const struct cf_failure *failure)
 {
-	const struct cf_failure *best = NULL;
+	const struct cf_workflow *origin = failure->own;
 
-	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
-		/* A workflow's worse failure is not explained by a milder one elsewhere. */
-		if (other->blamed && other->blamed == other->own && other->impact.rating <= failure->impact.rating &&
-		    strcmp(other->key, failure->key) == 0 && is_telling(other) &&
-		    (!other->row->client.name || owns_api(other)) && has_better_claim(other, best))
-			best = other;
+	/* Workflows are listed from the most basic one on. */
+	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
+		if (explains(other, failure) && (origin == failure->own || other->own < origin))
+			origin = other->own;
+	return origin;
+}
+
+static const struct cf_workflow *find_blamed(const struct cf_failures *all, const struct cf_failure *failure)
+{
+	const struct cf_row *row = failure->row;
+
+	if (cf_shows_harm(row))
+		return failure->event ? cf_workflow_find(cf_events[failure->event].workflow) : promise_of(row);
+	if (cf_shows_crash(row) && !row->client.name && owner_of(row))
+		return owner_of(row);
+	if (!failure->own || cf_kind_is_gap(row->own.kind))
+		return failure->own;
+	if (promise_of(row) || cf_kinds[row->own.kind].workflow)
+		return promise_of(row);
+	return find_origin(all, failure);
+}
+
+static void weigh(struct cf_failure *failure, const struct cf_failures *all, const struct cf_result *result)
+{
+	const struct cf_coverage *coverage;
+
+	failure->blamed = find_blamed(all, failure);
+	failure->impact = cf_row_impact(failure->row, failure->blamed, failure->event, result);
+	/* A broken version stops the workflow that owns its API, whichever case has sent it. */
+	if (failure->impact.stands_in && !cf_kind_is_gap(kind_of(failure)) && owner_of(failure->row)) {
+		failure->blamed = owner_of(failure->row);
+		failure->impact = cf_row_impact(failure->row, failure->blamed, failure->event, result);
 	}
-	return best && !stays(failure, best->blamed) ? best->blamed : failure->blamed;
+	coverage = cf_coverage_of(result, failure->blamed);
+	if (coverage && !coverage->is_offered) {
+		failure->blamed = NULL;
+		failure->impact.rating = CF_UNRATED;
+	}
+}
+
+/* The same wrong data or stall has different causes in different workflows. */
+static void separate(struct cf_failure *failure)
+{
+	size_t used = strlen(failure->key);
+
+	if (!cf_kinds[kind_of(failure)].about_request && kind_of(failure) != CF_KIND_CLIENT_FAILED &&
+	    !cf_missing_stage(failure->row))
+		snprintf(failure->key + used, sizeof failure->key - used, " %s",
+			 failure->blamed ? failure->blamed->name : failure->row->family);
 }
 
 /* ---- real clients ---- */
 
-/* Whether an outdated client's task has sent a version that fails, and that the newest clients do not choose. */
-static bool meets_unused_version(const struct cf_row *client, const struct cf_failure *failure)
+/* A step sends the newest version that its case allows, so it stands for the earlier ones too. */
+static bool has_sent(const struct cf_row *client, const struct cf_row *row)
 {
-	const struct cf_difference *own = &failure->row->own;
+	int sent = cf_version_of(client->client.sent, row->step_api);
 
-	return client->client.fails_task && client->client.is_old_release && !cf_kind_is_wrong_data(client->own.kind) &&
-	       failure->impact.is_unused_version && is_ordinary(failure) &&
-	       cf_kinds[own->kind].effect >= CF_EFFECT_STOPS && own->version >= 0 &&
-	       own->version == cf_version_of(client->client.sent, own->api);
+	return sent >= 0 && row->step_version >= sent && (row->own.version < 0 || row->own.version >= sent);
 }
 
-static bool may_explain(const struct cf_failure *cause, const struct cf_failure *client)
+static bool may_stop(const struct cf_failure *cause, const struct cf_failure *failure)
 {
-	const struct cf_impact *impact = &cause->impact;
-	bool is_related = cause->own == client->own || cause->own == client->blamed || cf_failure_locks_out(cause) ||
-			  (impact->rating == CF_FAILS && cf_workflow_builds_on(client->own->name, cause->blamed->name));
+	const struct cf_row *row = cause->row, *client = failure->row;
+	const struct cf_workflow *workflow = failure->blamed ? failure->blamed : failure->own;
+	bool is_unanswered = kind_of(cause) == CF_KIND_NO_RESPONSE || kind_of(cause) == CF_KIND_UNREADABLE;
 
-	return is_related && (meets_unused_version(client->row, cause) ||
-			      (impact->rating <= client->impact.rating &&
-			       (impact->clients.n == 0 || cf_names_have(&impact->clients, client->row->client.name))));
+	if (cf_failure_locks_out(cause) && cf_names_have(&cause->impact.clients, client->client.name))
+		return true;
+	if (row->client.name)
+		return strcmp(row->client.name, client->client.name) == 0 && cf_task_rating(row) == CF_FAILS &&
+		       (row->workflow == workflow ? cf_task_rating(client) != CF_FAILS
+						  : cf_workflow_builds_on(workflow->name, row->workflow->name));
+	if (is_unanswered && row->is_valid && client->client.has_timed_out &&
+	    strcmp(row->step_api, client->client.last_api) == 0)
+		return true;
+	return cf_task_rating(client) == CF_FAILS && (row->is_core || !row->is_selected) && row->is_valid &&
+	       !cause->event && cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
+	       (cause->blamed == workflow || *row->broken_api);
 }
 
-/* A client case tells that its application failed, but seldom why. Unless another case has its symptom, it joins the
- * worst cause that would stop this client in this workflow. */
-static void explain_client(const struct cf_failures *all, struct cf_failure *failure)
+/* A client tells that its task has failed, but seldom why. Unless a case has its symptom, it joins the cause that may
+ * have stopped it: one in its last request, in a core case of its ordinary task, or in a task that it builds on. That
+ * changes no grade. Returns whether it has joined another cause. */
+static bool explain_client(const struct cf_failures *all, struct cf_failure *failure)
 {
 	const struct cf_failure *best = NULL;
 
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
-		if (!other->blamed || other->row->client.name)
-			continue;
-		if (strcmp(other->key, failure->key) == 0)
-			return;
-		if (may_explain(other, failure) && cf_failure_precedes(other, best))
+		if (!other->row->client.name && has_same_key(other, failure))
+			return false;
+		if (may_stop(other, failure) && cf_failure_precedes(other, best))
 			best = other;
 	}
-	if (!best)
-		return;
+	if (!best || has_same_key(best, failure))
+		return false;
 	memcpy(failure->key, best->key, sizeof failure->key);
-	blame(failure, best->blamed);
-	if (best->impact.rating > failure->impact.rating)
-		failure->impact = best->impact;
+	return true;
 }
 
-/* The ledger sees damaged records in cases of every subject, so its finding joins the best example of that kind. */
-static void explain_ledger(const struct cf_failures *all, struct cf_failure *failure)
+/* Each round passes a cause on by one workflow, and none builds on more than MAX_BASES others in a row. */
+static void explain_clients(const struct cf_failures *all)
 {
-	const struct cf_failure *best = NULL;
+	enum { MAX_BASES = 6 };
+	bool has_changed = true;
 
-	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
-		if (kind_of(other) == kind_of(failure) && cf_failure_precedes(other, best))
-			best = other;
-	if (!best || best == failure)
-		return;
-	blame(failure, best->blamed);
-	memcpy(failure->key, best->key, sizeof failure->key);
-}
-
-/* If a cause is as bad under another condition, this failure's condition is not the one that it needs. */
-static bool has_other_condition(const struct cf_failures *all, const struct cf_failure *failure)
-{
-	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
-		if (other->own == failure->blamed && other->impact.rating == failure->impact.rating &&
-		    !other->row->client.name && !other->impact.is_unused_version &&
-		    strcmp(other->key, failure->key) == 0 && strcmp(other->impact.when, failure->impact.when) != 0)
-			return true;
-	return false;
+	for (int round = 0; has_changed && round < MAX_BASES; round++) {
+		has_changed = false;
+		for (struct cf_failure *failure = all->v; failure < all->v + all->n; failure++)
+			if (failure->own && failure->row->client.name && !cf_shows_harm(failure->row) &&
+			    failure->row->harm != CF_CRASHED)
+				has_changed |= explain_client(all, failure);
+	}
 }
 
 struct cf_failures cf_failures_blame(struct cf_result *result)
@@ -229,31 +276,38 @@ struct cf_failures cf_failures_blame(struct cf_result *result)
 	for (size_t i = 0; i < result->nrows; i++)
 		all.n += result->rows[i].nviews;
 	end = all.v = CF_NEW(&result->store, struct cf_failure, all.n);
-	for (const struct cf_row *row = result->rows; row < result->rows + result->nrows; row++)
-		for (size_t i = 0; i < row->nviews; i++)
-			*end++ = describe(&row->views[i], result);
+	for (const struct cf_row *row = result->rows; row < result->rows + result->nrows; row++) {
+		for (const struct cf_row *view = row->views; view < row->views + row->nviews; view++) {
+			*end = (struct cf_failure){.row = view, .own = view->breaks_workflow ? view->workflow : NULL};
+			describe_symptom(end++);
+		}
+	}
+	for (failure = all.v; failure < end; failure++) {
+		failure->event = needs_event(failure, &all, result) ? failure->row->event : CF_NO_EVENT;
+		weigh(failure, &all, result);
+	}
 	for (failure = all.v; failure < end; failure++)
-		if (failure->blamed && kind_of(failure))
-			blame(failure, find_origin(&all, failure));
-	for (failure = all.v; failure < end; failure++)
-		if (is_vague(kind_of(failure)) && kind_of(failure) != CF_KIND_CLIENT_FAILED)
-			snprintf(failure->key + strlen(failure->key), sizeof failure->key - strlen(failure->key), " %s",
-				 failure->blamed ? failure->blamed->name : failure->row->family);
-	for (failure = all.v; failure < end; failure++)
-		if (failure->row->own.is_by_ledger && cf_kinds[kind_of(failure)].spans_apis)
-			explain_ledger(&all, failure);
-	for (failure = all.v; failure < end; failure++)
-		if (failure->own && failure->row->client.name && kind_of(failure) != CF_KIND_CANNOT_CONNECT)
-			explain_client(&all, failure);
-	for (failure = all.v; failure < end; failure++)
-		failure->impact.when_varies =
-			failure->blamed && !is_ordinary(failure) && has_other_condition(&all, failure);
+		separate(failure);
+	explain_clients(&all);
 	return all;
+}
+
+enum cf_rating cf_failure_rating(const struct cf_failure *failure, const struct cf_coverage *coverage)
+{
+	const struct cf_workflow *workflow = coverage->workflow;
+	const struct cf_row *row = failure->row;
+	bool is_needed = failure->impact.stands_in && !cf_kind_is_gap(row->own.kind) && coverage->is_selected &&
+			 cf_workflow_sends(workflow, *row->broken_api ? row->broken_api : row->step_api);
+	enum cf_rating rating = workflow == failure->blamed || is_needed ? failure->impact.rating : CF_UNRATED;
+
+	if (!coverage->is_offered)
+		return CF_UNRATED;
+	return workflow == row->workflow ? MIN(rating, cf_task_rating(row)) : rating;
 }
 
 bool cf_failure_locks_out(const struct cf_failure *failure)
 {
-	return kind_of(failure) == CF_KIND_CANNOT_CONNECT && failure->impact.rating == CF_FAILS && failure->blamed;
+	return failure->impact.rank == CF_RANK_NO_CONNECTION && failure->blamed;
 }
 
 bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)
@@ -261,18 +315,16 @@ bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b)
 	if (!b)
 		return true;
 	const int differences[] = {
-		!a->blamed - !b->blamed,
-		(int)a->impact.rating - (int)b->impact.rating,
-		cf_kind_is_gap(kind_of(a)) - cf_kind_is_gap(kind_of(b)),
-		cf_failure_locks_out(b) - cf_failure_locks_out(a),
-		a->impact.is_unused_version - b->impact.is_unused_version,
 		!b->row->client.name - !a->row->client.name,
+		(int)a->impact.rank - (int)b->impact.rank,
+		!a->blamed - !b->blamed,
+		cf_kind_is_gap(kind_of(a)) - cf_kind_is_gap(kind_of(b)),
 		a->row->own.is_by_ledger - b->row->own.is_by_ledger,
 		a->row->is_grid - b->row->is_grid, /* no program reproduces it */
 		a->row->is_further - b->row->is_further,
 		(a->blamed != a->own) - (b->blamed != b->own),
 		(int)cf_kinds[kind_of(b)].effect - (int)cf_kinds[kind_of(a)].effect,
-		is_ordinary(b) - is_ordinary(a),
+		!b->row->event - !a->row->event,
 		owns_api(b) - owns_api(a),
 		b->row->is_core - a->row->is_core,
 		a->row->nsteps - b->row->nsteps,

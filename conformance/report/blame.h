@@ -1,9 +1,8 @@
 /* Decides which failures have one cause, and which workflow is to blame for each.
  *
- * Most cases use several workflows to get to their subject, so one bug fails cases of many. Failures with the same
- * kind, API, field and error code have the same symptom. If a symptom occurs in ordinary use of a workflow, or is an
- * error code, it is blamed on one workflow: the one that owns the API, or else the most basic one. The other cases did
- * not reach their subject.
+ * Failures with the same kind, API, field and error code have the same symptom. Wrong data is blamed on the workflow
+ * whose promise it breaks, whichever case has met it. Any other symptom that occurs in several workflows is blamed on
+ * the one that owns the API, or else on the most basic one. The other cases did not reach their subject.
  *
  * Two bugs with the same symptom become one cause, and a bug with several symptoms becomes several. */
 #ifndef KASSAY_CONFORMANCE_BLAME_H
@@ -18,6 +17,7 @@ struct cf_failure {
 	struct cf_impact impact;
 	const struct cf_workflow *own;	  /* that of its case; NULL if the failure breaks none */
 	const struct cf_workflow *blamed; /* NULL for none */
+	enum cf_case_event event;		  /* without which it does not occur */
 	char key[CF_CAUSE_KEY_SIZE];	  /* equal for the failures of one cause */
 };
 
@@ -38,9 +38,12 @@ void cf_symptom_key(const struct cf_symptom *symptom, char key[CF_CAUSE_KEY_SIZE
 
 /* The failures of a result, whether they were expected or not. */
 struct cf_failures cf_failures_blame(struct cf_result *result);
+/* The grade that a failure proves for a workflow; CF_UNRATED for none. */
+enum cf_rating cf_failure_rating(const struct cf_failure *failure, const struct cf_coverage *coverage);
 /* Whether it keeps a mainstream client with its defaults from connecting, and so from every workflow. */
 bool cf_failure_locks_out(const struct cf_failure *failure);
-/* Whether `a` is the better example: it is worse for applications, or else simpler. `b` may be NULL. */
+/* Whether `a` is the better example of a cause: a case names the request, which a client's error does not. Of two
+ * cases, the worse or else the simpler one is better. `b` may be NULL. */
 bool cf_failure_precedes(const struct cf_failure *a, const struct cf_failure *b);
 
 #endif

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conformance/base/clients.h"
 #include "conformance/base/match.h"
+#include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
 #include "conformance/report/markdown.h"
 #include "conformance/report/priorities.h"
@@ -57,16 +59,16 @@ static const struct cf_case *find_case(const struct cf_suite *suite, json_t *row
 	return NULL;
 }
 
+/* A case with an instance for each version shows its bug in Java only in a version that Java sends. */
 static bool affects_java(json_t *result, json_t *row)
 {
-	struct cf_result versions = {0};
+	json_t *offered = json_object_get(cf_at(result, "target.apis"), cf_text(row, "api"));
+	json_t *transactions = json_object_get(cf_at(result, "target.features"), "transaction.version");
+	int api = kw_api_key(cf_text(row, "api")), level = (int)cf_integer(transactions, "finalized", 0);
 
-	versions.offered = cf_api_list_read(&versions.store, cf_at(result, "target.apis"));
-	struct cf_impact impact = cf_row_impact(cf_row_read(&versions.store, row), &versions);
-	bool affects = !impact.is_unused_version && (impact.clients.n == 0 || cf_names_have(&impact.clients, CF_JAVA));
-
-	cf_store_fini(&versions.store);
-	return affects;
+	return api < 0 || cf_client_version(CF_CLIENT_JAVA, api, level) < 0 ||
+	       cf_client_sends(CF_CLIENT_JAVA, api, (int)cf_integer(row, "version", -1),
+			       (int)json_integer_value(json_array_get(offered, 1)), level);
 }
 
 /* The example's view (row_view.h) for a cause that has not decided it. Such a report shares the case's folder. */
@@ -404,8 +406,8 @@ int cf_bug_reports_write(const char *out, json_t *result, const struct cf_suite 
 
 	json_array_foreach (json_object_get(result, "causes"), i, cause) {
 		struct report report = {.result = result, .cause = cause, .file = CF_BUG_REPORT_FILE};
-		bool is_serious = cf_rating_find(cf_text(cause, "grade")) <= CF_UNSAFE ||
-				  cf_row_kind(cause) == CF_KIND_CRASHED || json_object_get(cause, CF_CONSUMERS);
+		bool is_serious = cf_rank_find(cf_text(cause, "rank")) <= CF_RANK_HARMFUL_INPUT ||
+				  json_object_get(cause, CF_CONSUMERS);
 		char dir[PATH_MAX];
 
 		if (err->code || json_object_get(cause, "report") || (!is_serious && !cf_contains(priorities, cause)))

@@ -1,14 +1,17 @@
 #include "conformance/report/causes.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "conformance/report/validation.h"
 #include "conformance/report/wording.h"
 
 enum { KEY_SIZE = CF_CAUSE_KEY_SIZE };
 
-/* One of the keys that lead to a cause. */
+/* The cause of one key. */
 struct alias {
 	const char *key;
 	struct cf_cause *cause;
@@ -36,27 +39,13 @@ static struct alias *alias_of(struct grouping *grouping, const char *key)
 	return grouping->aliases = alias;
 }
 
-/* Blame keeps wrong data apart by workflow. But after the same event, the same kind of it has one cause. */
-static struct alias *event_of(struct grouping *grouping, const struct cf_failure *failure)
-{
-	const struct cf_row *row = failure->row;
-	const struct cf_kind_info *kind = &cf_kinds[row->own.kind];
-	char key[KEY_SIZE];
-
-	if (!failure->blamed || !cf_kind_is_wrong_data(row->own.kind) || !kind->spans_apis || kind->about_request ||
-	    !*row->when || *row->own_defect)
-		return NULL;
-	snprintf(key, sizeof key, "%s, %s", kind->code, row->when);
-	return alias_of(grouping, key);
-}
-
 /* Rows that were not judged have only their text to go by. */
 static struct cf_cause *find_or_add(struct grouping *grouping, const struct cf_failure *failure)
 {
 	const struct cf_row *row = failure->row;
 	char key[KEY_SIZE] = {(char)('0' + row->harm)};
 
-	if (failure->impact.row && !row->goes_by_reason)
+	if (row->verdict == CF_FAIL && !row->goes_by_reason)
 		memcpy(key, failure->key, sizeof key);
 	else
 		cf_row_generalize(row, key, sizeof key);
@@ -65,59 +54,46 @@ static struct cf_cause *find_or_add(struct grouping *grouping, const struct cf_f
 		snprintf(key, sizeof key, "%s", row->own_defect);
 	else if (*row->own_defect)
 		snprintf(key + strlen(key), sizeof key - strlen(key), " own");
-	struct alias *own = alias_of(grouping, key), *event = event_of(grouping, failure);
+	struct alias *own = alias_of(grouping, key);
 
-	if (!own->cause && event)
-		own->cause = event->cause;
 	if (!own->cause) {
 		own->cause = &grouping->causes.v[grouping->causes.n];
-		own->cause->order = grouping->causes.n++;
+		*own->cause = (struct cf_cause){.rank = CF_RANK_DIFFERENCE,
+						.rating = CF_UNRATED,
+						.event = failure->event,
+						.order = grouping->causes.n++};
 	}
-	if (event)
-		event->cause = own->cause;
 	return own->cause;
 }
 
 /* ---- what a failure adds to its cause ---- */
 
-static enum cf_section section_of(const struct cf_failure *example)
+enum cf_section cf_cause_section(const struct cf_cause *cause)
 {
-	if (example->row->harm == CF_HARM_NONE)
+	if (cause->example->row->harm == CF_HARM_NONE)
 		return CF_UNJUDGED;
-	if (example->blamed)
+	if (cause->rank < CF_RANK_ACCEPTED_INPUT)
 		return CF_APPLICATIONS;
-	return example->row->harm == CF_DIFFERENT ? CF_DIFFERENCES : CF_VALIDATION;
+	return cause->rank == CF_RANK_ACCEPTED_INPUT ? CF_VALIDATION : CF_DIFFERENCES;
 }
 
-static enum cf_urgency urgency_of(const struct cf_failure *failure)
+static void add_impact(struct cf_cause *cause, const struct cf_failure *failure, const struct cf_result *result)
 {
-	enum cf_kind kind = failure->row->own.kind;
+	const struct cf_row *row = failure->row;
 
-	if (*failure->row->own_defect)
-		return CF_BESIDE_HOOK;
-	if (cf_failure_locks_out(failure))
-		return CF_LOCKS_OUT;
-	if ((failure->blamed && failure->impact.rating == CF_FAILS && !failure->impact.is_unused_version) ||
-	    *failure->row->broken_api)
-		return CF_STOPS_CLIENTS;
-	return cf_kind_is_wrong_data(kind) || failure->row->consumer_harm ? CF_WRONG_DATA
-	       : cf_kinds[kind].harm == CF_CRASHED			  ? CF_CRASH
-									  : CF_OTHER_HARM;
-}
+	cause->rank = MIN(cause->rank, failure->impact.rank);
+	cause->event = cause->event == failure->event || row->client.name ? cause->event : CF_NO_EVENT;
+	for (size_t i = 0; i < failure->impact.clients.n; i++)
+		cf_names_add(&cause->clients, failure->impact.clients.v[i]);
+	for (const struct cf_coverage *it = result->workflows; it < result->workflows + result->nworkflows; it++) {
+		enum cf_rating rating = cf_failure_rating(failure, it);
 
-static void add_clients(struct cf_cause *cause, const struct cf_failure *failure)
-{
-	const struct cf_failure *example = cause->example;
-	const struct cf_names *names = &failure->impact.clients;
-
-	if (!example || failure->impact.rating < example->impact.rating || (failure->blamed && !example->blamed)) {
-		cause->clients = *names;
-	} else if (failure->impact.rating == example->impact.rating && !failure->blamed == !example->blamed) {
-		if (names->n == 0)
-			cause->clients.n = 0;
-		for (size_t i = 0; cause->clients.n > 0 && i < names->n; i++)
-			cf_names_add(&cause->clients, names->v[i]);
+		cause->rating = MIN(cause->rating, rating);
+		if (rating < CF_TOLERABLE)
+			cf_names_add(&cause->workflows, it->workflow->name);
 	}
+	if (row->client.fails_task && (!cause->witness || cf_task_rating(row) < cf_task_rating(cause->witness)))
+		cause->witness = row;
 }
 
 /* Two differences of one case can have the same cause. The list doubles whenever its length is a power of two. */
@@ -158,23 +134,14 @@ static void add_failure(struct grouping *grouping, const struct cf_failure *fail
 	const struct cf_row *row = failure->row;
 	bool is_example = !cause->example || is_better_example(failure, cause);
 
-	add_clients(cause, failure);
+	add_impact(cause, failure, result);
 	add_case(&result->store, cause, row->id, is_example);
 	cause->is_new |= row->is_new;
 	for (size_t i = 0; !row->is_further && i < result->nrows; i++)
 		cause->blocks += *result->rows[i].blocked_by && strcmp(result->rows[i].blocked_by, row->id) == 0;
-	if (is_example) {
+	if (is_example)
 		cause->example = failure;
-		cause->urgency = urgency_of(failure);
-		cause->section = section_of(failure);
-	}
-	if (!cause->witness && failure->impact.rating == CF_FAILS && row->client.fails_task)
-		cause->witness = row;
-	if (cause->witness && cause->urgency > CF_STOPS_WITNESS)
-		cause->urgency = CF_STOPS_WITNESS;
-	if (failure->blamed)
-		cf_names_add(&cause->workflows, failure->blamed->name);
-	if (row->has_consumers) {
+	if (row->has_consumers || cf_missing_stage(row)) {
 		struct cf_row_list *batch = CF_NEW(&result->store, struct cf_row_list, 1);
 
 		*batch = (struct cf_row_list){row, cause->batches};
@@ -184,30 +151,25 @@ static void add_failure(struct grouping *grouping, const struct cf_failure *fail
 
 /* ---- the ranking ---- */
 
-static int harm_rank(const struct cf_cause *cause)
+/* Workflows are listed from the most basic one on, which the most applications need. */
+static long basis_of(const struct cf_cause *cause)
 {
-	enum cf_harm harm = cause->example->row->harm;
-
-	return cause->section == CF_VALIDATION ? (int)harm : cf_harm_ranks[harm];
+	return cause->workflows.n > 0 ? cf_workflow_find(cause->workflows.v[0]) - cf_workflows : LONG_MAX / 2;
 }
 
 static int worst_first(const void *left, const void *right)
 {
 	const struct cf_cause *a = left, *b = right;
-	bool are_graded = a->section == CF_APPLICATIONS && b->section == CF_APPLICATIONS;
-	bool stop_clients = a->urgency == CF_STOPS_WITNESS || a->urgency == CF_STOPS_CLIENTS;
+	const struct cf_row *first = a->example->row, *second = b->example->row;
 	const long differences[] = {
 		b->is_new - a->is_new,
-		(int)a->urgency - (int)b->urgency,
-		b->example->row->consumer_harm - a->example->row->consumer_harm,
-		a->example->row->consumer_harm ? b->example->row->names_batch - a->example->row->names_batch : 0,
-		(int)a->section - (int)b->section,
-		are_graded ? (int)a->example->impact.rating - (int)b->example->impact.rating : 0,
+		!*second->own_defect - !*first->own_defect,
+		(int)a->rank - (int)b->rank,
+		!a->witness - !b->witness,
+		cf_harm_ranks[first->harm] - cf_harm_ranks[second->harm],
+		second->consumer_harm - first->consumer_harm,
 		b->blocks - a->blocks,
-		a->example->impact.is_unused_version - b->example->impact.is_unused_version,
-		harm_rank(a) - harm_rank(b),
-		/* Workflows are listed from the most basic one on, which the most applications need. */
-		are_graded && stop_clients ? a->example->blamed - b->example->blamed : 0,
+		basis_of(a) - basis_of(b),
 		(long)b->ncases - (long)a->ncases,
 		(long)a->order - (long)b->order,
 	};
@@ -231,7 +193,7 @@ struct cf_causes cf_causes_rank(struct cf_result *result, const struct cf_failur
 			continue;
 		struct cf_failure *unjudged = CF_NEW(&result->store, struct cf_failure, 1);
 
-		unjudged->row = row;
+		*unjudged = (struct cf_failure){.row = row, .impact = {CF_RANK_DIFFERENCE, CF_UNRATED}};
 		add_failure(&grouping, unjudged);
 	}
 	qsort(grouping.causes.v, grouping.causes.n, sizeof *grouping.causes.v, worst_first);

@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "conformance/suite/invariant.h"
-
 struct grading {
 	const struct cf_result *result;
 	const struct cf_failure *first, *end;
@@ -17,7 +15,6 @@ void cf_tally_add(struct cf_tally *tally, const struct cf_row *row, bool has_fai
 	tally->denied += row->is_denied;
 	tally->is_core_denied |= row->is_core && (row->is_denied || row->may_be_denied);
 	tally->inconclusive += row->verdict == CF_INCONCLUSIVE || row->verdict == CF_ERROR;
-	tally->stopped += *row->blocked_by != '\0';
 }
 
 static void keep_worse(const struct cf_failure **worst, const struct cf_failure *failure)
@@ -26,11 +23,23 @@ static void keep_worse(const struct cf_failure **worst, const struct cf_failure 
 		*worst = failure;
 }
 
-static void lower(struct cf_judgement *grade, const struct cf_failure *failure)
+/* Of two failures that prove the same grade, the earlier in the order of causes describes the workflow. */
+static void keep_lower(const struct cf_failure **worst, enum cf_rating *lowest, const struct cf_failure *failure,
+		       enum cf_rating rating)
 {
-	keep_worse(&grade->worst, failure);
+	if (rating > *lowest || (rating == *lowest && *worst && failure->impact.rank > (*worst)->impact.rank))
+		return;
+	if (rating < *lowest || (*worst && failure->impact.rank < (*worst)->impact.rank))
+		*worst = NULL;
+	*lowest = rating;
+	keep_worse(worst, failure);
+}
+
+static void lower(struct cf_judgement *grade, const struct cf_failure *failure, enum cf_rating rating)
+{
+	keep_lower(&grade->worst, &grade->lowest, failure, rating);
 	if (cf_verdict_failed(failure->row->verdict) && !failure->row->is_kafka_bug)
-		keep_worse(&grade->breaker, failure);
+		keep_lower(&grade->breaker, &grade->lowest_breaking, failure, rating);
 }
 
 /* Whether a failure is met by a client that can connect. */
@@ -44,37 +53,58 @@ static bool is_met(const struct grading *grading, const struct cf_failure *failu
 	return clients->n == 0;
 }
 
-/* Whether another difference of the same case is blamed on the case's own workflow. */
-static bool has_blamed_difference(const struct grading *grading, const struct cf_failure *failure)
+/* What the differences of one case, which are adjacent failures, do to a workflow. */
+struct effect {
+	bool is_blamed, lowers;
+	const struct cf_failure *end;
+};
+
+static struct effect weigh_case(struct cf_judgement *grade, const struct cf_failure *first,
+				const struct grading *grading)
 {
-	for (const struct cf_failure *other = grading->first; other < grading->end; other++)
-		if (other->blamed == failure->own && other->row->id == failure->row->id)
-			return true;
-	return false;
+	struct effect effect = {.end = first};
+
+	for (; effect.end < grading->end && effect.end->row->id == first->row->id; effect.end++) {
+		enum cf_rating rating = cf_failure_rating(effect.end, grade->coverage);
+
+		if (rating < CF_TOLERABLE && is_met(grading, effect.end))
+			lower(grade, effect.end, rating);
+		effect.lowers |= rating < CF_TOLERABLE;
+		effect.is_blamed |= rating < CF_TOLERABLE || effect.end->blamed == grade->coverage->workflow;
+	}
+	return effect;
+}
+
+static const struct cf_failure *own_failure(const struct cf_failure *first, const struct cf_failure *end,
+					    const struct cf_workflow *workflow)
+{
+	while (first < end && (first->own != workflow || first->row->is_further))
+		first++;
+	return first < end ? first : NULL;
 }
 
 /* A case that another workflow's bug has stopped counts as inconclusive, and as passed if it ran to its end anyway. */
 static void count_failures(struct cf_judgement *grade, const struct grading *grading)
 {
-	const struct cf_workflow *workflow = grade->coverage->workflow;
 	int own = 0, foreign = 0;
 
-	for (const struct cf_failure *failure = grading->first; failure < grading->end; failure++) {
-		const struct cf_row *row = failure->row;
+	for (const struct cf_failure *first = grading->first; first < grading->end;) {
+		const struct effect effect = weigh_case(grade, first, grading);
+		const struct cf_failure *failure = own_failure(first, effect.end, grade->coverage->workflow);
+		const struct cf_row *row = failure ? failure->row : first->row;
 
-		if (failure->blamed == workflow && is_met(grading, failure))
-			lower(grade, failure);
-		if (failure->own != workflow) {
-			foreign += failure->blamed == workflow;
-		} else if (row->is_further || cf_kind_is_gap(row->own.kind)) {
-			continue; /* its case is counted with another difference, or it is no case */
-		} else if (has_blamed_difference(grading, failure)) {
+		first = effect.end;
+		if (cf_kind_is_gap(row->own.kind))
+			continue; /* it is no case */
+		grade->differences += effect.is_blamed && !effect.lowers && !row->is_kafka_bug;
+		if (!failure) {
+			foreign += effect.is_blamed;
+		} else if (effect.is_blamed) {
 			own++;
 		} else if (row->is_completed) {
 			cf_tally_add(&grade->tally, row, false);
 		} else {
 			grade->tally.inconclusive++;
-			grade->tally.stopped++;
 			grade->stopped_core = row->is_core ? row : grade->stopped_core;
 			keep_worse(&grade->obstacle, failure);
 		}
@@ -82,36 +112,24 @@ static void count_failures(struct cf_judgement *grade, const struct grading *gra
 	grade->tally.judged += own ? own : foreign;
 }
 
-/* The fault that has blocked a case is an obstacle. It is the workflow's own if no client can do without that API. */
 static void note_blocker(struct cf_judgement *grade, const struct cf_row *row, const struct grading *grading)
 {
-	for (const struct cf_failure *failure = grading->first; failure < grading->end; failure++) {
-		const struct cf_row *fault = failure->row;
-
-		if (strcmp(fault->id, row->blocked_by) != 0 || fault->is_further)
-			continue;
-		bool is_own = row->is_core && failure->impact.rating == CF_FAILS && fault->works_up_to < 0 &&
-			      cf_workflow_sends(row->workflow, fault->broken_api) &&
-			      !cf_is_refuted(fault, grading->result, row->workflow);
-
-		if (is_own)
-			lower(grade, failure);
-		else
+	for (const struct cf_failure *failure = grading->first; failure < grading->end; failure++)
+		if (strcmp(failure->row->id, row->blocked_by) == 0 && !failure->row->is_further)
 			keep_worse(&grade->obstacle, failure);
-	}
 }
 
-/* An invariant is broken in the responses of many cases, but has one row. It lowers each workflow that sends its API.
- */
-static void note_invariants(struct cf_judgement *grade, const struct grading *grading)
+/* A client that cannot connect leaves the workflow to the others. */
+static void count_tasks(struct cf_judgement *grade, const struct grading *grading)
 {
-	const struct cf_workflow *workflow = grade->coverage->workflow;
+	const struct cf_coverage *coverage = grade->coverage;
 
-	for (const struct cf_failure *failure = grading->first; failure < grading->end; failure++)
-		if (grade->tally.judged > 0 && strcmp(failure->row->family, CF_INVARIANTS) == 0 &&
-		    failure->impact.rating == CF_FAILS && cf_workflow_sends(workflow, cf_failed_api(failure->row)) &&
-		    is_met(grading, failure) && !cf_is_refuted(failure->row, grading->result, workflow))
-			lower(grade, failure);
+	for (const struct cf_witness *task = coverage->tasks; task < coverage->tasks + coverage->ntasks; task++) {
+		grade->done_tasks += task->state == CF_WITNESS_DONE;
+		if (task->state == CF_WITNESS_OPEN && !grade->open_task &&
+		    !cf_names_have(&grading->grades->locked_out, task->client))
+			grade->open_task = task;
+	}
 }
 
 /* ---- the rules ---- */
@@ -123,29 +141,29 @@ static bool is_not_offered(const struct cf_judgement *grade)
 
 static bool is_broken(const struct cf_judgement *grade)
 {
-	return grade->breaker && grade->breaker->impact.rating < CF_TOLERABLE;
+	return grade->breaker != NULL;
 }
 
-/* `works` needs a witness that has done its task, and then the cases that another fault has stopped say nothing.
- * Without a witness, the core cases stand in for it. A few passes among many inconclusive cases prove nothing, and no
- * number of them does if a core case was omitted or denied. */
+/* `works` needs every task that the broker offers. Where the core cases judge, a few passes among many inconclusive
+ * cases prove nothing. */
 static bool lacks_evidence(const struct cf_judgement *grade)
 {
 	const struct cf_coverage *coverage = grade->coverage;
 	const struct cf_tally *tally = &grade->tally;
 
-	if (tally->is_core_denied || coverage->omits_core)
+	if (tally->is_core_denied)
 		return true;
-	for (size_t i = 0; i < coverage->nwitnesses; i++)
-		if (coverage->witnesses[i].is_done)
-			return tally->inconclusive - tally->stopped > tally->passed;
-	return coverage->nwitnesses > 0 || tally->passed == 0 || tally->inconclusive > tally->passed ||
-	       coverage->is_partial;
+	if (cf_is_judged_by_core(coverage))
+		return tally->passed == 0 || tally->inconclusive > tally->passed || coverage->is_partial;
+	return grade->done_tasks == 0 || grade->open_task || coverage->omitted_tasks > 0;
 }
 
+/* The reads of a core case that was left out could have shown wrong data. */
 static bool lacks_core_case(const struct cf_judgement *grade)
 {
-	return !grade->coverage->is_complete || grade->stopped_core;
+	if (cf_is_judged_by_core(grade->coverage))
+		return !grade->coverage->is_complete || grade->stopped_core;
+	return grade->coverage->omits_core;
 }
 
 /* The first rule that applies judges a workflow. Its grade is the best that the workflow can get, because one failure
@@ -164,10 +182,21 @@ static const struct rule {
 
 static const char *reason_for(const struct cf_judgement *grade, const struct rule *rule, struct cf_store *store)
 {
+	const struct cf_coverage *coverage = grade->coverage;
+
 	if (rule->applies == is_broken)
 		return cf_store_printf(store, "%s failed", grade->breaker->row->id);
-	if (!grade->coverage->is_complete || !rule->applies)
-		return grade->coverage->remark;
+	if (rule->applies == lacks_evidence && grade->open_task && !coverage->omits_core)
+		return cf_store_printf(store, "%s has not done the task %s", grade->open_task->client,
+				       grade->open_task->id);
+	if (rule->applies == lacks_evidence && coverage->omitted_tasks > 0 && !coverage->omits_core)
+		return cf_store_printf(store, "%d of its tasks did not run", coverage->omitted_tasks);
+	if (!rule->applies && cf_is_judged_by_core(coverage))
+		return "by its core cases; no real client ran";
+	if (!rule->applies)
+		return coverage->is_complete ? coverage->remark : "";
+	if (!coverage->is_complete)
+		return coverage->remark;
 	if (grade->stopped_core)
 		return cf_store_printf(store, "another fault has stopped case %s", grade->stopped_core->id);
 	return "no real client has done its task, or most of its cases are inconclusive";
@@ -189,9 +218,7 @@ static void judge(struct cf_judgement *grade, struct cf_store *store)
 
 	while (rule->applies && !rule->applies(grade))
 		rule++;
-	bool is_lowered = grade->coverage->is_offered && grade->worst && grade->worst->impact.rating < CF_TOLERABLE;
-
-	grade->rating = is_lowered ? grade->worst->impact.rating : rule->best;
+	grade->rating = grade->worst ? grade->lowest : rule->best;
 	grade->status = rule->status;
 	grade->reason = reason_for(grade, rule, store);
 	grade->outcome = outcome_of(grade, rule);
@@ -203,7 +230,7 @@ static struct cf_judgement gather(const struct cf_coverage *coverage, const stru
 {
 	const struct cf_result *result = grading->result;
 	const struct cf_failure *lockout = grading->grades->lockout;
-	struct cf_judgement grade = {.coverage = coverage};
+	struct cf_judgement grade = {.coverage = coverage, .lowest = CF_UNRATED, .lowest_breaking = CF_UNRATED};
 
 	for (const struct cf_row *row = result->rows; row < result->rows + result->nrows; row++) {
 		if (row->workflow != coverage->workflow || row->breaks_workflow)
@@ -214,11 +241,11 @@ static struct cf_judgement gather(const struct cf_coverage *coverage, const stru
 			note_blocker(&grade, row, grading);
 	}
 	count_failures(&grade, grading);
-	note_invariants(&grade, grading);
+	count_tasks(&grade, grading);
 	/* Connecting is part of every workflow. */
 	grade.is_locked_out = lockout && coverage->is_offered && grade.tally.judged + grade.tally.inconclusive > 0;
 	if (grade.is_locked_out)
-		keep_worse(&grade.breaker, lockout);
+		grade.breaker = lockout;
 	return grade;
 }
 

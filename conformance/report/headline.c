@@ -2,20 +2,23 @@
 
 #include <stdarg.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/base/vars.h"
 #include "conformance/report/policy_text.h"
+#include "conformance/report/priorities.h"
 #include "conformance/report/proposals.h"
 #include "conformance/report/rows.h"
 #include "conformance/report/wording.h"
 #include "conformance/run/result/cells.h"
 #include "conformance/run/result/workflows.h"
 
-enum { TWO_LINES = 2 * 120, LONGEST_CAUSE = 150 };
+enum { TWO_LINES = 2 * 120, LONGEST_CAUSE = 110 };
 
 struct headline {
-	char text[800];
+	char text[2000];
 	int clauses;
+	size_t essential; /* the length of the part that is never cut */
 };
 
 static __attribute__((format(printf, 2, 3))) void add(struct headline *headline, const char *format, ...)
@@ -44,17 +47,6 @@ static void append_count(struct headline *headline, size_t count, const char *on
 	if (count > 0)
 		snprintf(headline->text + used, sizeof headline->text - used, ", %zu %s", count,
 			 count == 1 ? one : several);
-}
-
-static void add_kind(struct headline *headline, json_t *result, enum cf_kind kind, const char *text)
-{
-	size_t count = 0, i;
-	json_t *row;
-
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		count += cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == kind;
-	if (count > 0)
-		add(headline, "%s (%zu %s)", text, count, count == 1 ? "case" : "cases");
 }
 
 static size_t count_workflows(json_t *workflows, const char *word)
@@ -95,17 +87,54 @@ static void add_gates(struct headline *headline, json_t *result)
 			    cf_text(entry, "status"));
 }
 
-/* Some kinds have a clause of their own. */
-static void add_worst_cause(struct headline *headline, json_t *result)
+/* A cause's consequence goes on after a semicolon with details, which "Fix first" has. */
+static void add_cause(struct headline *headline, json_t *cause)
 {
-	json_t *cause = json_array_get(json_object_get(result, "causes"), 0);
-	enum cf_kind kind = cf_row_kind(cause);
+	const char *text = cf_text(cause, "consequence"), *when = cf_text(cause, "when");
+	size_t length = strcspn(text, ";");
+	char names[CF_CLIENTS_SIZE];
 
-	if (!*cf_text(cause, "consequence") || strcmp(cf_text(cause, "baseline"), "known") == 0 ||
-	    kind == CF_KIND_CRASHED || kind == CF_KIND_INVALID_RECORDS || kind == CF_KIND_INVALID_CONFIG ||
-	    (kind == CF_KIND_CANNOT_CONNECT && find_member(result, "lockedOut")))
-		return;
-	add(headline, "%.*s", LONGEST_CAUSE, cf_text(cause, "consequence"));
+	if (cf_rank_find(cf_text(cause, "rank")) == CF_RANK_NO_CONNECTION)
+		add(headline, "%s cannot connect", cf_clients_text(json_object_get(cause, "clients"), names));
+	else
+		add(headline, "%.*s%s%s%s", (int)MIN(length, LONGEST_CAUSE), text, length > LONGEST_CAUSE ? "..." : "",
+		    *when ? ", " : "", when);
+}
+
+/* Names the first causes that no baseline knows, and counts the harmful ones behind them. A difference is named only
+ * if nothing is worse. */
+static void add_causes(struct headline *headline, json_t *result)
+{
+	size_t named = 0, unnamed[CF_RANK_DIFFERENCE + 1] = {0}, i;
+	json_t *cause;
+
+	json_array_foreach (json_object_get(result, "causes"), i, cause) {
+		enum cf_rank rank = cf_rank_find(cf_text(cause, "rank"));
+
+		if (!*cf_text(cause, "consequence") || strcmp(cf_text(cause, "baseline"), "known") == 0 ||
+		    (json_object_get(result, "policy") && cf_kinds[cf_row_kind(cause)].harm == CF_ACCEPTED_INVALID))
+			continue;
+		if (named < CF_PRIORITIES && (named == 0 || rank < CF_RANK_DIFFERENCE)) {
+			add_cause(headline, cause);
+			named++;
+		} else {
+			unnamed[rank]++;
+		}
+	}
+	add_count(headline, unnamed[CF_RANK_NO_CONNECTION] + unnamed[CF_RANK_ORDINARY_TASK],
+		  "more cause stops ordinary tasks", "more causes stop ordinary tasks");
+	add_count(headline, unnamed[CF_RANK_WRONG_DATA], "more cause of wrong data", "more causes of wrong data");
+}
+
+static void add_kind(struct headline *headline, json_t *result, enum cf_kind kind, const char *text)
+{
+	size_t count = 0, i;
+	json_t *row;
+
+	json_array_foreach (json_object_get(result, "cases"), i, row)
+		count += cf_row_verdict(row) == CF_FAIL && cf_row_kind(row) == kind;
+	if (count > 0)
+		add(headline, "%s (%zu %s)", text, count, count == 1 ? "case" : "cases");
 }
 
 /* The row that makes a workflow fail or unsafe, or NULL. */
@@ -160,15 +189,12 @@ static void add_missing_acls(struct headline *headline, const struct cf_grades *
 static void add_verdicts(struct headline *headline, json_t *result)
 {
 	int counts[CF_NVERDICTS];
-	char names[CF_CLIENTS_SIZE];
 
 	cf_result_count(result, counts);
-	add_worst_cause(headline, result);
+	add_causes(headline, result);
 	int before = headline->clauses;
 
-	if (find_member(result, "lockedOut"))
-		add(headline, "%s cannot connect", cf_clients_text(find_member(result, "lockedOut"), names));
-	add_kind(headline, result, CF_KIND_CRASHED, "the broker crashes");
+	add_kind(headline, result, CF_KIND_CRASHED, "crashes");
 	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
 	add_kind(headline, result, CF_KIND_INVALID_CONFIG, cf_open_routes_text(json_object_get(result, "policy")));
 	if (headline->clauses == before)
@@ -207,6 +233,7 @@ static void add_workflows(struct headline *headline, json_t *result)
 	append_count(headline, count_workflows(shown, cf_rating_words[CF_UNSAFE]), "is unsafe", "are unsafe");
 	append_count(headline, count_workflows(shown, cf_rating_words[CF_FAILS]), "fails", "fail");
 	add_count(headline, graded ? partly : 0, "more was partly tested", "more were partly tested");
+	headline->essential = strlen(headline->text);
 	add_count(headline, count_workflows(shown, CF_NOT_OFFERED), "more is not offered", "more are not offered");
 	json_decref(shown);
 }
@@ -296,14 +323,14 @@ json_t *cf_headline(json_t *result, const struct cf_grades *grades)
 	if (code == KT_EXIT_OK)
 		add_excuses(&headline, grades);
 	add_verdicts(&headline, result);
+	add_workflows(&headline, result);
 	add_repeats(&headline, result);
 	add_denials(&headline, result);
-	add_workflows(&headline, result);
 	if (code == KT_EXIT_OK)
 		add_untested_rules(&headline, result);
 	json_decref(subjects);
-	/* The last clauses are the least important, and the tables repeat them. */
-	while (strlen(headline.text) > TWO_LINES && strchr(headline.text, ';'))
+	/* The last clauses name no harm, and the tables repeat them. */
+	while (strlen(headline.text) > MAX(TWO_LINES, headline.essential))
 		*strrchr(headline.text, ';') = '\0';
 	return cf_clean_json(headline.text);
 }

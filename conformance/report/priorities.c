@@ -5,53 +5,25 @@
 #include <string.h>
 
 #include "conformance/report/wording.h"
-#include "conformance/run/result/consumers.h"
 #include "conformance/run/result/result.h"
 #include "lib/text/shell.h"
-
-/* One bug often damages records in several workflows, and a broker without validation has a cause for each missing
- * check. So wrong data gives way if its kind is on the list already. */
-static bool repeats(json_t *chosen, json_t *cause)
-{
-	json_t *other;
-	size_t i;
-
-	json_array_foreach (chosen, i, other)
-		if (cf_kind_is_wrong_data(cf_row_kind(cause)) && cf_row_kind(other) == cf_row_kind(cause))
-			return true;
-	return false;
-}
 
 json_t *cf_priorities(json_t *causes)
 {
 	json_t *chosen = json_array(), *cause;
-	bool has_stopper = false;
 	size_t i;
 
-	json_array_foreach (causes, i, cause) {
-		if (strcmp(cf_text(cause, "baseline"), "known") == 0)
-			continue;
-		/* The worst cause that harms a consumer always has a place. */
-		if (!has_stopper && cf_consumers_harm(cause)) {
-			has_stopper = true;
-			json_array_remove(chosen, CF_PRIORITIES - 1);
+	json_array_foreach (causes, i, cause)
+		if (json_array_size(chosen) < CF_PRIORITIES && strcmp(cf_text(cause, "baseline"), "known") != 0)
 			json_array_append(chosen, cause);
-		} else if (json_array_size(chosen) < CF_PRIORITIES && !repeats(chosen, cause)) {
-			json_array_append(chosen, cause);
-		}
-	}
 	return chosen;
 }
 
 const char *cf_priority_detail(json_t *cause)
 {
-	const char *client;
-	json_t *entry;
+	bool repeats_title = strcmp(cf_text(cause, "summary"), cf_text(cause, "consequence")) == 0;
 
-	json_object_foreach (json_object_get(cause, CF_CONSUMERS), client, entry)
-		if (cf_consumer_outcome(entry) == CF_CONSUMER_STOPS)
-			return cf_text(entry, "error");
-	return cf_text(cause, json_object_get(cause, CF_CONSUMERS) ? "title" : "summary");
+	return cf_text(cause, repeats_title ? "title" : "summary");
 }
 
 json_t *cf_priority_title(json_t *cause)

@@ -5,6 +5,7 @@
 
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
+#include "conformance/report/validation.h"
 #include "conformance/run/result/consumers.h"
 #include "conformance/run/result/witnesses.h"
 
@@ -220,41 +221,109 @@ static bool has_reported_error(json_t *batch, enum cf_consumer_outcome outcome)
 	return false;
 }
 
-json_t *cf_batch_phrase(json_t *row)
+/* Writes what the consumers do behind a batch, which is called `object`. */
+static void name_effect(json_t *batch, const char *object, char text[TEXT_SIZE])
 {
 	static const char *const effects[CF_CONSUMER_OUTCOMES][2] = {
 		[CF_CONSUMER_UNTESTED] = {"its effect on consumers is unknown"},
-		[CF_CONSUMER_READS] = {" reads past it", " read past it"},
+		[CF_CONSUMER_READS] = {" reads past ", " read past "},
 		[CF_CONSUMER_SKIPS] = {" skips valid records", " skip valid records"},
-		[CF_CONSUMER_STOPS] = {" then cannot read past it", " then cannot read past it"},
+		[CF_CONSUMER_STOPS] = {" then cannot read past ", " then cannot read past "},
 	};
-	json_t *batch = cf_row_worst_batch(row);
-	char thing[TEXT_SIZE], clients[CF_CLIENTS_SIZE], text[2 * TEXT_SIZE];
 	enum cf_consumer_outcome outcome = CF_CONSUMER_STOPS;
+	char clients[CF_CLIENTS_SIZE];
 	size_t readers = 0;
 
-	if (!batch || cf_row_is_crash(row))
-		return NULL;
-	name_batch(row, batch, thing);
 	while (outcome > CF_CONSUMER_UNTESTED && !(readers = name_consumers(batch, outcome, clients)))
 		outcome--;
 	bool has_error = outcome != CF_CONSUMER_STOPS && readers && has_reported_error(batch, outcome);
 
-	snprintf(text, sizeof text, "the broker accepts %s; %s%s%s%s", thing, clients,
+	snprintf(text, TEXT_SIZE, "%s%s%s%s%s", clients,
 		 outcome != CF_CONSUMER_SKIPS ? ""
 		 : has_error		      ? " then"
 					      : " then silently",
-		 effects[outcome][readers > 1], has_error ? " after an error" : "");
+		 effects[outcome][readers > 1], readers && outcome != CF_CONSUMER_SKIPS ? object : "",
+		 has_error ? " after an error" : "");
+}
+
+json_t *cf_batch_phrase(json_t *row)
+{
+	json_t *batch = cf_row_worst_batch(row);
+	char thing[TEXT_SIZE], effect[TEXT_SIZE], text[3 * TEXT_SIZE];
+
+	if (!batch || cf_row_is_crash(row))
+		return NULL;
+	name_batch(row, batch, thing);
+	name_effect(batch, "it", effect);
+	snprintf(text, sizeof text, "the broker accepts %s; %s", thing, effect);
 	return cf_clean_json(text);
 }
 
-json_t *cf_impact_json(const struct cf_impact *impact)
+/* A title names the missing stage of validation, and what consumers do behind the example. */
+static json_t *consequence_of(const struct cf_row *row)
 {
-	return json_pack("{s:s, s:o, s:o, s:o, s:o*, s:o*}", "grade", cf_rating_words[impact->rating], "consequence",
-			 cf_row_consequence(impact->row->json), "when", cf_clean_json(impact->when), "clients",
-			 cf_names_json(&impact->clients), "unusedVersion",
-			 impact->is_unused_version ? json_true() : NULL, "whenVaries",
-			 impact->when_varies ? json_true() : NULL);
+	char effect[TEXT_SIZE];
+
+	if (cf_missing_stage(row)) {
+		name_effect(cf_row_worst_batch(row->json), "such a batch", effect);
+		return json_sprintf("the broker %s%s%s", cf_missing_stage(row), row->consumer_harm ? "; " : "",
+				    row->consumer_harm ? effect : "");
+	}
+	if (strcmp(row->changed_part, "headers") == 0)
+		return json_string("record headers are lost or changed");
+	return row->has_consumers && row->harm != CF_CRASHED ? cf_batch_phrase(row->json) : cf_row_consequence(row->json);
+}
+
+/* Only what the run has shown: an event that the failure needs, or the request that was sent. */
+static json_t *condition_of(const struct cf_row *row, enum cf_case_event event)
+{
+	if (row->is_suspected)
+		return json_string("but the request that causes it is a guess, because several cases were running");
+	if (*row->own_defect)
+		return json_string("also without the hook");
+	if (row->is_hang)
+		return json_string("after the broker has served it earlier in the run");
+	if (row->is_flaky)
+		return json_string("in one of two attempts");
+	if (row->works_up_to >= 0)
+		return json_sprintf("with %s above v%d", row->broken_api, row->works_up_to);
+	if (row->own.kind == CF_KIND_CRASHED && *row->step_api)
+		return json_sprintf("after %s %s request", row->is_valid ? "a valid" : "an invalid", row->step_api);
+	return json_string(cf_events[event].condition);
+}
+
+json_t *cf_impact_json(const struct cf_row *row, enum cf_case_event event, const struct cf_names *clients)
+{
+	return json_pack("{s:o, s:o, s:o}", "consequence", consequence_of(row), "when", condition_of(row, event),
+			 "clients", cf_names_json(clients));
+}
+
+/* A grid has a short name for each rule. The title of a case stands for a check that no grid has. */
+json_t *cf_cause_rules(const struct cf_cause *cause)
+{
+	json_t *rules = json_array(), *checks = json_object(), *batch;
+	char thing[TEXT_SIZE];
+	size_t i;
+
+	for (const struct cf_row_list *it = cause->batches; it; it = it->next) {
+		json_t *got = json_object_get(cf_row_decisive_step(it->row->json), "got");
+
+		json_array_foreach (json_object_get(got, CF_ACCEPTED_BATCHES), i, batch) {
+			if (!it->row->check || strcmp(cf_text(batch, "check"), it->row->check) != 0)
+				continue;
+			cf_append_unique(rules, json_string(cf_text(batch, "rule")));
+			json_object_set_new(checks, it->row->check, json_true());
+		}
+	}
+	for (const struct cf_row_list *it = cause->batches; it; it = it->next) {
+		if (!it->row->check || json_object_get(checks, it->row->check) || !cf_row_rejected_thing(it->row->json))
+			continue;
+		name_batch(it->row->json, NULL, thing);
+		cf_append_unique(rules, json_sprintf("rejects %s", thing));
+		json_object_set_new(checks, it->row->check, json_true());
+	}
+	json_decref(checks);
+	return rules;
 }
 
 /* These two open a connection with a newer ApiVersions than their earlier releases. */
@@ -282,27 +351,15 @@ const char *cf_clients_text(json_t *names, char text[CF_CLIENTS_SIZE])
 	return text;
 }
 
-/* A condition such as "with DeleteRecords" adds nothing to a consequence that names this API. */
-static const char *condition_of(json_t *impact)
-{
-	static const char with[] = "with ";
-	const char *when = cf_text(impact, "when");
-
-	if (strncmp(when, with, strlen(with)) == 0 && strstr(cf_text(impact, "consequence"), when + strlen(with)))
-		return "";
-	return when;
-}
-
 json_t *cf_impact_phrase(json_t *impact)
 {
 	json_t *names = json_object_get(impact, "clients"), *name;
-	const char *joint = cf_flag(impact, "whenVaries") ? ", for example " : ", ";
-	const char *when = condition_of(impact);
+	const char *when = cf_text(impact, "when");
 	bool locks_out = cf_row_kind(impact) == CF_KIND_CANNOT_CONNECT;
 	char text[2 * TEXT_SIZE];
 	size_t i;
 
-	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *when ? joint : "", when);
+	snprintf(text, sizeof text, "%s%s%s", cf_text(impact, "consequence"), *when ? ", " : "", when);
 	json_array_foreach (names, i, name) {
 		size_t used = strlen(text);
 
@@ -326,8 +383,8 @@ json_t *cf_cause_verdict(json_t *cause)
 	}
 	if (*names && *cf_text(cause, "grade"))
 		verdict = json_sprintf("%s (%s): %s", cf_text(cause, "grade"), names, json_string_value(phrase));
-	else if (*names)
-		verdict = json_sprintf("breaks %s", names);
+	else if (*cf_text(cause, "consequence") && strcmp(cf_text(cause, "consequence"), cf_text(cause, "summary")) != 0)
+		verdict = json_incref(phrase);
 	json_decref(phrase);
 	return verdict;
 }

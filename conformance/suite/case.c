@@ -254,7 +254,6 @@ static int read_levels(struct cf_case *cas, struct kt_obj *obj)
 
 static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
 {
-	struct kt_arr clients;
 	const char *name;
 
 	if (kt_obj_str(obj, "workflow", &name) && !(cas->workflow = cf_workflow_find(name)))
@@ -263,15 +262,8 @@ static int read_workflow(struct cf_case *cas, struct kt_obj *obj)
 		return kt_obj_fail(obj, "core", KT_EUSAGE, "needs \"workflow\"");
 	if (kt_obj_str(obj, "task", &cas->task) && !cas->workflow)
 		return kt_obj_fail(obj, "task", KT_EUSAGE, "needs \"workflow\"");
-	kt_obj_str(obj, "when", &cas->when);
 	kt_obj_str(obj, "symptom", &cas->symptom);
-	if (cf_consequence_read(obj, &cas->consequence))
-		return obj->err->code;
-	if (kt_obj_array(obj, "clients", &clients))
-		cas->clients = json_object_get(obj->json, "clients");
-	while (cas->clients && kt_arr_str(&clients, &name))
-		continue;
-	return obj->err->code;
+	return cf_consequence_read(obj, &cas->consequence);
 }
 
 static int read_case(struct cf_case *cas, struct kt_obj *obj, const struct lookup *lookup)

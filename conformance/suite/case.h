@@ -26,8 +26,6 @@ struct cf_case {
 	bool core;               /* the workflow is untested unless this case ran */
 	const char *task;        /* the name of the task that a real client does in its workflow, or NULL */
 	const char *symptom;     /* replaces the generated phrase for a wrong value or error code; or NULL */
-	const char *when;        /* the event or option that the case needs; NULL for ordinary use */
-	json_t *clients;         /* names of the clients that are affected; NULL for all */
 	enum cf_kind consequence;   /* of a wrong value or an accepted request; may be CF_KIND_NONE */
 	const char **needs;      /* capabilities */
 	size_t nneeds;

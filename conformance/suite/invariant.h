@@ -26,7 +26,7 @@ struct cf_invariant {
 	void (*check)(const struct cf_sent_request *request, json_t *part, struct kt_err *why);
 	enum cf_kind kind;	       /* of a violation; CF_KIND_NONE for a wrong value */
 	const char *field;	       /* that is wrong, if it is always the same; or NULL */
-	const char *workflow, *client; /* that a violation breaks, or NULL */
+	const char *workflow;	       /* that a violation counts for, or NULL */
 	void (*check_fetch)(const struct cf_fetch *fetch, struct kt_err *why); /* in place of `check` */
 };
 

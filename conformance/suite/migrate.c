@@ -440,8 +440,23 @@ static void rename_members(json_t *json)
 			rename_members(child);
 }
 
+/* Cases and their steps had labels from which the reports took a condition and the names of clients. */
+static void drop_labels(json_t *owner)
+{
+	static const char *const lists[] = {"steps", "cleanup"};
+	json_t *step;
+	size_t i;
+
+	json_object_del(owner, "when");
+	json_object_del(owner, "clients");
+	for (size_t k = 0; k < COUNT(lists); k++)
+		json_array_foreach (json_object_get(owner, lists[k]), i, step)
+			drop_labels(step);
+}
+
 void cf_migrate_case(json_t *cas)
 {
+	drop_labels(cas);
 	if (fnmatch("diff.*", cf_text(cas, "id"), 0) == 0)
 		rename_members(json_object_get(cas, "steps"));
 }

@@ -285,7 +285,6 @@ static int read_step(struct cf_step *step, const struct cf_verb *verbs, struct k
 	kt_obj_bool(obj, "everyVersion", &step->every_version);
 	kt_obj_bool(obj, "minor", &step->minor);
 	kt_obj_bool(obj, "precondition", &step->precondition);
-	kt_obj_str(obj, "when", &step->when);
 	cf_consequence_read(obj, &step->consequence);
 	kt_obj_bool(obj, "misroute", &step->misroute);
 	if (kt_obj_str(obj, "as", &step->actor) && *step->actor == '$')

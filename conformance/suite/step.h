@@ -39,7 +39,6 @@ struct cf_step {
 	bool minor;              /* a failure is only lenient, and the case goes on */
 	bool misroute;           /* the first request for a leader or coordinator goes to another broker */
 	bool drawn;              /* from `oneOf`: it is skipped if the state of the history does not allow it */
-	const char *when;        /* from this step on, the case is no ordinary use; or NULL */
 	enum cf_kind consequence;   /* replaces that of the case; may be CF_KIND_NONE */
 	json_t *vars;            /* owned: $i and the drawn variables of its blocks, or NULL */
 	char path[40];           /* "$.steps[2]" */

@@ -75,6 +75,32 @@ bool cf_step_removes_records(const struct cf_step *step)
 	       api == KW_API_DeleteTopics;
 }
 
+enum cf_case_event cf_step_event(const struct cf_step *step)
+{
+	static const struct {
+		const char *verb, *api;
+		enum cf_case_event event;
+	} causes[] = {
+		{"bounce", NULL, CF_EVENT_RESTART},
+		{"restart", NULL, CF_EVENT_RESTART},
+		{"age", NULL, CF_EVENT_AGE},
+		{"compact", NULL, CF_EVENT_COMPACTION},
+		{"trim", "DeleteRecords", CF_EVENT_TRIM},
+		{"growTopic", "CreatePartitions", CF_EVENT_GROWTH},
+		{"deleteTopic", "DeleteTopics", CF_EVENT_DELETION},
+		{"alter", "IncrementalAlterConfigs", CF_EVENT_CONFIG},
+		{"move", NULL, CF_EVENT_MOVE},
+	};
+
+	if (strcmp(step->verb->name, "commit") == 0 && cf_flag(step->args, "transactional"))
+		return CF_EVENT_TRANSACTIONAL_COMMIT;
+	for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
+		if (strcmp(step->verb->name, causes[i].verb) == 0 ||
+		    (causes[i].api && strcmp(cf_text(step->args, "api"), causes[i].api) == 0))
+			return causes[i].event;
+	return CF_NO_EVENT;
+}
+
 bool cf_steps_have_verb(const struct cf_steps *steps, const char *verb)
 {
 	for (size_t i = 0; i < steps->n; i++)
@@ -102,44 +128,9 @@ bool cf_step_expects_success(const struct cf_step *step)
 	return step->nalternatives > 0 || strcmp(step->verb->name, "observing") == 0;
 }
 
-static bool has_only(json_t *object, const char *const *members)
-{
-	const char *name;
-	json_t *value;
-
-	json_object_foreach (object, name, value)
-		if (!cf_has_text(members, name))
-			return false;
-	return true;
-}
-
-/* Whether a step does what every application does, without an option. */
-static bool is_ordinary(const struct cf_step *step)
-{
-	static const char *const verbs[] = {"init", "write", "group", "commit", "shareJoin", NULL};
-	static const char *const plain[] = {"topic", "topics",		"partitions", "batches", "records",
-					    "keys",  "transactionalId", "join",	      "offsets", NULL};
-	json_t *members = json_object_get(step->args, "join");
-
-	return cf_has_text(verbs, step->verb->name) && step->nalternatives == 0 && !step->misroute && !step->drawn &&
-	       has_only(step->args, plain) && json_object_size(members) <= 1 &&
-	       has_only(json_object_iter_value(json_object_iter(members)), plain);
-}
-
-/* A case does not say which step brings its condition about. But that cannot be a first producer, a first write, a
- * first member or a first commit at its start, unless the case has nothing else. */
-static size_t count_preparation(const struct cf_steps *steps)
-{
-	for (size_t n = 0; n < steps->n; n++)
-		if (!is_ordinary(&steps->v[n]) ||
-		    cf_steps_have_verb(&(struct cf_steps){steps->v, n, n}, steps->v[n].verb->name))
-			return n;
-	return 0;
-}
-
 struct cf_traits cf_traits_of(json_t *topics, const struct cf_steps *steps)
 {
-	struct cf_traits traits = {.configs = json_object(), .preparation = count_preparation(steps)};
+	struct cf_traits traits = {.configs = json_object()};
 
 	add_configs(traits.configs, topics);
 	for (size_t i = 0; i < steps->n; i++) {

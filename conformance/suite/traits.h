@@ -3,6 +3,7 @@
 #ifndef KASSAY_CONFORMANCE_TRAITS_H
 #define KASSAY_CONFORMANCE_TRAITS_H
 
+#include "conformance/base/event.h"
 #include "conformance/suite/step.h"
 
 struct cf_traits {
@@ -13,7 +14,6 @@ struct cf_traits {
 	bool observes_broker;	/* it reads the observation channel of the tested broker */
 	bool checks_replicas;	/* so that its replication factors cannot be adapted */
 	bool places_replicas;	/* on another broker, by a manual assignment that must take effect */
-	size_t preparation;	/* the number of first steps that only prepare the event which "when" names */
 	json_t *configs;	/* owned; the names of the configs that it sets or deletes, as keys */
 };
 
@@ -33,6 +33,8 @@ bool cf_control_writes(json_t *args);
 /* Whether the step changes the broker by other means than the case's own requests. */
 bool cf_step_hides_changes(const struct cf_step *step);
 bool cf_step_removes_records(const struct cf_step *step);
+/* The event that the step brings about, if any. */
+enum cf_case_event cf_step_event(const struct cf_step *step);
 /* Whether an alternative of the step names this field, config or error. */
 bool cf_step_expects(const struct cf_step *step, const char *word);
 /* Whether every alternative of the step requires that its request is accepted. */

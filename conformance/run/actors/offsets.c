@@ -315,7 +315,7 @@ static void cross_check(const struct reading *reading, json_t *offsets, int olde
 	for (int version = newest; version >= MAX(oldest, WITH_ALL_TOPICS) && cf_call_ok(call); version--) {
 		compare(reading, offsets, version, true);
 		if (!cf_call_ok(call))
-			call->out->when = "when all offsets of a group are listed";
+			json_object_set_new(call->out->evidence, "variation", json_string("all topics"));
 	}
 	call->out->is_side_check = !cf_call_ok(call);
 }

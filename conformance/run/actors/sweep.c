@@ -487,8 +487,6 @@ static int end_sweep(struct sweep *sweep)
 	else if (sweep->problems.worst)
 		cf_problems_fail_call(&sweep->problems, call, "%s; the sweep then ended early: %s", reason,
 				      cf_problem_of_call(call).reason);
-	if (strcmp(cf_text(sweep->problems.worst, "variation"), "valid") == 0)
-		call->out->when = "with a valid request";
 	return cf_problems_end_call(&sweep->problems, call, subject);
 }
 

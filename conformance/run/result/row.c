@@ -1,6 +1,7 @@
 #include "conformance/run/result/row.h"
 
 #include <fnmatch.h>
+#include <limits.h>
 #include <string.h>
 
 #include "conformance/base/capability.h"
@@ -72,22 +73,69 @@ static const char *read_check(const struct cf_row *row, json_t *got)
 	return json_string_value(cf_at(row->json, "requirements[0]"));
 }
 
-static void read_client(struct cf_store *store, struct cf_row *row, json_t *got)
+static void read_client(struct cf_store *store, struct cf_row *row)
 {
 	json_t *report = cf_row_client_report(row->json);
-	int code = (int)cf_integer(report, "code", 0);
 
-	if (strcmp(row->verb, "client") == 0) {
-		row->client.name = report ? cf_text(report, "client") : CF_LIBRDKAFKA;
-		row->client.prepares = json_string_value(json_object_get(got, "workflow"));
-	}
-	if (!report)
-		return;
-	if (!cf_flag(report, "timedOut") && (*cf_text(report, "exception") || code > 0))
-		row->client.error = *cf_text(report, "exception") ? cf_text(report, "exception") : kw_error_name(code);
-	row->client.sent = cf_api_list_read(store, json_object_get(report, "versions"));
-	row->client.is_old_release = cf_flag(report, "outdated");
+	row->client.last_api = cf_text(json_object_get(report, "lastRequest"), "api");
 	row->client.fails_task = cf_row_fails_task(row->json);
+	if (!json_object_get(report, "failure") || (strcmp(row->verb, "client") != 0 && !row->client.fails_task))
+		return;
+	row->client.name = cf_text(report, "client");
+	row->client.error = cf_integer(report, "code", 0) > 0 ? (int)cf_integer(report, "code", 0) : 0;
+	row->client.prepares = cf_workflow_find(cf_text(report, "workflow"));
+	row->client.sent = cf_api_list_read(store, json_object_get(report, "versions"));
+	row->client.has_timed_out = cf_flag(report, "timedOut");
+}
+
+/* A grid sends legal and illegal values in one step, and a sweep one valid request before its variations. */
+static bool sends_valid_request(json_t *step)
+{
+	json_t *expected = cf_at(step, "expected[0]"), *error = json_object_get(expected, "error");
+	json_t *variation = cf_at(step, "got.variations[0]");
+
+	if (cf_at(step, "got.grid") || (variation && strcmp(cf_text(variation, "variation"), "valid") != 0))
+		return false;
+	if (error)
+		return strcmp(cf_text(expected, "error"), "NONE") == 0;
+	return !json_object_get(expected, "connection") && !json_object_get(expected, "answer") &&
+	       !cf_mentions(expected, "errorCode");
+}
+
+/* The last step of a crash only repeats a request, so the step before it tells what that was. */
+static void read_validity(struct cf_row *row, json_t *steps)
+{
+	json_t *failed = NULL, *step;
+	bool is_repeated = false;
+	size_t i;
+
+	row->is_valid = true;
+	json_array_foreach (steps, i, step) {
+		if ((int)i >= row->own.step || strcmp(cf_text(step, "verb"), "crash") == 0)
+			break;
+		failed = step;
+		if (cf_row_verdict(step) != CF_PASS)
+			row->is_valid &= sends_valid_request(step);
+	}
+	row->is_valid &= sends_valid_request(failed);
+	for (i = 0; i < json_array_size(steps) && json_array_get(steps, i) != failed; i++)
+		is_repeated |= strcmp(cf_text(json_array_get(steps, i), "verb"), cf_text(failed, "verb")) == 0;
+	row->is_plain = row->is_valid && !is_repeated && !json_object_get(failed, "variation");
+}
+
+static void read_ledger(struct cf_row *row)
+{
+	json_t *ledger = json_object_get(row->json, "ledger"), *difference;
+	size_t i;
+
+	row->changed_part = row->own.is_by_ledger || row->client.name ? row->own.field : "";
+	json_array_foreach (json_object_get(row->json, "differences"), i, difference)
+		if (!*row->changed_part && cf_flag(difference, "ledger") && cf_row_kind(difference) == CF_KIND_CHANGED)
+			row->changed_part = cf_text(difference, "field");
+	if (row->own.kind != CF_KIND_CHANGED)
+		row->changed_part = "";
+	row->is_log_intact = cf_flag(ledger, "intact");
+	row->is_idempotent = cf_flag(ledger, "idempotent");
 }
 
 static void read_steps(struct cf_store *store, struct cf_row *row)
@@ -110,9 +158,11 @@ static void read_steps(struct cf_store *store, struct cf_row *row)
 	row->step_version = (int)cf_integer(decisive, "version", -1);
 	row->evidence = read_flags(store, got);
 	row->check = read_check(row, got);
-	if (cf_flag(decisive, "javaCanRead") && row->clients.n > 1)
-		cf_names_remove(&row->clients, CF_JAVA);
-	read_client(store, row, got);
+	row->java_can_read = cf_flag(decisive, "javaCanRead");
+	row->reads_committed = cf_integer(json_object_get(decisive, "request"), "isolationLevel", 0) == 1;
+	read_validity(row, steps);
+	read_client(store, row);
+	read_ledger(row);
 	row->has_consumers = cf_row_consumers(row->json) != NULL;
 	row->names_batch = row->has_consumers && (row->is_grid || cf_row_rejected_thing(row->json));
 	row->consumer_harm = cf_consumers_harm(cf_row_worst_batch(row->json));
@@ -144,7 +194,9 @@ static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
 			       .level = read_level(json),
 			       .harm = cf_row_harm(json),
 			       .own = cf_difference_read(json),
-			       .when = cf_text(json, "when"),
+			       .task = cf_text(json, "task"),
+			       .event = cf_event_find(cf_text(json, "event")),
+			       .requirements = cf_names_read(json_object_get(json, "requirements")),
 			       .clients = cf_names_read(json_object_get(json, "clients")),
 			       .blocked_by = cf_text(json, CF_BLOCKED_BY),
 			       .broken_api = cf_text(json, CF_BROKEN_API),
@@ -162,6 +214,8 @@ static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
 			       .is_kafka_bug = *cf_text(json, "knownBug"),
 			       .may_be_denied = cf_flag(json, "mayBeDenied"),
 			       .is_suspected = cf_flag(json, "suspected"),
+			       .is_hang = cf_flag(json, "hang"),
+			       .is_flaky = cf_flag(json, "flaky"),
 			       .goes_by_reason = !cf_row_kind(json) || json_object_get(json, "harm"),
 			       .has_own_control = cf_row_defect(json) != json,
 			       .is_harmless = cf_flag(json, "harmless"),
@@ -202,10 +256,12 @@ static struct cf_coverage read_coverage(struct cf_store *store, json_t *json)
 	json_t *extent = json_object_get(json, "coverage"), *witnesses = json_object_get(json, "witnesses"), *witness;
 	struct cf_coverage coverage = {.json = json,
 				       .workflow = cf_workflow_find(cf_text(json, "name")),
-				       .witnesses = CF_NEW(store, struct cf_witness, json_array_size(witnesses)),
-				       .nwitnesses = json_array_size(witnesses),
+				       .tasks = CF_NEW(store, struct cf_witness, json_array_size(witnesses)),
+				       .ntasks = json_array_size(witnesses),
+				       .omitted_tasks = (int)cf_integer(json, "tasksOmitted", 0),
 				       .remark = cf_text(extent, "remark"),
 				       .is_offered = cf_flag(extent, "offered"),
+				       .is_selected = json_array_size(json_object_get(json, "cases")) > 0,
 				       .is_required = cf_flag(json, "required"),
 				       .is_complete = cf_flag(extent, "complete"),
 				       .omits_core = cf_integer(json, "coreOmitted", 0) > 0,
@@ -213,10 +269,38 @@ static struct cf_coverage read_coverage(struct cf_store *store, json_t *json)
 	size_t i;
 
 	json_array_foreach (witnesses, i, witness)
-		coverage.witnesses[i] = (struct cf_witness){
-			cf_text(witness, "client"), cf_api_list_read(store, json_object_get(witness, "versions")),
-			strcmp(cf_text(witness, "task"), CF_TASK_DONE) == 0};
+		coverage.tasks[i] = (struct cf_witness){
+			cf_text(witness, "case"), cf_text(witness, "client"), cf_witness_state_find(cf_text(witness, "task")),
+			strcmp(cf_text(witness, "name"), CF_ORDINARY_TASK) == 0, cf_flag(witness, "outdated")};
 	return coverage;
+}
+
+static void note_served(struct cf_result *result, const char *api, json_t *version)
+{
+	json_int_t number = json_is_integer(version) ? json_integer_value(version) : -1;
+
+	if (kw_api_key(api) >= 0 && number >= 0 && number < (json_int_t)(CHAR_BIT * sizeof *result->served))
+		result->served[kw_api_key(api)] |= 1U << number;
+}
+
+/* A request that is rightly rejected does not show that its version works. */
+static void read_served(struct cf_result *result, const struct cf_row *row)
+{
+	json_t *item;
+	const char *api;
+	bool is_valid = true;
+	size_t i;
+
+	json_array_foreach (json_object_get(row->json, "steps"), i, item) {
+		is_valid &= sends_valid_request(item);
+		if (cf_row_verdict(item) == CF_PASS && sends_valid_request(item))
+			note_served(result, cf_text(item, "api"), json_object_get(item, "version"));
+	}
+	if (row->verdict != CF_PASS || !is_valid)
+		return;
+	note_served(result, cf_text(row->json, "api"), json_object_get(row->json, "version"));
+	json_object_foreach (json_object_get(cf_row_client_report(row->json), "versions"), api, item)
+		note_served(result, api, item);
 }
 
 struct cf_result cf_result_read(json_t *json)
@@ -230,8 +314,10 @@ struct cf_result cf_result_read(json_t *json)
 
 	result.offered = cf_api_list_read(&result.store, cf_at(json, "target.apis"));
 	result.rows = CF_NEW(&result.store, struct cf_row, result.nrows);
-	json_array_foreach (rows, i, item)
+	json_array_foreach (rows, i, item) {
 		read_row(&result.store, &result.rows[i], item);
+		read_served(&result, &result.rows[i]);
+	}
 	result.workflows = CF_NEW(&result.store, struct cf_coverage, json_array_size(workflows));
 	json_array_foreach (workflows, i, item)
 		if (cf_workflow_find(cf_text(item, "name")))

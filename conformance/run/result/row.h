@@ -3,8 +3,9 @@
 #define KASSAY_CONFORMANCE_RESULT_ROW_H
 
 #include "conformance/base/difference.h"
+#include "conformance/base/event.h"
 #include "conformance/base/names.h"
-#include "conformance/run/result/result.h"
+#include "conformance/run/result/witnesses.h"
 #include "lib/client/response.h"
 
 /* The newest version of each API that a broker lists, or that a client has sent; negative for none. */
@@ -19,12 +20,13 @@ int cf_version_of(const struct cf_api_list *versions, const char *api);
 
 /* The run of a real client in a row's failing step. */
 struct cf_client_run {
-	const char *name;     /* NULL if that step ran none */
-	const char *error;    /* its exception or error code; NULL for a stall or a wrong result */
-	const char *prepares; /* the workflow in which it failed while it only prepared its task, or NULL */
+	const char *name;		    /* NULL if that step ran none */
+	int error;			    /* the broker's error code that it has reported, or 0 */
+	const char *last_api;		    /* of its last request, or "" */
+	const struct cf_workflow *prepares; /* in which it failed while it only prepared its task, or NULL */
 	const struct cf_api_list *sent;
-	bool is_old_release;
-	bool fails_task; /* it is a witness, and has failed its own task */
+	bool has_timed_out;
+	bool fails_task; /* it has failed the task of its case */
 };
 
 /* No text is NULL, unless its comment says so. */
@@ -38,8 +40,10 @@ struct cf_row {
 	enum cf_harm harm;
 	struct cf_difference own; /* that has decided it. Its API and version are the case's, if that has several */
 	struct cf_baseline_entry entry;
-	const char *when;	 /* the event or option that its failure takes */
-	struct cf_names clients; /* that the failure stops, if the case knows them */
+	const char *task;	 /* that a real client does in its case; "" for other cases */
+	enum cf_case_event event;	 /* the last one before the failure */
+	struct cf_names requirements;
+	struct cf_names clients; /* that need what the broker lacks, by the table of clients */
 	const char *blocked_by;	 /* the id of the failure that has kept the case from its subject */
 	const char *broken_api;	 /* of a basic: the API that it has stopped at */
 	int works_up_to;	 /* and an older version of it that works; negative for none */
@@ -51,6 +55,15 @@ struct cf_row {
 	const char **evidence; /* the flags of its subject, and then NULL */
 	const char *check;     /* that a broker lacks if it accepts the request; or NULL */
 	struct cf_client_run client;
+	bool is_valid;		/* Kafka accepts its request, and those of the case that failed earlier */
+	bool is_plain;		/* and it is the case's first request of that sort */
+	bool reads_committed;	/* it is a Fetch with read_committed */
+	bool java_can_read;	/* its malformed ApiVersions response */
+
+	/* Of the case's records. */
+	const char *changed_part; /* as the ledger names it, or "" */
+	bool is_log_intact;	  /* the final read has found them all as they were sent */
+	bool is_idempotent;	  /* some had a producer id */
 
 	/* Of an invalid batch that the broker has accepted (consumers.h). */
 	bool has_consumers;
@@ -71,6 +84,8 @@ struct cf_row {
 	bool is_kafka_bug;     /* the profile knows the failure as a bug of Kafka */
 	bool may_be_denied;    /* an ACL may have done so */
 	bool is_suspected;     /* the case of a crash is a guess */
+	bool is_hang;	       /* the broker has stopped serving a basic request */
+	bool is_flaky;	       /* its task has succeeded in another attempt */
 	bool is_grid;	       /* its one step stands for hundreds of requests */
 	bool goes_by_reason;   /* its kind does not tell its cause from others */
 	bool has_own_control;  /* its defect is the difference of a control with other steps */
@@ -83,20 +98,23 @@ struct cf_row {
 /* The store keeps the JSON value, which must not change while the row is in use. */
 struct cf_row *cf_row_read(struct cf_store *store, json_t *json);
 
+/* One task of one real client. */
 struct cf_witness {
-	const char *client;
-	const struct cf_api_list *sent;
-	bool is_done;
+	const char *id, *client;
+	enum cf_witness_state state;
+	bool is_ordinary, is_outdated;
 };
 
 /* How much of a workflow a run has tested (workflows.h). */
 struct cf_coverage {
 	json_t *json;
 	const struct cf_workflow *workflow;
-	struct cf_witness *witnesses;
-	size_t nwitnesses;
+	struct cf_witness *tasks;
+	size_t ntasks;
+	int omitted_tasks; /* that a real client of the run can do, but that have no row */
 	const char *remark; /* why it is not offered or not complete, or what else limits it */
 	bool is_offered, is_required;
+	bool is_selected; /* the run has a row for one of its cases */
 	bool is_complete; /* each core case has a verdict */
 	bool omits_core;  /* a core case was not selected, skipped, or cut off */
 	bool is_partial;  /* or a fault has blocked one */
@@ -110,6 +128,7 @@ struct cf_result {
 	struct cf_coverage *workflows;
 	size_t nworkflows;
 	const struct cf_api_list *offered;
+	uint32_t served[KC_API_KEYS]; /* a bit for each version in which a request has succeeded */
 	int transaction_level; /* the broker's transaction.version */
 };
 

@@ -2,9 +2,17 @@
 
 #include <string.h>
 
-static bool is_witness(json_t *row)
+#include "conformance/run/result/workflows.h"
+
+const char *const cf_witness_states[] = {"done", "failed", "unsupported", "open"};
+
+enum cf_witness_state cf_witness_state_find(const char *word)
 {
-	return strcmp(cf_text(row, "family"), CF_WITNESS_FAMILY) == 0;
+	enum cf_witness_state state = CF_WITNESS_DONE;
+
+	while (state < CF_WITNESS_OPEN && strcmp(cf_witness_states[state], word) != 0)
+		state++;
+	return state;
 }
 
 json_t *cf_row_client_report(json_t *row)
@@ -18,34 +26,48 @@ json_t *cf_row_client_report(json_t *row)
 	return NULL;
 }
 
-/* A client names another workflow while it only prepares its task. Wrong data in its log may have decided the row. */
+/* Wrong data in the client's log, or a crash of the broker, may have decided the row. */
 bool cf_row_fails_task(json_t *row)
 {
 	json_t *report = cf_row_client_report(row);
-	enum cf_verdict verdict = cf_row_verdict(row);
+	const char *prepares = cf_text(report, "workflow");
 
-	return is_witness(row) && (verdict == CF_FAIL || verdict == CF_XFAIL) && json_object_get(report, "failure") &&
-	       !cf_flag(report, "taskDone") && !*cf_text(report, "workflow") && !*cf_text(row, "when");
+	return *cf_text(row, "task") && cf_has_failed(row) && json_object_get(report, "failure") &&
+	       (!*prepares || strcmp(prepares, cf_text(row, "workflow")) == 0);
 }
 
-json_t *cf_witnesses_among(json_t *rows)
+static enum cf_witness_state state_of(json_t *row, bool has_java)
+{
+	json_t *report = cf_row_client_report(row);
+
+	if (cf_row_fails_task(row))
+		return CF_WITNESS_FAILED;
+	if ((cf_row_verdict(row) == CF_UNSUPPORTED && !cf_flag(row, "denied")) ||
+	    (!has_java && strcmp(cf_text(row, "client"), CF_JAVA) == 0))
+		return CF_WITNESS_UNSUPPORTED;
+	return cf_verdict_judged(cf_row_verdict(row)) && report && !json_object_get(report, "failure") ? CF_WITNESS_DONE
+												       : CF_WITNESS_OPEN;
+}
+
+json_t *cf_witnesses_among(json_t *rows, bool has_java)
 {
 	json_t *witnesses = json_array(), *row;
 	const char *id;
 
 	json_object_foreach (rows, id, row) {
-		json_t *report = cf_row_client_report(row);
-		enum cf_verdict verdict = cf_row_verdict(row);
-		bool is_done = cf_flag(report, "taskDone");
-
-		if (!is_witness(row) || (!is_done && (verdict == CF_UNSUPPORTED || verdict == CF_DISABLED)))
+		if (!*cf_text(row, "task"))
 			continue;
-		const char *task = is_done ? CF_TASK_DONE : cf_row_fails_task(row) ? CF_TASK_FAILED : CF_TASK_OPEN;
+		json_t *report = cf_row_client_report(row);
+		enum cf_witness_state state = state_of(row, has_java);
+		const char *reason = state == CF_WITNESS_FAILED ? cf_text(report, "failure") : cf_row_why_untested(row);
 
-		json_array_append_new(witnesses, json_pack("{s:s, s:s, s:O*, s:O*, s:O*}", "case", id, "task", task,
-							   "client", json_object_get(report, "client"), "release",
-							   json_object_get(report, "release"), "versions",
-							   json_object_get(report, "versions")));
+		json_array_append_new(witnesses,
+				      json_pack("{s:s, s:s, s:s, s:s, s:s*, s:O*, s:O*, s:O*}", "case", id, "name",
+						cf_text(row, "task"), "client", cf_text(row, "client"), "task",
+						cf_witness_states[state], "reason", state == CF_WITNESS_DONE ? NULL : reason,
+						"release", json_object_get(report, "release"), "outdated",
+						json_object_get(report, "outdated"), "versions",
+						json_object_get(report, "versions")));
 	}
 	return witnesses;
 }

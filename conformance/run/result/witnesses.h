@@ -1,4 +1,4 @@
-/* A witness is a case of the family "client": a real client begins with the ordinary task of the case's workflow. */
+/* The tasks of real clients. Each is a case of the family "client", and a result lists them as "witnesses". */
 #ifndef KASSAY_CONFORMANCE_RESULT_WITNESSES_H
 #define KASSAY_CONFORMANCE_RESULT_WITNESSES_H
 
@@ -6,18 +6,26 @@
 
 #define CF_WITNESS_FAMILY "client"
 
-/* What became of a witness's task. */
-#define CF_TASK_DONE "done"
-#define CF_TASK_FAILED "failed"
-#define CF_TASK_OPEN "open" /* the client could not begin it, or the attempts disagree */
+enum cf_witness_state {
+	CF_WITNESS_DONE,
+	CF_WITNESS_FAILED,
+	CF_WITNESS_UNSUPPORTED, /* the broker or the client lacks what the task needs */
+	CF_WITNESS_OPEN,	     /* it was skipped, denied or inconclusive, or failed in its set-up */
+};
+
+/* The values of a witness's "task". */
+extern const char *const cf_witness_states[CF_WITNESS_OPEN + 1];
+
+/* Returns CF_WITNESS_OPEN for an unknown word. */
+enum cf_witness_state cf_witness_state_find(const char *word);
 
 /* The report of the client that a row has run (client/child.h), or NULL. */
 json_t *cf_row_client_report(json_t *row);
-/* Whether a row or a view is that of a witness which has failed its own task. */
+/* Whether the client of a row or a view has failed its task, and not only a step that prepares it. */
 bool cf_row_fails_task(json_t *row);
 
-/* Returns a new array for the rows of one workflow, by id: {"case", "task", "client", "release", "versions"} for each
- * witness that was to run. The last three are missing if its case ended before the client started. */
-json_t *cf_witnesses_among(json_t *rows);
+/* Returns a new array for the rows of one workflow, by id: {"case", "name", "client", "task", "reason", "release",
+ * "outdated", "versions"} for each task. The last three are missing if the client did not start. */
+json_t *cf_witnesses_among(json_t *rows, bool has_java);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/capability.h"
+#include "conformance/base/vars.h"
 #include "conformance/base/workflow.h"
 #include "conformance/run/result/witnesses.h"
 
@@ -199,12 +200,25 @@ static json_t *coverage_json(json_t *not_offered, json_t *untested, json_t *rows
 	return coverage;
 }
 
+/* The tasks that a real client of the run can do, but that were not selected, or that the run did not reach. */
+static int count_omitted_tasks(const struct cf_workflow *workflow, const struct cf_suite *suite, json_t *rows,
+			       bool has_java)
+{
+	int count = 0;
+
+	for (const struct cf_instance *it = suite->instances; it < suite->instances + suite->ninstances; it++)
+		count += it->cas->workflow == workflow && it->cas->task && !json_object_get(rows, it->id) &&
+			 (has_java || strcmp(cf_case_client(it->cas), CF_JAVA) != 0);
+	return count;
+}
+
 static json_t *cover(const struct cf_workflow *workflow, json_t *result, const struct cf_suite *suite)
 {
 	json_t *entry = json_pack("{s:s, s:s, s:[], s:[]}", "name", workflow->name, "ability", workflow->ability,
 				  "cases", "failed");
 	json_t *apis = json_object_get(json_object_get(result, "target"), "apis"), *rows = json_object(), *row;
 	bool has_stopped = cf_flag(result, "interrupted");
+	bool has_java = cf_mentions(json_object_get(result, "repeat"), "--java-client");
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
@@ -220,7 +234,10 @@ static json_t *cover(const struct cf_workflow *workflow, json_t *result, const s
 		coverage_json(why_not_offered(workflow, apis), why_untested(workflow, suite, rows, has_stopped), rows));
 	if (json_object_size(rows) > 0)
 		note_missing_core(entry, workflow, suite, rows, has_stopped);
-	json_object_set_new(entry, "witnesses", cf_witnesses_among(rows));
+	json_object_set_new(entry, "witnesses", cf_witnesses_among(rows, has_java));
+	if (count_omitted_tasks(workflow, suite, rows, has_java) > 0)
+		json_object_set_new(entry, "tasksOmitted",
+				    json_integer(count_omitted_tasks(workflow, suite, rows, has_java)));
 	json_decref(rows);
 	return entry;
 }

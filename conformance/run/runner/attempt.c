@@ -63,7 +63,7 @@ static bool wants_second_look(const struct cf_attempt_order *order, const struct
 
 	return !order->is_repeat && order->mode.aim != CF_AIM_PROBE && !attempt->obstacle &&
 	       !cf_shows_wrong_data(attempt) && !item->ages && !cf_instance_bounce(&item->instance) &&
-	       (cf_row_fails_task(log->row) ||
+	       ((cf_row_fails_task(log->row) && strcmp(cf_text(log->row, "task"), CF_ORDINARY_TASK) == 0) ||
 		cf_baseline_wants_repeat(order->runner->baseline, log->ending.rows[CF_WHOLE]));
 }
 

@@ -254,7 +254,8 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 
 	run->adapts_creation = false;
 	json_array_clear(run->findings);
-	cf_read_before_removal(run, step);
+	cf_read_before_event(run, step);
+	results->follows_damage = json_array_size(run->findings) > 0;
 	int64_t start = kc_now_ms();
 	int rereads = 0;
 
@@ -305,48 +306,34 @@ static void run_with_stand_ins(struct cf_run *run, const struct cf_step *step, j
 /* ---- one case ---- */
 
 static void add_step(struct cf_run *run, struct cf_differences *all, struct cf_step_results *results, json_t *rows,
-		     const char *when)
+		     enum cf_case_event event)
 {
 	size_t number = json_array_size(rows);
 	json_t *row = json_array_get(rows, number - 1);
 
-	for (size_t i = 0; when && i < results->n; i++)
-		if (!*results->v[i].j.when)
-			snprintf(results->v[i].j.when, sizeof results->v[i].j.when, "%s", when);
+	for (size_t i = 0; i < results->n; i++)
+		results->v[i].j.event = event;
 	if (!cf_differences_add(all, results, run->instance->cas, row, number) &&
 	    results->v[results->worst].j.verdict > CF_PASS_LENIENT)
 		json_object_set_new(row, "outweighed", json_true());
 }
 
-/* A violation has the condition of the step that first showed it. */
-static void add_condition_to_violations(struct cf_run *run, const char *when)
-{
-	const char *id;
-	json_t *violation;
-
-	json_object_foreach (run->violations, id, violation)
-		if (!json_object_get(violation, "when"))
-			json_object_set_new(violation, "when", cf_clean_json(when ? when : ""));
-}
-
-/* *when gets the condition of the last step that ran. */
-static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *all, const char **when)
+/* *event gets the last event that a step has brought about on intact data. */
+static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *all, enum cf_case_event *event)
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
-	const char *condition = NULL;
-	bool awaits_restart = cf_instance_bounce(run->instance);
 	struct cf_step_results results;
 
 	for (size_t i = 0; i < steps->n; i++) {
 		cf_trail_note_step(i + 1, steps->v[i].verb->name);
 		run_with_stand_ins(run, &steps->v[i], rows, &results);
-		if (!condition && i == run->instance->cas->traits.preparation)
-			condition = run->instance->cas->when;
-		condition = steps->v[i].when ? steps->v[i].when : condition;
-		awaits_restart &= steps->v[i].verb->run != cf_verb_bounce;
-		*when = condition && awaits_restart ? "even before a restart" : condition;
-		add_step(run, all, &results, rows, *when);
-		add_condition_to_violations(run, *when);
+		/* A request that fails has brought nothing about, but the step itself may find the event's damage. */
+		const struct cf_judgement *worst = &results.v[results.worst].j;
+		bool has_happened = worst->verdict <= CF_PASS_LENIENT || !cf_kinds[worst->kind].about_request;
+
+		if (cf_step_event(&steps->v[i]) && has_happened && !results.follows_damage)
+			*event = cf_step_event(&steps->v[i]);
+		add_step(run, all, &results, rows, *event);
 		if (!results.goes_on) {
 			cf_trail_note_stop();
 			return;
@@ -363,7 +350,7 @@ static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *a
 	all->worst.completed = true;
 }
 
-static void add_read_back_step(struct cf_run *run, json_t *rows, struct cf_differences *all, const char *when,
+static void add_read_back_step(struct cf_run *run, json_t *rows, struct cf_differences *all, enum cf_case_event event,
 			       const struct cf_unread *unread)
 {
 	size_t known = json_array_size(all->list);
@@ -377,35 +364,37 @@ static void add_read_back_step(struct cf_run *run, json_t *rows, struct cf_diffe
 			"expected");
 	describe_result(row, &results);
 	json_array_append_new(rows, row);
-	add_step(run, all, &results, rows, when);
+	add_step(run, all, &results, rows, event);
 	if (json_array_size(all->list) == known && all->worst_step < json_array_size(rows))
 		json_array_remove(rows, json_array_size(rows) - 1);
 }
 
 /* What the final read finds becomes a further step. An unreadable log may be a consequence of an earlier failure. */
-static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct cf_differences *all, const char *when)
+static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct cf_differences *all, enum cf_case_event event)
 {
 	struct cf_unread unread = {0};
 
 	json_array_clear(run->findings);
 	if (!kc_thread_is_cancelled() && !cf_read_back(run, &unread))
 		json_object_set_new(result, "notReadBack", cf_clean_json(unread.j.reason));
-	add_read_back_step(run, rows, all, when, all->worst.verdict <= CF_PASS_LENIENT ? &unread : NULL);
+	add_read_back_step(run, rows, all, event, all->worst.verdict <= CF_PASS_LENIENT ? &unread : NULL);
 	json_decref(unread.evidence);
 	json_object_set_new(result, "ledger", cf_ledgers_json(run));
+	if (all->worst.verdict == CF_FAIL && !*unread.j.reason && json_array_size(run->findings) == 0 && cf_ledgers_are_read(run))
+		json_object_set_new(json_object_get(result, "ledger"), "intact", json_true());
 }
 
 /* *decisive gets the number of the step that decided. */
 static struct cf_judgement run_case(struct cf_run *run, json_t *result, json_t *rows, size_t *decisive)
 {
 	struct cf_differences all = {.worst.verdict = CF_PASS, .list = json_array(), .tolerated = json_array()};
-	const char *when = NULL;
+	enum cf_case_event event = CF_NO_EVENT;
 	size_t steps_run;
 
 	cf_effects_read(run, NULL, true);
-	run_steps(run, rows, &all, &when);
+	run_steps(run, rows, &all, &event);
 	steps_run = json_array_size(rows);
-	read_back(run, result, rows, &all, when);
+	read_back(run, result, rows, &all, event);
 	if (json_array_size(all.list) > 0)
 		json_object_set(result, "differences", all.list);
 	if ((all.first_stop ? all.first_stop : steps_run) < json_array_size(rows))

@@ -130,7 +130,7 @@ static void word(const struct cf_facts *facts, json_t *row, const struct cf_task
 		break;
 	case CF_BY_ONE_OF_TWO:
 		if (cf_row_fails_task(row))
-			json_object_set_new(row, "when", json_string("in one of two attempts"));
+			json_object_set_new(row, "flaky", json_true());
 		break;
 	default:
 		break;
@@ -294,7 +294,7 @@ static json_t *begin_row(const struct cf_facts *facts, size_t task, const struct
 	if (cf_is_finding(own))
 		json_object_set_new(row, "foundIn", json_string(instance->id));
 	if (own->role == CF_ROLE_HANG)
-		json_object_set_new(row, "when", json_string("after the broker has served it earlier in the run"));
+		json_object_set_new(row, "hang", json_true());
 	write_verdict(row, c->found);
 	if (c->evidence && (c->found != c->evidence->attempt.verdict || c->kind != c->evidence->attempt.kind))
 		cf_row_set_kind(row, c->kind);

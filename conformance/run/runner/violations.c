@@ -54,21 +54,16 @@ static bool counts(json_t *row, const struct cf_invariant *invariant)
 	return violation && !(cf_has_failed(row) && json_object_get(violation, "kind"));
 }
 
-/* How commonly applications send the requests that have shown a violation. */
-enum use { UNUSUAL, CONDITIONAL, ORDINARY };
-
-static enum use use_of(json_t *row, const struct cf_invariant *invariant)
+static bool is_ordinary(json_t *row)
 {
-	if (!cf_flag(row, "core") && cf_row_is_selected(row))
-		return UNUSUAL;
-	return *cf_text(violation_in(row, invariant), "when") ? CONDITIONAL : ORDINARY;
+	return cf_flag(row, "core") || !cf_row_is_selected(row);
 }
 
-/* The best example is one of ordinary use, in the newest version. */
+/* The best example is a core case or a basic, in the newest version. */
 static bool is_better(json_t *row, json_t *best, const struct cf_invariant *invariant)
 {
-	if (!best || use_of(row, invariant) != use_of(best, invariant))
-		return !best || use_of(row, invariant) > use_of(best, invariant);
+	if (!best || is_ordinary(row) != is_ordinary(best))
+		return !best || is_ordinary(row);
 	return cf_integer(violation_in(row, invariant), "version", -1) >
 	       cf_integer(violation_in(best, invariant), "version", -1);
 }
@@ -101,12 +96,6 @@ static json_t *failure_row(const struct cf_invariant *invariant, const char *id,
 	if (!own && !invariant->field && invariant->kind != CF_KIND_CORRUPT_BATCH)
 		json_object_set_new(row, "symptom", json_sprintf("%s breaks the rule \"%s\"", api, invariant->title));
 	json_object_set(row, "symptom", json_object_get(violation, "symptom"));
-	if (invariant->client)
-		json_object_set_new(row, "clients", json_pack("[s]", invariant->client));
-	if (use_of(example, invariant) == CONDITIONAL)
-		json_object_set(row, "when", json_object_get(violation, "when"));
-	else if (use_of(example, invariant) == UNUSUAL)
-		json_object_set_new(row, "when", json_sprintf("with the requests of %s", cf_text(example, "case")));
 	return row;
 }
 

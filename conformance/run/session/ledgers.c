@@ -498,6 +498,26 @@ struct cf_account cf_ledgers_count(const struct cf_run *run)
 	return account;
 }
 
+bool cf_ledgers_are_read(const struct cf_run *run)
+{
+	struct cf_account account = cf_ledgers_count(run);
+
+	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
+		for (size_t i = 0; i < entry->ledger.nwrites; i++)
+			if (entry->ledger.writes[i].is_one_way && !entry->ledger.writes[i].was_seen)
+				return false;
+	return account.compared == account.acknowledged;
+}
+
+static bool has_idempotent_write(const struct cf_run *run)
+{
+	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
+		for (size_t i = 0; i < entry->ledger.nwrites; i++)
+			if (entry->ledger.writes[i].producer_id >= 0)
+				return true;
+	return false;
+}
+
 json_t *cf_ledgers_json(const struct cf_run *run)
 {
 	static const char *const reasons[CF_NGAPS] = {
@@ -523,6 +543,7 @@ json_t *cf_ledgers_json(const struct cf_run *run)
 			snprintf(why + used, sizeof why - used, "%s%lld %s %s", used ? ", " : "",
 				 (long long)account.gaps[gap], account.gaps[gap] == 1 ? "was" : "were", reasons[gap]);
 	}
-	return json_pack("{s:I, s:I, s:s*}", "acknowledged", (json_int_t)account.acknowledged, "compared",
-			 (json_int_t)account.compared, "why", *why ? why : NULL);
+	return json_pack("{s:I, s:I, s:s*, s:o*}", "acknowledged", (json_int_t)account.acknowledged, "compared",
+			 (json_int_t)account.compared, "why", *why ? why : NULL, "idempotent",
+			 has_idempotent_write(run) ? json_true() : NULL);
 }

@@ -32,6 +32,8 @@ void cf_ledgers_forget_writes(struct cf_run *run);
 void cf_ledgers_fini(struct cf_run *run);
 
 struct cf_account cf_ledgers_count(const struct cf_run *run);
+/* Whether every record that was acknowledged, or sent with acks=0, has been fetched. */
+bool cf_ledgers_are_read(const struct cf_run *run);
 /* Returns the row's "ledger" as a new object; NULL if no record was acknowledged. */
 json_t *cf_ledgers_json(const struct cf_run *run);
 

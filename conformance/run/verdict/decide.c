@@ -235,10 +235,8 @@ void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struc
 	const struct cf_case *cas = run->instance->cas;
 	enum cf_kind consequence = step->consequence ? step->consequence : cas->consequence;
 
-	if (j->kind == CF_KIND_ACCEPTED && is_about_config_levels(cas)) {
+	if (j->kind == CF_KIND_ACCEPTED && is_about_config_levels(cas))
 		j->kind = CF_KIND_INVALID_CONFIG;
-		snprintf(j->when, sizeof j->when, "when a config is illegal at that metadata.version");
-	}
 	j->found_as = j->kind;
 	j->is_about_records |= run->ledgers.suspicion.is_raised;
 	if (cf_kind_needs_ledger(consequence)) {
@@ -270,8 +268,6 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 	if (j.verdict == CF_FAIL) {
 		cf_name_failure(run, step, &j);
 		j.is_side_check = out->is_side_check;
-		if (out->when)
-			snprintf(j.when, sizeof j.when, "%s", out->when);
 	}
 	cf_explain_step(run, step, out, &j);
 	if (j.verdict == CF_PASS && !j.obstacle && run->tolerated)
@@ -333,11 +329,9 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "damagedRecords", json_true());
 	if (j->completed && j->verdict == CF_FAIL)
 		json_object_set_new(result, "completed", json_true());
-	if (*j->when)
-		json_object_set_new(result, "when", cf_clean_json(j->when));
+	if (j->event && j->verdict == CF_FAIL)
+		json_object_set_new(result, "event", json_string(cf_events[j->event].code));
 	if (cas->symptom && (j->found_as == CF_KIND_WRONG_VALUE || j->found_as == CF_KIND_WRONG_ERROR ||
 			     j->found_as == CF_KIND_WRONG_TIMING))
 		json_object_set_new(result, "symptom", json_string(cas->symptom));
-	if (cas->clients && (!cas->consequence || j->kind != j->found_as || j->kind == cas->consequence))
-		json_object_set_new(result, "clients", json_deep_copy(cas->clients));
 }

@@ -17,7 +17,8 @@ struct cf_step_results {
 	} v[CF_STEP_DIFFERENCES];
 	int api, version; /* of the step's own exchange; negative if it has none */
 	size_t n, worst;
-	bool goes_on; /* the later steps can run */
+	bool goes_on;	     /* the later steps can run */
+	bool follows_damage; /* the read before the step has found wrong data */
 };
 
 /* Zero it, and set `worst` to a pass and the lists to arrays. */

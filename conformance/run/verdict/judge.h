@@ -2,6 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_JUDGE_H
 #define KASSAY_CONFORMANCE_JUDGE_H
 
+#include "conformance/base/event.h"
 #include "conformance/suite/step.h"
 #include "conformance/base/attempts.h"
 
@@ -25,7 +26,7 @@ struct cf_judgement {
 	bool by_ledger;           /* the ledger has found it, and not the case's own check */
 	bool is_side_check;       /* of a step that failed: the case can go on */
 	bool completed;           /* of a case: it ran to its end */
-	char when[160];           /* the event or option that it took to get this far, or "" */
+	enum cf_case_event event;      /* the last one that the case had brought about */
 	char alternative[160];    /* name of the alternative that fits, or "" */
 	const char *grade;        /* of that alternative, or NULL */
 };

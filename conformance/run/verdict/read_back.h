@@ -20,8 +20,8 @@ struct cf_unread {
 /* Wrong or missing records become findings (cf_run_find()). Returns whether every partition could be read. `unread`
  * may be NULL. */
 bool cf_read_back(struct cf_run *run, struct cf_unread *unread);
-/* Reads the logs if the step may remove records that have not been compared yet. */
-void cf_read_before_removal(struct cf_run *run, const struct cf_step *step);
+/* Reads the records that have not been compared yet, if the step may remove records or brings an event about. */
+void cf_read_before_event(struct cf_run *run, const struct cf_step *step);
 /* Whether a topic of the step has the first copy of a batch that the kit itself sent again after an error. */
 bool cf_has_stored_resend(struct cf_run *run, const struct cf_step *step);
 
