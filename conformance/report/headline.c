@@ -105,7 +105,7 @@ static void add_cause(struct headline *headline, json_t *cause)
  * if nothing is worse. */
 static void add_causes(struct headline *headline, json_t *result)
 {
-	size_t named = 0, unnamed[CF_RANK_DIFFERENCE + 1] = {0}, i;
+	size_t named = 0, unnamed[CF_RANK_DIFFERENCE + 1] = {0}, crashes = 0, i;
 	json_t *cause;
 
 	json_array_foreach (json_object_get(result, "causes"), i, cause) {
@@ -117,13 +117,16 @@ static void add_causes(struct headline *headline, json_t *result)
 		if (named < CF_PRIORITIES && (named == 0 || rank < CF_RANK_DIFFERENCE)) {
 			add_cause(headline, cause);
 			named++;
+		} else if (cf_row_kind(cause) == CF_KIND_CRASHED) {
+			crashes++;
 		} else {
 			unnamed[rank]++;
 		}
 	}
 	add_count(headline, unnamed[CF_RANK_NO_CONNECTION] + unnamed[CF_RANK_ORDINARY_TASK],
 		  "more cause stops ordinary tasks", "more causes stop ordinary tasks");
-	add_count(headline, unnamed[CF_RANK_WRONG_DATA], "more cause of wrong data", "more causes of wrong data");
+	add_count(headline, crashes + unnamed[CF_RANK_CRASH], "more cause crashes the broker", "more causes crash the broker");
+	add_count(headline, unnamed[CF_RANK_WRONG_DATA], "more cause gives wrong data", "more causes give wrong data");
 }
 
 static void add_kind(struct headline *headline, json_t *result, enum cf_kind kind, const char *text)
@@ -194,7 +197,6 @@ static void add_verdicts(struct headline *headline, json_t *result)
 	add_causes(headline, result);
 	int before = headline->clauses;
 
-	add_kind(headline, result, CF_KIND_CRASHED, "crashes");
 	add_kind(headline, result, CF_KIND_INVALID_RECORDS, "accepts invalid records");
 	add_kind(headline, result, CF_KIND_INVALID_CONFIG, cf_open_routes_text(json_object_get(result, "policy")));
 	if (headline->clauses == before)

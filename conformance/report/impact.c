@@ -24,15 +24,15 @@ enum cf_rating cf_task_rating(const struct cf_row *row)
 	return strcmp(row->task, CF_ORDINARY_TASK) == 0 && !row->is_flaky ? CF_FAILS : CF_LIMITED;
 }
 
-/* The cases of a workflow send only what clients send, even if that must be rejected, as a fenced producer's write. In
- * other cases, only the ledger's findings on valid records count. */
+/* Records that are missing or damaged count only if they were valid, as all are in the cases of a workflow. */
 bool cf_shows_harm(const struct cf_row *row)
 {
 	enum cf_kind kind = row->own.kind;
+	bool is_damage = cf_kind_needs_ledger(kind) || kind == CF_KIND_CORRUPT_BATCH || kind == CF_KIND_WRONG_CRC;
 
 	if (!cf_kind_is_wrong_data(kind) || cf_kinds[kind].harm == CF_ACCEPTED_INVALID)
 		return false;
-	return row->breaks_workflow || (row->own.is_by_ledger && row->is_valid && row->level <= CF_SHOULD);
+	return row->breaks_workflow || (row->level <= CF_SHOULD && (row->is_valid || !is_damage));
 }
 
 bool cf_shows_crash(const struct cf_row *row)
