@@ -48,7 +48,8 @@ static void write_grade(const struct cf_judgement *grade)
 		bool is_by_core = worst->impact.rank != CF_RANK_WRONG_DATA && !worst->impact.stands_in &&
 				  !cf_shows_crash(worst->row) && cf_is_judged_by_core(grade->coverage);
 
-		set_problem(entry, json_sprintf("%s%s", json_string_value(phrase), is_by_core ? "; by its core cases" : ""),
+		set_problem(entry,
+			    json_sprintf("%s%s", json_string_value(phrase), is_by_core ? "; by its core cases" : ""),
 			    worst);
 		json_decref(phrase);
 		if (cf_kind_is_gap(worst->row->own.kind))
@@ -193,9 +194,9 @@ static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *
 	if (row->is_further)
 		json_object_update_new(json, json_pack("{s:i, s:s}", "step", row->nsteps, "field", row->own.field));
 	if (row->verdict == CF_FAIL && row->own.kind) {
-		json_object_update_new(json, json_pack("{s:s, s:s, s:s?}", "kind", cf_kinds[row->own.kind].code, "rank",
-						       cf_rank_words[cause->rank], "grade",
-						       cf_rating_words[cause->rating]));
+		json_object_update_new(json,
+				       json_pack("{s:s, s:s, s:s?}", "kind", cf_kinds[row->own.kind].code, "rank",
+						 cf_rank_words[cause->rank], "grade", cf_rating_words[cause->rating]));
 		json_object_update_new(json, cf_impact_json(row, cause->event, &cause->clients));
 		json_object_set(json, "report", stored_report(result, json));
 	}

@@ -48,7 +48,9 @@ static void describe_symptom(struct cf_failure *failure)
 	} else if (kind == CF_KIND_CLIENT_FAILED && row->client.error) {
 		symptom = (struct cf_symptom){CF_KIND_REJECTED, row->client.last_api, .error = row->client.error};
 	} else if (kind == CF_KIND_CLIENT_FAILED) {
-		symptom.api = row->client.prepares ? row->client.prepares->name : row->workflow ? row->workflow->name : "";
+		symptom.api = row->client.prepares ? row->client.prepares->name
+			      : row->workflow	   ? row->workflow->name
+						   : "";
 		symptom.subject = row->client.prepares ? CF_ORDINARY_TASK : *row->task ? row->task : row->id;
 	} else if (kind == CF_KIND_CHANGED && strcmp(row->changed_part, "headers") == 0) {
 		symptom.subject = row->changed_part;

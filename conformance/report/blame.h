@@ -17,7 +17,7 @@ struct cf_failure {
 	struct cf_impact impact;
 	const struct cf_workflow *own;	  /* that of its case; NULL if the failure breaks none */
 	const struct cf_workflow *blamed; /* NULL for none */
-	enum cf_case_event event;		  /* without which it does not occur */
+	enum cf_case_event event;	  /* without which it does not occur */
 	char key[CF_CAUSE_KEY_SIZE];	  /* equal for the failures of one cause */
 };
 

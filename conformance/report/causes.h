@@ -22,9 +22,9 @@ struct cf_cause {
 	struct cf_row_list *batches;  /* its failures that show an accepted batch */
 	enum cf_rank rank;	      /* of its worst failure */
 	enum cf_rating rating;	      /* the lowest grade that it gives */
-	enum cf_case_event event;	      /* that all of its failures need */
-	bool is_new; /* the baseline, if there is one, does not know all of its failures */
-	int blocks;  /* the number of cases that it has kept from their subject */
+	enum cf_case_event event;     /* that all of its failures need */
+	bool is_new;		      /* the baseline, if there is one, does not know all of its failures */
+	int blocks;		      /* the number of cases that it has kept from their subject */
 	size_t order;
 };
 

@@ -14,16 +14,16 @@ void cf_tally_add(struct cf_tally *tally, const struct cf_row *row, bool has_fai
 struct cf_judgement {
 	const struct cf_coverage *coverage;
 	struct cf_tally tally;
-	int differences;		  /* its failed cases that lower no grade */
+	int differences; /* its failed cases that lower no grade */
 	int done_tasks;
 	const struct cf_witness *open_task; /* the first that was neither done nor failed, or NULL */
-	const struct cf_failure *worst;	  /* that lowers its grade, or NULL */
+	const struct cf_failure *worst;	    /* that lowers its grade, or NULL */
 	const struct cf_failure *breaker; /* the same, apart from Kafka's known bugs and options that are not offered */
-	const struct cf_failure *obstacle; /* the fault of another workflow that has stopped its cases, or NULL */
-	const struct cf_row *stopped_core; /* a core case among those, or NULL */
+	const struct cf_failure *obstacle;	/* the fault of another workflow that has stopped its cases, or NULL */
+	const struct cf_row *stopped_core;	/* a core case among those, or NULL */
 	enum cf_rating lowest, lowest_breaking; /* that those two prove */
-	bool is_locked_out;		   /* a mainstream client cannot connect */
-	bool lacks_acl;			   /* for a selected core case, and no baseline has accepted that */
+	bool is_locked_out;			/* a mainstream client cannot connect */
+	bool lacks_acl;				/* for a selected core case, and no baseline has accepted that */
 
 	/* The first rule that applies gives these. */
 	enum cf_rating rating; /* for the clients that can connect */

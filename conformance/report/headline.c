@@ -125,7 +125,8 @@ static void add_causes(struct headline *headline, json_t *result)
 	}
 	add_count(headline, unnamed[CF_RANK_NO_CONNECTION] + unnamed[CF_RANK_ORDINARY_TASK],
 		  "more cause stops ordinary tasks", "more causes stop ordinary tasks");
-	add_count(headline, crashes + unnamed[CF_RANK_CRASH], "more cause crashes the broker", "more causes crash the broker");
+	add_count(headline, crashes + unnamed[CF_RANK_CRASH], "more cause crashes the broker",
+		  "more causes crash the broker");
 	add_count(headline, unnamed[CF_RANK_WRONG_DATA], "more cause gives wrong data", "more causes give wrong data");
 }
 

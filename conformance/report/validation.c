@@ -17,11 +17,13 @@ static const struct stage {
 	{"does not check every field of the batch header",
 	 {"records.base-offset", "records.control", "records.last-offset-delta", "records.codec.unknown",
 	  "records.codec.zstd", "records.timestamp.type"}},
-	{"does not parse records in full", {"records.count", "records.structure*", "records.varint", "records.codec.*"}},
+	{"does not parse records in full",
+	 {"records.count", "records.structure*", "records.varint", "records.codec.*"}},
 	{"does not enforce every size limit of batches", {"records.size*"}},
 	{"does not enforce every limit on timestamps", {"records.timestamp*"}},
 	{"does not require keys on compacted topics", {"records.compacted.key"}},
-	{"does not check the id and sequence of producers in full", {"records.idempotence.*", "records.transactional.*"}},
+	{"does not check the id and sequence of producers in full",
+	 {"records.idempotence.*", "records.transactional.*"}},
 };
 
 static const char *stage_of(const char *requirement)

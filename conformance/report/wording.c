@@ -271,7 +271,8 @@ static json_t *consequence_of(const struct cf_row *row)
 	}
 	if (strcmp(row->changed_part, "headers") == 0)
 		return json_string("record headers are lost or changed");
-	return row->has_consumers && row->harm != CF_CRASHED ? cf_batch_phrase(row->json) : cf_row_consequence(row->json);
+	return row->has_consumers && row->harm != CF_CRASHED ? cf_batch_phrase(row->json)
+							     : cf_row_consequence(row->json);
 }
 
 /* Only what the run has shown: an event that the failure needs, or the request that was sent. */
@@ -383,7 +384,8 @@ json_t *cf_cause_verdict(json_t *cause)
 	}
 	if (*names && *cf_text(cause, "grade"))
 		verdict = json_sprintf("%s (%s): %s", cf_text(cause, "grade"), names, json_string_value(phrase));
-	else if (*cf_text(cause, "consequence") && strcmp(cf_text(cause, "consequence"), cf_text(cause, "summary")) != 0)
+	else if (*cf_text(cause, "consequence") &&
+		 strcmp(cf_text(cause, "consequence"), cf_text(cause, "summary")) != 0)
 		verdict = json_incref(phrase);
 	json_decref(phrase);
 	return verdict;

@@ -24,9 +24,9 @@ struct cf_invariant {
 	int api;	  /* or -1 for all */
 	const char *path; /* the parts of the response to check, as for cf_collect() */
 	void (*check)(const struct cf_sent_request *request, json_t *part, struct kt_err *why);
-	enum cf_kind kind;	       /* of a violation; CF_KIND_NONE for a wrong value */
-	const char *field;	       /* that is wrong, if it is always the same; or NULL */
-	const char *workflow;	       /* that a violation counts for, or NULL */
+	enum cf_kind kind;    /* of a violation; CF_KIND_NONE for a wrong value */
+	const char *field;    /* that is wrong, if it is always the same; or NULL */
+	const char *workflow; /* that a violation counts for, or NULL */
 	void (*check_fetch)(const struct cf_fetch *fetch, struct kt_err *why); /* in place of `check` */
 };
 

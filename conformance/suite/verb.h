@@ -49,7 +49,6 @@ struct cf_outcome {
 	enum cf_kind kind;    /* of the failure that the verb reports with KT_EWRONG, if it knows more than that */
 	enum cf_obstacle obstacle;   /* that explains the verb's error, if only the verb can tell */
 	char field[100];      /* that is wrong in that case, or "" */
-	const char *when;     /* that failure's condition if only the verb knows it, or NULL; part of subject */
 	bool is_side_check;   /* what has failed only reads, and is not the case's subject, so the case can go on */
 	int64_t idle_ms;      /* if the connection ended instead of a response: how long it had been quiet */
 	bool session_ended;   /* an expired SASL session may have cost the step a response or a probe */

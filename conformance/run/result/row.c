@@ -269,9 +269,10 @@ static struct cf_coverage read_coverage(struct cf_store *store, json_t *json)
 	size_t i;
 
 	json_array_foreach (witnesses, i, witness)
-		coverage.tasks[i] = (struct cf_witness){
-			cf_text(witness, "case"), cf_text(witness, "client"), cf_witness_state_find(cf_text(witness, "task")),
-			strcmp(cf_text(witness, "name"), CF_ORDINARY_TASK) == 0, cf_flag(witness, "outdated")};
+		coverage.tasks[i] = (struct cf_witness){cf_text(witness, "case"), cf_text(witness, "client"),
+							cf_witness_state_find(cf_text(witness, "task")),
+							strcmp(cf_text(witness, "name"), CF_ORDINARY_TASK) == 0,
+							cf_flag(witness, "outdated")};
 	return coverage;
 }
 

@@ -40,8 +40,8 @@ struct cf_row {
 	enum cf_harm harm;
 	struct cf_difference own; /* that has decided it. Its API and version are the case's, if that has several */
 	struct cf_baseline_entry entry;
-	const char *task;	 /* that a real client does in its case; "" for other cases */
-	enum cf_case_event event;	 /* the last one before the failure */
+	const char *task;	  /* that a real client does in its case; "" for other cases */
+	enum cf_case_event event; /* the last one before the failure */
 	struct cf_names requirements;
 	struct cf_names clients; /* that need what the broker lacks, by the table of clients */
 	const char *blocked_by;	 /* the id of the failure that has kept the case from its subject */
@@ -55,10 +55,10 @@ struct cf_row {
 	const char **evidence; /* the flags of its subject, and then NULL */
 	const char *check;     /* that a broker lacks if it accepts the request; or NULL */
 	struct cf_client_run client;
-	bool is_valid;		/* Kafka accepts its request, and those of the case that failed earlier */
-	bool is_plain;		/* and it is the case's first request of that sort */
-	bool reads_committed;	/* it is a Fetch with read_committed */
-	bool java_can_read;	/* its malformed ApiVersions response */
+	bool is_valid;	      /* Kafka accepts its request, and those of the case that failed earlier */
+	bool is_plain;	      /* and it is the case's first request of that sort */
+	bool reads_committed; /* it is a Fetch with read_committed */
+	bool java_can_read;   /* its malformed ApiVersions response */
 
 	/* Of the case's records. */
 	const char *changed_part; /* as the ledger names it, or "" */
@@ -111,7 +111,7 @@ struct cf_coverage {
 	const struct cf_workflow *workflow;
 	struct cf_witness *tasks;
 	size_t ntasks;
-	int omitted_tasks; /* that a real client of the run can do, but that have no row */
+	int omitted_tasks;  /* that a real client of the run can do, but that have no row */
 	const char *remark; /* why it is not offered or not complete, or what else limits it */
 	bool is_offered, is_required;
 	bool is_selected; /* the run has a row for one of its cases */
@@ -129,7 +129,7 @@ struct cf_result {
 	size_t nworkflows;
 	const struct cf_api_list *offered;
 	uint32_t served[KC_API_KEYS]; /* a bit for each version in which a request has succeeded */
-	int transaction_level; /* the broker's transaction.version */
+	int transaction_level;	      /* the broker's transaction.version */
 };
 
 /* Free its store afterwards. */

@@ -45,8 +45,9 @@ static enum cf_witness_state state_of(json_t *row, bool has_java)
 	if ((cf_row_verdict(row) == CF_UNSUPPORTED && !cf_flag(row, "denied")) ||
 	    (!has_java && strcmp(cf_text(row, "client"), CF_JAVA) == 0))
 		return CF_WITNESS_UNSUPPORTED;
-	return cf_verdict_judged(cf_row_verdict(row)) && report && !json_object_get(report, "failure") ? CF_WITNESS_DONE
-												       : CF_WITNESS_OPEN;
+	return cf_verdict_judged(cf_row_verdict(row)) && report && !json_object_get(report, "failure")
+		       ? CF_WITNESS_DONE
+		       : CF_WITNESS_OPEN;
 }
 
 json_t *cf_witnesses_among(json_t *rows, bool has_java)
@@ -61,13 +62,13 @@ json_t *cf_witnesses_among(json_t *rows, bool has_java)
 		enum cf_witness_state state = state_of(row, has_java);
 		const char *reason = state == CF_WITNESS_FAILED ? cf_text(report, "failure") : cf_row_why_untested(row);
 
-		json_array_append_new(witnesses,
-				      json_pack("{s:s, s:s, s:s, s:s, s:s*, s:O*, s:O*, s:O*}", "case", id, "name",
-						cf_text(row, "task"), "client", cf_text(row, "client"), "task",
-						cf_witness_states[state], "reason", state == CF_WITNESS_DONE ? NULL : reason,
-						"release", json_object_get(report, "release"), "outdated",
-						json_object_get(report, "outdated"), "versions",
-						json_object_get(report, "versions")));
+		json_array_append_new(witnesses, json_pack("{s:s, s:s, s:s, s:s, s:s*, s:O*, s:O*, s:O*}", "case", id,
+							   "name", cf_text(row, "task"), "client",
+							   cf_text(row, "client"), "task", cf_witness_states[state],
+							   "reason", state == CF_WITNESS_DONE ? NULL : reason,
+							   "release", json_object_get(report, "release"), "outdated",
+							   json_object_get(report, "outdated"), "versions",
+							   json_object_get(report, "versions")));
 	}
 	return witnesses;
 }

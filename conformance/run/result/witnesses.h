@@ -10,7 +10,7 @@ enum cf_witness_state {
 	CF_WITNESS_DONE,
 	CF_WITNESS_FAILED,
 	CF_WITNESS_UNSUPPORTED, /* the broker or the client lacks what the task needs */
-	CF_WITNESS_OPEN,	     /* it was skipped, denied or inconclusive, or failed in its set-up */
+	CF_WITNESS_OPEN,	/* it was skipped, denied or inconclusive, or failed in its set-up */
 };
 
 /* The values of a witness's "task". */

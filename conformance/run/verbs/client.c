@@ -203,7 +203,6 @@ static void describe_failure(struct cf_outcome *out)
 
 	out->kind = cf_kind_find(cf_text(out->subject, "kind"));
 	out->kind = out->kind ? out->kind : CF_KIND_CLIENT_FAILED;
-	out->when = cf_text(out->subject, "when");
 	snprintf(out->field, sizeof out->field, "%s",
 		 *field ? field : cf_text(json_array_get(stages, json_array_size(stages) - 1), "stage"));
 	json_object_set(out->evidence, "api", json_object_get(out->subject, "api"));
