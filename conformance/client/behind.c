@@ -14,6 +14,7 @@
 /* Some batches send librdkafka into an endless loop. Its CPU time shows that sooner than a timeout, whatever the load.
  */
 enum { LOOPING_CPU_SECONDS = 1 };
+enum { POLL_MS = 10 };
 
 static bool is_plain(const rd_kafka_message_t *message)
 {
@@ -35,7 +36,7 @@ static bool is_error(const rd_kafka_message_t *message)
 	return message && message->err && message->err != RD_KAFKA_RESP_ERR__PARTITION_EOF;
 }
 
-void cf_app_read_behind(struct cf_app *app)
+static void read_behind(struct cf_app *app)
 {
 	clock_t cpu_at_fetch = 0;
 	int unserved = 0; /* the Fetch requests up to the last that was not served */
@@ -48,8 +49,8 @@ void cf_app_read_behind(struct cf_app *app)
 	if (!topic || rd_kafka_consume_start(topic, app->partition, RD_KAFKA_OFFSET_BEGINNING))
 		cf_app_check(rd_kafka_last_error());
 	while (!cf_app_expired() && unserved <= CF_APP_UNSERVED_FETCHES) {
-		int fetches = cf_app_fetches();
-		rd_kafka_message_t *message = rd_kafka_consume(topic, app->partition, CF_APP_POLL_MS);
+		int fetches = cf_app_sent(KW_API_Fetch);
+		rd_kafka_message_t *message = rd_kafka_consume(topic, app->partition, POLL_MS);
 		bool has_record = message && !message->err;
 
 		if (has_record && is_plain(message)) {
@@ -73,3 +74,5 @@ void cf_app_read_behind(struct cf_app *app)
 	}
 	cf_app_skip("did not get its Fetch requests served");
 }
+
+const struct cf_app_task cf_read_behind_tasks[] = {{CF_APP_ORDINARY, read_behind}, {0}};

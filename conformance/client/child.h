@@ -1,15 +1,16 @@
-/* Runs an application on librdkafka in a child process, so that a hang or a crash of the client becomes a verdict.
+/* Runs a task on librdkafka in a child process, so that a hang or a crash of the client becomes a verdict.
  *
  * The child is this program, started with CF_CHILD_ARGUMENT. It reads a job from its standard input:
  *
- *	{"application", "topic", "partitions", "replicas", "id", "stageMs", "strictScram", "keepsTopics",
- *	 "hasGroups", "tokenFile", "properties": {...}}
+ *	{"application", "task", "topic", "partitions", "replicas", "id", "stageMs", "sessionMs", "batchBytes",
+ *	 "strictScram", "keepsTopics", "hasGroups", "tokenFile", "properties": {...}}
  *
  * `id` names its group and its transactional id. It writes one JSON object per line: {"stage": TEXT} before each stage,
- * {"log": TEXT} for each warning of librdkafka, and at the end one of {"records": N}, {"failure": TEXT, "code": N,
- * "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming of the installed librdkafka, or a broker
- * setting; with "starved", it is the system's error for a lack of descriptors or threads. {"lastError": TEXT} is an
- * error after which the application goes on. {"taskDone": true} follows the workflow's ordinary task. "release" and
+ * {"sent": {"api", "version"}} for each request, {"log": TEXT} for each warning of librdkafka, and at the end one of
+ * {"records": N}, {"failure": TEXT, "code": N, "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming
+ *of the installed librdkafka, or a broker setting; with "starved", it is the system's error for a lack of descriptors
+ *or threads. {"lastError": TEXT} is an error after which the task goes on. "kind", "api" and "field" describe wrong
+ *data. "workflow" names the workflow of a set-up step, and is null after that step. "release", "outdated" and
  *"versions" (API -> the newest one that the task has sent) describe the client.
  */
 #ifndef KASSAY_CONFORMANCE_CHILD_H

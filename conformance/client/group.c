@@ -1,232 +1,288 @@
-/* Applications with consumer groups and committed offsets. */
-#include <poll.h>
-#include <stdlib.h>
+/* The tasks of consumer-group and committed-offsets. Where one cursor serves all members, a record that the group reads
+ * twice or skips is a failure. */
+#include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/protocol.h"
 #include "conformance/client/app.h"
 
-enum { ROUND = 40 };
+enum { ROUND = CF_APP_BATCH };
 
-static struct cf_app_log written;
+/* ---- consumer-group ---- */
 
-rd_kafka_t *cf_app_subscribe(const struct cf_app *app)
+/* Writes a round of records, and returns a new member that has read them. */
+static rd_kafka_t *consume_alone(struct cf_app *app, struct cf_app_cursor *cursor, const char *name, const char *value)
 {
-	/* Members learn of a rebalance by their heartbeats. */
-	rd_kafka_t *consumer = cf_app_client(RD_KAFKA_CONSUMER, "group.id", app->id, "auto.offset.reset", "earliest",
-					     "enable.auto.commit", "false", "heartbeat.interval.ms", "200",
-					     "fetch.wait.max.ms", "100", NULL);
-	rd_kafka_topic_partition_list_t *topics = rd_kafka_topic_partition_list_new(1);
+	*cursor = cf_app_resumed(&app->log, 0);
+	cf_app_fill(&app->log, ROUND);
+	cf_app_stage("join a new group");
+	rd_kafka_t *member = cf_app_member(app, name, value);
 
-	rd_kafka_poll_set_consumer(consumer);
-	rd_kafka_topic_partition_list_add(topics, app->topic, RD_KAFKA_PARTITION_UA);
-	cf_app_check(rd_kafka_subscribe(consumer, topics));
-	return consumer;
+	cf_app_await_balance(app, cursor, member, NULL);
+	cf_app_stage("consume as the only member");
+	cf_app_poll(app, cursor, member, NULL);
+	return member;
 }
 
-void cf_app_poll(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor *cursor, int count)
+/* `second` may be NULL. */
+static void commit(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *first, rd_kafka_t *second)
 {
-	while (count > 0) {
-		count -= cf_app_verify(app, cursor, rd_kafka_consumer_poll(consumer, CF_APP_POLL_MS));
-		cf_app_check_progress(cursor);
-	}
+	cf_app_stage("commit the consumed offsets");
+	cf_app_commit(app, cursor, first);
+	if (second)
+		cf_app_commit(app, cursor, second);
+	cf_app_blame("committed-offsets");
+	cf_app_expect_committed(app, first, app->log.count / app->partitions);
+	cf_app_blame(NULL);
 }
 
-/* ---- a group that grows and shrinks ---- */
-
-/* Returns a bit for each assigned partition. */
-static unsigned assignment(rd_kafka_t *consumer)
+static rd_kafka_t *add_member(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *first)
 {
-	rd_kafka_topic_partition_list_t *list;
-	unsigned partitions = 0;
+	cf_app_stage("share the partitions with a second member");
+	rd_kafka_t *second = cf_app_member(app, NULL, NULL);
 
-	cf_app_check(rd_kafka_assignment(consumer, &list));
-	for (int i = 0; i < list->cnt; i++)
-		partitions |= 1U << (unsigned)list->elems[i].partition % CF_APP_MAX_PARTITIONS;
-	rd_kafka_topic_partition_list_destroy(list);
-	return partitions;
+	cf_app_await_balance(app, cursor, first, second);
+	return second;
 }
 
-void cf_app_await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *first, rd_kafka_t *second)
+static void take_over(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *leaver, rd_kafka_t *heir)
 {
-	const unsigned all = (1U << app->partitions) - 1;
-
-	for (;;) {
-		unsigned a = assignment(first), b = second ? assignment(second) : 0;
-		bool is_even = abs(__builtin_popcount(a) - __builtin_popcount(b)) <= 1;
-
-		if ((a | b) == all && !(a & b) && (!second || is_even))
-			return;
-		if (cf_app_expired())
-			cf_app_fail(a & b ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT,
-				    "the %d partitions were not assigned evenly in time: the first member has %d, the "
-				    "second has %d, and %d are assigned to both",
-				    app->partitions, __builtin_popcount(a), __builtin_popcount(b),
-				    __builtin_popcount(a & b));
-		cf_app_verify(app, cursor, rd_kafka_consumer_poll(first, CF_APP_POLL_MS));
-		if (second)
-			cf_app_verify(app, cursor, rd_kafka_consumer_poll(second, CF_APP_POLL_MS));
-	}
+	cf_app_stage("take over the partitions of a member that leaves");
+	cf_app_check(rd_kafka_consumer_close(leaver));
+	cf_app_await_balance(app, cursor, heir, NULL);
 }
 
-/* A broker may start a further rebalance; the application would then commit again. */
-static void commit(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *consumer)
+static void resume(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *member)
 {
-	rd_kafka_resp_err_t code;
+	cf_app_fill(&app->log, ROUND);
+	cf_app_stage("resume at the offsets that the other member committed");
+	cf_app_poll(app, cursor, member, NULL);
+}
 
-	while ((code = rd_kafka_commit(consumer, NULL, 0)) == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS &&
-	       !cf_app_expired())
-		cf_app_verify(app, cursor, rd_kafka_consumer_poll(consumer, CF_APP_POLL_MS));
-	cf_app_check(code);
+/* With one partition, nothing shows when a second member has joined. */
+static void require_partitions(const struct cf_app *app)
+{
+	if (app->partitions == 1)
+		cf_app_skip("needs a topic with several partitions for this task");
 }
 
 /* Nothing is committed, so a new owner reads its partitions again. */
 static void rebalance(struct cf_app *app)
 {
-	struct cf_app_cursor cursor = cf_app_cursor(&written, 0);
+	struct cf_app_cursor cursor;
+	rd_kafka_t *first = consume_alone(app, &cursor, NULL, NULL);
 
-	cf_app_stage("join a new group");
-	rd_kafka_t *first = cf_app_subscribe(app);
-
-	cf_app_await_balance(app, &cursor, first, NULL);
-	cf_app_stage("consume as the only member");
-	cf_app_poll(app, first, &cursor, cf_app_remaining(&cursor));
-	cf_app_stage("share the partitions with a second member");
-	rd_kafka_t *second = cf_app_subscribe(app);
-
-	cf_app_await_balance(app, NULL, first, second);
-	cf_app_stage("take over the partitions of a member that leaves");
-	cf_app_check(rd_kafka_consumer_close(first));
-	cf_app_await_balance(app, NULL, second, NULL);
-	cf_app_when("when its last member leaves");
-	cf_app_stage("leave the group");
-	cf_app_check(rd_kafka_consumer_close(second));
+	take_over(app, NULL, first, add_member(app, NULL, first));
 }
 
-/* After the ordinary task, one cursor serves all members, so a record that the group reads twice or skips is a failure.
- */
-void cf_app_group(struct cf_app *app)
+static void join(struct cf_app *app)
 {
-	rd_kafka_t *producer = cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), *first, *second;
+	struct cf_app_cursor cursor;
 
-	cf_app_log_init(&written, app->topic, app->partitions);
-	struct cf_app_cursor cursor = cf_app_cursor(&written, 0);
+	require_partitions(app);
+	rd_kafka_t *first = consume_alone(app, &cursor, NULL, NULL);
 
-	cf_app_stage("produce the test records");
-	cf_app_fill(producer, &written, ROUND);
-	rebalance(app);
-	if (app->partitions == 1) /* nothing would show when a second member has joined */
-		return;
-	cf_app_when("when members commit offsets");
+	commit(app, &cursor, first, NULL);
+	rd_kafka_t *second = add_member(app, &cursor, first);
+
+	cf_app_fill(&app->log, ROUND);
+	cf_app_stage("consume with two members");
+	cf_app_poll(app, &cursor, first, second);
+	commit(app, &cursor, first, second);
+}
+
+static void leave(struct cf_app *app)
+{
+	struct cf_app_cursor cursor;
+	rd_kafka_t *first = consume_alone(app, &cursor, NULL, NULL);
+
+	commit(app, &cursor, first, NULL);
+	rd_kafka_t *second = add_member(app, &cursor, first);
+
+	take_over(app, &cursor, first, second);
+	resume(app, &cursor, second);
+	cf_app_stage("leave the group");
+	cf_app_check(rd_kafka_consumer_close(second));
 	cf_app_stage("join an empty group");
-	first = cf_app_subscribe(app);
-	cf_app_await_balance(app, &cursor, first, NULL);
-	cf_app_stage("consume and commit as the only member");
-	cf_app_poll(app, first, &cursor, cf_app_remaining(&cursor));
-	commit(app, &cursor, first);
-
-	cf_app_stage("share the partitions with a second member");
-	second = cf_app_subscribe(app);
-	cf_app_await_balance(app, &cursor, first, second);
-	cf_app_stage("consume and commit with two members");
-	cf_app_fill(producer, &written, ROUND);
-	while (cf_app_remaining(&cursor)) {
-		cf_app_verify(app, &cursor, rd_kafka_consumer_poll(first, 1));
-		cf_app_verify(app, &cursor, rd_kafka_consumer_poll(second, 1));
-		cf_app_check_progress(&cursor);
-	}
-	commit(app, &cursor, first);
-	commit(app, &cursor, second);
-
-	cf_app_when("after a member leaves");
-	cf_app_stage("take over the partitions of a member that leaves");
-	cf_app_check(rd_kafka_consumer_close(first));
-	cf_app_await_balance(app, &cursor, second, NULL);
-	cf_app_stage("resume at the offsets that the other member committed");
-	cf_app_fill(producer, &written, ROUND);
-	cf_app_poll(app, second, &cursor, ROUND);
-	cf_app_stage("leave the group");
-	cf_app_check(rd_kafka_consumer_close(second));
+	cf_app_await_balance(app, NULL, cf_app_member(app, NULL, NULL), NULL);
 }
 
-/* ---- offsets without a membership ---- */
-
-static rd_kafka_topic_partition_list_t *all_partitions(const struct cf_app *app, int64_t offset)
+/* The first member ends without LeaveGroup. */
+static void kill_member(struct cf_app *app)
 {
-	rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(app->partitions);
+	struct cf_app_cursor cursor;
+	char session_ms[sizeof "2147483647"];
+
+	snprintf(session_ms, sizeof session_ms, "%d", app->session_ms);
+	rd_kafka_t *first = consume_alone(app, &cursor, "session.timeout.ms", session_ms);
+
+	commit(app, &cursor, first, NULL);
+	rd_kafka_t *second = add_member(app, &cursor, first);
+
+	cf_app_stage("take over the partitions of a member that was killed");
+	rd_kafka_destroy_flags(first, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+	cf_app_await_balance(app, &cursor, second, NULL);
+	resume(app, &cursor, second);
+}
+
+/* A static member does not leave when it is closed. */
+static void restart_static_member(struct cf_app *app)
+{
+	struct cf_app_cursor cursor;
+	rd_kafka_t *member = consume_alone(app, &cursor, "group.instance.id", app->id);
+
+	commit(app, &cursor, member, NULL);
+	cf_app_stage("get the partitions back after a restart");
+	cf_app_check(rd_kafka_consumer_close(member));
+	member = cf_app_member(app, "group.instance.id", app->id);
+	cf_app_await_balance(app, &cursor, member, NULL);
+	resume(app, &cursor, member);
+}
+
+static void start_at_latest(struct cf_app *app)
+{
+	struct cf_app_cursor cursor = cf_app_resumed(&app->log, ROUND);
+
+	cf_app_fill(&app->log, ROUND);
+	cf_app_stage("start at the end without a committed offset");
+	rd_kafka_t *member = cf_app_member(app, "auto.offset.reset", "latest");
 
 	for (int partition = 0; partition < app->partitions; partition++)
-		rd_kafka_topic_partition_list_add(list, app->topic, partition)->offset = offset;
-	return list;
+		while (!cursor.is_at_end[partition]) {
+			cf_app_verify(app, &cursor, rd_kafka_consumer_poll(member, cf_app_left_ms()));
+			if (cf_app_expired())
+				cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT,
+					    "the consumer never reached the end of a partition");
+		}
+	cf_app_fill(&app->log, ROUND);
+	cf_app_stage("receive only the new records");
+	cf_app_poll(app, &cursor, member, NULL);
 }
 
-void cf_app_expect_committed(const struct cf_app *app, rd_kafka_t *consumer, int64_t offset, const char *metadata)
+static void change_subscription(struct cf_app *app)
 {
-	rd_kafka_topic_partition_list_t *list = all_partitions(app, RD_KAFKA_OFFSET_INVALID);
-	rd_kafka_resp_err_t code;
+	cf_app_stage("join a new group");
+	rd_kafka_t *member = cf_app_member(app, NULL, NULL);
 
-	/* librdkafka leaves this retry to the application. A new cluster needs it. */
-	while (cf_app_coordinator_unready(code = rd_kafka_committed(consumer, list, cf_app_left_ms())) &&
-	       !cf_app_expired())
-		poll(NULL, 0, CF_APP_POLL_MS);
-	cf_app_check(code);
-	for (int i = 0; i < list->cnt; i++) {
-		const rd_kafka_topic_partition_t *entry = &list->elems[i];
-		int64_t committed = entry->offset < 0 ? -1 : entry->offset;
-
-		cf_app_check(entry->err);
-		if (committed != offset)
-			cf_app_diagnose(CF_KIND_COMMITTED_OFFSET, "OffsetFetch");
-		cf_app_expect("the committed offset", offset, committed);
-		if (metadata && (entry->metadata_size != strlen(metadata) ||
-				 memcmp(entry->metadata, metadata, entry->metadata_size) != 0))
-			cf_app_fail(0, "the offset's metadata is missing, or differs from the committed metadata");
-	}
+	cf_app_await_balance(app, NULL, member, NULL);
+	cf_app_stage("get the partitions of another topic");
+	app->topic = app->second_topic;
+	cf_app_subscribe(member, app->topic);
+	cf_app_await_balance(app, NULL, member, NULL);
 }
 
-static rd_kafka_t *standalone(const struct cf_app *app)
+/* The first member does not poll for a few heartbeats, so it cannot have given up a partition. */
+static void join_beside_busy_member(struct cf_app *app)
 {
-	rd_kafka_t *consumer = cf_app_client(RD_KAFKA_CONSUMER, "group.id", app->id, "enable.auto.commit", "false",
-					     "auto.offset.reset", "error", "fetch.wait.max.ms", "100", NULL);
+	enum { HEARTBEATS = 10 };
 
-	rd_kafka_poll_set_consumer(consumer);
-	return consumer;
+	cf_app_stage("join a new group");
+	rd_kafka_t *busy = cf_app_member(app, CF_APP_REBALANCE_IN_POLL, "true");
+
+	cf_app_await_balance(app, NULL, busy, NULL);
+	cf_app_stage("wait for a member that is busy");
+	int joins = cf_app_sent(KW_API_JoinGroup), heartbeats = 0;
+	rd_kafka_t *second = cf_app_member(app, NULL, NULL);
+
+	do {
+		if (cf_app_sent(KW_API_JoinGroup) == joins)
+			heartbeats = cf_app_sent(KW_API_Heartbeat);
+		cf_app_verify(app, NULL, rd_kafka_consumer_poll(second, CF_APP_POLL_MS));
+		if (cf_app_assignment(second, app->topic) & cf_app_assignment(busy, app->topic)) {
+			cf_app_diagnose(CF_KIND_TWO_OWNERS, NULL, NULL);
+			cf_app_fail(0, "the new member got a partition that the busy member still has");
+		}
+	} while (cf_app_sent(KW_API_Heartbeat) < heartbeats + HEARTBEATS && !cf_app_expired());
+	cf_app_stage("share the partitions with a second member");
+	cf_app_await_balance(app, NULL, busy, second);
 }
 
-void cf_app_offsets(struct cf_app *app)
-{
-	enum { POSITION = 7, LENGTH = 20 };
-	static const char metadata[] = "checkpoint";
-	rd_kafka_topic_partition_list_t *offsets = all_partitions(app, POSITION);
-	rd_kafka_t *consumer = standalone(app);
+const struct cf_app_task cf_group_tasks[] = {
+	{CF_APP_ORDINARY, rebalance},
+	{"join", join},
+	{"leave", leave},
+	{"kill", kill_member},
+	{"static-member", restart_static_member},
+	{"latest", start_at_latest},
+	{"change-subscription", change_subscription},
+	{"busy-member", join_beside_busy_member},
+	{0},
+};
 
-	cf_app_stage("produce the test records");
-	cf_app_log_init(&written, app->topic, app->partitions);
-	cf_app_fill(cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", NULL), &written, LENGTH * app->partitions);
+/* ---- committed-offsets ---- */
+
+enum { POSITION = 7 };
+
+static void resume_as_member(struct cf_app *app)
+{
+	struct cf_app_cursor cursor = cf_app_resumed(&app->log, POSITION);
+	rd_kafka_t *member = cf_app_join(app, &cursor);
+
+	cf_app_stage("resume at the committed offsets as a member");
+	cf_app_poll(app, &cursor, member, NULL);
+	cf_app_stage("commit as a member");
+	cf_app_commit(app, &cursor, member);
+	cf_app_expect_committed(app, member, 2 * (int64_t)ROUND);
+}
+
+static void commit_and_resume(struct cf_app *app)
+{
+	struct cf_app_cursor cursor = cf_app_resumed(&app->log, POSITION);
+
+	cf_app_fill(&app->log, 2 * ROUND);
 	cf_app_stage("fetch the offsets of a group that has not committed any");
-	cf_app_expect_committed(app, consumer, -1, NULL);
+	rd_kafka_t *consumer = cf_app_group_consumer(app, NULL, NULL);
+
+	cf_app_expect_committed(app, consumer, -1);
 	cf_app_stage("commit offsets without joining the group");
+	cf_app_check(rd_kafka_commit(consumer, cf_app_partitions(app, POSITION), 0));
+	cf_app_stage("fetch the committed offsets in another consumer");
+	consumer = cf_app_group_consumer(app, "auto.offset.reset", "error");
+	cf_app_expect_committed(app, consumer, POSITION);
+	cf_app_stage("resume at the committed offsets");
+	cf_app_check(rd_kafka_assign(consumer, cf_app_partitions(app, RD_KAFKA_OFFSET_STORED)));
+	cf_app_poll(app, &cursor, consumer, NULL);
+	if (app->has_groups)
+		resume_as_member(app);
+}
+
+static void commit_metadata(struct cf_app *app)
+{
+	static const char metadata[] = "checkpoint";
+	rd_kafka_topic_partition_list_t *offsets = cf_app_partitions(app, POSITION);
+
 	for (int i = 0; i < offsets->cnt; i++) {
 		offsets->elems[i].metadata = strdup(metadata);
 		offsets->elems[i].metadata_size = strlen(metadata);
 	}
+	cf_app_stage("commit offsets with metadata");
+	rd_kafka_t *consumer = cf_app_group_consumer(app, NULL, NULL);
+
+	cf_app_committed(app, consumer); /* waits for the coordinator */
 	cf_app_check(rd_kafka_commit(consumer, offsets, 0));
-	cf_app_stage("fetch the committed offsets in another consumer");
-	consumer = standalone(app);
-	cf_app_expect_committed(app, consumer, POSITION, NULL);
-	cf_app_stage("resume at the committed offsets");
-	struct cf_app_cursor cursor = cf_app_cursor(&written, POSITION * app->partitions);
-
-	cf_app_check(rd_kafka_assign(consumer, all_partitions(app, RD_KAFKA_OFFSET_STORED)));
-	cf_app_poll(app, consumer, &cursor, cf_app_remaining(&cursor));
-	if (app->has_groups) {
-		cf_app_stage("resume at the committed offsets as a member");
-		cursor = cf_app_cursor(&written, POSITION * app->partitions);
-		rd_kafka_t *member = cf_app_subscribe(app);
-
-		cf_app_poll(app, member, &cursor, cf_app_remaining(&cursor));
-		cf_app_check(rd_kafka_consumer_close(member));
-	}
-	cf_app_when("when a commit carries metadata");
 	cf_app_stage("fetch the metadata of the committed offsets");
-	cf_app_expect_committed(app, consumer, POSITION, metadata);
+	offsets = cf_app_committed(app, consumer);
+	for (int i = 0; i < offsets->cnt; i++)
+		if (offsets->elems[i].metadata_size != strlen(metadata) ||
+		    memcmp(offsets->elems[i].metadata, metadata, strlen(metadata)) != 0)
+			cf_app_fail(0, "the offset's metadata is missing, or differs from the committed metadata");
 }
+
+static void forget_deleted_topic(struct cf_app *app)
+{
+	rd_kafka_t *consumer = cf_app_group_consumer(app, NULL, NULL);
+
+	cf_app_store_offset(app, consumer, POSITION);
+	cf_app_blame("topic-admin");
+	cf_app_recreate_topic(app);
+	cf_app_blame(NULL);
+	cf_app_stage("find no offsets for a recreated topic");
+	cf_app_await_committed(app, consumer, -1);
+}
+
+const struct cf_app_task cf_offsets_tasks[] = {
+	{CF_APP_ORDINARY, commit_and_resume},
+	{"metadata", commit_metadata},
+	{"recreated-topic", forget_deleted_topic},
+	{0},
+};

@@ -20,7 +20,13 @@
 #include "conformance/client/java_job.h"
 #include "conformance/client/stages.h"
 
-EMBED(cf_witness_source, "conformance/client/Witness.java");
+EMBED(cf_java_witness, "conformance/client/java/Witness.java");
+EMBED(cf_java_tasks, "conformance/client/java/Tasks.java");
+EMBED(cf_java_log_tasks, "conformance/client/java/LogTasks.java");
+EMBED(cf_java_group_tasks, "conformance/client/java/GroupTasks.java");
+EMBED(cf_java_share_tasks, "conformance/client/java/ShareTasks.java");
+EMBED(cf_java_transaction_tasks, "conformance/client/java/TransactionTasks.java");
+EMBED(cf_java_admin_tasks, "conformance/client/java/AdminTasks.java");
 
 enum { START_MS = 120000, SEND_MS = 30000, START_JOB = 0, TEXT_SIZE = 300 };
 
@@ -195,17 +201,34 @@ static int launch(struct jvm *jvm, char *class_path, char *source, struct kt_err
 	return kt_fail(err, KT_ESYS, "cannot start a thread for the Java client");
 }
 
+/* Writes either the imports of all source files, or their other lines. */
+static void put_sources(FILE *out, bool imports)
+{
+	const char *const sources[] = {cf_java_witness,	    cf_java_tasks,	 cf_java_log_tasks,
+				       cf_java_group_tasks, cf_java_share_tasks, cf_java_transaction_tasks,
+				       cf_java_admin_tasks};
+
+	for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
+		for (const char *line = sources[i], *end; (end = strchr(line, '\n')); line = end + 1)
+			if ((strncmp(line, "import ", strlen("import ")) == 0) == imports)
+				fprintf(out, "%.*s\n", (int)(end - line), line);
+}
+
 static int write_source(char path[PATH_MAX], struct kt_err *err)
 {
 	const char *dir = getenv("TMPDIR");
-	size_t size = strlen(cf_witness_source);
 
 	snprintf(path, PATH_MAX, "%s/kassay-XXXXXX.java", dir && *dir ? dir : "/tmp");
 	int fd = mkostemps(path, strlen(".java"), O_CLOEXEC);
+	FILE *out = fd < 0 ? NULL : fdopen(fd, "w");
 
-	if (fd < 0 || write(fd, cf_witness_source, size) != (ssize_t)size)
+	if (out) {
+		put_sources(out, true);
+		put_sources(out, false);
+	}
+	if (!out || ferror(out) | fclose(out))
 		kt_fail(err, KT_EFILE, "cannot write the Java client's tasks to %s: %s", path, strerror(errno));
-	if (fd >= 0)
+	if (!out && fd >= 0)
 		close(fd);
 	return err->code;
 }

@@ -1,4 +1,4 @@
-/* Runs the tasks of Witness.java on the user's release of Kafka's Java client.
+/* Runs the tasks of the folder java/ on the user's release of Kafka's Java client.
  *
  * A JVM takes seconds to start, so one serves all cases, each job in a thread of its own. A job is a line on the JVM's
  * standard input, which keeps the passwords off its command line:

@@ -5,16 +5,29 @@
 
 #include "conformance/client/app.h"
 
-enum { LARGE_VALUE = 6000, TIMESTAMP_STEP_MS = 10, KEY_SIZE = 24, BATCH_RECORDS = 20 };
+enum { TIMESTAMP_STEP_MS = 10, TEXT_SIZE = 48, MAX_HEADERS = 4 };
 
-#define HEADER "number"
+/* Null if `p` is. */
+struct bytes {
+	const char *p;
+	size_t n;
+};
+
+struct record {
+	struct bytes key, value;
+	struct {
+		const char *name;
+		struct bytes value;
+	} headers[MAX_HEADERS];
+	size_t nheaders;
+};
 
 /* The log that is being written. Delivery reports are served by the writing thread. */
 static struct cf_app_log *writing;
 
 void cf_app_log_init(struct cf_app_log *log, const char *topic, int partitions)
 {
-	*log = (struct cf_app_log){.topic = topic, .partitions = partitions, .first_unusual = CF_APP_MAX_RECORDS};
+	*log = (struct cf_app_log){.topic = topic, .partitions = partitions};
 	log->epoch = (int64_t)time(NULL) * 1000 - (int64_t)CF_APP_MAX_RECORDS * TIMESTAMP_STEP_MS;
 }
 
@@ -23,32 +36,49 @@ int64_t cf_app_timestamp(const struct cf_app_log *log, int number)
 	return log->epoch + (int64_t)number * TIMESTAMP_STEP_MS;
 }
 
-void cf_app_use_unusual_records(struct cf_app_log *log)
+/* Every byte value occurs, in runs that compress well. */
+static struct bytes make_long_value(int number, size_t size)
 {
-	log->first_unusual = log->count;
-	cf_app_when("with null, empty or large values, or with headers");
+	static char *value;
+	char *grown = realloc(value, size);
+
+	if (!grown)
+		cf_app_abandon("librdkafka's process is out of memory");
+	value = grown;
+	for (size_t i = 0; i < size; i++)
+		value[i] = (char)((size_t)number + i / 4);
+	return (struct bytes){value, size};
 }
 
-static bool is_plain(const struct cf_app_log *log, int number)
+/* Each partition gets a null, an empty, a binary and an ordinary one in turn. */
+static struct bytes make_odd(const struct cf_app_log *log, int number, struct bytes ordinary)
 {
-	return number < log->first_unusual;
+	const struct bytes choices[] = {{NULL, 0}, {"", 0}, {"\0\xff\x80", 3}, ordinary};
+
+	return choices[(size_t)(number / log->partitions) % (sizeof choices / sizeof *choices)];
 }
 
-/* Returns the size, or -1 for null. */
-static int make_value(const struct cf_app_log *log, int number, char value[LARGE_VALUE])
+/* The record is valid until the next call. */
+static struct record make_record(const struct cf_app_log *log, int number)
 {
-	if (is_plain(log, number))
-		return snprintf(value, LARGE_VALUE, "the value of record %d", number);
-	int size = number % 97 == 13 ? LARGE_VALUE : number % 11 * 9;
+	static char key[TEXT_SIZE], value[TEXT_SIZE];
+	struct record record = {
+		.key = {key, (size_t)snprintf(key, sizeof key, "record-%d", number)},
+		.value = {value, (size_t)snprintf(value, sizeof value, "the value of record %d", number)}};
 
-	for (int i = 0; i < size; i++)
-		value[i] = (char)(number + i / 8);
-	return number % 17 == 5 ? -1 : size;
-}
-
-static size_t make_key(int number, char key[KEY_SIZE])
-{
-	return (size_t)snprintf(key, KEY_SIZE, "record-%d", number);
+	if (log->value_size)
+		record.value = make_long_value(number, (size_t)log->value_size);
+	if (log->shape == CF_APP_ODD_KEYS)
+		record.key = make_odd(log, number, record.key);
+	if (log->shape == CF_APP_ODD_VALUES)
+		record.value = make_odd(log, number, record.value);
+	if (log->shape == CF_APP_HEADERS)
+		record = (struct record){
+			record.key,
+			record.value,
+			{{"number", record.key}, {"null", {NULL, 0}}, {"empty", {"", 0}}, {"number", record.value}},
+			MAX_HEADERS};
+	return record;
 }
 
 /* ---- writing ---- */
@@ -66,11 +96,15 @@ void cf_app_on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void 
 {
 	int64_t *offset = message->_private;
 	int number = (int)(offset - writing->offsets), *last = &writing->last_reported[number % writing->partitions];
+	rd_kafka_timestamp_type_t type;
+	int64_t timestamp = rd_kafka_message_timestamp(message, &type);
 
 	(void)opaque;
+	if (message->err && writing->expects_rejection)
+		return;
 	cf_app_check(message->err);
 	if (number < *last && is_idempotent(rk) && message->offset > writing->offsets[*last]) {
-		cf_app_diagnose(CF_KIND_REORDERED, NULL);
+		cf_app_diagnose(CF_KIND_REORDERED, NULL, NULL);
 		cf_app_fail(0, "record %d was stored after record %d", number, *last);
 	}
 	if (number < *last && !is_idempotent(rk))
@@ -82,64 +116,88 @@ void cf_app_on_delivery(rd_kafka_t *rk, const rd_kafka_message_t *message, void 
 		cf_app_abandon("librdkafka may have stored its records twice when it retried a request");
 	*last = number;
 	*offset = message->offset;
+	writing->append_times[number] = type == RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME ? timestamp : 0;
 	writing->unreported--;
+}
+
+static void produce(rd_kafka_t *producer, struct cf_app_log *log, int number)
+{
+	struct record record = make_record(log, number);
+	rd_kafka_headers_t *headers = record.nheaders ? rd_kafka_headers_new(record.nheaders) : NULL;
+
+	for (size_t i = 0; i < record.nheaders; i++)
+		rd_kafka_header_add(headers, record.headers[i].name, -1, record.headers[i].value.p,
+				    (ssize_t)record.headers[i].value.n);
+	rd_kafka_vu_t fields[] = {
+		{.vtype = RD_KAFKA_VTYPE_TOPIC, .u.cstr = log->topic},
+		{.vtype = RD_KAFKA_VTYPE_PARTITION, .u.i32 = number % log->partitions},
+		{.vtype = RD_KAFKA_VTYPE_MSGFLAGS, .u.i = RD_KAFKA_MSG_F_COPY},
+		{.vtype = RD_KAFKA_VTYPE_KEY, .u.mem = {(void *)record.key.p, record.key.n}},
+		{.vtype = RD_KAFKA_VTYPE_VALUE, .u.mem = {(void *)record.value.p, record.value.n}},
+		{.vtype = RD_KAFKA_VTYPE_TIMESTAMP, .u.i64 = log->has_timestamps ? cf_app_timestamp(log, number) : 0},
+		{.vtype = RD_KAFKA_VTYPE_OPAQUE, .u.ptr = &log->offsets[number]},
+		{.vtype = RD_KAFKA_VTYPE_HEADERS, .u.headers = headers},
+	};
+
+	cf_app_check_error(rd_kafka_produceva(producer, fields, sizeof fields / sizeof *fields - !headers));
+	log->unreported++;
 }
 
 void cf_app_write(rd_kafka_t *producer, struct cf_app_log *log, int count)
 {
-	char key[KEY_SIZE], value[LARGE_VALUE];
-
 	writing = log;
-	for (int end = log->count + count; log->count < end; log->count++) {
-		int number = log->count, size = make_value(log, number, value);
-		size_t key_size = make_key(number, key);
-		rd_kafka_vu_t fields[] = {
-			{.vtype = RD_KAFKA_VTYPE_TOPIC, .u.cstr = log->topic},
-			{.vtype = RD_KAFKA_VTYPE_PARTITION, .u.i32 = number % log->partitions},
-			{.vtype = RD_KAFKA_VTYPE_MSGFLAGS, .u.i = RD_KAFKA_MSG_F_COPY},
-			{.vtype = RD_KAFKA_VTYPE_KEY, .u.mem = {key, key_size}},
-			{.vtype = RD_KAFKA_VTYPE_VALUE,
-			 .u.mem = {size < 0 ? NULL : value, size < 0 ? 0 : (size_t)size}},
-			{.vtype = RD_KAFKA_VTYPE_TIMESTAMP, .u.i64 = cf_app_timestamp(log, number)},
-			{.vtype = RD_KAFKA_VTYPE_OPAQUE, .u.ptr = &log->offsets[number]},
-			{.vtype = RD_KAFKA_VTYPE_HEADER, .u.header = {HEADER, key, (ssize_t)key_size}},
-		};
-		size_t nfields = sizeof fields / sizeof *fields - is_plain(log, number);
-
-		cf_app_check_error(rd_kafka_produceva(producer, fields, nfields));
-		log->unreported++;
-	}
+	for (int end = log->count + count * log->partitions; log->count < end; log->count++)
+		produce(producer, log, log->count);
 	if (rd_kafka_flush(producer, cf_app_left_ms()))
 		cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT, "%d of %d records were not acknowledged in time",
-			    log->unreported, count);
+			    log->unreported, count * log->partitions);
+}
+
+bool cf_app_is_accepted(rd_kafka_t *producer, struct cf_app_log *log)
+{
+	writing = log;
+	log->expects_rejection = true;
+	produce(producer, log, log->count);
+	if (rd_kafka_flush(producer, cf_app_left_ms()))
+		cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT, "the record was neither acknowledged nor rejected in time");
+	bool is_accepted = log->unreported == 0;
+
+	for (int end = log->count + log->partitions; log->count < end; log->count++)
+		log->uncommitted[log->count] = true;
+	log->unreported = 0;
+	log->expects_rejection = false;
+	return is_accepted;
 }
 
 /* Even with max.in.flight=1, librdkafka sends a queued request before the retry of an earlier one. Each batch therefore
- * waits for the acknowledgement of the one before. */
-void cf_app_fill(rd_kafka_t *producer, struct cf_app_log *log, int count)
+ * waits for the acknowledgement of the one before. The producer lingers until it is flushed, to keep a batch whole. */
+void cf_app_fill(struct cf_app_log *log, int count)
 {
-	int round = BATCH_RECORDS * log->partitions;
+	static rd_kafka_t *producer;
 
+	cf_app_stage("produce the test records");
 	cf_app_blame("produce");
-	for (; count > 0; count -= round)
-		cf_app_write(producer, log, count < round ? count : round);
+	if (!producer || log->count == 0)
+		producer = cf_app_client(RD_KAFKA_PRODUCER, "max.in.flight", "1", "linger.ms", "1000", NULL);
+	for (; count > 0; count -= CF_APP_BATCH)
+		cf_app_write(producer, log, count < CF_APP_BATCH ? count : CF_APP_BATCH);
 	cf_app_blame(NULL);
 }
 
 /* ---- verifying ---- */
 
-struct cf_app_cursor cf_app_cursor(struct cf_app_log *log, int first)
+struct cf_app_cursor cf_app_cursor(struct cf_app_log *log, int count)
 {
 	struct cf_app_cursor cursor = {.log = log};
 
-	for (int number = first; number < first + log->partitions; number++)
-		cursor.next[number % log->partitions] = number;
+	for (int partition = 0; partition < log->partitions; partition++)
+		cursor.next[partition] = count * log->partitions + partition;
 	return cursor;
 }
 
 static bool is_expected(const struct cf_app_cursor *cursor, int number)
 {
-	return cursor->uncommitted || !cursor->log->aborted[number];
+	return cursor->uncommitted || !cursor->log->uncommitted[number];
 }
 
 static int remaining_in(const struct cf_app_cursor *cursor, int partition)
@@ -169,75 +227,135 @@ static bool has_ended_early(const struct cf_app_cursor *cursor)
 	return false;
 }
 
+static _Noreturn void fail_unstored(const struct cf_app_log *log, int missing)
+{
+	cf_app_diagnose(CF_KIND_LOST, NULL, NULL);
+	if (log->lacks_acks && missing == log->count)
+		cf_app_fail(0, "no record with acks=0 was stored");
+	cf_app_fail(0, "%d of %d %s were not stored", missing, log->count,
+		    log->lacks_acks ? "records with acks=0" : "acknowledged records");
+}
+
 void cf_app_check_progress(const struct cf_app_cursor *cursor)
 {
-	if (!cf_app_expired())
+	if (!cf_app_expired() || !cf_app_remaining(cursor))
 		return;
-	cf_app_diagnose(CF_KIND_CONSUMER_STALLS, "Fetch");
+	if (cursor->log->tests_storage && has_ended_early(cursor))
+		fail_unstored(cursor->log, cf_app_remaining(cursor));
+	cf_app_diagnose(CF_KIND_CONSUMER_STALLS, "Fetch", NULL);
 	/* Records that are still missing at the end of a partition may be lost or skipped, so that is no timeout. */
 	cf_app_fail(has_ended_early(cursor) ? 0 : RD_KAFKA_RESP_ERR__TIMED_OUT, "%d records did not arrive in time",
 		    cf_app_remaining(cursor));
 }
 
-static bool equals(const void *actual, size_t actual_size, const char *expected, int size)
+static bool equals(const void *actual, size_t size, struct bytes expected)
 {
-	if (size < 0 || !actual)
-		return size < 0 && !actual;
-	return actual_size == (size_t)size && memcmp(actual, expected, actual_size) == 0;
+	if (!expected.p || !actual)
+		return !expected.p && !actual;
+	return size == expected.n && memcmp(actual, expected.p, size) == 0;
 }
 
-static _Noreturn void fail_unexpected(const struct cf_app_cursor *cursor, int expected,
-				      const rd_kafka_message_t *message)
+/* Returns the number of the record that a message is, or -1. */
+static int identify(const struct cf_app_log *log, const rd_kafka_message_t *message)
 {
-	const struct cf_app_log *log = cursor->log;
-	char key[KEY_SIZE];
-
 	for (int number = 0; number < log->count; number++) {
-		int size = (int)make_key(number, key);
+		struct record record = make_record(log, number);
 
-		if (!equals(message->key, message->key_len, key, size))
-			continue;
-		if (log->aborted[number]) {
-			cf_app_diagnose(CF_KIND_UNCOMMITTED, NULL);
-			cf_app_fail(0, "the aborted record %d was delivered", number);
-		}
-		if (number > expected)
-			cf_app_diagnose(CF_KIND_LOST, NULL);
-		else if (!cursor->has_start && message->offset == log->offsets[number])
-			cf_app_diagnose(CF_KIND_COMMITTED_OFFSET, "OffsetFetch");
-		if (number < expected)
-			cf_app_fail(0, "record %d was delivered again, or lies before the consumer's start offset",
-				    number);
-		cf_app_fail(0, "the consumer expected record %d, but received record %d", expected, number);
+		if (log->shape == CF_APP_ODD_KEYS ? equals(message->payload, message->len, record.value)
+						  : equals(message->key, message->key_len, record.key))
+			return number;
 	}
-	cf_app_fail(0, "the record at offset %lld has a key that was never written", (long long)message->offset);
+	return -1;
 }
 
-static void verify_record(const struct cf_app_cursor *cursor, int number, const rd_kafka_message_t *message)
+static _Noreturn void fail_changed(int number, const char *field)
+{
+	cf_app_diagnose(CF_KIND_CHANGED, NULL, field);
+	cf_app_fail(0, "record %d was consumed with a change to its %s", number, field);
+}
+
+/* The message is record `number`, but another one is due. */
+static _Noreturn void fail_unexpected(const struct cf_app_cursor *cursor, int number, const rd_kafka_message_t *message)
 {
 	const struct cf_app_log *log = cursor->log;
-	char key[KEY_SIZE], value[LARGE_VALUE];
-	int key_size = (int)make_key(number, key), size = make_value(log, number, value);
+	int expected = cursor->next[message->partition];
+	bool is_first = !cursor->has_begun[message->partition];
+	bool is_in_place = message->offset == log->offsets[number];
+
+	if (!is_expected(cursor, number)) {
+		cf_app_diagnose(CF_KIND_UNCOMMITTED, NULL, NULL);
+		cf_app_fail(0, "the uncommitted record %d was delivered", number);
+	}
+	if (cursor->wrong_start && is_in_place && (is_first || number < expected))
+		cf_app_diagnose(cursor->wrong_start,
+				cursor->wrong_start == CF_KIND_OFFSET_LOOKUP ? "ListOffsets" : "OffsetFetch", NULL);
+	else if (number > expected && number % log->partitions == message->partition)
+		cf_app_diagnose(CF_KIND_LOST, NULL, NULL);
+	else if (number < expected && !is_first && message->offset > cursor->last_offset[message->partition])
+		cf_app_diagnose(CF_KIND_DUPLICATED, NULL, NULL);
+	if (number < expected)
+		cf_app_fail(0, "record %d was delivered again, or lies before the consumer's start offset", number);
+	cf_app_fail(0, "the consumer expected record %d, but received record %d", expected, number);
+}
+
+static bool has_headers(const rd_kafka_message_t *message, const struct record *record)
+{
+	rd_kafka_headers_t *headers;
+	const char *name;
+	const void *value;
+	size_t size;
+
+	if (rd_kafka_message_headers(message, &headers) || rd_kafka_header_cnt(headers) != record->nheaders)
+		return false;
+	for (size_t i = 0; i < record->nheaders; i++)
+		if (rd_kafka_header_get_all(headers, i, &name, &value, &size) ||
+		    strcmp(name, record->headers[i].name) != 0 || !equals(value, size, record->headers[i].value))
+			return false;
+	return true;
+}
+
+static void verify_timestamp(const struct cf_app_cursor *cursor, int number, const rd_kafka_message_t *message)
+{
 	rd_kafka_timestamp_type_t type;
 	int64_t timestamp = rd_kafka_message_timestamp(message, &type);
-	rd_kafka_headers_t *headers;
-	const void *header = NULL;
-	size_t header_size = 0;
 
-	if (number >= log->count || !equals(message->key, message->key_len, key, key_size))
-		fail_unexpected(cursor, number, message);
-	if (!equals(message->payload, message->len, value, size))
-		cf_app_fail(0, "record %d was consumed with a value that differs from the produced value", number);
-	size_t nheaders = rd_kafka_message_headers(message, &headers) ? 0 : rd_kafka_header_cnt(headers);
+	if (cursor->expects_append_time) {
+		if (type != RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME || timestamp == cf_app_timestamp(cursor->log, number))
+			cf_app_fail(0, "record %d was consumed without the broker's timestamp", number);
+		cf_app_expect("the timestamp in a delivery report", timestamp, cursor->log->append_times[number]);
+	} else if (type != RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME && timestamp != cf_app_timestamp(cursor->log, number)) {
+		fail_changed(number, "timestamp");
+	}
+}
 
-	if (nheaders != !is_plain(log, number) ||
-	    (nheaders > 0 && (rd_kafka_header_get_last(headers, HEADER, &header, &header_size) ||
-			      !equals(header, header_size, key, key_size))))
-		cf_app_fail(0, "record %d was consumed with headers that differ from the produced headers", number);
-	if (type != RD_KAFKA_TIMESTAMP_LOG_APPEND_TIME)
-		cf_app_expect("the timestamp of a record", cf_app_timestamp(log, number), timestamp);
-	if (log->offsets[number] >= 0)
-		cf_app_note_offset(number, log->offsets[number], message->offset);
+static void verify_record(const struct cf_app_cursor *cursor, const rd_kafka_message_t *message)
+{
+	const struct cf_app_log *log = cursor->log;
+	int number = cursor->next[message->partition];
+	struct record record = make_record(log, number);
+	bool has_key = equals(message->key, message->key_len, record.key);
+	bool has_value = equals(message->payload, message->len, record.value);
+
+	if (number >= log->count || !has_key || !has_value) {
+		int actual = identify(log, message);
+
+		if (actual >= 0 && actual != number)
+			fail_unexpected(cursor, actual, message);
+		if (number < log->count && (has_key || has_value))
+			fail_changed(number, has_key ? "value" : "key");
+		cf_app_fail(0, "the record at offset %lld was never written", (long long)message->offset);
+	}
+	if (log->shape == CF_APP_HEADERS && !has_headers(message, &record))
+		fail_changed(number, "headers");
+	if (log->has_timestamps)
+		verify_timestamp(cursor, number, message);
+	if (cursor->checks_offsets && log->offsets[number] != message->offset) {
+		cf_app_diagnose(CF_KIND_WRONG_VALUE, "Produce", "baseOffset");
+		cf_app_fail(0, "record %d was acknowledged at offset %lld instead of %lld", number,
+			    (long long)log->offsets[number], (long long)message->offset);
+	}
+	if (cursor->checks_offsets)
+		cf_app_expect("the offset of a record", number / log->partitions, message->offset);
 }
 
 bool cf_app_coordinator_unready(rd_kafka_resp_err_t code)
@@ -254,12 +372,12 @@ static bool is_transient(rd_kafka_resp_err_t code, bool has_topic)
 	       (code == RD_KAFKA_RESP_ERR_REBALANCE_IN_PROGRESS && !has_topic) || cf_app_coordinator_unready(code);
 }
 
-bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message)
+void cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_message_t *message)
 {
 	const struct cf_app_log *log = cursor ? cursor->log : NULL;
 
 	if (!message)
-		return false;
+		return;
 	bool is_record = !message->err, is_end = message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF;
 	bool has_partition = log && message->partition >= 0 && message->partition < log->partitions;
 
@@ -276,42 +394,11 @@ bool cf_app_verify(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_me
 
 		while (*next < log->count && !is_expected(cursor, *next))
 			*next += log->partitions;
-		verify_record(cursor, *next, message);
+		verify_record(cursor, message);
 		*next += log->partitions;
+		cursor->has_begun[message->partition] = true;
+		cursor->last_offset[message->partition] = message->offset;
 		app->verified++;
 	}
 	rd_kafka_message_destroy(message);
-	return is_record;
-}
-
-/* It uses the simple consumer, which needs no coordinator: a fault of groups must not fail other workflows. */
-void cf_app_read(struct cf_app *app, rd_kafka_t *consumer, struct cf_app_cursor cursor, int64_t offset)
-{
-	rd_kafka_topic_t *topic = rd_kafka_topic_new(consumer, cursor.log->topic, NULL);
-	rd_kafka_queue_t *queue = rd_kafka_queue_new(consumer);
-	unsigned unfinished = (1U << cursor.log->partitions) - 1;
-
-	cursor.has_start = true;
-	for (int partition = 0; partition < cursor.log->partitions; partition++)
-		if (!topic || rd_kafka_consume_start_queue(topic, partition, offset, queue))
-			cf_app_check(rd_kafka_last_error());
-	while (unfinished || cf_app_remaining(&cursor)) {
-		rd_kafka_message_t *message = rd_kafka_consume_queue(queue, CF_APP_POLL_MS);
-
-		if (message && message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF)
-			unfinished &= ~(1U << message->partition);
-		cf_app_verify(app, &cursor, message);
-		if (cf_app_remaining(&cursor))
-			cf_app_check_progress(&cursor);
-		else if (unfinished && cf_app_expired())
-			cf_app_fail(RD_KAFKA_RESP_ERR__TIMED_OUT, "the consumer never reached the end of a partition");
-	}
-	for (int partition = 0; partition < cursor.log->partitions; partition++)
-		rd_kafka_consume_stop(topic, partition);
-}
-
-void cf_app_read_back(struct cf_app *app, struct cf_app_log *log)
-{
-	cf_app_stage("read the records back");
-	cf_app_read(app, cf_app_client(RD_KAFKA_CONSUMER, "check.crcs", "true", NULL), cf_app_cursor(log, 0), 0);
 }

@@ -9,10 +9,13 @@
 #include <unistd.h>
 
 #include "conformance/base/member.h"
+#include "conformance/base/protocol.h"
 #include "lib/client/client.h"
 
 /* The application reports its own timeouts with more detail, so it gets GRACE_MS longer. */
 enum { GRACE_MS = 3000, MAX_LOG_LINES = 40, LINE_SIZE = 8192, STOP_POLL_MS = 100 };
+
+enum weight { HANDSHAKE, METADATA, LOOKUP, HEARTBEAT, FURTHER_FETCH, DELIBERATE };
 
 struct follower {
 	int output;
@@ -20,6 +23,8 @@ struct follower {
 	char line[LINE_SIZE];
 	size_t used;
 	int64_t stage_start;
+	enum weight last_weight; /* that a request needs to become the report's "lastRequest" */
+	bool has_fetched;
 	json_t *report;
 };
 
@@ -58,6 +63,45 @@ static void end_stage(struct follower *follower)
 	if (elapsed > cf_integer(follower->report, "slowestStageMs", -1))
 		json_object_set_new(follower->report, "slowestStageMs", json_integer(elapsed));
 	follower->stage_start = now;
+	follower->last_weight = MIN(follower->last_weight, METADATA);
+}
+
+/* How much a request says about a failure. A client sends all but the last sort in the background. */
+static enum weight weigh_request(const struct follower *follower, int api)
+{
+	switch (api) {
+	case KW_API_ApiVersions:
+	case KW_API_SaslHandshake:
+	case KW_API_SaslAuthenticate:
+	case KW_API_GetTelemetrySubscriptions:
+	case KW_API_PushTelemetry:
+		return HANDSHAKE;
+	case KW_API_Metadata:
+		return METADATA;
+	case KW_API_FindCoordinator:
+		return LOOKUP;
+	case KW_API_Heartbeat:
+	case KW_API_ConsumerGroupHeartbeat:
+	case KW_API_ShareGroupHeartbeat:
+		return HEARTBEAT;
+	case KW_API_Fetch:
+	case KW_API_ShareFetch:
+		return follower->has_fetched ? FURTHER_FETCH : DELIBERATE;
+	default:
+		return DELIBERATE;
+	}
+}
+
+static void note_request(struct follower *follower, json_t *request)
+{
+	int api = kw_api_key(cf_text(request, "api"));
+	enum weight weight = weigh_request(follower, api);
+
+	follower->has_fetched |= api == KW_API_Fetch || api == KW_API_ShareFetch;
+	if (weight < follower->last_weight)
+		return;
+	follower->last_weight = weight;
+	json_object_set(follower->report, "lastRequest", request);
 }
 
 /* A line that is not JSON comes from the C library or a sanitizer. */
@@ -68,6 +112,8 @@ static void take_line(struct follower *follower, char *line)
 	if (json_object_get(message, "stage")) {
 		end_stage(follower);
 		json_array_append(json_object_get(follower->report, "stages"), message);
+	} else if (json_object_get(message, "sent")) {
+		note_request(follower, json_object_get(message, "sent"));
 	} else if (message && !json_object_get(message, "log")) {
 		json_object_update(follower->report, message);
 	} else if (json_array_size(log) < MAX_LOG_LINES) {
@@ -114,6 +160,8 @@ json_t *cf_stages_follow(int output, int64_t stage_ms, const atomic_int *stop, b
 
 	*hung = !read_to_end(&follower, stage_ms);
 	end_stage(&follower);
+	if (!*cf_text(follower.report, "workflow"))
+		json_object_del(follower.report, "workflow");
 	if (stop && *stop && !json_object_get(follower.report, "records"))
 		json_object_update_missing_new(follower.report,
 					       json_pack("{s:b, s:s}", "abandoned", true, "failure",

@@ -12,9 +12,22 @@
 
 enum { ID_MAX = 120, HINT_MAX = 180 };
 
+/* The case of a further task is ID.TASK, and the ID of the ordinary task stands for all of them. */
+static bool fits_ordinary_task(const char *glob, const struct cf_case *cas)
+{
+	const char *dot = strrchr(cas->id, '.');
+	char id[ID_MAX];
+
+	if (!cas->task || !dot || strcmp(dot + 1, cas->task) != 0)
+		return false;
+	snprintf(id, sizeof id, "%.*s", (int)(dot - cas->id), cas->id);
+	return fnmatch(glob, id, 0) == 0;
+}
+
 bool cf_glob_fits(const char *glob, const struct cf_instance *instance)
 {
-	return fnmatch(glob, instance->id, 0) == 0 || fnmatch(glob, instance->cas->id, 0) == 0;
+	return fnmatch(glob, instance->id, 0) == 0 || fnmatch(glob, instance->cas->id, 0) == 0 ||
+	       fits_ordinary_task(glob, instance->cas);
 }
 
 bool cf_globs_fit(const struct kt_list *globs, const struct cf_instance *instance)

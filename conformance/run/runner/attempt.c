@@ -160,7 +160,7 @@ static void check_target(const struct cf_attempt_order *order, const struct cf_t
 	if (!ending->is_lost && !ending->is_down && ending->attempt.verdict == CF_PASS &&
 	    order->mode.aim != CF_AIM_BLAME)
 		return;
-	log->request = redacted_request(trail);
+	log->request = cf_row_last_request(log->row, redacted_request(trail));
 	ending->has_request = log->request != NULL;
 	ending->excuses = cf_request_excuses(log->request);
 	ending->sent_at = trail->sent_at;

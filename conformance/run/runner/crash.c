@@ -7,6 +7,7 @@
 #include "conformance/run/result/redact.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/result/witnesses.h"
 #include "conformance/target/launcher.h"
 #include "conformance/target/others.h"
 #include "conformance/target/resend.h"
@@ -21,6 +22,16 @@ unsigned cf_request_excuses(json_t *request)
 	for (size_t i = 0; i < sizeof excuses / sizeof *excuses; i++)
 		weight = 2 * weight + cf_flag(request, excuses[i]);
 	return weight;
+}
+
+json_t *cf_row_last_request(json_t *row, json_t *suite_request)
+{
+	json_t *report = cf_row_client_report(row);
+
+	if (!report || json_object_get(report, "records") || !json_object_get(report, "lastRequest"))
+		return suite_request;
+	json_decref(suite_request);
+	return json_copy(json_object_get(report, "lastRequest"));
 }
 
 /* Whether a request of the case went out on a connection that then ended or fell silent. */
@@ -105,8 +116,12 @@ static const char *name_request(json_t *request, char *after, size_t size)
 void cf_row_describe_crash(json_t *row, json_t *request, const char *when, bool is_guess)
 {
 	json_t *step = cf_failed_step("crash", "the broker stopped responding after this request", request);
-	char after[100];
+	char after[100], task[200];
 
+	if (*cf_text(row, "task") && !is_guess) {
+		snprintf(task, sizeof task, "%s's task \"%s\"", cf_text(row, "client"), cf_text(row, "task"));
+		when = task;
+	}
 	json_object_set_new(row, "reason",
 			    json_sprintf("the target crashed or stopped responding during %s%s%s", when,
 					 name_request(request, after, sizeof after),

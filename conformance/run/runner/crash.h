@@ -8,6 +8,10 @@
 #include "conformance/run/runner/ending.h"
 #include "conformance/target/trail.h"
 
+/* Returns the request that a crash during a row follows: the real client's own if its task has not ended well, and else
+ * `suite_request`, which is taken. */
+json_t *cf_row_last_request(json_t *row, json_t *suite_request);
+
 /* For struct cf_ending. A `request` is one of cf_trail_request(), or NULL. */
 unsigned cf_request_excuses(json_t *request);
 bool cf_row_lost_connection(json_t *row);

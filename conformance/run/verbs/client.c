@@ -1,8 +1,11 @@
-/* client: an application on librdkafka or on the Java client, in another process.
+/* client: a task on librdkafka or on the Java client, in another process.
  *
  * The send guard cannot see the child's requests. The verb therefore accepts only topics of the run, and chooses the
  * group and the transactional id itself. */
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/client/app.h"
 #include "conformance/client/child.h"
@@ -16,9 +19,13 @@
 /* A stage may take this many timeouts of the profile. Brokers of metadata.version 3.8-IV0 and later check the SCRAM
  * nonce strictly. */
 enum { STAGE_TIMEOUTS = 6, STRICT_SCRAM_LEVEL = 20, MAX_STAGE_MS = 3600000, JAVA_PARTITIONS = 3 };
+/* Both clients send a batch of this size with their default settings. A member whose session is shorter than
+ * SHORTEST_SESSION_MS may lose it by accident on a busy machine. */
+enum { CLIENT_BATCH_BYTES = 1000000, SHORTEST_SESSION_MS = 3000, KAFKA_MIN_SESSION_MS = 6000 };
 
 const struct cf_arg cf_args_client[] = {
-	{"application", CF_ARG_STR, true, "name of the test application, such as \"transactions\""},
+	{"application", CF_ARG_STR, false,
+	 "such as \"group\" (default: that of the case's workflow); it does the case's `task`"},
 	{"java", CF_ARG_BOOL, false, "true: use the client of --java-client instead of librdkafka"},
 	{"timestamp", CF_ARG_INT, false, "for Java's \"seek\": the timestamp of each partition's first record"},
 	{"topic", CF_ARG_STR, true, "topic name, which must begin with ${run}-"},
@@ -29,15 +36,15 @@ const struct cf_arg cf_args_client[] = {
 };
 
 static const struct application {
-	const char *name;
+	const char *name, *workflow;
 	bool group, transactions;
 } applications[] = {
-#define CF_X(name, function, group, transactions) {name, group, transactions},
+#define CF_X(name, workflow, tasks, group, transactions) {name, workflow, group, transactions},
 	CF_APPS(CF_X)
 #undef CF_X
 	/* Only Java has these. */
-	{"group-848", true, false},
-	{"share", true, false},
+	{"group-848", "consumer-group-848", true, false},
+	{"share", "share-group", true, false},
 };
 
 static const char *client_of(json_t *args)
@@ -45,12 +52,23 @@ static const char *client_of(json_t *args)
 	return cf_flag(args, "java") ? CF_JAVA : CF_LIBRDKAFKA;
 }
 
-static const struct application *find_application(json_t *args)
+/* A task of another workflow has a group or a transactional id if its case needs their APIs. The name is NULL if there
+ * is no such application. */
+static struct application find_application(const struct cf_run *run, json_t *args)
 {
+	const struct cf_case *cas = run->instance->cas;
+	const char *name = json_string_value(json_object_get(args, "application"));
+	struct application found = {0};
+
 	for (size_t i = 0; i < sizeof applications / sizeof *applications; i++)
-		if (strcmp(applications[i].name, cf_text(args, "application")) == 0)
-			return &applications[i];
-	return NULL;
+		if (name ? strcmp(applications[i].name, name) == 0
+			 : cas->workflow && strcmp(applications[i].workflow, cas->workflow->name) == 0)
+			found = applications[i];
+	for (size_t i = 0; cas->task && i < cas->nneeds; i++) {
+		found.group |= strcmp(cas->needs[i], "api:DeleteGroups") == 0;
+		found.transactions |= strcmp(cas->needs[i], "api:EndTxn") == 0;
+	}
+	return found;
 }
 
 static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err)
@@ -58,7 +76,7 @@ static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err
 	const char *prefix = cf_text(run->vars, "run"), *topic = cf_text(args, "topic");
 	json_int_t partitions = cf_integer(args, "partitions", 1), stage_ms = cf_integer(args, "stageMs", 1);
 
-	if (!find_application(args))
+	if (!find_application(run, args).name)
 		return kt_fail(err, KT_EUSAGE, "application: there is no test application named \"%s\"",
 			       cf_text(args, "application"));
 	if (strncmp(topic, prefix, strlen(prefix)) != 0 || topic[strlen(prefix)] != '-')
@@ -90,38 +108,61 @@ static int count_partitions(const struct cf_run *run, json_t *args)
 	return cf_topic_partitions(run, cf_text(args, "topic"), wanted_partitions(args));
 }
 
-static int delay_ms(const struct cf_target *target, json_t *args)
+static int delay_ms(const struct cf_run *run, json_t *args)
 {
-	return find_application(args)->group ? cf_group_delay_ms(target) : 0;
+	return find_application(run, args).group ? cf_group_delay_ms(run->target) : 0;
+}
+
+/* One request may have a batch for each partition. */
+static int batch_bytes(const struct cf_target *target, int partitions)
+{
+	json_t *layers[] = {target->settings, target->pins, target->profile->topic_configs};
+	long limit = CLIENT_BATCH_BYTES;
+
+	for (size_t i = 0; i < sizeof layers / sizeof *layers; i++)
+		if (*cf_text(layers[i], "max.message.bytes"))
+			limit = strtol(cf_text(layers[i], "max.message.bytes"), NULL, 10);
+	limit = MIN(limit, cf_setting(target, "socket.request.max.bytes", INT_MAX) / (partitions + 1));
+	return (int)MAX(MIN(limit, CLIENT_BATCH_BYTES), 1);
+}
+
+static int session_ms(const struct cf_target *target)
+{
+	return MAX(cf_setting(target, "group.min.session.timeout.ms", KAFKA_MIN_SESSION_MS), SHORTEST_SESSION_MS);
 }
 
 json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id)
 {
 	const struct cf_target *target = run->target;
+	const char *task = run->instance->cas->task;
 	int replicas = target->profile->replication_factor;
 	char address[KT_ADDRESS_MAX];
 	json_t *job = json_pack("{s:O, s:i, s:i, s:b, s:{s:s}}", "id", id, "replicas", replicas ? replicas : 1,
-				"stageMs", STAGE_TIMEOUTS * target->profile->timeout + delay_ms(target, args),
+				"stageMs", STAGE_TIMEOUTS * target->profile->timeout + delay_ms(run, args),
 				"strictScram", target->max_level >= STRICT_SCRAM_LEVEL, "properties",
 				"bootstrap.servers", kt_address(address, sizeof address, target->host, target->port));
 
 	json_object_set_new(job, "keepsTopics", json_boolean(target->keeps_topics));
 	json_object_set_new(job, "hasGroups", json_boolean(has_groups(target)));
 	json_object_set_new(job, "topicConfigs", json_deep_copy(target->profile->topic_configs));
+	json_object_set_new(job, "batchBytes", json_integer(batch_bytes(target, count_partitions(run, args))));
+	json_object_set_new(job, "sessionMs", json_integer(session_ms(target)));
+	json_object_set_new(job, "application", json_string(find_application(run, args).name));
+	json_object_set_new(job, "task", json_string(task ? task : CF_APP_ORDINARY));
 	json_object_update(job, args);
 	json_object_set_new(job, "partitions", json_integer(count_partitions(run, args)));
 	return job;
 }
 
-static void plan_undo(struct cf_run *run, json_t *args, json_t *id)
+static void plan_undo(struct cf_run *run, json_t *args, json_t *id, json_t *report)
 {
 	cf_append_unique(run->topics, json_incref(json_object_get(args, "topic")));
-	if (strcmp(cf_text(args, "application"), "topic-admin") == 0 && !cf_flag(args, "java"))
-		cf_append_unique(run->topics, json_sprintf(CF_APP_SECOND_TOPIC, cf_text(args, "topic")));
-	if (find_application(args)->group)
+	if (find_application(run, args).group)
 		cf_append_unique(run->groups, json_incref(id));
-	if (find_application(args)->transactions)
+	if (find_application(run, args).transactions)
 		cf_append_unique(run->transactions, json_incref(id));
+	if (cf_flag(report, "hasSecondId"))
+		cf_append_unique(run->transactions, json_sprintf(CF_APP_SECOND_ID, json_string_value(id)));
 }
 
 /* librdkafka may retry a denied FindCoordinator until it times out, so the kit asks first. The client is left to meet
@@ -133,23 +174,23 @@ static bool is_denied(struct cf_run *run, enum cf_role role, const char *id)
 	return cf_is_denied(run);
 }
 
-static int check_access(struct cf_run *run, const struct application *application, const char *id, struct kt_err *err)
+static int check_access(struct cf_run *run, struct application application, const char *id, struct kt_err *err)
 {
-	if ((application->transactions && is_denied(run, CF_TO_TRANSACTION, id)) ||
-	    (application->group && is_denied(run, CF_TO_GROUP, id)))
+	if ((application.transactions && is_denied(run, CF_TO_TRANSACTION, id)) ||
+	    (application.group && is_denied(run, CF_TO_GROUP, id)))
 		return kt_fail(err, KT_EABSENT, "%s", run->met.reason);
 	json_object_clear(run->asked);
 	return 0;
 }
 
-/* The applications use the clients' default timeouts, and have up to two members. */
-static bool meets_limit(const struct cf_target *target, json_t *args, int code, char *why, size_t size)
+/* The tasks use the clients' default timeouts, and have up to two members. */
+static bool meets_limit(const struct cf_run *run, json_t *args, int code, char *why, size_t size)
 {
-	const char *name = cf_text(args, "application");
+	const char *name = find_application(run, args).name;
 	struct cf_demand demand = {strcmp(name, "group-848") ? KW_API_JoinGroup : KW_API_ConsumerGroupHeartbeat,
 				   json_pack("{s:i, s:i}", "sessionTimeoutMs", 45000, "transactionTimeoutMs", 60000),
 				   .members = 2};
-	bool is_met = cf_limit_explains(target, code, demand, why, size);
+	bool is_met = cf_limit_explains(run->target, code, demand, why, size);
 
 	json_decref(demand.request);
 	return is_met;
@@ -163,7 +204,7 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 	int code = (int)cf_integer(report, "code", 0);
 	char why[300];
 
-	if (meets_limit(run->target, json_object_get(out->evidence, "request"), code, why, sizeof why)) {
+	if (meets_limit(run, json_object_get(out->evidence, "request"), code, why, sizeof why)) {
 		out->obstacle = CF_OBSTACLE_LIMIT;
 		return kt_fail(err, KT_EABSENT, "%s", why);
 	}
@@ -222,25 +263,26 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 		return kt_fail(err, KT_EABSENT, "%s", mismatch);
 	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run"));
 
-	if (check_access(run, find_application(args), json_string_value(id), err)) {
+	if (check_access(run, find_application(run, args), json_string_value(id), err)) {
 		json_decref(id);
 		return err->code;
 	}
 	json_t *job = cf_client_job(run, args, id);
 
-	/* A Java task only reads a topic that its case has written. */
-	run->ledgers.has_other_writer |= !is_java || !run->ledgers.partitions;
+	/* An ordinary task of Java only reads a topic that its case has written. */
+	run->ledgers.has_other_writer |=
+		!is_java || !run->ledgers.partitions || strcmp(cf_text(job, "task"), CF_APP_ORDINARY) != 0;
 	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, run->target->limits->stop, err)
 			       : cf_child_run(job, &profile->login, run->target->limits->stop, err);
 	json_object_set_new(out->subject, "client", json_string(client_of(args)));
-	json_int_t slowest_ms = cf_integer(out->subject, "slowestStageMs", 0) - delay_ms(run->target, args);
+	json_int_t slowest_ms = cf_integer(out->subject, "slowestStageMs", 0) - delay_ms(run, args);
 
 	json_object_set_new(out->subject, "slowestStageMs", json_integer(slowest_ms > 0 ? slowest_ms : 0));
 	json_object_set_new(out->subject, "hasFewerPartitions",
 			    json_boolean(count_partitions(run, args) < wanted_partitions(args)));
 	/* A client that has begun a stage, or was stopped before it could say so, may have left something. */
 	if (json_array_size(json_object_get(out->subject, "stages")) > 1 || cf_flag(out->subject, "abandoned"))
-		plan_undo(run, args, id);
+		plan_undo(run, args, id, out->subject);
 	out->evidence = json_pack("{s:O}", "request", args);
 	describe_failure(out);
 	out->answered = true;

@@ -3,7 +3,8 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 c=$build/conformance
-only_cases sanity/target.json authentication 'authorization/group.*' 'authorization/t*' client/produce.json
+only_cases sanity/target.json authentication 'authorization/group.*' 'authorization/t*'
+add_tasks client.produce
 run() { "$c" run -b "$bootstrap" --jobs 8 --out "$dir/out" "$@"; }
 # login USER PASSWORD MECHANISM: writes $dir/USER.
 login() {

@@ -2,7 +2,8 @@
 # Runs every command that the terminal output and the reports of run, diff and replay suggest.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
-only_cases sanity/target.json client/produce.json 'records/crc*' 'records/acks-zero.*'
+only_cases sanity/target.json 'records/crc*' 'records/acks-zero.*'
+add_tasks client.produce
 PATH=$build:$PATH
 jq 'del(.send, .mended, .expect, .endOffset) | .log = {keepOffsets: true, records: {batches:
 	[5, 1 | {baseOffset: ., records: [{value: "a"}]}]}}' fixtures/incidents/S02.json >"$dir/stored.json"

@@ -3,7 +3,8 @@
 cd "$(dirname "$0")/../../../.." || exit 2
 . fixtures/tests/checks.sh
 c=$build/conformance
-only_cases sanity/target.json offsets/store.none.json offsets/store.overwrite.json storm client/produce.json
+only_cases sanity/target.json offsets/store.none.json offsets/store.overwrite.json storm
+add_tasks client.produce
 
 # run_name NUMBER
 run_name() { printf '%06x%06x' "$1" $(((($1 + 1) * 0x9e3779b1 & 0xffffffff) >> 8)); }

@@ -5,7 +5,8 @@ cd "$(dirname "$0")/../../../.." || exit 2
 result=$dir/out/result.json
 only_cases sanity/target.json records/{accept.create-time,apart.crc,crc.mismatch,size.above-the-limit}.json \
 	transactions/atomic.open.json offsets/store.{none,overwrite}.json topics/{several,delete-one}.json \
-	durability/basic.json client/topic-admin.json
+	durability/basic.json
+add_tasks client.topic-admin
 echo '{"timeoutMs": 1000}' >"$dir/quick.json"
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" --profile "$dir/${profile:-quick}.json" "$@"; }
 only() { run --skip 'sanity.*' --only "$@"; }
