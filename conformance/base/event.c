@@ -14,6 +14,7 @@ const struct cf_event_info cf_events[CF_NEVENTS] = {
 	[CF_EVENT_MOVE] = {"move", "after a leader change", "routing"},
 	[CF_EVENT_TRANSACTIONAL_COMMIT] = {"transactional-commit", "after offsets are committed in a transaction",
 					   "exactly-once"},
+	[CF_EVENT_DENIAL] = {"denial", "after a request is denied", "authorization"},
 };
 
 enum cf_case_event cf_event_find(const char *code)

@@ -116,7 +116,7 @@ static const struct cf_workflow *promise_of(const struct cf_row *row)
 /* ---- events ---- */
 
 /* The records and other state of a case are read back before each event, so harm that is found afterwards has come
- * with it. Any other check must have been made without the event, as the core cases of its workflow do. Either way,
+ * with it, unless only one way of reading shows it. Any other check must have been made without the event, as the core cases of its workflow do. Either way,
  * the symptom must not occur without an event. */
 static bool needs_event(const struct cf_failure *failure, const struct cf_failures *all, const struct cf_result *result)
 {
@@ -126,7 +126,7 @@ static bool needs_event(const struct cf_failure *failure, const struct cf_failur
 	bool was_read = cf_kind_needs_ledger(kind) || kind == CF_KIND_COMMITTED_OFFSET || kind == CF_KIND_STATE_LOST ||
 			kind == CF_KIND_NOTHING_KEPT || (row->own.is_by_ledger && cf_kind_is_wrong_data(kind));
 
-	if (!row->event || !(was_read || (coverage && coverage->is_complete)))
+	if (!row->event || !((was_read && !row->is_log_intact) || (coverage && coverage->is_complete)))
 		return false;
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
 		if (!other->row->event && !other->row->client.name && has_same_key(other, failure))

@@ -90,8 +90,13 @@ enum cf_case_event cf_step_event(const struct cf_step *step)
 		{"deleteTopic", "DeleteTopics", CF_EVENT_DELETION},
 		{"alter", "IncrementalAlterConfigs", CF_EVENT_CONFIG},
 		{"move", NULL, CF_EVENT_MOVE},
+		{"", "TxnOffsetCommit", CF_EVENT_TRANSACTIONAL_COMMIT},
 	};
+	const char *error = step->nalternatives ? json_string_value(step->alternatives->error) : NULL;
+	int code = 0;
 
+	if (error && kw_error_code(error, &code) == 0 && code)
+		return cf_is_denial(code) ? CF_EVENT_DENIAL : CF_NO_EVENT;
 	if (strcmp(step->verb->name, "commit") == 0 && cf_flag(step->args, "transactional"))
 		return CF_EVENT_TRANSACTIONAL_COMMIT;
 	for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)
