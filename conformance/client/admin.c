@@ -190,7 +190,7 @@ static void recreate_topic(struct cf_app *app)
 }
 
 const struct cf_app_task cf_topic_admin_tasks[] = {
-	{CF_APP_ORDINARY, manage_topic},
+	{CF_ORDINARY_TASK, manage_topic},
 	{"describe", describe_topic},
 	{"exists", create_existing_topic},
 	{"grow", grow_topic},
@@ -283,7 +283,7 @@ static void describe_config(struct cf_app *app)
 }
 
 const struct cf_app_task cf_config_admin_tasks[] = {
-	{CF_APP_ORDINARY, read_config},
+	{CF_ORDINARY_TASK, read_config},
 	{"replace", replace_configs},
 	{"describe", describe_config},
 	{0},

@@ -11,13 +11,13 @@
 #define KASSAY_CONFORMANCE_APP_H
 
 #include "conformance/base/kind.h"
+#include "conformance/base/workflow.h"
 #include "lib/client/rdkafka.h"
 
 enum { CF_APP_MAX_RECORDS = 2000, CF_APP_MAX_PARTITIONS = 8, CF_APP_POLL_MS = 50 };
 /* The size of a value that compresses well, and of which a few exceed a small fetch. */
 enum { CF_APP_LONG_VALUE = 1500 };
 
-#define CF_APP_ORDINARY "ordinary"
 /* The second transactional id of a task that has reported "hasSecondId". */
 #define CF_APP_SECOND_ID "%s-2"
 

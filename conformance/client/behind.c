@@ -75,4 +75,4 @@ static void read_behind(struct cf_app *app)
 	cf_app_skip("did not get its Fetch requests served");
 }
 
-const struct cf_app_task cf_read_behind_tasks[] = {{CF_APP_ORDINARY, read_behind}, {0}};
+const struct cf_app_task cf_read_behind_tasks[] = {{CF_ORDINARY_TASK, read_behind}, {0}};

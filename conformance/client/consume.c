@@ -83,7 +83,7 @@ static void check_lag(struct cf_app *app)
 }
 
 const struct cf_app_task cf_consume_tasks[] = {
-	{CF_APP_ORDINARY, consume},
+	{CF_ORDINARY_TASK, consume},
 	{"mid-batch", start_inside_batch},
 	{"small-fetches", fetch_little},
 	{"new-records", await_new_records},
@@ -183,6 +183,6 @@ static void seek_after_trim(struct cf_app *app)
 }
 
 const struct cf_app_task cf_seek_tasks[] = {
-	{CF_APP_ORDINARY, seek},	  {"between-records", seek_between_records}, {"tail", read_tail},
+	{CF_ORDINARY_TASK, seek},	  {"between-records", seek_between_records}, {"tail", read_tail},
 	{"out-of-range", reset_position}, {"after-trim", seek_after_trim},	     {0},
 };

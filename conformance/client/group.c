@@ -198,7 +198,7 @@ static void join_beside_busy_member(struct cf_app *app)
 }
 
 const struct cf_app_task cf_group_tasks[] = {
-	{CF_APP_ORDINARY, rebalance},
+	{CF_ORDINARY_TASK, rebalance},
 	{"join", join},
 	{"leave", leave},
 	{"kill", kill_member},
@@ -281,7 +281,7 @@ static void forget_deleted_topic(struct cf_app *app)
 }
 
 const struct cf_app_task cf_offsets_tasks[] = {
-	{CF_APP_ORDINARY, commit_and_resume},
+	{CF_ORDINARY_TASK, commit_and_resume},
 	{"metadata", commit_metadata},
 	{"recreated-topic", forget_deleted_topic},
 	{0},

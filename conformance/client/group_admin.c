@@ -163,7 +163,7 @@ static void skip(struct cf_app *app)
 #endif
 
 const struct cf_app_task cf_group_admin_tasks[] = {
-	{CF_APP_ORDINARY, list_and_describe},
+	{CF_ORDINARY_TASK, list_and_describe},
 	{"describe", describe_member},
 	{"delete", delete_group},
 	{"reset", reset_group},

@@ -104,7 +104,7 @@ static void produce_large_record(struct cf_app *app)
 }
 
 const struct cf_app_task cf_produce_tasks[] = {
-	{CF_APP_ORDINARY, produce},
+	{CF_ORDINARY_TASK, produce},
 	{"record-metadata", check_record_metadata},
 	{"acks-1", produce_with_acks_1},
 	{"acks-0", produce_with_acks_0},
@@ -121,7 +121,7 @@ const struct cf_app_task cf_produce_tasks[] = {
 	{0},
 };
 
-const struct cf_app_task cf_compaction_tasks[] = {{CF_APP_ORDINARY, produce}, {0}};
+const struct cf_app_task cf_compaction_tasks[] = {{CF_ORDINARY_TASK, produce}, {0}};
 
 /* ---- idempotent-produce ---- */
 
@@ -165,7 +165,7 @@ static void retry(struct cf_app *app)
 }
 
 const struct cf_app_task cf_idempotence_tasks[] = {
-	{CF_APP_ORDINARY, produce_idempotently},
+	{CF_ORDINARY_TASK, produce_idempotently},
 	{"two-producers", use_two_producers},
 	{"retry", retry},
 	{0},
@@ -211,4 +211,5 @@ static void find_coordinator(struct cf_app *app)
 		cf_app_check(code);
 }
 
-const struct cf_app_task cf_routing_tasks[] = {{CF_APP_ORDINARY, find_leaders}, {"coordinator", find_coordinator}, {0}};
+const struct cf_app_task cf_routing_tasks[] = {
+	{CF_ORDINARY_TASK, find_leaders}, {"coordinator", find_coordinator}, {0}};

@@ -177,7 +177,7 @@ static void interleave(struct cf_app *app)
 }
 
 const struct cf_app_task cf_transactions_tasks[] = {
-	{CF_APP_ORDINARY, commit_transactions},
+	{CF_ORDINARY_TASK, commit_transactions},
 	{"abort", abort_transaction},
 	{"open", leave_open},
 	{"fenced-commit", fence_commit},
@@ -307,7 +307,7 @@ static void commit_for_departed_member(struct cf_app *app)
 }
 
 const struct cf_app_task cf_exactly_once_tasks[] = {
-	{CF_APP_ORDINARY, copy_twice},
+	{CF_ORDINARY_TASK, copy_twice},
 	{"abort", abort_offsets},
 	{"pending-offsets", await_pending_offsets},
 	{"departed-member", commit_for_departed_member},

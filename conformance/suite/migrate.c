@@ -1,13 +1,15 @@
 /* A migration cannot know what an old run would have seen. So it widens an old entry, by the tables below, to what the
  * same fault may be called today. A fault that only this release finds fails until the baseline is saved again.
  *
- * To change a kind, a reason or a case id, add a row. Rows go by the format of short baselines: 1 up to 0.6.0, and 2 up
- * to 0.9.0. Results had the format 1 throughout. */
+ * To change a kind, a reason or a case id, add a row. Rows go by the format of short baselines: 1 up to 0.6.0, 2 up to
+ * 0.9.0, and 3 while one case had all tasks of a workflow. Results had the format 1 for the first two, and 2 for the
+ * third. */
 #include "conformance/suite/migrate.h"
 
 #include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conformance/base/member.h"
 #include "conformance/suite/gaps.h"
@@ -17,6 +19,8 @@
 #define K(name) CF_KIND_BIT(CF_KIND_##name)
 
 enum { ID_SIZE = 160 };
+/* The format of short baselines with today's members and kinds, its result format, and its mixed form. */
+enum { STAGED_FORMAT = 3, STAGED_RESULT_FORMAT = 2, STAGED_MIXED_FORMAT = 4 };
 
 /* ---- the tables ---- */
 
@@ -60,12 +64,54 @@ static const struct former_kind {
 static const char *const former_stages[][2] = {
 	{"produce with compression.type=none and acks=1", "produce with the default settings"},
 	{"produce the test records", "reach the leader of each partition"},
-	{"produce the test records", "produce unusual records"},
-	{"consume with the default limits", "consume unusual records"},
 	{"consume and commit as the only member", "consume as the only member"},
 	{"consume and commit in a group", "join a new group"},
 	{"resume after the last committed transaction", "fetch the committed offsets"},
 	{"describe the changed config", "describe a topic's configs"},
+	{"produce with compression.type=none and acks=1", "produce with acks=1"},
+	{"produce with compression.type=gzip and acks=all", "produce with compression.type=gzip"},
+	{"produce with compression.type=snappy and acks=all", "produce with compression.type=snappy"},
+	{"produce with compression.type=lz4 and acks=1", "produce with compression.type=lz4"},
+	{"produce with compression.type=zstd and acks=all", "produce with compression.type=zstd"},
+	{"produce with compression.type=none and acks=0", "produce with acks=0"},
+};
+
+/* The further tasks that were stages of librdkafka's case for their workflow, in the order of those stages. A case
+ * ended at its first failure, which therefore covers the row with its stage and all later ones. A failure in another
+ * stage, or in none, covers the ordinary task and all rows. */
+static const struct former_task {
+	const char *cas, *stage; /* the second is a glob, or NULL if an earlier task has the same stages */
+	const char *task;	 /* the id of its case */
+} former_tasks[] = {
+	{"client.produce", "produce with *=none and acks=1", "client.produce.acks-1"},
+	{"client.produce", NULL, "client.produce.headers"},
+	{"client.produce", NULL, "client.produce.null-values"},
+	{"client.produce", "produce with *=gzip *", "client.produce.gzip"},
+	{"client.produce", "produce with *=snappy *", "client.produce.snappy"},
+	{"client.produce", "produce with *=lz4 *", "client.produce.lz4"},
+	{"client.produce", "produce with *=zstd *", "client.produce.zstd"},
+	{"client.produce", "produce with * and acks=0", "client.produce.acks-0"},
+	{"client.produce", NULL, "client.produce.timestamps"},
+	{"client.produce", NULL, "client.produce.record-metadata"},
+	{"client.idempotence", "* with idempotent producer 2", "client.idempotence.two-producers"},
+	{"client.consume", "* unusual records", "client.produce.headers"},
+	{"client.consume", NULL, "client.produce.null-values"},
+	{"client.consume", "consume batches that are larger *", "client.consume.small-fetches"},
+	{"client.consume", "consume from the middle *", "client.consume.mid-batch"},
+	{"client.seek", "find the offset of a time *", "client.seek.between-records"},
+	{"client.seek", "consume the last records", "client.seek.tail"},
+	{"client.seek", "reset *", "client.seek.out-of-range"},
+	{"client.group", "consume and commit with two members", "client.group.join"},
+	{"client.group", "resume *", "client.group.leave"},
+	{"client.offsets", "fetch the metadata *", "client.offsets.metadata"},
+	{"client.transactions", "abort a transaction", "client.transactions.abort"},
+	{"client.transactions", "replace a producer *", "client.transactions.fenced-commit"},
+	{"client.exactly-once", "abort *", "client.exactly-once.abort"},
+	{"client.topic-admin", "create a second topic", "client.topic-admin.recreate"},
+	{"client.topic-admin", "create a topic that already exists", "client.topic-admin.exists"},
+	{"client.topic-admin", "add a partition", "client.topic-admin.grow"},
+	{"client.config-admin", "change a topic's config", "client.config-admin.replace"},
+	{"client.group-admin", "delete the empty group", "client.group-admin.delete"},
 };
 
 /* Parts of the reasons that profiles quote. What follows them has changed too, and is not compared. */
@@ -226,12 +272,22 @@ static int format_of(json_t *file)
 {
 	if (cf_integer(file, "format", 0) == CF_RESULT_FORMAT)
 		return CF_BASELINE_FORMAT;
+	if (cf_integer(file, "format", 0) == STAGED_RESULT_FORMAT)
+		return STAGED_FORMAT;
 	return (int)cf_integer(file, "baselineFormat", cf_flag(file, "identities") ? 2 : 1);
+}
+
+/* The format of the entries that name none. */
+static int entry_format_of(json_t *file)
+{
+	int format = format_of(file);
+
+	return format == STAGED_MIXED_FORMAT ? STAGED_FORMAT : MIN(format, CF_BASELINE_FORMAT);
 }
 
 void cf_migrate_file(json_t *file)
 {
-	json_t *cases = format_of(file) < CF_BASELINE_FORMAT ? json_object_get(file, "cases") : NULL, *row;
+	json_t *cases = format_of(file) < STAGED_FORMAT ? json_object_get(file, "cases") : NULL, *row;
 	const char *id;
 	size_t i;
 
@@ -306,12 +362,71 @@ static void add_new_rows(struct cf_baseline *baseline, const struct cf_differenc
 				row->kind);
 }
 
+/* Returns the row of the first stage in which the entry has failed, or NULL for the ordinary task. */
+static const struct former_task *find_failed_task(const struct cf_baseline_entry *entry)
+{
+	const struct former_task *end = former_tasks + COUNT(former_tasks), *first = NULL;
+
+	for (size_t i = 0; i < entry->ndifferences; i++) {
+		const struct former_task *row = former_tasks;
+
+		while (row < end && (strcmp(row->cas, entry->id) != 0 || !row->stage ||
+				     fnmatch(row->stage, entry->differences[i].field, 0) != 0))
+			row++;
+		if (row == end)
+			return NULL;
+		first = first && first < row ? first : row;
+	}
+	return first;
+}
+
+/* A task may describe the same fault by another stage and kind than its former case did. */
+static void cover_task(struct cf_store *store, struct cf_baseline_entry *entry)
+{
+	struct cf_pattern *widened = CF_NEW(store, struct cf_pattern, entry->nwidened + 1);
+
+	for (size_t i = 0; i < entry->nwidened; i++)
+		widened[i] = entry->widened[i];
+	entry->widened = widened;
+	widen(entry, (struct cf_pattern){.kinds = ~K(CRASHED)});
+}
+
+/* The entries become globs, because it is not known which of the tasks has failed. */
+static void add_former_tasks(struct cf_baseline *baseline, struct cf_baseline_entry *entry)
+{
+	const struct former_task *failed = find_failed_task(entry);
+	struct cf_baseline_entry task = *entry;
+
+	cover_task(&baseline->store, &task);
+	if (!failed)
+		*entry = task;
+	task.origin = "";
+	for (const struct former_task *row = failed ? failed : former_tasks; row < former_tasks + COUNT(former_tasks);
+	     row++) {
+		if (strcmp(row->cas, entry->id) != 0)
+			continue;
+		task.id = row->task;
+		task.is_glob = entry->is_glob = true;
+		baseline->entries[baseline->nentries++] = task;
+	}
+}
+
+static void migrate_kinds(struct cf_baseline *baseline, struct cf_baseline_entry *entry, int format)
+{
+	entry->is_glob = is_of_split_case(entry->id) && !was_split(entry->id); /* see spread_wholes() */
+	if (was_split(entry->id))
+		add_glob(baseline, *entry, cf_store_printf(&baseline->store, "%s@*", entry->id), format);
+	migrate_entry(&baseline->store, entry, format);
+	for (size_t i = 0; i < entry->ndifferences; i++)
+		add_new_rows(baseline, &entry->differences[i], format);
+}
+
 int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 {
 	struct cf_store *store = &baseline->store;
-	size_t count = baseline->nentries, most = 2 * count + 1;
+	size_t count = baseline->nentries, most = 2 * count + 1 + COUNT(former_tasks);
 	int file_format = format_of(file);
-	bool has_current = false;
+	bool has_gaps = false;
 
 	if (file_format == CF_BASELINE_FORMAT)
 		return file_format;
@@ -320,20 +435,17 @@ int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 	baseline->entries = memcpy(CF_NEW(store, struct cf_baseline_entry, most), baseline->entries,
 				   count * sizeof *baseline->entries);
 	for (struct cf_baseline_entry *entry = baseline->entries; entry < baseline->entries + count; entry++) {
-		int format = entry->format ? entry->format : file_format;
+		int format = entry->format ? entry->format : entry_format_of(file);
 
-		has_current |= format >= CF_BASELINE_FORMAT;
-		if (format >= CF_BASELINE_FORMAT)
-			continue;
-		entry->is_glob = is_of_split_case(entry->id) && !was_split(entry->id); /* see spread_wholes() */
-		if (was_split(entry->id))
-			add_glob(baseline, *entry, cf_store_printf(store, "%s@*", entry->id), format);
-		migrate_entry(store, entry, format);
-		for (size_t i = 0; i < entry->ndifferences; i++)
-			add_new_rows(baseline, &entry->differences[i], format);
+		has_gaps |= format >= STAGED_FORMAT;
+		if (format < STAGED_FORMAT)
+			migrate_kinds(baseline, entry, format);
+		if (format <= STAGED_FORMAT && fnmatch("client.*", entry->id, 0) == 0 &&
+		    (cf_verdict_failed(entry->verdict) || entry->verdict == CF_INCONCLUSIVE))
+			add_former_tasks(baseline, entry);
 	}
 	/* An old short baseline does not say which versions the broker had. */
-	if (!json_object_get(file, "target") && !has_current)
+	if (!json_object_get(file, "target") && !has_gaps)
 		add_row(baseline, CF_GAP_PREFIX "*", CF_KIND_MISSING_API);
 	return file_format;
 }
@@ -342,12 +454,12 @@ int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 
 static void mark_entries(json_t *baseline)
 {
-	int format = format_of(baseline);
+	int format = entry_format_of(baseline);
 	const char *id;
 	json_t *entry;
 
 	json_object_foreach (format < CF_BASELINE_FORMAT ? json_object_get(baseline, "cases") : NULL, id, entry)
-		json_object_set_new(entry, "format", json_integer(format));
+		json_object_update_missing_new(entry, json_pack("{s:i}", "format", format));
 	json_object_set_new(baseline, "baselineFormat", json_integer(CF_MIXED_BASELINE_FORMAT));
 }
 
@@ -388,16 +500,36 @@ static void reword(struct cf_profile *profile, struct cf_expected_failure failur
 	profile->failures[profile->nfailures++] = failure;
 }
 
+/* Whether a glob names whole workflows of a client, whose tasks need not all fail. */
+static bool names_all_tasks(const char *glob)
+{
+	const char *prefix = fnmatch("client.java.*", glob, 0) == 0 ? "client.java." : "client.";
+
+	return strncmp(glob, prefix, strlen(prefix)) == 0 && !strchr(glob + strlen(prefix), '.');
+}
+
+/* Adds a copy of an entry that names today's stage. */
+static void rename_stage(struct cf_profile *profile, struct cf_expected_failure failure, const char *const stages[2])
+{
+	if (!failure.pattern.field || strcmp(failure.pattern.field, stages[0]) != 0)
+		return;
+	failure.pattern.field = stages[1];
+	profile->failures[profile->nfailures++] = failure;
+}
+
 /* Profiles have no format. An entry with a step or a field is of this release, and any other may be, so it never
  * covers more damage to data than it names. */
 static void migrate_failure(struct cf_profile *profile, struct cf_expected_failure *failure)
 {
 	const char *message = failure->pattern.message ? failure->pattern.message : "";
 
+	failure->may_pass |= names_all_tasks(failure->glob);
+	for (size_t i = 0; i < COUNT(former_stages); i++)
+		rename_stage(profile, *failure, former_stages[i]);
 	if (failure->pattern.step || failure->pattern.field)
 		return;
 	if (failure->kind)
-		failure->pattern.kinds |= current_kinds(failure->kind, failure->glob, CF_BASELINE_FORMAT - 1) &
+		failure->pattern.kinds |= current_kinds(failure->kind, failure->glob, STAGED_FORMAT - 1) &
 					  (~WRONG_DATA | K(INVALID_RECORDS));
 	failure->may_pass |= was_split(failure->glob);
 	for (size_t i = 0; i < COUNT(former_demands); i++)

@@ -5,10 +5,10 @@
 #include "conformance/suite/profile.h"
 
 /* The formats that this release writes. Raise both if a kind, a field or a case id changes. */
-enum { CF_RESULT_FORMAT = 2, CF_BASELINE_FORMAT = 3 };
+enum { CF_RESULT_FORMAT = 3, CF_BASELINE_FORMAT = 5 };
 /* A short baseline that was merged from several formats. Each entry of an earlier one names its "format". */
-enum { CF_MIXED_BASELINE_FORMAT = 4 };
-_Static_assert(CF_BASELINE_FORMAT == 3, "skip the number 4, and migrate the unmarked entries of mixed baselines as 3");
+enum { CF_MIXED_BASELINE_FORMAT = 6 };
+_Static_assert(CF_BASELINE_FORMAT == 5, "skip the number 6, and migrate the unmarked entries of mixed baselines as 5");
 
 /* Gives a result or a short baseline the members of today's format. Its format number stays. */
 void cf_migrate_file(json_t *file);

@@ -1,6 +1,6 @@
 /* result.json: what a run found out, whole. Every report is drawn from it, and from nothing else.
  *
- *	{"kassay": "0.1.0", "format": 2, "repeat": ["--strict", ..], "target": {...},
+ *	{"kassay": "0.1.0", "format": 3, "repeat": ["--strict", ..], "target": {...},
  *	 "started": "2026-11-29T12:00:00Z", "ms": 3100, "seed": "..",
  *	 "strict": false, "only": [..], "skip": [..], "counts": {"pass": 150, ...}, "exit": 0, "note": "",
  *	 "interrupted": false, "notRun": ["records.crc@v9"], "families": [{"family", "title", "about"}],

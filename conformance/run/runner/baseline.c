@@ -3,8 +3,6 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#include "conformance/run/result/witnesses.h"
-
 /* In one run, a symptom may reach this many further cases, plus this factor times its cases in the baseline. */
 enum { SPREAD_BASE = 3, SPREAD_FACTOR = 2 };
 
@@ -132,12 +130,12 @@ bool cf_baseline_wants_repeat(const struct cf_baseline *baseline, const struct c
 	       (count_unsteady(baseline, p.now) == p.now->ndifferences || sweeps_less(&p));
 }
 
-/* A basic or a witness that the baseline lacks, and a case that was blocked there, may show what other cases have shown
- * instead. */
+/* A basic or an ordinary task that the baseline lacks, and a case that was blocked there, may show what other cases
+ * have shown instead. */
 static bool had_no_chance(const struct pair *p)
 {
 	return p->before->id ? p->before->is_blocked
-			     : strcmp(p->row->family, "sanity") == 0 || strcmp(p->row->family, CF_WITNESS_FAMILY) == 0;
+			     : strcmp(p->row->family, "sanity") == 0 || strcmp(p->row->task, CF_ORDINARY_TASK) == 0;
 }
 
 static bool has_request(const struct cf_baseline_entry *entry, const struct cf_difference *difference)

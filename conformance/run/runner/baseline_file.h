@@ -1,6 +1,6 @@
 /* A short baseline: what a comparison (baseline.h) needs of one or more runs of a broker.
  *
- *	{"baselineFormat": 3, "runs": 2, "notRun": 0, "incomplete": "..", "unsteady": [symptoms],
+ *	{"baselineFormat": 5, "runs": 2, "notRun": 0, "incomplete": "..", "unsteady": [symptoms],
  *	 "cases": {ID: an entry (result/entry.h)}} */
 #ifndef KASSAY_CONFORMANCE_BASELINE_FILE_H
 #define KASSAY_CONFORMANCE_BASELINE_FILE_H

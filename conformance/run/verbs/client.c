@@ -148,7 +148,7 @@ json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id)
 	json_object_set_new(job, "batchBytes", json_integer(batch_bytes(target, count_partitions(run, args))));
 	json_object_set_new(job, "sessionMs", json_integer(session_ms(target)));
 	json_object_set_new(job, "application", json_string(find_application(run, args).name));
-	json_object_set_new(job, "task", json_string(task ? task : CF_APP_ORDINARY));
+	json_object_set_new(job, "task", json_string(task ? task : CF_ORDINARY_TASK));
 	json_object_update(job, args);
 	json_object_set_new(job, "partitions", json_integer(count_partitions(run, args)));
 	return job;
@@ -271,7 +271,7 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 
 	/* An ordinary task of Java only reads a topic that its case has written. */
 	run->ledgers.has_other_writer |=
-		!is_java || !run->ledgers.partitions || strcmp(cf_text(job, "task"), CF_APP_ORDINARY) != 0;
+		!is_java || !run->ledgers.partitions || strcmp(cf_text(job, "task"), CF_ORDINARY_TASK) != 0;
 	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, run->target->limits->stop, err)
 			       : cf_child_run(job, &profile->login, run->target->limits->stop, err);
 	json_object_set_new(out->subject, "client", json_string(client_of(args)));
