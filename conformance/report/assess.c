@@ -10,6 +10,7 @@
 #include "conformance/report/validation.h"
 #include "conformance/report/wording.h"
 #include "conformance/run/result/consumers.h"
+#include "conformance/suite/migrate.h"
 
 /* ---- workflows ---- */
 

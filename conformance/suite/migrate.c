@@ -12,6 +12,7 @@
 #include <sys/param.h>
 
 #include "conformance/base/member.h"
+#include "conformance/base/workflow.h"
 #include "conformance/suite/gaps.h"
 #include "conformance/suite/invariant.h"
 
@@ -285,6 +286,24 @@ static int entry_format_of(json_t *file)
 	return format == STAGED_MIXED_FORMAT ? STAGED_FORMAT : MIN(format, CF_BASELINE_FORMAT);
 }
 
+/* One case had all tasks of a workflow, and its client said when the ordinary one was done. */
+static void keep_grades(json_t *result)
+{
+	json_t *row, *step;
+	size_t i, k;
+
+	json_object_set_new(result, CF_STORED_GRADES, json_true());
+	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		json_array_foreach (json_object_get(row, "steps"), k, step) {
+			bool is_further = cf_flag(json_object_get(step, "got"), "taskDone");
+
+			if (strcmp(cf_text(row, "family"), "client") == 0 && strcmp(cf_text(step, "verb"), "client") == 0)
+				json_object_update_missing_new(
+					row, json_pack("{s:s}", "task", is_further ? "further" : CF_ORDINARY_TASK));
+		}
+	}
+}
+
 void cf_migrate_file(json_t *file)
 {
 	json_t *cases = format_of(file) < STAGED_FORMAT ? json_object_get(file, "cases") : NULL, *row;
@@ -301,6 +320,8 @@ void cf_migrate_file(json_t *file)
 		json_object_set_new(file, "aborted", json_true());
 	add_gaps(file, cases);
 	json_object_del(file, "readsEffects");
+	if (format_of(file) < CF_BASELINE_FORMAT && json_is_array(json_object_get(file, "cases")))
+		keep_grades(file);
 }
 
 /* ---- the entries of baselines ---- */

@@ -10,6 +10,9 @@ enum { CF_RESULT_FORMAT = 3, CF_BASELINE_FORMAT = 5 };
 enum { CF_MIXED_BASELINE_FORMAT = 6 };
 _Static_assert(CF_BASELINE_FORMAT == 5, "skip the number 6, and migrate the unmarked entries of mixed baselines as 5");
 
+/* Marks a result of an earlier format. It lacks the evidence for today's grades, so it keeps its own. */
+#define CF_STORED_GRADES "storedGrades"
+
 /* Gives a result or a short baseline the members of today's format. Its format number stays. */
 void cf_migrate_file(json_t *file);
 /* Widens the entries of a baseline that was read from `file`, a result or a short baseline. Returns the format that

@@ -57,8 +57,6 @@
 
 /* Marks an unsupported row whose case had no verdict in the baseline either. */
 #define CF_WAS_UNTESTED "wasUntested"
-/* Marks a result of an earlier format. It lacks the evidence for today's grades, so it keeps its own. */
-#define CF_STORED_GRADES "storedGrades"
 /* Marks a result whose run could not go on for a reason that is no verdict, so that it exits with 3. */
 #define CF_RUN_ABORTED "aborted"
 
