@@ -116,8 +116,8 @@ static const struct cf_workflow *promise_of(const struct cf_row *row)
 /* ---- events ---- */
 
 /* The records and other state of a case are read back before each event, so harm that is found afterwards has come
- * with it, unless only one way of reading shows it. Any other check must have been made without the event, as the core cases of its workflow do. Either way,
- * the symptom must not occur without an event. */
+ * with it, unless only one way of reading shows it. Any other check must have been made without the event, as the core
+ * cases of its workflow do. Either way, the symptom must not occur without an event. */
 static bool needs_event(const struct cf_failure *failure, const struct cf_failures *all, const struct cf_result *result)
 {
 	const struct cf_row *row = failure->row;

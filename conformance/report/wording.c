@@ -37,7 +37,8 @@ static void add_expected_errors(json_t *step, char text[TEXT_SIZE])
 {
 	const char *joint = "; it must return ";
 	json_t *got = json_object_get(step, "got"), *alternative;
-	bool is_wanted = (!got && !json_object_get(step, "response")) || (*cf_text(step, "rawRequest") && cf_integer(got, "errorCode", 0));
+	bool is_wanted = (!got && !json_object_get(step, "response")) ||
+			 (*cf_text(step, "rawRequest") && cf_integer(got, "errorCode", 0));
 	size_t i;
 
 	json_array_foreach (is_wanted ? json_object_get(step, "expected") : NULL, i, alternative) {

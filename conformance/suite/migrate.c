@@ -297,7 +297,8 @@ static void keep_grades(json_t *result)
 		json_array_foreach (json_object_get(row, "steps"), k, step) {
 			bool is_further = cf_flag(json_object_get(step, "got"), "taskDone");
 
-			if (strcmp(cf_text(row, "family"), "client") == 0 && strcmp(cf_text(step, "verb"), "client") == 0)
+			if (strcmp(cf_text(row, "family"), "client") == 0 &&
+			    strcmp(cf_text(step, "verb"), "client") == 0)
 				json_object_update_missing_new(
 					row, json_pack("{s:s}", "task", is_further ? "further" : CF_ORDINARY_TASK));
 		}

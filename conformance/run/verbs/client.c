@@ -134,23 +134,33 @@ static int session_ms(const struct cf_target *target)
 json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id)
 {
 	const struct cf_target *target = run->target;
-	const char *task = run->instance->cas->task;
 	int replicas = target->profile->replication_factor;
 	char address[KT_ADDRESS_MAX];
 	json_t *job = json_pack("{s:O, s:i, s:i, s:b, s:{s:s}}", "id", id, "replicas", replicas ? replicas : 1,
-				"stageMs", STAGE_TIMEOUTS * target->profile->timeout + delay_ms(run, args),
-				"strictScram", target->max_level >= STRICT_SCRAM_LEVEL, "properties",
-				"bootstrap.servers", kt_address(address, sizeof address, target->host, target->port));
+				"stageMs", STAGE_TIMEOUTS * target->profile->timeout, "strictScram",
+				target->max_level >= STRICT_SCRAM_LEVEL, "properties", "bootstrap.servers",
+				kt_address(address, sizeof address, target->host, target->port));
 
 	json_object_set_new(job, "keepsTopics", json_boolean(target->keeps_topics));
 	json_object_set_new(job, "hasGroups", json_boolean(has_groups(target)));
 	json_object_set_new(job, "topicConfigs", json_deep_copy(target->profile->topic_configs));
 	json_object_set_new(job, "batchBytes", json_integer(batch_bytes(target, count_partitions(run, args))));
 	json_object_set_new(job, "sessionMs", json_integer(session_ms(target)));
-	json_object_set_new(job, "application", json_string(find_application(run, args).name));
-	json_object_set_new(job, "task", json_string(task ? task : CF_ORDINARY_TASK));
+	json_object_set_new(job, "task", json_string(CF_ORDINARY_TASK));
 	json_object_update(job, args);
 	json_object_set_new(job, "partitions", json_integer(count_partitions(run, args)));
+	return job;
+}
+
+/* The job of a step, which does the task of its case. */
+static json_t *task_job(const struct cf_run *run, json_t *args, json_t *id)
+{
+	json_t *job = cf_client_job(run, args, id);
+
+	json_object_set_new(job, "application", json_string(find_application(run, args).name));
+	json_object_set_new(job, "task", json_string(run->instance->cas->task));
+	if (!json_object_get(args, "stageMs"))
+		json_object_set_new(job, "stageMs", json_integer(cf_integer(job, "stageMs", 0) + delay_ms(run, args)));
 	return job;
 }
 
@@ -267,7 +277,7 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 		json_decref(id);
 		return err->code;
 	}
-	json_t *job = cf_client_job(run, args, id);
+	json_t *job = task_job(run, args, id);
 
 	/* An ordinary task of Java only reads a topic that its case has written. */
 	run->ledgers.has_other_writer |=
