@@ -431,6 +431,7 @@ int cf_child_main(void)
 		.session_ms = (int)cf_integer(job, "sessionMs", 0),
 		.topic_configs = json_object_get(job, "topicConfigs"),
 		.keeps_topics = cf_flag(job, "keepsTopics"),
+		.sets_timestamps = cf_flag(job, "setsTimestamps"),
 		.has_groups = cf_flag(job, "hasGroups"),
 	};
 	snprintf(second_topic, sizeof second_topic, "%s-out", app.topic);

@@ -73,6 +73,7 @@ struct cf_app {
 	int session_ms;		      /* a short session timeout that the broker accepts */
 	struct json_t *topic_configs; /* of a topic that the task creates: name -> value */
 	bool keeps_topics;	      /* the broker does not allow topic deletion */
+	bool sets_timestamps;	      /* the topic has LogAppendTime, although its case did not ask for that */
 	bool has_groups;	      /* consumers can join a group */
 	int verified;		      /* records that were read and found right */
 	struct cf_app_log log;	      /* of the topic */

@@ -3,7 +3,7 @@
  * The child is this program, started with CF_CHILD_ARGUMENT. It reads a job from its standard input:
  *
  *	{"application", "task", "topic", "partitions", "replicas", "id", "stageMs", "sessionMs", "batchBytes",
- *	 "strictScram", "keepsTopics", "hasGroups", "tokenFile", "properties": {...}}
+ *	 "strictScram", "keepsTopics", "setsTimestamps", "hasGroups", "tokenFile", "properties": {...}}
  *
  * `id` names its group and its transactional id. It writes one JSON object per line: {"stage": TEXT} before each stage,
  * {"sent": {"api", "version"}} for each request, {"log": TEXT} for each warning of librdkafka, and at the end one of

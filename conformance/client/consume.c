@@ -133,12 +133,16 @@ static void seek(struct cf_app *app)
 	rd_kafka_t *consumer = fill_with_timestamps(app);
 
 	expect_range(app, consumer, 0);
+	if (app->sets_timestamps)
+		return;
 	cf_app_stage("find the offset of a record's timestamp");
 	expect_offset_at(app, consumer, cf_app_timestamp(&app->log, INSIDE_A_BATCH * app->partitions), INSIDE_A_BATCH);
 }
 
 static void seek_between_records(struct cf_app *app)
 {
+	if (app->sets_timestamps)
+		cf_app_skip("cannot choose timestamps, because the topics have LogAppendTime");
 	rd_kafka_t *consumer = fill_with_timestamps(app);
 
 	cf_app_stage("find the offset of a time between two records");

@@ -171,18 +171,29 @@ static void change_subscription(struct cf_app *app)
 	cf_app_await_balance(app, NULL, member, NULL);
 }
 
+/* The group waits for it as long as its max.poll.interval.ms. */
+static rd_kafka_t *polling_member(const struct cf_app *app)
+{
+	rd_kafka_t *member = cf_app_client(RD_KAFKA_CONSUMER, "group.id", app->id, "heartbeat.interval.ms", "200",
+					   "max.poll.interval.ms", "60000", CF_APP_REBALANCE_IN_POLL, "true", NULL);
+
+	rd_kafka_poll_set_consumer(member);
+	cf_app_subscribe(member, app->topic);
+	return member;
+}
+
 /* The first member does not poll for a few heartbeats, so it cannot have given up a partition. */
 static void join_beside_busy_member(struct cf_app *app)
 {
 	enum { HEARTBEATS = 10 };
 
 	cf_app_stage("join a new group");
-	rd_kafka_t *busy = cf_app_member(app, CF_APP_REBALANCE_IN_POLL, "true");
+	rd_kafka_t *busy = polling_member(app);
 
 	cf_app_await_balance(app, NULL, busy, NULL);
 	cf_app_stage("wait for a member that is busy");
-	int joins = cf_app_sent(KW_API_JoinGroup), heartbeats = 0;
-	rd_kafka_t *second = cf_app_member(app, NULL, NULL);
+	int joins = cf_app_sent(KW_API_JoinGroup), heartbeats = cf_app_sent(KW_API_Heartbeat);
+	rd_kafka_t *second = polling_member(app);
 
 	do {
 		if (cf_app_sent(KW_API_JoinGroup) == joins)

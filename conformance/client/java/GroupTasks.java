@@ -162,6 +162,7 @@ class GroupTasks extends Tasks {
     /** The first member does not poll for a few heartbeats, so it cannot have given up a partition. */
     void joinBesideBusyMember() {
         String join = isKip848 ? "ConsumerGroupHeartbeat" : "JoinGroup", heartbeat = isKip848 ? join : "Heartbeat";
+        protocol = join(protocol, "max.poll.interval.ms", 60000); // the group waits that long for a member
         Consumer<String, String> busy = consumeAlone();
         job.stage("wait for a member that is busy");
         int joins = job.countSent(join), end = Integer.MAX_VALUE;

@@ -217,6 +217,8 @@ class SeekTasks extends Tasks {
     }
 
     long timeOf(int k) {
+        if (flag("setsTimestamps"))
+            throw new Witness.Obstacle("Java cannot choose timestamps, because the topics have LogAppendTime");
         return Long.parseLong(job.values.get("timestamp")) + k * TIMESTAMP_STEP_MS;
     }
 
@@ -238,7 +240,7 @@ class SeekTasks extends Tasks {
     void seek() {
         job.sends("ListOffsets");
         expectRange(0);
-        expectOffsetAt("a record's timestamp", timeOf(BATCH), BATCH);
+        if (!flag("setsTimestamps")) expectOffsetAt("a record's timestamp", timeOf(BATCH), BATCH);
     }
 
     void seekBetweenRecords() {

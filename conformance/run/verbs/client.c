@@ -113,15 +113,23 @@ static int delay_ms(const struct cf_run *run, json_t *args)
 	return find_application(run, args).group ? cf_group_delay_ms(run->target) : 0;
 }
 
+/* The value that the run's topics have, or "". */
+static const char *topic_config(const struct cf_target *target, const char *name)
+{
+	json_t *layers[] = {target->profile->topic_configs, target->pins, target->settings};
+
+	for (size_t i = 0; i < sizeof layers / sizeof *layers; i++)
+		if (*cf_text(layers[i], name))
+			return cf_text(layers[i], name);
+	return "";
+}
+
 /* One request may have a batch for each partition. */
 static int batch_bytes(const struct cf_target *target, int partitions)
 {
-	json_t *layers[] = {target->settings, target->pins, target->profile->topic_configs};
-	long limit = CLIENT_BATCH_BYTES;
+	const char *text = topic_config(target, "max.message.bytes");
+	long limit = *text ? strtol(text, NULL, 10) : CLIENT_BATCH_BYTES;
 
-	for (size_t i = 0; i < sizeof layers / sizeof *layers; i++)
-		if (*cf_text(layers[i], "max.message.bytes"))
-			limit = strtol(cf_text(layers[i], "max.message.bytes"), NULL, 10);
 	limit = MIN(limit, cf_setting(target, "socket.request.max.bytes", INT_MAX) / (partitions + 1));
 	return (int)MAX(MIN(limit, CLIENT_BATCH_BYTES), 1);
 }
@@ -145,6 +153,8 @@ json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id)
 	json_object_set_new(job, "hasGroups", json_boolean(has_groups(target)));
 	json_object_set_new(job, "topicConfigs", json_deep_copy(target->profile->topic_configs));
 	json_object_set_new(job, "batchBytes", json_integer(batch_bytes(target, count_partitions(run, args))));
+	json_object_set_new(job, "setsTimestamps",
+			    json_boolean(!strcmp(topic_config(target, "message.timestamp.type"), "LogAppendTime")));
 	json_object_set_new(job, "sessionMs", json_integer(session_ms(target)));
 	json_object_set_new(job, "task", json_string(CF_ORDINARY_TASK));
 	json_object_update(job, args);
