@@ -86,15 +86,21 @@ static void list_unanswered(json_t *rows, char *note, size_t size)
 	json_decref(cases);
 }
 
-/* Once the broker is gone, any request goes without a response. */
+/* Once the broker is gone, any request goes without a response, and a real client stalls. */
+static bool is_consequence(json_t *row, enum cf_kind kind)
+{
+	return kind == CF_KIND_NO_RESPONSE || kind == CF_KIND_WRONG_CONNECTION ||
+	       (cf_row_client_report(row) &&
+		(kind == CF_KIND_CLIENT_FAILED || kind == CF_KIND_CONSUMER_STALLS || kind == CF_KIND_CANNOT_CONNECT));
+}
+
 static void drop_consequences(json_t *row)
 {
 	json_t *kept = json_array(), *difference;
 	size_t i;
 
 	json_array_foreach (json_object_get(row, "differences"), i, difference)
-		if (cf_row_kind(difference) != CF_KIND_NO_RESPONSE &&
-		    cf_row_kind(difference) != CF_KIND_WRONG_CONNECTION)
+		if (!is_consequence(row, cf_row_kind(difference)))
 			json_array_append(kept, difference);
 	json_object_del(row, "differences");
 	if (json_array_size(kept) > 0)

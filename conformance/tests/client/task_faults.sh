@@ -42,24 +42,24 @@ faulty() {
 	[ "${#runners[@]}" -lt "$parallel" ] || { wait "${runners[0]}"; runners=("${runners[@]:1}"); }
 }
 
-rejected='{"error": "INVALID_REQUEST"}' failed=client-failed offset=wrong-committed-offset
+rejected='{"error": "INVALID_REQUEST"}' plain=client-failed offset=wrong-committed-offset
 
 start_faults_that_time_out() {
 	local STEP='"stageMs": 5000'
-	faulty "produce.acks-0=records-lost topic-admin.grow=$failed topic-admin=$failed
-		topic-admin.describe=$failed consumer-group.kill=$failed consumer-group.leave=$failed consumer-group=$failed
-		consumer-group-848.change-subscription=$failed share-group.release=$failed" \
+	faulty "produce.acks-0=records-lost topic-admin.grow=$plain topic-admin=$plain
+		topic-admin.describe=$plain consumer-group.kill=$plain consumer-group.leave=$plain consumer-group=$plain
+		consumer-group-848.change-subscription=$plain share-group.release=$plain" \
 		records.acks-zero-dropped topics.growth-ignored topics.deletion-ignored groups.sessions-endless \
 		groups.leave-ignored groups.subscription-frozen share.release-lost \
 		"$(on Metadata '{"set": {"topics.partitions.isrNodes": []}}')" \
 		"$(on DescribeTopicPartitions '{"set": {"topics.partitions.isrNodes": []}}')"
-	faulty "consume.small-fetches=consumer-stalls|$failed committed-offsets.recreated-topic=$offset" \
+	faulty "consume.small-fetches=consumer-stalls|$plain committed-offsets.recreated-topic=$offset" \
 		fetch.first-bounded "$(on OffsetFetch '{"set": {"topics.partitions.committedOffset": 7,
 			"groups.topics.partitions.committedOffset": 2}}')"
-	faulty "consumer-group.static-member=$failed" groups.instance-ignored
-	faulty "consumer-group.change-subscription=$failed" \
+	faulty "consumer-group.static-member=$plain group-admin=$plain" groups.instance-ignored groups.none-listed
+	faulty "consumer-group.change-subscription=$plain" \
 		"$(on Metadata '{"error": "INVALID_TOPIC_EXCEPTION"}' '"topicPattern": "*-out"')"
-	faulty "routing=$failed routing.coordinator=$failed" "$(on DeleteGroups '{"error": "NOT_COORDINATOR"}')" \
+	faulty "routing=$plain routing.coordinator=$plain" "$(on DeleteGroups '{"error": "NOT_COORDINATOR"}')" \
 		"$(on Metadata '{"set": {"topics.partitions.leaderId": -1}}')"
 }
 
@@ -72,36 +72,36 @@ start_faults_of_fetches() {
 		consume=records-changed consume.new-records=records-changed compaction=records-changed
 		transactions=records-changed' "$(changed 'records[0].value')"
 	faulty "produce.timestamps=records-changed produce=pass" "$(changed baseTimestamp 63)"
-	faulty "produce.null-values=records-changed|$failed" "$(changed 'records[0].key')"
+	faulty "produce.null-values=records-changed|$plain" "$(changed 'records[0].key')"
 }
 
 start_other_faults() {
 	# ---- records
-	faulty "produce.gzip=$failed produce.snappy=$failed produce.lz4=$failed produce.zstd=$failed produce.keys=$failed
-		produce.append-time=$failed produce.acks-1=$failed produce=pass consume=pass compaction=pass" \
+	faulty "produce.gzip=$plain produce.snappy=$plain produce.lz4=$plain produce.zstd=$plain produce.keys=$plain
+		produce.append-time=$plain produce.acks-1=$plain produce=pass consume=pass compaction=pass" \
 		records.{gzip,snappy,lz4,zstd}-unknown records.key-always-needed records.append-time-untold \
 		"$(on Produce "$rejected" '"fields": {"acks": 1}')"
 	faulty "produce.record-metadata=wrong-value idempotent-produce.two-producers=wrong-value produce=pass
 		consume.mid-batch=records-lost" \
 		"$(on Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')" fetch.from-next-batch
-	faulty "consume.lag=$failed" "$(on Fetch '{"set": {"responses.partitions.highWatermark": 1000}}')"
-	faulty "idempotent-produce.retry=$failed consume.beyond-end=$failed" records.duplicate-unknown \
+	faulty "consume.lag=$plain" "$(on Fetch '{"set": {"responses.partitions.highWatermark": 1000}}')"
+	faulty "idempotent-produce.retry=$plain consume.beyond-end=$plain" records.duplicate-unknown \
 		"$(on Fetch '{"error": "INVALID_REQUEST"}' '"fields": {"topics.partitions.fetchOffset": 1000000}')"
-	faulty "seek=wrong-offset-lookup|$failed seek.between-records=wrong-time-lookup|$failed seek.tail=wrong-offset-lookup
-		seek.found-timestamp=$failed seek.out-of-range=wrong-offset-lookup seek.after-trim=wrong-offset-lookup|$failed
+	faulty "seek=wrong-offset-lookup|$plain seek.between-records=wrong-time-lookup|$plain seek.tail=wrong-offset-lookup
+		seek.found-timestamp=$plain seek.out-of-range=wrong-offset-lookup seek.after-trim=wrong-offset-lookup|$plain
 		consumer-group.latest=$offset consumer-group-848.latest=$offset" \
 		"$(on ListOffsets '{"set": {"topics.partitions.offset": 1, "topics.partitions.timestamp": 5}}')"
 
 	# ---- groups and offsets
 	faulty "consumer-group.busy-member=two-owners consumer-group-848.busy-member=two-owners
-		committed-offsets.metadata=$failed group-admin=$failed group-admin.describe=$failed" \
+		committed-offsets.metadata=$plain group-admin.describe=$plain" \
 		groups.{rebalance,revocation}-unawaited offsets.metadata-lost groups.members-hidden
 	faulty "committed-offsets=$offset consumer-group.join=$offset group-admin.reset=$offset
 		exactly-once=$offset" offsets.stored-as-zero
 	faulty "group-admin.reset-active=$offset" "$(on OffsetFetch '{"set": {"topics.partitions.committedOffset": 1,
 		"groups.topics.partitions.committedOffset": 1}}')"
-	faulty "consumer-group-848=$failed consumer-group-848.join=$failed
-		consumer-group-848.leave=$failed consumer-group-848.static-member=$failed" \
+	faulty "consumer-group-848=$plain consumer-group-848.join=$plain
+		consumer-group-848.leave=$plain consumer-group-848.static-member=$plain" \
 		"$(on ConsumerGroupHeartbeat "$rejected")"
 
 	# ---- transactions and share groups
@@ -116,13 +116,13 @@ start_other_faults() {
 	faulty 'share-group.two-members=share-lock-ignored' share.lock-expires-early "$(on Produce '{"delay": 1000}')"
 
 	# ---- administration
-	faulty "topic-admin.exists=$failed topic-admin.trim=records-lost|$failed topic-admin.recreate=$failed
-		config-admin.describe=$failed config-admin.replace=$failed config-admin.quotas=$failed group-admin.delete=$failed
-		group-admin.remove-member=$failed" \
+	faulty "topic-admin.exists=$plain topic-admin.trim=records-lost|$plain topic-admin.recreate=$plain
+		config-admin.describe=$plain config-admin.replace=$plain config-admin.quotas=$plain group-admin.delete=$plain
+		group-admin.remove-member=$plain" \
 		configs.{topic-exists-code,source-always-default} fetch.delete-not-made "$(on DeleteTopics "$rejected")" \
 		"$(on AlterConfigs "$rejected")" "$(on DescribeClientQuotas "$rejected")" "$(on DeleteGroups "$rejected")" \
 		"$(on LeaveGroup "$rejected")"
-	faulty "config-admin=$failed" "$(on DescribeConfigs "$rejected")"
+	faulty "config-admin=$plain" "$(on DescribeConfigs "$rejected")"
 }
 
 # check_task_faults CLIENT CLIENT_ID PARALLEL [OPTION...]: each task of the client fails on some broker.

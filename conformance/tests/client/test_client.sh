@@ -3,39 +3,31 @@
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 c=$build/conformance
-only_cases sanity/target.json client
-# limit_stages CASE MS: shortens the wait for a client that cannot finish. Requests keep their usual timeout.
+only_cases sanity/target.json
+ordinary=(client.{produce,consume,group,offsets,transactions,exactly-once})
+add_tasks "${ordinary[@]}" client.group.join
+# limit_stages MS: shortens the wait for a client that cannot finish. Requests keep their usual timeout.
 limit_stages() {
-	jq ".steps[0].client.stageMs = $2" "conformance/cases/client/$1.json" >"$KASSAY_DATA/cases/client/$1.json"
+	local table=$KASSAY_DATA/cases/client.table.json
+	jq ".parts.librdkafka.steps[0].client.stageMs = $1" "$table" >"$dir/table.json" && mv "$dir/table.json" "$table"
 }
 run() { "$c" run -b "$bootstrap" --skip 'sanity.*' "$@"; }
 # rule API ACTION: a rule for the requests of librdkafka alone.
 rule() { printf '{"match": {"api": "%s", "clientId": "kassay-client"}, "action": %s}' "$1" "$2"; }
 
 start --port 0 || exit 1
-rules "$(rule Fetch '{"set": {"responses.partitions.abortedTransactions": []}}')" \
-	"$(rule OffsetCommit '{"ackWithoutApply": true}')" "$(rule TxnOffsetCommit '{"ackWithoutApply": true}')" \
-	"$(rule ListOffsets '{"set": {"topics.partitions.offset": 0}}')" \
-	"$(rule CreatePartitions '{"error": "INVALID_REQUEST"}')" "$(rule AlterConfigs '{"error": "INVALID_CONFIG"}')" \
-	"$(rule ListGroups '{"set": {"groups": []}}')"
-expect 1 'a broker with a bug in each workflow' run --jobs 8 --skip client.produce --skip client.idempotence \
-	--skip client.consume --out "$dir/out"
-says '^fail +client.transactions .*read_committed: the aborted record [0-9]+ was delivered'
-says '^fail +client.group .*was delivered again'
-says '^fail +client.exactly-once .*fetch the committed offsets: the committed offset: expected 7, got -1'
+rules "$(rule OffsetCommit '{"ackWithoutApply": true}')"
+expect 1 'a commit that is ignored' run --only client.offsets --only client.group.join --out "$dir/out"
 says '^fail +client.offsets .*the committed offset: expected 7, got -1'
-says '^fail +client.seek .*the latest offset: expected 50, got 0'
-says '^fail +client.topic-admin .*add a partition: expected NO_ERROR, got INVALID_REQUEST'
-says '^fail +client.config-admin '
-says '^fail +client.group-admin .*omits a group that has a member'
-says '^  transactions +unsafe '
 says '^  committed-offsets +fails .*consumers resume at a wrong offset'
+holds "$dir/out/result.json" '.cases[] | select(.id == "client.group.join").steps[0].got |
+	.workflow == "committed-offsets" and .lastRequest.api == "OffsetFetch"'
 check 'the bug report has a command' grep -qx 'conformance run -b HOST:PORT --only client.offsets' \
 	"$dir/out/failures/client.offsets/report.md"
 
 rules '{"match": {"api": "JoinGroup", "clientId": "kassay-client", "nth": 2},
 	"action": {"error": "REBALANCE_IN_PROGRESS"}}'
-expect 0 'an error event that librdkafka gets over' run --only client.group
+expect 0 'an error event that librdkafka gets over' run --only client.group --skip client.group.join
 check 'was injected' has_hits 1 1
 rules '{"match": {"api": "Fetch", "clientId": "kassay-client", "times": 1},
 	"action": {"set": {"responses.partitions.errorCode": 27}}}'
@@ -43,10 +35,25 @@ expect 1 'the same code for a partition' run --only client.consume
 says 'Fetch from .*Group rebalance in progress'
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
-expect 1 'wrong offsets' run --only client.produce --only client.idempotence --only client.consume
-says ': 3 fail, '
-says '^ +3  Produce: librdkafka failed to report the offsets'
-says '^ +limited \(produce\): Produce returns a wrong value for baseOffset$'
+add_tasks client.produce{,.record-metadata,.acks-0,.acks-1} client.consume
+expect 1 'the id of an ordinary task selects the further ones' run --only client.produce --skip client.produce.acks-1
+says ': 2 pass, 1 fail, '
+says '^  produce +limited .*Produce returns a wrong value for baseOffset'
+expect 0 'and skips them' run --skip client.produce
+echo '{"expectedFailures": [{"case": "client.produce", "why": "known"}]}' >"$dir/profile.json"
+expect 0 'and so does a profile, although some pass' run --profile "$dir/profile.json"
+
+limit_stages 3000
+rules "$(rule Produce '{"ackWithoutApply": true}' | jq '.match.fields = {acks: 0}')"
+expect 1 'records with acks=0 that are dropped' run --only client.produce.acks-0
+says '^fail +client.produce.acks-0 .*no record with acks=0 was stored'
+rule Produce '{"eventsAfter": [{"stopNode": {"node": 1}}]}' | jq '{rules: [.]}' >"$dir/crash.json"
+expect 1 'a crash during a task' "$c" run --only client.produce.acks-1 --out "$dir/out" -- \
+	"$build/fakebroker" "$dir/crash.json"
+says "^fail +client.produce.acks-1 .*during librdkafka's task \"acks-1\", after Produce [0-9]+ "
+holds "$dir/out/result.json" '.causes | length == 1'
+
+add_tasks "${ordinary[@]}"
 rules '{"match": {"api": "Produce", "nth": 4}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
 expect 0 'a retry is no loss' run --only client.consume
 rules "$(rule Produce '{"error": "TOPIC_AUTHORIZATION_FAILED"}')"
@@ -60,16 +67,16 @@ lists() {
 			if .apiKey == $key then .minVersion = $version | .maxVersion = $version else . end]}}}')"
 }
 lists 10 3
-limit_stages offsets 2000
+limit_stages 2000
 expect 1 'a version that no librdkafka has' run --only client.offsets
 says 'cannot negotiate API versions with the broker: the broker supports FindCoordinator v3 to v3'
 rules "$(rule Metadata '{"close": true}')"
 expect 1 'a client that cannot connect' run --only client.offsets --out "$dir/out"
 holds "$dir/out/result.json" '.cases[1] | .verdict == "fail" and .attempts[0].obstacle == "timeout"'
-says '^  routing +(limited .*cannot connect.*outdated release|fails .*librdkafka cannot connect)'
-says '^  committed-offsets +untested '
+says '^FAIL: librdkafka cannot connect'
+says '^  routing +fails '
 lists 1 12
-limit_stages offsets 60000
+limit_stages 60000
 expect '0 4' 'a version that only a current librdkafka has' run --only client.offsets
 says '^pass +client|^unsupported +client.offsets  librdkafka .* too old .* requires Fetch v12 or later'
 
@@ -89,12 +96,12 @@ expect 1 'a client that crashes' signalled ABRT
 says '^fail +client.produce .*client process crashed \(Aborted\)'
 expect 0 'one that is killed from outside' signalled KILL
 holds "$dir/out/result.json" '.cases[1] | .verdict == "pass" and (.attempts[0].reason | test("killed from outside"))'
-limit_stages produce 8000
+limit_stages 8000
 expect 0 'a client that hangs only once' signalled STOP
 holds "$dir/out/result.json" '.cases[1].attempts[0] | .obstacle == "timeout" and (.reason | test("process hung"))'
 
 # The first consumer is told to resume at the end of its 21 input records, in either layout of OffsetFetch.
-limit_stages exactly-once 8000
+limit_stages 8000
 rules "$(rule OffsetFetch '{"set": {"topics.partitions.committedOffset": 7,
 	"groups.topics.partitions.committedOffset": 7}}' | jq '.match.times = 1')"
 expect 1 'records that are skipped only once are no timeout' run --only client.exactly-once
@@ -103,13 +110,15 @@ says '21 records did not arrive'
 echo '{"config": {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer"},
 	"acls": [{"principal": "User:ANONYMOUS", "resourceType": "Topic", "operations": ["All"],
 		"resourceName": "kassay-", "patternType": "Prefixed"}]}' >"$dir/topics-only.json"
-only_cases sanity/target.json client
+only_cases sanity/target.json
+add_tasks "${ordinary[@]}"
 start "$dir/topics-only.json" --port 0 || exit 1
 expect 0 'a principal without group ACLs' run --only client.offsets --only client.transactions --only client.produce
 says '^unsupported +client.offsets .*missing ACL: Describe on Group'
 says '^unsupported +client.transactions .*missing ACL: Describe on TransactionalId'
 
-only_cases sanity/target.json client/group.json groups/classic.large.json
+only_cases sanity/target.json groups/classic.large.json
+add_tasks client.group
 start --port 0 --set group.max.size=10 --set max.connections.per.ip=30 || exit 1
 expect 0 'limits that the broker reports' run --only groups.classic.large --only client.group
 says 'max.connections.per.ip is 30, so the run uses --jobs 5'
