@@ -262,9 +262,9 @@ static void run_cases(struct cf_session *session)
 		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target),
 		.paced = !given.jobs && !session->setup.target.limits->max_connections,
 		.seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
-		.on_row = cf_session_on_row, .on_stage = cf_session_on_stage, .on_other_way = calibrate_again,
-		.arg = session, .supervised = true, .baseline = session->marks.baseline,
-		.rerun = &session->rerun_baseline,
+		.on_row = cf_session_on_row, .on_stage = cf_session_on_stage, .on_rules = cf_session_on_rules,
+		.on_other_way = calibrate_again, .arg = session, .supervised = true,
+		.baseline = session->marks.baseline, .rerun = &session->rerun_baseline,
 		.unordered = session->brief || session->setup.target.distance_ms > 0,
 	};
 	json_t *rows;

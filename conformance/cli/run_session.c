@@ -172,37 +172,55 @@ static void write_files(const struct cf_run_options *given, json_t *result, stru
 	}
 }
 
-/* An error would recur at the end, and is reported then. */
+/* Returns the result so far, new. An error in writing it would recur at the end, and is reported then. */
+static json_t *write_interim(struct cf_session *session, json_t *rows, const char *tested)
+{
+	json_t *result = json_copy(session->result), *copies = json_array(), *row;
+	size_t i;
+
+	json_array_append(copies, session->setup_crash);
+	add_rows_take(session, copies, json_deep_copy(session->early_rows), false);
+	json_array_foreach (rows, i, row)
+		json_array_append_new(copies, json_copy(row));
+	describe_end(session, result,
+		     json_sprintf("The run had not ended when this was written: it has tested %s.", tested), true);
+	add_rows_take(session, copies, cf_invariant_rows(copies, &session->setup.profile, &session->given->skip),
+		      false);
+	add_rows_take(session, copies, cf_gap_rows(copies, cf_at(result, "target.apis")), false);
+	judge(session, result, copies);
+	if (session->given->out)
+		write_files(session->given, result, &(struct kt_err){0});
+	json_decref(copies);
+	return result;
+}
+
 void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 {
 	static const char *const tested[CF_STAGES] = {
 		[CF_BASICS] = "only the basics",
-		[CF_WITNESSES] = "only the basics and the real clients",
+		[CF_WITNESSES] = "the basics and the real clients' ordinary tasks",
 		[CF_BREADTH] = "the workflows and Kafka's rules, but no variations",
 	};
 	struct cf_session *session = arg;
 
 	if (!session->given->out)
 		return;
-	json_t *result = json_copy(session->result), *copies = json_array(), *row;
-	size_t i;
-
 	/* Running cases add to what the set-up has found, and none runs at the end of the basics. */
 	if (!session->early_rows)
 		session->early_rows = cf_calibration_rows(&session->setup.target, &session->given->skip);
-	json_array_append(copies, session->setup_crash);
-	add_rows_take(session, copies, json_deep_copy(session->early_rows), false);
-	json_array_foreach (rows, i, row)
-		json_array_append_new(copies, json_copy(row));
-	describe_end(session, result,
-		     json_sprintf("The run had not ended when this was written: it has tested %s.", tested[stage]),
-		     true);
-	add_rows_take(session, copies, cf_invariant_rows(copies, &session->setup.profile, &session->given->skip),
-		      false);
-	add_rows_take(session, copies, cf_gap_rows(copies, cf_at(result, "target.apis")), false);
-	judge(session, result, copies);
-	write_files(session->given, result, &(struct kt_err){0});
-	json_decref(copies);
+	json_decref(write_interim(session, rows, tested[stage]));
+}
+
+void cf_session_on_rules(void *arg, json_t *rows)
+{
+	struct cf_session *session = arg;
+	json_t *result = write_interim(session, rows, "Kafka's rules, but not all workflows");
+
+	cf_progress_hide(&session->progress);
+	if (session->lines)
+		cf_text_subjects_so_far(stdout, result, session->color);
+	fflush(stdout);
+	cf_progress_show(&session->progress);
 	json_decref(result);
 }
 

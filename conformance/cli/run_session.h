@@ -53,6 +53,8 @@ struct cf_session {
 /* The callbacks of the runner. After a stage, the reports in --out are those of a run that has stopped there. */
 cf_row_fn cf_session_on_row;
 cf_stage_fn cf_session_on_stage;
+/* The same for the cases on rules, if they have gone first. It also prints their table. */
+void cf_session_on_rules(void *arg, json_t *rows);
 /* Prints the row and saves its evidence. */
 void cf_session_report_row(struct cf_session *session, json_t *row);
 /* Completes session->result with these rows, and with those that are no cases. `note` is taken. */

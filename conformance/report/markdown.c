@@ -92,6 +92,7 @@ static void put_table_take(FILE *out, const char *title, const char *columns, js
 			fprintf(out, "\n### %s\n\n| %s | Passed | Details |\n|---|---|---|---|\n", title, columns);
 		cf_markdown_put(out, "| ", cf_text(entry, "name"), cf_flag(entry, "required") ? " (required)" : "");
 		cf_markdown_put(out, line.is_bad ? " | **" : " | ", line.word, line.is_bad ? "**" : "");
+		fputs(line.differences, out);
 		fprintf(out, " | %s", line.counts);
 		cf_markdown_put(out, " | ", line.remark, " |\n");
 	}

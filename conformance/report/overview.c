@@ -37,6 +37,11 @@ json_t *cf_causes_in(json_t *result, enum cf_section section)
 	return causes;
 }
 
+bool cf_is_requirement(json_t *cause, const char *text)
+{
+	return *text && is(cause, "title", text);
+}
+
 size_t cf_harm_count(json_t *result, enum cf_harm harm)
 {
 	size_t count = 0, i;

@@ -9,6 +9,8 @@ extern const struct cf_section_info {
 } cf_sections[CF_NSECTIONS];
 /* Returns a new array with the causes of one section, worst first. */
 json_t *cf_causes_in(json_t *result, enum cf_section section);
+/* Whether a text about a cause is the title of its example, which states a requirement. */
+bool cf_is_requirement(json_t *cause, const char *text);
 
 const char *cf_harm_label(enum cf_harm harm); /* for display */
 size_t cf_harm_count(json_t *result, enum cf_harm harm);

@@ -48,7 +48,12 @@ void cf_text_row(FILE *out, json_t *row, bool color);
 void cf_text_summary(FILE *out, json_t *result, const char *dir, bool all, bool color);
 /* The last screen: the headline, the grades, the total, untested cases, and the causes to fix first. */
 void cf_text_verdict(FILE *out, json_t *result, const char *dir, bool color);
+/* The first table of a run that goes on. */
+void cf_text_subjects_so_far(FILE *out, json_t *result, bool color);
 /* Says that --rerun finds no case to run in a result, which was read from `file`. Returns the exit code. */
 int cf_text_no_rerun(FILE *out, json_t *result, const char *file);
+
+/* A member of a result on a page in another directory: the path from the page to the result's, with a final slash. */
+#define CF_REPORT_BASE "reportBase"
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/report/proposals.h"
+#include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
 
 #define STOPPED_EARLY "the run stopped early"
@@ -30,23 +31,43 @@ static bool is_unselected(json_t *entry)
 	       !cf_flag(entry, "required") && !*cf_text(entry, "grade");
 }
 
+bool cf_task_was_offered(json_t *task)
+{
+	return cf_witness_state_find(cf_text(task, "task")) != CF_WITNESS_UNSUPPORTED;
+}
+
+/* The oldest results do not say which real clients ran. */
+static bool lacks_client(json_t *workflow)
+{
+	json_t *tasks = json_object_get(workflow, "witnesses"), *task;
+	size_t i;
+
+	json_array_foreach (tasks, i, task)
+		if (cf_task_was_offered(task))
+			return false;
+	return tasks != NULL;
+}
+
 struct cf_line cf_line_of(json_t *entry)
 {
 	const char *status = cf_text(entry, "status"), *problem = cf_text(entry, "problem");
 	struct cf_line line = {.word = cf_text(entry, "grade"), .remark = cf_text(entry, "reason")};
-	json_int_t inconclusive = cf_integer(entry, "inconclusive", 0);
+	json_int_t inconclusive = cf_integer(entry, "inconclusive", 0),
+		   differences = cf_integer(entry, "differences", 0);
 
 	if (!*line.word)
 		line.word = json_object_get(entry, "grade") ? CF_UNTESTED : status;
 	if (*problem && strcmp(status, CF_NOT_OFFERED) != 0)
 		line.remark = problem;
-	if (!*line.remark && strcmp(line.word, CF_WORKS) == 0 && json_object_get(entry, "witnesses") &&
-	    json_array_size(json_object_get(entry, "witnesses")) == 0)
+	if (!*line.remark && strcmp(line.word, CF_WORKS) == 0 && lacks_client(entry))
 		line.remark = "by its core cases; no real client ran";
 	if (strcmp(status, CF_NOT_OFFERED) == 0)
 		return (struct cf_line){
 			.word = CF_NOT_OFFERED, .remark = line.remark, .is_bad = cf_workflow_unmet(entry)};
 	line.inconclusive = inconclusive;
+	if (differences > 0)
+		snprintf(line.differences, sizeof line.differences, ", %lld %s", differences,
+			 differences == 1 ? "difference" : "differences");
 	if (cf_integer(entry, "judged", 0) > 0 || inconclusive > 0)
 		snprintf(line.passed, sizeof line.passed, "%lld/%lld", cf_integer(entry, "passed", 0),
 			 cf_integer(entry, "judged", 0));
@@ -143,6 +164,13 @@ static json_t *tested_part(json_t *result, json_t *entry)
 	return open ? json_sprintf("%lld of %lld cases", judged, judged + open) : NULL;
 }
 
+/* Most brokers have none of the proposals, and only a selection asks about them. */
+static bool is_absent_proposal(json_t *result, json_t *entry)
+{
+	return *cf_text(entry, "kip") && !cf_is_selection(result) && cf_integer(entry, "judged", 0) == 0 &&
+	       cf_integer(entry, "inconclusive", 0) == 0;
+}
+
 json_t *cf_shown_subjects(json_t *result)
 {
 	json_t *entries = json_deep_copy(json_object_get(result, "subjects")), *shown = json_array(), *entry;
@@ -164,7 +192,7 @@ json_t *cf_shown_subjects(json_t *result)
 
 		if (is_unreached)
 			json_object_set_new(entry, "reason", json_string(STOPPED_EARLY));
-		if (is_unreached || !is_unselected(entry))
+		if (is_unreached || !(is_unselected(entry) || is_absent_proposal(result, entry)))
 			json_array_append(shown, entry);
 	}
 	json_decref(entries);

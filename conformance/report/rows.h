@@ -13,12 +13,15 @@
 struct cf_line {
 	const char *word; /* a grade, or else a status */
 	const char *remark;
-	char counts[100]; /* "22/23", and how many were inconclusive */
-	char passed[50];  /* only the first part */
+	char counts[100];     /* "22/23", and how many were inconclusive */
+	char passed[50];      /* only the first part */
+	char differences[40]; /* ", 12 differences", or "" */
 	json_int_t inconclusive, denied;
 	bool is_bad;
 };
 
+/* Whether a real client's task, as "witnesses" has it, could be begun. */
+bool cf_task_was_offered(json_t *task);
 /* For an entry of "workflows" or of "subjects". */
 struct cf_line cf_line_of(json_t *entry);
 /* The grade or status of a workflow for the clients that can connect. */

@@ -83,6 +83,7 @@ static void read_row(const struct cf_attempt_order *order, struct cf_attempt_log
 	ending->is_blocked = cf_row_is_blocked(row);
 	ending->is_cut_off = *order->runner->stop && ending->attempt.verdict == CF_INCONCLUSIVE;
 	ending->has_own_symptom = cf_row_client_report(row) != NULL;
+	ending->has_client_failed = json_object_get(cf_row_client_report(row), "failure") != NULL;
 	ending->wants_second_look = wants_second_look(order, log);
 	ending->like_basic = CF_NO_TASK;
 	/* The restarting step compares the log before and after. What another step misses may never have been stored.

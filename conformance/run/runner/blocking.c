@@ -100,6 +100,33 @@ static struct cf_block restart_block(const struct cf_facts *facts, const struct 
 	return (struct cf_block){CF_UNHINDERED, CF_NO_TASK};
 }
 
+static bool is_base_of(const struct cf_task *base, const struct cf_task *task)
+{
+	return base->nature->client == task->nature->client && (base->nature->workflow & task->nature->bases);
+}
+
+/* Ordinary tasks come before the further ones, unless they must run alone. */
+bool cf_awaits_base(const struct cf_facts *facts, const struct cf_task *task)
+{
+	for (const struct cf_task *base = facts->tasks + facts->first_open; task->nature->bases && base < task; base++)
+		if (is_base_of(base, task) && base->state < CF_IS_ENDED)
+			return true;
+	return false;
+}
+
+/* A further task would only wait for the same timeouts. */
+static size_t failed_base(const struct cf_facts *facts, size_t task)
+{
+	for (size_t i = 0; facts->tasks[task].nature->bases && i < task; i++) {
+		const struct cf_task *base = &facts->tasks[i];
+
+		if (is_base_of(base, &facts->tasks[task]) && base->state >= CF_IS_ENDED && base->last &&
+		    base->last->has_client_failed && cf_conclude(facts, i).verdict == CF_FAIL)
+			return i;
+	}
+	return CF_NO_TASK;
+}
+
 struct cf_block cf_block_of(const struct cf_facts *facts, size_t task)
 {
 	const struct cf_task *own = &facts->tasks[task];
@@ -108,6 +135,8 @@ struct cf_block cf_block_of(const struct cf_facts *facts, size_t task)
 	if (!facts->terms.is_supervised || !own->nature->can_run)
 		return none;
 	block = (struct cf_block){CF_CASE_CRASHES, crashing_version(facts, own)};
+	if (block.cause == CF_NO_TASK)
+		block = (struct cf_block){CF_BASE_FAILS, failed_base(facts, task)};
 	if (block.cause == CF_NO_TASK && own->nature->bounce)
 		block = restart_block(facts, own);
 	if (block.cause != CF_NO_TASK && !(own->nature->has_passed_before && cf_conclude(facts, block.cause).is_known))

@@ -17,5 +17,7 @@ void cf_break_order(struct cf_facts *facts, size_t cause, struct cf_break reques
 /* The ending has crashed the broker, or got no response although it ran alone. If `cause` fails for that, its request
  * is no longer sent. Depending on what the broker has served, that holds for its API, its version or its shape. */
 void cf_withhold_request(struct cf_facts *facts, size_t cause, const struct cf_ending *ending);
+/* Whether a real client's further task must wait for the result of an ordinary one, which may block it. */
+bool cf_awaits_base(const struct cf_facts *facts, const struct cf_task *task);
 
 #endif

@@ -1,5 +1,5 @@
 /* A fault that makes cases wait, or crashes the broker, would cost its time again in each case that meets it. So the
- * run keeps an account for each cause, and a cause is the API at which such cases stop.
+ * run keeps an account for each cause, and a cause is the API at which such cases stop, or else their kind of failure.
  *
  * The time of the run is divided among its jobs. An attempt pays for the job that it holds, and all running attempts
  * share the jobs that are idle, because the run is then waiting for them. A stall beside fifteen busy jobs thus costs a
@@ -52,7 +52,8 @@ static int cause_index(const struct cf_ending *ending)
 {
 	int api = cf_culprit(ending).api;
 
-	return api >= 0 && api < KC_API_KEYS && !ending->has_own_symptom ? api : CF_UNKNOWN_API;
+	return api >= 0 && api < KC_API_KEYS && !ending->has_own_symptom ? api
+									 : CF_UNKNOWN_API + (int)ending->attempt.kind;
 }
 
 struct cf_cost *cf_cause_of(struct cf_facts *facts, const struct cf_ending *ending)
@@ -73,7 +74,7 @@ void cf_cause_charge(const struct cf_facts *facts, struct cf_cost *cause, const 
 	}
 	cause->unlike[task->nature->tests_rules] += is_unlike;
 	cause->is_outage |= task->blame != CF_UNBLAMED || task->hindrance == CF_SET_UP_CRASHES;
-	if (api == CF_UNKNOWN_API || !task->nature->apis.has[api])
+	if (api >= CF_UNKNOWN_API || !task->nature->apis.has[api])
 		cause->hidden_in |= task->nature->family;
 	cause->ms += ms;
 	cause->times++;
@@ -96,10 +97,15 @@ void cf_cause_confirm(struct cf_facts *facts, struct cf_cost *cause, size_t task
 		budget->confirmed[budget->nconfirmed++] = (int)(cause - budget->of);
 }
 
+bool cf_has_waited_in_vain(const struct cf_ending *ending)
+{
+	return (ending->weighed == CF_FAIL || ending->weighed == CF_INCONCLUSIVE) &&
+	       (ending->has_waited || cf_obstacles[ending->attempt.obstacle].alone == CF_ALONE_EXAMPLE);
+}
+
 static bool is_stall(const struct cf_ending *ending)
 {
-	return (ending->weighed == CF_FAIL || ending->weighed == CF_INCONCLUSIVE) && !ending->has_own_symptom &&
-	       (ending->has_waited || cf_obstacles[ending->attempt.obstacle].alone == CF_ALONE_EXAMPLE);
+	return cf_has_waited_in_vain(ending) && !ending->has_own_symptom;
 }
 
 void cf_budget_note_attempt(struct cf_facts *facts, size_t task)
@@ -118,7 +124,7 @@ static void note_spared(struct cf_budget *budget, const struct cf_nature *nature
 	for (int k = 0; k < nature->nmarks; k++)
 		budget->spared_with[nature->marks[k]]++;
 	for (int api = 0; nature->tests_rules && api < CF_CAUSES; api++)
-		budget->spared_rules[api] += api == CF_UNKNOWN_API || nature->apis.has[api];
+		budget->spared_rules[api] += api >= CF_UNKNOWN_API || nature->apis.has[api];
 }
 
 void cf_budget_note_end(struct cf_facts *facts, size_t task)
@@ -150,7 +156,7 @@ static bool is_general(const struct cf_budget *budget, int index, const struct c
 		return true;
 	if (nature->tests_rules)
 		return unlike >= UNLIKE_RULES && unlike * SPARED_PER_UNLIKE > budget->spared_rules[index];
-	return cause->is_general || unlike >= (cause->is_outage && index != CF_UNKNOWN_API ? UNLIKE_CRASHES : 1);
+	return cause->is_general || unlike >= (cause->is_outage && index < CF_UNKNOWN_API ? UNLIKE_CRASHES : 1);
 }
 
 /* A mark that most cases get away with is not what triggers the cause. */
@@ -173,7 +179,7 @@ static int exposure_to(const struct cf_facts *facts, int index, const struct cf_
 		return is_like_victims(&facts->budget, cause, task->nature) ? BY_FAMILY : UNEXPOSED;
 	if (cause->hidden_in & task->nature->family)
 		return BY_FAMILY;
-	if (index == CF_UNKNOWN_API || !task->nature->apis.has[index])
+	if (index >= CF_UNKNOWN_API || !task->nature->apis.has[index])
 		return UNEXPOSED;
 	return cause->families & task->nature->family ? BY_FAMILY : BY_API;
 }

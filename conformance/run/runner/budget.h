@@ -31,5 +31,7 @@ int cf_outage_budget_ms(const struct cf_facts *facts, bool for_rules);
 int cf_exposure(const struct cf_facts *facts, const struct cf_task *task);
 /* The example of a cause that has spent its budget and may stall the task, or CF_NO_TASK. */
 size_t cf_spent_cause(const struct cf_facts *facts, const struct cf_task *task);
+/* Whether an attempt has gone wrong after a wait, or at an obstacle that only a wait can confirm. */
+bool cf_has_waited_in_vain(const struct cf_ending *ending);
 
 #endif

@@ -11,7 +11,8 @@
 /* In place of the index of a task. */
 #define CF_NO_TASK SIZE_MAX
 
-/* What every client needs; the real clients; the core cases and the rules; all other cases. */
+/* What every client needs; the real clients' ordinary tasks; their further tasks, the core cases and the rules; all
+ * other cases. */
 enum cf_run_stage { CF_BASICS, CF_WITNESSES, CF_BREADTH, CF_DEPTH, CF_STAGES };
 
 /* Cases are alike if they share a mark: a rule that they test, or a path that their requests take. */
@@ -27,6 +28,11 @@ struct cf_nature {
 	uint16_t marks[CF_MARKS_OF_A_CASE]; /* each below CF_MARKS */
 	int nmarks;
 
+	/* Of a real client's task. Each workflow is one bit. */
+	int client;	   /* its number, from 1; 0 for any other case */
+	uint32_t workflow; /* of an ordinary task */
+	uint32_t bases;	   /* of a further task: its workflow, and those that it builds on */
+
 	bool is_alone;	    /* it runs beside no other case */
 	bool uses_settings; /* of the cluster, so it runs beside no other such case (footprint.h) */
 	bool is_staggered;  /* it begins when the one before has ended or stalled */
@@ -36,8 +42,9 @@ struct cf_nature {
 	bool can_repeat;
 
 	bool is_opening;       /* the sanity case, at the start of the run */
-	bool is_essential;     /* a basic, a witness or the closing sanity case: it runs whatever it costs */
+	bool is_essential;     /* a basic, a client's task or the closing sanity case: it runs whatever it costs */
 	bool tests_rules;      /* for records or configs, which is the first question of a run */
+	bool sweeps_configs;   /* it tries hundreds of values in turn, which takes minutes on a slow broker */
 	bool is_version;       /* one of several versions of its case */
 	bool is_restart_basic; /* durability.basic */
 	bool writes;
@@ -92,6 +99,7 @@ struct cf_ending {
 	bool is_blocked;	/* it has met a request that is known not to work */
 	bool is_cut_off;	/* by a signal or the time limit */
 	bool has_own_symptom;	/* a real client seldom says which request has stalled */
+	bool has_client_failed; /* a real client has reported a failure */
 	bool wants_second_look; /* a witness's failed task, or a symptom that is unsteady in the baseline */
 	bool loses_records;	/* in a restart */
 	size_t like_basic;	/* the broken basic that has all of its symptoms, or CF_NO_TASK */

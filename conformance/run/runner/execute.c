@@ -18,6 +18,7 @@
 #include "conformance/run/runner/crash.h"
 #include "conformance/run/runner/errands.h"
 #include "conformance/run/runner/nature.h"
+#include "conformance/run/runner/overtake.h"
 #include "conformance/run/runner/pace.h"
 #include "conformance/run/runner/plan.h"
 #include "conformance/run/result/entry.h"
@@ -47,6 +48,7 @@ struct execution {
 	struct progress *items;
 	json_t *findings;	 /* their rows */
 	enum cf_run_stage stage; /* the first that has not ended */
+	bool has_told_of_rules;
 	struct job *live, *ended;
 	pthread_mutex_t lock;
 	pthread_cond_t has_news;
@@ -261,6 +263,20 @@ static void report_stage(struct execution *execution)
 	execution->stage = open;
 }
 
+static void report_rules(struct execution *execution)
+{
+	const struct cf_runner *runner = execution->runner;
+
+	if (execution->has_told_of_rules || !runner->on_rules || execution->facts.is_stopped ||
+	    !cf_have_overtaken(&execution->facts))
+		return;
+	json_t *rows = reported_rows(execution);
+
+	execution->has_told_of_rules = true;
+	runner->on_rules(runner->arg, rows);
+	json_decref(rows);
+}
+
 static void report(struct execution *execution, size_t task)
 {
 	struct cf_runner *runner = execution->runner;
@@ -306,8 +322,10 @@ static void carry_out(struct execution *execution, const struct cf_order *order)
 	note(execution, (struct cf_fact){.event = has_worked ? CF_ORDER_DONE : CF_ORDER_FAILED, .order = *order});
 	if (order->command == CF_DO_REVIVE && !has_worked && *execution->runner->stopped)
 		cf_explain_lost_broker(execution->runner, &execution->facts);
-	if (order->command == CF_DO_REPORT)
+	if (order->command == CF_DO_REPORT) {
 		report_stage(execution);
+		report_rules(execution);
+	}
 }
 
 static void loop(struct execution *execution)

@@ -114,6 +114,7 @@ enum cf_hindrance {
 	CF_SET_UP_CRASHES,
 	CF_BROKER_HANGS,
 	CF_OVER_BUDGET,
+	CF_BASE_FAILS, /* its client has failed an ordinary task that it builds on */
 };
 
 /* How much speaks for a task as the cause of a crash. */
@@ -178,8 +179,8 @@ static inline bool cf_is_sole_cause(const struct cf_task *task)
 
 /* ---- the mechanisms; each has a file that describes it ---- */
 
-/* The cause of stalls or crashes that have no API. */
-enum { CF_UNKNOWN_API = KC_API_KEYS, CF_CAUSES };
+/* The causes of stalls or crashes are the APIs, and then the kinds of the failures that have no API. */
+enum { CF_UNKNOWN_API = KC_API_KEYS, CF_CAUSES = CF_UNKNOWN_API + CF_NKINDS };
 
 struct cf_cost {
 	size_t example; /* a confirmed failure, or CF_NO_TASK */
@@ -269,6 +270,7 @@ struct cf_facts {
 	bool has_quota;
 	bool postpones_deletions;
 	bool is_confirming;
+	bool is_held_up; /* a basic or a real client has waited in vain, so the cases on rules go first */
 	struct cf_api_set has_break;
 
 	struct cf_budget budget;

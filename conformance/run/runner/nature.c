@@ -104,8 +104,10 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 			   cf_instance_can_run(instance, runner->target, &(struct cf_judgement){0}),
 		.can_repeat = cf_case_can_repeat(cas),
 		.is_opening = strcmp(instance->id, CF_SANITY_CASE) == 0,
-		.is_essential = item->stage <= CF_WITNESSES || cf_is_sanity(instance),
+		.is_essential =
+			item->stage <= CF_WITNESSES || cf_is_sanity(instance) || (cas->task && item->stage < CF_DEPTH),
 		.tests_rules = strcmp(cas->family, "records") == 0 || strcmp(cas->family, "configs") == 0,
+		.sweeps_configs = cf_steps_have_verb(&cas->steps, "configRules"),
 		.is_version = instance->version >= 0,
 		.is_restart_basic = bounce && cas->core && cas->quiet,
 		.writes = cf_steps_have_verb(&cas->steps, "write"),
@@ -116,6 +118,21 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 		.has_failed_before = cf_verdict_failed(cf_baseline_case(runner->baseline, instance->id)->verdict) ||
 				     cf_verdict_failed(cf_baseline_case(runner->rerun, instance->id)->verdict),
 	};
+}
+
+static void describe_task(struct cf_nature *nature, const struct cf_case *cas)
+{
+	if (!cas->task || !cas->workflow)
+		return;
+	nature->client = strcmp(cf_case_client(cas), CF_JAVA) == 0 ? 2 : 1;
+	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++) {
+		uint32_t bit = UINT32_C(1) << (workflow - cf_workflows);
+
+		if (strcmp(cas->task, CF_ORDINARY_TASK) == 0)
+			nature->workflow |= workflow == cas->workflow ? bit : 0;
+		else if (workflow == cas->workflow || cf_workflow_builds_on(cas->workflow->name, workflow->name))
+			nature->bases |= bit;
+	}
 }
 
 struct cf_nature *cf_natures_new(const struct cf_runner *runner)
@@ -131,6 +148,7 @@ struct cf_nature *cf_natures_new(const struct cf_runner *runner)
 		natures[i].family = family_bit(families, cas->family);
 		natures[i].apis = i > 0 && natures[i - 1].cas == cas ? natures[i - 1].apis : cf_case_step_apis(cas);
 		natures[i].apis.has[KW_API_CreateTopics] |= json_object_size(cas->topics) > 0;
+		describe_task(&natures[i], cas);
 		add_marks(&natures[i], marks, &runner->items.v[i].instance);
 	}
 	json_decref(marks);

@@ -1,7 +1,7 @@
 /* At any time, attempts begin for only one aim: a search for a crash's culprit keeps a round of confirmations waiting,
  * and that keeps the other cases waiting. Tasks that are due again go before new ones. New ones come in the order of
  * select.c, except that those which a confirmed cause may stall go last among their like, and that one which needs
- * the cluster's settings lets others pass while they are in use.
+ * the cluster's settings, or the result of an ordinary task, lets others pass meanwhile. See also overtake.c.
  *
  * The chosen task then waits until it fits beside all running attempts, and for a job. On a faulty broker many cases
  * fail only after they have waited in vain, and would occupy all jobs meanwhile. So a slow attempt lends its job to the
@@ -15,6 +15,7 @@
 #include "conformance/run/runner/budget.h"
 #include "conformance/run/runner/confirm.h"
 #include "conformance/run/runner/loss.h"
+#include "conformance/run/runner/overtake.h"
 
 enum { STALLED_MS = 300, WAITING_MS = 2000, RECHECK_MS = 100, RETRY_JOBS_DIVISOR = 4 };
 enum { PAUSE_MS = 300, QUOTA_PAUSE_MS = 2000 };
@@ -68,7 +69,8 @@ static bool awaits_settings(const struct cf_facts *facts, const struct cf_task *
 /* A task that runs alone or in a staggered turn holds up the later ones. */
 static bool lets_others_pass(const struct cf_facts *facts, const struct cf_task *task)
 {
-	return !task->nature->is_alone && !task->nature->is_risky && awaits_settings(facts, task);
+	return !task->nature->is_alone && !task->nature->is_risky &&
+	       (awaits_settings(facts, task) || (task->state == CF_IS_NEW && cf_awaits_base(facts, task)));
 }
 
 static size_t first_new(const struct cf_facts *facts, const struct cf_task *basic)
@@ -117,8 +119,9 @@ static size_t pick_case(const struct cf_facts *facts)
 
 	if (task != CF_NO_TASK || is_running_for(facts, CF_AIM_RETRY))
 		return task;
-	if (cf_confirm_is_due(facts))
-		return CF_NO_TASK;
+	task = cf_overtaker(facts);
+	if (task != CF_NO_TASK || cf_confirm_is_due(facts))
+		return task;
 	task = first_stale(facts);
 	if (task == CF_NO_TASK)
 		task = first_due(facts, CF_AIM_RESULT, basic ? CF_BASICS : CF_DEPTH);

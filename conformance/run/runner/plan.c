@@ -20,6 +20,7 @@
 #include "conformance/run/runner/detour.h"
 #include "conformance/run/runner/health.h"
 #include "conformance/run/runner/loss.h"
+#include "conformance/run/runner/overtake.h"
 #include "conformance/run/runner/pick.h"
 #include "conformance/run/runner/sequel.h"
 
@@ -44,7 +45,8 @@ static size_t first_reportable(const struct cf_facts *facts)
 
 		if (task->state == CF_IS_ENDED)
 			return i;
-		if (!task->last && task->state != CF_IS_REPORTED && !facts->terms.is_unordered && !facts->is_stopped)
+		if (!task->last && task->state != CF_IS_REPORTED && !facts->terms.is_unordered && !facts->is_held_up &&
+		    !facts->is_stopped)
 			break;
 	}
 	for (size_t i = facts->items; i < facts->count; i++)
@@ -63,9 +65,11 @@ struct cf_order cf_plan_next(const struct cf_facts *facts, int64_t now, bool is_
 		return cf_run_order(facts, task);
 	if ((task = first_reportable(facts)) != CF_NO_TASK)
 		return (struct cf_order){.command = CF_DO_REPORT, .task = task};
+	struct cf_order order = {.command = facts->nrunning > 0 ? CF_DO_WAIT : CF_DO_END, .until = INT64_MAX};
+
 	if ((task = cf_pick(facts)) != CF_NO_TASK)
-		return cf_pick_order(facts, task, now, is_creation_slow);
-	return (struct cf_order){.command = facts->nrunning > 0 ? CF_DO_WAIT : CF_DO_END, .until = INT64_MAX};
+		order = cf_pick_order(facts, task, now, is_creation_slow);
+	return order.command == CF_DO_WAIT ? cf_overtake_wait(facts, order, now) : order;
 }
 
 /* ---- attempts ---- */
@@ -269,6 +273,7 @@ void cf_plan_note(struct cf_facts *facts, const struct cf_fact *fact)
 		facts->tasks[task].state = CF_IS_HELD;
 	do {
 		cf_health_watch(facts);
+		cf_overtake_watch(facts);
 		cf_confirm_by_examples(facts);
 		move_cursors(facts);
 	} while (facts->nerrands == 0 && facts->nrunning == 0 && facts->nrepeating == 0 &&

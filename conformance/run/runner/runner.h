@@ -55,8 +55,8 @@ struct cf_items {
 const char *cf_left_out_by(const struct cf_selection *selection, const struct cf_profile *profile,
 			   const struct cf_instance *instance);
 
-/* What is to run: the basics, the core cases and rules, record cases, the others in the order of the suite, those that
- * run alone, frame cases, the destructive ones, then the sanity case again.
+/* What is to run: the basics, the real clients' tasks, the core cases and rules, record cases, the others in the order
+ * of the suite, those that run alone, frame cases, the destructive ones, then the sanity case again.
  * KT_EUSAGE when no case is selected, or a glob fits
  * none. items->v is the caller's to free, whatever the outcome. */
 int cf_select(const struct cf_suite *suite, const struct cf_profile *profile, const struct cf_selection *selection,
@@ -92,6 +92,7 @@ struct cf_runner {
 	const atomic_int *stop;              /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;                   /* may be NULL */
 	cf_stage_fn *on_stage;               /* may be NULL */
+	void (*on_rules)(void *arg, json_t *rows); /* the cases on rules have gone first (overtake.h); may be NULL */
 	void (*on_other_way)(void *arg);     /* topics are now set up in another way; may be NULL */
 	void *arg;
 	struct cf_readers *readers;          /* run/rules/readers.h; set while a supervised run lasts */

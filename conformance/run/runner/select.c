@@ -126,8 +126,8 @@ const char *cf_left_out_by(const struct cf_selection *selection, const struct cf
  * Restarts come after them, because a broker that does not start again ends the run. Aged data is read
  * before anything restarts the broker, which may come back empty. */
 enum turn {
-	BASICS, WITNESSES, CORE_ALONE, CORE_EXPIRIES, CORE, EXPIRIES, RECORDS, TOGETHER, ALONE, AGED, RESTARTS, FRAMES,
-	STOP_ALONE, STOPS, KILL_ALONE, KILLS, DESTRUCTIVE
+	BASICS, WITNESSES, CORE_ALONE, FURTHER_TASKS, CORE_EXPIRIES, CORE, EXPIRIES, RECORDS, TOGETHER, ALONE, AGED,
+	RESTARTS, FRAMES, STOP_ALONE, STOPS, KILL_ALONE, KILLS, DESTRUCTIVE
 };
 
 static bool is_basic(const struct cf_instance *instance)
@@ -172,7 +172,7 @@ static enum turn turn_of(const struct cf_instance *instance, enum cf_footprint f
 	if (is_basic(instance))
 		return BASICS;
 	if (strcmp(cas->family, CF_WITNESS_FAMILY) == 0 && !is_exclusive && !cas->quiet)
-		return WITNESSES;
+		return cas->task && strcmp(cas->task, CF_ORDINARY_TASK) != 0 ? FURTHER_TASKS : WITNESSES;
 	if (cas->core && cas->quiet && !is_exclusive)
 		return CORE_ALONE;
 	if (cf_steps_have_verb(&cas->steps, "age"))

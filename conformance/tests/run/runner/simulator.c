@@ -234,6 +234,7 @@ static void complete_ending(const struct simulator *sim, struct attempt *attempt
 	ending->was_version_served = sim->served[ending->stuck.api] >> ending->stuck.version & 1;
 	ending->was_shape_survived = sim->survived[ending->stuck.shape];
 	ending->has_own_symptom = cas->is_witness && ending->attempt.step > 0;
+	ending->has_client_failed = ending->has_own_symptom && ending->weighed == CF_FAIL;
 	if (ending->has_own_symptom || (!ending->is_lost && (!ending->attempt.obstacle || ending->is_blocked)))
 		ending->stuck = (struct cf_failed_request){0};
 	if (ending->has_own_symptom)
@@ -376,6 +377,7 @@ static void report(struct simulator *sim, size_t task)
 	if (task >= sim->script->ncases)
 		return;
 	sim->result.rows[task].times_reported++;
+	sim->result.rows[task].reported_at = sim->now;
 	sim->result.rows[task].conclusion = conclusion;
 }
 

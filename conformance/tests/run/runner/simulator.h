@@ -53,6 +53,7 @@ struct sim_script {
 
 struct sim_row {
 	int times_reported, attempts;
+	int64_t reported_at;
 	bool has_shown_wrong_data;
 	struct cf_conclusion conclusion;
 };

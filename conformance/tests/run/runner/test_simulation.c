@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "conformance/run/runner/budget.h"
 #include "conformance/tests/run/runner/simulator.h"
 #include "lib/text/random.h"
 
@@ -378,6 +379,107 @@ static void test_a_fragile_broker_still_gets_its_rules_tested(void **state)
 	for_each_seed(RUNS / 100, run_fragile_broker);
 }
 
+/* ---- the real clients' tasks, and the first table ---- */
+
+enum { WORKFLOWS = 8, CLIENTS = 2, FURTHER_TASKS = 3, FIRST_TABLE_MS = 30000 };
+
+/* Each workflow has one API of its own, and builds on the first. */
+static void add_client_tasks(enum cf_run_stage stage, int each)
+{
+	for (int i = 0; i < CLIENTS * WORKFLOWS * each; i++) {
+		int workflow = i % WORKFLOWS;
+		struct cf_nature *nature = add_case(
+			stage, (struct sim_case){.apis = {apis[0], apis[workflow]}, .steps = 2, .is_witness = true});
+
+		nature->client = 1 + i / WORKFLOWS % CLIENTS;
+		nature->is_essential = true;
+		nature->workflow = stage == CF_WITNESSES ? 1U << workflow : 0;
+		nature->bases = stage == CF_WITNESSES ? 0 : 1U << workflow | 1U;
+	}
+}
+
+/* It has the order of select.c. */
+static void draw_suite_with_tasks(uint64_t seed)
+{
+	begin_draw(seed);
+	add_basics();
+	add_client_tasks(CF_WITNESSES, 1);
+	add_any_case(CF_BREADTH, false)->is_alone = true;
+	add_client_tasks(CF_BREADTH, FURTHER_TASKS);
+	for (int number = 0; number < RULE_CASES; number++)
+		add_rule_case(number, ON_CONFIG, -1);
+	draw.script.has_launcher = true;
+}
+
+/* The rules need neither groups nor transactions. Only the first two of these APIs have a basic. */
+static void run_half_silent_broker(uint64_t seed)
+{
+	static const int silent[] = {KW_API_JoinGroup, KW_API_OffsetCommit, KW_API_InitProducerId, KW_API_ListGroups};
+
+	draw_suite_with_tasks(seed);
+	for (int faults = 1 + below(2); faults > 0; faults--)
+		draw.script.faults[draw.script.nfaults++] =
+			(struct sim_fault){.kind = SIM_SILENCE, .api = silent[below(sizeof silent / sizeof *silent)]};
+	struct sim_result result = run_and_check();
+
+	for (size_t i = 0; i < draw.script.ncases; i++) {
+		const struct sim_row *row = &result.rows[i];
+		const struct cf_nature *nature = &draw.natures[i];
+
+		if (nature->tests_rules)
+			REQUIRE(row->conclusion.verdict == CF_PASS && row->reported_at < FIRST_TABLE_MS,
+				"the first table is held up");
+		else if (nature->client && !triggers_any(i, false))
+			REQUIRE(row->conclusion.verdict == CF_PASS, "a task that works is not done");
+		else if (nature->workflow)
+			REQUIRE(row->conclusion.verdict == CF_FAIL, "an ordinary task does not fail");
+		else if (nature->bases)
+			REQUIRE(row->attempts == 0 && row->conclusion.rule == CF_BY_BLOCKED &&
+					draw.natures[row->conclusion.rests_on].client == nature->client,
+				"a further task is not blocked by its client's ordinary task");
+	}
+	free(result.rows);
+}
+
+static void test_waiting_cases_do_not_hold_up_the_first_table(void **state)
+{
+	(void)state;
+	for_each_seed(RUNS / 200, run_half_silent_broker);
+}
+
+static void run_tasks_on_any_broker(uint64_t seed)
+{
+	draw_suite_with_tasks(seed);
+	for (int i = seed % 5 == 0 ? 0 : 1 + below(SIM_MAX_FAULTS); i > 0; i--)
+		add_fault((enum sim_fault_kind)below(SIM_FAULT_KINDS));
+	struct sim_result result = run_and_check();
+	int64_t ordinary_end = 0;
+
+	for (size_t i = 0; draw.script.nfaults == 0 && i < draw.script.ncases; i++) {
+		ordinary_end = draw.natures[i].workflow ? result.rows[i].reported_at : ordinary_end;
+		REQUIRE(result.rows[i].attempts == 1, "it does not run once");
+		REQUIRE(!draw.natures[i].tests_rules || result.rows[i].reported_at > ordinary_end,
+			"invalid input is sent before the ordinary tasks are done");
+	}
+	free(result.rows);
+}
+
+static void test_runs_with_further_tasks_end_with_fair_verdicts(void **state)
+{
+	(void)state;
+	for_each_seed(RUNS / 50, run_tasks_on_any_broker);
+}
+
+static void test_causes_without_an_api_have_their_own_budgets(void **state)
+{
+	const struct cf_ending wrong_offset = {.attempt.kind = CF_KIND_COMMITTED_OFFSET, .api = -1};
+	const struct cf_ending silence = {.attempt.kind = CF_KIND_NO_RESPONSE, .api = -1};
+	static struct cf_facts facts;
+
+	(void)state;
+	assert_ptr_not_equal(cf_cause_of(&facts, &wrong_offset), cf_cause_of(&facts, &silence));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -386,6 +488,9 @@ int main(void)
 		cmocka_unit_test(test_cases_that_use_settings_never_overlap),
 		cmocka_unit_test(test_each_fault_adds_at_most_75_seconds),
 		cmocka_unit_test(test_a_fragile_broker_still_gets_its_rules_tested),
+		cmocka_unit_test(test_waiting_cases_do_not_hold_up_the_first_table),
+		cmocka_unit_test(test_runs_with_further_tasks_end_with_fair_verdicts),
+		cmocka_unit_test(test_causes_without_an_api_have_their_own_budgets),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
