@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "conformance/cli/command.h"
 #include "conformance/report/assess.h"
@@ -51,10 +52,30 @@ static const struct kt_cli cli = {
 				    "written"},
 };
 
-static void write_page(json_t *results, struct kt_err *err)
+/* Returns the relative path from --out to the directory of a file, new and with a final slash; or NULL. */
+static json_t *way_to(const char *file)
 {
-	if (kt_file_make_dir(out_dir, err) ||
-	    cf_output_write(out_dir, "report.html", cf_write_html_matrix, results, err))
+	char from[PATH_MAX + 1], to[PATH_MAX], way[2 * PATH_MAX] = "";
+	size_t shared = 0;
+
+	if (!realpath(out_dir, from) || !realpath(file, to))
+		return NULL;
+	snprintf(from + strlen(from), sizeof "/", "%s", from[1] ? "/" : "");
+	strrchr(to, '/')[1] = '\0';
+	for (size_t i = 0; from[i] && from[i] == to[i]; i++)
+		shared = from[i] == '/' ? i + 1 : shared;
+	for (const char *slash = from + shared; (slash = strchr(slash, '/')); slash++)
+		snprintf(way + strlen(way), sizeof way - strlen(way), "../");
+	return json_sprintf("%s%s", way, to + shared);
+}
+
+static void write_page(json_t *results, char **files, struct kt_err *err)
+{
+	if (kt_file_make_dir(out_dir, err))
+		return;
+	for (size_t i = 0; i < json_array_size(results); i++)
+		json_object_set_new(json_array_get(json_array_get(results, i), 0), CF_REPORT_BASE, way_to(files[i]));
+	if (cf_output_write(out_dir, "report.html", cf_write_html_matrix, results, err))
 		return;
 	kt_put_clean(stdout, out_dir);
 	puts("/report.html");
@@ -141,7 +162,7 @@ int cf_command_report(int argc, char **argv)
 			kt_fail(&err, KT_ENOMEM, "out of memory");
 	}
 	if (err.code == KT_OK)
-		write_page(results, &err);
+		write_page(results, argv + 1, &err);
 	json_decref(results);
 	if (err.code)
 		kt_complain(PROGRAM, &err);

@@ -75,10 +75,7 @@ static void put_legend(FILE *out)
 	for (int v = 0; v < CF_NVERDICTS; v++)
 		fprintf(out, "<span class=\"v %s\">%s</span> %s<br>", cf_verdict_word((enum cf_verdict)v),
 			cf_verdict_word((enum cf_verdict)v), cf_verdict_meaning((enum cf_verdict)v));
-	fputs("</dd><dt>workflow</dt><dd><b>works</b>: all of the workflow's essential (core) cases ran and passed. "
-	      "<b>broken</b>: one of its cases failed. <b>not-offered</b>: the broker does not advertise the APIs "
-	      "that the workflow needs. <b>untested</b>: a core case did not run or was "
-	      "inconclusive.</dd><dt>connection</dt><dd>The state of the connection after a request. "
+	fputs("</dd><dt>connection</dt><dd>The state of the connection after a request. "
 	      "<b>kept</b>: the next request on the same connection got a "
 	      "response. <b>closed</b>: the broker closed it. <b>silent</b>: the connection stayed open, but the "
 	      "next request got no response. <b>unasked</b>: a response matched no "

@@ -1,26 +1,19 @@
 #include "conformance/report/html_summary.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/report/html_column.h"
+#include "conformance/report/html_grades.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
 #include "conformance/report/priorities.h"
+#include "conformance/report/report.h"
 #include "conformance/report/rows.h"
 #include "conformance/report/wording.h"
 #include "conformance/report/xml.h"
 #include "conformance/run/result/consumers.h"
-
-/* One result, which is a column of the page. */
-struct column {
-	json_t *result, *index;
-	size_t number;
-};
-
-static const char *name_of(json_t *result)
-{
-	return cf_text(json_object_get(result, "target"), "name");
-}
 
 static void put_note(FILE *out, const char *text)
 {
@@ -28,116 +21,70 @@ static void put_note(FILE *out, const char *text)
 		cf_xml_wrap(out, "<p class=\"note\">", text, "</p>");
 }
 
-/* A button that opens the evidence of a case. False if the result has no such case. */
-static bool put_link(FILE *out, const struct column *column, json_t *id, const char *text)
+static void put_case_link(FILE *out, const struct cf_column *column, json_t *id)
 {
-	json_int_t index = json_is_string(id) ? cf_integer(column->index, json_string_value(id), -1) : -1;
-
-	if (index < 0)
-		return false;
-	fprintf(out, "<button type=\"button\" aria-haspopup=\"dialog\" class=\"link\" data-r=\"%zu\" data-c=\"%lld\">",
-		column->number, index);
-	cf_xml_wrap(out, "", text, "</button> ");
-	return true;
-}
-
-static void put_case_link(FILE *out, const struct column *column, json_t *id)
-{
-	put_link(out, column, id, json_string_value(id));
-}
-
-/* ---- the first screen ---- */
-
-static json_t *find_entry(json_t *entries, const char *name)
-{
-	json_t *entry;
-	size_t i;
-
-	json_array_foreach (entries, i, entry)
-		if (strcmp(cf_text(entry, "name"), name) == 0)
-			return entry;
-	return NULL;
-}
-
-static void put_cell(FILE *out, const struct column *column, json_t *entry)
-{
-	json_t *example = json_object_get(entry, "example"), *others = json_object_get(entry, "otherClients");
-	struct cf_line line = cf_line_of(entry);
-	char names[CF_CLIENTS_SIZE];
-
-	if (!entry) {
-		fputs("<td class=\"none\">not in this result</td>", out);
-		return;
-	}
-	cf_xml_wrap(out, "<td><div><span class=\"v\" data-status=\"", line.word, "\">");
-	cf_xml_wrap(out, "", line.word, cf_flag(entry, "required") ? ", required</span> " : "</span> ");
-	if (others) {
-		fputs("<small class=\"others\">for ", out);
-		put_link(out, column, example, cf_clients_text(json_object_get(entry, "lockedOut"), names));
-		cf_xml_wrap(out, "&middot; for others:</small> <span class=\"v\" data-status=\"",
-			    cf_word_for_others(entry), "\">");
-		cf_xml_wrap(out, "", cf_word_for_others(entry), "</span> ");
-		example = json_object_get(others, "example");
-		line.remark = cf_text(others, "problem");
-	}
-	cf_xml_wrap(out, "<span class=\"count\">", line.passed, "");
-	if (line.denied)
-		fprintf(out, "%s<i>%lld denied</i>", *line.passed ? ", " : "", line.denied);
-	if (line.inconclusive)
-		fprintf(out, ", <i>%lld inconclusive</i>", line.inconclusive);
-	cf_xml_wrap(out, "</span> <small title=\"", line.remark, "\">");
-	if (*line.remark && !put_link(out, column, example, line.remark))
-		cf_xml_put(out, line.remark);
-	fputs("</small></div></td>", out);
-}
-
-/* `tables` has an array of entries for each result. */
-static void put_grades_take(FILE *out, const char *title, json_t *tables, json_t *results, json_t *indexes)
-{
-	json_t *all = json_object(), *result, *entry;
-	const char *name;
-	size_t r, i;
-
-	for (r = 0; r < json_array_size(tables); r++)
-		json_array_foreach (json_array_get(tables, r), i, entry)
-			json_object_set(all, cf_text(entry, "name"), entry);
-	if (json_object_size(all)) {
-		fprintf(out, "<section class=\"workflows\"><table><thead><tr><th scope=\"col\"><h2>%s</h2></th>",
-			title);
-		json_array_foreach (results, r, result)
-			cf_xml_wrap(out, "<th scope=\"col\">", name_of(result), "</th>");
-		fputs("</tr></thead>\n", out);
-		json_object_foreach (all, name, entry) {
-			cf_xml_wrap(out,
-				    *cf_text(entry, "ability") ? "<tr><th scope=\"row\" title=\"An application can "
-							       : "<tr><th scope=\"row\" title=\"",
-				    cf_text(entry, "ability"), "\">");
-			cf_xml_wrap(out, "", name, "</th>");
-			json_array_foreach (results, r, result)
-				put_cell(out, &(struct column){result, json_array_get(indexes, r), r},
-					 find_entry(json_array_get(tables, r), name));
-			fputs("</tr>\n", out);
-		}
-		fputs("</table></section>\n", out);
-	}
-	json_decref(all);
-	json_decref(tables);
+	cf_html_link(out, column, id, json_string_value(id));
 }
 
 static void put_headline(FILE *out, json_t *result, bool named)
 {
 	fprintf(out, "<p class=\"headline\" data-exit=\"%lld\">", cf_integer(result, "exit", 0));
 	if (named)
-		cf_xml_wrap(out, "<span>", name_of(result), "</span> ");
+		cf_xml_wrap(out, "<span>", cf_target_name(result), "</span> ");
 	cf_xml_wrap(out, "", cf_text(result, "headline"), "</p>");
 }
 
 /* ---- failures ---- */
 
-static void put_cause(FILE *out, const struct column *column, json_t *cause)
+/* A case's title says what Kafka does, which without a label would contradict the cause above it. */
+static void put_example(FILE *out, const struct cf_column *column, json_t *cause, const char *text)
 {
-	json_t *cases = json_object_get(cause, "cases"), *verdict = cf_cause_verdict(cause);
-	json_t *rerun = cf_priority_rerun(column->result, cause, ""), *entry;
+	fputs("<span class=\"why\">", out);
+	put_case_link(out, column, cf_at(cause, "cases[0]"));
+	cf_xml_wrap(out, cf_is_requirement(cause, text) ? "Requirement: " : "", text, "</span>");
+}
+
+static void put_rules(FILE *out, json_t *cause)
+{
+	json_t *rules = json_object_get(cause, "rules"), *rule;
+	size_t i;
+
+	if (json_array_size(rules) == 0)
+		return;
+	fputs("<div class=\"why\">Rules that are not enforced:<ul class=\"unenforced\">", out);
+	json_array_foreach (rules, i, rule)
+		cf_xml_wrap(out, "<li>", json_is_string(rule) ? json_string_value(rule) : "", "</li>");
+	fputs("</ul></div>", out);
+}
+
+static void put_url_path(FILE *out, const char *path)
+{
+	for (const unsigned char *c = (const unsigned char *)path; *c; c++)
+		fprintf(out, isalnum(*c) || strchr("/.-_@", *c) ? "%c" : "%%%02X", *c);
+}
+
+static void put_next_steps(FILE *out, const struct cf_column *column, json_t *cause)
+{
+	json_t *rerun = cf_priority_rerun(column->result, cause, "");
+	const char *report = cf_text(cause, "report");
+
+	fputs("<span class=\"why\">", out);
+	if (*report) {
+		fputs("<a href=\"./", out);
+		put_url_path(out, cf_text(column->result, CF_REPORT_BASE));
+		put_url_path(out, report);
+		fputs("\">Bug report</a>", out);
+	}
+	if (rerun)
+		cf_xml_wrap(out, *report ? " &middot; Rerun: <code>" : "Rerun: <code>", json_string_value(rerun),
+			    "</code>");
+	fputs("</span>", out);
+	json_decref(rerun);
+}
+
+static void put_cause(FILE *out, const struct cf_column *column, json_t *cause)
+{
+	json_t *cases = json_object_get(cause, "cases"), *verdict = cf_cause_verdict(cause), *entry;
 	const char *client;
 
 	fprintf(out, "<li><b>%zu</b><div>", json_array_size(cases));
@@ -148,9 +95,9 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 	json_decref(verdict);
 	if (*cf_text(cause, "baseline"))
 		cf_xml_wrap(out, "(", cf_text(cause, "baseline"), ") ");
-	cf_xml_wrap(out, "", cf_text(cause, "summary"), "<span class=\"why\">");
-	put_case_link(out, column, json_array_get(cases, 0));
-	cf_xml_wrap(out, "", cf_text(cause, "title"), "</span>");
+	cf_xml_put(out, cf_text(cause, "summary"));
+	put_rules(out, cause);
+	put_example(out, column, cause, cf_text(cause, "title"));
 	json_object_foreach (json_object_get(cause, CF_CONSUMERS), client, entry) {
 		if (!*cf_text(entry, "error"))
 			continue;
@@ -159,13 +106,9 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 	}
 	if (cf_integer(cause, "blocks", 0) > 0)
 		fprintf(out, "<span class=\"why\">Blocks %lld more</span>", cf_integer(cause, "blocks", 0));
-	if (*cf_text(cause, "report"))
-		cf_xml_wrap(out, "<span class=\"why\">Bug report: <code>", cf_text(cause, "report"), "</code></span>");
 	if (*cf_text(cause, "witness"))
 		cf_xml_wrap(out, "<span class=\"why\">", cf_text(cause, "witness"), "</span>");
-	if (rerun)
-		cf_xml_wrap(out, "<span class=\"why\">Rerun: <code>", json_string_value(rerun), "</code></span>");
-	json_decref(rerun);
+	put_next_steps(out, column, cause);
 	if (json_array_size(cases) > 1) {
 		fprintf(out, "<details><summary>%zu more</summary>", json_array_size(cases) - 1);
 		for (size_t i = 1; i < json_array_size(cases); i++)
@@ -175,45 +118,34 @@ static void put_cause(FILE *out, const struct column *column, json_t *cause)
 	fputs("</div></li>\n", out);
 }
 
-static void put_list(FILE *out, const struct column *column, const char *title, json_t *causes)
+static void put_list(FILE *out, const struct cf_column *column, const char *title, json_t *causes)
 {
 	json_t *cause;
 	size_t i;
 
 	if (json_array_size(causes) == 0)
 		return;
-	fprintf(out, "<h3>%s</h3><ul class=\"causes\" tabindex=\"0\">\n", title);
+	fprintf(out, "<h3>%s</h3><ul class=\"causes\">\n", title);
 	json_array_foreach (causes, i, cause)
 		put_cause(out, column, cause);
 	fputs("</ul>", out);
 }
 
-static void put_clients(FILE *out, json_t *result)
+static void put_priority(FILE *out, const struct cf_column *column, json_t *cause)
 {
-	json_t *line = cf_clients_line(result);
-
-	if (line)
-		cf_xml_wrap(out, "<p class=\"grades\">", json_string_value(line), "</p>");
-	json_decref(line);
-}
-
-static void put_priority(FILE *out, const struct column *column, json_t *cause)
-{
-	json_t *title = cf_priority_title(cause), *rerun = cf_priority_rerun(column->result, cause, "");
+	json_t *title = cf_priority_title(cause);
 
 	cf_xml_wrap(out, "<li><strong data-grade=\"", cf_text(cause, "grade"), "\">");
-	cf_xml_wrap(out, "", title ? json_string_value(title) : "", "</strong><span class=\"why\">");
-	put_case_link(out, column, cf_at(cause, "cases[0]"));
-	cf_xml_wrap(out, "", cf_priority_detail(cause), "</span>");
-	if (rerun)
-		cf_xml_wrap(out, "<span class=\"why\">Rerun: <code>", json_string_value(rerun), "</code></span>");
+	cf_xml_wrap(out, "", title ? json_string_value(title) : "", "</strong>");
+	put_rules(out, cause);
+	put_example(out, column, cause, cf_priority_detail(cause));
+	put_next_steps(out, column, cause);
 	fputs("</li>\n", out);
 	json_decref(title);
-	json_decref(rerun);
 }
 
 /* The author's list of work comes before any table. The full entries of these causes follow in their sections. */
-static void put_priorities(FILE *out, const struct column *column)
+static void put_priorities(FILE *out, const struct cf_column *column)
 {
 	json_t *all = json_object_get(column->result, "causes"), *first = cf_priorities(all), *cause;
 	size_t i;
@@ -227,10 +159,10 @@ static void put_priorities(FILE *out, const struct column *column)
 }
 
 /* In a comparison, each column begins with its causes to fix first, which are not listed again in their sections. */
-static void put_causes(FILE *out, const struct column *column, bool is_compared)
+static void put_causes(FILE *out, const struct cf_column *column)
 {
-	json_t *all = is_compared ? json_object_get(column->result, "causes") : NULL, *first = cf_priorities(all),
-	       *cause;
+	json_t *all = column->is_compared ? json_object_get(column->result, "causes") : NULL,
+	       *first = cf_priorities(all), *cause;
 	size_t i;
 
 	put_list(out, column, "Fix first", first);
@@ -245,7 +177,7 @@ static void put_causes(FILE *out, const struct column *column, bool is_compared)
 	json_decref(first);
 }
 
-static void put_baseline(FILE *out, const struct column *column)
+static void put_baseline(FILE *out, const struct cf_column *column)
 {
 	json_t *line = cf_baseline_line(column->result), *id;
 	size_t i;
@@ -399,20 +331,20 @@ static void put_run(FILE *out, json_t *result)
 	fputs("</dl></details>", out);
 }
 
-static void put_target(FILE *out, const struct column *column, bool is_compared)
+static void put_target(FILE *out, const struct cf_column *column)
 {
 	json_t *result = column->result, *target = json_object_get(result, "target");
 	json_t *remarks = cf_remarks(result, CF_WARNINGS | CF_DETAILS | CF_BOOKKEEPING);
 
-	cf_xml_wrap(out, "<section class=\"target\"><h2>", name_of(result), "</h2>");
+	cf_xml_wrap(out, "<section class=\"target\"><h2>", cf_target_name(result), "</h2>");
 	put_counts(out, result);
 	put_note(out, cf_text(target, "note"));
 	put_baseline(out, column);
-	put_causes(out, column, is_compared);
+	put_causes(out, column);
 	if (cf_result_red(result))
 		put_harms(out, result);
 	fputs("<div class=\"overview\">", out);
-	if (is_compared) /* the list of cases has these counts for all results together */
+	if (column->is_compared) /* the list of cases has these counts for all results together */
 		put_table_take(out, "family", cf_count_by_family(result), true);
 	put_table_take(out, "requirements", cf_count_by_origin(result), false);
 	fputs("</div>", out);
@@ -430,23 +362,18 @@ static void put_warning(FILE *out, json_t *result, const char *text)
 {
 	if (!text || !*text)
 		return;
-	cf_xml_wrap(out, "<p class=\"note\">", name_of(result), ": ");
+	cf_xml_wrap(out, "<p class=\"note\">", cf_target_name(result), ": ");
 	cf_xml_wrap(out, "", text, "</p>");
 }
 
 void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 {
-	json_t *validation = json_array(), *workflows = json_array(), *result;
-	bool has_grades = false;
+	struct cf_column column = cf_column_at(results, indexes, 0);
+	json_t *result;
 	size_t r;
 
-	json_array_foreach (results, r, result) {
-		has_grades |= !json_object_get(result, "policy");
-		put_headline(out, result, json_array_size(results) > 1);
-		json_array_append_new(validation,
-				      json_object_get(result, "policy") ? json_array() : cf_shown_subjects(result));
-		json_array_append_new(workflows, cf_shown_workflows(result));
-	}
+	json_array_foreach (results, r, result)
+		put_headline(out, result, column.is_compared);
 	json_array_foreach (results, r, result) {
 		const char *incomplete = cf_result_incomplete(result);
 		json_t *coverage = cf_coverage_warning(result);
@@ -454,25 +381,16 @@ void cf_html_summary(FILE *out, json_t *results, json_t *indexes)
 		put_warning(out, result, incomplete ? incomplete : cf_text(result, "note"));
 		put_warning(out, result, json_string_value(coverage));
 		json_decref(coverage);
-		if (json_array_size(results) == 1)
+		if (!column.is_compared)
 			cf_html_policy(out, json_object_get(result, "policy"));
 	}
-	if (json_array_size(results) == 1)
-		put_priorities(out, &(struct column){json_array_get(results, 0), json_array_get(indexes, 0), 0});
-	put_grades_take(out, CF_VALIDATION_TITLE, validation, results, indexes);
-	put_grades_take(out, CF_WORKFLOWS_TITLE, workflows, results, indexes);
-	if (json_array_size(results) == 1)
-		put_clients(out, json_array_get(results, 0));
-	if (has_grades)
-		fputs("<p class=\"grades\"><b>fails</b>: a mainstream client's ordinary task fails. <b>unsafe</b>: "
-		      "data is lost, duplicated or exposed after the named event. <b>limited</b>: an error or a stall "
-		      "with the named client, option or event. <b>24/25</b>: 24 of 25 cases pass. "
-		      "<b>inconclusive</b>: further cases that got no verdict, for example because another bug "
-		      "stopped them. <b>denied</b>: further cases that the broker's settings or permissions rule out. "
-		      "Parentheses name the affected clients.</p>",
-		      out);
+	if (!column.is_compared)
+		put_priorities(out, &column);
+	cf_html_grades(out, results, indexes);
 	fputs("<section id=\"rules\"></section><div class=\"targets\">", out);
-	json_array_foreach (results, r, result)
-		put_target(out, &(struct column){result, json_array_get(indexes, r), r}, json_array_size(results) > 1);
+	for (r = 0; r < json_array_size(results); r++) {
+		column = cf_column_at(results, indexes, r);
+		put_target(out, &column);
+	}
 	fputs("</div>\n", out);
 }
