@@ -231,7 +231,7 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 	if (is_unanswered && row->is_valid && client->client.has_timed_out &&
 	    strcmp(row->step_api, client->client.last_api) == 0)
 		return true;
-	return cf_task_rating(client) == CF_FAILS && (row->is_core || !row->is_selected) && row->is_valid &&
+	return cf_task_rating(client) == CF_FAILS && cf_is_essential(row) && row->is_valid &&
 	       !cause->event && cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
 	       (cause->blamed == workflow || *row->broken_api);
 }

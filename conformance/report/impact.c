@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/base/protocol.h"
 #include "conformance/report/stand_in.h"
 
 const char *const cf_rank_words[] = {"no-connection", "ordinary-task", "crash",		 "wrong-data",
@@ -48,14 +49,17 @@ bool cf_is_judged_by_core(const struct cf_coverage *coverage)
 	return coverage->omitted_tasks == 0;
 }
 
-/* A core case stands for the ordinary task where no real client can do that. */
-static enum cf_rating core_rating(const struct cf_row *row, bool has_event)
+/* A core case stands for the ordinary task where no real client can do that. Clients choose the newest version. */
+static enum cf_rating core_rating(const struct cf_row *row, bool has_event, const struct cf_result *result)
 {
 	enum cf_effect effect = cf_kinds[row->own.kind].effect;
+	int api = kw_api_key(row->step_api), offered = cf_version_of(result->offered, row->step_api);
+	bool is_older = api >= 0 && row->step_version >= 0 &&
+			row->step_version < MIN(offered, kw_request(api)->versions.max);
 
 	if (effect == CF_EFFECT_NONE || cf_kinds[row->own.kind].harm == CF_ACCEPTED_INVALID)
 		return CF_UNRATED;
-	return effect == CF_EFFECT_STOPS && !has_event ? CF_FAILS : CF_LIMITED;
+	return effect == CF_EFFECT_STOPS && !has_event && !is_older ? CF_FAILS : CF_LIMITED;
 }
 
 /* The grade that a real client shows, or whatever stands in for one. */
@@ -72,9 +76,9 @@ static struct cf_impact impact_on_clients(const struct cf_row *row, const struct
 	} else if (!has_event && cf_stand_in_clients(row, coverage, result, &impact.clients)) {
 		impact.stands_in = true;
 		impact.rating = row->own.kind == CF_KIND_MISSING_FEATURE ? CF_LIMITED : CF_FAILS;
-	} else if (coverage && row->workflow == coverage->workflow && row->is_core && row->breaks_workflow &&
+	} else if (coverage && row->workflow == coverage->workflow && cf_is_essential(row) && row->breaks_workflow &&
 		   cf_is_judged_by_core(coverage)) {
-		impact.rating = core_rating(row, has_event);
+		impact.rating = core_rating(row, has_event, result);
 	}
 	return impact;
 }

@@ -279,6 +279,8 @@ static json_t *consequence_of(const struct cf_row *row)
 /* Only what the run has shown: an event that the failure needs, or the request that was sent. */
 static json_t *condition_of(const struct cf_row *row, enum cf_case_event event)
 {
+	bool is_further = row->client.fails_task && strcmp(row->task, CF_ORDINARY_TASK) != 0;
+
 	if (row->is_suspected)
 		return json_string("but the request that causes it is a guess, because several cases were running");
 	if (*row->own_defect)
@@ -290,7 +292,10 @@ static json_t *condition_of(const struct cf_row *row, enum cf_case_event event)
 	if (row->works_up_to >= 0)
 		return json_sprintf("with %s above v%d", row->broken_api, row->works_up_to);
 	if (row->own.kind == CF_KIND_CRASHED && *row->step_api)
-		return json_sprintf("after %s %s request", row->is_valid ? "a valid" : "an invalid", row->step_api);
+		return json_sprintf("after %s %s request%s%s", row->is_valid ? "a valid" : "an invalid", row->step_api,
+				    is_further ? " in the task " : "", is_further ? row->task : "");
+	if (is_further)
+		return json_sprintf("in the task %s", row->task);
 	return json_string(cf_events[event].condition);
 }
 

@@ -95,6 +95,12 @@ struct cf_row {
 	bool is_cut_off, is_withheld;
 };
 
+/* Whether it is a core case, or one of the rows that every run can have: a basic, the set-up or an invariant. */
+static inline bool cf_is_essential(const struct cf_row *row)
+{
+	return row->is_core || !row->is_selected;
+}
+
 /* The store keeps the JSON value, which must not change while the row is in use. */
 struct cf_row *cf_row_read(struct cf_store *store, json_t *json);
 
