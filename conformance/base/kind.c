@@ -148,7 +148,7 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 	[CF_KIND_STATE_LOST] = {"state-lost", CF_LOST_DATA, CF_EFFECT_CORRUPTS,
 				.consequence = "acknowledged changes to {field} are lost", .workflow = "durability"},
 	[CF_KIND_CLIENT_FAILED] = {"client-failed", CF_DIFFERENT, CF_EFFECT_STOPS,
-				   .consequence = "the client fails to {field}"},
+				   .consequence = "a real client fails to {field}"},
 	[CF_KIND_MISSING_API] = {"missing-api", CF_REJECTED_VALID, CF_EFFECT_STOPS,
 				 .consequence = "clients need a version of {api} that the broker does not list",
 				 .about_request = true},

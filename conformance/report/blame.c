@@ -228,8 +228,9 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 		return strcmp(row->client.name, client->client.name) == 0 && cf_task_rating(row) == CF_FAILS &&
 		       (row->workflow == workflow ? cf_task_rating(client) != CF_FAILS
 						  : cf_workflow_builds_on(workflow->name, row->workflow->name));
-	if (is_unanswered && row->is_valid && client->client.has_timed_out &&
-	    strcmp(row->step_api, client->client.last_api) == 0)
+	if (is_unanswered && row->is_valid && !client->client.error &&
+	    strcmp(row->step_api, client->client.last_api) == 0 &&
+	    (row->step_version < 0 || row->step_version == cf_version_of(client->client.sent, row->step_api)))
 		return true;
 	return cf_task_rating(client) == CF_FAILS && cf_is_essential(row) && row->is_valid &&
 	       !cause->event && cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
@@ -237,13 +238,17 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 }
 
 /* A client tells that its task has failed, but seldom why. Unless a case has its symptom, it joins the cause that may
- * have stopped it: one in its last request, in a core case of its ordinary task, or in a task that it builds on. That
+ * have stopped it: a crash during the task, or a failure in its last request, in a core case of its ordinary task, or in a task that it builds on. That
  * changes no grade. Returns whether it has joined another cause. */
 static bool explain_client(const struct cf_failures *all, struct cf_failure *failure)
 {
 	const struct cf_failure *best = NULL;
 
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++) {
+		if (other->row->id == failure->row->id && other->row->harm == CF_CRASHED) {
+			best = other;
+			break;
+		}
 		if (!other->row->client.name && has_same_key(other, failure))
 			return false;
 		if (may_stop(other, failure) && cf_failure_precedes(other, best))

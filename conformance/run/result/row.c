@@ -85,7 +85,6 @@ static void read_client(struct cf_store *store, struct cf_row *row)
 	row->client.error = cf_integer(report, "code", 0) > 0 ? (int)cf_integer(report, "code", 0) : 0;
 	row->client.prepares = cf_workflow_find(cf_text(report, "workflow"));
 	row->client.sent = cf_api_list_read(store, json_object_get(report, "versions"));
-	row->client.has_timed_out = cf_flag(report, "timedOut");
 }
 
 /* A grid sends legal and illegal values in one step, and a sweep one valid request before its variations. */

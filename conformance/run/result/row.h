@@ -25,7 +25,6 @@ struct cf_client_run {
 	const char *last_api;		    /* of its last request, or "" */
 	const struct cf_workflow *prepares; /* in which it failed while it only prepared its task, or NULL */
 	const struct cf_api_list *sent;
-	bool has_timed_out;
 	bool fails_task; /* it has failed the task of its case */
 };
 

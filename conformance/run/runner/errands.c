@@ -101,15 +101,7 @@ static void set_ceiling(const struct cf_runner *runner, const struct cf_facts *f
 
 static void announce(json_t *row)
 {
-	json_t *clients = json_object_get(row, "clients"), *name;
-	size_t i;
-
-	fputs("conformance run: checking a fault that would stop clients", cf_notice());
-	json_array_foreach (clients, i, name) {
-		fputs(i ? ", " : " (", stderr);
-		kt_put_clean(stderr, json_is_string(name) ? json_string_value(name) : "");
-	}
-	fprintf(stderr, "%s: %s: ", json_array_size(clients) ? ")" : "", cf_text(row, "id"));
+	fprintf(cf_notice(), "conformance run: checking a fault that may stop clients: %s: ", cf_text(row, "id"));
 	kt_put_clean(stderr, cf_text(row, "reason"));
 	fputc('\n', stderr);
 }

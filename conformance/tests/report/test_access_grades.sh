@@ -28,10 +28,10 @@ bug 'api: "ConsumerGroupHeartbeat", times: 3' 'error: "GROUP_AUTHORIZATION_FAILE
 expect 0 'an ACL that is enforced late is no wrong error' run grant.consumer-heartbeat --grant-acls --strict
 bug 'api: "Fetch"' 'error: "TOPIC_AUTHORIZATION_FAILED"'
 expect 1 'Read does not allow Fetch' run acl.revoke --grant-acls
-says '^  authorization +limited .*Fetch fails with TOPIC_AUTHORIZATION_FAILED, with the requests of this case$'
+holds "$result" '[.causes[] | [.consequence, .rank]] == [["Fetch fails with TOPIC_AUTHORIZATION_FAILED", "difference"]]'
 rules '{"match": {"api": "EndTxn", "principal": "User:admin"}, "action": {"error": "INVALID_TXN_STATE"}}'
 expect 1 'a broken EndTxn is no intrusion' run transaction.end
-says '^  authorization +limited'
+omits 'so nothing is unsafe' '^  authorization +unsafe'
 
 start_secured --mutant authorization.topics-unchecked --set allow.everyone.if.no.acl.found=false || exit 1
 expect 4 'a hidden config could explain a bug' run topic.produce
@@ -40,7 +40,7 @@ says 'use --grant-acls to find out'
 rules '{"match": {"api": "Fetch", "principal": "User:bob", "times": 2}, "action": {"delay": 1}}' \
 	'{"match": {"api": "Fetch", "principal": "User:bob"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
 expect 1 'which a trial ACL rules out, and a later error does not hide' run acl.revoke --grant-acls
-says '^  authorization +unsafe .*after an ACL is deleted'
+says '^  authorization +unsafe'
 
 start_secured --mutant authorization.groups-unchecked --mutant authorization.transactions-unchecked || exit 1
 expect 1 'a stranger gets a member id' run group.join

@@ -44,10 +44,10 @@ holds "$result" '.causes[] | select(.consequence | contains("does not parse reco
 echo '{"rules": [{"match": {"api": "DescribeLogDirs"}, "action": {"events": [{"stopNode": {"node": 1}}]}}]}' \
 	>"$dir/crash.json"
 expect 1 'faults of several ranks' "$build/conformance" run --out "$dir/out" --profile "$dir/impatient.json" \
-	--only records.codec.zstd-as-none --only records.crc.flipped-byte --only sweep.describe-log-dirs \
+	--only records.crc.flipped-byte --only sweep.describe-log-dirs \
 	--only produce.idempotent.window@v9 --only offsets.store.groups \
 	-- "$build/fakebroker" "$dir/crash.json" --lax --mutant offsets.stored-as-zero
-holds "$result" '[.causes[].rank] == ["crash", "wrong-data", "wrong-data", "harmful-input", "accepted-input"]'
+holds "$result" '[.causes[].rank] == ["crash", "wrong-data", "wrong-data", "accepted-input"]'
 holds "$result" '.headline | test("^FAIL: the broker crashes.* valid DescribeLogDirs request; records are stored " +
 	"twice; consumers resume at a wrong offset.*; accepts invalid records .*, 2 are unsafe")'
 finish

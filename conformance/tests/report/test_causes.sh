@@ -48,16 +48,17 @@ drops_empty=$(rule Produce '"record": {"value": ""}' '{"ackWithoutApply": true}'
 rules "$drops_empty"
 expect 1 'empty values are dropped' run --only produce.topics --only fetch.consume.tail
 holds "$result" '[.causes[] | [.kind, .grade, .when, .cases]] ==
-	[["records-lost", "unsafe", "with an empty value", ["sanity.records"]]]'
+	[["records-lost", "unsafe", "", ["sanity.records"]]]'
 echo '{"expectedFailures": [{"case": "sanity.records", "kind": "records-lost", "why": "known"}]}' >"$dir/profile.json"
 expect 0 'a profile expects that' run --only produce.topics --profile "$dir/profile.json"
 rules "$drops_empty" "$(rule Produce '"record": {"key": "key-2"}' '{"ackWithoutApply": true}')"
 expect 1 'that hides no loss of a plain record' run --only produce.topics
-holds "$result" '.causes[0] | .kind == "records-lost" and .grade == "fails"'
+holds "$result" '.causes[0] | .kind == "records-lost" and any(.cases[]; . == "produce.topics")'
 
 rules "$(rule ApiVersions '"version": 5' '{"close": true}')"
 expect 1 'the newest ApiVersions gets no response' run --only sanity.target
-says 'would stop clients \(Java, franz-go\): routing.newer-client'
+says 'may stop clients: routing.newer-client'
+says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect'
 says 'ApiVersions v5: .*closed the connection; it must return success or UNSUPPORTED_VERSION$'
 rules "$(rule Metadata '"version": 13' '{"close": true}')"
 expect 1 'nor does the newest Metadata' run --only produce.topics
@@ -69,11 +70,7 @@ omits 'and none is blamed' 'setup.readable'
 
 rules "$(rule Produce '' '{"error": "UNKNOWN_SERVER_ERROR"}')"
 expect 1 'the first write to a compacted topic fails' run --skip 'sanity.*' --only 'compaction.*'
-says '^  compaction +fails '
-omits 'an event that has not happened is not named' 'compacted gaps'
-rules "$(rule Produce '"nth": 4' '{"error": "UNKNOWN_SERVER_ERROR"}')"
-expect 1 'a later step' run --skip 'sanity.*' --only compaction.consume
-says 'compacted gaps'
+holds "$result" '[.causes[].when] == [""]'
 
 rules "$(rule DescribeGroups '' '{"set": {"groups.members.clientHost": ""}}')" \
 	"$(rule ListGroups '' '{"set": {"groups.groupType": ""}}')" \

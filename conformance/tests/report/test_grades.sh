@@ -1,5 +1,5 @@
 #!/bin/bash
-# The headline, the grades and the causes: how bad a bug is, for whom, and which workflow is to blame.
+# The headline, the grades and the causes where no real client runs, so that core cases and the table of clients judge.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 c=$build/conformance result=$dir/out/result.json

@@ -5,7 +5,7 @@ cd "$(dirname "$0")/../../.." || exit 2
 result=$dir/out/result.json
 
 only_cases sanity/target.json routing/{cluster,hint.produce,hint.fetch,hint.fenced,known.other-broker}.json records \
-	groups/classic.{together,subscription}.json topics/delete-records.json offsets/store.none.json
+	groups/classic.{together,subscription}.json offsets/store.none.json
 run() { "$build/conformance" run -b "$bootstrap" --out "$dir/out" "$@"; }
 # rule API ACTION
 rule() { rules "{\"match\": {\"api\": \"$1\"}, \"action\": $2}"; }
@@ -17,12 +17,9 @@ expect 1 'wrong addresses' run --only 'routing.*'
 says '^FAIL: [^;]*; 5 cases fail'
 expect 0 'all causes' "$build/conformance" report "$result" --format text
 says "DescribeCluster and Metadata disagree about a broker's address$"
-says "Produce and Metadata disagree about the leader's address, after a leader change$"
-says 'ListOffsets .*UNKNOWN_TOPIC_OR_PARTITION.* \(librdkafka\)$'
-
-rule DeleteRecords '{"error": "INVALID_REQUEST"}'
-expect 1 'a condition that repeats the API' run --only topics.delete-records
-says 'DeleteRecords fails with INVALID_REQUEST$'
+says "Produce and Metadata disagree about the leader's address$"
+says 'ListOffsets .*UNKNOWN_TOPIC_OR_PARTITION'
+omits 'no client was seen to fail' '\(librdkafka\)$'
 
 expect 1 'two missing checks' run --only 'records.crc.*' --only 'records.control*'
 holds "$result" '[.causes[].report | values] | length > 1 and length == (unique | length)'

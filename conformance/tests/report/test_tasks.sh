@@ -96,12 +96,12 @@ expect 1 'a core case that is left out' run --only client.topic-admin
 holds "$result" '.workflows[] | select(.name == "topic-admin") | .grade == "works" and .status == "untested"'
 
 only_cases sanity/target.json
-add_tasks client.produce client.produce.{acks-0,gzip}
-rule Produce '"fields": {"acks": 0}' '{"close": true}'
+add_tasks client.produce client.produce.{acks-1,gzip}
+rule Produce '"fields": {"acks": 1}' "$invalid"
 expect 1 'a further task fails' run
 holds "$result" '.workflows[] | select(.name == "produce") | .grade == "limited" and
-	[.witnesses[] | [.name, .task]] == [["ordinary", "done"], ["acks-0", "failed"], ["gzip", "done"]]'
-holds "$result" '[.causes[].rank] == ["further-task"]'
+	[.witnesses[] | [.name, .task]] == [["ordinary", "done"], ["acks-1", "failed"], ["gzip", "done"]]'
+holds "$result" '[.causes[] | [.rank, .when]] == [["further-task", "in the task acks-1"]]'
 jq '.format = 2 | (.workflows[] | select(.name == "produce")) += {grade: "unsafe", problem: "as it was stored"}' \
 	"$result" >"$dir/earlier.json"
 expect 0 'a result of an earlier format' "$build/conformance" report "$dir/earlier.json" --format text
