@@ -33,7 +33,7 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 	[CF_KIND_WRONG_VALUE] = {"wrong-value", CF_DIFFERENT, CF_EFFECT_MISLEADS,
 				 .consequence = "{api} returns a wrong value for {field}", .about_request = true},
 	[CF_KIND_FATAL_VALUE] = {"fatal-value", CF_DIFFERENT, CF_EFFECT_STOPS,
-				 .consequence = "{api} returns a wrong value for {field} that makes the client fail",
+				 .consequence = "{api} returns a wrong value for {field}, on which a client may fail",
 				 .about_request = true},
 	[CF_KIND_WRONG_STATE] = {"wrong-state", CF_DIFFERENT, CF_EFFECT_STOPS,
 				 .consequence =

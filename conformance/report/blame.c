@@ -198,9 +198,10 @@ static void weigh(struct cf_failure *failure, const struct cf_failures *all, con
 /* The same wrong data or stall has different causes in different workflows. */
 static void separate(struct cf_failure *failure)
 {
+	const struct cf_kind_info *kind = &cf_kinds[kind_of(failure)];
 	size_t used = strlen(failure->key);
 
-	if (!cf_kinds[kind_of(failure)].about_request && kind_of(failure) != CF_KIND_CLIENT_FAILED &&
+	if (!kind->about_request && (!kind->field || failure->event) && kind_of(failure) != CF_KIND_CLIENT_FAILED &&
 	    !cf_missing_stage(failure->row))
 		snprintf(failure->key + used, sizeof failure->key - used, " %s",
 			 failure->blamed ? failure->blamed->name : failure->row->family);
@@ -232,14 +233,14 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 	    strcmp(row->step_api, client->client.last_api) == 0 &&
 	    (row->step_version < 0 || row->step_version == cf_version_of(client->client.sent, row->step_api)))
 		return true;
-	return cf_task_rating(client) == CF_FAILS && cf_is_essential(row) && row->is_valid &&
-	       !cause->event && cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
+	return cf_task_rating(client) == CF_FAILS && cf_is_essential(row) && row->is_valid && !cause->event &&
+	       cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
 	       (cause->blamed == workflow || *row->broken_api);
 }
 
 /* A client tells that its task has failed, but seldom why. Unless a case has its symptom, it joins the cause that may
- * have stopped it: a crash during the task, or a failure in its last request, in a core case of its ordinary task, or in a task that it builds on. That
- * changes no grade. Returns whether it has joined another cause. */
+ * have stopped it: a crash during the task, or a failure in its last request, in a core case of its ordinary task, or
+ * in a task that it builds on. That changes no grade. Returns whether it has joined another cause. */
 static bool explain_client(const struct cf_failures *all, struct cf_failure *failure)
 {
 	const struct cf_failure *best = NULL;

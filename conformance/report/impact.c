@@ -54,8 +54,8 @@ static enum cf_rating core_rating(const struct cf_row *row, bool has_event, cons
 {
 	enum cf_effect effect = cf_kinds[row->own.kind].effect;
 	int api = kw_api_key(row->step_api), offered = cf_version_of(result->offered, row->step_api);
-	bool is_older = api >= 0 && row->step_version >= 0 &&
-			row->step_version < MIN(offered, kw_request(api)->versions.max);
+	bool is_older =
+		api >= 0 && row->step_version >= 0 && row->step_version < MIN(offered, kw_request(api)->versions.max);
 
 	if (effect == CF_EFFECT_NONE || cf_kinds[row->own.kind].harm == CF_ACCEPTED_INVALID)
 		return CF_UNRATED;

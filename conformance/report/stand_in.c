@@ -29,9 +29,8 @@ static bool shows_broken_version(const struct cf_row *row, const struct cf_resul
 	if (kind != CF_KIND_REJECTED && kind != CF_KIND_NO_RESPONSE && kind != CF_KIND_UNREADABLE &&
 	    kind != CF_KIND_CRASHED)
 		return false;
-	return cf_is_essential(row) && row->is_plain && !row->is_suspected &&
-	       kw_api_key(row->step_api) >= 0 && row->step_version >= 0 &&
-	       row->step_version <= newest_version(row->step_api) &&
+	return cf_is_essential(row) && row->is_plain && !row->is_suspected && kw_api_key(row->step_api) >= 0 &&
+	       row->step_version >= 0 && row->step_version <= newest_version(row->step_api) &&
 	       !(result->served[kw_api_key(row->step_api)] >> row->step_version & 1);
 }
 
@@ -41,9 +40,12 @@ static struct cf_names stopped_clients(const struct cf_row *row, const struct cf
 		return row->clients;
 	if (row->own.kind == CF_KIND_CANNOT_CONNECT)
 		return senders("ApiVersions", newest_version("ApiVersions"), newest_version("ApiVersions"), result);
-	if (row->works_up_to >= 0 && kw_api_key(row->broken_api) >= 0)
+	bool is_broken = shows_broken_version(row, result);
+
+	/* The run has tried the older versions of a broken basic. */
+	if (kw_api_key(row->broken_api) >= 0 && (row->works_up_to >= 0 || is_broken))
 		return senders(row->broken_api, row->works_up_to + 1, newest_version(row->broken_api), result);
-	if (shows_broken_version(row, result))
+	if (is_broken)
 		return senders(row->step_api, row->step_version, row->step_version, result);
 	return (struct cf_names){0};
 }

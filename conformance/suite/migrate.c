@@ -300,7 +300,8 @@ static void keep_grades(json_t *result)
 			if (strcmp(cf_text(row, "family"), "client") == 0 &&
 			    strcmp(cf_text(step, "verb"), "client") == 0)
 				json_object_update_missing_new(
-					row, json_pack("{s:s}", "task", is_further ? cf_text(row, "id") : CF_ORDINARY_TASK));
+					row,
+					json_pack("{s:s}", "task", is_further ? cf_text(row, "id") : CF_ORDINARY_TASK));
 		}
 	}
 }

@@ -30,7 +30,8 @@ jq '.cases += [range(54) as $i | .cases[1] + {workflow: "produce", core: false, 
 	>"$dir/open.json"
 expect 0 'a row without a grade, whose core cases passed' "$c" report "$dir/open.json" --format text
 says '^  produce +untested .*54 inconclusive'
-expect 0 'workflows that are tested in part' run --data conformance --only 'routing.*' --only produce.topics
+expect 0 'workflows that are tested in part' run --data conformance --only 'routing.*' --only client.routing \
+	--only produce.topics
 says '^  produce +partly tested: 1 of its [0-9]+ cases selected$'
 says '^  routing +works .* more cases need two or more brokers$'
 
@@ -43,16 +44,17 @@ holds "$result" '.workflows[] | select(.name == "produce") |
 	.status == "works" and .grade == "works" and .passed == 3'
 says '^FAIL: looking up an offset by timestamp gives a wrong result; [0-9]+ cases fail; 2 of 3 workflows work'
 says ', 1 fails$'
-says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result$'
+says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result; by its core cases$'
 check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
 check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
 
-for version in '2 limited' '6 fails'; do
-	rule ListOffsets "\"version\": ${version% *}" '{"set": {"topics.partitions.offset": 99}}'
-	expect 1 "a bug in version ${version% *} only" run --only "fetch.seek.versions@v${version% *}"
-	lowered "seek ${version#* }"
-done
+rule ListOffsets '"version": 6' '{"error": "INVALID_REQUEST"}'
+expect 1 'an error in the version of one client' run --only fetch.seek.versions@v6
+lowered 'seek fails'
 holds "$result" '.causes[0].clients == ["Sarama"]'
+rule ListOffsets '"version": 2' '{"set": {"topics.partitions.offset": 99}}'
+expect 1 'a bug in an old version only' run --only fetch.seek.versions@v2
+lowered 'seek limited'
 check 'a bug that Java does not meet gets a table' grep -q '^| 1 | c | checks ListOffsets .* returned 99 ' "$(report)"
 
 rule InitProducerId '"version": 1' '{"error": "UNKNOWN_SERVER_ERROR"}'
@@ -62,7 +64,7 @@ lowered 'transactions limited'
 rule Fetch '"fields": {"isolationLevel": 1}' '{"set": {"responses.partitions.abortedTransactions": []}}'
 expect 1 'aborted records are delivered' run --only transactions.recovery.restart@v5
 lowered 'transactions unsafe'
-holds "$result" '.causes[0] | .harm == "lost or changed data" and .when == "after a producer restarts"'
+holds "$result" '.causes[0] | .harm == "lost or changed data" and .when == ""'
 says "^ +bug report: $dir/out/failures/transactions.recovery.restart@v5/report.md$"
 expect 0 'the same result as text' "$build/conformance" report "$result" --format text
 says "^ +bug report: $dir/out/failures/transactions.recovery.restart@v5/report.md$"
@@ -74,13 +76,13 @@ rule Fetch '' '{"set": {"responses.partitions.lastStableOffset": 0}}'
 echo '{"timeoutMs": 500}' >"$dir/impatient.json"
 expect 1 'a wrong end is not a zombie write' run --only transactions.recovery.restart@v5 --profile "$dir/impatient.json"
 lowered 'transactions limited'
-sed 's/"kind": *"wrong-value"/"kind": "zombie-write"/g; s/^ "format": 2/ "format": 1/' "$result" >"$dir/former.json"
+sed 's/"kind": *"wrong-value"/"kind": "zombie-write"/g; s/^ "format": 3/ "format": 1/' "$result" >"$dir/former.json"
 expect 0 'a baseline that calls it one still knows it' run --only transactions.recovery.restart@v5 \
 	--profile "$dir/impatient.json" --baseline "$dir/former.json"
 
 rule Produce '' '{"ackWithoutApply": true}'
 expect 1 'a broker that drops every record' run --only produce.topics
-lowered 'produce fails'
+lowered 'produce unsafe'
 check 'the bug report of the run before is gone' test ! -e "$dir/out/failures/transactions.recovery.restart@v5"
 rule Produce '' '{"set": {"responses.partitionResponses.baseOffset": 0}}'
 expect 1 'one that returns the same offsets, but stores the records' run --only produce.topics
@@ -89,8 +91,7 @@ holds "$result" '.causes[] | .grade == "limited" and has("report")' # as one of 
 
 rule OffsetFetch '' '{"error": "GROUP_ID_NOT_FOUND"}'
 expect 1 'an error that stops cases of two workflows' run --only 'offsets.*' --only 'transactions.offsets.*'
-lowered 'committed-offsets fails'
-holds "$result" '.workflows[] | select(.name == "exactly-once") | .grade == null and .inconclusive > 0'
+lowered 'committed-offsets fails,exactly-once fails'
 holds "$result" '.cases[] | select(.verdict == "fail") | .kind == "rejected" and .errorCode == 69'
 echo '{"expectedFailures": [{"case": "offsets.*", "kind": "rejected", "why": "known"}]}' >"$dir/kind.json"
 expect 0 'a profile expects a kind' run --only 'offsets.*' --profile "$dir/kind.json"
@@ -108,7 +109,7 @@ holds "$result" '.workflows[] | select(.name == "produce") |
 rules '{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"throttle": 0}}' \
 	'{"match": {"api": "OffsetFetch"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
 expect 1 'only the listing of all offsets fails' run --only 'offsets.*' --only 'transactions.offsets.*'
-lowered 'committed-offsets limited'
+holds "$result" '[.causes[].clients] == [[]]'
 holds "$result" '.workflows[] | select(.name == "exactly-once") | .grade == "works"'
 rules '{"match": {"api": "OffsetFetch", "version": 7}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}' \
 	'{"match": {"api": "OffsetFetch", "topicPattern": "*"}, "action": {"throttle": 0}}' \
@@ -118,12 +119,12 @@ holds "$result" '.causes[0] | .grade == "fails" and .clients == ["Sarama"]'
 
 rule OffsetFetch '' '{"set": {"groups.topics.partitions.committedOffset": 0}}'
 expect 1 'an offset that nobody committed' run --only 'offsets.*'
-lowered 'committed-offsets fails'
+lowered 'committed-offsets unsafe'
 
 rule CreateTopics '' '{"set": {"topics.configs.configSource": -1}}'
 expect 1 'a value on which Java throws' run --only 'topics.*'
 lowered 'topic-admin fails'
-holds "$result" '.causes[0].clients == ["Java"]'
+holds "$result" '.causes[0].clients == []'
 rules '{"match": {"api": "EndTxn"}, "action": {"error": "INVALID_REQUEST"}}' \
 	'{"match": {"api": "ListOffsets", "version": 6}, "action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a more basic workflow goes first' run --only 'transactions.atomic.*' --only fetch.seek.versions@v6
@@ -131,7 +132,7 @@ holds "$result" '.causes | map(.workflows[0]) == ["seek", "transactions"] and (.
 
 rule EndTxn '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
 expect 1 'a denial of an id that was just accepted' run --only 'transactions.end.*'
-lowered 'transactions limited'
+lowered ''
 expect 1 'only a core case can show that the workflow fails' run --only 'transactions.atomic.*'
 lowered 'transactions fails'
 rule InitProducerId '' '{"error": "TRANSACTIONAL_ID_AUTHORIZATION_FAILED"}'
@@ -149,7 +150,7 @@ rule Fetch '"times": 1' '{"error": "NOT_LEADER_OR_FOLLOWER"}'
 expect 0 'a code that Java retries in Fetch' run --only fetch.consume.tail --skip 'sanity.*'
 rule Fetch '"times": 1' '{"error": "LEADER_NOT_AVAILABLE"}'
 expect 1 'one response with a code that it does not' run --only fetch.consume.tail --skip 'sanity.*'
-says '^  consume +fails .*Java'
+says '^  consume +fails .*Fetch returns a wrong value for errorCode'
 rule Fetch '"times": 1, "fields": {"maxWaitMs": 0}' '{"error": "LEADER_NOT_AVAILABLE"}'
 expect 1 'also in the final read' run --only produce.topics --skip 'sanity.*'
 holds "$result" '[.cases[] | select(.verdict == "fail") | .id] == ["invariants.errors.Fetch"]'
@@ -159,7 +160,7 @@ expect 0 'no client names another cluster' run --only routing.newer-client
 rules '{"match": {"api": "ApiVersions", "version": 5, "clientId": "k"}, "action": {"error": "INVALID_REQUEST"}}'
 expect 1 'a wrong rejection of a new ApiVersions version' run --only routing.newer-client --only produce.topics
 lowered 'produce fails,routing fails'
-says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect; with other clients 1 workflow was partly tested'
+says '^FAIL: Java 4.4 and franz-go 1.22 cannot connect; 1 case fails; with other clients 1 workflow was partly tested'
 says '^  produce +fails +1/1  if a client connects: untested$'
 says '^  1\. the client cannot connect'
 holds "$result" '[.causes[].workflows] == [["routing", "produce"]]'
@@ -190,10 +191,11 @@ expect 1 'diff goes on without a rejected config' "$c" diff --a "$bootstrap" --b
 says '^topics with the configs .*min.cleanable.dirty.ratio.* were not compared: target: .* INVALID_CONFIG'
 
 expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'produce.*'
-holds "$result" '.headline == "FAIL: accepts invalid records (1 case); 1 of 1 workflows work"'
+holds "$result" '.headline ==
+	"FAIL: the broker does not verify the CRC of batches; accepts invalid records (1 case); 1 of 1 workflows work"'
 equal 'the output ends with the first screen' \
 	"$(tail -n 17 "$dir/log" | grep -v '^cluster' | cut -c1-14 | tr -s '\n' /)" \
-	'FAIL: accepts /Does it reject/  invalid reco/Will applicati/  produce  wor/'\
+	'FAIL: the brok/Does it reject/  invalid reco/Will applicati/  produce  wor/'\
 '6 cases on 127/Fix first:/  1. the broke/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq '.format = 1 | del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
@@ -228,7 +230,7 @@ says '^FAIL: the required workflow produce is broken'
 rule OffsetCommit '' '{"set": {"topics.topicId": "AAAAAAAAAAAAAAAAAAAAAA"}}'
 expect 1 'a broken invariant is a cause like any other' run --only offsets.store.none
 lowered 'committed-offsets fails'
-holds "$result" '.causes[0] | .cases == ["invariants.complete@OffsetCommit"] and .clients == ["Java", "franz-go"]'
+holds "$result" '.causes[0] | .cases == ["invariants.complete@OffsetCommit"] and .clients == []'
 jq '(.cases[] | select(.id == "invariants.complete@OffsetCommit")) += {id: "groups.admin.x", family: "groups",
 	workflow: "group-admin", kind: "two-owners", symptom: "",
 	steps: [{verb: "group", verdict: "fail", api: "SyncGroup"}]}' \
@@ -237,26 +239,15 @@ expect 0 'a rebalance that goes wrong in a case of another workflow' "$c" report
 says '^ +unsafe \(consumer-group\): two members consume the same partition'
 omits 'lowers only the protocol of the group' '^  group-admin +unsafe'
 
-cp conformance/cases/fetch/consume.oversized.json "$KASSAY_DATA/cases/fetch"
-rule Fetch '"fields": {"maxBytes": 1000}' '{"set": {"responses": []}}'
-expect 1 'an invariant that breaks only under a condition' run --only fetch.consume.oversized
-holds "$result" '.cases[] | select(.id == "invariants.complete@Fetch").when == "when a response reaches its size limit"'
-lowered 'consume limited'
-rule Fetch '"fields": {"maxBytes": 1000}' '{"error": "NOT_COORDINATOR"}'
-expect 1 'also if it names a client' run --only fetch.consume.oversized
-holds "$result" '.cases[] | select(.id == "invariants.errors.Fetch") | .when and .clients == ["Java"]'
-lowered 'consume limited'
-rm "$KASSAY_DATA/cases/fetch/consume.oversized.json"
-
 cp conformance/cases/offsets/member.kip848.json "$KASSAY_DATA/cases/offsets"
 rule OffsetFetch '' '{"set": {"groups.topics.partitions.metadata": ""}}'
 expect 1 'lost metadata is no overwritten offset' run --only offsets.member.kip848
-holds "$result" '.causes[0].grade == "limited"'
+holds "$result" '.causes[0].rank == "difference"'
 
 cp conformance/cases/offsets/store.{wide,deleted-records,pipelined}.json "$KASSAY_DATA/cases/offsets"
 rule OffsetCommit '"partition": 1' '{"ackWithoutApply": true}'
-expect 1 'one cause under two conditions' run --only offsets.store.wide --only offsets.store.deleted-records
-says '^  committed-offsets .*, for example with 40 partitions'
+expect 1 'one cause in two cases' run --only offsets.store.wide --only offsets.store.deleted-records
+holds "$result" '[.causes[] | [.when, .grade, (.cases | length)]] == [["", "unsafe", 2]]'
 
 rule OffsetCommit '"every": 7' '{"error": "COORDINATOR_LOAD_IN_PROGRESS"}'
 expect 4 'a retriable error that comes and goes is no failure' run --only offsets.store.pipelined

@@ -83,8 +83,8 @@ jq -n --arg message "step 1 client: librdkafka failed to $former: " \
 expect 0 'and so does its profile' run --only client.produce --profile "$dir/profile.json"
 
 rule Produce "$client, \"nth\": 1" '{"errorAfterApply": "REQUEST_TIMED_OUT"}'
-expect '0 4' "the copies from a client's own retry are no fault" run --only client.seek
-holds "$result" '[.cases[] | select(.id == "client.seek") | .reason, .attempts[]?.reason] | any(test("retried")?)'
+expect '0 4' "the copies from a client's own retry are no fault" run --only client.produce
+holds "$result" '[.cases[] | select(.id == "client.produce") | .reason, .attempts[]?.reason] | any(test("retried")?)'
 
 only_cases sanity/target.json topics/delete-one.json
 add_tasks client.topic-admin
