@@ -23,7 +23,7 @@ static json_t *make_result(void)
 {
 	return json_pack("{s:i, s:{s:s, s:s, s:s, s:i}, s:s, s:i, s:s, s:[{s:s, s:s, s:s}], s:{s:{s:s, s:s, s:s, "
 			 "s:s}}, s:[o, o, o, o, o]}",
-			 "format", 2, "target", "name", "my broker", "bootstrap", "h:1", "clusterId", "c",
+			 "format", 3, "target", "name", "my broker", "bootstrap", "h:1", "clusterId", "c",
 			 "metadataVersion", 33, "started", "2026-01-01T00:00:00Z", "ms", 1234, "seed", "7", "families",
 			 "family", "records", "title", "Records", "about", "About", "requirements", "records.crc",
 			 "level", "must", "origin", "kafka", "source", "Kafka", "text", "The </script> text", "cases",
@@ -276,7 +276,7 @@ static json_t *make_evil(void)
 	json_object_set_new(skipped, "id", json_string(EVIL "2"));
 	return json_pack("{s:i, s:{s:s, s:s, s:s, s:s, s:i, s:[{s:s, s:s, s:b}], s:{s:[i,i]}}, s:s, s:i, s:s, s:s, "
 			 "s:s, s:[s], s:[{s:s, s:s, s:s}], s:{s:{s:s, s:s, s:s, s:s}}, s:[o, o]}",
-			 "format", 2, "target", "name", EVIL, "bootstrap", EVIL, "clusterId", EVIL, "note", EVIL,
+			 "format", 3, "target", "name", EVIL, "bootstrap", EVIL, "clusterId", EVIL, "note", EVIL,
 			 "metadataVersion", 1, "capabilities", "name", EVIL, "evidence", EVIL, "present", 1, "apis",
 			 EVIL, 0, 1, "started", EVIL, "ms", 1, "seed", EVIL, "note", EVIL, "kassay", EVIL, "repeat",
 			 EVIL, "families", "family", EVIL, "title", EVIL, "about", EVIL, "requirements", EVIL, "level",
