@@ -222,7 +222,7 @@ const struct cf_app_task cf_group_tasks[] = {
 
 /* ---- committed-offsets ---- */
 
-enum { POSITION = 7 };
+enum { POSITION = CF_APP_BATCH };
 
 static void resume_as_member(struct cf_app *app)
 {

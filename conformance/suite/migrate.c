@@ -414,7 +414,7 @@ static void cover_task(struct cf_store *store, struct cf_baseline_entry *entry)
 	widen(entry, (struct cf_pattern){.kinds = ~K(CRASHED)});
 }
 
-/* The entries become globs, because it is not known which of the tasks has failed. */
+/* The entries become globs, so that a task that passes does not count as fixed: another may have had the failure. */
 static void add_former_tasks(struct cf_baseline *baseline, struct cf_baseline_entry *entry)
 {
 	const struct former_task *failed = find_failed_task(entry);
@@ -424,12 +424,12 @@ static void add_former_tasks(struct cf_baseline *baseline, struct cf_baseline_en
 	if (!failed)
 		*entry = task;
 	task.origin = "";
+	task.is_glob = entry->is_glob = true;
 	for (const struct former_task *row = failed ? failed : former_tasks; row < former_tasks + COUNT(former_tasks);
 	     row++) {
 		if (strcmp(row->cas, entry->id) != 0)
 			continue;
 		task.id = row->task;
-		task.is_glob = entry->is_glob = true;
 		baseline->entries[baseline->nentries++] = task;
 	}
 }

@@ -18,7 +18,7 @@ rule() { printf '{"match": {"api": "%s", "clientId": "kassay-client"}, "action":
 start --port 0 || exit 1
 rules "$(rule OffsetCommit '{"ackWithoutApply": true}')"
 expect 1 'a commit that is ignored' run --only client.offsets --only client.group.join --out "$dir/out"
-says '^fail +client.offsets .*the committed offset: expected 7, got -1'
+says '^fail +client.offsets .*the committed offset: expected 10, got -1'
 says '^  committed-offsets +fails .*consumers resume at a wrong offset'
 holds "$dir/out/result.json" '.cases[] | select(.id == "client.group.join").steps[0].got |
 	.workflow == "committed-offsets" and .lastRequest.api == "OffsetFetch"'
@@ -40,7 +40,7 @@ expect 1 'the id of an ordinary task selects the further ones' run --only client
 says ': 2 pass, 1 fail, '
 says '^  produce +limited .*Produce returns a wrong value for baseOffset'
 expect 0 'and skips them' run --skip client.produce
-echo '{"expectedFailures": [{"case": "client.produce", "why": "known"}]}' >"$dir/profile.json"
+echo '{"expectedFailures": [{"case": "client.produce", "kind": "wrong-value", "why": "known"}]}' >"$dir/profile.json"
 expect 0 'and so does a profile, although some pass' run --profile "$dir/profile.json"
 
 limit_stages 3000
