@@ -11,6 +11,7 @@ static rd_kafka_t *init_producer(const char *id)
 {
 	rd_kafka_t *producer = cf_app_client(RD_KAFKA_PRODUCER, "transactional.id", id, NULL);
 
+	rd_kafka_topic_new(producer, output->topic, NULL); /* or its first write waits a second for metadata */
 	cf_app_check_error(rd_kafka_init_transactions(producer, cf_app_left_ms()));
 	return producer;
 }

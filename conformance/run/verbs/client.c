@@ -27,7 +27,7 @@ const struct cf_arg cf_args_client[] = {
 	{"application", CF_ARG_STR, false,
 	 "such as \"group\" (default: that of the case's workflow); it does the case's `task`"},
 	{"java", CF_ARG_BOOL, false, "true: use the client of --java-client instead of librdkafka"},
-	{"timestamp", CF_ARG_INT, false, "for Java's \"seek\": the timestamp of each partition's first record"},
+	{"timestamp", CF_ARG_INT, false, "for Java's lookups: the timestamp of each partition's first record"},
 	{"topic", CF_ARG_STR, true, "topic name, which must begin with ${run}-"},
 	{"partitions", CF_ARG_INT, false, "the topic's number of partitions (default: 1, or 3 for Java)"},
 	{"stageMs", CF_ARG_INT, false,
