@@ -22,7 +22,8 @@ struct layout {
 	size_t untested; /* reasons */
 	size_t warnings, causes;
 	bool has_details; /* of a cause: its rules, and a real client's failure */
-	bool is_screen, folds_subjects;
+	bool is_screen;
+	bool is_tight; /* it folds the first table too, and cuts warnings like remarks */
 };
 
 static const struct layout for_log = {
@@ -217,6 +218,8 @@ static void print_folded(const struct screen *screen, json_t *entries, bool is_f
 			json_array_append(rows, entry);
 	size_t room = is_failing ? 0 : screen->layout->rows - json_array_size(rows);
 
+	for (const char *const *grade = cf_rating_words; *grade; grade++) /* the worst first */
+		json_object_set_new(folded, *grade, json_object());
 	json_array_foreach (entries, i, entry) {
 		if (entry == json_array_get(rows, shown))
 			shown++;
@@ -307,8 +310,15 @@ static void print_warnings(const struct screen *screen, json_t *result)
 	json_t *warnings = cf_remarks(result, CF_WARNINGS);
 	size_t count = json_array_size(warnings), omitted = count - MIN(count, screen->layout->warnings);
 
-	for (size_t i = omitted; i < count; i++)
-		cf_put(screen->out, "", json_string_value(json_array_get(warnings, i)), "\n");
+	for (size_t i = omitted; i < count; i++) {
+		const char *warning = json_string_value(json_array_get(warnings, i));
+
+		if (screen->layout->is_tight)
+			put_remark(screen, warning);
+		else
+			cf_put(screen->out, "", warning, "");
+		fputc('\n', screen->out);
+	}
 	if (omitted)
 		fprintf(screen->out, "%zu more %s in the report\n", omitted,
 			omitted == 1 ? "warning is" : "warnings are");
@@ -429,7 +439,7 @@ static void print_all(const struct screen *screen, json_t *result)
 	cf_put(out, "", cf_text(result, "headline"), screen->color ? "\033[m\n" : "\n");
 	for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
 		cf_put(out, "", notes[i], *notes[i] ? "\n" : "");
-	print_table_take(screen, CF_VALIDATION_TITLE, cf_shown_subjects(result), layout->folds_subjects, is_failing);
+	print_table_take(screen, CF_VALIDATION_TITLE, cf_shown_subjects(result), layout->is_tight, is_failing);
 	print_table_take(screen, CF_WORKFLOWS_TITLE, cf_shown_workflows(result), layout->is_screen, is_failing);
 	cf_put_line_take(out, "", cf_clients_line(result));
 	cf_put_line_take(out, "", cf_coverage_warning(result));
