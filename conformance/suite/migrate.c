@@ -15,6 +15,7 @@
 #include "conformance/base/workflow.h"
 #include "conformance/suite/gaps.h"
 #include "conformance/suite/invariant.h"
+#include "conformance/suite/migrate_tasks.h"
 
 #define COUNT(table) (sizeof(table) / sizeof *(table))
 #define K(name) CF_KIND_BIT(CF_KIND_##name)
@@ -75,44 +76,6 @@ static const char *const former_stages[][2] = {
 	{"produce with compression.type=lz4 and acks=1", "produce with compression.type=lz4"},
 	{"produce with compression.type=zstd and acks=all", "produce with compression.type=zstd"},
 	{"produce with compression.type=none and acks=0", "produce with acks=0"},
-};
-
-/* The further tasks that were stages of librdkafka's case for their workflow, in the order of those stages. A case
- * ended at its first failure, which therefore covers the row with its stage and all later ones. A failure in another
- * stage, or in none, covers the ordinary task and all rows. */
-static const struct former_task {
-	const char *cas, *stage; /* the second is a glob, or NULL if an earlier task has the same stages */
-	const char *task;	 /* the id of its case */
-} former_tasks[] = {
-	{"client.produce", "produce with *=none and acks=1", "client.produce.acks-1"},
-	{"client.produce", NULL, "client.produce.headers"},
-	{"client.produce", NULL, "client.produce.null-values"},
-	{"client.produce", "produce with *=gzip *", "client.produce.gzip"},
-	{"client.produce", "produce with *=snappy *", "client.produce.snappy"},
-	{"client.produce", "produce with *=lz4 *", "client.produce.lz4"},
-	{"client.produce", "produce with *=zstd *", "client.produce.zstd"},
-	{"client.produce", "produce with * and acks=0", "client.produce.acks-0"},
-	{"client.produce", NULL, "client.produce.timestamps"},
-	{"client.produce", NULL, "client.produce.record-metadata"},
-	{"client.idempotence", "* with idempotent producer 2", "client.idempotence.two-producers"},
-	{"client.consume", "* unusual records", "client.produce.headers"},
-	{"client.consume", NULL, "client.produce.null-values"},
-	{"client.consume", "consume batches that are larger *", "client.consume.small-fetches"},
-	{"client.consume", "consume from the middle *", "client.consume.mid-batch"},
-	{"client.seek", "find the offset of a time *", "client.seek.between-records"},
-	{"client.seek", "consume the last records", "client.seek.tail"},
-	{"client.seek", "reset *", "client.seek.out-of-range"},
-	{"client.group", "consume and commit with two members", "client.group.join"},
-	{"client.group", "resume *", "client.group.leave"},
-	{"client.offsets", "fetch the metadata *", "client.offsets.metadata"},
-	{"client.transactions", "abort a transaction", "client.transactions.abort"},
-	{"client.transactions", "replace a producer *", "client.transactions.fenced-commit"},
-	{"client.exactly-once", "abort *", "client.exactly-once.abort"},
-	{"client.topic-admin", "create a second topic", "client.topic-admin.recreate"},
-	{"client.topic-admin", "create a topic that already exists", "client.topic-admin.exists"},
-	{"client.topic-admin", "add a partition", "client.topic-admin.grow"},
-	{"client.config-admin", "change a topic's config", "client.config-admin.replace"},
-	{"client.group-admin", "delete the empty group", "client.group-admin.delete"},
 };
 
 /* Parts of the reasons that profiles quote. What follows them has changed too, and is not compared. */
@@ -385,55 +348,6 @@ static void add_new_rows(struct cf_baseline *baseline, const struct cf_differenc
 				row->kind);
 }
 
-/* Returns the row of the first stage in which the entry has failed, or NULL for the ordinary task. */
-static const struct former_task *find_failed_task(const struct cf_baseline_entry *entry)
-{
-	const struct former_task *end = former_tasks + COUNT(former_tasks), *first = NULL;
-
-	for (size_t i = 0; i < entry->ndifferences; i++) {
-		const struct former_task *row = former_tasks;
-
-		while (row < end && (strcmp(row->cas, entry->id) != 0 || !row->stage ||
-				     fnmatch(row->stage, entry->differences[i].field, 0) != 0))
-			row++;
-		if (row == end)
-			return NULL;
-		first = first && first < row ? first : row;
-	}
-	return first;
-}
-
-/* A task may describe the same fault by another stage and kind than its former case did. */
-static void cover_task(struct cf_store *store, struct cf_baseline_entry *entry)
-{
-	struct cf_pattern *widened = CF_NEW(store, struct cf_pattern, entry->nwidened + 1);
-
-	for (size_t i = 0; i < entry->nwidened; i++)
-		widened[i] = entry->widened[i];
-	entry->widened = widened;
-	widen(entry, (struct cf_pattern){.kinds = ~K(CRASHED)});
-}
-
-/* The entries become globs, so that a task that passes does not count as fixed: another may have had the failure. */
-static void add_former_tasks(struct cf_baseline *baseline, struct cf_baseline_entry *entry)
-{
-	const struct former_task *failed = find_failed_task(entry);
-	struct cf_baseline_entry task = *entry;
-
-	cover_task(&baseline->store, &task);
-	if (!failed)
-		*entry = task;
-	task.origin = "";
-	task.is_glob = entry->is_glob = true;
-	for (const struct former_task *row = failed ? failed : former_tasks; row < former_tasks + COUNT(former_tasks);
-	     row++) {
-		if (strcmp(row->cas, entry->id) != 0)
-			continue;
-		task.id = row->task;
-		baseline->entries[baseline->nentries++] = task;
-	}
-}
-
 static void migrate_kinds(struct cf_baseline *baseline, struct cf_baseline_entry *entry, int format)
 {
 	entry->is_glob = is_of_split_case(entry->id) && !was_split(entry->id); /* see spread_wholes() */
@@ -447,7 +361,7 @@ static void migrate_kinds(struct cf_baseline *baseline, struct cf_baseline_entry
 int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 {
 	struct cf_store *store = &baseline->store;
-	size_t count = baseline->nentries, most = 2 * count + 1 + COUNT(former_tasks);
+	size_t count = baseline->nentries, most = 2 * count + 1 + cf_count_former_tasks();
 	int file_format = format_of(file);
 	bool has_gaps = false;
 
@@ -465,7 +379,7 @@ int cf_migrate_baseline(struct cf_baseline *baseline, json_t *file)
 			migrate_kinds(baseline, entry, format);
 		if (format <= STAGED_FORMAT && fnmatch("client.*", entry->id, 0) == 0 &&
 		    (cf_verdict_failed(entry->verdict) || entry->verdict == CF_INCONCLUSIVE))
-			add_former_tasks(baseline, entry);
+			cf_migrate_tasks(baseline, entry);
 	}
 	/* An old short baseline does not say which versions the broker had. */
 	if (!json_object_get(file, "target") && !has_gaps)

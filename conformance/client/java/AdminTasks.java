@@ -37,8 +37,8 @@ class TopicAdminTasks extends Tasks {
             if (name.startsWith("topic.")) configs.put(name.substring("topic.".length()), value);
         });
         configs.putAll(ownConfigs);
-        CreateTopicsResult result = tasks.admin().createTopics(
-            List.of(new NewTopic(tasks.topic, tasks.partitionCount, (short) tasks.number("replicas")).configs(configs)));
+        NewTopic topic = new NewTopic(tasks.topic, tasks.partitionCount, (short) tasks.number("replicas"));
+        CreateTopicsResult result = tasks.admin().createTopics(List.of(topic.configs(configs)));
         result.all().get();
         tasks.await("the number of partitions", tasks.partitionCount, () -> describe(tasks).partitions().size());
         return result;
@@ -52,7 +52,8 @@ class TopicAdminTasks extends Tasks {
 
     static void recreate(Tasks tasks) throws Exception {
         if (tasks.flag("keepsTopics"))
-            throw new Witness.Obstacle("Java cannot delete the topic, because the broker does not allow topic deletion");
+            throw new Witness.Obstacle(
+                "Java cannot delete the topic, because the broker does not allow topic deletion");
         delete(tasks);
         tasks.job.stage("create a topic");
         create(tasks, Map.of());

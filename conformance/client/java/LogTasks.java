@@ -9,7 +9,8 @@ import org.apache.kafka.common.errors.*;
 
 class ProduceTasks extends Tasks {
     static final Map<String, String> CODEC_CLASSES = Map.of("gzip", "java.util.zip.Deflater",
-        "snappy", "org.xerial.snappy.Snappy", "lz4", "net.jpountz.lz4.LZ4Factory", "zstd", "com.github.luben.zstd.Zstd");
+        "snappy", "org.xerial.snappy.Snappy", "lz4", "net.jpountz.lz4.LZ4Factory",
+        "zstd", "com.github.luben.zstd.Zstd");
     static final int OVERHEAD = 512;
     /** The share of a stage after which records that a partition ends without are lost. */
     static final double PATIENCE = 0.9;
@@ -233,7 +234,8 @@ class SeekTasks extends Tasks {
     void expectOffsetAt(String what, long time, long offset) {
         job.stage("find the offset of " + what);
         Map<TopicPartition, Long> found = new HashMap<>();
-        consumer.offsetsForTimes(forAll(time)).forEach((partition, it) -> found.put(partition, it == null ? -1 : it.offset()));
+        consumer.offsetsForTimes(forAll(time))
+            .forEach((partition, it) -> found.put(partition, it == null ? -1 : it.offset()));
         expect("wrong-time-lookup", "the offsets", forAll(offset), found);
     }
 

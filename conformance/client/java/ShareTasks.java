@@ -88,9 +88,10 @@ class ShareTasks extends Tasks {
                 if (log.uncommitted.get(Integer.parseInt(record.key().replaceAll(".*-", ""))))
                     throw new Witness.Wrong("share-uncommitted", "the aborted %s was delivered", record.key());
                 if (count > times)
-                    throw new Witness.Wrong("share-redelivered", "the acknowledged %s was delivered again", record.key());
-                call(consumer, "acknowledge", record,
-                    Class.forName(CONSUMERS + "AcknowledgeType").getField(count == 1 ? acknowledgement : "ACCEPT").get(null));
+                    throw new Witness.Wrong("share-redelivered", "the acknowledged %s was delivered again",
+                        record.key());
+                call(consumer, "acknowledge", record, Class.forName(CONSUMERS + "AcknowledgeType")
+                    .getField(count == 1 ? acknowledgement : "ACCEPT").get(null));
                 verified++;
             }
             commit(consumer);

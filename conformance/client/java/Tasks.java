@@ -369,7 +369,8 @@ abstract class Tasks {
                 if (k == next[p] || !(records.shape.equals("keys") ? sent.value().equals(record.value())
                     : sent.key().equals(record.key()))) continue;
                 if (!isExpected(k))
-                    throw new Witness.Wrong("uncommitted-records", "%s is uncommitted, but was delivered", place(record));
+                    throw new Witness.Wrong("uncommitted-records", "%s is uncommitted, but was delivered",
+                        place(record));
                 boolean isFirst = lastOffset[p] < 0;
                 String kind = !wrongStart.isEmpty() && record.offset() == k && (isFirst || k < next[p]) ? wrongStart
                     : k > next[p] ? "records-lost"

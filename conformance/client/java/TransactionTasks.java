@@ -113,7 +113,8 @@ class TransactionTasks extends Tasks {
         Producer<String, String> old = replace();
         begin(producer, log, false);
         if (isAccepted(Executors.callable(old::commitTransaction)))
-            throw new Witness.Wrong("zombie-write", "the old producer's commit succeeded, but should have been rejected");
+            throw new Witness.Wrong("zombie-write",
+                "the old producer's commit succeeded, but should have been rejected");
         producer.abortTransaction();
         transact(true);
         readCommitted(log);
@@ -224,7 +225,7 @@ class ExactlyOnceTasks extends TransactionTasks {
         expectResult(RECORDS);
     }
 
-    /** The new consumer must ask again until the transaction has ended, instead of processing its input a second time. */
+    /** The new consumer must ask again until the transaction has ended, instead of processing its input twice. */
     void awaitPendingOffsets() throws Exception {
         process(RECORDS, true);
         job.stage("wait for the offsets of an open transaction");

@@ -6,7 +6,11 @@
 case_id() {
 	local -A names=([idempotent-produce]=idempotence [consumer-group]=group [committed-offsets]=offsets)
 	local workflow=${1%%.*}
-	if [ "$client" = Java ]; then echo "client.java.$1"; else echo "client.${names[$workflow]:-$workflow}${1#"$workflow"}"; fi
+	if [ "$client" = Java ]; then
+		echo "client.java.$1"
+	else
+		echo "client.${names[$workflow]:-$workflow}${1#"$workflow"}"
+	fi
 }
 
 # on API ACTION [MATCH_MEMBERS]: a rule for the requests of the real client alone.
@@ -25,7 +29,8 @@ faulty() {
 	mkdir -p "$run" && cp -r "$KASSAY_DATA" "$run/data"
 	for pair in $1; do echo "$(case_id "${pair%=*}") ${pair#*=}"; done |
 		jq -Rn --slurpfile table conformance/cases/client.table.json \
-			'[inputs / " " | {key: .[0], value: .[1]} | select($table[0].cases[.key])] | from_entries' >"$run/kinds.json"
+			'[inputs / " " | {key: .[0], value: .[1]} | select($table[0].cases[.key])] |
+			from_entries' >"$run/kinds.json"
 	is_true "$run/kinds.json" 'length > 0' || { rm -r "$run"; return; }
 	jq --slurpfile kinds "$run/kinds.json" --argjson args "{${STEP:-}}" \
 		'.cases |= with_entries(select($kinds[0][.key])) | (.parts[].steps[]?.client | objects) += $args' \
@@ -87,8 +92,9 @@ start_other_faults() {
 	faulty "consume.lag=$plain" "$(on Fetch '{"set": {"responses.partitions.highWatermark": 1000}}')"
 	faulty "idempotent-produce.retry=$plain consume.beyond-end=$plain" records.duplicate-unknown \
 		"$(on Fetch '{"error": "INVALID_REQUEST"}' '"fields": {"topics.partitions.fetchOffset": 1000000}')"
-	faulty "seek=wrong-offset-lookup|$plain seek.between-records=wrong-time-lookup|$plain seek.tail=wrong-offset-lookup
-		seek.found-timestamp=$plain seek.out-of-range=wrong-offset-lookup seek.after-trim=wrong-offset-lookup|$plain
+	faulty "seek=wrong-offset-lookup|$plain seek.between-records=wrong-time-lookup|$plain
+		seek.tail=wrong-offset-lookup seek.found-timestamp=$plain seek.out-of-range=wrong-offset-lookup
+		seek.after-trim=wrong-offset-lookup|$plain
 		consumer-group.latest=$offset consumer-group-848.latest=$offset" \
 		"$(on ListOffsets '{"set": {"topics.partitions.offset": 1, "topics.partitions.timestamp": 5}}')"
 
@@ -109,19 +115,22 @@ start_other_faults() {
 		transactions.interleaved=uncommitted-records transactions.open=uncommitted-records
 		exactly-once.pending-offsets=unstable-offset exactly-once.departed-member=zombie-commit' \
 		transactions.{abort-untold,always-stable,stable-ignored,member-unchecked}
-	faulty "transactions.fenced-commit=zombie-write transactions.fenced-write=zombie-write exactly-once.abort=$offset" \
-		transactions.{abort-commits,epoch-unchecked} "$(on Produce '{"set": {"responses.partitionResponses.errorCode": 0}}')"
+	faulty "transactions.fenced-commit=zombie-write transactions.fenced-write=zombie-write
+		exactly-once.abort=$offset" \
+		transactions.{abort-commits,epoch-unchecked} \
+		"$(on Produce '{"set": {"responses.partitionResponses.errorCode": 0}}')"
 	faulty 'share-group=client-failed share-group.reject=share-redelivered share-group.restart=share-redelivered
 		share-group.read-committed=share-uncommitted' share.{accept,reject}-redelivered share.aborted-delivered
 	faulty 'share-group.two-members=share-lock-ignored' share.lock-expires-early "$(on Produce '{"delay": 1000}')"
 
 	# ---- administration
 	faulty "topic-admin.exists=$plain topic-admin.trim=records-lost|$plain topic-admin.recreate=$plain
-		config-admin.describe=$plain config-admin.replace=$plain config-admin.quotas=$plain group-admin.delete=$plain
-		group-admin.remove-member=$plain" \
-		configs.{topic-exists-code,source-always-default} fetch.delete-not-made "$(on DeleteTopics "$rejected")" \
-		"$(on AlterConfigs "$rejected")" "$(on DescribeClientQuotas "$rejected")" "$(on DeleteGroups "$rejected")" \
-		"$(on LeaveGroup "$rejected")"
+		config-admin.describe=$plain config-admin.replace=$plain config-admin.quotas=$plain
+		group-admin.delete=$plain group-admin.remove-member=$plain" \
+		configs.{topic-exists-code,source-always-default} fetch.delete-not-made \
+		"$(on DeleteTopics "$rejected")" \
+		"$(on AlterConfigs "$rejected")" "$(on DescribeClientQuotas "$rejected")" \
+		"$(on DeleteGroups "$rejected")" "$(on LeaveGroup "$rejected")"
 	faulty "config-admin=$plain" "$(on DescribeConfigs "$rejected")"
 }
 
