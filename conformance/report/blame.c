@@ -115,18 +115,20 @@ static const struct cf_workflow *promise_of(const struct cf_row *row)
 
 /* ---- events ---- */
 
-/* The records and other state of a case are read back before each event, so harm that is found afterwards has come
- * with it, unless only one way of reading shows it. Any other check must have been made without the event, as the core
- * cases of its workflow do. Either way, the symptom must not occur without an event. */
+/* Only wrong data has an event as its condition. The records and other state of a case are read back before each
+ * event, so harm that is found afterwards has come with it, unless only one way of reading shows it. Any other check
+ * must have been made without the event, as the core cases of its workflow do. Either way, the symptom must not occur
+ * without an event. */
 static bool needs_event(const struct cf_failure *failure, const struct cf_failures *all, const struct cf_result *result)
 {
 	const struct cf_row *row = failure->row;
 	enum cf_kind kind = row->own.kind;
-	const struct cf_coverage *coverage = cf_coverage_of(result, promise_of(row) ? promise_of(row) : owner_of(row));
+	const struct cf_coverage *coverage = cf_coverage_of(result, promise_of(row));
 	bool was_read = cf_kind_needs_ledger(kind) || kind == CF_KIND_COMMITTED_OFFSET || kind == CF_KIND_STATE_LOST ||
-			kind == CF_KIND_NOTHING_KEPT || (row->own.is_by_ledger && cf_kind_is_wrong_data(kind));
+			kind == CF_KIND_NOTHING_KEPT || row->own.is_by_ledger;
 
-	if (!row->event || !((was_read && !row->is_log_intact) || (coverage && coverage->is_complete)))
+	if (!row->event || !cf_shows_harm(row) ||
+	    !((was_read && !row->is_log_intact) || (coverage && coverage->is_complete)))
 		return false;
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
 		if (!other->row->event && !other->row->client.name && has_same_key(other, failure))
@@ -182,11 +184,11 @@ static void weigh(struct cf_failure *failure, const struct cf_failures *all, con
 	const struct cf_coverage *coverage;
 
 	failure->blamed = find_blamed(all, failure);
-	failure->impact = cf_row_impact(failure->row, failure->blamed, failure->event, result);
+	failure->impact = cf_row_impact(failure->row, failure->blamed, result);
 	/* A broken version stops the workflow that owns its API, whichever case has sent it. */
 	if (failure->impact.stands_in && !cf_kind_is_gap(kind_of(failure)) && owner_of(failure->row)) {
 		failure->blamed = owner_of(failure->row);
-		failure->impact = cf_row_impact(failure->row, failure->blamed, failure->event, result);
+		failure->impact = cf_row_impact(failure->row, failure->blamed, result);
 	}
 	coverage = cf_coverage_of(result, failure->blamed);
 	if (coverage && !coverage->is_offered) {
@@ -195,16 +197,33 @@ static void weigh(struct cf_failure *failure, const struct cf_failures *all, con
 	}
 }
 
-/* The same wrong data or stall has different causes in different workflows. */
-static void separate(struct cf_failure *failure)
+/* The same wrong data or stall has different causes in different workflows. Outside the workflows, it joins the first
+ * of those. */
+static const char *scope_of(const struct cf_failure *failure, const struct cf_failures *all)
 {
 	const struct cf_kind_info *kind = &cf_kinds[kind_of(failure)];
-	size_t used = strlen(failure->key);
 
-	if (!kind->about_request && (!kind->field || failure->event) && kind_of(failure) != CF_KIND_CLIENT_FAILED &&
-	    !cf_missing_stage(failure->row))
-		snprintf(failure->key + used, sizeof failure->key - used, " %s",
-			 failure->blamed ? failure->blamed->name : failure->row->family);
+	if (kind->about_request || (kind->field && !failure->event) || kind_of(failure) == CF_KIND_CLIENT_FAILED ||
+	    cf_missing_stage(failure->row))
+		return NULL;
+	for (const struct cf_failure *other = all->v; !failure->blamed && other < all->v + all->n; other++)
+		if (other->blamed && !other->event && has_same_key(other, failure))
+			return other->blamed->name;
+	return failure->blamed ? failure->blamed->name : failure->row->family;
+}
+
+static void separate(const struct cf_failures *all, struct cf_store *store)
+{
+	const char **scopes = CF_NEW(store, const char *, all->n);
+
+	for (size_t i = 0; i < all->n; i++)
+		scopes[i] = scope_of(&all->v[i], all);
+	for (size_t i = 0; i < all->n; i++) {
+		size_t used = strlen(all->v[i].key);
+
+		if (scopes[i])
+			snprintf(all->v[i].key + used, sizeof all->v[i].key - used, " %s", scopes[i]);
+	}
 }
 
 /* ---- real clients ---- */
@@ -294,8 +313,7 @@ struct cf_failures cf_failures_blame(struct cf_result *result)
 		failure->event = needs_event(failure, &all, result) ? failure->row->event : CF_NO_EVENT;
 		weigh(failure, &all, result);
 	}
-	for (failure = all.v; failure < end; failure++)
-		separate(failure);
+	separate(&all, &result->store);
 	explain_clients(&all);
 	return all;
 }

@@ -124,13 +124,10 @@ static void read_validity(struct cf_row *row, json_t *steps)
 
 static void read_ledger(struct cf_row *row)
 {
-	json_t *ledger = json_object_get(row->json, "ledger"), *difference;
-	size_t i;
+	json_t *ledger = json_object_get(row->json, "ledger");
 
-	row->changed_part = row->own.is_by_ledger || row->client.name ? row->own.field : "";
-	json_array_foreach (json_object_get(row->json, "differences"), i, difference)
-		if (!*row->changed_part && cf_flag(difference, "ledger") && cf_row_kind(difference) == CF_KIND_CHANGED)
-			row->changed_part = cf_text(difference, "field");
+	row->changed_part =
+		row->own.is_by_ledger || row->client.name ? row->own.field : cf_text(row->json, "changedPart");
 	if (row->own.kind != CF_KIND_CHANGED)
 		row->changed_part = "";
 	row->is_log_intact = cf_flag(ledger, "intact");

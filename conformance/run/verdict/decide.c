@@ -329,6 +329,8 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "damagedRecords", json_true());
 	if (j->completed && j->verdict == CF_FAIL)
 		json_object_set_new(result, "completed", json_true());
+	if (*j->changed_part)
+		json_object_set_new(result, "changedPart", json_string(j->changed_part));
 	if (j->event && j->verdict == CF_FAIL)
 		json_object_set_new(result, "event", json_string(cf_events[j->event].code));
 	if (cas->symptom && (j->found_as == CF_KIND_WRONG_VALUE || j->found_as == CF_KIND_WRONG_ERROR ||

@@ -107,6 +107,7 @@ static struct cf_finding find_damage(struct cf_run *run, const struct cf_judgeme
 
 		if (kind == CF_KIND_LOST || (!damage.kind && cf_kind_needs_ledger(kind) && is_related)) {
 			damage.kind = kind;
+			damage.part = cf_text(finding, "field");
 			snprintf(damage.text, sizeof damage.text, "%s", cf_text(finding, "reason"));
 		}
 	}
@@ -139,6 +140,7 @@ static void read_damage(struct cf_run *run, const struct cf_step *step, const st
 	j->verdict = CF_FAIL;
 	j->kind = j->found_as = damage.kind;
 	j->obstacle = CF_NO_OBSTACLE;
+	snprintf(j->changed_part, sizeof j->changed_part, "%s", damage.part ? damage.part : "");
 	if (!step->verb->need_expect)
 		j->field[0] = '\0';
 	if (!run->ledgers.suspicion.missed)

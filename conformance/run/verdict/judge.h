@@ -26,6 +26,7 @@ struct cf_judgement {
 	bool by_ledger;           /* the ledger has found it, and not the case's own check */
 	bool is_side_check;       /* of a step that failed: the case can go on */
 	bool completed;           /* of a case: it ran to its end */
+	char changed_part[32];    /* of a record, as the ledger names it, if a step's own check has found the change */
 	enum cf_case_event event;      /* the last one that the case had brought about */
 	char alternative[160];    /* name of the alternative that fits, or "" */
 	const char *grade;        /* of that alternative, or NULL */
