@@ -252,7 +252,7 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 	    strcmp(row->step_api, client->client.last_api) == 0 &&
 	    (row->step_version < 0 || row->step_version == cf_version_of(client->client.sent, row->step_api)))
 		return true;
-	return cf_task_rating(client) == CF_FAILS && cf_is_essential(row) && row->is_valid && !cause->event &&
+	return cf_task_rating(client) == CF_FAILS && cf_is_essential(row) && row->is_valid && !row->event &&
 	       cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
 	       (cause->blamed == workflow || *row->broken_api);
 }

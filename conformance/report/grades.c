@@ -191,8 +191,6 @@ static const char *reason_for(const struct cf_judgement *grade, const struct rul
 				       grade->open_task->id);
 	if (rule->applies == lacks_evidence && coverage->omitted_tasks > 0 && !coverage->omits_core)
 		return cf_store_printf(store, "%d of its tasks did not run", coverage->omitted_tasks);
-	if (!rule->applies && cf_is_judged_by_core(coverage))
-		return "by its core cases; no real client ran";
 	if (!rule->applies)
 		return coverage->is_complete ? coverage->remark : "";
 	if (!coverage->is_complete)

@@ -50,7 +50,7 @@ bool cf_is_judged_by_core(const struct cf_coverage *coverage)
 }
 
 /* A core case stands for the ordinary task where no real client can do that. Clients choose the newest version. */
-static enum cf_rating core_rating(const struct cf_row *row, bool has_event, const struct cf_result *result)
+static enum cf_rating core_rating(const struct cf_row *row, const struct cf_result *result)
 {
 	enum cf_effect effect = cf_kinds[row->own.kind].effect;
 	int api = kw_api_key(row->step_api), offered = cf_version_of(result->offered, row->step_api);
@@ -59,11 +59,11 @@ static enum cf_rating core_rating(const struct cf_row *row, bool has_event, cons
 
 	if (effect == CF_EFFECT_NONE || cf_kinds[row->own.kind].harm == CF_ACCEPTED_INVALID)
 		return CF_UNRATED;
-	return effect == CF_EFFECT_STOPS && !has_event && !is_older ? CF_FAILS : CF_LIMITED;
+	return effect == CF_EFFECT_STOPS && !row->event && !is_older ? CF_FAILS : CF_LIMITED;
 }
 
 /* The grade that a real client shows, or whatever stands in for one. */
-static struct cf_impact impact_on_clients(const struct cf_row *row, const struct cf_coverage *coverage, bool has_event,
+static struct cf_impact impact_on_clients(const struct cf_row *row, const struct cf_coverage *coverage,
 					  const struct cf_result *result)
 {
 	struct cf_impact impact = {.rating = CF_UNRATED};
@@ -73,12 +73,12 @@ static struct cf_impact impact_on_clients(const struct cf_row *row, const struct
 		impact.rating = row->own.kind == CF_KIND_CANNOT_CONNECT ? CF_FAILS
 				: row->client.fails_task		? cf_task_rating(row)
 									: CF_LIMITED;
-	} else if (!has_event && cf_stand_in_clients(row, coverage, result, &impact.clients)) {
+	} else if (!row->event && cf_stand_in_clients(row, coverage, result, &impact.clients)) {
 		impact.stands_in = true;
 		impact.rating = row->own.kind == CF_KIND_MISSING_FEATURE ? CF_LIMITED : CF_FAILS;
 	} else if (coverage && row->workflow == coverage->workflow && cf_is_essential(row) && row->breaks_workflow &&
 		   cf_is_judged_by_core(coverage)) {
-		impact.rating = core_rating(row, has_event, result);
+		impact.rating = core_rating(row, result);
 	}
 	return impact;
 }
@@ -98,10 +98,10 @@ static enum cf_rank rank_of(const struct cf_row *row, enum cf_rating for_clients
 	return row->harm == CF_ACCEPTED_INVALID || row->has_consumers ? CF_RANK_ACCEPTED_INPUT : CF_RANK_DIFFERENCE;
 }
 
-struct cf_impact cf_row_impact(const struct cf_row *row, const struct cf_workflow *blamed, bool has_event,
+struct cf_impact cf_row_impact(const struct cf_row *row, const struct cf_workflow *blamed,
 			       const struct cf_result *result)
 {
-	struct cf_impact impact = impact_on_clients(row, cf_coverage_of(result, blamed), has_event, result);
+	struct cf_impact impact = impact_on_clients(row, cf_coverage_of(result, blamed), result);
 
 	impact.rank = rank_of(row, impact.rating);
 	/* The task has lowered its own workflow, and says nothing about another one. */

@@ -30,8 +30,8 @@ struct cf_impact {
 	bool stands_in;
 };
 
-/* `blamed` may be NULL. `has_event` says that the failure needs the event of its row. */
-struct cf_impact cf_row_impact(const struct cf_row *row, const struct cf_workflow *blamed, bool has_event,
+/* `blamed` may be NULL. */
+struct cf_impact cf_row_impact(const struct cf_row *row, const struct cf_workflow *blamed,
 			       const struct cf_result *result);
 /* The grade that the failed task of a row gives to its own workflow; CF_UNRATED for any other row. */
 enum cf_rating cf_task_rating(const struct cf_row *row);
