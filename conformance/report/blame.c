@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "conformance/report/validation.h"
+#include "conformance/suite/invariant.h"
 
 static enum cf_kind kind_of(const struct cf_failure *failure)
 {
@@ -252,9 +253,10 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 	    strcmp(row->step_api, client->client.last_api) == 0 &&
 	    (row->step_version < 0 || row->step_version == cf_version_of(client->client.sent, row->step_api)))
 		return true;
-	return cf_task_rating(client) == CF_FAILS && cf_is_essential(row) && row->is_valid && !row->event &&
-	       cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS && has_sent(client, row) &&
-	       (cause->blamed == workflow || *row->broken_api);
+	/* Many clients get over a broken invariant. */
+	return cf_task_rating(client) == CF_FAILS && strcmp(row->family, CF_INVARIANTS) != 0 && cf_is_essential(row) &&
+	       row->is_valid && !row->event && cf_kinds[kind_of(cause)].effect >= CF_EFFECT_STOPS &&
+	       has_sent(client, row) && (cause->blamed == workflow || *row->broken_api);
 }
 
 /* A client tells that its task has failed, but seldom why. Unless a case has its symptom, it joins the cause that may

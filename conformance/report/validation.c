@@ -22,8 +22,8 @@ static const struct stage {
 	{"does not enforce every size limit of batches", {"records.size*"}},
 	{"does not enforce every limit on timestamps", {"records.timestamp*"}},
 	{"does not require keys on compacted topics", {"records.compacted.key"}},
-	{"does not check the id and sequence of producers in full",
-	 {"records.idempotence.*", "records.transactional.*"}},
+	{"does not check the id, sequence and transaction of producers in full",
+	 {"records.idempotence.*", "records.transactional.*", "transactions.produce.*"}},
 };
 
 static const char *stage_of(const char *requirement)
