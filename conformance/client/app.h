@@ -207,7 +207,9 @@ void cf_app_await_balance(struct cf_app *app, struct cf_app_cursor *cursor, rd_k
 void cf_app_poll(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *first, rd_kafka_t *second);
 /* Commits the positions of a member, for a task of another workflow. */
 void cf_app_commit(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t *member);
-/* Commits this offset without joining the group, for a task of another workflow. */
+/* Commits without joining the group. */
+void cf_app_commit_offsets(rd_kafka_t *consumer, const rd_kafka_topic_partition_list_t *offsets);
+/* The same with one offset for all partitions, in a stage of its own, for a task of another workflow. */
 void cf_app_store_offset(const struct cf_app *app, rd_kafka_t *consumer, int64_t offset);
 /* The group's offsets for all partitions, as a new list. */
 rd_kafka_topic_partition_list_t *cf_app_committed(const struct cf_app *app, rd_kafka_t *consumer);

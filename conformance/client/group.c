@@ -246,7 +246,7 @@ static void commit_and_resume(struct cf_app *app)
 
 	cf_app_expect_committed(app, consumer, -1);
 	cf_app_stage("commit offsets without joining the group");
-	cf_app_check(rd_kafka_commit(consumer, cf_app_partitions(app, POSITION), 0));
+	cf_app_commit_offsets(consumer, cf_app_partitions(app, POSITION));
 	cf_app_stage("fetch the committed offsets in another consumer");
 	consumer = cf_app_group_consumer(app, "auto.offset.reset", "error");
 	cf_app_expect_committed(app, consumer, POSITION);
@@ -269,8 +269,7 @@ static void commit_metadata(struct cf_app *app)
 	cf_app_stage("commit offsets with metadata");
 	rd_kafka_t *consumer = cf_app_group_consumer(app, NULL, NULL);
 
-	cf_app_committed(app, consumer); /* waits for the coordinator */
-	cf_app_check(rd_kafka_commit(consumer, offsets, 0));
+	cf_app_commit_offsets(consumer, offsets);
 	cf_app_stage("fetch the metadata of the committed offsets");
 	offsets = cf_app_committed(app, consumer);
 	for (int i = 0; i < offsets->cnt; i++)

@@ -115,12 +115,20 @@ void cf_app_commit(struct cf_app *app, struct cf_app_cursor *cursor, rd_kafka_t 
 	cf_app_blame(NULL);
 }
 
+void cf_app_commit_offsets(rd_kafka_t *consumer, const rd_kafka_topic_partition_list_t *offsets)
+{
+	rd_kafka_resp_err_t code;
+
+	while (cf_app_coordinator_unready(code = rd_kafka_commit(consumer, offsets, 0)) && cf_app_may_retry())
+		continue;
+	cf_app_check(code);
+}
+
 void cf_app_store_offset(const struct cf_app *app, rd_kafka_t *consumer, int64_t offset)
 {
 	cf_app_stage("commit offsets without joining the group");
 	cf_app_blame("committed-offsets");
-	cf_app_committed(app, consumer); /* waits for the coordinator */
-	cf_app_check(rd_kafka_commit(consumer, cf_app_partitions(app, offset), 0));
+	cf_app_commit_offsets(consumer, cf_app_partitions(app, offset));
 	cf_app_expect_committed(app, consumer, offset);
 	cf_app_blame(NULL);
 }

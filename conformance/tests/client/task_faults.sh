@@ -22,9 +22,9 @@ changed() {
 		{"edit": "crc", "at": "'"$batch"'", "value": "fix"}]}'
 }
 
-# faulty 'TASK=KIND...' FAULT...: starts a run of these tasks, as far as the client has them, on a broker with these
+# start_run 'TASK=KIND...' FAULT...: starts a run of these tasks, as far as the client has them, on a broker with these
 # mutants and rules. The kind "pass" is no failure. STEP has further arguments for the client.
-faulty() {
+start_run() {
 	local run=$dir/faulty-$((++runs)) options=() rules=() fault pair
 	mkdir -p "$run" && cp -r "$KASSAY_DATA" "$run/data"
 	for pair in $1; do echo "$(case_id "${pair%=*}") ${pair#*=}"; done |
@@ -45,6 +45,16 @@ faulty() {
 		"$build/fakebroker" "$run/scenario.json" "${options[@]}" >"$run/log" 2>&1 &
 	runners+=($!)
 	[ "${#runners[@]}" -lt "$parallel" ] || { wait "${runners[0]}"; runners=("${runners[@]:1}"); }
+}
+
+# faulty 'TASK=KIND...' FAULT...: the same in two runs, because an ordinary task that fails stops the further ones.
+faulty() {
+	local pair ordinary='' others=''
+	for pair in $1; do
+		if [[ $pair = *.* || $pair = *=pass ]]; then others+=" $pair"; else ordinary+=" $pair"; fi
+	done
+	start_run "$ordinary" "${@:2}"
+	start_run "$others" "${@:2}"
 }
 
 rejected='{"error": "INVALID_REQUEST"}' plain=client-failed offset=wrong-committed-offset

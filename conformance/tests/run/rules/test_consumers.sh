@@ -78,7 +78,7 @@ outcomes_are '{"records.size.default-limit": "untested"}'
 says '^  [0-9]\. large records cannot be read'
 
 start --port 0 || exit 1
-starved() { (ulimit -n 30 && run --only client.produce --data conformance); }
+starved() { (ulimit -n 30 && run --only client.produce --skip 'client.produce.*' --data conformance); }
 expect 3 "a client's lack of file descriptors is not the broker's fault" starved
 says 'the librdkafka client lacks file descriptors'
 says '^  produce +untested'
