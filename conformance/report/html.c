@@ -255,7 +255,8 @@ static json_t *script_grid(json_t *got)
 	json_array_foreach(json_object_get(got, "cells"), i, cell) {
 		const char *state = cf_text(cell, "state");
 		bool is_wrong = strcmp(state, cf_cell_words[CF_TOO_STRICT]) == 0 ||
-				strcmp(state, cf_cell_words[CF_NOT_ENFORCED]) == 0;
+				strcmp(state, cf_cell_words[CF_NOT_ENFORCED]) == 0 ||
+				(strcmp(state, cf_cell_words[CF_NOT_TRIED]) == 0 && json_object_get(cell, "result"));
 
 		json_array_append_new(cf_array_member(rules, cf_text(cell, "rule")),
 				      is_wrong ? json_incref(cell)

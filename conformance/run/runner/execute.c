@@ -322,10 +322,8 @@ static void carry_out(struct execution *execution, const struct cf_order *order)
 	note(execution, (struct cf_fact){.event = has_worked ? CF_ORDER_DONE : CF_ORDER_FAILED, .order = *order});
 	if (order->command == CF_DO_REVIVE && !has_worked && *execution->runner->stopped)
 		cf_explain_lost_broker(execution->runner, &execution->facts);
-	if (order->command == CF_DO_REPORT) {
+	if (order->command == CF_DO_REPORT)
 		report_stage(execution);
-		report_rules(execution);
-	}
 }
 
 static void loop(struct execution *execution)
@@ -340,6 +338,8 @@ static void loop(struct execution *execution)
 
 		if (order.command == CF_DO_END)
 			return;
+		if (order.command != CF_DO_REPORT)
+			report_rules(execution);
 		if (order.command == CF_DO_WAIT)
 			take_news(execution, order.until);
 		else if (order.command != CF_DO_RUN || !take_news(execution, 0))

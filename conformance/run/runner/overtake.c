@@ -36,9 +36,17 @@ static bool is_client_at_work(const struct cf_task *task)
 	return task->nature->client && task->mode.aim == CF_AIM_RESULT;
 }
 
-static bool has_waited_in_vain(const struct cf_task *task)
+/* Without the opening case, no other can run anyway. */
+static bool has_any_waited_in_vain(const struct cf_facts *facts)
 {
-	return task->last && cf_has_waited_in_vain(task->last);
+	for (size_t i = facts->first_open; i < facts->items && facts->tasks[i].nature->stage <= CF_BREADTH; i++) {
+		const struct cf_task *task = &facts->tasks[i];
+
+		if (task->nature->is_essential && !task->nature->is_opening && task->last &&
+		    cf_has_waited_in_vain(task->last))
+			return true;
+	}
+	return false;
 }
 
 void cf_overtake_watch(struct cf_facts *facts)
@@ -50,8 +58,7 @@ void cf_overtake_watch(struct cf_facts *facts)
 
 		facts->is_held_up |= is_client_at_work(task) && facts->now >= task->begun_at + LONG_TASK_MS;
 	}
-	for (size_t i = facts->first_open; i < facts->items && facts->tasks[i].nature->stage <= CF_WITNESSES; i++)
-		facts->is_held_up |= !facts->tasks[i].nature->is_opening && has_waited_in_vain(&facts->tasks[i]);
+	facts->is_held_up |= has_any_waited_in_vain(facts);
 }
 
 /* A real client takes no detour, so only the requests with which the kit prepares and checks its task count. */
@@ -144,5 +151,5 @@ bool cf_have_overtaken(const struct cf_facts *facts)
 			return false;
 		has_any = true;
 	}
-	return has_any;
+	return has_any && has_any_waited_in_vain(facts);
 }
