@@ -13,13 +13,15 @@
 #include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/decide.h"
 
-/* Is a row's id the instance's, at the start or at the end of the run, or that of the whole of its grid? */
+/* Is a row's id the instance's, at the start or at the end of the run, or that of the whole of its grid or
+ * of its ordinary task? */
 static bool is_of(const char *id, const struct cf_instance *instance)
 {
 	size_t n = strlen(instance->id);
 
 	return (strncmp(id, instance->id, n) == 0 && (!id[n] || strcmp(id + n, CF_AT_END) == 0)) ||
-	       (instance->cas->split && strcmp(id, instance->cas->id) == 0);
+	       (instance->cas->split && strcmp(id, instance->cas->id) == 0) ||
+	       (instance->cas->task && cf_glob_fits(id, instance));
 }
 
 /* Set-up and the claims of the profile are judged by every run; one that runs nothing else has the sanity case. */
