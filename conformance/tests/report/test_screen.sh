@@ -57,7 +57,7 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	expect 1 'a failure on a terminal' on_terminal "$c" run -b "$bootstrap"
 	says '^conformance run: connecting'
 	says '^  works \(by its core cases; no real client ran\): produce, '
-	says '^  seek +fails '
+	says '^  seek +limited '
 	sed -i 's/\r$//; s/.*\r\x1b\[K//' "$dir/log"
 	check 'it fits 40 lines of 80 columns' awk 'length > 80 || NR > 40 {exit 1}' "$dir/log"
 	shown() { jq "$1" "$result" >"$dir/edited.json" && on_terminal "$c" report "$dir/edited.json" --format text; }

@@ -23,9 +23,9 @@ check 'starts clients' has_served_reader true
 outcomes_are '{"records.codec.unknown-5": "stops", "records.apart.codec": "stops",
 	"records.base-offset.positive": "reads", "records.rules.key@as-sent": "reads"}'
 holds "$result" '[.cases[].steps[].got.acceptedBatches[]?.consumers.librdkafka.outcome] == [range(18) | "reads"]'
-says '^  1\. the broker accepts the unknown compression codec 5; librdkafka then cannot read past it'
-holds "$result" '[.causes[] | .consumers.librdkafka.outcome] == ["stops", "stops", "reads", "reads"] and
-	([.causes[].report] | unique | length) == 4'
+says '^     records.codec.unknown-5: .* unknown compression codec 5; librdkafka then cannot read past it'
+holds "$result" '[.causes[] | .consumers.librdkafka.outcome] == ["stops", "stops", "reads"] and
+	([.causes[].report] | unique | length) == 3'
 check "the bug report has the client's error" grep -q '^- librdkafka never gets a plain record: .' \
 	"$dir/out/failures/records.codec.unknown-5/report.md"
 expect 1 'a grid' run --only records.rules.unreadable --data conformance
@@ -78,8 +78,8 @@ outcomes_are '{"records.size.default-limit": "untested"}'
 says '^  [0-9]\. large records cannot be read'
 
 start --port 0 || exit 1
-starved() { (ulimit -n 30 && run --only client.produce --skip 'client.produce.*' --data conformance); }
+starved() { (ulimit -n 18 && run --only client.group --skip 'client.group.*' --data conformance); }
 expect 3 "a client's lack of file descriptors is not the broker's fault" starved
 says 'the librdkafka client lacks file descriptors'
-says '^  produce +untested'
+says '^  consumer-group +untested'
 finish
