@@ -59,7 +59,7 @@ static void write_grade(const struct cf_judgement *grade)
 		json_t *phrase = phrase_of(obstacle);
 
 		set_problem(entry,
-			    json_sprintf("its cases are stopped by %s%s: %s",
+			    json_sprintf("%s stopped by %s%s: %s", grade->open_task ? "a task is" : "its cases are",
 					 obstacle->blamed ? "a bug of " : "another bug",
 					 obstacle->blamed ? obstacle->blamed->name : "", json_string_value(phrase)),
 			    obstacle);

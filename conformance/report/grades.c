@@ -112,11 +112,20 @@ static void count_failures(struct cf_judgement *grade, const struct grading *gra
 	grade->tally.judged += own ? own : foreign;
 }
 
-static void note_blocker(struct cf_judgement *grade, const struct cf_row *row, const struct grading *grading)
+/* The failure of a row, or the one that has blocked it; NULL if there is neither. */
+static const struct cf_failure *obstacle_of(const char *id, const struct grading *grading)
 {
+	const struct cf_result *result = grading->result;
+
+	for (const struct cf_row *row = result->rows; row < result->rows + result->nrows; row++)
+		if (*row->blocked_by && strcmp(row->id, id) == 0) {
+			id = row->blocked_by;
+			break;
+		}
 	for (const struct cf_failure *failure = grading->first; failure < grading->end; failure++)
-		if (strcmp(failure->row->id, row->blocked_by) == 0 && !failure->row->is_further)
-			keep_worse(&grade->obstacle, failure);
+		if (strcmp(failure->row->id, id) == 0 && !failure->row->is_further)
+			return failure;
+	return NULL;
 }
 
 /* A client that cannot connect leaves the workflow to the others. */
@@ -130,6 +139,8 @@ static void count_tasks(struct cf_judgement *grade, const struct grading *gradin
 		    !cf_names_have(&grading->grades->locked_out, task->client))
 			grade->open_task = task;
 	}
+	if (grade->open_task)
+		grade->obstacle = obstacle_of(grade->open_task->id, grading);
 }
 
 /* ---- the rules ---- */
@@ -235,8 +246,8 @@ static struct cf_judgement gather(const struct cf_coverage *coverage, const stru
 			continue;
 		cf_tally_add(&grade.tally, row, false);
 		grade.lacks_acl |= row->lacks_acl && row->is_core && row->is_selected && !row->was_untested;
-		if (*row->blocked_by)
-			note_blocker(&grade, row, grading);
+		if (*row->blocked_by && !grade.obstacle)
+			grade.obstacle = obstacle_of(row->id, grading);
 	}
 	count_failures(&grade, grading);
 	count_tasks(&grade, grading);
