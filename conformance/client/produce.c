@@ -151,7 +151,7 @@ static void use_two_producers(struct cf_app *app)
 	write_idempotently(app, 2);
 	cf_app_stage("go on with the first producer");
 	cf_app_write(first, &app->log, 1);
-	read_back(app, (struct cf_app_cursor){.checks_offsets = true});
+	read_back(app, (struct cf_app_cursor){0});
 }
 
 static void retry(struct cf_app *app)

@@ -177,7 +177,7 @@ static const struct cf_workflow *find_blamed(const struct cf_failures *all, cons
 		return failure->own;
 	if (promise_of(row) || cf_kinds[row->own.kind].workflow)
 		return promise_of(row);
-	return find_origin(all, failure);
+	return cf_workflow_owner(row->broken_api) ? cf_workflow_owner(row->broken_api) : find_origin(all, failure);
 }
 
 static void weigh(struct cf_failure *failure, const struct cf_failures *all, const struct cf_result *result)

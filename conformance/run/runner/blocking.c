@@ -102,13 +102,15 @@ static struct cf_block restart_block(const struct cf_facts *facts, const struct 
 
 static bool is_base_of(const struct cf_task *base, const struct cf_task *task)
 {
-	return base->nature->client == task->nature->client && (base->nature->workflow & task->nature->bases);
+	return base->nature->client == task->nature->client && base->nature->workflow == task->nature->workflow &&
+	       !base->nature->is_further_task;
 }
 
 /* Ordinary tasks come before the further ones, unless they must run alone. */
 bool cf_awaits_base(const struct cf_facts *facts, const struct cf_task *task)
 {
-	for (const struct cf_task *base = facts->tasks + facts->first_open; task->nature->bases && base < task; base++)
+	for (const struct cf_task *base = facts->tasks + facts->first_open;
+	     task->nature->is_further_task && base < task; base++)
 		if (is_base_of(base, task) && base->state < CF_IS_ENDED)
 			return true;
 	return false;
@@ -117,7 +119,7 @@ bool cf_awaits_base(const struct cf_facts *facts, const struct cf_task *task)
 /* A further task would only wait for the same timeouts. */
 static size_t failed_base(const struct cf_facts *facts, size_t task)
 {
-	for (size_t i = 0; facts->tasks[task].nature->bases && i < task; i++) {
+	for (size_t i = 0; facts->tasks[task].nature->is_further_task && i < task; i++) {
 		const struct cf_task *base = &facts->tasks[i];
 
 		if (is_base_of(base, &facts->tasks[task]) && base->state >= CF_IS_ENDED && base->last &&

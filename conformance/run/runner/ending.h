@@ -28,10 +28,10 @@ struct cf_nature {
 	uint16_t marks[CF_MARKS_OF_A_CASE]; /* each below CF_MARKS */
 	int nmarks;
 
-	/* Of a real client's task. Each workflow is one bit. */
-	int client;	   /* its number, from 1; 0 for any other case */
-	uint32_t workflow; /* of an ordinary task */
-	uint32_t bases;	   /* of a further task: its workflow, and those that it builds on */
+	/* Of a real client's task. */
+	int client; /* its number, from 1; 0 for any other case */
+	int workflow;
+	bool is_further_task;
 
 	bool is_alone;	    /* it runs beside no other case */
 	bool uses_settings; /* of the cluster, so it runs beside no other such case (footprint.h) */

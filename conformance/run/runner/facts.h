@@ -114,7 +114,7 @@ enum cf_hindrance {
 	CF_SET_UP_CRASHES,
 	CF_BROKER_HANGS,
 	CF_OVER_BUDGET,
-	CF_BASE_FAILS, /* its client has failed an ordinary task that it builds on */
+	CF_BASE_FAILS, /* its client has failed the ordinary task of its workflow */
 };
 
 /* How much speaks for a task as the cause of a crash. */

@@ -125,14 +125,8 @@ static void describe_task(struct cf_nature *nature, const struct cf_case *cas)
 	if (!cas->task || !cas->workflow)
 		return;
 	nature->client = strcmp(cf_case_client(cas), CF_JAVA) == 0 ? 2 : 1;
-	for (const struct cf_workflow *workflow = cf_workflows; workflow->name; workflow++) {
-		uint32_t bit = UINT32_C(1) << (workflow - cf_workflows);
-
-		if (strcmp(cas->task, CF_ORDINARY_TASK) == 0)
-			nature->workflow |= workflow == cas->workflow ? bit : 0;
-		else if (workflow == cas->workflow || cf_workflow_builds_on(cas->workflow->name, workflow->name))
-			nature->bases |= bit;
-	}
+	nature->workflow = (int)(cas->workflow - cf_workflows);
+	nature->is_further_task = strcmp(cas->task, CF_ORDINARY_TASK) != 0;
 }
 
 struct cf_nature *cf_natures_new(const struct cf_runner *runner)

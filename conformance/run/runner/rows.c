@@ -94,7 +94,7 @@ static void word_block(const struct cf_facts *facts, json_t *row, const struct c
 		[CF_RESTART_LOSES] = "a restart loses records",
 		[CF_STOP_IS_SLOW] = "the broker does not stop in time",
 		[CF_SET_UP_CRASHES] = "its set-up crashes the broker",
-		[CF_BASE_FAILS] = "the client fails an ordinary task that this one builds on",
+		[CF_BASE_FAILS] = "the client fails the workflow's ordinary task",
 		[CF_OVER_BUDGET] = "it may meet a fault that has already cost the run too much time",
 	};
 	char cause[CF_CAUSE_SIZE];

@@ -393,8 +393,8 @@ static void add_client_tasks(enum cf_run_stage stage, int each)
 
 		nature->client = 1 + i / WORKFLOWS % CLIENTS;
 		nature->is_essential = true;
-		nature->workflow = stage == CF_WITNESSES ? 1U << workflow : 0;
-		nature->bases = stage == CF_WITNESSES ? 0 : 1U << workflow | 1U;
+		nature->workflow = workflow;
+		nature->is_further_task = stage != CF_WITNESSES;
 	}
 }
 
@@ -431,9 +431,9 @@ static void run_half_silent_broker(uint64_t seed)
 				"the first table is held up");
 		else if (nature->client && !triggers_any(i, false))
 			REQUIRE(row->conclusion.verdict == CF_PASS, "a task that works is not done");
-		else if (nature->workflow)
+		else if (nature->client && !nature->is_further_task)
 			REQUIRE(row->conclusion.verdict == CF_FAIL, "an ordinary task does not fail");
-		else if (nature->bases)
+		else if (nature->client)
 			REQUIRE(row->attempts == 0 && row->conclusion.rule == CF_BY_BLOCKED &&
 					draw.natures[row->conclusion.rests_on].client == nature->client,
 				"a further task is not blocked by its client's ordinary task");
