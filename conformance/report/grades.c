@@ -162,11 +162,10 @@ static bool lacks_evidence(const struct cf_judgement *grade)
 	const struct cf_coverage *coverage = grade->coverage;
 	const struct cf_tally *tally = &grade->tally;
 
-	if (tally->is_core_denied)
-		return true;
 	if (cf_is_judged_by_core(coverage))
-		return tally->passed == 0 || tally->inconclusive > tally->passed || coverage->is_partial;
-	return grade->done_tasks == 0 || grade->open_task || coverage->omitted_tasks > 0;
+		return tally->is_core_denied || tally->passed == 0 || tally->inconclusive > tally->passed ||
+		       coverage->is_partial;
+	return grade->lacks_acl || grade->done_tasks == 0 || grade->open_task || coverage->omitted_tasks > 0;
 }
 
 /* The reads of a core case that was left out could have shown wrong data. */

@@ -235,9 +235,9 @@ static json_t *shown_workflow(json_t *result, json_t *entry)
 	const char *remark = cf_line_of(entry).remark;
 	json_t *copy = json_copy(entry), *part = NULL;
 
-	/* Where real clients have done every task, a case that a fault has stopped leaves no doubt. */
+	/* Where real clients have done every task, a case that a fault or a setting has stopped leaves no doubt. */
 	if (!lacks_client(entry))
-		open -= cf_integer(entry, "inconclusive", 0);
+		open -= cf_integer(entry, "inconclusive", 0) + cf_integer(entry, "denied", 0);
 	if (json_object_get(entry, "otherClients") || !(works || cf_is_partly_tested(entry)))
 		return copy;
 	if (cf_flag(result, "interrupted"))

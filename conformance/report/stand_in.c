@@ -62,7 +62,7 @@ bool cf_stand_in_clients(const struct cf_row *row, const struct cf_coverage *cov
 	for (size_t i = 0; coverage && i < coverage->ntasks; i++) {
 		const struct cf_witness *task = &coverage->tasks[i];
 
-		if (task->is_ordinary && task->state == CF_WITNESS_DONE && !task->is_outdated)
+		if (task->is_ordinary && task->state == CF_WITNESS_DONE && !task->is_old_release)
 			cf_names_remove(clients, task->client);
 	}
 	return clients->n > 0;

@@ -96,7 +96,7 @@ enum cf_case_event cf_step_event(const struct cf_step *step)
 	int code = 0;
 
 	if (error && kw_error_code(error, &code) == 0 && code)
-		return cf_is_denial(code) ? CF_EVENT_DENIAL : CF_NO_EVENT;
+		return cf_is_denial(code) && strcmp(step->verb->name, "fetch") != 0 ? CF_EVENT_DENIAL : CF_NO_EVENT;
 	if (strcmp(step->verb->name, "commit") == 0 && cf_flag(step->args, "transactional"))
 		return CF_EVENT_TRANSACTIONAL_COMMIT;
 	for (size_t i = 0; i < sizeof causes / sizeof *causes; i++)

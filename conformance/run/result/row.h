@@ -107,7 +107,7 @@ struct cf_row *cf_row_read(struct cf_store *store, json_t *json);
 struct cf_witness {
 	const char *id, *client;
 	enum cf_witness_state state;
-	bool is_ordinary, is_outdated;
+	bool is_ordinary, is_old_release;
 };
 
 /* How much of a workflow a run has tested (workflows.h). */

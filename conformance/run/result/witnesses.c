@@ -42,7 +42,7 @@ static enum cf_witness_state state_of(json_t *row, bool has_java)
 
 	if (cf_row_fails_task(row))
 		return CF_WITNESS_FAILED;
-	if ((cf_row_verdict(row) == CF_UNSUPPORTED && !cf_flag(row, "denied")) ||
+	if ((cf_row_verdict(row) == CF_UNSUPPORTED && !cf_flag(row, "lacksAcl") && !cf_flag(row, "mayBeDenied")) ||
 	    (!has_java && strcmp(cf_text(row, "client"), CF_JAVA) == 0))
 		return CF_WITNESS_UNSUPPORTED;
 	return cf_verdict_judged(cf_row_verdict(row)) && report && !json_object_get(report, "failure")

@@ -370,7 +370,8 @@ static void add_read_back_step(struct cf_run *run, json_t *rows, struct cf_diffe
 }
 
 /* What the final read finds becomes a further step. An unreadable log may be a consequence of an earlier failure. */
-static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct cf_differences *all, enum cf_case_event event)
+static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct cf_differences *all,
+		      enum cf_case_event event)
 {
 	struct cf_unread unread = {0};
 
@@ -380,7 +381,8 @@ static void read_back(struct cf_run *run, json_t *result, json_t *rows, struct c
 	add_read_back_step(run, rows, all, event, all->worst.verdict <= CF_PASS_LENIENT ? &unread : NULL);
 	json_decref(unread.evidence);
 	json_object_set_new(result, "ledger", cf_ledgers_json(run));
-	if (all->worst.verdict == CF_FAIL && !*unread.j.reason && json_array_size(run->findings) == 0 && cf_ledgers_are_read(run))
+	if (all->worst.verdict == CF_FAIL && !*unread.j.reason && json_array_size(run->findings) == 0 &&
+	    cf_ledgers_are_read(run))
 		json_object_set_new(json_object_get(result, "ledger"), "intact", json_true());
 }
 

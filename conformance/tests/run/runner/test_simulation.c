@@ -456,7 +456,8 @@ static void run_tasks_on_any_broker(uint64_t seed)
 	int64_t ordinary_end = 0;
 
 	for (size_t i = 0; draw.script.nfaults == 0 && i < draw.script.ncases; i++) {
-		ordinary_end = draw.natures[i].workflow ? result.rows[i].reported_at : ordinary_end;
+		if (draw.natures[i].client && !draw.natures[i].is_further_task)
+			ordinary_end = result.rows[i].reported_at;
 		REQUIRE(result.rows[i].attempts == 1, "it does not run once");
 		REQUIRE(!draw.natures[i].tests_rules || result.rows[i].reported_at > ordinary_end,
 			"invalid input is sent before the ordinary tasks are done");
