@@ -96,9 +96,9 @@ start_other_faults() {
 		produce.append-time=$plain produce.acks-1=$plain produce=pass consume=pass compaction=pass" \
 		records.{gzip,snappy,lz4,zstd}-unknown records.key-always-needed records.append-time-untold \
 		"$(on Produce "$rejected" '"fields": {"acks": 1}')"
-	faulty "produce.record-metadata=wrong-value idempotent-produce.two-producers=wrong-value produce=pass
-		consume.mid-batch=records-lost" \
+	faulty "produce.record-metadata=wrong-value produce=pass consume.mid-batch=records-lost" \
 		"$(on Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')" fetch.from-next-batch
+	faulty "idempotent-produce.two-producers=records-lost|$plain" produce.one-producer-id
 	faulty "consume.lag=$plain" "$(on Fetch '{"set": {"responses.partitions.highWatermark": 1000}}')"
 	faulty "idempotent-produce.retry=$plain consume.beyond-end=$plain" records.duplicate-unknown \
 		"$(on Fetch '{"error": "INVALID_REQUEST"}' '"fields": {"topics.partitions.fetchOffset": 1000000}')"
