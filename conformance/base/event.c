@@ -3,18 +3,18 @@
 #include <string.h>
 
 const struct cf_event_info cf_events[CF_NEVENTS] = {
-	[CF_NO_EVENT] = {"", "", ""},
-	[CF_EVENT_RESTART] = {"restart", "after a restart", "durability"},
-	[CF_EVENT_AGE] = {"age", "after the data has aged", "durability"},
-	[CF_EVENT_COMPACTION] = {"compaction", "after compaction", "compaction"},
-	[CF_EVENT_TRIM] = {"trim", "after records are deleted", "topic-admin"},
-	[CF_EVENT_GROWTH] = {"growth", "after partitions are added", "topic-admin"},
-	[CF_EVENT_DELETION] = {"deletion", "after a topic is deleted", "topic-admin"},
-	[CF_EVENT_CONFIG] = {"config", "after a config is changed", "config-admin"},
-	[CF_EVENT_MOVE] = {"move", "after a leader change", "routing"},
+	[CF_NO_EVENT] = {"", "", "", false},
+	[CF_EVENT_RESTART] = {"restart", "after a restart", "durability", true},
+	[CF_EVENT_AGE] = {"age", "after the data has aged", "durability", true},
+	[CF_EVENT_COMPACTION] = {"compaction", "after compaction", "compaction", false},
+	[CF_EVENT_TRIM] = {"trim", "after records are deleted", "topic-admin", false},
+	[CF_EVENT_GROWTH] = {"growth", "after partitions are added", "topic-admin", false},
+	[CF_EVENT_DELETION] = {"deletion", "after a topic is deleted", "topic-admin", false},
+	[CF_EVENT_CONFIG] = {"config", "after a config is changed", "config-admin", false},
+	[CF_EVENT_MOVE] = {"move", "after a leader change", "routing", true},
 	[CF_EVENT_TRANSACTIONAL_COMMIT] = {"transactional-commit", "after offsets are committed in a transaction",
-					   "exactly-once"},
-	[CF_EVENT_DENIAL] = {"denial", "after a request is denied", "authorization"},
+					   "exactly-once", false},
+	[CF_EVENT_DENIAL] = {"denial", "after a request is denied", "authorization", false},
 };
 
 enum cf_case_event cf_event_find(const char *code)

@@ -2,6 +2,8 @@
 #ifndef KASSAY_CONFORMANCE_BASE_EVENT_H
 #define KASSAY_CONFORMANCE_BASE_EVENT_H
 
+#include <stdbool.h>
+
 enum cf_case_event {
 	CF_NO_EVENT,
 	CF_EVENT_RESTART,
@@ -21,6 +23,7 @@ extern const struct cf_event_info {
 	const char *code; /* in results */
 	const char *condition;
 	const char *workflow;
+	bool is_external; /* it happens to an application, whose requests stay the same */
 } cf_events[CF_NEVENTS];
 
 /* Returns CF_NO_EVENT for an unknown code. */

@@ -110,9 +110,17 @@ static rd_kafka_t *replace(const struct cf_app *app, rd_kafka_t *old)
 	return init_producer(app->id);
 }
 
+/* A request that gets no response has not been rejected. */
+static bool is_rejected(rd_kafka_error_t *error)
+{
+	if (error && (rd_kafka_error_is_retriable(error) || cf_app_expired()))
+		cf_app_check_error(error);
+	return error != NULL;
+}
+
 static void expect_fenced(rd_kafka_t *old)
 {
-	if (rd_kafka_commit_transaction(old, cf_app_left_ms()))
+	if (is_rejected(rd_kafka_commit_transaction(old, cf_app_left_ms())))
 		return;
 	cf_app_diagnose(CF_KIND_ZOMBIE_WRITE, NULL, NULL);
 	cf_app_fail(0, "the old producer's commit succeeded, but should have been rejected");
@@ -299,12 +307,19 @@ static void commit_for_departed_member(struct cf_app *app)
 	cf_app_blame(NULL);
 	cf_app_stage("fence the offsets of a member that has left");
 	begin(copier.producer, false);
-	if (send_offset(app, copier.producer, departed, 1))
-		return;
-	end(copier.producer, true);
+	bool was_rejected = is_rejected(send_offset(app, copier.producer, departed, 1));
+
+	/* After a rejection, the producer may be unable to abort. A successor does that for it. */
+	if (was_rejected)
+		init_producer(app->id);
+	else
+		end(copier.producer, true);
 	if (cf_app_committed(app, copier.consumer)->elems[0].offset != BATCH)
 		cf_app_diagnose(CF_KIND_ZOMBIE_COMMIT, NULL, NULL);
-	cf_app_fail(0, "the offsets were accepted, but should have been rejected");
+	else if (was_rejected)
+		return;
+	cf_app_fail(0, "the offsets were %s",
+		    was_rejected ? "rejected, but stored" : "accepted, but should have been rejected");
 }
 
 const struct cf_app_task cf_exactly_once_tasks[] = {

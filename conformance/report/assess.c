@@ -108,8 +108,8 @@ static void write_lockout(json_t *entry, const struct cf_grades *grades)
 
 /* ---- causes ---- */
 
-/* Only the run knows which bug reports it has written. */
-static json_t *stored_report(json_t *result, json_t *cause)
+/* The same cause as the result has stored it, or NULL. */
+static json_t *stored_cause(json_t *result, json_t *cause)
 {
 	static const char *const identity[] = {"cases", "step", "kind", "field"};
 	json_t *stored;
@@ -124,9 +124,32 @@ static json_t *stored_report(json_t *result, json_t *cause)
 			is_same &= old == own || json_equal(old, own);
 		}
 		if (is_same)
-			return json_object_get(stored, "report");
+			return stored;
 	}
 	return NULL;
+}
+
+/* Only the run knows which bug reports it has written. An earlier format also keeps the grades of its causes. */
+static void keep_stored(json_t *cause, json_t *result)
+{
+	json_t *stored = stored_cause(result, cause);
+
+	json_object_set(cause, "report", json_object_get(stored, "report"));
+	if (!cf_flag(result, CF_STORED_GRADES))
+		return;
+	stored = NULL;
+	for (size_t i = 0; !stored && i < json_array_size(json_object_get(result, "causes")); i++) {
+		json_t *other = json_array_get(json_object_get(result, "causes"), i);
+
+		if (cf_row_kind(other) == cf_row_kind(cause) &&
+		    cf_contains(json_object_get(other, "cases"), cf_at(cause, "cases[0]")))
+			stored = other;
+	}
+	struct cf_names workflows = cf_names_read(json_object_get(stored, "workflows"));
+
+	json_object_update_new(cause, json_pack("{s:s?, s:o}", "grade",
+						cf_rating_words[cf_rating_find(cf_text(stored, "grade"))], "workflows",
+						cf_names_json(&workflows)));
 }
 
 /* Says how to see the example again. */
@@ -199,7 +222,7 @@ static json_t *cause_json(const struct cf_cause *cause, const struct cf_grades *
 				       json_pack("{s:s, s:s, s:s?}", "kind", cf_kinds[row->own.kind].code, "rank",
 						 cf_rank_words[cause->rank], "grade", cf_rating_words[cause->rating]));
 		json_object_update_new(json, cf_impact_json(row, cause->event, &cause->clients));
-		json_object_set(json, "report", stored_report(result, json));
+		keep_stored(json, result);
 	}
 	add_consumers(json, cause);
 	count_samples(json, row);
@@ -249,7 +272,8 @@ json_t *cf_assess(json_t *json)
 	json_object_set_new(json, "subjects", cf_subjects_judge(&result, &failures, &causes));
 	if (!has_stored_grades || !json_object_get(json, "exit"))
 		json_object_set_new(json, "exit", json_integer(exit_code(&result, &grades)));
-	json_object_set_new(json, "headline", cf_headline(json, &grades));
+	if (!has_stored_grades || !*cf_text(json, "headline"))
+		json_object_set_new(json, "headline", cf_headline(json, &grades));
 	cf_store_fini(&result.store);
 	return json;
 }

@@ -118,8 +118,8 @@ static const struct cf_workflow *promise_of(const struct cf_row *row)
 
 /* Only wrong data has an event as its condition. The records and other state of a case are read back before each
  * event, so harm that is found afterwards has come with it, unless only one way of reading shows it. Any other check
- * must have been made without the event, as the core cases of its workflow do. Either way, the symptom must not occur
- * without an event. */
+ * must have been made without the event. The core cases of its workflow do that for an external one. Either way, the
+ * symptom must not occur without an event. */
 static bool needs_event(const struct cf_failure *failure, const struct cf_failures *all, const struct cf_result *result)
 {
 	const struct cf_row *row = failure->row;
@@ -127,9 +127,10 @@ static bool needs_event(const struct cf_failure *failure, const struct cf_failur
 	const struct cf_coverage *coverage = cf_coverage_of(result, promise_of(row));
 	bool was_read = cf_kind_needs_ledger(kind) || kind == CF_KIND_COMMITTED_OFFSET || kind == CF_KIND_STATE_LOST ||
 			kind == CF_KIND_NOTHING_KEPT || row->own.is_by_ledger;
+	bool was_checked = cf_events[row->event].is_external && coverage && coverage->is_complete;
 
-	if (!row->event || !cf_shows_harm(row) ||
-	    !((was_read && !row->is_log_intact) || (coverage && coverage->is_complete)))
+	if (!row->event || row->client.name || !cf_shows_harm(row) ||
+	    !((was_read && !row->is_log_intact) || was_checked))
 		return false;
 	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
 		if (!other->row->event && !other->row->client.name && has_same_key(other, failure))
@@ -165,12 +166,24 @@ static const struct cf_workflow *find_origin(const struct cf_failures *all, cons
 	return origin;
 }
 
+/* A client cannot tell whether writing or reading has damaged a record, but a case with the same symptom may. */
+static const struct cf_workflow *broken_promise(const struct cf_failures *all, const struct cf_failure *failure)
+{
+	const struct cf_row *row = failure->row;
+
+	for (const struct cf_failure *other = all->v; other < all->v + all->n; other++)
+		if (row->client.name && cf_kind_needs_ledger(row->own.kind) && !other->row->client.name &&
+		    !other->row->event && cf_shows_harm(other->row) && has_same_key(other, failure))
+			return promise_of(other->row);
+	return failure->event ? cf_workflow_find(cf_events[failure->event].workflow) : promise_of(row);
+}
+
 static const struct cf_workflow *find_blamed(const struct cf_failures *all, const struct cf_failure *failure)
 {
 	const struct cf_row *row = failure->row;
 
 	if (cf_shows_harm(row))
-		return failure->event ? cf_workflow_find(cf_events[failure->event].workflow) : promise_of(row);
+		return broken_promise(all, failure);
 	if (cf_shows_crash(row) && !row->client.name && owner_of(row))
 		return owner_of(row);
 	if (!failure->own || cf_kind_is_gap(row->own.kind))
@@ -246,7 +259,8 @@ static bool may_stop(const struct cf_failure *cause, const struct cf_failure *fa
 	if (cf_failure_locks_out(cause) && cf_names_have(&cause->impact.clients, client->client.name))
 		return true;
 	if (row->client.name)
-		return strcmp(row->client.name, client->client.name) == 0 && cf_task_rating(row) == CF_FAILS &&
+		return row->workflow && strcmp(row->client.name, client->client.name) == 0 &&
+		       cf_task_rating(row) == CF_FAILS &&
 		       (row->workflow == workflow ? cf_task_rating(client) != CF_FAILS
 						  : cf_workflow_builds_on(workflow->name, row->workflow->name));
 	if (is_unanswered && row->is_valid && !client->client.error &&

@@ -168,12 +168,13 @@ static bool lacks_evidence(const struct cf_judgement *grade)
 	return grade->lacks_acl || grade->done_tasks == 0 || grade->open_task || coverage->omitted_tasks > 0;
 }
 
-/* The reads of a core case that was left out could have shown wrong data. */
+/* The reads of a core case that was left out could have shown wrong data. If none has a verdict, no read has shown
+ * that the workflow takes effect, as with a log cleaner that is off. */
 static bool lacks_core_case(const struct cf_judgement *grade)
 {
 	if (cf_is_judged_by_core(grade->coverage))
 		return !grade->coverage->is_complete || grade->stopped_core;
-	return grade->coverage->omits_core;
+	return grade->coverage->omits_core || (grade->core_cases > 0 && grade->judged_core_cases == 0);
 }
 
 /* The first rule that applies judges a workflow. Its grade is the best that the workflow can get, because one failure
@@ -241,7 +242,11 @@ static struct cf_judgement gather(const struct cf_coverage *coverage, const stru
 	struct cf_judgement grade = {.coverage = coverage, .lowest = CF_UNRATED, .lowest_breaking = CF_UNRATED};
 
 	for (const struct cf_row *row = result->rows; row < result->rows + result->nrows; row++) {
-		if (row->workflow != coverage->workflow || row->breaks_workflow)
+		if (row->workflow != coverage->workflow)
+			continue;
+		grade.core_cases += row->is_core;
+		grade.judged_core_cases += row->is_core && cf_verdict_judged(row->verdict);
+		if (row->breaks_workflow)
 			continue;
 		cf_tally_add(&grade.tally, row, false);
 		grade.lacks_acl |= row->lacks_acl && row->is_core && row->is_selected && !row->was_untested;

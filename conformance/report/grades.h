@@ -15,7 +15,7 @@ struct cf_judgement {
 	const struct cf_coverage *coverage;
 	struct cf_tally tally;
 	int differences; /* its failed cases that lower no grade */
-	int done_tasks;
+	int done_tasks, core_cases, judged_core_cases;
 	const struct cf_witness *open_task; /* the first that was neither done nor failed, or NULL */
 	const struct cf_failure *worst;	    /* that lowers its grade, or NULL */
 	const struct cf_failure *breaker; /* the same, apart from Kafka's known bugs and options that are not offered */

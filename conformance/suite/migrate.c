@@ -249,7 +249,8 @@ static int entry_format_of(json_t *file)
 	return format == STAGED_MIXED_FORMAT ? STAGED_FORMAT : MIN(format, CF_BASELINE_FORMAT);
 }
 
-/* One case had all tasks of a workflow, and its client said when the ordinary one was done. */
+/* One case had all tasks of a workflow, and its client said when the ordinary one was done. Only the rows of the
+ * set-up took their clients from the table of versions. */
 static void keep_grades(json_t *result)
 {
 	json_t *row, *step;
@@ -257,6 +258,8 @@ static void keep_grades(json_t *result)
 
 	json_object_set_new(result, CF_STORED_GRADES, json_true());
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
+		if (strcmp(cf_text(row, "family"), "setup") != 0)
+			json_object_del(row, "clients");
 		json_array_foreach (json_object_get(row, "steps"), k, step) {
 			bool is_further = cf_flag(json_object_get(step, "got"), "taskDone");
 
@@ -442,7 +445,7 @@ static bool names_all_tasks(const char *glob)
 {
 	const char *prefix = fnmatch("client.java.*", glob, 0) == 0 ? "client.java." : "client.";
 
-	return strncmp(glob, prefix, strlen(prefix)) == 0 && !strchr(glob + strlen(prefix), '.');
+	return strncmp(glob, prefix, strlen(prefix)) == 0 && !strchr(glob + strlen(prefix), '.') && strchr(glob, '*');
 }
 
 /* Adds a copy of an entry that names today's stage. */

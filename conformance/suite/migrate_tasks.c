@@ -64,7 +64,23 @@ static const struct former_task *find_failed_task(const struct cf_baseline_entry
 	return first;
 }
 
-/* A task may describe the same fault by another stage and kind than its former case did. */
+/* A task may describe the same fault by another stage and kind than its former case did. But wrong data is new, unless
+ * that case has shown some, or its consumer has stalled. */
+static uint64_t covered_kinds(const struct cf_baseline_entry *entry)
+{
+	uint64_t kinds = 0;
+	bool had_wrong_data = false;
+
+	for (size_t i = 0; i < entry->ndifferences; i++) {
+		had_wrong_data |= cf_kind_is_wrong_data(entry->differences[i].kind);
+		kinds |= entry->differences[i].kind == CF_KIND_CONSUMER_STALLS ? CF_KIND_BIT(CF_KIND_LOST) : 0;
+	}
+	for (enum cf_kind kind = CF_KIND_NONE; kind < CF_NKINDS; kind++)
+		if (kind != CF_KIND_CRASHED && (had_wrong_data || !cf_kind_is_wrong_data(kind)))
+			kinds |= CF_KIND_BIT(kind);
+	return kinds;
+}
+
 static void cover_task(struct cf_store *store, struct cf_baseline_entry *entry)
 {
 	struct cf_pattern *widened = CF_NEW(store, struct cf_pattern, entry->nwidened + 1);
@@ -72,7 +88,7 @@ static void cover_task(struct cf_store *store, struct cf_baseline_entry *entry)
 	for (size_t i = 0; i < entry->nwidened; i++)
 		widened[i] = entry->widened[i];
 	entry->widened = widened;
-	widened[entry->nwidened++] = (struct cf_pattern){.kinds = ~CF_KIND_BIT(CF_KIND_CRASHED)};
+	widened[entry->nwidened++] = (struct cf_pattern){.kinds = covered_kinds(entry)};
 }
 
 void cf_migrate_tasks(struct cf_baseline *baseline, struct cf_baseline_entry *entry)
@@ -80,7 +96,8 @@ void cf_migrate_tasks(struct cf_baseline *baseline, struct cf_baseline_entry *en
 	const struct former_task *failed = find_failed_task(entry);
 	struct cf_baseline_entry task = *entry;
 
-	cover_task(&baseline->store, &task);
+	if (cf_verdict_failed(entry->verdict))
+		cover_task(&baseline->store, &task);
 	if (!failed)
 		*entry = task;
 	task.origin = "";

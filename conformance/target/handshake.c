@@ -100,7 +100,8 @@ static void avoid_unanswered_versions(struct cf_link *link, struct kt_err *err)
 	cf_launcher_revive(link->launcher, link);
 	if (!opens(link, true))
 		return;
-	while (version > KC_LIBRDKAFKA_API_VERSIONS && !opens(link, false))
+	/* Only a broker that the run has started may be crashed again for that. */
+	while (version > KC_LIBRDKAFKA_API_VERSIONS && (!link->launcher || !opens(link, false)))
 		cf_broken_set_ceiling(link->limits, KW_API_ApiVersions, (struct cf_ceiling){.version = --version});
 	cf_trail_forget_refusals();
 	kt_err_init(err);

@@ -69,6 +69,8 @@ class TransactionTasks extends Tasks {
             request.call();
             return true;
         } catch (KafkaException | ExecutionException e) {
+            for (Throwable cause = e; cause != null; cause = cause.getCause())
+                if (cause instanceof org.apache.kafka.common.errors.TimeoutException) throw e; // which is no rejection
             return false;
         }
     }
@@ -247,7 +249,11 @@ class ExactlyOnceTasks extends TransactionTasks {
         job.stage("fence the offsets of a member that has left");
         begin(producer, output, false);
         if (!isAccepted(Executors.callable(
-            () -> producer.sendOffsetsToTransaction(forAll(new OffsetAndMetadata(1)), departed)))) return;
+            () -> producer.sendOffsetsToTransaction(forAll(new OffsetAndMetadata(1)), departed)))) {
+            TransactionTasks.initProducer(this, id); // it aborts what the producer may be unable to
+            expect("zombie-commit", "the committed offsets", forAll((long) RECORDS), committed(member));
+            return;
+        }
         producer.commitTransaction();
         throw new Witness.Wrong(committed(member).equals(forAll((long) RECORDS)) ? "" : "zombie-commit",
             "the offsets were accepted, but should have been rejected");

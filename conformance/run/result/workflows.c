@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "conformance/base/capability.h"
-#include "conformance/base/vars.h"
 #include "conformance/base/workflow.h"
 #include "conformance/run/result/witnesses.h"
 
@@ -212,13 +211,24 @@ static int count_omitted_tasks(const struct cf_workflow *workflow, const struct 
 	return count;
 }
 
+static bool has_java_client(json_t *result)
+{
+	json_t *capability;
+	size_t i;
+
+	json_array_foreach (json_object_get(json_object_get(result, "target"), "capabilities"), i, capability)
+		if (cf_capability_find(cf_text(capability, "name")) == CF_CAN_JAVA_CLIENT)
+			return cf_flag(capability, "present");
+	return false;
+}
+
 static json_t *cover(const struct cf_workflow *workflow, json_t *result, const struct cf_suite *suite)
 {
 	json_t *entry = json_pack("{s:s, s:s, s:[], s:[]}", "name", workflow->name, "ability", workflow->ability,
 				  "cases", "failed");
 	json_t *apis = json_object_get(json_object_get(result, "target"), "apis"), *rows = json_object(), *row;
 	bool has_stopped = cf_flag(result, "interrupted");
-	bool has_java = cf_mentions(json_object_get(result, "repeat"), "--java-client");
+	bool has_java = has_java_client(result);
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "cases"), i, row) {

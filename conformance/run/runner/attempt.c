@@ -89,7 +89,8 @@ static void read_row(const struct cf_attempt_order *order, struct cf_attempt_log
 	/* The restarting step compares the log before and after. What another step misses may never have been stored.
 	 */
 	ending->loses_records = ending->weighed == CF_FAIL && ending->attempt.kind == CF_KIND_LOST &&
-				strcmp(cf_text(step, "verb"), "bounce") == 0;
+				strcmp(cf_text(step, "verb"), "bounce") == 0 &&
+				cf_event_find(cf_text(log->row, "event")) == CF_EVENT_RESTART;
 }
 
 json_t *cf_rule_rejection(json_t *row)

@@ -318,11 +318,12 @@ static void add_step(struct cf_run *run, struct cf_differences *all, struct cf_s
 		json_object_set_new(row, "outweighed", json_true());
 }
 
-/* *event gets the last event that a step has brought about on intact data. */
+/* *event gets the last event that a step has brought about on intact data. Steps at a case's start are its set-up. */
 static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *all, enum cf_case_event *event)
 {
 	const struct cf_steps *steps = &run->instance->cas->steps;
 	struct cf_step_results results;
+	bool has_data = false;
 
 	for (size_t i = 0; i < steps->n; i++) {
 		cf_trail_note_step(i + 1, steps->v[i].verb->name);
@@ -331,7 +332,8 @@ static void run_steps(struct cf_run *run, json_t *rows, struct cf_differences *a
 		const struct cf_judgement *worst = &results.v[results.worst].j;
 		bool has_happened = worst->verdict <= CF_PASS_LENIENT || !cf_kinds[worst->kind].about_request;
 
-		if (cf_step_event(&steps->v[i]) && has_happened && !results.follows_damage)
+		has_data |= !cf_step_event(&steps->v[i]);
+		if (cf_step_event(&steps->v[i]) && has_data && has_happened && !results.follows_damage)
 			*event = cf_step_event(&steps->v[i]);
 		add_step(run, all, &results, rows, *event);
 		if (!results.goes_on) {

@@ -51,7 +51,7 @@ says INVALID_REQUEST
 rules "$(source_rule 1)"
 expect 1 'defaults that are reported as overrides lose nothing' only '*-singly' --only '*.common-legal'
 fails_as wrong-value
-says '^  config-admin +limited '
+says '^  config-admin +.*[0-9] difference'
 says 'their configSource is wrong'
 if thorough; then
 	for source in 1 5; do
@@ -90,7 +90,7 @@ rules "$(rule x.policy '"error": "INVALID_CONFIG"')" \
 expect 1 'a broker that rejects a config which it describes' only '*.described'
 says '^fail +configs.every.incremental.described .*INVALID_CONFIG for x.policy=none$'
 says '^fail +configs.every.replace.described .*INVALID_CONFIG for x.policy=none$'
-says '^  config-admin +limited '
+says '^  config-admin +.*[0-9] difference'
 rules '{"match": {"api": "DescribeConfigs"}, "action": {"set": {"results.configs.value": "7 days"}}}'
 expect 1 'one that cannot read the values which it describes' only '*.described'
 says 'INVALID_CONFIG for .*=7 days'

@@ -12,7 +12,7 @@ rules '{"match": {"api": "ListOffsets", "fields": {"topics.partitions.timestamp"
 	"action": {"set": {"topics.partitions.offset": 1}}}'
 expect 1 'an earliest offset that is too high during the first write' run --only 'fetch.*'
 says 'step 2 write: the earliest offset of partition topic-0 went back from 1 to 0'
-says '^  seek +limited '
+says '^  seek +.*1 difference'
 
 rules '{"match": {"api": "OffsetFetch", "version": 10, "nth": 5},
 	"action": {"set": {"groups.topics.partitions.committedOffset": -1}}}'

@@ -107,7 +107,7 @@ expect 0 'is read again after a closed connection' run aged.records.batches
 row '.notAged == null and .ledger.compared == .ledger.acknowledged'
 rules "$(rule Fetch '"times": 1' '"close": true')" "$(rule Fetch '' '"set": {"responses.partitions.highWatermark": 0}')"
 timeout_ms=500 expect 1 'which hides no bug' run aged.records.batches
-rules "$(rule Fetch '"times": 3' '"close": true')"
+rules "$(rule Fetch '"times": 3, "fields": {"maxWaitMs": {"min": 1}}' '"close": true')"
 expect 4 'that cannot be read is no pass' run aged.records.batches
 says 'the aged data could not be read'
 rules "$(rule Produce '"nth": 16' '"close": true')"

@@ -89,8 +89,8 @@ holds "$result" '[.cases[] | select(.id == "client.produce") | .reason, .attempt
 only_cases sanity/target.json topics/delete-one.json
 add_tasks client.topic-admin
 rule Produce '' "$invalid"
-expect 1 'a fault of another workflow blocks a core case' run
-holds "$result" '.workflows[] | select(.name == "topic-admin") | .grade == "works" and .status == "works"'
+expect 1 'a fault of another workflow blocks the only core case' run
+holds "$result" '.workflows[] | select(.name == "topic-admin") | .grade == "works" and .status == "untested"'
 check 'the basic that shows it has a program' grep -q 'produce("none"' "$dir/out/failures/sanity.target/report.md"
 expect 1 'a core case that is left out' run --only client.topic-admin
 holds "$result" '.workflows[] | select(.name == "topic-admin") | .grade == "works" and .status == "untested"'

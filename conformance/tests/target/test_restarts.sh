@@ -155,7 +155,7 @@ says 'passed only when repeated'
 ignore_growth ''
 expect 1 'it fails if that recurs' grow quick
 says 'Metadata lists . partitions of the topic, expected'
-says 'even before a restart'
+omits 'no restart is named as its condition' 'after a restart'
 curl -sf -XDELETE "$control/v1/rules/ignore" >/dev/null
 
 # ---- a profile's commands ----

@@ -92,7 +92,7 @@ omits 'a known cause is not among the first to fix' '^  2\. '
 expect 0 'the report has both' "$build/conformance" report "$out/result.json" --format text
 says '^ +1  \(new\) ListTransactions'
 says '^ +1  \(known\) '
-status 'a case outside the core breaks its workflow' group-admin broken
+status 'a case outside the core is a difference' group-admin works
 expect 0 '--only narrows the comparison' run --baseline "$dir/bad.json" --only configs.quirk
 jq '.interrupted = true | .notRun = ["configs.quirk"] | .cases |= map(select(.id != "configs.quirk"))' "$dir/bad.json" \
 	>"$dir/cut.json"
@@ -108,7 +108,7 @@ echo '{"expectedFailures": [{"case": "configs.extra", "why": "stored by an earli
 rules '{"match": {"api": "ListTransactions"}, "action": {"close": true}}'
 expect 0 'a profile with the former wording' run --profile "$dir/old.json"
 says '^xfail .*expected a response, but the broker closed the connection'
-status 'an expected failure still breaks' group-admin broken
+holds "$out/result.json" '.workflows[] | select(.name == "group-admin") | .differences == 1'
 
 # ---- crashes ----
 

@@ -46,7 +46,7 @@ causes sanity.commit
 blocked offsets.store.versions@v9 sanity.commit
 graded committed-offsets '"fails"'
 says '^FAIL: OffsetCommit fails with UNKNOWN_SERVER_ERROR; '
-says '^  1\. OffsetCommit fails with UNKNOWN_SERVER_ERROR \(1 case; blocks [0-9]+ more\)'
+says '^  1\. OffsetCommit fails with UNKNOWN_SERVER_ERROR \(Java, [^)]*\) \(1 case; blocks [0-9]+ more\)'
 check 'the page lists it before any table' grep -qzP '(?s)^((?!<table).)*<h2>Fix first.*?blocks \d+ more.*?Rerun' \
 	"$dir/out/report.html"
 cp "$result" "$dir/broken.json"

@@ -62,7 +62,7 @@ expect 1 'but not if the broker is also away during the clean-up' run produce.pi
 rules "$(rule CreatePartitions '"times": 4' "$close")"
 expect 0 'one close in each of several cases' run 'topics.grow@v[0-3]'
 holds "$result" '[.cases[] | select(.unconfirmed)] | length == 4'
-says '^PASS: 4 cases pass; 4 cases passed only when repeated'
+says '^PASS: 4 cases pass; .*4 cases passed only when repeated'
 rules "$(rule CreatePartitions '"clientId": "*"' "$close")"
 expect 1 'a close that recurs' run 'topics.grow@v[0-3]'
 holds "$result" '[.cases[] | select(.verdict == "fail")] | length == 4'
