@@ -209,7 +209,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	}
 	if (!cf_call_ok(call) || cf_request_receive(request, out, call->err))
 		return NULL;
-	cf_prefetch_watch(&call->prefetch, json_object_get(out->evidence, "response"));
+	cf_prefetch_watch(&call->prefetch, link, json_object_get(out->evidence, "response"));
 	call->is_misled = false;
 	call->has_timed_out = !out->answered && link->conn && kc_fate(link->conn) == KC_OPEN;
 	if (link == call->run->wrong_link)

@@ -176,6 +176,7 @@ struct cf_history {
 	bool has_settled;     /* some group has settled */
 	int64_t slow_join_ms; /* how long that took, if it needed more than the usual time */
 	int64_t start_ms;     /* the timestamp of the first record */
+	size_t extra_lanes;   /* connections for guesses, beside the actor's own (prefetch.h) */
 };
 
 /* Creates the actor, and the history, on first use. NULL with KT_ELIMIT or KT_ENOMEM. */

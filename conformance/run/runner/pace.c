@@ -6,7 +6,7 @@
 
 #include "conformance/base/notice.h"
 
-enum { MANY_STEPS = 25, CONNECTIONS_PER_JOB = 6 };
+enum { MANY_STEPS = 25, VERY_MANY_STEPS = 100, CONNECTIONS_PER_JOB = 6 };
 
 /* With one job for each millisecond of the round trip, a distant cluster gets about 1,000 requests a second, which is
  * less than a near one gets. It does hold more topics at a time. */
@@ -68,14 +68,19 @@ bool cf_pace_is_creation_slow(void)
 }
 
 /* A slow case that starts late runs on while the other jobs idle. Cases are slow if they send many requests, or if
- * they wait for the broker's timers, as some in these three families do. */
+ * they wait for the broker's timers, as some in these three families do. Those that try many configs in turn come even
+ * before the record cases, because the first table waits for them too. */
 static int rank(const struct cf_item *item)
 {
-	enum { RECORDS, LONG, WAITING, QUICK };
+	enum { MANY_CONFIGS, RECORDS, LONGEST, LONG, WAITING, QUICK };
 	const struct cf_case *cas = item->instance.cas;
 
+	if (cf_steps_have_verb(&cas->steps, "configRules") || cf_steps_have_verb(&cas->steps, "everyConfig"))
+		return MANY_CONFIGS;
 	if (strcmp(cas->family, "records") == 0)
 		return RECORDS;
+	if (cas->steps.n >= VERY_MANY_STEPS)
+		return LONGEST;
 	if (cas->steps.n >= MANY_STEPS || cf_steps_have_verb(&cas->steps, "sweep"))
 		return LONG;
 	if (strcmp(cas->family, "groups") == 0 || strcmp(cas->family, "share") == 0 ||

@@ -9,7 +9,7 @@
 int cf_pace_jobs(const struct cf_target *target);
 /* Whether the broker allows so few connections that the case must run alone. */
 bool cf_pace_needs_room(const struct cf_target *target, const struct cf_case *cas);
-/* For a distant target, moves the slow ones among the concurrent cases forward, to just after the record cases. */
+/* For a distant target, moves the record cases and the slow ones forward among the concurrent cases. */
 void cf_pace_order(struct cf_items *items, const struct cf_target *target);
 /* cf_topics_create(), for at most CF_NEAR_JOBS cases at a time if the target is distant or faulty. */
 int cf_pace_create_topics(struct cf_run *run, struct kt_err *err);

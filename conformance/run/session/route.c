@@ -48,6 +48,16 @@ static struct cf_link *keep_link(struct cf_run *run, const char *actor, const st
 	return NULL;
 }
 
+struct cf_link *cf_run_link_beside(struct cf_run *run, const char *actor, const struct cf_link *other,
+				   struct kt_err *err)
+{
+	struct cf_link link = cf_target_broker(run->target);
+
+	snprintf(link.host, sizeof link.host, "%s", other->host);
+	link.port = other->port;
+	return keep_link(run, actor, &link, err);
+}
+
 void cf_run_disconnect(struct cf_run *run, const char *actor)
 {
 	for (size_t i = 0; i < run->nlinks; i++)

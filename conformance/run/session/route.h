@@ -14,6 +14,9 @@ struct cf_destination {
 
 /* Returns the open link of an actor ("" is the case itself), which becomes run->used. NULL on failure. */
 struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err);
+/* The actor's connection to the broker of another link. */
+struct cf_link *cf_run_link_beside(struct cf_run *run, const char *actor, const struct cf_link *other,
+				   struct kt_err *err);
 /* The same for the actor of the current step. to: "broker" or NULL, "controller", "leader" or "follower" of partition 0
  * of the topic `of`, "coordinator" of the transactional id `of`, or "group", the coordinator of the group `of`. */
 struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err);

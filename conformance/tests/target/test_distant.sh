@@ -55,6 +55,16 @@ holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "not enforced
 holds "$result" '[.cases[].steps[].got.cells[]? | select(.state == "not tested").rule] | unique ==
 	["each cleaner thread has a buffer above 1 MiB", "log.cleaner.dedupe.buffer.size"]'
 
+echo '{"id": "fetch.slow", "title": "T", "requirements": ["fetch.seek"], "topics": {"topic": {}}, "steps": [
+	{"as": "c", "commit": {"offsets": [{"topic": "$topic", "partition": 0, "offset": 3}]}},
+	{"repeat": 3, "steps": [{"as": "c", "committed": {"topic": "$topic"}}]}]}' >"$KASSAY_DATA/cases/fetch/slow.json"
+rules "$(on OffsetFetch '"version": 4, "nth": 5' '{"set": {"topics.partitions.committedOffset": 2}}')" \
+	'{"match": {"api": "OffsetFetch"}, "action": {"delay": 40}}'
+expect 1 'a wrong value from a broker that is slow itself' run --only fetch.slow
+says 'step 4 committed: OffsetFetch v4 .* returned offsets that the newest'
+check 'one step reads on several connections' control_holds requests \
+	'[.[] | select(.api == "OffsetFetch").connection][-16:] | unique | length > 2'
+
 start_distant --mutant fetch.time-as-earliest || exit 1
 expect 1 'a wrong lookup' run --only fetch.distant
 holds "$result" '[.causes[].cases[]] == ["fetch.distant"]'
