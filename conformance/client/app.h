@@ -56,6 +56,7 @@ struct cf_app_cursor {
 	struct cf_app_log *log;
 	bool uncommitted;		       /* uncommitted records are expected too */
 	bool expects_append_time;	       /* the topic has LogAppendTime */
+	bool needs_end;			       /* the consumer must report the end of each partition */
 	bool checks_offsets;		       /* they must be consecutive, and those of the delivery reports */
 	enum cf_kind wrong_start;	       /* if the broker chooses the first offset: the kind of a wrong choice */
 	int next[CF_APP_MAX_PARTITIONS];       /* the number of each partition's next record */

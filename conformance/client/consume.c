@@ -71,6 +71,7 @@ static void check_lag(struct cf_app *app)
 	struct cf_app_cursor cursor = cf_app_cursor(&app->log, 0);
 	int64_t low, high;
 
+	cursor.needs_end = true;
 	cf_app_fill(&app->log, CF_APP_BATCH);
 	cf_app_stage("report no lag at the end of a topic");
 	struct cf_app_reader reader = cf_app_reader(&app->log, 0, NULL, NULL);

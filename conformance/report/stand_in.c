@@ -26,8 +26,7 @@ static bool shows_broken_version(const struct cf_row *row, const struct cf_resul
 {
 	enum cf_kind kind = row->own.kind;
 
-	if (kind != CF_KIND_REJECTED && kind != CF_KIND_NO_RESPONSE && kind != CF_KIND_UNREADABLE &&
-	    kind != CF_KIND_CRASHED)
+	if (kind != CF_KIND_REJECTED && kind != CF_KIND_NO_RESPONSE && !row->is_undecodable && kind != CF_KIND_CRASHED)
 		return false;
 	return cf_is_essential(row) && row->is_plain && !row->is_suspected && kw_api_key(row->step_api) >= 0 &&
 	       row->step_version >= 0 && row->step_version <= newest_version(row->step_api) &&

@@ -445,7 +445,7 @@ static bool names_all_tasks(const char *glob)
 {
 	const char *prefix = fnmatch("client.java.*", glob, 0) == 0 ? "client.java." : "client.";
 
-	return strncmp(glob, prefix, strlen(prefix)) == 0 && !strchr(glob + strlen(prefix), '.') && strchr(glob, '*');
+	return strncmp(glob, prefix, strlen(prefix)) == 0 && !strchr(glob + strlen(prefix), '.');
 }
 
 /* Adds a copy of an entry that names today's stage. */

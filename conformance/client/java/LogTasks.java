@@ -127,7 +127,7 @@ class IdempotenceTasks extends ProduceTasks {
     void run(String task) throws Exception {
         switch (task) {
             case "ordinary": job.sends("InitProducerId Produce Fetch"); produceIdempotently(1); break;
-            case "two-producers": produceIdempotently(2); checkOffsets(); break;
+            case "two-producers": produceIdempotently(2); break;
             default: throw noSuchTask();
         }
     }

@@ -154,6 +154,7 @@ static void read_steps(struct cf_store *store, struct cf_row *row)
 	row->step_version = (int)cf_integer(decisive, "version", -1);
 	row->evidence = read_flags(store, got);
 	row->check = read_check(row, got);
+	row->is_undecodable = row->own.kind == CF_KIND_UNREADABLE && json_object_get(decisive, "unreadable");
 	row->java_can_read = cf_flag(decisive, "javaCanRead");
 	row->reads_committed = cf_integer(json_object_get(decisive, "request"), "isolationLevel", 0) == 1;
 	read_validity(row, steps);

@@ -57,6 +57,7 @@ struct cf_row {
 	bool is_valid;	      /* Kafka accepts its request, and those of the case that failed earlier */
 	bool is_plain;	      /* and it is the case's first request of that sort */
 	bool reads_committed; /* it is a Fetch with read_committed */
+	bool is_undecodable;  /* its response does not have the layout of its version */
 	bool java_can_read;   /* its malformed ApiVersions response */
 
 	/* Of the case's records. */

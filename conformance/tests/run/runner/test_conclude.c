@@ -15,10 +15,10 @@
 	}
 
 /* Only the attempts that are weighed have rows. */
-#define ROW(...)                                                                              \
-	&(const struct cf_row)                                                                \
-	{                                                                                     \
-		.case_id = "", .family = "", .alternative = "", .own.reason = "", __VA_ARGS__ \
+#define ROW(...)                                                                                          \
+	&(const struct cf_row)                                                                            \
+	{                                                                                                 \
+		.case_id = "", .family = "", .task = "", .alternative = "", .own.reason = "", __VA_ARGS__ \
 	}
 
 static const struct cf_ending passed =
