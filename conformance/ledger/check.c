@@ -396,6 +396,8 @@ static void report_unexplained(struct check *check, size_t index, const struct c
 		report(check->finding, CF_KIND_CHANGED,
 		       "the consumer received a record at offset %" PRId64 " of partition %s that no producer has sent",
 		       offset, label);
+	if (source && check->finding->kind == CF_KIND_DUPLICATED && source->producer_id < 0)
+		check->ledger->has_plain_duplicate = true;
 }
 
 static void check_record(struct check *check, size_t index)

@@ -57,8 +57,9 @@ struct cf_ledger {
 	size_t first_open; /* all earlier writes have been seen, or cannot be */
 	size_t *placed;	   /* the indexes of the writes that have an offset, ascending and without overlap */
 	size_t nplaced, placed_capacity;
-	size_t malformed; /* writes that are malformed and may be stored; the records cannot be compared then */
-	bool has_skipped; /* the records after a finding, so one that was not seen may be in the log */
+	size_t malformed;	  /* writes that are malformed and may be stored; the records cannot be compared then */
+	bool has_plain_duplicate; /* of a batch without a producer id */
+	bool has_skipped;	  /* the records after a finding, so one that was not seen may be in the log */
 	struct cf_digests records;
 };
 

@@ -114,7 +114,8 @@ static void add_causes(struct headline *headline, json_t *result)
 		if (!*cf_text(cause, "consequence") || strcmp(cf_text(cause, "baseline"), "known") == 0 ||
 		    (json_object_get(result, "policy") && cf_kinds[cf_row_kind(cause)].harm == CF_ACCEPTED_INVALID))
 			continue;
-		if (named < CF_PRIORITIES && (named == 0 || rank < CF_RANK_DIFFERENCE)) {
+		if (named < CF_PRIORITIES && !strstr(headline->text, cf_text(cause, "consequence")) &&
+		    (named == 0 || rank < CF_RANK_DIFFERENCE)) {
 			add_cause(headline, cause);
 			named++;
 		} else if (cf_row_kind(cause) == CF_KIND_CRASHED) {

@@ -292,10 +292,11 @@ static json_t *condition_of(const struct cf_row *row, enum cf_case_event event)
 	if (row->works_up_to >= 0)
 		return json_sprintf("with %s above v%d", row->broken_api, row->works_up_to);
 	if (row->own.kind == CF_KIND_CRASHED && *row->step_api)
-		return json_sprintf("after %s %s request%s%s", row->is_valid ? "a valid" : "an invalid", row->step_api,
-				    is_further ? " in the task " : "", is_further ? row->task : "");
+		return json_sprintf("after %s %s request%s%s%s", row->is_valid ? "a valid" : "an invalid",
+				    row->step_api, is_further ? " in the task \"" : "", is_further ? row->task : "",
+				    is_further ? "\"" : "");
 	if (is_further)
-		return json_sprintf("in the task %s", row->task);
+		return json_sprintf("in the task \"%s\"", row->task);
 	return json_string(cf_events[event].condition);
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/task_id.h"
 #include "conformance/suite/gaps.h"
 #include "conformance/suite/invariant.h"
 #include "lib/client/effects.h"
@@ -12,22 +13,10 @@
 
 enum { ID_MAX = 120, HINT_MAX = 180 };
 
-/* The case of a further task is ID.TASK, and the ID of the ordinary task stands for all of them. */
-static bool fits_ordinary_task(const char *glob, const struct cf_case *cas)
-{
-	const char *dot = strrchr(cas->id, '.');
-	char id[ID_MAX];
-
-	if (!cas->task || !dot || strcmp(dot + 1, cas->task) != 0)
-		return false;
-	snprintf(id, sizeof id, "%.*s", (int)(dot - cas->id), cas->id);
-	return fnmatch(glob, id, 0) == 0;
-}
-
 bool cf_glob_fits(const char *glob, const struct cf_instance *instance)
 {
 	return fnmatch(glob, instance->id, 0) == 0 || fnmatch(glob, instance->cas->id, 0) == 0 ||
-	       fits_ordinary_task(glob, instance->cas);
+	       cf_fits_ordinary_task(glob, instance->cas->id, instance->cas->task);
 }
 
 bool cf_globs_fit(const struct kt_list *globs, const struct cf_instance *instance)

@@ -202,7 +202,7 @@ static void text_for_people(void **state)
 		"\n"
 		"Other differences from Kafka:\n"
 		"    1  produce: errorCode: got #2\n"
-		"       in records.b (A <b>bold</b> & \"quoted\" title)\n");
+		"       in records.b (requirement: A <b>bold</b> & \"quoted\" title)\n");
 	free(text);
 	f = open_memstream(&text, &n);
 	cf_text_verdict(f, result, "", false);

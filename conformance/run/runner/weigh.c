@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/base/task_id.h"
+
 const char *cf_strict_reason(const struct cf_row *row, char text[CF_STRICT_REASON_SIZE])
 {
 	bool adds_reason = *row->own.reason && strcmp(row->own.reason, row->alternative) != 0;
@@ -16,7 +18,8 @@ const char *cf_strict_reason(const struct cf_row *row, char text[CF_STRICT_REASO
 static bool is_for(const struct cf_expected_failure *expected, const struct cf_row *row)
 {
 	return (!expected->evidence || cf_has_text(row->evidence, expected->evidence)) &&
-	       (fnmatch(expected->glob, row->id, 0) == 0 || fnmatch(expected->glob, row->case_id, 0) == 0);
+	       (fnmatch(expected->glob, row->id, 0) == 0 || fnmatch(expected->glob, row->case_id, 0) == 0 ||
+		cf_fits_ordinary_task(expected->glob, row->case_id, row->task));
 }
 
 /* One difference that fits excuses the others, except for wrong data of another kind. */

@@ -509,13 +509,18 @@ bool cf_ledgers_are_read(const struct cf_run *run)
 	return account.compared == account.acknowledged;
 }
 
-static bool has_idempotent_write(const struct cf_run *run)
+/* Whether duplicates or a wrong order, if there are any, concern an idempotent producer. */
+static bool concerns_idempotence(const struct cf_run *run)
 {
-	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
+	bool has_producer_id = false;
+
+	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
+		if (entry->ledger.has_plain_duplicate)
+			return false;
 		for (size_t i = 0; i < entry->ledger.nwrites; i++)
-			if (entry->ledger.writes[i].producer_id >= 0)
-				return true;
-	return false;
+			has_producer_id |= entry->ledger.writes[i].producer_id >= 0;
+	}
+	return has_producer_id;
 }
 
 json_t *cf_ledgers_json(const struct cf_run *run)
@@ -545,5 +550,5 @@ json_t *cf_ledgers_json(const struct cf_run *run)
 	}
 	return json_pack("{s:I, s:I, s:s*, s:o*}", "acknowledged", (json_int_t)account.acknowledged, "compared",
 			 (json_int_t)account.compared, "why", *why ? why : NULL, "idempotent",
-			 has_idempotent_write(run) ? json_true() : NULL);
+			 concerns_idempotence(run) ? json_true() : NULL);
 }

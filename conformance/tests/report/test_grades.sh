@@ -44,7 +44,7 @@ holds "$result" '.workflows[] | select(.name == "produce") |
 	.status == "works" and .grade == "works" and .passed == 3'
 says '^FAIL: looking up an offset by timestamp gives a wrong result; [0-9]+ cases fail; 2 of 3 workflows work'
 says ', 1 fails$'
-says '^  seek +fails +0/[0-9]+  looking up an offset by timestamp gives a wrong result; by its core cases$'
+says '^  seek +fails.* 0/[0-9]+  looking up an offset by timestamp gives a wrong result; by its core cases$'
 check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
 check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
 
@@ -194,9 +194,9 @@ expect 1 'a broker that stores corrupt batches' run --only 'records.*' --only 'p
 holds "$result" '.headline ==
 	"FAIL: the broker does not verify the CRC of batches; accepts invalid records (1 case); 1 of 1 workflows work"'
 equal 'the output ends with the first screen' \
-	"$(tail -n 17 "$dir/log" | grep -v '^cluster' | cut -c1-14 | tr -s '\n' /)" \
+	"$(tail -n 18 "$dir/log" | grep -v '^cluster' | cut -c1-14 | tr -s '\n' /)" \
 	'FAIL: the brok/Does it reject/  invalid reco/Will applicati/  produce  wor/'\
-'6 cases on 127/Fix first:/  1. the broke/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
+'6 cases on 127/Fix first:/  1. the broke/     not enfor/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq '.format = 1 | del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text

@@ -101,7 +101,7 @@ rule Produce '"fields": {"acks": 1}' "$invalid"
 expect 1 'a further task fails' run
 holds "$result" '.workflows[] | select(.name == "produce") | .grade == "limited" and
 	[.witnesses[] | [.name, .task]] == [["ordinary", "done"], ["acks-1", "failed"], ["gzip", "done"]]'
-holds "$result" '[.causes[] | [.rank, .when]] == [["further-task", "in the task acks-1"]]'
+holds "$result" '[.causes[] | [.rank, .when]] == [["further-task", "in the task \"acks-1\""]]'
 jq '.format = 2 | (.workflows[] | select(.name == "produce")) += {grade: "unsafe", problem: "as it was stored"}' \
 	"$result" >"$dir/earlier.json"
 expect 0 'a result of an earlier format' "$build/conformance" report "$dir/earlier.json" --format text

@@ -164,7 +164,7 @@ holds "$result" '.causes == [] and any(.cases[]; .id == "transactions.atomic.fet
 
 start --port 0 --mutant api.never-waits || exit 1
 expect 1 'a Fetch that never waits' run --only api.wait.empty
-says '^  1\. .*an idle consumer polls without a pause'
+says '^  consume +limited.* comes too early'
 
 # ---- replay ----
 
