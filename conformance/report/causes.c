@@ -193,7 +193,8 @@ struct cf_causes cf_causes_rank(struct cf_result *result, const struct cf_failur
 			continue;
 		struct cf_failure *unjudged = CF_NEW(&result->store, struct cf_failure, 1);
 
-		*unjudged = (struct cf_failure){.row = row, .impact = {CF_RANK_DIFFERENCE, CF_UNRATED}};
+		*unjudged =
+			(struct cf_failure){.row = row, .impact = {.rank = CF_RANK_DIFFERENCE, .rating = CF_UNRATED}};
 		add_failure(&grouping, unjudged);
 	}
 	qsort(grouping.causes.v, grouping.causes.n, sizeof *grouping.causes.v, worst_first);

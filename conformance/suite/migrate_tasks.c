@@ -69,14 +69,15 @@ static const struct former_task *find_failed_task(const struct cf_baseline_entry
 static uint64_t covered_kinds(const struct cf_baseline_entry *entry)
 {
 	uint64_t kinds = 0;
-	bool had_wrong_data = false;
+	bool had_wrong_data = false, had_stalled = false;
 
 	for (size_t i = 0; i < entry->ndifferences; i++) {
 		had_wrong_data |= cf_kind_is_wrong_data(entry->differences[i].kind);
-		kinds |= entry->differences[i].kind == CF_KIND_CONSUMER_STALLS ? CF_KIND_BIT(CF_KIND_LOST) : 0;
+		had_stalled |= entry->differences[i].kind == CF_KIND_CONSUMER_STALLS;
 	}
 	for (enum cf_kind kind = CF_KIND_NONE; kind < CF_NKINDS; kind++)
-		if (kind != CF_KIND_CRASHED && (had_wrong_data || !cf_kind_is_wrong_data(kind)))
+		if (kind != CF_KIND_CRASHED &&
+		    (had_wrong_data || !cf_kind_is_wrong_data(kind) || (had_stalled && kind == CF_KIND_LOST)))
 			kinds |= CF_KIND_BIT(kind);
 	return kinds;
 }

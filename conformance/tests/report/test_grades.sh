@@ -196,7 +196,8 @@ holds "$result" '.headline ==
 equal 'the output ends with the first screen' \
 	"$(tail -n 18 "$dir/log" | grep -v '^cluster' | cut -c1-14 | tr -s '\n' /)" \
 	'FAIL: the brok/Does it reject/  invalid reco/Will applicati/  produce  wor/'\
-'6 cases on 127/Fix first:/  1. the broke/     not enfor/     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
+'6 cases on 127/Fix first:/  1. the broke/     not enfor/'\
+'     records.c/     bug repor/     rerun: sh/'"report: ${dir:0:6}/"
 equal 'its program sends the batch' "$(calls)" 'setUp mustFail'
 jq '.format = 1 | del(.headline, .cases[].kind, .workflows[].grade)' "$result" >"$dir/old.json"
 expect 0 'a result without kinds' "$c" report "$dir/old.json" --format text
