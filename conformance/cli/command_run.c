@@ -53,8 +53,7 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Cases"),
 	KT_STR(0, "policy", "FILE", &given.policy,
 	       "test your own rules for records and configs, from this JSON file, instead of Kafka's"),
-	KT_RISKY_FLAG(
-		0, "shared-topic", &given.target.shared_topic,
+	KT_RISKY_FLAG(0, "shared-topic", &given.target.shared_topic,
 		"let --policy write to a named topic that has others' records; compaction or retention can then remove "
 		"them"),
 	KT_LIST(0, "only", "GLOB", &given.only,
@@ -67,7 +66,7 @@ static const struct kt_opt options[] = {
 	       "read this earlier result.json and run only the cases that had an unexpected result or were not "
 	       "reached"),
 	KT_RISKY_FLAG(0, "destructive", &given.target.destructive,
-		      "also run the cases that can permanently change or crash the broker"),
+		"also run the cases that can permanently change or crash the broker"),
 	KT_FLAG(0, "strict", &given.strict,
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, CF_MAX_JOBS,
@@ -85,17 +84,16 @@ static const struct kt_opt options[] = {
 	       "and list the fixed cases. The run fails only for new failures, and for previously tested cases that "
 	       "are now skipped, unsupported, inconclusive or missing"),
 	KT_CALL_EACH(0, "require", "WORKFLOW,...", cf_workflows_parse, &given.required,
-		     "fail the run unless these application workflows are shown to work, such as "
-		     "produce,consume,consumer-group"),
+		"fail the run unless these application workflows are shown to work, such as "
+		"produce,consume,consumer-group"),
 	KT_GROUP("Output"),
-	KT_CALL_EACH(
-		0, "format", "NAME", add_format, &given.formats,
+	KT_CALL_EACH(0, "format", "NAME", add_format, &given.formats,
 		"print the report as tap, junit, json, markdown or html instead of text. With --out, the report is "
 		"written to a file in DIR, and --format may be repeated"),
-	KT_STR('o', "out", "DIR", &given.out,
-	       "write result.json, report.html, a folder for each failure and "
+	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html, a folder for each failure and "
 	       "COMMAND's output (broker.log) to this directory"),
-	KT_END};
+	KT_END
+};
 
 /* Whether --rerun names the result in --out, and that has nothing to repeat. It then remains the current one. */
 static bool is_current(const char *dir)
@@ -156,35 +154,31 @@ static const struct kt_cli cli = {
 	.options = options,
 	.clear_output = clear_output,
 	.out = &given.out,
-	.examples = "conformance run -b localhost:9092 --out out/run\n"
-		    "conformance run -b localhost:9092 --only 'records.*' --only 'configs.*'\n"
-		    "conformance run --only 'records.*' -- fakebroker    # starts the broker\n"
-		    "\n"
-		    "conformance run -- kassay-kafka run\n"
-		    "conformance run --origin proposal --destructive -- ./mybroker\n"
-		    "conformance run -b localhost:9092 -- ./mybroker --data-dir data\n"
-		    "conformance run -b kafka:9093 --command-config client.properties --dry-run\n"
-		    "conformance run -b localhost:9092 --out out/kafka --format tap --format junit\n"
-		    "conformance run -b localhost:9092 --rerun out/kafka/result.json\n"
-		    "conformance run -b localhost:9092 --baseline main.json --require produce,consume",
+	.examples =
+		"conformance run -b localhost:9092 --out out/run\n"
+		"conformance run -b localhost:9092 --only 'records.*' --only 'configs.*'\n"
+		"conformance run --only 'records.*' -- fakebroker    # starts the broker\n"
+		"\n"
+		"conformance run -- kassay-kafka run\n"
+		"conformance run --origin proposal --destructive -- ./mybroker\n"
+		"conformance run -b localhost:9092 -- ./mybroker --data-dir data\n"
+		"conformance run -b kafka:9093 --command-config client.properties --dry-run\n"
+		"conformance run -b localhost:9092 --out out/kafka --format tap --format junit\n"
+		"conformance run -b localhost:9092 --rerun out/kafka/result.json\n"
+		"conformance run -b localhost:9092 --baseline main.json --require produce,consume",
 	.common = "bootstrap-server command-config java-client cluster-wide dry-run policy only baseline out",
-	.exits =
-		{
-			[KT_EXIT_OK] = "every case had the expected result",
-			[KT_EXIT_VERDICT] =
-				("a case failed unexpectedly, clients lack an API version, an expected failure "
-				 "passed, a --require workflow does not work, or a case in the --baseline file is "
-				 "no longer tested"),
-			[KT_EXIT_USAGE] =
-				"invalid usage, an invalid file, a glob that matches no case, or a run that would "
-				"change others' data",
-			[KT_EXIT_ENGINE] =
-				"the target cannot be reached, a case is invalid, or the program itself failed",
-			[KT_EXIT_INCOMPLETE] =
-				"the run was interrupted or reached its time limit, a case was inconclusive, "
-				"the basic check or all selected cases could not be run, or a selected "
-				"workflow lacks an ACL",
-		},
+	.exits = {
+		[KT_EXIT_OK] = "every case had the expected result",
+		[KT_EXIT_VERDICT] = "a case failed unexpectedly, clients lack an API version, an expected failure "
+				    "passed, a --require workflow does not work, or a case in the --baseline file is "
+				    "no longer tested",
+		[KT_EXIT_USAGE] = "invalid usage, an invalid file, a glob that matches no case, or a run that would "
+				  "change others' data",
+		[KT_EXIT_ENGINE] = "the target cannot be reached, a case is invalid, or the program itself failed",
+		[KT_EXIT_INCOMPLETE] = "the run was interrupted or reached its time limit, a case was inconclusive, "
+				       "the basic check or all selected cases could not be run, or a selected "
+				       "workflow lacks an ACL",
+	},
 };
 
 /* ---- while it runs ---- */
@@ -226,10 +220,11 @@ static bool describe_run(struct cf_session *session)
 		session->setup.profile.name = given.name;
 	strftime(started, sizeof started, "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &tm));
 	if (make_repeat(session) == 0)
-		session->result = json_pack(
-			"{s:o, s:o, s:s, s:s, s:b, s:o, s:o}", "target", cf_target_json(&session->setup.target),
-			"repeat", cf_words_json(&session->repeat), "started", started, "seed", session->seed, "strict",
-			given.strict, "only", cf_words_json(&given.only), "skip", cf_words_json(&given.skip));
+		session->result = json_pack("{s:o, s:o, s:s, s:s, s:b, s:o, s:o}", "target",
+					    cf_target_json(&session->setup.target), "repeat",
+					    cf_words_json(&session->repeat), "started", started, "seed", session->seed,
+					    "strict", given.strict, "only", cf_words_json(&given.only), "skip",
+					    cf_words_json(&given.skip));
 	if (cf_launcher_takes_configs(&session->launcher))
 		json_object_set_new(session->result, "launcher", json_true());
 	if (given.rerun)
@@ -263,22 +258,13 @@ static void calibrate_again(void *arg)
 static void run_cases(struct cf_session *session)
 {
 	struct cf_runner runner = {
-		.suite = &session->setup.suite,
-		.target = &session->setup.target,
-		.items = session->items,
+		.suite = &session->setup.suite, .target = &session->setup.target, .items = session->items,
 		.jobs = given.jobs ? given.jobs : cf_pace_jobs(&session->setup.target),
 		.paced = !given.jobs && !session->setup.target.limits->max_connections,
-		.seed = (uint64_t)given.seed,
-		.strict = given.strict,
-		.stop = &cf_interrupted,
-		.on_row = cf_session_on_row,
-		.on_stage = cf_session_on_stage,
-		.on_rules = cf_session_on_rules,
-		.on_other_way = calibrate_again,
-		.arg = session,
-		.supervised = true,
-		.baseline = session->marks.baseline,
-		.rerun = &session->rerun_baseline,
+		.seed = (uint64_t)given.seed, .strict = given.strict, .stop = &cf_interrupted,
+		.on_row = cf_session_on_row, .on_stage = cf_session_on_stage, .on_rules = cf_session_on_rules,
+		.on_other_way = calibrate_again, .arg = session, .supervised = true,
+		.baseline = session->marks.baseline, .rerun = &session->rerun_baseline,
 		.unordered = session->brief || session->setup.target.distance_ms > 0,
 	};
 	json_t *rows;
@@ -287,11 +273,9 @@ static void run_cases(struct cf_session *session)
 	if (session->lost)
 		return;
 	cf_pace_order(&session->items, runner.target);
-	session->progress = (struct cf_progress){.items = &session->items,
-						 .on_terminal = isatty(STDERR_FILENO),
+	session->progress = (struct cf_progress){.items = &session->items, .on_terminal = isatty(STDERR_FILENO),
 						 .is_distant = runner.target->distance_ms > 0,
-						 .bounces = runner.target->bounces,
-						 .started_at = session->start};
+						 .bounces = runner.target->bounces, .started_at = session->start};
 	cf_progress_start(&session->progress);
 	check_setup(session, &runner);
 	rows = cf_runner_run(&runner);
@@ -376,8 +360,7 @@ static int reach_target(struct cf_session *session)
 
 static int prepare(struct cf_session *session)
 {
-	struct cf_selection selection = {.only = &given.only,
-					 .skip = &given.skip,
+	struct cf_selection selection = {.only = &given.only, .skip = &given.skip,
 					 .origin = given.origin < 0 ? NULL : cf_origin_words[given.origin],
 					 .destructive = given.target.destructive};
 	struct kt_err err = {0}, warning = {0};
@@ -399,8 +382,8 @@ static int prepare(struct cf_session *session)
 		status = cf_setup_options(&session->setup, &given.target, PROGRAM);
 	if (status)
 		return status;
-	session->setup.profile.tests_durability =
-		cf_names_family(&selection, "durability") || cf_mentions(given.required, "durability");
+	session->setup.profile.tests_durability = cf_names_family(&selection, "durability") ||
+						  cf_mentions(given.required, "durability");
 	if (given.policy && err.code == KT_OK)
 		cf_rules_install(&session->rules, given.policy, &session->setup.suite, &session->setup.profile, &err);
 	if (!given.out && given.formats.n > 1)
@@ -408,9 +391,8 @@ static int prepare(struct cf_session *session)
 	if (given.name && !kt_is_utf8(given.name))
 		kt_fail(&err, KT_EUSAGE, "--name: the name is not valid UTF-8");
 	if (session->nothing && given.required)
-		kt_fail(&err, KT_EUSAGE,
-			"--require cannot be checked: no case would run, because every case in the "
-			"--rerun file had the expected result");
+		kt_fail(&err, KT_EUSAGE, "--require cannot be checked: no case would run, because every case in the "
+					 "--rerun file had the expected result");
 	if (session->nothing && err.code == KT_OK)
 		return cf_text_no_rerun(stdout, session->rerun, given.rerun);
 	if (err.code == KT_OK)
