@@ -10,12 +10,12 @@
 /* Whether `id` is that of a further task whose ordinary task fits `glob`. `task` may be NULL. */
 static inline bool cf_fits_ordinary_task(const char *glob, const char *id, const char *task)
 {
-	const char *dot = strrchr(id, '.');
+	size_t length = strlen(id), suffix = task ? strlen(task) + 1 : 0;
 	char ordinary[120];
 
-	if (!task || !dot || strcmp(dot + 1, task) != 0)
+	if (!task || suffix > length || id[length - suffix] != '.' || strcmp(id + length - suffix + 1, task) != 0)
 		return false;
-	snprintf(ordinary, sizeof ordinary, "%.*s", (int)(dot - id), id);
+	snprintf(ordinary, sizeof ordinary, "%.*s", (int)(length - suffix), id);
 	return fnmatch(glob, ordinary, 0) == 0;
 }
 
