@@ -273,7 +273,7 @@ $(TEST_TOOLS): %: %.o $(LIB_A)
 $(OBJ)/conformance/client/java.o: $(wildcard conformance/client/java/*.java)
 $(OBJ)/conformance/report/program.o: conformance/report/program.java.in
 $(OBJ)/loadgen/run/html.o: loadgen/run/page.css loadgen/run/page.js
-$(OBJ)/loadgen/cost/workload.o: fixtures/scenarios/workload-mixed.json fixtures/scenarios/workload-churn.json
+$(OBJ)/loadgen/workload/workload.o: fixtures/scenarios/workload-mixed.json fixtures/scenarios/workload-churn.json
 
 .PHONY: demo
 demo: all

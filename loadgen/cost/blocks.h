@@ -54,8 +54,6 @@ struct lg_blocks {
 	bool throttled;              /* a quota applied to a response */
 };
 
-/* Reads the members records, size, codec and acks (cost_spec.c). */
-void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *codec, int *acks);
 /* Appends enough batches for every payload and key. */
 int lg_requests_batches(const struct lg_requests *requests, struct kw_buf *out, struct kt_err *err);
 

@@ -6,8 +6,6 @@
 #include "loadgen/workload/shape.h"
 
 static const char *const apis[] = {"produce", "fetch", NULL};
-static const char *const codecs[] = {"none", "gzip", "snappy", "lz4", "zstd", NULL};
-static const char *const acks_names[] = {"all", "1", NULL};
 static const char *const modes[] = {"inline", "queued", NULL};
 
 void lg_cost_spec_init(struct lg_cost_spec *spec)
@@ -27,17 +25,6 @@ void lg_cost_spec_fini(struct lg_cost_spec *spec)
 	json_decref(spec->own_options);
 	lg_workload_fini(&spec->workload);
 	kt_json_fini(&spec->json);
-}
-
-void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *codec, int *acks)
-{
-	int leader_only;
-
-	kt_obj_int(obj, "records", 1, 10000, records);
-	kt_obj_int(obj, "size", 1, 1 << 20, size);
-	kt_obj_enum(obj, "codec", codecs, codec);
-	if (kt_obj_enum(obj, "acks", acks_names, &leader_only))
-		*acks = leader_only ? 1 : -1;
 }
 
 static void read_requests(struct kt_obj *root, struct lg_requests *requests)

@@ -3,11 +3,11 @@
 #define KASSAY_LOADGEN_SENDER_H
 
 #include "lib/hist/hist.h"
-#include "loadgen/cost/workload.h"
+#include "loadgen/cost/blocks.h"
+#include "loadgen/workload/workload.h"
 
 /* The variants, and the roles of a round's windows: the control is A again. */
 enum { LG_A, LG_B, LG_CONTROL, LG_ROLES };
-enum { LG_CONNECTIONS_MAX = 500 };
 /* A window that falls behind its rate stops sending at this multiple of its length. */
 enum { LG_WINDOW_OVERRUN = 2 };
 

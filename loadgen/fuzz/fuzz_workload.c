@@ -1,6 +1,6 @@
 /* The reader of workload files. What it accepts must be safe for the code that builds the traffic. */
 #include "lib/text/fuzz/fuzz.h"
-#include "loadgen/cost/workload.h"
+#include "loadgen/workload/workload.h"
 
 FUZZ_TARGET
 

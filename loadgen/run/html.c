@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "loadgen/run/embed.h"
+#include "loadgen/workload/embed.h"
 #include "lib/text/file.h"
 #include "loadgen/run/report.h"
 

@@ -1,9 +1,8 @@
-/* A workload file: the topics, producers and consumer groups that `loadgen cost --workload` emulates. */
+/* A workload file: the topics, producers and consumer groups that `--workload` emulates. */
 #ifndef KASSAY_LOADGEN_WORKLOAD_H
 #define KASSAY_LOADGEN_WORKLOAD_H
 
 #include "lib/text/json.h"
-#include "loadgen/cost/blocks.h"
 
 /* The APIs of a workload. The rare ones split its `other` share. */
 enum lg_api {
@@ -31,7 +30,7 @@ enum lg_api {
 	LG_END_TXN,
 	LG_APIS
 };
-enum { LG_CLASSES_MAX = 16, LG_GROUPS_MAX = 400, LG_MEMBERS_MAX = 100 };
+enum { LG_CLASSES_MAX = 16, LG_GROUPS_MAX = 400, LG_MEMBERS_MAX = 100, LG_CONNECTIONS_MAX = 10000 };
 
 extern const int lg_api_keys[LG_APIS];
 
@@ -57,7 +56,9 @@ struct lg_cycle_class {
 
 struct lg_workload {
 	const char *name; /* NULL: there is no workload */
-	int topics, partitions, connections;
+	int topics, partitions;
+	int connections, replication_factor; /* 0: the default */
+	double rate;			     /* requests per second; 0: not given */
 	int nproducers, nconsumers;
 	struct lg_producer_class producers[LG_CLASSES_MAX];
 	struct lg_consumer_class consumers[LG_CLASSES_MAX];
@@ -73,5 +74,8 @@ struct lg_workload {
 int lg_workload_load(struct lg_workload *workload, const char *source, struct kt_err *err);
 int lg_workload_parse(struct lg_workload *workload, const char *name, const char *text, size_t n, struct kt_err *err);
 void lg_workload_fini(struct lg_workload *workload);
+
+/* Reads the members records, size, codec and acks. */
+void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *codec, int *acks);
 
 #endif

@@ -1,16 +1,15 @@
-#include "loadgen/cost/workload.h"
+#include "loadgen/workload/workload.h"
 
 #include <string.h>
 
 #include "kw_messages.h"
-#include "loadgen/cost/sender.h"
-#include "loadgen/run/embed.h"
+#include "loadgen/workload/embed.h"
 
 LG_EMBED(lg_mixed_workload, "fixtures/scenarios/workload-mixed.json");
 LG_EMBED(lg_churn_workload, "fixtures/scenarios/workload-churn.json");
 
 enum { TOPICS_MAX = 5000, PARTITIONS_MAX = 20000, CLIENTS_MAX = 100000, SHARE_MAX = 1000000 };
-enum { REQUEST_BYTES_MAX = 32 << 20 };
+enum { REQUEST_BYTES_MAX = 32 << 20, RATE_MAX = 100000000 };
 
 const int lg_api_keys[LG_APIS] = {
 	KW_API_Produce,		KW_API_Fetch,		KW_API_OffsetCommit,   KW_API_Heartbeat,
@@ -18,6 +17,20 @@ const int lg_api_keys[LG_APIS] = {
 	KW_API_DescribeConfigs, KW_API_FindCoordinator, KW_API_JoinGroup,      KW_API_SyncGroup,
 	KW_API_LeaveGroup,	KW_API_OffsetFetch,	KW_API_DescribeGroups, KW_API_AddPartitionsToTxn,
 	KW_API_AddOffsetsToTxn, KW_API_TxnOffsetCommit, KW_API_EndTxn};
+
+static const char *const codecs[] = {"none", "gzip", "snappy", "lz4", "zstd", NULL};
+static const char *const acks_names[] = {"all", "1", NULL};
+
+void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *codec, int *acks)
+{
+	int leader_only;
+
+	kt_obj_int(obj, "records", 1, 10000, records);
+	kt_obj_int(obj, "size", 1, 1 << 20, size);
+	kt_obj_enum(obj, "codec", codecs, codec);
+	if (kt_obj_enum(obj, "acks", acks_names, &leader_only))
+		*acks = leader_only ? 1 : -1;
+}
 
 static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
 {
@@ -120,6 +133,8 @@ static int read_workload(struct lg_workload *workload, const char *source, struc
 	kt_obj_int(&root, "topics", 1, TOPICS_MAX, &workload->topics);
 	kt_obj_int(&root, "partitions", 1, PARTITIONS_MAX / workload->topics, &workload->partitions);
 	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &workload->connections);
+	kt_obj_int(&root, "replicationFactor", 1, INT16_MAX, &workload->replication_factor);
+	kt_obj_real(&root, "rate", 0.001, RATE_MAX, &workload->rate);
 	kt_obj_real(&root, "metadata", 0, SHARE_MAX, &workload->metadata_share);
 	kt_obj_real(&root, "metadataOfAllTopics", 0, SHARE_MAX, &workload->all_topics_share);
 	kt_obj_real(&root, "other", 0, SHARE_MAX, &workload->other_share);
