@@ -30,8 +30,11 @@ draw() {
 		| $scenario[0] + {rules: [{match: {api: "ApiVersions"}, action: {set: {apiKeys: .}}}]}'
 }
 
-# The core cases decide whether a workflow works.
-if ! thorough; then
+# librdkafka cannot use every version, so the core cases decide whether a workflow works.
+if thorough; then
+	only_cases '*'
+	rm -r "$KASSAY_DATA"/cases/{client.table.json,frames}
+else
 	mapfile -t core < <(cd conformance/cases && grep -rl '"core": true')
 	only_cases sanity/target.json "${core[@]}"
 fi
@@ -40,10 +43,8 @@ for ((seed = ${SEED:-1}; seed < ${SEED:-1} + ${ROUNDS:-1}; seed++)); do
 	draw "$seed" >"$dir/scenario.json"
 	start "$dir/scenario.json" --port 0 || exit 1
 	echo '{"clusterWide": false, "agedMs": 0}' >"$dir/profile.json"
-	# librdkafka cannot use every version.
 	# The suite finds the control API, which compacts a fakebroker's logs, through DescribeConfigs.
 	skip=(--skip 'setup.offered.*')
-	! thorough || skip+=(--skip 'frames.*' --skip 'client.*')
 	is_true "$dir/scenario.json" 'any(.rules[0].action.set.apiKeys[]; .apiKey == 32)' ||
 		skip+=(--skip 'compaction.*')
 	expect 0 "draw $seed: no case fails" "$build/conformance" run -b "$bootstrap" --profile "$dir/profile.json" \
