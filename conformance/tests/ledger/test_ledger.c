@@ -49,7 +49,7 @@ static void produce(struct cf_ledger *ledger, const char *letters, int error, in
 
 /* Reads a whole log, given as batches with blanks between them. A dot is an offset without a record. Frees the ledger.
  */
-static enum cf_kind read_log(struct cf_ledger *ledger, const char *log)
+static enum cf_kind check_log(struct cf_ledger *ledger, const char *log)
 {
 	struct kw_batch_spec spec = kw_batch_spec_default;
 	struct cf_finding finding = {0};
@@ -64,8 +64,15 @@ static enum cf_kind read_log(struct cf_ledger *ledger, const char *log)
 	cf_ledger_check(ledger, &(struct cf_fetched){.bytes = {bytes.p, bytes.n}}, &finding);
 	cf_ledger_check_complete(ledger, 0, spec.baseOffset, &finding);
 	kw_buf_fini(&bytes);
-	cf_ledger_fini(ledger);
 	return finding.kind;
+}
+
+static enum cf_kind read_log(struct cf_ledger *ledger, const char *log)
+{
+	enum cf_kind kind = check_log(ledger, log);
+
+	cf_ledger_fini(ledger);
+	return kind;
 }
 
 static enum cf_kind judge(struct cf_ledger ledger, const char *log)
@@ -155,6 +162,29 @@ static void only_a_resend_without_idempotence_may_be_stored_twice(void **state)
 	assert_int_equal(judge_resend(-1, 2, "ab ab ab"), CF_KIND_DUPLICATED);
 	assert_int_equal(judge_resend(7, 0, "ab"), CF_KIND_NONE);
 	assert_int_equal(judge_resend(7, 2, "ab ab"), CF_KIND_DUPLICATED);
+}
+
+static bool has_plain_duplicate(const char *log)
+{
+	struct kw_batch_spec idempotent = kw_batch_spec_default;
+	struct cf_ledger ledger = {0};
+	bool found;
+
+	idempotent.producerId = 7;
+	idempotent.baseSequence = 0;
+	cf_ledger_settle(&ledger, send_as(&ledger, idempotent, "ab"), 0, 0);
+	produce(&ledger, "cd", 0, 2);
+	assert_int_equal(check_log(&ledger, log), CF_KIND_DUPLICATED);
+	found = ledger.has_plain_duplicate;
+	cf_ledger_fini(&ledger);
+	return found;
+}
+
+static void tells_whose_batch_is_duplicated(void **state)
+{
+	(void)state;
+	assert_true(has_plain_duplicate("ab cd cd"));
+	assert_false(has_plain_duplicate("ab cd ab"));
 }
 
 static void a_resend_with_a_wrong_offset_is_not_lost(void **state)
@@ -248,6 +278,7 @@ int main(void)
 		cmocka_unit_test(names_each_kind_of_damage),
 		cmocka_unit_test(a_fact_excuses_only_what_it_explains),
 		cmocka_unit_test(compaction_frees_no_offset),
+		cmocka_unit_test(tells_whose_batch_is_duplicated),
 		cmocka_unit_test(only_a_resend_without_idempotence_may_be_stored_twice),
 		cmocka_unit_test(a_resend_with_a_wrong_offset_is_not_lost),
 		cmocka_unit_test(any_number_of_retries_stands_for_one_batch),
