@@ -31,6 +31,17 @@ json_t *cf_collect(json_t *json, const char *path)
 	return kt_json_collect(json, path);
 }
 
+json_t *cf_find_by(json_t *array, const char *member, const char *text)
+{
+	json_t *object;
+	size_t i;
+
+	json_array_foreach (array, i, object)
+		if (strcmp(cf_text(object, member), text) == 0)
+			return object;
+	return NULL;
+}
+
 json_t *cf_array_member(json_t *object, const char *name)
 {
 	if (!json_object_get(object, name))

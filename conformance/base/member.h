@@ -17,6 +17,8 @@ json_t *cf_collect(json_t *json, const char *path);
 /* Return the array, or the object, that is a member of object; it is added if it is missing. Borrowed. */
 json_t *cf_array_member(json_t *object, const char *name);
 json_t *cf_object_member(json_t *object, const char *name);
+/* Returns the first object in array whose member is the string `text`, or NULL. Borrowed. */
+json_t *cf_find_by(json_t *array, const char *member, const char *text);
 /* Whether array has an element equal to value. */
 bool cf_contains(json_t *array, json_t *value);
 /* Whether a key or a string anywhere in `json` equals `word`. */

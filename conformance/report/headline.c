@@ -88,10 +88,26 @@ static void add_gates(struct headline *headline, json_t *result)
 }
 
 /* A cause's consequence goes on after a semicolon with details, which "Fix first" has. */
+static size_t summary_length(json_t *cause)
+{
+	return strcspn(cf_text(cause, "consequence"), ";");
+}
+
+static bool repeats_one_of(json_t *cause, json_t *const *named, size_t n)
+{
+	size_t length = summary_length(cause);
+
+	for (size_t i = 0; i < n; i++)
+		if (summary_length(named[i]) == length &&
+		    strncmp(cf_text(named[i], "consequence"), cf_text(cause, "consequence"), length) == 0)
+			return true;
+	return false;
+}
+
 static void add_cause(struct headline *headline, json_t *cause)
 {
 	const char *text = cf_text(cause, "consequence"), *when = cf_text(cause, "when");
-	size_t length = strcspn(text, ";");
+	size_t length = summary_length(cause);
 	char names[CF_CLIENTS_SIZE];
 
 	if (cf_rank_find(cf_text(cause, "rank")) == CF_RANK_NO_CONNECTION)
@@ -105,8 +121,8 @@ static void add_cause(struct headline *headline, json_t *cause)
  * if nothing is worse. */
 static void add_causes(struct headline *headline, json_t *result)
 {
-	size_t named = 0, unnamed[CF_RANK_DIFFERENCE + 1] = {0}, crashes = 0, i;
-	json_t *cause;
+	size_t nnamed = 0, unnamed[CF_RANK_DIFFERENCE + 1] = {0}, crashes = 0, i;
+	json_t *named[CF_PRIORITIES], *cause;
 
 	json_array_foreach (json_object_get(result, "causes"), i, cause) {
 		enum cf_rank rank = cf_rank_find(cf_text(cause, "rank"));
@@ -114,10 +130,10 @@ static void add_causes(struct headline *headline, json_t *result)
 		if (!*cf_text(cause, "consequence") || strcmp(cf_text(cause, "baseline"), "known") == 0 ||
 		    (json_object_get(result, "policy") && cf_kinds[cf_row_kind(cause)].harm == CF_ACCEPTED_INVALID))
 			continue;
-		if (named < CF_PRIORITIES && !strstr(headline->text, cf_text(cause, "consequence")) &&
-		    (named == 0 || rank < CF_RANK_DIFFERENCE)) {
+		if (nnamed < CF_PRIORITIES && !repeats_one_of(cause, named, nnamed) &&
+		    (nnamed == 0 || rank < CF_RANK_DIFFERENCE)) {
 			add_cause(headline, cause);
-			named++;
+			named[nnamed++] = cause;
 		} else if (cf_row_kind(cause) == CF_KIND_CRASHED) {
 			crashes++;
 		} else {

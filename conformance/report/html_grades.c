@@ -12,11 +12,6 @@
 /* ---- tasks ---- */
 
 /* Earlier releases name a task only by its case, and its client only if that has started. */
-static const char *task_name(json_t *task)
-{
-	return cf_text(task, *cf_text(task, "name") ? "name" : "case");
-}
-
 static bool has_outcome(json_t *task, enum cf_witness_state state)
 {
 	return cf_witness_state_find(cf_text(task, "task")) == state;
@@ -109,7 +104,7 @@ static void put_tasks(FILE *out, const struct cf_column *column, json_t *workflo
 	json_array_foreach (json_object_get(workflow, "witnesses"), i, task) {
 		if (!json_object_get(clients, cf_text(task, "client")))
 			continue;
-		json_object_set(cf_object_member(by_name, task_name(task)), cf_text(task, "client"), task);
+		json_object_set(cf_object_member(by_name, cf_text(task, "name")), cf_text(task, "client"), task);
 		count++;
 		done += has_outcome(task, CF_WITNESS_DONE);
 		has_failure |= has_outcome(task, CF_WITNESS_FAILED);
@@ -125,17 +120,6 @@ static void put_tasks(FILE *out, const struct cf_column *column, json_t *workflo
 }
 
 /* ---- grades ---- */
-
-static json_t *find_entry(json_t *entries, const char *name)
-{
-	json_t *entry;
-	size_t i;
-
-	json_array_foreach (entries, i, entry)
-		if (strcmp(cf_text(entry, "name"), name) == 0)
-			return entry;
-	return NULL;
-}
 
 static void put_cell(FILE *out, const struct cf_column *column, json_t *entry)
 {
@@ -198,7 +182,7 @@ static void put_grades_take(FILE *out, const char *title, json_t *tables, json_t
 			for (r = 0; r < json_array_size(results); r++) {
 				struct cf_column column = cf_column_at(results, indexes, r);
 
-				put_cell(out, &column, find_entry(json_array_get(tables, r), name));
+				put_cell(out, &column, cf_find_by(json_array_get(tables, r), "name", name));
 			}
 			fputs("</tr>\n", out);
 		}

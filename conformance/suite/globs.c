@@ -15,8 +15,7 @@ enum { ID_MAX = 120, HINT_MAX = 180 };
 
 bool cf_glob_fits(const char *glob, const struct cf_instance *instance)
 {
-	return fnmatch(glob, instance->id, 0) == 0 || fnmatch(glob, instance->cas->id, 0) == 0 ||
-	       cf_fits_ordinary_task(glob, instance->cas->id, instance->cas->task);
+	return cf_id_fits(glob, instance->id, instance->cas->id, instance->cas->task);
 }
 
 bool cf_globs_fit(const struct kt_list *globs, const struct cf_instance *instance)

@@ -253,10 +253,13 @@ static int entry_format_of(json_t *file)
  * set-up took their clients from the table of versions. */
 static void keep_grades(json_t *result)
 {
-	json_t *row, *step;
+	json_t *tasks = cf_collect(result, "workflows.witnesses"), *task, *row, *step;
 	size_t i, k;
 
 	json_object_set_new(result, CF_STORED_GRADES, json_true());
+	json_array_foreach (tasks, i, task)
+		json_object_update_missing_new(task, json_pack("{s:s}", "name", cf_text(task, "case")));
+	json_decref(tasks);
 	json_array_foreach (json_object_get(result, "cases"), i, row) {
 		if (strcmp(cf_text(row, "family"), "setup") != 0)
 			json_object_del(row, "clients");

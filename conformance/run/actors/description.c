@@ -13,17 +13,6 @@ static json_t *ask(struct cf_group *group, bool classic)
 	return json_array_get(json_object_get(response, "groups"), 0);
 }
 
-static json_t *find_member(json_t *members, const char *id)
-{
-	json_t *described;
-	size_t i;
-
-	json_array_foreach (members, i, described)
-		if (strcmp(cf_text(described, "memberId"), id) == 0)
-			return described;
-	return NULL;
-}
-
 static void check_member(struct cf_group *group, const struct cf_actor *actor, json_t *described, bool classic)
 {
 	const struct cf_run *run = group->call->run;
@@ -61,5 +50,5 @@ void cf_group_check_description(struct cf_group *group)
 		cf_call_differs(group->call, "members", "the broker's group description has %zu members, expected %zu",
 				json_array_size(members), group->n);
 	for (size_t i = 0; i < group->n; i++)
-		check_member(group, group->members[i], find_member(members, group->members[i]->member.id), classic);
+		check_member(group, group->members[i], cf_find_by(members, "memberId", group->members[i]->member.id), classic);
 }

@@ -65,17 +65,6 @@ void cf_marks_add(struct cf_marks *marks, json_t *json)
 		json_object_set_new(json, c.is_unsteady ? "unsteady" : "knownElsewhere", json_true());
 }
 
-static json_t *find_row(json_t *rows, const char *id)
-{
-	json_t *row;
-	size_t i;
-
-	json_array_foreach (rows, i, row)
-		if (strcmp(cf_text(row, "id"), id) == 0)
-			return row;
-	return NULL;
-}
-
 /* The parts of a case are neighbours among the instances. One that the broker does not support cannot fail. */
 static void mark_fixed_parts(struct cf_marks *marks, json_t *rows, const struct cf_instance *first,
 			     const struct cf_instance *end)
@@ -84,7 +73,7 @@ static void mark_fixed_parts(struct cf_marks *marks, json_t *rows, const struct 
 	size_t i;
 
 	for (const struct cf_instance *part = first; part < end && part->cas == first->cas; part++) {
-		row = find_row(rows, part->id);
+		row = cf_find_by(rows, "id", part->id);
 		if (row && cf_baseline_compare(marks->baseline, NULL, read_copy(marks, row)).is_part_fixed) {
 			json_array_append(fixed, row);
 		} else if (!row || cf_row_verdict(row) != CF_UNSUPPORTED) {

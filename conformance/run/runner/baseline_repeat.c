@@ -20,17 +20,6 @@
 
 enum { ROUNDS = 3 };
 
-static json_t *find_row(json_t *rows, const char *id)
-{
-	json_t *row;
-	size_t i;
-
-	json_array_foreach (rows, i, row)
-		if (strcmp(cf_text(row, "id"), id) == 0)
-			return row;
-	return NULL;
-}
-
 /* A crash is repeated only on a broker that the run has started. Any other failure stays new once a repeat has had an
  * outage, which a later pass would hide. */
 static bool is_due(const struct cf_runner *runner, const struct cf_item *item, json_t *row, bool had_outage)
@@ -45,7 +34,7 @@ static struct cf_items select_due(const struct cf_runner *runner, json_t *rows, 
 	struct cf_items due = {calloc(json_array_size(rows) + 1, sizeof *due.v), 0};
 
 	for (size_t i = 0; due.v && i < runner->items.n && due.n < json_array_size(rows); i++)
-		if (is_due(runner, &runner->items.v[i], find_row(rows, runner->items.v[i].instance.id), had_outage))
+		if (is_due(runner, &runner->items.v[i], cf_find_by(rows, "id", runner->items.v[i].instance.id), had_outage))
 			due.v[due.n++] = runner->items.v[i];
 	for (size_t i = 0; i < due.n; i++) {
 		due.v[i].stage = CF_DEPTH;
@@ -88,7 +77,7 @@ static bool run_round(struct cf_runner *runner, struct cf_items due, int round, 
 	bool has_outage = outage != NULL;
 
 	json_array_foreach (repeats, i, repeat)
-		cf_row_add_repeat(find_row(rows, cf_text(repeat, "id")), repeat, has_outage ? outage : repeat);
+		cf_row_add_repeat(cf_find_by(rows, "id", cf_text(repeat, "id")), repeat, has_outage ? outage : repeat);
 	json_decref(repeats);
 	runner->crashes = again.crashes;
 	memcpy(runner->stopped, again.stopped, sizeof runner->stopped);

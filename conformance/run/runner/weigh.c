@@ -1,6 +1,5 @@
 #include "conformance/run/runner/weigh.h"
 
-#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,8 +17,7 @@ const char *cf_strict_reason(const struct cf_row *row, char text[CF_STRICT_REASO
 static bool is_for(const struct cf_expected_failure *expected, const struct cf_row *row)
 {
 	return (!expected->evidence || cf_has_text(row->evidence, expected->evidence)) &&
-	       (fnmatch(expected->glob, row->id, 0) == 0 || fnmatch(expected->glob, row->case_id, 0) == 0 ||
-		cf_fits_ordinary_task(expected->glob, row->case_id, row->task));
+	       cf_id_fits(expected->glob, row->id, row->case_id, row->task);
 }
 
 /* One difference that fits excuses the others, except for wrong data of another kind. */
