@@ -25,7 +25,7 @@ enum { ROUNDS_OF_A_START = 24 };
 static struct {
 	const char *scenario, *bootstrap, *control, *a, *b, *out, *observer, *validator, *topic, *command_config;
 	const char *workload;
-	int what, mode, quads, pid, pid_a, pid_b, connections, rounds, batch, size, starts;
+	int what, mode, pid, pid_a, pid_b, connections, rounds, batch, size, starts;
 	int64_t seed;
 	int nrates;
 	double rates[LG_RATES_MAX], max_growth;
@@ -112,7 +112,8 @@ static const struct kt_opt options[] = {
 	       "\"churn\" (which adds transactions, rebalances and new connections) or a JSON workload file "
 	       "(default: one producer)"),
 	KT_CALL('r', "rate", "R[,R...]", read_rates, NULL,
-		"requests per second (default 2000, or less if the baseline cannot sustain that). "
+		"requests per second (default: the workload's rate, or else 2000, or less if the baseline cannot "
+		"sustain that). "
 		"If several rates are listed, the verdict is based on the first, "
 		"and the report adds a table of the latency at each rate"),
 	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
@@ -139,14 +140,10 @@ static const struct kt_opt options[] = {
 	LG_OPT_RECORDS(given.records),
 	KT_GROUP("Cost scenarios (docs/reference/load-files.md); command-line options override their settings"),
 	KT_STR(0, "scenario", "FILE", &given.scenario,
-	       "JSON file that describes the requests, the baseline (A) and the change (B); without a request rate, "
-	       "the requests are sent in short pipelined bursts (see --quads)"),
+	       "JSON file that describes the requests, the baseline (A) and the change (B)"),
 	KT_CHOICE(0, "switch", "WHAT", &given.what, switches,
 		  "the kind of plugin that the scenario file names: observer (request observers) or validator (record "
 		  "validators)"),
-	KT_INT(0, "quads", "N", &given.quads, 20, 1000000, "instead of sending at a fixed rate, compare the baseline "
-	       "(A) with the change (B) N times. One comparison sends four short bursts of pipelined requests, two "
-	       "with A and two with B"),
 	KT_GROUP("Access"),
 	LG_OPT_COMMAND_CONFIG(&given.command_config),
 	KT_STR(0, "control", "URL", &given.control,
@@ -230,17 +227,8 @@ static int take_variant(struct lg_cost_spec *spec, struct kt_err *err)
 	return 0;
 }
 
-static void use_default_rate(struct lg_cost_spec *spec)
-{
-	spec->rate = DEFAULT_RATE;
-	spec->rate_is_default = true;
-}
-
 static void take_load(struct lg_cost_spec *spec)
 {
-	bool windows = given.connections || given.rounds || given.window > 0 || given.slice > 0 || given.warm_up >= 0 ||
-		       given.workload || given.max_growth >= 0 || given.profile || given.changes.n > 0;
-
 	spec->nrates = given.nrates;
 	memcpy(spec->rates, given.rates, sizeof spec->rates);
 	spec->has_max_growth = given.max_growth >= 0;
@@ -249,8 +237,11 @@ static void take_load(struct lg_cost_spec *spec)
 		spec->connections = spec->workload.connections;
 	if (given.nrates > 0)
 		spec->rate = given.rates[0];
-	else if (spec->rate == 0 && (windows || (!given.scenario && !given.quads)))
-		use_default_rate(spec);
+	if (spec->rate == 0)
+		spec->rate = spec->workload.rate;
+	spec->rate_is_default = spec->rate == 0;
+	if (spec->rate_is_default)
+		spec->rate = DEFAULT_RATE;
 	spec->connections = given.connections ? given.connections : spec->connections;
 	spec->rounds = given.rounds ? given.rounds : spec->rounds;
 	spec->window = given.window > 0 ? given.window : spec->window;
@@ -269,8 +260,6 @@ static int take_options(struct lg_cost_spec *spec, struct kt_err *err)
 {
 	if (given.bootstrap)
 		spec->bootstrap = given.bootstrap;
-	if (given.quads)
-		spec->quads = given.quads;
 	if (given.seed >= 0)
 		spec->seed = given.seed;
 	if (given.margin >= 0)
@@ -346,7 +335,7 @@ static int check_change(const struct lg_cost_spec *spec, struct kt_err *err)
 		{given.bootstrap, "--bootstrap-server"}, {given.control, "--control"},
 		{given.a || given.b, "--a and --b"}, {given.pid || given.pid_a || given.pid_b, "a process id"},
 		{given.mode >= 0, "--mode"}, {given.options.n > 0, "--option"}, {given.profile, "--profile"},
-		{given.max_growth >= 0, "--max-growth"}, {given.nrates > 1, "several rates"}, {given.quads, "--quads"},
+		{given.max_growth >= 0, "--max-growth"}, {given.nrates > 1, "several rates"},
 		{spec->a.classes || spec->b.classes || spec->ndoses > 0, "a scenario that names plugins"},
 	};
 
@@ -371,20 +360,9 @@ static int check(const struct lg_cost_spec *spec, struct kt_err *err)
 			       *given.launcher);
 	if (given.changes.n == 0 && given.starts)
 		return kt_fail(err, KT_EUSAGE, "--starts needs --change");
-	if (spec->margin < 0 && spec->ndoses == 0 && spec->rate == 0)
-		return kt_fail(err, KT_EUSAGE,
-			       "no margin was given; set the maximum acceptable overhead with --margin, or with "
-			       "\"margin\" in the scenario");
-	if (spec->rate > 0 && (given.quads || spec->ndoses > 0))
-		return kt_fail(err, KT_EUSAGE,
-			       "%s sends the requests in bursts, so it cannot be combined with %s, which is for load "
-			       "at a fixed rate",
-			       given.quads ? "--quads" : "a scenario with \"doses\" (injected delays)",
-			       given.nrates > 0 ? "--rate" : given.workload ? "--workload" :
-			       given.connections ? "--connections" : given.rounds ? "--rounds" :
-			       given.window > 0 ? "--window" : given.slice > 0 ? "--slice" :
-			       given.warm_up >= 0 ? "--warm-up" : given.max_growth >= 0 ? "--max-growth" :
-			       given.profile ? "--profile" : "the scenario file's \"rate\" key");
+	if (spec->ndoses > 0 && (given.profile || given.nrates > 1 || given.max_growth >= 0))
+		return kt_fail(err, KT_EUSAGE, "a scenario with \"doses\" (injected delays) cannot be combined with %s",
+			       given.profile ? "--profile" : given.nrates > 1 ? "several rates" : "--max-growth");
 	if (given.workload && (given.size || given.batch || spec->requests.api == LG_BLOCK_FETCH))
 		return kt_fail(err, KT_EUSAGE, "--workload cannot be combined with %s",
 			       given.size ? "--size" : given.batch ? "--batch" :
@@ -418,17 +396,15 @@ static int find_target(struct lg_cost_spec *spec, struct lg_cost_target *target,
 		spec->a.classes = target->control ? "NoOpObserver" : "kassay.observers.NoOpObserver";
 	if (target->control || given.what == VALIDATOR)
 		return 0;
-	if (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options || spec->ndoses > 0 || given.quads)
+	if (spec->a.mode || spec->a.options || spec->b.mode || spec->b.options || spec->ndoses > 0)
 		return kt_fail(err, KT_EUSAGE, "%s cannot be used, because the broker is not a fakebroker%s",
 			       given.options.n > 0 ? "--option" :
 			       spec->a.options || spec->b.options ? "the scenario file's \"options\" key" :
-			       given.mode >= 0 ? "--mode" : given.quads ? "--quads" :
+			       given.mode >= 0 ? "--mode" :
 			       spec->ndoses > 0 ? "the scenario file's \"doses\" key" :
 			       "the scenario file's \"mode\" key",
 			       spec->a.options || spec->b.options ?
 			       "; on Kafka, set the observer's options in the broker's properties" : "");
-	if (spec->rate == 0)   /* a switch on Kafka takes too long for short blocks */
-		use_default_rate(spec);
 	return 0;
 }
 

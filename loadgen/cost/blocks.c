@@ -226,34 +226,20 @@ int lg_blocks_take(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t
 	return api == LG_BLOCK_PRODUCE ? judge_produce(blocks, answer, err) : judge_fetch(blocks, answer, err);
 }
 
-/* After a refusal the others' answers are read all the same: what was written must be known to be deleted. */
-int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err)
+int lg_blocks_send(struct lg_blocks *blocks, struct kt_err *err)
 {
-	int32_t first = blocks->correlation + 1;
-	struct kt_err why;
 	const uint8_t *p;
 	size_t size;
-	bool broken;
 
 	kw_buf_clear(&blocks->out);
-	for (int i = 0; i < n; i++)
-		lg_blocks_put(blocks, ++blocks->correlation);
+	lg_blocks_put(blocks, ++blocks->correlation);
 	if (blocks->out.failed)
-		return kw_buf_fail(&blocks->out, err,
-				   "a burst of pipelined requests is too large to send; use smaller records, or lower "
-				   "\"block\" (requests per burst) in the scenario file");
-	broken = kc_log_in(blocks->conn, soon(), err) ||
-		 kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err);
-	for (int i = 0; i < n && !broken; i++) {
-		kt_err_init(&why);
-		if (kc_read_frame(blocks->conn, soon(), &p, &size, &why) == 0 &&
-		    lg_blocks_take(blocks, p, size, first + i, &why) == 0)
-			continue;
-		if (!err->code)
-			*err = why;
-		broken = why.code != KT_EPEER;
-	}
-	return err->code ? err->code : lg_blocks_settle(blocks, err);
+		return kw_buf_fail(&blocks->out, err, "the request is too large to send; use fewer or smaller records");
+	if (kc_log_in(blocks->conn, soon(), err) || kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err) ||
+	    kc_read_frame(blocks->conn, soon(), &p, &size, err) ||
+	    lg_blocks_take(blocks, p, size, blocks->correlation, err))
+		return err->code;
+	return lg_blocks_settle(blocks, err);
 }
 
 static int try_invalid(struct lg_blocks *blocks, size_t i, struct kw_buf *batch, struct kt_err *err)
@@ -311,7 +297,7 @@ static int prepare(struct lg_blocks *blocks, struct kw_buf *batch, struct kt_err
 	for (size_t i = 0; i * (size_t)requests->records < records && !err->code; i++)
 		if (put_batch(blocks->requests, i, NULL, batch, err) == 0)
 			put_produce(blocks, batch, &blocks->frames, err);
-	if (err->code || requests->api == LG_BLOCK_PRODUCE || lg_blocks_run(blocks, 1, err) ||
+	if (err->code || requests->api == LG_BLOCK_PRODUCE || lg_blocks_send(blocks, err) ||
 	    pick_version(blocks, LG_BLOCK_FETCH, FETCH_MAX, err))
 		return err->code;
 	kw_buf_clear(&blocks->frames);

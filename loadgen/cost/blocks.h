@@ -1,5 +1,4 @@
-/* Requests in counted blocks: encoded once, patched in place and written together, then all answers read. What is
- * measured is the broker; a block needs no memory beyond what its connection has. */
+/* The topic of a measurement, and its Produce or Fetch requests. They are encoded once, and patched in place. */
 #ifndef KASSAY_LOADGEN_BLOCKS_H
 #define KASSAY_LOADGEN_BLOCKS_H
 
@@ -8,7 +7,7 @@
 
 #define LG_BLOCKS_CLIENT_ID "kassay-loadgen"
 
-enum { LG_BLOCK_MAX = 10000, LG_BLOCK_MS = 30000 };   /* requests; how long an answer may take */
+enum { LG_BLOCK_MS = 30000 };   /* how long an answer may take */
 enum { LG_BLOCK_PARTITIONS_MAX = 1000 };
 
 enum lg_block_api { LG_BLOCK_PRODUCE = 0, LG_BLOCK_FETCH = 1 };   /* Kafka's keys */
@@ -20,7 +19,6 @@ struct lg_requests {
 	int records, size;           /* of a batch, and bytes of a value */
 	int codec;                   /* enum kw_codec */
 	int acks;                    /* 1 or -1 */
-	int block;                   /* requests */
 	struct lg_shape shape;       /* keys, headers and payloads */
 	const struct kc_login *login;
 	bool shares_topic;           /* others' groups may use it */
@@ -63,9 +61,9 @@ int lg_requests_batches(const struct lg_requests *requests, struct kw_buf *out, 
 int lg_blocks_open(struct lg_blocks *blocks, const struct lg_requests *requests, const char *bootstrap,
 		   const struct lg_blocks *twin, struct kt_err *err);
 void lg_blocks_fini(struct lg_blocks *blocks);
-/* Sends n requests, at most requests->block, and reads their answers. KT_EPEER when one is not as it must be: an error
- * code, not all records, or an offset that shows that somebody else writes to the topic as well. */
-int lg_blocks_run(struct lg_blocks *blocks, int n, struct kt_err *err);
+/* Sends one request and reads its response. KT_EPEER when that has an error code, not all records, or an offset that
+ * shows that somebody else writes to the topic as well. */
+int lg_blocks_send(struct lg_blocks *blocks, struct kt_err *err);
 /* KT_EPLUGIN unless the broker rejects each invalid payload. */
 int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err);
 

@@ -12,159 +12,16 @@
 #include "loadgen/cost/verdict.h"
 #include "loadgen/cost/windows.h"
 
-enum {
-	TRIM_EVERY = 32,               /* quads between two deletions of what was produced */
-	REPEATS = 1000,                /* quads that may be measured again, beside as many as there are to be */
-};
-
-/* Two variants that are compared: A and B. */
-struct pair {
-	struct lg_ruler *ruler;
-	struct lg_cost *cost;
-	const struct lg_variant *variants[2];
-	uint64_t random;
-};
-
-/* Measurements of one comparison; same: A against A. */
-struct quads {
-	struct lg_quad *cpu, *wall, *cpu_same, *wall_same;
-};
-
-/* ---- quads ---- */
-
-static bool is_sound(const struct lg_quad *quad)
+/* Adds a comparison to cost->v. */
+static int compare(struct lg_ruler *ruler, const struct lg_variant *a, const struct lg_variant *b, struct lg_cost *cost,
+		   struct kt_err *err)
 {
-	for (int i = 0; i < LG_QUAD; i++)
-		if (quad->ns[i] <= 0)
-			return false;
-	return true;
-}
-
-/* a, b: which variants the blocks of A and of B are. */
-static int try_quad(struct pair *pair, int a, int b, struct lg_quad *cpu, struct lg_quad *wall, struct kt_err *err)
-{
-	lg_quad_order(cpu, &pair->random);
-	*wall = *cpu;
-	for (int i = 0; i < LG_QUAD; i++) {
-		struct lg_window block = {0};
-
-		if (lg_ruler_measure(pair->ruler, cpu->b[i] ? b : a, &block, err))
-			return err->code;
-		cpu->ns[i] = block.cpu / (double)block.requests;
-		wall->ns[i] = (double)block.wall / (double)block.requests;
-	}
-	return 0;
-}
-
-/* No fault of the broker's: what was measured so far says nothing. */
-static int give_up(struct lg_cost *cost, struct kt_err *err)
-{
-	cost->cannot_tell = true;
+	lg_progress_say(&ruler->progress, "setting up the clients and both variants");
+	if (lg_ruler_meet(ruler, (const struct lg_variant *const[]){a, b}, err) == 0 &&
+	    lg_check_changed_observers(ruler, err) == 0)
+		lg_compare_under_load(ruler, &cost->v[cost->n++], cost, err);
+	cost->cannot_tell = lg_stopped();
 	return err->code;
-}
-
-/* Now and then, when a thread of the broker ends, Linux lets its CPU clock stand or go back for another process that
- * reads it: such a quad is measured again, and counted. */
-static int measure_quad(struct pair *pair, int a, int b, struct lg_quad *cpu, struct lg_quad *wall, struct kt_err *err)
-{
-	while (try_quad(pair, a, b, cpu, wall, err) == 0) {
-		if (is_sound(cpu))
-			return 0;
-		if (++pair->cost->repeated > pair->ruler->spec->quads + REPEATS) {
-			kt_fail(err, KT_ETIMEOUT,
-				"the broker's CPU time did not advance during a burst of requests, so the burst is too "
-				"short to measure: raise \"block\" (requests per burst) in the scenario file");
-			return give_up(pair->cost, err);
-		}
-	}
-	return err->code;
-}
-
-/* ---- a comparison ---- */
-
-static int judge(const struct quads *quads, size_t n, uint64_t seed, struct lg_comparison *comparison,
-		 struct kt_err *err)
-{
-	if (lg_quads_judge(quads->cpu, n, seed, &comparison->cpu) ||
-	    lg_quads_judge(quads->wall, n, seed, &comparison->wall) ||
-	    lg_quads_judge(quads->cpu_same, n, seed, &comparison->cpu_same) ||
-	    lg_quads_judge(quads->wall_same, n, seed, &comparison->wall_same))
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	return 0;
-}
-
-/* A quad of the comparison and one of the same against the same in turn, so that both meet the same weather. Of two
- * brokers either gets its turn at the latter, so that both have the same to do. */
-static int measure_both(struct pair *pair, size_t i, const struct quads *quads, struct kt_err *err)
-{
-	int same = pair->ruler->target->b && i % 2;
-
-	if (measure_quad(pair, 0, 1, &quads->cpu[i], &quads->wall[i], err) == 0 &&
-	    measure_quad(pair, same, same, &quads->cpu_same[i], &quads->wall_same[i], err) == 0 &&
-	    i % TRIM_EVERY == 0)
-		lg_ruler_trim(pair->ruler, err);
-	return err->code;
-}
-
-static int measure_all(struct pair *pair, const struct quads *quads, size_t n, struct kt_err *err)
-{
-	size_t warm_up = (size_t)pair->ruler->spec->warm_up;
-
-	for (size_t i = 0; i < warm_up + n; i++) {
-		if (i == warm_up && lg_ruler_reset(pair->ruler, err))
-			return err->code;
-		if (!lg_stopped() && measure_both(pair, i < warm_up ? i % n : i - warm_up, quads, err) && !lg_stopped())
-			return err->code;
-		if (lg_stopped()) {
-			*err = (struct kt_err){0};
-			kt_fail(err, KT_ETIMEOUT,
-				"the measurement was stopped after %zu of %zu comparisons of the baseline (A) with the "
-				"change (B)",
-				i > warm_up ? i - warm_up : 0, n);
-			return give_up(pair->cost, err);
-		}
-	}
-	return 0;
-}
-
-static void add_deferred(struct lg_ruler *ruler, const struct quads *quads, size_t n)
-{
-	double a = ruler->sides[LG_A].deferred, b = ruler->sides[LG_B].deferred;
-
-	for (size_t i = 0; i < n; i++) {
-		for (int at = 0; at < LG_QUAD; at++) {
-			quads->cpu[i].ns[at] += quads->cpu[i].b[at] ? b : a;
-			quads->cpu_same[i].ns[at] += a;
-		}
-	}
-}
-
-static int compare_blocks(struct pair *pair, struct lg_comparison *comparison, struct kt_err *err)
-{
-	size_t n = (size_t)pair->ruler->spec->quads;
-	struct lg_quad *all = calloc(4 * n, sizeof *all);
-	struct quads quads = {all, all + n, all + 2 * n, all + 3 * n};
-
-	if (!all)
-		return kt_fail(err, KT_ENOMEM, "out of memory");
-	if (measure_all(pair, &quads, n, err) == 0) {
-		lg_measure_idle(pair->ruler);
-		add_deferred(pair->ruler, &quads, n);
-		judge(&quads, n, (uint64_t)pair->ruler->spec->seed, comparison, err);
-	}
-	free(all);
-	return err->code;
-}
-
-static int compare(struct pair *pair, struct lg_comparison *comparison, struct kt_err *err)
-{
-	if (pair->ruler->spec->rate > 0)
-		lg_progress_say(&pair->ruler->progress, "setting up the clients and both variants");
-	if (lg_ruler_meet(pair->ruler, pair->variants, err) || lg_check_changed_observers(pair->ruler, err))
-		return lg_stopped() ? give_up(pair->cost, err) : err->code;
-	if (pair->ruler->spec->rate > 0)
-		return lg_compare_under_load(pair->ruler, pair->cost, err);
-	return compare_blocks(pair, comparison, err);
 }
 
 /* ---- doses ---- */
@@ -181,23 +38,18 @@ static int make_dose(int us, const char *mode, struct lg_variant *variant, struc
 	return variant->options ? 0 : kt_fail(err, KT_ENOMEM, "out of memory");
 }
 
-static int compare_doses(struct pair *pair, struct kt_err *err)
+static int compare_doses(struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
 {
-	const struct lg_cost_spec *spec = pair->ruler->spec;
-	struct lg_cost *cost = pair->cost;
+	const struct lg_cost_spec *spec = ruler->spec;
 	double x[LG_DOSES_MAX], y[LG_DOSES_MAX];
 	struct lg_variant none, dose;
 
 	make_dose(0, spec->dose_mode, &none, err);
-	for (cost->n = 0; cost->n < spec->ndoses && !err->code; cost->n++) {
-		struct lg_comparison *comparison = &cost->v[cost->n];
-
-		pair->variants[0] = &none;
-		pair->variants[1] = &dose;
-		if (make_dose(spec->doses[cost->n], spec->dose_mode, &dose, err) == 0)
-			compare(pair, comparison, err);
-		x[cost->n] = spec->doses[cost->n];
-		y[cost->n] = (cost->has_cpu ? comparison->cpu : comparison->wall).ns.at / 1e3;
+	for (int i = 0; i < spec->ndoses && !err->code; i++) {
+		if (make_dose(spec->doses[i], spec->dose_mode, &dose, err) == 0)
+			compare(ruler, &none, &dose, cost, err);
+		x[i] = spec->doses[i];
+		y[i] = cost->v[i].cpu.ns.at / 1e3;
 		json_decref(dose.options);
 	}
 	json_decref(none.options);
@@ -227,15 +79,12 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 		json_array_append_new(cost->notes, json_string("CPU time was not measured: --pid-a and --pid-b name "
 			"the brokers' processes. A proxy's own CPU time is never counted"));
 	if (!workload->name)
-		json_array_append_new(cost->notes,
-				      json_sprintf("only one kind of request was measured; use --workload mixed to "
-						   "also cover other APIs, many clients and topics, %s",
-						   ruler->spec->rate > 0 ? "and consumer groups"
-									 : "consumer groups, and memory usage"));
+		json_array_append_new(cost->notes, json_string("only one kind of request was measured; use --workload "
+			"mixed to also cover other APIs, many clients and topics, and consumer groups"));
 	else if (!workload->transactions.clients && !workload->rebalances.clients && !workload->reconnect_every)
 		json_array_append_new(cost->notes, json_string("this workload has no transactions, rebalances, new "
 			"connections or new client ids; --workload churn has them"));
-	if (ruler->spec->rate > 0 && !cost->memory.readings)
+	if (ruler->spec->ndoses == 0 && !cost->memory.readings)
 		json_array_append_new(cost->notes, json_string(ruler->spec->changes.n > 0 ?
 			"--change does not measure memory, so it finds no leaks" :
 			"memory was not measured: the broker does not report its heap size"));
@@ -263,12 +112,8 @@ static void take_timer_work(const struct lg_ruler *ruler, struct lg_effect *time
 
 static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
 {
-	struct pair pair = {.ruler = ruler, .cost = cost, .variants = {&spec->a, &spec->b},
-			    .random = (uint64_t)spec->seed};
-
 	cost->has_cpu = ruler->has_cpu;
-	cost->n = 1;
-	if (spec->ndoses > 0 ? compare_doses(&pair, err) : compare(&pair, &cost->v[0], err)) {
+	if (spec->ndoses > 0 ? compare_doses(ruler, cost, err) : compare(ruler, &spec->a, &spec->b, cost, err)) {
 		lg_explain_plugin_error(ruler, err);
 		return;
 	}

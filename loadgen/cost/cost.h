@@ -43,17 +43,13 @@ struct lg_cost_spec {
 	const char *name;
 	const char *bootstrap;       /* NULL: not given */
 	struct lg_requests requests;
-	int quads;
-	int warm_up;                 /* quads before those, which do not count */
-	int warm;                    /* requests before each block; at most requests.block */
 	int64_t seed;
 	double margin;               /* of CPU per request; 0.02: 2 % */
 	struct lg_variant a, b;
 	int ndoses;                  /* 0: A against B once */
 	int doses[LG_DOSES_MAX];     /* microseconds of SlowObserver */
 	const char *dose_mode;       /* "inline" or "queued" */
-	/* under load: windows of time instead of blocks */
-	double rate;                 /* requests per second; 0: blocks */
+	double rate;                 /* requests per second */
 	bool rate_is_default;        /* the user named none, so it may be lowered */
 	int nrates;                  /* more than 1: a sweep */
 	double rates[LG_RATES_MAX];  /* ascending; the first is `rate` */
@@ -88,7 +84,7 @@ struct lg_cost_target {
 struct lg_comparison {
 	struct lg_effect cpu, wall;  /* A against B */
 	struct lg_effect cpu_same, wall_same;   /* A against A */
-	/* only under load; wall is then the time per request at maximum throughput */
+	/* wall is the time per request at maximum throughput */
 	struct lg_effect latency[LG_PERCENTILES], latency_same[LG_PERCENTILES], throughput, throughput_same;
 };
 
@@ -138,23 +134,22 @@ struct lg_cost {
 	struct lg_comparison v[LG_DOSES_MAX];
 	struct lg_api_latency apis[LG_APIS];   /* with a workload */
 	struct lg_memory memory;
-	struct lg_stalls stalls[2];  /* under load */
-	double rate, achieved[2];    /* under load: the requests per second that were due, and that A and B handled */
+	struct lg_stalls stalls[2];
+	double rate, achieved[2];    /* the requests per second that were due, and that A and B handled */
 	char warning[200];           /* that the rate was not reached, or "" */
 	bool throttled;              /* a quota applied */
 	double seconds;
-	int repeated;                /* quads in which the CPU clock could not be read, and which were measured again */
 	enum lg_cost_verdict verdict;
 	const char *why;
 	bool has_objection;          /* `why` names its own measure, figure and limit */
 	const void *objected;        /* the member that such a `why` is about, or NULL */
 	char why_text[240];          /* storage for a `why` that is no constant */
 	struct lg_line line;         /* of doses */
-	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it, or the CPU clock does not go on */
+	bool cannot_tell;            /* of a KT_ETIMEOUT: the user stopped it */
 	const char *doubt;           /* the last reason why there can be no pass, or NULL */
 	const char *unconfirmed;     /* the doubt that --change took effect, or NULL */
 	json_t *notes;               /* array of strings */
-	json_t *details;             /* under load: further members of the result */
+	json_t *details;             /* further members of the result */
 	json_t *profile;             /* the result's member of that name, or NULL */
 };
 

@@ -121,7 +121,7 @@ static void print_timer_work(const struct lg_cost *cost, FILE *out)
 
 	fprintf(out, "  timer work, which goes on without requests: B adds %s of a core to A's %s\n", added.text,
 		lg_figure(timer->a, LG_SHARE).text);
-	if (cost->rate > 0 && fabs(timer->ns.at) >= TIMER_MIN)
+	if (fabs(timer->ns.at) >= TIMER_MIN)
 		fprintf(out, "    at this rate, that is %s of the change in CPU per request\n",
 			lg_figure(timer->ns.at / cost->rate * LG_SECOND, LG_NANOSECONDS).text);
 }
@@ -130,13 +130,12 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 {
 	const json_t *sweep = json_object_get(cost->details, "sweep");
 
-	if (spec->rate > 0)
-		fprintf(out,
-			"  noise: how far %s may differ\n"
-			"  longest response: A %s, B %s\n",
-			spec->changes.n > 0 ? "identical brokers" : "two measurements of A",
-			lg_figure((double)cost->stalls[LG_A].longest[0], LG_NANOSECONDS).text,
-			lg_figure((double)cost->stalls[LG_B].longest[0], LG_NANOSECONDS).text);
+	fprintf(out,
+		"  noise: how far %s may differ\n"
+		"  longest response: A %s, B %s\n",
+		spec->changes.n > 0 ? "identical brokers" : "two measurements of A",
+		lg_figure((double)cost->stalls[LG_A].longest[0], LG_NANOSECONDS).text,
+		lg_figure((double)cost->stalls[LG_B].longest[0], LG_NANOSECONDS).text);
 	print_starts(json_object_get(cost->details, "starts"), out);
 	if (has_timer_work(cost))
 		print_timer_work(cost, out);
@@ -148,7 +147,7 @@ void lg_cost_print_details(const struct lg_cost_spec *spec, const struct lg_cost
 		print_sweep(sweep, out);
 	if (cost->profile)
 		lg_profile_print(cost->profile, out);
-	else if (spec->rate > 0)
+	else
 		fputc('\n', out);
 }
 
@@ -234,13 +233,11 @@ void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *
 					      workload->partitions, "groups", workload->groups));
 		json_object_set_new(json, "apis", apis_json(cost));
 	}
-	if (spec->rate > 0)
-		json_object_set_new(json, "longestResponseNs",
-				    json_pack("{s:I, s:I}", "a", (json_int_t)cost->stalls[LG_A].longest[0], "b",
-					      (json_int_t)cost->stalls[LG_B].longest[0]));
-	if (spec->rate > 0)
-		json_object_set_new(json, "achievedRate",
-				    json_pack("{s:f, s:f}", "a", cost->achieved[LG_A], "b", cost->achieved[LG_B]));
+	json_object_set_new(json, "longestResponseNs",
+			    json_pack("{s:I, s:I}", "a", (json_int_t)cost->stalls[LG_A].longest[0], "b",
+				      (json_int_t)cost->stalls[LG_B].longest[0]));
+	json_object_set_new(json, "achievedRate",
+			    json_pack("{s:f, s:f}", "a", cost->achieved[LG_A], "b", cost->achieved[LG_B]));
 	if (has_timer_work(cost))
 		json_object_set_new(json, "timer", timer_json(&cost->timer));
 	if (cost->memory.readings)

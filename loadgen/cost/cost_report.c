@@ -62,32 +62,6 @@ static void look_at(struct machine *machine)
 
 /* ---- words ---- */
 
-static void print_effect(FILE *out, const char *what, const struct lg_effect *effect)
-{
-	fprintf(out, "  %-32s %9.2f %9.2f  %+8.3f [%+.3f, %+.3f]  %+7.2f %% [%+.2f, %+.2f]\n", what, effect->a / 1e3,
-		effect->b / 1e3,
-		effect->ns.at / 1e3, effect->ns.low / 1e3, effect->ns.high / 1e3, effect->share.at * 100,
-		effect->share.low * 100, effect->share.high * 100);
-}
-
-static void print_head(FILE *out)
-{
-	fprintf(out, "  %-32s %9s %9s  %-26s  %s\n", "microseconds per request", "A", "B", "B - A [95 % CI]",
-		"change in % [95 % CI]");
-}
-
-/* two: brokers, each of which was held against itself. */
-static void print_comparison(FILE *out, bool has_cpu, bool two, const struct lg_comparison *comparison)
-{
-	if (has_cpu) {
-		print_effect(out, "CPU", &comparison->cpu);
-		print_effect(out, two ? "CPU noise (same broker)" : "CPU noise (A against A)", &comparison->cpu_same);
-	}
-	print_effect(out, "service time", &comparison->wall);
-	print_effect(out, two ? "service time noise (same broker)" : "service time noise (A against A)",
-		     &comparison->wall_same);
-}
-
 static void add_row(struct kt_table *table, const char *name, enum lg_unit unit, const struct lg_effect *effect,
 		    const struct lg_effect *same)
 {
@@ -155,13 +129,8 @@ static void print_requests(const struct lg_cost_spec *spec, double rate, FILE *o
 
 	describe_requests(spec, text, sizeof text);
 	lg_print_paragraph(out, "%s%s%s", spec->name ? spec->name : "", spec->name ? ": " : "", text);
-	if (spec->rate > 0)
-		fprintf(out, "  %.10g requests/s, %d connection%s, %d rounds", rate, spec->connections,
-			spec->connections > 1 ? "s" : "", spec->rounds);
-	else
-		fprintf(out, "  bursts of %d requests each, %d comparisons of A with B (--quads)",
-			spec->requests.block, spec->quads);
-	fprintf(out, ", seed %lld\n", (long long)spec->seed);
+	fprintf(out, "  %.10g requests/s, %d connection%s, %d rounds, seed %lld\n", rate, spec->connections,
+		spec->connections > 1 ? "s" : "", spec->rounds, (long long)spec->seed);
 }
 
 static void print_variant(FILE *out, char name, const struct lg_variant *variant)
@@ -195,9 +164,7 @@ static void print_doses(const struct lg_cost_spec *spec, const struct lg_cost *c
 	fprintf(out, "  SlowObserver, %s\n", spec->dose_mode);
 	fprintf(out, "  %-10s %12s  %-24s  %s\n", "delay (us)", "B - A (us)", "95 % CI", "noise (A against A, us)");
 	for (int i = 0; i < cost->n; i++) {
-		const struct lg_comparison *one = &cost->v[i];
-		const struct lg_interval *v = cost->has_cpu ? &one->cpu.ns : &one->wall.ns;
-		const struct lg_interval *same = cost->has_cpu ? &one->cpu_same.ns : &one->wall_same.ns;
+		const struct lg_interval *v = &cost->v[i].cpu.ns, *same = &cost->v[i].cpu_same.ns;
 
 		fprintf(out, "  %-10d %12.3f  [%.3f, %.3f]      %+.3f [%+.3f, %+.3f]\n", spec->doses[i], v->at / 1e3,
 			v->low / 1e3, v->high / 1e3, same->at / 1e3, same->low / 1e3, same->high / 1e3);
@@ -230,26 +197,18 @@ static bool is_within_noise(const struct lg_effect *effect, const struct lg_effe
 
 static bool is_noise(const struct lg_cost *cost)
 {
-	const struct lg_comparison *one = &cost->v[0];
-
-	return cost->has_cpu ? is_within_noise(&one->cpu, &one->cpu_same)
-			     : is_within_noise(&one->wall, &one->wall_same);
+	return is_within_noise(&cost->v[0].cpu, &cost->v[0].cpu_same);
 }
 
 /* Without a margin, nothing else says that a hook which blocks costs far more than its CPU. */
-static const char *qualify(const struct lg_cost_spec *spec, const struct lg_cost *cost, char *text, size_t size)
+static const char *qualify(const struct lg_cost *cost, char *text, size_t size)
 {
 	const struct lg_comparison *one = &cost->v[0];
-	const struct lg_interval *wall = &one->wall.share, *shown = cost->has_cpu ? &one->cpu.share : wall;
 
-	if (cost->has_cpu && wall->low > fmax(shown->high, 0) + lg_noise(&one->wall_same)) {
-		if (spec->rate > 0)
-			snprintf(text, size, ", max requests/s by %+.0f %%", one->throughput.share.at * 100);
-		else
-			snprintf(text, size, ", service time by %+.0f %%", wall->at * 100);
-		return text;
-	}
-	return "";
+	if (one->wall.share.low <= fmax(one->cpu.share.high, 0) + lg_noise(&one->wall_same))
+		return "";
+	snprintf(text, size, ", max requests/s by %+.0f %%", one->throughput.share.at * 100);
+	return text;
 }
 
 /* Among many APIs, some interval excludes zero by chance, and some noise is small by chance. So the larger of the
@@ -332,26 +291,25 @@ static void describe_latency(const struct lg_cost_spec *spec, const struct lg_co
 static const char *headline(const struct lg_cost_spec *spec, const struct lg_cost_target *target,
 			    const struct lg_cost *cost, char text[HEADLINE_SIZE])
 {
-	const char *verdict = verdicts[cost->verdict], *measure = cost->has_cpu ? "CPU" : "service time";
-	const struct lg_effect *effect = cost->has_cpu ? &cost->v[0].cpu : &cost->v[0].wall;
+	const char *verdict = verdicts[cost->verdict];
 	char buffer[160], qualifier[160], change[160];
 	const char *why = reason(target, cost, buffer, sizeof buffer);
 
-	describe_change(effect, change, sizeof change);
+	describe_change(&cost->v[0].cpu, change, sizeof change);
 	if (spec->ndoses > 0)
 		snprintf(text, HEADLINE_SIZE, "%s: measured overhead must be within 10 %% of the added delay%s%s",
 			 verdict, *why ? ": " : "", why);
 	else if (cost->has_objection)
 		snprintf(text, HEADLINE_SIZE, "%s: %s", verdict, why);
-	else if (!cost->has_cpu && spec->rate > 0)
+	else if (!cost->has_cpu)
 		describe_latency(spec, cost, why, text);
 	else if (spec->margin < 0)
-		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %s%s%s; %s", verdict, measure,
+		snprintf(text, HEADLINE_SIZE, "%s: CPU per request changed by %s%s%s; %s", verdict,
 			 change, is_noise(cost) ? " (within the noise)" : "",
-			 qualify(spec, cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
+			 qualify(cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
 	else
-		snprintf(text, HEADLINE_SIZE, "%s: %s per request changed by %s%s (margin %.2f %%)%s%s",
-			 verdict, measure, change, is_noise(cost) ? ", within the noise" : "", spec->margin * 100,
+		snprintf(text, HEADLINE_SIZE, "%s: CPU per request changed by %s%s (margin %.2f %%)%s%s",
+			 verdict, change, is_noise(cost) ? ", within the noise" : "", spec->margin * 100,
 			 *why ? "; " : "", why);
 	if (!cost->has_objection)
 		add_slowest_api(cost, text);
@@ -379,14 +337,10 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 			print_variant(out, "AB"[side], side == LG_A ? &spec->a : &spec->b);
 		json_decref(name);
 	}
-	if (spec->ndoses > 0) {
+	if (spec->ndoses > 0)
 		print_doses(spec, cost, out);
-	} else if (spec->rate > 0) {
+	else
 		print_under_load(out, cost->has_cpu, &cost->v[0]);
-	} else {
-		print_head(out);
-		print_comparison(out, cost->has_cpu, target->b != NULL, &cost->v[0]);
-	}
 	lg_cost_print_details(spec, cost, out);
 	for (size_t i = 0; i < json_array_size(cost->notes); i++)
 		lg_print_paragraph(out, "  note: %s", json_string_value(json_array_get(cost->notes, i)));
@@ -395,9 +349,6 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 			"pid namespace\n");
 	lg_print_paragraph(out, "  %.1f s, %s, %s, %ld x %s, load %.1f", cost->seconds, machine.date, machine.system,
 		machine.processors, machine.processor, machine.load);
-	if (cost->repeated)
-		fprintf(out, "  %d measurement%s repeated, because the broker's CPU time could not be read\n",
-			cost->repeated, cost->repeated > 1 ? "s were" : " was");
 	lg_print_paragraph(out, "%s", headline(spec, target, cost, text));
 }
 
@@ -461,8 +412,7 @@ static json_t *comparisons_json(const struct lg_cost_spec *spec, const struct lg
 
 		if (spec->ndoses > 0)
 			json_object_set_new(one, "doseUs", json_integer(spec->doses[i]));
-		if (spec->rate > 0)
-			put_under_load(one, &cost->v[i]);
+		put_under_load(one, &cost->v[i]);
 		json_array_append_new(list, one);
 	}
 	return list;
@@ -482,17 +432,11 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 	if (*cost->warning)
 		json_object_set_new(json, "warning", json_string(cost->warning));
 	json_object_set_new(json, "requests",
-			    json_pack("{s:s, s:s, s:i, s:i, s:i, s:s, s:i, s:i}", "api",
+			    json_pack("{s:s, s:s, s:i, s:i, s:i, s:s, s:i}", "api",
 				      requests->api == LG_BLOCK_PRODUCE ? "produce" : "fetch", "topic", requests->topic,
 				      "partitions", requests->partitions, "records", requests->records, "size",
-				      requests->size, "codec", kw_codec_name(requests->codec), "acks", requests->acks,
-				      "block", requests->block));
-	if (cost->details)
-		json_object_update(json, cost->details);
-	else
-		json_object_update_new(json, json_pack("{s:i, s:i, s:i, s:i}", "warm", spec->warm, "warmUp",
-						       spec->warm_up, "quads", spec->quads, "quadsRepeated",
-						       cost->repeated));
+				      requests->size, "codec", kw_codec_name(requests->codec), "acks", requests->acks));
+	json_object_update(json, cost->details);
 	lg_cost_put_details(spec, cost, json);
 	json_object_set(json, "notes", cost->notes);
 	json_object_set_new(json, "seed", json_integer(spec->seed));

@@ -11,8 +11,8 @@ static const char *const modes[] = {"inline", "queued", NULL};
 void lg_cost_spec_init(struct lg_cost_spec *spec)
 {
 	*spec = (struct lg_cost_spec){
-		.requests = {.topic = "cost", .partitions = 1, .records = 1, .size = 100, .acks = 1, .block = 64},
-		.quads = 400, .warm_up = 5, .warm = 64, .seed = 1, .margin = -1, .dose_mode = modes[0],
+		.requests = {.topic = "cost", .partitions = 1, .records = 1, .size = 100, .acks = 1},
+		.seed = 1, .margin = -1, .dose_mode = modes[0],
 		.connections = 4, .rounds = 16, .window = 1, .slice = 0.02, .warm_up_seconds = -1,
 	};
 	spec->requests.shape.size_min = spec->requests.shape.size_max = LG_STAMP_SIZE;
@@ -35,7 +35,6 @@ static void read_requests(struct kt_obj *root, struct lg_requests *requests)
 	kt_obj_enum(root, "api", apis, &api);
 	kt_obj_int(root, "partitions", 1, LG_BLOCK_PARTITIONS_MAX, &requests->partitions);
 	lg_read_batch_members(root, &requests->records, &requests->size, &requests->codec, &requests->acks);
-	kt_obj_int(root, "block", 1, LG_BLOCK_MAX, &requests->block);
 	requests->api = (enum lg_block_api)api;
 }
 
@@ -76,6 +75,16 @@ static void read_doses(struct kt_obj *root, struct lg_cost_spec *spec)
 	}
 }
 
+/* Scenarios of earlier releases may describe bursts of requests. They run in windows. */
+static void skip_burst_members(struct kt_obj *root)
+{
+	static const char *const members[] = {"block", "warm", "quads", "warmUp"};
+	int ignored;
+
+	for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+		kt_obj_int(root, members[i], 0, INT32_MAX, &ignored);
+}
+
 static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 {
 	struct kt_obj root;
@@ -91,10 +100,7 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	kt_obj_real(&root, "window", 0.01, 600, &spec->window);
 	kt_obj_real(&root, "slice", 0.001, 600, &spec->slice);
 	kt_obj_real(&root, "warmUpSeconds", 0, 3600, &spec->warm_up_seconds);
-	kt_obj_int(&root, "quads", 20, 1000000, &spec->quads);
-	kt_obj_int(&root, "warmUp", 0, 1000000, &spec->warm_up);
-	if (!kt_obj_int(&root, "warm", 0, LG_BLOCK_MAX, &spec->warm))
-		spec->warm = spec->requests.block;
+	skip_burst_members(&root);
 	kt_obj_int64(&root, "seed", 0, INT64_MAX, &spec->seed);
 	kt_obj_real(&root, "margin", 0, 10, &spec->margin);
 	read_variant(&root, "a", &spec->a);
@@ -103,9 +109,6 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	if (spec->ndoses > 0 && spec->b.classes)
 		kt_obj_fail(&root, "doses", KT_EUSAGE, "injected delays cannot be combined with \"b\" (the "
 			    "configuration to compare with the baseline); remove one of the two");
-	if (spec->warm > spec->requests.block)
-		kt_obj_fail(&root, "warm", KT_ERANGE, "must not exceed \"block\" (requests per burst), which is %d",
-			    spec->requests.block);
 	return kt_obj_done(&root);
 }
 

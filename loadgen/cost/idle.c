@@ -75,7 +75,7 @@ static void take_tick(struct pause *pause)
 /* The time that a side's requests take at the rate, without the gaps between slices. */
 static double time_under_load(const struct lg_ruler *ruler, const struct lg_side *side)
 {
-	return ruler->rate > 0 ? (double)side->used.requests / ruler->rate * LG_SECOND : (double)side->used.wall;
+	return (double)side->used.requests / ruler->rate * LG_SECOND;
 }
 
 /* Updates a side's figures. Returns the length of pause by which a timer as slow as the load must have shown. */
@@ -125,7 +125,7 @@ void lg_measure_idle(struct lg_ruler *ruler)
 	for (int which = LG_A; which <= LG_B; which++)
 		pause.cpu[which] = lg_ruler_own_cpu(ruler, which);
 	is_needed = needs_pause(&pause, LG_A) || needs_pause(&pause, LG_B);
-	if (is_needed && ruler->spec->rate > 0)
+	if (is_needed)
 		lg_progress_pause(&ruler->progress, (double)MAX(2 * pause.period_max, BACKLOG_PAUSE_MIN) / LG_SECOND);
 	for (;; take_tick(&pause)) {
 		int64_t limit_a = account(&pause, LG_A), limit_b = account(&pause, LG_B);

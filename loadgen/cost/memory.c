@@ -328,6 +328,11 @@ static int run_passes(struct stage *stage, struct kt_err *err)
 	return err->code;
 }
 
+bool lg_measures_memory(const struct lg_cost_spec *spec)
+{
+	return spec->changes.n == 0 && spec->ndoses == 0;
+}
+
 int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, struct kt_err *err)
 {
 	const struct lg_cost_spec *spec = ruler->spec;
@@ -338,7 +343,7 @@ int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, 
 			      .random = (uint64_t)spec->seed};
 	struct kt_err why = {0};
 
-	if (spec->changes.n > 0)
+	if (!lg_measures_memory(spec))
 		return 0;
 	for (int side = LG_A; side <= (ruler->target->b ? LG_B : LG_A); side++)
 		if (take_reading(ruler, side, &stage.last[side], &why))

@@ -13,5 +13,7 @@
 int lg_measure_memory(struct lg_ruler *ruler, bool paced, struct lg_cost *cost, struct kt_err *err);
 /* Does any gauge still grow? */
 bool lg_memory_is_growing(const struct lg_memory *memory);
+/* Whether the run has a memory stage. */
+bool lg_measures_memory(const struct lg_cost_spec *spec);
 
 #endif

@@ -9,14 +9,6 @@
 
 enum { RESAMPLES = 2000 };
 
-void lg_quad_order(struct lg_quad *quad, uint64_t *random)
-{
-	bool outside = lg_random(random) >> 63;
-
-	quad->b[0] = quad->b[3] = outside;
-	quad->b[1] = quad->b[2] = !outside;
-}
-
 static int by_size(const void *a, const void *b)
 {
 	double x = *(const double *)a, y = *(const double *)b;
@@ -65,23 +57,6 @@ int lg_bootstrap(lg_estimate_fn *estimate, const void *data, size_t n, uint64_t 
 	effect->share.low = fmax(effect->share.low, -1);
 	free(picks);
 	return 0;
-}
-
-static void mean_blocks(const void *data, const size_t *picks, size_t n, double *a, double *b)
-{
-	const struct lg_quad *quads = data;
-	double sums[2] = {0};
-
-	for (size_t i = 0; i < n; i++)
-		for (int at = 0; at < LG_QUAD; at++)
-			sums[quads[picks[i]].b[at]] += quads[picks[i]].ns[at];
-	*a = sums[0] / (double)(2 * n);
-	*b = sums[1] / (double)(2 * n);
-}
-
-int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct lg_effect *effect)
-{
-	return lg_bootstrap(mean_blocks, quads, n, seed, effect);
 }
 
 /* `squares` is the sum of the squared residuals. */

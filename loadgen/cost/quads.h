@@ -1,24 +1,10 @@
-/* Two variants measured in quads: four blocks, A B B A or B A A B by a coin, so that neither the place in the quad nor
- * a drift of the machine favours one. The result compares the totals of A and B: a median would hide a rare flush.
- * Its interval comes from the bootstrap over whole quads.
- */
+/* The statistics of a comparison. They compare the totals of A and B, because a median would hide a rare flush. */
 #ifndef KASSAY_LOADGEN_QUADS_H
 #define KASSAY_LOADGEN_QUADS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-enum { LG_QUAD = 4 };
-
-/* What a block took per request, in nanoseconds, of each of a quad's blocks. */
-struct lg_quad {
-	bool b[LG_QUAD];             /* the block is one of B */
-	double ns[LG_QUAD];
-};
-
-/* Puts the order of the next quad's blocks into it: two each, by a step of the generator (lg_random). */
-void lg_quad_order(struct lg_quad *quad, uint64_t *random);
 
 struct lg_interval {
 	double at, low, high;        /* the estimate, and the 95 % interval around it */
@@ -28,7 +14,7 @@ struct lg_effect {
 	double a, b;                 /* ns, or requests per second */
 	struct lg_interval ns;       /* B - A */
 	struct lg_interval share;    /* B / A - 1 */
-	size_t n;                    /* quads, rounds or starts */
+	size_t n;                    /* rounds or starts */
 	bool by_t_test;              /* not by the bootstrap */
 };
 
@@ -36,8 +22,6 @@ struct lg_effect {
 typedef void lg_estimate_fn(const void *data, const size_t *picks, size_t n, double *a, double *b);
 /* Percentile bootstrap over n >= 2 rounds, widened as Student's t is for a small n. KT_ENOMEM. */
 int lg_bootstrap(lg_estimate_fn *estimate, const void *data, size_t n, uint64_t seed, struct lg_effect *effect);
-/* n at least 2, and all ns above 0. KT_ENOMEM. */
-int lg_quads_judge(const struct lg_quad *quads, size_t n, uint64_t seed, struct lg_effect *effect);
 
 /* The means of n >= 2 independent results, with the intervals of a paired t-test. Too few for a bootstrap will do. */
 struct lg_effect lg_paired_t(const struct lg_effect *each, size_t n);

@@ -136,11 +136,10 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 			       "no verdict: %lld calls of observer \"%s\" failed; see the broker's log",
 			       (long long)state.failed, state.classes);
 	dropped = state.dropped - ruler->now.dropped;
-	if (dropped > 0 && !window->may_drop && (window->rate > 0 || window->seconds == 0))
+	if (dropped > 0 && !window->may_drop && window->rate > 0)
 		return kt_fail(err, KT_EPEER, "the queue of observer \"%s\" overflowed and dropped %lld requests: "
-			       "lower %s, or raise the broker config observer.queue.entries", state.classes,
-			       (long long)dropped,
-			       window->rate > 0 ? "--rate" : "\"block\" (requests per burst) in the scenario file");
+			       "lower --rate, or raise the broker config observer.queue.entries", state.classes,
+			       (long long)dropped);
 	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
 	ruler->dropped += *done ? dropped : 0;
 	return 0;
@@ -185,18 +184,6 @@ static int select_side(struct lg_ruler *ruler, int which, bool checked, struct k
 	return checked ? lg_read_observer(&ruler->switcher, &ruler->now, err) : 0;
 }
 
-/* The warm requests count too: a flush may fall on any request. */
-static int send_block(const struct lg_cost_spec *spec, struct lg_blocks *blocks, struct lg_window *window,
-		      struct kt_err *err)
-{
-	window->requests = spec->warm + spec->requests.block;
-	window->began = lg_now();
-	if (spec->warm == 0 || lg_blocks_run(blocks, spec->warm, err) == 0)
-		lg_blocks_run(blocks, spec->requests.block, err);
-	window->wall = lg_now() - window->began;
-	return err->code;
-}
-
 void lg_stalls_add(struct lg_stalls *stalls, int64_t ns)
 {
 	for (int i = 0; i < LG_STALLS; i++) {
@@ -233,18 +220,14 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 
 	if (select_side(ruler, which, checked, err))
 		return err->code;
-	if (checked && side->compilers.n > 0 && window->seconds > 0)   /* they come and go */
+	if (checked && side->compilers.n > 0)   /* they come and go */
 		lg_threads_add_compilers(&side->compilers, side->compilers.pid);
 	from = read_clocks(ruler, which);
-	if (window->seconds > 0)
-		lg_sender_run(ruler->senders[ruler->target->b ? which : 0], side->blocks, window, err);
-	else
-		send_block(ruler->spec, side->blocks, window, err);
-	if (err->code)
+	if (lg_sender_run(ruler->senders[ruler->target->b ? which : 0], side->blocks, window, err))
 		return err->code;
 	add_when_quiet(ruler, which, from, ruler->queued ? QUIET : 0);
 	side->requests += window->requests;
-	if (which == LG_B && window->seconds > 0 && window->slices == 0 && check_exhaustion(side, err))
+	if (which == LG_B && window->slices == 0 && check_exhaustion(side, err))
 		return err->code;
 	if (checked && catch_up(ruler, which, window, err))
 		return err->code;
@@ -283,7 +266,7 @@ static int open_traffic(struct lg_ruler *ruler, int which, struct kt_err *err)
 static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 {
 	const struct lg_cost_spec *spec = ruler->spec;
-	struct lg_window first = {.rate = spec->rate, .seconds = spec->rate > 0 ? spec->window : 0};
+	struct lg_window first = {.rate = spec->rate, .seconds = spec->window};
 	struct lg_side *side = &ruler->sides[which];
 	struct lg_threads threads;
 
@@ -301,7 +284,7 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	ruler->queued |= ruler->now.queued;
 	for (size_t i = 0; i < sizeof limited_gauges / sizeof *limited_gauges; i++)
 		side->before[limited_gauges[i]] = lg_gauge_read(side->pid, limited_gauges[i]);
-	if (which == LG_A && spec->rate > 0)
+	if (which == LG_A)
 		measure_baseline(ruler, &threads, &first, err);
 	else
 		lg_ruler_measure(ruler, which, &first, err);
@@ -407,7 +390,7 @@ static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 
 	ruler->sides[LG_B].blocks = &ruler->blocks[1];
 	if (find_clocks(ruler, target->pid_a, target->pid_b, err) ||
-	    lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_run(ruler->blocks, 1, err))
+	    lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_send(ruler->blocks, err))
 		return err->code;
 	if (open_b(ruler, err) || check_side(ruler, LG_A, err))
 		return err->code;
@@ -450,7 +433,7 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 	kw_arena_init(&ruler->arena, 0);
 	ruler->sides[LG_A].control = ruler->sides[LG_B].control = target->control;
 	ruler->sides[LG_A].blocks = ruler->sides[LG_B].blocks = ruler->blocks;
-	if ((target->b ? open_two(ruler, err) : open_one(ruler, err)) || spec->rate == 0)
+	if (target->b ? open_two(ruler, err) : open_one(ruler, err))
 		return err->code;
 	/* One broker gets the same connections for A and B, and so the same network threads. */
 	for (int i = 0; i < (target->b ? 2 : 1) && !err->code; i++)

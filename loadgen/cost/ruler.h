@@ -1,4 +1,4 @@
-/* Measures one window or block: switches the broker, sends the requests, lets its observers catch up, and reads the
+/* Measures one window: switches the broker, sends the requests, lets its observers catch up, and reads the
  * clocks. Both variants stay alive from the first switch to the last. */
 #ifndef KASSAY_LOADGEN_RULER_H
 #define KASSAY_LOADGEN_RULER_H
@@ -37,7 +37,7 @@ struct lg_ruler {
 	const struct lg_cost_target *target;
 	struct lg_blocks blocks[2];    /* the second: of broker B, or A's topic beside a validator's */
 	struct lg_side sides[2];
-	struct lg_sender *senders[2];  /* only under load; one for each broker */
+	struct lg_sender *senders[2];  /* one for each broker */
 	pid_t pid;                     /* of the one broker; 0: unknown */
 	bool has_cpu;
 	int roles;                     /* in a round; several starts show the noise without a control */

@@ -54,7 +54,7 @@ static void plan_stages(const struct experiment *experiment)
 	planned[LG_STAGE_WARM_UP] = lg_warm_up_seconds(experiment->ruler);
 	planned[LG_STAGE_PACED] =
 		(double)(experiment->n + pilot_rounds(experiment)) * experiment->ruler->roles * spec->window;
-	planned[LG_STAGE_MEMORY] = spec->changes.n > 0 ? 0 : spec->rounds * spec->window; /* one pass at the rate */
+	planned[LG_STAGE_MEMORY] = lg_measures_memory(spec) ? spec->rounds * spec->window : 0; /* one pass */
 	planned[LG_STAGE_SATURATED] = spec->rounds * spec->window * experiment->ruler->roles / LG_ROLES;
 	planned[LG_STAGE_SWEEP] = spec->nrates > 1 ? spec->nrates * LG_SWEEP_WINDOWS * spec->window : 0;
 	planned[LG_STAGE_PROFILE] = spec->profile ? lg_profile_seconds(spec) : 0;
@@ -477,7 +477,8 @@ static json_t *details_json(const struct experiment *experiment, struct kt_err *
 			 latency_json(experiment, LG_B, err));
 }
 
-int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
+int lg_compare_under_load(struct lg_ruler *ruler, struct lg_comparison *comparison, struct lg_cost *cost,
+			  struct kt_err *err)
 {
 	struct experiment experiment = {.ruler = ruler,
 					.cost = cost,
@@ -496,15 +497,16 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
 	    lg_measure_memory(ruler, ruler->queued || ruler->sides[LG_B].threads.n > 0, cost, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
+		json_decref(cost->details); /* of an earlier dose */
 		cost->details = details_json(&experiment, err);
 		lg_check_achieved_rates(cost);
-		compare_all(&experiment, &cost->v[0], err);
+		compare_all(&experiment, comparison, err);
 		compare_apis(&experiment, err);
 		for (int side = LG_A; side <= LG_B; side++)
 			cost->stalls[side] = ruler->sides[side].stalls;
 		if (is_warming(&experiment))
 			lg_cost_doubt(cost, "the broker was still warming up: raise --warm-up");
-		if (!ruler->target->b && (cost->rate < ruler->spec->rate ? experiment.trial_cpu : cost->v[0].cpu.a) >
+		if (!ruler->target->b && (cost->rate < ruler->spec->rate ? experiment.trial_cpu : comparison->cpu.a) >
 						 BASELINE_DRIFT * ruler->baseline)
 			lg_cost_doubt(
 				cost,
@@ -513,7 +515,6 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_cost *cost, struct k
 		if (!err->code && ruler->spec->nrates > 1 && !ruler->short_of_memory)
 			lg_sweep_rates(ruler, cost, err);
 	}
-	cost->cannot_tell = lg_stopped();
 	for (int i = 0; i < 2 * ruler->spec->rounds; i++)
 		lg_round_fini(&all[i]);
 	free(all);

@@ -9,13 +9,11 @@ short=(--rate 1000 --rounds 4 --window 0.02 --warm-up 0)
 
 start --nodes 2 --port 0 --plugin "$build/plugins/doses.so" || exit 1
 
-# A burst comes later than the end of any one window or block.
+# A burst comes later than the end of any one window.
 flush=(--option Dose.shape=flush --option Dose.every=30 --option Dose.us=2000 --margin 20%)
 found='.comparisons[0].cpu.differenceNs.at > 300000'
-echo '{"block": 1, "warmUp": 0}' >"$dir/blocks.json"
 for hook in observer validator; do
-	expect '1 4' "a flushing $hook, in blocks" cost --$hook Dose "${flush[@]}" --scenario "$dir/blocks.json" \
-		--quads 20
+	expect '1 4' "a flushing $hook" cost --$hook Dose "${flush[@]}" "${short[@]}"
 	holds "$result" "$found"
 done
 expect 0 'a background thread, without a margin' cost --observer Dose --option Dose.shape=background \

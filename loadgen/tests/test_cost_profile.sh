@@ -38,7 +38,8 @@ sampled says '^  now +doses.c:[0-9]+ '
 sampled holds "$result" '.profile.frames | map(.share) | (add - 1 | fabs) < 1e-6 and . == (sort | reverse)'
 holds "$result" '.profile.apis | map(.api) == ["Produce"] and .[0].nsPerCall > 1400000'
 sampled check 'the collapsed stacks have static functions' grep -qE 'burn;now.* [0-9]+$' "$dir/out/profile.folded"
-expect 2 'bursts cannot be profiled' cost --validator Dose --profile --quads 20
+echo '{"doses": [1]}' >"$dir/doses.json"
+expect 2 'doses cannot be profiled' cost --scenario "$dir/doses.json" --switch observer --profile
 equal 'no earlier profile stays' "$(cd "$dir/out" && echo * previous/*)" \
 	'previous previous/profile.folded previous/report.html previous/result.json'
 

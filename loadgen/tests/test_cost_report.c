@@ -41,41 +41,26 @@ static void says(const char *line, bool due)
 	free(text);
 }
 
-static void one_quad_and_several(void **state)
-{
-	(void)state;
-	says("repeated, because", false);
-	cost.repeated = 1;
-	says("\n  1 measurement was repeated, ", true);
-	cost.repeated = 2;
-	says("\n  2 measurements were repeated, ", true);
-}
-
 /* Whoever reads the verdict alone learns that B may have drawn the better process. */
 static void two_brokers_of_which_one_is_cheaper(void **state)
 {
-	static const char line[] = "\npass: service time per request changed by -2.00 [-3.10, -1.20] us, or -20.00 % "
+	static const char line[] = "\npass: CPU per request changed by -1.00 [-1.55, -0.60] us, or -20.00 % "
 				   "(margin 5.00 %); the cost per request was 20.00 % lower on broker B than on A, "
 				   "which may be random variation between processes: restart both brokers and measure "
 				   "again\n";
 	json_t *json;
 
 	(void)state;
-	cost.v[0].wall.share = (struct lg_interval){.at = -0.2, .low = -0.31, .high = -0.12};
-	cost.v[0].wall.ns = (struct lg_interval){-2000, -3100, -1200};
+	cost.has_cpu = true;
+	cost.v[0].cpu.share = (struct lg_interval){.at = -0.2, .low = -0.31, .high = -0.12};
 	cost.v[0].cpu.ns = (struct lg_interval){-1000, -1550, -600};
 	says(line, true);
 	json = lg_cost_json(&spec, &target, &cost);
 	assert_non_null(strstr(json_string_value(json_object_get(json, "why")), "20.00 % lower on broker B"));
 	json_decref(json);
-	cost.v[0].wall.share.high = 0.01;
+	cost.v[0].cpu.share.high = 0.01;
 	says("us, or -20.00 %, within the noise (margin 5.00 %)\n", true);
-	cost.has_cpu = true;   /* the verdict's measure */
-	cost.v[0].wall.share.high = -0.12;
-	says("lower on broker B", false);
-	cost.v[0].cpu.share = cost.v[0].wall.share;
-	says("-0.60] us, or -20.00 % (margin 5.00 %); the cost per request was 20.00 % lower",
-	     true);
+	cost.v[0].cpu.share.high = -0.12;
 	/* within one process it is B's doing */
 	target = (struct lg_cost_target){0};
 	spec.a.classes = "TrafficObserver";
@@ -95,8 +80,6 @@ static void the_headline_without_a_margin(void **state)
 	cost.v[0].cpu_same.share.high = 0.06;
 	says("or +4.00 % (within the noise);", true);
 	cost.v[0].wall.share = (struct lg_interval){.at = 9, .low = 8, .high = 10};
-	says("or +4.00 % (within the noise), service time by +900 %;", true);
-	spec.rate = 1000;
 	cost.v[0].throughput.share.at = -0.9;
 	says("or +4.00 % (within the noise), max requests/s by -90 %;", true);
 }
@@ -231,7 +214,6 @@ static void large_figures(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(one_quad_and_several, make),
 		cmocka_unit_test_setup(the_headline_without_a_margin, make),
 		cmocka_unit_test_setup(the_slowest_api_is_beyond_the_noise, make),
 		cmocka_unit_test_setup(the_headline_names_each_leak_once, make),

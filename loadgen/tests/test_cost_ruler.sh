@@ -1,10 +1,12 @@
 #!/bin/bash
-# loadgen cost in blocks: queued observers are measured too, and no other process's CPU is taken for the broker's.
+# loadgen cost: queued observers are measured too, and no other process's CPU is taken for the broker's.
 # test_quads.c checks the statistics on simulated data, and `make check-doses` the accuracy of real measurements.
 # That check also runs this test with --timed, which adds the assertions on measured times.
 cd "$(dirname "$0")/../.." || exit 2
 . fixtures/tests/checks.sh
-cost() { "$build/loadgen" cost "$@"; }
+cost() { "$build/loadgen" cost --out "$dir/out" "$@"; }
+result=$dir/out/result.json
+short=(--rate 1000 --rounds 4 --window 0.01 --warm-up 0)
 option=${1-}
 timed() { [ "$option" != --timed ] || "$@"; }
 
@@ -14,9 +16,9 @@ one=(--control "$control" -b "$bootstrap" --switch observer)
 # ---- A against A ----------------------------------------------------------------------------------------------------
 
 traffic='{"classes": "TrafficObserver"}'
-echo "{\"topic\": \"same\", \"block\": 10, \"warm\": 0, \"a\": $traffic, \"b\": $traffic}" >"$dir/same.json"
-measures 'A against A' cost --scenario "$dir/same.json" "${one[@]}" --quads 20 --margin 10% --json
-holds "$dir/log" '.comparisons[0].cpu.share | .low < .at and .at < .high'
+echo "{\"topic\": \"same\", \"a\": $traffic, \"b\": $traffic}" >"$dir/same.json"
+measures 'A against A' cost --scenario "$dir/same.json" "${one[@]}" "${short[@]}" --margin 10%
+holds "$result" '.comparisons[0].cpu.share | .low < .at and .at < .high'
 
 # ---- what was added is what is measured -----------------------------------------------------------------------------
 
@@ -24,31 +26,31 @@ slow='{"classes": "SlowObserver", "options": {"SlowObserver.us": "200", "SlowObs
 for mode in inline queued; do
 	export mode
 	jq -n --arg mode "$mode" \
-		'{topic: "dose", api: "fetch", block: 10, warmUp: 0, doses: [200], doseMode: $mode}' >"$dir/dose.json"
-	measures "a dose, $mode" cost --scenario "$dir/dose.json" "${one[@]}" --quads 20 --json
-	holds "$dir/log" '(.line.slope | numbers) and .comparisons[0].doseUs == 200 and .doseMode == $ENV.mode'
-	timed holds "$dir/log" '.line.slope > 0'
+		'{topic: "dose", api: "fetch", doses: [200], doseMode: $mode}' >"$dir/dose.json"
+	measures "a dose, $mode" cost --scenario "$dir/dose.json" "${one[@]}" "${short[@]}"
+	holds "$result" '(.line.slope | numbers) and .comparisons[0].doseUs == 200 and .doseMode == $ENV.mode'
+	timed holds "$result" '.line.slope > 0'
 done
-jq -n --argjson slow "$slow" '{topic: "pass", block: 10, a: $slow, b: {classes: "TrafficObserver"}}' >"$dir/slow.json"
-measures 'less is no more' cost --scenario "$dir/slow.json" "${one[@]}" --quads 20 --margin 50%
+jq -n --argjson slow "$slow" '{topic: "pass", a: $slow, b: {classes: "TrafficObserver"}}' >"$dir/slow.json"
+measures 'less is no more' cost --scenario "$dir/slow.json" "${one[@]}" "${short[@]}" --margin 50%
 timed says '^pass: '
 
 # An observer that sleeps uses no CPU for longer than what is taken for the end of its work.
 cat >"$dir/sleeps.json" <<'X'
-{"topic": "sleeps", "block": 1, "warmUp": 0, "a": {"classes": "NoOpObserver"},
+{"topic": "sleeps", "a": {"classes": "NoOpObserver"},
  "b": {"classes": "SlowObserver", "mode": "queued", "options": {"SlowObserver.us": "6000"}}}
 X
-measures 'an observer that sleeps' cost --scenario "$dir/sleeps.json" "${one[@]}" --quads 20 --margin 50% --json
-holds "$dir/log" '.comparisons[0].cpu.differenceNs | .low <= .high'
-timed holds "$dir/log" '.comparisons[0].cpu.differenceNs.low > 0'
+measures 'an observer that sleeps' cost --scenario "$dir/sleeps.json" "${one[@]}" --rate 100 "${short[@]:2}" --margin 50%
+holds "$result" '.comparisons[0].cpu.differenceNs | .low <= .high'
+timed holds "$result" '.comparisons[0].cpu.differenceNs.low > 0'
 
 # ---- what cannot be measured ----------------------------------------------------------------------------------------
 
 start --port 0 --controller-port 0 --control-port 0 --set observer.queue.entries=4 || exit 1
-jq -n --argjson slow "$slow" '{topic: "full", block: 20, b: ($slow + {mode: "queued"})}' >"$dir/full.json"
+jq -n --argjson slow "$slow" '{topic: "full", b: ($slow + {mode: "queued"})}' >"$dir/full.json"
 expect 3 'a queue that is full' cost --scenario "$dir/full.json" --control "$control" -b "$bootstrap" \
-	--switch observer --margin 50%
-says '^loadgen cost: the queue of observer "SlowObserver" overflowed and dropped [0-9]+ requests: lower "block" '
+	--switch observer --rate 20000
+says '^loadgen cost: the queue of observer "SlowObserver" overflowed and dropped [0-9]+ requests: lower --rate'
 
 # In a namespace of its own the broker has a pid that here is another process's.
 mkdir "$dir/elsewhere"
@@ -62,15 +64,14 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	curl -s "$control/v1/status" >"$dir/status"
 	holds "$dir/status" '.pid == 1'
 	measures 'a broker elsewhere' cost --scenario "$dir/same.json" --control "$control" -b "$bootstrap" \
-		--switch observer --quads 20 --margin 50%
+		--switch observer "${short[@]}" --margin 50%
 	says '^  CPU time was not measured: the broker is on another machine, or in another pid namespace$'
-	says '^(pass|fail|inconclusive): service time per request changed by .* \(margin 50\.00 %\)'
-	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer --quads 20 --margin 50%)
+	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer "${short[@]}" --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
 	says "is not the broker's process; give"
 	measures 'its pid on this machine' "${elsewhere[@]}" \
 		--pid "$(grep -ls "^PPid:.$pid\$" /proc/[0-9]*/status | cut -d / -f 3)"
-	says '^  CPU noise \(A against A\) '
+	says '^  CPU per request '
 else
 	echo "     not tried, a broker in another pid namespace: $(cat "$dir/log")"
 fi

@@ -5,11 +5,12 @@ cd "$(dirname "$0")/../.." || exit 2
 cost() { "$build/loadgen" cost "$@"; }
 
 start --port 0 --controller-port 0 --control-port 0 || exit 1
-one=(--control "$control" -b "$bootstrap" --quads 20 --switch observer --margin 50%)
+one=(--control "$control" -b "$bootstrap" --switch observer --margin 50% --rate 1000 --window 0.01 --warm-up 0
+	--rounds 4)
 # scenario TOPIC API PARTITIONS
 scenario() {
 	jq -n --arg topic "$1" --arg api "$2" --argjson partitions "$3" '{topic: $topic, api: $api, records: 3,
-		partitions: $partitions, block: 10, b: {classes: "TrafficObserver"}}' >"$dir/$1-$2-$3.json"
+		partitions: $partitions, b: {classes: "TrafficObserver"}}' >"$dir/$1-$2-$3.json"
 	echo "$dir/$1-$2-$3.json"
 }
 # partition TOPIC N FILTER: jq finds it true of what is there.
@@ -38,7 +39,7 @@ done
 partition precious 0 '.logStartOffset == 0 and .logEndOffset == 5'
 
 # Those that are written meanwhile stay as well: where the next batch was due is the first one of them.
-"$build/loadgen" cost --scenario "$(scenario shared produce 1)" "${one[@]::4}" --quads 100000 "${one[@]:6}" \
+"$build/loadgen" cost --scenario "$(scenario shared produce 1)" "${one[@]::10}" --rounds 300 \
 	>"$dir/log" 2>&1 &
 running=$!
 await 'it writes' control_holds partitions/shared/0 '.logEndOffset > 100'

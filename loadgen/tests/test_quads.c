@@ -18,40 +18,39 @@ static void assert_near(double is, double due, double tolerance)
 		fail_msg("%g is not %g +- %g", is, due, tolerance);
 }
 
-static void test_order(void **state)
+/* The sums of two windows of each variant. */
+struct round {
+	double a, b;
+};
+
+static void means(const void *data, const size_t *picks, size_t n, double *a, double *b)
 {
-	enum { N = 1000 };
-	uint64_t random = 7, again = 7;
-	int outside = 0, repeats = 0;
-	bool last = false;
+	const struct round *rounds = data;
 
-	(void)state;
-	for (int i = 0; i < N; i++) {
-		struct lg_quad quad, same;
-
-		lg_quad_order(&quad, &random);
-		lg_quad_order(&same, &again);
-		assert_memory_equal(quad.b, same.b, sizeof quad.b);
-		/* A B B A or B A A B: what drifts evenly meets both alike */
-		assert_true(quad.b[0] == quad.b[3] && quad.b[1] == quad.b[2] && quad.b[0] != quad.b[1]);
-		outside += quad.b[0];
-		repeats += i > 0 && quad.b[0] == last;
-		last = quad.b[0];
+	*a = *b = 0;
+	for (size_t i = 0; i < n; i++) {
+		*a += rounds[picks[i]].a / (double)(2 * n);
+		*b += rounds[picks[i]].b / (double)(2 * n);
 	}
-	assert_in_range(outside, N / 2 - 60, N / 2 + 60);
-	assert_in_range(repeats, N / 2 - 60, N / 2 + 60);   /* by a coin, not in turn */
 }
 
-/* One block in 100 pays for all: the median would be 0. */
+static double skewed_noise(uint64_t *random)
+{
+	double first = -log(1 - lg_random_unit(random));
+
+	return first - log(1 - lg_random_unit(random));
+}
+
+/* One window in 100 pays for all: the median would be 0. */
 static void test_rare_flushes_count(void **state)
 {
-	struct lg_quad quads[400];
+	struct round rounds[400];
 	struct lg_effect effect;
 
 	(void)state;
 	for (int i = 0; i < 400; i++)
-		quads[i] = (struct lg_quad){{false, true, true, false}, {10, i % 50 ? 10 : 5010, 10, 10}};
-	assert_int_equal(lg_quads_judge(quads, 400, 1, &effect), 0);
+		rounds[i] = (struct round){20, i % 50 ? 20 : 5020};
+	assert_int_equal(lg_bootstrap(means, rounds, 400, 1, &effect), 0);
 	assert_near(effect.ns.at, 50, 1e-9);
 	assert_true(effect.share.low > 1);
 }
@@ -65,15 +64,14 @@ static void test_coverage(void **state)
 
 	(void)state;
 	for (int run = 0; run < RUNS; run++) {
-		struct lg_quad quads[N];
+		struct round rounds[N];
 		struct lg_effect effect;
 
 		for (int i = 0; i < N; i++) {
-			lg_quad_order(&quads[i], &random);
-			for (int at = 0; at < LG_QUAD; at++)
-				quads[i].ns[at] = quads[i].b[at] - log(1 - lg_random_unit(&random));
+			rounds[i].a = skewed_noise(&random);
+			rounds[i].b = 2 + skewed_noise(&random);
 		}
-		assert_int_equal(lg_quads_judge(quads, N, (uint64_t)run, &effect), 0);
+		assert_int_equal(lg_bootstrap(means, rounds, N, (uint64_t)run, &effect), 0);
 		held += effect.ns.low <= 1 && 1 <= effect.ns.high;
 	}
 	assert_in_range(held, RUNS * 90 / 100, RUNS * 99 / 100);
@@ -88,55 +86,45 @@ static void test_no_effect(void **state)
 
 	(void)state;
 	for (int run = 0; run < RUNS; run++) {
-		struct lg_quad quads[N];
+		struct round rounds[N];
 		struct lg_effect effect;
 
 		for (int i = 0; i < N; i++) {
-			lg_quad_order(&quads[i], &random);
-			for (int at = 0; at < LG_QUAD; at++)
-				quads[i].ns[at] = 1000 - 250 * log(1 - lg_random_unit(&random));
+			rounds[i].a = 2000 + 250 * skewed_noise(&random);
+			rounds[i].b = 2000 + 250 * skewed_noise(&random);
 		}
-		assert_int_equal(lg_quads_judge(quads, N, (uint64_t)run, &effect), 0);
+		assert_int_equal(lg_bootstrap(means, rounds, N, (uint64_t)run, &effect), 0);
 		held += effect.share.low <= 0 && 0 <= effect.share.high;
 	}
 	assert_in_range(held, RUNS * 90 / 100, RUNS * 99 / 100);
 }
 
-/* A drift that goes on evenly through the quad, and far more than the effect, leaves no trace. */
+/* A drift from round to round, far larger than the effect, leaves no trace. */
 static void test_effect_under_drift(void **state)
 {
 	enum { N = 50 };
-	struct lg_quad quads[N];
+	struct round rounds[N];
 	struct lg_effect effect;
-	uint64_t random = 3;
 
 	(void)state;
-	for (int i = 0; i < N; i++) {
-		lg_quad_order(&quads[i], &random);
-		for (int at = 0; at < LG_QUAD; at++)
-			quads[i].ns[at] = 1000 + 10.0 * (i * LG_QUAD + at) + (quads[i].b[at] ? 7 : 0);
-	}
-	assert_int_equal(lg_quads_judge(quads, N, 1, &effect), 0);
+	for (int i = 0; i < N; i++)
+		rounds[i] = (struct round){2000 + 80.0 * i, 2014 + 80.0 * i};
+	assert_int_equal(lg_bootstrap(means, rounds, N, 1, &effect), 0);
 	assert_int_equal(effect.n, N);
 	assert_near(effect.ns.at, 7, 1e-9);
 	assert_near(effect.ns.low, 7, 1e-9);
 	assert_near(effect.ns.high, 7, 1e-9);
-	assert_near(effect.b - effect.a, 7, 20);
 }
 
 static void test_share(void **state)
 {
-	struct lg_quad quads[20];
+	struct round rounds[20];
 	struct lg_effect effect;
-	uint64_t random = 9;
 
 	(void)state;
-	for (int i = 0; i < 20; i++) {
-		lg_quad_order(&quads[i], &random);
-		for (int at = 0; at < LG_QUAD; at++)
-			quads[i].ns[at] = (2000 + i) * (quads[i].b[at] ? 1.05 : 1);
-	}
-	assert_int_equal(lg_quads_judge(quads, 20, 1, &effect), 0);
+	for (int i = 0; i < 20; i++)
+		rounds[i] = (struct round){2.0 * (2000 + i), 2.1 * (2000 + i)};
+	assert_int_equal(lg_bootstrap(means, rounds, 20, 1, &effect), 0);
 	assert_near(effect.share.at, 0.05, 1e-9);
 	assert_near(effect.share.low, 0.05, 1e-9);
 	assert_near(effect.share.high, 0.05, 1e-9);
@@ -232,7 +220,6 @@ static void test_one_outlier_is_no_effect(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_order),
 		cmocka_unit_test(test_rare_flushes_count),
 		cmocka_unit_test(test_coverage),
 		cmocka_unit_test(test_coverage_of_starts),
