@@ -68,6 +68,9 @@ int kc_encode(struct kc_conn *conn, int api_key, int version, const void *reques
 /* Writes bytes as they are. Meanwhile it takes in what arrives, so that a peer that answers before it reads on cannot
  * block both sides. */
 int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, struct kt_err *err);
+/* Writes as much as the socket takes at once. The next call must start with the remaining bytes. Only for a connection
+ * that is negotiated. */
+int kc_write_some(struct kc_conn *conn, const void *p, size_t n, size_t *written, struct kt_err *err);
 /* Half-closes the sending side; nothing can be written after it. */
 void kc_shutdown_write(struct kc_conn *conn);
 /* The next whole frame without its size field; *p is valid until the next call on conn. A size above 128 MiB is

@@ -386,31 +386,37 @@ static int start_tls(struct kc_conn *conn, int64_t deadline, struct kt_err *err)
 	return kt_fail(err, rc, "TLS handshake with %s failed: %s%s", conn->peer, why.text, certificate_hint(conn));
 }
 
-int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, struct kt_err *err)
+int kc_write_some(struct kc_conn *conn, const void *p, size_t n, size_t *written, struct kt_err *err)
 {
-	const uint8_t *from = p;
-	int rc = conn->login && conn->login->tls && !conn->transport.tls ? start_tls(conn, deadline, err) : 0;
-
-	if (rc)
-		return rc;
-	while (n > 0) {
-		bool listening = conn->fate == KC_OPEN && !is_full(conn);
-		ssize_t sent = conn->transport.ops->writev(&conn->transport, &(struct iovec){(void *)from, n}, 1);
-		int ready;
+	for (*written = 0; *written < n;) {
+		struct iovec rest = {(uint8_t *)p + *written, n - *written};
+		ssize_t sent = conn->transport.ops->writev(&conn->transport, &rest, 1);
 
 		if (sent >= 0) {
-			from += sent;
-			n -= (size_t)sent;
-			continue;
-		}
-		if (errno == EINTR)
-			continue;
-		if (errno != EAGAIN) {
+			*written += (size_t)sent;
+		} else if (errno == EAGAIN) {
+			break;
+		} else if (errno != EINTR) {
 			/* EPIPE: the peer had closed in order before it refused these bytes. */
 			end(conn, errno == EPIPE ? KC_CLOSED : KC_RESET, errno);
 			return fail_ended(conn, " before the whole request was sent", err);
 		}
-		ready = kc_wait(conn->transport.fd, listening ? POLLIN | POLLOUT : POLLOUT, deadline);
+	}
+	return 0;
+}
+
+int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, struct kt_err *err)
+{
+	const uint8_t *from = p;
+	int rc = conn->login && conn->login->tls && !conn->transport.tls ? start_tls(conn, deadline, err) : 0;
+	size_t sent;
+
+	while (rc == 0 && (rc = kc_write_some(conn, from, n, &sent, err)) == 0 && sent < n) {
+		bool listening = conn->fate == KC_OPEN && !is_full(conn);
+		int ready = kc_wait(conn->transport.fd, listening ? POLLIN | POLLOUT : POLLOUT, deadline);
+
+		from += sent;
+		n -= sent;
 		if (ready == 0)
 			return kt_fail(err, KT_ETIMEOUT,
 				       "timed out sending a request to %s, which is not reading from the connection",
@@ -418,7 +424,7 @@ int kc_write(struct kc_conn *conn, const void *p, size_t n, int64_t deadline, st
 		if ((ready & POLLIN) && receive(conn) < 0)
 			return fail_memory(conn, err);
 	}
-	return 0;
+	return rc;
 }
 
 void kc_shutdown_write(struct kc_conn *conn)

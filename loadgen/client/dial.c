@@ -23,7 +23,13 @@ static void warn_of_fallback(const struct kc_conn *conn)
 int lg_dial_host(const char *host, int port, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 		 struct kt_err *err)
 {
-	int rc = kc_dial(host, port, LG_CLIENT_ID, login, deadline, out, err);
+	return lg_dial_as(LG_CLIENT_ID, host, port, login, deadline, out, err);
+}
+
+int lg_dial_as(const char *client_id, const char *host, int port, const struct kc_login *login, int64_t deadline,
+	       struct kc_conn **out, struct kt_err *err)
+{
+	int rc = kc_dial(host, port, client_id, login, deadline, out, err);
 
 	if (rc == 0)
 		warn_of_fallback(*out);

@@ -30,6 +30,8 @@ int lg_reach(const char *bootstrap, const struct kc_login *login, int64_t deadli
 	     const char **brokers, struct kt_err *err);
 int lg_dial_host(const char *host, int port, const struct kc_login *login, int64_t deadline, struct kc_conn **out,
 		 struct kt_err *err);
+int lg_dial_as(const char *client_id, const char *host, int port, const struct kc_login *login, int64_t deadline,
+	       struct kc_conn **out, struct kt_err *err);
 /* One broker's view of a topic, or of none if topic is NULL; in the arena. */
 int lg_metadata(struct kc_conn *conn, const char *topic, int64_t deadline, struct kw_arena *arena,
 		struct kw_MetadataResponse **out, struct kt_err *err);

@@ -26,6 +26,7 @@ struct attempt {
 
 struct lg_dialer {
 	struct kc_node node;
+	char client_id[64];
 	const struct kc_login *login;
 	int64_t patience_ms;
 	struct attempt first, later;
@@ -38,8 +39,8 @@ static void dial(void *arg)
 	struct attempt *attempt = arg;
 	const struct lg_dialer *dialer = attempt->dialer;
 
-	if (lg_dial_host(dialer->node.host, dialer->node.port, dialer->login, kc_now_ms() + attempt->timeout_ms,
-			 &attempt->conn, &attempt->err) == 0)
+	if (lg_dial_as(dialer->client_id, dialer->node.host, dialer->node.port, dialer->login,
+		       kc_now_ms() + attempt->timeout_ms, &attempt->conn, &attempt->err) == 0)
 		kc_note_responded(dialer->node.host, dialer->node.port);
 }
 
@@ -49,13 +50,14 @@ static void start(struct lg_dialer *dialer, struct attempt *attempt, int64_t tim
 	lg_task_start(&attempt->task, dial, attempt, &attempt->err);
 }
 
-struct lg_dialer *lg_dialer_new(const char *host, int port, const struct kc_login *login)
+struct lg_dialer *lg_dialer_new(const char *host, int port, const char *client_id, const struct kc_login *login)
 {
 	struct lg_dialer *dialer = calloc(1, sizeof *dialer);
 
 	if (!dialer)
 		return NULL;
 	snprintf(dialer->node.host, sizeof dialer->node.host, "%s", host);
+	snprintf(dialer->client_id, sizeof dialer->client_id, "%s", client_id);
 	dialer->node.port = port;
 	dialer->login = login;
 	dialer->patience_ms = kc_patience_ms(host, port);

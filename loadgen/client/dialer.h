@@ -14,7 +14,7 @@ enum lg_dialed {
 };
 
 /* NULL without memory. `login` must outlive the dialer. */
-struct lg_dialer *lg_dialer_new(const char *host, int port, const struct kc_login *login);
+struct lg_dialer *lg_dialer_new(const char *host, int port, const char *client_id, const struct kc_login *login);
 /* Cancels a dialer without waiting for its threads. It stays in the list `retired` until they have ended. */
 void lg_dialer_retire(struct lg_dialer *dialer, struct lg_dialer **retired);
 /* Frees a list of retired dialers, and waits for their threads. */

@@ -145,7 +145,7 @@ static enum lg_dialed dial(struct lg_routes *routes, struct lg_lane *lane, int64
 	*conn = NULL;
 	if (lane->dialer) {
 		wait = 0;
-	} else if (!(lane->dialer = lg_dialer_new(lane->host, lane->port, routes->login))) {
+	} else if (!(lane->dialer = lg_dialer_new(lane->host, lane->port, LG_CLIENT_ID, routes->login))) {
 		kt_fail(err, KT_ENOMEM, "out of memory");
 		return LG_DIAL_FAILED;
 	}

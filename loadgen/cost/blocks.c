@@ -73,19 +73,6 @@ static size_t distinct_records(const struct lg_requests *requests)
 	return requests->api == LG_BLOCK_FETCH ? 1 : MAX(values, keys / values * values);
 }
 
-int lg_requests_batches(const struct lg_requests *requests, struct kw_buf *out, struct kt_err *err)
-{
-	struct kw_buf batch = {0};
-
-	for (size_t i = 0; i * (size_t)requests->records < distinct_records(requests) && !err->code; i++)
-		if (put_batch(requests, i, NULL, &batch, err) == 0)
-			kw_put(out, batch.p, batch.n);
-	kw_buf_fini(&batch);
-	return out->failed ? kw_buf_fail(out, err,
-					 "the record batches are too large to send; use fewer or smaller records")
-					 : err->code;
-}
-
 static int put_produce(struct lg_blocks *blocks, const struct kw_buf *batch, struct kw_buf *out, struct kt_err *err)
 {
 	int32_t n = blocks->requests->partitions;
@@ -125,14 +112,14 @@ static int put_fetch(struct lg_blocks *blocks, int version, const struct kw_buf 
 	return kc_encode(blocks->conn, LG_BLOCK_FETCH, version, &request, &blocks->frames, NULL, err);
 }
 
-void lg_blocks_put(struct lg_blocks *blocks, int32_t correlation)
+static void put_frame(struct lg_blocks *blocks, int32_t correlation, struct kw_buf *out)
 {
 	uint8_t *frame = blocks->frames.p + blocks->cursor;
 	size_t size = sizeof(uint32_t) + kw_rd32(frame);
 
 	kw_wr32(frame + CORRELATION_AT, (uint32_t)correlation);
 	memcpy(frame + CLIENT_ID_AT, blocks->client_id, sizeof blocks->client_id - 1);
-	kw_put(&blocks->out, frame, size);
+	kw_put(out, frame, size);
 	blocks->cursor = (blocks->cursor + size) % blocks->frames.n;
 }
 
@@ -158,7 +145,7 @@ static int judge_batch(struct lg_blocks *blocks, const struct kw_ProduceResponse
 	return 0;
 }
 
-int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err)
+static int check_no_gaps(struct lg_blocks *blocks, struct kt_err *err)
 {
 	for (int i = 0; i < blocks->requests->partitions; i++) {
 		const struct lg_written *written = &blocks->partitions[i];
@@ -201,8 +188,8 @@ static int judge_fetch(const struct lg_blocks *blocks, const struct kw_FetchResp
 	return 0;
 }
 
-int lg_blocks_decode(struct lg_blocks *blocks, int api, int version, struct kw_slice frame, int32_t expected,
-		     void **response, struct kt_err *err)
+static int decode(struct lg_blocks *blocks, int api, int version, struct kw_slice frame, int32_t expected,
+		  void **response, struct kt_err *err)
 {
 	int32_t correlation;
 
@@ -216,12 +203,12 @@ int lg_blocks_decode(struct lg_blocks *blocks, int api, int version, struct kw_s
 	return 0;
 }
 
-int lg_blocks_take(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t expected, struct kt_err *err)
+static int take_response(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t expected, struct kt_err *err)
 {
 	int api = blocks->api;
 	void *answer;
 
-	if (lg_blocks_decode(blocks, api, blocks->version, (struct kw_slice){p, n}, expected, &answer, err))
+	if (decode(blocks, api, blocks->version, (struct kw_slice){p, n}, expected, &answer, err))
 		return err->code;
 	return api == LG_BLOCK_PRODUCE ? judge_produce(blocks, answer, err) : judge_fetch(blocks, answer, err);
 }
@@ -232,14 +219,14 @@ int lg_blocks_send(struct lg_blocks *blocks, struct kt_err *err)
 	size_t size;
 
 	kw_buf_clear(&blocks->out);
-	lg_blocks_put(blocks, ++blocks->correlation);
+	put_frame(blocks, ++blocks->correlation, &blocks->out);
 	if (blocks->out.failed)
 		return kw_buf_fail(&blocks->out, err, "the request is too large to send; use fewer or smaller records");
 	if (kc_log_in(blocks->conn, soon(), err) || kc_write(blocks->conn, blocks->out.p, blocks->out.n, soon(), err) ||
 	    kc_read_frame(blocks->conn, soon(), &p, &size, err) ||
-	    lg_blocks_take(blocks, p, size, blocks->correlation, err))
+	    take_response(blocks, p, size, blocks->correlation, err))
 		return err->code;
-	return lg_blocks_settle(blocks, err);
+	return check_no_gaps(blocks, err);
 }
 
 static int try_invalid(struct lg_blocks *blocks, size_t i, struct kw_buf *batch, struct kt_err *err)
@@ -276,6 +263,45 @@ int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err)
 	return err->code;
 }
 
+/* ---- the feed ---- */
+
+static void choose(struct lg_feed *feed, int role, struct lg_exchange *exchange)
+{
+	(void)role;
+	exchange->api = ((struct lg_blocks *)feed)->api == LG_BLOCK_FETCH ? LG_FETCH : LG_PRODUCE;
+}
+
+static int32_t route(struct lg_feed *feed, const struct lg_exchange *exchange)
+{
+	(void)exchange;
+	return feed->brokers->id;
+}
+
+static int put(struct lg_feed *feed, struct lg_exchange *exchange, const int16_t *newest, struct kw_buf *out,
+	       struct kt_err *err)
+{
+	(void)newest;
+	(void)err;
+	put_frame((struct lg_blocks *)feed, exchange->correlation, out);
+	return 0;
+}
+
+static int take(struct lg_feed *feed, struct lg_exchange *exchange, struct kw_slice frame, int64_t now,
+		struct kt_err *err)
+{
+	(void)now;
+	return take_response((struct lg_blocks *)feed, frame.p, frame.n, exchange->correlation, err);
+}
+
+static int settle(struct lg_feed *feed, struct kt_err *err)
+{
+	return check_no_gaps((struct lg_blocks *)feed, err);
+}
+
+static const struct lg_feed_ops feed_ops = {
+	.choose = choose, .route = route, .put = put, .take = take, .settle = settle,
+};
+
 /* ---- life ---- */
 
 static int pick_version(struct lg_blocks *blocks, int api, int max, struct kt_err *err)
@@ -310,7 +336,8 @@ int lg_blocks_open(struct lg_blocks *blocks, const struct lg_requests *requests,
 	struct kw_buf batch;
 	int rc;
 
-	*blocks = (struct lg_blocks){.requests = requests, .client_id = LG_BLOCKS_CLIENT_ID};
+	*blocks = (struct lg_blocks){.requests = requests, .bootstrap = bootstrap, .client_id = LG_BLOCKS_CLIENT_ID};
+	blocks->feed = (struct lg_feed){.ops = &feed_ops, .brokers = &blocks->leader, .nbrokers = 1};
 	kw_buf_init(&blocks->frames, 0);
 	kw_buf_init(&batch, 0);
 	kw_arena_init(&blocks->arena, 64 << 20);

@@ -3,6 +3,7 @@
 #define KASSAY_LOADGEN_BLOCKS_H
 
 #include "lib/client/cluster.h"
+#include "loadgen/traffic/feed.h"
 #include "loadgen/workload/plan.h"
 
 #define LG_BLOCKS_CLIENT_ID "kassay-loadgen"
@@ -25,9 +26,10 @@ struct lg_requests {
 };
 
 struct lg_traffic;
-struct kw_CreateTopicsRequest_CreatableTopic;
 
 struct lg_blocks {
+	struct lg_feed feed;         /* of the frames, which all go to the leader */
+	const char *bootstrap;
 	const struct lg_requests *requests;
 	struct kc_cluster *cluster;
 	char topic[256];
@@ -52,9 +54,6 @@ struct lg_blocks {
 	bool throttled;              /* a quota applied to a response */
 };
 
-/* Appends enough batches for every payload and key. */
-int lg_requests_batches(const struct lg_requests *requests, struct kw_buf *out, struct kt_err *err);
-
 /* Connects to a broker, makes the topic if it is not there, and with LG_BLOCK_FETCH writes what is fetched. KT_EUSAGE:
  * the topic is there and has records. lg_blocks_fini() may be called whatever the outcome. requests outlives it.
  * With a twin, the topic is a temporary one with the twin's replicas and configs. */
@@ -67,33 +66,12 @@ int lg_blocks_send(struct lg_blocks *blocks, struct kt_err *err);
 /* KT_EPLUGIN unless the broker rejects each invalid payload. */
 int lg_blocks_try_invalid(struct lg_blocks *blocks, struct kt_err *err);
 
-/* For senders with connections of their own: appends the next request to blocks->out, */
-void lg_blocks_put(struct lg_blocks *blocks, int32_t correlation);
-/* checks a response with the expected correlation id, */
-int lg_blocks_take(struct lg_blocks *blocks, const uint8_t *p, size_t n, int32_t expected, struct kt_err *err);
-/* and, once nothing is in flight, checks that the acknowledged batches left no gap for another writer's. */
-int lg_blocks_settle(struct lg_blocks *blocks, struct kt_err *err);
-
-/* Decodes a response into blocks->arena, checks its correlation id and notes a throttle time. */
-int lg_blocks_decode(struct lg_blocks *blocks, int api, int version, struct kw_slice frame, int32_t expected,
-		     void **response, struct kt_err *err);
-
 /* ---- the topic (blocks_topic.c) ---- */
 
 /* Makes the topic, or finds it empty, and sets conn and next. */
 int lg_blocks_take_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err);
 /* KT_EUSAGE if a partition of the topic has records. */
 int lg_blocks_check_empty(struct lg_blocks *blocks, struct kt_err *err);
-/* Gives a new topic, whose numPartitions is set, the replicas and configs of the model's topic. */
-int lg_blocks_copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
-			 struct kw_CreateTopicsRequest_CreatableTopic *topic, struct kt_err *err);
-/* ListOffsets that waits for the leader of a new partition. */
-int lg_blocks_await_offset(struct lg_blocks *blocks, const char *topic, int32_t partition, int64_t which,
-			   int64_t *offset, struct kt_err *err);
-/* offsets has npartitions entries for each topic. */
-int lg_blocks_delete_records(struct lg_blocks *blocks, const struct kw_str *topics, int32_t ntopics,
-			     int32_t npartitions, const int64_t *offsets, struct kt_err *err);
-int lg_blocks_delete_topics(struct lg_blocks *blocks, struct kw_str *topics, int32_t n, struct kt_err *err);
 /* Deletes what was written here (DeleteRecords), and nothing else, so that the broker does not fill up. */
 int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err);
 /* Replaces conn, which may be broken or have unread responses, by one to this broker or, for -1, to the current leader.

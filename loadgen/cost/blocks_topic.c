@@ -54,8 +54,8 @@ static int copy_configs(struct lg_blocks *blocks, struct kw_CreateTopicsRequest_
 	return 0;
 }
 
-int lg_blocks_copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
-			 struct kw_CreateTopicsRequest_CreatableTopic *topic, struct kt_err *err)
+static int copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
+		      struct kw_CreateTopicsRequest_CreatableTopic *topic, struct kt_err *err)
 {
 	memmove(blocks->replicas, model->replicas, sizeof blocks->replicas);
 	if (assign(blocks, topic, blocks->replicas, model->nreplicas, err))
@@ -74,7 +74,7 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 	struct kc_conn *conn;
 
 	if (twin) {
-		lg_blocks_copy_topic(blocks, twin, &topic, err);
+		copy_topic(blocks, twin, &topic, err);
 	} else if (kc_cluster_nodes(blocks->cluster, &nodes) > 1 && topic.numPartitions > 1) {
 		blocks->replicas[0] = nodes->id;
 		assign(blocks, &topic, blocks->replicas, 1, err);
@@ -93,8 +93,8 @@ static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, st
 }
 
 /* The leader of a new partition may not know yet that it is one. */
-int lg_blocks_await_offset(struct lg_blocks *blocks, const char *topic, int32_t partition, int64_t which,
-			   int64_t *offset, struct kt_err *err)
+static int await_offset(struct lg_blocks *blocks, const char *topic, int32_t partition, int64_t which,
+			int64_t *offset, struct kt_err *err)
 {
 	for (int64_t deadline = soon();; lg_pause(20 * LG_MS)) {
 		struct kt_err why = {0};
@@ -113,8 +113,8 @@ static int find_empty(struct lg_blocks *blocks, int32_t partition, struct kt_err
 {
 	int64_t first, *next = &blocks->partitions[partition].next;
 
-	if (lg_blocks_await_offset(blocks, blocks->topic, partition, LG_EARLIEST, &first, err) ||
-	    lg_blocks_await_offset(blocks, blocks->topic, partition, LG_LATEST, next, err) || *next == first)
+	if (await_offset(blocks, blocks->topic, partition, LG_EARLIEST, &first, err) ||
+	    await_offset(blocks, blocks->topic, partition, LG_LATEST, next, err) || *next == first)
 		return err->code;
 	return kt_fail(err, KT_EUSAGE, "topic \"%s\" is not empty (offsets %lld to %lld of partition %d), and the "
 		       "measurement would delete its records: choose another with --topic",
@@ -196,8 +196,8 @@ static int first_refusal(const struct kw_DeleteRecordsResponse *response)
 
 /* With acks=1 the high watermark of a topic with several replicas, behind which nothing can be deleted, comes after the
  * answers. */
-int lg_blocks_delete_records(struct lg_blocks *blocks, const struct kw_str *topics, int32_t ntopics,
-			     int32_t npartitions, const int64_t *offsets, struct kt_err *err)
+static int delete_records(struct lg_blocks *blocks, const struct kw_str *topics, int32_t ntopics,
+			  int32_t npartitions, const int64_t *offsets, struct kt_err *err)
 {
 	struct kw_DeleteRecordsRequest request = {.topics.n = ntopics, .timeoutMs = LG_BLOCK_MS};
 	struct kw_DeleteRecordsRequest_DeleteRecordsPartition *partitions;
@@ -235,10 +235,10 @@ int lg_blocks_trim(struct lg_blocks *blocks, struct kt_err *err)
 
 	for (int i = 0; i < blocks->requests->partitions; i++)
 		offsets[i] = blocks->partitions[i].next;
-	return lg_blocks_delete_records(blocks, &topic, 1, blocks->requests->partitions, offsets, err);
+	return delete_records(blocks, &topic, 1, blocks->requests->partitions, offsets, err);
 }
 
-int lg_blocks_delete_topics(struct lg_blocks *blocks, struct kw_str *topics, int32_t n, struct kt_err *err)
+static int delete_topics(struct lg_blocks *blocks, struct kw_str *topics, int32_t n, struct kt_err *err)
 {
 	enum { LAST_VERSION_WITH_NAMES = 5 };
 	struct kw_DeleteTopicsRequest request = {.topicNames = {topics, n}, .timeoutMs = LG_BLOCK_MS};
@@ -281,5 +281,5 @@ int lg_blocks_clear(struct lg_blocks *blocks, int64_t deadline, struct kt_err *e
 
 	if ((!blocks->temporary && !blocks->written) || lg_blocks_redial(blocks, -1, deadline, err))
 		return err->code;
-	return blocks->temporary ? lg_blocks_delete_topics(blocks, &topic, 1, err) : lg_blocks_trim(blocks, err);
+	return blocks->temporary ? delete_topics(blocks, &topic, 1, err) : lg_blocks_trim(blocks, err);
 }

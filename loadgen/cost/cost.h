@@ -10,7 +10,8 @@
 #include "loadgen/cost/gauges.h"
 #include "loadgen/cost/progress.h"
 #include "loadgen/cost/quads.h"
-#include "loadgen/cost/sender.h"
+#include "loadgen/cost/blocks.h"
+#include "loadgen/traffic/sender.h"
 
 enum lg_switch { LG_SWITCH_NONE, LG_SWITCH_OBSERVER, LG_SWITCH_VALIDATOR };
 

@@ -5,10 +5,11 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
 #include "loadgen/cost/process.h"
-#include "loadgen/cost/traffic.h"
 #include "loadgen/run/members.h"
+#include "loadgen/traffic/traffic.h"
 #include "loadgen/workload/clock.h"
 
 /* Its thread looks at a queue that was empty after 2 ms (fakebroker/hooks/README.md): a broker that has done nothing
@@ -211,6 +212,27 @@ static int check_exhaustion(const struct lg_side *side, struct kt_err *err)
 	return 0;
 }
 
+static struct lg_feed *feed_of(struct lg_blocks *blocks)
+{
+	return blocks->traffic ? &blocks->traffic->feed : &blocks->feed;
+}
+
+/* One cluster gets the same connections for A and B, and so the same network threads. */
+static struct lg_sender **sender_of(struct lg_ruler *ruler, int which)
+{
+	return &ruler->senders[ruler->target->b ? which : 0];
+}
+
+static int send_window(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err)
+{
+	struct lg_blocks *blocks = ruler->sides[which].blocks;
+
+	lg_sender_run(*sender_of(ruler, which), feed_of(blocks), window, err);
+	blocks->throttled |= blocks->traffic && blocks->traffic->throttled;
+	blocks->got_invalid_record |= blocks->traffic && blocks->traffic->got_invalid_record;
+	return err->code;
+}
+
 int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err)
 {
 	struct lg_side *side = &ruler->sides[which];
@@ -223,7 +245,7 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 	if (checked && side->compilers.n > 0)   /* they come and go */
 		lg_threads_add_compilers(&side->compilers, side->compilers.pid);
 	from = read_clocks(ruler, which);
-	if (lg_sender_run(ruler->senders[ruler->target->b ? which : 0], side->blocks, window, err))
+	if (send_window(ruler, which, window, err))
 		return err->code;
 	add_when_quiet(ruler, which, from, ruler->queued ? QUIET : 0);
 	side->requests += window->requests;
@@ -253,13 +275,24 @@ static void measure_baseline(struct lg_ruler *ruler, const struct lg_threads *ol
 	}
 }
 
+/* A workload's topics get the configs of the side's own topic. */
 static int open_traffic(struct lg_ruler *ruler, int which, struct kt_err *err)
 {
+	const struct lg_requests *requests = &ruler->spec->requests;
+	struct lg_sender_spec sending = {.connections = ruler->spec->connections, .login = requests->login};
 	struct lg_blocks *blocks = ruler->sides[which].blocks;
+	struct lg_traffic_spec spec = {
+		.workload = &ruler->spec->workload, .bootstrap = blocks->bootstrap, .login = requests->login,
+		.name = requests->topic, .client_id = blocks->client_id, .shape = &requests->shape,
+		.places_replicas = true,
+	};
 
-	if (!ruler->spec->workload.name || blocks->traffic)
-		return 0;
-	return lg_traffic_open(blocks, &ruler->spec->workload, err);
+	if (spec.workload->name && !blocks->traffic &&
+	    (lg_configs_describe(blocks->conn, (struct lg_resource){LG_RESOURCE_TOPIC, blocks->topic}, NULL,
+				 LG_CONFIG_OWN, &ruler->arena, &spec.configs, err) ||
+	     lg_traffic_open(&spec, &blocks->traffic, err)))
+		return err->code;
+	return *sender_of(ruler, which) ? 0 : lg_sender_new(&sending, feed_of(blocks), sender_of(ruler, which), err);
 }
 
 /* Threads that start with the first requests are found too. */
@@ -433,12 +466,7 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 	kw_arena_init(&ruler->arena, 0);
 	ruler->sides[LG_A].control = ruler->sides[LG_B].control = target->control;
 	ruler->sides[LG_A].blocks = ruler->sides[LG_B].blocks = ruler->blocks;
-	if (target->b ? open_two(ruler, err) : open_one(ruler, err))
-		return err->code;
-	/* One broker gets the same connections for A and B, and so the same network threads. */
-	for (int i = 0; i < (target->b ? 2 : 1) && !err->code; i++)
-		lg_sender_new(&ruler->blocks[i], spec->connections, &ruler->senders[i], err);
-	return err->code;
+	return target->b ? open_two(ruler, err) : open_one(ruler, err);
 }
 
 /* B's observer must not see these requests outside of a window. */

@@ -14,8 +14,8 @@
 #include "loadgen/cost/rate.h"
 #include "loadgen/cost/round.h"
 #include "loadgen/cost/sweep.h"
-#include "loadgen/cost/traffic.h"
 #include "loadgen/measure/hist_json.h"
+#include "loadgen/traffic/traffic.h"
 #include "loadgen/workload/clock.h"
 
 /* Two readings of the baseline's CPU time per request that differ by this factor cast doubt on the result. */

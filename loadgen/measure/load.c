@@ -172,6 +172,24 @@ void lg_load_settle(struct lg_load *load, const struct lg_span *span, enum lg_fa
 	pthread_mutex_unlock(&load->lock);
 }
 
+static void note_progress(struct lg_load *load, const struct lg_span *span, int64_t now)
+{
+	lg_meter_acked(&load->meter, span->intended, span->sent, now, span->requests > 0 ? span->requests : span->n);
+	load->last_acked = now;
+	load->last_acked_due = MAX(load->last_acked_due, span->intended);
+}
+
+void lg_load_respond(struct lg_load *load, int64_t intended, int64_t sent, int64_t now)
+{
+	note_progress(load, &(struct lg_span){.n = 1, .intended = intended, .sent = sent}, now);
+	load->responses++;
+	if (load->ramp.slice_length == 0)
+		return;
+	pthread_mutex_lock(&load->lock);
+	lg_ramp_ack(&load->ramp, intended - load->started, now - load->started, 1);
+	pthread_mutex_unlock(&load->lock);
+}
+
 int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset, int64_t now)
 {
 	struct lg_extent extent = {
@@ -179,13 +197,13 @@ int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset
 		.count = (uint32_t)span->n, .second = (uint32_t)((now + load->wall_offset) / LG_SECOND),
 	};
 
-	lg_meter_acked(&load->meter, span->intended, span->sent, now, span->requests > 0 ? span->requests : span->n);
-	load->last_acked = now;
-	load->last_acked_due = MAX(load->last_acked_due, span->intended);
+	if (!load->phase->workload)
+		note_progress(load, span, now);
 	load->counters.acked += span->n;
 	pthread_mutex_lock(&load->lock);
 	lg_outages_ack(&load->outages, span->partition, span->broker, waiting_since(span), now);
-	lg_ramp_ack(&load->ramp, span->intended - load->started, now - load->started, span->n);
+	if (!load->phase->workload)
+		lg_ramp_ack(&load->ramp, span->intended - load->started, now - load->started, span->n);
 	pthread_mutex_unlock(&load->lock);
 	if (offset != LG_NO_OFFSET && load->plan->verify)
 		return lg_ledger_ack(load->ledger, span->partition, &extent) ? 0 : KT_ENOMEM;

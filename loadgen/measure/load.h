@@ -65,6 +65,7 @@ struct lg_load {
 	struct lg_meter meter;
 	struct lg_outcomes outcomes;
 	struct lg_counters counters;
+	_Atomic int64_t responses;   /* to a workload's requests */
 	/* set by the engine */
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
@@ -118,6 +119,8 @@ void lg_load_discard(struct lg_load *load, const struct lg_span *span, enum lg_f
 bool lg_load_excuse(struct lg_load *load, const struct lg_span *span, enum lg_fate fate);
 /* Settles records that were acknowledged at `offset` and the following ones, or LG_NO_OFFSET. KT_ENOMEM. */
 int lg_load_ack(struct lg_load *load, const struct lg_span *span, int64_t offset, int64_t now);
+/* A workload's latencies and rates are those of its requests: call this for each response. */
+void lg_load_respond(struct lg_load *load, int64_t intended, int64_t sent, int64_t now);
 /* Counts a response. An error that the phase allows counts as expected. */
 void lg_load_outcome(struct lg_load *load, const struct lg_illegal *illegal, int code, bool expected, const char *text);
 /* No partition could be written in a period that has just ended. */

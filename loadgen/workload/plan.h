@@ -12,6 +12,7 @@
 #include "loadgen/workload/schedule.h"
 #include "loadgen/workload/allowed.h"
 #include "loadgen/workload/worker.h"
+#include "loadgen/workload/workload.h"
 
 struct lg_property {
 	const char *name, *value;    /* value NULL: delete (in steps only) */
@@ -37,7 +38,8 @@ enum { LG_PRODUCERS_MAX = 64, LG_RANDOM_READERS_MAX = 64 };
 
 struct lg_phase {
 	const char *name;            /* [A-Za-z0-9._-]+, unique: it names files */
-	const char *topic;
+	const char *topic;           /* with a workload: set once its topics exist, to the first of them */
+	struct lg_workload *workload;   /* or NULL; with one, the rate and its count are in requests */
 	enum lg_engine engine;
 	bool engine_named;           /* by the user, so that it must not be replaced */
 	struct lg_plan_rate rate;    /* in records */

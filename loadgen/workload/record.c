@@ -26,7 +26,7 @@ int32_t lg_shape_size(const struct lg_shape *shape, uint64_t seed)
 /* A key of the partition: keys k with k % npartitions == partition are its own. */
 static uint64_t key_of(const struct lg_shape *shape, const struct lg_stamp *stamp, int32_t npartitions)
 {
-	uint64_t step = (uint64_t)npartitions, first = (uint64_t)stamp->partition;
+	uint64_t step = (uint64_t)npartitions, first = (uint64_t)stamp->partition % step;
 	uint64_t own = ((uint64_t)shape->keys - first + step - 1) / step;
 
 	return first + step * (lg_mix(stamp->seed, 2, 0) % own);

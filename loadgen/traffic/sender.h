@@ -1,0 +1,70 @@
+/* Sends a feed's requests to the brokers that they belong to, over many connections and from one thread.
+ *
+ * A broker's connections take turns, and any of them carries any client's request. A request without a route, or for a
+ * broker without room, waits in a queue, so that it delays no request for another broker. */
+#ifndef KASSAY_LOADGEN_SENDER_H
+#define KASSAY_LOADGEN_SENDER_H
+
+#include "lib/hist/hist.h"
+#include "loadgen/traffic/feed.h"
+
+/* The variants of a measurement, and the roles of a round's windows: the control is A again. */
+enum { LG_A, LG_B, LG_CONTROL, LG_ROLES };
+enum { LG_DEFAULT_CONNECTIONS = 4 };
+/* A window that falls behind its rate stops sending at this multiple of its length. */
+enum { LG_WINDOW_OVERRUN = 2 };
+
+struct lg_window {
+	double rate;		 /* requests per second; 0: as fast as the broker responds */
+	double seconds;		 /* 0: one block instead */
+	int64_t enough;		 /* if not 0: after so many requests, it ends as soon as none is outstanding or due */
+	int64_t limit;		 /* if not 0: it ends after so many requests */
+	bool may_drop;		 /* an observer's queue may overflow, although there is a rate */
+	int role;		 /* selects the position in a workload's sequence of APIs */
+	int slices;		 /* that have run before */
+	struct kh_hist *latency; /* from the intended time; may be NULL */
+	struct kh_hist *by_api;	 /* the same for each of the LG_APIS of a workload; may be NULL */
+	int64_t requests;
+	int64_t began, wall; /* ns of lg_now() */
+	int64_t longest;     /* ns from sending a request to its response */
+	double cpu;	     /* ns, of the broker; 1 per request if unknown */
+	double threads_cpu;  /* the part of it that the hook's own threads used */
+};
+
+struct lg_sender_spec {
+	int connections; /* in all; each broker gets at least one */
+	const struct kc_login *login;
+	int in_flight; /* on each connection; 0: the default */
+	/* Failed connections and timeouts only fail their requests. Otherwise they end the sending for good. */
+	bool survives_faults;
+	bool connects_later; /* in the background, as after a fault */
+};
+
+struct lg_sender;
+
+/* Connects to the feed's brokers. lg_sender_free() may be called whatever the outcome. */
+int lg_sender_new(const struct lg_sender_spec *spec, const struct lg_feed *feed, struct lg_sender **out,
+		  struct kt_err *err);
+void lg_sender_free(struct lg_sender *sender);
+
+/* Sends one window, and returns when all responses have arrived. The feed may differ from window to window. */
+int lg_sender_run(struct lg_sender *sender, struct lg_feed *feed, struct lg_window *window, struct kt_err *err);
+
+/* For a caller with a schedule of its own. The window collects the counts and latencies; without a rate, requests are
+ * written together. All errors until lg_sender_end() go to err. */
+void lg_sender_begin(struct lg_sender *sender, struct lg_feed *feed, struct lg_window *window, struct kt_err *err);
+/* Sends the feed's next request, or lets it wait. */
+void lg_sender_offer(struct lg_sender *sender, int64_t intended);
+/* Reads responses, and sends waiting requests. Returns after the first of them, and at the latest at `until`. */
+void lg_sender_poll(struct lg_sender *sender, int64_t until);
+/* Gives up the requests that are waiting or in flight. */
+void lg_sender_end(struct lg_sender *sender);
+
+struct lg_backlog {
+	int waiting, in_flight;
+	bool is_connecting;
+};
+
+struct lg_backlog lg_sender_backlog(const struct lg_sender *sender);
+
+#endif

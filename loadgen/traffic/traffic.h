@@ -1,0 +1,150 @@
+/* The traffic of a workload on a cluster: its topics, groups and clients, and a feed of their requests.
+ *
+ * In a load, each record has a stamp and an entry in the ledger, and errors are counted. In a measurement, batches are
+ * encoded once, and any error but that of a moved role ends the window. */
+#ifndef KASSAY_LOADGEN_TRAFFIC_H
+#define KASSAY_LOADGEN_TRAFFIC_H
+
+#include "loadgen/measure/load.h"
+#include "loadgen/traffic/roles.h"
+#include "loadgen/traffic/sender.h"
+
+struct lg_traffic_spec {
+	const struct lg_workload *workload;
+	const char *bootstrap;
+	const struct kc_login *login;
+	const char *name;	      /* with which the names of topics and groups begin */
+	const char *client_id;	      /* with which all client ids begin; it is read for each request */
+	const struct lg_shape *shape; /* keys, headers and payloads */
+	struct lg_properties configs; /* of the topics; only read while they are created */
+	bool places_replicas;	      /* in turn on the brokers, so that two traffics load them alike */
+};
+
+/* A partition that a consumer reads. */
+struct lg_assigned {
+	int32_t topic, partition;
+	int64_t position;
+};
+
+struct lg_client {
+	char suffix[32]; /* of its client id */
+	int32_t first_topic, ntopics;
+	/* consumers only */
+	struct lg_group *group;
+	struct kw_str member; /* allocated */
+	bool is_follower;     /* it is not the leader of its group */
+	int32_t generation, nassigned;
+	struct lg_assigned *assigned; /* ordered by topic */
+	int fetches;		      /* in flight */
+	/* clients with a cycle only */
+	int step;
+	bool is_waiting; /* for the response to that step */
+	struct lg_transactor *transactor;
+};
+
+/* The state of a client's transactions. */
+struct lg_transactor {
+	const char *id;
+	struct lg_coordinator *coordinator;
+	int64_t producer_id;
+	int16_t epoch;
+	uint32_t sequence;
+	bool must_abort;	 /* a step has failed, so InitProducerId comes next */
+	struct lg_records wrote; /* in the open transaction, by slot */
+};
+
+enum lg_group_state { LG_GROUP_UNFORMED, LG_GROUP_FORMING, LG_GROUP_STABLE };
+
+struct lg_group {
+	const char *id;
+	struct lg_coordinator *coordinator;
+	enum lg_group_state state;
+	struct lg_client *members;
+	int nmembers;
+};
+
+struct lg_traffic;
+
+/* Returns a request in traffic->scratch, or NULL when out of memory. */
+typedef void *lg_builder(struct lg_traffic *traffic, struct lg_exchange *exchange);
+
+struct lg_cycle_step {
+	enum lg_api api;
+	lg_builder *build; /* NULL ends the cycle */
+};
+
+/* Requests of one API, or of one cycle, from one class of clients. */
+struct lg_source {
+	enum lg_api api;
+	double until; /* the sum of the shares up to this source's, from 0 to 1 */
+	struct lg_client *clients;
+	int nclients;
+	const struct lg_producer_class *class;
+	struct lg_shape shape;
+	int32_t records;       /* of a batch */
+	struct kw_buf batches; /* of a measurement, sent in turn */
+	size_t cursor;
+	const struct lg_cycle_step *cycle; /* or NULL */
+	bool asks_all_topics;		   /* in Metadata */
+	int turn;			   /* the client whose cycle continues first */
+};
+
+/* Partitions whose last write has failed, oldest first. */
+struct lg_failed_slots {
+	struct lg_failed_slot {
+		int32_t next; /* in the list */
+		int64_t at;   /* 0: it is not in the list */
+	} * v;		      /* by slot */
+	int32_t first, last, n;
+};
+
+struct lg_traffic {
+	struct lg_feed feed;
+	struct lg_traffic_spec spec;
+	const struct lg_workload *workload;
+	char prefix[224];      /* of topic names and group ids */
+	struct kw_str *topics; /* PREFIX-0, PREFIX-1, ... */
+	int replication_factor;
+	struct lg_roles roles;
+	struct lg_load *load;	 /* NULL in a measurement; see lg_traffic_verify() */
+	bool got_invalid_record; /* the broker rejected a record that should be valid */
+	bool throttled;		 /* a quota applied to a response */
+
+	/* private */
+	struct kc_cluster *cluster; /* for the set-up and the clean-up */
+	int64_t *ends;		    /* acknowledged end offsets, by slot */
+	uint32_t *topic_checksums;  /* lg_topic_id() */
+	struct lg_failed_slots failed;
+	struct lg_client *clients;
+	struct lg_group *groups;
+	struct lg_forming *forming; /* of groups in the background, or NULL */
+	int64_t form_at;	    /* when to start that; 0: all groups are stable or forming */
+	struct lg_source sources[LG_CLASSES_MAX * LG_FIRST_RARE + LG_APIS + 1];
+	int nsources;
+	bool has_kip890;		   /* transactions add their partitions and groups implicitly */
+	uint64_t phases[LG_ROLES], random; /* each role goes through the same sequence of APIs */
+	int64_t stored;			   /* bytes produced since the last trim */
+	int64_t requests[LG_ROLES], reconnects;
+	int32_t session_ms, transaction_ms; /* timeouts that the broker accepts */
+	struct kt_err denial;		    /* of a role in a measurement, until a lookup shows that it has moved */
+	uint64_t denied_fingerprint;
+	bool has_topics, has_groups;
+	struct kw_arena arena, scratch;
+	struct kw_buf area, batches, value; /* for encoding records */
+};
+
+/* Creates the topics and groups. Sets *out also after a failure, so that they can be deleted. */
+int lg_traffic_open(const struct lg_traffic_spec *spec, struct lg_traffic **out, struct kt_err *err);
+/* Makes it a verified load. The ledger has a partition for each slot. */
+void lg_traffic_verify(struct lg_traffic *traffic, struct lg_load *load);
+/* Deletes the records if they have at least this many bytes. Nothing may be in flight. */
+int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *err);
+/* Aborts the open transactions. One that cannot be aborted by the deadline is left to its timeout. */
+void lg_traffic_abort_transactions(struct lg_traffic *traffic, int64_t deadline);
+/* Deletes the topics and groups. Waits until the deadline for a broker that restarts. */
+int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
+void lg_traffic_free(struct lg_traffic *traffic);
+
+bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api);
+
+#endif
