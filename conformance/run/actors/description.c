@@ -50,5 +50,6 @@ void cf_group_check_description(struct cf_group *group)
 		cf_call_differs(group->call, "members", "the broker's group description has %zu members, expected %zu",
 				json_array_size(members), group->n);
 	for (size_t i = 0; i < group->n; i++)
-		check_member(group, group->members[i], cf_find_by(members, "memberId", group->members[i]->member.id), classic);
+		check_member(group, group->members[i], cf_find_by(members, "memberId", group->members[i]->member.id),
+			     classic);
 }

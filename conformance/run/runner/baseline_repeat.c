@@ -34,7 +34,8 @@ static struct cf_items select_due(const struct cf_runner *runner, json_t *rows, 
 	struct cf_items due = {calloc(json_array_size(rows) + 1, sizeof *due.v), 0};
 
 	for (size_t i = 0; due.v && i < runner->items.n && due.n < json_array_size(rows); i++)
-		if (is_due(runner, &runner->items.v[i], cf_find_by(rows, "id", runner->items.v[i].instance.id), had_outage))
+		if (is_due(runner, &runner->items.v[i], cf_find_by(rows, "id", runner->items.v[i].instance.id),
+			   had_outage))
 			due.v[due.n++] = runner->items.v[i];
 	for (size_t i = 0; i < due.n; i++) {
 		due.v[i].stage = CF_DEPTH;
