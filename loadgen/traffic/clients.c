@@ -2,9 +2,6 @@
 #include "loadgen/engine/txn_producer.h"
 #include "loadgen/traffic/internal.h"
 
-static const struct lg_producer_class transactional_class = {
-	.topics = 1, .partitions = 1, .records = 4, .size = 200, .acks = -1};
-
 static struct lg_source *add_source(struct lg_traffic *traffic, enum lg_api api, double share, int first, int n)
 {
 	struct lg_source *source = &traffic->sources[traffic->nsources];
@@ -99,14 +96,13 @@ static struct lg_source *add_cycle(struct lg_traffic *traffic, const struct lg_c
 static void add_cycles(struct lg_traffic *traffic, struct kt_err *err)
 {
 	const struct lg_workload *workload = traffic->workload;
-	struct lg_source *transactions = add_cycle(
-		traffic, &workload->transactions,
-		traffic->has_kip890 ? lg_implicit_transaction : lg_explicit_transaction, workload->rebalances.clients);
+	struct lg_source *transactions = add_cycle(traffic, &workload->transactions, lg_transaction_cycle(traffic),
+						   workload->rebalances.clients);
 
 	add_cycle(traffic, &workload->rebalances, lg_rebalance_cycle, 0);
 	if (!transactions)
 		return;
-	lg_batches_prepare(traffic, transactions, &transactional_class, err);
+	lg_batches_prepare(traffic, transactions, &workload->transactional_writes, err);
 	for (int i = 0; i < transactions->nclients; i++) {
 		struct lg_transactor *transactor = kw_alloc(&traffic->arena, sizeof *transactor);
 
@@ -138,8 +134,8 @@ static void add_rare_sources(struct lg_traffic *traffic, const struct kc_conn *b
 		int first = api >= LG_FIND_COORDINATOR ? producers : 0;
 
 		if (can_send_rare(traffic, broker, api, producers))
-			add_source(traffic, (enum lg_api)api, workload->other_share / n, first,
-				   workload->clients - first);
+			add_source(traffic, (enum lg_api)api, workload->rare_shares[api] + workload->other_share / n,
+				   first, workload->clients - first);
 	}
 }
 

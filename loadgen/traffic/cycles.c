@@ -159,16 +159,24 @@ static void *build_sync(struct lg_traffic *traffic, struct lg_exchange *exchange
 	return err.code ? NULL : request;
 }
 
-const struct lg_cycle_step lg_explicit_transaction[] = {
-	{LG_ADD_PARTITIONS, build_add_partitions},
-	{LG_PRODUCE, build_produce},
-	{LG_ADD_OFFSETS, build_add_offsets},
-	{LG_TXN_COMMIT, build_commit},
-	{LG_END_TXN, build_end},
-	{0},
-};
-const struct lg_cycle_step lg_implicit_transaction[] = {
-	{LG_PRODUCE, build_produce}, {LG_TXN_COMMIT, build_commit}, {LG_END_TXN, build_end}, {0}};
+const struct lg_cycle_step *lg_transaction_cycle(const struct lg_traffic *traffic)
+{
+	static const struct lg_cycle_step with_offsets[] = {{LG_ADD_PARTITIONS, build_add_partitions},
+							    {LG_PRODUCE, build_produce},
+							    {LG_ADD_OFFSETS, build_add_offsets},
+							    {LG_TXN_COMMIT, build_commit},
+							    {LG_END_TXN, build_end},
+							    {0}};
+	static const struct lg_cycle_step with_implicit_offsets[] = {
+		{LG_PRODUCE, build_produce}, {LG_TXN_COMMIT, build_commit}, {LG_END_TXN, build_end}, {0}};
+	static const struct lg_cycle_step without_offsets[] = {
+		{LG_ADD_PARTITIONS, build_add_partitions}, {LG_PRODUCE, build_produce}, {LG_END_TXN, build_end}, {0}};
+
+	if (traffic->workload->transactions_have_offsets)
+		return traffic->has_kip890 ? with_implicit_offsets : with_offsets;
+	return traffic->has_kip890 ? without_offsets + 1 : without_offsets;
+}
+
 const struct lg_cycle_step lg_rebalance_cycle[] = {{LG_JOIN_GROUP, build_join}, {LG_SYNC_GROUP, build_sync}, {0}};
 
 /* ---- progress ---- */

@@ -83,7 +83,8 @@ bool lg_traffic_shorten(int32_t *timeout_ms);
 
 /* ---- cycles.c ---- */
 
-extern const struct lg_cycle_step lg_explicit_transaction[], lg_implicit_transaction[], lg_rebalance_cycle[];
+extern const struct lg_cycle_step lg_rebalance_cycle[];
+const struct lg_cycle_step *lg_transaction_cycle(const struct lg_traffic *traffic);
 /* NULL if all of the source's clients wait for a response. */
 struct lg_client *lg_cycle_idle_client(const struct lg_source *source);
 struct lg_cycle_step lg_cycle_step(const struct lg_source *source, const struct lg_client *client);

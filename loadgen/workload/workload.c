@@ -8,8 +8,7 @@
 LG_EMBED(lg_mixed_workload, "fixtures/scenarios/workload-mixed.json");
 LG_EMBED(lg_churn_workload, "fixtures/scenarios/workload-churn.json");
 
-enum { TOPICS_MAX = 5000, PARTITIONS_MAX = 20000, CLIENTS_MAX = 100000, SHARE_MAX = 1000000 };
-enum { REQUEST_BYTES_MAX = 32 << 20, RATE_MAX = 100000000 };
+enum { SHARE_MAX = 1000000 };
 
 const int lg_api_keys[LG_APIS] = {
 	KW_API_Produce,		KW_API_Fetch,		KW_API_OffsetCommit,   KW_API_Heartbeat,
@@ -21,15 +20,27 @@ const int lg_api_keys[LG_APIS] = {
 static const char *const codecs[] = {"none", "gzip", "snappy", "lz4", "zstd", NULL};
 static const char *const acks_names[] = {"all", "1", NULL};
 
+static void read_records(struct kt_obj *obj, int *records, int *size, int *codec)
+{
+	kt_obj_int(obj, "records", 1, KW_WORKLOAD_RECORDS, records);
+	kt_obj_int(obj, "size", 1, KW_WORKLOAD_VALUE_BYTES, size);
+	kt_obj_enum(obj, "codec", codecs, codec);
+}
+
 void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *codec, int *acks)
 {
 	int leader_only;
 
-	kt_obj_int(obj, "records", 1, 10000, records);
-	kt_obj_int(obj, "size", 1, 1 << 20, size);
-	kt_obj_enum(obj, "codec", codecs, codec);
+	read_records(obj, records, size, codec);
 	if (kt_obj_enum(obj, "acks", acks_names, &leader_only))
 		*acks = leader_only ? 1 : -1;
+}
+
+static void check_request_size(struct kt_obj *obj, const struct lg_producer_class *class)
+{
+	if ((int64_t) class->topics * class->partitions * class->records * class->size > KW_WORKLOAD_REQUEST_BYTES)
+		kt_obj_fail(obj, NULL, KT_ELIMIT, "a request of this workload would be larger than %d MiB",
+			    KW_WORKLOAD_REQUEST_BYTES >> 20);
 }
 
 static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
@@ -40,13 +51,11 @@ static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
 		.clients = 1, .topics = 1, .partitions = 1, .records = 1, .size = 100, .acks = 1};
 	kt_obj_need(obj, "share", NULL);
 	kt_obj_real(obj, "share", 0, SHARE_MAX, &class->share);
-	kt_obj_int(obj, "clients", 1, CLIENTS_MAX, &class->clients);
+	kt_obj_int(obj, "clients", 1, KW_WORKLOAD_CLIENTS, &class->clients);
 	kt_obj_int(obj, "topics", 1, workload->topics, &class->topics);
 	kt_obj_int(obj, "partitions", 1, workload->partitions, &class->partitions);
 	lg_read_batch_members(obj, &class->records, &class->size, &class->codec, &class->acks);
-	if ((int64_t) class->topics * class->partitions * class->records * class->size > REQUEST_BYTES_MAX)
-		kt_obj_fail(obj, NULL, KT_ELIMIT, "a request of this workload would be larger than %d MiB",
-			    REQUEST_BYTES_MAX >> 20);
+	check_request_size(obj, class);
 	workload->clients += class->clients;
 }
 
@@ -80,17 +89,43 @@ static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 	count_groups(obj, "groups", class->groups, class->members, workload);
 }
 
-static void read_cycle(struct kt_obj *root, const char *member, struct lg_cycle_class *class,
-		       struct lg_workload *workload)
+static void read_cycle(struct kt_obj *obj, struct lg_cycle_class *class, struct lg_workload *workload)
+{
+	kt_obj_need(obj, "clients", "share", NULL);
+	kt_obj_int(obj, "clients", 1, LG_GROUPS_MAX, &class->clients);
+	kt_obj_real(obj, "share", 0, SHARE_MAX, &class->share);
+	count_groups(obj, "clients", class->clients, 1, workload);
+	kt_obj_done(obj);
+}
+
+static void read_cycles(struct kt_obj *root, struct lg_workload *workload)
+{
+	struct lg_producer_class *writes = &workload->transactional_writes;
+	struct kt_obj obj;
+
+	*writes = (struct lg_producer_class){.topics = 1, .partitions = 1, .records = 4, .size = 200, .acks = -1};
+	workload->transactions_have_offsets = true;
+	if (kt_obj_object(root, "transactions", &obj)) {
+		read_records(&obj, &writes->records, &writes->size, &writes->codec);
+		check_request_size(&obj, writes);
+		kt_obj_bool(&obj, "offsets", &workload->transactions_have_offsets);
+		read_cycle(&obj, &workload->transactions, workload);
+	}
+	if (kt_obj_object(root, "rebalances", &obj))
+		read_cycle(&obj, &workload->rebalances, workload);
+}
+
+static void read_other(struct kt_obj *root, struct lg_workload *workload)
 {
 	struct kt_obj obj;
 
-	if (!kt_obj_object(root, member, &obj))
+	if (!json_is_object(kt_obj_any(root, "other"))) {
+		kt_obj_real(root, "other", 0, SHARE_MAX, &workload->other_share);
 		return;
-	kt_obj_need(&obj, "clients", "share", NULL);
-	kt_obj_int(&obj, "clients", 1, LG_GROUPS_MAX, &class->clients);
-	kt_obj_real(&obj, "share", 0, SHARE_MAX, &class->share);
-	count_groups(&obj, "clients", class->clients, 1, workload);
+	}
+	kt_obj_object(root, "other", &obj);
+	for (int api = LG_FIRST_RARE; api < LG_END_OF_RARE; api++)
+		kt_obj_real(&obj, kw_api_name(lg_api_keys[api]), 0, SHARE_MAX, &workload->rare_shares[api]);
 	kt_obj_done(&obj);
 }
 
@@ -130,18 +165,17 @@ static int read_workload(struct lg_workload *workload, const char *source, struc
 	kt_obj_root(&root, &workload->json, err);
 	if (!kt_obj_str(&root, "name", &workload->name) && !kt_is_utf8(source))
 		workload->name = "file";
-	kt_obj_int(&root, "topics", 1, TOPICS_MAX, &workload->topics);
-	kt_obj_int(&root, "partitions", 1, PARTITIONS_MAX / workload->topics, &workload->partitions);
+	kt_obj_int(&root, "topics", 1, KW_WORKLOAD_TOPICS, &workload->topics);
+	kt_obj_int(&root, "partitions", 1, KW_WORKLOAD_PARTITIONS / workload->topics, &workload->partitions);
 	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &workload->connections);
 	kt_obj_int(&root, "replicationFactor", 1, INT16_MAX, &workload->replication_factor);
-	kt_obj_real(&root, "rate", 0.001, RATE_MAX, &workload->rate);
+	kt_obj_real(&root, "rate", 0.001, KW_WORKLOAD_RATE, &workload->rate);
 	kt_obj_real(&root, "metadata", 0, SHARE_MAX, &workload->metadata_share);
 	kt_obj_real(&root, "metadataOfAllTopics", 0, SHARE_MAX, &workload->all_topics_share);
-	kt_obj_real(&root, "other", 0, SHARE_MAX, &workload->other_share);
+	read_other(&root, workload);
 	read_classes(&root, "producers", read_producers, workload);
 	read_classes(&root, "consumers", read_consumers, workload);
-	read_cycle(&root, "transactions", &workload->transactions, workload);
-	read_cycle(&root, "rebalances", &workload->rebalances, workload);
+	read_cycles(&root, workload);
 	kt_obj_int(&root, "reconnectEvery", 1, INT32_MAX, &workload->reconnect_every);
 	if (kt_obj_done(&root) == 0 && (workload->clients == 0 || total_share(workload) == 0))
 		kt_obj_fail(&root, NULL, KT_EUSAGE,

@@ -3,6 +3,7 @@
 #define KASSAY_LOADGEN_WORKLOAD_H
 
 #include "lib/text/json.h"
+#include "lib/wire/workload_limits.h"
 
 /* The APIs of a workload. The rare ones split its `other` share. */
 enum lg_api {
@@ -30,7 +31,12 @@ enum lg_api {
 	LG_END_TXN,
 	LG_APIS
 };
-enum { LG_CLASSES_MAX = 16, LG_GROUPS_MAX = 400, LG_MEMBERS_MAX = 100, LG_CONNECTIONS_MAX = 10000 };
+enum {
+	LG_CLASSES_MAX = KW_WORKLOAD_CLASSES,
+	LG_GROUPS_MAX = KW_WORKLOAD_GROUPS,
+	LG_MEMBERS_MAX = KW_WORKLOAD_MEMBERS,
+	LG_CONNECTIONS_MAX = KW_WORKLOAD_CONNECTIONS
+};
 
 extern const int lg_api_keys[LG_APIS];
 
@@ -63,9 +69,12 @@ struct lg_workload {
 	struct lg_producer_class producers[LG_CLASSES_MAX];
 	struct lg_consumer_class consumers[LG_CLASSES_MAX];
 	struct lg_cycle_class transactions, rebalances;
+	struct lg_producer_class transactional_writes;
+	bool transactions_have_offsets;
 	int reconnect_every; /* requests; 0: never */
-	double metadata_share, all_topics_share, other_share;
-	int clients, groups; /* totals */
+	double metadata_share, all_topics_share;
+	double other_share, rare_shares[LG_APIS]; /* of all rare APIs together, or of each */
+	int clients, groups;			  /* totals */
 	struct kt_json json;
 };
 
