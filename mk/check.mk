@@ -267,7 +267,7 @@ check-next-steps: $(BUILD)/conformance $(BUILD)/fakebroker $(BUILD)/clients-pyth
 
 # ---- loadgen ---------------------------------------------------------------------------------------------------------
 
-.PHONY: check-doses check-doses-kafka check-doses-change check-java-plugins check-upgrade check-mpi
+.PHONY: check-doses check-doses-kafka check-doses-cluster check-doses-change check-java-plugins check-upgrade check-mpi
 check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
 	@BUILD=$(BUILD) loadgen/tests/test_cost_ruler.sh --timed
 	@BUILD=$(BUILD) loadgen/tests/test_silent_broker.sh --timed
@@ -276,6 +276,9 @@ check-doses: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/plugins/doses.so
 
 check-doses-kafka: $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh kafka
+
+check-doses-cluster: $(BUILD)/loadgen
+	@BUILD=$(BUILD) fixtures/scripts/check/check-doses-cluster.sh
 
 check-doses-change: all
 	@BUILD=$(BUILD) fixtures/scripts/check/check-doses.sh change

@@ -9,6 +9,7 @@
 #include "fakebroker/cluster/secrets.h"
 #include "fakebroker/proxy/proxy.h"
 #include "fakebroker/rules/scheduler.h"
+#include "fakebroker/control/cpu.h"
 #include "fakebroker/control/validators.h"
 #include "lib/text/near.h"
 #include "lib/text/number.h"
@@ -386,6 +387,7 @@ static const struct endpoint {
 } endpoints[] = {
 	{"GET",    "/v1/status",      get_status,     {NULL}, false, NULL},
 	{"GET",    "/v1/memory",      get_memory,     {NULL}, false, NULL},
+	{"GET",    "/v1/cpu",         fb_get_cpu,     {NULL}, false, NULL},
 	{"GET",    "/v1/rules",       fb_get_rules,   {NULL}, false, NULL},
 	{"GET",    "/v1/rules/",      fb_get_rules,   {NULL}, false, NULL},
 	{"PUT",    "/v1/rules/",      fb_put_rule,    {NULL}, false, NULL},

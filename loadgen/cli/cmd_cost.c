@@ -84,11 +84,13 @@ static const struct kt_opt options[] = {
 	KT_GROUP("Subject of the measurement"),
 	KT_LIST(0, "change", "NAME=VALUE", &given.changes,
 		"measure a broker config that needs a restart, such as an Authorizer; may be repeated. loadgen starts "
-		"the brokers with LAUNCHER, such as `kafka.sh run`, and appends --set NAME=VALUE for the changed one"),
+		"single nodes, without replication, with LAUNCHER, such as `kafka.sh run`, and appends --set "
+		"NAME=VALUE for the changed one"),
 	KT_INT(0, "starts", "N", &given.starts, LG_STARTS_MIN, LG_STARTS_MAX,
 	       "how many times --change starts a new pair of brokers (default 5, or as many as fit in 15 minutes)"),
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap,
-	       "address of a fakebroker, or of a Kafka broker that runs kassay's Java agent"),
+	       "address of a fakebroker, or of a Kafka cluster without other clients whose brokers all run kassay's "
+	       "Java agent; the plugin is switched and measured on every broker"),
 	KT_STR(0, "observer", "CLASSES", &given.observer,
 	       "measure these request observer plugins; the baseline is NoOpObserver, which does nothing"),
 	KT_STR(0, "validator", "CLASSES", &given.validator,
@@ -125,7 +127,7 @@ static const struct kt_opt options[] = {
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a measurement window in seconds (default 1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
 		"interleave the three windows of a round in slices of S seconds (default 0.02); a slice has at least "
-		"32 requests"),
+		"32 requests, and 0.1 s if a broker is on another machine"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, 24 on "
 							    "other brokers; two JVMs get 20 to 80, until they settle)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,
@@ -150,8 +152,8 @@ static const struct kt_opt options[] = {
 	       "URL of the fakebroker's control API (default: the URL that the broker reports)"),
 	LG_OPT_CONTROL_TOKEN,
 	KT_INT(0, "pid", "PID", &given.pid, 1, INT32_MAX,
-	       "the broker's process id on this machine, to measure its CPU time; needed if the broker runs in a "
-	       "container"),
+	       "the process id on this machine of a single broker that does not report its CPU time, or that runs in a "
+	       "container and is to be checked for leaks outside its heap"),
 	KT_GROUP("Comparing two running brokers; for a verdict on Kafka, use --change"),
 	KT_STR(0, "a", "HOST:PORT", &given.a, "address of the baseline broker, A"),
 	KT_ALIAS(0, "baseline-server"),
@@ -178,7 +180,7 @@ static const struct kt_cli cli = {
 	.args = "[-- LAUNCHER [ARG]...]",
 	.max_args = -1,
 	.about = "Measures the overhead of a request observer plugin, a record validator plugin or a broker setting: "
-		 "the broker's CPU per request, latency, memory and maximum throughput. The baseline (A) and the "
+		 "the brokers' CPU per request, latency, memory and maximum throughput. The baseline (A) and the "
 		 "change (B) are measured in turns, in random order. The noise is estimated by measuring A twice or, "
 		 "with --change, from several pairs of brokers. "
 		 "Afterwards the configuration is restored and the records are deleted.",
@@ -199,7 +201,8 @@ static const struct kt_cli cli = {
 	.exits = {"no leak was seen, and the overhead is within --margin, if given, with 95 % confidence",
 		  "the overhead exceeds --margin, or the change leaks memory, threads or file descriptors",
 		  "invalid usage or scenario, a launcher that cannot be run, an observer or validator that cannot be "
-		  "installed, a topic that is in use, or --change did not take effect",
+		  "installed, a topic or cluster that is in use, a broker that cannot be measured, or --change did not "
+		  "take effect",
 		  "a broker cannot be started or reached, does not respond, or rejects requests",
 		  "inconclusive: the measurement was too noisy or was interrupted, a leak cannot be ruled "
 		  "out, the observer or validator failed, --change is not confirmed, or --a and --b may be JVMs"},
@@ -279,7 +282,7 @@ static int check_two(const struct lg_cost_spec *spec, struct kt_err *err)
 	if (given.what >= 0 || given.bootstrap || spec->b.classes || spec->ndoses > 0 || given.pid ||
 	    spec->b.mode || spec->b.options || given.profile)
 		return kt_fail(err, KT_EUSAGE, "%s cannot be used with --a and --b; it is only for measuring a plugin "
-			       "on a single broker",
+			       "with --bootstrap-server",
 			       given.profile ? "--profile" :
 			       given.observer ? "--observer" : given.validator ? "--validator" :
 			       given.what >= 0 ? "--switch" : given.bootstrap ? "--bootstrap-server" :
@@ -442,6 +445,7 @@ static int run(struct lg_cost_spec *spec, struct kc_login *login, struct kt_err 
 	int status;
 
 	spec->requests.login = login;
+	spec->command_config = given.command_config;
 	if (given.changes.n > 0)
 		spec->rounds = ROUNDS_OF_A_START;
 	if ((given.scenario && lg_cost_spec_load(spec, given.scenario, err)) || take_options(spec, err) ||

@@ -1,6 +1,7 @@
 /* The topic of the blocks: what is written to it is deleted, so it must have no records of anybody else. */
 #include <stdlib.h>
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "kw_messages.h"
 #include "lib/wire/errors.h"
@@ -9,6 +10,8 @@
 #include "loadgen/client/admin.h"
 #include "loadgen/client/cluster.h"
 #include "loadgen/client/dial.h"
+
+enum { REPLICAS = 3 };   /* of a new topic, if the cluster has so many brokers */
 
 static int64_t soon(void)
 {
@@ -66,18 +69,20 @@ static int copy_topic(struct lg_blocks *blocks, const struct lg_blocks *model,
 static int make_topic(struct lg_blocks *blocks, const struct lg_blocks *twin, struct kt_err *err)
 {
 	struct kw_CreateTopicsRequest_CreatableTopic topic = {
-		.name = kw_str(blocks->topic), .numPartitions = blocks->requests->partitions, .replicationFactor = 1,
+		.name = kw_str(blocks->topic), .numPartitions = blocks->requests->partitions,
 	};
 	struct kw_CreateTopicsRequest request = {.topics = {&topic, 1}, .timeoutMs = LG_BLOCK_MS};
 	const struct kw_CreateTopicsResponse *response;
 	const struct kc_node *nodes;
 	struct kc_conn *conn;
 
+	topic.replicationFactor = (int16_t)MIN(kc_cluster_nodes(blocks->cluster, &nodes), (size_t)REPLICAS);
 	if (twin) {
 		copy_topic(blocks, twin, &topic, err);
-	} else if (kc_cluster_nodes(blocks->cluster, &nodes) > 1 && topic.numPartitions > 1) {
-		blocks->replicas[0] = nodes->id;
-		assign(blocks, &topic, blocks->replicas, 1, err);
+	} else if (topic.replicationFactor > 1 && topic.numPartitions > 1) {
+		for (int i = 0; i < topic.replicationFactor; i++)
+			blocks->replicas[i] = nodes[i].id;
+		assign(blocks, &topic, blocks->replicas, topic.replicationFactor, err);
 	}
 	if (err->code || kc_cluster_any(blocks->cluster, soon(), &conn, err) ||
 	    !(response = lg_call(conn, KW_API_CreateTopics, -1, &request, &blocks->arena, err)))

@@ -60,6 +60,31 @@ static int compare_doses(struct lg_ruler *ruler, struct lg_cost *cost, struct kt
 
 /* ---- the whole ---- */
 
+/* What the figures leave out. */
+static void add_scope_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
+{
+	const struct lg_brokers *b = ruler->sides[LG_B].brokers;
+
+	if (ruler->spec->changes.n > 0)
+		json_array_append_new(cost->notes, json_string("--change measures single nodes, so the result does not "
+			"include replication"));
+	else if (b->control && !ruler->target->b)
+		json_array_append_new(cost->notes, json_string("a fakebroker has no followers, so the result does not "
+			"include replication"));
+	if (b->n > 1 && !ruler->spec->workload.name)
+		json_array_append_new(cost->notes, json_sprintf("broker %d leads the topic, and got all requests; "
+			"--workload loads every broker", (int)ruler->blocks->leader.id));
+	if (lg_meter_is_remote(b))
+		json_array_append_new(cost->notes, json_string("only the heap was checked for leaks, and no child "
+			"process was looked for, because a broker is on another machine or in another pid namespace"));
+	for (int i = LG_A; i <= LG_B && ruler->target->b && ruler->has_cpu; i++)
+		if (ruler->brokers[i].nodes > 1 && !ruler->brokers[i].control) {
+			lg_cost_doubt(cost, "a cluster has several brokers, but the CPU time of only one process was "
+					    "measured: compare single nodes");
+			break;
+		}
+}
+
 static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 {
 	const struct lg_workload *workload = &ruler->spec->workload;
@@ -88,10 +113,10 @@ static void add_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 		json_array_append_new(cost->notes, json_string(ruler->spec->changes.n > 0 ?
 			"--change does not measure memory, so it finds no leaks" :
 			"memory was not measured: the broker does not report its heap size"));
-	if (ruler->sides[LG_B].threads.n > 0)
+	if (ruler->sides[LG_B].threads > 0)
 		json_array_append_new(cost->notes, json_sprintf(
 			"B's CPU time includes the %d background thread(s) that its observer or validator started",
-			ruler->sides[LG_B].threads.n));
+			ruler->sides[LG_B].threads));
 	for (int i = LG_A; i <= LG_B && ruler->target->b && ruler->spec->changes.n == 0; i++)
 		if (ruler->sides[i].deferred > noticeable * cost->v[0].cpu.a)
 			json_array_append_new(cost->notes,
@@ -126,6 +151,7 @@ static void measure(const struct lg_cost_spec *spec, struct lg_ruler *ruler, str
 	cost->single_jvm_pair = lg_ruler_has_two_jvms(ruler) && spec->changes.n == 0;
 	if (ruler->has_cpu && spec->ndoses == 0)
 		take_timer_work(ruler, &cost->timer);
+	add_scope_notes(ruler, cost);
 	add_notes(ruler, cost);
 	lg_note_unconfirmed_hooks(ruler, cost);
 	lg_cost_judge(spec, cost);
@@ -150,16 +176,18 @@ void lg_cost_fini(struct lg_cost *cost)
 static void check_unverified_pid(const struct lg_ruler *ruler, struct lg_cost *cost, struct kt_err *err)
 {
 	for (int side = LG_A; side <= LG_B; side++) {
-		if (lg_process_is_gone(ruler->sides[side].pid)) {
+		pid_t pid = side == LG_B && ruler->target->b ? ruler->target->pid_b : ruler->target->pid_a;
+
+		if (lg_process_is_gone(pid)) {
 			kt_err_init(err);
-			kt_fail(err, KT_EPEER, "process %d exited during the measurement", (int)ruler->sides[side].pid);
+			kt_fail(err, KT_EPEER, "process %d exited during the measurement", (int)pid);
 			return;
 		}
 		if (ruler->sides[side].used.requests == 0 || ruler->sides[side].used.cpu > 0)
 			continue;
 		kt_err_init(err);   /* this is the cause of whatever else went wrong */
 		kt_fail(err, KT_EUSAGE, "process %d used no CPU time during the measurement, so it is not the broker",
-			(int)(side == LG_B && ruler->target->b ? ruler->target->pid_b : ruler->target->pid_a));
+			(int)pid);
 	}
 	if (ruler->spec->changes.n > 0)   /* the launcher named the pid */
 		return;

@@ -7,7 +7,7 @@
 
 #include "lib/text/json.h"
 #include "loadgen/cost/blocks.h"
-#include "loadgen/cost/gauges.h"
+#include "loadgen/cost/brokers.h"
 #include "loadgen/cost/progress.h"
 #include "loadgen/cost/quads.h"
 #include "loadgen/cost/blocks.h"
@@ -43,6 +43,7 @@ struct lg_variant {
 struct lg_cost_spec {
 	const char *name;
 	const char *bootstrap;       /* NULL: not given */
+	const char *command_config;  /* the file of requests.login, or NULL */
 	struct lg_requests requests;
 	int64_t seed;
 	double margin;               /* of CPU per request; 0.02: 2 % */
@@ -126,7 +127,17 @@ struct lg_stalls {
 
 void lg_stalls_add(struct lg_stalls *stalls, int64_t ns);
 
+/* The cluster of a run that switches a plugin. */
+struct lg_cluster_load {
+	int brokers;                 /* 0: two brokers were compared */
+	int replicas;                /* of each partition; a fakebroker only lists them */
+	bool is_fakebroker;          /* its brokers are one process */
+	int32_t busiest;             /* the id of the broker that uses the most CPU with B */
+	double added_cores;          /* by B on that broker, at the rate */
+};
+
 struct lg_cost {
+	struct lg_cluster_load cluster;
 	bool has_cpu;
 	bool unsettled;              /* two JVMs were still warming up, in most of the starts */
 	bool single_jvm_pair;        /* A and B may differ only because they are two JVMs */
@@ -182,27 +193,35 @@ struct lg_in_force {
 	int64_t failed, waiting, dropped;
 };
 
-/* Switches observers by a fakebroker's control API or, on Kafka with the agent, by IncrementalAlterConfigs. Validators
- * are not switched: each variant has a topic of its own. */
+/* The configs of a broker or topic that are altered, with their earlier values. */
+struct lg_saved {
+	const char *name;
+	struct lg_properties configs;
+};
+
+/* Switches the observers of every broker, by a fakebroker's control API or, on Kafka with the agent, by
+ * IncrementalAlterConfigs. Validators are not switched: each variant has a topic of its own. */
 struct lg_switcher {
 	const struct lg_cost_target *target;
-	struct lg_blocks *blocks;    /* whose leader and topic are changed */
-	char broker[16];             /* the leader's id */
+	struct lg_brokers *brokers;
+	struct lg_blocks *blocks;    /* whose topic and client id are changed */
+	const char *command_config;  /* the user's file of client settings, or NULL */
 	bool changed;
 	struct lg_in_force before;   /* of a fakebroker; the options of an earlier PUT cannot be read */
-	struct lg_properties saved;  /* the configs that are altered, with their earlier values */
+	int nsaved;
+	struct lg_saved *saved;      /* of the topic, or of each broker with the agent */
 	struct kw_arena arena;
 };
 
-/* Saves what is in force. */
-int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *target, struct lg_blocks *blocks,
-		     const struct lg_variant *b, struct kt_err *err);
+/* Saves what is in force. The switcher's first four members must be set. */
+int lg_switcher_save(struct lg_switcher *switcher, const struct lg_variant *b, struct kt_err *err);
 /* Restores it; harmless on a zeroed switcher. Waits for a broker's restart until the deadline. KT_EPEER. */
 int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err);
 /* The observers are created at the first switch with this id, and are kept alive for later ones. */
 int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *variant, int64_t id,
 		       struct lg_in_force *now, struct kt_err *err);
-/* Directs the requests to observers that the agent keeps, by their client id. This sends nothing. */
+/* Directs the requests to observers that the agent keeps, by their client id. Followers' requests go along.
+ * This sends nothing. */
 void lg_agent_select(struct lg_switcher *switcher, int64_t id);
 /* KT_EPEER also when the brokers' observers differ. */
 int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err);
@@ -210,10 +229,7 @@ int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, stru
 int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
 /* KT_EPEER if the topic has others. */
 int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
-/* The Java agent's status, as a new reference; NULL and KT_EABSENT without the agent. */
-json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err);
-/* Runs one of the agent's commands (Measurement.java) on the topic's leader. Returns its result as a new reference;
- * NULL without the agent. */
-json_t *lg_agent_call(struct lg_blocks *blocks, const char *command, struct kt_err *err);
+/* KT_EABSENT unless every broker is a fakebroker or has the agent. */
+int lg_check_agents(const struct lg_brokers *brokers, struct kt_err *err);
 
 #endif

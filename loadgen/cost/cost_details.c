@@ -222,6 +222,13 @@ static json_t *timer_json(const struct lg_effect *timer)
 			 timer->n > 1 ? lg_interval_json(&timer->ns) : json_pack("{s:f}", "at", timer->ns.at));
 }
 
+static json_t *cluster_json(const struct lg_cluster_load *cluster)
+{
+	return json_pack("{s:i, s:i, s:o?, s:f}", "brokers", cluster->brokers, "replicationFactor", cluster->replicas,
+			 "busiestBroker", cluster->is_fakebroker ? NULL : json_integer(cluster->busiest), "addedCores",
+			 cluster->added_cores);
+}
+
 void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *cost, json_t *json)
 {
 	const struct lg_workload *workload = &spec->workload;
@@ -238,6 +245,8 @@ void lg_cost_put_details(const struct lg_cost_spec *spec, const struct lg_cost *
 				      (json_int_t)cost->stalls[LG_B].longest[0]));
 	json_object_set_new(json, "achievedRate",
 			    json_pack("{s:f, s:f}", "a", cost->achieved[LG_A], "b", cost->achieved[LG_B]));
+	if (cost->cluster.brokers > 0)
+		json_object_set_new(json, "cluster", cluster_json(&cost->cluster));
 	if (has_timer_work(cost))
 		json_object_set_new(json, "timer", timer_json(&cost->timer));
 	if (cost->memory.readings)

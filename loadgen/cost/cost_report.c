@@ -15,7 +15,6 @@
 #include "loadgen/cost/format.h"
 #include "loadgen/cost/harm.h"
 #include "loadgen/cost/verdict.h"
-#include "loadgen/run/members.h"
 
 enum { HEADLINE_SIZE = 1500 };
 enum { P50, P99 }; /* indexes of lg_percentile_names */
@@ -247,27 +246,28 @@ static void add_slowest_api(const struct lg_cost *cost, char text[HEADLINE_SIZE]
 			 lg_figure(tail->a, LG_NANOSECONDS).text, lg_figure(tail->b, LG_NANOSECONDS).text);
 }
 
-/* A change within the noise would hide the plugin's time per call, which a profile has measured directly. */
-static void append_time_per_call(const struct lg_cost *cost, char text[HEADLINE_SIZE])
-{
-	double calls = 0, ns = 0;
-	json_t *api;
-	size_t i;
-
-	json_array_foreach(json_object_get(cost->profile, "apis"), i, api) {
-		calls += lg_number(api, "calls");
-		ns += lg_number(api, "calls") * lg_number(api, "nsPerCall");
-	}
-	if (calls > 0 && is_noise(cost))
-		snprintf(text + strlen(text), HEADLINE_SIZE - strlen(text), "; the plugin takes %s per call",
-			 lg_figure(ns / calls, LG_NANOSECONDS).text);
-}
-
 static const char *describe_change(const struct lg_effect *effect, char *text, size_t size)
 {
 	snprintf(text, size, "%+.2f [%+.2f, %+.2f] us, or %+.2f %%", effect->ns.at / 1e3, effect->ns.low / 1e3,
 		 effect->ns.high / 1e3, effect->share.at * 100);
 	return text;
+}
+
+static void append_share_of_core(const struct lg_cost *cost, char text[HEADLINE_SIZE])
+{
+	char where[48] = "";
+
+	if (cost->cluster.brokers == 0)
+		return;
+	if (cost->cluster.brokers > 1 && !cost->cluster.is_fakebroker)
+		snprintf(where, sizeof where, " on the busiest broker (%d)", (int)cost->cluster.busiest);
+	snprintf(text + strlen(text), HEADLINE_SIZE - strlen(text),
+		 "; at %.10g requests/s, B adds %.2f %% of a core%s", cost->rate, 100 * cost->cluster.added_cores, where);
+}
+
+static bool is_replicated(const struct lg_cost *cost)
+{
+	return cost->cluster.replicas > 1 && !cost->cluster.is_fakebroker;
 }
 
 /* Without CPU time, latency shows the overhead. Pipelining hides a proxy's delay from the maximum throughput, which
@@ -292,6 +292,7 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 			    const struct lg_cost *cost, char text[HEADLINE_SIZE])
 {
 	const char *verdict = verdicts[cost->verdict];
+	const char *measure = is_replicated(cost) ? "CPU per client request, replication included," : "CPU per request";
 	char buffer[160], qualifier[160], change[160];
 	const char *why = reason(target, cost, buffer, sizeof buffer);
 
@@ -304,16 +305,20 @@ static const char *headline(const struct lg_cost_spec *spec, const struct lg_cos
 	else if (!cost->has_cpu)
 		describe_latency(spec, cost, why, text);
 	else if (spec->margin < 0)
-		snprintf(text, HEADLINE_SIZE, "%s: CPU per request changed by %s%s%s; %s", verdict,
+		snprintf(text, HEADLINE_SIZE, "%s: %s changed by %s%s%s", verdict, measure,
 			 change, is_noise(cost) ? " (within the noise)" : "",
-			 qualify(cost, qualifier, sizeof qualifier), *why ? why : "give --margin for a verdict");
+			 qualify(cost, qualifier, sizeof qualifier));
 	else
-		snprintf(text, HEADLINE_SIZE, "%s: CPU per request changed by %s%s (margin %.2f %%)%s%s",
-			 verdict, change, is_noise(cost) ? ", within the noise" : "", spec->margin * 100,
-			 *why ? "; " : "", why);
+		snprintf(text, HEADLINE_SIZE, "%s: %s changed by %s%s (margin %.2f %%)",
+			 verdict, measure, change, is_noise(cost) ? ", within the noise" : "", spec->margin * 100);
+	if (spec->ndoses == 0 && !cost->has_objection && cost->has_cpu) {
+		append_share_of_core(cost, text);
+		if (*why || spec->margin < 0)
+			snprintf(text + strlen(text), HEADLINE_SIZE - strlen(text), "; %s",
+				 *why ? why : "give --margin for a verdict");
+	}
 	if (!cost->has_objection)
 		add_slowest_api(cost, text);
-	append_time_per_call(cost, text);
 	lg_append_harm(spec, cost, text, HEADLINE_SIZE);
 	return text;
 }
@@ -328,6 +333,8 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	if (*cost->warning)
 		lg_print_paragraph(out, "warning: %s", cost->warning);
 	print_requests(spec, cost->rate, out);
+	if (cost->cluster.brokers > 1)
+		fprintf(out, "  %d brokers, replication factor %d\n", cost->cluster.brokers, cost->cluster.replicas);
 	for (int side = LG_A; side <= LG_B && spec->ndoses == 0; side++) {
 		json_t *name = broker_name(spec, target, side);
 
@@ -344,9 +351,6 @@ void lg_cost_print(const struct lg_cost_spec *spec, const struct lg_cost_target 
 	lg_cost_print_details(spec, cost, out);
 	for (size_t i = 0; i < json_array_size(cost->notes); i++)
 		lg_print_paragraph(out, "  note: %s", json_string_value(json_array_get(cost->notes, i)));
-	if (!cost->has_cpu && !target->b)
-		fprintf(out, "  CPU time was not measured: the broker is on another machine, or in another "
-			"pid namespace\n");
 	lg_print_paragraph(out, "  %.1f s, %s, %s, %ld x %s, load %.1f", cost->seconds, machine.date, machine.system,
 		machine.processors, machine.processor, machine.load);
 	lg_print_paragraph(out, "%s", headline(spec, target, cost, text));

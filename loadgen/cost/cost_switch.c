@@ -17,7 +17,6 @@
 #define MANDATORY "record.validator.mandatory"
 #define OBSERVERS "observer.class.name"
 #define KEEP "observer.keep"
-#define AGENT_STATUS "kit.agent.status"
 /* Collecting an observer's metrics after every slice would take the broker longer than the slice does. */
 #define WITHOUT_METRICS "/v1/observer?metrics=0"
 
@@ -126,13 +125,14 @@ static int put_observer(const struct lg_switcher *switcher, const struct lg_vari
 	return err->code;
 }
 
-static int alter(struct lg_blocks *blocks, struct lg_resource resource, struct lg_properties changes,
-		 struct kt_err *err)
+/* conn is NULL after an error. */
+static int alter(struct kc_conn *conn, struct kw_arena *arena, struct lg_resource resource,
+		 struct lg_properties changes, struct kt_err *err)
 {
 	struct lg_alteration alteration = {.resource = resource, .changes = changes};
 	char what[200];
 
-	if (lg_configs_alter(blocks->conn, &alteration, &blocks->arena, err) || !alteration.code)
+	if (!conn || lg_configs_alter(conn, &alteration, arena, err) || !alteration.code)
 		return err->code;
 	snprintf(what, sizeof what, "%s=%s", changes.v->name, changes.v->value ? changes.v->value : "");
 	lg_rejected(what, alteration.code, alteration.message, err);
@@ -143,50 +143,34 @@ static int alter(struct lg_blocks *blocks, struct lg_resource resource, struct l
 }
 
 /* The value lives until the next request; NULL if there is none. */
-static const char *describe(struct lg_blocks *blocks, struct lg_resource resource, const char *name, struct kt_err *err)
+static const char *describe(struct kc_conn *conn, struct kw_arena *arena, struct lg_resource resource, const char *name,
+			    struct kt_err *err)
 {
 	struct lg_properties configs;
 
-	kw_arena_reset(&blocks->arena);
-	lg_configs_describe(blocks->conn, resource, name, LG_CONFIG_EFFECTIVE, &blocks->arena, &configs, err);
+	kw_arena_reset(arena);
+	lg_configs_describe(conn, resource, name, LG_CONFIG_EFFECTIVE, arena, &configs, err);
 	return lg_config_value(&configs, name);
 }
 
-static struct lg_resource broker_of(const struct lg_switcher *switcher)
+static int alter_broker(struct lg_switcher *switcher, int i, struct lg_properties changes, struct kt_err *err)
 {
-	return (struct lg_resource){LG_RESOURCE_BROKER, switcher->broker};
+	struct lg_brokers *brokers = switcher->brokers;
+
+	return alter(lg_broker_conn(brokers, &brokers->v[i], err), &brokers->arena,
+		     (struct lg_resource){LG_RESOURCE_BROKER, switcher->saved[i].name}, changes, err);
 }
 
-json_t *lg_agent_status(struct lg_switcher *switcher, struct kt_err *err)
+int lg_check_agents(const struct lg_brokers *brokers, struct kt_err *err)
 {
-	json_t *status = json_loads(describe(switcher->blocks, broker_of(switcher), AGENT_STATUS, err), 0, NULL);
-
-	if (!status)
-		kt_fail(err, KT_EABSENT,
-			"broker %s is neither a fakebroker nor Kafka with kassay's Java agent (kafka.sh start "
-			"--agent), so it has no observers; to measure an Authorizer, a MetricsReporter or the "
-			"request log, use --change",
-			switcher->broker);
-	return status;
-}
-
-json_t *lg_agent_call(struct lg_blocks *blocks, const char *command, struct kt_err *err)
-{
-	struct lg_properties parts;
-	struct kw_buf text = {0};
-	char broker[16];
-	json_t *result;
-
-	snprintf(broker, sizeof broker, "%d", (int)blocks->leader.id);
-	kw_arena_reset(&blocks->arena);
-	lg_configs_describe(blocks->conn, (struct lg_resource){LG_RESOURCE_BROKER, broker}, command,
-			    LG_CONFIG_EFFECTIVE, &blocks->arena, &parts, err);
-	for (int i = 0; i < parts.n; i++)
-		if (strcmp(parts.v[i].name, command) == 0)
-			kw_put(&text, parts.v[i].value, strlen(parts.v[i].value));
-	result = json_loadb((const char *)text.p, text.n, 0, NULL);
-	kw_buf_fini(&text);
-	return result;
+	LG_FOR_BROKERS (broker, brokers)
+		if (!broker->process.has_status)
+			return kt_fail(err, KT_EABSENT,
+				"broker %d is neither a fakebroker nor Kafka with kassay's Java agent (kafka.sh start "
+				"--agent), so it has no observers; to measure an Authorizer, a MetricsReporter or the "
+				"request log, use --change",
+				(int)broker->id);
+	return 0;
 }
 
 /* Is this member of the agent's status the list that gets the requests? Its observer.keep is their client id. */
@@ -197,28 +181,38 @@ static bool is_selected(const struct lg_switcher *switcher, json_t *list)
 
 static int read_agent(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err)
 {
-	json_t *status = lg_agent_status(switcher, err), *list = json_object_get(status, "parked");
+	json_t *all = json_array();
 
-	if (!is_selected(switcher, list))
-		list = json_object_get(status, "brokers");
-	if (take_observers(list, now, err) == 0 && switcher->changed && !is_selected(switcher, list))
-		kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer is now \"%s\"", now->classes);
-	json_decref(status);
+	LG_FOR_BROKERS (broker, switcher->brokers) {
+		json_t *status = err->code ? NULL : lg_agent_call(switcher->brokers, broker, LG_AGENT_STATUS, err);
+		json_t *list = json_object_get(status, "parked");
+
+		if (!is_selected(switcher, list))
+			list = json_object_get(status, "brokers");
+		if (switcher->changed && !is_selected(switcher, list))
+			kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer of broker %d is now \"%s\"", (int)broker->id,
+				lg_string(json_array_get(list, 0), "classes"));
+		json_array_extend(all, list);
+		json_decref(status);
+	}
+	if (!err->code)
+		take_observers(all, now, err);
+	json_decref(all);
 	return err->code;
 }
 
-static int await_agent(struct lg_switcher *switcher, struct kt_err *err)
+static int await_agent(struct lg_switcher *switcher, const struct lg_broker *broker, struct kt_err *err)
 {
 	for (int64_t deadline = kc_now_ms() + LG_ADMIN_MS; kc_now_ms() < deadline; lg_pause(10 * LG_MS)) {
-		json_t *status = lg_agent_status(switcher, err);
+		json_t *status = lg_agent_call(switcher->brokers, broker, LG_AGENT_STATUS, err);
 		bool arrived = is_selected(switcher, json_object_get(status, "brokers"));
 
 		json_decref(status);
 		if (err->code || arrived)
 			return err->code;
 	}
-	return kt_fail(err, KT_ETIMEOUT, "cannot switch the observer: broker %s accepted the new value of " OBSERVERS
-		       ", but did not apply it in time; see the broker's log", switcher->broker);
+	return kt_fail(err, KT_ETIMEOUT, "cannot switch the observer: broker %d accepted the new value of " OBSERVERS
+		       ", but did not apply it in time; see the broker's log", (int)broker->id);
 }
 
 int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, struct kt_err *err)
@@ -240,9 +234,10 @@ int lg_switch_observer(struct lg_switcher *switcher, const struct lg_variant *va
 	if (switcher->target->control)
 		return put_observer(switcher, variant, id, now, err);
 	lg_agent_select(switcher, id);
-	if (alter(switcher->blocks, broker_of(switcher), (struct lg_properties){2, changes}, err) ||
-	    await_agent(switcher, err))
-		return err->code;
+	for (int i = 0; i < switcher->brokers->n; i++)
+		if (alter_broker(switcher, i, (struct lg_properties){2, changes}, err) ||
+		    await_agent(switcher, &switcher->brokers->v[i], err))
+			return err->code;
 	return read_agent(switcher, now, err);
 }
 
@@ -287,7 +282,7 @@ static bool same_list(const char *a, const char *b)
 
 int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err)
 {
-	const char *has = describe(blocks, topic_of(blocks), VALIDATORS, err);
+	const char *has = describe(blocks->conn, &blocks->arena, topic_of(blocks), VALIDATORS, err);
 
 	if (!same_list(has ? has : "", variant->classes))
 		kt_fail(err, KT_EPEER, "the validator configuration is not in effect: topic \"%s\" reports the "
@@ -302,7 +297,8 @@ int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant
 	int64_t deadline = kc_now_ms() + LG_ADMIN_MS;
 	struct lg_properties configs = {0};
 
-	if (validator_configs(variant, &blocks->arena, &configs, err) || alter(blocks, topic_of(blocks), configs, err))
+	if (validator_configs(variant, &blocks->arena, &configs, err) ||
+	    alter(blocks->conn, &blocks->arena, topic_of(blocks), configs, err))
 		return err->code;
 	while (lg_check_validators(blocks, variant, &(struct kt_err){0}) == KT_EPEER && kc_now_ms() < deadline)
 		lg_pause(10 * LG_MS);
@@ -316,15 +312,21 @@ static const char *name_of(const char *entry)
 }
 
 /* A topic cannot switch the broker's own validators off. */
-static int check_not_on_broker(struct lg_switcher *switcher, const struct lg_variant *b, struct kt_err *err)
+static int check_not_on_broker(struct lg_brokers *brokers, const struct lg_broker *broker, const struct lg_variant *b,
+			       struct kt_err *err)
 {
+	struct kc_conn *conn = lg_broker_conn(brokers, broker, err);
+	char id[16], of_broker[PATH_MAX], of_b[PATH_MAX];
+	const struct lg_resource resource = {LG_RESOURCE_BROKER, id};
+	const char *mandatory, *own = NULL;
 	struct kt_err unread = {0};
-	const char *mandatory = describe(switcher->blocks, broker_of(switcher), MANDATORY, &unread);
-	const char *own = mandatory && strcasecmp(mandatory, "false") == 0
-				  ? NULL
-				  : describe(switcher->blocks, broker_of(switcher), VALIDATORS, &unread);
-	char of_broker[PATH_MAX], of_b[PATH_MAX];
 
+	if (!conn)
+		return err->code;
+	snprintf(id, sizeof id, "%d", (int)broker->id);
+	mandatory = describe(conn, &brokers->arena, resource, MANDATORY, &unread);
+	if (!mandatory || strcasecmp(mandatory, "false") != 0)
+		own = describe(conn, &brokers->arena, resource, VALIDATORS, &unread);
 	while (kv_list_next(&own, of_broker, sizeof of_broker) > 0)
 		for (const char *list = b->classes; kv_list_next(&list, of_b, sizeof of_b) > 0;)
 			if (*of_b && strcmp(name_of(of_b), name_of(of_broker)) == 0)
@@ -337,79 +339,83 @@ static int check_not_on_broker(struct lg_switcher *switcher, const struct lg_var
 
 /* ---- saving and restoring ---- */
 
-static struct lg_resource altered_resource(const struct lg_switcher *switcher)
+/* Replaces the values of saved->configs by the resource's own. conn is NULL after an error. */
+static int save(struct lg_switcher *switcher, struct kc_conn *conn, int type, struct lg_saved *saved,
+		struct kt_err *err)
 {
-	return switcher->target->what == LG_SWITCH_VALIDATOR ? topic_of(switcher->blocks) : broker_of(switcher);
-}
-
-int lg_switcher_init(struct lg_switcher *switcher, const struct lg_cost_target *target, struct lg_blocks *blocks,
-		     const struct lg_variant *b, struct kt_err *err)
-{
-	static const char *const of_agent[] = {OBSERVERS "=", KEEP "="};
 	struct lg_properties own;
 
-	*switcher = (struct lg_switcher){.target = target, .blocks = blocks};
-	snprintf(switcher->broker, sizeof switcher->broker, "%d", (int)blocks->leader.id);
-	kw_arena_init(&switcher->arena, 16 << 20);
-	if (target->what == LG_SWITCH_VALIDATOR && check_not_on_broker(switcher, b, err))
+	if (!conn || lg_configs_describe(conn, (struct lg_resource){type, saved->name}, NULL, LG_CONFIG_OWN,
+					 &switcher->arena, &own, err))
 		return err->code;
-	if (target->what == LG_SWITCH_VALIDATOR)
-		validator_configs(b, &switcher->arena, &switcher->saved, err);
-	else if (target->control)
-		call_observer(switcher, NULL, &switcher->before, err);
-	else if (read_agent(switcher, &switcher->before, err) == 0)
-		lg_properties_cut(&switcher->arena, of_agent, 2, &switcher->saved, err);
-	if (err->code || switcher->saved.n == 0)
+	for (int i = 0; i < saved->configs.n; i++)
+		saved->configs.v[i].value = lg_config_value(&own, saved->configs.v[i].name);
+	switcher->nsaved++;
+	return 0;
+}
+
+static int save_topic(struct lg_switcher *switcher, const struct lg_variant *b, struct kt_err *err)
+{
+	LG_FOR_BROKERS (broker, switcher->brokers)
+		if (check_not_on_broker(switcher->brokers, broker, b, err))
+			return err->code;
+	switcher->saved->name = switcher->blocks->topic;
+	if (validator_configs(b, &switcher->arena, &switcher->saved->configs, err))
 		return err->code;
-	lg_configs_describe(blocks->conn, altered_resource(switcher), NULL, LG_CONFIG_OWN, &switcher->arena, &own, err);
-	for (int i = 0; i < switcher->saved.n; i++)
-		switcher->saved.v[i].value = lg_config_value(&own, switcher->saved.v[i].name);
+	return save(switcher, switcher->blocks->conn, LG_RESOURCE_TOPIC, switcher->saved, err);
+}
+
+int lg_switcher_save(struct lg_switcher *switcher, const struct lg_variant *b, struct kt_err *err)
+{
+	static const char *const of_agent[] = {OBSERVERS "=", KEEP "="};
+	struct lg_brokers *brokers = switcher->brokers;
+	struct lg_saved *saved;
+
+	kw_arena_init(&switcher->arena, 0);
+	saved = switcher->saved = kw_alloc(&switcher->arena, (size_t)brokers->n * sizeof *saved);
+	if (!saved)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (switcher->target->what == LG_SWITCH_VALIDATOR)
+		return save_topic(switcher, b, err);
+	if (switcher->target->control)
+		return call_observer(switcher, NULL, &switcher->before, err);
+	for (int i = 0; i < brokers->n && !err->code; i++) {
+		saved[i].name = kw_sprintf(&switcher->arena, "%d", (int)brokers->v[i].id);
+		if (!saved[i].name)
+			return kt_fail(err, KT_ENOMEM, "out of memory");
+		if (lg_properties_cut(&switcher->arena, of_agent, 2, &saved[i].configs, err) == 0)
+			save(switcher, lg_broker_conn(brokers, &brokers->v[i], err), LG_RESOURCE_BROKER, &saved[i], err);
+	}
 	return err->code;
 }
 
-/* What the user has to restore by hand. */
-static void describe_saved(const struct lg_switcher *switcher, char *text, size_t size)
+/* Kafka accepts a broker's configs only from that broker. */
+static int restore(struct lg_switcher *switcher, const struct lg_saved *saved, int64_t deadline, struct kt_err *err)
 {
-	struct lg_resource resource = altered_resource(switcher);
-	size_t n;
-
-	if (switcher->saved.n == 0) {
-		snprintf(text, size, "the observers \"%.200s\"", switcher->before.classes);
-		return;
-	}
-	n = (size_t)snprintf(text, size, "%s %s", resource.type == LG_RESOURCE_TOPIC ? "topic" : "broker",
-			     resource.name);
-	for (int i = 0; i < switcher->saved.n && n < size; i++) {
-		const struct lg_property *config = &switcher->saved.v[i];
-		const char *value = KT_MASKED_CONFIG(config->name, config->value);
-
-		n += (size_t)snprintf(text + n, size - n, ", %s%s%s", config->name, config->value ? "=" : " unset",
-				      config->value ? value : "");
-	}
-}
-
-static int restore(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err)
-{
-	struct lg_variant before = {switcher->before.classes, switcher->before.queued ? "queued" : "inline", NULL};
-	struct lg_resource resource = altered_resource(switcher);
+	bool is_topic = switcher->target->what == LG_SWITCH_VALIDATOR;
+	struct lg_resource resource = {is_topic ? LG_RESOURCE_TOPIC : LG_RESOURCE_BROKER, saved->name};
 	struct lg_blocks *blocks = switcher->blocks;
-	struct lg_in_force now;
 
-	if (switcher->saved.n == 0)
-		return put_observer(switcher, &before, 0, &now, err);
-	if (lg_blocks_redial(blocks, resource.type == LG_RESOURCE_BROKER ? blocks->leader.id : -1, deadline, err))
+	if (lg_blocks_redial(blocks, is_topic ? -1 : switcher->brokers->v[saved - switcher->saved].id, deadline, err))
 		return err->code;
-	return alter(blocks, resource, switcher->saved, err);
+	return alter(blocks->conn, &blocks->arena, resource, saved->configs, err);
 }
 
 int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err)
 {
+	struct lg_variant before = {switcher->before.classes, switcher->before.queued ? "queued" : "inline", NULL};
 	struct kt_err why = {0};
-	char saved[256];
+	struct lg_in_force now;
 
-	if (switcher->changed && restore(switcher, deadline, &why)) {
-		describe_saved(switcher, saved, sizeof saved);
-		kt_fail(err, KT_EPEER, "cannot restore %s: %s", saved, why.text);
+	if (switcher->changed && switcher->nsaved == 0 && put_observer(switcher, &before, 0, &now, &why))
+		kt_fail(err, KT_EPEER, "cannot restore the observers \"%.200s\" (see the command above): %s",
+			before.classes, why.text);
+	for (int i = 0; switcher->changed && i < switcher->nsaved; i++) {
+		kt_err_init(&why);
+		if (restore(switcher, &switcher->saved[i], deadline, &why))
+			kt_fail(err, KT_EPEER, "cannot restore %s %s (see the commands above): %s",
+				switcher->target->what == LG_SWITCH_VALIDATOR ? "topic" : "broker",
+				switcher->saved[i].name, why.text);
 	}
 	kw_arena_fini(&switcher->arena);
 	return err->code;

@@ -50,7 +50,7 @@ static bool needs_pause(const struct pause *pause, int which)
 	const struct lg_side *side = &ruler->sides[which];
 	double outside = (double)(pause->cpu[which] - side->own_cpu_before) - used_inside(ruler, which);
 
-	return ruler->target->b || (side->threads.n > 0 && !ruler->queued) ||
+	return ruler->target->b || (side->threads > 0 && !ruler->queued) ||
 	       outside > NEGLIGIBLE * (double)side->used.cpu;
 }
 

@@ -50,8 +50,9 @@ enum { ALLOCATED = LG_GAUGES, COUNTERS };
 
 struct reading {
 	double v[COUNTERS];
-	double limit;  /* of a JVM's heap, or 0 */
+	double limit;  /* of the JVMs' heaps, if all were as full as the fullest; or 0 */
 	double mapped; /* bytes */
+	bool is_incomplete;
 };
 
 struct round {
@@ -76,33 +77,46 @@ struct stage {
 	uint64_t random;
 };
 
-/* A fakebroker's records are deleted first; a JVM keeps none on its heap. KT_EABSENT if the broker reports none. */
+/* Adds one process to a reading. Returns the part of its heap's limit that it uses, or 0 if it has no limit. */
+static double add_process(struct lg_brokers *brokers, const struct lg_broker *broker, struct reading *reading,
+			  struct kt_err *err)
+{
+	json_t *json = brokers->control ? lg_control_call(brokers->control, "GET", "/v1/memory", NULL, err)
+					: lg_agent_call(brokers, broker, "kit.agent.memory", err);
+	double own = lg_number(json, "logBytes") + lg_number(json, "recordedBytes");
+	double heap = lg_number(json, "heapBytes") - own, limit = lg_number(json, "heapLimitBytes");
+	pid_t pid = broker->process.pid;
+
+	reading->v[LG_HEAP] += heap;
+	reading->v[ALLOCATED] += lg_number(json, "allocatedBytes");
+	/* On a JVM, native libraries use malloc, whose arenas are mapped in advance and become writable as they fill.
+	 */
+	reading->mapped += lg_mapped_bytes(pid, !brokers->control);
+	if (pid)
+		reading->v[LG_RESIDENT] += fmax(lg_gauge_read(pid, LG_RESIDENT) - own, 1);
+	for (int gauge = LG_RESIDENT + 1; gauge < LG_GAUGES; gauge++)
+		reading->v[gauge] += lg_gauge_read(pid, (enum lg_gauge)gauge);
+	json_decref(json);
+	reading->is_incomplete |= heap <= 0;
+	return limit > 0 ? heap / limit : 0;
+}
+
+/* A fakebroker's records are deleted first; a JVM keeps none on its heap. KT_EABSENT if a broker reports none. */
 static int take_reading(struct lg_ruler *ruler, int which, struct reading *reading, struct kt_err *err)
 {
 	const struct lg_side *side = &ruler->sides[which];
 	struct kt_err why = {0};
-	json_t *json;
-	double own;
+	double fullest = 0;
 
 	if (side->control && lg_ruler_trim(ruler, err))
 		return err->code;
-	json = side->control ? lg_control_call(side->control, "GET", "/v1/memory", NULL, &why)
-			     : lg_agent_call(side->blocks, "kit.agent.memory", &why);
-	*reading = (struct reading){.limit = lg_number(json, "heapLimitBytes")};
-	own = lg_number(json, "logBytes") + lg_number(json, "recordedBytes");
-	reading->v[LG_HEAP] = lg_number(json, "heapBytes") - own;
-	reading->v[ALLOCATED] = lg_number(json, "allocatedBytes");
-	/* On a JVM, native libraries use malloc, whose arenas are mapped in advance and become writable as they fill.
-	 */
-	reading->mapped = lg_mapped_bytes(side->pid, !side->control);
-	for (int gauge = LG_RESIDENT; gauge < LG_GAUGES; gauge++)
-		reading->v[gauge] = lg_gauge_read(side->pid, (enum lg_gauge)gauge);
-	if (side->pid)
-		reading->v[LG_RESIDENT] = fmax(reading->v[LG_RESIDENT] - own, 1);
-	json_decref(json);
+	*reading = (struct reading){0};
+	LG_FOR_BROKERS (broker, side->brokers)
+		fullest = fmax(fullest, add_process(side->brokers, broker, reading, &why));
+	reading->limit = fullest > 0 ? reading->v[LG_HEAP] / fullest : 0;
 	if (why.code && why.code != KT_EPEER)
 		return kt_fail(err, why.code, "cannot read the broker's heap size: %s", why.text);
-	return reading->v[LG_HEAP] > 0 ? 0 : kt_fail(err, KT_EABSENT, "the broker no longer reports its heap size");
+	return reading->is_incomplete ? kt_fail(err, KT_EABSENT, "the broker no longer reports its heap size") : 0;
 }
 
 static int run_window(struct stage *stage, int side, struct lg_window window, struct round *round, struct kt_err *err)
@@ -306,7 +320,7 @@ static int run_pass(struct stage *stage, double seconds, struct kt_err *err)
 		if (i + 1 >= ROUNDS_MIN && !has_room(stage))
 			stage->n = i + 1;
 	}
-	if (evaluate_pass(stage, before, err) == 0 && !ruler->target->b && ruler->sides[LG_B].threads.n > 0)
+	if (evaluate_pass(stage, before, err) == 0 && !ruler->target->b && ruler->sides[LG_B].threads > 0)
 		check_timers(stage);
 	return err->code;
 }

@@ -9,12 +9,12 @@ static const char *kind_of(const struct lg_ruler *ruler)
 	return ruler->target->what == LG_SWITCH_OBSERVER ? "observer" : "validator";
 }
 
-static void ask_agent(struct lg_ruler *ruler, struct kt_err *cause)
+static void ask_agent(struct lg_ruler *ruler, const struct lg_broker *broker, struct kt_err *cause)
 {
-	json_t *status = lg_agent_status(&ruler->switcher, &(struct kt_err){0});
+	json_t *status = lg_agent_call(ruler->brokers, broker, LG_AGENT_STATUS, &(struct kt_err){0});
 	const json_t *errors = json_object_get(status, "pluginErrors");
 	const char *log = lg_string(errors, "log");
-	bool is_new = lg_integer(errors, "count") > ruler->earlier_plugin_errors;
+	bool is_new = lg_integer(errors, "count") > broker->plugin_errors;
 
 	if (is_new && json_is_true(json_object_get(errors, "loaded")))
 		kt_fail(cause, KT_EPLUGIN, "no verdict: the %s failed: %s; the stack trace is in %s", kind_of(ruler),
@@ -62,8 +62,9 @@ void lg_explain_plugin_error(struct lg_ruler *ruler, struct kt_err *err)
 		return;
 	if (ruler->target->control && call_failed)
 		ask_fakebroker(ruler, &cause);
-	if (!ruler->target->control && (call_failed || ruler->sides[LG_B].requests == 0))
-		ask_agent(ruler, &cause);
+	LG_FOR_BROKERS (broker, ruler->brokers)
+		if (!ruler->target->control && (call_failed || ruler->sides[LG_B].requests == 0))
+			ask_agent(ruler, broker, &cause);
 	if (rejected)
 		kt_fail(&cause, err->code,
 			"%s; give records that the validator accepts, "
@@ -112,9 +113,9 @@ int lg_check_validators_ran(const struct lg_ruler *ruler, struct kt_err *err)
 	return err->code;
 }
 
-static int64_t count_agent_errors(struct lg_switcher *switcher)
+static int64_t count_agent_errors(struct lg_brokers *brokers)
 {
-	json_t *status = lg_agent_status(switcher, &(struct kt_err){0});
+	json_t *status = lg_agent_call(brokers, brokers->v, LG_AGENT_STATUS, &(struct kt_err){0});
 	int64_t count = lg_integer(json_object_get(status, "pluginErrors"), "count");
 
 	json_decref(status);
@@ -123,16 +124,7 @@ static int64_t count_agent_errors(struct lg_switcher *switcher)
 
 static bool reports_on_hooks(const struct lg_side *side)
 {
-	struct lg_switcher switcher = {.blocks = side->blocks};
-
-	if (side->control)
-		return true;
-	snprintf(switcher.broker, sizeof switcher.broker, "%d", (int)side->blocks->leader.id);
-	json_t *status = lg_agent_status(&switcher, &(struct kt_err){0});
-	bool has_agent = status != NULL;
-
-	json_decref(status);
-	return has_agent;
+	return side->control || side->brokers->v->process.has_status;
 }
 
 void lg_note_unconfirmed_hooks(const struct lg_ruler *ruler, struct lg_cost *cost)
@@ -154,14 +146,13 @@ int lg_check_changed_observers(const struct lg_ruler *ruler, struct kt_err *err)
 {
 	const struct lg_side *b = &ruler->sides[LG_B];
 	const struct lg_cost_target target = {.control = b->control};
-	struct lg_switcher switcher = {.target = &target, .blocks = b->blocks};
+	struct lg_switcher switcher = {.target = &target, .brokers = b->brokers, .blocks = b->blocks};
 	struct lg_in_force now;
 
 	if (!lg_config_value(&ruler->spec->changes, LG_OBSERVER_CONFIG) || !reports_on_hooks(b))
 		return 0;
-	snprintf(switcher.broker, sizeof switcher.broker, "%d", (int)b->blocks->leader.id);
 	if (lg_read_observer(&switcher, &now, err) == 0 &&
-	    (now.replaced || now.failed > 0 || count_agent_errors(&switcher) > 0))
+	    (now.replaced || now.failed > 0 || count_agent_errors(b->brokers) > 0))
 		kt_fail(err, KT_EPLUGIN, "no verdict: observer \"%s\" %s", now.classes,
 			now.failed > 0 ? "failed" : "could not be created");
 	return err->code;

@@ -28,10 +28,14 @@ double lg_profile_seconds(const struct lg_cost_spec *spec)
 	return fmin(spec->rounds * spec->window, SECONDS_MAX);
 }
 
+/* Of a cluster, the leader of the measurement's topic is profiled, which gets requests under any load. */
 static json_t *call_agent(struct lg_ruler *ruler, const char *command, struct kt_err *err)
 {
-	json_t *response = lg_agent_call(ruler->switcher.blocks, command, err);
+	json_t *response = NULL;
 
+	LG_FOR_BROKERS (broker, ruler->brokers)
+		if (broker->id == ruler->blocks->leader.id)
+			response = lg_agent_call(ruler->brokers, broker, command, err);
 	if (!response)
 		kt_fail(err, KT_EABSENT, "the broker is neither a fakebroker nor Kafka with this release's Java agent");
 	else if (*lg_string(response, "error"))
@@ -123,7 +127,7 @@ static json_t *record(struct lg_ruler *ruler, bool with_stacks, double rate, str
 static bool needs_full_speed(const struct lg_ruler *ruler, const struct lg_cost *cost, const json_t *timed)
 {
 	return lg_recording_total(timed, "nanoseconds") / TIMED_WINDOWS * SAMPLED_WINDOWS < ENOUGH_TIME &&
-	       !ruler->queued && ruler->sides[LG_B].threads.n == 0 && !lg_memory_is_growing(&cost->memory);
+	       !ruler->queued && ruler->sides[LG_B].threads == 0 && !lg_memory_is_growing(&cost->memory);
 }
 
 static void check_load(json_t *profile)
@@ -155,7 +159,10 @@ void lg_profile_run(struct lg_ruler *ruler, struct lg_cost *cost)
 		json_array_append_new(cost->notes, json_sprintf("cannot profile the plugin: %s", err.text));
 	else
 		cost->profile = lg_profile_summarize(timed, sampled, full_speed);
-	if (cost->profile && ruler->has_cpu)
+	if (cost->profile && ruler->brokers->n > 1)
+		json_array_append_new(json_object_get(cost->profile, "notes"),
+				      json_sprintf("only broker %d was profiled", (int)ruler->blocks->leader.id));
+	if (cost->profile && !lg_meter_is_remote(ruler->brokers))
 		check_load(cost->profile);
 	json_decref(timed);
 	json_decref(sampled);

@@ -74,6 +74,7 @@ void lg_profile_print(const json_t *profile, FILE *out)
 
 	print_apis(json_object_get(profile, "apis"), out);
 	print_sites(json_object_get(profile, "frames"), "  hottest functions", "% of time", NULL, out);
+	print_sites(json_object_get(profile, "callees"), "  calls of libraries and helpers", "% of time", NULL, out);
 	print_sites(json_object_get(profile, "blocked"), "  blocked in", "% of time", "on", out);
 	print_sites(json_object_get(profile, "allocations"), "  allocation sites", "% of bytes", NULL, out);
 	fprintf(out, "\n  profile: %lld sample%s, taken at %s\n", (long long)lg_integer(profile, "samples"),

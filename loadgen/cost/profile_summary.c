@@ -45,12 +45,14 @@ static void insert_ranked(json_t *list, json_t *entry)
 	json_array_insert(list, at, entry);
 }
 
-static const json_t *innermost_own_frame(const json_t *frames)
+/* The number of frames up to the innermost one of the plugin's own; 0 if it has none. */
+static size_t own_depth(const json_t *frames)
 {
-	for (size_t i = json_array_size(frames); i > 0; i--)
-		if (json_is_true(json_object_get(json_array_get(frames, i - 1), "own")))
-			return json_array_get(frames, i - 1);
-	return NULL;
+	size_t depth = json_array_size(frames);
+
+	while (depth > 0 && !json_is_true(json_object_get(json_array_get(frames, depth - 1), "own")))
+		depth--;
+	return depth;
 }
 
 /* `blocked_on` may be NULL. */
@@ -68,6 +70,16 @@ static void add_site(struct ranking *ranking, const json_t *frame, const char *b
 	ranking->total += weight;
 	json_decref(site);
 	free(key);
+}
+
+/* Ranks a function of a library or of the kit under its own name, at the plugin's line that calls it. */
+static void add_callee(struct ranking *ranking, const json_t *caller, const json_t *callee, double weight)
+{
+	json_t *frame = json_deep_copy(caller);
+
+	json_object_set_new(frame, "name", json_string(lg_string(callee, "name")));
+	add_site(ranking, frame, NULL, weight);
+	json_decref(frame);
 }
 
 /* Frees the ranking, and returns its sites in order, with their shares of `total`. */
@@ -192,12 +204,15 @@ static json_t *notes_json(const json_t *timed, const json_t *sampled, double sam
 json_t *lg_profile_summarize(const json_t *timed, const json_t *sampled, bool full_speed)
 {
 	struct ranking time = {json_object(), 0}, blocked = {json_object(), 0}, allocated = {json_object(), 0};
+	struct ranking callees = {json_object(), 0};
 	double samples = 0;
 	json_t *folded = json_object(), *stack;
 	size_t i;
 
 	json_array_foreach (json_object_get(sampled, "stacks"), i, stack) {
-		const json_t *frames = json_object_get(stack, "frames"), *frame = innermost_own_frame(frames);
+		const json_t *frames = json_object_get(stack, "frames");
+		size_t depth = own_depth(frames);
+		const json_t *frame = depth > 0 ? json_array_get(frames, depth - 1) : NULL;
 		const char *kind = lg_string(stack, "kind");
 		double weight = lg_number(stack, "weight");
 
@@ -209,13 +224,16 @@ json_t *lg_profile_summarize(const json_t *timed, const json_t *sampled, bool fu
 		}
 		samples += lg_number(stack, "samples");
 		add_site(&time, frame, NULL, weight);
+		if (depth < json_array_size(frames))
+			add_callee(&callees, frame, json_array_get(frames, depth), weight);
 		add_folded(folded, frames, blocked_on(kind), weight);
 		if (blocked_on(kind))
 			add_site(&blocked, frame, kind, weight);
 	}
-	return json_pack("{s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o, s:f}", "frames", take_functions(&time), "apis",
+	return json_pack("{s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o, s:f, s:o}", "frames", take_functions(&time), "apis",
 			 apis_json(timed), "blocked", take_sites(&blocked, time.total), "allocations",
 			 take_sites(&allocated, allocated.total), "samples", (json_int_t)llround(samples), "fullSpeed",
 			 full_speed, "notes", notes_json(timed, sampled, samples, time.total), "stacks", folded,
-			 "coverage", fmin(time.total / fmax(lg_recording_total(sampled, "nanoseconds"), 1), 1));
+			 "coverage", fmin(time.total / fmax(lg_recording_total(sampled, "nanoseconds"), 1), 1), "callees",
+			 take_sites(&callees, time.total));
 }

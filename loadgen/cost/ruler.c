@@ -7,8 +7,7 @@
 
 #include "loadgen/client/admin.h"
 #include "loadgen/client/control.h"
-#include "loadgen/cost/process.h"
-#include "loadgen/run/members.h"
+#include "loadgen/cost/restore.h"
 #include "loadgen/traffic/traffic.h"
 #include "loadgen/workload/clock.h"
 
@@ -16,6 +15,8 @@
  * for QUIET has handed over what it had. If it turns out that it has not, twice as long is waited, up to QUIET_MAX. */
 #define QUIET (4 * LG_MS)
 #define QUIET_MAX (256 * LG_MS)
+/* Followers fetch a slice's last records, and then the new high watermark, after its last response. */
+#define REPLICATION (2 * LG_MS)
 #define PATIENCE (30 * LG_SECOND)
 /* How long the clean-up waits for a broker that has gone. */
 #define RESTART_MS 60000
@@ -24,35 +25,25 @@
 
 /* ---- clocks ---- */
 
-/* The process's CPU time without the other side's threads, and without JIT compilation: that comes in bursts, and
- * would inflate the baseline of a young JVM. */
-static struct lg_usage read_clocks(struct lg_ruler *ruler, int side)
+static struct lg_usage read_clocks(struct lg_ruler *ruler, int side, bool adds)
 {
-	struct timespec ts = {0};
-
-	if (ruler->has_cpu)
-		clock_gettime(ruler->sides[side].clock, &ts);
-	return (struct lg_usage){
-		.wall = lg_now(), .threads_cpu = lg_threads_cpu(&ruler->sides[side].threads),
-		.cpu = (int64_t)ts.tv_sec * LG_SECOND + ts.tv_nsec - lg_threads_cpu(&ruler->sides[!side].threads) -
-		       lg_threads_cpu(&ruler->sides[side].compilers),
-	};
+	return lg_meter_read(ruler->sides[side].brokers, side, adds);
 }
 
-/* Waits until the process has used no CPU for so long, and adds what it used since `from`. Reading the clock costs the
- * process nothing, which asking it would. The kernel updates it only when a thread sleeps, or at a tick. */
+/* Waits until the process has used no CPU for so long, and adds what it used since `from`. The kernel updates the clock
+ * only when a thread sleeps, or at a tick. */
 static void add_when_quiet(struct lg_ruler *ruler, int side, struct lg_usage from, int64_t quiet)
 {
 	struct lg_usage *used = &ruler->sides[side].used, now;
 	int64_t deadline = lg_now() + QUIET_MAX;
 
-	lg_pause(LG_MS / 50);
-	now = read_clocks(ruler, side);
+	lg_pause(ruler->sides[side].brokers->n > 1 ? REPLICATION : LG_MS / 50);
+	now = read_clocks(ruler, side, true);
 	for (int64_t still = 0; still < quiet && now.wall < deadline && !lg_stopped(); still += LG_MS) {
 		int64_t last = now.cpu;
 
 		lg_pause(LG_MS);
-		now = read_clocks(ruler, side);
+		now = read_clocks(ruler, side, true);
 		if (now.cpu != last)
 			still = 0;
 	}
@@ -63,7 +54,7 @@ static void add_when_quiet(struct lg_ruler *ruler, int side, struct lg_usage fro
 
 int64_t lg_ruler_own_cpu(struct lg_ruler *ruler, int side)
 {
-	return ruler->target->b ? read_clocks(ruler, side).cpu : lg_threads_cpu(&ruler->sides[side].threads);
+	return ruler->target->b ? read_clocks(ruler, side, false).cpu : lg_meter_own_cpu(ruler->brokers, side);
 }
 
 int64_t lg_own_part(const struct lg_ruler *ruler, const struct lg_usage *usage)
@@ -78,6 +69,8 @@ int lg_ruler_reset(struct lg_ruler *ruler, struct kt_err *err)
 		ruler->sides[side].used = ruler->sides[side].busiest = (struct lg_usage){0};
 		ruler->sides[side].stalls = (struct lg_stalls){0};
 		ruler->sides[side].own_cpu_before = lg_ruler_own_cpu(ruler, side);
+		LG_FOR_BROKERS (broker, ruler->sides[side].brokers)
+			broker->used[side] = 0;
 	}
 	return lg_blocks_try_invalid(ruler->sides[LG_B].blocks, err);
 }
@@ -89,13 +82,12 @@ bool lg_ruler_has_two_jvms(const struct lg_ruler *ruler)
 
 	if (!ruler->target->b)
 		return false;
-	return ruler->has_cpu ? a->compilers.n > 0 && b->compilers.n > 0 : !a->control && !b->control;
+	return ruler->has_cpu ? a->is_jvm && b->is_jvm : !a->control && !b->control;
 }
 
 bool lg_ruler_has_late_threads(struct lg_ruler *ruler)
 {
-	lg_threads_keep_new(&ruler->known);
-	return lg_threads_cpu(&ruler->known) > ruler->sides[LG_B].used.cpu / 100;
+	return !ruler->target->b && lg_meter_late_cpu(ruler->brokers) > ruler->sides[LG_B].used.cpu / 100;
 }
 
 /* ---- a window ---- */
@@ -162,7 +154,7 @@ static int catch_up(struct lg_ruler *ruler, int side, const struct lg_window *wi
 				       "observer \"%s\" has not processed all %lld queued requests after %d s",
 				       ruler->now.classes, (long long)window->requests, (int)(PATIENCE / LG_SECOND));
 		quiet = quiet < QUIET_MAX ? 2 * quiet : quiet;
-		add_when_quiet(ruler, side, read_clocks(ruler, side), quiet);
+		add_when_quiet(ruler, side, read_clocks(ruler, side, false), quiet);
 	}
 	return err->code;
 }
@@ -176,7 +168,7 @@ static int bring_about(struct lg_ruler *ruler, int which, struct kt_err *err)
 	return lg_switch_observer(&ruler->switcher, side->variant, side->id, &ruler->now, err);
 }
 
-/* Makes the next requests go to this side. On Kafka, A stays in force for other clients. */
+/* Makes the next requests go to this side. */
 static int select_side(struct lg_ruler *ruler, int which, bool checked, struct kt_err *err)
 {
 	if (ruler->target->control || ruler->target->what != LG_SWITCH_OBSERVER)
@@ -198,12 +190,14 @@ void lg_stalls_add(struct lg_stalls *stalls, int64_t ns)
 static const enum lg_gauge limited_gauges[] = {LG_RESIDENT, LG_DESCRIPTORS};
 
 /* Stops a fast leak once it has taken half of what was left. A gauge at its limit would also look level. */
-static int check_exhaustion(const struct lg_side *side, struct kt_err *err)
+static int check_exhaustion(const struct lg_side *side, const struct lg_broker *broker, struct kt_err *err)
 {
-	for (size_t i = 0; i < sizeof limited_gauges / sizeof *limited_gauges && side->pid; i++) {
+	pid_t pid = broker->process.pid;
+
+	for (size_t i = 0; i < sizeof limited_gauges / sizeof *limited_gauges && pid; i++) {
 		enum lg_gauge gauge = limited_gauges[i];
 
-		if (lg_gauge_read(side->pid, gauge) - side->before[gauge] > lg_gauge_headroom(side->pid, gauge))
+		if (lg_gauge_read(pid, gauge) - broker->before[gauge] > lg_gauge_headroom(pid, gauge))
 			return kt_fail(err, KT_EPLUGIN, "the measurement was stopped after %lld requests, because the "
 				       "broker is running out of %s: the observer or validator under test (B) probably "
 				       "has a leak", (long long)side->requests,
@@ -236,21 +230,24 @@ static int send_window(struct lg_ruler *ruler, int which, struct lg_window *wind
 int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window, struct kt_err *err)
 {
 	struct lg_side *side = &ruler->sides[which];
-	/* DescribeConfigs costs Kafka as much as a slice does, so only the first slice of a window is checked. */
+	/* A check is a request to each broker, so on Kafka only the first slice of a window is checked. */
 	bool checked = window->slices == 0 || ruler->target->control;
 	struct lg_usage before = side->used, from, added;
 
 	if (select_side(ruler, which, checked, err))
 		return err->code;
-	if (checked && side->compilers.n > 0)   /* they come and go */
-		lg_threads_add_compilers(&side->compilers, side->compilers.pid);
-	from = read_clocks(ruler, which);
+	if (checked && side->is_jvm)
+		lg_meter_find_compilers(side->brokers);
+	from = read_clocks(ruler, which, false);
 	if (send_window(ruler, which, window, err))
 		return err->code;
 	add_when_quiet(ruler, which, from, ruler->queued ? QUIET : 0);
 	side->requests += window->requests;
-	if (which == LG_B && window->slices == 0 && check_exhaustion(side, err))
-		return err->code;
+	if (side->brokers->failure.code)
+		return kt_fail(err, side->brokers->failure.code, "%s", side->brokers->failure.text);
+	LG_FOR_BROKERS (broker, side->brokers)
+		if (which == LG_B && window->slices == 0 && check_exhaustion(side, broker, err))
+			return err->code;
 	if (checked && catch_up(ruler, which, window, err))
 		return err->code;
 	side->used.requests += window->requests;
@@ -264,13 +261,11 @@ int lg_ruler_measure(struct lg_ruler *ruler, int which, struct lg_window *window
 }
 
 /* Two windows of A, because one may contain the last flush of an earlier run. */
-static void measure_baseline(struct lg_ruler *ruler, const struct lg_threads *older, struct lg_window *window,
-			     struct kt_err *err)
+static void measure_baseline(struct lg_ruler *ruler, struct lg_window *window, struct kt_err *err)
 {
-	ruler->older = *older;
-	lg_threads_cpu(&ruler->older);
+	lg_meter_read_older(ruler->brokers);
 	for (int i = 0; i < 2 && lg_ruler_measure(ruler, LG_A, window, err) == 0; i++) {
-		lg_threads_lower_baseline(&ruler->older);
+		lg_meter_lower_baseline(ruler->brokers);
 		ruler->baseline = window->cpu / (double)window->requests;
 	}
 }
@@ -301,13 +296,13 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	const struct lg_cost_spec *spec = ruler->spec;
 	struct lg_window first = {.rate = spec->rate, .seconds = spec->window};
 	struct lg_side *side = &ruler->sides[which];
-	struct lg_threads threads;
 
 	side->id = lg_wall();
 	/* A workload's topics copy the validators, and the threads of those belong to the variant. */
 	if (ruler->target->what != LG_SWITCH_VALIDATOR && open_traffic(ruler, which, err))
 		return err->code;
-	lg_threads_list(&threads, ruler->pid);
+	if (!ruler->target->b)
+		lg_meter_note_threads(ruler->brokers, which);
 	if (ruler->target->what == LG_SWITCH_VALIDATOR) {
 		ruler->switcher.changed |= which == LG_B;
 		lg_set_validators(side->blocks, side->variant, err);
@@ -315,15 +310,15 @@ static int create_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 	if (err->code || open_traffic(ruler, which, err) || bring_about(ruler, which, err))
 		return err->code;
 	ruler->queued |= ruler->now.queued;
-	for (size_t i = 0; i < sizeof limited_gauges / sizeof *limited_gauges; i++)
-		side->before[limited_gauges[i]] = lg_gauge_read(side->pid, limited_gauges[i]);
+	LG_FOR_BROKERS (broker, side->brokers)
+		for (size_t i = 0; i < sizeof limited_gauges / sizeof *limited_gauges; i++)
+			broker->before[limited_gauges[i]] = lg_gauge_read(broker->process.pid, limited_gauges[i]);
 	if (which == LG_A)
-		measure_baseline(ruler, &threads, &first, err);
+		measure_baseline(ruler, &first, err);
 	else
 		lg_ruler_measure(ruler, which, &first, err);
-	lg_threads_keep_new(&threads);
-	side->threads = threads;
-	lg_threads_list(&ruler->known, ruler->pid);
+	if (!ruler->target->b)
+		side->threads = lg_meter_adopt_threads(ruler->brokers, which);
 	return err->code;
 }
 
@@ -339,28 +334,17 @@ int lg_ruler_meet(struct lg_ruler *ruler, const struct lg_variant *const variant
 
 /* ---- life ---- */
 
-static int find_clocks(struct lg_ruler *ruler, pid_t a, pid_t b, struct kt_err *err)
-{
-	ruler->has_cpu = a > 0 && b > 0;
-	for (int i = LG_A; i <= LG_B && ruler->has_cpu; i++) {
-		int pid = i == LG_A ? a : b, code = clock_getcpuclockid(pid, &ruler->sides[i].clock);
-
-		if (code)
-			return kt_fail(err, KT_EUSAGE, "cannot read the CPU time of process %d: %s",
-				       pid, strerror(code));
-		ruler->sides[i].pid = pid;
-		lg_threads_add_compilers(&ruler->sides[i].compilers, pid);
-	}
-	return 0;
-}
-
 /* A port forwarder's CPU time also grows with the requests, so a wrong pid would give plausible figures. */
-static int check_pid(struct lg_ruler *ruler, const char *option, pid_t pid, const struct lg_process *process,
+static int take_pid(struct lg_ruler *ruler, const char *option, pid_t pid, struct lg_process *process,
 		     struct kt_err *err)
 {
 	ruler->unverified_pid |= pid && !*process->text;
-	if (!pid || !*process->text || kt_process_is(pid, process->text))
+	if (!pid)
 		return 0;
+	if (!*process->text || kt_process_is(pid, process->text)) {
+		process->pid = pid;
+		return 0;
+	}
 	if (process->pid)
 		return kt_fail(err, KT_EUSAGE, "%s %d is not the broker's process id, which is %d", option, (int)pid,
 			       (int)process->pid);
@@ -369,32 +353,36 @@ static int check_pid(struct lg_ruler *ruler, const char *option, pid_t pid, cons
 		       "pid of a port forwarder or of a container's init process", option, (int)pid);
 }
 
-/* One of two brokers, which need not be a fakebroker or have the agent. */
-static int check_side(struct lg_ruler *ruler, int which, struct kt_err *err)
+static int open_meter(struct lg_side *side, struct kt_err *err)
+{
+	lg_meter_open(side->brokers, err);
+	side->is_jvm = side->brokers->v->compilers.n > 0;
+	return err->code;
+}
+
+/* One of two brokers, which need not be a fakebroker or have the agent. Only a pid that the user gives is measured. */
+static int open_side(struct lg_ruler *ruler, int which, struct kt_err *err)
 {
 	const struct lg_cost_target *target = ruler->target;
-	struct lg_switcher switcher = {.blocks = &ruler->blocks[which]};
-	struct lg_process process = {0};
-	struct kt_err ignored = {0};
-	const char *control;
+	const char *address = which == LG_A ? target->a : target->b, *control;
+	const struct kc_login *login = ruler->spec->requests.login;
+	struct lg_side *side = &ruler->sides[which];
+	struct lg_process *process;
 
-	if (lg_control_find(which == LG_A ? target->a : target->b, ruler->spec->requests.login, &ruler->arena, &control,
-			    &ignored) == 0)
-		ruler->sides[which].control = control;
-	if (!ruler->has_cpu)
+	if (lg_control_find(address, login, &ruler->arena, &control, &(struct kt_err){0}) == 0)
+		side->control = control;
+	if (lg_brokers_open(side->brokers, address, login, side->control, err))
+		return err->code;
+	lg_brokers_add(side->brokers, side->blocks->leader.id, &(struct kt_err){0});
+	process = &side->brokers->v->process;
+	if (!ruler->has_cpu) {
+		process->pid = 0;
 		return 0;
-	if (ruler->sides[which].control) {
-		lg_cost_process(control, &process, &ignored);
-	} else {
-		json_t *status;
-
-		snprintf(switcher.broker, sizeof switcher.broker, "%d", (int)switcher.blocks->leader.id);
-		status = lg_agent_status(&switcher, &(struct kt_err){0});
-		lg_cost_take_process(status, &process);
-		json_decref(status);
 	}
-	return which == LG_A ? check_pid(ruler, "--pid-a", target->pid_a, &process, err) :
-			       check_pid(ruler, "--pid-b", target->pid_b, &process, err);
+	if (which == LG_A ? take_pid(ruler, "--pid-a", target->pid_a, process, err) :
+			    take_pid(ruler, "--pid-b", target->pid_b, process, err))
+		return err->code;
+	return open_meter(side, err);
 }
 
 /* After A's first request, a B of the same cluster finds that the topic is not empty, until A deletes its records.
@@ -422,37 +410,48 @@ static int open_two(struct lg_ruler *ruler, struct kt_err *err)
 	const struct lg_cost_target *target = ruler->target;
 
 	ruler->sides[LG_B].blocks = &ruler->blocks[1];
-	if (find_clocks(ruler, target->pid_a, target->pid_b, err) ||
-	    lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_send(ruler->blocks, err))
+	ruler->sides[LG_B].brokers = &ruler->brokers[1];
+	ruler->has_cpu = target->pid_a > 0 && target->pid_b > 0;
+	if (lg_blocks_open(&ruler->blocks[0], requests, target->a, NULL, err) || lg_blocks_send(ruler->blocks, err))
 		return err->code;
-	if (open_b(ruler, err) || check_side(ruler, LG_A, err))
+	if (open_b(ruler, err) || open_side(ruler, LG_A, err))
 		return err->code;
-	return check_side(ruler, LG_B, err);
+	return open_side(ruler, LG_B, err);
+}
+
+/* Refuses a cluster before anything on it is changed. */
+static int open_cluster(struct lg_ruler *ruler, struct kt_err *err)
+{
+	const struct lg_cost_target *target = ruler->target;
+	const struct lg_cost_spec *spec = ruler->spec;
+	struct lg_brokers *brokers = ruler->brokers;
+
+	if (lg_brokers_open(brokers, spec->bootstrap, spec->requests.login, target->control, err) ||
+	    lg_brokers_add_all(brokers, err) || (target->what == LG_SWITCH_OBSERVER && lg_check_agents(brokers, err)))
+		return err->code;
+	if (target->pid_a && brokers->n > 1)
+		return kt_fail(err, KT_EUSAGE, "--pid names one process, but the cluster has %d brokers", brokers->n);
+	if (lg_cost_claim(target->control ? target->control : spec->bootstrap, &brokers->v->process, &ruler->claim,
+			  err) ||
+	    take_pid(ruler, "--pid", target->pid_a, &brokers->v->process, err) || open_meter(&ruler->sides[LG_A], err))
+		return err->code;
+	ruler->sides[LG_B].is_jvm = ruler->sides[LG_A].is_jvm;
+	ruler->has_cpu = true;
+	return lg_brokers_check_unused(brokers, err);
 }
 
 static int open_one(struct lg_ruler *ruler, struct kt_err *err)
 {
-	const struct lg_cost_target *target = ruler->target;
 	const struct lg_cost_spec *spec = ruler->spec;
-	struct lg_process process = {0};
 
-	if (target->control && lg_cost_process(target->control, &process, err) == 0)
-		lg_cost_claim(target->control, &process, &ruler->claim, err);
-	if (err->code || lg_blocks_open(ruler->blocks, &spec->requests, spec->bootstrap, NULL, err) ||
-	    lg_switcher_init(&ruler->switcher, target, ruler->blocks, &spec->b, err))
+	ruler->switcher = (struct lg_switcher){.target = ruler->target, .brokers = ruler->brokers,
+					       .blocks = ruler->blocks, .command_config = spec->command_config};
+	if (open_cluster(ruler, err) || lg_blocks_open(ruler->blocks, &spec->requests, spec->bootstrap, NULL, err) ||
+	    lg_switcher_save(&ruler->switcher, &spec->b, err))
 		return err->code;
-	if (!target->control) {
-		json_t *status = lg_agent_status(&ruler->switcher, &(struct kt_err){0});
-
-		lg_cost_take_process(status, &process);
-		ruler->earlier_plugin_errors = lg_integer(json_object_get(status, "pluginErrors"), "count");
-		json_decref(status);
-		lg_cost_claim(spec->bootstrap, &process, &ruler->claim, err);
-	}
-	ruler->pid = target->pid_a ? target->pid_a : process.pid;
-	if (err->code || find_clocks(ruler, ruler->pid, ruler->pid, err) ||
-	    check_pid(ruler, "--pid", target->pid_a, &process, err) || target->what != LG_SWITCH_VALIDATOR)
-		return err->code;
+	lg_print_restore_commands(&ruler->switcher, stderr);
+	if (ruler->target->what != LG_SWITCH_VALIDATOR)
+		return 0;
 	ruler->sides[LG_A].blocks = &ruler->blocks[1];
 	return lg_blocks_open(&ruler->blocks[1], &spec->requests, spec->bootstrap, ruler->blocks, err);
 }
@@ -466,6 +465,7 @@ int lg_ruler_open(struct lg_ruler *ruler, const struct lg_cost_spec *spec, const
 	kw_arena_init(&ruler->arena, 0);
 	ruler->sides[LG_A].control = ruler->sides[LG_B].control = target->control;
 	ruler->sides[LG_A].blocks = ruler->sides[LG_B].blocks = ruler->blocks;
+	ruler->sides[LG_A].brokers = ruler->sides[LG_B].brokers = ruler->brokers;
 	return target->b ? open_two(ruler, err) : open_one(ruler, err);
 }
 
@@ -536,6 +536,8 @@ void lg_ruler_close(struct lg_ruler *ruler, struct kt_err *err)
 	}
 	lg_blocks_fini(&ruler->blocks[0]);
 	lg_blocks_fini(&ruler->blocks[1]);
+	lg_brokers_close(&ruler->brokers[0]);
+	lg_brokers_close(&ruler->brokers[1]);
 	kw_arena_fini(&ruler->arena);
 	if (ruler->claim >= 0)
 		close(ruler->claim);

@@ -3,28 +3,22 @@
 #ifndef KASSAY_LOADGEN_RULER_H
 #define KASSAY_LOADGEN_RULER_H
 
-#include <time.h>
-
 #include "loadgen/cost/cost.h"
+#include "loadgen/cost/meter.h"
 #include "loadgen/cost/progress.h"
-#include "loadgen/cost/threads.h"
 
 /* A or B. */
 struct lg_side {
 	const struct lg_variant *variant;
 	int64_t id;                    /* under which the broker keeps its observers */
 	struct lg_blocks *blocks;
+	struct lg_brokers *brokers;
 	const char *control;           /* URL of the control API, if the broker is a fakebroker */
 	int64_t requests;              /* since the variant was created */
-	pid_t pid;                     /* of the broker; 0: unknown */
-	double before[LG_GAUGES];      /* once the variant exists, but has had no request */
 	struct lg_stalls stalls;       /* since lg_ruler_reset() */
-	clockid_t clock;               /* of the broker's CPU time */
-	struct lg_threads threads, compilers;
-	/* Sums over its windows since lg_ruler_reset(). */
-	struct lg_usage {
-		int64_t requests, wall, cpu, threads_cpu;
-	} used;
+	int threads;                   /* that its plugins have started, on all brokers */
+	bool is_jvm;
+	struct lg_usage used;          /* sums over its windows since lg_ruler_reset() */
 	struct lg_usage busiest;       /* the one of these windows with the most lg_own_part() */
 	int64_t own_cpu_before;
 	double deferred;               /* ns of CPU per request that its windows lack; negative for a surplus */
@@ -36,9 +30,9 @@ struct lg_ruler {
 	const struct lg_cost_spec *spec;
 	const struct lg_cost_target *target;
 	struct lg_blocks blocks[2];    /* the second: of broker B, or A's topic beside a validator's */
+	struct lg_brokers brokers[2];  /* the second: of broker B */
 	struct lg_side sides[2];
 	struct lg_sender *senders[2];  /* one for each broker */
-	pid_t pid;                     /* of the one broker; 0: unknown */
 	bool has_cpu;
 	int roles;                     /* in a round; several starts show the noise without a control */
 	bool unverified_pid;           /* the user gave it, and the broker does not report its identity */
@@ -50,10 +44,7 @@ struct lg_ruler {
 	bool short_of_memory;          /* B leaks so fast that further requests must be few */
 	double rate;                   /* of paced windows: the spec's, unless it was lowered */
 	struct lg_cost_progress progress;
-	int64_t earlier_plugin_errors; /* the Java agent's count before the run */
 	int64_t reset_at;
-	struct lg_threads known;       /* all threads, once both variants exist */
-	struct lg_threads older;       /* those from before either existed; their baseline is a window of A */
 	double baseline;               /* A's CPU per request before B existed */
 	struct kw_arena arena;
 };

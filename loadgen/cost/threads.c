@@ -1,50 +1,17 @@
 #include "loadgen/cost/threads.h"
 
-#include <dirent.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-enum { LINE = 100 };
-
-static bool read_line(pid_t pid, pid_t tid, const char *file, char line[LINE])
+void lg_threads_list(struct lg_threads *threads, const struct lg_process *process)
 {
-	char path[100];
-	bool read;
-	FILE *in;
+	pid_t tids[KX_TASKS_MAX];
 
-	snprintf(path, sizeof path, "/proc/%d/task/%d/%s", (int)pid, (int)tid, file);
-	in = fopen(path, "r");
-	if (!in)
-		return false;
-	read = fgets(line, LINE, in);
-	fclose(in);
-	return read;
-}
-
-static DIR *open_tasks(pid_t pid)
-{
-	char path[100];
-
-	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
-	return opendir(path);
-}
-
-void lg_threads_list(struct lg_threads *threads, pid_t pid)
-{
-	DIR *tasks = open_tasks(pid);
-	const struct dirent *entry;
-
-	threads->pid = pid;
-	threads->n = 0;
-	if (!tasks)
-		return;
-	while (threads->n < LG_THREADS_MAX && (entry = readdir(tasks)))
-		if (entry->d_name[0] != '.')
-			threads->v[threads->n++] = (struct lg_thread){.tid = (pid_t)strtol(entry->d_name, NULL, 10),
-								      .baseline = INT64_MAX};
-	closedir(tasks);
+	threads->process = process;
+	threads->n = lg_process_threads(process, tids);
+	for (int i = 0; i < threads->n; i++)
+		threads->v[i] = (struct lg_thread){.tid = tids[i], .baseline = INT64_MAX};
 }
 
 static bool contains(const struct lg_threads *threads, pid_t tid)
@@ -64,7 +31,7 @@ static bool is_runtime_thread(const char *name)
 					       "kafka-log-clean", "metrics-meter-t", "quorum-controll",
 					       "SensorExpiryThr", "raft-scheduler",  "data-plane-kafk",
 					       "group-coordinat", "TxnMarkerSender", "AddPartitionsTo",
-					       "transaction-log"};
+					       "transaction-log", "ReplicaFetcherT"};
 
 	for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
 		if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
@@ -75,14 +42,14 @@ static bool is_runtime_thread(const char *name)
 void lg_threads_keep_new(struct lg_threads *threads)
 {
 	struct lg_threads before = *threads;
-	char name[LINE];
+	char name[LG_THREAD_NAME];
 	int kept = 0;
 
-	lg_threads_list(threads, threads->pid);
+	lg_threads_list(threads, threads->process);
 	for (int i = 0; i < threads->n; i++) {
 		pid_t tid = threads->v[i].tid;
 
-		if (!contains(&before, tid) && read_line(threads->pid, tid, "comm", name) && !is_runtime_thread(name))
+		if (!contains(&before, tid) && lg_thread_name(threads->process, tid, name) && !is_runtime_thread(name))
 			threads->v[kept++] = threads->v[i];
 	}
 	threads->n = kept;
@@ -90,42 +57,37 @@ void lg_threads_keep_new(struct lg_threads *threads)
 
 int lg_threads_count(pid_t pid)
 {
-	DIR *tasks = open_tasks(pid);
-	const struct dirent *entry;
-	char name[LINE];
+	pid_t tids[KX_TASKS_MAX];
+	char name[LG_THREAD_NAME];
 	int n = 0;
 
-	if (!tasks)
-		return 0;
-	while ((entry = readdir(tasks)))
-		n += read_line(pid, (pid_t)strtol(entry->d_name, NULL, 10), "comm", name) && !is_runtime_thread(name);
-	closedir(tasks);
+	for (int i = kx_list_tasks(pid, tids); i-- > 0;)
+		n += kx_task_name(pid, tids[i], name) && !is_runtime_thread(name);
 	return n;
 }
 
-void lg_threads_add_compilers(struct lg_threads *threads, pid_t pid)
+void lg_threads_add_compilers(struct lg_threads *threads, const struct lg_process *process)
 {
 	struct lg_threads all;
-	char name[LINE];
+	char name[LG_THREAD_NAME];
 
-	lg_threads_list(&all, pid);
-	threads->pid = pid;
+	lg_threads_list(&all, process);
+	threads->process = process;
 	for (int i = 0; i < threads->n; i++)
 		threads->v[i].has_ended = !contains(&all, threads->v[i].tid);
 	for (int i = 0; i < all.n && threads->n < LG_THREADS_MAX; i++)
-		if (!contains(threads, all.v[i].tid) && read_line(pid, all.v[i].tid, "comm", name) &&
+		if (!contains(threads, all.v[i].tid) && lg_thread_name(process, all.v[i].tid, name) &&
 		    strstr(name, " CompilerThre"))
 			threads->v[threads->n++] = all.v[i];
 }
 
 /* Returns the increase. */
-static int64_t update_cpu(pid_t pid, struct lg_thread *thread)
+static int64_t update_cpu(const struct lg_process *process, struct lg_thread *thread)
 {
 	int64_t before = thread->cpu;
-	char line[LINE];
 
-	if (!thread->has_ended && read_line(pid, thread->tid, "schedstat", line))
-		thread->cpu = strtoll(line, NULL, 10);
+	if (!thread->has_ended)
+		lg_thread_cpu(process, thread->tid, &thread->cpu);
 	return thread->cpu - before;
 }
 
@@ -134,7 +96,7 @@ int64_t lg_threads_cpu(struct lg_threads *threads)
 	int64_t sum = 0;
 
 	for (int i = 0; i < threads->n; i++) {
-		update_cpu(threads->pid, &threads->v[i]);
+		update_cpu(threads->process, &threads->v[i]);
 		sum += threads->v[i].cpu;
 	}
 	return sum;
@@ -143,7 +105,7 @@ int64_t lg_threads_cpu(struct lg_threads *threads)
 void lg_threads_lower_baseline(struct lg_threads *threads)
 {
 	for (struct lg_thread *thread = threads->v; thread < threads->v + threads->n; thread++) {
-		int64_t used = update_cpu(threads->pid, thread);
+		int64_t used = update_cpu(threads->process, thread);
 
 		if (used < thread->baseline)
 			thread->baseline = used;
@@ -153,18 +115,18 @@ void lg_threads_lower_baseline(struct lg_threads *threads)
 int64_t lg_threads_above_baseline(struct lg_threads *threads, double factor, char busiest[LG_THREAD_NAME])
 {
 	int64_t sum = 0, most = 0;
-	char name[LINE];
+	char name[LG_THREAD_NAME];
 
 	for (struct lg_thread *thread = threads->v; thread < threads->v + threads->n; thread++) {
-		int64_t used = update_cpu(threads->pid, thread);
+		int64_t used = update_cpu(threads->process, thread);
 
 		if ((double)used <= factor * (double)thread->baseline ||
-		    !read_line(threads->pid, thread->tid, "comm", name) || is_runtime_thread(name))
+		    !lg_thread_name(threads->process, thread->tid, name) || is_runtime_thread(name))
 			continue;
 		sum += used;
 		if (used > most) {
 			most = used;
-			snprintf(busiest, LG_THREAD_NAME, "%.*s", (int)strcspn(name, "\n"), name);
+			memcpy(busiest, name, LG_THREAD_NAME);
 		}
 	}
 	return sum;

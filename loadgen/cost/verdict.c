@@ -98,7 +98,7 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	if (!cost->has_cpu && by_time == LG_COST_PASS) { /* the network or loadgen may have been the limit */
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = "the increase in time per request is within --margin, but the verdict cannot be a pass, "
-			    "because the broker's CPU time was not measured: give --pid, or --pid-a and --pid-b";
+			    "because the broker's CPU time was not measured: give --pid-a and --pid-b";
 	}
 	if (!cost->has_cpu)
 		return;

@@ -36,7 +36,7 @@ static void remember(struct history *history, struct lg_side *side)
 {
 	memmove(history->after + 1, history->after, sizeof history->after - sizeof *history->after);
 	history->after[0] = (struct totals){(double)side->used.requests, (double)side->used.cpu,
-					    (double)lg_threads_cpu(&side->compilers)};
+					    (double)lg_meter_find_compilers(side->brokers)};
 }
 
 static double cpu_per_request(const struct totals *from, const struct totals *to)
@@ -55,8 +55,8 @@ static bool has_settled(const struct history *history)
 /* Which threads of a second broker belong to a hook is unknown. Only a JVM is worth the risk. */
 static bool may_keep_backlog(const struct lg_ruler *ruler, int side)
 {
-	return ruler->sides[side].threads.n > 0 ||
-	       (ruler->target->b && ruler->has_cpu && ruler->sides[side].compilers.n == 0);
+	return ruler->sides[side].threads > 0 ||
+	       (ruler->target->b && ruler->has_cpu && !ruler->sides[side].is_jvm);
 }
 
 /* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. For the same reason, A is

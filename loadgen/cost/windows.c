@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "loadgen/cost/busiest.h"
 #include "loadgen/cost/idle.h"
 #include "loadgen/cost/memory.h"
 #include "loadgen/cost/unseen.h"
@@ -36,6 +37,7 @@ struct experiment {
 	uint64_t random;
 	int64_t began;
 	double trial_cpu; /* if the rate was lowered: A's CPU per request at the rate of ruler->baseline */
+	struct lg_busiest busiest;
 };
 
 /* ---- measuring ---- */
@@ -199,6 +201,7 @@ static int run_paced(struct experiment *experiment, struct kt_err *err)
 				return err->code;
 		}
 	}
+	experiment->busiest = lg_find_busiest(ruler);
 	lg_check_unseen_cpu(ruler, ended_cpu, experiment->cost);
 	lg_measure_idle(ruler);
 	charge_threads(experiment, LG_A);
@@ -221,7 +224,7 @@ static bool uses_older_threads(const struct experiment *experiment, char name[LG
 	}
 	/* What B adds on the request threads is measured. */
 	factor = growth * (requests + cpu_of_b / ruler->baseline) / (ruler->spec->rate * ruler->spec->window);
-	return (double)lg_threads_above_baseline(&ruler->older, factor, name) > negligible * cpu_of_b;
+	return (double)lg_meter_above_baseline(ruler->brokers, factor, name) > negligible * cpu_of_b;
 }
 
 static int run_saturated(struct experiment *experiment, struct kt_err *err)
@@ -231,7 +234,7 @@ static int run_saturated(struct experiment *experiment, struct kt_err *err)
 	char name[LG_THREAD_NAME];
 
 	experiment->ruler->dropped = 0;
-	lg_threads_cpu(&experiment->ruler->older);
+	lg_meter_read_older(experiment->ruler->brokers);
 	for (size_t i = 0; i < experiment->n; i++) {
 		lg_progress_round(&experiment->ruler->progress, LG_STAGE_SATURATED, i, experiment->n);
 		if (lg_round_run_saturated(&experiment->rounds[i], experiment->ruler, &experiment->random, err))
@@ -495,13 +498,14 @@ int lg_compare_under_load(struct lg_ruler *ruler, struct lg_comparison *comparis
 	experiment.spare = all + experiment.n;
 	plan_stages(&experiment);
 	if (warm_up(&experiment, err) == 0 && run_paced(&experiment, err) == 0 &&
-	    lg_measure_memory(ruler, ruler->queued || ruler->sides[LG_B].threads.n > 0, cost, err) == 0 &&
+	    lg_measure_memory(ruler, ruler->queued || ruler->sides[LG_B].threads > 0, cost, err) == 0 &&
 	    run_saturated(&experiment, err) == 0) {
 		json_decref(cost->details); /* of an earlier dose */
 		cost->details = details_json(&experiment, err);
 		lg_check_achieved_rates(cost);
 		compare_all(&experiment, comparison, err);
 		compare_apis(&experiment, err);
+		cost->cluster = lg_cluster_load(ruler, &experiment.busiest, comparison->cpu.ns.at);
 		for (int side = LG_A; side <= LG_B; side++)
 			cost->stalls[side] = ruler->sides[side].stalls;
 		if (is_warming(&experiment))

@@ -290,7 +290,7 @@ function renderSweep({rates, saturatesAt}) {
 		chart(series, {xFormat: rate => count(rate) + '/s', yScale: logScale, yFormat: duration}));
 }
 
-function renderProfile({frames, apis, blocked, allocations, samples, fullSpeed, notes, stacks}) {
+function renderProfile({frames, callees = [], apis, blocked, allocations, samples, fullSpeed, notes, stacks}) {
 	const TOP_SITES = 10, place = site => site.line ? [site.file, site.line].filter(Boolean).join(':') : '-';
 	const sites = (list, heads, more = () => []) => table(['function', 'line', ...heads],
 		list.slice(0, TOP_SITES).map(site => [site.name, place(site), percent(site.share), ...more(site)]));
@@ -300,6 +300,8 @@ function renderProfile({frames, apis, blocked, allocations, samples, fullSpeed, 
 		section('Flame graph', note('Width is time, and callers are above their callees. The hot functions of the plugin ' +
 			'are orange. Click a frame to zoom in, and the top frame to zoom out.'),
 			flameGraph(stacks, new Set(frames.map(frame => frame.name))));
+	if (callees.length)
+		section('Calls of libraries and helpers', sites(callees, ['share of time']));
 	if (blocked.length)
 		section('Blocked time', sites(blocked, ['share of time', 'on'], site => [site.on]));
 	if (allocations.length)

@@ -5,10 +5,12 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <math.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "lib/text/opt.h"
+#include "loadgen/cost/busiest.h"
 #include "loadgen/cost/verdict.h"
 #include "loadgen/cost/process.h"
 
@@ -101,6 +103,55 @@ static void processes_that_are_not_here(void **state)
 	}
 }
 
+static int report(struct lg_process *process, const char *threads)
+{
+	json_t *json = json_pack("{s:i, s:o?}", "cpuNs", 1, "threads", json_loads(threads, 0, NULL));
+	int code = lg_process_take_report(process, json, &(struct kt_err){0});
+
+	json_decref(json);
+	return code;
+}
+
+static void reported_cpu_time_never_falls(void **state)
+{
+	static const char *const invalid[] = {
+		"null", "[]", "[{}]", "[{\"id\": 1, \"cpuNs\": -1}]", "[{\"id\": 1, \"cpuNs\": 9223372036854775807}]",
+	};
+	struct lg_process process = {.reports = true};
+	int64_t ns;
+
+	(void)state;
+	assert_int_equal(report(&process, "[{\"id\": 1, \"cpuNs\": 100}, {\"id\": 2, \"cpuNs\": 50}]"), 0);
+	/* Thread 2 has ended, and 3 has started. */
+	assert_int_equal(report(&process, "[{\"id\": 3, \"cpuNs\": 7}, {\"id\": 1, \"cpuNs\": 120}]"), 0);
+	assert_int_equal(lg_process_cpu(&process), 177);
+	assert_false(lg_thread_cpu(&process, 2, &ns));
+	/* A new thread has the id 1. */
+	assert_int_equal(report(&process, "[{\"id\": 1, \"cpuNs\": 3}]"), 0);
+	for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
+		assert_int_equal(report(&process, invalid[i]), KT_ECORRUPT);
+	assert_int_equal(lg_process_cpu(&process), 180);
+	lg_process_fini(&process);
+}
+
+/* Broker 2 is the busiest. The plugin adds 30 of its 60 us there, and deferred work is spread by CPU time. */
+static void the_share_of_a_core_is_the_busiest_brokers(void **state)
+{
+	static struct lg_broker brokers[] = {
+		{.id = 1, .used = {100000, 110000}}, {.id = 2, .used = {270000, 300000}}, {.id = 3, .used = {170000, 190000}}};
+	static const struct lg_cost_target target;
+	static struct lg_ruler ruler = {.target = &target, .rate = 1000, .brokers = {{.n = 3, .nodes = 3, .v = brokers}}};
+	struct lg_busiest busiest;
+
+	(void)state;
+	ruler.sides[LG_A].used.requests = ruler.sides[LG_B].used.requests = 1;
+	ruler.sides[LG_B].blocks = ruler.blocks;
+	busiest = lg_find_busiest(&ruler);
+	assert_int_equal(lg_cluster_load(&ruler, &busiest, 60000).busiest, 2);
+	assert_int_equal(llround(1000 * lg_cluster_load(&ruler, &busiest, 60000).added_cores), 30);
+	assert_int_equal(llround(1000 * lg_cluster_load(&ruler, &busiest, 80000).added_cores), 40);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -108,6 +159,8 @@ int main(void)
 		cmocka_unit_test(lost_throughput_vetoes_a_pass),
 		cmocka_unit_test(no_pass_without_cpu),
 		cmocka_unit_test(processes_that_are_not_here),
+		cmocka_unit_test(reported_cpu_time_never_falls),
+		cmocka_unit_test(the_share_of_a_core_is_the_busiest_brokers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

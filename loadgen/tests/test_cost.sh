@@ -115,6 +115,14 @@ wait "$running"
 equal 'stopped by SIGINT' $? 4
 says 'stopped'
 in_force observer "$traffic"
+"$build/loadgen" cost --scenario "$dir/slow.json" "${one[@]::4}" "${endless[@]}" --switch observer -t killed --json \
+	2>"$dir/killed" &
+running=$!
+await 'it switches' control_holds observer "$is_slow"
+kill -KILL "$running"
+wait "$running" 2>/dev/null
+expect 0 'the command that a killed run has printed' bash -c "$(grep '^  curl ' "$dir/killed")"
+in_force observer "$traffic"
 # somebody_switches SCENARIO BODY WORDS: while that is measured somebody else puts that again and again.
 somebody_switches() {
 	put observer '{"classes": "NoOpObserver"}'
@@ -143,6 +151,7 @@ in_force validators '.checked == null'
 put validators '{"topic": "checked", "configs": {"record.validator.classes": "AllowAll"}}'
 measures 'validators, put back' cost --scenario "$dir/validator.json" "${one[@]}" --switch validator --margin 50%
 in_force validators '.checked.classes == "AllowAll"'
+says "^  kafka-configs.sh .* --topic checked --add-config 'record.validator.classes=\[AllowAll\]'\$"
 echo '{"topic": "checked", "b": {"classes": "RequiredHeader"}}' >"$dir/header.json"
 put validators '{"topic": "checked", "configs": {"record.validator.RequiredHeader.name": "h"}}'
 expect 3 'records that B refuses' cost --scenario "$dir/header.json" "${one[@]}" --switch validator \

@@ -1,5 +1,5 @@
 #!/bin/bash
-# loadgen cost: queued observers are measured too, and no other process's CPU is taken for the broker's.
+# loadgen cost: queued observers are measured too, and a broker elsewhere reports its own CPU time.
 # test_quads.c checks the statistics on simulated data, and `make check-doses` the accuracy of real measurements.
 # That check also runs this test with --timed, which adds the assertions on measured times.
 cd "$(dirname "$0")/../.." || exit 2
@@ -60,18 +60,24 @@ exec unshare -Urpf --kill-child --mount-proc "$build/fakebroker" "\$@"
 X
 chmod +x "$dir/elsewhere/fakebroker"
 if unshare -Urpf --mount-proc true 2>"$dir/log"; then
-	build=$dir/elsewhere start --port 0 --controller-port 0 --control-port 0 || exit 1
+	build=$dir/elsewhere start --port 0 --nodes 3 --plugin "$build/plugins/doses.so" || exit 1
 	curl -s "$control/v1/status" >"$dir/status"
 	holds "$dir/status" '.pid == 1'
-	measures 'a broker elsewhere' cost --scenario "$dir/same.json" --control "$control" -b "$bootstrap" \
-		--switch observer "${short[@]}" --margin 50%
-	says '^  CPU time was not measured: the broker is on another machine, or in another pid namespace$'
+	# The doses burn thread CPU time, so the lower bounds hold on a busy machine too.
+	expect 0 'a broker elsewhere' cost -b "$bootstrap" --observer Dose --option Dose.us=1000 --workload mixed \
+		"${short[@]}"
+	holds "$result" '.comparisons[0].cpu.differenceNs.at > 500000 and any(.notes[]; test("only the heap"))'
+	holds "$result" '.cluster | .brokers == 3 and .busiestBroker == null and .addedCores > 0.5'
+	says '^  note: a fakebroker has no followers'
+	expect '0 4' 'the thread of a plugin elsewhere' cost -b "$bootstrap" --observer Dose "${short[@]}" \
+		--option=Dose.{shape=background,us=1000}
+	holds "$result" '.comparisons[0].cpu.differenceNs.at > 300000 and any(.notes[]; test("the 1 background thread"))'
 	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer "${short[@]}" --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
 	says "is not the broker's process; give"
 	measures 'its pid on this machine' "${elsewhere[@]}" \
 		--pid "$(grep -ls "^PPid:.$pid\$" /proc/[0-9]*/status | cut -d / -f 3)"
-	says '^  CPU per request '
+	holds "$result" 'all(.notes[]; test("only the heap") | not)'
 else
 	echo "     not tried, a broker in another pid namespace: $(cat "$dir/log")"
 fi

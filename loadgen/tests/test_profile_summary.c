@@ -50,6 +50,8 @@ static void time_counts_for_the_innermost_own_function(void **state)
 	expect_site(entry(profile, "frames", 0), "save", 9, 60);
 	expect_site(entry(profile, "frames", 1), "parse", 5, 40);
 	assert_null(entry(profile, "frames", 2));
+	expect_site(entry(profile, "callees", 0), "library", 5, 40);
+	expect_site(entry(profile, "callees", 1), "library", 9, 35);
 	expect_site(entry(profile, "blocked", 0), "save", 9, 35);
 	expect_site(entry(profile, "allocations", 0), "parse", 6, 100);
 	assert_true(lg_number(entry(profile, "apis", 0), "nsPerCall") == 10000);

@@ -21,10 +21,11 @@ static void burn_50_ms(void)
 static void only_a_thread_that_got_busier_counts(void **state)
 {
 	static struct lg_threads threads;
+	const struct lg_process self = {.pid = getpid()};
 	char name[LG_THREAD_NAME];
 
 	(void)state;
-	lg_threads_list(&threads, getpid());
+	lg_threads_list(&threads, &self);
 	lg_threads_cpu(&threads);
 	burn_50_ms();
 	lg_threads_lower_baseline(&threads);

@@ -12,15 +12,17 @@
 #include "loadgen/cost/unseen.h"
 #include "loadgen/workload/clock.h"
 
-static struct lg_ruler ruler;
+static struct lg_broker broker;
+static const struct lg_cost_target target;
+static struct lg_ruler ruler = {.target = &target, .brokers = {{.n = 1, .v = &broker}}};
 
 /* `ended` is how much more CPU time the ended threads have than at the reset. */
 static const char *doubt(int64_t ended)
 {
 	struct lg_cost cost = {0};
 
-	ruler.pid = ruler.sides[LG_B].pid = getpid();
-	ruler.sides[LG_B].clock = CLOCK_PROCESS_CPUTIME_ID;
+	broker.process = (struct lg_process){.pid = getpid(), .clock = CLOCK_PROCESS_CPUTIME_ID};
+	ruler.sides[LG_B].brokers = ruler.brokers;
 	ruler.sides[LG_B].used.cpu = 100 * LG_SECOND;
 	lg_check_unseen_cpu(&ruler, lg_ended_threads_cpu(&ruler) - ended, &cost);
 	return cost.doubt ? cost.doubt : "";
