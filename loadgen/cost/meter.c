@@ -11,6 +11,8 @@ static int ask(struct lg_brokers *brokers, struct lg_broker *broker, struct kt_e
 	json_t *report = brokers->control ? lg_control_call(brokers->control, "GET", "/v1/cpu", NULL, err)
 					  : lg_agent_call(brokers, broker, "kit.agent.cpu", err);
 
+	if (!report)
+		kt_fail(err, KT_EABSENT, "it has no such command");
 	if (!err->code)
 		lg_process_take_report(&broker->process, report, err);
 	json_decref(report);

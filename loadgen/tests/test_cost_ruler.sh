@@ -71,7 +71,7 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	says '^  note: a fakebroker has no followers'
 	expect '0 4' 'the thread of a plugin elsewhere' cost -b "$bootstrap" --observer Dose "${short[@]}" \
 		--option=Dose.{shape=background,us=1000}
-	holds "$result" '.comparisons[0].cpu.differenceNs.at > 300000 and any(.notes[]; test("the 1 background thread"))'
+	holds "$result" '.comparisons[0].cpu.differenceNs.at > 300000 and any(.notes[]; test("the 3 background thread"))'
 	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer "${short[@]}" --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
 	says "is not the broker's process; give"
