@@ -94,6 +94,7 @@ $(BUILD)/rdkafka_performance: $(RDKAFKA_PERFORMANCE) loadgen/bench/rdkafka_priva
 
 bench-loadgen: $(BUILD)/loadgen $(BUILD)/fakebroker $(BUILD)/rdkafka_performance
 	@BUILD=$(BUILD) fixtures/scripts/bench/bench-loadgen.sh $(BUILD)/rdkafka_performance
+	@BUILD=$(BUILD) fixtures/scripts/bench/bench-workload.sh
 
 bench-scan: $(PEERS)/srfake $(PEER_CLIENTS)
 	@fixtures/packages/install.sh --ask time

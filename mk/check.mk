@@ -139,8 +139,8 @@ $(COMPARE): $(COMPARE).o $(OBJ)/lib/wire/tests/oracle.o $(LIB_A)
 check-schema: $(COMPARE)
 	@COMPARE=$(COMPARE) fixtures/scripts/check/check-schema.sh
 
-.PHONY: check-faults check-cluster check-families check-old-releases check-restarts check-settings check-proxy broker-matrix
-check-faults check-cluster check-families check-old-releases check-restarts check-settings check-proxy broker-matrix: all
+.PHONY: check-faults check-workload check-cluster check-families check-old-releases check-restarts check-settings check-proxy broker-matrix
+check-faults check-workload check-cluster check-families check-old-releases check-restarts check-settings check-proxy broker-matrix: all
 	@BUILD=$(BUILD) fixtures/scripts/check/$@.sh
 
 # The three proposals on Apache Kafka with the Java agent.
@@ -298,6 +298,15 @@ MPIRUN ?= mpirun --allow-run-as-root --oversubscribe --mca oob_tcp_if_include lo
 check-mpi: $(BUILD)/loadgen $(BUILD)/fakebroker
 	@command -v $(firstword $(MPIRUN)) >/dev/null || fixtures/packages/install.sh --ask openmpi-bin
 	@BUILD=$(BUILD) MPIRUN='$(MPIRUN)' loadgen/tests/test_workers.sh
+	@BUILD=$(BUILD) MPIRUN='$(MPIRUN)' loadgen/tests/test_kubernetes_job.sh
+
+# The package has the OpenAPI schemas of Kubernetes' releases.
+.PHONY: check-kubernetes
+$(BUILD)/kubernetes-env/bin/kubernetes-validate:
+	python3 -m venv $(BUILD)/kubernetes-env
+	$(BUILD)/kubernetes-env/bin/pip install --quiet kubernetes-validate==1.37.0
+check-kubernetes: $(BUILD)/kubernetes-env/bin/kubernetes-validate
+	$< --strict fixtures/scenarios/kubernetes-job.yaml
 
 # ---- payloads, against other implementations -------------------------------------------------------------------------
 

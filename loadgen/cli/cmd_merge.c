@@ -14,6 +14,7 @@
 #include "loadgen/run/merge.h"
 #include "loadgen/run/print.h"
 #include "loadgen/run/report.h"
+#include "loadgen/run/workloads.h"
 
 static const char *out;
 
@@ -29,16 +30,18 @@ static int clear_output(const char *dir, const struct kt_clearing *how, struct k
 
 static const struct kt_cli cli = {
 	.program = "loadgen merge",
-	.args = "WORKER-DIR...",
+	.args = "WORKER-DIR...|-",
 	.min_args = 1,
 	.max_args = -1,
-	.about = "Combines the results of the workers (loadgen processes started with --worker) of one run. Counts and "
-		 "histograms are summed without loss of precision. Each argument is a worker's output directory, or "
-		 "the result.json in it.",
+	.about =
+		"Combines the results of the workers (loadgen processes started with --worker) of one run. Counts and "
+		"histograms are summed without loss of precision. Each argument is a worker's output directory, or "
+		"the result.json in it. With -, the results are the lines that --json has printed into the logs on the standard input.",
 	.options = options,
 	.clear_output = clear_output,
 	.out = &out,
-	.examples = "loadgen merge out/run/worker-* --out out/run",
+	.examples = "loadgen merge out/run/worker-* --out out/run\n"
+		    "kubectl logs -l job-name=loadgen --tail=-1 | loadgen merge - --out out/run",
 	.exits = {"no worker found a violation", "a worker found a violation, such as lost or duplicated records",
 		  "invalid usage, a corrupt file, or a result that is missing, given twice or from another run", NULL,
 		  "a worker's run is inconclusive, or the workers did not run at the same time"},
@@ -56,15 +59,20 @@ static int name_result(struct kt_json *result, const char *given, struct kt_err 
 	return 0;
 }
 
-static int load_results(struct kt_json *results, char **given, size_t n, struct kt_err *err)
+/* A result from the standard input has no histogram logs beside it. */
+static int load_results(struct lg_results *results, char **given, size_t n, bool *has_logs, struct kt_err *err)
 {
-	char path[sizeof results->name];
+	for (size_t i = 0; i < n && !err->code; i++) {
+		struct kt_json *result;
+		char path[sizeof result->name];
 
-	for (size_t i = 0; i < n; i++)
-		if (name_result(&results[i], given[i], err))
-			return err->code;
-	for (size_t i = 0; i < n && !err->code; i++)
-		lg_merge_load(&results[i], memcpy(path, results[i].name, sizeof path), err);
+		if (strcmp(given[i], "-") == 0) {
+			*has_logs = false;
+			lg_merge_read_log(results, stdin, err);
+		} else if ((result = lg_results_add(results, err)) && name_result(result, given[i], err) == 0) {
+			lg_merge_load(result, memcpy(path, result->name, sizeof path), err);
+		}
+	}
 	return err->code;
 }
 
@@ -102,20 +110,22 @@ static void print_merged(const json_t *merged)
 	kt_table_print(&table, stdout, 0);
 	kt_table_fini(&table);
 	json_array_foreach (json_object_get(merged, "phases"), i, phase) {
-		if (json_object_get(phase, "group") || json_object_get(phase, "copy"))
+		if (json_object_get(phase, "group") || json_object_get(phase, "copy") ||
+		    json_object_get(phase, "workload"))
 			lg_printf(stdout, "\nphase %s\n", lg_string(phase, "name"));
+		lg_workload_print(phase, stdout);
 		lg_groups_print(phase, stdout);
 	}
 	lg_report_verdict(merged, stdout);
 }
 
-static int merge(struct kt_json *results, size_t n, struct kt_err *err)
+static int merge(struct kt_json *results, size_t n, bool has_logs, struct kt_err *err)
 {
 	json_t *merged = lg_merge_results(results, n, err);
 	int status = (int)lg_integer(merged, "exit");
 
 	if (merged && (!out || kt_file_make_dir(out, err) == 0) &&
-	    lg_merge_timelines(merged, results, n, out, err) == 0) {
+	    lg_merge_timelines(merged, results, n, has_logs, out, err) == 0) {
 		lg_around_steps(merged);
 		lg_headline_put(merged);
 		print_merged(merged);
@@ -128,25 +138,19 @@ static int merge(struct kt_json *results, size_t n, struct kt_err *err)
 
 int lg_cmd_merge(int argc, char **argv)
 {
-	struct kt_json *results;
+	struct lg_results results = {0};
 	struct kt_err err = {0};
-	size_t n;
+	bool has_logs = true;
 	int status;
 
 	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	results = calloc((size_t)argc, sizeof *results);
-	n = results ? (size_t)argc - 1 : 0;
-	if (!results)
-		kt_fail(&err, KT_ENOMEM, "out of memory");
-	else if (load_results(results, argv + 1, n, &err) == 0)
-		status = merge(results, n, &err);
+	if (load_results(&results, argv + 1, (size_t)argc - 1, &has_logs, &err) == 0)
+		status = merge(results.v, results.n, has_logs, &err);
 	if (err.code) {
 		kt_complain(cli.program, &err);
 		status = err.code == KT_ENOMEM || err.code == KT_ESYS ? KT_EXIT_ENGINE : KT_EXIT_USAGE;
 	}
-	while (n > 0)
-		kt_json_fini(&results[--n]);
-	free(results);
+	lg_results_fini(&results);
 	return status;
 }

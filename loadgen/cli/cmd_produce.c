@@ -16,14 +16,14 @@ static struct lg_group_spec group;
 static struct lg_phase phase;
 
 static struct {
-	const char *out, *allow, *copy_to;
+	const char *out, *allow, *copy_to, *workload;
 	struct lg_record_options records;
 	int engine, codec, acks;
 	int64_t seed;
-	bool no_verify, view, poisson, list, size;
+	bool no_verify, view, poisson, list, size, rate, json;
 	struct kt_list properties, configs;
 	double churn;
-} given = {.churn = -1, .engine = -1, .seed = 1};
+} given = {.churn = -1, .engine = -1, .acks = -1, .seed = 1};
 
 static const char *const codecs[] = {"none", "gzip", "snappy", "lz4", "zstd", NULL};
 static const char *const acks_names[] = {"all", "-1", "0", "1", NULL};
@@ -48,6 +48,7 @@ static int read_rate(void *arg, const char *value, struct kt_err *err)
 	(void)arg;
 	if (!first)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	given.rate = true;
 	rc = kt_parse_real(first, 0, 1e8, &phase.rate.from, err);
 	return rc ? rc : kt_parse_real(second, 0, 1e8, &phase.rate.to, err);
 }
@@ -92,16 +93,20 @@ static const struct kt_opt options[] = {
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,
 	KT_STR('t', "topic", "NAME", &phase.topic, "topic to write to; it must exist unless --partitions is given"),
+	KT_STR(0, "workload", "NAME|FILE", &given.workload,
+	       "instead of one topic, emulate a cluster's traffic: \"mixed\", \"churn\" or a workload file. loadgen "
+	       "creates its topics and groups, and deletes them unless the verification fails"),
 	KT_INT(0, "partitions", "N", &topic.partitions, 1, 100000,
 	       "create the topic with N partitions if it is missing"),
 	KT_INT(0, "replication-factor", "N", &topic.replication_factor, 1, 100,
-	       "replication factor of the topic that --partitions creates (default 1)"),
+	       "replication factor of the topic that --partitions creates (default 1), or of a workload's topics"),
 	KT_LIST(0, "config", "NAME=VALUE", &given.configs,
-		"set a config on the topic that --partitions creates; may be repeated"),
+		"set a config on the topic that --partitions creates, or on a workload's topics; may be repeated"),
 	LG_OPT_SHARED_TOPIC(&plan.shares_topics),
 	KT_GROUP("Load"),
 	KT_CALL('r', "rate", "R[:R2]", read_rate, NULL,
-		"records per second; R:R2 ramps linearly from R to R2; if 0 or omitted, send as fast as possible"),
+		"records per second, or requests with --workload; R:R2 ramps linearly from R to R2; 0 sends as fast as "
+		"possible (default: the workload's rate, or 0)"),
 	KT_REAL(0, "latency-limit", "MS", &phase.latency_limit_ms, 0.001, 1e6,
 		"with a ramp, report the highest rate whose p99 response time is within this limit (default 100)"),
 	KT_REAL('d', "duration", "S", &phase.rate.seconds, 0.001, 1e6, "duration of the load in seconds"),
@@ -125,7 +130,8 @@ static const struct kt_opt options[] = {
 	LG_OPT_RECORDS(given.records),
 	KT_CHOICE('c', "codec", "NAME", &given.codec, codecs,
 		  "compression codec: none (default), gzip, snappy, lz4 or zstd"),
-	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names, "the producer's acks setting (default: all)"),
+	KT_CHOICE('a', "acks", "all|-1|0|1", &given.acks, acks_names,
+		  "the producer's acks setting (default: all, or as the workload says)"),
 	KT_LIST('X', "property", "NAME=VALUE", &given.properties,
 		"librdkafka configuration property; may be repeated. security.protocol and sasl.* also apply to the "
 		"connections that loadgen opens without librdkafka; the wire engine's producer ignores the others"),
@@ -163,6 +169,7 @@ static const struct kt_opt options[] = {
 	KT_ALIAS(0, "verify-timeout-seconds"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for all random choices (default 1)"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and produce.hlog to this directory"),
+	LG_OPT_JSON(&given.json),
 	LG_OPT_WORKERS(plan),
 	KT_END
 };
@@ -184,6 +191,7 @@ static const struct kt_cli cli = {
 		"loadgen produce -b localhost:9092 -t load --partitions 3 -e wire -r 2000 \\\n"
 		"    -d 5 --illegal crc=0.01 --out out/crc\n"
 		"\n"
+		"loadgen produce -b localhost:9092 --workload mixed --rate 2000 -d 60\n"
 		"loadgen produce -b localhost:9092 -t load --rate 100:5000 -d 30 --codec lz4 -X linger.ms=0",
 	.common = "bootstrap-server command-config topic partitions rate duration size illegal group out",
 	.exits = {"every response was as expected, and every record is accounted for (if verification is on)",
@@ -233,24 +241,8 @@ static int add_groups(struct kt_err *err)
 	return 0;
 }
 
-static int make_plan(struct kt_err *err)
+static int add_topic(struct kt_err *err)
 {
-	const char *member;
-	int rc;
-
-	if (!plan.bootstrap || !phase.topic)
-		return kt_fail(err, KT_EUSAGE, "--%s is missing", plan.bootstrap ? "topic" : "bootstrap-server");
-	phase.name = "produce";
-	phase.engine_named = given.engine >= 0;
-	phase.engine = given.engine == LG_WIRE ? LG_WIRE : LG_RDKAFKA;
-	phase.codec = given.codec;
-	phase.acks = acks_values[given.acks];
-	phase.rate.poisson = given.poisson;
-	phase.show_rdkafka_view = given.view;
-	plan.seed = (uint64_t)given.seed;
-	plan.verify = !given.no_verify;
-	plan.phases = &phase;
-	plan.nphases = 1;
 	topic.name = phase.topic;
 	plan.topics = topics;
 	plan.ntopics = topic.partitions > 0 ? 1 : 0;
@@ -266,6 +258,42 @@ static int make_plan(struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE,
 			       "--config needs --partitions, because topic configs are set only when loadgen creates "
 			       "the topic");
+	return lg_properties_cut(&plan.arena, given.configs.v, given.configs.n, &topic.configs, err);
+}
+
+static int add_workload(struct kt_err *err)
+{
+	if (phase.topic || topic.partitions > 0)
+		return kt_fail(err, KT_EUSAGE, "--%s cannot be combined with --workload, which creates its own topics",
+			       phase.topic ? "topic" : "partitions");
+	if (lg_phase_load_workload(&plan, &phase, given.workload, given.rate, given.acks >= 0, err))
+		return err->code;
+	if (topic.replication_factor > 0)
+		phase.workload->replication_factor = topic.replication_factor;
+	return lg_properties_cut(&plan.arena, given.configs.v, given.configs.n, &phase.topic_configs, err);
+}
+
+static int make_plan(struct kt_err *err)
+{
+	const char *member;
+	int rc;
+
+	if (!plan.bootstrap || (!phase.topic && !given.workload))
+		return kt_fail(err, KT_EUSAGE, "%s is missing",
+			       plan.bootstrap ? "--topic or --workload" : "--bootstrap-server");
+	phase.name = "produce";
+	phase.engine_named = given.engine >= 0;
+	phase.engine = given.engine == LG_WIRE ? LG_WIRE : LG_RDKAFKA;
+	phase.codec = given.codec;
+	phase.acks = given.acks < 0 ? -1 : acks_values[given.acks];
+	phase.rate.poisson = given.poisson;
+	phase.show_rdkafka_view = given.view;
+	plan.seed = (uint64_t)given.seed;
+	plan.verify = !given.no_verify;
+	plan.phases = &phase;
+	plan.nphases = 1;
+	if (given.workload ? add_workload(err) : add_topic(err))
+		return err->code;
 	if (given.size && given.records.files.values)
 		return kt_fail(err, KT_EUSAGE, "--size cannot be combined with --payload-file");
 	if (phase.abort_share > 0 && phase.transaction == 0)
@@ -273,9 +301,7 @@ static int make_plan(struct kt_err *err)
 	if (lg_record_options_apply(&given.records, &phase.shape, &plan.arena, err) ||
 	    lg_phase_mix_invalid(&phase, err) || lg_allow_errors(&phase.allowed, given.allow, err))
 		return err->code;
-	rc = lg_properties_cut(&plan.arena, given.configs.v, given.configs.n, &topic.configs, err);
-	if (rc == 0)
-		rc = lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);
+	rc = lg_properties_cut(&plan.arena, given.properties.v, given.properties.n, &plan.properties, err);
 	for (int i = 0; i < plan.properties.n && rc == 0; i++)
 		if (lg_property_owner(plan.properties.v[i].name))
 			rc = kt_fail(err, KT_EUSAGE,
@@ -302,7 +328,7 @@ int lg_cmd_produce(int argc, char **argv)
 			kt_complain(cli.program, &err);
 			status = KT_EXIT_USAGE;
 		} else {
-			status = lg_execute(cli.program, &plan, given.out, false);
+			status = lg_execute(cli.program, &plan, &(struct lg_output){.dir = given.out, .json = given.json});
 		}
 	}
 	kt_list_fini(&given.properties);

@@ -7,7 +7,7 @@ static struct lg_plan plan;
 
 static struct {
 	const char *bootstrap, *out, *allow;
-	bool allow_exec;
+	bool allow_exec, json;
 	struct lg_record_options records;
 } given;
 
@@ -15,6 +15,7 @@ static const struct kt_opt options[] = {
 	KT_STR('b', "bootstrap-server", "HOST:PORT", &given.bootstrap, "bootstrap servers; overrides "
 		"the address in the scenario"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and histogram logs to this directory"),
+	LG_OPT_JSON(&given.json),
 	LG_OPT_COMMAND_CONFIG(&plan.command_config),
 	LG_OPT_CONTROL_TOKEN,
 	LG_OPT_SHARED_TOPIC(&plan.shares_topics),
@@ -86,7 +87,9 @@ int lg_cmd_run(int argc, char **argv)
 
 	lg_plan_init(&plan);
 	if (kt_cli_begin(&cli, &argc, argv, &status))
-		status = make_plan(argv[1], &err) ? KT_EXIT_USAGE : lg_execute(cli.program, &plan, given.out, true);
+		status = make_plan(argv[1], &err) ? KT_EXIT_USAGE :
+			 lg_execute(cli.program, &plan,
+				    &(struct lg_output){.dir = given.out, .json = given.json, .steps = true});
 	if (err.code)
 		kt_complain(cli.program, &err);
 	kt_list_fini(&given.records.headers);

@@ -11,7 +11,13 @@ int lg_cmd_cost(int argc, char **argv);
 int lg_cmd_merge(int argc, char **argv);
 int lg_cmd_report(int argc, char **argv);
 
-/* Runs a plan, prints the report, writes result.json to out if not NULL. */
-int lg_execute(const char *program, struct lg_plan *plan, const char *out, bool tell_steps);
+struct lg_output {
+	const char *dir;             /* for result.json and the other files, or NULL */
+	bool json;                   /* the result is also the last line of the standard output */
+	bool steps;                  /* each step is printed as it happens */
+};
+
+/* Runs a plan, and prints the report. */
+int lg_execute(const char *program, struct lg_plan *plan, const struct lg_output *output);
 
 #endif

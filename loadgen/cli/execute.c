@@ -1,4 +1,7 @@
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "lib/text/file.h"
@@ -7,15 +10,30 @@
 #include "loadgen/run/report.h"
 #include "loadgen/measure/ticker.h"
 
-static int write_result(const char *program, const struct lg_run *run, const char *out)
+static void print_json(const json_t *result, struct kt_err *err)
+{
+	char *text = json_dumps(result, JSON_COMPACT);
+
+	if (!text)
+		kt_fail(err, KT_ENOMEM, "cannot print the result: out of memory");
+	else if (puts(text) < 0 || fflush(stdout))
+		kt_fail(err, KT_ESYS, "cannot print the result: %s", strerror(errno));
+	free(text);
+}
+
+static int write_result(const char *program, const struct lg_run *run, const char *out, bool json)
 {
 	struct kt_err err = {0};
 	json_t *result;
 
-	if (!out)
+	if (!out && !json)
 		return 0;
 	result = lg_result_json(run);
-	if (lg_result_write(result, out, &err) || lg_html_write(result, out, &err))
+	if (out && lg_result_write(result, out, &err) == 0)
+		lg_html_write(result, out, &err);
+	if (json)
+		print_json(result, &err);
+	if (err.code)
 		kt_complain(program, &err);
 	json_decref(result);
 	return err.code;
@@ -31,10 +49,11 @@ static int make_place(const struct lg_plan *plan, const char *out, struct kt_err
 	return rc;
 }
 
-int lg_execute(const char *program, struct lg_plan *plan, const char *out, bool tell_steps)
+int lg_execute(const char *program, struct lg_plan *plan, const struct lg_output *output)
 {
+	const char *out = output->dir;
 	struct lg_run_opts opts = {.out = out, .progress = isatty(STDERR_FILENO), .tell_phases = true,
-				   .tell_steps = tell_steps};
+				   .tell_steps = output->steps};
 	struct kt_err err = {0};
 	struct lg_run run = {0};
 	char own[900];
@@ -50,7 +69,8 @@ int lg_execute(const char *program, struct lg_plan *plan, const char *out, bool 
 	} else {
 		lg_report(&run, stdout);
 		status = lg_run_exit(&run);
-		if (write_result(program, &run, out) && (status == KT_EXIT_OK || status == KT_EXIT_INCOMPLETE))
+		if (write_result(program, &run, out, output->json) &&
+		    (status == KT_EXIT_OK || status == KT_EXIT_INCOMPLETE))
 			status = KT_EXIT_USAGE;
 	}
 	lg_run_fini(&run);

@@ -37,6 +37,9 @@ kt_opt_fn lg_option_worker, lg_option_start_at, lg_option_control_token;
 	KT_STR(0, "allow-errors", "LIST", list, \
 	       "errors to tolerate: retriable, or a list of error names. Data loss still fails the run")
 
+#define LG_OPT_JSON(flag) \
+	KT_FLAG(0, "json", flag, "also print the result as one line of JSON, the last of the standard output")
+
 #define LG_OPT_RECORDS(given) \
 	KT_STR('k', "key", "none|sequence|N", &(given).key, "record keys: none (default), one per record, or N keys"), \
 	KT_STR(0, "key-file", "FILE", &(given).files.keys, "file of record keys to choose from, one per line"), \

@@ -80,7 +80,8 @@ int lg_cluster_check_topics(const struct lg_plan *plan, struct kt_err *err)
 	for (int i = 0; i < plan->nphases && !plan->shares_topics; i++) {
 		const struct lg_group_spec *copy = &plan->phases[i].groups[LG_COPY];
 
-		json_object_set_new_nocheck(topics, plan->phases[i].topic, json_null());
+		if (!plan->phases[i].workload)
+			json_object_set_new_nocheck(topics, plan->phases[i].topic, json_null());
 		if (copy->members > 0)
 			json_object_set_new_nocheck(topics, copy->to, json_null());
 	}

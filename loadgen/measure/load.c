@@ -27,7 +27,7 @@ int lg_load_init(struct lg_load *load, const struct lg_plan *plan, uint32_t numb
 	load->seed = plan->seed + number + ((uint64_t)plan->worker.index << 32);
 	load->topic = lg_topic_id(load->phase->topic);
 	load->timeline = json_array();
-	load->npartitions = npartitions;
+	load->npartitions = load->topic_partitions = npartitions;
 	load->wall_offset = lg_wall() - lg_now();
 	pthread_mutex_init(&load->lock, NULL);
 	lg_outcomes_init(&load->outcomes);
@@ -58,7 +58,8 @@ void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequen
 {
 	*stamp = (struct lg_stamp){
 		.run = load->run, .producer = load->number | (uint32_t)load->plan->worker.index << 16,
-		.topic = load->topic, .partition = partition, .sequence = sequence,
+		.topic = load->topics ? load->topic_ids[partition / load->topic_partitions] : load->topic,
+		.partition = lg_load_partition(load, partition), .sequence = sequence,
 		.intended = intended + load->wall_offset,
 		.seed = lg_payload_seed(load->seed, partition, sequence),
 	};
@@ -304,7 +305,7 @@ bool lg_load_gives_up(struct lg_load *load)
 	now = lg_now();
 	if (!lg_load_over(load, now))
 		return false;
-	drained = counters->acked + counters->refused + counters->committed + counters->aborted;
+	drained = counters->acked + counters->refused + counters->committed + counters->aborted + load->responses;
 	if (!load->drained_at || drained != load->drained) {
 		load->drained = drained;
 		load->drained_at = now;
@@ -330,7 +331,9 @@ double lg_load_rate(const struct lg_load *load, int64_t n, int64_t until)
 	if (load->counters.operations == 0)
 		return 0;
 	seconds = (double)(load->last_sent - load->started) / 1e9;
-	if (asked > 0)
+	if (asked > 0 && load->phase->workload)
+		seconds += 1 / asked;
+	else if (asked > 0)
 		seconds += (double)load->counters.sent / (double)load->counters.operations / asked;
 	seconds = MAX(seconds, (double)(until - load->started) / 1e9);
 	return seconds > 0 ? (double)n / seconds : 0;

@@ -59,13 +59,17 @@ struct lg_load {
 	size_t invalid_sent;         /* invalid payloads are sent in turn */
 	size_t accepted[LG_NAMED_PAYLOADS], naccepted; /* indices of the first ones that the broker accepted */
 	int64_t wall_offset;         /* lg_wall() - lg_now() */
-	int32_t npartitions;
+	int32_t npartitions;         /* with a workload: of all topics, numbered through them */
+	int32_t topic_partitions;    /* of one topic */
+	const struct kw_str *topics; /* of a workload, or NULL */
+	const uint32_t *topic_ids;   /* lg_topic_id() of those */
 	struct lg_ledger *ledger;
 	struct lg_journal journal;
 	struct lg_meter meter;
 	struct lg_outcomes outcomes;
 	struct lg_counters counters;
 	_Atomic int64_t responses;   /* to a workload's requests */
+	_Atomic int64_t pending_since;   /* a workload's requests that were due earlier are settled */
 	/* set by the engine */
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */
@@ -98,6 +102,17 @@ struct lg_span {
 };
 
 #define LG_NO_OFFSET INT64_MIN
+
+/* The topic of one of the load's partitions, and its number in that topic. */
+static inline const char *lg_load_topic(const struct lg_load *load, int32_t partition)
+{
+	return load->topics ? load->topics[partition / load->topic_partitions].s : load->phase->topic;
+}
+
+static inline int lg_load_partition(const struct lg_load *load, int32_t partition)
+{
+	return load->topics ? partition % load->topic_partitions : partition;
+}
 
 /* The stamp of the record with this sequence number. */
 void lg_load_stamp(const struct lg_load *load, int32_t partition, int64_t sequence, int64_t intended,

@@ -44,13 +44,13 @@ static void check_rate(struct lg_run *run, const struct lg_load *load)
 {
 	const struct lg_phase *phase = load->phase;
 	const struct lg_counters *counters = &load->counters;
-	double reached = lg_load_rate(load, counters->acked + counters->refused + counters->refused_with_batch,
-				      lg_load_end(load));
+	int64_t settled = counters->acked + counters->refused + counters->refused_with_batch;
+	double reached = lg_load_rate(load, phase->workload ? load->responses : settled, lg_load_end(load));
 
 	if (run->plan->nsteps == 0 && phase->rate.from == phase->rate.to && lg_load_missed_rate(load) &&
 	    reached < phase->rate.from / 2)
-		lg_run_doubt(run, "phase %s missed the requested rate by more than half: %.0f of %.0f records/s",
-			     phase->name, reached, phase->rate.from);
+		lg_run_doubt(run, "phase %s missed the requested rate by more than half: %.0f of %.0f %s/s",
+			     phase->name, reached, phase->rate.from, lg_phase_unit(phase));
 }
 
 static void check_load(struct lg_run *run, const struct lg_load *load)

@@ -6,6 +6,7 @@
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
+#include "loadgen/run/workloads.h"
 #include "loadgen/workload/clock.h"
 
 enum { LOOKUP_MS = 30000 };
@@ -29,6 +30,12 @@ static int locate(struct lookup *lookup, struct kc_route route, struct kt_err *e
 	return kc_cluster_locate(lookup->cluster, route, lookup->deadline, &lookup->node.id, &code, err);
 }
 
+/* With fewer keys than partitions, only the first partitions of a single topic get writes. */
+static int32_t written_partitions(const struct lg_load *load)
+{
+	return load->phase->workload ? load->npartitions : lg_spread(&load->phase->shape, load->npartitions);
+}
+
 static int find_replica(struct lookup *lookup, struct kt_err *err)
 {
 	const struct lg_load *load = &lookup->phase->load;
@@ -37,9 +44,12 @@ static int find_replica(struct lookup *lookup, struct kt_err *err)
 	const struct kw_MetadataResponse *metadata;
 
 	if (lookup->fault->latest > 0)
-		index %= lg_spread(&load->phase->shape, load->npartitions);
+		index %= written_partitions(load);
 	if (index >= load->npartitions)
-		return kt_fail(err, KT_EUSAGE, "topic %s has no partition %d", topic, (int)index);
+		return kt_fail(err, KT_EUSAGE, "topic %s%s has no partition %d", topic, load->topics ? "-*" : "",
+			       (int)index);
+	topic = lg_load_topic(load, index);
+	index = lg_load_partition(load, index);
 	if (lookup->fault->target == LG_TARGET_LEADER)
 		return locate(lookup, (struct kc_route){KC_LEADER, topic, index}, err);
 	metadata = kc_cluster_metadata(lookup->cluster, topic, lookup->deadline, &lookup->arena, err);
@@ -59,6 +69,19 @@ static int find_replica(struct lookup *lookup, struct kt_err *err)
 	return kt_fail(err, KT_EPEER, "partition %s-%d has no follower in its ISR", topic, (int)index);
 }
 
+/* That of the first group or transactional id. */
+static int find_workload_coordinator(struct lookup *lookup, struct kt_err *err)
+{
+	const struct lg_roles *roles = &lookup->phase->workload->traffic->roles;
+	bool of_group = lookup->fault->target == LG_TARGET_GROUP_COORDINATOR;
+
+	for (int i = 0; i < roles->ncoordinators; i++)
+		if ((roles->coordinators[i].route.role == KC_GROUP_COORDINATOR) == of_group)
+			return locate(lookup, roles->coordinators[i].route, err);
+	return kt_fail(err, KT_EUSAGE, "the workload of phase %s has no %s", lookup->phase->load.phase->name,
+		       of_group ? "consumer group" : "transactions");
+}
+
 static int find_coordinator(struct lookup *lookup, struct kt_err *err)
 {
 	const struct lg_run_phase *phase = lookup->phase;
@@ -67,6 +90,8 @@ static int find_coordinator(struct lookup *lookup, struct kt_err *err)
 	bool of_group = lookup->fault->target == LG_TARGET_GROUP_COORDINATOR;
 	char id[LG_TRANSACTIONAL_ID_SIZE];
 
+	if (phase->workload)
+		return find_workload_coordinator(lookup, err);
 	if (of_group ? !group : !copy && phase->load.phase->transaction == 0)
 		return kt_fail(err, KT_EUSAGE, "phase %s has no %s", phase->load.phase->name,
 			       of_group ? "consumer group" : "transactions");
@@ -162,10 +187,9 @@ static bool lists(const int32_t *nodes, int32_t n, int32_t node)
 	return false;
 }
 
-/* With fewer keys than partitions, only the first partitions get writes. */
 static int check_writes(const struct lg_load *load, const struct lg_fault *fault, int32_t node, struct kt_err *err)
 {
-	int32_t written = lg_spread(&load->phase->shape, load->npartitions);
+	int32_t written = written_partitions(load);
 	bool of_leader = fault->target == LG_TARGET_LEADER, is_involved = false;
 	const char *topic = load->phase->topic;
 	const struct kw_MetadataResponse *metadata;

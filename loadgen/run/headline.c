@@ -14,13 +14,13 @@ static json_int_t count_throttled(const json_t *phase)
 	return lg_integer(json_object_get(phase, "records"), "throttledResponses");
 }
 
-static void report_ramp(const char *name, const json_t *ramp, FILE *out)
+static void report_ramp(const char *name, const char *unit, const json_t *ramp, FILE *out)
 {
 	double rate = lg_number(ramp, "highestRate"), limit = lg_number(ramp, "latencyLimitMs");
 
 	if (rate > 0)
-		lg_printf(out, "; phase %s sustained up to %.0f records/s with a p99 response time within %g ms%s",
-			  name, rate, limit,
+		lg_printf(out, "; phase %s sustained up to %.0f %s/s with a p99 response time within %g ms%s", name,
+			  rate, unit, limit,
 			  json_is_true(json_object_get(ramp, "isTop")) ? ", where its ramp ended" : "");
 	else
 		lg_printf(out, "; no rate of phase %s had a p99 response time within %g ms (see --latency-limit)", name,
@@ -31,13 +31,18 @@ static void report_rate(const json_t *phase, FILE *out)
 {
 	const json_t *rates = json_object_get(phase, "perSecond"), *ramp = json_object_get(phase, "ramp");
 	const char *name = lg_string(phase, "name");
+	bool has_workload = json_object_get(phase, "workload");
+	double asked = (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2;
 
 	/* A quota allows a burst before it throttles, so a ramp passes rates that it could not keep. */
 	if (ramp && count_throttled(phase) == 0)
-		report_ramp(name, ramp, out);
+		report_ramp(name, has_workload ? "requests" : "records", ramp, out);
+	else if (!ramp && has_workload && json_is_true(json_object_get(phase, "rateMissed")))
+		lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f requests/s got a response", name,
+			  lg_number(rates, "responses"), asked);
 	else if (!ramp && json_is_true(json_object_get(phase, "rateMissed")))
 		lg_printf(out, "; phase %s missed the requested rate: %.0f of %.0f records/s were %s", name,
-			  lg_number(rates, "acked"), (lg_number(rates, "askedFrom") + lg_number(rates, "askedTo")) / 2,
+			  lg_number(rates, "acked"), asked,
 			  lg_integer(phase, "acks") != 0 ? "acknowledged" : "written");
 }
 
@@ -145,7 +150,7 @@ static void report_ok(const json_t *result, FILE *out)
 		report_rate(phase, out);
 		if (lg_integer(phase, "acks") == 0)
 			report_unacknowledged(phase, out);
-		else if (was_verified)
+		else if (was_verified && !json_object_get(phase, "workload"))
 			report_order(phase, out);
 		report_allowed(phase, out);
 	}

@@ -163,7 +163,8 @@ static json_t *record_history(const struct lg_run *run, const struct lg_load *lo
 	add_sighting(&history, sighting);
 	add_steps(&history, written ? written : sighting->at, sighting->at);
 	return json_pack("{s:s, s:s, s:o, s:o}", "phase", load->phase->name, "finding", name, "title",
-			 json_sprintf("a record of %s-%d%s: %s", load->phase->topic, (int)partition, offset, text),
+			 json_sprintf("a record of %s-%d%s: %s", lg_load_topic(load, partition),
+				      lg_load_partition(load, partition), offset, text),
 			 "events", history.events);
 }
 

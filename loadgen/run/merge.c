@@ -7,7 +7,6 @@
 #include "lib/text/opt.h"
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/run/members.h"
-#include "loadgen/workload/group_spec.h"
 
 /* Without --start-at, workers that started further apart than this are taken for different runs. */
 enum { START_SPREAD_MS = 60000 };
@@ -25,11 +24,15 @@ static int compare_workers(const void *a, const void *b)
 	       (worker_member(a, "index") < worker_member(b, "index"));
 }
 
-/* The first of the members, which end with NULL, that differs or is absent. */
+/* The first of the members, which end with NULL, that differs. */
 static const char *differing(const json_t *a, const json_t *b, const char *const *members)
 {
-	while (*members && json_equal(json_object_get(a, *members), json_object_get(b, *members)))
-		members++;
+	for (; *members; members++) {
+		const json_t *one = json_object_get(a, *members), *other = json_object_get(b, *members);
+
+		if ((one || other) && !json_equal(one, other))
+			break;
+	}
 	return *members;
 }
 
@@ -37,6 +40,7 @@ static const char *differing_setting(const json_t *a, const json_t *b)
 {
 	static const char *const of_run[] = {"program", "name", "seed", "startAtMs", NULL};
 	static const char *const of_phase[] = {"name", "topic", "engine", "acks", "codec", NULL};
+	static const char *const of_workload[] = {"name", "clients", "partitions", "groups", NULL};
 	static const char *const of_rate[] = {"askedFrom", "askedTo", NULL};
 	const json_t *phases = json_object_get(a, "phases"), *others = json_object_get(b, "phases");
 	const char *member = differing(a, b, of_run);
@@ -51,6 +55,9 @@ static const char *differing_setting(const json_t *a, const json_t *b)
 		const json_t *phase = json_array_get(phases, i), *other = json_array_get(others, i);
 
 		member = differing(phase, other, of_phase);
+		if (!member &&
+		    differing(json_object_get(phase, "workload"), json_object_get(other, "workload"), of_workload))
+			member = "workload";
 		if (!member)
 			member = differing(json_object_get(phase, "perSecond"), json_object_get(other, "perSecond"),
 					   of_rate);
@@ -94,58 +101,65 @@ static int check_workers(struct kt_json *results, size_t n, struct kt_err *err)
 
 /* ---- members ---- */
 
-static void add_member(json_t *sum, const json_t *part, const char *name);
+/* How the workers' values of a member combine. */
+enum rule {
+	/* Numbers and histograms add up, booleans must hold for all, arrays are joined, and the first text that is not
+	 * empty stays. A number or object that one worker lacks is dropped. */
+	BY_TYPE,
+	FIRST, /* a setting, a time, or something that only worker 0 does or that is computed afterwards */
+	DROPPED,
+	GREATEST,
+	ANY,
+	PAIRWISE,  /* the elements of arrays */
+	RESPONSES, /* the rows of a table, by their error */
+};
 
-static void add_members(json_t *sum, const json_t *part)
+/* Only what is no count needs an entry, so a new count is added up without one. */
+static const struct {
+	const char *parent, *name; /* the parent of the top level is ""; a NULL name stands for all */
+	enum rule rule;
+} rules[] = {
+	{"", "seed", FIRST},
+	{"", "beganMs", FIRST},
+	{"", "startMs", FIRST},
+	{"", "startAtMs", FIRST},
+	{"", "seconds", GREATEST},
+	{"", "exit", FIRST},
+	{"", "workers", FIRST},
+	{"", "doubt", FIRST},
+	{"", "findings", FIRST},
+	{"", "steps", FIRST},
+	{"", "metadataVersion", FIRST},
+	{"", "phases", PAIRWISE},
+	{"phases", "acks", FIRST},
+	{"phases", "rateMissed", ANY},
+	{"phases", "answers", RESPONSES},
+	{"phases", "rdkafkaView", FIRST},
+	{"phases", "partitions", PAIRWISE},
+	{"phases", "unavailableSeconds", GREATEST},
+	{"phases", "timeline", FIRST},
+	{"partitions", "partition", FIRST},
+	{"perSecond", "recordsPerRequest", DROPPED},
+	{"ramp", "latencyLimitMs", FIRST},
+	{"workload", "replicationFactor", FIRST},
+	{"answers", "code", FIRST},
+	{"group", "id", DROPPED},
+	{"group", "errors", DROPPED},
+	{"copy", "id", DROPPED},
+	{"copy", "errors", DROPPED},
+	{"longestPauseSeconds", NULL, GREATEST},
+	{"finalRead", "at", GREATEST},
+};
+
+static enum rule rule_of(const char *parent, const char *name)
 {
-	const char *name;
-	json_t *value;
-	void *next;
-
-	json_object_foreach_safe (sum, next, name, value)
-		if (strcmp(name, "partition") != 0)
-			add_member(sum, part, name);
+	for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
+		if (strcmp(rules[i].parent, parent) == 0 && (!rules[i].name || strcmp(rules[i].name, name) == 0))
+			return rules[i].rule;
+	return BY_TYPE;
 }
 
-/* Numbers add up and booleans must hold for all. A member that one worker lacks is dropped. */
-static void add_member(json_t *sum, const json_t *part, const char *name)
-{
-	json_t *to = json_object_get(sum, name), *from = json_object_get(part, name), *element;
-	json_int_t total = 0;
-	size_t i;
-
-	if (json_is_integer(to) && __builtin_add_overflow(json_integer_value(to), json_integer_value(from), &total))
-		total = INT64_MAX;
-	if (!from)
-		json_object_del(sum, name);
-	else if (json_is_integer(to))
-		json_integer_set(to, total);
-	else if (json_is_real(to))
-		json_real_set(to, json_real_value(to) + json_number_value(from));
-	else if (json_is_true(to))
-		json_object_set(sum, name, json_boolean(json_is_true(from)));
-	else if (json_is_object(to))
-		add_members(to, from);
-	else
-		json_array_foreach (to, i, element)
-			add_members(element, json_array_get(from, i));
-}
-
-static void keep_greatest(json_t *sum, const json_t *part, const char *name)
-{
-	json_object_set_new(sum, name, json_real(fmax(lg_number(sum, name), lg_number(part, name))));
-}
-
-static void keep_first_text(json_t *sum, const json_t *part, const char *name)
-{
-	if (!*lg_string(sum, name))
-		json_object_set_new(sum, name, json_string(lg_string(part, name)));
-}
-
-static void append_all(json_t *sum, const json_t *part, const char *name)
-{
-	json_array_extend(json_object_get(sum, name), json_object_get(part, name));
-}
+static void add_members(json_t *sum, const json_t *part, const char *parent, struct kt_err *err);
 
 static void add_histogram(json_t *sum, const json_t *part, const char *name, struct kt_err *err)
 {
@@ -157,7 +171,7 @@ static void add_histogram(json_t *sum, const json_t *part, const char *name, str
 	kh_fini(&hist);
 }
 
-static void add_response(json_t *responses, const json_t *added)
+static void add_response(json_t *responses, const json_t *added, struct kt_err *err)
 {
 	static const char *const key[] = {"of", "code", "expected", NULL};
 	json_t *response;
@@ -165,80 +179,80 @@ static void add_response(json_t *responses, const json_t *added)
 
 	json_array_foreach (responses, i, response) {
 		if (!differing(response, added, key)) {
-			add_member(response, added, "operations");
+			add_members(response, added, "answers", err);
 			return;
 		}
 	}
 	json_array_append_new(responses, json_deep_copy(added));
 }
 
-/* ---- results ---- */
-
-static void add_group(json_t *sum, const json_t *part, struct kt_err *err)
+static void add_by_type(json_t *sum, const json_t *part, const char *name, struct kt_err *err)
 {
-	static const char *const added[] = {"complete", "total", "changes", "throttledResponses"};
-	json_t *longest = json_object_get(sum, "longestPauseSeconds"), *value;
+	json_t *to = json_object_get(sum, name), *from = json_object_get(part, name);
+	json_int_t total = 0;
+
+	if (json_is_integer(to) && __builtin_add_overflow(json_integer_value(to), json_integer_value(from), &total))
+		total = INT64_MAX;
+	if (json_object_get(to, "histogram") || json_object_get(from, "histogram"))
+		add_histogram(sum, part, name, err);
+	else if (json_is_string(to) && json_string_length(to) == 0)
+		json_string_set(to, lg_string(part, name));
+	else if (json_is_array(to))
+		json_array_extend(to, from);
+	else if (!from && !json_is_string(to))
+		json_object_del(sum, name);
+	else if (json_is_integer(to))
+		json_integer_set(to, total);
+	else if (json_is_real(to))
+		json_real_set(to, json_real_value(to) + json_number_value(from));
+	else if (json_is_true(to))
+		json_object_set(sum, name, json_boolean(json_is_true(from)));
+	else if (json_is_object(to))
+		add_members(to, from, name, err);
+}
+
+static void add_member(json_t *sum, const json_t *part, const char *name, enum rule rule, struct kt_err *err)
+{
+	json_t *to = json_object_get(sum, name), *from = json_object_get(part, name), *element;
+	size_t i;
+
+	switch (rule) {
+	case BY_TYPE:
+		add_by_type(sum, part, name, err);
+		break;
+	case FIRST:
+		break;
+	case DROPPED:
+		json_object_del(sum, name);
+		break;
+	case GREATEST:
+		json_object_set_new(sum, name, json_real(fmax(json_number_value(to), json_number_value(from))));
+		break;
+	case ANY:
+		json_object_set(sum, name, json_boolean(json_is_true(to) || json_is_true(from)));
+		break;
+	case PAIRWISE:
+		json_array_foreach (to, i, element)
+			add_members(element, json_array_get(from, i), name, err);
+		break;
+	case RESPONSES:
+		json_array_foreach (from, i, element)
+			add_response(to, element, err);
+		break;
+	}
+}
+
+static void add_members(json_t *sum, const json_t *part, const char *parent, struct kt_err *err)
+{
 	const char *name;
+	json_t *value;
+	void *next;
 
-	if (!json_is_object(sum))
-		return;
-	json_object_del(sum, "id");
-	json_object_del(sum, "errors");
-	append_all(sum, part, "duplicatedRanges");
-	for (size_t i = 0; i < sizeof added / sizeof *added; i++)
-		add_member(sum, part, added[i]);
-	json_object_foreach (longest, name, value)
-		keep_greatest(longest, json_object_get(part, "longestPauseSeconds"), name);
-	add_histogram(sum, part, "pauseNs", err);
-	if (json_object_get(sum, "endToEndNs"))
-		add_histogram(sum, part, "endToEndNs", err);
+	json_object_foreach_safe (sum, next, name, value)
+		add_member(sum, part, name, rule_of(parent, name), err);
 }
 
-static void add_phase(json_t *sum, const json_t *part, struct kt_err *err)
-{
-	static const char *const added[] = {"complete", "guarantee", "records", "perSecond", "total", "partitions"};
-	static const char *const latencies[] = {"lag", "service", "response"};
-	json_t *response;
-	size_t i;
-
-	json_object_del(json_object_get(sum, "perSecond"), "recordsPerRequest");
-	for (i = 0; i < sizeof added / sizeof *added; i++)
-		add_member(sum, part, added[i]);
-	for (i = 0; i < sizeof latencies / sizeof *latencies; i++)
-		add_histogram(json_object_get(sum, "latencyNs"), json_object_get(part, "latencyNs"), latencies[i], err);
-	json_array_foreach (json_object_get(part, "answers"), i, response)
-		add_response(json_object_get(sum, "answers"), response);
-	if (json_is_true(json_object_get(part, "rateMissed")))
-		json_object_set_new(sum, "rateMissed", json_true());
-	add_member(json_object_get(sum, "ramp"), json_object_get(part, "ramp"), "highestRate");
-	add_member(json_object_get(sum, "ramp"), json_object_get(part, "ramp"), "isTop");
-	keep_first_text(sum, part, "limit");
-	keep_first_text(sum, part, "error");
-	keep_greatest(sum, part, "unavailableSeconds");
-	append_all(sum, part, "outages");
-	append_all(sum, part, "lostRanges");
-	append_all(sum, part, "abortedRanges");
-	for (i = 0; i < LG_GROUP_ROLES; i++)
-		add_group(json_object_get(sum, lg_group_role_names[i]), json_object_get(part, lg_group_role_names[i]),
-			  err);
-}
-
-static void add_result(json_t *sum, const json_t *part, struct kt_err *err)
-{
-	json_t *reader = json_object_get(sum, "reader"), *phase;
-	size_t i;
-
-	add_member(sum, part, "violations");
-	keep_greatest(sum, part, "seconds");
-	json_array_foreach (json_object_get(sum, "phases"), i, phase)
-		add_phase(phase, json_array_get(json_object_get(part, "phases"), i), err);
-	if (!reader)
-		return;
-	add_histogram(reader, json_object_get(part, "reader"), "endToEndNs", err);
-	add_member(reader, json_object_get(part, "reader"), "complete");
-	add_member(reader, json_object_get(part, "reader"), "throttledResponses");
-	add_member(json_object_get(sum, "finalRead"), json_object_get(part, "finalRead"), "complete");
-}
+/* ---- results ---- */
 
 /* Only worker 0 runs the steps, so the others cannot know when the last one ended. */
 static bool read_too_early(const json_t *merged, const json_t *result)
@@ -260,8 +274,6 @@ static void add_verdict(json_t *merged, const json_t *result, size_t worker)
 		if (json_is_string(finding))
 			json_array_append_new(json_object_get(merged, "findings"),
 					      json_sprintf("worker %zu: %s", worker, json_string_value(finding)));
-	if (worker > 0)
-		json_array_extend(json_object_get(merged, "histories"), json_object_get(result, "histories"));
 	if (!*doubt && read_too_early(merged, result))
 		doubt = "the final verification began before the scenario's last step ended; delay the verification "
 			"with \"verifyAt\" in the scenario file";
@@ -330,7 +342,7 @@ json_t *lg_merge_results(struct kt_json *results, size_t n, struct kt_err *err)
 		kt_fail(err, KT_ENOMEM, "out of memory");
 	for (size_t i = 0; i < n; i++) {
 		if (i > 0)
-			add_result(merged, results[i].root, err);
+			add_members(merged, results[i].root, "", err);
 		add_verdict(merged, results[i].root, i);
 		if (err->code) {
 			snprintf(err->file, sizeof err->file, "%s", results[i].name);

@@ -1,8 +1,10 @@
 /* A long run's result is mostly its timelines, which take about a kilobyte of memory for each second once they are
- * parsed. The merge needs three numbers of each second, so only those are kept while the next result is read. */
+ * parsed. The merge keeps them as columns of numbers while the next result is read. */
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "lib/text/array.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/merge.h"
 
@@ -22,23 +24,29 @@ static json_t *column_of(const json_t *timeline, const char *name)
 	return column;
 }
 
+static json_t *condense_timeline(const json_t *timeline)
+{
+	static const char *const names[] = {"seconds", "acked", "rejected", "errors", "p50", "p99", "p99.9", "max"};
+	json_t *columns = json_pack("{s:f}", "at", lg_number(json_array_get(timeline, 0), "at"));
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		if (json_object_set_new(columns, names[i], column_of(timeline, names[i]))) {
+			json_decref(columns);
+			return NULL;
+		}
+	}
+	return columns;
+}
+
 int lg_merge_condense(json_t *result, struct kt_err *err)
 {
 	json_t *phase;
 	size_t i;
 
-	json_array_foreach (json_object_get(result, "phases"), i, phase) {
-		const json_t *timeline = json_object_get(phase, "timeline");
-
+	json_array_foreach (json_object_get(result, "phases"), i, phase)
 		if (json_is_object(phase) &&
-		    json_object_set_new(phase, "timeline",
-					json_pack("{s:f, s:o, s:o, s:o, s:o}", "at",
-						  lg_number(json_array_get(timeline, 0), "at"), "seconds",
-						  column_of(timeline, "seconds"), "acked", column_of(timeline, "acked"),
-						  "rejected", column_of(timeline, "rejected"), "errors",
-						  column_of(timeline, "errors"))))
+		    json_object_set_new(phase, "timeline", condense_timeline(json_object_get(phase, "timeline"))))
 			return kt_fail(err, KT_ENOMEM, "out of memory");
-	}
 	return 0;
 }
 
@@ -68,4 +76,58 @@ int lg_merge_load(struct kt_json *result, const char *path, struct kt_err *err)
 		rc = load_large(result, path, err);
 	}
 	return rc ? rc : lg_merge_condense(result->root, err);
+}
+
+struct kt_json *lg_results_add(struct lg_results *results, struct kt_err *err)
+{
+	if (KT_RESERVE(results->v, results->capacity, results->n + 1))
+		return memset(&results->v[results->n++], 0, sizeof *results->v);
+	kt_fail(err, KT_ENOMEM, "out of memory");
+	return NULL;
+}
+
+void lg_results_fini(struct lg_results *results)
+{
+	while (results->n > 0)
+		kt_json_fini(&results->v[--results->n]);
+	free(results->v);
+}
+
+/* A log collector may also append to the line, as a terminal does a carriage return. */
+static int read_line(struct lg_results *results, const char *text, size_t n, size_t number, struct kt_err *err)
+{
+	struct kt_json *result = lg_results_add(results, err);
+	json_error_t why;
+
+	if (!result)
+		return err->code;
+	snprintf(result->name, sizeof result->name, "line %zu of the standard input", number);
+	result->root = json_loadb(text, n, JSON_REJECT_DUPLICATES | JSON_DISABLE_EOF_CHECK, &why);
+	if (!result->root)
+		return kt_fail(err, KT_ESYNTAX,
+			       "the result in %s is corrupt, cut off or mixed with other output (column %d)",
+			       result->name, why.column);
+	return lg_merge_condense(result->root, err);
+}
+
+int lg_merge_read_log(struct lg_results *results, FILE *log, struct kt_err *err)
+{
+	static const char start[] = "{\"program\":\"loadgen ";
+	size_t capacity = 0, number = 0, before = results->n;
+	char *line = NULL;
+
+	for (ssize_t n; !err->code && (n = getline(&line, &capacity, log)) >= 0;) {
+		const char *text = memmem(line, (size_t)n, start, strlen(start));
+
+		number++;
+		if (text)
+			read_line(results, text, (size_t)(line + n - text), number, err);
+	}
+	if (!err->code && !feof(log))
+		kt_fail(err, KT_EFILE, "cannot read the standard input: %s", strerror(errno));
+	free(line);
+	if (results->n == before)
+		kt_fail(err, KT_EUSAGE,
+			"the standard input has no result: run the workers with --json, and pass their whole logs");
+	return err->code;
 }

@@ -22,6 +22,7 @@ struct source {
 struct merger {
 	struct source *sources;
 	size_t n;
+	bool has_logs;
 	double start;	/* of the first worker */
 	size_t seconds; /* until the last one ends */
 	struct kh_hist hist;
@@ -106,6 +107,24 @@ static void merge_second(struct merger *merger, size_t second, json_t *entry, st
 	}
 }
 
+/* No percentile of all workers' requests is above the greatest of theirs. */
+static void bound_second(const struct merger *merger, size_t second, json_t *entry)
+{
+	static const char *const names[] = {"p50", "p99", "p99.9", "max"};
+
+	for (size_t k = 0; k < sizeof names / sizeof *names; k++) {
+		json_int_t worst = -1;
+
+		for (size_t i = 0; i < merger->n; i++) {
+			const json_t *value = value_at(&merger->sources[i], names[k], second);
+
+			if (json_is_integer(value))
+				worst = MAX(worst, json_integer_value(value));
+		}
+		json_object_set_new(entry, names[k], worst < 0 ? json_null() : json_integer(worst));
+	}
+}
+
 static FILE *open_file(const char *path, const char *mode, struct kt_err *err)
 {
 	FILE *file = err->code ? NULL : fopen(path, mode);
@@ -115,7 +134,7 @@ static FILE *open_file(const char *path, const char *mode, struct kt_err *err)
 	return file;
 }
 
-static void open_source(struct source *source, const struct kt_json *result, size_t index, double start_ms,
+static void find_source(struct source *source, const struct kt_json *result, size_t index, double start_ms,
 			struct kt_err *err)
 {
 	const json_t *phase = json_array_get(json_object_get(result->root, "phases"), index);
@@ -128,7 +147,6 @@ static void open_source(struct source *source, const struct kt_json *result, siz
 		 result->name, name);
 	source->start = lg_merge_phase_start(result->root, index) - start_ms / 1e3;
 	source->timeline = json_object_get(phase, "timeline");
-	source->log = open_file(source->path, "r", err);
 }
 
 static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, const char *out, struct kt_err *err)
@@ -136,7 +154,7 @@ static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, 
 	json_t *timeline = json_array();
 	char path[1024];
 
-	if (out) {
+	if (out && merger->has_logs) {
 		snprintf(path, sizeof path, "%s/%s.hlog", out, lg_string(phase, "name"));
 		merger->out = open_file(path, "w", err);
 	}
@@ -146,7 +164,10 @@ static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, 
 	for (size_t second = 0; !err->code && second < merger->seconds; second++) {
 		json_t *entry = sum_counts(merger, second);
 
-		merge_second(merger, second, entry, err);
+		if (merger->has_logs)
+			merge_second(merger, second, entry, err);
+		else
+			bound_second(merger, second, entry);
 		json_array_append_new(timeline, entry);
 	}
 	json_object_set_new(phase, "timeline", timeline);
@@ -157,18 +178,25 @@ static void merge_phase(struct merger *merger, json_t *phase, int64_t start_ms, 
 	merger->out = NULL;
 }
 
-int lg_merge_timelines(json_t *merged, const struct kt_json *results, size_t n, const char *out, struct kt_err *err)
+int lg_merge_timelines(json_t *merged, const struct kt_json *results, size_t n, bool has_logs, const char *out,
+		       struct kt_err *err)
 {
-	struct merger merger = {.sources = calloc(n, sizeof *merger.sources), .n = n};
+	struct merger merger = {.sources = calloc(n, sizeof *merger.sources), .n = n, .has_logs = has_logs};
 	json_t *phase;
 	size_t index;
 
 	if (!merger.sources)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
+	if (!has_logs)
+		json_object_set_new(merged, "timelineOfWorstWorker", json_true());
 	kh_init_latency(&merger.hist, err);
 	json_array_foreach (json_object_get(merged, "phases"), index, phase) {
-		for (size_t i = 0; i < n; i++)
-			open_source(&merger.sources[i], &results[i], index, lg_number(merged, "startMs"), err);
+		for (size_t i = 0; i < n; i++) {
+			struct source *source = &merger.sources[i];
+
+			find_source(source, &results[i], index, lg_number(merged, "startMs"), err);
+			source->log = has_logs ? open_file(source->path, "r", err) : NULL;
+		}
 		merge_phase(&merger, phase, lg_integer(merged, "startMs"), out, err);
 		for (size_t i = 0; i < n; i++)
 			if (merger.sources[i].log)

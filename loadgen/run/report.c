@@ -9,6 +9,7 @@
 #include "loadgen/run/histories.h"
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
+#include "loadgen/run/workloads.h"
 
 #define UNBATCHED_BELOW 1.5   /* records per request */
 
@@ -34,9 +35,10 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 			 lg_load_missed_rate(load) ? "the requested rate was not sustained: " : "",
 			 (int64_t)load->counters.held, (double)lag / 1e6, cause);
 	else if (lg_load_missed_rate(load) && !late)
-		snprintf(buf, size, "the requested rate was not sustained: %.0f records/s were acknowledged, and the "
+		snprintf(buf, size, "the requested rate was not sustained: %.0f %s/s were acknowledged, and the "
 			 "latencies are mostly time in a queue. %s",
-			 lg_load_rate(load, load->counters.acked, lg_load_end(load)),
+			 lg_load_rate(load, load->phase->workload ? load->responses : load->counters.acked,
+				      lg_load_end(load)), lg_phase_unit(load->phase),
 			 load->phase->engine != LG_WIRE && load->records_per_request > 0 &&
 			 load->records_per_request < UNBATCHED_BELOW && load->counters.throttled == 0 ?
 			 "Unless the broker stalled, the likely limit is one record per request: raise batch.size or "
@@ -50,23 +52,39 @@ const char *lg_limit_text(const struct lg_load *load, char *buf, size_t size)
 
 /* ---- one phase ---- */
 
+static void report_target(const struct lg_run_phase *run_phase, FILE *out)
+{
+	const struct lg_load *load = &run_phase->load;
+	const struct lg_phase *phase = load->phase;
+	const struct lg_workload *workload = phase->workload;
+
+	if (workload) {
+		lg_printf(out, "\nphase %s: workload %s, ", phase->name, workload->name);
+		fprintf(out, "clients %d, groups %d, connections %d\n", workload->clients, workload->groups,
+			run_phase->workload->connections);
+		fprintf(out, "  topics       %-10d %s-*, partitions %d, replication factor %d\n", workload->topics,
+			phase->topic, (int)load->npartitions, run_phase->workload->traffic->replication_factor);
+		return;
+	}
+	lg_printf(out, "\nphase %s: topic %s ", phase->name, phase->topic);
+	fprintf(out, "(%d partition%s), engine %s, acks=%s, codec %s\n",
+		(int)load->npartitions, load->npartitions == 1 ? "" : "s", lg_engine_names[phase->engine],
+		phase->acks < 0 ? "all" : phase->acks == 0 ? "0" : "1", kw_codec_name(phase->codec));
+}
+
 static void report_plan(const struct lg_load *load, FILE *out)
 {
 	const struct lg_phase *phase = load->phase;
 	const struct lg_plan_rate *rate = &phase->rate;
 	char text[80];
 
-	lg_printf(out, "\nphase %s: topic %s ", phase->name, phase->topic);
-	fprintf(out, "(%d partition%s), engine %s, acks=%s, codec %s\n",
-		(int)load->npartitions, load->npartitions == 1 ? "" : "s", lg_engine_names[phase->engine],
-		phase->acks < 0 ? "all" : phase->acks == 0 ? "0" : "1", kw_codec_name(phase->codec));
 	fprintf(out, "  requested    ");
 	if (rate->from + rate->to == 0)
 		fprintf(out, "as fast as possible");
 	else if (rate->from == rate->to)
-		fprintf(out, "%g records/s", rate->from);
+		fprintf(out, "%g %s/s", rate->from, lg_phase_unit(phase));
 	else
-		fprintf(out, "%g to %g records/s", rate->from, rate->to);
+		fprintf(out, "%g to %g %s/s", rate->from, rate->to, lg_phase_unit(phase));
 	if (rate->seconds > 0)
 		fprintf(out, ", %g s", rate->seconds);
 	if (rate->count > 0)
@@ -83,6 +101,9 @@ static void report_counts(const struct lg_load *load, FILE *out)
 {
 	const struct lg_counters *counters = &load->counters;
 
+	if (load->phase->workload)
+		fprintf(out, "  requests     %-10" PRId64 " %.1f requests/s\n", (int64_t)counters->operations,
+			lg_load_rate(load, counters->operations, load->last_sent));
 	fprintf(out, "  sent         %-10" PRId64 " %.1f records/s, %.3f MB/s of values", (int64_t)counters->sent,
 		lg_load_rate(load, counters->sent, load->last_sent),
 		lg_load_rate(load, counters->bytes, load->last_sent) / 1e6);
@@ -137,7 +158,8 @@ void lg_report_latencies(const struct lg_meter *meter, FILE *out)
 static void report_outcomes(const struct lg_load *load, FILE *out)
 {
 	if (load->outcomes.n > 0)
-		fprintf(out, "  responses (counted per %s)\n", load->phase->engine == LG_WIRE ? "batch" : "record");
+		fprintf(out, "  responses (counted per %s)\n", load->phase->workload ? "request or batch" :
+			load->phase->engine == LG_WIRE ? "batch" : "record");
 	for (int i = 0; i < load->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &load->outcomes.v[i];
 
@@ -197,7 +219,7 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 	if (tally.misplaced > 0)
 		fprintf(out, "               found at a different offset than acknowledged: %" PRId64 "\n",
 			tally.misplaced);
-	if (load->phase->transaction > 0)
+	if (lg_phase_has_transactions(load->phase))
 		fprintf(out, "               records aborted: %" PRId64 ", aborted but visible: %" PRId64 "\n",
 			tally.fates[LG_ABORTED], tally.aborted_present);
 	if (load->phase->random_readers > 0)
@@ -214,6 +236,7 @@ static void report_phase(const struct lg_run *run, int i, const json_t *result, 
 	const struct lg_run_phase *phase = &run->phases[i];
 	char limit[400];
 
+	report_target(phase, out);
 	report_plan(&phase->load, out);
 	if (!phase->load.started) {
 		fprintf(out, "  the phase did not start%s%s\n", phase->err.code ? ": " : "", phase->err.text);
@@ -221,6 +244,7 @@ static void report_phase(const struct lg_run *run, int i, const json_t *result, 
 	}
 	report_counts(&phase->load, out);
 	lg_report_latencies(&phase->load.meter, out);
+	lg_workload_print(json_array_get(json_object_get(result, "phases"), (size_t)i), out);
 	report_outcomes(&phase->load, out);
 	report_view(phase, out);
 	report_tally(run, i, out);
@@ -252,7 +276,8 @@ static void report_reader(const struct lg_run *run, FILE *out)
 			lg_printf(out, "  corrupt data in partition %s-%d: %s\n",
 				  at->topic, (int)at->partition, at->damage);
 	}
-	fprintf(out, "  note: reading the records back during the run added load to the broker\n");
+	if (lg_reader_count(run->reader) > 0)
+		fprintf(out, "  note: reading the records back during the run added load to the broker\n");
 	if (foreign > 0)
 		fprintf(out, "  note: the partitions also contain %" PRId64 " records that do not belong to this run\n",
 			foreign);

@@ -11,6 +11,7 @@
 #include "loadgen/run/groups.h"
 #include "loadgen/run/headline.h"
 #include "loadgen/run/histories.h"
+#include "loadgen/run/workloads.h"
 
 /* ---- members; one that finds no memory is left out ---- */
 
@@ -134,7 +135,7 @@ static json_t *partitions_json(const struct lg_run *run, int i)
 {
 	json_t *array = json_array();
 
-	for (int32_t p = 0; p < run->phases[i].load.npartitions; p++) {
+	for (int32_t p = 0; p < run->phases[i].load.npartitions && !run->phases[i].workload; p++) {
 		struct lg_tally tally;
 		json_t *object;
 
@@ -154,6 +155,8 @@ static json_t *rates_json(const struct lg_load *load)
 	put_real(object, "askedTo", load->phase->rate.to);
 	put_real(object, "sent", lg_load_rate(load, load->counters.sent, load->last_sent));
 	put_real(object, "acked", lg_load_rate(load, load->counters.acked, lg_load_end(load)));
+	if (load->phase->workload)
+		put_real(object, "responses", lg_load_rate(load, load->responses, lg_load_end(load)));
 	put_real(object, "recordsPerRequest", load->records_per_request);
 	return object;
 }
@@ -193,6 +196,7 @@ static json_t *outages_json(const struct lg_load *load)
 
 static json_t *lost_json(const struct lg_run *run, int phase)
 {
+	const struct lg_load *load = &run->phases[phase].load;
 	json_t *array = json_array();
 
 	for (const struct lg_lost_range *range = run->lost; range < run->lost + run->nlost; range++) {
@@ -201,7 +205,8 @@ static json_t *lost_json(const struct lg_run *run, int phase)
 		if (range->phase != phase)
 			continue;
 		object = json_object();
-		put_int(object, "partition", range->partition);
+		put_text(object, "topic", lg_load_topic(load, range->partition));
+		put_int(object, "partition", lg_load_partition(load, range->partition));
 		put_int(object, "sequence", range->sequence);
 		put_int(object, "records", range->count);
 		if (range->offset != LG_NO_OFFSET) {
@@ -222,7 +227,7 @@ static json_t *aborted_json(const struct lg_load *load, const struct lg_tally *t
 {
 	json_t *ranges = json_array();
 
-	if (tally->aborted_present > 0)
+	if (tally->aborted_present > 0 && !load->phase->workload)
 		lg_ledger_each_aborted_visible(load->ledger, add_aborted, ranges);
 	return ranges;
 }
@@ -236,7 +241,10 @@ static json_t *phase_json(const struct lg_run *run, int i)
 	char limit[400];
 
 	put_text(object, "name", load->phase->name);
-	put_text(object, "topic", load->phase->topic);
+	if (phase->workload)
+		json_object_set_new(object, "workload", lg_workload_json(phase));
+	else
+		put_text(object, "topic", load->phase->topic);
 	put_text(object, "engine", lg_engine_names[load->phase->engine]);
 	put_int(object, "acks", load->phase->acks);
 	put_text(object, "codec", kw_codec_name(load->phase->codec));

@@ -15,6 +15,7 @@
 #include "loadgen/run/upgrade.h"
 #include "loadgen/run/groups.h"
 #include "loadgen/run/print.h"
+#include "loadgen/run/workloads.h"
 
 /* Seconds that the other workers allow worker 0 for its last step. */
 #define STEP_ALLOWANCE 3
@@ -29,7 +30,7 @@ static void list_topics(struct lg_run *run)
 
 		while (t < run->ntopics && strcmp(run->topics[t].name, name) != 0)
 			t++;
-		if (t == run->ntopics)
+		if (t == run->ntopics && !run->plan->phases[i].workload)
 			run->topics[run->ntopics++].name = name;
 	}
 }
@@ -54,9 +55,12 @@ static int look_at_topic(const struct lg_plan *plan, struct lg_run_topic *topic,
 
 static int prepare_topics(struct lg_run *run, struct kt_err *err)
 {
+	size_t most = 1;
 	int rc;
 
-	run->topics = calloc((size_t)run->plan->nphases, sizeof *run->topics);
+	for (int i = 0; i < run->plan->nphases; i++)
+		most += run->plan->phases[i].workload ? (size_t)run->plan->phases[i].workload->topics : 1;
+	run->topics = calloc(most, sizeof *run->topics);
 	if (!run->topics)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	list_topics(run);
@@ -77,7 +81,7 @@ static const struct lg_run_topic *topic_of(const struct lg_run *run, const char 
 	return &run->topics[t];
 }
 
-static int prepare_phases(struct lg_run *run, struct kt_err *err)
+static int prepare_phases(struct lg_run *run, struct lg_plan *plan, struct kt_err *err)
 {
 	int rc = 0;
 
@@ -85,8 +89,13 @@ static int prepare_phases(struct lg_run *run, struct kt_err *err)
 	if (!run->phases)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	for (int i = 0; i < run->plan->nphases && rc == 0; i++) {
-		const struct lg_run_topic *topic = topic_of(run, run->plan->phases[i].topic);
+		const struct lg_run_topic *topic;
 
+		if (plan->phases[i].workload) {
+			rc = lg_workload_prepare(run, &plan->phases[i], err);
+			continue;
+		}
+		topic = topic_of(run, run->plan->phases[i].topic);
 		if (run->plan->phases[i].random_readers > 0 && !run->plan->verify)
 			return kt_fail(err, KT_EUSAGE, "the random readers of phase %s need verification, which is "
 				       "turned off", run->plan->phases[i].name);
@@ -128,6 +137,14 @@ static int add_to_reader(struct lg_reader *reader, const struct lg_run_topic *to
 	return rc;
 }
 
+void lg_run_update_cleanup(const struct lg_run *run, struct lg_run_topic *topic)
+{
+	if (topic->first_slot > 0)
+		topic->cleanup = topic[-1].cleanup;
+	else
+		lg_cleanup_update(&topic->cleanup, run->plan, topic->name);
+}
+
 static int start_reader(struct lg_run *run, enum lg_engine engine, struct kt_err *err)
 {
 	struct lg_reader_opts opts = {.plan = run->plan, .engine = engine, .run = run->id};
@@ -137,8 +154,9 @@ static int start_reader(struct lg_run *run, enum lg_engine engine, struct kt_err
 		return 0;
 	rc = lg_reader_new(&opts, ledger_of, run, &run->reader, err);
 	for (int t = 0; t < run->ntopics && rc == 0; t++) {
-		lg_cleanup_update(&run->topics[t].cleanup, run->plan, run->topics[t].name);
-		rc = add_to_reader(run->reader, &run->topics[t], err);
+		lg_run_update_cleanup(run, &run->topics[t]);
+		if (!run->topics[t].owner)
+			rc = add_to_reader(run->reader, &run->topics[t], err);
 	}
 	return rc ? rc : lg_reader_start(run->reader, err);
 }
@@ -221,7 +239,10 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 		return;
 	}
 	lg_groups_start(phase);
-	run_engine(run, &phase->load, &phase->err);
+	if (phase->workload)
+		lg_workload_send(phase, &phase->err);
+	else
+		run_engine(run, &phase->load, &phase->err);
 	down = lg_load_close(&phase->load);
 	lg_ticker_stop(ticker, &phase->err);
 	untried = phase->load.outcomes.unexpected == 0 ? lg_load_untried(&phase->load) : NULL;
@@ -314,7 +335,7 @@ int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *o
 	if (rc == 0)
 		rc = prepare_topics(run, err);
 	if (rc == 0)
-		rc = prepare_phases(run, err);
+		rc = prepare_phases(run, plan, err);
 	if (rc == 0)
 		rc = start_reader(run, consumer, err);
 	if (rc == 0)
@@ -323,6 +344,7 @@ int lg_run(struct lg_run *run, struct lg_plan *plan, const struct lg_run_opts *o
 		verify(run);
 	if (rc == 0)
 		lg_evidence_check_phases(run);
+	lg_workloads_clear(run);
 	run->seconds = (double)(lg_now() - begin) / 1e9;
 	return rc;
 }
@@ -336,6 +358,7 @@ void lg_run_fini(struct lg_run *run)
 	for (int i = 0; run->phases && i < run->plan->nphases; i++) {
 		for (int role = 0; role < LG_GROUP_ROLES; role++)
 			lg_consumer_group_free(run->phases[i].groups[role]);
+		lg_run_workload_free(run->phases[i].workload);
 		if (run->phases[i].made)
 			lg_load_fini(&run->phases[i].load);
 	}
@@ -348,25 +371,34 @@ void lg_run_fini(struct lg_run *run)
 
 /* ---- judgement ---- */
 
+/* The final read of the phase's first partition, which the others follow; NULL if there was none. */
+static const struct lg_log_check *logs_of(const struct lg_run *run, int phase)
+{
+	const struct lg_load *load = &run->phases[phase].load;
+	const struct lg_run_topic *topic = topic_of(run, lg_load_topic(load, 0));
+	const struct lg_log_check *logs = run->logs;
+
+	for (const struct lg_run_topic *before = run->topics; logs && before < topic; before++)
+		logs += before->npartitions;
+	return logs;
+}
+
 bool lg_run_was_read(const struct lg_run *run, int phase, int32_t partition)
 {
-	const struct lg_run_topic *topic = topic_of(run, run->plan->phases[phase].topic);
-
-	for (const struct lg_run_topic *before = run->topics; before < topic; before++)
-		partition += before->npartitions;
-	return run->logs && run->logs[partition].complete;
+	return run->logs && logs_of(run, phase)[partition].complete;
 }
 
 void lg_run_tally(const struct lg_run *run, int phase, int32_t partition, struct lg_tally *tally)
 {
 	struct lg_ledger *ledger = run->phases[phase].load.ledger;
+	const struct lg_log_check *logs = logs_of(run, phase);
 	int32_t end = partition < 0 ? lg_ledger_partitions(ledger) : partition + 1;
 
 	memset(tally, 0, sizeof *tally);
 	for (int32_t p = MAX(partition, 0); p < end; p++) {
 		struct lg_tally part;
 
-		lg_ledger_tally(ledger, p, lg_run_was_read(run, phase, p), &part);
+		lg_ledger_tally(ledger, p, logs && logs[p].complete, &part);
 		lg_tally_add(tally, &part);
 	}
 }
@@ -384,8 +416,7 @@ int64_t lg_run_violations(const struct lg_run *run)
 		n += lg_load_too_unavailable(load) + lg_groups_violations(&run->phases[i], NULL);
 	}
 	for (size_t i = 0; i < run->nlogs; i++)
-		n += run->logs[i].stray + run->logs[i].bad_batches + run->logs[i].reused +
-		     lg_log_went_back(&run->logs[i]);
+		n += lg_log_violations(&run->logs[i]);
 	for (int i = 0; run->steps && i < run->plan->nsteps; i++) {
 		const struct lg_step_result *result = lg_steps_result(run->steps, i);
 

@@ -29,6 +29,11 @@ static inline bool lg_log_went_back(const struct lg_log_check *log)
 	return log->complete && log->log_end < log->known_end;
 }
 
+static inline int64_t lg_log_violations(const struct lg_log_check *log)
+{
+	return log->stray + log->bad_batches + log->reused + lg_log_went_back(log);
+}
+
 struct lg_lost_range {
 	int phase;
 	int32_t partition;
@@ -44,6 +49,8 @@ struct lg_run_topic {
 	int32_t npartitions;
 	struct lg_range *before;     /* what each partition held before the run */
 	struct lg_cleanup cleanup;
+	struct lg_load *owner;       /* of the workload that has created it, or NULL; the live reader leaves it out */
+	int32_t first_slot;          /* the number that its partition 0 has in a ledger */
 };
 
 struct lg_run_phase {
@@ -51,6 +58,7 @@ struct lg_run_phase {
 	bool made;                   /* lg_load_init() has been called */
 	struct kt_err err;           /* why the engine gave up, code 0 if it did not */
 	struct lg_consumer_group *groups[LG_GROUP_ROLES];   /* NULL: none */
+	struct lg_run_workload *workload;                   /* or NULL */
 	int nviews;
 	struct lg_view views[LG_ILLEGAL_MAX];
 };
@@ -63,7 +71,7 @@ struct lg_run {
 	double seconds;              /* of everything */
 	int64_t start_ms;            /* start, in ms since 1970 */
 	int ntopics;
-	struct lg_run_topic *topics;
+	struct lg_run_topic *topics; /* those of workloads come last */
 	struct lg_run_phase *phases; /* plan->nphases of them */
 	struct lg_steps *steps;
 	json_t *levels_before, *levels_after;   /* of lg_upgrade_levels(), or NULL */
@@ -71,7 +79,7 @@ struct lg_run {
 	bool verified;               /* the final read saw every partition to its end */
 	double verify_began;         /* seconds after the start */
 	size_t nlogs;
-	struct lg_log_check *logs;   /* in the order of the reader's partitions */
+	struct lg_log_check *logs;   /* in the order of the topics */
 	int nlost;
 	struct lg_lost_range lost[LG_LOST_RANGES];   /* the first ones */
 	_Atomic int64_t steps_end;   /* ns of lg_now(); INT64_MAX while steps remain */
@@ -95,6 +103,8 @@ void lg_run_fini(struct lg_run *run);
 void lg_run_doubt(struct lg_run *run, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /* The phase of a stamp's producer, if it sends to this topic; else NULL. */
 struct lg_load *lg_run_load_of(const struct lg_run *run, uint32_t producer, uint32_t topic);
+/* Reads the configs that remove records. A workload's topics are alike, so call this for them in order. */
+void lg_run_update_cleanup(const struct lg_run *run, struct lg_run_topic *topic);
 /* Reads everything that the run wrote once more, and stops the live reader (verify.c). */
 void lg_run_verify(struct lg_run *run);
 

@@ -162,6 +162,23 @@ static bool hold_fault(const struct injection *injection, const struct lg_run_ph
 	return had_effect;
 }
 
+static void await_isrs(const struct injection *injection, const struct lg_load *load, int64_t deadline,
+		       struct kt_err *err)
+{
+	for (int32_t first = 0; first < load->npartitions && !lg_stopped() && !err->code;) {
+		const char *topic = lg_load_topic(load, first);
+
+		if (lg_node_is_in_sync(load->plan, topic, injection->node.id))
+			first += load->topic_partitions;
+		else if (lg_now() < deadline)
+			lg_pause(POLL_INTERVAL);
+		else
+			kt_fail(err, KT_ETIMEOUT,
+				"node %d had not rejoined the ISRs of topic %s %g s after the fault ended",
+				(int)injection->node.id, topic, injection->fault->recovery_timeout);
+	}
+}
+
 /* The node must be in sync too, or the next fault could hit the last complete replica. */
 static void await_recovery(const struct injection *injection, int64_t began, struct lg_step_result *result,
 			   struct kt_err *err)
@@ -188,15 +205,7 @@ static void await_recovery(const struct injection *injection, int64_t began, str
 	outage_end = lg_last_outage_end(run);
 	result->recovered = true;
 	result->recovery = outage_end > began ? (double)(outage_end - began) / 1e9 : 0;
-	for (; !lg_stopped() && !lg_node_is_in_sync(run->plan, phase->load.phase->topic, injection->node.id);
-	     lg_pause(POLL_INTERVAL)) {
-		if (lg_now() >= deadline) {
-			kt_fail(err, KT_ETIMEOUT,
-				"node %d had not rejoined the ISRs of topic %s %g s after the fault ended",
-				(int)injection->node.id, phase->load.phase->topic, timeout);
-			return;
-		}
-	}
+	await_isrs(injection, &phase->load, deadline, err);
 }
 
 void lg_step_fault(const struct lg_run *run, const struct lg_fault *fault, const char *control,

@@ -27,6 +27,28 @@ void lg_await_load_end(const struct lg_run *run, int64_t deadline)
 		lg_sleep_until(MIN(now + POLL_INTERVAL, deadline));
 }
 
+static bool all_partitions_flow(const struct lg_load *load, int64_t since)
+{
+	for (int32_t p = lg_spread(&load->phase->shape, load->npartitions); p-- > 0;)
+		if (load->outages.partitions[p].acked_since < since)
+			return false;
+	return true;
+}
+
+/* A workload may write to a partition only rarely. So it is enough that writes succeed, none is failing, and no request
+ * has been pending since then or for a second. */
+static bool workload_flows(const struct lg_load *load, int64_t since)
+{
+	bool has_ack = false;
+
+	for (int32_t p = 0; p < load->npartitions; p++) {
+		if (load->outages.partitions[p].failing_since)
+			return false;
+		has_ack |= load->outages.partitions[p].acked_since >= since;
+	}
+	return has_ack && load->pending_since > MAX(since, lg_now() - LG_SECOND);
+}
+
 bool lg_writes_flow(const struct lg_run *run, int64_t since)
 {
 	struct lg_run_phase *phase = lg_running_phase(run);
@@ -37,9 +59,7 @@ bool lg_writes_flow(const struct lg_run *run, int64_t since)
 		return false;
 	load = &phase->load;
 	pthread_mutex_lock(&load->lock);
-	flow = !load->ended;
-	for (int32_t p = lg_spread(&load->phase->shape, load->npartitions); flow && p-- > 0;)
-		flow = load->outages.partitions[p].acked_since >= since;
+	flow = !load->ended && (load->phase->workload ? workload_flows(load, since) : all_partitions_flow(load, since));
 	pthread_mutex_unlock(&load->lock);
 	return flow;
 }

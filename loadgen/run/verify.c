@@ -22,6 +22,7 @@ struct verifier {
 	const struct lg_run_topic *topic;
 	uint32_t topic_id;
 	struct lg_log_check *log;
+	int32_t slot; /* the partition in the ledgers */
 	bool keeps_keys;
 	struct lg_key_offsets keys;
 	struct lg_load *load; /* whose missing records are being explained */
@@ -32,10 +33,20 @@ struct verifier {
 /* The first phase after `load` (NULL: the first of all) that sends to the topic. */
 static struct lg_load *next_load(const struct verifier *verifier, const struct lg_load *load)
 {
+	if (verifier->topic->owner)
+		return load ? NULL : verifier->topic->owner;
 	for (int i = load ? (int)load->number + 1 : 0; i < verifier->run->plan->nphases; i++)
 		if (strcmp(verifier->run->plan->phases[i].topic, verifier->topic->name) == 0)
 			return &verifier->run->phases[i].load;
 	return NULL;
+}
+
+/* The phase of a stamp's producer, if it sends to the topic. */
+static struct lg_load *load_of(const struct verifier *verifier, uint32_t producer)
+{
+	const struct lg_load *owner = verifier->topic->owner;
+
+	return lg_run_load_of(verifier->run, producer, owner ? owner->topic : verifier->topic_id);
 }
 
 /* ---- acknowledgements ---- */
@@ -48,13 +59,13 @@ static int check_acks(struct verifier *verifier, struct lg_scan *scan, struct kt
 	size_t n = 0;
 
 	for (struct lg_load *load = NULL; (load = next_load(verifier, load));)
-		n += lg_ledger_extents(load->ledger, log->partition)->n;
+		n += lg_ledger_extents(load->ledger, verifier->slot)->n;
 	all = calloc(n + 1, sizeof *all);
 	if (!all)
 		return kt_fail(err, KT_ENOMEM, "out of memory");
 	n = 0;
 	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
-		const struct lg_extents *extents = lg_ledger_extents(load->ledger, log->partition);
+		const struct lg_extents *extents = lg_ledger_extents(load->ledger, verifier->slot);
 
 		for (size_t i = 0; i < extents->n; i++) {
 			if (extents->v[i].offset >= 0) /* the others count as misplaced */
@@ -80,15 +91,15 @@ static void count_corrupt(struct verifier *verifier, struct lg_load *stamped, in
 	if (!log->damage[0])
 		snprintf(log->damage, sizeof log->damage, "offset %lld: %s", (long long)offset, why);
 	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
-		int64_t sequence = lg_extents_sequence_at(lg_ledger_extents(load->ledger, log->partition), offset);
+		int64_t sequence = lg_extents_sequence_at(lg_ledger_extents(load->ledger, verifier->slot), offset);
 
 		if (sequence >= 0) {
-			lg_ledger_see_corrupt(load->ledger, LG_FINAL, log->partition, sequence);
+			lg_ledger_see_corrupt(load->ledger, LG_FINAL, verifier->slot, sequence);
 			return;
 		}
 	}
 	if (stamped)
-		lg_ledger_see_corrupt(stamped->ledger, LG_FINAL, log->partition, -1);
+		lg_ledger_see_corrupt(stamped->ledger, LG_FINAL, verifier->slot, -1);
 	else
 		log->stray++;
 }
@@ -131,13 +142,13 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 		state = LG_PAYLOAD_CORRUPT;
 	}
 	if (state != LG_PAYLOAD_FOREIGN)
-		load = lg_run_load_of(verifier->run, stamp.producer, verifier->topic_id);
+		load = load_of(verifier, stamp.producer);
 	if (load && (batch->attributes & KW_A_CODEC) != KW_NONE)
 		load->counters.stored_compressed++;
 	if (state == LG_PAYLOAD_CORRUPT)
 		count_corrupt(verifier, load, offset, damage);
 	else if (load)
-		lg_ledger_see(load->ledger, LG_FINAL, log->partition, stamp.sequence, offset);
+		lg_ledger_see(load->ledger, LG_FINAL, verifier->slot, stamp.sequence, offset);
 	else
 		log->foreign++;
 	if (!verifier->keeps_keys || (load && load->phase->shape.key_mode == LG_KEY_SEQUENCE))
@@ -152,8 +163,8 @@ static bool is_superseded(const struct verifier *verifier, int64_t sequence, int
 	const struct lg_load *load = verifier->load;
 	struct lg_draft draft;
 
-	lg_load_stamp(load, verifier->log->partition, sequence, 0, &draft.stamp);
-	lg_draft_key(&draft, &load->phase->shape, lg_spread(&load->phase->shape, load->npartitions));
+	lg_load_stamp(load, verifier->slot, sequence, 0, &draft.stamp);
+	lg_draft_key(&draft, &load->phase->shape, lg_spread(&load->phase->shape, load->topic_partitions));
 	return lg_key_offsets_get(&verifier->keys, draft.key) > MAX(offset, -1);
 }
 
@@ -184,7 +195,7 @@ static enum lg_absence explain(void *arg, int64_t sequence, const struct lg_exte
 	const struct lg_log_check *log = verifier->log;
 	struct lg_lost_range lost = {
 		.phase = (int)verifier->load->number,
-		.partition = log->partition,
+		.partition = verifier->slot,
 		.sequence = sequence,
 		.count = 1,
 		.offset = extent ? extent->offset + (sequence - extent->sequence) : LG_NO_OFFSET,
@@ -213,7 +224,7 @@ static void explain_missing(struct verifier *verifier, const struct lg_scan *sca
 	int64_t log_bytes = scan->cursor.bytes;
 
 	while ((verifier->load = next_load(verifier, verifier->load)))
-		lg_ledger_explain(verifier->load->ledger, log->partition, explain, verifier);
+		lg_ledger_explain(verifier->load->ledger, verifier->slot, explain, verifier);
 	/* Retention may have measured the remaining offsets before they were compacted. */
 	if (cleanup->compacts && scan->cursor.records > 0)
 		log_bytes = log_bytes / scan->cursor.records * MIN(log->log_end - log->log_start, INT32_MAX);
@@ -252,8 +263,8 @@ static bool verify_partition(struct verifier *verifier, const struct lg_reader_p
 	struct kt_err err = {0};
 
 	for (struct lg_load *load = NULL; (load = next_load(verifier, load));) {
-		lg_ledger_set_live_range(load->ledger, log->partition, live->begin, live->position);
-		scan.committed |= load->phase->transaction > 0;
+		lg_ledger_set_live_range(load->ledger, verifier->slot, live->begin, live->position);
+		scan.committed |= lg_phase_has_transactions(load->phase);
 		if (load->phase->acks == 1)
 			scan.grace = MAX(scan.grace, load->last_acked + GRACE_ACKS_1 - lg_now());
 	}
@@ -276,7 +287,7 @@ static void finish_live_reader(struct lg_run *run)
 {
 	int more_ms = (int)MIN(run->plan->verify_timeout * 1e3, (double)LIVE_IDLE_MS) - BRIEF_IDLE_MS;
 
-	for (int t = 0; t < run->ntopics; t++) {
+	for (int t = 0; t < run->ntopics && !run->topics[t].owner; t++) {
 		const struct verifier verifier = {.run = run, .topic = &run->topics[t]};
 
 		for (int32_t p = 0; p < verifier.topic->npartitions; p++) {
@@ -332,6 +343,9 @@ static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic)
 	bool whole = !may_compact(&verifier);
 	struct lg_tally tally;
 
+	/* A workload's transaction has one batch, so it is never partly visible. */
+	if (topic->owner)
+		return;
 	for (int32_t p = 0; p < topic->npartitions; p++)
 		whole = whole && logs[p].log_start <= topic->before[p].end;
 	for (struct lg_load *load = NULL; (load = next_load(&verifier, load));) {
@@ -346,23 +360,31 @@ static void finish_topic(struct lg_run *run, const struct lg_run_topic *topic)
 
 void lg_run_verify(struct lg_run *run)
 {
+	static const struct lg_reader_partition unread;
 	struct kc_cluster *cluster = NULL;
+	size_t partitions = 1;
 
+	for (int t = 0; t < run->ntopics; t++)
+		partitions += (size_t)run->topics[t].npartitions;
 	finish_live_reader(run);
 	run->verify_began = (double)(lg_now() - run->start) / 1e9;
-	run->logs = calloc(lg_reader_count(run->reader), sizeof *run->logs);
+	run->logs = calloc(partitions, sizeof *run->logs);
 	run->verified = run->logs;
 	if (!run->logs)
 		lg_run_doubt(run, "verification is incomplete: out of memory");
 	for (int t = 0; t < run->ntopics && run->logs; t++) {
 		struct lg_run_topic *topic = &run->topics[t];
 
-		lg_cleanup_update(&topic->cleanup, run->plan, topic->name);
+		lg_run_update_cleanup(run, topic);
 		for (int32_t p = 0; p < topic->npartitions; p++) {
-			const struct lg_reader_partition *live = lg_reader_at(run->reader, run->nlogs);
+			const struct lg_reader_partition *live =
+				topic->owner ? &unread : lg_reader_at(run->reader, run->nlogs);
 			struct lg_log_check *log = &run->logs[run->nlogs++];
-			struct verifier verifier = {
-				.run = run, .topic = topic, .topic_id = lg_topic_id(topic->name), .log = log};
+			struct verifier verifier = {.run = run,
+						    .topic = topic,
+						    .topic_id = lg_topic_id(topic->name),
+						    .log = log,
+						    .slot = topic->first_slot + p};
 
 			*log = (struct lg_log_check){
 				.topic = topic->name, .partition = p, .known_end = topic->before[p].end};

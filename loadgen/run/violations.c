@@ -24,8 +24,10 @@ static const char *plural(int64_t n)
 	return n == 1 ? "" : "s";
 }
 
-static void add_lost_range(json_t *lines, const char *topic, const struct lg_lost_range *range)
+static void add_lost_range(json_t *lines, const struct lg_load *load, const struct lg_lost_range *range)
 {
+	const char *topic = lg_load_topic(load, range->partition);
+	int partition = lg_load_partition(load, range->partition);
 	time_t second = (time_t)range->second;
 	char time[32];
 	struct tm utc;
@@ -34,10 +36,10 @@ static void add_lost_range(json_t *lines, const char *topic, const struct lg_los
 	if (range->offset == LG_NO_OFFSET)
 		add_line(lines,
 			 "%s-%d: lost records at unknown offsets (loadgen's record numbers %" PRId64 " to %" PRId64 ")",
-			 topic, (int)range->partition, range->sequence, range->sequence + range->count - 1);
+			 topic, partition, range->sequence, range->sequence + range->count - 1);
 	else
 		add_line(lines, "%s-%d: lost offsets %" PRId64 " to %" PRId64 ", first acknowledged at %s", topic,
-			 (int)range->partition, range->offset, range->offset + range->count - 1, time);
+			 partition, range->offset, range->offset + range->count - 1, time);
 }
 
 static void add_count(json_t *lines, const struct lg_load *load, int64_t n, const char *finding)
@@ -65,7 +67,12 @@ static void add_lost_ranges(json_t *lines, const struct lg_run *run, int phase)
 
 	for (int i = 0; i < run->nlost && load->guarantee.kept; i++)
 		if (run->lost[i].phase == phase && shown++ < RANGES_SHOWN)
-			add_lost_range(lines, load->phase->topic, &run->lost[i]);
+			add_lost_range(lines, load, &run->lost[i]);
+	if (shown > 0 && load->phase->workload && load->phase->acks == 1)
+		add_line(
+			lines,
+			"%s: producers of the workload use acks=1, so a change of leaders can lose their records; to rule that out, set acks to all",
+			load->phase->name);
 }
 
 static void add_log(json_t *lines, const struct lg_log_check *log)
@@ -95,7 +102,9 @@ static void add_log(json_t *lines, const struct lg_log_check *log)
 static void add_responses(json_t *lines, const struct lg_load *load)
 {
 	static const char *const units[][2] = {[LG_RDKAFKA] = {"record", "records"}, [LG_WIRE] = {"batch", "batches"}};
+	static const char *const requests[] = {"request or batch", "requests or batches"};
 	const struct lg_phase *phase = load->phase;
+	const char *const *unit = phase->workload ? requests : units[phase->engine];
 
 	for (int i = 0; i < load->outcomes.n; i++) {
 		const struct lg_outcome *outcome = &load->outcomes.v[i];
@@ -104,7 +113,7 @@ static void add_responses(json_t *lines, const struct lg_load *load)
 			add_line(lines, "%s: unexpected result for %" PRId64 " %s%s%s %s: %s (%d)%s", phase->name,
 				 outcome->count, outcome->illegal ? "invalid (" : "",
 				 outcome->illegal ? outcome->illegal->name : "valid", outcome->illegal ? ")" : "",
-				 units[phase->engine][outcome->count != 1], lg_code_name(outcome->code), outcome->code,
+				 unit[outcome->count != 1], lg_code_name(outcome->code), outcome->code,
 				 lg_code_retriable(outcome->code)
 					 ? "; this error is retriable and is not data loss; use --allow-errors to "
 					   "tolerate it"

@@ -1,9 +1,9 @@
 /* A relay that makes a correct one-node broker lose, change, duplicate or misplace records, for test_verifier.sh.
  *
- *	faulty_relay BROKER-PORT          prints its own port; both are on loopback
+ *	faulty_relay BROKER-PORT [FAULT.FIRST.COUNT]          prints its own port; both are on loopback
  *
- * The topic name FAULT.FIRST.COUNT.ANYTHING selects the fault and the offsets that it hits. Produce requests must have
- * one record each. */
+ * The topic name FAULT.FIRST.COUNT.ANYTHING selects the fault and the offsets that it hits. For a workload, the second
+ * argument does so, for the topics whose names end with 1. Produce requests must have one record each. */
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
@@ -15,9 +15,10 @@
 #include "lib/wire/batch.h"
 #include "lib/wire/errors.h"
 
-enum { LAST_VERSION_WITH_NAMES = 11, HEADERS_MAX = 8, EARLIEST = -2 };
+enum { LAST_VERSION_WITH_NAMES = 11, HEADERS_MAX = 8, EARLIEST = -2, FINAL_FETCH_BYTES = 1 << 20 };
 
 static int broker_port, relay_port;
+static const char *workload_fault;
 
 struct message {
 	int api, version;
@@ -32,7 +33,7 @@ struct session {
 	int64_t first, count;
 	int64_t produced;    /* Produce requests so far */
 	struct message held; /* of "reorder" */
-	bool final;	     /* the current Fetch belongs to the final read, which never waits for data */
+	bool final;	     /* the current Fetch belongs to the final read, which never waits and asks for little */
 	struct kw_batch batch;
 	struct kw_buf records;
 };
@@ -114,6 +115,8 @@ static void select_fault(struct session *session, struct kw_str topic)
 {
 	char *rest;
 
+	if (workload_fault)
+		topic = kw_str(topic.s[topic.n - 1] == '1' ? workload_fault : "none.0.0");
 	snprintf(session->fault, sizeof session->fault, "%.*s", topic.n, topic.s);
 	rest = session->fault + strcspn(session->fault, ".");
 	*rest = '\0';
@@ -260,7 +263,7 @@ static struct message relay_produce(struct session *session, const struct messag
 static void change_fetch(struct session *session, const struct kw_FetchRequest *request,
 			 struct kw_FetchResponse *response)
 {
-	session->final = request->maxWaitMs == 0;
+	session->final = request->maxWaitMs == 0 && (!workload_fault || request->maxBytes <= FINAL_FETCH_BYTES);
 	for (int32_t i = 0; response->responses.n > 0 && i < response->responses.v->partitions.n; i++) {
 		select_fault(session, response->responses.v->topic);
 		change_fetched(session, &response->responses.v->partitions.v[i]);
@@ -342,10 +345,11 @@ int main(int argc, char **argv)
 	int listener = socket(AF_INET, SOCK_STREAM, 0), client;
 	pthread_t thread;
 
-	if (argc != 2 || bind(listener, (struct sockaddr *)&address, size) || listen(listener, SOMAXCONN) ||
+	if (argc < 2 || bind(listener, (struct sockaddr *)&address, size) || listen(listener, SOMAXCONN) ||
 	    getsockname(listener, (struct sockaddr *)&address, &size))
 		return 2;
 	broker_port = (int)strtol(argv[1], NULL, 10);
+	workload_fault = argv[2];
 	relay_port = ntohs(address.sin_port);
 	printf("%d\n", relay_port);
 	fflush(stdout);

@@ -16,21 +16,25 @@ enum { RECORD_OVERHEAD = 8 };
 
 /* ---- encoding ---- */
 
-/* The stamp is that of the first record. In a measurement, a value may be too short to hold it. */
-static int encode(struct lg_traffic *traffic, const struct lg_source *source, struct lg_stamp stamp, int32_t records,
-		  struct kw_buf *out, struct kt_err *err)
+/* In a measurement, the stamps mean nothing, and a value may be too short to hold one. */
+static int encode(struct lg_traffic *traffic, const struct lg_source *source, const struct lg_sent_batch *batch,
+		  int64_t intended, struct kw_buf *out, struct kt_err *err)
 {
 	int32_t spread = traffic->load ? lg_spread(&source->shape, traffic->workload->partitions) : 1;
 	uint8_t *value = kw_buf_room(&traffic->value, (size_t)source->shape.size_max);
 	struct kw_batch_spec spec = kw_batch_spec_default;
-	uint64_t seed = stamp.seed;
+	struct lg_stamp stamp = {.intended = traffic->load ? 0 : lg_wall()};
 	int64_t bytes = 0;
 
 	kw_buf_clear(&traffic->area);
-	for (int32_t i = 0; i < records && value; i++, stamp.sequence++) {
+	for (int32_t i = 0; i < batch->records && value; i++) {
 		struct lg_draft draft;
 
-		stamp.seed = lg_payload_seed(seed, stamp.partition, stamp.sequence);
+		stamp.sequence = batch->sequence + i;
+		if (traffic->load)
+			lg_load_stamp(traffic->load, batch->slot, stamp.sequence, intended, &stamp);
+		else
+			stamp.seed = lg_payload_seed(0, 0, stamp.sequence);
 		lg_draft_make(&draft, &source->shape, &stamp, spread, value);
 		if (draft.generated && !traffic->load)
 			draft.value.n = source->class->size;
@@ -47,7 +51,7 @@ static int encode(struct lg_traffic *traffic, const struct lg_source *source, st
 		traffic->load->counters.bytes += bytes;
 	spec.attributes = (int16_t)source->class->codec;
 	spec.baseTimestamp = spec.maxTimestamp = stamp.intended / LG_MS;
-	return kw_batch_wrap(&spec, traffic->area.p, traffic->area.n, records, records - 1, out, err);
+	return kw_batch_wrap(&spec, traffic->area.p, traffic->area.n, batch->records, batch->records - 1, out, err);
 }
 
 /* Enough batches for every payload, and for many keys. */
@@ -55,11 +59,11 @@ static int encode_ahead(struct lg_traffic *traffic, struct lg_source *source, st
 {
 	size_t keys = source->shape.key_mode == LG_KEY_NONE ? 1 : DISTINCT_KEYS,
 	       values = MAX(source->shape.values.n, 1);
-	struct lg_stamp stamp = {.intended = lg_wall()};
+	struct lg_sent_batch batch = {.records = source->records};
 
-	for (; (size_t)stamp.sequence < MAX(values, keys / values * values) && !err->code;
-	     stamp.sequence += source->records)
-		encode(traffic, source, stamp, source->records, &source->batches, err);
+	for (; (size_t)batch.sequence < MAX(values, keys / values * values) && !err->code;
+	     batch.sequence += batch.records)
+		encode(traffic, source, &batch, 0, &source->batches, err);
 	return err->code;
 }
 
@@ -76,6 +80,9 @@ int lg_batches_prepare(struct lg_traffic *traffic, struct lg_source *source, con
 /* A value must hold a stamp, so a batch of smaller values gets fewer records, and keeps its size. */
 void lg_traffic_verify(struct lg_traffic *traffic, struct lg_load *load)
 {
+	load->topics = traffic->topics;
+	load->topic_ids = traffic->topic_checksums;
+	load->topic_partitions = traffic->workload->partitions;
 	traffic->load = load;
 	traffic->random = load->seed;
 	for (struct lg_source *source = traffic->sources; source < traffic->sources + traffic->nsources; source++) {
@@ -94,10 +101,10 @@ static int put_unverified(struct lg_traffic *traffic, struct lg_source *source, 
 	size_t size = BATCH_LENGTH_AT + sizeof(uint32_t) + kw_rd32(batch + BATCH_LENGTH_AT);
 
 	if (records != source->records) {
-		struct lg_stamp stamp = {.intended = lg_wall(),
-					 .sequence = (int64_t)(lg_random(&traffic->random) >> 40)};
+		struct lg_sent_batch larger = {.records = records,
+					       .sequence = (int64_t)(lg_random(&traffic->random) >> 40)};
 
-		return encode(traffic, source, stamp, records, &traffic->batches, err);
+		return encode(traffic, source, &larger, 0, &traffic->batches, err);
 	}
 	source->cursor = (source->cursor + size) % source->batches.n;
 	kw_put(&traffic->batches, batch, size);
@@ -107,9 +114,7 @@ static int put_unverified(struct lg_traffic *traffic, struct lg_source *source, 
 int lg_batch_put(struct lg_traffic *traffic, const struct lg_exchange *exchange, struct lg_sent_batch *batch,
 		 struct kt_err *err)
 {
-	int32_t npartitions = traffic->workload->partitions;
 	struct lg_load *load = traffic->load;
-	struct lg_stamp stamp;
 
 	if (!load)
 		return put_unverified(traffic, exchange->source, batch->records, err);
@@ -117,10 +122,7 @@ int lg_batch_put(struct lg_traffic *traffic, const struct lg_exchange *exchange,
 	if (batch->sequence < 0)
 		return kt_fail(err, KT_ENOMEM, "out of memory for tracking records");
 	load->counters.sent += batch->records;
-	lg_load_stamp(load, batch->slot % npartitions, batch->sequence, exchange->intended, &stamp);
-	stamp.topic = traffic->topic_checksums[batch->slot / npartitions];
-	stamp.seed = load->seed + stamp.topic;
-	return encode(traffic, exchange->source, stamp, batch->records, &traffic->batches, err);
+	return encode(traffic, exchange->source, batch, exchange->intended, &traffic->batches, err);
 }
 
 /* ---- outcomes ---- */
@@ -153,7 +155,7 @@ static struct lg_parcel parcel_of(const struct lg_exchange *exchange, const stru
 				  .n = batch->records,
 				  .intended = exchange->intended,
 				  .sent = exchange->sent,
-				  .held = exchange->was_held};
+				  .held = exchange->was_blocked};
 }
 
 int lg_batch_settle(struct lg_traffic *traffic, const struct lg_exchange *exchange, const struct lg_sent_batch *batch,
@@ -178,7 +180,7 @@ int lg_batch_settle(struct lg_traffic *traffic, const struct lg_exchange *exchan
 }
 
 /* A request that was never sent has no batches yet, so all of its records count for its first partition. */
-void lg_batches_give_up(struct lg_traffic *traffic, const struct lg_exchange *exchange, const struct kt_err *cause)
+void lg_batches_give_up(struct lg_traffic *traffic, const struct lg_exchange *exchange, bool was_backlogged)
 {
 	const struct lg_source *source = exchange->source;
 	struct lg_sent_batch unsent = {exchange->slot,
@@ -191,9 +193,13 @@ void lg_batches_give_up(struct lg_traffic *traffic, const struct lg_exchange *ex
 		struct lg_parcel parcel = parcel_of(exchange, &batches[i]);
 		struct lg_span span = lg_parcel_span(&parcel);
 
-		lg_load_settle(traffic->load, &span, exchange->sent ? LG_UNKNOWN : LG_NOT_SENT);
-		if (cause)
+		if (was_backlogged) {
+			traffic->load->counters.backlogged += span.n;
+			lg_load_discard(traffic->load, &span, LG_NOT_SENT);
+		} else {
+			lg_load_settle(traffic->load, &span, exchange->sent ? LG_UNKNOWN : LG_NOT_SENT);
 			note_failure(&traffic->failed, span.partition);
+		}
 	}
 }
 

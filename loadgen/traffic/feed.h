@@ -24,7 +24,8 @@ struct lg_sent_batch {
 struct lg_exchange {
 	struct lg_exchange *next;
 	int64_t intended, sent; /* ns of lg_now(); sent is 0 while it waits */
-	bool was_held;		/* it had to wait for a route or a connection */
+	bool was_held;		/* it had to wait */
+	bool was_blocked;	/* for a route or for a broker that was down, and not only behind other requests */
 	int32_t node, correlation;
 
 	/* set by the feed */
@@ -54,7 +55,8 @@ struct lg_feed_ops {
 		    struct kt_err *err);
 
 	/* The others may be NULL. */
-	/* The request will get no response. Without a cause, it was given up on purpose. */
+	/* The request will get no response. Without a cause, it was given up on purpose. One that was never sent, and
+	 * has the cause KT_ELIMIT, only waited behind others. */
 	void (*fail)(struct lg_feed *feed, struct lg_exchange *exchange, const struct kt_err *cause);
 	/* Requests are waiting for a broker that is silent or cannot be reached. */
 	void (*suspect)(struct lg_feed *feed, int32_t node);

@@ -44,7 +44,7 @@ int lg_batch_put(struct lg_traffic *traffic, const struct lg_exchange *exchange,
 int lg_batch_settle(struct lg_traffic *traffic, const struct lg_exchange *exchange, const struct lg_sent_batch *batch,
 		    const struct kw_ProduceResponse_PartitionProduceResponse *response, int64_t now,
 		    struct kt_err *err);
-void lg_batches_give_up(struct lg_traffic *traffic, const struct lg_exchange *exchange, const struct kt_err *cause);
+void lg_batches_give_up(struct lg_traffic *traffic, const struct lg_exchange *exchange, bool was_backlogged);
 /* Checks the records that a load's consumer has fetched against their stamps. */
 int lg_batches_check(struct lg_traffic *traffic, int32_t slot, const struct kw_FetchResponse_PartitionData *data,
 		     struct kt_err *err);

@@ -295,24 +295,28 @@ int lg_traffic_take(struct lg_feed *feed, struct lg_exchange *exchange, struct k
 	return err->code;
 }
 
+/* A response that cannot be decoded is no sign of unavailability, so allowing retriable errors does not cover it. */
+static void count_failure(struct lg_traffic *traffic, const struct lg_exchange *exchange, const struct kt_err *cause)
+{
+	bool is_unavailable = kc_is_connection_error(cause->code) || cause->code == KT_ETIMEOUT;
+	char text[LG_OUTCOME_TEXT];
+
+	lg_load_outcome(traffic->load, NULL, is_unavailable ? RD_KAFKA_RESP_ERR__TRANSPORT : RD_KAFKA_RESP_ERR__BAD_MSG,
+			false, kt_err_line(cause, text, sizeof text));
+	if (exchange->sent)
+		lg_roles_suspect(&traffic->roles, exchange->node);
+}
+
 void lg_traffic_fail(struct lg_feed *feed, struct lg_exchange *exchange, const struct kt_err *cause)
 {
 	struct lg_traffic *traffic = lg_traffic_of(feed);
-	char text[LG_OUTCOME_TEXT];
+	bool was_backlogged = cause && cause->code == KT_ELIMIT && !exchange->sent;
 
 	exchange->client->fetches -= exchange->api == LG_FETCH && exchange->sent;
 	if (traffic->load && exchange->api == LG_PRODUCE)
-		lg_batches_give_up(traffic, exchange, cause);
-	/* A response that cannot be decoded is no sign of unavailability, so allowing retriable errors does not cover
-	 * it. */
-	if (traffic->load && cause)
-		lg_load_outcome(traffic->load, NULL,
-				kc_is_connection_error(cause->code) || cause->code == KT_ETIMEOUT
-					? RD_KAFKA_RESP_ERR__TRANSPORT
-					: RD_KAFKA_RESP_ERR__BAD_MSG,
-				false, kt_err_line(cause, text, sizeof text));
-	if (traffic->load && cause && exchange->sent)
-		lg_roles_suspect(&traffic->roles, exchange->node);
+		lg_batches_give_up(traffic, exchange, was_backlogged);
+	if (traffic->load && cause && !was_backlogged)
+		count_failure(traffic, exchange, cause);
 	if (exchange->source->cycle)
 		lg_cycle_break(traffic, exchange);
 }

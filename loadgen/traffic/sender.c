@@ -33,7 +33,7 @@ struct lg_sender {
 	int waiting, in_flight;
 	uint32_t epoch; /* of the feed, when the waiting requests were routed */
 	bool must_reroute, is_broken;
-	int64_t review_at;
+	int64_t review_at, oldest;
 
 	/* from lg_sender_begin() on */
 	struct lg_feed *feed;
@@ -165,19 +165,21 @@ static void dispatch(struct lg_sender *sender, struct lg_exchange *exchange)
 
 	exchange->node = peer ? peer->node.id : LG_NO_ROUTE;
 	exchange->was_held |= !link;
+	exchange->was_blocked |= !link && (!peer || peer->is_down);
 	if (link)
 		put(sender, link, exchange);
 	else
 		lg_exchange_push(peer ? &peer->waiting : &sender->unrouted, exchange);
 }
 
-void lg_sender_offer(struct lg_sender *sender, int64_t intended)
+bool lg_sender_offer(struct lg_sender *sender, int64_t intended)
 {
 	struct lg_exchange *exchange = sender->spare ? sender->spare : calloc(1, sizeof *exchange);
+	int waiting = sender->waiting;
 
 	if (!exchange) {
 		kt_fail(sender->err, KT_ENOMEM, "out of memory");
-		return;
+		return false;
 	}
 	sender->spare = exchange->next;
 	*exchange = (struct lg_exchange){
@@ -186,6 +188,7 @@ void lg_sender_offer(struct lg_sender *sender, int64_t intended)
 	sender->window->requests++;
 	sender->waiting++;
 	dispatch(sender, exchange);
+	return sender->waiting == waiting;
 }
 
 /* ---- receiving ---- */
@@ -274,59 +277,86 @@ static int add_peers(struct lg_sender *sender, const struct lg_feed *feed, struc
 	return 0;
 }
 
-static void dispatch_again(struct lg_sender *sender, struct lg_exchange_queue *queue)
+/* Moves the exchanges of `from` into `to`. Both are in the order of their schedule. */
+static void merge_queues(struct lg_exchange_queue *to, struct lg_exchange_queue *from)
 {
-	struct lg_exchange_queue old = *queue;
+	struct lg_exchange_queue merged = {0};
 
-	*queue = (struct lg_exchange_queue){0};
-	while (old.n > 0)
-		dispatch(sender, lg_exchange_pop(&old));
+	while (to->n + from->n > 0) {
+		bool is_older = to->n == 0 || (from->n > 0 && from->first->intended < to->first->intended);
+
+		lg_exchange_push(&merged, lg_exchange_pop(is_older ? from : to));
+	}
+	*to = merged;
 }
 
+/* The requests keep their order, so that none waits behind later ones. */
 static void reroute(struct lg_sender *sender)
 {
+	struct lg_exchange_queue all = {0};
+
 	sender->epoch = sender->feed->epoch;
 	sender->must_reroute = false;
 	add_peers(sender, sender->feed, sender->err);
 	for (size_t i = 0; i < sender->npeers; i++)
-		dispatch_again(sender, &sender->peers[i]->waiting);
-	dispatch_again(sender, &sender->unrouted);
+		merge_queues(&all, &sender->peers[i]->waiting);
+	merge_queues(&all, &sender->unrouted);
+	while (all.n > 0)
+		dispatch(sender, lg_exchange_pop(&all));
 }
 
-static void expire(struct lg_sender *sender, struct lg_exchange_queue *queue, int64_t now)
+static void note_age(struct lg_sender *sender, const struct lg_exchange_queue *queue)
+{
+	if (queue->n > 0)
+		sender->oldest = MIN(sender->oldest, queue->first->intended);
+}
+
+static void expire(struct lg_sender *sender, struct lg_exchange_queue *queue, int64_t now, enum kt_code code,
+		   const char *cause)
 {
 	while (queue->n > 0 && now - queue->first->intended > REQUEST_TIMEOUT) {
 		struct kt_err why = {0};
 
-		kt_fail(&why, KT_ETIMEOUT, "a request could not be sent for %d s, because %s",
-			LG_REQUEST_TIMEOUT_MS / 1000,
-			queue == &sender->unrouted ? "it had no leader or coordinator" : "its broker accepted none");
+		kt_fail(&why, code, "a request could not be sent for %d s, because %s", LG_REQUEST_TIMEOUT_MS / 1000,
+			cause);
 		note_fault(sender, &why);
 		give_up(sender, lg_exchange_pop(queue), &why);
 	}
+	note_age(sender, queue);
+}
+
+/* Whether one of the link's requests now belongs to another broker. */
+static bool has_moved(const struct lg_sender *sender, const struct lg_link *link)
+{
+	for (const struct lg_exchange *exchange = link->in_flight.first; exchange; exchange = exchange->next) {
+		int32_t node = sender->feed->ops->route(sender->feed, exchange);
+
+		if (node >= 0 && node != exchange->node)
+			return true;
+	}
+	return false;
 }
 
 /* Returns whether the link's response is overdue. */
 static bool review_link(struct lg_sender *sender, struct lg_link *link, int64_t now)
 {
 	int64_t silence = link->in_flight.n > 0 ? now - link->heard_at : 0;
-	int32_t node = link->peer->node.id, route = node;
 
-	if (silence > FUTILE_SILENCE && sender->spec.survives_faults)
-		route = sender->feed->ops->route(sender->feed, link->in_flight.first);
-	if (silence > REQUEST_TIMEOUT || (route >= 0 && route != node)) {
+	if (silence > REQUEST_TIMEOUT || (silence > FUTILE_SILENCE && has_moved(sender, link))) {
 		struct kt_err why = {0};
 
 		kt_fail(&why, KT_ETIMEOUT, "the broker sent no response for %d s", (int)(silence / LG_SECOND));
 		drop_link(sender, link, &why);
 	}
+	note_age(sender, &link->in_flight);
 	return silence > SUSPICIOUS_SILENCE;
 }
 
 static void review(struct lg_sender *sender, int64_t now)
 {
 	sender->review_at = now + REVIEW_INTERVAL;
-	expire(sender, &sender->unrouted, now);
+	sender->oldest = now;
+	expire(sender, &sender->unrouted, now, KT_ETIMEOUT, "it had no leader, coordinator or stable group");
 	for (size_t i = 0; i < sender->npeers; i++) {
 		struct lg_peer *peer = sender->peers[i];
 		bool is_silent = peer->dialer && now - peer->dial_at > SUSPICIOUS_SILENCE;
@@ -335,7 +365,10 @@ static void review(struct lg_sender *sender, int64_t now)
 			is_silent |= review_link(sender, &peer->links[k], now);
 		sender->must_reroute |= is_silent && !peer->is_silent;
 		peer->is_silent = is_silent;
-		expire(sender, &peer->waiting, now);
+		if (is_silent || peer->is_down)
+			expire(sender, &peer->waiting, now, KT_ETIMEOUT, "its broker was unavailable");
+		else
+			expire(sender, &peer->waiting, now, KT_ELIMIT, "its broker was busy with earlier ones");
 		if (sender->feed->ops->suspect && (is_silent || (peer->is_down && peer->waiting.n > 0)))
 			sender->feed->ops->suspect(sender->feed, peer->node.id);
 	}
@@ -396,7 +429,8 @@ void lg_sender_poll(struct lg_sender *sender, int64_t until)
 
 struct lg_backlog lg_sender_backlog(const struct lg_sender *sender)
 {
-	struct lg_backlog backlog = {.waiting = sender->waiting, .in_flight = sender->in_flight};
+	struct lg_backlog backlog = {
+		.waiting = sender->waiting, .in_flight = sender->in_flight, .oldest = sender->oldest};
 
 	for (size_t i = 0; i < sender->npeers; i++)
 		backlog.is_connecting |= sender->peers[i]->nopen < sender->peers[i]->nlinks;

@@ -53,8 +53,8 @@ int lg_sender_run(struct lg_sender *sender, struct lg_feed *feed, struct lg_wind
 /* For a caller with a schedule of its own. The window collects the counts and latencies; without a rate, requests are
  * written together. All errors until lg_sender_end() go to err. */
 void lg_sender_begin(struct lg_sender *sender, struct lg_feed *feed, struct lg_window *window, struct kt_err *err);
-/* Sends the feed's next request, or lets it wait. */
-void lg_sender_offer(struct lg_sender *sender, int64_t intended);
+/* Sends the feed's next request. Returns false if it has to wait. */
+bool lg_sender_offer(struct lg_sender *sender, int64_t intended);
 /* Reads responses, and sends waiting requests. Returns after the first of them, and at the latest at `until`. */
 void lg_sender_poll(struct lg_sender *sender, int64_t until);
 /* Gives up the requests that are waiting or in flight. */
@@ -63,6 +63,7 @@ void lg_sender_end(struct lg_sender *sender);
 struct lg_backlog {
 	int waiting, in_flight;
 	bool is_connecting;
+	int64_t oldest; /* a moment ago, none of them had been due before this time */
 };
 
 struct lg_backlog lg_sender_backlog(const struct lg_sender *sender);

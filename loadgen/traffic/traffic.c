@@ -144,6 +144,15 @@ void lg_traffic_publish_roles(struct lg_traffic *traffic)
 	traffic->feed.epoch++;
 }
 
+int lg_traffic_refresh(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
+{
+	for (int i = 0; i < traffic->roles.ncoordinators; i++)
+		traffic->roles.coordinators[i].is_doubted = true;
+	lg_roles_await(&traffic->roles, deadline, err);
+	lg_traffic_publish_roles(traffic);
+	return err->code;
+}
+
 static void suspect(struct lg_feed *feed, int32_t node)
 {
 	struct lg_traffic *traffic = lg_traffic_of(feed);
@@ -168,14 +177,10 @@ static bool tick(struct lg_feed *feed, int64_t now)
 static int settle(struct lg_feed *feed, struct kt_err *err)
 {
 	struct lg_traffic *traffic = lg_traffic_of(feed);
-	struct lg_roles *roles = &traffic->roles;
 
 	for (int64_t deadline = kc_now_ms() + MOVE_MS; traffic->denial.code && !err->code;) {
-		for (int i = 0; i < roles->nbrokers; i++)
-			lg_roles_suspect(roles, roles->brokers[i].id);
-		lg_roles_await(roles, kc_now_ms() + LG_REQUEST_TIMEOUT_MS, err);
-		lg_traffic_publish_roles(traffic);
-		if (roles->fingerprint != traffic->denied_fingerprint)
+		lg_traffic_refresh(traffic, kc_now_ms() + LG_REQUEST_TIMEOUT_MS, err);
+		if (traffic->roles.fingerprint != traffic->denied_fingerprint)
 			kt_err_init(&traffic->denial);
 		else if (kc_now_ms() >= deadline)
 			kt_fail(err, traffic->denial.code, "%s", traffic->denial.text);

@@ -137,6 +137,8 @@ struct lg_traffic {
 int lg_traffic_open(const struct lg_traffic_spec *spec, struct lg_traffic **out, struct kt_err *err);
 /* Makes it a verified load. The ledger has a partition for each slot. */
 void lg_traffic_verify(struct lg_traffic *traffic, struct lg_load *load);
+/* Looks up all leaders and coordinators again. */
+int lg_traffic_refresh(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
 /* Deletes the records if they have at least this many bytes. Nothing may be in flight. */
 int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *err);
 /* Aborts the open transactions. One that cannot be aborted by the deadline is left to its timeout. */

@@ -7,6 +7,11 @@ const char *const lg_upgrade_names[] = {
 	"unknown", [LG_UPGRADE] = "upgrade", [LG_SAFE_DOWNGRADE] = "safe", [LG_UNSAFE_DOWNGRADE] = "unsafe", NULL,
 };
 
+struct lg_owned_workload {
+	struct lg_workload workload;
+	struct lg_owned_workload *next;
+};
+
 void lg_plan_init(struct lg_plan *plan)
 {
 	memset(plan, 0, sizeof *plan);
@@ -18,6 +23,8 @@ void lg_plan_init(struct lg_plan *plan)
 
 void lg_plan_fini(struct lg_plan *plan)
 {
+	for (struct lg_owned_workload *owned = plan->workloads; owned; owned = owned->next)
+		lg_workload_fini(&owned->workload);
 	kc_login_fini(&plan->login);
 	kw_arena_fini(&plan->arena);
 	kt_json_fini(&plan->json);
@@ -31,7 +38,34 @@ void lg_phase_init(struct lg_phase *phase)
 	phase->max_unavailable = -1;
 	phase->batch = LG_PHASE_BATCH;
 	phase->in_flight = LG_PHASE_IN_FLIGHT;
-	phase->shape.size_min = phase->shape.size_max = 256;
+	phase->shape.size_min = phase->shape.size_max = LG_PHASE_SIZE;
+}
+
+int lg_phase_load_workload(struct lg_plan *plan, struct lg_phase *phase, const char *source, bool has_rate,
+			   bool has_acks, struct kt_err *err)
+{
+	struct lg_owned_workload *owned = kw_alloc(&plan->arena, sizeof *owned);
+	struct lg_workload *workload;
+
+	if (!owned)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	owned->next = plan->workloads;
+	plan->workloads = owned;
+	workload = phase->workload = &owned->workload;
+	if (lg_workload_load(workload, source, err))
+		return err->code;
+	phase->topic = "";
+	if (!phase->engine_named)
+		phase->engine = LG_WIRE;
+	if (!has_rate)
+		phase->rate.from = phase->rate.to = workload->rate;
+	for (int i = 0; i < workload->nproducers; i++) {
+		if (has_acks)
+			workload->producers[i].acks = phase->acks;
+		else if (workload->producers[i].acks == 1)
+			phase->acks = 1;
+	}
+	return 0;
 }
 
 int lg_plan_divide(struct lg_plan *plan, struct kt_err *err)
@@ -113,11 +147,43 @@ static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *
 	return 0;
 }
 
+/* A workload describes its producers and consumers itself. */
+static int check_workload(const struct lg_phase *phase, const char **member, struct kt_err *err)
+{
+	const struct {
+		bool is_set;
+		const char *member, *what;
+	} conflicts[] = {
+		{phase->engine != LG_WIRE, "engine", "the rdkafka engine"},
+		{phase->rate.count > 0, "records", "a number of records; give a duration"},
+		{phase->acks == 0, "acks", "acks=0"},
+		{phase->codec != KW_NONE, "codec", "a codec; set it for the workload's producers"},
+		{phase->batch != LG_PHASE_BATCH, "batch", "a batch size; set it for the workload's producers"},
+		{phase->shape.size_min != LG_PHASE_SIZE || phase->shape.size_max != LG_PHASE_SIZE, "size",
+		 "a value size; set it for the workload's producers"},
+		{phase->transaction > 0, "transactions", "transactions other than its own"},
+		{phase->groups[LG_CONSUME].members > 0, "group", "a consumer group other than its own"},
+		{phase->groups[LG_COPY].members > 0, "copy", "a copy to another topic"},
+		{phase->random_readers > 0, "randomReaders", "random readers"},
+		{phase->illegal.n > 0, "illegal", "invalid records"},
+	};
+
+	for (size_t i = 0; i < sizeof conflicts / sizeof *conflicts; i++) {
+		*member = conflicts[i].member;
+		if (conflicts[i].is_set)
+			return kt_fail(err, KT_EUSAGE, "a workload cannot be combined with %s", conflicts[i].what);
+	}
+	*member = "duration";
+	return phase->rate.seconds > 0 ? 0 : kt_fail(err, KT_EUSAGE, "a workload needs a duration");
+}
+
 int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_err *err)
 {
 	struct lg_schedule schedule;
 	int rc;
 
+	if (phase->workload && check_workload(phase, member, err))
+		return err->code;
 	*member = "duration";
 	rc = lg_schedule_init(&schedule, &phase->rate, 0, err);
 	*member = "illegal";

@@ -38,8 +38,9 @@ enum { LG_PRODUCERS_MAX = 64, LG_RANDOM_READERS_MAX = 64 };
 
 struct lg_phase {
 	const char *name;            /* [A-Za-z0-9._-]+, unique: it names files */
-	const char *topic;           /* with a workload: set once its topics exist, to the first of them */
-	struct lg_workload *workload;   /* or NULL; with one, the rate and its count are in requests */
+	const char *topic;           /* with a workload: "" at first, and then the prefix of its topics */
+	struct lg_workload *workload;   /* or NULL; with one, the rate is in requests */
+	struct lg_properties topic_configs;   /* of the workload's topics */
 	enum lg_engine engine;
 	bool engine_named;           /* by the user, so that it must not be replaced */
 	struct lg_plan_rate rate;    /* in records */
@@ -66,7 +67,7 @@ struct lg_phase {
 	struct lg_properties properties;   /* rdkafka: of librdkafka, after those of the plan */
 };
 
-enum { LG_PHASE_BATCH = 10, LG_PHASE_IN_FLIGHT = 32 };
+enum { LG_PHASE_BATCH = 10, LG_PHASE_IN_FLIGHT = 32, LG_PHASE_SIZE = 256 };
 
 /* UpgradeType of UpdateFeatures (KIP-584, KIP-778). */
 enum lg_upgrade_type { LG_UPGRADE = 1, LG_SAFE_DOWNGRADE = 2, LG_UNSAFE_DOWNGRADE = 3 };
@@ -142,6 +143,7 @@ struct lg_plan {
 	/* ownership */
 	struct kw_arena arena;
 	struct kt_json json;
+	struct lg_owned_workload *workloads;
 };
 
 void lg_plan_init(struct lg_plan *plan);
@@ -159,6 +161,18 @@ const char *lg_phase_property(const struct lg_plan *plan, const struct lg_phase 
 int lg_phase_mix_invalid(struct lg_phase *phase, struct kt_err *err);
 /* All at its default; name and topic NULL, no end. */
 void lg_phase_init(struct lg_phase *phase);
+/* Loads the phase's workload into the plan's memory. The rate and acks that the user has set override the workload's. */
+int lg_phase_load_workload(struct lg_plan *plan, struct lg_phase *phase, const char *source, bool has_rate,
+			   bool has_acks, struct kt_err *err);
+/* What the phase's rate counts. */
+static inline const char *lg_phase_unit(const struct lg_phase *phase)
+{
+	return phase->workload ? "requests" : "records";
+}
+static inline bool lg_phase_has_transactions(const struct lg_phase *phase)
+{
+	return phase->workload ? phase->workload->transactions.share > 0 : phase->transaction > 0;
+}
 /* Judges what no single member shows, like an illegal record that the engine cannot make. On failure *member names the
  * member that is at fault. */
 int lg_phase_check(const struct lg_phase *phase, const char **member, struct kt_err *err);

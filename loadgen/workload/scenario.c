@@ -216,17 +216,35 @@ static void read_transactions(struct kt_obj *parent, struct lg_phase *phase)
 	kt_obj_done(&obj);
 }
 
+static void read_workload(struct lg_plan *plan, struct kt_obj *obj, struct lg_phase *phase)
+{
+	struct kt_err why = {0};
+	const char *source;
+	char text[500];
+
+	if (!kt_obj_str(obj, "workload", &source))
+		return;
+	if (phase->topic)
+		kt_obj_fail(obj, "topic", KT_EUSAGE, "cannot be combined with \"workload\", which creates its own");
+	if (!lg_workload_is_built_in(source))
+		source = lg_read_path(obj, "workload", &plan->arena);
+	if (!obj->err->code && lg_phase_load_workload(plan, phase, source, json_object_get(obj->json, "rate"),
+						      json_object_get(obj->json, "acks"), &why))
+		kt_obj_fail(obj, "workload", why.code, "%s", kt_err_line(&why, text, sizeof text));
+}
+
 static int read_phase(struct lg_plan *plan, struct kt_obj *obj, struct lg_phase *phase)
 {
 	struct kt_err wrong = {0};
 	const char *member = "illegal";
 
 	lg_phase_init(phase);
-	kt_obj_need(obj, "name", "topic", NULL);
+	kt_obj_need(obj, "name", json_object_get(obj->json, "workload") ? NULL : "topic", NULL);
 	kt_obj_str(obj, "name", &phase->name);
 	check_name(plan, obj, phase);
 	kt_obj_str(obj, "topic", &phase->topic);
 	read_load(obj, phase);
+	read_workload(plan, obj, phase);
 	read_size(obj, &phase->shape);
 	lg_shape_read(&phase->shape, obj, &plan->arena);
 	read_tolerance(obj, phase);

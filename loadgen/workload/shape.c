@@ -98,7 +98,7 @@ static void read_headers(struct kt_obj *parent, struct lg_shape *shape)
 			kt_obj_fail(&obj, why.code == KT_ELIMIT ? NULL : name, why.code, "%s", why.text);
 }
 
-static const char *read_path(struct kt_obj *obj, const char *member, struct kw_arena *arena)
+const char *lg_read_path(struct kt_obj *obj, const char *member, struct kw_arena *arena)
 {
 	const char *document = obj->doc->name, *slash = strrchr(document, '/'), *path = NULL;
 
@@ -118,9 +118,9 @@ void lg_shape_read(struct lg_shape *shape, struct kt_obj *obj, struct kw_arena *
 
 	read_key(obj, shape);
 	read_headers(obj, shape);
-	files.values = read_path(obj, "payloadFile", arena);
-	files.invalid = read_path(obj, "invalidPayloadFile", arena);
-	files.keys = read_path(obj, "keyFile", arena);
+	files.values = lg_read_path(obj, "payloadFile", arena);
+	files.invalid = lg_read_path(obj, "invalidPayloadFile", arena);
+	files.keys = lg_read_path(obj, "keyFile", arena);
 	kt_obj_enum(obj, "payloadFormat", kp_sample_formats, &files.format);
 	if (files.values && json_object_get(obj->json, "size"))
 		kt_obj_fail(obj, "size", KT_EUSAGE, "cannot be combined with \"payloadFile\"");

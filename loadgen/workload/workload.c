@@ -190,12 +190,24 @@ int lg_workload_parse(struct lg_workload *workload, const char *name, const char
 	return kt_json_parse(&workload->json, name, text, n, err) ? err->code : read_workload(workload, name, err);
 }
 
-int lg_workload_load(struct lg_workload *workload, const char *source, struct kt_err *err)
+static const char *built_in_text(const char *source)
 {
 	if (strcmp(source, "mixed") == 0)
-		return lg_workload_parse(workload, source, lg_mixed_workload, strlen(lg_mixed_workload), err);
-	if (strcmp(source, "churn") == 0)
-		return lg_workload_parse(workload, source, lg_churn_workload, strlen(lg_churn_workload), err);
+		return lg_mixed_workload;
+	return strcmp(source, "churn") == 0 ? lg_churn_workload : NULL;
+}
+
+bool lg_workload_is_built_in(const char *source)
+{
+	return built_in_text(source);
+}
+
+int lg_workload_load(struct lg_workload *workload, const char *source, struct kt_err *err)
+{
+	const char *text = built_in_text(source);
+
+	if (text)
+		return lg_workload_parse(workload, source, text, strlen(text), err);
 	*workload = (struct lg_workload){0};
 	return kt_json_load(&workload->json, source, err) ? err->code : read_workload(workload, source, err);
 }

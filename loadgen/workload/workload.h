@@ -82,6 +82,7 @@ struct lg_workload {
  * too. */
 int lg_workload_load(struct lg_workload *workload, const char *source, struct kt_err *err);
 int lg_workload_parse(struct lg_workload *workload, const char *name, const char *text, size_t n, struct kt_err *err);
+bool lg_workload_is_built_in(const char *source);
 void lg_workload_fini(struct lg_workload *workload);
 
 /* Reads the members records, size, codec and acks. */

@@ -1,0 +1,178 @@
+#include "loadgen/run/workloads.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "loadgen/client/dial.h"
+#include "loadgen/measure/hist_json.h"
+#include "loadgen/run/members.h"
+#include "loadgen/run/print.h"
+#include "loadgen/traffic/engine.h"
+
+enum { CLEAR_MS = 30000 };
+
+/* ---- life ---- */
+
+static int add_topics(struct lg_run *run, struct lg_load *load, const struct lg_traffic *traffic, struct kt_err *err)
+{
+	for (int32_t t = 0; t < traffic->workload->topics; t++) {
+		struct lg_run_topic *topic = &run->topics[run->ntopics++];
+
+		*topic = (struct lg_run_topic){.name = traffic->topics[t].s,
+					       .npartitions = load->topic_partitions,
+					       .owner = load,
+					       .first_slot = t * load->topic_partitions};
+		topic->before = calloc((size_t)topic->npartitions, sizeof *topic->before);
+		if (!topic->before)
+			return kt_fail(err, KT_ENOMEM, "out of memory");
+	}
+	return 0;
+}
+
+/* Only the first phase connects at once, so that the others hold no idle connections. */
+static int connect_sender(const struct lg_load *load, struct lg_run_workload *workload, struct kt_err *err)
+{
+	const struct lg_feed *feed = &workload->traffic->feed;
+	int workers = MAX(load->plan->worker.count, 1), all = load->phase->workload->connections;
+	struct lg_sender_spec spec = {.login = &load->plan->login,
+				      .in_flight = load->phase->in_flight,
+				      .survives_faults = true,
+				      .connects_later = load->number > 0};
+
+	all = all > 0 ? all : LG_DEFAULT_CONNECTIONS;
+	spec.connections = MAX(all / workers + (load->plan->worker.index < all % workers), feed->nbrokers);
+	workload->connections = spec.connections;
+	return lg_sender_new(&spec, feed, &workload->sender, err);
+}
+
+int lg_workload_prepare(struct lg_run *run, struct lg_phase *phase, struct kt_err *err)
+{
+	uint32_t number = (uint32_t)(phase - run->plan->phases);
+	struct lg_run_workload *workload = run->phases[number].workload = calloc(1, sizeof *workload);
+	struct lg_load *load = &run->phases[number].load;
+	struct lg_traffic_spec spec = {.workload = phase->workload,
+				       .bootstrap = lg_plan_brokers(run->plan),
+				       .login = &run->plan->login,
+				       .name = LG_CLIENT_ID,
+				       .client_id = LG_CLIENT_ID,
+				       .shape = &phase->shape,
+				       .configs = phase->topic_configs};
+
+	if (!workload)
+		return kt_fail(err, KT_ENOMEM, "out of memory");
+	for (int api = 0; api < LG_APIS && !err->code; api++)
+		kh_init_latency(&workload->by_api[api], err);
+	if (err->code || lg_traffic_open(&spec, &workload->traffic, err))
+		return err->code;
+	phase->topic = workload->traffic->prefix;
+	run->phases[number].made = true;
+	if (lg_load_init(load, run->plan, number, run->id, phase->workload->topics * phase->workload->partitions, err))
+		return err->code;
+	lg_traffic_verify(workload->traffic, load);
+	return add_topics(run, load, workload->traffic, err) ? err->code : connect_sender(load, workload, err);
+}
+
+int lg_workload_send(struct lg_run_phase *phase, struct kt_err *err)
+{
+	struct lg_run_workload *workload = phase->workload;
+
+	lg_traffic_run(workload->traffic, workload->sender, workload->by_api, err);
+	lg_sender_free(workload->sender);
+	workload->sender = NULL;
+	return err->code;
+}
+
+static bool has_failed_verification(const struct lg_run *run, int phase)
+{
+	const struct lg_load *load = &run->phases[phase].load;
+	const struct lg_log_check *log = run->logs;
+	struct lg_tally tally;
+	int64_t violations;
+
+	if (!load->started)
+		return false;
+	lg_run_tally(run, phase, -1, &tally);
+	violations = lg_tally_violations(&tally, &load->guarantee);
+	for (const struct lg_run_topic *topic = run->topics; log && topic < run->topics + run->ntopics; topic++)
+		for (int32_t p = 0; p < topic->npartitions; p++, log++)
+			violations += topic->owner == load ? lg_log_violations(log) : 0;
+	return violations > 0;
+}
+
+void lg_workloads_clear(struct lg_run *run)
+{
+	int64_t deadline = kc_now_ms() + CLEAR_MS;
+
+	for (int i = 0; run->phases && i < run->plan->nphases; i++) {
+		struct lg_run_workload *workload = run->phases[i].workload;
+		struct kt_err why = {0};
+
+		if (!workload || !workload->traffic)
+			continue;
+		workload->is_kept = has_failed_verification(run, i);
+		if (workload->is_kept || lg_traffic_clear(workload->traffic, deadline, &why) == 0)
+			continue;
+		lg_printf(stderr, "loadgen: warning: cannot delete the topics and groups \"%s-*\": %s\n",
+			  workload->traffic->prefix, why.text);
+		lg_run_doubt(run, "the topics and groups \"%s-*\" could not be deleted", workload->traffic->prefix);
+	}
+}
+
+void lg_run_workload_free(struct lg_run_workload *workload)
+{
+	if (!workload)
+		return;
+	lg_sender_free(workload->sender);
+	lg_traffic_free(workload->traffic);
+	for (int api = 0; api < LG_APIS; api++)
+		kh_fini(&workload->by_api[api]);
+	free(workload);
+}
+
+/* ---- results ---- */
+
+json_t *lg_workload_json(const struct lg_run_phase *phase)
+{
+	const struct lg_run_workload *workload = phase->workload;
+	const struct lg_traffic *traffic = workload->traffic;
+	const struct lg_workload *file = traffic->workload;
+	json_t *apis = json_object(), *kept = json_array();
+
+	for (int api = 0; api < LG_APIS; api++)
+		if (lg_traffic_sends(traffic, (enum lg_api)api) ||
+		    (api == LG_INIT_PRODUCER_ID && lg_phase_has_transactions(phase->load.phase)))
+			json_object_set_new(apis, kw_api_name(lg_api_keys[api]), lg_hist_json(&workload->by_api[api]));
+	if (workload->is_kept)
+		json_array_append_new(kept, json_string(traffic->prefix));
+	return json_pack("{s:s, s:i, s:i, s:i, s:i, s:i, s:i, s:I, s:I, s:I, s:o, s:o}", "name", file->name, "clients",
+			 file->clients, "topics", file->topics, "partitions", phase->load.npartitions, "groups",
+			 file->groups, "replicationFactor", traffic->replication_factor, "connections",
+			 workload->connections, "requests", (json_int_t)phase->load.counters.operations, "responses",
+			 (json_int_t)phase->load.responses, "batchBytes", (json_int_t)traffic->stored, "apis", apis,
+			 "kept", kept);
+}
+
+void lg_workload_print(const json_t *phase, FILE *out)
+{
+	static const char *const percentiles[] = {"p50", "p90", "p99", "p99.9", "max"};
+	const json_t *workload = json_object_get(phase, "workload");
+	double responses = lg_number(workload, "responses");
+	const char *api;
+	json_t *value;
+	size_t i;
+
+	if (responses > 0)
+		fprintf(out, "  %-18s%8s%10s%10s%10s%10s%10s\n", "response time, ms", "p50", "p90", "p99", "p99.9",
+			"max", "share");
+	json_object_foreach (json_object_get(workload, "apis"), api, value) {
+		if (responses <= 0 || lg_integer(value, "count") == 0)
+			continue;
+		lg_printf(out, "  %-18s", api);
+		for (i = 0; i < sizeof percentiles / sizeof *percentiles; i++)
+			fprintf(out, " %*.3f", i == 0 ? 7 : 9, lg_number(value, percentiles[i]) / 1e6);
+		fprintf(out, " %7.1f %%\n", 100 * lg_number(value, "count") / responses);
+	}
+	json_array_foreach (json_object_get(workload, "kept"), i, value)
+		lg_printf(out, "  note: the verification failed, so the topics and groups \"%s-*\" were not deleted\n",
+			  json_is_string(value) ? json_string_value(value) : "");
+}

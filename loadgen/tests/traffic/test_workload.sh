@@ -1,0 +1,105 @@
+#!/bin/bash
+# A verified load of a workload: what reaches the brokers, what the verification finds, and what is left afterwards.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+# A ramp is not inconclusive if a busy machine falls behind it.
+produce() { with_defaults '--rate 1999:2001 -d 0.3' "$build/loadgen" produce -b "$bootstrap" --out "$dir/out" "$@"; }
+result=$dir/out/result.json
+leaves_nothing() {
+	check 'no topic stays' control_holds status 'all(.topics[].name; startswith("kassay-loadgen") | not)'
+	equal 'no group stays' "$(count_groups kassay-loadgen)" 0
+}
+verified='.phases[0] | .records.sent > 0 and .records.sent == .total.read and .workload.requests == .workload.responses'
+
+start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
+expect 0 'mixed on three brokers' produce --workload mixed --json
+says '^  Heartbeat  .* 6\.[0-9] %'
+says 'partitions 300, replication factor 3'
+holds "$result" "$verified"
+holds "$result" '.phases[0].workload | (.requests - 600 | fabs) <= 1 and
+	(.apis | map_values(.count / 6 | round) | [.Produce, .Fetch, .OffsetCommit, .Metadata]) == [45, 40, 5, 2]'
+check '--json ends the output with the result' is_true <(tail -1 "$dir/log"; cat "$result") '. == input'
+check 'topics are named by their ids' control_holds 'requests?api=Produce' 'length > 0 and all(.request.header.requestApiVersion == 13)'
+leaves_nothing
+
+cat >"$dir/wide.json" <<'EOF'
+{"topics": 2, "partitions": 3, "rate": 100, "connections": 7,
+ "producers": [{"share": 1, "topics": 2, "partitions": 3, "records": 5, "size": 500}]}
+EOF
+expect '0 4' "a workload's own rate, and requests wider than a broker's partitions" \
+	"$build/loadgen" produce -b "$bootstrap" --workload "$dir/wide.json" -d 0.2 --out "$dir/out"
+holds "$result" '.phases[0] | .workload.requests == 20 and .workload.connections == 7 and .records.valueBytes == 20 * 15000'
+echo '{"producers": [{"share": 1, "records": 100, "size": 20}]}' >"$dir/small.json"
+expect 0 'values that are smaller than a stamp' produce --workload "$dir/small.json" --rate 99:101 --key 2
+holds "$result" '.phases[0] | .records.valueBytes / .workload.requests | 2000 <= . and . <= 2800'
+
+rules '{"match": {"api": "Fetch", "clientId": "*-consumer-*", "nth": 3}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+jq '.topics = 4 | .reconnectEvery = 50 | .consumers[0].groups = 1' fixtures/scenarios/workload-churn.json >"$dir/churn.json"
+expect 1 'an error that is not allowed' produce --workload "$dir/churn.json"
+says 'unexpected result .* NOT_LEADER_OR_FOLLOWER'
+leaves_nothing
+
+# The group's commits wait while it forms again, so they go on only if that succeeds.
+rules '{"match": {"api": "Heartbeat", "clientId": "*-consumer-*", "nth": 1}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
+	'{"match": {"api": "TxnOffsetCommit", "nth": 2}, "action": {"error": "NOT_COORDINATOR"}}' \
+	'{"match": {"api": "OffsetCommit"}, "action": {"delay": 1}}' '{"match": {"api": "EndTxn"}, "action": {"delay": 1}}'
+"$build/loadgen" produce -b "$bootstrap" --workload "$dir/churn.json" --rate 2000 -d 3600 --allow-errors retriable \
+	--out "$dir/out" >"$dir/log" 2>&1 &
+load=$!
+pids+=("$load")
+await 'the group commits again' has_hits 2 30
+await 'transactions go on' has_hits 1 30
+kill $load
+wait $load
+equal 'a signal ends the load' $? 4
+holds "$result" '.violations == 0 and (.phases[0] | .total.fates.aborted >= 4 and .total.read >= .total.fates.acked and
+	(["NOT_COORDINATOR", "UNKNOWN_MEMBER_ID"] - (.answers | map(.error))) == [])'
+leaves_nothing
+rules '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
+expect 4 'topics that cannot be deleted' produce --workload "$dir/small.json" --rate 9:11
+says 'topics and groups "kassay-loadgen-[0-9a-f]+-\*" could not be deleted'
+rules
+
+while IFS='|' read -r options message; do
+	# shellcheck disable=SC2086 # several options
+	expect 2 "$options is rejected" produce $options
+	says "$message"
+done <<'EOF'
+-t a -t b|given twice
+--workload mixed -t a|--topic cannot be combined
+--workload mixed -e rdkafka|combined with the rdkafka engine
+--workload mixed --acks 0|combined with acks=0
+--workload mixed --group 2|combined with a consumer group
+--workload mixed --replication-factor 4|is 4, but the cluster has 3 brokers
+--workload absent.json|absent.json
+EOF
+
+# relayed FAULT: the fault hits offsets 3 and 4 of the second topic, or the fourth and fifth Produce.
+relayed() {
+	local port
+	rm -f "$dir/port" && mkfifo "$dir/port"
+	"$build/obj/loadgen/tests/faulty_relay" "${bootstrap##*:}" "$1.3.2" >"$dir/port" &
+	pids+=($!)
+	read -r -t "$wait_seconds" port <"$dir/port" || exit 1
+	bootstrap=127.0.0.1:$port produce --workload "$dir/plain.json" --rate 499:501
+}
+echo '{"topics": 2, "connections": 1, "producers": [{"share": 2}],
+	"consumers": [{"groups": 2, "fetch": 1, "heartbeat": 0}]}' >"$dir/plain.json"
+findings='.phases[0].total | del(.fates, .read) | with_entries(select(.value != 0))'
+start --port 0 --set group.initial.rebalance.delay.ms=0 || exit 1
+expect 0 'a relay without a fault' relayed none
+leaves_nothing
+expect 1 'lost records' relayed drop
+holds "$result" "($findings) == {lost: 2}"
+says 'kassay-loadgen-[0-9a-f]+-1-0: lost offsets 3 to 4'
+says 'producers of the workload use acks=1'
+check 'their topics stay' control_holds status 'any(.topics[].name; startswith("kassay-loadgen"))'
+says 'topics and groups "kassay-loadgen-[0-9a-f]+-\*" were not deleted'
+expect 1 'duplicated records' relayed duplicate
+holds "$result" "$findings | keys == [\"duplicated\"]"
+expect 1 'changed records' relayed late-value
+holds "$result" "($findings) == {corrupt: 2}"
+expect 1 'records that only the consumers get changed' relayed early-value
+says 'a consumer of kassay-loadgen-[0-9a-f]+-1-0 got a corrupt record at offset [34]'
+
+finish

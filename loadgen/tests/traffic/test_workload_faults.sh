@@ -1,0 +1,38 @@
+#!/bin/bash
+# A workload follows its leaders and coordinators through steps and faults, in a scenario with other phases.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+
+jq '.topics = 4 | .consumers[0].groups = 2 | .rate = 500' fixtures/scenarios/workload-churn.json >"$dir/churn.json"
+kinds='"kill"'
+! thorough || kinds='"kill", "pause", "isolate"'
+jq -n "def fault(k; t): {after: 0.05, fault: {kind: k, target: t, seconds: 0.2}};
+	{topics: [{name: \"t\", replicationFactor: 3}],
+	 phases: [{name: \"plain\", topic: \"t\", engine: \"wire\", records: 20},
+		{name: \"churn\", workload: \"churn.json\", duration: 3600, untilStepsDone: true, allowErrors: [\"retriable\"],
+		 drainTimeout: $wait_seconds}],
+	 steps: [({after: 0.5, alterConfigs: {resource: {type: \"topic\", name: \"t\"}, set: {\"retention.ms\": \"-1\"}}}),
+		fault($kinds; \"leader\", \"group-coordinator\", \"transaction-coordinator\"),
+		({after: 0.05, restartNode: {node: (1, 2, 3)}})]}" >"$dir/scenario.json"
+
+start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
+expect 0 'faults of each role, and a rolling restart' \
+	"$build/loadgen" run "$dir/scenario.json" -b "$bootstrap" --json --out "$dir/out"
+result=$dir/out/result.json
+holds "$result" '.phases | .[0].total.read == 20 and (.[1] | .perSecond.askedFrom == 500 and
+	.total.read >= .total.fates.acked and .total.fates.acked > 0 and .timeline[-2].errors == 0)'
+holds "$result" '[.steps[].fault | values] | length >= 3 and all(has("recoverySeconds"))'
+check 'only the named topic stays' control_holds status '[.topics[].name | select(startswith("__") | not)] == ["t"]'
+
+while IFS='|' read -r phase message; do
+	echo "{\"phases\": [{\"name\": \"p\", $phase}]}" >"$dir/bad.json"
+	expect 2 "$phase is rejected" "$build/loadgen" run "$dir/bad.json" -b "$bootstrap"
+	says "bad.json:1: .*$message"
+done <<'EOF'
+"workload": "mixed"|needs a duration
+"workload": "mixed", "duration": 1, "topic": "t"|cannot be combined
+"workload": "mixed", "duration": 1, "codec": "lz4"|codec
+"workload": "absent.json", "duration": 1|absent.json
+EOF
+
+finish
