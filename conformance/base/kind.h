@@ -98,11 +98,11 @@ struct cf_kind_info {
 	enum cf_effect effect;
 	/* What an application sees. {api}, {error} and {field} stand for those of the failing step. */
 	const char *consequence;
-	const char *workflow; /* that is to blame in any case; "" for none; NULL if that depends on the case */
-	const char *field;    /* of the response that is wrong, if it is always the same */
-	bool about_request;   /* it describes a request, and not only what an application sees */
-	bool is_rebalance;    /* the protocol of the group is to blame */
-	bool spans_apis;      /* its failures have one cause, whichever APIs show them */
+	const char *workflow;	 /* that is to blame in any case; "" for none; NULL if that depends on the case */
+	const char *api, *field; /* of the response that is wrong, if it is always the same */
+	bool about_request;	 /* it describes a request, and not only what an application sees */
+	bool is_rebalance;	 /* the protocol of the group is to blame */
+	bool spans_apis;	 /* its failures have one cause, whichever APIs show them */
 };
 
 extern const struct cf_kind_info cf_kinds[CF_NKINDS];

@@ -53,6 +53,8 @@ static void describe_symptom(struct cf_failure *failure)
 			      : row->workflow	   ? row->workflow->name
 						   : "";
 		symptom.subject = row->client.prepares ? CF_ORDINARY_TASK : *row->task ? row->task : row->id;
+	} else if (row->client.name && cf_kinds[kind].api) {
+		symptom.api = cf_kinds[kind].api;
 	} else if (kind == CF_KIND_CHANGED && strcmp(row->changed_part, "headers") == 0) {
 		symptom.subject = row->changed_part;
 	} else if (cf_kinds[kind].harm == CF_ACCEPTED_INVALID || kind == CF_KIND_ACCEPTED) {

@@ -122,4 +122,10 @@ expect 2 'a class path without the client, or no JDK' run --java-client "$dir"
 says '^conformance run: --java-client: .*package default-jdk-headless'
 expect 2 'a JAVA_HOME without Java' env JAVA_HOME="$dir" "$build/conformance" run -b "$bootstrap" --java-client "$dir"
 says "cannot run $dir/bin/java"
+
+only_cases sanity/target.json transactions/atomic.fetch.json
+add_tasks client.transactions.abort
+start --port 0 --mutant transactions.abort-untold || exit 1
+expect 1 'wrong data that a task and a case both show' run --only 'client.*' --only transactions.atomic.fetch@v18
+holds "$result" '.causes | length == 1 and (.[0].cases | length == 2)'
 finish
