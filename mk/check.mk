@@ -261,6 +261,11 @@ check-captures: $(BUILD)/conformance $(BUILD)/fakebroker $(BUILD)/clients-python
 	@fixtures/packages/install.sh --ask tcpdump
 	@BUILD=$(BUILD) fixtures/scripts/check/check-captures.sh
 
+.PHONY: check-to-workload
+check-to-workload: $(BUILD)/conformance $(BUILD)/loadgen $(BUILD)/clients-python/installed
+	@fixtures/packages/install.sh --ask tcpdump
+	@BUILD=$(BUILD) fixtures/scripts/check/check-to-workload.sh
+
 .PHONY: check-next-steps
 check-next-steps: $(BUILD)/conformance $(BUILD)/fakebroker $(BUILD)/clients-python/installed
 	@BUILD=$(BUILD) fixtures/scripts/check/check-next-steps.sh

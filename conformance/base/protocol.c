@@ -106,3 +106,14 @@ json_t *cf_describe_configs_body(int type, const char *name)
 	return json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", type, "resourceName", name,
 			 "configurationKeys");
 }
+
+struct kw_str cf_without_port(struct kw_str address)
+{
+	const char *colon = memrchr(address.s, ':', (size_t)address.n);
+
+	if (colon)
+		address.n = (int32_t)(colon - address.s);
+	if (address.n >= 2 && address.s[0] == '[')
+		return (struct kw_str){address.s + 1, address.n - 2};
+	return address;
+}

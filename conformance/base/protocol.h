@@ -49,4 +49,7 @@ struct cf_sent_request {
 /* Decodes a frame without its size field. Bytes after the body are ignored, as Kafka ignores them. */
 struct cf_sent_request cf_request_decode(const uint8_t *frame, size_t size);
 
+/* The host of "HOST:PORT" or "[HOST]:PORT". */
+struct kw_str cf_without_port(struct kw_str address);
+
 #endif

@@ -8,6 +8,7 @@
 
 #include "conformance/cli/command.h"
 #include "conformance/cli/inspect_incident.h"
+#include "conformance/cli/inspect_workload.h"
 #include "conformance/cli/reading.h"
 #include "conformance/inspect/deferred.h"
 #include "conformance/inspect/file.h"
@@ -24,7 +25,7 @@ enum { OUTPUT_BUFFER = 64 << 10, DEPTH_MAX = 4 };
 
 static struct {
 	bool json, full, brief, quiet, show_secrets, no_mask, keep_names, merge;
-	const char *release, *topic, *incident;
+	const char *release, *topic, *incident, *workload;
 	struct kt_list configs;
 	json_t *log_dirs; /* in or below the arguments */
 	int64_t now;
@@ -82,6 +83,8 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "save the first invalid batch or frame, or else a capture's first rejection, as an incident file for "
 	       "`conformance replay`; - is standard output"),
+	KT_STR(0, "to-workload", "FILE", &given.workload,
+	       "derive a workload for loadgen from the captures or request logs of all brokers; - is standard output"),
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
 		 "describe what a consumer fetches at this offset; --to-incident then saves that instead"),
 	KT_INT(0, "partition", "N", &given.excerpt.only_partition, 0, INT32_MAX, "partition of the batch at --offset"),
@@ -107,6 +110,7 @@ static const struct kt_cli cli = {
 		"conformance inspect /var/lib/kafka --quiet\n"
 		"conformance inspect /var/lib/kafka/orders-0 --to-incident bug.json\n"
 		"conformance inspect orders.pcap --brief\n"
+		"conformance inspect broker-*.pcap --to-workload ours.json\n"
 		"\n"
 		"conformance inspect /var/lib/kafka/orders-0/00000000000000000000.log --brief\n"
 		"conformance inspect /var/lib/kafka/orders-0 --quiet --schemas schemas/\n"
@@ -114,9 +118,9 @@ static const struct kt_cli cli = {
 		"conformance inspect out/failures/records.crc.mismatch@v9\n"
 		"conformance inspect orders.pcap --exchange 17\n"
 		"xxd -p response.bin | conformance inspect - --response Fetch:12",
-	.common = "stored produced release topic-config brief quiet json to-incident",
+	.common = "stored produced release topic-config brief quiet json to-incident to-workload",
 	.exits = {
-		[KT_EXIT_OK] = "the input is valid, or the incident file was written",
+		[KT_EXIT_OK] = "the input is valid, or the incident or workload was written",
 		[KT_EXIT_VERDICT] = "a file or directory contains invalid data, or a capture shows that the broker "
 				    "rejected a batch for its content",
 		[KT_EXIT_USAGE] = "invalid usage, an unreadable file, a file whose type cannot be detected, or a log "
@@ -565,6 +569,22 @@ static void inspect_arguments(struct totals *totals, char **paths, size_t n)
 	free(counts);
 }
 
+static int derive_workload(char **paths, size_t n)
+{
+	struct cf_workload_request request = {given.workload, paths, n, given.pcap.filter.port, given.merge};
+	struct kt_err err = {0};
+	int status = KT_EXIT_USAGE;
+
+	if (given.incident || given.json || given.topic || given.excerpt.offset >= 0 ||
+	    !cf_filter_selects_all(&given.pcap.filter))
+		kt_fail(&err, KT_EUSAGE, "--to-workload takes all requests, and only --port and --merge apply to it");
+	else
+		status = cf_inspect_to_workload(&request, &err);
+	if (err.code)
+		kt_complain(PROGRAM, &err);
+	return status;
+}
+
 int cf_command_inspect(int argc, char **argv)
 {
 	static char buffer[OUTPUT_BUFFER];
@@ -578,6 +598,8 @@ int cf_command_inspect(int argc, char **argv)
 		kt_complain(PROGRAM, &err);
 		return KT_EXIT_USAGE;
 	}
+	if (given.workload)
+		return derive_workload(argv + 1, (size_t)argc - 1);
 	if (!isatty(STDOUT_FILENO))
 		setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
 	given.log_dirs = json_object();

@@ -118,17 +118,6 @@ struct kw_str cf_librdkafka_version(struct kw_str software, struct kw_str versio
 	return KW_NULL_STR;
 }
 
-struct kw_str cf_without_port(struct kw_str address)
-{
-	const char *colon = memrchr(address.s, ':', (size_t)address.n);
-
-	if (colon)
-		address.n = (int32_t)(colon - address.s);
-	if (address.n >= 2 && address.s[0] == '[')
-		return (struct kw_str){address.s + 1, address.n - 2};
-	return address;
-}
-
 void cf_traffic_fini(struct cf_traffic *traffic)
 {
 	free(traffic->uses);

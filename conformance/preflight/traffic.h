@@ -52,7 +52,5 @@ void cf_traffic_fini(struct cf_traffic *traffic);
 void cf_traffic_add(struct cf_traffic *traffic, struct cf_snapshot *snapshot, const struct cf_sighting *seen);
 /* The version of librdkafka in a client's software name and version; empty for another library. */
 struct kw_str cf_librdkafka_version(struct kw_str software, struct kw_str version);
-/* The host of "HOST:PORT" or "[HOST]:PORT". */
-struct kw_str cf_without_port(struct kw_str address);
 
 #endif

@@ -1,0 +1,69 @@
+#!/bin/bash
+# inspect --to-workload: captures of real clients, request logs, and the way back through loadgen.
+cd "$(dirname "$0")/../../.." || exit 2
+. fixtures/tests/checks.sh
+captures=conformance/tests/data/captures workload=$dir/workload.json
+derive() { "$build/conformance" inspect "$@" --to-workload "$workload"; }
+
+expect 0 'a capture of a transactional processor' derive $captures/read-process-write.pcap
+says '^Left out: 9 requests of followers and controllers$'
+holds "$workload" '.topics == 2 and .replicationFactor == 1 and .transactions.offsets and (has("producers") | not)'
+holds "$workload" '[.transactions.share, .rebalances.share, (.consumers[] | .fetch, .commit, .heartbeat), .metadata, .other[]] | add |
+	round == 100'
+holds "$workload" '[.. | strings] == ["none"]'
+expect 0 'a capture that begins in mid-stream' derive $captures/one-librdkafka-consume848-midstream.pcap
+says '^Assumed: ConsumerGroupHeartbeat .* can be sent as Heartbeat$'
+says '^Assumed: the default replicationFactor'
+
+# request_log BROKER: ten seconds across midnight, with 100 writes of 10 records, 50 fetches and 100 of a follower.
+request_log() {
+	jq -nr --arg broker "$1" '
+		def line($n; $api; $version; $client; $request; $response):
+			"[2026-01-01 \($n / 10 + 86395 | floor | strftime("%T")),\($n % 10)00] DEBUG Completed request:" +
+			"{\"requestHeader\":\({requestApiKey: $api, requestApiVersion: $version, clientId: $client})," +
+			"\"request\":\($request),\"response\":\($response)," +
+			"\"connection\":\"\($broker):9092-10.1.1.1:400\($api)-0\"}";
+		range(100) as $n
+		| line($n; 0; 9; "secret-app";
+			{acks: -1, topicData: [{name: "secret", partitionData: [{index: 1, recordsSizeInBytes: 3000}]}]};
+			{responses: [{name: "secret", partitionResponses: [{index: 1, baseOffset: (10 * $n)}]}]}),
+		  line($n; 1; 15; "follower"; {replicaState: {replicaId: 2}, topics: []}; {}),
+		  (select($n % 2 == 1) | line($n; 1; 12; "reader"; {replicaId: -1, topics: []}; {}))'
+}
+request_log 10.0.0.1 >"$dir/1.log"
+request_log 10.0.0.2 | gzip >"$dir/2.log.gz"
+expect 0 'the request logs of two brokers' derive "$dir/1.log" "$dir/2.log.gz"
+says '^Left out: 200 requests of followers'
+holds "$workload" '.rate == 30 and .connections == 4 and .partitions == 2 and (tojson | test("secret|10\\.[01]") | not)'
+holds "$workload" '.producers | length == 1 and (.[0] | .share == 66.6667 and .acks == "all" and .records == 10 and
+	(.size | . > 270 and . < 300))'
+head -125 "$dir/1.log" >"$dir/first.log"
+tail -n +126 "$dir/1.log" >"$dir/second.log"
+expect 0 'the rotated files of one broker' derive "$dir/first.log" "$dir/second.log"
+holds "$workload" '.rate == 15 and .connections == 2'
+sed 's/^[^]]*]//' "$dir/1.log" >"$dir/timeless.log"
+expect 0 'a log without times' derive "$dir/timeless.log"
+says '^Assumed: no rate'
+sed '1~3s/"topicData".*//' "$dir/1.log" >"$dir/cut.log"
+expect 4 'a log whose long lines were cut' derive "$dir/cut.log"
+
+# ---- refusals ----
+
+cp "$workload" "$dir/before.json"
+expect 2 'a text without requests' derive README.md
+says 'README.md.*kafka.request.logger'
+expect 2 'administration alone' derive <(sed 's/"requestApiKey":[01],/"requestApiKey":18,/' "$dir/1.log")
+says 'no whole request of a producer or consumer'
+expect 2 'a selection' derive "$dir/1.log" --api Produce
+check 'a refusal leaves the earlier workload' cmp "$workload" "$dir/before.json"
+expect 2 'an input in the place of FILE' "$build/conformance" inspect --to-workload "$dir/1.log" "$dir/2.log.gz"
+says 'refusing to overwrite'
+
+# ---- loadgen sends what was derived ----
+
+start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
+for capture in read-process-write one-librdkafka-{consume848,transactions}-midstream rebalancing; do
+	derive "$captures/$capture.pcap" >/dev/null
+	expect 0 "the workload of $capture" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" --rate 2000 -d 0.1
+done
+finish
