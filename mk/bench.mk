@@ -33,6 +33,9 @@ bench-observer: $(OBSERVER)
 .PHONY: bench-observer-cpu
 bench-observer-cpu: $(BUILD)/fakebroker $(BUILD)/loadgen
 	@BUILD=$(BUILD) fixtures/scripts/bench/observer-cost.sh
+.PHONY: bench-exchange
+bench-exchange: $(BUILD)/loadgen
+	@BUILD=$(BUILD) fixtures/scripts/bench/bench-exchange.sh
 $(OBSERVER): $(OBSERVER).o $(OBJ)/lib/text/bench/pairs.o $(BUILD)/libfakebroker.a $(LIB_A)
 	$(call link,-rdynamic $(fakebroker_LIBS))
 $(LOAD): $(LOAD).o $(OBJ)/fakebroker/bench/client.o $(PROGRAM) $(OBJ)/lib/text/bench/pairs.o

@@ -18,9 +18,9 @@ struct lg_broker {
 	/* The rest belongs to meter.c. */
 	struct lg_threads own[2]; /* that each variant has started */
 	struct lg_threads compilers;
-	struct lg_threads known;     /* all threads, once both variants exist */
-	struct lg_threads older;     /* those from before either existed; their baseline is a window of A */
-	int64_t began, used[2];	     /* CPU time at the start of the current slice, and in the variants' windows */
+	struct lg_threads known;  /* all threads, once both variants exist */
+	struct lg_threads older;  /* those from before either existed; their baseline is a window of A */
+	int64_t began, used[2];	  /* CPU time at the start of the current slice, and in the variants' windows */
 	double before[LG_GAUGES]; /* once B exists, but has had no request */
 };
 

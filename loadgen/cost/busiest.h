@@ -6,7 +6,7 @@
 
 struct lg_busiest {
 	int32_t id;
-	double part;		/* of the CPU time that all brokers use with B */
+	double part;		 /* of the CPU time that all brokers use with B */
 	double added, added_all; /* B - A in ns per request of the cluster: on this broker, and on all */
 };
 

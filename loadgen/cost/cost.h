@@ -229,7 +229,7 @@ int lg_read_observer(struct lg_switcher *switcher, struct lg_in_force *now, stru
 int lg_set_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
 /* KT_EPEER if the topic has others. */
 int lg_check_validators(struct lg_blocks *blocks, const struct lg_variant *variant, struct kt_err *err);
-/* KT_EABSENT unless every broker is a fakebroker or has the agent. */
+/* KT_EUSAGE unless every broker is a fakebroker or has the agent. */
 int lg_check_agents(const struct lg_brokers *brokers, struct kt_err *err);
 
 #endif

@@ -262,7 +262,8 @@ static void append_share_of_core(const struct lg_cost *cost, char text[HEADLINE_
 	if (cost->cluster.brokers > 1 && !cost->cluster.is_fakebroker)
 		snprintf(where, sizeof where, " on the busiest broker (%d)", (int)cost->cluster.busiest);
 	snprintf(text + strlen(text), HEADLINE_SIZE - strlen(text),
-		 "; at %.10g requests/s, B adds %.2f %% of a core%s", cost->rate, 100 * cost->cluster.added_cores, where);
+		 "; at %.10g requests/s, B adds %.2f %% of a core%s", cost->rate, 100 * cost->cluster.added_cores,
+		 where);
 }
 
 static bool is_replicated(const struct lg_cost *cost)

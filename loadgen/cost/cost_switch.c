@@ -165,7 +165,7 @@ int lg_check_agents(const struct lg_brokers *brokers, struct kt_err *err)
 {
 	LG_FOR_BROKERS (broker, brokers)
 		if (!broker->process.has_status)
-			return kt_fail(err, KT_EABSENT,
+			return kt_fail(err, KT_EUSAGE,
 				"broker %d is neither a fakebroker nor Kafka with kassay's Java agent (kafka.sh start "
 				"--agent), so it has no observers; to measure an Authorizer, a MetricsReporter or the "
 				"request log, use --change",
@@ -190,8 +190,8 @@ static int read_agent(struct lg_switcher *switcher, struct lg_in_force *now, str
 		if (!is_selected(switcher, list))
 			list = json_object_get(status, "brokers");
 		if (switcher->changed && !is_selected(switcher, list))
-			kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer of broker %d is now \"%s\"", (int)broker->id,
-				lg_string(json_array_get(list, 0), "classes"));
+			kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer of broker %d is now \"%s\"",
+				(int)broker->id, lg_string(json_array_get(list, 0), "classes"));
 		json_array_extend(all, list);
 		json_decref(status);
 	}
@@ -384,7 +384,8 @@ int lg_switcher_save(struct lg_switcher *switcher, const struct lg_variant *b, s
 		if (!saved[i].name)
 			return kt_fail(err, KT_ENOMEM, "out of memory");
 		if (lg_properties_cut(&switcher->arena, of_agent, 2, &saved[i].configs, err) == 0)
-			save(switcher, lg_broker_conn(brokers, &brokers->v[i], err), LG_RESOURCE_BROKER, &saved[i], err);
+			save(switcher, lg_broker_conn(brokers, &brokers->v[i], err), LG_RESOURCE_BROKER, &saved[i],
+			     err);
 	}
 	return err->code;
 }

@@ -19,7 +19,7 @@ struct lg_cpu_report {
 		pid_t tid;
 		int64_t cpu;
 		char name[KX_TASK_NAME];
-	} *v;
+	} * v;
 };
 
 /* What GET /v1/status or the agent tells of a broker's process. */

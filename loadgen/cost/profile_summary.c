@@ -234,6 +234,6 @@ json_t *lg_profile_summarize(const json_t *timed, const json_t *sampled, bool fu
 			 apis_json(timed), "blocked", take_sites(&blocked, time.total), "allocations",
 			 take_sites(&allocated, allocated.total), "samples", (json_int_t)llround(samples), "fullSpeed",
 			 full_speed, "notes", notes_json(timed, sampled, samples, time.total), "stacks", folded,
-			 "coverage", fmin(time.total / fmax(lg_recording_total(sampled, "nanoseconds"), 1), 1), "callees",
-			 take_sites(&callees, time.total));
+			 "coverage", fmin(time.total / fmax(lg_recording_total(sampled, "nanoseconds"), 1), 1),
+			 "callees", take_sites(&callees, time.total));
 }

@@ -55,8 +55,7 @@ static bool has_settled(const struct history *history)
 /* Which threads of a second broker belong to a hook is unknown. Only a JVM is worth the risk. */
 static bool may_keep_backlog(const struct lg_ruler *ruler, int side)
 {
-	return ruler->sides[side].threads > 0 ||
-	       (ruler->target->b && ruler->has_cpu && !ruler->sides[side].is_jvm);
+	return ruler->sides[side].threads > 0 || (ruler->target->b && ruler->has_cpu && !ruler->sides[side].is_jvm);
 }
 
 /* Full speed warms a JVM fastest, but would leave the threads of a hook with a backlog. For the same reason, A is

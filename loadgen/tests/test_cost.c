@@ -138,9 +138,13 @@ static void reported_cpu_time_never_falls(void **state)
 static void the_share_of_a_core_is_the_busiest_brokers(void **state)
 {
 	static struct lg_broker brokers[] = {
-		{.id = 1, .used = {100000, 110000}}, {.id = 2, .used = {270000, 300000}}, {.id = 3, .used = {170000, 190000}}};
+		{.id = 1, .used = {100000, 110000}},
+		{.id = 2, .used = {270000, 300000}},
+		{.id = 3, .used = {170000, 190000}},
+	};
 	static const struct lg_cost_target target;
-	static struct lg_ruler ruler = {.target = &target, .rate = 1000, .brokers = {{.n = 3, .nodes = 3, .v = brokers}}};
+	static struct lg_ruler ruler = {
+		.target = &target, .rate = 1000, .brokers = {{.n = 3, .nodes = 3, .v = brokers}}};
 	struct lg_busiest busiest;
 
 	(void)state;

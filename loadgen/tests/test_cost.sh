@@ -22,8 +22,9 @@ for api in produce fetch; do
 	measures "an observer, $api" cost --scenario "$dir/$api.json" "${one[@]}" --switch observer --json
 	holds "$result" ".requests.api == \"$api\" and .rounds == 4 and .margin == 0.5 and
 		(.verdict | IN(\"pass\", \"fail\", \"inconclusive\"))"
-	holds "$result" '.comparisons | length == 1 and ([.[0] | .cpu, .cpuSame, .service, .serviceSame | .quads == 4 and
-		.aNs > 0 and .bNs > 0 and .share.low <= .share.at and .share.at <= .share.high] | all)'
+	holds "$result" '.comparisons | length == 1 and ([.[0] | .cpu, .cpuSame, .service, .serviceSame |
+		.quads == 4 and .aNs > 0 and .bNs > 0 and
+		.share.low <= .share.at and .share.at <= .share.high] | all)'
 	holds "$result" '(.machine | .processors > 0 and .kernel != "")'
 done
 curl -s "$control/metrics" >"$dir/log"

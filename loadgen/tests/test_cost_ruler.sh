@@ -40,7 +40,8 @@ cat >"$dir/sleeps.json" <<'X'
 {"topic": "sleeps", "a": {"classes": "NoOpObserver"},
  "b": {"classes": "SlowObserver", "mode": "queued", "options": {"SlowObserver.us": "6000"}}}
 X
-measures 'an observer that sleeps' cost --scenario "$dir/sleeps.json" "${one[@]}" --rate 100 "${short[@]:2}" --margin 50%
+measures 'an observer that sleeps' cost --scenario "$dir/sleeps.json" "${one[@]}" --rate 100 "${short[@]:2}" \
+	--margin 50%
 holds "$result" '.comparisons[0].cpu.differenceNs | .low <= .high'
 timed holds "$result" '.comparisons[0].cpu.differenceNs.low > 0'
 
@@ -60,7 +61,8 @@ exec unshare -Urpf --kill-child --mount-proc "$build/fakebroker" "\$@"
 X
 chmod +x "$dir/elsewhere/fakebroker"
 if unshare -Urpf --mount-proc true 2>"$dir/log"; then
-	build=$dir/elsewhere start --port 0 --nodes 3 --plugin "$build/plugins/doses.so" || exit 1
+	plugin=$build/plugins/doses.so
+	build=$dir/elsewhere start --port 0 --nodes 3 --plugin "$plugin" || exit 1
 	curl -s "$control/v1/status" >"$dir/status"
 	holds "$dir/status" '.pid == 1'
 	# The doses burn thread CPU time, so the lower bounds hold on a busy machine too.
@@ -71,7 +73,8 @@ if unshare -Urpf --mount-proc true 2>"$dir/log"; then
 	says '^  note: a fakebroker has no followers'
 	expect '0 4' 'the thread of a plugin elsewhere' cost -b "$bootstrap" --observer Dose "${short[@]}" \
 		--option=Dose.{shape=background,us=1000}
-	holds "$result" '.comparisons[0].cpu.differenceNs.at > 300000 and any(.notes[]; test("the 3 background thread"))'
+	holds "$result" '.comparisons[0].cpu.differenceNs.at > 300000 and
+		any(.notes[]; test("the 3 background thread"))'
 	elsewhere=(cost --scenario "$dir/same.json" -b "$bootstrap" --switch observer "${short[@]}" --margin 50%)
 	expect 2 'the pid of its parent' "${elsewhere[@]}" --pid "$pid"
 	says "is not the broker's process; give"
