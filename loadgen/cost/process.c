@@ -24,7 +24,7 @@ static const struct lg_reported_thread *find(const struct lg_cpu_report *report,
 	return NULL;
 }
 
-/* Returns false if a time is out of range. */
+/* Returns false if a time is out of range, or an id is repeated. */
 static bool take_threads(struct lg_cpu_report *now, const struct lg_cpu_report *last, const json_t *threads)
 {
 	int64_t sum = 0;
@@ -37,7 +37,7 @@ static bool take_threads(struct lg_cpu_report *now, const struct lg_cpu_report *
 		thread->tid = (pid_t)lg_integer(json, "id");
 		thread->cpu = lg_integer(json, "cpuNs");
 		snprintf(thread->name, sizeof thread->name, "%s", lg_string(json, "name"));
-		if (thread->cpu < 0 || thread->cpu > REPORTED_CPU_MAX - sum)
+		if (thread->cpu < 0 || thread->cpu > REPORTED_CPU_MAX - sum || find(now, thread->tid) != thread)
 			return false;
 		sum += thread->cpu;
 		before = find(last, thread->tid);
@@ -62,7 +62,7 @@ int lg_process_take_report(struct lg_process *process, const json_t *json, struc
 	if (now.process_cpu < 0 || now.process_cpu > REPORTED_CPU_MAX ||
 	    !take_threads(&now, &process->reported, threads)) {
 		free(now.v);
-		return kt_fail(err, KT_ECORRUPT, "its response has an invalid time");
+		return kt_fail(err, KT_ECORRUPT, "its response has an invalid time or thread id");
 	}
 	free(process->reported.v);
 	process->reported = now;

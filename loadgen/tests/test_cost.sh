@@ -58,7 +58,10 @@ expect 2 "another process's pid" cost --scenario "$dir/two.json" -b "$at" --obse
 	"${short[@]}" --margin 50%
 says "pid $pid is not the broker's process"
 # Without its token a broker does not tell which process it is.
-start --port 0 --control-token unknown || exit 1
+start --port 0 --nodes 2 --control-token unknown || exit 1
+measures 'a cluster that may have other processes' cost --a "$at" --b "$bootstrap" --pid-a "$one_pid" --pid-b "$pid" \
+	"${short[@]}" --margin 1000%
+holds "$result" '.verdict != "pass" and any(.notes[]; test("only one process was measured"))'
 expect 2 'an idle process' cost --scenario "$dir/two.json" --a "$at" --b "$bootstrap" --pid-a "$one_pid" --pid-b $$ \
 	"${short[@]}" --margin 50%
 says "process $$ used no CPU time"
