@@ -19,7 +19,7 @@ static void check_draft(const struct cf_request_tally *tally)
 	FUZZ_CHECK(json_array_size(json_object_get(draft.workload, "producers")) <= KW_WORKLOAD_CLASSES);
 	json_array_foreach (json_object_get(draft.workload, "producers"), i, class) {
 		json_int_t bytes = cf_integer(class, "topics", 0) * cf_integer(class, "partitions", 0) *
-				   cf_integer(class, "records", 0) * cf_integer(class, "size", 0);
+				   cf_integer(class, "bytes", 0);
 
 		FUZZ_CHECK(bytes > 0 && bytes <= KW_WORKLOAD_REQUEST_BYTES);
 		FUZZ_CHECK(json_real_value(json_object_get(class, "share")) > 0);

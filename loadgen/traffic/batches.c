@@ -1,5 +1,6 @@
 /* The record batches of a workload. A measurement repeats batches that were encoded once. A load stamps each record,
  * and writes its outcome to the ledger. */
+#include <math.h>
 #include <sys/param.h>
 
 #include "lib/wire/errors.h"
@@ -8,7 +9,7 @@
 #include "loadgen/traffic/internal.h"
 #include "loadgen/workload/clock.h"
 
-enum { BATCH_LENGTH_AT = 8, DISTINCT_KEYS = 1024 };
+enum { BATCH_LENGTH_AT = 8, DISTINCT_KEYS = 1024, FITTING_ROUNDS = 8 };
 /* About what a record needs besides its key and value. */
 enum { RECORD_OVERHEAD = 8 };
 
@@ -67,13 +68,47 @@ static int encode_ahead(struct lg_traffic *traffic, struct lg_source *source, st
 	return err->code;
 }
 
-int lg_batches_prepare(struct lg_traffic *traffic, struct lg_source *source, const struct lg_producer_class *class,
-		       struct kt_err *err)
+static void set_class(struct lg_source *source, const struct lg_producer_class *class)
 {
 	source->class = class;
 	source->records = class->records;
-	source->shape = *traffic->spec.shape;
 	source->shape.size_min = source->shape.size_max = MAX(class->size, LG_STAMP_SIZE);
+}
+
+/* Finds the size of values that gives a batch its class's bytes. If that cannot hold a stamp, the records get fewer. */
+static int fit_bytes(struct lg_traffic *traffic, struct lg_source *source, struct kt_err *err)
+{
+	struct lg_producer_class *class = kw_alloc(&traffic->arena, sizeof *class);
+
+	if (!class)
+		return kt_fail(err, KT_ENOMEM, "out of memory for a record batch");
+	*class = *source->class;
+	class->size = MIN(MAX(class->size, LG_STAMP_SIZE), KW_WORKLOAD_VALUE_BYTES);
+	set_class(source, class);
+	for (int round = 0; round < FITTING_ROUNDS; round++) {
+		if (encode(traffic, source, &(struct lg_sent_batch){.records = class->records}, 0, &source->batches,
+			   err))
+			break;
+		double ratio = (double)class->bytes / (double)source->batches.n;
+
+		if (class->size == LG_STAMP_SIZE && ratio < 1)
+			class->records = MAX(1, (int)lround(class->records * ratio));
+		else
+			class->size =
+				(int)lround(MIN(MAX(class->size * ratio, LG_STAMP_SIZE), KW_WORKLOAD_VALUE_BYTES));
+		kw_buf_clear(&source->batches);
+		set_class(source, class);
+	}
+	return err->code;
+}
+
+int lg_batches_prepare(struct lg_traffic *traffic, struct lg_source *source, const struct lg_producer_class *class,
+		       struct kt_err *err)
+{
+	source->shape = *traffic->spec.shape;
+	set_class(source, class);
+	if (class->bytes > 0 && fit_bytes(traffic, source, err))
+		return err->code;
 	return encode_ahead(traffic, source, err);
 }
 

@@ -36,8 +36,14 @@ void lg_read_batch_members(struct kt_obj *obj, int *records, int *size, int *cod
 		*acks = leader_only ? 1 : -1;
 }
 
-static void check_request_size(struct kt_obj *obj, const struct lg_producer_class *class)
+/* Call it after the other members of the batch. */
+static void read_batch_bytes(struct kt_obj *obj, struct lg_producer_class *class)
 {
+	if (kt_obj_int(obj, "bytes", 1, KW_WORKLOAD_REQUEST_BYTES, &class->bytes)) {
+		class->size = class->bytes / class->records;
+		if (kt_obj_any(obj, "size"))
+			kt_obj_fail(obj, "bytes", KT_EUSAGE, "cannot be combined with \"size\"");
+	}
 	if ((int64_t) class->topics * class->partitions * class->records * class->size > KW_WORKLOAD_REQUEST_BYTES)
 		kt_obj_fail(obj, NULL, KT_ELIMIT, "a request of this workload would be larger than %d MiB",
 			    KW_WORKLOAD_REQUEST_BYTES >> 20);
@@ -55,7 +61,7 @@ static void read_producers(struct kt_obj *obj, struct lg_workload *workload)
 	kt_obj_int(obj, "topics", 1, workload->topics, &class->topics);
 	kt_obj_int(obj, "partitions", 1, workload->partitions, &class->partitions);
 	lg_read_batch_members(obj, &class->records, &class->size, &class->codec, &class->acks);
-	check_request_size(obj, class);
+	read_batch_bytes(obj, class);
 	workload->clients += class->clients;
 }
 
@@ -107,7 +113,7 @@ static void read_cycles(struct kt_obj *root, struct lg_workload *workload)
 	workload->transactions_have_offsets = true;
 	if (kt_obj_object(root, "transactions", &obj)) {
 		read_records(&obj, &writes->records, &writes->size, &writes->codec);
-		check_request_size(&obj, writes);
+		read_batch_bytes(&obj, writes);
 		kt_obj_bool(&obj, "offsets", &workload->transactions_have_offsets);
 		read_cycle(&obj, &workload->transactions, workload);
 	}

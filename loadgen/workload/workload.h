@@ -45,6 +45,7 @@ struct lg_producer_class {
 	int clients;
 	int topics, partitions; /* of a request; the latter per topic */
 	int records, size, codec, acks;
+	int bytes; /* of a batch after compression, which then decides `size`; or 0 */
 	double share;
 };
 

@@ -1,18 +1,12 @@
 /* The producers and transactions of a derived workload. */
 #include <math.h>
-#include <stdlib.h>
-#include <sys/param.h>
 
 #include "conformance/base/member.h"
 #include "conformance/inspect/workload/draft.h"
 #include "kw_messages.h"
-#include "lib/text/memory.h"
-#include "lib/text/random.h"
-#include "lib/wire/batch.h"
 #include "lib/wire/workload_limits.h"
 
-/* A verified value has at least SMALLEST_VALUE bytes. */
-enum { ASSUMED_RECORD_BYTES = 200, SMALLEST_VALUE = 64, FITTING_ROUNDS = 5 };
+enum { ASSUMED_RECORD_BYTES = 200 };
 
 /* Sums over similar clients. */
 struct class
@@ -52,47 +46,16 @@ static bool has_acks_all(const struct cf_writes *writes)
 	return 2 * writes->with_acks_all > writes->requests;
 }
 
-/* ---- batches ---- */
-
-/* The size of a batch with loadgen's values, which are random text of 16 symbols. */
-static double batch_bytes(int count, int size, int codec)
+/* Sets the members that give a request of `batches` batches the observed bytes. */
+static void describe_batches(json_t *class, const struct cf_writes *writes, int batches)
 {
-	static const char symbols[] = "0123456789abcdef";
-	struct kw_record *records = kt_allocate((size_t)count * sizeof *records);
-	size_t length = (size_t)count * (size_t)size;
-	uint8_t *text = kt_allocate(length);
-	struct kw_batch_spec spec = kw_batch_spec_default;
-	struct kw_buf batch = {0};
-
-	for (size_t i = 0; i < length; i++)
-		text[i] = (uint8_t)symbols[kt_random_at(1, i) % (sizeof symbols - 1)];
-	for (int i = 0; i < count; i++)
-		records[i] = (struct kw_record){
-			.offsetDelta = i, .key = {.n = -1}, .value = {text + (size_t)i * (size_t)size, size}};
-	spec.attributes = (int16_t)codec;
-	kw_batch_build(&spec, records, count, &batch, &(struct kt_err){0});
-	length = batch.n;
-	kw_buf_fini(&batch);
-	free(text);
-	free(records);
-	return (double)length;
-}
-
-/* Sets the members that give a request of `batches` batches the observed bytes, after compression. */
-static void fit_batches(json_t *class, const struct cf_writes *writes, int batches)
-{
-	double bytes = writes->bytes / writes->requests / batches;
+	int bytes = cf_draft_count(writes->bytes / writes->requests / batches, KW_WORKLOAD_REQUEST_BYTES / batches);
 	double record_bytes =
 		writes->counted_records > 0 ? writes->counted_bytes / writes->counted_records : ASSUMED_RECORD_BYTES;
-	int room = KW_WORKLOAD_REQUEST_BYTES / batches, codec = codec_of(writes);
-	int records = cf_draft_count(bytes / fmax(record_bytes, SMALLEST_VALUE), MIN(KW_WORKLOAD_RECORDS, room));
-	int size = cf_draft_count(bytes / records, MIN(KW_WORKLOAD_VALUE_BYTES, room / records));
 
-	for (int round = 0; round < FITTING_ROUNDS; round++)
-		size = cf_draft_count(size * (bytes / batch_bytes(records, size, codec)),
-				      MIN(KW_WORKLOAD_VALUE_BYTES, room / records));
-	json_object_update_new(
-		class, json_pack("{s:i, s:i, s:s}", "records", records, "size", size, "codec", kw_codec_name(codec)));
+	json_object_update_new(class, json_pack("{s:i, s:i, s:s}", "records",
+						cf_draft_count(bytes / record_bytes, KW_WORKLOAD_RECORDS), "bytes",
+						bytes, "codec", kw_codec_name(codec_of(writes))));
 }
 
 static json_t *describe_class(const struct cf_draft *draft, const struct class *class)
@@ -105,7 +68,7 @@ static json_t *describe_class(const struct cf_draft *draft, const struct class *
 			  "share", cf_draft_share(draft, writes->requests), "topics", topics, "partitions", partitions,
 			  "acks", has_acks_all(writes) ? "all" : "1");
 
-	fit_batches(json, writes, topics * partitions);
+	describe_batches(json, writes, topics * partitions);
 	return json;
 }
 
@@ -134,7 +97,7 @@ static double draft_transactions(struct cf_draft *draft)
 	json_t *json = json_pack("{s:i, s:o, s:b}", "clients", clients, "share", cf_draft_share(draft, requests),
 				 "offsets", 2 * apis[KW_API_TxnOffsetCommit] > apis[KW_API_EndTxn]);
 
-	fit_batches(json, &class.writes, 1);
+	describe_batches(json, &class.writes, 1);
 	json_object_set_new(draft->workload, "transactions", json);
 	draft->groups += clients;
 	cf_draft_assume(draft, "a transaction has one Produce, and the requests of Java 4.4%s",

@@ -36,7 +36,7 @@ expect 0 'the request logs of two brokers' derive "$dir/1.log" "$dir/2.log.gz"
 says '^Left out: 200 requests of followers'
 holds "$workload" '.rate == 30 and .connections == 4 and .partitions == 2 and (tojson | test("secret|10\\.[01]") | not)'
 holds "$workload" '.producers | length == 1 and (.[0] | .share == 66.6667 and .acks == "all" and .records == 10 and
-	(.size | . > 270 and . < 300))'
+	.bytes == 3000)'
 head -125 "$dir/1.log" >"$dir/first.log"
 tail -n +126 "$dir/1.log" >"$dir/second.log"
 expect 0 'the rotated files of one broker' derive "$dir/first.log" "$dir/second.log"
@@ -65,5 +65,11 @@ start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
 for capture in read-process-write one-librdkafka-{consume848,transactions}-midstream rebalancing; do
 	derive "$captures/$capture.pcap" >/dev/null
 	expect 0 "the workload of $capture" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" --rate 2000 -d 0.1
+done
+for codec in none lz4 zstd; do
+	echo '{"producers": [{"share": 1, "records": 80, "bytes": 5000, "codec": "'$codec'"}]}' >"$workload"
+	expect 0 "batches with $codec" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" --rate 500 -d 0.1 \
+		--out "$dir/out"
+	holds "$dir/out/result.json" '.phases[0].workload | .batchBytes / .apis.Produce.count | . > 4500 and . < 5500'
 done
 finish
