@@ -33,10 +33,10 @@ static const struct kt_cli cli = {
 	.args = "WORKER-DIR...|-",
 	.min_args = 1,
 	.max_args = -1,
-	.about =
-		"Combines the results of the workers (loadgen processes started with --worker) of one run. Counts and "
-		"histograms are summed without loss of precision. Each argument is a worker's output directory, or "
-		"the result.json in it. With -, the results are the lines that --json has printed into the logs on the standard input.",
+	.about = "Combines the results of the workers (loadgen processes started with --worker) of one run. Counts and "
+		 "histograms are summed without loss of precision. Each argument is a worker's output directory, or "
+		 "the result.json in it. With -, the results are the lines that --json has printed into the "
+		 "logs on the standard input.",
 	.options = options,
 	.clear_output = clear_output,
 	.out = &out,

@@ -119,7 +119,8 @@ static const struct kt_opt options[] = {
 		  "per request. The default changes to wire if librdkafka cannot connect or use the codec"),
 	KT_INT(0, "batch", "N", &phase.batch, 1, 100000, "records per batch (wire engine only; default 10)"),
 	KT_INT(0, "in-flight", "N", &phase.in_flight, 1, 10000,
-	       "maximum requests in flight per connection (wire engine only; default 32)"),
+	       "maximum requests in flight per connection (wire engine only; default 32, or fewer for a "
+	       "workload with over 128 connections)"),
 	KT_INT(0, "transaction", "N", &phase.transaction, 1, INT32_MAX,
 	       "send the records in transactions of N records each (the wire engine rounds up to whole batches)"),
 	KT_REAL(0, "abort-share", "SHARE", &phase.abort_share, 0, 1,
@@ -328,7 +329,8 @@ int lg_cmd_produce(int argc, char **argv)
 			kt_complain(cli.program, &err);
 			status = KT_EXIT_USAGE;
 		} else {
-			status = lg_execute(cli.program, &plan, &(struct lg_output){.dir = given.out, .json = given.json});
+			status = lg_execute(cli.program, &plan,
+					    &(struct lg_output){.dir = given.out, .json = given.json});
 		}
 	}
 	kt_list_fini(&given.properties);

@@ -69,10 +69,10 @@ static void add_lost_ranges(json_t *lines, const struct lg_run *run, int phase)
 		if (run->lost[i].phase == phase && shown++ < RANGES_SHOWN)
 			add_lost_range(lines, load, &run->lost[i]);
 	if (shown > 0 && load->phase->workload && load->phase->acks == 1)
-		add_line(
-			lines,
-			"%s: producers of the workload use acks=1, so a change of leaders can lose their records; to rule that out, set acks to all",
-			load->phase->name);
+		add_line(lines,
+			 "%s: producers of the workload use acks=1, so a change of leaders can lose their "
+			 "records; to rule that out, set acks to all",
+			 load->phase->name);
 }
 
 static void add_log(json_t *lines, const struct lg_log_check *log)

@@ -10,6 +10,8 @@
 #include "loadgen/traffic/engine.h"
 
 enum { CLEAR_MS = 30000 };
+/* By default, many connections have fewer requests in flight each, or a load without a rate would queue for seconds. */
+enum { IN_FLIGHT_IN_ALL = 4096 };
 
 /* ---- life ---- */
 
@@ -41,6 +43,8 @@ static int connect_sender(const struct lg_load *load, struct lg_run_workload *wo
 
 	all = all > 0 ? all : LG_DEFAULT_CONNECTIONS;
 	spec.connections = MAX(all / workers + (load->plan->worker.index < all % workers), feed->nbrokers);
+	if (spec.in_flight == LG_PHASE_IN_FLIGHT)
+		spec.in_flight = MIN(spec.in_flight, IN_FLIGHT_IN_ALL / spec.connections + 1);
 	workload->connections = spec.connections;
 	return lg_sender_new(&spec, feed, &workload->sender, err);
 }

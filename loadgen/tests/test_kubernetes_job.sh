@@ -35,14 +35,16 @@ expect '0 4' 'the logs merge' merged "$dir/logs"
 says '^  Produce  .* 4[45]\.[0-9] %'
 holds "$result" '.workers == 3 and .violations == 0 and (.doubt | . == "" or test("start|missed the requested rate"))'
 holds "$result" '.phases[0] | .workload.requests == 1200 and .latencyNs.response.count == 1200 and
-	(.workload.apis | map(.count) | add) == 1200 and .workload.connections == 16 and .total.read == .records.sent and
-	(.timeline | map(.acked) | add) == .records.acked and (.timeline | map(.max) | max) == .latencyNs.response.max'
+	(.workload.apis | map(.count) | add) == 1200 and .workload.connections == 16 and
+	.total.read == .records.sent and (.timeline | map(.acked) | add) == .records.acked and
+	(.timeline | map(.max) | max) == .latencyNs.response.max'
 check 'the merged report' [ -s "$dir/out/report.html" ]
 
 # changed FILTER: merges the results after this change to each.
 changed() { grep -a '^{' "$dir/logs" | command jq -c "$1" | "$build/loadgen" merge - --out "$dir/out"; }
 expect '0 4' 'counts that merge has no rule for' changed '.new = 100 | .phases[0].new = {count: .worker.index}'
-holds "$result" '.new == 300 and .phases[0].new.count == 3 and .seed == 1 and .phases[0].workload.replicationFactor == 3'
+holds "$result" '.new == 300 and .phases[0].new.count == 3 and .seed == 1 and
+	.phases[0].workload.replicationFactor == 3'
 expect 1 'a violation of one worker' changed 'if .worker.index == 1 then .violations = 1 else . end'
 expect 2 'another workload' changed '.phases[0].workload.clients += .worker.index'
 expect 2 'a missing log' changed 'select(.worker.index != 1)'

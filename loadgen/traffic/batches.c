@@ -218,8 +218,8 @@ int lg_batch_settle(struct lg_traffic *traffic, const struct lg_exchange *exchan
 void lg_batches_give_up(struct lg_traffic *traffic, const struct lg_exchange *exchange, bool was_backlogged)
 {
 	const struct lg_source *source = exchange->source;
-	struct lg_sent_batch unsent = {exchange->slot,
-				       source->class->topics * source->class->partitions * source->records, -1};
+	struct lg_sent_batch unsent = {.slot = exchange->slot,
+				       .records = source->class->topics * source->class->partitions * source->records};
 	const struct lg_sent_batch *batches = exchange->sent ? exchange->batches : &unsent;
 
 	if (!exchange->sent)

@@ -16,7 +16,7 @@ enum { LG_CLIENT_ID_SIZE = 64 };
 /* A batch of a Produce request. */
 struct lg_sent_batch {
 	int32_t slot; /* the partition, numbered through all topics */
-	int32_t records;
+	int32_t records, bytes;
 	int64_t sequence; /* of the first record, in a verified load */
 };
 

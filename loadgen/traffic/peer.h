@@ -33,7 +33,8 @@ struct lg_peer {
 	int16_t newest[LG_APIS];	  /* versions, as of the last connection that was opened */
 	struct lg_exchange_queue waiting; /* for room on a link */
 	struct kw_buf out;		  /* frames for the link whose turn it is */
-	bool is_down, is_silent;	  /* the last attempt to connect failed; a response is overdue */
+	bool is_down, is_silent;	  /* the last attempt to connect failed; its responses are overdue */
+	int64_t heard_at;		  /* of the last response on any link */
 
 	struct lg_link *first, *last; /* the links that may have room, in turn */
 	struct lg_dialer *dialer;

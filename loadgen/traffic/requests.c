@@ -68,6 +68,7 @@ void *lg_build_produce(struct lg_traffic *traffic, struct lg_exchange *exchange)
 		partitions[i].records.p = batch;
 		partitions[i].records.n =
 			(int32_t)(BATCH_LENGTH_AT + sizeof(uint32_t) + kw_rd32(batch + BATCH_LENGTH_AT));
+		exchange->batches[i].bytes = partitions[i].records.n;
 	}
 	traffic->stored += (int64_t)traffic->batches.n;
 	request->transactionalId = KW_NULL_STR;
@@ -79,7 +80,8 @@ void *lg_build_produce(struct lg_traffic *traffic, struct lg_exchange *exchange)
 }
 
 /* Reads the client's partitions on this broker from where its last Fetch ended, or is going to end. It does not wait,
- * so its latency is the broker's work. */
+ * so its latency is the broker's work. Fetches that overlap ask only for the new bytes, or each would read all records
+ * that arrive before the broker serves it. */
 void *lg_build_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange)
 {
 	struct lg_client *client = exchange->client;
@@ -106,7 +108,11 @@ void *lg_build_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange)
 		topics[n - 1].partitions.n++;
 		partition->partition = assigned->partition;
 		partition->fetchOffset = assigned->position < 0 ? traffic->ends[slot] : assigned->position;
-		partition++->partitionMaxBytes = PARTITION_MAX_BYTES;
+		partition++->partitionMaxBytes =
+			client->fetches == 1
+				? PARTITION_MAX_BYTES
+				: (int32_t)MIN(traffic->bytes[slot] - assigned->bytes + 1, PARTITION_MAX_BYTES);
+		assigned->bytes = traffic->bytes[slot];
 		assigned->position = MAX(assigned->position, traffic->ends[slot]);
 	}
 	request->maxBytes = FETCH_MAX_BYTES;

@@ -106,6 +106,12 @@ static bool sort_batches(const struct lg_traffic *traffic, struct lg_exchange *e
 	return n == exchange->nbatches;
 }
 
+static void note_ack(struct lg_traffic *traffic, const struct lg_sent_batch *batch, int64_t offset)
+{
+	traffic->ends[batch->slot] = MAX(traffic->ends[batch->slot], MIN(offset, LG_OFFSET_MAX) + batch->records);
+	traffic->bytes[batch->slot] += batch->bytes;
+}
+
 /* *code gets the last error. */
 static int take_produce(struct lg_traffic *traffic, struct lg_exchange *exchange,
 			const struct kw_ProduceResponse *response, int64_t now, int *code, struct kt_err *err)
@@ -120,13 +126,12 @@ static int take_produce(struct lg_traffic *traffic, struct lg_exchange *exchange
 				&response->responses.v[t].partitionResponses.v[i];
 			bool denies_role =
 				one->errorCode && follow_role(traffic, exchange, batch->slot, one->errorCode);
-			int64_t *end = &traffic->ends[batch->slot];
 
 			traffic->got_invalid_record |= one->errorCode == KW_ERR_INVALID_RECORD;
 			if (one->errorCode)
 				*code = one->errorCode;
 			else
-				*end = MAX(*end, MIN(one->baseOffset, LG_OFFSET_MAX) + batch->records);
+				note_ack(traffic, batch, one->baseOffset);
 			if (traffic->load)
 				lg_batch_settle(traffic, exchange, batch, one, now, err);
 			else if (one->errorCode && one->errorCode != KW_ERR_CONCURRENT_TRANSACTIONS)

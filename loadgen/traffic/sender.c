@@ -212,7 +212,7 @@ static int take(struct lg_sender *sender, struct lg_link *link, struct kw_slice 
 		kh_record(window->latency, now - exchange->intended);
 	if (window->by_api && exchange->source)
 		kh_record(&window->by_api[exchange->api], now - exchange->intended);
-	link->heard_at = now;
+	link->heard_at = link->peer->heard_at = now;
 	sender->in_flight--;
 	recycle(sender, lg_exchange_pop(&link->in_flight));
 	return 0;
@@ -345,7 +345,8 @@ static bool review_link(struct lg_sender *sender, struct lg_link *link, int64_t 
 	if (silence > REQUEST_TIMEOUT || (silence > FUTILE_SILENCE && has_moved(sender, link))) {
 		struct kt_err why = {0};
 
-		kt_fail(&why, KT_ETIMEOUT, "the broker sent no response for %d s", (int)(silence / LG_SECOND));
+		kt_fail(&why, KT_ETIMEOUT, "the broker sent no response for %d s to a %s request",
+			(int)(silence / LG_SECOND), kw_api_name(lg_api_keys[link->in_flight.first->api]));
 		drop_link(sender, link, &why);
 	}
 	note_age(sender, &link->in_flight);
@@ -363,6 +364,7 @@ static void review(struct lg_sender *sender, int64_t now)
 
 		for (int k = 0; k < peer->nlinks; k++)
 			is_silent |= review_link(sender, &peer->links[k], now);
+		is_silent &= now - peer->heard_at > SUSPICIOUS_SILENCE;
 		sender->must_reroute |= is_silent && !peer->is_silent;
 		peer->is_silent = is_silent;
 		if (is_silent || peer->is_down)

@@ -168,6 +168,7 @@ static int name_topics(struct lg_traffic *traffic, struct kt_err *err)
 	traffic->topics = kw_alloc(arena, topics * sizeof *traffic->topics);
 	traffic->topic_checksums = kw_alloc(arena, topics * sizeof *traffic->topic_checksums);
 	traffic->ends = kw_alloc(arena, slots * sizeof *traffic->ends);
+	traffic->bytes = kw_alloc(arena, slots * sizeof *traffic->bytes);
 	traffic->failed.v = kw_alloc(arena, slots * sizeof *traffic->failed.v);
 	for (int t = 0; t < workload->topics && !arena->failed; t++) {
 		const char *name = kw_sprintf(arena, "%s-%d", traffic->prefix, t);

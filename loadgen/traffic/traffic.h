@@ -24,6 +24,7 @@ struct lg_traffic_spec {
 struct lg_assigned {
 	int32_t topic, partition;
 	int64_t position;
+	int64_t bytes; /* that had been acknowledged when it last sent a Fetch */
 };
 
 struct lg_client {
@@ -112,7 +113,7 @@ struct lg_traffic {
 
 	/* private */
 	struct kc_cluster *cluster; /* for the set-up and the clean-up */
-	int64_t *ends;		    /* acknowledged end offsets, by slot */
+	int64_t *ends, *bytes;	    /* acknowledged end offsets and bytes, by slot */
 	uint32_t *topic_checksums;  /* lg_topic_id() */
 	struct lg_failed_slots failed;
 	struct lg_client *clients;

@@ -161,7 +161,7 @@ const char *lg_phase_property(const struct lg_plan *plan, const struct lg_phase 
 int lg_phase_mix_invalid(struct lg_phase *phase, struct kt_err *err);
 /* All at its default; name and topic NULL, no end. */
 void lg_phase_init(struct lg_phase *phase);
-/* Loads the phase's workload into the plan's memory. The rate and acks that the user has set override the workload's. */
+/* Loads the phase's workload into the plan's memory. A rate or acks that the user has set overrides its own. */
 int lg_phase_load_workload(struct lg_plan *plan, struct lg_phase *phase, const char *source, bool has_rate,
 			   bool has_acks, struct kt_err *err);
 /* What the phase's rate counts. */

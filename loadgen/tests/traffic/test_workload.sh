@@ -19,7 +19,8 @@ holds "$result" "$verified"
 holds "$result" '.phases[0].workload | (.requests - 600 | fabs) <= 1 and
 	(.apis | map_values(.count / 6 | round) | [.Produce, .Fetch, .OffsetCommit, .Metadata]) == [45, 40, 5, 2]'
 check '--json ends the output with the result' is_true <(tail -1 "$dir/log"; cat "$result") '. == input'
-check 'topics are named by their ids' control_holds 'requests?api=Produce' 'length > 0 and all(.request.header.requestApiVersion == 13)'
+check 'topics are named by their ids' control_holds 'requests?api=Produce' \
+	'length > 0 and all(.request.header.requestApiVersion == 13)'
 leaves_nothing
 
 cat >"$dir/wide.json" <<'EOF'
@@ -28,21 +29,26 @@ cat >"$dir/wide.json" <<'EOF'
 EOF
 expect '0 4' "a workload's own rate, and requests wider than a broker's partitions" \
 	"$build/loadgen" produce -b "$bootstrap" --workload "$dir/wide.json" -d 0.2 --out "$dir/out"
-holds "$result" '.phases[0] | .workload.requests == 20 and .workload.connections == 7 and .records.valueBytes == 20 * 15000'
+holds "$result" '.phases[0] | .workload.requests == 20 and .workload.connections == 7 and
+	.records.valueBytes == 20 * 15000'
 echo '{"producers": [{"share": 1, "records": 100, "size": 20}]}' >"$dir/small.json"
 expect 0 'values that are smaller than a stamp' produce --workload "$dir/small.json" --rate 99:101 --key 2
 holds "$result" '.phases[0] | .records.valueBytes / .workload.requests | 2000 <= . and . <= 2800'
 
-rules '{"match": {"api": "Fetch", "clientId": "*-consumer-*", "nth": 3}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
-jq '.topics = 4 | .reconnectEvery = 50 | .consumers[0].groups = 1' fixtures/scenarios/workload-churn.json >"$dir/churn.json"
+rules '{"match": {"api": "Fetch", "clientId": "*-consumer-*", "nth": 3},
+	"action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+jq '.topics = 4 | .reconnectEvery = 50 | .consumers[0].groups = 1' \
+	fixtures/scenarios/workload-churn.json >"$dir/churn.json"
 expect 1 'an error that is not allowed' produce --workload "$dir/churn.json"
 says 'unexpected result .* NOT_LEADER_OR_FOLLOWER'
 leaves_nothing
 
 # The group's commits wait while it forms again, so they go on only if that succeeds.
-rules '{"match": {"api": "Heartbeat", "clientId": "*-consumer-*", "nth": 1}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
+rules '{"match": {"api": "Heartbeat", "clientId": "*-consumer-*", "nth": 1},
+	"action": {"error": "UNKNOWN_MEMBER_ID"}}' \
 	'{"match": {"api": "TxnOffsetCommit", "nth": 2}, "action": {"error": "NOT_COORDINATOR"}}' \
-	'{"match": {"api": "OffsetCommit"}, "action": {"delay": 1}}' '{"match": {"api": "EndTxn"}, "action": {"delay": 1}}'
+	'{"match": {"api": "OffsetCommit"}, "action": {"delay": 1}}' \
+	'{"match": {"api": "EndTxn"}, "action": {"delay": 1}}'
 "$build/loadgen" produce -b "$bootstrap" --workload "$dir/churn.json" --rate 2000 -d 3600 --allow-errors retriable \
 	--out "$dir/out" >"$dir/log" 2>&1 &
 load=$!

@@ -9,9 +9,10 @@ kinds='"kill"'
 jq -n "def fault(k; t): {after: 0.05, fault: {kind: k, target: t, seconds: 0.2}};
 	{topics: [{name: \"t\", replicationFactor: 3}],
 	 phases: [{name: \"plain\", topic: \"t\", engine: \"wire\", records: 20},
-		{name: \"churn\", workload: \"churn.json\", duration: 3600, untilStepsDone: true, allowErrors: [\"retriable\"],
-		 drainTimeout: $wait_seconds}],
-	 steps: [({after: 0.5, alterConfigs: {resource: {type: \"topic\", name: \"t\"}, set: {\"retention.ms\": \"-1\"}}}),
+		{name: \"churn\", workload: \"churn.json\", duration: 3600, untilStepsDone: true,
+		 allowErrors: [\"retriable\"], drainTimeout: $wait_seconds}],
+	 steps: [({after: 0.5, alterConfigs: {resource: {type: \"topic\", name: \"t\"},
+			set: {\"retention.ms\": \"-1\"}}}),
 		fault($kinds; \"leader\", \"group-coordinator\", \"transaction-coordinator\"),
 		({after: 0.05, restartNode: {node: (1, 2, 3)}})]}" >"$dir/scenario.json"
 
