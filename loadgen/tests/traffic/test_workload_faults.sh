@@ -1,5 +1,5 @@
 #!/bin/bash
-# A workload follows its leaders and coordinators through steps and faults, in a scenario with other phases.
+# A workload follows its leaders and coordinators through steps and faults, in a scenario and in a measurement.
 cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 
@@ -24,6 +24,26 @@ holds "$result" '.phases | .[0].total.read == 20 and (.[1] | .perSecond.askedFro
 	.total.read >= .total.fates.acked and .total.fates.acked > 0 and .timeline[-2].errors == 0)'
 holds "$result" '[.steps[].fault | values] | length >= 3 and all(has("recoverySeconds"))'
 check 'only the named topic stays' control_holds status '[.topics[].name | select(startswith("__") | not)] == ["t"]'
+
+echo '{"producers": [{"share": 1}], "consumers": [{"fetch": 1, "heartbeat": 0}]}' >"$dir/one.json"
+cost=("$build/loadgen" cost -b "$bootstrap" --workload "$dir/one.json" --observer NoOpObserver --rounds 4 --window 0.02
+	--warm-up 0 --connections 3)
+rules '{"match": {"api": "Fetch", "nth": 3}, "action": {"hold": true}}'
+"${cost[@]}" >"$dir/log" 2>&1 &
+measurement=$!
+pids+=("$measurement")
+await 'a Fetch is held' has_hits 1 1
+curl -fsS "$control/v1/status" | jq '{moveLeader: {partition: 0, node: 2,
+	topic: (.topics[].name | select(test("^cost-.*-0$")))}}' >"$dir/move.json"
+check 'its leader moves' curl -fsS "$control/v1/events" -d "@$dir/move.json"
+rules
+wait $measurement
+equal 'a measurement follows the leader' $? 0
+if thorough; then
+	rules '{"match": {"api": "Fetch", "nth": 3}, "action": {"error": "NOT_LEADER_OR_FOLLOWER"}}'
+	expect 3 'but fails if a broker denies a role that it has' "${cost[@]}"
+	says 'Fetch: NOT_LEADER_OR_FOLLOWER'
+fi
 
 while IFS='|' read -r phase message; do
 	echo "{\"phases\": [{\"name\": \"p\", $phase}]}" >"$dir/bad.json"
