@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "conformance/base/member.h"
 #include "conformance/inspect/workload/draft.h"
 #include "conformance/inspect/workload/sources.h"
 #include "conformance/pcap/related.h"
@@ -13,8 +14,15 @@
 #include "lib/text/opt.h"
 #include "lib/wire/input/stream.h"
 
-/* A capture or log usually ends inside a request. More than one unreadable request in so many skews the shares. */
-enum { READABLE_PER_UNREADABLE = 100, SHARE_DIGITS = 7 };
+/* A capture or log usually ends inside a request. Only a larger part of the input skews the workload if it is missing.
+ */
+enum { TOLERATED_PERCENT = 1, PERCENT = 100, SHARE_DIGITS = 7 };
+
+static bool is_workload(json_t *json)
+{
+	return json_object_get(json, "producers") || json_object_get(json, "consumers") ||
+	       json_object_get(json, "transactions");
+}
 
 /* `inspect --to-workload *.pcap` must not destroy the first capture. */
 static int check_overwrite(const char *file, struct kt_err *err)
@@ -24,10 +32,10 @@ static int check_overwrite(const char *file, struct kt_err *err)
 	if (stat(file, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size == 0)
 		return 0;
 	json_t *json = json_load_file(file, 0, NULL);
-	bool is_workload = json_object_get(json, "producers") || json_object_get(json, "consumers");
+	bool may_replace = is_workload(json);
 
 	json_decref(json);
-	return is_workload
+	return may_replace
 		       ? 0
 		       : kt_fail(err, KT_EUSAGE, "--to-workload: refusing to overwrite %s, which is no workload", file);
 }
@@ -78,15 +86,33 @@ static void print_summary(FILE *out, const struct cf_draft *draft, const char *f
 	fprintf(out, "wrote %s: from %.0f requests of %zu client%s to %zu broker address%s\n", file, tally->requests,
 		tally->clients.n, tally->clients.n == 1 ? "" : "s", tally->brokers.n,
 		tally->brokers.n == 1 ? "" : "es");
+	if (json_object_get(draft->workload, "rate"))
+		fprintf(out, "Rate: %lld requests/s\n", (long long)cf_integer(draft->workload, "rate", 0));
 	if (tally->between_nodes > 0)
 		fprintf(out, "Left out: %" PRIu64 " requests of followers and controllers\n", tally->between_nodes);
 	if (tally->encrypted_connections > 0)
-		fprintf(out, "Left out: %" PRIu64 " TLS connections; the request logs have their requests\n",
-			tally->encrypted_connections);
+		fprintf(out, "Left out: %" PRIu64 " TLS connections\n", tally->encrypted_connections);
+	if (tally->lost_bytes > 0)
+		fprintf(out, "Left out: %" PRIu64 " bytes that the capture has lost\n", tally->lost_bytes);
 	if (tally->unreadable > 0)
 		fprintf(out, "Left out: %" PRIu64 " requests that are cut off or malformed\n", tally->unreadable);
 	json_array_foreach (draft->assumptions, i, assumption)
 		fprintf(out, "Assumed: %s\n", json_string_value(assumption));
+}
+
+static const char *find_doubt(const struct cf_draft *draft)
+{
+	const struct cf_request_tally *tally = draft->tally;
+
+	if ((double)tally->unreadable > 1 + tally->requests * TOLERATED_PERCENT / PERCENT ||
+	    tally->lost_bytes * PERCENT > tally->captured_bytes * TOLERATED_PERCENT)
+		return "too much of the traffic is missing; capture whole packets with a large buffer (tcpdump -s 0 -B 65536), "
+		       "or give the broker's own log";
+	if (tally->encrypted_connections > 0)
+		return "the workload lacks the clients that use TLS; give the request logs instead, or capture only the brokers' plaintext ports";
+	if (!json_object_get(draft->workload, "producers") && !json_object_get(draft->workload, "transactions"))
+		return "the input has no writes, so the workload's consumers would have nothing to read";
+	return NULL;
 }
 
 static int write_workload(const struct cf_draft *draft, const char *file, struct kt_err *err)
@@ -102,11 +128,9 @@ static int write_workload(const struct cf_draft *draft, const char *file, struct
 		return kt_exit_of(err);
 	}
 	print_summary(out, draft, is_stdout ? "the workload" : file);
-	if ((double)draft->tally->unreadable <= 1 + draft->tally->requests / READABLE_PER_UNREADABLE)
+	if (!find_doubt(draft))
 		return KT_EXIT_OK;
-	fputs("inconclusive: too many requests are unreadable; capture whole packets (tcpdump -s 0 -B 65536), or give the "
-	      "broker's own log\n",
-	      out);
+	fprintf(out, "inconclusive: %s\n", find_doubt(draft));
 	return KT_EXIT_INCOMPLETE;
 }
 
@@ -119,8 +143,7 @@ int cf_inspect_to_workload(const struct cf_workload_request *request, struct kt_
 	if (check_overwrite(request->file, err) == 0 && read_inputs(&tally, request, err) == 0) {
 		if (tally.requests > 0)
 			cf_draft_workload(&draft);
-		if (json_object_get(draft.workload, "producers") || json_object_get(draft.workload, "consumers") ||
-		    json_object_get(draft.workload, "transactions"))
+		if (is_workload(draft.workload))
 			status = write_workload(&draft, request->file, err);
 		else
 			kt_fail(err, KT_ETYPE,

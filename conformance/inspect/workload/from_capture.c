@@ -31,11 +31,14 @@ static struct kw_str client_id(struct cf_message *request, const struct cf_excha
 	return id.n < 0 ? kw_str("") : id;
 }
 
-static void add_exchange(void *tally, const struct cf_exchange *exchange)
+static void add_exchange(void *arg, const struct cf_exchange *exchange)
 {
+	struct cf_request_tally *tally = arg;
 	char broker[KT_ADDRESS_MAX], client[KT_ADDRESS_MAX];
 	struct cf_message request, response = {0};
 
+	tally->captured_bytes += (exchange->request ? exchange->request->bytes.n : 0) +
+				 (exchange->response ? exchange->response->bytes.n : 0);
 	if (!exchange->request || exchange->token)
 		return;
 	kw_endpoint_text(&exchange->conn->ends[!exchange->client], broker);
@@ -81,6 +84,8 @@ int cf_tally_capture(struct cf_request_tally *tally, struct cf_pcap_file file, i
 		return err->code;
 	cf_request_tally_end_file(tally);
 	tally->encrypted_connections += totals.tls;
+	tally->lost_bytes += totals.missing;
+	tally->unreadable += totals.unread;
 	if (totals.kafka == 0 && totals.tls > 0)
 		return kt_fail(err, KT_EUNKNOWN, "has only TLS connections; give the brokers' request logs instead");
 	return totals.kafka == 0 ? cf_pcap_fail_without_kafka(&totals, port, err) : 0;

@@ -5,7 +5,7 @@
 #include "conformance/pcap/message.h"
 #include "conformance/pcap/traffic.h"
 
-enum { US_PER_SECOND = 1000000, PARTITIONS_MAX = 1 << 20 };
+enum { US_PER_SECOND = 1000000, PAUSE_US = 30 * US_PER_SECOND, PARTITIONS_MAX = 1 << 20 };
 
 /* The last batch of a partition whose number of records is still unknown. */
 struct last_batch {
@@ -196,12 +196,17 @@ static void add_by_api(struct cf_request_tally *tally, const struct cf_seen_requ
 	}
 }
 
+/* Brokers and clients send something every few seconds, so in a longer pause nothing was recorded. */
 static void add_time(struct cf_request_tally *tally, int64_t time_us)
 {
+	int64_t step = time_us - tally->file.last_us;
+
 	if (time_us < 0)
 		return;
-	tally->file.first_us = tally->file.has_time ? MIN(tally->file.first_us, time_us) : time_us;
-	tally->file.last_us = MAX(tally->file.last_us, time_us);
+	if (tally->file.has_time && step > 0 && step <= PAUSE_US)
+		tally->file.active_us += step;
+	if (!tally->file.has_time || step > 0 || step < -PAUSE_US)
+		tally->file.last_us = time_us;
 	tally->file.has_time = true;
 }
 
@@ -209,6 +214,7 @@ void cf_request_tally_add(struct cf_request_tally *tally, const struct cf_seen_r
 {
 	enum cf_traffic traffic = cf_traffic_of(request->api, request->version, request->body);
 
+	add_time(tally, request->time_us);
 	if (traffic == CF_TRAFFIC_REPLICATION) {
 		tally->between_nodes++;
 		return;
@@ -230,7 +236,6 @@ void cf_request_tally_add(struct cf_request_tally *tally, const struct cf_seen_r
 	broker->is_in_file = true;
 	tally->requests++;
 	tally->apis[request->api]++;
-	add_time(tally, request->time_us);
 	add_by_api(tally, request);
 }
 
@@ -242,7 +247,7 @@ void cf_request_tally_end_file(struct cf_request_tally *tally)
 		if (!broker->is_in_file)
 			continue;
 		tally->lacks_times |= !tally->file.has_time;
-		broker->seconds += (double)(tally->file.last_us - tally->file.first_us) / US_PER_SECOND;
+		broker->seconds += (double)tally->file.active_us / US_PER_SECOND;
 		broker->is_in_file = false;
 	}
 	memset(&tally->file, 0, sizeof tally->file);

@@ -80,10 +80,11 @@ struct cf_request_tally {
 	double apis[CF_TALLIED_APIS];	     /* client requests, by API */
 	double requests, metadata_of_all_topics, without_acks;
 	uint64_t between_nodes, unreadable, encrypted_connections;
+	uint64_t captured_bytes, lost_bytes; /* the latter are missing in the middle of connections */
 	bool lacks_times;
 	struct {
 		bool has_time;
-		int64_t first_us, last_us;
+		int64_t last_us, active_us; /* the latter without pauses */
 	} file;
 };
 

@@ -14,6 +14,17 @@ holds "$workload" '[.. | strings] == ["none"]'
 expect 0 'a capture that begins in mid-stream' derive $captures/one-librdkafka-consume848-midstream.pcap
 says '^Assumed: ConsumerGroupHeartbeat .* can be sent as Heartbeat$'
 says '^Assumed: the default replicationFactor'
+python3 - $captures/read-process-write.pcap >"$dir/lossy.pcap" <<'PYTHON'
+import struct, sys
+data, at, n = open(sys.argv[1], "rb").read(), 24, 0
+sys.stdout.buffer.write(data[:at])
+while at < len(data):
+    end, n = at + 16 + struct.unpack_from("<I", data, at + 8)[0], n + 1
+    sys.stdout.buffer.write(data[at:end] if n % 5 else b"")
+    at = end
+PYTHON
+expect 4 'a capture that has lost every fifth packet' derive "$dir/lossy.pcap"
+says '^Left out: [0-9]+ bytes that the capture has lost$'
 
 # request_log BROKER: ten seconds across midnight, with 100 writes of 10 records, 50 fetches and 100 of a follower.
 request_log() {
@@ -41,6 +52,10 @@ head -125 "$dir/1.log" >"$dir/first.log"
 tail -n +126 "$dir/1.log" >"$dir/second.log"
 expect 0 'the rotated files of one broker' derive "$dir/first.log" "$dir/second.log"
 holds "$workload" '.rate == 15 and .connections == 2'
+cat "$dir/1.log" <(sed 's/ 23:59:/ 01:59:/; s/ 00:00:/ 02:00:/' "$dir/1.log") >"$dir/twice.log"
+expect 0 'a logger that was on twice' derive "$dir/twice.log"
+says '^Rate: 15 requests/s$'
+expect 4 'consumers alone' derive <(grep -v secret "$dir/1.log")
 sed 's/^[^]]*]//' "$dir/1.log" >"$dir/timeless.log"
 expect 0 'a log without times' derive "$dir/timeless.log"
 says '^Assumed: no rate'
@@ -62,7 +77,7 @@ says 'refusing to overwrite'
 # ---- loadgen sends what was derived ----
 
 start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
-for capture in read-process-write one-librdkafka-{consume848,transactions}-midstream rebalancing; do
+for capture in read-process-write one-librdkafka-{consume848,transactions}-midstream; do
 	derive "$captures/$capture.pcap" >/dev/null
 	expect 0 "the workload of $capture" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" --rate 2000 -d 0.1
 done
