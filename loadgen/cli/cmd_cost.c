@@ -127,7 +127,7 @@ static const struct kt_opt options[] = {
 	KT_REAL(0, "window", "S", &given.window, 0.01, 600, "length of a measurement window in seconds (default 1)"),
 	KT_REAL(0, "slice", "S", &given.slice, 0.001, 600,
 		"interleave the three windows of a round in slices of S seconds (default 0.02); a slice has at least "
-		"32 requests, and 0.1 s if a broker is on another machine"),
+		"32 requests, and 0.1 s on a Kafka cluster or on another machine"),
 	KT_REAL(0, "warm-up", "S", &given.warm_up, 0, 3600, "seconds of warm-up (default 2 on a fakebroker, 24 on "
 							    "other brokers; two JVMs get 20 to 80, until they settle)"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX,

@@ -8,14 +8,15 @@
 enum { SLICE_REQUESTS_MIN = 32 };
 /* Latency by API has a resolution of 1 %, which keeps its many histograms small. */
 enum { API_DIGITS = 2 };
-/* In seconds. Reports of CPU time take some milliseconds, before and after each slice. */
-#define REMOTE_SLICE_MIN 0.1
+/* In seconds. Replication outlasts a slice by some milliseconds, and reports of CPU time take as long. */
+#define LONG_SLICE 0.1
 
 /* A queue would drain between slices, which hides that its observer is too slow for the rate. */
 int lg_round_slices(const struct lg_ruler *ruler)
 {
 	const struct lg_cost_spec *spec = ruler->spec;
-	double slice = fmax(spec->slice, lg_meter_is_remote(ruler->brokers) ? REMOTE_SLICE_MIN : 0);
+	bool is_long = ruler->brokers->n > 1 || lg_meter_is_remote(ruler->brokers);
+	double slice = fmax(spec->slice, is_long ? LONG_SLICE : 0);
 
 	return ruler->queued ? 1 : (int)fmax(1, spec->window / fmax(slice, SLICE_REQUESTS_MIN / ruler->rate));
 }

@@ -16,7 +16,7 @@
 #define QUIET (4 * LG_MS)
 #define QUIET_MAX (256 * LG_MS)
 /* Followers fetch a slice's last records, and then the new high watermark, after its last response. */
-#define REPLICATION (2 * LG_MS)
+#define REPLICATION (10 * LG_MS)
 #define PATIENCE (30 * LG_SECOND)
 /* How long the clean-up waits for a broker that has gone. */
 #define RESTART_MS 60000
