@@ -240,7 +240,7 @@ static void run_phase(struct lg_run *run, int i, const struct lg_run_opts *opts)
 	}
 	lg_groups_start(phase);
 	if (phase->workload)
-		lg_workload_send(phase, &phase->err);
+		lg_workload_send(run, phase, &phase->err);
 	else
 		run_engine(run, &phase->load, &phase->err);
 	down = lg_load_close(&phase->load);

@@ -129,7 +129,7 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	struct verifier *verifier = arg;
 	struct lg_log_check *log = verifier->log;
 	struct lg_received received = lg_received_in(verifier->topic_id, log->partition, batch, record);
-	char damage[LG_DAMAGE_TEXT];
+	char damage[LG_DAMAGE_TEXT] = LG_NOT_SENT_TEXT;
 	struct lg_load *load = NULL;
 	struct lg_stamp stamp;
 	enum lg_payload_state state = lg_record_check(&received, verifier->run->id, &stamp, damage);
@@ -145,7 +145,7 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 		load = load_of(verifier, stamp.producer);
 	if (load && (batch->attributes & KW_A_CODEC) != KW_NONE)
 		load->counters.stored_compressed++;
-	if (state == LG_PAYLOAD_CORRUPT)
+	if (state == LG_PAYLOAD_CORRUPT || (!load && verifier->topic->owner))
 		count_corrupt(verifier, load, offset, damage);
 	else if (load)
 		lg_ledger_see(load->ledger, LG_FINAL, verifier->slot, stamp.sequence, offset);

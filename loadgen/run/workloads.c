@@ -8,6 +8,7 @@
 #include "loadgen/run/members.h"
 #include "loadgen/run/print.h"
 #include "loadgen/traffic/engine.h"
+#include "loadgen/workload/clock.h"
 
 enum { CLEAR_MS = 30000 };
 /* By default, many connections have fewer requests in flight each, or a load without a rate would queue for seconds. */
@@ -76,11 +77,35 @@ int lg_workload_prepare(struct lg_run *run, struct lg_phase *phase, struct kt_er
 	return add_topics(run, load, workload->traffic, err) ? err->code : connect_sender(load, workload, err);
 }
 
-int lg_workload_send(struct lg_run_phase *phase, struct kt_err *err)
+/* Writes that keep failing are left to the load's outages. */
+static void check_health(struct lg_run *run, const char *phase, const struct lg_traffic *traffic)
+{
+	const struct lg_group *group = lg_traffic_unstable_group(traffic);
+
+	if (group)
+		lg_run_doubt(run, "group %s had not formed again when phase %s ended%s%s", group->id, phase,
+			     traffic->forming_failure.code ? ": " : "", traffic->forming_failure.text);
+	for (int api = LG_PRODUCE + 1; api < LG_APIS; api++)
+		if (lg_health_is_broken(&traffic->health[api]))
+			lg_run_doubt(run, "the last %lld %s requests of phase %s all failed",
+				     (long long)traffic->health[api].streak, kw_api_name(lg_api_keys[api]), phase);
+	if (lg_health_is_broken(&traffic->transactions))
+		lg_run_doubt(run, "the last %lld transactions of phase %s all failed",
+			     (long long)traffic->transactions.streak, phase);
+	if (traffic->abandoned > 0)
+		lg_run_doubt(
+			run,
+			"phase %s gave up %lld requests that had no response; to wait longer, set the drain timeout",
+			phase, (long long)traffic->abandoned);
+}
+
+int lg_workload_send(struct lg_run *run, struct lg_run_phase *phase, struct kt_err *err)
 {
 	struct lg_run_workload *workload = phase->workload;
 
-	lg_traffic_run(workload->traffic, workload->sender, workload->by_api, err);
+	if (lg_traffic_run(workload->traffic, workload->sender, workload->by_api, err) == 0 && !lg_stopped() &&
+	    !phase->load.gave_up)
+		check_health(run, phase->load.phase->name, workload->traffic);
 	lg_sender_free(workload->sender);
 	workload->sender = NULL;
 	return err->code;
@@ -135,25 +160,36 @@ void lg_run_workload_free(struct lg_run_workload *workload)
 
 /* ---- results ---- */
 
+/* Besides its shares, a workload keeps its members alive and aborts failed transactions. */
+static bool may_send(const struct lg_traffic *traffic, enum lg_api api)
+{
+	return lg_traffic_sends(traffic, api) || (api == LG_HEARTBEAT && traffic->workload->groups > 0) ||
+	       (api == LG_INIT_PRODUCER_ID && lg_phase_has_transactions(traffic->load->phase));
+}
+
 json_t *lg_workload_json(const struct lg_run_phase *phase)
 {
 	const struct lg_run_workload *workload = phase->workload;
 	const struct lg_traffic *traffic = workload->traffic;
 	const struct lg_workload *file = traffic->workload;
-	json_t *apis = json_object(), *kept = json_array();
+	json_t *apis = json_object(), *failed = json_object(), *kept = json_array();
 
-	for (int api = 0; api < LG_APIS; api++)
-		if (lg_traffic_sends(traffic, (enum lg_api)api) ||
-		    (api == LG_INIT_PRODUCER_ID && lg_phase_has_transactions(phase->load.phase)))
-			json_object_set_new(apis, kw_api_name(lg_api_keys[api]), lg_hist_json(&workload->by_api[api]));
+	for (int api = 0; api < LG_APIS; api++) {
+		const char *name = kw_api_name(lg_api_keys[api]);
+
+		if (!may_send(traffic, (enum lg_api)api))
+			continue;
+		json_object_set_new(apis, name, lg_hist_json(&workload->by_api[api]));
+		json_object_set_new(failed, name, json_integer(traffic->health[api].failed));
+	}
 	if (workload->is_kept)
 		json_array_append_new(kept, json_string(traffic->prefix));
-	return json_pack("{s:s, s:i, s:i, s:i, s:i, s:i, s:i, s:I, s:I, s:I, s:o, s:o}", "name", file->name, "clients",
-			 file->clients, "topics", file->topics, "partitions", phase->load.npartitions, "groups",
-			 file->groups, "replicationFactor", traffic->replication_factor, "connections",
+	return json_pack("{s:s, s:i, s:i, s:i, s:i, s:i, s:i, s:I, s:I, s:I, s:o, s:o, s:o}", "name", file->name,
+			 "clients", file->clients, "topics", file->topics, "partitions", phase->load.npartitions,
+			 "groups", file->groups, "replicationFactor", traffic->replication_factor, "connections",
 			 workload->connections, "requests", (json_int_t)phase->load.counters.operations, "responses",
 			 (json_int_t)phase->load.responses, "batchBytes", (json_int_t)traffic->stored, "apis", apis,
-			 "kept", kept);
+			 "failed", failed, "kept", kept);
 }
 
 void lg_workload_print(const json_t *phase, FILE *out)
@@ -176,6 +212,9 @@ void lg_workload_print(const json_t *phase, FILE *out)
 			fprintf(out, " %*.3f", i == 0 ? 7 : 9, lg_number(value, percentiles[i]) / 1e6);
 		fprintf(out, " %7.1f %%\n", 100 * lg_number(value, "count") / responses);
 	}
+	json_object_foreach (json_object_get(workload, "failed"), api, value)
+		if (json_integer_value(value) > 0)
+			lg_printf(out, "  failed       %-10lld %s requests\n", json_integer_value(value), api);
 	json_array_foreach (json_object_get(workload, "kept"), i, value)
 		lg_printf(out, "  note: the verification failed, so the topics and groups \"%s-*\" were not deleted\n",
 			  json_is_string(value) ? json_string_value(value) : "");

@@ -15,7 +15,8 @@ struct lg_run_workload {
 
 /* Creates the topics and groups of a phase, and its load. Appends the topics to the run's. */
 int lg_workload_prepare(struct lg_run *run, struct lg_phase *phase, struct kt_err *err);
-int lg_workload_send(struct lg_run_phase *phase, struct kt_err *err);
+/* Makes the run inconclusive if a part of the workload had stopped working by the end. */
+int lg_workload_send(struct lg_run *run, struct lg_run_phase *phase, struct kt_err *err);
 /* Deletes the topics and groups of all phases whose verification has not failed. */
 void lg_workloads_clear(struct lg_run *run);
 void lg_run_workload_free(struct lg_run_workload *workload);

@@ -259,6 +259,7 @@ static void on_damaged(void *arg, int64_t offset, const char *why)
 	lg_ledger_see_corrupt(traffic->load->ledger, LG_LIVE, reading->slot, -1);
 }
 
+/* Nobody else writes to the workload's topics, so a record without an intact stamp is corrupt. */
 static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, const struct kw_record *record)
 {
 	const struct reading *reading = arg;
@@ -266,10 +267,10 @@ static int on_record(void *arg, int64_t offset, const struct kw_batch *batch, co
 	int32_t npartitions = traffic->workload->partitions;
 	struct lg_received received = lg_received_in(traffic->topic_checksums[reading->slot / npartitions],
 						     reading->slot % npartitions, batch, record);
-	char damage[LG_DAMAGE_TEXT];
+	char damage[LG_DAMAGE_TEXT] = LG_NOT_SENT_TEXT;
 	struct lg_stamp stamp;
 
-	if (lg_record_check(&received, traffic->load->run, &stamp, damage) == LG_PAYLOAD_CORRUPT)
+	if (lg_record_check(&received, traffic->load->run, &stamp, damage) != LG_PAYLOAD_INTACT)
 		on_damaged(arg, offset, damage);
 	return 0;
 }

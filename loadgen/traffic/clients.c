@@ -114,9 +114,16 @@ static void add_cycles(struct lg_traffic *traffic, struct kt_err *err)
 	}
 }
 
+/* The clients from `first` on that can send a rare API. A client that repeats rebalances could send a SyncGroup of
+ * an old generation. */
+static int count_senders(const struct lg_workload *workload, int api, int first)
+{
+	return workload->clients - first - (api == LG_SYNC_GROUP ? workload->rebalances.clients : 0);
+}
+
 static bool can_send_rare(const struct lg_traffic *traffic, const struct kc_conn *broker, int api, int producers)
 {
-	int consumers = traffic->workload->clients - producers;
+	int consumers = count_senders(traffic->workload, api, producers);
 
 	return kc_version(broker, lg_api_keys[api], -1) >= lg_oldest_versions[api] &&
 	       (api < LG_FIND_COORDINATOR || consumers > (api == LG_JOIN_GROUP ? traffic->workload->groups : 0));
@@ -135,7 +142,7 @@ static void add_rare_sources(struct lg_traffic *traffic, const struct kc_conn *b
 
 		if (can_send_rare(traffic, broker, api, producers))
 			add_source(traffic, (enum lg_api)api, workload->rare_shares[api] + workload->other_share / n,
-				   first, workload->clients - first);
+				   first, count_senders(workload, api, first));
 	}
 }
 
@@ -191,6 +198,7 @@ int lg_traffic_add_clients(struct lg_traffic *traffic, const struct kc_conn *bro
 	add_consumers(traffic, producers);
 	add_cycles(traffic, err);
 	name_groups(traffic);
+	traffic->keep_alive.api = LG_HEARTBEAT;
 	add_source(traffic, LG_METADATA, workload->metadata_share, 0, workload->clients);
 	all_topics = add_source(traffic, LG_METADATA, workload->all_topics_share, 0, workload->clients);
 	if (all_topics)

@@ -10,6 +10,7 @@ enum { BURST = 1024 };
 enum { CATCH_UP_MS = 2000, ABORT_MS = 30000 };
 
 #define IDLE_WAIT (50 * LG_MS)
+#define FORMING_WAIT (30 * LG_SECOND)
 #define STOP_WAIT (2 * LG_SECOND)
 
 static bool is_pending(const struct lg_sender *sender)
@@ -19,12 +20,16 @@ static bool is_pending(const struct lg_sender *sender)
 	return backlog.waiting + backlog.in_flight > 0;
 }
 
-/* An earlier phase may have outlasted the roles and the connections. A broker that stays away does not delay this one.
+/* An earlier phase may have outlasted the roles, sessions and connections. A broker that stays away does not delay this
+ * one.
  */
-static void catch_up(struct lg_traffic *traffic, struct lg_sender *sender)
+static void catch_up(struct lg_traffic *traffic, struct lg_sender *sender, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + CATCH_UP_MS;
+	int64_t deadline;
 
+	if (lg_traffic_revive_groups(traffic, err))
+		return;
+	deadline = kc_now_ms() + CATCH_UP_MS;
 	lg_traffic_refresh(traffic, deadline, &(struct kt_err){0});
 	do
 		lg_sender_poll(sender, lg_now() + LG_MS);
@@ -57,7 +62,15 @@ static void follow_schedule(struct lg_load *load, struct lg_sender *sender, stru
 	}
 }
 
-/* Giving up matters only if it leaves records unsettled. */
+/* A group that was dissolved just before the end gets the time to form again. */
+static void await_groups(struct lg_traffic *traffic, struct lg_sender *sender, const struct kt_err *err)
+{
+	for (int64_t end = lg_now() + FORMING_WAIT; lg_traffic_unstable_group(traffic) && lg_now() < end &&
+						    !err->code && !lg_stopped() && !lg_load_gives_up(traffic->load);)
+		lg_sender_poll(sender, lg_now() + LG_MS);
+}
+
+/* The load's own flag is about records. Other requests that are given up count in the traffic. */
 static void wind_down(struct lg_load *load, struct lg_sender *sender, const struct kt_err *err)
 {
 	int64_t end = lg_now() + STOP_WAIT, unsettled;
@@ -84,9 +97,10 @@ int lg_traffic_run(struct lg_traffic *traffic, struct lg_sender *sender, struct 
 	lg_precise_timers();
 	lg_sender_begin(sender, &traffic->feed, &window, err);
 	if (load->number > 0 || load->plan->start_at)
-		catch_up(traffic, sender);
+		catch_up(traffic, sender, err);
 	load->started = lg_now();
 	follow_schedule(load, sender, &schedule, err);
+	await_groups(traffic, sender, err);
 	wind_down(load, sender, err);
 	load->complete = !lg_load_is_abandoned(load) && !err->code;
 	lg_traffic_abort_transactions(traffic, kc_now_ms() + ABORT_MS);

@@ -31,6 +31,7 @@ struct lg_exchange {
 	/* set by the feed */
 	enum lg_api api;
 	int version;
+	bool has_failed;      /* its response has an error */
 	bool ends_connection; /* the connection is replaced after the response */
 	struct lg_source *source;
 	struct lg_client *client;

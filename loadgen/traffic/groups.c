@@ -374,6 +374,12 @@ static void end_forming(struct lg_traffic *traffic, struct lg_forming *forming)
 	free(forming);
 }
 
+/* A member that was passed over in one round gets its turn in the next, which is still within its session. */
+static int64_t keep_alive_interval(const struct lg_traffic *traffic)
+{
+	return traffic->session_ms / 3 * LG_MS;
+}
+
 int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err)
 {
 	struct lg_forming *forming;
@@ -391,7 +397,46 @@ int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err)
 		if (forming->groups[forming->nformed]->nmembers > 1)
 			admit_members(forming, forming->groups[forming->nformed], 1, err);
 	end_forming(traffic, forming);
+	traffic->kept_alive = traffic->workload->clients;
+	traffic->keep_alive_at = lg_now() + keep_alive_interval(traffic);
 	return err->code;
+}
+
+int lg_traffic_revive_groups(struct lg_traffic *traffic, struct kt_err *err)
+{
+	if (lg_now() < traffic->keep_alive_at || lg_traffic_delete_groups(traffic, soon(), err))
+		return err->code;
+	for (struct lg_group *group = traffic->groups; group < traffic->groups + traffic->workload->groups; group++) {
+		group->state = LG_GROUP_UNFORMED;
+		for (int i = 0; i < group->nmembers; i++) {
+			free((char *)group->members[i].member.s);
+			group->members[i].member = (struct kw_str){0};
+		}
+	}
+	return lg_traffic_join(traffic, err);
+}
+
+const struct lg_group *lg_traffic_unstable_group(const struct lg_traffic *traffic)
+{
+	for (int g = 0; g < traffic->workload->groups; g++)
+		if (traffic->groups[g].state != LG_GROUP_STABLE)
+			return &traffic->groups[g];
+	return NULL;
+}
+
+/* Clients that repeat rebalances keep their sessions that way, and a Heartbeat could name an old generation. */
+struct lg_client *lg_groups_idle_member(struct lg_traffic *traffic)
+{
+	const struct lg_cycle_class *rebalances = &traffic->workload->rebalances;
+
+	while (traffic->kept_alive < traffic->workload->clients - (rebalances->share > 0 ? rebalances->clients : 0)) {
+		struct lg_client *client = &traffic->clients[traffic->kept_alive++];
+
+		if (client->group && !client->has_beaten)
+			return client;
+		client->has_beaten = false;
+	}
+	return NULL;
 }
 
 static void form_again(void *arg)
@@ -416,9 +461,15 @@ bool lg_groups_tick(struct lg_traffic *traffic, int64_t now)
 {
 	struct lg_forming *forming = traffic->forming;
 
+	if (traffic->load && now >= traffic->keep_alive_at) {
+		traffic->kept_alive = 0;
+		traffic->keep_alive_at = now + keep_alive_interval(traffic);
+	}
 	if (forming && lg_task_is_done(&forming->task, 0)) {
-		if (forming->err.code)
+		if (forming->err.code) {
 			traffic->form_at = now + FORM_PAUSE;
+			traffic->forming_failure = forming->err;
+		}
 		lg_groups_stop(traffic);
 		return true;
 	}

@@ -57,6 +57,8 @@ int32_t lg_failed_slot_take(struct lg_failed_slots *failed, int64_t now);
 int lg_traffic_join(struct lg_traffic *traffic, struct kt_err *err);
 /* The coordinator no longer accepts the group's members, so lg_groups_tick() will form it again. */
 void lg_group_dissolve(struct lg_traffic *traffic, struct lg_group *group);
+/* A member that must send a Heartbeat now to keep its session, or NULL. */
+struct lg_client *lg_groups_idle_member(struct lg_traffic *traffic);
 /* Returns true if groups have become stable. */
 bool lg_groups_tick(struct lg_traffic *traffic, int64_t now);
 /* Ends the work in the background. */

@@ -6,6 +6,7 @@
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/traffic/internal.h"
+#include "loadgen/workload/clock.h"
 
 /* From these versions on, a response names topics by their ids. */
 enum { PRODUCE_IDS = 13, FETCH_IDS = 13 };
@@ -161,7 +162,7 @@ static struct lg_assigned *find_assigned(const struct lg_traffic *traffic, const
 	return NULL;
 }
 
-static int take_fetched(struct lg_traffic *traffic, const struct lg_exchange *exchange, struct lg_assigned *assigned,
+static int take_fetched(struct lg_traffic *traffic, struct lg_exchange *exchange, struct lg_assigned *assigned,
 			const struct kw_FetchResponse_PartitionData *data, struct kt_err *err)
 {
 	int32_t slot = lg_assigned_slot(traffic, assigned);
@@ -171,6 +172,7 @@ static int take_fetched(struct lg_traffic *traffic, const struct lg_exchange *ex
 		assigned->position = -1;
 		traffic->ends[slot] = 0;
 	}
+	exchange->has_failed |= data->errorCode != KW_ERR_NONE;
 	if (data->errorCode)
 		return complain(traffic, exchange, slot, data->errorCode, err);
 	if (exchange->client->fetches == 1)
@@ -178,11 +180,12 @@ static int take_fetched(struct lg_traffic *traffic, const struct lg_exchange *ex
 	return traffic->load && data->records.n > 0 ? lg_batches_check(traffic, slot, data, err) : 0;
 }
 
-static int take_fetch(struct lg_traffic *traffic, const struct lg_exchange *exchange,
-		      const struct kw_FetchResponse *response, struct kt_err *err)
+static int take_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange, const struct kw_FetchResponse *response,
+		      struct kt_err *err)
 {
 	int32_t cursor = 0;
 
+	exchange->has_failed = response->errorCode != KW_ERR_NONE;
 	if (response->errorCode)
 		return complain(traffic, exchange, exchange->slot, response->errorCode, err);
 	for (int32_t t = 0; t < response->responses.n; t++) {
@@ -261,6 +264,14 @@ static int32_t throttle_ms(enum lg_api api, const void *response)
 	return kc_throttle_ms(lg_api_keys[api], response);
 }
 
+/* A transaction succeeds with its commit, and fails with any step. */
+static void note_health(struct lg_traffic *traffic, const struct lg_exchange *exchange, bool has_failed, int64_t now)
+{
+	lg_health_note(&traffic->health[exchange->api], has_failed, now);
+	if (exchange->source->cycle && exchange->client->transactor && (has_failed || exchange->api == LG_END_TXN))
+		lg_health_note(&traffic->transactions, has_failed, now);
+}
+
 int lg_traffic_take(struct lg_feed *feed, struct lg_exchange *exchange, struct kw_slice frame, int64_t now,
 		    struct kt_err *err)
 {
@@ -289,6 +300,7 @@ int lg_traffic_take(struct lg_feed *feed, struct lg_exchange *exchange, struct k
 	if (err->code && err->code != KT_EPEER)
 		return err->code;
 	exchange->client->fetches -= exchange->api == LG_FETCH;
+	note_health(traffic, exchange, exchange->has_failed || code != KW_ERR_NONE, now);
 	if (traffic->load)
 		lg_load_respond(traffic->load, exchange->intended, exchange->sent, now);
 	if (exchange->source->cycle && code == KW_ERR_NONE)
@@ -318,6 +330,8 @@ void lg_traffic_fail(struct lg_feed *feed, struct lg_exchange *exchange, const s
 	bool was_backlogged = cause && cause->code == KT_ELIMIT && !exchange->sent;
 
 	exchange->client->fetches -= exchange->api == LG_FETCH && exchange->sent;
+	note_health(traffic, exchange, true, lg_now());
+	traffic->abandoned += !cause && exchange->api != LG_PRODUCE;
 	if (traffic->load && exchange->api == LG_PRODUCE)
 		lg_batches_give_up(traffic, exchange, was_backlogged);
 	if (traffic->load && cause && !was_backlogged)

@@ -2,11 +2,11 @@
 
 #include <errno.h>
 #include <math.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
 #include <sys/resource.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "lib/text/array.h"
@@ -34,6 +34,8 @@ struct lg_sender {
 	uint32_t epoch; /* of the feed, when the waiting requests were routed */
 	bool must_reroute, is_broken;
 	int64_t review_at, oldest;
+	int timer;
+	int64_t timer_at;
 
 	/* from lg_sender_begin() on */
 	struct lg_feed *feed;
@@ -244,14 +246,18 @@ static void handle(struct lg_sender *sender, const struct epoll_event *event)
 		lg_link_update(link);
 }
 
-/* epoll_wait() counts in milliseconds, which is too coarse for a schedule. */
-static int await_events(const struct lg_sender *sender, struct epoll_event *events, int64_t ns)
+/* epoll_wait() counts in milliseconds, which is too coarse for a schedule. The timer also stays set while responses
+ * wake the thread, and setting one is expensive on a virtual machine. Its event has no link. */
+static int await_events(struct lg_sender *sender, struct epoll_event *events, int64_t until)
 {
-	struct pollfd ready = {.fd = sender->pool.epoll, .events = POLLIN};
+	struct itimerspec at = {.it_value = {.tv_sec = until / LG_SECOND, .tv_nsec = until % LG_SECOND}};
+	bool waits = until > lg_now();
 
-	if (ns > 0 && ns < LG_MS && ppoll(&ready, 1, &(struct timespec){.tv_nsec = ns}, NULL) <= 0)
-		return 0;
-	return epoll_wait(sender->pool.epoll, events, EVENTS, (int)(MAX(ns, 0) / LG_MS));
+	if (waits && until != sender->timer_at) {
+		waits = timerfd_settime(sender->timer, TFD_TIMER_ABSTIME, &at, NULL) == 0;
+		sender->timer_at = until;
+	}
+	return epoll_wait(sender->pool.epoll, events, EVENTS, waits ? -1 : 0);
 }
 
 /* ---- brokers that fail or move ---- */
@@ -422,9 +428,10 @@ void lg_sender_poll(struct lg_sender *sender, int64_t until)
 	if (sender->waiting < waiting || sender->waiting + sender->in_flight < pending ||
 	    (was_connecting && !lg_sender_backlog(sender).is_connecting))
 		next = 0;
-	n = await_events(sender, events, MIN(until, next) - lg_now());
+	n = await_events(sender, events, MIN(until, next));
 	for (int i = 0; i < n && !sender->is_broken; i++)
-		handle(sender, &events[i]);
+		if (events[i].data.ptr)
+			handle(sender, &events[i]);
 	for (size_t i = 0; i < sender->npeers; i++)
 		send_waiting(sender, sender->peers[i]);
 }
@@ -534,7 +541,9 @@ int lg_sender_new(const struct lg_sender_spec *spec, const struct lg_feed *feed,
 	sender->pool = (struct lg_pool){.login = spec->login,
 					.epoll = epoll_create1(EPOLL_CLOEXEC),
 					.depth = spec->in_flight > 0 ? spec->in_flight : DEFAULT_IN_FLIGHT};
-	if (sender->pool.epoll < 0)
+	sender->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+	if (sender->pool.epoll < 0 || sender->timer < 0 ||
+	    epoll_ctl(sender->pool.epoll, EPOLL_CTL_ADD, sender->timer, &(struct epoll_event){.events = EPOLLIN}))
 		return kt_fail(err, KT_ESYS, "cannot watch connections: %s", strerror(errno));
 	if (allow_descriptors(spec->connections, err) || add_peers(sender, feed, err))
 		return err->code;
@@ -558,6 +567,8 @@ void lg_sender_free(struct lg_sender *sender)
 	}
 	if (sender->pool.epoll >= 0)
 		close(sender->pool.epoll);
+	if (sender->timer >= 0)
+		close(sender->timer);
 	free(sender->peers);
 	free(sender);
 }

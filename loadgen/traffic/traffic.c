@@ -80,16 +80,29 @@ static int32_t choose_slot(struct lg_traffic *traffic, const struct lg_exchange 
 }
 
 /* A cycle whose clients all wait gives its turn to another source. Every workload has a source without a cycle. */
-static void choose(struct lg_feed *feed, int role, struct lg_exchange *exchange)
+static void choose_client(struct lg_traffic *traffic, int role, struct lg_exchange *exchange)
 {
-	struct lg_traffic *traffic = lg_traffic_of(feed);
 	struct lg_source *source = next_source(traffic, &traffic->phases[role]);
-	int reconnect_every = traffic->workload->reconnect_every;
 
 	while (source->cycle && !lg_cycle_idle_client(source))
 		source = &traffic->sources[(source - traffic->sources + 1) % traffic->nsources];
 	exchange->source = source;
 	exchange->client = source->cycle ? lg_cycle_idle_client(source) : next_client(traffic, source);
+	if (source->api == LG_HEARTBEAT)
+		exchange->client->has_beaten = true;
+}
+
+static void choose(struct lg_feed *feed, int role, struct lg_exchange *exchange)
+{
+	struct lg_traffic *traffic = lg_traffic_of(feed);
+	int reconnect_every = traffic->workload->reconnect_every;
+	const struct lg_source *source;
+
+	exchange->source = &traffic->keep_alive;
+	exchange->client = lg_groups_idle_member(traffic);
+	if (!exchange->client)
+		choose_client(traffic, role, exchange);
+	source = exchange->source;
 	exchange->api = source->cycle ? lg_cycle_step(source, exchange->client).api : source->api;
 	exchange->slot = choose_slot(traffic, exchange);
 	if (source->cycle)

@@ -6,6 +6,7 @@
 #define KASSAY_LOADGEN_TRAFFIC_H
 
 #include "loadgen/measure/load.h"
+#include "loadgen/traffic/health.h"
 #include "loadgen/traffic/roles.h"
 #include "loadgen/traffic/sender.h"
 
@@ -37,6 +38,7 @@ struct lg_client {
 	int32_t generation, nassigned;
 	struct lg_assigned *assigned; /* ordered by topic */
 	int fetches;		      /* in flight */
+	bool has_beaten;	      /* it has sent a Heartbeat since the last keep-alive round */
 	/* clients with a cycle only */
 	int step;
 	bool is_waiting; /* for the response to that step */
@@ -110,6 +112,9 @@ struct lg_traffic {
 	struct lg_load *load;	 /* NULL in a measurement; see lg_traffic_verify() */
 	bool got_invalid_record; /* the broker rejected a record that should be valid */
 	bool throttled;		 /* a quota applied to a response */
+	struct lg_health health[LG_APIS], transactions;
+	int64_t abandoned;	       /* requests other than Produce that were pending when the load gave up */
+	struct kt_err forming_failure; /* the last one in the background */
 
 	/* private */
 	struct kc_cluster *cluster; /* for the set-up and the clean-up */
@@ -118,8 +123,11 @@ struct lg_traffic {
 	struct lg_failed_slots failed;
 	struct lg_client *clients;
 	struct lg_group *groups;
-	struct lg_forming *forming; /* of groups in the background, or NULL */
-	int64_t form_at;	    /* when to start that; 0: all groups are stable or forming */
+	struct lg_forming *forming;  /* of groups in the background, or NULL */
+	int64_t form_at;	     /* when to start that; 0: all groups are stable or forming */
+	int64_t keep_alive_at;	     /* when the next round of keep-alive heartbeats begins */
+	int kept_alive;		     /* clients that the current round has passed */
+	struct lg_source keep_alive; /* the source of those heartbeats */
 	struct lg_source sources[LG_CLASSES_MAX * LG_FIRST_RARE + LG_APIS + 1];
 	int nsources;
 	bool has_kip890;		   /* transactions add their partitions and groups implicitly */
@@ -140,6 +148,10 @@ int lg_traffic_open(const struct lg_traffic_spec *spec, struct lg_traffic **out,
 void lg_traffic_verify(struct lg_traffic *traffic, struct lg_load *load);
 /* Looks up all leaders and coordinators again. */
 int lg_traffic_refresh(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
+/* Forms all groups anew if they have been idle for so long that their sessions may expire. */
+int lg_traffic_revive_groups(struct lg_traffic *traffic, struct kt_err *err);
+/* A group that is not stable, or NULL. */
+const struct lg_group *lg_traffic_unstable_group(const struct lg_traffic *traffic);
 /* Deletes the records if they have at least this many bytes. Nothing may be in flight. */
 int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *err);
 /* Aborts the open transactions. One that cannot be aborted by the deadline is left to its timeout. */

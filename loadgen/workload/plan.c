@@ -147,6 +147,15 @@ static int check_illegal(const struct lg_phase *phase, const struct lg_illegal *
 	return 0;
 }
 
+static bool writes_records(const struct lg_workload *workload)
+{
+	double share = workload->transactions.share;
+
+	for (int i = 0; i < workload->nproducers; i++)
+		share += workload->producers[i].share;
+	return share > 0;
+}
+
 /* A workload describes its producers and consumers itself. */
 static int check_workload(const struct lg_phase *phase, const char **member, struct kt_err *err)
 {
@@ -173,6 +182,10 @@ static int check_workload(const struct lg_phase *phase, const char **member, str
 		if (conflicts[i].is_set)
 			return kt_fail(err, KT_EUSAGE, "a workload cannot be combined with %s", conflicts[i].what);
 	}
+	*member = "workload";
+	if (!writes_records(phase->workload))
+		return kt_fail(err, KT_EUSAGE, "the workload writes no records, so a load could verify nothing; add "
+			       "\"producers\" with a \"share\" above 0");
 	*member = "duration";
 	return phase->rate.seconds > 0 ? 0 : kt_fail(err, KT_EUSAGE, "a workload needs a duration");
 }

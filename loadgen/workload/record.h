@@ -76,6 +76,8 @@ static inline struct lg_received lg_received_in(uint32_t topic, int32_t partitio
 }
 
 enum { LG_DAMAGE_TEXT = 100 };
+/* The damage of a foreign record in a topic that nobody else writes to. */
+#define LG_NOT_SENT_TEXT "the record is none that loadgen has sent"
 
 /* Checks a record against its own stamp. If it is corrupt, damage describes how. With a non-zero run, an intact stamp
  * of another run makes the record foreign, and so is a copy. Otherwise a copy is checked as its source would be,

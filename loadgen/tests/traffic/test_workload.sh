@@ -61,6 +61,38 @@ equal 'a signal ends the load' $? 4
 holds "$result" '.violations == 0 and (.phases[0] | .total.fates.aborted >= 4 and .total.read >= .total.fates.acked and
 	(["NOT_COORDINATOR", "UNKNOWN_MEMBER_ID"] - (.answers | map(.error))) == [])'
 leaves_nothing
+echo '{"producers": [{"share": 1}], "transactions": {"clients": 30, "share": 3}, "other": {"DescribeConfigs": 1},
+	"consumers": [{"fetch": 0, "heartbeat": 1}]}' >"$dir/parts.json"
+# broken TEXT RULE...: errors that are allowed, but never end.
+broken() {
+	rules "${@:2}"
+	expect 4 "$1" produce --workload "$dir/parts.json" --allow-errors retriable \
+		--drain-timeout "${drain:-$wait_seconds}"
+	says "^inconclusive: .*$1"
+}
+if thorough; then
+	rules '{"match": {"api": "EndTxn"}, "action": {"error": "CONCURRENT_TRANSACTIONS"}}'
+	jq -n --arg wait "$control/v1/wait" '{phases: [{name: "p", workload: "parts.json", rate: 500, duration: 3600,
+		untilStepsDone: true}], steps: [{at: 0, exec: {argv: ["curl", "-fsS", "--retry", "10",
+		"--retry-all-errors", $wait, "-d", ({rule: "1", hits: 20} | tojson)]}}]}' >"$dir/commits.json"
+	expect 4 'transactions that never commit' "$build/loadgen" run "$dir/commits.json" -b "$bootstrap" --allow-exec
+	says '^inconclusive: the last [0-9]+ EndTxn requests of phase p all failed'
+fi
+broken 'DescribeConfigs requests of phase produce all failed' \
+	'{"match": {"api": "DescribeConfigs", "clientId": "kassay-loadgen-*"},
+	"action": {"error": "REQUEST_TIMED_OUT"}}'
+holds "$result" '.phases[0].workload | .failed.DescribeConfigs == .apis.DescribeConfigs.count'
+jq -n '{producers: [{share: 1}], consumers: [{fetch: 0, heartbeat: 1}]}' >"$dir/parts.json"
+! thorough || drain=3 broken 'had not formed again' \
+	'{"match": {"api": "Heartbeat"}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
+	'{"match": {"api": "JoinGroup", "nth": 3}, "action": {"hold": true}}'
+jq -n '{producers: [{share: 1}], rebalances: {clients: 1, share: 2}, consumers: [{fetch: 0, heartbeat: 0}],
+	other: {SyncGroup: 2}}' >"$dir/parts.json"
+rules '{"match": {"api": "JoinGroup"}, "action": {"delay": 2}}'
+expect 0 'rare SyncGroup requests beside rebalances' produce --workload "$dir/parts.json"
+echo '{"consumers": [{"fetch": 1, "heartbeat": 1}]}' >"$dir/parts.json"
+expect 2 'a workload that writes nothing' produce --workload "$dir/parts.json"
+says 'writes no records'
 rules '{"match": {"api": "DeleteTopics"}, "action": {"error": "TOPIC_DELETION_DISABLED"}}'
 expect 4 'topics that cannot be deleted' produce --workload "$dir/small.json" --rate 9:11
 says 'topics and groups "kassay-loadgen-[0-9a-f]+-\*" could not be deleted'
@@ -105,6 +137,9 @@ expect 1 'duplicated records' relayed duplicate
 holds "$result" "$findings | keys == [\"duplicated\"]"
 expect 1 'changed records' relayed late-value
 holds "$result" "($findings) == {corrupt: 2}"
+expect 1 'records without a stamp' relayed null-value
+holds "$result" '.phases[0].total.corrupt >= 2'
+says 'a consumer of .* none that loadgen has sent'
 expect 1 'records that only the consumers get changed' relayed early-value
 says 'a consumer of kassay-loadgen-[0-9a-f]+-1-0 got a corrupt record at offset [34]'
 

@@ -16,6 +16,17 @@ jq -n "def fault(k; t): {after: 0.05, fault: {kind: k, target: t, seconds: 0.2}}
 		fault($kinds; \"leader\", \"group-coordinator\", \"transaction-coordinator\"),
 		({after: 0.05, restartNode: {node: (1, 2, 3)}})]}" >"$dir/scenario.json"
 
+# Sessions of 7 s expire during the first phase, and again during the second unless its idle members are kept alive.
+if thorough; then
+	echo '{"producers": [{"share": 1}], "transactions": {"clients": 1, "share": 1}}' >"$dir/idle.json"
+	jq -n '{phases: [("first", "second") | {name: ., workload: "idle.json", rate: {from: 50, to: 51},
+		duration: 8}]}' >"$dir/sessions.json"
+	start --port 0 --set group.initial.rebalance.delay.ms=0 --set group.max.session.timeout.ms=8000 || exit 1
+	"$build/loadgen" run "$dir/sessions.json" -b "$bootstrap" >"$dir/sessions" 2>&1 &
+	sessions=$!
+	pids+=("$sessions")
+fi
+
 start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
 expect 0 'faults of each role, and a rolling restart' \
 	"$build/loadgen" run "$dir/scenario.json" -b "$bootstrap" --json --out "$dir/out"
@@ -55,5 +66,12 @@ done <<'EOF'
 "workload": "mixed", "duration": 1, "codec": "lz4"|codec
 "workload": "absent.json", "duration": 1|absent.json
 EOF
+
+if thorough; then
+	wait $sessions
+	code=$?
+	cp "$dir/sessions" "$dir/log"
+	equal 'members outlast their session timeout' $code 0
+fi
 
 finish
