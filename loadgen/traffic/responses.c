@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "lib/client/retry.h"
+#include "lib/wire/batch.h"
 #include "lib/wire/errors.h"
 #include "loadgen/client/admin.h"
 #include "loadgen/traffic/internal.h"
@@ -162,6 +163,19 @@ static struct lg_assigned *find_assigned(const struct lg_traffic *traffic, const
 	return NULL;
 }
 
+/* The offset after the last whole batch. Without one, the position only must not pass the high watermark. */
+static int64_t position_after(const struct lg_assigned *assigned, const struct kw_FetchResponse_PartitionData *data)
+{
+	int64_t position = MIN(assigned->position, data->highWatermark);
+	size_t size = (size_t)MAX(data->records.n, 0);
+	struct kw_batch batch;
+
+	for (size_t at = 0; at < size && kw_batch_parse(data->records.p + at, size - at, &batch, NULL) == 0;
+	     at += batch.size)
+		position = MIN(MAX(batch.baseOffset, 0), LG_OFFSET_MAX) + batch.lastOffsetDelta + 1;
+	return position;
+}
+
 static int take_fetched(struct lg_traffic *traffic, struct lg_exchange *exchange, struct lg_assigned *assigned,
 			const struct kw_FetchResponse_PartitionData *data, struct kt_err *err)
 {
@@ -176,7 +190,7 @@ static int take_fetched(struct lg_traffic *traffic, struct lg_exchange *exchange
 	if (data->errorCode)
 		return complain(traffic, exchange, slot, data->errorCode, err);
 	if (exchange->client->fetches == 1)
-		assigned->position = MIN(data->highWatermark, LG_OFFSET_MAX);
+		assigned->position = position_after(assigned, data);
 	return traffic->load && data->records.n > 0 ? lg_batches_check(traffic, slot, data, err) : 0;
 }
 

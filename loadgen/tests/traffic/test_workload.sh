@@ -119,7 +119,7 @@ relayed() {
 	"$build/obj/loadgen/tests/faulty_relay" "${bootstrap##*:}" "$1.3.2" >"$dir/port" &
 	pids+=($!)
 	read -r -t "$wait_seconds" port <"$dir/port" || exit 1
-	bootstrap=127.0.0.1:$port produce --workload "$dir/plain.json" --rate 499:501
+	bootstrap=127.0.0.1:$port produce --workload "$dir/plain.json" --rate 499:501 --in-flight 1
 }
 echo '{"topics": 2, "connections": 1, "producers": [{"share": 2}],
 	"consumers": [{"groups": 2, "fetch": 1, "heartbeat": 0}]}' >"$dir/plain.json"
