@@ -97,6 +97,8 @@ static bool has_program(json_t *row)
 	bool is_read = strcmp(cf_text(cf_row_decisive_step(row), "verb"), "read") == 0 &&
 		       strstr(cf_text(row, "field"), "value");
 
+	if (cf_row_kind(row) == CF_KIND_READ_REPLICA)
+		return false; /* the Java client falls back on the leader */
 	return !first || ((is_read || !cf_flag(first, "ledger")) && cf_row_kind(first) == cf_row_kind(row) &&
 			  strcmp(cf_text(first, "field"), cf_text(row, "field")) == 0);
 }

@@ -245,6 +245,8 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 			"missing ACL, or denied by a broker policy: %s received %s", client, kw_error_name(code));
 	else if (cf_flag(report, "timedOut") && !*mismatch)
 		out->obstacle = CF_OBSTACLE_TIMEOUT;
+	else if (code == KW_ERR_UNKNOWN_TOPIC_ID && !*mismatch) /* librdkafka does not wait for a new topic's leader */
+		out->obstacle = CF_OBSTACLE_RETRIABLE;
 	if (cf_is_topic_limit(code) || code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		cf_trail_note_error(KW_API_CreateTopics, code);
 	if (code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)

@@ -24,6 +24,10 @@ says '^  seek +partly tested: .*client.seek.after-trim'
 expect 1 'tasks that are not selected' run --only 'fetch.*' --require seek
 seek_is '[null]'
 
+rule Produce "$client"', "nth": 1' '{"error": "UNKNOWN_TOPIC_ID"}'
+expect 0 'a leader that does not have a new topic yet' run --only client.produce
+holds "$result" '.cases[] | select(.id == "client.produce") | .attempts | length == 1'
+
 rule ListOffsets "$client" '{"set": {"topics.partitions.partitionIndex": 0, "topics.partitions.offset": 7}}'
 expect 1 'a fault that only the client meets' seek
 holds "$result" '.workflows[] | select(.name == "seek") | .grade == "fails" and .witnesses[0].task == "failed"'
