@@ -94,7 +94,8 @@ static int check_none_fenced(struct lg_brokers *brokers, struct kt_err *err)
 	const struct kw_DescribeClusterResponse *response;
 	struct kc_conn *conn = lg_broker_conn(brokers, brokers->v, err);
 
-	if (!conn || kc_version(conn, KW_API_DescribeCluster, -1) < FIRST_VERSION_WITH_FENCED)
+	brokers->may_hide_fenced = conn && kc_version(conn, KW_API_DescribeCluster, -1) < FIRST_VERSION_WITH_FENCED;
+	if (!conn || brokers->may_hide_fenced)
 		return err->code;
 	response = lg_call(conn, KW_API_DescribeCluster, -1, &request, &brokers->arena, err);
 	for (int32_t i = 0; response && i < response->brokers.n; i++)

@@ -31,6 +31,7 @@ struct lg_brokers {
 	int nodes;	     /* of the cluster */
 	int n;
 	struct lg_broker *v;   /* in ascending order of id */
+	bool may_hide_fenced;  /* the cluster cannot list a broker that is down */
 	struct kt_err failure; /* the first report of CPU time that could not be read */
 	struct kw_arena arena; /* of the last response */
 };

@@ -74,6 +74,12 @@ static void add_scope_notes(const struct lg_ruler *ruler, struct lg_cost *cost)
 	if (b->n > 1 && !ruler->spec->workload.name)
 		json_array_append_new(cost->notes, json_sprintf("broker %d leads the topic, and got all requests; "
 			"--workload loads every broker", (int)ruler->blocks->leader.id));
+	if (b->may_hide_fenced)
+		json_array_append_new(cost->notes, json_string("not checked: whether a broker is down, because this "
+			"cluster does not list such brokers"));
+	if (!b->control && !ruler->target->b && !b->v->process.has_status)
+		json_array_append_new(cost->notes, json_string("not checked: whether other clients use the cluster, "
+			"because it has no agent; their requests would add to the CPU time"));
 	if (lg_meter_is_remote(b))
 		json_array_append_new(cost->notes, json_string("only the heap was checked for leaks, and no child "
 			"process was looked for, because a broker is on another machine or in another pid namespace"));

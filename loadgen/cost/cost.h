@@ -197,6 +197,7 @@ struct lg_in_force {
 struct lg_saved {
 	const char *name;
 	struct lg_properties configs;
+	bool is_restored;
 };
 
 /* Switches the observers of every broker, by a fakebroker's control API or, on Kafka with the agent, by

@@ -390,16 +390,57 @@ int lg_switcher_save(struct lg_switcher *switcher, const struct lg_variant *b, s
 	return err->code;
 }
 
-/* Kafka accepts a broker's configs only from that broker. */
+static bool has_values(const struct lg_properties *now, const struct lg_properties *wanted)
+{
+	for (const struct lg_property *config = wanted->v; config < wanted->v + wanted->n; config++) {
+		const char *value = lg_config_value(now, config->name);
+
+		if (value && config->value ? !same_list(value, config->value) : value != config->value)
+			return false;
+	}
+	return true;
+}
+
+/* Kafka accepts a broker's configs only from that broker. It shows them a moment after it has accepted them. */
 static int restore(struct lg_switcher *switcher, const struct lg_saved *saved, int64_t deadline, struct kt_err *err)
 {
 	bool is_topic = switcher->target->what == LG_SWITCH_VALIDATOR;
 	struct lg_resource resource = {is_topic ? LG_RESOURCE_TOPIC : LG_RESOURCE_BROKER, saved->name};
 	struct lg_blocks *blocks = switcher->blocks;
+	struct lg_properties now;
 
-	if (lg_blocks_redial(blocks, is_topic ? -1 : switcher->brokers->v[saved - switcher->saved].id, deadline, err))
+	if (lg_blocks_redial(blocks, is_topic ? -1 : switcher->brokers->v[saved - switcher->saved].id, deadline, err) ||
+	    alter(blocks->conn, &blocks->arena, resource, saved->configs, err))
 		return err->code;
-	return alter(blocks->conn, &blocks->arena, resource, saved->configs, err);
+	for (int64_t end = kc_now_ms() + LG_ADMIN_MS; kc_now_ms() < end; lg_pause(10 * LG_MS)) {
+		kw_arena_reset(&blocks->arena);
+		if (lg_configs_describe(blocks->conn, resource, NULL, LG_CONFIG_OWN, &blocks->arena, &now, err) ||
+		    has_values(&now, &saved->configs))
+			return err->code;
+	}
+	return kt_fail(err, KT_ETIMEOUT, "it accepted the earlier configs, but does not show them");
+}
+
+/* The brokers that are up do not wait for one that is down. */
+static void restore_all(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err)
+{
+	struct kt_err why = {0};
+	char failed[200] = "";
+
+	for (struct lg_saved *saved = switcher->saved; saved < switcher->saved + switcher->nsaved; saved++)
+		saved->is_restored = switcher->nsaved > 1 && restore(switcher, saved, 0, &(struct kt_err){0}) == 0;
+	for (struct lg_saved *saved = switcher->saved; saved < switcher->saved + switcher->nsaved; saved++) {
+		struct kt_err own = {0};
+		size_t n = strlen(failed);
+
+		if (saved->is_restored || restore(switcher, saved, deadline, &own) == 0)
+			continue;
+		snprintf(failed + n, sizeof failed - n, "%s%s", n > 0 ? ", " : "", saved->name);
+		why = own;
+	}
+	if (why.code)
+		kt_fail(err, KT_EPEER, "cannot restore %s %s (see the commands above): %s",
+			switcher->target->what == LG_SWITCH_VALIDATOR ? "topic" : "broker", failed, why.text);
 }
 
 int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_err *err)
@@ -411,13 +452,8 @@ int lg_switcher_fini(struct lg_switcher *switcher, int64_t deadline, struct kt_e
 	if (switcher->changed && switcher->nsaved == 0 && put_observer(switcher, &before, 0, &now, &why))
 		kt_fail(err, KT_EPEER, "cannot restore the observers \"%.200s\" (see the command above): %s",
 			before.classes, why.text);
-	for (int i = 0; switcher->changed && i < switcher->nsaved; i++) {
-		kt_err_init(&why);
-		if (restore(switcher, &switcher->saved[i], deadline, &why))
-			kt_fail(err, KT_EPEER, "cannot restore %s %s (see the commands above): %s",
-				switcher->target->what == LG_SWITCH_VALIDATOR ? "topic" : "broker",
-				switcher->saved[i].name, why.text);
-	}
+	if (switcher->changed)
+		restore_all(switcher, deadline, err);
 	kw_arena_fini(&switcher->arena);
 	return err->code;
 }

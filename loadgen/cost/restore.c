@@ -29,20 +29,26 @@ static void print_curl(const struct lg_switcher *switcher, FILE *out)
 	json_decref(body);
 }
 
+/* A command with the mask in place of the value would overwrite the secret. */
+static bool is_masked(const struct lg_property *config)
+{
+	return config->value && strcmp(KT_MASKED_CONFIG(config->name, config->value), config->value) != 0;
+}
+
 /* Lists the configs that had a value, or those that had none. The brackets let a value contain commas. */
 static void print_configs(const struct lg_properties *configs, bool with_value, FILE *out)
 {
 	int n = 0;
 
 	for (const struct lg_property *config = configs->v; config < configs->v + configs->n; config++) {
-		if ((config->value != NULL) != with_value)
+		if ((config->value != NULL) != with_value || is_masked(config))
 			continue;
 		fputs(n++ > 0 ? "," : with_value ? " --add-config '" : " --delete-config '", out);
 		put_quoted(config->name, out);
 		if (!with_value)
 			continue;
 		fputs("=[", out);
-		put_quoted(KT_MASKED_CONFIG(config->name, config->value), out);
+		put_quoted(config->value, out);
 		fputc(']', out);
 	}
 	if (n > 0)
@@ -67,5 +73,9 @@ void lg_print_restore_commands(const struct lg_switcher *switcher, FILE *out)
 		print_configs(&saved->configs, true, out);
 		print_configs(&saved->configs, false, out);
 		fputc('\n', out);
+		for (int i = 0; i < saved->configs.n; i++)
+			if (is_masked(&saved->configs.v[i]))
+				fprintf(out, "  # and set %s back yourself; its value has a secret\n",
+					saved->configs.v[i].name);
 	}
 }

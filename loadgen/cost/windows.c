@@ -399,23 +399,27 @@ static void compare_api(const struct experiment *experiment, enum lg_api api, st
 	free(usable.rounds);
 }
 
+/* An API without a latency rules out a pass, unless it is sent less than once a second, as many are in real traffic. */
 static void compare_apis(const struct experiment *experiment, struct kt_err *err)
 {
 	const struct lg_traffic *traffic = experiment->ruler->sides[LG_B].blocks->traffic;
 	struct lg_cost *cost = experiment->cost;
 	char missing[LG_APIS * 24] = "";
+	bool matters = false;
 
 	for (int api = 0; api < LG_APIS && traffic; api++) {
 		size_t n = strlen(missing);
 
 		compare_api(experiment, (enum lg_api)api, &cost->apis[api], err);
-		if (cost->apis[api].share == 0 && lg_traffic_sends(traffic, (enum lg_api)api))
-			snprintf(missing + n, sizeof missing - n, "%s%s", n > 0 ? ", " : "",
-				 kw_api_name(lg_api_keys[api]));
+		if (cost->apis[api].share > 0 || !lg_traffic_sends(traffic, (enum lg_api)api))
+			continue;
+		snprintf(missing + n, sizeof missing - n, "%s%s", n > 0 ? ", " : "", kw_api_name(lg_api_keys[api]));
+		matters |= lg_traffic_share(traffic, (enum lg_api)api) * cost->rate >= 1;
 	}
 	if (!*missing)
 		return;
-	cost->doubt = "no latency was measured for one of the workload's APIs";
+	if (matters)
+		cost->doubt = "no latency was measured for one of the workload's APIs";
 	json_array_append_new(cost->notes,
 			      json_sprintf("too few %s requests to measure their latency: raise --window, or raise "
 					   "their share in the workload",

@@ -81,9 +81,13 @@ expect 3 'topics that cannot be deleted' cost --workload mixed --observer NoOpOb
 equal 'the groups are deleted all the same' "$(count_groups cost-)" 0
 rules
 
-echo '{"producers": [{"share": 2000}], "consumers": [{"fetch": 0, "heartbeat": 1}]}' >"$dir/rare.json"
-expect '1 4' 'an API that is too rare to measure' cost --workload "$dir/rare.json" --observer Dose --margin 1000%
-says 'too few Heartbeat requests'
+for share in 1000 100000; do
+	echo '{"producers": [{"share": '$share'}], "consumers": [{"fetch": 0, "heartbeat": 1}]}' >"$dir/rare.json"
+	expect '0 1 4' "an API with one request in $share" cost --workload "$dir/rare.json" --observer Dose --margin 1000%
+	says 'too few Heartbeat requests'
+	[ $share != 1000 ] || check 'rules out a pass' test "$last_code" != 0
+done
+check 'a rarer one gets only the note' test "$(grep -c 'no latency was measured' "$dir/log")" = 0
 
 echo '{"topics": 2, "producers": [{"share": 1, "topics": 2}]}' >"$dir/own.json"
 expect 0 'a sweep with a workload file' cost --workload "$dir/own.json" --observer Dose --option Dose.shape=sleep \

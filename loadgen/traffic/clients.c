@@ -158,16 +158,28 @@ static void name_groups(struct lg_traffic *traffic)
 	}
 }
 
-bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api)
+/* The part of a source's requests that have this API. */
+static double part_of(const struct lg_source *source, enum lg_api api)
 {
-	for (int i = 0; i < traffic->nsources; i++) {
-		if (traffic->sources[i].api == api)
-			return true;
-		for (const struct lg_cycle_step *step = traffic->sources[i].cycle; step && step->build; step++)
-			if (step->api == api)
-				return true;
+	double steps = 0, own = 0;
+
+	for (const struct lg_cycle_step *step = source->cycle; step && step->build; step++) {
+		steps++;
+		own += step->api == api;
 	}
-	return false;
+	return source->cycle ? own / steps : source->api == api;
+}
+
+double lg_traffic_share(const struct lg_traffic *traffic, enum lg_api api)
+{
+	double share = 0, before = 0;
+
+	for (const struct lg_source *source = traffic->sources; source < traffic->sources + traffic->nsources;
+	     source++) {
+		share += (source->until - before) * part_of(source, api);
+		before = source->until;
+	}
+	return share > 0 ? share / before : 0;
 }
 
 static int check_versions(const struct lg_traffic *traffic, const struct kc_conn *broker, struct kt_err *err)

@@ -160,6 +160,12 @@ void lg_traffic_abort_transactions(struct lg_traffic *traffic, int64_t deadline)
 int lg_traffic_clear(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
 void lg_traffic_free(struct lg_traffic *traffic);
 
-bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api);
+/* The API's part of all requests, from 0 to 1. */
+double lg_traffic_share(const struct lg_traffic *traffic, enum lg_api api);
+
+static inline bool lg_traffic_sends(const struct lg_traffic *traffic, enum lg_api api)
+{
+	return lg_traffic_share(traffic, api) > 0;
+}
 
 #endif
