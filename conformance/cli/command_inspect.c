@@ -1,5 +1,4 @@
 /* inspect: what lies in a file, and the first byte that is wrong. */
-#include <errno.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,8 +82,7 @@ static const struct kt_opt options[] = {
 	KT_STR(0, "to-incident", "FILE", &given.incident,
 	       "save the first invalid batch or frame, or else a capture's first rejection, as an incident file for "
 	       "`conformance replay`; - is standard output"),
-	KT_STR(0, "to-workload", "FILE", &given.workload,
-	       "derive a workload for loadgen from the captures or request logs of all brokers; - is standard output"),
+	KT_STR(0, "to-workload", "FILE", &given.workload, "derive a workload from captures or request logs"),
 	KT_INT64(0, "offset", "N", &given.excerpt.offset, 0, INT64_MAX,
 		 "describe what a consumer fetches at this offset; --to-incident then saves that instead"),
 	KT_INT(0, "partition", "N", &given.excerpt.only_partition, 0, INT32_MAX, "partition of the batch at --offset"),
@@ -215,12 +213,6 @@ static int inspect_input(struct cf_inspector *inspector, struct cf_input *input,
 	return err->code;
 }
 
-/* Retention, compaction or the deletion of a topic can remove a path after its directory was listed. */
-static bool has_vanished(const struct cf_verdict *verdict, const char *path)
-{
-	return verdict && verdict->broker.shutdown == KW_SHUTDOWN_RUNNING && access(path, F_OK) != 0 && errno == ENOENT;
-}
-
 /* Returns false if the input had nothing to check. */
 static bool count_evidence(const struct cf_inspector *inspector, const struct cf_input *input)
 {
@@ -254,7 +246,7 @@ static int inspect_file(const char *file, int64_t *log_end, const struct cf_verd
 	inspector.progress_arg = &progress;
 	inspector.log_end = log_end;
 	inspector.file_faults = verdict ? verdict->file_faults : NULL;
-	if (cf_input_open(&input, file, &given.reading.hint, &err) && has_vanished(verdict, file)) {
+	if (cf_input_open(&input, file, &given.reading.hint, &err) && cf_has_vanished(verdict, file)) {
 		cf_input_fini(&input);
 		return KT_EXIT_OK;
 	}
@@ -348,7 +340,7 @@ static void inspect_files(struct totals *totals, const char *dir)
 	struct kt_err err = {0};
 
 	totals->log_end = 0;
-	if (kw_dir_each(dir, inspect_plain_file, totals, &err) && !has_vanished(totals->verdict, dir))
+	if (kw_dir_each(dir, inspect_plain_file, totals, &err) && !cf_has_vanished(totals->verdict, dir))
 		count(totals, complain(dir, &err));
 }
 
@@ -371,7 +363,7 @@ static void inspect_partition(struct totals *totals, const char *dir)
 
 	inspect_files(totals, dir);
 	if (!given.incident && cf_verdict_add_partition(totals->verdict, dir, &err) &&
-	    !has_vanished(totals->verdict, dir))
+	    !cf_has_vanished(totals->verdict, dir))
 		worsen(totals, complain(dir, &err));
 }
 
@@ -539,6 +531,8 @@ static int resolve_options(char **paths, int n, struct kt_err *err)
 		return kt_fail(err, KT_EUSAGE,
 			       "--topic \"%s\" needs a schema option such as --schema-registry; only Kafka's internal "
 			       "topics can be decoded without one", given.topic);
+	if (given.workload && (given.incident || given.json || given.topic || given.excerpt.offset >= 0))
+		return kt_fail(err, KT_EUSAGE, "only --port and --merge apply to --to-workload");
 	if (!given.incident && (given.no_mask || given.keep_names))
 		return kt_fail(err, KT_EUSAGE, "--keep-names and --no-mask need --to-incident");
 	if (given.excerpt.only_partition >= 0 && given.excerpt.offset < 0)
@@ -569,22 +563,6 @@ static void inspect_arguments(struct totals *totals, char **paths, size_t n)
 	free(counts);
 }
 
-static int derive_workload(char **paths, size_t n)
-{
-	struct cf_workload_request request = {given.workload, paths, n, given.pcap.filter.port, given.merge};
-	struct kt_err err = {0};
-	int status = KT_EXIT_USAGE;
-
-	if (given.incident || given.json || given.topic || given.excerpt.offset >= 0 ||
-	    !cf_filter_selects_all(&given.pcap.filter))
-		kt_fail(&err, KT_EUSAGE, "--to-workload takes all requests, and only --port and --merge apply to it");
-	else
-		status = cf_inspect_to_workload(&request, &err);
-	if (err.code)
-		kt_complain(PROGRAM, &err);
-	return status;
-}
-
 int cf_command_inspect(int argc, char **argv)
 {
 	static char buffer[OUTPUT_BUFFER];
@@ -599,7 +577,7 @@ int cf_command_inspect(int argc, char **argv)
 		return KT_EXIT_USAGE;
 	}
 	if (given.workload)
-		return derive_workload(argv + 1, (size_t)argc - 1);
+		return cf_inspect_to_workload(given.workload, argv + 1, argc - 1, &given.pcap.filter, given.merge);
 	if (!isatty(STDOUT_FILENO))
 		setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
 	given.log_dirs = json_object();

@@ -65,14 +65,15 @@ static int read_input(struct cf_request_tally *tally, char **paths, size_t n, in
 	return err->code;
 }
 
-static int read_inputs(struct cf_request_tally *tally, const struct cf_workload_request *request, struct kt_err *err)
+static int read_inputs(struct cf_request_tally *tally, char **paths, size_t n, int port, bool merges,
+		       struct kt_err *err)
 {
-	size_t *counts = kt_allocate(request->npaths * sizeof *counts);
+	size_t *counts = kt_allocate(n * sizeof *counts);
 
-	if (!cf_pcap_group_files(request->paths, request->npaths, request->merges_captures, counts))
+	if (!cf_pcap_group_files(paths, n, merges, counts))
 		kt_fail(err, KT_ENOMEM, "out of memory");
-	for (size_t i = 0; !err->code && i < request->npaths; i += counts[i])
-		read_input(tally, request->paths + i, counts[i], request->port, err);
+	for (size_t i = 0; !err->code && i < n; i += counts[i])
+		read_input(tally, paths + i, counts[i], port, err);
 	free(counts);
 	return err->code;
 }
@@ -106,10 +107,13 @@ static const char *find_doubt(const struct cf_draft *draft)
 
 	if ((double)tally->unreadable > 1 + tally->requests * TOLERATED_PERCENT / PERCENT ||
 	    tally->lost_bytes * PERCENT > tally->captured_bytes * TOLERATED_PERCENT)
-		return "too much of the traffic is missing; capture whole packets with a large buffer (tcpdump -s 0 -B 65536), "
-		       "or give the broker's own log";
+		return "too much of the traffic is missing; capture whole packets with a large buffer "
+		       "(tcpdump -s 0 -B 65536), or give the broker's own log";
 	if (tally->encrypted_connections > 0)
-		return "the workload lacks the clients that use TLS; give the request logs instead, or capture only the brokers' plaintext ports";
+		return "the workload lacks the clients that use TLS; give the request logs instead, or capture only "
+		       "the brokers' plaintext ports";
+	if (tally->brokers.n < tally->listed_brokers)
+		return "Metadata lists brokers whose clients' requests are not in the input; add their files";
 	if (!json_object_get(draft->workload, "producers") && !json_object_get(draft->workload, "transactions"))
 		return "the input has no writes, so the workload's consumers would have nothing to read";
 	return NULL;
@@ -134,21 +138,25 @@ static int write_workload(const struct cf_draft *draft, const char *file, struct
 	return KT_EXIT_INCOMPLETE;
 }
 
-int cf_inspect_to_workload(const struct cf_workload_request *request, struct kt_err *err)
+int cf_inspect_to_workload(const char *file, char **paths, int n, const struct cf_pcap_filter *filter, bool merges)
 {
 	struct cf_request_tally tally = {0};
 	struct cf_draft draft = {.tally = &tally};
+	struct kt_err err = {0};
 	int status = KT_EXIT_USAGE;
 
-	if (check_overwrite(request->file, err) == 0 && read_inputs(&tally, request, err) == 0) {
-		if (tally.requests > 0)
-			cf_draft_workload(&draft);
-		if (is_workload(draft.workload))
-			status = write_workload(&draft, request->file, err);
-		else
-			kt_fail(err, KT_ETYPE,
-				"no workload was written: the input has no whole request of a producer or consumer");
-	}
+	if (!cf_filter_selects_all(filter))
+		kt_fail(&err, KT_EUSAGE, "--to-workload takes all requests, so none can be selected");
+	else if (check_overwrite(file, &err) == 0 &&
+		 read_inputs(&tally, paths, (size_t)n, filter->port, merges, &err) == 0 && tally.requests > 0)
+		cf_draft_workload(&draft);
+	if (is_workload(draft.workload))
+		status = write_workload(&draft, file, &err);
+	else if (!err.code)
+		kt_fail(&err, KT_ETYPE,
+			"no workload was written: the input has no whole request of a producer or consumer");
+	if (err.code)
+		kt_complain("conformance inspect", &err);
 	json_decref(draft.workload);
 	json_decref(draft.assumptions);
 	cf_request_tally_fini(&tally);

@@ -2,20 +2,10 @@
 #ifndef KASSAY_CONFORMANCE_CLI_INSPECT_WORKLOAD_H
 #define KASSAY_CONFORMANCE_CLI_INSPECT_WORKLOAD_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "conformance/pcap/filter.h"
 
-#include "lib/text/err.h"
-
-struct cf_workload_request {
-	const char *file; /* "-" is standard output */
-	char **paths;	  /* of captures and request logs; they are reordered */
-	size_t npaths;
-	int port; /* the brokers' in a capture, or 0 */
-	bool merges_captures;
-};
-
-/* Returns the exit code, and fills `err` if no workload was written. */
-int cf_inspect_to_workload(const struct cf_workload_request *request, struct kt_err *err);
+/* Writes the workload of captures and request logs to `file`, or to standard output if that is "-". It reorders the
+ * paths. Returns the exit code. */
+int cf_inspect_to_workload(const char *file, char **paths, int n, const struct cf_pcap_filter *filter, bool merges);
 
 #endif

@@ -1,5 +1,7 @@
 #include "conformance/inspect/verdict.h"
 
+#include <errno.h>
+#include <unistd.h>
 #include <sys/stat.h>
 
 #include "conformance/inspect/repair.h"
@@ -351,4 +353,9 @@ void cf_verdict_fini(struct cf_verdict *verdict)
 	kw_broker_fini(&verdict->broker);
 	json_decref(verdict->partitions);
 	json_decref(verdict->file_faults);
+}
+
+bool cf_has_vanished(const struct cf_verdict *verdict, const char *path)
+{
+	return verdict && verdict->broker.shutdown == KW_SHUTDOWN_RUNNING && access(path, F_OK) != 0 && errno == ENOENT;
 }

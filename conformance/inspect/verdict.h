@@ -26,4 +26,7 @@ size_t cf_verdict_count_damaged(json_t *json);
 void cf_verdict_print(FILE *out, json_t *json);
 void cf_verdict_fini(struct cf_verdict *verdict);
 
+/* Retention, compaction or the deletion of a topic can remove a path after its directory was listed. */
+bool cf_has_vanished(const struct cf_verdict *verdict, const char *path);
+
 #endif

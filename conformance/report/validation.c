@@ -23,7 +23,8 @@ static const struct stage {
 	{"does not enforce every limit on timestamps", {"records.timestamp*"}},
 	{"does not require keys on compacted topics", {"records.compacted.key"}},
 	{"does not check the id, sequence and transaction of producers in full",
-	 {"records.idempotence.*", "records.transactional.*", "transactions.produce.*"}},
+	 {"records.idempotence.*", "records.transactional.*", "transactions.produce.*", "produce.sequence",
+	  "produce.idempotent"}},
 };
 
 static const char *stage_of(const char *requirement)

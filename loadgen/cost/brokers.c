@@ -135,7 +135,7 @@ int lg_brokers_add_all(struct lg_brokers *brokers, struct kt_err *err)
 }
 
 /* Waits until the broker's last Produce or Fetch is old enough. A new one ends the wait with an error. */
-static int watch(struct lg_brokers *brokers, const struct lg_broker *broker, struct kt_err *err)
+static int watch(struct lg_brokers *brokers, struct lg_broker *broker, struct kt_err *err)
 {
 	json_int_t first = -1, idle_ms = 0;
 
@@ -150,6 +150,7 @@ static int watch(struct lg_brokers *brokers, const struct lg_broker *broker, str
 				"broker %d, and a switch of the plugin would reach it too; stop the other clients",
 				lg_string(last, "clientId"), lg_string(last, "api"), (int)broker->id);
 		first = lg_integer(last, "atNs");
+		broker->other_requests = lg_integer(status, "otherDataRequests");
 		json_decref(status);
 		if (!err->code && idle_ms < UNUSED_MS)
 			lg_pause(WATCH_EVERY_MS * LG_MS);

@@ -14,7 +14,7 @@
 struct lg_broker {
 	int32_t id;
 	struct lg_process process;
-	int64_t plugin_errors; /* the agent's count before the run */
+	int64_t plugin_errors, other_requests; /* the agent's counts before the run */
 	/* The rest belongs to meter.c. */
 	struct lg_threads own[2]; /* that each variant has started */
 	struct lg_threads compilers;

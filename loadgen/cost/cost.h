@@ -182,6 +182,7 @@ json_t *lg_cost_json(const struct lg_cost_spec *spec, const struct lg_cost_targe
 
 /* ---- switching (cost_switch.c) ---- */
 
+#define LG_OTHER_CLIENTS "other clients use the cluster, and their requests would count as the plugin's cost; stop them"
 #define LG_INTERFERENCE "another client changed the observer during the measurement: "
 
 /* The observers in force, with their counters summed over the brokers. */

@@ -192,6 +192,8 @@ static int read_agent(struct lg_switcher *switcher, struct lg_in_force *now, str
 		if (switcher->changed && !is_selected(switcher, list))
 			kt_fail(err, KT_EPEER, LG_INTERFERENCE "the observer of broker %d is now \"%s\"",
 				(int)broker->id, lg_string(json_array_get(list, 0), "classes"));
+		if (switcher->changed && lg_integer(status, "otherDataRequests") > broker->other_requests)
+			kt_fail(err, KT_EPEER, LG_OTHER_CLIENTS);
 		json_array_extend(all, list);
 		json_decref(status);
 	}

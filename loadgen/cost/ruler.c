@@ -115,6 +115,20 @@ static int check_alone(const struct lg_ruler *ruler, const struct lg_in_force *s
 	return 0;
 }
 
+/* Other clients' requests would count as the cost of loadgen's. Its own lookups and new connections are few beside the
+ * requests of its windows. The agent counts other clients itself. */
+static int check_foreign(struct lg_ruler *ruler, int64_t seen, int64_t sent, struct kt_err *err)
+{
+	enum { TOLERATED = 200, TOLERATED_PART = 5, FOR_EACH_CONNECTION = 4 };
+	int every = ruler->spec->workload.reconnect_every;
+
+	ruler->sent += sent;
+	ruler->foreign += seen - sent;
+	if (!ruler->target->control || ruler->foreign <= TOLERATED + ruler->sent / TOLERATED_PART + (every ? FOR_EACH_CONNECTION * ruler->sent / every : 0))
+		return 0;
+	return kt_fail(err, KT_EPEER, LG_OTHER_CLIENTS);
+}
+
 /* *done: the observers have seen all requests of the window. A call that fails or is dropped costs less than it
  * should. Only at maximum throughput may a queue overflow. */
 static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *done, struct kt_err *err)
@@ -135,7 +149,7 @@ static int look(struct lg_ruler *ruler, const struct lg_window *window, bool *do
 			       (long long)dropped);
 	*done = state.waiting == 0 && state.seen - ruler->now.seen + dropped >= window->requests;
 	ruler->dropped += *done ? dropped : 0;
-	return 0;
+	return *done ? check_foreign(ruler, state.seen - ruler->now.seen + dropped, window->requests, err) : 0;
 }
 
 /* Adds what the broker uses until its observers are done. What it takes to answer whether they are is not in it. */

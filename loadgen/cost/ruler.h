@@ -40,6 +40,7 @@ struct lg_ruler {
 	struct lg_switcher switcher;
 	struct lg_in_force now;        /* what the last switch brought */
 	bool queued;                   /* one of those that are compared is: observers are waited for */
+	int64_t sent, foreign;         /* requests of the windows, and those that a fakebroker has seen beyond them */
 	int64_t dropped;               /* exchanges that found a queue full at maximum throughput */
 	bool short_of_memory;          /* B leaks so fast that further requests must be few */
 	double rate;                   /* of paced windows: the spec's, unless it was lowered */

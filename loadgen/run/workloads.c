@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "loadgen/client/admin.h"
 #include "loadgen/client/dial.h"
 #include "loadgen/measure/hist_json.h"
 #include "loadgen/run/members.h"
@@ -89,6 +90,11 @@ static void check_health(struct lg_run *run, const char *phase, const struct lg_
 		if (lg_health_is_broken(&traffic->health[api]))
 			lg_run_doubt(run, "the last %lld %s requests of phase %s all failed",
 				     (long long)traffic->health[api].streak, kw_api_name(lg_api_keys[api]), phase);
+	for (group = traffic->groups; group < traffic->groups + traffic->workload->groups; group++)
+		if (lg_health_is_broken(&group->commits) || lg_health_is_broken(&group->heartbeats))
+			lg_run_doubt(run, "the last commits or heartbeats of group %s in phase %s all failed", group->id, phase);
+	if (lg_health_is_broken(&traffic->deliveries))
+		lg_run_doubt(run, "the consumers of phase %s got no records, although their partitions had some", phase);
 	if (lg_health_is_broken(&traffic->transactions))
 		lg_run_doubt(run, "the last %lld transactions of phase %s all failed",
 			     (long long)traffic->transactions.streak, phase);
@@ -99,13 +105,23 @@ static void check_health(struct lg_run *run, const char *phase, const struct lg_
 			phase, (long long)traffic->abandoned);
 }
 
+static void check_commits(struct lg_run *run, const struct lg_load *load, struct lg_traffic *traffic)
+{
+	struct kt_err why = {0};
+
+	if (load->plan->verify && lg_traffic_check_commits(traffic, kc_now_ms() + LG_ADMIN_MS, &why))
+		lg_run_doubt(run, "the committed offsets of phase %s could not be read back: %s", load->phase->name, why.text);
+}
+
 int lg_workload_send(struct lg_run *run, struct lg_run_phase *phase, struct kt_err *err)
 {
 	struct lg_run_workload *workload = phase->workload;
 
 	if (lg_traffic_run(workload->traffic, workload->sender, workload->by_api, err) == 0 && !lg_stopped() &&
-	    !phase->load.gave_up)
+	    !phase->load.gave_up) {
 		check_health(run, phase->load.phase->name, workload->traffic);
+		check_commits(run, &phase->load, workload->traffic);
+	}
 	lg_sender_free(workload->sender);
 	workload->sender = NULL;
 	return err->code;

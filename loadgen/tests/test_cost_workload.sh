@@ -83,7 +83,8 @@ rules
 
 for share in 1000 100000; do
 	echo '{"producers": [{"share": '$share'}], "consumers": [{"fetch": 0, "heartbeat": 1}]}' >"$dir/rare.json"
-	expect '0 1 4' "an API with one request in $share" cost --workload "$dir/rare.json" --observer Dose --margin 1000%
+	expect '0 1 4' "an API with one request in $share" cost --workload "$dir/rare.json" \
+		--observer Dose --margin 1000%
 	says 'too few Heartbeat requests'
 	[ $share != 1000 ] || check 'rules out a pass' test "$last_code" != 0
 done

@@ -83,6 +83,11 @@ struct kw_bytes lg_member_assignment(const struct lg_traffic *traffic, const str
 /* Halves a timeout that the broker has rejected. Returns false if it would be too short to last between windows. */
 bool lg_traffic_shorten(int32_t *timeout_ms);
 
+/* ---- commits.c ---- */
+
+void lg_commit_begin(struct lg_client *client);
+void lg_commit_end(struct lg_client *client, bool has_response, bool has_failed);
+
 /* ---- cycles.c ---- */
 
 extern const struct lg_cycle_step lg_rebalance_cycle[];

@@ -123,7 +123,7 @@ void *lg_build_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange)
 
 void *lg_build_commit(struct lg_traffic *traffic, struct lg_exchange *exchange)
 {
-	const struct lg_client *client = exchange->client;
+	struct lg_client *client = exchange->client;
 	struct kw_OffsetCommitRequest *request = LG_NEW(OffsetCommitRequest, 1);
 	struct kw_OffsetCommitRequest_OffsetCommitRequestTopic *topics =
 		LG_NEW(OffsetCommitRequest_OffsetCommitRequestTopic, client->ntopics);
@@ -143,8 +143,9 @@ void *lg_build_commit(struct lg_traffic *traffic, struct lg_exchange *exchange)
 		}
 		topics[n - 1].partitions.n++;
 		partitions[i].partitionIndex = client->assigned[i].partition;
-		partitions[i].committedOffset = MAX(client->assigned[i].position, 0);
+		partitions[i].committedOffset = client->assigned[i].committed = MAX(client->assigned[i].position, 0);
 	}
+	lg_commit_begin(client);
 	request->groupId = kw_str(client->group->id);
 	request->generationIdOrMemberEpoch = client->generation;
 	request->memberId = client->member;

@@ -189,6 +189,8 @@ static int take_fetched(struct lg_traffic *traffic, struct lg_exchange *exchange
 	exchange->has_failed |= data->errorCode != KW_ERR_NONE;
 	if (data->errorCode)
 		return complain(traffic, exchange, slot, data->errorCode, err);
+	if (exchange->client->fetches == 1 && assigned->position >= 0 && assigned->position < data->highWatermark)
+		lg_health_note(&traffic->deliveries, data->records.n <= 0, lg_now());
 	if (exchange->client->fetches == 1)
 		assigned->position = position_after(assigned, data);
 	return traffic->load && data->records.n > 0 ? lg_batches_check(traffic, slot, data, err) : 0;
@@ -282,6 +284,10 @@ static int32_t throttle_ms(enum lg_api api, const void *response)
 static void note_health(struct lg_traffic *traffic, const struct lg_exchange *exchange, bool has_failed, int64_t now)
 {
 	lg_health_note(&traffic->health[exchange->api], has_failed, now);
+	if (exchange->api == LG_COMMIT)
+		lg_health_note(&exchange->client->group->commits, has_failed, now);
+	if (exchange->api == LG_HEARTBEAT)
+		lg_health_note(&exchange->client->group->heartbeats, has_failed, now);
 	if (exchange->source->cycle && exchange->client->transactor && (has_failed || exchange->api == LG_END_TXN))
 		lg_health_note(&traffic->transactions, has_failed, now);
 }
@@ -314,6 +320,8 @@ int lg_traffic_take(struct lg_feed *feed, struct lg_exchange *exchange, struct k
 	if (err->code && err->code != KT_EPEER)
 		return err->code;
 	exchange->client->fetches -= exchange->api == LG_FETCH;
+	if (exchange->api == LG_COMMIT)
+		lg_commit_end(exchange->client, true, code != KW_ERR_NONE);
 	note_health(traffic, exchange, exchange->has_failed || code != KW_ERR_NONE, now);
 	if (traffic->load)
 		lg_load_respond(traffic->load, exchange->intended, exchange->sent, now);
@@ -344,6 +352,8 @@ void lg_traffic_fail(struct lg_feed *feed, struct lg_exchange *exchange, const s
 	bool was_backlogged = cause && cause->code == KT_ELIMIT && !exchange->sent;
 
 	exchange->client->fetches -= exchange->api == LG_FETCH && exchange->sent;
+	if (exchange->api == LG_COMMIT && exchange->sent)
+		lg_commit_end(exchange->client, false, true);
 	note_health(traffic, exchange, true, lg_now());
 	traffic->abandoned += !cause && exchange->api != LG_PRODUCE;
 	if (traffic->load && exchange->api == LG_PRODUCE)

@@ -145,7 +145,7 @@ static int set_up_topics(struct lg_traffic *traffic, struct kt_err *err)
 		workload->replication_factor ? workload->replication_factor : MIN(DEFAULT_REPLICAS, brokers);
 	if (traffic->replication_factor > brokers)
 		return kt_fail(err, KT_EUSAGE,
-			       "the workload's \"replicationFactor\" is %d, but the cluster has %d broker%s",
+			       "the workload's \"replicationFactor\" is %d, but the cluster has %d broker%s; lower it",
 			       traffic->replication_factor, brokers, brokers == 1 ? "" : "s");
 	for (int32_t first = 0; first < workload->topics && !err->code; first += step)
 		create_topics(traffic, first, MIN(step, workload->topics - first), err);

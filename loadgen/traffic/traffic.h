@@ -24,7 +24,7 @@ struct lg_traffic_spec {
 /* A partition that a consumer reads. */
 struct lg_assigned {
 	int32_t topic, partition;
-	int64_t position;
+	int64_t position, committed; /* the latter in its last OffsetCommit */
 	int64_t bytes; /* that had been acknowledged when it last sent a Fetch */
 };
 
@@ -39,6 +39,11 @@ struct lg_client {
 	struct lg_assigned *assigned; /* ordered by topic */
 	int fetches;		      /* in flight */
 	bool has_beaten;	      /* it has sent a Heartbeat since the last keep-alive round */
+	struct {
+		int in_flight;
+		bool has_overlap, has_lost_one;
+		bool is_known; /* the group must have the offsets of the last one */
+	} commit;
 	/* clients with a cycle only */
 	int step;
 	bool is_waiting; /* for the response to that step */
@@ -64,6 +69,7 @@ struct lg_group {
 	enum lg_group_state state;
 	struct lg_client *members;
 	int nmembers;
+	struct lg_health commits, heartbeats;
 };
 
 struct lg_traffic;
@@ -113,6 +119,7 @@ struct lg_traffic {
 	bool got_invalid_record; /* the broker rejected a record that should be valid */
 	bool throttled;		 /* a quota applied to a response */
 	struct lg_health health[LG_APIS], transactions;
+	struct lg_health deliveries; /* of partitions in Fetch responses that have records to deliver */
 	int64_t abandoned;	       /* requests other than Produce that were pending when the load gave up */
 	struct kt_err forming_failure; /* the last one in the background */
 
@@ -152,6 +159,8 @@ int lg_traffic_refresh(struct lg_traffic *traffic, int64_t deadline, struct kt_e
 int lg_traffic_revive_groups(struct lg_traffic *traffic, struct kt_err *err);
 /* A group that is not stable, or NULL. */
 const struct lg_group *lg_traffic_unstable_group(const struct lg_traffic *traffic);
+/* Counts a wrong offset as an unexpected error of the load. Fails if the offsets cannot be read. */
+int lg_traffic_check_commits(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
 /* Deletes the records if they have at least this many bytes. Nothing may be in flight. */
 int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *err);
 /* Aborts the open transactions. One that cannot be aborted by the deadline is left to its timeout. */

@@ -116,7 +116,7 @@ int cf_tally_request_log(struct cf_request_tally *tally, FILE *stream, struct kt
 	tally->unreadable += log.malformed + log.unreadable;
 	if (!err->code && log.requests == 0)
 		kt_fail(err, KT_ETYPE,
-			"is neither a capture nor a log with requests; Kafka logs them while kafka.request.logger is at "
-			"DEBUG");
+			"is neither a capture nor a log with requests; "
+			"Kafka logs them while kafka.request.logger is at DEBUG");
 	return err->code;
 }

@@ -52,6 +52,8 @@ static void add_metadata(struct cf_request_tally *tally, const struct cf_seen_re
 	size_t i;
 
 	tally->metadata_of_all_topics += request->version == 0 ? json_array_size(asked) == 0 : !json_is_array(asked);
+	tally->listed_brokers =
+		MAX(tally->listed_brokers, json_array_size(json_object_get(request->metadata, "brokers")));
 	json_array_foreach (json_object_get(request->metadata, "topics"), i, object) {
 		json_t *partitions = json_object_get(object, "partitions");
 

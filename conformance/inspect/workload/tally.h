@@ -81,6 +81,7 @@ struct cf_request_tally {
 	double requests, metadata_of_all_topics, without_acks;
 	uint64_t between_nodes, unreadable, encrypted_connections;
 	uint64_t captured_bytes, lost_bytes; /* the latter are missing in the middle of connections */
+	size_t listed_brokers;		     /* the most in a Metadata response */
 	bool lacks_times;
 	struct {
 		bool has_time;

@@ -8,8 +8,8 @@ derive() { "$build/conformance" inspect "$@" --to-workload "$workload"; }
 expect 0 'a capture of a transactional processor' derive $captures/read-process-write.pcap
 says '^Left out: 9 requests of followers and controllers$'
 holds "$workload" '.topics == 2 and .replicationFactor == 1 and .transactions.offsets and (has("producers") | not)'
-holds "$workload" '[.transactions.share, .rebalances.share, (.consumers[] | .fetch, .commit, .heartbeat), .metadata, .other[]] | add |
-	round == 100'
+holds "$workload" '[.transactions.share, .rebalances.share, (.consumers[] | .fetch, .commit, .heartbeat),
+	.metadata, .other[]] | add | round == 100'
 holds "$workload" '[.. | strings] == ["none"]'
 expect 0 'a capture that begins in mid-stream' derive $captures/one-librdkafka-consume848-midstream.pcap
 says '^Assumed: ConsumerGroupHeartbeat .* can be sent as Heartbeat$'
@@ -31,12 +31,14 @@ request_log() {
 	jq -nr --arg broker "$1" '
 		def line($n; $api; $version; $client; $request; $response):
 			"[2026-01-01 \($n / 10 + 86395 | floor | strftime("%T")),\($n % 10)00] DEBUG Completed request:" +
-			"{\"requestHeader\":\({requestApiKey: $api, requestApiVersion: $version, clientId: $client})," +
+			"{\"requestHeader\":" +
+			"\({requestApiKey: $api, requestApiVersion: $version, clientId: $client})," +
 			"\"request\":\($request),\"response\":\($response)," +
 			"\"connection\":\"\($broker):9092-10.1.1.1:400\($api)-0\"}";
 		range(100) as $n
 		| line($n; 0; 9; "secret-app";
-			{acks: -1, topicData: [{name: "secret", partitionData: [{index: 1, recordsSizeInBytes: 3000}]}]};
+			{acks: -1,
+			 topicData: [{name: "secret", partitionData: [{index: 1, recordsSizeInBytes: 3000}]}]};
 			{responses: [{name: "secret", partitionResponses: [{index: 1, baseOffset: (10 * $n)}]}]}),
 		  line($n; 1; 15; "follower"; {replicaState: {replicaId: 2}, topics: []}; {}),
 		  (select($n % 2 == 1) | line($n; 1; 12; "reader"; {replicaId: -1, topics: []}; {}))'
@@ -56,6 +58,9 @@ cat "$dir/1.log" <(sed 's/ 23:59:/ 01:59:/; s/ 00:00:/ 02:00:/' "$dir/1.log") >"
 expect 0 'a logger that was on twice' derive "$dir/twice.log"
 says '^Rate: 15 requests/s$'
 expect 4 'consumers alone' derive <(grep -v secret "$dir/1.log")
+sed '1s/"requestApiKey":0/"requestApiKey":3/; 1s/"response":{/&"brokers":[{},{}],/' "$dir/1.log" >"$dir/half.log"
+expect 4 'one broker of two' derive "$dir/half.log"
+says '^inconclusive: Metadata lists brokers'
 sed 's/^[^]]*]//' "$dir/1.log" >"$dir/timeless.log"
 expect 0 'a log without times' derive "$dir/timeless.log"
 says '^Assumed: no rate'
@@ -79,12 +84,13 @@ says 'refusing to overwrite'
 start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 || exit 1
 for capture in read-process-write one-librdkafka-{consume848,transactions}-midstream; do
 	derive "$captures/$capture.pcap" >/dev/null
-	expect 0 "the workload of $capture" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" --rate 2000 -d 0.1
+	expect 0 "the workload of $capture" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" \
+		--rate 2000 -d 0.1
 done
 for codec in none lz4 zstd; do
 	echo '{"producers": [{"share": 1, "records": 80, "bytes": 5000, "codec": "'$codec'"}]}' >"$workload"
-	expect 0 "batches with $codec" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" --rate 500 -d 0.1 \
-		--out "$dir/out"
+	expect 0 "batches with $codec" "$build/loadgen" produce -b "$bootstrap" --workload "$workload" \
+		--rate 500 -d 0.1 --out "$dir/out"
 	holds "$dir/out/result.json" '.phases[0].workload | .batchBytes / .apis.Produce.count | . > 4500 and . < 5500'
 done
 finish
