@@ -95,7 +95,7 @@ static int read_spec(struct lg_cost_spec *spec, struct kt_err *err)
 	read_requests(&root, &spec->requests);
 	lg_shape_read(&spec->requests.shape, &root, &spec->arena);
 	kt_obj_real(&root, "rate", 1, 1e7, &spec->rate);
-	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &spec->connections);
+	kt_obj_int(&root, "connections", 1, KW_WORKLOAD_CONNECTIONS, &spec->connections);
 	kt_obj_int(&root, "rounds", LG_ROUNDS_MIN, LG_ROUNDS_MAX, &spec->rounds);
 	kt_obj_real(&root, "window", 0.01, 600, &spec->window);
 	kt_obj_real(&root, "slice", 0.001, 600, &spec->slice);

@@ -92,6 +92,14 @@ wait $running
 equal 'a restart ends it' $? 3
 equal 'no temporary topic stays' "$(kcat -L -m 60 -J -b "$bootstrap" | jq -c '[.topics[].topic]')" '["cost"]'
 equal 'nor a validator' "$(curl -s "$control/v1/validators" | jq .cost)" null
+endless --observer TrafficObserver
+"$build/loadgen" produce -b "$bootstrap" -t other --partitions 1 -e wire --batch 1 -r 5000 -d 3600 --no-verify \
+	>/dev/null 2>&1 &
+pids+=($!)
+wait $running
+equal 'another client ends it' $? 3
+says 'other clients use the cluster'
+stop "${pids[-1]}"
 
 # A is new too. Beside a broker whose sanitizer has filled its quarantine, B's would look like a leak.
 start --nodes 2 --port 0 || exit 1
