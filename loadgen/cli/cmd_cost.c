@@ -118,7 +118,7 @@ static const struct kt_opt options[] = {
 		"sustain that). "
 		"If several rates are listed, the verdict is based on the first, "
 		"and the report adds a table of the latency at each rate"),
-	KT_INT(0, "connections", "N", &given.connections, 1, LG_CONNECTIONS_MAX,
+	KT_INT(0, "connections", "N", &given.connections, 1, KW_WORKLOAD_CONNECTIONS,
 	       "number of connections over which the requests are spread (default: 4, or the number that --workload "
 	       "sets)"),
 	KT_INT(0, "rounds", "N", &given.rounds, LG_ROUNDS_MIN, LG_ROUNDS_MAX,

@@ -8,7 +8,7 @@ static void check_bounds(const struct lg_workload *workload)
 {
 	int clients = workload->transactions.clients + workload->rebalances.clients, groups = clients;
 
-	FUZZ_CHECK(workload->nproducers <= LG_CLASSES_MAX && workload->nconsumers <= LG_CLASSES_MAX);
+	FUZZ_CHECK(workload->nproducers <= KW_WORKLOAD_CLASSES && workload->nconsumers <= KW_WORKLOAD_CLASSES);
 	for (int i = 0; i < workload->nproducers; i++) {
 		const struct lg_producer_class *class = &workload->producers[i];
 
@@ -23,7 +23,7 @@ static void check_bounds(const struct lg_workload *workload)
 		groups += class->groups;
 	}
 	FUZZ_CHECK(clients > 0 && clients == workload->clients);
-	FUZZ_CHECK(groups == workload->groups && groups <= LG_GROUPS_MAX);
+	FUZZ_CHECK(groups == workload->groups && groups <= KW_WORKLOAD_GROUPS);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -92,9 +92,11 @@ static void check_health(struct lg_run *run, const char *phase, const struct lg_
 				     (long long)traffic->health[api].streak, kw_api_name(lg_api_keys[api]), phase);
 	for (group = traffic->groups; group < traffic->groups + traffic->workload->groups; group++)
 		if (lg_health_is_broken(&group->commits) || lg_health_is_broken(&group->heartbeats))
-			lg_run_doubt(run, "the last commits or heartbeats of group %s in phase %s all failed", group->id, phase);
+			lg_run_doubt(run, "the last commits or heartbeats of group %s in phase %s all failed",
+				     group->id, phase);
 	if (lg_health_is_broken(&traffic->deliveries))
-		lg_run_doubt(run, "the consumers of phase %s got no records, although their partitions had some", phase);
+		lg_run_doubt(run, "the consumers of phase %s got no records, although their partitions had some",
+			     phase);
 	if (lg_health_is_broken(&traffic->transactions))
 		lg_run_doubt(run, "the last %lld transactions of phase %s all failed",
 			     (long long)traffic->transactions.streak, phase);
@@ -110,7 +112,8 @@ static void check_commits(struct lg_run *run, const struct lg_load *load, struct
 	struct kt_err why = {0};
 
 	if (load->plan->verify && lg_traffic_check_commits(traffic, kc_now_ms() + LG_ADMIN_MS, &why))
-		lg_run_doubt(run, "the committed offsets of phase %s could not be read back: %s", load->phase->name, why.text);
+		lg_run_doubt(run, "the committed offsets of phase %s could not be read back: %s", load->phase->name,
+			     why.text);
 }
 
 int lg_workload_send(struct lg_run *run, struct lg_run_phase *phase, struct kt_err *err)

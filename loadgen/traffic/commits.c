@@ -25,13 +25,15 @@ void lg_commit_end(struct lg_client *client, bool has_response, bool has_failed)
 static int64_t find_offset(const struct kw_OffsetFetchResponse *response, struct kw_str topic, int32_t partition)
 {
 	for (int32_t t = 0; t < response->topics.n; t++)
-		for (int32_t i = 0; kw_str_eq(response->topics.v[t].name, topic) && i < response->topics.v[t].partitions.n; i++)
+		for (int32_t i = 0;
+		     kw_str_eq(response->topics.v[t].name, topic) && i < response->topics.v[t].partitions.n; i++)
 			if (response->topics.v[t].partitions.v[i].partitionIndex == partition)
 				return response->topics.v[t].partitions.v[i].committedOffset;
 	return -1;
 }
 
-static void compare(struct lg_traffic *traffic, const struct lg_client *client, const struct kw_OffsetFetchResponse *response)
+static void compare(struct lg_traffic *traffic, const struct lg_client *client,
+		    const struct kw_OffsetFetchResponse *response)
 {
 	char text[LG_OUTCOME_TEXT];
 
@@ -40,8 +42,8 @@ static void compare(struct lg_traffic *traffic, const struct lg_client *client, 
 
 		if (offset == it->committed)
 			continue;
-		snprintf(text, sizeof text, "a group committed offset %lld, but OffsetFetch returns %lld: %s", (long long)it->committed,
-			 (long long)offset, client->group->id);
+		snprintf(text, sizeof text, "a group committed offset %lld, but OffsetFetch returns %lld: %s",
+			 (long long)it->committed, (long long)offset, client->group->id);
 		lg_load_outcome(traffic->load, NULL, RD_KAFKA_RESP_ERR__BAD_MSG, false, text);
 		return;
 	}
@@ -65,7 +67,8 @@ static int check_group(struct lg_traffic *traffic, const struct lg_group *group,
 		if (!response)
 			return err->code;
 		if (kc_first_error(KW_API_OffsetFetch, response))
-			return lg_rejected("OffsetFetch", kc_first_error(KW_API_OffsetFetch, response), KW_NULL_STR, err);
+			return lg_rejected("OffsetFetch", kc_first_error(KW_API_OffsetFetch, response), KW_NULL_STR,
+					   err);
 		compare(traffic, client, response);
 	}
 	return 0;

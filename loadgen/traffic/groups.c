@@ -20,7 +20,7 @@
 
 enum { SESSION_MS = 1800000 }; /* Kafka's default limit: members send nothing between windows */
 enum { TIMEOUT_MIN_MS = 6000, JOIN_POLL_MS = 2 };
-enum { LINES = MAX(LG_GROUPS_MAX, LG_MEMBERS_MAX) };
+enum { LINES = MAX(KW_WORKLOAD_GROUPS, KW_WORKLOAD_MEMBERS) };
 
 #define FORM_PAUSE (100 * LG_MS)
 
@@ -36,7 +36,7 @@ struct line {
 struct lg_forming {
 	const struct lg_traffic *traffic;
 	struct kc_cluster *cluster;
-	const struct lg_group *groups[LG_GROUPS_MAX];
+	const struct lg_group *groups[KW_WORKLOAD_GROUPS];
 	int ngroups, nformed;
 	struct lg_seat *seats; /* by client */
 	int32_t session_ms;
@@ -231,7 +231,7 @@ static bool is_joining(const struct lg_forming *forming, int n, int64_t deadline
 static int sync_members(struct lg_forming *forming, struct line *line, const struct lg_group *group, int n,
 			struct kt_err *err)
 {
-	struct kw_SyncGroupRequest_SyncGroupRequestAssignment assignments[LG_MEMBERS_MAX] = {0};
+	struct kw_SyncGroupRequest_SyncGroupRequestAssignment assignments[KW_WORKLOAD_MEMBERS] = {0};
 	struct kw_arena *arena = &forming->scratch;
 
 	for (int i = 0; i < n; i++) {
@@ -349,7 +349,7 @@ static void end_forming(struct lg_traffic *traffic, struct lg_forming *forming)
 {
 	for (int g = 0; g < forming->ngroups; g++) {
 		struct lg_group *group = &traffic->groups[forming->groups[g] - traffic->groups];
-		char *old[LG_MEMBERS_MAX];
+		char *old[KW_WORKLOAD_MEMBERS];
 
 		group->state = g < forming->nformed ? LG_GROUP_STABLE : LG_GROUP_UNFORMED;
 		for (int i = 0; i < group->nmembers; i++) {
@@ -499,7 +499,7 @@ int lg_traffic_delete_groups(struct lg_traffic *traffic, int64_t deadline, struc
 	for (int g = 0; traffic->has_groups && g < traffic->workload->groups && (!why.code || why.code == KT_EPEER);
 	     g++) {
 		const struct lg_group *group = &traffic->groups[g];
-		struct kw_str members[LG_MEMBERS_MAX];
+		struct kw_str members[KW_WORKLOAD_MEMBERS];
 
 		for (int i = 0; i < group->nmembers; i++)
 			members[i] = group->members[i].member;

@@ -25,7 +25,7 @@ struct lg_traffic_spec {
 struct lg_assigned {
 	int32_t topic, partition;
 	int64_t position, committed; /* the latter in its last OffsetCommit */
-	int64_t bytes; /* that had been acknowledged when it last sent a Fetch */
+	int64_t bytes;		     /* that had been acknowledged when it last sent a Fetch */
 };
 
 struct lg_client {
@@ -119,7 +119,7 @@ struct lg_traffic {
 	bool got_invalid_record; /* the broker rejected a record that should be valid */
 	bool throttled;		 /* a quota applied to a response */
 	struct lg_health health[LG_APIS], transactions;
-	struct lg_health deliveries; /* of partitions in Fetch responses that have records to deliver */
+	struct lg_health deliveries;   /* of partitions in Fetch responses that have records to deliver */
 	int64_t abandoned;	       /* requests other than Produce that were pending when the load gave up */
 	struct kt_err forming_failure; /* the last one in the background */
 
@@ -135,7 +135,7 @@ struct lg_traffic {
 	int64_t keep_alive_at;	     /* when the next round of keep-alive heartbeats begins */
 	int kept_alive;		     /* clients that the current round has passed */
 	struct lg_source keep_alive; /* the source of those heartbeats */
-	struct lg_source sources[LG_CLASSES_MAX * LG_FIRST_RARE + LG_APIS + 1];
+	struct lg_source sources[KW_WORKLOAD_CLASSES * LG_FIRST_RARE + LG_APIS + 1];
 	int nsources;
 	bool has_kip890;		   /* transactions add their partitions and groups implicitly */
 	uint64_t phases[LG_ROLES], random; /* each role goes through the same sequence of APIs */

@@ -69,11 +69,11 @@ static void count_groups(struct kt_obj *obj, const char *member, int groups, int
 {
 	workload->clients += groups * members;
 	workload->groups += groups;
-	if (workload->groups > LG_GROUPS_MAX)
+	if (workload->groups > KW_WORKLOAD_GROUPS)
 		kt_obj_fail(obj, member, KT_ELIMIT,
 			    "the workload has more than %d consumer groups, which is "
 			    "loadgen's limit",
-			    LG_GROUPS_MAX);
+			    KW_WORKLOAD_GROUPS);
 }
 
 static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
@@ -82,8 +82,8 @@ static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 
 	*class = (struct lg_consumer_class){.groups = 1, .members = 1, .topics = 1};
 	kt_obj_need(obj, "fetch", "heartbeat", NULL);
-	kt_obj_int(obj, "groups", 1, LG_GROUPS_MAX, &class->groups);
-	kt_obj_int(obj, "members", 1, LG_MEMBERS_MAX, &class->members);
+	kt_obj_int(obj, "groups", 1, KW_WORKLOAD_GROUPS, &class->groups);
+	kt_obj_int(obj, "members", 1, KW_WORKLOAD_MEMBERS, &class->members);
 	kt_obj_int(obj, "topics", 1, workload->topics, &class->topics);
 	kt_obj_real(obj, "fetch", 0, SHARE_MAX, &class->shares[LG_FETCH]);
 	kt_obj_real(obj, "commit", 0, SHARE_MAX, &class->shares[LG_COMMIT]);
@@ -98,7 +98,7 @@ static void read_consumers(struct kt_obj *obj, struct lg_workload *workload)
 static void read_cycle(struct kt_obj *obj, struct lg_cycle_class *class, struct lg_workload *workload)
 {
 	kt_obj_need(obj, "clients", "share", NULL);
-	kt_obj_int(obj, "clients", 1, LG_GROUPS_MAX, &class->clients);
+	kt_obj_int(obj, "clients", 1, KW_WORKLOAD_GROUPS, &class->clients);
 	kt_obj_real(obj, "share", 0, SHARE_MAX, &class->share);
 	count_groups(obj, "clients", class->clients, 1, workload);
 	kt_obj_done(obj);
@@ -142,8 +142,8 @@ static void read_classes(struct kt_obj *root, const char *member, void (*read)(s
 	struct kt_obj class;
 
 	kt_obj_array(root, member, &classes);
-	if (classes.n > LG_CLASSES_MAX)
-		kt_obj_fail(root, member, KT_ELIMIT, "must have at most %d entries", LG_CLASSES_MAX);
+	if (classes.n > KW_WORKLOAD_CLASSES)
+		kt_obj_fail(root, member, KT_ELIMIT, "must have at most %d entries", KW_WORKLOAD_CLASSES);
 	while (kt_arr_object(&classes, &class)) {
 		read(&class, workload);
 		kt_obj_done(&class);
@@ -173,7 +173,7 @@ static int read_workload(struct lg_workload *workload, const char *source, struc
 		workload->name = "file";
 	kt_obj_int(&root, "topics", 1, KW_WORKLOAD_TOPICS, &workload->topics);
 	kt_obj_int(&root, "partitions", 1, KW_WORKLOAD_PARTITIONS / workload->topics, &workload->partitions);
-	kt_obj_int(&root, "connections", 1, LG_CONNECTIONS_MAX, &workload->connections);
+	kt_obj_int(&root, "connections", 1, KW_WORKLOAD_CONNECTIONS, &workload->connections);
 	kt_obj_int(&root, "replicationFactor", 1, INT16_MAX, &workload->replication_factor);
 	kt_obj_real(&root, "rate", 0.001, KW_WORKLOAD_RATE, &workload->rate);
 	kt_obj_real(&root, "metadata", 0, SHARE_MAX, &workload->metadata_share);

@@ -31,12 +31,6 @@ enum lg_api {
 	LG_END_TXN,
 	LG_APIS
 };
-enum {
-	LG_CLASSES_MAX = KW_WORKLOAD_CLASSES,
-	LG_GROUPS_MAX = KW_WORKLOAD_GROUPS,
-	LG_MEMBERS_MAX = KW_WORKLOAD_MEMBERS,
-	LG_CONNECTIONS_MAX = KW_WORKLOAD_CONNECTIONS
-};
 
 extern const int lg_api_keys[LG_APIS];
 
@@ -67,8 +61,8 @@ struct lg_workload {
 	int connections, replication_factor; /* 0: the default */
 	double rate;			     /* requests per second; 0: not given */
 	int nproducers, nconsumers;
-	struct lg_producer_class producers[LG_CLASSES_MAX];
-	struct lg_consumer_class consumers[LG_CLASSES_MAX];
+	struct lg_producer_class producers[KW_WORKLOAD_CLASSES];
+	struct lg_consumer_class consumers[KW_WORKLOAD_CLASSES];
 	struct lg_cycle_class transactions, rebalances;
 	struct lg_producer_class transactional_writes;
 	bool transactions_have_offsets;

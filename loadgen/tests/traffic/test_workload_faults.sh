@@ -68,7 +68,7 @@ done <<'EOF'
 EOF
 
 if thorough; then
-	wait $sessions
+	wait "$sessions"
 	code=$?
 	cp "$dir/sessions" "$dir/log"
 	equal 'members outlast their session timeout' $code 0
