@@ -121,10 +121,12 @@ static int check_foreign(struct lg_ruler *ruler, int64_t seen, int64_t sent, str
 {
 	enum { TOLERATED = 200, TOLERATED_PART = 5, FOR_EACH_CONNECTION = 4 };
 	int every = ruler->spec->workload.reconnect_every;
+	int64_t own;
 
 	ruler->sent += sent;
 	ruler->foreign += seen - sent;
-	if (!ruler->target->control || ruler->foreign <= TOLERATED + ruler->sent / TOLERATED_PART + (every ? FOR_EACH_CONNECTION * ruler->sent / every : 0))
+	own = TOLERATED + ruler->sent / TOLERATED_PART + (every ? FOR_EACH_CONNECTION * ruler->sent / every : 0);
+	if (!ruler->target->control || ruler->foreign <= own)
 		return 0;
 	return kt_fail(err, KT_EPEER, LG_OTHER_CLIENTS);
 }

@@ -30,7 +30,8 @@ says '^Left out: [0-9]+ bytes that the capture has lost$'
 request_log() {
 	jq -nr --arg broker "$1" '
 		def line($n; $api; $version; $client; $request; $response):
-			"[2026-01-01 \($n / 10 + 86395 | floor | strftime("%T")),\($n % 10)00] DEBUG Completed request:" +
+			"[2026-01-01 \($n / 10 + 86395 | floor | strftime("%T")),\($n % 10)00] " +
+			"DEBUG Completed request:" +
 			"{\"requestHeader\":" +
 			"\({requestApiKey: $api, requestApiVersion: $version, clientId: $client})," +
 			"\"request\":\($request),\"response\":\($response)," +
