@@ -94,7 +94,7 @@ static void check_health(struct lg_run *run, const char *phase, const struct lg_
 		if (lg_health_is_broken(&group->commits) || lg_health_is_broken(&group->heartbeats))
 			lg_run_doubt(run, "the last commits or heartbeats of group %s in phase %s all failed",
 				     group->id, phase);
-	if (lg_health_is_broken(&traffic->deliveries))
+	if (traffic->withheld > 0 && !traffic->has_delivered)
 		lg_run_doubt(run, "the consumers of phase %s got no records, although their partitions had some",
 			     phase);
 	if (lg_health_is_broken(&traffic->transactions))

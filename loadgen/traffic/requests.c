@@ -108,6 +108,7 @@ void *lg_build_fetch(struct lg_traffic *traffic, struct lg_exchange *exchange)
 		topics[n - 1].partitions.n++;
 		partition->partition = assigned->partition;
 		partition->fetchOffset = assigned->position < 0 ? traffic->ends[slot] : assigned->position;
+		assigned->asked = MAX(assigned->asked, partition->fetchOffset);
 		partition++->partitionMaxBytes =
 			client->fetches == 1
 				? PARTITION_MAX_BYTES

@@ -189,8 +189,8 @@ static int take_fetched(struct lg_traffic *traffic, struct lg_exchange *exchange
 	exchange->has_failed |= data->errorCode != KW_ERR_NONE;
 	if (data->errorCode)
 		return complain(traffic, exchange, slot, data->errorCode, err);
-	if (exchange->client->fetches == 1 && assigned->position >= 0 && assigned->position < data->highWatermark)
-		lg_health_note(&traffic->deliveries, data->records.n <= 0, lg_now());
+	traffic->has_delivered |= data->records.n > 0;
+	traffic->withheld += data->records.n <= 0 && assigned->asked < data->highWatermark;
 	if (exchange->client->fetches == 1)
 		assigned->position = position_after(assigned, data);
 	return traffic->load && data->records.n > 0 ? lg_batches_check(traffic, slot, data, err) : 0;

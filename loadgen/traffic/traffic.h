@@ -25,6 +25,7 @@ struct lg_traffic_spec {
 struct lg_assigned {
 	int32_t topic, partition;
 	int64_t position, committed; /* the latter in its last OffsetCommit */
+	int64_t asked;		     /* the highest offset in its Fetch requests */
 	int64_t bytes;		     /* that had been acknowledged when it last sent a Fetch */
 };
 
@@ -119,7 +120,8 @@ struct lg_traffic {
 	bool got_invalid_record; /* the broker rejected a record that should be valid */
 	bool throttled;		 /* a quota applied to a response */
 	struct lg_health health[LG_APIS], transactions;
-	struct lg_health deliveries;   /* of partitions in Fetch responses that have records to deliver */
+	bool has_delivered;	       /* a consumer has got a record */
+	int64_t withheld;	       /* partitions without records in a Fetch response, although they had some */
 	int64_t abandoned;	       /* requests other than Produce that were pending when the load gave up */
 	struct kt_err forming_failure; /* the last one in the background */
 
