@@ -106,7 +106,7 @@ static int check_none_fenced(struct lg_brokers *brokers, struct kt_err *err)
 	return err->code;
 }
 
-/* The lowest id above `last`, or -1. The list is read anew, because each call on the cluster may replace it. */
+/* The lowest id above `last`, or -1. The list is read again, because each call on the cluster may replace it. */
 static int32_t next_id(const struct lg_brokers *brokers, int32_t last)
 {
 	const struct kc_node *nodes;

@@ -70,6 +70,8 @@ struct lg_load {
 	struct lg_counters counters;
 	_Atomic int64_t responses;   /* to a workload's requests */
 	_Atomic int64_t pending_since;   /* a workload's requests that were due earlier are settled */
+	int64_t wrong_commits;     /* partitions of a workload whose groups lack the committed offset */
+	char wrong_commit[400];    /* the first of them, in words */
 	/* set by the engine */
 	struct lg_guarantee guarantee;
 	bool idempotent;             /* a retry may then be acknowledged without an offset */

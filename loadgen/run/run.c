@@ -413,7 +413,7 @@ int64_t lg_run_violations(const struct lg_run *run)
 
 		lg_run_tally(run, i, -1, &tally);
 		n += load->outcomes.unexpected + lg_tally_violations(&tally, &load->guarantee);
-		n += lg_load_too_unavailable(load) + lg_groups_violations(&run->phases[i], NULL);
+		n += load->wrong_commits + lg_load_too_unavailable(load) + lg_groups_violations(&run->phases[i], NULL);
 	}
 	for (size_t i = 0; i < run->nlogs; i++)
 		n += lg_log_violations(&run->logs[i]);

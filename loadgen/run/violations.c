@@ -58,6 +58,9 @@ static void add_records(json_t *lines, const struct lg_run *run, int phase)
 #define LG_X(member, name, text, violation) add_count(lines, load, (violation) ? tally->member : 0, text);
 	LG_FINDINGS(LG_X)
 #undef LG_X
+	if (load->wrong_commits > 0)
+		add_line(lines, "%s: %" PRId64 " wrong committed offset%s; %s", load->phase->name, load->wrong_commits,
+			 plural(load->wrong_commits), load->wrong_commit);
 }
 
 static void add_lost_ranges(json_t *lines, const struct lg_run *run, int phase)

@@ -1,5 +1,8 @@
-/* Reads back the offsets that a workload's consumers have committed. */
-#include <librdkafka/rdkafka.h>
+/* Reads back the offsets that a workload's consumers have committed.
+ *
+ * Commits that overlap may take effect in any order, and one without a response at any later time. Together they form
+ * a series. Once a commit of the last series is acknowledged, the group must have an offset of that series. */
+#include <sys/param.h>
 
 #include "lib/client/retry.h"
 #include "loadgen/client/admin.h"
@@ -8,18 +11,31 @@
 /* The newest version that names one group, and its topics by name. */
 enum { OFFSET_FETCH_MAX = 7 };
 
-void lg_commit_begin(struct lg_client *client)
+static void include(struct lg_offset_range *range, int64_t offset)
 {
-	client->commit.has_overlap = client->commit.in_flight++ > 0;
-	client->commit.is_known = false;
+	*range = (struct lg_offset_range){MIN(range->low, offset), MAX(range->high, offset)};
 }
 
-/* Commits that overlap may take effect in any order, and one without a response at any later time. */
-void lg_commit_end(struct lg_client *client, bool has_response, bool has_failed)
+void lg_commit_begin(struct lg_client *client)
 {
-	client->commit.in_flight--;
-	client->commit.has_lost_one |= !has_response;
-	client->commit.is_known = !has_failed && !client->commit.has_overlap && !client->commit.has_lost_one;
+	bool begins_series = client->unanswered_commits++ == 0;
+
+	for (struct lg_assigned *it = client->assigned; it < client->assigned + client->nassigned; it++) {
+		int64_t offset = MAX(it->position, 0);
+
+		if (begins_series)
+			it->series = (struct lg_offset_range){offset, offset};
+		include(&it->series, offset);
+		include(&it->committed, offset);
+	}
+}
+
+void lg_commit_end(struct lg_client *client, bool has_failed)
+{
+	client->unanswered_commits--;
+	client->has_committed |= !has_failed;
+	for (int32_t i = 0; i < client->nassigned && !has_failed; i++)
+		client->assigned[i].committed = client->assigned[i].series;
 }
 
 static int64_t find_offset(const struct kw_OffsetFetchResponse *response, struct kw_str topic, int32_t partition)
@@ -35,18 +51,24 @@ static int64_t find_offset(const struct kw_OffsetFetchResponse *response, struct
 static void compare(struct lg_traffic *traffic, const struct lg_client *client,
 		    const struct kw_OffsetFetchResponse *response)
 {
-	char text[LG_OUTCOME_TEXT];
+	struct lg_load *load = traffic->load;
 
 	for (const struct lg_assigned *it = client->assigned; it < client->assigned + client->nassigned; it++) {
 		int64_t offset = find_offset(response, traffic->topics[it->topic], it->partition);
 
-		if (offset == it->committed)
-			continue;
-		snprintf(text, sizeof text, "a group committed offset %lld, but OffsetFetch returns %lld: %s",
-			 (long long)it->committed, (long long)offset, client->group->id);
-		lg_load_outcome(traffic->load, NULL, RD_KAFKA_RESP_ERR__BAD_MSG, false, text);
-		return;
+		if ((offset < it->committed.low || offset > it->committed.high) && load->wrong_commits++ == 0)
+			snprintf(load->wrong_commit, sizeof load->wrong_commit,
+				 "group %.250s committed offset %lld, but OffsetFetch returns %lld", client->group->id,
+				 (long long)it->committed.high, (long long)offset);
 	}
+}
+
+static bool has_committed(const struct lg_group *group)
+{
+	for (int i = 0; i < group->nmembers; i++)
+		if (group->members[i].has_committed)
+			return true;
+	return false;
 }
 
 static int check_group(struct lg_traffic *traffic, const struct lg_group *group, int64_t deadline, struct kt_err *err)
@@ -57,28 +79,24 @@ static int check_group(struct lg_traffic *traffic, const struct lg_group *group,
 				     .max_version = OFFSET_FETCH_MAX,
 				     .body = &body,
 				     .retry_until = deadline};
-	const struct kw_OffsetFetchResponse *response = NULL;
+	const struct kw_OffsetFetchResponse *response =
+		kc_cluster_call(traffic->cluster, &request, deadline, &traffic->scratch, err);
+	int code = response ? kc_first_error(KW_API_OffsetFetch, response) : 0;
 
-	for (const struct lg_client *client = group->members; client < group->members + group->nmembers; client++) {
-		if (!client->commit.is_known)
-			continue;
-		if (!response)
-			response = kc_cluster_call(traffic->cluster, &request, deadline, &traffic->scratch, err);
-		if (!response)
-			return err->code;
-		if (kc_first_error(KW_API_OffsetFetch, response))
-			return lg_rejected("OffsetFetch", kc_first_error(KW_API_OffsetFetch, response), KW_NULL_STR,
-					   err);
-		compare(traffic, client, response);
-	}
-	return 0;
+	if (code)
+		lg_rejected("OffsetFetch", code, KW_NULL_STR, err);
+	for (int i = 0; i < group->nmembers && !err->code; i++)
+		if (group->members[i].has_committed)
+			compare(traffic, &group->members[i], response);
+	return err->code;
 }
 
 int lg_traffic_check_commits(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err)
 {
 	for (int i = 0; i < traffic->workload->groups && !err->code; i++) {
 		kw_arena_reset(&traffic->scratch);
-		check_group(traffic, &traffic->groups[i], deadline, err);
+		if (has_committed(&traffic->groups[i]))
+			check_group(traffic, &traffic->groups[i], deadline, err);
 	}
 	return err->code;
 }

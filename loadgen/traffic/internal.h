@@ -86,7 +86,7 @@ bool lg_traffic_shorten(int32_t *timeout_ms);
 /* ---- commits.c ---- */
 
 void lg_commit_begin(struct lg_client *client);
-void lg_commit_end(struct lg_client *client, bool has_response, bool has_failed);
+void lg_commit_end(struct lg_client *client, bool has_failed);
 
 /* ---- cycles.c ---- */
 

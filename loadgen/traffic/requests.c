@@ -144,7 +144,7 @@ void *lg_build_commit(struct lg_traffic *traffic, struct lg_exchange *exchange)
 		}
 		topics[n - 1].partitions.n++;
 		partitions[i].partitionIndex = client->assigned[i].partition;
-		partitions[i].committedOffset = client->assigned[i].committed = MAX(client->assigned[i].position, 0);
+		partitions[i].committedOffset = MAX(client->assigned[i].position, 0);
 	}
 	lg_commit_begin(client);
 	request->groupId = kw_str(client->group->id);

@@ -321,7 +321,7 @@ int lg_traffic_take(struct lg_feed *feed, struct lg_exchange *exchange, struct k
 		return err->code;
 	exchange->client->fetches -= exchange->api == LG_FETCH;
 	if (exchange->api == LG_COMMIT)
-		lg_commit_end(exchange->client, true, code != KW_ERR_NONE);
+		lg_commit_end(exchange->client, code != KW_ERR_NONE);
 	note_health(traffic, exchange, exchange->has_failed || code != KW_ERR_NONE, now);
 	if (traffic->load)
 		lg_load_respond(traffic->load, exchange->intended, exchange->sent, now);
@@ -352,8 +352,6 @@ void lg_traffic_fail(struct lg_feed *feed, struct lg_exchange *exchange, const s
 	bool was_backlogged = cause && cause->code == KT_ELIMIT && !exchange->sent;
 
 	exchange->client->fetches -= exchange->api == LG_FETCH && exchange->sent;
-	if (exchange->api == LG_COMMIT && exchange->sent)
-		lg_commit_end(exchange->client, false, true);
 	note_health(traffic, exchange, true, lg_now());
 	traffic->abandoned += !cause && exchange->api != LG_PRODUCE;
 	if (traffic->load && exchange->api == LG_PRODUCE)

@@ -21,12 +21,17 @@ struct lg_traffic_spec {
 	bool places_replicas;	      /* in turn on the brokers, so that two traffics load them alike */
 };
 
+struct lg_offset_range {
+	int64_t low, high;
+};
+
 /* A partition that a consumer reads. */
 struct lg_assigned {
 	int32_t topic, partition;
-	int64_t position, committed; /* the latter in its last OffsetCommit */
-	int64_t asked;		     /* the highest offset in its Fetch requests */
-	int64_t bytes;		     /* that had been acknowledged when it last sent a Fetch */
+	int64_t position;
+	struct lg_offset_range series, committed; /* see commits.c; the group must have an offset of the latter */
+	int64_t asked;				  /* the highest offset in its Fetch requests */
+	int64_t bytes;				  /* that had been acknowledged when it last sent a Fetch */
 };
 
 struct lg_client {
@@ -40,11 +45,8 @@ struct lg_client {
 	struct lg_assigned *assigned; /* ordered by topic */
 	int fetches;		      /* in flight */
 	bool has_beaten;	      /* it has sent a Heartbeat since the last keep-alive round */
-	struct {
-		int in_flight;
-		bool has_overlap, has_lost_one;
-		bool is_known; /* the group must have the offsets of the last one */
-	} commit;
+	int unanswered_commits;
+	bool has_committed;
 	/* clients with a cycle only */
 	int step;
 	bool is_waiting; /* for the response to that step */
@@ -157,11 +159,11 @@ int lg_traffic_open(const struct lg_traffic_spec *spec, struct lg_traffic **out,
 void lg_traffic_verify(struct lg_traffic *traffic, struct lg_load *load);
 /* Looks up all leaders and coordinators again. */
 int lg_traffic_refresh(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
-/* Forms all groups anew if they have been idle for so long that their sessions may expire. */
+/* Forms all groups again if they have been idle for so long that their sessions may expire. */
 int lg_traffic_revive_groups(struct lg_traffic *traffic, struct kt_err *err);
 /* A group that is not stable, or NULL. */
 const struct lg_group *lg_traffic_unstable_group(const struct lg_traffic *traffic);
-/* Counts a wrong offset as an unexpected error of the load. Fails if the offsets cannot be read. */
+/* Counts wrong offsets in the load. Fails if the offsets cannot be read. */
 int lg_traffic_check_commits(struct lg_traffic *traffic, int64_t deadline, struct kt_err *err);
 /* Deletes the records if they have at least this many bytes. Nothing may be in flight. */
 int lg_traffic_trim(struct lg_traffic *traffic, int64_t bytes, struct kt_err *err);

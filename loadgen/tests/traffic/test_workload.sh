@@ -88,9 +88,8 @@ broken 'commits or heartbeats of group .*-1 in phase' \
 broken 'got no records, although' '{"match": {"api": "Fetch", "clientId": "*consumer*"},
 	"action": {"set": {"responses.partitions.records": null}}}'
 rules '{"match": {"api": "OffsetCommit"}, "action": {"ackWithoutApply": true}}'
-jq '.consumers[0] += {groups: 40, commit: 0.4}' "$dir/parts.json" >"$dir/commits.json"
-expect 1 'commits that are lost' produce --workload "$dir/commits.json"
-says 'a group committed offset [0-9]+, but OffsetFetch returns -1'
+expect 1 'commits that are lost' produce --workload "$dir/parts.json"
+says 'wrong committed offsets; group .* committed offset [0-9]+, but OffsetFetch returns -1'
 jq -n '{producers: [{share: 1}], consumers: [{fetch: 0, heartbeat: 1}]}' >"$dir/parts.json"
 ! thorough || drain=3 broken 'had not formed again' \
 	'{"match": {"api": "Heartbeat"}, "action": {"error": "UNKNOWN_MEMBER_ID"}}' \
