@@ -90,7 +90,7 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 	[CF_KIND_READ_REPLICA] = {"wrong-read-replica", CF_DIFFERENT, CF_EFFECT_STOPS,
 				  .consequence = "consumers are sent to a broker that does not exist, and stall",
 				  .workflow = "consume", .api = "Fetch", .field = "preferredReadReplica",
-				  .spans_apis = true},
+				  .spares_java = true, .spans_apis = true},
 	[CF_KIND_OFFSET_LOOKUP] = {"wrong-offset-lookup", CF_DIFFERENT, CF_EFFECT_STOPS,
 				   .consequence = "consumers get a wrong earliest or latest offset, and start there",
 				   .workflow = "seek", .api = "ListOffsets", .field = "offset", .spans_apis = true},

@@ -102,6 +102,7 @@ struct cf_kind_info {
 	const char *api, *field; /* of the response that is wrong, if it is always the same */
 	bool about_request;	 /* it describes a request, and not only what an application sees */
 	bool is_rebalance;	 /* the protocol of the group is to blame */
+	bool spares_java;	 /* the Java client gets over it */
 	bool spans_apis;	 /* its failures have one cause, whichever APIs show them */
 };
 

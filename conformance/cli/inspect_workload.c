@@ -122,6 +122,7 @@ static const char *find_doubt(const struct cf_draft *draft)
 static int write_workload(const struct cf_draft *draft, const char *file, struct kt_err *err)
 {
 	const size_t flags = JSON_INDENT(2) | JSON_REAL_PRECISION(SHARE_DIGITS);
+	const char *doubt = find_doubt(draft);
 	bool is_stdout = strcmp(file, "-") == 0;
 	FILE *out = is_stdout ? stderr : stdout;
 
@@ -132,10 +133,9 @@ static int write_workload(const struct cf_draft *draft, const char *file, struct
 		return kt_exit_of(err);
 	}
 	print_summary(out, draft, is_stdout ? "the workload" : file);
-	if (!find_doubt(draft))
-		return KT_EXIT_OK;
-	fprintf(out, "inconclusive: %s\n", find_doubt(draft));
-	return KT_EXIT_INCOMPLETE;
+	if (doubt)
+		fprintf(out, "inconclusive: %s\n", doubt);
+	return doubt ? KT_EXIT_INCOMPLETE : KT_EXIT_OK;
 }
 
 int cf_inspect_to_workload(const char *file, char **paths, int n, const struct cf_pcap_filter *filter, bool merges)

@@ -32,13 +32,7 @@ struct report {
 
 static json_t *find_row(json_t *result, json_t *id)
 {
-	json_t *row;
-	size_t i;
-
-	json_array_foreach (json_object_get(result, "cases"), i, row)
-		if (json_equal(json_object_get(row, "id"), id))
-			return row;
-	return NULL;
+	return json_is_string(id) ? cf_find_by(json_object_get(result, "cases"), "id", json_string_value(id)) : NULL;
 }
 
 /* A case with a secret counts as unknown, so that its report is made from the redacted row alone. */
@@ -97,8 +91,8 @@ static bool has_program(json_t *row)
 	bool is_read = strcmp(cf_text(cf_row_decisive_step(row), "verb"), "read") == 0 &&
 		       strstr(cf_text(row, "field"), "value");
 
-	if (cf_row_kind(row) == CF_KIND_READ_REPLICA)
-		return false; /* the Java client falls back on the leader */
+	if (cf_kinds[cf_row_kind(row)].spares_java)
+		return false;
 	return !first || ((is_read || !cf_flag(first, "ledger")) && cf_row_kind(first) == cf_row_kind(row) &&
 			  strcmp(cf_text(first, "field"), cf_text(row, "field")) == 0);
 }
