@@ -88,6 +88,7 @@ struct cf_baseline {
 	struct cf_difference *unsteady;
 	size_t nunsteady;
 	int runs;
+	bool was_bootstrap_advertised;
 };
 
 #endif

@@ -11,6 +11,7 @@
 #include "conformance/base/run_name.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/incident.h"
+#include "conformance/cli/own_cases.h"
 #include "conformance/cli/reading.h"
 #include "conformance/pcap/related.h"
 #include "conformance/replay/replay_data.h"
@@ -64,13 +65,14 @@ static const struct kt_opt options[] = {
 };
 
 static const struct kt_cli cli = {
-	.program = PROGRAM, .args = "INCIDENT|FAILURE|CASE|CAPTURE...|DATA", .max_args = -1,
+	.program = PROGRAM, .args = "INCIDENT|FAILURE|CASE...|CAPTURE...|DATA", .max_args = -1,
 	.options = options,
 	.about = "Sends recorded requests to a broker and checks the responses.\n\n"
 		 "INCIDENT is an incident file, or an id or name from --list. Its request is sent to a new topic, "
 		 "followed by a corrected request if it has one.\n"
 		 "FAILURE is the folder that `conformance run --out` wrote for a failed case.\n"
-		 "CASE is a test case file. If it names an unknown requirement, it is run as a \"must\" case.\n"
+		 "CASE is a test case file, or a folder of them; all get one verdict. A case without a known "
+		 "requirement is run as a \"must\" case.\n"
 		 "CAPTURE is a pcap or pcapng file; several are read as one. The state that predates it is inferred "
 		 "and set up, and the broker's responses are compared with the recorded ones. Logins, discovery, "
 		 "replication and requests with transient errors are left out. --topic-config overrides an assumed "
@@ -87,7 +89,8 @@ static const struct kt_cli cli = {
 		"conformance replay session.pcap -b localhost:9092\n"
 		"\n"
 		"conformance replay out/failures/records.crc.mismatch@v9 -b localhost:9092\n"
-		"conformance replay out/diff/diff-1-96.json -b localhost:9192",
+		"conformance replay out/diff/diff-1-96.json -b localhost:9192\n"
+		"conformance replay my-cases/ -b localhost:9092",
 	.common = "bootstrap-server command-config topic-config list verbose topic",
 	.exits = {
 		[KT_EXIT_OK] = "the broker responded as expected; for CAPTURE, as recorded",
@@ -100,13 +103,16 @@ static const struct kt_cli cli = {
 };
 
 /* Returns 0 or the exit code. */
-static int reach_target(struct cf_setup *setup, const struct cf_case *cas)
+static int reach_target(struct cf_setup *setup, const struct cf_case *const *cases, size_t n)
 {
 	int status = cf_setup_target(setup, given.bootstrap, PROGRAM);
 
-	if (status == 0 && cf_case_lacks_permission(cas, &setup->target)) {
-		fputs(PROGRAM ": the case needs " CF_NEEDS_CLUSTER_WIDE "\n", stderr);
-		return KT_EXIT_USAGE;
+	for (size_t i = 0; status == 0 && i < n; i++) {
+		if (!cf_case_lacks_permission(cases[i], &setup->target))
+			continue;
+		fprintf(stderr, PROGRAM ": the case%s%s needs " CF_NEEDS_CLUSTER_WIDE "\n", n > 1 ? " " : "",
+			n > 1 ? cases[i]->id : "");
+		status = KT_EXIT_USAGE;
 	}
 	if (status == 0 && setup->target.note[0])
 		fprintf(stderr, "%s: %s\n", PROGRAM, setup->target.note);
@@ -179,7 +185,9 @@ static int replay_incident(struct cf_setup *setup, const char *file)
 		kt_complain(PROGRAM, &err);
 		status = KT_EXIT_USAGE;
 	} else {
-		status = reach_target(setup, incident.cas ? incident.cas : incident.log_case);
+		const struct cf_case *cas = incident.cas ? incident.cas : incident.log_case;
+
+		status = reach_target(setup, &cas, 1);
 		if (status == 0)
 			status = replay_loaded(setup, &incident);
 	}
@@ -253,7 +261,7 @@ static int replay_failure(struct cf_setup *setup, const char *dir)
 	}
 	id = cf_text(doc.root, "id");
 	at = strstr(id, "@v");
-	status = reach_target(setup, cas);
+	status = reach_target(setup, &(const struct cf_case *){cas}, 1);
 	if (status == 0)
 		status = replay(setup, cas, id, at ? (int)strtol(at + 2, NULL, 10) : -1, &row);
 	if (row) {
@@ -274,16 +282,12 @@ out:
 /* ---- cases ---- */
 
 /* In each of its versions. */
-static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
+static void replay_instances(struct cf_setup *setup, const struct cf_case *cas, int counts[CF_NVERDICTS])
 {
 	struct cf_instance *instances = NULL;
-	int counts[CF_NVERDICTS] = {0};
 	size_t n = 0;
 
-	if (cf_case_instances(cas, &instances, &n)) {
-		fprintf(stderr, "%s: out of memory\n", PROGRAM);
-		return KT_EXIT_ENGINE;
-	}
+	counts[CF_ERROR] += cf_case_instances(cas, &instances, &n) != 0;
 	for (size_t i = 0; i < n && !cf_interrupted; i++) {
 		json_t *row = NULL;
 
@@ -292,23 +296,43 @@ static int replay_instances(struct cf_setup *setup, const struct cf_case *cas)
 		json_decref(row);
 	}
 	free(instances);
-	counts[CF_INCONCLUSIVE] += cf_interrupted;
-	return conclude(counts);
 }
 
-static int replay_case(struct cf_setup *setup, const char *file)
+static void print_verdict(const int counts[CF_NVERDICTS], int status)
 {
-	struct cf_case *cas = NULL;
-	struct kt_err err = {0};
-	int status = KT_EXIT_USAGE;
+	const char *separator = status == KT_EXIT_OK ? "PASS: " : status == KT_EXIT_VERDICT ? "FAIL: " : "INCOMPLETE: ";
 
-	if (cf_case_load_foreign(file, &setup->suite, &cas, &err))
+	for (enum cf_verdict verdict = 0; verdict < CF_NVERDICTS; verdict++) {
+		if (counts[verdict] == 0)
+			continue;
+		printf("%s%d %s", separator, counts[verdict], cf_verdict_word(verdict));
+		separator = ", ";
+	}
+	putchar('\n');
+}
+
+/* No case runs unless all can be loaded and are permitted. */
+static int replay_cases(struct cf_setup *setup, char *const *paths, size_t n)
+{
+	int counts[CF_NVERDICTS] = {0}, status = KT_EXIT_USAGE;
+	struct cf_own_cases cases = {0};
+	struct kt_err err = {0};
+
+	if (cf_load_cases_or_complain(&setup->suite, PROGRAM))
+		return status;
+	if (cf_own_cases_load(&cases, paths, n, &setup->suite, &err))
 		kt_complain(PROGRAM, &err);
 	else
-		status = reach_target(setup, cas);
-	if (status == 0)
-		status = replay_instances(setup, cas);
-	cf_case_free(cas);
+		status = reach_target(setup, (const struct cf_case *const *)cases.v, cases.n);
+	for (size_t i = 0; status == 0 && i < cases.n; i++)
+		replay_instances(setup, cases.v[i], counts);
+	if (status == 0) {
+		counts[CF_INCONCLUSIVE] += cf_interrupted != 0;
+		status = conclude(counts);
+		if (cases.n > 1)
+			print_verdict(counts, status);
+	}
+	cf_own_cases_fini(&cases);
 	return status;
 }
 
@@ -446,8 +470,8 @@ static int replay_file(struct cf_setup *setup, const char *file)
 		kt_fail(&err, KT_EUSAGE, "a test case or incident cannot be read from standard input; give its path");
 	if (err.code)
 		status = complain(file, &err, KT_EXIT_USAGE);
-	else if (json_object_get(input.document.root, "requirements"))
-		status = cf_load_cases_or_complain(&setup->suite, PROGRAM) ? KT_EXIT_USAGE : replay_case(setup, file);
+	else if (cf_is_case_document(input.document.root))
+		status = replay_cases(setup, (char *[]){(char *)file}, 1);
 	else if (input.kind == CF_IN_DOCUMENT && !json_object_get(input.document.root, "batches") &&
 		 !json_object_get(input.document.root, "records"))
 		status = replay_incident(setup, file);
@@ -486,13 +510,15 @@ static int replay_named(struct cf_setup *setup, const char *name)
 
 	if (!name)
 		kt_fail(&err, KT_EUSAGE, "nothing to replay; give a file, a folder or an incident id (see --list)");
+	if (name && (cf_is_case_folder(name) || (given.nothers > 0 && cf_is_named_json(name))))
+		return replay_cases(setup, given.others - 1, given.nothers + 1);
 	for (size_t i = 0; given.nothers > 0 && i <= given.nothers; i++) {
 		const char *path = i ? given.others[i - 1] : name;
 
 		if (!cf_is_pcap_file(path) && !cf_is_empty_file(path))
 			kt_fail(&err, KT_EUSAGE,
 				"%s is no uncompressed pcap or pcapng file; give one argument, or several files that "
-				"are all network captures", path);
+				"are all network captures or all cases", path);
 	}
 	if (err.code || cf_reading_resolve(&given.reading, &err) || cf_filter_resolve(&given.filter, &err))
 		return complain("", &err, KT_EXIT_USAGE);

@@ -5,9 +5,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "conformance/cli/bypass.h"
 #include "conformance/cli/command.h"
 #include "conformance/cli/run_note.h"
 #include "conformance/cli/run_session.h"
+#include "conformance/report/addresses.h"
 #include "conformance/report/output.h"
 #include "conformance/report/plan.h"
 #include "conformance/run/runner/baseline_file.h"
@@ -325,6 +327,33 @@ static int report_failed_handshake(struct cf_session *session)
 	return cf_session_tell(session);
 }
 
+/* Takes the row. Returns the exit code. */
+static int report_bypass(struct cf_session *session, json_t *row)
+{
+	json_t *rows = json_pack("[o]", row);
+
+	/* No baseline excuses it, and the cases of one are not missing. */
+	session->marks.baseline = NULL;
+	*session->setup.target.note = '\0'; /* it names the broker that would have been tested */
+	session->baseline.nentries = 0;
+	given.baseline = NULL;
+	if (describe_run(session)) {
+		cf_session_on_row(session, row);
+		cf_session_complete(session, rows, json_string("Nothing was tested."), true);
+	}
+	json_decref(rows);
+	return cf_session_tell(session);
+}
+
+static void announce_addresses(const struct cf_target *target)
+{
+	json_t *described = cf_target_json(target), *tested = cf_tested_text(described);
+
+	fprintf(stderr, PROGRAM ": the cases run on %s\n", json_string_value(tested));
+	json_decref(tested);
+	json_decref(described);
+}
+
 /* Probes and calibrates the target. Returns 0 or the exit code. */
 static int reach_target(struct cf_session *session)
 {
@@ -338,6 +367,14 @@ static int reach_target(struct cf_session *session)
 	cf_trail_begin(&trail, &setup->target);
 	trail.announces_waits = true;
 	status = cf_setup_target(setup, given.command ? session->launcher.bootstrap : given.bootstrap, PROGRAM);
+	json_t *bypass = status == 0 && !given.dry_run ? cf_bypass_row(&setup->target, session->marks.baseline) : NULL;
+
+	if (bypass) {
+		cf_trail_end(&trail);
+		return report_bypass(session, bypass);
+	}
+	if (status == 0 && (!setup->target.is_bootstrap_advertised || kt_terminal_width(stderr) > 0))
+		announce_addresses(&setup->target);
 	if (status == 0 && !given.dry_run && cf_items_lack_permission(&session->items, &setup->target))
 		kt_fail(&err, KT_EUSAGE, "the selected cases need " CF_NEEDS_CLUSTER_WIDE);
 	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, given.target.shared_topic, &err))

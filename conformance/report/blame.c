@@ -42,6 +42,9 @@ static void describe_symptom(struct cf_failure *failure)
 
 	if (cf_missing_stage(row)) {
 		symptom = (struct cf_symptom){.kind = CF_KIND_INVALID_RECORDS, .subject = cf_missing_stage(row)};
+	} else if (*row->symptom && !cf_kind_is_gap(kind) && row->harm != CF_CRASHED && !*row->broken_api) {
+		snprintf(failure->key, sizeof failure->key, "%s", row->symptom);
+		return;
 	} else if (kind == CF_KIND_TOLERATED) {
 		symptom.subject = row->alternative;
 	} else if (kind == CF_KIND_WRONG_CLAIM || cf_kind_is_gap(kind)) {

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "conformance/report/addresses.h"
 #include "conformance/base/vars.h"
 #include "conformance/report/html_column.h"
 #include "conformance/report/html_grades.h"
@@ -335,9 +336,12 @@ static void put_target(FILE *out, const struct cf_column *column)
 {
 	json_t *result = column->result, *target = json_object_get(result, "target");
 	json_t *remarks = cf_remarks(result, CF_WARNINGS | CF_DETAILS | CF_BOOKKEEPING);
+	json_t *tested = cf_tested_text(target);
 
 	cf_xml_wrap(out, "<section class=\"target\"><h2>", cf_target_name(result), "</h2>");
 	put_counts(out, result);
+	cf_xml_wrap(out, "<p class=\"note\">The cases ran on ", json_string_value(tested), ".</p>");
+	json_decref(tested);
 	put_note(out, cf_text(target, "note"));
 	put_baseline(out, column);
 	put_causes(out, column);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "conformance/report/addresses.h"
 #include "conformance/report/markdown.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/policy_text.h"
@@ -200,6 +201,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 {
 	const char *incomplete = cf_result_incomplete(result);
 	json_t *remarks = cf_remarks(result, CF_WARNINGS | CF_DETAILS);
+	json_t *tested = cf_tested_text(json_object_get(result, "target"));
 	char counts[CF_COUNTS_SIZE];
 
 	cf_markdown_put(out, "## Kafka conformance of ", cf_text(json_object_get(result, "target"), "name"), "\n\n");
@@ -209,6 +211,8 @@ bool cf_write_markdown(FILE *out, json_t *result)
 		: cf_integer(result, "exit", 0) ? "**Failed**"
 						: "Passed",
 		cf_integer(result, "exit", 0), cf_counts_text(result, counts));
+	cf_markdown_put(out, "\nThe cases ran on ", json_string_value(tested), ".\n");
+	json_decref(tested);
 	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
 	put_priorities(out, result);
 	if (!json_object_get(result, "policy")) {

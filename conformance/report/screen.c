@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "conformance/report/addresses.h"
 #include "conformance/base/vars.h"
 #include "conformance/report/overview.h"
 #include "conformance/report/priorities.h"
@@ -268,10 +269,14 @@ static void print_total(FILE *out, json_t *result)
 	size_t not_run = json_array_size(json_object_get(result, "notRun"));
 	size_t n = json_array_size(json_object_get(result, "cases")) + not_run;
 	json_t *target = json_object_get(result, "target");
+	json_t *tested = cf_tested_text(target);
 	char counts[CF_COUNTS_SIZE];
 
 	fprintf(out, "\n%zu %s", n, n == 1 ? "case" : "cases");
-	cf_put(out, " on ", cf_text(target, "name"), ": ");
+	if (strcmp(cf_text(target, "name"), cf_text(target, "bootstrap")) != 0)
+		cf_put(out, " of ", cf_text(target, "name"), "");
+	cf_put(out, " on ", json_string_value(tested), ": ");
+	json_decref(tested);
 	fputs(cf_counts_text(result, counts), out);
 	cf_put(out, "\ncluster ", *cf_text(target, "clusterId") ? cf_text(target, "clusterId") : "unknown", "");
 	fprintf(out, ", metadata.version %lld, %.1f s", cf_integer(target, "metadataVersion", 0),

@@ -15,6 +15,7 @@
 #define CF_VALIDATE_ONLY_ID "setup.validate-only."
 
 #define CF_INVARIANTS "invariants"
+#define CF_ADDRESSES_ID CF_INVARIANTS ".addresses"
 /* With the name of an API, the ids of the rows for its effects (run/verdict/effects.h). */
 #define CF_ACCEPTED_ID CF_INVARIANTS ".accepted."
 #define CF_REJECTED_ID CF_INVARIANTS ".rejected."

@@ -43,6 +43,7 @@ struct cf_link {
 	struct kc_conn *conn;    /* NULL while there is none */
 	struct cf_due due;       /* what is still to come on it */
 	struct cf_launcher *launcher;   /* or NULL; starts the broker again if a search for a version crashes it */
+	bool is_corked;
 	bool is_cautious;        /* it opens with librdkafka's version of ApiVersions, and not with the newest */
 	bool stranger;           /* its requests are meant to be denied */
 	bool before_login;       /* the broker awaits a SASL exchange, so no request can test the connection */
@@ -83,6 +84,8 @@ int cf_link_version(struct cf_link *link, int api, int version, int max, struct 
 
 /* Sends bytes as they are and notes them in evidence, an object. */
 int cf_link_send(struct cf_link *link, const void *p, size_t n, json_t *evidence, struct kt_err *err);
+/* While it is set, the kernel collects the sent bytes for up to 200 ms. */
+void cf_link_cork(struct cf_link *link, bool is_corked);
 /* Edits a whole frame (lib/wire/edit.h; edits NULL = none) and sends it, in pieces and with the sending side closed
  * behind it if they say so. *bad_edits tells a failure of the edits from one of the connection. */
 int cf_link_send_edited(struct cf_link *link, struct kw_buf *frame, json_t *edits, json_t *evidence, bool *bad_edits,

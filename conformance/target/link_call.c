@@ -1,4 +1,8 @@
 /* The calls of link.h that behave as a client does: they choose a version, and retry. */
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <sys/param.h>
 
 #include "conformance/base/protocol.h"
@@ -114,4 +118,11 @@ int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **respo
 	} while (changes != link->limits->ceiling_changes);
 	json_decref(body);
 	return err->code;
+}
+
+void cf_link_cork(struct cf_link *link, bool is_corked)
+{
+	if (link->conn && (is_corked || link->is_corked))
+		setsockopt(kc_fd(link->conn), IPPROTO_TCP, TCP_CORK, &(int){is_corked}, sizeof(int));
+	link->is_corked = is_corked;
 }

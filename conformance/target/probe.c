@@ -8,6 +8,7 @@
 #include "conformance/target/target.h"
 #include "conformance/base/vars.h"
 #include "conformance/target/new_topic.h"
+#include "conformance/target/addresses.h"
 #include "conformance/target/bounce.h"
 #include "conformance/target/handshake.h"
 #include "conformance/target/probe_features.h"
@@ -63,7 +64,7 @@ static int choose_broker(struct cf_target *target, struct kt_err *err)
 		return err->code;
 	if (!given)
 		snprintf(target->note, sizeof target->note,
-			 "Metadata lists %d brokers, but none at %s; broker %d at %s was tested instead.",
+			 "Metadata lists %d brokers, but none at %s; broker %d at %s takes its place.",
 			 target->brokers, was, target->broker_id,
 			 kt_address(is, sizeof is, target->host, target->port));
 	else if (chosen != given)
@@ -136,6 +137,8 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 	target->distance_ms = cf_link_distance(&link);
 	target->cluster_id = cf_text(target->metadata, "clusterId");
 	cf_feature(target->apis, "metadata.version", &target->min_level, &target->max_level, &target->level);
+	kt_address(target->given, sizeof target->given, link.host, link.port);
+	cf_target_compare_addresses(target, &link);
 	check_advertised(target, &link, err);
 out:
 	cf_link_close(&link);

@@ -20,6 +20,9 @@ struct cf_target {
 	const struct cf_profile *profile;
 	char host[KT_HOST_MAX];          /* of the broker that is asked; advertised by the target, or bootstrap */
 	int port;
+	char given[KT_ADDRESS_MAX];      /* the bootstrap address that has responded */
+	bool is_bootstrap_advertised;    /* it is also a broker's address */
+	bool is_bypassed;                /* the run's command serves it, but no broker's address */
 	int broker_id, brokers;          /* its node id; brokers in the cluster */
 	int distance_ms;                 /* the round trip to a distant target; 0 for a near one */
 	json_t *metadata;                /* the answer, owned */

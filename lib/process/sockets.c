@@ -5,6 +5,7 @@
 #include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
 #include <linux/unix_diag.h>
+#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -144,13 +145,14 @@ static bool has_outer_unix_peer(const struct sockets *sockets)
 	return has_outer;
 }
 
-bool kx_is_self_contained(const struct kx_supervisor *supervisor, int port)
+/* Returns NULL without memory. */
+static struct sockets *read_sockets(const struct kx_supervisor *supervisor)
 {
 	struct sockets *sockets = calloc(1, sizeof *sockets);
 	glob_t processes;
 
 	if (!sockets)
-		return false;
+		return NULL;
 	glob("/proc/[1-9]*", GLOB_NOSORT, NULL, &processes);
 	for (size_t i = 0; i < processes.gl_pathc; i++)
 		if (kx_supervisor_owns(supervisor, (pid_t)strtol(processes.gl_pathv[i] + strlen("/proc/"), NULL, 10)))
@@ -160,6 +162,31 @@ bool kx_is_self_contained(const struct kx_supervisor *supervisor, int port)
 	read_table(sockets, "/proc/net/tcp6");
 	read_table(sockets, "/proc/net/udp");
 	read_table(sockets, "/proc/net/udp6");
+	return sockets;
+}
+
+/* The port has the same place in the addresses of IPv4 and IPv6. */
+bool kx_has_accepted(const struct kx_supervisor *supervisor, int fd)
+{
+	struct sockaddr_in6 own = {0}, peer = {0};
+	bool has_ports = getsockname(fd, (struct sockaddr *)&own, &(socklen_t){sizeof own}) == 0 &&
+			 getpeername(fd, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) == 0;
+	struct sockets *sockets = has_ports ? read_sockets(supervisor) : NULL;
+	bool has_accepted = false;
+
+	for (size_t i = 0; sockets && i < sockets->n; i++)
+		has_accepted |= sockets->v[i].port == ntohs(peer.sin6_port) &&
+				sockets->v[i].remote_port == ntohs(own.sin6_port);
+	free(sockets);
+	return has_accepted;
+}
+
+bool kx_is_self_contained(const struct kx_supervisor *supervisor, int port)
+{
+	struct sockets *sockets = read_sockets(supervisor);
+
+	if (!sockets)
+		return false;
 	bool is_contained =
 		sockets->n < MAX_SOCKETS && sockets->listens[(uint16_t)port] && !has_outer_unix_peer(sockets);
 

@@ -113,5 +113,6 @@ void cf_baseline_merge(json_t *baseline, json_t *other)
 			    json_integer(cf_integer(baseline, "runs", 1) + cf_integer(other, "runs", 1)));
 	json_object_set_new(baseline, "notRun",
 			    json_integer(MAX(cf_integer(baseline, "notRun", 0), cf_integer(other, "notRun", 0))));
+	json_object_set(baseline, "bootstrapAdvertised", json_object_get(other, "bootstrapAdvertised"));
 	json_object_set(baseline, "incomplete", json_object_get(other, "incomplete"));
 }

@@ -282,6 +282,7 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 			 j.reason);
 		j = cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, found.excuse);
 	}
+	j.has_control = run->instance->cas->steps.v->precondition && !step->precondition;
 	cf_step_results_gather(results, run, step, &out, &j);
 	row = step_row(run, step, &out, results);
 	json_object_set_new(row, "ms", json_integer(kc_now_ms() - start));

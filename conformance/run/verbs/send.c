@@ -19,7 +19,9 @@ const struct cf_arg cf_args_send[] = {
 	{"groupId", CF_ARG_STR, false, "the group whose coordinator gets the request"},
 	{"other", CF_ARG_BOOL, false, "true: send the request to a broker other than the leader or coordinator"},
 	{"await", CF_ARG_BOOL, false, "false: do not wait for the response; a later `receive` step reads it"},
-	{"oneWay", CF_ARG_BOOL, false, "true: no response is due, as for Produce with acks=0"},
+	{"oneWay", CF_ARG_BOOL, false, "true: no response is due, as for Produce with acks=0; with \"await\": false, "
+				       "the connection is not checked either"},
+	{"join", CF_ARG_BOOL, false, "true: keep the frame back, and send it in one TCP segment with the next one"},
 	{"waitMs", CF_ARG_INT, false, "time to wait for the response, in ms; if none arrives, the request stays "
 				      "pending"},
 	CF_DECODE_ARG,
@@ -45,7 +47,12 @@ int cf_send(struct cf_run *run, json_t *args, struct cf_request *request, struct
 	if (!request->link)
 		return err->code;
 	body = api == KW_API_CreateTopics && run->adapts_creation ? cf_creation_adapt(run, body) : json_incref(body);
-	return cf_request_send(run, request, cf_step_versions(run, api, version), body, args, err);
+	if (cf_flag(args, "join"))
+		cf_link_cork(request->link, true);
+	cf_request_send(run, request, cf_step_versions(run, api, version), body, args, err);
+	if (!cf_flag(args, "join"))
+		cf_link_cork(request->link, false);
+	return err->code;
 }
 
 static int leave_pending(struct cf_run *run, struct cf_request *request, struct cf_outcome *out, struct kt_err *err)
@@ -68,6 +75,8 @@ static int exchange(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 
 	if (cf_send(run, args, &request, err) == 0 && cf_flag(args, "oneWay")) {
 		cf_request_skip(&request, out);
+		if (json_is_false(json_object_get(args, "await")))
+			out->fate = CF_NO_CONNECTION;
 		cf_request_fini(&request);
 		return 0;
 	}

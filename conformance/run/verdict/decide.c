@@ -334,6 +334,7 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 	if (j->event && j->verdict == CF_FAIL)
 		json_object_set_new(result, "event", json_string(cf_events[j->event].code));
 	if (cas->symptom && (j->found_as == CF_KIND_WRONG_VALUE || j->found_as == CF_KIND_WRONG_ERROR ||
-			     j->found_as == CF_KIND_WRONG_TIMING))
+			     j->found_as == CF_KIND_WRONG_TIMING ||
+			     (j->has_control && j->verdict == CF_FAIL && !cf_kind_is_wrong_data(j->kind))))
 		json_object_set_new(result, "symptom", json_string(cas->symptom));
 }

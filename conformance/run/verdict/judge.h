@@ -25,6 +25,7 @@ struct cf_judgement {
 	bool is_about_records;    /* it suggests damaged records, which the ledger has yet to confirm */
 	bool by_ledger;           /* the ledger has found it, and not the case's own check */
 	bool is_side_check;       /* of a step that failed: the case can go on */
+	bool has_control;         /* the case began with a precondition, and has got past it */
 	bool completed;           /* of a case: it ran to its end */
 	char changed_part[32];    /* of a record, as the ledger names it, if a step's own check has found the change */
 	enum cf_case_event event;      /* the last one that the case had brought about */

@@ -13,6 +13,7 @@
 #include "conformance/run/verdict/effects.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
+#include "conformance/target/addresses.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/settings.h"
 
@@ -335,6 +336,25 @@ static void check_invariants(struct cf_run *run, const struct cf_sent_request *r
 	}
 }
 
+/* A controller has a listener of its own, and so other addresses. */
+static void check_addresses(struct cf_run *run, const struct cf_link *link, json_t *response)
+{
+	const struct cf_sent_request *request = &link->request;
+	const struct cf_target *target = run->target;
+	struct kt_err why = {0};
+
+	if (json_object_get(run->violations, CF_ADDRESSES_ID) ||
+	    (link->port == target->controller_port && strcmp(link->host, target->controller_host) == 0) ||
+	    cf_target_check_addresses(target, request->api, request->version, response, &why) == 0)
+		return;
+	note_violation(run, CF_ADDRESSES_ID, why.text, request, response);
+	json_object_set_new(
+		json_object_get(run->violations, CF_ADDRESSES_ID), "symptom",
+		request->api == KW_API_Metadata
+			? json_string("two Metadata responses disagree about a broker's address")
+			: json_sprintf("%s and Metadata disagree about a broker's address", kw_api_name(request->api)));
+}
+
 /* A case's topics usually have Kafka's segments of a week and a gigabyte (runner/calibrate.c). */
 static bool may_roll_segments(const struct cf_run *run)
 {
@@ -436,6 +456,8 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 		describe_missing_acl(run, &link->request, denial);
 	else if (link->request.body)
 		check_invariants(run, &link->request, response);
+	if (link->request.body)
+		check_addresses(run, link, response);
 }
 
 static void on_any_response(void *arg, const struct cf_link *link, int32_t correlation, int api, json_t *response)

@@ -1,0 +1,30 @@
+#include "conformance/cli/bypass.h"
+
+#include "conformance/base/member.h"
+#include "conformance/report/addresses.h"
+#include "conformance/run/runner/calibrate.h"
+#include "conformance/run/runner/rows.h"
+
+json_t *cf_bypass_row(const struct cf_target *target, const struct cf_baseline *baseline)
+{
+	bool was_advertised = baseline && baseline->was_bootstrap_advertised && !target->is_bootstrap_advertised;
+
+	if (!target->is_bypassed && !was_advertised)
+		return NULL;
+	json_t *described = cf_target_json(target), *addresses = cf_addresses_text(described);
+	json_t *reason = json_sprintf(
+		target->is_bypassed ? "the command listens on %s, but Metadata sends clients to %s, where it does not"
+				    : "Metadata listed %s when the baseline was made, but now sends clients to %s",
+		target->given, json_string_value(addresses));
+	json_t *row = cf_row_new(CF_SETUP ".bypassed", "Clients are sent to the broker or proxy under test",
+				 CF_KIND_FATAL_VALUE, json_string_value(reason));
+
+	json_object_update_new(row, json_pack("{s:s, s:s, s:s}", "api", "Metadata", "field", "brokers", "symptom",
+					      "the addresses in Metadata lead past the broker or proxy under test"));
+	/* No profile excuses it. */
+	cf_row_conclude(row, &(struct cf_profile){0});
+	json_decref(reason);
+	json_decref(addresses);
+	json_decref(described);
+	return row;
+}

@@ -1,0 +1,16 @@
+/* Whether a run tests the addresses that the user meant. Like a client, it uses the bootstrap address only to find the
+ * brokers. So it goes past a proxy that leaves their addresses as they are. */
+#ifndef KASSAY_CONFORMANCE_TARGET_ADDRESSES_H
+#define KASSAY_CONFORMANCE_TARGET_ADDRESSES_H
+
+#include "conformance/target/target.h"
+
+/* Sets target->is_bootstrap_advertised and target->is_bypassed. `bootstrap` is open. */
+void cf_target_compare_addresses(struct cf_target *target, const struct cf_link *bootstrap);
+/* Returns a new array with each broker's "HOST:PORT". */
+json_t *cf_target_addresses(const struct cf_target *target);
+/* Fails with KT_EPEER if a response gives a broker another address than the probe's Metadata did. */
+int cf_target_check_addresses(const struct cf_target *target, int api, int version, json_t *response,
+			      struct kt_err *why);
+
+#endif
