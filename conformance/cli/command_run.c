@@ -186,7 +186,7 @@ static const struct kt_cli cli = {
 /* ---- while it runs ---- */
 
 /* What the environment said of the data is no longer there when it is run again. */
-static int make_repeat(struct cf_session *session)
+static int make_repeat(struct cf_run_session *session)
 {
 	struct kt_list *words = &session->repeat;
 	const char *env = getenv("KASSAY_DATA");
@@ -212,7 +212,7 @@ static int make_repeat(struct cf_session *session)
 	return failed;
 }
 
-static bool describe_run(struct cf_session *session)
+static bool describe_run(struct cf_run_session *session)
 {
 	time_t now = time(NULL);
 	char started[32];
@@ -237,7 +237,7 @@ static bool describe_run(struct cf_session *session)
 }
 
 /* A target that was lost during set-up gets a row of its own. The run stops unless it comes back. */
-static void check_setup(struct cf_session *session, struct cf_runner *runner)
+static void check_setup(struct cf_run_session *session, struct cf_runner *runner)
 {
 	struct kt_err err = {0};
 
@@ -252,12 +252,12 @@ static void check_setup(struct cf_session *session, struct cf_runner *runner)
 /* The first calibration has met the same fault, or has chosen configs that no longer can be set. */
 static void calibrate_again(void *arg)
 {
-	struct cf_setup *setup = &((struct cf_session *)arg)->setup;
+	struct cf_setup *setup = &((struct cf_run_session *)arg)->setup;
 
 	cf_calibrate(&setup->target, &setup->profile, &(struct kt_err){0});
 }
 
-static void run_cases(struct cf_session *session)
+static void run_cases(struct cf_run_session *session)
 {
 	struct cf_runner runner = {
 		.suite = &session->setup.suite, .target = &session->setup.target, .items = session->items,
@@ -304,7 +304,7 @@ static void run_cases(struct cf_session *session)
 
 /* No case can run, but the broker's author needs the request and the response. A crash is a verdict; without one, the
  * target is out of any client's reach. Returns the exit code. */
-static int report_failed_handshake(struct cf_session *session)
+static int report_failed_handshake(struct cf_run_session *session)
 {
 	const struct cf_target *target = &session->setup.target;
 	bool is_unreadable = !target->metadata && target->limits && json_object_size(target->limits->unreadable) > 0;
@@ -328,7 +328,7 @@ static int report_failed_handshake(struct cf_session *session)
 }
 
 /* Takes the row. Returns the exit code. */
-static int report_bypass(struct cf_session *session, json_t *row)
+static int report_bypass(struct cf_run_session *session, json_t *row)
 {
 	json_t *rows = json_pack("[o]", row);
 
@@ -355,7 +355,7 @@ static void announce_addresses(const struct cf_target *target)
 }
 
 /* Probes and calibrates the target. Returns 0 or the exit code. */
-static int reach_target(struct cf_session *session)
+static int reach_target(struct cf_run_session *session)
 {
 	struct cf_setup *setup = &session->setup;
 	struct kt_err err = {0};
@@ -395,7 +395,7 @@ static int reach_target(struct cf_session *session)
 	return status == KT_EXIT_ENGINE && !given.dry_run ? report_failed_handshake(session) : status;
 }
 
-static int prepare(struct cf_session *session)
+static int prepare(struct cf_run_session *session)
 {
 	struct cf_selection selection = {.only = &given.only, .skip = &given.skip,
 					 .origin = given.origin < 0 ? NULL : cf_origin_words[given.origin],
@@ -457,7 +457,7 @@ static int prepare(struct cf_session *session)
 
 int cf_command_run(int argc, char **argv)
 {
-	struct cf_session session = {.given = &given};
+	struct cf_run_session session = {.given = &given};
 	int status;
 
 	given.command = cf_take_command(&argc, argv);

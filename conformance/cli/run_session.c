@@ -21,7 +21,7 @@ enum { KEPT_BYTES = 2048 };
 
 /* ---- rows ---- */
 
-static const struct cf_case *case_of(const struct cf_session *session, json_t *row)
+static const struct cf_case *case_of(const struct cf_run_session *session, json_t *row)
 {
 	const char *id = cf_text(row, json_object_get(row, "foundIn") ? "foundIn" : "id");
 
@@ -31,7 +31,7 @@ static const struct cf_case *case_of(const struct cf_session *session, json_t *r
 	return NULL;
 }
 
-static void show_row(struct cf_session *session, json_t *row)
+static void show_row(struct cf_run_session *session, json_t *row)
 {
 	cf_marks_add(&session->marks, row);
 	if (session->lines && (!session->brief || (cf_row_red(row) && !cf_row_is_blocked(row))))
@@ -40,7 +40,7 @@ static void show_row(struct cf_session *session, json_t *row)
 }
 
 /* The script that repeats a new failure gets the baseline, so that it passes once only known failures are left. */
-static void write_evidence(struct cf_session *session, json_t *row)
+static void write_evidence(struct cf_run_session *session, json_t *row)
 {
 	const char *bootstrap = cf_text(json_object_get(session->result, "target"), "bootstrap");
 	struct kt_list repeat = {0};
@@ -57,7 +57,7 @@ static void write_evidence(struct cf_session *session, json_t *row)
 	kt_list_fini(&repeat);
 }
 
-void cf_session_report_row(struct cf_session *session, json_t *row)
+void cf_session_report_row(struct cf_run_session *session, json_t *row)
 {
 	enum cf_verdict verdict = cf_row_verdict(row);
 
@@ -70,7 +70,7 @@ void cf_session_report_row(struct cf_session *session, json_t *row)
 
 void cf_session_on_row(void *arg, json_t *row)
 {
-	struct cf_session *session = arg;
+	struct cf_run_session *session = arg;
 
 	cf_progress_hide(&session->progress);
 	if (cf_row_is_crash(row) && session->launcher.last_words)
@@ -85,7 +85,7 @@ void cf_session_on_row(void *arg, json_t *row)
 /* ---- the result ---- */
 
 /* A gap that the user skips is excused, but still lowers its grade. */
-static void add_rows_take(struct cf_session *session, json_t *rows, json_t *more, bool is_final)
+static void add_rows_take(struct cf_run_session *session, json_t *rows, json_t *more, bool is_final)
 {
 	const struct cf_profile *profile = &session->setup.profile;
 	const struct cf_profile skipping = {.failures = &(struct cf_expected_failure){.glob = "*", .why = "skipped"},
@@ -107,7 +107,7 @@ static void add_rows_take(struct cf_session *session, json_t *rows, json_t *more
 	json_decref(more);
 }
 
-static void add_set_up_rows(struct cf_session *session, json_t *rows)
+static void add_set_up_rows(struct cf_run_session *session, json_t *rows)
 {
 	const struct cf_run_options *given = session->given;
 	json_t *setup_rows = cf_calibration_rows(&session->setup.target, &given->skip), *row;
@@ -119,7 +119,7 @@ static void add_set_up_rows(struct cf_session *session, json_t *rows)
 	json_decref(setup_rows);
 }
 
-static void judge(struct cf_session *session, json_t *result, json_t *rows)
+static void judge(struct cf_run_session *session, json_t *result, json_t *rows)
 {
 	json_object_set_new(result, "ms", json_integer(kc_now_ms() - session->start));
 	json_object_set(result, "cases", rows);
@@ -133,14 +133,14 @@ static void judge(struct cf_session *session, json_t *result, json_t *rows)
 	cf_assess(result);
 }
 
-static void describe_end(const struct cf_session *session, json_t *result, json_t *note, bool is_interrupted)
+static void describe_end(const struct cf_run_session *session, json_t *result, json_t *note, bool is_interrupted)
 {
 	json_object_set_new(result, "note", note);
 	json_object_set_new(result, "interrupted", json_boolean(is_interrupted));
 	json_object_set_new(result, "notRun", cf_not_run(&session->items));
 }
 
-void cf_session_complete(struct cf_session *session, json_t *rows, json_t *note, bool is_interrupted)
+void cf_session_complete(struct cf_run_session *session, json_t *rows, json_t *note, bool is_interrupted)
 {
 	const struct cf_run_options *given = session->given;
 
@@ -173,7 +173,7 @@ static void write_files(const struct cf_run_options *given, json_t *result, stru
 }
 
 /* Returns the result so far, new. An error in writing it would recur at the end, and is reported then. */
-static json_t *write_interim(struct cf_session *session, json_t *rows, const char *tested)
+static json_t *write_interim(struct cf_run_session *session, json_t *rows, const char *tested)
 {
 	json_t *result = json_copy(session->result), *copies = json_array(), *row;
 	size_t i;
@@ -201,7 +201,7 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 		[CF_WITNESSES] = "the basics and the real clients' ordinary tasks",
 		[CF_BREADTH] = "the workflows and Kafka's rules, but no variations",
 	};
-	struct cf_session *session = arg;
+	struct cf_run_session *session = arg;
 
 	if (!session->given->out)
 		return;
@@ -213,7 +213,7 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 
 void cf_session_on_rules(void *arg, json_t *rows)
 {
-	struct cf_session *session = arg;
+	struct cf_run_session *session = arg;
 	json_t *result = write_interim(session, rows, "Kafka's rules, but not all workflows");
 
 	cf_progress_hide(&session->progress);
@@ -236,7 +236,7 @@ static int complain_of_loss(void)
 	return KT_EXIT_ENGINE;
 }
 
-int cf_session_tell(struct cf_session *session)
+int cf_session_tell(struct cf_run_session *session)
 {
 	const struct cf_run_options *given = session->given;
 	json_t *status = json_object_get(session->result, "exit");

@@ -22,7 +22,7 @@ struct cf_run_options {
 	int64_t seed;
 };
 
-struct cf_session {
+struct cf_run_session {
 	const struct cf_run_options *given;
 	struct cf_setup setup;
 	struct cf_launcher launcher;
@@ -56,10 +56,10 @@ cf_stage_fn cf_session_on_stage;
 /* The same for the cases on rules, if they have gone first. It also prints their table. */
 void cf_session_on_rules(void *arg, json_t *rows);
 /* Prints the row and saves its evidence. */
-void cf_session_report_row(struct cf_session *session, json_t *row);
+void cf_session_report_row(struct cf_run_session *session, json_t *row);
 /* Completes session->result with these rows, and with those that are no cases. `note` is taken. */
-void cf_session_complete(struct cf_session *session, json_t *rows, json_t *note, bool is_interrupted);
+void cf_session_complete(struct cf_run_session *session, json_t *rows, json_t *note, bool is_interrupted);
 /* Prints and writes the result. Returns the exit code. */
-int cf_session_tell(struct cf_session *session);
+int cf_session_tell(struct cf_run_session *session);
 
 #endif

@@ -46,7 +46,6 @@ void cf_pair_init(struct cf_pair *pair, const struct cf_pair_setup *setup, const
 		cf_run_init(run, setup->targets[side], run_name, indexes[side]);
 		pair->watchers[side] = cf_watch(run);
 		run->watcher = &pair->watchers[side];
-		run->adapts_creation = true;
 		cf_run_set(run, "brokerId", json_integer(run->target->broker_id));
 		cf_run_set(run, "broker", json_sprintf("%d", run->target->broker_id));
 	}
@@ -130,7 +129,7 @@ static int ask(struct cf_run *run, const char *actor, const char *verb, json_t *
 		step.verb++;
 	json_object_update_missing(more, args);
 	cf_outcome_fini(out);
-	cf_step_ask(run, &step, out, err);
+	cf_step_ask(run, &step, (struct cf_send_options){.actor = actor, .adapts_creation = true}, out, err);
 	json_decref(more);
 	return err->code;
 }
@@ -163,9 +162,9 @@ static void check(struct exchange *x, int side, const struct kt_err *err)
 		return;
 	if (cf_is_denied(run) && x->traits.needs_cluster) {
 		*x->pair->setup.cluster_denied = true;
-		end(x->pair, CF_DENIED, side, run->met.reason);
+		end(x->pair, CF_DENIED, side, run->current.met.reason);
 	} else if (cf_is_denied(run) && !only_looks_denied(x, side)) {
-		end(x->pair, CF_BROKE_OFF, side, run->met.reason);
+		end(x->pair, CF_BROKE_OFF, side, run->current.met.reason);
 	} else if (err->code) {
 		end(x->pair, CF_BROKE_OFF, side, err->text);
 	}
@@ -349,7 +348,7 @@ static bool chose_differently(const struct exchange *x)
 static void allow_for_limits(const struct exchange *x)
 {
 	for (int side = 0; side < CF_SIDES && json_array_size(x->differences) > 0; side++) {
-		const struct cf_sighting *met = &x->pair->runs[side].met;
+		const struct cf_sighting *met = &x->pair->runs[side].current.met;
 
 		if (cf_is_throttled(x->out[side].evidence))
 			end(x->pair, CF_BROKE_OFF, side, "a request was throttled by a broker quota");
@@ -455,7 +454,7 @@ static void run_history_verb(struct exchange *x)
 		if (is_violation(x, side, &err))
 			break;
 		check(x, side, &err);
-		x->skipped |= run->skipped;
+		x->skipped |= run->current.skipped;
 		set_view(x, side,
 			 json_pack("{s:s, s:b, s:{s:i}}", "connection", "kept", "answered", true, "body", "errorCode",
 				   cf_error_code(x->out[side].subject)));

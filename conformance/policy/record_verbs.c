@@ -42,7 +42,7 @@ static int create_another(struct cf_run *run, int leader, const char *name, json
 		return err->code;
 	size_t used = strlen(err->text);
 
-	out->obstacle = run->met.obstacle;
+	out->obstacle = run->current.met.obstacle;
 	if (!configs && run->instance->cas->rule->topic_config)
 		snprintf(err->text + used, sizeof err->text - used,
 			 "; this topic gets no topicConfig, so give the configs that every topic "
@@ -176,7 +176,7 @@ static int disable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out
 		cf_run_set(run, "topic", json_string(topic));
 	} else if (run->setup_error == KW_ERR_POLICY_VIOLATION || run->setup_error == KW_ERR_INVALID_CONFIG) {
 		run->setup_error = 0;
-		run->met.obstacle = CF_NO_OBSTACLE;
+		run->current.met.obstacle = CF_NO_OBSTACLE;
 		kt_err_init(err);
 	}
 	json_decref(configs);
@@ -265,11 +265,12 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 			       json_array_size(wrong), samples->n);
 	/* A validator may exempt tombstones on purpose, so that keys from before the rule can be deleted. */
 	if (cf_at(out->subject, "stored[0]") && samples == &rule->tombstones)
-		run->tolerated = "a tombstone is stored although its key or headers break the rule, so such a "
-				 "record can delete a key";
+		run->current.tolerated = "a tombstone is stored although its key or headers break the rule, so such a "
+					 "record can delete a key";
 	else if (cf_at(out->subject, "stored[0]"))
-		run->tolerated = "invalid samples that common deserializers still read are stored, such as bytes after "
-				 "an Avro value, or JSON with a byte order mark or in UTF-16";
+		run->current.tolerated =
+			"invalid samples that common deserializers still read are stored, such as bytes after "
+			"an Avro value, or JSON with a byte order mark or in UTF-16";
 	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : end_offer(&offer, out, err);
 }
 

@@ -92,13 +92,13 @@ struct optional {
 
 static void begin_optional(struct optional *optional, const struct cf_call *call)
 {
-	*optional = (struct optional){*call, *call->err, call->run->met};
+	*optional = (struct optional){*call, *call->err, call->run->current.met};
 	optional->call.err = &optional->err;
 }
 
 static void end_optional(const struct optional *optional)
 {
-	optional->call.run->met = optional->before;
+	optional->call.run->current.met = optional->before;
 }
 
 static void await_config(const struct cf_call *call, struct cf_destination to, const char *name, json_t *value)

@@ -107,14 +107,14 @@ static json_t *numbered(const struct sweep *sweep, json_t *body)
 static bool send_as(struct sweep *sweep, const char *actor, json_t *body, struct cf_request *request)
 {
 	struct cf_call *call = &sweep->call;
-	const char *own = call->run->actor;
+	const char *own = call->run->current.options.actor;
 
 	*request = (struct cf_request){.port.api = sweep->api, .verbatim = true};
 	restore_state(sweep);
-	call->run->actor = actor;
+	call->run->current.options.actor = actor;
 	if (cf_call_ok(call))
 		request->link = cf_run_step_link(call->run, call->args, NULL, call->err);
-	call->run->actor = own;
+	call->run->current.options.actor = own;
 	sweep->requests++;
 	return request->link &&
 	       cf_call_send(call, request, (struct cf_versions){sweep->version, sweep->version, sweep->version},
@@ -131,16 +131,18 @@ static bool is_unknown_topic(int error)
 static json_t *exchange(struct sweep *sweep, json_t *body)
 {
 	struct cf_call *call = &sweep->call;
-	struct cf_sighting met = call->run->met;
+	struct cf_sighting met = call->run->current.met;
 	int64_t start = kc_now_ms();
 	struct cf_request request;
 	json_t *routes = json_copy(call->run->routes), *response;
 
 	do
-		response = send_as(sweep, call->run->actor, body, &request) ? cf_call_receive(call, &request) : NULL;
+		response = send_as(sweep, call->run->current.options.actor, body, &request)
+				   ? cf_call_receive(call, &request)
+				   : NULL;
 	while (waits_for_quota(sweep, response, sweep->api, start));
 	if (response && body != sweep->valid)
-		call->run->met = met;
+		call->run->current.met = met;
 	if (body != sweep->valid && is_unknown_topic(cf_first_error(response)))
 		json_object_update_missing(call->run->routes, routes);
 	json_decref(routes);
@@ -384,7 +386,7 @@ static bool can_resume(const struct cf_call *call)
 {
 	if (call->err->code)
 		return cf_is_broker_fault(call->err->code) && call->kind;
-	return call->error && !cf_is_retriable(call->error) && !call->run->met.obstacle;
+	return call->error && !cf_is_retriable(call->error) && !call->run->current.met.obstacle;
 }
 
 /* Runs one check, and returns whether its requests were served. The first failure is confirmed by a repeat of the case.

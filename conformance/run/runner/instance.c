@@ -37,7 +37,8 @@ static int bind_variables(struct cf_run *run, const struct cf_step *step, struct
 	return err->code;
 }
 
-int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err)
+int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_send_options options,
+		struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *args = bind_variables(run, step, err) ? NULL : cf_expand(step->args, run->vars, err);
 	struct kt_obj obj;
@@ -45,25 +46,12 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcom
 	if (!args)
 		return err->code;
 	kt_obj_open(&obj, NULL, args, step->path, err);
-	run->used = NULL;
-	run->met = (struct cf_sighting){0};
-	run->tolerated = NULL;
-	run->struck = NULL;
-	json_object_clear(run->asked);
-	run->ledgers.has_acknowledged = false;
-	run->ledgers.suspicion = (struct cf_suspicion){0};
-	run->step = step;
-	run->skipped = false;
-	run->actor = step->actor;
-	run->misroute = step->misroute;
+	cf_step_begin(run, step, options);
 	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
 		step->verb->run(run, args, out, err);
-	run->step = NULL;
-	run->actor = "";
-	run->misroute = false;
-	run->wrong_link = NULL;
-	if (err->code == KT_OK && run->used && out->fate != CF_NO_CONNECTION)
-		out->fate = cf_link_fate(run->used, out->evidence);
+	cf_step_end(run);
+	if (err->code == KT_OK && run->current.routing.used && out->fate != CF_NO_CONNECTION)
+		out->fate = cf_link_fate(run->current.routing.used, out->evidence);
 	json_decref(args);
 	return err->code;
 }
@@ -113,25 +101,26 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 	json_decref(paths);
 }
 
-static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out)
+static struct cf_judgement ask_and_judge(struct cf_run *run, const struct cf_step *step,
+					 struct cf_send_options options, struct cf_outcome *out)
 {
 	struct kt_err err = {0};
 
-	cf_step_ask(run, step, out, &err);
+	cf_step_ask(run, step, options, out, &err);
 	return cf_decide_step(run, step, out, &err);
 }
 
 /* Repeats a step that has passed in ever older versions, until one fails. The worst outcome replaces *out and *j. */
-static void try_older_versions(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out,
-			       struct cf_judgement *j)
+static void try_older_versions(struct cf_run *run, const struct cf_step *step, struct cf_send_options options,
+			       struct cf_outcome *out, struct cf_judgement *j)
 {
-	run->below_version = (int)cf_integer(out->evidence, "version", 0);
-	while (run->below_version > 0 && cf_settle(*j).verdict <= CF_PASS_LENIENT) {
+	options.below_version = (int)cf_integer(out->evidence, "version", 0);
+	while (options.below_version > 0 && cf_settle(*j).verdict <= CF_PASS_LENIENT) {
 		struct cf_outcome older = {0};
-		struct cf_judgement judged = ask_and_judge(run, step, &older);
+		struct cf_judgement judged = ask_and_judge(run, step, options, &older);
 		int version = (int)cf_integer(older.evidence, "version", 0);
 
-		run->below_version = version < run->below_version ? version : 0;
+		options.below_version = version < options.below_version ? version : 0;
 		if (cf_settle(judged).verdict <= j->verdict) {
 			cf_outcome_fini(&older);
 			continue;
@@ -142,27 +131,27 @@ static void try_older_versions(struct cf_run *run, const struct cf_step *step, s
 		if (j->verdict == CF_FAIL)
 			snprintf(j->reason, sizeof j->reason, "%.800s, in version %d", judged.reason, version);
 	}
-	run->below_version = 0;
 }
 
 /* Replaces *out and *j, which hold the previous attempt. Once a request that must be denied has been served, only a
  * real denial does so: any other error could be the effect of that request. */
-static void attempt_step(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct cf_judgement *j)
+static void attempt_step(struct cf_run *run, const struct cf_step *step, struct cf_send_options *options,
+			 struct cf_outcome *out, struct cf_judgement *j)
 {
 	bool was_served = step->consequence == CF_KIND_UNAUTHORIZED && j->verdict == CF_FAIL && out->answered &&
 			  !j->error;
 	struct cf_outcome next = {0};
-	struct cf_judgement judged = ask_and_judge(run, step, &next);
+	struct cf_judgement judged = ask_and_judge(run, step, *options, &next);
 
 	/* A step is first sent as written, because it may expect the denial. */
 	if ((judged.obstacle == CF_OBSTACLE_TOPIC_DENIAL || judged.obstacle == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL) &&
-	    !cf_has_effect(next.body) && !run->adapts_creation && step->verb->need_expect) {
-		run->adapts_creation = true;
+	    !cf_has_effect(next.body) && !options->adapts_creation && step->verb->need_expect) {
+		options->adapts_creation = true;
 		cf_outcome_fini(&next);
-		judged = ask_and_judge(run, step, &next);
+		judged = ask_and_judge(run, step, *options, &next);
 	}
 	if (step->every_version)
-		try_older_versions(run, step, &next, &judged);
+		try_older_versions(run, step, *options, &next, &judged);
 	if (was_served && (judged.verdict == CF_PASS_LENIENT || judged.kind == CF_KIND_WRONG_ERROR)) {
 		cf_outcome_fini(&next);
 		return;
@@ -231,7 +220,7 @@ static json_t *step_row(const struct cf_run *run, const struct cf_step *step, co
 		json_object_set_new(row, "as", json_string(step->actor));
 	if (step->drawn)
 		json_object_set_new(row, "drawn", drawn_values(step));
-	if (run->skipped)
+	if (run->current.skipped)
 		json_object_set_new(row, "skipped", json_true());
 	json_object_set_new(row, "connection", json_string(out->evidence ? cf_fate_words[out->fate] : ""));
 	json_object_set_new(row, "expected", expected_json(step, run->vars));
@@ -239,7 +228,7 @@ static json_t *step_row(const struct cf_run *run, const struct cf_step *step, co
 		json_object_set(row, "got", out->subject);
 	if (out->evidence)
 		json_object_update(row, out->evidence);
-	json_object_update(row, run->asked);
+	json_object_update(row, run->current.asked);
 	describe_result(row, results);
 	return row;
 }
@@ -250,9 +239,9 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 {
 	struct cf_outcome out = {0};
 	struct cf_judgement found = {.verdict = CF_PASS}, j;
+	struct cf_send_options options = {.actor = step->actor};
 	json_t *row;
 
-	run->adapts_creation = false;
 	json_array_clear(run->findings);
 	cf_read_before_event(run, step);
 	results->follows_damage = json_array_size(run->findings) > 0;
@@ -260,21 +249,21 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 	int rereads = 0;
 
 	for (bool again = true; again;) {
-		attempt_step(run, step, &out, &found);
+		attempt_step(run, step, &options, &out, &found);
 		j = cf_settle(found);
 		again = cf_retry_step(run, step, &j, start) ||
 			(cf_misses_aged_data(run, step, &j) && rereads++ < AGED_REREADS);
 		run->has_resent |= again && kw_api_key(cf_text(out.evidence, "api")) == KW_API_Produce;
 	}
 	cf_consult_ledger(run, step, &out, &found);
-	if (cf_settle(found).verdict <= CF_FAIL && !run->skipped)
+	if (cf_settle(found).verdict <= CF_FAIL && !run->current.skipped)
 		capture(run, step, &out, &found);
 	if (!step->minor)
 		cf_explain_failure(run, &found);
 	cf_weigh_effect(run, &out, &found);
 	j = cf_settle(found);
 	j.is_side_check |= found.verdict == CF_PASS_LENIENT && cf_is_denied(run) && !step->capture;
-	run->checked += !run->skipped && j.verdict != CF_UNSUPPORTED;
+	run->checked += !run->current.skipped && j.verdict != CF_UNSUPPORTED;
 	if (step->minor)
 		allow_for_minor(run, step, &j);
 	if (step->precondition && j.verdict == CF_FAIL && j.kind == CF_KIND_WRONG_VALUE) {
@@ -459,12 +448,12 @@ static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *e
 	json_t *row;
 
 	cf_trail_note_stop();
-	if (json_object_size(run->asked) == 0)
+	if (json_object_size(run->current.asked) == 0)
 		return j;
 	row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:n, s:s, s:i, s:[]}", "verb", "topics", "path", "$.topics",
 			"verdict", cf_verdict_word(j.verdict), "reason", j.reason, "alternative", "", "grade",
 			"connection", "", "ms", 0, "expected");
-	json_object_update(row, run->asked);
+	json_object_update(row, run->current.asked);
 	json_array_append_new(rows, row);
 	return j;
 }

@@ -10,6 +10,7 @@
 json_t *cf_instance_run(struct cf_run *run, uint64_t seed, struct cf_attempt *attempt);
 
 /* Runs the verb of a step once, without judging the outcome. Errors are those of cf_verb_fn. */
-int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_outcome *out, struct kt_err *err);
+int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_send_options options, struct cf_outcome *out,
+		struct kt_err *err);
 
 #endif

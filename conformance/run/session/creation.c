@@ -241,7 +241,8 @@ static bool breaks_limit(const struct cf_run *run, json_t *topic, int error)
 		return true;
 	if (error == limits->config_error && lacks_required_config(run->target, topic))
 		return true;
-	return run->step && is_too_large(run, cf_integer(topic, "numPartitions", cf_integer(topic, "count", 0)), error);
+	return run->current.step &&
+	       is_too_large(run, cf_integer(topic, "numPartitions", cf_integer(topic, "count", 0)), error);
 }
 
 int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response)
@@ -282,7 +283,7 @@ json_t *cf_creation_adapt(const struct cf_run *run, json_t *body)
 
 		if (!counts_replicas && !cf_at(topic, "assignments[0]") && (factor == 1 || factor == CF_DEFAULT_FACTOR))
 			json_object_set_new(topic, "replicationFactor", json_integer(cf_target_factor(run->target)));
-		cf_creation_add_configs(run->target, run->step, topic);
+		cf_creation_add_configs(run->target, run->current.step, topic);
 	}
 	return copy;
 }

@@ -21,8 +21,8 @@ struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *s
 	}
 	versions.min = (int)cf_integer(spec, "min", versions.min);
 	versions.max = (int)cf_integer(spec, "max", versions.max);
-	if (run->below_version)
-		versions.preferred = run->below_version - 1;
+	if (run->current.options.below_version)
+		versions.preferred = run->current.options.below_version - 1;
 	if (!instance || instance->version < 0 || json_is_string(spec))
 		return versions;
 	if (instance->cas->api == api && instance->version >= versions.min && instance->version <= versions.max)
@@ -156,7 +156,7 @@ static void note_exchange(const struct cf_request *request, const struct cf_outc
 	if (run && cf_find_error(out->body, kc_is_retriable)) {
 		json_decref(run->struck_exchange);
 		run->struck_exchange = json_copy(out->evidence);
-		run->struck = request->link;
+		run->current.routing.struck = request->link;
 	} else if (run) {
 		json_object_set_new(run->served, kw_api_name(request->port.api), json_true());
 	}

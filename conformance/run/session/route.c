@@ -38,9 +38,9 @@ static struct cf_link *keep_link(struct cf_run *run, const char *actor, const st
 		kept->link = *wanted;
 		snprintf(kept->actor, sizeof kept->actor, "%s", actor);
 	}
-	kept->link.evidence = run->asked;
+	kept->link.evidence = run->current.asked;
 	kept->link.watcher = run->watcher;
-	run->used = &kept->link;
+	run->current.routing.used = &kept->link;
 	/* Even if the broker has closed it: the responses that are due cannot arrive on a new connection. */
 	if (kept->link.due.n > 0 || cf_link_open(&kept->link, err) == 0)
 		return &kept->link;
@@ -72,7 +72,7 @@ struct cf_link *cf_run_lookup(struct cf_run *run)
 		kc_wait_close(run->lookup.conn, kc_now_ms());
 	else
 		run->lookup = cf_target_broker(run->target);
-	run->lookup.evidence = run->asked;
+	run->lookup.evidence = run->current.asked;
 	run->lookup.watcher = run->watcher;
 	return &run->lookup;
 }
@@ -181,7 +181,7 @@ static struct cf_link *look_up(struct cf_run *run, const char *actor, struct cf_
 {
 	const struct cf_target *target = run->target;
 	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_target_broker(target);
-	bool misroutes = run->misroute && to.role >= CF_TO_LEADER;
+	bool misroutes = run->current.routing.misroute && to.role >= CF_TO_LEADER;
 	struct cf_link *kept;
 
 	if (to.role == CF_TO_CONTROLLER && !target->can[CF_CAN_CONTROLLER].present)
@@ -196,9 +196,9 @@ static struct cf_link *look_up(struct cf_run *run, const char *actor, struct cf_
 		return NULL;
 	kept = keep_link(run, actor, &link, err);
 	if (misroutes) {
-		run->misroute = false;
-		run->wrong_link = kept;
-		run->wrong_role = to.role;
+		run->current.routing.misroute = false;
+		run->current.routing.wrong_link = kept;
+		run->current.routing.wrong_role = to.role;
 	}
 	return kept;
 }
@@ -214,8 +214,9 @@ bool cf_may_have_moved(int error)
  * cannot retry, so it always looks. `race` has just looked, and must not pause between its requests. */
 static bool reuses_routes(const struct cf_run *run, struct cf_destination to)
 {
-	return run->instance && run->step && to.role >= CF_TO_LEADER && to.name && !to.other && !to.follower &&
-	       !run->misroute && (!run->step->verb->need_expect || strcmp(run->step->verb->name, "race") == 0);
+	return run->instance && run->current.step && to.role >= CF_TO_LEADER && to.name && !to.other && !to.follower &&
+	       !run->current.routing.misroute &&
+	       (!run->current.step->verb->need_expect || strcmp(run->current.step->verb->name, "race") == 0);
 }
 
 struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
@@ -256,7 +257,7 @@ static struct cf_link *route_by_word(struct cf_run *run, const char *word, struc
 		kt_fail(err, KT_EUSAGE, "the step needs %s",
 			to.role == CF_TO_LEADER ? "\"topic\" to find the leader"
 						: "\"groupId\" or \"transactionalId\" to find the coordinator");
-	return err->code ? NULL : cf_run_route(run, run->actor, to, err);
+	return err->code ? NULL : cf_run_route(run, run->current.options.actor, to, err);
 }
 
 struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err)

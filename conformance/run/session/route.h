@@ -12,7 +12,8 @@ struct cf_destination {
 	bool follower; /* with CF_TO_LEADER: an in-sync follower instead */
 };
 
-/* Returns the open link of an actor ("" is the case itself), which becomes run->used. NULL on failure. */
+/* Returns the open link of an actor ("" is the case itself), which becomes run->current.routing.used. NULL on failure.
+ */
 struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err);
 /* The actor's connection to the broker of another link. */
 struct cf_link *cf_run_link_beside(struct cf_run *run, const char *actor, const struct cf_link *other,

@@ -16,7 +16,8 @@ static void add_member_ids(struct cf_run *run)
 void cf_run_init(struct cf_run *run, const struct cf_target *target, const char *run_name, size_t index)
 {
 	*run = (struct cf_run){
-		.target = target, .actor = "", .vars = json_object(), .asked = json_object(), .topics = json_array(),
+		.target = target, .vars = json_object(), .topics = json_array(),
+		.current = {.options.actor = "", .asked = json_object()},
 		.topic_ids = json_object(), .brokers = json_array(),
 		.transactions = json_array(), .groups = json_array(), .violations = json_object(),
 		.static_configs = json_object(), .permissions = json_object(), .observed_from = -1,
@@ -32,17 +33,34 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const char 
 	add_member_ids(run);
 }
 
+void cf_step_begin(struct cf_run *run, const struct cf_step *step, struct cf_send_options options)
+{
+	json_t *asked = run->current.asked; /* the links point to it */
+
+	json_object_clear(asked);
+	run->current = (struct cf_step_state){
+		.step = step, .options = options, .routing.misroute = step && step->misroute, .asked = asked};
+}
+
+void cf_step_end(struct cf_run *run)
+{
+	run->current.step = NULL;
+	run->current.options = (struct cf_send_options){.actor = ""};
+	run->current.routing.misroute = false;
+	run->current.routing.wrong_link = NULL;
+}
+
 void cf_meet(struct cf_run *run, enum cf_obstacle obstacle, const char *format, ...)
 {
 	va_list ap;
 
 	if (cf_is_blocked(run))
 		return;
-	run->met.obstacle = obstacle;
+	run->current.met.obstacle = obstacle;
 	va_start(ap, format);
-	vsnprintf(run->met.reason, sizeof run->met.reason, format, ap);
+	vsnprintf(run->current.met.reason, sizeof run->current.met.reason, format, ap);
 	va_end(ap);
-	kt_clean(run->met.reason);
+	kt_clean(run->current.met.reason);
 }
 
 void cf_run_find(struct cf_run *run, enum cf_kind kind, const char *field, const char *reason, json_t *evidence)
@@ -61,7 +79,7 @@ void cf_run_find(struct cf_run *run, enum cf_kind kind, const char *field, const
 
 void cf_run_fini(struct cf_run *run)
 {
-	json_t *owned[] = {run->vars, run->asked, run->topics, run->topic_ids, run->brokers,
+	json_t *owned[] = {run->vars, run->current.asked, run->topics, run->topic_ids, run->brokers,
 			   run->transactions, run->groups, run->violations, run->static_configs, run->prefix,
 			   run->ids.given, run->permissions, run->acls, run->findings, run->leaders,
 			   run->routes, run->served, run->struck_exchange, run->pinned_topics,

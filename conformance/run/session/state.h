@@ -8,12 +8,11 @@
 #include "conformance/base/attempts.h"
 #include "conformance/base/ids.h"
 #include "conformance/base/portable.h"
+#include "conformance/run/session/step_state.h"
 #include "conformance/suite/case.h"
 #include "conformance/suite/fetches.h"
 #include "conformance/target/trail.h"
 #include "lib/text/random.h"
-
-enum cf_role { CF_TO_BROKER, CF_TO_CONTROLLER, CF_TO_LEADER, CF_TO_GROUP, CF_TO_TRANSACTION };
 
 struct cf_request {
 	struct cf_run *run; /* that sent it; NULL if the frame has more than its body shows */
@@ -39,13 +38,6 @@ struct cf_pending {
 /* Prefix of the reason of a case that needs --cluster-wide. */
 #define CF_NOT_CLUSTER_WIDE "cluster-wide: runs only with --cluster-wide"
 
-/* The obstacle that the requests of the current step have met last. obstacles.c decides whether it explains anything.
- */
-struct cf_sighting {
-	enum cf_obstacle obstacle;
-	char reason[500];
-};
-
 /* See ledgers.h. */
 struct cf_ledgers {
 	struct cf_partition_ledger *partitions;
@@ -54,27 +46,15 @@ struct cf_ledgers {
 	bool has_other_writer;	       /* a real client, or a request that cannot be decoded */
 	bool has_given_up;
 	bool shares_producer_id;    /* see struct cf_ledger */
-	bool has_acknowledged;	    /* a write of the current step */
 	const struct cf_step *step; /* the current one, also while it is judged */
-	struct cf_suspicion {
-		bool is_raised;			    /* the step's failure may come from lost or surplus records */
-		struct cf_partition_ledger *missed; /* where a consumer has passed a record, or NULL */
-		int64_t offset;			    /* of that record */
-	} suspicion;
 };
 
 struct cf_run {
 	const struct cf_target *target;
 	const struct cf_instance *instance;
-	json_t *prefix;			  /* of the run's names; unlike $run, a case cannot change it */
-	json_t *vars;			  /* variable -> value */
-	const char *actor;		  /* of the step that runs; "" outside steps, and for steps without `as` */
-	const struct cf_step *step;	  /* that runs, or NULL */
-	int below_version;		  /* that step prefers an API version below this one; 0 = the newest */
-	bool skipped;			  /* that step was drawn, and the state of the history does not allow it */
-	bool misroute;			  /* of the step that runs, until that has happened */
-	const struct cf_link *wrong_link; /* where that request went, until its response has been read */
-	enum cf_role wrong_role;	  /* that the broker there does not have */
+	json_t *prefix; /* of the run's names; unlike $run, a case cannot change it */
+	json_t *vars;	/* variable -> value */
+	struct cf_step_state current;
 	struct cf_actor_link links[CF_LINKS];
 	size_t nlinks;
 	struct cf_pending pending[CF_PENDING]; /* oldest first */
@@ -83,8 +63,6 @@ struct cf_run {
 	void (*free_history)(struct cf_history *history);
 	struct cf_link lookup; /* finds leaders and coordinators without disturbing those links */
 	json_t *routes;	       /* actor and destination -> index in links; cleared when one may be stale */
-	struct cf_link *used;  /* by the step that runs; its fate is judged. NULL = none */
-	json_t *asked;	       /* object: what cf_link_ask() leaves behind where the answer cannot be read */
 	uint64_t random;
 	json_t *topics;	       /* names of topics that were created */
 	json_t *pinned_topics; /* those of them that got the target's pins */
@@ -111,9 +89,6 @@ struct cf_run {
 	const struct cf_watcher *watcher; /* of all links, or NULL */
 	const struct cf_trail *trail;	  /* of the thread, if the run is an instance's */
 	struct cf_readers *readers;	  /* rules/readers.h; NULL if no consumer is to try accepted batches */
-	struct cf_sighting met;		  /* see cf_meet() */
-	const char *tolerated;		  /* what the step has put up with, as clients do; or NULL */
-	struct cf_link *struck;		  /* on which a request of the step got a retriable error, or NULL */
 	json_t *struck_exchange;	  /* the evidence of that request */
 	json_t *served;			  /* the APIs that have responded without one, as keys */
 	bool has_fresh_data;		  /* its `age` step has not spanned the other cases */
@@ -131,7 +106,6 @@ struct cf_run {
 	int setup_api;			  /* CreateTopics or ListOffsets, if a topic's set-up failed at it; else 0 */
 	int setup_error;		  /* with which the broker rejected the last topic of the set-up, or 0 */
 	bool setup_is_plain;		  /* that topic asked for no more than that of the sanity case */
-	bool adapts_creation;		  /* this step's CreateTopics was denied as written (creation.h) */
 	json_t *leaders;		  /* ids of the brokers that lead the topics of the set-up */
 	bool misplaced;			  /* the case configures or observes a broker that does not lead its topics */
 	bool skips_side_checks;		  /* because one has failed */
@@ -143,10 +117,15 @@ struct cf_run {
 	bool has_fresh_level;		  /* it has changed a feature level, and brokers may not show that yet */
 };
 
+/* Replaces the state of the previous step. */
+void cf_step_begin(struct cf_run *run, const struct cf_step *step, struct cf_send_options options);
+/* Later requests are no longer the step's. Its results stay, to be judged. */
+void cf_step_end(struct cf_run *run);
+
 /* Whether the send guard has stopped a request of the current step. */
 static inline bool cf_is_blocked(const struct cf_run *run)
 {
-	enum cf_obstacle met = run->met.obstacle;
+	enum cf_obstacle met = run->current.met.obstacle;
 
 	return met == CF_OBSTACLE_GUARD || met == CF_OBSTACLE_WITHHELD || met == CF_OBSTACLE_UNCHECKED ||
 	       met == CF_OBSTACLE_FOREIGN_ID || met == CF_OBSTACLE_NO_JOURNAL;
@@ -155,7 +134,7 @@ static inline bool cf_is_blocked(const struct cf_run *run)
 /* Whether an ACL or a policy has denied one. */
 static inline bool cf_is_denied(const struct cf_run *run)
 {
-	enum cf_obstacle met = run->met.obstacle;
+	enum cf_obstacle met = run->current.met.obstacle;
 
 	return met == CF_OBSTACLE_DENIAL || met == CF_OBSTACLE_POLICY || met == CF_OBSTACLE_UNCLEAR_DENIAL ||
 	       met == CF_OBSTACLE_TOPIC_DENIAL || met == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL;

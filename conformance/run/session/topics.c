@@ -234,7 +234,7 @@ static bool learn_id(struct cf_run *run, const char *name, bool is_assigned)
 	json_array_foreach(json_object_get(answer, "topics"), i, topic)
 		if (strcmp(cf_text(topic, "name"), name) == 0 && json_object_get(topic, "topicId"))
 			cf_topic_note_id(run, name, json_object_get(topic, "topicId"));
-	if (!run->step)
+	if (!run->current.step)
 		json_array_foreach(cf_at(answer, "topics[0].partitions"), i, partition)
 			cf_append_unique(run->leaders, json_integer(cf_integer(partition, "leaderId", -1)));
 	if (is_assigned)
@@ -275,7 +275,7 @@ static int await(struct cf_run *run, const char *name, int assigned, struct kt_e
 	int64_t deadline = kc_now_ms() + cf_profile_wait(run->target->profile, READY_WAIT);
 	struct kt_err why = {0};
 
-	run->met = (struct cf_sighting){0};
+	run->current.met = (struct cf_sighting){0};
 	while (!serves(run, name, MAX(assigned, 1), &why)) {
 		if (why.code == KT_EABSENT || cf_is_denied(run))
 			return kt_fail(err, KT_EABSENT, "%s", why.text);

@@ -40,13 +40,13 @@ int cf_verb_race(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 		return kt_fail(err, KT_EUSAGE, "requests: must contain 1 to %d requests", MOST);
 	/* All connections are open before the first request leaves. */
 	for (size_t i = 0; i < 2 * n && err->code == KT_OK; i++) {
-		run->actor = actors[i % n];
+		run->current.options.actor = actors[i % n];
 		if (i < n)
 			cf_run_step_link(run, json_array_get(list, i), NULL, err);
 		else
 			cf_send(run, json_array_get(list, i - n), &requests[i - n], err);
 	}
-	run->used = NULL;
+	run->current.routing.used = NULL;
 	answers = json_array();
 	out->evidence = json_pack("{s:O, s:O, s:[], s:[]}", "request", list, "response", answers, "requestHex",
 				  "responseHex");

@@ -46,7 +46,8 @@ int cf_send(struct cf_run *run, json_t *args, struct cf_request *request, struct
 					 .verbatim = json_is_integer(version) && !cf_flag(args, "adapt")};
 	if (!request->link)
 		return err->code;
-	body = api == KW_API_CreateTopics && run->adapts_creation ? cf_creation_adapt(run, body) : json_incref(body);
+	body = api == KW_API_CreateTopics && run->current.options.adapts_creation ? cf_creation_adapt(run, body)
+										  : json_incref(body);
 	if (cf_flag(args, "join"))
 		cf_link_cork(request->link, true);
 	cf_request_send(run, request, cf_step_versions(run, api, version), body, args, err);
@@ -60,7 +61,7 @@ static int leave_pending(struct cf_run *run, struct cf_request *request, struct 
 	cf_request_skip(request, out);
 	out->fate = CF_NO_CONNECTION;
 	if (run->npending < CF_PENDING) {
-		snprintf(run->pending[run->npending].actor, CF_ACTOR_SIZE, "%s", run->actor);
+		snprintf(run->pending[run->npending].actor, CF_ACTOR_SIZE, "%s", run->current.options.actor);
 		run->pending[run->npending++].request = *request;
 		return 0;
 	}
@@ -100,10 +101,10 @@ static bool must_rejoin(const struct cf_run *run, json_t *args, const struct cf_
 	if (kw_api_key(cf_text(args, "api")) != KW_API_JoinGroup || !*cf_text(body, "groupInstanceId") ||
 	    *cf_text(body, "memberId") || cf_error_code(out->body) != KW_ERR_MEMBER_ID_REQUIRED)
 		return false;
-	for (size_t i = 0; run->step && i < run->step->nalternatives; i++)
-		if (strcmp(cf_text(run->step->alternatives[i].json, "error"), "MEMBER_ID_REQUIRED") == 0)
+	for (size_t i = 0; run->current.step && i < run->current.step->nalternatives; i++)
+		if (strcmp(cf_text(run->current.step->alternatives[i].json, "error"), "MEMBER_ID_REQUIRED") == 0)
 			return false;
-	return run->step && run->instance;
+	return run->current.step && run->instance;
 }
 
 int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)

@@ -50,14 +50,14 @@ static bool has_any(struct cf_run *run, const struct cf_outcome *out, json_t *co
 bool cf_has_kept_codec(struct cf_run *run, json_t *topic)
 {
 	json_t *args = json_pack("{s:O}", "topic", topic);
-	struct cf_sighting met = run->met;
+	struct cf_sighting met = run->current.met;
 	struct cf_outcome out = {0};
 
 	if (args)
 		cf_verb_fetch(run, args, &out, &(struct kt_err){0});
 	json_int_t attributes = cf_integer(cf_at(out.subject, "batches[0]"), "attributes", 0);
 
-	run->met = met;
+	run->current.met = met;
 	cf_outcome_fini(&out);
 	json_decref(args);
 	return (attributes & KW_A_CODEC) != 0;

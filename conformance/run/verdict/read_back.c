@@ -383,8 +383,8 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 	struct reading reading = {
 		.run = run, .timeout_ms = cf_profile_wait(run->target->profile, cf_target_broker(run->target).timeout)};
 	/* These requests are not the case's own, so they leave no obstacle, and most invariants do not apply. */
-	const struct cf_sighting met = run->met;
-	json_t *violations = json_copy(run->violations), *asked = json_copy(run->asked);
+	const struct cf_sighting met = run->current.met;
+	json_t *violations = json_copy(run->violations), *asked = json_copy(run->current.asked);
 
 	for (struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
 		cf_ledger_of(run, entry->topic, entry->partition); /* updates its facts */
@@ -396,11 +396,11 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 	read_all(&reading);
 	check_stall(&reading, violations);
 	keep_fatal_errors(run->violations, violations);
-	run->met = met;
+	run->current.met = met;
 	json_decref(run->violations);
 	run->violations = violations;
-	json_object_clear(run->asked);
-	json_object_update_new(run->asked, asked);
+	json_object_clear(run->current.asked);
+	json_object_update_new(run->current.asked, asked);
 	json_decref(reading.evidence);
 	if (unread)
 		*unread = reading.unread;

@@ -128,14 +128,14 @@ static void record_access(void *arg, const struct cf_access *access)
 /* Nobody has read the requests that a sweep generates. */
 static bool is_guarded(const struct cf_run *run)
 {
-	return !run->target->cluster_wide || (run->step && strcmp(run->step->verb->name, "sweep") == 0);
+	return !run->target->cluster_wide || (run->current.step && strcmp(run->current.step->verb->name, "sweep") == 0);
 }
 
 int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err)
 {
 	if (is_guarded(run))
-		cf_control_access(run->step->verb->name, args, guard_access, run);
-	return cf_is_blocked(run) ? kt_fail(err, KT_EUSAGE, "%s", run->met.reason) : 0;
+		cf_control_access(run->current.step->verb->name, args, guard_access, run);
+	return cf_is_blocked(run) ? kt_fail(err, KT_EUSAGE, "%s", run->current.met.reason) : 0;
 }
 
 /* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. */
@@ -155,8 +155,8 @@ static void protect_secrets(struct cf_run *run, const struct cf_sent_request *re
 {
 	struct cf_sighting exposure = cf_broker_configs_exposure(run, request->api, request->body);
 
-	if (exposure.obstacle &&
-	    (cf_flag(request->body, "validateOnly") || !run->step || !cf_step_expects_success(run->step)))
+	if (exposure.obstacle && (cf_flag(request->body, "validateOnly") || !run->current.step ||
+				  !cf_step_expects_success(run->current.step)))
 		cf_meet(run, exposure.obstacle, "%s", exposure.reason);
 }
 
@@ -183,7 +183,7 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 	if (!cf_is_blocked(run) && cf_validation_guard(run, &link->request))
 		cf_broker_configs_save(run, &link->request);
 	if (cf_is_blocked(run))
-		return kt_fail(err, KT_EUSAGE, "%s", run->met.reason);
+		return kt_fail(err, KT_EUSAGE, "%s", run->current.met.reason);
 	cf_request_access(link->request.api, link->request.body, record_access, run);
 	run->joins += adds_member(&link->request);
 	cf_effects_note_request(run, link);
@@ -406,7 +406,7 @@ static int find_denial(const struct cf_run *run, const struct cf_sent_request *r
 	int code = cf_find_error(response, cf_is_denial);
 
 	/* The requests of the set-up are valid. A run without pins has not shown that any topic can be created. */
-	if (!code && !run->step && request->api == KW_API_CreateTopics && run->target->pins)
+	if (!code && !run->current.step && request->api == KW_API_CreateTopics && run->target->pins)
 		code = cf_find_error(response, cf_is_topic_limit);
 	return code ? code : cf_creation_denial(run, request, response);
 }
@@ -422,8 +422,8 @@ static void check_leaders(struct cf_run *run, const struct cf_link *link, json_t
 	const struct cf_target *target = run->target;
 	char id[32];
 
-	if (cf_target_assigns(target) || !run->step || !run->step->verb->need_expect ||
-	    cf_flag(run->step->args, "other") || !cf_find_error(response, is_not_leader))
+	if (cf_target_assigns(target) || !run->current.step || !run->current.step->verb->need_expect ||
+	    cf_flag(run->current.step->args, "other") || !cf_find_error(response, is_not_leader))
 		return;
 	for (size_t i = 0; i < json_array_size(run->leaders); i++) {
 		snprintf(id, sizeof id, "%lld", json_integer_value(json_array_get(run->leaders, i)));
