@@ -162,9 +162,9 @@ static void check(struct exchange *x, int side, const struct kt_err *err)
 		return;
 	if (cf_is_denied(run) && x->traits.needs_cluster) {
 		*x->pair->setup.cluster_denied = true;
-		end(x->pair, CF_DENIED, side, run->current.met.reason);
+		end(x->pair, CF_DENIED, side, run->current->met.reason);
 	} else if (cf_is_denied(run) && !only_looks_denied(x, side)) {
-		end(x->pair, CF_BROKE_OFF, side, run->current.met.reason);
+		end(x->pair, CF_BROKE_OFF, side, run->current->met.reason);
 	} else if (err->code) {
 		end(x->pair, CF_BROKE_OFF, side, err->text);
 	}
@@ -348,7 +348,7 @@ static bool chose_differently(const struct exchange *x)
 static void allow_for_limits(const struct exchange *x)
 {
 	for (int side = 0; side < CF_SIDES && json_array_size(x->differences) > 0; side++) {
-		const struct cf_sighting *met = &x->pair->runs[side].current.met;
+		const struct cf_sighting *met = &x->pair->runs[side].current->met;
 
 		if (cf_is_throttled(x->out[side].evidence))
 			end(x->pair, CF_BROKE_OFF, side, "a request was throttled by a broker quota");
@@ -454,7 +454,7 @@ static void run_history_verb(struct exchange *x)
 		if (is_violation(x, side, &err))
 			break;
 		check(x, side, &err);
-		x->skipped |= run->current.skipped;
+		x->skipped |= run->current->skipped;
 		set_view(x, side,
 			 json_pack("{s:s, s:b, s:{s:i}}", "connection", "kept", "answered", true, "body", "errorCode",
 				   cf_error_code(x->out[side].subject)));

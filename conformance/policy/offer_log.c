@@ -57,7 +57,9 @@ static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log
 
 		if ((!may_pass && !out.session_ended) || (!cf_retry_until(deadline) && attempt >= CF_OFFER_TRIES))
 			break;
-		struct cf_link *link = out.subject ? NULL : cf_run_step_link(run, args, "leader", &(struct kt_err){0});
+		struct cf_link *link = out.subject ? NULL
+						   : cf_run_step_link(run, run->current->options.actor, args, "leader",
+								      &(struct kt_err){0});
 
 		if (link)
 			cf_link_close(link);

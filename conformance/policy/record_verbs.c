@@ -17,7 +17,6 @@ enum { NAME_SIZE = 250 };
 static int create_on(struct cf_run *run, int leader, const char *name, json_t *configs, struct kt_err *err)
 {
 	const struct cf_target *target = run->target;
-	struct cf_target placed = *target;
 	int partitions = run->instance->cas->rule->all->partitions;
 	/* With one partition more than there are brokers, some broker leads two. */
 	int enough = cf_target_assigns(target) ? CF_RECORD_PARTITIONS : target->brokers + 1;
@@ -26,10 +25,7 @@ static int create_on(struct cf_run *run, int leader, const char *name, json_t *c
 	/* Through a variable, so that a "$" in a value stands for itself. */
 	cf_run_set(run, "topicConfig", configs ? json_deep_copy(configs) : json_object());
 	json_object_set_new(spec, "configs", json_string("$topicConfig"));
-	placed.broker_id = leader;
-	run->target = &placed;
-	cf_topic_create(run, name, spec, target->pins, err);
-	run->target = target;
+	cf_topic_create_on(run, leader, name, spec, target->pins, err);
 	json_decref(spec);
 	return err->code;
 }
@@ -42,7 +38,7 @@ static int create_another(struct cf_run *run, int leader, const char *name, json
 		return err->code;
 	size_t used = strlen(err->text);
 
-	out->obstacle = run->current.met.obstacle;
+	out->obstacle = run->current->met.obstacle;
 	if (!configs && run->instance->cas->rule->topic_config)
 		snprintf(err->text + used, sizeof err->text - used,
 			 "; this topic gets no topicConfig, so give the configs that every topic "
@@ -176,7 +172,7 @@ static int disable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out
 		cf_run_set(run, "topic", json_string(topic));
 	} else if (run->setup_error == KW_ERR_POLICY_VIOLATION || run->setup_error == KW_ERR_INVALID_CONFIG) {
 		run->setup_error = 0;
-		run->current.met.obstacle = CF_NO_OBSTACLE;
+		cf_set_obstacle(run, (struct cf_sighting){0});
 		kt_err_init(err);
 	}
 	json_decref(configs);
@@ -265,10 +261,10 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 			       json_array_size(wrong), samples->n);
 	/* A validator may exempt tombstones on purpose, so that keys from before the rule can be deleted. */
 	if (cf_at(out->subject, "stored[0]") && samples == &rule->tombstones)
-		run->current.tolerated = "a tombstone is stored although its key or headers break the rule, so such a "
-					 "record can delete a key";
+		run->current->tolerated = "a tombstone is stored although its key or headers break the rule, so such a "
+					  "record can delete a key";
 	else if (cf_at(out->subject, "stored[0]"))
-		run->current.tolerated =
+		run->current->tolerated =
 			"invalid samples that common deserializers still read are stored, such as bytes after "
 			"an Avro value, or JSON with a byte order mark or in UTF-16";
 	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : end_offer(&offer, out, err);

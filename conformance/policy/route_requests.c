@@ -52,10 +52,10 @@ static void ask(struct cf_route *a, int api, const char *at, json_t *body)
 {
 	json_t *step = json_pack("{s:s, s:O*, s:s, s:o}", "api", kw_api_name(api), "to",
 				 a->command ? json_object_get(a->args, "to") : NULL, "at", at, "body", body);
+	struct cf_send_options options = a->run->current->options;
 
-	a->run->current.options.below_version = a->form == OLDEST_VERSION ? 1 : 0;
-	cf_verb_send(a->run, step, a->out, a->err);
-	a->run->current.options.below_version = 0;
+	options.below_version = a->form == OLDEST_VERSION ? 1 : 0;
+	cf_send_and_receive(a->run, options, step, a->out, a->err);
 	json_decref(step);
 	a->error = cf_error_code(a->out->subject);
 	cf_error_text(a->out->subject, a->error_text, sizeof a->error_text);

@@ -480,9 +480,9 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, const struct 
 	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	/* The target has not shown that it honours this flag. */
 	json_object_del(link.request.body, "validateOnly");
-	sandbox->run.current.met = (struct cf_sighting){0};
+	cf_set_obstacle(&sandbox->run, (struct cf_sighting){0});
 	watcher.before_send(watcher.arg, &link, err);
-	sandbox->run.current.met = (struct cf_sighting){0};
+	cf_set_obstacle(&sandbox->run, (struct cf_sighting){0});
 	json_decref(link.request.body);
 	return err->code;
 }

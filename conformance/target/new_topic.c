@@ -29,9 +29,9 @@ void cf_target_stop_assigning(const struct cf_target *target, const char *what)
 			what);
 }
 
-static json_t *replicas(const struct cf_target *target, int factor)
+static json_t *replicas(const struct cf_target *target, int leader, int factor)
 {
-	json_t *ids = json_pack("[i]", target->broker_id), *broker;
+	json_t *ids = json_pack("[i]", leader), *broker;
 	size_t i;
 
 	json_array_foreach (json_object_get(target->metadata, "brokers"), i, broker)
@@ -59,7 +59,7 @@ json_t *cf_new_topic_request(const struct cf_target *target, const struct cf_new
 
 	for (int i = 0; topic->assigned && i < partitions; i++)
 		json_array_append_new(assignments, json_pack("{s:i, s:o}", "partitionIndex", i, "brokerIds",
-							     replicas(target, factor)));
+							     replicas(target, topic->leader, factor)));
 	add_configs(configs, topic->configs, NULL);
 	if (!topic->bare)
 		add_configs(configs, target->profile->topic_configs, topic->configs);

@@ -11,7 +11,8 @@ struct cf_new_topic {
 	const char *name;
 	int partitions;	 /* 0 means 1 */
 	int factor;	 /* 0 means cf_target_factor() */
-	bool assigned;	 /* the tested broker leads all partitions, so that one request can name several */
+	bool assigned;	 /* one broker leads all partitions, so that one request can name several */
+	int leader;	 /* the id of that broker */
 	json_t *configs; /* name -> value, or NULL; they take precedence over --topic-config */
 	bool bare;	 /* without --topic-config */
 	bool dry;	 /* validateOnly */

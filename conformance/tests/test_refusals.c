@@ -50,7 +50,7 @@ static void start(const char *api, int version, int asked_versions, const char *
 
 	target = (struct cf_target){.profile = &profile, .host = "127.0.0.1", .port = peer.port, .broker_id = 1,
 				    .brokers = 1};
-	run = (struct cf_run){.target = &target, .current.options.actor = ""};
+	run = (struct cf_run){.target = &target, .current = &run.step_state, .step_state.options.actor = ""};
 	err = (struct kt_err){0};
 	note[0] = '\0';
 }

@@ -10,7 +10,7 @@
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	*call = (struct cf_call){.run = run, .args = args, .out = out, .err = err, .started_at = kc_now_ms()};
-	call->actor = cf_actor_find(run, run->current.options.actor, err);
+	call->actor = cf_actor_find(run, run->current->options.actor, err);
 	return call->actor != NULL;
 }
 
@@ -22,7 +22,7 @@ static void allow_for_expiry(struct cf_call *call)
 			 call->error == KW_ERR_INVALID_TXN_STATE;
 
 	if (!is_fenced || !own || own->state != CF_TXN_OPEN || kc_now_ms() < own->expires_at ||
-	    (call->run->current.step && call->run->current.step->nalternatives > 0))
+	    (call->run->current->step && call->run->current->step->nalternatives > 0))
 		return;
 	kt_fail(call->err, KT_ETIMEOUT, "%s, after the case had kept the transaction open beyond its timeout",
 		call->message);
@@ -62,8 +62,8 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 
 bool cf_call_skips(struct cf_call *call, bool impossible)
 {
-	call->run->current.skipped |= impossible && call->run->current.step->drawn;
-	return call->run->current.skipped;
+	call->run->current->skipped |= impossible && call->run->current->step->drawn;
+	return call->run->current->skipped;
 }
 
 void cf_call_reject(struct cf_call *call, int error)
@@ -122,7 +122,7 @@ void cf_call_suspect(struct cf_call *call, const char *field, const char *format
 {
 	va_list ap;
 
-	call->run->current.suspicion.is_raised |= cf_call_ok(call);
+	call->run->current->suspicion.is_raised |= cf_call_ok(call);
 	va_start(ap, format);
 	fail(call, CF_KIND_WRONG_VALUE, field, format, ap);
 	va_end(ap);
@@ -131,14 +131,14 @@ void cf_call_suspect(struct cf_call *call, const char *field, const char *format
 void cf_call_note_miss(struct cf_call *call, const struct cf_partition *partition, json_int_t offset)
 {
 	if (cf_call_ok(call) && call->run->instance)
-		call->run->current.suspicion = (struct cf_suspicion){
+		call->run->current->suspicion = (struct cf_suspicion){
 			true, cf_ledger_of(call->run, partition->topic, partition->index), offset};
 }
 
 /* A step that is repeated, or whose failure is only lenient, needs a single result. */
 void cf_call_differs(struct cf_call *call, const char *field, const char *format, ...)
 {
-	const struct cf_step *step = call->run->current.step;
+	const struct cf_step *step = call->run->current->step;
 	char text[sizeof call->err->text];
 	va_list ap;
 
@@ -190,9 +190,9 @@ static void follow_redirect(struct cf_call *call, int error)
 {
 	struct cf_run *run = call->run;
 
-	call->is_misled = error && !cf_is_redirect(error, run->current.routing.wrong_role);
-	run->current.routing.misroute = call->is_misled && cf_is_transient(error);
-	run->current.routing.wrong_link = NULL;
+	call->is_misled = error && !cf_is_redirect(error, run->current->routing.wrong_role);
+	run->current->routing.misroute = call->is_misled && cf_is_transient(error);
+	run->current->routing.wrong_link = NULL;
 }
 
 json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
@@ -212,7 +212,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	cf_prefetch_watch(&call->prefetch, link, json_object_get(out->evidence, "response"));
 	call->is_misled = false;
 	call->has_timed_out = !out->answered && link->conn && kc_fate(link->conn) == KC_OPEN;
-	if (link == call->run->current.routing.wrong_link)
+	if (link == call->run->current->routing.wrong_link)
 		follow_redirect(call, cf_first_error(out->body));
 	if (*cf_text(out->evidence, "unreadable"))
 		cf_call_violation(call, CF_KIND_UNREADABLE, "%s", cf_text(out->evidence, "unreadable"));

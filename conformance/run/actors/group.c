@@ -449,7 +449,7 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 		await_tick(group);
 	}
 	if (is_extended)
-		group->call->run->current.tolerated = "the broker holds JoinGroup much longer than Kafka does";
+		group->call->run->current->tolerated = "the broker holds JoinGroup much longer than Kafka does";
 	history->has_settled = true;
 }
 

@@ -61,18 +61,19 @@ static bool lacks_leader(struct cf_call *call)
 	return lacks;
 }
 
-/* All lookups go to the run's target, so a copy with the address of another broker replaces it meanwhile. */
+/* The tested broker is down meanwhile, so the requests bootstrap from another one. */
 bool cf_leaderless_commit(struct cf_call *call, const struct cf_bounce_ticket *ticket)
 {
 	struct cf_run *run = call->run;
-	const struct cf_target *tested = run->target;
-	struct cf_target other = *tested;
+	struct cf_address other = {0};
+	struct cf_step_state side;
 	char path[40];
 
 	snprintf(path, sizeof path, "brokers[nodeId=%d]", (int)cf_integer(run->vars, "otherBroker", -1));
-	cf_node_address(cf_at(tested->metadata, path), other.host, &other.port, call->err);
+	cf_node_address(cf_at(run->target->metadata, path), other.host, &other.port, call->err);
 	cf_run_disconnect_all(run);
-	run->target = &other;
+	cf_side_begin(run, &side);
+	side.bootstrap = &other;
 	while (cf_call_ok(call) && !lacks_leader(call) && !cf_bounce_is_over(ticket))
 		cf_retry_until(cf_call_deadline(call));
 	if (cf_call_ok(call) && lacks_leader(call))
@@ -85,7 +86,7 @@ bool cf_leaderless_commit(struct cf_call *call, const struct cf_bounce_ticket *t
 		call->error = 0;
 	}
 	cf_run_disconnect_all(run);
-	run->target = tested;
+	cf_side_merge(run);
 	return has_committed;
 }
 

@@ -146,7 +146,7 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 		   member->link->sent_at - member->contact_at > member->session_ms / 2) {
 		report_lateness(group->call, actor);
 	} else if (expelled && member->is_in_doubt) {
-		group->call->run->current.tolerated =
+		group->call->run->current->tolerated =
 			"the coordinator forgot a member at the restart, so it had to join again";
 		start_over(member);
 	} else if (expelled) {

@@ -326,8 +326,8 @@ static bool is_as_expected(const struct cf_run *run, json_t *offsets)
 	struct cf_outcome read = {.answered = true,
 				  .fate = CF_NO_CONNECTION,
 				  .subject = json_pack("{s:O, s:i}", "offsets", offsets, "errorCode", 0)};
-	bool fits = !run->current.step->nalternatives ||
-		    cf_judge(run->current.step, &read, run->vars).verdict <= CF_PASS_LENIENT;
+	bool fits = !run->current->step->nalternatives ||
+		    cf_judge(run->current->step, &read, run->vars).verdict <= CF_PASS_LENIENT;
 
 	cf_outcome_fini(&read);
 	return fits;
@@ -345,7 +345,7 @@ int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 	reading.partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
 	newest = cf_call_ok(&call) ? version_range(&call, reading.partitions, &oldest) : 0;
 	offsets =
-		run->current.step->nalternatives ? read_back(&reading, newest, false) : read_history(&reading, newest);
+		run->current->step->nalternatives ? read_back(&reading, newest, false) : read_history(&reading, newest);
 	if (cf_call_ok(&call) && !run->skips_side_checks && is_as_expected(run, offsets))
 		cross_check(&reading, offsets, oldest, newest);
 	return cf_call_end(&call, json_pack("{s:o}", "offsets", offsets));

@@ -38,7 +38,7 @@ static struct cf_link *next_lane(struct cf_prefetch *prefetch)
 {
 	struct cf_run *run = prefetch->run;
 	size_t number = prefetch->n % (run->history->extra_lanes + 1);
-	struct cf_link *used = run->current.routing.used, *lane;
+	struct cf_link *lane;
 	struct kt_err why = {0};
 	char name[CF_ACTOR_SIZE];
 
@@ -46,7 +46,6 @@ static struct cf_link *next_lane(struct cf_prefetch *prefetch)
 		return prefetch->link;
 	snprintf(name, sizeof name, "lane-%zu", number);
 	lane = cf_run_link_beside(run, name, prefetch->link, &why);
-	run->current.routing.used = used;
 	if (lane && cf_link_reopen_idle(lane, &why) == 0)
 		return lane;
 	run->history->extra_lanes = 0;
@@ -67,7 +66,7 @@ static void adapt_lanes(const struct cf_prefetch *prefetch)
 bool cf_prefetch_begin(struct cf_prefetch *prefetch, struct cf_run *run, const char *actor, struct cf_destination to,
 		       struct kt_err *err)
 {
-	if (!run->target->distance_ms || has_guesses(prefetch) || run->current.routing.misroute)
+	if (!run->target->distance_ms || has_guesses(prefetch) || run->current->routing.misroute)
 		return false;
 	prefetch->next = prefetch->n = 0;
 	prefetch->run = run;

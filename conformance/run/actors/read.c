@@ -240,7 +240,7 @@ static void report_stall(struct reader *r, const struct cf_partition *partition)
 				    "Fetch reports %s %lld for partition %s, but its batches end at offset %lld", bound,
 				    end, partition->label, position);
 	r->is_marker_skipped = committed && cf_call_ok(r->call) && cf_marker_was_skipped(r->call, partition, end);
-	r->call->run->current.suspicion.is_raised |= !committed && position == end;
+	r->call->run->current->suspicion.is_raised |= !committed && position == end;
 	cf_call_violation(
 		r->call, CF_KIND_CONSUMER_STALLS,
 		"the consumer did not reach the end of partition %s: it is stuck at offset %lld, the produced records "
@@ -389,7 +389,7 @@ static struct cf_partitions partitions_to_read(struct cf_call *call)
 		listed = cf_call_partitions(call, topic, only);
 		missing = find_missing(call, listed);
 	} while (missing && cf_call_ok(call) && cf_retry_until(deadline));
-	if (missing && call->error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && call->run->current.step->nalternatives == 0)
+	if (missing && call->error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && call->run->current->step->nalternatives == 0)
 		call->error = 0;
 	if (missing)
 		cf_call_lost_state(call, "partitions",

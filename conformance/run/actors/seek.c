@@ -154,8 +154,8 @@ int cf_verb_seek(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	const struct cf_workflow *workflow = run->instance ? run->instance->cas->workflow : NULL;
 	bool is_side = workflow && workflow != cf_workflow_find("seek");
 
-	run->current.skipped = is_side && run->skips_side_checks;
-	if (!run->current.skipped)
+	run->current->skipped = is_side && run->skips_side_checks;
+	if (!run->current->skipped)
 		cf_call_each_leader(run, args, seek_on_leader, out, err);
 	out->is_side_check = is_side && (out->kind == CF_KIND_TIME_LOOKUP || out->kind == CF_KIND_OFFSET_LOOKUP);
 	return err->code;

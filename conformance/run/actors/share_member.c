@@ -87,18 +87,19 @@ static struct cf_destination coordinator_of(const struct cf_share_member *member
 struct optional {
 	struct cf_call call;
 	struct kt_err err;
-	struct cf_sighting before;
+	struct cf_step_state state;
 };
 
 static void begin_optional(struct optional *optional, const struct cf_call *call)
 {
-	*optional = (struct optional){*call, *call->err, call->run->current.met};
+	*optional = (struct optional){.call = *call, .err = *call->err};
 	optional->call.err = &optional->err;
+	cf_side_begin(call->run, &optional->state);
 }
 
 static void end_optional(const struct optional *optional)
 {
-	optional->call.run->current.met = optional->before;
+	cf_side_end(optional->call.run);
 }
 
 static void await_config(const struct cf_call *call, struct cf_destination to, const char *name, json_t *value)

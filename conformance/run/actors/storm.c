@@ -38,12 +38,11 @@ static void send_next(struct cf_call *call, struct lane *lane)
 	size_t count = json_array_size(lane->requests);
 	json_t *vars = json_pack("{s:I}", "round", (json_int_t)(lane->sent / count));
 	json_t *args = cf_expand(json_array_get(lane->requests, lane->sent % count), vars, call->err);
-	const char *actor = call->run->current.options.actor;
+	struct cf_send_options options = call->run->current->options;
 
-	call->run->current.options.actor = lane->actor;
-	lane->is_waiting = args && cf_send(call->run, args, &lane->request, call->err) == 0;
+	options.actor = lane->actor;
+	lane->is_waiting = args && cf_send(call->run, options, args, &lane->request, call->err) == 0;
 	lane->sent++;
-	call->run->current.options.actor = actor;
 	json_decref(args);
 	json_decref(vars);
 }

@@ -87,7 +87,7 @@ static void restore_state(struct sweep *sweep)
 	for (bool again = before != NULL; again && cf_call_ok(call);) {
 		struct cf_request request = {0};
 
-		cf_send(call->run, before, &request, call->err);
+		cf_send(call->run, call->run->current->options, before, &request, call->err);
 		again = waits_for_quota(sweep, cf_call_receive(call, &request), request.port.api, start);
 		cf_request_fini(&request);
 	}
@@ -107,23 +107,15 @@ static json_t *numbered(const struct sweep *sweep, json_t *body)
 static bool send_as(struct sweep *sweep, const char *actor, json_t *body, struct cf_request *request)
 {
 	struct cf_call *call = &sweep->call;
-	const char *own = call->run->current.options.actor;
 
 	*request = (struct cf_request){.port.api = sweep->api, .verbatim = true};
 	restore_state(sweep);
-	call->run->current.options.actor = actor;
 	if (cf_call_ok(call))
-		request->link = cf_run_step_link(call->run, call->args, NULL, call->err);
-	call->run->current.options.actor = own;
+		request->link = cf_run_step_link(call->run, actor, call->args, NULL, call->err);
 	sweep->requests++;
 	return request->link &&
 	       cf_call_send(call, request, (struct cf_versions){sweep->version, sweep->version, sweep->version},
 			    numbered(sweep, body));
-}
-
-static bool is_unknown_topic(int error)
-{
-	return error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
 }
 
 /* Returns the response, valid until the next one; NULL if the step has ended. A variation may name a resource for which
@@ -131,21 +123,21 @@ static bool is_unknown_topic(int error)
 static json_t *exchange(struct sweep *sweep, json_t *body)
 {
 	struct cf_call *call = &sweep->call;
-	struct cf_sighting met = call->run->current.met;
+	bool is_variation = body != sweep->valid;
 	int64_t start = kc_now_ms();
+	struct cf_step_state side;
 	struct cf_request request;
-	json_t *routes = json_copy(call->run->routes), *response;
+	json_t *response;
 
+	cf_side_begin(call->run, &side);
+	side.expects_unknown_topics = is_variation;
 	do
-		response = send_as(sweep, call->run->current.options.actor, body, &request)
-				   ? cf_call_receive(call, &request)
-				   : NULL;
+		response = send_as(sweep, call->actor->name, body, &request) ? cf_call_receive(call, &request) : NULL;
 	while (waits_for_quota(sweep, response, sweep->api, start));
-	if (response && body != sweep->valid)
-		call->run->current.met = met;
-	if (body != sweep->valid && is_unknown_topic(cf_first_error(response)))
-		json_object_update_missing(call->run->routes, routes);
-	json_decref(routes);
+	if (response && is_variation)
+		cf_side_end(call->run);
+	else
+		cf_side_merge(call->run);
 	return response;
 }
 
@@ -194,7 +186,7 @@ static void compare_versions(struct sweep *sweep, const char *name, int error, c
 static bool is_comparable(const struct sweep *sweep, const char *name, int error)
 {
 	return !is_listed(sweep, "byVersion", name) && fnmatch("*=null", name, 0) != 0 &&
-	       (is_unknown_topic(error) || !cf_is_retriable(error));
+	       (cf_is_unknown_topic(error) || !cf_is_retriable(error));
 }
 
 /* Writes what is wrong, or "". The variation itself is sent last, so that its exchange is the evidence. */
@@ -386,7 +378,7 @@ static bool can_resume(const struct cf_call *call)
 {
 	if (call->err->code)
 		return cf_is_broker_fault(call->err->code) && call->kind;
-	return call->error && !cf_is_retriable(call->error) && !call->run->current.met.obstacle;
+	return call->error && !cf_is_retriable(call->error) && !call->run->current->met.obstacle;
 }
 
 /* Runs one check, and returns whether its requests were served. The first failure is confirmed by a repeat of the case.
@@ -441,7 +433,7 @@ static void sweep_versions(struct sweep *sweep)
 	if (versions.min == 0 && versions.max > 0)
 		versions.min = -1;
 	while (cf_call_ok(call) && versions.max >= versions.min) {
-		struct cf_link *link = cf_run_step_link(call->run, call->args, NULL, call->err);
+		struct cf_link *link = cf_run_step_link(call->run, call->actor->name, call->args, NULL, call->err);
 		struct cf_port port = {.api = sweep->api, .lossy = true, .topic_ids = call->run->topic_ids};
 
 		port.needs_ids = json_array_size(call->run->topics) > 0 && json_object_size(port.topic_ids) == 0;

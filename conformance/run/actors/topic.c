@@ -100,7 +100,7 @@ int cf_verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out,
 		return err->code;
 	partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
 	cf_call_skips(&call, (json_int_t)partitions.n >= cf_integer(args, "count", 1));
-	if (run->current.skipped)
+	if (run->current->skipped)
 		return cf_call_end(&call, json_object());
 	administer(&call, KW_API_CreatePartitions, "topics",
 		   json_pack("{s:s, s:I, s:n}", "name", cf_text(args, "topic"), "count", cf_integer(args, "count", 1),

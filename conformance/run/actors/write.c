@@ -129,7 +129,7 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 
 	cf_request_skip(&flight->request, call->out);
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
-	if (fate == CF_CLOSED && call->run->current.step->misroute) {
+	if (fate == CF_CLOSED && call->run->current->step->misroute) {
 		cf_ledgers_note_close(call->run, flight->request.link);
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	}
@@ -174,7 +174,7 @@ static int receive_offsets(struct cf_call *call, struct flight *flight)
 		}
 		/* Even NOT_LEADER_OR_FOLLOWER can follow the append, unless the broker never was the leader. */
 		if (cf_is_transient(cf_error_code(result)) && call->actor->producer.id < 0 &&
-		    !call->run->current.step->misroute)
+		    !call->run->current->step->misroute)
 			call->run->has_resent = true;
 	}
 	return error;

@@ -163,7 +163,7 @@ static void try_difference(struct cf_run *run, json_t *step, json_t *difference)
 	cf_run_init(&session, run->target, "", 0);
 	json_string_set(session.prefix, json_string_value(run->prefix));
 	session.ids.prefix = json_string_value(session.prefix);
-	session.current.options.actor = "producer";
+	cf_step_begin(&session, NULL, (struct cf_send_options){.actor = "producer"});
 	json_object_update(session.vars, run->vars);
 	json_object_update(session.topic_ids, run->topic_ids);
 	/* A consumer may wait for the end of the case's own transactions. */

@@ -118,8 +118,8 @@ void cf_grid_set_denial_aside(struct cf_grid *grid)
 
 	if (!cf_is_denied(run))
 		return;
-	grid->denial = run->current.met;
-	run->current.met = (struct cf_sighting){0};
+	grid->denial = run->current->met;
+	cf_set_obstacle(run, (struct cf_sighting){0});
 }
 
 bool cf_grid_may_validate(struct cf_grid *grid, int api, json_t *body)
@@ -403,9 +403,9 @@ static void report_untested(struct cf_grid *grid)
 	struct cf_call *call = &grid->call;
 
 	if (grid->denial_error)
-		call->run->current.met = grid->denial;
+		cf_set_obstacle(call->run, grid->denial);
 	else if (grid->withheld.obstacle)
-		call->run->current.met = grid->withheld;
+		cf_set_obstacle(call->run, grid->withheld);
 	kt_fail(call->err, KT_EABSENT, "no rule could be tested: %s",
 		cf_text(json_array_get(grid->cells, 0), "remark"));
 }
@@ -426,7 +426,7 @@ int cf_grid_end(struct cf_grid *grid)
 	else if (cf_call_ok(call) && !grid->last_rejection && !grid->problems.tolerated)
 		report_untested(grid);
 	else if (cf_call_ok(call) && grid->withheld.obstacle == CF_OBSTACLE_UNCHECKED)
-		call->run->current.met = grid->withheld;
+		cf_set_obstacle(call->run, grid->withheld);
 	if (grid->has_ended_at_valid)
 		json_object_set_new(subject, CF_ENDED_AT_VALID, json_true());
 	if (grid->withheld.obstacle)

@@ -50,8 +50,8 @@ int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_send_o
 	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
 		step->verb->run(run, args, out, err);
 	cf_step_end(run);
-	if (err->code == KT_OK && run->current.routing.used && out->fate != CF_NO_CONNECTION)
-		out->fate = cf_link_fate(run->current.routing.used, out->evidence);
+	if (err->code == KT_OK && run->current->routing.used && out->fate != CF_NO_CONNECTION)
+		out->fate = cf_link_fate(run->current->routing.used, out->evidence);
 	json_decref(args);
 	return err->code;
 }
@@ -220,7 +220,7 @@ static json_t *step_row(const struct cf_run *run, const struct cf_step *step, co
 		json_object_set_new(row, "as", json_string(step->actor));
 	if (step->drawn)
 		json_object_set_new(row, "drawn", drawn_values(step));
-	if (run->current.skipped)
+	if (run->current->skipped)
 		json_object_set_new(row, "skipped", json_true());
 	json_object_set_new(row, "connection", json_string(out->evidence ? cf_fate_words[out->fate] : ""));
 	json_object_set_new(row, "expected", expected_json(step, run->vars));
@@ -228,7 +228,7 @@ static json_t *step_row(const struct cf_run *run, const struct cf_step *step, co
 		json_object_set(row, "got", out->subject);
 	if (out->evidence)
 		json_object_update(row, out->evidence);
-	json_object_update(row, run->current.asked);
+	json_object_update(row, run->current->asked);
 	describe_result(row, results);
 	return row;
 }
@@ -256,14 +256,14 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 		run->has_resent |= again && kw_api_key(cf_text(out.evidence, "api")) == KW_API_Produce;
 	}
 	cf_consult_ledger(run, step, &out, &found);
-	if (cf_settle(found).verdict <= CF_FAIL && !run->current.skipped)
+	if (cf_settle(found).verdict <= CF_FAIL && !run->current->skipped)
 		capture(run, step, &out, &found);
 	if (!step->minor)
 		cf_explain_failure(run, &found);
 	cf_weigh_effect(run, &out, &found);
 	j = cf_settle(found);
 	j.is_side_check |= found.verdict == CF_PASS_LENIENT && cf_is_denied(run) && !step->capture;
-	run->checked += !run->current.skipped && j.verdict != CF_UNSUPPORTED;
+	run->checked += !run->current->skipped && j.verdict != CF_UNSUPPORTED;
 	if (step->minor)
 		allow_for_minor(run, step, &j);
 	if (step->precondition && j.verdict == CF_FAIL && j.kind == CF_KIND_WRONG_VALUE) {
@@ -448,12 +448,12 @@ static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *e
 	json_t *row;
 
 	cf_trail_note_stop();
-	if (json_object_size(run->current.asked) == 0)
+	if (json_object_size(run->current->asked) == 0)
 		return j;
 	row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:n, s:s, s:i, s:[]}", "verb", "topics", "path", "$.topics",
 			"verdict", cf_verdict_word(j.verdict), "reason", j.reason, "alternative", "", "grade",
 			"connection", "", "ms", 0, "expected");
-	json_object_update(row, run->current.asked);
+	json_object_update(row, run->current->asked);
 	json_array_append_new(rows, row);
 	return j;
 }

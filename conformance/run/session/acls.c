@@ -278,7 +278,7 @@ int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct k
 	json_t *old = without(run->acls, wanted), *added = without(wanted, run->acls);
 
 	if (check_apis(run->target, err) == 0)
-		cf_target_act_as(run->target, run->current.options.actor, &change.link, err);
+		cf_target_act_as(run->target, run->current->options.actor, &change.link, err);
 	if (!err->code && json_array_size(old))
 		delete_acls(&change, old);
 	if (!err->code && json_array_size(added))

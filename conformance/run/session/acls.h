@@ -10,7 +10,7 @@
 
 enum { CF_ACL_TEXT_SIZE = 400 };
 
-/* Makes `wanted` the run's ACLs, as run->current.options.actor, and waits until every broker that is up lists exactly
+/* Makes `wanted` the run's ACLs, as run->current->options.actor, and waits until every broker that is up lists exactly
  * those. Old ones are deleted first. If the change fails with an error code of the broker, *rejection gets it;
  * otherwise 0. */
 int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct kt_err *err);

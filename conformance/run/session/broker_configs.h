@@ -5,7 +5,7 @@
 #include "conformance/run/session/run.h"
 
 /* If the request alters broker configs, keeps a restore point for each. Blocks the request, through
- * run->current.met, if a value cannot be read and so could not be restored. */
+ * run->current->met, if a value cannot be read and so could not be restored. */
 void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *request);
 /* Kafka logs all dynamic configs of a broker resource in clear text when it rejects a change of them, even one that is
  * only validated or not authorized. Returns an obstacle if the request alters a resource that has a sensitive one. */

@@ -155,7 +155,8 @@ static void learn_denials(struct trials *trials, int factor)
 
 	if (factor != 1)
 		limits->factor_error = denial_of(trials, (struct cf_new_topic){.factor = 1});
-	limits->assignment_error = denial_of(trials, (struct cf_new_topic){.assigned = true});
+	limits->assignment_error =
+		denial_of(trials, (struct cf_new_topic){.assigned = true, .leader = target->broker_id});
 	if (json_object_size(target->profile->topic_configs))
 		limits->config_error = denial_of(trials, (struct cf_new_topic){.bare = true});
 	/* Kafka applies its policy to auto-created topics too, and does not tell the client. */
@@ -241,7 +242,7 @@ static bool breaks_limit(const struct cf_run *run, json_t *topic, int error)
 		return true;
 	if (error == limits->config_error && lacks_required_config(run->target, topic))
 		return true;
-	return run->current.step &&
+	return run->current->step &&
 	       is_too_large(run, cf_integer(topic, "numPartitions", cf_integer(topic, "count", 0)), error);
 }
 
@@ -283,7 +284,7 @@ json_t *cf_creation_adapt(const struct cf_run *run, json_t *body)
 
 		if (!counts_replicas && !cf_at(topic, "assignments[0]") && (factor == 1 || factor == CF_DEFAULT_FACTOR))
 			json_object_set_new(topic, "replicationFactor", json_integer(cf_target_factor(run->target)));
-		cf_creation_add_configs(run->target, run->current.step, topic);
+		cf_creation_add_configs(run->target, run->current->step, topic);
 	}
 	return copy;
 }

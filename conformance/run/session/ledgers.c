@@ -334,7 +334,7 @@ static void settle_writes(struct cf_run *run, const struct cf_awaited *awaited, 
 			change->is_settled = true;
 			cf_ledger_settle(&change->entry->ledger, change->write, cf_error_code(result),
 					 cf_integer(result, "baseOffset", -1));
-			run->current.has_acknowledged |= !cf_error_code(result);
+			run->current->has_acknowledged |= !cf_error_code(result);
 		}
 	}
 }

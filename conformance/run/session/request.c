@@ -10,7 +10,7 @@
 #include "lib/client/retry.h"
 #include "lib/wire/fields.h"
 
-struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec)
+struct cf_versions cf_versions_below(const struct cf_run *run, int below_version, int api, json_t *spec)
 {
 	const struct cf_instance *instance = run->instance;
 	struct cf_versions versions = CF_ANY_VERSION;
@@ -21,8 +21,8 @@ struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *s
 	}
 	versions.min = (int)cf_integer(spec, "min", versions.min);
 	versions.max = (int)cf_integer(spec, "max", versions.max);
-	if (run->current.options.below_version)
-		versions.preferred = run->current.options.below_version - 1;
+	if (below_version)
+		versions.preferred = below_version - 1;
 	if (!instance || instance->version < 0 || json_is_string(spec))
 		return versions;
 	if (instance->cas->api == api && instance->version >= versions.min && instance->version <= versions.max)
@@ -30,6 +30,11 @@ struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *s
 	else if (instance->cas->lockstep)
 		versions.preferred = instance->version;
 	return versions;
+}
+
+struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec)
+{
+	return cf_versions_below(run, run->current->options.below_version, api, spec);
 }
 
 /* A topic that a step created may have no known id yet. Metadata is asked only if no version can do without. */
@@ -156,7 +161,7 @@ static void note_exchange(const struct cf_request *request, const struct cf_outc
 	if (run && cf_find_error(out->body, kc_is_retriable)) {
 		json_decref(run->struck_exchange);
 		run->struck_exchange = json_copy(out->evidence);
-		run->current.routing.struck = request->link;
+		run->current->routing.struck = request->link;
 	} else if (run) {
 		json_object_set_new(run->served, kw_api_name(request->port.api), json_true());
 	}

@@ -9,6 +9,8 @@
 /* The versions that a step allows. spec is its `version`: a number, "latest", {"min", "max"} or NULL. Without a number,
  * the instance's version counts too. */
 struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec);
+/* The same with the below_version of other send options. */
+struct cf_versions cf_versions_below(const struct cf_run *run, int below_version, int api, json_t *spec);
 
 /* Sends a portable body, which is taken, on request->link as request->port.api. `extras` may have tags and edits.
  * A connection that fails is no error here; it shows as a missing response. */

@@ -210,7 +210,7 @@ static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *shu
 	run->must_restart |= json_object_size(changes) > 0;
 	if (!cf_journal_save(run, NULL)) {
 		run->must_restart = was_changed;
-		kt_fail(err, KT_ESYS, "%s", run->current.met.reason);
+		kt_fail(err, KT_ESYS, "%s", run->current->met.reason);
 		return;
 	}
 	cf_link_open(&old, &ignored);

@@ -10,6 +10,18 @@
 enum { KEY_GROUP, KEY_TRANSACTION };
 enum { ROUTE_KEY_SIZE = 400 };
 
+struct cf_link cf_run_broker(const struct cf_run *run)
+{
+	const struct cf_address *bootstrap = run->current->bootstrap;
+	struct cf_link link = cf_target_broker(run->target);
+
+	if (bootstrap) {
+		snprintf(link.host, sizeof link.host, "%s", bootstrap->host);
+		link.port = bootstrap->port;
+	}
+	return link;
+}
+
 static void check_connection_limit(struct cf_run *run)
 {
 	struct cf_demand demand = {.connections = 1 + (run->lookup.conn != NULL)};
@@ -21,8 +33,8 @@ static void check_connection_limit(struct cf_run *run)
 		cf_meet(run, CF_OBSTACLE_LIMIT, "%s", why);
 }
 
-static struct cf_link *keep_link(struct cf_run *run, const char *actor, const struct cf_link *wanted,
-				 struct kt_err *err)
+static struct cf_link *find_or_add_link(struct cf_run *run, const char *actor, const struct cf_link *wanted,
+					struct kt_err *err)
 {
 	struct cf_actor_link *kept = run->links, *end = run->links + run->nlinks;
 
@@ -38,14 +50,28 @@ static struct cf_link *keep_link(struct cf_run *run, const char *actor, const st
 		kept->link = *wanted;
 		snprintf(kept->actor, sizeof kept->actor, "%s", actor);
 	}
-	kept->link.evidence = run->current.asked;
+	kept->link.evidence = run->current->asked;
 	kept->link.watcher = run->watcher;
-	run->current.routing.used = &kept->link;
+	return &kept->link;
+}
+
+/* Returns the link, which may be NULL, once it is open. */
+static struct cf_link *open_link(struct cf_run *run, struct cf_link *link, struct kt_err *err)
+{
 	/* Even if the broker has closed it: the responses that are due cannot arrive on a new connection. */
-	if (kept->link.due.n > 0 || cf_link_open(&kept->link, err) == 0)
-		return &kept->link;
+	if (!link || link->due.n > 0 || cf_link_open(link, err) == 0)
+		return link;
 	check_connection_limit(run);
 	return NULL;
+}
+
+static struct cf_link *use_link(struct cf_run *run, const char *actor, const struct cf_link *wanted, struct kt_err *err)
+{
+	struct cf_link *link = find_or_add_link(run, actor, wanted, err);
+
+	if (link)
+		run->current->routing.used = link;
+	return open_link(run, link, err);
 }
 
 struct cf_link *cf_run_link_beside(struct cf_run *run, const char *actor, const struct cf_link *other,
@@ -55,7 +81,7 @@ struct cf_link *cf_run_link_beside(struct cf_run *run, const char *actor, const 
 
 	snprintf(link.host, sizeof link.host, "%s", other->host);
 	link.port = other->port;
-	return keep_link(run, actor, &link, err);
+	return open_link(run, find_or_add_link(run, actor, &link, err), err);
 }
 
 void cf_run_disconnect(struct cf_run *run, const char *actor)
@@ -71,8 +97,8 @@ struct cf_link *cf_run_lookup(struct cf_run *run)
 	if (run->lookup.conn)
 		kc_wait_close(run->lookup.conn, kc_now_ms());
 	else
-		run->lookup = cf_target_broker(run->target);
-	run->lookup.evidence = run->current.asked;
+		run->lookup = cf_run_broker(run);
+	run->lookup.evidence = run->current->asked;
 	run->lookup.watcher = run->watcher;
 	return &run->lookup;
 }
@@ -180,8 +206,8 @@ static int find_other(const struct cf_run *run, enum cf_role role, struct cf_lin
 static struct cf_link *look_up(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
 {
 	const struct cf_target *target = run->target;
-	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_target_broker(target);
-	bool misroutes = run->current.routing.misroute && to.role >= CF_TO_LEADER;
+	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_run_broker(run);
+	bool misroutes = run->current->routing.misroute && to.role >= CF_TO_LEADER;
 	struct cf_link *kept;
 
 	if (to.role == CF_TO_CONTROLLER && !target->can[CF_CAN_CONTROLLER].present)
@@ -194,19 +220,31 @@ static struct cf_link *look_up(struct cf_run *run, const char *actor, struct cf_
 	if (err->code || (to.other && find_other(run, to.role, &link, err)) ||
 	    cf_target_act_as(target, actor, &link, err))
 		return NULL;
-	kept = keep_link(run, actor, &link, err);
+	kept = use_link(run, actor, &link, err);
 	if (misroutes) {
-		run->current.routing.misroute = false;
-		run->current.routing.wrong_link = kept;
-		run->current.routing.wrong_role = to.role;
+		run->current->routing.misroute = false;
+		run->current->routing.wrong_link = kept;
+		run->current->routing.wrong_role = to.role;
 	}
 	return kept;
 }
 
+bool cf_is_unknown_topic(int error)
+{
+	return error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION || error == KW_ERR_UNKNOWN_TOPIC_ID;
+}
+
 bool cf_may_have_moved(int error)
 {
-	return kc_error_action(error) == KC_ACTION_REFRESH || error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION ||
-	       error == KW_ERR_UNKNOWN_TOPIC_ID;
+	return kc_error_action(error) == KC_ACTION_REFRESH || cf_is_unknown_topic(error);
+}
+
+void cf_routes_note_response(struct cf_run *run, json_t *response)
+{
+	bool is_expected = run->current->expects_unknown_topics && cf_is_unknown_topic(cf_first_error(response));
+
+	if (!is_expected && cf_find_error(response, cf_may_have_moved))
+		json_object_clear(run->routes);
 }
 
 /* A lookup before each request would double the round trips. The actors of a history therefore stay with a broker, as
@@ -214,9 +252,9 @@ bool cf_may_have_moved(int error)
  * cannot retry, so it always looks. `race` has just looked, and must not pause between its requests. */
 static bool reuses_routes(const struct cf_run *run, struct cf_destination to)
 {
-	return run->instance && run->current.step && to.role >= CF_TO_LEADER && to.name && !to.other && !to.follower &&
-	       !run->current.routing.misroute &&
-	       (!run->current.step->verb->need_expect || strcmp(run->current.step->verb->name, "race") == 0);
+	return run->instance && run->current->step && to.role >= CF_TO_LEADER && to.name && !to.other && !to.follower &&
+	       !run->current->routing.misroute &&
+	       (!run->current->step->verb->need_expect || strcmp(run->current->step->verb->name, "race") == 0);
 }
 
 struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
@@ -231,7 +269,7 @@ struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_de
 	known = cf_integer(run->routes, key, -1);
 	link = known < 0 ? NULL : &run->links[known].link;
 	if (link && link->conn && kc_fate(link->conn) == KC_OPEN)
-		return keep_link(run, actor, link, err);
+		return use_link(run, actor, link, err);
 	link = look_up(run, actor, to, err);
 	for (size_t i = 0; i < run->nlinks; i++)
 		if (link == &run->links[i].link)
@@ -239,7 +277,8 @@ struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_de
 	return link;
 }
 
-static struct cf_link *route_by_word(struct cf_run *run, const char *word, struct cf_destination to, struct kt_err *err)
+static struct cf_link *route_by_word(struct cf_run *run, const char *actor, const char *word, struct cf_destination to,
+				     struct kt_err *err)
 {
 	static const char *const words[] = {"broker", "controller", "leader", "group", "coordinator"};
 
@@ -257,15 +296,16 @@ static struct cf_link *route_by_word(struct cf_run *run, const char *word, struc
 		kt_fail(err, KT_EUSAGE, "the step needs %s",
 			to.role == CF_TO_LEADER ? "\"topic\" to find the leader"
 						: "\"groupId\" or \"transactionalId\" to find the coordinator");
-	return err->code ? NULL : cf_run_route(run, run->current.options.actor, to, err);
+	return err->code ? NULL : cf_run_route(run, actor, to, err);
 }
 
 struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err)
 {
-	return route_by_word(run, to, (struct cf_destination){.name = of}, err);
+	return route_by_word(run, run->current->options.actor, to, (struct cf_destination){.name = of}, err);
 }
 
-struct cf_link *cf_run_step_link(struct cf_run *run, json_t *args, const char *to, struct kt_err *err)
+struct cf_link *cf_run_step_link(struct cf_run *run, const char *actor, json_t *args, const char *to,
+				 struct kt_err *err)
 {
 	struct cf_destination destination = {.partition = (int)cf_integer(args, "partition", 0),
 					     .other = cf_flag(args, "other")};
@@ -278,5 +318,5 @@ struct cf_link *cf_run_step_link(struct cf_run *run, json_t *args, const char *t
 		name = json_object_get(args, "groupId");
 	}
 	destination.name = json_string_value(name ? name : json_object_get(args, "transactionalId"));
-	return route_by_word(run, to, destination, err);
+	return route_by_word(run, actor, to, destination, err);
 }

@@ -12,7 +12,9 @@ struct cf_destination {
 	bool follower; /* with CF_TO_LEADER: an in-sync follower instead */
 };
 
-/* Returns the open link of an actor ("" is the case itself), which becomes run->current.routing.used. NULL on failure.
+/* A new, closed link to the tested broker, or to the one that side requests use instead. */
+struct cf_link cf_run_broker(const struct cf_run *run);
+/* Returns the open link of an actor ("" is the case itself), which the step has then used. NULL on failure.
  */
 struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err);
 /* The actor's connection to the broker of another link. */
@@ -21,13 +23,17 @@ struct cf_link *cf_run_link_beside(struct cf_run *run, const char *actor, const 
 /* The same for the actor of the current step. to: "broker" or NULL, "controller", "leader" or "follower" of partition 0
  * of the topic `of`, "coordinator" of the transactional id `of`, or "group", the coordinator of the group `of`. */
 struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err);
-/* The same for the members to, topic, partition, groupId, transactionalId and other of a step's arguments. `to` is the
- * default of the first. */
-struct cf_link *cf_run_step_link(struct cf_run *run, json_t *args, const char *to, struct kt_err *err);
+/* An actor's link for the members to, topic, partition, groupId, transactionalId and other of a step's arguments.
+ * `to` is the default of the first. */
+struct cf_link *cf_run_step_link(struct cf_run *run, const char *actor, json_t *args, const char *to,
+				 struct kt_err *err);
 /* The link for the kit's own questions, which leaves those of the steps undisturbed. It opens on first use. */
 struct cf_link *cf_run_lookup(struct cf_run *run);
 /* Whether an error makes a client look up leaders and coordinators again. */
 bool cf_may_have_moved(int error);
+bool cf_is_unknown_topic(int error);
+/* Forgets the cached routes if the response has an error that makes them stale. */
+void cf_routes_note_response(struct cf_run *run, json_t *response);
 /* Closes the connections of an actor. */
 void cf_run_disconnect(struct cf_run *run, const char *actor);
 

@@ -52,9 +52,10 @@ struct cf_ledgers {
 struct cf_run {
 	const struct cf_target *target;
 	const struct cf_instance *instance;
-	json_t *prefix; /* of the run's names; unlike $run, a case cannot change it */
-	json_t *vars;	/* variable -> value */
-	struct cf_step_state current;
+	json_t *prefix;		       /* of the run's names; unlike $run, a case cannot change it */
+	json_t *vars;		       /* variable -> value */
+	struct cf_step_state *current; /* `step_state`, or that of a side request */
+	struct cf_step_state step_state;
 	struct cf_actor_link links[CF_LINKS];
 	size_t nlinks;
 	struct cf_pending pending[CF_PENDING]; /* oldest first */
@@ -122,10 +123,18 @@ void cf_step_begin(struct cf_run *run, const struct cf_step *step, struct cf_sen
 /* Later requests are no longer the step's. Its results stay, to be judged. */
 void cf_step_end(struct cf_run *run);
 
+/* Begins side requests: those that a step needs, but that must neither fail nor excuse it. Until one of the next two
+ * functions ends them, their obstacles and evidence go to `side`, which starts as a copy of the step's state. */
+void cf_side_begin(struct cf_run *run, struct cf_step_state *side);
+/* Ends the side requests, and drops their obstacle and evidence. */
+void cf_side_end(struct cf_run *run);
+/* Ends the side requests, and gives their obstacle and evidence to the step. */
+void cf_side_merge(struct cf_run *run);
+
 /* Whether the send guard has stopped a request of the current step. */
 static inline bool cf_is_blocked(const struct cf_run *run)
 {
-	enum cf_obstacle met = run->current.met.obstacle;
+	enum cf_obstacle met = run->current->met.obstacle;
 
 	return met == CF_OBSTACLE_GUARD || met == CF_OBSTACLE_WITHHELD || met == CF_OBSTACLE_UNCHECKED ||
 	       met == CF_OBSTACLE_FOREIGN_ID || met == CF_OBSTACLE_NO_JOURNAL;
@@ -134,7 +143,7 @@ static inline bool cf_is_blocked(const struct cf_run *run)
 /* Whether an ACL or a policy has denied one. */
 static inline bool cf_is_denied(const struct cf_run *run)
 {
-	enum cf_obstacle met = run->current.met.obstacle;
+	enum cf_obstacle met = run->current->met.obstacle;
 
 	return met == CF_OBSTACLE_DENIAL || met == CF_OBSTACLE_POLICY || met == CF_OBSTACLE_UNCLEAR_DENIAL ||
 	       met == CF_OBSTACLE_TOPIC_DENIAL || met == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL;
@@ -143,6 +152,10 @@ static inline bool cf_is_denied(const struct cf_run *run)
 /* Notes an obstacle. One of the guard keeps the step's requests from being sent, and stays. */
 __attribute__((format(printf, 3, 4))) void cf_meet(struct cf_run *run, enum cf_obstacle obstacle, const char *format,
 						   ...);
+
+/* Replaces the step's obstacle, also one of the guard. It is for a verb that goes on after obstacles, and reports the
+ * one that belongs to its result. */
+void cf_set_obstacle(struct cf_run *run, struct cf_sighting sighting);
 
 /* Notes a difference that does not end the current step, unless the step has one of this kind and field already.
  * `evidence` is that of its exchange, and is copied. */

@@ -28,9 +28,9 @@ static bool leads_to(const struct cf_link *link, const char *host, int port)
 /* The lookup link is usually open already, which saves a login. */
 static struct cf_link *link_to(struct cf_state_reader *reader, const char *host, int port)
 {
-	const struct cf_target *target = reader->run->target;
+	struct cf_link bootstrap = cf_run_broker(reader->run);
 
-	if (port == target->port && strcmp(host, target->host) == 0)
+	if (leads_to(&bootstrap, host, port))
 		return cf_run_lookup(reader->run);
 	for (size_t i = 0; i < CF_READER_LINKS; i++)
 		if (leads_to(&reader->links[i], host, port))
@@ -39,7 +39,7 @@ static struct cf_link *link_to(struct cf_state_reader *reader, const char *host,
 
 	reader->cache = NULL;
 	cf_link_close(link);
-	*link = cf_target_broker(target);
+	*link = bootstrap;
 	snprintf(link->host, sizeof link->host, "%s", host);
 	link->port = port;
 	return link;
@@ -53,7 +53,7 @@ static struct cf_link *choose_link(struct cf_state_reader *reader, const struct 
 
 	if (!kc_claim_propagates(claim))
 		return link_to(reader, owner->host, owner->port);
-	struct cf_link node = claim->is_local ? cf_target_node(target, claim->name) : cf_target_broker(target);
+	struct cf_link node = claim->is_local ? cf_target_node(target, claim->name) : cf_run_broker(reader->run);
 
 	return link_to(reader, node.host, node.port);
 }

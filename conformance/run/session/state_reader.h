@@ -11,11 +11,6 @@
 
 enum { CF_READER_LINKS = 8 };
 
-struct cf_address {
-	char host[KT_HOST_MAX];
-	int port;
-};
-
 /* Zero it, and set `run`. */
 struct cf_state_reader {
 	struct cf_run *run;

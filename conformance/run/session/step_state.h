@@ -1,10 +1,10 @@
-/* The state of one attempt of a step. A new attempt replaces all of it. */
+/* The state of one attempt of a step, or of side requests within it. A new attempt replaces all of it. */
 #ifndef KASSAY_CONFORMANCE_SESSION_STEP_STATE_H
 #define KASSAY_CONFORMANCE_SESSION_STEP_STATE_H
 
 #include "conformance/base/attempts.h"
 #include "conformance/suite/step.h"
-#include "conformance/target/link.h"
+#include "conformance/target/target.h"
 
 enum cf_role { CF_TO_BROKER, CF_TO_CONTROLLER, CF_TO_LEADER, CF_TO_GROUP, CF_TO_TRANSACTION };
 
@@ -12,6 +12,11 @@ enum cf_role { CF_TO_BROKER, CF_TO_CONTROLLER, CF_TO_LEADER, CF_TO_GROUP, CF_TO_
 struct cf_sighting {
 	enum cf_obstacle obstacle;
 	char reason[500];
+};
+
+struct cf_address {
+	char host[KT_HOST_MAX];
+	int port;
 };
 
 /* Who sends a request, and how it may differ from its step's text. */
@@ -47,6 +52,12 @@ struct cf_step_state {
 	bool skipped;		/* the step does not apply to the case's current state */
 	bool has_acknowledged;	/* the broker has acknowledged a write of the step */
 	struct cf_suspicion suspicion;
+	json_t *violations; /* borrowed: invariant id -> the first exchange that broke it */
+
+	/* For side requests; see cf_side_begin(). */
+	struct cf_step_state *outer;	    /* of the step that sends them */
+	const struct cf_address *bootstrap; /* the broker that replaces the tested one, or NULL */
+	bool expects_unknown_topics;	    /* so that error does not make the routes stale */
 };
 
 #endif

@@ -11,6 +11,7 @@
 #include "conformance/target/resend.h"
 
 enum { READY_WAIT = 15000, CREATION_WAIT = 1000, PLACEMENT_TRIES = 8, SMALL_CLUSTER = 4, SMALL_CLUSTER_ROUNDS = 3 };
+enum { NO_LEADER = INT32_MIN };
 
 static json_t *metadata_request(const char *name)
 {
@@ -131,8 +132,9 @@ static int auto_create(struct cf_run *run, const char *name, json_t *configs, in
 	return err->code;
 }
 
-/* *led: how many of its partitions were assigned to the tested broker. */
-static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, int *led, struct kt_err *err)
+/* *led: how many of its partitions were assigned to the leader. */
+static int create(struct cf_run *run, int leader, const char *name, json_t *spec, json_t *pins, int *led,
+		  struct kt_err *err)
 {
 	const struct cf_break *broken = cf_break_find(run->target->limits, KW_API_CreateTopics, -1);
 	json_t *configs = configs_of(spec, broken && broken->has_other_way ? NULL : pins, run, err);
@@ -144,7 +146,8 @@ static int create(struct cf_run *run, const char *name, json_t *spec, json_t *pi
 	/* A cluster that spreads partitions evenly then gives each broker that many. */
 	if (!assign && partitions > 1 && cf_flag(spec, "together"))
 		partitions = partitions * MAX(run->target->brokers, 1);
-	struct cf_new_topic topic = {.name = name, .partitions = partitions, .assigned = assign, .configs = configs};
+	struct cf_new_topic topic = {
+		.name = name, .partitions = partitions, .assigned = assign, .leader = leader, .configs = configs};
 
 	if (cf_flag(spec, "replicated") && cf_target_factor(run->target) == 1)
 		topic.factor = 2;
@@ -206,7 +209,7 @@ json_t *cf_topic_metadata(struct cf_run *run, const char *name, struct kt_err *e
 }
 
 /* Notices a broker that has accepted the set-up's assignment and ignored it. Returns whether it has. */
-static bool check_assignment(const struct cf_run *run, json_t *metadata)
+static bool check_assignment(const struct cf_run *run, int leader, json_t *metadata)
 {
 	json_t *partition;
 	size_t i;
@@ -214,8 +217,8 @@ static bool check_assignment(const struct cf_run *run, json_t *metadata)
 	json_array_foreach(cf_at(metadata, "topics[0].partitions"), i, partition) {
 		json_t *first = cf_at(partition, "replicaNodes[0]");
 
-		if (run->target->brokers > 1 && first && json_integer_value(first) != run->target->broker_id &&
-		    cf_integer(partition, "leaderId", -1) != run->target->broker_id) {
+		if (run->target->brokers > 1 && first && json_integer_value(first) != leader &&
+		    cf_integer(partition, "leaderId", -1) != leader) {
 			cf_target_stop_assigning(run->target, "replicas");
 			return true;
 		}
@@ -223,8 +226,8 @@ static bool check_assignment(const struct cf_run *run, json_t *metadata)
 	return false;
 }
 
-/* Returns false if Metadata reports the topic as unknown. */
-static bool learn_id(struct cf_run *run, const char *name, bool is_assigned)
+/* Returns false if Metadata reports the topic as unknown. `leader` is the assigned one, or NO_LEADER. */
+static bool learn_id(struct cf_run *run, const char *name, int leader)
 {
 	bool is_unknown;
 	struct kt_err err = {0};
@@ -234,11 +237,11 @@ static bool learn_id(struct cf_run *run, const char *name, bool is_assigned)
 	json_array_foreach(json_object_get(answer, "topics"), i, topic)
 		if (strcmp(cf_text(topic, "name"), name) == 0 && json_object_get(topic, "topicId"))
 			cf_topic_note_id(run, name, json_object_get(topic, "topicId"));
-	if (!run->current.step)
+	if (!run->current->step)
 		json_array_foreach(cf_at(answer, "topics[0].partitions"), i, partition)
 			cf_append_unique(run->leaders, json_integer(cf_integer(partition, "leaderId", -1)));
-	if (is_assigned)
-		check_assignment(run, answer);
+	if (leader != NO_LEADER)
+		check_assignment(run, leader, answer);
 	is_unknown = cf_error_code(cf_at(answer, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 	json_decref(answer);
 	return !is_unknown;
@@ -246,7 +249,7 @@ static bool learn_id(struct cf_run *run, const char *name, bool is_assigned)
 
 void cf_topic_learn_id(struct cf_run *run, const char *name)
 {
-	learn_id(run, name, false);
+	learn_id(run, name, NO_LEADER);
 }
 
 void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
@@ -259,23 +262,23 @@ void cf_topic_note_id(struct cf_run *run, const char *name, json_t *id)
 	}
 }
 
-static bool has_ignored_assignment(struct cf_run *run, const char *name, int assigned)
+static bool has_ignored_assignment(struct cf_run *run, const char *name, int leader, int assigned)
 {
 	json_t *metadata = cf_topic_metadata(run, name, &(struct kt_err){0});
 	size_t partitions = json_array_size(cf_at(metadata, "topics[0].partitions"));
-	bool is_ignored = check_assignment(run, metadata) || (partitions > 0 && partitions < (size_t)assigned);
+	bool is_ignored = check_assignment(run, leader, metadata) || (partitions > 0 && partitions < (size_t)assigned);
 
 	json_decref(metadata);
 	return is_ignored;
 }
 
-/* `assigned` is the number of partitions that were assigned to the tested broker. */
-static int await(struct cf_run *run, const char *name, int assigned, struct kt_err *err)
+/* `assigned` is the number of partitions that were assigned to the leader. */
+static int await(struct cf_run *run, const char *name, int leader, int assigned, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + cf_profile_wait(run->target->profile, READY_WAIT);
 	struct kt_err why = {0};
 
-	run->current.met = (struct cf_sighting){0};
+	cf_set_obstacle(run, (struct cf_sighting){0});
 	while (!serves(run, name, MAX(assigned, 1), &why)) {
 		if (why.code == KT_EABSENT || cf_is_denied(run))
 			return kt_fail(err, KT_EABSENT, "%s", why.text);
@@ -283,24 +286,31 @@ static int await(struct cf_run *run, const char *name, int assigned, struct kt_e
 		    (why.code == KT_ENET && !cf_target_is_alive(run->target)))
 			return kt_fail(err, KT_ETIMEOUT, "cannot confirm that topic %s has an available leader: %s",
 				       name, why.text);
-		if (assigned > 1 && why.code == KT_EPEER && has_ignored_assignment(run, name, assigned))
+		if (assigned > 1 && why.code == KT_EPEER && has_ignored_assignment(run, name, leader, assigned))
 			assigned = 0;
 		kt_err_init(&why);
 	}
 	/* With ZooKeeper, the leader may serve a topic that the other APIs do not know yet. */
 	deadline = kc_now_ms() + run->target->profile->timeout;
-	while (!learn_id(run, name, assigned > 0) && cf_retry_until(deadline))
+	while (!learn_id(run, name, assigned > 0 ? leader : NO_LEADER) && cf_retry_until(deadline))
 		continue;
 	return 0;
 }
 
-int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err)
+int cf_topic_create_on(struct cf_run *run, int leader, const char *name, json_t *spec, json_t *pins, struct kt_err *err)
 {
 	int partitions;
 
 	if (pins)
 		cf_append_unique(run->pinned_topics, json_string(name));
-	return create(run, name, spec, pins, &partitions, err) ? err->code : await(run, name, partitions, err);
+	if (create(run, leader, name, spec, pins, &partitions, err))
+		return err->code;
+	return await(run, name, leader, partitions, err);
+}
+
+int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err)
+{
+	return cf_topic_create_on(run, run->target->broker_id, name, spec, pins, err);
 }
 
 json_t *cf_topic_describe_configs(struct cf_link *link, const char *topic, struct kt_err *err)
@@ -320,7 +330,7 @@ int cf_topics_await(struct cf_run *run, struct kt_err *err)
 	json_t *spec;
 
 	json_object_foreach(run->instance->cas->topics, variable, spec)
-		if (await(run, cf_text(run->vars, variable), 0, err))
+		if (await(run, cf_text(run->vars, variable), NO_LEADER, 0, err))
 			break;
 	return err->code;
 }

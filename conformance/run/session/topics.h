@@ -22,6 +22,9 @@ json_t *cf_topics_describe(const struct cf_run *run);
 bool cf_lacks_topic_config(const struct cf_target *target, const char *name);
 /* Creates one topic. spec is {"partitions", "configs"}; pins, which may be NULL, are further configs. */
 int cf_topic_create(struct cf_run *run, const char *name, json_t *spec, json_t *pins, struct kt_err *err);
+/* The same with another leader than the tested broker, if the cluster accepts assignments. */
+int cf_topic_create_on(struct cf_run *run, int leader, const char *name, json_t *spec, json_t *pins,
+		       struct kt_err *err);
 /* Returns a new DescribeConfigs response with all configs of a topic, or NULL with err. */
 json_t *cf_topic_describe_configs(struct cf_link *link, const char *topic, struct kt_err *err);
 

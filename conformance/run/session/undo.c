@@ -100,7 +100,7 @@ int cf_level_move(struct cf_run *run, int level, struct kt_err *err)
 	if (now == level)
 		return 0;
 	if (!cf_has_moved_level(run) && now >= 0 && !cf_journal_keep(run, cf_level_point(run->target, now)))
-		return kt_fail(err, KT_ESYS, "%s", run->current.met.reason);
+		return kt_fail(err, KT_ESYS, "%s", run->current->met.reason);
 	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST, cf_level_request("metadata.version", now, level), &answer,
 			err))
 		return err->code;

@@ -7,7 +7,7 @@
 
 #include "conformance/run/session/state.h"
 
-/* The send guard's part. Withholds the request through run->current.met, or returns whether it may write. */
+/* The send guard's part. Withholds the request through run->current->met, or returns whether it may write. */
 bool cf_validation_guard(struct cf_run *run, const struct cf_sent_request *request);
 /* For verbs that validate values which must not be applied even to the run's own resources: what keeps them from
  * sending a request like `body`, in the newest version. The obstacle is CF_NO_OBSTACLE if nothing does. */

@@ -189,9 +189,9 @@ static void plan_undo(struct cf_run *run, json_t *args, json_t *id, json_t *repo
  * any other error. */
 static bool is_denied(struct cf_run *run, enum cf_role role, const char *id)
 {
-	cf_run_route(run, run->current.options.actor, (struct cf_destination){.role = role, .name = id},
+	cf_run_route(run, run->current->options.actor, (struct cf_destination){.role = role, .name = id},
 		     &(struct kt_err){0});
-	run->current.routing.used = NULL;
+	run->current->routing.used = NULL;
 	return cf_is_denied(run);
 }
 
@@ -199,8 +199,8 @@ static int check_access(struct cf_run *run, struct application application, cons
 {
 	if ((application.transactions && is_denied(run, CF_TO_TRANSACTION, id)) ||
 	    (application.group && is_denied(run, CF_TO_GROUP, id)))
-		return kt_fail(err, KT_EABSENT, "%s", run->current.met.reason);
-	json_object_clear(run->current.asked);
+		return kt_fail(err, KT_EABSENT, "%s", run->current->met.reason);
+	json_object_clear(run->current->asked);
 	return 0;
 }
 

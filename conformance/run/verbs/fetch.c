@@ -253,7 +253,7 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 
 int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_step_link(run, args, "leader", err);
+	struct cf_link *link = cf_run_step_link(run, run->current->options.actor, args, "leader", err);
 	json_t *partition;
 	json_int_t next;
 
@@ -278,7 +278,7 @@ int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 
 int cf_verb_end_offset(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_step_link(run, args, "leader", err);
+	struct cf_link *link = cf_run_step_link(run, run->current->options.actor, args, "leader", err);
 	const char *topic = cf_text(args, "topic");
 
 	if (!link)

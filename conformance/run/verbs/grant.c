@@ -69,7 +69,7 @@ static int read_acls(const struct cf_run *run, json_t *args, json_t *acls, struc
 /* An error code of the broker is the step's subject, which a case may expect. */
 static void replace(struct cf_run *run, json_t *acls, struct cf_outcome *out, struct kt_err *err)
 {
-	bool is_stranger = strcmp(run->current.options.actor, CF_UNPRIVILEGED) == 0;
+	bool is_stranger = strcmp(run->current->options.actor, CF_UNPRIVILEGED) == 0;
 	struct kt_err why = {0};
 	int rejection;
 

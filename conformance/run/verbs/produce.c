@@ -22,10 +22,11 @@ int cf_verb_produce(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	json_int_t partition = cf_integer(args, "partition", 0), acks = cf_integer(args, "acks", ACKS_ALL);
 	const char *topic = cf_text(args, "topic");
 
-	run->current.skipped = cf_flag(args, "ifPresent") && cf_topic_partitions(run, topic, INT32_MAX) <= partition;
-	if (run->current.skipped)
+	run->current->skipped = cf_flag(args, "ifPresent") && cf_topic_partitions(run, topic, INT32_MAX) <= partition;
+	if (run->current->skipped)
 		return 0;
-	struct cf_request request = {.link = cf_run_step_link(run, args, "leader", err), .port.api = KW_API_Produce};
+	struct cf_request request = {.link = cf_run_step_link(run, run->current->options.actor, args, "leader", err),
+				     .port.api = KW_API_Produce};
 
 	if (!request.link)
 		return err->code;

@@ -34,19 +34,20 @@ int cf_verb_race(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 {
 	json_t *list = json_object_get(args, "requests"), *answers;
 	struct cf_request requests[MOST] = {0};
+	struct cf_send_options options = run->current->options;
 	size_t n = json_array_size(list);
 
 	if (n == 0 || n > MOST)
 		return kt_fail(err, KT_EUSAGE, "requests: must contain 1 to %d requests", MOST);
 	/* All connections are open before the first request leaves. */
 	for (size_t i = 0; i < 2 * n && err->code == KT_OK; i++) {
-		run->current.options.actor = actors[i % n];
+		options.actor = actors[i % n];
 		if (i < n)
-			cf_run_step_link(run, json_array_get(list, i), NULL, err);
+			cf_run_step_link(run, options.actor, json_array_get(list, i), NULL, err);
 		else
-			cf_send(run, json_array_get(list, i - n), &requests[i - n], err);
+			cf_send(run, options, json_array_get(list, i - n), &requests[i - n], err);
 	}
-	run->current.routing.used = NULL;
+	run->current->routing.used = NULL;
 	answers = json_array();
 	out->evidence = json_pack("{s:O, s:O, s:[], s:[]}", "request", list, "response", answers, "requestHex",
 				  "responseHex");

@@ -19,7 +19,7 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	struct cf_pending *oldest = run->pending, *end = run->pending + run->npending;
 	struct cf_link *link;
 
-	while (oldest < end && strcmp(oldest->actor, run->current.options.actor) != 0)
+	while (oldest < end && strcmp(oldest->actor, run->current->options.actor) != 0)
 		oldest++;
 	if (oldest == end)
 		return kt_fail(err, KT_EUSAGE,
@@ -39,7 +39,7 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 	cf_outcome_select(out, "%s", cf_text(args, "at"));
 	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof *oldest);
 	run->npending--;
-	run->current.routing.used = link;
+	run->current->routing.used = link;
 	/* A probe of the connection would discard the responses that are still to come. */
 	for (size_t i = 0; i < run->npending; i++)
 		if (run->pending[i].request.link == link)

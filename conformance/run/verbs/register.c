@@ -145,7 +145,7 @@ int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	if (err->code)
 		return err->code;
 	if (!cf_journal_save(run, json_object_get(run->vars, "newBroker")))
-		return kt_fail(err, KT_ESYS, "%s", run->current.met.reason);
+		return kt_fail(err, KT_ESYS, "%s", run->current->met.reason);
 	body = request(run, args, version);
 	cf_request_send(run, &sent, (struct cf_versions){version, version, version}, json_incref(body), args, err);
 	if (cf_request_receive(&sent, out, err) == 0)

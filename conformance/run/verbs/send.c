@@ -34,34 +34,36 @@ const struct cf_arg cf_args_send[] = {
 	{0},
 };
 
-int cf_send(struct cf_run *run, json_t *args, struct cf_request *request, struct kt_err *err)
+int cf_send(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_request *request,
+	    struct kt_err *err)
 {
 	json_t *version = json_object_get(args, "version"), *body = json_object_get(args, "body");
 	int api = kw_api_key(cf_text(args, "api"));
 
 	if (api < 0)
 		return kt_fail(err, KT_EUSAGE, "unknown API \"%s\"", cf_text(args, "api"));
-	*request = (struct cf_request){.link = cf_run_step_link(run, args, NULL, err),
+	*request = (struct cf_request){.link = cf_run_step_link(run, options.actor, args, NULL, err),
 					 .port = {.api = api, .lossy = cf_flag(args, "adapt")},
 					 .verbatim = json_is_integer(version) && !cf_flag(args, "adapt")};
 	if (!request->link)
 		return err->code;
-	body = api == KW_API_CreateTopics && run->current.options.adapts_creation ? cf_creation_adapt(run, body)
+	body = api == KW_API_CreateTopics && options.adapts_creation ? cf_creation_adapt(run, body)
 										  : json_incref(body);
 	if (cf_flag(args, "join"))
 		cf_link_cork(request->link, true);
-	cf_request_send(run, request, cf_step_versions(run, api, version), body, args, err);
+	cf_request_send(run, request, cf_versions_below(run, options.below_version, api, version), body, args, err);
 	if (!cf_flag(args, "join"))
 		cf_link_cork(request->link, false);
 	return err->code;
 }
 
-static int leave_pending(struct cf_run *run, struct cf_request *request, struct cf_outcome *out, struct kt_err *err)
+static int leave_pending(struct cf_run *run, const char *actor, struct cf_request *request, struct cf_outcome *out,
+			 struct kt_err *err)
 {
 	cf_request_skip(request, out);
 	out->fate = CF_NO_CONNECTION;
 	if (run->npending < CF_PENDING) {
-		snprintf(run->pending[run->npending].actor, CF_ACTOR_SIZE, "%s", run->current.options.actor);
+		snprintf(run->pending[run->npending].actor, CF_ACTOR_SIZE, "%s", actor);
 		run->pending[run->npending++].request = *request;
 		return 0;
 	}
@@ -70,11 +72,12 @@ static int leave_pending(struct cf_run *run, struct cf_request *request, struct 
 		       "the case has too many requests waiting for a response; the limit is %d", CF_PENDING);
 }
 
-static int exchange(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+static int exchange(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_outcome *out,
+		    struct kt_err *err)
 {
 	struct cf_request request = {0};
 
-	if (cf_send(run, args, &request, err) == 0 && cf_flag(args, "oneWay")) {
+	if (cf_send(run, options, args, &request, err) == 0 && cf_flag(args, "oneWay")) {
 		cf_request_skip(&request, out);
 		if (json_is_false(json_object_get(args, "await")))
 			out->fate = CF_NO_CONNECTION;
@@ -82,7 +85,7 @@ static int exchange(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 		return 0;
 	}
 	if (!err->code && (json_is_false(json_object_get(args, "await")) || cf_request_is_held(&request, args)))
-		return leave_pending(run, &request, out, err);
+		return leave_pending(run, options.actor, &request, out, err);
 	cf_request_receive(&request, out, err);
 	if (cf_flag(args, "stored"))
 		cf_outcome_list_batches(out);
@@ -101,21 +104,27 @@ static bool must_rejoin(const struct cf_run *run, json_t *args, const struct cf_
 	if (kw_api_key(cf_text(args, "api")) != KW_API_JoinGroup || !*cf_text(body, "groupInstanceId") ||
 	    *cf_text(body, "memberId") || cf_error_code(out->body) != KW_ERR_MEMBER_ID_REQUIRED)
 		return false;
-	for (size_t i = 0; run->current.step && i < run->current.step->nalternatives; i++)
-		if (strcmp(cf_text(run->current.step->alternatives[i].json, "error"), "MEMBER_ID_REQUIRED") == 0)
+	for (size_t i = 0; run->current->step && i < run->current->step->nalternatives; i++)
+		if (strcmp(cf_text(run->current->step->alternatives[i].json, "error"), "MEMBER_ID_REQUIRED") == 0)
 			return false;
-	return run->current.step && run->instance;
+	return run->current->step && run->instance;
+}
+
+int cf_send_and_receive(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_outcome *out,
+			struct kt_err *err)
+{
+	json_t *again;
+
+	if (exchange(run, options, args, out, err) || !must_rejoin(run, args, out))
+		return err->code;
+	again = json_deep_copy(args);
+	json_object_set(json_object_get(again, "body"), "memberId", json_object_get(out->body, "memberId"));
+	exchange(run, options, again, out, err);
+	json_decref(again);
+	return err->code;
 }
 
 int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	json_t *again;
-
-	if (exchange(run, args, out, err) || !must_rejoin(run, args, out))
-		return err->code;
-	again = json_deep_copy(args);
-	json_object_set(json_object_get(again, "body"), "memberId", json_object_get(out->body, "memberId"));
-	exchange(run, again, out, err);
-	json_decref(again);
-	return err->code;
+	return cf_send_and_receive(run, run->current->options, args, out, err);
 }

@@ -11,8 +11,12 @@
 #define CF_STORED_ARG {"stored", CF_ARG_BOOL, false, "true: decode a Fetch response into the batches as stored"}
 
 /* Sends the request that the arguments of `send` describe. */
-int cf_send(struct cf_run *run, json_t *args, struct cf_request *request, struct kt_err *err);
+int cf_send(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_request *request,
+	    struct kt_err *err);
 
+/* The whole verb `send`, with other options than those of the current step. */
+int cf_send_and_receive(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_outcome *out,
+			struct kt_err *err);
 /* Adds the records of a fetched partition, and the headers of their batches, to the arrays "records" and "batches" of
  * subject. A batch that cannot be read ends the records with {"unreadable": reason}. Returns the offset after the last
  * batch; -1 if there is none, or one that cannot be read. */

@@ -50,14 +50,15 @@ static bool has_any(struct cf_run *run, const struct cf_outcome *out, json_t *co
 bool cf_has_kept_codec(struct cf_run *run, json_t *topic)
 {
 	json_t *args = json_pack("{s:O}", "topic", topic);
-	struct cf_sighting met = run->current.met;
 	struct cf_outcome out = {0};
+	struct cf_step_state side;
 
+	cf_side_begin(run, &side);
 	if (args)
 		cf_verb_fetch(run, args, &out, &(struct kt_err){0});
 	json_int_t attributes = cf_integer(cf_at(out.subject, "batches[0]"), "attributes", 0);
 
-	run->current.met = met;
+	cf_side_end(run);
 	cf_outcome_fini(&out);
 	json_decref(args);
 	return (attributes & KW_A_CODEC) != 0;

@@ -47,7 +47,7 @@ static atomic_int *record_of(const struct cf_effects *effects, const struct cf_c
  * a long wait. A sweep has no such values, and nothing else would check its versions. */
 static bool is_hurried(const struct cf_effects *effects)
 {
-	const struct cf_step *step = effects->changes.run->current.step;
+	const struct cf_step *step = effects->changes.run->current->step;
 
 	return step && strcmp(step->verb->name, "sweep") != 0;
 }
@@ -289,7 +289,7 @@ static bool judges_rejections(const struct cf_step *step)
  * first change is held up for that, because the later ones may be meant to race with it. */
 static bool may_keep_state(const struct cf_run *run, const struct cf_change *change)
 {
-	const struct cf_step *step = run->current.step;
+	const struct cf_step *step = run->current->step;
 	bool is_near = !run->target->distance_ms;
 
 	if (step && step->verb->run == cf_verb_race && run->effects->has_changed)
@@ -312,7 +312,7 @@ void cf_effects_note_request(struct cf_run *run, const struct cf_link *link)
 	if (!change)
 		return;
 	bool reads = change->nchecks > 0 && may_keep_state(run, change) && link->due.n == 0 && link != &run->lookup &&
-		     !find_hindrance(run, run->current.step);
+		     !find_hindrance(run, run->current->step);
 
 	if (reads) {
 		effects->reader.has_sent = false;

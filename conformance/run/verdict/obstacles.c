@@ -54,7 +54,7 @@ static enum cf_obstacle find_signal(const struct scene *scene)
 
 static enum cf_obstacle find_guard(const struct scene *scene)
 {
-	const struct cf_sighting *met = &scene->run->current.met;
+	const struct cf_sighting *met = &scene->run->current->met;
 
 	return cf_is_blocked(scene->run) ? cf_because(scene->j, met->obstacle, "%s", met->reason) : CF_NO_OBSTACLE;
 }
@@ -127,7 +127,7 @@ static enum cf_obstacle find_idle_close(const struct scene *scene)
 /* A validator may reject an invalid batch with POLICY_VIOLATION, which a lenient alternative accepts. */
 static enum cf_obstacle find_denial(const struct scene *scene)
 {
-	const struct cf_sighting *met = &scene->run->current.met;
+	const struct cf_sighting *met = &scene->run->current->met;
 	const struct cf_judgement *j = scene->j;
 	bool is_rejection = j->verdict == CF_PASS_LENIENT && api_of(scene->out) == KW_API_Produce &&
 			    j->resource_error == KW_ERR_POLICY_VIOLATION;
@@ -140,7 +140,7 @@ static enum cf_obstacle find_denial(const struct scene *scene)
 
 static enum cf_obstacle find_limit(const struct scene *scene)
 {
-	const struct cf_sighting *met = &scene->run->current.met;
+	const struct cf_sighting *met = &scene->run->current->met;
 	json_t *evidence = scene->out->evidence;
 
 	if (met->obstacle == CF_OBSTACLE_LIMIT && (scene->j->error || scene->j->kind == CF_KIND_NOT_REACHED))
@@ -323,7 +323,7 @@ static enum cf_obstacle find_wrong_leader(const struct scene *scene)
 	const struct cf_run *run = scene->run;
 	enum cf_obstacle obstacle = CF_OBSTACLE_WRONG_LEADER;
 
-	if (!cf_verdict_judged(scene->j->verdict) || (!run->misplaced && run->current.met.obstacle != obstacle))
+	if (!cf_verdict_judged(scene->j->verdict) || (!run->misplaced && run->current->met.obstacle != obstacle))
 		return CF_NO_OBSTACLE;
 	/* The leader may not have the broker config that makes these records invalid. */
 	if (run->misplaced && scene->j->kind == CF_KIND_INVALID_RECORDS)
@@ -384,12 +384,12 @@ static bool rests_on_time(const struct scene *scene)
 		return trail->timed_out;
 	case CF_KIND_UNREADABLE: /* also the kind of a failed request on the way to a step's own */
 		return trail->timed_out && !json_object_get(scene->out->evidence, "unreadable") &&
-		       !json_object_get(scene->run->current.asked, "unreadable");
+		       !json_object_get(scene->run->current->asked, "unreadable");
 	case CF_KIND_NOT_REACHED:
 		return trail->timed_out || trail->topic_error == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
-		       scene->run->current.met.obstacle == CF_OBSTACLE_TIMEOUT ||
+		       scene->run->current->met.obstacle == CF_OBSTACLE_TIMEOUT ||
 		       (!scene->step && trail->sent_at && !trail->topic_error &&
-			!json_object_size(scene->run->current.asked));
+			!json_object_size(scene->run->current->asked));
 	default:
 		return false;
 	}
@@ -476,7 +476,7 @@ static enum cf_obstacle find_plain_topic_denial(const struct scene *scene)
 
 	if (!cf_is_denied(run) || !run->setup_is_plain || !cf_is_topic_limit(run->setup_error))
 		return CF_NO_OBSTACLE;
-	return cf_because(scene->j, CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL, "%s", run->current.met.reason);
+	return cf_because(scene->j, CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL, "%s", run->current->met.reason);
 }
 
 void cf_explain_set_up(const struct cf_run *run, struct cf_judgement *j)

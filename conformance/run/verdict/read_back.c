@@ -374,7 +374,7 @@ static void keep_fatal_errors(json_t *found, json_t *violations)
 {
 	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++)
 		if (invariant->api == KW_API_Fetch && invariant->kind == CF_KIND_FATAL_VALUE &&
-		    json_object_get(found, invariant->id))
+		    json_object_get(found, invariant->id) && !json_object_get(violations, invariant->id))
 			json_object_set(violations, invariant->id, json_object_get(found, invariant->id));
 }
 
@@ -382,9 +382,7 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 {
 	struct reading reading = {
 		.run = run, .timeout_ms = cf_profile_wait(run->target->profile, cf_target_broker(run->target).timeout)};
-	/* These requests are not the case's own, so they leave no obstacle, and most invariants do not apply. */
-	const struct cf_sighting met = run->current.met;
-	json_t *violations = json_copy(run->violations), *asked = json_copy(run->current.asked);
+	struct cf_step_state side;
 
 	for (struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
 		cf_ledger_of(run, entry->topic, entry->partition); /* updates its facts */
@@ -393,14 +391,14 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 		entry->start = entry->position = entry->checked = 0;
 		entry->errors = 0;
 	}
+	/* These requests are not the case's own, so they leave no obstacle, and most invariants do not apply. */
+	cf_side_begin(run, &side);
+	side.violations = json_object();
 	read_all(&reading);
-	check_stall(&reading, violations);
-	keep_fatal_errors(run->violations, violations);
-	run->current.met = met;
-	json_decref(run->violations);
-	run->violations = violations;
-	json_object_clear(run->current.asked);
-	json_object_update_new(run->current.asked, asked);
+	check_stall(&reading, run->violations);
+	keep_fatal_errors(side.violations, run->violations);
+	json_decref(side.violations);
+	cf_side_end(run);
 	json_decref(reading.evidence);
 	if (unread)
 		*unread = reading.unread;

@@ -123,13 +123,13 @@ bool cf_retry_struck_request(struct cf_run *run, const struct cf_judgement *j)
 	const char *api = cf_text(exchange, "api");
 	bool has_cleared = false;
 
-	if (j->verdict != CF_FAIL || j->obstacle != CF_OBSTACLE_RETRIABLE || !run->current.routing.struck ||
+	if (j->verdict != CF_FAIL || j->obstacle != CF_OBSTACLE_RETRIABLE || !run->current->routing.struck ||
 	    !json_object_get(run->served, api) ||
 	    cf_find_error(json_object_get(exchange, "response"), kc_is_retriable) != j->error)
 		return false;
-	cf_link_close(run->current.routing.struck);
+	cf_link_close(run->current->routing.struck);
 	for (int i = 0; i < RESENDS && !has_cleared; i++) {
-		if (cf_link_ask(run->current.routing.struck, api, (int)cf_integer(exchange, "version", 0),
+		if (cf_link_ask(run->current->routing.struck, api, (int)cf_integer(exchange, "version", 0),
 				json_incref(json_object_get(exchange, "request")), &response, &(struct kt_err){0}))
 			break;
 		has_cleared = !cf_find_error(response, kc_is_retriable);

@@ -128,14 +128,15 @@ static void record_access(void *arg, const struct cf_access *access)
 /* Nobody has read the requests that a sweep generates. */
 static bool is_guarded(const struct cf_run *run)
 {
-	return !run->target->cluster_wide || (run->current.step && strcmp(run->current.step->verb->name, "sweep") == 0);
+	return !run->target->cluster_wide ||
+	       (run->current->step && strcmp(run->current->step->verb->name, "sweep") == 0);
 }
 
 int cf_guard_step(struct cf_run *run, json_t *args, struct kt_err *err)
 {
 	if (is_guarded(run))
-		cf_control_access(run->current.step->verb->name, args, guard_access, run);
-	return cf_is_blocked(run) ? kt_fail(err, KT_EUSAGE, "%s", run->current.met.reason) : 0;
+		cf_control_access(run->current->step->verb->name, args, guard_access, run);
+	return cf_is_blocked(run) ? kt_fail(err, KT_EUSAGE, "%s", run->current->met.reason) : 0;
 }
 
 /* An incident holds the ids of the cluster where it was recorded, often in bytes that nobody could edit. */
@@ -155,8 +156,8 @@ static void protect_secrets(struct cf_run *run, const struct cf_sent_request *re
 {
 	struct cf_sighting exposure = cf_broker_configs_exposure(run, request->api, request->body);
 
-	if (exposure.obstacle && (cf_flag(request->body, "validateOnly") || !run->current.step ||
-				  !cf_step_expects_success(run->current.step)))
+	if (exposure.obstacle && (cf_flag(request->body, "validateOnly") || !run->current->step ||
+				  !cf_step_expects_success(run->current->step)))
 		cf_meet(run, exposure.obstacle, "%s", exposure.reason);
 }
 
@@ -183,7 +184,7 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 	if (!cf_is_blocked(run) && cf_validation_guard(run, &link->request))
 		cf_broker_configs_save(run, &link->request);
 	if (cf_is_blocked(run))
-		return kt_fail(err, KT_EUSAGE, "%s", run->current.met.reason);
+		return kt_fail(err, KT_EUSAGE, "%s", run->current->met.reason);
 	cf_request_access(link->request.api, link->request.body, record_access, run);
 	run->joins += adds_member(&link->request);
 	cf_effects_note_request(run, link);
@@ -320,7 +321,7 @@ static void check_limits(struct cf_run *run, const struct cf_sent_request *reque
 static void note_violation(struct cf_run *run, const char *id, const char *reason,
 			   const struct cf_sent_request *request, json_t *response)
 {
-	json_object_set_new(run->violations, id,
+	json_object_set_new(run->current->violations, id,
 			    json_pack("{s:s, s:s, s:i, s:O, s:O}", "reason", reason, "api", kw_api_name(request->api),
 				      "version", request->version, "request", request->body, "response", response));
 }
@@ -330,7 +331,7 @@ static void check_invariants(struct cf_run *run, const struct cf_sent_request *r
 	for (const struct cf_invariant *invariant = cf_invariants; invariant->id; invariant++) {
 		struct kt_err why = {0};
 
-		if (!json_object_get(run->violations, invariant->id) &&
+		if (!json_object_get(run->current->violations, invariant->id) &&
 		    cf_invariant_check(invariant, request, response, &why))
 			note_violation(run, invariant->id, why.text, request, response);
 	}
@@ -343,13 +344,13 @@ static void check_addresses(struct cf_run *run, const struct cf_link *link, json
 	const struct cf_target *target = run->target;
 	struct kt_err why = {0};
 
-	if (json_object_get(run->violations, CF_ADDRESSES_ID) ||
+	if (json_object_get(run->current->violations, CF_ADDRESSES_ID) ||
 	    (link->port == target->controller_port && strcmp(link->host, target->controller_host) == 0) ||
 	    cf_target_check_addresses(target, request->api, request->version, response, &why) == 0)
 		return;
 	note_violation(run, CF_ADDRESSES_ID, why.text, request, response);
 	json_object_set_new(
-		json_object_get(run->violations, CF_ADDRESSES_ID), "symptom",
+		json_object_get(run->current->violations, CF_ADDRESSES_ID), "symptom",
 		request->api == KW_API_Metadata
 			? json_string("two Metadata responses disagree about a broker's address")
 			: json_sprintf("%s and Metadata disagree about a broker's address", kw_api_name(request->api)));
@@ -379,7 +380,7 @@ static void check_fetch(struct cf_run *run, const struct cf_link *link, const st
 	for (const struct cf_invariant *invariant = cf_invariants; fetch && invariant->id; invariant++) {
 		struct kt_err why = {0};
 
-		if (invariant->check_fetch && !json_object_get(run->violations, invariant->id))
+		if (invariant->check_fetch && !json_object_get(run->current->violations, invariant->id))
 			invariant->check_fetch(fetch, &why);
 		if (why.code)
 			note_violation(run, invariant->id, why.text, request, response);
@@ -406,7 +407,7 @@ static int find_denial(const struct cf_run *run, const struct cf_sent_request *r
 	int code = cf_find_error(response, cf_is_denial);
 
 	/* The requests of the set-up are valid. A run without pins has not shown that any topic can be created. */
-	if (!code && !run->current.step && request->api == KW_API_CreateTopics && run->target->pins)
+	if (!code && !run->current->step && request->api == KW_API_CreateTopics && run->target->pins)
 		code = cf_find_error(response, cf_is_topic_limit);
 	return code ? code : cf_creation_denial(run, request, response);
 }
@@ -422,8 +423,8 @@ static void check_leaders(struct cf_run *run, const struct cf_link *link, json_t
 	const struct cf_target *target = run->target;
 	char id[32];
 
-	if (cf_target_assigns(target) || !run->current.step || !run->current.step->verb->need_expect ||
-	    cf_flag(run->current.step->args, "other") || !cf_find_error(response, is_not_leader))
+	if (cf_target_assigns(target) || !run->current->step || !run->current->step->verb->need_expect ||
+	    cf_flag(run->current->step->args, "other") || !cf_find_error(response, is_not_leader))
 		return;
 	for (size_t i = 0; i < json_array_size(run->leaders); i++) {
 		snprintf(id, sizeof id, "%lld", json_integer_value(json_array_get(run->leaders, i)));
@@ -470,8 +471,7 @@ static void on_any_response(void *arg, const struct cf_link *link, int32_t corre
 	cf_ids_learn(&run->ids, api, response);
 	cf_ledgers_note_response(run, link, correlation, api, response);
 	cf_effects_note_response(run, link, correlation, api, response);
-	if (cf_find_error(response, cf_may_have_moved))
-		json_object_clear(run->routes);
+	cf_routes_note_response(run, response);
 }
 
 struct cf_watcher cf_watch(struct cf_run *run)
