@@ -79,14 +79,15 @@ static bool is_kept(struct cleanup *cleanup, const char *name)
 	return true;
 }
 
-/* Undoes and finishes the run. Returns true if the leftover is gone. */
-static bool undo(struct cleanup *cleanup, struct cf_run *run)
+/* Reverts the changes, and finishes the undo and its session. Returns true if the leftover is gone. */
+static bool revert(struct cleanup *cleanup, struct cf_undo *undo)
 {
 	char failure[500] = "";
 
 	if (!given.dry_run)
-		cf_run_undo(run, failure, sizeof failure);
-	cf_run_fini(run);
+		cf_undo_all(undo, failure, sizeof failure);
+	cf_undo_fini(undo);
+	cf_session_fini(undo->session);
 	cleanup->found++;
 	if (*failure) {
 		print_line("  failed:", failure);
@@ -110,16 +111,18 @@ static void remove_topic(struct cleanup *cleanup, json_t *name)
 
 static void remove_one(struct cleanup *cleanup, enum cf_leftover kind, json_t *name)
 {
-	struct cf_run run;
+	struct cf_session session;
+	struct cf_undo undo;
 
 	if (kind == CF_LEFT_TOPIC) {
 		remove_topic(cleanup, name);
 		return;
 	}
 	print_line(kind == CF_LEFT_GROUP ? "group" : "transaction", json_string_value(name));
-	cf_run_init(&run, cleanup->target, "", 0);
-	json_array_append(kind == CF_LEFT_GROUP ? run.groups : run.transactions, name);
-	undo(cleanup, &run);
+	cf_session_init(&session, cleanup->target, "", 0);
+	cf_undo_init(&undo, &session);
+	json_array_append(kind == CF_LEFT_GROUP ? undo.groups : undo.transactions, name);
+	revert(cleanup, &undo);
 }
 
 /* A broker may acknowledge a deletion before it has applied it, or without applying it. */
@@ -176,7 +179,8 @@ static void remove_all(struct cleanup *cleanup, enum cf_leftover kind)
 static void remove_acls(struct cleanup *cleanup)
 {
 	json_t *acls = cf_acls_find(cleanup->target, &cleanup->acls_unlisted), *acl;
-	struct cf_run run;
+	struct cf_session session;
+	struct cf_undo undo;
 	char text[CF_ACL_TEXT_SIZE];
 	size_t i;
 
@@ -184,22 +188,23 @@ static void remove_acls(struct cleanup *cleanup)
 		if (is_kept(cleanup, cf_text(acl, "resourceName")))
 			continue;
 		print_line("ACL", cf_acl_text(acl, text, sizeof text));
-		cf_run_init(&run, cleanup->target, "", 0);
-		json_array_append(run.acls, acl);
-		undo(cleanup, &run);
+		cf_session_init(&session, cleanup->target, "", 0);
+		cf_undo_init(&undo, &session);
+		json_array_append(undo.acls, acl);
+		revert(cleanup, &undo);
 	}
 	json_decref(acls);
 }
 
-static void print_changes(const struct cf_run *run)
+static void print_changes(const struct cf_undo *undo)
 {
 	json_t *value;
 	char text[400];
 	size_t i;
 
-	json_array_foreach (run->brokers, i, value)
+	json_array_foreach (undo->brokers, i, value)
 		printf("%-12s %lld, to be unregistered\n", "broker", json_integer_value(value));
-	json_array_foreach (run->restore_points, i, value) {
+	json_array_foreach (undo->restore_points, i, value) {
 		const char *what = cf_text(value, "what");
 
 		if (cf_is_point_for(value, CF_LEVEL_CHANGE))
@@ -220,12 +225,14 @@ static void revert_journals(struct cleanup *cleanup)
 
 	json_array_foreach (journals, i, entry) {
 		const char *path = cf_text(entry, "file");
-		struct cf_run run;
+		struct cf_session session;
+		struct cf_undo undo;
 
-		cf_run_init(&run, cleanup->target, "", 0);
-		cf_journal_load(&run, entry);
+		cf_session_init(&session, cleanup->target, "", 0);
+		cf_undo_init(&undo, &session);
+		cf_journal_load(&undo, entry);
 		print_line("journal", path);
-		print_changes(&run);
+		print_changes(&undo);
 		if (json_object_get(entry, "restarted")) {
 			printf("%-12s %lld may still be running with static configs set by a test case; restart it "
 			       "with its original configuration\n",
@@ -238,8 +245,9 @@ static void revert_journals(struct cleanup *cleanup)
 				   "deliberate changes; use --force to revert them, or delete the journal file to "
 				   "keep them");
 			cleanup->failed++;
-			cf_run_fini(&run);
-		} else if (undo(cleanup, &run)) {
+			cf_undo_fini(&undo);
+			cf_session_fini(&session);
+		} else if (revert(cleanup, &undo)) {
 			unlink(path);
 		}
 	}

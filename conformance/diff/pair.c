@@ -43,11 +43,11 @@ void cf_pair_init(struct cf_pair *pair, const struct cf_pair_setup *setup, const
 	for (int side = 0; side < CF_SIDES; side++) {
 		struct cf_run *run = &pair->runs[side];
 
-		cf_run_init(run, setup->targets[side], run_name, indexes[side]);
+		cf_run_init(run, setup->targets[side], &cf_no_instance, run_name, indexes[side]);
 		pair->watchers[side] = cf_watch(run);
-		run->watcher = &pair->watchers[side];
-		cf_run_set(run, "brokerId", json_integer(run->target->broker_id));
-		cf_run_set(run, "broker", json_sprintf("%d", run->target->broker_id));
+		run->session.watcher = &pair->watchers[side];
+		cf_session_set(&run->session, "brokerId", json_integer(run->target->broker_id));
+		cf_session_set(&run->session, "broker", json_sprintf("%d", run->target->broker_id));
 	}
 }
 
@@ -56,8 +56,8 @@ void cf_pair_undo(struct cf_pair *pair)
 	for (int side = CF_SIDES; side-- > 0;) {
 		char note[sizeof pair->left_behind] = "";
 
-		pair->runs[side].was_denied = pair->ending == CF_DENIED;
-		cf_run_undo(&pair->runs[side], note, sizeof note);
+		pair->runs[side].undo.was_denied = pair->ending == CF_DENIED;
+		cf_undo_all(&pair->runs[side].undo, note, sizeof note);
 		if (!*pair->left_behind)
 			memcpy(pair->left_behind, note, sizeof note);
 	}
@@ -109,11 +109,13 @@ void cf_pair_create_topic(struct cf_pair *pair, json_t *spec, bool gets_records)
 		struct cf_run *run = &pair->runs[side];
 		struct kt_err err = {0};
 
-		cf_run_set(run, "topic", json_sprintf("%s-topic", json_string_value(run->prefix)));
-		if (cf_topic_create(run, cf_text(run->vars, "topic"), spec, gets_records ? run->target->pins : NULL,
-				    &err))
+		cf_session_set(&run->session, "topic",
+			       json_sprintf("%s-topic", json_string_value(run->session.prefix)));
+		if (cf_topic_create(&run->session, cf_text(run->session.vars, "topic"), spec,
+				    gets_records ? run->target->pins : NULL, &err))
 			end(pair, CF_BROKE_OFF, side, err.text);
-		cf_run_set(run, "topic.id", json_string(cf_text(run->topic_ids, cf_text(run->vars, "topic"))));
+		cf_session_set(&run->session, "topic.id",
+			       json_string(cf_text(run->session.topic_ids, cf_text(run->session.vars, "topic"))));
 	}
 }
 
@@ -160,11 +162,11 @@ static void check(struct exchange *x, int side, const struct kt_err *err)
 
 	if (!goes_on(x))
 		return;
-	if (cf_is_denied(run) && x->traits.needs_cluster) {
+	if (cf_is_denied(&run->session) && x->traits.needs_cluster) {
 		*x->pair->setup.cluster_denied = true;
-		end(x->pair, CF_DENIED, side, run->current->met.reason);
-	} else if (cf_is_denied(run) && !only_looks_denied(x, side)) {
-		end(x->pair, CF_BROKE_OFF, side, run->current->met.reason);
+		end(x->pair, CF_DENIED, side, run->session.current->met.reason);
+	} else if (cf_is_denied(&run->session) && !only_looks_denied(x, side)) {
+		end(x->pair, CF_BROKE_OFF, side, run->session.current->met.reason);
 	} else if (err->code) {
 		end(x->pair, CF_BROKE_OFF, side, err->text);
 	}
@@ -218,9 +220,9 @@ static void send_request(struct exchange *x, int side)
 /* Whether the actor's request has a response, or none can come. */
 static bool is_ready(const struct cf_run *run, const char *actor)
 {
-	for (size_t i = 0; i < run->npending; i++)
-		if (strcmp(run->pending[i].actor, actor) == 0)
-			return cf_request_is_ready(&run->pending[i].request);
+	for (size_t i = 0; i < run->session.npending; i++)
+		if (strcmp(run->session.pending[i].actor, actor) == 0)
+			return cf_request_is_ready(&run->session.pending[i].request);
 	return true;
 }
 
@@ -348,7 +350,7 @@ static bool chose_differently(const struct exchange *x)
 static void allow_for_limits(const struct exchange *x)
 {
 	for (int side = 0; side < CF_SIDES && json_array_size(x->differences) > 0; side++) {
-		const struct cf_sighting *met = &x->pair->runs[side].current->met;
+		const struct cf_sighting *met = &x->pair->runs[side].session.current->met;
 
 		if (cf_is_throttled(x->out[side].evidence))
 			end(x->pair, CF_BROKE_OFF, side, "a request was throttled by a broker quota");
@@ -423,7 +425,7 @@ static void run_request(struct exchange *x)
 	x->reads = cf_api_is_read_only(kw_api_key(x->api)) && !x->traits.changes && !x->traits.may_block;
 	send_request(x, CF_A);
 	if (x->unsendable) {
-		cf_run_disconnect(&pair->runs[CF_A], x->actor);
+		cf_session_disconnect(&pair->runs[CF_A].session, x->actor);
 		return;
 	}
 	send_request(x, CF_B);
@@ -454,7 +456,7 @@ static void run_history_verb(struct exchange *x)
 		if (is_violation(x, side, &err))
 			break;
 		check(x, side, &err);
-		x->skipped |= run->current->skipped;
+		x->skipped |= run->session.current->skipped;
 		set_view(x, side,
 			 json_pack("{s:s, s:b, s:{s:i}}", "connection", "kept", "answered", true, "body", "errorCode",
 				   cf_error_code(x->out[side].subject)));
@@ -469,7 +471,7 @@ static void capture(const struct exchange *x)
 
 	json_object_foreach (json_object_get(x->step, "capture"), name, path)
 		for (int side = 0; side < CF_SIDES; side++)
-			json_object_set(x->pair->runs[side].vars, name,
+			json_object_set(x->pair->runs[side].session.vars, name,
 					cf_at(x->out[side].subject, json_string_value(path)));
 }
 

@@ -328,7 +328,7 @@ static json_t *partitions_of(struct cf_run *run, const char *topic)
 	struct kt_err ignored = {0};
 	json_t *response = NULL, *partitions;
 
-	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+	cf_link_call(cf_session_lookup(&run->session), KW_API_Metadata, CF_LATEST,
 		     json_pack("{s:[{s:s}], s:b}", "topics", "name", topic, "allowAutoTopicCreation", false), &response,
 		     &ignored);
 	partitions = json_incref(cf_at(response, "topics[0].partitions"));
@@ -361,8 +361,8 @@ static int inspect_brokers(struct cf_search *search, struct kt_err *err)
 
 	search->leader_epochs = search->one_leader = true;
 	for (int side = 0; side < CF_SIDES && !err->code; side++) {
-		snprintf(topic, sizeof topic, "%s-%c", cf_text(runs[side].vars, "run"), 'a' + side);
-		if (cf_topic_create(&runs[side], topic, spec, NULL, err) == 0)
+		snprintf(topic, sizeof topic, "%s-%c", cf_text(runs[side].session.vars, "run"), 'a' + side);
+		if (cf_topic_create(&runs[side].session, topic, spec, NULL, err) == 0)
 			inspect_partitions(search, partitions_of(&runs[side], topic));
 	}
 	seen = err->code ? NULL : partitions_of(&runs[CF_A], topic);

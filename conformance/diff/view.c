@@ -120,7 +120,7 @@ static json_t *earlier_variables(const struct cf_viewer *viewer, struct rule rul
 /* The variable that holds an id, or NULL. */
 static const char *find_variable(const struct walk *walk, struct rule rule, json_t *value)
 {
-	json_t *vars = walk->viewer->run->vars, *item;
+	json_t *vars = walk->viewer->run->session.vars, *item;
 	const char *name;
 	size_t i;
 
@@ -144,7 +144,7 @@ static void introduce_ids(struct walk *walk, json_t *body)
 		if (!value || !rule->kind || strcmp(rule->field, "leader") == 0)
 			continue;
 		snprintf(name, sizeof name, "%s%zu", rule->kind, walk->viewer->step);
-		cf_run_set(walk->viewer->run, name, json_incref(value));
+		cf_session_set(&walk->viewer->run->session, name, json_incref(value));
 		if (!is_no_id(*rule, value) && !find_variable(walk, *rule, value))
 			json_object_set_new(walk->introduced, name, json_string(rule->field));
 	}
@@ -169,7 +169,7 @@ static json_int_t latest_epoch(const struct cf_viewer *viewer, struct rule rule)
 {
 	const char *name = json_string_value(json_array_get(earlier_variables(viewer, rule), 0));
 
-	return name ? cf_integer(viewer->run->vars, name, -1) : -1;
+	return name ? cf_integer(viewer->run->session.vars, name, -1) : -1;
 }
 
 static json_t *view_id(const struct walk *walk, struct rule rule, json_t *value, bool top)
@@ -190,7 +190,7 @@ static json_t *view_id(const struct walk *walk, struct rule rule, json_t *value,
 /* The text as a case writes it. */
 static json_t *view_text(const struct walk *walk, const char *text, bool is_message)
 {
-	const char *prefix = json_string_value(walk->viewer->run->prefix);
+	const char *prefix = json_string_value(walk->viewer->run->session.prefix);
 	char *copy = malloc(2 * strlen(text) + 1), *end = copy; /* no replacement more than doubles its text */
 	json_t *view;
 
@@ -219,7 +219,7 @@ static json_t *view_text(const struct walk *walk, const char *text, bool is_mess
 static bool is_foreign(const struct walk *walk, json_t *element)
 {
 	const char *name = cf_text(element, walk->api == KW_API_ListGroups ? "groupId" : "transactionalId");
-	const char *prefix = json_string_value(walk->viewer->run->prefix);
+	const char *prefix = json_string_value(walk->viewer->run->session.prefix);
 
 	return json_is_object(element) && (strncmp(name, prefix, strlen(prefix)) != 0 || name[strlen(prefix)] != '-');
 }

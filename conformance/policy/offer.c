@@ -131,7 +131,7 @@ static int send_request(const struct cf_offer *offer, json_t *args, json_t *requ
 			 json_object_get(args, "version"), "body", "transactionalId",
 			 json_object_get(args, "transactionalId"), "acks", cf_integer(request, "acks", -1), "timeoutMs",
 			 offer->run->target->profile->timeout, "topicData", topics);
-	cf_send(offer->run, offer->run->current->options, step, sent, err);
+	cf_send(&offer->run->session, offer->run->session.current->options, step, sent, err);
 	json_decref(step);
 	return err->code;
 }
@@ -217,7 +217,7 @@ static struct violation judge_result(struct cf_offer *offer, const struct flight
 		outcome = "was rejected: ";
 	}
 	if (note)
-		offer->run->current->tolerated = note;
+		offer->run->session.current->tolerated = note;
 	snprintf(found.text, sizeof found.text, "%s sample %s %s%s", is_invalid ? "invalid" : "valid",
 		 (is_invalid ? offer->invalid : offer->valid)->origin, outcome,
 		 error ? cf_error_text(result, why, sizeof why) : "");
@@ -361,10 +361,12 @@ static void await_one_way(struct cf_offer *offer, struct flight *flight, struct 
 	flight->was_closed = fate == CF_CLOSED;
 	flight->response.session_ended = fate == CF_EXPIRED;
 	if (fate == CF_KEPT && has_invalid(flight->request))
-		offer->run->current->tolerated = "with acks=0, the connection stays open after an invalid record";
+		offer->run->session.current->tolerated =
+			"with acks=0, the connection stays open after an invalid record";
 	if (fate == CF_CLOSED && !has_invalid(flight->request))
-		offer->run->current->tolerated = "with acks=0, the connection is closed after a valid record, so a "
-						 "producer can lose the records that follow";
+		offer->run->session.current->tolerated =
+			"with acks=0, the connection is closed after a valid record, so a "
+			"producer can lose the records that follow";
 	if (fate == CF_UNASKED && !first->kind)
 		*first = (struct violation){CF_KIND_WRONG_CONNECTION, CF_NO_OBSTACLE,
 					    .text = "a request with acks=0 got a response"};
@@ -399,7 +401,7 @@ static void probe_after_rejection(struct cf_offer *offer, struct cf_link *link, 
 	if (fate == CF_EXPIRED)
 		offer->has_expired = true;
 	else if (fate == CF_CLOSED)
-		offer->run->current->tolerated = "the connection is closed after a rejection";
+		offer->run->session.current->tolerated = "the connection is closed after a rejection";
 	else if (fate != CF_KEPT && !first->kind)
 		*first = (struct violation){CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT,
 					    .text = "the connection is open but unusable after a rejection"};
@@ -510,7 +512,8 @@ static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *l
 		if (is_certain(&found) || !is_certain(first))
 			*first = found;
 	} else if (count < log->acknowledged + log->in_doubt) {
-		offer->run->current->tolerated = "valid records in flight are dropped when a request fails as a whole";
+		offer->run->session.current->tolerated =
+			"valid records in flight are dropped when a request fails as a whole";
 	}
 }
 
@@ -536,7 +539,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 
 	for (log = offer->logs; log < end && !err->code; log++) {
 		*log = (struct cf_offer_partition){.topic = log->topic, .index = log->index};
-		cf_offer_find_start(offer->run, log, err);
+		cf_offer_find_start(&offer->run->session, log, err);
 	}
 	if (err->code)
 		return err->code;

@@ -40,17 +40,17 @@ const char *cf_sample_text(const struct cf_sample *sample, char text[CF_SAMPLE_T
 }
 
 /* Runs `fetch` or `endOffset` as a consumer would, and returns its subject as a new reference. NULL with err. */
-static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log, cf_verb_fn *verb, const char *member,
-			struct kt_err *err)
+static json_t *read_log(struct cf_session *session, const struct cf_offer_partition *log, cf_session_verb_fn *verb,
+			const char *member, struct kt_err *err)
 {
 	json_t *args = json_pack("{s:s, s:i, s:I, s:b, s:i}", "topic", log->topic, "partition", log->index, "offset",
 				 log->start, "toEnd", true, "minBytes", 0);
-	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
+	int64_t deadline = kc_now_ms() + session->target->profile->timeout;
 	struct cf_outcome out = {0};
 	struct kt_err last = {0};
 
 	for (int attempt = 1;; attempt++) {
-		verb(run, args, &out, &last);
+		verb(session, args, &out, &last);
 		bool is_unreadable = cf_is_broker_fault(last.code) || json_object_get(out.evidence, "unreadable");
 		bool may_pass = out.obstacle ||
 				(!is_unreadable && (!out.subject || cf_is_retriable(cf_error_code(out.subject))));
@@ -58,8 +58,8 @@ static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log
 		if ((!may_pass && !out.session_ended) || (!cf_retry_until(deadline) && attempt >= CF_OFFER_TRIES))
 			break;
 		struct cf_link *link = out.subject ? NULL
-						   : cf_run_step_link(run, run->current->options.actor, args, "leader",
-								      &(struct kt_err){0});
+						   : cf_session_step_link(session, session->current->options.actor,
+									  args, "leader", &(struct kt_err){0});
 
 		if (link)
 			cf_link_close(link);
@@ -80,21 +80,21 @@ static json_t *read_log(struct cf_run *run, const struct cf_offer_partition *log
 	return subject;
 }
 
-static json_int_t end_offset(struct cf_run *run, const struct cf_offer_partition *log, struct kt_err *err)
+static json_int_t end_offset(struct cf_session *session, const struct cf_offer_partition *log, struct kt_err *err)
 {
-	json_t *subject = read_log(run, log, cf_verb_end_offset, "offset", err);
+	json_t *subject = read_log(session, log, cf_verb_end_offset, "offset", err);
 	json_int_t offset = cf_integer(subject, "offset", 0);
 
 	json_decref(subject);
 	return offset;
 }
 
-void cf_offer_find_start(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err)
+void cf_offer_find_start(struct cf_session *session, struct cf_offer_partition *log, struct kt_err *err)
 {
-	log->start = log->topic ? end_offset(run, log, err) : 0;
+	log->start = log->topic ? end_offset(session, log, err) : 0;
 	if (log->start == 0 || err->code)
 		return;
-	json_t *subject = read_log(run, log, cf_verb_fetch, "records", &(struct kt_err){0});
+	json_t *subject = read_log(session, log, cf_verb_fetch, "records", &(struct kt_err){0});
 	json_t *records = json_object_get(subject, "records");
 	json_int_t last = cf_integer(json_array_get(records, json_array_size(records) - 1), "offset", -1);
 
@@ -157,9 +157,9 @@ static bool has_replacement(json_t *record, json_t *with, json_t *valid_headers)
 int cf_offer_count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
 			   struct kt_err *err)
 {
-	if (end_offset(offer->run, log, err) == log->start || err->code)
+	if (end_offset(&offer->run->session, log, err) == log->start || err->code)
 		return 0;
-	json_t *subject = read_log(offer->run, log, cf_verb_fetch, "records", err), *record;
+	json_t *subject = read_log(&offer->run->session, log, cf_verb_fetch, "records", err), *record;
 	json_t *valid = cf_sample_json(offer->valid), *invalid = cf_sample_json(offer->invalid);
 	bool is_own = !offer->run->instance->cas->rule->topic;
 	json_int_t next = log->start;

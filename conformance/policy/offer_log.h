@@ -17,7 +17,7 @@ const char *cf_sample_text(const struct cf_sample *sample, char text[CF_SAMPLE_T
 
 /* Sets log->start. If ListOffsets reports too low an end, earlier records would pass for the offer's, so this reads
  * past them. A failed read is left to the one after the requests. */
-void cf_offer_find_start(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err);
+void cf_offer_find_start(struct cf_session *session, struct cf_offer_partition *log, struct kt_err *err);
 /* Returns the number of valid records and tombstones since log->start, and adds the invalid ones to `stored`. A named
  * topic may also have the records of other producers, and gaps from compaction. */
 int cf_offer_count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,

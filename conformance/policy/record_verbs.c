@@ -23,9 +23,9 @@ static int create_on(struct cf_run *run, int leader, const char *name, json_t *c
 	json_t *spec = json_pack("{s:i, s:b}", "partitions", partitions ? partitions : enough, "orFewer", true);
 
 	/* Through a variable, so that a "$" in a value stands for itself. */
-	cf_run_set(run, "topicConfig", configs ? json_deep_copy(configs) : json_object());
+	cf_session_set(&run->session, "topicConfig", configs ? json_deep_copy(configs) : json_object());
 	json_object_set_new(spec, "configs", json_string("$topicConfig"));
-	cf_topic_create_on(run, leader, name, spec, target->pins, err);
+	cf_topic_create_on(&run->session, leader, name, spec, target->pins, err);
 	json_decref(spec);
 	return err->code;
 }
@@ -34,11 +34,11 @@ static int create_on(struct cf_run *run, int leader, const char *name, json_t *c
 static int create_another(struct cf_run *run, int leader, const char *name, json_t *configs, struct cf_outcome *out,
 			  struct kt_err *err)
 {
-	if (create_on(run, leader, name, configs, err) == 0 || !cf_is_denied(run))
+	if (create_on(run, leader, name, configs, err) == 0 || !cf_is_denied(&run->session))
 		return err->code;
 	size_t used = strlen(err->text);
 
-	out->obstacle = run->current->met.obstacle;
+	out->obstacle = run->session.current->met.obstacle;
 	if (!configs && run->instance->cas->rule->topic_config)
 		snprintf(err->text + used, sizeof err->text - used,
 			 "; this topic gets no topicConfig, so give the configs that every topic "
@@ -49,7 +49,7 @@ static int create_another(struct cf_run *run, int leader, const char *name, json
 /* Returns a new array with the leader of each partition. */
 static json_t *leaders_of(struct cf_run *run, const char *topic, struct kt_err *err)
 {
-	json_t *response = cf_topic_metadata(run, topic, err), *leaders = json_array();
+	json_t *response = cf_topic_metadata(&run->session, topic, err), *leaders = json_array();
 	char path[80];
 
 	do
@@ -89,7 +89,7 @@ static struct cf_offer begin_offer(struct cf_run *run, struct cf_outcome *out)
 	return (struct cf_offer){.run = run,
 				 .valid = cf_typical_sample(&rule->valid),
 				 .invalid = cf_typical_sample(rule->invalid.n ? &rule->invalid : &rule->derived),
-				 .logs[CF_MAIN_LOG].topic = cf_text(run->vars, "topic")};
+				 .logs[CF_MAIN_LOG].topic = cf_text(run->session.vars, "topic")};
 }
 
 /* Lists a sample with its value, for the summary. A stored one reads the same on every way in, so it is shown once. */
@@ -121,8 +121,8 @@ static void set_variables(const struct cf_offer *offer)
 
 	json_object_foreach (offer->run->instance->cas->rule->topic_config, name, value)
 		json_object_set_new(broken, name, json_string("kassay.NoSuchValue"));
-	cf_run_set(offer->run, "brokenConfig", broken);
-	cf_run_set(offer->run, "valid", cf_offer_record(offer, 'v'));
+	cf_session_set(&offer->run->session, "brokenConfig", broken);
+	cf_session_set(&offer->run->session, "valid", cf_offer_record(offer, 'v'));
 }
 
 static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -130,13 +130,13 @@ static int use_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	const struct cf_rule *rule = run->instance->cas->rule;
 	const char *topic = rule->topic ? rule->topic : CF_TOPIC_NAME(run->target, cf_text(args, "topic"));
 
-	cf_run_set(run, "topic", json_string(topic));
+	cf_session_set(&run->session, "topic", json_string(topic));
 	struct cf_offer offer = begin_offer(run, out);
 
 	set_variables(&offer);
 	json_object_set_new(out->subject, "named", json_boolean(rule->topic));
 	if (rule->topic)
-		cf_topic_learn_id(run, topic);
+		cf_topic_learn_id(&run->session, topic);
 	else
 		create_on(run, run->target->broker_id, topic, rule->topic_config, err);
 	/* The rule stays untested, so the case is inconclusive and not merely unsupported. */
@@ -152,9 +152,9 @@ static int enable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	json_t *change = json_pack("{s:s+, s:o}", "resource", "topic:", topic, "set",
 				   json_deep_copy(run->instance->cas->rule->topic_config));
 
-	cf_run_set(run, "topic", json_string(topic));
+	cf_session_set(&run->session, "topic", json_string(topic));
 	if (create_on(run, run->target->broker_id, topic, NULL, err) == 0 &&
-	    cf_verb_alter(run, change, out, err) == 0 && cf_error_code(out->subject))
+	    cf_verb_alter(&run->session, change, out, err) == 0 && cf_error_code(out->subject))
 		kt_fail(err, KT_EABSENT, "topicConfig cannot be set on an existing topic: %s",
 			kw_error_name(cf_error_code(out->subject)));
 	json_decref(change);
@@ -169,10 +169,11 @@ static int disable_rule(struct cf_run *run, json_t *args, struct cf_outcome *out
 
 	out->fate = CF_NO_CONNECTION;
 	if (create_on(run, run->target->broker_id, topic, configs, err) == 0) {
-		cf_run_set(run, "topic", json_string(topic));
-	} else if (run->setup_error == KW_ERR_POLICY_VIOLATION || run->setup_error == KW_ERR_INVALID_CONFIG) {
-		run->setup_error = 0;
-		cf_set_obstacle(run, (struct cf_sighting){0});
+		cf_session_set(&run->session, "topic", json_string(topic));
+	} else if (run->session.setup.error == KW_ERR_POLICY_VIOLATION ||
+		   run->session.setup.error == KW_ERR_INVALID_CONFIG) {
+		run->session.setup.error = 0;
+		cf_set_obstacle(&run->session, (struct cf_sighting){0});
 		kt_err_init(err);
 	}
 	json_decref(configs);
@@ -261,10 +262,11 @@ static int send_samples(struct cf_run *run, json_t *args, struct cf_outcome *out
 			       json_array_size(wrong), samples->n);
 	/* A validator may exempt tombstones on purpose, so that keys from before the rule can be deleted. */
 	if (cf_at(out->subject, "stored[0]") && samples == &rule->tombstones)
-		run->current->tolerated = "a tombstone is stored although its key or headers break the rule, so such a "
-					  "record can delete a key";
+		run->session.current->tolerated =
+			"a tombstone is stored although its key or headers break the rule, so such a "
+			"record can delete a key";
 	else if (cf_at(out->subject, "stored[0]"))
-		run->current->tolerated =
+		run->session.current->tolerated =
 			"invalid samples that common deserializers still read are stored, such as bytes after "
 			"an Avro value, or JSON with a byte order mark or in UTF-16";
 	return last.code ? kt_fail(err, KT_EPEER, "%s", last.text) : end_offer(&offer, out, err);
@@ -296,7 +298,7 @@ static int offer_on_each_broker(struct cf_offer offer, json_t *args, struct cf_o
 	json_array_foreach (json_object_get(offer.run->target->metadata, "brokers"), i, broker) {
 		int id = (int)cf_integer(broker, "nodeId", -1);
 
-		snprintf(name, sizeof name, "%s-on-%d", cf_text(offer.run->vars, "run"), id);
+		snprintf(name, sizeof name, "%s-on-%d", cf_text(offer.run->session.vars, "run"), id);
 		offer.logs->topic = named_topic ? named_topic : CF_TOPIC_NAME(offer.run->target, name);
 		if (!err->code)
 			untested += !offer_on(&offer, id, args, out, err);
@@ -326,7 +328,7 @@ static int send_requests(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		offer.logs[CF_SECOND_LOG].index = led_by(leaders, leader, (size_t)offer.logs->index + 1);
 	}
 	json_decref(leaders);
-	snprintf(name, sizeof name, "%s-other", cf_text(run->vars, "run"));
+	snprintf(name, sizeof name, "%s-other", cf_text(run->session.vars, "run"));
 	const char *other = CF_TOPIC_NAME(run->target, name);
 
 	if (cf_at(args, "requests[0].other") && !err->code && create_another(run, leader, other, NULL, out, err) == 0) {

@@ -41,19 +41,19 @@ static json_t *state_in(const struct cf_route *a, json_t *result)
 
 json_t *cf_route_observe(const struct cf_route *a)
 {
-	struct cf_link *link = cf_run_link(a->run, "broker", NULL, a->err);
+	struct cf_link *link = cf_session_link(&a->run->session, "broker", NULL, a->err);
 	bool is_config = a->rule->kind == CF_RULE_CONFIG;
 	struct cf_outcome out = {0};
 	json_t *state = NULL;
 
 	if (link && is_config)
-		cf_run_ask(a->run, link, KW_API_DescribeConfigs, NULL,
-			   json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", a->type, "resourceName",
-				     a->resource, "configurationKeys", a->name),
-			   &out, a->err);
+		cf_session_ask(&a->run->session, link, KW_API_DescribeConfigs, NULL,
+			       json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", a->type,
+					 "resourceName", a->resource, "configurationKeys", a->name),
+			       &out, a->err);
 	else if (link)
-		cf_run_ask(a->run, link, KW_API_Metadata, NULL, cf_topic_metadata_request(a->resource, false), &out,
-			   a->err);
+		cf_session_ask(&a->run->session, link, KW_API_Metadata, NULL,
+			       cf_topic_metadata_request(a->resource, false), &out, a->err);
 	json_t *result = cf_at(out.body, is_config ? "results[0]" : "topics[0]");
 	int error = cf_error_code(result);
 
@@ -80,7 +80,7 @@ static void await_marker(struct cf_route marker)
 {
 	marker.value = marker.rule->legal;
 	cf_route_name_topic(&marker, "-marker", true);
-	cf_topic_create(marker.run, marker.resource, NULL, NULL, marker.err);
+	cf_topic_create(&marker.run->session, marker.resource, NULL, NULL, marker.err);
 }
 
 /* While Kafka applies a broker config, it can report the new source with the old value. It may also serve a marker

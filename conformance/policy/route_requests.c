@@ -52,10 +52,10 @@ static void ask(struct cf_route *a, int api, const char *at, json_t *body)
 {
 	json_t *step = json_pack("{s:s, s:O*, s:s, s:o}", "api", kw_api_name(api), "to",
 				 a->command ? json_object_get(a->args, "to") : NULL, "at", at, "body", body);
-	struct cf_send_options options = a->run->current->options;
+	struct cf_send_options options = a->run->session.current->options;
 
 	options.below_version = a->form == OLDEST_VERSION ? 1 : 0;
-	cf_send_and_receive(a->run, options, step, a->out, a->err);
+	cf_send_and_receive(&a->run->session, options, step, a->out, a->err);
 	json_decref(step);
 	a->error = cf_error_code(a->out->subject);
 	cf_error_text(a->out->subject, a->error_text, sizeof a->error_text);
@@ -94,7 +94,7 @@ void cf_route_name_topic(struct cf_route *a, const char *role, bool is_new)
 	char name[NAME_SIZE];
 
 	snprintf(name, sizeof name, is_new ? "%s%s-%zu" : "%s%s", cf_text(a->args, "topic"), role,
-		 json_array_size(a->run->topics));
+		 json_array_size(a->run->session.topics));
 	cf_topic_name(a->resource, a->rule->kind == CF_RULE_NAME ? a->value : profile->topic_template,
 		      profile->topicPrefix, name);
 }

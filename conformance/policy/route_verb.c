@@ -33,7 +33,7 @@ static struct cf_sighting find_validation_obstacle(const struct cf_route *a)
 {
 	int api = strcmp(cf_text(a->args, "by"), "replace") == 0 ? KW_API_AlterConfigs : KW_API_IncrementalAlterConfigs;
 	json_t *body = cf_alter_configs_body(CF_CONFIG_BROKER, cf_text(a->args, "broker"), json_array(), true);
-	struct cf_sighting found = cf_validation_obstacle(a->run, api, body);
+	struct cf_sighting found = cf_validation_obstacle(&a->run->guard, api, body);
 
 	json_decref(body);
 	return found;
@@ -148,19 +148,19 @@ static void judge(struct cf_route *a, json_t *state, const char *command)
 	else if (cf_route_breaks_rule(a, state))
 		kt_fail(a->err, KT_EWRONG, "the route is open: %s is %s afterwards", a->name, shown);
 	else if (cf_rule_overlooks(a->rule, was_validated ? a->value : value))
-		a->run->current->tolerated =
+		a->run->session.current->tolerated =
 			"an empty cleanup.policy is accepted; it satisfies listOf, but turns retention and "
 			"compaction off";
 	else if (was_validated && a->type == CF_CONFIG_BROKER)
 		kt_fail(a->err, KT_EWRONG, "the route is open: validateOnly accepts %s=%s", a->name, a->value);
 	else if (was_validated)
-		a->run->current->tolerated = "validateOnly accepts the illegal value, but does not apply it";
+		a->run->session.current->tolerated = "validateOnly accepts the illegal value, but does not apply it";
 	a->out->kind = CF_KIND_INVALID_CONFIG;
 	json_decref(a->out->subject);
 	a->out->subject =
 		json_pack("{s:s, s:s?, s:s, s:o*}", "route", a->err->code ? "open" : "closed", "value", value, "error",
 			  kw_error_name(a->error), "command", a->err->code ? cf_clean_json(command) : NULL);
-	if (a->run->current->tolerated && !a->err->code)
+	if (a->run->session.current->tolerated && !a->err->code)
 		json_object_set_new(a->out->subject, "lenient", json_true());
 }
 

@@ -151,14 +151,14 @@ int cf_replay_call_version(const struct cf_replay *replay, int api, int version)
 {
 	int min, max;
 
-	return cf_target_lists(replay->sandbox->run.target->apis, api, &min, &max) && version > max ? max : version;
+	return cf_target_lists(replay->sandbox->session.target->apis, api, &min, &max) && version > max ? max : version;
 }
 
 void cf_replay_assume_version(struct cf_replay *replay, int api, int version)
 {
 	int min, max;
 
-	if (!cf_target_lists(replay->sandbox->run.target->apis, api, &min, &max))
+	if (!cf_target_lists(replay->sandbox->session.target->apis, api, &min, &max))
 		cf_replay_assume(replay, "clients can do without %s, which the target lacks", kw_api_name(api));
 	else if (version > max)
 		cf_replay_assume(replay, "clients fall back from %s v%d to v%d, the target's newest version",
@@ -274,7 +274,7 @@ bool cf_replay_call_receive(struct cf_replay_call *call, struct cf_replay_connec
 		cf_step_conclude(call->step, CF_STEP_DIFFERENT, "%s: the response %s", kw_api_name(call->api),
 				 is_valid ? "has trailing bytes" : "is malformed");
 	if (is_valid) {
-		cf_ids_learn(&sandbox->run.ids, call->api, response.body);
+		cf_ids_learn(&sandbox->session.ids, call->api, response.body);
 		if (call->inspect)
 			call->inspect(call, &response);
 		if (!call->results)
@@ -356,7 +356,7 @@ static bool exchange(struct cf_replay_call *call, json_t *body)
 
 static bool attempt(struct cf_replay_call *call, json_t *body)
 {
-	json_t *parts = has_partitions(call->api) && call->replay->sandbox->run.target->brokers > 1
+	json_t *parts = has_partitions(call->api) && call->replay->sandbox->session.target->brokers > 1
 				? split(call->replay, call->api, body, by_leader, call->replay->sandbox)
 				: json_object();
 	const char *leader;

@@ -194,7 +194,7 @@ static void new_member_id(struct cf_replay *replay, struct cf_replay_member *mem
 {
 	char id[CF_UUID_SIZE];
 
-	member->id = cf_table_text(&replay->members, cf_ids_new_member(&replay->sandbox->run.ids, id));
+	member->id = cf_table_text(&replay->members, cf_ids_new_member(&replay->sandbox->session.ids, id));
 }
 
 static void note_heartbeat(struct cf_replay *replay, struct cf_replay_member *member, json_t *response)

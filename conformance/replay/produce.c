@@ -210,7 +210,7 @@ static void doubt_unexplained(struct cf_replay *replay, struct cf_replay_step *s
  * that the replay has assumed, and an upgrade would then break this producer. */
 static void check_raised_limit(const struct cf_replay *replay, struct cf_replay_step *step, const struct write *write)
 {
-	const struct cf_target *target = replay->sandbox->run.target;
+	const struct cf_target *target = replay->sandbox->session.target;
 	json_t *assumed = json_object_get(json_object_get(replay->configs, write->set->topic), CF_TIMESTAMP_AFTER_MAX);
 	const char *usual = cf_text(target->settings, "log." CF_TIMESTAMP_AFTER_MAX);
 

@@ -69,7 +69,7 @@ static bool exchange(struct cf_sender *sender, const struct kw_buf *frame, const
 static int connect_to(struct cf_sender *sender, struct cf_link broker)
 {
 	if (!broker.port)
-		broker = cf_target_broker(sender->sandbox->run.target);
+		broker = cf_target_broker(sender->sandbox->session.target);
 	if (broker.port != sender->link.port || strcmp(broker.host, sender->link.host) != 0) {
 		cf_link_close(&sender->link);
 		sender->link = broker;
@@ -120,7 +120,7 @@ static void send_request(struct cf_sender *sender, const struct kw_object *reque
 static int produce_version(const struct cf_sender *sender, struct kw_slice batch)
 {
 	int min = 0, max = LAST_PRODUCE_BY_NAME, fetch_min = 0, fetch_max;
-	json_t *apis = sender->sandbox->run.target->apis;
+	json_t *apis = sender->sandbox->session.target->apis;
 
 	cf_target_lists(apis, KW_API_Produce, &min, &max);
 	/* Kafka 4 still advertises the old Produce versions, but not the old Fetch versions. */

@@ -112,7 +112,7 @@ static json_t *assume_configs(void *arg, const char *topic)
 	const char *name;
 
 	json_object_foreach (json_object_get(replay->configs, topic), name, config) {
-		if (json_object_get(replay->sandbox->run.target->profile->topic_configs, name))
+		if (json_object_get(replay->sandbox->session.target->profile->topic_configs, name))
 			continue;
 		cf_replay_assume_config(replay, topic, cf_text(config, "claim"));
 		json_object_set(values, name, json_object_get(config, "value"));

@@ -35,7 +35,7 @@ static bool is_unlisted(struct cf_replay *replay, json_int_t node)
 	json_t *metadata;
 	bool is_unlisted;
 
-	if (node < 0 || lists(replay->sandbox->run.target->metadata, node))
+	if (node < 0 || lists(replay->sandbox->session.target->metadata, node))
 		return false;
 	metadata = ask(replay, KW_API_Metadata, METADATA_VERSION, json_pack("{s:[]}", "topics"));
 	is_unlisted = metadata && !lists(metadata, node);

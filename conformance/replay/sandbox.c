@@ -7,7 +7,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/inspect/nested.h"
 #include "conformance/pcap/message.h"
-#include "conformance/run/verdict/watch.h"
+#include "conformance/run/session/topics.h"
 #include "conformance/suite/access.h"
 #include "lib/config/parse.h"
 #include "lib/wire/batch.h"
@@ -177,21 +177,21 @@ static const char *name_on_target(const struct cf_sandbox *sandbox, const char *
 {
 	if (!sandbox->isolated || is_internal(recorded))
 		return recorded;
-	if (snprintf(out, NAME_SIZE, "%s-%s", cf_text(sandbox->run.vars, "run"), recorded) > TOPIC_NAME_MAX)
+	if (snprintf(out, NAME_SIZE, "%s-%s", cf_text(sandbox->session.vars, "run"), recorded) > TOPIC_NAME_MAX)
 		snprintf(out + TOPIC_NAME_MAX - HASH_SIZE, HASH_SIZE, "%08x", kw_crc32c(0, recorded, strlen(recorded)));
 	return out;
 }
 
 static json_t *describe_topic(struct cf_sandbox *sandbox, const char *name, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(&sandbox->run, "broker", NULL, err);
+	struct cf_link *link = cf_session_link(&sandbox->session, "broker", NULL, err);
 	json_t *response = NULL, *topic;
 
 	if (link)
 		cf_link_call(link, KW_API_Metadata, CF_LATEST,
 			     json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0),
 			     &response, err);
-	cf_ids_learn(&sandbox->run.ids, KW_API_Metadata, response);
+	cf_ids_learn(&sandbox->session.ids, KW_API_Metadata, response);
 	topic = json_incref(cf_at(response, "topics[0]"));
 	json_decref(response);
 	return topic;
@@ -212,7 +212,7 @@ static json_t *create_topic(struct cf_sandbox *sandbox, const char *recorded, co
 	}
 	spec = json_pack("{s:I, s:o*}", "partitions", partitions, "configs",
 			 sandbox->configs_of ? sandbox->configs_of(sandbox->arg, recorded) : NULL);
-	if (cf_topic_create(&sandbox->run, name, spec, NULL, err) == 0) {
+	if (cf_topic_create(&sandbox->session, name, spec, NULL, err) == 0) {
 		if (!sandbox->configs_of)
 			printf("created topic %s (partitions: %lld)%s\n", name, partitions,
 			       sandbox->isolated ? "; it will be deleted when the replay ends" : "");
@@ -245,8 +245,9 @@ static bool meet_topic(struct cf_sandbox *sandbox, const char *recorded)
 /* The replay does not alter an existing topic, so that must have the values of --topic-config already. */
 static void check_configs(struct cf_sandbox *sandbox, const char *topic, struct kt_err *err)
 {
-	json_t *wanted = sandbox->run.target->profile->topic_configs, *response, *value;
-	struct cf_link *link = json_object_size(wanted) ? cf_run_link(&sandbox->run, "broker", NULL, err) : NULL;
+	json_t *wanted = sandbox->session.target->profile->topic_configs, *response, *value;
+	struct cf_link *link =
+		json_object_size(wanted) ? cf_session_link(&sandbox->session, "broker", NULL, err) : NULL;
 	const char *name;
 
 	if (!link)
@@ -362,16 +363,17 @@ static void route(struct cf_sandbox *sandbox, int api, const struct fields *fiel
 
 	if (out->broker.port)
 		return;
-	if (goes_to_leader(api) && fields->role == PARTITION && sandbox->run.target->brokers > 1) {
+	if (goes_to_leader(api) && fields->role == PARTITION && sandbox->session.target->brokers > 1) {
 		snprintf(text, sizeof text, "%lld", leader_in(topic, fields->number));
-		out->broker = cf_target_node(sandbox->run.target, text);
+		out->broker = cf_target_node(sandbox->session.target, text);
 	} else if (!goes_to_leader(api) &&
 		   (fields->role == GROUP || (fields->role == TRANSACTION && api != KW_API_TxnOffsetCommit))) {
-		const struct cf_link *link = cf_run_link(&sandbox->run, fields->role == GROUP ? "group" : "coordinator",
-							 name_on_target(sandbox, fields->text, text), &ignored);
+		const struct cf_link *link =
+			cf_session_link(&sandbox->session, fields->role == GROUP ? "group" : "coordinator",
+					name_on_target(sandbox, fields->text, text), &ignored);
 
 		if (link) {
-			out->broker = cf_target_broker(sandbox->run.target);
+			out->broker = cf_target_broker(sandbox->session.target);
 			memcpy(out->broker.host, link->host, sizeof link->host);
 			out->broker.port = link->port;
 		}
@@ -462,8 +464,7 @@ static int rewrite(struct cf_sandbox *sandbox, const struct kw_object *request, 
 
 static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, const struct cf_preparing *how, struct kt_err *err)
 {
-	struct cf_link *broker = cf_run_link(&sandbox->run, "broker", NULL, err), link;
-	struct cf_watcher watcher = cf_watch(&sandbox->run);
+	struct cf_link *broker = cf_session_link(&sandbox->session, "broker", NULL, err), link;
 
 	if (!broker || frame->n <= KW_SIZE_FIELD)
 		return err->code;
@@ -474,15 +475,15 @@ static int guard(struct cf_sandbox *sandbox, struct kw_buf *frame, const struct 
 			       "extra bytes as another request; --cluster-wide sends it anyway, "
 			       "which " CF_CLUSTER_WIDE_RISK);
 	if (!how->has_target_ids)
-		cf_ids_replace(&sandbox->run.ids, frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
+		cf_ids_replace(&sandbox->session.ids, frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	link = *broker;
 	link.frame = (struct kw_slice){frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD};
 	link.request = cf_request_decode(frame->p + KW_SIZE_FIELD, frame->n - KW_SIZE_FIELD);
 	/* The target has not shown that it honours this flag. */
 	json_object_del(link.request.body, "validateOnly");
-	cf_set_obstacle(&sandbox->run, (struct cf_sighting){0});
-	watcher.before_send(watcher.arg, &link, err);
-	cf_set_obstacle(&sandbox->run, (struct cf_sighting){0});
+	cf_set_obstacle(&sandbox->session, (struct cf_sighting){0});
+	cf_guard_request(&sandbox->guard, &link, err);
+	cf_set_obstacle(&sandbox->session, (struct cf_sighting){0});
 	json_decref(link.request.body);
 	return err->code;
 }
@@ -556,7 +557,7 @@ int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const 
 		return err->code;
 	if (sandbox->isolated)
 		return guard(sandbox, &out->frame, how, err);
-	return sandbox->run.target->can[CF_CAN_CONTROL].present ? 0 : guard_deletion(sandbox, &out->frame, err);
+	return sandbox->session.target->can[CF_CAN_CONTROL].present ? 0 : guard_deletion(sandbox, &out->frame, err);
 }
 
 void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target, const atomic_int *interrupted)
@@ -573,7 +574,9 @@ void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target,
 				       .originals = json_object(),
 				       .created = json_object()};
 	cf_run_name_new(name);
-	cf_run_init(&sandbox->run, target, name, 0);
+	cf_session_init(&sandbox->session, target, name, 0);
+	cf_undo_init(&sandbox->undo, &sandbox->session);
+	cf_guard_init(&sandbox->guard, &sandbox->undo);
 }
 
 bool cf_sandbox_fini(struct cf_sandbox *sandbox)
@@ -581,12 +584,14 @@ bool cf_sandbox_fini(struct cf_sandbox *sandbox)
 	char failure[500] = "";
 
 	if (sandbox->isolated)
-		cf_run_undo(&sandbox->run, failure, sizeof failure);
-	sandbox->run.target->limits->has_leftovers |= *failure != '\0';
+		cf_undo_all(&sandbox->undo, failure, sizeof failure);
+	sandbox->session.target->limits->has_leftovers |= *failure != '\0';
 	if (*failure)
 		fprintf(stderr, "conformance replay: cleanup failed (run `%s` to retry): %s\n",
-			sandbox->run.target->profile->cleanup, failure);
-	cf_run_fini(&sandbox->run);
+			sandbox->session.target->profile->cleanup, failure);
+	cf_guard_fini(&sandbox->guard);
+	cf_undo_fini(&sandbox->undo);
+	cf_session_fini(&sandbox->session);
 	json_decref(sandbox->names);
 	json_decref(sandbox->partitions);
 	json_decref(sandbox->growing);

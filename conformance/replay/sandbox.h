@@ -9,13 +9,16 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#include "conformance/run/session/run.h"
+#include "conformance/run/session/guard.h"
+#include "conformance/run/session/route.h"
 #include "lib/wire/input/object.h"
 
 enum { CF_PARTITIONS_MAX = 2000 }; /* of a topic that the replay creates */
 
 struct cf_sandbox {
-	struct cf_run run;
+	struct cf_session session;
+	struct cf_undo undo;
+	struct cf_guard guard;
 	bool isolated;
 	const atomic_int *interrupted;
 	json_t *names;	    /* recorded topic id -> recorded name */

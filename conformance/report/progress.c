@@ -16,7 +16,7 @@ static unsigned count_bounces(const struct cf_item *item)
 	unsigned count = 0;
 
 	for (size_t i = 0; !item->disabled && i < steps->n; i++)
-		count += steps->v[i].verb->run == cf_verb_bounce;
+		count += steps->v[i].verb->run == CF_VERB(bounce);
 	return count;
 }
 

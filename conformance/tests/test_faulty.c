@@ -36,8 +36,7 @@ static void run_case(int api, enum faulty_fault fault, int timeout, const char *
 	target.port = faulty.port;
 	instance.cas = cas;
 	cf_trail_begin(&trail, &target);
-	cf_run_init(&run, &target, "run", 0);
-	run.instance = &instance;
+	cf_run_init(&run, &target, &instance, "run", 0);
 	run.trail = &trail;
 	row = cf_instance_run(&run, 1, &(struct cf_attempt){0});
 	cf_run_fini(&run);

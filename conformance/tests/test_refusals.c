@@ -12,7 +12,8 @@ enum { LEVEL = 20 };
 static struct peer peer;
 static struct cf_profile profile = {.timeout = 20000, .patience = 20000};
 static struct cf_target target;
-static struct cf_run run;
+static struct cf_session session;
+static struct cf_undo undo;
 static struct kt_err err;
 static char note[500];
 
@@ -50,14 +51,17 @@ static void start(const char *api, int version, int asked_versions, const char *
 
 	target = (struct cf_target){.profile = &profile, .host = "127.0.0.1", .port = peer.port, .broker_id = 1,
 				    .brokers = 1};
-	run = (struct cf_run){.target = &target, .current = &run.step_state, .step_state.options.actor = ""};
+	session = (struct cf_session){.target = &target, .instance = &cf_no_instance, .current = &session.step_state,
+				      .step_state.options.actor = ""};
+	undo = (struct cf_undo){.session = &session};
 	err = (struct kt_err){0};
 	note[0] = '\0';
 }
 
 static void finish(void)
 {
-	cf_run_fini(&run);
+	cf_undo_fini(&undo);
+	cf_session_fini(&session);
 	peer_join(&peer);
 	free_answers(peer.scripts[0]);
 	peer_fini(&peer);
@@ -70,8 +74,8 @@ static void a_broker_that_stays_registered(void **state)
 	(void)state;
 	start("UnregisterBroker", 0, 1,
 	      "{\"throttleTimeMs\": 0, \"errorCode\": 41, \"errorMessage\": \"No leader\\u001b.\"}");
-	run.brokers = json_pack("[i]", 7);
-	cf_run_undo(&run, note, sizeof note);
+	undo.brokers = json_pack("[i]", 7);
+	cf_undo_all(&undo, note, sizeof note);
 	assert_string_equal(note, "broker 7 cannot be unregistered: NOT_CONTROLLER (41): No leader?.");
 	finish();
 }
@@ -82,8 +86,8 @@ static void a_topic_that_stays(void **state)
 	start("DeleteTopics", 5, 1,
 	      "{\"throttleTimeMs\": 0, \"responses\": [{\"name\": \"t\", \"errorCode\": 73, "
 	      "\"errorMessage\": \"Topic deletion is disabled.\"}]}");
-	run.topics = json_pack("[s]", "t");
-	cf_run_undo(&run, note, sizeof note);
+	session.topics = json_pack("[s]", "t");
+	cf_undo_all(&undo, note, sizeof note);
 	assert_string_equal(note,
 			    "topic t cannot be deleted: TOPIC_DELETION_DISABLED (73): Topic deletion is disabled.");
 	finish();
@@ -94,8 +98,8 @@ static void a_topic_that_stays_without_words(void **state)
 {
 	(void)state;
 	start("DeleteTopics", 4, 1, "{\"throttleTimeMs\": 0, \"responses\": [{\"name\": \"t\", \"errorCode\": 73}]}");
-	run.topics = json_pack("[s]", "t");
-	cf_run_undo(&run, note, sizeof note);
+	session.topics = json_pack("[s]", "t");
+	cf_undo_all(&undo, note, sizeof note);
 	assert_string_equal(note, "topic t cannot be deleted: TOPIC_DELETION_DISABLED (73)");
 	finish();
 }
@@ -105,7 +109,7 @@ static void a_level_that_stays(void **state)
 	(void)state;
 	start("UpdateFeatures", 2, 2,
 	      "{\"throttleTimeMs\": 0, \"errorCode\": 95, \"errorMessage\": \"Unsupported metadata.version.\"}");
-	assert_int_equal(cf_level_move(&run, 7, &err), KT_EREJECTED);
+	assert_int_equal(cf_level_move(&undo, 7, &err), KT_EREJECTED);
 	assert_string_equal(err.text, "metadata.version cannot be changed from level 20 to 7: "
 				      "INVALID_UPDATE_VERSION (95): "
 				      "Unsupported metadata.version.");
@@ -119,7 +123,7 @@ static void a_feature_that_stays(void **state)
 	start("UpdateFeatures", 1, 2,
 	      "{\"throttleTimeMs\": 0, \"errorCode\": 0, \"errorMessage\": null, \"results\": [{\"feature\": "
 	      "\"metadata.version\", \"errorCode\": 95, \"errorMessage\": \"Would lose metadata.\"}]}");
-	assert_int_equal(cf_level_move(&run, 7, &err), KT_EREJECTED);
+	assert_int_equal(cf_level_move(&undo, 7, &err), KT_EREJECTED);
 	assert_string_equal(err.text,
 			    "metadata.version cannot be changed from level 20 to 7: INVALID_UPDATE_VERSION (95): "
 			    "Would lose "
@@ -133,7 +137,7 @@ static void a_coordinator_that_is_not_told(void **state)
 	start("FindCoordinator", 3, 1,
 	      "{\"throttleTimeMs\": 0, \"errorCode\": 53, \"errorMessage\": \"Not for you.\", \"nodeId\": -1, "
 	      "\"host\": \"\", \"port\": -1}");
-	assert_null(cf_run_link(&run, "coordinator", "pay", &err));
+	assert_null(cf_session_link(&session, "coordinator", "pay", &err));
 	assert_string_equal(err.text, "FindCoordinator for \"pay\" returned "
 			    "TRANSACTIONAL_ID_AUTHORIZATION_FAILED (53): Not for you.");
 	finish();

@@ -251,9 +251,9 @@ static bool both_only_validate(struct cf_sequence *seq, int api, json_t *body)
 
 	for (int side = 0; side < CF_SIDES && is_safe; side++) {
 		struct cf_run *run = &seq->pair.runs[side];
-		json_t *expanded = cf_expand(body, run->vars, &(struct kt_err){0});
+		json_t *expanded = cf_expand(body, run->session.vars, &(struct kt_err){0});
 
-		is_safe = !cf_validation_obstacle(run, api, expanded).obstacle;
+		is_safe = !cf_validation_obstacle(&run->guard, api, expanded).obstacle;
 		json_decref(expanded);
 	}
 	return is_safe;

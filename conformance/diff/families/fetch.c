@@ -467,7 +467,7 @@ static void end(struct cf_sequence *seq)
 	const char *name;
 
 	for (int side = 0; side < CF_SIDES; side++) {
-		json_object_foreach (seq->pair.runs[side].vars, name, id) {
+		json_object_foreach (seq->pair.runs[side].session.vars, name, id) {
 			char token[CF_TOKEN_SIZE];
 
 			if (strncmp(name, "session", strlen("session")) != 0 || !json_integer_value(id) ||

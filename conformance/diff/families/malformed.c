@@ -25,7 +25,7 @@ static bool serves_old_produce(struct cf_run *run)
 	struct kt_err err = {0};
 	json_t *response = NULL;
 
-	cf_link_ask(cf_run_lookup(run), "Produce", 0,
+	cf_link_ask(cf_session_lookup(&run->session), "Produce", 0,
 		    json_pack("{s:i, s:i, s:[]}", "acks", -1, "timeoutMs", TIMEOUT_MS, "topicData"), &response, &err);
 	json_decref(response);
 	return !err.code;
@@ -40,9 +40,9 @@ static void probe(struct cf_generator *generator, struct cf_pair *pair)
 		struct kt_err err = {0};
 		char name[NAME_SIZE];
 
-		snprintf(name, sizeof name, "%s-%s", json_string_value(pair->runs[CF_A].prefix), topic->kind);
+		snprintf(name, sizeof name, "%s-%s", json_string_value(pair->runs[CF_A].session.prefix), topic->kind);
 		for (int side = 0; side < CF_SIDES && !err.code; side++)
-			if (cf_topic_create(&pair->runs[side], name, spec, NULL, &err))
+			if (cf_topic_create(&pair->runs[side].session, name, spec, NULL, &err))
 				json_object_set_new(
 					generator->rejected_topics, topic->configs,
 					json_sprintf("%s: %s", side == CF_A ? "reference" : "target", err.text));

@@ -45,13 +45,13 @@ int cf_verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 	(void)args;
 	/* Idle connections would count against the broker's limits, and it may close them. */
 	cf_run_disconnect_all(run);
-	run->has_fresh_data |= !is_at_closed_gate();
+	run->aging.has_fresh_data |= !is_at_closed_gate();
 	if (is_at_closed_gate())
 		current_gate->on_arrival(current_gate->arg);
 	while (!must_end(run) && (is_at_closed_gate() || (kc_now_ms() < until && !is_hurried)))
 		kc_wait(-1, 0, kc_now_ms() + POLL_MS);
-	run->has_fresh_data |= kc_now_ms() < until;
-	run->has_aged_data = !run->has_fresh_data;
+	run->aging.has_fresh_data |= kc_now_ms() < until;
+	run->aging.has_aged_data = !run->aging.has_fresh_data;
 	if (must_end(run)) {
 		cf_ledgers_give_up(run);
 		return kt_fail(err, KT_ETIMEOUT, "the run was interrupted");

@@ -162,7 +162,7 @@ static void check_state(struct cf_call *call, json_t *before, bool kill, bool ha
 	if (cf_call_ok(call))
 		cf_outcome_fini(call->out);
 	/* The broker writes transaction markers in its own time. */
-	cf_snapshot_compare(call, before, after, has_written || json_array_size(call->run->transactions) > 0);
+	cf_snapshot_compare(call, before, after, has_written || json_array_size(call->run->undo.transactions) > 0);
 	require_new_epoch(call, before, after);
 	json_decref(after);
 }

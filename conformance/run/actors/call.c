@@ -10,7 +10,7 @@
 bool cf_call_begin(struct cf_call *call, struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	*call = (struct cf_call){.run = run, .args = args, .out = out, .err = err, .started_at = kc_now_ms()};
-	call->actor = cf_actor_find(run, run->current->options.actor, err);
+	call->actor = cf_actor_find(run, run->session.current->options.actor, err);
 	return call->actor != NULL;
 }
 
@@ -22,7 +22,7 @@ static void allow_for_expiry(struct cf_call *call)
 			 call->error == KW_ERR_INVALID_TXN_STATE;
 
 	if (!is_fenced || !own || own->state != CF_TXN_OPEN || kc_now_ms() < own->expires_at ||
-	    (call->run->current->step && call->run->current->step->nalternatives > 0))
+	    (call->run->session.current->step && call->run->session.current->step->nalternatives > 0))
 		return;
 	kt_fail(call->err, KT_ETIMEOUT, "%s, after the case had kept the transaction open beyond its timeout",
 		call->message);
@@ -62,8 +62,8 @@ int cf_call_end(struct cf_call *call, json_t *subject)
 
 bool cf_call_skips(struct cf_call *call, bool impossible)
 {
-	call->run->current->skipped |= impossible && call->run->current->step->drawn;
-	return call->run->current->skipped;
+	call->run->session.current->skipped |= impossible && call->run->session.current->step->drawn;
+	return call->run->session.current->skipped;
 }
 
 void cf_call_reject(struct cf_call *call, int error)
@@ -122,7 +122,7 @@ void cf_call_suspect(struct cf_call *call, const char *field, const char *format
 {
 	va_list ap;
 
-	call->run->current->suspicion.is_raised |= cf_call_ok(call);
+	call->run->session.current->suspicion.is_raised |= cf_call_ok(call);
 	va_start(ap, format);
 	fail(call, CF_KIND_WRONG_VALUE, field, format, ap);
 	va_end(ap);
@@ -130,15 +130,15 @@ void cf_call_suspect(struct cf_call *call, const char *field, const char *format
 
 void cf_call_note_miss(struct cf_call *call, const struct cf_partition *partition, json_int_t offset)
 {
-	if (cf_call_ok(call) && call->run->instance)
-		call->run->current->suspicion = (struct cf_suspicion){
+	if (cf_call_ok(call))
+		call->run->session.current->suspicion = (struct cf_suspicion){
 			true, cf_ledger_of(call->run, partition->topic, partition->index), offset};
 }
 
 /* A step that is repeated, or whose failure is only lenient, needs a single result. */
 void cf_call_differs(struct cf_call *call, const char *field, const char *format, ...)
 {
-	const struct cf_step *step = call->run->current->step;
+	const struct cf_step *step = call->run->session.current->step;
 	char text[sizeof call->err->text];
 	va_list ap;
 
@@ -168,7 +168,7 @@ int64_t cf_call_deadline(const struct cf_call *call)
 
 struct cf_versions cf_call_versions(const struct cf_call *call, int api)
 {
-	return cf_step_versions(call->run, api, json_object_get(call->args, "version"));
+	return cf_step_versions(&call->run->session, api, json_object_get(call->args, "version"));
 }
 
 bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_versions versions, json_t *body)
@@ -179,7 +179,8 @@ bool cf_call_send(struct cf_call *call, struct cf_request *request, struct cf_ve
 	}
 	if (cf_call_ok(call))
 		cf_link_reopen_idle(request->link, call->err);
-	if (cf_call_ok(call) && cf_request_send(call->run, request, versions, json_incref(body), NULL, call->err))
+	if (cf_call_ok(call) &&
+	    cf_request_send(&call->run->session, request, versions, json_incref(body), NULL, call->err))
 		cf_request_fini(request);
 	json_decref(body);
 	return cf_call_ok(call);
@@ -190,9 +191,9 @@ static void follow_redirect(struct cf_call *call, int error)
 {
 	struct cf_run *run = call->run;
 
-	call->is_misled = error && !cf_is_redirect(error, run->current->routing.wrong_role);
-	run->current->routing.misroute = call->is_misled && cf_is_transient(error);
-	run->current->routing.wrong_link = NULL;
+	call->is_misled = error && !cf_is_redirect(error, run->session.current->routing.wrong_role);
+	run->session.current->routing.misroute = call->is_misled && cf_is_transient(error);
+	run->session.current->routing.wrong_link = NULL;
 }
 
 json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
@@ -212,7 +213,7 @@ json_t *cf_call_receive(struct cf_call *call, struct cf_request *request)
 	cf_prefetch_watch(&call->prefetch, link, json_object_get(out->evidence, "response"));
 	call->is_misled = false;
 	call->has_timed_out = !out->answered && link->conn && kc_fate(link->conn) == KC_OPEN;
-	if (link == call->run->current->routing.wrong_link)
+	if (link == call->run->session.current->routing.wrong_link)
 		follow_redirect(call, cf_first_error(out->body));
 	if (*cf_text(out->evidence, "unreadable"))
 		cf_call_violation(call, CF_KIND_UNREADABLE, "%s", cf_text(out->evidence, "unreadable"));
@@ -239,8 +240,9 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 	json_t *response = NULL;
 
 	while (cf_call_ok(call)) {
-		struct cf_request request = {.link = cf_run_route(call->run, call->actor->name, to, call->err),
-					     .port = {.api = api, .lossy = api == KW_API_Metadata}};
+		struct cf_request request = {
+			.link = cf_session_route(&call->run->session, call->actor->name, to, call->err),
+			.port = {.api = api, .lossy = api == KW_API_Metadata}};
 
 		cf_call_send(call, &request, versions, json_incref(body));
 		response = cf_call_receive(call, &request);
@@ -274,7 +276,7 @@ static void add_partitions(struct cf_call *call, json_t *brokers, json_t *topic,
 			cf_call_violation(call, CF_KIND_UNREADABLE,
 					  "the Metadata response has no leader for partition %s", partition->label);
 		if (partition->leader != cf_integer(described, "leaderId", -1))
-			json_object_clear(call->run->routes);
+			json_object_clear(call->run->session.routes);
 		partition->leader = (int)cf_integer(described, "leaderId", -1);
 		partition->leader_epoch = (int)cf_integer(described, "leaderEpoch", -1);
 		if (!only || cf_contains(only, json_object_get(described, "partitionIndex")))
@@ -293,7 +295,7 @@ struct cf_partitions cf_call_partitions(struct cf_call *call, json_t *topics, js
 		json_array_append_new(asked, json_pack("{s:O}", "name", name));
 	if (json_array_size(names) > 0)
 		response = cf_call_ask(call, (struct cf_destination){0}, KW_API_Metadata,
-				       cf_step_versions(call->run, KW_API_Metadata, NULL),
+				       cf_step_versions(&call->run->session, KW_API_Metadata, NULL),
 				       json_pack("{s:O, s:b}", "topics", asked, "allowAutoTopicCreation", 0));
 	brokers = cf_collect(response, "brokers.nodeId");
 	for (i = 0; response && i < json_array_size(names); i++) {
@@ -306,8 +308,8 @@ struct cf_partitions cf_call_partitions(struct cf_call *call, json_t *topics, js
 		if (!cf_at(topic, "partitions[0]"))
 			cf_call_violation(call, CF_KIND_UNREADABLE,
 					  "the Metadata response has no partitions for topic %s", text ? text : "");
-		else if (!json_object_get(call->run->topic_ids, text))
-			cf_topic_note_id(call->run, text, json_object_get(topic, "topicId"));
+		else if (!json_object_get(call->run->session.topic_ids, text))
+			cf_topic_note_id(&call->run->session, text, json_object_get(topic, "topicId"));
 		add_partitions(call, brokers, topic, only, &partitions);
 	}
 	json_decref(names);

@@ -7,7 +7,7 @@ static json_t *ask(struct cf_group *group, bool classic)
 {
 	int api = classic ? KW_API_DescribeGroups : KW_API_ConsumerGroupDescribe;
 	json_t *response = cf_call_ask(group->call, (struct cf_destination){.role = CF_TO_GROUP, .name = group->id},
-				       api, cf_step_versions(group->call->run, api, NULL),
+				       api, cf_step_versions(&group->call->run->session, api, NULL),
 				       json_pack("{s:[s]}", classic ? "groups" : "groupIds", group->id));
 
 	return json_array_get(json_object_get(response, "groups"), 0);

@@ -163,11 +163,11 @@ static int stop(struct cf_group *group, const char *name, enum cf_departure endi
 	}
 	cf_group_log(group, actor, "%s", events[ending]);
 	if (member->request.evidence)
-		cf_run_disconnect(group->call->run, actor->name);
+		cf_session_disconnect(&group->call->run->session, actor->name);
 	cf_request_fini(&member->request);
 	if (ending != CF_DIES)
 		protocol_of(actor)->leave(group, actor, ending != CF_LEAVES);
-	cf_run_disconnect(group->call->run, actor->name);
+	cf_session_disconnect(&group->call->run->session, actor->name);
 	member->owned = CF_NO_PARTITIONS;
 	member->phase = CF_GONE;
 	if (ending == CF_RESTARTS)
@@ -233,7 +233,7 @@ static void gather_members(struct cf_group *group)
 		if (member->leads && cf_flag(group->call->args, "refresh"))
 			rejoin(member);
 		json_array_foreach (member->settings.topics, k, topic)
-			if (cf_contains(run->topics, topic))
+			if (cf_contains(run->session.topics, topic))
 				cf_append_unique(topics, json_incref(topic));
 	}
 	group->partitions = cf_call_partitions(group->call, topics, NULL);
@@ -449,7 +449,7 @@ static void settle(struct cf_group *group, int64_t until, int64_t extra)
 		await_tick(group);
 	}
 	if (is_extended)
-		group->call->run->current->tolerated = "the broker holds JoinGroup much longer than Kafka does";
+		group->call->run->session.current->tolerated = "the broker holds JoinGroup much longer than Kafka does";
 	history->has_settled = true;
 }
 
@@ -525,7 +525,7 @@ int cf_verb_group(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (cf_call_skips(&call, ends_a_stranger(&group)))
 		return cf_call_end(&call, json_object());
 	if (!*group.id)
-		group.id = cf_text(run->vars, "run");
+		group.id = cf_text(run->session.vars, "run");
 	group.until = read_stage(args, err);
 	group.assignments = json_object();
 	group.log = json_array();

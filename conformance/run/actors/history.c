@@ -122,16 +122,16 @@ void cf_sessions_reset(struct cf_actor *actor)
 
 void cf_run_disconnect_all(struct cf_run *run)
 {
-	cf_link_close(&run->lookup);
-	for (size_t i = 0; i < run->nlinks; i++)
-		cf_link_close(&run->links[i].link);
-	for (; run->npending > 0; run->npending--)
-		cf_request_fini(&run->pending[run->npending - 1].request);
+	cf_link_close(&run->session.lookup);
+	for (size_t i = 0; i < run->session.nlinks; i++)
+		cf_link_close(&run->session.links[i].link);
+	for (; run->session.npending > 0; run->session.npending--)
+		cf_request_fini(&run->session.pending[run->session.npending - 1].request);
 	for (size_t i = 0; run->history && i < run->history->nactors; i++) {
 		cf_sessions_reset(&run->history->actors[i]);
 		run->history->actors[i].member.link = NULL;
 	}
-	json_object_clear(run->routes);
+	json_object_clear(run->session.routes);
 	cf_fetches_clear(&run->fetches);
 }
 

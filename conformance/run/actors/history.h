@@ -6,6 +6,7 @@
 #define KASSAY_CONFORMANCE_HISTORY_H
 
 #include "conformance/run/actors/partition.h"
+#include "conformance/run/session/state.h"
 
 enum { CF_ACTORS = 32, CF_ID_SIZE = 256 };
 
@@ -64,7 +65,7 @@ struct cf_log {
 };
 
 /* A fetch session with one broker. */
-struct cf_session {
+struct cf_fetch_session {
 	json_int_t leader, id, epoch; /* id 0: there is none */
 	struct cf_partitions partitions;
 };
@@ -142,7 +143,7 @@ struct cf_actor {
 	char name[CF_ACTOR_SIZE];
 	size_t index;
 	struct cf_producer producer;
-	struct cf_session *sessions;
+	struct cf_fetch_session *sessions;
 	size_t nsessions, sessions_capacity;
 	struct cf_member member;
 	struct cf_share_member *share; /* NULL unless it is in a share group */

@@ -27,7 +27,7 @@ static json_t *ask(struct cf_link *link, int api, json_t *body)
 /* Returns a new reference to Metadata's entry for the partition, or NULL. cf_link_call() would wait for a leader. */
 static json_t *describe_partition(struct cf_call *call)
 {
-	struct cf_request request = {.link = cf_run_link(call->run, "broker", NULL, call->err),
+	struct cf_request request = {.link = cf_session_link(&call->run->session, "broker", NULL, call->err),
 				     .port = {.api = KW_API_Metadata, .lossy = true}};
 
 	cf_call_send(call, &request, CF_ANY_VERSION,
@@ -69,10 +69,10 @@ bool cf_leaderless_commit(struct cf_call *call, const struct cf_bounce_ticket *t
 	struct cf_step_state side;
 	char path[40];
 
-	snprintf(path, sizeof path, "brokers[nodeId=%d]", (int)cf_integer(run->vars, "otherBroker", -1));
+	snprintf(path, sizeof path, "brokers[nodeId=%d]", (int)cf_integer(run->session.vars, "otherBroker", -1));
 	cf_node_address(cf_at(run->target->metadata, path), other.host, &other.port, call->err);
 	cf_run_disconnect_all(run);
-	cf_side_begin(run, &side);
+	cf_side_begin(&run->session, &side);
 	side.bootstrap = &other;
 	while (cf_call_ok(call) && !lacks_leader(call) && !cf_bounce_is_over(ticket))
 		cf_retry_until(cf_call_deadline(call));
@@ -86,7 +86,7 @@ bool cf_leaderless_commit(struct cf_call *call, const struct cf_bounce_ticket *t
 		call->error = 0;
 	}
 	cf_run_disconnect_all(run);
-	cf_side_merge(run);
+	cf_side_merge(&run->session);
 	return has_committed;
 }
 
@@ -94,7 +94,7 @@ bool cf_leaderless_commit(struct cf_call *call, const struct cf_bounce_ticket *t
 
 static struct cf_link *link_to(struct cf_call *call, struct cf_destination to)
 {
-	return cf_run_route(call->run, call->actor->name, to, &(struct kt_err){0});
+	return cf_session_route(&call->run->session, call->actor->name, to, &(struct kt_err){0});
 }
 
 /* The producer whose open transaction begins at this offset, or -1. */

@@ -28,13 +28,14 @@ bool cf_member_send(struct cf_group *group, struct cf_actor *actor, int api, jso
 	struct cf_call *call = group->call;
 
 	if (!member->link || cf_link_open(member->link, call->err))
-		member->link = cf_run_route(call->run, actor->name,
-					    (struct cf_destination){.role = CF_TO_GROUP, .name = group->id}, call->err);
+		member->link =
+			cf_session_route(&call->run->session, actor->name,
+					 (struct cf_destination){.role = CF_TO_GROUP, .name = group->id}, call->err);
 	json_object_set_new(body, "groupId", json_string(group->id));
 	member->request = (struct cf_request){.link = member->link, .port.api = api};
 	member->last_api = api;
 	member->last_error = 0;
-	return cf_call_send(call, &member->request, cf_step_versions(call->run, api, NULL), body);
+	return cf_call_send(call, &member->request, cf_step_versions(&call->run->session, api, NULL), body);
 }
 
 json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor)
@@ -62,7 +63,7 @@ bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor)
 		return false;
 	cf_group_log(group, actor, "discards the %s response, to simulate its loss",
 		     kw_api_name(actor->member.last_api));
-	cf_run_disconnect(group->call->run, actor->name);
+	cf_session_disconnect(&group->call->run->session, actor->name);
 	return true;
 }
 
@@ -146,7 +147,7 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 		   member->link->sent_at - member->contact_at > member->session_ms / 2) {
 		report_lateness(group->call, actor);
 	} else if (expelled && member->is_in_doubt) {
-		group->call->run->current->tolerated =
+		group->call->run->session.current->tolerated =
 			"the coordinator forgot a member at the restart, so it had to join again";
 		start_over(member);
 	} else if (expelled) {

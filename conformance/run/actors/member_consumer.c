@@ -23,7 +23,7 @@ static void start(struct cf_run *run, struct cf_member *member)
 	kw_uuid_random(&id);
 	if (!*member->id)
 		kw_uuid_text(id, member->id);
-	cf_ids_add(&run->ids, CF_MEMBER_ID, member->id, NULL);
+	cf_ids_add(&run->session.ids, CF_MEMBER_ID, member->id, NULL);
 	member->generation = JOIN_EPOCH;
 	member->has_pattern = false;
 }

@@ -36,7 +36,8 @@ static struct cf_destination coordinator(const struct cf_call *call)
 {
 	const char *group = cf_text(call->args, "group");
 
-	return (struct cf_destination){.role = CF_TO_GROUP, .name = *group ? group : cf_text(call->run->vars, "run")};
+	return (struct cf_destination){.role = CF_TO_GROUP,
+				       .name = *group ? group : cf_text(call->run->session.vars, "run")};
 }
 
 static const struct cf_partition *partition_of(const struct cf_call *call, json_t *offset)
@@ -209,8 +210,8 @@ static void compare(const struct reading *reading, json_t *newest, int version, 
 static int version_range(struct cf_call *call, struct cf_partitions partitions, int *oldest)
 {
 	struct cf_versions versions = cf_call_versions(call, KW_API_OffsetFetch);
-	struct cf_link *link = cf_run_link(call->run, "broker", NULL, call->err);
-	struct cf_port port = {.api = KW_API_OffsetFetch, .topic_ids = call->run->topic_ids};
+	struct cf_link *link = cf_session_link(&call->run->session, "broker", NULL, call->err);
+	struct cf_port port = {.api = KW_API_OffsetFetch, .topic_ids = call->run->session.topic_ids};
 	json_t *body = json_pack("{s:s, s:[{s:s}]}", "groupId", "", "topics", "name",
 				 partitions.n > 0 ? partitions.v[0]->topic : "");
 
@@ -228,8 +229,9 @@ static int version_range(struct cf_call *call, struct cf_partitions partitions, 
 /* A consumer that got the older offset would process the transaction's input again. */
 static void check_unstable(struct cf_call *call, int version, const struct cf_partition *partition)
 {
-	struct cf_request request = {.link = cf_run_route(call->run, call->actor->name, coordinator(call), call->err),
-				     .port.api = KW_API_OffsetFetch};
+	struct cf_request request = {
+		.link = cf_session_route(&call->run->session, call->actor->name, coordinator(call), call->err),
+		.port.api = KW_API_OffsetFetch};
 	struct cf_partitions partitions = {&partition, 1, 1};
 	json_t *response;
 
@@ -326,8 +328,8 @@ static bool is_as_expected(const struct cf_run *run, json_t *offsets)
 	struct cf_outcome read = {.answered = true,
 				  .fate = CF_NO_CONNECTION,
 				  .subject = json_pack("{s:O, s:i}", "offsets", offsets, "errorCode", 0)};
-	bool fits = !run->current->step->nalternatives ||
-		    cf_judge(run->current->step, &read, run->vars).verdict <= CF_PASS_LENIENT;
+	bool fits = !run->session.current->step->nalternatives ||
+		    cf_judge(run->session.current->step, &read, run->session.vars).verdict <= CF_PASS_LENIENT;
 
 	cf_outcome_fini(&read);
 	return fits;
@@ -344,8 +346,8 @@ int cf_verb_committed(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 		return err->code;
 	reading.partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
 	newest = cf_call_ok(&call) ? version_range(&call, reading.partitions, &oldest) : 0;
-	offsets =
-		run->current->step->nalternatives ? read_back(&reading, newest, false) : read_history(&reading, newest);
+	offsets = run->session.current->step->nalternatives ? read_back(&reading, newest, false)
+							    : read_history(&reading, newest);
 	if (cf_call_ok(&call) && !run->skips_side_checks && is_as_expected(run, offsets))
 		cross_check(&reading, offsets, oldest, newest);
 	return cf_call_end(&call, json_pack("{s:o}", "offsets", offsets));

@@ -12,7 +12,7 @@ static const char *topic_with_id(const struct cf_run *run, const char *id)
 	const char *name;
 	json_t *known;
 
-	json_object_foreach (run->topic_ids, name, known)
+	json_object_foreach (run->session.topic_ids, name, known)
 		if (strcmp(json_string_value(known), id) == 0)
 			return name;
 	return "";
@@ -29,7 +29,7 @@ static const char *keep_text(struct cf_history *history, const char *text)
 /* The label omits the run's prefix. */
 static void set_names(const struct cf_run *run, struct cf_partition *partition, const char *topic, const char *id)
 {
-	const char *prefix = cf_text(run->vars, "run"), *name = *topic ? topic : id;
+	const char *prefix = cf_text(run->session.vars, "run"), *name = *topic ? topic : id;
 	size_t n = strlen(prefix);
 	char label[LABEL_SIZE];
 
@@ -49,7 +49,7 @@ struct cf_partition *cf_partition_of(const struct cf_run *run, const char *topic
 	if (!topic)
 		topic = id ? topic_with_id(run, id) : "";
 	if (!id)
-		id = cf_text(run->topic_ids, topic);
+		id = cf_text(run->session.topic_ids, topic);
 	for (partition = history->partitions; partition; partition = partition->next) {
 		if (partition->index != index || strcmp(partition->topic_id, id) != 0)
 			continue;

@@ -7,6 +7,7 @@
 
 #include "conformance/run/session/request.h"
 #include "conformance/run/session/route.h"
+#include "conformance/run/session/state.h"
 
 struct cf_partition {
 	const char *topic, *topic_id; /* one of them may be "", for unknown */

@@ -29,7 +29,7 @@ static bool may_use_lanes(const struct cf_prefetch *prefetch)
 {
 	const struct cf_run *run = prefetch->run;
 
-	return run->nlinks < CF_LINKS / 2 && !prefetch->link->stranger &&
+	return run->session.nlinks < CF_LINKS / 2 && !prefetch->link->stranger &&
 	       !(run->target->limits && run->target->limits->max_connections);
 }
 
@@ -45,7 +45,7 @@ static struct cf_link *next_lane(struct cf_prefetch *prefetch)
 	if (number == 0 || !may_use_lanes(prefetch))
 		return prefetch->link;
 	snprintf(name, sizeof name, "lane-%zu", number);
-	lane = cf_run_link_beside(run, name, prefetch->link, &why);
+	lane = cf_session_link_beside(&run->session, name, prefetch->link, &why);
 	if (lane && cf_link_reopen_idle(lane, &why) == 0)
 		return lane;
 	run->history->extra_lanes = 0;
@@ -66,11 +66,11 @@ static void adapt_lanes(const struct cf_prefetch *prefetch)
 bool cf_prefetch_begin(struct cf_prefetch *prefetch, struct cf_run *run, const char *actor, struct cf_destination to,
 		       struct kt_err *err)
 {
-	if (!run->target->distance_ms || has_guesses(prefetch) || run->current->routing.misroute)
+	if (!run->target->distance_ms || has_guesses(prefetch) || run->session.current->routing.misroute)
 		return false;
 	prefetch->next = prefetch->n = 0;
 	prefetch->run = run;
-	prefetch->link = cf_run_route(run, actor, to, err);
+	prefetch->link = cf_session_route(&run->session, actor, to, err);
 	prefetch->begun_at = kc_now_ms();
 	return prefetch->link && cf_link_reopen_idle(prefetch->link, err) == 0 && prefetch->link->due.n == 0;
 }
@@ -84,7 +84,8 @@ void cf_prefetch_add(struct cf_prefetch *prefetch, int api, struct cf_versions v
 	struct cf_request request = {.link = next_lane(prefetch), .port.api = api};
 
 	/* An error recurs when the step sends the request itself. */
-	if (cf_request_send(prefetch->run, &request, versions, json_incref(body), NULL, &(struct kt_err){0})) {
+	if (cf_request_send(&prefetch->run->session, &request, versions, json_incref(body), NULL,
+			    &(struct kt_err){0})) {
 		cf_request_fini(&request);
 		json_decref(body);
 		return;

@@ -13,6 +13,7 @@
 
 #include "conformance/run/session/request.h"
 #include "conformance/run/session/route.h"
+#include "conformance/run/session/state.h"
 
 enum { CF_MAX_GUESSES = 64 };
 

@@ -54,7 +54,7 @@ json_t *cf_problems_add(struct cf_problems *problems, const struct cf_call *call
 		problems->tolerated = problems->tolerated ? problems->tolerated : entry;
 	} else if (!problems->worst || cf_problem_rank(problem.kind) > cf_problem_rank(cf_row_kind(problems->worst))) {
 		problems->worst = entry;
-		problems->met = call->run->current->met;
+		problems->met = call->run->session.current->met;
 		problems->obstacle = call->obstacle;
 		problems->idle_ms = call->out->idle_ms;
 	}
@@ -74,7 +74,7 @@ void cf_problems_fail_call(const struct cf_problems *problems, struct cf_call *c
 	cf_outcome_fini(call->out);
 	*call->out = (struct cf_outcome){.evidence = json_incref(json_object_get(problems->worst, "evidence")),
 					 .idle_ms = problems->idle_ms};
-	cf_set_obstacle(call->run, problems->met);
+	cf_set_obstacle(&call->run->session, problems->met);
 	call->obstacle = problems->obstacle;
 	if (kind != CF_KIND_REJECTED) {
 		cf_call_violation(call, kind, "%s", reason);
@@ -90,7 +90,7 @@ int cf_problems_end_call(struct cf_problems *problems, struct cf_call *call, jso
 	cf_call_end(call, subject);
 	if (cf_call_ok(call) && problems->tolerated) {
 		json_object_update(call->out->evidence, json_object_get(problems->tolerated, "evidence"));
-		call->run->current->tolerated = cf_text(subject, "tolerated");
+		call->run->session.current->tolerated = cf_text(subject, "tolerated");
 	}
 	json_decref(problems->list);
 	return call->err->code;

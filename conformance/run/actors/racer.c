@@ -103,7 +103,8 @@ static json_t *ask(struct cf_call *call, struct racer *racer, const struct read 
 	int error;
 
 	if (!*link || !(*link)->conn)
-		*link = cf_run_route(call->run, ACTOR, to_group ? group : cf_leader_of(racer->partition), call->err);
+		*link = cf_session_route(&call->run->session, ACTOR, to_group ? group : cf_leader_of(racer->partition),
+					 call->err);
 	request.link = *link;
 	cf_call_send(call, &request, CF_ANY_VERSION, request_body(racer, read));
 	response = cf_call_receive(call, &request);

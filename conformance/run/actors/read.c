@@ -36,7 +36,7 @@ const struct cf_arg cf_args_read[] = {
 struct reader {
 	struct cf_call *call;
 	struct cf_partitions partitions;
-	struct cf_session *session;
+	struct cf_fetch_session *session;
 	json_int_t records, fetches;
 	json_int_t guesses; /* `fetches`, counting prefetched requests instead of checked ones */
 	int error;	    /* transient, of the last response */
@@ -55,14 +55,14 @@ static json_int_t known_end(const struct cf_cursor *cursor)
 }
 
 /* NULL without memory. */
-static struct cf_session *session_with(struct cf_actor *actor, json_int_t leader)
+static struct cf_fetch_session *session_with(struct cf_actor *actor, json_int_t leader)
 {
 	for (size_t i = 0; i < actor->nsessions; i++)
 		if (actor->sessions[i].leader == leader)
 			return &actor->sessions[i];
 	if (!KT_RESERVE(actor->sessions, actor->sessions_capacity, actor->nsessions + 1))
 		return NULL;
-	actor->sessions[actor->nsessions] = (struct cf_session){.leader = leader};
+	actor->sessions[actor->nsessions] = (struct cf_fetch_session){.leader = leader};
 	return &actor->sessions[actor->nsessions++];
 }
 
@@ -240,7 +240,7 @@ static void report_stall(struct reader *r, const struct cf_partition *partition)
 				    "Fetch reports %s %lld for partition %s, but its batches end at offset %lld", bound,
 				    end, partition->label, position);
 	r->is_marker_skipped = committed && cf_call_ok(r->call) && cf_marker_was_skipped(r->call, partition, end);
-	r->call->run->current->suspicion.is_raised |= !committed && position == end;
+	r->call->run->session.current->suspicion.is_raised |= !committed && position == end;
 	cf_call_violation(
 		r->call, CF_KIND_CONSUMER_STALLS,
 		"the consumer did not reach the end of partition %s: it is stuck at offset %lld, the produced records "
@@ -301,7 +301,8 @@ static void read_from_leader(struct reader *r)
 		bool moved = false;
 
 		if (!link || r->error)
-			link = cf_run_route(call->run, call->actor->name, cf_leader_of(r->partitions.v[0]), call->err);
+			link = cf_session_route(&call->run->session, call->actor->name,
+						cf_leader_of(r->partitions.v[0]), call->err);
 		request.link = link;
 		prefetch_batches(r);
 		cf_call_send(call, &request, cf_call_versions(call, KW_API_Fetch), fetch_body(r));
@@ -389,7 +390,8 @@ static struct cf_partitions partitions_to_read(struct cf_call *call)
 		listed = cf_call_partitions(call, topic, only);
 		missing = find_missing(call, listed);
 	} while (missing && cf_call_ok(call) && cf_retry_until(deadline));
-	if (missing && call->error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && call->run->current->step->nalternatives == 0)
+	if (missing && call->error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION &&
+	    call->run->session.current->step->nalternatives == 0)
 		call->error = 0;
 	if (missing)
 		cf_call_lost_state(call, "partitions",

@@ -151,11 +151,11 @@ static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions
 /* Many cases of other workflows look up offsets on the side. */
 int cf_verb_seek(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	const struct cf_workflow *workflow = run->instance ? run->instance->cas->workflow : NULL;
+	const struct cf_workflow *workflow = run->instance->cas->workflow;
 	bool is_side = workflow && workflow != cf_workflow_find("seek");
 
-	run->current->skipped = is_side && run->skips_side_checks;
-	if (!run->current->skipped)
+	run->session.current->skipped = is_side && run->skips_side_checks;
+	if (!run->session.current->skipped)
 		cf_call_each_leader(run, args, seek_on_leader, out, err);
 	out->is_side_check = is_side && (out->kind == CF_KIND_TIME_LOOKUP || out->kind == CF_KIND_OFFSET_LOOKUP);
 	return err->code;

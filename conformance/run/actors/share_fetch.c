@@ -233,9 +233,9 @@ static void check_only_session_partitions(struct cf_call *call, const struct exc
 static struct cf_versions versions_of(const struct consumer *c, int api)
 {
 	const struct cf_instance *instance = c->call.run->instance;
-	struct cf_versions versions = cf_step_versions(c->call.run, api, NULL);
+	struct cf_versions versions = cf_step_versions(&c->call.run->session, api, NULL);
 
-	if (instance && instance->version >= 0 && instance->cas->api == KW_API_ShareFetch)
+	if (instance->version >= 0 && instance->cas->api == KW_API_ShareFetch)
 		versions.preferred = instance->version;
 	if (cf_flag(c->call.args, "strict") || c->renews)
 		versions.min = FIRST_WITH_RENEW;
@@ -254,8 +254,8 @@ static void run_exchange(struct consumer *c, struct exchange x)
 	if (x.api == KW_API_ShareFetch)
 		json_object_update_new(body, fetch_fields(c, &x));
 	if (cf_call_ok(call) && !x.to_former_leader)
-		x.session->link =
-			cf_run_route(call->run, call->actor->name, cf_leader_of(x.partitions.v[0]), call->err);
+		x.session->link = cf_session_route(&call->run->session, call->actor->name,
+						   cf_leader_of(x.partitions.v[0]), call->err);
 	request.link = x.session->link;
 	x.sent_at = kc_now_ms();
 	cf_call_send(call, &request, versions_of(c, x.api), body);
@@ -330,7 +330,7 @@ static json_int_t reported_lag(struct consumer *c, const struct cf_partition *pa
 {
 	const char *group = c->member->group->id;
 	struct kt_err ignored = {0};
-	struct cf_link *link = cf_run_link(c->call.run, "group", group, &ignored);
+	struct cf_link *link = cf_session_link(&c->call.run->session, "group", group, &ignored);
 	json_t *response = NULL;
 	json_int_t lag;
 
@@ -510,7 +510,7 @@ static void close_consumer(struct consumer *c)
 	if (!is_killed)
 		cf_share_leave(call);
 	call->actor->share = NULL;
-	cf_run_disconnect(call->run, call->actor->name);
+	cf_session_disconnect(&call->run->session, call->actor->name);
 	if (cf_flag(call->args, "expired"))
 		cf_share_await_expiry(call, c->member->group);
 }

@@ -94,12 +94,12 @@ static void begin_optional(struct optional *optional, const struct cf_call *call
 {
 	*optional = (struct optional){.call = *call, .err = *call->err};
 	optional->call.err = &optional->err;
-	cf_side_begin(call->run, &optional->state);
+	cf_side_begin(&call->run->session, &optional->state);
 }
 
 static void end_optional(const struct optional *optional)
 {
-	cf_side_end(optional->call.run);
+	cf_side_end(&optional->call.run->session);
 }
 
 static void await_config(const struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
@@ -354,8 +354,8 @@ static void read_defaults(const struct cf_target *target, struct cf_share_group 
 
 static struct cf_share_group *find_group(struct cf_call *call)
 {
-	const char *id =
-		*cf_text(call->args, "group") ? cf_text(call->args, "group") : json_string_value(call->run->prefix);
+	const char *id = *cf_text(call->args, "group") ? cf_text(call->args, "group")
+						       : json_string_value(call->run->session.prefix);
 	struct cf_share_group **at = &call->run->history->share_groups;
 
 	for (; *at; at = &(*at)->next)
@@ -377,7 +377,7 @@ static struct cf_share_member *new_member(struct cf_call *call)
 
 	if (!member || !group || !id)
 		return NULL;
-	*member = (struct cf_share_member){.group = group, .id = cf_ids_new_member(&call->run->ids, id)};
+	*member = (struct cf_share_member){.group = group, .id = cf_ids_new_member(&call->run->session.ids, id)};
 	return member;
 }
 

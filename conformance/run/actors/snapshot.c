@@ -15,7 +15,7 @@ enum { VALUE_SIZE = 200 };
 /* Returns a new array with the names of the case's topics. Only the history still knows the deleted ones. */
 static json_t *own_names(const struct cf_run *run)
 {
-	json_t *names = json_copy(run->topics);
+	json_t *names = json_copy(run->session.topics);
 
 	for (const struct cf_partition *partition = run->history->partitions; partition; partition = partition->next)
 		if (*partition->topic)
@@ -42,8 +42,9 @@ static json_t *metadata_body(const struct cf_target *target, json_t *names, bool
 /* Returns a new object: topic -> its element in a Metadata response. */
 static json_t *list_topics(struct cf_call *call)
 {
-	bool may_create = cf_metadata_may_create(call->run); /* first, because it may add a topic to the run's own */
-	struct cf_request request = {.link = cf_run_link(call->run, "broker", NULL, call->err),
+	bool may_create =
+		cf_metadata_may_create(&call->run->session); /* first, because it may add a topic to the run's own */
+	struct cf_request request = {.link = cf_session_link(&call->run->session, "broker", NULL, call->err),
 				     .port = {.api = KW_API_Metadata, .lossy = true}};
 	json_t *names = own_names(call->run), *own = json_object(), *topics, *topic;
 	size_t i;
@@ -56,7 +57,7 @@ static json_t *list_topics(struct cf_call *call)
 		if (!cf_contains(names, name) || !cf_at(topic, "partitions[0]"))
 			continue;
 		json_object_set(own, json_string_value(name), topic);
-		cf_append_unique(call->run->topics,
+		cf_append_unique(call->run->session.topics,
 				 json_incref(name)); /* so that a topic which returns is cleaned up */
 	}
 	json_decref(names);

@@ -38,10 +38,10 @@ static void send_next(struct cf_call *call, struct lane *lane)
 	size_t count = json_array_size(lane->requests);
 	json_t *vars = json_pack("{s:I}", "round", (json_int_t)(lane->sent / count));
 	json_t *args = cf_expand(json_array_get(lane->requests, lane->sent % count), vars, call->err);
-	struct cf_send_options options = call->run->current->options;
+	struct cf_send_options options = call->run->session.current->options;
 
 	options.actor = lane->actor;
-	lane->is_waiting = args && cf_send(call->run, options, args, &lane->request, call->err) == 0;
+	lane->is_waiting = args && cf_send(&call->run->session, options, args, &lane->request, call->err) == 0;
 	lane->sent++;
 	json_decref(args);
 	json_decref(vars);
@@ -128,7 +128,7 @@ int cf_verb_storm(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	for (size_t i = 0; i < count; i++) {
 		sent += lanes[i].sent;
 		cf_request_fini(&lanes[i].request);
-		cf_run_disconnect(run, lanes[i].actor);
+		cf_session_disconnect(&run->session, lanes[i].actor);
 	}
 	return cf_call_end(&call, json_pack("{s:I}", "requests", (json_int_t)sent));
 }

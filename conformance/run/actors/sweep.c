@@ -87,7 +87,7 @@ static void restore_state(struct sweep *sweep)
 	for (bool again = before != NULL; again && cf_call_ok(call);) {
 		struct cf_request request = {0};
 
-		cf_send(call->run, call->run->current->options, before, &request, call->err);
+		cf_send(&call->run->session, call->run->session.current->options, before, &request, call->err);
 		again = waits_for_quota(sweep, cf_call_receive(call, &request), request.port.api, start);
 		cf_request_fini(&request);
 	}
@@ -111,7 +111,7 @@ static bool send_as(struct sweep *sweep, const char *actor, json_t *body, struct
 	*request = (struct cf_request){.port.api = sweep->api, .verbatim = true};
 	restore_state(sweep);
 	if (cf_call_ok(call))
-		request->link = cf_run_step_link(call->run, actor, call->args, NULL, call->err);
+		request->link = cf_session_step_link(&call->run->session, actor, call->args, NULL, call->err);
 	sweep->requests++;
 	return request->link &&
 	       cf_call_send(call, request, (struct cf_versions){sweep->version, sweep->version, sweep->version},
@@ -129,15 +129,15 @@ static json_t *exchange(struct sweep *sweep, json_t *body)
 	struct cf_request request;
 	json_t *response;
 
-	cf_side_begin(call->run, &side);
+	cf_side_begin(&call->run->session, &side);
 	side.expects_unknown_topics = is_variation;
 	do
 		response = send_as(sweep, call->actor->name, body, &request) ? cf_call_receive(call, &request) : NULL;
 	while (waits_for_quota(sweep, response, sweep->api, start));
 	if (response && is_variation)
-		cf_side_end(call->run);
+		cf_side_end(&call->run->session);
 	else
-		cf_side_merge(call->run);
+		cf_side_merge(&call->run->session);
 	return response;
 }
 
@@ -378,7 +378,7 @@ static bool can_resume(const struct cf_call *call)
 {
 	if (call->err->code)
 		return cf_is_broker_fault(call->err->code) && call->kind;
-	return call->error && !cf_is_retriable(call->error) && !call->run->current->met.obstacle;
+	return call->error && !cf_is_retriable(call->error) && !call->run->session.current->met.obstacle;
 }
 
 /* Runs one check, and returns whether its requests were served. The first failure is confirmed by a repeat of the case.
@@ -413,7 +413,8 @@ static void sweep_version(struct sweep *sweep)
 	if (!run_check(sweep, "valid", check_valid))
 		return;
 	run_check(sweep, CF_UNPRIVILEGED, check_denial);
-	variations = cf_variations(sweep->api, sweep->version, sweep->valid, json_string_value(call->run->prefix));
+	variations =
+		cf_variations(sweep->api, sweep->version, sweep->valid, json_string_value(call->run->session.prefix));
 	json_array_foreach (variations, i, sweep->variation) {
 		const char *name = cf_text(sweep->variation, "name");
 
@@ -433,10 +434,12 @@ static void sweep_versions(struct sweep *sweep)
 	if (versions.min == 0 && versions.max > 0)
 		versions.min = -1;
 	while (cf_call_ok(call) && versions.max >= versions.min) {
-		struct cf_link *link = cf_run_step_link(call->run, call->actor->name, call->args, NULL, call->err);
-		struct cf_port port = {.api = sweep->api, .lossy = true, .topic_ids = call->run->topic_ids};
+		struct cf_link *link =
+			cf_session_step_link(&call->run->session, call->actor->name, call->args, NULL, call->err);
+		struct cf_port port = {.api = sweep->api, .lossy = true, .topic_ids = call->run->session.topic_ids};
 
-		port.needs_ids = json_array_size(call->run->topics) > 0 && json_object_size(port.topic_ids) == 0;
+		port.needs_ids =
+			json_array_size(call->run->session.topics) > 0 && json_object_size(port.topic_ids) == 0;
 		sweep->valid = link ? cf_negotiate(link->conn, &port, versions, json_object_get(call->args, "body"),
 						   sweep->requests ? &(struct kt_err){0} : call->err)
 				    : NULL;

@@ -63,10 +63,11 @@ static int await_partitions(struct cf_call *call)
 		cf_call_violation(call, CF_KIND_WRONG_STATE, "Metadata lists %zu partitions of the topic, expected %zu",
 				  partitions.n, count);
 	if (cf_call_ok(call))
-		cf_topic_learn_id(call->run, cf_text(call->args, "topic"));
+		cf_topic_learn_id(&call->run->session, cf_text(call->args, "topic"));
 	await_leaders(call, partitions);
-	return cf_call_end(call, json_pack("{s:O*}", "topicId",
-					   json_object_get(call->run->topic_ids, cf_text(call->args, "topic"))));
+	return cf_call_end(call,
+			   json_pack("{s:O*}", "topicId",
+				     json_object_get(call->run->session.topic_ids, cf_text(call->args, "topic"))));
 }
 
 int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -87,7 +88,7 @@ int cf_verb_create_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		administer(&call, KW_API_CreateTopics, "topics", json_incref(wanted));
 	} while (call.error == KW_ERR_TOPIC_ALREADY_EXISTS && cf_retry_until(deadline));
 	json_decref(request);
-	cf_append_unique(run->pinned_topics, json_string(topic.name));
+	cf_append_unique(run->session.pinned_topics, json_string(topic.name));
 	return await_partitions(&call);
 }
 
@@ -100,7 +101,7 @@ int cf_verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out,
 		return err->code;
 	partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
 	cf_call_skips(&call, (json_int_t)partitions.n >= cf_integer(args, "count", 1));
-	if (run->current->skipped)
+	if (run->session.current->skipped)
 		return cf_call_end(&call, json_object());
 	administer(&call, KW_API_CreatePartitions, "topics",
 		   json_pack("{s:s, s:I, s:n}", "name", cf_text(args, "topic"), "count", cf_integer(args, "count", 1),
@@ -111,13 +112,13 @@ int cf_verb_grow_topic(struct cf_run *run, json_t *args, struct cf_outcome *out,
 /* Where asking for the topic could create it again, this asks for all topics. */
 static bool is_listed(struct cf_call *call, const char *topic)
 {
-	struct cf_link *link = cf_run_link(call->run, "broker", NULL, call->err);
+	struct cf_link *link = cf_session_link(&call->run->session, "broker", NULL, call->err);
 	struct cf_request request = {.link = link, .port = {.api = KW_API_Metadata, .lossy = true}};
 	int version = link ? kc_version(link->conn, KW_API_Metadata, CF_LATEST) : 0;
 	json_t *body = json_pack("{s:[], s:b}", "topics", "allowAutoTopicCreation", 0), *topics, *listed;
 	size_t i;
 
-	if (!cf_metadata_may_create(call->run))
+	if (!cf_metadata_may_create(&call->run->session))
 		json_array_append_new(json_object_get(body, "topics"), json_pack("{s:s}", "name", topic));
 	else if (version > 0)
 		json_object_set_new(body, "topics", json_null());
@@ -136,9 +137,9 @@ static void forget(struct cf_call *call, struct cf_partitions partitions, json_t
 
 	cf_partitions_foreach (partitions, i, partition)
 		cf_history_forget(call->run->history, partition);
-	cf_topic_note_id(call->run, json_string_value(topic), NULL);
-	cf_remove_equal(call->run->topics, topic);
-	cf_remove_equal(call->run->pinned_topics, topic);
+	cf_topic_note_id(&call->run->session, json_string_value(topic), NULL);
+	cf_remove_equal(call->run->session.topics, topic);
+	cf_remove_equal(call->run->session.pinned_topics, topic);
 }
 
 int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -153,9 +154,9 @@ int cf_verb_delete_topic(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	partitions = cf_call_partitions(&call, json_object_get(args, "topic"), NULL);
 	if (!cf_flag(args, "byId"))
 		administer(&call, KW_API_DeleteTopics, "topicNames", json_string(topic));
-	else if (json_object_get(run->topic_ids, topic))
+	else if (json_object_get(run->session.topic_ids, topic))
 		administer(&call, KW_API_DeleteTopics, "topics",
-			   json_pack("{s:O}", "topicId", json_object_get(run->topic_ids, topic)));
+			   json_pack("{s:O}", "topicId", json_object_get(run->session.topic_ids, topic)));
 	else
 		kt_fail(err, KT_EABSENT,
 			"the case deletes a topic by id, but the broker's Metadata response has no topic ids");

@@ -43,7 +43,7 @@ static bool allows(const struct cf_call *call, int api, struct cf_versions versi
 
 static bool uses_new_protocol(const struct cf_call *call)
 {
-	struct cf_versions versions = cf_step_versions(call->run, KW_API_EndTxn, NULL);
+	struct cf_versions versions = cf_step_versions(&call->run->session, KW_API_EndTxn, NULL);
 	int min, max, level;
 
 	cf_feature(call->run->target->apis, "transaction.version", &min, &max, &level);
@@ -106,7 +106,7 @@ static json_t *identity(const struct cf_producer *producer)
 
 struct cf_versions cf_transaction_add_partitions(struct cf_call *call, struct cf_partitions partitions)
 {
-	struct cf_versions produce, add = cf_step_versions(call->run, KW_API_AddPartitionsToTxn, NULL);
+	struct cf_versions produce, add = cf_step_versions(&call->run->session, KW_API_AddPartitionsToTxn, NULL);
 	const struct cf_producer *producer = &call->actor->producer;
 	struct cf_transaction *transaction = begin(call);
 	json_t *topics;
@@ -140,7 +140,7 @@ struct cf_versions cf_transaction_add_group(struct cf_call *call, const char *gr
 	body = identity(producer);
 	json_object_set_new(body, "groupId", json_string(group));
 	cf_call_ask(call, coordinator(producer), KW_API_AddOffsetsToTxn,
-		    cf_step_versions(call->run, KW_API_AddOffsetsToTxn, NULL), body);
+		    cf_step_versions(&call->run->session, KW_API_AddOffsetsToTxn, NULL), body);
 	return commit;
 }
 

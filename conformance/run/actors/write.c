@@ -129,7 +129,7 @@ static int assume_appended(struct cf_call *call, struct flight *flight)
 
 	cf_request_skip(&flight->request, call->out);
 	fate = cf_link_fate(flight->request.link, call->out->evidence);
-	if (fate == CF_CLOSED && call->run->current->step->misroute) {
+	if (fate == CF_CLOSED && call->run->session.current->step->misroute) {
 		cf_ledgers_note_close(call->run, flight->request.link);
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	}
@@ -174,7 +174,7 @@ static int receive_offsets(struct cf_call *call, struct flight *flight)
 		}
 		/* Even NOT_LEADER_OR_FOLLOWER can follow the append, unless the broker never was the leader. */
 		if (cf_is_transient(cf_error_code(result)) && call->actor->producer.id < 0 &&
-		    !call->run->current->step->misroute)
+		    !call->run->session.current->step->misroute)
 			call->run->has_resent = true;
 	}
 	return error;
@@ -221,7 +221,8 @@ static struct cf_link *deliver(struct cf_call *call, struct flight *flight, stru
 	int error;
 
 	do {
-		link = cf_run_route(call->run, call->actor->name, cf_leader_of(first_unstored(flight)), call->err);
+		link = cf_session_route(&call->run->session, call->actor->name, cf_leader_of(first_unstored(flight)),
+					call->err);
 		send_batches(call, flight, link, versions);
 		error = receive_offsets(call, flight);
 	} while (cf_retry_request(error, deadline));
@@ -287,7 +288,7 @@ static struct cf_link *parallel_link(struct cf_call *call, struct cf_partitions 
 	char name[CF_ACTOR_SIZE];
 
 	snprintf(name, sizeof name, "#writer%d", (int)slot);
-	return cf_run_route(call->run, name, cf_leader_of(partitions.v[0]), call->err);
+	return cf_session_route(&call->run->session, name, cf_leader_of(partitions.v[0]), call->err);
 }
 
 /* The ledger can miss only what it knows to be acknowledged. So if a response has ended the step, those that are
@@ -299,7 +300,7 @@ static void abandon(struct cf_call *call, struct flight *flight)
 
 	if (!request->evidence)
 		return;
-	request->run = NULL; /* the step already has its result */
+	request->session = NULL; /* the step already has its result */
 	if (call->error || call->kind == CF_KIND_WRONG_VALUE)
 		cf_request_receive(request, &out, &(struct kt_err){0});
 	if (!out.body)
@@ -456,10 +457,10 @@ static void send_again(struct cf_call *call, struct cf_batches originals)
 	versions = *call->actor->producer.transactional_id ? cf_transaction_add_partitions(call, partitions)
 							   : cf_call_versions(call, KW_API_Produce);
 	do {
-		send_batches(
-			call, &flight,
-			cf_run_route(call->run, call->actor->name, cf_leader_of(originals.v[0].partition), call->err),
-			versions);
+		send_batches(call, &flight,
+			     cf_session_route(&call->run->session, call->actor->name,
+					      cf_leader_of(originals.v[0].partition), call->err),
+			     versions);
 		response = cf_call_receive(call, &flight.request);
 		/* The request's partitions may no longer have one leader. */
 		must_split = originals.n > 1 && cf_is_transient(cf_first_error(response));
@@ -484,7 +485,7 @@ int cf_verb_retry(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	if (last < 1 || last > n)
 		return kt_fail(err, KT_EUSAGE,
 			       "\"last\" must be between 1 and the number of requests that can be resent (%zu)", n);
-	cf_run_disconnect(run, call.actor->name);
+	cf_session_disconnect(&run->session, call.actor->name);
 	for (size_t i = n - last; i < n && cf_call_ok(&call); i++)
 		send_again(&call, call.actor->producer.recent[i]);
 	return cf_call_end(&call, json_object());

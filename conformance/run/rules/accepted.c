@@ -2,7 +2,7 @@
  * invalid batch that is accepted, so its own partitions will do. A grid has written all its batches to one partition,
  * so each is sent again, to a partition of a new topic with the same configs.
  *
- * The trials have a session of their own. No ledger or invariant sees their requests, so they change no case's verdict,
+ * The trials have a run of their own. No ledger or invariant sees their requests, so they change no case's verdict,
  * unless they crash the broker. */
 #include "conformance/run/rules/accepted.h"
 
@@ -22,9 +22,9 @@
 enum { PARTITIONS_PER_TOPIC = 32, NAME_SIZE = 250 };
 
 /* `exchange` has the batch. Takes `err`'s text as the trial's obstacle, if it has failed. */
-static json_t *new_trial(struct cf_run *session, const char *topic, int partition, json_t *exchange, struct kt_err *err)
+static json_t *new_trial(struct cf_run *side, const char *topic, int partition, json_t *exchange, struct kt_err *err)
 {
-	if (err->code || *cf_write_plain_records(session, topic, partition, err))
+	if (err->code || *cf_write_plain_records(side, topic, partition, err))
 		return json_pack("{s:o}", "obstacle", cf_clean_json(err->text));
 	json_t *trial = json_pack("{s:s, s:i}", "topic", topic, "partition", partition);
 
@@ -36,22 +36,23 @@ static json_t *new_trial(struct cf_run *session, const char *topic, int partitio
 
 /* A request may have valid batches for other partitions, which consumers read in any event. So a client reads past the
  * request only if it was tried on all of them. */
-static void try_request(struct cf_run *run, struct cf_run *session, json_t *step, json_t *difference)
+static void try_request(struct cf_run *run, struct cf_run *side, json_t *step, json_t *difference)
 {
 	json_t *trials = json_array(), *topic, *item, *entry;
 	const char *client;
 	size_t i, k;
 
 	json_array_foreach (json_object_get(json_object_get(step, "request"), "topicData"), i, topic) {
-		const char *name = cf_topic_named_by(run, topic);
+		const char *name = cf_topic_named_by(&run->session, topic);
 
-		json_array_foreach (cf_mentions(run->topics, name) ? json_object_get(topic, "partitionData") : NULL, k,
-				    item)
-			json_array_append_new(trials, new_trial(session, name, (int)cf_integer(item, "index", 0), step,
+		json_array_foreach (cf_mentions(run->session.topics, name) ? json_object_get(topic, "partitionData")
+									   : NULL,
+				    k, item)
+			json_array_append_new(trials, new_trial(side, name, (int)cf_integer(item, "index", 0), step,
 								&(struct kt_err){0}));
 	}
 	if (json_array_size(trials) > 0)
-		cf_readers_try(run->readers, session, trials);
+		cf_readers_try(run->readers, side, trials);
 	json_array_foreach (trials, i, item)
 		cf_consumers_merge(difference, item);
 	json_array_foreach (trials, i, item)
@@ -66,8 +67,7 @@ static void try_request(struct cf_run *run, struct cf_run *session, json_t *step
 /* ---- a grid ---- */
 
 /* Adds trials for as many of the batches that went to the case's topic `variable` as one new topic takes. */
-static void resend_some(struct cf_run *run, struct cf_run *session, const char *variable, json_t *batches,
-			json_t *trials)
+static void resend_some(struct cf_run *run, struct cf_run *side, const char *variable, json_t *batches, json_t *trials)
 {
 	json_t *spec = json_copy(json_object_get(run->instance->cas->topics, variable));
 	size_t first = json_array_size(trials);
@@ -75,17 +75,17 @@ static void resend_some(struct cf_run *run, struct cf_run *session, const char *
 	struct kt_err set_up = {0};
 	char name[NAME_SIZE];
 
-	snprintf(name, sizeof name, "%s-again-%zu-%s", json_string_value(session->prefix), first, variable);
+	snprintf(name, sizeof name, "%s-again-%zu-%s", json_string_value(side->session.prefix), first, variable);
 	const char *topic = CF_TOPIC_NAME(run->target, name);
 
 	json_object_set_new(spec, "partitions", json_integer(count));
-	cf_topic_create(session, topic, spec, run->target->pins, &set_up);
+	cf_topic_create(&side->session, topic, spec, run->target->pins, &set_up);
 	for (int partition = 0; partition < count; partition++) {
 		struct kt_err err = set_up;
 		json_t *batch = json_array_get(batches, first + (size_t)partition);
-		json_t *exchange = err.code ? NULL : cf_batch_resend(session, batch, topic, partition, &err);
+		json_t *exchange = err.code ? NULL : cf_batch_resend(side, batch, topic, partition, &err);
 
-		json_array_append_new(trials, new_trial(session, topic, partition, exchange, &err));
+		json_array_append_new(trials, new_trial(side, topic, partition, exchange, &err));
 		json_decref(exchange);
 		/* Each further request would wait as long. */
 		if (err.code == KT_ETIMEOUT || err.code == KT_ENET)
@@ -94,7 +94,7 @@ static void resend_some(struct cf_run *run, struct cf_run *session, const char *
 	json_decref(spec);
 }
 
-static void try_batches(struct cf_run *run, struct cf_run *session, json_t *accepted)
+static void try_batches(struct cf_run *run, struct cf_run *side, json_t *accepted)
 {
 	json_t *order = json_array(), *all = json_array(), *spec, *batch;
 	const char *variable;
@@ -104,16 +104,16 @@ static void try_batches(struct cf_run *run, struct cf_run *session, json_t *acce
 		json_t *batches = json_array(), *trials = json_array();
 
 		json_array_foreach (accepted, i, batch)
-			if (json_equal(json_object_get(batch, "topic"), json_object_get(run->vars, variable)))
+			if (json_equal(json_object_get(batch, "topic"), json_object_get(run->session.vars, variable)))
 				json_array_append(batches, batch);
 		while (json_array_size(trials) < json_array_size(batches))
-			resend_some(run, session, variable, batches, trials);
+			resend_some(run, side, variable, batches, trials);
 		json_array_extend(order, batches);
 		json_array_extend(all, trials);
 		json_decref(batches);
 		json_decref(trials);
 	}
-	cf_readers_try(run->readers, session, all);
+	cf_readers_try(run->readers, side, all);
 	json_array_foreach (order, i, batch)
 		cf_consumers_merge(batch, json_array_get(all, i));
 	json_decref(order);
@@ -125,12 +125,12 @@ static bool has_same(json_t *a, const char *member_of_a, json_t *b, const char *
 	return strcmp(cf_text(a, member_of_a), cf_text(b, member_of_b)) == 0;
 }
 
-static void try_grid(struct cf_run *run, struct cf_run *session, json_t *got, json_t *difference)
+static void try_grid(struct cf_run *run, struct cf_run *side, json_t *got, json_t *difference)
 {
 	json_t *accepted = json_object_get(got, CF_ACCEPTED_BATCHES), *batch, *item;
 	size_t i, k;
 
-	try_batches(run, session, accepted);
+	try_batches(run, side, accepted);
 	json_array_foreach (accepted, i, batch) {
 		cf_consumers_merge(difference, batch);
 		json_array_foreach (json_object_get(got, "cells"), k, item)
@@ -154,45 +154,40 @@ static bool is_accepted_batch(const struct cf_case *cas, json_t *difference)
 	       (kind == CF_KIND_INVALID_RECORDS || (kind == CF_KIND_ACCEPTED && strcmp(cas->family, "records") == 0));
 }
 
-/* The case's own clean-up removes what the session has created. */
-static void try_difference(struct cf_run *run, json_t *step, json_t *difference)
+/* The case's own clean-up removes what the trials have created. */
+void cf_try_accepted_batch(struct cf_run *run, struct cf_run *side, json_t *steps, json_t *difference)
 {
+	json_t *step = json_array_get(steps, (size_t)cf_integer(difference, "step", 0) - 1);
 	json_t *got = json_object_get(step, "got");
-	struct cf_run session;
 
-	cf_run_init(&session, run->target, "", 0);
-	json_string_set(session.prefix, json_string_value(run->prefix));
-	session.ids.prefix = json_string_value(session.prefix);
-	cf_step_begin(&session, NULL, (struct cf_send_options){.actor = "producer"});
-	json_object_update(session.vars, run->vars);
-	json_object_update(session.topic_ids, run->topic_ids);
+	json_string_set(side->session.prefix, json_string_value(run->session.prefix));
+	side->session.ids.prefix = json_string_value(side->session.prefix);
+	cf_step_begin(&side->session, NULL, (struct cf_send_options){.actor = "producer"});
+	json_object_update(side->session.vars, run->session.vars);
+	json_object_update(side->session.topic_ids, run->session.topic_ids);
 	/* A consumer may wait for the end of the case's own transactions. */
-	for (size_t i = 0; i < json_array_size(run->transactions); i++)
-		cf_transaction_abort(&session, json_string_value(json_array_get(run->transactions, i)),
+	for (size_t i = 0; i < json_array_size(run->undo.transactions); i++)
+		cf_transaction_abort(&side->undo, json_string_value(json_array_get(run->undo.transactions, i)),
 				     &(struct kt_err){0});
 	if (json_object_get(got, "cells"))
-		try_grid(run, &session, got, difference);
+		try_grid(run, side, got, difference);
 	else
-		try_request(run, &session, step, difference);
-	json_object_update_missing(run->violations, session.violations);
-	json_array_extend(run->topics, session.topics);
-	json_object_update(run->topic_ids, session.topic_ids);
-	for (size_t i = 0; i < json_array_size(session.transactions); i++)
-		cf_append_unique(run->transactions, json_incref(json_array_get(session.transactions, i)));
-	cf_run_fini(&session);
+		try_request(run, side, step, difference);
+	json_object_update_missing(run->session.violations, side->session.violations);
+	json_array_extend(run->session.topics, side->session.topics);
+	json_object_update(run->session.topic_ids, side->session.topic_ids);
+	for (size_t i = 0; i < json_array_size(side->undo.transactions); i++)
+		cf_append_unique(run->undo.transactions, json_incref(json_array_get(side->undo.transactions, i)));
 }
 
-void cf_try_accepted_batches(struct cf_run *run, json_t *steps, json_t *differences)
+json_t *cf_find_accepted_batch(const struct cf_run *run, json_t *differences)
 {
 	const atomic_int *stop = run->readers ? run->target->limits->stop : NULL;
 	json_t *difference;
 	size_t i;
 
-	json_array_foreach (run->readers && !(stop && *stop) ? differences : NULL, i, difference) {
-		if (is_accepted_batch(run->instance->cas, difference)) {
-			try_difference(run, json_array_get(steps, (size_t)cf_integer(difference, "step", 0) - 1),
-				       difference);
-			return;
-		}
-	}
+	json_array_foreach (run->readers && !(stop && *stop) ? differences : NULL, i, difference)
+		if (is_accepted_batch(run->instance->cas, difference))
+			return difference;
+	return NULL;
 }

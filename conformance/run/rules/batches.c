@@ -251,7 +251,7 @@ int cf_verb_batch_rules(struct cf_run *run, json_t *args, struct cf_outcome *out
 
 json_t *cf_batch_resend(struct cf_run *run, json_t *accepted, const char *topic, int partition, struct kt_err *err)
 {
-	json_t *args = json_pack("{s:s, s:O}", "topic", topic, "transactionalId", run->prefix);
+	json_t *args = json_pack("{s:s, s:O}", "topic", topic, "transactionalId", run->session.prefix);
 	struct batch_grid batches = {.topic = json_object_get(args, "topic"), .partition = partition};
 	struct cf_outcome out = {0};
 	json_t *exchange = NULL;

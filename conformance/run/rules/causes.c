@@ -92,7 +92,7 @@ void cf_causes_fail_call(const struct cf_problems *problems, struct cf_call *cal
 
 	if (!cf_call_ok(call))
 		add_early_end(call, findings);
-	at_end.met = call->run->current->met;
+	at_end.met = call->run->session.current->met;
 	at_end.obstacle = call->obstacle;
 	cf_problems_fail_call(&at_end, call, "%s", cf_text(own, "reason"));
 	call->out->session_ended = has_session_ended;

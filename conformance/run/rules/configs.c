@@ -432,7 +432,7 @@ static void name_resource(struct config_grid *configs)
 	else
 		snprintf(configs->resource, sizeof configs->resource, "%s",
 			 configs->type->scope == FB_TOPIC ? cf_text(call->args, "topic")
-							  : json_string_value(call->run->prefix));
+							  : json_string_value(call->run->session.prefix));
 }
 
 static void fill_grid(struct config_grid *configs)
@@ -474,7 +474,7 @@ int cf_verb_config_rules(struct cf_run *run, json_t *args, struct cf_outcome *ou
 		cf_call_end(&configs.grid.call, json_object());
 	/* The step runs even without the flag, so that the report can list the rules that need it. */
 	if (configs.type->is_shared && !run->target->cluster_wide)
-		cf_meet(run, CF_OBSTACLE_GUARD, CF_NOT_CLUSTER_WIDE ", which " CF_CLUSTER_WIDE_RISK);
+		cf_meet(&run->session, CF_OBSTACLE_GUARD, CF_NOT_CLUSTER_WIDE ", which " CF_CLUSTER_WIDE_RISK);
 	json_decref(configs.overrides);
 	json_decref(configs.current);
 	json_decref(rules);

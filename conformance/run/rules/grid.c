@@ -116,15 +116,15 @@ void cf_grid_set_denial_aside(struct cf_grid *grid)
 {
 	struct cf_run *run = grid->call.run;
 
-	if (!cf_is_denied(run))
+	if (!cf_is_denied(&run->session))
 		return;
-	grid->denial = run->current->met;
-	cf_set_obstacle(run, (struct cf_sighting){0});
+	grid->denial = run->session.current->met;
+	cf_set_obstacle(&run->session, (struct cf_sighting){0});
 }
 
 bool cf_grid_may_validate(struct cf_grid *grid, int api, json_t *body)
 {
-	struct cf_sighting found = cf_validation_obstacle(grid->call.run, api, body);
+	struct cf_sighting found = cf_validation_obstacle(&grid->call.run->guard, api, body);
 
 	json_decref(body);
 	if (found.obstacle && grid->withheld.obstacle != CF_OBSTACLE_UNCHECKED)
@@ -143,7 +143,7 @@ int cf_grid_ask(struct cf_grid *grid, struct cf_destination to, int api, struct 
 	if (call->err->code || cf_is_retriable(error) || error == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		return cf_grid_decline(grid, "the case ended early");
 	call->error = 0;
-	if (!error || !cf_is_denied(call->run))
+	if (!error || !cf_is_denied(&call->run->session))
 		return error;
 	cf_grid_set_denial_aside(grid);
 	grid->denial_error = error;
@@ -403,9 +403,9 @@ static void report_untested(struct cf_grid *grid)
 	struct cf_call *call = &grid->call;
 
 	if (grid->denial_error)
-		cf_set_obstacle(call->run, grid->denial);
+		cf_set_obstacle(&call->run->session, grid->denial);
 	else if (grid->withheld.obstacle)
-		cf_set_obstacle(call->run, grid->withheld);
+		cf_set_obstacle(&call->run->session, grid->withheld);
 	kt_fail(call->err, KT_EABSENT, "no rule could be tested: %s",
 		cf_text(json_array_get(grid->cells, 0), "remark"));
 }
@@ -426,7 +426,7 @@ int cf_grid_end(struct cf_grid *grid)
 	else if (cf_call_ok(call) && !grid->last_rejection && !grid->problems.tolerated)
 		report_untested(grid);
 	else if (cf_call_ok(call) && grid->withheld.obstacle == CF_OBSTACLE_UNCHECKED)
-		cf_set_obstacle(call->run, grid->withheld);
+		cf_set_obstacle(&call->run->session, grid->withheld);
 	if (grid->has_ended_at_valid)
 		json_object_set_new(subject, CF_ENDED_AT_VALID, json_true());
 	if (grid->withheld.obstacle)

@@ -131,7 +131,8 @@ static struct read new_read(const struct cf_run *run, int client, json_t *trial)
 				 cf_text(trial, "topic"), "partition", cf_integer(trial, "partition", 0), "plainValue",
 				 CF_APP_PLAIN_VALUE, "futileFetches", CF_APP_FUTILE_FETCHES, "unservedFetches",
 				 CF_APP_UNSERVED_FETCHES);
-	struct read read = {.client = client, .trial = trial, .job = cf_client_job(run, args, run->prefix)};
+	struct read read = {
+		.client = client, .trial = trial, .job = cf_client_job(&run->session, args, run->session.prefix)};
 
 	json_decref(args);
 	return read;
@@ -229,13 +230,13 @@ static void read_clean_topic(struct cf_readers *readers, struct cf_run *run, str
 	char name[CF_TOPIC_NAME_SIZE], error[CF_CONSUMER_ERROR_SIZE], batch[CF_SHAPE_TEXT_SIZE];
 	bool is_plain = !clean->shape.codec && !clean->shape.size;
 
-	snprintf(name, sizeof name, "%s-clean-%d", json_string_value(run->prefix), readers->clean_topics++);
+	snprintf(name, sizeof name, "%s-clean-%d", json_string_value(run->session.prefix), readers->clean_topics++);
 	json_t *trial = json_pack("{s:s}", "topic", CF_TOPIC_NAME(run->target, name));
 	const char *topic = cf_text(trial, "topic");
 	struct read read = new_read(run, clean->client, trial);
 	struct kt_err err = {0};
 
-	if (cf_topic_create(run, topic, NULL, run->target->pins, &err) == 0 && !is_plain)
+	if (cf_topic_create(&run->session, topic, NULL, run->target->pins, &err) == 0 && !is_plain)
 		write_batches(run, topic, 0, cf_batches_of_shape(clean->shape), &err);
 	if (!err.code && !*cf_write_plain_records(run, topic, 0, &err))
 		run_client(run->target, &read);
@@ -319,7 +320,7 @@ static void add_reads(struct pool *pool, struct cf_run *run, json_t *trials, int
 static void report_unreadable_size(struct cf_run *run, const struct clean_read *legal)
 {
 	json_object_set_new(
-		run->violations, CF_INVARIANTS ".large-records",
+		run->session.violations, CF_INVARIANTS ".large-records",
 		json_pack("{s:s, s:s, s:o}", "api", "Fetch", "symptom", "large records cannot be read", "reason",
 			  json_sprintf("%s reads small records, but %s", client_names[legal->client], legal->error)));
 }

@@ -54,7 +54,8 @@ static int offer_request(struct cf_grid *grid, const struct cf_rule *rule, json_
 {
 	json_t *args = grid->call.args, *given = json_object_get(args, "body");
 	int api = kw_api_key(cf_text(args, "api"));
-	json_t *body = api == KW_API_CreateTopics ? cf_creation_adapt(grid->call.run, given) : json_deep_copy(given);
+	json_t *body =
+		api == KW_API_CreateTopics ? cf_creation_adapt(&grid->call.run->session, given) : json_deep_copy(given);
 
 	(void)rule;
 	(void)is_legal;

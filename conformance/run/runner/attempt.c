@@ -237,21 +237,20 @@ static void run_case(const struct cf_attempt_order *order, int pass, struct cf_t
 		 : order->number ? "%s-retry%zu"
 				 : "%s",
 		 runner->name, order->number, pass);
-	cf_run_init(&run, runner->target, name, order->item);
-	run.instance = &item->instance;
+	cf_run_init(&run, runner->target, &item->instance, name, order->item);
 	run.trail = trail;
 	run.readers = runner->readers;
 	run.stand_ins = log->stand_ins;
 	run.is_repeat = order->is_repeat;
-	run.batches_deletions = batches_deletions(order);
-	run.keeps_to_own_names = runner->items.n > 1 && !item->alone && item->footprint == CF_OWN_NAMES;
+	run.undo.batches_deletions = batches_deletions(order);
+	run.guard.keeps_to_own_names = runner->items.n > 1 && !item->alone && item->footprint == CF_OWN_NAMES;
 	run.shared_change = json_incref(log->earlier ? log->earlier->shared_change : NULL);
-	run.misses_aged_data = log->misses_aged_data;
+	run.aging.misses_aged_data = log->misses_aged_data;
 	log->ending.attempt =
 		(struct cf_attempt){.verdict = CF_DISABLED, .was_alone = order->mode.aim == CF_AIM_CONFIRM};
 	json_decref(log->row);
 	log->row = item->disabled ? disabled_row(item) : cf_instance_run(&run, runner->seed, &log->ending.attempt);
-	log->misses_aged_data = run.misses_aged_data;
+	log->misses_aged_data = run.aging.misses_aged_data;
 	json_decref(log->shared_change);
 	log->shared_change = json_incref(run.shared_change);
 	cf_run_fini(&run);

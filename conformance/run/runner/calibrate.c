@@ -120,12 +120,12 @@ static bool cannot_delete(const struct cf_target *target, int error)
 
 /* Cases create their topics with a manual assignment, which applications rarely use. A broker that ignores it must
  * fail only the cases about assignments. */
-static bool has_other_partitions(struct cf_run *run, const char *name)
+static bool has_other_partitions(struct cf_session *session, const char *name)
 {
 	json_t *response, *topic;
 	bool differs;
 
-	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+	cf_link_call(cf_session_lookup(session), KW_API_Metadata, CF_LATEST,
 		     json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", false), &response,
 		     &(struct kt_err){0});
 	topic = cf_at(response, "topics[0]");
@@ -140,36 +140,39 @@ static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_e
 	json_t *spec = json_pack("{s:i, s:b}", "partitions", SCRATCH_PARTITIONS, "orFewer", true);
 	char name[CF_RUN_NAME_SIZE], failure[500] = "";
 	struct kt_err unswept = {0};
-	struct cf_run run;
+	struct cf_session session;
+	struct cf_undo undo;
 
 	cf_run_name_new(name);
-	cf_run_init(&run, target, name, 0);
-	const char *topic = CF_TOPIC_NAME(target, cf_text(run.vars, "run"));
+	cf_session_init(&session, target, name, 0);
+	cf_undo_init(&undo, &session);
+	const char *topic = CF_TOPIC_NAME(target, cf_text(session.vars, "run"));
 
 	if (!*target->create_failure)
-		cf_target_try_topic_configs(target, cf_text(run.vars, "run"));
-	bool is_single = cf_topic_create(&run, topic, spec, NULL, err) && cf_is_topic_limit(run.setup_error);
+		cf_target_try_topic_configs(target, cf_text(session.vars, "run"));
+	bool is_single = cf_topic_create(&session, topic, spec, NULL, err) && cf_is_topic_limit(session.setup.error);
 
 	if (is_single) {
 		kt_err_init(err);
-		cf_topic_create(&run, topic, NULL, NULL, err);
+		cf_topic_create(&session, topic, NULL, NULL, err);
 	}
 	if (err->code == KT_OK)
 		read_defaults(target, topic, err);
 	else if (err->code == KT_ETIMEOUT)
-		cf_append_unique(run.topics, json_string(topic));
-	if (!is_single && json_array_size(run.topics) > 0 && has_other_partitions(&run, topic))
+		cf_append_unique(session.topics, json_string(topic));
+	if (!is_single && json_array_size(session.topics) > 0 && has_other_partitions(&session, topic))
 		cf_target_stop_assigning(target, "partitions");
 	json_decref(spec);
-	*failed_api = run.setup_api;
+	*failed_api = session.setup.api;
 	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 
-	cf_run_undo(&run, failure, sizeof failure);
-	target->keeps_topics = *failure && cannot_delete(target, run.undo_error);
+	cf_undo_all(&undo, failure, sizeof failure);
+	target->keeps_topics = *failure && cannot_delete(target, undo.error);
 	cf_leftovers_sweep(target, name, &unswept);
 	if (!*failure && !err->code)
 		json_object_set_new(target->settings, "delete.topic.enable", json_string("true"));
-	cf_run_fini(&run);
+	cf_undo_fini(&undo);
+	cf_session_fini(&session);
 	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 	return err->code;
 }

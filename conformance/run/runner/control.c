@@ -49,12 +49,12 @@ static const struct hook hooks[NHOOKS] = {
 struct controls {
 	const struct cf_runner *runner;
 	json_t *table;
-	json_t *rows;		 /* control's id -> its row, once it has run */
-	json_t *plugins;	 /* the configs with which a launcher ran the cases, or NULL */
-	const struct hook *hook; /* of the last case */
-	bool keeps_plugin;	 /* that hook's static plugin cannot be unloaded */
-	int64_t stalled_ms;	 /* what the controls of cases that had stalled have cost */
-	struct cf_run unloading; /* the restart without a plugin, to be undone */
+	json_t *rows;		  /* control's id -> its row, once it has run */
+	json_t *plugins;	  /* the configs with which a launcher ran the cases, or NULL */
+	const struct hook *hook;  /* of the last case */
+	bool keeps_plugin;	  /* that hook's static plugin cannot be unloaded */
+	int64_t stalled_ms;	  /* what the controls of cases that had stalled have cost */
+	struct cf_undo unloading; /* the restart without a plugin, to be undone */
 };
 
 #define HAD_OUTAGE "hadOutage"
@@ -237,7 +237,7 @@ static json_t *explain_by_valid_record(const struct cf_runner *runner, const str
 	size_t index = (size_t)cf_integer(difference, "step", 0) - 1;
 	const struct cf_step *step = index < steps->n ? &steps->v[index] : NULL;
 
-	if (!step || step->verb->run != cf_verb_produce || cf_integer(step->args, "acks", -1) == 0 ||
+	if (!step || step->verb->run != CF_VERB(produce) || cf_integer(step->args, "acks", -1) == 0 ||
 	    cf_kind_is_wrong_data(cf_row_kind(difference)) || cf_row_kind(difference) == CF_KIND_WRONG_VALUE)
 		return NULL;
 	json_t *document = copy_without_validators(instance->cas);
@@ -419,18 +419,21 @@ void cf_controls_run(const struct cf_runner *runner, json_t *rows)
 				    .table = json_loads(cf_controls_text, 0, NULL),
 				    .rows = json_object(),
 				    .plugins = launcher ? json_copy(launcher->plugins) : NULL};
+	struct cf_session session;
 	char failure[500] = "";
 
-	cf_run_init(&controls.unloading, runner->target, runner->name, runner->items.n);
+	cf_session_init(&session, runner->target, runner->name, runner->items.n);
+	cf_undo_init(&controls.unloading, &session);
 	/* The cases without a plugin come first, because they need the cluster as it was probed. */
 	attribute_all(&controls, rows, NULL);
 	for (int i = 0; i < NHOOKS; i++)
 		attribute_all(&controls, rows, &hooks[i]);
 	if (controls.unloading.must_restart)
-		cf_run_undo(&controls.unloading, failure, sizeof failure);
+		cf_undo_all(&controls.unloading, failure, sizeof failure);
 	if (*failure)
 		fprintf(cf_notice(), "conformance run: warning: %s\n", failure);
-	cf_run_fini(&controls.unloading);
+	cf_undo_fini(&controls.unloading);
+	cf_session_fini(&session);
 	json_decref(controls.table);
 	json_decref(controls.rows);
 	json_decref(controls.plugins);

@@ -33,25 +33,25 @@ enum { SKIPPED_WAIT_MS = 1000, AGED_REREADS = 2 };
 static int bind_variables(struct cf_run *run, const struct cf_step *step, struct kt_err *err)
 {
 	if (step->vars)
-		json_object_update_new(run->vars, cf_expand(step->vars, run->vars, err));
+		json_object_update_new(run->session.vars, cf_expand(step->vars, run->session.vars, err));
 	return err->code;
 }
 
 int cf_step_ask(struct cf_run *run, const struct cf_step *step, struct cf_send_options options,
 		struct cf_outcome *out, struct kt_err *err)
 {
-	json_t *args = bind_variables(run, step, err) ? NULL : cf_expand(step->args, run->vars, err);
+	json_t *args = bind_variables(run, step, err) ? NULL : cf_expand(step->args, run->session.vars, err);
 	struct kt_obj obj;
 
 	if (!args)
 		return err->code;
 	kt_obj_open(&obj, NULL, args, step->path, err);
-	cf_step_begin(run, step, options);
-	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(run, args, err) == 0)
+	cf_step_begin(&run->session, step, options);
+	if (cf_args_check(step->verb, &obj, true) == 0 && cf_guard_step(&run->session, args, err) == 0)
 		step->verb->run(run, args, out, err);
-	cf_step_end(run);
-	if (err->code == KT_OK && run->current->routing.used && out->fate != CF_NO_CONNECTION)
-		out->fate = cf_link_fate(run->current->routing.used, out->evidence);
+	cf_step_end(&run->session);
+	if (err->code == KT_OK && run->session.current->routing.used && out->fate != CF_NO_CONNECTION)
+		out->fate = cf_link_fate(run->session.current->routing.used, out->evidence);
 	json_decref(args);
 	return err->code;
 }
@@ -73,7 +73,7 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 		    struct cf_judgement *j)
 {
 	struct kt_err err = {0};
-	json_t *paths = step->capture ? cf_expand(step->capture, run->vars, &err) : NULL, *path;
+	json_t *paths = step->capture ? cf_expand(step->capture, run->session.vars, &err) : NULL, *path;
 	const char *name;
 
 	if (err.code && j->verdict != CF_FAIL) {
@@ -84,7 +84,7 @@ static void capture(struct cf_run *run, const struct cf_step *step, const struct
 		json_t *value = json_is_string(path) ? cf_at(out->subject, json_string_value(path)) : NULL;
 
 		if (value) {
-			cf_run_set(run, name, json_incref(value));
+			cf_session_set(&run->session, name, json_incref(value));
 		} else if (!json_is_string(path) || kt_path_check(json_string_value(path), KT_PATH_SINGLE, &err)) {
 			j->verdict = CF_ERROR;
 			snprintf(j->reason, sizeof j->reason, "capture.%.60s: %s", name,
@@ -220,15 +220,15 @@ static json_t *step_row(const struct cf_run *run, const struct cf_step *step, co
 		json_object_set_new(row, "as", json_string(step->actor));
 	if (step->drawn)
 		json_object_set_new(row, "drawn", drawn_values(step));
-	if (run->current->skipped)
+	if (run->session.current->skipped)
 		json_object_set_new(row, "skipped", json_true());
 	json_object_set_new(row, "connection", json_string(out->evidence ? cf_fate_words[out->fate] : ""));
-	json_object_set_new(row, "expected", expected_json(step, run->vars));
+	json_object_set_new(row, "expected", expected_json(step, run->session.vars));
 	if (out->subject)
 		json_object_set(row, "got", out->subject);
 	if (out->evidence)
 		json_object_update(row, out->evidence);
-	json_object_update(row, run->current->asked);
+	json_object_update(row, run->session.current->asked);
 	describe_result(row, results);
 	return row;
 }
@@ -256,14 +256,14 @@ static void run_step(struct cf_run *run, const struct cf_step *step, json_t *row
 		run->has_resent |= again && kw_api_key(cf_text(out.evidence, "api")) == KW_API_Produce;
 	}
 	cf_consult_ledger(run, step, &out, &found);
-	if (cf_settle(found).verdict <= CF_FAIL && !run->current->skipped)
+	if (cf_settle(found).verdict <= CF_FAIL && !run->session.current->skipped)
 		capture(run, step, &out, &found);
 	if (!step->minor)
 		cf_explain_failure(run, &found);
 	cf_weigh_effect(run, &out, &found);
 	j = cf_settle(found);
-	j.is_side_check |= found.verdict == CF_PASS_LENIENT && cf_is_denied(run) && !step->capture;
-	run->checked += !run->current->skipped && j.verdict != CF_UNSUPPORTED;
+	j.is_side_check |= found.verdict == CF_PASS_LENIENT && cf_is_denied(&run->session) && !step->capture;
+	run->checked += !run->session.current->skipped && j.verdict != CF_UNSUPPORTED;
 	if (step->minor)
 		allow_for_minor(run, step, &j);
 	if (step->precondition && j.verdict == CF_FAIL && j.kind == CF_KIND_WRONG_VALUE) {
@@ -400,11 +400,11 @@ static struct cf_judgement run_case(struct cf_run *run, json_t *result, json_t *
 	json_decref(all.tolerated);
 	*decisive = all.worst_step;
 	/* New data cannot refute what may be the broker's fault. */
-	run->misses_aged_data |= run->has_aged_data && all.worst.verdict > CF_PASS_LENIENT &&
+	run->aging.misses_aged_data |= run->aging.has_aged_data && all.worst.verdict > CF_PASS_LENIENT &&
 				 cf_obstacles[all.worst.obstacle].verdict == CF_AS_FOUND;
-	if (!run->has_fresh_data || all.worst.verdict > CF_PASS_LENIENT)
+	if (!run->aging.has_fresh_data || all.worst.verdict > CF_PASS_LENIENT)
 		return all.worst;
-	if (run->misses_aged_data)
+	if (run->aging.misses_aged_data)
 		return cf_judgement_of(CF_INCONCLUSIVE, CF_KIND_NOT_REACHED,
 				       "the aged data could not be read or changed, but the case passed with new data");
 	json_object_set_new(result, "notAged", json_string("its data has not lived through the run"));
@@ -422,13 +422,13 @@ static void run_cleanup(struct cf_run *run, json_t *result, bool denied)
 	if (steps->n)
 		json_object_set(result, "cleanup", rows);
 	json_decref(rows);
-	run->was_denied = denied;
-	cf_run_undo(run, note, sizeof note);
+	run->undo.was_denied = denied;
+	cf_undo_all(&run->undo, note, sizeof note);
 	if (note[0])
 		json_object_set_new(result, "leftBehind", cf_clean_json(note));
-	if (run->left_only_topics)
+	if (run->undo.left_only_topics)
 		json_object_set_new(result, CF_LEFT_ONLY_TOPICS, json_true());
-	if (run->unrestored)
+	if (run->undo.unrestored)
 		json_object_set_new(result, "unrestored", json_true());
 }
 
@@ -448,14 +448,26 @@ static struct cf_judgement not_set_up(struct cf_run *run, const struct kt_err *e
 	json_t *row;
 
 	cf_trail_note_stop();
-	if (json_object_size(run->current->asked) == 0)
+	if (json_object_size(run->session.current->asked) == 0)
 		return j;
 	row = json_pack("{s:s, s:s, s:s, s:s, s:s, s:n, s:s, s:i, s:[]}", "verb", "topics", "path", "$.topics",
 			"verdict", cf_verdict_word(j.verdict), "reason", j.reason, "alternative", "", "grade",
 			"connection", "", "ms", 0, "expected");
-	json_object_update(row, run->current->asked);
+	json_object_update(row, run->session.current->asked);
 	json_array_append_new(rows, row);
 	return j;
+}
+
+static void try_accepted_batches(struct cf_run *run, json_t *rows, json_t *differences)
+{
+	json_t *difference = cf_find_accepted_batch(run, differences);
+	struct cf_run side;
+
+	if (!difference)
+		return;
+	cf_run_init(&side, run->target, &cf_no_instance, "", 0);
+	cf_try_accepted_batch(run, &side, rows, difference);
+	cf_run_fini(&side);
 }
 
 static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *rows, struct cf_attempt *attempt)
@@ -466,7 +478,9 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 
 	if (!cf_instance_can_run(run->instance, run->target, &j))
 		return j;
-	run->watcher = &watcher;
+	run->session.watcher = &watcher;
+	run->session.acts_as_client = true;
+	run->ledgers.are_kept = true;
 	cf_effects_begin(run);
 	cf_trail_note_attempt();
 	cf_set_case_variables(run);
@@ -478,17 +492,17 @@ static struct cf_judgement run_all(struct cf_run *run, json_t *result, json_t *r
 	json_object_set_new(result, "effects", cf_effects_end(run, &j));
 	kc_cancel_waits_if(NULL, NULL);
 	if (j.verdict != CF_PASS && run->instance->cas->topics)
-		json_object_set_new(result, "topics", cf_topics_describe(run));
+		json_object_set_new(result, "topics", cf_topics_describe(&run->session));
 	if (run->resent_after)
 		json_object_set_new(result, "resentAfter",
 				    json_sprintf("Produce returned %s", kw_error_name(run->resent_after)));
 	cf_trail_note_cleanup();
 	attempt->has_cleared = run->is_repeat && cf_retry_struck_request(run, &j);
-	cf_try_accepted_batches(run, rows, json_object_get(result, "differences"));
-	run_cleanup(run, result, cf_is_denied(run) || j.kind == CF_KIND_MISSING_ACL);
-	run->watcher = NULL;
-	if (json_object_size(run->violations))
-		json_object_set(result, "violations", run->violations);
+	try_accepted_batches(run, rows, json_object_get(result, "differences"));
+	run_cleanup(run, result, cf_is_denied(&run->session) || j.kind == CF_KIND_MISSING_ACL);
+	run->session.watcher = NULL;
+	if (json_object_size(run->session.violations))
+		json_object_set(result, "violations", run->session.violations);
 	/* Behind a proxy, a crash refuses no connection, but those of the clean-up are closed too. */
 	if (j.obstacle == CF_OBSTACLE_CLOSE && run->trail->closed_late)
 		j.obstacle = CF_NO_OBSTACLE;

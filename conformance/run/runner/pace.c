@@ -42,14 +42,14 @@ int cf_pace_create_topics(struct cf_run *run, struct kt_err *err)
 	int code;
 
 	if (!target->distance_ms && !(target->limits && target->limits->has_failure))
-		return cf_topics_create(run, err);
+		return cf_topics_create(&run->session, err);
 	pthread_mutex_lock(&lock);
 	while (creating == CF_NEAR_JOBS)
 		pthread_cond_wait(&finished, &lock);
 	creating++;
 	pthread_mutex_unlock(&lock);
 
-	code = cf_topics_create(run, err);
+	code = cf_topics_create(&run->session, err);
 
 	pthread_mutex_lock(&lock);
 	creating--;

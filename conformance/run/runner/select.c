@@ -150,10 +150,10 @@ static bool awaits_expiry(const struct cf_case *cas)
 	json_int_t pause_ms = 0;
 
 	for (const struct cf_step *step = cas->steps.v; step < cas->steps.v + cas->steps.n; step++) {
-		if ((step->verb->run == cf_verb_group || step->verb->run == cf_verb_share_close) &&
+		if ((step->verb->run == CF_VERB(group) || step->verb->run == CF_VERB(shareClose)) &&
 		    (json_object_get(step->args, "kill") || json_object_get(step->args, "close")))
 			return true;
-		if (step->verb->run == cf_verb_pause)
+		if (step->verb->run == CF_VERB(pause))
 			pause_ms += cf_integer(step->args, "ms", 0);
 	}
 	return pause_ms >= LONG_PAUSE_MS ||

@@ -24,17 +24,17 @@ static bool is_served(struct cf_link *link, const char *api, json_t *body)
 }
 
 /* One probe for each resource type, so that neither a bug in one API nor an ACL on "*" decides. */
-static int count_served(const struct cf_run *run)
+static int count_served(const struct cf_session *session)
 {
-	struct cf_link link = cf_target_broker(run->target);
+	struct cf_link link = cf_target_broker(session->target);
 	int served;
 
-	link.login = run->target->profile->unprivileged;
+	link.login = session->target->profile->unprivileged;
 	served = is_served(
 		&link, "Metadata",
-		json_pack("{s:[{s:O}], s:b}", "topics", "name", run->prefix, "allowAutoTopicCreation", false));
-	served += is_served(&link, "DescribeGroups", json_pack("{s:[O]}", "groups", run->prefix));
-	served += is_served(&link, "DescribeTransactions", json_pack("{s:[O]}", "transactionalIds", run->prefix));
+		json_pack("{s:[{s:O}], s:b}", "topics", "name", session->prefix, "allowAutoTopicCreation", false));
+	served += is_served(&link, "DescribeGroups", json_pack("{s:[O]}", "groups", session->prefix));
+	served += is_served(&link, "DescribeTransactions", json_pack("{s:[O]}", "transactionalIds", session->prefix));
 	cf_link_close(&link);
 	return served;
 }
@@ -58,10 +58,10 @@ static bool may_allow_everyone(const struct cf_target *target)
 	return may;
 }
 
-static int grant_describe(struct cf_run *run, const char *principal, struct kt_err *err)
+static int grant_describe(struct cf_undo *undo, const char *principal, struct kt_err *err)
 {
 	struct kw_acl_spec spec = {.resource = KW_ACL_TOPIC,
-				   .name = run->ids.prefix,
+				   .name = undo->session->ids.prefix,
 				   .pattern = KW_ACL_LITERAL,
 				   .principal = principal,
 				   .host = KW_ACL_WILDCARD,
@@ -73,32 +73,32 @@ static int grant_describe(struct cf_run *run, const char *principal, struct kt_e
 	json_array_append_new(acls, cf_acl_new(&spec, KW_ACL_DESCRIBE));
 	spec.resource = KW_ACL_TRANSACTIONAL_ID;
 	json_array_append_new(acls, cf_acl_new(&spec, KW_ACL_DESCRIBE));
-	cf_acls_replace(run, acls, &rejection, err);
+	cf_acls_replace(undo, acls, &rejection, err);
 	json_decref(acls);
 	return err->code;
 }
 
-static bool await_served(const struct cf_run *run, int least, int most)
+static bool await_served(const struct cf_session *session, int least, int most)
 {
-	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
+	int64_t deadline = kc_now_ms() + session->target->profile->timeout;
 
-	for (int served = count_served(run); served < least || served > most; served = count_served(run))
+	for (int served = count_served(session); served < least || served > most; served = count_served(session))
 		if (!cf_retry_until(deadline))
 			return false;
 	return true;
 }
 
 /* If the config is true, an ACL for anyone else closes the resource. */
-static void rule_out_allow_everyone(struct cf_run *run, int served, struct kt_err *err)
+static void rule_out_allow_everyone(struct cf_undo *undo, int served, struct kt_err *err)
 {
 	char nobody[CF_ACL_TEXT_SIZE];
 
-	snprintf(nobody, sizeof nobody, "User:%s", run->ids.prefix);
-	if (!run->target->can[CF_CAN_GRANT_ACLS].present || grant_describe(run, nobody, &(struct kt_err){0}))
+	snprintf(nobody, sizeof nobody, "User:%s", undo->session->ids.prefix);
+	if (!undo->session->target->can[CF_CAN_GRANT_ACLS].present || grant_describe(undo, nobody, &(struct kt_err){0}))
 		kt_fail(err, KT_EPEER,
 			"the broker sets " ALLOW_EVERYONE " and serves a principal without ACLs; if the value is "
 			"false, that is unauthorized access. Remove the config, or use --grant-acls to find out");
-	else if (await_served(run, 0, served - 1))
+	else if (await_served(undo->session, 0, served - 1))
 		kt_fail(err, KT_EPEER,
 			"the broker sets " ALLOW_EVERYONE " to true; to test authorization, set it to false");
 }
@@ -112,14 +112,15 @@ bool cf_is_principal_of(const struct kc_login *login, const char *principal)
 }
 
 /* If no trial is possible, only the login's own user name is trusted; the cases then report the obstacle. */
-static void verify_grantee(struct cf_run *run, int served, struct kt_err *err)
+static void verify_grantee(struct cf_undo *undo, int served, struct kt_err *err)
 {
-	const struct cf_profile *profile = run->target->profile;
+	const struct cf_profile *profile = undo->session->target->profile;
 	struct kt_err obstacle = {0};
 
 	if (served == PROBES)
 		kt_fail(&obstacle, KT_EPEER, "the broker serves that login without an ACL");
-	else if (grant_describe(run, profile->grantee, &obstacle) == 0 && !await_served(run, served + 1, PROBES))
+	else if (grant_describe(undo, profile->grantee, &obstacle) == 0 &&
+		 !await_served(undo->session, served + 1, PROBES))
 		kt_fail(err, KT_EPEER,
 			"an ACL for %s has no effect on the login of --unprivileged-config; give its "
 			"principal with --unprivileged-principal, unless the broker ignores ACLs",
@@ -137,20 +138,20 @@ static const char *withdraw(struct cf_ability *ability, const char *reason)
 	return ability->evidence;
 }
 
-static const char *check(struct cf_target *target, struct cf_run *run)
+static const char *check(struct cf_target *target, struct cf_undo *undo)
 {
 	struct kt_err is_open = {0}, unverified = {0};
-	int served = count_served(run);
+	int served = count_served(undo->session);
 	char left[500] = "";
 
 	if (served > 0 && may_allow_everyone(target))
-		rule_out_allow_everyone(run, served, &is_open);
+		rule_out_allow_everyone(undo, served, &is_open);
 	if (!is_open.code && target->can[CF_CAN_GRANT_ACLS].present)
-		verify_grantee(run, served, &unverified);
+		verify_grantee(undo, served, &unverified);
 	/* The sweep after the run does not know this name, so the second attempt is made here. */
-	for (int attempt = 0; attempt < 2 && json_array_size(run->acls); attempt++) {
+	for (int attempt = 0; attempt < 2 && json_array_size(undo->acls); attempt++) {
 		*left = '\0';
-		cf_acls_undo(run, left, sizeof left);
+		cf_acls_undo(undo, left, sizeof left);
 	}
 	if (*left || is_open.code)
 		return withdraw(&target->can[CF_CAN_GRANT_ACLS],
@@ -176,13 +177,16 @@ const char *cf_unprivileged_check(struct cf_target *target)
 {
 	char name[CF_RUN_NAME_SIZE];
 	const char *reason;
-	struct cf_run run;
+	struct cf_session session;
+	struct cf_undo undo;
 
 	if (!target->can[CF_CAN_UNPRIVILEGED].present)
 		return NULL;
 	cf_run_name_new(name);
-	cf_run_init(&run, target, name, 0);
-	reason = check(target, &run);
-	cf_run_fini(&run);
+	cf_session_init(&session, target, name, 0);
+	cf_undo_init(&undo, &session);
+	reason = check(target, &undo);
+	cf_undo_fini(&undo);
+	cf_session_fini(&session);
 	return reason;
 }

@@ -51,25 +51,26 @@ void cf_set_case_variables(struct cf_run *run)
 	const struct cf_target *target = run->target;
 	json_t *names;
 
-	cf_run_set(run, "broker", json_sprintf("%d", target->broker_id));
-	cf_run_set(run, "brokerId", json_integer(target->broker_id));
-	cf_run_set(run, "otherBroker", other_broker(target));
-	cf_run_set(run, "newBroker", json_integer(1000000 + (json_int_t)(cf_random(run) % 1000000000)));
-	cf_run_set(run, "now", json_integer((json_int_t)time(NULL) * 1000));
-	cf_run_set(run, "clusterId", json_string(target->cluster_id));
-	cf_run_set(run, "clusterAndNodeHex", cluster_and_node_hex(target));
-	cf_run_set(run, "controllerId", json_integer(target->controller_id));
-	cf_run_set(run, "level", json_integer(target->level));
-	cf_run_set(run, "minLevel", json_integer(target->min_level));
-	cf_run_set(run, "maxLevel", json_integer(target->max_level));
-	cf_run_set(run, "mechanism", json_string(kc_mechanism_name(target->profile->login.mechanism)));
-	cf_run_set(run, "principal",
-		   json_sprintf("User:%s", target->profile->login.user ? target->profile->login.user : "ANONYMOUS"));
+	cf_session_set(&run->session, "broker", json_sprintf("%d", target->broker_id));
+	cf_session_set(&run->session, "brokerId", json_integer(target->broker_id));
+	cf_session_set(&run->session, "otherBroker", other_broker(target));
+	cf_session_set(&run->session, "newBroker", json_integer(1000000 + (json_int_t)(cf_random(run) % 1000000000)));
+	cf_session_set(&run->session, "now", json_integer((json_int_t)time(NULL) * 1000));
+	cf_session_set(&run->session, "clusterId", json_string(target->cluster_id));
+	cf_session_set(&run->session, "clusterAndNodeHex", cluster_and_node_hex(target));
+	cf_session_set(&run->session, "controllerId", json_integer(target->controller_id));
+	cf_session_set(&run->session, "level", json_integer(target->level));
+	cf_session_set(&run->session, "minLevel", json_integer(target->min_level));
+	cf_session_set(&run->session, "maxLevel", json_integer(target->max_level));
+	cf_session_set(&run->session, "mechanism", json_string(kc_mechanism_name(target->profile->login.mechanism)));
+	cf_session_set(
+		&run->session, "principal",
+		json_sprintf("User:%s", target->profile->login.user ? target->profile->login.user : "ANONYMOUS"));
 	if (run->instance->version >= 0)
-		cf_run_set(run, "version", json_integer(run->instance->version));
+		cf_session_set(&run->session, "version", json_integer(run->instance->version));
 	names = json_deep_copy(target->profile->names);
 	if (target->steered)
 		name_roles(names);
-	json_object_update(run->vars, names);
+	json_object_update(run->session.vars, names);
 	json_decref(names);
 }

@@ -97,7 +97,7 @@ json_t *cf_acls_find(const struct cf_target *target, struct kt_err *err)
 /* ---- changes ---- */
 
 struct change {
-	struct cf_run *run;
+	struct cf_undo *undo;
 	struct cf_link link; /* without the guard, for which any ACL is a change of the cluster */
 	int rejection;
 	struct kt_err *err;
@@ -137,7 +137,7 @@ static void check_results(struct change *change, int api, json_t *results)
 /* A deletion is idempotent, so without a response it goes to each broker in turn. */
 static void delete_acls(struct change *change, json_t *acls)
 {
-	json_t *brokers = json_object_get(change->run->target->metadata, "brokers");
+	json_t *brokers = json_object_get(change->undo->session->target->metadata, "brokers");
 	json_t *filters = json_array(), *response, *acl;
 	struct cf_link *link = &change->link;
 	int64_t deadline = cf_resend_deadline(link->timeout);
@@ -191,13 +191,13 @@ static int await_acl(struct cf_link *link, json_t *acl, bool wanted, int64_t dea
 }
 
 /* A creation without a response may take effect later, and a deletion must not overtake it. */
-static void await_late_creation(struct cf_run *run, json_t *acls)
+static void await_late_creation(struct cf_undo *undo, json_t *acls)
 {
-	struct cf_link link = cf_target_broker(run->target);
+	struct cf_link link = cf_target_broker(undo->session->target);
 	int64_t deadline = cf_resend_deadline(link.timeout);
 
-	for (size_t i = 0; i < json_array_size(acls) && !run->acls_in_doubt; i++)
-		run->acls_in_doubt =
+	for (size_t i = 0; i < json_array_size(acls) && !undo->acls_in_doubt; i++)
+		undo->acls_in_doubt =
 			await_acl(&link, json_array_get(acls, i), true, deadline, &(struct kt_err){0}) != 0;
 	cf_link_close(&link);
 }
@@ -222,19 +222,19 @@ static void create_acls(struct change *change, json_t *acls)
 	/* A stranger's attempt tests the broker, whose denial is therefore not trusted. */
 	json_array_foreach (acls, i, acl)
 		if (change->link.stranger || !is_rejection(cf_error_code(json_array_get(results, i))))
-			json_array_append(change->run->acls, acl);
+			json_array_append(change->undo->acls, acl);
 	if (cf_is_unanswered(change->err->code) || change->rejection == KW_ERR_REQUEST_TIMED_OUT)
-		await_late_creation(change->run, acls);
+		await_late_creation(change->undo, acls);
 	json_decref(response);
 }
 
 static void await_broker(struct change *change, struct cf_link *link, json_t *wanted)
 {
-	int64_t deadline = kc_now_ms() + cf_profile_wait(change->run->target->profile, PROPAGATION_MS);
+	int64_t deadline = kc_now_ms() + cf_profile_wait(change->undo->session->target->profile, PROPAGATION_MS);
 	json_t *acl;
 	size_t i;
 
-	json_array_foreach (change->run->acls, i, acl)
+	json_array_foreach (change->undo->acls, i, acl)
 		if (await_acl(link, acl, cf_contains(wanted, acl), deadline, change->err))
 			return;
 }
@@ -242,8 +242,8 @@ static void await_broker(struct change *change, struct cf_link *link, json_t *wa
 /* A broker that is down serves nobody, and learns of the change when it starts. */
 static void await_brokers(struct change *change, json_t *wanted)
 {
-	json_t *brokers = json_object_get(change->run->target->metadata, "brokers");
-	struct cf_link link = cf_target_broker(change->run->target);
+	json_t *brokers = json_object_get(change->undo->session->target->metadata, "brokers");
+	struct cf_link link = cf_target_broker(change->undo->session->target);
 	bool asked = false;
 
 	for (size_t i = 0; i < json_array_size(brokers) && !change->err->code; i++) {
@@ -272,13 +272,13 @@ static int check_apis(const struct cf_target *target, struct kt_err *err)
 	return 0;
 }
 
-int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct kt_err *err)
+int cf_acls_replace(struct cf_undo *undo, json_t *wanted, int *rejection, struct kt_err *err)
 {
-	struct change change = {.run = run, .link = cf_target_broker(run->target), .err = err};
-	json_t *old = without(run->acls, wanted), *added = without(wanted, run->acls);
+	struct change change = {.undo = undo, .link = cf_target_broker(undo->session->target), .err = err};
+	json_t *old = without(undo->acls, wanted), *added = without(wanted, undo->acls);
 
-	if (check_apis(run->target, err) == 0)
-		cf_target_act_as(run->target, run->current->options.actor, &change.link, err);
+	if (check_apis(undo->session->target, err) == 0)
+		cf_target_act_as(undo->session->target, undo->session->current->options.actor, &change.link, err);
 	if (!err->code && json_array_size(old))
 		delete_acls(&change, old);
 	if (!err->code && json_array_size(added))
@@ -286,8 +286,8 @@ int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct k
 	if (!err->code)
 		await_brokers(&change, wanted);
 	if (!err->code) {
-		json_array_clear(run->acls);
-		json_array_extend(run->acls, wanted);
+		json_array_clear(undo->acls);
+		json_array_extend(undo->acls, wanted);
 	}
 	*rejection = change.rejection;
 	cf_link_close(&change.link);
@@ -296,19 +296,19 @@ int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct k
 	return err->code;
 }
 
-void cf_acls_undo(struct cf_run *run, char *note, size_t size)
+void cf_acls_undo(struct cf_undo *undo, char *note, size_t size)
 {
-	size_t count = json_array_size(run->acls);
+	size_t count = json_array_size(undo->acls);
 	char first[CF_ACL_TEXT_SIZE];
 	struct kt_err why = {0};
 	int rejection;
 
 	if (count == 0)
 		return;
-	cf_acl_text(json_array_get(run->acls, 0), first, sizeof first);
-	if ((cf_acls_replace(run, NULL, &rejection, &why) || run->acls_in_doubt) && !*note)
+	cf_acl_text(json_array_get(undo->acls, 0), first, sizeof first);
+	if ((cf_acls_replace(undo, NULL, &rejection, &why) || undo->acls_in_doubt) && !*note)
 		snprintf(note, size, "the ACL \"%s\"%s may remain until `%s` succeeds: %s", first,
-			 count > 1 ? " and others" : "", run->target->profile->cleanup,
+			 count > 1 ? " and others" : "", undo->session->target->profile->cleanup,
 			 why.code ? why.text : "an unconfirmed CreateAcls may still take effect");
 }
 
@@ -316,16 +316,19 @@ void cf_acls_sweep(const struct cf_target *target, const char *run_name, struct 
 {
 	json_t *acls = *target->profile->grantee ? cf_acls_find(target, &(struct kt_err){0}) : NULL, *acl;
 	char note[500] = "";
-	struct cf_run run;
+	struct cf_session session;
+	struct cf_undo undo;
 	size_t i;
 
-	cf_run_init(&run, target, run_name, 0);
+	cf_session_init(&session, target, run_name, 0);
+	cf_undo_init(&undo, &session);
 	json_array_foreach (acls, i, acl)
 		if (*run_name && strstr(cf_text(acl, "resourceName"), run_name))
-			json_array_append(run.acls, acl);
-	cf_acls_undo(&run, note, sizeof note);
+			json_array_append(undo.acls, acl);
+	cf_acls_undo(&undo, note, sizeof note);
 	if (*note)
 		kt_fail(err, KT_EPEER, "%s", note);
-	cf_run_fini(&run);
+	cf_undo_fini(&undo);
+	cf_session_fini(&session);
 	json_decref(acls);
 }

@@ -5,17 +5,17 @@
 #ifndef KASSAY_CONFORMANCE_ACLS_H
 #define KASSAY_CONFORMANCE_ACLS_H
 
-#include "conformance/run/session/run.h"
+#include "conformance/run/session/undo.h"
 #include "lib/wire/acl.h"
 
 enum { CF_ACL_TEXT_SIZE = 400 };
 
-/* Makes `wanted` the run's ACLs, as run->current->options.actor, and waits until every broker that is up lists exactly
+/* Makes `wanted` the session's ACLs, as the step's actor, and waits until every broker that is up lists exactly
  * those. Old ones are deleted first. If the change fails with an error code of the broker, *rejection gets it;
  * otherwise 0. */
-int cf_acls_replace(struct cf_run *run, json_t *wanted, int *rejection, struct kt_err *err);
+int cf_acls_replace(struct cf_undo *undo, json_t *wanted, int *rejection, struct kt_err *err);
 /* Deletes the run's ACLs. If one may remain and the note is empty, it gets the ACL and the reason. */
-void cf_acls_undo(struct cf_run *run, char *note, size_t size);
+void cf_acls_undo(struct cf_undo *undo, char *note, size_t size);
 /* Deletes the ACLs that any case of the named run has left. */
 void cf_acls_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err);
 /* Returns a new array of the ACLs of all runs with the target's prefix. A broker without an authorizer is no error. */

@@ -2,13 +2,13 @@
 #ifndef KASSAY_CONFORMANCE_BROKER_CONFIGS_H
 #define KASSAY_CONFORMANCE_BROKER_CONFIGS_H
 
-#include "conformance/run/session/run.h"
+#include "conformance/run/session/guard.h"
 
-/* If the request alters broker configs, keeps a restore point for each. Blocks the request, through
- * run->current->met, if a value cannot be read and so could not be restored. */
-void cf_broker_configs_save(struct cf_run *run, const struct cf_sent_request *request);
+/* If the request alters broker configs, keeps a restore point for each. Blocks the request with an
+ * obstacle if a value cannot be read and so could not be restored. */
+void cf_broker_configs_save(struct cf_undo *undo, const struct cf_sent_request *request);
 /* Kafka logs all dynamic configs of a broker resource in clear text when it rejects a change of them, even one that is
  * only validated or not authorized. Returns an obstacle if the request alters a resource that has a sensitive one. */
-struct cf_sighting cf_broker_configs_exposure(struct cf_run *run, int api, json_t *body);
+struct cf_sighting cf_broker_configs_exposure(struct cf_guard *guard, int api, json_t *body);
 
 #endif

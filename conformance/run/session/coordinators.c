@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/session/route.h"
 #include "conformance/target/resend.h"
 
 enum { TRANSACTION_TIMEOUT_MS = 1000, LEAVE_EPOCH = -1 };
@@ -17,6 +18,21 @@ static json_t *try_call(struct cf_link *link, int api, json_t *body)
 	return response;
 }
 
+static void note_error(struct cf_undo *undo, int code)
+{
+	if (!undo->error)
+		undo->error = code;
+}
+
+/* `role` is "group", or "coordinator" for a transactional id. */
+static struct cf_link *coordinator_link(struct cf_undo *undo, const char *role, const char *id, struct kt_err *err)
+{
+	struct cf_link *link = cf_session_link(undo->session, role, id, err);
+
+	note_error(undo, undo->session->current->routing.lookup_error);
+	return link;
+}
+
 static bool may_be_open(struct cf_link *link, const char *id)
 {
 	json_t *response = try_call(link, KW_API_DescribeTransactions, json_pack("{s:[s]}", "transactionalIds", id));
@@ -29,10 +45,10 @@ static bool may_be_open(struct cf_link *link, const char *id)
 
 /* A new producer epoch aborts the transaction, and gets CONCURRENT_TRANSACTIONS until its markers are written. The wait
  * matters: if a topic is deleted while a marker is written to it, Kafka delays all other markers for 30 s. */
-int cf_transaction_abort(struct cf_run *run, const char *id, struct kt_err *err)
+int cf_transaction_abort(struct cf_undo *undo, const char *id, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, "coordinator", id, err);
-	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
+	struct cf_link *link = coordinator_link(undo, "coordinator", id, err);
+	int64_t deadline = kc_now_ms() + undo->session->target->profile->timeout;
 	json_t *response = NULL;
 	int code = KW_ERR_NONE;
 
@@ -47,7 +63,7 @@ int cf_transaction_abort(struct cf_run *run, const char *id, struct kt_err *err)
 			break;
 	}
 	if (code && code != KW_ERR_CONCURRENT_TRANSACTIONS) {
-		run->undo_error = run->undo_error ? run->undo_error : code;
+		note_error(undo, code);
 		kt_fail(err, KT_EPEER, "transaction %s cannot be aborted: %s", id, kw_error_name(code));
 	}
 	json_decref(response);
@@ -145,10 +161,10 @@ static void remove_configs(struct cf_link *link, const char *id, struct kt_err *
 	json_decref(names);
 }
 
-int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
+int cf_group_delete(struct cf_undo *undo, const char *id, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, "group", id, err);
-	bool has_shares = run->target->can[CF_CAN_SHARE_GROUPS].present, is_share;
+	struct cf_link *link = coordinator_link(undo, "group", id, err);
+	bool has_shares = undo->session->target->can[CF_CAN_SHARE_GROUPS].present, is_share;
 	struct kt_err config_err = {0};
 	json_t *response;
 	int code;
@@ -165,11 +181,11 @@ int cf_group_delete(struct cf_run *run, const char *id, struct kt_err *err)
 	if (has_shares && !is_share && code == KW_ERR_GROUP_ID_NOT_FOUND)
 		remove_configs(link, id, &config_err);
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
-		run->undo_error = run->undo_error ? run->undo_error : code;
+		note_error(undo, code);
 		if (code == KW_ERR_NON_EMPTY_GROUP)
 			kt_fail(err, KT_EPEER,
 				"group %s cannot be deleted: %s; run `%s` after its members have timed out", id,
-				kw_error_name(code), run->target->profile->cleanup);
+				kw_error_name(code), undo->session->target->profile->cleanup);
 		else
 			kt_fail(err, KT_EPEER, "group %s cannot be deleted: %s", id, kw_error_name(code));
 	}

@@ -196,18 +196,18 @@ int cf_creation_try(struct cf_target *target, struct cf_new_topic topic, char wh
 /* ---- the requests of cases ---- */
 
 /* Whether an otherwise acceptable topic with this many partitions gets that error too. */
-static bool is_too_large(const struct cf_run *run, json_int_t partitions, int error)
+static bool is_too_large(const struct cf_session *session, json_int_t partitions, int error)
 {
 	if (partitions < 1 || partitions > INT16_MAX || !cf_is_topic_limit(error) ||
 	    (partitions == 1 && error == KW_ERR_INVALID_CONFIG))
 		return false;
-	json_t *name = json_sprintf("%s-size", json_string_value(run->prefix)), *response;
-	struct cf_new_topic topic = {.name = CF_TOPIC_NAME(run->target, json_string_value(name)),
+	json_t *name = json_sprintf("%s-size", json_string_value(session->prefix)), *response;
+	struct cf_new_topic topic = {.name = CF_TOPIC_NAME(session->target, json_string_value(name)),
 				     .partitions = (int)partitions,
 				     .dry = true};
-	struct cf_link link = cf_target_broker(run->target);
+	struct cf_link link = cf_target_broker(session->target);
 
-	cf_link_call(&link, KW_API_CreateTopics, CF_LATEST, cf_new_topic_request(run->target, &topic), &response,
+	cf_link_call(&link, KW_API_CreateTopics, CF_LATEST, cf_new_topic_request(session->target, &topic), &response,
 		     &(struct kt_err){0});
 	bool is_denied = cf_error_code(cf_at(response, "topics[0]")) == error;
 
@@ -228,36 +228,36 @@ static bool lacks_required_config(const struct cf_target *target, json_t *topic)
 	return found < json_object_size(target->profile->topic_configs);
 }
 
-static bool breaks_limit(const struct cf_run *run, json_t *topic, int error)
+static bool breaks_limit(const struct cf_session *session, json_t *topic, int error)
 {
-	const struct cf_limits *limits = run->target->limits;
+	const struct cf_limits *limits = session->target->limits;
 	json_t *assigned = cf_at(topic, "assignments[0].brokerIds");
 	json_int_t factor =
 		assigned ? (json_int_t)json_array_size(assigned) : cf_integer(topic, "replicationFactor", 0);
 
 	if (assigned && error == limits->assignment_error)
 		return true;
-	if (factor && factor != cf_target_factor(run->target) && limits->factor_error &&
+	if (factor && factor != cf_target_factor(session->target) && limits->factor_error &&
 	    (error == limits->factor_error || (assigned && error == KW_ERR_INVALID_REPLICA_ASSIGNMENT)))
 		return true;
-	if (error == limits->config_error && lacks_required_config(run->target, topic))
+	if (error == limits->config_error && lacks_required_config(session->target, topic))
 		return true;
-	return run->current->step &&
-	       is_too_large(run, cf_integer(topic, "numPartitions", cf_integer(topic, "count", 0)), error);
+	return session->current->step &&
+	       is_too_large(session, cf_integer(topic, "numPartitions", cf_integer(topic, "count", 0)), error);
 }
 
-int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response)
+int cf_creation_denial(const struct cf_session *session, const struct cf_sent_request *request, json_t *response)
 {
 	json_t *results = cf_results_of(response), *topic, *result;
 	size_t i, k;
 
-	if (!run->target->limits || !run->instance ||
+	if (!session->target->limits || !session->acts_as_client ||
 	    (request->api != KW_API_CreateTopics && request->api != KW_API_CreatePartitions))
 		return 0;
 	json_array_foreach (json_object_get(request->body, "topics"), i, topic)
 		json_array_foreach (results, k, result)
 			if (cf_error_code(result) && strcmp(cf_text(result, "name"), cf_text(topic, "name")) == 0 &&
-			    breaks_limit(run, topic, cf_error_code(result)))
+			    breaks_limit(session, topic, cf_error_code(result)))
 				return cf_error_code(result);
 	return 0;
 }
@@ -273,9 +273,9 @@ void cf_creation_add_configs(const struct cf_target *target, const struct cf_ste
 					      json_pack("{s:s, s:s}", "name", name, "value", json_string_value(value)));
 }
 
-json_t *cf_creation_adapt(const struct cf_run *run, json_t *body)
+json_t *cf_creation_adapt(const struct cf_session *session, json_t *body)
 {
-	bool counts_replicas = run->instance && run->instance->cas->traits.checks_replicas;
+	bool counts_replicas = session->instance->cas->traits.checks_replicas;
 	json_t *copy = json_deep_copy(body), *topic;
 	size_t i;
 
@@ -283,8 +283,9 @@ json_t *cf_creation_adapt(const struct cf_run *run, json_t *body)
 		json_int_t factor = cf_integer(topic, "replicationFactor", 0);
 
 		if (!counts_replicas && !cf_at(topic, "assignments[0]") && (factor == 1 || factor == CF_DEFAULT_FACTOR))
-			json_object_set_new(topic, "replicationFactor", json_integer(cf_target_factor(run->target)));
-		cf_creation_add_configs(run->target, run->current->step, topic);
+			json_object_set_new(topic, "replicationFactor",
+					    json_integer(cf_target_factor(session->target)));
+		cf_creation_add_configs(session->target, session->current->step, topic);
 	}
 	return copy;
 }

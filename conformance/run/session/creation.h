@@ -7,7 +7,7 @@
 #define KASSAY_CONFORMANCE_CREATION_H
 
 #include "conformance/target/new_topic.h"
-#include "conformance/run/session/run.h"
+#include "conformance/run/session/session.h"
 
 /* Whether this error names no limit, as with INVALID_REQUEST and UNKNOWN_SERVER_ERROR. The run adapts to it too, but a
  * case that it stops is inconclusive. */
@@ -30,12 +30,12 @@ enum { CF_DENIAL_SIZE = 300 };
 int cf_creation_try(struct cf_target *target, struct cf_new_topic topic, char why[CF_DENIAL_SIZE]);
 
 /* Returns the error with which a known limit has denied a topic of a CreateTopics or CreatePartitions request, or 0. */
-int cf_creation_denial(const struct cf_run *run, const struct cf_sent_request *request, json_t *response);
+int cf_creation_denial(const struct cf_session *session, const struct cf_sent_request *request, json_t *response);
 /* Adds --topic-config to a topic of a CreateTopics request, except the configs that it has or that the expectations of
  * `step`, which may be NULL, mention. */
 void cf_creation_add_configs(const struct cf_target *target, const struct cf_step *step, json_t *topic);
 /* Returns a new copy of a case's CreateTopics request, with the accepted replication factor instead of 1 and with
  * --topic-config. A value that the case's expectations mention is left alone. */
-json_t *cf_creation_adapt(const struct cf_run *run, json_t *body);
+json_t *cf_creation_adapt(const struct cf_session *session, json_t *body);
 
 #endif

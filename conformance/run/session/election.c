@@ -6,16 +6,16 @@
 #include "conformance/target/resend.h"
 
 /* Appends to `moved` the partitions that prefer the tested broker but have another leader. */
-static int find_moved(struct cf_run *run, const char *topic, json_t *moved, struct kt_err *err)
+static int find_moved(struct cf_session *session, const char *topic, json_t *moved, struct kt_err *err)
 {
-	json_t *metadata = cf_topic_metadata(run, topic, err), *partition;
+	json_t *metadata = cf_topic_metadata(session, topic, err), *partition;
 	bool can_lead = false;
 	size_t i;
 
 	json_array_foreach (cf_at(metadata, "topics[0].partitions"), i, partition) {
 		json_t *preferred = cf_at(partition, "replicaNodes[0]");
-		bool leads = cf_integer(partition, "leaderId", -1) == run->target->broker_id;
-		bool is_preferred = preferred && json_integer_value(preferred) == run->target->broker_id;
+		bool leads = cf_integer(partition, "leaderId", -1) == session->target->broker_id;
+		bool is_preferred = preferred && json_integer_value(preferred) == session->target->broker_id;
 
 		can_lead |= leads || is_preferred;
 		if (is_preferred && !leads)
@@ -30,14 +30,14 @@ static int find_moved(struct cf_run *run, const char *topic, json_t *moved, stru
 }
 
 /* Returns true if no election was needed. Otherwise `why` has the election's outcome. */
-static bool elect(struct cf_run *run, const char *topic, struct kt_err *why)
+static bool elect(struct cf_session *session, const char *topic, struct kt_err *why)
 {
 	json_t *moved = json_array(), *response = NULL;
 
-	if (find_moved(run, topic, moved, why) == 0 && json_array_size(moved) > 0 &&
-	    cf_link_call(cf_run_lookup(run), KW_API_ElectLeaders, CF_LATEST,
+	if (find_moved(session, topic, moved, why) == 0 && json_array_size(moved) > 0 &&
+	    cf_link_call(cf_session_lookup(session), KW_API_ElectLeaders, CF_LATEST,
 			 json_pack("{s:[{s:s, s:O}], s:i}", "topicPartitions", "topic", topic, "partitions", moved,
-				   "timeoutMs", run->target->profile->timeout),
+				   "timeoutMs", session->target->profile->timeout),
 			 &response, why) == 0) {
 		int error = cf_error_code(response);
 
@@ -51,23 +51,23 @@ static bool elect(struct cf_run *run, const char *topic, struct kt_err *why)
 	return why->code == KT_OK;
 }
 
-int cf_elect_tested_broker(struct cf_run *run, struct kt_err *err)
+int cf_elect_tested_broker(struct cf_session *session, struct kt_err *err)
 {
-	int64_t deadline = kc_now_ms() + cf_client_patience_ms(run->target->profile);
+	int64_t deadline = kc_now_ms() + cf_client_patience_ms(session->target->profile);
 	struct kt_err why = {0};
 	const char *variable;
 	json_t *spec;
 
-	json_object_foreach (run->instance->cas->topics, variable, spec) {
-		while (!elect(run, cf_text(run->vars, variable), &why)) {
+	json_object_foreach (session->instance->cas->topics, variable, spec) {
+		while (!elect(session, cf_text(session->vars, variable), &why)) {
 			if (why.code == KT_EABSENT || !cf_retry_until(deadline))
 				return kt_fail(err, why.code == KT_EABSENT ? KT_EABSENT : KT_ETIMEOUT,
 					       "the restarted broker does not lead topic %s, so the new configs cannot "
 					       "be tested: %s",
-					       cf_text(run->vars, variable), why.text);
+					       cf_text(session->vars, variable), why.text);
 			kt_err_init(&why);
 		}
 	}
-	json_object_clear(run->routes);
+	json_object_clear(session->routes);
 	return 0;
 }

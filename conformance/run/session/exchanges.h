@@ -4,8 +4,8 @@
 
 #include "conformance/run/session/run.h"
 
-/* Empties run->exchanges and starts to fill it with {"api", "apiKey", "apiVersion", "correlationId", "request"}, and
- * for a Fetch its "response". Without this call, the following two do nothing. */
+/* Empties run->observing.exchanges and starts to fill it with {"api", "apiKey", "apiVersion", "correlationId",
+ * "request"}, and for a Fetch its "response". Without this call, the following two do nothing. */
 void cf_exchanges_begin(struct cf_run *run);
 /* For a watcher's before_send() and on_response(). */
 void cf_exchanges_note_request(struct cf_run *run, const struct cf_link *link);

@@ -20,13 +20,13 @@ bool cf_state_dir(char dir[PATH_MAX], const char *name)
 	return home && cf_path(dir, PATH_MAX, "%s/.local/state/kassay/%s", home, name);
 }
 
-static bool journal_path(const struct cf_run *run, char path[PATH_MAX])
+static bool journal_path(const struct cf_session *session, char path[PATH_MAX])
 {
 	struct kt_err err = {0};
 	char dir[PATH_MAX];
 
 	return cf_state_dir(dir, "undo") && kt_file_make_dir(dir, &err) == 0 &&
-	       cf_path(path, PATH_MAX, "%s/%s.json", dir, cf_text(run->vars, "run"));
+	       cf_path(path, PATH_MAX, "%s/%s.json", dir, cf_text(session->vars, "run"));
 }
 
 /* The journal holds the values to restore, which may be URLs with passwords. */
@@ -40,16 +40,16 @@ static FILE *create_private(const char *path)
 	return file;
 }
 
-static bool append(struct cf_run *run, json_t *entry)
+static bool append(struct cf_undo *undo, json_t *entry)
 {
 	char path[PATH_MAX];
 
-	if (!run->journal && journal_path(run, path))
-		run->journal = create_private(path);
+	if (!undo->journal && journal_path(undo->session, path))
+		undo->journal = create_private(path);
 	/* A reader stops at a line that was cut short, so none may follow it. */
-	return run->journal && !ferror(run->journal) && flock(fileno(run->journal), LOCK_EX) == 0 &&
-	       json_dumpf(entry, run->journal, JSON_COMPACT) == 0 && fputc('\n', run->journal) != EOF &&
-	       fflush(run->journal) == 0;
+	return undo->journal && !ferror(undo->journal) && flock(fileno(undo->journal), LOCK_EX) == 0 &&
+	       json_dumpf(entry, undo->journal, JSON_COMPACT) == 0 && fputc('\n', undo->journal) != EOF &&
+	       fflush(undo->journal) == 0;
 }
 
 static double seconds_now(void)
@@ -79,54 +79,54 @@ static void store_point(json_t *entry, json_t *point)
 		json_array_append(cf_array_member(entry, "restorePoints"), point);
 }
 
-void cf_journal_load(struct cf_run *run, json_t *entry)
+void cf_journal_load(struct cf_undo *undo, json_t *entry)
 {
 	const char *resource, *name;
 	json_t *saved, *value;
 
-	json_array_extend(run->brokers, json_object_get(entry, "brokers"));
+	json_array_extend(undo->brokers, json_object_get(entry, "brokers"));
 	json_object_foreach (json_object_get(entry, "configs"), resource, saved) {
 		json_object_foreach (saved, name, value)
-			json_array_append_new(run->restore_points, cf_config_point(resource, name, value));
+			json_array_append_new(undo->restore_points, cf_config_point(resource, name, value));
 	}
-	json_array_extend(run->restore_points, json_object_get(entry, "restorePoints"));
+	json_array_extend(undo->restore_points, json_object_get(entry, "restorePoints"));
 	if (cf_integer(entry, "level", -1) >= 0)
-		json_array_append_new(run->restore_points,
-				      cf_level_point(run->target, (int)cf_integer(entry, "level", -1)));
+		json_array_append_new(undo->restore_points,
+				      cf_level_point(undo->session->target, (int)cf_integer(entry, "level", -1)));
 }
 
-bool cf_journal_keep(struct cf_run *run, json_t *point)
+bool cf_journal_keep(struct cf_undo *undo, json_t *point)
 {
-	json_array_append_new(run->restore_points, point);
-	if (cf_journal_save(run, NULL))
+	json_array_append_new(undo->restore_points, point);
+	if (cf_journal_save(undo, NULL))
 		return true;
-	json_array_remove(run->restore_points, json_array_size(run->restore_points) - 1);
+	json_array_remove(undo->restore_points, json_array_size(undo->restore_points) - 1);
 	return false;
 }
 
-bool cf_journal_save(struct cf_run *run, json_t *pending)
+bool cf_journal_save(struct cf_undo *undo, json_t *pending)
 {
-	const struct cf_target *target = run->target;
+	const struct cf_target *target = undo->session->target;
 	json_t *entry, *point;
 	size_t i;
 
-	if (!target->journaled || run->is_undoing)
+	if (!target->journaled || undo->has_begun)
 		return true;
 	entry = json_pack("{s:s, s:s, s:i, s:o, s:{}, s:i}", "clusterId", target->cluster_id, "host", target->host,
-			  "port", target->port, "brokers", json_copy(run->brokers), "configs", "level", -1);
+			  "port", target->port, "brokers", json_copy(undo->brokers), "configs", "level", -1);
 	json_object_set_new(entry, "prefix", json_string(target->profile->topicPrefix));
 	json_object_set_new(entry, "time", json_real(seconds_now()));
-	json_array_foreach (run->restore_points, i, point)
+	json_array_foreach (undo->restore_points, i, point)
 		store_point(entry, point);
-	if (run->must_restart)
+	if (undo->must_restart)
 		json_object_set_new(entry, "restarted", json_integer(target->broker_id));
 	if (pending)
 		cf_append_unique(json_object_get(entry, "brokers"), json_incref(pending));
 	errno = ENOENT; /* if there is no home directory */
-	bool may_change = append(run, entry) || target->is_own;
+	bool may_change = append(undo, entry) || target->is_own;
 
 	if (!may_change)
-		cf_meet(run, CF_OBSTACLE_NO_JOURNAL,
+		cf_meet(undo->session, CF_OBSTACLE_NO_JOURNAL,
 			"the cluster was not changed, because the journal for undoing that cannot be written (%s); set "
 			"XDG_STATE_HOME to a writable directory",
 			strerror(errno));
@@ -134,16 +134,16 @@ bool cf_journal_save(struct cf_run *run, json_t *pending)
 	return may_change;
 }
 
-void cf_journal_close(struct cf_run *run, bool undone)
+void cf_journal_close(struct cf_undo *undo, bool undone)
 {
 	char path[PATH_MAX];
 
-	if (!run->journal)
+	if (!undo->journal)
 		return;
-	if (undone && journal_path(run, path))
+	if (undone && journal_path(undo->session, path))
 		unlink(path);
-	fclose(run->journal);
-	run->journal = NULL;
+	fclose(undo->journal);
+	undo->journal = NULL;
 }
 
 static json_t *read_abandoned(const char *path)

@@ -34,21 +34,21 @@ struct cf_awaited {
 /* ---- partitions ---- */
 
 /* A producer's state expires with time, by the timestamps of its records, or with those records. */
-static bool keeps_producers(const struct cf_run *run)
+static bool keeps_producers(const struct cf_session *session)
 {
-	const struct cf_case *cas = run->instance->cas;
+	const struct cf_case *cas = session->instance->cas;
 
 	return !cas->traits.sets_timestamps && !cas->traits.removes_records && !cas->recorded &&
 	       !cf_steps_have_verb(&cas->steps, "age") && !cf_steps_have_verb(&cas->steps, "pause");
 }
 
-bool cf_step_concerns(const struct cf_run *run, const struct cf_step *step, const char *topic)
+bool cf_step_concerns(const struct cf_session *session, const struct cf_step *step, const char *topic)
 {
-	json_t *args = cf_expand(step->args, run->vars, &(struct kt_err){0}), *name;
+	json_t *args = cf_expand(step->args, session->vars, &(struct kt_err){0}), *name;
 	bool names_any = false, names_topic = cf_mentions(args, topic);
 	size_t i;
 
-	json_array_foreach (run->topics, i, name)
+	json_array_foreach (session->topics, i, name)
 		names_any |= cf_mentions(args, json_string_value(name));
 	json_decref(args);
 	return names_topic || !names_any;
@@ -59,7 +59,7 @@ static bool must_keep(const struct cf_run *run, const char *topic)
 {
 	const struct cf_step *step = run->ledgers.step;
 
-	return step && step->consequence == CF_KIND_LOST && cf_step_concerns(run, step, topic);
+	return step && step->consequence == CF_KIND_LOST && cf_step_concerns(&run->session, step, topic);
 }
 
 static void update_facts(struct cf_run *run, struct cf_partition_ledger *entry, bool is_own)
@@ -78,9 +78,10 @@ struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, 
 {
 	struct cf_partition_ledger *entry = run->ledgers.partitions;
 	const char *named = run->instance->cas->named_topic;
-	bool is_own = cf_ids_is_own_name(&run->ids, topic);
+	bool is_own = cf_ids_is_own_name(&run->session.ids, topic);
 
-	if ((!is_own && !(named && strcmp(topic, named) == 0)) || strlen(topic) >= sizeof entry->topic)
+	if (!run->ledgers.are_kept || (!is_own && !(named && strcmp(topic, named) == 0)) ||
+	    strlen(topic) >= sizeof entry->topic)
 		return NULL;
 	while (entry && (entry->partition != partition || strcmp(entry->topic, topic) != 0))
 		entry = entry->next;
@@ -91,7 +92,7 @@ struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, 
 		entry->ledger.is_void = cf_topic_facts(run, topic)->is_deleted;
 		entry->ledger.allows_added_headers = run->instance->cas->rule != NULL;
 		entry->ledger.records.keeps_excerpts = is_own && !run->instance->cas->rule;
-		entry->ledger.keeps_producers = keeps_producers(run);
+		entry->ledger.keeps_producers = keeps_producers(&run->session);
 		entry->next = run->ledgers.partitions;
 		run->ledgers.partitions = entry;
 	}
@@ -101,10 +102,10 @@ struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, 
 }
 
 /* A name comes first, because the id beside it is zero, as in every response about an unknown topic. */
-const char *cf_topic_named_by(const struct cf_run *run, json_t *topic)
+const char *cf_topic_named_by(const struct cf_session *session, json_t *topic)
 {
 	const char *name = *cf_text(topic, "name") ? cf_text(topic, "name") : cf_text(topic, "topic");
-	const char *by_id = cf_ids_topic(&run->ids, cf_text(topic, "topicId"));
+	const char *by_id = cf_ids_topic(&session->ids, cf_text(topic, "topicId"));
 
 	return *name || !by_id ? name : by_id;
 }
@@ -220,8 +221,8 @@ static void note_writes(struct cf_run *run, struct cf_awaited *awaited)
 
 	json_array_foreach (json_object_get(request, "topicData"), i, topic) {
 		json_array_foreach (json_object_get(topic, "partitionData"), k, data) {
-			struct cf_partition_ledger *entry =
-				cf_ledger_of(run, cf_topic_named_by(run, topic), (int)cf_integer(data, "index", 0));
+			struct cf_partition_ledger *entry = cf_ledger_of(run, cf_topic_named_by(&run->session, topic),
+									 (int)cf_integer(data, "index", 0));
 
 			if (!entry)
 				continue;
@@ -268,7 +269,7 @@ static void note_deleted_topics(struct cf_run *run, json_t *request)
 	json_array_foreach (json_object_get(request, "topicNames"), i, topic)
 		forget_topic(run, json_is_string(topic) ? json_string_value(topic) : "", false);
 	json_array_foreach (json_object_get(request, "topics"), i, topic)
-		forget_topic(run, cf_topic_named_by(run, topic), false);
+		forget_topic(run, cf_topic_named_by(&run->session, topic), false);
 }
 
 static void await_response(struct cf_run *run, const struct cf_link *link, int32_t correlation)
@@ -302,7 +303,7 @@ void cf_ledgers_note_request(struct cf_run *run, const struct cf_link *link)
 	json_t *body = link->request.body;
 	int api = link->request.api;
 
-	if (!run->instance || link->frame.n < CORRELATION_AT + sizeof(int32_t))
+	if (!run->ledgers.are_kept || link->frame.n < CORRELATION_AT + sizeof(int32_t))
 		return;
 	int32_t correlation = (int32_t)kw_rd32(link->frame.p + CORRELATION_AT);
 
@@ -325,8 +326,8 @@ static void settle_writes(struct cf_run *run, const struct cf_awaited *awaited, 
 
 	json_array_foreach (json_object_get(response, "responses"), i, topic) {
 		json_array_foreach (json_object_get(topic, "partitionResponses"), k, result) {
-			struct cf_partition_ledger *entry =
-				cf_ledger_of(run, cf_topic_named_by(run, topic), (int)cf_integer(result, "index", 0));
+			struct cf_partition_ledger *entry = cf_ledger_of(run, cf_topic_named_by(&run->session, topic),
+									 (int)cf_integer(result, "index", 0));
 			struct change *change = find_change(awaited, entry);
 
 			if (!change || change->is_settled)
@@ -334,7 +335,7 @@ static void settle_writes(struct cf_run *run, const struct cf_awaited *awaited, 
 			change->is_settled = true;
 			cf_ledger_settle(&change->entry->ledger, change->write, cf_error_code(result),
 					 cf_integer(result, "baseOffset", -1));
-			run->current->has_acknowledged |= !cf_error_code(result);
+			run->session.current->has_acknowledged |= !cf_error_code(result);
 		}
 	}
 }
@@ -360,14 +361,15 @@ static void settle_deleted_records(struct cf_run *run, const struct cf_awaited *
 }
 
 /* -1 for a partition that only the fetch session names. */
-static json_int_t fetch_offset(const struct cf_run *run, json_t *request, const struct cf_partition_ledger *entry)
+static json_int_t fetch_offset(const struct cf_session *session, json_t *request,
+			       const struct cf_partition_ledger *entry)
 {
 	json_t *topic, *partition;
 	json_int_t offset = -1;
 	size_t i, k;
 
 	json_array_foreach (json_object_get(request, "topics"), i, topic) {
-		if (strcmp(cf_topic_named_by(run, topic), entry->topic) != 0)
+		if (strcmp(cf_topic_named_by(session, topic), entry->topic) != 0)
 			continue;
 		json_array_foreach (json_object_get(topic, "partitions"), k, partition)
 			if (cf_integer(partition, "partition", -1) == entry->partition)
@@ -380,7 +382,7 @@ static void check_partition(struct cf_run *run, struct cf_partition_ledger *entr
 			    json_t *response, json_t *partition)
 {
 	struct cf_fetched fetched = {.bytes = decode_records(&entry->ledger, partition),
-				     .from = fetch_offset(run, awaited->request, entry),
+				     .from = fetch_offset(&run->session, awaited->request, entry),
 				     .may_skip = awaited->api == KW_API_ShareFetch};
 	struct cf_finding finding = {0};
 
@@ -406,7 +408,7 @@ static void check_fetched(struct cf_run *run, const struct cf_awaited *awaited, 
 			int index = (int)cf_integer(partition, "partitionIndex", 0);
 			bool has_records = !cf_error_code(partition) && *cf_text(partition, "records");
 			struct cf_partition_ledger *entry =
-				has_records ? cf_ledger_of(run, cf_topic_named_by(run, topic), index) : NULL;
+				has_records ? cf_ledger_of(run, cf_topic_named_by(&run->session, topic), index) : NULL;
 
 			if (entry)
 				check_partition(run, entry, awaited, response, partition);

@@ -40,8 +40,8 @@ json_t *cf_ledgers_json(const struct cf_run *run);
 /* The ledger of a partition with its facts up to date; NULL if the topic is not the case's own. */
 struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, int partition);
 /* Whether a step names the topic. One that names no topic, such as a share consumer's, may concern any. */
-bool cf_step_concerns(const struct cf_run *run, const struct cf_step *step, const char *topic);
+bool cf_step_concerns(const struct cf_session *session, const struct cf_step *step, const char *topic);
 /* The name of a message's topic, which may have only an id; "" if it is unknown. */
-const char *cf_topic_named_by(const struct cf_run *run, json_t *topic);
+const char *cf_topic_named_by(const struct cf_session *session, json_t *topic);
 
 #endif

@@ -162,10 +162,10 @@ static int find_registration(void *arg, int32_t index, const struct kw_item *ite
 	return 0;
 }
 
-json_t *cf_logged_static_configs(struct cf_run *run, json_int_t broker, const char *text, bool *has_text,
+json_t *cf_logged_static_configs(struct cf_session *session, json_int_t broker, const char *text, bool *has_text,
 				 struct kt_err *err)
 {
-	struct cf_link link = cf_target_controller(run->target);
+	struct cf_link link = cf_target_controller(session->target);
 	struct search search = {.broker = broker, .err = err};
 	struct reader reader = {.link = &link};
 	struct kw_entry entry;

@@ -10,9 +10,9 @@
 #include "lib/client/retry.h"
 #include "lib/wire/fields.h"
 
-struct cf_versions cf_versions_below(const struct cf_run *run, int below_version, int api, json_t *spec)
+struct cf_versions cf_versions_below(const struct cf_session *session, int below_version, int api, json_t *spec)
 {
-	const struct cf_instance *instance = run->instance;
+	const struct cf_instance *instance = session->instance;
 	struct cf_versions versions = CF_ANY_VERSION;
 
 	if (json_is_integer(spec)) {
@@ -23,7 +23,7 @@ struct cf_versions cf_versions_below(const struct cf_run *run, int below_version
 	versions.max = (int)cf_integer(spec, "max", versions.max);
 	if (below_version)
 		versions.preferred = below_version - 1;
-	if (!instance || instance->version < 0 || json_is_string(spec))
+	if (instance->version < 0 || json_is_string(spec))
 		return versions;
 	if (instance->cas->api == api && instance->version >= versions.min && instance->version <= versions.max)
 		versions.min = versions.max = instance->version;
@@ -32,14 +32,14 @@ struct cf_versions cf_versions_below(const struct cf_run *run, int below_version
 	return versions;
 }
 
-struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec)
+struct cf_versions cf_step_versions(const struct cf_session *session, int api, json_t *spec)
 {
-	return cf_versions_below(run, run->current->options.below_version, api, spec);
+	return cf_versions_below(session, session->current->options.below_version, api, spec);
 }
 
 /* A topic that a step created may have no known id yet. Metadata is asked only if no version can do without. */
-static json_t *negotiate(struct cf_run *run, struct cf_request *request, struct cf_versions versions, json_t *body,
-			 struct kt_err *err)
+static json_t *negotiate(struct cf_session *session, struct cf_request *request, struct cf_versions versions,
+			 json_t *body, struct kt_err *err)
 {
 	json_t *ported = cf_negotiate(request->link->conn, &request->port, versions, body, NULL), *names, *name;
 	size_t i;
@@ -48,8 +48,8 @@ static json_t *negotiate(struct cf_run *run, struct cf_request *request, struct 
 		return ported;
 	names = kw_json_entities(kw_request(request->port.api), body, KW_ENTITY_TOPIC);
 	json_array_foreach (names, i, name)
-		if (cf_contains(run->topics, name) && !json_object_get(run->topic_ids, json_string_value(name)))
-			cf_topic_learn_id(run, json_string_value(name));
+		if (cf_contains(session->topics, name) && !json_object_get(session->topic_ids, json_string_value(name)))
+			cf_topic_learn_id(session, json_string_value(name));
 	json_decref(names);
 	return cf_negotiate(request->link->conn, &request->port, versions, body, err);
 }
@@ -74,20 +74,20 @@ static void transmit(struct cf_request *request, json_t *body, json_t *extras, s
 	kw_buf_fini(&frame);
 }
 
-int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_versions versions, json_t *body,
+int cf_request_send(struct cf_session *session, struct cf_request *request, struct cf_versions versions, json_t *body,
 		    json_t *extras, struct kt_err *err)
 {
 	struct cf_port *port = &request->port;
 	json_t *ported;
 
-	request->run = json_object_get(extras, "edits") || json_object_get(extras, "tags") ? NULL : run;
-	port->topic_ids = run->topic_ids;
+	request->session = json_object_get(extras, "edits") || json_object_get(extras, "tags") ? NULL : session;
+	port->topic_ids = session->topic_ids;
 	versions.preferred = MIN(versions.preferred, cf_limits_ceiling(request->link->limits, port->api));
 	if (request->verbatim) {
 		port->version = cf_link_version(request->link, port->api, versions.min, -1, err);
 		ported = err->code ? NULL : json_incref(body);
 	} else {
-		ported = negotiate(run, request, versions, body, err);
+		ported = negotiate(session, request, versions, body, err);
 	}
 	json_decref(body);
 	request->evidence = NULL;
@@ -156,14 +156,14 @@ int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_out
 /* For cf_retry_struck_request(). */
 static void note_exchange(const struct cf_request *request, const struct cf_outcome *out)
 {
-	struct cf_run *run = request->run;
+	struct cf_session *session = request->session;
 
-	if (run && cf_find_error(out->body, kc_is_retriable)) {
-		json_decref(run->struck_exchange);
-		run->struck_exchange = json_copy(out->evidence);
-		run->current->routing.struck = request->link;
-	} else if (run) {
-		json_object_set_new(run->served, kw_api_name(request->port.api), json_true());
+	if (session && cf_find_error(out->body, kc_is_retriable)) {
+		json_decref(session->struck_exchange);
+		session->struck_exchange = json_copy(out->evidence);
+		session->current->routing.struck = request->link;
+	} else if (session) {
+		json_object_set_new(session->served, kw_api_name(request->port.api), json_true());
 	}
 }
 
@@ -195,12 +195,13 @@ void cf_request_fini(struct cf_request *request)
 	*request = (struct cf_request){0};
 }
 
-int cf_run_ask(struct cf_run *run, struct cf_link *link, int api, json_t *args, json_t *body, struct cf_outcome *out,
-	       struct kt_err *err)
+int cf_session_ask(struct cf_session *session, struct cf_link *link, int api, json_t *args, json_t *body,
+		   struct cf_outcome *out, struct kt_err *err)
 {
 	struct cf_request request = {.link = link, .port.api = api};
 
-	cf_request_send(run, &request, cf_step_versions(run, api, json_object_get(args, "version")), body, NULL, err);
+	cf_request_send(session, &request, cf_step_versions(session, api, json_object_get(args, "version")), body, NULL,
+			err);
 	return cf_request_receive(&request, out, err);
 }
 

@@ -3,18 +3,18 @@
 #ifndef KASSAY_CONFORMANCE_REQUEST_H
 #define KASSAY_CONFORMANCE_REQUEST_H
 
-#include "conformance/run/session/state.h"
+#include "conformance/run/session/session.h"
 #include "conformance/target/negotiate.h"
 
 /* The versions that a step allows. spec is its `version`: a number, "latest", {"min", "max"} or NULL. Without a number,
  * the instance's version counts too. */
-struct cf_versions cf_step_versions(const struct cf_run *run, int api, json_t *spec);
+struct cf_versions cf_step_versions(const struct cf_session *session, int api, json_t *spec);
 /* The same with the below_version of other send options. */
-struct cf_versions cf_versions_below(const struct cf_run *run, int below_version, int api, json_t *spec);
+struct cf_versions cf_versions_below(const struct cf_session *session, int below_version, int api, json_t *spec);
 
 /* Sends a portable body, which is taken, on request->link as request->port.api. `extras` may have tags and edits.
  * A connection that fails is no error here; it shows as a missing response. */
-int cf_request_send(struct cf_run *run, struct cf_request *request, struct cf_versions versions, json_t *body,
+int cf_request_send(struct cf_session *session, struct cf_request *request, struct cf_versions versions, json_t *body,
 		    json_t *extras, struct kt_err *err);
 /* Whether cf_request_receive() would return without waiting. */
 bool cf_request_is_ready(const struct cf_request *request);
@@ -32,8 +32,8 @@ void cf_request_fini(struct cf_request *request);
 int cf_run_take_answer(struct cf_link *link, int api, int version, struct cf_outcome *out, struct kt_err *err);
 
 /* Sends and receives, in the version that args allow. */
-int cf_run_ask(struct cf_run *run, struct cf_link *link, int api, json_t *args, json_t *body, struct cf_outcome *out,
-	       struct kt_err *err);
+int cf_session_ask(struct cf_session *session, struct cf_link *link, int api, json_t *args, json_t *body,
+		   struct cf_outcome *out, struct kt_err *err);
 /* Makes the part of the response at a path the subject. */
 __attribute__((format(printf, 2, 3))) void cf_outcome_select(struct cf_outcome *out, const char *format, ...);
 

@@ -71,13 +71,13 @@ static void post(const struct cf_target *target, const char *action, const char 
 }
 
 /* A fakebroker keeps static changes, so earlier ones are reverted explicitly. */
-static int restart_by_control(struct cf_run *run, json_t *changes, struct kt_err *err)
+static int restart_by_control(struct cf_undo *undo, json_t *changes, struct kt_err *err)
 {
 	json_t *configs = json_object(), *body = json_pack("{s:o}", "config", configs), *original;
 	struct kt_err already_stopped = {0};
 	const char *name;
 
-	json_object_foreach (run->static_configs, name, original) {
+	json_object_foreach (undo->static_configs, name, original) {
 		bool was_set = cf_integer(original, "configSource", -1) == CF_SOURCE_STATIC;
 
 		json_object_set(configs, name, was_set ? json_object_get(original, "value") : json_null());
@@ -85,8 +85,8 @@ static int restart_by_control(struct cf_run *run, json_t *changes, struct kt_err
 	json_object_update(configs, changes);
 	char *text = json_dumps(body, 0);
 
-	post(run->target, "stop", NULL, &already_stopped);
-	post(run->target, "start", text, err);
+	post(undo->session->target, "stop", NULL, &already_stopped);
+	post(undo->session->target, "start", text, err);
 	free(text);
 	json_decref(body);
 	return err->code;
@@ -133,20 +133,20 @@ static bool is_profile_name(const struct cf_profile *profile, const json_t *valu
 }
 
 /* Saves the original values, and returns a new object with the overrides that differ from them. */
-static json_t *find_changes(struct cf_run *run, json_t *overrides, struct kt_err *err)
+static json_t *find_changes(struct cf_undo *undo, json_t *overrides, struct kt_err *err)
 {
 	json_t *changes = json_object(), *value;
 	const char *name;
 
 	json_object_foreach (overrides, name, value) {
-		if (!json_object_get(run->static_configs, name))
-			json_object_set_new(run->static_configs, name,
-					    cf_describe_broker_config(run->target, name, err));
-		json_t *original = json_object_get(run->static_configs, name);
+		if (!json_object_get(undo->static_configs, name))
+			json_object_set_new(undo->static_configs, name,
+					    cf_describe_broker_config(undo->session->target, name, err));
+		json_t *original = json_object_get(undo->static_configs, name);
 		json_int_t source = cf_integer(original, "configSource", -1);
 
 		if (!isalpha((unsigned char)*name) || !is_plain(name) ||
-		    !(is_plain(json_string_value(value)) || is_profile_name(run->target->profile, value)))
+		    !(is_plain(json_string_value(value)) || is_profile_name(undo->session->target->profile, value)))
 			kt_fail(err, KT_EUSAGE,
 				"set.%s: the config's name must start with a letter; its name and value must be "
 				"strings of only letters, digits and the characters ._-,:/#",
@@ -173,13 +173,13 @@ static int await_broker(const struct cf_target *target, struct kt_err *err)
 }
 
 /* Without this check, a command that ignores its arguments would make cases pass. */
-static void check_values(const struct cf_run *run, json_t *changes, struct kt_err *err)
+static void check_values(const struct cf_undo *undo, json_t *changes, struct kt_err *err)
 {
 	const char *name;
 	json_t *original;
 
-	json_object_foreach (run->static_configs, name, original) {
-		json_t *config = cf_describe_broker_config(run->target, name, err),
+	json_object_foreach (undo->static_configs, name, original) {
+		json_t *config = cf_describe_broker_config(undo->session->target, name, err),
 		       *value = json_object_get(config, "value");
 		const char *wanted =
 			json_object_get(changes, name) ? cf_text(changes, name) : cf_text(original, "value");
@@ -201,47 +201,47 @@ static bool is_still_open(struct cf_link *link)
 	return open;
 }
 
-static void restart_with(struct cf_run *run, json_t *changes, struct kt_err *shutdown, struct kt_err *err)
+static void restart_with(struct cf_undo *undo, json_t *changes, struct kt_err *shutdown, struct kt_err *err)
 {
-	struct cf_link old = cf_target_broker(run->target);
+	struct cf_link old = cf_target_broker(undo->session->target);
 	struct kt_err ignored = {0};
-	bool was_changed = run->must_restart;
+	bool was_changed = undo->must_restart;
 
-	run->must_restart |= json_object_size(changes) > 0;
-	if (!cf_journal_save(run, NULL)) {
-		run->must_restart = was_changed;
-		kt_fail(err, KT_ESYS, "%s", run->current->met.reason);
+	undo->must_restart |= json_object_size(changes) > 0;
+	if (!cf_journal_save(undo, NULL)) {
+		undo->must_restart = was_changed;
+		kt_fail(err, KT_ESYS, "%s", undo->session->current->met.reason);
 		return;
 	}
 	cf_link_open(&old, &ignored);
-	if (run->target->profile->restart)
-		run_command(run->target, run->target->profile->restart, changes, err);
-	else if (cf_restarts_by_launcher(run->target))
-		cf_launcher_reconfigure(run->target->profile->launcher, changes, shutdown, err);
+	if (undo->session->target->profile->restart)
+		run_command(undo->session->target, undo->session->target->profile->restart, changes, err);
+	else if (cf_restarts_by_launcher(undo->session->target))
+		cf_launcher_reconfigure(undo->session->target->profile->launcher, changes, shutdown, err);
 	else
-		restart_by_control(run, changes, err);
+		restart_by_control(undo, changes, err);
 	if (is_still_open(&old)) {
 		kt_fail(err, KT_ENET, "the restart command did not stop the broker");
 		err->code = KT_ENET;
 	} else {
-		if (!err->code && await_broker(run->target, err) == 0)
-			check_values(run, changes, err);
-		run->must_restart = err->code || json_object_size(changes) > 0;
+		if (!err->code && await_broker(undo->session->target, err) == 0)
+			check_values(undo, changes, err);
+		undo->must_restart = err->code || json_object_size(changes) > 0;
 	}
 	cf_link_close(&old);
 }
 
-int cf_restart(struct cf_run *run, json_t *overrides, struct kt_err *shutdown, struct kt_err *err)
+int cf_restart(struct cf_undo *undo, json_t *overrides, struct kt_err *shutdown, struct kt_err *err)
 {
-	json_t *changes = find_changes(run, overrides, err);
+	json_t *changes = find_changes(undo, overrides, err);
 
-	cf_link_close(&run->lookup);
-	for (size_t i = 0; i < run->nlinks; i++)
-		cf_link_close(&run->links[i].link);
-	cf_crash_watch_pause(run->target->limits->crash_watch);
+	cf_link_close(&undo->session->lookup);
+	for (size_t i = 0; i < undo->session->nlinks; i++)
+		cf_link_close(&undo->session->links[i].link);
+	cf_crash_watch_pause(undo->session->target->limits->crash_watch);
 	if (!err->code)
-		restart_with(run, changes, shutdown, err);
-	cf_crash_watch_resume(run->target->limits->crash_watch);
+		restart_with(undo, changes, shutdown, err);
+	cf_crash_watch_resume(undo->session->target->limits->crash_watch);
 	json_decref(changes);
 	return err->code;
 }

@@ -155,20 +155,20 @@ bool cf_is_point_for(json_t *point, const char *change)
 	return strcmp(cf_text(point, "change"), change) == 0;
 }
 
-size_t cf_restore_point_find(const struct cf_run *run, const char *change, const char *what)
+size_t cf_restore_point_find(const struct cf_undo *undo, const char *change, const char *what)
 {
 	json_t *point;
 	size_t i;
 
-	json_array_foreach (run->restore_points, i, point)
+	json_array_foreach (undo->restore_points, i, point)
 		if (cf_is_point_for(point, change) && (!what || strcmp(cf_text(point, "what"), what) == 0))
 			break;
 	return i;
 }
 
-bool cf_has_moved_level(const struct cf_run *run)
+bool cf_has_moved_level(const struct cf_undo *undo)
 {
-	return cf_restore_point_find(run, CF_LEVEL_CHANGE, NULL) < json_array_size(run->restore_points);
+	return cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL) < json_array_size(undo->restore_points);
 }
 
 /* ---- restoring ---- */

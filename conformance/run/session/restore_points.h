@@ -10,7 +10,7 @@
 #ifndef KASSAY_CONFORMANCE_RESTORE_POINTS_H
 #define KASSAY_CONFORMANCE_RESTORE_POINTS_H
 
-#include "conformance/run/session/state.h"
+#include "conformance/run/session/undo.h"
 
 /* The values of "change". */
 #define CF_CONFIG_CHANGE "config"
@@ -38,8 +38,8 @@ json_t *cf_level_request(const char *feature, int from, int to);
 bool cf_is_point_for(json_t *point, const char *change);
 /* The index of the run's point for this kind of change, and with this "what" unless that is NULL; or the number of its
  * points. */
-size_t cf_restore_point_find(const struct cf_run *run, const char *change, const char *what);
-bool cf_has_moved_level(const struct cf_run *run);
+size_t cf_restore_point_find(const struct cf_undo *undo, const char *change, const char *what);
+bool cf_has_moved_level(const struct cf_undo *undo);
 
 /* Whether the value is still the same. False with err if it cannot be read. */
 bool cf_restore_point_holds(const struct cf_target *target, json_t *point, struct kt_err *err);

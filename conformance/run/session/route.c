@@ -10,10 +10,10 @@
 enum { KEY_GROUP, KEY_TRANSACTION };
 enum { ROUTE_KEY_SIZE = 400 };
 
-struct cf_link cf_run_broker(const struct cf_run *run)
+struct cf_link cf_session_broker(const struct cf_session *session)
 {
-	const struct cf_address *bootstrap = run->current->bootstrap;
-	struct cf_link link = cf_target_broker(run->target);
+	const struct cf_address *bootstrap = session->current->bootstrap;
+	struct cf_link link = cf_target_broker(session->target);
 
 	if (bootstrap) {
 		snprintf(link.host, sizeof link.host, "%s", bootstrap->host);
@@ -22,94 +22,95 @@ struct cf_link cf_run_broker(const struct cf_run *run)
 	return link;
 }
 
-static void check_connection_limit(struct cf_run *run)
+static void check_connection_limit(struct cf_session *session)
 {
-	struct cf_demand demand = {.connections = 1 + (run->lookup.conn != NULL)};
+	struct cf_demand demand = {.connections = 1 + (session->lookup.conn != NULL)};
 	char why[300];
 
-	for (size_t i = 0; i < run->nlinks; i++)
-		demand.connections += run->links[i].link.conn != NULL;
-	if (cf_limit_explains(run->target, KW_ERR_NETWORK_EXCEPTION, demand, why, sizeof why))
-		cf_meet(run, CF_OBSTACLE_LIMIT, "%s", why);
+	for (size_t i = 0; i < session->nlinks; i++)
+		demand.connections += session->links[i].link.conn != NULL;
+	if (cf_limit_explains(session->target, KW_ERR_NETWORK_EXCEPTION, demand, why, sizeof why))
+		cf_meet(session, CF_OBSTACLE_LIMIT, "%s", why);
 }
 
-static struct cf_link *find_or_add_link(struct cf_run *run, const char *actor, const struct cf_link *wanted,
+static struct cf_link *find_or_add_link(struct cf_session *session, const char *actor, const struct cf_link *wanted,
 					struct kt_err *err)
 {
-	struct cf_actor_link *kept = run->links, *end = run->links + run->nlinks;
+	struct cf_actor_link *kept = session->links, *end = session->links + session->nlinks;
 
 	while (kept < end && (kept->link.port != wanted->port || strcmp(kept->link.host, wanted->host) != 0 ||
 			      strcmp(kept->actor, actor) != 0))
 		kept++;
 	if (kept == end) {
-		if (run->nlinks == CF_LINKS) {
+		if (session->nlinks == CF_LINKS) {
 			kt_fail(err, KT_ELIMIT, "the case opens too many connections; the limit is %d", CF_LINKS);
 			return NULL;
 		}
-		run->nlinks++;
+		session->nlinks++;
 		kept->link = *wanted;
 		snprintf(kept->actor, sizeof kept->actor, "%s", actor);
 	}
-	kept->link.evidence = run->current->asked;
-	kept->link.watcher = run->watcher;
+	kept->link.evidence = session->current->asked;
+	kept->link.watcher = session->watcher;
 	return &kept->link;
 }
 
 /* Returns the link, which may be NULL, once it is open. */
-static struct cf_link *open_link(struct cf_run *run, struct cf_link *link, struct kt_err *err)
+static struct cf_link *open_link(struct cf_session *session, struct cf_link *link, struct kt_err *err)
 {
 	/* Even if the broker has closed it: the responses that are due cannot arrive on a new connection. */
 	if (!link || link->due.n > 0 || cf_link_open(link, err) == 0)
 		return link;
-	check_connection_limit(run);
+	check_connection_limit(session);
 	return NULL;
 }
 
-static struct cf_link *use_link(struct cf_run *run, const char *actor, const struct cf_link *wanted, struct kt_err *err)
+static struct cf_link *use_link(struct cf_session *session, const char *actor, const struct cf_link *wanted,
+				struct kt_err *err)
 {
-	struct cf_link *link = find_or_add_link(run, actor, wanted, err);
+	struct cf_link *link = find_or_add_link(session, actor, wanted, err);
 
 	if (link)
-		run->current->routing.used = link;
-	return open_link(run, link, err);
+		session->current->routing.used = link;
+	return open_link(session, link, err);
 }
 
-struct cf_link *cf_run_link_beside(struct cf_run *run, const char *actor, const struct cf_link *other,
-				   struct kt_err *err)
+struct cf_link *cf_session_link_beside(struct cf_session *session, const char *actor, const struct cf_link *other,
+				       struct kt_err *err)
 {
-	struct cf_link link = cf_target_broker(run->target);
+	struct cf_link link = cf_target_broker(session->target);
 
 	snprintf(link.host, sizeof link.host, "%s", other->host);
 	link.port = other->port;
-	return open_link(run, find_or_add_link(run, actor, &link, err), err);
+	return open_link(session, find_or_add_link(session, actor, &link, err), err);
 }
 
-void cf_run_disconnect(struct cf_run *run, const char *actor)
+void cf_session_disconnect(struct cf_session *session, const char *actor)
 {
-	for (size_t i = 0; i < run->nlinks; i++)
-		if (strcmp(run->links[i].actor, actor) == 0)
-			cf_link_close(&run->links[i].link);
+	for (size_t i = 0; i < session->nlinks; i++)
+		if (strcmp(session->links[i].actor, actor) == 0)
+			cf_link_close(&session->links[i].link);
 }
 
 /* It is kept open because a TLS handshake and a SCRAM login for each step would dominate the run. */
-struct cf_link *cf_run_lookup(struct cf_run *run)
+struct cf_link *cf_session_lookup(struct cf_session *session)
 {
-	if (run->lookup.conn)
-		kc_wait_close(run->lookup.conn, kc_now_ms());
+	if (session->lookup.conn)
+		kc_wait_close(session->lookup.conn, kc_now_ms());
 	else
-		run->lookup = cf_run_broker(run);
-	run->lookup.evidence = run->current->asked;
-	run->lookup.watcher = run->watcher;
-	return &run->lookup;
+		session->lookup = cf_session_broker(session);
+	session->lookup.evidence = session->current->asked;
+	session->lookup.watcher = session->watcher;
+	return &session->lookup;
 }
 
 /* Before version 4, Metadata cannot ask about a topic without creating it. */
-static bool would_create(const struct cf_run *run, const char *topic)
+static bool would_create(const struct cf_session *session, const char *topic)
 {
 	json_t *name = json_string(topic);
 	int min, max;
-	bool creates = cf_target_lists(run->target->apis, KW_API_Metadata, &min, &max) &&
-		       max < CF_METADATA_WITHOUT_CREATION && !cf_contains(run->topics, name);
+	bool creates = cf_target_lists(session->target->apis, KW_API_Metadata, &min, &max) &&
+		       max < CF_METADATA_WITHOUT_CREATION && !cf_contains(session->topics, name);
 
 	json_decref(name);
 	return creates;
@@ -127,14 +128,14 @@ static int follower_of(json_t *partition)
 	return -1;
 }
 
-static int find_leader(struct cf_run *run, struct cf_destination to, struct cf_link *link, struct kt_err *err)
+static int find_leader(struct cf_session *session, struct cf_destination to, struct cf_link *link, struct kt_err *err)
 {
 	json_t *metadata = NULL, *row;
 	char path[80];
 
-	if ((run->target->brokers < 2 && !to.follower) || would_create(run, to.name))
+	if ((session->target->brokers < 2 && !to.follower) || would_create(session, to.name))
 		return 0;
-	if (cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+	if (cf_link_call(cf_session_lookup(session), KW_API_Metadata, CF_LATEST,
 			 json_pack("{s:[{s:s}], s:b}", "topics", "name", to.name, "allowAutoTopicCreation", 0),
 			 &metadata, err))
 		return err->code;
@@ -164,19 +165,19 @@ static bool may_pass(int error)
 }
 
 /* Kafka creates the coordinator's internal topic at the first request, and returns retriable errors meanwhile. */
-static int find_coordinator(struct cf_run *run, struct cf_destination to, struct cf_link *link, struct kt_err *err)
+static int find_coordinator(struct cf_session *session, struct cf_destination to, struct cf_link *link,
+			    struct kt_err *err)
 {
 	json_t *response = NULL;
 	char why[400];
 
-	cf_link_call(cf_run_lookup(run), KW_API_FindCoordinator, CF_LATEST,
+	cf_link_call(cf_session_lookup(session), KW_API_FindCoordinator, CF_LATEST,
 		     json_pack("{s:s, s:i}", "key", to.name, "keyType",
 			       to.role == CF_TO_GROUP ? KEY_GROUP : KEY_TRANSACTION),
 		     &response, err);
-	if (cf_error_code(response) && !run->watcher && !run->undo_error) /* undo runs without a watcher */
-		run->undo_error = cf_error_code(response);
+	session->current->routing.lookup_error = cf_error_code(response);
 	if (kc_is_retriable(cf_error_code(response)))
-		cf_meet(run, CF_OBSTACLE_TIMEOUT, "the coordinator is not available");
+		cf_meet(session, CF_OBSTACLE_TIMEOUT, "the coordinator is not available");
 	if (cf_error_code(response))
 		kt_fail(err, may_pass(cf_error_code(response)) ? KT_ENET : KT_EWRONG,
 			"FindCoordinator for \"%s\" returned %s", to.name, cf_error_text(response, why, sizeof why));
@@ -187,15 +188,16 @@ static int find_coordinator(struct cf_run *run, struct cf_destination to, struct
 }
 
 /* Prefers a broker that led a partition at set-up, so that a request after a `move` reaches the former leader. */
-static int find_other(const struct cf_run *run, enum cf_role role, struct cf_link *link, struct kt_err *err)
+static int find_other(const struct cf_session *session, enum cf_role role, struct cf_link *link, struct kt_err *err)
 {
 	json_t *broker, *other = NULL;
 	size_t i;
 
-	json_array_foreach (json_object_get(run->target->metadata, "brokers"), i, broker) {
+	json_array_foreach (json_object_get(session->target->metadata, "brokers"), i, broker) {
 		if (cf_integer(broker, "port", 0) == link->port && strcmp(cf_text(broker, "host"), link->host) == 0)
 			continue;
-		if (!other || (role == CF_TO_LEADER && cf_contains(run->leaders, json_object_get(broker, "nodeId"))))
+		if (!other ||
+		    (role == CF_TO_LEADER && cf_contains(session->leaders, json_object_get(broker, "nodeId"))))
 			other = broker;
 	}
 	if (other)
@@ -203,28 +205,29 @@ static int find_other(const struct cf_run *run, enum cf_role role, struct cf_lin
 	return kt_fail(err, KT_EABSENT, "the case needs a second broker, but the cluster has only one");
 }
 
-static struct cf_link *look_up(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
+static struct cf_link *look_up(struct cf_session *session, const char *actor, struct cf_destination to,
+			       struct kt_err *err)
 {
-	const struct cf_target *target = run->target;
-	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_run_broker(run);
-	bool misroutes = run->current->routing.misroute && to.role >= CF_TO_LEADER;
+	const struct cf_target *target = session->target;
+	struct cf_link link = to.role == CF_TO_CONTROLLER ? cf_target_controller(target) : cf_session_broker(session);
+	bool misroutes = session->current->routing.misroute && to.role >= CF_TO_LEADER;
 	struct cf_link *kept;
 
 	if (to.role == CF_TO_CONTROLLER && !target->can[CF_CAN_CONTROLLER].present)
 		kt_fail(err, KT_EABSENT, "controller: %s", target->can[CF_CAN_CONTROLLER].evidence);
 	else if (to.role == CF_TO_LEADER)
-		find_leader(run, to, &link, err);
+		find_leader(session, to, &link, err);
 	else if (to.role == CF_TO_GROUP || to.role == CF_TO_TRANSACTION)
-		find_coordinator(run, to, &link, err);
+		find_coordinator(session, to, &link, err);
 	to.other |= misroutes;
-	if (err->code || (to.other && find_other(run, to.role, &link, err)) ||
+	if (err->code || (to.other && find_other(session, to.role, &link, err)) ||
 	    cf_target_act_as(target, actor, &link, err))
 		return NULL;
-	kept = use_link(run, actor, &link, err);
+	kept = use_link(session, actor, &link, err);
 	if (misroutes) {
-		run->current->routing.misroute = false;
-		run->current->routing.wrong_link = kept;
-		run->current->routing.wrong_role = to.role;
+		session->current->routing.misroute = false;
+		session->current->routing.wrong_link = kept;
+		session->current->routing.wrong_role = to.role;
 	}
 	return kept;
 }
@@ -239,46 +242,47 @@ bool cf_may_have_moved(int error)
 	return kc_error_action(error) == KC_ACTION_REFRESH || cf_is_unknown_topic(error);
 }
 
-void cf_routes_note_response(struct cf_run *run, json_t *response)
+void cf_routes_note_response(struct cf_session *session, json_t *response)
 {
-	bool is_expected = run->current->expects_unknown_topics && cf_is_unknown_topic(cf_first_error(response));
+	bool is_expected = session->current->expects_unknown_topics && cf_is_unknown_topic(cf_first_error(response));
 
 	if (!is_expected && cf_find_error(response, cf_may_have_moved))
-		json_object_clear(run->routes);
+		json_object_clear(session->routes);
 }
 
 /* A lookup before each request would double the round trips. The actors of a history therefore stay with a broker, as
  * clients do, until it disconnects, or an error or Metadata shows a change. A step that is judged by one response
  * cannot retry, so it always looks. `race` has just looked, and must not pause between its requests. */
-static bool reuses_routes(const struct cf_run *run, struct cf_destination to)
+static bool reuses_routes(const struct cf_session *session, struct cf_destination to)
 {
-	return run->instance && run->current->step && to.role >= CF_TO_LEADER && to.name && !to.other && !to.follower &&
-	       !run->current->routing.misroute &&
-	       (!run->current->step->verb->need_expect || strcmp(run->current->step->verb->name, "race") == 0);
+	return session->acts_as_client && session->current->step && to.role >= CF_TO_LEADER && to.name && !to.other &&
+	       !to.follower && !session->current->routing.misroute &&
+	       (!session->current->step->verb->need_expect || strcmp(session->current->step->verb->name, "race") == 0);
 }
 
-struct cf_link *cf_run_route(struct cf_run *run, const char *actor, struct cf_destination to, struct kt_err *err)
+struct cf_link *cf_session_route(struct cf_session *session, const char *actor, struct cf_destination to,
+				 struct kt_err *err)
 {
 	char key[ROUTE_KEY_SIZE];
 	struct cf_link *link;
 	json_int_t known;
 
-	if (err->code || !reuses_routes(run, to) ||
+	if (err->code || !reuses_routes(session, to) ||
 	    snprintf(key, sizeof key, "%s %d %d %s", actor, to.role, to.partition, to.name) >= (int)sizeof key)
-		return look_up(run, actor, to, err);
-	known = cf_integer(run->routes, key, -1);
-	link = known < 0 ? NULL : &run->links[known].link;
+		return look_up(session, actor, to, err);
+	known = cf_integer(session->routes, key, -1);
+	link = known < 0 ? NULL : &session->links[known].link;
 	if (link && link->conn && kc_fate(link->conn) == KC_OPEN)
-		return use_link(run, actor, link, err);
-	link = look_up(run, actor, to, err);
-	for (size_t i = 0; i < run->nlinks; i++)
-		if (link == &run->links[i].link)
-			json_object_set_new(run->routes, key, json_integer((json_int_t)i));
+		return use_link(session, actor, link, err);
+	link = look_up(session, actor, to, err);
+	for (size_t i = 0; i < session->nlinks; i++)
+		if (link == &session->links[i].link)
+			json_object_set_new(session->routes, key, json_integer((json_int_t)i));
 	return link;
 }
 
-static struct cf_link *route_by_word(struct cf_run *run, const char *actor, const char *word, struct cf_destination to,
-				     struct kt_err *err)
+static struct cf_link *route_by_word(struct cf_session *session, const char *actor, const char *word,
+				     struct cf_destination to, struct kt_err *err)
 {
 	static const char *const words[] = {"broker", "controller", "leader", "group", "coordinator"};
 
@@ -296,16 +300,16 @@ static struct cf_link *route_by_word(struct cf_run *run, const char *actor, cons
 		kt_fail(err, KT_EUSAGE, "the step needs %s",
 			to.role == CF_TO_LEADER ? "\"topic\" to find the leader"
 						: "\"groupId\" or \"transactionalId\" to find the coordinator");
-	return err->code ? NULL : cf_run_route(run, actor, to, err);
+	return err->code ? NULL : cf_session_route(session, actor, to, err);
 }
 
-struct cf_link *cf_run_link(struct cf_run *run, const char *to, const char *of, struct kt_err *err)
+struct cf_link *cf_session_link(struct cf_session *session, const char *to, const char *of, struct kt_err *err)
 {
-	return route_by_word(run, run->current->options.actor, to, (struct cf_destination){.name = of}, err);
+	return route_by_word(session, session->current->options.actor, to, (struct cf_destination){.name = of}, err);
 }
 
-struct cf_link *cf_run_step_link(struct cf_run *run, const char *actor, json_t *args, const char *to,
-				 struct kt_err *err)
+struct cf_link *cf_session_step_link(struct cf_session *session, const char *actor, json_t *args, const char *to,
+				     struct kt_err *err)
 {
 	struct cf_destination destination = {.partition = (int)cf_integer(args, "partition", 0),
 					     .other = cf_flag(args, "other")};
@@ -318,5 +322,5 @@ struct cf_link *cf_run_step_link(struct cf_run *run, const char *actor, json_t *
 		name = json_object_get(args, "groupId");
 	}
 	destination.name = json_string_value(name ? name : json_object_get(args, "transactionalId"));
-	return route_by_word(run, actor, to, destination, err);
+	return route_by_word(session, actor, to, destination, err);
 }

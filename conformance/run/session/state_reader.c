@@ -28,10 +28,10 @@ static bool leads_to(const struct cf_link *link, const char *host, int port)
 /* The lookup link is usually open already, which saves a login. */
 static struct cf_link *link_to(struct cf_state_reader *reader, const char *host, int port)
 {
-	struct cf_link bootstrap = cf_run_broker(reader->run);
+	struct cf_link bootstrap = cf_session_broker(reader->session);
 
 	if (leads_to(&bootstrap, host, port))
-		return cf_run_lookup(reader->run);
+		return cf_session_lookup(reader->session);
 	for (size_t i = 0; i < CF_READER_LINKS; i++)
 		if (leads_to(&reader->links[i], host, port))
 			return &reader->links[i];
@@ -49,11 +49,12 @@ static struct cf_link *link_to(struct cf_state_reader *reader, const char *host,
 static struct cf_link *choose_link(struct cf_state_reader *reader, const struct kc_claim *claim,
 				   const struct cf_address *owner)
 {
-	const struct cf_target *target = reader->run->target;
+	const struct cf_target *target = reader->session->target;
 
 	if (!kc_claim_propagates(claim))
 		return link_to(reader, owner->host, owner->port);
-	struct cf_link node = claim->is_local ? cf_target_node(target, claim->name) : cf_run_broker(reader->run);
+	struct cf_link node =
+		claim->is_local ? cf_target_node(target, claim->name) : cf_session_broker(reader->session);
 
 	return link_to(reader, node.host, node.port);
 }
@@ -63,7 +64,7 @@ static struct cf_link *choose_link(struct cf_state_reader *reader, const struct 
 static const void *exchange(struct cf_state_reader *reader, const struct kc_request *request, int version,
 			    struct kt_err *err)
 {
-	atomic_int *silences = &reader->run->target->limits->effects.silent_reads[request->api];
+	atomic_int *silences = &reader->session->target->limits->effects.silent_reads[request->api];
 	struct cf_link *link = reader->link;
 	struct kc_response response = {0};
 	struct kw_slice received;
@@ -164,12 +165,12 @@ static bool is_being_created(const struct cf_state_reader *reader)
  * the run asks for a name of no importance, twice. */
 static void check_metadata(struct cf_state_reader *reader, struct kt_err *err)
 {
-	struct cf_run *run = reader->run;
-	atomic_int *state = &run->target->limits->effects.metadata;
+	struct cf_session *session = reader->session;
+	atomic_int *state = &session->target->limits->effects.metadata;
 	char stem[CF_TOPIC_NAME_SIZE];
 
-	snprintf(stem, sizeof stem, "%s-absent", json_string_value(run->prefix));
-	struct kc_claim absent = {.state = KC_STATE_PARTITIONS, .name = CF_TOPIC_NAME(run->target, stem)};
+	snprintf(stem, sizeof stem, "%s-absent", json_string_value(session->prefix));
+	struct kc_claim absent = {.state = KC_STATE_PARTITIONS, .name = CF_TOPIC_NAME(session->target, stem)};
 
 	for (int i = 0; i < 2 && *state == CF_METADATA_UNTRIED && !err->code; i++) {
 		struct kc_reading reading;
@@ -178,7 +179,7 @@ static void check_metadata(struct cf_state_reader *reader, struct kt_err *err)
 		kc_claim_read((struct kc_channel){call, reader}, &absent, &reader->arena, &reading, err);
 		if (!reading.holds || is_being_created(reader)) {
 			*state = CF_METADATA_CREATES;
-			cf_append_unique(run->topics, json_string(absent.name));
+			cf_append_unique(session->topics, json_string(absent.name));
 		} else if (err->code == KT_EPEER) {
 			*state = CF_METADATA_UNCLEAR;
 		} else if (i == 1 && !err->code) {
@@ -210,18 +211,19 @@ int cf_state_read(struct cf_state_reader *reader, const struct kc_claim *claim, 
 	return err->code;
 }
 
-bool cf_metadata_may_create(struct cf_run *run)
+bool cf_metadata_may_create(struct cf_session *session)
 {
-	const struct cf_limits *limits = run->target->limits;
+	const struct cf_limits *limits = session->target->limits;
 	int min, max = 0;
 
-	cf_target_lists(run->target->apis, KW_API_Metadata, &min, &max);
+	cf_target_lists(session->target->apis, KW_API_Metadata, &min, &max);
 	if (max < CF_METADATA_WITHOUT_CREATION)
 		return true;
 	if (limits && limits->effects.metadata == CF_METADATA_UNTRIED) {
-		struct cf_state_reader reader = {.run = run};
-		struct kc_claim any_topic = {.state = KC_STATE_PARTITIONS,
-					     .name = CF_TOPIC_NAME(run->target, json_string_value(run->prefix))};
+		struct cf_state_reader reader = {.session = session};
+		struct kc_claim any_topic = {
+			.state = KC_STATE_PARTITIONS,
+			.name = CF_TOPIC_NAME(session->target, json_string_value(session->prefix))};
 
 		cf_state_read(&reader, &any_topic, NULL, &(struct kc_reading){0}, &(struct kt_err){0});
 		cf_state_reader_fini(&reader);

@@ -6,14 +6,14 @@
 #ifndef KASSAY_CONFORMANCE_SESSION_STATE_READER_H
 #define KASSAY_CONFORMANCE_SESSION_STATE_READER_H
 
-#include "conformance/run/session/state.h"
+#include "conformance/run/session/session.h"
 #include "lib/client/claim.h"
 
 enum { CF_READER_LINKS = 8 };
 
-/* Zero it, and set `run`. */
+/* Zero it, and set `session`. */
 struct cf_state_reader {
-	struct cf_run *run;
+	struct cf_session *session;
 	struct cf_link links[CF_READER_LINKS], *link; /* the second is that of the current read */
 	size_t opened;
 	struct kw_arena arena; /* has the responses and readings since cf_state_reader_forget() */
@@ -32,6 +32,6 @@ void cf_state_reader_fini(struct cf_state_reader *reader);
 
 /* Whether Metadata may create a topic that is only asked about: its versions are too old to forbid that, or the broker
  * has ignored allowAutoTopicCreation. A run's first call may send requests to find out. */
-bool cf_metadata_may_create(struct cf_run *run);
+bool cf_metadata_may_create(struct cf_session *session);
 
 #endif

@@ -30,6 +30,7 @@ struct cf_send_options {
 struct cf_step_routing {
 	struct cf_link *used;		  /* the last one, which is probed after the step; or NULL */
 	struct cf_link *struck;		  /* on which a request got a retriable error, or NULL */
+	int lookup_error;		  /* of the last FindCoordinator, or 0 */
 	bool misroute;			  /* the next request to a leader or coordinator must go to another broker */
 	const struct cf_link *wrong_link; /* where that request went, until its response has been read */
 	enum cf_role wrong_role;	  /* that the broker there does not have */

@@ -75,7 +75,7 @@ static const char *default_of(struct cf_run *run, const char *topic, const char 
 	char synonym[CONFIG_NAME_SIZE];
 
 	snprintf(synonym, sizeof synonym, "log.%s", config);
-	if (cf_mentions(run->pinned_topics, topic) && !cf_topic_facts(run, topic)->resets_configs)
+	if (cf_mentions(run->session.pinned_topics, topic) && !cf_topic_facts(run, topic)->resets_configs)
 		value = json_object_get(target->pins, config);
 	if (!value)
 		value = json_object_get(target->settings, config);

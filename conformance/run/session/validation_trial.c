@@ -9,7 +9,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/restore_points.h"
-#include "conformance/run/session/run.h"
+#include "conformance/run/session/topics.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/resend.h"
 #include "lib/client/wait.h"
@@ -37,7 +37,8 @@ static const struct harmless_change {
 };
 
 struct trial {
-	struct cf_run run; /* has the trial's own names and undo, and no watcher */
+	struct cf_session session; /* has the trial's own names, and no watcher */
+	struct cf_undo undo;
 	const struct cf_subject *subject;
 	struct cf_proof *proof;
 	struct cf_link link;
@@ -100,7 +101,7 @@ static bool validate(struct trial *trial, json_t *body)
 
 static bool create_topic(struct trial *trial, struct kt_err *err)
 {
-	trial->has_topic = trial->has_topic || cf_topic_create(&trial->run, trial->topic, NULL, NULL, err) == 0;
+	trial->has_topic = trial->has_topic || cf_topic_create(&trial->session, trial->topic, NULL, NULL, err) == 0;
 	return trial->has_topic;
 }
 
@@ -111,7 +112,7 @@ static json_t *config_point(const struct trial *trial, int type, const char *res
 
 	snprintf(what, sizeof what, "%s in %s", name, trial->proof->subject);
 	snprintf(path, sizeof path, "results[0].configs[name=%s]", name);
-	return cf_restore_point_new(trial->run.target, what, trial->broker, KW_API_DescribeConfigs,
+	return cf_restore_point_new(trial->session.target, what, trial->broker, KW_API_DescribeConfigs,
 				    cf_describe_configs_body(type, resource), path, err);
 }
 
@@ -119,7 +120,7 @@ static json_t *config_point(const struct trial *trial, int type, const char *res
 static bool keep_point(struct trial *trial, json_t *point, int api, json_t *body)
 {
 	cf_restore_point_set_request(point, api, body);
-	if (!cf_journal_keep(&trial->run, json_incref(point)))
+	if (!cf_journal_keep(&trial->undo, json_incref(point)))
 		kt_fail(&trial->err, KT_ESYS,
 			"no trial was made, because the undo journal cannot be written; set "
 			"XDG_STATE_HOME to a writable directory");
@@ -130,7 +131,7 @@ static bool keep_point(struct trial *trial, json_t *point, int api, json_t *body
 
 static int64_t patient_deadline(const struct trial *trial)
 {
-	return kc_now_ms() + cf_client_patience_ms(trial->run.target->profile);
+	return kc_now_ms() + cf_client_patience_ms(trial->session.target->profile);
 }
 
 /* Like call(), for a request about the trial's topic, which the broker may not know yet. */
@@ -174,7 +175,7 @@ static json_t *topic_point(struct trial *trial, const char *name)
 static void await_propagation(struct trial *trial)
 {
 	static const char name[] = "segment.ms", value[] = "86399321";
-	const struct cf_target *target = trial->run.target;
+	const struct cf_target *target = trial->session.target;
 	json_t *before = topic_point(trial, name);
 	int min, max;
 
@@ -198,7 +199,7 @@ static void await_propagation(struct trial *trial)
 /* Validates `change`, which is taken, and compares the point's value afterwards. */
 static void try_change(struct trial *trial, json_t *point, json_t *change)
 {
-	const struct cf_target *target = trial->run.target;
+	const struct cf_target *target = trial->session.target;
 	bool is_accepted = validate(trial, change);
 	struct kt_err err = {0};
 
@@ -247,7 +248,7 @@ static json_t *read_overrides(struct trial *trial, const char *resource)
 		if (cf_flag(config, "isSensitive"))
 			obstacle = "a trial could expose a sensitive config";
 		else if (subject->type == CF_CONFIG_BROKER && subject->api == KW_API_AlterConfigs &&
-			 !trial->run.target->cluster_wide)
+			 !trial->session.target->cluster_wide)
 			obstacle = "a trial could replace the dynamic configs";
 	}
 	if (cf_first_error(response))
@@ -283,7 +284,7 @@ static bool choose_value(const struct trial *trial, const struct harmless_change
 	int64_t number;
 
 	if (!*current && change->type == CF_CONFIG_BROKER && !*trial->subject->name)
-		current = cf_text(trial->run.target->settings, change->name);
+		current = cf_text(trial->session.target->settings, change->name);
 	if (change->value) {
 		snprintf(value, TEXT_SIZE, "%s", change->value);
 		return *current || change->type == CF_CONFIG_CLIENT_METRICS;
@@ -303,7 +304,7 @@ static void check_author(struct trial *trial, const char *resource, const struct
 	if (now && strcmp(cf_text(json_object_get(now, "value"), "value"), value) != 0) {
 		conclude(trial, CF_PROOF_UNFINISHED, "another client changed %s meanwhile", change->name);
 		trial->may_change = true;
-		json_array_clear(trial->run.restore_points);
+		json_array_clear(trial->undo.restore_points);
 	}
 	json_decref(now);
 }
@@ -372,7 +373,7 @@ static void try_quota(struct trial *trial)
 	char what[TEXT_SIZE];
 
 	snprintf(what, sizeof what, "the quota of %.20s %.150s", type, name);
-	json_t *point = cf_restore_point_new(trial->run.target, what, trial->broker, KW_API_DescribeClientQuotas,
+	json_t *point = cf_restore_point_new(trial->session.target, what, trial->broker, KW_API_DescribeClientQuotas,
 					     json_pack("{s:[{s:s, s:i, s:s}], s:b}", "components", "entityType", type,
 						       "matchType", MATCH_EXACT, "match", name, "strict", true),
 					     "entries[0].values[0]", &trial->err);
@@ -409,8 +410,8 @@ static void try_twice(struct trial *trial, json_t *body, int duplicate, const ch
 
 static void try_creation(struct trial *trial)
 {
-	json_array_append_new(trial->run.topics, json_string(trial->topic));
-	try_twice(trial, cf_new_topic_request(trial->run.target, &(struct cf_new_topic){.name = trial->topic}),
+	json_array_append_new(trial->session.topics, json_string(trial->topic));
+	try_twice(trial, cf_new_topic_request(trial->session.target, &(struct cf_new_topic){.name = trial->topic}),
 		  KW_ERR_TOPIC_ALREADY_EXISTS, "a topic");
 }
 
@@ -419,7 +420,7 @@ static void try_growth(struct trial *trial)
 	if (create_topic(trial, &trial->err))
 		try_twice(trial,
 			  json_pack("{s:[{s:s, s:i, s:n}], s:i}", "topics", "name", trial->topic, "count",
-				    cf_target_partitions(trial->run.target) + 1, "assignments", "timeoutMs",
+				    cf_target_partitions(trial->session.target) + 1, "assignments", "timeoutMs",
 				    REQUEST_TIMEOUT_MS),
 			  KW_ERR_INVALID_PARTITIONS, "a partition");
 }
@@ -432,8 +433,9 @@ static void begin(struct trial *trial, const struct cf_target *target)
 	char run_name[CF_RUN_NAME_SIZE];
 
 	cf_run_name_new(run_name);
-	cf_run_init(&trial->run, target, run_name, 0);
-	snprintf(trial->name, sizeof trial->name, "%s-trial", json_string_value(trial->run.prefix));
+	cf_session_init(&trial->session, target, run_name, 0);
+	cf_undo_init(&trial->undo, &trial->session);
+	snprintf(trial->name, sizeof trial->name, "%s-trial", json_string_value(trial->session.prefix));
 	snprintf(trial->topic, sizeof trial->topic, "%s", CF_TOPIC_NAME(target, trial->name));
 	if (subject->type == CF_CONFIG_BROKER && *subject->name)
 		snprintf(trial->broker, sizeof trial->broker, "%s", subject->name);
@@ -450,16 +452,17 @@ static void end(struct trial *trial)
 
 	kc_cancel_waits_if(NULL, NULL);
 	if (proof->state == CF_PROOF_HONORED)
-		json_array_clear(trial->run.restore_points);
+		json_array_clear(trial->undo.restore_points);
 	cf_link_close(&trial->link);
-	cf_run_undo(&trial->run, proof->left_behind, sizeof proof->left_behind);
+	cf_undo_all(&trial->undo, proof->left_behind, sizeof proof->left_behind);
 	kt_clean(proof->left_behind);
 	if (*proof->left_behind)
 		fprintf(cf_notice(), "warning: after a trial of validateOnly, %s; run `%s`\n", proof->left_behind,
-			trial->run.target->profile->cleanup);
-	if (!trial->run.unrestored)
+			trial->session.target->profile->cleanup);
+	if (!trial->undo.unrestored)
 		*proof->left_behind = '\0';
-	cf_run_fini(&trial->run);
+	cf_undo_fini(&trial->undo);
+	cf_session_fini(&trial->session);
 }
 
 static enum cf_trial_scope try_once(const struct cf_target *target, const struct cf_subject *subject,

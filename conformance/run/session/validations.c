@@ -9,7 +9,7 @@
 #include "conformance/run/session/creation.h"
 #include "conformance/run/session/journal.h"
 #include "conformance/run/session/restore_points.h"
-#include "conformance/run/session/run.h"
+#include "conformance/run/session/undo.h"
 #include "conformance/run/session/validation_trial.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
@@ -30,7 +30,7 @@ enum owner {
 
 /* The state of one request's check. */
 struct check {
-	struct cf_run *run;
+	struct cf_guard *guard;
 	int api, version;
 	bool needs_proof;   /* for every resource, even with --cluster-wide */
 	bool repeats_trial; /* the current resource has only the change that a trial makes */
@@ -61,27 +61,27 @@ static void name_subject(const struct cf_subject *subject, char *text, size_t si
 }
 
 /* Call with the lock held. */
-static const struct cf_proof *find_proof(const struct cf_run *run, const struct cf_proof *wanted)
+static const struct cf_proof *find_proof(const struct cf_session *session, const struct cf_proof *wanted)
 {
-	for (const struct cf_proof *proof = run->target->limits->proofs.first; proof; proof = proof->next)
+	for (const struct cf_proof *proof = session->target->limits->proofs.first; proof; proof = proof->next)
 		if (proof->api == wanted->api && proof->version == wanted->version &&
 		    strcmp(proof->subject, wanted->subject) == 0 &&
-		    (!*proof->only_for || strcmp(proof->only_for, json_string_value(run->prefix)) == 0))
+		    (!*proof->only_for || strcmp(proof->only_for, json_string_value(session->prefix)) == 0))
 			return proof;
 	return NULL;
 }
 
 /* Call with the lock held. Takes proof->request. */
-static void add_proof(const struct cf_run *run, struct cf_proof *proof)
+static void add_proof(const struct cf_session *session, struct cf_proof *proof)
 {
-	struct cf_proofs *proofs = &run->target->limits->proofs;
+	struct cf_proofs *proofs = &session->target->limits->proofs;
 	struct cf_proof *kept = malloc(sizeof *kept);
 
 	if (!kept) {
 		json_decref(proof->request);
 		return;
 	}
-	snprintf(proof->found_in, sizeof proof->found_in, "%s", run->instance ? run->instance->id : "");
+	snprintf(proof->found_in, sizeof proof->found_in, "%s", session->instance->id);
 	proof->next = proofs->first;
 	*kept = *proof;
 	proofs->first = kept;
@@ -89,19 +89,20 @@ static void add_proof(const struct cf_run *run, struct cf_proof *proof)
 
 /* The trial's real change of a topic has not shown within a client's patience. The cases that are withheld for that
  * must not leave a passing run. */
-static void report_missing_effect(const struct cf_run *run, const struct cf_proof *proof)
+static void report_missing_effect(const struct cf_guard *guard, const struct cf_proof *proof)
 {
-	if (run->effects)
-		json_object_update_missing_new(
-			run->violations, json_pack("{s:{s:s, s:s, s:s+}}", CF_ACCEPTED_ID "IncrementalAlterConfigs",
-						   "api", "DescribeConfigs", "kind", cf_kinds[CF_KIND_WRONG_STATE].code,
-						   "reason", "in a trial of validateOnly, ", proof->why));
+	if (guard->reports_effects)
+		json_object_update_missing_new(guard->session->violations,
+					       json_pack("{s:{s:s, s:s, s:s+}}",
+							 CF_ACCEPTED_ID "IncrementalAlterConfigs", "api",
+							 "DescribeConfigs", "kind", cf_kinds[CF_KIND_WRONG_STATE].code,
+							 "reason", "in a trial of validateOnly, ", proof->why));
 }
 
 /* Returns a copy, whose `next` and `request` must not be used. */
-static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *subject)
+static struct cf_proof prove(const struct cf_guard *guard, const struct cf_subject *subject)
 {
-	struct cf_proofs *proofs = &run->target->limits->proofs;
+	struct cf_proofs *proofs = &guard->session->target->limits->proofs;
 	struct cf_proof proof = {.api = subject->api, .version = subject->version};
 	struct cf_proof for_api = {.api = subject->api}; /* without a subject */
 	pthread_mutex_t *trial_lock = &proofs->trial_locks[ffs(subject->type) % CF_TRIAL_LOCKS];
@@ -109,8 +110,8 @@ static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *
 	name_subject(subject, proof.subject, sizeof proof.subject);
 	pthread_mutex_lock(trial_lock);
 	pthread_mutex_lock(&proofs->lock);
-	const struct cf_proof *known = find_proof(run, &proof);
-	const struct cf_proof *futile = find_proof(run, &for_api);
+	const struct cf_proof *known = find_proof(guard->session, &proof);
+	const struct cf_proof *futile = find_proof(guard->session, &for_api);
 
 	if (known) {
 		proof = *known;
@@ -119,18 +120,19 @@ static struct cf_proof prove(const struct cf_run *run, const struct cf_subject *
 		memcpy(proof.why, futile->why, sizeof proof.why);
 	} else {
 		pthread_mutex_unlock(&proofs->lock);
-		enum cf_trial_scope scope = cf_validation_trial(run->target, subject, &proof);
+		enum cf_trial_scope scope = cf_validation_trial(guard->session->target, subject, &proof);
 
 		pthread_mutex_lock(&proofs->lock);
 		if (scope == CF_FOR_CASE)
-			snprintf(proof.only_for, sizeof proof.only_for, "%s", json_string_value(run->prefix));
-		add_proof(run, &proof);
+			snprintf(proof.only_for, sizeof proof.only_for, "%s",
+				 json_string_value(guard->session->prefix));
+		add_proof(guard->session, &proof);
 		for_api.state = proof.state;
 		memcpy(for_api.why, proof.why, sizeof proof.why);
 		if (scope == CF_FOR_API)
-			add_proof(run, &for_api);
+			add_proof(guard->session, &for_api);
 		if (scope == CF_FOR_API && proof.state == CF_PROOF_NONE)
-			report_missing_effect(run, &proof);
+			report_missing_effect(guard, &proof);
 	}
 	pthread_mutex_unlock(&proofs->lock);
 	pthread_mutex_unlock(trial_lock);
@@ -155,7 +157,7 @@ static void decide(struct check *check, const struct cf_proof *proof, enum owner
 
 	if (proof->state == CF_PROOF_HONORED || stays_denied || stays_rejected)
 		return;
-	if (proof->state != CF_PROOF_IGNORED && can_be_write && may_change(check->run->target, owner)) {
+	if (proof->state != CF_PROOF_IGNORED && can_be_write && may_change(check->guard->session->target, owner)) {
 		check->may_write = true;
 		return;
 	}
@@ -174,18 +176,18 @@ static void check_subject(struct check *check, int type, const char *name, enum 
 {
 	if (check->obstacle.obstacle || owner == NOBODY || (owner == THE_RUN && !check->needs_proof))
 		return;
-	struct cf_proof proof = prove(check->run, &(struct cf_subject){check->api, check->version, type, name});
+	struct cf_proof proof = prove(check->guard, &(struct cf_subject){check->api, check->version, type, name});
 
 	decide(check, &proof, owner);
 }
 
 /* ---- the resources of a request ---- */
 
-static enum owner owner_of(const struct cf_run *run, const char *name, bool can_exist)
+static enum owner owner_of(const struct cf_session *session, const char *name, bool can_exist)
 {
 	if (!can_exist)
 		return NOBODY;
-	return cf_ids_is_own_name(&run->ids, name) ? THE_RUN : OTHER_USERS;
+	return cf_ids_is_own_name(&session->ids, name) ? THE_RUN : OTHER_USERS;
 }
 
 static void check_topics(struct check *check, json_t *body)
@@ -198,15 +200,16 @@ static void check_topics(struct check *check, json_t *body)
 		bool is_legal = cf_is_legal_topic_name(name);
 
 		check_subject(check, 0, "",
-			      !is_legal && check->api == KW_API_CreateTopics ? NEVER_CREATE
-									     : owner_of(check->run, name, is_legal));
+			      !is_legal && check->api == KW_API_CreateTopics
+				      ? NEVER_CREATE
+				      : owner_of(check->guard->session, name, is_legal));
 	}
 }
 
 /* The tested broker stands in for one that Metadata does not list. */
 static void check_broker(struct check *check, const char *name)
 {
-	const struct cf_target *target = check->run->target;
+	const struct cf_target *target = check->guard->session->target;
 	char path[TEXT_SIZE], tested[16];
 
 	snprintf(path, sizeof path, "brokers[nodeId=%.20s]", name);
@@ -227,9 +230,10 @@ static void check_configs(struct check *check, json_t *body)
 				       !cf_at(resource, "configs[1]") &&
 				       cf_is_trial_change(type, cf_at(resource, "configs[0]"));
 		if (type == CF_CONFIG_TOPIC)
-			check_subject(check, type, "", owner_of(check->run, name, cf_is_legal_topic_name(name)));
+			check_subject(check, type, "",
+				      owner_of(check->guard->session, name, cf_is_legal_topic_name(name)));
 		else if (type == CF_CONFIG_GROUP)
-			check_subject(check, type, "", owner_of(check->run, name, *name));
+			check_subject(check, type, "", owner_of(check->guard->session, name, *name));
 		else if (type == CF_CONFIG_BROKER)
 			check_broker(check, name);
 		else
@@ -261,26 +265,27 @@ static const char *feature_of(json_t *point)
 		       : "";
 }
 
-static size_t find_level_point(const struct cf_run *run, const char *feature)
+static size_t find_level_point(const struct cf_undo *undo, const char *feature)
 {
 	size_t i = 0;
 
-	while (i < json_array_size(run->restore_points) &&
-	       (!*feature || strcmp(feature_of(json_array_get(run->restore_points, i)), feature) != 0))
+	while (i < json_array_size(undo->restore_points) &&
+	       (!*feature || strcmp(feature_of(json_array_get(undo->restore_points, i)), feature) != 0))
 		i++;
 	return i;
 }
 
 static void keep_level(struct check *check, json_t *update)
 {
-	struct cf_run *run = check->run;
+	struct cf_guard *guard = check->guard;
 	const char *feature = cf_text(update, "feature");
 	struct kt_err err = {0};
 
-	if (find_level_point(run, feature) < json_array_size(run->restore_points))
+	if (find_level_point(guard->undo, feature) < json_array_size(guard->undo->restore_points))
 		return;
 	/* A broker learns of a new level after the controller, and the restore point must not have the former one. */
-	if (run->has_fresh_level && cf_await_propagation(run->target, cf_text(run->vars, "broker"), &err)) {
+	if (guard->has_fresh_level &&
+	    cf_await_propagation(guard->session->target, cf_text(guard->session->vars, "broker"), &err)) {
 		check->obstacle.obstacle = CF_OBSTACLE_UNCHECKED;
 		snprintf(check->obstacle.reason, sizeof check->obstacle.reason,
 			 "the broker does not show recent changes (%.200s), so the level of %.100s could not be "
@@ -288,8 +293,9 @@ static void keep_level(struct check *check, json_t *update)
 			 err.text, feature);
 		return;
 	}
-	run->has_fresh_level = false;
-	json_t *point = cf_feature_point_new(run->target, feature, cf_text(run->vars, "broker"), &err);
+	guard->has_fresh_level = false;
+	json_t *point =
+		cf_feature_point_new(guard->session->target, feature, cf_text(guard->session->vars, "broker"), &err);
 
 	if (!point) {
 		check->obstacle.obstacle = cf_is_unanswered(err.code) ? CF_OBSTACLE_UNCHECKED : CF_OBSTACLE_WITHHELD;
@@ -302,35 +308,35 @@ static void keep_level(struct check *check, json_t *update)
 	cf_restore_point_set_request(point, KW_API_UpdateFeatures,
 				     cf_level_request(feature, (int)cf_integer(update, "maxVersionLevel", 0),
 						      (int)cf_integer(point, "value", 0)));
-	cf_journal_keep(run, point);
+	cf_journal_keep(guard->undo, point);
 }
 
-static bool may_move_level(const struct cf_run *run, json_t *update)
+static bool may_move_level(const struct cf_undo *undo, json_t *update)
 {
 	int min, max, level;
 
-	cf_feature(run->target->apis, cf_text(update, "feature"), &min, &max, &level);
+	cf_feature(undo->session->target->apis, cf_text(update, "feature"), &min, &max, &level);
 	/* A case that may change the cluster may have left the level that the run began with. */
 	return (max >= 0 || level >= 0) &&
-	       (cf_has_moved_level(run) || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
+	       (cf_has_moved_level(undo) || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
 }
 
-static void check_levels(struct cf_run *run)
+static void check_levels(struct cf_undo *undo)
 {
 	json_t *point;
 	size_t i;
 
-	json_array_foreach (run->restore_points, i, point) {
+	json_array_foreach (undo->restore_points, i, point) {
 		struct cf_proof proof = {
 			.api = KW_API_UpdateFeatures, .subject = FEATURE_LEVELS, .state = CF_PROOF_IGNORED};
 		struct kt_err err = {0};
 
-		if (!*feature_of(point) || cf_restore_point_holds(run->target, point, &err) || err.code)
+		if (!*feature_of(point) || cf_restore_point_holds(undo->session->target, point, &err) || err.code)
 			continue;
 		snprintf(proof.why, sizeof proof.why, "it changed %s", cf_text(point, "what"));
-		pthread_mutex_lock(&run->target->limits->proofs.lock);
-		add_proof(run, &proof);
-		pthread_mutex_unlock(&run->target->limits->proofs.lock);
+		pthread_mutex_lock(&undo->session->target->limits->proofs.lock);
+		add_proof(undo->session, &proof);
+		pthread_mutex_unlock(&undo->session->target->limits->proofs.lock);
 	}
 }
 
@@ -342,7 +348,7 @@ static bool may_accept_an_update(json_t *response)
 	return !error || cf_is_undecided(error) || (!cf_error_code(response) && cf_has_effect(response));
 }
 
-void cf_validation_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response)
+void cf_validation_note_response(struct cf_guard *guard, const struct cf_sent_request *request, json_t *response)
 {
 	bool is_news = false;
 	json_t *point;
@@ -350,41 +356,41 @@ void cf_validation_note_response(struct cf_run *run, const struct cf_sent_reques
 
 	if (request->api != KW_API_UpdateFeatures || !may_accept_an_update(response))
 		return;
-	run->has_fresh_level |= !cf_flag(request->body, "validateOnly");
-	json_array_foreach (run->restore_points, i, point)
+	guard->has_fresh_level |= !cf_flag(request->body, "validateOnly");
+	json_array_foreach (guard->undo->restore_points, i, point)
 		if (cf_is_point_for(point, CF_VALIDATION) && !cf_flag(point, "accepted"))
 			is_news = json_object_set_new(point, "accepted", json_true()) == 0;
 	if (is_news)
-		cf_journal_save(run, NULL);
+		cf_journal_save(guard->undo, NULL);
 }
 
-int cf_validation_check_levels(struct cf_run *run, struct kt_err *err)
+int cf_validation_check_levels(struct cf_undo *undo, struct kt_err *err)
 {
 	/* All are read from the same broker. */
-	json_t *first = json_array_get(run->restore_points, cf_restore_point_find(run, CF_VALIDATION, NULL));
+	json_t *first = json_array_get(undo->restore_points, cf_restore_point_find(undo, CF_VALIDATION, NULL));
 	struct kt_err lag = {0};
 
-	if (cf_flag(first, "accepted") && cf_await_propagation(run->target, cf_text(first, "broker"), &lag))
+	if (cf_flag(first, "accepted") && cf_await_propagation(undo->session->target, cf_text(first, "broker"), &lag))
 		kt_fail(err, lag.code, "cannot confirm that a validation has not moved %s: %s", cf_text(first, "what"),
 			lag.text);
-	check_levels(run);
+	check_levels(undo);
 	return lag.code;
 }
 
 static void check_features(struct check *check, json_t *body)
 {
-	struct cf_proofs *proofs = &check->run->target->limits->proofs;
+	struct cf_proofs *proofs = &check->guard->session->target->limits->proofs;
 	struct cf_proof proof = {
 		.api = KW_API_UpdateFeatures, .subject = FEATURE_LEVELS, .why = "a new level may be irreversible"};
 	json_t *update;
 	size_t i;
 
 	pthread_mutex_lock(&proofs->lock);
-	if (find_proof(check->run, &proof))
+	if (find_proof(check->guard->session, &proof))
 		proof.state = CF_PROOF_IGNORED;
 	pthread_mutex_unlock(&proofs->lock);
 	json_array_foreach (json_object_get(body, "featureUpdates"), i, update) {
-		if (!may_move_level(check->run, update))
+		if (!may_move_level(check->guard->undo, update))
 			continue;
 		decide(check, &proof, THE_CLUSTER);
 		if (check->may_write && !check->obstacle.obstacle)
@@ -393,13 +399,13 @@ static void check_features(struct check *check, json_t *body)
 }
 
 /* A real change of a level is the case's to take back. */
-static void forget_levels(struct cf_run *run, json_t *body)
+static void forget_levels(struct cf_undo *undo, json_t *body)
 {
 	json_t *update;
 	size_t i;
 
 	json_array_foreach (json_object_get(body, "featureUpdates"), i, update)
-		json_array_remove(run->restore_points, find_level_point(run, cf_text(update, "feature")));
+		json_array_remove(undo->restore_points, find_level_point(undo, cf_text(update, "feature")));
 }
 
 /* ---- a request ---- */
@@ -426,31 +432,32 @@ static void check_request(struct check *check, json_t *body)
 	}
 }
 
-bool cf_validation_guard(struct cf_run *run, const struct cf_sent_request *request)
+bool cf_validation_guard(struct cf_guard *guard, const struct cf_sent_request *request)
 {
-	struct check check = {.run = run, .api = request->api, .version = request->version};
+	struct check check = {.guard = guard, .api = request->api, .version = request->version};
 
 	if (request->api == KW_API_UpdateFeatures)
-		check_levels(run);
+		check_levels(guard->undo);
 	if (!cf_flag(request->body, "validateOnly")) {
 		if (request->api == KW_API_UpdateFeatures)
-			forget_levels(run, request->body);
+			forget_levels(guard->undo, request->body);
 		return true;
 	}
 	check_request(&check, request->body);
 	if (check.obstacle.obstacle)
-		cf_meet(run, check.obstacle.obstacle, "%s", check.obstacle.reason);
+		cf_meet(guard->session, check.obstacle.obstacle, "%s", check.obstacle.reason);
 	return check.may_write;
 }
 
-struct cf_sighting cf_validation_obstacle(struct cf_run *run, int api, json_t *body)
+struct cf_sighting cf_validation_obstacle(struct cf_guard *guard, int api, json_t *body)
 {
-	struct check check = {.run = run, .api = api, .needs_proof = true};
+	struct check check = {.guard = guard, .api = api, .needs_proof = true};
 	int min, max = 0;
 
-	cf_target_lists(run->target->apis, api, &min, &max);
-	check.version = MIN(MIN(max, kw_request(api)->versions.max), cf_limits_ceiling(run->target->limits, api));
-	check.obstacle = cf_broker_configs_exposure(run, api, body);
+	cf_target_lists(guard->session->target->apis, api, &min, &max);
+	check.version =
+		MIN(MIN(max, kw_request(api)->versions.max), cf_limits_ceiling(guard->session->target->limits, api));
+	check.obstacle = cf_broker_configs_exposure(guard, api, body);
 	check_request(&check, body);
 	return check.obstacle;
 }

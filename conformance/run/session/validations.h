@@ -5,15 +5,15 @@
 #ifndef KASSAY_CONFORMANCE_VALIDATIONS_H
 #define KASSAY_CONFORMANCE_VALIDATIONS_H
 
-#include "conformance/run/session/state.h"
+#include "conformance/run/session/guard.h"
 
-/* The send guard's part. Withholds the request through run->current->met, or returns whether it may write. */
-bool cf_validation_guard(struct cf_run *run, const struct cf_sent_request *request);
+/* The send guard's part. Withholds the request with an obstacle, or returns whether it may write. */
+bool cf_validation_guard(struct cf_guard *guard, const struct cf_sent_request *request);
 /* For verbs that validate values which must not be applied even to the run's own resources: what keeps them from
  * sending a request like `body`, in the newest version. The obstacle is CF_NO_OBSTACLE if nothing does. */
-struct cf_sighting cf_validation_obstacle(struct cf_run *run, int api, json_t *body);
-void cf_validation_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response);
+struct cf_sighting cf_validation_obstacle(struct cf_guard *guard, int api, json_t *body);
+void cf_validation_note_response(struct cf_guard *guard, const struct cf_sent_request *request, json_t *response);
 /* Before undo: notes whether a validation has moved a feature level. Fails if a move may not show yet. */
-int cf_validation_check_levels(struct cf_run *run, struct kt_err *err);
+int cf_validation_check_levels(struct cf_undo *undo, struct kt_err *err);
 
 #endif

@@ -54,9 +54,9 @@ static const char *client_of(json_t *args)
 
 /* A task of another workflow has a group or a transactional id if its case needs their APIs. The name is NULL if there
  * is no such application. */
-static struct application find_application(const struct cf_run *run, json_t *args)
+static struct application find_application(const struct cf_session *session, json_t *args)
 {
-	const struct cf_case *cas = run->instance->cas;
+	const struct cf_case *cas = session->instance->cas;
 	const char *name = json_string_value(json_object_get(args, "application"));
 	struct application found = {0};
 
@@ -71,12 +71,12 @@ static struct application find_application(const struct cf_run *run, json_t *arg
 	return found;
 }
 
-static int check_args(const struct cf_run *run, json_t *args, struct kt_err *err)
+static int check_args(const struct cf_session *session, json_t *args, struct kt_err *err)
 {
-	const char *prefix = cf_text(run->vars, "run"), *topic = cf_text(args, "topic");
+	const char *prefix = cf_text(session->vars, "run"), *topic = cf_text(args, "topic");
 	json_int_t partitions = cf_integer(args, "partitions", 1), stage_ms = cf_integer(args, "stageMs", 1);
 
-	if (!find_application(run, args).name)
+	if (!find_application(session, args).name)
 		return kt_fail(err, KT_EUSAGE, "application: there is no test application named \"%s\"",
 			       cf_text(args, "application"));
 	if (strncmp(topic, prefix, strlen(prefix)) != 0 || topic[strlen(prefix)] != '-')
@@ -103,14 +103,14 @@ static int wanted_partitions(json_t *args)
 	return (int)cf_integer(args, "partitions", cf_flag(args, "java") ? JAVA_PARTITIONS : 1);
 }
 
-static int count_partitions(const struct cf_run *run, json_t *args)
+static int count_partitions(const struct cf_session *session, json_t *args)
 {
-	return cf_topic_partitions(run, cf_text(args, "topic"), wanted_partitions(args));
+	return cf_topic_partitions(session, cf_text(args, "topic"), wanted_partitions(args));
 }
 
-static int delay_ms(const struct cf_run *run, json_t *args)
+static int delay_ms(const struct cf_session *session, json_t *args)
 {
-	return find_application(run, args).group ? cf_group_delay_ms(run->target) : 0;
+	return find_application(session, args).group ? cf_group_delay_ms(session->target) : 0;
 }
 
 /* The value that the run's topics have, or "". */
@@ -139,9 +139,9 @@ static int session_ms(const struct cf_target *target)
 	return MAX(cf_setting(target, "group.min.session.timeout.ms", KAFKA_MIN_SESSION_MS), SHORTEST_SESSION_MS);
 }
 
-json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id)
+json_t *cf_client_job(const struct cf_session *session, json_t *args, json_t *id)
 {
-	const struct cf_target *target = run->target;
+	const struct cf_target *target = session->target;
 	int replicas = target->profile->replication_factor;
 	char address[KT_ADDRESS_MAX];
 	json_t *job = json_pack("{s:O, s:i, s:i, s:b, s:{s:s}}", "id", id, "replicas", replicas ? replicas : 1,
@@ -152,80 +152,81 @@ json_t *cf_client_job(const struct cf_run *run, json_t *args, json_t *id)
 	json_object_set_new(job, "keepsTopics", json_boolean(target->keeps_topics));
 	json_object_set_new(job, "hasGroups", json_boolean(has_groups(target)));
 	json_object_set_new(job, "topicConfigs", json_deep_copy(target->profile->topic_configs));
-	json_object_set_new(job, "batchBytes", json_integer(batch_bytes(target, count_partitions(run, args))));
+	json_object_set_new(job, "batchBytes", json_integer(batch_bytes(target, count_partitions(session, args))));
 	json_object_set_new(job, "setsTimestamps",
 			    json_boolean(!strcmp(topic_config(target, "message.timestamp.type"), "LogAppendTime")));
 	json_object_set_new(job, "sessionMs", json_integer(session_ms(target)));
 	json_object_set_new(job, "task", json_string(CF_ORDINARY_TASK));
 	json_object_update(job, args);
-	json_object_set_new(job, "partitions", json_integer(count_partitions(run, args)));
+	json_object_set_new(job, "partitions", json_integer(count_partitions(session, args)));
 	return job;
 }
 
 /* The job of a step, which does the task of its case. */
-static json_t *task_job(const struct cf_run *run, json_t *args, json_t *id)
+static json_t *task_job(const struct cf_session *session, json_t *args, json_t *id)
 {
-	json_t *job = cf_client_job(run, args, id);
+	json_t *job = cf_client_job(session, args, id);
 
-	json_object_set_new(job, "application", json_string(find_application(run, args).name));
-	json_object_set_new(job, "task", json_string(run->instance->cas->task));
+	json_object_set_new(job, "application", json_string(find_application(session, args).name));
+	json_object_set_new(job, "task", json_string(session->instance->cas->task));
 	if (!json_object_get(args, "stageMs"))
-		json_object_set_new(job, "stageMs", json_integer(cf_integer(job, "stageMs", 0) + delay_ms(run, args)));
+		json_object_set_new(job, "stageMs",
+				    json_integer(cf_integer(job, "stageMs", 0) + delay_ms(session, args)));
 	return job;
 }
 
-static void plan_undo(struct cf_run *run, json_t *args, json_t *id, json_t *report)
+static void plan_undo(struct cf_undo *undo, json_t *args, json_t *id, json_t *report)
 {
-	cf_append_unique(run->topics, json_incref(json_object_get(args, "topic")));
-	if (find_application(run, args).group)
-		cf_append_unique(run->groups, json_incref(id));
-	if (find_application(run, args).transactions)
-		cf_append_unique(run->transactions, json_incref(id));
+	cf_append_unique(undo->session->topics, json_incref(json_object_get(args, "topic")));
+	if (find_application(undo->session, args).group)
+		cf_append_unique(undo->groups, json_incref(id));
+	if (find_application(undo->session, args).transactions)
+		cf_append_unique(undo->transactions, json_incref(id));
 	if (cf_flag(report, "hasSecondId"))
-		cf_append_unique(run->transactions, json_sprintf(CF_APP_SECOND_ID, json_string_value(id)));
+		cf_append_unique(undo->transactions, json_sprintf(CF_APP_SECOND_ID, json_string_value(id)));
 }
 
 /* librdkafka may retry a denied FindCoordinator until it times out, so the kit asks first. The client is left to meet
  * any other error. */
-static bool is_denied(struct cf_run *run, enum cf_role role, const char *id)
+static bool is_denied(struct cf_session *session, enum cf_role role, const char *id)
 {
-	cf_run_route(run, run->current->options.actor, (struct cf_destination){.role = role, .name = id},
-		     &(struct kt_err){0});
-	run->current->routing.used = NULL;
-	return cf_is_denied(run);
+	cf_session_route(session, session->current->options.actor, (struct cf_destination){.role = role, .name = id},
+			 &(struct kt_err){0});
+	session->current->routing.used = NULL;
+	return cf_is_denied(session);
 }
 
-static int check_access(struct cf_run *run, struct application application, const char *id, struct kt_err *err)
+static int check_access(struct cf_session *session, struct application application, const char *id, struct kt_err *err)
 {
-	if ((application.transactions && is_denied(run, CF_TO_TRANSACTION, id)) ||
-	    (application.group && is_denied(run, CF_TO_GROUP, id)))
-		return kt_fail(err, KT_EABSENT, "%s", run->current->met.reason);
-	json_object_clear(run->current->asked);
+	if ((application.transactions && is_denied(session, CF_TO_TRANSACTION, id)) ||
+	    (application.group && is_denied(session, CF_TO_GROUP, id)))
+		return kt_fail(err, KT_EABSENT, "%s", session->current->met.reason);
+	json_object_clear(session->current->asked);
 	return 0;
 }
 
 /* The tasks use the clients' default timeouts, and have up to two members. */
-static bool meets_limit(const struct cf_run *run, json_t *args, int code, char *why, size_t size)
+static bool meets_limit(const struct cf_session *session, json_t *args, int code, char *why, size_t size)
 {
-	const char *name = find_application(run, args).name;
+	const char *name = find_application(session, args).name;
 	struct cf_demand demand = {strcmp(name, "group-848") ? KW_API_JoinGroup : KW_API_ConsumerGroupHeartbeat,
 				   json_pack("{s:i, s:i}", "sessionTimeoutMs", 45000, "transactionTimeoutMs", 60000),
 				   .members = 2};
-	bool is_met = cf_limit_explains(run->target, code, demand, why, size);
+	bool is_met = cf_limit_explains(session->target, code, demand, why, size);
 
 	json_decref(demand.request);
 	return is_met;
 }
 
 /* `mismatch` is "", or the versions that explain a failure. */
-static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatch, struct kt_err *err)
+static int judge(struct cf_session *session, struct cf_outcome *out, const char *mismatch, struct kt_err *err)
 {
 	json_t *report = out->subject;
 	const char *client = cf_text(report, "client");
 	int code = (int)cf_integer(report, "code", 0);
 	char why[300];
 
-	if (meets_limit(run, json_object_get(out->evidence, "request"), code, why, sizeof why)) {
+	if (meets_limit(session, json_object_get(out->evidence, "request"), code, why, sizeof why)) {
 		out->obstacle = CF_OBSTACLE_LIMIT;
 		return kt_fail(err, KT_EABSENT, "%s", why);
 	}
@@ -239,7 +240,7 @@ static int judge(struct cf_run *run, struct cf_outcome *out, const char *mismatc
 		return kt_fail(err, KT_EPEER, "%s", cf_text(report, "failure"));
 	}
 	if (cf_is_denial(code))
-		cf_meet(run,
+		cf_meet(session,
 			cf_is_topic_limit(code)			 ? CF_OBSTACLE_TOPIC_DENIAL
 			: code == KW_ERR_TOPIC_DELETION_DISABLED ? CF_OBSTACLE_POLICY
 								 : CF_OBSTACLE_DENIAL,
@@ -278,19 +279,19 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	bool is_java = cf_flag(args, "java");
 	char mismatch[200] = "";
 
-	if (check_args(run, args, err))
+	if (check_args(&run->session, args, err))
 		return err->code;
 	if (is_java && !profile->java)
 		return kt_fail(err, KT_EABSENT, "the step needs --java-client");
 	if (!is_java && cf_client_fit(run->target, run->instance->cas, mismatch, sizeof mismatch) == CF_CLIENT_TOO_OLD)
 		return kt_fail(err, KT_EABSENT, "%s", mismatch);
-	json_t *id = json_sprintf("%s-client", cf_text(run->vars, "run"));
+	json_t *id = json_sprintf("%s-client", cf_text(run->session.vars, "run"));
 
-	if (check_access(run, find_application(run, args), json_string_value(id), err)) {
+	if (check_access(&run->session, find_application(&run->session, args), json_string_value(id), err)) {
 		json_decref(id);
 		return err->code;
 	}
-	json_t *job = task_job(run, args, id);
+	json_t *job = task_job(&run->session, args, id);
 
 	/* An ordinary task of Java only reads a topic that its case has written. */
 	run->ledgers.has_other_writer |=
@@ -298,19 +299,19 @@ int cf_verb_client(struct cf_run *run, json_t *args, struct cf_outcome *out, str
 	out->subject = is_java ? cf_java_run(profile->java, job, &profile->login, run->target->limits->stop, err)
 			       : cf_child_run(job, &profile->login, run->target->limits->stop, err);
 	json_object_set_new(out->subject, "client", json_string(client_of(args)));
-	json_int_t slowest_ms = cf_integer(out->subject, "slowestStageMs", 0) - delay_ms(run, args);
+	json_int_t slowest_ms = cf_integer(out->subject, "slowestStageMs", 0) - delay_ms(&run->session, args);
 
 	json_object_set_new(out->subject, "slowestStageMs", json_integer(slowest_ms > 0 ? slowest_ms : 0));
 	json_object_set_new(out->subject, "hasFewerPartitions",
-			    json_boolean(count_partitions(run, args) < wanted_partitions(args)));
+			    json_boolean(count_partitions(&run->session, args) < wanted_partitions(args)));
 	/* A client that has begun a stage, or was stopped before it could say so, may have left something. */
 	if (json_array_size(json_object_get(out->subject, "stages")) > 1 || cf_flag(out->subject, "abandoned"))
-		plan_undo(run, args, id, out->subject);
+		plan_undo(&run->undo, args, id, out->subject);
 	out->evidence = json_pack("{s:O}", "request", args);
 	describe_failure(out);
 	out->answered = true;
 	out->fate = CF_NO_CONNECTION;
 	json_decref(job);
 	json_decref(id);
-	return out->subject ? judge(run, out, mismatch, err) : err->code;
+	return out->subject ? judge(&run->session, out, mismatch, err) : err->code;
 }

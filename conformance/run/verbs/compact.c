@@ -26,33 +26,33 @@ const struct cf_arg cf_args_compact[] = {
 
 /* The control API's {"error": text}, or what else it said. A conflict is the case's fault, unless the case has set a
  * cleanup policy, which the broker may not have applied. */
-static void refuse(const struct cf_run *run, int status, const char *answer, struct kt_err *err)
+static void refuse(const struct cf_session *session, int status, const char *answer, struct kt_err *err)
 {
 	json_t *json = json_loads(answer, 0, NULL);
 	const char *why = json_string_value(json_object_get(json, "error"));
-	bool sets_policy = cf_traits_set_config(&run->instance->cas->traits, "cleanup.policy");
+	bool sets_policy = cf_traits_set_config(&session->instance->cas->traits, "cleanup.policy");
 
 	kt_fail(err, status == CONFLICT && sets_policy ? KT_EPEER : KT_EUSAGE,
 		"the fakebroker's control API returned HTTP status %d: %.300s", status, why ? why : answer);
 	json_decref(json);
 }
 
-static int ask_control(struct cf_run *run, const char *topic, json_int_t partition, struct kt_err *err)
+static int ask_control(struct cf_session *session, const char *topic, json_int_t partition, struct kt_err *err)
 {
 	char url[600], *answer = NULL;
 	int status = 0;
 
 	snprintf(url, sizeof url,
-		 "%s/v1/partitions/%s/%lld/compact", run->target->control_url, topic, (long long)partition);
-	if (kc_http("POST", url, NULL, run->target->profile->timeout, &status, &answer, err) == 0 && status != OK)
-		refuse(run, status, answer, err);
+		 "%s/v1/partitions/%s/%lld/compact", session->target->control_url, topic, (long long)partition);
+	if (kc_http("POST", url, NULL, session->target->profile->timeout, &status, &answer, err) == 0 && status != OK)
+		refuse(session, status, answer, err);
 	free(answer);
 	return err->code;
 }
 
-static int set_ratio(struct cf_run *run, const char *topic, const char *value, struct kt_err *err)
+static int set_ratio(struct cf_session *session, const char *topic, const char *value, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
+	struct cf_link *link = cf_session_link(session, "broker", NULL, err);
 	json_t *answer = NULL, *row;
 	char why[400];
 
@@ -90,7 +90,7 @@ static bool is_gone(json_t *subject, json_int_t offset)
 static _Atomic int64_t last_compacted_at;
 
 /* Fetches from that record on until it is not there, or the time is up; the outcome is the last fetch's, and `gone`. */
-static int await(struct cf_run *run, json_t *args, int64_t ms, struct cf_outcome *out, struct kt_err *err)
+static int await(struct cf_session *session, json_t *args, int64_t ms, struct cf_outcome *out, struct kt_err *err)
 {
 	json_int_t offset = json_integer_value(json_object_get(args, "gone"));
 	json_t *fetch = json_pack("{s:O, s:I}", "topic", json_object_get(args, "topic"), "offset", offset);
@@ -99,7 +99,7 @@ static int await(struct cf_run *run, json_t *args, int64_t ms, struct cf_outcome
 
 	if (json_object_get(args, "partition"))
 		json_object_set(fetch, "partition", json_object_get(args, "partition"));
-	while (cf_verb_fetch(run, fetch, out, err) == 0) {
+	while (cf_verb_fetch(session, fetch, out, err) == 0) {
 		struct timespec ts = {.tv_nsec = POLL * 1000000L};
 
 		gone = is_gone(out->subject, offset);
@@ -117,14 +117,14 @@ static int await(struct cf_run *run, json_t *args, int64_t ms, struct cf_outcome
 }
 
 /* What the log does not have is not there after the round either, which proves nothing. */
-static int must_be_within(struct cf_run *run, json_t *args, struct kt_err *err)
+static int must_be_within(struct cf_session *session, json_t *args, struct kt_err *err)
 {
 	json_t *ask = json_pack("{s:O, s:O*}", "topic", json_object_get(args, "topic"), "partition",
 				json_object_get(args, "partition"));
 	json_int_t offset = json_integer_value(json_object_get(args, "gone")), end;
 	struct cf_outcome out = {0};
 
-	if (cf_verb_end_offset(run, ask, &out, err) == 0 && out.subject && cf_error_code(out.subject) == 0) {
+	if (cf_verb_end_offset(session, ask, &out, err) == 0 && out.subject && cf_error_code(out.subject) == 0) {
 		end = json_integer_value(json_object_get(out.subject, "offset"));
 		if (offset < 0 || offset >= end)
 			kt_fail(err, KT_EUSAGE, "\"gone\": there is no record at offset %lld; the log ends at %lld",
@@ -137,17 +137,18 @@ static int must_be_within(struct cf_run *run, json_t *args, struct kt_err *err)
 
 /* A cleaner that is slow cannot be told from one that is wrong, so a timeout is inconclusive. If no case has seen a
  * compaction by then, later cases do not wait again. */
-static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf_outcome *out, struct kt_err *err)
+static int await_cleaner(struct cf_session *session, json_t *args, int64_t ms, struct cf_outcome *out,
+			 struct kt_err *err)
 {
 	static const char *const needs[] = {"setting:log.cleaner.enable=true", "setting:log.cleaner.threads>=1",
 					    "setting:log.cleaner.backoff.ms<=30000"};
-	atomic_int *state = run->target->compaction;
+	atomic_int *state = session->target->compaction;
 	const char *topic = cf_text(args, "topic");
 	int unknown = CF_COMPACTION_UNKNOWN;
 	char why[300];
 
 	for (size_t i = 0; i < sizeof needs / sizeof *needs; i++) {
-		if (cf_target_has(run->target, needs[i], why, sizeof why))
+		if (cf_target_has(session->target, needs[i], why, sizeof why))
 			continue;
 		out->obstacle = CF_OBSTACLE_LIMIT;
 		snprintf(out->field, sizeof out->field, "%s", needs[i]);
@@ -157,31 +158,31 @@ static int await_cleaner(struct cf_run *run, json_t *args, int64_t ms, struct cf
 		return kt_fail(err, KT_ETIMEOUT,
 			       "did not wait for compaction, because an earlier case of this run already timed "
 			       "out waiting for the broker's log cleaner");
-	if (set_ratio(run, topic, "0", err) || await(run, args, ms, out, err))
+	if (set_ratio(session, topic, "0", err) || await(session, args, ms, out, err))
 		return err->code;
 	if (cf_flag(out->subject, "gone") && state)
 		*state = CF_COMPACTION_SEEN;
 	if (cf_flag(out->subject, "gone") || cf_error_code(out->subject))
-		return set_ratio(run, topic, "1", err);
+		return set_ratio(session, topic, "1", err);
 	if (state)
 		atomic_compare_exchange_strong(state, &unknown, CF_COMPACTION_ABSENT);
 	return kt_fail(err, KT_ETIMEOUT, "the log cleaner did not compact the partition within %lld s",
 		       (long long)ms / 1000);
 }
 
-int cf_verb_compact(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_compact(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *topic = json_string_value(json_object_get(args, "topic"));
 	json_t *wait = json_object_get(args, "timeoutMs");
-	int64_t ms = cf_profile_wait(run->target->profile, wait ? (int)json_integer_value(wait) : WAIT);
+	int64_t ms = cf_profile_wait(session->target->profile, wait ? (int)json_integer_value(wait) : WAIT);
 
-	if (must_be_within(run, args, err))
+	if (must_be_within(session, args, err))
 		return err->code;
-	if (run->target->can[CF_CAN_CONTROL].present) {
-		if (ask_control(run, topic, json_integer_value(json_object_get(args, "partition")), err) == 0)
-			await(run, args, 0, out, err);
+	if (session->target->can[CF_CAN_CONTROL].present) {
+		if (ask_control(session, topic, json_integer_value(json_object_get(args, "partition")), err) == 0)
+			await(session, args, 0, out, err);
 	} else {
-		await_cleaner(run, args, ms, out, err);
+		await_cleaner(session, args, ms, out, err);
 	}
 	return err->code;
 }

@@ -73,15 +73,15 @@ static json_t *alterations(json_t *args)
 	return out;
 }
 
-int cf_verb_alter(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_alter(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, json_string_value(json_object_get(args, "to")), NULL, err);
+	struct cf_link *link = cf_session_link(session, json_string_value(json_object_get(args, "to")), NULL, err);
 	const char *name;
 	int type;
 
 	if (!link || split_resource(args, &type, &name, err))
 		return err->code;
-	cf_run_ask(run, link, INCREMENTAL_ALTER_CONFIGS, args,
+	cf_session_ask(session, link, INCREMENTAL_ALTER_CONFIGS, args,
 		   json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", type, "resourceName", name,
 			     "configs", alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
 		   out, err);
@@ -89,16 +89,16 @@ int cf_verb_alter(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	return err->code;
 }
 
-int cf_verb_describe(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_describe(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, "broker", NULL, err);
+	struct cf_link *link = cf_session_link(session, "broker", NULL, err);
 	json_t *keys = json_object_get(args, "keys");
 	const char *name;
 	int type;
 
 	if (!link || split_resource(args, &type, &name, err))
 		return err->code;
-	cf_run_ask(run, link, DESCRIBE_CONFIGS, args,
+	cf_session_ask(session, link, DESCRIBE_CONFIGS, args,
 		   json_pack("{s:[{s:i, s:s, s:O}]}", "resources", "resourceType", type, "resourceName", name,
 			     "configurationKeys", keys ? keys : json_null()),
 		   out, err);

@@ -136,10 +136,10 @@ static int isolation_arg(json_t *args)
 }
 
 /* One request. The partition's part of the answer, or NULL; borrowed of out. */
-static json_t *fetch_from(struct cf_run *run, struct cf_link *link, json_t *args, json_int_t offset,
+static json_t *fetch_from(struct cf_session *session, struct cf_link *link, json_t *args, json_int_t offset,
 			  struct cf_outcome *out, struct kt_err *err)
 {
-	cf_run_ask(run, link, KW_API_Fetch, args,
+	cf_session_ask(session, link, KW_API_Fetch, args,
 		   json_pack("{s:i, s:i, s:i, s:i, s:[{s:s, s:[{s:I, s:I, s:i}]}]}", "maxWaitMs", 500,
 			     "minBytes", (int)cf_integer(args, "minBytes", 1),
 			     "maxBytes", 52428800, "isolationLevel", isolation_arg(args), "topics", "topic",
@@ -154,7 +154,7 @@ static json_t *fetch_from(struct cf_run *run, struct cf_link *link, json_t *args
 /* ---- up to the end ---- */
 
 struct rest {
-	struct cf_run *run;
+	struct cf_session *session;
 	struct cf_link *link;
 	json_t *args;
 	struct cf_outcome *out;      /* of the step: gets the records, and the bytes */
@@ -238,7 +238,7 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 			break;
 		}
 		rest->asked++;
-		partition = fetch_from(rest->run, rest->link, rest->args, next, &more, err);
+		partition = fetch_from(rest->session, rest->link, rest->args, next, &more, err);
 		keep_bytes(rest, more.evidence);
 		if (more.session_ended)
 			cf_outcome_expire(rest->out, err);
@@ -251,15 +251,15 @@ static int fetch_rest(struct rest *rest, json_int_t next, struct kt_err *err)
 	return err->code;
 }
 
-int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_fetch(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_step_link(run, run->current->options.actor, args, "leader", err);
+	struct cf_link *link = cf_session_step_link(session, session->current->options.actor, args, "leader", err);
 	json_t *partition;
 	json_int_t next;
 
 	if (!link)
 		return err->code;
-	partition = fetch_from(run, link, args, json_integer_value(json_object_get(args, "offset")), out, err);
+	partition = fetch_from(session, link, args, json_integer_value(json_object_get(args, "offset")), out, err);
 	json_decref(out->subject);
 	out->subject = partition ? json_copy(partition) : json_copy(out->body);
 	if (!partition)
@@ -268,7 +268,7 @@ int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	json_object_set_new(out->subject, "batches", json_array());
 	next = cf_records_decode(partition, out->subject);
 	if (json_is_true(json_object_get(args, "toEnd"))) {
-		struct rest rest = {.run = run, .link = link, .args = args, .out = out,
+		struct rest rest = {.session = session, .link = link, .args = args, .out = out,
 				    .deadline = kc_now_ms() + link->timeout};
 
 		fetch_rest(&rest, next, err);
@@ -276,14 +276,14 @@ int cf_verb_fetch(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	return err->code;
 }
 
-int cf_verb_end_offset(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_end_offset(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_step_link(run, run->current->options.actor, args, "leader", err);
+	struct cf_link *link = cf_session_step_link(session, session->current->options.actor, args, "leader", err);
 	const char *topic = cf_text(args, "topic");
 
 	if (!link)
 		return err->code;
-	cf_run_ask(run, link, KW_API_ListOffsets, args,
+	cf_session_ask(session, link, KW_API_ListOffsets, args,
 		   json_pack("{s:i, s:i, s:[{s:s, s:[{s:I, s:I}]}]}", "replicaId", -1, "isolationLevel",
 			     isolation_arg(args), "topics", "name", topic, "partitions", "partitionIndex",
 			     partition_arg(args), "timestamp", (json_int_t)LATEST_OFFSET),

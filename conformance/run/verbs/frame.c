@@ -47,11 +47,11 @@ static json_t *all_edits(json_t *args)
 	return edits;
 }
 
-int cf_verb_frame(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_frame(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *topic = json_string_value(json_object_get(args, "topic")),
 		   *at = json_string_value(json_object_get(args, "at"));
-	struct cf_link *link = cf_run_link(run, topic ? "leader" : "broker", topic, err);
+	struct cf_link *link = cf_session_link(session, topic ? "leader" : "broker", topic, err);
 	struct kt_err why = {0};
 	json_t *edits = NULL;
 	bool bad_edits = false;

@@ -13,16 +13,16 @@ const struct cf_arg cf_args_grant[] = {
 };
 
 /* As a prefix, the bare name of case 1 would also cover the names of case 12. */
-static bool is_on_own_names(const struct cf_run *run, const struct kw_acl_spec *spec)
+static bool is_on_own_names(const struct cf_session *session, const struct kw_acl_spec *spec)
 {
 	return (spec->resource == KW_ACL_TOPIC || spec->resource == KW_ACL_GROUP ||
 		spec->resource == KW_ACL_TRANSACTIONAL_ID) &&
-	       cf_ids_is_own_name(&run->ids, spec->name) &&
-	       (spec->pattern == KW_ACL_LITERAL || strcmp(spec->name, run->ids.prefix) != 0);
+	       cf_ids_is_own_name(&session->ids, spec->name) &&
+	       (spec->pattern == KW_ACL_LITERAL || strcmp(spec->name, session->ids.prefix) != 0);
 }
 
 /* Other real users get at most the right to see the case's names. */
-static bool has_harmless_principal(const struct cf_run *run, const struct kw_acl_spec *spec)
+static bool has_harmless_principal(const struct cf_session *session, const struct kw_acl_spec *spec)
 {
 	static const char type[] = "User:";
 
@@ -31,30 +31,30 @@ static bool has_harmless_principal(const struct cf_run *run, const struct kw_acl
 	if (strcmp(spec->principal, KW_ACL_ANY_USER) == 0)
 		return spec->permission == KW_ACL_ALLOW && spec->operations == 1U << KW_ACL_DESCRIBE;
 	return strncmp(spec->principal, type, strlen(type)) == 0 &&
-	       cf_ids_is_own_name(&run->ids, spec->principal + strlen(type));
+	       cf_ids_is_own_name(&session->ids, spec->principal + strlen(type));
 }
 
-static void add_acls(const struct cf_run *run, struct kt_obj *obj, json_t *acls)
+static void add_acls(const struct cf_session *session, struct kt_obj *obj, json_t *acls)
 {
 	struct kw_acl_spec spec;
 
 	if (kw_acl_spec_read(obj, &spec))
 		return;
-	if (!is_on_own_names(run, &spec))
+	if (!is_on_own_names(session, &spec))
 		kt_obj_fail(obj, "resourceName", KT_EUSAGE,
 			    "must be a topic, group or transactional id that begins with ${run}, or a prefix that "
 			    "begins with ${run}-");
-	if (!has_harmless_principal(run, &spec))
+	if (!has_harmless_principal(session, &spec))
 		kt_obj_fail(obj, "principal", KT_EUSAGE,
 			    "must begin with User:${run}, or be User:* in an ACL that allows only Describe");
 	if (!spec.principal)
-		spec.principal = run->target->profile->grantee;
+		spec.principal = session->target->profile->grantee;
 	for (int operation = KW_ACL_ALL; kw_acl_operations[operation]; operation++)
 		if (spec.operations & 1U << operation)
 			cf_append_unique(acls, cf_acl_new(&spec, (enum kw_acl_operation)operation));
 }
 
-static int read_acls(const struct cf_run *run, json_t *args, json_t *acls, struct kt_err *err)
+static int read_acls(const struct cf_session *session, json_t *args, json_t *acls, struct kt_err *err)
 {
 	struct kt_obj step, obj;
 	struct kt_arr list;
@@ -62,42 +62,42 @@ static int read_acls(const struct cf_run *run, json_t *args, json_t *acls, struc
 	kt_obj_open(&step, NULL, args, "grant", err);
 	kt_obj_array(&step, "acls", &list);
 	while (kt_arr_object(&list, &obj))
-		add_acls(run, &obj, acls);
+		add_acls(session, &obj, acls);
 	return err->code;
 }
 
 /* An error code of the broker is the step's subject, which a case may expect. */
-static void replace(struct cf_run *run, json_t *acls, struct cf_outcome *out, struct kt_err *err)
+static void replace(struct cf_undo *undo, json_t *acls, struct cf_outcome *out, struct kt_err *err)
 {
-	bool is_stranger = strcmp(run->current->options.actor, CF_UNPRIVILEGED) == 0;
+	bool is_stranger = strcmp(undo->session->current->options.actor, CF_UNPRIVILEGED) == 0;
 	struct kt_err why = {0};
 	int rejection;
 
-	if (cf_acls_replace(run, acls, &rejection, &why) && !rejection) {
+	if (cf_acls_replace(undo, acls, &rejection, &why) && !rejection) {
 		*err = why;
 		return;
 	}
 	if (rejection == KW_ERR_SECURITY_DISABLED)
 		kt_fail(err, KT_EABSENT, "cannot create ACLs, because the broker has no authorizer");
 	else if (rejection == KW_ERR_CLUSTER_AUTHORIZATION_FAILED && !is_stranger)
-		cf_meet(run, CF_OBSTACLE_DENIAL, "missing ACL: Alter on Cluster");
+		cf_meet(undo->session, CF_OBSTACLE_DENIAL, "missing ACL: Alter on Cluster");
 	else if (cf_is_denial(rejection) && !is_stranger)
-		cf_meet(run, CF_OBSTACLE_DENIAL, "denied by a broker policy: %.250s", why.text);
+		cf_meet(undo->session, CF_OBSTACLE_DENIAL, "denied by a broker policy: %.250s", why.text);
 	out->answered = true;
 	out->subject = json_pack("{s:i, s:s}", "errorCode", rejection, "errorMessage", why.text);
 }
 
-int cf_verb_grant(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_grant(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	char why[500];
 	json_t *acls;
 
 	out->fate = CF_NO_CONNECTION;
-	if (!cf_target_has(run->target, cf_capability_name(CF_CAN_GRANT_ACLS), why, sizeof why))
+	if (!cf_target_has(undo->session->target, cf_capability_name(CF_CAN_GRANT_ACLS), why, sizeof why))
 		return kt_fail(err, KT_EABSENT, "%s", why);
 	acls = json_array();
-	if (read_acls(run, args, acls, err) == 0)
-		replace(run, acls, out, err);
+	if (read_acls(undo->session, args, acls, err) == 0)
+		replace(undo, acls, out, err);
 	if (cf_is_broker_fault(err->code))
 		out->kind = CF_KIND_WRONG_VALUE;
 	json_decref(acls);

@@ -45,9 +45,9 @@ static int choose(const struct cf_target *target, bool needs_rule, int *level, j
 	return 0;
 }
 
-int cf_verb_level(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_level(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	json_t *config = json_object_get(run->target->profile->names, "mv.broker-config");
+	json_t *config = json_object_get(undo->session->target->profile->names, "mv.broker-config");
 	const char *statics = cf_text(args, "staticConfigs");
 	int level = (int)cf_integer(args, "to", 0);
 	bool needs_rule = strcmp(statics, "checked") == 0;
@@ -55,10 +55,11 @@ int cf_verb_level(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 	out->fate = CF_NO_CONNECTION;
 	if (*statics && !needs_rule && strcmp(statics, "kept") != 0)
 		return kt_fail(err, KT_EUSAGE, "staticConfigs must be \"kept\" or \"checked\"");
-	if ((*statics && choose(run->target, needs_rule, &level, &config, err)) || cf_level_move(run, level, err))
+	if ((*statics && choose(undo->session->target, needs_rule, &level, &config, err)) ||
+	    cf_level_move(undo, level, err))
 		return err->code;
 	out->answered = true;
 	out->subject = json_pack("{s:i, s:s?}", "next", level + 1, "config", json_string_value(config));
-	cf_run_set(run, "level", json_integer(level));
+	cf_session_set(undo->session, "level", json_integer(level));
 	return 0;
 }

@@ -53,11 +53,11 @@ static bool names_topic(json_t *args, json_t *line)
 }
 
 /* Of the broker that the case talks to: others see requests of their own. */
-static bool is_wanted(const struct cf_run *run, json_t *args, json_t *line)
+static bool is_wanted(const struct cf_session *session, json_t *args, json_t *line)
 {
 	json_t *node = json_object_get(line, "node");
 
-	return (!node || json_integer_value(node) == run->target->broker_id) && is(args, "call", line, "call") &&
+	return (!node || json_integer_value(node) == session->target->broker_id) && is(args, "call", line, "call") &&
 	       is(args, "instance", line, "instance") && is(args, "api", line, "api") && names_topic(args, line) &&
 	       is(args, "clientId", line, "clientId");
 }
@@ -73,7 +73,7 @@ static json_t *complete(json_t *line)
 }
 
 /* A line that is still being written ends the list. */
-static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *lines, struct kt_err *err)
+static int read_lines(const struct cf_session *session, FILE *f, json_t *args, json_t *lines, struct kt_err *err)
 {
 	char *text = NULL;
 	size_t cap = 0;
@@ -88,8 +88,8 @@ static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *l
 		if (!json_is_object(line))
 			kt_fail(err, KT_ESYNTAX,
 				"%s: line %d of this case's observer output is not a JSON object: %s",
-				run->target->observations, number, line ? "it is a JSON array" : why.text);
-		else if (is_wanted(run, args, complete(line)))
+				session->target->observations, number, line ? "it is a JSON array" : why.text);
+		else if (is_wanted(session, args, complete(line)))
 			json_array_append(lines, line);
 		json_decref(line);
 	}
@@ -99,9 +99,10 @@ static int read_lines(const struct cf_run *run, FILE *f, json_t *args, json_t *l
 
 /* What the file has gained since it had that size, as far as it is wanted. One that is not there may come to be: the
  * target makes it. */
-int cf_observations_read(const struct cf_run *run, int64_t from, json_t *args, json_t *lines, struct kt_err *err)
+int cf_observations_read(const struct cf_session *session, int64_t from, json_t *args, json_t *lines,
+			 struct kt_err *err)
 {
-	const char *file = run->target->observations;
+	const char *file = session->target->observations;
 	FILE *f = fopen(file, "r");
 
 	if (from < 0)
@@ -109,7 +110,7 @@ int cf_observations_read(const struct cf_run *run, int64_t from, json_t *args, j
 	else if (!f || fseeko(f, from, SEEK_SET) != 0)
 		kt_fail(err, errno == ENOENT ? KT_ENET : KT_EFILE, "%s: %s", file, strerror(errno));
 	else
-		read_lines(run, f, args, lines, err);
+		read_lines(session, f, args, lines, err);
 	if (f)
 		fclose(f);
 	return err->code;
@@ -126,16 +127,16 @@ static int64_t size_of(const char *file)
 
 /* A broker may answer an alteration before it is in force: the observer's own first line says when it is. One that was
    in force already writes none, and costs the time-out. */
-static void await_configure(const struct cf_run *run, int64_t from)
+static void await_configure(const struct cf_session *session, int64_t from)
 {
-	int64_t deadline = kc_now_ms() + run->target->profile->timeout;
+	int64_t deadline = kc_now_ms() + session->target->profile->timeout;
 	json_t *args = json_pack("{s:s}", "call", "configure"), *lines = json_array();
 	struct timespec poll = {.tv_nsec = POLL_MS * 1000000L};
 
 	while (json_array_size(lines) == 0 && kc_now_ms() < deadline) {
 		struct kt_err err = {0};
 
-		if (cf_observations_read(run, from, args, lines, &err) || json_array_size(lines) == 0)
+		if (cf_observations_read(session, from, args, lines, &err) || json_array_size(lines) == 0)
 			nanosleep(&poll, NULL);
 	}
 	json_decref(args);
@@ -145,9 +146,9 @@ static void await_configure(const struct cf_run *run, int64_t from)
 void cf_observations_begin(struct cf_run *run)
 {
 	cf_exchanges_begin(run);
-	run->exchanges_from = size_of(run->target->observations);
-	if (run->observed_from < 0)
-		run->observed_from = run->exchanges_from;
+	run->observing.exchanges_from = size_of(run->target->observations);
+	if (run->observing.observed_from < 0)
+		run->observing.observed_from = run->observing.exchanges_from;
 }
 
 /* An earlier case may have failed to undo its change of the observer. */
@@ -187,10 +188,10 @@ int cf_verb_observing(struct cf_run *run, json_t *args, struct cf_outcome *out, 
 		return 0;
 	}
 	alter = json_pack("{s:s, s:{s:O}}", "resource", "broker:", "set", "observer.class.name", class);
-	code = cf_verb_alter(run, alter, out, err);
+	code = cf_verb_alter(&run->session, alter, out, err);
 	json_decref(alter);
 	if (code == 0 && out->answered && cf_error_code(out->subject) == 0)
-		await_configure(run, from);
+		await_configure(&run->session, from);
 	cf_observations_begin(run);
 	return code;
 }
@@ -204,7 +205,7 @@ int cf_verb_observed(struct cf_run *run, json_t *args, struct cf_outcome *out, s
 	size_t n;
 
 	out->fate = CF_NO_CONNECTION;
-	cf_observations_read(run, run->observed_from, args, lines, err);
+	cf_observations_read(&run->session, run->observing.observed_from, args, lines, err);
 	n = json_array_size(lines);
 	first = n ? json_array_get(lines, 0) : json_null();
 	last = n ? json_array_get(lines, n - 1) : json_null();

@@ -54,7 +54,7 @@ int cf_verb_observed_address(struct cf_run *run, json_t *args, struct cf_outcome
 	out->fate = CF_NO_CONNECTION;
 	out->kind = CF_KIND_WRONG_VALUE;
 	if (send_request(run->target, err) == 0 &&
-	    cf_observations_read(run, run->observed_from, filter, lines, err) == 0) {
+	    cf_observations_read(&run->session, run->observing.observed_from, filter, lines, err) == 0) {
 		if (json_array_size(lines) == 0)
 			kt_fail(err, KT_EWRONG, "an ApiVersions request did not reach the observer");
 		else

@@ -41,7 +41,7 @@ static json_t *facts_of(const char *topic, json_int_t index, json_t *partition)
 }
 
 /* Returns a new array with the facts of each partition that carries records. */
-static json_t *traffic_of(const struct cf_run *run, json_t *exchange)
+static json_t *traffic_of(const struct cf_session *session, json_t *exchange)
 {
 	json_int_t api = cf_integer(exchange, "apiKey", -1);
 	const struct carrier *carrier = api == KW_API_Produce ? &produced : &fetched;
@@ -49,8 +49,9 @@ static json_t *traffic_of(const struct cf_run *run, json_t *exchange)
 	size_t i, k;
 
 	json_array_foreach (json_object_get(json_object_get(exchange, carrier->message), carrier->topics), i, topic) {
-		const char *name = *cf_text(topic, carrier->name) ? cf_text(topic, carrier->name)
-								  : cf_ids_topic(&run->ids, cf_text(topic, "topicId"));
+		const char *name = *cf_text(topic, carrier->name)
+					   ? cf_text(topic, carrier->name)
+					   : cf_ids_topic(&session->ids, cf_text(topic, "topicId"));
 
 		json_array_foreach (json_object_get(topic, carrier->partitions), k, partition)
 			if (*cf_text(partition, "records"))
@@ -91,9 +92,9 @@ static bool has_partition(json_t *line, json_t *facts, char why[TEXT_SIZE])
 }
 
 /* The five facts of KIP-388. Address translation may hide the client's own address, so any will do. */
-static bool has_facts(const struct cf_run *run, json_t *line, json_t *traffic, char why[TEXT_SIZE])
+static bool has_facts(const struct cf_session *session, json_t *line, json_t *traffic, char why[TEXT_SIZE])
 {
-	const char *principal = cf_text(run->vars, "principal");
+	const char *principal = cf_text(session->vars, "principal");
 	json_t *facts;
 	size_t i;
 
@@ -114,14 +115,15 @@ static bool has_facts(const struct cf_run *run, json_t *line, json_t *traffic, c
 }
 
 /* Moves the request's line from `lines` to `taken`. Otherwise, `why` gets the end of a sentence about the request. */
-static bool take_line(const struct cf_run *run, json_t *exchange, json_t *lines, json_t *taken, char why[TEXT_SIZE])
+static bool take_line(const struct cf_session *session, json_t *exchange, json_t *lines, json_t *taken,
+		      char why[TEXT_SIZE])
 {
-	json_t *traffic = traffic_of(run, exchange), *line = NULL;
+	json_t *traffic = traffic_of(session, exchange), *line = NULL;
 	size_t i;
 
 	*why = '\0';
 	json_array_foreach (lines, i, line)
-		if (is_same_request(line, exchange) && has_facts(run, line, traffic, why))
+		if (is_same_request(line, exchange) && has_facts(session, line, traffic, why))
 			break;
 	json_decref(traffic);
 	return i < json_array_size(lines) && json_array_append(taken, line) == 0 && json_array_remove(lines, i) == 0;
@@ -157,8 +159,8 @@ static void compare(const struct cf_run *run, json_t *lines, json_t *taken, stru
 	json_t *item;
 	size_t i;
 
-	json_array_foreach (run->exchanges, i, item)
-		if (gets_response(item) && !take_line(run, item, lines, taken, why))
+	json_array_foreach (run->observing.exchanges, i, item)
+		if (gets_response(item) && !take_line(&run->session, item, lines, taken, why))
 			kt_fail(err, KT_EWRONG, "a %s v%lld request (correlation id %lld) %s the observer%s%s",
 				cf_text(item, "api"), cf_integer(item, "apiVersion", 0),
 				cf_integer(item, "correlationId", 0), *why ? "reached" : "did not reach",
@@ -178,13 +180,13 @@ int cf_verb_observed_all(struct cf_run *run, json_t *args, struct cf_outcome *ou
 	(void)args;
 	out->fate = CF_NO_CONNECTION;
 	out->kind = CF_KIND_WRONG_VALUE;
-	if (json_array_size(run->exchanges) == 0)
+	if (json_array_size(run->observing.exchanges) == 0)
 		kt_fail(err, KT_EUSAGE, "an `observedAll` step needs requests after an `observing` or `restart` step");
-	else if (cf_observations_read(run, run->exchanges_from, filter, lines, err) == 0)
+	else if (cf_observations_read(&run->session, run->observing.exchanges_from, filter, lines, err) == 0)
 		compare(run, lines, taken, err);
 	out->answered = true;
-	out->subject = json_pack("{s:I, s:I}", "requests", (json_int_t)json_array_size(run->exchanges), "observed",
-				 (json_int_t)json_array_size(taken));
+	out->subject = json_pack("{s:I, s:I}", "requests", (json_int_t)json_array_size(run->observing.exchanges),
+				 "observed", (json_int_t)json_array_size(taken));
 	json_decref(filter);
 	json_decref(lines);
 	json_decref(taken);

@@ -84,8 +84,8 @@ int cf_verb_observed_life(struct cf_run *run, json_t *args, struct cf_outcome *o
 
 	out->fate = CF_NO_CONNECTION;
 	out->kind = CF_KIND_WRONG_VALUE;
-	if (cf_observations_read(run, run->observed_from, args, on_topic, err) == 0)
-		cf_observations_read(run, run->observed_from, NULL, lines, err);
+	if (cf_observations_read(&run->session, run->observing.observed_from, args, on_topic, err) == 0)
+		cf_observations_read(&run->session, run->observing.observed_from, NULL, lines, err);
 	json_array_foreach (on_topic, i, item)
 		cf_append_unique(instances, json_string(cf_text(item, "instance")));
 	if (json_array_size(instances) == 0)

@@ -10,11 +10,11 @@ const struct cf_arg cf_args_pause[] = {
 	{0},
 };
 
-int cf_verb_pause(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_pause(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_int_t ms = cf_integer(args, "ms", 0);
 
-	(void)run;
+	(void)session;
 	if (ms < 1 || ms > PAUSE_MAX_MS)
 		return kt_fail(err, KT_EUSAGE, "ms: must be between 1 and %d", PAUSE_MAX_MS);
 	poll(NULL, 0, (int)ms);

@@ -11,11 +11,11 @@ const struct cf_arg cf_args_probe[] = {
 	{0},
 };
 
-int cf_verb_probe(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_probe(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	const char *on = json_string_value(json_object_get(args, "on")),
 		   *to = json_string_value(json_object_get(args, "to"));
-	struct cf_link *link = cf_run_link(run, to, NULL, err);
+	struct cf_link *link = cf_session_link(session, to, NULL, err);
 	bool controller = to && strcmp(to, "controller") == 0;
 	const char *name = controller ? "ApiVersions" : "Metadata";
 	struct cf_request request = {.port.api = kw_api_key(name), .verbatim = true};
@@ -23,13 +23,13 @@ int cf_verb_probe(struct cf_run *run, json_t *args, struct cf_outcome *out, stru
 
 	if (link && on && strcmp(on, "new") == 0) {
 		cf_link_close(link);
-		link = cf_run_link(run, to, NULL, err);
+		link = cf_session_link(session, to, NULL, err);
 	}
 	if (!link)
 		return err->code;
 	version = controller ? 0 : CF_LATEST;
 	request.link = link;
-	cf_request_send(run, &request, (struct cf_versions){version, version, version},
+	cf_request_send(session, &request, (struct cf_versions){version, version, version},
 			controller ? json_object() : json_pack("{s:[]}", "topics"), NULL, err);
 	if (cf_request_receive(&request, out, err))
 		return err->code;

@@ -17,20 +17,22 @@ const struct cf_arg cf_args_produce[] = {
 	{0},
 };
 
-int cf_verb_produce(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_produce(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_int_t partition = cf_integer(args, "partition", 0), acks = cf_integer(args, "acks", ACKS_ALL);
 	const char *topic = cf_text(args, "topic");
 
-	run->current->skipped = cf_flag(args, "ifPresent") && cf_topic_partitions(run, topic, INT32_MAX) <= partition;
-	if (run->current->skipped)
+	session->current->skipped =
+		cf_flag(args, "ifPresent") && cf_topic_partitions(session, topic, INT32_MAX) <= partition;
+	if (session->current->skipped)
 		return 0;
-	struct cf_request request = {.link = cf_run_step_link(run, run->current->options.actor, args, "leader", err),
-				     .port.api = KW_API_Produce};
+	struct cf_request request = {
+		.link = cf_session_step_link(session, session->current->options.actor, args, "leader", err),
+		.port.api = KW_API_Produce};
 
 	if (!request.link)
 		return err->code;
-	cf_request_send(run, &request, cf_step_versions(run, KW_API_Produce, json_object_get(args, "version")),
+	cf_request_send(session, &request, cf_step_versions(session, KW_API_Produce, json_object_get(args, "version")),
 			 json_pack("{s:O?, s:I, s:I, s:[{s:s, s:[{s:I, s:{s:O}}]}]}", "transactionalId",
 				   json_object_get(args, "transactionalId"), "acks", acks, "timeoutMs",
 				   cf_integer(args, "timeoutMs", 5000), "topicData", "name", topic, "partitionData",

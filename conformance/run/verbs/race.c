@@ -30,11 +30,11 @@ static json_t *answer_of(struct cf_request *request, struct cf_outcome *out, str
 	return answer;
 }
 
-int cf_verb_race(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_race(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *list = json_object_get(args, "requests"), *answers;
 	struct cf_request requests[MOST] = {0};
-	struct cf_send_options options = run->current->options;
+	struct cf_send_options options = session->current->options;
 	size_t n = json_array_size(list);
 
 	if (n == 0 || n > MOST)
@@ -43,11 +43,11 @@ int cf_verb_race(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	for (size_t i = 0; i < 2 * n && err->code == KT_OK; i++) {
 		options.actor = actors[i % n];
 		if (i < n)
-			cf_run_step_link(run, options.actor, json_array_get(list, i), NULL, err);
+			cf_session_step_link(session, options.actor, json_array_get(list, i), NULL, err);
 		else
-			cf_send(run, options, json_array_get(list, i - n), &requests[i - n], err);
+			cf_send(session, options, json_array_get(list, i - n), &requests[i - n], err);
 	}
-	run->current->routing.used = NULL;
+	session->current->routing.used = NULL;
 	answers = json_array();
 	out->evidence = json_pack("{s:O, s:O, s:[], s:[]}", "request", list, "response", answers, "requestHex",
 				  "responseHex");
@@ -56,7 +56,7 @@ int cf_verb_race(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 		if (err->code == KT_OK)
 			json_array_append_new(answers, answer_of(&requests[i], out, err));
 		cf_request_fini(&requests[i]);
-		cf_run_disconnect(run, actors[i]);
+		cf_session_disconnect(session, actors[i]);
 	}
 	return err->code;
 }

@@ -73,10 +73,10 @@ static void read_several(struct cf_link *link, int n, struct cf_outcome *out)
 	out->subject = json_pack("{s:o}", "correlationIds", ids);
 }
 
-int cf_verb_raw(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_raw(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *answers = json_object_get(args, "answers");
-	struct cf_link *link = cf_run_link(run, json_string_value(json_object_get(args, "to")), NULL, err);
+	struct cf_link *link = cf_session_link(session, json_string_value(json_object_get(args, "to")), NULL, err);
 	struct kt_err why = {0};
 	struct kw_buf buf;
 

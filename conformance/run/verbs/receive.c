@@ -14,12 +14,12 @@ const struct cf_arg cf_args_receive[] = {
 	{0},
 };
 
-int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_receive(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_pending *oldest = run->pending, *end = run->pending + run->npending;
+	struct cf_pending *oldest = session->pending, *end = session->pending + session->npending;
 	struct cf_link *link;
 
-	while (oldest < end && strcmp(oldest->actor, run->current->options.actor) != 0)
+	while (oldest < end && strcmp(oldest->actor, session->current->options.actor) != 0)
 		oldest++;
 	if (oldest == end)
 		return kt_fail(err, KT_EUSAGE,
@@ -38,11 +38,11 @@ int cf_verb_receive(struct cf_run *run, json_t *args, struct cf_outcome *out, st
 		cf_outcome_consume(out);
 	cf_outcome_select(out, "%s", cf_text(args, "at"));
 	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof *oldest);
-	run->npending--;
-	run->current->routing.used = link;
+	session->npending--;
+	session->current->routing.used = link;
 	/* A probe of the connection would discard the responses that are still to come. */
-	for (size_t i = 0; i < run->npending; i++)
-		if (run->pending[i].request.link == link)
+	for (size_t i = 0; i < session->npending; i++)
+		if (session->pending[i].request.link == link)
 			out->fate = CF_NO_CONNECTION;
 	return err->code;
 }

@@ -71,13 +71,13 @@ static json_t *static_configs(json_t *configs)
 	return out;
 }
 
-static json_t *id_of(struct cf_run *run, json_t *args)
+static json_t *id_of(struct cf_session *session, json_t *args)
 {
 	json_t *given = json_object_get(args, "brokerId");
 
 	if (!given)
-		given = json_object_get(run->vars, "newBroker");
-	return json_is_string(given) ? json_integer(run->target->broker_id) : json_incref(given);
+		given = json_object_get(session->vars, "newBroker");
+	return json_is_string(given) ? json_integer(session->target->broker_id) : json_incref(given);
 }
 
 /* Brokers are listed only on listeners that they have, so the name is that of the listener which the suite uses. */
@@ -98,8 +98,8 @@ static json_t *listener_name(const struct cf_target *target)
 static json_t *request(struct cf_run *run, json_t *args, int version)
 {
 	json_t *incarnation = json_object_get(args, "incarnationId");
-	json_t *body = json_pack("{s:o, s:s, s:o, s:[{s:o, s:s, s:i, s:i}], s:o, s:n}", "brokerId", id_of(run, args),
-				 "clusterId", run->target->cluster_id, "incarnationId",
+	json_t *body = json_pack("{s:o, s:s, s:o, s:[{s:o, s:s, s:i, s:i}], s:o, s:n}", "brokerId",
+				 id_of(&run->session, args), "clusterId", run->target->cluster_id, "incarnationId",
 				 incarnation ? json_incref(incarnation) : random_uuid(run), "listeners", "name",
 				 listener_name(run->target), "host", "127.0.0.1", "port", 1, "securityProtocol", 0,
 				 "features", features(run->target, json_object_get(args, "features")), "rack");
@@ -117,39 +117,42 @@ static json_t *request(struct cf_run *run, json_t *args, int version)
 }
 
 /* Records a registration for undo. One without a response may have succeeded, so the case's own id is recorded then. */
-static void remember(struct cf_run *run, json_t *id, json_t *answer)
+static void remember(struct cf_undo *undo, json_t *id, json_t *answer)
 {
-	bool registered = answer ? cf_error_code(answer) == 0 : json_equal(id, json_object_get(run->vars, "newBroker"));
+	bool registered =
+		answer ? cf_error_code(answer) == 0 : json_equal(id, json_object_get(undo->session->vars, "newBroker"));
 
-	if (registered && json_integer_value(id) != run->target->broker_id)
-		cf_append_unique(run->brokers, json_incref(id));
-	cf_journal_save(run, NULL);
+	if (registered && json_integer_value(id) != undo->session->target->broker_id)
+		cf_append_unique(undo->brokers, json_incref(id));
+	cf_journal_save(undo, NULL);
 }
 
 int cf_verb_register(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct cf_link *link = cf_run_link(run, "controller", NULL, err);
+	struct cf_link *link = cf_session_link(&run->session, "controller", NULL, err);
 	int max = json_object_get(args, "staticConfigs") ? STATIC_CONFIGS : KAFKAS_LATEST, version;
 	struct cf_request sent = {.link = link, .port.api = BROKER_REGISTRATION, .verbatim = true};
 	json_t *body;
 
 	if (!link)
 		return err->code;
-	if (cf_flag(args, "kept") && cf_integer(run->vars, "level", 0) < run->target->profile->registration.since)
+	if (cf_flag(args, "kept") &&
+	    cf_integer(run->session.vars, "level", 0) < run->target->profile->registration.since)
 		return kt_fail(err, KT_EABSENT,
 			       "the case needs static configs at metadata.version %lld, but the controller keeps them "
 			       "only from level %d",
-			       cf_integer(run->vars, "level", 0), run->target->profile->registration.since);
+			       cf_integer(run->session.vars, "level", 0), run->target->profile->registration.since);
 	version = run->instance->cas->api == BROKER_REGISTRATION ? run->instance->version : CF_LATEST;
 	version = cf_link_version(link, BROKER_REGISTRATION, (int)cf_integer(args, "version", version), max, err);
 	if (err->code)
 		return err->code;
-	if (!cf_journal_save(run, json_object_get(run->vars, "newBroker")))
-		return kt_fail(err, KT_ESYS, "%s", run->current->met.reason);
+	if (!cf_journal_save(&run->undo, json_object_get(run->session.vars, "newBroker")))
+		return kt_fail(err, KT_ESYS, "%s", run->session.current->met.reason);
 	body = request(run, args, version);
-	cf_request_send(run, &sent, (struct cf_versions){version, version, version}, json_incref(body), args, err);
+	cf_request_send(&run->session, &sent, (struct cf_versions){version, version, version}, json_incref(body), args,
+			err);
 	if (cf_request_receive(&sent, out, err) == 0)
-		remember(run, json_object_get(body, "brokerId"), out->body);
+		remember(&run->undo, json_object_get(body, "brokerId"), out->body);
 	json_decref(body);
 	return err->code;
 }

@@ -34,14 +34,14 @@ static json_t *ask_control(struct cf_run *run, json_int_t broker, const char *se
 }
 
 /* Returns a new array with the names in `values` that DescribeConfigs shows as not set on the tested broker. */
-static json_t *find_defaults(struct cf_run *run, json_t *values, struct kt_err *err)
+static json_t *find_defaults(struct cf_session *session, json_t *values, struct kt_err *err)
 {
 	json_t *defaults = json_array(), *response = NULL, *config;
 	size_t i;
 
-	cf_link_call(cf_run_lookup(run), KW_API_DescribeConfigs, CF_LATEST,
+	cf_link_call(cf_session_lookup(session), KW_API_DescribeConfigs, CF_LATEST,
 		     json_pack("{s:[{s:i, s:o, s:n}]}", "resources", "resourceType", CF_CONFIG_BROKER, "resourceName",
-			       json_sprintf("%d", run->target->broker_id), "configurationKeys"),
+			       json_sprintf("%d", session->target->broker_id), "configurationKeys"),
 		     &response, err);
 	json_array_foreach (cf_at(response, "results[0].configs"), i, config)
 		if (cf_integer(config, "configSource", -1) == CF_SOURCE_BUILT_IN &&
@@ -52,12 +52,12 @@ static json_t *find_defaults(struct cf_run *run, json_t *values, struct kt_err *
 }
 
 /* The proposal does not say from which level the controller writes the new version of the record. */
-static bool may_store_elsewhere(const struct cf_run *run)
+static bool may_store_elsewhere(const struct cf_session *session)
 {
-	const struct cf_target *target = run->target;
+	const struct cf_target *target = session->target;
 
 	return !target->can[CF_CAN_CONTROL].present && !target->profile->registration.since &&
-	       cf_integer(run->vars, "level", 0) < target->max_level;
+	       cf_integer(session->vars, "level", 0) < target->max_level;
 }
 
 int cf_verb_registered(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
@@ -72,20 +72,20 @@ int cf_verb_registered(struct cf_run *run, json_t *args, struct cf_outcome *out,
 	if (run->target->can[CF_CAN_CONTROL].present)
 		configs = ask_control(run, broker, cf_text(args, "secret"), &has_secret, err);
 	else
-		configs = cf_logged_static_configs(run, broker, cf_text(args, "secret"), &has_secret, err);
-	if (configs && json_array_size(configs) == 0 && !has_secret && may_store_elsewhere(run))
+		configs = cf_logged_static_configs(&run->session, broker, cf_text(args, "secret"), &has_secret, err);
+	if (configs && json_array_size(configs) == 0 && !has_secret && may_store_elsewhere(&run->session))
 		kt_fail(err, KT_EABSENT,
 			"the RegisterBrokerRecord has no static configs at metadata.version %lld, but a new version of "
 			"that record may need a later level; run the case at the highest level, or set \"since\" under "
 			"\"staticConfigs\" in the --profile file",
-			cf_integer(run->vars, "level", 0));
+			cf_integer(run->session.vars, "level", 0));
 	json_array_foreach (configs, i, config)
 		if (json_is_string(json_object_get(config, "value")))
 			json_object_set(values, cf_text(config, "name"), json_object_get(config, "value"));
 	out->answered = true;
 	out->subject = json_pack("{s:b, s:o}", "leaks", has_secret, "values", values);
 	if (!err->code && broker == run->target->broker_id)
-		json_object_set_new(out->subject, "defaults", find_defaults(run, values, err));
+		json_object_set_new(out->subject, "defaults", find_defaults(&run->session, values, err));
 	json_decref(configs);
 	return err->code;
 }

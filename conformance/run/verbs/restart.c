@@ -112,10 +112,11 @@ static int add_validator(const struct cf_target *target, const char *role, json_
 	return 0;
 }
 
-static bool has_lost_topics(struct cf_run *run)
+static bool has_lost_topics(struct cf_session *session)
 {
-	const char *variable = json_object_iter_key(json_object_iter(run->instance->cas->topics));
-	json_t *metadata = variable ? cf_topic_metadata(run, cf_text(run->vars, variable), &(struct kt_err){0}) : NULL;
+	const char *variable = json_object_iter_key(json_object_iter(session->instance->cas->topics));
+	json_t *metadata =
+		variable ? cf_topic_metadata(session, cf_text(session->vars, variable), &(struct kt_err){0}) : NULL;
 	bool is_lost = cf_error_code(cf_at(metadata, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION;
 
 	json_decref(metadata);
@@ -123,35 +124,35 @@ static bool has_lost_topics(struct cf_run *run)
 }
 
 /* A launcher's broker may have no storage. That is no fault of a hook, and most cases need only their topics back. */
-static int recover_state(struct cf_run *run, json_t *args, int level, struct kt_err *err)
+static int recover_state(struct cf_session *session, json_t *args, int level, struct kt_err *err)
 {
-	if (!cf_restarts_by_launcher(run->target))
+	if (!cf_restarts_by_launcher(session->target))
 		return 0;
-	if (level >= 0 && cf_level_at(cf_run_lookup(run)) != level)
+	if (level >= 0 && cf_level_at(cf_session_lookup(session)) != level)
 		return kt_fail(err, KT_EABSENT, "the broker does not keep its metadata.version across a restart");
-	if (!has_lost_topics(run))
+	if (!has_lost_topics(session))
 		return 0;
 	if (cf_flag(args, "keepsData"))
 		return kt_fail(err, KT_EABSENT, "the broker does not keep its topics across a restart");
-	json_object_clear(run->topic_ids);
-	json_object_clear(run->routes);
-	json_array_clear(run->leaders);
-	return cf_topics_create(run, err);
+	json_object_clear(session->topic_ids);
+	json_object_clear(session->routes);
+	json_array_clear(session->leaders);
+	return cf_topics_create(session, err);
 }
 
 /* A failure to start counts against the broker only if the original configuration does start. A restart command also
  * fails after an unclean shutdown, which the case's configs may cause once more. */
-static int restore(struct cf_run *run, struct kt_err *err)
+static int restore(struct cf_undo *undo, struct kt_err *err)
 {
-	if (cf_restart(run, NULL, &(struct kt_err){0}, err) != KT_EPEER || !cf_target_is_alive(run->target))
+	if (cf_restart(undo, NULL, &(struct kt_err){0}, err) != KT_EPEER || !cf_target_is_alive(undo->session->target))
 		return err->code;
 	kt_err_init(err);
-	return cf_restart(run, NULL, &(struct kt_err){0}, err);
+	return cf_restart(undo, NULL, &(struct kt_err){0}, err);
 }
 
 static int restart(struct cf_run *run, json_t *args, json_t *configs, struct cf_outcome *out, struct kt_err *err)
 {
-	int level = cf_has_moved_level(run) ? cf_level_at(cf_run_lookup(run)) : -1;
+	int level = cf_has_moved_level(&run->undo) ? cf_level_at(cf_session_lookup(&run->session)) : -1;
 	struct client clients[CLIENTS] = {0};
 	struct kt_err why = {0}, shutdown = {0};
 	json_int_t responses;
@@ -159,15 +160,16 @@ static int restart(struct cf_run *run, json_t *args, json_t *configs, struct cf_
 	cf_observations_begin(run);
 	cf_ledgers_forget_writes(run); /* a command may start an empty broker */
 	if (!cf_flag(args, "traffic") || start_traffic(run->target, clients, err) == 0)
-		cf_restart(run, configs, &shutdown, &why);
+		cf_restart(&run->undo, configs, &shutdown, &why);
 	responses = stop_traffic(clients);
 	if (err->code || (why.code && why.code != KT_EPEER && why.code != KT_ETIMEOUT))
 		return kt_fail(err, why.code, "%s", why.text);
-	if ((why.code && restore(run, err)) || recover_state(run, args, level, err) || cf_topics_await(run, err))
+	if ((why.code && restore(&run->undo, err)) || recover_state(&run->session, args, level, err) ||
+	    cf_topics_await(&run->session, err))
 		return err->code;
 	/* Only the restarted broker is known to have the case's configs. */
 	if (!why.code && json_object_size(configs) > 0 &&
-	    (cf_elect_tested_broker(run, err) || cf_topics_await(run, err)))
+	    (cf_elect_tested_broker(&run->session, err) || cf_topics_await(&run->session, err)))
 		return err->code;
 	cf_observations_begin(run);
 	kt_clean(why.text);

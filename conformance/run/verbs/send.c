@@ -34,7 +34,7 @@ const struct cf_arg cf_args_send[] = {
 	{0},
 };
 
-int cf_send(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_request *request,
+int cf_send(struct cf_session *session, struct cf_send_options options, json_t *args, struct cf_request *request,
 	    struct kt_err *err)
 {
 	json_t *version = json_object_get(args, "version"), *body = json_object_get(args, "body");
@@ -42,29 +42,30 @@ int cf_send(struct cf_run *run, struct cf_send_options options, json_t *args, st
 
 	if (api < 0)
 		return kt_fail(err, KT_EUSAGE, "unknown API \"%s\"", cf_text(args, "api"));
-	*request = (struct cf_request){.link = cf_run_step_link(run, options.actor, args, NULL, err),
+	*request = (struct cf_request){.link = cf_session_step_link(session, options.actor, args, NULL, err),
 					 .port = {.api = api, .lossy = cf_flag(args, "adapt")},
 					 .verbatim = json_is_integer(version) && !cf_flag(args, "adapt")};
 	if (!request->link)
 		return err->code;
-	body = api == KW_API_CreateTopics && options.adapts_creation ? cf_creation_adapt(run, body)
+	body = api == KW_API_CreateTopics && options.adapts_creation ? cf_creation_adapt(session, body)
 										  : json_incref(body);
 	if (cf_flag(args, "join"))
 		cf_link_cork(request->link, true);
-	cf_request_send(run, request, cf_versions_below(run, options.below_version, api, version), body, args, err);
+	cf_request_send(session, request, cf_versions_below(session, options.below_version, api, version), body, args,
+			err);
 	if (!cf_flag(args, "join"))
 		cf_link_cork(request->link, false);
 	return err->code;
 }
 
-static int leave_pending(struct cf_run *run, const char *actor, struct cf_request *request, struct cf_outcome *out,
-			 struct kt_err *err)
+static int leave_pending(struct cf_session *session, const char *actor, struct cf_request *request,
+			 struct cf_outcome *out, struct kt_err *err)
 {
 	cf_request_skip(request, out);
 	out->fate = CF_NO_CONNECTION;
-	if (run->npending < CF_PENDING) {
-		snprintf(run->pending[run->npending].actor, CF_ACTOR_SIZE, "%s", actor);
-		run->pending[run->npending++].request = *request;
+	if (session->npending < CF_PENDING) {
+		snprintf(session->pending[session->npending].actor, CF_ACTOR_SIZE, "%s", actor);
+		session->pending[session->npending++].request = *request;
 		return 0;
 	}
 	cf_request_fini(request);
@@ -72,12 +73,12 @@ static int leave_pending(struct cf_run *run, const char *actor, struct cf_reques
 		       "the case has too many requests waiting for a response; the limit is %d", CF_PENDING);
 }
 
-static int exchange(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_outcome *out,
+static int exchange(struct cf_session *session, struct cf_send_options options, json_t *args, struct cf_outcome *out,
 		    struct kt_err *err)
 {
 	struct cf_request request = {0};
 
-	if (cf_send(run, options, args, &request, err) == 0 && cf_flag(args, "oneWay")) {
+	if (cf_send(session, options, args, &request, err) == 0 && cf_flag(args, "oneWay")) {
 		cf_request_skip(&request, out);
 		if (json_is_false(json_object_get(args, "await")))
 			out->fate = CF_NO_CONNECTION;
@@ -85,7 +86,7 @@ static int exchange(struct cf_run *run, struct cf_send_options options, json_t *
 		return 0;
 	}
 	if (!err->code && (json_is_false(json_object_get(args, "await")) || cf_request_is_held(&request, args)))
-		return leave_pending(run, options.actor, &request, out, err);
+		return leave_pending(session, options.actor, &request, out, err);
 	cf_request_receive(&request, out, err);
 	if (cf_flag(args, "stored"))
 		cf_outcome_list_batches(out);
@@ -97,34 +98,34 @@ static int exchange(struct cf_run *run, struct cf_send_options options, json_t *
 
 /* Many cases make a member static only so that it joins in one step. A broker that asks it to join again with a member
  * id is no obstacle to clients, so it is none here, unless the step expects that error. */
-static bool must_rejoin(const struct cf_run *run, json_t *args, const struct cf_outcome *out)
+static bool must_rejoin(const struct cf_session *session, json_t *args, const struct cf_outcome *out)
 {
 	json_t *body = json_object_get(args, "body");
 
 	if (kw_api_key(cf_text(args, "api")) != KW_API_JoinGroup || !*cf_text(body, "groupInstanceId") ||
 	    *cf_text(body, "memberId") || cf_error_code(out->body) != KW_ERR_MEMBER_ID_REQUIRED)
 		return false;
-	for (size_t i = 0; run->current->step && i < run->current->step->nalternatives; i++)
-		if (strcmp(cf_text(run->current->step->alternatives[i].json, "error"), "MEMBER_ID_REQUIRED") == 0)
+	for (size_t i = 0; session->current->step && i < session->current->step->nalternatives; i++)
+		if (strcmp(cf_text(session->current->step->alternatives[i].json, "error"), "MEMBER_ID_REQUIRED") == 0)
 			return false;
-	return run->current->step && run->instance;
+	return session->current->step && session->acts_as_client;
 }
 
-int cf_send_and_receive(struct cf_run *run, struct cf_send_options options, json_t *args, struct cf_outcome *out,
-			struct kt_err *err)
+int cf_send_and_receive(struct cf_session *session, struct cf_send_options options, json_t *args,
+			struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *again;
 
-	if (exchange(run, options, args, out, err) || !must_rejoin(run, args, out))
+	if (exchange(session, options, args, out, err) || !must_rejoin(session, args, out))
 		return err->code;
 	again = json_deep_copy(args);
 	json_object_set(json_object_get(again, "body"), "memberId", json_object_get(out->body, "memberId"));
-	exchange(run, options, again, out, err);
+	exchange(session, options, again, out, err);
 	json_decref(again);
 	return err->code;
 }
 
-int cf_verb_send(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_send(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	return cf_send_and_receive(run, run->current->options, args, out, err);
+	return cf_send_and_receive(session, session->current->options, args, out, err);
 }

@@ -21,7 +21,7 @@ const struct cf_arg cf_args_walk[] = {
 };
 
 struct walk {
-	struct cf_run *run;
+	struct cf_undo *undo;
 	struct cf_link *link;
 	json_t *changes, *illegal;       /* of the arguments */
 	json_t *levels, *surprises, *otherWords;
@@ -200,7 +200,7 @@ static int ask_both(struct walk *walk, int to, int type, struct kt_err *err)
 
 static int ask_all(struct walk *walk, struct kt_err *err)
 {
-	const struct cf_target *target = walk->run->target;
+	const struct cf_target *target = walk->undo->session->target;
 
 	for (int to = target->min_level; to <= target->max_level; to++)
 		for (int type = UPGRADE; type <= UNSAFE_DOWNGRADE; type++)
@@ -226,16 +226,16 @@ static int go_all_the_way(struct walk *walk, int last, struct kt_err *err)
 		json_array_append_new(walk->levels, json_integer(walk->at));
 		if (ask_all(walk, err) || walk->lost || next < 0)
 			return err->code;
-		if (cf_level_await(walk->run, walk->at, err) || cf_level_move(walk->run, next, err))
+		if (cf_level_await(walk->undo->session, walk->at, err) || cf_level_move(walk->undo, next, err))
 			return err->code;
 		walk->at = next;
 	}
 	return 0;
 }
 
-int cf_verb_walk(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
+int cf_verb_walk(struct cf_undo *undo, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
-	struct walk walk = {.run = run, .link = cf_run_link(run, "broker", NULL, err),
+	struct walk walk = {.undo = undo, .link = cf_session_link(undo->session, "broker", NULL, err),
 			    .changes = json_object_get(args, "changes"), .illegal = json_object_get(args, "illegal")};
 	int last = (int)json_integer_value(json_object_get(args, "to"));
 
@@ -249,8 +249,8 @@ int cf_verb_walk(struct cf_run *run, json_t *args, struct cf_outcome *out, struc
 	if (go_all_the_way(&walk, last, err) == 0)
 		out->answered = true;
 	/* there is no way back */
-	json_array_remove(run->restore_points, cf_restore_point_find(run, CF_LEVEL_CHANGE, NULL));
-	cf_run_set(run, "level", json_integer(walk.at));
+	json_array_remove(undo->restore_points, cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL));
+	cf_session_set(undo->session, "level", json_integer(walk.at));
 	out->subject = json_pack("{s:o, s:i, s:o, s:o}", "levels", walk.levels, "asked", walk.asked, "surprises",
 				 walk.surprises, "otherWords", walk.otherWords);
 	out->evidence = json_pack("{s:O, s:O}", "request", args, "response", out->subject);

@@ -15,7 +15,7 @@ static bool lists_any(struct cf_run *run, enum cf_config_resource type, const ch
 	bool is_listed = false;
 	size_t i;
 
-	cf_link_call(cf_run_lookup(run), KW_API_DescribeConfigs, CF_LATEST,
+	cf_link_call(cf_session_lookup(&run->session), KW_API_DescribeConfigs, CF_LATEST,
 		     cf_describe_configs_body((int)type, resource), &response, &(struct kt_err){0});
 	names = cf_collect(response, "results.configs.name");
 	json_array_foreach (names, i, name)
@@ -37,7 +37,7 @@ static bool has_any(struct cf_run *run, const struct cf_outcome *out, json_t *co
 		snprintf(resource, sizeof resource, "%d", run->target->broker_id);
 		return lists_any(run, CF_CONFIG_BROKER, resource, configs);
 	case CF_CONFIG_GROUP:
-		snprintf(resource, sizeof resource, "%s-unused", json_string_value(run->prefix));
+		snprintf(resource, sizeof resource, "%s-unused", json_string_value(run->session.prefix));
 		return lists_any(run, CF_CONFIG_GROUP, resource, configs);
 	default:
 		json_object_foreach (run->target->settings, name, value)
@@ -53,12 +53,12 @@ bool cf_has_kept_codec(struct cf_run *run, json_t *topic)
 	struct cf_outcome out = {0};
 	struct cf_step_state side;
 
-	cf_side_begin(run, &side);
+	cf_side_begin(&run->session, &side);
 	if (args)
-		cf_verb_fetch(run, args, &out, &(struct kt_err){0});
+		cf_verb_fetch(&run->session, args, &out, &(struct kt_err){0});
 	json_int_t attributes = cf_integer(cf_at(out.subject, "batches[0]"), "attributes", 0);
 
-	cf_side_end(run);
+	cf_side_end(&run->session);
 	cf_outcome_fini(&out);
 	json_decref(args);
 	return (attributes & KW_A_CODEC) != 0;
@@ -74,7 +74,7 @@ static bool is_unimplemented(struct cf_run *run, const struct cf_outcome *out, e
 	    (kind != CF_KIND_ACCEPTED && kind != CF_KIND_INVALID_CONFIG && kind != CF_KIND_REJECTED))
 		return false;
 	if (cf_traits_set_config(&cas->traits, "compression.type") &&
-	    cf_has_kept_codec(run, json_array_get(run->topics, 0)))
+	    cf_has_kept_codec(run, json_array_get(run->session.topics, 0)))
 		return kind != CF_KIND_REJECTED;
 	if (json_array_size(named) > 0)
 		return !has_any(run, out, named);

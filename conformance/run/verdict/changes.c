@@ -40,7 +40,7 @@ static const char *name_topic(void *run, struct kw_uuid id)
 	char text[CF_UUID_SIZE];
 
 	kw_uuid_text(id, text);
-	return cf_ids_topic(&((const struct cf_run *)run)->ids, text);
+	return cf_ids_topic(&((const struct cf_run *)run)->session.ids, text);
 }
 
 static void add_name(void *arg, const struct cf_access *access)
@@ -50,7 +50,7 @@ static void add_name(void *arg, const struct cf_access *access)
 	const char *name = access->resource == CF_CLUSTER ? THE_CLUSTER : access->name;
 
 	if (access->resource == CF_TOPIC_ID)
-		name = cf_ids_topic(&run->ids, name);
+		name = cf_ids_topic(&run->session.ids, name);
 	if (name && access->writes)
 		json_object_set_new_nocheck(change->names, name, json_true());
 }
@@ -62,7 +62,7 @@ static bool is_in_scope(struct cf_run *run, const struct kc_claim *claim)
 
 	if (cf_claim_is_about_cluster(claim))
 		return true;
-	if (!cf_ids_is_own_name(&run->ids, claim->name) || (is_topic && !cf_is_legal_topic_name(claim->name)))
+	if (!cf_ids_is_own_name(&run->session.ids, claim->name) || (is_topic && !cf_is_legal_topic_name(claim->name)))
 		return false;
 	if (claim->state != KC_STATE_PRODUCER)
 		return true;

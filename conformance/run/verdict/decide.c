@@ -165,11 +165,11 @@ static struct cf_judgement judge_outcome(const struct cf_run *run, const struct 
 {
 	struct cf_judgement j;
 
-	if (err->code == KT_OK && run->current->skipped)
+	if (err->code == KT_OK && run->session.current->skipped)
 		return cf_judgement_of(CF_PASS, CF_KIND_NONE,
 				       "step skipped: it does not apply to the state left by the earlier steps");
 	if (err->code == KT_OK)
-		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->vars)
+		return step->nalternatives || out->fate != CF_NO_CONNECTION ? cf_judge(step, out, run->session.vars)
 									    : judge_success(out);
 	j = not_sent(err);
 	if (cf_is_broker_fault(err->code)) {
@@ -238,7 +238,7 @@ void cf_name_failure(const struct cf_run *run, const struct cf_step *step, struc
 	if (j->kind == CF_KIND_ACCEPTED && is_about_config_levels(cas))
 		j->kind = CF_KIND_INVALID_CONFIG;
 	j->found_as = j->kind;
-	j->is_about_records |= run->current->suspicion.is_raised;
+	j->is_about_records |= run->session.current->suspicion.is_raised;
 	if (cf_kind_needs_ledger(consequence)) {
 		j->is_about_records |= is_replaceable(j, consequence) && !is_beside_subject(step, j, consequence);
 		consequence = CF_KIND_NONE;
@@ -270,8 +270,8 @@ struct cf_judgement cf_decide_step(const struct cf_run *run, const struct cf_ste
 		j.is_side_check = out->is_side_check;
 	}
 	cf_explain_step(run, step, out, &j);
-	if (j.verdict == CF_PASS && !j.obstacle && run->current->tolerated)
-		return cf_judgement_of(CF_PASS_LENIENT, CF_KIND_TOLERATED, run->current->tolerated);
+	if (j.verdict == CF_PASS && !j.obstacle && run->session.current->tolerated)
+		return cf_judgement_of(CF_PASS_LENIENT, CF_KIND_TOLERATED, run->session.current->tolerated);
 	return j;
 }
 

@@ -68,7 +68,7 @@ static bool has_just_retried(const struct cf_run *run)
 /* The first record that a `fetch` step expects, and that the batches of its response have passed. */
 static struct cf_suspicion find_miss(struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out)
 {
-	json_t *expected = cf_expand(step->alternatives->json, run->vars, &(struct kt_err){0}), *record;
+	json_t *expected = cf_expand(step->alternatives->json, run->session.vars, &(struct kt_err){0}), *record;
 	json_t *offsets = cf_collect(out->subject, "records.offset"),
 	       *topic = cf_at(out->evidence, "request.topics[0]");
 	json_t *batches = json_object_get(out->subject, "batches");
@@ -84,7 +84,7 @@ static struct cf_suspicion find_miss(struct cf_run *run, const struct cf_step *s
 			    cf_integer(last, "baseOffset", -1) + cf_integer(last, "lastOffsetDelta", 0))
 			miss = (struct cf_suspicion){
 				true,
-				cf_ledger_of(run, cf_topic_named_by(run, topic),
+				cf_ledger_of(run, cf_topic_named_by(&run->session, topic),
 					     (int)cf_integer(cf_at(topic, "partitions[0]"), "partition", 0)),
 				json_integer_value(offset)};
 	}
@@ -116,7 +116,7 @@ static struct cf_finding find_damage(struct cf_run *run, const struct cf_judgeme
 	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next) {
 		if (j->kind == CF_KIND_RETRY_OFFSET && cf_case_level(run->instance->cas) < CF_MAY)
 			cf_ledger_check_retries(&entry->ledger, &damage);
-		else if (run->current->suspicion.is_raised && !j->obstacle && !run->has_resent)
+		else if (run->session.current->suspicion.is_raised && !j->obstacle && !run->has_resent)
 			cf_ledger_check_one_way(&entry->ledger, &damage);
 	}
 	return damage;
@@ -126,9 +126,9 @@ static struct cf_finding find_damage(struct cf_run *run, const struct cf_judgeme
 static void read_damage(struct cf_run *run, const struct cf_step *step, const struct cf_outcome *out,
 			struct cf_judgement *j)
 {
-	bool expects_records = j->is_about_records && step->verb->run == cf_verb_fetch && step->nalternatives &&
+	bool expects_records = j->is_about_records && step->verb->run == CF_VERB(fetch) && step->nalternatives &&
 			       cf_case_level(run->instance->cas) < CF_MAY;
-	struct cf_suspicion miss = expects_records ? find_miss(run, step, out) : run->current->suspicion;
+	struct cf_suspicion miss = expects_records ? find_miss(run, step, out) : run->session.current->suspicion;
 	size_t used = strlen(j->reason);
 
 	cf_read_back(run, NULL);
@@ -143,7 +143,7 @@ static void read_damage(struct cf_run *run, const struct cf_step *step, const st
 	snprintf(j->changed_part, sizeof j->changed_part, "%s", damage.part ? damage.part : "");
 	if (!step->verb->need_expect)
 		j->field[0] = '\0';
-	if (!run->current->suspicion.missed)
+	if (!run->session.current->suspicion.missed)
 		snprintf(j->reason + used, sizeof j->reason - used, "%s%s", used ? "; " : "", damage.text);
 }
 
@@ -158,7 +158,7 @@ void cf_consult_ledger(struct cf_run *run, const struct cf_step *step, const str
 		found->kind = found->found_as = CF_KIND_RETRY_OFFSET;
 	if (is_deviant && found->kind != CF_KIND_UNAUTHORIZED &&
 	    (found->is_about_records || found->kind == CF_KIND_RETRY_OFFSET ||
-	     (step->verb->need_expect && run->current->has_acknowledged)))
+	     (step->verb->need_expect && run->session.current->has_acknowledged)))
 		read_damage(run, step, out, found);
 	/* The case's expectations do not allow for that copy, but the ledger does, and still finds wrong data. */
 	if (found->verdict == CF_FAIL && !found->obstacle && cf_has_stored_resend(run, step))
@@ -261,7 +261,7 @@ static void add_other_fields(struct cf_step_results *results, struct cf_run *run
 
 		memcpy(field, j.field, sizeof field);
 		json_array_append_new(ignored, json_string(field));
-		j = cf_judge_without(step, out, run->vars, ignored);
+		j = cf_judge_without(step, out, run->session.vars, ignored);
 		results->goes_on = j.verdict <= CF_PASS_LENIENT;
 		if (j.verdict != CF_FAIL || j.resource_error || j.is_behind || strcmp(j.field, field) == 0)
 			break;
@@ -313,7 +313,8 @@ static void add_ledger_findings(struct cf_step_results *results, const struct cf
 void cf_step_results_gather(struct cf_step_results *results, struct cf_run *run, const struct cf_step *step,
 			    const struct cf_outcome *out, const struct cf_judgement *own)
 {
-	json_t *exchange = json_object_get(run->current->asked, "api") ? run->current->asked : out->evidence;
+	json_t *exchange =
+		json_object_get(run->session.current->asked, "api") ? run->session.current->asked : out->evidence;
 
 	results->api = kw_api_key(cf_text(exchange, "api"));
 	results->version = (int)cf_integer(exchange, "version", -1);

@@ -47,7 +47,7 @@ static atomic_int *record_of(const struct cf_effects *effects, const struct cf_c
  * a long wait. A sweep has no such values, and nothing else would check its versions. */
 static bool is_hurried(const struct cf_effects *effects)
 {
-	const struct cf_step *step = effects->changes.run->current->step;
+	const struct cf_step *step = effects->changes.run->session.current->step;
 
 	return step && strcmp(step->verb->name, "sweep") != 0;
 }
@@ -128,7 +128,7 @@ static bool is_suspected(const struct cf_effects *effects, const struct cf_chang
 
 	snprintf(id, sizeof id, CF_ACCEPTED_ID "%s", kw_api_name(change->sent.api));
 	return *record_of(effects, change) == CF_WRITES_BLAMED || json_object_get(effects->suspected, id) ||
-	       json_object_get(effects->changes.run->violations, id);
+	       json_object_get(effects->changes.run->session.violations, id);
 }
 
 /* Returns why the claim cannot be checked, or NULL. */
@@ -217,7 +217,7 @@ static const char *rule_out(struct cf_effects *effects, const struct cf_change *
 		return NULL;
 	}
 	effects->has_attributed |= cf_claim_is_about_cluster(claim);
-	note_violation(run->violations, CF_REJECTED_ID, change,
+	note_violation(run->session.violations, CF_REJECTED_ID, change,
 		       json_pack("{s:s, s:i, s:O, s:O}", "api", kw_api_name(change->sent.api), "version",
 				 change->sent.version, "request", change->sent.body, "response", change->response),
 		       is_validation ? CF_KIND_VALIDATION_APPLIED : CF_KIND_REJECTION_APPLIED, reason);
@@ -278,8 +278,8 @@ static bool judges_rejections(const struct cf_step *step)
 {
 	cf_verb_fn *verb = step->verb->run;
 
-	return verb == cf_verb_sweep || verb == cf_verb_config_rules || verb == cf_verb_request_rules ||
-	       verb == cf_verb_batch_rules || verb == cf_verb_every_config;
+	return verb == CF_VERB(sweep) || verb == CF_VERB(configRules) || verb == CF_VERB(requestRules) ||
+	       verb == CF_VERB(batchRules) || verb == CF_VERB(everyConfig);
 }
 
 /* Whether the state must be read before the change, in case the broker has to keep it. On a distant target, only a step
@@ -289,10 +289,10 @@ static bool judges_rejections(const struct cf_step *step)
  * first change is held up for that, because the later ones may be meant to race with it. */
 static bool may_keep_state(const struct cf_run *run, const struct cf_change *change)
 {
-	const struct cf_step *step = run->current->step;
+	const struct cf_step *step = run->session.current->step;
 	bool is_near = !run->target->distance_ms;
 
-	if (step && step->verb->run == cf_verb_race && run->effects->has_changed)
+	if (step && step->verb->run == CF_VERB(race) && run->effects->has_changed)
 		return false;
 	if (step && judges_rejections(step))
 		return is_near;
@@ -311,8 +311,8 @@ void cf_effects_note_request(struct cf_run *run, const struct cf_link *link)
 
 	if (!change)
 		return;
-	bool reads = change->nchecks > 0 && may_keep_state(run, change) && link->due.n == 0 && link != &run->lookup &&
-		     !find_hindrance(run, run->current->step);
+	bool reads = change->nchecks > 0 && may_keep_state(run, change) && link->due.n == 0 &&
+		     link != &run->session.lookup && !find_hindrance(run, run->session.current->step);
 
 	if (reads) {
 		effects->reader.has_sent = false;
@@ -342,7 +342,7 @@ void cf_effects_read(struct cf_run *run, const struct cf_step *step, bool has_pa
 	if (!effects)
 		return;
 	read_checks(effects, find_hindrance(run, step), has_passed ? NULL : "its step did not pass", false);
-	json_object_update_missing(run->violations, has_passed ? effects->suspected : NULL);
+	json_object_update_missing(run->session.violations, has_passed ? effects->suspected : NULL);
 	json_object_clear(effects->suspected);
 	effects->has_changed = effects->is_validating = false;
 }
@@ -355,9 +355,10 @@ void cf_effects_begin(struct cf_run *run)
 	const struct cf_case *cas = run->instance->cas;
 
 	run->effects = run->target->limits && !cas->rule && !cas->recorded ? malloc(sizeof *run->effects) : NULL;
+	run->guard.reports_effects = run->effects != NULL;
 	if (run->effects)
 		*run->effects = (struct cf_effects){.changes = {.run = run, .unsettled = json_object()},
-						    .reader.run = run,
+						    .reader.session = &run->session,
 						    .suspected = json_object(),
 						    .was_suspect = run->shared_change != NULL};
 }
@@ -368,7 +369,7 @@ static void blame_apis(const struct cf_run *run)
 	const char *id;
 	json_t *violation;
 
-	json_object_foreach (run->violations, id, violation)
+	json_object_foreach (run->session.violations, id, violation)
 		if (strncmp(id, CF_ACCEPTED_ID, strlen(CF_ACCEPTED_ID)) == 0)
 			run->target->limits->effects.writes[kw_api_key(id + strlen(CF_ACCEPTED_ID))] = CF_WRITES_BLAMED;
 }
@@ -404,5 +405,6 @@ json_t *cf_effects_end(struct cf_run *run, struct cf_judgement *j)
 	json_decref(effects->suspected);
 	free(effects);
 	run->effects = NULL;
+	run->guard.reports_effects = false;
 	return account;
 }

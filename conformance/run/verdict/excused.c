@@ -52,7 +52,7 @@ json_t *cf_mark_undecided(json_t *subject, bool is_race)
 
 bool cf_step_reads_log(const struct cf_step *step)
 {
-	return step->verb->run == cf_verb_fetch || step->verb->run == cf_verb_end_offset;
+	return step->verb->run == CF_VERB(fetch) || step->verb->run == CF_VERB(endOffset);
 }
 
 /* Lowers a pattern for an offset, or cuts one for a list, to what the subject has. Returns whether it asked for more.

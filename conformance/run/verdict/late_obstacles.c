@@ -62,7 +62,7 @@ static enum cf_obstacle find_hidden_topic(struct cf_run *run, struct cf_judgemen
 
 	if (!apis.has[KW_API_DescribeTransactions] || !apis.has[KW_API_AddOffsetsToTxn])
 		return CF_NO_OBSTACLE;
-	cf_link_call(cf_run_lookup(run), KW_API_Metadata, CF_LATEST,
+	cf_link_call(cf_session_lookup(&run->session), KW_API_Metadata, CF_LATEST,
 		     json_pack("{s:[{s:s}], s:b}", "topics", "name", OFFSETS_TOPIC, "allowAutoTopicCreation", false),
 		     &response, &(struct kt_err){0});
 	bool is_denied = cf_error_code(cf_at(response, "topics[0]")) == KW_ERR_TOPIC_AUTHORIZATION_FAILED;
@@ -76,7 +76,7 @@ static enum cf_obstacle find_hidden_topic(struct cf_run *run, struct cf_judgemen
 static json_int_t log_start_offset(struct cf_run *run, const char *topic)
 {
 	struct kt_err err = {0};
-	struct cf_link *link = cf_run_link(run, "leader", topic, &err);
+	struct cf_link *link = cf_session_link(&run->session, "leader", topic, &err);
 	json_t *response = NULL;
 
 	if (link)
@@ -103,7 +103,7 @@ static bool may_have_expired(struct cf_run *run, const struct cf_judgement *j)
 		return false;
 	if (j->error == KW_ERR_OFFSET_OUT_OF_RANGE)
 		return true;
-	json_array_foreach (traits->removes_records ? NULL : run->topics, i, topic)
+	json_array_foreach (traits->removes_records ? NULL : run->session.topics, i, topic)
 		if (log_start_offset(run, json_string_value(topic)) > 0)
 			return true;
 	return false;

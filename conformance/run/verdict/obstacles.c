@@ -54,9 +54,10 @@ static enum cf_obstacle find_signal(const struct scene *scene)
 
 static enum cf_obstacle find_guard(const struct scene *scene)
 {
-	const struct cf_sighting *met = &scene->run->current->met;
+	const struct cf_sighting *met = &scene->run->session.current->met;
 
-	return cf_is_blocked(scene->run) ? cf_because(scene->j, met->obstacle, "%s", met->reason) : CF_NO_OBSTACLE;
+	return cf_is_blocked(&scene->run->session) ? cf_because(scene->j, met->obstacle, "%s", met->reason)
+						   : CF_NO_OBSTACLE;
 }
 
 /* After a SASL session has expired, the broker closes the connection without reading the next request. That can cause
@@ -127,12 +128,12 @@ static enum cf_obstacle find_idle_close(const struct scene *scene)
 /* A validator may reject an invalid batch with POLICY_VIOLATION, which a lenient alternative accepts. */
 static enum cf_obstacle find_denial(const struct scene *scene)
 {
-	const struct cf_sighting *met = &scene->run->current->met;
+	const struct cf_sighting *met = &scene->run->session.current->met;
 	const struct cf_judgement *j = scene->j;
 	bool is_rejection = j->verdict == CF_PASS_LENIENT && api_of(scene->out) == KW_API_Produce &&
 			    j->resource_error == KW_ERR_POLICY_VIOLATION;
 
-	if (!cf_is_denied(scene->run) || j->is_unrelated || is_rejection ||
+	if (!cf_is_denied(&scene->run->session) || j->is_unrelated || is_rejection ||
 	    (scene->step && scene->step->verb->judges_denials))
 		return CF_NO_OBSTACLE;
 	return cf_because(scene->j, met->obstacle, "%s", met->reason);
@@ -140,7 +141,7 @@ static enum cf_obstacle find_denial(const struct scene *scene)
 
 static enum cf_obstacle find_limit(const struct scene *scene)
 {
-	const struct cf_sighting *met = &scene->run->current->met;
+	const struct cf_sighting *met = &scene->run->session.current->met;
 	json_t *evidence = scene->out->evidence;
 
 	if (met->obstacle == CF_OBSTACLE_LIMIT && (scene->j->error || scene->j->kind == CF_KIND_NOT_REACHED))
@@ -174,7 +175,7 @@ static enum cf_obstacle find_quota(const struct scene *scene)
 		return CF_NO_OBSTACLE;
 	if (api_of(out) == KW_API_Fetch)
 		obstacle = CF_OBSTACLE_THROTTLE;
-	else if (is_verb(scene, cf_verb_send) && cf_changes_topics(api_of(out)) && !cf_has_effect(out->body))
+	else if (is_verb(scene, CF_VERB(send)) && cf_changes_topics(api_of(out)) && !cf_has_effect(out->body))
 		obstacle = CF_OBSTACLE_QUOTA_WAIT;
 	return cf_because(scene->j, obstacle, CF_QUOTA_REASON);
 }
@@ -238,13 +239,13 @@ static const struct setting_error config_effects[] = {
 /* A topic has no pins if a case creates it with a request of its own, even one that the broker rejects. */
 static bool is_unpinned(const struct cf_run *run, json_t *topic)
 {
-	return cf_contains(run->topics, topic) && !cf_contains(run->pinned_topics, topic);
+	return cf_contains(run->session.topics, topic) && !cf_contains(run->session.pinned_topics, topic);
 }
 
 static bool uses_unpinned_topic(const struct cf_run *run, const struct cf_step *step)
 {
 	json_t *given = json_object_get(step->args, "topic"), *topic;
-	json_t *topics = given ? cf_expand(given, run->vars, &(struct kt_err){0}) : NULL;
+	json_t *topics = given ? cf_expand(given, run->session.vars, &(struct kt_err){0}) : NULL;
 	bool found = is_unpinned(run, topics);
 	size_t i;
 
@@ -323,10 +324,11 @@ static enum cf_obstacle find_wrong_leader(const struct scene *scene)
 	const struct cf_run *run = scene->run;
 	enum cf_obstacle obstacle = CF_OBSTACLE_WRONG_LEADER;
 
-	if (!cf_verdict_judged(scene->j->verdict) || (!run->misplaced && run->current->met.obstacle != obstacle))
+	if (!cf_verdict_judged(scene->j->verdict) ||
+	    (!run->session.setup.misplaced && run->session.current->met.obstacle != obstacle))
 		return CF_NO_OBSTACLE;
 	/* The leader may not have the broker config that makes these records invalid. */
-	if (run->misplaced && scene->j->kind == CF_KIND_INVALID_RECORDS)
+	if (run->session.setup.misplaced && scene->j->kind == CF_KIND_INVALID_RECORDS)
 		obstacle = CF_OBSTACLE_UNCLEAR_SETTING;
 	else if (run->target->limits && cf_is_vague_denial(run->target->limits->assignment_error))
 		obstacle = CF_OBSTACLE_UNCLEAR_DENIAL;
@@ -377,19 +379,19 @@ static bool rests_on_time(const struct scene *scene)
 	case CF_KIND_GROUP_STALLS:
 		return true;
 	case CF_KIND_CONSUMER_STALLS: /* a share consumer can only wait for its records */
-		return is_verb(scene, cf_verb_share_fetch);
+		return is_verb(scene, CF_VERB(shareFetch));
 	case CF_KIND_WRONG_CONNECTION:
 	case CF_KIND_NO_RESPONSE:
 	case CF_KIND_CANNOT_CONNECT:
 		return trail->timed_out;
 	case CF_KIND_UNREADABLE: /* also the kind of a failed request on the way to a step's own */
 		return trail->timed_out && !json_object_get(scene->out->evidence, "unreadable") &&
-		       !json_object_get(scene->run->current->asked, "unreadable");
+		       !json_object_get(scene->run->session.current->asked, "unreadable");
 	case CF_KIND_NOT_REACHED:
 		return trail->timed_out || trail->topic_error == KW_ERR_THROTTLING_QUOTA_EXCEEDED ||
-		       scene->run->current->met.obstacle == CF_OBSTACLE_TIMEOUT ||
+		       scene->run->session.current->met.obstacle == CF_OBSTACLE_TIMEOUT ||
 		       (!scene->step && trail->sent_at && !trail->topic_error &&
-			!json_object_size(scene->run->current->asked));
+			!json_object_size(scene->run->session.current->asked));
 	default:
 		return false;
 	}
@@ -474,9 +476,10 @@ static enum cf_obstacle find_plain_topic_denial(const struct scene *scene)
 {
 	const struct cf_run *run = scene->run;
 
-	if (!cf_is_denied(run) || !run->setup_is_plain || !cf_is_topic_limit(run->setup_error))
+	if (!cf_is_denied(&run->session) || !run->session.setup.is_plain ||
+	    !cf_is_topic_limit(run->session.setup.error))
 		return CF_NO_OBSTACLE;
-	return cf_because(scene->j, CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL, "%s", run->current->met.reason);
+	return cf_because(scene->j, CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL, "%s", run->session.current->met.reason);
 }
 
 void cf_explain_set_up(const struct cf_run *run, struct cf_judgement *j)
@@ -484,7 +487,7 @@ void cf_explain_set_up(const struct cf_run *run, struct cf_judgement *j)
 	static finder_fn *const finders[] = {find_guard,  find_signal,	find_broken_request, find_plain_topic_denial,
 					     find_denial, find_timeout, find_no_room,	     find_close,
 					     NULL};
-	bool lacks_config = j->verdict == CF_UNSUPPORTED && run->setup_error == KW_ERR_INVALID_CONFIG;
+	bool lacks_config = j->verdict == CF_UNSUPPORTED && run->session.setup.error == KW_ERR_INVALID_CONFIG;
 
 	if (!lacks_config)
 		search(&(struct scene){run, NULL, &(struct cf_outcome){0}, j}, finders);

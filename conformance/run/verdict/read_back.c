@@ -107,10 +107,10 @@ static void abandon(struct reading *reading, struct cf_partition_ledger *entry, 
 static struct cf_link *leader_link(struct cf_run *run, const struct cf_partition_ledger *entry)
 {
 	struct cf_destination leader = {.role = CF_TO_LEADER, .name = entry->topic, .partition = entry->partition};
-	struct cf_link *link = cf_run_route(run, "", leader, &(struct kt_err){0});
+	struct cf_link *link = cf_session_route(&run->session, "", leader, &(struct kt_err){0});
 
 	if (link && (link->due.n > 0 || link->due.rest.n > 0 || link->unasked))
-		link = cf_run_route(run, "#ledger", leader, &(struct kt_err){0});
+		link = cf_session_route(&run->session, "#ledger", leader, &(struct kt_err){0});
 	return link;
 }
 
@@ -131,11 +131,11 @@ static void fetch(struct cf_run *run, struct cf_link *link, json_t *topics, int 
 {
 	struct cf_request request = {.link = link, .port.api = KW_API_Fetch};
 
-	cf_request_send(run, &request, CF_ANY_VERSION,
+	cf_request_send(&run->session, &request, CF_ANY_VERSION,
 			json_pack("{s:i, s:i, s:i, s:o}", "maxWaitMs", wait_ms, "minBytes", wait_ms ? 1 : 0, "maxBytes",
 				  FETCH_BYTES, "topics", topics),
 			NULL, err);
-	request.run = NULL; /* an error here is not one that has struck the case */
+	request.session = NULL; /* an error here is not one that has struck the case */
 	cf_request_receive(&request, out, err);
 }
 
@@ -293,7 +293,7 @@ static bool fetch_round(struct reading *reading, struct cf_partition_ledger *fir
 	note_outcome(reading, &out, &err, is_silent);
 	json_array_foreach (json_object_get(out.body, "responses"), i, topic) {
 		json_array_foreach (json_object_get(topic, "partitions"), k, result) {
-			struct cf_partition_ledger *entry = cf_ledger_of(run, cf_topic_named_by(run, topic),
+			struct cf_partition_ledger *entry = cf_ledger_of(run, cf_topic_named_by(&run->session, topic),
 									 (int)cf_integer(result, "partitionIndex", 0));
 			bool is_leader = entry == first || run->target->brokers < 2;
 
@@ -392,13 +392,13 @@ bool cf_read_back(struct cf_run *run, struct cf_unread *unread)
 		entry->errors = 0;
 	}
 	/* These requests are not the case's own, so they leave no obstacle, and most invariants do not apply. */
-	cf_side_begin(run, &side);
+	cf_side_begin(&run->session, &side);
 	side.violations = json_object();
 	read_all(&reading);
-	check_stall(&reading, run->violations);
-	keep_fatal_errors(side.violations, run->violations);
+	check_stall(&reading, run->session.violations);
+	keep_fatal_errors(side.violations, run->session.violations);
 	json_decref(side.violations);
-	cf_side_end(run);
+	cf_side_end(&run->session);
 	json_decref(reading.evidence);
 	if (unread)
 		*unread = reading.unread;
@@ -424,7 +424,7 @@ bool cf_has_stored_resend(struct cf_run *run, const struct cf_step *step)
 		return false;
 	cf_read_back(run, NULL);
 	for (const struct cf_partition_ledger *entry = run->ledgers.partitions; entry; entry = entry->next)
-		if (cf_ledger_has_surplus(&entry->ledger) && cf_step_concerns(run, step, entry->topic))
+		if (cf_ledger_has_surplus(&entry->ledger) && cf_step_concerns(&run->session, step, entry->topic))
 			return true;
 	return false;
 }

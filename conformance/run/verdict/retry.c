@@ -41,7 +41,7 @@ static int patience_ms(const struct cf_target *target, const struct cf_step *ste
 	bool is_throttled = j->is_throttled || j->obstacle == CF_OBSTACLE_THROTTLE;
 	bool may_lag = cf_step_reads_log(step) && (is_throttled || (is_replicated && (j->is_behind || j->error)));
 	bool may_be_loss =
-		cf_kind_is_wrong_data(j->kind) || j->is_about_records || step->verb->run == cf_verb_end_offset;
+		cf_kind_is_wrong_data(j->kind) || j->is_about_records || step->verb->run == CF_VERB(endOffset);
 
 	if ((may_lag && may_be_loss) || (is_slow && awaits_metadata(step)))
 		return MAX(cf_profile_wait(profile, step->within), cf_client_patience_ms(profile));
@@ -62,7 +62,7 @@ static bool has_read_wrong_data(const struct cf_run *run, const struct cf_step *
  * itself has caused, and could even reach the expected one. */
 static bool has_moved_counter(const struct cf_step *step, const struct cf_judgement *j)
 {
-	int api = step->verb->run == cf_verb_produce ? KW_API_Produce : kw_api_key(cf_text(step->args, "api"));
+	int api = step->verb->run == CF_VERB(produce) ? KW_API_Produce : kw_api_key(cf_text(step->args, "api"));
 
 	return j->verdict == CF_FAIL && !j->error && !j->resource_error &&
 	       ((api == KW_API_Produce && strcmp(j->field, "baseOffset") == 0) ||
@@ -107,11 +107,11 @@ bool cf_misses_aged_data(const struct cf_run *run, const struct cf_step *step, c
 {
 	cf_verb_fn *verb = step->verb->run;
 
-	if (!run->has_aged_data || j->verdict != CF_FAIL || !j->obstacle)
+	if (!run->aging.has_aged_data || j->verdict != CF_FAIL || !j->obstacle)
 		return false;
-	if (verb == cf_verb_send)
+	if (verb == CF_VERB(send))
 		return cf_api_is_read_only(kw_api_key(cf_text(step->args, "api")));
-	return cf_step_reads_log(step) || verb == cf_verb_read || verb == cf_verb_seek || verb == cf_verb_committed;
+	return cf_step_reads_log(step) || verb == CF_VERB(read) || verb == CF_VERB(seek) || verb == CF_VERB(committed);
 }
 
 /* An error that strikes every Nth request ends each attempt of a long case at the same step, as a bug would. Only the
@@ -119,17 +119,17 @@ bool cf_misses_aged_data(const struct cf_run *run, const struct cf_step *step, c
  * counts. An API that has never been served gets no such benefit. */
 bool cf_retry_struck_request(struct cf_run *run, const struct cf_judgement *j)
 {
-	json_t *exchange = run->struck_exchange, *response;
+	json_t *exchange = run->session.struck_exchange, *response;
 	const char *api = cf_text(exchange, "api");
 	bool has_cleared = false;
 
-	if (j->verdict != CF_FAIL || j->obstacle != CF_OBSTACLE_RETRIABLE || !run->current->routing.struck ||
-	    !json_object_get(run->served, api) ||
+	if (j->verdict != CF_FAIL || j->obstacle != CF_OBSTACLE_RETRIABLE || !run->session.current->routing.struck ||
+	    !json_object_get(run->session.served, api) ||
 	    cf_find_error(json_object_get(exchange, "response"), kc_is_retriable) != j->error)
 		return false;
-	cf_link_close(run->current->routing.struck);
+	cf_link_close(run->session.current->routing.struck);
 	for (int i = 0; i < RESENDS && !has_cleared; i++) {
-		if (cf_link_ask(run->current->routing.struck, api, (int)cf_integer(exchange, "version", 0),
+		if (cf_link_ask(run->session.current->routing.struck, api, (int)cf_integer(exchange, "version", 0),
 				json_incref(json_object_get(exchange, "request")), &response, &(struct kt_err){0}))
 			break;
 		has_cleared = !cf_find_error(response, kc_is_retriable);

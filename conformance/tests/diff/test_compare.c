@@ -66,7 +66,7 @@ static void view_side(struct side *side, const struct cf_target *target, const c
 {
 	struct cf_viewer viewer = {.run = &side->run, .other = target, .ids = json_object(), .scope = "", .step = 1};
 
-	cf_run_init(&side->run, target, "run", 0);
+	cf_run_init(&side->run, target, &cf_no_instance, "run", 0);
 	side->out = (struct cf_outcome){
 		.answered = true, .subject = cf_json("%s", body), .evidence = json_pack("{s:s}", "api", api)};
 	side->view = cf_view(&viewer, &side->out);
@@ -76,7 +76,7 @@ static void view_side(struct side *side, const struct cf_target *target, const c
 static bool meets(const struct side *side, json_t *expect)
 {
 	struct kt_err err = {0};
-	json_t *pattern = cf_expand(cf_object_member(expect, "body"), side->run.vars, &err);
+	json_t *pattern = cf_expand(cf_object_member(expect, "body"), side->run.session.vars, &err);
 	bool met;
 
 	assert_non_null(pattern);
