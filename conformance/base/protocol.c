@@ -107,6 +107,27 @@ json_t *cf_describe_configs_body(int type, const char *name)
 			 "configurationKeys");
 }
 
+json_t *cf_describe_config_body(int type, const char *name, const char *config)
+{
+	return json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", type, "resourceName", name,
+			 "configurationKeys", config);
+}
+
+json_t *cf_topic_metadata_body(const char *topic, bool may_create)
+{
+	return json_pack("{s:[{s:s}], s:b}", "topics", "name", topic, "allowAutoTopicCreation", may_create);
+}
+
+json_t *cf_list_offsets_body(const char *topic, int first, int count, int64_t timestamp)
+{
+	json_t *partitions = json_array();
+
+	for (int i = 0; i < count; i++)
+		json_array_append_new(partitions, json_pack("{s:i, s:I}", "partitionIndex", first + i, "timestamp",
+							    (json_int_t)timestamp));
+	return json_pack("{s:i, s:[{s:s, s:o}]}", "replicaId", -1, "topics", "name", topic, "partitions", partitions);
+}
+
 struct kw_str cf_without_port(struct kw_str address)
 {
 	const char *colon = memrchr(address.s, ':', (size_t)address.n);

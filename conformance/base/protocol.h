@@ -4,6 +4,7 @@
 
 #include "conformance/base/member.h"
 #include "kw_messages.h"
+#include "lib/wire/constants.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/message.h"
 
@@ -18,16 +19,15 @@ enum cf_config_resource {
 	CF_CONFIG_GROUP = 32
 };
 enum cf_config_operation { CF_CONFIG_SET, CF_CONFIG_DELETE };
-enum cf_config_source {
-	CF_SOURCE_TOPIC = 1,
-	CF_SOURCE_DYNAMIC_BROKER,
-	CF_SOURCE_DYNAMIC_DEFAULT,
-	CF_SOURCE_STATIC,
-	CF_SOURCE_BUILT_IN
-};
 
 /* Returns a new DescribeConfigs request for all configs of a resource. */
 json_t *cf_describe_configs_body(int type, const char *name);
+/* The same for one config. */
+json_t *cf_describe_config_body(int type, const char *name, const char *config);
+/* Returns a new Metadata request for one topic. */
+json_t *cf_topic_metadata_body(const char *topic, bool may_create);
+/* Returns a new ListOffsets request for `count` partitions of a topic, from the partition `first` on. */
+json_t *cf_list_offsets_body(const char *topic, int first, int count, int64_t timestamp);
 
 /* Returns the first non-zero error code at any depth of a response for which `wanted` is true, or 0. */
 int cf_find_error(json_t *response, bool (*wanted)(int code));

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ANY_API = -1, TOPIC_SOURCE = 1, NAME_SIZE = 320, TIME_DIGITS = 12 };
+enum { ANY_API = -1, NAME_SIZE = 320, TIME_DIGITS = 12 };
 
 enum treatment {
 	KEEP,
@@ -230,7 +230,7 @@ static bool has_own_default(const struct walk *walk, json_t *config)
 	json_t *here = json_object_get(walk->viewer->run->target->settings, cf_text(config, "name"));
 	json_t *there = json_object_get(walk->viewer->other->settings, cf_text(config, "name"));
 
-	if (cf_integer(config, "configSource", 0) == TOPIC_SOURCE)
+	if (cf_integer(config, "configSource", 0) == KW_SOURCE_TOPIC)
 		return false;
 	return here || there ? !json_equal(here, there) : strncmp(cf_text(config, "name"), "no.such", 7) != 0;
 }
@@ -241,7 +241,7 @@ static bool is_left_out(const struct walk *walk, const char *field, json_t *elem
 		return is_foreign(walk, element);
 	if (strcmp(field, "configs") == 0)
 		return has_own_default(walk, element);
-	return strcmp(field, "synonyms") == 0 && cf_integer(element, "source", 0) != TOPIC_SOURCE;
+	return strcmp(field, "synonyms") == 0 && cf_integer(element, "source", 0) != KW_SOURCE_TOPIC;
 }
 
 static json_t *view_value(const struct walk *walk, const char *field, json_t *value, bool top);
@@ -351,7 +351,7 @@ static json_t *view_value(const struct walk *walk, const char *field, json_t *va
 		return json_string(CF_BROKER_TIME);
 	if (rule.treatment == SIGN && number > 0)
 		return json_string(CF_POSITIVE);
-	if (rule.treatment == SOURCE && number != TOPIC_SOURCE)
+	if (rule.treatment == SOURCE && number != KW_SOURCE_TOPIC)
 		return json_string(CF_INHERITED);
 	if (json_is_object(value))
 		return view_object(walk, value, false);

@@ -52,7 +52,7 @@ static int check_exists(const struct cf_target *target, const char *topic, struc
 	struct cf_link link = cf_target_broker(target);
 	json_t *response;
 
-	cf_link_call(&link, KW_API_Metadata, CF_LATEST, cf_topic_metadata_request(topic, false), &response, err);
+	cf_link_call(&link, KW_API_Metadata, CF_LATEST, cf_topic_metadata_body(topic, false), &response, err);
 	if (cf_error_code(cf_at(response, "topics[0]")))
 		kt_fail(err, KT_EPEER, "Metadata returned %s",
 			kw_error_name(cf_error_code(cf_at(response, "topics[0]"))));

@@ -7,14 +7,14 @@
 #include "conformance/target/resend.h"
 #include "lib/text/secret.h"
 
-enum { BRIEF_MS = 300, MARKERS_MIN = 2, MARKERS_MAX = 4, SOURCE_TOPIC = 1 };
+enum { BRIEF_MS = 300, MARKERS_MIN = 2, MARKERS_MAX = 4 };
 
 /* The first version of DescribeConfigs has no sources. */
 static bool is_set_on_topic(json_t *config)
 {
 	if (json_object_get(config, "isDefault"))
 		return !cf_flag(config, "isDefault");
-	return cf_integer(config, "configSource", 0) == SOURCE_TOPIC;
+	return cf_integer(config, "configSource", 0) == KW_SOURCE_TOPIC;
 }
 
 /* A config that must not be set has a null value while it is not, and "inherited" if the broker lists it. */
@@ -48,12 +48,10 @@ json_t *cf_route_observe(const struct cf_route *a)
 
 	if (link && is_config)
 		cf_session_ask(&a->run->session, link, KW_API_DescribeConfigs, NULL,
-			       json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", a->type,
-					 "resourceName", a->resource, "configurationKeys", a->name),
-			       &out, a->err);
+			       cf_describe_config_body(a->type, a->resource, a->name), &out, a->err);
 	else if (link)
 		cf_session_ask(&a->run->session, link, KW_API_Metadata, NULL,
-			       cf_topic_metadata_request(a->resource, false), &out, a->err);
+			       cf_topic_metadata_body(a->resource, false), &out, a->err);
 	json_t *result = cf_at(out.body, is_config ? "results[0]" : "topics[0]");
 	int error = cf_error_code(result);
 

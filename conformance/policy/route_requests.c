@@ -171,7 +171,7 @@ void cf_route_auto_create(struct cf_route *a)
 {
 	show_tool(a, "kafka-console-producer.sh");
 	show_topic(a);
-	ask(a, KW_API_Metadata, "topics[0]", cf_topic_metadata_request(a->resource, true));
+	ask(a, KW_API_Metadata, "topics[0]", cf_topic_metadata_body(a->resource, true));
 	/* Kafka reports an unknown topic while it creates it. */
 	if (cf_is_retriable(a->error) &&
 	    strcmp(cf_text(a->run->target->settings, "auto.create.topics.enable"), "false") != 0)

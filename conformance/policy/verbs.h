@@ -10,9 +10,4 @@ enum { CF_RECORD_PARTITIONS = 2 };
 extern const struct cf_verb cf_use_topic_verb, cf_enable_verb, cf_disable_verb, cf_samples_verb, cf_offer_verb,
 	cf_route_verb;
 
-static inline json_t *cf_topic_metadata_request(const char *topic, bool creates)
-{
-	return json_pack("{s:[{s:s}], s:b}", "topics", "name", topic, "allowAutoTopicCreation", creates);
-}
-
 #endif

@@ -38,11 +38,11 @@ bool cf_collect_knows(const struct cf_collector *collector, struct kw_str name)
 static struct cf_layer *layer_of(struct cf_snapshot *snapshot, struct cf_server *node, int source)
 {
 	switch (source) {
-	case CF_SOURCE_DYNAMIC_BROKER:
+	case KW_SOURCE_DYNAMIC_BROKER:
 		return &node->dynamic;
-	case CF_SOURCE_DYNAMIC_DEFAULT:
+	case KW_SOURCE_DYNAMIC_DEFAULT:
 		return &snapshot->cluster;
-	case CF_SOURCE_STATIC:
+	case KW_SOURCE_STATIC:
 		return &node->properties;
 	default:
 		return &node->defaults;

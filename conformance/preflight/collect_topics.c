@@ -5,7 +5,7 @@
 #include "conformance/preflight/collect.h"
 #include "lib/client/retry.h"
 
-enum { TOPICS_PER_REQUEST = 500, SOURCE_TOPIC = 1 };
+enum { TOPICS_PER_REQUEST = 500 };
 
 struct reader {
 	struct cf_collector *collector;
@@ -186,7 +186,7 @@ static const char *store_configs(struct cf_collector *collector, struct cf_known
 	if (!result || result->configs.n <= 0)
 		return "DescribeConfigs returned no configs";
 	for (int32_t i = 0; i < result->configs.n; i++)
-		if (result->configs.v[i].configSource == SOURCE_TOPIC)
+		if (result->configs.v[i].configSource == KW_SOURCE_TOPIC)
 			cf_snapshot_set(collector->snapshot, &topic->configs, result->configs.v[i].name,
 					result->configs.v[i].value);
 	topic->is_read = true;

@@ -188,9 +188,7 @@ static json_t *describe_topic(struct cf_sandbox *sandbox, const char *name, stru
 	json_t *response = NULL, *topic;
 
 	if (link)
-		cf_link_call(link, KW_API_Metadata, CF_LATEST,
-			     json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0),
-			     &response, err);
+		cf_link_call(link, KW_API_Metadata, CF_LATEST, cf_topic_metadata_body(name, false), &response, err);
 	cf_ids_learn(&sandbox->session.ids, KW_API_Metadata, response);
 	topic = json_incref(cf_at(response, "topics[0]"));
 	json_decref(response);
@@ -252,7 +250,7 @@ static void check_configs(struct cf_sandbox *sandbox, const char *topic, struct 
 
 	if (!link)
 		return;
-	response = cf_topic_describe_configs(link, topic, err);
+	response = cf_read_configs(link, CF_CONFIG_TOPIC, topic, err);
 	json_object_foreach (wanted, name, value) {
 		char path[NAME_SIZE];
 		const char *actual;

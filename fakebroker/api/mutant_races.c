@@ -4,9 +4,10 @@
  * keys share a slot, the bug may not show, but it never shows for the wrong key. */
 #include "fakebroker/api/mutant_handlers.h"
 #include "fakebroker/base/hash.h"
+#include "lib/wire/constants.h"
 #include "lib/wire/errors.h"
 
-enum { STORE_MS = 30, NS_PER_MS = 1000000, NSLOTS = 1021, ACKS_ALL = -1, LATEST_TIMESTAMP = -1 };
+enum { STORE_MS = 30, NS_PER_MS = 1000000, NSLOTS = 1021, ACKS_ALL = -1 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct slot {
@@ -84,7 +85,7 @@ static void count_pending_write(struct fb_request *req)
 	struct kw_ListOffsetsResponse_ListOffsetsPartitionResponse *result;
 
 	if (body->topics.n != 1 || body->topics.v->partitions.n != 1 ||
-	    body->topics.v->partitions.v->timestamp != LATEST_TIMESTAMP || body->isolationLevel != 0 ||
+	    body->topics.v->partitions.v->timestamp != KW_LATEST_TIMESTAMP || body->isolationLevel != 0 ||
 	    response->topics.n != 1 || response->topics.v->partitions.n != 1)
 		return;
 	result = response->topics.v->partitions.v;

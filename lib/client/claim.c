@@ -166,15 +166,15 @@ bool kc_claim_has_same_subject(const struct kc_claim *a, const struct kc_claim *
 
 static const char *config_subject(const struct kc_claim *claim, struct kw_arena *arena)
 {
-	static const char *const owners[] = {[KC_SOURCE_TOPIC] = "topic",
-					     [KC_SOURCE_BROKER] = "broker",
-					     [KC_SOURCE_STATIC] = "broker",
-					     [KC_SOURCE_GROUP] = "group",
-					     [KC_SOURCE_CLIENT_METRICS] = "the client metrics"};
+	static const char *const owners[] = {[KW_SOURCE_TOPIC] = "topic",
+					     [KW_SOURCE_DYNAMIC_BROKER] = "broker",
+					     [KW_SOURCE_STATIC] = "broker",
+					     [KW_SOURCE_GROUP] = "group",
+					     [KW_SOURCE_CLIENT_METRICS] = "the client metrics"};
 
-	if (claim->source == KC_SOURCE_BROKER_DEFAULT)
+	if (claim->source == KW_SOURCE_DYNAMIC_DEFAULT)
 		return kw_sprintf(arena, "the cluster default of %s", claim->key);
-	return kw_sprintf(arena, "%s%s of %s %s", claim->source == KC_SOURCE_STATIC ? "the static " : "", claim->key,
+	return kw_sprintf(arena, "%s%s of %s %s", claim->source == KW_SOURCE_STATIC ? "the static " : "", claim->key,
 			  owners[claim->source], claim->name);
 }
 

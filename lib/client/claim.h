@@ -3,6 +3,7 @@
 #define KASSAY_CLIENT_CLAIM_H
 
 #include "lib/client/route.h"
+#include "lib/wire/constants.h"
 
 /* The value of a claim of each kind is given on the right. NULL always means that there is no such thing. */
 enum kc_state {
@@ -34,16 +35,6 @@ enum kc_state {
 #define KC_RUNNING "running"
 #define KC_STOPPED "stopped"
 
-/* ConfigSource of DescribeConfigs. */
-enum kc_config_source {
-	KC_SOURCE_TOPIC = 1,
-	KC_SOURCE_BROKER,
-	KC_SOURCE_BROKER_DEFAULT,
-	KC_SOURCE_STATIC,
-	KC_SOURCE_CLIENT_METRICS = 7,
-	KC_SOURCE_GROUP
-};
-
 /* How a config's value relates to that of a claim. */
 enum kc_relation { KC_EQUALS, KC_INCLUDES, KC_EXCLUDES };
 
@@ -54,7 +45,7 @@ struct kc_claim {
 	const char *field; /* of the response that reports the state */
 	int min_version;   /* of that response, if the field needs one */
 	int8_t resource_type;
-	enum kc_config_source source;
+	enum kw_config_source source;
 	enum kc_relation relation;
 	const char *value;
 	const void *item;	 /* a part of a request */

@@ -1,3 +1,4 @@
+#include "lib/wire/constants.h"
 #include "loadgen/client/admin.h"
 
 #include <stdlib.h>
@@ -7,7 +8,6 @@
 #include "lib/wire/errors.h"
 
 enum { OP_SET = 0, OP_DELETE = 1 };
-enum { SOURCE_TOPIC = 1, SOURCE_BROKER = 2, SOURCE_STATIC = 4 };
 
 int lg_rejected(const char *operation, int code, struct kw_str message, struct kt_err *err)
 {
@@ -33,8 +33,8 @@ static int copy_configs(const struct kw_DescribeConfigsResponse_DescribeConfigsR
 			enum lg_config_scope scope, struct kw_arena *arena, struct lg_properties *configs,
 			struct kt_err *err)
 {
-	int own = result->resourceType == LG_RESOURCE_TOPIC ? SOURCE_TOPIC : SOURCE_BROKER;
-	int source = scope == LG_CONFIG_STATIC ? SOURCE_STATIC : own;
+	int own = result->resourceType == LG_RESOURCE_TOPIC ? KW_SOURCE_TOPIC : KW_SOURCE_DYNAMIC_BROKER;
+	int source = scope == LG_CONFIG_STATIC ? KW_SOURCE_STATIC : own;
 
 	configs->v = kw_alloc(arena, (size_t)result->configs.n * sizeof *configs->v);
 	for (int32_t i = 0; i < result->configs.n; i++) {

@@ -4,10 +4,10 @@
 
 #include "kw_messages.h"
 #include "lib/client/client.h"
+#include "lib/wire/constants.h"
 #include "loadgen/workload/plan.h"
 
 enum { LG_ADMIN_MS = 30000 };
-enum { LG_LATEST = -1, LG_EARLIEST = -2 };
 
 struct lg_resource {
 	int type; /* LG_RESOURCE_TOPIC or LG_RESOURCE_BROKER */
@@ -63,7 +63,7 @@ enum { LG_OFFSET_QUERY_VERSION = 3 }; /* later versions add nothing that is need
 void lg_offset_query_init(struct lg_offset_query *query, const char *topic, int32_t partition, int64_t which);
 int lg_offset_query_result(const struct kw_ListOffsetsResponse *response, int64_t *offset, int *code,
 			   struct kt_err *err);
-/* The log start offset (LG_EARLIEST) or high watermark (LG_LATEST). *code gets the Kafka error. */
+/* The log start offset (KW_EARLIEST_TIMESTAMP) or high watermark (KW_LATEST_TIMESTAMP). *code gets the Kafka error. */
 int lg_list_offset(struct kc_conn *conn, const char *topic, int32_t partition, int64_t which, int64_t *offset,
 		   int *code, struct kt_err *err);
 

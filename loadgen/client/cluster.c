@@ -327,7 +327,8 @@ static int list_offsets(struct listing *listing, const struct kw_MetadataRespons
 		int32_t p = one->partitionIndex;
 
 		if (!one->errorCode && p >= 0 && p < listing->n)
-			*(which == LG_EARLIEST ? &listing->ranges[p].begin : &listing->ranges[p].end) = one->offset;
+			*(which == KW_EARLIEST_TIMESTAMP ? &listing->ranges[p].begin : &listing->ranges[p].end) =
+				one->offset;
 	}
 	return err->code;
 }
@@ -345,8 +346,8 @@ static int list_partition(struct listing *listing, const struct kw_MetadataRespo
 	struct kt_err why = {0};
 	int p = one->partitionIndex;
 
-	if (list_offsets(listing, one, LG_EARLIEST, &why) == 0 && !listing->code)
-		list_offsets(listing, one, LG_LATEST, &why);
+	if (list_offsets(listing, one, KW_EARLIEST_TIMESTAMP, &why) == 0 && !listing->code)
+		list_offsets(listing, one, KW_LATEST_TIMESTAMP, &why);
 	if (is_listed(listing, p))
 		return 0;
 	leader = kc_cluster_find(listing->cluster, one->leaderId);

@@ -118,8 +118,8 @@ static int find_empty(struct lg_blocks *blocks, int32_t partition, struct kt_err
 {
 	int64_t first, *next = &blocks->partitions[partition].next;
 
-	if (await_offset(blocks, blocks->topic, partition, LG_EARLIEST, &first, err) ||
-	    await_offset(blocks, blocks->topic, partition, LG_LATEST, next, err) || *next == first)
+	if (await_offset(blocks, blocks->topic, partition, KW_EARLIEST_TIMESTAMP, &first, err) ||
+	    await_offset(blocks, blocks->topic, partition, KW_LATEST_TIMESTAMP, next, err) || *next == first)
 		return err->code;
 	return kt_fail(err, KT_EUSAGE, "topic \"%s\" is not empty (offsets %lld to %lld of partition %d), and the "
 		       "measurement would delete its records: choose another with --topic",

@@ -82,8 +82,8 @@ static int locate(struct scanner *scanner, struct kt_err *err)
 	struct lg_scan *scan = scanner->scan;
 	int64_t end = 0;
 
-	if (find_leader(scanner, err) || list_offset(scanner, LG_EARLIEST, &scan->log_start, err) ||
-	    list_offset(scanner, LG_LATEST, &end, err))
+	if (find_leader(scanner, err) || list_offset(scanner, KW_EARLIEST_TIMESTAMP, &scan->log_start, err) ||
+	    list_offset(scanner, KW_LATEST_TIMESTAMP, &end, err))
 		return err->code;
 	if (scan->log_start < 0 || scan->log_start > end || end > LG_OFFSET_MAX)
 		return kt_fail(err, KT_ECORRUPT, "ListOffsets returned the invalid offset range %lld to %lld",

@@ -94,7 +94,7 @@ void lg_read_started_broker(struct lg_read_back *back, const struct lg_step *ste
 	struct kc_claim config = {.state = KC_STATE_CONFIG,
 				  .resource_type = LG_RESOURCE_BROKER,
 				  .name = kw_sprintf(&back->arena, "%d", step->node),
-				  .source = KC_SOURCE_STATIC,
+				  .source = KW_SOURCE_STATIC,
 				  .is_local = true};
 
 	if (kc_is_connection_error(kc_cluster_refresh(back->cluster, kc_now_ms() + LOOKUP_MS, &(struct kt_err){0}))) {

@@ -102,7 +102,7 @@ static void *build_list_offsets(struct lg_traffic *traffic, int32_t slot)
 	if (!request || !topic || !partition)
 		return NULL;
 	partition->partitionIndex = slot % traffic->workload->partitions;
-	partition->timestamp = LG_LATEST;
+	partition->timestamp = KW_LATEST_TIMESTAMP;
 	topic->name = traffic->topics[slot / traffic->workload->partitions];
 	topic->partitions.v = partition;
 	topic->partitions.n = 1;

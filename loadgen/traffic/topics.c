@@ -124,7 +124,7 @@ static int await_broker(struct lg_traffic *traffic, int32_t node, struct kt_err 
 			if (roles->leaders[t * roles->npartitions + p] != node)
 				continue;
 			partition->partitionIndex = p;
-			partition++->timestamp = LG_LATEST;
+			partition++->timestamp = KW_LATEST_TIMESTAMP;
 			topic->partitions.n++;
 		}
 		offsets.topics.n += topic->partitions.n > 0;

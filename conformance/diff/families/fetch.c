@@ -6,7 +6,6 @@
 
 enum { PARTITIONS = 3, REMEMBERED = 5, ALL_BYTES = 1 << 20, FIRST_FETCH = 4, FIRST_WITH_SESSIONS = 7 };
 enum { FIRST_WITH_ZSTD = 10, FIRST_WITH_IDS = 13 };
-enum { LATEST = -1, EARLIEST = -2, MAX_TIMESTAMP = -3, EARLIEST_LOCAL = -4 };
 
 struct state {
 	json_int_t start[PARTITIONS], end[PARTITIONS];
@@ -190,7 +189,7 @@ static void delete_records(struct cf_sequence *seq)
 
 		cf_add(body, "topics[0].partitions",
 		       cf_json("{'partitionIndex': %d, 'offset': %lld}", partition,
-			       cf_unusual(seq, 8) ? LATEST : offset));
+			       cf_unusual(seq, 8) ? KW_LATEST_TIMESTAMP : offset));
 	}
 	body = cf_ask(seq, cf_to_leader("admin", KW_API_DeleteRecords, version), body);
 	json_array_foreach (cf_at(body, "topics[0].partitions"), i, result) {
@@ -347,13 +346,13 @@ static long long draw_lookup(struct cf_sequence *seq, int version)
 	switch (cf_draw(seq, 8)) {
 	case 0:
 	case 1:
-		return LATEST;
+		return KW_LATEST_TIMESTAMP;
 	case 2:
-		return EARLIEST;
+		return KW_EARLIEST_TIMESTAMP;
 	case 3: /* Kafka may return a deleted record, and its clock may or may not tie */
-		return version >= FIRST_WITH_MAX && !s->trimmed && !s->append_time ? MAX_TIMESTAMP : time;
+		return version >= FIRST_WITH_MAX && !s->trimmed && !s->append_time ? KW_MAX_TIMESTAMP : time;
 	case 4:
-		return version >= FIRST_WITH_LOCAL ? EARLIEST_LOCAL : EARLIEST;
+		return version >= FIRST_WITH_LOCAL ? KW_EARLIEST_LOCAL_TIMESTAMP : KW_EARLIEST_TIMESTAMP;
 	default:
 		return time;
 	}

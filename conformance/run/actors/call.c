@@ -335,8 +335,7 @@ struct cf_destination cf_leader_of(const struct cf_partition *partition)
 
 json_t *cf_lookup_body(const struct cf_partition *partition, json_int_t timestamp)
 {
-	return json_pack("{s:i, s:[{s:s, s:[{s:i, s:I}]}]}", "replicaId", -1, "topics", "name", partition->topic,
-			 "partitions", "partitionIndex", partition->index, "timestamp", timestamp);
+	return cf_list_offsets_body(partition->topic, partition->index, 1, timestamp);
 }
 
 json_t *cf_partition_result(json_t *response, const char *topics, const char *name, const char *list, const char *index,

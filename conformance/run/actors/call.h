@@ -10,9 +10,6 @@
 #include "conformance/run/actors/prefetch.h"
 #include "conformance/run/verdict/retry.h"
 
-/* Timestamps with a special meaning in ListOffsets. */
-enum { CF_LATEST_OFFSET = -1, CF_EARLIEST_OFFSET = -2 };
-
 struct cf_call {
 	struct cf_run *run;
 	struct cf_actor *actor;

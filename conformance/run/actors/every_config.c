@@ -128,7 +128,7 @@ static json_t *ask_configs(struct sweep *sweep)
 /* Returns a new object: config -> its value. With `only_set`, it has only the topic's overrides. */
 static json_t *describe(struct sweep *sweep, bool only_set)
 {
-	return cf_described_values(ask_configs(sweep), only_set ? CF_SOURCE_TOPIC : CF_ANY_SOURCE);
+	return cf_described_values(ask_configs(sweep), only_set ? KW_SOURCE_TOPIC : CF_ANY_SOURCE);
 }
 
 /* Returns a new object whose keys are the items of a list. */

@@ -31,8 +31,7 @@ static json_t *describe_partition(struct cf_call *call)
 				     .port = {.api = KW_API_Metadata, .lossy = true}};
 
 	cf_call_send(call, &request, CF_ANY_VERSION,
-		     json_pack("{s:[{s:s}], s:b}", "topics", "name", cf_text(call->args, "commitLeaderless"),
-			       "allowAutoTopicCreation", 0));
+		     cf_topic_metadata_body(cf_text(call->args, "commitLeaderless"), false));
 	return json_incref(cf_at(cf_call_receive(call, &request), "topics[0].partitions[partitionIndex=0]"));
 }
 

@@ -18,8 +18,7 @@ const struct cf_arg cf_args_move[] = {
 static json_t *describe(struct cf_call *call, json_t **brokers)
 {
 	json_t *response = cf_call_ask(call, (struct cf_destination){0}, KW_API_Metadata, CF_ANY_VERSION,
-				       json_pack("{s:[{s:s}], s:b}", "topics", "name", cf_text(call->args, "topic"),
-						 "allowAutoTopicCreation", 0));
+				       cf_topic_metadata_body(cf_text(call->args, "topic"), false));
 	char path[80];
 
 	if (brokers)

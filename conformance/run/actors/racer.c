@@ -39,11 +39,11 @@ static const struct read {
 	bool committed_only;
 } reads[NREADS] = {
 	[EARLIEST] = {"earliest offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_OFFSET_LOOKUP,
-		      CF_EARLIEST_OFFSET, false},
+		      KW_EARLIEST_TIMESTAMP, false},
 	[LATEST] = {"latest offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_OFFSET_LOOKUP,
-		    CF_LATEST_OFFSET, false},
+		    KW_LATEST_TIMESTAMP, false},
 	[STABLE] = {"last stable offset", "topics[0].partitions[0].offset", KW_API_ListOffsets, CF_KIND_OFFSET_LOOKUP,
-		    CF_LATEST_OFFSET, true},
+		    KW_LATEST_TIMESTAMP, true},
 	[BY_TIME] = {"offset for timestamp 0", "topics[0].partitions[0].offset", KW_API_ListOffsets,
 		     CF_KIND_TIME_LOOKUP, 0, false},
 	[FETCHED] = {"high watermark", "responses[0].partitions[0].highWatermark", KW_API_Fetch, CF_KIND_WRONG_VALUE, 0,

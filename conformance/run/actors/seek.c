@@ -111,11 +111,11 @@ static void look_up(struct cf_call *call, struct cf_partitions partitions, json_
 		if (!result)
 			cf_call_violation(call, CF_KIND_UNREADABLE, "the ListOffsets response omits partition %s",
 					  partition->label);
-		else if (time == CF_LATEST_OFFSET)
+		else if (time == KW_LATEST_TIMESTAMP)
 			check_latest(call, partition, log, cf_integer(result, "offset", -1));
-		else if (time != CF_EARLIEST_OFFSET && knows_times(log))
+		else if (time != KW_EARLIEST_TIMESTAMP && knows_times(log))
 			check_time(call, partition, log, time, result);
-		else if (time == CF_EARLIEST_OFFSET && cf_integer(result, "offset", -1) != start_of(call, partition))
+		else if (time == KW_EARLIEST_TIMESTAMP && cf_integer(result, "offset", -1) != start_of(call, partition))
 			cf_call_violation(call, CF_KIND_OFFSET_LOOKUP,
 					  "ListOffsets returned %lld as the earliest offset of partition %s, "
 					  "expected %lld",
@@ -129,7 +129,7 @@ static void seek_on_leader(struct cf_call *call, struct cf_partitions partitions
 {
 	const struct cf_log *log = cf_log_of(call->run->history, partitions.v[0]);
 	size_t n = knows_times(log) ? log->n : 0;
-	json_int_t times[3 + 2 * SAMPLES] = {CF_EARLIEST_OFFSET, CF_LATEST_OFFSET};
+	json_int_t times[3 + 2 * SAMPLES] = {KW_EARLIEST_TIMESTAMP, KW_LATEST_TIMESTAMP};
 	size_t ntimes = 2;
 
 	if (n > 0)

@@ -59,17 +59,14 @@ static int number(json_t *configs, const char *name, int fallback)
 /* False also if the broker does not describe the config. flush_configs() changes only the source of its config. */
 static bool is_pending(struct cf_call *call, struct cf_destination to, const char *name, json_t *value)
 {
-	enum { STATIC_SOURCE = 4, DEFAULT_SOURCE = 5 };
-	json_t *response =
-		cf_call_ask(call, to, KW_API_DescribeConfigs, CF_ANY_VERSION,
-			    json_pack("{s:[{s:i, s:s, s:[s]}]}", "resources", "resourceType", CF_CONFIG_GROUP,
-				      "resourceName", call->actor->share->group->id, "configurationKeys", name));
+	json_t *response = cf_call_ask(call, to, KW_API_DescribeConfigs, CF_ANY_VERSION,
+				       cf_describe_config_body(CF_CONFIG_GROUP, call->actor->share->group->id, name));
 	json_t *config;
 	size_t i;
 
 	json_array_foreach (cf_at(response, "results[0].configs"), i, config) {
 		json_int_t source = cf_integer(config, "configSource", 0);
-		bool is_inherited = source == STATIC_SOURCE || source == DEFAULT_SOURCE;
+		bool is_inherited = source == KW_SOURCE_STATIC || source == KW_SOURCE_BUILT_IN;
 
 		if (strcmp(cf_text(config, "name"), name) == 0)
 			return !json_equal(json_object_get(config, "value"), value) ||

@@ -100,10 +100,10 @@ static json_t *read_partitions(struct cf_call *call, json_t *topic)
 	size_t i;
 
 	cf_partitions_foreach (partitions, i, partition) {
-		json_int_t start = look_up(call, partition, CF_EARLIEST_OFFSET);
+		json_int_t start = look_up(call, partition, KW_EARLIEST_TIMESTAMP);
 
 		json_array_append_new(states, json_pack("{s:i, s:I, s:I}", "epoch", partition->leader_epoch, "start",
-							start, "end", look_up(call, partition, CF_LATEST_OFFSET)));
+							start, "end", look_up(call, partition, KW_LATEST_TIMESTAMP)));
 	}
 	return states;
 }

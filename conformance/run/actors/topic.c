@@ -47,7 +47,7 @@ static void await_leaders(struct cf_call *call, struct cf_partitions partitions)
 		return;
 	cf_partitions_foreach (partitions, i, partition)
 		cf_call_ask(call, cf_leader_of(partition), KW_API_ListOffsets, CF_ANY_VERSION,
-			    cf_lookup_body(partition, CF_LATEST_OFFSET));
+			    cf_lookup_body(partition, KW_LATEST_TIMESTAMP));
 }
 
 static int await_partitions(struct cf_call *call)

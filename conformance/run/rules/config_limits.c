@@ -8,6 +8,7 @@
 #include "conformance/base/config_values.h"
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/target/release.h"
 
 enum { NAME_SIZE = 120 };
@@ -52,8 +53,7 @@ static json_t *controller_settings(const struct cf_target *target)
 		return json_deep_copy(target->settings);
 	snprintf(id, sizeof id, "%d", target->controller_id);
 	if (target->can[CF_CAN_CONTROLLER].present)
-		cf_link_call(&link, KW_API_DescribeConfigs, CF_LATEST, cf_describe_configs_body(CF_CONFIG_BROKER, id),
-			     &response, &(struct kt_err){0});
+		response = cf_read_configs(&link, CF_CONFIG_BROKER, id, &(struct kt_err){0});
 	controller.settings = cf_at(response, "results[0].configs[0]") ? json_object() : NULL;
 	cf_target_add_settings(&controller, response);
 	json_decref(response);

@@ -278,12 +278,12 @@ static void prefetch_rules(struct config_grid *configs, const struct cf_rule *ru
 
 static bool read_overrides(struct config_grid *configs)
 {
-	int source = configs->type->scope == FB_BROKER ? CF_SOURCE_DYNAMIC_BROKER : CF_SOURCE_TOPIC;
+	int source = configs->type->scope == FB_BROKER ? KW_SOURCE_DYNAMIC_BROKER : KW_SOURCE_TOPIC;
 	const char *name;
 	json_t *value;
 
 	json_decref(configs->overrides);
-	configs->overrides = configs->path->is_default ? describe(configs, "", CF_SOURCE_DYNAMIC_DEFAULT)
+	configs->overrides = configs->path->is_default ? describe(configs, "", KW_SOURCE_DYNAMIC_DEFAULT)
 						       : describe(configs, configs->resource, source);
 	json_object_foreach (configs->overrides, name, value)
 		if (!json_is_string(value))

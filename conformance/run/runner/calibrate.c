@@ -99,7 +99,7 @@ static void choose_pins(struct cf_target *target, struct cf_link *link, const ch
 static void read_defaults(struct cf_target *target, const char *topic, struct kt_err *err)
 {
 	struct cf_link link = cf_target_patient_broker(target);
-	json_t *response = cf_topic_describe_configs(&link, topic, err);
+	json_t *response = cf_read_configs(&link, CF_CONFIG_TOPIC, topic, err);
 
 	if (response) {
 		cf_probe_topic_hooks(target, response);
@@ -122,17 +122,9 @@ static bool cannot_delete(const struct cf_target *target, int error)
  * fail only the cases about assignments. */
 static bool has_other_partitions(struct cf_session *session, const char *name)
 {
-	json_t *response, *topic;
-	bool differs;
+	struct cf_topic_summary topic = cf_read_topic(cf_session_lookup(session), name, false, &(struct kt_err){0});
 
-	cf_link_call(cf_session_lookup(session), KW_API_Metadata, CF_LATEST,
-		     json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", false), &response,
-		     &(struct kt_err){0});
-	topic = cf_at(response, "topics[0]");
-	differs = topic && !cf_error_code(topic) &&
-		  json_array_size(json_object_get(topic, "partitions")) != SCRATCH_PARTITIONS;
-	json_decref(response);
-	return differs;
+	return topic.is_listed && !topic.error && topic.partitions != SCRATCH_PARTITIONS;
 }
 
 static int calibrate_once(struct cf_target *target, int *failed_api, struct kt_err *err)

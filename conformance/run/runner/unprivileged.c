@@ -6,6 +6,7 @@
 #include "conformance/base/run_name.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/acls.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/target/resend.h"
 
 #define ALLOW_EVERYONE "allow.everyone.if.no.acl.found"
@@ -30,9 +31,7 @@ static int count_served(const struct cf_session *session)
 	int served;
 
 	link.login = session->target->profile->unprivileged;
-	served = is_served(
-		&link, "Metadata",
-		json_pack("{s:[{s:O}], s:b}", "topics", "name", session->prefix, "allowAutoTopicCreation", false));
+	served = is_served(&link, "Metadata", cf_topic_metadata_body(session->ids.prefix, false));
 	served += is_served(&link, "DescribeGroups", json_pack("{s:[O]}", "groups", session->prefix));
 	served += is_served(&link, "DescribeTransactions", json_pack("{s:[O]}", "transactionalIds", session->prefix));
 	cf_link_close(&link);
@@ -42,19 +41,12 @@ static int count_served(const struct cf_session *session)
 /* Kafka lists this config if it is set, but hides its value. */
 static bool may_allow_everyone(const struct cf_target *target)
 {
-	struct cf_link link = cf_target_broker(target);
-	json_t *response, *entry;
-	bool may;
+	json_t *response = cf_read_broker_config(target, ALLOW_EVERYONE, &(struct kt_err){0});
+	json_t *entry = cf_at(response, "results[0].configs[name=" ALLOW_EVERYONE "]");
+	bool may = entry && strcasecmp(cf_text(entry, "value"), "false") != 0 &&
+		   *cf_text(target->settings, "authorizer.class.name");
 
-	cf_link_call(&link, KW_API_DescribeConfigs, CF_LATEST,
-		     json_pack("{s:[{s:i, s:o, s:[s]}]}", "resources", "resourceType", CF_CONFIG_BROKER, "resourceName",
-			       json_sprintf("%d", target->broker_id), "configurationKeys", ALLOW_EVERYONE),
-		     &response, &(struct kt_err){0});
-	entry = cf_at(response, "results[0].configs[name=" ALLOW_EVERYONE "]");
-	may = entry && strcasecmp(cf_text(entry, "value"), "false") != 0 &&
-	      *cf_text(target->settings, "authorizer.class.name");
 	json_decref(response);
-	cf_link_close(&link);
 	return may;
 }
 

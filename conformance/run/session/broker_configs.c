@@ -3,18 +3,18 @@
 #include "conformance/base/config_messages.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/journal.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/target/resend.h"
 
 /* Returns name -> value for the configs that are set on this resource itself. Sensitive values are null. */
 static json_t *read_dynamic(struct cf_link *link, const char *resource, struct kt_err *err)
 {
-	int source = *resource ? CF_SOURCE_DYNAMIC_BROKER : CF_SOURCE_DYNAMIC_DEFAULT;
+	int source = *resource ? KW_SOURCE_DYNAMIC_BROKER : KW_SOURCE_DYNAMIC_DEFAULT;
 	json_t *response, *result, *values;
 	char why[400];
 
-	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST, cf_describe_configs_body(CF_CONFIG_BROKER, resource),
-		     &response, err);
+	response = cf_read_configs(link, CF_CONFIG_BROKER, resource, err);
 	result = cf_at(response, "results[0]");
 	/* INVALID_REQUEST means that there is no such broker, and so nothing to lose. */
 	if (cf_error_code(result) && cf_error_code(result) != KW_ERR_INVALID_REQUEST)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/run/session/route.h"
 #include "conformance/target/resend.h"
 
@@ -143,15 +144,12 @@ static void delete_usual_configs(struct cf_link *link, const char *id)
 /* Kafka keeps a group's configs when the group is deleted, and before it exists. */
 static void remove_configs(struct cf_link *link, const char *id, struct kt_err *err)
 {
-	enum { GROUP_SOURCE = 8 };
-	json_t *described = try_call(link, KW_API_DescribeConfigs,
-				     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_GROUP,
-					       "resourceName", id, "configurationKeys"));
+	json_t *described = cf_read_configs(link, CF_CONFIG_GROUP, id, &(struct kt_err){0});
 	json_t *result = cf_at(described, "results[0]"), *names = json_array(), *config;
 	size_t i;
 
 	json_array_foreach (json_object_get(result, "configs"), i, config)
-		if (cf_integer(config, "configSource", 0) == GROUP_SOURCE)
+		if (cf_integer(config, "configSource", 0) == KW_SOURCE_GROUP)
 			json_array_append(names, json_object_get(config, "name"));
 	if (json_array_size(names) > 0)
 		delete_configs(link, id, names, err);

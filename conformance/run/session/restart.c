@@ -6,6 +6,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/session/journal.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/target/launcher.h"
 #include "conformance/target/probe_hooks.h"
 #include "lib/client/http.h"
@@ -78,7 +79,7 @@ static int restart_by_control(struct cf_undo *undo, json_t *changes, struct kt_e
 	const char *name;
 
 	json_object_foreach (undo->static_configs, name, original) {
-		bool was_set = cf_integer(original, "configSource", -1) == CF_SOURCE_STATIC;
+		bool was_set = cf_integer(original, "configSource", -1) == KW_SOURCE_STATIC;
 
 		json_object_set(configs, name, was_set ? json_object_get(original, "value") : json_null());
 	}
@@ -96,19 +97,13 @@ static int restart_by_control(struct cf_undo *undo, json_t *changes, struct kt_e
 
 json_t *cf_describe_broker_config(const struct cf_target *target, const char *name, struct kt_err *err)
 {
-	struct cf_link link = cf_target_broker(target);
-	json_t *response = NULL;
 	struct kt_err why = {0};
-
-	if (cf_link_call(&link, KW_API_DescribeConfigs, CF_LATEST,
-			 json_pack("{s:[{s:i, s:o, s:[s]}]}", "resources", "resourceType", CF_CONFIG_BROKER,
-				   "resourceName", json_sprintf("%d", target->broker_id), "configurationKeys", name),
-			 &response, &why))
-		kt_fail(err, why.code == KT_ETIMEOUT ? KT_ETIMEOUT : KT_ENET, "DescribeConfigs: %s", why.text);
+	json_t *response = cf_read_broker_config(target, name, &why);
 	json_t *config = json_incref(cf_at(response, "results[0].configs[0]"));
 
+	if (why.code)
+		kt_fail(err, why.code == KT_ETIMEOUT ? KT_ETIMEOUT : KT_ENET, "DescribeConfigs: %s", why.text);
 	json_decref(response);
-	cf_link_close(&link);
 	return config ? config : json_null();
 }
 
@@ -151,7 +146,7 @@ static json_t *find_changes(struct cf_undo *undo, json_t *overrides, struct kt_e
 				"set.%s: the config's name must start with a letter; its name and value must be "
 				"strings of only letters, digits and the characters ._-,:/#",
 				name);
-		else if (source == CF_SOURCE_DYNAMIC_BROKER || source == CF_SOURCE_DYNAMIC_DEFAULT)
+		else if (source == KW_SOURCE_DYNAMIC_BROKER || source == KW_SOURCE_DYNAMIC_DEFAULT)
 			kt_fail(err, KT_EABSENT,
 				"the case must restart the broker with a new static value of %s, but an existing "
 				"dynamic config would override that value",

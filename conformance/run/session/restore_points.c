@@ -47,7 +47,7 @@ static int fail_with_error(json_t *point, const char *member, json_t *response, 
 
 static int source_of(const char *resource)
 {
-	return *resource ? CF_SOURCE_DYNAMIC_BROKER : CF_SOURCE_DYNAMIC_DEFAULT;
+	return *resource ? KW_SOURCE_DYNAMIC_BROKER : KW_SOURCE_DYNAMIC_DEFAULT;
 }
 
 /* Returns a new value, or NULL with err. For a config, INVALID_REQUEST means that there is no such broker. */

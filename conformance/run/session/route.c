@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/target/settings.h"
 #include "lib/client/retry.h"
 
@@ -130,14 +131,13 @@ static int follower_of(json_t *partition)
 
 static int find_leader(struct cf_session *session, struct cf_destination to, struct cf_link *link, struct kt_err *err)
 {
-	json_t *metadata = NULL, *row;
+	json_t *metadata, *row;
 	char path[80];
 
 	if ((session->target->brokers < 2 && !to.follower) || would_create(session, to.name))
 		return 0;
-	if (cf_link_call(cf_session_lookup(session), KW_API_Metadata, CF_LATEST,
-			 json_pack("{s:[{s:s}], s:b}", "topics", "name", to.name, "allowAutoTopicCreation", 0),
-			 &metadata, err))
+	metadata = cf_topic_metadata(session, to.name, err);
+	if (err->code)
 		return err->code;
 	snprintf(path, sizeof path, "topics[0].partitions[partitionIndex=%d]", to.partition);
 	row = cf_at(metadata, path);

@@ -13,11 +13,6 @@
 enum { READY_WAIT = 15000, CREATION_WAIT = 1000, PLACEMENT_TRIES = 8, SMALL_CLUSTER = 4, SMALL_CLUSTER_ROUNDS = 3 };
 enum { NO_LEADER = INT32_MIN };
 
-static json_t *metadata_request(const char *name)
-{
-	return json_pack("{s:[{s:s}], s:b}", "topics", "name", name, "allowAutoTopicCreation", 0);
-}
-
 bool cf_lacks_topic_config(const struct cf_target *target, const char *name)
 {
 	return json_object_get(target->settings, "cleanup.policy") && !json_object_get(target->settings, name);
@@ -88,20 +83,19 @@ static int create_once(struct cf_session *session, struct cf_new_topic topic, st
 	return err->code;
 }
 
-/* Kafka reports a topic as unknown until it has created it. Returns a new response, or NULL with err. */
-static json_t *request_creation(struct cf_session *session, const char *name, struct kt_err *err)
+/* Kafka reports a topic as unknown until it has created it. Returns its number of partitions. */
+static int request_creation(struct cf_session *session, const char *name, struct kt_err *err)
 {
 	int64_t deadline = kc_now_ms() + cf_profile_wait(session->target->profile, CREATION_WAIT);
 	struct cf_link *link = cf_session_link(session, "broker", NULL, err);
-	json_t *response = NULL;
+	struct cf_topic_summary topic;
 
-	while (link &&
-	       cf_link_call(link, KW_API_Metadata, CF_LATEST, json_pack("{s:[{s:s}]}", "topics", "name", name),
-			    &response, err) == 0 &&
-	       cf_error_code(cf_at(response, "topics[0]")) == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION &&
-	       cf_retry_until(deadline))
-		json_decref(response);
-	return response;
+	if (!link)
+		return 0;
+	do
+		topic = cf_read_topic(link, name, true, err);
+	while (topic.error == KW_ERR_UNKNOWN_TOPIC_OR_PARTITION && cf_retry_until(deadline));
+	return topic.partitions;
 }
 
 int cf_topic_partitions(const struct cf_session *session, const char *name, int wanted)
@@ -114,22 +108,19 @@ static int auto_create(struct cf_session *session, const char *name, json_t *con
 		       struct kt_err *err)
 {
 	const struct cf_break *broken = cf_break_find(session->target->limits, KW_API_CreateTopics, -1);
-	json_t *response;
 
 	if (broken && !broken->has_other_way)
 		return kt_fail(err, KT_EABSENT, "the broker creates no topics");
 	if (json_object_size(configs) > 0)
 		return kt_fail(err, KT_EABSENT,
 			       "the case needs a topic with configs, but the broker does not support CreateTopics");
-	response = request_creation(session, name, err);
-	int count = (int)json_array_size(cf_at(response, "topics[0].partitions"));
+	int count = request_creation(session, name, err);
 
 	cf_session_set(session, name, json_integer(count));
-	if (response && count < partitions)
+	if (count < partitions)
 		kt_fail(err, KT_EABSENT, "the broker does not support CreateTopics, and its auto-created topics have "
 					 "too few partitions for this case");
 	cf_append_unique(session->topics, json_string(name));
-	json_decref(response);
 	return err->code;
 }
 
@@ -179,35 +170,22 @@ static bool serves(struct cf_session *session, const char *name, int partitions,
 	bool looks_up = link && !session->target->lookup_fails && !(broken && broken->has_other_way) &&
 			kc_version(link->conn, KW_API_ListOffsets, CF_LATEST) >= 0;
 	int version = looks_up ? cf_link_version(link, KW_API_ListOffsets, CF_LATEST, -1, err) : -1;
-	json_t *asked = json_array(), *answer = NULL, *row;
-	size_t i;
+	int error = 0;
 
-	for (int index = 0; index < partitions; index++)
-		json_array_append_new(asked, json_pack("{s:i, s:I}", "partitionIndex", index, "timestamp",
-						       (json_int_t)-1));
-	if (version >= 0)
-		cf_link_ask(link, "ListOffsets", version,
-			    json_pack("{s:i, s:[{s:s, s:O}]}", "replicaId", -1, "topics", "name", name, "partitions",
-				      asked), &answer, err);
-	else if (link && cf_link_call(link, KW_API_Metadata, CF_LATEST, metadata_request(name), &answer, err) == 0 &&
-		 !cf_at(answer, "topics[0].partitions[0]"))
-		kt_fail(err, KT_EPEER, "the Metadata response has no partitions for the topic");
-	json_array_foreach(cf_at(answer, "topics[0].partitions"), i, row)
-		if (cf_error_code(row))
-			kt_fail(err, KT_EPEER, "%s returned %s", version >= 0 ? "ListOffsets" : "Metadata",
-				kw_error_name(cf_error_code(row)));
+	if (version >= 0) {
+		error = cf_read_partition_error(link, version, name, partitions, err);
+	} else if (link) {
+		struct cf_topic_summary topic = cf_read_topic(link, name, false, err);
+
+		if (topic.partitions == 0)
+			kt_fail(err, KT_EPEER, "the Metadata response has no partitions for the topic");
+		error = topic.partition_error;
+	}
+	if (error)
+		kt_fail(err, KT_EPEER, "%s returned %s", version >= 0 ? "ListOffsets" : "Metadata",
+			kw_error_name(error));
 	session->setup.api = version >= 0 && err->code ? KW_API_ListOffsets : 0;
-	json_decref(answer);
-	json_decref(asked);
 	return err->code == KT_OK;
-}
-
-json_t *cf_topic_metadata(struct cf_session *session, const char *name, struct kt_err *err)
-{
-	json_t *response = NULL;
-
-	cf_link_call(cf_session_lookup(session), KW_API_Metadata, CF_LATEST, metadata_request(name), &response, err);
-	return response;
 }
 
 /* Notices a broker that has accepted the set-up's assignment and ignored it. Returns whether it has. */
@@ -315,17 +293,6 @@ int cf_topic_create_on(struct cf_session *session, int leader, const char *name,
 int cf_topic_create(struct cf_session *session, const char *name, json_t *spec, json_t *pins, struct kt_err *err)
 {
 	return cf_topic_create_on(session, session->target->broker_id, name, spec, pins, err);
-}
-
-json_t *cf_topic_describe_configs(struct cf_link *link, const char *topic, struct kt_err *err)
-{
-	json_t *response;
-
-	cf_link_call(link, KW_API_DescribeConfigs, CF_LATEST,
-		     json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", CF_CONFIG_TOPIC, "resourceName",
-			       topic, "configurationKeys"),
-		     &response, err);
-	return response;
 }
 
 int cf_topics_await(struct cf_session *session, struct kt_err *err)

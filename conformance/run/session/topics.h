@@ -2,6 +2,7 @@
 #ifndef KASSAY_CONFORMANCE_TOPICS_H
 #define KASSAY_CONFORMANCE_TOPICS_H
 
+#include "conformance/run/session/reads.h"
 #include "conformance/run/session/session.h"
 
 /* Creates the topics of the case and waits until their leaders serve them. */
@@ -10,8 +11,6 @@ int cf_topics_create(struct cf_session *session, struct kt_err *err);
 void cf_topic_learn_id(struct cf_session *session, const char *name);
 /* Stores the id of a topic, or forgets it if id is NULL or zero. */
 void cf_topic_note_id(struct cf_session *session, const char *name, json_t *id);
-/* Returns a new Metadata response for a topic, or NULL with err. */
-json_t *cf_topic_metadata(struct cf_session *session, const char *name, struct kt_err *err);
 /* Waits until the topics of the case are served again. */
 int cf_topics_await(struct cf_session *session, struct kt_err *err);
 /* The lower of `wanted` and the number of partitions of a topic that the broker has auto-created for the case. */
@@ -25,7 +24,5 @@ int cf_topic_create(struct cf_session *session, const char *name, json_t *spec, 
 /* The same with another leader than the tested broker, if the cluster accepts assignments. */
 int cf_topic_create_on(struct cf_session *session, int leader, const char *name, json_t *spec, json_t *pins,
 		       struct kt_err *err);
-/* Returns a new DescribeConfigs response with all configs of a topic, or NULL with err. */
-json_t *cf_topic_describe_configs(struct cf_link *link, const char *topic, struct kt_err *err);
 
 #endif

@@ -8,6 +8,7 @@
 #include "conformance/base/notice.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/journal.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/session/topics.h"
 #include "conformance/target/new_topic.h"
@@ -221,9 +222,9 @@ static int override_source(const struct cf_subject *subject)
 {
 	switch (subject->type) {
 	case CF_CONFIG_TOPIC:
-		return CF_SOURCE_TOPIC;
+		return KW_SOURCE_TOPIC;
 	case CF_CONFIG_BROKER:
-		return *subject->name ? CF_SOURCE_DYNAMIC_BROKER : CF_SOURCE_DYNAMIC_DEFAULT;
+		return *subject->name ? KW_SOURCE_DYNAMIC_BROKER : KW_SOURCE_DYNAMIC_DEFAULT;
 	default:
 		return -1; /* a new name has none */
 	}
@@ -237,8 +238,7 @@ static json_t *read_overrides(struct trial *trial, const char *resource)
 	const char *obstacle = NULL;
 	size_t i;
 
-	cf_link_call(&trial->link, KW_API_DescribeConfigs, CF_LATEST, cf_describe_configs_body(subject->type, resource),
-		     &response, &trial->err);
+	response = cf_read_configs(&trial->link, (enum cf_config_resource)subject->type, resource, &trial->err);
 	json_array_foreach (cf_at(response, "results[0].configs"), i, config) {
 		if (subject->type == CF_CONFIG_BROKER && !json_object_get(config, "configSource"))
 			obstacle = "DescribeConfigs does not tell which configs are dynamic";

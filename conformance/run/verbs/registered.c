@@ -5,6 +5,7 @@
 #include "conformance/base/member.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/session/metadata_log.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/run/verbs/verbs.h"
 
 const struct cf_arg cf_args_registered[] = {
@@ -36,15 +37,14 @@ static json_t *ask_control(struct cf_run *run, json_int_t broker, const char *se
 /* Returns a new array with the names in `values` that DescribeConfigs shows as not set on the tested broker. */
 static json_t *find_defaults(struct cf_session *session, json_t *values, struct kt_err *err)
 {
-	json_t *defaults = json_array(), *response = NULL, *config;
+	json_t *defaults = json_array(), *response, *config;
+	char id[16];
 	size_t i;
 
-	cf_link_call(cf_session_lookup(session), KW_API_DescribeConfigs, CF_LATEST,
-		     json_pack("{s:[{s:i, s:o, s:n}]}", "resources", "resourceType", CF_CONFIG_BROKER, "resourceName",
-			       json_sprintf("%d", session->target->broker_id), "configurationKeys"),
-		     &response, err);
+	snprintf(id, sizeof id, "%d", session->target->broker_id);
+	response = cf_read_configs(cf_session_lookup(session), CF_CONFIG_BROKER, id, err);
 	json_array_foreach (cf_at(response, "results[0].configs"), i, config)
-		if (cf_integer(config, "configSource", -1) == CF_SOURCE_BUILT_IN &&
+		if (cf_integer(config, "configSource", -1) == KW_SOURCE_BUILT_IN &&
 		    json_object_get(values, cf_text(config, "name")))
 			json_array_append(defaults, json_object_get(config, "name"));
 	json_decref(response);

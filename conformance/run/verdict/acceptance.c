@@ -5,18 +5,18 @@
 #include "conformance/base/protocol.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/result/result.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/run/session/route.h"
 #include "conformance/run/session/verb_table.h"
 #include "lib/wire/batch.h"
 
 static bool lists_any(struct cf_run *run, enum cf_config_resource type, const char *resource, json_t *configs)
 {
-	json_t *response = NULL, *names, *name;
+	json_t *response, *names, *name;
 	bool is_listed = false;
 	size_t i;
 
-	cf_link_call(cf_session_lookup(&run->session), KW_API_DescribeConfigs, CF_LATEST,
-		     cf_describe_configs_body((int)type, resource), &response, &(struct kt_err){0});
+	response = cf_read_configs(cf_session_lookup(&run->session), type, resource, &(struct kt_err){0});
 	names = cf_collect(response, "results.configs.name");
 	json_array_foreach (names, i, name)
 		is_listed |= json_is_string(name) && cf_mentions(configs, json_string_value(name));

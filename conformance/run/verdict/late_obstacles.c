@@ -2,10 +2,9 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/run/verdict/obstacles.h"
 #include "conformance/suite/access.h"
-
-enum { EARLIEST_TIMESTAMP = -2 };
 
 #define OFFSETS_TOPIC "__consumer_offsets"
 
@@ -54,20 +53,15 @@ static enum cf_obstacle find_hidden_setting(const struct cf_run *run, struct cf_
 /* DescribeTransactions omits the topics that the principal may not describe, such as that of a group's offsets. */
 static enum cf_obstacle find_hidden_topic(struct cf_run *run, struct cf_judgement *j)
 {
-	json_t *response = NULL;
-
 	if (j->kind != CF_KIND_WRONG_VALUE || strcmp(j->field, "topics") != 0)
 		return CF_NO_OBSTACLE;
 	struct cf_api_set apis = cf_case_apis(run->instance->cas);
 
 	if (!apis.has[KW_API_DescribeTransactions] || !apis.has[KW_API_AddOffsetsToTxn])
 		return CF_NO_OBSTACLE;
-	cf_link_call(cf_session_lookup(&run->session), KW_API_Metadata, CF_LATEST,
-		     json_pack("{s:[{s:s}], s:b}", "topics", "name", OFFSETS_TOPIC, "allowAutoTopicCreation", false),
-		     &response, &(struct kt_err){0});
-	bool is_denied = cf_error_code(cf_at(response, "topics[0]")) == KW_ERR_TOPIC_AUTHORIZATION_FAILED;
+	int error = cf_read_topic(cf_session_lookup(&run->session), OFFSETS_TOPIC, false, &(struct kt_err){0}).error;
+	bool is_denied = error == KW_ERR_TOPIC_AUTHORIZATION_FAILED;
 
-	json_decref(response);
 	return is_denied ? cf_because(j, CF_OBSTACLE_DENIAL, "missing ACL: Describe on Topic " OFFSETS_TOPIC)
 			 : CF_NO_OBSTACLE;
 }
@@ -75,19 +69,9 @@ static enum cf_obstacle find_hidden_topic(struct cf_run *run, struct cf_judgemen
 /* Of partition 0; -1 if it cannot be read. */
 static json_int_t log_start_offset(struct cf_run *run, const char *topic)
 {
-	struct kt_err err = {0};
-	struct cf_link *link = cf_session_link(&run->session, "leader", topic, &err);
-	json_t *response = NULL;
+	struct cf_link *link = cf_session_link(&run->session, "leader", topic, &(struct kt_err){0});
 
-	if (link)
-		cf_link_call(link, KW_API_ListOffsets, CF_LATEST,
-			     json_pack("{s:i, s:[{s:s, s:[{s:i, s:i}]}]}", "replicaId", -1, "topics", "name", topic,
-				       "partitions", "partitionIndex", 0, "timestamp", EARLIEST_TIMESTAMP),
-			     &response, &err);
-	json_int_t offset = cf_integer(cf_at(response, "topics[0].partitions[0]"), "offset", -1);
-
-	json_decref(response);
-	return offset;
+	return link ? cf_read_start_offset(link, topic, 0) : -1;
 }
 
 /* If retention cannot be turned off, its periodic check may delete the records of a case that sets old timestamps.

@@ -6,12 +6,13 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/session/ledgers.h"
+#include "conformance/run/session/reads.h"
 #include "conformance/run/verdict/obstacles.h"
 #include "conformance/suite/invariant.h"
 #include "conformance/target/resend.h"
 #include "lib/client/wait.h"
 
-enum { FETCH_BYTES = 16 << 20, EARLIEST_TIMESTAMP = -2, MAX_PARTITIONS = 200, FETCH_WITH_ZSTD = 10 };
+enum { FETCH_BYTES = 16 << 20, MAX_PARTITIONS = 200, FETCH_WITH_ZSTD = 10 };
 enum { CONSUMER_WAIT_MS = 500, CONSUMER_PARTITION_BYTES = 1 << 20 };
 /* A broker that never responds to this Fetch would cost every case a timeout. Then only every tenth case tries. */
 enum { SILENT_READS = 10 };
@@ -179,15 +180,8 @@ static json_t *unread_topics(const struct cf_partition_ledger *first, int wait_m
 /* Returns whether the log starts after the position. */
 static bool move_to_start(struct cf_link *link, struct cf_partition_ledger *entry)
 {
-	json_t *response = NULL;
+	int64_t start = cf_read_start_offset(link, entry->topic, entry->partition);
 
-	cf_link_call(link, KW_API_ListOffsets, CF_LATEST,
-		     json_pack("{s:i, s:[{s:s, s:[{s:i, s:i}]}]}", "replicaId", -1, "topics", "name", entry->topic,
-			       "partitions", "partitionIndex", entry->partition, "timestamp", EARLIEST_TIMESTAMP),
-		     &response, &(struct kt_err){0});
-	json_int_t start = cf_integer(cf_at(response, "topics[0].partitions[0]"), "offset", -1);
-
-	json_decref(response);
 	if (start <= entry->position || !cf_is_plausible_offset(start))
 		return false;
 	entry->start = entry->position = start;

@@ -32,13 +32,13 @@ static struct kc_claim enter_resource(struct kc_listing *listing, int8_t type, s
 	if (type == FB_BROKER && claim.name) {
 		claim.is_local = kt_parse_int(claim.name, 0, INT32_MAX, &broker, NULL) == 0;
 		claim.index = (int32_t)broker;
-		claim.source = claim.is_local ? KC_SOURCE_BROKER : KC_SOURCE_BROKER_DEFAULT;
+		claim.source = claim.is_local ? KW_SOURCE_DYNAMIC_BROKER : KW_SOURCE_DYNAMIC_DEFAULT;
 	} else if (type == FB_TOPIC) {
-		claim.source = KC_SOURCE_TOPIC;
+		claim.source = KW_SOURCE_TOPIC;
 	} else if (type == FB_GROUP) {
-		claim.source = KC_SOURCE_GROUP;
+		claim.source = KW_SOURCE_GROUP;
 	} else if (type == FB_CLIENT_METRICS) {
-		claim.source = KC_SOURCE_CLIENT_METRICS;
+		claim.source = KW_SOURCE_CLIENT_METRICS;
 	} else {
 		claim.name = NULL;
 	}

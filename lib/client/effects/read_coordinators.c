@@ -3,10 +3,11 @@
 
 #include <stdlib.h>
 
+#include "lib/wire/constants.h"
 #include "lib/wire/errors.h"
 #include "lib/wire/fields.h"
 
-enum { CONSUMER_REPLICA_ID = -1, EARLIEST_TIMESTAMP = -2, SEQUENCE_MASK = INT32_MAX };
+enum { CONSUMER_REPLICA_ID = -1, SEQUENCE_MASK = INT32_MAX };
 
 static void report_field(const struct kc_query *query, const struct kw_struct *schema, const void *value)
 {
@@ -26,7 +27,7 @@ void kc_read_log_start(struct kc_query *query)
 
 	kw_set_defaults(&kw_ListOffsetsRequest_ListOffsetsPartition_struct, &partition);
 	partition.partitionIndex = query->claim->index;
-	partition.timestamp = EARLIEST_TIMESTAMP;
+	partition.timestamp = KW_EARLIEST_TIMESTAMP;
 	const struct kw_ListOffsetsResponse *response = kc_query_ask(query, &body);
 
 	if (!response || !kc_query_has_one(query, response->topics.n) ||

@@ -93,7 +93,7 @@ static void report_config(const struct kc_query *query,
 	const struct kw_str *own = own_value(entry, (int)claim->source), *value = own;
 	struct kc_reading *reading = query->reading;
 
-	if (!own && claim->value && claim->source == KC_SOURCE_TOPIC && entry->value.n >= 0)
+	if (!own && claim->value && claim->source == KW_SOURCE_TOPIC && entry->value.n >= 0)
 		value = &entry->value;
 	if (!value)
 		return;

@@ -12,11 +12,12 @@
 #include "lib/client/configs.h"
 #include "lib/client/others/search.h"
 #include "lib/client/retry.h"
+#include "lib/wire/constants.h"
 #include "lib/wire/errors.h"
 
 enum { TOPIC_END_BYTES = 32 << 20, LEAST_END_BYTES = 64 << 10, MAX_READ_BYTES = 1 << 30 };
 enum { PARTITION_FETCH_BYTES = 1 << 20, FETCH_BYTES = 8 << 20, FETCH_GROWTH = 4 };
-enum { LATEST = -1, EARLIEST = -2, LIST_OFFSETS_VERSION = 3, FIRST_FETCH_VERSION = 4, LAST_FETCH_VERSION = 12 };
+enum { LIST_OFFSETS_VERSION = 3, FIRST_FETCH_VERSION = 4, LAST_FETCH_VERSION = 12 };
 
 struct partition {
 	int32_t leader;
@@ -63,7 +64,7 @@ static int offsets_error(const void *body)
 
 static int64_t *offset_of(struct partition *partition, int64_t which)
 {
-	return which == EARLIEST ? &partition->start : &partition->end;
+	return which == KW_EARLIEST_TIMESTAMP ? &partition->start : &partition->end;
 }
 
 static void list_offsets(struct reader *reader, int32_t first, int64_t which)
@@ -319,9 +320,9 @@ void kc_search_records(struct kc_search *search)
 				topic->partitions.v[i].leaderId;
 	for (int32_t i = 0; i < reader.n && !has_ended(&reader); i++) {
 		while (reader.partitions[i].start < 0 && !has_ended(&reader))
-			list_offsets(&reader, i, EARLIEST);
+			list_offsets(&reader, i, KW_EARLIEST_TIMESTAMP);
 		while (reader.partitions[i].end < 0 && !has_ended(&reader))
-			list_offsets(&reader, i, LATEST);
+			list_offsets(&reader, i, KW_LATEST_TIMESTAMP);
 		reader.partitions[i].position = reader.partitions[i].start;
 	}
 	for (int32_t i = 0; i < reader.n; i++)
