@@ -19,7 +19,7 @@
 enum cf_alone {
 	CF_ALONE_NONE,
 	CF_ALONE_EACH,
-	CF_ALONE_EXAMPLE, /* that is slow, so one case confirms all those with the same cause */
+	CF_ALONE_PER_SYMPTOM, /* that is slow, so one case confirms all those with the same cause */
 };
 
 /* As the verdict of an obstacle: the attempt's own. */

@@ -198,8 +198,8 @@ void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 {
 	static const char *const tested[CF_STAGES] = {
 		[CF_BASICS] = "only the basics",
-		[CF_WITNESSES] = "the basics and the real clients' ordinary tasks",
-		[CF_BREADTH] = "the workflows and Kafka's rules, but no variations",
+		[CF_CLIENT_TASKS] = "the basics and the real clients' ordinary tasks",
+		[CF_CORE_CASES] = "the workflows and Kafka's rules, but no variations",
 	};
 	struct cf_run_session *session = arg;
 

@@ -40,7 +40,7 @@ static bool is_at_closed_gate(void)
 int cf_verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	int64_t until = kc_now_ms() + aged_ms(run->target);
-	bool is_hurried = current_gate && current_gate->is_hurried;
+	bool skips_aging = current_gate && current_gate->skips_aging;
 
 	(void)args;
 	/* Idle connections would count against the broker's limits, and it may close them. */
@@ -48,7 +48,7 @@ int cf_verb_age(struct cf_run *run, json_t *args, struct cf_outcome *out, struct
 	run->aging.has_fresh_data |= !is_at_closed_gate();
 	if (is_at_closed_gate())
 		current_gate->on_arrival(current_gate->arg);
-	while (!must_end(run) && (is_at_closed_gate() || (kc_now_ms() < until && !is_hurried)))
+	while (!must_end(run) && (is_at_closed_gate() || (kc_now_ms() < until && !skips_aging)))
 		kc_wait(-1, 0, kc_now_ms() + POLL_MS);
 	run->aging.has_fresh_data |= kc_now_ms() < until;
 	run->aging.has_aged_data = !run->aging.has_fresh_data;

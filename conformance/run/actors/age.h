@@ -12,7 +12,7 @@
 struct cf_gate {
 	atomic_bool is_open;	       /* the case may go on */
 	atomic_bool is_abandoned;      /* the case must end, and its result is not used */
-	bool is_hurried;	       /* once the gate is open, the case does not wait for its data to age */
+	bool skips_aging;	       /* once the gate is open, the case does not wait for its data to age */
 	void (*on_arrival)(void *arg); /* the case has come to the closed gate */
 	void *arg;
 };

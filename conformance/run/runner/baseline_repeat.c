@@ -13,7 +13,7 @@
 #include "conformance/base/notice.h"
 #include "conformance/base/vars.h"
 #include "conformance/run/runner/baseline.h"
-#include "conformance/run/runner/nature.h"
+#include "conformance/run/runner/case_info.h"
 #include "conformance/run/runner/rows.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/target/launcher.h"
@@ -38,7 +38,7 @@ static struct cf_items select_due(const struct cf_runner *runner, json_t *rows, 
 			   had_outage))
 			due.v[due.n++] = runner->items.v[i];
 	for (size_t i = 0; i < due.n; i++) {
-		due.v[i].stage = CF_DEPTH;
+		due.v[i].stage = CF_OTHER_CASES;
 		due.v[i].is_implied = false;
 	}
 	return due;

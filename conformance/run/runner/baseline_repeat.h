@@ -1,4 +1,4 @@
-/* Tells a bug that comes and goes from a regression with the same symptom. */
+/* Tells a flaky bug that the baseline knows from a regression with the same symptom. */
 #ifndef KASSAY_CONFORMANCE_BASELINE_REPEAT_H
 #define KASSAY_CONFORMANCE_BASELINE_REPEAT_H
 

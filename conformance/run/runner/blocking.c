@@ -1,5 +1,5 @@
 /* A case is blocked in one of two ways. If the fault is a single request, the case runs, and target/broken.h stops it
- * when it comes to that request; what it has checked before still counts. Otherwise the plan does not begin the case.
+ * when it comes to that request; what it has checked before still counts. Otherwise the case is not begun.
  * Either way its row is inconclusive, and names the row of the fault. */
 #include "conformance/run/runner/blocking.h"
 
@@ -9,47 +9,47 @@
 /* One version of a case may crash a broker by itself. Two show that the version does not matter. */
 enum { CRASHES_OF_A_CASE = 2 };
 
-void cf_break_order(struct cf_facts *facts, size_t cause, struct cf_break request, int lowest_version)
+void cf_break_enqueue(struct cf_scheduler *sched, size_t cause, struct cf_break request, int lowest_version)
 {
-	facts->has_break.has[request.request.api] = true;
-	cf_errand_add(facts, (struct cf_order){.command = CF_DO_ADD_BREAK,
-					       .task = cause,
-					       .request = request,
-					       .lowest_version = lowest_version});
+	sched->has_break.has[request.request.api] = true;
+	cf_action_enqueue(sched, (struct cf_sched_action){.command = CF_DO_ADD_BREAK,
+							  .task = cause,
+							  .request = request,
+							  .lowest_version = lowest_version});
 }
 
 /* A malformed frame says nothing about the API's valid requests. A first crash may be due to the request's contents, so
  * only a second one stands for a version that has never been served, or for all if none has. The cases on rules
  * differ only in their contents, so budget.c decides which of them a crash stands for. */
-void cf_withhold_request(struct cf_facts *facts, size_t cause, const struct cf_ending *ending)
+void cf_withhold_request(struct cf_scheduler *sched, size_t cause, const struct cf_attempt_result *result)
 {
-	const struct cf_task *task = &facts->tasks[cause];
-	struct cf_break entry = {.request = ending->stuck, .is_withheld = true};
+	const struct cf_task *task = &sched->tasks[cause];
+	struct cf_break entry = {.request = result->stuck, .is_withheld = true};
 	bool is_crash = task->blame != CF_UNBLAMED;
 	int api = entry.request.api;
 
-	if (entry.request.outcome != CF_GOT_SILENCE || task->nature->is_staggered || api == KW_API_ApiVersions ||
-	    api >= KC_API_KEYS || (is_crash && task->nature->tests_rules) ||
-	    (task->role == CF_ROLE_CASE && task->nature->stage == CF_BASICS) ||
-	    cf_conclude(facts, cause).verdict != CF_FAIL)
+	if (entry.request.outcome != CF_GOT_SILENCE || task->info->is_staggered || api == KW_API_ApiVersions ||
+	    api >= KC_API_KEYS || (is_crash && task->info->tests_rules) ||
+	    (task->role == CF_ROLE_CASE && task->info->stage == CF_BASICS) ||
+	    cf_conclude(sched, cause).verdict != CF_FAIL)
 		return;
-	entry.has_one_shape = ending->was_version_served || (is_crash && !facts->has_break.has[api]);
-	if (entry.has_one_shape && (!is_crash || !entry.request.shape || ending->was_shape_survived))
+	entry.has_one_shape = result->was_version_served || (is_crash && !sched->has_break.has[api]);
+	if (entry.has_one_shape && (!is_crash || !entry.request.shape || result->was_shape_survived))
 		return;
-	entry.has_all_versions = !entry.has_one_shape && !ending->was_api_served;
-	cf_break_order(facts, cause, entry, entry.request.version);
+	entry.has_all_versions = !entry.has_one_shape && !result->was_api_served;
+	cf_break_enqueue(sched, cause, entry, entry.request.version);
 }
 
-static size_t crashing_version(const struct cf_facts *facts, const struct cf_task *task)
+static size_t crashing_version(const struct cf_scheduler *sched, const struct cf_task *task)
 {
 	size_t cause = CF_NO_TASK;
 	int crashes = 0;
 
-	for (size_t i = 0; facts->life > 0 && task->nature->is_version && i < facts->items; i++) {
-		const struct cf_task *other = &facts->tasks[i];
+	for (size_t i = 0; sched->broker_epoch > 0 && task->info->is_version && i < sched->items; i++) {
+		const struct cf_task *other = &sched->tasks[i];
 
-		if (!cf_is_sole_cause(other) || other->nature->cas != task->nature->cas ||
-		    cf_conclude(facts, i).verdict != CF_FAIL)
+		if (!cf_is_sole_cause(other) || other->info->cas != task->info->cas ||
+		    cf_conclude(sched, i).verdict != CF_FAIL)
 			continue;
 		cause = i;
 		crashes++;
@@ -58,13 +58,13 @@ static size_t crashing_version(const struct cf_facts *facts, const struct cf_tas
 }
 
 /* durability.basic with this kind of restart, if it has ended. It is the basic of all other cases with restarts. */
-static size_t restart_basic(const struct cf_facts *facts, const struct cf_task *task, enum cf_bounce bounce)
+static size_t restart_basic(const struct cf_scheduler *sched, const struct cf_task *task, enum cf_bounce bounce)
 {
-	for (size_t i = 0; i < facts->items; i++) {
-		const struct cf_task *basic = &facts->tasks[i];
+	for (size_t i = 0; i < sched->items; i++) {
+		const struct cf_task *basic = &sched->tasks[i];
 
-		if (basic->nature->is_restart_basic && basic->nature->cas != task->nature->cas &&
-		    basic->nature->bounce == bounce && basic->state >= CF_IS_ENDED && basic->count > 0)
+		if (basic->info->is_restart_basic && basic->info->cas != task->info->cas &&
+		    basic->info->bounce == bounce && basic->state >= CF_TASK_ENDED && basic->count > 0)
 			return i;
 	}
 	return CF_NO_TASK;
@@ -72,77 +72,77 @@ static size_t restart_basic(const struct cf_facts *facts, const struct cf_task *
 
 /* Once the basic has lost its records, a case that writes would wait in vain for its own, and hold up each restart.
  * What else it checks stays untested. */
-static bool loses_records(const struct cf_facts *facts, size_t basic, const struct cf_task *task)
+static bool loses_records(const struct cf_scheduler *sched, size_t basic, const struct cf_task *task)
 {
-	return basic != CF_NO_TASK && task->nature->writes && facts->tasks[basic].last->loses_records;
+	return basic != CF_NO_TASK && task->info->writes && sched->tasks[basic].last->loses_records;
 }
 
 /* Each further stop would take as long, and leave its cases inconclusive too. A broker without failures still gets
  * every case. */
-static bool stops_slowly(const struct cf_facts *facts, size_t basic)
+static bool stops_slowly(const struct cf_scheduler *sched, size_t basic)
 {
-	return basic != CF_NO_TASK && facts->has_failure &&
-	       facts->tasks[basic].last->attempt.obstacle == CF_OBSTACLE_SLOW_STOP;
+	return basic != CF_NO_TASK && sched->has_failure &&
+	       sched->tasks[basic].last->attempt.obstacle == CF_OBSTACLE_SLOW_STOP;
 }
 
 /* A crash keeps no more than a clean stop. */
-static struct cf_block restart_block(const struct cf_facts *facts, const struct cf_task *task)
+static struct cf_block restart_block(const struct cf_scheduler *sched, const struct cf_task *task)
 {
-	enum cf_bounce bounce = task->nature->bounce;
-	size_t stop = restart_basic(facts, task, CF_BOUNCE_STOP), own = restart_basic(facts, task, bounce);
+	enum cf_bounce bounce = task->info->bounce;
+	size_t stop = restart_basic(sched, task, CF_BOUNCE_STOP), own = restart_basic(sched, task, bounce);
 
-	if (loses_records(facts, stop, task))
+	if (loses_records(sched, stop, task))
 		return (struct cf_block){CF_RESTART_LOSES, stop};
-	if (loses_records(facts, own, task))
+	if (loses_records(sched, own, task))
 		return (struct cf_block){CF_RESTART_LOSES, own};
-	if (bounce == CF_BOUNCE_STOP && stops_slowly(facts, stop))
+	if (bounce == CF_BOUNCE_STOP && stops_slowly(sched, stop))
 		return (struct cf_block){CF_STOP_IS_SLOW, stop};
-	return (struct cf_block){CF_UNHINDERED, CF_NO_TASK};
+	return (struct cf_block){CF_NOT_BLOCKED, CF_NO_TASK};
 }
 
-static bool is_base_of(const struct cf_task *base, const struct cf_task *task)
+static bool is_ordinary_task_of(const struct cf_task *base, const struct cf_task *task)
 {
-	return base->nature->client == task->nature->client && base->nature->workflow == task->nature->workflow &&
-	       !base->nature->is_further_task;
+	return base->info->client == task->info->client && base->info->workflow == task->info->workflow &&
+	       !base->info->is_further_task;
 }
 
 /* Ordinary tasks come before the further ones, unless they must run alone. */
-bool cf_awaits_base(const struct cf_facts *facts, const struct cf_task *task)
+bool cf_awaits_ordinary_task(const struct cf_scheduler *sched, const struct cf_task *task)
 {
-	for (const struct cf_task *base = facts->tasks + facts->first_open;
-	     task->nature->is_further_task && base < task; base++)
-		if (is_base_of(base, task) && base->state < CF_IS_ENDED)
+	for (const struct cf_task *base = sched->tasks + sched->first_open; task->info->is_further_task && base < task;
+	     base++)
+		if (is_ordinary_task_of(base, task) && base->state < CF_TASK_ENDED)
 			return true;
 	return false;
 }
 
 /* A further task would only wait for the same timeouts. */
-static size_t failed_base(const struct cf_facts *facts, size_t task)
+static size_t failed_ordinary_task(const struct cf_scheduler *sched, size_t task)
 {
-	for (size_t i = 0; facts->tasks[task].nature->is_further_task && i < task; i++) {
-		const struct cf_task *base = &facts->tasks[i];
+	for (size_t i = 0; sched->tasks[task].info->is_further_task && i < task; i++) {
+		const struct cf_task *base = &sched->tasks[i];
 
-		if (is_base_of(base, &facts->tasks[task]) && base->state >= CF_IS_ENDED && base->last &&
-		    base->last->has_client_failed && cf_conclude(facts, i).verdict == CF_FAIL)
+		if (is_ordinary_task_of(base, &sched->tasks[task]) && base->state >= CF_TASK_ENDED && base->last &&
+		    base->last->has_client_failed && cf_conclude(sched, i).verdict == CF_FAIL)
 			return i;
 	}
 	return CF_NO_TASK;
 }
 
-struct cf_block cf_block_of(const struct cf_facts *facts, size_t task)
+struct cf_block cf_block_of(const struct cf_scheduler *sched, size_t task)
 {
-	const struct cf_task *own = &facts->tasks[task];
-	struct cf_block none = {CF_UNHINDERED, CF_NO_TASK}, block = none;
+	const struct cf_task *own = &sched->tasks[task];
+	struct cf_block none = {CF_NOT_BLOCKED, CF_NO_TASK}, block = none;
 
-	if (!facts->terms.is_supervised || !own->nature->can_run)
+	if (!sched->config.is_supervised || !own->info->can_run)
 		return none;
-	block = (struct cf_block){CF_CASE_CRASHES, crashing_version(facts, own)};
+	block = (struct cf_block){CF_CASE_CRASHES, crashing_version(sched, own)};
 	if (block.cause == CF_NO_TASK)
-		block = (struct cf_block){CF_BASE_FAILS, failed_base(facts, task)};
-	if (block.cause == CF_NO_TASK && own->nature->bounce)
-		block = restart_block(facts, own);
-	if (block.cause != CF_NO_TASK && !(own->nature->has_passed_before && cf_conclude(facts, block.cause).is_known))
+		block = (struct cf_block){CF_ORDINARY_TASK_FAILS, failed_ordinary_task(sched, task)};
+	if (block.cause == CF_NO_TASK && own->info->bounce)
+		block = restart_block(sched, own);
+	if (block.cause != CF_NO_TASK && !(own->info->has_passed_before && cf_conclude(sched, block.cause).is_known))
 		return block;
-	block = (struct cf_block){CF_OVER_BUDGET, cf_spent_cause(facts, own)};
+	block = (struct cf_block){CF_OVER_BUDGET, cf_exhausted_cause(sched, own)};
 	return block.cause == CF_NO_TASK ? none : block;
 }

@@ -1,5 +1,5 @@
-/* A verdict is a function of the facts. The first rule of the table below that applies says what was found. Levels and
- * the profile then weigh that, and one of the last four rules takes its place if they change the verdict.
+/* A verdict is a function of the scheduler's state. The first rule of the table below that applies gives one. Levels
+ * and the profile are then applied, and one of the last four rules takes its place if they change the verdict.
  *
  * A new way to reach a verdict is a row of the table, and a scenario in tests/run/runner/test_conclude.c. Nothing
  * changes a verdict afterwards: a baseline only changes how a row counts for the exit code. */
@@ -10,112 +10,112 @@
 #include "conformance/run/runner/baseline.h"
 
 /* A task, and what its attempts alone would decide. */
-struct cf_hearing {
-	const struct cf_facts *facts;
+struct cf_verdict_input {
+	const struct cf_scheduler *sched;
 	const struct cf_task *task;
 	struct cf_decision decision;
-	const struct cf_ending *ending; /* that decides; NULL if none counts */
+	const struct cf_attempt_result *result; /* that decides; NULL if none counts */
 };
 
-static bool is_convicted(const struct cf_hearing *h)
+static bool is_reproduced(const struct cf_verdict_input *h)
 {
-	return h->task->blame == CF_CONVICTED;
+	return h->task->blame == CF_REPRODUCED;
 }
 
-static bool is_blamed(const struct cf_hearing *h)
+static bool is_blamed(const struct cf_verdict_input *h)
 {
 	return h->task->blame != CF_UNBLAMED;
 }
 
-static bool shows_wrong_data(const struct cf_hearing *h)
+static bool shows_wrong_data(const struct cf_verdict_input *h)
 {
 	return h->task->wrong_data != NULL;
 }
 
-static bool is_over_budget(const struct cf_hearing *h)
+static bool is_over_budget(const struct cf_verdict_input *h)
 {
-	return h->task->hindrance == CF_OVER_BUDGET;
+	return h->task->block_reason == CF_OVER_BUDGET;
 }
 
 /* A fault that the baseline knows blocks no case that has passed there. */
-static bool is_like_basic(const struct cf_hearing *h)
+static bool is_like_basic(const struct cf_verdict_input *h)
 {
-	if (!h->ending || h->ending->like_basic == CF_NO_TASK || h->task->nature->keeps_failure ||
-	    h->ending->weighed != CF_FAIL || h->ending->is_completed || h->decision.doubt)
+	if (!h->result || h->result->like_basic == CF_NO_TASK || h->task->info->keeps_failure ||
+	    h->result->weighed != CF_FAIL || h->result->is_completed || h->decision.doubt)
 		return false;
-	return !h->task->nature->has_passed_before || !cf_conclude(h->facts, h->ending->like_basic).is_known;
+	return !h->task->info->has_passed_before || !cf_conclude(h->sched, h->result->like_basic).is_known;
 }
 
-static bool is_blocked(const struct cf_hearing *h)
+static bool is_blocked(const struct cf_verdict_input *h)
 {
-	return h->task->hindrance != CF_UNHINDERED || (h->ending && h->ending->is_blocked) || is_like_basic(h);
+	return h->task->block_reason != CF_NOT_BLOCKED || (h->result && h->result->is_blocked) || is_like_basic(h);
 }
 
-static bool has_no_attempt_left(const struct cf_hearing *h)
+static bool has_no_attempt_left(const struct cf_verdict_input *h)
 {
-	return !h->ending;
+	return !h->result;
 }
 
-static bool is_rule_rejection(const struct cf_hearing *h)
+static bool is_rule_rejection(const struct cf_verdict_input *h)
 {
-	return h->task->role == CF_ROLE_CASE && h->ending->is_rule_rejection && h->ending->weighed == CF_FAIL;
+	return h->task->role == CF_ROLE_CASE && h->result->is_rule_rejection && h->result->weighed == CF_FAIL;
 }
 
 /* A probe is not confirmed alone: whoever has asked for it decides on its patience. */
-static bool awaits_repeat(const struct cf_hearing *h)
+static bool awaits_repeat(const struct cf_verdict_input *h)
 {
-	return h->decision.action != CF_DONE && h->task->role == CF_ROLE_CASE && h->task->rests_on == CF_NO_TASK;
+	return h->decision.action != CF_DONE && h->task->role == CF_ROLE_CASE && h->task->depends_on == CF_NO_TASK;
 }
 
-static bool has_broken_set_up(const struct cf_hearing *h)
+static bool has_broken_set_up(const struct cf_verdict_input *h)
 {
-	return h->ending->has_broken_set_up && !awaits_repeat(h);
+	return h->result->has_broken_set_up && !awaits_repeat(h);
 }
 
-static bool is_unconfirmed(const struct cf_hearing *h)
+static bool is_unconfirmed(const struct cf_verdict_input *h)
 {
-	return h->ending->is_cut_off ||
-	       (awaits_repeat(h) && h->ending->attempt.obstacle && cf_has_gone_wrong(h->ending));
+	return h->result->is_cut_off ||
+	       (awaits_repeat(h) && h->result->attempt.obstacle && cf_is_unsuccessful(h->result));
 }
 
-static bool has_other_difference(const struct cf_hearing *h)
+static bool has_other_difference(const struct cf_verdict_input *h)
 {
-	return h->decision.doubt && h->ending->firm_kind;
+	return h->decision.doubt && h->result->confirmed_kind;
 }
 
-static bool is_in_doubt(const struct cf_hearing *h)
+static bool is_in_doubt(const struct cf_verdict_input *h)
 {
 	return h->decision.doubt != NULL;
 }
 
-static bool has_example(const struct cf_hearing *h)
+static bool is_confirmed_by_other(const struct cf_verdict_input *h)
 {
-	return h->task->rests_on != CF_NO_TASK;
+	return h->task->depends_on != CF_NO_TASK;
 }
 
-static bool has_obstacle(const struct cf_hearing *h)
+static bool has_obstacle(const struct cf_verdict_input *h)
 {
-	return h->ending->attempt.obstacle != CF_NO_OBSTACLE;
+	return h->result->attempt.obstacle != CF_NO_OBSTACLE;
 }
 
-static bool is_unsteady(const struct cf_hearing *h)
+static bool is_flaky(const struct cf_verdict_input *h)
 {
-	return cf_task_is_unsteady(h->facts, h->task);
+	return cf_task_is_flaky(h->sched, h->task);
 }
 
-static bool was_repeated(const struct cf_hearing *h)
+static bool was_repeated(const struct cf_verdict_input *h)
 {
-	return h->task->count > 1 || h->task->voids > 0;
+	return h->task->count > 1 || h->task->discarded > 0;
 }
 
-static bool always(const struct cf_hearing *h)
+static bool always(const struct cf_verdict_input *h)
 {
 	(void)h;
 	return true;
 }
 
 const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES] = {
-	[CF_BY_CRASH] = {"crash", is_convicted, CF_FAIL,
+	[CF_BY_CRASH] = {"crash", is_reproduced, CF_FAIL,
 			 "The case crashed or hung the broker again, alone and after a fresh start"},
 	[CF_BY_SUSPECTED_CRASH] =
 		{"suspected-crash", is_blamed, CF_FAIL,
@@ -138,11 +138,11 @@ const struct cf_verdict_rule_info cf_verdict_rules[CF_VERDICT_RULES] = {
 				    "An obstacle came and went, but it does not explain another difference"},
 	[CF_BY_UNSTEADY_OBSTACLE] = {"unsteady-obstacle", is_in_doubt, CF_INCONCLUSIVE,
 				     "Every attempt met an obstacle, but not the same one at the same step"},
-	[CF_BY_SAME_SYMPTOM] = {"same-symptom", has_example, CF_AS_FOUND,
+	[CF_BY_SAME_SYMPTOM] = {"same-symptom", is_confirmed_by_other, CF_AS_FOUND,
 				"Another case had the same obstacle, and it persisted when that case ran alone"},
 	[CF_BY_OBSTACLE] = {"obstacle", has_obstacle, CF_AS_FOUND,
 			    "An obstacle persisted, such as a timeout, a quota or a missing ACL"},
-	[CF_BY_ONE_OF_TWO] = {"one-of-two", is_unsteady, CF_AS_FOUND, "The case failed, and passed a second attempt"},
+	[CF_BY_ONE_OF_TWO] = {"one-of-two", is_flaky, CF_AS_FOUND, "The case failed, and passed a second attempt"},
 	[CF_BY_REPEAT] = {"repeat", was_repeated, CF_AS_FOUND, "The case was repeated, and its last attempt decides"},
 	[CF_BY_RESULT] = {"result", always, CF_AS_FOUND, "The only attempt decides"},
 
@@ -162,7 +162,7 @@ static enum cf_verdict_rule weighing_rule(enum cf_verdict weighed)
 }
 
 /* Gives the conclusion the evidence and the kind that go with its rule. */
-static void describe(struct cf_conclusion *c, const struct cf_hearing *h)
+static void describe(struct cf_conclusion *c, const struct cf_verdict_input *h)
 {
 	const struct cf_task *task = h->task;
 
@@ -174,21 +174,21 @@ static void describe(struct cf_conclusion *c, const struct cf_hearing *h)
 	} else if (c->rule == CF_BY_WRONG_DATA) {
 		c->evidence = task->wrong_data;
 		c->kind = task->wrong_data->attempt.kind;
-	} else if (c->rule == CF_BY_BLOCKED && is_like_basic(h) && !task->hindrance) {
-		c->rests_on = h->ending->like_basic;
+	} else if (c->rule == CF_BY_BLOCKED && is_like_basic(h) && !task->block_reason) {
+		c->depends_on = h->result->like_basic;
 	} else if (c->rule == CF_BY_LOST_BROKER) {
 		c->evidence = task->last;
 	} else if (c->rule == CF_BY_SET_UP) {
-		c->kind = cf_set_up_kind(h->ending);
+		c->kind = cf_set_up_kind(h->result);
 	} else if (c->rule == CF_BY_OTHER_DIFFERENCE) {
-		c->kind = h->ending->firm_kind;
+		c->kind = h->result->confirmed_kind;
 	}
 	if (cf_verdict_rules[c->rule].verdict == CF_INCONCLUSIVE)
 		c->kind = CF_KIND_NOT_REACHED;
 }
 
 /* Beside wrong data, an obstacle gets no repeat, and so stays unconfirmed. */
-static enum cf_reading reading_of(const struct cf_conclusion *c, const struct cf_task *task)
+static enum cf_row_variant variant_of(const struct cf_conclusion *c, const struct cf_task *task)
 {
 	const struct cf_attempt *attempt = &c->evidence->attempt;
 
@@ -198,17 +198,17 @@ static enum cf_reading reading_of(const struct cf_conclusion *c, const struct cf
 		return CF_AS_CRASH;
 	if (c->rule == CF_BY_SET_UP)
 		return CF_AS_SET_UP;
-	return (attempt->obstacle ? !c->doubt : !cf_kind_is_wrong_data(attempt->kind)) ? CF_WHOLE : CF_FIRM_PART;
+	return (attempt->obstacle ? !c->doubt : !cf_kind_is_wrong_data(attempt->kind)) ? CF_WHOLE : CF_CONFIRMED_PART;
 }
 
-static struct cf_conclusion find(const struct cf_facts *facts, const struct cf_task *task)
+static struct cf_conclusion find(const struct cf_scheduler *sched, const struct cf_task *task)
 {
-	struct cf_hearing h = {.facts = facts, .task = task};
+	struct cf_verdict_input h = {.sched = sched, .task = task};
 	enum cf_verdict_rule rule = 0;
 
 	if (task->count > 0) {
-		h.decision = cf_task_decision(facts, task);
-		h.ending = task->endings[h.decision.attempt];
+		h.decision = cf_task_decision(sched, task);
+		h.result = task->results[h.decision.attempt];
 	}
 	while (!cf_verdict_rules[rule].applies(&h))
 		rule++;
@@ -217,21 +217,21 @@ static struct cf_conclusion find(const struct cf_facts *facts, const struct cf_t
 				  .rule = rule,
 				  .found_by = rule,
 				  .kind = h.decision.kind,
-				  .evidence = h.ending,
-				  .rests_on = task->rests_on,
+				  .evidence = h.result,
+				  .depends_on = task->depends_on,
 				  .doubt = h.decision.doubt};
 
 	describe(&c, &h);
 	c.found = c.verdict;
-	c.reading = c.evidence ? reading_of(&c, task) : CF_WHOLE;
+	c.variant = c.evidence ? variant_of(&c, task) : CF_WHOLE;
 	return c;
 }
 
-const char *cf_task_id(const struct cf_facts *facts, size_t task, char id[CF_CAUSE_SIZE])
+const char *cf_task_id(const struct cf_scheduler *sched, size_t task, char id[CF_CAUSE_SIZE])
 {
-	const struct cf_task *own = &facts->tasks[task];
-	struct cf_failed_request request = own->last ? cf_culprit(own->last) : (struct cf_failed_request){0};
-	const char *item = own->nature->id, *api = kw_api_name(request.api);
+	const struct cf_task *own = &sched->tasks[task];
+	struct cf_failed_request request = own->last ? cf_request_at_fault(own->last) : (struct cf_failed_request){0};
+	const char *item = own->info->id, *api = kw_api_name(request.api);
 
 	if (own->role == CF_ROLE_FURTHER_FAULT)
 		snprintf(id, CF_CAUSE_SIZE, "%.80s@%s", item, api);
@@ -248,33 +248,33 @@ const char *cf_task_id(const struct cf_facts *facts, size_t task, char id[CF_CAU
 }
 
 /* Returns the verdict after levels and the profile, and asks the baseline about a failure. */
-static enum cf_verdict weigh(const struct cf_facts *facts, size_t task, struct cf_conclusion *c)
+static enum cf_verdict weigh(const struct cf_scheduler *sched, size_t task, struct cf_conclusion *c)
 {
-	const struct cf_row *found = c->evidence ? c->evidence->rows[c->reading] : NULL;
+	const struct cf_row *found = c->evidence ? c->evidence->rows[c->variant] : NULL;
 	char id[CF_CAUSE_SIZE];
 
 	if (!found || !cf_verdict_judged(c->verdict))
 		return c->verdict;
 	struct cf_row row = *found;
 
-	row.id = cf_task_id(facts, task, id);
+	row.id = cf_task_id(sched, task, id);
 	row.verdict = c->verdict;
-	struct cf_weight weight = cf_weigh(&row, facts->terms.profile, facts->terms.is_strict);
+	struct cf_weight weight = cf_weigh(&row, sched->config.profile, sched->config.is_strict);
 
 	c->expected = weight.expected;
 	row.verdict = weight.verdict;
 	c->is_known = row.verdict == CF_FAIL &&
-		      cf_baseline_compare(facts->terms.baseline, NULL, &row).change == CF_CHANGE_KNOWN;
+		      cf_baseline_compare(sched->config.baseline, NULL, &row).change == CF_CHANGE_KNOWN;
 	return weight.verdict;
 }
 
-struct cf_conclusion cf_conclude(const struct cf_facts *facts, size_t task)
+struct cf_conclusion cf_conclude(const struct cf_scheduler *sched, size_t task)
 {
-	const struct cf_task *own = &facts->tasks[task];
-	struct cf_conclusion c = find(facts, own);
-	enum cf_verdict weighed = weigh(facts, task, &c);
+	const struct cf_task *own = &sched->tasks[task];
+	struct cf_conclusion c = find(sched, own);
+	enum cf_verdict weighed = weigh(sched, task, &c);
 
-	if (weighed == CF_FAIL && own->nature->may_fail && own->role == CF_ROLE_CASE && c.rule != CF_BY_SET_UP) {
+	if (weighed == CF_FAIL && own->info->may_fail && own->role == CF_ROLE_CASE && c.rule != CF_BY_SET_UP) {
 		c.verdict = CF_XFAIL;
 		c.rule = CF_BY_NEEDED_TO_FAIL;
 	} else if (weighed != c.verdict) {
@@ -290,7 +290,7 @@ bool cf_is_broken(const struct cf_conclusion *c)
 	       (c->kind == CF_KIND_CRASHED || c->found_by == CF_BY_SET_UP || c->evidence->stops_clients);
 }
 
-bool cf_has_got_through(const struct cf_conclusion *c)
+bool cf_has_completed(const struct cf_conclusion *c)
 {
 	return c->verdict <= CF_PASS_LENIENT ||
 	       (c->evidence && c->evidence->is_completed && c->kind != CF_KIND_CRASHED);

@@ -1,8 +1,8 @@
-/* The one place that decides a verdict. */
+/* Decides the verdict of a task, by a table of rules. No other file does. */
 #ifndef KASSAY_CONFORMANCE_CONCLUDE_H
 #define KASSAY_CONFORMANCE_CONCLUDE_H
 
-#include "conformance/run/runner/facts.h"
+#include "conformance/run/runner/scheduler_state.h"
 #include "conformance/run/runner/weigh.h"
 
 /* In the order in which they apply. */
@@ -23,7 +23,7 @@ enum cf_verdict_rule {
 	CF_BY_ONE_OF_TWO,
 	CF_BY_REPEAT,
 	CF_BY_RESULT,
-	/* These weigh what one of the above has found. */
+	/* These apply levels and the profile to the verdict of an earlier rule. */
 	CF_BY_NEEDED_TO_FAIL,
 	CF_BY_PROFILE,
 	CF_BY_STRICT,
@@ -33,33 +33,34 @@ enum cf_verdict_rule {
 
 struct cf_conclusion {
 	enum cf_verdict verdict, found; /* after and before levels and the profile */
-	enum cf_verdict_rule rule;	/* that has given the verdict */
-	enum cf_verdict_rule found_by;	/* the same before levels and the profile */
+	enum cf_verdict_rule rule;	/* the rule that has given the verdict */
+	enum cf_verdict_rule found_by;	/* the rule that has given `found` */
 	enum cf_kind kind;
-	const struct cf_ending *evidence; /* the attempt that the row shows, or NULL */
-	enum cf_reading reading;
+	const struct cf_attempt_result *evidence; /* the attempt that the row shows, or NULL */
+	enum cf_row_variant variant;
 	const struct cf_expected_failure *expected; /* see struct cf_weight */
-	size_t rests_on;			    /* another task, or CF_NO_TASK */
-	const char *doubt;			    /* of cf_next() */
+	size_t depends_on;			    /* the task that blocks or confirms this one, or CF_NO_TASK */
+	const char *doubt;			    /* why cf_next() leaves the result open, or NULL */
 	bool is_known;				    /* it is a failure that the baseline knows */
 };
 
-/* The task must have an ending or a hindrance. Before it has ended, this is what holds if the run stops now. */
-struct cf_conclusion cf_conclude(const struct cf_facts *facts, size_t task);
+/* Returns the conclusion about a task, which must have a result or be blocked. Before the task has ended, this is
+ * the conclusion if the run stops now. */
+struct cf_conclusion cf_conclude(const struct cf_scheduler *sched, size_t task);
 
 /* Writes the id of a task's row, and returns `id`. */
-const char *cf_task_id(const struct cf_facts *facts, size_t task, char id[CF_CAUSE_SIZE]);
+const char *cf_task_id(const struct cf_scheduler *sched, size_t task, char id[CF_CAUSE_SIZE]);
 
-/* Whether the conclusion about a basic shows a fault that stops clients, and not a limit of the cluster. */
+/* Whether the conclusion about a basic check shows a fault that stops clients, and not a limit of the cluster. */
 bool cf_is_broken(const struct cf_conclusion *conclusion);
-/* Whether the basic has got through its steps. */
-bool cf_has_got_through(const struct cf_conclusion *conclusion);
+/* Whether a basic check has run all its steps. */
+bool cf_has_completed(const struct cf_conclusion *conclusion);
 
-struct cf_hearing;
+struct cf_verdict_input;
 
 struct cf_verdict_rule_info {
-	const char *name;				   /* in "decidedBy" */
-	bool (*applies)(const struct cf_hearing *hearing); /* NULL for a rule that weighs */
+	const char *name;					 /* in "decidedBy" */
+	bool (*applies)(const struct cf_verdict_input *hearing); /* NULL for the last four rules */
 	enum cf_verdict verdict; /* CF_AS_FOUND: that of the attempt, or of the profile or the level */
 	const char *condition;
 };

@@ -68,7 +68,8 @@ static json_t *run_document(const struct cf_runner *parent, json_t *document, in
 	json_t *row = NULL;
 
 	if (text && cf_case_parse(cf_verbs, cf_text(document, "id"), text, &cas, &err) == 0) {
-		struct cf_item item = {.instance = {.cas = cas, .version = version}, .stage = CF_DEPTH, .alone = true};
+		struct cf_item item = {
+			.instance = {.cas = cas, .version = version}, .stage = CF_OTHER_CASES, .alone = true};
 		struct cf_runner runner = {.suite = parent->suite,
 					   .target = parent->target,
 					   .items = {&item, 1},

@@ -1,4 +1,5 @@
-/* Tells a hook's failures from those that the broker also has without the hook. */
+/* Tells the failures of a hook from those that the broker also has without the hook. A control is a case that tests
+ * the same without the hook (controls.json). */
 #ifndef KASSAY_CONFORMANCE_RUNNER_CONTROL_H
 #define KASSAY_CONFORMANCE_RUNNER_CONTROL_H
 

@@ -15,7 +15,7 @@
 /* The flags of cf_trail_request() that speak against a request, the strongest first. */
 static const char *const excuses[] = {"unlikely", "familiar", "held"};
 
-unsigned cf_request_excuses(json_t *request)
+unsigned cf_request_unlikelihood(json_t *request)
 {
 	unsigned weight = 0;
 

@@ -1,8 +1,9 @@
-/* The executor owns the threads, the clock and the broker, and decides no order and no verdict. The calling thread asks
- * the plan for an order, carries it out, and hands the result back as a fact. Each attempt is a job with a thread of
- * its own, which touches nothing of the plan: it fills its log, and then sets a flag under the lock.
+/* The executor owns the threads, the clock and the broker, and decides neither the order of the cases nor a verdict.
+ * The calling thread asks the scheduler for an action, carries it out, and hands the result back as an event. Each
+ * attempt is a job with a thread of its own, which never touches the scheduler: it fills its log, and then sets a
+ * flag under the lock.
  *
- * News from the jobs is taken before a new attempt begins, so that no new case is sent to a lost broker.
+ * Events from the jobs are handled before a new attempt begins, so that no new case is sent to a lost broker.
  * Reviving the broker and writing reports block the loop, while the jobs go on. */
 #include "conformance/run/runner/execute.h"
 
@@ -16,11 +17,11 @@
 #include "conformance/run/result/workflows.h"
 #include "conformance/run/runner/attempt.h"
 #include "conformance/run/runner/crash.h"
-#include "conformance/run/runner/errands.h"
-#include "conformance/run/runner/nature.h"
-#include "conformance/run/runner/overtake.h"
+#include "conformance/run/runner/actions.h"
+#include "conformance/run/runner/case_info.h"
+#include "conformance/run/runner/priority.h"
 #include "conformance/run/runner/pace.h"
-#include "conformance/run/runner/plan.h"
+#include "conformance/run/runner/scheduler.h"
 #include "conformance/run/result/entry.h"
 
 /* A signal handler cannot wake the loop. */
@@ -29,11 +30,11 @@ enum { SIGNAL_POLL_MS = 100 };
 struct job {
 	struct execution *execution;
 	size_t task;
-	struct cf_attempt_order order;
+	struct cf_attempt_spec spec;
 	struct cf_attempt_log log;
 	struct cf_gate gate;
 	pthread_t thread;
-	bool has_reached_gate, has_ended; /* news; guarded by the lock */
+	bool has_reached_gate, has_ended; /* events; guarded by the lock */
 	struct job *next;
 };
 
@@ -44,23 +45,23 @@ struct progress {
 
 struct execution {
 	struct cf_runner *runner;
-	struct cf_facts facts;
+	struct cf_scheduler sched;
 	struct progress *items;
 	json_t *findings;	 /* their rows */
 	enum cf_run_stage stage; /* the first that has not ended */
 	bool has_told_of_rules;
 	struct job *live, *ended;
 	pthread_mutex_t lock;
-	pthread_cond_t has_news;
+	pthread_cond_t has_event;
 };
 
 /* ---- jobs ---- */
 
-static void post(struct job *job, bool *news)
+static void post(struct job *job, bool *flag)
 {
 	pthread_mutex_lock(&job->execution->lock);
-	*news = true;
-	pthread_cond_signal(&job->execution->has_news);
+	*flag = true;
+	pthread_cond_signal(&job->execution->has_event);
 	pthread_mutex_unlock(&job->execution->lock);
 }
 
@@ -76,31 +77,31 @@ static void *work(void *arg)
 	struct job *job = arg;
 
 	cf_age_at_gate(&job->gate);
-	cf_attempt_make(&job->order, &job->log);
+	cf_attempt_make(&job->spec, &job->log);
 	post(job, &job->has_ended);
 	return NULL;
 }
 
-static bool start_job(struct execution *execution, const struct cf_order *order)
+static bool start_job(struct execution *execution, const struct cf_sched_action *action)
 {
-	const struct cf_task *task = &execution->facts.tasks[order->task];
+	const struct cf_task *task = &execution->sched.tasks[action->task];
 	struct cf_runner *runner = execution->runner;
 	struct job *job = calloc(1, sizeof *job);
 
 	/* The opening case runs alone, so no other thread reads this while it changes. */
-	if (!task->nature->is_opening && runner->supervised && runner->target->limits->learns_versions)
+	if (!task->info->is_opening && runner->supervised && runner->target->limits->learns_versions)
 		runner->target->limits->learns_versions = false;
 	if (job) {
-		*job = (struct job){.execution = execution, .task = order->task, .next = execution->live};
-		job->order = (struct cf_attempt_order){.runner = runner,
-						       .item = task->item,
-						       .number = execution->items[task->item].attempts++,
-						       .mode = order->mode,
-						       .pause_ms = order->pause_ms,
-						       .is_repeat = task->count > 0};
+		*job = (struct job){.execution = execution, .task = action->task, .next = execution->live};
+		job->spec = (struct cf_attempt_spec){.runner = runner,
+						     .item = task->item,
+						     .number = execution->items[task->item].attempts++,
+						     .mode = action->mode,
+						     .pause_ms = action->pause_ms,
+						     .is_repeat = task->count > 0};
 		job->log.earlier = cf_log_of(task->last);
-		job->gate.is_open = !order->mode.is_ahead;
-		job->gate.is_hurried = order->mode.is_hurried;
+		job->gate.is_open = !action->mode.is_ahead;
+		job->gate.skips_aging = action->mode.skips_aging;
 		job->gate.on_arrival = post_arrival;
 		job->gate.arg = job;
 	}
@@ -124,8 +125,8 @@ static struct cf_gate *gate_of(const struct execution *execution, size_t task)
 	return &job->gate;
 }
 
-/* Returns the link to a job that has news, or NULL if none has by `until`. */
-static struct job **await_news(struct execution *execution, int64_t until, bool *is_arrival)
+/* Returns the link to a job that has an event, or NULL if none has by `until`. */
+static struct job **await_job_event(struct execution *execution, int64_t until, bool *is_arrival)
 {
 	int64_t wait_ms = MIN(until - kc_now_ms(), SIGNAL_POLL_MS);
 	struct job **link = NULL;
@@ -141,7 +142,7 @@ static struct job **await_news(struct execution *execution, int64_t until, bool 
 			if ((*at)->has_reached_gate || (*at)->has_ended)
 				link = at;
 	} while (!link && wait_ms > 0 &&
-		 pthread_cond_timedwait(&execution->has_news, &execution->lock, &deadline) == 0);
+		 pthread_cond_timedwait(&execution->has_event, &execution->lock, &deadline) == 0);
 	if (link) {
 		*is_arrival = (*link)->has_reached_gate;
 		(*link)->has_reached_gate = false;
@@ -150,34 +151,34 @@ static struct job **await_news(struct execution *execution, int64_t until, bool 
 	return link;
 }
 
-/* ---- facts ---- */
+/* ---- events ---- */
 
 /* Attempts read these while they run, and so do the clean-up and the controls afterwards. */
-static void share_lessons(struct execution *execution, int former_jobs, int former_remedies)
+static void publish_findings(struct execution *execution, int former_jobs, int former_mitigations)
 {
-	const struct cf_facts *facts = &execution->facts;
+	const struct cf_scheduler *sched = &execution->sched;
 	struct cf_limits *limits = execution->runner->target->limits;
 
-	if (facts->is_slow)
+	if (sched->is_slow)
 		limits->is_slow = true;
-	if (facts->has_failure)
+	if (sched->has_failure)
 		limits->has_failure = true;
-	if (facts->postpones_deletions && !atomic_exchange(&limits->postpones_deletions, true))
+	if (sched->postpones_deletions && !atomic_exchange(&limits->postpones_deletions, true))
 		fprintf(cf_notice(),
 			"conformance run: deleting topics may be the cause, so up to %d are kept until the end\n",
 			CF_MAX_KEPT_TOPICS);
-	if (facts->remedies > former_remedies && facts->jobs < former_jobs)
+	if (sched->mitigations > former_mitigations && sched->jobs < former_jobs)
 		fprintf(cf_notice(), "conformance run: load may be the cause, so the run goes on with --jobs %d\n",
-			facts->jobs);
+			sched->jobs);
 }
 
-static void note(struct execution *execution, struct cf_fact fact)
+static void note(struct execution *execution, struct cf_sched_event event)
 {
-	int jobs = execution->facts.jobs, remedies = execution->facts.remedies;
+	int jobs = execution->sched.jobs, mitigations = execution->sched.mitigations;
 
-	fact.at = kc_now_ms();
-	cf_plan_note(&execution->facts, &fact);
-	share_lessons(execution, jobs, remedies);
+	event.at = kc_now_ms();
+	cf_scheduler_handle(&execution->sched, &event);
+	publish_findings(execution, jobs, mitigations);
 }
 
 static bool has_only_symptoms_of(json_t *row, json_t *basic)
@@ -195,35 +196,35 @@ static bool has_only_symptoms_of(json_t *row, json_t *basic)
 
 static size_t find_like_basic(const struct execution *execution, json_t *row)
 {
-	const struct cf_facts *facts = &execution->facts;
+	const struct cf_scheduler *sched = &execution->sched;
 
-	for (size_t i = 0; i < facts->items && facts->tasks[i].nature->stage == CF_BASICS; i++)
-		if (json_object_get(execution->items[i].row, CF_BROKEN_API) && !facts->tasks[i].is_sound &&
+	for (size_t i = 0; i < sched->items && sched->tasks[i].info->stage == CF_BASICS; i++)
+		if (json_object_get(execution->items[i].row, CF_BROKEN_API) && !sched->tasks[i].works &&
 		    has_only_symptoms_of(row, execution->items[i].row))
 			return i;
 	return CF_NO_TASK;
 }
 
-static bool take_news(struct execution *execution, int64_t until)
+static bool take_job_event(struct execution *execution, int64_t until)
 {
 	bool is_arrival = false;
-	struct job **link = await_news(execution, until, &is_arrival), *job = link ? *link : NULL;
+	struct job **link = await_job_event(execution, until, &is_arrival), *job = link ? *link : NULL;
 
 	if (!job)
 		return false;
 	if (is_arrival) {
-		note(execution, (struct cf_fact){.event = CF_GATE_REACHED, .order.task = job->task});
+		note(execution, (struct cf_sched_event){.type = CF_GATE_REACHED, .action.task = job->task});
 		return true;
 	}
 	pthread_join(job->thread, NULL);
 	*link = job->next;
 	job->next = execution->ended;
 	execution->ended = job;
-	if (job->log.ending.weighed == CF_FAIL)
-		job->log.ending.like_basic = find_like_basic(execution, job->log.row);
+	if (job->log.result.weighed == CF_FAIL)
+		job->log.result.like_basic = find_like_basic(execution, job->log.row);
 	note(execution,
-	     (struct cf_fact){.event = CF_ATTEMPT_ENDED, .order.task = job->task, .ending = &job->log.ending});
-	if (job->task < execution->facts.items && execution->facts.tasks[job->task].state >= CF_IS_ENDED)
+	     (struct cf_sched_event){.type = CF_ATTEMPT_ENDED, .action.task = job->task, .result = &job->log.result});
+	if (job->task < execution->sched.items && execution->sched.tasks[job->task].state >= CF_TASK_ENDED)
 		execution->runner->items.v[job->task].has_ended = true;
 	return true;
 }
@@ -250,11 +251,11 @@ static json_t *reported_rows(const struct execution *execution)
 static void report_stage(struct execution *execution)
 {
 	const struct cf_runner *runner = execution->runner;
-	const struct cf_facts *facts = &execution->facts;
+	const struct cf_scheduler *sched = &execution->sched;
 	enum cf_run_stage open =
-		facts->first_open < facts->items ? facts->tasks[facts->first_open].nature->stage : CF_STAGES;
+		sched->first_open < sched->items ? sched->tasks[sched->first_open].info->stage : CF_STAGES;
 
-	if (open > execution->stage && open < CF_STAGES && runner->on_stage && !facts->is_stopped) {
+	if (open > execution->stage && open < CF_STAGES && runner->on_stage && !sched->is_stopped) {
 		json_t *rows = reported_rows(execution);
 
 		runner->on_stage(runner->arg, open - 1, rows);
@@ -267,8 +268,8 @@ static void report_rules(struct execution *execution)
 {
 	const struct cf_runner *runner = execution->runner;
 
-	if (execution->has_told_of_rules || !runner->on_rules || execution->facts.is_stopped ||
-	    !cf_have_overtaken(&execution->facts))
+	if (execution->has_told_of_rules || !runner->on_rules || execution->sched.is_stopped ||
+	    !cf_priority_cases_are_done(&execution->sched))
 		return;
 	json_t *rows = reported_rows(execution);
 
@@ -281,7 +282,7 @@ static void report(struct execution *execution, size_t task)
 {
 	struct cf_runner *runner = execution->runner;
 	struct cf_item *item = task < runner->items.n ? &runner->items.v[task] : NULL;
-	json_t *row = cf_rows_conclude(runner, &execution->facts, task);
+	json_t *row = cf_rows_conclude(runner, &execution->sched, task);
 
 	if (*runner->stop && cf_row_verdict(row) == CF_INCONCLUSIVE)
 		json_object_set_new(row, CF_CUT_OFF_FLAG, json_true());
@@ -301,57 +302,58 @@ static void report(struct execution *execution, size_t task)
 
 /* ---- the loop ---- */
 
-static void carry_out(struct execution *execution, const struct cf_order *order)
+static void carry_out(struct execution *execution, const struct cf_sched_action *action)
 {
 	bool has_worked = true;
 
-	if (order->command == CF_DO_RUN) {
-		has_worked = start_job(execution, order);
-	} else if (order->command == CF_DO_OPEN_GATE) {
-		gate_of(execution, order->task)->is_open = true;
-	} else if (order->command == CF_DO_ABANDON) {
-		gate_of(execution, order->task)->is_abandoned = true;
-	} else if (order->command == CF_DO_REPORT) {
-		report(execution, order->task);
+	if (action->command == CF_DO_RUN) {
+		has_worked = start_job(execution, action);
+	} else if (action->command == CF_DO_OPEN_GATE) {
+		gate_of(execution, action->task)->is_open = true;
+	} else if (action->command == CF_DO_ABANDON) {
+		gate_of(execution, action->task)->is_abandoned = true;
+	} else if (action->command == CF_DO_REPORT) {
+		report(execution, action->task);
 	} else {
-		has_worked = cf_errand_run(execution->runner, &execution->facts, order);
-		/* The plan must know that this may be why the errand has failed. */
+		has_worked = cf_action_run(execution->runner, &execution->sched, action);
+		/* The scheduler must know that this may be why the action has failed. */
 		if (!has_worked && *execution->runner->stop)
-			note(execution, (struct cf_fact){.event = CF_RUN_INTERRUPTED});
+			note(execution, (struct cf_sched_event){.type = CF_RUN_INTERRUPTED});
 	}
-	note(execution, (struct cf_fact){.event = has_worked ? CF_ORDER_DONE : CF_ORDER_FAILED, .order = *order});
-	if (order->command == CF_DO_REVIVE && !has_worked && *execution->runner->stopped)
-		cf_explain_lost_broker(execution->runner, &execution->facts);
-	if (order->command == CF_DO_REPORT)
+	note(execution,
+	     (struct cf_sched_event){.type = has_worked ? CF_ACTION_DONE : CF_ACTION_FAILED, .action = *action});
+	if (action->command == CF_DO_REVIVE && !has_worked && *execution->runner->stopped)
+		cf_explain_lost_broker(execution->runner, &execution->sched);
+	if (action->command == CF_DO_REPORT)
 		report_stage(execution);
 }
 
 static void loop(struct execution *execution)
 {
 	const struct cf_runner *runner = execution->runner;
-	const struct cf_facts *facts = &execution->facts;
+	const struct cf_scheduler *sched = &execution->sched;
 
 	for (;;) {
-		if ((*runner->stop || *runner->stopped) && !facts->is_stopped && facts->nerrands == 0)
-			note(execution, (struct cf_fact){.event = CF_RUN_INTERRUPTED});
-		struct cf_order order = cf_plan_next(facts, kc_now_ms(), cf_pace_is_creation_slow());
+		if ((*runner->stop || *runner->stopped) && !sched->is_stopped && sched->nqueued == 0)
+			note(execution, (struct cf_sched_event){.type = CF_RUN_INTERRUPTED});
+		struct cf_sched_action action = cf_scheduler_next(sched, kc_now_ms(), cf_pace_is_creation_slow());
 
-		if (order.command == CF_DO_END)
+		if (action.command == CF_DO_END)
 			return;
-		if (order.command != CF_DO_REPORT)
+		if (action.command != CF_DO_REPORT)
 			report_rules(execution);
-		if (order.command == CF_DO_WAIT)
-			take_news(execution, order.until);
-		else if (order.command != CF_DO_RUN || !take_news(execution, 0))
-			carry_out(execution, &order);
+		if (action.command == CF_DO_WAIT)
+			take_job_event(execution, action.until);
+		else if (action.command != CF_DO_RUN || !take_job_event(execution, 0))
+			carry_out(execution, &action);
 	}
 }
 
-static bool begin(struct execution *execution, const struct cf_nature *natures)
+static bool begin(struct execution *execution, const struct cf_case_info *infos)
 {
 	struct cf_runner *runner = execution->runner;
 	const struct cf_target *target = runner->target;
-	const struct cf_terms terms = {
+	const struct cf_sched_config config = {
 		.jobs = runner->jobs,
 		.is_paced = runner->paced,
 		.is_supervised = runner->supervised,
@@ -364,11 +366,11 @@ static bool begin(struct execution *execution, const struct cf_nature *natures)
 		.baseline = runner->baseline,
 	};
 
-	if (!natures || !execution->items || !cf_facts_init(&execution->facts, &terms, natures, runner->items.n))
+	if (!infos || !execution->items || !cf_scheduler_init(&execution->sched, &config, infos, runner->items.n))
 		return false;
-	execution->facts.is_slow = target->limits->is_slow;
-	execution->facts.has_failure = target->limits->has_failure;
-	execution->facts.has_quota = target->limits->has_quota;
+	execution->sched.is_slow = target->limits->is_slow;
+	execution->sched.has_failure = target->limits->has_failure;
+	execution->sched.has_quota = target->limits->has_quota;
 	return true;
 }
 
@@ -378,13 +380,13 @@ json_t *cf_execute(struct cf_runner *runner)
 				      .items = calloc(runner->items.n + 1, sizeof *execution.items),
 				      .findings = json_array(),
 				      .lock = PTHREAD_MUTEX_INITIALIZER};
-	struct cf_nature *natures = cf_natures_new(runner);
+	struct cf_case_info *infos = cf_case_infos_new(runner);
 	pthread_condattr_t monotonic;
-	bool has_begun = begin(&execution, natures);
+	bool has_begun = begin(&execution, infos);
 
 	pthread_condattr_init(&monotonic);
 	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&execution.has_news, &monotonic);
+	pthread_cond_init(&execution.has_event, &monotonic);
 	pthread_condattr_destroy(&monotonic);
 	if (has_begun)
 		loop(&execution);
@@ -397,9 +399,9 @@ json_t *cf_execute(struct cf_runner *runner)
 	for (size_t i = 0; has_begun && i < runner->items.n; i++)
 		json_decref(execution.items[i].row);
 	json_decref(execution.findings);
-	pthread_cond_destroy(&execution.has_news);
-	cf_facts_fini(&execution.facts);
+	pthread_cond_destroy(&execution.has_event);
+	cf_scheduler_fini(&execution.sched);
 	free(execution.items);
-	free(natures);
+	free(infos);
 	return rows;
 }

@@ -1,8 +1,8 @@
-/* How a run makes up for the distance to its target. */
+/* Adapts the order of the cases and the number of jobs to the distance of the target. */
 #ifndef KASSAY_CONFORMANCE_PACE_H
 #define KASSAY_CONFORMANCE_PACE_H
 
-#include "conformance/run/runner/facts.h"
+#include "conformance/run/runner/scheduler_state.h"
 #include "conformance/run/runner/runner.h"
 
 /* The default number of concurrent cases. */
@@ -13,7 +13,7 @@ bool cf_pace_needs_room(const struct cf_target *target, const struct cf_case *ca
 void cf_pace_order(struct cf_items *items, const struct cf_target *target);
 /* cf_topics_create(), for at most CF_NEAR_JOBS cases at a time if the target is distant or faulty. */
 int cf_pace_create_topics(struct cf_run *run, struct kt_err *err);
-/* Whether many of those are waiting for their topics now. */
+/* Whether many cases are waiting in cf_pace_create_topics() now. */
 bool cf_pace_is_creation_slow(void);
 
 #endif

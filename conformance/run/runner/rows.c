@@ -59,10 +59,10 @@ void cf_row_add_repeat(json_t *row, json_t *repeat, json_t *outcome)
 }
 
 /* Lists an attempt that did not decide, and names its reason in the member for its kind of repeat. */
-static void describe_attempt(json_t *row, const struct cf_task *task, const struct cf_ending *ending)
+static void describe_attempt(json_t *row, const struct cf_task *task, const struct cf_attempt_result *result)
 {
-	const struct cf_attempt *attempt = &ending->attempt;
-	json_t *reason = json_object_get(cf_log_of(ending)->row, "reason");
+	const struct cf_attempt *attempt = &result->attempt;
+	json_t *reason = json_object_get(cf_log_of(result)->row, "reason");
 
 	list_attempt(row, attempt, reason);
 	if (attempt->obstacle == CF_OBSTACLE_FOREIGN_ID) {
@@ -74,50 +74,51 @@ static void describe_attempt(json_t *row, const struct cf_task *task, const stru
 	}
 }
 
-static void add_other_attempts(json_t *row, const struct cf_task *task, const struct cf_ending *evidence)
+static void add_other_attempts(json_t *row, const struct cf_task *task, const struct cf_attempt_result *evidence)
 {
 	for (const struct cf_attempt_log *log = cf_log_of(task->last); log; log = log->earlier)
 		if (log != cf_log_of(evidence))
 			carry_over(row, log->row);
 	for (size_t i = 0; i < task->count; i++)
-		if (task->endings[i] != evidence)
-			describe_attempt(row, task, task->endings[i]);
+		if (task->results[i] != evidence)
+			describe_attempt(row, task, task->results[i]);
 }
 
-/* ---- the wording of each rule ---- */
+/* ---- the reason for each rule ---- */
 
-static void word_block(const struct cf_facts *facts, json_t *row, const struct cf_task *task,
-		       const struct cf_conclusion *c)
+static void write_block_reason(const struct cf_scheduler *sched, json_t *row, const struct cf_task *task,
+			       const struct cf_conclusion *c)
 {
 	static const char *const because[] = {
 		[CF_CASE_CRASHES] = "this case crashes the broker",
 		[CF_RESTART_LOSES] = "a restart loses records",
 		[CF_STOP_IS_SLOW] = "the broker does not stop in time",
 		[CF_SET_UP_CRASHES] = "its set-up crashes the broker",
-		[CF_BASE_FAILS] = "the client fails the workflow's ordinary task",
+		[CF_ORDINARY_TASK_FAILS] = "the client fails the workflow's ordinary task",
 		[CF_OVER_BUDGET] = "it may meet a fault that has already cost the run too much time",
 	};
 	char cause[CF_CAUSE_SIZE];
 
-	if (c->rests_on == CF_NO_TASK)
+	if (c->depends_on == CF_NO_TASK)
 		return;
-	cf_task_id(facts, c->rests_on, cause);
-	if (c->evidence && task->hindrance != CF_SET_UP_CRASHES)
+	cf_task_id(sched, c->depends_on, cause);
+	if (c->evidence && task->block_reason != CF_SET_UP_CRASHES)
 		set_reason(row, json_sprintf("stopped by the fault that %s shows: %s", cause, cf_text(row, "reason")));
 	else
-		set_reason(row, json_sprintf("not run, because %s: see %s", because[task->hindrance], cause));
+		set_reason(row, json_sprintf("not run, because %s: see %s", because[task->block_reason], cause));
 	json_object_del(row, "differences");
 	/* A slow stop is no failure, and so no cause. */
-	if (task->hindrance != CF_STOP_IS_SLOW)
+	if (task->block_reason != CF_STOP_IS_SLOW)
 		json_object_set_new(row, CF_BLOCKED_BY, json_string(cause));
 }
 
-static void word(const struct cf_facts *facts, json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
+static void write_reason(const struct cf_scheduler *sched, json_t *row, const struct cf_task *task,
+			 const struct cf_conclusion *c)
 {
 	switch (c->found_by) {
 	case CF_BY_BUDGET:
 	case CF_BY_BLOCKED:
-		word_block(facts, row, task, c);
+		write_block_reason(sched, row, task, c);
 		break;
 	case CF_BY_LOST_BROKER:
 		json_object_del(row, "differences");
@@ -138,7 +139,7 @@ static void word(const struct cf_facts *facts, json_t *row, const struct cf_task
 	}
 }
 
-static void word_other_failure(json_t *row, const struct cf_expected_failure *expected)
+static void write_other_failure(json_t *row, const struct cf_expected_failure *expected)
 {
 	const char *reason = cf_text(row, "reason");
 
@@ -153,15 +154,15 @@ static void word_other_failure(json_t *row, const struct cf_expected_failure *ex
 }
 
 /* The reason says what levels, --strict and the profile have made of the finding. */
-static void word_weight(json_t *row, const struct cf_conclusion *c)
+static void write_weight(json_t *row, const struct cf_conclusion *c)
 {
 	const struct cf_expected_failure *expected = c->expected;
 	char strict[CF_STRICT_REASON_SIZE];
 
 	if (c->found == CF_PASS_LENIENT && cf_verdict_failed(c->verdict))
-		set_reason(row, cf_clean_json(cf_strict_reason(c->evidence->rows[c->reading], strict)));
+		set_reason(row, cf_clean_json(cf_strict_reason(c->evidence->rows[c->variant], strict)));
 	if (c->found == CF_FAIL && expected && c->rule != CF_BY_PROFILE)
-		word_other_failure(row, expected);
+		write_other_failure(row, expected);
 	if (c->rule == CF_BY_LEVEL)
 		set_reason(row, json_sprintf("%s: %s", cf_text(row, "level"), cf_text(row, "reason")));
 	if (c->rule == CF_BY_NEEDED_TO_FAIL)
@@ -192,7 +193,7 @@ static json_t *blank_row(const struct cf_instance *instance)
 
 static void describe_set_up(json_t *row, const struct cf_attempt_log *log)
 {
-	struct cf_failed_request request = log->ending.stuck;
+	struct cf_failed_request request = log->result.stuck;
 	json_t *step = cf_failed_step("topics", cf_text(row, "reason"), NULL);
 
 	json_object_update_new(step,
@@ -202,7 +203,7 @@ static void describe_set_up(json_t *row, const struct cf_attempt_log *log)
 		json_object_set(step, "requestHex", json_object_get(log->request, "requestHex"));
 	}
 	json_object_set_new(row, "steps", json_pack("[o]", step));
-	cf_row_set_kind(row, cf_set_up_kind(&log->ending));
+	cf_row_set_kind(row, cf_set_up_kind(&log->result));
 	if (cf_row_kind(row) == CF_KIND_REJECTED)
 		json_object_set_new(row, "errorCode", json_integer(request.outcome));
 }
@@ -221,18 +222,19 @@ static json_t *outage_row(const struct cf_attempt_log *log, const struct cf_inst
 	return row;
 }
 
-/* Returns a new row for one reading of an attempt. `crash` is the attempt in which the broker was lost. */
-static json_t *draft(const struct cf_attempt_log *log, enum cf_reading reading, const struct cf_attempt_log *crash)
+/* Returns a new row for one variant of an attempt. `crash` is the attempt in which the broker was lost. */
+static json_t *draft(const struct cf_attempt_log *log, enum cf_row_variant variant, const struct cf_attempt_log *crash)
 {
-	bool is_whole = reading == CF_AS_CRASH ? !cf_shows_wrong_data(&log->ending.attempt) : reading != CF_FIRM_PART;
+	bool is_whole =
+		variant == CF_AS_CRASH ? !cf_shows_wrong_data(&log->result.attempt) : variant != CF_CONFIRMED_PART;
 	json_t *row = json_copy(log->row);
 
 	/* A crash adds a step. */
 	json_object_set_new(row, "steps", json_copy(json_object_get(row, "steps")));
 	row = cf_row_confirm(row, is_whole);
-	if (reading == CF_AS_SET_UP)
+	if (variant == CF_AS_SET_UP)
 		describe_set_up(row, log);
-	if (reading == CF_AS_CRASH)
+	if (variant == CF_AS_CRASH)
 		cf_row_describe_crash(row, crash->request, "this case", false);
 	return row;
 }
@@ -249,49 +251,49 @@ static void count_tolerated(json_t *row)
 }
 
 /* Takes the row. */
-static void add_reading(struct cf_attempt_log *log, enum cf_reading reading, json_t *row, bool is_strict)
+static void add_variant(struct cf_attempt_log *log, enum cf_row_variant variant, json_t *row, bool is_strict)
 {
 	if (is_strict)
 		count_tolerated(row);
-	if (reading > CF_FIRM_PART)
+	if (variant > CF_CONFIRMED_PART)
 		write_verdict(row, CF_FAIL);
 	cf_row_settle_kind(row);
-	log->ending.rows[reading] = cf_row_read(&log->store, row);
+	log->result.rows[variant] = cf_row_read(&log->store, row);
 	json_decref(row);
 }
 
 void cf_rows_read(struct cf_attempt_log *log, bool is_strict)
 {
-	add_reading(log, CF_WHOLE, draft(log, CF_WHOLE, NULL), is_strict);
-	if (log->ending.attempt.verdict == CF_FAIL)
-		add_reading(log, CF_FIRM_PART, draft(log, CF_FIRM_PART, NULL), is_strict);
+	add_variant(log, CF_WHOLE, draft(log, CF_WHOLE, NULL), is_strict);
+	if (log->result.attempt.verdict == CF_FAIL)
+		add_variant(log, CF_CONFIRMED_PART, draft(log, CF_CONFIRMED_PART, NULL), is_strict);
 }
 
 void cf_rows_read_faults(struct cf_attempt_log *log, const struct cf_instance *instance)
 {
-	const struct cf_ending *ending = &log->ending;
+	const struct cf_attempt_result *result = &log->result;
 
-	if (ending->has_broken_set_up)
-		add_reading(log, CF_AS_SET_UP, draft(log, CF_AS_SET_UP, NULL), false);
-	if (!cf_verdict_red(ending->attempt.verdict) && !log->request && !ending->is_lost && !ending->is_down)
+	if (result->has_broken_set_up)
+		add_variant(log, CF_AS_SET_UP, draft(log, CF_AS_SET_UP, NULL), false);
+	if (!cf_verdict_red(result->attempt.verdict) && !log->request && !result->is_lost && !result->is_down)
 		return;
-	add_reading(log, CF_AS_CRASH, draft(log, CF_AS_CRASH, log), false);
-	add_reading(log, CF_AS_OUTAGE, outage_row(log, instance), false);
+	add_variant(log, CF_AS_CRASH, draft(log, CF_AS_CRASH, log), false);
+	add_variant(log, CF_AS_OUTAGE, outage_row(log, instance), false);
 }
 
 /* ---- the row ---- */
 
-static json_t *begin_row(const struct cf_facts *facts, size_t task, const struct cf_instance *instance,
+static json_t *begin_row(const struct cf_scheduler *sched, size_t task, const struct cf_instance *instance,
 			 const struct cf_conclusion *c)
 {
-	const struct cf_task *own = &facts->tasks[task];
+	const struct cf_task *own = &sched->tasks[task];
 	const struct cf_attempt_log *crash = own->blame ? cf_log_of(own->crash) : NULL;
 	json_t *row = cf_is_crash_finding(own) ? outage_row(crash, instance)
-		      : c->evidence	       ? draft(cf_log_of(c->evidence), c->reading, crash)
+		      : c->evidence	       ? draft(cf_log_of(c->evidence), c->variant, crash)
 					       : blank_row(instance);
 	char id[CF_CAUSE_SIZE];
 
-	json_object_set_new(row, "id", json_string(cf_task_id(facts, task, id)));
+	json_object_set_new(row, "id", json_string(cf_task_id(sched, task, id)));
 	if (cf_is_finding(own))
 		json_object_set_new(row, "foundIn", json_string(instance->id));
 	if (own->role == CF_ROLE_HANG)
@@ -305,7 +307,7 @@ static json_t *begin_row(const struct cf_facts *facts, size_t task, const struct
 /* Makes the row of a broken basic a failure of the workflow that owns the broken request. */
 static void describe_fault(json_t *row, const struct cf_task *task, const struct cf_conclusion *c)
 {
-	struct cf_failed_request request = cf_culprit(task->blame ? task->crash : c->evidence);
+	struct cf_failed_request request = cf_request_at_fault(task->blame ? task->crash : c->evidence);
 	const char *api = kw_api_name(request.api);
 
 	if (task->broken_api >= 0)
@@ -327,7 +329,7 @@ static void describe_fault(json_t *row, const struct cf_task *task, const struct
 /* `other` is the id of the row that the conclusion rests on, or NULL. */
 static void end_row(json_t *row, const struct cf_conclusion *c, const char *other)
 {
-	word_weight(row, c);
+	write_weight(row, c);
 	write_verdict(row, c->verdict);
 	cf_row_settle_kind(row);
 	if (c->rule != CF_BY_RESULT || c->verdict != CF_PASS)
@@ -335,24 +337,24 @@ static void end_row(json_t *row, const struct cf_conclusion *c, const char *othe
 				    json_pack("{s:s, s:s*}", "rule", cf_verdict_rules[c->rule].name, "case", other));
 }
 
-json_t *cf_rows_conclude(const struct cf_runner *runner, const struct cf_facts *facts, size_t task)
+json_t *cf_rows_conclude(const struct cf_runner *runner, const struct cf_scheduler *sched, size_t task)
 {
-	const struct cf_task *own = &facts->tasks[task];
-	struct cf_conclusion c = cf_conclude(facts, task);
-	json_t *row = begin_row(facts, task, &runner->items.v[own->item].instance, &c);
+	const struct cf_task *own = &sched->tasks[task];
+	struct cf_conclusion c = cf_conclude(sched, task);
+	json_t *row = begin_row(sched, task, &runner->items.v[own->item].instance, &c);
 	char other[CF_CAUSE_SIZE];
 
-	word(facts, row, own, &c);
+	write_reason(sched, row, own, &c);
 	if (!cf_is_crash_finding(own))
 		add_other_attempts(row, own, c.evidence);
 	if (runner->strict && c.verdict == CF_FAIL)
 		count_tolerated(row);
-	if (runner->supervised && own->nature->stage == CF_BASICS && own->role != CF_ROLE_CRASH &&
+	if (runner->supervised && own->info->stage == CF_BASICS && own->role != CF_ROLE_CRASH &&
 	    (own->broken_api >= 0 || cf_is_broken(&c)))
 		describe_fault(row, own, &c);
 	end_row(row, &c,
-		c.rests_on == CF_NO_TASK ? json_string_value(json_object_get(row, CF_BLOCKED_BY))
-					 : cf_task_id(facts, c.rests_on, other));
+		c.depends_on == CF_NO_TASK ? json_string_value(json_object_get(row, CF_BLOCKED_BY))
+					   : cf_task_id(sched, c.depends_on, other));
 	return row;
 }
 
@@ -363,20 +365,21 @@ void cf_row_conclude(json_t *row, const struct cf_profile *profile)
 							    [CF_KIND_MISSING_FEATURE] = CF_UNSUPPORTED};
 	enum cf_kind kind = cf_row_kind(row);
 	enum cf_verdict judged = kind ? CF_FAIL : CF_PASS;
-	struct cf_ending ending = {.attempt = {.verdict = unjudged[kind] ? unjudged[kind] : judged, .kind = kind},
-				   .like_basic = CF_NO_TASK};
-	struct cf_task task = {.nature = &(struct cf_nature){.id = cf_text(row, "id")},
-			       .endings = {&ending},
+	struct cf_attempt_result result = {
+		.attempt = {.verdict = unjudged[kind] ? unjudged[kind] : judged, .kind = kind},
+		.like_basic = CF_NO_TASK};
+	struct cf_task task = {.info = &(struct cf_case_info){.id = cf_text(row, "id")},
+			       .results = {&result},
 			       .count = 1,
-			       .crash = &ending,
+			       .crash = &result,
 			       .blame = kind == CF_KIND_CRASHED ? CF_ONLY_SUSPECT : CF_UNBLAMED,
-			       .rests_on = CF_NO_TASK};
+			       .depends_on = CF_NO_TASK};
 	struct cf_store store = {0};
 
-	write_verdict(row, ending.attempt.verdict);
-	for (enum cf_reading reading = 0; reading < CF_READINGS; reading++)
-		ending.rows[reading] = reading ? ending.rows[0] : cf_row_read(&store, row);
-	struct cf_conclusion c = cf_conclude(&(struct cf_facts){.terms.profile = profile, .tasks = &task}, 0);
+	write_verdict(row, result.attempt.verdict);
+	for (enum cf_row_variant variant = 0; variant < CF_ROW_VARIANTS; variant++)
+		result.rows[variant] = variant ? result.rows[0] : cf_row_read(&store, row);
+	struct cf_conclusion c = cf_conclude(&(struct cf_scheduler){.config.profile = profile, .tasks = &task}, 0);
 
 	end_row(row, &c, NULL);
 	cf_store_fini(&store);

@@ -8,7 +8,7 @@
 
 #include "conformance/base/run_name.h"
 #include "conformance/run/result/result.h"
-#include "conformance/run/runner/ending.h"
+#include "conformance/run/runner/attempt_result.h"
 #include "conformance/run/runner/instance.h"
 #include "conformance/suite/footprint.h"
 #include "lib/text/opt.h"
@@ -92,7 +92,7 @@ struct cf_runner {
 	const atomic_int *stop;              /* once it is not 0, no further case is begun */
 	cf_row_fn *on_row;                   /* may be NULL */
 	cf_stage_fn *on_stage;               /* may be NULL */
-	void (*on_rules)(void *arg, json_t *rows); /* the cases on rules have gone first (overtake.h); may be NULL */
+	void (*on_rules)(void *arg, json_t *rows); /* the cases on rules have gone first (priority.h); may be NULL */
 	void (*on_other_way)(void *arg);     /* topics are now set up in another way; may be NULL */
 	void *arg;
 	struct cf_readers *readers;          /* run/rules/readers.h; set while a supervised run lasts */

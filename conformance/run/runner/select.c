@@ -202,8 +202,8 @@ static struct cf_item *add(struct cf_items *items, const struct cf_instance *ins
 	item->disabled_by = why_not;
 	item->disabled = why_not != NULL;
 	item->alone = footprint == CF_WHOLE_CLUSTER || instance->cas->quiet || is_opening(instance);
-	item->stage = turn == BASICS ? CF_BASICS : turn == WITNESSES ? CF_WITNESSES
-		      : turn <= CORE ? CF_BREADTH : CF_DEPTH;
+	item->stage = turn == BASICS ? CF_BASICS : turn == WITNESSES ? CF_CLIENT_TASKS
+		      : turn <= CORE ? CF_CORE_CASES : CF_OTHER_CASES;
 	item->staggered = turn == FRAMES;
 	item->ages = turn == AGED;
 	return item;
@@ -220,7 +220,7 @@ static void add_sanity(const struct cf_suite *suite, const struct cf_profile *pr
 			continue;
 		snprintf(instance.id + n, sizeof instance.id - n, "%s", suffix);
 		add(items, &instance, cf_left_out_by(selection, profile, &suite->instances[i]))->stage =
-			*suffix ? CF_DEPTH : CF_BASICS;
+			*suffix ? CF_OTHER_CASES : CF_BASICS;
 	}
 }
 

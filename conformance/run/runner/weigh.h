@@ -1,4 +1,4 @@
-/* What a finding means for this target and this run: the profile's expected failures, the level, and --strict. */
+/* Applies the profile's expected failures, the requirement's level and --strict to the verdict of a row. */
 #ifndef KASSAY_CONFORMANCE_WEIGH_H
 #define KASSAY_CONFORMANCE_WEIGH_H
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "conformance/run/runner/plan.h"
+#include "conformance/run/runner/scheduler.h"
 #include "lib/text/random.h"
 
 enum { TIMEOUT_MS = 5000, PATIENCE_MS = 30000, AGED_MS = 3000, NEWEST = 3 };
@@ -14,17 +14,17 @@ struct attempt {
 	size_t task, item;
 	struct cf_mode mode;
 	int position;	   /* of the request: 0 creates the topic, and the one after the steps deletes it */
-	bool is_in_flight; /* and ending.stuck describes it */
+	bool is_in_flight; /* and result.stuck describes it */
 	bool is_at_gate, is_over;
 	int64_t began_at, due_at;
-	struct cf_ending ending;
+	struct cf_attempt_result result;
 	struct attempt *next;
 };
 
 struct simulator {
 	const struct sim_script *script;
 	struct sim_result result;
-	struct cf_facts facts;
+	struct cf_scheduler sched;
 	struct attempt *live, *ended;
 	int64_t now;
 	uint64_t random;
@@ -131,8 +131,8 @@ static void end_with(struct attempt *attempt, enum cf_verdict verdict, enum cf_k
 
 	attempt->is_over = true;
 	attempt->is_in_flight = false;
-	attempt->ending.is_blocked = obstacle == CF_OBSTACLE_BLOCKED;
-	attempt->ending.attempt = (struct cf_attempt){.verdict = is_set_up ? CF_INCONCLUSIVE : verdict,
+	attempt->result.is_blocked = obstacle == CF_OBSTACLE_BLOCKED;
+	attempt->result.attempt = (struct cf_attempt){.verdict = is_set_up ? CF_INCONCLUSIVE : verdict,
 						      .kind = is_set_up ? CF_KIND_NOT_REACHED : kind,
 						      .obstacle = obstacle,
 						      .step = (size_t)attempt->position};
@@ -165,15 +165,15 @@ static void send_request(struct simulator *sim, struct attempt *attempt)
 		return;
 	}
 	attempt->is_in_flight = true;
-	attempt->ending.error = 0;
-	int64_t ms = serve(sim, request, cas, is_unusual, &attempt->ending.error);
+	attempt->result.error = 0;
+	int64_t ms = serve(sim, request, cas, is_unusual, &attempt->result.error);
 	int64_t timeout_ms = mode->is_patient || (is_own && cas->is_witness) ? PATIENCE_MS : TIMEOUT_MS;
 
-	attempt->ending.stuck = request;
-	attempt->ending.sent_at = sim->now;
-	attempt->ending.has_request = true;
-	attempt->ending.has_waited = ms > timeout_ms;
-	attempt->ending.was_slow |= ms > TIMEOUT_MS && ms <= timeout_ms;
+	attempt->result.stuck = request;
+	attempt->result.sent_at = sim->now;
+	attempt->result.has_request = true;
+	attempt->result.has_waited = ms > timeout_ms;
+	attempt->result.was_slow |= ms > TIMEOUT_MS && ms <= timeout_ms;
 	attempt->due_at = sim->now + MIN(ms, timeout_ms);
 }
 
@@ -181,29 +181,29 @@ static void send_request(struct simulator *sim, struct attempt *attempt)
 static void receive_response(struct simulator *sim, struct attempt *attempt)
 {
 	const struct sim_case *cas = &sim->script->cases[attempt->item];
-	struct cf_ending *ending = &attempt->ending;
-	const struct cf_break *broken = find_break(sim, ending->stuck);
+	struct cf_attempt_result *result = &attempt->result;
+	const struct cf_break *broken = find_break(sim, result->stuck);
 	bool is_clean_up = attempt->position > cas->steps;
 
 	attempt->is_in_flight = false;
-	ending->is_lost = ending->is_down = ending->is_refused = ending->has_lost_connection = sim->is_down;
-	ending->excuses = 4U * is_clean_up + 2U * sim->survived[ending->stuck.shape];
+	result->is_lost = result->is_down = result->is_refused = result->has_lost_connection = sim->is_down;
+	result->unlikelihood = 4U * is_clean_up + 2U * sim->survived[result->stuck.shape];
 	if (is_clean_up) {
 		attempt->is_over = true;
 	} else if (sim->is_down) {
 		end_with(attempt, CF_FAIL, CF_KIND_NO_RESPONSE, CF_OBSTACLE_CLOSE);
-	} else if (ending->has_waited || ending->error) {
+	} else if (result->has_waited || result->error) {
 		sim->result.has_met_fault |= sim->now >= sim->hangs_at;
-		ending->stuck.outcome = ending->has_waited ? CF_GOT_SILENCE : ending->error;
-		if (broken && broken->request.outcome == ending->stuck.outcome && !cas->is_witness)
+		result->stuck.outcome = result->has_waited ? CF_GOT_SILENCE : result->error;
+		if (broken && broken->request.outcome == result->stuck.outcome && !cas->is_witness)
 			end_with(attempt, CF_INCONCLUSIVE, CF_KIND_NOT_REACHED, CF_OBSTACLE_BLOCKED);
-		else if (ending->has_waited)
+		else if (result->has_waited)
 			end_with(attempt, CF_FAIL, CF_KIND_NO_RESPONSE, CF_OBSTACLE_TIMEOUT);
 		else
 			end_with(attempt, CF_FAIL, CF_KIND_REJECTED, CF_OBSTACLE_RETRIABLE);
 	} else {
-		sim->served[ending->stuck.api] |= 1U << ending->stuck.version;
-		sim->survived[ending->stuck.shape] = true;
+		sim->served[result->stuck.api] |= 1U << result->stuck.version;
+		sim->survived[result->stuck.shape] = true;
 		attempt->position++;
 	}
 }
@@ -213,50 +213,50 @@ static void finish_steps(struct simulator *sim, struct attempt *attempt)
 	struct sim_row *row = &sim->result.rows[attempt->item];
 
 	if (attempt->task == attempt->item && row->attempts <= sim->script->cases[attempt->item].wrong_data_until) {
-		attempt->ending.attempt = (struct cf_attempt){.verdict = CF_FAIL, .kind = CF_KIND_LOST, .step = 1};
+		attempt->result.attempt = (struct cf_attempt){.verdict = CF_FAIL, .kind = CF_KIND_LOST, .step = 1};
 		row->has_shown_wrong_data = true;
 	}
-	attempt->is_over = attempt->mode.keeps_topics || sim->facts.postpones_deletions;
+	attempt->is_over = attempt->mode.keeps_topics || sim->sched.postpones_deletions;
 }
 
 static void complete_ending(const struct simulator *sim, struct attempt *attempt)
 {
-	struct cf_ending *ending = &attempt->ending;
+	struct cf_attempt_result *result = &attempt->result;
 	const struct sim_case *cas = &sim->script->cases[attempt->item];
-	bool is_basic = sim->script->natures[attempt->item].stage == CF_BASICS;
+	bool is_basic = sim->script->infos[attempt->item].stage == CF_BASICS;
 
-	ending->attempt.was_alone = attempt->mode.aim == CF_AIM_CONFIRM;
-	ending->weighed = ending->attempt.verdict;
-	ending->ms = sim->now - attempt->began_at;
-	ending->api = ending->attempt.step > 0 ? ending->stuck.api : -1;
-	ending->version = ending->stuck.version;
-	ending->was_api_served = sim->served[ending->stuck.api] != 0;
-	ending->was_version_served = sim->served[ending->stuck.api] >> ending->stuck.version & 1;
-	ending->was_shape_survived = sim->survived[ending->stuck.shape];
-	ending->has_own_symptom = cas->is_witness && ending->attempt.step > 0;
-	ending->has_client_failed = ending->has_own_symptom && ending->weighed == CF_FAIL;
-	if (ending->has_own_symptom || (!ending->is_lost && (!ending->attempt.obstacle || ending->is_blocked)))
-		ending->stuck = (struct cf_failed_request){0};
-	if (ending->has_own_symptom)
-		ending->api = -1;
-	ending->like_basic = CF_NO_TASK;
-	ending->stops_clients = is_basic && ending->weighed == CF_FAIL;
-	ending->has_broken_set_up = is_basic && cf_is_in_set_up(ending) && ending->stuck.outcome;
+	result->attempt.was_alone = attempt->mode.purpose == CF_PURPOSE_CONFIRM;
+	result->weighed = result->attempt.verdict;
+	result->ms = sim->now - attempt->began_at;
+	result->api = result->attempt.step > 0 ? result->stuck.api : -1;
+	result->version = result->stuck.version;
+	result->was_api_served = sim->served[result->stuck.api] != 0;
+	result->was_version_served = sim->served[result->stuck.api] >> result->stuck.version & 1;
+	result->was_shape_survived = sim->survived[result->stuck.shape];
+	result->has_own_symptom = cas->is_witness && result->attempt.step > 0;
+	result->has_client_failed = result->has_own_symptom && result->weighed == CF_FAIL;
+	if (result->has_own_symptom || (!result->is_lost && (!result->attempt.obstacle || result->is_blocked)))
+		result->stuck = (struct cf_failed_request){0};
+	if (result->has_own_symptom)
+		result->api = -1;
+	result->like_basic = CF_NO_TASK;
+	result->stops_clients = is_basic && result->weighed == CF_FAIL;
+	result->has_broken_set_up = is_basic && cf_is_in_set_up(result) && result->stuck.outcome;
 }
 
-static void note(struct simulator *sim, struct cf_fact fact)
+static void note(struct simulator *sim, struct cf_sched_event event)
 {
-	fact.at = sim->now;
-	if (sim->script->is_traced && fact.ending)
-		printf("%7lld ms: task %zu ends: %s %s\n", (long long)fact.at, fact.order.task,
-		       cf_verdict_word(fact.ending->weighed), cf_obstacles[fact.ending->attempt.obstacle].code);
+	event.at = sim->now;
+	if (sim->script->is_traced && event.result)
+		printf("%7lld ms: task %zu ends: %s %s\n", (long long)event.at, event.action.task,
+		       cf_verdict_word(event.result->weighed), cf_obstacles[event.result->attempt.obstacle].code);
 	else if (sim->script->is_traced)
-		printf("%7lld ms: task %zu: event %d, command %d, aim %d\n", (long long)fact.at, fact.order.task,
-		       fact.event, fact.order.command, fact.order.mode.aim);
-	cf_plan_note(&sim->facts, &fact);
+		printf("%7lld ms: task %zu: event %d, command %d, aim %d\n", (long long)event.at, event.action.task,
+		       event.type, event.action.command, event.action.mode.purpose);
+	cf_scheduler_handle(&sim->sched, &event);
 }
 
-/* Takes the attempt's next event. Returns whether that has given the plan a fact. */
+/* Takes the attempt's next event. Returns whether that has given the scheduler an event. */
 static bool advance(struct simulator *sim, struct attempt **link)
 {
 	struct attempt *attempt = *link;
@@ -267,7 +267,7 @@ static bool advance(struct simulator *sim, struct attempt **link)
 		if (!attempt->is_over && attempt->position == 1 && attempt->mode.is_ahead) {
 			attempt->is_at_gate = true;
 			attempt->due_at = INT64_MAX;
-			note(sim, (struct cf_fact){.event = CF_GATE_REACHED, .order.task = attempt->task});
+			note(sim, (struct cf_sched_event){.type = CF_GATE_REACHED, .action.task = attempt->task});
 			return true;
 		}
 		if (!attempt->is_over && attempt->position > cas->steps)
@@ -281,7 +281,8 @@ static bool advance(struct simulator *sim, struct attempt **link)
 	*link = attempt->next;
 	attempt->next = sim->ended;
 	sim->ended = attempt;
-	note(sim, (struct cf_fact){.event = CF_ATTEMPT_ENDED, .order.task = attempt->task, .ending = &attempt->ending});
+	note(sim, (struct cf_sched_event){
+			  .type = CF_ATTEMPT_ENDED, .action.task = attempt->task, .result = &attempt->result});
 	return true;
 }
 
@@ -296,7 +297,7 @@ static void await_fact(struct simulator *sim, int64_t until)
 		int64_t due_at = first ? (*first)->due_at : INT64_MAX;
 
 		if (due_at == INT64_MAX && until == INT64_MAX) {
-			sim->result.violation = "the plan waits for nothing";
+			sim->result.violation = "the scheduler waits for nothing";
 			return;
 		}
 		sim->now = MAX(sim->now, MIN(due_at, until));
@@ -305,33 +306,33 @@ static void await_fact(struct simulator *sim, int64_t until)
 	}
 }
 
-/* ---- orders ---- */
+/* ---- actions ---- */
 
 static bool is_alone(const struct simulator *sim, const struct attempt *attempt)
 {
-	return attempt->task == attempt->item && sim->script->natures[attempt->item].is_alone;
+	return attempt->task == attempt->item && sim->script->infos[attempt->item].is_alone;
 }
 
 static bool may_overlap(const struct simulator *sim, const struct attempt *a, const struct attempt *b)
 {
-	const struct cf_nature *natures = sim->script->natures;
+	const struct cf_case_info *infos = sim->script->infos;
 
 	return !is_alone(sim, a) && !is_alone(sim, b) &&
-	       !(natures[a->item].uses_settings && natures[b->item].uses_settings) &&
-	       (a->mode.aim == CF_AIM_CONFIRM) == (b->mode.aim == CF_AIM_CONFIRM);
+	       !(infos[a->item].uses_settings && infos[b->item].uses_settings) &&
+	       (a->mode.purpose == CF_PURPOSE_CONFIRM) == (b->mode.purpose == CF_PURPOSE_CONFIRM);
 }
 
-static void start_attempt(struct simulator *sim, const struct cf_order *order)
+static void start_attempt(struct simulator *sim, const struct cf_sched_action *action)
 {
 	struct attempt *attempt = calloc(1, sizeof *attempt);
 
 	if (!attempt)
 		abort();
-	*attempt = (struct attempt){.task = order->task,
-				    .item = sim->facts.tasks[order->task].item,
-				    .mode = order->mode,
+	*attempt = (struct attempt){.task = action->task,
+				    .item = sim->sched.tasks[action->task].item,
+				    .mode = action->mode,
 				    .began_at = sim->now,
-				    .due_at = sim->now + order->pause_ms,
+				    .due_at = sim->now + action->pause_ms,
 				    .next = sim->live};
 	for (const struct attempt *other = sim->live; other; other = other->next)
 		if (!other->is_at_gate && !may_overlap(sim, attempt, other))
@@ -340,29 +341,29 @@ static void start_attempt(struct simulator *sim, const struct cf_order *order)
 	sim->live = attempt;
 }
 
-static void leave_gate(struct simulator *sim, const struct cf_order *order)
+static void leave_gate(struct simulator *sim, const struct cf_sched_action *action)
 {
 	struct attempt *attempt = sim->live;
 
-	while (attempt && (attempt->task != order->task || !attempt->is_at_gate))
+	while (attempt && (attempt->task != action->task || !attempt->is_at_gate))
 		attempt = attempt->next;
 	if (!attempt) {
 		sim->result.violation = "no attempt is at that gate";
 		return;
 	}
 	attempt->is_at_gate = false;
-	attempt->is_over = order->command == CF_DO_ABANDON;
+	attempt->is_over = action->command == CF_DO_ABANDON;
 	attempt->due_at = attempt->is_over ? sim->now : MAX(sim->now, attempt->began_at + AGED_MS);
-	attempt->mode.aim = CF_AIM_RESULT;
+	attempt->mode.purpose = CF_PURPOSE_RESULT;
 }
 
-static void add_breaks(struct simulator *sim, const struct cf_order *order)
+static void add_breaks(struct simulator *sim, const struct cf_sched_action *action)
 {
-	struct cf_break entry = order->request;
+	struct cf_break entry = action->request;
 
-	if (sim->facts.nrunning > 0)
+	if (sim->sched.nrunning > 0)
 		sim->result.violation = "a break is added while attempts run";
-	for (; entry.request.version >= order->lowest_version && sim->nbreaks < MAX_BREAKS; entry.request.version--) {
+	for (; entry.request.version >= action->lowest_version && sim->nbreaks < MAX_BREAKS; entry.request.version--) {
 		sim->breaks[sim->nbreaks++] = entry;
 		if (!entry.has_one_shape)
 			sim->served[entry.request.api] &= entry.has_all_versions ? 0 : ~(1U << entry.request.version);
@@ -371,7 +372,7 @@ static void add_breaks(struct simulator *sim, const struct cf_order *order)
 
 static void report(struct simulator *sim, size_t task)
 {
-	struct cf_conclusion conclusion = cf_conclude(&sim->facts, task);
+	struct cf_conclusion conclusion = cf_conclude(&sim->sched, task);
 
 	sim->result.failures += conclusion.verdict == CF_FAIL;
 	if (task >= sim->script->ncases)
@@ -381,31 +382,31 @@ static void report(struct simulator *sim, size_t task)
 	sim->result.rows[task].conclusion = conclusion;
 }
 
-static bool carry_out(struct simulator *sim, const struct cf_order *order)
+static bool carry_out(struct simulator *sim, const struct cf_sched_action *action)
 {
-	switch (order->command) {
+	switch (action->command) {
 	case CF_DO_RUN:
-		start_attempt(sim, order);
+		start_attempt(sim, action);
 		return true;
 	case CF_DO_OPEN_GATE:
 	case CF_DO_ABANDON:
-		leave_gate(sim, order);
+		leave_gate(sim, action);
 		return true;
 	case CF_DO_REPORT:
-		report(sim, order->task);
+		report(sim, action->task);
 		return true;
 	case CF_DO_PING:
 		return !sim->is_down;
 	case CF_DO_REVIVE:
 	case CF_DO_RESTART:
-		if (sim->facts.nrunning > 0 || (order->command == CF_DO_RESTART && !sim->script->has_launcher))
+		if (sim->sched.nrunning > 0 || (action->command == CF_DO_RESTART && !sim->script->has_launcher))
 			sim->result.violation = "the broker must not be restarted now";
 		return start_broker(sim);
 	case CF_DO_ADD_BREAK:
-		add_breaks(sim, order);
+		add_breaks(sim, action);
 		return true;
 	case CF_DO_SET_CEILING:
-		sim->lowered[order->request.request.api] = NEWEST - order->request.request.version;
+		sim->lowered[action->request.request.api] = NEWEST - action->request.request.version;
 		return true;
 	default:
 		return true;
@@ -417,21 +418,22 @@ static void loop(struct simulator *sim)
 	int64_t interrupt_at = sim->script->interrupt_at ? sim->script->interrupt_at : INT64_MAX;
 
 	for (size_t left = ORDERS_PER_CASE * sim->script->ncases; left > 0 && !sim->result.violation; left--) {
-		if (sim->now >= interrupt_at && sim->facts.nerrands == 0) {
+		if (sim->now >= interrupt_at && sim->sched.nqueued == 0) {
 			interrupt_at = INT64_MAX;
-			note(sim, (struct cf_fact){.event = CF_RUN_INTERRUPTED});
+			note(sim, (struct cf_sched_event){.type = CF_RUN_INTERRUPTED});
 		}
-		struct cf_order order = cf_plan_next(&sim->facts, sim->now, false);
+		struct cf_sched_action action = cf_scheduler_next(&sim->sched, sim->now, false);
 
-		if (order.command == CF_DO_END) {
+		if (action.command == CF_DO_END) {
 			sim->result.violation = sim->live ? "an attempt is left" : NULL;
 			return;
 		}
-		if (order.command == CF_DO_WAIT)
-			await_fact(sim, order.until);
+		if (action.command == CF_DO_WAIT)
+			await_fact(sim, action.until);
 		else
-			note(sim, (struct cf_fact){.event = carry_out(sim, &order) ? CF_ORDER_DONE : CF_ORDER_FAILED,
-						   .order = order});
+			note(sim, (struct cf_sched_event){.type = carry_out(sim, &action) ? CF_ACTION_DONE
+											  : CF_ACTION_FAILED,
+							  .action = action});
 	}
 	if (!sim->result.violation)
 		sim->result.violation = "the run does not end";
@@ -445,25 +447,25 @@ static void free_attempts(struct attempt *list)
 
 struct sim_result sim_run(const struct sim_script *script)
 {
-	const struct cf_terms terms = {.jobs = script->jobs ? script->jobs : CF_NEAR_JOBS,
-				       .is_paced = !script->jobs,
-				       .is_supervised = true,
-				       .has_launcher = script->has_launcher,
-				       .can_restart = script->has_launcher};
+	const struct cf_sched_config config = {.jobs = script->jobs ? script->jobs : CF_NEAR_JOBS,
+					       .is_paced = !script->jobs,
+					       .is_supervised = true,
+					       .has_launcher = script->has_launcher,
+					       .can_restart = script->has_launcher};
 	struct simulator sim = {.script = script, .random = script->seed, .hangs_at = INT64_MAX};
 
 	sim.result.rows = calloc(script->ncases, sizeof *sim.result.rows);
-	if (!sim.result.rows || !cf_facts_init(&sim.facts, &terms, script->natures, script->ncases))
+	if (!sim.result.rows || !cf_scheduler_init(&sim.sched, &config, script->infos, script->ncases))
 		abort();
 	loop(&sim);
 	for (size_t i = 0; i < script->ncases; i++)
 		if (sim.result.rows[i].times_reported &&
-		    cf_conclude(&sim.facts, i).verdict != sim.result.rows[i].conclusion.verdict)
+		    cf_conclude(&sim.sched, i).verdict != sim.result.rows[i].conclusion.verdict)
 			sim.result.violation = "a verdict has changed since it was reported";
 	sim.result.ms = sim.now;
-	sim.result.is_stopped = sim.facts.is_stopped;
+	sim.result.is_stopped = sim.sched.is_stopped;
 	free_attempts(sim.live);
 	free_attempts(sim.ended);
-	cf_facts_fini(&sim.facts);
+	cf_scheduler_fini(&sim.sched);
 	return sim.result;
 }

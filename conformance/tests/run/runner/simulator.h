@@ -1,4 +1,4 @@
-/* Takes the place of execute.c: it carries out the plan's orders on a scripted broker, with a virtual clock. */
+/* Takes the place of execute.c: it carries out the scheduler's actions on a scripted broker, with a virtual clock. */
 #ifndef KASSAY_CONFORMANCE_TESTS_SIMULATOR_H
 #define KASSAY_CONFORMANCE_TESTS_SIMULATOR_H
 
@@ -40,13 +40,13 @@ struct sim_fault {
 struct sim_script {
 	uint64_t seed;
 	const struct sim_case *cases;
-	const struct cf_nature *natures;
+	const struct cf_case_info *infos;
 	size_t ncases;
 	struct sim_fault faults[SIM_MAX_FAULTS];
 	int nfaults;
 	int jobs; /* 0 for the default */
 	bool has_launcher, stays_down;
-	bool is_traced; /* prints every fact */
+	bool is_traced; /* prints every event */
 	int start_ms;
 	int64_t interrupt_at; /* 0 for never */
 };

@@ -1,4 +1,4 @@
-/* Whole runs of random suites on scripted brokers. SEED=N makes only that run of each test and prints its facts, and
+/* Whole runs of random suites on scripted brokers. SEED=N makes only that run of each test and prints its events, and
  * RUNS=N makes so many. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +23,7 @@ static const int apis[] = {KW_API_Produce,	  KW_API_Fetch,	     KW_API_JoinGroup
 struct draw {
 	uint64_t random;
 	struct sim_case cases[LARGE];
-	struct cf_nature natures[LARGE];
+	struct cf_case_info infos[LARGE];
 	struct sim_script script;
 };
 
@@ -41,32 +41,32 @@ static int any_api(void)
 
 /* ---- suites and brokers ---- */
 
-static struct cf_nature *add_case(enum cf_run_stage stage, struct sim_case cas)
+static struct cf_case_info *add_case(enum cf_run_stage stage, struct sim_case cas)
 {
 	size_t i = draw.script.ncases++;
-	struct cf_nature *nature = &draw.natures[i];
+	struct cf_case_info *info = &draw.infos[i];
 
 	cas.request_ms = 5 + below(100);
 	draw.cases[i] = cas;
-	*nature = (struct cf_nature){.stage = stage,
-				     .cas = &draw.cases[i],
-				     .family = UINT64_C(1) << below(FAMILIES),
-				     .can_run = true,
-				     .can_repeat = true,
-				     .is_essential = stage <= CF_WITNESSES};
-	nature->apis.has[KW_API_CreateTopics] = true;
+	*info = (struct cf_case_info){.stage = stage,
+				      .cas = &draw.cases[i],
+				      .family = UINT64_C(1) << below(FAMILIES),
+				      .can_run = true,
+				      .can_repeat = true,
+				      .is_essential = stage <= CF_CLIENT_TASKS};
+	info->apis.has[KW_API_CreateTopics] = true;
 	for (int step = 0; step < cas.steps; step++)
-		nature->apis.has[cas.apis[step]] = true;
-	return nature;
+		info->apis.has[cas.apis[step]] = true;
+	return info;
 }
 
-static struct cf_nature *add_any_case(enum cf_run_stage stage, bool has_wrong_data)
+static struct cf_case_info *add_any_case(enum cf_run_stage stage, bool has_wrong_data)
 {
 	struct sim_case cas = {.steps = 1 + below(SIM_MAX_STEPS), .is_unusual = below(3) == 0};
 
 	for (int step = 0; step < cas.steps; step++)
 		cas.apis[step] = below(20) == 0 ? KW_API_DeleteTopics : any_api();
-	cas.is_witness = stage == CF_WITNESSES;
+	cas.is_witness = stage == CF_CLIENT_TASKS;
 	if (has_wrong_data && below(10) == 0)
 		cas.wrong_data_until = below(2) ? 1 : CF_MAX_ATTEMPTS;
 	return add_case(stage, cas);
@@ -78,12 +78,12 @@ static void begin_draw(uint64_t seed)
 {
 	draw.random = seed;
 	draw.script = (struct sim_script){
-		.seed = seed, .cases = draw.cases, .natures = draw.natures, .is_traced = getenv("SEED") != NULL};
+		.seed = seed, .cases = draw.cases, .infos = draw.infos, .is_traced = getenv("SEED") != NULL};
 }
 
 static void add_basics(void)
 {
-	struct cf_nature *opening = add_case(CF_BASICS, sanity);
+	struct cf_case_info *opening = add_case(CF_BASICS, sanity);
 
 	opening->is_opening = opening->is_alone = true;
 	add_case(CF_BASICS, (struct sim_case){.apis = {KW_API_JoinGroup}, .steps = 1});
@@ -93,27 +93,27 @@ static void add_basics(void)
 /* It has the order of select.c. */
 static void draw_suite(uint64_t seed, bool has_wrong_data)
 {
-	struct cf_nature *nature;
+	struct cf_case_info *info;
 
 	begin_draw(seed);
 	int size = seed % LARGE_ONE_IN == 0 ? LARGE - 50 : 10 + below(50);
 
 	add_basics();
 	for (int i = below(4); i > 0; i--)
-		add_any_case(CF_WITNESSES, has_wrong_data);
+		add_any_case(CF_CLIENT_TASKS, has_wrong_data);
 	for (int i = 0; i < size; i++)
-		add_any_case(i < size / 4 ? CF_BREADTH : CF_DEPTH, has_wrong_data);
+		add_any_case(i < size / 4 ? CF_CORE_CASES : CF_OTHER_CASES, has_wrong_data);
 	for (int i = below(10); i > 0; i--)
-		add_any_case(CF_DEPTH, has_wrong_data)->is_alone = true;
+		add_any_case(CF_OTHER_CASES, has_wrong_data)->is_alone = true;
 	for (int i = below(3); i > 0; i--)
-		add_any_case(CF_DEPTH, has_wrong_data)->ages = true;
+		add_any_case(CF_OTHER_CASES, has_wrong_data)->ages = true;
 	for (int i = below(8); i > 0; i--) {
-		nature = add_any_case(CF_DEPTH, has_wrong_data);
-		nature->is_staggered = nature->is_risky = true;
-		nature->family = UINT64_C(1) << FAMILIES;
+		info = add_any_case(CF_OTHER_CASES, has_wrong_data);
+		info->is_staggered = info->is_risky = true;
+		info->family = UINT64_C(1) << FAMILIES;
 	}
-	nature = add_case(CF_DEPTH, sanity);
-	nature->is_alone = nature->is_essential = true;
+	info = add_case(CF_OTHER_CASES, sanity);
+	info->is_alone = info->is_essential = true;
 	draw.script.has_launcher = below(4) > 0;
 	draw.script.start_ms = 200 + below(3000);
 }
@@ -168,7 +168,7 @@ static bool cannot_be_told_from_fault(const struct sim_result *result, size_t i)
 	if (result->rows[i].conclusion.rule == CF_BY_SAME_SYMPTOM && has_fault(SIM_SLOWNESS))
 		return true;
 	return (has_fault(SIM_POISON) || has_fault(SIM_HANG_AFTER_REQUESTS) || has_fault(SIM_HANG_AFTER_DELETION)) &&
-	       (draw.natures[i].stage == CF_BASICS || result->rows[0].conclusion.verdict != CF_PASS);
+	       (draw.infos[i].stage == CF_BASICS || result->rows[0].conclusion.verdict != CF_PASS);
 }
 
 static void check_row(const struct sim_result *result, size_t i)
@@ -261,7 +261,7 @@ static void run_with_shared_settings(uint64_t seed)
 {
 	draw_suite(seed, true);
 	for (size_t i = 0; i < draw.script.ncases; i++)
-		draw.natures[i].uses_settings = draw.natures[i].stage >= CF_BREADTH && below(4) == 0;
+		draw.infos[i].uses_settings = draw.infos[i].stage >= CF_CORE_CASES && below(4) == 0;
 	for (int i = below(3); i > 0; i--)
 		add_fault((enum sim_fault_kind)below(SIM_FAULT_KINDS));
 	free(run_and_check().rows);
@@ -273,7 +273,7 @@ static void test_cases_that_use_settings_never_overlap(void **state)
 	for_each_seed(RUNS / 10, run_with_shared_settings);
 }
 
-/* Each witness must fail twice by itself, and waits as long as its client does. That comes on top of the budget, so
+/* Each real client must fail twice by itself, and waits as long as its client does. That comes on top of the budget, so
  * here they are ordinary cases. A request that hangs the broker needs patience twice: for the hang, and for its
  * culprit. */
 static void run_against_the_clock(uint64_t seed)
@@ -282,7 +282,7 @@ static void run_against_the_clock(uint64_t seed)
 
 	draw_suite(seed, false);
 	for (i = 0; i < draw.script.ncases; i++) {
-		draw.natures[i].is_essential &= !draw.cases[i].is_witness;
+		draw.infos[i].is_essential &= !draw.cases[i].is_witness;
 		draw.cases[i].is_witness = false;
 	}
 	struct sim_result healthy = run_and_check();
@@ -308,7 +308,7 @@ static void test_each_fault_adds_at_most_75_seconds(void **state)
 
 /* ---- the cases on rules, on a fragile broker ---- */
 
-enum { RULE_CASES = 300, CASES_PER_RULE = 6, PATH_ONE_IN = 12, PATH_MARK = CF_MARKS - 1, TRIGGER = 1 };
+enum { RULE_CASES = 300, CASES_PER_RULE = 6, PATH_ONE_IN = 12, PATH_MARK = CF_TAGS - 1, TRIGGER = 1 };
 enum fragility { ON_TOPIC_KIND, ON_BATCH_KIND, ON_CONFIG, HANGS_NOW_AND_THEN, CRASHES_NOW_AND_THEN, FRAGILITIES };
 
 /* Two thirds are on records. The first few cases are grids, which try every rule of their API, on every path. */
@@ -323,13 +323,13 @@ static void add_rule_case(int number, enum fragility fragility, int bad_rule)
 			       .steps = 2,
 			       .is_unusual = below(2),
 			       .trigger = is_hit ? TRIGGER : 0};
-	struct cf_nature *nature = add_case(is_grid ? CF_BREADTH : CF_DEPTH, cas);
+	struct cf_case_info *info = add_case(is_grid ? CF_CORE_CASES : CF_OTHER_CASES, cas);
 
-	nature->tests_rules = true;
-	nature->family = UINT64_C(1) << (FAMILIES + is_on_records);
-	nature->marks[nature->nmarks++] = (uint16_t)rule;
+	info->tests_rules = true;
+	info->family = UINT64_C(1) << (FAMILIES + is_on_records);
+	info->tags[info->ntags++] = (uint16_t)rule;
 	if (has_path)
-		nature->marks[nature->nmarks++] = PATH_MARK;
+		info->tags[info->ntags++] = PATH_MARK;
 }
 
 static struct sim_fault fault_of(enum fragility fragility)
@@ -355,7 +355,7 @@ static void run_fragile_broker(uint64_t seed)
 	for (int number = 0; number < RULE_CASES; number++)
 		add_rule_case(number, fragility, bad_rule);
 	for (int number = 0; fragility < HANGS_NOW_AND_THEN && number < RULE_CASES; number++)
-		add_any_case(CF_DEPTH, false);
+		add_any_case(CF_OTHER_CASES, false);
 	draw.script.has_launcher = true;
 	draw.script.start_ms = 200 + below(10000);
 	draw.script.faults[draw.script.nfaults++] = fault_of(fragility);
@@ -388,13 +388,13 @@ static void add_client_tasks(enum cf_run_stage stage, int each)
 {
 	for (int i = 0; i < CLIENTS * WORKFLOWS * each; i++) {
 		int workflow = i % WORKFLOWS;
-		struct cf_nature *nature = add_case(
+		struct cf_case_info *info = add_case(
 			stage, (struct sim_case){.apis = {apis[0], apis[workflow]}, .steps = 2, .is_witness = true});
 
-		nature->client = 1 + i / WORKFLOWS % CLIENTS;
-		nature->is_essential = true;
-		nature->workflow = workflow;
-		nature->is_further_task = stage != CF_WITNESSES;
+		info->client = 1 + i / WORKFLOWS % CLIENTS;
+		info->is_essential = true;
+		info->workflow = workflow;
+		info->is_further_task = stage != CF_CLIENT_TASKS;
 	}
 }
 
@@ -403,9 +403,9 @@ static void draw_suite_with_tasks(uint64_t seed)
 {
 	begin_draw(seed);
 	add_basics();
-	add_client_tasks(CF_WITNESSES, 1);
-	add_any_case(CF_BREADTH, false)->is_alone = true;
-	add_client_tasks(CF_BREADTH, FURTHER_TASKS);
+	add_client_tasks(CF_CLIENT_TASKS, 1);
+	add_any_case(CF_CORE_CASES, false)->is_alone = true;
+	add_client_tasks(CF_CORE_CASES, FURTHER_TASKS);
 	for (int number = 0; number < RULE_CASES; number++)
 		add_rule_case(number, ON_CONFIG, -1);
 	draw.script.has_launcher = true;
@@ -424,18 +424,18 @@ static void run_half_silent_broker(uint64_t seed)
 
 	for (size_t i = 0; i < draw.script.ncases; i++) {
 		const struct sim_row *row = &result.rows[i];
-		const struct cf_nature *nature = &draw.natures[i];
+		const struct cf_case_info *info = &draw.infos[i];
 
-		if (nature->tests_rules)
+		if (info->tests_rules)
 			REQUIRE(row->conclusion.verdict == CF_PASS && row->reported_at < FIRST_TABLE_MS,
 				"the first table is held up");
-		else if (nature->client && !triggers_any(i, false))
+		else if (info->client && !triggers_any(i, false))
 			REQUIRE(row->conclusion.verdict == CF_PASS, "a task that works is not done");
-		else if (nature->client && !nature->is_further_task)
+		else if (info->client && !info->is_further_task)
 			REQUIRE(row->conclusion.verdict == CF_FAIL, "an ordinary task does not fail");
-		else if (nature->client)
+		else if (info->client)
 			REQUIRE(row->attempts == 0 && row->conclusion.rule == CF_BY_BLOCKED &&
-					draw.natures[row->conclusion.rests_on].client == nature->client,
+					draw.infos[row->conclusion.depends_on].client == info->client,
 				"a further task is not blocked by its client's ordinary task");
 	}
 	free(result.rows);
@@ -456,10 +456,10 @@ static void run_tasks_on_any_broker(uint64_t seed)
 	int64_t ordinary_end = 0;
 
 	for (size_t i = 0; draw.script.nfaults == 0 && i < draw.script.ncases; i++) {
-		if (draw.natures[i].client && !draw.natures[i].is_further_task)
+		if (draw.infos[i].client && !draw.infos[i].is_further_task)
 			ordinary_end = result.rows[i].reported_at;
 		REQUIRE(result.rows[i].attempts == 1, "it does not run once");
-		REQUIRE(!draw.natures[i].tests_rules || result.rows[i].reported_at > ordinary_end,
+		REQUIRE(!draw.infos[i].tests_rules || result.rows[i].reported_at > ordinary_end,
 			"invalid input is sent before the ordinary tasks are done");
 	}
 	free(result.rows);
@@ -473,12 +473,12 @@ static void test_runs_with_further_tasks_end_with_fair_verdicts(void **state)
 
 static void test_causes_without_an_api_have_their_own_budgets(void **state)
 {
-	const struct cf_ending wrong_offset = {.attempt.kind = CF_KIND_COMMITTED_OFFSET, .api = -1};
-	const struct cf_ending silence = {.attempt.kind = CF_KIND_NO_RESPONSE, .api = -1};
-	static struct cf_facts facts;
+	const struct cf_attempt_result wrong_offset = {.attempt.kind = CF_KIND_COMMITTED_OFFSET, .api = -1};
+	const struct cf_attempt_result silence = {.attempt.kind = CF_KIND_NO_RESPONSE, .api = -1};
+	static struct cf_scheduler sched;
 
 	(void)state;
-	assert_ptr_not_equal(cf_cause_of(&facts, &wrong_offset), cf_cause_of(&facts, &silence));
+	assert_ptr_not_equal(cf_cause_of(&sched, &wrong_offset), cf_cause_of(&sched, &silence));
 }
 
 int main(void)

@@ -1,4 +1,4 @@
-#include "conformance/run/runner/nature.h"
+#include "conformance/run/runner/case_info.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/pace.h"
 
-/* The bits of cf_nature.family. Further families share the last. */
+/* The bits of cf_case_info.family. Further families share the last. */
 enum { FAMILIES = 64 };
 
 bool cf_case_tests_hook(const struct cf_case *cas)
@@ -43,54 +43,54 @@ static uint64_t family_bit(const char **seen, const char *family)
 	return UINT64_C(1) << i;
 }
 
-/* `numbers` has the marks so far. If there are too many, the latest share those of the earliest. */
-static void add_mark(struct cf_nature *nature, json_t *numbers, const char *name)
+/* `numbers` maps the tags so far to their numbers. If there are too many, the latest share those of the earliest. */
+static void add_tag(struct cf_case_info *info, json_t *numbers, const char *name)
 {
-	json_int_t number = cf_integer(numbers, name, (json_int_t)(json_object_size(numbers) % CF_MARKS));
+	json_int_t number = cf_integer(numbers, name, (json_int_t)(json_object_size(numbers) % CF_TAGS));
 
 	json_object_set_new(numbers, name, json_integer(number));
-	for (int k = 0; k < nature->nmarks; k++)
-		if (nature->marks[k] == number)
+	for (int k = 0; k < info->ntags; k++)
+		if (info->tags[k] == number)
 			return;
-	if (nature->nmarks < CF_MARKS_OF_A_CASE)
-		nature->marks[nature->nmarks++] = (uint16_t)number;
+	if (info->ntags < CF_TAGS_PER_CASE)
+		info->tags[info->ntags++] = (uint16_t)number;
 }
 
 /* A case's rules are its requirements, but all grids have the same one. Its path is given by its topics' configs,
  * unless it is a part of a grid, which has the topics of all parts. */
-static void add_marks(struct cf_nature *nature, json_t *numbers, const struct cf_instance *instance)
+static void add_tags(struct cf_case_info *info, json_t *numbers, const struct cf_instance *instance)
 {
 	const struct cf_case *cas = instance->cas;
 	const char *variable, *config;
 	json_t *topic, *value;
 
 	if (cf_instance_part(instance)) {
-		add_mark(nature, numbers, cas->id);
-		add_mark(nature, numbers, cf_instance_part(instance));
+		add_tag(info, numbers, cas->id);
+		add_tag(info, numbers, cf_instance_part(instance));
 		return;
 	}
 	if (cf_steps_fill_grid(&cas->steps))
-		add_mark(nature, numbers, cas->id);
+		add_tag(info, numbers, cas->id);
 	else
 		for (size_t i = 0; i < cas->nrequirements; i++)
-			add_mark(nature, numbers, cas->requirements[i]->id);
+			add_tag(info, numbers, cas->requirements[i]->id);
 	json_object_foreach (cas->topics, variable, topic) {
 		json_object_foreach (json_object_get(topic, "configs"), config, value)
-			add_mark(nature, numbers, config);
+			add_tag(info, numbers, config);
 		json_object_foreach (json_object_get(topic, "optionalConfigs"), config, value)
-			add_mark(nature, numbers, config);
+			add_tag(info, numbers, config);
 	}
 }
 
 /* The plain core cases keep their failures: a lost record does not tell whether writing or reading is broken, and they
  * decide the grades. */
-static struct cf_nature nature_of(const struct cf_runner *runner, const struct cf_item *item)
+static struct cf_case_info info_of(const struct cf_runner *runner, const struct cf_item *item)
 {
 	const struct cf_instance *instance = &item->instance;
 	const struct cf_case *cas = instance->cas;
 	enum cf_bounce bounce = cf_instance_bounce(instance);
 
-	return (struct cf_nature){
+	return (struct cf_case_info){
 		.id = instance->id,
 		.stage = item->stage,
 		.cas = cas,
@@ -104,8 +104,8 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 			   cf_instance_can_run(instance, runner->target, &(struct cf_judgement){0}),
 		.can_repeat = cf_case_can_repeat(cas),
 		.is_opening = strcmp(instance->id, CF_SANITY_CASE) == 0,
-		.is_essential =
-			item->stage <= CF_WITNESSES || cf_is_sanity(instance) || (cas->task && item->stage < CF_DEPTH),
+		.is_essential = item->stage <= CF_CLIENT_TASKS || cf_is_sanity(instance) ||
+				(cas->task && item->stage < CF_OTHER_CASES),
 		.tests_rules = strcmp(cas->family, "records") == 0 || strcmp(cas->family, "configs") == 0,
 		.sweeps_configs = cf_steps_have_verb(&cas->steps, "configRules"),
 		.is_version = instance->version >= 0,
@@ -120,31 +120,31 @@ static struct cf_nature nature_of(const struct cf_runner *runner, const struct c
 	};
 }
 
-static void describe_task(struct cf_nature *nature, const struct cf_case *cas)
+static void describe_task(struct cf_case_info *info, const struct cf_case *cas)
 {
 	if (!cas->task || !cas->workflow)
 		return;
-	nature->client = strcmp(cf_case_client(cas), CF_JAVA) == 0 ? 2 : 1;
-	nature->workflow = (int)(cas->workflow - cf_workflows);
-	nature->is_further_task = strcmp(cas->task, CF_ORDINARY_TASK) != 0;
+	info->client = strcmp(cf_case_client(cas), CF_JAVA) == 0 ? 2 : 1;
+	info->workflow = (int)(cas->workflow - cf_workflows);
+	info->is_further_task = strcmp(cas->task, CF_ORDINARY_TASK) != 0;
 }
 
-struct cf_nature *cf_natures_new(const struct cf_runner *runner)
+struct cf_case_info *cf_case_infos_new(const struct cf_runner *runner)
 {
-	struct cf_nature *natures = calloc(runner->items.n + 1, sizeof *natures);
+	struct cf_case_info *infos = calloc(runner->items.n + 1, sizeof *infos);
 	const char *families[FAMILIES] = {0};
-	json_t *marks = json_object();
+	json_t *tags = json_object();
 
-	for (size_t i = 0; natures && i < runner->items.n; i++) {
+	for (size_t i = 0; infos && i < runner->items.n; i++) {
 		const struct cf_case *cas = runner->items.v[i].instance.cas;
 
-		natures[i] = nature_of(runner, &runner->items.v[i]);
-		natures[i].family = family_bit(families, cas->family);
-		natures[i].apis = i > 0 && natures[i - 1].cas == cas ? natures[i - 1].apis : cf_case_step_apis(cas);
-		natures[i].apis.has[KW_API_CreateTopics] |= json_object_size(cas->topics) > 0;
-		describe_task(&natures[i], cas);
-		add_marks(&natures[i], marks, &runner->items.v[i].instance);
+		infos[i] = info_of(runner, &runner->items.v[i]);
+		infos[i].family = family_bit(families, cas->family);
+		infos[i].apis = i > 0 && infos[i - 1].cas == cas ? infos[i - 1].apis : cf_case_step_apis(cas);
+		infos[i].apis.has[KW_API_CreateTopics] |= json_object_size(cas->topics) > 0;
+		describe_task(&infos[i], cas);
+		add_tags(&infos[i], tags, &runner->items.v[i].instance);
 	}
-	json_decref(marks);
-	return natures;
+	json_decref(tags);
+	return infos;
 }

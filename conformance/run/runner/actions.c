@@ -1,4 +1,4 @@
-#include "conformance/run/runner/errands.h"
+#include "conformance/run/runner/actions.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,12 +9,12 @@
 #include "conformance/run/runner/baseline.h"
 #include "conformance/run/runner/crash.h"
 
-/* On a broker that the run has not started. */
+/* The run stops after so many crashes of a broker that it has not started. */
 enum { MAX_CRASHES = 25 };
 
 /* ---- the broker ---- */
 
-static bool revive(struct cf_runner *runner, const struct cf_order *order)
+static bool revive(struct cf_runner *runner, const struct cf_sched_action *action)
 {
 	struct kt_err err = {0};
 
@@ -24,7 +24,7 @@ static bool revive(struct cf_runner *runner, const struct cf_order *order)
 	else if (cf_recover(runner->target, runner->stop, &err) == 0)
 		cf_may_risk_crash(runner->target, &err);
 	/* An interrupt cuts the wait short, which says nothing about another broker. */
-	if (err.code && !(order->is_for_peer && *runner->stop))
+	if (err.code && !(action->is_for_peer && *runner->stop))
 		snprintf(runner->stopped, sizeof runner->stopped, "The run stopped: %s.", err.text);
 	cf_cleanup_renew(runner->target->limits);
 	return err.code == KT_OK;
@@ -41,20 +41,20 @@ static bool restart(struct cf_runner *runner)
 	return err.code == KT_OK;
 }
 
-void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_facts *facts)
+void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_scheduler *sched)
 {
 	json_t *suspects = json_array(), *why = json_string(runner->stopped);
 	const struct cf_attempt_log *culprit = NULL;
 
-	for (const struct cf_task *task = facts->tasks; task < facts->tasks + facts->count; task++) {
+	for (const struct cf_task *task = sched->tasks; task < sched->tasks + sched->count; task++) {
 		const struct cf_attempt_log *log = cf_log_of(task->last);
 
-		if (!log || task->life + 1 != facts->life || cf_is_crash_finding(task) ||
-		    !(log->ending.is_lost || log->ending.is_down))
+		if (!log || task->broker_epoch + 1 != sched->broker_epoch || cf_is_crash_finding(task) ||
+		    !(log->result.is_lost || log->result.is_down))
 			continue;
 		json_array_append_new(suspects,
 				      json_pack("{s:s, s:O*}", "id", cf_text(log->row, "id"), "request", log->request));
-		if (cf_is_sole_cause(task) || log->ending.restart_fault)
+		if (cf_is_sole_cause(task) || log->result.restart_fault)
 			culprit = log;
 	}
 	if (culprit)
@@ -70,28 +70,30 @@ void cf_explain_lost_broker(struct cf_runner *runner, const struct cf_facts *fac
 
 /* ---- requests that do not work ---- */
 
-static struct cf_break complete_break(const struct cf_runner *runner, const struct cf_facts *facts,
-				      const struct cf_order *order)
+static struct cf_break complete_break(const struct cf_runner *runner, const struct cf_scheduler *sched,
+				      const struct cf_sched_action *action)
 {
-	struct cf_break entry = order->request;
+	struct cf_break entry = action->request;
 
-	cf_task_id(facts, order->task, entry.cause);
-	entry.is_known = cf_conclude(facts, order->task).is_known;
+	cf_task_id(sched, action->task, entry.cause);
+	entry.is_known = cf_conclude(sched, action->task).is_known;
 	entry.baseline_has_way = cf_baseline_case(runner->baseline, entry.cause)->has_broken_api;
 	return entry;
 }
 
-static void add_break(const struct cf_runner *runner, const struct cf_facts *facts, const struct cf_order *order)
+static void add_break(const struct cf_runner *runner, const struct cf_scheduler *sched,
+		      const struct cf_sched_action *action)
 {
-	struct cf_break entry = complete_break(runner, facts, order);
+	struct cf_break entry = complete_break(runner, sched, action);
 
-	for (; entry.request.version >= order->lowest_version; entry.request.version--)
+	for (; entry.request.version >= action->lowest_version; entry.request.version--)
 		cf_break_add(runner->target->limits, &entry);
 }
 
-static void set_ceiling(const struct cf_runner *runner, const struct cf_facts *facts, const struct cf_order *order)
+static void set_ceiling(const struct cf_runner *runner, const struct cf_scheduler *sched,
+			const struct cf_sched_action *action)
 {
-	struct cf_break entry = complete_break(runner, facts, order);
+	struct cf_break entry = complete_break(runner, sched, action);
 
 	cf_broken_set_ceiling(runner->target->limits, entry.request.api,
 			      (struct cf_ceiling){entry.request.version, entry.is_known && !entry.baseline_has_way});
@@ -111,7 +113,7 @@ static void give_up(struct cf_runner *runner, const struct cf_attempt_log *log)
 	json_t *row = log->row, *rejection = cf_rule_rejection(row);
 	char error[400];
 
-	if (log->ending.is_rule_rejection) {
+	if (log->result.is_rule_rejection) {
 		const char *detail = cf_text(cf_at(rejection, "recordErrors[0]"), "batchIndexErrorMessage");
 
 		snprintf(runner->stopped, sizeof runner->stopped,
@@ -137,22 +139,22 @@ static void give_up(struct cf_runner *runner, const struct cf_attempt_log *log)
 	kt_clean(runner->stopped);
 }
 
-bool cf_errand_run(struct cf_runner *runner, const struct cf_facts *facts, const struct cf_order *order)
+bool cf_action_run(struct cf_runner *runner, const struct cf_scheduler *sched, const struct cf_sched_action *action)
 {
-	const struct cf_attempt_log *log = cf_log_of(facts->tasks[order->task].last);
+	const struct cf_attempt_log *log = cf_log_of(sched->tasks[action->task].last);
 
-	switch (order->command) {
+	switch (action->command) {
 	case CF_DO_PING:
 		return cf_target_is_alive(runner->target);
 	case CF_DO_REVIVE:
-		return revive(runner, order);
+		return revive(runner, action);
 	case CF_DO_RESTART:
 		return restart(runner);
 	case CF_DO_ADD_BREAK:
-		add_break(runner, facts, order);
+		add_break(runner, sched, action);
 		break;
 	case CF_DO_SET_CEILING:
-		set_ceiling(runner, facts, order);
+		set_ceiling(runner, sched, action);
 		break;
 	case CF_DO_RECALIBRATE:
 		if (runner->on_other_way)
