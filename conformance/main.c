@@ -5,8 +5,6 @@
 #include "conformance/client/child.h"
 #include "lib/text/memory.h"
 
-#define DEVELOPER_COMMANDS "Commands that develop the suite"
-
 static struct kt_command commands[] = {
 	{.name = "Commands that test a broker"},
 	{"run", "run the suite against a broker", cf_command_run},
@@ -24,7 +22,7 @@ static struct kt_command commands[] = {
 	{"list", "list the cases", cf_command_list},
 	{"show", "print a case with its requirements", cf_command_show},
 	{"requirements", "list the requirements and their cases", cf_command_requirements},
-	{.name = DEVELOPER_COMMANDS},
+	{.name = "Commands that develop the suite"},
 	{"lint", "validate the case and requirement files", cf_command_lint},
 	{"mutants", "check that the suite detects deliberate bugs in the fakebroker", cf_command_mutants},
 	{0},
@@ -57,14 +55,15 @@ static const struct kt_cli cli = {
 	},
 };
 
-/* Ends the table at that heading. Only for a command line that prints the short list, and runs no command. */
+/* Ends the table at its last heading. Only for a command line that prints the short list, and runs no command. */
 static void hide_developer_commands(void)
 {
-	struct kt_command *command = commands;
+	struct kt_command *last = commands;
 
-	while (strcmp(command->name, DEVELOPER_COMMANDS) != 0)
-		command++;
-	command->name = NULL;
+	for (struct kt_command *command = commands; command->name; command++)
+		if (!command->run)
+			last = command;
+	last->name = NULL;
 }
 
 int main(int argc, char **argv)

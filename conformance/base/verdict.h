@@ -69,4 +69,7 @@ extern const char *const cf_change_words[CF_CHANGES];
  * A run in which no case was judged is incomplete. */
 int cf_exit_code(const int counts[CF_NVERDICTS]);
 
+/* The flag of a row that is disabled because the run lacks --destructive. */
+#define CF_NEEDS_DESTRUCTIVE "needsDestructive"
+
 #endif

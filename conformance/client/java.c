@@ -14,19 +14,19 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "conformance/base/embed.h"
 #include "conformance/base/member.h"
 #include "conformance/base/workflow.h"
 #include "conformance/client/java_job.h"
 #include "conformance/client/stages.h"
+#include "lib/text/embed.h"
 
-EMBED(cf_java_witness, "conformance/client/java/Witness.java");
-EMBED(cf_java_tasks, "conformance/client/java/Tasks.java");
-EMBED(cf_java_log_tasks, "conformance/client/java/LogTasks.java");
-EMBED(cf_java_group_tasks, "conformance/client/java/GroupTasks.java");
-EMBED(cf_java_share_tasks, "conformance/client/java/ShareTasks.java");
-EMBED(cf_java_transaction_tasks, "conformance/client/java/TransactionTasks.java");
-EMBED(cf_java_admin_tasks, "conformance/client/java/AdminTasks.java");
+KT_EMBED(cf_java_witness, "conformance/client/java/Witness.java");
+KT_EMBED(cf_java_tasks, "conformance/client/java/Tasks.java");
+KT_EMBED(cf_java_log_tasks, "conformance/client/java/LogTasks.java");
+KT_EMBED(cf_java_group_tasks, "conformance/client/java/GroupTasks.java");
+KT_EMBED(cf_java_share_tasks, "conformance/client/java/ShareTasks.java");
+KT_EMBED(cf_java_transaction_tasks, "conformance/client/java/TransactionTasks.java");
+KT_EMBED(cf_java_admin_tasks, "conformance/client/java/AdminTasks.java");
 
 enum { START_MS = 120000, SEND_MS = 30000, START_JOB = 0, TEXT_SIZE = 300 };
 

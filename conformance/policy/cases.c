@@ -6,11 +6,11 @@
 #include "conformance/base/vars.h"
 #include "conformance/policy/policy.h"
 #include "conformance/policy/verbs.h"
-#include "conformance/base/embed.h"
 #include "conformance/run/session/creation.h"
 #include "conformance/run/session/run.h"
+#include "lib/text/embed.h"
 
-EMBED(cf_policy_templates, "conformance/policy/cases.json");
+KT_EMBED(cf_policy_templates, "conformance/policy/cases.json");
 
 static struct cf_verb *all_verbs(void)
 {

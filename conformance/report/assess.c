@@ -29,6 +29,7 @@ static json_t *phrase_of(const struct cf_failure *failure)
 	return phrase;
 }
 
+/* The only writer of a workflow's grade. */
 static void write_grade(const struct cf_judgement *grade)
 {
 	static const char *const optional[] = {"denied",      "problem",      "example",  "lacks",
@@ -38,8 +39,12 @@ static void write_grade(const struct cf_judgement *grade)
 
 	for (size_t i = 0; i < sizeof optional / sizeof *optional; i++)
 		json_object_del(entry, optional[i]);
-	json_object_update_new(entry, json_pack("{s:s, s:s, s:s?}", "status", grade->status, "reason", grade->reason,
-						"grade", cf_rating_words[grade->rating]));
+	json_object_update_new(entry,
+			       json_pack("{s:s, s:s, s:s?}", "status", grade->status, "reason", grade->reason, "grade",
+					 cf_rating_words[grade->is_locked_out ? CF_FAILS : grade->rating]));
+	if (grade->is_locked_out)
+		json_object_set_new(entry, "otherClients",
+				    json_pack("{s:s?}", "grade", cf_rating_words[grade->rating]));
 	cf_tally_write(entry, &grade->tally);
 	json_object_set_new(entry, "differences", json_integer(grade->differences));
 	if (grade->rating == CF_UNRATED && grade->done_tasks > 0)
@@ -95,15 +100,14 @@ static void write_lockout(json_t *entry, const struct cf_grades *grades)
 	const char *problem = cf_text(entry, "problem");
 	char names[CF_CLIENTS_SIZE];
 
-	json_object_set_new(entry, "otherClients",
-			    json_pack("{s:O, s:O*, s:O*}", "grade", json_object_get(entry, "grade"), "problem",
-				      json_object_get(entry, "problem"), "example", json_object_get(entry, "example")));
+	json_object_update_new(json_object_get(entry, "otherClients"),
+			       json_pack("{s:O*, s:O*}", "problem", json_object_get(entry, "problem"), "example",
+					 json_object_get(entry, "example")));
 	set_problem(entry,
 		    json_sprintf("%s cannot connect; for others: %s%s%s", cf_clients_text(clients, names),
 				 cf_word_for_others(entry), *problem ? ": " : "", problem),
 		    grades->lockout);
-	json_object_update_new(entry,
-			       json_pack("{s:s, s:o}", "grade", cf_rating_words[CF_FAILS], "lockedOut", clients));
+	json_object_set_new(entry, "lockedOut", clients);
 }
 
 /* ---- causes ---- */

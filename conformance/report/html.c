@@ -3,14 +3,14 @@
 #include <string.h>
 
 #include "conformance/report/report.h"
-#include "conformance/base/embed.h"
 #include "conformance/report/html_summary.h"
 #include "conformance/report/xml.h"
 #include "conformance/run/result/cells.h"
+#include "lib/text/embed.h"
 #include "lib/wire/message.h"
 
-EMBED(cf_page_css, "conformance/report/page.css");
-EMBED(cf_page_js, "conformance/report/page.js");
+KT_EMBED(cf_page_css, "conformance/report/page.css");
+KT_EMBED(cf_page_js, "conformance/report/page.js");
 
 enum { ERROR_MIN = -1, ERROR_MAX = 200 };
 

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "conformance/base/vars.h"
-#include "conformance/base/embed.h"
 #include "conformance/report/statements.h"
+#include "lib/text/embed.h"
 
-EMBED(cf_program_helpers, "conformance/report/program.java.in");
+KT_EMBED(cf_program_helpers, "conformance/report/program.java.in");
 
 #define HELPER_MARK "\n//: "
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "conformance/report/proposals.h"
+#include "conformance/report/subjects.h"
 #include "conformance/run/result/witnesses.h"
 #include "conformance/run/result/workflows.h"
 
@@ -51,6 +52,7 @@ static bool lacks_client(json_t *workflow)
 struct cf_line cf_line_of(json_t *entry)
 {
 	const char *status = cf_text(entry, "status"), *problem = cf_text(entry, "problem");
+	json_t *others = json_object_get(entry, "otherClients");
 	struct cf_line line = {.word = cf_text(entry, "grade"), .remark = cf_text(entry, "reason")};
 	json_int_t inconclusive = cf_integer(entry, "inconclusive", 0),
 		   differences = cf_integer(entry, "differences", 0);
@@ -59,7 +61,7 @@ struct cf_line cf_line_of(json_t *entry)
 		line.word = json_object_get(entry, "grade") ? CF_UNTESTED : status;
 	if (*problem && strcmp(status, CF_NOT_OFFERED) != 0)
 		line.remark = problem;
-	if (!*line.remark && strcmp(line.word, CF_WORKS) == 0 && lacks_client(entry))
+	if (!*line.remark && strcmp(cf_text(others ? others : entry, "grade"), CF_WORKS) == 0 && lacks_client(entry))
 		line.remark = "by its core cases; no real client ran";
 	if (strcmp(status, CF_NOT_OFFERED) == 0)
 		return (struct cf_line){
@@ -105,7 +107,7 @@ static bool selects_family(json_t *result, const char *family)
 /* A KIP and the kit's rules for it each have one origin. The other subjects have cases of several. */
 static bool selects_subject(json_t *result, json_t *entry)
 {
-	bool has_one_origin = *cf_text(entry, "kip") || strstr(cf_text(entry, "name"), "(kit rules)");
+	bool has_one_origin = *cf_text(entry, "kip") || cf_subject_is_kit_only(cf_text(entry, "name"));
 
 	return !cf_flag(result, "rerun") && (has_one_origin || !*cf_text(result, "origin")) &&
 	       selects_family(result, cf_text(entry, "family"));
@@ -133,7 +135,7 @@ static json_int_t count_disabled(json_t *result, const char *workflow, const cha
 	json_array_foreach (json_object_get(result, "cases"), i, row)
 		count += cf_row_verdict(row) == CF_DISABLED && strcmp(cf_text(row, "workflow"), workflow) == 0 &&
 			 (*workflow || strcmp(cf_text(row, "family"), family) == 0) &&
-			 !strstr(cf_text(row, "reason"), "--destructive");
+			 !cf_flag(row, CF_NEEDS_DESTRUCTIVE);
 	return count;
 }
 

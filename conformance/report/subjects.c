@@ -31,6 +31,14 @@ static const struct subject {
 	{CF_OWN_DEFECTS, {"", ""}, OWN_DEFECTS, CF_NKINDS, false, NULL, NULL},
 };
 
+bool cf_subject_is_kit_only(const char *name)
+{
+	for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++)
+		if (strcmp(subjects[i].name, name) == 0)
+			return subjects[i].scope == KIT_ONLY;
+	return false;
+}
+
 /* A case has the origin of its first requirement. */
 static enum scope scope_of(json_t *result, json_t *row)
 {

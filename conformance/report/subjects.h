@@ -9,6 +9,8 @@
  * tested, the kit's rules for them: {"name", "status"}, the counts, and "problem" and "example" or else "reason". */
 json_t *cf_subjects_judge(const struct cf_result *result, const struct cf_failures *failures,
 			  const struct cf_causes *causes);
+/* Whether the subject with this name judges only the kit's own rules. */
+bool cf_subject_is_kit_only(const char *name);
 /* Adds the counts to the entry of a subject or a workflow. */
 void cf_tally_write(json_t *entry, const struct cf_tally *tally);
 

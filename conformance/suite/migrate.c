@@ -275,6 +275,17 @@ static void keep_grades(json_t *result)
 	}
 }
 
+/* Older results say only in its reason that a row needs --destructive. */
+static void flag_destructive(json_t *rows)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach (rows, i, row)
+		if (strcmp(cf_text(row, "verdict"), "disabled") == 0 && strstr(cf_text(row, "reason"), "--destructive"))
+			json_object_set_new(row, CF_NEEDS_DESTRUCTIVE, json_true());
+}
+
 void cf_migrate_file(json_t *file)
 {
 	json_t *cases = format_of(file) < STAGED_FORMAT ? json_object_get(file, "cases") : NULL, *row;
@@ -290,6 +301,7 @@ void cf_migrate_file(json_t *file)
 	if (cases && cf_integer(file, "exit", 0) == KT_EXIT_ENGINE)
 		json_object_set_new(file, "aborted", json_true());
 	add_gaps(file, cases);
+	flag_destructive(json_object_get(file, "cases"));
 	json_object_del(file, "readsEffects");
 	if (format_of(file) < CF_BASELINE_FORMAT && json_is_array(json_object_get(file, "cases")))
 		keep_grades(file);

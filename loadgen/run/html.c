@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "loadgen/workload/embed.h"
+#include "lib/text/embed.h"
 #include "lib/text/file.h"
 #include "loadgen/run/report.h"
 
-LG_EMBED(lg_page_css, "loadgen/run/page.css");
-LG_EMBED(lg_page_js, "loadgen/run/page.js");
+KT_EMBED(lg_page_css, "loadgen/run/page.css");
+KT_EMBED(lg_page_js, "loadgen/run/page.js");
 
 /* Escapes '<', so that no string in the result can end the script element. */
 static int put_json(const char *text, size_t n, void *out)

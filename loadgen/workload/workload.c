@@ -1,12 +1,12 @@
+#include "lib/text/embed.h"
 #include "loadgen/workload/workload.h"
 
 #include <string.h>
 
 #include "kw_messages.h"
-#include "loadgen/workload/embed.h"
 
-LG_EMBED(lg_mixed_workload, "fixtures/scenarios/workload-mixed.json");
-LG_EMBED(lg_churn_workload, "fixtures/scenarios/workload-churn.json");
+KT_EMBED(lg_mixed_workload, "fixtures/scenarios/workload-mixed.json");
+KT_EMBED(lg_churn_workload, "fixtures/scenarios/workload-churn.json");
 
 enum { SHARE_MAX = 1000000 };
 

@@ -195,15 +195,18 @@ static void read_trail(const struct cf_target *target, const struct cf_trail *tr
 
 static json_t *disabled_row(const struct cf_item *item)
 {
+	bool needs_destructive = strcmp(item->disabled_by, CF_NOT_DESTRUCTIVE) == 0;
 	char reason[200];
 
-	if (strcmp(item->disabled_by, CF_NOT_DESTRUCTIVE) == 0)
+	if (needs_destructive)
 		snprintf(reason, sizeof reason, "%s", item->disabled_by);
 	else
 		snprintf(reason, sizeof reason, "skipped by the pattern \"%.140s\" in --skip or in the profile",
 			 item->disabled_by);
 	json_t *row = cf_row_new(item->instance.id, "", CF_KIND_SKIPPED, reason);
 
+	if (needs_destructive)
+		json_object_set_new(row, CF_NEEDS_DESTRUCTIVE, json_true());
 	cf_row_conclude(row, NULL);
 	return row;
 }

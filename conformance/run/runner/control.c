@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conformance/base/embed.h"
 #include "conformance/base/match.h"
 #include "conformance/base/notice.h"
 #include "conformance/base/vars.h"
@@ -26,8 +25,9 @@
 #include "conformance/target/launcher.h"
 #include "conformance/target/new_topic.h"
 #include "conformance/target/probe_hooks.h"
+#include "lib/text/embed.h"
 
-EMBED(cf_controls_text, "conformance/run/runner/controls.json");
+KT_EMBED(cf_controls_text, "conformance/run/runner/controls.json");
 
 struct hook {
 	const char *family, *config;

@@ -1,8 +1,8 @@
 /* Puts a file into the program as a string. The Makefile must list the file as a dependency. */
-#ifndef KASSAY_CONFORMANCE_EMBED_H
-#define KASSAY_CONFORMANCE_EMBED_H
+#ifndef KASSAY_TEXT_EMBED_H
+#define KASSAY_TEXT_EMBED_H
 
-#define EMBED(symbol, file)                                                                                         \
+#define KT_EMBED(symbol, file)                                                                                      \
 	__asm__(".section .rodata\n.global " #symbol "\n" #symbol ":\n.incbin \"" file "\"\n.byte 0\n.previous\n"); \
 	extern const char symbol[]
 
