@@ -9,7 +9,15 @@
  *
  * A mistake in a hook can hide behind a defect with the same symptom, so an explained case counts as not tested.
  * A static plugin may harm all requests. So the other hook's plugin stays loaded, and a control that fails while the
- * case's own plugin may be loaded leaves the question open. */
+ * case's own plugin may be loaded leaves the question open.
+ *
+ * An entry of controls.json has these members; fixtures/scripts/check/check-controls.sh tries them with the mutants:
+ *
+ *	cases, using	it applies to the cases that match one of these globs, and contain all of these keys or strings
+ *	control		a case that needs no hook, or only values that every rule allows
+ *	fromStep	the control shows a defect if its first failure is at this step or later (default: the last)
+ *	symptom		a pattern that both differences must fit, with the step's `got` and `expected`; without one,
+ *			the defect explains any difference */
 #include "conformance/run/runner/control.h"
 
 #include <stdlib.h>

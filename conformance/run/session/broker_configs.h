@@ -1,4 +1,7 @@
-/* Saves dynamic broker configs before a case alters them. */
+/* Saves dynamic broker configs before a case alters them.
+ *
+ * Sensitive dynamic configs are looked up when a case first names a broker. Where there is one, only a real change
+ * whose step expects success is sent. A broker that rejects such a change all the same logs the secret. */
 #ifndef KASSAY_CONFORMANCE_BROKER_CONFIGS_H
 #define KASSAY_CONFORMANCE_BROKER_CONFIGS_H
 

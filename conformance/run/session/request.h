@@ -1,5 +1,10 @@
 /* A step's request in the version that the step, its case and the target allow, and the response to it. Sending and
- * receiving are separate, so that other steps can run while the broker holds a request. */
+ * receiving are separate, so that other steps can run while the broker holds a request.
+ *
+ * A step's body is written once for all versions of its API: target/negotiate.c chooses the version, and
+ * base/portable.c converts the body. Fields that a version lacks are dropped if Kafka's schema calls them ignorable or
+ * they have their default. If any other field fits no version of the broker, the case is unsupported, unless the step
+ * has "adapt". tests/cases/test_versions.sh runs the suite on brokers with one random version of each API. */
 #ifndef KASSAY_CONFORMANCE_REQUEST_H
 #define KASSAY_CONFORMANCE_REQUEST_H
 

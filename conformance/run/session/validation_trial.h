@@ -1,4 +1,6 @@
-/* Tries whether a broker honors validateOnly: validates a change that is harmless if it is applied, and reads back. */
+/* Tries whether a broker honors validateOnly: validates a change that is harmless if it is applied, and reads back.
+ *
+ * A trial saves the value as a restore point, and waits for a real change of its own topic to show before it reads. */
 #ifndef KASSAY_CONFORMANCE_VALIDATION_TRIAL_H
 #define KASSAY_CONFORMANCE_VALIDATION_TRIAL_H
 

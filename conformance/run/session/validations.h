@@ -1,7 +1,10 @@
 /* A validation is a possible write: a broker may ignore validateOnly for one API, version or type of resource.
  *
  * So a validation of a resource that the run has not created is sent only after a trial (validation_trial.h). If the
- * broker ignores the flag, it is withheld. If the trial has no result, it counts as a write. */
+ * broker ignores the flag, it is withheld. If the trial has no result, it counts as a write.
+ *
+ * One proof is kept for each API, version and type of resource, and its trial is made when a case first needs it. The
+ * rule grids and `diff` ask for a proof first, and so can go on without one. */
 #ifndef KASSAY_CONFORMANCE_VALIDATIONS_H
 #define KASSAY_CONFORMANCE_VALIDATIONS_H
 
