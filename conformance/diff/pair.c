@@ -204,16 +204,18 @@ static bool is_violation(struct exchange *x, int side, const struct kt_err *err)
 static void send_request(struct exchange *x, int side)
 {
 	struct cf_viewer viewer = viewer_of(x, side);
+	bool is_one_way = cf_flag(json_object_get(x->step, "send"), "oneWay");
 	struct kt_err err = {0};
 
 	set_view(x, side, NULL);
+	/* Awaiting a one-way request checks its connection, which shows a response that is not due. */
 	ask(&x->pair->runs[side], x->actor, "send", json_object_get(x->step, "send"),
-	    json_pack("{s:b}", "await", false), &x->out[side], &err);
+	    json_pack("{s:b}", "await", is_one_way), &x->out[side], &err);
 	x->unsendable = side == CF_A && x->traits.may_be_unsendable && err.code == KT_EUSAGE;
 	if (x->unsendable || is_violation(x, side, &err))
 		return;
 	check(x, side, &err);
-	if (cf_flag(json_object_get(x->step, "send"), "oneWay"))
+	if (is_one_way)
 		set_view(x, side, cf_view(&viewer, &x->out[side]));
 }
 
