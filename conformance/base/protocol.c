@@ -101,6 +101,27 @@ struct cf_sent_request cf_request_decode(const uint8_t *frame, size_t size)
 	return request;
 }
 
+bool cf_api_deletes(int api)
+{
+	switch (api) {
+	case KW_API_AlterUserScramCredentials:
+	case KW_API_DeleteAcls:
+	case KW_API_DeleteGroups:
+	case KW_API_DeleteRecords:
+	case KW_API_DeleteShareGroupOffsets:
+	case KW_API_DeleteShareGroupState:
+	case KW_API_DeleteTopics:
+	case KW_API_ExpireDelegationToken:
+	case KW_API_OffsetDelete:
+	case KW_API_RemoveRaftVoter:
+	case KW_API_UnregisterBroker:
+	case KW_API_UnregisterController:
+		return true;
+	default:
+		return false;
+	}
+}
+
 json_t *cf_describe_configs_body(int type, const char *name)
 {
 	return json_pack("{s:[{s:i, s:s, s:n}]}", "resources", "resourceType", type, "resourceName", name,

@@ -35,6 +35,8 @@ int cf_find_error(json_t *response, bool (*wanted)(int code));
 int cf_first_error(json_t *response);
 /* True for errors caused by an ACL or an operator's policy. They say nothing about conformance. */
 bool cf_is_denial(int code);
+/* Whether an API can delete data, ACLs, credentials or nodes. */
+bool cf_api_deletes(int api);
 
 /* Removes the fields that `version` lacks from a pattern. A pattern can describe any part of the message, so fields are
  * identified by name. A topic's name stays if the portable `response`, which may be NULL, has it in place of the id. */

@@ -502,27 +502,6 @@ static void check_deleted(void *arg, const struct cf_access *access)
 				!cf_sandbox_owns(deletion->sandbox, topic);
 }
 
-bool cf_api_deletes(int api)
-{
-	switch (api) {
-	case KW_API_AlterUserScramCredentials:
-	case KW_API_DeleteAcls:
-	case KW_API_DeleteGroups:
-	case KW_API_DeleteRecords:
-	case KW_API_DeleteShareGroupOffsets:
-	case KW_API_DeleteShareGroupState:
-	case KW_API_DeleteTopics:
-	case KW_API_ExpireDelegationToken:
-	case KW_API_OffsetDelete:
-	case KW_API_RemoveRaftVoter:
-	case KW_API_UnregisterBroker:
-	case KW_API_UnregisterController:
-		return true;
-	default:
-		return false;
-	}
-}
-
 /* With the recorded names, the replay knows only of topics that they are its own. */
 static int guard_deletion(const struct cf_sandbox *sandbox, const struct kw_buf *frame, struct kt_err *err)
 {

@@ -61,9 +61,6 @@ void cf_sandbox_name_topics(struct cf_sandbox *sandbox, json_t *names);
 int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const struct cf_preparing *how,
 		       struct cf_prepared *out, struct kt_err *err);
 
-/* Whether an API can delete data, ACLs, credentials or nodes. */
-bool cf_api_deletes(int api);
-
 /* The following take a topic's recorded name. */
 
 /* Creates the topic if it is missing. Errors as above. */
