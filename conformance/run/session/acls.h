@@ -14,7 +14,7 @@ enum { CF_ACL_TEXT_SIZE = 400 };
  * those. Old ones are deleted first. If the change fails with an error code of the broker, *rejection gets it;
  * otherwise 0. */
 int cf_acls_replace(struct cf_undo *undo, json_t *wanted, int *rejection, struct kt_err *err);
-/* Deletes the run's ACLs. If one may remain and the note is empty, it gets the ACL and the reason. */
+/* Deletes the undo's ACLs. If one may remain and the note is empty, it gets the ACL and the reason. */
 void cf_acls_undo(struct cf_undo *undo, char *note, size_t size);
 /* Deletes the ACLs that any case of the named run has left. */
 void cf_acls_sweep(const struct cf_target *target, const char *run_name, struct kt_err *err);

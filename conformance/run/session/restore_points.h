@@ -36,7 +36,7 @@ json_t *cf_level_point(const struct cf_target *target, int level);
 json_t *cf_level_request(const char *feature, int from, int to);
 
 bool cf_is_point_for(json_t *point, const char *change);
-/* The index of the run's point for this kind of change, and with this "what" unless that is NULL; or the number of its
+/* The index of the undo's point for this kind of change, and with this "what" unless that is NULL; or the number of its
  * points. */
 size_t cf_restore_point_find(const struct cf_undo *undo, const char *change, const char *what);
 bool cf_has_moved_level(const struct cf_undo *undo);

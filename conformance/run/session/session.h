@@ -83,9 +83,9 @@ extern const struct cf_instance cf_no_instance;
 void cf_session_init(struct cf_session *session, const struct cf_target *target, const char *run_name, size_t index);
 void cf_session_fini(struct cf_session *session);
 
-/* Replaces the state of the previous step. */
+/* Begins an attempt of a step, and replaces all state of the previous one. `step` may be NULL. */
 void cf_step_begin(struct cf_session *session, const struct cf_step *step, struct cf_send_options options);
-/* Later requests are no longer the step's. Its results stay, to be judged. */
+/* Ends the attempt, so that later requests are not the step's. Its obstacle and evidence stay, to be judged. */
 void cf_step_end(struct cf_session *session);
 
 /* Begins side requests: those that a step needs, but that must neither fail nor excuse it. Until one of the next two
@@ -105,7 +105,7 @@ static inline bool cf_is_blocked(const struct cf_session *session)
 	       met == CF_OBSTACLE_FOREIGN_ID || met == CF_OBSTACLE_NO_JOURNAL;
 }
 
-/* Whether an ACL or a policy has denied one. */
+/* Whether an ACL or a policy has denied a request of the current step. */
 static inline bool cf_is_denied(const struct cf_session *session)
 {
 	enum cf_obstacle met = session->current->met.obstacle;
@@ -114,7 +114,7 @@ static inline bool cf_is_denied(const struct cf_session *session)
 	       met == CF_OBSTACLE_TOPIC_DENIAL || met == CF_OBSTACLE_UNCLEAR_TOPIC_DENIAL;
 }
 
-/* Notes an obstacle. One of the guard keeps the step's requests from being sent, and stays. */
+/* Notes an obstacle. An obstacle of the guard is never replaced, and blocks the step's further requests. */
 __attribute__((format(printf, 3, 4))) void cf_meet(struct cf_session *session, enum cf_obstacle obstacle,
 						   const char *format, ...);
 

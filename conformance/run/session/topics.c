@@ -144,7 +144,7 @@ static int create(struct cf_session *session, int leader, const char *name, json
 	if (cf_flag(spec, "replicated") && cf_target_factor(session->target) == 1)
 		topic.factor = 2;
 	session->setup.is_plain = partitions == 1 && !topic.factor && json_array_size(session->topics) == 0 &&
-			      !json_object_get(spec, "configs") && !json_object_get(spec, "optionalConfigs");
+				  !json_object_get(spec, "configs") && !json_object_get(spec, "optionalConfigs");
 	*led = assign ? partitions : 0;
 	if (configs && create_once(session, topic, &first)) {
 		topic.assigned = false;

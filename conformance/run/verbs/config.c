@@ -82,9 +82,9 @@ int cf_verb_alter(struct cf_session *session, json_t *args, struct cf_outcome *o
 	if (!link || split_resource(args, &type, &name, err))
 		return err->code;
 	cf_session_ask(session, link, INCREMENTAL_ALTER_CONFIGS, args,
-		   json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", type, "resourceName", name,
-			     "configs", alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
-		   out, err);
+		       json_pack("{s:[{s:i, s:s, s:o}], s:b}", "resources", "resourceType", type, "resourceName", name,
+				 "configs", alterations(args), "validateOnly", cf_flag(args, "validateOnly")),
+		       out, err);
 	cf_outcome_select(out, "responses[0]");
 	return err->code;
 }
@@ -99,9 +99,9 @@ int cf_verb_describe(struct cf_session *session, json_t *args, struct cf_outcome
 	if (!link || split_resource(args, &type, &name, err))
 		return err->code;
 	cf_session_ask(session, link, DESCRIBE_CONFIGS, args,
-		   json_pack("{s:[{s:i, s:s, s:O}]}", "resources", "resourceType", type, "resourceName", name,
-			     "configurationKeys", keys ? keys : json_null()),
-		   out, err);
+		       json_pack("{s:[{s:i, s:s, s:O}]}", "resources", "resourceType", type, "resourceName", name,
+				 "configurationKeys", keys ? keys : json_null()),
+		       out, err);
 	cf_outcome_select(out, "results[0]");
 	return err->code;
 }

@@ -140,12 +140,12 @@ static json_t *fetch_from(struct cf_session *session, struct cf_link *link, json
 			  struct cf_outcome *out, struct kt_err *err)
 {
 	cf_session_ask(session, link, KW_API_Fetch, args,
-		   json_pack("{s:i, s:i, s:i, s:i, s:[{s:s, s:[{s:I, s:I, s:i}]}]}", "maxWaitMs", 500,
-			     "minBytes", (int)cf_integer(args, "minBytes", 1),
-			     "maxBytes", 52428800, "isolationLevel", isolation_arg(args), "topics", "topic",
-			     cf_text(args, "topic"), "partitions", "partition", partition_arg(args), "fetchOffset",
-			     offset, "partitionMaxBytes", 52428800),
-		   out, err);
+		       json_pack("{s:i, s:i, s:i, s:i, s:[{s:s, s:[{s:I, s:I, s:i}]}]}", "maxWaitMs", 500, "minBytes",
+				 (int)cf_integer(args, "minBytes", 1), "maxBytes", 52428800, "isolationLevel",
+				 isolation_arg(args), "topics", "topic", cf_text(args, "topic"), "partitions",
+				 "partition", partition_arg(args), "fetchOffset", offset, "partitionMaxBytes",
+				 52428800),
+		       out, err);
 	cf_outcome_select(out, "responses[topic=%s].partitions[partitionIndex=%lld]", cf_text(args, "topic"),
 			  (long long)partition_arg(args));
 	return out->subject;
@@ -284,10 +284,10 @@ int cf_verb_end_offset(struct cf_session *session, json_t *args, struct cf_outco
 	if (!link)
 		return err->code;
 	cf_session_ask(session, link, KW_API_ListOffsets, args,
-		   json_pack("{s:i, s:i, s:[{s:s, s:[{s:I, s:I}]}]}", "replicaId", -1, "isolationLevel",
-			     isolation_arg(args), "topics", "name", topic, "partitions", "partitionIndex",
-			     partition_arg(args), "timestamp", (json_int_t)LATEST_OFFSET),
-		   out, err);
+		       json_pack("{s:i, s:i, s:[{s:s, s:[{s:I, s:I}]}]}", "replicaId", -1, "isolationLevel",
+				 isolation_arg(args), "topics", "name", topic, "partitions", "partitionIndex",
+				 partition_arg(args), "timestamp", (json_int_t)LATEST_OFFSET),
+		       out, err);
 	cf_outcome_select(out, "topics[name=%s].partitions[partitionIndex=%lld]", topic,
 			  (long long)partition_arg(args));
 	return err->code;
