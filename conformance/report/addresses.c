@@ -33,8 +33,8 @@ json_t *cf_tested_text(json_t *target)
 
 	if (!json_is_false(json_object_get(target, "bootstrapAdvertised")))
 		return addresses;
-	text = json_sprintf("%s (not on the bootstrap address %s, which Metadata does not list)",
-			    json_string_value(addresses), cf_text(target, "given"));
+	text = json_sprintf("%s (the bootstrap address %s is not among them)", json_string_value(addresses),
+			    cf_text(target, "given"));
 	json_decref(addresses);
 	return text;
 }

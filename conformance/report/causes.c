@@ -166,6 +166,7 @@ static int worst_first(const void *left, const void *right)
 		!*second->own_defect - !*first->own_defect,
 		(int)a->rank - (int)b->rank,
 		!a->witness - !b->witness,
+		second->is_isolated - first->is_isolated, /* it says more about a bug than the other symptoms do */
 		cf_harm_ranks[first->harm] - cf_harm_ranks[second->harm],
 		second->consumer_harm - first->consumer_harm,
 		b->blocks - a->blocks,

@@ -340,7 +340,7 @@ static void put_target(FILE *out, const struct cf_column *column)
 
 	cf_xml_wrap(out, "<section class=\"target\"><h2>", cf_target_name(result), "</h2>");
 	put_counts(out, result);
-	cf_xml_wrap(out, "<p class=\"note\">The cases ran on ", json_string_value(tested), ".</p>");
+	cf_xml_wrap(out, "<p class=\"note\">Brokers: ", json_string_value(tested), ".</p>");
 	json_decref(tested);
 	put_note(out, cf_text(target, "note"));
 	put_baseline(out, column);

@@ -211,7 +211,7 @@ bool cf_write_markdown(FILE *out, json_t *result)
 		: cf_integer(result, "exit", 0) ? "**Failed**"
 						: "Passed",
 		cf_integer(result, "exit", 0), cf_counts_text(result, counts));
-	cf_markdown_put(out, "\nThe cases ran on ", json_string_value(tested), ".\n");
+	cf_markdown_put(out, "\nBrokers: ", json_string_value(tested), ".\n");
 	json_decref(tested);
 	put_quote_take(out, json_string(incomplete ? incomplete : cf_text(result, "note")));
 	put_priorities(out, result);

@@ -1,12 +1,14 @@
 #include "conformance/target/addresses.h"
 
 #include <netdb.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "conformance/base/addresses.h"
 #include "conformance/base/member.h"
 #include "conformance/target/launcher.h"
+#include "lib/client/http.h"
 #include "lib/process/sockets.h"
 #include "lib/text/address.h"
 
@@ -80,6 +82,34 @@ void cf_target_compare_addresses(struct cf_target *target, const struct cf_link 
 			      kx_has_accepted(&launcher->supervisor, kc_fd(bootstrap->conn));
 	json_array_foreach (brokers, i, broker)
 		target->is_bypassed = target->is_bypassed && is_outside_command(target, broker);
+}
+
+/* ---- a proxy in front of a fakebroker ---- */
+
+bool cf_target_is_plain_fakebroker(const struct cf_target *target)
+{
+	char url[sizeof target->control_url + sizeof "/v1/status"], tested[KT_ADDRESS_MAX], *body;
+	const char *name;
+	json_t *addresses;
+	bool is_listed = false;
+
+	snprintf(url, sizeof url, "%s/v1/status", target->control_url);
+	if (!target->can[CF_CAN_CONTROL].present ||
+	    kc_http("GET", url, NULL, target->profile->timeout, &(int){0}, &body, &(struct kt_err){0}))
+		return false;
+	json_t *status = json_loads(body, 0, NULL);
+
+	kt_address(tested, sizeof tested, target->host, target->port);
+	json_object_foreach (json_object_get(status, "listeners"), name, addresses) {
+		char *list = json_is_string(addresses) ? strdup(json_string_value(addresses)) : NULL;
+
+		for (char *rest = list; rest;)
+			is_listed |= strcmp(strsep(&rest, ","), tested) == 0;
+		free(list);
+	}
+	json_decref(status);
+	free(body);
+	return is_listed;
 }
 
 /* ---- the addresses in other responses ---- */

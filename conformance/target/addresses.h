@@ -7,6 +7,8 @@
 
 /* Sets target->is_bootstrap_advertised and target->is_bypassed. `bootstrap` is open. */
 void cf_target_compare_addresses(struct cf_target *target, const struct cf_link *bootstrap);
+/* Whether the target is a fakebroker that advertises the tested address itself. A proxy rewrites that address. */
+bool cf_target_is_plain_fakebroker(const struct cf_target *target);
 /* Returns a new array with each broker's "HOST:PORT". */
 json_t *cf_target_addresses(const struct cf_target *target);
 /* Fails with KT_EPEER if a response gives a broker another address than the probe's Metadata did. */

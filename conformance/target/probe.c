@@ -564,8 +564,8 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	cf_probe_restart(target);
 	cf_probe_share_groups(target);
 	cf_link_close(&link);
-	/* Only a fakebroker that keeps its own logs lists a control URL, and such a cluster is disposable. */
-	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->can[CF_CAN_CONTROL].present
+	/* A fakebroker is disposable. A proxy in front of one need not be, nor accept a further broker. */
+	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? cf_target_is_plain_fakebroker(target)
 									  : profile->cluster_wide == CF_CLAIMS_PRESENT;
 	return cf_probe_bounce(target, err) ? err->code : probe_logins(target, err);
 }

@@ -200,6 +200,7 @@ static void read_view(struct cf_store *store, struct cf_row *row, json_t *json)
 			       .works_up_to = (int)cf_integer(json, CF_WORKS_UP_TO, -1),
 			       .symptom = cf_text(json, "symptom"),
 			       .own_defect = cf_text(json, "ownDefect"),
+			       .is_isolated = cf_flag(json, "isolated"),
 			       .is_core = cf_flag(json, "core"),
 			       .is_selected = cf_row_is_selected(json),
 			       .is_completed = cf_flag(json, "completed"),

@@ -47,6 +47,7 @@ struct cf_row {
 	const char *broken_api;	 /* of a basic: the API that it has stopped at */
 	int works_up_to;	 /* and an older version of it that works; negative for none */
 	const char *symptom;	 /* the failure in the words of its case or check, or "" */
+	bool is_isolated;	 /* the same request has succeeded without the condition that `symptom` names */
 	const char *own_defect;	 /* why a hook's case shows a fault of the broker's own */
 
 	/* The decisive step. */

@@ -24,8 +24,8 @@ static json_t *steps_until(json_t *row, json_t *difference)
 
 static json_t *view_of(json_t *row, json_t *difference)
 {
-	static const char *const members[] = {"kind",	 "field",	   "errorCode", "event",    "changedPart",
-					      "symptom", "damagedRecords", "harmless",	"consumers"};
+	static const char *const members[] = {"kind",	 "field",    "errorCode",      "event",	   "changedPart",
+					      "symptom", "isolated", "damagedRecords", "harmless", "consumers"};
 	json_t *view = json_copy(row), *steps = steps_until(row, difference);
 	size_t number = json_array_size(steps);
 

@@ -333,8 +333,11 @@ void cf_row_add_failure(json_t *result, const struct cf_case *cas, const struct 
 		json_object_set_new(result, "changedPart", json_string(j->changed_part));
 	if (j->event && j->verdict == CF_FAIL)
 		json_object_set_new(result, "event", json_string(cf_events[j->event].code));
-	if (cas->symptom && (j->found_as == CF_KIND_WRONG_VALUE || j->found_as == CF_KIND_WRONG_ERROR ||
-			     j->found_as == CF_KIND_WRONG_TIMING ||
-			     (j->has_control && j->verdict == CF_FAIL && !cf_kind_is_wrong_data(j->kind))))
+	bool is_isolated = cas->symptom && j->has_control && j->verdict == CF_FAIL && !cf_kind_is_wrong_data(j->kind);
+
+	if (is_isolated)
+		json_object_set_new(result, "isolated", json_true());
+	if (is_isolated || (cas->symptom && (j->found_as == CF_KIND_WRONG_VALUE || j->found_as == CF_KIND_WRONG_ERROR ||
+					     j->found_as == CF_KIND_WRONG_TIMING)))
 		json_object_set_new(result, "symptom", json_string(cas->symptom));
 }

@@ -14,10 +14,10 @@ start --port 0 --nodes 3 --set group.initial.rebalance.delay.ms=0 --mutant routi
 	--mutant routing.follower-unknown-topic --mutant records.crc-unchecked --mutant records.control-taken || exit 1
 rule DescribeCluster '{"set": {"brokers.port": 1}}'
 expect 1 'wrong addresses' run --only 'routing.*'
-says '^FAIL: [^;]*; 5 cases fail'
+says '^FAIL: [^;]*; [^;]*; 8 cases fail'
 expect 0 'all causes' "$build/conformance" report "$result" --format text
 says "DescribeCluster and Metadata disagree about a broker's address$"
-says "Produce and Metadata disagree about the leader's address$"
+says "Produce and Metadata disagree about a broker's address$"
 says 'ListOffsets .*UNKNOWN_TOPIC_OR_PARTITION'
 omits 'no client was seen to fail' '\(librdkafka\)$'
 
