@@ -401,7 +401,7 @@ const struct cf_invariant cf_invariants[] = {
 	 .check = check_complete, .kind = CF_KIND_FATAL_VALUE},
 	{"invariants.throttle", "Throttle time is not negative", ANY_API, "", .check = check_throttle},
 	/* run/verdict/watch.c checks this one. */
-	{CF_ADDRESSES_ID, "A broker has the same address in every response", ANY_API, "", .field = "port"},
+	{"invariants.addresses", "A broker has the same address in every response", ANY_API, "", .field = "port"},
 	{"invariants.produce", "A successful write has an offset and no record errors", KW_API_Produce,
 	 "responses.partitionResponses", .check = check_produce},
 	{"invariants.watermarks", "Fetch returns no negative offset, and no log start beyond the high watermark",
