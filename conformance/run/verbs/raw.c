@@ -4,11 +4,14 @@
 
 #include "conformance/run/verbs/verbs.h"
 #include "conformance/target/handshake.h"
+#include "lib/client/login.h"
 #include "lib/text/base64.h"
 
 const struct cf_arg cf_args_raw[] = {
 	{"hex", CF_ARG_STR, true, "the bytes in hex; spaces are ignored"},
 	{"size", CF_ARG_BOOL, false, "prepend the correct frame size"},
+	{"first", CF_ARG_BOOL, false, "send the bytes as the first of a new connection, which then ends; not with TLS "
+				      "or SASL"},
 	{"halfClose", CF_ARG_BOOL, false, "half-close the connection after the bytes"},
 	{"answer", CF_ARG_OBJECT, false, "{\"api\": NAME, \"version\": N}: decode the response as this API "
 					 "and version"},
@@ -73,6 +76,15 @@ static void read_several(struct cf_link *link, int n, struct cf_outcome *out)
 	out->subject = json_pack("{s:o}", "correlationIds", ids);
 }
 
+/* Replaces the link's connection by one on which nothing has been sent. */
+static int connect_again(struct cf_link *link, struct kt_err *err)
+{
+	if (link->login && (link->login->sasl || link->login->tls))
+		return kt_fail(err, KT_EABSENT, "the case needs a listener without TLS and SASL");
+	cf_link_close(link);
+	return kc_connect(link->host, link->port, CF_CLIENT_ID, kc_now_ms() + link->timeout, &link->conn, err);
+}
+
 int cf_verb_raw(struct cf_session *session, json_t *args, struct cf_outcome *out, struct kt_err *err)
 {
 	json_t *answers = json_object_get(args, "answers");
@@ -81,7 +93,7 @@ int cf_verb_raw(struct cf_session *session, json_t *args, struct cf_outcome *out
 	struct kw_buf buf;
 
 	kw_buf_init(&buf, 0);
-	if (!link || bytes_of(args, &buf, err))
+	if (!link || bytes_of(args, &buf, err) || (cf_flag(args, "first") && connect_again(link, err)))
 		goto out;
 	out->evidence = json_object();
 	if (cf_link_send(link, buf.p, buf.n, out->evidence, &why) == 0) {
@@ -91,6 +103,10 @@ int cf_verb_raw(struct cf_session *session, json_t *args, struct cf_outcome *out
 			read_several(link, (int)json_integer_value(answers), out);
 		else
 			cf_read_raw(link, json_object_get(args, "answer"), out, err);
+	}
+	if (cf_flag(args, "first")) {
+		cf_link_close(link); /* it knows no versions, so it cannot take another request */
+		out->fate = CF_NO_CONNECTION;
 	}
 out:
 	kw_buf_fini(&buf);
