@@ -273,9 +273,10 @@ static void print_total(FILE *out, json_t *result)
 	char counts[CF_COUNTS_SIZE];
 
 	fprintf(out, "\n%zu %s", n, n == 1 ? "case" : "cases");
+	fputs(" on ", out);
 	if (strcmp(cf_text(target, "name"), cf_text(target, "bootstrap")) != 0)
-		cf_put(out, " of ", cf_text(target, "name"), "");
-	cf_put(out, " on ", json_string_value(tested), ": ");
+		cf_put(out, "", cf_text(target, "name"), " at ");
+	cf_put(out, "", json_string_value(tested), ": ");
 	json_decref(tested);
 	fputs(cf_counts_text(result, counts), out);
 	cf_put(out, "\ncluster ", *cf_text(target, "clusterId") ? cf_text(target, "clusterId") : "unknown", "");

@@ -207,7 +207,8 @@ static void text_for_people(void **state)
 	f = open_memstream(&text, &n);
 	cf_text_verdict(f, result, "", false);
 	fclose(f);
-	assert_non_null(strstr(text, "\n5 cases on my broker: 1 pass, 1 pass-lenient, 1 fail, 1 xfail, 1 unsupported\n"
+	assert_non_null(strstr(text, "\n5 cases on my broker at h:1: 1 pass, 1 pass-lenient, 1 fail, 1 xfail, "
+				     "1 unsupported\n"
 				     "cluster c, metadata.version 33, 1.2 s, seed 7\n"
 				     "Not tested:\n"
 				     "  unsupported, 1 case: no such thing\n"));

@@ -170,8 +170,8 @@ static json_t *why_nothing_ran(json_t *rows)
 	return last ? json_string(cf_row_why_untested(last)) : NULL;
 }
 
-/* Core cases decide the coverage, but most of a workflow such as routing may need a second broker. */
-static json_t *why_mostly_untested(json_t *rows)
+/* Core cases decide the coverage, but much of a workflow such as routing may need a second broker. */
+static json_t *why_much_untested(json_t *rows)
 {
 	size_t count = 0;
 	const char *id;
@@ -179,7 +179,7 @@ static json_t *why_mostly_untested(json_t *rows)
 
 	json_object_foreach (rows, id, row)
 		count += cf_capability_find(cf_text(row, "lacks")) == CF_CAN_BROKERS;
-	if (2 * count <= json_object_size(rows))
+	if (4 * count <= json_object_size(rows))
 		return NULL;
 	return json_sprintf("%zu more cases need two or more brokers", count);
 }
@@ -189,7 +189,7 @@ static json_t *coverage_json(json_t *not_offered, json_t *untested, json_t *rows
 {
 	json_t *remark = not_offered ? json_incref(not_offered)
 			 : untested  ? why_nothing_ran(rows)
-				     : why_mostly_untested(rows);
+				     : why_much_untested(rows);
 	json_t *coverage = json_pack("{s:b, s:b, s:O*}", "offered", !not_offered, "complete", !not_offered && !untested,
 				     "remark", remark ? remark : untested);
 
