@@ -1,20 +1,33 @@
 #include "conformance/cli/bypass.h"
 
+#include <stdio.h>
+
 #include "conformance/base/member.h"
 #include "conformance/report/addresses.h"
 #include "conformance/run/runner/calibrate.h"
 #include "conformance/run/runner/rows.h"
 
+void cf_announce_addresses(const struct cf_target *target, const char *program)
+{
+	json_t *described = cf_target_json(target), *tested = cf_tested_text(described);
+
+	fprintf(stderr, "%s: the cases run on %s\n", program, json_string_value(tested));
+	json_decref(tested);
+	json_decref(described);
+}
+
 json_t *cf_bypass_row(const struct cf_target *target, const struct cf_baseline *baseline)
 {
-	bool was_advertised = baseline && baseline->was_bootstrap_advertised && !target->is_bootstrap_advertised;
+	bool was_advertised = baseline && baseline->was_bootstrap_advertised && !target->is_bootstrap_advertised &&
+			      !target->is_served_by_command;
 
 	if (!target->is_bypassed && !was_advertised)
 		return NULL;
 	json_t *described = cf_target_json(target), *addresses = cf_addresses_text(described);
 	json_t *reason = json_sprintf(
-		target->is_bypassed ? "the command listens on %s, but Metadata sends clients to %s, where it does not"
-				    : "Metadata listed %s when the baseline was made, but now sends clients to %s",
+		target->is_bypassed
+			? "the command listens on %s, but Metadata sends clients to %s, where it does not"
+			: "Metadata listed the bootstrap address when the baseline was made, but sends clients from %s to %s",
 		target->given, json_string_value(addresses));
 	json_t *row = cf_row_new(CF_SETUP ".bypassed", "Clients are sent to the broker or proxy under test",
 				 CF_KIND_FATAL_VALUE, json_string_value(reason));

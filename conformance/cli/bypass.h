@@ -5,6 +5,8 @@
 #include "conformance/base/difference.h"
 #include "conformance/target/target.h"
 
+/* Prints one line on stderr. */
+void cf_announce_addresses(const struct cf_target *target, const char *program);
 /* Returns the new row setup.bypassed, or NULL if the run may go on. `baseline` may be NULL. */
 json_t *cf_bypass_row(const struct cf_target *target, const struct cf_baseline *baseline);
 

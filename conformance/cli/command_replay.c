@@ -11,6 +11,7 @@
 #include "conformance/base/run_name.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/incident.h"
+#include "conformance/cli/bypass.h"
 #include "conformance/cli/own_cases.h"
 #include "conformance/cli/reading.h"
 #include "conformance/pcap/related.h"
@@ -114,6 +115,8 @@ static int reach_target(struct cf_setup *setup, const struct cf_case *const *cas
 			n > 1 ? cases[i]->id : "");
 		status = KT_EXIT_USAGE;
 	}
+	if (status == 0 && !setup->target.is_bootstrap_advertised)
+		cf_announce_addresses(&setup->target, PROGRAM);
 	if (status == 0 && setup->target.note[0])
 		fprintf(stderr, "%s: %s\n", PROGRAM, setup->target.note);
 	if (status == 0)

@@ -9,7 +9,6 @@
 #include "conformance/cli/command.h"
 #include "conformance/cli/run_note.h"
 #include "conformance/cli/run_session.h"
-#include "conformance/report/addresses.h"
 #include "conformance/report/output.h"
 #include "conformance/report/plan.h"
 #include "conformance/run/runner/baseline_file.h"
@@ -345,15 +344,6 @@ static int report_bypass(struct cf_run_session *session, json_t *row)
 	return cf_session_tell(session);
 }
 
-static void announce_addresses(const struct cf_target *target)
-{
-	json_t *described = cf_target_json(target), *tested = cf_tested_text(described);
-
-	fprintf(stderr, PROGRAM ": the cases run on %s\n", json_string_value(tested));
-	json_decref(tested);
-	json_decref(described);
-}
-
 /* Probes and calibrates the target. Returns 0 or the exit code. */
 static int reach_target(struct cf_run_session *session)
 {
@@ -374,7 +364,7 @@ static int reach_target(struct cf_run_session *session)
 		return report_bypass(session, bypass);
 	}
 	if (status == 0 && (!setup->target.is_bootstrap_advertised || kt_terminal_width(stderr) > 0))
-		announce_addresses(&setup->target);
+		cf_announce_addresses(&setup->target, PROGRAM);
 	if (status == 0 && !given.dry_run && cf_items_lack_permission(&session->items, &setup->target))
 		kt_fail(&err, KT_EUSAGE, "the selected cases need " CF_NEEDS_CLUSTER_WIDE);
 	if (status == 0 && cf_rules_check_topics(&session->rules, &setup->target, given.target.shared_topic, &err))

@@ -42,11 +42,13 @@ static void show_row(struct cf_run_session *session, json_t *row)
 /* The script that repeats a new failure gets the baseline, so that it passes once only known failures are left. */
 static void write_evidence(struct cf_run_session *session, json_t *row)
 {
-	const char *bootstrap = cf_text(json_object_get(session->result, "target"), "bootstrap");
+	const char *bootstrap = cf_text(json_object_get(session->result, "target"), "given");
 	struct kt_list repeat = {0};
 	char baseline[PATH_MAX];
 	int failed = 0;
 
+	if (!*bootstrap) /* the handshake has failed */
+		bootstrap = cf_text(json_object_get(session->result, "target"), "bootstrap");
 	if (strcmp(cf_text(row, "baseline"), "new") == 0 && !session->given->replaces_baseline &&
 	    cf_baseline_case(&session->baseline, cf_text(row, "id"))->id)
 		failed = cf_repeat_add_path(&repeat, "--baseline", session->given->baseline, baseline);

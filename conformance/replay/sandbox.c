@@ -534,7 +534,7 @@ int cf_sandbox_prepare(struct cf_sandbox *sandbox, struct kw_slice frame, const 
 		return err->code;
 	if (sandbox->isolated)
 		return guard(sandbox, &out->frame, how, err);
-	return sandbox->session.target->can[CF_CAN_CONTROL].present ? 0 : guard_deletion(sandbox, &out->frame, err);
+	return sandbox->session.target->is_disposable ? 0 : guard_deletion(sandbox, &out->frame, err);
 }
 
 void cf_sandbox_init(struct cf_sandbox *sandbox, const struct cf_target *target, const atomic_int *interrupted)

@@ -12,7 +12,7 @@
 #include "lib/process/sockets.h"
 #include "lib/text/address.h"
 
-enum { BROKER_ENDPOINTS = 1, PORT_SIZE = 8 };
+enum { BROKER_ENDPOINTS = 1 };
 
 static const char *address_of(json_t *node, char address[KT_ADDRESS_MAX])
 {
@@ -34,54 +34,67 @@ json_t *cf_target_addresses(const struct cf_target *target)
 
 /* ---- the bootstrap address ---- */
 
-/* A host has several names, so the broker's is resolved. */
-static bool leads_to(json_t *broker, const struct cf_link *link)
+static struct addrinfo *resolve(const char *host)
 {
-	struct sockaddr_storage peer;
-	socklen_t size = sizeof peer;
 	struct addrinfo *found;
-	char port[PORT_SIZE];
+
+	return getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) ? NULL : found;
+}
+
+/* A host has several names, so both are resolved. */
+static bool is_same_host(const char *a, const char *b)
+{
+	if (strcmp(a, b) == 0)
+		return true;
+	struct addrinfo *of_a = resolve(a), *of_b = resolve(b);
 	bool is_same = false;
 
-	if (cf_integer(broker, "port", 0) != link->port)
-		return false;
-	if (strcmp(cf_text(broker, "host"), link->host) == 0)
-		return true;
-	snprintf(port, sizeof port, "%d", link->port);
-	if (getpeername(kc_fd(link->conn), (struct sockaddr *)&peer, &size) ||
-	    getaddrinfo(cf_text(broker, "host"), port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found))
-		return false;
-	for (const struct addrinfo *it = found; it; it = it->ai_next)
-		is_same |= it->ai_addrlen == size && memcmp(it->ai_addr, &peer, size) == 0;
-	freeaddrinfo(found);
+	for (const struct addrinfo *x = of_a; x; x = x->ai_next)
+		for (const struct addrinfo *y = of_b; y; y = y->ai_next)
+			is_same |= x->ai_addrlen == y->ai_addrlen && memcmp(x->ai_addr, y->ai_addr, x->ai_addrlen) == 0;
+	if (of_a)
+		freeaddrinfo(of_a);
+	if (of_b)
+		freeaddrinfo(of_b);
 	return is_same;
 }
 
-/* A broker that cannot be reached may still be the command's, and is reported elsewhere. */
-static bool is_outside_command(const struct cf_target *target, json_t *broker)
+enum server { UNREACHABLE, COMMAND, OTHER };
+
+/* Who accepts a connection to the address. */
+static enum server find_server(const struct cf_target *target, const char *host, int port)
 {
 	struct cf_link link = cf_target_broker(target);
-	struct kt_err err = {0};
-	bool is_outside = cf_node_address(broker, link.host, &link.port, &err) == 0 && cf_link_open(&link, &err) == 0 &&
-			  !kx_has_accepted(&target->profile->launcher->supervisor, kc_fd(link.conn));
+	enum server server = UNREACHABLE;
 
+	snprintf(link.host, sizeof link.host, "%s", host);
+	link.port = port;
+	if (cf_link_open(&link, &(struct kt_err){0}) == 0)
+		server = kx_has_accepted(&target->profile->launcher->supervisor, kc_fd(link.conn)) ? COMMAND : OTHER;
 	cf_link_close(&link);
-	return is_outside;
+	return server;
 }
 
-void cf_target_compare_addresses(struct cf_target *target, const struct cf_link *bootstrap)
+void cf_target_compare_addresses(struct cf_target *target, const char *host, int port)
 {
-	const struct cf_launcher *launcher = target->profile->launcher;
 	json_t *brokers = json_object_get(target->metadata, "brokers"), *broker;
+	bool has_other_server = false;
 	size_t i;
 
-	target->is_bootstrap_advertised = json_array_size(brokers) == 0 || !bootstrap->conn;
+	kt_address(target->given, sizeof target->given, host, port);
+	target->is_bootstrap_advertised = json_array_size(brokers) == 0;
 	json_array_foreach (brokers, i, broker)
-		target->is_bootstrap_advertised = target->is_bootstrap_advertised || leads_to(broker, bootstrap);
-	target->is_bypassed = launcher && !target->is_bootstrap_advertised &&
-			      kx_has_accepted(&launcher->supervisor, kc_fd(bootstrap->conn));
-	json_array_foreach (brokers, i, broker)
-		target->is_bypassed = target->is_bypassed && is_outside_command(target, broker);
+		if (cf_integer(broker, "port", 0) == port && is_same_host(cf_text(broker, "host"), host))
+			target->is_bootstrap_advertised = true;
+	if (!target->profile->launcher || target->is_bootstrap_advertised || find_server(target, host, port) != COMMAND)
+		return;
+	json_array_foreach (brokers, i, broker) {
+		enum server server = find_server(target, cf_text(broker, "host"), (int)cf_integer(broker, "port", 0));
+
+		target->is_served_by_command |= server == COMMAND;
+		has_other_server |= server == OTHER;
+	}
+	target->is_bypassed = has_other_server && !target->is_served_by_command;
 }
 
 /* ---- a proxy in front of a fakebroker ---- */
@@ -114,23 +127,40 @@ bool cf_target_is_plain_fakebroker(const struct cf_target *target)
 
 /* ---- the addresses in other responses ---- */
 
+static int compare(json_t *addresses, json_t *metadata, int version, struct kt_err *why)
+{
+	char given[KT_ADDRESS_MAX], known[KT_ADDRESS_MAX];
+	json_t *node, *broker;
+	size_t i, k;
+
+	json_array_foreach (addresses, i, node)
+		json_array_foreach (json_object_get(metadata, "brokers"), k, broker)
+			if (cf_integer(node, "nodeId", -1) == cf_integer(broker, "nodeId", -1) &&
+			    strcmp(address_of(node, given), address_of(broker, known)) != 0)
+				kt_fail(why, KT_EPEER, "v%d puts broker %lld at %s, but Metadata otherwise at %s",
+					version, cf_integer(node, "nodeId", -1), given, known);
+	return why->code;
+}
+
 int cf_target_check_addresses(const struct cf_target *target, int api, int version, json_t *response,
 			      struct kt_err *why)
 {
 	if (!cf_response_has_addresses(api, version) ||
 	    cf_integer(response, "endpointType", BROKER_ENDPOINTS) != BROKER_ENDPOINTS)
 		return 0;
-	json_t *addresses = cf_response_addresses(api, response), *node, *broker;
-	char given[KT_ADDRESS_MAX], known[KT_ADDRESS_MAX];
-	size_t i, k;
+	json_t *addresses = cf_response_addresses(api, response), *metadata = NULL;
 
-	json_array_foreach (addresses, i, node)
-		json_array_foreach (json_object_get(target->metadata, "brokers"), k, broker)
-			if (cf_integer(node, "nodeId", -1) == cf_integer(broker, "nodeId", -1) &&
-			    strcmp(address_of(node, given), address_of(broker, known)) != 0)
-				kt_fail(why, KT_EPEER,
-					"v%d puts broker %lld at %s, but the first Metadata response at %s", version,
-					cf_integer(node, "nodeId", -1), given, known);
+	/* A broker may have moved since the probe, as in a restart. */
+	if (compare(addresses, target->metadata, version, &(struct kt_err){0})) {
+		struct cf_link link = cf_target_broker(target);
+		struct kt_err err = {0};
+
+		if (cf_link_bootstrap(&link, target->given, &err) == 0)
+			cf_link_call(&link, KW_API_Metadata, CF_LATEST, json_pack("{s:[]}", "topics"), &metadata, &err);
+		compare(addresses, err.code ? target->metadata : metadata, version, why);
+		cf_link_close(&link);
+	}
+	json_decref(metadata);
 	json_decref(addresses);
 	return why->code;
 }

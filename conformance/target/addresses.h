@@ -5,13 +5,15 @@
 
 #include "conformance/target/target.h"
 
-/* Sets target->is_bootstrap_advertised and target->is_bypassed. `bootstrap` is open. */
-void cf_target_compare_addresses(struct cf_target *target, const struct cf_link *bootstrap);
+/* Sets the target's `given`, is_bootstrap_advertised, is_served_by_command and is_bypassed for this bootstrap address.
+ */
+void cf_target_compare_addresses(struct cf_target *target, const char *host, int port);
 /* Whether the target is a fakebroker that advertises the tested address itself. A proxy rewrites that address. */
 bool cf_target_is_plain_fakebroker(const struct cf_target *target);
 /* Returns a new array with each broker's "HOST:PORT". */
 json_t *cf_target_addresses(const struct cf_target *target);
-/* Fails with KT_EPEER if a response gives a broker another address than the probe's Metadata did. */
+/* Fails with KT_EPEER if a response gives a broker another address than the bootstrap address gave it at the probe, and
+ * gives it now. */
 int cf_target_check_addresses(const struct cf_target *target, int api, int version, json_t *response,
 			      struct kt_err *why);
 

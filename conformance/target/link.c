@@ -378,7 +378,7 @@ static void note_response(struct cf_link *link, int32_t correlation, int api, in
 	else if (cf_changes_topics(api))
 		cf_quota_passed(link->limits, api);
 	if (link->watcher && link->watcher->on_any_response)
-		link->watcher->on_any_response(link->watcher->arg, link, correlation, api, response);
+		link->watcher->on_any_response(link->watcher->arg, link, correlation, api, version, response);
 	if (link->watcher && link->watcher->on_response && link->due.n == 0 && link->request.api == api &&
 	    link->request.version == version)
 		link->watcher->on_response(link->watcher->arg, link, response);

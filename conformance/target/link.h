@@ -23,7 +23,8 @@ struct cf_watcher {
 	/* Gets the response to link->request. May be NULL, like the following. */
 	void (*on_response)(void *arg, const struct cf_link *link, json_t *response);
 	/* Gets every decoded response first, also one to an earlier request of a pipeline. */
-	void (*on_any_response)(void *arg, const struct cf_link *link, int32_t correlation, int api, json_t *response);
+	void (*on_any_response)(void *arg, const struct cf_link *link, int32_t correlation, int api, int version,
+				json_t *response);
 	/* May change an edited frame, without its size field, before it is sent. */
 	void (*adapt)(void *arg, uint8_t *frame, size_t size);
 	void *arg;

@@ -36,6 +36,5 @@ bool cf_target_is_own(const struct cf_target *target)
 
 bool cf_target_is_shared(const struct cf_target *target)
 {
-	return !target->is_own && !target->can[CF_CAN_CONTROL].present &&
-	       target->profile->cluster_wide != CF_CLAIMS_PRESENT;
+	return !target->is_own && !target->is_disposable && target->profile->cluster_wide != CF_CLAIMS_PRESENT;
 }

@@ -137,8 +137,7 @@ static int probe_broker(struct cf_target *target, const char *bootstrap, struct 
 	target->distance_ms = cf_link_distance(&link);
 	target->cluster_id = cf_text(target->metadata, "clusterId");
 	cf_feature(target->apis, "metadata.version", &target->min_level, &target->max_level, &target->level);
-	kt_address(target->given, sizeof target->given, link.host, link.port);
-	cf_target_compare_addresses(target, &link);
+	cf_target_compare_addresses(target, link.host, link.port);
 	check_advertised(target, &link, err);
 out:
 	cf_link_close(&link);
@@ -565,7 +564,8 @@ int cf_target_probe(struct cf_target *target, const char *bootstrap, const struc
 	cf_probe_share_groups(target);
 	cf_link_close(&link);
 	/* A fakebroker is disposable. A proxy in front of one need not be, nor accept a further broker. */
-	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? cf_target_is_plain_fakebroker(target)
+	target->is_disposable = cf_target_is_plain_fakebroker(target);
+	target->cluster_wide = profile->cluster_wide == CF_CLAIMS_NOTHING ? target->is_disposable
 									  : profile->cluster_wide == CF_CLAIMS_PRESENT;
 	return cf_probe_bounce(target, err) ? err->code : probe_logins(target, err);
 }

@@ -22,6 +22,8 @@ struct cf_target {
 	int port;
 	char given[KT_ADDRESS_MAX];      /* the bootstrap address that has responded */
 	bool is_bootstrap_advertised;    /* it is also a broker's address */
+	bool is_disposable;              /* a fakebroker that no proxy is in front of */
+	bool is_served_by_command;       /* the run's command serves the address of at least one broker */
 	bool is_bypassed;                /* the run's command serves it, but no broker's address */
 	int broker_id, brokers;          /* its node id; brokers in the cluster */
 	int distance_ms;                 /* the round trip to a distant target; 0 for a near one */

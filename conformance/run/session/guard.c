@@ -86,6 +86,9 @@ static bool may_send_malformed(const struct cf_link *link)
 {
 	int api = link->request.api, version = link->request.version, min, max;
 
+	if (!kc_advertised(link->conn, KW_API_ApiVersions, &min, &max) &&
+	    !kc_advertised(link->conn, KW_API_Metadata, &min, &max))
+		return cf_api_is_read_only(api); /* the connection has not asked what the listener serves */
 	if (!kc_advertised(link->conn, api, &min, &max) || version < min || version > max)
 		return true;
 	return cf_api_is_read_only(api) || (api == KW_API_Produce && version <= kw_request(api)->versions.max);

@@ -103,6 +103,9 @@ void cf_side_merge(struct cf_session *session)
 	struct cf_step_state *side = session->current;
 
 	side->outer->met = side->met;
+	side->outer->tolerated = side->tolerated;
+	side->outer->has_acknowledged = side->has_acknowledged;
+	side->outer->suspicion = side->suspicion;
 	json_object_update(side->outer->asked, side->asked);
 	cf_side_end(session);
 }

@@ -190,22 +190,27 @@ static void check_invariants(struct cf_run *run, const struct cf_sent_request *r
 }
 
 /* A controller has a listener of its own, and so other addresses. */
-static void check_addresses(struct cf_run *run, const struct cf_link *link, json_t *response)
+static void check_addresses(struct cf_run *run, const struct cf_link *link, int api, int version, json_t *response)
 {
-	const struct cf_sent_request *request = &link->request;
 	const struct cf_target *target = run->target;
+	json_t *violations = run->session.current->violations;
 	struct kt_err why = {0};
 
-	if (json_object_get(run->session.current->violations, CF_ADDRESSES_ID) ||
+	if (json_object_get(violations, CF_ADDRESSES_ID) ||
 	    (link->port == target->controller_port && strcmp(link->host, target->controller_host) == 0) ||
-	    cf_target_check_addresses(target, request->api, request->version, response, &why) == 0)
+	    cf_target_check_addresses(target, api, version, response, &why) == 0)
 		return;
-	note_violation(run, CF_ADDRESSES_ID, why.text, request, response);
+	/* A link keeps only the last request of a pipeline. */
+	json_t *body = link->due.n == 0 && link->request.body ? json_incref(link->request.body) : json_object();
+
+	note_violation(run, CF_ADDRESSES_ID, why.text,
+		       &(struct cf_sent_request){.api = api, .version = version, .body = body}, response);
+	json_decref(body);
 	json_object_set_new(
-		json_object_get(run->session.current->violations, CF_ADDRESSES_ID), "symptom",
-		request->api == KW_API_Metadata
+		json_object_get(violations, CF_ADDRESSES_ID), "symptom",
+		api == KW_API_Metadata
 			? json_string("two Metadata responses disagree about a broker's address")
-			: json_sprintf("%s and Metadata disagree about a broker's address", kw_api_name(request->api)));
+			: json_sprintf("%s and Metadata disagree about a broker's address", kw_api_name(api)));
 }
 
 /* A case's topics usually have Kafka's segments of a week and a gigabyte (runner/calibrate.c). */
@@ -310,17 +315,17 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 		describe_missing_acl(run, &link->request, denial);
 	else if (link->request.body)
 		check_invariants(run, &link->request, response);
-	if (link->request.body)
-		check_addresses(run, link, response);
 }
 
-static void on_any_response(void *arg, const struct cf_link *link, int32_t correlation, int api, json_t *response)
+static void on_any_response(void *arg, const struct cf_link *link, int32_t correlation, int api, int version,
+			    json_t *response)
 {
 	struct cf_run *run = arg;
 	struct cf_sent_request request = cf_ledgers_awaited(run, link, correlation);
 
 	if (api == KW_API_Fetch && request.api == api)
 		check_fetch(run, link, &request, response);
+	check_addresses(run, link, api, version, response);
 	cf_ids_learn(&run->session.ids, api, response);
 	cf_ledgers_note_response(run, link, correlation, api, response);
 	cf_effects_note_response(run, link, correlation, api, response);

@@ -46,6 +46,10 @@ says "^  [12]\. FindCoordinator and Metadata disagree"
 says "^  [12]\. DescribeCluster and Metadata disagree"
 holds "$result" '.causes | length == 2'
 
+expect 1 'a leak in an earlier response of a pipeline' through \
+	"$(leak '"api": "Metadata", "version": 1' brokers.port "${upstream#*:}")" --only routing.connection.pipelined.versions
+says '^fail +invariants.addresses@Metadata .* v1 puts broker 1'
+
 expect 0 'a baseline of a broker' run -b "$upstream" --only routing.cluster
 "$build/conformance" report "$result" --format baseline >"$dir/baseline.json"
 start --port 0 --upstream "$upstream" || exit 1
@@ -54,6 +58,14 @@ expect 0 'with -b alone, it may be a load balancer' run -b "$bootstrap" --only s
 says "the cases run on $upstream \(the bootstrap address $bootstrap is not"
 expect 1 'unless the baseline says otherwise' run -b "$bootstrap" --only sanity.target --baseline "$dir/baseline.json"
 says '^fail +setup.bypassed +Metadata listed .* when the baseline was made'
+cp "$result" "$dir/bypassed.json"
+"$build/conformance" report "$dir/baseline.json" "$dir/bypassed.json" --format baseline >"$dir/merged.json"
+holds "$dir/merged.json" .bootstrapAdvertised
+expect 0 'a command that serves the brokers needs no advertised bootstrap address' through '' --only routing.cluster \
+	--baseline "$dir/baseline.json"
+expect 0 'replay also says where it runs' "$build/conformance" replay conformance/cases/routing/cluster.json \
+	-b "$bootstrap"
+says "the cases run on $upstream "
 
 start --port 0 --nodes 2 || exit 1
 upstream=${bootstrap%,*}
@@ -69,6 +81,12 @@ start --port 0 || exit 1
 rules "$(leak '"api": "Metadata"' brokers.host '"localhost"')"
 expect 0 'but not at an address that it does not advertise' run -b "$bootstrap" --only sanity.target
 holds "$result" '.target.clusterWide == false'
+
+# A DeleteTopics v0 that is cut off.
+echo '{"id": "mine.first", "title": "t", "steps": [{"raw": {"first": true, "size": true,
+	"hex": "0014 0000 00000001 0001 6b 00000001 00"}, "expect": {"answer": "none"}}]}' >"$dir/first.json"
+expect '0 3 4' 'the guard also covers a new connection' "$build/conformance" replay "$dir/first.json" -b "$bootstrap"
+says 'blocked'
 
 start --port 0 --mutant records.acks-zero-answered || exit 1
 expect 1 'a connection that loses step after acks=0' run -b "$bootstrap" --only 'routing.connection.*'
