@@ -89,6 +89,7 @@ struct cf_baseline {
 	size_t nunsteady;
 	int runs;
 	bool was_bootstrap_advertised;
+	bool was_behind_proxy; /* the target was a fakebroker behind a proxy */
 };
 
 #endif

@@ -16,18 +16,21 @@ void cf_announce_addresses(const struct cf_target *target, const char *program)
 	json_decref(described);
 }
 
+/* Whether the baseline shows that the bootstrap address is a proxy's, and not a load balancer's. */
+static bool has_stopped_rewriting(const struct cf_target *target, const struct cf_baseline *baseline)
+{
+	return baseline && !target->is_bootstrap_advertised && !target->is_served_by_command &&
+	       (baseline->was_bootstrap_advertised || (baseline->was_behind_proxy && target->is_disposable));
+}
+
 json_t *cf_bypass_row(const struct cf_target *target, const struct cf_baseline *baseline)
 {
-	bool was_advertised = baseline && baseline->was_bootstrap_advertised && !target->is_bootstrap_advertised &&
-			      !target->is_served_by_command;
-
-	if (!target->is_bypassed && !was_advertised)
+	if (!target->is_bypassed && !has_stopped_rewriting(target, baseline))
 		return NULL;
 	json_t *described = cf_target_json(target), *addresses = cf_addresses_text(described);
 	json_t *reason = json_sprintf(
-		target->is_bypassed
-			? "the command listens on %s, but Metadata sends clients to %s, where it does not"
-			: "Metadata listed the bootstrap address when the baseline was made, but sends clients from %s to %s",
+		target->is_bypassed ? "the command listens on %s, but Metadata sends clients to %s, where it does not"
+				    : "Metadata now sends clients from %s to %s, unlike when the baseline was made",
 		target->given, json_string_value(addresses));
 	json_t *row = cf_row_new(CF_SETUP ".bypassed", "Clients are sent to the broker or proxy under test",
 				 CF_KIND_FATAL_VALUE, json_string_value(reason));

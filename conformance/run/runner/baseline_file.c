@@ -32,8 +32,10 @@ static json_t *short_form(json_t *result)
 			json_object_set(entry, "origin", origin_of(result, row));
 		json_object_set_new(cases, cf_text(row, "id"), entry);
 	}
-	return json_pack("{s:i, s:O*, s:I, s:s*, s:o}", CF_BASELINE_MARK, CF_BASELINE_FORMAT, "bootstrapAdvertised",
-			 json_object_get(json_object_get(result, "target"), "bootstrapAdvertised"), "notRun",
+	return json_pack("{s:i, s:O*, s:O*, s:I, s:s*, s:o}", CF_BASELINE_MARK, CF_BASELINE_FORMAT,
+			 "bootstrapAdvertised",
+			 json_object_get(json_object_get(result, "target"), "bootstrapAdvertised"), "behindProxy",
+			 json_object_get(json_object_get(result, "target"), "behindProxy"), "notRun",
 			 (json_int_t)json_array_size(json_object_get(result, "notRun")), "incomplete",
 			 cf_result_incomplete(result), "cases", cases);
 }
@@ -47,6 +49,7 @@ json_t *cf_baseline_read(struct cf_baseline *baseline, json_t *file)
 	const char *id;
 
 	baseline->runs = (int)cf_integer(json, "runs", 1);
+	baseline->was_behind_proxy = cf_flag(json, "behindProxy");
 	baseline->was_bootstrap_advertised = cf_flag(json, "bootstrapAdvertised");
 	baseline->unsteady = cf_differences_read(store, json_object_get(json, "unsteady"), &baseline->nunsteady);
 	baseline->entries = CF_NEW(store, struct cf_baseline_entry, json_object_size(cases));

@@ -113,6 +113,8 @@ void cf_baseline_merge(json_t *baseline, json_t *other)
 			    json_integer(cf_integer(baseline, "runs", 1) + cf_integer(other, "runs", 1)));
 	json_object_set_new(baseline, "notRun",
 			    json_integer(MAX(cf_integer(baseline, "notRun", 0), cf_integer(other, "notRun", 0))));
+	if (cf_flag(other, "behindProxy"))
+		json_object_set_new(baseline, "behindProxy", json_true());
 	if (cf_flag(other, "bootstrapAdvertised"))
 		json_object_set_new(baseline, "bootstrapAdvertised", json_true());
 	json_object_set(baseline, "incomplete", json_object_get(other, "incomplete"));

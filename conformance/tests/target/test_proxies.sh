@@ -57,7 +57,7 @@ rules "$no_rewriting"
 expect 0 'with -b alone, it may be a load balancer' run -b "$bootstrap" --only sanity.target
 says "the cases run on $upstream \(the bootstrap address $bootstrap is not"
 expect 1 'unless the baseline says otherwise' run -b "$bootstrap" --only sanity.target --baseline "$dir/baseline.json"
-says '^fail +setup.bypassed +Metadata listed .* when the baseline was made'
+says '^fail +setup.bypassed +Metadata now sends clients .* when the baseline was made'
 cp "$result" "$dir/bypassed.json"
 "$build/conformance" report "$dir/baseline.json" "$dir/bypassed.json" --format baseline >"$dir/merged.json"
 holds "$dir/merged.json" .bootstrapAdvertised
@@ -80,9 +80,20 @@ holds "$result" .target.clusterWide
 start --port 0 || exit 1
 rules "$(leak '"api": "Metadata"' brokers.host '"localhost"')"
 expect 0 'but not at an address that it does not advertise' run -b "$bootstrap" --only sanity.target
-holds "$result" '.target.clusterWide == false'
+holds "$result" '.target | .clusterWide == false and .behindProxy'
+
+# A proxy with a port for each broker never lists its bootstrap address.
+"$build/conformance" report "$result" --format baseline | jq '.bootstrapAdvertised = false' >"$dir/baseline.json"
+rules
+upstream=$bootstrap
+start --port 0 --upstream "$upstream" || exit 1
+rules "$(leak '"api": "Metadata"' brokers.port "${upstream#*:}")"
+expect 1 'a baseline knows that the fakebroker was behind a proxy' run -b "$bootstrap" --only sanity.target \
+	--baseline "$dir/baseline.json"
+says '^fail +setup.bypassed'
 
 # A DeleteTopics v0 that is cut off.
+rules
 echo '{"id": "mine.first", "title": "t", "steps": [{"raw": {"first": true, "size": true,
 	"hex": "0014 0000 00000001 0001 6b 00000001 00"}, "expect": {"answer": "none"}}]}' >"$dir/first.json"
 expect '0 3 4' 'the guard also covers a new connection' "$build/conformance" replay "$dir/first.json" -b "$bootstrap"
