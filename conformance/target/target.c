@@ -344,12 +344,13 @@ json_t *cf_target_json(const struct cf_target *target)
 	kt_address(address, sizeof address, target->host, target->port);
 	if (target->controller_host[0])
 		kt_address(controller, sizeof controller, target->controller_host, target->controller_port);
-	return json_pack("{s:s, s:s, s:o, s:s, s:b, s:o*, s:s, s:s, s:s, s:i, s:i, s:i, s:o, s:o, s:o, s:o, s:b, s:b, s:O*, "
-			 "s:s*}",
+	return json_pack("{s:s, s:s, s:o, s:s, s:b, s:o*, s:s, s:s, s:s, s:i, s:i, s:i, s:o, s:o, s:o, s:o, "
+			 "s:b, s:b, s:O*, s:s*}",
 			 "name", target->profile->name ? target->profile->name : address, "bootstrap", address,
 			 "addresses", cf_target_addresses(target), "given", target->given,
 			 "bootstrapAdvertised", target->is_bootstrap_advertised || !*target->given,
-			 "behindProxy", target->can[CF_CAN_CONTROL].present && !target->is_disposable ? json_true() : NULL,
+			 "behindProxy",
+			 target->can[CF_CAN_CONTROL].present && !target->is_disposable ? json_true() : NULL,
 			 "note", target->note,
 			 "clusterId", target->cluster_id, "controller", controller, "brokerId", target->broker_id,
 			 "brokers", target->brokers, "metadataVersion", target->level,

@@ -125,8 +125,7 @@ void cf_run_disconnect_all(struct cf_run *run)
 	cf_link_close(&run->session.lookup);
 	for (size_t i = 0; i < run->session.nlinks; i++)
 		cf_link_close(&run->session.links[i].link);
-	for (; run->session.npending > 0; run->session.npending--)
-		cf_request_fini(&run->session.pending[run->session.npending - 1].request);
+	cf_session_drop_pending(&run->session);
 	for (size_t i = 0; run->history && i < run->history->nactors; i++) {
 		cf_sessions_reset(&run->history->actors[i]);
 		run->history->actors[i].member.link = NULL;

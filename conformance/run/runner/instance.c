@@ -387,6 +387,7 @@ static struct cf_judgement run_case(struct cf_run *run, json_t *result, json_t *
 
 	cf_effects_read(run, NULL, true);
 	run_steps(run, rows, &all, &event);
+	cf_session_drop_pending(&run->session);
 	steps_run = json_array_size(rows);
 	read_back(run, result, rows, &all, event);
 	if (json_array_size(all.list) > 0)

@@ -80,6 +80,16 @@ static void report_to(struct cf_session *session, struct cf_step_state *state)
 		session->links[i].link.evidence = state->asked;
 }
 
+void cf_session_drop_pending(struct cf_session *session)
+{
+	for (; session->npending > 0; session->npending--) {
+		struct cf_request *request = &session->pending[session->npending - 1].request;
+
+		cf_link_close(request->link);
+		json_decref(request->evidence);
+	}
+}
+
 void cf_side_begin(struct cf_session *session, struct cf_step_state *side)
 {
 	*side = *session->current;

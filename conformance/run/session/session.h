@@ -82,6 +82,8 @@ extern const struct cf_instance cf_no_instance;
 /* The session's names begin with the topic prefix, run_name and index. */
 void cf_session_init(struct cf_session *session, const struct cf_target *target, const char *run_name, size_t index);
 void cf_session_fini(struct cf_session *session);
+/* Closes the connections with unread responses, which a later request would take for its own. */
+void cf_session_drop_pending(struct cf_session *session);
 
 /* Begins an attempt of a step, and replaces all state of the previous one. `step` may be NULL. */
 void cf_step_begin(struct cf_session *session, const struct cf_step *step, struct cf_send_options options);

@@ -22,7 +22,8 @@ no_rewriting=$(leak '"api": "Metadata"' brokers.port "${upstream#*:}")
 
 expect 0 'a correct proxy' through '' --only 'routing.*'
 says "cases on 127.0.0.1:[0-9]+ \(the bootstrap address $proxy is not"
-holds "$result" '[.cases[] | select(.id | startswith("routing.connection.")) | .verdict == "pass"] | length == 32 and all'
+holds "$result" '[.cases[] | select(.id | startswith("routing.connection.")) | .verdict == "pass"] |
+	length == 32 and all'
 
 expect 1 'a proxy that rewrites no address' through "$no_rewriting" --format markdown
 says "^fail +setup.bypassed +the command listens on $proxy, but Metadata sends clients to $upstream,"
@@ -47,7 +48,8 @@ says "^  [12]\. DescribeCluster and Metadata disagree"
 holds "$result" '.causes | length == 2'
 
 expect 1 'a leak in an earlier response of a pipeline' through \
-	"$(leak '"api": "Metadata", "version": 1' brokers.port "${upstream#*:}")" --only routing.connection.pipelined.versions
+	"$(leak '"api": "Metadata", "version": 1' brokers.port "${upstream#*:}")" \
+	--only routing.connection.pipelined.versions
 says '^fail +invariants.addresses@Metadata .* v1 puts broker 1'
 
 expect 0 'a baseline of a broker' run -b "$upstream" --only routing.cluster
