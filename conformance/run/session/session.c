@@ -46,8 +46,7 @@ void cf_session_fini(struct cf_session *session)
 	cf_link_close(&session->lookup);
 	for (size_t i = 0; i < session->nlinks; i++)
 		cf_link_close(&session->links[i].link);
-	for (size_t i = 0; i < session->npending; i++)
-		json_decref(session->pending[i].request.evidence);
+	cf_session_drop_pending(session);
 	for (size_t i = 0; i < sizeof owned / sizeof *owned; i++)
 		json_decref(owned[i]);
 }
