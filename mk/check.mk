@@ -45,6 +45,10 @@ check-java-client: $(BUILD)/fakebroker $(BUILD)/conformance
 check-others: $(BUILD)/fakebroker $(BUILD)/conformance $(BUILD)/loadgen
 	BUILD=$(BUILD) WHOLE=1 fixtures/tests/test_others_data.sh
 
+.PHONY: check-proxy-bugs
+check-proxy-bugs: $(BUILD)/fakebroker $(BUILD)/conformance
+	BUILD=$(BUILD) fixtures/scripts/check/check-proxy-bugs.sh $(BUGS)
+
 .PHONY: check-pairs
 check-pairs: $(BUILD)/fakebroker $(BUILD)/conformance
 	BUILD=$(BUILD) fixtures/scripts/check/check-pairs.sh
