@@ -4,9 +4,10 @@
 DATA_DIRS := $(addprefix conformance/,cases requirements profiles mutants) \
 	$(addprefix fixtures/,scenarios incidents launchers java schemas api helpers plugins demo)
 TOP_PAGES := README.md CHANGELOG.md CONTRIBUTING.md
-# What the manual links to in other folders. Each file keeps its path.
+# What the manual links to or uses in other folders. Each file keeps its path.
 LINKED_FILES = $(wildcard $(foreach folder,$(PROGRAMS) lib mk,$(folder)/README.md $(folder)/*/README.md)) \
 	$(wildcard fixtures/README.md fixtures/tests/README.md fixtures/scripts/*/README.md) \
+	$(wildcard conformance/tests/data/kafka-4.4.0-orders-0/*) \
 	fixtures/oracle/kafka-mutants/README.md conformance/tests/ledger/unnoticed.txt \
 	fixtures/scripts/lint/layers.txt fakebroker/hooks/kassay_observer.h lib/validators/kassay_validator.h lib/wire/batch.h
 

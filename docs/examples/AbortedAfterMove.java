@@ -1,5 +1,19 @@
 // Usage: java -cp 'KAFKA/libs/*' AbortedAfterMove.java HOST:PORT, on a cluster of at least two brokers.
 // Exits with 1 if a read_committed consumer receives aborted records after their partition has moved.
+//
+// The cause has three parts:
+// 1. A follower appends a fetched chunk at once, and registers all its transactions before it completes any. For each
+//    one that it completes, ProducerStateManager.lastStableOffset passes over every open transaction of the same
+//    producer, not just that one. If producer A aborts twice and then B begins, the .txnindex entry of A's first
+//    transaction gets B's first offset as its last stable offset, which is too high.
+// 2. TransactionIndex.collectAbortedTxns stops at the first entry whose last stable offset reaches the end of the
+//    Fetch. A Fetch that ends inside A's second transaction therefore does not list it as aborted.
+// 3. The end of a Fetch is rounded up to an entry of the offset index. Followers used to write one entry for each
+//    chunk, which mostly hid the bug: Kafka 3.5.2 writes the same wrong entry, but delivered no aborted record. Since
+//    KAFKA-806, in 3.9.1 and 4.0.1, they index batch by batch.
+//
+// A likely fix, which has not been tried, is to pass over only the transaction with the same first offset.
+// KAFKA-17754 has the same symptom and another cause.
 import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.clients.admin.*;

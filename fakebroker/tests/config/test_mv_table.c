@@ -1,4 +1,4 @@
-/* The table of Kafka's rules by metadata.version in docs/implementers.md is what mv.def says. */
+/* The table of Kafka's rules by metadata.version in docs/reference/proposals.md is what mv.def says. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -56,13 +56,13 @@ static void docs_have_the_table(void **state)
 
 	(void)state;
 	render(wanted, sizeof wanted);
-	assert_int_equal(kt_file_read("docs/implementers.md", 1 << 20, &text, &n, NULL), 0);
+	assert_int_equal(kt_file_read("docs/reference/proposals.md", 1 << 20, &text, &n, NULL), 0);
 	from = strstr(text, begin);
 	to = from ? strstr(from, end) : NULL;
 	assert_non_null(to);
 	*to = '\0';
 	if (strcmp(from + strlen(begin), wanted) != 0)
-		print_error("docs/implementers.md is to have\n%s", wanted);
+		print_error("docs/reference/proposals.md is to have\n%s", wanted);
 	assert_string_equal(from + strlen(begin), wanted);
 	free(text);
 }
