@@ -1,4 +1,4 @@
-/* The policy for file paths and registry URLs that arrive over the network; docs/security.md describes it.
+/* The policy for file paths and registry URLs that arrive over the network; see docs/reference/fakebroker.md.
  *
  * Validator and observer settings are the only ones that make a running broker open a file. They are checked on
  * arrival, before they are stored, so a stored value is always safe to open. The policy belongs to the process: it is
