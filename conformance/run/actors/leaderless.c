@@ -79,7 +79,8 @@ bool cf_leaderless_commit(struct cf_call *call, const struct cf_bounce_ticket *t
 		cf_transaction_end(call, true);
 	bool has_committed = cf_call_ok(call) && !call->actor->producer.transaction && lacks_leader(call);
 
-	/* The rest of the cluster need not be able to commit without the broker, or may have stopped with it. */
+	/* The rest of the cluster need not be able to commit without the broker, or may have stopped with it. A
+	 * coordinator that waits for that broker's replica may also respond later than the run waits. */
 	if ((!cf_is_broker_fault(call->err->code) || call->kind == CF_KIND_NO_RESPONSE) &&
 	    (!call->error || cf_is_transient(call->error))) {
 		kt_err_init(call->err);

@@ -118,7 +118,7 @@ json_t *cf_hide_others_take(json_t *row, const struct cf_target *target)
 	struct search search = {target->profile->topicPrefix, json_object()};
 	json_t *hidden = row;
 
-	if (!target->is_own && !target->can[CF_CAN_CONTROL].present && search_exchanges(&search, row, false)) {
+	if (!target->is_own && !target->is_disposable && search_exchanges(&search, row, false)) {
 		hidden = json_deep_copy(row);
 		json_decref(row);
 		search_exchanges(&search, hidden, true);
