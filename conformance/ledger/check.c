@@ -230,6 +230,29 @@ void cf_ledger_check_one_way(const struct cf_ledger *ledger, struct cf_finding *
 	}
 }
 
+struct cf_tally cf_ledger_check_kept(const struct cf_ledger *ledger, size_t first, struct cf_finding *finding)
+{
+	struct cf_tally tally = {0};
+
+	for (size_t index = first; index < ledger->nwrites; index++) {
+		const struct cf_write *write = &ledger->writes[index];
+		bool must_keep = write->state == CF_ACKNOWLEDGED || (write->state == CF_IN_DOUBT && write->is_one_way);
+
+		for (size_t i = 0; i < write->count; i++) {
+			bool was_fetched = ledger->records.v[write->first + i].was_compared;
+
+			tally.owed += must_keep;
+			tally.missing += must_keep && !was_fetched;
+			tally.fetched += was_fetched;
+		}
+	}
+	if (tally.missing)
+		report(finding, CF_KIND_LOST,
+		       "%" PRId64 " record(s) were sent to %s without an error, but a consumer reads %" PRId64,
+		       tally.owed, ledger->label, tally.owed - tally.missing);
+	return tally;
+}
+
 /* ---- present records ---- */
 
 void cf_ledger_check_retries(const struct cf_ledger *ledger, struct cf_finding *finding)
@@ -413,9 +436,13 @@ static void check_record(struct check *check, size_t index)
 		assumed->was_seen = ledger->records.v[record_at(assumed, offset)].was_compared = true;
 		return;
 	}
-	if (ledger->is_shared && !assumed)
+	bool may_be_foreign = ledger->is_shared && !assumed;
+
+	if (may_be_foreign && (!ledger->matches_content || offset < ledger->matches_from))
 		return;
 	found = find_unseen(check, index, &base);
+	if (!found && may_be_foreign && !find_source(check, index, false))
+		return;
 	if (!found) {
 		report_unexplained(check, index, assumed);
 		check->finding->offset = offset;

@@ -28,7 +28,7 @@ struct cf_write {
 	int64_t least_offsets;		 /* that it takes if it is stored */
 	int64_t acknowledged_at, offset; /* the base offset in the response; where it is assumed or was seen; or -1 */
 	bool was_seen;
-	bool is_one_way;       /* acks=0, unless a wrong leader has rejected it by a close */
+	bool is_one_way;       /* acks=0, unless the broker may have rejected it */
 	bool was_overwritten;  /* a later write was acknowledged at one of its offsets */
 	bool may_be_truncated; /* at a leader change, because it was acknowledged before it was replicated */
 	int64_t producer_id;
@@ -51,6 +51,9 @@ struct cf_ledger {
 	bool shares_producer_id;   /* two producers may have one, so only the same records are a retry */
 	bool is_void;		   /* nothing is known any more, as after the topic's deletion */
 	int64_t deleted_before;	   /* by DeleteRecords */
+	/* From this offset on, a record of a shared log that has a write's content is taken for that write. */
+	bool matches_content;
+	int64_t matches_from;
 
 	struct cf_write *writes;
 	size_t nwrites, writes_capacity;
@@ -97,6 +100,11 @@ struct cf_account {
 	int64_t acknowledged, compared, gaps[CF_NGAPS];
 };
 
+/* Numbers of records: those that must be stored, those of them that were not fetched, and all that were fetched. */
+struct cf_tally {
+	int64_t owed, missing, fetched;
+};
+
 void cf_ledger_fini(struct cf_ledger *ledger);
 
 /* Notes a write as in doubt, and returns its index, or SIZE_MAX without memory. */
@@ -111,11 +119,14 @@ void cf_ledger_check(struct cf_ledger *ledger, struct cf_fetched *fetched, struc
 /* After the log has been checked from `start` to `end`, looks for an acknowledged record that it lacks. Returns whether
  * that record may yet appear, because the log ends before it. */
 bool cf_ledger_check_complete(const struct cf_ledger *ledger, int64_t start, int64_t end, struct cf_finding *finding);
-/* The next three know more than the facts do, so they accept no excuse. A consumer that was owed the record at `offset`
+/* The next four know more than the facts do, so they accept no excuse. A consumer that was owed the record at `offset`
  * has passed it: that is a loss if the ledger has an acknowledged record there. */
 void cf_ledger_check_passed(const struct cf_ledger *ledger, int64_t offset, struct cf_finding *finding);
 /* The broker had to store every write with acks=0: one is lost if a read has passed it and shown a later write. */
 void cf_ledger_check_one_way(const struct cf_ledger *ledger, struct cf_finding *finding);
+/* The broker had to keep every write from index `first` on that was acknowledged or had acks=0: one is lost if it has
+ * not been fetched. Returns the numbers of those writes' records. */
+struct cf_tally cf_ledger_check_kept(const struct cf_ledger *ledger, size_t first, struct cf_finding *finding);
 /* The broker had to recognize every retry: one is a duplicate if both it and its original have been fetched. */
 void cf_ledger_check_retries(const struct cf_ledger *ledger, struct cf_finding *finding);
 /* Adds the ledger's records to *account. `start` is the log's start offset, or 0 if that is unknown. */

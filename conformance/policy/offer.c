@@ -24,7 +24,18 @@ struct violation {
 	enum cf_kind kind;
 	enum cf_obstacle obstacle; /* that may explain it */
 	char text[400];
-	bool is_presumed; /* an invalid sample was acknowledged, so it is lost unless the log shows it */
+	bool is_presumed; /* an invalid sample was acknowledged; the log shows whether it is stored or lost */
+};
+
+/* A request and its latest response. */
+struct flight {
+	json_t *request;
+	struct cf_request sent;
+	size_t writes[CF_OFFER_LOGS]; /* the index of each batch in its log's ledger */
+	struct cf_outcome response;
+	bool was_closed; /* the broker closed the connection instead of responding */
+	int attempts;
+	int64_t deadline; /* for transient errors */
 };
 
 static bool is_certain(const struct violation *violation)
@@ -107,16 +118,25 @@ static json_t *batch_json(const struct cf_offer *offer, json_t *args, json_t *re
 	return batch;
 }
 
-static int send_request(const struct cf_offer *offer, json_t *args, json_t *request, struct cf_request *sent,
-			struct kt_err *err)
+/* The ledger demands a batch with acks=0 only once its request's outcome shows that the broker had to store it. */
+static void demand(const struct cf_offer *offer, const struct flight *flight, int log, bool is_demanded)
 {
-	json_t *topics = json_array(), *topic = NULL, *step;
+	struct cf_ledger *ledger = &offer->logs[log].entry->ledger;
+
+	if (flight->writes[log] < ledger->nwrites)
+		ledger->writes[flight->writes[log]].is_one_way = is_demanded;
+}
+
+static int send_request(const struct cf_offer *offer, json_t *args, struct flight *flight, struct kt_err *err)
+{
+	json_t *request = flight->request, *topics = json_array(), *topic = NULL, *step;
 
 	for (int i = 0; i < CF_OFFER_LOGS; i++) {
 		const char *letters = cf_text(request, cf_offer_log_words[i]);
 
 		if (!*letters)
 			continue;
+		flight->writes[i] = offer->logs[i].entry->ledger.nwrites;
 		if (!topic || i == CF_OTHER_LOG) {
 			topic = json_pack("{s:s}", "name", offer->logs[i].topic);
 			json_array_insert_new(topics, cf_flag(request, "otherFirst") ? 0 : json_array_size(topics),
@@ -131,8 +151,11 @@ static int send_request(const struct cf_offer *offer, json_t *args, json_t *requ
 			 json_object_get(args, "version"), "body", "transactionalId",
 			 json_object_get(args, "transactionalId"), "acks", cf_integer(request, "acks", -1), "timeoutMs",
 			 offer->run->target->profile->timeout, "topicData", topics);
-	cf_send(&offer->run->session, offer->run->session.current->options, step, sent, err);
+	cf_send(&offer->run->session, offer->run->session.current->options, step, &flight->sent, err);
 	json_decref(step);
+	for (int i = 0; i < CF_OFFER_LOGS; i++)
+		if (*cf_text(request, cf_offer_log_words[i]))
+			demand(offer, flight, i, false);
 	return err->code;
 }
 
@@ -169,16 +192,6 @@ static bool is_about_producer(int error)
 	       error == KW_ERR_UNKNOWN_PRODUCER_ID || error == KW_ERR_PRODUCER_FENCED;
 }
 
-/* A request and its latest response. */
-struct flight {
-	json_t *request;
-	struct cf_request sent;
-	struct cf_outcome response;
-	bool was_closed; /* the broker closed the connection instead of responding */
-	int attempts;
-	int64_t deadline; /* for transient errors */
-};
-
 static struct violation judge_result(struct cf_offer *offer, const struct flight *flight, json_t *request,
 				     const char *letters)
 {
@@ -197,7 +210,7 @@ static struct violation judge_result(struct cf_offer *offer, const struct flight
 			found.obstacle = flight->was_closed ? CF_OBSTACLE_CLOSE : CF_OBSTACLE_TIMEOUT;
 		outcome = "got no response, so a producer would retry it until it times out";
 	} else if (is_invalid && !error) {
-		found.kind = CF_KIND_LOST;
+		found.kind = CF_KIND_INVALID_RECORDS;
 		found.is_presumed = true;
 		outcome = "was acknowledged, but not stored";
 	} else if (is_invalid && producers_retry(error)) {
@@ -320,10 +333,6 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 		int error = cf_error_code(response->subject), valid = valid_records(offer, request, letters);
 
 		if (!is_one_way && is_resent(flight, error)) {
-			/* Even NOT_LEADER_OR_FOLLOWER can follow the append, if the leader changes before the response.
-			 */
-			if (!json_object_get(request, "sequence"))
-				log->resent += valid;
 			resends = true;
 			continue;
 		}
@@ -343,8 +352,8 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 		if (is_one_way ? flight->was_closed && has_invalid(request)
 			       : !response->subject || cf_is_retriable(error))
 			log->in_doubt += valid;
-		else if (!error)
-			log->acknowledged += valid;
+		else if (is_one_way)
+			demand(offer, flight, i, valid > 0);
 		if (is_one_way && flight->was_closed && !has_invalid(request))
 			log->disconnected += valid;
 	}
@@ -417,7 +426,7 @@ static void settle(struct cf_offer *offer, json_t *args, struct flight *flight, 
 
 	flight->deadline = kc_now_ms() + (was_clean ? TRANSIENT_MS : 0);
 	while (!err->code && judge_response(offer, flight, first, err) && !err->code &&
-	       send_request(offer, args, flight->request, &flight->sent, err) == 0)
+	       send_request(offer, args, flight, err) == 0)
 		await_response(offer, flight, first, err);
 	if (!out->evidence || (was_clean && (first->kind || flight->response.session_ended))) {
 		json_decref(out->evidence);
@@ -441,7 +450,7 @@ static void exchange(struct cf_offer *offer, json_t *args, struct violation *fir
 		size_t end = start + window;
 
 		for (size_t i = start; i < end && !err->code; i++)
-			send_request(offer, args, flights[i].request, &flights[i].sent, err);
+			send_request(offer, args, &flights[i], err);
 		for (size_t i = start; i < end && !err->code; i++)
 			await_response(offer, &flights[i], first, err);
 		for (size_t i = start; i < end && !err->code; i++)
@@ -464,54 +473,60 @@ static int loss_wait_ms(const struct cf_profile *profile, const struct cf_offer_
 	return log->shows_later ? cf_profile_wait(profile, profile->timeout) : cf_client_patience_ms(profile);
 }
 
-static struct violation wrong_count(const struct cf_offer *offer, const struct cf_offer_partition *log, int count)
-{
-	bool is_lost = count < log->acknowledged;
-	struct violation found = {.kind = is_lost ? CF_KIND_LOST : CF_KIND_DUPLICATED};
-
-	if (is_lost && !log->has_gap && count + log->disconnected >= log->acknowledged)
-		found.obstacle = CF_OBSTACLE_ONE_WAY_CLOSE;
-	snprintf(found.text, sizeof found.text,
-		 "%d valid record(s) were sent to %s-%d without an error, but a consumer reads %d%s (sample %s)",
-		 log->acknowledged, log->topic, log->index, count,
-		 !is_lost	    ? ", so rejected or duplicate records were stored"
-		 : log->shows_later ? ", including the last one"
-				    : "",
-		 offer->valid->origin);
-	return found;
-}
-
-/* Waits only while the log is a correct prefix. `is_complete` says that every request that was sent has its outcome. */
-static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *log, bool is_complete, json_t *stored,
-		      struct violation *first, struct kt_err *err)
+/* Reads the log until the ledger has seen every record that it demands. Waits only while the log is a correct prefix.
+ */
+static struct cf_tally await_records(const struct cf_offer *offer, struct cf_offer_partition *log, bool may_wait,
+				     json_t *stored, struct cf_finding *finding, struct kt_err *err)
 {
 	int64_t began = kc_now_ms();
 	size_t known = json_array_size(stored);
-	int count;
+	struct cf_tally tally;
 
-	do
-		count = cf_offer_count_records(offer, log, stored, err);
-	while (count < log->acknowledged && !(is_certain(first) && cf_kind_is_wrong_data(first->kind)) &&
-	       json_array_size(stored) == known && !err->code && !log->has_gap && !log->change &&
-	       cf_retry_until(began + loss_wait_ms(offer->run->target->profile, log)));
+	do {
+		cf_offer_read_log(offer, log, stored, err);
+		*finding = log->entry->finding;
+		cf_ledger_check_retries(&log->entry->ledger, finding);
+		may_wait &= !finding->kind && json_array_size(stored) == known && !err->code;
+		tally = cf_ledger_check_kept(&log->entry->ledger, log->first_write, finding);
+	} while (tally.missing && may_wait && cf_retry_until(began + loss_wait_ms(offer->run->target->profile, log)));
+	return tally;
+}
+
+static struct violation damage(const struct cf_offer *offer, const struct cf_offer_partition *log,
+			       const struct cf_finding *finding, int64_t missing)
+{
+	struct violation found = {.kind = finding->kind};
+	bool is_missing = missing && !log->entry->finding.kind;
+
+	if (is_missing && missing <= log->disconnected)
+		found.obstacle = CF_OBSTACLE_ONE_WAY_CLOSE;
+	snprintf(found.text, sizeof found.text, "%.300s%s (sample %s)", finding->text,
+		 is_missing && log->shows_later ? ", including the last one" : "", offer->valid->origin);
+	return found;
+}
+
+static void judge_log(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
+		      struct violation *first, struct kt_err *err)
+{
+	bool has_wrong_data = is_certain(first) && (first->is_presumed || cf_kind_is_wrong_data(first->kind));
+	size_t known = json_array_size(stored);
+	struct cf_finding finding;
+	struct cf_tally tally = await_records(offer, log, !has_wrong_data, stored, &finding, err);
+
 	if (json_array_size(stored) > known) {
 		*first = (struct violation){.kind = CF_KIND_INVALID_RECORDS};
 		snprintf(first->text, sizeof first->text, "invalid sample %s is stored in partition %d at offset %lld",
 			 offer->invalid->origin, log->index, cf_integer(json_array_get(stored, known), "offset", -1));
-	} else if (err->code || (is_certain(first) && cf_kind_is_wrong_data(first->kind))) {
+	} else if (!err->code && first->is_presumed && finding.kind) {
+		first->kind = finding.kind;
+	} else if (err->code || has_wrong_data) {
 		return;
-	} else if (log->change) {
-		*first = (struct violation){.kind = CF_KIND_CHANGED};
-		snprintf(first->text, sizeof first->text,
-			 "a consumer reads a record that differs from the sample %s: %s", offer->valid->origin,
-			 log->change);
-	} else if (count < log->acknowledged ||
-		   (is_complete && count > log->acknowledged + log->in_doubt + log->resent)) {
-		struct violation found = wrong_count(offer, log, count);
+	} else if (finding.kind) {
+		struct violation found = damage(offer, log, &finding, tally.missing);
 
 		if (is_certain(&found) || !is_certain(first))
 			*first = found;
-	} else if (count < log->acknowledged + log->in_doubt) {
+	} else if (tally.fetched < tally.owed + log->in_doubt) {
 		offer->run->session.current->tolerated =
 			"valid records in flight are dropped when a request fails as a whole";
 	}
@@ -539,7 +554,8 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 
 	for (log = offer->logs; log < end && !err->code; log++) {
 		*log = (struct cf_offer_partition){.topic = log->topic, .index = log->index};
-		cf_offer_find_start(&offer->run->session, log, err);
+		if (log->topic)
+			cf_offer_open_log(offer->run, log, err);
 	}
 	if (err->code)
 		return err->code;
@@ -548,7 +564,7 @@ int cf_offer_run(struct cf_offer *offer, json_t *args, struct cf_outcome *out, s
 		json_t *stored = cf_array_member(out->subject, "stored");
 
 		if (log->topic && !unread.code)
-			judge_log(offer, log, !unsent.code, stored, &first, &unread);
+			judge_log(offer, log, stored, &first, &unread);
 		if (log->topic && unread.code)
 			cf_offer_note_unread(offer, log, args, stored);
 	}

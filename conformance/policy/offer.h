@@ -1,8 +1,9 @@
-/* Sends batches of samples, reads the logs back, and compares them with the responses. */
+/* Sends batches of samples, judges the responses, and has the ledger compare the logs with them. */
 #ifndef KASSAY_CONFORMANCE_POLICY_OFFER_H
 #define KASSAY_CONFORMANCE_POLICY_OFFER_H
 
 #include "conformance/policy/rules.h"
+#include "conformance/run/session/ledgers.h"
 #include "conformance/run/session/run.h"
 
 /* The partitions that a request can name: two of the rule's topic and one of another topic, all with one leader. */
@@ -16,17 +17,14 @@ struct cf_offer {
 	struct cf_offer_partition {
 		const char *topic; /* NULL if no request names the partition */
 		int index;
-		json_int_t start; /* the end offset before the requests */
-		int acknowledged; /* valid records that must be stored */
-		int disconnected; /* those of them with acks=0 whose connection was closed, which may happen once */
+		json_int_t start;		   /* the end offset before the requests */
+		struct cf_partition_ledger *entry; /* has the writes, and compares the fetched records with them */
+		size_t first_write;		   /* the index of this offer's first one there */
+		int disconnected; /* valid records with acks=0 whose connection was closed, which may happen once */
 		int in_doubt;	  /* valid records that may be stored, because their outcome was not reported */
-		int resent; /* valid records that may be stored twice, because they were sent again without a sequence
-			     */
 		enum { CF_NO_ONE_WAY, CF_ONE_WAY_IN_ORDER, CF_ONE_WAY_UNORDERED } one_way; /* see note_order() */
 		json_int_t later_offset; /* of the last batch, if it was acknowledged behind those with acks=0; or 0 */
 		bool shows_later;	 /* a consumer has read that offset */
-		bool has_gap;		 /* a consumer has read past a missing offset */
-		const char *change;	 /* what the ledger says about a record that nobody sent, or NULL */
 	} logs[CF_OFFER_LOGS];
 	int accepted, rejected; /* out: batches */
 	bool has_expired;	/* out: an expired SASL session may have hidden the outcome of a request */

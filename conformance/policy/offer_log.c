@@ -89,9 +89,11 @@ static json_int_t end_offset(struct cf_session *session, const struct cf_offer_p
 	return offset;
 }
 
-void cf_offer_find_start(struct cf_session *session, struct cf_offer_partition *log, struct kt_err *err)
+/* If ListOffsets reports too low an end, earlier records would pass for the offer's, so this reads past them. A failed
+ * read is left to the one after the requests. */
+static void find_start(struct cf_session *session, struct cf_offer_partition *log, struct kt_err *err)
 {
-	log->start = log->topic ? end_offset(session, log, err) : 0;
+	log->start = end_offset(session, log, err);
 	if (log->start == 0 || err->code)
 		return;
 	json_t *subject = read_log(session, log, cf_verb_fetch, "records", &(struct kt_err){0});
@@ -101,6 +103,20 @@ void cf_offer_find_start(struct cf_session *session, struct cf_offer_partition *
 	if (last >= log->start)
 		log->start = last + 1;
 	json_decref(subject);
+}
+
+void cf_offer_open_log(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err)
+{
+	find_start(&run->session, log, err);
+	log->entry = cf_ledger_of(run, log->topic, log->index);
+	if (!log->entry || log->entry->ledger.is_void) {
+		kt_fail(err, KT_EPEER, "cannot keep track of the records of %s-%d", log->topic, log->index);
+		return;
+	}
+	log->first_write = log->entry->ledger.nwrites;
+	log->entry->finding = (struct cf_finding){0};
+	log->entry->ledger.matches_content = true;
+	log->entry->ledger.matches_from = log->start;
 }
 
 static json_t *stored_row(const struct cf_offer *offer, const struct cf_offer_partition *log, json_int_t offset)
@@ -154,38 +170,24 @@ static bool has_replacement(json_t *record, json_t *with, json_t *valid_headers)
 	return true;
 }
 
-int cf_offer_count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
-			   struct kt_err *err)
+void cf_offer_read_log(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored, struct kt_err *err)
 {
 	if (end_offset(&offer->run->session, log, err) == log->start || err->code)
-		return 0;
+		return;
 	json_t *subject = read_log(&offer->run->session, log, cf_verb_fetch, "records", err), *record;
-	json_t *valid = cf_sample_json(offer->valid), *invalid = cf_sample_json(offer->invalid);
-	bool is_own = !offer->run->instance->cas->rule->topic;
-	json_int_t next = log->start;
-	int count = 0;
+	json_t *invalid = cf_sample_json(offer->invalid);
 	size_t i;
 
 	json_array_foreach (json_object_get(subject, "records"), i, record) {
 		json_int_t offset = cf_integer(record, "offset", -1);
-		json_t *value = json_object_get(record, "value");
 
 		if (offset < log->start)
 			continue;
 		log->shows_later |= offset > log->start && offset == log->later_offset;
-		log->has_gap |= is_own && offset > next;
-		next = offset + 1;
-		if (json_equal(value, invalid) &&
+		if (json_equal(json_object_get(record, "value"), invalid) &&
 		    has_replacement(record, offer->invalid->with, offer->run->instance->cas->rule->headers))
 			cf_append_unique(stored, stored_row(offer, log, offset));
-		else if (json_equal(value, valid) || (is_own && json_is_null(value)))
-			count++;
 	}
-	json_array_foreach (offer->run->findings, i, record)
-		if (cf_row_kind(record) == CF_KIND_CHANGED)
-			log->change = cf_text(record, "reason");
 	json_decref(subject);
-	json_decref(valid);
 	json_decref(invalid);
-	return count;
 }

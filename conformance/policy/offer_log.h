@@ -15,13 +15,11 @@ enum { CF_SAMPLE_TEXT_SIZE = 400 };
  * invalid. Of a long value, it shows the part around its change. Returns `text`. */
 const char *cf_sample_text(const struct cf_sample *sample, char text[CF_SAMPLE_TEXT_SIZE]);
 
-/* Sets log->start. If ListOffsets reports too low an end, earlier records would pass for the offer's, so this reads
- * past them. A failed read is left to the one after the requests. */
-void cf_offer_find_start(struct cf_session *session, struct cf_offer_partition *log, struct kt_err *err);
-/* Returns the number of valid records and tombstones since log->start, and adds the invalid ones to `stored`. A named
- * topic may also have the records of other producers, and gaps from compaction. */
-int cf_offer_count_records(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
-			   struct kt_err *err);
+/* Sets log->start, and prepares the log's ledger for the offer's writes. */
+void cf_offer_open_log(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err);
+/* Reads the log from log->start, which the ledger sees too, and adds the invalid samples in it to `stored`. */
+void cf_offer_read_log(const struct cf_offer *offer, struct cf_offer_partition *log, json_t *stored,
+		       struct kt_err *err);
 /* If an invalid sample was sent to a log that cannot be read, notes the offset from which it may be stored. */
 void cf_offer_note_unread(const struct cf_offer *offer, const struct cf_offer_partition *log, json_t *args,
 			  json_t *stored);

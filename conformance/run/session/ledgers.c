@@ -393,6 +393,7 @@ static void check_partition(struct cf_run *run, struct cf_partition_ledger *entr
 
 		cf_run_find(run, finding.kind, finding.part ? finding.part : "", finding.text, evidence);
 		json_decref(evidence);
+		entry->finding = finding;
 	}
 	entry->position = MAX(entry->position, fetched.next);
 	free((void *)fetched.bytes.p);

@@ -9,6 +9,7 @@ struct cf_partition_ledger {
 	char topic[256];
 	int partition;
 	struct cf_ledger ledger;
+	struct cf_finding finding; /* the latest that a fetched record has caused */
 	struct cf_partition_ledger *next;
 	/* For verdict/read_back.c. */
 	bool is_reading;

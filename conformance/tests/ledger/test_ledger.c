@@ -85,6 +85,36 @@ static enum cf_kind judge(struct cf_ledger ledger, const char *log)
 	return read_log(&ledger, log);
 }
 
+/* "z" is another producer's record, and so is the "a" before offset 1. */
+static enum cf_kind judge_shared(const char *log)
+{
+	struct cf_ledger ledger = {.is_shared = true, .may_compact = true, .matches_content = true, .matches_from = 1};
+	struct cf_finding finding = {0};
+
+	produce(&ledger, "a", 0, 1);
+	produce(&ledger, "x", KW_ERR_INVALID_RECORD, -1);
+	size_t one_way = send_as(&ledger, kw_batch_spec_default, "b");
+
+	ledger.writes[one_way].is_one_way = true;
+	send_as(&ledger, kw_batch_spec_default, "c");
+	finding.kind = check_log(&ledger, log);
+	cf_ledger_check_kept(&ledger, 0, &finding);
+	cf_ledger_fini(&ledger);
+	return finding.kind;
+}
+
+static void finds_damage_among_the_records_of_others(void **state)
+{
+	(void)state;
+	assert_int_equal(judge_shared("a a z b"), CF_KIND_NONE);
+	assert_int_equal(judge_shared("a a z b c"), CF_KIND_NONE);
+	assert_int_equal(judge_shared("a a z"), CF_KIND_LOST);
+	assert_int_equal(judge_shared("a . z b"), CF_KIND_LOST);
+	assert_int_equal(judge_shared("a a z b a"), CF_KIND_DUPLICATED);
+	assert_int_equal(judge_shared("a a b z b"), CF_KIND_DUPLICATED);
+	assert_int_equal(judge_shared("a a z b x"), CF_KIND_INVALID_RECORDS);
+}
+
 static void names_each_kind_of_damage(void **state)
 {
 	static const struct {
@@ -276,6 +306,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_each_kind_of_damage),
+		cmocka_unit_test(finds_damage_among_the_records_of_others),
 		cmocka_unit_test(a_fact_excuses_only_what_it_explains),
 		cmocka_unit_test(compaction_frees_no_offset),
 		cmocka_unit_test(tells_whose_batch_is_duplicated),

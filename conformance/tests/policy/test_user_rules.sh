@@ -187,7 +187,7 @@ if thorough; then
 		'{"match": {"api": "Produce", "record": {"value": "hello"}}, "action": {"error": "CORRUPT_MESSAGE"}}'
 	policy 1 'a lost tombstone after a retriable rejection' records "$json, \"invalid\": \"invalid.txt\"" \
 		--only '*.tombstone' --profile "$dir/profile.json"
-	says '5 valid record.* reads 4'
+	says '5 record.* reads 4'
 	holds "$result" '.cases[-1] | .attempts == null and .ms >= 6 * 2000'
 	rules '{"match": {"api": "Produce", "fields": {"acks": 0}}, "action": {"ackWithoutApply": true}}'
 	policy 1 'a later record proves a loss with acks=0' records "$json, $enforced" \
