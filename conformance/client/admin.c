@@ -118,6 +118,7 @@ void cf_app_recreate_topic(struct cf_app *app)
 		cf_app_skip("cannot delete the topic, because the broker does not allow topic deletion");
 	delete_topic(app);
 	create_topic(app, RD_KAFKA_RESP_ERR_NO_ERROR);
+	cf_app_note_recreation();
 	cf_app_log_init(&app->log, app->topic, app->partitions);
 }
 

@@ -167,6 +167,11 @@ void cf_app_blame(const char *workflow)
 	report_take(json_pack("{s:s?}", "workflow", workflow));
 }
 
+void cf_app_note_recreation(void)
+{
+	report_take(json_pack("{s:b}", "recreated", true));
+}
+
 const char *cf_app_second_id(const struct cf_app *app)
 {
 	static char id[TEXT_SIZE];

@@ -129,6 +129,8 @@ __attribute__((format(printf, 2, 3))) _Noreturn void cf_app_fail(rd_kafka_resp_e
 void cf_app_diagnose(enum cf_kind kind, const char *api, const char *field);
 /* Names the workflow that is to blame for a failure from now on; NULL for that of the case. */
 void cf_app_blame(const char *workflow);
+/* Reports that the task's topic has replaced one of the same name. */
+void cf_app_note_recreation(void);
 /* Returns CF_APP_SECOND_ID, and reports that it needs a clean-up. */
 const char *cf_app_second_id(const struct cf_app *app);
 /* Reports an error after which the task goes on, unless it repeats the last one. */

@@ -8,10 +8,11 @@
  * `id` names its group and its transactional id. It writes one JSON object per line: {"stage": TEXT} before each stage,
  * {"sent": {"api", "version"}} for each request, {"log": TEXT} for each warning of librdkafka, and at the end one of
  * {"records": N}, {"failure": TEXT, "code": N, "timedOut": BOOL} and {"obstacle": TEXT}. An obstacle is a shortcoming
- *of the installed librdkafka, or a broker setting; with "starved", it is the system's error for a lack of descriptors
- *or threads. {"lastError": TEXT} is an error after which the task goes on. "kind", "api" and "field" describe wrong
- *data. "workflow" names the workflow of a set-up step, and is null after that step. "release", "outdated" and
- *"versions" (API -> the newest one that the task has sent) describe the client.
+ * of the installed librdkafka, or a broker setting; with "starved", it is the system's error for a lack of descriptors
+ * or threads. {"lastError": TEXT} is an error after which the task goes on. "kind", "api" and "field" describe wrong
+ * data. "workflow" names the workflow of a set-up step, and is null after that step. "recreated" says that the task has
+ * deleted its topic and created it again. "release", "outdated" and "versions" (API -> the newest one that the task has
+ * sent) describe the client.
  */
 #ifndef KASSAY_CONFORMANCE_CHILD_H
 #define KASSAY_CONFORMANCE_CHILD_H

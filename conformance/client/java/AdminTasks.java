@@ -57,6 +57,7 @@ class TopicAdminTasks extends Tasks {
         delete(tasks);
         tasks.job.stage("create a topic");
         create(tasks, Map.of());
+        tasks.job.noteRecreation();
     }
 
     /** Deletes the first batch. */

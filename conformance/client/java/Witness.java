@@ -215,6 +215,10 @@ public class Witness {
             if (!hasResult) report("\"workflow\": " + (workflow.isEmpty() ? null : quote(workflow)));
         }
 
+        synchronized void noteRecreation() {
+            if (!hasResult) report("\"recreated\": true");
+        }
+
         synchronized void finish(String members) {
             if (!hasResult) report(members);
             hasResult = true;

@@ -219,6 +219,14 @@ static bool meets_limit(const struct cf_session *session, json_t *args, int code
 }
 
 /* `mismatch` is "", or the versions that explain a failure. */
+/* Brokers learn of a change one after another. librdkafka does not wait for a new topic's leader, and any client can
+ * reach a broker that still has a recreated topic's old records. */
+static bool may_have_met_stale_broker(const struct cf_target *target, json_t *report)
+{
+	return cf_integer(report, "code", 0) == KW_ERR_UNKNOWN_TOPIC_ID ||
+	       (target->brokers > 1 && cf_flag(report, "recreated") && json_object_get(report, "failure"));
+}
+
 static int judge(struct cf_session *session, struct cf_outcome *out, const char *mismatch, struct kt_err *err)
 {
 	json_t *report = out->subject;
@@ -247,7 +255,7 @@ static int judge(struct cf_session *session, struct cf_outcome *out, const char 
 			"missing ACL, or denied by a broker policy: %s received %s", client, kw_error_name(code));
 	else if (cf_flag(report, "timedOut") && !*mismatch)
 		out->obstacle = CF_OBSTACLE_TIMEOUT;
-	else if (code == KW_ERR_UNKNOWN_TOPIC_ID && !*mismatch) /* librdkafka does not wait for a new topic's leader */
+	else if (may_have_met_stale_broker(session->target, report) && !*mismatch)
 		out->obstacle = CF_OBSTACLE_RETRIABLE;
 	if (cf_is_topic_limit(code) || code == KW_ERR_THROTTLING_QUOTA_EXCEEDED)
 		cf_trail_note_error(KW_API_CreateTopics, code);

@@ -127,6 +127,13 @@ says '^conformance run: --java-client: .*package default-jdk-headless'
 expect 2 'a JAVA_HOME without Java' env JAVA_HOME="$dir" "$build/conformance" run -b "$bootstrap" --java-client "$dir"
 says "cannot run $dir/bin/java"
 
+add_tasks client.topic-admin.recreate
+for nodes in 1 2; do
+	start --port 0 --nodes $nodes || exit 1
+	rule Fetch "$client"', "nth": 1' '{"set": {"responses.partitions.errorCode": 42}}'
+	expect $((2 - nodes)) "a task fails once after a recreation, on $nodes node(s)" run --only 'client.*'
+done
+
 only_cases sanity/target.json transactions/atomic.fetch.json
 add_tasks client.transactions.abort
 start --port 0 --mutant transactions.abort-untold || exit 1
