@@ -260,4 +260,13 @@ rules '{"match": {"api": "CreateTopics", "topicPattern": "*-off"}, "action": {"e
 	'{"match": {"api": "IncrementalAlterConfigs"}, "action": {"error": "POLICY_VIOLATION"}}'
 policy 0 'or a policy rejects the config' records "$json" --only '*.switched-off.*'
 holds "$result" '[.cases[] | select(.id | test("switched-off")).verdict] == ["pass", "pass"]'
+
+for fault in 'duplicate-unknown sequence delivered.again' 'acks-zero-dropped acks-zero without.an.error'; do
+	read -r mutant id text <<<"$fault"
+	start --port 0 --set record.validator.classes=JsonSyntax --mutant "records.$mutant" || exit 1
+	check 'create orders' kcat -b "$bootstrap" -P -t orders -p 0 "$dir/valid.txt"
+	policy 1 "$mutant on a named topic" records "$named" --only "*.$id" --profile "$dir/profile.json"
+	says "orders-0 .*$text"
+	thorough || break
+done
 finish
