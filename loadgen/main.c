@@ -13,7 +13,6 @@ int main(int argc, char **argv)
 		 lg_cmd_cost},
 		{"merge", "combine the results of several loadgen processes (--worker)", lg_cmd_merge},
 		{"reconcile", "compare the record counts in two clusters' AuditObserver files", lg_cmd_report},
-		{"report", "with --reconcile, the same as reconcile", lg_cmd_report},
 		{0},
 	};
 	static const struct kt_cli cli = {

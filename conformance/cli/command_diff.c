@@ -64,7 +64,6 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "time-limit", "SECONDS", &given.seconds, 1, 1000000,
 	       "stop searching after this time; confirming and minimizing the differences found may take another "
 	       "20 s for each family, and the clean-up takes longer if a broker does not respond"),
-	KT_ALIAS(0, "time-limit-seconds"),
 	KT_INT(0, "max-findings", "N", &given.max_findings, 1, 1000,
 	       "stop after finding this many distinct differences (default: 20)"),
 	KT_INT('j', "jobs", "N", &given.jobs, 1, 256, "number of request sequences to run concurrently (default: 16)"),

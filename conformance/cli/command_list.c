@@ -52,7 +52,6 @@ static const struct kt_opt list_options[] = {
 	KT_LIST(0, "skip", "GLOB", &list_given.skip, "omit cases whose id matches this glob; may be repeated"),
 	KT_FLAG(0, "edits", &list_given.edits,
 		"instead of the cases, list the byte-level edits that a case can make to a request or record batch"),
-	KT_ALIAS(0, "list-edits"),
 	KT_FLAG(0, "json", &list_given.json, "print JSON"),
 	CF_DATA_OPTION(&list_given.data),
 	KT_END

@@ -54,7 +54,6 @@ static const struct kt_opt options[] = {
 		"treat lenient passes (tolerated deviations from Kafka) and unmet \"should\" requirements as failures"),
 	CF_DATA_OPTION(&given.data),
 	KT_FLAG(0, "list", &given.list, "list the bundled incidents (requests and batches from bug reports)"),
-	KT_ALIAS(0, "list-incidents"),
 	KT_GROUP("Options for CAPTURE"),
 	CF_FILTER_OPTIONS(&given.filter),
 	KT_FLAG(0, "verbose", &given.verbose, "print every assumption, and a line for each request"),

@@ -89,7 +89,6 @@ static const struct kt_opt options[] = {
 	KT_INT(0, "upstream-timeout", "MS", &given.upstream_timeout, 10, 3600000,
 	       "timeout for connecting to an upstream broker; a broker that does not respond for this long is logged "
 	       "as slow (default: 10000)"),
-	KT_ALIAS(0, "upstream-timeout-ms"),
 	KT_RISKY_FLAG(0, "audit", &given.audit,
 		      "with --upstream: forward records even if a record validator rejects them; the rejected records "
 		      "are still counted, and listed by GET /v1/validators/refused"),

@@ -167,7 +167,6 @@ static const struct kt_opt options[] = {
 		"requests time out)"),
 	KT_REAL(0, "verify-timeout", "S", &plan.verify_timeout, 0.1, 1e6,
 		"maximum seconds that the final verification waits for an unavailable partition (default 30)"),
-	KT_ALIAS(0, "verify-timeout-seconds"),
 	KT_INT64(0, "seed", "N", &given.seed, 0, INT64_MAX, "seed for all random choices (default 1)"),
 	KT_STR('o', "out", "DIR", &given.out, "write result.json, report.html and produce.hlog to this directory"),
 	LG_OPT_JSON(&given.json),

@@ -1,20 +1,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <string.h>
-
 #include "lib/text/opt.h"
 #include "loadgen/cli/commands.h"
 #include "loadgen/run/reconcile.h"
 
 static struct {
-	bool reconcile, json, all;
+	bool json, all;
 	struct lg_aliases aliases;
 } given;
 
 static const struct kt_opt options[] = {
-	KT_FLAG(0, "reconcile", &given.reconcile,
-		"compare the record counts in two files from the AuditObserver plugin, by topic and time bucket"),
 	KT_STR(0, "source-alias", "ALIAS", &given.aliases.source,
 	       "compare each topic of A with ALIAS.topic of B, as MirrorMaker 2 names its copies, and leave out "
 	       "MirrorMaker's own topics and B's other topics"),
@@ -27,8 +23,8 @@ static const struct kt_opt options[] = {
 };
 
 static const struct kt_cli cli = {
-	.program = "loadgen report",
-	.args = "--reconcile A.jsonl B.jsonl",
+	.program = "loadgen reconcile",
+	.args = "A.jsonl B.jsonl",
 	.min_args = 2,
 	.max_args = 2,
 	.about = "Compares the record counts per topic in two AuditObserver files, such as those of a cluster and "
@@ -38,7 +34,7 @@ static const struct kt_cli cli = {
 	.examples =
 		"loadgen reconcile primary.jsonl mirror.jsonl\n"
 		"\n"
-		"loadgen report --reconcile primary.jsonl mirror.jsonl --json | jq .topics",
+		"loadgen reconcile primary.jsonl mirror.jsonl --json | jq .topics",
 	.common = "source-alias json all",
 	.exits = {"every topic has the same record count in both files",
 		  "a topic's record count differs between the files",
@@ -52,9 +48,7 @@ static int report(const char *a, const char *b, struct kt_err *err)
 	struct lg_reconciliation reconciliation = {0};
 	int status = KT_EXIT_USAGE;
 
-	if (!given.reconcile)
-		kt_fail(err, KT_EUSAGE, "no report type was given; use --reconcile");
-	else if (given.aliases.source && !given.aliases.source[0])
+	if (given.aliases.source && !given.aliases.source[0])
 		kt_fail(err, KT_EUSAGE, "--source-alias needs the name that MirrorMaker 2 has for the source cluster");
 	else if (given.aliases.target && !given.aliases.source)
 		kt_fail(err, KT_EUSAGE, "--target-alias needs --source-alias");
@@ -71,26 +65,19 @@ static int report(const char *a, const char *b, struct kt_err *err)
 	} else if (err->code == 0) {
 		lg_reconciliation_print(&reconciliation, given.all, stdout);
 	}
-	if (given.reconcile)
-		lg_reconciliation_fini(&reconciliation);
+	lg_reconciliation_fini(&reconciliation);
 	return status;
 }
 
 int lg_cmd_report(int argc, char **argv)
 {
 	struct kt_err err = {0};
-	struct kt_cli named = cli;
 	int status;
 
-	if (strcmp(argv[0], "reconcile") == 0) {
-		named.program = "loadgen reconcile";
-		named.args = "A.jsonl B.jsonl";
-	}
-	if (!kt_cli_begin(&named, &argc, argv, &status))
+	if (!kt_cli_begin(&cli, &argc, argv, &status))
 		return status;
-	given.reconcile |= strcmp(argv[0], "reconcile") == 0;
 	status = report(argv[1], argv[2], &err);
 	if (err.code)
-		kt_complain(named.program, &err);
+		kt_complain(cli.program, &err);
 	return status;
 }

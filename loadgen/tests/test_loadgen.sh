@@ -93,15 +93,15 @@ row "$dir/a.jsonl" 1 1000 5
 row "$dir/b.jsonl" 1 2000 5
 expect 0 'the help of reconcile' "$loadgen" reconcile --help
 says '^Usage: loadgen reconcile '
-expect 0 'the same, later' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
+expect 0 'the same, later' "$loadgen" reconcile "$dir/a.jsonl" "$dir/b.jsonl"
 says '^t +1970-01-01T00:00:02.000Z .*shifted$'
 row "$dir/b.jsonl" 1 3000 1
-expect 1 'one record more' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
+expect 1 'one record more' "$loadgen" reconcile "$dir/a.jsonl" "$dir/b.jsonl"
 says '^t .* 5 +6 +1 +surplus$'
-"$loadgen" report --reconcile --json "$dir/a.jsonl" "$dir/b.jsonl" >"$dir/rec.json"
+"$loadgen" reconcile --json "$dir/a.jsonl" "$dir/b.jsonl" >"$dir/rec.json"
 holds "$dir/rec.json" '.same == false and (.topics | length) == 1 and .topics[0].match == "surplus"'
 row "$dir/b.jsonl" 1 3000 1
-expect 2 'a bucket twice' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/b.jsonl"
+expect 2 'a bucket twice' "$loadgen" reconcile "$dir/a.jsonl" "$dir/b.jsonl"
 says 'b.jsonl:3: duplicate entry: this line has the same topic and time bucket as line 2'
 # audit FILE TOPIC=RECORDS...: as a proxy writes it
 audit() {
@@ -142,12 +142,11 @@ audit mirror orders=9 east.orders=5
 expect 1 'or another record count' two_way
 says '^the record counts differ; .* --target-alias eu$'
 true >"$dir/empty.jsonl"
-expect 4 'audits without a row' "$loadgen" report --reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
+expect 4 'audits without a row' "$loadgen" reconcile "$dir/empty.jsonl" "$dir/empty.jsonl"
 says '^nothing to compare: neither file contains record counts$'
-expect 4 'the same as JSON' "$loadgen" report --reconcile --json "$dir/empty.jsonl" "$dir/empty.jsonl"
+expect 4 'the same as JSON' "$loadgen" reconcile --json "$dir/empty.jsonl" "$dir/empty.jsonl"
 holds "$dir/log" '. == {"same": false, "folded": false, "topics": [], "buckets": []}'
-expect 2 'no file' "$loadgen" report --reconcile "$dir/a.jsonl" "$dir/none.jsonl"
-expect 2 'nothing to do' "$loadgen" report "$dir/a.jsonl" "$dir/b.jsonl"
+expect 2 'no file' "$loadgen" reconcile "$dir/a.jsonl" "$dir/none.jsonl"
 
 # ---- illegal records ------------------------------------------------------------------------------------------------
 
