@@ -49,10 +49,13 @@ static struct cf_cause *find_or_add(struct grouping *grouping, const struct cf_f
 		memcpy(key, failure->key, sizeof key);
 	else
 		cf_row_generalize(row, key, sizeof key);
-	/* A hook's failure and the broker's own are two causes, even if they look alike. */
-	if (row->has_own_control)
+	/* A hook's failure and the broker's own are two causes, even if they look alike. A stage of validation
+	 * already says whose it is. */
+	bool is_apart = *row->own_defect && !cf_missing_stage(row);
+
+	if (is_apart && row->has_own_control)
 		snprintf(key, sizeof key, "%s", row->own_defect);
-	else if (*row->own_defect)
+	else if (is_apart)
 		snprintf(key + strlen(key), sizeof key - strlen(key), " own");
 	struct alias *own = alias_of(grouping, key);
 
@@ -120,6 +123,8 @@ static bool is_better_example(const struct cf_failure *failure, const struct cf_
 
 	if (row->is_new != cause->is_new)
 		return row->is_new;
+	if (!*row->own_defect != !*example->own_defect)
+		return !*row->own_defect;
 	if (row->consumer_harm != example->consumer_harm)
 		return row->consumer_harm > example->consumer_harm;
 	if (row->names_batch != example->names_batch)

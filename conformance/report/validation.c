@@ -4,6 +4,7 @@
 #include <string.h>
 
 enum { MAX_GLOBS = 8 };
+#define VALIDATORS "validators.*"
 
 /* The first stage that has a requirement counts. */
 static const struct stage {
@@ -20,15 +21,22 @@ static const struct stage {
 	{"does not parse records in full",
 	 {"records.count", "records.structure*", "records.varint", "records.codec.*"}},
 	{"does not enforce every size limit of batches", {"records.size*"}},
-	{"does not enforce every limit on timestamps", {"records.timestamp*"}},
-	{"does not require keys on compacted topics", {"records.compacted.key"}},
+	{"does not check the timestamps and keys of records against every topic config",
+	 {"records.timestamp*", "records.compacted.key"}},
 	{"does not check the id, sequence and transaction of producers in full",
 	 {"records.idempotence.*", "records.transactional.*", "transactions.produce.*", "produce.sequence",
 	  "produce.idempotent"}},
+	{"does not apply record validators to every record", {VALIDATORS}},
 };
 
-static const char *stage_of(const char *requirement)
+/* A hook is not to blame if the case fails without it too, or if the broker has accepted something else than records.
+ */
+static const char *stage_of(const struct cf_row *row, const char *requirement)
 {
+	bool blames_hook = !*row->own_defect && row->own.kind == CF_KIND_INVALID_RECORDS;
+
+	if (!blames_hook && fnmatch(VALIDATORS, requirement, 0) == 0)
+		return NULL;
 	for (const struct stage *stage = stages; stage < stages + sizeof stages / sizeof *stages; stage++)
 		for (size_t i = 0; i < MAX_GLOBS && stage->requirements[i]; i++)
 			if (fnmatch(stage->requirements[i], requirement, 0) == 0)
@@ -53,8 +61,8 @@ const char *cf_missing_stage(const struct cf_row *row)
 	if (!shows_accepted_batch(row))
 		return NULL;
 	if (row->check)
-		stage = stage_of(row->check);
+		stage = stage_of(row, row->check);
 	for (size_t i = 0; !stage && i < row->requirements.n; i++)
-		stage = stage_of(row->requirements.v[i]);
+		stage = stage_of(row, row->requirements.v[i]);
 	return stage;
 }
