@@ -130,7 +130,7 @@ says "cannot run $dir/bin/java"
 add_tasks client.topic-admin.recreate
 for nodes in 1 2; do
 	start --port 0 --nodes $nodes || exit 1
-	rule Fetch "$client"', "nth": 1' '{"set": {"responses.partitions.errorCode": 42}}'
+	rule Fetch "$client"', "nth": 1' '{"error": "CORRUPT_MESSAGE"}'
 	expect $((2 - nodes)) "a task fails once after a recreation, on $nodes node(s)" run --only 'client.*'
 done
 
