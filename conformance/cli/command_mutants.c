@@ -54,7 +54,7 @@ static const struct kt_cli cli = {
 	.program = PROGRAM,
 	.about = "Checks that the test cases detect broker bugs. Runs the cases against the fakebroker once for each "
 		 "mutant (a deliberate bug; see `fakebroker --list mutants`). Exactly the cases listed for the mutant "
-		 "in mutants/FAMILY.json must fail, with the kind of failure in mutants/kinds.json. "
+		 "in mutants/FAMILY.json must fail, with the kind of failure that the mutant names. "
 		 "FAMILY is the first part of the mutant's name, such as records.",
 	.options = options,
 	.examples =
@@ -87,6 +87,7 @@ static void on_signal(int number)
 
 struct trial {
 	const char *mutant;
+	enum cf_kind expected;
 	bool *red;                   /* of each instance */
 	bool *selected;                /* of each instance: does it run? Lies in the allocation of red */
 	enum cf_kind *kinds;         /* of each instance that ran and is red */
@@ -175,7 +176,7 @@ static void tell_mishap(const struct cf_mishap *mishap, const char *mutant)
 
 static void tell(struct matrix *matrix, struct trial *trial)
 {
-	enum cf_kind expected = cf_mutant_kind(&matrix->book, trial->mutant);
+	enum cf_kind expected = trial->expected;
 	size_t detected = count(matrix, trial, true), assumed = count(matrix, trial, false);
 	json_t *green, *extra;
 	bool good;
@@ -358,6 +359,10 @@ static int choose(struct matrix *matrix, struct kt_err *err)
 		if (!chosen(cf_text(row, "name")))
 			continue;
 		trial->mutant = cf_text(row, "name");
+		trial->expected = cf_kind_find(cf_text(row, "kind"));
+		if (!trial->expected)
+			return kt_fail(err, KT_EUSAGE, "the mutant %s names an unknown kind of failure, \"%s\"",
+				       trial->mutant, cf_text(row, "kind"));
 		trial->red = calloc(2 * ninstances + 1, sizeof *trial->red);
 		if (!trial->red)
 			return kt_fail(err, KT_ENOMEM, "out of memory");

@@ -29,14 +29,6 @@ static int read_list(struct cf_mutant_book *book, struct kt_obj *obj, const char
 	return obj->err->code;
 }
 
-static int read_kind(struct cf_mutant_book *book, struct kt_obj *obj, const char *name)
-{
-	if (!cf_kind_find(cf_text(obj->json, name)))
-		return kt_obj_fail(obj, name, KT_EUNKNOWN, "unknown kind of failure \"%s\"", cf_text(obj->json, name));
-	json_object_set(book->kinds, name, json_object_get(obj->json, name));
-	return 0;
-}
-
 static int read_file(struct cf_mutant_book *book, const char *file, struct kt_err *err)
 {
 	struct kt_json *doc = &book->files[book->nfiles++];
@@ -47,7 +39,7 @@ static int read_file(struct cf_mutant_book *book, const char *file, struct kt_er
 		return err->code;
 	kt_obj_root(&obj, doc, err);
 	while (kt_obj_each(&obj, &name))
-		if (*cf_text(obj.json, name) ? read_kind(book, &obj, name) : read_list(book, &obj, name))
+		if (read_list(book, &obj, name))
 			break;
 	return err->code;
 }
@@ -57,7 +49,6 @@ int cf_mutant_book_load(struct cf_mutant_book *book, const char *dir, struct kt_
 	struct cf_files files;
 
 	memset(book, 0, sizeof *book);
-	book->kinds = json_object();
 	if (cf_files_find(&files, dir, err))
 		goto out;
 	book->files = calloc(files.n + 1, sizeof *book->files);
@@ -77,7 +68,6 @@ void cf_mutant_book_fini(struct cf_mutant_book *book)
 		kt_json_fini(&book->files[i]);
 	free(book->files);
 	free(book->v);
-	json_decref(book->kinds);
 	memset(book, 0, sizeof *book);
 }
 
@@ -87,11 +77,6 @@ const struct cf_mutant_list *cf_mutant_find(const struct cf_mutant_book *book, c
 		if (strcmp(book->v[i].mutant, mutant) == 0)
 			return &book->v[i];
 	return NULL;
-}
-
-enum cf_kind cf_mutant_kind(const struct cf_mutant_book *book, const char *mutant)
-{
-	return cf_kind_find(cf_text(book->kinds, mutant));
 }
 
 /* A bug has several symptoms, so one result of the expected kind is enough. But no result may claim wrong data unless
@@ -159,12 +144,6 @@ static size_t check_list(const struct cf_mutant_book *book, const struct cf_muta
 	if (json_array_size(list->cases) == 0 && strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
 		snprintf(text, sizeof text,
 			 "%s: no case detects this mutant (a deliberate fakebroker bug)", list->mutant);
-		fn(arg, book->files[list->file].name, text);
-		found++;
-	}
-	if (!cf_mutant_kind(book, list->mutant) && strcmp(list->mutant, CF_MUTANT_NONE) != 0) {
-		snprintf(text, sizeof text, "%s: add this mutant's kind of failure to mutants/kinds.json",
-			 list->mutant);
 		fn(arg, book->files[list->file].name, text);
 		found++;
 	}

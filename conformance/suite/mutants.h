@@ -5,10 +5,6 @@
  * A case without @v stands for all of its instances. One that begins with ~ turns red by chance, since its
  * requests race: either outcome is good, and it does not count as noticing the mutant. A mutant's name begins with its
  * family. The file none.json has one list, "none": the cases that no mutant turns red yet.
- *
- * The file kinds.json gives each mutant the kind of failure that its description implies:
- *
- *	{"records.crc-unchecked": "invalid-records-accepted"}
  */
 #ifndef KASSAY_CONFORMANCE_MUTANTS_H
 #define KASSAY_CONFORMANCE_MUTANTS_H
@@ -31,7 +27,6 @@ struct cf_mutant_book {
 	size_t nfiles;
 	struct cf_mutant_list *v;
 	size_t n;
-	json_t *kinds;           /* mutant -> code of its kind */
 };
 
 /* Reads every file of the directory. cf_mutant_book_fini() may be called whatever the outcome. */
@@ -40,8 +35,6 @@ void cf_mutant_book_fini(struct cf_mutant_book *book);
 
 /* NULL if the mutant has no list. */
 const struct cf_mutant_list *cf_mutant_find(const struct cf_mutant_book *book, const char *mutant);
-/* CF_KIND_NONE if the book gives the mutant none. */
-enum cf_kind cf_mutant_kind(const struct cf_mutant_book *book, const char *mutant);
 /* The kind that n results lead a reader to, if it contradicts the expected one; otherwise CF_KIND_NONE. */
 enum cf_kind cf_mutant_misjudged_as(enum cf_kind expected, const enum cf_kind *found, size_t n);
 /* Is the instance among the cases of the list (NULL: no list)? */

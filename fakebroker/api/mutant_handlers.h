@@ -1,4 +1,4 @@
-/* Mutants that act before or after a handler, and need more than a row of mutant_fields.def. */
+/* Mutants that act before or after a handler, and need more than a FIELD row of mutants.def. */
 #ifndef KASSAY_FAKEBROKER_MUTANT_HANDLERS_H
 #define KASSAY_FAKEBROKER_MUTANT_HANDLERS_H
 

@@ -5,9 +5,8 @@
 #include "lib/text/near.h"
 
 const struct fb_mutant_row fb_mutants[FB_NMUTANTS] = {
-#define X(sym, name, place, breaks) [sym] = {name, place, breaks},
+#define X(sym, name, place, kind, breaks) [sym] = {name, place, kind, breaks},
 #include "fakebroker/base/mutants.def"
-#undef X
 };
 
 bool fb_mutants_on[FB_NMUTANTS], fb_mutants_any;

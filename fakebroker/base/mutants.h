@@ -16,15 +16,15 @@
 #include "lib/text/err.h"
 
 enum fb_mutant {
-#define X(sym, name, place, breaks) sym,
+#define X(sym, name, place, kind, breaks) sym,
 #include "fakebroker/base/mutants.def"
-#undef X
 	FB_NMUTANTS
 };
 
 struct fb_mutant_row {
 	const char *name;         /* "records.crc-unchecked": the family of the cases that it is about, and the fault */
 	const char *place;        /* file below fakebroker/ that reads it */
+	const char *kind;         /* of the failure that the suite must report, as in result.json */
 	const char *breaks;       /* one sentence */
 };
 

@@ -119,8 +119,9 @@ static json_t *mutants(const struct source *from)
 
 	(void)from;
 	for (int i = 0; i < FB_NMUTANTS; i++)
-		json_array_append_new(rows, json_pack("{s:s, s:s, s:s}", "name", fb_mutants[i].name, "breaks",
-						      fb_mutants[i].breaks, "place", fb_mutants[i].place));
+		json_array_append_new(rows, json_pack("{s:s, s:s, s:s, s:s}", "name", fb_mutants[i].name, "breaks",
+						      fb_mutants[i].breaks, "place", fb_mutants[i].place, "kind",
+						      fb_mutants[i].kind));
 	return rows;
 }
 

@@ -9,9 +9,8 @@ static const struct mutation {
 	const struct kw_msg *message;
 	const char *path, *rule;
 } mutations[] = {
-#define X(mutant, message, path, ...) {mutant, &kw_msg_##message, path, #__VA_ARGS__},
-#include "fakebroker/request/mutant_fields.def"
-#undef X
+#define FIELD(mutant, message, path, ...) {mutant, &kw_msg_##message, path, #__VA_ARGS__},
+#include "fakebroker/base/mutants.def"
 };
 
 static void resolve_error_names(json_t *fields)

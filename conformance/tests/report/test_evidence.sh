@@ -88,9 +88,16 @@ mkdir "$KASSAY_DATA/mutants"
 mutants() { "$c" mutants --scenario fixtures/scenarios/demo.json --only records.size-unchecked "$@"; }
 echo '{"records.size-unchecked": ["records.size.above-the-limit"]}' >"$KASSAY_DATA/mutants/records.json"
 expect 4 'no case of the mutant ran' mutants --cases records.own.valid
-echo '{"records.size-unchecked": "records-lost"}' >"$KASSAY_DATA/mutants/kinds.json"
-expect 1 'a wrong conclusion' mutants --listed
+cat >"$dir/relabelled" <<-EOF
+	#!/bin/sh
+	[ "\$1" = --list ] || exec "$build/fakebroker" "\$@"
+	"$build/fakebroker" "\$@" | sed "s/invalid-records-accepted/\$KIND/"
+EOF
+chmod +x "$dir/relabelled"
+KIND=records-lost expect 1 'a wrong conclusion' mutants --listed --fakebroker "$dir/relabelled"
 says 'reported as invalid-records-accepted, but its kind is records-lost'
+KIND=misspelt expect 2 'an unknown kind' mutants --listed --fakebroker "$dir/relabelled"
+says 'names an unknown kind of failure, "misspelt"'
 
 # ---- replay and diff
 start --port 0 --record "$dir/silent.pcap" || exit 1

@@ -13,9 +13,8 @@
 #include "lib/wire/fields.h"
 
 static const char *const symbols[FB_NMUTANTS] = {
-#define X(sym, name, place, breaks) [sym] = #sym,
+#define X(sym, name, place, kind, breaks) [sym] = #sym,
 #include "fakebroker/base/mutants.def"
-#undef X
 };
 
 static char *text_of(const char *place)
@@ -47,9 +46,10 @@ static void each_is_read_at_its_place(void **state)
 {
 	(void)state;
 	for (int i = 0; i < FB_NMUTANTS; i++) {
-		char *text = text_of(fb_mutants[i].place);
+		char *text = text_of(fb_mutants[i].place), use[200];
 
-		if (!mentions(text, symbols[i]))
+		snprintf(use, sizeof use, "%s%s", strstr(fb_mutants[i].place, ".def") ? "FIELD(" : "", symbols[i]);
+		if (!mentions(text, use))
 			fail_msg("%s does not read %s", fb_mutants[i].place, symbols[i]);
 		free(text);
 	}
@@ -127,9 +127,8 @@ static void check_row(const struct kw_msg *message, char *path, const char *text
 static void field_mutants_fit_the_schema(void **state)
 {
 	(void)state;
-#define X(mutant, message, path, ...) check_row(&kw_msg_##message, (char[]){path}, #__VA_ARGS__);
-#include "fakebroker/request/mutant_fields.def"
-#undef X
+#define FIELD(mutant, message, path, ...) check_row(&kw_msg_##message, (char[]){path}, #__VA_ARGS__);
+#include "fakebroker/base/mutants.def"
 }
 
 int main(void)
