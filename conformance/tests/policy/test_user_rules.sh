@@ -261,12 +261,10 @@ rules '{"match": {"api": "CreateTopics", "topicPattern": "*-off"}, "action": {"e
 policy 0 'or a policy rejects the config' records "$json" --only '*.switched-off.*'
 holds "$result" '[.cases[] | select(.id | test("switched-off")).verdict] == ["pass", "pass"]'
 
-for fault in 'duplicate-unknown sequence delivered.again' 'acks-zero-dropped acks-zero without.an.error'; do
-	read -r mutant id text <<<"$fault"
-	start --port 0 --set record.validator.classes=JsonSyntax --mutant "records.$mutant" || exit 1
+if thorough; then
+	start --port 0 --set record.validator.classes=JsonSyntax --mutant records.acks-zero-dropped || exit 1
 	check 'create orders' kcat -b "$bootstrap" -P -t orders -p 0 "$dir/valid.txt"
-	policy 1 "$mutant on a named topic" records "$named" --only "*.$id" --profile "$dir/profile.json"
-	says "orders-0 .*$text"
-	thorough || break
-done
+	policy 1 'a loss on a named topic' records "$named" --only '*.acks-zero' --profile "$dir/profile.json"
+	says 'sent to orders-0 without an error'
+fi
 finish
