@@ -116,7 +116,7 @@ struct cf_decision cf_next(const struct cf_attempt *attempts, size_t count, bool
 	if (decision.action == CF_DONE && decision.verdict == CF_FAIL && !is_confirmed) {
 		decision.verdict = CF_INCONCLUSIVE;
 		decision.kind = CF_KIND_NOT_REACHED;
-		decision.doubt = obstacle->too_often ? obstacle->too_often : "each attempt met another obstacle";
+		decision.doubt = obstacle->too_often ? obstacle->too_often : "each attempt met a different problem";
 	}
 	return decision;
 }

@@ -254,7 +254,7 @@ static void check_id(void *arg, const struct id *id)
 
 	if (is_foreign(checking->ids, id))
 		kt_fail(checking->err, KT_EUSAGE,
-			"the guard blocked %s, because %s %.100s may belong to another client: %s",
+			"kassay blocked %s, because %s %.100s may belong to another client: %s",
 			kw_api_name(checking->api), kinds[id->kind].name, id->text, kinds[id->kind].advice);
 }
 

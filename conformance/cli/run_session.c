@@ -199,8 +199,8 @@ static json_t *write_interim(struct cf_run_session *session, json_t *rows, const
 void cf_session_on_stage(void *arg, enum cf_run_stage stage, json_t *rows)
 {
 	static const char *const tested[CF_STAGES] = {
-		[CF_BASICS] = "only the basics",
-		[CF_CLIENT_TASKS] = "the basics and the real clients' ordinary tasks",
+		[CF_BASICS] = "only the basic checks",
+		[CF_CLIENT_TASKS] = "the basic checks and the real clients' ordinary tasks",
 		[CF_CORE_CASES] = "the workflows and Kafka's rules, but no variations",
 	};
 	struct cf_run_session *session = arg;

@@ -96,7 +96,7 @@ static void what_text(const struct cf_exchange *exchange, char *out, size_t size
 		snprintf(out, size, "%s %d", name, exchange->version);
 }
 
-/* "Produce 9, 104 bytes, answered after 0.001200 s with 60 bytes, INVALID_RECORD (87)" */
+/* "Produce 9, 104 bytes, response after 0.001200 s with 60 bytes, INVALID_RECORD (87)" */
 static void line_text(const struct cf_exchange *exchange, char *out, size_t size)
 {
 	const struct cf_frame *request = exchange->request, *response = exchange->response;
@@ -112,7 +112,7 @@ static void line_text(const struct cf_exchange *exchange, char *out, size_t size
 		return;
 	if (request) {
 		seconds_text(elapsed(request->end.time_us, response->end.time_us), took);
-		n += (size_t)snprintf(out + n, size - n, ", answered after %s", took);
+		n += (size_t)snprintf(out + n, size - n, ", response after %s", took);
 	}
 	if (can_read_response(exchange) && is_whole(response))
 		errors_text(exchange, errors, sizeof errors);

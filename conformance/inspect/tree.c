@@ -210,9 +210,12 @@ void cf_tree_close(struct cf_tree *tree)
 		fputs("]}", tree->out);
 }
 
+enum { LABEL_SIZE = 64 };
+
 /* JSON keeps the names that scripts rely on. */
-static const char *label_of(const char *name)
+static const char *label_of(const char *name, char label[static LABEL_SIZE])
 {
+	const char *verb = strrchr(name, ' ');
 	static const char *const labels[][2] = {
 		{"in all", "total"}, {"its log says", "Kafka would log"}, {"taken for granted", "assumptions"},
 		{"meters that move", "metrics changed"}};
@@ -220,13 +223,16 @@ static const char *label_of(const char *name)
 	for (size_t i = 0; i < sizeof labels / sizeof *labels; i++)
 		if (strcmp(name, labels[i][0]) == 0)
 			return labels[i][1];
-	return name;
+	if (!verb || strcmp(verb, " answers") != 0)
+		return name;
+	snprintf(label, LABEL_SIZE, "%.*s returns", (int)(verb - name), name);
+	return label;
 }
 
 void cf_tree_leaf(struct cf_tree *tree, const struct cf_place *place, const char *name, json_t *value, const char *text,
 		  bool wrong)
 {
-	char *own = NULL, number[24];
+	char *own = NULL, number[24], label[LABEL_SIZE];
 
 	if (!tree->out || tree->depth > CF_TREE_DEPTH) {
 		json_decref(value);
@@ -245,7 +251,7 @@ void cf_tree_leaf(struct cf_tree *tree, const struct cf_place *place, const char
 		text = number;
 	if (!text)
 		text = own = value ? json_dumps(value, JSON_ENCODE_ANY) : NULL;
-	print_line(tree, place, place->none ? label_of(name) : name, text, wrong);
+	print_line(tree, place, place->none ? label_of(name, label) : name, text, wrong);
 	free(own);
 	json_decref(value);
 }

@@ -55,7 +55,7 @@ static void write_grade(const struct cf_judgement *grade)
 				  !cf_shows_crash(worst->row) && cf_is_judged_by_core(grade->coverage);
 
 		set_problem(entry,
-			    json_sprintf("%s%s", json_string_value(phrase), is_by_core ? "; by its core cases" : ""),
+			    json_sprintf("%s%s", json_string_value(phrase), is_by_core ? "; no real client ran" : ""),
 			    worst);
 		json_decref(phrase);
 		if (cf_kind_is_gap(worst->row->own.kind))

@@ -207,7 +207,7 @@ static const char *reason_for(const struct cf_judgement *grade, const struct rul
 	if (!coverage->is_complete)
 		return coverage->remark;
 	if (grade->stopped_core)
-		return cf_store_printf(store, "another fault has stopped case %s", grade->stopped_core->id);
+		return cf_store_printf(store, "another bug has stopped case %s", grade->stopped_core->id);
 	return "no real client has done its task, or most of its cases are inconclusive";
 }
 

@@ -159,7 +159,7 @@ json_t *cf_baseline_line(json_t *result)
 	if (!baseline)
 		return NULL;
 	if (unsteady > 0)
-		snprintf(suffix, sizeof suffix, " (%zu with an unsteady symptom)", unsteady);
+		snprintf(suffix, sizeof suffix, " (%zu with a flaky symptom)", unsteady);
 	return json_sprintf("Compared with %s: %zu newly failing, %zu no longer tested, %zu fixed, %zu known to fail%s",
 			    cf_text(baseline, "file"), json_array_size(json_object_get(baseline, "new")),
 			    json_array_size(json_object_get(baseline, "untested")),
@@ -417,7 +417,7 @@ static void add_warnings(json_t *remarks, json_t *result)
 							    "not counted as failures",
 							    cf_text(target, "releaseProfile")));
 	add_known_bugs(remarks, result);
-	add_remark(remarks, result, "withheld", "for safety, kassay withheld requests of case");
+	add_remark(remarks, result, "withheld", "for safety, kassay skipped requests of case");
 	add_remark(remarks, result, "notReadBack", "could not read back the records of case");
 	add_remark(remarks, result, "leftBehind", "could not delete the test resources of case");
 	add_remark(remarks, result, "unrestored", "CLUSTER CHANGE NOT REVERTED after case");

@@ -62,7 +62,7 @@ struct cf_line cf_line_of(json_t *entry)
 	if (*problem && strcmp(status, CF_NOT_OFFERED) != 0)
 		line.remark = problem;
 	if (!*line.remark && strcmp(cf_text(others ? others : entry, "grade"), CF_WORKS) == 0 && lacks_client(entry))
-		line.remark = "by its core cases; no real client ran";
+		line.remark = "by raw requests; no real client ran";
 	if (strcmp(status, CF_NOT_OFFERED) == 0)
 		return (struct cf_line){
 			.word = CF_NOT_OFFERED, .remark = line.remark, .is_bad = cf_workflow_unmet(entry)};

@@ -83,7 +83,7 @@ static void note_letters(struct cf_scan *scan)
 	if (valid > 0 && scan->payloads->checks.n == 0) {
 		totals->unchecked += valid;
 		cf_scan_report_note(scan->report,
-				    "%" PRId64 " of the original records cannot be judged without schemas", valid);
+				    "%" PRId64 " of the original records cannot be checked without schemas", valid);
 	} else if (valid > 0) {
 		cf_scan_report_note(scan->report,
 				    "%" PRId64

@@ -427,7 +427,7 @@ const struct cf_invariant cf_invariants[] = {
 	 "Partitions are numbered from 0, and the leader and ISR members "
 	 "are among the replicas",
 	 KW_API_Metadata, "topics", .check = check_partitions},
-	{"invariants.configs", "Config names are unique and sensitive values are withheld", KW_API_DescribeConfigs,
+	{"invariants.configs", "Config names are unique and sensitive values are hidden", KW_API_DescribeConfigs,
 	 "results", .check = check_configs},
 	{"invariants.created-configs", "The configs in a CreateTopics response have a valid source",
 	 KW_API_CreateTopics, "topics.configs", check_config_source, CF_KIND_FATAL_VALUE, "configSource", "topic-admin",

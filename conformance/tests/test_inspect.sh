@@ -197,19 +197,19 @@ says 'log recovery +keeps all 465 bytes'
 
 # What Kafka would answer.
 expect 1 'the newest' inspect fixtures/incidents/S03.json
-says 'Kafka 4.4 answers +INVALID_RECORD \(87\)$'
+says 'Kafka 4.4 returns +INVALID_RECORD \(87\)$'
 expect 1 'another release' inspect --release 4.1.1 fixtures/incidents/S03.json
-says 'Kafka 4.1 answers +INVALID_RECORD \(87\)$'
+says 'Kafka 4.1 returns +INVALID_RECORD \(87\)$'
 says 'would log +Inconsistent batch offset range \[0, 0\] and count of records 2 in topic partition topic-0$'
 says 'metrics changed +InvalidOffsetOrSequenceRecordsPerSec \+1, FailedProduceRequestsPerSec \+1$'
 says 'assumptions +the batch is sent in a Produce v3 request, to a topic with default configs$'
 head -c 521 <(unhex <"$data/kafka-4.4.0-none.hex") >"$dir/batch"
 expect 1 'a time to come' inspect --release 4.4 --now 1795990000000 "$dir/batch"
-says 'Kafka 4.4 answers +INVALID_TIMESTAMP \(32\)$'
+says 'Kafka 4.4 returns +INVALID_TIMESTAMP \(32\)$'
 says 'error in record 0 +Timestamp 1795995367737 of message with offset 0 is out of range'
 says 'first at byte 0 of batch 0: record 0: Timestamp 1795995367737'
 expect 0 'which 3.9 did not mind' inspect --release 3.9 --now 1795990000000 "$dir/batch"
-says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
+says 'Kafka 3.9 returns +NONE \(0\), based on the batch alone; broker state is not considered$'
 expect 0 'nor a topic with another limit' inspect --release 4.4 --now 1795990000000 "$dir/batch" \
 	--topic-config message.timestamp.after.max.ms=9000000
 expect 1 'a topic with a smaller limit' inspect --topic-config max.message.bytes=520 "$dir/batch"
@@ -224,9 +224,9 @@ cat >"$dir/old.json" <<-'X'
 	{"batches": [{"magic": 1, "records": [{"key": "k", "value": "v", "timestamp": 1}]}]}
 X
 expect 1 'an old message' inspect --release 4.0 "$dir/old.json"
-says 'Kafka 4.0 answers +INVALID_RECORD \(87\)$'
+says 'Kafka 4.0 returns +INVALID_RECORD \(87\)$'
 expect 1 'which 3.9 took' inspect --release 3.9 "$dir/old.json"
-says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
+says 'Kafka 3.9 returns +NONE \(0\), based on the batch alone; broker state is not considered$'
 says 'assumptions +the batch is sent in a Produce v2 request, '
 # Produce 2 with two messages of magic 1: the whole record set is judged.
 {
@@ -235,14 +235,14 @@ says 'assumptions +the batch is sent in a Produce v2 request, '
 	echo '0000000000000001 00000016 eb2ed3ae 01 00 0000000000000001 ffffffff 00000000'
 } >"$dir/produce2.hex"
 expect 1 'an old request, whose crc is wrong' inspect --release 3.9 "$dir/produce2.hex"
-says 'Kafka 3.9 answers +CORRUPT_MESSAGE \(2\)$'
+says 'Kafka 3.9 returns +CORRUPT_MESSAGE \(2\)$'
 crc=$(sed -n 's/.*computed: \(........\).*/\1/p' "$dir/log" | head -1)
 sed -i "s/eb2ed3ae/$crc/" "$dir/produce2.hex"
 expect 0 'an old request' inspect --release 3.9 "$dir/produce2.hex"
-says 'Kafka 3.9 answers +NONE \(0\), based on the batch alone; broker state is not considered$'
+says 'Kafka 3.9 returns +NONE \(0\), based on the batch alone; broker state is not considered$'
 says 'assumptions +the batch is sent in a Produce v2 request, '
 expect 1 'which 4.0 does not serve' inspect --release 4.0 "$dir/produce2.hex"
-says 'Kafka 4.0 answers +no response: Kafka closes the connection$'
+says 'Kafka 4.0 returns +no response: Kafka closes the connection$'
 says 'Kafka 4.0 supports Produce v3 to v12, not v2$'
 expect 2 'no such release' inspect --release 2.8 "$dir/batch"
 says 'must be one of 3.9, 4.0, 4.1, 4.2, 4.3, 4.4, not "2.8"'

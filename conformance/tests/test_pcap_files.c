@@ -58,7 +58,7 @@ static void shown_as_trees(void **state)
 	(void)state;
 	make_all();
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
-	says("exchange 1            connection 1, 0.003000 s, ApiVersions 99, 16 bytes, answered after 0.001000 s with "
+	says("exchange 1            connection 1, 0.003000 s, ApiVersions 99, 16 bytes, response after 0.001000 s with "
 	     "14 bytes, UNSUPPORTED_VERSION (35)");
 	says("ApiVersions v0 response");
 	says("wrong: byte 16 of topics: ");
@@ -86,8 +86,8 @@ static void some_of_it(void **state)
 	assert_int_equal(inspector.faults, 0);
 	assert_null(strstr(text, "connection 1"));
 	assert_null(strstr(text, "frame"));
-	says("connection 2, 0.011000 s, SaslHandshake 0, 23 bytes, answered after 0.001000 s with 14 bytes");
-	says("connection 2, 0.013000 s, SASL token, 14 bytes, answered after 0.001000 s with 4 bytes");
+	says("connection 2, 0.011000 s, SaslHandshake 0, 23 bytes, response after 0.001000 s with 14 bytes");
+	says("connection 2, 0.013000 s, SASL token, 14 bytes, response after 0.001000 s with 4 bytes");
 	/* What is wrong is shown whole in brief, too. */
 	assert_int_equal(show(&(struct cf_pcap_filter){.api = 3, .brief = true}, false, &inspector, &err), 0);
 	assert_int_equal(inspector.faults, 1);
@@ -242,7 +242,7 @@ static void very_many_at_once(void **state)
 	}
 	assert_int_equal(show(&filter, false, &inspector, &err), 0);
 	assert_int_equal(inspector.faults, 0);
-	says("Metadata 1, 20 bytes, answered after 1.002000 s with 20 bytes");
+	says("Metadata 1, 20 bytes, response after 1.002000 s with 20 bytes");
 	says("the request for this response was not captured, or kassay discarded it to save memory");
 }
 

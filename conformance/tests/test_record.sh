@@ -36,8 +36,8 @@ wait "$pid" 2>/dev/null
 
 expect 1 'the recording' conformance inspect --brief "$dir/session.pcap"
 says '3 errors; first at request of exchange [0-9]+: '
-says 'Produce [0-9]+, [0-9]+ bytes, answered after'
-says 'Fetch [0-9]+, [0-9]+ bytes, answered after .* with [0-9]{6} bytes'
+says 'Produce [0-9]+, [0-9]+ bytes, response after'
+says 'Fetch [0-9]+, [0-9]+ bytes, response after .* with [0-9]{6} bytes'
 says 'remark +acks=0: no response is expected'
 says 'wrong: invalid frame size'
 equal 'brokers in it' "$(grep -oE 'broker 127[^,]*' "$dir/log" | sort -u | wc -l)" 3

@@ -53,7 +53,7 @@ enum fb_outcome fb_update_features(struct fb_request *req)
 	response->errorMessage = kw_str(answer.errorMessage || !fb_updates_singly(req->cluster->release)
 					? answer.errorMessage : "");
 	if (answer.errorCode)
-		fb_log_line(KASSAY_INFO, "UpdateFeatures refused (%s): %s", kw_error_name(answer.errorCode),
+		fb_log_line(KASSAY_INFO, "UpdateFeatures rejected (%s): %s", kw_error_name(answer.errorCode),
 			    answer.errorMessage ? answer.errorMessage : "");
 	return results(req, &answer, response) ? FB_REPLY : FB_CLOSE;
 }

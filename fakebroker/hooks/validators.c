@@ -339,7 +339,7 @@ static int run(struct link *link, const struct kassay_record *view, struct fb_re
 	if (verdict.error == KW_ERR_INVALID_TIMESTAMP)
 		out->error = KW_ERR_INVALID_TIMESTAMP;
 	if (!out->text[0])
-		snprintf(out->text, sizeof out->text, "refused by %s", name);
+		snprintf(out->text, sizeof out->text, "rejected by %s", name);
 	return KASSAY_REFUSE;
 }
 

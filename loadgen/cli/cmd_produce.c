@@ -196,9 +196,9 @@ static const struct kt_cli cli = {
 	.common = "bootstrap-server command-config topic partitions rate duration size illegal group out",
 	.exits = {"every response was as expected, and every record is accounted for (if verification is on)",
 		  "the verification failed, or a response was unexpected",
-		  "invalid usage, or the output directory cannot be used",
+		  "invalid usage, a topic that others use, or an output directory that cannot be used",
 		  "the cluster cannot be reached, or the disk is full",
-		  "interrupted, or the verification is incomplete"},
+		  "interrupted, the verification is incomplete, or less than half of a fixed --rate was reached"},
 };
 
 static int list_illegal(void)

@@ -78,7 +78,7 @@ static int produce(rd_kafka_t *rk, rd_kafka_topic_t *rkt, const struct lg_draft 
 	rd_kafka_resp_err_t code = lg_rd_produce(rk, rkt, draft, sighting);
 
 	if (code)
-		return kt_fail(err, KT_EUSAGE, "librdkafka refused to send a record for --show-rdkafka-view: %s",
+		return kt_fail(err, KT_EUSAGE, "librdkafka did not accept a record for --show-rdkafka-view: %s",
 			       rd_kafka_err2str(code));
 	return 0;
 }

@@ -30,7 +30,7 @@ static void show(struct lg_ticker *ticker, int64_t now)
 	int64_t acked = counters->acked;
 	double seconds = (double)(now - ticker->start) / 1e9, last = (double)(now - ticker->logged) / 1e9;
 
-	fprintf(stderr, "\r\033[K%s  %.0f s  sent %lld  acked %lld (%.0f/s)  refused %lld  failed %lld  p99 %.2f ms",
+	fprintf(stderr, "\r\033[K%s  %.0f s  sent %lld  acked %lld (%.0f/s)  rejected %lld  failed %lld  p99 %.2f ms",
 		ticker->load->phase->name, seconds, (long long)counters->sent, (long long)acked,
 		last > 0 ? (double)(acked - ticker->acked) / last : 0,
 		(long long)(counters->refused + counters->refused_with_batch), (long long)counters->failed,

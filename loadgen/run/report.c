@@ -112,7 +112,7 @@ static void report_counts(const struct lg_load *load, FILE *out)
 	fprintf(out, "\n  acked        %-10" PRId64 " %.1f records/s%s\n", (int64_t)counters->acked,
 		lg_load_rate(load, counters->acked, lg_load_end(load)),
 		load->phase->acks == 0 ? " (only written to the connection, because acks=0 gets no response)" : "");
-	fprintf(out, "  refused      %-10" PRId64 " (plus %" PRId64 " valid records batched with an invalid one)"
+	fprintf(out, "  rejected     %-10" PRId64 " (plus %" PRId64 " valid records batched with an invalid one)"
 		"; failed %" PRId64 ", outcome unknown %" PRId64,
 		(int64_t)counters->refused, (int64_t)counters->refused_with_batch,
 		(int64_t)counters->failed, (int64_t)counters->unknown);
@@ -212,7 +212,7 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 	if (tally.lost > 0 && load->phase->acks == 0)
 		fprintf(out, "               the lost records may only be late: with acks=0, the final read cannot "
 			"wait for a slow or throttling broker\n");
-	fprintf(out, "               refused but in the log: %" PRId64 ", unacknowledged but in the log: %" PRId64 "\n",
+	fprintf(out, "               rejected but in the log: %" PRId64 ", unacknowledged but in the log: %" PRId64 "\n",
 		tally.refused_present, tally.unacked_present);
 	if (tally.unsent_present > 0)
 		fprintf(out, "               never sent but in the log: %" PRId64 "\n", tally.unsent_present);

@@ -203,7 +203,7 @@ static void tell_end(const struct lg_run *run, int i)
 	const struct lg_load *load = &run->phases[i].load;
 	const struct lg_counters *counters = &load->counters;
 
-	fprintf(stderr, "loadgen: phase %s ended at %.1f s: sent %lld, acked %lld, refused %lld, failed %lld\n",
+	fprintf(stderr, "loadgen: phase %s ended at %.1f s: sent %lld, acked %lld, rejected %lld, failed %lld\n",
 		load->phase->name, (double)(lg_now() - run->start) / 1e9, (long long)counters->sent,
 		(long long)counters->acked, (long long)(counters->refused + counters->refused_with_batch),
 		(long long)counters->failed);

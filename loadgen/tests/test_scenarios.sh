@@ -208,7 +208,7 @@ expect 1 'too much unavailability' produce -t down -e wire -n 10 --allow-errors 
 curl -fsSo /dev/null -X PUT "$control/v1/rules/view" -d '{"match": {"api": "Produce", "topic": "view", "nth": 2},
 	"action": {"errorAfterApply": "REQUEST_TIMED_OUT"}}'
 expect 4 "a timeout of librdkafka's view" produce -t view -e wire -n 1 -k 3 -i null-key=0.0001 --show-rdkafka-view
-says 'refused but in the log: 0, unacknowledged but in the log: 3'
+says 'rejected but in the log: 0, unacknowledged but in the log: 3'
 rule fatal '{"error": "OUT_OF_ORDER_SEQUENCE_NUMBER"}'
 expect 1 'a fatal error ends the phase' produce -t fatal -r 100 -d 30 -X enable.idempotence=true
 says 'ended early: the producer failed fatally'

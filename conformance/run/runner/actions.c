@@ -103,7 +103,7 @@ static void set_ceiling(const struct cf_runner *runner, const struct cf_schedule
 
 static void announce(json_t *row)
 {
-	fprintf(cf_notice(), "conformance run: checking a fault that may stop clients: %s: ", cf_text(row, "id"));
+	fprintf(cf_notice(), "conformance run: checking a bug that may stop clients: %s: ", cf_text(row, "id"));
 	kt_put_clean(stderr, cf_text(row, "reason"));
 	fputc('\n', stderr);
 }

@@ -142,7 +142,7 @@ json_t *cf_baseline_load(struct cf_baseline *baseline, const char *file, struct 
 			cf_text(json, "incomplete"));
 	else if (cf_integer(json, CF_BASELINE_MARK, CF_BASELINE_FORMAT) < CF_BASELINE_FORMAT)
 		kt_fail(warning, KT_EUSAGE,
-			"warning: the baseline %s is of an earlier release, which told fewer failures apart; "
+			"warning: the baseline %s is of an earlier release, which distinguished fewer failures; "
 			"save the baseline again, or merge it with a new result",
 			file);
 	return json;

@@ -95,7 +95,7 @@ static void write_block_reason(const struct cf_scheduler *sched, json_t *row, co
 		[CF_STOP_IS_SLOW] = "the broker does not stop in time",
 		[CF_SET_UP_CRASHES] = "its set-up crashes the broker",
 		[CF_ORDINARY_TASK_FAILS] = "the client fails the workflow's ordinary task",
-		[CF_OVER_BUDGET] = "it may meet a fault that has already cost the run too much time",
+		[CF_OVER_BUDGET] = "it may meet a bug that has already cost the run too much time",
 	};
 	char cause[CF_CAUSE_SIZE];
 
@@ -103,7 +103,7 @@ static void write_block_reason(const struct cf_scheduler *sched, json_t *row, co
 		return;
 	cf_task_id(sched, c->depends_on, cause);
 	if (c->evidence && task->block_reason != CF_SET_UP_CRASHES)
-		set_reason(row, json_sprintf("stopped by the fault that %s shows: %s", cause, cf_text(row, "reason")));
+		set_reason(row, json_sprintf("stopped by the bug that %s shows: %s", cause, cf_text(row, "reason")));
 	else
 		set_reason(row, json_sprintf("not run, because %s: see %s", because[task->block_reason], cause));
 	json_object_del(row, "differences");

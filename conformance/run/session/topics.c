@@ -456,7 +456,7 @@ int cf_topics_create(struct cf_session *session, struct kt_err *err)
 
 	if (session->instance->cas->traits.places_replicas && !cf_target_assigns(session->target))
 		return kt_fail(err, KT_EABSENT,
-			       "the case places a replica on another broker, but the cluster refuses or ignores "
+			       "the case places a replica on another broker, but the cluster rejects or ignores "
 			       "replica assignments");
 	cf_case_access(session->instance->cas, find_append, &appends);
 	json_object_foreach(session->instance->cas->topics, variable, spec) {

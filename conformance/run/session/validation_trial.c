@@ -241,7 +241,7 @@ static json_t *read_overrides(struct trial *trial, const char *resource)
 	response = cf_read_configs(&trial->link, (enum cf_config_resource)subject->type, resource, &trial->err);
 	json_array_foreach (cf_at(response, "results[0].configs"), i, config) {
 		if (subject->type == CF_CONFIG_BROKER && !json_object_get(config, "configSource"))
-			obstacle = "DescribeConfigs does not tell which configs are dynamic";
+			obstacle = "DescribeConfigs does not show which configs are dynamic";
 		if (cf_integer(config, "configSource", 0) != override_source(subject))
 			continue;
 		json_object_set(overrides, cf_text(config, "name"), json_object_get(config, "value"));

@@ -8,7 +8,7 @@ const struct cf_arg cf_args_produce[] = {
 	{"partition", CF_ARG_INT, false, "partition index (default: 0)"},
 	{"ifPresent", CF_ARG_BOOL, false, "true: skip the step if an auto-created topic lacks the partition"},
 	{"batches", CF_ARG_ARRAY, true, "valid or invalid batches, as described in docs/reference/records.md"},
-	{"acks", CF_ARG_INT, false, "acks of the request (default: -1); with 0, no response is read"},
+	{"acks", CF_ARG_INT, false, "acks of the request (default: -1); with 0, expect \"answer\": \"none\""},
 	{"transactionalId", CF_ARG_STR, false, "transactional id of the request (default: null)"},
 	{"timeoutMs", CF_ARG_INT, false, "timeout of the Produce request in ms (default: 5000)"},
 	{"other", CF_ARG_BOOL, false, "true: send the request to a broker that is not the leader"},

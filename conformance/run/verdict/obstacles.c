@@ -107,7 +107,7 @@ static enum cf_obstacle find_stand_in(const struct scene *scene)
 	if (!scene->run->stand_ins || !cf_stand_ins_explain(scene->j))
 		return CF_NO_OBSTACLE;
 	return cf_because(scene->j, CF_OBSTACLE_FOREIGN_ID,
-			  "the guard replaced an id that may belong to another client, which may be why the broker "
+			  "kassay replaced an id that may belong to another client, which may be why the broker "
 			  "returned %s: capture the id from a response",
 			  kw_error_name(scene->j->error));
 }
@@ -333,7 +333,7 @@ static enum cf_obstacle find_wrong_leader(const struct scene *scene)
 	else if (run->target->limits && cf_is_vague_denial(run->target->limits->assignment_error))
 		obstacle = CF_OBSTACLE_UNCLEAR_DENIAL;
 	return cf_because(scene->j, obstacle,
-			  "the case needs the tested broker to lead its partitions, but the cluster refuses or ignores "
+			  "the case needs the tested broker to lead its partitions, but the cluster rejects or ignores "
 			  "replica assignments");
 }
 

@@ -44,7 +44,7 @@ holds "$result" '.workflows[] | select(.name == "produce") |
 	.status == "works" and .grade == "works" and .passed == 3'
 says '^FAIL: looking up an offset by timestamp gives a wrong result; [0-9]+ cases fail; 2 of 3 workflows work'
 says ', 1 fails$'
-says '^  seek +fails.* 0/[0-9]+  looking up an offset by timestamp gives a wrong result; by its core cases$'
+says '^  seek +fails.* 0/[0-9]+  looking up an offset by timestamp gives a wrong result; no real client ran$'
 check 'Markdown has the headline' grep -q '^\*\*FAIL: .*, 1 fails' "$dir/out/summary.md"
 check 'and so has the page' grep -q 'class="headline" data-exit="1">FAIL: .*, 1 fails' "$dir/out/report.html"
 

@@ -56,7 +56,7 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	on_terminal() { script -qec "stty cols 80; NO_COLOR=1 $(printf '%q ' "$@")" /dev/null; }
 	expect 1 'a failure on a terminal' on_terminal "$c" run -b "$bootstrap"
 	says '^conformance run: connecting'
-	says '^  works \(by its core cases; no real client ran\): produce, '
+	says '^  works \(by raw requests; no real client ran\): produce, '
 	says '^  seek +limited '
 	sed -i 's/\r$//; s/.*\r\x1b\[K//' "$dir/log"
 	check 'it fits 40 lines of 80 columns' awk 'length > 80 || NR > 40 {exit 1}' "$dir/log"
@@ -64,7 +64,7 @@ if [ -n "${CI:-}" ] || script -qec true /dev/null </dev/null; then
 	last_screen() { shown "$1" | sed -nE '/^(PASS|FAIL|INCOMPLETE)/,$p'; }
 	expect 0 'unread records' last_screen '.cases[0] += {notReadBack: "denied", withheld: "unsafe"}'
 	says '^could not read back the records'
-	says '^for safety, kassay withheld'
+	says '^for safety, kassay skipped'
 	expect 0 'many problems' last_screen \
 		'.cases += [.cases[1] + (.workflows[] | {workflow: .name, core: false, verdict: "disabled"})]'
 	says '^  produce +partly tested: [0-9]+ of [0-9]+ cases'

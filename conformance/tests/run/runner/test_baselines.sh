@@ -152,7 +152,7 @@ save "$dir/baseline.json"
 holds "$dir/baseline.json" '.runs == 2 and (.unsteady | map(.errorCode) == [42])'
 rules "$steady" "$(limited 4 "$(strike groups.own-1)")"
 expect 0 'but not to a merged one, if the last repeat passes' gate '*.own-*'
-says ' 0 fixed, 2 known to fail \(1 with an unsteady symptom\)'
+says ' 0 fixed, 2 known to fail \(1 with a flaky symptom\)'
 holds "$result" '.cases[] | select(.id == "groups.own-1") | [.attempts[].verdict] == ["fail", "fail", "fail", "pass"]'
 rules "$steady" "$(strike groups.own-1)"
 expect 1 'a case that always passed, and now fails every repeat' gate '*.own-*'
@@ -171,7 +171,7 @@ launch() {
 		-- bash "$dir/launcher"
 }
 expect 0 'a bug that is decided at startup' launch "$(strike groups.own-1)" ''
-says '1 with an unsteady symptom'
+says '1 with a flaky symptom'
 expect 1 'unless it outlasts the restart' launch "$(strike groups.own-1)" "$(strike groups.own-1)"
 expect 1 'a pass after a crash in a repeat shows nothing' launch "$(limited 1 "$(strike groups.own-1)"),$(
 	rule Produce '"record": {"value": "groups.own-1"}' '"events": [{"stopNode": {"node": 1}}], "close": true')" ''

@@ -39,7 +39,7 @@ rm "$KASSAY_DATA/cases/configs/versions.json"
 expect 0 'a good broker' run --require group-admin,routing
 status 'all core cases passed' group-admin works
 status 'a workflow without cases' compaction untested
-says '^  group-admin +works +3/3  by its core cases; no real client ran$'
+says '^  group-admin +works +3/3  by raw requests; no real client ran$'
 says '^This run does not show that applications work: [0-9]+ workflows were not tested'
 holds "$out/result.json" '.causes == []'
 cp "$out/result.json" "$dir/good.json"

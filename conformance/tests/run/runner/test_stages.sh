@@ -74,7 +74,7 @@ expect 0 'also with that baseline' launch "$(rule CreateTopics "$fails")" --base
 expect 1 'a request without a response' launch "$(rule OffsetCommit '{"blackHole": true}')" --profile "$dir/hasty.json"
 holds "$result" '[.causes[].cases[0]] | contains(["sanity.commit", "records.crc.flipped-byte"])'
 holds "$result" '.cases[] | select(.id == "offsets.store.groups") | .blockedBy == "sanity.commit"'
-says '^conformance run: checking a fault that may stop clients: sanity.commit'
+says '^conformance run: checking a bug that may stop clients: sanity.commit'
 
 # ---- crashes and hangs
 expect 1 'a basic that crashes the broker' launch "$(rule ListOffsets "$crashes")"

@@ -55,7 +55,7 @@ cp "$result" "$dir/baseline.json"
 ignored() {
 	echo "$2 $3" >"$dir/fault"
 	expect 1 "$1 ignores the flag for $4" run "${@:5}"
-	says "withheld requests of case .*: the broker ignores validateOnly in $1 for $4"
+	says "skipped requests of case .*: the broker ignores validateOnly in $1 for $4"
 	holds "$result" '[.cases[] | select(.kind == "validation-applied").id] == ["setup.validate-only.'"$1"'"]'
 	equal 'and everything is as before' "$(state)" "$before"
 }
@@ -193,7 +193,7 @@ rm "$KASSAY_DATA/cases/configs/own.json"
 check 'the history has changes of broker 1' test "$(alterations 1)" -gt 0
 curl -fsS -X DELETE "$control/v1/requests" >/dev/null
 expect 0 'a default run beside a password' run "${default[@]}" --baseline "$dir/baseline.json"
-says 'withheld requests of case .* include the sensitive config listener.name.plaintext.ssl.keystore.password'
+says 'skipped requests of case .* include the sensitive config listener.name.plaintext.ssl.keystore.password'
 expect 0 'a cluster-wide one' run --cluster-wide --only 'configs.*'
 equal 'neither names that broker' "$(alterations 1)" 0
 check "the cluster's defaults are still tested" test "$(alterations '')" -gt 50
