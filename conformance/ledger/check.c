@@ -423,6 +423,13 @@ static void report_unexplained(struct check *check, size_t index, const struct c
 		check->ledger->has_plain_duplicate = true;
 }
 
+static bool matches_a_write(const struct check *check, size_t index)
+{
+	const struct cf_write *source = find_source(check, index, false);
+
+	return source && (size_t)(source - check->ledger->writes) >= check->ledger->match.write;
+}
+
 static void check_record(struct check *check, size_t index)
 {
 	struct cf_ledger *ledger = check->ledger;
@@ -438,10 +445,10 @@ static void check_record(struct check *check, size_t index)
 	}
 	bool may_be_foreign = ledger->is_shared && !assumed;
 
-	if (may_be_foreign && (!ledger->matches_content || offset < ledger->matches_from))
+	if (may_be_foreign && (!ledger->match.is_on || offset < ledger->match.offset))
 		return;
 	found = find_unseen(check, index, &base);
-	if (!found && may_be_foreign && !find_source(check, index, false))
+	if (!found && may_be_foreign && !matches_a_write(check, index))
 		return;
 	if (!found) {
 		report_unexplained(check, index, assumed);

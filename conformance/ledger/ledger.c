@@ -248,6 +248,15 @@ static void acknowledge_retry(struct cf_ledger *ledger, size_t index, int64_t of
 		ledger->first_open = index;
 }
 
+void cf_ledger_reject(struct cf_ledger *ledger, size_t index)
+{
+	if (index >= ledger->nwrites || ledger->writes[index].state != CF_IN_DOUBT)
+		return;
+	displace(ledger, index);
+	ledger->writes[index].state = CF_REJECTED;
+	ledger->malformed -= ledger->writes[index].is_malformed;
+}
+
 void cf_ledger_settle(struct cf_ledger *ledger, size_t index, int error, int64_t base_offset)
 {
 	if (index >= ledger->nwrites)
@@ -259,10 +268,8 @@ void cf_ledger_settle(struct cf_ledger *ledger, size_t index, int error, int64_t
 		acknowledge_retry(ledger, index, base_offset);
 	} else if (!error) {
 		acknowledge(ledger, index, base_offset);
-	} else if (!leaves_doubt(error) && write->state == CF_IN_DOUBT) {
-		displace(ledger, index);
-		write->state = CF_REJECTED;
-		ledger->malformed -= write->is_malformed;
+	} else if (!leaves_doubt(error)) {
+		cf_ledger_reject(ledger, index);
 	}
 }
 

@@ -51,9 +51,13 @@ struct cf_ledger {
 	bool shares_producer_id;   /* two producers may have one, so only the same records are a retry */
 	bool is_void;		   /* nothing is known any more, as after the topic's deletion */
 	int64_t deleted_before;	   /* by DeleteRecords */
-	/* From this offset on, a record of a shared log that has a write's content is taken for that write. */
-	bool matches_content;
-	int64_t matches_from;
+	/* In a shared log, a record from `offset` on is taken for a write from index `write` on with the same content.
+	 */
+	struct cf_content_match {
+		bool is_on;
+		int64_t offset;
+		size_t write;
+	} match;
 
 	struct cf_write *writes;
 	size_t nwrites, writes_capacity;
@@ -111,6 +115,8 @@ void cf_ledger_fini(struct cf_ledger *ledger);
 size_t cf_ledger_send(struct cf_ledger *ledger, struct kw_slice records);
 /* Notes the response to a write. */
 void cf_ledger_settle(struct cf_ledger *ledger, size_t index, int error, int64_t base_offset);
+/* Notes that a write in doubt must not be stored. */
+void cf_ledger_reject(struct cf_ledger *ledger, size_t index);
 /* Notes that an EndTxn has succeeded. */
 void cf_ledger_end_transaction(struct cf_ledger *ledger, int64_t producer_id, int epoch, bool committed);
 

@@ -354,6 +354,8 @@ static bool judge_response(struct cf_offer *offer, struct flight *flight, struct
 			log->in_doubt += valid;
 		else if (is_one_way)
 			demand(offer, flight, i, valid > 0);
+		else if (error)
+			cf_ledger_reject(&log->entry->ledger, flight->writes[i]); /* a producer reports it as failed */
 		if (is_one_way && flight->was_closed && !has_invalid(request))
 			log->disconnected += valid;
 	}
@@ -480,14 +482,15 @@ static struct cf_tally await_records(const struct cf_offer *offer, struct cf_off
 {
 	int64_t began = kc_now_ms();
 	size_t known = json_array_size(stored);
+	const struct cf_ledger *ledger = &log->entry->ledger;
 	struct cf_tally tally;
 
 	do {
 		cf_offer_read_log(offer, log, stored, err);
 		*finding = log->entry->finding;
-		cf_ledger_check_retries(&log->entry->ledger, finding);
+		cf_ledger_check_retries(ledger, finding);
 		may_wait &= !finding->kind && json_array_size(stored) == known && !err->code;
-		tally = cf_ledger_check_kept(&log->entry->ledger, log->first_write, finding);
+		tally = cf_ledger_check_kept(ledger, ledger->match.write, finding);
 	} while (tally.missing && may_wait && cf_retry_until(began + loss_wait_ms(offer->run->target->profile, log)));
 	return tally;
 }

@@ -19,7 +19,6 @@ struct cf_offer {
 		int index;
 		json_int_t start;		   /* the end offset before the requests */
 		struct cf_partition_ledger *entry; /* has the writes, and compares the fetched records with them */
-		size_t first_write;		   /* the index of this offer's first one there */
 		int disconnected; /* valid records with acks=0 whose connection was closed, which may happen once */
 		int in_doubt;	  /* valid records that may be stored, because their outcome was not reported */
 		enum { CF_NO_ONE_WAY, CF_ONE_WAY_IN_ORDER, CF_ONE_WAY_UNORDERED } one_way; /* see note_order() */

@@ -105,18 +105,24 @@ static void find_start(struct cf_session *session, struct cf_offer_partition *lo
 	json_decref(subject);
 }
 
+static int require_ledger(const struct cf_offer_partition *log, struct kt_err *err)
+{
+	if (!log->entry || log->entry->ledger.is_void || log->entry->ledger.malformed)
+		kt_fail(err, KT_EPEER, "cannot compare the records of %s-%d with those that were sent", log->topic,
+			log->index);
+	return err->code;
+}
+
 void cf_offer_open_log(struct cf_run *run, struct cf_offer_partition *log, struct kt_err *err)
 {
 	find_start(&run->session, log, err);
+	/* A batch that reuses the sequence of a rejected one is no retry of it. */
+	run->ledgers.shares_producer_id = true;
 	log->entry = cf_ledger_of(run, log->topic, log->index);
-	if (!log->entry || log->entry->ledger.is_void) {
-		kt_fail(err, KT_EPEER, "cannot keep track of the records of %s-%d", log->topic, log->index);
+	if (require_ledger(log, err))
 		return;
-	}
-	log->first_write = log->entry->ledger.nwrites;
 	log->entry->finding = (struct cf_finding){0};
-	log->entry->ledger.matches_content = true;
-	log->entry->ledger.matches_from = log->start;
+	log->entry->ledger.match = (struct cf_content_match){true, log->start, log->entry->ledger.nwrites};
 }
 
 static json_t *stored_row(const struct cf_offer *offer, const struct cf_offer_partition *log, json_int_t offset)
@@ -190,4 +196,5 @@ void cf_offer_read_log(const struct cf_offer *offer, struct cf_offer_partition *
 	}
 	json_decref(subject);
 	json_decref(invalid);
+	require_ledger(log, err);
 }

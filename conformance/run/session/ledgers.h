@@ -38,7 +38,7 @@ bool cf_ledgers_are_read(const struct cf_run *run);
 /* Returns the row's "ledger" as a new object; NULL if no record was acknowledged. */
 json_t *cf_ledgers_json(const struct cf_run *run);
 
-/* The ledger of a partition with its facts up to date; NULL if the topic is not the case's own. */
+/* The ledger of a partition with its facts up to date; NULL unless the case owns or names the topic. */
 struct cf_partition_ledger *cf_ledger_of(struct cf_run *run, const char *topic, int partition);
 /* Whether a step names the topic. One that names no topic, such as a share consumer's, may concern any. */
 bool cf_step_concerns(const struct cf_session *session, const struct cf_step *step, const char *topic);

@@ -218,7 +218,6 @@ static bool meets_limit(const struct cf_session *session, json_t *args, int code
 	return is_met;
 }
 
-/* `mismatch` is "", or the versions that explain a failure. */
 /* Brokers learn of a change one after another. librdkafka does not wait for a new topic's leader, and any client can
  * reach a broker that still has a recreated topic's old records. */
 static bool may_have_met_stale_broker(const struct cf_target *target, json_t *report)
@@ -227,6 +226,7 @@ static bool may_have_met_stale_broker(const struct cf_target *target, json_t *re
 	       (target->brokers > 1 && cf_flag(report, "recreated") && json_object_get(report, "failure"));
 }
 
+/* `mismatch` is "", or the versions that explain a failure. */
 static int judge(struct cf_session *session, struct cf_outcome *out, const char *mismatch, struct kt_err *err)
 {
 	json_t *report = out->subject;

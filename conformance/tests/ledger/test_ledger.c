@@ -85,12 +85,13 @@ static enum cf_kind judge(struct cf_ledger ledger, const char *log)
 	return read_log(&ledger, log);
 }
 
-/* "z" is another producer's record, and so is the "a" before offset 1. */
+/* "z" is another producer's record. So are an "a" before offset 1, and a "y", which only an earlier write has. */
 static enum cf_kind judge_shared(const char *log)
 {
-	struct cf_ledger ledger = {.is_shared = true, .may_compact = true, .matches_content = true, .matches_from = 1};
+	struct cf_ledger ledger = {.is_shared = true, .may_compact = true, .match = {true, 1, 1}};
 	struct cf_finding finding = {0};
 
+	produce(&ledger, "y", KW_ERR_INVALID_RECORD, -1);
 	produce(&ledger, "a", 0, 1);
 	produce(&ledger, "x", KW_ERR_INVALID_RECORD, -1);
 	size_t one_way = send_as(&ledger, kw_batch_spec_default, "b");
@@ -107,7 +108,7 @@ static void finds_damage_among_the_records_of_others(void **state)
 {
 	(void)state;
 	assert_int_equal(judge_shared("a a z b"), CF_KIND_NONE);
-	assert_int_equal(judge_shared("a a z b c"), CF_KIND_NONE);
+	assert_int_equal(judge_shared("a a z b c y"), CF_KIND_NONE);
 	assert_int_equal(judge_shared("a a z"), CF_KIND_LOST);
 	assert_int_equal(judge_shared("a . z b"), CF_KIND_LOST);
 	assert_int_equal(judge_shared("a a z b a"), CF_KIND_DUPLICATED);

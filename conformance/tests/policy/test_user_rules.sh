@@ -4,6 +4,7 @@ cd "$(dirname "$0")/../../.." || exit 2
 . fixtures/tests/checks.sh
 result=$dir/out/result.json
 echo '{"timeoutMs": 2000}' >"$dir/profile.json"
+echo '{"timeoutMs": 500}' >"$dir/short.json"
 echo '{"id":1}' >"$dir/valid.txt"
 printf 'hello\n\n[]\n' >"$dir/invalid.txt"
 echo '{"type": "object", "properties": {"id": {"type": "integer"}}, "required": ["id"]}' >"$dir/schema.json"
@@ -115,6 +116,14 @@ rules '{"match": {"api": "Produce", "topic": "moved", "nth": 2},
 	"action": {"set": {"responses.partitionResponses.errorCode": 6}}}'
 check 'create moved' kcat -b "$bootstrap" -P -t moved -p 0 "$dir/valid.txt"
 policy 0 'a leader change after the append' records "$json, \"topic\": \"moved\"" --only '*.valid' --strict
+crash='{"match": {"api": "Produce", "record": {"value": "hello"}}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}'
+rules "$crash" '{"match": {"api": "Produce", "nth": 2}, "action": {"ackWithoutApply": true}}'
+policy 1 'a loss after an unexpected error' records "$json, \"invalid\": \"invalid.txt\"" --only '*.sequence' \
+	--profile "$dir/short.json"
+says '2 record.* reads 1'
+rules '{"match": {"api": "Produce", "nth": 1}, "action": {"errorAfterApply": "UNKNOWN_SERVER_ERROR"}}'
+policy 1 'a valid batch is stored although its request has failed' records "$json, $enforced" --only '*.topics'
+says 'records are stored twice'
 rules '{"match": {"api": "Produce", "every": 2}, "action": {"close": true}}'
 policy 0 'a closed connection' records "$json, $enforced" --only '*.position'
 rules '{"match": {"api": "Produce"}, "action": {"error": "TOPIC_AUTHORIZATION_FAILED"}}'
