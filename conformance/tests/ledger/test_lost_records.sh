@@ -127,4 +127,11 @@ row '.kind == "wrong-value"'
 start --port 0 --nodes 2 --mutant records.acks-zero-dropped || exit 1
 expect 1 'but the copy that the leader had to store is' run routing.wrong-leader-acks-zero
 row '.kind == "records-lost"'
+
+start --port 0 --nodes 2 || exit 1
+mkfifo "$dir/address"
+/usr/bin/python3 -B fixtures/proxy/proxy.py "${bootstrap%%,*}" --bug response-overtakes >"$dir/address" &
+pids+=($!)
+read -r -t "$wait_seconds" bootstrap <"$dir/address" || exit 1
+expect 0 'nor is one whose close follows a response from a cache' run routing.wrong-leader-acks-zero
 finish
