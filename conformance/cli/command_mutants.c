@@ -157,20 +157,12 @@ static void print_ids(json_t *ids, const char *what)
 		printf("        %s  %s\n", what, json_string_value(id));
 }
 
-static void print_said(FILE *f, const char *said)
-{
-	for (size_t n; *said; said += n + (said[n] == '\n')) {
-		n = strcspn(said, "\n");
-		fprintf(f, "        | %.*s\n", (int)n, said);
-	}
-}
-
 static void tell_mishap(const struct cf_mishap *mishap, const char *mutant)
 {
 	char line[1200];
 
 	printf("error    %s  %s\n", mutant, kt_err_line(&mishap->err, line, sizeof line));
-	print_said(stdout, mishap->said);
+	cf_mishap_print_output(mishap, stdout);
 	fflush(stdout);
 }
 
@@ -593,7 +585,7 @@ int cf_command_mutants(int argc, char **argv)
 		matrix.status = prepare(&matrix, &mishap);
 		if (mishap.err.code)
 			kt_complain(PROGRAM, &mishap.err);
-		print_said(stderr, mishap.said);
+		cf_mishap_print_output(&mishap, stderr);
 	}
 	if (matrix.status == 0) {
 		run_trials(&matrix);

@@ -314,3 +314,13 @@ int cf_kill(const struct cf_killer *killer, const char *mutant, const struct cf_
 	}
 	return mishap->err.code;
 }
+
+void cf_mishap_print_output(const struct cf_mishap *mishap, FILE *out)
+{
+	for (const char *line = mishap->said; *line;) {
+		size_t length = strcspn(line, "\n");
+
+		fprintf(out, "        | %.*s\n", (int)length, line);
+		line += length + (line[length] == '\n');
+	}
+}

@@ -2,6 +2,8 @@
 #ifndef KASSAY_CONFORMANCE_KILL_H
 #define KASSAY_CONFORMANCE_KILL_H
 
+#include <stdio.h>
+
 #include "conformance/suite/mutants.h"
 #include "conformance/target/fake.h"
 #include "conformance/run/runner/runner.h"
@@ -12,6 +14,9 @@ struct cf_mishap {
 					at the latest */
 	char said[CF_FAKE_SAID];     /* of struct cf_fake */
 };
+
+/* Prints the fakebroker's last output, indented. */
+void cf_mishap_print_output(const struct cf_mishap *mishap, FILE *out);
 
 struct cf_killer {
 	const struct cf_suite *suite;

@@ -196,8 +196,9 @@ size_t cf_mutant_book_lint(const struct cf_mutant_book *book, const struct cf_su
 				 "case %s now detects a mutant (a deliberate fakebroker bug): remove the case from "
 				 "mutants/none.json, the list of cases that detect no mutant", instance->id);
 		else
-			snprintf(text, sizeof text, "case %s does not detect any mutant (a deliberate fakebroker bug)",
-				 instance->id);
+			snprintf(text, sizeof text,
+				 "case %s does not detect any mutant (a deliberate fakebroker bug); "
+				 "`conformance mutants --cases ID --write` looks for one", instance->id);
 		fn(arg, instance->cas->file, text);
 		found++;
 	}

@@ -39,7 +39,7 @@ static inline bool cf_is_broker_fault(int code)
 
 /* What a verb found out. All JSON is owned. */
 struct cf_outcome {
-	bool answered;
+	bool answered;        /* the verb has a result; false is reported as a missing response */
 	int64_t elapsed_ms;   /* from the request to its response */
 	enum cf_fate fate;
 	json_t *body;         /* whole answer, NULL if there is none */

@@ -212,7 +212,8 @@ static void report_tally(const struct lg_run *run, int i, FILE *out)
 	if (tally.lost > 0 && load->phase->acks == 0)
 		fprintf(out, "               the lost records may only be late: with acks=0, the final read cannot "
 			"wait for a slow or throttling broker\n");
-	fprintf(out, "               rejected but in the log: %" PRId64 ", unacknowledged but in the log: %" PRId64 "\n",
+	fprintf(out, "               rejected but in the log: %" PRId64 ", unacknowledged but in the log: %" PRId64
+		     "\n",
 		tally.refused_present, tally.unacked_present);
 	if (tally.unsent_present > 0)
 		fprintf(out, "               never sent but in the log: %" PRId64 "\n", tally.unsent_present);

@@ -66,7 +66,7 @@ bool cf_call_skips(struct cf_call *call, bool impossible)
 	return call->run->session.current->skipped;
 }
 
-void cf_call_reject(struct cf_call *call, int error)
+void cf_call_fail_on_error(struct cf_call *call, int error)
 {
 	json_t *evidence = call->out->evidence;
 
@@ -136,7 +136,7 @@ void cf_call_note_miss(struct cf_call *call, const struct cf_partition *partitio
 }
 
 /* A step that is repeated, or whose failure is only lenient, needs a single result. */
-void cf_call_differs(struct cf_call *call, const char *field, const char *format, ...)
+void cf_call_note_wrong_value(struct cf_call *call, const char *field, const char *format, ...)
 {
 	const struct cf_step *step = call->run->session.current->step;
 	char text[sizeof call->err->text];
@@ -258,7 +258,7 @@ json_t *cf_call_ask(struct cf_call *call, struct cf_destination to, int api, str
 	}
 	json_decref(body);
 	if (cf_call_ok(call))
-		cf_call_reject(call, cf_first_error(response));
+		cf_call_fail_on_error(call, cf_first_error(response));
 	return cf_call_ok(call) ? response : NULL;
 }
 

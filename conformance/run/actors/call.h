@@ -39,7 +39,7 @@ static inline bool cf_call_ok(const struct cf_call *call)
 /* If the step was drawn and is impossible now, marks it as skipped and returns true. */
 bool cf_call_skips(struct cf_call *call, bool impossible);
 /* Ends the step with an error code of the last response. */
-void cf_call_reject(struct cf_call *call, int error);
+void cf_call_fail_on_error(struct cf_call *call, int error);
 /* Fails the step. */
 __attribute__((format(printf, 3, 4))) void cf_call_violation(struct cf_call *call, enum cf_kind kind,
 							     const char *format, ...);
@@ -55,8 +55,8 @@ __attribute__((format(printf, 3, 4))) void cf_call_suspect(struct cf_call *call,
 /* Tells the ledger that the failure which follows is about a record that the consumer was owed, and has passed. */
 void cf_call_note_miss(struct cf_call *call, const struct cf_partition *partition, json_int_t offset);
 /* The same for one on which the rest of the step does not depend, so that the step and its case go on. */
-__attribute__((format(printf, 3, 4))) void cf_call_differs(struct cf_call *call, const char *field, const char *format,
-							   ...);
+__attribute__((format(printf, 3, 4))) void cf_call_note_wrong_value(struct cf_call *call, const char *field,
+								    const char *format, ...);
 
 /* Like cf_retry_until(), in a wait for a change that the broker has acknowledged. A slow broker explains a failure
  * after the deadline, so the case is then repeated. */

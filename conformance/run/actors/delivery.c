@@ -93,10 +93,11 @@ void cf_delivery_check_time(struct cf_call *call, const char *label, const struc
 	else if (claimed > 0)
 		sent = claimed;
 	if (!broker_time && received != sent)
-		cf_call_differs(call, "timestamp",
-				"the record at offset %lld of partition %.300s differs from the produced record: "
-				"timestamp: expected %lld, got %lld",
-				(long long)entry->offset, label, (long long)sent, (long long)received);
+		cf_call_note_wrong_value(
+			call, "timestamp",
+			"the record at offset %lld of partition %.300s differs from the produced record: "
+			"timestamp: expected %lld, got %lld",
+			(long long)entry->offset, label, (long long)sent, (long long)received);
 }
 
 static void deliver_record(struct delivery *d, json_t *record, bool broker_time)
@@ -202,8 +203,9 @@ void cf_delivery_validate(struct cf_call *call, const struct cf_partition *parti
 	end = cf_integer(cf_partition_result(response, "topics", "topic", "partitions", "partition", partition),
 			 "endOffset", -1);
 	if (end < cursor->position)
-		cf_call_differs(call, "endOffset",
-				"OffsetForLeaderEpoch returned end offset %lld for partition %s, so a consumer at "
-				"offset %lld wrongly concludes that the log was truncated",
-				(long long)end, partition->label, (long long)cursor->position);
+		cf_call_note_wrong_value(
+			call, "endOffset",
+			"OffsetForLeaderEpoch returned end offset %lld for partition %s, so a consumer at "
+			"offset %lld wrongly concludes that the log was truncated",
+			(long long)end, partition->label, (long long)cursor->position);
 }

@@ -23,17 +23,19 @@ static void check_member(struct cf_group *group, const struct cf_actor *actor, j
 		!classic || cf_assignment_decode(run, json_object_get(described, "memberAssignment"), &owned);
 
 	if (!described)
-		cf_call_differs(group->call, "members", "the broker's group description omits member %s", actor->name);
+		cf_call_note_wrong_value(group->call, "members", "the broker's group description omits member %s",
+					 actor->name);
 	else if (!is_readable || !cf_partitions_equal(owned, actor->member.owned))
-		cf_call_differs(group->call, "assignment",
-				"the assignment of member %s in the broker's group description differs from the "
-				"partitions that the member owns",
-				actor->name);
+		cf_call_note_wrong_value(
+			group->call, "assignment",
+			"the assignment of member %s in the broker's group description differs from the "
+			"partitions that the member owns",
+			actor->name);
 	else if (instance && json_object_get(described, field) && strcmp(cf_text(described, field), instance) != 0)
-		cf_call_differs(group->call, "groupInstanceId",
-				"the broker's group description lacks the group.instance.id of member %s "
-				"(it is null or differs from the id that the member sent)",
-				actor->name);
+		cf_call_note_wrong_value(group->call, "groupInstanceId",
+					 "the broker's group description lacks the group.instance.id of member %s "
+					 "(it is null or differs from the id that the member sent)",
+					 actor->name);
 }
 
 void cf_group_check_description(struct cf_group *group)
@@ -42,13 +44,14 @@ void cf_group_check_description(struct cf_group *group)
 	json_t *description = ask(group, classic), *members = json_object_get(description, "members");
 
 	if (classic && strcmp(cf_text(description, "groupState"), "Stable") != 0)
-		cf_call_differs(group->call, "groupState",
-				"the group is stable, but the broker describes its state as \"%s\" "
-				"(all members have completed the rebalance, so the state must be \"Stable\")",
-				cf_text(description, "groupState"));
+		cf_call_note_wrong_value(group->call, "groupState",
+					 "the group is stable, but the broker describes its state as \"%s\" "
+					 "(all members have completed the rebalance, so the state must be \"Stable\")",
+					 cf_text(description, "groupState"));
 	if (json_array_size(members) != group->n)
-		cf_call_differs(group->call, "members", "the broker's group description has %zu members, expected %zu",
-				json_array_size(members), group->n);
+		cf_call_note_wrong_value(group->call, "members",
+					 "the broker's group description has %zu members, expected %zu",
+					 json_array_size(members), group->n);
 	for (size_t i = 0; i < group->n; i++)
 		check_member(group, group->members[i], cf_find_by(members, "memberId", group->members[i]->member.id),
 			     classic);

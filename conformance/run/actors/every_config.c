@@ -198,7 +198,7 @@ static void set_legal(struct sweep *sweep, json_t *legal)
 		cf_problems_fail_call(&sweep->problems, call, "%s for %s",
 				      kw_error_name(cf_error_code(sweep->problems.worst)), list);
 	} else if (cf_call_ok(call)) {
-		cf_call_reject(call, error);
+		cf_call_fail_on_error(call, error);
 		snprintf(call->message, sizeof call->message,
 			 "%s for legal values in one request that it accepts one by one", kw_error_name(error));
 	}
@@ -291,7 +291,7 @@ static void reset(struct sweep *sweep, json_t *legal)
 
 	json_object_foreach (legal, name, value)
 		json_object_set_new(nulls, name, json_null());
-	cf_call_reject(&sweep->call, offer(sweep, nulls));
+	cf_call_fail_on_error(&sweep->call, offer(sweep, nulls));
 	await_values(sweep, nulls, true, "the topic's overrides were removed");
 	json_decref(nulls);
 }
@@ -344,7 +344,7 @@ static void set_and_keep(struct sweep *sweep, json_t *values)
 				json_object_del(values, name);
 		if (json_object_size(values) == 0)
 			return;
-		cf_call_reject(&sweep->call, offer(sweep, values));
+		cf_call_fail_on_error(&sweep->call, offer(sweep, values));
 	}
 	poll_values(sweep, values, false, sweep->has_ignored ? 0 : cf_call_deadline(&sweep->call));
 	sweep->has_ignored |= json_array_size(sweep->wrong) > 0;
@@ -368,7 +368,7 @@ static void change_singly(struct sweep *sweep, json_t *expected, const char *nam
 	int error = offer_one(sweep, name, value);
 
 	if (json_object_get(expected, name)) /* the broker has accepted this config before */
-		cf_call_reject(call, error);
+		cf_call_fail_on_error(call, error);
 	if (error || !cf_call_ok(call))
 		return;
 	int64_t deadline = change_deadline(call);
@@ -397,7 +397,7 @@ static void try_singly(struct sweep *sweep, json_t *configs)
 	json_object_foreach (configs, name, values)
 		change_singly(sweep, expected, name, json_object_get(values, "legal"));
 	if (json_object_size(expected) == 0)
-		cf_call_reject(&sweep->call, sweep->rejection);
+		cf_call_fail_on_error(&sweep->call, sweep->rejection);
 	json_object_foreach (configs, name, values) {
 		if (!json_object_get(expected, name))
 			continue;

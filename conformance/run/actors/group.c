@@ -125,7 +125,7 @@ static void start(struct cf_member *member, bool keep_id)
 	if (!keep_id)
 		member->id[0] = '\0';
 	member->is_reconciling = false;
-	member->told_at = 0;
+	member->notified_at = 0;
 	member->leads = false;
 	member->generation = -1;
 	member->contact_at = 0;
@@ -226,10 +226,11 @@ static void gather_members(struct cf_group *group)
 		if (member->phase == CF_GONE || strcmp(member->group, group->id) != 0)
 			continue;
 		group->members[group->n++] = &run->history->actors[i];
-		member->confirmed = false;
+		member->is_up_to_date = false;
 		member->new_epochs = 0;
 		member->losses = member->settings.lossy ? LOSSY_RESPONSES : 0;
-		member->due_at = kc_now_ms() + (member->phase == CF_STABLE && !member->is_reconciling ? CF_LAG_MS : 0);
+		member->due_at = kc_now_ms() +
+				 (member->phase == CF_STABLE && !member->is_reconciling ? CF_REACTION_DELAY_MS : 0);
 		if (member->leads && cf_flag(group->call->args, "refresh"))
 			rejoin(member);
 		json_array_foreach (member->settings.topics, k, topic)
@@ -341,7 +342,7 @@ static bool member_is_settled(const struct cf_group *group, const struct cf_acto
 	else if (member->request.evidence)
 		snprintf(why, size, "the %s request of member %s got no response", kw_api_name(member->last_api),
 			 actor->name);
-	else if (member->phase != CF_STABLE || !member->confirmed)
+	else if (member->phase != CF_STABLE || !member->is_up_to_date)
 		snprintf(why, size, "member %s keeps rebalancing", actor->name);
 	else if (count_owned(group, member, NULL) < member->owned.n)
 		snprintf(why, size, "member %s is assigned a partition of a topic that it does not subscribe to",

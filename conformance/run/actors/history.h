@@ -120,14 +120,14 @@ struct cf_member {
 	int new_epochs; /* KIP-848: in this step */
 	int losses;	/* responses that it will still lose in this step */
 	bool leads;
-	bool is_in_doubt;    /* KIP-848: a restart has met its rebalance, and no heartbeat has succeeded since */
-	bool must_rejoin;    /* its subscription changed during a rebalance */
-	bool has_pattern;    /* KIP-848: the coordinator knows a regular expression of this member */
-	bool confirmed;	     /* it has sent a heartbeat since the group last changed */
-	bool must_send_all;  /* KIP-848: the next heartbeat is a full one */
-	bool must_subscribe; /* KIP-848: the next heartbeat carries the subscription */
-	bool must_report;    /* KIP-848: the next heartbeat carries the owned partitions */
-	bool is_reconciling; /* KIP-848: it has yet to acknowledge `assigned` */
+	bool is_in_doubt;     /* KIP-848: a restart has met its rebalance, and no heartbeat has succeeded since */
+	bool must_rejoin;     /* its subscription changed during a rebalance */
+	bool has_pattern;     /* KIP-848: the coordinator knows a regular expression of this member */
+	bool is_up_to_date;   /* it has sent a heartbeat since the group last changed */
+	bool must_send_all;   /* KIP-848: the next heartbeat is a full one */
+	bool must_subscribe;  /* KIP-848: the next heartbeat carries the subscription */
+	bool must_send_owned; /* KIP-848: the next heartbeat carries the owned partitions */
+	bool is_reconciling;  /* KIP-848: it has yet to acknowledge `assigned` */
 	struct cf_partitions owned, assigned;
 	json_t *metadata;   /* assignor -> the subscription in its last JoinGroup */
 	json_t *assignment; /* the bytes of its last SyncGroup response */
@@ -135,7 +135,7 @@ struct cf_member {
 	struct cf_request request;
 	struct cf_link *link; /* to the coordinator; NULL if that must be looked up */
 	int64_t due_at, contact_at;
-	int64_t told_at; /* when it learnt of a change that it has yet to react to, or 0 */
+	int64_t notified_at; /* when it learnt of a change that it has yet to react to, or 0 */
 	int last_api, last_error;
 };
 

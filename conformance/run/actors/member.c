@@ -52,7 +52,7 @@ json_t *cf_member_receive(struct cf_group *group, struct cf_actor *actor)
 	return response;
 }
 
-bool cf_member_loses_response(struct cf_group *group, struct cf_actor *actor)
+bool cf_member_drops_response(struct cf_group *group, struct cf_actor *actor)
 {
 	/* Every other response arrives, so that the member gets on. */
 	bool is_lost = actor->member.losses % 2 == 1;
@@ -74,7 +74,7 @@ static void start_over(struct cf_member *member)
 	member->generation = -1;
 	member->owned = CF_NO_PARTITIONS;
 	member->is_reconciling = member->is_in_doubt = false;
-	member->told_at = 0;
+	member->notified_at = 0;
 }
 
 static void report_lateness(struct cf_call *call, const struct cf_actor *actor)
@@ -117,18 +117,19 @@ void cf_members_abandon_rebalance(struct cf_call *call, int64_t stopped_at)
 	}
 }
 
-bool cf_member_is_busy(struct cf_member *member, int default_ms)
+bool cf_member_delays_reaction(struct cf_member *member, int default_ms)
 {
-	if (!member->told_at)
-		member->told_at = kc_now_ms();
-	return kc_now_ms() - member->told_at < (member->settings.slow_ms >= 0 ? member->settings.slow_ms : default_ms);
+	if (!member->notified_at)
+		member->notified_at = kc_now_ms();
+	return kc_now_ms() - member->notified_at <
+	       (member->settings.slow_ms >= 0 ? member->settings.slow_ms : default_ms);
 }
 
 /* The coordinator's timer started before the member learnt of the change. */
 bool cf_member_is_overdue(const struct cf_member *member)
 {
-	return member->told_at && member->settings.slow_ms > member->rebalance_ms &&
-	       kc_now_ms() - member->told_at > member->rebalance_ms / 2;
+	return member->notified_at && member->settings.slow_ms > member->rebalance_ms &&
+	       kc_now_ms() - member->notified_at > member->rebalance_ms / 2;
 }
 
 void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
@@ -156,17 +157,17 @@ void cf_member_fail(struct cf_group *group, struct cf_actor *actor, int error)
 				  "timeout: %s returned %s",
 				  actor->name, kw_api_name(member->last_api), kw_error_name(error));
 	} else {
-		cf_call_reject(group->call, error);
+		cf_call_fail_on_error(group->call, error);
 	}
 }
 
 void cf_group_changed(struct cf_group *group)
 {
 	for (size_t i = 0; i < group->n; i++)
-		group->members[i]->member.confirmed = false;
+		group->members[i]->member.is_up_to_date = false;
 }
 
-void cf_group_claim(struct cf_group *group, struct cf_actor *actor, struct cf_partitions partitions)
+void cf_group_take_ownership(struct cf_group *group, struct cf_actor *actor, struct cf_partitions partitions)
 {
 	const struct cf_partition *partition;
 	size_t k;

@@ -32,7 +32,7 @@ static void send_join(struct cf_group *group, struct cf_actor *actor)
 	if (member->protocol == CF_EAGER)
 		member->owned = CF_NO_PARTITIONS;
 	member->must_rejoin = false;
-	member->told_at = 0;
+	member->notified_at = 0;
 	json_decref(member->metadata);
 	member->metadata = json_object();
 	json_array_foreach (names, i, name) {
@@ -105,8 +105,8 @@ static void check_join(struct cf_group *group, struct cf_actor *actor, json_t *r
 				  cf_text(response, "protocolName"), actor->name);
 	if (json_is_string(json_object_get(response, "protocolType")) &&
 	    strcmp(cf_text(response, "protocolType"), "consumer") != 0)
-		cf_call_differs(group->call, "protocolType",
-				"JoinGroup returned a protocol type other than \"consumer\"");
+		cf_call_note_wrong_value(group->call, "protocolType",
+					 "JoinGroup returned a protocol type other than \"consumer\"");
 	for (size_t i = 0; i < group->n; i++)
 		if (group->members[i] != actor && strcmp(group->members[i]->member.id, id) == 0)
 			cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT,
@@ -155,8 +155,8 @@ static void check_sync(struct cf_group *group, struct cf_actor *actor, json_t *r
 								   : "an empty assignment instead of the assignment "
 								     "sent by the group leader");
 	if (json_is_string(name) && !json_equal(name, json_object_get(member->sync, "protocolName")))
-		cf_call_differs(group->call, "protocolName",
-				"SyncGroup and JoinGroup returned different assignors (protocol names)");
+		cf_call_note_wrong_value(group->call, "protocolName",
+					 "SyncGroup and JoinGroup returned different assignors (protocol names)");
 }
 
 /* A cooperative member that loses partitions rejoins, so that they can go to their new owner. */
@@ -171,10 +171,10 @@ static void synced(struct cf_group *group, struct cf_actor *actor, json_t *respo
 	if (!cf_assignment_decode(group->call->run, member->assignment, &partitions))
 		cf_call_violation(group->call, CF_KIND_BAD_ASSIGNMENT,
 				  "SyncGroup gave member %s an assignment that cannot be decoded", actor->name);
-	cf_group_claim(group, actor, partitions);
+	cf_group_take_ownership(group, actor, partitions);
 	member->must_rejoin |= member->owned.n > partitions.n;
 	member->phase = member->must_rejoin ? CF_MUST_JOIN : CF_STABLE;
-	member->due_at = kc_now_ms() + (member->phase == CF_MUST_JOIN ? CF_LAG_MS : 0);
+	member->due_at = kc_now_ms() + (member->phase == CF_MUST_JOIN ? CF_REACTION_DELAY_MS : 0);
 	member->owned = partitions;
 }
 
@@ -190,7 +190,8 @@ static void handle_error(struct cf_group *group, struct cf_actor *actor, json_t 
 	int error = cf_error_code(response);
 	bool stale_sync = member->phase == CF_SYNCING && error == KW_ERR_ILLEGAL_GENERATION;
 
-	if (member->phase == CF_STABLE && error == KW_ERR_REBALANCE_IN_PROGRESS && cf_member_is_busy(member, 0)) {
+	if (member->phase == CF_STABLE && error == KW_ERR_REBALANCE_IN_PROGRESS &&
+	    cf_member_delays_reaction(member, 0)) {
 		member->due_at = kc_now_ms() + CF_HEARTBEAT_MS;
 		return;
 	}
@@ -218,14 +219,14 @@ static void handle_response(struct cf_group *group, struct cf_actor *actor)
 	}
 	if (cf_error_code(response)) {
 		handle_error(group, actor, response);
-	} else if (member->phase == CF_SYNCING && cf_member_loses_response(group, actor)) {
+	} else if (member->phase == CF_SYNCING && cf_member_drops_response(group, actor)) {
 		member->phase = CF_MUST_JOIN;
 	} else if (member->phase == CF_JOINING) {
 		joined(group, actor, response);
 	} else if (member->phase == CF_SYNCING) {
 		synced(group, actor, response);
 	} else {
-		member->confirmed = true;
+		member->is_up_to_date = true;
 		member->due_at = kc_now_ms() + CF_HEARTBEAT_MS;
 	}
 }
@@ -263,7 +264,7 @@ static void leave(struct cf_group *group, struct cf_actor *actor, bool restartin
 	cf_member_send(group, actor, KW_API_LeaveGroup,
 		       instance ? json_pack("{s:[{s:s, s:s}]}", "members", "memberId", "", "groupInstanceId", instance)
 				: json_pack("{s:s}", "memberId", actor->member.id));
-	cf_call_reject(group->call, cf_first_error(cf_member_receive(group, actor)));
+	cf_call_fail_on_error(group->call, cf_first_error(cf_member_receive(group, actor)));
 }
 
 const struct cf_member_protocol cf_classic_member = {advance, leave};

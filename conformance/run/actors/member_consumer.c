@@ -6,8 +6,9 @@
 
 enum { JOIN_EPOCH = 0, LEAVE_EPOCH = -1, STATIC_LEAVE_EPOCH = -2 };
 
-/* Some coordinators raise the epoch with every heartbeat, which clients tolerate. */
-enum { NOTABLE_EPOCHS = 8 };
+/* Some coordinators raise the epoch with every heartbeat, which clients tolerate. So only this many new epochs count as
+ * a change of the group. */
+enum { MAX_COUNTED_EPOCHS = 8 };
 
 static json_t *identity(const struct cf_member *member, int epoch)
 {
@@ -42,7 +43,7 @@ static json_t *heartbeat_body(const struct cf_member *member)
 						       pattern ? json_array() : cf_collect(member->settings.topics, ""),
 						       "subscribedTopicRegex",
 						       !pattern && member->has_pattern ? "" : pattern));
-	if (member->must_send_all || member->must_report)
+	if (member->must_send_all || member->must_send_owned)
 		json_object_set_new(body, "topicPartitions", cf_partitions_to_list(member->owned, "topicId"));
 	return body;
 }
@@ -61,7 +62,7 @@ static void reconcile(struct cf_group *group, struct cf_actor *actor, json_t *as
 
 	if (cf_partitions_equal(assigned, member->is_reconciling ? member->assigned : member->owned))
 		return;
-	cf_group_claim(group, actor, assigned);
+	cf_group_take_ownership(group, actor, assigned);
 	member->is_reconciling = true;
 	member->assigned = assigned;
 	group->rebalanced |= must_revoke(member);
@@ -71,8 +72,8 @@ static void acknowledge(struct cf_member *member)
 {
 	member->owned = member->assigned;
 	member->is_reconciling = false;
-	member->told_at = 0;
-	member->must_report = true;
+	member->notified_at = 0;
+	member->must_send_owned = true;
 	member->due_at = kc_now_ms();
 }
 
@@ -80,8 +81,8 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 {
 	struct cf_member *member = &actor->member;
 	int epoch = (int)cf_integer(response, "memberEpoch", -1);
-	bool advanced = epoch != member->generation && member->new_epochs++ < NOTABLE_EPOCHS;
-	bool quiet = !advanced && !member->must_subscribe && !member->must_report;
+	bool advanced = epoch != member->generation && member->new_epochs++ < MAX_COUNTED_EPOCHS;
+	bool is_unchanged = !advanced && !member->must_subscribe && !member->must_send_owned;
 
 	if (epoch < member->generation)
 		cf_call_wrong_value(group->call, "memberEpoch",
@@ -89,20 +90,20 @@ static void handle_success(struct cf_group *group, struct cf_actor *actor, json_
 				    "epoch must not decrease",
 				    actor->name);
 	if (cf_integer(response, "heartbeatIntervalMs", 0) <= 0)
-		cf_call_differs(group->call, "heartbeatIntervalMs",
-				"ConsumerGroupHeartbeat returned no heartbeat interval "
-				"(heartbeatIntervalMs must be greater than 0)");
+		cf_call_note_wrong_value(group->call, "heartbeatIntervalMs",
+					 "ConsumerGroupHeartbeat returned no heartbeat interval "
+					 "(heartbeatIntervalMs must be greater than 0)");
 	if (*cf_text(response, "memberId"))
 		snprintf(member->id, sizeof member->id, "%s", cf_text(response, "memberId"));
 	member->generation = epoch;
 	member->is_in_doubt = false;
-	member->must_send_all = member->must_subscribe = member->must_report = false;
+	member->must_send_all = member->must_subscribe = member->must_send_owned = false;
 	member->has_pattern = member->settings.pattern != NULL;
 	member->phase = epoch > JOIN_EPOCH ? CF_STABLE : CF_JOINING;
 	member->due_at = kc_now_ms() + CF_HEARTBEAT_MS;
-	if (!quiet)
+	if (!is_unchanged)
 		cf_group_changed(group);
-	member->confirmed = quiet && !member->is_reconciling;
+	member->is_up_to_date = is_unchanged && !member->is_reconciling;
 	if (json_is_object(json_object_get(response, "assignment")))
 		reconcile(group, actor, json_object_get(response, "assignment"));
 }
@@ -119,7 +120,7 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 		member->must_subscribe = true;
 		cf_group_log(group, actor, "subscribes");
 	}
-	if (member->is_reconciling && !(must_revoke(member) && cf_member_is_busy(member, CF_LAG_MS)))
+	if (member->is_reconciling && !(must_revoke(member) && cf_member_delays_reaction(member, CF_REACTION_DELAY_MS)))
 		acknowledge(member);
 	if (kc_now_ms() < member->due_at)
 		return;
@@ -132,7 +133,7 @@ static void advance(struct cf_group *group, struct cf_actor *actor)
 	else if (cf_error_code(response))
 		cf_member_fail(group, actor, cf_error_code(response));
 	else if (json_is_object(json_object_get(response, "assignment")) && !member->must_send_all &&
-		 cf_member_loses_response(group, actor))
+		 cf_member_drops_response(group, actor))
 		member->must_send_all = true;
 	else if (response)
 		handle_success(group, actor, response);
@@ -142,7 +143,7 @@ static void leave(struct cf_group *group, struct cf_actor *actor, bool restartin
 {
 	cf_member_send(group, actor, KW_API_ConsumerGroupHeartbeat,
 		       identity(&actor->member, restarting ? STATIC_LEAVE_EPOCH : LEAVE_EPOCH));
-	cf_call_reject(group->call, cf_error_code(cf_member_receive(group, actor)));
+	cf_call_fail_on_error(group->call, cf_error_code(cf_member_receive(group, actor)));
 }
 
 const struct cf_member_protocol cf_consumer_member = {advance, leave};

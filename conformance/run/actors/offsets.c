@@ -239,7 +239,7 @@ static void check_unstable(struct cf_call *call, int version, const struct cf_pa
 		     fetch_body(call, version, partitions, true));
 	response = cf_call_receive(call, &request);
 	if (cf_first_error(response) && !cf_is_transient(cf_first_error(response)))
-		cf_call_reject(call, cf_first_error(response));
+		cf_call_fail_on_error(call, cf_first_error(response));
 	else if (response && !cf_first_error(response))
 		cf_call_violation(call, CF_KIND_UNSTABLE_OFFSET,
 				  "OffsetFetch with requireStable ignored the pending transactional offset commit of "
@@ -289,7 +289,7 @@ static json_t *read_history(struct reading *reading, int version)
 			if (strcmp(field, "offset") == 0)
 				cf_call_violation(call, CF_KIND_COMMITTED_OFFSET, "%s", why);
 			else
-				cf_call_differs(call, field, "%s", why);
+				cf_call_note_wrong_value(call, field, "%s", why);
 			return offsets;
 		}
 	}

@@ -114,7 +114,7 @@ static json_t *ask(struct cf_call *call, struct racer *racer, const struct read 
 		racer->highest[FETCHED] = racer->highest[FETCHED_STABLE] = -1;
 		*link = NULL;
 	} else {
-		cf_call_reject(call, error);
+		cf_call_fail_on_error(call, error);
 	}
 	return error ? NULL : response;
 }

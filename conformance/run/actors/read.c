@@ -122,7 +122,7 @@ static void note_error(struct reader *r, int error)
 	    error == KW_ERR_INVALID_FETCH_SESSION_EPOCH)
 		r->error = error;
 	else
-		cf_call_reject(r->call, error);
+		cf_call_fail_on_error(r->call, error);
 }
 
 static bool is_broker(const struct reader *r, json_int_t id)
@@ -154,10 +154,11 @@ static bool take_partition(struct reader *r, const struct cf_partition *partitio
 				  "of partition %s (-1 means none)",
 				  (long long)replica, partition->label);
 	else if (replica != -1 && replica != partition->leader)
-		cf_call_differs(r->call, "preferredReadReplica",
-				"Fetch named replica %lld as the preferred read replica of partition %s, although "
-				"the consumer sent no rack id",
-				(long long)replica, partition->label);
+		cf_call_note_wrong_value(
+			r->call, "preferredReadReplica",
+			"Fetch named replica %lld as the preferred read replica of partition %s, although "
+			"the consumer sent no rack id",
+			(long long)replica, partition->label);
 	r->records += cf_deliver(r->call, partition, fetched, cursor, committed);
 	return cursor->position > before && before < cf_delivery_goal(r->call, partition);
 }
@@ -324,7 +325,7 @@ static void read_from_leader(struct reader *r)
 		else if (cf_retry_until(deadline))
 			continue;
 		else if (r->error)
-			cf_call_reject(call, r->error);
+			cf_call_fail_on_error(call, r->error);
 		else if (r->max_wait_ms < cf_consumer_wait_ms(link))
 			r->max_wait_ms = cf_consumer_wait_ms(link); /* a default consumer may get further */
 		else

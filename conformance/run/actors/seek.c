@@ -73,11 +73,12 @@ static void check_time(struct cf_call *call, const struct cf_partition *partitio
 				  (long long)cf_integer(result, "offset", -1), partition->label,
 				  (long long)cf_log_offset(log, i));
 	else if (i < log->n && cf_integer(result, "timestamp", -1) != time_of(log, i))
-		cf_call_differs(call, "timestamp",
-				"ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s: "
-				"it returned %lld, but the record's timestamp is %lld",
-				(long long)cf_log_offset(log, i), partition->label,
-				(long long)cf_integer(result, "timestamp", -1), (long long)time_of(log, i));
+		cf_call_note_wrong_value(
+			call, "timestamp",
+			"ListOffsets by timestamp did not return the timestamp of offset %lld of partition %s: "
+			"it returned %lld, but the record's timestamp is %lld",
+			(long long)cf_log_offset(log, i), partition->label,
+			(long long)cf_integer(result, "timestamp", -1), (long long)time_of(log, i));
 }
 
 static json_t *request_body(const struct cf_call *call, struct cf_partitions partitions, json_int_t time)

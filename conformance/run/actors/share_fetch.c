@@ -143,7 +143,7 @@ static void check_session(struct cf_call *call, int error)
 		cf_call_wrong_value(call, "errorCode", "the next request of an open share session got %s",
 				    kw_error_name(error));
 	else
-		cf_call_reject(call, error);
+		cf_call_fail_on_error(call, error);
 }
 
 static json_t *find_result(json_t *response, const struct cf_partition *partition)
@@ -177,7 +177,7 @@ static void take_result(struct consumer *c, const struct exchange *x, const stru
 	}
 	if (x->api != KW_API_ShareFetch || !result || cf_is_transient(error) || error == KW_ERR_FENCED_LEADER_EPOCH)
 		return;
-	cf_call_reject(&c->call, error);
+	cf_call_fail_on_error(&c->call, error);
 	c->received += cf_share_deliver(&c->call, ledger, result, x->sent_at);
 }
 
@@ -203,10 +203,10 @@ static void take_lock_duration(struct consumer *c, json_t *response)
 	if (!group->checks_fields || !(c->renews ? ms > 0 : has_acquired(response)))
 		return;
 	if (ms <= 0)
-		cf_call_differs(&c->call, field, "records were acquired, but %s is %d", field, ms);
+		cf_call_note_wrong_value(&c->call, field, "records were acquired, but %s is %d", field, ms);
 	else if (group->configured_lock_ms > 0 && ms != group->configured_lock_ms)
-		cf_call_differs(&c->call, field, "%s is %d, but the configured lock duration is %d ms", field, ms,
-				group->configured_lock_ms);
+		cf_call_note_wrong_value(&c->call, field, "%s is %d, but the configured lock duration is %d ms", field,
+					 ms, group->configured_lock_ms);
 }
 
 static void check_only_session_partitions(struct cf_call *call, const struct exchange *x, json_t *response)
@@ -352,7 +352,7 @@ static void report_missing(struct consumer *c, const struct cf_share_ledger *led
 	json_int_t first = 0, due = cf_share_due(&c->call, ledger, &first), lag;
 	bool lost;
 
-	cf_call_reject(&c->call, cf_first_error(c->call.out->body));
+	cf_call_fail_on_error(&c->call, cf_first_error(c->call.out->body));
 	if (!cf_call_ok(&c->call))
 		return;
 	lag = reported_lag(c, ledger->partition);
@@ -380,7 +380,7 @@ static void produce_to(struct cf_call *call, const struct cf_partition *partitio
 	json_t *args = json_pack("{s:s, s:[i]}", "topic", partition->topic, "partitions", partition->index);
 
 	if (cf_verb_write(call->run, args, call->out, call->err) == 0)
-		cf_call_reject(call, cf_error_code(call->out->subject));
+		cf_call_fail_on_error(call, cf_error_code(call->out->subject));
 	call->kind = call->out->kind;
 	snprintf(call->field, sizeof call->field, "%s", call->out->field);
 	json_decref(args);
@@ -399,7 +399,7 @@ static void await_start(struct consumer *c, const struct cf_share_ledger *ledger
 		fetch_from_each_leader(c);
 		if (ledger->n > 0 || cf_retry_until(deadline))
 			continue;
-		cf_call_reject(call, cf_first_error(call->out->body));
+		cf_call_fail_on_error(call, cf_first_error(call->out->body));
 		cf_call_violation(call, CF_KIND_CONSUMER_STALLS,
 				  "the share group receives no new record of partition %s", ledger->partition->label);
 	}

@@ -279,7 +279,7 @@ void cf_share_acknowledged(struct cf_call *call, struct cf_share_ledger *ledger,
 			record->state = record->ack == CF_ACK_ACCEPT ? CF_SHARE_ACCEPTED : CF_SHARE_REJECTED;
 	}
 	if (error != KW_ERR_INVALID_RECORD_STATE || !may_have_expired)
-		cf_call_reject(call, error);
+		cf_call_fail_on_error(call, error);
 }
 
 static void release_all(const struct cf_actor *actor, bool may_be_uncounted)

@@ -209,16 +209,17 @@ static void check_heartbeat(struct cf_call *call, const struct cf_share_member *
 	if (leaves)
 		return;
 	if (interval <= 0)
-		cf_call_differs(call, "heartbeatIntervalMs",
-				"heartbeatIntervalMs is %lld, so clients send heartbeats without a pause", interval);
+		cf_call_note_wrong_value(call, "heartbeatIntervalMs",
+					 "heartbeatIntervalMs is %lld, so clients send heartbeats without a pause",
+					 interval);
 	else if (session_ms > 0 && interval >= session_ms)
 		cf_call_violation(call, CF_KIND_EXPELLED,
 				  "heartbeatIntervalMs is %lld, but a member's session expires after %d ms", interval,
 				  session_ms);
 	else if (session_ms == 0 && interval > KAFKA_MAX_SESSION_MS && !call->run->target->settings_denied)
-		cf_call_differs(call, "heartbeatIntervalMs",
-				"heartbeatIntervalMs is %lld, so members wait that long for a new assignment",
-				interval);
+		cf_call_note_wrong_value(call, "heartbeatIntervalMs",
+					 "heartbeatIntervalMs is %lld, so members wait that long for a new assignment",
+					 interval);
 }
 
 /* Members send no heartbeats during the steps of other actors. */

@@ -76,12 +76,12 @@ static void receive(struct cf_call *call, struct lane *lane, int64_t until)
 
 	lane->is_waiting = false;
 	if (*topic && strcmp(topic, cf_text(call->args, "steady")) == 0)
-		cf_call_reject(call, cf_find_error(response, is_permanent));
+		cf_call_fail_on_error(call, cf_find_error(response, is_permanent));
 	if (!response || index != 0)
 		return;
 	lane->has_succeeded |= !cf_first_error(response);
 	if (!lane->has_succeeded && !has_more(lane, until))
-		cf_call_reject(call, cf_first_error(response));
+		cf_call_fail_on_error(call, cf_first_error(response));
 }
 
 static void run_lanes(struct cf_call *call, struct lane *lanes, size_t count)

@@ -361,7 +361,7 @@ static void check_valid(struct sweep *sweep)
 	if (error == KW_ERR_SECURITY_DISABLED)
 		kt_fail(call->err, KT_EABSENT, "the broker has no authorizer");
 	else if (!sweep->error || cf_is_denial(error))
-		cf_call_reject(call, error);
+		cf_call_fail_on_error(call, error);
 	else if (response && error != sweep->error)
 		note_problem(sweep, "error",
 			     json_sprintf("%s v%d returned %s instead of %s", kw_api_name(sweep->api), sweep->version,

@@ -170,8 +170,8 @@ static void succeed(struct cf_call *call, json_int_t id, json_int_t epoch)
 
 		if (other->id == id && !same) {
 			/* The case goes on, so that the ledger can see what that does to their records. */
-			cf_call_differs(call, "producerId",
-					"InitProducerId gave two unrelated producers the same producer id");
+			cf_call_note_wrong_value(call, "producerId",
+						 "InitProducerId gave two unrelated producers the same producer id");
 			call->run->ledgers.shares_producer_id = true;
 		} else if (other->id == id && epoch <= other->epoch) {
 			cf_call_violation(call, CF_KIND_ZOMBIE_WRITE,

@@ -34,11 +34,11 @@ static void trim_on_leader(struct cf_call *call, struct cf_partitions partitions
 			"lowWatermark", -1);
 
 		if (got != cf_log_of(history, partition)->start)
-			cf_call_differs(call, "lowWatermark",
-					"DeleteRecords returned %lld as the log start offset of partition %s, "
-					"expected %lld",
-					(long long)got, partition->label,
-					(long long)cf_log_of(history, partition)->start);
+			cf_call_note_wrong_value(call, "lowWatermark",
+						 "DeleteRecords returned %lld as the log start offset of partition %s, "
+						 "expected %lld",
+						 (long long)got, partition->label,
+						 (long long)cf_log_of(history, partition)->start);
 	}
 }
 

@@ -114,9 +114,10 @@ static void take_append_time(struct cf_call *call, struct cf_batch *batch, json_
 	size_t i;
 
 	if (expected != (time > 0))
-		cf_call_differs(call, "logAppendTimeMs",
-				"Produce returned %s append time for partition %s, whose topic uses %s",
-				expected ? "no" : "an", partition->label, expected ? "LogAppendTime" : "CreateTime");
+		cf_call_note_wrong_value(call, "logAppendTimeMs",
+					 "Produce returned %s append time for partition %s, whose topic uses %s",
+					 expected ? "no" : "an", partition->label,
+					 expected ? "LogAppendTime" : "CreateTime");
 	json_array_foreach (expected ? batch->records : NULL, i, record)
 		json_object_set_new(record, CF_CLAIMED_TIME, json_integer(time));
 }
@@ -238,7 +239,7 @@ static struct cf_link *deliver(struct cf_call *call, struct flight *flight, stru
 		send_batches(call, flight, link, versions);
 		error = receive_offsets(call, flight);
 	} while (cf_retry_request(error, deadline));
-	cf_call_reject(call, error);
+	cf_call_fail_on_error(call, error);
 	return link;
 }
 
@@ -276,7 +277,7 @@ static void land(struct cf_call *call, struct flight *flights, json_int_t window
 		    (i > 0 && is_idempotent && errors[i] == KW_ERR_OUT_OF_ORDER_SEQUENCE_NUMBER))
 			deliver(call, &flights[(oldest + i) % window], versions);
 		else
-			cf_call_reject(call, errors[i]);
+			cf_call_fail_on_error(call, errors[i]);
 		if (i > 0 && is_idempotent)
 			check_order(call, flights[(oldest + i - 1) % window].batches,
 				    flights[(oldest + i) % window].batches);
@@ -445,7 +446,7 @@ static void check_duplicates(struct cf_call *call, struct cf_batches originals, 
 		json_int_t offset = cf_integer(result, "baseOffset", -1);
 
 		if (cf_error_code(result) != KW_ERR_DUPLICATE_SEQUENCE_NUMBER)
-			cf_call_reject(call, cf_error_code(result));
+			cf_call_fail_on_error(call, cf_error_code(result));
 		if (!cf_error_code(result) && offset >= 0 && offset != originals.v[i].offset)
 			cf_call_violation(call, CF_KIND_RETRY_OFFSET,
 					  "a retried batch for partition %s got offset %lld, but the original got "

@@ -1,9 +1,11 @@
-/* A trial is a partition with one invalid batch, and plain records behind it. An ordinary case ends at the first
- * invalid batch that is accepted, so its own partitions will do. A grid has written all its batches to one partition,
- * so each is sent again, to a partition of a new topic with the same configs.
+/* A trial is a partition with one invalid batch and valid records after it, which real consumers then try to read.
  *
- * The trials have a run of their own. No ledger or invariant sees their requests, so they change no case's verdict,
- * unless they crash the broker. */
+ * An ordinary case ends at the first invalid batch that is accepted, so its own partitions will do. A grid case tries
+ * many rules with many settings, and writes all its batches to one partition. So each of them is sent again, to a
+ * partition of a new topic with the same configs.
+ *
+ * The trials have a cf_run of their own. The case's checks do not see their requests, so they change no verdict unless
+ * they crash the broker. */
 #include "conformance/run/rules/accepted.h"
 
 #include <string.h>
@@ -21,22 +23,23 @@
 
 enum { PARTITIONS_PER_TOPIC = 32, NAME_SIZE = 250 };
 
-/* `exchange` has the batch. Takes `err`'s text as the trial's obstacle, if it has failed. */
-static json_t *new_trial(struct cf_run *side, const char *topic, int partition, json_t *exchange, struct kt_err *err)
+/* `exchange` is the Produce request with the batch. If `err` has failed, its text says why the trial cannot be run. */
+static json_t *new_trial(struct cf_run *trial_run, const char *topic, int partition, json_t *exchange,
+			 struct kt_err *err)
 {
-	if (err->code || *cf_write_plain_records(side, topic, partition, err))
+	if (err->code || *cf_write_plain_records(trial_run, topic, partition, err))
 		return json_pack("{s:o}", "obstacle", cf_clean_json(err->text));
 	json_t *trial = json_pack("{s:s, s:i}", "topic", topic, "partition", partition);
 
-	cf_batch_shape_note(trial, exchange);
+	cf_batch_shape_record(trial, exchange);
 	return trial;
 }
 
 /* ---- an ordinary case ---- */
 
-/* A request may have valid batches for other partitions, which consumers read in any event. So a client reads past the
- * request only if it was tried on all of them. */
-static void try_request(struct cf_run *run, struct cf_run *side, json_t *step, json_t *difference)
+/* `difference` is the failed expectation of `step`, and gets the consumers' outcomes. Any of the request's partitions
+ * may have the invalid batch, so a consumer counts as unharmed only if it was tried on all of them. */
+static void try_request(struct cf_run *run, struct cf_run *trial_run, json_t *step, json_t *difference)
 {
 	json_t *trials = json_array(), *topic, *item, *entry;
 	const char *client;
@@ -48,11 +51,11 @@ static void try_request(struct cf_run *run, struct cf_run *side, json_t *step, j
 		json_array_foreach (cf_mentions(run->session.topics, name) ? json_object_get(topic, "partitionData")
 									   : NULL,
 				    k, item)
-			json_array_append_new(trials, new_trial(side, name, (int)cf_integer(item, "index", 0), step,
-								&(struct kt_err){0}));
+			json_array_append_new(trials, new_trial(trial_run, name, (int)cf_integer(item, "index", 0),
+								step, &(struct kt_err){0}));
 	}
 	if (json_array_size(trials) > 0)
-		cf_readers_try(run->readers, side, trials);
+		cf_readers_consume(run->readers, trial_run, trials);
 	json_array_foreach (trials, i, item)
 		cf_consumers_merge(difference, item);
 	json_array_foreach (trials, i, item)
@@ -67,7 +70,8 @@ static void try_request(struct cf_run *run, struct cf_run *side, json_t *step, j
 /* ---- a grid ---- */
 
 /* Adds trials for as many of the batches that went to the case's topic `variable` as one new topic takes. */
-static void resend_some(struct cf_run *run, struct cf_run *side, const char *variable, json_t *batches, json_t *trials)
+static void resend_some(struct cf_run *run, struct cf_run *trial_run, const char *variable, json_t *batches,
+			json_t *trials)
 {
 	json_t *spec = json_copy(json_object_get(run->instance->cas->topics, variable));
 	size_t first = json_array_size(trials);
@@ -75,17 +79,17 @@ static void resend_some(struct cf_run *run, struct cf_run *side, const char *var
 	struct kt_err set_up = {0};
 	char name[NAME_SIZE];
 
-	snprintf(name, sizeof name, "%s-again-%zu-%s", json_string_value(side->session.prefix), first, variable);
+	snprintf(name, sizeof name, "%s-again-%zu-%s", json_string_value(trial_run->session.prefix), first, variable);
 	const char *topic = CF_TOPIC_NAME(run->target, name);
 
 	json_object_set_new(spec, "partitions", json_integer(count));
-	cf_topic_create(&side->session, topic, spec, run->target->pins, &set_up);
+	cf_topic_create(&trial_run->session, topic, spec, run->target->pins, &set_up);
 	for (int partition = 0; partition < count; partition++) {
 		struct kt_err err = set_up;
 		json_t *batch = json_array_get(batches, first + (size_t)partition);
-		json_t *exchange = err.code ? NULL : cf_batch_resend(side, batch, topic, partition, &err);
+		json_t *exchange = err.code ? NULL : cf_batch_resend(trial_run, batch, topic, partition, &err);
 
-		json_array_append_new(trials, new_trial(side, topic, partition, exchange, &err));
+		json_array_append_new(trials, new_trial(trial_run, topic, partition, exchange, &err));
 		json_decref(exchange);
 		/* Each further request would wait as long. */
 		if (err.code == KT_ETIMEOUT || err.code == KT_ENET)
@@ -94,7 +98,7 @@ static void resend_some(struct cf_run *run, struct cf_run *side, const char *var
 	json_decref(spec);
 }
 
-static void try_batches(struct cf_run *run, struct cf_run *side, json_t *accepted)
+static void try_batches(struct cf_run *run, struct cf_run *trial_run, json_t *accepted)
 {
 	json_t *order = json_array(), *all = json_array(), *spec, *batch;
 	const char *variable;
@@ -107,13 +111,13 @@ static void try_batches(struct cf_run *run, struct cf_run *side, json_t *accepte
 			if (json_equal(json_object_get(batch, "topic"), json_object_get(run->session.vars, variable)))
 				json_array_append(batches, batch);
 		while (json_array_size(trials) < json_array_size(batches))
-			resend_some(run, side, variable, batches, trials);
+			resend_some(run, trial_run, variable, batches, trials);
 		json_array_extend(order, batches);
 		json_array_extend(all, trials);
 		json_decref(batches);
 		json_decref(trials);
 	}
-	cf_readers_try(run->readers, side, all);
+	cf_readers_consume(run->readers, trial_run, all);
 	json_array_foreach (order, i, batch)
 		cf_consumers_merge(batch, json_array_get(all, i));
 	json_decref(order);
@@ -125,12 +129,12 @@ static bool has_same(json_t *a, const char *member_of_a, json_t *b, const char *
 	return strcmp(cf_text(a, member_of_a), cf_text(b, member_of_b)) == 0;
 }
 
-static void try_grid(struct cf_run *run, struct cf_run *side, json_t *got, json_t *difference)
+static void try_grid(struct cf_run *run, struct cf_run *trial_run, json_t *got, json_t *difference)
 {
 	json_t *accepted = json_object_get(got, CF_ACCEPTED_BATCHES), *batch, *item;
 	size_t i, k;
 
-	try_batches(run, side, accepted);
+	try_batches(run, trial_run, accepted);
 	json_array_foreach (accepted, i, batch) {
 		cf_consumers_merge(difference, batch);
 		json_array_foreach (json_object_get(got, "cells"), k, item)
@@ -144,7 +148,7 @@ static void try_grid(struct cf_run *run, struct cf_run *side, json_t *got, json_
 
 /* ---- a case ---- */
 
-/* What a validator or a user's own rule rejects is well-formed, and such a case may write to a user's topic. */
+/* Leaves out the cases of validators and of --policy. Their batches are well-formed, and may be in a user's topic. */
 static bool is_accepted_batch(const struct cf_case *cas, json_t *difference)
 {
 	enum cf_kind kind = cf_row_kind(difference);
@@ -155,29 +159,29 @@ static bool is_accepted_batch(const struct cf_case *cas, json_t *difference)
 }
 
 /* The case's own clean-up removes what the trials have created. */
-void cf_try_accepted_batch(struct cf_run *run, struct cf_run *side, json_t *steps, json_t *difference)
+void cf_try_accepted_batch(struct cf_run *run, struct cf_run *trial_run, json_t *steps, json_t *difference)
 {
 	json_t *step = json_array_get(steps, (size_t)cf_integer(difference, "step", 0) - 1);
 	json_t *got = json_object_get(step, "got");
 
-	json_string_set(side->session.prefix, json_string_value(run->session.prefix));
-	side->session.ids.prefix = json_string_value(side->session.prefix);
-	cf_step_begin(&side->session, NULL, (struct cf_send_options){.actor = "producer"});
-	json_object_update(side->session.vars, run->session.vars);
-	json_object_update(side->session.topic_ids, run->session.topic_ids);
+	json_string_set(trial_run->session.prefix, json_string_value(run->session.prefix));
+	trial_run->session.ids.prefix = json_string_value(trial_run->session.prefix);
+	cf_step_begin(&trial_run->session, NULL, (struct cf_send_options){.actor = "producer"});
+	json_object_update(trial_run->session.vars, run->session.vars);
+	json_object_update(trial_run->session.topic_ids, run->session.topic_ids);
 	/* A consumer may wait for the end of the case's own transactions. */
 	for (size_t i = 0; i < json_array_size(run->undo.transactions); i++)
-		cf_transaction_abort(&side->undo, json_string_value(json_array_get(run->undo.transactions, i)),
+		cf_transaction_abort(&trial_run->undo, json_string_value(json_array_get(run->undo.transactions, i)),
 				     &(struct kt_err){0});
 	if (json_object_get(got, "cells"))
-		try_grid(run, side, got, difference);
+		try_grid(run, trial_run, got, difference);
 	else
-		try_request(run, side, step, difference);
-	json_object_update_missing(run->session.violations, side->session.violations);
-	json_array_extend(run->session.topics, side->session.topics);
-	json_object_update(run->session.topic_ids, side->session.topic_ids);
-	for (size_t i = 0; i < json_array_size(side->undo.transactions); i++)
-		cf_append_unique(run->undo.transactions, json_incref(json_array_get(side->undo.transactions, i)));
+		try_request(run, trial_run, step, difference);
+	json_object_update_missing(run->session.violations, trial_run->session.violations);
+	json_array_extend(run->session.topics, trial_run->session.topics);
+	json_object_update(run->session.topic_ids, trial_run->session.topic_ids);
+	for (size_t i = 0; i < json_array_size(trial_run->undo.transactions); i++)
+		cf_append_unique(run->undo.transactions, json_incref(json_array_get(trial_run->undo.transactions, i)));
 }
 
 json_t *cf_find_accepted_batch(const struct cf_run *run, json_t *differences)

@@ -19,7 +19,7 @@ static enum kw_codec codec_of(json_t *batch)
 	return (enum kw_codec)(used > KW_NONE ? used : claimed <= KW_ZSTD ? claimed : KW_NONE);
 }
 
-void cf_batch_shape_note(json_t *trial, json_t *exchange)
+void cf_batch_shape_record(json_t *trial, json_t *exchange)
 {
 	json_t *batches = cf_collect(json_object_get(exchange, "request"), "topicData.partitionData.records.batches");
 	enum kw_codec codec = KW_NONE;
@@ -46,7 +46,7 @@ json_t *cf_batches_of_shape(struct cf_batch_shape shape)
 	const struct cf_batch_path path = {.codec = shape.codec, .producer_id = -1};
 	json_t *batches = NULL;
 
-	/* A codec's framing skips some sizes. Without a size, there is always a batch. */
+	/* A codec's framing skips some sizes. Size 0 stands for any size, so the loop ends with a batch. */
 	for (json_int_t size = shape.size; !batches && size >= 0; size--) {
 		json_t *value = json_pack("{s:I}", "storedSize", size);
 

@@ -11,8 +11,9 @@ struct cf_batch_shape {
 	json_int_t size; /* in bytes; 0 for a batch that is too small for its size to matter */
 };
 
-/* Gives a trial "codec" and "size", from the evidence of the Produce request that has its batch. */
-void cf_batch_shape_note(json_t *trial, json_t *exchange);
+/* A trial describes a partition with an invalid batch. This sets its "codec" and "size" from the Produce request that
+ * sent the batch. */
+void cf_batch_shape_record(json_t *trial, json_t *exchange);
 struct cf_batch_shape cf_batch_shape_of(json_t *trial, const struct cf_target *target);
 
 /* Returns a new array with one such batch. */

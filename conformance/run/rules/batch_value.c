@@ -72,13 +72,14 @@ static void add_path(json_t *batch, const struct cf_batch_path *path)
 json_t *cf_batches_of_value(json_t *value, const struct cf_batch_path *path)
 {
 	json_int_t size = cf_integer(value, "storedSize", 0), copies = cf_integer(value, "copies", 1);
-	json_t *records = size ? records_of_size(size, path->is_converted ? KW_NONE : path->codec)
+	json_t *records = size ? records_of_size(size, path->is_stored_uncompressed ? KW_NONE : path->codec)
 			       : json_pack("[{s:s, s:s}]", "key", "k", "value", "v");
 
 	if (!records)
 		return NULL;
 	json_t *batch = json_object(), *batches = json_array();
 
+	/* Both members give the records as raw bytes. */
 	if (!json_object_get(value, "body") && !json_object_get(value, "payload"))
 		json_object_set(batch, "records", records);
 	json_object_update(batch, value);

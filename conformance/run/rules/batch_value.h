@@ -1,4 +1,5 @@
-/* Turns a value of a batch rule into the batches of a Produce request. */
+/* Builds the batches of a Produce request from a value, which is one test input of a rule such as "the CRC is right".
+ */
 #ifndef KASSAY_CONFORMANCE_RULES_BATCH_VALUE_H
 #define KASSAY_CONFORMANCE_RULES_BATCH_VALUE_H
 
@@ -7,10 +8,10 @@
 
 #include "lib/wire/compress.h"
 
-/* What a path adds to each value. */
+/* The settings of the producer and the topic with which a value is sent. */
 struct cf_batch_path {
 	enum kw_codec codec;
-	bool is_converted; /* the topic stores the batch uncompressed */
+	bool is_stored_uncompressed; /* the topic stores the batch uncompressed */
 	bool is_transactional;
 	json_int_t producer_id; /* -1 for none */
 	int epoch, sequence;

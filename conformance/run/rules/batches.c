@@ -179,7 +179,7 @@ static void choose_path(struct batch_grid *batches, int number)
 		 is_main ? "" : " ", is_main ? "" : kw_codec_name((int)codec), storage_names[storage]);
 	batches->has_producer = batches->is_closed = false;
 	batches->path = (struct cf_batch_path){.codec = codec,
-					       .is_converted = storage == CONVERTED,
+					       .is_stored_uncompressed = storage == CONVERTED,
 					       .is_transactional = batches->producer == TRANSACTIONAL,
 					       .producer_id = -1};
 }

@@ -342,7 +342,7 @@ static void judge_stop(struct cf_readers *readers, struct cf_run *run, const str
 			 legal.has_worked ? error_of(read->report, error) : legal.error);
 }
 
-void cf_readers_try(struct cf_readers *readers, struct cf_run *run, json_t *trials)
+void cf_readers_consume(struct cf_readers *readers, struct cf_run *run, json_t *trials)
 {
 	struct pool pool = {.readers = readers,
 			    .target = run->target,

@@ -17,6 +17,6 @@ const char *cf_write_plain_records(struct cf_run *run, const char *topic, int pa
 /* Each of `trials` is an object with "topic", "partition" and the members of batch_shape.h, or with "obstacle" if it
  * could not be prepared. It gets "consumers": the name of each client -> {"outcome", "error"}. May add topics and
  * violations to `run`. */
-void cf_readers_try(struct cf_readers *readers, struct cf_run *run, json_t *trials);
+void cf_readers_consume(struct cf_readers *readers, struct cf_run *run, json_t *trials);
 
 #endif

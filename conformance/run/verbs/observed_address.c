@@ -1,4 +1,5 @@
-/* observedAddress: a local client has the same address as its broker, so this one connects from another. */
+/* observedAddress: checks that an observer gets the client's address. A local client has the same address as its
+ * broker, so this one connects from another. Where that is impossible, KT_EABSENT makes the case unsupported. */
 #include <arpa/inet.h>
 #include <string.h>
 
@@ -29,8 +30,8 @@ static int send_request(const struct cf_target *target, struct kt_err *err)
 	return err->code;
 }
 
-/* A relay in front of the broker has an address of its own. None is assumed if the run has started the broker, or if
- * the broker is a fakebroker. */
+/* Behind a proxy, the observer gets the proxy's address. A broker that the run has started, or that has the
+ * fakebroker's control API, is assumed to have no proxy. */
 static void check_address(const struct cf_target *target, const char *address, struct kt_err *err)
 {
 	bool is_direct = target->profile->launcher || target->can[CF_CAN_CONTROL].present;
@@ -42,7 +43,7 @@ static void check_address(const struct cf_target *target, const char *address, s
 	else if (!strstr(address, CLIENT_ADDRESS))
 		kt_fail(err, KT_EABSENT,
 			"a request from " CLIENT_ADDRESS
-			" reached the observer with the address \"%s\", which is wrong unless it came through a relay",
+			" reached the observer with the address \"%s\", which is wrong unless it came through a proxy",
 			address);
 }
 

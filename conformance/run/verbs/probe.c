@@ -3,8 +3,6 @@
 
 #include "conformance/run/verbs/verbs.h"
 
-enum { METADATA = 3 };
-
 const struct cf_arg cf_args_probe[] = {
 	{"on", CF_ARG_STR, false, "the connection to send the follow-up request on: \"same\" (default) or \"new\""},
 	{"to", CF_ARG_STR, false, "\"broker\" (default) or \"controller\""},

@@ -78,10 +78,11 @@ static int broken_rule(json_t *value, const struct cf_batch_path *path, const st
 	return verdict.rule;
 }
 
-static void note_broken_rules(json_t *cas, bool is_converted, bool *is_broken)
+static void note_broken_rules(json_t *cas, bool is_stored_uncompressed, bool *is_broken)
 {
-	const struct cf_batch_path path = {
-		.codec = is_converted ? KW_GZIP : KW_NONE, .is_converted = is_converted, .producer_id = 1};
+	const struct cf_batch_path path = {.codec = is_stored_uncompressed ? KW_GZIP : KW_NONE,
+					   .is_stored_uncompressed = is_stored_uncompressed,
+					   .producer_id = 1};
 	struct kw_topic_conf conf = kw_release_conf(&kw_releases[kw_nreleases - 1]);
 	json_t *illegal = cf_collect(cas, "steps.batchRules.rules.illegal"), *value;
 	const char *name;

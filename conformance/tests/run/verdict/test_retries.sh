@@ -137,4 +137,10 @@ jq -n 'def send($api): {as: "c", send: {api: $api, body: {}, await: false}},
 rules "$(rule ListGroups '"clientId": "*"' "$close")"
 expect 1 'a response is not read from a later connection' run records.pending
 holds "$result" '.cases[] | select(.id == "records.pending") | .kind == "no-response"'
+
+only_cases sanity/target.json groups.table.json
+rules "$(rule SyncGroup '"nth": 1' '{"error": "UNKNOWN_MEMBER_ID"}')"
+expect 0 'a member that is removed once' run groups.state.absent-static --skip 'sanity.*'
+rules "$(rule SyncGroup '"clientId": "*"' '{"error": "UNKNOWN_MEMBER_ID"}')"
+expect 1 'or every time' run groups.state.absent-static --skip 'sanity.*'
 finish
