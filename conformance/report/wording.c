@@ -146,6 +146,16 @@ static const char *symptom_of_verb(json_t *row)
 						       : "the observer gets wrong data, or its calls in a wrong order";
 }
 
+/* The phrase of a wrong connection's kind speaks of a response or a close, so it does not fit a silent one. */
+static const char *phrase_of(json_t *row)
+{
+	const char *connection = cf_text(cf_row_decisive_step(row), "connection");
+
+	if (cf_row_kind(row) == CF_KIND_WRONG_CONNECTION && strcmp(connection, cf_fate_words[CF_SILENT]) == 0)
+		return "the broker neither serves nor closes the connection after {api}";
+	return cf_kinds[cf_row_kind(row)].consequence;
+}
+
 json_t *cf_row_consequence(json_t *failed)
 {
 	json_t *row = cf_row_defect(failed);
@@ -163,7 +173,7 @@ json_t *cf_row_consequence(json_t *failed)
 		return json_string(symptom_of_verb(row));
 	if (*cf_text(row, "symptom"))
 		return cf_clean_json(cf_text(row, "symptom"));
-	for (const char *at = cf_kinds[cf_row_kind(row)].consequence; *at;) {
+	for (const char *at = phrase_of(row); *at;) {
 		size_t length = strcspn(at + 1, "{") + 1, used = strlen(text);
 		const char *value = NULL;
 

@@ -85,4 +85,12 @@ holds "$result" '.causes[0] | .kind == "records-duplicated" and .grade == "unsaf
 start --port 0 --mutant records.last-offset-told || exit 1
 expect 1 'a wrong offset for the original loses no record' run --only produce.idempotent.broker-rewrites
 holds "$result" 'all(.cases[].differences[]?; .kind != "records-lost")'
+
+only_cases sanity/target.json records/acks-zero.accepted.json
+start --port 0 --mutant records.acks-zero-answered || exit 1
+expect 1 'a response to acks=0' run
+says 'the broker responds or disconnects unexpectedly after Produce'
+jq '.cases[].steps[]?.connection = "silent"' "$result" >"$dir/silent.json"
+expect 0 'the same on a silent connection' "$build/conformance" report "$dir/silent.json" --format text
+says 'the broker neither serves nor closes the connection after Produce'
 finish
