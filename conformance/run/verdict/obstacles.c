@@ -375,7 +375,8 @@ static bool rests_on_time(const struct scene *scene)
 	if (scene->step && scene->step->within && scene->j->error == KW_ERR_TOPIC_ALREADY_EXISTS)
 		return true;
 	/* A member of raw steps is removed if a busy machine lets its rebalance timeout pass between two of them. */
-	if (scene->step && scene->step->verb->need_expect && scene->j->error == KW_ERR_UNKNOWN_MEMBER_ID)
+	if (scene->step && scene->step->verb->need_expect && scene->j->kind == CF_KIND_REJECTED &&
+	    scene->j->error == KW_ERR_UNKNOWN_MEMBER_ID)
 		return true;
 	switch (scene->j->kind) {
 	case CF_KIND_WRONG_TIMING:
