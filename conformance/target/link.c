@@ -476,6 +476,9 @@ int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body
 	int key = kw_api_key(api);
 
 	*answer = NULL;
+	/* The late response to an earlier request would be taken for this one's. */
+	if (link->due.n > 0)
+		cf_link_close(link);
 	if (cf_link_open(link, err) == 0)
 		cf_link_exchange(link, key, cf_link_version(link, key, version, -1, err), body, answer, err);
 	json_decref(body);

@@ -186,6 +186,27 @@ static void a_link_that_is_out_of_step_is_closed(void **state)
 	finish();
 }
 
+static void an_unread_response_is_not_taken_for_the_next(void **state)
+{
+	static const uint8_t list_groups[] = {0, 0, 0, 10, 0, LIST_GROUPS, 0, 0, 0, 0, 0, 99, 0xff, 0xff};
+	struct cf_link link = {.host = "127.0.0.1", .timeout = PATIENCE};
+	struct kt_err err = {0};
+	json_t *response;
+
+	(void)state;
+	faulty.api = LIST_GROUPS;
+	faulty.fault = FAULTY_LONG;
+	faulty_start(&faulty);
+	link.port = faulty.port;
+	assert_int_equal(cf_link_open(&link, &err), 0);
+	assert_int_equal(cf_link_send(&link, list_groups, sizeof list_groups, NULL, &err), 0);
+	assert_int_equal(cf_link_ask(&link, "Metadata", 4, json_pack("{s:[]}", "topics"), &response, &err), 0);
+	json_decref(response);
+	cf_link_close(&link);
+	faulty_stop(&faulty);
+	finish();
+}
+
 /* ---- answers that cannot be read ---- */
 
 static void a_cut_or_long_answer(void **state)
@@ -363,6 +384,7 @@ int main(void)
 		cmocka_unit_test(a_late_answer),
 		cmocka_unit_test(another_correlation_id),
 		cmocka_unit_test(a_link_that_is_out_of_step_is_closed),
+		cmocka_unit_test(an_unread_response_is_not_taken_for_the_next),
 		cmocka_unit_test(a_cut_or_long_answer),
 		cmocka_unit_test(a_question_on_the_way),
 		cmocka_unit_test(a_topic_that_cannot_be_made),
