@@ -16,7 +16,7 @@ MAKEFLAGS += $(if $(filter 0,$(MAKELEVEL)),$(if $(filter clean,$(MAKECMDGOALS)),
 # Trying the built-in rules on every source and dependency file would take most of the time of an up-to-date build.
 MAKEFLAGS += --no-builtin-rules
 
-VERSION := 0.10.0
+VERSION := 0.11.0
 
 # make V=1 prints the commands.
 Q       := $(if $(V),,@)

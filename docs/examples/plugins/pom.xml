@@ -8,13 +8,13 @@
   <dependencies>
     <!-- The interfaces, with Kafka 4.4's jars and Jackson. On Kafka, the broker provides them all. -->
     <dependency>
-      <groupId>kassay</groupId><artifactId>kassay-plugin-api</artifactId><version>0.10.0</version><scope>provided</scope>
+      <groupId>kassay</groupId><artifactId>kassay-plugin-api</artifactId><version>0.11.0</version><scope>provided</scope>
     </dependency>
     <dependency><!-- The helper has its own Gson, so your project may have any version, or none. -->
       <groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.8.9</version><scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>kassay</groupId><artifactId>fakebroker-junit</artifactId><version>0.10.0</version><scope>test</scope>
+      <groupId>kassay</groupId><artifactId>fakebroker-junit</artifactId><version>0.11.0</version><scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>5.10.2</version><scope>test</scope>
