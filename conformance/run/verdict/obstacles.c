@@ -374,10 +374,10 @@ static bool rests_on_time(const struct scene *scene)
 	/* The step has waited for a deletion, which can queue behind those of the other cases. */
 	if (scene->step && scene->step->within && scene->j->error == KW_ERR_TOPIC_ALREADY_EXISTS)
 		return true;
-	/* A member of raw steps is removed if a busy machine lets its rebalance timeout pass between two of them. */
+	/* A member of raw steps is removed if a busy machine lets its timeout pass between two of them. */
 	if (scene->step && scene->step->verb->need_expect && scene->j->kind == CF_KIND_REJECTED &&
 	    scene->j->error == KW_ERR_UNKNOWN_MEMBER_ID)
-		return true;
+		return scene->run->members_stay_until && kc_now_ms() >= scene->run->members_stay_until;
 	switch (scene->j->kind) {
 	case CF_KIND_WRONG_TIMING:
 	case CF_KIND_GROUP_STALLS:

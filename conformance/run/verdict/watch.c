@@ -32,6 +32,14 @@ static bool adds_member(const struct cf_sent_request *request)
 	       cf_integer(request->body, "memberEpoch", -1) == 0;
 }
 
+static void note_member_timeout(struct cf_run *run, const struct cf_sent_request *request, const char *field)
+{
+	int64_t timeout_ms = cf_integer(request->body, field, -1), until = request->sent_at + timeout_ms;
+
+	if (timeout_ms >= 0 && (!run->members_stay_until || until < run->members_stay_until))
+		run->members_stay_until = until;
+}
+
 static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)
 {
 	struct cf_run *run = arg;
@@ -39,6 +47,8 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 	if (cf_guard_request(&run->guard, link, err))
 		return err->code;
 	run->joins += adds_member(&link->request);
+	note_member_timeout(run, &link->request, "rebalanceTimeoutMs");
+	note_member_timeout(run, &link->request, "sessionTimeoutMs");
 	cf_effects_note_request(run, link);
 	cf_ledgers_note_request(run, link);
 	cf_exchanges_note_request(run, link);

@@ -138,9 +138,22 @@ rules "$(rule ListGroups '"clientId": "*"' "$close")"
 expect 1 'a response is not read from a later connection' run records.pending
 holds "$result" '.cases[] | select(.id == "records.pending") | .kind == "no-response"'
 
-only_cases sanity/target.json groups.table.json
+# ---- a member of raw steps that the coordinator no longer knows
+# member_case TIMEOUT_MS: a member with this rebalance timeout joins and synchronizes.
+member_case() {
+	jq -n --argjson ms "$1" 'def send($api; $body): {send: {api: $api, to: "coordinator", groupId: "$run",
+			body: ({groupId: "$run", groupInstanceId: "i"} + $body)}, expect: {error: "NONE"}};
+		{id: "records.member", title: "T", requirements: ["records.accept"], steps: [
+		send("JoinGroup"; {sessionTimeoutMs: 45000, rebalanceTimeoutMs: $ms, protocolType: "test",
+			protocols: [{name: "p", metadata: {text: "m"}}]}) + {capture: {member: "memberId"}},
+		send("SyncGroup"; {memberId: "$member", generationId: 1, protocolType: "test", protocolName: "p"})]}' \
+		>"$KASSAY_DATA/cases/records/member.json"
+}
+member_case 45000
 rules "$(rule SyncGroup '"nth": 1' '{"error": "UNKNOWN_MEMBER_ID"}')"
-expect 0 'a member that is removed once' run groups.state.absent-static --skip 'sanity.*'
-rules "$(rule SyncGroup '"clientId": "*"' '{"error": "UNKNOWN_MEMBER_ID"}')"
-expect 1 'or every time' run groups.state.absent-static --skip 'sanity.*'
+expect 1 'a member that is removed once, before its timeout' run records.member
+member_case 1000
+rules "$(rule JoinGroup '"nth": 1' '{"delay": 1000}')" "$(rule SyncGroup '"nth": 1' '{"error": "UNKNOWN_MEMBER_ID"}')"
+expect 0 'once, after its timeout' run records.member
+says 'when repeated'
 finish
