@@ -498,16 +498,17 @@ const char *cf_error_text(json_t *answer, char *buf, size_t size)
 
 /* ---- fate ---- */
 
-/* Asks ApiVersions, with a correlation id that no other request has. False if that cannot be sent. */
-static bool send_probe(struct cf_link *link, int32_t *correlation)
+/* The probe has a correlation id that no other request has. False if it cannot be sent. */
+static bool send_probe(struct cf_link *link, int api, int32_t *correlation)
 {
-	json_t *body = json_object();
+	json_t *body = api == KW_API_Metadata ? json_pack("{s:[]}", "topics") : json_object();
 	struct kt_err err = {0};
+	int version = api == KW_API_Metadata ? cf_link_version(link, api, CF_LATEST, -1, &err) : 0;
 	struct kw_buf frame;
 	bool sent = false;
 
 	kw_buf_init(&frame, 0);
-	if (cf_link_encode(link, API_VERSIONS, 0, body, NULL, &frame, &err) == 0) {
+	if (cf_link_encode(link, api, version, body, NULL, &frame, &err) == 0) {
 		*correlation = (int32_t)kw_rd32(frame.p + CORRELATION_AT);
 		while (cf_due_has(&link->due, *correlation))
 			*correlation = (int32_t)((uint32_t)*correlation + 1);
@@ -548,7 +549,7 @@ static enum cf_fate await(struct cf_link *link, const int32_t *probe, json_t *ev
 	return kc_fate(link->conn) == KC_OPEN ? CF_SILENT : CF_CLOSED;
 }
 
-static enum cf_fate find_fate(struct cf_link *link, json_t *evidence)
+static enum cf_fate find_fate(struct cf_link *link, int api, json_t *evidence)
 {
 	int32_t probe;
 
@@ -559,15 +560,15 @@ static enum cf_fate find_fate(struct cf_link *link, json_t *evidence)
 	if (link->before_login && kc_wait_close(link->conn, kc_now_ms() + CLOSE_WAIT_MS) == KC_OPEN)
 		return link->due.n ? CF_SILENT : CF_KEPT;
 	/* What came before the end can no longer be read once the peer has refused the probe. */
-	if (kc_wait_close(link->conn, kc_now_ms()) == KC_OPEN && send_probe(link, &probe))
+	if (kc_wait_close(link->conn, kc_now_ms()) == KC_OPEN && send_probe(link, api, &probe))
 		return await(link, &probe, evidence);
 	return await(link, NULL, evidence) == CF_UNASKED ? CF_UNASKED : CF_CLOSED;
 }
 
-enum cf_fate cf_link_fate(struct cf_link *link, json_t *evidence)
+enum cf_fate cf_link_probe(struct cf_link *link, int api, json_t *evidence)
 {
 	bool was_due = link->conn && kc_reauth_due(link->conn); /* the probe's attempt to renew resets this */
-	enum cf_fate fate = find_fate(link, evidence);
+	enum cf_fate fate = find_fate(link, api, evidence);
 
 	cf_trail_note_wait(link, fate == CF_SILENT ? KT_ETIMEOUT : fate == CF_CLOSED ? KT_ECLOSED : KT_OK);
 	if (fate == CF_CLOSED && (was_due || cf_link_session_ended(link)))

@@ -122,31 +122,22 @@ static void take_append_time(struct cf_call *call, struct cf_batch *batch, json_
 		json_object_set_new(record, CF_CLAIMED_TIME, json_integer(time));
 }
 
-/* A proxy may respond to the usual probe, ApiVersions, by itself, before the broker has closed the connection. */
-static bool closes_before_metadata(struct cf_link *link)
-{
-	struct kt_err err = {0};
-	json_t *response;
-
-	cf_link_ask(link, "Metadata", CF_LATEST, json_pack("{s:[]}", "topics"), &response, &err);
-	json_decref(response);
-	return err.code == KT_ECLOSED || err.code == KT_ENET;
-}
-
 /* Without a response, the records are expected at the end of the log. A broker that does not lead their partition can
  * report that only by closing the connection. Returns that error, or 0. */
 static int assume_appended(struct cf_call *call, struct flight *flight)
 {
+	bool is_misrouted = call->run->session.current->step->misroute;
 	enum cf_fate fate;
 
 	cf_request_skip(&flight->request, call->out);
-	fate = cf_link_fate(flight->request.link, call->out->evidence);
-	if (call->run->session.current->step->misroute &&
-	    (fate == CF_CLOSED || (fate == CF_KEPT && closes_before_metadata(flight->request.link)))) {
+	/* A proxy may respond to ApiVersions by itself, before the broker has closed the connection. */
+	fate = cf_link_probe(flight->request.link, is_misrouted ? KW_API_Metadata : KW_API_ApiVersions,
+			     call->out->evidence);
+	if (is_misrouted && fate == CF_CLOSED) {
 		cf_ledgers_note_close(call->run, flight->request.link);
 		return KW_ERR_NOT_LEADER_OR_FOLLOWER;
 	}
-	if (fate == CF_CLOSED || fate == CF_EXPIRED)
+	if (fate != CF_KEPT && fate != CF_UNASKED)
 		json_object_set_new(call->out->evidence, "connection", json_string(cf_fate_words[fate]));
 	if (fate == CF_EXPIRED)
 		cf_outcome_expire(call->out, call->err);
