@@ -356,13 +356,14 @@ static void check_order(struct check *check, const struct cf_write *moved)
 			       moved->offset);
 }
 
-/* A batch that is delivered in a second place is more likely a duplicate than a rejected one with the same content. */
-static const struct cf_write *find_source(const struct check *check, size_t index, bool is_malformed)
+/* Searches the writes from `first` on. A batch that is delivered in a second place is more likely a duplicate than a
+ * rejected one with the same content. */
+static const struct cf_write *find_source(const struct check *check, size_t first, size_t index, bool is_malformed)
 {
 	const struct cf_ledger *ledger = check->ledger;
 	const struct cf_write *source = NULL;
 
-	for (const struct cf_write *write = ledger->writes; write < ledger->writes + ledger->nwrites; write++)
+	for (const struct cf_write *write = ledger->writes + first; write < ledger->writes + ledger->nwrites; write++)
 		if ((write->was_seen || (!source && write->state == CF_REJECTED)) &&
 		    (is_malformed ? write->is_malformed : locate(check, write, index) >= 0))
 			source = write;
@@ -398,15 +399,15 @@ static void report_changed(struct check *check, size_t index, const struct cf_wr
 	name_write(check->finding, assumed);
 }
 
-/* `assumed` is the write that should be at the record's offset, or NULL. */
-static void report_unexplained(struct check *check, size_t index, const struct cf_write *assumed)
+/* `source` has the record's content, and `assumed` should be at its offset. Both may be NULL. */
+static void report_unexplained(struct check *check, size_t index, const struct cf_write *source,
+			       const struct cf_write *assumed)
 {
-	const struct cf_write *source = find_source(check, index, false);
 	const char *label = check->ledger->label;
 	int64_t offset = check->offsets[index];
 
 	if (!source && !assumed)
-		source = find_source(check, index, true);
+		source = find_source(check, 0, index, true);
 	if (source && source->state == CF_REJECTED)
 		report_rejected(check, source, offset);
 	else if (assumed && (!source || source == assumed || assumed->was_seen))
@@ -421,13 +422,6 @@ static void report_unexplained(struct check *check, size_t index, const struct c
 		       offset, label);
 	if (source && check->finding->kind == CF_KIND_DUPLICATED && source->producer_id < 0)
 		check->ledger->has_plain_duplicate = true;
-}
-
-static bool matches_a_write(const struct check *check, size_t index)
-{
-	const struct cf_write *source = find_source(check, index, false);
-
-	return source && (size_t)(source - check->ledger->writes) >= check->ledger->match.write;
 }
 
 static void check_record(struct check *check, size_t index)
@@ -448,10 +442,13 @@ static void check_record(struct check *check, size_t index)
 	if (may_be_foreign && (!ledger->match.is_on || offset < ledger->match.offset))
 		return;
 	found = find_unseen(check, index, &base);
-	if (!found && may_be_foreign && !matches_a_write(check, index))
-		return;
 	if (!found) {
-		report_unexplained(check, index, assumed);
+		size_t first = may_be_foreign ? ledger->match.write : 0;
+		const struct cf_write *source = find_source(check, first, index, false);
+
+		if (may_be_foreign && !source)
+			return;
+		report_unexplained(check, index, source, assumed);
 		check->finding->offset = offset;
 		return;
 	}
@@ -479,7 +476,7 @@ static int add_record(void *arg, int32_t index, const struct kw_item *item)
 /* A corrupt batch in a shared log may be another client's. */
 static void report_corrupt(struct check *check, enum cf_kind kind, int64_t offset, const char *problem)
 {
-	const struct cf_write *rejected = find_source(check, 0, true);
+	const struct cf_write *rejected = find_source(check, 0, 0, true);
 
 	if (rejected)
 		report_rejected(check, rejected, offset);

@@ -116,6 +116,16 @@ static void finds_damage_among_the_records_of_others(void **state)
 	assert_int_equal(judge_shared("a a z b x"), CF_KIND_INVALID_RECORDS);
 }
 
+static void an_earlier_write_hides_no_rejected_one(void **state)
+{
+	struct cf_ledger ledger = {.is_shared = true, .match = {true, 1, 1}};
+
+	(void)state;
+	produce(&ledger, "x", 0, 0);
+	produce(&ledger, "x", KW_ERR_INVALID_RECORD, -1);
+	assert_int_equal(read_log(&ledger, "x x"), CF_KIND_INVALID_RECORDS);
+}
+
 static void names_each_kind_of_damage(void **state)
 {
 	static const struct {
@@ -308,6 +318,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_each_kind_of_damage),
 		cmocka_unit_test(finds_damage_among_the_records_of_others),
+		cmocka_unit_test(an_earlier_write_hides_no_rejected_one),
 		cmocka_unit_test(a_fact_excuses_only_what_it_explains),
 		cmocka_unit_test(compaction_frees_no_offset),
 		cmocka_unit_test(tells_whose_batch_is_duplicated),
