@@ -52,7 +52,7 @@ const struct cf_kind_info cf_kinds[CF_NKINDS] = {
 				     .consequence = "invalid records are accepted", .workflow = "",
 				     .about_request = true, .spans_apis = true},
 	[CF_KIND_INVALID_CONFIG] = {"invalid-config-accepted", CF_ACCEPTED_INVALID, CF_EFFECT_STOPS,
-				    .consequence = "the broker accepts an illegal value in {api}", .workflow = "",
+				    .consequence = "the broker accepts an invalid value in {api}", .workflow = "",
 				    .about_request = true, .spans_apis = true},
 	[CF_KIND_UNAUTHORIZED] = {"unauthorized-access", CF_DIFFERENT, CF_EFFECT_CORRUPTS,
 				  .consequence = "the broker serves a request that it must deny", .about_request = true,

@@ -200,7 +200,7 @@ static void set_legal(struct sweep *sweep, json_t *legal)
 	} else if (cf_call_ok(call)) {
 		cf_call_fail_on_error(call, error);
 		snprintf(call->message, sizeof call->message,
-			 "%s for legal values in one request that it accepts one by one", kw_error_name(error));
+			 "%s for valid values in one request that it accepts one by one", kw_error_name(error));
 	}
 }
 

@@ -58,7 +58,7 @@ json_t *cf_batches_of_shape(struct cf_batch_shape shape)
 
 const char *cf_batch_shape_text(struct cf_batch_shape shape, char text[CF_SHAPE_TEXT_SIZE])
 {
-	snprintf(text, CF_SHAPE_TEXT_SIZE, "a legal %s batch",
+	snprintf(text, CF_SHAPE_TEXT_SIZE, "a valid %s batch",
 		 shape.codec ? kw_codec_name((int)shape.codec) : "uncompressed");
 	if (shape.size)
 		snprintf(text + strlen(text), CF_SHAPE_TEXT_SIZE - strlen(text), " of %lld bytes", shape.size);

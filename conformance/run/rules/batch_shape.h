@@ -20,7 +20,7 @@ struct cf_batch_shape cf_batch_shape_of(json_t *trial, const struct cf_target *t
 json_t *cf_batches_of_shape(struct cf_batch_shape shape);
 
 enum { CF_SHAPE_TEXT_SIZE = 80 };
-/* Writes and returns a text such as "a legal gzip batch of 70000 bytes". */
+/* Writes and returns a text such as "a valid gzip batch of 70000 bytes". */
 const char *cf_batch_shape_text(struct cf_batch_shape shape, char text[CF_SHAPE_TEXT_SIZE]);
 
 #endif
