@@ -9,6 +9,7 @@ void cf_run_init(struct cf_run *run, const struct cf_target *target, const struc
 {
 	*run = (struct cf_run){
 		.target = target, .instance = instance, .observing.observed_from = -1, .permissions = json_object(),
+		.members = json_object(),
 		.findings = json_array(),
 	};
 	cf_session_init(&run->session, target, run_name, index);
@@ -33,7 +34,7 @@ void cf_run_find(struct cf_run *run, enum cf_kind kind, const char *field, const
 
 void cf_run_fini(struct cf_run *run)
 {
-	json_t *owned[] = {run->permissions, run->findings, run->shared_change, run->observing.exchanges};
+	json_t *owned[] = {run->permissions, run->members, run->findings, run->shared_change, run->observing.exchanges};
 
 	if (run->history)
 		run->free_history(run->history);

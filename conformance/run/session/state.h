@@ -56,11 +56,11 @@ struct cf_run {
 	struct cf_fetches fetches;
 	struct cf_aging aging;
 	struct cf_observing observing;
-	json_t *permissions;	    /* the accesses that the broker has permitted, as keys */
-	int joins;		    /* the number of requests that were to add a member to a group */
-	int64_t members_stay_until; /* kc_now_ms() before which no member's timeout can pass; 0 without a member */
-	bool has_resent;	    /* a batch without a sequence, after an error that may follow the append */
-	int resent_after;	    /* the last error that made a producer resend requests in flight, or 0 */
+	json_t *permissions; /* the accesses that the broker has permitted, as keys */
+	int joins;	     /* the number of requests that were to add a member to a group */
+	json_t *members;     /* member id -> its shortest "timeoutMs", and "heardAt" of its last accepted request */
+	bool has_resent;     /* a batch without a sequence, after an error that may follow the append */
+	int resent_after;    /* the last error that made a producer resend requests in flight, or 0 */
 
 	/* The progress of its steps. */
 	json_t *findings;	/* of all attempts of the current step; see cf_run_find() */

@@ -5,6 +5,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/session/creation.h"
+#include "conformance/run/verdict/members.h"
 #include "conformance/run/verdict/stand_ins.h"
 #include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/watch.h"
@@ -377,7 +378,7 @@ static bool rests_on_time(const struct scene *scene)
 	/* A member of raw steps is removed if a busy machine lets its timeout pass between two of them. */
 	if (scene->step && scene->step->verb->need_expect && scene->j->kind == CF_KIND_REJECTED &&
 	    scene->j->error == KW_ERR_UNKNOWN_MEMBER_ID)
-		return scene->run->members_stay_until && kc_now_ms() >= scene->run->members_stay_until;
+		return cf_member_may_have_expired(scene->run, json_object_get(scene->out->evidence, "request"));
 	switch (scene->j->kind) {
 	case CF_KIND_WRONG_TIMING:
 	case CF_KIND_GROUP_STALLS:

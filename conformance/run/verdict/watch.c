@@ -9,6 +9,7 @@
 #include "conformance/run/session/validations.h"
 #include "conformance/run/session/verb_table.h"
 #include "conformance/run/verdict/effects.h"
+#include "conformance/run/verdict/members.h"
 #include "conformance/suite/access.h"
 #include "conformance/suite/invariant.h"
 #include "conformance/target/addresses.h"
@@ -32,14 +33,6 @@ static bool adds_member(const struct cf_sent_request *request)
 	       cf_integer(request->body, "memberEpoch", -1) == 0;
 }
 
-static void note_member_timeout(struct cf_run *run, const struct cf_sent_request *request, const char *field)
-{
-	int64_t timeout_ms = cf_integer(request->body, field, -1), until = request->sent_at + timeout_ms;
-
-	if (timeout_ms >= 0 && (!run->members_stay_until || until < run->members_stay_until))
-		run->members_stay_until = until;
-}
-
 static int before_send(void *arg, const struct cf_link *link, struct kt_err *err)
 {
 	struct cf_run *run = arg;
@@ -47,8 +40,6 @@ static int before_send(void *arg, const struct cf_link *link, struct kt_err *err
 	if (cf_guard_request(&run->guard, link, err))
 		return err->code;
 	run->joins += adds_member(&link->request);
-	note_member_timeout(run, &link->request, "rebalanceTimeoutMs");
-	note_member_timeout(run, &link->request, "sessionTimeoutMs");
 	cf_effects_note_request(run, link);
 	cf_ledgers_note_request(run, link);
 	cf_exchanges_note_request(run, link);
@@ -318,6 +309,7 @@ static void on_response(void *arg, const struct cf_link *link, json_t *response)
 	if (proves_permission(link->request.api, response))
 		cf_request_access(link->request.api, link->request.body, note_permission, run);
 	check_leaders(run, link, response);
+	cf_members_note_response(run, &link->request, response);
 	if (denial &&
 	    (!cf_is_denial(denial) || denial == KW_ERR_POLICY_VIOLATION || denial == KW_ERR_TOPIC_DELETION_DISABLED))
 		describe_policy(run, link->request.api, response, denial);

@@ -139,21 +139,29 @@ expect 1 'a response is not read from a later connection' run records.pending
 holds "$result" '.cases[] | select(.id == "records.pending") | .kind == "no-response"'
 
 # ---- a member of raw steps that the coordinator no longer knows
-# member_case TIMEOUT_MS: a member with this rebalance timeout joins and synchronizes.
+# member_case SESSION_MS REBALANCE_MS: a member joins and synchronizes.
 member_case() {
-	jq -n --argjson ms "$1" 'def send($api; $body): {send: {api: $api, to: "coordinator", groupId: "$run",
-			body: ({groupId: "$run", groupInstanceId: "i"} + $body)}, expect: {error: "NONE"}};
+	jq -n --argjson session "$1" --argjson rebalance "$2" '
+		def send($api; $body): {expect: {error: "NONE"}, send: {api: $api, to: "coordinator", groupId: "$run",
+			body: ({groupId: "$run", groupInstanceId: "i", protocolType: "test"} + $body)}};
 		{id: "records.member", title: "T", requirements: ["records.accept"], steps: [
-		send("JoinGroup"; {sessionTimeoutMs: 45000, rebalanceTimeoutMs: $ms, protocolType: "test",
+		send("JoinGroup"; {sessionTimeoutMs: $session, rebalanceTimeoutMs: $rebalance,
 			protocols: [{name: "p", metadata: {text: "m"}}]}) + {capture: {member: "memberId"}},
-		send("SyncGroup"; {memberId: "$member", generationId: 1, protocolType: "test", protocolName: "p"})]}' \
+		send("SyncGroup"; {memberId: "$member", generationId: 1, protocolName: "p"})]}' \
 		>"$KASSAY_DATA/cases/records/member.json"
 }
-member_case 45000
-rules "$(rule SyncGroup '"nth": 1' '{"error": "UNKNOWN_MEMBER_ID"}')"
-expect 1 'a member that is removed once, before its timeout' run records.member
-member_case 1000
-rules "$(rule JoinGroup '"nth": 1' '{"delay": 1000}')" "$(rule SyncGroup '"nth": 1' '{"error": "UNKNOWN_MEMBER_ID"}')"
-expect 0 'once, after its timeout' run records.member
-says 'when repeated'
+start --port 0 --set group.min.session.timeout.ms=1 --set group.initial.rebalance.delay.ms=0 || exit 1
+late_join=$(rule JoinGroup '"nth": 1' '{"delay": 1000}') unknown='{"error": "UNKNOWN_MEMBER_ID"}'
+member_case 45000 45000
+rules "$(rule SyncGroup '"nth": 1' "$unknown")"
+expect 1 'a member that is removed once, before its timeouts' run records.member
+for timeouts in '1000 45000' '45000 1000'; do
+	# shellcheck disable=SC2086 # two arguments
+	member_case $timeouts
+	rules "$late_join" "$(rule SyncGroup '"nth": 1' "$unknown")"
+	expect 0 "or after one of the timeouts $timeouts" run records.member
+	says 'when repeated'
+done
+rules "$late_join" "$(rule SyncGroup '"clientId": "*"' "$unknown")"
+expect 1 'or every time' run records.member
 finish
