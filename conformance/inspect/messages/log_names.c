@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <sys/param.h>
 
+#include "conformance/inspect/messages/entries.h"
 #include "lib/wire/message.h"
 
 #define NAME "([A-Za-z0-9._-]*[A-Za-z0-9_])"
@@ -22,9 +23,10 @@
 #define PARTITION_KEY "([Pp]artition|PARTITION|[Pp]artition[._-]?[Ii][Dd]|[Pp]artition[._-]?[Ii]ndex)"
 #define TOPIC_FIELD TOPIC_KEY IS_EXACTLY NAME
 #define BEFORE_OFFSET "[]),:;]* ?([(@]|at |with )?[Oo]ffset"
-#define PATH "(/[^][ \t\n,:;()\"'`]*[^][ \t\n,:;()\"'`.])"
+#define DELIMITERS "][ \t\n,:;()\"'`"
+#define PATH "(/[^" DELIMITERS "]*[^" DELIMITERS ".])"
 
-enum { GROUPS = 6 };
+enum { GROUPS = 6, WORD_MAX = 2 * CF_NAME_SIZE };
 
 enum kind { TOPIC, PARTITION, OFFSET, GROUP, DIRECTORY, PROPERTIES, KINDS };
 _Static_assert((int)KINDS == (int)CF_NAME_KINDS, "the finder has room for each kind");
@@ -151,9 +153,23 @@ static void add_match(struct cf_name_places *places, const struct pattern *patte
 		mention(places, pattern->kind, groups[pattern->name]);
 }
 
-/* Once the topic is known, only a labelled field can name another, because the later patterns are looser. */
-static void find_places(const struct cf_name_finder *finder, const char *text, struct cf_name_places *places)
+/* A word that is longer than any name is data, such as base64. regexec() would take quadratic time on it. */
+static void blank_long_words(char *text)
 {
+	for (size_t n; *(text += strspn(text, DELIMITERS)); text += n) {
+		n = strcspn(text, DELIMITERS);
+		if (n > WORD_MAX)
+			memset(text, '#', n);
+	}
+}
+
+/* Once the topic is known, only a labelled field can name another, because the later patterns are looser. */
+static void find_places(const struct cf_name_finder *finder, const char *entry, struct cf_name_places *places)
+{
+	char text[CF_ENTRY_SIZE];
+
+	snprintf(text, sizeof text, "%s", entry);
+	blank_long_words(text);
 	for (int i = 0; i < finder->n; i++) {
 		const struct pattern *pattern = &patterns[i];
 		regmatch_t groups[GROUPS] = {0};
