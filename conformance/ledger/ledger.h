@@ -51,8 +51,8 @@ struct cf_ledger {
 	bool shares_producer_id;   /* two producers may have one, so only the same records are a retry */
 	bool is_void;		   /* nothing is known any more, as after the topic's deletion */
 	int64_t deleted_before;	   /* by DeleteRecords */
-	/* In a shared log, a record from `offset` on is taken for a write from index `write` on with the same content.
-	 */
+	/* In a shared log, a record from `offset` on is taken for a write from index `write` on with the same content,
+	 * or for an earlier one that may still arrive. */
 	struct cf_content_match {
 		bool is_on;
 		int64_t offset;

@@ -134,4 +134,7 @@ mkfifo "$dir/address"
 pids+=($!)
 read -r -t "$wait_seconds" bootstrap <"$dir/address" || exit 1
 expect 0 'nor is one whose close follows a response from a cache' run routing.wrong-leader-acks-zero
+rules "$(rule Produce '"fields": {"acks": 0}, "times": 1' '"blackHole": true')"
+timeout_ms=500 expect 0 'silence behind such a response is no kept connection' run routing.wrong-leader-acks-zero
+says 'repeated case .* step 2 write: the connection is not usable'
 finish
