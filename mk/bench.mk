@@ -56,7 +56,7 @@ $(APPS_BENCH)/bench_apps: $(addprefix $(APPS_BENCH)/,bench_apps.o client.o progr
 	$(call link,-lrdkafka)
 
 .PHONY: bench-growth
-bench-growth: $(BUILD)/fakebroker $(BUILD)/conformance
+bench-growth: all
 	@python3 -B fixtures/scripts/bench/bench_growth.py $(BUILD)
 
 .PHONY: bench-inspect bench-loadgen bench-partitions bench-payloads bench-proxy bench-scan
