@@ -164,4 +164,13 @@ for timeouts in '1000 45000' '45000 1000'; do
 done
 rules "$late_join" "$(rule SyncGroup '"clientId": "*"' "$unknown")"
 expect 1 'or every time' run records.member
+
+# ---- an error that has outlasted a step
+jq -n '{id: "records.stuck", title: "T", requirements: ["records.accept"], topics: {topic: {}},
+	steps: [{as: "app", group: {join: {a: {topics: ["$topic"]}}}}]}' >"$KASSAY_DATA/cases/records/stuck.json"
+echo '{"timeoutMs": 300}' >"$dir/brief.json"
+elsewhere() { rule "$1" '"clientId": "*"' '{"error": "NOT_COORDINATOR"}'; }
+rules "$(elsewhere JoinGroup)" "$(elsewhere ShareGroupDescribe)" "$(elsewhere DeleteGroups)"
+expect 1 'a group without a coordinator' run records.stuck --profile "$dir/brief.json"
+check 'is not awaited again in the clean-up' control_holds rules/1 '.hits | . > 0 and . < 10'
 finish
