@@ -278,7 +278,7 @@ static bool are_separate_sends(struct kw_slice bytes)
 static void show_batches(struct cf_inspector *inspector, struct kw_slice bytes, bool *ambiguous)
 {
 	inspector->role = guess_role(bytes, ambiguous);
-	inspector->was_accepted = bytes.n > KW_B_MAGIC && (int32_t)kw_rd32(bytes.p + KW_B_LEADER_EPOCH) >= 0;
+	inspector->was_accepted = bytes.n > KW_B_MAGIC && (int32_t)kw_rd32(bytes.p + KW_B_LEADER_EPOCH) > 0;
 	cf_inspect_set(inspector, &bytes, 0, bytes.n, -1);
 	inspector->was_accepted = false;
 	cf_tree_note(&inspector->tree, "assumed",

@@ -208,6 +208,8 @@ expect 1 'a time to come' inspect --release 4.4 --now 1795990000000 "$dir/batch"
 says 'Kafka 4.4 returns +INVALID_TIMESTAMP \(32\)$'
 says 'error in record 0 +Timestamp 1795995367737 of message with offset 0 is out of range'
 says 'first at byte 0 of batch 0: record 0: Timestamp 1795995367737'
+expect 1 'also without a release, because producers may send leader epoch 0' inspect --now 1795990000000 "$dir/batch"
+expect 0 'unless the batch is stored' inspect --stored --now 1795990000000 "$dir/batch"
 expect 0 'which 3.9 did not mind' inspect --release 3.9 --now 1795990000000 "$dir/batch"
 says 'Kafka 3.9 returns +NONE \(0\), based on the batch alone; broker state is not considered$'
 expect 0 'nor a topic with another limit' inspect --release 4.4 --now 1795990000000 "$dir/batch" \
