@@ -205,9 +205,9 @@ $(BUILD)/plugins/%.so: fixtures/plugins/%.c $(HOOKS) $(BUILD)/FLAGS.words | deps
 # ---- tests -----------------------------------------------------------------------------------------------------------
 
 # Until the runner has recorded durations, it starts these tests first, in this order.
-LONGEST   := $(foreach name,stages compatibility witnesses validations baselines suite python python_helper excuses \
-	fakebroker restarts user_rules grades limits client lost_records cost_load loadgen wrong_data launcher manual \
-	user_rules_kinds user_rules_mutants tolerated_defects differences groups cost_workload diff_families \
+LONGEST   := $(foreach name,stages compatibility python validations tasks grades baselines fakebroker suite differences \
+	excuses tolerated_defects limits effects user_rules python_helper client restarts lost_records cost_workload \
+	cost_load loadgen wrong_data launcher manual user_rules_kinds user_rules_mutants groups diff_families exit_table \
 	every_record access_grades retries,$(filter %/test_$(name).sh,$(SH_TESTS)))
 ALL_TESTS := $(LONGEST) $(filter-out $(LONGEST),$(SH_TESTS)) $(TESTS)
 # ONLY_TESTS and SKIP_TESTS have names and patterns, such as test_gates.sh or lib/%.
