@@ -36,7 +36,7 @@ json_t *cf_bypass_row(const struct cf_target *target, const struct cf_baseline *
 				 CF_KIND_FATAL_VALUE, json_string_value(reason));
 
 	json_object_update_new(row, json_pack("{s:s, s:s, s:s}", "api", "Metadata", "field", "brokers", "symptom",
-					      "the addresses in Metadata lead past the broker or proxy under test"));
+					      "the addresses in Metadata bypass the broker or proxy under test"));
 	/* No profile excuses it. */
 	cf_row_conclude(row, &(struct cf_profile){0});
 	json_decref(reason);

@@ -64,7 +64,7 @@ static int choose_broker(struct cf_target *target, struct kt_err *err)
 		return err->code;
 	if (!given)
 		snprintf(target->note, sizeof target->note,
-			 "Metadata lists %d brokers, but none at %s; broker %d at %s takes its place.",
+			 "Metadata lists %d brokers, but none at %s; broker %d at %s is tested instead.",
 			 target->brokers, was, target->broker_id,
 			 kt_address(is, sizeof is, target->host, target->port));
 	else if (chosen != given)

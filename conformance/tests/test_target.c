@@ -108,7 +108,7 @@ static void that_another_is_asked_is_said(void **state)
 			broker(2, json_string("127.0.0.3"), peer.port)), cluster());
 	assert_int_equal(target.broker_id, 1);
 	snprintf(note, sizeof note, "Metadata lists 2 brokers, but none at 127.0.0.1:%d; broker 1 at "
-		 "127.0.0.2:%d takes its place.", peer.port, peer.port);
+		 "127.0.0.2:%d is tested instead.", peer.port, peer.port);
 	assert_string_equal(target.note, note);
 	json = cf_target_json(&target);
 	assert_string_equal(json_string_value(json_object_get(json, "note")), note);

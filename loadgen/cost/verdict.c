@@ -61,16 +61,16 @@ enum lg_cost_verdict lg_judge_effect(const struct lg_effect *effect, const struc
 		*why = "the two measurements of the baseline (A) differ by more than a third of the margin: the "
 		       "machine is too noisy";
 	else if (none->high - none->low > 2 * margin)
-		*why = "the noise between two measurements of the baseline (A) exceeds the margin: measure longer, or "
-		       "on a quieter machine";
+		*why = "the noise between two measurements of the baseline (A) exceeds the margin: raise --rounds, or "
+		       "use a quieter machine";
 	else if (effect->share.low > margin)
-		*why = "the overhead exceeds the margin, but by less than the noise: measure longer, "
-		       "or on a quieter machine";
+		*why = "the overhead exceeds the margin, but by less than the noise: raise --rounds, "
+		       "or use a quieter machine";
 	else if (effect->share.high <= margin)
 		return LG_COST_PASS;
 	else
 		*why = "the overhead may be above or below the margin, because the 95 % confidence interval includes "
-		       "the margin: measure longer, or on a quieter machine";
+		       "the margin: raise --rounds, or use a quieter machine";
 	return LG_COST_INCONCLUSIVE;
 }
 
@@ -111,7 +111,7 @@ static void judge_average(const struct lg_cost_spec *spec, struct lg_cost *cost)
 	} else if (cost->verdict == LG_COST_PASS && one->wall.share.at > spec->margin) {
 		cost->verdict = LG_COST_INCONCLUSIVE;
 		cost->why = "the CPU overhead is within --margin, but the increase in time per request at maximum "
-			    "throughput may exceed that limit: measure longer";
+			    "throughput may exceed that limit: raise --rounds";
 	}
 }
 
@@ -132,7 +132,7 @@ static void judge_api(struct lg_api_latency *api, const char *name, double margi
 		       "the median latency of %s is %.0f %% higher with the change (B) "
 		       "(margin %.2f %%)%s",
 		       name, api->p50.share.at * 100, margin * 100,
-		       verdict == LG_COST_FAIL ? "" : ", but the result is too noisy for a verdict: measure longer");
+		       verdict == LG_COST_FAIL ? "" : ", but the result is too noisy for a verdict: raise --rounds");
 	}
 	if (api->p99.ns.low > tail_min && api->p99.share.low > margin + lg_noise(&api->p99_same)) {
 		api->has_objection = true;
@@ -170,7 +170,7 @@ static void judge_stalls(double margin, struct lg_cost *cost)
 	else if (verdict == LG_COST_INCONCLUSIVE)
 		object(cost, cost->stalls, LG_COST_INCONCLUSIVE,
 		       "a response took %.0f ms with the change (B), while the longest response of the baseline (A) "
-		       "took %.0f ms: measure longer to see whether that recurs",
+		       "took %.0f ms: raise --rounds to see whether that recurs",
 		       (double)b[0] / LG_MS, a / LG_MS);
 }
 

@@ -376,13 +376,14 @@ static json_t *masking_text(const struct writer *writer)
 		"Strings, numbers and bytes are masked. %s, field names, header names, headers "
 		"that choose a type, booleans and enums are not masked. %zu of the values had to stay "
 		"partly unmasked, to satisfy a schema "
-		"or preserve the defect.%s%s",
+		"or preserve the defect.%s%s%s",
 		cf_payloads_active(writer->payloads.payloads) ? "The topic name, schemas" : "Schemas", kept,
 		masker->names == KP_ALL_NAMES && (masker->kept_names || masker->kept_fields)
 			? " Where no schema describes JSON, member names and words in capitals are not masked, and may "
 			  "contain sensitive data."
 		: masker->kept_fields ? " A JSON name counts as a field if many of the topic's records have it."
 				      : "",
+		masker->masked_names ? " JSON names that are not known to be fields are masked." : "",
 		masker->kept_envelopes
 			? " The schemas in Kafka Connect's envelopes, with their default values, are not masked."
 			: "");
@@ -393,7 +394,7 @@ static json_t *text_member(const struct writer *writer)
 	json_t *masking = masking_text(writer), *text;
 	char extent[CF_EXTENT_SIZE];
 
-	text = json_sprintf("%s The export %s.", masking ? json_string_value(masking) : "",
+	text = json_sprintf("%s The incident %s.", masking ? json_string_value(masking) : "",
 			    cf_excerpt_extent(writer->excerpt, extent));
 	json_decref(masking);
 	return text;
