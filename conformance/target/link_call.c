@@ -50,7 +50,7 @@ static bool is_not_controller(int code)
 
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err)
 {
-	int64_t deadline = cf_resend_deadline(link->timeout);
+	int64_t deadline = link->resends_until ? link->resends_until : cf_resend_deadline(link->timeout);
 	int ceiling = cf_limits_ceiling(link->limits, api);
 	struct cf_versions versions = {0, INT16_MAX, max == CF_LATEST ? ceiling : MIN(max, ceiling)};
 	struct cf_port port = {.api = api, .lossy = true};

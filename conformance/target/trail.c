@@ -5,7 +5,6 @@
 
 #include "conformance/base/member.h"
 #include "conformance/base/notice.h"
-#include "conformance/target/resend.h"
 #include "lib/text/base64.h"
 
 enum { NOTICE_TIMEOUTS = 3, HELD_MS = 1000 };
@@ -119,31 +118,15 @@ bool cf_trail_is_futile(void)
 	return current && current->failures.is_futile;
 }
 
-/* Returns whether the error has lasted for longer than a request is repeated. */
-static bool extend_streak(int api, int error)
-{
-	struct cf_error_streak *streak = &current->streak;
-
-	if (!current->target->profile || (!cf_is_retriable(error) && api != streak->api))
-		return false;
-	if (error != streak->error)
-		streak->deadline = cf_resend_deadline(current->target->profile->timeout);
-	streak->error = error;
-	streak->api = api;
-	return cf_is_retriable(error) && kc_now_ms() >= streak->deadline;
-}
-
 void cf_trail_note_response(int api, int version, int error)
 {
 	if (!current)
 		return;
 	const struct cf_limits *limits = current->target->limits;
 	const struct cf_break *broken = error ? find_break(limits, api, version) : NULL;
-	bool has_lasted = extend_streak(api, error);
 
 	current->failures.is_futile =
-		(has_lasted && current->cleaning_up) ||
-		(broken && broken->request.outcome == error && !cf_was_served(limits, api, version));
+		broken && broken->request.outcome == error && !cf_was_served(limits, api, version);
 	if (current->failures.unanswered.api == api) {
 		cf_note_survived(limits, current->failures.unanswered.shape);
 		current->failures.unanswered = (struct cf_failed_request){0};

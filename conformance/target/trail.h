@@ -37,13 +37,6 @@ struct cf_trail {
 	int retry_ms;	  /* of the pauses between retries */
 	int topic_error;  /* the last error of CreateTopics, CreatePartitions or a mutation quota, or 0 */
 
-	/* The last retriable error, until the API that has returned it last gives another result. The clean-up retries
-	 * after it until the deadline. */
-	struct cf_error_streak {
-		int error, api;
-		int64_t deadline;
-	} streak;
-
 	struct cf_step_failures failures;
 	struct cf_failed_request stuck; /* the request that has ended the attempt */
 	const struct cf_break *blocker; /* the last one that cf_trail_find_blocker() has returned */
@@ -88,8 +81,7 @@ const struct cf_break *cf_trail_find_blocker(int error);
 /* The requests between these two are not the step's own, so they cannot block it. */
 struct cf_step_failures cf_trail_set_aside(void);
 void cf_trail_resume(struct cf_step_failures failures);
-/* Whether a retry is pointless, because the last request has only ever got that error. The clean-up also does not wait
- * a second time for an error that has already lasted too long in this attempt. */
+/* Whether a retry is pointless, because the last request has only ever got that error. */
 bool cf_trail_is_futile(void);
 /* The time after which cf_trail_note_waiting() tells the user what the thread waits for; or 0. */
 int cf_trail_notice_ms(void);

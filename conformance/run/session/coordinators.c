@@ -169,6 +169,8 @@ int cf_group_delete(struct cf_undo *undo, const char *id, struct kt_err *err)
 
 	if (!link)
 		return err->code;
+	/* An error that outlasts one of these requests would outlast each of them. */
+	link->resends_until = cf_resend_deadline(undo->session->target->profile->timeout);
 	is_share = has_shares && remove_share_members(link, id);
 	if (is_share)
 		remove_configs(link, id, &config_err);
@@ -178,6 +180,7 @@ int cf_group_delete(struct cf_undo *undo, const char *id, struct kt_err *err)
 	code = cf_error_code(cf_at(response, "results[0]"));
 	if (has_shares && !is_share && code == KW_ERR_GROUP_ID_NOT_FOUND)
 		remove_configs(link, id, &config_err);
+	link->resends_until = 0;
 	if (code && code != KW_ERR_GROUP_ID_NOT_FOUND) {
 		note_error(undo, code);
 		if (code == KW_ERR_NON_EMPTY_GROUP)
