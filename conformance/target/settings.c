@@ -23,6 +23,16 @@ int cf_group_delay_ms(const struct cf_target *target)
 	return 2 * cf_setting(target, "group.initial.rebalance.delay.ms", KAFKA_INITIAL_DELAY_MS);
 }
 
+int cf_member_session_ms(const struct cf_target *target, int api)
+{
+	enum { KAFKA_SESSION_MS = 45000 };
+
+	return cf_setting(target,
+			  api == KW_API_ShareGroupHeartbeat ? "group.share.session.timeout.ms"
+							    : "group.consumer.session.timeout.ms",
+			  KAFKA_SESSION_MS);
+}
+
 void cf_note_connection_limit(struct cf_target *target)
 {
 	static const char *const names[] = {"max.connections.per.ip", "max.connections"};

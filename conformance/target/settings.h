@@ -8,6 +8,8 @@
 int cf_setting(const struct cf_target *target, const char *name, int fallback);
 /* For how long the coordinator may hold back the first assignment of a new group. */
 int cf_group_delay_ms(const struct cf_target *target);
+/* The session timeout of a member that sends this kind of heartbeat: ConsumerGroupHeartbeat or ShareGroupHeartbeat. */
+int cf_member_session_ms(const struct cf_target *target, int api);
 /* Sets target->limits->max_connections, and its name. */
 void cf_note_connection_limit(struct cf_target *target);
 

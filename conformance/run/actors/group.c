@@ -66,7 +66,7 @@ static int session_ms(const struct cf_group *group, const struct cf_member *memb
 	int wanted = member->settings.short_session ? SHORT_SESSION_MS : SESSION_MS;
 
 	if (member->protocol == CF_CONSUMER)
-		return cf_setting(group->call->run->target, "group.consumer.session.timeout.ms", SESSION_MS);
+		return cf_member_session_ms(group->call->run->target, KW_API_ConsumerGroupHeartbeat);
 	return MIN(MAX(wanted, shortest),
 		   cf_setting(group->call->run->target, "group.max.session.timeout.ms", SESSION_MS));
 }

@@ -5,7 +5,7 @@
 #include "conformance/run/session/state.h"
 
 void cf_members_note_response(struct cf_run *run, const struct cf_sent_request *request, json_t *response);
-/* Whether the request names a member whose session or rebalance timeout has passed since its last accepted request. */
+/* Whether the request names a member whose session or rebalance timeout may have passed. */
 bool cf_member_may_have_expired(const struct cf_run *run, json_t *request);
 
 #endif

@@ -23,10 +23,10 @@ expect 0 'each has its cause and place' diff "$dir/causes" <(cut -d ' ' -f 1-3 $
 echo 'WARN Connection to node 1 could not be established.' >"$dir/other.log"
 expect 2 'an unknown message' inspect "$dir/other.log"
 says 'no error message that kassay knows'
-echo '[main] INFO Member with epoch 2 transitioned from RECONCILING to ACKNOWLEDGING.' >"$dir/other.log"
 expect 4 'names behind a long value' inspect <(echo "ERROR bad value $(printf 'x%.0s' {1..4000})/a-1@2:" \
 	'Error deserializing key/value for partition orders-3 at offset 7')
 says 'scan .*orders --partition 3 --from 7'
+echo '[main] INFO Member with epoch 2 transitioned from RECONCILING to ACKNOWLEDGING.' >"$dir/other.log"
 expect 2 'a log with a word that looks like base64' inspect "$dir/other.log"
 says 'other.log: the log has no error message'
 echo 'Protocol parse failure for ApiVersion v3 at 3/6 (rd_kafka_handle_ApiVersion:1915)' >"$dir/other.log"

@@ -164,13 +164,21 @@ for timeouts in '1000 45000' '45000 1000'; do
 done
 rules "$late_join" "$(rule SyncGroup '"clientId": "*"' "$unknown")"
 expect 1 'or every time' run records.member
+# A second member, in another group, has the short timeout.
+cases=$KASSAY_DATA/cases/records
+member_case 45000 45000
+jq '.steps |= [.[0] | .send.groupId = "${run}-2" | .send.body += {groupId: "${run}-2", sessionTimeoutMs: 1000}] + .' \
+	"$cases/member.json" >"$dir/two.json" && mv "$dir/two.json" "$cases/member.json"
+rules "$late_join" "$(rule SyncGroup '"nth": 1' "$unknown")"
+expect 1 "but not after another member's timeout" run records.member
+says 'SyncGroup.*UNKNOWN_MEMBER_ID|got UNKNOWN_MEMBER_ID'
 
-# ---- an error that has outlasted a step
+# ---- an error that outlasts the clean-up
 jq -n '{id: "records.stuck", title: "T", requirements: ["records.accept"], topics: {topic: {}},
 	steps: [{as: "app", group: {join: {a: {topics: ["$topic"]}}}}]}' >"$KASSAY_DATA/cases/records/stuck.json"
 echo '{"timeoutMs": 300}' >"$dir/brief.json"
 elsewhere() { rule "$1" '"clientId": "*"' '{"error": "NOT_COORDINATOR"}'; }
 rules "$(elsewhere JoinGroup)" "$(elsewhere ShareGroupDescribe)" "$(elsewhere DeleteGroups)"
 expect 1 'a group without a coordinator' run records.stuck --profile "$dir/brief.json"
-check 'is not awaited again in the clean-up' control_holds rules/1 '.hits | . > 0 and . < 10'
+check 'is not awaited for each request of the clean-up' control_holds rules/1 '.hits | . > 0 and . < 10'
 finish
