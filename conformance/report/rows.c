@@ -21,8 +21,8 @@ const char *cf_word_for_others(json_t *entry)
 
 bool cf_is_partly_tested(json_t *entry)
 {
-	return (cf_flag(entry, "partial") || cf_integer(entry, "tasksOmitted", 0) > 0) &&
-	       cf_integer(entry, "passed", 0) > 0 && strcmp(cf_word_for_others(entry), CF_UNTESTED) == 0;
+	return cf_flag(entry, "partial") && cf_integer(entry, "passed", 0) > 0 &&
+	       strcmp(cf_word_for_others(entry), CF_UNTESTED) == 0;
 }
 
 /* Whether the run has no case for an entry of either table, and does not require it. */
