@@ -47,14 +47,17 @@ void cf_app_expect_one_result(size_t count)
 
 typedef const rd_kafka_topic_result_t **topics_fn(const rd_kafka_event_t *result, size_t *count);
 
-static void expect_topic_result(topics_fn *topics_of, rd_kafka_resp_err_t expected)
+static rd_kafka_resp_err_t topic_result(topics_fn *topics_of)
 {
 	size_t count;
 	const rd_kafka_topic_result_t **topics = topics_of(cf_app_result(), &count);
 
 	cf_app_expect_one_result(count);
-	rd_kafka_resp_err_t actual = rd_kafka_topic_result_error(topics[0]);
+	return rd_kafka_topic_result_error(topics[0]);
+}
 
+static void expect_error(rd_kafka_resp_err_t expected, rd_kafka_resp_err_t actual)
+{
 	if (actual != expected)
 		cf_app_fail(actual, "expected %s, got %s", rd_kafka_err2name(expected), rd_kafka_err2name(actual));
 }
@@ -87,18 +90,23 @@ static void await_partitions(const char *name, int expected, int replicas)
 		      expected, actual);
 }
 
-static void create_topic(const struct cf_app *app, rd_kafka_resp_err_t expected)
+static rd_kafka_resp_err_t try_to_create_topic(const struct cf_app *app)
 {
 	rd_kafka_NewTopic_t *topic =
 		rd_kafka_NewTopic_new(app->topic, app->partitions, app->replicas, ignored, sizeof ignored);
 	const char *config;
 	json_t *value;
 
-	cf_app_stage(expected ? "create a topic that already exists" : "create a topic");
 	json_object_foreach (app->topic_configs, config, value)
 		rd_kafka_NewTopic_set_config(topic, config, json_string_value(value));
 	rd_kafka_CreateTopics(cf_app_admin(), &topic, 1, NULL, cf_app_results());
-	expect_topic_result(rd_kafka_CreateTopics_result_topics, expected);
+	return topic_result(rd_kafka_CreateTopics_result_topics);
+}
+
+static void create_topic(const struct cf_app *app, rd_kafka_resp_err_t expected)
+{
+	cf_app_stage(expected ? "create a topic that already exists" : "create a topic");
+	expect_error(expected, try_to_create_topic(app));
 	await_partitions(app->topic, app->partitions, 0);
 }
 
@@ -108,16 +116,23 @@ static void delete_topic(const struct cf_app *app)
 
 	cf_app_stage("delete the topic");
 	rd_kafka_DeleteTopics(cf_app_admin(), &deletion, 1, NULL, cf_app_results());
-	expect_topic_result(rd_kafka_DeleteTopics_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
+	expect_error(RD_KAFKA_RESP_ERR_NO_ERROR, topic_result(rd_kafka_DeleteTopics_result_topics));
 	await_partitions(app->topic, 0, 0);
 }
 
+/* With ZooKeeper, a topic leaves Metadata before its name is free. */
 void cf_app_recreate_topic(struct cf_app *app)
 {
+	rd_kafka_resp_err_t error;
+
 	if (app->keeps_topics)
 		cf_app_skip("cannot delete the topic, because the broker does not allow topic deletion");
 	delete_topic(app);
-	create_topic(app, RD_KAFKA_RESP_ERR_NO_ERROR);
+	cf_app_stage("create a topic");
+	while ((error = try_to_create_topic(app)) == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS && cf_app_may_retry())
+		continue;
+	expect_error(RD_KAFKA_RESP_ERR_NO_ERROR, error);
+	await_partitions(app->topic, app->partitions, 0);
 	cf_app_note_recreation();
 	cf_app_log_init(&app->log, app->topic, app->partitions);
 }
@@ -165,7 +180,7 @@ static void grow_topic(struct cf_app *app)
 
 	cf_app_stage("add a partition");
 	rd_kafka_CreatePartitions(cf_app_admin(), &growth, 1, NULL, cf_app_results());
-	expect_topic_result(rd_kafka_CreatePartitions_result_topics, RD_KAFKA_RESP_ERR_NO_ERROR);
+	expect_error(RD_KAFKA_RESP_ERR_NO_ERROR, topic_result(rd_kafka_CreatePartitions_result_topics));
 	await_partitions(app->topic, app->partitions + 1, 0);
 }
 

@@ -44,19 +44,31 @@ class TopicAdminTasks extends Tasks {
         return result;
     }
 
+    /** Returns false if the topic already exists. */
+    static boolean tryToCreate(Tasks tasks) throws Exception {
+        try {
+            create(tasks, Map.of());
+            return true;
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof TopicExistsException) return false;
+            throw e;
+        }
+    }
+
     static void delete(Tasks tasks) throws Exception {
         tasks.job.stage("delete the topic");
         tasks.admin().deleteTopics(List.of(tasks.topic)).all().get();
         tasks.await("the topic is listed", false, () -> tasks.admin().listTopics().names().get().contains(tasks.topic));
     }
 
+    /** With ZooKeeper, a topic leaves Metadata before its name is free. */
     static void recreate(Tasks tasks) throws Exception {
         if (tasks.flag("keepsTopics"))
             throw new Witness.Obstacle(
                 "Java cannot delete the topic, because the broker does not allow topic deletion");
         delete(tasks);
         tasks.job.stage("create a topic");
-        create(tasks, Map.of());
+        tasks.await("the name is free", true, () -> tryToCreate(tasks));
         tasks.job.noteRecreation();
     }
 
@@ -95,12 +107,8 @@ class TopicAdminTasks extends Tasks {
 
     void createExistingTopic() throws Exception {
         job.stage("create a topic that already exists");
-        try {
-            create(this, Map.of());
+        if (tryToCreate(this))
             throw new Witness.Wrong("", "expected TopicExistsException, but the creation succeeded");
-        } catch (ExecutionException e) {
-            if (!(e.getCause() instanceof TopicExistsException)) throw e;
-        }
     }
 
     void grow() throws Exception {

@@ -133,6 +133,9 @@ for nodes in 1 2; do
 	rule Fetch "$client"', "nth": 1' '{"error": "CORRUPT_MESSAGE"}'
 	expect $((2 - nodes)) "a task fails once after a recreation, on $nodes node(s)" run --only 'client.*'
 done
+rule CreateTopics "$client"', "times": 3' '{"error": "TOPIC_ALREADY_EXISTS"}'
+expect 0 'a name that is taken for a while after the deletion' run --only client.topic-admin.recreate
+check 'is awaited' has_hits 1 3
 
 only_cases sanity/target.json transactions/atomic.fetch.json
 add_tasks client.transactions.abort
