@@ -54,7 +54,7 @@ struct cf_link {
 	const struct cf_watcher *watcher;   /* or NULL */
 	struct cf_sent_request request;          /* the last one, if there is a watcher */
 	struct kw_slice frame;                   /* its bytes without the size field; only during before_send() */
-	int64_t resends_until;              /* kc_now_ms() at which all cf_link_call() stop retrying; 0: each has its own */
+	int64_t resends_until;              /* kc_now_ms() at which cf_link_call() stops retrying, or 0 */
 	int64_t throttled_until;            /* kc_now_ms() before which the broker wants no request (KIP-219) */
 	int64_t sent_at;                    /* kc_now_ms() of the last write */
 	int64_t quiet_ms;                   /* for which nothing had been written before that */
