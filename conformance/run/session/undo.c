@@ -115,10 +115,11 @@ int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err)
 	if (!link)
 		return err->code;
 	now = cf_level_at(link);
-	if (now == level)
-		return 0;
+	/* Also if the level is right already, because the case's own requests may move it. */
 	if (!cf_has_moved_level(undo) && now >= 0 && !cf_journal_keep(undo, cf_level_point(undo->session->target, now)))
 		return kt_fail(err, KT_ESYS, "%s", undo->session->current->met.reason);
+	if (now == level)
+		return 0;
 	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST, cf_level_request("metadata.version", now, level), &answer,
 			err))
 		return err->code;
