@@ -24,6 +24,7 @@ rules '{"match": {"api": "Fetch"}, '"$hide}"
 expect 1 'every leader omits them' run
 
 # The command starts the broker again only after EndTxn and the next Metadata request.
+# EndTxn is held during three calls of curl, for which the profile's timeout must leave time.
 cat >"$dir/restart.sh" <<'END'
 post() { curl -fsS "$control/v1/$1" -d "${2-}"; }
 control=$1
@@ -40,7 +41,7 @@ leaderless() {
 	rules '{"match": {"api": "EndTxn"}, "action": '"$2}" \
 		'{"match": {"api": "DescribeTransactions"}, "action":
 			{"set": {"transactionStates.transactionState": "'"$3"'"}}}'
-	jq -n --args '{timeoutMs: 300, restart: $ARGS.positional}' sh "$dir/restart.sh" "$control" '{broker}' \
+	jq -n --args '{timeoutMs: 1500, restart: $ARGS.positional}' sh "$dir/restart.sh" "$control" '{broker}' \
 		>"$dir/profile.json"
 	"$build/conformance" run -b "${bootstrap%%,*}" --only 'durability.*' --out "$dir/out" --cluster-wide \
 		--profile "$dir/profile.json"

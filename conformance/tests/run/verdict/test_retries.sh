@@ -151,7 +151,7 @@ member_case() {
 		>"$KASSAY_DATA/cases/records/member.json"
 }
 start --port 0 --set group.min.session.timeout.ms=1 --set group.initial.rebalance.delay.ms=0 || exit 1
-late_join=$(rule JoinGroup '"nth": 1' '{"delay": 1000}') unknown='{"error": "UNKNOWN_MEMBER_ID"}'
+late_join=$(rule JoinGroup '"nth": 1' '{"delay": 2000}') unknown='{"error": "UNKNOWN_MEMBER_ID"}'
 member_case 45000 45000
 rules "$(rule SyncGroup '"nth": 1' "$unknown")"
 expect 1 'a member that is removed once, before its timeouts' run records.member
