@@ -110,7 +110,8 @@ int cf_link_ask(struct cf_link *link, const char *api, int version, json_t *body
 int cf_link_exchange(struct cf_link *link, int api, int version, json_t *body, json_t **response, struct kt_err *err);
 /* Like cf_link_ask(), but behaves as a client does: sends a portable body (portable.h) in the newest common version,
  * if possible up to max (or CF_LATEST), drops the fields that this version lacks, and retries retriable errors for up
- * to three timeouts. Under a mutation quota, topics are created and deleted one at a time, with more patience. */
+ * to three timeouts, or until link->resends_until if that is set. Under a mutation quota, topics are created and
+ * deleted one at a time, with more patience. */
 int cf_link_call(struct cf_link *link, int api, int max, json_t *body, json_t **response, struct kt_err *err);
 /* Repeats such a call in older versions while it gets no readable response, if link->limits learns versions. */
 int cf_link_read_any(struct cf_link *link, int api, json_t *body, json_t **response, struct kt_err *err);

@@ -170,7 +170,7 @@ int cf_group_delete(struct cf_undo *undo, const char *id, struct kt_err *err)
 	if (!link)
 		return err->code;
 	/* An error that outlasts one of these requests would outlast each of them. */
-	link->resends_until = cf_resend_deadline(undo->session->target->profile->timeout);
+	link->resends_until = cf_resend_deadline(link->timeout);
 	is_share = has_shares && remove_share_members(link, id);
 	if (is_share)
 		remove_configs(link, id, &config_err);

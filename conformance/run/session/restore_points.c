@@ -166,7 +166,7 @@ size_t cf_restore_point_find(const struct cf_undo *undo, const char *change, con
 	return i;
 }
 
-bool cf_has_moved_level(const struct cf_undo *undo)
+bool cf_has_level_point(const struct cf_undo *undo)
 {
 	return cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL) < json_array_size(undo->restore_points);
 }

@@ -39,7 +39,7 @@ bool cf_is_point_for(json_t *point, const char *change);
 /* The index of the undo's point for this kind of change, and with this "what" unless that is NULL; or the number of its
  * points. */
 size_t cf_restore_point_find(const struct cf_undo *undo, const char *change, const char *what);
-bool cf_has_moved_level(const struct cf_undo *undo);
+bool cf_has_level_point(const struct cf_undo *undo);
 
 /* Whether the value is still the same. False with err if it cannot be read. */
 bool cf_restore_point_holds(const struct cf_target *target, json_t *point, struct kt_err *err);

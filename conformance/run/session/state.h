@@ -58,7 +58,7 @@ struct cf_run {
 	struct cf_observing observing;
 	json_t *permissions; /* the accesses that the broker has permitted, as keys */
 	int joins;	     /* the number of requests that were to add a member to a group */
-	json_t *members;     /* member id -> its timers (verdict/members.h) */
+	json_t *members;     /* member id -> its timers, which only verdict/members.c reads */
 	bool has_resent;     /* a batch without a sequence, after an error that may follow the append */
 	int resent_after;    /* the last error that made a producer resend requests in flight, or 0 */
 

@@ -115,9 +115,6 @@ int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err)
 	if (!link)
 		return err->code;
 	now = cf_level_at(link);
-	/* Also if the level is right already, because the case's own requests may move it. */
-	if (!cf_has_moved_level(undo) && now >= 0 && !cf_journal_keep(undo, cf_level_point(undo->session->target, now)))
-		return kt_fail(err, KT_ESYS, "%s", undo->session->current->met.reason);
 	if (now == level)
 		return 0;
 	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST, cf_level_request("metadata.version", now, level), &answer,
@@ -131,6 +128,39 @@ int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err)
 		await_level_everywhere(undo->session, link, level, err);
 	json_decref(answer);
 	return err->code;
+}
+
+/* NULL unless the request really changes metadata.version. */
+static json_t *level_update(const struct cf_sent_request *request)
+{
+	if (request->api != KW_API_UpdateFeatures || cf_flag(request->body, "validateOnly"))
+		return NULL;
+	return cf_at(request->body, "featureUpdates[feature=metadata.version]");
+}
+
+static json_t *level_point(const struct cf_undo *undo)
+{
+	return json_array_get(undo->restore_points, cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL));
+}
+
+void cf_level_save(struct cf_undo *undo, const struct cf_sent_request *request)
+{
+	if (!level_update(request) || level_point(undo))
+		return;
+	struct cf_link link = cf_target_patient_broker(undo->session->target);
+	int level = cf_level_at(&link);
+
+	cf_link_close(&link);
+	if (level >= 0)
+		cf_journal_keep(undo, cf_level_point(undo->session->target, level));
+}
+
+void cf_level_note_accepted(struct cf_undo *undo, const struct cf_sent_request *request)
+{
+	json_t *level = json_object_get(level_update(request), "maxVersionLevel");
+
+	if (level)
+		json_object_set(level_point(undo), "acceptedLevel", level);
 }
 
 /* ---- registrations, configs, topics ---- */
@@ -253,12 +283,24 @@ static void restore_validations(struct cf_undo *undo, char *note, size_t size)
 		note_first(note, size, "%s", unconfirmed.text);
 }
 
+/* A broker learns of a new level after the controller, so until then the level seems to be unchanged. */
+static void await_accepted_level(struct cf_session *session, json_t *point)
+{
+	int64_t deadline = kc_now_ms() + cf_profile_wait(session->target->profile, SETTLE_WAIT);
+	int accepted = (int)cf_integer(point, "acceptedLevel", -1), shown;
+
+	while (accepted >= 0 && (shown = cf_level_at(cf_session_lookup(session))) >= 0 && shown != accepted &&
+	       cf_retry_until(deadline))
+		continue;
+}
+
 /* The next case may ask the controller, too. */
 static void restore_level(struct cf_undo *undo, char *note, size_t size)
 {
-	json_t *point = json_array_get(undo->restore_points, cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL));
+	json_t *point = level_point(undo);
 	struct kt_err err = {0};
 
+	await_accepted_level(undo->session, point);
 	if (!point || cf_restore_point_holds(undo->session->target, point, &(struct kt_err){0}))
 		return;
 	if (cf_restore_point_restore(undo->session->target, point, &err) ||

@@ -37,6 +37,10 @@ void cf_undo_all(struct cf_undo *undo, char *note, size_t size);
 
 /* Moves metadata.version to level, and waits until broker and controller say so. */
 int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err);
+/* Gives metadata.version a restore point before a request changes it. If that fails, the step has met an obstacle. */
+void cf_level_save(struct cf_undo *undo, const struct cf_sent_request *request);
+/* Notes the level that the broker must show before it can be restored. */
+void cf_level_note_accepted(struct cf_undo *undo, const struct cf_sent_request *request);
 /* What an answer to UpdateFeatures, about one feature, says of it: up to version 1 the whole is never refused, but each
  * feature. Borrowed. */
 json_t *cf_features_told(json_t *answer);

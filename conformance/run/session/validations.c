@@ -318,7 +318,7 @@ static bool may_move_level(const struct cf_undo *undo, json_t *update)
 	cf_feature(undo->session->target->apis, cf_text(update, "feature"), &min, &max, &level);
 	/* A case that may change the cluster may have left the level that the run began with. */
 	return (max >= 0 || level >= 0) &&
-	       (cf_has_moved_level(undo) || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
+	       (cf_has_level_point(undo) || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
 }
 
 static void check_levels(struct cf_undo *undo)
@@ -356,6 +356,7 @@ void cf_validation_note_response(struct cf_guard *guard, const struct cf_sent_re
 
 	if (request->api != KW_API_UpdateFeatures || !may_accept_an_update(response))
 		return;
+	cf_level_note_accepted(guard->undo, request);
 	guard->has_fresh_level |= !cf_flag(request->body, "validateOnly");
 	json_array_foreach (guard->undo->restore_points, i, point)
 		if (cf_is_point_for(point, CF_VALIDATION) && !cf_flag(point, "accepted"))
@@ -398,7 +399,7 @@ static void check_features(struct check *check, json_t *body)
 	}
 }
 
-/* A real change of a level is the case's to take back. */
+/* A real change of a level is the case's to take back, except that undo restores metadata.version. */
 static void forget_levels(struct cf_undo *undo, json_t *body)
 {
 	json_t *update;

@@ -152,7 +152,7 @@ static int restore(struct cf_undo *undo, struct kt_err *err)
 
 static int restart(struct cf_run *run, json_t *args, json_t *configs, struct cf_outcome *out, struct kt_err *err)
 {
-	int level = cf_has_moved_level(&run->undo) ? cf_level_at(cf_session_lookup(&run->session)) : -1;
+	int level = cf_has_level_point(&run->undo) ? cf_level_at(cf_session_lookup(&run->session)) : -1;
 	struct client clients[CLIENTS] = {0};
 	struct kt_err why = {0}, shutdown = {0};
 	json_int_t responses;
