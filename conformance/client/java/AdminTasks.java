@@ -50,8 +50,9 @@ class TopicAdminTasks extends Tasks {
             create(tasks, Map.of());
             return true;
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof TopicExistsException) return false;
-            throw e;
+            if (!(e.getCause() instanceof TopicExistsException)) throw e;
+            tasks.job.progress = Witness.Job.describe(e.getCause());
+            return false;
         }
     }
 
@@ -68,7 +69,7 @@ class TopicAdminTasks extends Tasks {
                 "Java cannot delete the topic, because the broker does not allow topic deletion");
         delete(tasks);
         tasks.job.stage("create a topic");
-        tasks.await("the name is free", true, () -> tryToCreate(tasks));
+        while (!tryToCreate(tasks)) Thread.sleep(POLL.toMillis());
         tasks.job.noteRecreation();
     }
 
