@@ -47,7 +47,8 @@ static void write_grade(const struct cf_judgement *grade)
 				    json_pack("{s:s?}", "grade", cf_rating_words[grade->rating]));
 	cf_tally_write(entry, &grade->tally);
 	json_object_set_new(entry, "differences", json_integer(grade->differences));
-	if (grade->rating == CF_UNRATED && (grade->done_tasks > 0 || grade->coverage->omitted_tasks > 0))
+	if (grade->rating == CF_UNRATED && grade->coverage->is_selected &&
+	    (grade->done_tasks > 0 || grade->coverage->omitted_tasks > 0))
 		json_object_set_new(entry, "partial", json_true());
 	if (worst) {
 		json_t *phrase = phrase_of(worst);
