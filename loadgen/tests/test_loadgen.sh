@@ -9,7 +9,7 @@ loadgen=$build/loadgen
 start --port 0 || exit 1
 stall() { curl -fsS -X PUT "$control/v1/rules/$1" -d "{\"match\": {\"api\": \"$1\", \"topic\": \"slow\"},
 	\"action\": {\"delay\": 20000}}" >/dev/null; }
-expect 0 'what is to be read slowly' "$loadgen" produce -b "$bootstrap" -t slow --partitions 1 -n 10 -r 1000
+expect 0 'what is to be read slowly' "$loadgen" produce -b "$bootstrap" -t slow --partitions 1 -n 10
 stall Produce
 stall Fetch
 slowly=(-b "$bootstrap" -t slow -e wire -r 2 -n 4 --in-flight 1 --out)
@@ -36,6 +36,7 @@ cat >"$dir/cluster.json" <<-'X'
 X
 start "$dir/cluster.json" --threads 2 --port 0 || exit 1
 at=$bootstrap
+# A run that falls far short of a fixed rate fails, so tests that only need to spread their records use a ramp.
 produce() { "$loadgen" produce -b "$at" "$@"; }
 
 # ---- produce --------------------------------------------------------------------------------------------------------
@@ -54,12 +55,12 @@ for codec in none gzip snappy lz4 zstd; do
 	expect 0 "wire with $codec" produce -t plain -e wire -n 500 -c $codec -s 64:400
 done
 says 'verified +read 500, lost 0, duplicated 0, reordered 0, corrupt 0'
-expect 0 'without acknowledgements' produce -t plain -e wire -n 200 -r 5000 -a 0
+expect 0 'without acknowledgements' produce -t plain -e wire -n 200 -r 2500:5000 -a 0
 says 'guarantee +none'
 expect 0 'as fast as possible' produce -t plain -e wire -n 5000 --batch 50
 says 'note: no rate was set'
 expect 0 'a topic is created' produce -t made --partitions 2 --config cleanup.policy=compact -k sequence -e wire \
-	-n 500 -r 5000 -i null-key=0.1 --show-rdkafka-view
+	-n 500 -r 2500:5000 -i null-key=0.1 --show-rdkafka-view
 says 'null-key +[0-9]+  INVALID_RECORD \(87\)$'
 says 'record_errors \[[0-9, ]+\] "Compacted topic cannot accept message without key'
 says 'invalid  INVALID_RECORD \(87\): Broker: Broker failed to validate record'
@@ -68,8 +69,8 @@ says 'invalid  INVALID_RECORD \(87\): Broker: Broker failed to validate record'
 
 # librdkafka's own books: acknowledged is what was accepted or a known duplicate, refused is what was refused.
 curl -sf -X PUT "$control/v1/observer" -d '{"classes": "TrafficObserver"}' >/dev/null || bad 'PUT /v1/observer'
-expect 0 'a real client, observed' produce -t orders -n 2000 -r 20000 -c lz4 -H trace-id=1 -k 10 -i empty-value=0.05 \
-	-X enable.idempotence=true --out "$dir/observed"
+expect 0 'a real client, observed' produce -t orders -n 2000 -r 10000:20000 -c lz4 -H trace-id=1 -k 10 \
+	-i empty-value=0.05 -X enable.idempotence=true --out "$dir/observed"
 curl -sf "$control/v1/observer" >"$dir/traffic.json" || bad 'GET /v1/observer'
 jq --slurpfile run "$dir/observed/result.json" '
 	[.[].observers[0].metrics.traffic_topic_records_total.samples[] | select(.topic == "orders")] as $samples |
@@ -154,14 +155,14 @@ kinds=()
 for kind in crc magic base-offset last-offset-delta count control-flag no-sequence codec-id bad-timestamp; do
 	kinds+=(-i "$kind=0.1")
 done
-expect 0 'every kind that every broker refuses' produce -t plain -e wire -n 3000 -r 10000 "${kinds[@]}" \
+expect 0 'every kind that every broker refuses' produce -t plain -e wire -n 3000 -r 5000:10000 "${kinds[@]}" \
 	--out "$dir/kinds"
 holds "$dir/kinds/result.json" '.phases[0].answers | (map(.of) | unique | length) == 9 and all(.expected)'
 holds "$dir/kinds/result.json" '.phases[0] | .total.refusedButPresent == 0 and .total.read == .records.acked'
-expect 0 'what validators refuse' produce -t orders -H trace-id=x -e wire -n 2000 -r 10000 -i empty-value=0.1 \
+expect 0 'what validators refuse' produce -t orders -H trace-id=x -e wire -n 2000 -r 5000:10000 -i empty-value=0.1 \
 	-i missing-header=0.1 --out "$dir/validators"
 holds "$dir/validators/result.json" '.phases[0] | .records.refused > 0 and .records.refusedWithBatch > .records.refused'
-expect 0 'the same through librdkafka' produce -t orders -H trace-id=x -n 500 -r 2000 -i empty-value=0.02
+expect 0 'the same through librdkafka' produce -t orders -H trace-id=x -n 500 -r 1000:2000 -i empty-value=0.02
 expect 1 'a tombstone, which is accepted' produce -t orders -H trace-id=x -e wire -n 100 -r 5000 -i null-value=1
 says 'UNEXPECTED'
 expect 1 'legal records that a validator refuses' produce -t orders -n 1 --out "$dir/rejected"
@@ -269,7 +270,7 @@ says 'valid +[1-9][0-9]*  _TRANSPORT \(-195\)  UNEXPECTED'
 holds "$dir/odd/result.json" \
 	'.phases[0] | .records.acked + .records.unknown == 100 and .records.acked >= 50 and .total.lost == 0'
 rule '{"close": true}'
-expect 0 'the same with librdkafka, which sends again' produce -t plain -n 100 -r 1000
+expect 0 'the same with librdkafka, which sends again' produce -t plain -n 100 -r 500:1000
 says 'read 100, lost 0'
 rule '{"delay": 300}'
 expect 0 'a stall counts for every record that it holds up' produce -t plain -e wire -n 500 -r 1000 --out "$dir/odd"
