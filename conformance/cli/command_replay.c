@@ -98,7 +98,8 @@ static const struct kt_cli cli = {
 		[KT_EXIT_USAGE] = "invalid usage, or an invalid file",
 		[KT_EXIT_ENGINE] = "the target cannot be reached, or responds to no request of a capture",
 		[KT_EXIT_INCOMPLETE] = "the case was inconclusive, unsupported or disabled, or the input is incomplete "
-				       "or could not be sent in full, or no response could be checked",
+				       "or could not be sent in full, or no response could be checked, or a "
+				       "cluster-wide change could not be reverted",
 	},
 };
 
@@ -123,12 +124,16 @@ static int reach_target(struct cf_setup *setup, const struct cf_case *const *cas
 	return status;
 }
 
-/* A row without a verdict is one that there was no memory for. */
+/* A row without a verdict is one that there was no memory for. A case that leaves the cluster changed never passes. */
 static void count_verdict(json_t *row, int counts[CF_NVERDICTS])
 {
 	enum cf_verdict verdict = row ? cf_row_verdict(row) : CF_NVERDICTS;
 
-	counts[verdict < CF_NVERDICTS ? verdict : CF_ERROR]++;
+	if (verdict >= CF_NVERDICTS)
+		verdict = CF_ERROR;
+	if (cf_flag(row, "unrestored") && cf_verdict_tap(verdict) != CF_TAP_NOT_OK)
+		verdict = CF_INCONCLUSIVE;
+	counts[verdict]++;
 }
 
 static int status_of(json_t *row)
@@ -152,6 +157,10 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, const char 
 	item.disabled_by = cf_left_out_by(&selection, &setup->profile, &item.instance);
 	item.disabled = item.disabled_by != NULL;
 	*row = cf_item_run(&item, &setup->target, (uint64_t)given.seed, given.strict);
+	if (*cf_text(*row, "leftBehind"))
+		fprintf(stderr, PROGRAM ": %s: %s\n",
+			cf_flag(*row, "unrestored") ? "CLUSTER CHANGE NOT REVERTED" : "could not delete test resources",
+			cf_text(*row, "leftBehind"));
 	return status_of(*row);
 }
 
