@@ -172,10 +172,10 @@ int cf_guard_request(struct cf_guard *guard, const struct cf_link *link, struct 
 		cf_request_access(link->request.api, link->request.body, guard_footprint, guard->session);
 	if (!cf_is_blocked(guard->session))
 		protect_secrets(guard, &link->request);
-	if (!cf_is_blocked(guard->session) && cf_validation_guard(guard, &link->request))
+	if (!cf_is_blocked(guard->session) && cf_validation_guard(guard, &link->request)) {
 		cf_broker_configs_save(guard->undo, &link->request);
-	if (!cf_is_blocked(guard->session))
 		cf_level_save(guard->undo, &link->request);
+	}
 	if (cf_is_blocked(guard->session))
 		return kt_fail(err, KT_EUSAGE, "%s", guard->session->current->met.reason);
 	cf_request_access(link->request.api, link->request.body, record_access, guard->undo);

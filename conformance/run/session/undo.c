@@ -12,6 +12,7 @@
 #include "conformance/run/session/restart.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/session/route.h"
+#include "conformance/run/session/validation_trial.h"
 #include "conformance/run/session/validations.h"
 #include "conformance/target/resend.h"
 #include "lib/text/address.h"
@@ -105,6 +106,20 @@ json_t *cf_features_told(json_t *answer)
 	return cf_error_code(answer) || !first ? answer : first;
 }
 
+/* Saves the result of cf_level_at() as the level to restore. Fails with an obstacle. */
+static bool keep_level(struct cf_undo *undo, int level)
+{
+	const struct cf_target *target = undo->session->target;
+
+	if (level >= 0)
+		return cf_journal_keep(undo, cf_level_point(target, level));
+	if (target->level >= 0)
+		cf_meet(undo->session, CF_OBSTACLE_UNCHECKED,
+			"metadata.version was not changed, because its level cannot be read and so could not be "
+			"restored");
+	return target->level < 0;
+}
+
 int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err)
 {
 	struct cf_link *link = cf_session_link(undo->session, "broker", NULL, err);
@@ -115,6 +130,9 @@ int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err)
 	if (!link)
 		return err->code;
 	now = cf_level_at(link);
+	/* Also if the level is right already, so that saving it does not delay a request that is part of a race. */
+	if (!cf_has_level_point(undo) && !keep_level(undo, now))
+		return kt_fail(err, KT_ESYS, "%s", undo->session->current->met.reason);
 	if (now == level)
 		return 0;
 	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST, cf_level_request("metadata.version", now, level), &answer,
@@ -130,37 +148,31 @@ int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err)
 	return err->code;
 }
 
-/* NULL unless the request really changes metadata.version. */
-static json_t *level_update(const struct cf_sent_request *request)
+static bool names_level(const struct cf_sent_request *request)
 {
-	if (request->api != KW_API_UpdateFeatures || cf_flag(request->body, "validateOnly"))
-		return NULL;
-	return cf_at(request->body, "featureUpdates[feature=metadata.version]");
+	return request->api == KW_API_UpdateFeatures &&
+	       cf_at(request->body, "featureUpdates[feature=metadata.version]");
 }
 
-static json_t *level_point(const struct cf_undo *undo)
+static bool is_level_update(const struct cf_sent_request *request)
 {
-	return json_array_get(undo->restore_points, cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL));
+	return names_level(request) && !cf_flag(request->body, "validateOnly");
 }
 
 void cf_level_save(struct cf_undo *undo, const struct cf_sent_request *request)
 {
-	if (!level_update(request) || level_point(undo))
+	if (!names_level(request))
 		return;
 	struct cf_link link = cf_target_patient_broker(undo->session->target);
-	int level = cf_level_at(&link);
 
+	if (cf_has_level_point(undo) || keep_level(undo, cf_level_at(&link)))
+		undo->level_updates += is_level_update(request);
 	cf_link_close(&link);
-	if (level >= 0)
-		cf_journal_keep(undo, cf_level_point(undo->session->target, level));
 }
 
-void cf_level_note_accepted(struct cf_undo *undo, const struct cf_sent_request *request)
+void cf_level_note_rejection(struct cf_undo *undo, const struct cf_sent_request *request)
 {
-	json_t *level = json_object_get(level_update(request), "maxVersionLevel");
-
-	if (level)
-		json_object_set(level_point(undo), "acceptedLevel", level);
+	undo->level_updates -= is_level_update(request);
 }
 
 /* ---- registrations, configs, topics ---- */
@@ -283,27 +295,22 @@ static void restore_validations(struct cf_undo *undo, char *note, size_t size)
 		note_first(note, size, "%s", unconfirmed.text);
 }
 
-/* A broker learns of a new level after the controller, so until then the level seems to be unchanged. */
-static void await_accepted_level(struct cf_session *session, json_t *point)
-{
-	int64_t deadline = kc_now_ms() + cf_profile_wait(session->target->profile, SETTLE_WAIT);
-	int accepted = (int)cf_integer(point, "acceptedLevel", -1), shown;
-
-	while (accepted >= 0 && (shown = cf_level_at(cf_session_lookup(session))) >= 0 && shown != accepted &&
-	       cf_retry_until(deadline))
-		continue;
-}
-
 /* The next case may ask the controller, too. */
 static void restore_level(struct cf_undo *undo, char *note, size_t size)
 {
-	json_t *point = level_point(undo);
+	const struct cf_target *target = undo->session->target;
+	json_t *point = json_array_get(undo->restore_points, cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL));
 	struct kt_err err = {0};
 
-	await_accepted_level(undo->session, point);
-	if (!point || cf_restore_point_holds(undo->session->target, point, &(struct kt_err){0}))
+	/* A broker learns of a new level after the controller, and until then the level seems unchanged. */
+	if (point && undo->level_updates > 0 && cf_restore_point_holds(target, point, &(struct kt_err){0}) &&
+	    cf_await_propagation(target, cf_text(point, "broker"), &err)) {
+		note_first(note, size, "cannot confirm that %s is unchanged: %s", cf_text(point, "what"), err.text);
 		return;
-	if (cf_restore_point_restore(undo->session->target, point, &err) ||
+	}
+	if (!point || cf_restore_point_holds(target, point, &(struct kt_err){0}))
+		return;
+	if (cf_restore_point_restore(target, point, &err) ||
 	    cf_level_await(undo->session, (int)cf_integer(point, "value", 0), &err))
 		note_first(note, size, "%s", err.text);
 }

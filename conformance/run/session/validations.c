@@ -354,9 +354,12 @@ void cf_validation_note_response(struct cf_guard *guard, const struct cf_sent_re
 	json_t *point;
 	size_t i;
 
-	if (request->api != KW_API_UpdateFeatures || !may_accept_an_update(response))
+	if (request->api != KW_API_UpdateFeatures)
 		return;
-	cf_level_note_accepted(guard->undo, request);
+	if (!may_accept_an_update(response)) {
+		cf_level_note_rejection(guard->undo, request);
+		return;
+	}
 	guard->has_fresh_level |= !cf_flag(request->body, "validateOnly");
 	json_array_foreach (guard->undo->restore_points, i, point)
 		if (cf_is_point_for(point, CF_VALIDATION) && !cf_flag(point, "accepted"))

@@ -1,6 +1,5 @@
 #!/bin/bash
 # A case that changes metadata.version leaves the level that it has found.
-# shellcheck disable=SC2016 # jq's variable
 cd "$(dirname "$0")/../../../.." || exit 2
 . fixtures/tests/checks.sh
 only_cases sanity/target.json
@@ -23,15 +22,22 @@ jq 'del(.steps[0])' "$dir/raise.json" >"$dir/bare.json"
 expect 0 'a case without a level step' "$build/conformance" replay "$dir/bare.json" -b "$bootstrap"
 is_at 27
 
-# The broker shows the old level until the test applies the new one.
-rules '{"match": {"api": "UpdateFeatures", "times": 1}, "action": {"ackWithoutApply": true}}'
-curl -fsS -X DELETE "$control/v1/requests" >/dev/null
-"$build/conformance" replay "$dir/bare.json" -b "$bootstrap" >"$dir/late.txt" 2>&1 &
+# The request times out, and the broker shows the new level only with the next change.
+jq '.steps[0].expect.error = "REQUEST_TIMED_OUT"' "$dir/bare.json" >"$dir/undecided.json"
+times_out='{"match": {"api": "UpdateFeatures", "times": 1}, "action": {"error": "REQUEST_TIMED_OUT"}}'
+rules "$times_out" '{"match": {"api": "IncrementalAlterConfigs", "times": 1}, "action": {"hold": true}}'
+"$build/conformance" replay "$dir/undecided.json" -b "$bootstrap" >"$dir/late.txt" 2>&1 &
 replay=$!
 pids+=("$replay")
-await 'the clean-up asks for the level again' control_holds 'requests?limit=1000' \
-	'map(.api) | index("UpdateFeatures") as $at | $at != null and (.[$at:] | indices("ApiVersions") | length > 8)'
+await 'the clean-up makes a later change' control_holds rules/1 '.hits == 1'
 curl -fsS "$control/v1/events" -d '{"upgrade": {"level": 28}}' >/dev/null || bad 'the level is raised'
+rules
 expect 0 'a level that shows late' wait "$replay"
 is_at 27
+
+rules "$times_out" '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}'
+echo '{"timeoutMs": 500}' >"$dir/hasty.json"
+expect 4 'a broker that stays behind' "$build/conformance" replay "$dir/undecided.json" -b "$bootstrap" \
+	--profile "$dir/hasty.json"
+says 'NOT REVERTED: cannot confirm that the level of metadata.version is unchanged'
 finish

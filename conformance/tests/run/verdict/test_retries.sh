@@ -164,12 +164,12 @@ for timeouts in '1000 45000' '45000 1000'; do
 done
 rules "$late_join" "$(rule SyncGroup '"clientId": "*"' "$unknown")"
 expect 1 'or every time' run records.member
-member_case 3000 3000
+member_case 45000 3000
 cases=$KASSAY_DATA/cases/records
 jq '.steps += [.steps[1] | .send.api = "Heartbeat" | del(.send.body.protocolType, .send.body.protocolName) | ., .]' \
 	"$cases/member.json" >"$dir/beats.json" && mv "$dir/beats.json" "$cases/member.json"
-rules "$(rule JoinGroup '"nth": 1' '{"delay": 3000}')" "$(rule Heartbeat '"nth": 2' "$unknown")"
-expect 1 'an accepted heartbeat restarts both timeouts' run records.member
+rules "$(rule SyncGroup '"nth": 1' '{"delayResponse": 3000}')" "$(rule Heartbeat '"nth": 2' "$unknown")"
+expect 1 'an accepted heartbeat restarts the rebalance timeout' run records.member
 says 'UNKNOWN_MEMBER_ID'
 # A second member, in another group, has the short timeout.
 member_case 45000 45000
