@@ -18,6 +18,7 @@
 #include "conformance/replay/replay_data.h"
 #include "conformance/replay/replay_pcap.h"
 #include "conformance/replay/replay_text.h"
+#include "conformance/report/overview.h"
 #include "conformance/report/report.h"
 #include "conformance/run/result/redact.h"
 #include "conformance/run/session/run.h"
@@ -124,16 +125,21 @@ static int reach_target(struct cf_setup *setup, const struct cf_case *const *cas
 	return status;
 }
 
-/* A row without a verdict is one that there was no memory for. A case that leaves the cluster changed never passes. */
+static bool has_unrestored; /* a case has left the cluster changed */
+
+/* A row without a verdict is one that there was no memory for. */
 static void count_verdict(json_t *row, int counts[CF_NVERDICTS])
 {
 	enum cf_verdict verdict = row ? cf_row_verdict(row) : CF_NVERDICTS;
 
-	if (verdict >= CF_NVERDICTS)
-		verdict = CF_ERROR;
-	if (cf_flag(row, "unrestored") && cf_verdict_tap(verdict) != CF_TAP_NOT_OK)
-		verdict = CF_INCONCLUSIVE;
-	counts[verdict]++;
+	counts[verdict < CF_NVERDICTS ? verdict : CF_ERROR]++;
+}
+
+static int allow_for_unrestored(int status)
+{
+	if (has_unrestored)
+		puts(CF_UNRESTORED);
+	return status == KT_EXIT_OK && has_unrestored ? KT_EXIT_INCOMPLETE : status;
 }
 
 static int status_of(json_t *row)
@@ -157,10 +163,8 @@ static int replay(struct cf_setup *setup, const struct cf_case *cas, const char 
 	item.disabled_by = cf_left_out_by(&selection, &setup->profile, &item.instance);
 	item.disabled = item.disabled_by != NULL;
 	*row = cf_item_run(&item, &setup->target, (uint64_t)given.seed, given.strict);
-	if (*cf_text(*row, "leftBehind"))
-		fprintf(stderr, PROGRAM ": %s: %s\n",
-			cf_flag(*row, "unrestored") ? "CLUSTER CHANGE NOT REVERTED" : "could not delete test resources",
-			cf_text(*row, "leftBehind"));
+	has_unrestored |= cf_flag(*row, "unrestored");
+	cf_print_leftovers(stderr, PROGRAM, *row);
 	return status_of(*row);
 }
 
@@ -179,7 +183,7 @@ static int replay_loaded(struct cf_setup *setup, const struct cf_incident *incid
 	cf_replay_print_outcome(incident, row, log_row, log_decides);
 	json_decref(row);
 	json_decref(log_row);
-	return log_decides ? log : status;
+	return allow_for_unrestored(log_decides ? log : status);
 }
 
 static int replay_incident(struct cf_setup *setup, const char *file)
@@ -232,7 +236,7 @@ static void print_case(const struct cf_setup *setup, json_t *row, int counts[CF_
 /* Prints what was left unchecked, and returns the exit code. */
 static int conclude(const int counts[CF_NVERDICTS])
 {
-	int status = cf_exit_code(counts), unchecked = 0, all = 0;
+	int status = allow_for_unrestored(cf_exit_code(counts)), unchecked = 0, all = 0;
 
 	for (enum cf_verdict verdict = 0; verdict < CF_NVERDICTS; verdict++) {
 		all += counts[verdict];

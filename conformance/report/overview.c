@@ -406,6 +406,24 @@ static void add_details(json_t *remarks, json_t *result)
 				      json_string("not covered: the suite has no cases for streams groups (KIP-1071)"));
 }
 
+static void add_leftovers(json_t *remarks, json_t *result)
+{
+	add_remark(remarks, result, "leftBehind", "could not delete the test resources of case");
+	add_remark(remarks, result, "unrestored", "CLUSTER CHANGE NOT REVERTED after case");
+}
+
+void cf_print_leftovers(FILE *out, const char *program, json_t *row)
+{
+	json_t *remarks = json_array(), *result = json_pack("{s:[O*]}", "cases", row), *remark;
+	size_t i;
+
+	add_leftovers(remarks, result);
+	json_array_foreach (remarks, i, remark)
+		fprintf(out, "%s: %s\n", program, json_string_value(remark));
+	json_decref(result);
+	json_decref(remarks);
+}
+
 static void add_warnings(json_t *remarks, json_t *result)
 {
 	json_t *target = json_object_get(result, "target");
@@ -419,8 +437,7 @@ static void add_warnings(json_t *remarks, json_t *result)
 	add_known_bugs(remarks, result);
 	add_remark(remarks, result, "withheld", "for safety, kassay skipped requests of case");
 	add_remark(remarks, result, "notReadBack", "could not read back the records of case");
-	add_remark(remarks, result, "leftBehind", "could not delete the test resources of case");
-	add_remark(remarks, result, "unrestored", "CLUSTER CHANGE NOT REVERTED after case");
+	add_leftovers(remarks, result);
 	if (cf_flag(target, "keepsTopics"))
 		json_array_append_new(remarks, json_string("all test topics remain on the broker, because it does not "
 							   "allow deleting topics"));

@@ -51,5 +51,7 @@ enum cf_remark_kind {
 };
 /* Returns a new array of sentences of these kinds. */
 json_t *cf_remarks(json_t *result, unsigned kinds);
+/* Prints the warning about what one case has left on the cluster, if anything. */
+void cf_print_leftovers(FILE *out, const char *program, json_t *row);
 
 #endif

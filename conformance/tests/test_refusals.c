@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "conformance/run/session/levels.h"
 #include "conformance/tests/answers.h"
 
 enum { LEVEL = 20 };

@@ -272,7 +272,7 @@ const char *cf_result_incomplete(json_t *result)
 		return *cf_text(result, "note") ? cf_text(result, "note") : "The run was interrupted.";
 	json_array_foreach(json_object_get(result, "cases"), i, row) {
 		if (json_object_get(row, "unrestored"))
-			return "A cluster-wide change could not be reverted.";
+			return CF_UNRESTORED;
 		judged += cf_verdict_judged(cf_row_verdict(row)) && strcmp(cf_text(row, "family"), CF_CLAIMS) != 0;
 		selected += cf_row_is_selected(row);
 		tested += cf_row_is_selected(row) && cf_verdict_judged(cf_row_verdict(row));

@@ -122,6 +122,7 @@ bool cf_result_again(json_t *result);
 bool cf_row_is_selected(json_t *row);
 /* Whether the sanity case passed before the other rows, but not after them. */
 bool cf_rows_show_degradation(json_t *rows);
+#define CF_UNRESTORED "A cluster-wide change could not be reverted."
 /* Why the result cannot count as a pass, whatever its verdicts are, as a sentence; NULL if the run is complete. */
 const char *cf_result_incomplete(json_t *result);
 

@@ -5,6 +5,7 @@
 
 #include "conformance/base/vars.h"
 #include "conformance/run/session/broker_configs.h"
+#include "conformance/run/session/levels.h"
 #include "conformance/run/session/validations.h"
 #include "conformance/suite/access.h"
 
@@ -179,5 +180,6 @@ int cf_guard_request(struct cf_guard *guard, const struct cf_link *link, struct 
 	if (cf_is_blocked(guard->session))
 		return kt_fail(err, KT_EUSAGE, "%s", guard->session->current->met.reason);
 	cf_request_access(link->request.api, link->request.body, record_access, guard->undo);
+	guard->undo->level_updates += link->request.api == KW_API_UpdateFeatures;
 	return 0;
 }

@@ -14,7 +14,6 @@ struct cf_guard {
 	struct cf_undo *undo;
 	bool keeps_to_own_names;   /* other cases run meanwhile, and rely on that (suite/footprint.h) */
 	bool reports_effects;	   /* a change that never shows in a trial of validateOnly is a violation */
-	bool has_fresh_level;	   /* a feature level has been changed, and brokers may not show that yet */
 	json_t *sensitive_configs; /* broker resource name -> a sensitive config that it had at first, or "" */
 };
 

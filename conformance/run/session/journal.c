@@ -93,6 +93,7 @@ void cf_journal_load(struct cf_undo *undo, json_t *entry)
 	if (cf_integer(entry, "level", -1) >= 0)
 		json_array_append_new(undo->restore_points,
 				      cf_level_point(undo->session->target, (int)cf_integer(entry, "level", -1)));
+	undo->level_updates = 1; /* the journal is written before a request, and so lacks its result */
 }
 
 bool cf_journal_keep(struct cf_undo *undo, json_t *point)

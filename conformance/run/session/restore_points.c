@@ -155,6 +155,11 @@ bool cf_is_point_for(json_t *point, const char *change)
 	return strcmp(cf_text(point, "change"), change) == 0;
 }
 
+bool cf_is_feature_point(json_t *point)
+{
+	return kw_api_key(cf_text(json_object_get(point, "read"), "api")) == KW_API_ApiVersions;
+}
+
 size_t cf_restore_point_find(const struct cf_undo *undo, const char *change, const char *what)
 {
 	json_t *point;

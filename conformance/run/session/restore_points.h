@@ -36,6 +36,7 @@ json_t *cf_level_point(const struct cf_target *target, int level);
 json_t *cf_level_request(const char *feature, int from, int to);
 
 bool cf_is_point_for(json_t *point, const char *change);
+bool cf_is_feature_point(json_t *point);
 /* The index of the undo's point for this kind of change, and with this "what" unless that is NULL; or the number of its
  * points. */
 size_t cf_restore_point_find(const struct cf_undo *undo, const char *change, const char *what);

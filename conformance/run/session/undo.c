@@ -9,16 +9,13 @@
 #include "conformance/run/session/coordinators.h"
 #include "conformance/run/session/deletions.h"
 #include "conformance/run/session/journal.h"
+#include "conformance/run/session/levels.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/session/route.h"
-#include "conformance/run/session/validation_trial.h"
 #include "conformance/run/session/validations.h"
 #include "conformance/target/resend.h"
-#include "lib/text/address.h"
 #include "lib/wire/errors.h"
-
-enum { SETTLE_WAIT = 10000 };
 
 void cf_undo_init(struct cf_undo *undo, struct cf_session *session)
 {
@@ -48,134 +45,6 @@ static void note_first(char *note, size_t size, const char *fmt, ...)
 	vsnprintf(note, size, fmt, ap);
 	va_end(ap);
 }
-
-/* ---- the level of metadata.version ---- */
-
-int cf_level_at(struct cf_link *link)
-{
-	struct kt_err err = {0};
-	json_t *answer = NULL;
-	int min, max, level;
-
-	if (cf_link_ask(
-		    link, "ApiVersions", CF_LATEST,
-		    json_pack("{s:s, s:s}", "clientSoftwareName", "kassay", "clientSoftwareVersion", KASSAY_VERSION),
-		    &answer, &err))
-		return -1;
-	cf_feature(answer, "metadata.version", &min, &max, &level);
-	json_decref(answer);
-	return level;
-}
-
-static int await_level(const struct cf_session *session, struct cf_link *link, int level, struct kt_err *err)
-{
-	int64_t deadline = kc_now_ms() + cf_profile_wait(session->target->profile, SETTLE_WAIT);
-
-	while (cf_level_at(link) != level) {
-		char address[KT_ADDRESS_MAX];
-
-		if (!cf_retry_until(deadline))
-			return kt_fail(err, KT_ETIMEOUT, "timed out waiting for %s to report metadata.version level %d",
-				       kt_address(address, sizeof address, link->host, link->port), level);
-	}
-	return 0;
-}
-
-/* Until broker and controller show it. */
-static int await_level_everywhere(struct cf_session *session, struct cf_link *link, int level, struct kt_err *err)
-{
-	struct cf_link controller = cf_target_controller(session->target);
-
-	if (await_level(session, link, level, err) == 0 && session->target->can[CF_CAN_CONTROLLER].present)
-		await_level(session, &controller, level, err);
-	cf_link_close(&controller);
-	return err->code;
-}
-
-int cf_level_await(struct cf_session *session, int level, struct kt_err *err)
-{
-	struct cf_link *link = cf_session_link(session, "broker", NULL, err);
-
-	return link ? await_level_everywhere(session, link, level, err) : err->code;
-}
-
-json_t *cf_features_told(json_t *answer)
-{
-	json_t *first = cf_at(answer, "results[0]");
-
-	return cf_error_code(answer) || !first ? answer : first;
-}
-
-/* Saves the result of cf_level_at() as the level to restore. Fails with an obstacle. */
-static bool keep_level(struct cf_undo *undo, int level)
-{
-	const struct cf_target *target = undo->session->target;
-
-	if (level >= 0)
-		return cf_journal_keep(undo, cf_level_point(target, level));
-	if (target->level >= 0)
-		cf_meet(undo->session, CF_OBSTACLE_UNCHECKED,
-			"metadata.version was not changed, because its level cannot be read and so could not be "
-			"restored");
-	return target->level < 0;
-}
-
-int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err)
-{
-	struct cf_link *link = cf_session_link(undo->session, "broker", NULL, err);
-	json_t *answer = NULL, *told;
-	char why[400];
-	int now;
-
-	if (!link)
-		return err->code;
-	now = cf_level_at(link);
-	/* Also if the level is right already, so that saving it does not delay a request that is part of a race. */
-	if (!cf_has_level_point(undo) && !keep_level(undo, now))
-		return kt_fail(err, KT_ESYS, "%s", undo->session->current->met.reason);
-	if (now == level)
-		return 0;
-	if (cf_link_ask(link, "UpdateFeatures", CF_LATEST, cf_level_request("metadata.version", now, level), &answer,
-			err))
-		return err->code;
-	told = cf_features_told(answer);
-	if (cf_error_code(told))
-		kt_fail(err, KT_EREJECTED, "metadata.version cannot be changed from level %d to %d: %s", now, level,
-			cf_error_text(told, why, sizeof why));
-	else
-		await_level_everywhere(undo->session, link, level, err);
-	json_decref(answer);
-	return err->code;
-}
-
-static bool names_level(const struct cf_sent_request *request)
-{
-	return request->api == KW_API_UpdateFeatures &&
-	       cf_at(request->body, "featureUpdates[feature=metadata.version]");
-}
-
-static bool is_level_update(const struct cf_sent_request *request)
-{
-	return names_level(request) && !cf_flag(request->body, "validateOnly");
-}
-
-void cf_level_save(struct cf_undo *undo, const struct cf_sent_request *request)
-{
-	if (!names_level(request))
-		return;
-	struct cf_link link = cf_target_patient_broker(undo->session->target);
-
-	if (cf_has_level_point(undo) || keep_level(undo, cf_level_at(&link)))
-		undo->level_updates += is_level_update(request);
-	cf_link_close(&link);
-}
-
-void cf_level_note_rejection(struct cf_undo *undo, const struct cf_sent_request *request)
-{
-	undo->level_updates -= is_level_update(request);
-}
-
-/* ---- registrations, configs, topics ---- */
 
 /* told: the part of an answer that says whether it was done. */
 static void check_undone(json_t *told, const struct kt_err *err, const char *what, char *note, size_t size)
@@ -285,34 +154,17 @@ static void restore_points(struct cf_undo *undo, const char *change, char *note,
 	}
 }
 
-static void restore_validations(struct cf_undo *undo, char *note, size_t size)
+static void restore_validations_and_level(struct cf_undo *undo, char *note, size_t size)
 {
-	struct kt_err unconfirmed = {0};
-	bool may_not_show = cf_validation_check_levels(undo, &unconfirmed) != KT_OK;
+	struct kt_err unconfirmed = {0}, err = {0};
 
+	cf_levels_confirm(undo, &unconfirmed);
+	cf_validation_check_levels(undo);
 	restore_points(undo, CF_VALIDATION, note, size);
-	if (may_not_show)
-		note_first(note, size, "%s", unconfirmed.text);
-}
-
-/* The next case may ask the controller, too. */
-static void restore_level(struct cf_undo *undo, char *note, size_t size)
-{
-	const struct cf_target *target = undo->session->target;
-	json_t *point = json_array_get(undo->restore_points, cf_restore_point_find(undo, CF_LEVEL_CHANGE, NULL));
-	struct kt_err err = {0};
-
-	/* A broker learns of a new level after the controller, and until then the level seems unchanged. */
-	if (point && undo->level_updates > 0 && cf_restore_point_holds(target, point, &(struct kt_err){0}) &&
-	    cf_await_propagation(target, cf_text(point, "broker"), &err)) {
-		note_first(note, size, "cannot confirm that %s is unchanged: %s", cf_text(point, "what"), err.text);
-		return;
-	}
-	if (!point || cf_restore_point_holds(target, point, &(struct kt_err){0}))
-		return;
-	if (cf_restore_point_restore(target, point, &err) ||
-	    cf_level_await(undo->session, (int)cf_integer(point, "value", 0), &err))
+	if (cf_level_restore(undo, &err))
 		note_first(note, size, "%s", err.text);
+	if (unconfirmed.code)
+		note_first(note, size, "%s", unconfirmed.text);
 }
 
 void cf_undo_all(struct cf_undo *undo, char *note, size_t size)
@@ -344,8 +196,7 @@ void cf_undo_all(struct cf_undo *undo, char *note, size_t size)
 		else
 			delete_topic(undo, json_string_value(item), own, sizeof own);
 	}
-	restore_validations(undo, note, size);
-	restore_level(undo, note, size);   /* last: what the others had may be illegal there */
+	restore_validations_and_level(undo, note, size); /* last: the case's configs may be invalid at the old level */
 	undo->unrestored = note[0];
 	undo->left_only_topics = released && *own && !undo->unrestored;
 	/* A run that was denied access has not created what it is now denied to delete. */

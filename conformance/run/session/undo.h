@@ -14,10 +14,10 @@ struct cf_undo {
 	json_t *acls;		       /* that may have been created (acls.h) */
 	bool acls_in_doubt;	       /* a creation may still take effect */
 	json_t *restore_points;	       /* see restore_points.h */
-	int level_updates;	       /* of metadata.version, that were sent and not rejected */
-	json_t *static_configs;	       /* config that a restart overrides -> its original DescribeConfigs entry */
-	bool must_restart;	       /* the broker is not running with its original configuration */
-	FILE *journal;		       /* see journal.h; NULL until the first cluster-wide change */
+	int level_updates;	/* UpdateFeatures, also validations, that were not rejected and may not show yet */
+	json_t *static_configs; /* config that a restart overrides -> its original DescribeConfigs entry */
+	bool must_restart;	/* the broker is not running with its original configuration */
+	FILE *journal;		/* see journal.h; NULL until the first cluster-wide change */
 
 	/* For cf_undo_all(). */
 	bool batches_deletions; /* see deletions.h */
@@ -35,19 +35,5 @@ void cf_undo_fini(struct cf_undo *undo);
 /* Ends the session's transactions, deletes its ACLs, groups and topics, and restores registrations, configs and the
  * level. `note` gets the first failure. */
 void cf_undo_all(struct cf_undo *undo, char *note, size_t size);
-
-/* Moves metadata.version to level, and waits until broker and controller say so. */
-int cf_level_move(struct cf_undo *undo, int level, struct kt_err *err);
-/* Gives metadata.version a restore point before a request may change it, or else blocks the step. */
-void cf_level_save(struct cf_undo *undo, const struct cf_sent_request *request);
-/* For a response that shows that the request has changed no level. */
-void cf_level_note_rejection(struct cf_undo *undo, const struct cf_sent_request *request);
-/* What an answer to UpdateFeatures, about one feature, says of it: up to version 1 the whole is never refused, but each
- * feature. Borrowed. */
-json_t *cf_features_told(json_t *answer);
-/* Only waits. */
-int cf_level_await(struct cf_session *session, int level, struct kt_err *err);
-/* The finalized level as one node shows it; -1 if it shows none. */
-int cf_level_at(struct cf_link *link);
 
 #endif

@@ -173,7 +173,7 @@ static json_t *topic_point(struct trial *trial, const char *name)
 /* An applied change takes time to show. So a real change of the trial's topic follows, and once that shows, the
  * validated one would too. Where the run cannot change a topic, a pause has to do. Sets trial->err if the broker does
  * not show the topic or its change in time. */
-static void await_propagation(struct trial *trial)
+static void await_propagation(struct trial *trial, int pause_ms)
 {
 	static const char name[] = "segment.ms", value[] = "86399321";
 	const struct cf_target *target = trial->session.target;
@@ -185,7 +185,7 @@ static void await_propagation(struct trial *trial)
 	    call_until_known(trial, KW_API_IncrementalAlterConfigs,
 			     cf_alter_configs_body(CF_CONFIG_TOPIC, trial->topic,
 						   json_pack("[{s:s, s:s}]", "name", name, "value", value), false))) {
-		poll(NULL, 0, cf_profile_wait(target->profile, PAUSE_MS));
+		poll(NULL, 0, cf_profile_wait(target->profile, pause_ms));
 		json_decref(before);
 		return;
 	}
@@ -205,7 +205,7 @@ static void try_change(struct trial *trial, json_t *point, json_t *change)
 	struct kt_err err = {0};
 
 	if (is_accepted && cf_restore_point_holds(target, point, &trial->err))
-		await_propagation(trial);
+		await_propagation(trial, PAUSE_MS);
 	else if (trial->err.code) /* only the response may be lost */
 		poll(NULL, 0, cf_profile_wait(target->profile, PAUSE_MS));
 	if (!cf_restore_point_holds(target, point, &err) && !err.code)
@@ -511,7 +511,7 @@ int cf_await_propagation(const struct cf_target *target, const char *broker, str
 	struct kc_canceller canceller = kc_cancel_waits_if(NULL, NULL);
 
 	begin(&trial, target);
-	await_propagation(&trial);
+	await_propagation(&trial, target->profile->timeout);
 	end(&trial);
 	kc_cancel_waits_if(canceller.cancelled, canceller.arg);
 	return trial.err.code ? kt_fail(err, trial.err.code, "%s", trial.err.text) : 0;

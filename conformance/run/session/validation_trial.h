@@ -27,7 +27,8 @@ enum cf_trial_scope cf_validation_trial(const struct cf_target *target, const st
 /* Whether an element of a request's "configs" is the very change that a trial makes. */
 bool cf_is_trial_change(int type, json_t *config);
 /* Waits until the broker with this id shows the changes that the cluster has accepted so far. Fails if it does not
- * show them in time, or if a request fails on the way. */
+ * show them in time, or if a request fails on the way. If the run cannot change a topic, this waits for one
+ * timeout instead. */
 int cf_await_propagation(const struct cf_target *target, const char *broker, struct kt_err *err);
 
 #endif

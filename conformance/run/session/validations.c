@@ -8,6 +8,7 @@
 #include "conformance/run/session/broker_configs.h"
 #include "conformance/run/session/creation.h"
 #include "conformance/run/session/journal.h"
+#include "conformance/run/session/levels.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/session/undo.h"
 #include "conformance/run/session/validation_trial.h"
@@ -283,9 +284,8 @@ static void keep_level(struct check *check, json_t *update)
 
 	if (find_level_point(guard->undo, feature) < json_array_size(guard->undo->restore_points))
 		return;
-	/* A broker learns of a new level after the controller, and the restore point must not have the former one. */
-	if (guard->has_fresh_level &&
-	    cf_await_propagation(guard->session->target, cf_text(guard->session->vars, "broker"), &err)) {
+	/* The restore point must not have an outdated level. */
+	if (cf_levels_await_updates(guard->undo, cf_text(guard->session->vars, "broker"), &err)) {
 		check->obstacle.obstacle = CF_OBSTACLE_UNCHECKED;
 		snprintf(check->obstacle.reason, sizeof check->obstacle.reason,
 			 "the broker does not show recent changes (%.200s), so the level of %.100s could not be "
@@ -293,7 +293,6 @@ static void keep_level(struct check *check, json_t *update)
 			 err.text, feature);
 		return;
 	}
-	guard->has_fresh_level = false;
 	json_t *point =
 		cf_feature_point_new(guard->session->target, feature, cf_text(guard->session->vars, "broker"), &err);
 
@@ -321,7 +320,7 @@ static bool may_move_level(const struct cf_undo *undo, json_t *update)
 	       (cf_has_level_point(undo) || cf_integer(update, "maxVersionLevel", 0) != MAX(level, 0));
 }
 
-static void check_levels(struct cf_undo *undo)
+void cf_validation_check_levels(struct cf_undo *undo)
 {
 	json_t *point;
 	size_t i;
@@ -350,35 +349,8 @@ static bool may_accept_an_update(json_t *response)
 
 void cf_validation_note_response(struct cf_guard *guard, const struct cf_sent_request *request, json_t *response)
 {
-	bool is_news = false;
-	json_t *point;
-	size_t i;
-
-	if (request->api != KW_API_UpdateFeatures)
-		return;
-	if (!may_accept_an_update(response)) {
-		cf_level_note_rejection(guard->undo, request);
-		return;
-	}
-	guard->has_fresh_level |= !cf_flag(request->body, "validateOnly");
-	json_array_foreach (guard->undo->restore_points, i, point)
-		if (cf_is_point_for(point, CF_VALIDATION) && !cf_flag(point, "accepted"))
-			is_news = json_object_set_new(point, "accepted", json_true()) == 0;
-	if (is_news)
-		cf_journal_save(guard->undo, NULL);
-}
-
-int cf_validation_check_levels(struct cf_undo *undo, struct kt_err *err)
-{
-	/* All are read from the same broker. */
-	json_t *first = json_array_get(undo->restore_points, cf_restore_point_find(undo, CF_VALIDATION, NULL));
-	struct kt_err lag = {0};
-
-	if (cf_flag(first, "accepted") && cf_await_propagation(undo->session->target, cf_text(first, "broker"), &lag))
-		kt_fail(err, lag.code, "cannot confirm that a validation has not moved %s: %s", cf_text(first, "what"),
-			lag.text);
-	check_levels(undo);
-	return lag.code;
+	if (request->api == KW_API_UpdateFeatures && guard->undo->level_updates > 0 && !may_accept_an_update(response))
+		guard->undo->level_updates--;
 }
 
 static void check_features(struct check *check, json_t *body)
@@ -441,7 +413,7 @@ bool cf_validation_guard(struct cf_guard *guard, const struct cf_sent_request *r
 	struct check check = {.guard = guard, .api = request->api, .version = request->version};
 
 	if (request->api == KW_API_UpdateFeatures)
-		check_levels(guard->undo);
+		cf_validation_check_levels(guard->undo);
 	if (!cf_flag(request->body, "validateOnly")) {
 		if (request->api == KW_API_UpdateFeatures)
 			forget_levels(guard->undo, request->body);

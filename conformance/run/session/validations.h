@@ -16,7 +16,7 @@ bool cf_validation_guard(struct cf_guard *guard, const struct cf_sent_request *r
  * sending a request like `body`, in the newest version. The obstacle is CF_NO_OBSTACLE if nothing does. */
 struct cf_sighting cf_validation_obstacle(struct cf_guard *guard, int api, json_t *body);
 void cf_validation_note_response(struct cf_guard *guard, const struct cf_sent_request *request, json_t *response);
-/* Before undo: notes whether a validation has moved a feature level. Fails if a move may not show yet. */
-int cf_validation_check_levels(struct cf_undo *undo, struct kt_err *err);
+/* Before undo: notes whether a validation has moved a feature level. */
+void cf_validation_check_levels(struct cf_undo *undo);
 
 #endif

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "conformance/base/member.h"
+#include "conformance/run/session/levels.h"
 #include "conformance/run/verbs/verbs.h"
 
 /* Kafka's metadata is the same at these levels, so a cluster can move freely among them. */

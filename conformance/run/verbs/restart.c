@@ -8,6 +8,7 @@
 #include "conformance/base/vars.h"
 #include "conformance/run/session/election.h"
 #include "conformance/run/session/ledgers.h"
+#include "conformance/run/session/levels.h"
 #include "conformance/run/session/restart.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/verbs/verbs.h"

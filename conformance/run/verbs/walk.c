@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "conformance/run/session/levels.h"
 #include "conformance/run/session/restore_points.h"
 #include "conformance/run/verbs/verbs.h"
 #include "lib/wire/errors.h"

@@ -96,7 +96,7 @@ own_case "$lower"
 rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply": true}}'
 expect 4 'an old level proves nothing while later changes do not show' run --cluster-wide --only configs.own \
 	--profile "$dir/hasty.json"
-says 'cannot confirm that a validation has not moved the level of transaction.version: DescribeConfigs'
+says 'cannot confirm the level of transaction.version: DescribeConfigs'
 expect 4 'cleanup keeps the journal until they do' "$c" cleanup -b "$bootstrap" --force --profile "$dir/hasty.json"
 rules
 expect 0 'and then checks the level' "$c" cleanup -b "$bootstrap" --force
@@ -106,11 +106,12 @@ rules '{"match": {"api": "IncrementalAlterConfigs"}, "action": {"ackWithoutApply
 	'{"match": {"api": "UpdateFeatures"}, "action": {"error": "REQUEST_TIMED_OUT"}}'
 expect 4 'a validation that times out may have been applied' run --cluster-wide --only configs.own \
 	--profile "$dir/hasty.json"
-says 'cannot confirm that a validation has not moved'
+says 'cannot confirm the level of'
 own_case "$lower"
 fail_with POLICY_VIOLATION "$trial_topic"
-expect 0 'cleanup needs no topic' "$c" cleanup -b "$bootstrap" --force
-expect 0 'a rejected topic is no sign of lag' run --cluster-wide --only configs.own --only configs.broker.bad-value
+expect 0 'cleanup needs no topic' "$c" cleanup -b "$bootstrap" --force --profile "$dir/hasty.json"
+expect 0 'a rejected topic is no sign of lag' run --cluster-wide --only configs.own --only configs.broker.bad-value \
+	--profile "$dir/hasty.json"
 rules
 echo 44 0220 >"$dir/fault"
 own_case '{"alter": {"resource": "group:${run}", "set": {"consumer.session.timeout.ms": "50000"},
