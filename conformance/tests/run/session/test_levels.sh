@@ -46,15 +46,15 @@ expect 4 'cleanup keeps the journal while the broker is behind' "$build/conforma
 rules
 expect 0 'and then checks the level' "$build/conformance" cleanup -b "$bootstrap" --force
 
-# ApiVersions begins to fail during the case's first step.
+# The versions of ApiVersions that show levels begin to fail during the case's first step.
 jq '.steps = [{send: {api: "ListTransactions", body: {}}, expect: {}}] + .steps' "$dir/bare.json" >"$dir/blind.json"
 rules '{"match": {"api": "ListTransactions"}, "action": {"hold": true}}'
 "$build/conformance" replay "$dir/blind.json" -b "$bootstrap" >"$dir/blind.txt" 2>&1 &
 replay=$!
 pids+=("$replay")
 await 'the first step is sent' control_holds rules/1 '.hits == 1'
-curl -fsS -X PUT "$control/v1/rules/2" >/dev/null \
-	-d '{"match": {"api": "ApiVersions"}, "action": {"error": "UNKNOWN_SERVER_ERROR"}}' || bad 'ApiVersions fails'
+curl -fsS -X PUT "$control/v1/rules/2" -d '{"action": {"close": true},
+	"match": {"api": "ApiVersions", "fields": {"clientSoftwareName": "kassay"}}}' >/dev/null || bad 'ApiVersions fails'
 curl -fsS -X DELETE "$control/v1/rules/1" >/dev/null || bad 'the step is released'
 expect 4 'a level that cannot be read' wait "$replay"
 check 'is not changed' grep -q 'metadata.version was not changed' "$dir/blind.txt"
