@@ -36,7 +36,9 @@ says 'Fetch from .*Group rebalance in progress'
 
 rules "$(rule Produce '{"set": {"responses.partitionResponses.baseOffset": 3}}')"
 add_tasks client.produce{,.record-metadata,.acks-0,.acks-1} client.consume
-expect 1 'the id of an ordinary task selects the further ones' run --only client.produce --skip client.produce.acks-1
+expect 1 'the id of an ordinary task selects the further ones' run --only client.produce --skip client.produce.acks-1 \
+	--out "$dir/selected"
+holds "$dir/selected/result.json" 'all(.workflows[] | select(.partial); .cases != [])'
 says ': 2 pass, 1 fail, '
 says '^  produce +limited .*Produce returns a wrong value for baseOffset'
 expect 0 'and skips them' run --skip client.produce
