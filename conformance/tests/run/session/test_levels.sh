@@ -54,7 +54,8 @@ replay=$!
 pids+=("$replay")
 await 'the first step is sent' control_holds rules/1 '.hits == 1'
 curl -fsS -X PUT "$control/v1/rules/2" -d '{"action": {"close": true},
-	"match": {"api": "ApiVersions", "fields": {"clientSoftwareName": "kassay"}}}' >/dev/null || bad 'ApiVersions fails'
+	"match": {"api": "ApiVersions", "fields": {"clientSoftwareName": "kassay"}}}' >/dev/null ||
+	bad 'ApiVersions fails'
 curl -fsS -X DELETE "$control/v1/rules/1" >/dev/null || bad 'the step is released'
 expect 4 'a level that cannot be read' wait "$replay"
 check 'is not changed' grep -q 'metadata.version was not changed' "$dir/blind.txt"
