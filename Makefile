@@ -26,7 +26,8 @@ WARN    := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-pro
 # -g1 is enough for stack traces, and compiles and links faster than -g.
 CFLAGS  ?= $(if $(COV),-O0,$(if $(SAN),-O1,-O2)) -g1
 # Optimizing these sources would take longer than running them: tests and, under sanitizers, the programs.
-unoptimized = $(findstring /tests/,$(1))$(if $(SAN),$(filter-out lib/%,$(1)))
+# The exception is the scheduler, which test_simulation calls in a tight loop.
+unoptimized = $(findstring /tests/,$(1))$(if $(SAN),$(filter-out lib/% conformance/run/runner/%,$(1)))
 # lib/wire/message/shuffle.h; every x86-64 made since 2011 has it. SIMD= builds for older ones.
 # On a new machine, there is no compiler to ask until `deps` has run.
 MACHINE := $(shell $(CC) -dumpmachine 2>/dev/null || uname -m)
