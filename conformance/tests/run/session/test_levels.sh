@@ -43,8 +43,10 @@ says 'NOT REVERTED after case mine.raise: cannot confirm the level of metadata.v
 omits 'the case itself was checked' '^Not checked'
 expect 4 'cleanup keeps the journal while the broker is behind' "$build/conformance" cleanup -b "$bootstrap" --force \
 	--profile "$dir/hasty.json"
+says 'cannot confirm the level of metadata.version'
 rules
 expect 0 'and then checks the level' "$build/conformance" cleanup -b "$bootstrap" --force
+says 'metadata.version, to be restored to level 27'
 
 # The versions of ApiVersions that show levels begin to fail during the case's first step.
 jq '.steps = [{send: {api: "ListTransactions", body: {}}, expect: {}}] + .steps' "$dir/bare.json" >"$dir/blind.json"

@@ -109,9 +109,10 @@ expect 4 'a validation that times out may have been applied' run --cluster-wide 
 says 'cannot confirm the level of'
 own_case "$lower"
 fail_with POLICY_VIOLATION "$trial_topic"
-expect 0 'cleanup needs no topic' "$c" cleanup -b "$bootstrap" --force --profile "$dir/hasty.json"
+echo '{"timeoutMs": 2000}' >"$dir/pause.json" # without a topic, the clean-up pauses for one timeout
+expect 0 'cleanup needs no topic' "$c" cleanup -b "$bootstrap" --force --profile "$dir/pause.json"
 expect 0 'a rejected topic is no sign of lag' run --cluster-wide --only configs.own --only configs.broker.bad-value \
-	--profile "$dir/hasty.json"
+	--profile "$dir/pause.json"
 rules
 echo 44 0220 >"$dir/fault"
 own_case '{"alter": {"resource": "group:${run}", "set": {"consumer.session.timeout.ms": "50000"},
